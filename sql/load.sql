@@ -27,6 +27,13 @@ SELECT lake.create_table_as('loads."No Data"', 'loads', 'SELECT 1 / 0 AS n', wit
 TABLE "No Data";
 SELECT lake.create_table_as('moved', 'loads_files', 'WITH d AS (DELETE FROM loads_source.t RETURNING id) TABLE d');
 SELECT count(*), (SELECT count(*) FROM loads_source.t) FROM moved;
+-- The fast paths: decimals of every magnitude, and dictionary entries that differ in one byte
+CREATE VIEW edges AS SELECT n::numeric(18, 0) a, (n * 0.1)::numeric(18, 1) b, (n * 0.01)::numeric(18, 2) c,
+  (n * 1e-7)::numeric(18, 7) d, (n * 1e-18)::numeric(18, 18) e, overlay(repeat('a', len) PLACING 'b' FROM i) s
+  FROM generate_series(1, 18) len, generate_series(1, len) i, unnest('{1, -1, 0}'::int[]) sign,
+    LATERAL (SELECT sign * rpad(left('987654321987654321', i), len, '0')::numeric) v(n);
+SELECT lake.create_table_as('stored', 'loads', 'TABLE edges');
+TABLE edges EXCEPT ALL TABLE stored;
 -- Errors leave nothing behind.
 SELECT try(format('SELECT lake.create_table_as(%L, %L, %L, %L)', n, 'loads', q, o)) FROM (VALUES
   ('t', 'SELECT 1', '{}'), ('e', 'TABLE t', '{"table": "t"}'), ('pg_temp.e', 'SELECT 1', '{}'), ('e', NULL, '{}'),

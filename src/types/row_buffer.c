@@ -32,32 +32,6 @@ typedef struct ByteBlock
 	uint8_t		bytes[];
 } ByteBlock;
 
-/* Allocator for the variable-length values of a chunk. */
-typedef struct ByteBlocks
-{
-	LakeArena  *arena;
-	const uint32_t *row_count;	/* points to the chunk's row count */
-	ByteBlock  *newest;
-	uint8_t    *next;
-	size_t		left;
-	size_t		size;			/* size of the block being filled */
-} ByteBlocks;
-
-struct VectorBuilder
-{
-	LakeArena  *arena;			/* the chunk's arena */
-	ByteBlocks *blocks;
-	LakeVector	vector;			/* the values appended so far */
-	uint32_t	capacity;		/* number of values the arrays can hold */
-	uint32_t	first_capacity;
-	size_t		width;			/* bytes per value; 0 for nested types */
-	/* Writable pointers to the vector's arrays. */
-	uint8_t    *values;
-	uint8_t    *nulls;			/* allocated when the first NULL is added */
-	uint32_t   *offsets;
-	VectorBuilder *children;
-};
-
 typedef struct Chunk
 {
 	LakeArena  *arena;
@@ -75,6 +49,7 @@ struct RowBuffer
 	LakeBuffer	chunks;			/* of Chunk *; all but the last are full */
 	Chunk	   *last;			/* NULL if there are no chunks */
 	uint64_t	count;
+	bool		in_row;			/* might there be an incomplete row? */
 	size_t		full_size;		/* bytes in all chunks but the last */
 	/* Result of row_buffer_batch() when it starts within a chunk. */
 	LakeVector *slices;
@@ -133,8 +108,8 @@ grown(const VectorBuilder *builder, const void *old, size_t old_size,
  * Double the builder's capacity. The old arrays are not freed, because a
  * statement may be scanning them while it inserts more rows.
  */
-static void
-grow(VectorBuilder *builder)
+void
+vector_builder_grow(VectorBuilder *builder)
 {
 	size_t		old = builder->capacity;
 	size_t		capacity = old == 0 ? builder->first_capacity : old * 2;
@@ -167,7 +142,7 @@ static inline uint32_t
 next_row(VectorBuilder *builder)
 {
 	if (builder->vector.count == builder->capacity)
-		grow(builder);
+		vector_builder_grow(builder);
 	return builder->vector.count++;
 }
 
@@ -191,37 +166,6 @@ vector_append_null(VectorBuilder *builder)
 		for (uint32_t i = 0; i < builder->vector.child_count; i++)
 			vector_append_null(&builder->children[i]);
 	}
-}
-
-/*
- * Define the append function for a fixed-width type. The null flag must be
- * cleared, as it may be uninitialized or left over from a removed row.
- */
-#define DEFINE_APPEND(suffix, type) \
-	void \
-	vector_append_##suffix(VectorBuilder *builder, type value) \
-	{ \
-		uint32_t	row = next_row(builder); \
- \
-		if (builder->nulls != NULL) \
-			builder->nulls[row] = 0; \
-		((type *) (void *) builder->values)[row] = value; \
-	}
-
-DEFINE_APPEND(i32, int32_t)
-DEFINE_APPEND(i64, int64_t)
-DEFINE_APPEND(i128, LakeInt128)
-DEFINE_APPEND(f32, float)
-DEFINE_APPEND(f64, double)
-
-void
-vector_append_bool(VectorBuilder *builder, bool value)
-{
-	uint32_t	row = next_row(builder);
-
-	if (builder->nulls != NULL)
-		builder->nulls[row] = 0;
-	builder->values[row] = value;
 }
 
 static uint8_t *
@@ -287,15 +231,6 @@ vector_append_bytes_uninit(VectorBuilder *builder, size_t size)
 	values[row].data = place == NULL ? (const uint8_t *) "" : place;
 	values[row].len = size;
 	return place;
-}
-
-void
-vector_append_bytes(VectorBuilder *builder, LakeBytes value)
-{
-	uint8_t    *place = vector_append_bytes_uninit(builder, value.len);
-
-	if (value.len > 0)
-		memcpy(place, value.data, value.len);
 }
 
 void
@@ -513,13 +448,14 @@ row_buffer_size(const RowBuffer *buffer)
 }
 
 VectorBuilder *
-row_buffer_column(RowBuffer *buffer, int column)
+row_buffer_columns(RowBuffer *buffer)
 {
 	Chunk	   *chunk = buffer->last;
 
 	if (chunk == NULL || chunk->row_count == BATCH_MAX_ROWS)
 		chunk = add_chunk(buffer);
-	return &chunk->columns[column];
+	buffer->in_row = true;
+	return chunk->columns;
 }
 
 void
@@ -537,10 +473,12 @@ row_buffer_end_row(RowBuffer *buffer)
 	}
 	chunk->row_count++;
 	buffer->count++;
+	buffer->in_row = false;
 }
 
-void
-row_buffer_cancel_row(RowBuffer *buffer)
+/* Remove the values that follow the last complete row. */
+static void
+trim_columns(RowBuffer *buffer)
 {
 	Chunk	   *chunk = buffer->last;
 
@@ -548,6 +486,13 @@ row_buffer_cancel_row(RowBuffer *buffer)
 		return;
 	for (int i = 0; i < buffer->schema->field_count; i++)
 		builder_truncate(&chunk->columns[i], chunk->row_count);
+}
+
+void
+row_buffer_cancel_row(RowBuffer *buffer)
+{
+	if (buffer->in_row)
+		trim_columns(buffer);
 }
 
 void
@@ -579,7 +524,7 @@ row_buffer_truncate(RowBuffer *buffer, uint64_t count)
 			buffer->full_size -= buffer->last->full_size;
 	}
 	buffer->count = count;
-	row_buffer_cancel_row(buffer);
+	trim_columns(buffer);
 }
 
 /* Set *out to a view of vector that starts at row first. */

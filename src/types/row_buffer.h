@@ -8,6 +8,7 @@
 #ifndef LAKE_ROW_BUFFER_H
 #define LAKE_ROW_BUFFER_H
 
+#include "base/short_copy.h"
 #include "types/type.h"
 #include "types/value.h"
 #include "types/vector.h"
@@ -20,6 +21,33 @@ typedef struct RowBuffer RowBuffer;
  * elements.
  */
 typedef struct VectorBuilder VectorBuilder;
+
+/* Allocator for the variable-length values of a chunk. */
+typedef struct ByteBlocks
+{
+	LakeArena  *arena;
+	const uint32_t *row_count;	/* points to the chunk's row count */
+	struct ByteBlock *newest;
+	uint8_t    *next;
+	size_t		left;
+	size_t		size;			/* size of the block being filled */
+} ByteBlocks;
+
+/* The fields are private, and declared here only so that appending can be inlined. */
+struct VectorBuilder
+{
+	LakeArena  *arena;			/* the chunk's arena */
+	ByteBlocks *blocks;
+	LakeVector	vector;			/* the values appended so far */
+	uint32_t	capacity;		/* number of values the arrays can hold */
+	uint32_t	first_capacity;
+	size_t		width;			/* bytes per value; 0 for nested types */
+	/* Writable pointers to the vector's arrays. */
+	uint8_t    *values;
+	uint8_t    *nulls;			/* allocated when the first NULL is added */
+	uint32_t   *offsets;
+	VectorBuilder *children;
+};
 
 /*
  * Create an empty buffer, in a child of arena, with one column per top-level
@@ -37,10 +65,17 @@ extern uint64_t row_buffer_count(const RowBuffer *buffer);
 extern size_t row_buffer_size(const RowBuffer *buffer);
 
 /*
- * Return the builder for a zero-based column of the next row. It is valid
+ * Return the array of builders for the columns of the next row. It is valid
  * until row_buffer_end_row().
  */
-extern VectorBuilder *row_buffer_column(RowBuffer *buffer, int column);
+extern VectorBuilder *row_buffer_columns(RowBuffer *buffer);
+
+/* Likewise for one zero-based column. */
+static inline VectorBuilder *
+row_buffer_column(RowBuffer *buffer, int column)
+{
+	return &row_buffer_columns(buffer)[column];
+}
 
 /*
  * Complete the current row. Throws INTERNAL unless exactly one value was
@@ -63,32 +98,93 @@ extern void row_buffer_truncate(RowBuffer *buffer, uint64_t count);
  */
 extern void vector_append_null(VectorBuilder *builder);
 
+/* Enlarge a full builder. This is the slow path of vector_builder_next(). */
+extern void vector_builder_grow(VectorBuilder *builder);
+
+/*
+ * Reserve a non-NULL value of width bytes, and return its address. The null flag
+ * may be uninitialized or left over from a removed row.
+ */
+static inline void *
+vector_builder_next(VectorBuilder *builder, size_t width)
+{
+	uint32_t	row = builder->vector.count;
+
+	if (__builtin_expect(row == builder->capacity, 0))
+		vector_builder_grow(builder);
+	builder->vector.count = row + 1;
+	if (builder->nulls != NULL)
+		builder->nulls[row] = 0;
+	/* A wide row has more arrays than the CPU's own prefetcher can follow. */
+	__builtin_prefetch((void *) ((uintptr_t) builder->values + row * width + 128), 1);
+	return builder->values + row * width;
+}
+
 /* Append a value to a vector of booleans. */
-extern void vector_append_bool(VectorBuilder *builder, bool value);
+static inline void
+vector_append_bool(VectorBuilder *builder, bool value)
+{
+	*(uint8_t *) vector_builder_next(builder, sizeof value) = value;
+}
 
 /* Append a value to a vector of 32-bit integers. */
-extern void vector_append_i32(VectorBuilder *builder, int32_t value);
+static inline void
+vector_append_i32(VectorBuilder *builder, int32_t value)
+{
+	*(int32_t *) vector_builder_next(builder, sizeof value) = value;
+}
 
 /* Append a value to a vector of 64-bit integers. */
-extern void vector_append_i64(VectorBuilder *builder, int64_t value);
+static inline void
+vector_append_i64(VectorBuilder *builder, int64_t value)
+{
+	*(int64_t *) vector_builder_next(builder, sizeof value) = value;
+}
 
 /* Append a value to a vector of 128-bit integers. */
-extern void vector_append_i128(VectorBuilder *builder, LakeInt128 value);
+static inline void
+vector_append_i128(VectorBuilder *builder, LakeInt128 value)
+{
+	*(LakeInt128 *) vector_builder_next(builder, sizeof value) = value;
+}
 
 /* Append a value to a vector of floats. */
-extern void vector_append_f32(VectorBuilder *builder, float value);
+static inline void
+vector_append_f32(VectorBuilder *builder, float value)
+{
+	*(float *) vector_builder_next(builder, sizeof value) = value;
+}
 
 /* Append a value to a vector of doubles. */
-extern void vector_append_f64(VectorBuilder *builder, double value);
-
-/* Append a copy of value to a vector of byte strings. */
-extern void vector_append_bytes(VectorBuilder *builder, LakeBytes value);
+static inline void
+vector_append_f64(VectorBuilder *builder, double value)
+{
+	*(double *) vector_builder_next(builder, sizeof value) = value;
+}
 
 /*
  * Append a value of size bytes and return its storage, which the caller must
  * fill immediately. Returns NULL if size is 0.
  */
 extern uint8_t *vector_append_bytes_uninit(VectorBuilder *builder, size_t size);
+
+/* Append a copy of value to a vector of byte strings. */
+static inline __attribute__((always_inline)) void
+vector_append_bytes(VectorBuilder *builder, LakeBytes value)
+{
+	ByteBlocks *blocks = builder->blocks;
+	uint8_t    *place = blocks->next;
+
+	if (__builtin_expect(value.len < blocks->left, 1))
+	{
+		*(LakeBytes *) vector_builder_next(builder, sizeof value) = (LakeBytes) {place, value.len};
+		blocks->next += value.len;
+		blocks->left -= value.len;
+	}
+	else
+		place = vector_append_bytes_uninit(builder, value.len);
+	short_copy(place, value.data, value.len);
+}
 
 /*
  * Append a non-NULL struct. The caller must then append one value to each

@@ -62,7 +62,7 @@ def size_of(server, name):
 
 
 def bench_insert(server, duck):
-    """Compares INSERT ...  SELECT from a heap table with DuckDB's COPY TO."""
+    """Compares INSERT and create_table_as from a heap table with DuckDB's COPY TO."""
     columns = columns_of_heap(server)
     for name in ("snappy", "zstd"):
         path = "%s/copy-%s.parquet" % (CACHE, name)
@@ -73,12 +73,18 @@ def bench_insert(server, duck):
             return server.run("INSERT INTO %s SELECT * FROM heap"
                               % tables[-1])[0]
 
+        def create_as():
+            tables.append("w%d" % next(numbers))
+            return server.run("SELECT lake.create_table_as('%s', 'hosted', 'TABLE heap',"
+                              " '{\"properties\": %s}')" % (tables[-1], codec(name)))[0]
+
         def theirs():
             return duck.run("COPY li TO '%s' (FORMAT parquet, COMPRESSION %s)"
                             % (path, name))[0]
 
-        a, b = medians(ours, theirs)
+        a, created, b = medians(ours, create_as, theirs)
         show("INSERT ... SELECT " + name, a, "DuckDB", b, "<= 1.0x")
+        show("create_table_as " + name, created, "DuckDB", b, "<= 1.0x")
         size, files, rows = size_of(server, tables[-1])
         if rows != server.run("SELECT count(*) FROM heap")[1][0][0]:
             sys.exit("rows are missing")

@@ -22,6 +22,9 @@
 #define MAX_SLOT_BITS	24
 #define MAX_STEPS		128
 
+/* Tables up to this size are kept sparse: a collision costs a mispredicted branch. */
+#define SPARSE_SLOTS	512
+
 #define MULTIPLIER	UINT64_C(0x9e3779b97f4a7c15)
 
 void
@@ -74,25 +77,55 @@ hash_wide(LakeInt128 value)
 	return hash_u64(low ^ fold_product(high ^ MULTIPLIER, MULTIPLIER));
 }
 
+/* Fibonacci hashing, under which a dense range of integers has few collisions. */
 static inline uint32_t
+hash_integer(uint64_t value)
+{
+	return (int64_t) value == (int32_t) value ? (uint32_t) (value * MULTIPLIER >> 32) : hash_u64(value);
+}
+
+#define MAX_SHORT_KEY	16
+
+/* Two words that, together with its length, identify a short string. */
+typedef struct ShortKey
+{
+	uint64_t	head;
+	uint64_t	tail;
+} ShortKey;
+
+/* Overlapping loads avoid most branches on the unpredictable length. */
+static inline ShortKey
+short_key(const uint8_t *data, size_t len)
+{
+	ShortKey	key = {0, 0};
+
+	if (len >= 4)
+	{
+		size_t		step = len / 8 * 4;
+		const uint8_t *last = data + len - 4;
+
+		key.head = (uint64_t) bits_load_u32le(data) << 32 | bits_load_u32le(data + step);
+		key.tail = (uint64_t) bits_load_u32le(last) << 32 | bits_load_u32le(last - step);
+	}
+	else if (len > 0)
+		key.tail = (uint64_t) data[0] << 16 | (uint64_t) data[len / 2] << 8 | data[len - 1];
+	return key;
+}
+
+static inline __attribute__((always_inline)) uint32_t
 hash_bytes(const uint8_t *data, size_t len)
 {
 	uint64_t	hash = len * MULTIPLIER;
-	uint64_t	tail = 0;
 
-	if (len >= 8)
+	if (len <= MAX_SHORT_KEY)
 	{
-		for (size_t i = 0; i + 8 < len; i += 8)
-			hash = fold_product(hash ^ bits_load_u64le(data + i), MULTIPLIER);
-		tail = bits_load_u64le(data + len - 8);
+		ShortKey	key = short_key(data, len);
+
+		return hash_u64(fold_product(hash ^ key.head, MULTIPLIER) ^ key.tail);
 	}
-	else if (len >= 4)
-		tail = (uint64_t) bits_load_u32le(data) << 32 |
-			bits_load_u32le(data + len - 4);
-	else if (len > 0)
-		tail = (uint64_t) data[0] << 16 | (uint64_t) data[len / 2] << 8 |
-			data[len - 1];
-	return hash_u64(hash ^ tail);
+	for (size_t i = 0; i + 8 < len; i += 8)
+		hash = fold_product(hash ^ bits_load_u64le(data + i), MULTIPLIER);
+	return hash_u64(hash ^ bits_load_u64le(data + len - 8));
 }
 
 /* Hash the tag of a four-byte value, which is just the value's bits. */
@@ -102,12 +135,12 @@ spread(uint32_t tag)
 	return (uint32_t) (tag * MULTIPLIER >> 32);
 }
 
-static inline uint32_t
-slot_of(const DictWriter *dict, uint32_t tag)
+static inline size_t
+slot_of(uint32_t tag, bool tag_is_value, size_t mask)
 {
-	uint32_t	hash = dict->kind == KIND_4 ? spread(tag) : tag;
+	uint64_t	hash = tag_is_value ? spread(tag) : tag;
 
-	return hash >> (32 - dict->slot_bits);
+	return hash * (mask + 1) >> 32;
 }
 
 /* ---- the hash table ---- */
@@ -129,7 +162,7 @@ grow(DictWriter *dict)
 
 		if (old[i] == 0)
 			continue;
-		at = slot_of(dict, (uint32_t) (old[i] >> 32));
+		at = slot_of((uint32_t) (old[i] >> 32), dict->kind == KIND_4, mask);
 		while (dict->slots[at] != 0)
 			at = (at + 1) & mask;
 		dict->slots[at] = old[i];
@@ -159,23 +192,17 @@ entry_bytes(const DictWriter *dict, uint32_t code, uint32_t *len)
 }
 
 /* Test for equality, avoiding a memcmp call for short strings. */
-static inline bool
+static inline __attribute__((always_inline)) bool
 are_equal(const uint8_t *a, const uint8_t *b, size_t len)
 {
-	if (len > 16)
+	ShortKey	x;
+	ShortKey	y;
+
+	if (len > MAX_SHORT_KEY)
 		return memcmp(a, b, len) == 0;
-	if (len >= 8)
-		return bits_load_u64le(a) == bits_load_u64le(b) &&
-			bits_load_u64le(a + len - 8) == bits_load_u64le(b + len - 8);
-	if (len >= 4)
-		return bits_load_u32le(a) == bits_load_u32le(b) &&
-			bits_load_u32le(a + len - 4) == bits_load_u32le(b + len - 4);
-	for (size_t i = 0; i < len; i++)
-	{
-		if (a[i] != b[i])
-			return false;
-	}
-	return true;
+	x = short_key(a, len);
+	y = short_key(b, len);
+	return x.head == y.head && x.tail == y.tail;
 }
 
 static inline bool
@@ -205,10 +232,11 @@ append_bytes(DictWriter *dict, LakeBytes bytes)
  * of a new entry in bytes, and APPEND stores it.
  */
 #define ADDER(name, type, REPEATS, TAG, IS, SIZE, APPEND) \
-static bool \
+static __attribute__((noinline)) bool \
 name(DictWriter *dict, const type *values, uint32_t count, uint32_t *codes) \
 { \
 	size_t		mask = ((size_t) 1 << dict->slot_bits) - 1; \
+	const uint64_t *slots = dict->slots; \
 	for (uint32_t i = 0; i < count; i++) \
 	{ \
 		const type	value = values[i]; \
@@ -221,26 +249,27 @@ name(DictWriter *dict, const type *values, uint32_t count, uint32_t *codes) \
 			continue; \
 		} \
 		tag = TAG; \
-		at = slot_of(dict, tag); \
+		at = slot_of(tag, sizeof value == 4, mask); \
 		for (;;) \
 		{ \
-			uint64_t	slot = dict->slots[at]; \
+			uint64_t	slot = slots[at]; \
 			uint32_t	code = (uint32_t) slot - 1; \
-			if (slot == 0) \
+			if (__builtin_expect(slot == 0, 0)) \
 			{ \
 				if (!has_room(dict, SIZE)) \
 					return false; \
 				APPEND; \
 				codes[i] = dict->count++; \
 				dict->slots[at] = (uint64_t) tag << 32 | dict->count; \
-				if ((size_t) dict->count * 2 > mask) \
+				if ((size_t) dict->count * (mask < SPARSE_SLOTS ? 8 : 2) > mask) \
 				{ \
 					grow(dict); \
+					slots = dict->slots; \
 					mask = mask * 2 + 1; \
 				} \
 				break; \
 			} \
-			if ((uint32_t) (slot >> 32) == tag && IS) \
+			if (__builtin_expect((uint32_t) (slot >> 32) == tag && IS, 1)) \
 			{ \
 				codes[i] = code; \
 				break; \
@@ -261,10 +290,10 @@ name(DictWriter *dict, const type *values, uint32_t count, uint32_t *codes) \
 ADDER(add_u32, Bits32, false, value, true, sizeof value, APPEND_VALUE)
 ADDER(add_u32_runs, Bits32, i > 0 && value == values[i - 1],
 	  value, true, sizeof value, APPEND_VALUE)
-ADDER(add_u64, Bits64, false, hash_u64(value), ENTRY_IS(Bits64),
+ADDER(add_u64, Bits64, false, hash_integer(value), ENTRY_IS(Bits64),
 	  sizeof value, APPEND_VALUE)
 ADDER(add_u64_runs, Bits64, i > 0 && value == values[i - 1],
-	  hash_u64(value), ENTRY_IS(Bits64), sizeof value, APPEND_VALUE)
+	  hash_integer(value), ENTRY_IS(Bits64), sizeof value, APPEND_VALUE)
 ADDER(add_wide, LakeInt128, false, hash_wide(value), ENTRY_IS(LakeInt128),
 	  sizeof value, APPEND_VALUE)
 ADDER(add_bytes, LakeBytes, false, hash_bytes(value.data, value.len),

@@ -220,11 +220,25 @@ find_distinct(LeafWriter *leaf, LakeBuffer *values)
 	numbers->len = 0;
 	buffer_reserve(numbers, (count + 1) * sizeof *list);
 	list = (uint32_t *) (void *) numbers->data;
-	for (size_t i = 0; i < count; i++)
+	if (leaf->dict.count <= count)
 	{
-		list[distinct] = codes[i];
-		distinct += marks[codes[i]] == 0;
-		marks[codes[i]] = 1;
+		/* Setting the marks without reading them is much faster. */
+		for (size_t i = 0; i < count; i++)
+			marks[codes[i]] = 1;
+		for (uint32_t code = 0; code < leaf->dict.count; code++)
+		{
+			list[distinct] = code;
+			distinct += marks[code];
+		}
+	}
+	else
+	{
+		for (size_t i = 0; i < count; i++)
+		{
+			list[distinct] = codes[i];
+			distinct += marks[codes[i]] == 0;
+			marks[codes[i]] = 1;
+		}
 	}
 	for (size_t i = 0; i < distinct; i++)
 		marks[list[i]] = 0;

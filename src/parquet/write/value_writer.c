@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/decimal.h"
+#include "base/short_copy.h"
 #include "parquet/format/column_values.h"
 #include "parquet/format/parquet.h"
 #include "parquet/write/value_writer.h"
@@ -132,29 +133,6 @@ values_gather(const LakeVector *vector, const uint32_t *rows, uint32_t first,
 
 /* ---- buffering values ---- */
 
-/* Copy len bytes, avoiding a function call for short strings. */
-static inline void
-copy_short(uint8_t *to, const uint8_t *from, size_t len)
-{
-	if (len > 16)
-		memcpy(to, from, len);
-	else if (len >= 8)
-	{
-		uint64_t	head;
-		uint64_t	tail;
-
-		memcpy(&head, from, 8);
-		memcpy(&tail, from + len - 8, 8);
-		memcpy(to, &head, 8);
-		memcpy(to + len - 8, &tail, 8);
-	}
-	else
-	{
-		for (size_t i = 0; i < len; i++)
-			to[i] = from[i];
-	}
-}
-
 static void
 append_bytes(const ParquetField *field, const LakeBytes *values,
 			 uint32_t count, LakeBuffer *out)
@@ -176,7 +154,7 @@ append_bytes(const ParquetField *field, const LakeBytes *values,
 		uint32_t	len = (uint32_t) values[i].len;
 
 		memcpy(to, &len, sizeof len);
-		copy_short(to + 4, values[i].data, len);
+		short_copy(to + 4, values[i].data, len);
 		to += 4 + (size_t) len;
 	}
 	out->len += size;
@@ -193,7 +171,7 @@ append_fixed(const ParquetField *field, const LakeBytes *values,
 	to = out->data + out->len;
 	for (uint32_t i = 0; i < count; i++)
 	{
-		copy_short(to, values[i].data, width);
+		short_copy(to, values[i].data, width);
 		to += width;
 	}
 	out->len += count * width;

@@ -32,6 +32,17 @@
 #define DAYS_1970_TO_2000	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
 #define USECS_1970_TO_2000	(DAYS_1970_TO_2000 * USECS_PER_DAY)
 
+/* Like PG_DETOAST_DATUM_PACKED, but without a call in the usual case. */
+static inline struct varlena *
+detoast_packed(Datum datum)
+{
+	struct varlena *value = (struct varlena *) DatumGetPointer(datum);
+
+	if (unlikely(VARATT_IS_COMPRESSED(value) || VARATT_IS_EXTERNAL(value)))
+		return pg_detoast_datum_packed(value);
+	return value;
+}
+
 /* ---- errors ---- */
 
 /* Format a lake type for a message. */
@@ -85,7 +96,7 @@ write_int_from_int2(const DatumWriter *writer, Datum datum,
 	vector_append_i32(out, DatumGetInt16(datum));
 }
 
-static void
+static inline void
 write_int(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
 	vector_append_i32(out, DatumGetInt32(datum));
@@ -105,7 +116,7 @@ write_long_from_int4(const DatumWriter *writer, Datum datum,
 	vector_append_i64(out, DatumGetInt32(datum));
 }
 
-static void
+static inline void
 write_long(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
 	vector_append_i64(out, DatumGetInt64(datum));
@@ -213,7 +224,7 @@ writer_put_numeric(const char *name, const LakeType *type, Numeric numeric,
 	writer_put_integer(name, type, (int64) value, out);
 }
 
-static void
+static pg_noinline void
 write_numeric(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
 	writer_put_numeric(writer->name, writer->type, DatumGetNumeric(datum),
@@ -221,11 +232,11 @@ write_numeric(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 }
 
 /* Fast path for decimals with a precision of at most 18. */
-static void
+static inline void
 write_short_decimal(const DatumWriter *writer, Datum datum,
 					VectorBuilder *out)
 {
-	struct varlena *value = PG_DETOAST_DATUM_PACKED(datum);
+	struct varlena *value = detoast_packed(datum);
 	int64		scaled;
 
 	if (likely(numeric_to_scaled64(value, writer->type->scale, &scaled)) &&
@@ -237,7 +248,7 @@ write_short_decimal(const DatumWriter *writer, Datum datum,
 
 /* ---- dates and times ---- */
 
-static void
+static inline void
 write_date(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
 	DateADT		date = DatumGetDateADT(datum);
@@ -285,7 +296,7 @@ unix_usecs(const DatumWriter *writer, Timestamp timestamp)
 	return usecs;
 }
 
-static void
+static inline void
 write_timestamp(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
 	vector_append_i64(out, unix_usecs(writer, DatumGetTimestamp(datum)));
@@ -326,10 +337,10 @@ write_text(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 }
 
 /* Fast path for text that needs no encoding conversion. */
-static void
+static inline void
 write_utf8(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
-	text	   *value = DatumGetTextPP(datum);
+	text	   *value = detoast_packed(datum);
 	LakeBytes	bytes = {
 		(const uint8 *) VARDATA_ANY(value),
 		VARSIZE_ANY_EXHDR(value)
@@ -399,6 +410,38 @@ write_bytes(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	};
 
 	writer_put_bytes(writer->name, writer->type, bytes, out);
+}
+
+/* ---- whole rows ---- */
+
+/* The most common writers are inlined, since an indirect call costs more than they do. */
+__attribute__((flatten)) void
+datum_writer_put_row(const ColumnWriter *columns, int count, const Datum *values,
+					 const bool *nulls, VectorBuilder *builders)
+{
+	for (const ColumnWriter *column = columns; column < columns + count; column++)
+	{
+		const DatumWriter *writer = column->writer;
+		VectorBuilder *out = &builders[column->field];
+		Datum		datum = values[column->attribute];
+
+		if (unlikely(nulls[column->attribute]))
+			datum_writer_put(writer, datum, true, out);
+		else if (writer->write == write_utf8)
+			write_utf8(writer, datum, out);
+		else if (writer->write == write_long)
+			write_long(writer, datum, out);
+		else if (writer->write == write_short_decimal)
+			write_short_decimal(writer, datum, out);
+		else if (writer->write == write_int)
+			write_int(writer, datum, out);
+		else if (writer->write == write_date)
+			write_date(writer, datum, out);
+		else if (writer->write == write_timestamp)
+			write_timestamp(writer, datum, out);
+		else
+			writer->write(writer, datum, out);
+	}
 }
 
 /* ---- choosing a writer ---- */

@@ -42,4 +42,16 @@ extern void writer_put_text(const char *data, int len, VectorBuilder *out);
 extern void writer_put_bytes(const char *name, const LakeType *type,
 							 LakeBytes bytes, VectorBuilder *out);
 
+/* Connects an attribute of a tuple to a column of a row buffer; both are zero-based. */
+typedef struct ColumnWriter
+{
+	const DatumWriter *writer;
+	int			attribute;
+	int			field;
+} ColumnWriter;
+
+/* Equivalent to datum_writer_put() for each of count columns, but faster. */
+extern void datum_writer_put_row(const ColumnWriter *columns, int count, const Datum *values,
+								 const bool *nulls, VectorBuilder *builders);
+
 #endif							/* LAKE_FROM_DATUM_SCALAR_H */

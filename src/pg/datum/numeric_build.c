@@ -36,7 +36,6 @@
 #define MAX_GROUPS			12
 
 #define POWER_1E16			UINT64CONST(10000000000000000)
-#define POWER_1E14			UINT64CONST(100000000000000)
 
 /* base-10000 digits, least significant first */
 typedef struct Groups
@@ -296,17 +295,20 @@ numeric_to_scaled(Numeric numeric, int scale, LakeInt128 *value)
 	return has_remainder ? VALUE_BETWEEN : VALUE_EXACT;
 }
 
-/* Append the leading part of a digit, digit / cut; false if inexact. */
-static inline bool
-push_last_digit64(uint64 *value, int digit, int cut)
+/* Drop the last 1 to 3 decimal places of a digit.  Constant divisors are faster. */
+static inline uint32
+drop_places(uint32 digit, int places)
 {
-	*value = *value * (uint64) (10000 / cut) + (uint64) (digit / cut);
-	return digit % cut == 0;
+	return places == 2 ? digit / 100 : places == 1 ? digit / 10 : digit / 1000;
 }
 
 bool
 numeric_to_scaled64(const struct varlena *numeric, int scale, int64 *value)
 {
+	static const uint64 factors[] = {
+		1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9,
+		1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18
+	};
 	NumericParts parts;
 	uint16		header;
 	uint64		magnitude = 0;
@@ -317,24 +319,22 @@ numeric_to_scaled64(const struct varlena *numeric, int scale, int64 *value)
 	exponent = 4 * parts.weight + scale;
 	for (int i = 0; i < parts.count; i++, exponent -= 4)
 	{
-		int16		digit;
+		uint16		digit;
 
 		memcpy(&digit, parts.digits + i, sizeof digit);
-		if (unlikely(magnitude >= POWER_1E14 || exponent <= -4))
-			return false;
-		if (exponent >= 0)
-			magnitude = magnitude * 10000 + (uint64) digit;
-		else if (!push_last_digit64(&magnitude, digit, power10[-exponent]))
-			return false;
-	}
-	/* Pad with zeros down to the units place. */
-	if (parts.count > 0)
-		for (exponent += 4; exponent > 0; exponent -= Min(exponent, 4))
+		if (exponent < 0)
 		{
-			if (magnitude >= POWER_1E14)
+			uint32		kept = drop_places(digit, -exponent);
+
+			if (unlikely(exponent <= -4 || kept * factors[-exponent] != digit))
 				return false;
-			magnitude *= (uint64) power10[Min(exponent, 4)];
+			magnitude += kept;
 		}
+		else if (unlikely(exponent > 14) && (exponent > 18 || digit >= factors[18 - exponent]))
+			return false;
+		else
+			magnitude += digit * factors[exponent];
+	}
 	*value = parts.negative ? -(int64) magnitude : (int64) magnitude;
 	return true;
 }

@@ -345,7 +345,35 @@ task_reader_filters_and_deletes(LakeArena *arena)
 	CHECK_INT(rows, 2000);
 }
 
+/* Each class of lengths is copied differently. */
+static void
+strings_of_every_length_are_copied(LakeArena *arena)
+{
+	LakeType	type = {.kind = LAKE_BINARY};
+	LakeField	field = {.id = 1, .name = "b", .type = &type};
+	LakeSchema	one_column = {.field_count = 1, .fields = &field};
+	RowBuffer  *buffer = row_buffer_create(arena, &one_column);
+	const LakeVector *const *vectors;
+	uint8_t		source[200];
+
+	for (size_t i = 0; i < sizeof source; i++)
+		source[i] = (uint8_t) (i + 1);
+	for (size_t len = 0; len < 100; len++)
+	{
+		vector_append_bytes(row_buffer_column(buffer, 0), (LakeBytes) {source + len, len});
+		row_buffer_end_row(buffer);
+	}
+	CHECK_INT(row_buffer_batch(buffer, 0, &vectors), 100);
+	for (uint32_t len = 0; len < 100; len++)
+	{
+		const LakeBytes *value = vector_value(vectors[0], len);
+
+		CHECK(value->len == len && memcmp(value->data, source + len, len) == 0);
+	}
+}
+
 static const UnitTest tests[] = {
+	UNIT(strings_of_every_length_are_copied),
 	UNIT(remaining_rows_survive_truncation),
 	UNIT(canceled_row_leaves_nothing),
 	UNIT(incomplete_row_is_rejected),

@@ -380,12 +380,35 @@ modify_merge_state(const ResultRelInfo *result)
 
 /* ---- per-row callbacks ---- */
 
+/*
+ * If the source is a heap scan, fetches tuples that it will soon return into the
+ * CPU cache.  They normally precede the current tuple in its page.  Prefetching
+ * any other address is harmless.
+ */
+static pg_attribute_always_inline void
+prefetch_source(const TupleTableSlot *source)
+{
+	const int	line_size = 64;
+	uintptr_t	ahead;
+	HeapTuple	tuple;
+
+	if (source == NULL || !TTS_IS_BUFFERTUPLE(source))
+		return;
+	tuple = ((const BufferHeapTupleTableSlot *) source)->base.tuple;
+	if (tuple == NULL)
+		return;
+	ahead = (uintptr_t) tuple->t_data - 3 * tuple->t_len;
+	for (int i = 0; i < 4; i++)
+		__builtin_prefetch((void *) (ahead + i * line_size));
+}
+
 TupleTableSlot *
 lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
 {
 	LakeModify *modify = result->ri_FdwState;
 
+	prefetch_source(plan_slot);
 	row_check_insert(modify->insert_state, result, slot);
 	row_writer_append(modify->inserter->writer, pending_next_row(modify->table),
 					  slot);

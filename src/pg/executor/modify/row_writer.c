@@ -3,8 +3,7 @@
  *
  * Each field of the lake schema takes its value from a column of the foreign
  * table or, if there is none, from its write default or NULL.  The mapping is
- * resolved when the writer is created, so that appending a row takes only one
- * call per field.
+ * resolved when the writer is created.
  */
 #include "postgres.h"
 
@@ -17,6 +16,7 @@
 
 #include "pg/datum/datum_writer.h"
 #include "pg/datum/from_datum.h"
+#include "pg/datum/from_datum_scalar.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"
@@ -45,6 +45,8 @@ struct RowWriter
 	MemoryContext row_context;	/* reset for each row */
 	int			field_count;
 	RowField   *fields;			/* one per field of the schema */
+	int			column_count;
+	ColumnWriter *columns;		/* the fields that have an attribute */
 	int			reserved_count;
 	ReservedAttribute *reserved;
 };
@@ -163,6 +165,7 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 	writer->field_count = schema->field_count;
 	writer->fields = palloc0(sizeof *writer->fields *
 							 (schema->field_count + 1));
+	writer->columns = palloc(sizeof *writer->columns * schema->field_count);
 	writer->reserved = palloc0(sizeof *writer->reserved *
 							   (relation->column_count + 1));
 	for (int i = 0; i < schema->field_count; i++)
@@ -179,6 +182,9 @@ row_writer_create(MemoryContext context, const LakeRelation *relation,
 	{
 		if (writer->fields[i].attribute < 0)
 			set_default(&writer->fields[i], &schema->fields[i]);
+		else
+			writer->columns[writer->column_count++] =
+				(ColumnWriter) {writer->fields[i].datum, writer->fields[i].attribute, i};
 	}
 	MemoryContextSwitchTo(caller);
 	return writer;
@@ -211,27 +217,24 @@ void
 row_writer_append(RowWriter *writer, RowBuffer *rows, TupleTableSlot *slot)
 {
 	MemoryContext caller;
-	const Datum *values;
-	const bool *nulls;
+	VectorBuilder *out;
 
 	slot_getallattrs(slot);
-	values = slot->tts_values;
-	nulls = slot->tts_isnull;
 	MemoryContextReset(writer->row_context);
 	caller = MemoryContextSwitchTo(writer->row_context);
 	if (unlikely(writer->reserved_count > 0))
 		check_reserved(writer, slot);
 	row_buffer_cancel_row(rows);
-	for (int i = 0; i < writer->field_count; i++)
+	out = row_buffer_columns(rows);
+	datum_writer_put_row(writer->columns, writer->column_count, slot->tts_values,
+						 slot->tts_isnull, out);
+	if (writer->column_count < writer->field_count)
 	{
-		const RowField *field = &writer->fields[i];
-		VectorBuilder *out = row_buffer_column(rows, i);
-
-		if (likely(field->attribute >= 0))
-			datum_writer_put(field->datum, values[field->attribute],
-							 nulls[field->attribute], out);
-		else
-			append_default(field, out);
+		for (int i = 0; i < writer->field_count; i++)
+		{
+			if (writer->fields[i].attribute < 0)
+				append_default(&writer->fields[i], &out[i]);
+		}
 	}
 	row_buffer_end_row(rows);
 	MemoryContextSwitchTo(caller);
