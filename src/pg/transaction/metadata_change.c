@@ -69,7 +69,8 @@ add_change(const LakeRelation *relation, const HistoryChange *history,
 
 /*
  * Warns if the new schema lacks a column of an earlier partition spec.  Spark
- * permits that too, but then cannot rewrite the manifests of that spec.
+ * permits that too, but then cannot write manifests of that spec, or any
+ * position deletes.
  */
 static void
 warn_of_partition_source(const LakeTable *table, const LakeSchema *schema)
@@ -86,8 +87,8 @@ warn_of_partition_source(const LakeTable *table, const LakeSchema *schema)
 			ereport(WARNING,
 					errmsg("lake column \"%s\" was used by an earlier partition spec",
 						   name_from_lake(field->name)),
-					errdetail("Spark may fail to write to the table while it has files of that spec."),
-					errhint("Call lake.rewrite_data_files() to replace them."));
+					errdetail("Spark may fail to write to the table until that spec is removed."),
+					errhint("Call lake.rewrite_data_files(), and after a later write, Spark's expire_snapshots with clean_expired_metadata."));
 			return;
 		}
 	}
