@@ -52,6 +52,8 @@ class Spark:
         catalog = "spark.sql.catalog.lake"
         options = {
             "spark.jars": jars,
+            "spark.driver.extraJavaOptions":
+                "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
             "spark.ui.enabled": "false",
             "spark.sql.session.timeZone": "UTC",
             "spark.sql.shuffle.partitions": "1",
@@ -77,9 +79,15 @@ class Spark:
             builder = builder.config(key, value)
         self.session = builder.getOrCreate()
         self.session.sparkContext.setLogLevel("ERROR")
+        self.jvm = self.session.sparkContext._jvm
 
     def run(self, statement):
         self.session.sql(statement)
+
+    def table(self, name):
+        """Loads and returns the Java Table object."""
+        return self.jvm.org.apache.iceberg.spark.Spark3Util.loadIcebergTable(
+            self.session._jsparkSession, name)
 
     def vectorized(self, on):
         self.session.conf.set("spark.sql.iceberg.vectorization.enabled",

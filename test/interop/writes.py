@@ -11,13 +11,16 @@ import sys
 import engines
 import rows
 import written_deletes
+import written_evolution
 import written_files
 import written_history
 import written_metrics
 import written_partitions
 import written_random
+import written_rewrites
 import written_together
 import written_types
+import written_variants
 from written import Lake
 
 WAREHOUSE, JAR, JDBC, rows.PSQL = sys.argv[1:5]
@@ -31,6 +34,9 @@ SUBJECTS = {
     "random": written_random.compare_random,
     "history": written_history.compare_history,
     "files": written_files.compare_files,
+    "rewrites": written_rewrites.compare_rewrites,
+    "evolution": written_evolution.compare_evolution,
+    "variants": written_variants.compare_variants,
     "together": written_together.compare_together,
 }
 

@@ -35,18 +35,17 @@ class Lake:
 class Table:
     """Maps an existing lake table, and creates a matching heap table."""
 
-    def __init__(self, lake, space, name, for_spark=True):
+    def __init__(self, lake, space, name, for_spark=True, is_mapped=False):
         self.lake, self.space, self.name = lake, space, name
         self.ident = "%s.%s" % (space, name)
         self.local = "%s.%s" % (quoted(space), quoted(name))
         self.heap = "%s.%s" % (quoted(space + "_heap"), quoted(name))
         self.spark_name = "lake.%s.`%s`" % (space, name)
         self.for_spark = for_spark
-        run("""
-            IMPORT FOREIGN SCHEMA %s LIMIT TO (%s) FROM SERVER lake INTO %s;
-            CREATE TABLE %s (LIKE %s);"""
-            % (quoted(space), quoted(name), quoted(space), self.heap,
-               self.local))
+        if not is_mapped:
+            run("IMPORT FOREIGN SCHEMA %s LIMIT TO (%s) FROM SERVER lake INTO %s"
+                % (quoted(space), quoted(name), quoted(space)))
+        run("CREATE TABLE %s (LIKE %s)" % (self.heap, self.local))
 
     def both(self, statement):
         """Runs a statement on both tables; %s is replaced with the table name.
@@ -60,6 +59,27 @@ class Table:
 
     def pyiceberg(self):
         return self.lake.catalog.load_table(self.ident)
+
+    def maintain_with_spark(self):
+        """Has Spark change rows, compact the table and expire its history."""
+        changes = ["INSERT INTO %s SELECT * FROM %s WHERE id % 5 = 1",
+                   "DELETE FROM %s WHERE id % 7 = 2"]
+        for statement in changes:
+            run(statement.replace("%s", self.heap))
+        try:
+            for statement in changes + [
+                    "CALL system.rewrite_data_files(table => '%s',"
+                    " options => map('rewrite-all', 'true'))",
+                    "CALL system.expire_snapshots('%s', TIMESTAMP '2999-01-01')"]:
+                self.lake.spark.run(statement.replace("%s", self.spark_name))
+        except Exception as error:
+            check("%s: Spark runs %s" % (self.ident, statement), False, error)
+        else:
+            check(self.ident + ": one snapshot remains", len(snapshots(self)) == 1)
+
+    def hand_over_to_spark(self):
+        self.maintain_with_spark()
+        self.compare("after Spark's changes")
 
     # ---- reading the table in each engine ----
 
@@ -136,6 +156,13 @@ class Table:
         except Exception as error:
             rows, err = None, error
         same("%s %s by DuckDB" % (self.ident, name), rows, expected, err)
+
+
+def create_table(lake, space, name, columns, options):
+    """Creates a table through lakefdw, which gives it our default properties."""
+    run(f"""CREATE FOREIGN TABLE {space}.{name} ({columns}) SERVER lake OPTIONS
+            (namespace '{space}', table '{name}', create_if_missing 'true', {options})""")
+    return Table(lake, space, name, is_mapped=True)
 
 
 def snapshots(table):

@@ -1,0 +1,102 @@
+"""Checks what other engines read after ALTER, and that Spark can take over."""
+
+from engines import run
+from rows import our_rows, same
+from written import create_table
+
+# Each step runs in one transaction, on the lake table and on its heap twin.
+SCHEMA_STEPS = [
+    """INSERT INTO %s SELECT g, nullif(g, 2), 's' || g % 2, g / 4.0, g FROM generate_series(1, 9) g;
+       ALTER TABLE %s DROP s, ADD s text, ALTER id TYPE bigint, ALTER n TYPE numeric(20,2), ALTER r TYPE float8;
+       INSERT INTO %s (id, v, s) VALUES (5000000000, 4, 'new'); ALTER TABLE %s RENAME v TO w""",
+    "ALTER TABLE %s ADD b numeric(5,2) DEFAULT 1.5",
+    """ALTER TABLE %s ADD a text NOT NULL DEFAULT 'é', ADD c real DEFAULT 2,
+           ADD d date DEFAULT '2020-01-02', ADD e timestamptz DEFAULT '2020-01-02 03:04+05',
+           ADD f bool DEFAULT false, ADD h timestamp DEFAULT '1960-01-01',
+           ADD i uuid DEFAULT 'f79c3e09-677c-4bbd-a479-3f349cb785e7'""",
+    """ALTER TABLE %s ALTER b TYPE numeric(20,2), ALTER c TYPE float8, ALTER a SET DEFAULT 'x';
+       INSERT INTO %s VALUES (10, 1); DELETE FROM %s WHERE id = 3""",
+    "UPDATE %s SET w = 0 WHERE w IS NULL; ALTER TABLE %s ALTER w SET NOT NULL",
+    r"""ALTER TABLE %s ALTER w DROP NOT NULL, ADD l int[] DEFAULT '{1}', ADD y bytea DEFAULT '\x00ff';
+        INSERT INTO %s VALUES (11); ALTER TABLE %s ADD z int DEFAULT 7""",
+]
+# These run on the lake table only.
+LAYOUT_STEPS = [
+    "SELECT lake.add_partition_field('%s', 'bucket(2, id)'), lake.set_sort_order('%s', 'v DESC')",
+    "SELECT lake.drop_partition_field('%s', 'grp'), lake.set_sort_order('%s', 'id')",
+]
+STRING_TYPES = {"jsonb": '{"a": [1, null]}', "json": '{"b":  1}', "numeric": "1.500", "inet": "10.0.0.0/8",
+                "int4range": "[1,5)", "tsvector": "'a':1", "evolved.mood": "ok", "interval": "P1DT2H"}
+
+
+def evolve_schema(lake, version):
+    table = create_table(lake, "evolved", f"schema_v{version}", "id int, v int, s text, n numeric(5,2), r real",
+                         f"format_version '{version}', partition_by 'truncate(5, id)'")
+    for number, step in enumerate(SCHEMA_STEPS):
+        table.both(f"BEGIN; {step}; COMMIT")
+        table.compare(f"after step {number}")
+    table.hand_over_to_spark()
+
+
+def evolve_layout(lake, version):
+    table = create_table(lake, "evolved", f"layout_v{version}", "id int, grp text, v int",
+                         f"format_version '{version}', partition_by 'grp'")
+    insert = "INSERT INTO %s SELECT g, 'g' || g % 2, -g FROM generate_series(1, 9) g"
+    table.both(insert)
+    for step in LAYOUT_STEPS:
+        run(step.replace("%s", table.local))
+        table.both(insert + "; DELETE FROM %s WHERE id = 4")
+        table.compare("after " + step)
+    table.both("ALTER TABLE %s DROP v")
+    table.compare("without a former sort column")
+    # In format version 1, a dropped partition field remains in the spec.
+    if version > 1:
+        table.both("ALTER TABLE %s DROP grp")
+        table.compare("without a former partition column")
+    run(f"ALTER TABLE {table.local} OPTIONS (format_version '{version + 1}')")
+    table.both("DELETE FROM %s WHERE id = 5")
+    table.compare("after an upgrade")
+    if version > 1:
+        # Spark cannot write until the specs that use the dropped column are gone.
+        run(f"SELECT lake.rewrite_data_files('{table.local}')")
+        table.both("INSERT INTO %s VALUES (10)")
+        lake.spark.run(f"CALL system.expire_snapshots(table => '{table.ident}',"
+                       " older_than => TIMESTAMP '2999-01-01', clean_expired_metadata => true)")
+    table.hand_over_to_spark()
+
+
+def evolve_struct(lake):
+    run("CREATE TYPE evolved.pair AS (x int, y int)")
+    table = create_table(lake, "evolved", "nested", "id int, p evolved.pair, m int[][]", "format_version '2'")
+    table.both("INSERT INTO %s VALUES (1, (1, 2), '{{1,2},{3,NULL}}'), (2, NULL, NULL)")
+    run("""ALTER TYPE evolved.pair DROP ATTRIBUTE x, ADD ATTRIBUTE x text;
+           ALTER TYPE evolved.pair RENAME ATTRIBUTE y TO z""")
+    table.both("INSERT INTO %s VALUES (3, (4, 'new'))")
+    table.compare("after ALTER TYPE")
+    table.hand_over_to_spark()
+
+
+def add_string_types(lake):
+    """Other engines see the text of each value."""
+    run("CREATE TYPE evolved.mood AS ENUM ('ok')")
+    table = create_table(lake, "evolved", "strings", "id int", "format_version '3'")
+    table.both("INSERT INTO %s VALUES (1)")
+    table.both("ALTER TABLE %s " + ", ".join(f"ADD c{i} {kind} DEFAULT $${text}$$"
+                                             for i, (kind, text) in enumerate(STRING_TYPES.items())))
+    table.both("INSERT INTO %s VALUES (2)")
+    expected = [row | {f"c{i}": text for i, text in enumerate(STRING_TYPES.values())} for row in table.expected()]
+    for engine, (rows, err) in ("Spark", table.by_spark()), ("PyIceberg", table.by_pyiceberg()):
+        same(f"{table.ident} by {engine}", rows, expected, err)
+    table.maintain_with_spark()
+    rows, err = our_rows(table.local)
+    same(table.ident + " after Spark's changes", rows, table.expected(), err)
+
+
+def compare_evolution(lake, _seed):
+    lake.namespace("evolved")
+    for version in 2, 1:
+        evolve_layout(lake, version)
+    for version in 3, 2:
+        evolve_schema(lake, version)
+    evolve_struct(lake)
+    add_string_types(lake)
