@@ -88,7 +88,7 @@ warn_of_partition_source(const LakeTable *table, const LakeSchema *schema)
 					errmsg("lake column \"%s\" was used by an earlier partition spec",
 						   name_from_lake(field->name)),
 					errdetail("Spark may fail to write to the table until that spec is removed."),
-					errhint("Call lake.rewrite_data_files(), and after a later write, Spark's expire_snapshots with clean_expired_metadata."));
+					errhint("Rewrite its files and expire its snapshots here, then call Spark's expire_snapshots with clean_expired_metadata."));
 			return;
 		}
 	}
