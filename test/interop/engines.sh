@@ -13,6 +13,7 @@ DUCKDB_VERSION=2.0.1
 SPARK_ICEBERG_ARTIFACT=iceberg-spark-runtime-3.5_2.12
 PSYCOPG2_VERSION=2.9.13
 JDBC_VERSION=42.7.14
+COMMONS_LANG_VERSION=3.17.0
 
 # Debian packages that the engines need.
 engine_packages=
@@ -55,3 +56,6 @@ POSTGRESQL_JAR=$ENGINES_DIR/postgresql-$JDBC_VERSION.jar
 fetch_jar org.postgresql postgresql "$JDBC_VERSION"
 ICEBERG_AWS_JAR=$ENGINES_DIR/iceberg-aws-bundle-$ICEBERG_VERSION.jar
 fetch_jar org.apache.iceberg iceberg-aws-bundle "$ICEBERG_VERSION"
+# Iceberg's variant reader needs a newer version than Spark 3.5 includes.
+export COMMONS_LANG_JAR=$ENGINES_DIR/commons-lang3-$COMMONS_LANG_VERSION.jar
+fetch_jar org.apache.commons commons-lang3 "$COMMONS_LANG_VERSION"

@@ -60,8 +60,8 @@ def evolve_layout(lake, version):
         # Spark cannot write until the specs that use the dropped column are gone.
         run(f"SELECT lake.rewrite_data_files('{table.local}')")
         table.both("INSERT INTO %s VALUES (10)")
-        lake.spark.run(f"CALL system.expire_snapshots(table => '{table.ident}',"
-                       " older_than => TIMESTAMP '2999-01-01', clean_expired_metadata => true)")
+        run(f"SELECT lake.expire_snapshots('{table.local}', older_than => now())")
+        lake.spark.run(f"CALL system.expire_snapshots(table => '{table.ident}', clean_expired_metadata => true)")
     table.hand_over_to_spark()
 
 

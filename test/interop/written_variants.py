@@ -12,10 +12,17 @@ DOCUMENTS = [None, True, 0, -129, 70000, 2 ** 40, 10 ** 30, 1.25, "", "é" * 100
              {"b": [1, None, {"a": False}], "a": "x", "é": -0.001}, {f"key{i}": i for i in range(300)}]
 
 
+def elements(iterable):
+    """py4j's own iteration would treat an exception as the end."""
+    iterator = iterable.iterator()
+    while iterator.hasNext():
+        yield iterator.next()
+
+
 def decode(value):
     kind = value.type().name()
     if kind == "OBJECT":
-        return {name: decode(value.get(name)) for name in value.fieldNames().iterator()}
+        return {name: decode(value.get(name)) for name in elements(value.fieldNames())}
     if kind == "ARRAY":
         return [decode(value.get(i)) for i in range(value.numElements())]
     return value.get()
@@ -25,7 +32,7 @@ def compare(table, name):
     spark = table.lake.spark
     records = spark.jvm.org.apache.iceberg.data.IcebergGenerics.read(spark.table(table.spark_name)).build()
     rows = [canonical({"id": record.get(0), "v": record.get(1) and decode(record.get(1).value())})
-            for record in records.iterator()]
+            for record in elements(records)]
     same(f"{table.ident} {name} by Java", rows, table.expected())
 
 
