@@ -2,7 +2,8 @@
  * Determining the outcome of a commit whose response was lost.
  *
  * Later commits can undo its effects, for example by expiring its snapshot.
- * So it has failed only if none of the versions since its base shows them.
+ * So it has failed only if none of the versions since its base shows them, or
+ * if another commit has provably taken its place.
  */
 #include <string.h>
 
@@ -44,6 +45,8 @@ commit_outcome_find(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 	match = format->match_evidence(arena, head, evidence);
 	if (match == EVIDENCE_APPLIED)
 		return OUTCOME_COMMITTED;
+	if (match == EVIDENCE_REFUTED)
+		return OUTCOME_FAILED;
 	if (format->cleanup->metadata_log != NULL)
 		log = format->cleanup->metadata_log(arena, head, &count);
 	while (base < count && strcmp(log[base].file, base_location) != 0)

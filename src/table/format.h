@@ -105,7 +105,8 @@ typedef enum EvidenceMatch
 {
 	EVIDENCE_APPLIED,			/* it shows the commit's effects */
 	EVIDENCE_APPLICABLE,		/* the commit could still be applied to it */
-	EVIDENCE_CONFLICTS			/* neither */
+	EVIDENCE_CONFLICTS,			/* neither */
+	EVIDENCE_REFUTED			/* nor can an earlier version have had it */
 } EvidenceMatch;
 
 /*

@@ -231,13 +231,27 @@ read_deleted(LakeArena *arena, TaskReader *reader, const ScanTask *task)
 	return read_positions(arena, reader);
 }
 
+static const ScanTask *
+find_task(const ConflictCheck *check, LakeArena *arena, const LakeSnapshot *snapshot,
+		  const Predicate *filter, const char *path)
+{
+	const ScanPlan *plan = iceberg_plan(arena, check->head, check->store, snapshot, filter);
+
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		if (strcmp(plan->tasks[i].path, path) == 0)
+			return &plan->tasks[i];
+	}
+	return NULL;
+}
+
 bool
 conflict_match_deleted(const ConflictCheck *check, LakeArena *arena,
 					   const Predicate *filter, const ScanTask *task)
 {
 	TaskReader *reader = create_reader(check, arena, filter, task->path);
 	const LakeBitmap *deleted;
-	const ScanPlan *base;
+	const ScanTask *before;
 	LakeBatch	batch;
 
 	if (reader == NULL)
@@ -247,18 +261,22 @@ conflict_match_deleted(const ConflictCheck *check, LakeArena *arena,
 		return false;
 
 	/* Deletion vectors and equality deletes can repeat earlier deletes. */
-	base = iceberg_plan(arena, check->head, check->store,
-						iceberg_find_snapshot(arena, check->head, check->base.snapshot_id),
-						filter);
-	for (int i = 0; i < base->task_count; i++)
+	before = find_task(check, arena,
+					   iceberg_find_snapshot(arena, check->head, check->base.snapshot_id),
+					   filter, task->path);
+	/* So do the deletes that a compaction has carried over to its new files. */
+	for (int i = 0; before == NULL && i < check->snapshot_count; i++)
 	{
-		if (strcmp(base->tasks[i].path, task->path) != 0)
-			continue;
-		task_reader_begin(reader, &base->tasks[i]);
-		task_reader_select(reader, deleted);
-		return task_reader_next(reader, &batch);
+		const LakeSnapshot *snapshot = check->snapshots[i];
+
+		if (snapshot->operation != NULL && strcmp(snapshot->operation, "replace") == 0)
+			before = find_task(check, arena, snapshot, filter, task->path);
 	}
-	return true;
+	if (before == NULL)
+		return true;
+	task_reader_begin(reader, before);
+	task_reader_select(reader, deleted);
+	return task_reader_next(reader, &batch);
 }
 
 /* Returns a copy of the task with only the delete files in suspects. */

@@ -4,8 +4,8 @@
  * The evidence is a JSON object with two lists of facts: "before" must hold
  * for a catalog to accept the commit, and "after" holds once it has.  A fact
  * gives the state of one snapshot, ref, property or part of the definition,
- * which is "" if it is absent.  Evidence is stored, so
- * later releases must be able to read it.
+ * which is "" if it is absent.  An optional third list, "slot", names the owner of
+ * a sequence number.  Evidence is stored, so later releases must be able to read it.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -140,6 +140,26 @@ list_effects(LakeArena *arena, const TableUpdates *updates)
 	return facts.json;
 }
 
+/* Returns a fact for each sequence number that the commit uses up. */
+static LakeJson *
+list_slots(LakeArena *arena, const TableUpdates *updates)
+{
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+	FactList	facts;
+
+	facts_init(&facts, arena);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (list[i].action == UPDATE_ADD_SNAPSHOT &&
+			json_find(list[i].json, "sequence-number") != NULL)
+			add_fact(&facts, "sequence",
+					 id_text(arena, json_get_int64(list[i].json, "sequence-number")),
+					 id_text(arena, json_get_int64(list[i].json, "snapshot-id")));
+	}
+	return facts.json;
+}
+
 const char *
 iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 {
@@ -160,6 +180,7 @@ iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 	}
 	json_add(evidence, "before", before.json);
 	json_add(evidence, "after", list_effects(arena, updates));
+	json_add(evidence, "slot", list_slots(arena, updates));
 	return json_to_cstring(arena, evidence);
 }
 
@@ -213,6 +234,30 @@ facts_hold(const TableState *state, LakeJson *facts)
 	return true;
 }
 
+/*
+ * Does another snapshot have one of the commit's sequence numbers?  They are never
+ * reused, even after a rollback, except that all are 0 in format version 1.
+ */
+static bool
+is_slot_taken(const TableState *state, LakeJson *facts)
+{
+	for (size_t i = 0; facts != NULL && i < json_array_count(facts, "commit evidence"); i++)
+	{
+		LakeJson   *fact = json_array_at(facts, i);
+		int64_t		number = strtoll(json_get_string(fact, "name"), NULL, 10);
+		int64_t		id = strtoll(json_get_string(fact, "state"), NULL, 10);
+
+		for (size_t j = 0; number > 0 && j < state->snapshots->count; j++)
+		{
+			const SnapshotInfo *info = &state->snapshots->snapshots[j];
+
+			if (info->sequence_number == number && info->id != id)
+				return true;
+		}
+	}
+	return false;
+}
+
 EvidenceMatch
 iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 					   const char *evidence)
@@ -226,6 +271,7 @@ iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 	state.refs = iceberg_refs(arena, table, &state.ref_count);
 	if (json_array_count(after, "commit evidence") > 0 && facts_hold(&state, after))
 		return EVIDENCE_APPLIED;
-	return facts_hold(&state, json_get(json, "before")) ?
-		EVIDENCE_APPLICABLE : EVIDENCE_CONFLICTS;
+	if (facts_hold(&state, json_get(json, "before")))
+		return EVIDENCE_APPLICABLE;
+	return is_slot_taken(&state, json_find(json, "slot")) ? EVIDENCE_REFUTED : EVIDENCE_CONFLICTS;
 }

@@ -279,7 +279,7 @@ change_files(ChangeBuilder *builder)
 		uint64		deleted;
 
 		CHECK_FOR_INTERRUPTS();
-		if (file->file.written != NULL)
+		if (file->file.written != NULL || file->forwards != NULL)
 			continue;
 		deleted = count_bits(file->deleted, file->word_count);
 		if (deleted == 0)

@@ -48,6 +48,10 @@ set_bit(PendingTable *table, uint64 **words, uint64 *word_count, uint64 bit)
 static void
 check_deletable(const RegisteredFile *file)
 {
+	if (file->forwards != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent compaction"));
 	if (file->is_duplicate)
 		duplicate_file_throw(file->file.task.path);
 	if (file->deleted == NULL)
@@ -92,35 +96,88 @@ mark_file_deleted(PendingTable *table, RegisteredFile *file)
 	return before - 1;
 }
 
+static inline void
+clear_bit(uint64 *words, uint64 bit)
+{
+	words[bit / 64] &= ~(UINT64CONST(1) << (bit % 64));
+}
+
+/* Changes the bits of a row that has been deleted before, and of its copies. */
+static void
+change_row(PendingTable *table, RowNumber number, bool is_deleted)
+{
+	RegisteredFile *file;
+
+	do
+	{
+		file = pending_registered_file(table, number);
+		if (is_deleted)
+			(void) set_bit(table, &file->deleted, &file->word_count, number - file->file.first);
+		else
+			clear_bit(file->deleted, number - file->file.first);
+	} while (file->forwards != NULL && pending_forward(table, &number));
+}
+
+static void
+undelete_file(PendingTable *table, RegisteredFile *file)
+{
+	memset(file->deleted, 0, file->word_count * sizeof(uint64));
+	for (uint64 i = 0; i < file->forward_count; i++)
+		change_row(table, file->forwards[i].to, false);
+	/* Restore the earlier deletes of individual rows. */
+	for (uint64 i = 0; i < table->extent.deletes; i++)
+	{
+		if (table->deletes[i] - file->file.first < file->file.row_count)
+			change_row(table, table->deletes[i], true);
+	}
+	/* Likewise for the rows that have been forwarded to this file. */
+	for (int i = 0; file->has_copies && i < table->registered_count; i++)
+	{
+		const RegisteredFile *source = table->registered[i];
+
+		for (uint64 j = 0; j < source->forward_count; j++)
+		{
+			uint64		bit = source->forwards[j].from - source->file.first;
+
+			if ((source->deleted[bit / 64] >> (bit % 64)) & 1)
+				change_row(table, source->forwards[j].to, true);
+		}
+	}
+}
+
 void
 pending_undelete(PendingTable *table, RowNumber number)
 {
-	uint64	   *words = table->deleted_rows;
-	uint64		bit = number - PENDING_FIRST_ROW;
-	RegisteredFile *file;
-
 	if ((number & PENDING_WHOLE_FILE) != 0)
-	{
-		file = pending_registered_file(table, number & ~PENDING_WHOLE_FILE);
-		memset(file->deleted, 0, file->word_count * sizeof(uint64));
-		/* Restore the earlier deletes of individual rows. */
-		for (uint64 i = 0; i < table->extent.deletes; i++)
-		{
-			RowNumber	other = table->deletes[i];
+		undelete_file(table, pending_registered_file(table, number & ~PENDING_WHOLE_FILE));
+	else if (number >= PENDING_FIRST_ROW)
+		clear_bit(table->deleted_rows, number - PENDING_FIRST_ROW);
+	else
+		change_row(table, number, false);
+}
 
-			if (other - file->file.first < file->file.row_count)
-				(void) set_bit(table, &file->deleted, &file->word_count,
-							   other - file->file.first);
-		}
-		return;
-	}
-	if (number < PENDING_FIRST_ROW)
+bool
+pending_forward_rows(PendingTable *table, const RowForward *forwards, uint64 count)
+{
+	/* Do everything that can fail first, including enlarging the bit arrays. */
+	for (uint64 i = 0; i < count; i++)
 	{
-		file = pending_registered_file(table, number);
-		words = file->deleted;
-		bit = number - file->file.first;
+		CHECK_FOR_INTERRUPTS();
+		if (!mark_deleted(table, forwards[i].to))
+			return false;
+		change_row(table, forwards[i].to, false);
 	}
-	words[bit / 64] &= ~(UINT64CONST(1) << (bit % 64));
+	for (uint64 i = 0; i < count; i++)
+	{
+		RegisteredFile *source = pending_registered_file(table, forwards[i].from);
+
+		if (source->forward_count++ == 0)
+			source->forwards = &forwards[i];
+		pending_registered_file(table, forwards[i].to)->has_copies = true;
+		change_row(table, forwards[i].to, true);
+	}
+	table->newest_view = NULL;
+	return true;
 }
 
 /*

@@ -31,4 +31,11 @@ extern void pending_delete_positions(PendingTable *table, const ScanTask *task,
  */
 extern void pending_undelete(PendingTable *table, RowNumber number);
 
+/*
+ * Deletes the copies of all deleted rows of some files, atomically.  forwards must
+ * be ordered within each file, and last as long as the log.  Returns false and
+ * does nothing if a copy is deleted already.
+ */
+extern bool pending_forward_rows(PendingTable *table, const RowForward *forwards, uint64 count);
+
 #endif							/* LAKE_PENDING_DELETES_H */

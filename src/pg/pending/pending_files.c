@@ -267,12 +267,23 @@ pending_add_file(PendingTable *table, const WrittenFile *written)
 static bool
 has_deleted_rows(const RegisteredFile *file)
 {
-	for (uint64 i = 0; file->file.written == NULL && i < file->word_count; i++)
+	if (file->file.written != NULL || file->forwards != NULL)
+		return false;
+	for (uint64 i = 0; i < file->word_count; i++)
 	{
 		if (file->deleted[i] != 0)
 			return true;
 	}
 	return false;
+}
+
+const RegisteredFile *
+pending_find_deleted(const PendingTable *table, const char *path)
+{
+	const PathEntry *entry = table->by_path == NULL ? NULL :
+		hash_search(table->by_path, &path, HASH_FIND, NULL);
+
+	return entry != NULL && has_deleted_rows(entry->file) ? entry->file : NULL;
 }
 
 /* Do the rows that the log deletes survive the task's delete files? */
@@ -403,4 +414,25 @@ const PendingFile *
 pending_file_of(const PendingTable *table, RowNumber number)
 {
 	return number >= PENDING_FIRST_ROW ? NULL : &pending_registered_file(table, number)->file;
+}
+
+static int
+compare_forwards(const void *key, const void *element)
+{
+	RowNumber	left = *(const RowNumber *) key;
+	RowNumber	right = ((const RowForward *) element)->from;
+
+	return left < right ? -1 : left > right;
+}
+
+bool
+pending_forward(const PendingTable *table, RowNumber *number)
+{
+	const RegisteredFile *file = pending_registered_file(table, *number);
+	const RowForward *forward = file->forwards == NULL ? NULL :
+		bsearch(number, file->forwards, file->forward_count, sizeof *forward, compare_forwards);
+
+	if (forward != NULL)
+		*number = forward->to;
+	return forward != NULL;
 }

@@ -66,4 +66,10 @@ extern const PendingFile *pending_file_of(const PendingTable *table,
  */
 extern RegisteredFile *pending_registered_file(const PendingTable *table, RowNumber number);
 
+/* Returns a committed file from which the log deletes rows, or else NULL. */
+extern const RegisteredFile *pending_find_deleted(const PendingTable *table, const char *path);
+
+/* Replaces a row of a file with its copy.  Returns false if it has none. */
+extern bool pending_forward(const PendingTable *table, RowNumber *number);
+
 #endif							/* LAKE_PENDING_FILES_H */

@@ -7,9 +7,9 @@
  * positions in data files, so the log itself needs no rewriting, and it still
  * applies to the older versions that cursors and outer statements are
  * reading.  Only the commits of a chain (pending_chain.c) have to be built
- * again.
+ * again.  Rows that a compaction has moved are followed by pending_moves.c.
  *
- * A rebase either completes or changes nothing.  ROLLBACK TO SAVEPOINT does
+ * A rebase either completes or keeps the old base.  ROLLBACK TO SAVEPOINT does
  * not undo it, because any prefix of a valid log is valid too.
  */
 #include "postgres.h"
@@ -25,6 +25,7 @@
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
@@ -173,6 +174,12 @@ pending_validate_truncated(const PendingTable *table, int step,
 	}
 }
 
+bool
+pending_keeps_locks(const PendingTable *table, const LakeTable *head)
+{
+	return table->previous == NULL && pending_is_only_maintained(table->relation, head);
+}
+
 /* ---- moving the log ---- */
 
 const char *
@@ -248,7 +255,7 @@ move_log(PendingTable *table, TableHandle handle)
 	pending_check_table(table, onto.committed->table, false);
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
-		if (log->extent.is_locked)
+		if (log->extent.is_locked && !pending_keeps_locks(table, onto.committed->table))
 			throw_conflict(table, &onto, SERVER_CONFLICT_LOCKED_ROWS,
 						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
 	}
@@ -261,6 +268,7 @@ move_log(PendingTable *table, TableHandle handle)
 	if (pending_has_rows(table) || table->extent.is_truncated ||
 		table->active_deletes > 0)
 		validate_reads(table, 0, from, &onto);
+	(void) pending_follow_moves(table, onto.relation);
 	tasks = pending_validate_deletes(table, onto.relation);
 
 	/* If memory runs out halfway, this flag makes the next use repair it. */
@@ -314,6 +322,19 @@ rebase(PendingTable *table, const CommittedVersion *pointer)
 	pending_follow_layout(table);
 	pin = lake_relation_pin(table->relation);
 	pin_move(&pin);
+}
+
+bool
+pending_rebase_if_moved(PendingTable *table, TableHandle handle)
+{
+	CommittedVersion version = {.handle = handle, .time = table->base_time};
+
+	if (table->extent.deletes == 0 ||
+		strcmp(handle.location, pending_base(table)->table->metadata_location) == 0 ||
+		!pending_follow_moves(table, relation_at(table->relation, handle)))
+		return false;
+	rebase(table, &version);
+	return true;
 }
 
 /* ---- the version that a statement reads ---- */

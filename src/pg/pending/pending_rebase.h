@@ -46,4 +46,13 @@ extern const char *pending_write_version(const LakeRelation *base,
 extern TableHandle pending_resolve_version(const char *key, const CommittedVersion *pointer, CommandId curcid,
 										   UncommittedFiles **uncommitted);
 
+/* Do the log's FOR UPDATE locks still hold in head, a version after its base? */
+extern bool pending_keeps_locks(const PendingTable *table, const LakeTable *head);
+
+/*
+ * At commit, rebases the log onto a version if a compaction has moved rows that it
+ * deletes.  Returns true if so; the old base may have been freed.  Throws 40001.
+ */
+extern bool pending_rebase_if_moved(PendingTable *table, TableHandle handle);
+
 #endif							/* LAKE_PENDING_REBASE_H */

@@ -149,6 +149,13 @@ typedef struct PendingDeferred
 	void	   *arg;
 } PendingDeferred;
 
+/* A deleted row, and the copy that a concurrent compaction has made of it */
+typedef struct RowForward
+{
+	RowNumber	from;
+	RowNumber	to;
+} RowForward;
+
 /* A PendingFile and the rows that the transaction has deleted from it */
 typedef struct RegisteredFile
 {
@@ -156,6 +163,14 @@ typedef struct RegisteredFile
 	uint64	   *deleted;		/* one bit per row, or NULL if none yet */
 	uint64		word_count;
 	bool		is_duplicate;	/* the snapshot lists it more than once */
+
+	/*
+	 * If the file has been compacted, the rows that were deleted at the time,
+	 * in ascending order.  A copy stays deleted for as long as its original.
+	 */
+	const RowForward *forwards;
+	uint64		forward_count;
+	bool		has_copies;		/* have rows been forwarded to this file? */
 } RegisteredFile;
 
 /* A committed version, and the result of applying a chain of commits to it. */

@@ -174,14 +174,28 @@ compare_numbers(const void *a, const void *b)
 	return left < right ? -1 : left > right;
 }
 
+/* Hides the copies of a deleted row, so that the view suits every version. */
+static void
+add_copies(BuiltView *built, const PendingTable *table, RowNumber number)
+{
+	while (pending_forward(table, &number))
+	{
+		const RegisteredFile *file = pending_registered_file(table, number);
+
+		bitmap_add(deletes_of(built, file), number - file->file.first);
+	}
+}
+
 static void
 add_whole_file(BuiltView *built, const PendingTable *table, RowNumber first)
 {
-	const PendingFile *file = pending_file_of(table, first);
-	LakeBitmap *positions = deletes_of(built, (const RegisteredFile *) file);
+	const RegisteredFile *file = pending_registered_file(table, first);
+	LakeBitmap *positions = deletes_of(built, file);
 
-	for (uint64 i = 0; i < file->row_count; i++)
+	for (uint64 i = 0; i < file->file.row_count; i++)
 		bitmap_add(positions, i);
+	for (uint64 i = 0; i < file->forward_count; i++)
+		add_copies(built, table, file->forwards[i].from);
 }
 
 /* Builds the view's bitmaps.  Sorting the row numbers groups them by file. */
@@ -223,6 +237,8 @@ add_deletes(BuiltView *built, const PendingTable *table)
 			positions = deletes_of(built, (const RegisteredFile *) file);
 		}
 		bitmap_add(positions, number - file->first);
+		if (((const RegisteredFile *) file)->forwards != NULL)
+			add_copies(built, table, number);
 	}
 	pfree(numbers);
 	qsort(built->deletes, built->delete_count, sizeof *built->deletes,

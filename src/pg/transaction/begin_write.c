@@ -187,6 +187,7 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 	if (strcmp(table->branch, relation->branch) == 0)
 		return table;
 	pin_table(table, relation);
+	(void) writer_lock_share(relation->key);
 	return pending_end_log(table, relation, NULL, NULL);
 }
 
@@ -256,7 +257,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 
 	format_require_writable(relation->table->format);
 	check_writable(relation, use);
-	if (use != PENDING_INSERT || IsolationIsSerializable())
+	if (use == PENDING_HISTORY || IsolationIsSerializable())
 		(void) writer_lock_share(relation->key);
 	table = pending_find(relation);
 	if (table == NULL)

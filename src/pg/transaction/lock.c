@@ -30,6 +30,7 @@
 #include "pg/config/guc.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/open_relation.h"
+#include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/pin.h"
@@ -70,13 +71,16 @@ check_unchanged(const LakeRelation *relation, const TableHandle *latest)
 	const PendingTable *table = pending_find(relation);
 	const LakeTable *seen = table == NULL || table->previous == NULL ?
 		relation->table : pending_base(table)->table;
+	const LakeTable *head;
 
 	if (!IsolationUsesXactSnapshot() ||
 		strcmp(latest->location, seen->metadata_location) == 0)
 		return;
-	conflict_throw(relation, NULL,
-				   metadata_cache_open(relation->store, latest, CurrentMemoryContext),
-				   SERVER_CONFLICT_TABLE_LOCK,
+	head = metadata_cache_open(relation->store, latest, CurrentMemoryContext);
+	if (!IsolationIsSerializable() && seen == relation->table &&
+		pending_is_only_maintained(relation, head))
+		return;
+	conflict_throw(relation, NULL, head, SERVER_CONFLICT_TABLE_LOCK,
 				   "The table has changed between the transaction's snapshot and its lock on the table.");
 }
 
@@ -372,7 +376,7 @@ static void
 executor_start(QueryDesc *query, int eflags)
 {
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		writer_lock_start_query(query);
+		writer_lock_start_query(query->plannedstmt);
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !IsParallelWorker() &&
 		(query->plannedstmt->rowMarks != NIL ||
 		 (lake_write_lock && query->plannedstmt->resultRelations != NIL)))

@@ -15,17 +15,21 @@
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
+#include "pg/pending/spill.h"
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/file_cleanup.h"
 #include "pg/transaction/table_build.h"
+#include "pg/transaction/writer_lock.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* ---- errors ---- */
 
@@ -41,8 +45,9 @@ table_build_throw_conflict(const EntryCommit *entry, int kind, const char *reaso
 
 /* ---- building ---- */
 
-void
-table_build_begin(TableBuild *commit)
+/* Writes the files of the last log, and sets up the steps on its base. */
+static void
+create_steps(TableBuild *commit)
 {
 	PendingTable *table = commit->table;
 	const TableFormat *format = table->relation->table->format;
@@ -68,6 +73,49 @@ table_build_begin(TableBuild *commit)
 		foreach(cell, log->superseded)
 			uncommitted_discard(table->relation->store->uncommitted, lfirst(cell));
 	}
+}
+
+void
+table_build_begin(TableBuild *commit)
+{
+	PendingTable *table = commit->table;
+	TableHandle latest;
+
+	pending_flush_rows(table);
+	pending_end_writer(table);
+
+	/*
+	 * create_steps() may consume spilled files, after which it cannot be
+	 * repeated.  So follow compactions now, and hold off further ones.
+	 */
+	if (table->extent.files > 0 && table->extent.deletes > 0 && !IsolationIsSerializable())
+	{
+		(void) writer_lock_share(table->key);
+		if (table->previous == NULL && entry_latest(table->relation, &latest))
+			(void) pending_rebase_if_moved(table, latest);
+	}
+	commit->file_mark = uncommitted_mark(pending_store(table)->uncommitted);
+	create_steps(commit);
+}
+
+/* Starts over on head if a compaction has moved rows that we delete. */
+static void
+follow_compactions(TableBuild *commit, const LakeTable *head)
+{
+	PendingTable *table = commit->table;
+
+	if (table->extent.deletes == 0 || table->superseded != NIL)
+		return;
+	/* An attempt that was reported as lost may have succeeded. */
+	if (commit->attempts > 0 &&
+		table_find_snapshot(lake_current_arena(), head, pending_store(table),
+							commit->attempt.snapshot_id) != NULL)
+		return;
+	if (!pending_rebase_if_moved(table, commit->entry->commit.base))
+		return;
+	uncommitted_discard_since(pending_store(table)->uncommitted, commit->file_mark);
+	create_steps(commit);
+	commit_stats_add(table->stats, COMMIT_REBASES, 1);
 }
 
 /* Intermediate versions are private; the catalog writes the final one. */
@@ -156,7 +204,11 @@ table_build_attempt(TableBuild *commit)
 		return;
 	if (strcmp(location, base->metadata_location) != 0)
 	{
-		if (commit->is_locked)
+		if (commit->is_locked &&
+			!pending_keeps_locks(commit->table,
+								 metadata_cache_open(commit->base->store,
+													 &commit->entry->commit.base,
+													 CurrentMemoryContext)))
 			table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
 									   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
 		if (IsolationIsSerializable())
@@ -169,6 +221,7 @@ table_build_attempt(TableBuild *commit)
 	head = metadata_cache_open(commit->base->store, &commit->entry->commit.base,
 							   CurrentMemoryContext);
 	pending_check_table(commit->table, head, true);
+	follow_compactions(commit, head);
 	build_on(commit, head);
 }
 

@@ -23,6 +23,7 @@ typedef struct TableBuild
 	CommitAttempt attempt;		/* result of the last step */
 	bool		is_locked;		/* must base still be current at commit? */
 	int			attempts;
+	size_t		file_mark;		/* precedes the files that depend on base */
 } TableBuild;
 
 /*

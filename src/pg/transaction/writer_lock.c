@@ -2,18 +2,17 @@
  * The writer lock, which keeps lake.maintain() from committing while that could
  * make a transaction of this database fail.
  *
- * A transaction fails if it deletes rows from a file that has been compacted
- * since it read the table, or if the history since then has expired.  After FOR
- * UPDATE or in SERIALIZABLE, any commit makes it fail.  Such transactions share
- * an advisory lock, which maintenance takes exclusively in order to commit.
- * Readers and appenders in READ COMMITTED do not take it.
+ * Most transactions need no protection, because their deletes follow the rows
+ * that a compaction moves (pending_moves.c).  That does not work for a chain of
+ * commits or in the middle of a statement, and in SERIALIZABLE any commit is a
+ * conflict.  Such transactions share an advisory lock, which maintenance takes
+ * exclusively in order to commit.
  *
- * The lock protects only a snapshot that is taken after it.  In READ COMMITTED,
- * we therefore give the statement a new snapshot.  Higher isolation levels fix
- * the snapshot before we know the tables, so three rules apply instead:
+ * SERIALIZABLE fixes the snapshot before we know the tables, so three more rules
+ * apply:
  *
- * BEGIN locks the tables that the session has recently used at such a level.
- * Maintenance waits for all read-write transactions that have a fixed snapshot.
+ * BEGIN locks the tables that the session has recently used at that level.
+ * Maintenance waits for all read-write SERIALIZABLE transactions.
  * It rolls back if it finds that another one has begun to wait for it.
  *
  * That leaves a transaction that takes its snapshot just before maintenance
@@ -21,22 +20,20 @@
  */
 #include "postgres.h"
 
-#include "access/relation.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_foreign_table.h"
 #include "miscadmin.h"
-#include "rewrite/prs2lock.h"
 #include "storage/lmgr.h"
 #include "storage/proc.h"
-#include "tcop/pquery.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
-#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
+#include "pg/pending/pending_table.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/lake_objects.h"
@@ -54,15 +51,15 @@ typedef struct RecentTable
 	TimestampTz used_at;
 } RecentTable;
 
-/* The tables that this session has last used with a fixed snapshot */
+/* The tables that this session has last used in SERIALIZABLE */
 static RecentTable recent_tables[MAX_RECENT_TABLES];
 
 /*
- * Transactions with a fixed snapshot hold RowShareLock on this tag.  Many have
+ * SERIALIZABLE transactions hold RowShareLock on this tag.  Many have
  * nothing to do with the lake, so it is a relation lock, which has a fast path.
  */
 static LOCKTAG
-fixed_snapshot_tag(void)
+serializable_tag(void)
 {
 	LOCKTAG		tag;
 
@@ -109,77 +106,14 @@ writer_lock_share(const char *key)
 {
 	LOCKTAG		tag = lock_tag(key, LAKE_LOCK_WRITER);
 
-	if (IsolationUsesXactSnapshot())
+	if (IsolationIsSerializable())
 		remember_table(tag);
 	if (lock_for_transaction(tag, ShareLock, true))
 		return false;
-	if (IsolationUsesXactSnapshot())
+	if (IsolationIsSerializable())
 		(void) lock_for_transaction(lock_tag(key, LAKE_LOCK_LATE_WRITER), ShareLock, false);
 	(void) lock_for_transaction(tag, ShareLock, false);
 	return true;
-}
-
-/* Could a commit to a table of the plan make this transaction fail? */
-static bool
-depends_on_version(const PlannedStmt *plan, Index rtindex)
-{
-	ListCell   *cell;
-
-	if (IsolationIsSerializable() || (IsolationUsesXactSnapshot() && !XactReadOnly))
-		return true;
-	foreach(cell, plan->rowMarks)
-	{
-		const PlanRowMark *mark = lfirst(cell);
-
-		if (mark->rti == rtindex && mark->strength != LCS_NONE)
-			return true;
-	}
-	return (plan->commandType != CMD_INSERT || plan->hasModifyingCTE) &&
-		list_member_int(plan->resultRelations, rtindex);
-}
-
-/* Might rules have produced other queries, which must use the same snapshot? */
-static bool
-has_sibling_queries(const PlannedStmt *plan)
-{
-	bool		found = !plan->canSetTag;
-	ListCell   *cell;
-
-	foreach(cell, plan->rtable)
-	{
-		const RangeTblEntry *rte = lfirst(cell);
-		Relation	rel;
-
-		/* Since PostgreSQL 16, the subquery of a view keeps the view's OID. */
-		if (!OidIsValid(rte->relid))
-			continue;
-		rel = relation_open(rte->relid, AccessShareLock);
-		for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
-			found |= rel->rd_rules->rules[i]->event != CMD_SELECT;
-		relation_close(rel, AccessShareLock);
-	}
-	return found;
-}
-
-/*
- * Gives a query that has not read anything a new snapshot, as if it had waited
- * for the lock while it was planned.  Advancing only the lake table would make
- * that inconsistent with the query's other tables.
- */
-static void
-renew_snapshot(QueryDesc *query)
-{
-	Snapshot	old = query->snapshot;
-
-	if (!ActiveSnapshotSet() || GetActiveSnapshot() != old ||
-		(ActivePortal != NULL && ActivePortal->portalSnapshot == old) ||
-		has_sibling_queries(query->plannedstmt))
-		return;
-	PopActiveSnapshot();
-	PushCopiedSnapshot(GetTransactionSnapshot());
-	GetActiveSnapshot()->curcid = old->curcid;
-	query->snapshot = RegisterSnapshot(GetActiveSnapshot());
-	UnregisterSnapshot(old);
 }
 
 /* Shares the lock of a foreign table's lake table, without leaking memory. */
@@ -198,36 +132,39 @@ share_by_relid(Oid relid)
 }
 
 void
-writer_lock_start_query(QueryDesc *query)
+writer_lock_start_query(const PlannedStmt *plan)
 {
-	const PlannedStmt *plan = query->plannedstmt;
-	bool		is_locked = false;
+	dlist_iter	iter;
 	ListCell   *cell;
 
 	if (IsInParallelMode() || RecoveryInProgress())
 		return;
-	if (IsolationUsesXactSnapshot() && !XactReadOnly)
-		(void) lock_for_transaction(fixed_snapshot_tag(), RowShareLock, true);
+	/* A query nested in an UPDATE or DELETE might rebase its log. */
+	dlist_foreach(iter, &pending_tables)
+	{
+		const PendingTable *table = dlist_container(PendingTable, node, iter.cur);
+
+		if (table->active_deletes > 0 && !IsolationUsesXactSnapshot())
+			(void) writer_lock_share(table->key);
+	}
+	if (!IsolationIsSerializable())
+		return;
+	if (!XactReadOnly)
+		(void) lock_for_transaction(serializable_tag(), RowShareLock, true);
 	foreach(cell, plan->rtable)
 	{
 		const RangeTblEntry *rte = lfirst(cell);
 
 		if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_FOREIGN_TABLE &&
-			depends_on_version(plan, foreach_current_index(cell) + 1) &&
 			is_lake_foreign_table(rte->relid))
-		{
 			share_by_relid(rte->relid);
-			is_locked = true;
-		}
 	}
-	if (is_locked && !IsolationUsesXactSnapshot())
-		renew_snapshot(query);
 }
 
 void
 writer_lock_start_transaction(void)
 {
-	if (!IsolationUsesXactSnapshot() || FirstSnapshotSet || XactReadOnly ||
+	if (!IsolationIsSerializable() || FirstSnapshotSet || XactReadOnly ||
 		!IsTransactionState() || !IsTransactionBlock())
 		return;
 	for (int i = 0; i < MAX_RECENT_TABLES; i++)
@@ -248,9 +185,9 @@ typedef struct TimedWait
 } TimedWait;
 
 static void
-wait_for_fixed_snapshots(const LakeRelation *relation)
+wait_for_serializable(const LakeRelation *relation)
 {
-	WaitForLockers(fixed_snapshot_tag(), ExclusiveLock, false);
+	WaitForLockers(serializable_tag(), ExclusiveLock, false);
 }
 
 static void
@@ -288,11 +225,11 @@ wait_at_most(int timeout_ms, void (*wait) (const LakeRelation *),
 }
 
 static pg_noinline void
-throw_fixed_snapshot(void)
+throw_serializable(void)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-			errmsg("an open REPEATABLE READ or SERIALIZABLE transaction might write to the table"));
+			errmsg("an open SERIALIZABLE transaction might write to the table"));
 }
 
 /*
@@ -306,8 +243,8 @@ writer_lock_exclude(const LakeRelation *relation)
 
 	/* An external catalog's version is chosen only when the table is read. */
 	if (relation->catalog->ops->transactional &&
-		!wait_at_most(remaining, wait_for_fixed_snapshots, relation))
-		throw_fixed_snapshot();
+		!wait_at_most(remaining, wait_for_serializable, relation))
+		throw_serializable();
 	for (int64 interval = FIRST_WAIT_MS; remaining > 0; interval *= 2)
 	{
 		interval = Min(interval, remaining);
@@ -325,5 +262,5 @@ writer_lock_check_waiters(const LakeRelation *relation)
 {
 	if (!lock_for_transaction(lock_tag(relation->key, LAKE_LOCK_LATE_WRITER),
 							  ExclusiveLock, true))
-		throw_fixed_snapshot();
+		throw_serializable();
 }

@@ -5,7 +5,7 @@
 #ifndef LAKE_WRITER_LOCK_H
 #define LAKE_WRITER_LOCK_H
 
-#include "executor/execdesc.h"
+#include "nodes/plannodes.h"
 
 #include "pg/relation/relation.h"
 
@@ -15,8 +15,8 @@
  */
 extern bool writer_lock_share(const char *key);
 
-/* Takes the locks that a starting query needs.  May replace its snapshot. */
-extern void writer_lock_start_query(QueryDesc *query);
+/* Takes the locks that a starting query needs. */
+extern void writer_lock_start_query(const PlannedStmt *plan);
 
 /* Takes locks ahead of the snapshot.  Call this after BEGIN and SET. */
 extern void writer_lock_start_transaction(void);

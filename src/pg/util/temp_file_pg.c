@@ -1,37 +1,74 @@
 /*
  * PostgreSQL implementation of runtime/temp_file.h.
  *
- * The files use virtual descriptors, so any number of them can be open.
+ * The files use virtual descriptors, so any number of them can be open.  Only
+ * files that belong to a transaction may be placed in temp_tablespaces.
  */
 #include "postgres.h"
 
+#include "commands/tablespace.h"
+#include "lib/ilist.h"
 #include "storage/fd.h"
+#include "utils/resowner.h"
 #include "utils/wait_event.h"
 
 #include "runtime/temp_file.h"
 
 struct LakeTempFile
 {
-	File		file;			/* 0 if it could not be opened */
+	File		file;			/* 0 if it is not open */
+	dlist_node	node;			/* in open_files */
 };
+
+static dlist_head open_files = DLIST_STATIC_INIT(open_files);
 
 static void
 close_temp_file(void *arg)
 {
 	LakeTempFile *temp = arg;
+	File		file = temp->file;
 
-	if (temp->file > 0)
-		FileClose(temp->file);
+	if (file <= 0)
+		return;
+	temp->file = 0;
+	dlist_delete(&temp->node);
+	FileClose(file);
+}
+
+/* Files must be closed before the transaction ends, but arenas are freed after. */
+static void
+release_files(ResourceReleasePhase phase, bool is_commit, bool is_top_level, void *arg)
+{
+	while (CurrentResourceOwner == TopTransactionResourceOwner && !dlist_is_empty(&open_files))
+		close_temp_file(dlist_head_element(LakeTempFile, node, &open_files));
 }
 
 LakeTempFile *
 lake_temp_create(LakeArena *arena)
 {
+	static ResourceOwner owner = NULL;
+	ResourceOwner caller = CurrentResourceOwner;
 	LakeTempFile *temp = lake_alloc(arena, sizeof *temp);
 
-	/* The arena can outlive the current resource owner. */
+	/* A separate owner lets the file outlive its statement and subtransaction. */
+	if (owner == NULL)
+	{
+		RegisterResourceReleaseCallback(release_files, NULL);
+		owner = ResourceOwnerCreate(NULL, "lake temporary files");
+	}
 	lake_defer(arena, close_temp_file, temp);
-	temp->file = OpenTemporaryFile(true);
+	PrepareTempTablespaces();
+	CurrentResourceOwner = owner;
+	PG_TRY();
+	{
+		temp->file = OpenTemporaryFile(false);
+	}
+	PG_FINALLY();
+	{
+		CurrentResourceOwner = caller;
+	}
+	PG_END_TRY();
+	dlist_push_tail(&open_files, &temp->node);
 	return temp;
 }
 
@@ -50,7 +87,8 @@ lake_temp_read(LakeTempFile *file, uint64_t offset, void *data, size_t len)
 {
 	/* A short read does not set errno. */
 	errno = EIO;
-	if (FileRead(file->file, data, len, offset, WAIT_EVENT_BUFFILE_READ) != (ssize_t) len)
+	if (file->file <= 0 ||
+		FileRead(file->file, data, len, offset, WAIT_EVENT_BUFFILE_READ) != (ssize_t) len)
 		ereport(ERROR,
 				(errcode_for_file_access(),
 				 errmsg("could not read from temporary file: %m")));

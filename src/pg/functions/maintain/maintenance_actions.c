@@ -258,6 +258,32 @@ keep_time(ExpiryRules *rules, const LakeRelation *relation, int64 time_ms)
 	}
 }
 
+/* Keeps the history against which open transactions will validate their changes. */
+static void
+keep_open_transactions(ExpiryRules *rules, const LakeRelation *relation)
+{
+	TimestampTz oldest = DT_NOEND;
+	const SnapshotLogEntry *timeline;
+	const SnapshotLogEntry *entry;
+	size_t		count;
+
+	for (int i = 1; i <= pgstat_fetch_stat_numbackends(); i++)
+	{
+		const PgBackendStatus *backend = compat_backend_status(i);
+
+		if (backend->st_databaseid == MyDatabaseId && backend->st_procpid != MyProcPid &&
+			backend->st_backendType != B_AUTOVAC_WORKER && backend->st_xact_start_timestamp != 0)
+			oldest = Min(oldest, backend->st_xact_start_timestamp);
+	}
+	timeline = table_timeline(lake_current_arena(), relation->table, relation->store, &count);
+	if (oldest == DT_NOEND || count == 0)
+		return;
+	/* A snapshot becomes visible after its timestamp, so keep one more. */
+	entry = timeline_entry_at(timeline, count, timestamp_to_unix_ms(oldest));
+	entry = entry == NULL || entry == timeline ? timeline : entry - 1;
+	keep_time(rules, relation, entry->timestamp_ms);
+}
+
 /* Keeps the versions that foreign tables select by ID or by time. */
 static void
 keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
@@ -332,6 +358,7 @@ plan_expiry(const LakeRelation *relation, bool is_automatic)
 	if (!iceberg_allows_deletion(relation->table) || count_expired(relation, &rules) == 0)
 		return NIL;
 	keep_selected_versions(&rules, relation);
+	keep_open_transactions(&rules, relation);
 	count = count_expired(relation, &rules);
 	if (is_automatic &&
 		count < EXPIRY_FRACTION * table_snapshot_index(lake_current_arena(), relation->table,
@@ -349,6 +376,7 @@ run_expiry(const LakeRelation *relation, const MaintenanceTask *task)
 	ExpiryRules rules = owner_rules(relation);
 
 	keep_selected_versions(&rules, relation);
+	keep_open_transactions(&rules, relation);
 	return expire_snapshots(relation, &rules);
 }
 

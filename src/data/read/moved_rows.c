@@ -1,0 +1,155 @@
+/*
+ * Finding rows again after a compaction has copied them to other files.
+ *
+ * Rows are recognized by their contents, which works for any engine and sort
+ * order.  Equal rows are interchangeable, and the first copies are chosen.  Two
+ * transactions that look for the same row therefore find the same copy.
+ */
+#include "base/key_set.h"
+#include "compute/partition_key.h"
+#include "compute/row_digest.h"
+#include "data/read/moved_rows.h"
+#include "data/read/task_reader.h"
+
+typedef struct RowSearch
+{
+	TaskReader *reader;
+	int			column_count;
+	const LakeVector **columns;
+	RowDigester *digester;
+	LakeArena  *batch_arena;
+	KeySet	   *digests;
+	KeySet	   *partitions;		/* of the sources */
+	LakeBuffer	key;
+	const LakePartitionSpec *spec;	/* of the sources; NULL if they differ */
+	MovedRow   *rows;
+	size_t		missing;		/* number of rows without a target */
+
+	/* Lists of equal rows without a target, as indexes in rows plus one */
+	size_t	   *first;			/* by digest number */
+	size_t	   *next;			/* by row */
+} RowSearch;
+
+static LakeBytes
+partition_of(RowSearch *search, const ScanTask *task)
+{
+	search->key.len = 0;
+	partition_values_key(task->spec, task->partition, &search->key);
+	return (LakeBytes) {search->key.data, search->key.len};
+}
+
+static LakeBytes
+digest_key(const RowDigest *digest)
+{
+	return (LakeBytes) {(const uint8_t *) digest, sizeof *digest};
+}
+
+/* Reads a batch.  Returns the digests of its selected rows, or NULL at the end. */
+static const RowDigest *
+next_digests(RowSearch *search, LakeBatch *batch)
+{
+	RowDigest  *digests;
+
+	lake_check_interrupts();
+	if (!task_reader_next(search->reader, batch))
+		return NULL;
+	lake_arena_reset(search->batch_arena);
+	digests = lake_alloc_array(search->batch_arena, batch->selected_count, sizeof *digests);
+	for (int i = 0; i < search->column_count; i++)
+		search->columns[i] = task_reader_column(search->reader, i);
+	row_digester_apply(search->digester, search->columns, batch->selection,
+					   batch->selected_count, digests);
+	return digests;
+}
+
+static void
+add_source(RowSearch *search, const ScanTask *task, const LakeBitmap *positions)
+{
+	const RowDigest *digests;
+	LakeBatch	batch;
+
+	if (key_set_count(search->partitions) == 0)
+		search->spec = task->spec;
+	else if (search->spec != NULL && search->spec->id != task->spec->id)
+		search->spec = NULL;
+	(void) key_set_add(search->partitions, partition_of(search, task));
+	task_reader_begin(search->reader, task);
+	task_reader_select(search->reader, positions);
+	while ((digests = next_digests(search, &batch)) != NULL)
+	{
+		for (uint32_t i = 0; i < batch.selected_count; i++)
+		{
+			uint32_t	number = key_set_add(search->digests, digest_key(&digests[i]));
+			size_t		row = search->missing++;
+
+			search->rows[row].source = task;
+			search->rows[row].source_position = (uint64_t) batch.first_position + batch.selection[i];
+			search->next[row] = search->first[number];
+			search->first[number] = row + 1;
+		}
+	}
+}
+
+static void
+search_target(RowSearch *search, const ScanTask *task)
+{
+	const RowDigest *digests;
+	LakeBatch	batch;
+
+	if (search->spec != NULL && search->spec->id == task->spec->id &&
+		key_set_find(search->partitions, partition_of(search, task)) == KEY_SET_NONE)
+		return;
+	task_reader_begin(search->reader, task);
+	while (search->missing > 0 && (digests = next_digests(search, &batch)) != NULL)
+	{
+		for (uint32_t i = 0; i < batch.selected_count; i++)
+		{
+			uint32_t	number = key_set_find(search->digests, digest_key(&digests[i]));
+			size_t		row;
+
+			if (number == KEY_SET_NONE || search->first[number] == 0)
+				continue;
+			row = search->first[number] - 1;
+			search->first[number] = search->next[row];
+			search->rows[row].target = task;
+			search->rows[row].target_position = (uint64_t) batch.first_position + batch.selection[i];
+			search->missing--;
+		}
+	}
+}
+
+const MovedRow *
+moved_rows_find(LakeArena *arena, const TaskReaderOptions *options, const ChangePlan *changes,
+				const LakeBitmap *const *positions, size_t *count)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake row search");
+	RowSearch	search = {.column_count = options->column_count};
+	bool		are_live;
+
+	*count = 0;
+	for (int i = 0; i < changes->file_count; i++)
+		*count += positions[i] == NULL ? 0 : bitmap_cardinality(positions[i]);
+	search.reader = task_reader_create(scratch, options);
+	search.columns = lake_alloc_array(scratch, (size_t) search.column_count, sizeof *search.columns);
+	search.digester = row_digester_create(scratch, search.column_count);
+	search.batch_arena = lake_arena_create(scratch, "lake row digests");
+	search.digests = key_set_create(scratch);
+	search.partitions = key_set_create(scratch);
+	buffer_init(&search.key, scratch);
+	search.rows = lake_alloc_array(arena, *count, sizeof *search.rows);
+	search.first = lake_alloc_array(scratch, *count, sizeof *search.first);
+	search.next = lake_alloc_array(scratch, *count, sizeof *search.next);
+	for (int i = 0; i < changes->file_count; i++)
+	{
+		if (positions[i] != NULL)
+			add_source(&search, changes->files[i].task, positions[i]);
+	}
+	are_live = search.missing == *count;
+	for (int i = 0; are_live && search.missing > 0 && i < changes->file_count; i++)
+	{
+		if (changes->files[i].is_added && changes->files[i].other == NULL)
+			search_target(&search, changes->files[i].task);
+	}
+	lake_arena_destroy(scratch);
+	return are_live && search.missing == 0 ? search.rows : NULL;
+}

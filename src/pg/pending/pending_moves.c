@@ -1,0 +1,180 @@
+/*
+ * Keeping a transaction's changes valid across concurrent compactions.
+ *
+ * A log records deleted rows as positions in data files.  When a "replace"
+ * snapshot removes such a file, we find the copies of those rows and delete them
+ * too.  The log's list of deletes does not change, so savepoints and scans of
+ * older versions are unaffected; see RegisteredFile.forwards.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+
+#include "base/key_set.h"
+#include "data/read/moved_rows.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_moves.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+/* Following takes about 100 bytes per row.  With more rows, the log conflicts. */
+#define MAX_MOVED_ROWS	10000000
+
+/* Returns options to read all columns, and optionally the row id. */
+static TaskReaderOptions
+reader_options(LakeArena *arena, PendingTable *table, const LakeRelation *onto, bool with_ids)
+{
+	const LakeSchema *schema = onto->table->schema;
+	const LakeSchema *row = pending_row_schema(table);
+	const LakeField **fields = lake_alloc_array(arena, schema->field_count + 1, sizeof *fields);
+	TaskReaderOptions options = {
+		.store = onto->store,
+		.schema = schema,
+		.schema_count = onto->table->schema_count,
+		.schemas = onto->table->schemas,
+		.columns = fields,
+		.name_mapping = onto->table->name_mapping,
+		.truncate_nanoseconds = true
+	};
+
+	for (int i = 0; i < schema->field_count; i++)
+		fields[options.column_count++] = &schema->fields[i];
+	for (int i = 0; with_ids && i < row->field_count; i++)
+	{
+		if (row->fields[i].id == LAKE_FIELD_ROW_ID)
+		{
+			fields[options.column_count++] = &row->fields[i];
+			break;
+		}
+	}
+	return options;
+}
+
+/* Follows one "replace" snapshot.  Returns false if it forwards no row. */
+static bool
+follow_changes(LakeArena *arena, PendingTable *table, const LakeRelation *onto,
+			   const ChangePlan *changes)
+{
+	const LakeBitmap **positions = lake_alloc_array(arena, changes->file_count + 1,
+													sizeof *positions);
+	KeySet	   *seen = key_set_create(arena);
+	uint32		file_count = 0;
+	bool		with_ids = true;
+	size_t		count = 0;
+	TaskReaderOptions options;
+	const MovedRow *rows;
+	RowForward *forwards;
+
+	for (int i = 0; i < changes->file_count; i++)
+	{
+		const ChangedFile *changed = &changes->files[i];
+		const RegisteredFile *file = pending_find_deleted(table, changed->task->path);
+
+		if (file == NULL || changed->is_added || changed->other != NULL)
+			continue;
+		/* Positions are ambiguous in a file that has been added twice. */
+		if (key_set_add(seen, (LakeBytes) {(const uint8 *) &file, sizeof file}) != file_count++)
+			return false;
+		positions[i] = pending_bits_to_bitmap(arena, file->deleted, file->word_count);
+		count += bitmap_cardinality(positions[i]);
+		with_ids &= changed->task->first_row_id >= 0;
+	}
+	if (count == 0 || count > MAX_MOVED_ROWS)
+		return false;
+	options = reader_options(arena, table, onto, with_ids);
+	rows = moved_rows_find(arena, &options, changes, positions, &count);
+	if (rows == NULL)
+		conflict_throw(table->relation, table, onto->table, CONFLICT_DELETED_ROWS,
+					   "A concurrent commit has deleted or updated a row that this transaction also deletes or updates.");
+	forwards = MemoryContextAlloc(table->context, count * sizeof *forwards);
+	for (size_t i = 0; i < count; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		forwards[i].from = pending_register_task(table, rows[i].source) + rows[i].source_position;
+		forwards[i].to = pending_register_task(table, rows[i].target) + rows[i].target_position;
+	}
+	/* If the rebase fails, the log must not be committed on its old base. */
+	table->has_stale_deleter = true;
+	return pending_forward_rows(table, forwards, count);
+}
+
+/*
+ * Returns the "replace" snapshots after base_id, oldest first, or NIL if the
+ * history since then is incomplete.
+ */
+static List *
+list_compactions(LakeArena *arena, const LakeRelation *onto, int64 base_id)
+{
+	const SnapshotInfo *const *ancestors;
+	SnapshotLineage others;
+	List	   *result = NIL;
+	size_t		count;
+
+	/* Avoid reading the history after a single ordinary commit. */
+	if (onto->snapshot->parent_id == base_id && onto->snapshot->operation != NULL &&
+		strcmp(onto->snapshot->operation, "replace") != 0)
+		return NIL;
+	others = table_lineage(arena, onto->table, onto->store, base_id, onto->snapshot->id);
+	if (!others.is_complete)
+		return NIL;
+	ancestors = snapshot_index_lineage(arena, table_snapshot_index(arena, onto->table, onto->store),
+									   onto->snapshot->id, &count);
+	for (size_t i = 0; i < count && ancestors[i]->id != base_id; i++)
+	{
+		if (others.count > 0 && others.steps[others.count - 1].after_id == ancestors[i]->id)
+			others.count--;
+		else
+			result = lcons((void *) table_find_snapshot(arena, onto->table, onto->store,
+														ancestors[i]->id), result);
+	}
+	return result;
+}
+
+bool
+pending_follow_moves(PendingTable *table, const LakeRelation *onto)
+{
+	const LakeSnapshot *base = table->relation->snapshot;
+	bool		has_moved = false;
+	LakeArena  *history;
+	ListCell   *cell;
+
+	/* A running statement would go on deleting from the old files. */
+	if (table->extent.deletes == 0 || table->previous != NULL || table->active_deletes > 0 ||
+		base == NULL || onto->snapshot == NULL || onto->snapshot->id == base->id)
+		return false;
+	history = lake_arena_create(lake_current_arena(), "lake compactions");
+	foreach(cell, list_compactions(history, onto, base->id))
+	{
+		const LakeSnapshot *after = lfirst(cell);
+		LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake moved rows");
+		const LakeSnapshot *before = table_find_snapshot(arena, onto->table, onto->store,
+														 after->parent_id);
+
+		if (before != NULL)
+			has_moved |= follow_changes(arena, table, onto,
+										table_plan_changes(arena, onto->table, onto->store,
+														   before, after, NULL));
+		lake_arena_destroy(arena);
+	}
+	lake_arena_destroy(history);
+	return has_moved;
+}
+
+bool
+pending_is_only_maintained(const LakeRelation *seen, const LakeTable *head)
+{
+	LakeArena  *arena = lake_current_arena();
+	const SnapshotRef *ref = seen->branch == NULL ? NULL :
+		table_find_ref(arena, head, seen->branch);
+	SnapshotLineage lineage;
+
+	if (ref == NULL || seen->snapshot == NULL || head->schema->id != seen->table->schema->id)
+		return false;
+	if (ref->snapshot_id == seen->snapshot->id)
+		return table_snapshot_index(arena, head, seen->store)->count <
+			table_snapshot_index(arena, seen->table, seen->store)->count;
+	lineage = table_lineage(arena, head, seen->store, seen->snapshot->id, ref->snapshot_id);
+	return lineage.is_complete && lineage.count == 0;
+}
