@@ -49,19 +49,19 @@ sub pause_at
 
 query(table_sql('early'));
 do_sql($keeper, "SET lakefdw.maintenance_lock_timeout = '20ms';");
-foreach my $begin ('; DELETE FROM early WHERE id = -1', '; SELECT FROM early FOR UPDATE',
-	' ISOLATION LEVEL REPEATABLE READ; SELECT 1', ' ISOLATION LEVEL SERIALIZABLE; TABLE early')
+foreach my $begin ("; SELECT lake.overwrite('early', 'SELECT 0', 'id = -1')",
+	' ISOLATION LEVEL SERIALIZABLE; SELECT 1', ' ISOLATION LEVEL SERIALIZABLE; TABLE early')
 {
 	do_sql($writer, "BEGIN$begin;");
 	like(do_sql($keeper, "CALL lake.maintain('early');"), qr/postponed rewrite_data_files/,
 		"maintenance yields to BEGIN$begin");
 	is(do_sql($writer, 'UPDATE early SET id = id WHERE id = 2; COMMIT;'), '', 'which commits');
 }
-do_sql($writer, 'BEGIN; TABLE early; INSERT INTO early VALUES (7);');
+do_sql($writer, 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;');
 is(do_sql($keeper, "CALL lake.maintain('early'); RESET ALL;"), '',
-	'readers and appenders do not delay it');
-is(do_sql($writer, 'DELETE FROM early WHERE id = 3; COMMIT; SELECT sum(id) FROM early;'), 5,
-	'and can delete compacted rows after their first version has expired');
+	'REPEATABLE READ does not delay it');
+is(do_sql($writer, 'DELETE FROM early WHERE id = 3; COMMIT; SELECT sum(id) FROM early;'), -2,
+	'and can delete compacted rows because their history has not expired');
 
 # ---- transactions that start during maintenance ----
 
@@ -89,10 +89,13 @@ sub write_during_commit
 	return result_of($keeper);
 }
 
-write_during_commit('late', 'DELETE FROM late WHERE id = -4;', 'a waiting DELETE succeeds');
+pause_at('maintenance-locked', 'late');
+is(do_sql($writer, 'BEGIN; DELETE FROM late WHERE id = -4;'), '', 'a DELETE does not wait');
+release();
+is(result_of($keeper) . do_sql($writer, 'COMMIT;'), '', 'and commits');
 is(files_of('late') . query('SELECT sum(id) FROM late'), '14', 'on the compacted file');
-my $fixed = 'BEGIN ISOLATION LEVEL REPEATABLE READ; DELETE FROM fixed WHERE id = %d; COMMIT;';
-like(write_during_commit('fixed', sprintf($fixed, 1), 'so does one with a fixed snapshot'),
+my $fixed = 'BEGIN ISOLATION LEVEL SERIALIZABLE; DELETE FROM fixed WHERE id = %d; COMMIT;';
+like(write_during_commit('fixed', sprintf($fixed, 1), 'a waiting SERIALIZABLE one succeeds'),
 	qr/postponed/, 'because maintenance rolls back');
 write_during_commit('fixed', sprintf($fixed, 2), 'the next one waits at BEGIN instead');
 is(files_of('fixed'), 1, 'so that compaction is not starved');

@@ -153,7 +153,7 @@ maintenance_log(const MaintenanceEntry *entry)
 	const ErrorData *error = entry->error;
 	const char *status = "done";
 	const char *sqlstate = "";
-	const char *message = "";
+	const char *message = entry->message != NULL ? entry->message : "";
 
 	if (error != NULL)
 	{

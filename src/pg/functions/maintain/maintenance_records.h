@@ -33,6 +33,7 @@ typedef struct MaintenanceEntry
 	TimestampTz started_at;
 	int64		processed;
 	const ErrorData *error;		/* NULL after success */
+	const char *message;		/* describes a success; may be NULL */
 } MaintenanceEntry;
 
 /* Does this database have a version of the extension with these tables? */

@@ -24,6 +24,7 @@
 #include "pg/functions/maintain/maintenance_run.h"
 #include "pg/functions/maintain/maintenance_step.h"
 #include "pg/functions/manage/remove_orphans.h"
+#include "pg/functions/manage/resolve_commits.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/committed_version.h"
 #include "pg/testing/injection_point.h"
@@ -68,6 +69,7 @@ typedef struct MaintenanceRun
 	int64		processed;
 	bool		has_more;		/* must some orphans wait until they are older? */
 	DeletionCounts deletions;
+	List	   *outcomes;		/* descriptions of resolved commits */
 } MaintenanceRun;
 
 /* ---- the schedule and the log ---- */
@@ -334,6 +336,38 @@ queue_orphans(void *arg)
 	run->processed = remove_own_orphans(run->target->relid, &run->has_more);
 }
 
+/* The worker gives a client time to ask for the outcome of its own commit. */
+static void
+resolve_commits(void *arg)
+{
+	MaintenanceRun *run = arg;
+	const ForeignServer *server = GetForeignServerExtended(run->target->server, FSV_MISSING_OK);
+	TimestampTz cutoff = run->mode == MAINTAIN_AUTOMATIC ?
+		GetCurrentTimestamp() - RESOLVE_MIN_AGE : DT_NOEND;
+	ListCell   *cell;
+
+	if (server == NULL || server->owner != run->target->owner)
+		return;
+	foreach(cell, commit_intent_list_unresolved())
+	{
+		CommitIntent *intent = lfirst(cell);
+		const char *outcome;
+		MemoryContext caller;
+
+		if (strcmp(intent->server, server->servername) != 0 || intent->started_at > cutoff)
+			continue;
+		maintenance_check_execute("resolve_commits");
+		catalog_identity_check();
+		outcome = resolve_and_describe(intent);
+		if (outcome == NULL)
+			continue;
+		ereport(LOG, errmsg("%s", outcome));
+		caller = MemoryContextSwitchTo(run->context);
+		run->outcomes = lappend(run->outcomes, pstrdup(outcome));
+		MemoryContextSwitchTo(caller);
+	}
+}
+
 static void
 delete_files(void *arg)
 {
@@ -416,6 +450,22 @@ run_table(MaintenanceRun *run)
 	}
 }
 
+/* Resolves the commits that would block cleanup, and logs each outcome. */
+static void
+run_resolution(MaintenanceRun *run)
+{
+	MaintenanceEntry entry = begin_entry(run, "resolve_commits");
+
+	if (!run_step(run, &entry, resolve_commits))
+		end_entry(run, &entry);
+	for (int i = 0; entry.error == NULL && i < list_length(run->outcomes); i++)
+	{
+		entry.processed = 1;
+		entry.message = list_nth(run->outcomes, i);
+		end_entry(run, &entry);
+	}
+}
+
 /*
  * A run reads the whole queue, and the manifests of every table that may use the
  * files.  The worker therefore lets files wait a tenth longer than they must.
@@ -438,7 +488,7 @@ run_server(MaintenanceRun *run)
 	end_entry(run, &entry);
 	run->target->poll_at = time_after(run->processed >= DELETION_BATCH ? 0 :
 									  lake_deletion_delay_s * INT64CONST(100));
-	run->is_unchanged = entry.error == NULL && run->target->failures == 0 &&
+	run->is_unchanged = entry.error == NULL && run->failure == 0 && run->target->failures == 0 &&
 		lake_deletion_delay_s == 0;
 }
 
@@ -451,7 +501,10 @@ run_target(MaintenanceRun *run)
 	if (OidIsValid(target->relid))
 		run_table(run);
 	else
+	{
+		run_resolution(run);
 		run_server(run);
+	}
 	if (run->is_unchanged)
 		return;
 	if (run->failure != 0 || run->is_postponed)

@@ -24,6 +24,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/functions/manage/resolve_commits.h"
 #include "pg/relation/relation.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -99,6 +100,19 @@ resolve_commit(const CommitIntent *intent, TimestampTz cutoff)
 	if (resolution.outcome == OUTCOME_PENDING && !may_arrive)
 		return OUTCOME_FAILED;
 	return resolution.outcome;
+}
+
+char *
+resolve_and_describe(CommitIntent *intent)
+{
+	CommitOutcome outcome = resolve_commit(intent, GetCurrentTimestamp() - RESOLVE_MIN_AGE);
+
+	if (outcome == OUTCOME_PENDING || !commit_intent_delete(intent))
+		return NULL;
+	return psprintf("outcome of transaction %llu for lake table \"%s.%s\": %s",
+					(unsigned long long) U64FromFullTransactionId(intent->xid),
+					name_from_lake(intent->ident.name_space),
+					name_from_lake(intent->ident.name), outcome_names[outcome]);
 }
 
 /* Add a row to the function's result. */
