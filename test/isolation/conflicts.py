@@ -24,6 +24,7 @@ These are Iceberg's rules, with these exceptions:
 
 - C1, C4 and C5 are decided by the rows of small files, not by their bounds.
 - Deletion vectors of one data file are merged.
+- C3 and C7 do not apply to a compaction, because deletes follow their rows.
 - C3 applies to DELETE even if the file was removed by another delete.
 - Position deletes are compared row by row (P).  This replaces C4 under
   snapshot isolation.  It applies to DELETE at both isolation levels, so that
@@ -80,7 +81,7 @@ mor_update_row        .   C1  C5 C5  -  -   .  .   .  .   .  .   .  .   C5 C5  C
 mor_update_other      .   C1  .  .   -  -   .  .   .  .   .  .   .  .   .  .   .  .
 equality_delete       .   .   C5 C5  -  -   C4 C4  C4 C4  C4 C4  C4 C4  C5 C5  C4 C4
 upsert                .   C1  C1 C5  -  -   C1 C4  C1 C4  C1 C4  C1 C4  C1 C5  C1 C4
-compact               .   .   C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7
+compact               .   .   .  .   .  .   .  .   .  .   .  .   .  .   .  .   .  .
 compact_other         .   .   .  .   .  .   .  .   .  .   .  .   .  .   .  .   .  .
 overwrite             .   C1  C7 C7  C7 C7  C3 C3  C3 C3  C3 C3  C3 C3  C7 C7  C7 C7
 rewrite_manifests     .   .   .  .   .  .   .  .   .  .   .  .   .  .   .  .   .  .

@@ -23,7 +23,7 @@
 #     mor_update_other      .        .        -        -
 #     equality_delete       C5       C5       -        -
 #     upsert                C1       C5       -        -
-#     compact               C7       C7       C7       C7
+#     compact               .        .        .        .
 #     compact_other         .        .        .        .
 #     overwrite             C7       C7       C7       C7
 #     rewrite_manifests     .        .        .        .

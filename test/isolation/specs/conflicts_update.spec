@@ -23,7 +23,7 @@
 #     mor_update_other      .        .        .        .
 #     equality_delete       C4       C4       C4       C4
 #     upsert                C1       C4       C1       C4
-#     compact               C3       C3       C3       C3
+#     compact               .        .        .        .
 #     compact_other         .        .        .        .
 #     overwrite             C3       C3       C3       C3
 #     rewrite_manifests     .        .        .        .
