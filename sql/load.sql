@@ -136,9 +136,9 @@ RESET ROLE;
 SELECT relname, relkind, p.* FROM p JOIN pg_class c ON c.oid = p.tableoid ORDER BY k;
 SELECT k FROM visible ORDER BY k;
 TABLE original EXCEPT TABLE definition;
-INSERT INTO p1 (id, k) VALUES (9, 3) RETURNING *;
+INSERT INTO p1 (id, k) OVERRIDING SYSTEM VALUE VALUES (9, 3) RETURNING *;
 INSERT INTO p (k, v) VALUES (4, 'new') RETURNING *;
-SELECT try(format('INSERT INTO p1 (id, k, v) VALUES (9, %s)', v)) FROM unnest(ARRAY['0, 1', '10, 1', '1, NULL', '1, 12345']) v;
+SELECT try(format('INSERT INTO p1 (id, k, v) OVERRIDING SYSTEM VALUE VALUES (9, %s)', v)) FROM unnest(ARRAY['0, 1', '10, 1', '1, NULL', '1, 12345']) v;
 SELECT objid::regclass, objsubid FROM pg_shdepend
   WHERE refobjid = 'regress_load_reader'::regrole AND objid IN ('p1'::regclass, 'p2'::regclass) ORDER BY 2;
 
