@@ -44,7 +44,7 @@ MAINTENANCE_DELAYED = ("^canceling |has an unresolved commit|may be the current 
 
 def setUpModule():
     harness.use_private_cluster(
-        "shared_preload_libraries = lakefdw", "lakefdw.maintenance_naptime = 1s",
+        "shared_preload_libraries = lakefdw", "lakefdw.maintenance_naptime = 1s", "lakefdw.maintenance_throttle = 0",
         f"lakefdw.deletion_delay = {RETENTION}s", f"statement_timeout = {harness.TIMEOUT}s", tcp=True)
 
 
@@ -116,6 +116,7 @@ class Table:
         self.name = f"{self.space}.t"
         self.spark_name = f"{self.space}.{self.name}"
         self.model, self.counts, self.peak_files = Model(), collections.Counter(), 0
+        self.rewrites_at_kill = 0
         options = harness.server_options(catalog, "tests")
         if catalog == "hosted":
             options["catalog_name"] = self.space
@@ -192,20 +193,23 @@ def read(table):
         table.counts[action] = count
 
 
-def kill(table):
+def kill(table, tables):
     """Signal a busy backend or worker.  After SIGKILL, the server restarts all of its processes."""
+    # On a slow machine, kills at a fixed rate would keep the worker from ever finishing.
+    if any(other.counts["rewrite_data_files"] <= other.rewrites_at_kill for other in tables):
+        return
     number = random.choice([signal.SIGKILL, signal.SIGKILL, signal.SIGTERM, signal.SIGINT])
     for (pid,) in run("""SELECT pid FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND datname IS NOT NULL
                          AND (backend_type LIKE 'lakefdw%' OR state = 'active') ORDER BY random() LIMIT 1"""):
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, number)
             table.counts[number.name] += 1
+            for other in tables:
+                other.rewrites_at_kill = other.counts["rewrite_data_files"]
 
 
 class Soak(unittest.TestCase):
     maxDiff = None
-    # Each job, and its mean pause in seconds
-    JOBS = [(append, 0.2), (append, 0.2), (delete_rows, 0.3), (write_with_spark, 0.5), (read, 0.5), (kill, 5)]
 
     def repeat(self, job, pause):
         for table in itertools.cycle(self.tables):
@@ -228,7 +232,10 @@ class Soak(unittest.TestCase):
 
     def run_jobs(self):
         self.stop, self.errors = threading.Event(), []
-        threads = [threading.Thread(target=self.repeat, args=job) for job in self.JOBS]
+        # Each job, and its mean pause in seconds
+        jobs = [(append, 0.2), (append, 0.2), (delete_rows, 0.3), (write_with_spark, 0.5), (read, 0.5),
+                (lambda table: kill(table, self.tables), 4)]
+        threads = [threading.Thread(target=self.repeat, args=job) for job in jobs]
         for thread in threads:
             thread.start()
         try:
