@@ -144,7 +144,7 @@ $node->restart;
 is(sql($node, $rows), '1', 'point-in-time recovery finds its files');
 like(sql($node, 'INSERT INTO orders VALUES (0)'), $no_write, '... and needs a claim');
 rename $backup_metadata, "$temp/metadata" or BAIL_OUT("rename: $!");
-like(sql($node, $rows), qr/58P01/, 'a table whose metadata file is gone');
+like(sql($node, $rows), qr/58P01.*\nHINT: .*lake\.repair_table/, 'a table whose metadata file is gone');
 is(sql($node, "$claim
 	SELECT table_name, repaired
 	FROM lake.tables('lake'), lake.repair_table('lake', namespace || '.' || table_name, '$backup_time')

@@ -324,7 +324,16 @@ fetch_config(RestClient *client)
 
 	request.max_body = 1 << 20;
 	response = rest_send(client, scratch, &request);
-	rest_check(client, scratch, response, "connect to REST catalog", uri);
+	if (!http_succeeded(response))
+	{
+		StoreError	error;
+
+		http_error_set(&error, response, error_detail(client, scratch, response),
+					   "could not connect to REST catalog \"%s\"", uri);
+		if (response->status == 400 || response->status == 404)
+			error.hint = "Check the server's options uri and warehouse.  The URI must end before \"/v1\".";
+		store_error_throw(&error);
+	}
 	config = rest_parse_config(result, response->body, client->properties);
 	lake_arena_adopt(client->session->arena, result);
 	client->session->config = config;

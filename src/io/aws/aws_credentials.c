@@ -118,7 +118,9 @@ read_client_settings(LakeArena *arena, const Properties *properties,
 	if (read_keys(arena, properties, "client.", &provider->keys))
 		return;
 	if (!properties_get_bool(client, "use-server-credentials", false))
-		lake_throw(LAKE_ERROR_AUTH, "no AWS credentials are configured");
+		lake_throw_hint(LAKE_ERROR_AUTH,
+						"Create a user mapping with the options access_key_id and secret_access_key.",
+						"no AWS credentials are configured");
 	provider->uses_chain = true;
 	provider->profile = nonempty_property(client, "profile-name");
 	if (sts->endpoint == NULL)

@@ -449,6 +449,8 @@ describe_failure(StoreError *error, const HttpResponse *response,
 						response->status, detail);
 	if (response->status / 100 == 3)
 		error->hint = "Redirects are not followed. Check the address of the service.";
+	else if (code == LAKE_ERROR_CONNECTION)
+		error->hint = "Check that the service is reachable, and that its URL has the right scheme, host and port.";
 }
 
 void

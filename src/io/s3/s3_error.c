@@ -99,6 +99,8 @@ classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpResponse *res
 		verdict.outcome = REMOTE_DENIED;
 	else if (response->status == 412)
 		verdict.outcome = REMOTE_EXISTS;
+	else if (code == NULL && (response->status == 400 || response->status == 404))
+		verdict.hint = "Check that the server's endpoint is the address of an S3 service.";
 	if (code == NULL)
 		return verdict;
 	if (strcmp(code, "RequestTimeTooSkewed") == 0)

@@ -157,17 +157,37 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 									   relation->options);
 }
 
+/*
+ * Error context callback for a missing metadata file.  A transactional catalog
+ * is restored with the database, so its entry can be older than the files.
+ */
+static void
+suggest_repair(void *arg)
+{
+	const Catalog *catalog = arg;
+
+	if (catalog->ops->transactional && geterrcode() == ERRCODE_UNDEFINED_FILE)
+		errhint("If this database was restored from a backup, use lake.repair_table() with the time of the backup.");
+}
+
 void
 lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 {
 	Catalog    *catalog = relation->catalog;
+	ErrorContextCallback callback = {
+		.previous = error_context_stack,
+		.callback = suggest_repair,
+		.arg = catalog
+	};
 
 	if (catalog->ops->attach != NULL)
 		catalog->ops->attach(catalog, options_ident(relation->options), handle);
 	relation->storage_config = handle->storage_config == NULL ? NULL :
 		pstrdup(handle->storage_config);
+	error_context_stack = &callback;
 	relation->table = metadata_cache_open(relation->store, handle,
 										  CurrentMemoryContext);
+	error_context_stack = callback.previous;
 	access_check_version(relation->key, relation->access, catalog,
 						 options_ident(relation->options), relation->table);
 }
