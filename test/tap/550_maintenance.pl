@@ -166,4 +166,12 @@ ok(wait_until($copy, "bool_or(rel IS NULL) AND bool_and(status = 'failed') AND
 	bool_or(message LIKE '%might be a copy%') FROM lake.maintenance_log WHERE automatic"),
 	'an unclaimed copy only logs why it does nothing');
 
+# pg_upgrade starts its servers with -b.
+$copy->stop;
+system_or_bail('pg_ctl', 'start', '-D', $copy->data_dir, '-l', $copy->logfile,
+	'-o', '-b -c log_min_messages=debug1');
+system_or_bail('pg_ctl', 'stop', '-D', $copy->data_dir);
+ok(slurp_file($copy->logfile) !~ /registering background worker "lakefdw/,
+	'there is no launcher during pg_upgrade');
+
 done_testing();

@@ -73,7 +73,8 @@ launcher_init(void)
 	BackgroundWorker launcher = describe_process("lakefdw maintenance launcher",
 												 "lakefdw_launcher_main", RESTART_SECONDS);
 
-	if (process_shared_preload_libraries_in_progress)
+	/* pg_upgrade requires that nothing else writes to either cluster. */
+	if (process_shared_preload_libraries_in_progress && !IsBinaryUpgrade)
 		RegisterBackgroundWorker(&launcher);
 }
 
