@@ -1,7 +1,6 @@
 /*
  * Configuration maps.  They are small, so lookups are linear.
  */
-#include <errno.h>
 #include <stdlib.h>
 
 #include "base/json_writer.h"
@@ -154,14 +153,11 @@ properties_get_int(const Properties *map, const char *key, int64_t fallback,
 				   int64_t min, int64_t max)
 {
 	const char *value = properties_get(map, key);
-	char	   *end;
-	long long	number;
+	int64_t		number;
 
 	if (value == NULL)
 		return fallback;
-	errno = 0;
-	number = strtoll(value, &end, 10);
-	if (errno != 0 || end == value || *end != '\0' || number < min || number > max)
+	if (!text_to_int64(value, &number) || number < min || number > max)
 		lake_throw(LAKE_ERROR_INVALID,
 				   "property \"%s\" must be an integer between %lld and %lld",
 				   key, (long long) min, (long long) max);

@@ -6,6 +6,8 @@
  * of 146097 days.  Internally, years start on March 1 so that the leap day
  * comes last; 719468 is the number of days from 0000-03-01 to 1970-01-01.
  */
+#include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bits.h"
@@ -173,6 +175,16 @@ static bool
 is_uuid_dash(size_t pos)
 {
 	return pos == 8 || pos == 13 || pos == 18 || pos == 23;
+}
+
+bool
+text_to_int64(const char *text, int64_t *value)
+{
+	char	   *end;
+
+	errno = 0;
+	*value = strtoll(text, &end, 10);
+	return errno == 0 && end != text && *end == '\0';
 }
 
 bool

@@ -48,6 +48,12 @@ extern char *text_to_lower(LakeArena *arena, const char *text);
 extern LakeBytes text_as_bytes(const char *text);
 
 /*
+ * Convert a whole string to a decimal integer, which white space may precede.
+ * Returns false on invalid input or overflow.
+ */
+extern bool text_to_int64(const char *text, int64_t *value);
+
+/*
  * Parse a UUID written as 8-4-4-4-12 hexadecimal digits of either case.  The
  * hyphens are required.  Returns false if the text is malformed.
  */

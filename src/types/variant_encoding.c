@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "types/value.h"
 #include "types/variant_encoding.h"
 
 #define MAX_VALUE_BYTES		((size_t) 1 << 30)
@@ -230,9 +231,8 @@ compare_members(const void *a, const void *b)
 {
 	LakeBytes	x = ((const VariantMember *) a)->key;
 	LakeBytes	y = ((const VariantMember *) b)->key;
-	int			order = memcmp(x.data, y.data, x.len < y.len ? x.len : y.len);
 
-	return order != 0 ? order : (x.len > y.len) - (x.len < y.len);
+	return value_compare_bytes(x, y);
 }
 
 /* Sort an object's members by key, and return the size of a field ID. */

@@ -4,7 +4,6 @@
  * Each option is removed from a copy of the settings when it is read, so any
  * that remain are unknown.
  */
-#include <errno.h>
 #include <stdlib.h>
 
 #include "base/text.h"
@@ -26,14 +25,11 @@ static int64_t
 take_int(Properties *unread, const char *key, int64_t min, int64_t fallback)
 {
 	const char *value = take_text(unread, key);
-	char	   *end;
-	long long	number;
+	int64_t		number;
 
 	if (value == NULL)
 		return fallback;
-	errno = 0;
-	number = strtoll(value, &end, 10);
-	if (errno != 0 || end == value || *end != '\0' || number < min)
+	if (!text_to_int64(value, &number) || number < min)
 		lake_throw(LAKE_ERROR_INVALID, "option \"%s\" must be an integer of at least %lld",
 				   key, (long long) min);
 	return number;

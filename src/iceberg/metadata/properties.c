@@ -8,7 +8,6 @@
  * property's key.
  */
 #include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -16,6 +15,7 @@
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/text.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
 #include "table/format.h"
@@ -216,14 +216,11 @@ iceberg_property_int64(const LakeTable *table, const char *key,
 					   int64_t minimum, int64_t if_unset)
 {
 	const char *text = iceberg_property(table, key);
-	char	   *end;
-	long long	value;
+	int64_t		value;
 
 	if (text == NULL)
 		return if_unset;
-	errno = 0;
-	value = strtoll(text, &end, 10);
-	if (errno != 0 || end == text || *end != '\0' || isspace((unsigned char) *text))
+	if (!text_to_int64(text, &value) || isspace((unsigned char) *text))
 		throw_property(key, text, "an integer");
 	if (value < minimum)
 		throw_property(key, text, minimum == 1 ? "a positive integer" :

@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "base/text.h"
 #include "codec/codec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/property_rules.h"
@@ -18,7 +19,6 @@
 #include "types/type.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -228,12 +228,9 @@ check_word(const char *key, const char *value, const char *a, const char *b)
 static void
 check_integer(const char *key, const char *value, int64_t min, int64_t max)
 {
-	char	   *end;
-	long long	number;
+	int64_t		number;
 
-	errno = 0;
-	number = strtoll(value, &end, 10);
-	if (errno != 0 || end == value || *end != '\0' ||
+	if (!text_to_int64(value, &number) ||
 		isspace((unsigned char) *value))
 		throw_value(key, value, "an integer");
 	if (number < min || number > max)

@@ -27,9 +27,6 @@ extern Node *sql_text_parse_query(SqlText *sql, const char *text, const char *ar
 /* Likewise for one expression, such as the condition of a WHERE clause. */
 extern Node *sql_text_parse_expression(SqlText *sql, const char *text, const char *argument);
 
-/* Makes error positions refer to source, until the caller pops the context. */
-extern void sql_text_push_context(ErrorContextCallback *context, const char *source);
-
 /*
  * Runs the raw parse tree of a query or DML statement, with the current user's
  * privileges and search_path.  It sees the active snapshot and all earlier changes
