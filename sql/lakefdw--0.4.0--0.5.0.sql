@@ -198,49 +198,49 @@ CREATE FUNCTION revert_snapshot(rel regclass, snapshot_id bigint,
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION revert_snapshot(regclass, bigint) IS
-  'undo one commit to a lake table, keeping all later ones';
+  'undoes one commit to a lake table, keeping all later ones';
 
 CREATE FUNCTION create_table_as(name text, server name, query text,
     options jsonb DEFAULT '{}', with_data boolean DEFAULT true) RETURNS regclass
   AS 'MODULE_PATHNAME', 'lakefdw_create_table_as'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION create_table_as(text, name, text, jsonb, boolean) IS
-  'create a lake table from the result of a query';
+  'creates a lake table from the result of a query';
 
 CREATE FUNCTION archive_partition(partition regclass, server name,
     options jsonb DEFAULT '{}') RETURNS bigint
   AS 'MODULE_PATHNAME', 'lakefdw_archive_partition'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION archive_partition(regclass, name, jsonb) IS
-  'replace a heap partition with a lake partition';
+  'replaces a heap partition with a lake partition';
 
 CREATE FUNCTION overwrite(rel regclass, query text, "where" text,
     OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_overwrite'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION overwrite(regclass, text, text) IS
-  'replace the rows that satisfy a condition with the result of a query';
+  'replaces the rows that satisfy a condition with the result of a query';
 
 CREATE FUNCTION overwrite_partitions(rel regclass, query text,
     OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_overwrite_partitions'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION overwrite_partitions(regclass, text) IS
-  'replace the partitions for which a query returns rows';
+  'replaces the partitions for which a query returns rows';
 
 CREATE FUNCTION merge(statement text,
     OUT inserted bigint, OUT updated bigint, OUT deleted bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_merge'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION merge(text) IS
-  'run a MERGE statement on a lake table';
+  'runs a MERGE statement on a lake table';
 
 CREATE FUNCTION merge(statement text, VARIADIC params "any",
     OUT inserted bigint, OUT updated bigint, OUT deleted bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_merge'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION merge(text, "any") IS
-  'run a MERGE statement with parameters on a lake table';
+  'runs a MERGE statement with parameters on a lake table';
 
 --
 -- Plain Parquet files
@@ -251,13 +251,13 @@ CREATE FUNCTION add_files(rel regclass, location text,
   AS 'MODULE_PATHNAME', 'lakefdw_add_files'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION add_files(regclass, text) IS
-  'append existing Parquet files to a table without copying them';
+  'appends existing Parquet files to a table without copying them';
 
 CREATE FUNCTION export_parquet(query text, server name, location text) RETURNS bigint
   AS 'MODULE_PATHNAME', 'lakefdw_export_parquet'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION export_parquet(text, name, text) IS
-  'write the result of a query to a new Parquet file';
+  'writes the result of a query to a new Parquet file';
 
 --
 -- Table identity and checks of DDL
@@ -360,7 +360,7 @@ CREATE VIEW external_commits AS
   WHERE NOT EXISTS (SELECT FROM commit_intents r
     WHERE r.xid = i.xid AND r.started_at = i.started_at AND r.base_location = '');
 COMMENT ON VIEW external_commits IS
-  'commits to external catalogs that lake.resolve_commits() has yet to settle';
+  'commits to external catalogs that lake.resolve_commits() has yet to resolve';
 
 CREATE FUNCTION resolve_commits(server name = NULL, min_age interval = '1 hour')
   RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,

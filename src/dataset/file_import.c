@@ -306,7 +306,7 @@ match_struct(FileImport *import, const LakeType *type, const NameMapping *level,
 
 /* ---- the partition ---- */
 
-/* Of the transforms, only bucket is not monotonic.  Bounds say nothing of NaN. */
+/* Of the transforms, only bucket is not monotonic.  Bounds do not cover NaN. */
 static LakeValue
 partition_from_bounds(const FileImport *import, const PartitionField *partition,
 					  const StoredColumn *column)

@@ -25,7 +25,7 @@ static const ParquetWriterOptions options = {
 };
 
 /*
- * Readers go by name, so names must not be escaped.  Field ids would prevent
+ * Readers match columns by name, so do not escape it.  Field ids would prevent
  * adding the file to a table that has other ones.
  */
 static void

@@ -18,7 +18,7 @@
 
 struct UncommittedFiles;
 
-/* The most bytes of a file that open_start fetches */
+/* The maximum number of bytes that open_start fetches */
 #define LAKE_OPEN_AHEAD_SIZE ((size_t) 256 << 10)
 
 /* Implementations embed this and the two file structs as their first member. */

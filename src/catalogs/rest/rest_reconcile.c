@@ -151,7 +151,7 @@ plan_ref(const Race *race, LakeArena *arena, const LakeTable *head, const Snapsh
 	return updates;
 }
 
-/* Restore a ref in the latest version.  Return false to be called again. */
+/* Restore a ref in the latest version.  Return false if a retry is needed. */
 static bool
 try_restore(const Race *race, LakeArena *arena, const SnapshotRef *ref, bool may_retry)
 {
@@ -183,7 +183,7 @@ try_restore(const Race *race, LakeArena *arena, const SnapshotRef *ref, bool may
 	return true;
 }
 
-/* Restore the refs that were new or had new settings, if they have suffered. */
+/* Restore the refs that were concurrently created or changed, if overwritten. */
 static void
 restore_refs(const Race *race)
 {

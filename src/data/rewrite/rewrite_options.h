@@ -35,7 +35,7 @@ typedef struct RewriteOptions
 	int64_t		min_input_files;
 	bool		rewrite_all;
 	RewriteOrder order;
-	bool		removes_dangling;	/* even deletes that dangled before? */
+	bool		removes_dangling;	/* also deletes that were already dangling? */
 	LakeBytes	partition;		/* only this FileGroup.partition, unless empty */
 
 	/* A larger group is skipped rather than rewritten a second time. */

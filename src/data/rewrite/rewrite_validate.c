@@ -231,7 +231,7 @@ rewrite_validate(const Rewriter *rewriter, const RewrittenGroup *group,
 	}
 	if (is_valid && bitmap_cardinality(check.deleted) > 0)
 	{
-		/* Files that are mostly deleted would be no improvement. */
+		/* Outputs whose rows are mostly deleted are not worth committing. */
 		is_valid = group->keeps_order &&
 			bitmap_cardinality(check.deleted) <= group->row_count / 2;
 		if (is_valid)

@@ -11,7 +11,7 @@ typedef enum PartitionOverlap
 {
 	OVERLAP_NONE,				/* no row is in a replaced partition */
 	OVERLAP_ALL,
-	OVERLAP_UNKNOWN				/* the file's partition spec does not tell */
+	OVERLAP_UNKNOWN				/* undecidable from the file's partition spec */
 } PartitionOverlap;
 
 /*

@@ -38,7 +38,7 @@ conflict_filter_text(const ConflictCheck *check, const ChangeRead *read)
 		read->is_truncate ? "TRUNCATE" : "DELETE";
 	const char *text;
 
-	/* The filter of a MERGE lists the source's keys, which are not for the log. */
+	/* The filter of a MERGE lists the source's keys, which must not be logged. */
 	if (read->filter == NULL || read->filter->op == PREDICATE_TRUE || read->is_merge)
 		return lake_printf(check->arena, "that this transaction's %s should "
 						   "have seen", command);
@@ -131,7 +131,7 @@ create_reader(const ConflictCheck *check, LakeArena *arena, const Predicate *fil
 		.truncate_nanoseconds = true
 	};
 
-	/* Another engine may have put the file out of our reach, or deleted it. */
+	/* Another engine may have deleted the file or made it inaccessible. */
 	if (check->spent->scans++ >= MAX_SCANS ||
 		!lake_store_allows(check->store, arena, lake_store_canonical(check->store, arena, path)) ||
 		lake_file_find(check->store, arena, path) == NULL)

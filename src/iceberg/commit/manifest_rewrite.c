@@ -167,7 +167,7 @@ read_entries(LakeCommit *commit, LakeArena *arena, const ManifestGroup *group)
 			lake_arena_reset(values);
 			live++;
 		}
-		/* The new manifests would hide the loss of entries for good. */
+		/* The new manifests would permanently hide the loss of entries. */
 		if (live < manifest->live_files)
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "manifest \"%s\" has %lld live entries, but the manifest list expects %lld",

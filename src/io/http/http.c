@@ -377,7 +377,7 @@ http_run_discard(LakeGuardedFn fn, void *arg)
 	guard_deadline_us = outer_deadline;
 	cancel_grace_us -= http_monotonic_us() - start;
 
-	/* Missing so short a deadline does not show that the service is down. */
+	/* Missing such a short deadline does not mean that the service is down. */
 	skip_cleanups_until_us = skip_until;
 	return succeeded;
 }

@@ -33,7 +33,7 @@ extern InputFile *remote_input_create(LakeArena *arena, const char *path,
 /* Request the first bytes of an object.  Returns NULL for an invalid key. */
 extern void *remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path);
 
-/* Make a file of the response, or return NULL if it is absent or empty. */
+/* Create a file from the response, or return NULL if it is absent or empty. */
 extern InputFile *remote_open_wait(void *opening, LakeArena *arena);
 
 /* Read one range into its destination, and wait for it. */

@@ -283,7 +283,7 @@ commit_intent_follows(const char *location, Snapshot snapshot)
 	return found;
 }
 
-/* Returns the time, but never the same twice, since it identifies an intent. */
+/* Returns the current time, made unique because it identifies an intent. */
 static TimestampTz
 unique_timestamp(void)
 {

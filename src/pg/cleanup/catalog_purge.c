@@ -2,7 +2,7 @@
  * Having a catalog's server delete the files of a table.
  *
  * Vended credentials end with their table, so the deletion queue cannot purge
- * it.  The server can, but it neither waits nor spares shared files.  We
+ * it.  The server can, but it deletes even shared files at once.  We
  * therefore make the queue's checks first, and refuse if any file must be kept.
  */
 #include "postgres.h"
@@ -67,7 +67,7 @@ check_files(const KnownTable *table, const KnownTable *visited, const LakeTable 
 	MemoryContextDelete(context);
 }
 
-/* Nobody could delete the table's queued files afterwards. */
+/* The table's queued files could not be deleted after the purge. */
 static void
 check_queued_file(void *table, const char *path)
 {

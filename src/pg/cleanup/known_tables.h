@@ -100,7 +100,7 @@ extern bool known_table_fails_alone(const KnownTable *known, const ErrorData *er
 /* Is error, which may be NULL, a failure of the network or of a service? */
 extern bool error_is_outage(const ErrorData *error);
 
-/* Reads metadata_location, which holder keeps, and fills in what it tells. */
+/* Reads metadata_location, which holder keeps, and describes the table from it. */
 extern void known_table_read(KnownTable *known, MemoryContext holder);
 
 /* Infers an unreadable table's location, assuming the default layout. */

@@ -40,7 +40,7 @@
 #include "table/cleanup.h"
 #include "table/metadata_name.h"
 
-/* A commit deletes none or this many files, which share the checks' cost. */
+/* Files are deleted in batches, to amortize the cost of the checks. */
 #define MIN_FILES	4
 #define MAX_FILES	32
 

@@ -192,7 +192,7 @@ column_lake_name(const char *attribute)
 	if (name != attribute)
 		ereport(NOTICE,
 				errmsg("column \"%s\" is named \"%s\" in the lake table", attribute, name),
-				errdetail("Its own name is reserved for a metadata column."));
+				errdetail("The original name is reserved for a metadata column."));
 	return name_to_lake(pstrdup(name));
 }
 

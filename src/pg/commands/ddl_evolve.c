@@ -102,7 +102,7 @@ new_option(const TableChange *change, const char *name)
 	return name_to_lake(ddl_get_option(change->after.options, name));
 }
 
-/* Moves the options that act once into evolution.  Returns true if any is set. */
+/* Moves the one-time options into evolution.  Returns true if any is set. */
 static bool
 take_options(TableChange *change, TableEvolution *evolution)
 {

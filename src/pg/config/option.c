@@ -441,7 +441,7 @@ options_validate(List *options, Oid catalog)
 				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"),
 				 options_find(options, "location") == NULL ? 0 :
-				 errhint("To read what is at the location, add the option \"format\".")));
+				 errhint("To read the files at that location, add the option \"format\".")));
 }
 
 void

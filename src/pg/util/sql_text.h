@@ -21,10 +21,10 @@ typedef struct SqlText
 /* Returns the raw parse tree of exactly one statement, or raises 42601. */
 extern Node *sql_text_parse_statement(SqlText *sql, const char *text, const char *argument);
 
-/* Likewise for SELECT, TABLE or VALUES, without INTO. */
+/* Parses one SELECT, TABLE or VALUES query without INTO, or raises an error. */
 extern Node *sql_text_parse_query(SqlText *sql, const char *text, const char *argument);
 
-/* Likewise for one expression, such as the condition of a WHERE clause. */
+/* Parses one expression, such as a WHERE condition, or raises an error. */
 extern Node *sql_text_parse_expression(SqlText *sql, const char *text, const char *argument);
 
 /*

@@ -213,7 +213,7 @@ is_blocked_by(const LockData *locks, const LockInstanceData *request, pid_t pid)
 	return false;
 }
 
-/* Interrupts the workers that are in the way of another session. */
+/* Interrupts the workers that are blocking another session. */
 static void
 check_locks(void)
 {

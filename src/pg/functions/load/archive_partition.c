@@ -214,7 +214,7 @@ check_dependents(Oid relid)
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot archive partition \"%s\" because other objects depend on it",
 					   get_rel_name(relid)),
-				errdetail("These cannot be carried over to a lake table: %s.", obstacles->data));
+				errdetail("The following objects cannot be transferred to a lake table: %s.", obstacles->data));
 	foreach(cell, query_strings(publications_query, relid))
 		ereport(WARNING,
 				errmsg("publication \"%s\" will no longer include partition \"%s\"",

@@ -58,7 +58,7 @@ maintain_automatically(void)
 	SPI_finish();
 }
 
-/* Raises an error unless the user can have this table maintained. */
+/* Raises an error unless the user may maintain this table. */
 static void
 check_named_table(Oid relid)
 {
@@ -79,7 +79,7 @@ check_named_table(Oid relid)
 				errdetail("Its options select a version other than the head of branch \"main\"."));
 }
 
-/* May the user have the target maintained?  It may have been dropped. */
+/* May the user maintain the target?  It may have been dropped. */
 static bool
 may_maintain(const MaintenanceTarget *target)
 {
@@ -88,7 +88,7 @@ may_maintain(const MaintenanceTarget *target)
 		 compat_may_maintain(target->relid, GetUserId()));
 }
 
-/* Maintains one table and its server's queue, or all that the user may. */
+/* Maintains one table and its server's queue, or all permitted tables. */
 Datum
 lakefdw_maintain(PG_FUNCTION_ARGS)
 {

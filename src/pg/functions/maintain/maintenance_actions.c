@@ -29,7 +29,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
-/* The most that a commit copies again after a conflict, while writers wait */
+/* The maximum that a commit copies again after a conflict, while writers wait */
 #define MAX_REPLAN_BYTES	(INT64CONST(16) << 20)
 
 /* Equality delete files can be removed only by rewriting their data files. */

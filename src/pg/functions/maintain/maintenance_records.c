@@ -1,5 +1,5 @@
 /*
- * The tables behind maintenance: its schedule and its log.
+ * The tables that store the maintenance schedule and log.
  *
  * The schedule is a table because it has to outlive the worker, and because a
  * run that was killed must be recognized after a restart.

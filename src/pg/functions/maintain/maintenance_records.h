@@ -1,5 +1,5 @@
 /*
- * The tables behind maintenance: its schedule and its log.
+ * The tables that store the maintenance schedule and log.
  *
  * Apart from maintenance_records_exist(), these functions run their own
  * transactions; see maintenance_step().

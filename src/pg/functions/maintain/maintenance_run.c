@@ -301,7 +301,7 @@ plan_action(void *arg)
 		writer_lock_exclude(relation);
 }
 
-/* Does run->task.  Writers are kept out only for the commit that follows. */
+/* Performs run->task.  Writers are kept out only for the commit that follows. */
 static void
 run_task(void *arg)
 {
@@ -310,7 +310,7 @@ run_task(void *arg)
 
 	if (relation == NULL)
 		return;
-	/* Our files are recognized by their transaction ID, also after a crash. */
+	/* Our files are recognized by their transaction ID, even after a crash. */
 	(void) GetCurrentTransactionId();
 	flush_new_wal_record();
 	run->processed = run->action->run(relation, run->task);
@@ -417,7 +417,7 @@ run_action(MaintenanceRun *run)
 			continue;
 		proceed = is_damage(entry.error);
 
-		/* A rollback deletes only so many files, if it can delete any. */
+		/* A rollback deletes a limited number of files, and can fail to do so. */
 		if (!maintenance_is_postponed(entry.error) || run->task->bytes >= LARGE_TASK_BYTES)
 			run->target->cleanup_at = GetCurrentTimestamp();
 	}

@@ -426,7 +426,7 @@ remove_own_orphans(Oid relid, bool *has_more)
 	*has_more = false;
 	if (!iceberg_allows_deletion(relation->table))
 		return 0;
-	/* No file of an unknown writer is old enough. */
+	/* Never treat the file of an unknown writer as old enough. */
 	search = find_orphans(&relation, relation->table->location, PG_INT64_MIN, false);
 	*has_more = search == NULL;
 	while (search != NULL && (file = orphans_next(search, &position)) != NULL)
