@@ -48,6 +48,20 @@ INSERT INTO nested VALUES ('{1,NULL,"null"}', (1, '[2]')), (NULL, NULL);
 INSERT INTO as_json VALUES ('[[3], null]', '{"v": 4}');
 TABLE nested ORDER BY p;
 
+-- A malicious object whose 65536 members all have the same 1 MB key
+CREATE TYPE leaf AS (value bytea);
+CREATE TYPE fields AS (a leaf);
+CREATE TYPE parts AS (metadata bytea, value bytea, typed_value fields);
+CALL make('raw', 'plain parts, shredded parts', $$, format_version '3'$$);
+INSERT INTO raw SELECT (m, v, NULL)::parts, (m, v, '()')::parts
+  FROM decode('81010000000000000010' || repeat('6b', 1048576), 'hex') m,
+    decode('4a00000100' || repeat('00', 4 * 65536) || '000001' || repeat('00', 65536), 'hex') v;
+CALL edit('raw', '{schemas,0,fields,0,type}', '"variant"');
+CALL edit('raw', '{schemas,0,fields,1,type}', '"variant"');
+CREATE FOREIGN TABLE long_keys (plain jsonb, shredded jsonb) SERVER variants OPTIONS (namespace 'n', "table" 'raw');
+SELECT jsonb_typeof(plain) FROM long_keys;
+SELECT jsonb_typeof(shredded) FROM long_keys;
+
 -- Geometry and geography
 CALL make('places', 'id int, g bytea, gs bytea[]', $$, format_version '3'$$);
 INSERT INTO places SELECT i, p, ARRAY[p] FROM generate_series(1, 2) i, decode('0101000000000000000000f03f0000000000000040', 'hex') p;

@@ -245,6 +245,7 @@ put_encoded_members(Unshredder *unshredder, const ShreddedGroup *group, LakeByte
 {
 	VariantBuilder *builder = &unshredder->builder;
 	size_t		limit = builder->out.len + value.len;
+	size_t		key_bytes = 0;
 	VariantContainer object;
 
 	if ((value.data[0] & 3) != BASIC_OBJECT)
@@ -258,6 +259,11 @@ put_encoded_members(Unshredder *unshredder, const ShreddedGroup *group, LakeByte
 		size_t		start = builder->out.len;
 
 		lake_check_interrupts();
+
+		/* Sorting many copies of a long key could not be interrupted. */
+		key_bytes += key.len;
+		if (key_bytes > unshredder->keys.bytes.len)
+			lake_throw(LAKE_ERROR_CORRUPT, "variant object has duplicate keys");
 		if (bytes_map_find(&group->by_name, key) != NULL)
 			lake_throw(LAKE_ERROR_CORRUPT, "variant field is both shredded and not shredded");
 		if (start + member.len > limit)

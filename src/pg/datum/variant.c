@@ -22,6 +22,7 @@ typedef struct Variant
 	JsonbParseState **state;
 	VariantKeys keys;
 	size_t		budget;			/* input bytes not yet accounted for */
+	size_t		key_bytes;		/* total length of the keys added so far */
 	int			depth;
 } Variant;
 
@@ -140,6 +141,23 @@ charge(Variant *variant, size_t size)
 	variant->budget -= size;
 }
 
+/*
+ * Add an object key.  Any number of members can refer to one long key, so apply
+ * jsonb's size limit before the keys are converted and sorted.
+ */
+static void
+push_key(Variant *variant, uint32 id)
+{
+	LakeBytes	key = variant_key(&variant->keys, id);
+	JsonbValue	json;
+
+	variant->key_bytes += key.len;
+	if (variant->key_bytes > JENTRY_OFFLENMASK)
+		lake_throw(LAKE_ERROR_LIMIT, "total size of variant keys is too large for jsonb");
+	json_set_string(&json, key);
+	pushJsonbValue(variant->state, WJB_KEY, &json);
+}
+
 static JsonbValue *push_value(Variant *variant, LakeBytes value, JsonbIteratorToken token);
 
 /* Decode an object or array. */
@@ -154,12 +172,7 @@ push_container(Variant *variant, LakeBytes value)
 	for (uint32 i = 0; i < container.count; i++)
 	{
 		if (container.is_object)
-		{
-			JsonbValue	key;
-
-			json_set_string(&key, variant_key(&variant->keys, variant_member_id(&container, i)));
-			pushJsonbValue(variant->state, WJB_KEY, &key);
-		}
+			push_key(variant, variant_member_id(&container, i));
 		push_value(variant, variant_member(&container, i),
 				   container.is_object ? WJB_VALUE : WJB_ELEM);
 	}
