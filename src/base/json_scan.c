@@ -2,12 +2,28 @@
  * A JSON scanner that finds the boundaries of values without parsing them.
  *
  * To skip an array or object, only quotes and brackets need to be examined.
- * Brackets are matched with a stack of bits, which avoids recursion.  Strings
- * are skipped by searching for the closing quote with memchr.
+ * They are located a block at a time, because table metadata can hold megabytes
+ * of snapshots.  Brackets are matched with a stack, which avoids recursion.
  */
 #include "base/json_scan.h"
 
 #include <string.h>
+
+#if defined(__SSE2__)
+#include <emmintrin.h>
+#endif
+
+/* Bytes in a block.  Bit i of a block's mask describes byte i. */
+#define BLOCK_BYTES 64
+
+typedef int8_t ByteVector __attribute__((vector_size(16)));
+
+/* The state that is carried from one block to the next. */
+typedef struct StringState
+{
+	bool		in_string;
+	bool		is_escaped;		/* the next byte follows a backslash */
+} StringState;
 
 static bool
 is_space(uint8_t c)
@@ -62,48 +78,110 @@ find_quote(const uint8_t *pos, const uint8_t *end)
 	}
 }
 
-/* Skip the array or object at pos, and return the address just past it. */
-static const uint8_t *
-skip_brackets(const uint8_t *pos, const uint8_t *end)
+/* Convert the result of a vector comparison to one bit per byte. */
+static inline uint64_t
+to_mask(ByteVector matches)
 {
-	/* one bit per nesting level: 1 for an object, 0 for an array */
-	uint64_t	objects[JSON_MAX_DEPTH / 64] = {0};
-	unsigned	depth = 0;
+#if defined(__SSE2__)
+	return (uint64_t) _mm_movemask_epi8((__m128i) matches);
+#else
+	const ByteVector bits = {1, 2, 4, 8, 16, 32, 64, -128, 1, 2, 4, 8, 16, 32, 64, -128};
+	const uint64_t sum_bytes = 0x0101010101010101;
+	uint64_t	halves[2];
 
-	for (; pos < end; pos++)
+	matches &= bits;
+	memcpy(halves, &matches, sizeof halves);
+	return (halves[0] * sum_bytes >> 56) | (halves[1] * sum_bytes >> 56) << 8;
+#endif
+}
+
+/* Like find_brackets(), for a block that is short or has escapes. */
+static uint64_t
+find_brackets_bytewise(const uint8_t *block, size_t len, StringState *state)
+{
+	uint64_t	brackets = 0;
+
+	for (size_t i = 0; i < len; i++)
 	{
-		uint64_t	bit;
+		uint8_t		c = block[i];
 
-		switch (*pos)
+		if (state->is_escaped)
+			state->is_escaped = false;
+		else if (c == '"')
+			state->in_string = !state->in_string;
+		else if (state->in_string)
+			state->is_escaped = c == '\\';
+		else if (c == '[' || c == ']' || c == '{' || c == '}')
+			brackets |= (uint64_t) 1 << i;
+	}
+	return brackets;
+}
+
+/*
+ * Return the mask of a block's brackets that are outside strings.  left is the
+ * number of bytes up to the end of the text.  See Langdale and Lemire, "Parsing
+ * Gigabytes of JSON per Second", section 3.1.
+ */
+static uint64_t
+find_brackets(const uint8_t *block, size_t left, StringState *state)
+{
+	ByteVector	backslashes = {0};
+	uint64_t	brackets = 0;
+	uint64_t	quoted = state->in_string;
+
+	if (left < BLOCK_BYTES)
+		return find_brackets_bytewise(block, left, state);
+#pragma GCC unroll 4
+	for (size_t i = 0; i < BLOCK_BYTES; i += sizeof(ByteVector))
+	{
+		ByteVector	bytes;
+
+		memcpy(&bytes, block + i, sizeof bytes);
+		backslashes |= bytes == '\\';
+		quoted ^= to_mask(bytes == '"') << i;
+		bytes |= '{' ^ '[';		/* turns square brackets into braces */
+		brackets |= to_mask((bytes == '{') | (bytes == '}')) << i;
+	}
+	if (state->is_escaped || to_mask(backslashes) != 0)
+		return find_brackets_bytewise(block, BLOCK_BYTES, state);
+
+	/* A byte is in a string if an odd number of quotes precede it. */
+#pragma GCC unroll 6
+	for (int i = 0; i < 6; i++)
+		quoted ^= quoted << (1 << i);
+	state->in_string = quoted >> (BLOCK_BYTES - 1);
+	return brackets & ~quoted;
+}
+
+/* Skip the array or object at start, and return the address just past it. */
+static const uint8_t *
+skip_brackets(const uint8_t *start, const uint8_t *end)
+{
+	bool		is_object[JSON_MAX_DEPTH];
+	unsigned	depth = 0;
+	size_t		len = (size_t) (end - start);
+	StringState state = {0};
+
+	for (size_t offset = 0; offset < len; offset += BLOCK_BYTES)
+	{
+		uint64_t	brackets = find_brackets(start + offset, len - offset, &state);
+
+		for (; brackets != 0; brackets &= brackets - 1)
 		{
-			case '"':
-				pos = find_quote(pos + 1, end);
-				break;
-			case '[':
-			case '{':
+			const uint8_t *pos = start + offset + __builtin_ctzll(brackets);
+
+			if (*pos == '[' || *pos == '{')
+			{
 				if (depth == JSON_MAX_DEPTH)
 					lake_throw(LAKE_ERROR_CORRUPT,
 							   "JSON is nested more than %d levels deep",
 							   JSON_MAX_DEPTH);
-				bit = (uint64_t) 1 << (depth % 64);
-				if (*pos == '{')
-					objects[depth / 64] |= bit;
-				else
-					objects[depth / 64] &= ~bit;
-				depth++;
-				break;
-			case ']':
-			case '}':
-				depth--;
-				bit = objects[depth / 64] >> (depth % 64) & 1;
-				if (bit != (*pos == '}'))
-					lake_throw(LAKE_ERROR_CORRUPT,
-							   "invalid JSON: mismatched bracket");
-				if (depth == 0)
-					return pos + 1;
-				break;
-			default:
-				break;
+				is_object[depth++] = *pos == '{';
+			}
+			else if (depth == 0 || is_object[--depth] != (*pos == '}'))
+				lake_throw(LAKE_ERROR_CORRUPT, "invalid JSON: mismatched bracket");
+			else if (depth == 0)
+				return pos + 1;
 		}
 	}
 	throw_truncated();

@@ -23,6 +23,7 @@ add_member(SplicedObject *object, LakeBytes name, LakeBytes key)
 {
 	SplicedMember *member = lake_alloc(object->arena, sizeof *member);
 
+	member->name = name;
 	member->key = key;
 	bytes_map_add(&object->by_name, name, member);
 	*object->tail = member;
@@ -60,12 +61,39 @@ splice_open(LakeArena *arena, LakeBytes text)
 	return object;
 }
 
+/* Returns a member's value in one piece. */
+static LakeBytes
+whole_value(LakeArena *arena, const SplicedMember *member)
+{
+	size_t		len = member->value.len + member->suffix.len;
+	uint8_t    *text;
+
+	if (member->suffix.len == 0)
+		return member->value;
+	text = lake_alloc_raw(arena, len);
+	memcpy(text, member->value.data, member->value.len);
+	memcpy(text + member->value.len, member->suffix.data, member->suffix.len);
+	return (LakeBytes) {text, len};
+}
+
+SplicedObject *
+splice_copy(LakeArena *arena, const SplicedObject *original)
+{
+	SplicedObject *copy = splice_open(arena, absent);
+
+	for (const SplicedMember *member = original->first; member != NULL; member = member->next)
+		add_member(copy, member->name, member->key)->value = whole_value(arena, member);
+	return copy;
+}
+
 LakeBytes
 splice_get(const SplicedObject *object, const char *name)
 {
 	SplicedMember *member = bytes_map_find(&object->by_name, cstring_bytes(name));
 
-	return member == NULL || json_scan_is_null(member->value) ? absent : member->value;
+	if (member == NULL || json_scan_is_null(member->value))
+		return absent;
+	return whole_value(object->arena, member);
 }
 
 int64_t
@@ -104,6 +132,7 @@ splice_set_text(SplicedObject *object, const char *name, LakeBytes text)
 							cstring_bytes(json_to_cstring(object->arena, key)));
 	}
 	member->value = text;
+	member->suffix = absent;
 }
 
 void
@@ -146,7 +175,7 @@ splice_text(LakeArena *arena, const SplicedObject *object)
 	LakeBuffer	out;
 
 	for (member = object->first; member != NULL; member = member->next)
-		size += member->key.len + member->value.len + 2;
+		size += member->key.len + member->value.len + member->suffix.len + 2;
 	buffer_init(&out, arena);
 	buffer_reserve(&out, size);
 	buffer_append_byte(&out, '{');
@@ -158,6 +187,7 @@ splice_text(LakeArena *arena, const SplicedObject *object)
 		buffer_append(&out, member->key.data, member->key.len);
 		buffer_append_byte(&out, ':');
 		buffer_append(&out, member->value.data, member->value.len);
+		buffer_append(&out, member->suffix.data, member->suffix.len);
 	}
 	buffer_append_byte(&out, '}');
 	return (LakeBytes) {out.data, out.len};
@@ -213,20 +243,28 @@ splice_append(SplicedObject *object, const char *name, LakeJson *const *values,
 			  size_t count)
 {
 	LakeBytes	old = splice_get(object, name);
-	LakeBytes  *parts = lake_alloc_array(object->arena, count + 1, sizeof *parts);
-	size_t		used = 0;
+	SplicedMember *member;
+	LakeBuffer	suffix;
+	JsonScan	scan;
+	LakeBytes	first;
+	bool		has_elements;
 
-	/* Copy all existing elements as one piece, without scanning them again. */
-	if (old.len > 0)
-	{
-		JsonScan	scan;
-		LakeBytes	first;
-
-		json_scan_begin(&scan, old);
-		if (json_scan_next(&scan, &first))
-			parts[used++] = (LakeBytes) {old.data + 1, old.len - 2};
-	}
+	if (old.len == 0)
+		old = cstring_bytes("[]");
+	json_scan_begin(&scan, old);
+	has_elements = json_scan_next(&scan, &first);
+	buffer_init(&suffix, object->arena);
 	for (size_t i = 0; i < count; i++)
-		parts[used++] = cstring_bytes(json_to_cstring(object->arena, values[i]));
-	splice_set_elements(object, name, parts, used);
+	{
+		if (has_elements || i > 0)
+			buffer_append_byte(&suffix, ',');
+		buffer_append_text(&suffix, json_to_cstring(object->arena, values[i]));
+	}
+	buffer_append_byte(&suffix, ']');
+
+	/* The existing elements are neither scanned nor copied here. */
+	old.len = has_elements ? old.len - 1 : 1;
+	splice_set_text(object, name, old);
+	member = bytes_map_find(&object->by_name, cstring_bytes(name));
+	member->suffix = (LakeBytes) {suffix.data, suffix.len};
 }

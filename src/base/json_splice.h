@@ -19,8 +19,10 @@
 typedef struct SplicedMember
 {
 	struct SplicedMember *next;
+	LakeBytes	name;			/* the key, decoded */
 	LakeBytes	key;			/* JSON text, including the quotes */
 	LakeBytes	value;			/* JSON text; length 0 if removed */
+	LakeBytes	suffix;			/* the rest of value, after splice_append() */
 } SplicedMember;
 
 /* An object whose members are kept as text, in their original order. */
@@ -37,6 +39,9 @@ typedef struct SplicedObject
  * of duplicate keys wins.  The result and all text made from it are in arena.
  */
 extern SplicedObject *splice_open(LakeArena *arena, LakeBytes text);
+
+/* Returns an editable copy in arena.  The original must outlive it. */
+extern SplicedObject *splice_copy(LakeArena *arena, const SplicedObject *original);
 
 /* Returns the text of a member, with length 0 if it is absent or null. */
 extern LakeBytes splice_get(const SplicedObject *object, const char *name);

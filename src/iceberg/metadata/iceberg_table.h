@@ -31,6 +31,7 @@ struct IcebergTable
 {
 	LakeTable	table;			/* must be first */
 	LakeBytes	text;			/* the whole metadata file, uncompressed */
+	const struct SplicedObject *members;	/* the top-level members of text */
 	/* Unparsed JSON values that point into text; empty if absent. */
 	LakeBytes	snapshots;
 	LakeBytes	current_snapshot;	/* an element of snapshots */

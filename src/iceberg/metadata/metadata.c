@@ -11,8 +11,10 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/hash.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_splice.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
@@ -126,31 +128,6 @@ throw_not_integer(MetadataKey key)
 			   metadata_keys[key].name);
 }
 
-static void
-scan_members(LakeBytes json, MetadataText *text)
-{
-	JsonScan	scan;
-	LakeBytes	key;
-	LakeBytes	value;
-
-	memset(text, 0, sizeof *text);
-	json_scan_begin_object(&scan, json);
-	while (json_scan_next_member(&scan, &key, &value))
-	{
-		for (int i = 0; i < KEY_COUNT; i++)
-		{
-			if (key.len != strlen(metadata_keys[i].name) ||
-				memcmp(key.data, metadata_keys[i].name, key.len) != 0)
-				continue;
-			if (json_scan_is_null(value))
-				value.len = 0;
-			text->members[i] = value;
-
-			break;
-		}
-	}
-}
-
 static bool
 find_int64(const MetadataText *text, MetadataKey key, int64_t *result)
 {
@@ -213,33 +190,34 @@ check_version(const MetadataText *text)
 	return (int) version;
 }
 
-static int
-compare_ids(const void *a, const void *b)
-{
-	int64_t		left = *(const int64_t *) a;
-	int64_t		right = *(const int64_t *) b;
-
-	return (left > right) - (left < right);
-}
-
 /*
- * Sort a buffer of int64_t IDs, and throw CORRUPT if it has duplicates.  They
- * would make lookups ambiguous, and Iceberg's Java library rejects them too.
+ * Throw CORRUPT if a buffer of int64_t IDs has duplicates.  They would make
+ * lookups ambiguous, and Iceberg's Java library rejects them too.  This runs
+ * for every new version of a table, so it hashes the IDs instead of sorting.
  */
 static void
-check_unique(LakeBuffer *ids, const char *what)
+check_unique(const LakeBuffer *buffer, const char *what)
 {
-	int64_t    *sorted = (int64_t *) (void *) ids->data;
-	size_t		count = ids->len / sizeof *sorted;
+	const int64_t *ids = (const void *) buffer->data;
+	size_t		count = buffer->len / sizeof *ids;
+	size_t		size = 1;
+	const int64_t **slots;
 
-	if (count > 1)
-		qsort(sorted, count, sizeof *sorted, compare_ids);
-	for (size_t i = 1; i < count; i++)
+	while (size < 2 * count)
+		size *= 2;
+	slots = lake_alloc_array(buffer->arena, size, sizeof *slots);
+	for (size_t i = 0; i < count; i++)
 	{
-		if (sorted[i] == sorted[i - 1])
-			lake_throw(LAKE_ERROR_CORRUPT,
-					   "table metadata has two %s with id %lld", what,
-					   (long long) sorted[i]);
+		size_t		slot = hash_xxh64(&ids[i], sizeof *ids, 0) & (size - 1);
+
+		for (; slots[slot] != NULL; slot = (slot + 1) & (size - 1))
+		{
+			lake_check_interrupts();
+			if (*slots[slot] == ids[i])
+				lake_throw(LAKE_ERROR_CORRUPT, "table metadata has two %s with id %lld",
+						   what, (long long) ids[i]);
+		}
+		slots[slot] = &ids[i];
 	}
 }
 
@@ -665,7 +643,7 @@ check_is_object(LakeBytes json, const char *location)
 
 	while (i < json.len && memchr(" \t\r\n", json.data[i], 4) != NULL)
 		i++;
-	if (i < json.len && json.data[i] != '{')
+	if (i == json.len || json.data[i] != '{')
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "file \"%s\" is not an Iceberg metadata file: expected a JSON object",
 				   location);
@@ -686,7 +664,9 @@ iceberg_metadata_parse(LakeArena *arena, LakeBytes json,
 	table->arena = arena;
 	table->metadata_location = lake_strdup(arena, metadata_location);
 	check_is_object(json, metadata_location);
-	scan_members(json, &text);
+	iceberg->members = splice_open(arena, json);
+	for (int i = 0; i < KEY_COUNT; i++)
+		text.members[i] = splice_get(iceberg->members, metadata_keys[i].name);
 	table->format_version = check_version(&text);
 	table->location = parse_string(arena, scratch, &text, KEY_LOCATION);
 	if (has(&text, KEY_TABLE_UUID))

@@ -4,7 +4,7 @@
 #include <strings.h>
 
 #include "base/json.h"
-#include "base/json_scan.h"
+#include "base/json_splice.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/sort_order_json.h"
 
@@ -13,10 +13,10 @@ static LakeJson *
 read_sort_fields(LakeArena *arena, const LakeTable *table)
 {
 	static const char key[] = "sort-orders";
-	LakeBytes	text;
+	LakeBytes	text = splice_get(iceberg_table(table)->members, key);
 	LakeJson   *orders;
 
-	if (!json_scan_member(iceberg_table(table)->text, key, &text))
+	if (text.len == 0)
 		return NULL;
 	orders = json_parse(arena, text, key);
 	for (size_t i = 0; i < json_array_count(orders, key); i++)

@@ -7,6 +7,7 @@
  * Iceberg spec, "Table Metadata Fields".
  */
 #include "base/json_scan.h"
+#include "base/json_splice.h"
 #include "base/json_writer.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/schema_json.h"
@@ -22,20 +23,18 @@ const PartKeys part_keys[PART_COUNT] = {
 int64_t
 metadata_integer(const LakeTable *table, const char *key)
 {
-	LakeBytes	text;
+	LakeBytes	text = splice_get(iceberg_table(table)->members, key);
 	int64_t		value;
 
-	return json_scan_member(iceberg_table(table)->text, key, &text) &&
-		json_scan_int64(text, &value) ? value : -1;
+	return json_scan_int64(text, &value) ? value : -1;
 }
 
 LakeJson *
 part_versions(LakeArena *arena, const LakeTable *table, DefinitionPart part)
 {
-	LakeBytes	text;
+	LakeBytes	text = splice_get(iceberg_table(table)->members, part_keys[part].list);
 
-	if (!json_scan_member(iceberg_table(table)->text, part_keys[part].list, &text) ||
-		json_scan_is_null(text))
+	if (text.len == 0)
 		return json_new_array(arena);
 	return json_parse(arena, text, part_keys[part].list);
 }

@@ -253,7 +253,6 @@ edit_metadata(LakeArena *arena, const LakeTable *base, const TableUpdates *updat
 {
 	const TableRequirement *unmet = updates_find_unmet(arena, updates, base);
 	MetadataEditor editor = {0};
-	LakeBytes	text = {NULL, 0};
 	size_t		count;
 	const TableUpdate *list = updates_list(arena, updates, &count);
 
@@ -261,8 +260,9 @@ edit_metadata(LakeArena *arena, const LakeTable *base, const TableUpdates *updat
 		lake_throw(LAKE_ERROR_INTERNAL, "table does not meet requirement %s(%s)",
 				   requirement_type(unmet->kind), unmet->name);
 	if (base != NULL)
-		text = iceberg_table(base)->text;
-	editor.metadata = splice_open(arena, text);
+		editor.metadata = splice_copy(arena, iceberg_table(base)->members);
+	else
+		editor.metadata = splice_open(arena, (LakeBytes) {NULL, 0});
 	editor.properties = splice_open(arena, splice_get(editor.metadata, "properties"));
 	for (size_t i = 0; i < count; i++)
 		apply_update(&editor, &list[i]);

@@ -285,6 +285,36 @@ scanned_integers_must_fit(LakeArena *arena)
 	CHECK(!json_scan_int64(bytes("null"), &value));
 }
 
+/* Quotes, escapes and brackets must be recognized at any offset of a block. */
+static void
+scanner_carries_strings_across_blocks(LakeArena *arena)
+{
+	static const char *const middles[] = {
+		"]}", "\\\"]", "\\\\", "\\\\\\\"}", "\\n]", "\",{\"[\":[]},\"", "\xdb\xfd\xa2|"
+	};
+
+	(void) arena;
+	for (size_t i = 0; i < sizeof middles / sizeof *middles; i++)
+	{
+		for (int before = 0; before < 140; before++)
+		{
+			for (int after = 0; after < 140; after++)
+			{
+				char		text[512];
+				int			len = sprintf(text, "[[\"%*s%s%*s\"]",
+										  before, "", middles[i], after, "");
+				JsonScan	scan;
+				LakeBytes	element;
+
+				sprintf(text + len, ",[]%*s]", after % 2 * 64, "");
+				json_scan_begin(&scan, bytes(text));
+				CHECK(json_scan_next(&scan, &element));
+				CHECK_INT(element.len, len - 1);
+			}
+		}
+	}
+}
+
 static const UnitTest tests[] = {
 	UNIT(top_level_values_are_parsed),
 	UNIT(malformed_json_is_rejected),
@@ -295,6 +325,7 @@ static const UnitTest tests[] = {
 	UNIT(member_accessors_check_types),
 	UNIT(scanner_finds_members_past_tricky_strings),
 	UNIT(scanner_compares_keys_with_escapes_decoded),
+	UNIT(scanner_carries_strings_across_blocks),
 	UNIT(scanner_iterates_over_arrays),
 	UNIT(scanner_rejects_broken_structure),
 	UNIT(scanned_integers_must_fit),

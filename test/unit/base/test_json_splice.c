@@ -56,7 +56,26 @@ arrays_are_extended(LakeArena *arena)
 	CHECK_STRING(show(object), "{\"a\":[7],\"b\":[1, 2,7],\"c\":[7],\"d\":{}}");
 }
 
+static void
+copies_are_edited_separately(LakeArena *arena)
+{
+	SplicedObject *object = open_text(arena, "{\"\\u0061\":[1]}");
+	LakeJson   *values[] = {json_new_int(arena, 7), json_new_int(arena, 8)};
+	SplicedObject *copy;
+
+	splice_append(object, "a", values, 1);
+	copy = splice_copy(arena, object);
+	splice_append(copy, "a", values, 2);
+	splice_append(copy, "a", values, 1);
+	splice_append(copy, "b", values, 2);
+	CHECK_STRING(show(copy), "{\"\\u0061\":[1,7,7,8,7],\"b\":[7,8]}");
+	splice_set_int(copy, "a", 0);
+	CHECK_STRING(show(copy), "{\"\\u0061\":0,\"b\":[7,8]}");
+	CHECK_STRING(show(object), "{\"\\u0061\":[1,7]}");
+}
+
 static const UnitTest tests[] = {
+	UNIT(copies_are_edited_separately),
 	UNIT(members_are_replaced_in_place),
 	UNIT(last_duplicate_wins),
 	UNIT(arrays_are_extended),
