@@ -80,6 +80,13 @@ SELECT export('narrow/' || i, 'SELECT 1 id, ' || value), left(add('narrow', 'nar
 FROM unnest(ARRAY[$$'abc' v$$, $$'{' j$$, 'ARRAY[40000] s', '0 d', $$'ab' v, '{}' j, ARRAY[1] s, 1 d$$]) WITH ORDINALITY x(value, i);
 TABLE narrow;
 
+-- A table cannot take over a directory of plain files, which would become orphans.
+SELECT export('plain/k=1/a', 'SELECT 1 id');
+SELECT attempt(format($$CREATE FOREIGN TABLE above (id int) SERVER loose
+  OPTIONS (namespace 'n', "table" 'above', create_if_missing 'true', %s %L)$$, name, value))
+FROM (VALUES ('location', here('plain')), ('properties', jsonb_build_object('write.data.path', here('plain'))::text)) v(name, value);
+SELECT attempt($$SELECT lake.set_properties('narrow', jsonb_build_object('write.data.path', here('plain')))$$);
+
 -- Constraints of the foreign table
 CREATE TABLE parent (id int, v text CHECK (v <> 'no')) PARTITION BY LIST (id);
 CREATE FOREIGN TABLE part PARTITION OF parent FOR VALUES IN (1) SERVER loose

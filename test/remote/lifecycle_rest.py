@@ -8,6 +8,7 @@ import os
 import urllib.request
 
 import harness
+import s3_client
 from lifecycle_s3 import Entries, Lifecycle, Outcomes
 from proxy import Handler
 
@@ -264,6 +265,16 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.create_table("u", location=f"{os.environ['REST_LOCATION'].rstrip('/')}/{self.name}/elsewhere")
         self.db.run("INSERT INTO u VALUES (1, 0)")
         self.assertIn("/elsewhere/", self.data_files()[0])
+
+    def test_location_with_plain_files(self):
+        location = f"{os.environ['REST_LOCATION'].rstrip('/')}/{self.name}/plain"
+        key = location.split("/", 3)[3] + "/a.parquet"
+        s3_client.request("PUT", key, b"theirs")
+        for prepare in list, self.use_vended_credentials:
+            prepare()
+            with self.assertRaisesRegex(Exception, "is not empty"):
+                self.create_table("u", location=location)
+            self.assertEqual(s3_client.request("GET", key), b"theirs")
 
     def drop(self):
         self.db.run(self.call("drop_table", "t", extra=", purge => true"))

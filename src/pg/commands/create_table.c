@@ -300,6 +300,7 @@ check_location(KnownTable *table, const CreateRequest *request, const char *loca
 									   NULL, NULL) != NULL;
 	placement_check_new(table,
 						has_sibling ? NIL : known_tables_near(table));
+	placement_check_empty(table, NULL);
 }
 
 /*
@@ -333,6 +334,31 @@ create_on_server(CreatedFile *file, const CreateRequest *request,
 	add_to_catalog(file, request, format->create(arena, creation));
 }
 
+/* Does the catalog have the table, as of the active snapshot? */
+static bool
+table_exists(Catalog *catalog, const LakeTableOptions *options)
+{
+	TableHandle handle;
+
+	return catalog->ops->load_table(catalog, lake_current_arena(),
+									options_ident(options), GetActiveSnapshot(),
+									&handle);
+}
+
+/* Checks the requested directories, once the catalog vends access to them. */
+static void
+check_vended_location(CreatedFile *file, KnownTable *known, const CreateRequest *request)
+{
+	bool		has_paths = placement_add_properties(known, request->property_count, request->properties);
+
+	if (!file->is_created || (request->location == NULL && !has_paths) ||
+		!table_exists(file->catalog, known->options))
+		return;
+	if (request->location != NULL)
+		known_table_locate(known, request->location);
+	placement_check_empty(known, NULL);
+}
+
 /* Validates the definition and location, and creates the lake table. */
 static void
 create_new_table(Relation rel, const CreateRequest *request,
@@ -363,6 +389,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	if (is_placed_by_catalog(file->catalog, creation.location))
 	{
 		create_on_server(file, request, &creation);
+		check_vended_location(file, known, request);
 		return;
 	}
 	check_location(known, request, creation.location);
@@ -377,17 +404,6 @@ create_new_table(Relation rel, const CreateRequest *request,
 
 	/* Of two concurrent creations, at least one now sees the other's file. */
 	placement_check_new(known, NIL);
-}
-
-/* Does the catalog have the table, as of the active snapshot? */
-static bool
-table_exists(Catalog *catalog, const LakeTableOptions *options)
-{
-	TableHandle handle;
-
-	return catalog->ops->load_table(catalog, lake_current_arena(),
-									options_ident(options), GetActiveSnapshot(),
-									&handle);
 }
 
 /* Raises an error unless the existing table matches the creation options. */

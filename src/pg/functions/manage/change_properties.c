@@ -35,6 +35,7 @@ check_new_directories(const LakeRelation *relation, int count,
 		return;
 	ownership_lock(OWNERSHIP_PLACE);
 	placement_check(table, known_tables_near(table));
+	placement_check_empty(table, known_table_of(relation));
 }
 
 /* Set the properties given as a jsonb object of strings. */
