@@ -41,6 +41,19 @@ class OtherOwner(AccessTest):
                     "TABLE mine; TABLE t"):
             self.assertFails(sql, "0A000", "different owners")
 
+    def test_table_path_map_cannot_divert_writes(self):
+        self.create_table()
+        owner, victim = self.role("owner"), self.role("victim")
+        self.db.run(f"""GRANT ALL ON lake.iceberg_tables TO {owner}; GRANT ALL ON t TO {victim};
+            ALTER FOREIGN TABLE t OPTIONS (ADD path_map 's3://theirs=s3://mine');
+            ALTER SERVER {self.name} OWNER TO {owner}; ALTER TABLE t OWNER TO {owner}""")
+        insert = "SET LOCAL ROLE {}; INSERT INTO t VALUES (1)".format
+        self.db.run(insert(victim))
+        for role in owner, victim:
+            self.db.run(f"CREATE USER MAPPING FOR {role} SERVER {self.name} OPTIONS ({GOOD})")
+        self.assertFails(insert(victim), "42501", "path_map")
+        self.db.run(insert(owner))
+
     def test_cleanup_ignores_forbidden_locations(self):
         self.create_table()
         user = self.role("user")

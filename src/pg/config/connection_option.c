@@ -479,6 +479,14 @@ connection_check_mapping(Oid server_oid, Oid role, const char *catalog)
 	check_sse_key(mapping, "sse_customer_key", server->options, "custom");
 }
 
+bool
+connection_has_own_credentials(Oid server_oid, Oid role)
+{
+	return mapping_options(server_oid, role) != NIL &&
+		SearchSysCacheExists2(USERMAPPINGUSERSERVER, ObjectIdGetDatum(role),
+							  ObjectIdGetDatum(server_oid));
+}
+
 /* ---- properties ---- */
 
 static void

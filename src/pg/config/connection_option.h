@@ -73,4 +73,7 @@ extern void connection_check_mapping(Oid server_oid, Oid role, const char *catal
  */
 extern Properties *connection_properties(Oid server_oid, Oid role);
 
+/* Does the role have a user mapping with options, other than that for PUBLIC? */
+extern bool connection_has_own_credentials(Oid server_oid, Oid role);
+
 #endif							/* LAKE_CONNECTION_OPTION_H */

@@ -121,6 +121,16 @@ access_check_table(const LakeServerOptions *server, const LakeTableOptions *tabl
 				 errmsg("role \"%s\" is not allowed to specify locations in an object store",
 						GetUserNameFromId(owner, false)),
 				 errdetail("Options \"metadata_location\" and \"path_map\" require the privileges of the server's owner.")));
+
+	/* For the same rule about a server's path_map, see alter_server.c. */
+	if (table->path_map != NULL && !has_privs_of_role(owner, server->user) &&
+		connection_has_own_credentials(server->oid, server->user))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("cannot use the user mapping of role \"%s\" with the \"path_map\" of another role's foreign table",
+						GetUserNameFromId(server->user, false)),
+				 errdetail("The table's owner could divert reads and writes to another location."),
+				 errhint("Set the option on the server instead.")));
 }
 
 /* The directory's own scheme is irrelevant, since path_map can change it. */

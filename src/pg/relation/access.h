@@ -20,12 +20,13 @@ extern void access_check_store(const LakeServerOptions *server,
 
 /*
  * Raises 42501 if a foreign table's options name a location in an object store
- * and its owner lacks the privileges of the server's owner.
+ * and its owner lacks the privileges of the server's owner, or if its path_map
+ * would apply to credentials of server->user that its owner does not have.
  */
 extern void access_check_table(const LakeServerOptions *server,
 							   const LakeTableOptions *table, Oid owner);
 
-/* Would access_check_table() succeed? */
+/* May the owner specify the table's metadata_location and path_map? */
 extern bool access_allows_table(const LakeServerOptions *server,
 								const LakeTableOptions *table, Oid owner);
 

@@ -145,9 +145,9 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 
 	options_get_server(relation->server_oid, server);
 	check_mapping(foreign, server, role);
-	access_check_table(server, relation->options, role);
 	if (OidIsValid(user))
 		server->user = user;
+	access_check_table(server, relation->options, role);
 	relation->server = server;
 	relation->key = lake_table_key(server, relation->options);
 	relation->store = lake_store_create(server, relation->options);
