@@ -27,6 +27,18 @@ innermost_type(Oid type)
 	return getBaseType(type);
 }
 
+/* Is the innermost type bpchar without a length, which stores trailing blanks? */
+static bool
+stores_blanks(const ColumnDefinition *column)
+{
+	int32		typmod = column->typmod;
+	Oid			type = getBaseTypeAndTypmod(column->type_oid, &typmod);
+
+	while (OidIsValid(typemap_element_oid(type)))
+		type = getBaseTypeAndTypmod(typemap_element_oid(type), &typmod);
+	return type == BPCHAROID && typmod < 0;
+}
+
 /* Does reading one type's string as the other preserve the value, or else fail? */
 static bool
 needs_no_cast(Oid from, Oid to)
@@ -66,11 +78,13 @@ ddl_cast_expression(const TableChange *change, int index)
 	const LakeType *stored = after->field->type;
 	Oid			from = innermost_type(before->type_oid);
 	Oid			to = innermost_type(after->type_oid);
+	bool		changes_blanks = from == BPCHAROID && TypeCategory(to) == TYPCATEGORY_STRING &&
+		stores_blanks(before) != stores_blanks(after);
 	Node	   *value = NULL;
 
 	while (stored->kind == LAKE_LIST)
 		stored = stored->fields[0].type;
-	if (!typemap_uses_text_form(stored, from) || needs_no_cast(from, to))
+	if (!changes_blanks && (!typemap_uses_text_form(stored, from) || needs_no_cast(from, to)))
 		return NULL;
 
 	/*

@@ -441,6 +441,8 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 		datum_writer_init_array(writer, base, typmod);
 	else if (type->kind == LAKE_STRUCT)
 		datum_writer_init_composite(writer, base);
+	else if (base == BPCHAROID && typmod < 0)
+		datum_writer_init_scalar(writer, TEXTOID);	/* blanks are not padding */
 	else
 		datum_writer_init_scalar(writer, base);
 	return writer;
