@@ -87,6 +87,12 @@ SELECT attempt(format($$CREATE FOREIGN TABLE above (id int) SERVER loose
 FROM (VALUES ('location', here('plain')), ('properties', jsonb_build_object('write.data.path', here('plain'))::text)) v(name, value);
 SELECT attempt($$SELECT lake.set_properties('narrow', jsonb_build_object('write.data.path', here('plain')))$$);
 
+-- Generated columns must be present and correct.
+CALL make('computed', 'id int, g text GENERATED ALWAYS AS ((id * 2)::text) STORED');
+SELECT export('computed/' || i, 'SELECT 1 id' || value), add('computed', 'computed/' || i)
+FROM unnest(ARRAY['', $$, '3' g$$, $$, '2' g$$]) WITH ORDINALITY x(value, i);
+TABLE computed;
+
 -- Constraints of the foreign table
 CREATE TABLE parent (id int, v text CHECK (v <> 'no')) PARTITION BY LIST (id);
 CREATE FOREIGN TABLE part PARTITION OF parent FOR VALUES IN (1) SERVER loose

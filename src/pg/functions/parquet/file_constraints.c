@@ -11,6 +11,8 @@
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "rewrite/rewriteHandler.h"
+#include "utils/datum.h"
 #include "utils/rel.h"
 
 #include "pg/datum/to_datum.h"
@@ -27,6 +29,7 @@ typedef struct ConstraintCheck
 	TupleTableSlot *slot;
 	TaskReader *reader;
 	ColumnConverter **converters;	/* by attribute; NULL if it is not read */
+	ExprState **generated;		/* by attribute; NULL unless stored generated */
 	bool		has_constraints;	/* if not, only some columns are read */
 } ConstraintCheck;
 
@@ -57,7 +60,8 @@ has_constraints(Relation rel, const LakeRelation *relation)
 		if (TupleDescAttr(desc, i)->attnotnull && (field == NULL || !field->required))
 			return true;
 	}
-	return rel->rd_rel->relispartition || (desc->constr != NULL && desc->constr->num_check > 0);
+	return rel->rd_rel->relispartition ||
+		(desc->constr != NULL && (desc->constr->num_check > 0 || desc->constr->has_generated_stored));
 }
 
 /* Prepares the check.  Its reader is NULL if there is nothing to check. */
@@ -76,6 +80,7 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 	check.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)), &TTSOpsVirtual);
 	check.slot->tts_tableOid = relation->relid;
 	check.converters = palloc0(relation->column_count * sizeof *check.converters);
+	check.generated = palloc0(relation->column_count * sizeof *check.generated);
 	for (int i = 0; i < relation->column_count; i++)
 	{
 		const LakeColumn *column = &relation->columns[i];
@@ -84,6 +89,8 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 		if (column->field == NULL ||
 			!(check.has_constraints || is_narrower(column->field->type, column->type_oid, column->typmod)))
 			continue;
+		if (TupleDescAttr(rel->rd_att, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
+			check.generated[i] = ExecPrepareExpr((Expr *) build_column_default(rel, i + 1), check.estate);
 		fields[count++] = column->field;
 		check.converters[i] = column_converter_create(CurrentMemoryContext, column->field->type,
 													  column->type_oid, column->typmod, column->name);
@@ -94,6 +101,26 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 		check.reader = task_reader_create(lake_current_arena(), &options);
 	MemoryContextSwitchTo(caller);
 	return check;
+}
+
+/* The files are not rewritten, so they must already have the generated values. */
+static void
+check_generated(const ConstraintCheck *check, int index)
+{
+	TupleTableSlot *slot = check->slot;
+	Form_pg_attribute column = TupleDescAttr(slot->tts_tupleDescriptor, index);
+	ExprContext *context = GetPerTupleExprContext(check->estate);
+	bool		is_null;
+	Datum		value;
+
+	context->ecxt_scantuple = slot;
+	value = ExecEvalExprSwitchContext(check->generated[index], context, &is_null);
+	if (is_null != slot->tts_isnull[index] ||
+		(!is_null && !datum_image_eq(value, slot->tts_values[index], column->attbyval, column->attlen)))
+		ereport(ERROR,
+				errcode(ERRCODE_GENERATED_ALWAYS),
+				errmsg("file does not have the values of generated column \"%s\"", NameStr(column->attname)),
+				errhint("Use INSERT ... SELECT to copy the rows and compute the column."));
 }
 
 static void
@@ -119,6 +146,11 @@ check_batch(const ConstraintCheck *check, const LakeBatch *batch)
 										 &slot->tts_values[i], &slot->tts_isnull[i]);
 		}
 		ExecStoreVirtualTuple(slot);
+		for (int i = 0; i < natts; i++)
+		{
+			if (check->generated[i] != NULL)
+				check_generated(check, i);
+		}
 		if (check->has_constraints && rel->rd_att->constr != NULL)
 			ExecConstraints(check->result, slot, check->estate);
 		if (rel->rd_rel->relispartition)
