@@ -113,6 +113,7 @@ SELECT left(try(s || $$; SELECT lake.archive_partition('p1', 'loads')$$), 5), s 
   'CREATE CONSTRAINT TRIGGER c AFTER INSERT ON p1 FOR EACH ROW EXECUTE FUNCTION report()',
   'SET client_min_messages = error; CREATE PUBLICATION loads FOR TABLE p1',
   'SET client_min_messages = error; CREATE PUBLICATION loads FOR TABLE p; RESET client_min_messages',
+  'CREATE TRIGGER x AFTER INSERT ON p REFERENCING NEW TABLE n EXECUTE FUNCTION suppress_redundant_updates_trigger()',
   'CREATE DOMAIN d AS int; ALTER TABLE p ADD d d DEFAULT 0; ALTER DOMAIN d ADD CHECK (VALUE > 0) NOT VALID',
   'DECLARE c CURSOR FOR TABLE p', $$UPDATE p1 SET grid = '{1}' WHERE k = 1$$,
   $$SELECT lake.create_table_as('f', 'loads', 'TABLE p1', '{"table": "p1"}')$$]) s;

@@ -56,6 +56,8 @@ static const char *const obstacles_query =
 "  UNION ALL SELECT tableoid, oid FROM pg_attrdef WHERE adrelid = $1"
 "  UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = $1 AND contype IN ('c', 'n')"
 "  UNION ALL SELECT tableoid, oid FROM pg_trigger WHERE tgrelid = $1 OR tgisinternal)"
+" UNION SELECT 'transition tables of ' || pg_describe_object(tableoid, oid, 0) FROM pg_trigger"
+"  WHERE tgrelid IN (SELECT pg_partition_ancestors($1)) AND coalesce(tgoldtable, tgnewtable) IS NOT NULL"
 " UNION SELECT 'row-level security' FROM pg_class WHERE oid = $1 AND relrowsecurity"
 " UNION SELECT 'a security label' FROM pg_seclabel"
 "  WHERE classoid = 'pg_class'::regclass AND objoid = $1"
