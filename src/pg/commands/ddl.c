@@ -287,6 +287,8 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 		ddl_record_binding(change);
 	else if (columns != NIL)
 		check_may_scan(change);
+	if (evolves)
+		ddl_check_keys(change, columns);
 	if (targets != NIL)
 		ddl_backfill(relid, targets);
 	ddl_check_rows(change, columns);

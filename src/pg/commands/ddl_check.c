@@ -29,6 +29,7 @@
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/layout_check.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -346,6 +347,24 @@ ddl_check_change(const TableChange *change)
 			columns = lappend(columns, &after->columns[i]);
 	}
 	return columns;
+}
+
+void
+ddl_check_keys(const TableChange *change, List *columns)
+{
+	ListCell   *cell;
+
+	foreach(cell, columns)
+	{
+		const ColumnDefinition *column = lfirst(cell);
+
+		if (ddl_retypes_column(change, column - change->after.columns) || type_is_rowtype(column->type_oid))
+		{
+			layout_check_partitioning(change->relid, change->after.scope.table);
+			layout_check_sort_order(change->relid, change->after.scope.table);
+			return;
+		}
+	}
 }
 
 /* Scans one column, converting every value and checking NOT NULL. */

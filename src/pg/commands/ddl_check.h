@@ -13,6 +13,9 @@
  */
 extern List *ddl_check_change(const TableChange *change);
 
+/* Raises 0A000 if retyping those columns leaves an invalid partition or sort key. */
+extern void ddl_check_keys(const TableChange *change, List *columns);
+
 /*
  * Scans those columns.  Raises 23502 for a null in a NOT NULL column, or the
  * conversion error of a value that does not fit the column's type.
