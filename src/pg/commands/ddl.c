@@ -419,6 +419,29 @@ comment_changed(const CommentStmt *statement, CommandId start)
 	}
 }
 
+/* Validates a new domain constraint, which PostgreSQL does only for heap tables. */
+static void
+domain_altered(const AlterDomainStmt *statement, CommandId start)
+{
+	Oid			domain = constrained_domain(statement);
+	List	   *relids = OidIsValid(domain) ? add_type_users(NIL, domain) : NIL;
+	ListCell   *cell;
+
+	foreach(cell, relids)
+	{
+		Oid			relid = lfirst_oid(cell);
+		int			nest_level;
+
+		if (!is_lake_foreign_table(relid))
+			continue;
+		LockRelationOid(relid, ShareLock);
+		nest_level = begin_table();
+		if (is_lake_foreign_table(relid))	/* it may have been dropped */
+			ddl_check_domain(ddl_read_change(relid, start), domain);
+		end_table(nest_level);
+	}
+}
+
 /*
  * Checks the lake foreign tables among the altered relations, their
  * descendants, and the users of their row types.
@@ -547,6 +570,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 	start = GetActiveSnapshot()->curcid;
 	if (IsA(trigger->parsetree, CommentStmt))
 		comment_changed((CommentStmt *) trigger->parsetree, start);
+	else if (IsA(trigger->parsetree, AlterDomainStmt))
+		domain_altered((AlterDomainStmt *) trigger->parsetree, start);
 	else if (IsA(trigger->parsetree, AlterEnumStmt))
 		check_enum_change((AlterEnumStmt *) trigger->parsetree);
 	else if (!IsA(trigger->parsetree, CreateForeignTableStmt))

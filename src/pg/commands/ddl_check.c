@@ -404,6 +404,36 @@ ddl_check_rows(const TableChange *change, List *columns)
 	PopActiveSnapshot();
 }
 
+/* The scan runs as the table's owner, who may have chosen other constraints. */
+void
+ddl_check_domain(const TableChange *change, Oid domain)
+{
+	Oid			owner = relation_owner(change->relid);
+	List	   *columns = NIL;
+	Oid			user;
+	int			context;
+	int			nest_level;
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		ColumnDefinition *column = &change->after.columns[i];
+
+		if (column->is_stored && list_member_oid(typemap_contained_types(column->type_oid), domain))
+			columns = lappend(columns, column);
+	}
+	GetUserIdAndSecContext(&user, &context);
+	if (columns != NIL && user != owner && !superuser())
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot alter a domain that foreign table \"%s\" uses", change->name),
+				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
+	SetUserIdAndSecContext(owner, context | SECURITY_RESTRICTED_OPERATION);
+	nest_level = NewGUCNestLevel();
+	ddl_check_rows(change, columns);
+	AtEOXact_GUC(false, nest_level);
+	SetUserIdAndSecContext(user, context);
+}
+
 /* Does the expression use a column that is new or may have been rewritten? */
 static bool
 uses_changed_column(const TableChange *change, Node *expression, List *targets)

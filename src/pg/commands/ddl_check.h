@@ -23,6 +23,12 @@ extern void ddl_check_keys(const TableChange *change, List *columns);
 extern void ddl_check_rows(const TableChange *change, List *columns);
 
 /*
+ * Scans the columns that contain a domain.  Raises 0A000 unless the current user
+ * is the table's owner or a superuser.
+ */
+extern void ddl_check_domain(const TableChange *change, Oid domain);
+
+/*
  * Raises 23514 if a row violates a valid CHECK constraint on a new column, or on
  * one of the targets of ddl_backfill().
  */

@@ -15,6 +15,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
@@ -93,4 +94,19 @@ check_enum_change(const AlterEnumStmt *statement)
 				errmsg("foreign table \"%s\" may still contain the label \"%s\"",
 					   get_rel_name(relid), statement->oldVal));
 	}
+}
+
+/*
+ * Scans enforce even a NOT VALID constraint, so it counts, except in a dump,
+ * which turns off check_function_bodies.
+ */
+Oid
+constrained_domain(const AlterDomainStmt *statement)
+{
+	/* ADD CONSTRAINT, SET NOT NULL and VALIDATE CONSTRAINT */
+	if (strchr("COV", statement->subtype) == NULL ||
+		(statement->subtype == 'C' && !check_function_bodies &&
+		 castNode(Constraint, statement->def)->skip_validation))
+		return InvalidOid;
+	return typenameTypeId(NULL, makeTypeNameFromNameList(statement->typeName));
 }

@@ -15,4 +15,7 @@ extern List *add_type_users(List *relids, Oid type_oid);
 /* Raises 0A000 if the statement renames a label that a lake table may store. */
 extern void check_enum_change(const AlterEnumStmt *statement);
 
+/* Returns the domain if its stored values must be checked, or else InvalidOid. */
+extern Oid	constrained_domain(const AlterDomainStmt *statement);
+
 #endif							/* LAKE_TYPE_USERS_H */
