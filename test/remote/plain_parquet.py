@@ -52,13 +52,22 @@ class Files(FileTest):
             s3_client.request("PUT", key, b"theirs")
             handler.respond(*handler.forward())
 
-        for rows, pattern in (1, "PUT"), (150000, "POST .*uploadId"):
+        for rows, pattern in (1, "PUT .*/files/1"), (150000, "POST .*uploadId"):
             key = f"{self.root}/{rows}".split("/", 3)[3]
             self.s3.inject(pattern, preempt)
             self.assertFails(self.export(
                 rows, f"SELECT sha512(int4send(g)) FROM generate_series(1, {rows}) g"), "58P02")
             self.assertEqual(s3_client.request("GET", key), b"theirs")
         self.assertRegex(self.s3.log[-1].request, "DELETE .*uploadId")
+
+    def test_export_needs_conditional_writes(self):
+        def ignore_condition(handler):
+            status, headers, body = handler.forward()
+            handler.respond(*((200, {"ETag": "x"}, b"") if status == 412 else (status, headers, body)))
+        before = self.objects()
+        self.s3.inject("PUT", ignore_condition, times=None)
+        self.assertFails(self.export("a"), "0A000", "conditional writes", self.connect())
+        self.assertEqual(self.objects(), before)
 
     def test_terminated_export_leaves_nothing(self):
         before = self.objects()

@@ -253,7 +253,7 @@ remote_check_put(StoreBackend *backend, LakeArena *arena, const char *path, Lake
 	{
 		remote_call_require(call, "write file");
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"Concurrent commits to a file catalog would overwrite each other. Use another kind of catalog.",
+						"File catalogs and exports need them to avoid overwriting files. Use another kind of catalog or another store.",
 						"object store \"%s\" does not support conditional writes", backend->root);
 	}
 	verified[verified_count++ % MAX_VERIFIED] = hash;

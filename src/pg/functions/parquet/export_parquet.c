@@ -7,6 +7,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_authid.h"
+#include "common/pg_prng.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -15,6 +16,7 @@
 #include "utils/memutils.h"
 #include "utils/tuplestore.h"
 
+#include "base/text.h"
 #include "dataset/plain_writer.h"
 #include "io/file.h"
 #include "io/http/http.h"
@@ -72,10 +74,30 @@ check_absent(const Export *export)
 		throw_exists(export);
 }
 
+/* Some S3-compatible services ignore conditions.  Test that on a hidden file. */
+static void
+check_conditional_put(const Export *export)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = export->store;
+	const char *name = psprintf(".lakefdw-probe-" UINT64_FORMAT, pg_prng_uint64(&pg_global_prng_state));
+	const char *location = location_join(arena, location_parent(arena, export->location), name);
+	LakeBytes	bytes = text_as_bytes(name);
+	OutputFile *output = lake_output_create(store, location);
+
+	lake_output_write(output, bytes.data, bytes.len);
+	lake_output_finish(output);
+	uncommitted_sync(store, store->uncommitted);
+	lake_store_check_conditional_put(store, arena, location, bytes);
+	uncommitted_discard_since(store->uncommitted, 0);
+}
+
 static void
 begin_file(Export *export)
 {
 	check_absent(export);
+	if (lake_store_is_remote(export->store, lake_current_arena(), export->location))
+		check_conditional_put(export);
 	export->output = lake_output_create(export->store, export->location);
 	export->output->is_exclusive = true;
 }
@@ -86,7 +108,7 @@ finish_file(Export *export)
 	plain_writer_write(export->writer, export->rows);
 	plain_writer_finish(export->writer);
 
-	/* Some S3-compatible services ignore the condition of an upload. */
+	/* A service might ignore the condition only for multipart uploads. */
 	check_absent(export);
 	lake_output_finish(export->output);
 	if (export->output->is_preempted)
