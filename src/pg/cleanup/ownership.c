@@ -13,8 +13,6 @@
 
 #include "catalog/pg_extension.h"
 #include "commands/extension.h"
-#include "common/string.h"
-#include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/memutils.h"
 
@@ -33,7 +31,6 @@
 #include "table/format.h"
 #include "table/handle.h"
 #include "table/history.h"
-#include "table/metadata_name.h"
 #include "table/table_root.h"
 
 /* Maximum time between a failed commit and a retry that we recognize. */
@@ -541,65 +538,6 @@ placement_check_new(const KnownTable *table, List *known)
 		/* A file catalog handles concurrent creation of a table itself. */
 		if (table->kind != KNOWN_DIRECTORY || !files[i].is_file_catalog)
 			reject_placement(table, find_other_uuid(&new_table, &files[i]));
-	}
-}
-
-/* Returns whether a directory has a file that is not left over from a table. */
-static bool
-has_unrelated_file(const KnownTable *table, const char *directory, bool allow_own)
-{
-	LakeArena  *arena = lake_current_arena();
-	bool		is_metadata = table->metadata_directory != NULL &&
-		strcmp(directory, canonical_metadata(table)) == 0;
-	LakeListEntry *entries;
-	size_t		count;
-
-	CHECK_FOR_INTERRUPTS();
-	check_stack_depth();
-	if (!lake_store_list_path(table->store, arena, directory, &entries, &count))
-		return false;
-	for (const LakeListEntry *entry = entries; entry < entries + count; entry++)
-	{
-		const char *name = entry->name;
-
-		if (entry->is_link || entry->is_temporary || name[0] == '.' || name[0] == '\0')
-			continue;
-		if (entry->is_directory)
-		{
-			if (has_unrelated_file(table, location_join(arena, directory, name), allow_own))
-				return true;
-		}
-		else if (entry->size > 0 && !has_metadata_name(name) &&
-				 !(is_metadata && (pg_str_endswith(name, ".avro") || strcmp(name, "version-hint.text") == 0)) &&
-				 !(allow_own && strstr(name, "lakefdw-") != NULL))
-			return true;
-	}
-	return false;
-}
-
-void
-placement_check_empty(const KnownTable *table, const KnownTable *before)
-{
-	/*
-	 * Files that we wrote are expected when a table returns to a former
-	 * directory, or is created concurrently or again in a file catalog.
-	 */
-	bool		allow_own = before != NULL || table->kind == KNOWN_DIRECTORY;
-	ListCell   *cell;
-
-	foreach(cell, table->directories)
-	{
-		const char *directory = lfirst(cell);
-
-		if ((before == NULL || !known_table_contains(before, directory)) &&
-			lake_store_allows(table->store, lake_current_arena(), directory) &&
-			has_unrelated_file(table, directory, allow_own))
-			ereport(ERROR,
-					errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
-					errmsg("directory \"%s\" for %s is not empty",
-						   name_from_lake(directory), table->description),
-					errdetail("Orphan removal would delete the existing files."),
-					errhint("Choose an empty directory. Use lake.add_files() to add existing Parquet files to the table."));
 	}
 }
 

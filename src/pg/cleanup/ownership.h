@@ -60,12 +60,6 @@ extern void placement_check(const KnownTable *table, List *known);
 extern void placement_check_new(const KnownTable *table, List *known);
 
 /*
- * Throws 42P17 if a directory of table has files that would become its orphans.
- * before has the directories that it already owns, and is NULL for a new table.
- */
-extern void placement_check_empty(const KnownTable *table, const KnownTable *before);
-
-/*
  * Adds the directories that count table properties name (key, value, key, ...)
  * to table.  Returns whether there were any.
  */

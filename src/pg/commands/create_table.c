@@ -32,6 +32,7 @@
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/empty_directory.h"
 #include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/table_inventory.h"
@@ -334,31 +335,6 @@ create_on_server(CreatedFile *file, const CreateRequest *request,
 	add_to_catalog(file, request, format->create(arena, creation));
 }
 
-/* Does the catalog have the table, as of the active snapshot? */
-static bool
-table_exists(Catalog *catalog, const LakeTableOptions *options)
-{
-	TableHandle handle;
-
-	return catalog->ops->load_table(catalog, lake_current_arena(),
-									options_ident(options), GetActiveSnapshot(),
-									&handle);
-}
-
-/* Checks the requested directories, once the catalog vends access to them. */
-static void
-check_vended_location(CreatedFile *file, KnownTable *known, const CreateRequest *request)
-{
-	bool		has_paths = placement_add_properties(known, request->property_count, request->properties);
-
-	if (!file->is_created || (request->location == NULL && !has_paths) ||
-		!table_exists(file->catalog, known->options))
-		return;
-	if (request->location != NULL)
-		known_table_locate(known, request->location);
-	placement_check_empty(known, NULL);
-}
-
 /* Validates the definition and location, and creates the lake table. */
 static void
 create_new_table(Relation rel, const CreateRequest *request,
@@ -389,7 +365,8 @@ create_new_table(Relation rel, const CreateRequest *request,
 	if (is_placed_by_catalog(file->catalog, creation.location))
 	{
 		create_on_server(file, request, &creation);
-		check_vended_location(file, known, request);
+		if (file->is_created)
+			placement_check_created(known, file->catalog, &file->commit);
 		return;
 	}
 	check_location(known, request, creation.location);
@@ -404,6 +381,17 @@ create_new_table(Relation rel, const CreateRequest *request,
 
 	/* Of two concurrent creations, at least one now sees the other's file. */
 	placement_check_new(known, NIL);
+}
+
+/* Does the catalog have the table, as of the active snapshot? */
+static bool
+table_exists(Catalog *catalog, const LakeTableOptions *options)
+{
+	TableHandle handle;
+
+	return catalog->ops->load_table(catalog, lake_current_arena(),
+									options_ident(options), GetActiveSnapshot(),
+									&handle);
 }
 
 /* Raises an error unless the existing table matches the creation options. */
