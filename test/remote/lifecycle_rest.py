@@ -196,6 +196,20 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
             self.empty_queue()
             self.rest.clear()
 
+    def test_unreadable_borrower_keeps_files(self):
+        """No run has seen that the file is shared."""
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
+        self.create_table("u")
+        self.request("u", {"action": "add-snapshot", "snapshot": self.queue_one_file()})
+        self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=500)
+        for sql in "SELECT", "SELECT", "DROP FOREIGN TABLE u":
+            self.db.run(sql)
+            self.age_queue(999)
+            self.assertKept("Could not read")
+        self.rest.clear()
+        self.db.run(self.call("drop_table", "u"))
+        self.empty_queue()
+
     def test_shared_file_survives_failure(self):
         self.create_table("u")
         self.request("u", {"action": "add-snapshot", "snapshot": self.queue_one_file()})
@@ -209,7 +223,7 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         for sql in "SELECT", "SELECT", "DROP FOREIGN TABLE u":
             self.db.run(sql)
             self.age_queue(999)
-            self.assertKept("has shared files")
+            self.assertKept("has shared files" if "DROP" in sql else "Could not read")
         self.rest.clear()
         self.db.run(self.call("drop_table", "u"))
         self.empty_queue()

@@ -234,7 +234,7 @@ visit_table(void *arg)
  * Must a group's files be kept because reading a table has failed?  A damaged
  * table is assumed to need only its own directories, or it would block deletions
  * forever.  One that is in doubt may need any file that it can reach, but
- * if it fails alone, it only postpones their deletion.
+ * if it fails alone and is known not to borrow, it only postpones their deletion.
  */
 static bool
 is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData *error)
@@ -256,6 +256,74 @@ is_blocked_by(const QueueGroup *group, const KnownTable *table, const ErrorData 
 		 known_table_reaches(table, &group->scope));
 }
 
+typedef struct BorrowCheck
+{
+	const KnownTable *table;	/* the table that its catalog cannot load */
+	const KnownTable *neighbor; /* the table whose files are due */
+	const char *root;
+	bool		stays_inside;
+} BorrowCheck;
+
+/* FileVisitor for visit_last_version() */
+static void
+note_location(void *arg, TableFileKind kind, const char *location)
+{
+	BorrowCheck *check = arg;
+	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake path");
+
+	if (!path_is_below(lake_store_canonical(check->neighbor->store, scratch, location), check->root))
+		check->stays_inside = false;
+	lake_arena_destroy(scratch);
+}
+
+/* lake_try callback: visits the newest readable version in check->root. */
+static void
+visit_last_version(void *arg)
+{
+	BorrowCheck *check = arg;
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = check->neighbor->store;
+	const TableFormat *format = check->table->format;
+	const char *uuid = check->table->options->table_uuid;
+	const char *directory = location_join(arena, check->root, format->cleanup->metadata_subdirectory);
+	size_t		count;
+	const MetadataFile *files = format_list_metadata(format, arena, store, directory, &count);
+	const LakeTable *version = NULL;
+
+	while (version == NULL && count > 0)
+		version = metadata_open_if_valid(store, files[--count].location);
+	if (version == NULL ||
+		(uuid != NULL && (version->uuid == NULL || pg_strcasecmp(uuid, version->uuid) != 0)))
+		return;
+	check->stays_inside = format->cleanup->allows_deletion(version);
+	(void) table_visit_files(arena, store, version, VISIT_LIVE, note_location, check);
+}
+
+/*
+ * Does the last readable version of a table that its catalog cannot load use only
+ * its own directory?  Most catalogs name that .../namespace/table, so we look for
+ * it relative to the group's table.
+ */
+static bool
+is_self_contained(const QueueGroup *group, const KnownTable *table)
+{
+	LakeArena  *arena = lake_current_arena();
+	BorrowCheck check = {table, group->table};
+	const LakeTableOptions *own = group->table->options;
+	const char *parent;
+
+	if (table->error == NULL || !table->has_remote_catalog || table->options->table[0] == '\0' ||
+		group->table->root == NULL ||
+		(table->options->table_uuid == NULL && table->server->oid != group->table->server->oid))
+		return false;
+	parent = location_parent(arena, group->table->root);
+	if (own == NULL || strcmp(own->name_space, table->options->name_space) != 0)
+		parent = location_join(arena, location_parent(arena, parent), table->options->name_space);
+	check.root = location_join(arena, parent, table->options->table);
+	return !scope_overlaps(&group->scope, check.root) &&
+		lake_try(visit_last_version, &check) == NULL && check.stays_inside;
+}
+
 /* Marks the rows whose files the table refers to. */
 static void
 find_references(QueueRun *run, const KnownTable *table)
@@ -273,16 +341,18 @@ find_references(QueueRun *run, const KnownTable *table)
 	foreach(cell, run->groups)
 	{
 		QueueGroup *group = lfirst(cell);
+		bool		is_in_doubt;
 
 		if (error == NULL || group->problem != NULL)
 			continue;
 		if ((table->kind != KNOWN_READER || known_table_is_in_doubt(table, error)) &&
 			(!table->is_remote || known_table_reaches(table, &group->scope)))
 			group->unreadable = table->description;
-		if (is_blocked_by(group, table, error))
+		is_in_doubt = known_table_is_in_doubt(table, error) && known_table_reaches(table, &group->scope);
+		if (is_blocked_by(group, table, error) || (is_in_doubt && !is_self_contained(group, table)))
 			group->problem = psprintf("Could not read %s: %s.",
 									  table->description, error_text(error));
-		else if (known_table_is_in_doubt(table, error) && known_table_reaches(table, &group->scope))
+		else if (is_in_doubt)
 			group->doubt = psprintf("Its deletion is postponed because %s could not be read: %s.",
 									table->description, error_text(error));
 	}

@@ -93,7 +93,7 @@ extern bool known_table_is_in_doubt(const KnownTable *known, const ErrorData *er
 /*
  * Does the error concern one table of a remote catalog, rather than a service?
  * A server reports a corrupt table just like a temporary failure, so such an
- * error must not prevent the cleanup of other tables indefinitely.
+ * error need not prevent the cleanup of other tables.
  */
 extern bool known_table_fails_alone(const KnownTable *known, const ErrorData *error);
 

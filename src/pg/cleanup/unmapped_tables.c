@@ -226,7 +226,7 @@ search_server(Search *search)
 	}
 	if (search->unlisted != NULL && error_is_outage(error))
 	{
-		/* Wait indefinitely only for a catalog that the files belong to. */
+		/* Fail at once only for a catalog that the files belong to. */
 		search->unlisted->error = error;
 		search->unlisted->catalog_responds =
 			(search->entries != NIL && failures < MAX_FAILURES) ||
