@@ -129,6 +129,7 @@ ALTER TABLE t OPTIONS (ADD sort_by 'i');
 SELECT lake.rewrite_data_files('t', 'sort', 'i DESC');
 CREATE FOREIGN TABLE parts (n text) :new 'parts', partition_by 'n');
 INSERT INTO parts VALUES ('1.0'), ('1.00');
+ALTER FOREIGN TABLE parts OPTIONS (SET schema_changes 'local');
 ALTER TABLE parts ALTER n TYPE numeric;
 SELECT count(*) FROM parts WHERE n = 1;
 SELECT lake.overwrite_partitions('parts', 'SELECT 1');

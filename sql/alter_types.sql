@@ -1,0 +1,60 @@
+-- Changes of types and domains that depend on the stored values
+\getenv work LAKE_WORK
+\set here :work '/retype'
+\setenv HERE :here
+\! mkdir -p "$HERE" && chmod a+rwX "$HERE"
+CREATE SERVER retype FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'retype', mapping 'usage');
+CREATE SCHEMA retype;
+SET search_path = retype;
+SET client_min_messages = warning;
+\set VERBOSITY terse
+\pset format unaligned
+\pset tuples_only on
+\set new 'SERVER retype OPTIONS (namespace ''n'', create_if_missing ''true'''
+
+-- bpchar keeps its blanks, ignores them in comparisons, and is cast as in a heap table.
+CREATE FOREIGN TABLE blanks (b bpchar, a bpchar[], c char(3)) :new, "table" 'blanks');
+INSERT INTO blanks VALUES ('a  ', '{"b "}', 'c');
+SELECT blanks FROM blanks WHERE b = 'a' AND b::text = 'a' AND b IN ('a ', 'z');
+ALTER TABLE blanks ALTER b TYPE text, ALTER a TYPE varchar[], ALTER c TYPE bpchar;
+SELECT blanks FROM blanks;
+
+-- A key cannot get a type that is stored as a string.
+CREATE FOREIGN TABLE keys (p text, s text, v text) :new, "table" 'keys', partition_by 'p', sort_by 's');
+ALTER TABLE keys ALTER p TYPE inet;
+ALTER TABLE keys ALTER s TYPE inet;
+ALTER TABLE keys ALTER v TYPE inet, ALTER p TYPE varchar(9);
+
+-- Domain constraints are checked, also in arrays and uncommitted rows.
+CREATE DOMAIN d AS int;
+CREATE FOREIGN TABLE t (v d, a d[]) :new, "table" 't');
+INSERT INTO t VALUES (1, '{2}'), (NULL, '{}');
+ALTER DOMAIN d ADD CHECK (VALUE <> 2) NOT VALID;
+ALTER TABLE t DROP a;
+ALTER DOMAIN d ADD CHECK (VALUE <> 1);
+ALTER DOMAIN d SET NOT NULL;
+BEGIN;
+INSERT INTO t VALUES (3);
+ALTER DOMAIN d ADD CHECK (VALUE <> 3);
+ROLLBACK;
+DELETE FROM t WHERE v IS NULL;
+ALTER DOMAIN d SET NOT NULL;
+ALTER DOMAIN d ADD CHECK (VALUE > 0);
+TABLE t;
+
+-- The domain's owner cannot scan another role's table.  A superuser does so as its owner.
+CREATE ROLE regress_retype;
+GRANT USAGE ON SCHEMA retype TO regress_retype;
+GRANT USAGE ON FOREIGN SERVER retype TO regress_retype;
+ALTER DOMAIN d OWNER TO regress_retype;
+SET ROLE regress_retype;
+ALTER DOMAIN d ADD CHECK (VALUE < 9);
+RESET ROLE;
+ALTER TABLE t OWNER TO regress_retype;
+ALTER DOMAIN d ADD CHECK (current_user = 'regress_retype');
+
+DROP SCHEMA retype CASCADE;
+DELETE FROM lake.deletion_queue WHERE server = 'retype';
+DELETE FROM lake.iceberg_tables WHERE catalog_name = 'retype';
+DROP SERVER retype;
+DROP ROLE regress_retype;
