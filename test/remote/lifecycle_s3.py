@@ -218,6 +218,7 @@ class Lifecycle:
             CREATE FOREIGN TABLE l (id int) SERVER {local}
                 OPTIONS (namespace '{local}', "table" 'l', create_if_missing 'true');
             INSERT INTO l VALUES (1)""")
+        self.addCleanup(self.db.run, f"SELECT lake.drop_table('{local}', '{local}.l')")
         self.db.run("TRUNCATE l")
         self.expire("l")
         self.db.run("SELECT lake.remove_orphan_files('l')")
