@@ -30,6 +30,35 @@ class Hosted(faults.FaultTest):
         self.assertEqual(self.db.run("SELECT content, record_count FROM lake.files('t') ORDER BY 1, 2"),
                          [(0, 2), (0, 20), (1, 2)])
 
+    def test_updates_follow_rows(self):
+        other = self.connect()
+        self.db.run("BEGIN")
+        self.write(self.db, "UPDATE %s SET v = -1 WHERE id = 12")
+        other.run(COMPACT)
+        self.write(self.db, "DELETE FROM %s WHERE id = 25")
+        other.run(COMPACT)
+        self.db.run("COMMIT")
+        self.assertMatchesModel()
+
+        self.db.run("BEGIN; DELETE FROM t WHERE id = 13")
+        other.run(COMPACT)
+        self.write(other, "UPDATE %s SET v = v WHERE id = 13")
+        self.assertEqual(self.db.start("COMMIT").result().pgcode, "40001")
+        self.assertMatchesModel()
+
+    def test_retry_follows_rows(self):
+        other = self.connect()
+
+        def compact_first(handler):
+            other.run(COMPACT)
+            handler.respond(*handler.forward())
+
+        # The manifest list is written after the attempt has chosen its base.
+        rule = self.s3.inject(r"PUT .*/snap-.*\.avro", compact_first)
+        self.write(self.db, "UPDATE %s SET v = -1 WHERE id = 12")
+        self.assertEqual(rule.hits, 1)
+        self.assertMatchesModel()
+
     def test_maintain(self):
         for key in 30, 31, 32:
             self.write(self.db, f"INSERT INTO %s VALUES ({key}, 0)")

@@ -84,10 +84,25 @@ foreach my $version (2, 3)
 	run($other, 'COMMIT;');
 	is(run($writer, "COMMIT; $ROWS"), '5 5 6 7 8 9', 'a delete that was carried over is not new');
 
-	run($writer, "BEGIN; CREATE TEMP SEQUENCE s$version;
-		DELETE FROM t WHERE CASE WHEN id = 5 THEN nextval('s$version') = 2 END;");
+	# Both sessions remove the same duplicate.  Guessing its copy would lose both rows.
+	my $deduplicate = 'DELETE FROM t WHERE id = 5 AND _pos > (SELECT min(_pos) FROM t WHERE id = 5);';
+	run($other, 'ALTER FOREIGN TABLE t ADD _pos bigint;');
+	run($writer, "BEGIN; $deduplicate");
+	run($other, "SELECT lake.rewrite_data_files('t', $ALL); $deduplicate");
+	like(do_sql($writer, 'COMMIT;'), qr/40001/, 'deleting the same duplicate is a conflict');
+	is(run($other, $ROWS), '5 6 7 8 9', 'one of two equal rows remains');
+
+	run($writer, "DELETE FROM t WHERE id = 5; INSERT INTO t VALUES (5), (5); BEGIN; $deduplicate");
 	compact('id');
-	is(run($writer, "COMMIT; $ROWS"), '5 6 7 8 9', 'one of two equal rows remains');
+	like(do_sql($writer, "COMMIT; $ROWS"), $version == 3 ? qr/^5 6 7 8 9$/ : qr/40001/,
+		'only row ids tell equal rows apart');
+
+	run($writer, "DELETE FROM t WHERE id = 5; INSERT INTO t VALUES (5), (5);
+		BEGIN; $deduplicate SAVEPOINT a; DELETE FROM t WHERE id = 5;");
+	compact('id');
+	run($writer, "$ROWS ROLLBACK TO a;");
+	like(do_sql($writer, "COMMIT; $ROWS"), $version == 3 ? qr/^5 6 7 8 9$/ : qr/40001/,
+		'likewise if ROLLBACK TO restores one of them');
 }
 
 run($writer, "BEGIN; SET LOCAL lakefdw.write_memory = '1MB';

@@ -2,8 +2,9 @@
  * Finding rows again after a compaction has copied them to other files.
  *
  * Rows are recognized by their contents, which works for any engine and sort
- * order.  Equal rows are interchangeable, and the first copies are chosen.  Two
- * transactions that look for the same row therefore find the same copy.
+ * order.  Equal rows can only be found all together.  If we guessed which copy
+ * belongs to which, two transactions that remove the same duplicate could delete
+ * different copies and leave none.
  */
 #include "base/key_set.h"
 #include "compute/partition_key.h"
@@ -24,6 +25,8 @@ typedef struct RowSearch
 	const LakePartitionSpec *spec;	/* of the sources; NULL if they differ */
 	MovedRow   *rows;
 	size_t		missing;		/* number of rows without a target */
+	bool		has_row_ids;	/* if so, no rows are equal */
+	bool		is_ambiguous;	/* are there more copies than rows? */
 
 	/* Lists of equal rows without a target, as indexes in rows plus one */
 	size_t	   *first;			/* by digest number */
@@ -84,10 +87,17 @@ add_source(RowSearch *search, const ScanTask *task, const LakeBitmap *positions)
 
 			search->rows[row].source = task;
 			search->rows[row].source_position = (uint64_t) batch.first_position + batch.selection[i];
+			search->rows[row].equal_row = search->first[number] == 0 ? row : search->first[number] - 1;
 			search->next[row] = search->first[number];
 			search->first[number] = row + 1;
 		}
 	}
+}
+
+static bool
+is_finished(const RowSearch *search)
+{
+	return search->is_ambiguous || (search->has_row_ids && search->missing == 0);
 }
 
 static void
@@ -100,15 +110,20 @@ search_target(RowSearch *search, const ScanTask *task)
 		key_set_find(search->partitions, partition_of(search, task)) == KEY_SET_NONE)
 		return;
 	task_reader_begin(search->reader, task);
-	while (search->missing > 0 && (digests = next_digests(search, &batch)) != NULL)
+	while (!is_finished(search) && (digests = next_digests(search, &batch)) != NULL)
 	{
 		for (uint32_t i = 0; i < batch.selected_count; i++)
 		{
 			uint32_t	number = key_set_find(search->digests, digest_key(&digests[i]));
 			size_t		row;
 
-			if (number == KEY_SET_NONE || search->first[number] == 0)
+			if (number == KEY_SET_NONE)
 				continue;
+			if (search->first[number] == 0)
+			{
+				search->is_ambiguous = true;
+				return;
+			}
 			row = search->first[number] - 1;
 			search->first[number] = search->next[row];
 			search->rows[row].target = task;
@@ -126,6 +141,8 @@ moved_rows_find(LakeArena *arena, const TaskReaderOptions *options, const Change
 	RowSearch	search = {.column_count = options->column_count};
 	bool		are_live;
 
+	for (int i = 0; i < options->column_count; i++)
+		search.has_row_ids |= options->columns[i]->id == LAKE_FIELD_ROW_ID;
 	*count = 0;
 	for (int i = 0; i < changes->file_count; i++)
 		*count += positions[i] == NULL ? 0 : bitmap_cardinality(positions[i]);
@@ -145,11 +162,11 @@ moved_rows_find(LakeArena *arena, const TaskReaderOptions *options, const Change
 			add_source(&search, changes->files[i].task, positions[i]);
 	}
 	are_live = search.missing == *count;
-	for (int i = 0; are_live && search.missing > 0 && i < changes->file_count; i++)
+	for (int i = 0; are_live && !is_finished(&search) && i < changes->file_count; i++)
 	{
 		if (changes->files[i].is_added && changes->files[i].other == NULL)
 			search_target(&search, changes->files[i].task);
 	}
 	lake_arena_destroy(scratch);
-	return are_live && search.missing == 0 ? search.rows : NULL;
+	return are_live && search.missing == 0 && !search.is_ambiguous ? search.rows : NULL;
 }

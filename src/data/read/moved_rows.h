@@ -15,6 +15,7 @@ typedef struct MovedRow
 	uint64_t	source_position;
 	const ScanTask *target;
 	uint64_t	target_position;
+	size_t		equal_row;		/* index of the previous equal row, or its own */
 } MovedRow;
 
 /*
@@ -23,8 +24,9 @@ typedef struct MovedRow
  * in options.
  *
  * Returns *count rows in arena, ordered by source and position, each with a
- * different copy.  Returns NULL if a row had been deleted or has no copy.  Throws
- * the errors of reading, and LIMIT beyond KEY_SET_MAX_KEYS distinct rows.
+ * different copy.  Returns NULL if a row had been deleted, has no copy, or equals a
+ * copied row that is not selected.  Throws the errors of reading, and LIMIT
+ * beyond KEY_SET_MAX_KEYS distinct rows.
  */
 extern const MovedRow *moved_rows_find(LakeArena *arena, const TaskReaderOptions *options,
 									   const ChangePlan *changes,

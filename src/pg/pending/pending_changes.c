@@ -21,6 +21,7 @@
 #include "pg/pending/pending_changes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
+#include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
 #include "pg/relation/relation_reader.h"
@@ -430,6 +431,7 @@ pending_changes(PendingTable *table)
 	ChangeSet  *changes;
 
 	pending_validate_stale_deletes(table);
+	pending_validate_moves(table);
 	pending_flush_rows(table);
 	pending_end_writer(table);
 	/* If no row was changed, return before a transaction ID is assigned. */

@@ -87,13 +87,14 @@ follow_changes(LakeArena *arena, PendingTable *table, const LakeRelation *onto,
 	rows = moved_rows_find(arena, &options, changes, positions, &count);
 	if (rows == NULL)
 		conflict_throw(table->relation, table, onto->table, CONFLICT_DELETED_ROWS,
-					   "A concurrent commit has deleted or updated a row that this transaction also deletes or updates.");
+					   "A row that this transaction deletes or updates has been changed concurrently, or compacted together with an identical row.");
 	forwards = MemoryContextAlloc(table->context, count * sizeof *forwards);
 	for (size_t i = 0; i < count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
 		forwards[i].from = pending_register_task(table, rows[i].source) + rows[i].source_position;
 		forwards[i].to = pending_register_task(table, rows[i].target) + rows[i].target_position;
+		forwards[i].equal = forwards[rows[i].equal_row].from;
 	}
 	/* If the rebase fails, the log must not be committed on its old base. */
 	table->has_stale_deleter = true;
@@ -160,6 +161,36 @@ pending_follow_moves(PendingTable *table, const LakeRelation *onto)
 	}
 	lake_arena_destroy(history);
 	return has_moved;
+}
+
+/* Tests the bit of a row that has been forwarded. */
+static bool
+is_still_deleted(const PendingTable *table, RowNumber number)
+{
+	const RegisteredFile *file = pending_registered_file(table, number);
+	uint64		bit = number - file->file.first;
+
+	return (file->deleted[bit / 64] >> (bit % 64)) & 1;
+}
+
+void
+pending_validate_moves(const PendingTable *table)
+{
+	for (int i = 0; i < table->registered_count; i++)
+	{
+		const RegisteredFile *file = table->registered[i];
+
+		for (uint64 j = 0; j < file->forward_count; j++)
+		{
+			const RowForward *forward = &file->forwards[j];
+
+			CHECK_FOR_INTERRUPTS();
+			if (forward->equal != forward->from &&
+				is_still_deleted(table, forward->equal) != is_still_deleted(table, forward->from))
+				conflict_throw(table->relation, table, table->relation->table, CONFLICT_REMOVED_FILE,
+							   "A row that this transaction deletes or updates has been compacted together with an identical row.");
+		}
+	}
 }
 
 bool

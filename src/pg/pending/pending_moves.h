@@ -9,9 +9,16 @@
 /*
  * Forwards the log's deleted rows to the files into which compactions between
  * its base and onto have copied them.  Returns true if it forwarded any; the log
- * must then be rebased.  Throws 40001 if another commit had deleted such a row.
+ * must then be rebased.  Throws 40001 if another commit had deleted such a row,
+ * or if its copy is ambiguous.
  */
 extern bool pending_follow_moves(PendingTable *table, const LakeRelation *onto);
+
+/*
+ * Throws 40001 if a rollback to a savepoint has restored only some of several equal
+ * rows that were forwarded, because we cannot tell which copies to delete.
+ */
+extern void pending_validate_moves(const PendingTable *table);
 
 /*
  * Has head been compacted or had snapshots expired since the version "seen", while
