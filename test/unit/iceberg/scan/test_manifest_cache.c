@@ -595,7 +595,7 @@ changed_list_entry_invalidates_manifest(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 5 id 100 ") != NULL);
 	upgraded.content = 1;
 	replace_list(arena, &t, &upgraded);
-	CHECK(strstr(plan(arena, &t, NULL, 0), "total 0 ") != NULL);
+	CHECK(strstr(plan(arena, &t, NULL, 0), "is data in a delete manifest") != NULL);
 	replace_list(arena, &t, &manifest);
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 3 id -1") != NULL);
 	CHECK_INT(cache_statistics(t.cache).entries, 2);

@@ -235,7 +235,9 @@ completion_must_be_confirmed(LakeArena *arena)
 
 	CHECK_THROWS(LAKE_ERROR_IO, "InvalidPart", write_large(c));
 	uncommitted_discard(c->store->uncommitted, PATH);
-	CHECK(server_saw(c->server, 6, "DELETE /b/d/k?uploadId=u "));
+	/* The upload is aborted while the object is deleted, in either order. */
+	CHECK(server_saw(c->server, 6, "DELETE /b/d/k?uploadId=u ") ||
+		  server_saw(c->server, 7, "DELETE /b/d/k?uploadId=u "));
 }
 
 static void
