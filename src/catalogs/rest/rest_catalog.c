@@ -357,6 +357,8 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	const char *name = rest_table_name(arena, ident);
 	Creation	creation = {.catalog = catalog, .commit = commit, .arena = arena};
 	const char *ignored;
+	StoreError	error;
+	TableHandle survivor;
 
 	/* Reject a name that could not be loaded afterwards. */
 	(void) rest_table_route(access_of(catalog)->client, arena, ident);
@@ -367,8 +369,12 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 		(void) http_run_guarded(check_likely_directory, &creation, 0, NULL);
 	if (!post_table(catalog, arena, commit, creation.location))
 		return false;
-	if (!creation.is_placed)
-		(void) http_run_guarded(check_actual_directory, &creation, 0, NULL);
+
+	/* The directory may be unreadable, but a failed drop may have taken effect. */
+	if (!creation.is_placed && !http_run_guarded(check_actual_directory, &creation, 0, &error) &&
+		creation.location != NULL && !creation.is_dropped &&
+		!load_table(catalog, arena, ident, NULL, &survivor))
+		store_error_throw(&error);
 	if (creation.is_dropped && !post_table(catalog, arena, commit, creation.location))
 		return false;
 	ignored = rest_find_ignored(arena, commit->updates, NULL,
