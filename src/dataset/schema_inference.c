@@ -177,7 +177,8 @@ type_name(LakeArena *arena, const LakeType *type)
 static void
 merge_field(const FileMerge *merge, LakeField *field, const ParquetField *source)
 {
-	LakeType   *type = (LakeType *) field->type;	/* allocated by add_field() */
+	LakeType   *type = (LakeType *) field->type;	/* allocated by
+													 * add_field() */
 	LakeType	found = column_type(source);
 
 	if (!inference_type_fits(&found, type))

@@ -171,7 +171,10 @@ typedef struct FileRewrite
 /* A requirement that every commit attempt must check. */
 typedef struct ChangeCondition
 {
-	/* Returns NULL if head meets it, or else a sentence for a DETAIL, in arena. */
+	/*
+	 * Returns NULL if head meets it, or else a sentence for a DETAIL, in
+	 * arena.
+	 */
 	const char *(*find_conflict) (const struct ChangeCondition *condition, LakeArena *arena,
 								  ObjectStore *store, const struct LakeTable *head);
 } ChangeCondition;
@@ -348,8 +351,8 @@ typedef struct TableEvolution
 
 	/*
 	 * The current schema with fields added, dropped, renamed or promoted.
-	 * Fields with the id LAKE_NEW_FIELD are numbered in place.  The caller must
-	 * verify that the rows satisfy a field that becomes required.
+	 * Fields with the id LAKE_NEW_FIELD are numbered in place.  The caller
+	 * must verify that the rows satisfy a field that becomes required.
 	 */
 	LakeSchema *schema;
 	const char *partition_by;	/* replaces all partition fields */

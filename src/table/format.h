@@ -150,9 +150,9 @@ typedef struct TableFormat
 	const PropertyOps *properties;
 
 	/*
-	 * Reads a version into arena, using the handle's inline metadata if
-	 * any.  Throws MISSING, CORRUPT or UNSUPPORTED if it is absent,
-	 * invalid or uses an unsupported feature.
+	 * Reads a version into arena, using the handle's inline metadata if any.
+	 * Throws MISSING, CORRUPT or UNSUPPORTED if it is absent, invalid or uses
+	 * an unsupported feature.
 	 */
 	LakeTable  *(*open) (LakeArena *arena, ObjectStore *store,
 						 const TableHandle *handle);
@@ -280,9 +280,9 @@ typedef struct TableFormat
 	const TableUpdates *(*create) (LakeArena *arena, const TableCreation *creation);
 
 	/*
-	 * Validates a change of the table's definition.  The result is in arena and
-	 * does not reference the arguments.  Throws INVALID or UNDEFINED for a bad
-	 * request, and UNSUPPORTED if the format does not allow the change.
+	 * Validates a change of the table's definition.  The result is in arena
+	 * and does not reference the arguments.  Throws INVALID or UNDEFINED for
+	 * a bad request, and UNSUPPORTED if the format does not allow the change.
 	 */
 	const DefinitionChange *(*evolve) (LakeArena *arena, const LakeTable *table,
 									   const TableEvolution *evolution);

@@ -169,7 +169,8 @@ vector_append_f64(VectorBuilder *builder, double value)
 extern uint8_t *vector_append_bytes_uninit(VectorBuilder *builder, size_t size);
 
 /* Append a copy of value to a vector of byte strings. */
-static inline __attribute__((always_inline)) void
+static inline __attribute__((always_inline))
+void
 vector_append_bytes(VectorBuilder *builder, LakeBytes value)
 {
 	ByteBlocks *blocks = builder->blocks;

@@ -22,12 +22,12 @@ typedef struct VariantMember
 
 /* Bytes after the header byte; strings and binary values have a length instead. */
 static const uint8_t primitive_sizes[] = {
-	[PRIMITIVE_INT8] = 1, [PRIMITIVE_INT16] = 2, [PRIMITIVE_INT32] = 4, [PRIMITIVE_INT64] = 8,
-	[PRIMITIVE_FLOAT] = 4, [PRIMITIVE_DOUBLE] = 8,
-	[PRIMITIVE_DECIMAL4] = 5, [PRIMITIVE_DECIMAL8] = 9, [PRIMITIVE_DECIMAL16] = 17,
-	[PRIMITIVE_DATE] = 4, [PRIMITIVE_TIME] = 8,
-	[PRIMITIVE_TIMESTAMP] = 8, [PRIMITIVE_TIMESTAMPTZ] = 8,
-	[PRIMITIVE_TIMESTAMP_NS] = 8, [PRIMITIVE_TIMESTAMPTZ_NS] = 8,
+	[PRIMITIVE_INT8] = 1,[PRIMITIVE_INT16] = 2,[PRIMITIVE_INT32] = 4,[PRIMITIVE_INT64] = 8,
+	[PRIMITIVE_FLOAT] = 4,[PRIMITIVE_DOUBLE] = 8,
+	[PRIMITIVE_DECIMAL4] = 5,[PRIMITIVE_DECIMAL8] = 9,[PRIMITIVE_DECIMAL16] = 17,
+	[PRIMITIVE_DATE] = 4,[PRIMITIVE_TIME] = 8,
+	[PRIMITIVE_TIMESTAMP] = 8,[PRIMITIVE_TIMESTAMPTZ] = 8,
+	[PRIMITIVE_TIMESTAMP_NS] = 8,[PRIMITIVE_TIMESTAMPTZ_NS] = 8,
 	[PRIMITIVE_UUID] = 16
 };
 
@@ -74,7 +74,7 @@ variant_keys_open(VariantKeys *keys, LakeBytes metadata)
 	keys->offset_size = size;
 	keys->count = load_uint(cursor_take(&cursor, size), size);
 	keys->offsets = cursor_take(&cursor,
-									   ((uint64_t) keys->count + 1) * size);
+								((uint64_t) keys->count + 1) * size);
 	keys->bytes.data = cursor.pos;
 	keys->bytes.len = cursor_left(&cursor);
 }

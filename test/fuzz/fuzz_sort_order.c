@@ -11,14 +11,14 @@ int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static const LakeType type_date = {.kind = LAKE_DATE};
 static const LakeType type_string = {.kind = LAKE_STRING};
-static LakeField member = {.id = 4,.name = "x",.type = &type_string};
-static const LakeType type_struct = {.kind = LAKE_STRUCT,.field_count = 1,.fields = &member};
+static LakeField member = {.id = 4, .name = "x", .type = &type_string};
+static const LakeType type_struct = {.kind = LAKE_STRUCT, .field_count = 1, .fields = &member};
 static LakeField fields[] = {
-	{.id = 1,.name = "a",.type = &type_date},
-	{.id = 2,.name = "b",.type = &type_string},
-	{.id = 3,.name = "s",.type = &type_struct}
+	{.id = 1, .name = "a", .type = &type_date},
+	{.id = 2, .name = "b", .type = &type_string},
+	{.id = 3, .name = "s", .type = &type_struct}
 };
-static const LakeSchema schema = {.field_count = 3,.fields = fields};
+static const LakeSchema schema = {.field_count = 3, .fields = fields};
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

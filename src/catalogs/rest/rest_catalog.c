@@ -370,7 +370,10 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	if (!post_table(catalog, arena, commit, creation.location))
 		return false;
 
-	/* The directory may be unreadable, but a failed drop may have taken effect. */
+	/*
+	 * The directory may be unreadable, but a failed drop may have taken
+	 * effect.
+	 */
 	if (!creation.is_placed && !http_run_guarded(check_actual_directory, &creation, 0, &error) &&
 		creation.location != NULL && !creation.is_dropped &&
 		!load_table(catalog, arena, ident, NULL, &survivor))

@@ -35,7 +35,8 @@ typedef struct RewriteOptions
 	int64_t		min_input_files;
 	bool		rewrite_all;
 	RewriteOrder order;
-	bool		removes_dangling;	/* also deletes that were already dangling? */
+	bool		removes_dangling;	/* also deletes that were already
+									 * dangling? */
 	LakeBytes	partition;		/* only this FileGroup.partition, unless empty */
 
 	/* A larger group is skipped rather than rewritten a second time. */
@@ -52,8 +53,9 @@ typedef struct RewriteOptions
 	const LakeSortOrder *sort_order;	/* NULL to keep the order of rows */
 
 	/*
-	 * Limit write amplification, for rewrites that run frequently: do not copy
-	 * a file only to add much smaller ones, or to change its partition spec.
+	 * Limit write amplification, for rewrites that run frequently: do not
+	 * copy a file only to add much smaller ones, or to change its partition
+	 * spec.
 	 */
 	bool		is_incremental;
 } RewriteOptions;

@@ -102,7 +102,7 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 		writer->rows = partition_rows_create(arena, schema, write->spec);
 	if (options->sort_order != NULL)
 	{
-		LakeSchema	columns = {.field_count = count,.fields = fields};
+		LakeSchema	columns = {.field_count = count, .fields = fields};
 
 		writer->sorter = row_sorter_create(arena, &columns, options->sort_order,
 										   options->sort_memory);

@@ -272,7 +272,10 @@ open_files_write(OpenFiles *set, WriterPartition *partition,
 	if (parquet_writer_size(partition->writer) >=
 		set->options.write->target_file_bytes)
 	{
-		/* The size of buffered rows is an estimate, which can be far too high. */
+		/*
+		 * The size of buffered rows is an estimate, which can be far too
+		 * high.
+		 */
 		parquet_writer_flush(partition->writer);
 		if (parquet_writer_size(partition->writer) >= set->options.min_file_bytes)
 			end_file(set, partition);

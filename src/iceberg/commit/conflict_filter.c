@@ -38,7 +38,10 @@ conflict_filter_text(const ConflictCheck *check, const ChangeRead *read)
 		read->is_truncate ? "TRUNCATE" : "DELETE";
 	const char *text;
 
-	/* The filter of a MERGE lists the source's keys, which must not be logged. */
+	/*
+	 * The filter of a MERGE lists the source's keys, which must not be
+	 * logged.
+	 */
 	if (read->filter == NULL || read->filter->op == PREDICATE_TRUE || read->is_merge)
 		return lake_printf(check->arena, "that this transaction's %s should "
 						   "have seen", command);

@@ -301,7 +301,7 @@ find_same_revert(const ConflictCheck *check)
 	{
 		const SnapshotInfo *info =
 			snapshot_info_read(check->scratch,
-							   snapshot_find_text(check->head, check->snapshots[i]->id));
+						   snapshot_find_text(check->head, check->snapshots[i]->id));
 		const char *other = snapshot_summary_value(info, SUMMARY_REVERTED_ID);
 
 		lake_check_interrupts();

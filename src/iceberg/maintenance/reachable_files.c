@@ -136,9 +136,9 @@ visit_contents(VisitState *state, LakeArena *scratch, const ManifestFile *manife
 		if (state->only_live && entry->status == STATUS_DELETED)
 			continue;
 		if (visit(state, entry->content == CONTENT_DATA ?
-					 TABLE_FILE_DATA : TABLE_FILE_DELETES,
-					 lake_strndup(name, (const char *) entry->path.data,
-								  entry->path.len)) && entry->size > 0)
+				  TABLE_FILE_DATA : TABLE_FILE_DELETES,
+				  lake_strndup(name, (const char *) entry->path.data,
+							   entry->path.len)) && entry->size > 0)
 			state->content_bytes += (uint64_t) entry->size;
 		lake_arena_reset(name);
 	}

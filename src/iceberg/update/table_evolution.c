@@ -32,8 +32,8 @@ definition_hash(LakeArena *arena, const LakeTable *table)
 		const PartKeys *keys = &part_keys[part];
 		const char *text =
 			lake_printf(arena, "%lld %zu %s", (long long) metadata_integer(table, keys->current),
-						json_array_count(part_versions(arena, table, part), keys->list),
-						part_current_signature(arena, table, part));
+					json_array_count(part_versions(arena, table, part), keys->list),
+					part_current_signature(arena, table, part));
 
 		hash = hash_xxh64(text, strlen(text), hash);
 	}

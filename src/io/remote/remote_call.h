@@ -17,7 +17,7 @@
 typedef struct RemoteSession
 {
 	LakeArena  *arena;
-	LIST_HEAD(, SessionUse) uses;	/* by calls that still exist */
+				LIST_HEAD(, SessionUse) uses;	/* by calls that still exist */
 	const Properties *properties;
 	RemoteBucket *bucket;
 	struct RemoteSession *next;
@@ -32,7 +32,8 @@ typedef struct RemoteBackend
 	RemoteSession *sessions;	/* newest first */
 	int			renewals;		/* how often credentials were invalidated */
 	int64_t		revalidate_after_us;
-	struct RemoteCall *probes[MAX_PROBES];	/* a ring; see remote_revalidate_ahead() */
+	struct RemoteCall *probes[MAX_PROBES];	/* a ring; see
+											 * remote_revalidate_ahead() */
 	unsigned	probe_count;	/* how many were ever started */
 } RemoteBackend;
 

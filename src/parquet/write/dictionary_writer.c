@@ -112,7 +112,8 @@ short_key(const uint8_t *data, size_t len)
 	return key;
 }
 
-static inline __attribute__((always_inline)) uint32_t
+static inline __attribute__((always_inline))
+uint32_t
 hash_bytes(const uint8_t *data, size_t len)
 {
 	uint64_t	hash = len * MULTIPLIER;
@@ -192,7 +193,8 @@ entry_bytes(const DictWriter *dict, uint32_t code, uint32_t *len)
 }
 
 /* Test for equality, avoiding a memcmp call for short strings. */
-static inline __attribute__((always_inline)) bool
+static inline __attribute__((always_inline))
+bool
 are_equal(const uint8_t *a, const uint8_t *b, size_t len)
 {
 	ShortKey	x;

@@ -433,7 +433,10 @@ lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
 	if (table->metadata_location != NULL)
 		return psprintf("\n%s", table->metadata_location);
 
-	/* What a path means depends on the server's endpoints and on the path maps. */
+	/*
+	 * What a path means depends on the server's endpoints and on the path
+	 * maps.
+	 */
 	if (table->location != NULL)
 		return psprintf("path\n%u\n%s\n%zu:%s%s", server->oid, table->format,
 						strlen(table->location), table->location,

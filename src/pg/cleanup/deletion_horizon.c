@@ -35,7 +35,7 @@ connected_position(void)
 	for (int i = 0; i < max_wal_senders; i++)
 	{
 		WalSnd	   *sender = &WalSndCtl->walsnds[i];
-		const PGPROC *process;
+		const		PGPROC *process;
 		XLogRecPtr	applied;
 		pid_t		pid;
 

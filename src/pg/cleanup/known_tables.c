@@ -81,8 +81,8 @@ known_table_locate(KnownTable *known, const char *location)
 	/* In a file catalog, the directory identifies the table. */
 	if (known->kind == KNOWN_DIRECTORY)
 		known->key = known_table_path(known, known->metadata_location == NULL ?
-									known->metadata_directory :
-									location_parent(arena, known->metadata_location));
+									  known->metadata_directory :
+									  location_parent(arena, known->metadata_location));
 }
 
 /* Fills in a KnownTable from the table's parsed metadata. */

@@ -62,7 +62,7 @@ find_due_rows(Batch *batch)
 	LakeArena  *arena = lake_current_arena();
 	const char *directory =
 		location_parent(arena, lake_store_new_path(batch->relation->store, arena,
-												   batch->head->metadata_location));
+											   batch->head->metadata_location));
 	DeletionHorizon horizon = deletion_horizon(batch->rel);
 	SysScanDesc scan = deletion_queue_scan_metadata(batch->rel, batch->head->uuid, true);
 	HeapTuple	tuple;

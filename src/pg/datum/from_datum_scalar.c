@@ -415,7 +415,8 @@ write_bytes(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 /* ---- whole rows ---- */
 
 /* The most common writers are inlined, since an indirect call costs more than they do. */
-__attribute__((flatten)) void
+__attribute__((flatten))
+void
 datum_writer_put_row(const ColumnWriter *columns, int count, const Datum *values,
 					 const bool *nulls, VectorBuilder *builders)
 {

@@ -401,7 +401,10 @@ put_value(const JsonWriter *writer, const JsonbValue *json,
 	check_stack_depth();
 	CHECK_FOR_INTERRUPTS();
 
-	/* Within a nested type, a JSON null stands for NULL where that is allowed. */
+	/*
+	 * Within a nested type, a JSON null stands for NULL where that is
+	 * allowed.
+	 */
 	if (writer->type->kind == LAKE_VARIANT && (json->type != jbvNull || writer->required))
 	{
 		variant_from_jsonb(writer->name, json, out);

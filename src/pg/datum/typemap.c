@@ -432,7 +432,7 @@ set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 		field->name = lake_strdup(arena, name_to_lake(name));
 		field->type = typemap_lake_type(arena, attribute->atttypid,
 										attribute->atttypmod, attribute->attndims,
-									 psprintf("%s.%s", column_name, name));
+										psprintf("%s.%s", column_name, name));
 		type->field_count++;
 	}
 	if (type->field_count == 0)

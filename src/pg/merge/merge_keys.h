@@ -14,7 +14,8 @@ typedef struct MergeKey
 	Oid			opno;			/* takes the column as its left operand */
 	Oid			collation;
 	Oid			value_type;
-	Node	   *values;			/* a SubLink; after planning, an initplan's Param */
+	Node	   *values;			/* a SubLink; after planning, an initplan's
+								 * Param */
 } MergeKey;
 
 /*

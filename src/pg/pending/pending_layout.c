@@ -115,8 +115,8 @@ pending_check_table(const PendingTable *table, const LakeTable *lake,
 					   "The table has been replaced by another table of the same name.");
 
 	/*
-	 * Each log of a chain that changes the definition fits its own place in the
-	 * chain, provided that nobody else has changed the definition.
+	 * Each log of a chain that changes the definition fits its own place in
+	 * the chain, provided that nobody else has changed the definition.
 	 */
 	if (table->is_evolved)
 	{

@@ -93,7 +93,7 @@ access_check_store(const LakeServerOptions *server, const ObjectStore *store)
  */
 bool
 access_allows_table(const LakeServerOptions *server, const LakeTableOptions *table,
-				   Oid owner)
+					Oid owner)
 {
 	LakePathRules rules = {0};
 

@@ -302,7 +302,11 @@ with_declared_type(const LakeField *field, Form_pg_attribute attribute)
 	LakeField  *copy = palloc(sizeof *copy);
 
 	*copy = *field;
-	/* typemap_lake_type() would repeat its notice about numeric in every query. */
+
+	/*
+	 * typemap_lake_type() would repeat its notice about numeric in every
+	 * query.
+	 */
 	if (attribute->atttypid == NUMERICOID && attribute->atttypmod < 0)
 		copy->type = &string_type;
 	else

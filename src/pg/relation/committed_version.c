@@ -108,8 +108,8 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 		Catalog    *xact_catalog = options->location != NULL ?
 			registry_catalog(relation->server, options,
-							 lake_store_create(relation->server, options)) :
-			registry_open_server(relation->server_oid,
+						 lake_store_create(relation->server, options)) :
+		registry_open_server(relation->server_oid,
 							 lake_store_create(relation->server, NULL));
 
 		MemoryContextSwitchTo(caller);

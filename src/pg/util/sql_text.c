@@ -51,7 +51,10 @@ parse(SqlText *sql, const char *text, RawParseMode mode)
 	{
 		int			offset = strlen(sql->source);
 
-		/* Blanks take the place of the earlier parts, to keep locations valid. */
+		/*
+		 * Blanks take the place of the earlier parts, to keep locations
+		 * valid.
+		 */
 		sql->source = psprintf("%s\n%s", sql->source, text);
 		text = psprintf("%*s\n%s", offset, "", text);
 	}

@@ -50,7 +50,10 @@ lake_temp_create(LakeArena *arena)
 	ResourceOwner caller = CurrentResourceOwner;
 	LakeTempFile *temp = lake_alloc(arena, sizeof *temp);
 
-	/* A separate owner lets the file outlive its statement and subtransaction. */
+	/*
+	 * A separate owner lets the file outlive its statement and
+	 * subtransaction.
+	 */
 	if (owner == NULL)
 	{
 		RegisterResourceReleaseCallback(release_files, NULL);

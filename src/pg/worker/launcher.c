@@ -195,7 +195,7 @@ needs_idle_database(const LockInstanceData *lock, Oid database)
 static bool
 is_blocked_by(const LockData *locks, const LockInstanceData *request, pid_t pid)
 {
-	const LOCKTAG *tag = &request->locktag;
+	const		LOCKTAG *tag = &request->locktag;
 	LOCKMASK	conflicts;
 
 	if (request->waitLockMode == NoLock || request->pid == pid ||

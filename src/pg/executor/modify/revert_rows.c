@@ -488,7 +488,8 @@ revert_rows(PendingTable *table, const LakeSnapshot *snapshot, const ChangePlan 
 
 	/*
 	 * Not every writer preserves row ids.  Values alone may select another of
-	 * several equal rows, so the restored rows then need new ids to be unique.
+	 * several equal rows, so the restored rows then need new ids to be
+	 * unique.
 	 */
 	if (revert.counts.conflicts > 0 && revert.keeps_ids)
 	{

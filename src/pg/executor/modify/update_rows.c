@@ -71,7 +71,8 @@ typedef struct UpdateBatch
 	RowBuffer  *values;
 	uint64		count;
 	uint64		capacity;
-	Size		values_size;	/* memory of values that has been accounted for */
+	Size		values_size;	/* memory of values that has been accounted
+								 * for */
 	QueuedRow  *rows;
 	bool	   *changed;		/* by row and assigned field; NULL means all */
 } UpdateBatch;

@@ -24,7 +24,7 @@ PG_FUNCTION_INFO_V1(lakefdw_create_table_as);
 
 /* Parses the new table's name, checks that it is free, and adds the schema. */
 static RangeVar *
-resolve_name(text *name)
+resolve_name(text * name)
 {
 	RangeVar   *relation = makeRangeVarFromNameList(textToQualifiedNameList(name));
 	Oid			existing;

@@ -67,7 +67,8 @@ typedef struct MaintenanceRun
 	List	   *tasks;
 	const MaintenanceTask *task;
 	int64		processed;
-	bool		has_more;		/* must some orphans wait until they are older? */
+	bool		has_more;		/* must some orphans wait until they are
+								 * older? */
 	DeletionCounts deletions;
 	List	   *outcomes;		/* descriptions of resolved commits */
 } MaintenanceRun;
@@ -417,7 +418,10 @@ run_action(MaintenanceRun *run)
 			continue;
 		proceed = is_damage(entry.error);
 
-		/* A rollback deletes a limited number of files, and can fail to do so. */
+		/*
+		 * A rollback deletes a limited number of files, and can fail to do
+		 * so.
+		 */
 		if (!maintenance_is_postponed(entry.error) || run->task->bytes >= LARGE_TASK_BYTES)
 			run->target->cleanup_at = GetCurrentTimestamp();
 	}

@@ -214,9 +214,9 @@ find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 	progress_begin("expire_snapshots", relation->relid);
 	progress_phase("reading manifests");
 	files = expired_files_create(lake_arena_of(CurrentMemoryContext),
-											   relation->store, relation->table,
-											   expiry->snapshots,
-											   expiry->snapshot_count);
+								 relation->store, relation->table,
+								 expiry->snapshots,
+								 expiry->snapshot_count);
 	while (read_expired_files(files))
 		progress_advance(PROGRESS_FILES, 1);
 	progress_phase("checking references");

@@ -148,7 +148,11 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	CommandCounterIncrement();
 	PushActiveSnapshot(GetTransactionSnapshot());
 	how.snapshot = GetActiveSnapshot();
-	/* Wait for any lock before choosing the version, which INSERT would not do. */
+
+	/*
+	 * Wait for any lock before choosing the version, which INSERT would not
+	 * do.
+	 */
 	(void) lock_open_head(PG_GETARG_OID(0), InvalidOid);
 	relation = lake_relation_open(PG_GETARG_OID(0), &how);
 	table = begin_log(relation);

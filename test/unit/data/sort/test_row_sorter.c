@@ -13,16 +13,16 @@
 
 static const LakeType type_long = {.kind = LAKE_LONG};
 static LakeField entry_fields[] = {
-	{.id = 4,.name = "key",.type = &type_long},
-	{.id = 5,.name = "value",.type = &type_long}
+	{.id = 4, .name = "key", .type = &type_long},
+	{.id = 5, .name = "value", .type = &type_long}
 };
-static const LakeType type_map = {.kind = LAKE_MAP,.field_count = 2,.fields = entry_fields};
+static const LakeType type_map = {.kind = LAKE_MAP, .field_count = 2, .fields = entry_fields};
 static LakeField fields[] = {
-	{.id = 1,.name = "a",.type = &type_long},
-	{.id = 2,.name = "b",.type = &type_long},
-	{.id = 3,.name = "zorder",.type = &type_map}
+	{.id = 1, .name = "a", .type = &type_long},
+	{.id = 2, .name = "b", .type = &type_long},
+	{.id = 3, .name = "zorder", .type = &type_map}
 };
-static const LakeSchema schema = {.field_count = 3,.fields = fields};
+static const LakeSchema schema = {.field_count = 3, .fields = fields};
 
 static const LakeSortOrder *
 parse(LakeArena *arena, const char *text)
