@@ -74,7 +74,7 @@ EXECUTE summarized('wards');
 SELECT count(*) FROM lake.history_graph('t') g WHERE g ~ 'cardiology';
 SELECT error_of($$SELECT lake.remove_orphan_files('wards')$$);
 SELECT relname FROM pg_class WHERE relnamespace = 'lake'::regnamespace AND relkind IN ('r', 'v')
-  AND has_any_column_privilege(oid, 'SELECT');
+  AND has_any_column_privilege(oid, 'SELECT') ORDER BY 1;
 
 -- estimates, pruning counts and statistics
 SELECT reveals_bound('barrier'), reveals_bound('secured');
