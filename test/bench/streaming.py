@@ -55,8 +55,11 @@ def measure(server):
     server.run("""CREATE FOREIGN TABLE streamed (id bigint, v text) SERVER streamed OPTIONS
         (namespace 'b', "table" 'streamed', create_if_missing 'true',
          properties '{"history.expire.max-snapshot-age-ms": "60000"}')""")
+    # Test clusters delete files at once, which is not the default.
+    server.run("ALTER SYSTEM SET lakefdw.deletion_delay = '3d'")
     set_worker(server, "on")
     results = stream(server)
+    server.run("ALTER SYSTEM RESET lakefdw.deletion_delay")
     set_worker(server, "DEFAULT")
     for name, times in zip(("commit", "point query"), results):
         show("%s, last tenth of %d" % (name, COMMITS),

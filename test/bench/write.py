@@ -92,6 +92,10 @@ def bench_insert(server, duck):
             size, files, os.path.getsize(path) / 1e6))
         os.unlink(path)
 
+    base, peak = peak_memory(Server(), "SELECT lake.create_table_as('w%d', 'hosted',"
+                             " 'TABLE heap')" % next(numbers))
+    line("  RssAnon of create_table_as", "%.0f MiB beyond %.0f" % (peak - base, base))
+
     def ctas():
         took = server.run("CREATE TEMP TABLE copy AS SELECT * FROM heap")[0]
         server.run("DROP TABLE copy")
