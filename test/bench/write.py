@@ -230,16 +230,25 @@ def bench_change(server, _):
 
 
 def bench_one_row_update(server, _):
-    """Compares a one-row UPDATE under the defaults with copy-on-write."""
-    key = server.run("SELECT l_orderkey, l_linenumber FROM heap LIMIT 3")[1]
-    times = []
-    for properties in ("{}", '{"write.update.mode": "copy-on-write"}'):
-        table = create(server, columns_of_heap(server), properties)
-        server.run("INSERT INTO %s SELECT * FROM heap" % table)
-        times.append(statistics.median(wall(lambda: server.run(
-            "UPDATE %s SET l_tax = 0 WHERE l_orderkey = %d AND l_linenumber = %d"
-            % (table, *row))) for row in key))
-    show("UPDATE of one row (wall)", times[0], "copy-on-write", times[1], "<= 0.02x")
+    """Compares a one-row UPDATE under the defaults with copy-on-write.
+
+    If the keys are shuffled, most of the time goes to finding the row.
+    """
+    keys = server.run("SELECT l_orderkey, l_linenumber FROM heap LIMIT 6")[1]
+    for name, order in (("ordered", "ORDER BY l_orderkey"), ("shuffled", "")):
+        table = create(server, columns_of_heap(server))
+        server.run("INSERT INTO %s SELECT * FROM heap %s" % (table, order))
+
+        def update(keys):
+            return statistics.median(server.run(
+                "UPDATE %s SET l_tax = 0 WHERE l_orderkey = %d AND l_linenumber = %d"
+                % (table, *key))[0] for key in keys)
+
+        default = update(keys[:3])
+        server.run("SELECT lake.set_properties('%s',"
+                   " '{\"write.update.mode\": \"copy-on-write\"}')" % table)
+        show("UPDATE of one row, %s keys" % name, default, "copy-on-write",
+             update(keys[3:]), "<= 0.02x")
 
 
 def bench_growth(server, _):
