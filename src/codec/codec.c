@@ -263,6 +263,14 @@ codec_compress_append(CodecContext *context, LakeCodec codec, int32_t level,
 				   src_size, codecs[codec].name);
 }
 
+bool
+codec_compress_integers(CodecContext *context, LakeCodec codec, int32_t level,
+						const void *src, size_t src_size, LakeBuffer *dst)
+{
+	return codec == CODEC_ZSTD && level == CODEC_DEFAULT_LEVEL &&
+		codec_zstd_compress_integers(context, src_size == 0 ? nothing : src, src_size, dst);
+}
+
 int32_t
 codec_parquet_id(LakeCodec codec)
 {

@@ -88,6 +88,16 @@ extern void codec_compress_append(CodecContext *context, LakeCodec codec,
 								  size_t src_size, LakeBuffer *dst);
 
 /*
+ * Like codec_compress_append(), but in a faster mode for arrays of 64-bit
+ * integers.  The result can be smaller or much larger, depending on the data.
+ * Returns false, appending nothing, if the codec has no such mode, level is not
+ * CODEC_DEFAULT_LEVEL, or the library fails.
+ */
+extern bool codec_compress_integers(CodecContext *context, LakeCodec codec,
+									int32_t level, const void *src,
+									size_t src_size, LakeBuffer *dst);
+
+/*
  * Return true if the codec has compression levels.  If it does, throws INVALID
  * unless level is in range or is CODEC_DEFAULT_LEVEL.
  */

@@ -147,3 +147,30 @@ codec_zstd_compress(CodecContext *context, int level,
 	dst->len += size;
 	return true;
 }
+
+/*
+ * In an array of integers, distant matches mostly cost more bits than they
+ * save.  The smallest hash table finds only near ones, and stays in the cache.
+ * ZSTD_compressCCtx() ignores these parameters, so the state can be shared.
+ */
+bool
+codec_zstd_compress_integers(CodecContext *context, const uint8_t *src,
+							 size_t src_size, LakeBuffer *dst)
+{
+	ZSTD_CCtx  *state = get_compressor(context);
+	size_t		available = ZSTD_compressBound(src_size);
+	size_t		size;
+
+	if (ZSTD_isError(available) ||
+		ZSTD_isError(ZSTD_CCtx_reset(state, ZSTD_reset_session_and_parameters)) ||
+		ZSTD_isError(ZSTD_CCtx_setParameter(state, ZSTD_c_compressionLevel, 1)) ||
+		ZSTD_isError(ZSTD_CCtx_setParameter(state, ZSTD_c_hashLog, ZSTD_HASHLOG_MIN)) ||
+		ZSTD_isError(ZSTD_CCtx_setParameter(state, ZSTD_c_minMatch, 7)))
+		return false;
+	buffer_reserve(dst, available);
+	size = ZSTD_compress2(state, dst->data + dst->len, available, src, src_size);
+	if (ZSTD_isError(size))
+		return false;
+	dst->len += size;
+	return true;
+}

@@ -23,4 +23,8 @@ extern bool codec_zstd_compress(CodecContext *context, int level,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst);
 
+/* Write one Zstandard frame, with parameters that suit 64-bit integers. */
+extern bool codec_zstd_compress_integers(CodecContext *context, const uint8_t *src,
+										 size_t src_size, LakeBuffer *dst);
+
 #endif							/* LAKE_ZSTD_H */

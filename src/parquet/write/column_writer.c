@@ -79,6 +79,8 @@ leaf_writer_begin(LeafWriter *leaf)
 	leaf->encoded = 0;
 	leaf->plain = 0;
 	leaf->coded_pages = 0;
+	leaf->next_trial = 0;
+	leaf->integer_mode = false;
 	leaf->blocks = NULL;
 	leaf->last_block = &leaf->blocks;
 	leaf->pages = NULL;

@@ -27,6 +27,10 @@
 #include "parquet/write/writer_state.h"
 #include "types/vector.h"
 
+/* pages between comparisons of the codec's modes, and the smallest page to use */
+#define TRIAL_INTERVAL	32
+#define MIN_TRIAL_BYTES	32768
+
 /* ---- size estimates ---- */
 
 /* Width 0 is valid for a one-value dictionary, but some readers reject it. */
@@ -150,6 +154,44 @@ write_header(LeafWriter *leaf, int type, uint32_t count, int encoding,
 	thrift_end(&output);
 }
 
+/*
+ * Compress workspace->page into workspace->packed. The codec's integer mode does
+ * not suit all integers, so an occasional page is compressed both ways, and the
+ * mode with the smaller result is used until the next trial.
+ */
+static void
+compress_page(LeafWriter *leaf, bool has_integers)
+{
+	const ParquetWriterOptions *options = leaf->options;
+	CodecContext *context = leaf->workspace->context;
+	const LakeBuffer *page = &leaf->workspace->page;
+	LakeBuffer *packed = &leaf->workspace->packed;
+	size_t		standard_size;
+
+	packed->len = 0;
+	if (has_integers && leaf->integer_mode && leaf->page_count < leaf->next_trial &&
+		codec_compress_integers(context, options->codec, options->level,
+								page->data, page->len, packed))
+		return;
+	codec_compress_append(context, options->codec, options->level,
+						  page->data, page->len, packed);
+	if (!has_integers || leaf->page_count < leaf->next_trial || page->len < MIN_TRIAL_BYTES)
+		return;
+
+	standard_size = packed->len;
+	leaf->next_trial = leaf->page_count + TRIAL_INTERVAL;
+	leaf->integer_mode = codec_compress_integers(context, options->codec, options->level,
+												 page->data, page->len, packed) &&
+		packed->len - standard_size <= standard_size;
+	if (leaf->integer_mode)
+	{
+		packed->len -= standard_size;
+		memcpy(packed->data, packed->data + standard_size, packed->len);
+	}
+	else
+		packed->len = standard_size;
+}
+
 /* Compress workspace->page into a new block, which the caller must link. */
 static PageBlock *
 make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
@@ -166,10 +208,8 @@ make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
 				   PARQUET_MAX_PAGE_BYTES);
 	if (leaf->options->codec != CODEC_NONE)
 	{
-		workspace->packed.len = 0;
-		codec_compress_append(workspace->context, leaf->options->codec,
-							  leaf->options->level, workspace->page.data,
-							  workspace->page.len, &workspace->packed);
+		compress_page(leaf, type == PAGE_DATA && encoding == PARQUET_ENCODING_PLAIN &&
+					  leaf->field->physical == PARQUET_INT64);
 		body = &workspace->packed;
 	}
 	write_header(leaf, type, count, encoding, body);

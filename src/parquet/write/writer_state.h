@@ -95,6 +95,8 @@ typedef struct LeafWriter
 	uint64_t	encoded;		/* compressed bytes of finished pages */
 	uint64_t	plain;			/* uncompressed bytes of finished pages */
 	uint32_t	coded_pages;
+	uint32_t	next_trial;		/* page_count at which to compare codec modes */
+	bool		integer_mode;	/* did the integer mode win the last trial? */
 	PageBlock  *blocks;
 	PageBlock **last_block;
 	PageRecord *pages;

@@ -561,6 +561,40 @@ many_writers_share_a_workspace(LakeArena *arena)
 	}
 }
 
+/* Write and verify a PLAIN column with zstd, and return the size of its pages. */
+static uint64_t
+zstd_size(LakeArena *arena, const int64_t *values, uint32_t count, int32_t level)
+{
+	Sample	   *file = begin_file(arena, PARQUET_INT64, VECTOR_I64);
+	uint64_t	start;
+	uint64_t	end;
+
+	file->options.codec = CODEC_ZSTD;
+	file->options.level = level;
+	file->options.dictionary_bytes = 0;
+	write_values(file, values, NULL, count);
+	end_file(file);
+	check_values(file, values, count);
+	CHECK(parquet_chunk_extent(file->file, &file->file->row_groups[0].chunks[0], &start, &end));
+	return end - start;
+}
+
+static void
+the_integer_mode_is_used_only_if_smaller(LakeArena *arena)
+{
+	const uint32_t count = 70000;
+	int64_t    *values = lake_alloc_array(arena, count, sizeof *values);
+
+	for (uint32_t i = 0; i < count; i++)
+		values[i] = (int64_t) i * i % 1500007 * i % 1500007;
+	CHECK(zstd_size(arena, values, count, CODEC_DEFAULT_LEVEL) < zstd_size(arena, values, count, 3));
+
+	/* Only the standard mode finds distant repetitions. */
+	for (uint32_t i = 3000; i < count; i++)
+		values[i] = values[i - 3000];
+	CHECK(zstd_size(arena, values, count, CODEC_DEFAULT_LEVEL) == zstd_size(arena, values, count, 3));
+}
+
 static const UnitTest tests[] = {
 	UNIT(few_distinct_values_use_a_dictionary),
 	UNIT(a_constant_column_takes_little_space),
@@ -581,6 +615,7 @@ static const UnitTest tests[] = {
 	UNIT(a_flush_releases_memory),
 	UNIT(memory_stays_bounded_across_row_groups),
 	UNIT(many_writers_share_a_workspace),
+	UNIT(the_integer_mode_is_used_only_if_smaller),
 };
 
 UNIT_MAIN(tests)
