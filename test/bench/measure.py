@@ -93,7 +93,9 @@ def peak_memory(server, sql):
 
     thread = threading.Thread(target=watch)
     thread.start()
-    server.run(sql)
-    stop.set()
-    thread.join()
+    try:
+        server.run(sql)
+    finally:
+        stop.set()
+        thread.join()
     return base / 1024, peak[0] / 1024
