@@ -16,7 +16,7 @@ check_classify(LakeArena *arena, const RemoteDialect *dialect, RemoteBucket *buc
 			   HttpResponse response)
 {
 	static const int statuses[] = {200, 308, 404};
-	RemoteUpload upload = {"key", "http://host/"};
+	RemoteUpload upload = {.key = "key", .id = "http://host/"};
 	RemotePart	part = {.number = 1, .bytes = response.body};
 	HttpRequest requests[] = {
 		dialect->remove(bucket, arena, "key"),
