@@ -57,8 +57,8 @@ typedef struct OutputFile
 
 	/*
 	 * Set is_exclusive before writing to a name that is not unique.  If an
-	 * object has that name, finish then keeps it and sets is_preempted.
-	 * Local files are never replaced in any case.
+	 * object has that name, finish then keeps it and sets is_preempted. Local
+	 * files are never replaced in any case.
 	 */
 	bool		is_exclusive;
 	bool		is_preempted;

@@ -292,8 +292,8 @@ copy_rows(GroupCopy *copy, GroupInput *inputs, RewrittenGroup *result, LakeBuffe
 
 	/*
 	 * With the sequence number of the snapshot that was read, later equality
-	 * deletes apply to the new files as they would have to the old ones.
-	 * That does not hold for rows that move to another partition.
+	 * deletes apply to the new files as they would have to the old ones. That
+	 * does not hold for rows that move to another partition.
 	 */
 	if (rewriter->options->uses_starting_sequence && !copy->changes_spec)
 		result->sequence_number = rewriter->sequence_number;

@@ -154,7 +154,8 @@ typedef struct RowForward
 {
 	RowNumber	from;
 	RowNumber	to;
-	RowNumber	equal;			/* a row indistinguishable from "from", or itself */
+	RowNumber	equal;			/* a row indistinguishable from "from", or
+								 * itself */
 } RowForward;
 
 /* A PendingFile and the rows that the transaction has deleted from it */
