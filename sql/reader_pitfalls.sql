@@ -158,9 +158,9 @@ EXCEPTION WHEN OTHERS THEN
     RETURN SQLSTATE || ' ' || regexp_replace(SQLERRM, '"[^"]*/([^"/]*)"', '"\1"');
 END $$;
 SET statement_timeout = '3min';
-\! mkfifo "$LAKE_WORK/hints/t/metadata/v11.metadata.json" && printf 11 > "$LAKE_WORK/hints/t/metadata/version-hint.text"
+\! cd "$LAKE_WORK/hints/t/metadata" && rm version-hint.text && mkfifo version-hint.text
 SELECT error_of('SELECT count(id) FROM hinted');
-\! rm "$LAKE_WORK/hints/t/metadata/v11.metadata.json"
+\! rm "$LAKE_WORK/hints/t/metadata/version-hint.text"
 RESET statement_timeout;
 SELECT count(id) FROM hinted;
 

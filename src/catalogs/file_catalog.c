@@ -1,38 +1,17 @@
 /*
  * The file catalog: a warehouse directory in which namespaces and tables are
  * directories, and a table's newest metadata file is found by its name.
- *
- * version-hint.text is written after the commit, and sometimes by hand, so it
- * can be empty, be out of date, or name a deleted file.  See README.md.
  */
 #include <string.h>
 
-#include "base/json_scan.h"
 #include "catalogs/file_catalog.h"
-#include "catalogs/file_identity.h"
-#include "iceberg/metadata/metadata.h"
+#include "catalogs/file_versions.h"
 #include "io/backend.h"
-#include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/catalog.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
-
-/* A version hint is only a number or a file name. */
-#define MAX_HINT_BYTES 1024
-/* Number of versions to probe after the hinted one before listing instead */
-#define MAX_PROBES 1000
-
-static bool
-file_exists(ObjectStore *store, LakeArena *arena, const char *location)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "metadata probe");
-	bool		exists = lake_file_find(store, scratch, location) != NULL;
-
-	lake_arena_destroy(scratch);
-	return exists;
-}
 
 static bool
 directory_exists(ObjectStore *store, LakeArena *arena, const char *location)
@@ -45,175 +24,6 @@ directory_exists(ObjectStore *store, LakeArena *arena, const char *location)
 
 	lake_arena_destroy(scratch);
 	return exists;
-}
-
-const char *
-metadata_find_version(LakeArena *arena, ObjectStore *store,
-					  const char *directory, int64_t number)
-{
-	for (size_t i = 0; i < METADATA_SUFFIX_COUNT; i++)
-	{
-		char	   *name = lake_printf(arena, "v%lld%s", (long long) number,
-									   metadata_suffixes[i]);
-		char	   *location = location_join(arena, directory, name);
-
-		if (file_exists(store, arena, location))
-			return location;
-	}
-	return NULL;
-}
-
-/*
- * Return the version hint without surrounding white space, or NULL if none.
- */
-static const char *
-read_hint(LakeArena *arena, ObjectStore *store, const char *directory)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "version hint");
-	InputFile  *file = lake_file_find(store, scratch,
-									  location_join(scratch, directory,
-													"version-hint.text"));
-	const char *hint = NULL;
-
-	if (file != NULL && file->size > 0 && file->size <= MAX_HINT_BYTES)
-	{
-		LakeBytes	bytes = lake_file_read_all(file, scratch, MAX_HINT_BYTES);
-		const char *start = (const char *) bytes.data;
-		size_t		len = bytes.len;
-
-		while (len > 0 && strchr(" \t\r\n", start[0]) != NULL)
-			start++, len--;
-		while (len > 0 && strchr(" \t\r\n", start[len - 1]) != NULL)
-			len--;
-		if (len > 0)
-			hint = lake_strndup(arena, start, len);
-	}
-	lake_arena_destroy(scratch);
-	return hint;
-}
-
-/*
- * Return the last of the consecutive versions that start at the hinted one.
- * Returns NULL if the hint is not a number, names a missing version, or is
- * too far behind.
- */
-static const char *
-follow_hint(LakeArena *arena, ObjectStore *store, const char *directory,
-			const char *hint)
-{
-	size_t		digits;
-	int64_t		number = parse_version_digits(hint, &digits);
-	const char *hinted;
-	const char *found;
-
-	if (digits == 0 || hint[digits] != '\0')
-		return NULL;
-	found = hinted = metadata_find_version(arena, store, directory, number);
-	for (int probes = 0; found != NULL; probes++)
-	{
-		const char *next;
-
-		lake_check_interrupts();
-		/* If the hint is this far behind, listing is cheaper. */
-		if (probes == MAX_PROBES)
-			return NULL;
-		next = metadata_find_version(arena, store, directory, ++number);
-		if (next == NULL)
-			break;
-		found = next;
-	}
-	/* The higher numbers may have been left behind by a dropped table. */
-	if (found != hinted)
-		metadata_check_same_table(arena, store, directory,
-								  strrchr(hinted, '/') + 1,
-								  strrchr(found, '/') + 1);
-	return found;
-}
-
-/* Return a metadata file's last-updated-ms, or INT64_MIN if it has none. */
-static int64_t
-read_last_updated(LakeArena *arena, ObjectStore *store, const char *location)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "metadata file");
-	int64_t		result = INT64_MIN;
-	LakeBytes	value;
-
-	if (json_scan_member(iceberg_read_metadata_text(scratch, store, location),
-						 "last-updated-ms", &value))
-		json_scan_int64(value, &result);
-	lake_arena_destroy(scratch);
-	return result;
-}
-
-typedef struct Candidate
-{
-	const char *name;			/* file name, or NULL if none yet */
-	MetadataName parsed;
-	int64_t		last_updated;	/* 0 if not read yet */
-} Candidate;
-
-/* Is b newer than a?  Used when their names do not determine the order. */
-static bool
-is_newer(LakeArena *arena, ObjectStore *store, const char *directory,
-		 Candidate *a, Candidate *b)
-{
-	Candidate  *both[] = {a, b};
-
-	for (int i = 0; i < 2; i++)
-	{
-		if (both[i]->last_updated == 0)
-			both[i]->last_updated =
-				read_last_updated(arena, store,
-								  location_join(arena, directory,
-												both[i]->name));
-	}
-	if (a->last_updated != b->last_updated)
-		return b->last_updated > a->last_updated;
-	if (a->parsed.is_versioned != b->parsed.is_versioned)
-		return b->parsed.is_versioned;
-	return strcmp(b->name, a->name) > 0;
-}
-
-/*
- * The highest number wins within a naming scheme; last-updated-ms decides
- * between equal numbers and between the two schemes.
- */
-const char *
-metadata_list_newest(LakeArena *arena, ObjectStore *store, const char *directory)
-{
-	Candidate	newest[2] = {{NULL, {false, 0}, 0}, {NULL, {false, 0}, 0}};
-	LakeListEntry *entries;
-	size_t		count;
-	Candidate  *best;
-
-	if (!lake_store_list(store, arena, directory, &entries, &count))
-		return NULL;
-	for (size_t i = 0; i < count; i++)
-	{
-		Candidate	candidate = {entries[i].name, {false, 0}, 0};
-		Candidate  *current;
-
-		lake_check_interrupts();
-		if (entries[i].is_directory ||
-			!metadata_name_parse(entries[i].name, &candidate.parsed))
-			continue;
-		current = &newest[candidate.parsed.is_versioned];
-		if (current->name == NULL ||
-			candidate.parsed.number > current->parsed.number ||
-			(candidate.parsed.number == current->parsed.number &&
-			 is_newer(arena, store, directory, current, &candidate)))
-			*current = candidate;
-	}
-	best = &newest[0];
-	if (best->name == NULL ||
-		(newest[1].name != NULL &&
-		 is_newer(arena, store, directory, best, &newest[1])))
-		best = &newest[1];
-	if (best->name == NULL)
-		return NULL;
-	metadata_check_one_table(arena, store, directory, entries, count,
-							 best->name);
-	return location_join(arena, directory, best->name);
 }
 
 /* Return the name of the non-Iceberg table format in a directory, or NULL. */
@@ -230,25 +40,13 @@ find_other_format(LakeArena *arena, ObjectStore *store, const char *directory)
 	return NULL;
 }
 
-/*
- * Return a table's newest metadata file, or NULL.  If verify_hint is set,
- * also check that the version hint was not left behind by a dropped table.
- */
+/* Return a table's newest metadata file, or NULL. */
 static const char *
-find_metadata(LakeArena *arena, ObjectStore *store, const char *table_location,
-			  bool verify_hint)
+find_metadata(LakeArena *arena, ObjectStore *store, const char *table_location)
 {
-	char	   *directory = location_join(arena, table_location, "metadata");
-	const char *hint = read_hint(arena, store, directory);
-	const char *found = NULL;
+	const char *found = metadata_find_newest(arena, store,
+											 location_join(arena, table_location, "metadata"));
 
-	if (hint != NULL)
-		found = follow_hint(arena, store, directory, hint);
-	if (found != NULL && verify_hint)
-		metadata_check_no_successor(arena, store, directory,
-									location_name(found));
-	if (found == NULL)
-		found = metadata_list_newest(arena, store, directory);
 	if (found == NULL)
 	{
 		const char *format = find_other_format(arena, store, table_location);
@@ -260,18 +58,11 @@ find_metadata(LakeArena *arena, ObjectStore *store, const char *table_location,
 	return found;
 }
 
-const char *
-file_catalog_find_metadata(LakeArena *arena, ObjectStore *store,
-						   const char *table_location)
-{
-	return find_metadata(arena, store, table_location, false);
-}
-
 bool
 file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,
 					TableHandle *handle)
 {
-	handle->location = find_metadata(arena, store, location, true);
+	handle->location = find_metadata(arena, store, location);
 	return handle->location != NULL;
 }
 
@@ -361,14 +152,13 @@ file_catalog_find(LakeArena *arena, ObjectStore *store, const char *warehouse,
 	if (!is_valid_level(table, strlen(table)))
 		throw_invalid_name("table", table);
 	/* Avoid listing the namespace, which may have thousands of tables. */
-	found = find_metadata(arena, store, location_join(arena, plain, table), true);
+	found = find_metadata(arena, store, location_join(arena, plain, table));
 	if (found != NULL)
 		return found;
 	location = find_namespace(arena, store, warehouse, name_space);
 	if (location == NULL || strcmp(location, plain) == 0)
 		return NULL;
-	return find_metadata(arena, store, location_join(arena, location, table),
-						 true);
+	return find_metadata(arena, store, location_join(arena, location, table));
 }
 
 /*

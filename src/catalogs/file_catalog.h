@@ -24,15 +24,6 @@ extern const char *file_catalog_find(LakeArena *arena, ObjectStore *store,
 									 const char *table);
 
 /*
- * Return the newest metadata file of the table in directory table_location,
- * or NULL.  This is meant for a table that file_catalog_find() has identified
- * earlier: with a usable version hint, it does not list the directory.
- */
-extern const char *file_catalog_find_metadata(LakeArena *arena,
-											  ObjectStore *store,
-											  const char *table_location);
-
-/*
  * List the tables of a namespace, sorted by name, including Delta Lake and
  * Hudi tables.  Returns false if the namespace does not exist.  If name_space
  * is NULL, list all namespaces, parents first.  Throws LIMIT if there are
@@ -63,22 +54,6 @@ extern const char *file_catalog_location(LakeArena *arena, ObjectStore *store,
 										 const char *warehouse,
 										 const char *name_space,
 										 const char *table);
-
-/*
- * Return the location of v<number> in a metadata directory, trying each
- * metadata file suffix, or NULL if there is none.
- */
-extern const char *metadata_find_version(LakeArena *arena, ObjectStore *store,
-										 const char *directory,
-										 int64_t number);
-
-/*
- * List a metadata directory and return the location of its newest file, in
- * arena, or NULL.  Ignores the version hint.  Throws CORRUPT if the directory
- * has the files of several tables.
- */
-extern const char *metadata_list_newest(LakeArena *arena, ObjectStore *store,
-										const char *directory);
 
 /* The TableLocator for an Iceberg table's directory; see file_catalog_find(). */
 extern bool file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,

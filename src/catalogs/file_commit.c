@@ -8,12 +8,14 @@
  * Iceberg spec, "File System Tables".
  */
 #include <string.h>
+#include <strings.h>
 
-#include "catalogs/file_catalog.h"
 #include "catalogs/file_commit.h"
-#include "catalogs/file_identity.h"
+#include "catalogs/file_versions.h"
 #include "catalogs/metadata_file.h"
+#include "codec/codec.h"
 #include "iceberg/iceberg_format.h"
+#include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/properties.h"
 #include "io/backend.h"
 #include "io/file.h"
@@ -30,8 +32,6 @@
 
 /* On a table that is busier than this allows for, other writers correct the hint. */
 #define MAX_HINT_WRITES		3
-
-static const char hint_name[] = "version-hint.text";
 
 static const char *
 base_name(const char *location)
@@ -71,8 +71,8 @@ file_catalog_newest(LakeArena *arena, ObjectStore *store,
 {
 	LakeFileStatus status;
 
-	newest->location = file_catalog_find_metadata(arena, store,
-												  table_location);
+	newest->location = metadata_refresh_newest(arena, store,
+											   location_join(arena, table_location, "metadata"));
 	if (newest->location == NULL)
 		return false;
 	lake_file_stat(store, arena, newest->location, "metadata file",
@@ -98,7 +98,7 @@ check_location(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 	/* A transaction's version may have been superseded and deleted. */
 	if (!lake_file_find_status(store, arena, version, &status))
 	{
-		const char *newest = metadata_list_newest(arena, store, directory_of(arena, version));
+		const char *newest = metadata_refresh_newest(arena, store, directory_of(arena, version));
 
 		if (newest != NULL)
 			version = newest;
@@ -152,14 +152,37 @@ remove_checksum(LakeArena *arena, ObjectStore *store, const char *directory,
 
 /* ---- creating the next version ---- */
 
+/*
+ * Is the file still there, and without a successor?  This is much cheaper than a
+ * listing, but it is also true if the successor has been deleted.
+ */
+static bool
+seems_newest(LakeArena *arena, ObjectStore *store, const FileVersion *version)
+{
+	LakeFileStatus status;
+
+	return version->location != NULL &&
+		metadata_find_version(arena, store, directory_of(arena, version->location),
+							  version_number(version->location) + 1) == NULL &&
+		lake_file_find_status(store, arena, version->location, &status) &&
+		status.identity == version->file;
+}
+
 /* Find the newest version, in *current, and compare it with expected. */
 static CommitResult
 compare_version(LakeArena *arena, ObjectStore *store, const char *table_location,
-				const FileVersion *expected, FileVersion *current)
+				const FileVersion *expected, const TableCommit *commit, FileVersion *current)
 {
-	bool		exists = file_catalog_newest(arena, store, table_location,
-											 current);
+	bool		exists;
 
+	/* create_version() lists the versions after the put in any case. */
+	if ((commit->metadata_file != NULL || commit->is_preliminary) &&
+		seems_newest(arena, store, expected))
+	{
+		*current = *expected;
+		return CATALOG_OK;
+	}
+	exists = file_catalog_newest(arena, store, table_location, current);
 	if (expected->location == NULL)
 		return exists ? CATALOG_STALE : CATALOG_OK;
 	if (!exists)
@@ -189,10 +212,13 @@ has_rival(LakeArena *arena, ObjectStore *store, const char *location)
 }
 
 /*
- * Is the version that we have just created the newest one, or an ancestor of
- * it?  It is not if another writer used the same number with another suffix,
- * or if the name was free only because the table had long passed that version
+ * Is the version that we have just created the newest one, or an ancestor of it?
+ * It is not if the name was free only because the table had long passed that version
  * and deleted its file (write.metadata.delete-after-commit.enabled).
+ *
+ * If another engine has used the same number with another suffix, we give way,
+ * since it does not check for that.  But a third writer may already be building on
+ * our version, so the outcome is unknown until there is a later one.
  */
 static bool
 is_committed(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
@@ -202,35 +228,16 @@ is_committed(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
 
 	if (newest == NULL)
 		return false;
-
-	/* Once there is a later version, its ancestry decides between rivals. */
 	if (metadata_name_parse(base_name(newest), &name) &&
 		name.number == version_number(location) && has_rival(arena, store, location))
-		return false;
+	{
+		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
+		lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
+						"Check whether the table has the change before you retry the transaction.",
+						"could not determine whether \"%s\" was committed, because another writer created the same version with different compression",
+						location);
+	}
 	return metadata_file_is_committed(arena, store, &iceberg_format, commit, location, newest);
-}
-
-/*
- * Does version number + 1 already exist?  That normally means a lost race.
- * But if the table is still at the expected version, the numbering has a gap.
- * Throw CORRUPT then, since readers would skip past our version.
- */
-static bool
-has_later_version(LakeArena *arena, ObjectStore *store, const char *table_location,
-				  const FileVersion *expected, int64_t number, const char *directory)
-{
-	const char *later = metadata_find_version(arena, store, directory,
-											  number + 1);
-	FileVersion current;
-
-	if (later == NULL)
-		return false;
-	if (compare_version(arena, store, table_location, expected,
-						&current) == CATALOG_OK)
-		lake_throw(LAKE_ERROR_CORRUPT,
-				   "the table has \"%s\", but no version %lld before it",
-				   later, (long long) number);
-	return true;
 }
 
 static LakeBytes
@@ -240,7 +247,7 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location)
 							  arena, SIZE_MAX);
 }
 
-/* Failure is harmless, because readers search forward from an older hint. */
+/* Other engines need the hint.  Failure is harmless, as they search forward from it. */
 static void
 write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 {
@@ -249,113 +256,73 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 								   (long long) version_number(version));
 	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
 
-	remove_checksum(arena, store, directory, hint_name);
+	remove_checksum(arena, store, directory, VERSION_HINT_NAME);
 	(void) lake_store_try_overwrite(store, arena,
-									location_join(arena, directory, hint_name), bytes);
-}
-
-/*
- * List the versions, and return the newest one if it is so far ahead of "version"
- * that a search from there can end at a deleted file.  Otherwise return NULL.
- *
- * Files are not deleted in order, because each writer deletes those that its own
- * commits have dropped from the metadata log.  So no probe can replace the listing.
- */
-static const char *
-list_distant_version(LakeArena *arena, ObjectStore *store, const char *version)
-{
-	const char *directory = directory_of(arena, version);
-	const char *newest = NULL;
-	int64_t		number;
-	LakeListEntry *entries;
-	size_t		count;
-	MetadataName name;
-
-	if (!metadata_name_parse(base_name(version), &name) || !name.is_versioned ||
-		!lake_store_list_after(store, arena, directory, "v", &entries, &count))
-		return NULL;
-	number = name.number;
-	for (size_t i = 0; i < count; i++)
-	{
-		if (!entries[i].is_directory && metadata_name_parse(entries[i].name, &name) &&
-			name.is_versioned && name.number - number > MIN_KEPT_VERSIONS &&
-			(newest == NULL || name.number > version_number(newest)))
-			newest = entries[i].name;
-	}
-	return newest == NULL ? NULL : location_join(arena, directory, newest);
+									location_join(arena, directory, VERSION_HINT_NAME), bytes);
 }
 
 /*
  * Write the hint of a table that deletes old versions.  If we are delayed, we set
- * it back, possibly to a file that has outlived its successor.  Readers would then
- * stay at that version, and other engines would commit on it.
+ * it back, possibly to a file that has outlived its successor.  Other engines would
+ * then stay at that version, and commit on it.
  */
 static void
 write_checked_hint(LakeArena *arena, ObjectStore *store, const char *version)
 {
-	for (int i = 0; i < MAX_HINT_WRITES && version != NULL; i++)
+	const char *directory = directory_of(arena, version);
+
+	for (int i = 0; i < MAX_HINT_WRITES; i++)
 	{
+		const char *newest;
+
 		write_hint(arena, store, version);
-		version = list_distant_version(arena, store, version);
+		newest = metadata_refresh_newest(arena, store, directory);
+		if (newest == NULL || version_number(newest) - version_number(version) <= MIN_KEPT_VERSIONS)
+			break;
+		version = newest;
 	}
 }
 
-static bool
-deletes_old_versions(const TableCommit *commit)
-{
-	return commit->base_table != NULL &&
-		iceberg_format.cleanup->deletes_old_metadata(commit->base_table);
-}
-
 /*
- * Has the version hint led us to an old version?  Committing on that would discard
- * all later commits.  Corrects the hint if it is wrong.  A missing predecessor shows
- * that files are being deleted although the table's properties do not say so.
+ * Is the version after base compressed?  The conditional put excludes only writers
+ * that choose the same name, so a commit must not apply its own change of the codec.
  */
 static bool
-is_hint_outdated(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
-				 const char *base)
+is_successor_compressed(const LakeTable *base)
 {
-	const char *directory = directory_of(arena, base);
-	int64_t		number = version_number(base);
-	const char *listed;
+	const char *codec = base == NULL ? NULL :
+		properties_get_if_valid(base, "write.metadata.compression-codec");
 
-	if (!deletes_old_versions(commit) &&
-		(number <= 1 || metadata_find_version(arena, store, directory, number - 1) != NULL))
-		return false;
-	listed = list_distant_version(arena, store, base);
-	if (listed == NULL)
-		return false;
-	metadata_check_same_table(arena, store, directory, base_name(base), base_name(listed));
-	write_checked_hint(arena, store, listed);
-	return true;
+	return codec != NULL && strcasecmp(codec, "gzip") == 0;
 }
 
-/* Find the newest version after the put.  The hint may have gone back since. */
-static const char *
-find_head(LakeArena *arena, ObjectStore *store, const char *table_location,
-		  const TableCommit *commit)
+/* Return the text of a metadata file, with or without compression. */
+static LakeBytes
+transcode(LakeArena *arena, ObjectStore *store, const char *location, bool compress)
 {
-	const char *hinted = file_catalog_find_metadata(arena, store, table_location);
-	const char *listed = hinted == NULL || !deletes_old_versions(commit) ? NULL :
-		list_distant_version(arena, store, hinted);
+	LakeBytes	text = iceberg_read_metadata_text(arena, store, location);
+	LakeBuffer	packed;
 
-	return listed != NULL ? listed : hinted;
+	if (!compress)
+		return text;
+	buffer_init(&packed, arena);
+	codec_compress_append(codec_context_create(arena), CODEC_GZIP, CODEC_DEFAULT_LEVEL,
+						  text.data, text.len, &packed);
+	return (LakeBytes) {packed.data, packed.len};
 }
 
 /*
  * Create the next version and return its location, or NULL after a lost race.
  */
 static const char *
-create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
-			   const FileVersion *expected, const TableCommit *commit)
+create_version(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
+			   const TableCommit *commit)
 {
 	const char *next = commit->metadata_file;
 	int64_t		number = expected->location == NULL ? 1 :
 		version_number(expected->location) + 1;
 	const char *directory = directory_of(arena, next);
-	bool		gzip = strstr(base_name(next),
-							  metadata_suffixes[1]) != NULL;
+	bool		gzip = is_successor_compressed(commit->base_table);
 	const char *name = lake_printf(arena, "v%lld%s", (long long) number,
 								   metadata_suffixes[gzip]);
 	const char *location = location_join(arena, directory, name);
@@ -363,13 +330,12 @@ create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	const char *newest;
 
 	lake_store_check_conditional_put(store, arena, next, bytes);
+	if (gzip != name_has_suffix(next, metadata_suffixes[1]))
+		bytes = transcode(arena, store, next, gzip);
 	remove_checksum(arena, store, directory, name);
-	if ((expected->location != NULL && is_hint_outdated(arena, store, commit, expected->location)) ||
-		has_later_version(arena, store, table_location, expected, number,
-						  directory) ||
-		!metadata_file_publish(arena, store, location, bytes))
+	if (!metadata_file_publish(arena, store, location, bytes))
 		return NULL;
-	newest = find_head(arena, store, table_location, commit);
+	newest = metadata_refresh_newest(arena, store, directory);
 	if (!is_committed(arena, store, commit, location, newest))
 	{
 		/* If this fails, the version remains, so its files must be kept too. */
@@ -384,7 +350,7 @@ create_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 	 */
 	if (expected->location == NULL || strcmp(base_name(newest), name) != 0)
 		return location;
-	if (deletes_old_versions(commit))
+	if (iceberg_format.cleanup->deletes_old_metadata(commit->base_table))
 		write_checked_hint(arena, store, location);
 	else
 		write_hint(arena, store, location);
@@ -398,13 +364,12 @@ file_catalog_commit(LakeArena *arena, ObjectStore *store,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "file catalog commit");
 	CommitResult result = compare_version(arena, store, table_location, expected,
-										  current);
+										  commit, current);
 	const char *location = NULL;
 
 	if (result == CATALOG_OK && commit->metadata_file != NULL)
 	{
-		location = create_version(scratch, store, table_location, expected,
-								  commit);
+		location = create_version(scratch, store, expected, commit);
 		if (location == NULL)
 		{
 			(void) file_catalog_newest(arena, store, table_location, current);

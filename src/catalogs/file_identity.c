@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/cache.h"
 #include "base/json_scan.h"
 #include "catalogs/file_identity.h"
 #include "iceberg/metadata/metadata.h"
@@ -138,48 +137,5 @@ metadata_check_one_table(LakeArena *arena, ObjectStore *store,
 	}
 	if (count > 0)
 		check_file(&check, last_written->entry->name);
-	lake_arena_destroy(scratch);
-}
-
-static bool
-is_unversioned_name(const char *name)
-{
-	MetadataName parsed;
-
-	return metadata_name_parse(name, &parsed) && !parsed.is_versioned;
-}
-
-void
-metadata_check_no_successor(LakeArena *arena, ObjectStore *store,
-							const char *directory, const char *newest)
-{
-	static const char kind[] = "checked metadata directory";
-	LakeArena  *scratch = lake_arena_create(arena, "table identity");
-	const char *path = lake_store_canonical(store, scratch, directory);
-	uint64_t	version = lake_store_directory_version(store, path);
-	bool		can_cache = store->cache != NULL && version != 0;
-	LakeListEntry *entries;
-	size_t		count;
-
-	if ((!can_cache ||
-		 cache_find(store->cache, scratch, kind, path, version) == NULL) &&
-		lake_store_list_matching(store, scratch, directory, is_unversioned_name,
-								 &entries, &count))
-	{
-		if (count > 0)
-			metadata_check_one_table(scratch, store, directory, entries, count,
-									 newest);
-
-		/* An empty file can be filled without changing the directory. */
-		for (size_t i = 0; i < count; i++)
-			can_cache &= entries[i].size > 0;
-		if (can_cache)
-		{
-			LakeArena  *entry = lake_arena_create(scratch, kind);
-
-			cache_add(store->cache, scratch, kind, path, version, entry,
-					  lake_strdup(entry, newest));
-		}
-	}
 	lake_arena_destroy(scratch);
 }

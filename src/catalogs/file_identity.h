@@ -22,13 +22,4 @@ extern void metadata_check_same_table(LakeArena *arena, ObjectStore *store,
 									  const char *directory, const char *older,
 									  const char *newest);
 
-/*
- * Throws CORRUPT if files named <N>-<anything>, to which no version hint
- * leads, belong to another table than the file named "newest".  The store's
- * cache saves the listing until the directory changes.
- */
-extern void metadata_check_no_successor(LakeArena *arena, ObjectStore *store,
-										const char *directory,
-										const char *newest);
-
 #endif							/* LAKE_FILE_IDENTITY_H */

@@ -253,9 +253,10 @@ is_special_name(const char *name)
 
 static bool
 list_directory(StoreBackend *backend, LakeArena *arena, const char *path,
-			   LakeNameFilter filter, const char *after, LakeListEntry **entries, size_t *count)
+			   const char *prefix, LakeNameFilter filter, const char *after,
+			   LakeListEntry **entries, size_t *count)
 {
-	ListRequest request = {lake_printf(arena, "%s/", path), true, NULL, filter, after};
+	ListRequest request = {lake_printf(arena, "%s/%s", path, prefix), true, NULL, filter, after};
 	bool		exists = false;
 	size_t		total = 0;
 	size_t		name_bytes = 0;
@@ -298,15 +299,15 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path,
 }
 
 static bool
-list_location(ObjectStore *store, LakeArena *arena, const char *location, LakeNameFilter filter,
-			  const char *after, LakeListEntry **entries, size_t *count)
+list_location(ObjectStore *store, LakeArena *arena, const char *location, const char *prefix,
+			  LakeNameFilter filter, const char *after, LakeListEntry **entries, size_t *count)
 {
 	PathCandidates candidates;
 	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
 
 	for (int i = 0; i < candidates.count; i++)
 	{
-		if (list_directory(backend, arena, candidates.paths[i], filter, after,
+		if (list_directory(backend, arena, candidates.paths[i], prefix, filter, after,
 						   entries, count))
 			return true;
 	}
@@ -317,22 +318,22 @@ bool
 lake_store_list(ObjectStore *store, LakeArena *arena, const char *location,
 				LakeListEntry **entries, size_t *count)
 {
-	return lake_store_list_matching(store, arena, location, NULL, entries, count);
+	return lake_store_list_matching(store, arena, location, "", NULL, entries, count);
 }
 
 bool
 lake_store_list_matching(ObjectStore *store, LakeArena *arena,
-						 const char *location, LakeNameFilter filter,
+						 const char *location, const char *prefix, LakeNameFilter filter,
 						 LakeListEntry **entries, size_t *count)
 {
-	return list_location(store, arena, location, filter, NULL, entries, count);
+	return list_location(store, arena, location, prefix, filter, NULL, entries, count);
 }
 
 bool
 lake_store_list_after(ObjectStore *store, LakeArena *arena, const char *location,
 					  const char *after, LakeListEntry **entries, size_t *count)
 {
-	return list_location(store, arena, location, NULL, after, entries, count);
+	return list_location(store, arena, location, "", NULL, after, entries, count);
 }
 
 bool
@@ -341,7 +342,7 @@ lake_store_list_path(ObjectStore *store, LakeArena *arena, const char *path,
 {
 	StoreBackend *backend = resolve_real_path(store, arena, &path);
 
-	return list_directory(backend, arena, path, NULL, NULL, entries, count);
+	return list_directory(backend, arena, path, "", NULL, NULL, entries, count);
 }
 
 uint64_t

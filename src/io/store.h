@@ -113,9 +113,12 @@ extern bool lake_store_list(ObjectStore *store, LakeArena *arena,
 							const char *location, LakeListEntry **entries,
 							size_t *count);
 
-/* Like lake_store_list(), but only for names that filter accepts. */
+/*
+ * Like lake_store_list(), but only for names that begin with prefix and that filter
+ * accepts.  Only the prefix makes the listing cheaper in an object store.
+ */
 extern bool lake_store_list_matching(ObjectStore *store, LakeArena *arena,
-									 const char *location,
+									 const char *location, const char *prefix,
 									 LakeNameFilter filter,
 									 LakeListEntry **entries, size_t *count);
 

@@ -77,6 +77,8 @@ typedef struct TableCommit
 	/* Without updates and metadata_file, commit() only verifies the base. */
 	const TableUpdates *updates;
 	bool		exclusive;		/* lock as a writer even if only verifying */
+	bool		is_preliminary; /* only verifying, before a commit with
+								 * updates */
 
 	/* set by the catalog */
 	const char *metadata_file;	/* written by prepare(), or NULL */

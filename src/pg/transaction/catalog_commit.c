@@ -131,7 +131,11 @@ static bool
 verify_external(EntryCommit *entry)
 {
 	Catalog    *catalog = entry->table->relation->catalog;
-	TableCommit verify = {.ident = entry->commit.ident, .base = entry->commit.base};
+	TableCommit verify = {
+		.ident = entry->commit.ident,
+		.base = entry->commit.base,
+		.is_preliminary = entry->commit.updates != NULL
+	};
 
 	return accept_result(entry, &verify,
 						 catalog->ops->commit(catalog, lake_current_arena(), &verify));

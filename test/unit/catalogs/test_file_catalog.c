@@ -79,14 +79,21 @@ both_gzip_suffixes_are_recognized(LakeArena *arena)
 }
 
 static void
-valid_hint_avoids_listing(LakeArena *arena)
+hint_may_have_white_space(LakeArena *arena)
 {
-	MemoryStore *memory = with_hint(STORE(M "v1.metadata.json",
-										  M "v2.gz.metadata.json"), " 2\n");
+	MemoryStore *memory = with_hint(STORE(M "v2.gz.metadata.json"), " 2\n");
 
-	CHECK_STRING(file_catalog_find_metadata(arena, &memory->store, "/lake/ns/t"),
-				 META "v2.gz.metadata.json");
-	CHECK_INT(memory->listed, 0);
+	memory_store_put_text(memory, META "00001-b.metadata.json", "{\"last-updated-ms\":6}");
+	CHECK_STRING(find(arena, memory), META "v2.gz.metadata.json");
+}
+
+static void
+plain_suffix_wins_between_equal_versions(LakeArena *arena)
+{
+	MemoryStore *memory = STORE(M "v2.metadata.json");
+
+	memory_store_put_text(memory, META "v2.gz.metadata.json", "{\"last-updated-ms\":6}");
+	CHECK_STRING(find(arena, memory), META "v2.metadata.json");
 }
 
 static void
@@ -98,12 +105,13 @@ stale_hint_is_followed_forward(LakeArena *arena)
 				 META "v3.metadata.json.gz");
 }
 
+/* A delayed writer has set the hint back to a file that has outlived its successor. */
 static void
-hint_stops_at_a_gap(LakeArena *arena)
+outdated_hint_does_not_hide_later_versions(LakeArena *arena)
 {
 	CHECK_STRING(find(arena, with_hint(STORE(M "v1.metadata.json",
 											 M "v3.metadata.json"), "1")),
-				 META "v1.metadata.json");
+				 META "v3.metadata.json");
 }
 
 static void
@@ -323,9 +331,10 @@ static const UnitTest tests[] = {
 	UNIT(versions_are_compared_numerically),
 	UNIT(uncommitted_metadata_file_is_ignored),
 	UNIT(both_gzip_suffixes_are_recognized),
-	UNIT(valid_hint_avoids_listing),
+	UNIT(hint_may_have_white_space),
+	UNIT(plain_suffix_wins_between_equal_versions),
 	UNIT(stale_hint_is_followed_forward),
-	UNIT(hint_stops_at_a_gap),
+	UNIT(outdated_hint_does_not_hide_later_versions),
 	UNIT(invalid_hint_is_ignored),
 	UNIT(hint_may_name_a_file),
 	UNIT(update_time_breaks_version_ties),

@@ -14,6 +14,7 @@
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/metadata/partition_spec.h"
+#include "io/file.h"
 #include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
@@ -357,16 +358,49 @@ write_gzip_version(void)
 	write_file(hook_warehouse, "v2.gz.metadata.json", "{}");
 }
 
+/* A third writer may have read our version, and commit a successor later. */
 static void
-concurrent_version_with_other_suffix_fails_commit(LakeArena *arena)
+concurrent_version_with_other_suffix_keeps_files(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_INT(commit_with_hooks(w, write_gzip_version, NULL, &current),
-			  CATALOG_STALE);
-	CHECK_STRING(current.location, metadata_path(w, "v2.gz.metadata.json"));
-	CHECK_INT(count(w, "v2.metadata.json"), 0);
+	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "different compression",
+				 commit_with_hooks(w, write_gzip_version, NULL, &current));
+	CHECK(uncommitted_is_kept(hook_writer->store->uncommitted));
+	CHECK_STRING(newest(w).location, metadata_path(w, "v2.gz.metadata.json"));
+}
+
+/* Commit a table property as the next version. */
+static void
+set_property(const Warehouse *w, const char *key, const char *value)
+{
+	const char *const property[] = {key, value};
+	CommitOptions options = {.store = w->store, .property_count = 1,
+	.properties = property, .file_prefix = "log"};
+	FileVersion base = newest(w);
+	FileVersion current;
+	TableCommit *next;
+
+	prepare(w, iceberg_format.commit_create(w->arena, &options), &base, &next);
+	CHECK_INT(file_catalog_commit(w->arena, w->store, w->table, &base, next, &current),
+			  CATALOG_OK);
+}
+
+static void
+change_codec(void)
+{
+	set_property(new_writer(hook_warehouse), "write.metadata.compression-codec", "gzip");
+}
+
+static void
+concurrent_change_of_codec_is_an_ordinary_conflict(LakeArena *arena)
+{
+	Warehouse  *w = warehouse(arena);
+	FileVersion current;
+
+	CHECK_INT(commit_with_hooks(w, change_codec, NULL, &current), CATALOG_STALE);
+	CHECK_INT(count(w, "v2.*"), 1);
 }
 
 /* Delete the files of versions first to last. */
@@ -432,18 +466,7 @@ set_properties_and_delete_old_versions(void)
 	const Warehouse *other = new_writer(hook_warehouse);
 
 	for (int i = 0; i < 12; i++)
-	{
-		const char *const property[] = {"counter", lake_printf(other->arena, "%d", i)};
-		CommitOptions options = {.store = other->store, .property_count = 1,
-		.properties = property, .file_prefix = "log"};
-		FileVersion base = newest(other);
-		FileVersion current;
-		TableCommit *next;
-
-		prepare(other, iceberg_format.commit_create(other->arena, &options), &base, &next);
-		CHECK_INT(file_catalog_commit(other->arena, other->store, other->table, &base, next,
-									  &current), CATALOG_OK);
-	}
+		set_property(other, "counter", lake_printf(other->arena, "%d", i));
 	delete_versions(other, 1, 3);
 }
 
@@ -490,16 +513,16 @@ outdated_hint_does_not_fork_table(LakeArena *arena)
 	TableCommit *next;
 
 	create_table(w, NULL, 0);
+	append(w, "first");
+	base = newest(w);
+	prepare(w, begin(w, "ours"), &base, &next);
 	hook_warehouse = w;
 	append_many();
 	delete_versions(w, 3, 4);
 	write_file(w, "version-hint.text", "2");
-	base = newest(w);
-	CHECK_STRING(base.location, metadata_path(w, "v2.metadata.json"));
-	prepare(w, begin(w, "ours"), &base, &next);
 	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next, &current),
 			  CATALOG_STALE);
-	CHECK_STRING(current.location, metadata_path(w, "v13.metadata.json"));
+	CHECK_STRING(current.location, metadata_path(w, "v14.metadata.json"));
 	CHECK_INT(count(w, "v3.*"), 0);
 }
 
@@ -539,7 +562,36 @@ delayed_writer_corrects_its_hint(LakeArena *arena)
 
 	before_hint = append_many_and_delete_successor;
 	CHECK_INT(commit_with_hooks(w, NULL, NULL, &current), CATALOG_OK);
-	CHECK_STRING(newest(w).location, metadata_path(w, "v14.metadata.json"));
+	CHECK_STRING(hint(w), "14");
+}
+
+/* Misses version 2, which is deleted meanwhile, and the versions that replace it. */
+static ListPage
+list_slowly(StoreBackend *backend, LakeArena *arena, const ListRequest *request)
+{
+	ListPage	page = local_store_ops.list(backend, arena, request);
+
+	backend->ops = &local_store_ops;
+	append_many();
+	delete_versions(hook_warehouse, 2, 3);
+	page.count = 1;
+	page.entries[0].name = "v1.metadata.json";
+	return page;
+}
+
+static void
+listing_that_misses_the_newest_version_is_repeated(LakeArena *arena)
+{
+	Warehouse  *w = warehouse(arena);
+	ObjectStoreOps ops = local_store_ops;
+
+	create_table(w, NULL, 0);
+	append(w, "a");
+	hook_warehouse = w;
+	ops.list = list_slowly;
+	w->store->backends->ops = &ops;
+	CHECK_STRING(file_catalog_find(arena, w->store, w->directory, "ns", "t"),
+				 metadata_path(w, "v14.metadata.json"));
 }
 
 static void
@@ -650,36 +702,29 @@ only_one_creation_succeeds(LakeArena *arena)
 	CHECK_INT(count(w, "*.*"), 1);
 }
 
-static void
-version_gap_is_corrupt(LakeArena *arena)
+static bool
+is_gzip(const Warehouse *w, const char *name)
 {
-	Warehouse  *w = warehouse(arena);
-	FileVersion base;
-	FileVersion current;
-	TableCommit *next;
+	InputFile  *file = lake_file_open(w->store, w->arena, metadata_path(w, name), "file");
 
-	create_table(w, NULL, 0);
-	write_file(w, "version-hint.text", "1");
-	write_file(w, "v3.metadata.json", "{}");
-	w = new_writer(w);
-	base = newest(w);
-	prepare(w, begin(w, "a"), &base, &next);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "v3.metadata.json",
-				 file_catalog_commit(arena, w->store, w->table, &base, next,
-								   &current));
-	CHECK(!uncommitted_is_kept(w->store->uncommitted));
-	CHECK_INT(count(w, "v2.*"), 0);
+	return lake_file_read_all(file, w->arena, SIZE_MAX).data[0] == 0x1f;
 }
 
 static void
-compressed_metadata_has_gz_suffix(LakeArena *arena)
+codec_applies_from_the_following_version(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	const char *const gzip[] = {"write.metadata.compression-codec", "gzip"};
 
 	create_table(w, gzip, 1);
-	CHECK_STRING(append(w, "a"), metadata_path(w, "v2.gz.metadata.json"));
-	CHECK_INT(head(w)->current_snapshot->total_data_files, 1);
+	CHECK(!is_gzip(w, "v1.metadata.json"));
+	append(w, "a");
+	CHECK(is_gzip(w, "v2.gz.metadata.json"));
+	set_property(w, gzip[0], "none");
+	CHECK(is_gzip(w, "v3.gz.metadata.json"));
+	append(w, "b");
+	CHECK(!is_gzip(w, "v4.metadata.json"));
+	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 }
 
 /*
@@ -740,12 +785,27 @@ commit_to_copied_table_requires_path_map(LakeArena *arena)
 	file_catalog_check_commit(arena, w->store, head(w));
 }
 
-static uint64_t
-lookup_requests(const Warehouse *w)
+static int	listings;
+
+static ListPage
+list_and_count(StoreBackend *backend, LakeArena *arena, const ListRequest *request)
 {
-	w->store->counters.requests = 0;
+	listings++;
+	return local_store_ops.list(backend, arena, request);
+}
+
+/* Look up the table, and return the number of listings that this takes. */
+static int
+lookup_listings(const Warehouse *w)
+{
+	ObjectStoreOps *ops = lake_alloc(w->arena, sizeof *ops);
+
+	*ops = local_store_ops;
+	ops->list = list_and_count;
+	w->store->backends->ops = ops;
+	listings = 0;
 	(void) file_catalog_find(w->arena, w->store, w->directory, "ns", "t");
-	return w->store->counters.requests;
+	return listings;
 }
 
 static void
@@ -753,20 +813,19 @@ stale_hint_does_not_hide_a_successor(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	const struct utimbuf long_ago = {1, 1};
-	uint64_t	with_listing;
 
 	create_table(w, NULL, 0);
 	write_file(w, "version-hint.text", "1");
 	w->store->cache = cache_create(lake_arena_create(arena, "cache"));
 	CHECK(utime(metadata_path(w, ""), &long_ago) == 0);
-	with_listing = lookup_requests(w);
-	CHECK_INT(lookup_requests(w), with_listing - 1);
+	CHECK_INT(lookup_listings(w), 1);
+	CHECK_INT(lookup_listings(w), 0);
 
 	write_file(w, "00000-b.metadata.json", "");
 	CHECK(utime(metadata_path(w, ""), &(struct utimbuf) {2, 2}) == 0);
-	CHECK_INT(lookup_requests(w), with_listing);
+	CHECK_INT(lookup_listings(w), 1);
 	write_file(w, "00000-b.metadata.json", "{\"table-uuid\":\"b\"}");
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "different table UUIDs", lookup_requests(w));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "different table UUIDs", lookup_listings(w));
 }
 
 static void
@@ -792,7 +851,8 @@ static const UnitTest tests[] = {
 	UNIT(commits_advance_version_and_hint),
 	UNIT(existing_version_with_any_suffix_fails_commit),
 	UNIT(stale_commit_is_retried_on_new_version),
-	UNIT(concurrent_version_with_other_suffix_fails_commit),
+	UNIT(concurrent_version_with_other_suffix_keeps_files),
+	UNIT(concurrent_change_of_codec_is_an_ordinary_conflict),
 	UNIT(reusing_a_deleted_version_fails_commit),
 	UNIT(commit_succeeds_despite_many_successors),
 	UNIT(unknown_outcome_keeps_files),
@@ -804,8 +864,8 @@ static const UnitTest tests[] = {
 	UNIT(concurrent_appends_are_not_lost),
 	UNIT(commit_to_recreated_or_dropped_table_fails),
 	UNIT(only_one_creation_succeeds),
-	UNIT(version_gap_is_corrupt),
-	UNIT(compressed_metadata_has_gz_suffix),
+	UNIT(listing_that_misses_the_newest_version_is_repeated),
+	UNIT(codec_applies_from_the_following_version),
 	UNIT(stale_checksums_are_deleted),
 	UNIT(commit_requires_versioned_file_names),
 	UNIT(commit_to_copied_table_requires_path_map),
