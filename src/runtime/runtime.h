@@ -49,6 +49,7 @@ typedef enum LakeErrorCode
 	LAKE_ERROR_NO_TABLE,		/* 42P01 no such lake table */
 	LAKE_ERROR_UNKNOWN_OUTCOME, /* 08007 commit may or may not have succeeded */
 	LAKE_ERROR_AUTH,			/* 28000 credentials are missing or rejected */
+	LAKE_ERROR_FORBIDDEN,		/* 28000 valid credentials lack a permission */
 	LAKE_ERROR_CONNECTION,		/* 08006 no response from a remote service */
 	LAKE_ERROR_INTERNAL			/* XX000 bug in lakefdw */
 } LakeErrorCode;

@@ -49,8 +49,8 @@ typedef struct CatalogEntry
 } CatalogEntry;
 
 /*
- * Call function(arg).  Return NULL, or the message of a DENIED or AUTH error that it
- * throws.  Other errors are passed on.
+ * Call function(arg).  Return NULL, or the message of a DENIED or FORBIDDEN error
+ * that it throws.  Other errors are passed on.
  */
 typedef const char *(*AccessGuard) (void (*function) (void *arg), void *arg);
 

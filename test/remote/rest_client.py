@@ -106,6 +106,16 @@ class Authentication(RestTest):
         self.db.run(INSERT)
         self.assertSum(13)
 
+    def test_token_expires_during_listing(self):
+        listing = f"SELECT table_name, metadata_location FROM lake.tables('{self.name}')"
+        self.rest.inject("GET .*/tables/t", "status", status=403, code="ForbiddenException")
+        self.assertEqual(self.db.run(listing), [("t", None)])
+        for status, body in (419, None), (403, '{"message": "The security token is expired"}'):
+            self.rest.clear()
+            self.rest.inject("GET .*/tables/t", "status", times=None, status=status, body=body)
+            self.assertFails(listing, "28000")
+            self.assertFails(f"IMPORT FOREIGN SCHEMA {self.name} FROM SERVER {self.name} INTO public", "28000")
+
     def test_token_and_headers(self):
         self.rest.tokens = ["right"]
         self.alter("""warehouse 'a b', headers '{"X-Realm": "north"}'""")

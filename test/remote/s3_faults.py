@@ -137,6 +137,16 @@ class File(faults.Retries, faults.Interruptions, faults.UnknownOutcomes, faults.
             self.db.run("DROP SCHEMA imported CASCADE")
             self.clear()
 
+    def test_listing_fails_with_invalid_credentials(self):
+        self.create_table("u")
+        for pattern in r"GET .*(/|%2F)u(/|%2F)", "GET [^?]*/u/":
+            for status, code in (400, "ExpiredToken"), (403, "InvalidAccessKeyId"):
+                self.s3.inject(pattern, "status", status=status, code=code, times=None)
+                self.assertFails(f"SELECT lake.tables('{self.name}')", "28000", code)
+                self.assertFails(f"CREATE SCHEMA imported; IMPORT FOREIGN SCHEMA {self.name} "
+                                 f"FROM SERVER {self.name} INTO imported", "28000", code)
+                self.clear()
+
 
 if __name__ == "__main__":
     harness.main()

@@ -213,7 +213,7 @@ wrong_settings_are_reported(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_AUTH, "403", contents(s->store, at(s, "a")));
 	CHECK_INT(put(s, "b", "1", true), PUT_FAILED);
 	properties_set(properties, "s3.anonymous", "true");
-	CHECK_THROWS(LAKE_ERROR_AUTH, "AccessDenied", contents(s->store, at(s, "a")));
+	CHECK_THROWS(LAKE_ERROR_FORBIDDEN, "AccessDenied", contents(s->store, at(s, "a")));
 }
 
 /* Our radosgw has no key service, and accepts any region. */

@@ -51,7 +51,10 @@ attach(Catalog *catalog, TableIdent ident, const TableHandle *handle)
 	rest_access_attach(access_of(catalog), ident, handle);
 }
 
-/* Return NULL if the table is gone, or if we may list it but not load it. */
+/*
+ * Return NULL if the table is gone, or if we may list it but not load it.  A 403
+ * that is not the catalog's own comes from a gateway that rejects the credentials.
+ */
 static const char *
 find_location(RestClient *client, LakeArena *arena, TableIdent ident)
 {
@@ -59,9 +62,11 @@ find_location(RestClient *client, LakeArena *arena, TableIdent ident)
 	const char *route = url_add_query(scratch, rest_table_route(client, scratch, ident),
 									  "snapshots", "refs");
 	const HttpResponse *response = rest_call(client, scratch, "GET", route, NULL);
+	bool		is_forbidden = response->status == 403 &&
+		rest_parse_error(scratch, response->body).type != NULL;
 	const char *location = NULL;
 
-	if (response->status != 403 && !rest_is_missing(scratch, response))
+	if (!is_forbidden && !rest_is_missing(scratch, response))
 	{
 		rest_check(client, scratch, response, "load table", rest_table_name(scratch, ident));
 		location = lake_strdup(arena, rest_parse_table(scratch, response->body).location);

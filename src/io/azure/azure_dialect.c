@@ -48,6 +48,8 @@ classify_error(const AzureContainer *container, LakeArena *arena, const HttpResp
 		verdict.detail = "clock skew is too large";
 		verdict.hint = "Synchronize the clock of the database server.";
 	}
+	else if (matches(code, "AuthorizationPermissionMismatch"))
+		verdict.outcome = REMOTE_FORBIDDEN;
 	else if (response->status == 401 || response->status == 403)
 		verdict.outcome = REMOTE_DENIED;
 	else if (matches(code, "BlobNotFound"))

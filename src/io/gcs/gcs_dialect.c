@@ -88,8 +88,10 @@ classify_error(const GcsBucket *bucket, LakeArena *arena, const HttpRequest *req
 	if (message == NULL && response->body.len > 0 && response->body.data[0] != '<')
 		message = (const char *) response->body.data;
 	verdict.detail = error_text_sanitize(arena, message, bucket->token);
-	if (response->status == 401 || response->status == 403)
+	if (response->status == 401)
 		verdict.outcome = REMOTE_DENIED;
+	else if (response->status == 403)
+		verdict.outcome = REMOTE_FORBIDDEN;
 	else if (response->status == 404 &&
 			 is_missing_object(bucket, request, error_text_sanitize(arena, message, NULL)))
 		verdict.outcome = REMOTE_ABSENT;

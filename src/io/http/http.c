@@ -429,7 +429,8 @@ error_code_of(const HttpResponse *response)
 		return LAKE_ERROR_NO_MEMORY;
 	if (response->status == 0)
 		return LAKE_ERROR_CONNECTION;
-	if (response->status == 401 || response->status == 403)
+	/* Iceberg's REST protocol uses 419 for an expired token. */
+	if (response->status == 401 || response->status == 403 || response->status == 419)
 		return LAKE_ERROR_AUTH;
 	return response->status == 404 ? LAKE_ERROR_MISSING : LAKE_ERROR_IO;
 }

@@ -24,6 +24,7 @@ typedef enum RemoteOutcome
 	REMOTE_EXISTS,				/* the condition of a put failed */
 	REMOTE_RETRY,				/* transient, whatever the HTTP status */
 	REMOTE_DENIED,				/* credentials are wrong or have expired */
+	REMOTE_FORBIDDEN,			/* they are valid, but lack a permission */
 	REMOTE_FAILED
 } RemoteOutcome;
 
@@ -74,8 +75,8 @@ typedef struct RemoteDialect
 							  HttpRequest *request);
 
 	/*
-	 * Optional: discard cached credentials after REMOTE_DENIED.  Return true
-	 * if others can be obtained.
+	 * Optional: discard cached credentials after REMOTE_DENIED or
+	 * REMOTE_FORBIDDEN.  Return true if others can be obtained.
 	 */
 	bool		(*invalidate) (RemoteBucket *bucket);
 

@@ -229,7 +229,7 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	RemoteOutcome outcome = classify_response(arg, arena, response).outcome;
 
 	return outcome == REMOTE_RETRY ||
-		(outcome == REMOTE_DENIED && renew_credentials(arg));
+		((outcome == REMOTE_DENIED || outcome == REMOTE_FORBIDDEN) && renew_credentials(arg));
 }
 
 static const RemoteDialect *
@@ -291,6 +291,8 @@ remote_call_error(const RemoteCall *call, const char *action, StoreError *error)
 		error->hint = call->verdict.hint;
 	if (call->verdict.outcome == REMOTE_DENIED)
 		error->code = LAKE_ERROR_AUTH;
+	else if (call->verdict.outcome == REMOTE_FORBIDDEN)
+		error->code = LAKE_ERROR_FORBIDDEN;
 
 	/* A 404 from a wrong endpoint does not show that a file is absent. */
 	if (error->code == LAKE_ERROR_MISSING && call->verdict.outcome != REMOTE_ABSENT)

@@ -31,7 +31,7 @@ static const struct
 	{"ServiceUnavailable", REMOTE_RETRY, NULL},
 	{"SlowDown", REMOTE_RETRY, NULL},
 	{"XAmzContentSHA256Mismatch", REMOTE_RETRY, NULL},
-	{"AccessDenied", REMOTE_DENIED, "Check the credentials and their permissions on the bucket."},
+	{"AccessDenied", REMOTE_FORBIDDEN, "Check the credentials and their permissions on the bucket."},
 	{"ExpiredToken", REMOTE_DENIED, "The session token has expired."},
 	{"InvalidAccessKeyId", REMOTE_DENIED, KEYS_HINT},
 	{"InvalidToken", REMOTE_DENIED, KEYS_HINT},

@@ -257,7 +257,7 @@ concerns_one_table(const ErrorData *error, const Catalog *catalog)
 		LAKE_ERROR_INVALID
 	};
 
-	/* The listing of a file catalog has shown that the credentials are valid. */
+	/* A file catalog can have directories that belong to other users. */
 	if (catalog_is_path_based(catalog) && error_is_denial(error))
 		return true;
 	for (size_t i = 0; i < lengthof(codes); i++)

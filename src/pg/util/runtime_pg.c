@@ -54,6 +54,7 @@ static const int sqlstates[] = {
 	[LAKE_ERROR_NO_TABLE] = ERRCODE_UNDEFINED_TABLE,
 	[LAKE_ERROR_UNKNOWN_OUTCOME] = ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN,
 	[LAKE_ERROR_AUTH] = ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION,
+	[LAKE_ERROR_FORBIDDEN] = ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION,
 	[LAKE_ERROR_CONNECTION] = ERRCODE_CONNECTION_FAILURE,
 	[LAKE_ERROR_INTERNAL] = ERRCODE_INTERNAL_ERROR,
 };
@@ -62,6 +63,25 @@ int
 lake_error_sqlstate(LakeErrorCode code)
 {
 	return sqlstates[code];
+}
+
+/* This DETAIL distinguishes FORBIDDEN from AUTH, which has the same SQLSTATE. */
+static const char forbidden_detail[] = "The credentials lack the permission for this request.";
+
+static int
+errcode_for_lake(LakeErrorCode code)
+{
+	if (code == LAKE_ERROR_FORBIDDEN)
+		errdetail_internal("%s", forbidden_detail);
+	return errcode(sqlstates[code]);
+}
+
+bool
+error_is_denial(const ErrorData *error)
+{
+	return error->sqlerrcode == sqlstates[LAKE_ERROR_DENIED] ||
+		(error->sqlerrcode == sqlstates[LAKE_ERROR_FORBIDDEN] &&
+		 error->detail != NULL && strcmp(error->detail, forbidden_detail) == 0);
 }
 
 /* ---- memory ---- */
@@ -253,7 +273,7 @@ lake_throw(LakeErrorCode code, const char *fmt,...)
 	va_end(args);
 	throw_if_guarded(code, message);
 	ereport(ERROR,
-			(errcode(sqlstates[code]),
+			(errcode_for_lake(code),
 			 errmsg_internal("%s", message)));
 	pg_unreachable();
 }
@@ -273,7 +293,7 @@ lake_throw_hint(LakeErrorCode code, const char *hint, const char *fmt,...)
 	snprintf(sanitized, sizeof sanitized, "%s", hint);
 	sanitize_message(sanitized);
 	ereport(ERROR,
-			(errcode(sqlstates[code]),
+			(errcode_for_lake(code),
 			 errmsg_internal("%s", message),
 			 errhint("%s", sanitized)));
 	pg_unreachable();

@@ -25,6 +25,12 @@ lake_current_arena(void)
 extern int	lake_error_sqlstate(LakeErrorCode code);
 
 /*
+ * Did the file system or an object store deny access to an object?  Credentials
+ * that are wrong or have expired do not count.
+ */
+extern bool error_is_denial(const ErrorData *error);
+
+/*
  * Convert a name from the database encoding to UTF-8.  Returns the argument
  * if no conversion is needed, otherwise a palloc'd string.
  */

@@ -84,13 +84,6 @@ lake_try_in_commit(void (*function) (void *arg), void *arg)
 	return rethrow_session_error(error);
 }
 
-bool
-error_is_denial(const ErrorData *error)
-{
-	return error->sqlerrcode == lake_error_sqlstate(LAKE_ERROR_DENIED) ||
-		error->sqlerrcode == lake_error_sqlstate(LAKE_ERROR_AUTH);
-}
-
 const char *
 lake_try_access(void (*function) (void *arg), void *arg)
 {

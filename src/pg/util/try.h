@@ -19,9 +19,6 @@ extern ErrorData *lake_try_in_commit(void (*function) (void *arg), void *arg);
 /* Like lake_try(), but returns every error.  The caller must honor a cancel. */
 extern ErrorData *lake_try_all(void (*function) (void *arg), void *arg);
 
-/* Did the file system or an object store refuse access? */
-extern bool error_is_denial(const ErrorData *error);
-
 /*
  * An AccessGuard (see table/catalog.h).  The message is in the current memory
  * context and the database's encoding.

@@ -110,6 +110,9 @@ errors_are_distinguished(LakeArena *arena)
 	CHECK_INT(classify(arena, 404, "<Error><Code>BlobNotFound</Code></Error>").outcome, REMOTE_ABSENT);
 	CHECK_INT(classify(arena, 404, "<Error><Code>ContainerNotFound</Code></Error>").outcome, REMOTE_FAILED);
 	CHECK_INT(classify(arena, 412, "<Error><Code>LeaseIdMissing</Code></Error>").outcome, REMOTE_FAILED);
+	CHECK_INT(classify(arena, 403, "<Error><Code>AuthenticationFailed</Code></Error>").outcome, REMOTE_DENIED);
+	CHECK_INT(classify(arena, 403, "<Error><Code>AuthorizationPermissionMismatch</Code></Error>").outcome,
+			  REMOTE_FORBIDDEN);
 	CHECK_STRING(classify(arena, 403, "<Error><AuthenticationErrorDetail>Request date header too old"
 						  "</AuthenticationErrorDetail></Error>").detail, "clock skew is too large");
 }

@@ -49,6 +49,8 @@ errors_are_distinguished(LakeArena *arena)
 	CHECK_INT(classify(arena, 404, "No such object: b/k").outcome, REMOTE_ABSENT);
 	CHECK_INT(classify(arena, 404, "The specified bucket does not exist.").outcome, REMOTE_FAILED);
 	CHECK_INT(classify(arena, 404, "<html>Not Found</html>").outcome, REMOTE_FAILED);
+	CHECK_INT(classify(arena, 401, "Invalid Credentials").outcome, REMOTE_DENIED);
+	CHECK_INT(classify(arena, 403, "Permission denied").outcome, REMOTE_FORBIDDEN);
 	CHECK_STRING(classify(arena, 401, "{\"error\": {\"message\": \"bad hush for b/k\"}}").detail,
 				 "bad ... for ...");
 }

@@ -264,7 +264,7 @@ failed_upload_is_sent_again(LakeArena *arena)
 
 	/* Opening a file of this size uploads it. */
 	lake_store_put(c->store, PATH, (LakeBytes) {lake_alloc(arena, size), size});
-	CHECK_THROWS(LAKE_ERROR_AUTH, "write", lake_file_find(c->store, arena, PATH));
+	CHECK_THROWS(LAKE_ERROR_FORBIDDEN, "write", lake_file_find(c->store, arena, PATH));
 	uncommitted_sync(c->store, c->store->uncommitted);
 	CHECK_INT(c->server->requests[1].body.len, size);
 }
@@ -278,7 +278,7 @@ partial_batch_deletion_is_counted(LakeArena *arena)
 	StoreError	error;
 
 	CHECK_INT(remote_store_ops.remove(backend_of(c), paths, 3, &error), 1);
-	CHECK_INT(error.code, LAKE_ERROR_AUTH);
+	CHECK_INT(error.code, LAKE_ERROR_FORBIDDEN);
 }
 
 /* ---- credentials ---- */
