@@ -3,7 +3,6 @@
  * themselves.
  */
 #include <string.h>
-#include <strings.h>
 
 #include "base/random.h"
 #include "catalogs/metadata_file.h"
@@ -127,7 +126,7 @@ is_same_table(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 	const LakeTable *own = commit->base_table != NULL ? commit->base_table :
 		format_open_file(head->format, arena, store, commit->metadata_file);
 
-	return own->uuid == NULL || head->uuid == NULL || strcasecmp(own->uuid, head->uuid) == 0;
+	return format_is_same_table(own, head);
 }
 
 bool

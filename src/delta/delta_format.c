@@ -103,5 +103,5 @@ const TableFormat delta_format = {
 	.encode = delta_encode,
 	.apply = delta_apply,
 	.commit_evidence = delta_commit_evidence,
-	.search_log = delta_search_log
+	.search_files = delta_search_log
 };

@@ -207,5 +207,6 @@ const TableFormat iceberg_format = {
 	.encode = metadata_encode,
 	.apply = iceberg_apply,
 	.commit_evidence = iceberg_commit_evidence,
-	.match_evidence = iceberg_match_evidence
+	.match_evidence = iceberg_match_evidence,
+	.search_files = iceberg_search_manifests
 };

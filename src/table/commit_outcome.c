@@ -29,33 +29,51 @@ search_version(LakeArena *arena, ObjectStore *store, const TableFormat *format,
 	return outcome;
 }
 
-CommitOutcome
-commit_outcome_find(LakeArena *arena, ObjectStore *store, const LakeTable *head,
-					const char *base_location, const char *evidence)
+/* Examine the versions between the base and head, like search_version(). */
+static CommitOutcome
+search_metadata_log(LakeArena *arena, ObjectStore *store, const LakeTable *head,
+					const char *base_location, const char *evidence, CommitOutcome if_absent)
 {
 	const TableFormat *format = head->format;
 	const MetadataLogEntry *log = NULL;
-	EvidenceMatch match;
-	CommitOutcome outcome;
+	CommitOutcome outcome = if_absent;
 	size_t		count = 0;
 	size_t		base = 0;
 
-	if (strcmp(head->metadata_location, base_location) == 0)
-		return OUTCOME_PENDING;
-	match = format->search_log != NULL ? format->search_log(arena, head, store, evidence) :
-		format->match_evidence(arena, head, evidence);
-	if (match == EVIDENCE_APPLIED)
-		return OUTCOME_COMMITTED;
-	if (match == EVIDENCE_REFUTED)
-		return OUTCOME_FAILED;
 	if (format->cleanup->metadata_log != NULL)
 		log = format->cleanup->metadata_log(arena, head, &count);
 	while (base < count && strcmp(log[base].file, base_location) != 0)
 		base++;
 	if (base == count)
 		return OUTCOME_UNKNOWN;
-	outcome = match == EVIDENCE_APPLICABLE ? OUTCOME_PENDING : OUTCOME_FAILED;
 	for (size_t i = base + 1; i < count && outcome != OUTCOME_COMMITTED; i++)
 		outcome = search_version(arena, store, format, log[i].file, evidence, outcome);
 	return outcome;
+}
+
+CommitOutcome
+commit_outcome_find(LakeArena *arena, ObjectStore *store, const LakeTable *head,
+					const char *base_location, const char *evidence)
+{
+	const TableFormat *format = head->format;
+	EvidenceMatch match = EVIDENCE_CONFLICTS;
+	CommitOutcome if_absent;
+	CommitOutcome outcome;
+
+	if (strcmp(head->metadata_location, base_location) == 0)
+		return OUTCOME_PENDING;
+	if (format->match_evidence != NULL)
+		match = format->match_evidence(arena, head, evidence);
+	if (match == EVIDENCE_APPLIED)
+		return OUTCOME_COMMITTED;
+	if (match == EVIDENCE_REFUTED)
+		return OUTCOME_FAILED;
+	if_absent = match == EVIDENCE_APPLICABLE ? OUTCOME_PENDING : OUTCOME_FAILED;
+	outcome = search_metadata_log(arena, store, head, base_location, evidence, if_absent);
+	if (outcome != OUTCOME_UNKNOWN || format->search_files == NULL)
+		return outcome;
+	match = format->search_files(arena, head, store, evidence);
+	if (match == EVIDENCE_APPLIED)
+		return OUTCOME_COMMITTED;
+	return match == EVIDENCE_REFUTED ? if_absent : OUTCOME_UNKNOWN;
 }

@@ -29,6 +29,12 @@ format_estimate_nothing(LakeArena *arena, const LakeTable *table, ObjectStore *s
 		estimates[i] = (ColumnEstimate) {.null_fraction = -1};
 }
 
+bool
+format_is_same_table(const LakeTable *a, const LakeTable *b)
+{
+	return a->uuid == NULL || b->uuid == NULL || strcasecmp(a->uuid, b->uuid) == 0;
+}
+
 void
 format_require_writable(const TableFormat *format)
 {

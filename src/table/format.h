@@ -361,11 +361,12 @@ typedef struct TableFormat
 									 const char *evidence);
 
 	/*
-	 * Replaces match_evidence in a format that keeps a log of its commits.
-	 * EVIDENCE_CONFLICTS means that the log no longer tells.
+	 * Searches the files of a version, such as its log or manifest list, for
+	 * the commit.  Any result but EVIDENCE_APPLIED and EVIDENCE_REFUTED means
+	 * that they do not tell.  A format with a log needs no match_evidence.
 	 */
-	EvidenceMatch (*search_log) (LakeArena *arena, const LakeTable *table,
-								 ObjectStore *store, const char *evidence);
+	EvidenceMatch (*search_files) (LakeArena *arena, const LakeTable *table,
+								   ObjectStore *store, const char *evidence);
 } TableFormat;
 
 struct LakeTable
@@ -397,6 +398,9 @@ extern void format_require(const TableFormat *format, bool is_supported,
 extern void format_estimate_nothing(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 									const LakeSnapshot *snapshot, const LakeField *const *fields,
 									int count, ColumnEstimate *estimates);
+
+/* Are these versions of one table?  That is assumed if either has no UUID. */
+extern bool format_is_same_table(const LakeTable *a, const LakeTable *b);
 
 /* Throws UNSUPPORTED if the format is read-only. */
 extern void format_require_writable(const TableFormat *format);

@@ -254,6 +254,40 @@ empty_commit_verifies_the_base(const Suite *s)
 	EXPECT(commit(s, &w) == CATALOG_STALE);
 }
 
+typedef struct GuardedCommit
+{
+	const Suite *suite;
+	Writer	   *writer;
+	CommitResult result;
+} GuardedCommit;
+
+static void
+run_commit(LakeArena *arena, void *arg)
+{
+	GuardedCommit *call = arg;
+
+	(void) arena;
+	call->result = commit(call->suite, call->writer);
+}
+
+/*
+ * Commit to a table that is gone.  A catalog that learns this only from a rejected
+ * request cannot rule out that an earlier copy of the request was applied.
+ */
+static CommitResult
+commit_to_removed(const Suite *s, Writer *w)
+{
+	GuardedCommit call = {s, w, CATALOG_GONE};
+	LakeCaughtError error;
+
+	if (!catalog_owns_metadata(w->catalog))
+		return commit(s, w);
+	EXPECT(!lake_run_guarded(run_commit, &call, &error) &&
+		   error.code == LAKE_ERROR_UNKNOWN_OUTCOME &&
+		   uncommitted_is_kept(w->catalog->store->uncommitted));
+	return call.result;
+}
+
 static void
 commit_to_a_removed_table_fails(const Suite *s)
 {
@@ -266,13 +300,13 @@ commit_to_a_removed_table_fails(const Suite *s)
 		s->ops->undo_create(creator.catalog, &creator.commit);
 	else
 		EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, &last));
-	EXPECT(commit(s, &w) == CATALOG_GONE && !exists(s, s->ident));
+	EXPECT(commit_to_removed(s, &w) == CATALOG_GONE && !exists(s, s->ident));
 	last = w.commit.base;
 	EXPECT(!catalog_refresh(w.catalog, s->arena, s->ident, &last));
 
 	/* A new table of the same name must not receive the change. */
 	create_table(s, s->ident);
-	EXPECT(commit(s, &w) != CATALOG_OK && !has_property(s, "a"));
+	EXPECT(commit_to_removed(s, &w) != CATALOG_OK && !has_property(s, "a"));
 }
 
 static void

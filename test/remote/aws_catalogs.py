@@ -296,6 +296,19 @@ class DynamoDb(CatalogTests, AwsTest):
     GET, CREATE, UPDATE, LIST = "GetItem", "PutItem", "UpdateItem", "Scan"
     PAGING = "Items", "LastEvaluatedKey", "ExclusiveStartKey", {"identifier": {"S": "a"}}
 
+    def test_repeated_commit_to_renamed_table(self):
+        def move(old, new):
+            key = {"identifier": {"S": f"{self.name}.{old}"}, "namespace": {"S": self.name}}
+            item = self.call("DeleteItem", TableName="iceberg", Key=key, ReturnValues="ALL_OLD")["Attributes"]
+            self.call("PutItem", TableName="iceberg", Item=item | {"identifier": {"S": f"{self.name}.{new}"}})
+        self.create_table()
+        self.create_table("other")
+        for renames in [("t", "moved")], [("t", "moved"), ("other", "t")]:
+            self.faults[self.UPDATE] = [lambda h: (h.forward(), [move(*r) for r in renames], self.serve(h))]
+            self.assertFails("INSERT INTO t VALUES (1)", "08007")
+            move("moved", "t")
+        self.assertEqual(self.connect().run("SELECT id FROM t"), [(1,), (1,)])
+
     def test_rename_and_layout(self):
         name = self.name
         self.create_table()

@@ -131,12 +131,14 @@ class LakeTest(unittest.TestCase):
         self.db.run(f"CREATE FOREIGN TABLE {table} ({columns}) SERVER {self.name} "
                     f"OPTIONS ({option_list(options)})")
 
+    @staticmethod
+    def age_listing(handler):
+        status, headers, body = handler.forward()
+        handler.respond(status, headers, re.sub(rb"(?<=<LastModified>)\d+", b"2001", body))
+
     def age_listings(self):
         """Make every object look old enough to be an orphan."""
-        def age(handler):
-            status, headers, body = handler.forward()
-            handler.respond(status, headers, re.sub(rb"(?<=<LastModified>)\d+", b"2001", body))
-        self.s3.inject("GET .*list-type=2", age, times=None)
+        self.s3.inject("GET .*list-type=2", self.age_listing, times=None)
 
     def objects(self):
         """Return the keys of all objects of this test's tables."""

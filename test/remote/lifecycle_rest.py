@@ -196,9 +196,107 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
                                 (f"rollback_to_snapshot('t', {second})", list),
                                 (f"rollback_to_snapshot('t', {first})",
                                  lambda: self.set_ref("main", "branch", third))):
-            self.inject_commit(lambda h: (h.forward(), meanwhile(), h.respond(*h.forward())))
+            self.repeat_commit(meanwhile)
             self.db.run(f"BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT lake.{call}; COMMIT")
         self.assertEqual((self.ids(), self.resolve()), ([1, 2, 3], []))
+
+    def repeat_commit(self, meanwhile):
+        """Send the next commit twice, and answer with the second response."""
+        self.inject_commit(lambda h: (h.forward(), meanwhile(), h.respond(*h.forward())))
+
+    def post(self, route, body):
+        request = urllib.request.Request(f"{os.environ['REST_URI']}/v1/{route}", json.dumps(body).encode(),
+                                         {"Content-Type": "application/json"})
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
+
+    def rename(self, old, new):
+        self.post("tables/rename", {"source": {"namespace": [self.name], "name": old},
+                                    "destination": {"namespace": [self.name], "name": new}})
+
+    def replace_snapshot(self, table="t", **changes):
+        """Commit a copy of the current snapshot as another engine, and expire the original."""
+        metadata = self.request(table)
+        old = next(s for s in metadata["snapshots"] if s["snapshot-id"] == metadata["current-snapshot-id"])
+        new = old | {"snapshot-id": old["snapshot-id"] // 2, "parent-snapshot-id": old["snapshot-id"],
+                     "sequence-number": metadata.get("last-sequence-number", -1) + 1,
+                     "timestamp-ms": metadata["last-updated-ms"] + 1}
+        self.request(table, {"action": "add-snapshot", "snapshot": new | changes},
+                     {"action": "set-snapshot-ref", "ref-name": "main", "type": "branch",
+                      "snapshot-id": new["snapshot-id"]},
+                     {"action": "remove-snapshots", "snapshot-ids": [old["snapshot-id"]]})
+
+    def overflow_metadata_log(self, table="t"):
+        for i in range(2):
+            self.request(table, {"action": "set-properties",
+                                 "updates": {"write.metadata.previous-versions-max": "1", "n": str(i)}})
+
+    def test_repeated_commit_has_expired(self):
+        self.repeat_commit(self.replace_snapshot)
+        self.insert(1)
+        self.assertEqual(self.ids(), [1])
+        self.repeat_commit(lambda: (self.replace_snapshot(), self.overflow_metadata_log()))
+        self.insert(2)
+        self.assertEqual((self.ids(), self.resolve()), ([1, 2], []))
+
+    def test_repeated_commit_has_left_no_trace(self):
+        self.insert(1)
+        old = {"manifest-list": self.request("t")["snapshots"][0]["manifest-list"]}
+        self.repeat_commit(lambda: (self.replace_snapshot(**old), self.overflow_metadata_log()))
+        self.assertFails("INSERT INTO t VALUES (2, 0)", "08007")
+        self.assertEqual((self.ids(), len(self.data_files()), self.resolve("0")), ([1], 2, ["unknown"]))
+
+    def test_repeated_commit_to_renamed_table(self):
+        self.create_table("other")
+        self.repeat_commit(lambda: self.rename("t", "moved"))
+        self.assertFails("INSERT INTO t VALUES (1, 0)", "08007")
+        self.rename("moved", "t")
+        self.repeat_commit(lambda: (self.rename("t", "moved"), self.rename("other", "t")))
+        self.assertFails("INSERT INTO t VALUES (2, 0)", "08007")
+        self.rename("t", "other")
+        self.rename("moved", "t")
+        self.assertEqual((self.ids(), self.resolve()), ([1, 2], ["committed", "committed"]))
+
+    def test_table_renamed_before_commit(self):
+        self.db.run("BEGIN; INSERT INTO t VALUES (1, 0)")
+        self.rename("t", "moved")
+        self.assertFails("COMMIT", "42P01")
+        self.assertEqual((self.data_files(), self.resolve()), ([], []))
+
+    def after_commit(self, action):
+        """Call action when the next commit has succeeded, but has not been answered."""
+        def fault(handler):
+            response = handler.forward()
+            action()
+            handler.respond(*response)
+        self.inject_commit(fault)
+
+    def test_commit_undone_before_verification(self):
+        self.create_table("u")
+        first = self.insert(1)
+        self.after_commit(lambda: self.set_ref("main", "branch", first))
+        self.db.run(BOTH)
+        self.assertEqual((self.ids(), self.ids("u")), ([1], [2]))
+
+    def test_table_replaced_before_verification(self):
+        for table in "u", "other":
+            self.create_table(table)
+        self.after_commit(lambda: (self.rename("t", "moved"), self.rename("other", "t")))
+        self.db.run(BOTH)
+        self.assertEqual((self.request("moved")["last-sequence-number"], self.ids("u")), (1, [2]))
+
+    def test_repeated_rename(self):
+        self.insert(1)
+        self.rest.inject("POST .*/rename", lambda h: (h.forward(), h.respond(*h.forward())))
+        self.db.run(self.call("rename_table", "t", "u"))
+        self.assertEqual(self.ids(), [1])
+
+    def test_table_replaced_during_orphan_search(self):
+        self.create_table("other")
+        self.insert(1)
+        self.s3.inject("GET (?!.*(delimiter|metadata)).*list-type=2", lambda h: (
+            self.rename("t", "moved"), self.rename("other", "t"), self.age_listing(h)))
+        self.age_listings()
+        self.assertFails("SELECT lake.remove_orphan_files('t')", "40001", "replaced")
 
     def queue_one_file(self):
         """Return the snapshot that had the file."""

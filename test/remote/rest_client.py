@@ -207,6 +207,31 @@ class Commits(RestTest):
         self.assertEqual(self.race(f"SET lakefdw.branch = b; {INSERT}"), [400, 200])
         self.assertSum(33)
 
+    def test_race_with_expired_snapshot_is_retried(self):
+        """Without a metadata log, only the manifests show who won."""
+        def keep_only_newest(handler):
+            self.rest.tables = after
+            del self.metadata()["snapshots"][:-1], self.metadata()["snapshot-log"][:-1]
+            handler.respond(*handler.forward())
+
+        before = dict(self.rest.tables)
+        for _ in range(2):
+            self.connect().run(INSERT)
+        after, self.rest.tables = self.rest.tables, before
+        self.rest.inject(COMMIT, keep_only_newest)
+        self.db.run(INSERT)
+        self.assertSum(33)
+
+    def test_conflict_without_new_snapshot_is_retried(self):
+        def change_table(handler):
+            table = self.rest.find([self.name], "t")
+            table |= self.rest.version(table["metadata"])
+            handler.fault_status(409, "CommitFailedException")
+
+        self.rest.inject(COMMIT, change_table)
+        self.db.run(INSERT)
+        self.assertSum(13)
+
     def test_success_reported_as_failure(self):
         for status, body in (504, None), (409, None), (200, "{"):
             self.rest.inject(COMMIT, "status", status=status, body=body, applied=True)
@@ -228,11 +253,12 @@ class Commits(RestTest):
 
     def test_ignored_updates(self):
         self.db.run(INSERT)
-        self.log_current_version()
         self.rest.ignored = ["set-snapshot-ref", "set-properties", "remove-snapshots"]
         for call in (f"rollback_to_snapshot('t', {FIRST_SNAPSHOT})", "create_tag('t', 'v')",
                      """set_properties('t', '{"a": "b"}')""", "expire_snapshots('t', now())"):
+            self.log_current_version()
             self.assertFails(f"SELECT lake.{call}", "0A000", "ignored the")
+        self.log_current_version()
         self.assertFails(INSERT, "0A000|08007", "ignored the")
 
     def test_several_tables(self):

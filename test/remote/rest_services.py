@@ -64,13 +64,32 @@ class Nessie(Common, harness.LakeTest):
         self.rest = self.proxy(os.environ["NESSIE_URI"])
         options = {"catalog": "rest", "uri": self.rest.url, "access_delegation": self.delegation,
                    "warehouse": os.environ["NESSIE_WAREHOUSE"],
-                   "oauth2_server_uri": os.environ["OAUTH2_URI"]}
-        self.db.run(f"""
-            DROP SERVER {self.name} CASCADE;
+                   "stall_timeout": "10min", "oauth2_server_uri": os.environ["OAUTH2_URI"]}
+        self.server_sql = f"""
             CREATE SERVER {self.name} FOREIGN DATA WRAPPER lakefdw
                 OPTIONS ({harness.option_list(options)});
             CREATE USER MAPPING FOR PUBLIC SERVER {self.name}
-                OPTIONS (credential '{os.environ["OAUTH2_CREDENTIAL"]}')""")
+                OPTIONS (credential '{os.environ["OAUTH2_CREDENTIAL"]}')"""
+        self.db.run(f"DROP SERVER {self.name} CASCADE; {self.server_sql}")
+
+    def test_commit_hidden_by_later_ones(self):
+        """Nessie shows neither earlier snapshots nor a metadata log."""
+        def insert_elsewhere():
+            for _ in range(2):
+                other.run("INSERT INTO t VALUES (0)")
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1); SET lakefdw.commit_timeout = '10min'")
+        # Commits from this database would wait for ours.
+        self.db.run(f"CREATE DATABASE {self.name}")
+        other = harness.Session(dbname=self.name)
+        self.addCleanup(other.close)
+        other.run(f"""CREATE EXTENSION lakefdw; {self.server_sql};
+            IMPORT FOREIGN SCHEMA {self.name} FROM SERVER {self.name} INTO public""")
+        for first_copy in lambda h: None, lambda h: h.forward():
+            self.rest.inject("POST .*/tables/t$", lambda h: (
+                first_copy(h), insert_elsewhere(), h.respond(*h.forward())))
+            self.db.run("INSERT INTO t VALUES (2)")
+        self.assertEqual(self.ids(), [0, 0, 0, 0, 1, 2, 2])
 
     def test_unsupported_changes_fail(self):
         self.assertFails(self.insert_twice(), "42704")

@@ -202,16 +202,29 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 
 /* ---- writing ---- */
 
-/* Is the commit's metadata file the table's current one, or an ancestor of it? */
+/*
+ * Is the commit's metadata file the table's current one, or an ancestor of it?
+ * A table that is gone may have been renamed after the commit, and need its files.
+ */
 static bool
 is_applied(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
 {
+	ObjectStore *store = catalog->base.store;
+	const TableFormat *format = catalog->base.format;
 	AwsTable	table;
+	bool		exists = catalog->dialect->get_table(catalog, arena, commit->ident, &table) &&
+		table.location != NULL;
 
-	return catalog->dialect->get_table(catalog, arena, commit->ident, &table) &&
-		table.location != NULL &&
-		metadata_file_is_committed(arena, catalog->base.store, catalog->base.format, commit,
-								   commit->metadata_file, table.location);
+	if (exists &&
+		metadata_file_is_committed(arena, store, format, commit, commit->metadata_file, table.location))
+		return true;
+	if (commit->base_table != NULL &&
+		(!exists || !format_is_same_table(commit->base_table,
+										  format_open_file(format, arena, store, table.location))))
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "table \"%s.%s\" was dropped, renamed or replaced during the commit",
+				   commit->ident.name_space, commit->ident.name);
+	return false;
 }
 
 /*

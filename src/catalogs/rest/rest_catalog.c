@@ -481,6 +481,30 @@ purge_table(Catalog *catalog, LakeArena *arena, TableIdent ident)
 	return delete_entry(access_of(catalog)->client, arena, ident, true);
 }
 
+/* Return the UUID of the table with this name, or "" if there is none. */
+static const char *
+find_uuid(Catalog *catalog, LakeArena *arena, TableIdent ident)
+{
+	TableHandle handle;
+	const char *uuid;
+
+	if (!load_table(catalog, arena, ident, NULL, &handle))
+		return "";
+	uuid = handle.format->open(arena, catalog->store, &handle)->uuid;
+	return uuid != NULL ? uuid : "";
+}
+
+/* Has a table lost its old name, and does it have the new one? */
+static bool
+is_renamed(Catalog *catalog, LakeArena *arena, const TableHandle *table,
+		   TableIdent from, TableIdent to)
+{
+	const char *uuid = table->format->open(arena, catalog->store, table)->uuid;
+
+	return uuid != NULL && strcmp(find_uuid(catalog, arena, from), uuid) != 0 &&
+		strcmp(find_uuid(catalog, arena, to), uuid) == 0;
+}
+
 static CommitResult
 rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 {
@@ -493,6 +517,11 @@ rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 		return CATALOG_GONE;
 	response = post_in_namespace(catalog, arena, to.name_space, "tables/rename",
 								 rename_request(arena, from, to));
+
+	/* If a proxy sends the request twice, the second copy is rejected. */
+	if ((response->status == 404 || response->status == 409) &&
+		is_renamed(catalog, arena, &handle, from, to))
+		return CATALOG_OK;
 	if (response->status == 409)
 		return CATALOG_STALE;
 	check_change(client, arena, response, "rename table", rest_table_name(arena, from));

@@ -12,6 +12,7 @@
 #include "catalogs/rest/rest_verify.h"
 #include "iceberg/update/rest_request.h"
 #include "io/uncommitted_files.h"
+#include "table/cleanup.h"
 #include "table/commit_outcome.h"
 
 typedef struct Attempt
@@ -98,18 +99,15 @@ send_updates(Attempt *attempt)
 
 /* ---- interpreting the response ---- */
 
-/* Might commit->current, which is newer than the base, include the commit? */
+/* Might the commit have been applied before the table became commit->current? */
 static bool
 may_be_applied(const Attempt *attempt, LakeArena *arena, const TableCommit *commit)
 {
 	const LakeTable *head = open_current(attempt, arena, commit);
-	const char *uuid = commit->base_table->uuid;
 	CommitOutcome outcome;
 
-	if (rest_adds_snapshot(arena, commit->updates, NULL))
-		return rest_adds_snapshot(arena, commit->updates, head);
-	if (uuid != NULL && head->uuid != NULL && strcmp(uuid, head->uuid) != 0)
-		return false;
+	if (!format_is_same_table(commit->base_table, head))
+		return true;
 	outcome = commit_outcome_find(arena, attempt->access->store, head, commit->base.location,
 								  head->format->commit_evidence(arena, commit->updates));
 	return outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN;
@@ -119,7 +117,8 @@ may_be_applied(const Attempt *attempt, LakeArena *arena, const TableCommit *comm
  * Reload the tables after a rejection.  Return CATALOG_OK if none has changed.
  *
  * A conflict can hide a success: a proxy may have sent the request twice, and
- * some servers apply a transaction one table at a time.
+ * some servers apply a transaction one table at a time.  A table that is gone
+ * may have been renamed since then, and still need our files.
  */
 static CommitResult
 examine_rejection(const Attempt *attempt)
@@ -132,28 +131,49 @@ examine_rejection(const Attempt *attempt)
 		TableCommit *commit = attempt->commits[i];
 		CommitResult state = reload(attempt, commit);
 
-		if (state == CATALOG_STALE && may_be_applied(attempt, scratch, commit))
+		if (state == CATALOG_GONE ||
+			(state == CATALOG_STALE && may_be_applied(attempt, scratch, commit)))
 			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
 					   "REST catalog rejected a commit but may have applied it to table \"%s\"",
 					   rest_table_name(scratch, commit->ident));
-		if (result != CATALOG_GONE && state != CATALOG_OK)
+		if (state != CATALOG_OK)
 			result = state;
 	}
 	lake_arena_destroy(scratch);
 	return result;
 }
 
+/* Does the metadata log show a version between the base and head? */
+static bool
+has_other_commits(LakeArena *arena, const TableCommit *commit, const LakeTable *head)
+{
+	size_t		count;
+	const MetadataLogEntry *log = head->format->cleanup->metadata_log(arena, head, &count);
+
+	return count > 0 && strcmp(log[count - 1].file, commit->base.location) != 0 &&
+		strcmp(head->metadata_location, commit->base.location) != 0;
+}
+
+/*
+ * Throw unless commit->current shows the commit.  If a later commit may have
+ * undone it, the host searches the earlier versions.
+ */
 static void
 verify_applied(const Attempt *attempt, const TableCommit *commit)
 {
 	LakeArena  *scratch = lake_arena_create(attempt->arena, "commit verification");
-	const char *ignored = rest_find_ignored(scratch, commit->updates, commit->base_table,
-											open_current(attempt, scratch, commit));
+	const LakeTable *head = open_current(attempt, scratch, commit);
+	const char *ignored = !format_is_same_table(commit->base_table, head) ? NULL :
+		rest_find_ignored(scratch, commit->updates, commit->base_table, head);
 
+	if (ignored != NULL && has_other_commits(scratch, commit, head))
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "REST catalog accepted the %s of table \"%s\" but does not show it",
+				   ignored, rest_table_name(scratch, commit->ident));
 	if (ignored != NULL)
 	{
 		/* Otherwise, a part of the commit may reference our files. */
-		if (attempt->count == 1 && !rest_adds_snapshot(scratch, commit->updates, NULL))
+		if (attempt->count == 1 && !rest_adds_snapshot(scratch, commit->updates))
 			uncommitted_release(attempt->files);
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Some catalogs, such as Nessie, manage history themselves and do not support rollback, branches or tags on tables.",

@@ -8,7 +8,8 @@
 
 /*
  * Implements CatalogOps.commit and commit_tables.  Throws UNSUPPORTED if the
- * catalog reports success but ignores an update.
+ * catalog reports success but ignores an update, and UNKNOWN_OUTCOME if it
+ * rejects a commit that it may have applied before.
  */
 extern CommitResult rest_commit(RestAccess *access, LakeArena *arena,
 								TableCommit *const *commits, int count);

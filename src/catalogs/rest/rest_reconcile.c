@@ -189,7 +189,7 @@ try_restore(const Race *race, LakeArena *arena, const SnapshotRef *ref, bool may
 	if (!rest_access_load(race->access, arena, race->ident, &handle))
 		lake_throw(LAKE_ERROR_NO_TABLE, "lake table \"%s\" does not exist", name);
 	head = handle.format->open(arena, race->access->store, &handle);
-	if (head->uuid != NULL && race->base->uuid != NULL && strcmp(head->uuid, race->base->uuid) != 0)
+	if (!format_is_same_table(race->base, head))
 		lake_throw(LAKE_ERROR_NO_TABLE, "lake table \"%s\" has been replaced", name);
 	updates = plan_ref(race, arena, head, ref);
 	if (updates == NULL)

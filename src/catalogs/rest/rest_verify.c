@@ -151,17 +151,14 @@ rest_find_ignored(LakeArena *arena, const TableUpdates *updates, const LakeTable
 }
 
 bool
-rest_adds_snapshot(LakeArena *arena, const TableUpdates *updates, const LakeTable *table)
+rest_adds_snapshot(LakeArena *arena, const TableUpdates *updates)
 {
 	size_t		count;
 	const TableUpdate *list = updates_list(arena, updates, &count);
 
 	for (size_t i = 0; i < count; i++)
 	{
-		if (list[i].action == UPDATE_ADD_SNAPSHOT &&
-			(table == NULL ||
-			 iceberg_find_snapshot(arena, table,
-								   json_get_int64(list[i].json, "snapshot-id")) != NULL))
+		if (list[i].action == UPDATE_ADD_SNAPSHOT)
 			return true;
 	}
 	return false;
@@ -228,7 +225,7 @@ rest_check_updates(LakeArena *arena, const TableUpdates *updates, const LakeTabl
 						"A branch or tag that is created at the same time could not be restored. Use the catalog's own maintenance.",
 						"snapshot expiration is not supported for a table whose REST catalog reports no metadata log");
 	if (properties_get_if_valid(base, "nessie.catalog.content-id") != NULL &&
-		rest_adds_snapshot(arena, updates, NULL) && !only_advances_main(arena, updates))
+		rest_adds_snapshot(arena, updates) && !only_advances_main(arena, updates))
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "staged snapshots, branches and tags are not supported for tables in a Nessie catalog");
 }

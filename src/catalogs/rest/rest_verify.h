@@ -16,9 +16,8 @@
 extern const char *rest_find_ignored(LakeArena *arena, const TableUpdates *updates,
 									 const LakeTable *base, const LakeTable *result);
 
-/* Do the updates add a snapshot that table has, or any if table is NULL? */
-extern bool rest_adds_snapshot(LakeArena *arena, const TableUpdates *updates,
-							   const LakeTable *table);
+/* Do the updates add a snapshot? */
+extern bool rest_adds_snapshot(LakeArena *arena, const TableUpdates *updates);
 
 /*
  * Throw UNSUPPORTED for updates that must not even be sent.  Nessie publishes

@@ -15,6 +15,8 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/json_writer.h"
+#include "iceberg/manifest/manifest_list.h"
+#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/commit_evidence.h"
@@ -299,4 +301,44 @@ iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 	if (facts_hold(&state, json_get(json, "before")))
 		return EVIDENCE_APPLICABLE;
 	return is_slot_taken(&state, json_find(json, "slot")) ? EVIDENCE_REFUTED : EVIDENCE_CONFLICTS;
+}
+
+/* Manifests outlive their snapshot, and keep its ID and sequence number. */
+static EvidenceMatch
+match_manifests(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				int64_t number, int64_t id)
+{
+	size_t		count;
+	const ManifestFile *manifests = manifest_list_read(arena, store, table->current_snapshot, &count);
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (manifests[i].sequence_number == number && manifests[i].snapshot_id != -1)
+			return manifests[i].snapshot_id == id ? EVIDENCE_APPLIED : EVIDENCE_REFUTED;
+	}
+	return EVIDENCE_CONFLICTS;
+}
+
+EvidenceMatch
+iceberg_search_manifests(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+						 const char *evidence)
+{
+	LakeBytes	text = {(const uint8_t *) evidence, strlen(evidence)};
+	LakeJson   *facts = json_find(json_parse(arena, text, "commit evidence"), "slot");
+	TableState	state = {.snapshots = iceberg_index_snapshots(arena, table)};
+	EvidenceMatch match = is_slot_taken(&state, facts) ? EVIDENCE_REFUTED : EVIDENCE_CONFLICTS;
+	size_t		count = facts == NULL ? 0 : json_array_count(facts, "commit evidence");
+
+	for (size_t i = 0; i < count && match == EVIDENCE_CONFLICTS; i++)
+	{
+		LakeJson   *fact = json_array_at(facts, i);
+		int64_t		number = strtoll(json_get_string(fact, "name"), NULL, 10);
+		int64_t		id = strtoll(json_get_string(fact, "state"), NULL, 10);
+
+		if (number > iceberg_table(table)->last_sequence_number)
+			match = EVIDENCE_REFUTED;
+		else if (number > 0 && table->current_snapshot != NULL)
+			match = match_manifests(arena, table, store, number, id);
+	}
+	return match;
 }

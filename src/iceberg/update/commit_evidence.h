@@ -15,6 +15,10 @@ extern EvidenceMatch iceberg_match_evidence(LakeArena *arena,
 											const LakeTable *table,
 											const char *evidence);
 
+/* Implements TableFormat.search_files, for commits that add a snapshot. */
+extern EvidenceMatch iceberg_search_manifests(LakeArena *arena, const LakeTable *table,
+											  ObjectStore *store, const char *evidence);
+
 /* Does the commit that the evidence describes remove snapshots? */
 extern bool iceberg_evidence_expires(LakeArena *arena, const char *evidence);
 

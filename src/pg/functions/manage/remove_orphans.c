@@ -389,7 +389,8 @@ static OrphanSearch *
 find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 			 bool always_check_age)
 {
-	const TableFormat *format = (*relation)->table->format;
+	const LakeTable *listed = (*relation)->table;
+	const TableFormat *format = listed->format;
 	OrphanSearch *search;
 	List	   *strays;
 
@@ -406,6 +407,11 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 	*relation = open_newest((*relation)->relid, *relation);
 	format_require((*relation)->table->format, (*relation)->table->format == format,
 				   "lake.remove_orphan_files()");
+	if (!format_is_same_table(listed, (*relation)->table))
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("lake table \"%s\" was replaced while its files were being listed",
+						change_table_name(*relation))));
 	orphans_match(search, (*relation)->table);
 	deletion_queue_visit(keep_queued_file, search);
 	if (catalog_owns_metadata((*relation)->catalog))
