@@ -314,10 +314,9 @@ listing_shows_one_namespace(const Suite *s)
 {
 	const char *name_space = s->ident.name_space;
 	CatalogEntry *entries;
-	size_t		before;
 	size_t		count;
+	int			found = 0;
 
-	EXPECT(s->ops->list_tables(s->reader, s->arena, NULL, false, &entries, &before));
 	EXPECT(!s->ops->list_tables(s->reader, s->arena, name_space, false, &entries, &count));
 	create_table(s, s->ident);
 	create_table(s, (TableIdent) {name_space, "a"});
@@ -326,7 +325,11 @@ listing_shows_one_namespace(const Suite *s)
 	EXPECT(strcmp(entries[1].ident.name_space, name_space) == 0);
 	EXPECT(strcmp(entries[1].type, "TABLE") == 0 && is_current(s, entries[1].location));
 	EXPECT(s->ops->list_tables(s->reader, s->arena, NULL, false, &entries, &count));
-	EXPECT(count == before + 2);
+
+	/* Other tests may be changing their namespaces in the same catalog. */
+	for (size_t i = 0; i < count; i++)
+		found += strcmp(entries[i].ident.name_space, name_space) == 0;
+	EXPECT(found == 2);
 }
 
 static void
