@@ -19,6 +19,7 @@
 #include "dataset/dataset.h"
 #include "dataset/footer_visit.h"
 #include "dataset/schema_inference.h"
+#include "io/file.h"
 #include "parquet/read/footer.h"
 #include "table/table_root.h"
 
@@ -125,18 +126,16 @@ sample_file(void *arg, LakeArena *scratch, int index, const FileSchema *file)
 }
 
 /*
- * Examines evenly spaced files, including the first and the last.  Reading every
+ * Chooses evenly spaced files, including the first and the last.  Reading every
  * footer could cost far more than a query on one partition.  The reader rejects
  * a file with fields that the sample lacks.
  */
-static SchemaInference
-sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
+static FileList
+choose_sample(LakeArena *arena, const Dataset *dataset)
 {
 	int			limit = atoi(dataset->table.inline_metadata);
 	int			total = dataset->task_count;
 	FileList	list = {.count = total < limit ? total : limit};
-	FileSample	sample = {.inference.arena = arena};
-	double		rows;
 
 	list.files = lake_alloc_array(arena, (size_t) list.count, sizeof *list.files);
 	for (int64_t i = 0; i < list.count; i++)
@@ -145,7 +144,16 @@ sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
 
 		list.files[i] = (MatchedFile) {.location = task->path, .size = task->size};
 	}
-	footers_visit(arena, store, list, NULL, sample_file, &sample);
+	return list;
+}
+
+static SchemaInference
+sample_files(LakeArena *arena, ObjectStore *store, Dataset *dataset)
+{
+	FileSample	sample = {.inference.arena = arena};
+	double		rows;
+
+	footers_visit(arena, store, choose_sample(arena, dataset), NULL, sample_file, &sample);
 	rows = sample.rows * ((double) dataset->snapshot.total_size / sample.bytes);
 	dataset->estimated_rows = rows < (double) INT64_MAX ? (int64_t) rows : -1;
 	return sample.inference;
@@ -287,4 +295,17 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	add_partition_columns(arena, scratch, dataset, inference.last_id);
 	lake_arena_destroy(scratch);
 	return table;
+}
+
+void
+dataset_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					 const LakeSnapshot *snapshot)
+{
+	FileList	list = choose_sample(arena, (const Dataset *) table);
+	const char **locations = lake_alloc_array(arena, (size_t) list.count, sizeof *locations);
+
+	(void) snapshot;
+	for (int i = 0; i < list.count; i++)
+		locations[i] = list.files[i].location;
+	lake_files_check_access(store, arena, locations, (size_t) list.count);
 }

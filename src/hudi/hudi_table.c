@@ -190,6 +190,17 @@ throw_gone(const HudiTable *table, const HudiAction *commit)
 					(long long) commit->instant, table->base.location);
 }
 
+static const char **
+commit_locations(LakeArena *arena, const HudiTable *table, const HudiTimeline *timeline)
+{
+	const char **locations = lake_alloc_array(arena, (size_t) timeline->commit_count, sizeof *locations);
+
+	for (int i = 0; i < timeline->commit_count; i++)
+		locations[i] = lake_printf(arena, "%s/%s/%s", table->base.location, table->config->timeline_path,
+								   timeline->commits[i]->file_name);
+	return locations;
+}
+
 /* Reads the commits that are active now.  The pinned ones before them are skipped. */
 static void
 load_commits(Loader *loader)
@@ -197,16 +208,12 @@ load_commits(Loader *loader)
 	HudiTable  *table = loader->table;
 	const HudiTimeline *pinned = table->timeline;
 	const HudiTimeline *now = list_timeline(loader->scratch, loader->store, table->base.location, table->config);
-	const char **locations = lake_alloc_array(loader->scratch, (size_t) now->commit_count, sizeof *locations);
+	const char **locations = commit_locations(loader->scratch, table, now);
 	bool	   *is_loaded = lake_alloc_array(loader->scratch, (size_t) pinned->commit_count, sizeof *is_loaded);
 	FileWindow *window = file_window_create(loader->scratch, loader->store, table->base.location);
 
 	for (int i = 0; i < now->commit_count; i++)
-	{
-		locations[i] = lake_printf(loader->scratch, "%s/%s/%s", table->base.location, table->config->timeline_path,
-								   now->commits[i]->file_name);
 		file_window_add(window, locations[i], LAKE_SIZE_UNKNOWN);
-	}
 	for (int i = 0; i < now->commit_count; i++)
 	{
 		const HudiAction *commit = hudi_timeline_find(pinned, now->commits[i]->instant);
@@ -351,4 +358,14 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	create_spec(table);
 	lake_arena_destroy(loader.scratch);
 	return base;
+}
+
+void
+hudi_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
+{
+	const HudiTable *hudi = (const HudiTable *) table;
+
+	(void) snapshot;
+	lake_files_check_access(store, arena, commit_locations(arena, hudi, hudi->timeline),
+							(size_t) hudi->timeline->commit_count);
 }

@@ -122,6 +122,16 @@ typedef struct StoreError
 	char		message[8192];
 } StoreError;
 
+/*
+ * How recent an access to a file must be to authorize the use of a cache.  The host
+ * may count all queries of a procedure as one statement, but each has its own store.
+ */
+typedef enum AccessPeriod
+{
+	ACCESS_IN_STATEMENT,
+	ACCESS_IN_SCAN				/* and since the store began to use the bucket */
+} AccessPeriod;
+
 typedef enum PutResult
 {
 	PUT_OK,						/* stored and durable */
@@ -183,18 +193,26 @@ typedef struct ObjectStoreOps
 	/* Optional: advance background reads, without blocking or throwing. */
 	void		(*poll) (void);
 
-	/* Optional: can a range probably be read without a request? */
+	/*
+	 * Optional: can a range probably be read from a cache?  If so, this
+	 * starts the access check that the read will need.
+	 */
 	bool		(*is_cached) (const ReadRange *range);
 
 	/*
 	 * Optional: called before cached contents of a file are used without a
-	 * stat.  Throws if the credentials have lost access, which it may notice
-	 * only after a bounded delay.  Returns false if it finds the file absent.
+	 * stat.  Throws if the credentials have lost access, and returns false if
+	 * the file is absent.  No request is needed if the file has been accessed
+	 * within the period.  See also ObjectStore.defers_checks.
 	 */
-	bool		(*revalidate) (StoreBackend *backend, LakeArena *arena, const char *path);
+	bool		(*revalidate) (StoreBackend *backend, LakeArena *arena, const char *path,
+							   AccessPeriod period);
 
 	/* Optional: announce a revalidate call, so that several can overlap. */
 	void		(*revalidate_ahead) (StoreBackend *backend, const char *path);
+
+	/* Optional: see lake_store_check_deferred(). */
+	void		(*check_deferred) (StoreBackend *backend);
 
 	/* Fill status, or return false if the file is absent. */
 	bool		(*stat) (StoreBackend *backend, LakeArena *arena,

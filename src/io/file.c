@@ -11,6 +11,9 @@
 #include "io/prefetch.h"
 #include "io/uncommitted_files.h"
 
+/* How many requests lake_files_check_access() has in progress */
+#define CHECKS_AHEAD 64
+
 typedef struct ResolvedFile
 {
 	StoreBackend *backend;
@@ -102,6 +105,15 @@ lake_file_open_ahead(ObjectStore *store, LakeArena *arena, const char *location,
 		resolved.backend->ops->read_start == NULL)
 		return NULL;
 	return find_file(store, arena, location, size);
+}
+
+void
+lake_file_check_ahead(ObjectStore *store, LakeArena *arena, const char *location, int64_t size)
+{
+	InputFile  *file = lake_file_open_ahead(store, arena, location, size);
+
+	if (file != NULL && file->backend->ops->is_cached != NULL)
+		(void) file->backend->ops->is_cached(&(ReadRange) {file, file->size - 1, 1, NULL});
 }
 
 void
@@ -261,8 +273,9 @@ lake_file_cache_peek(ObjectStore *store, LakeArena *holder, const char *location
 	return value;
 }
 
-void
-lake_file_revalidate(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
+static void
+revalidate(ObjectStore *store, LakeArena *arena, const char *location, const char *what,
+		   AccessPeriod period)
 {
 	ResolvedFile file = resolve_file(store, arena, location);
 
@@ -270,15 +283,57 @@ lake_file_revalidate(ObjectStore *store, LakeArena *arena, const char *location,
 		return;
 	for (int i = 0; i < file.candidates.count; i++)
 	{
-		if (file.backend->ops->revalidate(file.backend, arena, file.candidates.paths[i]))
+		if (file.backend->ops->revalidate(file.backend, arena, file.candidates.paths[i], period))
 			return;
 	}
 	throw_missing(location, what);
 }
 
+void
+lake_file_revalidate(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
+{
+	revalidate(store, arena, location, what, ACCESS_IN_SCAN);
+}
+
+void
+lake_files_check_access(ObjectStore *store, LakeArena *arena, const char *const *locations,
+						size_t count)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake access check");
+
+	for (size_t done = 0, started = 0; done < count; done++)
+	{
+		ResolvedFile file;
+
+		lake_check_interrupts();
+		for (; started < count && started < done + CHECKS_AHEAD; started++)
+		{
+			file = resolve_file(store, scratch, locations[started]);
+			if (!file.is_uncommitted && file.backend->ops->revalidate_ahead != NULL)
+				file.backend->ops->revalidate_ahead(file.backend, file.candidates.paths[0]);
+		}
+		file = resolve_file(store, scratch, locations[done]);
+		for (int i = 0; file.backend->ops->revalidate != NULL && i < file.candidates.count; i++)
+		{
+			if (file.is_uncommitted ||
+				file.backend->ops->revalidate(file.backend, scratch, file.candidates.paths[i], ACCESS_IN_SCAN))
+				break;
+		}
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+}
+
 void *
 lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *location,
 					   const char *what, LakeFileStatus *key)
+{
+	return lake_file_cache_lookup_within(store, holder, location, what, ACCESS_IN_SCAN, key);
+}
+
+void *
+lake_file_cache_lookup_within(ObjectStore *store, LakeArena *holder, const char *location,
+							  const char *what, AccessPeriod period, LakeFileStatus *key)
 {
 	void	   *value;
 
@@ -290,7 +345,7 @@ lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *locati
 
 	/* A key that has a version comes from a stat, which has checked access. */
 	if (value != NULL && key->version == 0)
-		lake_file_revalidate(store, holder, location, what);
+		revalidate(store, holder, location, what, period);
 	store->counters.cache_hits += value != NULL;
 	return value;
 }

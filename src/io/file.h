@@ -39,6 +39,13 @@ extern void lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const cha
 extern InputFile *lake_file_open_ahead(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size);
 
+/*
+ * Announce that a file will be read.  If its end is in the disk cache, this starts
+ * the access check.  arena is for temporary memory.
+ */
+extern void lake_file_check_ahead(ObjectStore *store, LakeArena *arena, const char *location,
+								  int64_t size);
+
 /* Get a file's status, in arena.  Returns false if it does not exist. */
 extern bool lake_file_find_status(ObjectStore *store, LakeArena *arena,
 								  const char *location, LakeFileStatus *status);
@@ -101,6 +108,13 @@ extern void lake_file_revalidate(ObjectStore *store, LakeArena *arena,
 								 const char *location, const char *what);
 
 /*
+ * Throw if the store's credentials can no longer read one of count remote files.
+ * The requests overlap.  Absent, uncommitted and local files are ignored.
+ */
+extern void lake_files_check_access(ObjectStore *store, LakeArena *arena,
+									const char *const *locations, size_t count);
+
+/*
  * Return the value of kind "what" that was parsed from a file, pinned for
  * holder, or NULL.  After a miss, parse the file and pass the same key to
  * lake_file_cache_insert(); if the file was replaced in between, that entry
@@ -109,6 +123,11 @@ extern void lake_file_revalidate(ObjectStore *store, LakeArena *arena,
 extern void *lake_file_cache_lookup(ObjectStore *store, LakeArena *holder,
 									const char *location, const char *what,
 									LakeFileStatus *key);
+
+/* Like lake_file_cache_lookup(), which uses ACCESS_IN_SCAN. */
+extern void *lake_file_cache_lookup_within(ObjectStore *store, LakeArena *holder,
+										   const char *location, const char *what,
+										   AccessPeriod period, LakeFileStatus *key);
 
 /*
  * Transfer entry, the arena of a complete value, to the store's cache and pin

@@ -47,6 +47,14 @@ typedef struct ObjectStore
 	 */
 	uint64_t	writer_id;
 	bool		durable;		/* must writes survive a system crash? */
+
+	/*
+	 * Use cached contents of remote files without checking access to each.
+	 * This is only for metadata that is not itself returned, such as what
+	 * decides which files a scan reads.  lake_store_check_deferred() must be
+	 * called before the statement returns anything.
+	 */
+	bool		defers_checks;
 	IoCounters	counters;
 } ObjectStore;
 
@@ -63,6 +71,13 @@ extern ObjectStore *object_store_create(LakeArena *arena,
 extern StoreBackend *lake_store_resolve(ObjectStore *store, LakeArena *arena,
 										const char *location,
 										PathCandidates *candidates);
+
+/*
+ * Throw if the credentials have lost access to the first file that was used while
+ * defers_checks was set.  It stands for the table's metadata as a whole, and is
+ * checked only once.
+ */
+extern void lake_store_check_deferred(ObjectStore *store);
 
 /* Is a location in an object store?  This does not check access. */
 extern bool lake_store_is_remote(ObjectStore *store, LakeArena *arena,

@@ -180,6 +180,15 @@ typedef struct TableFormat
 	LakeBytes	(*metadata_text) (const LakeTable *table);
 
 	/*
+	 * Optional, for a format whose open reads files other than the handle's.
+	 * Throws unless the store can still read those that describe the
+	 * snapshot, or the table's current state if that is NULL.  See
+	 * table_check_access().
+	 */
+	void		(*check_access) (LakeArena *arena, const LakeTable *table,
+								 ObjectStore *store, const LakeSnapshot *snapshot);
+
+	/*
 	 * Resolves a selector.  The result points into table or arena.  If there
 	 * is no match, throws UNDEFINED, naming the nearest known snapshot, time
 	 * or ref.
@@ -428,6 +437,13 @@ extern const char *write_options_conflict(LakeArena *arena,
  */
 extern void table_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 							 const LakeSnapshot *snapshot, FileListing *listing);
+
+/*
+ * Throws unless the store can still read the remote files from which a cached table
+ * was built.  Call this before returning their contents to a user.
+ */
+extern void table_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+							   const LakeSnapshot *snapshot);
 
 /*
  * Returns the version with this metadata file if the store has it in its cache,

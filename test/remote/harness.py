@@ -120,9 +120,7 @@ class LakeTest(unittest.TestCase):
 
     def connect(self):
         """Open another Session, whose caches are empty."""
-        # Request counts must not depend on how long a test takes.
-        session = Session(options=f"-c search_path={self.name},public -c lakefdw.revalidate_after=1h "
-                                  f"-c statement_timeout={TIMEOUT}s")
+        session = Session(options=f"-c search_path={self.name},public -c statement_timeout={TIMEOUT}s")
         self.addCleanup(session.close)
         return session
 

@@ -5,6 +5,7 @@ Servers: s3
 
 import json
 import os
+import re
 import tarfile
 import tempfile
 
@@ -30,13 +31,18 @@ class Hudi(harness.LakeTest):
             self.assertEqual(self.db.run(f"SELECT id, note FROM {name} ORDER BY id"),
                              sorted((row["id"], row["note"]) for row in expected))
 
-        # With an unchanged timeline, each log file takes at most one request.
+        # With an unchanged timeline, each log file takes one request.
         self.s3.log.clear()
         self.db.run("TABLE logs_only")
-        self.assertLessEqual(len(self.s3.log), 4, [entry.request for entry in self.s3.log])
+        self.assertLessEqual(len(self.s3.log), 4 + 2, [entry.request for entry in self.s3.log])
 
-        self.s3.inject(r"GET .*\.log\.", "status", status=403, times=None)
-        self.assertFails("TABLE event_time", "42501|28000", session=self.connect())
+        # No cache hides that access to a log file or an earlier commit was revoked.
+        commit = min(key for key in self.objects() if re.search(r"/cow/\.hoodie/.*\d\.commit$", key))
+        for pattern, sql in ((r"\.log\.", "TABLE event_time"),
+                             (commit.rsplit("/")[-1], "SELECT lake.snapshots('cow')")):
+            self.db.run(sql)
+            self.s3.inject("GET .*" + pattern, "status", status=403, times=None)
+            self.assertFails(sql, "42501|28000")
 
 
 if __name__ == "__main__":

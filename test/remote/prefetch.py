@@ -94,18 +94,19 @@ class Prefetch(harness.LakeTest):
         for i in range(6):
             self.db.run(f"INSERT INTO t VALUES ({i}, 1)")
         rules = [self.require_overlap(r"GET .*-m\d+\.avro", 6),
-                 self.require_overlap(r"GET .*parquet", 5, skip=1)]
+                 self.require_overlap(r"GET .*parquet", 6)]
         session = self.connect()
         session.run("SET statement_timeout = '25s'")  # less than the stall timeout
         self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
-        self.assertEqual([rule.hits for rule in rules], [6, 5])
+        self.assertEqual([rule.hits for rule in rules], [6, 6])
 
-        # So do the access checks of cached manifests.
-        session.run("SET lakefdw.revalidate_after = '1ms'")
-        session.run("TABLE t")
+        # So do the access checks of cached manifests and data files.
         rule = self.require_overlap(r"GET .*-m\d+\.avro", 6)
-        session.run("SELECT pg_sleep(0.002); TABLE t")
+        self.assertEqual(session.value("SELECT count(*) FROM t"), 6)
         self.assertEqual(rule.hits, 6)
+        rule = self.require_overlap(r"GET .*(parquet|metadata\.json)", 7)
+        self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
+        self.assertEqual(rule.hits, 7)
 
     def test_cleanup_requests_overlap(self):
         self.create_table()
@@ -153,7 +154,7 @@ class Prefetch(harness.LakeTest):
             self.skipTest("the cache does not use a disk that is nearly full")
         self.load()
         self.assertNotEqual(self.check(TOTALS, self.connect()), [])
-        # A new session only checks its access to each file, and does so concurrently.
+        # Each scan only checks its access to each file, and does so concurrently.
         session, ranges = self.connect(), []
         session.run("SET statement_timeout = '25s'")
         self.require_overlap("GET .*parquet", 3, skip=1)
@@ -161,8 +162,8 @@ class Prefetch(harness.LakeTest):
             ranges.append(handler.headers["Range"]), handler.respond(*handler.forward())))
         self.assertEqual(session.run(TOTALS % "t"), self.db.run(TOTALS % "h"))
         self.assertEqual(ranges, ["bytes=0-0"] * (FILES - 3))
-        self.assertEqual(self.check(TOTALS, session), [])
-        self.assertNotEqual(self.check(TOTALS), [])
+        self.assertEqual(len(self.check(TOTALS, session)), FILES)
+        self.assertGreater(len(self.check(TOTALS)), FILES)
 
         self.assertEqual(self.db.run("SELECT pg_ls_dir('pgsql_tmp_lakefdw')"),
                          [("pgsql_tmp.cache",)])

@@ -7,6 +7,7 @@ import json
 import pathlib
 import re
 import time
+import uuid
 
 import harness
 import s3_client
@@ -222,15 +223,41 @@ class Revocation(harness.LakeTest):
     def deny(self, pattern):
         self.s3.inject(pattern, "status", times=None, status=403, code="AccessDenied")
 
-    def test_one_check_per_table(self):
-        self.warm_up()
-        self.db.run(SUM)
-        self.assertEqual(len(self.s3.log), 1)
+    def requests(self, sql, pattern=""):
+        self.s3.clear()
+        self.db.run(sql)
+        return [entry.request for entry in self.s3.log if re.search(pattern, entry.request)]
 
-    def test_only_superusers_postpone_checks(self):
+    def check_each_file(self, pattern, queries, count):
+        """Revoke each of count files in turn, right after the session has used it."""
+        keys = [key for key in self.objects() if re.search(pattern, key)]
+        self.assertEqual(len(keys), count, keys)
+        for key in keys:
+            name = key.rsplit("/")[-1]
+            for sql in queries:
+                with self.subTest(file=name, sql=sql):
+                    self.s3.clear()
+                    self.db.run(f"ROLLBACK; BEGIN; {sql}; ROLLBACK")
+                    self.deny("GET [^?]*" + re.escape(name))
+                    self.assertFails(f"BEGIN; {sql}", "42501|28000", re.escape(name))
+        self.db.run("ROLLBACK")
+        self.s3.clear()
+
+    def test_one_check_per_file(self):
         self.warm_up()
-        self.db.run(f"CREATE ROLE {self.name}; SET ROLE {self.name}")
-        self.assertFails("SET lakefdw.revalidate_after = '1h'", "42501")
+        self.assertEqual(len(self.requests(SUM)), 3)  # the metadata file and two data files
+        self.assertEqual(len(self.requests("SELECT v FROM t WHERE id = 3")), 2)
+        self.assertEqual(len(self.requests("SELECT v FROM t WHERE id = 4")), 1)
+        rescans = "SELECT (SELECT max(id) FROM t WHERE id = g % 5) FROM generate_series(1, 500) g"
+        self.assertEqual(len(self.requests(rescans)), 3)
+
+    def test_workers_do_not_check_each_manifest(self):
+        self.warm_up()
+        self.db.run("""SELECT set_config(name, 'on', false) FROM pg_settings
+                       WHERE name IN ('force_parallel_mode', 'debug_parallel_query')""")
+        self.assertIn("Workers Planned: 1", str(self.db.run("EXPLAIN " + SUM)))
+        self.db.run(SUM)
+        self.assertLessEqual(len(self.requests(SUM, r"-m\d+\.avro")), 1)
 
     def test_revocation_affects_next_statement(self):
         self.warm_up()
@@ -238,7 +265,9 @@ class Revocation(harness.LakeTest):
         self.db.run("BEGIN; DECLARE c CURSOR FOR SELECT id FROM t; FETCH c")
         self.deny("")
         for sql in ("FETCH ALL c", f"ROLLBACK; {SUM}", "EXECUTE q", "EXPLAIN TABLE t",
-                    "SELECT count(*) FROM t", "SELECT lake.snapshots('t')"):
+                    "SELECT count(*) FROM t", "SELECT lake.snapshots('t')", "SELECT FROM t WHERE id = 4",
+                    "EXPLAIN ANALYZE SELECT id FROM t LIMIT 0", "TABLE t UNION TABLE t",
+                    "SELECT FROM lake.at(NULL::t, ref => 'absent')"):
             self.assertFails(sql, "42501|28000")
 
     def test_one_revoked_table(self):
@@ -250,7 +279,6 @@ class Revocation(harness.LakeTest):
         self.assertFails(sql, "42501|28000")
 
     def test_cached_footer(self):
-        self.db.run("SET lakefdw.revalidate_after = 0")
         self.create_table(properties='{"write.metadata.metrics.default": "none"}')
         self.db.run("INSERT INTO t VALUES (1, 1)")
         # Only the footer's statistics can tell that nothing matches.
@@ -259,28 +287,51 @@ class Revocation(harness.LakeTest):
         self.deny("GET .*/data/")
         self.assertFails(sql, "42501|28000")
 
-    def test_one_revoked_file(self):
+    def test_one_revoked_data_file(self):
         self.warm_up()
-        for key in self.objects():
-            if key.endswith(".parquet"):
-                self.s3.inject("GET .*" + re.escape(key.rsplit("/")[-1]), "status", times=None,
-                               status=403, code="AccessDenied")
-                self.assertFails(SUM, "42501|28000", session=self.connect())
-                self.s3.clear()
+        self.check_each_file(r"\.parquet$", [SUM, "SELECT min(id), max(id) FROM t", "ANALYZE t"], 2)
 
-    def test_each_file_is_checked_on_request(self):
-        self.db.run("SET lakefdw.revalidate_after = 0")
+    def test_one_revoked_delete_file(self):
+        for version, pattern in (2, r"delete.*\.parquet$"), (3, r"\.puffin$"):
+            self.create_table(f"t{version}", format_version=version,
+                              properties='{"write.delete.mode": "merge-on-read"}')
+            self.db.run(f"INSERT INTO t{version} SELECT generate_series(1, 9)")
+            self.db.run(f"DELETE FROM t{version} WHERE id = 2")
+            self.check_each_file(pattern, [f"TABLE t{version}", f"SELECT count(*) FROM t{version}"], 1)
+
+    def test_metadata_as_the_result(self):
         self.warm_up()
-        for key in self.objects():
-            if key.endswith((".parquet", "-m0.avro")):
-                self.assertEqual(self.db.value(SUM), 6)
-                self.deny("GET .*" + re.escape(key.rsplit("/")[-1]))
-                self.assertFails(SUM, "42501|28000")
-                self.s3.clear()
+        self.check_each_file(r"-m\d+\.avro$", [
+            "SELECT count(*) FROM t", "SELECT 1 FROM t", "SELECT lake.files('t')", "SELECT lake.partitions('t')",
+            "SELECT lake.table_health('t')", "DELETE FROM t WHERE id < 9"], 2)
+        self.check_each_file(self.db.value("SELECT manifest_list FROM lake.snapshots('t') "
+                                           "ORDER BY parent_id IS NULL").rsplit("/")[-1],
+                             ["SELECT count(*) FROM t", "SELECT lake.manifests('t')"], 1)
 
-        # The queries of one statement do not vouch for each other.
+    def test_delta_log_as_the_result(self):
+        root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
+        self.db.run(f"""CREATE FOREIGN TABLE d (id int) SERVER {self.name}
+            OPTIONS (format 'delta', location '{root}/d', create_if_missing 'true',
+                     properties '{{"delta.checkpointInterval": "3"}}')""")
+        for i in range(5):
+            self.db.run(f"INSERT INTO d VALUES ({i})")
+        self.check_each_file(r"0[45]\.json$|\.checkpoint\.", [
+            "SELECT count(*) FROM d", "SELECT lake.files('d')", "SELECT lake.schemas('d')"], 3)
+        self.check_each_file(r"/d/[^_]*\.parquet$", ["TABLE d"], 5)
+
+    def test_parquet_dataset(self):
+        root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}/p"
+        for _ in range(2):
+            self.db.run(f"SELECT lake.export_parquet('SELECT 1 id', '{self.name}', '{root}/{uuid.uuid4()}')")
+        self.db.run(f"CREATE FOREIGN TABLE p () SERVER {self.name} OPTIONS (format 'parquet', location '{root}')")
+        self.check_each_file("/p/", ["TABLE p", "SELECT count(*) FROM p", "SELECT lake.schemas('p')"], 2)
+
+    def test_each_query_of_a_procedure_checks(self):
+        self.warm_up()
         self.db.run(f"DO $$BEGIN FOR i IN 1..3 LOOP EXECUTE '{SUM}'; END LOOP; END$$")
-        self.assertGreaterEqual(len([e for e in self.s3.log if ".parquet" in e.request]), 3 * 2)
+        self.assertEqual(len([e for e in self.s3.log if ".parquet" in e.request]), 3 * 2)
+        inspect = "DO $$BEGIN FOR i IN 1..3 LOOP PERFORM lake.snapshots('t'); END LOOP; END$$"
+        self.assertEqual(len(self.requests(inspect, "metadata.json")), 3)
 
     def test_credentials_that_never_could_read_a_file(self):
         """They may read everything else, and share a session with ones that can."""
@@ -316,7 +367,6 @@ class Revocation(harness.LakeTest):
                 self.assertFails(f"SET ROLE {reader}; {sql}", "42501|28000", denied.rsplit("/")[-1])
 
     def test_revoked_key(self):
-        self.db.run("SET lakefdw.revalidate_after = 0")
         self.warm_up()
         self.db.run("BEGIN; DECLARE c CURSOR FOR SELECT id FROM t; FETCH c")
         self.s3.inject("", "status", times=None, status=403, code="InvalidAccessKeyId")

@@ -17,6 +17,7 @@
 #include "data/read/row_group_filter.h"
 #include "data/read/split_queue.h"
 #include "data/read/task_columns.h"
+#include "data/read/task_reader.h"
 #include "io/file.h"
 #include "io/prefetch.h"
 #include "parquet/read/footer.h"
@@ -120,6 +121,12 @@ split_queue_clear(SplitQueue *queue)
 		queue->uses[i] = (ColumnUse) {0};
 }
 
+void
+split_queue_expect_all(SplitQueue *queue)
+{
+	queue->split_limit = MAX_SPLITS - 1;
+}
+
 static QueuedSplit *
 split_at(SplitQueue *queue, uint64_t number)
 {
@@ -214,8 +221,10 @@ split_queue_push(SplitQueue *queue, TaskRange range, bool will_read)
 	else
 	{
 		split.arena = lake_arena_create(queue->arena, "prefetched file");
-		split.is_remote = will_read && range.task->merger == NULL &&
-			prefetch_task(queue, split.arena, range.task);
+		if (will_read && range.task->merger != NULL)
+			range.task->merger->check_ahead(range.task->merger, split.arena, queue->options.store);
+		else if (will_read)
+			split.is_remote = prefetch_task(queue, split.arena, range.task);
 	}
 	split.range = range;
 	*split_at(queue, queue->pushed++) = split;

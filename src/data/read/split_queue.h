@@ -28,6 +28,9 @@ typedef struct TaskRange
 extern SplitQueue *split_queue_create(LakeArena *arena,
 									  const TaskReaderOptions *options);
 
+/* Give the queue its full length at once, until split_queue_clear() is called. */
+extern void split_queue_expect_all(SplitQueue *queue);
+
 /*
  * Should another split be pushed?  The answer is yes if none is waiting, and
  * otherwise no if at least limit are.

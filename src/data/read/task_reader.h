@@ -58,7 +58,7 @@ typedef struct TaskParts
 /*
  * A table format that merges several files by key gives their task a merger, which
  * reduces them to parts with deleted positions.  The reader reads the parts in turn,
- * all in the byte range that starts at 0.  Both functions allocate in arena.
+ * all in the byte range that starts at 0.  The functions allocate in arena.
  */
 typedef struct TaskMerger
 {
@@ -67,6 +67,9 @@ typedef struct TaskMerger
 
 	/* Returns the number of row positions, including the deleted ones. */
 	int64_t		(*count_rows) (const struct TaskMerger *merger, LakeArena *arena, ObjectStore *store);
+
+	/* Calls lake_file_check_ahead() for each file. */
+	void		(*check_ahead) (const struct TaskMerger *merger, LakeArena *arena, ObjectStore *store);
 } TaskMerger;
 
 /*

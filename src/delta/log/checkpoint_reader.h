@@ -4,6 +4,7 @@
 #ifndef LAKE_CHECKPOINT_READER_H
 #define LAKE_CHECKPOINT_READER_H
 
+#include "base/bytes.h"
 #include "delta/log/log_action.h"
 #include "delta/log/log_listing.h"
 
@@ -13,5 +14,9 @@
  */
 extern void checkpoint_read(LakeArena *arena, ObjectStore *store, const char *table_location,
 							const LogCheckpoint *checkpoint, ActionVisitor *visitor);
+
+/* Appends the location of each sidecar to a buffer of strings, in the buffer's arena. */
+extern void checkpoint_list_sidecars(ObjectStore *store, const char *table_location,
+									 const LogCheckpoint *checkpoint, LakeBuffer *locations);
 
 #endif							/* LAKE_CHECKPOINT_READER_H */

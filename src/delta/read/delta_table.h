@@ -73,6 +73,10 @@ delta_committed_version(const DeltaTable *table)
 /* TableFormat.open for a result of delta_locate(), or for a private version. */
 extern LakeTable *delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
 
+/* Implements TableFormat.check_access. */
+extern void delta_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+							   const LakeSnapshot *snapshot);
+
 /*
  * Returns the private version, in arena, that results from a commit on base, which
  * is NULL for a new table.  Performs no I/O.

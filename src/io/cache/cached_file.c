@@ -152,7 +152,7 @@ cached_read(const ReadRange *range)
 		StoreBackend *backend = file->source->backend;
 
 		if (backend->ops->revalidate != NULL &&
-			!backend->ops->revalidate(backend, file->arena, file->path))
+			!backend->ops->revalidate(backend, file->arena, file->path, ACCESS_IN_SCAN))
 			lake_throw(LAKE_ERROR_MISSING, "file \"%s\" does not exist", file->base.location);
 		file->backend.store->counters.cache_hits++;
 		return;

@@ -17,9 +17,6 @@
 /* Sessions beyond this number are freed when no call uses them. */
 #define KEPT_SESSIONS 8
 
-/* How long an access to an object is trusted; also the limit within one scan. */
-#define DEFAULT_REVALIDATE_US INT64_C(30000000)
-
 /* Links a call to a session.  Their arenas can be reset in either order. */
 typedef struct SessionUse
 {
@@ -28,7 +25,6 @@ typedef struct SessionUse
 } SessionUse;
 
 int64_t		(*remote_statement_source) (void);
-int64_t		remote_revalidate_after_us = DEFAULT_REVALIDATE_US;
 
 static int64_t
 current_statement(void)
@@ -312,13 +308,12 @@ remote_call_require(RemoteCall *call, const char *action)
 
 /* ---- recently accessed objects ---- */
 
-/* The latest access to an object, or the latest read of a table. */
+/* The latest access to an object. */
 typedef struct RecentAccess
 {
 	uint64_t	hash;			/* of the credentials and the path */
 	int64_t		accessed_us;	/* monotonic time; 0 if never */
 	int64_t		statement;
-	uint64_t	backend_serial;
 } RecentAccess;
 
 #define RECENT_SETS 4096
@@ -343,86 +338,37 @@ get_recent_access(uint64_t hash)
 	return victim;
 }
 
-static uint64_t
-hash_path(const RemoteBackend *backend, const char *path, size_t len)
-{
-	const char *scope = backend->base.cache_scope;
-
-	return hash_xxh64(path, len, hash_xxh64(scope, strlen(scope), 0));
-}
-
 static RecentAccess *
 get_object_access(const RemoteBackend *backend, const char *path)
 {
-	return get_recent_access(hash_path(backend, path, strlen(path)));
-}
+	const char *scope = backend->base.cache_scope;
 
-/*
- * A backend serves one table, but a statement opens a table several times, each
- * with a new backend.  They all begin with its metadata, so the directory of the
- * first path identifies the table.
- */
-static RecentAccess *
-get_table_access(RemoteBackend *backend, const char *path)
-{
-	if (backend->table_hash == 0)
-		backend->table_hash = hash_path(backend, path, (size_t) (strrchr(path, '/') + 1 - path));
-	return get_recent_access(backend->table_hash);
+	return get_recent_access(hash_xxh64(path, strlen(path), hash_xxh64(scope, strlen(scope), 0)));
 }
 
 /* Count from the request, since a cursor can use the response much later. */
-static void
-update_access(RecentAccess *entry, const RemoteCall *call)
-{
-	if (call->authorized_us < entry->accessed_us)
-		return;
-	entry->accessed_us = call->authorized_us;
-	entry->backend_serial = call->backend->serial;
-	entry->statement = call->statement;
-}
-
 void
 remote_note_access(const RemoteCall *call)
 {
-	update_access(get_object_access(call->backend, call->path), call);
-	if (call->is_download)
-		update_access(get_table_access(call->backend, call->path), call);
-}
+	RecentAccess *entry = get_object_access(call->backend, call->path);
 
-static bool
-is_recent(const RemoteBackend *backend, const char *path)
-{
-	const RecentAccess *entry = get_object_access(backend, path);
-	int64_t		age_us = http_monotonic_us() - entry->accessed_us;
-
-	if (entry->accessed_us == 0)
-		return false;
-	if (remote_revalidate_after_us > 0)
-		return age_us < remote_revalidate_after_us;
-
-	/*
-	 * The statements of a function count as one, but each has its own
-	 * backend.
-	 */
-	return entry->backend_serial == backend->serial && entry->statement == current_statement() &&
-		age_us < DEFAULT_REVALIDATE_US;
+	if (call->authorized_us < entry->accessed_us)
+		return;
+	entry->accessed_us = call->authorized_us;
+	entry->statement = call->statement;
 }
 
 bool
-remote_is_accessible(StoreBackend *backend, const char *path)
+remote_was_accessed(const RemoteBackend *backend, const char *path, AccessPeriod period)
 {
-	RemoteBackend *remote = (RemoteBackend *) backend;
-	const RecentAccess *table = get_table_access(remote, path);
+	const RecentAccess *entry = get_object_access(backend, path);
 
-	if (table->accessed_us == 0 || table->statement != current_statement())
-		return false;
-	return is_recent(remote, path);
+	return entry->accessed_us != 0 && entry->statement == current_statement() &&
+		(period == ACCESS_IN_STATEMENT || entry->accessed_us >= backend->connected_us);
 }
 
 bool
 remote_call_proves_access(const RemoteCall *call, const char *path)
 {
-	if (call->statement != current_statement())
-		return false;
-	return strcmp(call->path, path) == 0 || is_recent(call->backend, path);
+	return call->statement == current_statement() && strcmp(call->path, path) == 0;
 }

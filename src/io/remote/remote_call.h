@@ -31,9 +31,9 @@ typedef struct RemoteBackend
 	HttpOptions http;
 	RemoteSession *sessions;	/* newest first */
 	int			renewals;		/* how often credentials were invalidated */
-	uint64_t	serial;			/* unique in the process */
-	uint64_t	table_hash;		/* see remote_is_accessible(); 0 until a path
-								 * has been used */
+	int64_t		connected_us;	/* monotonic time */
+	const char *deferred_path;	/* the first file whose check was deferred */
+	bool		has_checked_deferred;
 	struct RemoteCall *probes[MAX_PROBES];	/* a ring; see
 											 * remote_revalidate_ahead() */
 	unsigned	probe_count;	/* how many were ever started */
@@ -90,25 +90,19 @@ extern void remote_call_error(const RemoteCall *call, const char *action,
 /* Wait for the final response, and throw unless it is REMOTE_OK. */
 extern void remote_call_require(RemoteCall *call, const char *action);
 
-/* Record that a call has read or written its object; see remote_is_accessible(). */
+/* Record that a call has read or written its object; see remote_was_accessed(). */
 extern void remote_note_access(const RemoteCall *call);
 
 /*
- * May cached contents of an object be used without a request?  This process must
- * have accessed it recently with the same credentials, and the current statement
- * must have read some object of the same table.  A request for each object would
- * cost as much as the cache saves, and access is normally revoked for a key, a
- * bucket or a table.  remote_store_set_revalidation() can demand one anyway.
+ * Has this process accessed an object with the backend's credentials within the
+ * period?  Only a limited number of objects is remembered.
  */
-extern bool remote_is_accessible(StoreBackend *backend, const char *path);
+extern bool remote_was_accessed(const RemoteBackend *backend, const char *path, AccessPeriod period);
 
-/* If this call succeeds, will remote_is_accessible() return true for path? */
+/* If this call succeeds, will remote_was_accessed() return true for path? */
 extern bool remote_call_proves_access(const RemoteCall *call, const char *path);
 
 /* See remote_store_set_statement_source(). */
 extern int64_t (*remote_statement_source) (void);
-
-/* See remote_store_set_revalidation(). */
-extern int64_t remote_revalidate_after_us;
 
 #endif							/* LAKE_REMOTE_CALL_H */

@@ -13,6 +13,7 @@
 #include "io/http/http_time.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
+#include "io/store.h"
 
 #define MAX_FETCH	((size_t) 8 << 20)
 
@@ -359,6 +360,12 @@ remote_read_wait(void *batch, int index)
 
 /* ---- revalidation of cached files ---- */
 
+static bool
+defers_checks(const StoreBackend *backend)
+{
+	return backend->store != NULL && backend->store->defers_checks;
+}
+
 /* Find a started probe that makes another one for path unnecessary. */
 static RemoteCall **
 find_probe(StoreBackend *backend, const char *path)
@@ -394,7 +401,8 @@ remote_revalidate_ahead(StoreBackend *backend, const char *path)
 	RemoteCall **slot;
 	LakeArena  *arena;
 
-	if (remote_is_accessible(backend, path) || find_probe(backend, path) != NULL)
+	if (defers_checks(backend) || remote_was_accessed(remote, path, ACCESS_IN_SCAN) ||
+		find_probe(backend, path) != NULL)
 		return;
 	slot = &remote->probes[remote->probe_count++ % MAX_PROBES];
 	finish_probe(slot);
@@ -403,12 +411,33 @@ remote_revalidate_ahead(StoreBackend *backend, const char *path)
 }
 
 bool
-remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path)
+remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path, AccessPeriod period)
 {
+	RemoteBackend *remote = (RemoteBackend *) backend;
 	ObjectHead	head;
 
-	if (remote_is_accessible(backend, path))
+	if (defers_checks(backend))
+	{
+		if (remote->deferred_path == NULL)
+			remote->deferred_path = lake_strdup(remote->arena, path);
+		return true;
+	}
+	if (remote_was_accessed(remote, path, period))
 		return true;
 	finish_probe(find_probe(backend, path));
-	return remote_is_accessible(backend, path) || remote_fetch_head(backend, arena, path, 1, &head);
+	return remote_was_accessed(remote, path, period) || remote_fetch_head(backend, arena, path, 1, &head);
+}
+
+/* The file may be absent, since writers delete metadata that they have superseded. */
+void
+remote_check_deferred(StoreBackend *backend)
+{
+	RemoteBackend *remote = (RemoteBackend *) backend;
+	ObjectHead	head;
+
+	if (remote->deferred_path == NULL || remote->has_checked_deferred)
+		return;
+	if (!remote_was_accessed(remote, remote->deferred_path, ACCESS_IN_STATEMENT))
+		(void) remote_fetch_head(backend, remote->arena, remote->deferred_path, 1, &head);
+	remote->has_checked_deferred = true;
 }

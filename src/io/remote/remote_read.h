@@ -52,11 +52,15 @@ extern void remote_read_wait(void *batch, int index);
 
 /*
  * Implements ObjectStoreOps.revalidate.  Reads one byte of the file, unless
- * remote_is_accessible() makes that unnecessary.
+ * it has been accessed within the period.
  */
-extern bool remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path);
+extern bool remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path,
+							  AccessPeriod period);
 
 /* Start the request that remote_revalidate() would make. */
 extern void remote_revalidate_ahead(StoreBackend *backend, const char *path);
+
+/* Implements ObjectStoreOps.check_deferred. */
+extern void remote_check_deferred(StoreBackend *backend);
 
 #endif							/* LAKE_REMOTE_READ_H */

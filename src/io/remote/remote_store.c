@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "io/http/digest.h"
+#include "io/http/http_time.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
 #include "io/remote/remote_remove.h"
@@ -44,7 +45,6 @@ compute_cache_scope(LakeArena *arena, const RemoteOptions *options)
 static StoreBackend *
 remote_connect(LakeArena *arena, const char *root, void *options)
 {
-	static uint64_t backend_count;
 	RemoteBackend *backend = lake_alloc(arena, sizeof *backend);
 
 	(void) root;
@@ -52,7 +52,7 @@ remote_connect(LakeArena *arena, const char *root, void *options)
 	backend->options = *(const RemoteOptions *) options;
 	backend->http = http_options_from_properties(arena, backend->options.properties, NULL);
 	backend->base.cache_scope = compute_cache_scope(arena, &backend->options);
-	backend->serial = ++backend_count;
+	backend->connected_us = http_monotonic_us();
 	return &backend->base;
 }
 
@@ -60,12 +60,6 @@ void
 remote_store_set_statement_source(int64_t (*source) (void))
 {
 	remote_statement_source = source;
-}
-
-void
-remote_store_set_revalidation(int interval_ms)
-{
-	remote_revalidate_after_us = (int64_t) interval_ms * 1000;
 }
 
 /* ---- opening ---- */
@@ -279,6 +273,7 @@ const ObjectStoreOps remote_store_ops = {
 	.poll = http_poll,
 	.revalidate = remote_revalidate,
 	.revalidate_ahead = remote_revalidate_ahead,
+	.check_deferred = remote_check_deferred,
 	.stat = remote_stat,
 	.list = remote_list,
 	.create = remote_create,

@@ -15,15 +15,9 @@ extern const ObjectStoreOps remote_store_ops;
 
 /*
  * Set a function that identifies the host's current statement, for the whole
- * process.  It must not throw.  Each statement has to prove its access to a table
- * before it uses cached data.
+ * process.  It must not throw.  A request proves access to a file only within the
+ * statement that sent it.
  */
 extern void remote_store_set_statement_source(int64_t (*source) (void));
-
-/*
- * Set for how long an access to a file lets this process use its cached contents.
- * With 0, an access counts only for the store and the statement that made it.
- */
-extern void remote_store_set_revalidation(int interval_ms);
 
 #endif							/* LAKE_REMOTE_STORE_H */

@@ -1,5 +1,5 @@
 /*
- * The location and settings of the disk cache, and how often its use is authorized.
+ * The location and settings of the disk cache.
  */
 #include "postgres.h"
 
@@ -9,7 +9,6 @@
 #include "utils/guc.h"
 
 #include "io/cache/cached_file.h"
-#include "io/remote/remote_store.h"
 #include "pg/catalog/disk_cache.h"
 
 /*
@@ -24,19 +23,12 @@
 static BlockCache cache;
 static int	cache_size_mb = 1024;
 static bool enable_cache = true;
-static int	revalidate_after_ms = 30000;
 
 /* Keep files that are already open from writing beyond a new limit. */
 static void
 assign_cache_size(int megabytes, void *extra)
 {
 	block_cache_close(&cache);
-}
-
-static void
-assign_revalidate_after(int milliseconds, void *extra)
-{
-	remote_store_set_revalidation(milliseconds);
 }
 
 void
@@ -51,11 +43,6 @@ disk_cache_init(void)
 							 "Enables use of the disk cache for files from object stores.",
 							 NULL, &enable_cache, enable_cache,
 							 PGC_USERSET, 0, NULL, NULL, NULL);
-	DefineCustomIntVariable("lakefdw.revalidate_after",
-							"Sets how long a cached file is used without checking that the credentials can still read it.",
-							"Zero makes every scan check each of its files.",
-							&revalidate_after_ms, revalidate_after_ms, 0, INT_MAX,
-							PGC_SUSET, GUC_UNIT_MS, NULL, assign_revalidate_after, NULL);
 }
 
 InputFile *

@@ -72,6 +72,16 @@ checked_relation(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 	return relid;
 }
 
+/* Open a table whose metadata is going to be returned. */
+static LakeRelation *
+open_checked(Oid relid, const LakeOpen *how)
+{
+	LakeRelation *relation = lake_relation_open(relid, how);
+
+	table_check_access(lake_current_arena(), relation->table, relation->store, relation->snapshot);
+	return relation;
+}
+
 LakeRelation *
 inspect_open(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 {
@@ -84,7 +94,7 @@ inspect_open(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 	Oid			relid = checked_relation(fcinfo, privilege);
 
 	selector_check_settings(relid);
-	return lake_relation_open(relid, &how);
+	return open_checked(relid, &how);
 }
 
 /* Read the snapshot, as_of and ref arguments; false if all are NULL. */
@@ -131,7 +141,7 @@ inspect_open_version(FunctionCallInfo fcinfo, InspectPrivilege privilege, int fi
 
 	if (get_selector(fcinfo, first, &selector))
 		how.selector = &selector;
-	relation = lake_relation_open(checked_relation(fcinfo, privilege), &how);
+	relation = open_checked(checked_relation(fcinfo, privilege), &how);
 	/* Paths, and even the grouping of rows into files, reveal partitions. */
 	if (privilege == INSPECT_EVERY_COLUMN &&
 		!privilege_reads_partitions(relation, GetUserId()))

@@ -100,12 +100,15 @@ is_target(const PlannerInfo *root, const RelOptInfo *rel)
 /*
  * Opens the table for planning. expr is the selector of lake.at, or NULL.  If
  * its value cannot be estimated, the current version is used.
+ *
+ * Access to cached metadata is not checked, just as for a cached plan.  The scan
+ * does that before it returns or explains anything.
  */
 static LakeRelation *
 open_relation(PlannerInfo *root, Oid relid, Oid user, Expr *expr)
 {
 	LakeSelector selector = {LAKE_SELECT_CURRENT};
-	LakeOpen	options = {.user = user};
+	LakeOpen	options = {.user = user, .defers_checks = true};
 
 	if (expr == NULL)
 		return lake_relation_open(relid, &options);
@@ -144,13 +147,14 @@ open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
 			   Expr *from, Expr *to)
 {
 	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
-	LakeOpen	options = {.any_version = true, .user = user};
+	LakeOpen	options = {.any_version = true, .user = user, .defers_checks = true};
 	int64		before;
 
 	if (known_value(root, to, &selector.snapshot_id))
 		options.selector = &selector;
 	plan->reads_changes = true;
 	plan->relation = lake_relation_open(relid, &options);
+	lake_store_check_deferred(plan->relation->store);
 	if (known_value(root, from, &before))
 		plan->before = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
 										   plan->relation->table,
@@ -558,6 +562,8 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 					 attnums != NIL ? copyObject(tlist) : NIL,
 					 modify_target_info(root, rel, local), outer_plan);
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_LEVELS)) = levels;
+	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_READS_ALL)) =
+		root->tuple_fraction <= 0 ? list_make1_int(true) : NIL;
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) =
 		whole_row_unused_columns(root, rel, pushed);
 	member_columns_find_keys(root, rel, pushed);

@@ -47,6 +47,9 @@ typedef enum LakePrivate
 
 	/* Integer list of the attributes that are fetched but never read. */
 	LAKE_PRIVATE_UNUSED,
+
+	/* Not NIL if the query is expected to fetch all rows of the scan. */
+	LAKE_PRIVATE_READS_ALL,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
 

@@ -339,6 +339,7 @@ lake_relation_create(Oid relid, const LakeOpen *how)
 	choose_selector(&relation->selector, relid, how, options);
 	lake_relation_connect(relation, rel->rd_rel->relowner, how->user);
 	relation->store->uncommitted = how->uncommitted;
+	relation->store->defers_checks = how->defers_checks;
 	lake_context_pop(&error_context);
 	table_close(rel, NoLock);
 	return relation;
@@ -356,6 +357,10 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 
 	lake_context_push(&error_context, OPENING_RELATION, relation->name);
 	lake_relation_move(relation, handle);
+
+	/* The error for an unknown version describes the table's history. */
+	if (relation->selector.kind != LAKE_SELECT_CURRENT)
+		lake_store_check_deferred(relation->store);
 	version = relation_resolve(relation, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;

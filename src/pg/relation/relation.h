@@ -87,6 +87,13 @@ typedef struct LakeOpen
 	 */
 	const TableHandle *handle;
 
+	/*
+	 * Set ObjectStore.defers_checks, so that cached metadata is used without
+	 * waiting for a request.  Unless it is the planner, the caller must clear
+	 * that flag and call lake_store_check_deferred().
+	 */
+	bool		defers_checks;
+
 	/* Read a transactional catalog as of now, ignoring snapshots and pins. */
 	bool		latest;
 

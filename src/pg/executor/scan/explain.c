@@ -295,6 +295,8 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 
 	if (!scan->is_bound)
 		bind_late(scan);
+	if (scan->relation != NULL)
+		lake_store_check_deferred(scan->relation->store);
 	ExplainPropertyText("Lake Table", lake_name(scan_relid(scan)), es);
 	explain_selector(scan, es);
 	explain_version(scan, es);

@@ -62,6 +62,15 @@ has_remote_files(const LakeScan *scan)
 							 scan->plan->tasks[0].path);
 }
 
+/* Is the scan expected to read all of its files? */
+static bool
+reads_all_files(const LakeScan *scan)
+{
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+
+	return list_nth(plan->fdw_private, LAKE_PRIVATE_READS_ALL) != NIL && scan->top_n == NULL;
+}
+
 /*
  * Creates the reader.  A rescan with new parameter values needs a new reader,
  * but reuses the loaded deletes and cached footers.
@@ -72,13 +81,14 @@ create_reader(LakeScan *scan)
 	LakeArena  *arena = lake_arena_of(scan->bind_context);
 	const LakeField **fields = lake_alloc_array(arena, scan->column_count + 1,
 												sizeof *fields);
+	bool		is_first = scan->deletes == NULL;
 	TaskReaderOptions options;
 
 	for (int i = 0; i < scan->column_count; i++)
 		fields[i] = scan->columns[i].source->field;
 	options = relation_reader_options(scan->relation, fields, scan->column_count,
 									  scan->predicate);
-	if (scan->deletes == NULL)
+	if (is_first)
 		scan->deletes = delete_cache_create(lake_arena_of(scan->open_context),
 											&options);
 	options.deletes = scan->deletes;
@@ -90,6 +100,9 @@ create_reader(LakeScan *scan)
 		scan->plan->task_count <= MAX_CACHED_FOOTERS;
 	if (has_remote_files(scan))
 		options.queue = scan->queue = split_queue_create(arena, &options);
+	/* Rescans, as in a semijoin, often end early. */
+	if (options.queue != NULL && is_first && reads_all_files(scan))
+		split_queue_expect_all(options.queue);
 	scan->reader = task_reader_create(arena, &options);
 }
 
@@ -201,11 +214,17 @@ static bool
 begin_split(LakeScan *scan)
 {
 	ScanSplit	split;
+	bool		has_split;
 	int64		rows;
 
 	if (scan->rescans != NULL && scan_cache_prepare(scan, next_cacheable_batch))
 		return scan_cache_begin_rows(scan);
-	if (!next_split(scan, &split))
+	has_split = next_split(scan, &split);
+
+	/* Having waited until now, this overlaps with the first data requests. */
+	if (scan->relation != NULL)
+		lake_store_check_deferred(scan->relation->store);
+	if (!has_split)
 		return false;
 	rows = metadata_row_count(scan, &split);
 	if (rows >= 0)

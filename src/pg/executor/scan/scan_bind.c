@@ -301,7 +301,21 @@ bind_columns(LakeScan *scan)
 	scan_member_bind(scan);
 }
 
-/* Plans the files to read, and finds the visible pending changes. */
+/*
+ * Can the scan return row counts from metadata, without opening the files?  So
+ * does count(*), and a DELETE of whole files.
+ */
+static bool
+may_count_from_metadata(const LakeScan *scan)
+{
+	return scan->column_count == 0 && (scan->predicate == NULL || scan->wants_tid);
+}
+
+/*
+ * Plans the files to read, and finds the visible pending changes.  Cached metadata
+ * that only selects files is not checked file by file, which would cost a key
+ * lookup one request per manifest.
+ */
 static void
 bind_files(LakeScan *scan)
 {
@@ -313,6 +327,10 @@ bind_files(LakeScan *scan)
 	/* A changelog scan plans its files as each part arrives. */
 	if (scan->changes != NULL)
 		return;
+	if (may_count_from_metadata(scan))
+		table_check_access(arena, relation->table, relation->store, relation->snapshot);
+	else
+		relation->store->defers_checks = true;
 	if (scan->top_n != NULL)
 		scan->plan = scan_top_n_plan(scan);
 	else if (relation->snapshot != NULL)
@@ -320,6 +338,7 @@ bind_files(LakeScan *scan)
 												   relation->store,
 												   relation->snapshot,
 												   scan->predicate);
+	relation->store->defers_checks = false;
 	scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	pending_scan_bind(scan);
 }
@@ -472,12 +491,14 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 		.snapshot = scan->node->ss.ps.state->es_snapshot,
 		.selector = selector,
 		.handle = handle,
-		.user = scan->user
+		.user = scan->user,
+		.defers_checks = true
 	};
 	MemoryContext old_context = MemoryContextSwitchTo(scan->open_context);
 	LakeRelation *relation;
 
 	relation = lake_relation_open(scan_relid(scan), &options);
+	relation->store->defers_checks = false;
 	scan->converters = palloc0(sizeof *scan->converters *
 							   Max(relation->column_count, 1));
 	scan->title = relation->snapshot == NULL ? relation->name :

@@ -142,11 +142,13 @@ estimate_fill(LakeScan *scan)
 		MemoryContext context = AllocSetContextCreate(scan->bind_context, "lake scan estimate",
 													  ALLOCSET_DEFAULT_SIZES);
 		uint64		bytes_before = relation->store->counters.bytes_read;
-		const ScanPlan *plan =
-			relation->table->format->plan(lake_arena_of(context), relation->table, relation->store,
-									  relation->snapshot,
-									  scan_translate_quals(scan, context, false, NULL));
+		const Predicate *predicate = scan_translate_quals(scan, context, false, NULL);
+		const ScanPlan *plan;
 
+		relation->store->defers_checks = true;
+		plan = relation->table->format->plan(lake_arena_of(context), relation->table, relation->store,
+											 relation->snapshot, predicate);
+		relation->store->defers_checks = false;
 		scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
 		files = plan->task_count;
 		rescans->table_rows = plan->rows_planned >= 0 ? plan->rows_planned :
