@@ -74,6 +74,10 @@ def open_table(server):
         deltalake("import sys, deltalake; deltalake.DeltaTable(sys.argv[1]).create_checkpoint()")
     cached, = medians(lambda: server.run("SELECT * FROM many_files WHERE part < 0")[0])
     show("Delta open, cached", cached, "deltalake", theirs, "0.05")
+    # The files do not exist, so this also shows that none is opened.
+    equal(server.run("SELECT count(*) FROM many_files")[1], [(FILES * 1000,)])
+    counted, = medians(lambda: server.run("SELECT count(*) FROM many_files")[0])
+    show("Delta count(*), cached", counted, "deltalake", theirs, "0.05")
 
 
 def run(server, query):

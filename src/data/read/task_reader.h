@@ -137,9 +137,12 @@ extern void task_reader_delete(TaskReader *reader,
  */
 extern const LakeBitmap *task_reader_positions(const TaskReader *reader);
 
+/* Throws CORRUPT if the task declares a number of rows other than its file's. */
+extern void task_check_count(const ScanTask *task, int64_t rows);
+
 /*
- * Throws CORRUPT if the file that was begun last does not have the number of
- * rows that its manifest entry declares. An Avro file is checked as it is read.
+ * Call task_check_count() for the file that was begun last. An Avro file is
+ * checked as it is read.
  */
 extern void task_reader_check_count(const TaskReader *reader);
 

@@ -2,8 +2,8 @@
  * Finding the commits and checkpoints of a Delta table.
  *
  * Versions in file names are padded with zeros, so a listing is in version order
- * and can start at the last checkpoint.  Log compaction files and checksums are
- * optional, and are not used.
+ * and can start at the last checkpoint.  Log compaction files are optional, and are
+ * not used.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -78,6 +78,10 @@ find_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bound
 	bounds->nan_count = value_form(type) == VALUE_FLOAT ? -1 : 0;
 	bounds->has_lower = stats.lower.data != NULL && lake_value_from_bound(type, stats.lower, &bounds->lower);
 	bounds->has_upper = stats.upper.data != NULL && lake_value_from_bound(type, stats.upper, &bounds->upper);
+
+	/* A row count that is too low must not make the column seem to be all NULL. */
+	if (bounds->value_count <= bounds->null_count && (bounds->value_count == 0 || bounds->has_lower))
+		bounds->value_count = -1;
 	return true;
 }
 
@@ -113,7 +117,7 @@ make_task(const DeltaTable *table, const DeltaFile *file)
 		.path = file->location, .record_count = file->record_count, .size = file->size,
 			.spec = &table->definition->spec, .partition = file->partition->values,
 			.first_row_id = -1, .name_mapping = table->base.name_mapping,
-			.delete_count = file->vector != NULL,
+			.count_is_advisory = true, .delete_count = file->vector != NULL,
 			.deletes = file->vector == NULL ? NULL : &file->vector->file
 	};
 }

@@ -15,6 +15,7 @@
 #include "delta/log/action_json.h"
 #include "delta/log/checkpoint_reader.h"
 #include "delta/log/file_stats.h"
+#include "delta/log/version_checksum.h"
 #include "delta/read/delta_table.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -294,6 +295,9 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 	sort_files((DeltaFile *) (void *) builder->files.data, table->file_count);
 	table->files = table->file_count == 0 ? no_files : (const DeltaFile *) (void *) builder->files.data;
 	set_snapshot(table, replay->commit_info);
+	if (table->private_commit.data == NULL)
+		checksum_verify(builder->scratch, replay->store, table->base.location, &table->snapshot,
+						replay->commit_info);
 	lake_arena_destroy(builder->scratch);
 	return &table->base;
 }
@@ -409,6 +413,8 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 							   arena, DELTA_MAX_COMMIT_BYTES);
 	if (table->snapshot.id < 0)
 		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is not a Delta commit", handle->location);
+	if (table->private_commit.data == NULL)
+		checksum_prefetch(builder.scratch, store, location, table->snapshot.id);
 	recent = recent_versions(builder.scratch, store, location);
 	base = replay_log(&builder, store, recent);
 	if (table->private_commit.data == NULL)

@@ -2,8 +2,8 @@
  * Direct execution of a DELETE whose quals are all pushed down.
  *
  * If partition values and column bounds prove that every row of a file
- * matches, the file is removed without being opened.  The remaining files are
- * scanned for row positions only.
+ * matches, the file is removed without reading its rows.  The remaining files
+ * are scanned for row positions only.
  */
 #include "postgres.h"
 
@@ -24,6 +24,7 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/row_counts.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
@@ -131,6 +132,7 @@ delete_files(LakeScan *scan, StatementTarget *target)
 	ScanTask   *tasks = MemoryContextAlloc(scan->bind_context,
 										   sizeof(ScanTask) *
 										   (scan->plan->task_count + 1));
+	List	   *deleted = NIL;
 	uint64		rows = 0;
 
 	*remaining = *scan->plan;
@@ -150,7 +152,10 @@ delete_files(LakeScan *scan, StatementTarget *target)
 								  sizeof *partial, compare_paths) != NULL) ||
 			!statement_delete_file(target, task, &rows))
 			tasks[remaining->task_count++] = *task;
+		else
+			deleted = lappend(deleted, unconstify(ScanTask *, task));
 	}
+	row_counts_check(scan->relation, deleted);
 	scan->plan = remaining;
 	return rows;
 }

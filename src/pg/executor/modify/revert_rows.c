@@ -31,6 +31,7 @@
 #include "pg/pending/pending_log.h"
 #include "pg/pending/spill.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/relation/row_counts.h"
 #include "pg/util/runtime_pg.h"
 #include "table/backfill.h"
 #include "table/duplicate_files.h"
@@ -245,7 +246,7 @@ plan_restoration(Revert *revert, const ChangeSource *source)
 		count_rows(live_rows(revert, current_task(revert, task), source->single, NULL));
 }
 
-/* Is this an appended file that can be removed without opening it? */
+/* Is this an appended file that can be removed without reading its rows? */
 static bool
 is_untouched_append(const Revert *revert, const ChangedFile *file)
 {
@@ -262,6 +263,7 @@ plan_revert(Revert *revert)
 {
 	const ChangePlan *changes = revert->changes;
 	ChangeSource *sources = make_sources(revert, changes);
+	List	   *untouched = NIL;
 	BytesMap	missing;
 	int64		added;
 
@@ -273,11 +275,16 @@ plan_revert(Revert *revert)
 		const ChangedFile *file = &changes->files[i];
 
 		if (is_untouched_append(revert, file))
-			add_rows(&revert->removals, &revert->counts.removed,
-					 current_task(revert, file->task), NULL);
+		{
+			const ScanTask *task = current_task(revert, file->task);
+
+			add_rows(&revert->removals, &revert->counts.removed, task, NULL);
+			untouched = lappend(untouched, unconstify(ScanTask *, task));
+		}
 		else
 			sources[i].single = changed_rows(revert, file, NULL);
 	}
+	row_counts_check(revert->relation, untouched);
 	added = revert->counts.removed;
 	match_sources(revert, sources, changes->file_count);
 	for (int i = 0; i < changes->file_count; i++)
@@ -364,6 +371,7 @@ restore_rows(Revert *revert, PendingTable *table)
 		LakeBatch	batch;
 
 		task_reader_begin(reader, rows->task);
+		task_reader_check_count(reader);
 		if (rows->positions != NULL)
 			task_reader_select(reader, rows->positions);
 		while (task_reader_next(reader, &batch))

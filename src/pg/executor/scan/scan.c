@@ -35,6 +35,7 @@
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/relation/row_counts.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
@@ -182,6 +183,18 @@ next_split(LakeScan *scan, ScanSplit *split)
 	return true;
 }
 
+/* Must a file be opened because the scan cannot rely on its row count? */
+static bool
+distrusts_count(const LakeScan *scan, const ScanTask *task)
+{
+	/* With a wrong count, UPDATE and DELETE would miss rows. */
+	if (scan->wants_tid)
+		return row_count_needs_check(task, 0);
+	if (scan->changes != NULL)
+		return row_count_needs_check(task, changelog_scan_counters(scan->changes)->files);
+	return row_count_needs_check(task, scan->plan == NULL ? 0 : scan->plan->task_count);
+}
+
 /*
  * Returns the number of rows in a split if the scan needs nothing else from
  * it and metadata provides the count; otherwise returns -1.  All rows of a
@@ -195,7 +208,7 @@ metadata_row_count(const LakeScan *scan, const ScanSplit *split)
 
 	if (scan->column_count > 0 || scan->predicate != NULL || task == NULL ||
 		task->delete_count > 0 || task->record_count < 0 ||
-		split->selected != NULL || split->other != NULL)
+		split->selected != NULL || split->other != NULL || distrusts_count(scan, task))
 		return -1;
 	if (split->from > 0)
 		return 0;
@@ -243,7 +256,7 @@ begin_split(LakeScan *scan)
 	/*
 	 * Row numbers come from the manifest; extra rows would alias other files.
 	 */
-	if (split.task != NULL && scan->wants_tid)
+	if (split.task != NULL && (scan->wants_tid || row_count_needs_check(split.task, 0)))
 		task_reader_check_count(scan->reader);
 	if (split.deleted != NULL)
 		task_reader_delete(scan->reader, split.deleted);
