@@ -87,7 +87,46 @@ SELECT lake.revert_snapshot('both_ways', 3);
 SELECT compact('both_ways');
 SELECT try_pick('both_ways', 2), rows_of('both_ways');
 
--- A restore cannot be reverted, and a cherry-pick cannot be cherry-picked.
+-- Reverting a restore keeps the later versions.  What it had undone cannot be repeated.
+CALL appended('unrestored', 2);
+DELETE FROM unrestored WHERE id = 1;
+SELECT lake.rollback_to_snapshot('unrestored', 1);
+INSERT INTO unrestored VALUES (5);
+SELECT lake.revert_snapshot('unrestored', 4);
+SELECT compact('unrestored');
+SELECT try_revert('unrestored', 4), try_pick('unrestored', 2), rows_of('unrestored');
+SELECT lake.revert_snapshot('unrestored', 6);
+SELECT rows_of('unrestored');
+
+-- It also brings back a revert that the restore had undone.
+CALL appended('revived', 1);
+DELETE FROM revived;
+SELECT lake.revert_snapshot('revived', 2);
+SELECT lake.rollback_to_snapshot('revived', 2);
+SELECT lake.revert_snapshot('revived', 4);
+SELECT try_revert('revived', 2), rows_of('revived');
+
+-- It conflicts with a concurrent cherry-pick or revert, whichever commits first.
+CREATE PROCEDURE commit_summary(name text, version int, key text, value text) LANGUAGE sql
+  AS $$CALL commit_as(name, version, jsonb_build_object('commitInfo', jsonb_build_object('lakefdw', jsonb_build_object(key, value))))$$;
+CALL appended('picked_first', 2);
+SELECT lake.rollback_to_snapshot('picked_first', 1);
+CALL appended('unrestored_first', 1);
+DELETE FROM unrestored_first;
+SELECT lake.revert_snapshot('unrestored_first', 2);
+SELECT lake.rollback_to_snapshot('unrestored_first', 2);
+\set VERBOSITY sqlstate
+BEGIN;
+SELECT lake.revert_snapshot('picked_first', 3);
+CALL commit_summary('picked_first', 4, 'source-snapshot-id', '2');
+COMMIT;
+BEGIN;
+SELECT lake.revert_snapshot('unrestored_first', 2);
+CALL commit_summary('unrestored_first', 5, 'lakefdw.reverted-snapshot-id', '4');
+COMMIT;
+\set VERBOSITY default
+
+-- A restore cannot be reverted after a cherry-pick, and a cherry-pick cannot be cherry-picked.
 CALL appended('repeated', 2);
 SELECT lake.rollback_to_snapshot('repeated', 1);
 SELECT lake.cherrypick_snapshot('repeated', 2);
@@ -127,7 +166,7 @@ SELECT lake.rollback_to_snapshot('narrowed', 1);
 SELECT count(*) FROM lake.sync_schema('narrowed', drop_columns => true);
 INSERT INTO narrowed VALUES (3);
 COMMIT;
-SELECT rows_of('narrowed');
+SELECT rows_of('narrowed'), try_revert('narrowed', 3);
 
 -- Two spellings of a location are one table.
 CALL appended('spelled', 2);

@@ -21,6 +21,7 @@ typedef struct ConflictFinder
 {
 	ActionVisitor base;
 	LakeArena  *arena;
+	ObjectStore *store;
 	const DeltaTable *head;
 	const ChangeSet *changes;
 	BytesMap	removed;		/* comparable paths of the data files that we
@@ -87,6 +88,33 @@ might_have_read(const ConflictFinder *finder, LakeArena *scratch, const DeltaAct
 	return false;
 }
 
+/* Is a version a restore, or might it have been one before it left the log? */
+static bool
+may_be_restore(const ConflictFinder *finder, LakeArena *scratch, int64_t version)
+{
+	CommitSummary commit;
+	int64_t		target;
+
+	return !delta_summarize(scratch, finder->head, finder->store, version, &commit) ||
+		commit_info_restores(commit.info, &target);
+}
+
+/* Reverting a restore can return the same rows as any other revert or cherry-pick. */
+static bool
+may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes info, int64_t ours)
+{
+	int64_t		theirs;
+
+	for (int i = 1; (theirs = commit_info_version(scratch, info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
+	{
+		if (may_be_restore(finder, scratch, theirs))
+			return true;
+	}
+	return (commit_info_version(scratch, info, SUMMARY_REVERTED_ID, 1) >= 0 ||
+			commit_info_version(scratch, info, SUMMARY_SOURCE_ID, 1) >= 0) &&
+		may_be_restore(finder, scratch, ours);
+}
+
 static void
 examine_info(ConflictFinder *finder, LakeArena *scratch, LakeBytes info)
 {
@@ -100,6 +128,8 @@ examine_info(ConflictFinder *finder, LakeArena *scratch, LakeBytes info)
 		set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has reverted the same snapshot.");
 	else if (commit_info_restores(info, &target))
 		set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has restored an earlier version.");
+	else if (may_return_same_rows(finder, scratch, info, strtoll(reverted_id, NULL, 10)))
+		set_conflict(finder, CONFLICT_HISTORY, "A concurrent revert or cherry-pick may have returned the same rows.");
 }
 
 static void
@@ -130,7 +160,7 @@ examine_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 
 /* Visits the concurrent commits until one of them conflicts. */
 static void
-examine_commits(ConflictFinder *finder, ObjectStore *store, int64_t read_version)
+examine_commits(ConflictFinder *finder, int64_t read_version)
 {
 	const char *level = properties_get(finder->head->definition->configuration, "delta.isolationLevel");
 	bool		ignores_appends = level != NULL && text_equal_ignore_case(level, "WriteSerializable") &&
@@ -141,7 +171,7 @@ examine_commits(ConflictFinder *finder, ObjectStore *store, int64_t read_version
 	{
 		finder->matching_file = NULL;
 		finder->is_blind_append = false;
-		if (!delta_read_commit(finder->arena, finder->head, store, version, &finder->base))
+		if (!delta_read_commit(finder->arena, finder->head, finder->store, version, &finder->base))
 			set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has been removed from the log.");
 		if (finder->found.conflict == NULL && finder->matching_file != NULL &&
 			!(finder->is_blind_append && ignores_appends))
@@ -155,7 +185,7 @@ CommitAttempt
 delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head, int64_t read_version,
 					const ChangeSet *changes)
 {
-	ConflictFinder finder = {.base = {HEADER_ACTIONS, find_definition}, .arena = arena, .head = head};
+	ConflictFinder finder = {.base = {HEADER_ACTIONS, find_definition}, .arena = arena, .store = store, .head = head};
 
 	if (read_version > delta_committed_version(head))
 		set_conflict(&finder, CONFLICT_HISTORY, "The table no longer has the version that the transaction read.");
@@ -164,7 +194,7 @@ delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head
 	 * File actions can be interpreted only once the definition is known to be
 	 * the same.
 	 */
-	examine_commits(&finder, store, read_version);
+	examine_commits(&finder, read_version);
 
 	/* A compaction adapts to what others have done to its files. */
 	if (changes == NULL || changes->rewrite != NULL ||
@@ -181,6 +211,6 @@ delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head
 		if (!changes->removed[i].is_deletes && bytes_map_find(&finder.removed, key) == NULL)
 			bytes_map_add(&finder.removed, key, &finder);
 	}
-	examine_commits(&finder, store, read_version);
+	examine_commits(&finder, read_version);
 	return finder.found;
 }

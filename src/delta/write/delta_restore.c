@@ -155,6 +155,8 @@ check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head, int64
 				"The version's revert has been reverted, so its rows might be duplicated.";
 		if (is_restore && target < 0)
 			return "A later restore has an unknown target, so the version's rows might be duplicated.";
+		if (is_restore && bitmap_contains(reverted, (uint64_t) at))
+			return "A later restore has been reverted, so the version's rows might be duplicated.";
 		for (int i = 1; (other = commit_info_version(scratch, commit.info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
 			bitmap_add(reverted, (uint64_t) other);
 		at = is_restore && target < at ? target : at - 1;

@@ -166,6 +166,55 @@ check_not_reverted(const LakeRelation *relation, int64 id, List *undos)
 	}
 }
 
+static bool
+is_rollback(const SnapshotInfo *info)
+{
+	return snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL;
+}
+
+/* Has the snapshot reverted one of a set of snapshots? */
+static bool
+has_reverted_any(const SnapshotInfo *info, const LakeBitmap *ids)
+{
+	const char *reverted;
+	int64_t		id;
+
+	for (int entry = 0; (reverted = next_listed(info, SUMMARY_REVERTED_ID, &entry)) != NULL;)
+	{
+		if (snapshot_parse_id(text_as_bytes(reverted), &id) && bitmap_contains(ids, id))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Raises an error if a later snapshot may have returned the rows that reverting the
+ * commit would return.  Call this for each such snapshot, in order; it collects the
+ * rollbacks among them.
+ */
+static void
+check_later_snapshot(const LakeRelation *relation, const SnapshotInfo *commit, const SnapshotInfo *later,
+					 LakeBitmap *rollbacks)
+{
+	if (is_reapplied(commit, later))
+		throw_cannot_revert(relation, commit->id,
+							psprintf("Snapshot %lld has cherry-picked what it reverted.",
+									 (long long) later->id), NULL);
+	if (is_rollback(commit) && !has_reverted(later, psprintf("%lld", (long long) commit->id)) &&
+		(is_rollback(later) || snapshot_summary_value(later, SUMMARY_REVERTED_ID) != NULL ||
+		 snapshot_summary_value(later, "source-snapshot-id") != NULL))
+		throw_cannot_revert(relation, commit->id,
+							psprintf("It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.",
+									 (long long) later->id),
+							"Use lake.rollback_to_snapshot() to return to its parent.");
+	if (!has_operation(commit, "append") && has_reverted_any(later, rollbacks))
+		throw_cannot_revert(relation, commit->id,
+							psprintf("Snapshot %lld has reverted a later rollback, so the state of its rows is unknown.",
+									 (long long) later->id), NULL);
+	if (is_rollback(later))
+		bitmap_add(rollbacks, later->id);
+}
+
 /* Checks that the commit is on the branch and has not been undone, and returns it. */
 static const SnapshotInfo *
 check_history(const LakeRelation *relation, int64 id)
@@ -181,6 +230,7 @@ check_history(const LakeRelation *relation, int64 id)
 	const SnapshotInfo *found = NULL;
 	LakeBitmap *undone = bitmap_create(arena);
 	LakeBitmap *doubtful = bitmap_create(arena);
+	LakeBitmap *rollbacks = bitmap_create(arena);
 	List	   *undos = NIL;
 	const SnapshotInfo *info;
 
@@ -190,10 +240,8 @@ check_history(const LakeRelation *relation, int64 id)
 
 		if (is_on_branch)
 			undos = track_undo(undos, info, id_text);
-		if (is_on_branch && found != NULL && is_reapplied(found, info))
-			throw_cannot_revert(relation, id,
-								psprintf("Snapshot %lld has cherry-picked what it reverted.",
-										 (long long) info->id), NULL);
+		if (is_on_branch && found != NULL)
+			check_later_snapshot(relation, found, info, rollbacks);
 
 		/*
 		 * A rolled-back append may have been cherry-picked; its rows will
@@ -213,10 +261,6 @@ check_history(const LakeRelation *relation, int64 id)
 		throw_cannot_revert(relation, id,
 							psprintf("It is not in the history of branch \"%s\".",
 									 name_from_lake(relation->branch)), NULL);
-	/* Later reverts and cherry-picks rely on what it has undone. */
-	if (snapshot_summary_value(found, SUMMARY_RESTORED_ID) != NULL)
-		throw_cannot_revert(relation, id, "It is a rollback.",
-							"Use lake.rollback_to_snapshot() to return to its parent.");
 	if (bitmap_contains(undone, relation->snapshot->id))
 		throw_cannot_revert(relation, id, "It has been rolled back.", NULL);
 	if (bitmap_contains(doubtful, relation->snapshot->id))
@@ -268,6 +312,11 @@ plan_commit(const LakeRelation *relation, const LakeSnapshot *snapshot, const Sn
 	const ChangePlan *plan = table_plan_changes(arena, relation->table, relation->store,
 												parent, snapshot, NULL);
 
+	/* A revert changes only rows, so it would lose the columns that are gone. */
+	if (is_rollback(info) && parent != NULL && parent->schema != NULL &&
+		!lake_schema_equal(parent->schema, snapshot->schema))
+		throw_cannot_revert(relation, info->id, "It is a rollback that has changed the schema.",
+							"Use lake.rollback_to_snapshot() to return to its parent.");
 	if (info->has_parent ? parent != NULL : is_first_commit(info))
 		return plan;
 
