@@ -115,6 +115,8 @@ CALL appended('unrestored_first', 1);
 DELETE FROM unrestored_first;
 SELECT lake.revert_snapshot('unrestored_first', 2);
 SELECT lake.rollback_to_snapshot('unrestored_first', 2);
+CALL appended('unreverted', 1);
+SELECT lake.revert_snapshot('unreverted', 1);
 \set VERBOSITY sqlstate
 BEGIN;
 SELECT lake.revert_snapshot('picked_first', 3);
@@ -123,6 +125,11 @@ COMMIT;
 BEGIN;
 SELECT lake.revert_snapshot('unrestored_first', 2);
 CALL commit_summary('unrestored_first', 5, 'lakefdw.reverted-snapshot-id', '4');
+COMMIT;
+-- So does reverting a revert.
+BEGIN;
+SELECT lake.revert_snapshot('unreverted', 2);
+CALL commit_summary('unreverted', 3, 'source-snapshot-id', '1');
 COMMIT;
 \set VERBOSITY default
 

@@ -88,18 +88,22 @@ might_have_read(const ConflictFinder *finder, LakeArena *scratch, const DeltaAct
 	return false;
 }
 
-/* Is a version a restore, or might it have been one before it left the log? */
+/* Is a version a restore or revert, or might it have been one before it left the log? */
 static bool
-may_be_restore(const ConflictFinder *finder, LakeArena *scratch, int64_t version)
+may_be_undo(const ConflictFinder *finder, LakeArena *scratch, int64_t version)
 {
 	CommitSummary commit;
 	int64_t		target;
 
 	return !delta_summarize(scratch, finder->head, finder->store, version, &commit) ||
-		commit_info_restores(commit.info, &target);
+		commit_info_restores(commit.info, &target) ||
+		commit_info_version(scratch, commit.info, SUMMARY_REVERTED_ID, 1) >= 0;
 }
 
-/* Reverting a restore can return the same rows as any other revert or cherry-pick. */
+/*
+ * Reverting a restore or a revert returns rows of other versions, which a concurrent
+ * revert or cherry-pick may return too.  "ours" is the version that we revert.
+ */
 static bool
 may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes info, int64_t ours)
 {
@@ -107,12 +111,12 @@ may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes
 
 	for (int i = 1; (theirs = commit_info_version(scratch, info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
 	{
-		if (may_be_restore(finder, scratch, theirs))
+		if (may_be_undo(finder, scratch, theirs))
 			return true;
 	}
 	return (commit_info_version(scratch, info, SUMMARY_REVERTED_ID, 1) >= 0 ||
 			commit_info_version(scratch, info, SUMMARY_SOURCE_ID, 1) >= 0) &&
-		may_be_restore(finder, scratch, ours);
+		may_be_undo(finder, scratch, ours);
 }
 
 static void
