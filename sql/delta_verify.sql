@@ -16,7 +16,7 @@ END $$;
 CREATE FUNCTION added(name text, version int) RETURNS jsonb LANGUAGE sql
   RETURN (SELECT a FROM actions(name, version) a WHERE a ? 'add');
 -- Commits a version that changes the row count of the second file.
-CREATE PROCEDURE miscount(name text, version int, rows int) LANGUAGE sql AS $$
+CREATE PROCEDURE miscount(name text, version int, rows bigint) LANGUAGE sql AS $$
   CALL commit_as(name, version, jsonb_set(added(name, 2), '{add, stats}',
     to_jsonb(jsonb_set((added(name, 2) #>> '{add, stats}')::jsonb, '{numRecords}', to_jsonb(rows))::text)))
 $$;
@@ -70,6 +70,25 @@ CALL miscount('t', 5, 0);
 SELECT s, outcome(s, 1) FROM unnest(ARRAY[
   'SELECT count(*) FROM t', 'SELECT count(*) FROM t WHERE id = 2', 'DELETE FROM t']) s;
 SELECT outcome('SELECT count(*) FROM t WHERE id = 2', 0);
+
+-- No memory is allocated for the rows of a huge count before it is verified.
+CALL miscount('t', 6, 60000000000000);
+SELECT outcome('DELETE FROM t', 1);
+
+-- A statement can change many files without statistics.  These are copies of one file.
+CALL create_delta('unknown');
+\! cd "$HERE"/unknown && umask 022 && seq 1100 | xargs -n 100 sh -c 'cat p=1/* | tee "$@" >/dev/null' sh
+SELECT array_agg(jsonb_build_object('add', (a -> 'add') - 'stats' || jsonb_build_object('path', n::text))) AS copies
+  FROM added('unknown', 1) a, generate_series(1, 1100) n \gset
+SELECT lo_from_bytea(0, convert_to(array_to_string(:'copies'::jsonb[], E'\n'), 'UTF8')) AS commit \gset
+SELECT lo_export(:commit, log_file('unknown', 3)), lo_unlink(:commit);
+SELECT outcome('SELECT count(*) FROM unknown'), outcome('UPDATE unknown SET id = 0 WHERE id = 2');
+-- A restore rewrites such files, if a column with a default has been added since.
+CALL create_delta('filled');
+CALL commit_as('filled', 3, added('filled', 1) #- '{add, stats}');
+ALTER TABLE filled ADD c int DEFAULT 5;
+SELECT lake.rollback_to_snapshot('filled', 3);
+SELECT count(*), sum(c) FROM filled;
 
 -- A vacuumed file
 CALL create_delta('vacuumed');

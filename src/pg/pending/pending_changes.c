@@ -161,9 +161,6 @@ is_fully_deleted(const RegisteredFile *file, uint64 deleted)
 	const ScanTask *task = &file->file.task;
 	int64		hidden = 0;
 
-	if (task->record_count < 0)
-		return false;
-
 	/*
 	 * Only a deletion vector has an exact count of the file's deleted rows.
 	 */
@@ -173,7 +170,7 @@ is_fully_deleted(const RegisteredFile *file, uint64 deleted)
 			return false;
 		hidden += task->deletes[i]->record_count;
 	}
-	return deleted + hidden == task->record_count;
+	return deleted + hidden == file->file.row_count;
 }
 
 static void

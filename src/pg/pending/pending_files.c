@@ -26,8 +26,8 @@
 #include "types/batch.h"
 #include "types/type.h"
 
-/* Row numbers to reserve for a file whose row count is unknown */
-#define UNKNOWN_ROWS	(UINT64CONST(1) << 36)
+/* Deleting a file takes a bit per row, so a higher count is verified first. */
+#define MAX_TRUSTED_ROWS	(INT64CONST(1) << 28)
 
 /* ---- row numbers ---- */
 
@@ -173,6 +173,29 @@ match_path(const void *a, const void *b, Size size)
 	return strcmp(*(const char *const *) a, *(const char *const *) b);
 }
 
+/* Returns the number of rows in a task's file, opening the file if necessary. */
+static uint64
+count_file_rows(const PendingTable *table, const ScanTask *task)
+{
+	ScanTask	whole = *task;
+	LakeArena  *arena;
+	TaskReader *reader;
+	LakeBatch	batch;
+	uint64		count = 0;
+
+	if (task->record_count >= 0 && (task->record_count <= MAX_TRUSTED_ROWS || !task->count_is_advisory))
+		return task->record_count;
+	arena = lake_arena_create(lake_current_arena(), "lake row count");
+	reader = scan_reader_create(arena, table->relation, NULL, 0, NULL);
+	whole.delete_count = 0;
+	task_reader_begin(reader, &whole);
+	task_reader_check_count(reader);
+	while (task_reader_next(reader, &batch))
+		count += batch.row_count;
+	lake_arena_destroy(arena);
+	return count;
+}
+
 /* Finds or creates the entry for a task's file, and updates its task. */
 static RegisteredFile *
 register_file(PendingTable *table, const ScanTask *task)
@@ -180,8 +203,7 @@ register_file(PendingTable *table, const ScanTask *task)
 	RegisteredFile *file;
 	PathEntry  *entry;
 	bool		found;
-	uint64		count = task->record_count < 0 ? UNKNOWN_ROWS :
-		task->record_count;
+	uint64		count;
 
 	if (table->by_path == NULL)
 	{
@@ -207,6 +229,7 @@ register_file(PendingTable *table, const ScanTask *task)
 			entry->file->file.task = copy_task(table, task);
 		return entry->file;
 	}
+	count = count_file_rows(table, task);
 	if (count >= PENDING_FIRST_ROW - table->next_first)
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
