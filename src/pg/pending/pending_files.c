@@ -244,7 +244,8 @@ register_file(PendingTable *table, const ScanTask *task)
 	entry = hash_search(table->by_path, &file->file.task.path, HASH_ENTER,
 						&found);
 	entry->file = file;
-	table->next_first += count;
+	/* Even an empty file is identified by its first row number. */
+	table->next_first += Max(count, 1);
 	table->registered[table->registered_count++] = file;
 	return file;
 }
@@ -432,7 +433,7 @@ pending_registered_file(const PendingTable *table, RowNumber number)
 			high = middle;
 	}
 	if (low == 0 || number - table->registered[low - 1]->file.first >=
-		table->registered[low - 1]->file.row_count)
+		Max(table->registered[low - 1]->file.row_count, 1))
 		elog(ERROR, "row number " UINT64_FORMAT " does not belong to any file", number);
 	return table->registered[low - 1];
 }
