@@ -41,6 +41,8 @@ def scan(server, query):
     files = server.run("SELECT file_path, file_size_in_bytes, record_count FROM lake.data_files('lake.snappy')")[1]
     write_commit(create(server, "same_files", columns), 1,
                  [add(path, size, {"numRecords": rows}, {}) for path, size, rows in files])
+    # This log has no bounds, and without statistics the aggregate would not be vectorized.
+    server.run("ANALYZE same_files")
     equal(server.run(query % "same_files")[1], server.run(query % "lake.snappy")[1])
     ours, theirs = medians(lambda: server.run(query % "same_files")[0],
                            lambda: server.run(query % "lake.snappy")[0])
