@@ -79,7 +79,10 @@ find_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bound
 	bounds->has_lower = stats.lower.data != NULL && lake_value_from_bound(type, stats.lower, &bounds->lower);
 	bounds->has_upper = stats.upper.data != NULL && lake_value_from_bound(type, stats.upper, &bounds->upper);
 
-	/* A row count that is too low must not make the column seem to be all NULL. */
+	/*
+	 * A row count that is too low must not make the column seem to be all
+	 * NULL.
+	 */
 	if (bounds->value_count <= bounds->null_count && (bounds->value_count == 0 || bounds->has_lower))
 		bounds->value_count = -1;
 	return true;
