@@ -251,6 +251,16 @@ class Revocation(harness.LakeTest):
         rescans = "SELECT (SELECT max(id) FROM t WHERE id = g % 5) FROM generate_series(1, 500) g"
         self.assertEqual(len(self.requests(rescans)), 3)
 
+    def test_one_check_per_table(self):
+        self.warm_up()
+        self.db.run("SET lakefdw.check_cached_files = off")
+        self.assertEqual(len(self.requests(SUM)), 1)
+        self.deny("")
+        for sql in (SUM, "SELECT count(*) FROM t", "SELECT min(id) FROM t",
+                    "SELECT (SELECT max(id) FROM t WHERE id = g % 5) FROM generate_series(1, 500) g"):
+            self.assertFails(sql, "42501|28000")
+        self.assertFails("SET ROLE pg_monitor; SET lakefdw.check_cached_files = off", "42501")
+
     def test_workers_do_not_check_each_manifest(self):
         self.warm_up()
         self.db.run("""SELECT set_config(name, 'on', false) FROM pg_settings

@@ -19,6 +19,7 @@
 #include "data/read/read_options.h"
 #include "data/read/split_queue.h"
 #include "data/read/task_reader.h"
+#include "pg/config/guc.h"
 #include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/executor/scan/parallel.h"
@@ -232,6 +233,8 @@ begin_split(LakeScan *scan)
 
 	if (scan->rescans != NULL && scan_cache_prepare(scan, next_cacheable_batch))
 		return scan_cache_begin_rows(scan);
+	if (scan->relation != NULL && !lake_check_cached_files)
+		scan->relation->store->defers_checks = true;
 	has_split = next_split(scan, &split);
 
 	/* Having waited until now, this overlaps with the first data requests. */
