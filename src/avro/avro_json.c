@@ -1,6 +1,8 @@
 /*
  * Conversion of Avro records to JSON.
  */
+#include <string.h>
+
 #include "avro/avro_json.h"
 #include "avro/avro_value.h"
 #include "base/text.h"
@@ -44,14 +46,21 @@ static void
 write_nested(Converter *converter, const AvroNode *node)
 {
 	uint64_t	left = 0;
+	bool		is_first = true;
 
 	buffer_append_byte(&converter->out, node->type == AVRO_TYPE_ARRAY ? '[' : '{');
 	for (int i = 0;
 		 node->type == AVRO_TYPE_RECORD ? i < node->child_count : avro_read_item(&converter->input, &left);
 		 i++)
 	{
-		if (i > 0)
+		if (node->type == AVRO_TYPE_RECORD && !node->children[i]->wanted)
+		{
+			avro_skip_value(&converter->input, node->children[i]);
+			continue;
+		}
+		if (!is_first)
 			buffer_append_byte(&converter->out, ',');
+		is_first = false;
 		if (node->type == AVRO_TYPE_RECORD)
 			write_member(converter, text_as_bytes(node->children[i]->name), node->children[i]);
 		else if (node->type == AVRO_TYPE_MAP)
@@ -89,11 +98,36 @@ write_value(Converter *converter, const AvroNode *node)
 	}
 }
 
+void
+avro_json_select(const AvroNode *schema, const char *const *names)
+{
+	for (int i = 0; i < schema->child_count; i++)
+	{
+		AvroNode   *child = schema->children[i];
+
+		child->wanted = schema->type != AVRO_TYPE_RECORD;
+		for (const char *const *name = names; !child->wanted && *name != NULL; name++)
+			child->wanted = strcmp(child->name, *name) == 0;
+		if (child->wanted)
+			avro_json_select(child, names);
+	}
+}
+
 LakeBytes
-avro_file_to_json(LakeArena *arena, InputFile *file, const char *what, size_t limit)
+avro_record_to_json(LakeArena *arena, const AvroNode *schema, LakeBytes record, const char *what, size_t limit)
+{
+	Converter	converter = {.limit = limit};
+
+	cursor_init(&converter.input, record.len == 0 ? (const void *) "" : record.data, record.len, what);
+	buffer_init(&converter.out, arena);
+	write_value(&converter, schema);
+	return (LakeBytes) {converter.out.data, converter.out.len};
+}
+
+LakeBytes
+avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names, const char *what, size_t limit)
 {
 	AvroReader *reader = avro_reader_open(arena, file, what);
-	Converter	converter = {.limit = limit};
 	LakeBytes	block;
 	uint64_t	count = 0;
 
@@ -102,8 +136,6 @@ avro_file_to_json(LakeArena *arena, InputFile *file, const char *what, size_t li
 		if (!avro_reader_next_block(reader, &block, &count))
 			return text_as_bytes("");
 	}
-	cursor_init(&converter.input, block.len == 0 ? (const void *) "" : block.data, block.len, what);
-	buffer_init(&converter.out, arena);
-	write_value(&converter, avro_reader_schema(reader));
-	return (LakeBytes) {converter.out.data, converter.out.len};
+	avro_json_select(avro_reader_schema(reader), names);
+	return avro_record_to_json(arena, avro_reader_schema(reader), block, what, limit);
 }

@@ -1,136 +1,357 @@
 /*
- * Completion times from the archived timeline of a Hudi table.
+ * Finding, replaying and caching the archived timeline of a Hudi table.
  *
- * From table version 8, a writer can start before a compaction and finish after
- * it, so only the completion time tells whether a base file includes a log file.
- * The archive consists of Parquet files named first_last_level.parquet.  Hudi
- * technical specification, "LSM Timeline History".
+ * Before table version 8, the archive consists of log files named
+ * .commits_.archive.number_token.  From then on, it is an LSM tree of files named
+ * first_last_level.parquet, of which the newest manifest_number lists the complete
+ * ones.  An upgrade copies the old archive into the new one, but the copy may be
+ * unreadable, so we read both.  Hudi technical specification, "LSM Timeline History".
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "data/read/delete_scan.h"
+#include "base/cache.h"
+#include "base/json_scan.h"
+#include "base/text.h"
 #include "hudi/hudi_archive.h"
+#include "hudi/hudi_archive_file.h"
+#include "io/file.h"
+#include "io/file_window.h"
 
-typedef struct Search
+#define LOG_PREFIX			".commits_.archive."
+#define MANIFEST_PREFIX		"manifest_"
+#define MAX_MANIFEST_BYTES	((size_t) 64 << 20)
+
+/* How often to list the archive while Hudi deletes files that it has merged */
+#define MAX_ATTEMPTS 3
+
+static const char cache_kind[] = "Hudi archive";
+
+typedef struct ArchiveFile
 {
-	LakeArena  *arena;
-	LakeBuffer	logs;			/* of HudiFile pointers */
-	BytesMap	times;			/* completion time by instant */
-} Search;
-
-static LakeBytes
-instant_key(const int64_t *instant)
-{
-	return (LakeBytes) {(const uint8_t *) instant, sizeof *instant};
-}
-
-static void
-collect_logs(Search *search, const HudiGroup *group, const HudiTimeline *timeline)
-{
-	int64_t		newest_base = HUDI_NO_INSTANT;
-
-	for (const HudiFile *file = group->files; file != NULL; file = file->next)
-	{
-		if (!file->is_log && file->instant > newest_base)
-			newest_base = file->instant;
-	}
-	for (HudiFile *file = group->files; file != NULL; file = file->next)
-	{
-		if (!file->is_log || file->instant >= newest_base || file->instant >= timeline->first_active)
-			continue;
-		buffer_append(&search->logs, &file, sizeof file);
-		if (bytes_map_find(&search->times, instant_key(&file->instant)) == NULL)
-			bytes_map_add(&search->times, instant_key(&file->instant), lake_alloc(search->arena, sizeof(int64_t)));
-	}
-}
-
-static int64_t
-instant_at(const LakeVector *vector, uint32_t row)
-{
-	const LakeBytes *text = vector_is_null(vector, row) ? NULL : vector_value(vector, row);
-
-	return text == NULL ? HUDI_NO_INSTANT : hudi_instant_parse((const char *) text->data, text->len);
-}
-
-static void
-take_times(void *arg, const LakeVector *const *columns, uint32_t count)
-{
-	Search	   *search = arg;
-
-	for (uint32_t i = 0; i < count; i++)
-	{
-		int64_t		instant = instant_at(columns[0], i);
-		int64_t    *completed = bytes_map_find(&search->times, instant_key(&instant));
-
-		if (completed != NULL)
-			*completed = instant_at(columns[1], i);
-	}
-}
-
-static void
-read_archive_file(Search *search, ObjectStore *store, const char *location, int64_t size)
-{
-	static const LakeType string_type = {.kind = LAKE_STRING};
-	static const LakeField fields[] = {
-		{.id = 1, .name = "instantTime", .type = &string_type},
-		{.id = 2, .name = "completionTime", .type = &string_type}
-	};
-	const LakeField *const columns[] = {&fields[0], &fields[1]};
-	DeleteScan	scan = {.arena = lake_arena_create(search->arena, "Hudi archive file")};
-
-	scan.schema = file_schema_open(scan.arena, store, location, size, "Hudi archive file",
-								   name_mapping_create(scan.arena, fields, 2), false);
-	delete_scan_begin(&scan, columns, 2);
-	delete_scan_all(&scan, take_times, search);
-	lake_arena_destroy(scan.arena);
-}
-
-/* Does the name of an archive file cover one of the logs? */
-static bool
-is_needed(const char *name, HudiFile *const *logs, size_t count)
-{
-	size_t		len = strcspn(name, "_");
-	int64_t		first = hudi_instant_parse(name, len);
-	const char *suffix = strrchr(name, '.');
+	const char *location;
+	bool		is_log;
+	int64_t		first;			/* range of instants, or number of a log file */
 	int64_t		last;
+	int64_t		size;			/* in bytes; -1 if it is missing */
+	int64_t		modified_ms;
+} ArchiveFile;
 
-	if (first == HUDI_NO_INSTANT || name[len] != '_' || suffix == NULL || strcmp(suffix, ".parquet") != 0)
-		return false;
-	last = hudi_instant_parse(name + len + 1, strcspn(name + len + 1, "_"));
+/* Log files come first, and each kind is in the order of archival. */
+typedef struct ArchiveFiles
+{
+	size_t		count;
+	ArchiveFile *items;
+} ArchiveFiles;
+
+/* This is cached, and never changes afterwards. */
+typedef struct Archive
+{
+	ArchiveFiles files;
+	HudiReplay *replay;
+} Archive;
+
+/* ---- listing ---- */
+
+/* Returns the number after prefix, or -1.  *rest is the text after it. */
+static int64_t
+parse_number(const char *name, const char *prefix, const char **rest)
+{
+	size_t		len;
+
+	*rest = "";
+	if (strncmp(name, prefix, strlen(prefix)) != 0)
+		return -1;
+	name += strlen(prefix);
+	len = strspn(name, "0123456789");
+	*rest = name + len;
+	return hudi_instant_parse(name, len);
+}
+
+static void
+list_logs(LakeBuffer *files, ObjectStore *store, const char *directory)
+{
+	LakeListEntry *entries;
+	size_t		count;
+
+	if (!lake_store_list(store, files->arena, directory, &entries, &count))
+		return;
 	for (size_t i = 0; i < count; i++)
 	{
-		if (logs[i]->instant >= first && logs[i]->instant <= last)
+		ArchiveFile file = {.is_log = true, .size = (int64_t) (entries[i].size & INT64_MAX)};
+		const char *token;
+
+		file.first = file.last = parse_number(entries[i].name, LOG_PREFIX, &token);
+		if (file.first < 0 || entries[i].is_directory || token[strspn(token, "_-0123456789")] != '\0')
+			continue;
+		file.modified_ms = entries[i].modified_ms;
+		file.location = lake_printf(files->arena, "%s/%s", directory, entries[i].name);
+		buffer_append(files, &file, sizeof file);
+	}
+}
+
+/* sizes has the entries of the directory, by name. */
+static void
+parse_manifest(LakeBuffer *files, LakeBytes text, const char *directory, const BytesMap *sizes)
+{
+	LakeBytes	value;
+	JsonScan	scan;
+
+	if (!json_scan_member(text, "files", &value) || json_scan_is_null(value))
+		return;
+	for (json_scan_begin(&scan, value); json_scan_next(&scan, &value);)
+	{
+		ArchiveFile file = {0};
+		const LakeListEntry *entry;
+		const char *name = "";
+		const char *rest;
+
+		if (json_scan_member(value, "fileName", &value) && value.len > 2)
+			name = lake_strndup(files->arena, (const char *) value.data + 1, value.len - 2);
+		file.first = parse_number(name, "", &rest);
+		file.last = parse_number(rest, "_", &rest);
+		if (file.first < 0 || file.last < 0)
+			lake_throw(LAKE_ERROR_CORRUPT, "Hudi archive manifest has an invalid file name");
+		entry = bytes_map_find(sizes, text_as_bytes(name));
+		file.size = entry == NULL ? -1 : (int64_t) (entry->size & INT64_MAX);
+		file.location = lake_printf(files->arena, "%s/%s", directory, name);
+		buffer_append(files, &file, sizeof file);
+	}
+}
+
+/* Returns false if the manifest was deleted after listing it. */
+static bool
+list_history(LakeBuffer *files, ObjectStore *store, const char *directory)
+{
+	LakeArena  *arena = files->arena;
+	const char *manifest = NULL;
+	int64_t		newest = -1;
+	LakeErrorContext context;
+	LakeListEntry *entries;
+	InputFile  *file;
+	BytesMap	sizes;
+	size_t		count;
+
+	if (!lake_store_list(store, arena, directory, &entries, &count))
+		return true;
+	bytes_map_init(&sizes, arena);
+	for (size_t i = 0; i < count; i++)
+	{
+		const char *rest;
+		int64_t		number = parse_number(entries[i].name, MANIFEST_PREFIX, &rest);
+
+		if (entries[i].is_directory || entries[i].size == 0)
+			continue;
+		bytes_map_add(&sizes, text_as_bytes(entries[i].name), &entries[i]);
+		if (number > newest && rest[0] == '\0')
+		{
+			newest = number;
+			manifest = entries[i].name;
+		}
+	}
+	if (manifest == NULL)
+		return true;
+	file = lake_file_find(store, arena, lake_printf(arena, "%s/%s", directory, manifest));
+	if (file == NULL)
+		return false;
+	lake_context_push(&context, "reading Hudi archive manifest", file->location);
+	parse_manifest(files, lake_file_read_all(file, arena, MAX_MANIFEST_BYTES), directory, &sizes);
+	lake_context_pop(&context);
+	return true;
+}
+
+/* A savepoint can delay the archival of a file's first instant, but not of its last. */
+static int
+compare_files(const void *left, const void *right)
+{
+	const ArchiveFile *a = left;
+	const ArchiveFile *b = right;
+
+	if (a->is_log != b->is_log)
+		return a->is_log ? -1 : 1;
+	if (a->last != b->last)
+		return a->last < b->last ? -1 : 1;
+	return strcmp(a->location, b->location);
+}
+
+/* Returns false if the archiver interfered. */
+static bool
+list_files(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config, ArchiveFiles *files)
+{
+	bool		is_complete = true;
+	LakeBuffer	items;
+
+	buffer_init(&items, arena);
+	list_logs(&items, store, lake_printf(arena, "%s/%s", location, config->archive_path));
+	if (config->history_path != NULL)
+		is_complete = list_history(&items, store, lake_printf(arena, "%s/%s", location, config->history_path));
+	*files = (ArchiveFiles) {items.len / sizeof(ArchiveFile), (ArchiveFile *) (void *) items.data};
+	if (files->count > 0)
+		qsort(files->items, files->count, sizeof(ArchiveFile), compare_files);
+	return is_complete;
+}
+
+/* ---- comparing with an earlier listing ---- */
+
+static const ArchiveFile *
+find_file(const ArchiveFiles *files, const ArchiveFile *file)
+{
+	return files->count == 0 ? NULL : bsearch(file, files->items, files->count, sizeof *file, compare_files);
+}
+
+static bool
+is_merged(const ArchiveFiles *files, const ArchiveFile *file)
+{
+	for (size_t i = 0; i < files->count && !file->is_log && file->size >= 0; i++)
+	{
+		const ArchiveFile *other = &files->items[i];
+
+		if (!other->is_log && other->size >= 0 && other->first <= file->first && other->last >= file->last)
 			return true;
 	}
 	return false;
 }
 
-void
-hudi_archive_complete_logs(HudiFiles *files, const HudiTimeline *timeline, ObjectStore *store,
-						   const char *directory)
+static bool
+is_same_file(const ArchiveFile *a, const ArchiveFile *b)
 {
-	Search		search = {.arena = lake_arena_create(files->arena, "Hudi archive")};
-	LakeListEntry *entries;
-	size_t		entry_count;
-	HudiFile  **logs;
-	size_t		count;
+	return compare_files(a, b) == 0 && a->size == b->size && a->modified_ms == b->modified_ms;
+}
 
-	buffer_init(&search.logs, search.arena);
-	bytes_map_init(&search.times, search.arena);
-	for (size_t i = 0; i < files->count; i++)
-		collect_logs(&search, files->groups[i], timeline);
-	logs = (HudiFile **) (void *) search.logs.data;
-	count = search.logs.len / sizeof *logs;
-	if (count == 0 || !lake_store_list(store, search.arena, directory, &entries, &entry_count))
-		entry_count = 0;
-	for (size_t i = 0; i < entry_count; i++)
+/* Does the archive still have all that was replayed? */
+static bool
+is_continued(const ArchiveFiles *before, const ArchiveFiles *now)
+{
+	for (size_t i = 0; i < before->count; i++)
 	{
-		if (is_needed(entries[i].name, logs, count))
-			read_archive_file(&search, store, lake_printf(search.arena, "%s/%s", directory, entries[i].name),
-							  (int64_t) entries[i].size);
+		const ArchiveFile *file = find_file(now, &before->items[i]);
+
+		if (file == NULL ? !is_merged(now, &before->items[i]) : !is_same_file(file, &before->items[i]))
+			return false;
 	}
-	for (size_t i = 0; i < count; i++)
-		logs[i]->completed = *(int64_t *) bytes_map_find(&search.times, instant_key(&logs[i]->instant));
-	lake_arena_destroy(search.arena);
+	return true;
+}
+
+static bool
+is_unchanged(const ArchiveFiles *before, const ArchiveFiles *now)
+{
+	for (size_t i = 0; i < now->count && i < before->count; i++)
+	{
+		if (!is_same_file(&before->items[i], &now->items[i]))
+			return false;
+	}
+	return before->count == now->count;
+}
+
+/* ---- replaying ---- */
+
+/* Returns false if the file is missing. */
+static bool
+read_file(HudiArchiveReader *reader, ObjectStore *store, const ArchiveFile *file)
+{
+	LakeArena  *arena = lake_arena_create(reader->arena, "Hudi archive file");
+	InputFile  *input = file->size < 0 ? NULL : lake_file_find(store, arena, file->location);
+	LakeErrorContext context;
+
+	lake_context_push(&context, "reading Hudi archive file", file->location);
+	if (input == NULL)
+		hudi_replay_add_gap(reader->replay, file->is_log ? HUDI_NO_INSTANT : file->last);
+	else if (file->is_log)
+		hudi_archive_read_log(reader, arena, input);
+	else
+		hudi_archive_read_parquet(reader, arena, input);
+	lake_context_pop(&context);
+	lake_arena_destroy(arena);
+	return input != NULL;
+}
+
+/* Replays the files that are not among those before.  Returns false if one is missing. */
+static bool
+read_new_files(LakeArena *arena, ObjectStore *store, const HudiConfig *config, Archive *archive,
+			   const ArchiveFiles *before)
+{
+	HudiArchiveReader reader = {.arena = lake_arena_create(arena, "Hudi archive reader"), .replay = archive->replay};
+	const ArchiveFiles *files = &archive->files;
+	FileWindow *window = files->count == 0 ? NULL : file_window_create(reader.arena, store, files->items[0].location);
+	bool		is_complete = true;
+
+	for (size_t i = 0; i < files->count; i++)
+	{
+		if (files->items[i].size >= 0 && find_file(before, &files->items[i]) == NULL)
+			file_window_add(window, files->items[i].location, LAKE_SIZE_UNKNOWN);
+	}
+	for (size_t i = 0; i < files->count; i++)
+	{
+		ArchiveFile *file = &files->items[i];
+
+		if (find_file(before, file) != NULL)
+			continue;
+		if (file->is_log && i > 0 && file->first > file[-1].last + 1)
+			hudi_replay_add_gap(archive->replay, HUDI_NO_INSTANT);
+		file_window_advance(window, file->location);
+		if (!read_file(&reader, store, file))
+		{
+			file->size = -1;
+			is_complete = false;
+		}
+		if (file->is_log && config->history_path != NULL)
+			hudi_replay_expect_history(archive->replay);
+	}
+	lake_arena_destroy(reader.arena);
+	return is_complete;
+}
+
+/* Returns an archive in arena with a copy of files, and the commits of previous, if any. */
+static Archive *
+create_archive(LakeArena *arena, const ArchiveFiles *files, const Archive *previous)
+{
+	Archive    *archive = lake_alloc(arena, sizeof *archive);
+
+	archive->replay = hudi_replay_create(arena, previous == NULL ? NULL : previous->replay);
+	archive->files = (ArchiveFiles) {files->count, lake_alloc_array(arena, files->count + 1, sizeof(ArchiveFile))};
+	for (size_t i = 0; i < files->count; i++)
+	{
+		archive->files.items[i] = files->items[i];
+		archive->files.items[i].location = lake_strdup(arena, files->items[i].location);
+	}
+	return archive;
+}
+
+const HudiReplay *
+hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location, const HudiConfig *config)
+{
+	static const ArchiveFiles no_files = {0};
+	LakeFileStatus key = {.path = location, .version = lake_store_identify(store, holder, location)};
+	const Archive *archive = NULL;
+	bool		is_complete = false;
+
+	key.version += (uint64_t) config->version;
+	if (store->cache != NULL)
+		archive = cache_find(store->cache, holder, cache_kind, key.path, key.version);
+	for (int attempt = 0; attempt < MAX_ATTEMPTS && !is_complete; attempt++)
+	{
+		ArchiveFiles files;
+		LakeArena  *entry;
+		Archive    *next;
+
+		is_complete = list_files(holder, store, location, config, &files);
+		if (!is_complete)
+			continue;
+		if (archive != NULL && is_unchanged(&archive->files, &files))
+			break;
+		if (files.count == 0)
+			return hudi_replay_create(holder, NULL);
+		if (archive != NULL && !is_continued(&archive->files, &files))
+			archive = NULL;
+		entry = lake_arena_create(holder, "Hudi archive");
+		next = create_archive(entry, &files, archive);
+		is_complete = read_new_files(holder, store, config, next, archive == NULL ? &no_files : &archive->files);
+		lake_file_cache_insert(store, holder, cache_kind, &key, entry, next);
+		archive = next;
+	}
+	if (!is_complete)
+		lake_throw_hint(LAKE_ERROR_MISSING, "Retry the query.",
+						"archived timeline of Hudi table \"%s\" changed repeatedly while it was read", location);
+	return archive->replay;
 }

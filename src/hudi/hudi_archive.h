@@ -1,18 +1,19 @@
 /*
- * Completion times from the archived timeline of a Hudi table.
+ * Finding, replaying and caching the archived timeline of a Hudi table.
  */
 #ifndef LAKE_HUDI_ARCHIVE_H
 #define LAKE_HUDI_ARCHIVE_H
 
-#include "hudi/hudi_files.h"
-#include "hudi/hudi_timeline.h"
+#include "hudi/hudi_config.h"
+#include "hudi/hudi_replay.h"
 
 /*
- * Sets HudiFile.completed for archived log files that a later base file may not
- * include.  directory is the timeline's history, which is read only if there are
- * such files.  An instant that it lacks stays unset.
+ * Returns the replay of the archive of the table at location, valid until holder is
+ * reset.  If the store's cache has an earlier one, only new files are read.
+ * An absent or incomplete archive is not an error, but invalid contents are; see
+ * hudi_archive_file.h.
  */
-extern void hudi_archive_complete_logs(HudiFiles *files, const HudiTimeline *timeline, ObjectStore *store,
-									   const char *directory);
+extern const HudiReplay *hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location,
+										   const HudiConfig *config);
 
 #endif							/* LAKE_HUDI_ARCHIVE_H */

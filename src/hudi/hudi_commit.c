@@ -1,7 +1,7 @@
 /*
- * The metadata of a completed Hudi commit.
+ * The metadata of completed Hudi commits, rollbacks and cleans.
  *
- * It is JSON before table version 8, and an Avro file with the same structure
+ * A commit is JSON before table version 8, and an Avro file with the same structure
  * from then on.  A commit can describe very many files, so the text is scanned,
  * and only single strings are parsed.  Hudi technical specification, "Actions".
  */
@@ -14,8 +14,22 @@
 #include "hudi/hudi_commit.h"
 #include "hudi/hudi_timeline.h"
 #include "io/file.h"
+#include "io/file_slice.h"
+
+#define FILE_FIELDS \
+	"partitionToWriteStats", "partitionToReplaceFileIds", "path", "prevCommit", "fileSizeInBytes", \
+	"totalWriteBytes", "logOffset", "baseFile", "numWrites", "numInserts", "numDeletes"
 
 static const char what[] = "Hudi commit";
+
+/* The fields that are converted from Avro */
+static const char *const active_fields[] = {FILE_FIELDS, "numUpdateWrites", "extraMetadata", "operationType", NULL};
+static const char *const archived_fields[] = {
+	FILE_FIELDS, "commitTime", "actionType", "actionState", "hoodieCommitMetadata", "hoodieReplaceCommitMetadata",
+	"hoodieRollbackMetadata", "commitsRollback", "hoodieCleanMetadata", "partitionMetadata", "deletePathPatterns", NULL
+};
+static const char *const clean_fields[] = {"partitionMetadata", "deletePathPatterns", NULL};
+static const char *const rollback_fields[] = {"commitsRollback", "instantsToRollback", NULL};
 
 /* Decodes the text between the quotes of a string. */
 static const char *
@@ -45,6 +59,14 @@ count_value(LakeBytes value)
 	return json_scan_int64(value, &count) && count > 0 ? count : 0;
 }
 
+static int64_t
+instant_value(LakeBytes value)
+{
+	if (value.len < 2 || value.data[0] != '"')
+		return HUDI_NO_INSTANT;
+	return hudi_instant_parse((const char *) value.data + 1, value.len - 2);
+}
+
 static bool
 is_key(LakeBytes key, const char *name)
 {
@@ -54,7 +76,7 @@ is_key(LakeBytes key, const char *name)
 static void
 add_write(LakeBuffer *writes, const char *partition, LakeBytes element)
 {
-	HudiWrite	write = {.previous = HUDI_NO_INSTANT};
+	HudiWrite	write = {.previous = HUDI_NO_INSTANT, .log_offset = -1};
 	LakeBytes	key;
 	LakeBytes	value;
 	JsonScan	scan;
@@ -64,13 +86,13 @@ add_write(LakeBuffer *writes, const char *partition, LakeBytes element)
 	{
 		if (is_key(key, "path"))
 			write.path = string_value(writes->arena, value);
-		else if (is_key(key, "prevCommit") && value.len > 2 && value.data[0] == '"')
-			write.previous = hudi_instant_parse((const char *) value.data + 1, value.len - 2);
+		else if (is_key(key, "prevCommit"))
+			write.previous = instant_value(value);
 		else if (is_key(key, "fileSizeInBytes"))
 			write.size = count_value(value);
 		else if (is_key(key, "totalWriteBytes"))
 			write.written_bytes = count_value(value);
-		else if (is_key(key, "logOffset"))
+		else if (is_key(key, "logOffset") && !json_scan_is_null(value))
 			write.log_offset = count_value(value);
 		else if (is_key(key, "baseFile"))
 			write.base_name = string_value(writes->arena, value);
@@ -83,6 +105,10 @@ add_write(LakeBuffer *writes, const char *partition, LakeBytes element)
 		else if (is_key(key, "numDeletes"))
 			write.deletes = count_value(value);
 	}
+	/* The archives of Hudi 0.x omit the offset. */
+	if (write.log_offset < 0)
+		write.log_offset = write.size > write.written_bytes ? write.size - write.written_bytes : 0;
+
 	/* A task that had nothing to write records no path. */
 	if (write.path != NULL && write.path[0] != '\0')
 		buffer_append(writes, &write, sizeof write);
@@ -184,8 +210,156 @@ hudi_commit_read(LakeArena *arena, InputFile *file)
 	lake_context_push(&context, "reading Hudi commit", file->location);
 	text = lake_file_read_all(file, arena, HUDI_MAX_COMMIT_BYTES);
 	if (text.data[0] == 'O')
-		text = avro_file_to_json(arena, file, what, HUDI_MAX_COMMIT_BYTES);
+		text = avro_file_to_json(arena, file, active_fields, what, HUDI_MAX_COMMIT_BYTES);
 	commit = parse_commit(arena, text);
 	lake_context_pop(&context);
 	return commit;
+}
+
+/* ---- rollbacks ---- */
+
+static void
+parse_rollback(LakeBytes text, LakeBuffer *instants)
+{
+	LakeBytes	key;
+	LakeBytes	value;
+	JsonScan	members;
+	JsonScan	elements;
+
+	for (json_scan_begin_object(&members, text); json_scan_next_member(&members, &key, &value);)
+	{
+		if (json_scan_is_null(value) || !(is_key(key, "commitsRollback") || is_key(key, "instantsToRollback")))
+			continue;
+		for (json_scan_begin(&elements, value); json_scan_next(&elements, &value);)
+		{
+			int64_t		instant = instant_value(value);
+
+			if (instant != HUDI_NO_INSTANT)
+				buffer_append(instants, &instant, sizeof instant);
+		}
+	}
+}
+
+void
+hudi_rollback_read(LakeArena *arena, InputFile *file, LakeBuffer *instants)
+{
+	LakeErrorContext context;
+	LakeBytes	text;
+
+	if (file->size == 0)
+		return;
+	lake_context_push(&context, "reading Hudi rollback", file->location);
+	text = avro_file_to_json(arena, file, rollback_fields, "Hudi rollback", HUDI_MAX_COMMIT_BYTES);
+	if (text.len > 0)
+		parse_rollback(text, instants);
+	lake_context_pop(&context);
+}
+
+/* ---- cleans ---- */
+
+/* A deleted file is recorded by its name or, in old versions, by its location. */
+static void
+parse_clean(LakeBytes text, LakeBuffer *paths)
+{
+	LakeBytes	key;
+	LakeBytes	value;
+	JsonScan	partitions;
+	JsonScan	names;
+
+	if (!json_scan_member(text, "partitionMetadata", &value) || json_scan_is_null(value))
+		return;
+	for (json_scan_begin_object(&partitions, value); json_scan_next_member(&partitions, &key, &value);)
+	{
+		const char *partition = decode_string(paths->arena, key);
+
+		if (!json_scan_member(value, "deletePathPatterns", &value) || json_scan_is_null(value))
+			continue;
+		for (json_scan_begin(&names, value); json_scan_next(&names, &value);)
+		{
+			const char *name = string_value(paths->arena, value);
+			const char *path;
+
+			lake_check_interrupts();
+			if (name == NULL)
+				continue;
+			path = lake_printf(paths->arena, "%s%s%s", partition, partition[0] == '\0' ? "" : "/",
+							   strchr(name, '/') == NULL ? name : strrchr(name, '/') + 1);
+			buffer_append(paths, &path, sizeof path);
+		}
+	}
+}
+
+void
+hudi_clean_read(LakeArena *arena, InputFile *file, LakeBuffer *paths)
+{
+	LakeErrorContext context;
+	LakeBytes	text = {0};
+	char		first = '\0';
+
+	lake_context_push(&context, "reading Hudi clean", file->location);
+	if (file->size > 0)
+		lake_file_read(file, 0, 1, &first);
+	if (first == 'O')
+		text = avro_file_to_json(arena, file, clean_fields, "Hudi clean", HUDI_MAX_COMMIT_BYTES);
+	if (text.len > 0)
+		parse_clean(text, paths);
+	lake_context_pop(&context);
+}
+
+/* ---- archived actions ---- */
+
+/* The upgrade to table version 8 can store an Avro record without its schema. */
+const HudiCommit *
+hudi_commit_read_archived(LakeArena *arena, LakeBytes metadata)
+{
+	if (metadata.len > 0 && metadata.data[0] == 'O')
+		metadata = avro_file_to_json(arena, file_slice_of_bytes(arena, metadata, "metadata"), archived_fields, what,
+									 HUDI_MAX_COMMIT_BYTES);
+	return metadata.len > 0 && metadata.data[0] == '{' ? parse_commit(arena, metadata) : NULL;
+}
+
+const AvroNode *
+hudi_archive_entry_schema(LakeArena *arena, LakeBytes text)
+{
+	const AvroNode *schema = avro_schema_parse(arena, text);
+
+	avro_json_select(schema, archived_fields);
+	return schema;
+}
+
+HudiArchiveEntry
+hudi_archive_entry_decode(LakeArena *arena, const AvroNode *schema, LakeBytes record)
+{
+	HudiArchiveEntry entry = {.instant = HUDI_NO_INSTANT};
+	LakeBytes	metadata = {0};
+	bool		is_completed = false;
+	LakeBytes	key;
+	LakeBytes	value;
+	JsonScan	scan;
+
+	buffer_init(&entry.rolled_back, arena);
+	buffer_init(&entry.cleaned, arena);
+	json_scan_begin_object(&scan, avro_record_to_json(arena, schema, record, what, HUDI_MAX_COMMIT_BYTES));
+	while (json_scan_next_member(&scan, &key, &value))
+	{
+		if (json_scan_is_null(value))
+			continue;
+		if (is_key(key, "commitTime"))
+			entry.instant = instant_value(value);
+		else if (is_key(key, "actionType"))
+			entry.kind = string_value(arena, value);
+		else if (is_key(key, "actionState"))
+			is_completed = is_key(value, "\"COMPLETED\"");
+		else if (is_key(key, "hoodieCommitMetadata") || is_key(key, "hoodieReplaceCommitMetadata"))
+			metadata = value;
+		else if (is_key(key, "hoodieRollbackMetadata"))
+			parse_rollback(value, &entry.rolled_back);
+		else if (is_key(key, "hoodieCleanMetadata"))
+			parse_clean(value, &entry.cleaned);
+	}
+	if (!is_completed)
+		entry.kind = NULL;
+	else if (metadata.len > 0)
+		entry.commit = parse_commit(arena, metadata);
+	return entry;
 }

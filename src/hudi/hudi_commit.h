@@ -1,9 +1,10 @@
 /*
- * The metadata of a completed Hudi commit.
+ * The metadata of completed Hudi commits, rollbacks and cleans.
  */
 #ifndef LAKE_HUDI_COMMIT_H
 #define LAKE_HUDI_COMMIT_H
 
+#include "base/bytes.h"
 #include "io/store.h"
 
 #define HUDI_MAX_COMMIT_BYTES ((size_t) 512 << 20)
@@ -47,5 +48,40 @@ typedef struct HudiCommit
  * which is valid.  Throws CORRUPT or LIMIT.
  */
 extern const HudiCommit *hudi_commit_read(LakeArena *arena, InputFile *file);
+
+/*
+ * Reads a completed rollback or restore, and appends the instants that it undid to a
+ * buffer of int64_t.  Uses arena for temporary memory.  Throws CORRUPT or LIMIT.
+ */
+extern void hudi_rollback_read(LakeArena *arena, InputFile *file, LakeBuffer *instants);
+
+/*
+ * Reads a completed clean, and appends the paths that it deleted, relative to the table,
+ * to a buffer of string pointers.  They are allocated in its arena.  Other arguments and
+ * errors are as above.  A file that does not begin like an Avro file is ignored.
+ */
+extern void hudi_clean_read(LakeArena *arena, InputFile *file, LakeBuffer *paths);
+
+/*
+ * Like hudi_commit_read() for a commit in the LSM archive, but omits the schema.
+ * Returns NULL if it is empty or cannot be decoded without knowing its writer.
+ */
+extern const HudiCommit *hudi_commit_read_archived(LakeArena *arena, LakeBytes metadata);
+
+/* A record of a log file of the archive, as written before table version 8. */
+typedef struct HudiArchiveEntry
+{
+	int64_t		instant;
+	const char *kind;			/* such as "deltacommit"; NULL if pending */
+	const HudiCommit *commit;	/* without the schema; NULL if there is none */
+	LakeBuffer	rolled_back;	/* as for hudi_rollback_read() */
+	LakeBuffer	cleaned;		/* as for hudi_clean_read() */
+} HudiArchiveEntry;
+
+/* Parses the Avro schema of such records into arena.  Throws like avro_schema_parse(). */
+extern const struct AvroNode *hudi_archive_entry_schema(LakeArena *arena, LakeBytes text);
+
+/* Decodes such a record into arena.  Throws CORRUPT or LIMIT. */
+extern HudiArchiveEntry hudi_archive_entry_decode(LakeArena *arena, const struct AvroNode *schema, LakeBytes record);
 
 #endif							/* LAKE_HUDI_COMMIT_H */

@@ -167,6 +167,10 @@ read_version(LakeArena *arena, HudiConfig *config)
 	require_value(config, "hoodie.timeline.layout.version", config->has_completion_times ? "2" : "1");
 	config->timeline_path = !config->has_completion_times ? ".hoodie" :
 		lake_printf(arena, ".hoodie/%s", get(config, "hoodie.timeline.path", "timeline"));
+	config->archive_path = lake_printf(arena, ".hoodie/%s", get(config, "hoodie.archivelog.folder", "archived"));
+	if (config->has_completion_times)
+		config->history_path = lake_printf(arena, "%s/%s", config->timeline_path,
+										   get(config, "hoodie.timeline.history.path", "history"));
 }
 
 /* Does the table use one of Hudi's key generators, in its variant for Spark or Avro? */

@@ -17,6 +17,8 @@ typedef struct HudiConfig
 	Properties *properties;
 	int			version;
 	const char *timeline_path;	/* relative to the table */
+	const char *history_path;	/* of the LSM archive; NULL before version 8 */
+	const char *archive_path;	/* of the archive of earlier versions */
 	bool		has_completion_times;	/* timeline layout 2? */
 	bool		is_merge_on_read;
 	bool		has_meta_fields;	/* do rows store _hoodie_record_key etc.? */

@@ -75,6 +75,15 @@ parse_name(const char *name, HudiFile *file, LakeBytes *id)
 		file->instant != HUDI_NO_INSTANT;
 }
 
+bool
+hudi_path_parse(const char *text, HudiPath *path)
+{
+	const char *slash = strrchr(text, '/');
+
+	path->partition = (LakeBytes) {(const uint8_t *) text, slash == NULL ? 0 : (size_t) (slash - text)};
+	return parse_name(slash == NULL ? text : slash + 1, &path->file, &path->file_id);
+}
+
 const char *
 hudi_file_location(LakeArena *arena, const char *location, const HudiGroup *group, const HudiFile *file)
 {
@@ -84,17 +93,26 @@ hudi_file_location(LakeArena *arena, const char *location, const HudiGroup *grou
 
 /* ---- groups ---- */
 
+/* Both parts are followed by a zero byte. */
+LakeBytes
+hudi_group_key(LakeArena *arena, LakeBytes partition, LakeBytes file_id)
+{
+	size_t		len = partition.len + 1 + file_id.len;
+	uint8_t    *key = lake_alloc(arena, len + 1);
+
+	memcpy(key, partition.data, partition.len);
+	memcpy(key + partition.len + 1, file_id.data, file_id.len);
+	return (LakeBytes) {key, len};
+}
+
 /* Returns a group, which is added if it is new. */
 static HudiGroup *
 enter_group(HudiFiles *files, LakeBytes partition, LakeBytes id)
 {
-	size_t		len = partition.len + 1 + id.len;
-	char	   *key = lake_alloc(files->arena, len + 1);
-	HudiGroup  *group;
+	LakeBytes	name = hudi_group_key(files->arena, partition, id);
+	char	   *key = (char *) name.data;
+	HudiGroup  *group = bytes_map_find(&files->by_name, name);
 
-	memcpy(key, partition.data, partition.len);
-	memcpy(key + partition.len + 1, id.data, id.len);
-	group = bytes_map_find(&files->by_name, (LakeBytes) {(const uint8_t *) key, len});
 	if (group != NULL)
 	{
 		lake_free(files->arena, key);
@@ -102,7 +120,7 @@ enter_group(HudiFiles *files, LakeBytes partition, LakeBytes id)
 	}
 	group = lake_alloc(files->arena, sizeof *group);
 	*group = (HudiGroup) {.partition = key, .file_id = key + partition.len + 1, .replaced_at = HUDI_NEVER};
-	bytes_map_add(&files->by_name, (LakeBytes) {(const uint8_t *) key, len}, group);
+	bytes_map_add(&files->by_name, name, group);
 	return group;
 }
 
@@ -164,6 +182,7 @@ hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *store, const ch
 
 	files->arena = arena;
 	bytes_map_init(&files->by_name, arena);
+	buffer_init(&files->rolled_back, arena);
 	list_directory(files, tree_listing_create(scratch, store, location), location, "", 0);
 	lake_arena_destroy(scratch);
 }
@@ -207,24 +226,21 @@ add_log_write(HudiFiles *files, HudiGroup *group, HudiFile *log, const HudiWrite
 	}
 }
 
-static void
-add_write(HudiFiles *files, const HudiWrite *write, int order)
+void
+hudi_files_add_write(HudiFiles *files, const HudiWrite *write, int order)
 {
-	const char *slash = strrchr(write->path, '/');
-	LakeBytes	partition = {(const uint8_t *) write->path, slash == NULL ? 0 : (size_t) (slash - write->path)};
 	HudiSuccessor *successor = lake_alloc(files->arena, sizeof *successor);
 	HudiGroup  *group;
-	HudiFile	parsed;
 	HudiFile   *file;
-	LakeBytes	id;
+	HudiPath	path;
 
-	if (!parse_name(slash == NULL ? write->path : slash + 1, &parsed, &id))
+	if (!hudi_path_parse(write->path, &path))
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi commit refers to the external file \"%s\", which is not supported",
-				   parsed.name);
-	group = enter_group(files, partition, id);
+				   path.file.name);
+	group = enter_group(files, path.partition, path.file_id);
 	*successor = (HudiSuccessor) {group->successors, order, write->previous};
 	group->successors = successor;
-	file = enter_file(files, group, &parsed);
+	file = enter_file(files, group, &path.file);
 	if (file->is_log)
 		add_log_write(files, group, file, write, order);
 	if (order < file->recorded_at)
@@ -241,7 +257,7 @@ hudi_files_add_commit(HudiFiles *files, const HudiCommit *commit, int order)
 	for (size_t i = 0; i < commit->write_count; i++)
 	{
 		lake_check_interrupts();
-		add_write(files, &commit->writes[i], order);
+		hudi_files_add_write(files, &commit->writes[i], order);
 	}
 	for (size_t i = 0; i < commit->replacement_count; i++)
 	{
@@ -263,6 +279,15 @@ compare_groups(const void *left, const void *right)
 	return result != 0 ? result : strcmp(a->file_id, b->file_id);
 }
 
+static int
+compare_instants(const void *left, const void *right)
+{
+	int64_t		a = *(const int64_t *) left;
+	int64_t		b = *(const int64_t *) right;
+
+	return (a > b) - (a < b);
+}
+
 void
 hudi_files_sort(HudiFiles *files)
 {
@@ -273,4 +298,14 @@ hudi_files_sort(HudiFiles *files)
 			files->groups[files->count++] = files->by_name.entries[i].value;
 	}
 	qsort(files->groups, files->count, sizeof *files->groups, compare_groups);
+	if (files->rolled_back.len > 0)
+		qsort(files->rolled_back.data, files->rolled_back.len / sizeof(int64_t), sizeof(int64_t), compare_instants);
+}
+
+bool
+hudi_files_is_rolled_back(const HudiFiles *files, int64_t instant)
+{
+	size_t		count = files->rolled_back.len / sizeof instant;
+
+	return count > 0 && bsearch(&instant, files->rolled_back.data, count, sizeof instant, compare_instants) != NULL;
 }

@@ -31,9 +31,12 @@ typedef struct HudiFile
 	int64_t		version;		/* of a log file */
 	const char *token;			/* identifies the writer's attempt */
 	int64_t		size;			/* in bytes; -1 if the listing lacks the file */
-	int64_t		completed;		/* of an archived log file, if that matters */
+	int64_t		completed;		/* of an archived log file; 0 if unknown */
 
-	/* What the active commits record. */
+	/*
+	 * What the commits record.  The position of an archived commit is that of
+	 * the first active one that includes it.
+	 */
 	int			recorded_at;	/* position of the first one, or HUDI_NEVER */
 	int64_t		recorded_size;
 	int64_t		rows;			/* for estimates */
@@ -61,9 +64,24 @@ typedef struct HudiFiles
 {
 	LakeArena  *arena;			/* owns the groups */
 	BytesMap	by_name;
+	LakeBuffer	rolled_back;	/* int64_t instants that never completed */
 	size_t		count;			/* these are set by hudi_files_sort() */
 	HudiGroup **groups;
 } HudiFiles;
+
+/* The parts of a file's path, relative to the table.  They borrow from it. */
+typedef struct HudiPath
+{
+	LakeBytes	partition;
+	LakeBytes	file_id;
+	HudiFile	file;			/* only what the name tells */
+} HudiPath;
+
+/* Splits a path.  Returns false unless it is that of a base or log file. */
+extern bool hudi_path_parse(const char *text, HudiPath *path);
+
+/* Returns the key of a group in HudiFiles.by_name, in arena. */
+extern LakeBytes hudi_group_key(LakeArena *arena, LakeBytes partition, LakeBytes file_id);
 
 /* Initializes files, in arena, with the base and log files below a directory. */
 extern void hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *store, const char *location);
@@ -74,8 +92,14 @@ extern void hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *sto
  */
 extern void hudi_files_add_commit(HudiFiles *files, const HudiCommit *commit, int order);
 
+/* Likewise for one file of a commit. */
+extern void hudi_files_add_write(HudiFiles *files, const HudiWrite *write, int order);
+
 /* Fills in the array of groups, in an order that every process agrees on. */
 extern void hudi_files_sort(HudiFiles *files);
+
+/* After sorting, tells whether log blocks with this instant have been rolled back. */
+extern bool hudi_files_is_rolled_back(const HudiFiles *files, int64_t instant);
 
 /* Returns the location of a file of the table at location, in arena. */
 extern const char *hudi_file_location(LakeArena *arena, const char *location, const HudiGroup *group,

@@ -116,7 +116,7 @@ read_header(LogInput *input, HudiBlock *block)
 		else if (key == HEADER_IS_PARTIAL)
 			block->is_partial = len == 4 && memcmp(text, "true", 4) == 0;
 	}
-	return block->instant != HUDI_NO_INSTANT;
+	return true;
 }
 
 /* Returns false if the block is damaged.  Otherwise the input is at its end. */
@@ -214,8 +214,8 @@ next_record(void *arg, LakeBytes *data, uint64_t *count)
 	return true;
 }
 
-static AvroRows *
-open_avro(LakeArena *arena, InputFile *file, LakeBytes schema, int64_t *rows)
+static AvroBlock *
+open_avro(LakeArena *arena, InputFile *file)
 {
 	AvroBlock  *block = lake_alloc(arena, sizeof *block);
 	uint64_t	version;
@@ -227,10 +227,21 @@ open_avro(LakeArena *arena, InputFile *file, LakeBytes schema, int64_t *rows)
 	if (version > 3)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi Avro block version %llu is not supported",
 				   (unsigned long long) version);
-	if (schema.data == NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "Hudi log block has no schema");
-	*rows = (int64_t) block->records_left;
-	return avro_rows_create(arena, avro_schema_parse(arena, schema), next_record, block);
+	return block;
+}
+
+void
+hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block, HudiAvroVisitor visit, void *arg)
+{
+	AvroBlock  *records = open_avro(arena, file_slice_open(arena, file, block->offset, block->size));
+	LakeBytes	record;
+	uint64_t	count;
+
+	while (next_record(records, &record, &count))
+	{
+		lake_check_interrupts();
+		visit(arg, record);
+	}
 }
 
 FileSchema *
@@ -243,7 +254,14 @@ hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block, c
 	schema->what = "Hudi log file";
 	schema->file = file_slice_open(arena, file, block->offset, block->size);
 	if (block->type == HUDI_BLOCK_AVRO)
-		schema->avro = open_avro(arena, schema->file, block->schema, &count);
+	{
+		AvroBlock  *records = open_avro(arena, schema->file);
+
+		if (block->schema.data == NULL)
+			lake_throw(LAKE_ERROR_CORRUPT, "Hudi log block has no schema");
+		count = (int64_t) records->records_left;
+		schema->avro = avro_rows_create(arena, avro_schema_parse(arena, block->schema), next_record, records);
+	}
 	else
 	{
 		schema->parquet = parquet_file_open(arena, schema->file);

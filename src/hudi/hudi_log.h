@@ -25,7 +25,7 @@ typedef enum HudiBlockType
 typedef struct HudiBlock
 {
 	HudiBlockType type;
-	int64_t		instant;		/* can be HUDI_NO_INSTANT if damaged */
+	int64_t		instant;		/* HUDI_NO_INSTANT if absent or invalid */
 	int64_t		target;			/* the instant that a command rolls back */
 	int64_t		base;			/* instant of the base file that it changes,
 								 * or HUDI_NO_INSTANT if not recorded */
@@ -49,5 +49,12 @@ extern bool hudi_log_next(LakeArena *arena, InputFile *file, uint64_t *position,
  */
 extern FileSchema *hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block,
 									   const NameMapping *mapping, int64_t *rows);
+
+/* Receives an encoded Avro record, which is valid only during the call. */
+typedef void (*HudiAvroVisitor) (void *arg, LakeBytes record);
+
+/* Visits the records of an Avro block, using arena for buffers.  Throws CORRUPT or UNSUPPORTED. */
+extern void hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block, HudiAvroVisitor visit,
+								  void *arg);
 
 #endif							/* LAKE_HUDI_LOG_H */

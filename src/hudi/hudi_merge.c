@@ -116,7 +116,8 @@ is_committed(const Merge *merge, const Part *part)
 	if (part->block.instant == HUDI_NO_INSTANT)
 		return slice->table->config->has_completion_times ||
 			part->file->recorded_at <= slice->snapshot->commit->order;
-	return hudi_timeline_includes(slice->table->timeline, slice->snapshot->commit, part->block.instant);
+	return hudi_timeline_includes(slice->table->timeline, slice->snapshot->commit, part->block.instant) &&
+		!hudi_files_is_rolled_back(&slice->table->files, part->block.instant);
 }
 
 /*
@@ -152,6 +153,8 @@ add_blocks(Merge *merge, const HudiFile *log)
 	for (uint64_t start = 0, next = 0; hudi_log_next(merge->arena, file, &next, &part.block); start = next)
 	{
 		lake_check_interrupts();
+		if (part.block.instant == HUDI_NO_INSTANT)
+			part.block.type = HUDI_BLOCK_DAMAGED;
 		if (part.block.type == HUDI_BLOCK_COMMAND)
 			roll_back(merge, part.block.target);
 		else if (part.block.type == HUDI_BLOCK_CDC || part.block.is_compacted)

@@ -97,6 +97,7 @@ hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store, const La
 
 		if (predicate != NULL && !predicate_may_match(predicate, hudi_partition_bounds, &scan.partition))
 			continue;
+		hudi_slice_check(arena, slice);
 		task = file_task(&scan, slice->base != NULL ? slice->base : slice->logs[0]);
 		if (slice->log_count > 0)
 			task.merger = hudi_merger_create(arena, slice, task.name_mapping);
@@ -150,7 +151,7 @@ hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store, cons
 	while (next_slice(&scan))
 	{
 		is_complete &= scan.slice.log_count == 0;
-		if (scan.slice.base != NULL)
+		if (scan.slice.base != NULL && scan.slice.base->size >= 0)
 			buffer_append(&bases, (ScanTask[]) {file_task(&scan, scan.slice.base)}, sizeof(ScanTask));
 	}
 	tasks = (const ScanTask *) (void *) bases.data;
@@ -178,7 +179,7 @@ hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store, cons
 	lake_arena_destroy(scan.arena);
 }
 
-/* Base files of archived commits are assumed to have rows of the same size as others. */
+/* Base files that no commit records are assumed to have rows of the same size as others. */
 void
 hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
 			int64_t *files, int64_t *rows)
@@ -196,7 +197,7 @@ hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store, const 
 
 		for (int i = 0; i < scan.slice.log_count; i++)
 			log_rows += (double) scan.slice.logs[i]->rows;
-		if (base == NULL)
+		if (base == NULL || base->size < 0)
 			continue;
 		total += (double) base->rows;
 		bytes += (double) base->size;
@@ -232,6 +233,7 @@ hudi_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store, co
 	(void) store;
 	while (listing->wants_data && next_slice(&scan))
 	{
+		hudi_slice_check(arena, &scan.slice);
 		if (scan.slice.base != NULL)
 			list_file(&scan, scan.slice.base, listing);
 		for (int i = 0; i < scan.slice.log_count; i++)

@@ -8,7 +8,7 @@
 
 /*
  * TableFormat.plan.  Returns one task per file slice, pruned by partition.  Throws
- * the errors of hudi_slice_find() and hudi_merger_create().
+ * the errors of hudi_slice_check() and hudi_merger_create().
  */
 extern const ScanPlan *hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								 const LakeSnapshot *snapshot, const Predicate *predicate);

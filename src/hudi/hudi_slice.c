@@ -6,9 +6,10 @@
  *
  * A listing alone would give a partial result after the cleaner has run, so the
  * commits serve as a check.  The snapshot's own commits name files that must
- * exist.  For files whose commits are archived, the evidence is a later commit
- * that changed or replaced them, since the cleaner deletes no others.  A base file
- * that was lost in some other way is noticed if a later log refers to it.
+ * exist, and so do the archived ones; see hudi_replay.c.  The archive can be
+ * incomplete, and has only a group's last slice.  For other files, the evidence is a
+ * later commit that changed or replaced them, since the cleaner deletes no others,
+ * or a later log that refers to them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -75,6 +76,15 @@ compare_files(const void *left, const void *right)
 	return strcmp(a->token, b->token);
 }
 
+/* Failed tasks can leave base files with the same instant as the recorded one. */
+static bool
+supersedes(const HudiSlice *slice, const HudiFile *file, const HudiFile *other)
+{
+	if (file->instant == other->instant && is_recorded(slice, file) != is_recorded(slice, other))
+		return is_recorded(slice, file);
+	return compare_files(&file, &other) > 0;
+}
+
 /* ---- checks ---- */
 
 static _Noreturn void
@@ -85,21 +95,32 @@ throw_cleaned(LakeArena *arena, const HudiSlice *slice, const char *name)
 					(long long) slice->snapshot->base.id, hudi_slice_location(arena, slice, &(HudiFile) {.name = name}));
 }
 
+static bool
+is_truncated(const HudiSlice *slice, const HudiFile *log)
+{
+	for (const HudiAppend *append = log->appends; append != NULL; append = append->next)
+	{
+		if (append->order <= slice->snapshot->commit->order && (uint64_t) log->size < append->end)
+			return true;
+	}
+	return is_recorded(slice, log) && log->size < log->recorded_size;
+}
+
 static void
 check_file(LakeArena *arena, const HudiSlice *slice, const HudiFile *file)
 {
 	if (file->size < 0)
 		throw_cleaned(arena, slice, file->name);
-	if (file->is_log && is_recorded(slice, file) && file->size < file->recorded_size)
+	if (file->is_log && is_truncated(slice, file))
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi log file \"%s\" is truncated", hudi_slice_location(arena, slice, file));
 	if (!file->is_log && strcmp(strrchr(file->name, '.'), ".parquet") != 0)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi base files in format \"%s\" are not supported",
 				   strrchr(file->name, '.') + 1);
 }
 
-/* Throws if a later commit changed or replaced a slice that is gone. */
-static void
-check_successors(LakeArena *arena, const HudiSlice *slice)
+/* Did a later commit change or replace a slice that is gone? */
+static bool
+is_cleaned(const HudiSlice *slice)
 {
 	const HudiGroup *group = slice->group;
 	int64_t		newest = HUDI_NO_INSTANT;
@@ -112,13 +133,23 @@ check_successors(LakeArena *arena, const HudiSlice *slice)
 	for (const HudiSuccessor *successor = group->successors; successor != NULL; successor = successor->next)
 	{
 		if (successor->previous > newest && includes(slice, successor->previous))
-			throw_cleaned(arena, slice, group->file_id);
+			return true;
 	}
 
 	/* After a savepoint, the commit that created the group may be archived. */
-	if (group->replaced_at != HUDI_NEVER && group->files == NULL &&
-		slice->snapshot->commit->instant >= slice->table->timeline->first_active)
-		throw_cleaned(arena, slice, group->file_id);
+	return group->replaced_at != HUDI_NEVER && group->files == NULL &&
+		slice->snapshot->commit->instant >= slice->table->timeline->first_active;
+}
+
+void
+hudi_slice_check(LakeArena *arena, const HudiSlice *slice)
+{
+	if (slice->base != NULL)
+		check_file(arena, slice, slice->base);
+	for (int i = 0; i < slice->log_count; i++)
+		check_file(arena, slice, slice->logs[i]);
+	if (is_cleaned(slice))
+		throw_cleaned(arena, slice, slice->group->file_id);
 }
 
 void
@@ -140,23 +171,18 @@ hudi_slice_find(LakeArena *arena, const HudiTable *table, const HudiSnapshot *sn
 	for (const HudiFile *file = group->files; file != NULL; file = file->next)
 	{
 		logs += file->is_log && table->reads_logs;
-		if (is_committed_base(slice, file) && (slice->base == NULL || compare_files(&file, &slice->base) > 0))
+		if (is_committed_base(slice, file) && (slice->base == NULL || supersedes(slice, file, slice->base)))
 			slice->base = file;
 	}
-	if (slice->base != NULL)
-		check_file(arena, slice, slice->base);
 	if (logs > 0)
 	{
 		slice->logs = lake_alloc_array(arena, logs, sizeof *slice->logs);
 		for (const HudiFile *file = group->files; file != NULL; file = file->next)
 		{
-			if (!follows_base(slice, file))
-				continue;
-			check_file(arena, slice, file);
-			slice->logs[slice->log_count++] = file;
+			if (follows_base(slice, file))
+				slice->logs[slice->log_count++] = file;
 		}
 		qsort(slice->logs, (size_t) slice->log_count, sizeof *slice->logs, compare_files);
 	}
-	check_successors(arena, slice);
-	return slice->base != NULL || slice->log_count > 0;
+	return slice->base != NULL || slice->log_count > 0 || is_cleaned(slice);
 }

@@ -18,11 +18,17 @@ typedef struct HudiSlice
 
 /*
  * Finds the slice of a group, allocating in arena.  Returns false if the group is
- * not part of the snapshot.  Throws MISSING if its files have been cleaned, and
- * CORRUPT if a log file is shorter than its commit records.
+ * not part of the snapshot.  The slice can lack files, or even be empty, so check it
+ * before reading it.
  */
 extern bool hudi_slice_find(LakeArena *arena, const HudiTable *table, const HudiSnapshot *snapshot,
 							const HudiGroup *group, HudiSlice *slice);
+
+/*
+ * Throws MISSING if files of the slice have been cleaned or lost, and CORRUPT if a
+ * log file is shorter than its commits record.
+ */
+extern void hudi_slice_check(LakeArena *arena, const HudiSlice *slice);
 
 /*
  * Throws MISSING if the slice lacks the base file that one of its log blocks refers

@@ -121,6 +121,12 @@ typedef struct Loader
 	HudiSchemas schemas;
 } Loader;
 
+static const char *
+action_location(LakeArena *arena, const HudiTable *table, const HudiAction *action)
+{
+	return lake_printf(arena, "%s/%s/%s", table->base.location, table->config->timeline_path, action->file_name);
+}
+
 /* Translates to the operations of SnapshotInfo. */
 static const char *
 snapshot_operation(const HudiSnapshot *snapshot, const HudiCommit *commit)
@@ -196,8 +202,7 @@ commit_locations(LakeArena *arena, const HudiTable *table, const HudiTimeline *t
 	const char **locations = lake_alloc_array(arena, (size_t) timeline->commit_count, sizeof *locations);
 
 	for (int i = 0; i < timeline->commit_count; i++)
-		locations[i] = lake_printf(arena, "%s/%s/%s", table->base.location, table->config->timeline_path,
-								   timeline->commits[i]->file_name);
+		locations[i] = action_location(arena, table, timeline->commits[i]);
 	return locations;
 }
 
@@ -235,6 +240,69 @@ load_commits(Loader *loader)
 			throw_gone(table, commit);
 		table->first_snapshot = i + 1;
 	}
+}
+
+/* Calls read for the completed actions of one kind, unless they have been archived since. */
+static void
+load_actions(Loader *loader, const char *kind, void (*read) (LakeArena *, InputFile *, LakeBuffer *), LakeBuffer *out)
+{
+	const HudiTimeline *timeline = loader->table->timeline;
+	const char **locations = lake_alloc_array(loader->scratch, (size_t) timeline->action_count, sizeof *locations);
+	FileWindow *window = file_window_create(loader->scratch, loader->store, loader->table->base.location);
+	int			count = 0;
+
+	for (int i = 0; i < timeline->action_count; i++)
+	{
+		if (timeline->actions[i].kind == NULL || strcmp(timeline->actions[i].kind, kind) != 0)
+			continue;
+		locations[count] = action_location(loader->scratch, loader->table, &timeline->actions[i]);
+		file_window_add(window, locations[count++], LAKE_SIZE_UNKNOWN);
+	}
+	for (int i = 0; i < count; i++)
+	{
+		LakeArena  *arena = lake_arena_create(loader->scratch, "Hudi action");
+		InputFile  *file;
+
+		file_window_advance(window, locations[i]);
+		file = lake_file_find(loader->store, arena, locations[i]);
+		if (file != NULL)
+			read(arena, file, out);
+		lake_arena_destroy(arena);
+	}
+}
+
+/*
+ * Before table version 8, a rollback leaves log blocks in place, and cancels them with
+ * a block in another file.  If that were lost, they would pass for archived ones.
+ */
+static void
+load_rollbacks(Loader *loader)
+{
+	load_actions(loader, "rollback", hudi_rollback_read, &loader->table->files.rolled_back);
+	load_actions(loader, "restore", hudi_rollback_read, &loader->table->files.rolled_back);
+}
+
+/* This follows the active actions, since the archiver may have moved some meanwhile. */
+static void
+load_archive(Loader *loader)
+{
+	HudiTable  *table = loader->table;
+	const HudiReplay *replay = hudi_archive_read(loader->scratch, loader->store, table->base.location, table->config);
+	LakeBuffer	paths;
+	BytesMap	cleaned;
+
+	buffer_init(&paths, loader->scratch);
+	bytes_map_init(&cleaned, loader->scratch);
+	if (hudi_replay_has_absent_group(replay, &table->files))
+		load_actions(loader, "clean", hudi_clean_read, &paths);
+	for (size_t i = 0; i < paths.len / sizeof(char *); i++)
+	{
+		char	   *path = ((char **) (void *) paths.data)[i];
+
+		if (bytes_map_find(&cleaned, text_as_bytes(path)) == NULL)
+			bytes_map_add(&cleaned, text_as_bytes(path), path);
+	}
+	hudi_replay_apply(replay, &table->files, table->timeline, table->first_snapshot, &cleaned);
 }
 
 /* ---- opening ---- */
@@ -333,7 +401,6 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	HudiTable  *table = lake_alloc(arena, sizeof *table);
 	LakeTable  *base = &table->base;
 	Loader		loader = {.table = table, .store = store, .scratch = lake_arena_create(arena, "Hudi commits")};
-	const char *history;
 
 	format_require(handle->format, handle->metadata != NULL, "metadata files");
 	base->format = handle->format;
@@ -348,12 +415,10 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 
 	hudi_files_list(&table->files, arena, store, base->location);
 	load_commits(&loader);
+	if (table->reads_logs && !table->config->has_completion_times)
+		load_rollbacks(&loader);
+	load_archive(&loader);
 	hudi_files_sort(&table->files);
-	history = properties_get(table->config->properties, "hoodie.timeline.history.path");
-	if (table->reads_logs && table->config->has_completion_times)
-		hudi_archive_complete_logs(&table->files, table->timeline, store,
-								   lake_printf(loader.scratch, "%s/%s/%s", base->location,
-											   table->config->timeline_path, history == NULL ? "history" : history));
 	link_snapshots(&loader);
 	create_spec(table);
 	lake_arena_destroy(loader.scratch);

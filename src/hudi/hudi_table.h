@@ -44,7 +44,7 @@ extern bool hudi_locate(LakeArena *arena, ObjectStore *store, const char *locati
 
 /*
  * TableFormat.open for a result of hudi_locate().  Lists the table's files and
- * reads its active commits.  Throws MISSING if the version has been rolled back
+ * reads its commits.  Throws MISSING if the version has been rolled back
  * or archived since.
  */
 extern LakeTable *hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);

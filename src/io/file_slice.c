@@ -1,6 +1,8 @@
 /*
  * Reading a file that is embedded in another.
  */
+#include <string.h>
+
 #include "io/file.h"
 #include "io/file_slice.h"
 
@@ -11,6 +13,7 @@ typedef struct FileSlice
 	ObjectStore store;			/* empty; the outer file's store counts reads */
 	InputFile  *outer;
 	uint64_t	offset;
+	const uint8_t *data;		/* if there is no outer file */
 } FileSlice;
 
 static void
@@ -18,18 +21,38 @@ read_slice(const ReadRange *range)
 {
 	const FileSlice *slice = (const FileSlice *) range->file;
 
-	lake_file_read(slice->outer, slice->offset + range->offset, range->len, range->dst);
+	if (slice->outer != NULL)
+		lake_file_read(slice->outer, slice->offset + range->offset, range->len, range->dst);
+	else if (range->len > 0)
+		memcpy(range->dst, slice->data + range->offset, range->len);
+}
+
+static FileSlice *
+create_slice(LakeArena *arena, const char *location, uint64_t size)
+{
+	static const ObjectStoreOps ops = {.read = read_slice};
+	FileSlice  *slice = lake_alloc(arena, sizeof *slice);
+
+	slice->file = (InputFile) {.backend = &slice->backend, .location = location, .size = size};
+	slice->backend = (StoreBackend) {.ops = &ops, .store = &slice->store};
+	return slice;
 }
 
 InputFile *
 file_slice_open(LakeArena *arena, InputFile *file, uint64_t offset, uint64_t size)
 {
-	static const ObjectStoreOps ops = {.read = read_slice};
-	FileSlice  *slice = lake_alloc(arena, sizeof *slice);
+	FileSlice  *slice = create_slice(arena, file->location, size);
 
-	slice->file = (InputFile) {.backend = &slice->backend, .location = file->location, .size = size};
-	slice->backend = (StoreBackend) {.ops = &ops, .store = &slice->store};
 	slice->outer = file;
 	slice->offset = offset;
+	return &slice->file;
+}
+
+InputFile *
+file_slice_of_bytes(LakeArena *arena, LakeBytes bytes, const char *location)
+{
+	FileSlice  *slice = create_slice(arena, location, bytes.len);
+
+	slice->data = bytes.data;
 	return &slice->file;
 }

@@ -12,4 +12,7 @@
  */
 extern InputFile *file_slice_open(LakeArena *arena, InputFile *file, uint64_t offset, uint64_t size);
 
+/* Likewise for a file that is in memory.  bytes and location, for messages, are borrowed. */
+extern InputFile *file_slice_of_bytes(LakeArena *arena, LakeBytes bytes, const char *location);
+
 #endif							/* LAKE_FILE_SLICE_H */

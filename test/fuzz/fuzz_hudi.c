@@ -1,5 +1,5 @@
 /*
- * Fuzzer for Hudi's properties, commits, file names and log files.
+ * Fuzzer for Hudi's properties, actions, file names, log files and archives.
  *
  * The input replaces one part of a small table, which is then read.  Spilling
  * must not change the result.
@@ -11,8 +11,10 @@
 #include "runtime_std.h"
 
 #include "hudi_fixture.h"
+#include "io/file_slice.h"
 
 #define COMMIT	"/lake/t/.hoodie/99999999999999999.deltacommit"
+#define HISTORY	"/lake/t/.hoodie/timeline/history/"
 #define MAX_NAMES 16
 #define PROPERTIES \
 	"hoodie.table.partition.fields=id\nhoodie.table.keygenerator.type=SIMPLE\nhoodie.table.create.schema=" \
@@ -31,6 +33,30 @@ put_names(MemoryStore *memory, LakeBytes text)
 		hudi_put(memory, name, "");
 }
 
+/* Replaces one of the kinds of file that the archive of an upgraded table has. */
+static void
+read_archive(LakeArena *arena, int part, LakeBytes contents)
+{
+	static const char *const paths[] = {
+		"/lake/t/.hoodie/archived/.commits_.archive.1_1-0-1", HISTORY "1_2_0.parquet", HISTORY "manifest_1"
+	};
+	MemoryStore *memory = hudi_create(arena, 8, PROPERTIES);
+
+	hudi_put(memory, ".hoodie/timeline/99999999999999998_99999999999999999.deltacommit", "");
+	memory_store_put_text(memory, HISTORY "manifest_1", "{\"files\":[{\"fileName\":\"1_2_0.parquet\"}]}");
+	if (part < 3)
+		memory_store_put(memory, paths[part], contents);
+	else
+	{
+		LakeBuffer	cleaned;
+
+		buffer_init(&cleaned, arena);
+		hudi_clean_read(arena, file_slice_of_bytes(arena, contents, "clean"), &cleaned);
+		(void) hudi_commit_read_archived(arena, contents);
+	}
+	(void) hudi_scan(memory, hudi_pin(memory), 0);
+}
+
 static void
 run(LakeArena *arena, void *arg)
 {
@@ -40,8 +66,15 @@ run(LakeArena *arena, void *arg)
 	MemoryStore *memory = hudi_create(arena, 6, PROPERTIES);
 	int			part = input->data[0] % 4;
 
+	if (input->data[0] >= 128)
+	{
+		read_archive(arena, part, contents);
+		return;
+	}
 	memory_store_put_text(memory, COMMIT, "");
-	if (part < 3)
+	if (input->data[0] >= 64)
+		memory_store_put(memory, "/lake/t/.hoodie/2.rollback", contents);
+	else if (part < 3)
 		memory_store_put(memory, paths[part], contents);
 	else
 		put_names(memory, contents);

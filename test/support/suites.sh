@@ -157,6 +157,7 @@ suite_regress()
 	tar -xzf test/data/avro.tar.gz -C "$LAKE_DIR" || return 1
 	tar -xzf test/data/hudi.tar.gz -C "$LAKE_DIR" || return 1
 	tar -xzf test/data/hudi5.tar.gz -C "$LAKE_DIR" || return 1
+	tar -xzf test/data/hudi_archived.tar.gz -C "$LAKE_DIR" || return 1
 	cp test/data/legacy_calendar.parquet "$LAKE_DIR/delta" || return 1
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out"
 	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \

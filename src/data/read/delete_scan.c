@@ -71,12 +71,12 @@ delete_scan_row_group(DeleteScan *scan, int row_group, RowsFunction take,
 {
 	int64_t		left = parquet_row_group_rows(scan->schema->parquet,
 											  row_group);
+	uint32_t	limit = scan->batch_rows > 0 ? scan->batch_rows : BATCH_MAX_ROWS;
 
 	parquet_reader_begin(scan->reader, row_group);
 	while (left > 0)
 	{
-		uint32_t	count = left < BATCH_MAX_ROWS ? (uint32_t) left :
-			BATCH_MAX_ROWS;
+		uint32_t	count = left < limit ? (uint32_t) left : limit;
 
 		lake_check_interrupts();
 		for (int i = 0; i < scan->column_count; i++)

@@ -20,6 +20,7 @@ struct DeleteScan
 {
 	LakeArena  *arena;			/* must last while the file is read */
 	bool		truncate;		/* nanoseconds, as in TaskReaderOptions */
+	uint32_t	batch_rows;		/* per Parquet batch; 0 for BATCH_MAX_ROWS */
 	FileSchema *schema;
 	int			column_count;
 	ColumnMap  *maps;

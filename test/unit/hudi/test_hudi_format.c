@@ -113,6 +113,7 @@ slice_files(MemoryStore *memory, TableHandle handle)
 		if (!hudi_slice_find(memory->arena, table, (const HudiSnapshot *) table->base.current_snapshot,
 							 table->files.groups[i], &slice))
 			continue;
+		hudi_slice_check(memory->arena, &slice);
 		buffer_printf(&out, "%s;", slice.base == NULL ? "" : slice.base->name);
 		for (int j = 0; j < slice.log_count; j++)
 			buffer_printf(&out, "%s;", slice.logs[j]->name);

@@ -1,0 +1,86 @@
+-- Lost and damaged files of archived Hudi commits; see test/interop/write_hudi_archived.py
+\getenv work LAKE_WORK
+\set here :work '/hudi_archived'
+\setenv HERE :here
+\! cp -r "$LAKE_DIR/hudi_archived" "$HERE" && chmod -R a+rwX "$HERE"
+CREATE SERVER hudi_archived FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'hudi_archived');
+CREATE SCHEMA hudi_archived;
+SET search_path = hudi_archived;
+SET test.here = :'here';
+SET lakefdw.metadata_cache = 0;
+\pset format unaligned
+\pset tuples_only on
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/parquet_files.psql
+CREATE TABLE expected (name text COLLATE "C", data jsonb);
+\set file :here '/expected.tsv'
+COPY expected FROM :'file';
+CREATE VIEW tables AS SELECT DISTINCT name FROM expected;
+DO $$
+DECLARE
+  t text;
+BEGIN
+  FOR t IN TABLE tables LOOP
+    CALL map(t, t, format => 'hudi');
+  END LOOP;
+END $$;
+CREATE TABLE paths (path text COLLATE "C");
+\set find 'find ' :here ' -type f'
+COPY paths FROM PROGRAM :'find';
+CREATE VIEW files AS SELECT name, path FROM tables JOIN paths ON starts_with(path, here(name || '/'));
+
+-- Compares a table with Spark's rows, or returns the SQLSTATE.
+CREATE FUNCTION outcome(t text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  same boolean;
+BEGIN
+  EXECUTE format($q$SELECT ARRAY(SELECT (id, ts)::text FROM %I ORDER BY 1) =
+    ARRAY(SELECT (data ->> 'id', data -> 'ts')::text FROM expected WHERE name = %1$L ORDER BY 1)$q$, t) INTO same;
+  RETURN CASE WHEN same THEN 'same' ELSE 'WRONG' END;
+EXCEPTION WHEN OTHERS THEN
+  RETURN SQLSTATE;
+END $$;
+-- Likewise while a shell command has changed the file or directory $f.
+CREATE FUNCTION outcome(t text, path text, command text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  program text := format('f=%L; saved=%L; ', path, here('saved'));
+  result text;
+BEGIN
+  EXECUTE format('COPY (SELECT WHERE false) TO PROGRAM %L', program || 'cp -a "$f" "$saved" && ' || command);
+  result := outcome(t);
+  EXECUTE format('COPY (SELECT WHERE false) TO PROGRAM %L', program || 'rm -rf "$f" && mv "$saved" "$f"');
+  RETURN result;
+END $$;
+SELECT name, outcome(name) FROM tables ORDER BY 1;
+
+-- Deleting a data file is an error if the table needs it.  Before version 8, lake.files also lists rolled-back logs.
+CREATE TABLE live AS SELECT name, file_path AS path FROM tables, lake.files(name::regclass);
+SELECT name, path IN (SELECT path FROM live) AS is_live, outcome(name, path, 'rm "$f"'), count(*) > 0
+  FROM files WHERE path !~ '/\.hoodie' GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
+
+-- So is deleting a partition, unless the query skips it.
+SELECT outcome(name, here(name || '/a'), 'rm -r "$f"'), count(*) FROM tables GROUP BY 1;
+\! mv "$HERE"/replaced8/a "$HERE"/a
+SELECT id FROM replaced8 WHERE part = 'b';
+SELECT left(attempt($$SELECT FROM replaced8 WHERE part = 'a'$$), 5), left(attempt($$SELECT FROM lake.files('replaced8')$$), 5);
+\! mv "$HERE"/a "$HERE"/replaced8
+
+-- Log files that are truncated, or whose blocks have the instant of no commit
+SELECT name, outcome(name, path, 'truncate -s 0 "$f"'),
+  outcome(name, path, $$LC_ALL=C sed -i 's/\x00\x00\x00\x00\x112/\x00\x00\x00\x00\x113/' "$f"$$)
+  FROM live WHERE name LIKE 'logs_' AND path ~ '/[abc]/.*\.log\.' GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
+
+-- Any part of the archive can be missing or incomplete.
+SELECT outcome(name, path, 'rm "$f"'), count(*) > 20 FROM files WHERE path ~ '/history/' GROUP BY 1;
+SELECT outcome(name, path, 'rm -r "$f"'), count(*)
+  FROM (SELECT DISTINCT name, substring(path FROM '.*/history') AS path FROM files WHERE path ~ '/history/') f GROUP BY 1;
+SELECT outcome(name, path, 'truncate -s -100 "$f"'), count(*) > 5 FROM files WHERE path ~ '\.archive\.' GROUP BY 1;
+\! echo PAR1 > "$HERE"/logs8/.hoodie/timeline/history/1_2_0.parquet
+SELECT outcome('logs8');
+
+-- A damaged file that the manifest lists is an error.
+SELECT outcome('logs8', max(path), 'truncate -s -1 "$f"') FROM files WHERE name = 'logs8' AND path ~ '/history/.*parquet';
+
+SET client_min_messages = warning;
+DROP SCHEMA hudi_archived CASCADE;
+DROP SERVER hudi_archived;

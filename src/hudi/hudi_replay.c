@@ -1,0 +1,522 @@
+/*
+ * What the archived commits of a Hudi table say about its current files.
+ *
+ * For each file group that has not been replaced, we keep the writes that make up
+ * its last slice.  They are then checked like those of active commits.  Other
+ * actions do not affect them.  The cleaner deletes only superseded slices and
+ * replaced groups, and a rollback or restore undoes only active commits.
+ *
+ * Hudi does not need its archive, so operators delete parts of it.  A missing commit
+ * that wrote files does no harm, because the listing has them and they supersede
+ * ours.  But a missing replace commit would make a cleaned group look lost.  If the
+ * archive may have a gap after a group's last write, the group is therefore checked
+ * only if a file or an active commit shows that it still exists.  A gap can leave no
+ * other trace than a clean that deleted the group's last slice, so that counts too.
+ */
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/text.h"
+#include "hudi/hudi_replay.h"
+
+/* Replaced groups are freed when they outnumber the others by this much. */
+#define MAX_EXTRA_REPLACED 1024
+
+/* An instant that the archive has, or that one of its commits refers to. */
+typedef struct KnownInstant
+{
+	int64_t		instant;
+	int64_t		completed;		/* 0 if unknown */
+	bool		is_archived;
+	bool		is_in_history;	/* does the LSM archive have it? */
+	bool		is_replayed;	/* have we seen its metadata? */
+	bool		is_rolled_back;
+} KnownInstant;
+
+typedef struct ArchivedWrite
+{
+	struct ArchivedWrite *next;
+	HudiWrite	write;
+	int64_t		commit;			/* instant of the commit */
+	int64_t		named;			/* instant in the file's name */
+	int64_t		included_after; /* base files after this instant supersede it */
+	bool		is_log;
+	bool		is_cleaned;
+	char		text[];			/* holds the strings of write */
+} ArchivedWrite;
+
+typedef struct ArchivedGroup
+{
+	ArchivedWrite *writes;		/* NULL if it has been replaced */
+	int64_t		base;			/* instant of the newest base file */
+	int64_t		last_commit;
+	bool		may_be_replaced;
+} ArchivedGroup;
+
+struct HudiReplay
+{
+	LakeArena  *arena;
+	BytesMap	groups;			/* in an arena of its own, with the groups */
+	size_t		replaced_count;
+	LakeBuffer	instants;		/* of KnownInstant, in order */
+	int64_t		last_commit;
+	int64_t		last_replace;
+	int64_t		last_gap;		/* commits up to here may be missing */
+	int64_t		last_upgraded;	/* the LSM archive must begin by this commit */
+};
+
+/* ---- instants ---- */
+
+static size_t
+instant_count(const HudiReplay *replay)
+{
+	return replay->instants.len / sizeof(KnownInstant);
+}
+
+static KnownInstant *
+instant_at(const HudiReplay *replay, size_t position)
+{
+	return (KnownInstant *) (void *) replay->instants.data + position;
+}
+
+/* Returns false if the instant is absent.  *position is then where it belongs. */
+static bool
+locate_instant(const HudiReplay *replay, int64_t instant, size_t *position)
+{
+	size_t		low = 0;
+
+	for (size_t high = instant_count(replay); low < high;)
+	{
+		size_t		middle = low + (high - low) / 2;
+
+		if (instant_at(replay, middle)->instant < instant)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	*position = low;
+	return low < instant_count(replay) && instant_at(replay, low)->instant == instant;
+}
+
+static KnownInstant
+find_instant(const HudiReplay *replay, int64_t instant)
+{
+	size_t		position;
+
+	return locate_instant(replay, instant, &position) ? *instant_at(replay, position) : (KnownInstant) {0};
+}
+
+/* The result is valid until the next call. */
+static KnownInstant *
+enter_instant(HudiReplay *replay, int64_t instant)
+{
+	KnownInstant known = {.instant = instant};
+	size_t		count = instant_count(replay);
+	size_t		position;
+
+	if (!locate_instant(replay, instant, &position))
+	{
+		buffer_append(&replay->instants, &known, sizeof known);
+		memmove(instant_at(replay, position + 1), instant_at(replay, position), (count - position) * sizeof known);
+		*instant_at(replay, position) = known;
+	}
+	return instant_at(replay, position);
+}
+
+static void
+advance(int64_t *latest, int64_t instant)
+{
+	if (instant > *latest)
+		*latest = instant;
+}
+
+/* ---- groups ---- */
+
+static void
+push_write(LakeArena *arena, ArchivedGroup *group, const ArchivedWrite *source)
+{
+	const char *base_name = source->write.base_name == NULL ? "" : source->write.base_name;
+	size_t		path_size = strlen(source->write.path) + 1;
+	ArchivedWrite *copy = lake_alloc(arena, sizeof *copy + path_size + strlen(base_name) + 1);
+
+	*copy = *source;
+	copy->write.path = strcpy(copy->text, source->write.path);
+	copy->write.base_name = strcpy(copy->text + path_size, base_name);
+	copy->next = group->writes;
+	group->writes = copy;
+}
+
+/* Frees the writes that a base file with this instant includes. */
+static void
+drop_writes(HudiReplay *replay, ArchivedGroup *group, int64_t base)
+{
+	for (ArchivedWrite **link = &group->writes; *link != NULL;)
+	{
+		ArchivedWrite *write = *link;
+
+		if (write->included_after >= base)
+			link = &write->next;
+		else
+		{
+			*link = write->next;
+			lake_free(replay->groups.arena, write);
+		}
+	}
+}
+
+static ArchivedGroup *
+add_group(HudiReplay *replay, LakeBytes key)
+{
+	ArchivedGroup *group = lake_alloc(replay->groups.arena, sizeof *group + key.len);
+
+	bytes_map_add(&replay->groups, (LakeBytes) {memcpy(group + 1, key.data, key.len), key.len}, group);
+	return group;
+}
+
+/* Gives the replay a new map, with copies of the groups that are not replaced. */
+static void
+copy_groups(HudiReplay *replay, BytesMap source)
+{
+	bytes_map_init(&replay->groups, lake_arena_create(replay->arena, "Hudi archived file groups"));
+	replay->replaced_count = 0;
+	for (size_t i = 0; i < source.capacity; i++)
+	{
+		const ArchivedGroup *group = source.entries[i].value;
+		ArchivedGroup *copy;
+
+		if (group == NULL || group->writes == NULL)
+			continue;
+		lake_check_interrupts();
+		copy = add_group(replay, source.entries[i].key);
+		*copy = *group;
+		copy->writes = NULL;
+		for (const ArchivedWrite *write = group->writes; write != NULL; write = write->next)
+			push_write(replay->groups.arena, copy, write);
+	}
+}
+
+HudiReplay *
+hudi_replay_create(LakeArena *arena, const HudiReplay *previous)
+{
+	HudiReplay *replay = lake_alloc(arena, sizeof *replay);
+
+	if (previous != NULL)
+		*replay = *previous;
+	replay->arena = arena;
+	copy_groups(replay, replay->groups);
+	buffer_init(&replay->instants, arena);
+	if (previous != NULL && previous->instants.len > 0)
+		buffer_append(&replay->instants, previous->instants.data, previous->instants.len);
+	return replay;
+}
+
+/* ---- adding commits ---- */
+
+/*
+ * A write can follow the replacement of its group, if a savepoint delayed its
+ * archival or if it ran concurrently.
+ */
+static ArchivedGroup *
+enter_group(HudiReplay *replay, LakeBytes key, const ArchivedWrite *write)
+{
+	ArchivedGroup *group = bytes_map_find(&replay->groups, key);
+
+	if (group != NULL && group->writes != NULL)
+		return group;
+	if (group == NULL)
+		group = add_group(replay, key);
+	else
+		replay->replaced_count--;
+	*group = (ArchivedGroup) {0};
+	group->may_be_replaced = write->commit < replay->last_replace ||
+		find_instant(replay, write->write.previous).is_replayed;
+	return group;
+}
+
+static void
+add_write(HudiReplay *replay, LakeArena *scratch, const HudiWrite *source, KnownInstant commit)
+{
+	ArchivedWrite write = {.write = *source, .commit = commit.instant};
+	ArchivedGroup *group;
+	HudiPath	path;
+
+	/* Commits also list the logs of their failed tasks, but without counts. */
+	if (!hudi_path_parse(source->path, &path) || (path.file.is_log && source->rows == 0 && source->deletes == 0))
+		return;
+	write.is_log = path.file.is_log;
+	write.included_after = write.named = path.file.instant;
+	if (write.is_log && write.named == commit.instant)
+		advance(&write.included_after, commit.completed - 1);
+	group = enter_group(replay, hudi_group_key(scratch, path.partition, path.file_id), &write);
+	advance(&group->last_commit, commit.instant);
+	if (!write.is_log && source->previous != HUDI_NO_INSTANT)
+		(void) enter_instant(replay, source->previous);
+	if (write.included_after < group->base)
+		return;
+	if (!write.is_log)
+	{
+		group->base = write.named;
+		drop_writes(replay, group, group->base);
+	}
+	push_write(replay->groups.arena, group, &write);
+}
+
+/*
+ * The group is forgotten rather than hidden.  Its id can be used again, and Hudi
+ * archives a replace commit only after cleaning.
+ */
+static void
+add_replacement(HudiReplay *replay, LakeArena *scratch, const HudiReplacement *replaced)
+{
+	LakeBytes	key = hudi_group_key(scratch, text_as_bytes(replaced->partition), text_as_bytes(replaced->file_id));
+	ArchivedGroup *group = bytes_map_find(&replay->groups, key);
+
+	if (group == NULL || group->writes == NULL)
+		return;
+	drop_writes(replay, group, INT64_MAX);
+	if (2 * ++replay->replaced_count > replay->groups.count + MAX_EXTRA_REPLACED)
+	{
+		LakeArena  *old = replay->groups.arena;
+
+		copy_groups(replay, replay->groups);
+		lake_arena_destroy(old);
+	}
+}
+
+void
+hudi_replay_add(HudiReplay *replay, int64_t instant, bool is_replace, const HudiCommit *commit)
+{
+	KnownInstant known = *enter_instant(replay, instant);
+	LakeArena  *scratch;
+
+	if (known.is_replayed)
+		return;
+	enter_instant(replay, instant)->is_archived = true;
+	advance(&replay->last_commit, instant);
+	if (commit == NULL)
+	{
+		if (is_replace)
+			hudi_replay_add_gap(replay, instant);
+		return;
+	}
+	scratch = lake_arena_create(replay->arena, "Hudi archived commit");
+	for (size_t i = 0; i < commit->write_count; i++)
+	{
+		lake_check_interrupts();
+		add_write(replay, scratch, &commit->writes[i], known);
+	}
+	for (size_t i = 0; i < commit->replacement_count; i++)
+		add_replacement(replay, scratch, &commit->replacements[i]);
+	if (commit->replacement_count > 0)
+		advance(&replay->last_replace, instant);
+	enter_instant(replay, instant)->is_replayed = true;
+	lake_arena_destroy(scratch);
+}
+
+void
+hudi_replay_add_clean(HudiReplay *replay, const LakeBuffer *paths)
+{
+	for (size_t i = 0; i < paths->len / sizeof(char *); i++)
+	{
+		const char *text = ((const char *const *) (const void *) paths->data)[i];
+		const ArchivedGroup *group;
+		HudiPath	path;
+
+		lake_check_interrupts();
+		if (!hudi_path_parse(text, &path))
+			continue;
+		group = bytes_map_find(&replay->groups, hudi_group_key(paths->arena, path.partition, path.file_id));
+		for (ArchivedWrite *write = group == NULL ? NULL : group->writes; write != NULL; write = write->next)
+			write->is_cleaned |= strcmp(write->write.path, text) == 0;
+	}
+}
+
+void
+hudi_replay_add_rollback(HudiReplay *replay, int64_t instant)
+{
+	enter_instant(replay, instant)->is_rolled_back = true;
+}
+
+bool
+hudi_replay_complete(HudiReplay *replay, int64_t instant, int64_t completed)
+{
+	KnownInstant *known = enter_instant(replay, instant);
+
+	known->is_in_history = true;
+	advance(&known->completed, completed);
+	return !known->is_archived;
+}
+
+void
+hudi_replay_add_gap(HudiReplay *replay, int64_t instant)
+{
+	advance(&replay->last_gap, instant == HUDI_NO_INSTANT ? replay->last_commit : instant);
+}
+
+void
+hudi_replay_expect_history(HudiReplay *replay)
+{
+	replay->last_upgraded = replay->last_commit;
+}
+
+/* ---- applying the result ---- */
+
+static bool
+is_known_commit(const HudiReplay *replay, const HudiTimeline *timeline, int64_t instant)
+{
+	return find_instant(replay, instant).is_archived || hudi_timeline_find(timeline, instant) != NULL;
+}
+
+/* A reference to a commit that neither timeline has reveals a gap. */
+static void
+check_reference(const HudiReplay *replay, const HudiTimeline *timeline, int64_t instant, int64_t *last_gap)
+{
+	if (instant > *last_gap && instant < timeline->first_active && !is_known_commit(replay, timeline, instant))
+		*last_gap = instant;
+}
+
+static int64_t
+find_last_gap(const HudiReplay *replay, const HudiFiles *files, const HudiTimeline *timeline, int archived_count)
+{
+	int64_t		last_gap = replay->last_gap;
+
+	for (int i = 0; i < archived_count; i++)
+	{
+		if (!find_instant(replay, timeline->commits[i]->instant).is_archived)
+			advance(&last_gap, timeline->commits[i]->instant);
+	}
+	for (size_t i = 0; i < instant_count(replay); i++)
+	{
+		if (!instant_at(replay, i)->is_archived && !instant_at(replay, i)->is_rolled_back)
+			check_reference(replay, timeline, instant_at(replay, i)->instant, &last_gap);
+	}
+	if (!find_instant(replay, replay->last_upgraded).is_in_history)
+		advance(&last_gap, replay->last_upgraded);
+	for (size_t i = 0; i < files->by_name.capacity; i++)
+	{
+		const HudiGroup *group = files->by_name.entries[i].value;
+
+		if (group == NULL)
+			continue;
+		for (const HudiFile *file = group->files; file != NULL; file = file->next)
+			check_reference(replay, timeline, file->is_log ? HUDI_NO_INSTANT : file->instant, &last_gap);
+		for (const HudiSuccessor *successor = group->successors; successor != NULL; successor = successor->next)
+			check_reference(replay, timeline, successor->previous, &last_gap);
+	}
+	return last_gap;
+}
+
+/*
+ * Before table version 8, a log file can be named after a pending compaction, and is
+ * renamed if that is unscheduled.
+ */
+static bool
+may_be_renamed(const HudiReplay *replay, const HudiTimeline *timeline, const HudiGroup *listed,
+			   const ArchivedWrite *write)
+{
+	if (!write->is_log || is_known_commit(replay, timeline, write->named))
+		return false;
+	for (const HudiFile *file = listed == NULL ? NULL : listed->files; file != NULL; file = file->next)
+	{
+		if (file->instant == write->named)
+			return false;
+	}
+	return true;
+}
+
+/* Returns the position of the first active commit that includes an archived one. */
+static int
+first_including(const HudiTimeline *timeline, int64_t instant)
+{
+	int			order = 0;
+
+	while (order < timeline->commit_count && !hudi_timeline_includes(timeline, timeline->commits[order], instant))
+		order++;
+	return order;
+}
+
+static void
+set_completion_times(const HudiReplay *replay, HudiFiles *files)
+{
+	for (size_t i = 0; i < files->by_name.capacity; i++)
+	{
+		const HudiGroup *group = files->by_name.entries[i].value;
+
+		for (HudiFile *file = group == NULL ? NULL : group->files; file != NULL; file = file->next)
+			file->completed = file->is_log ? find_instant(replay, file->instant).completed : 0;
+	}
+}
+
+/* An action that was rolled back can be retried with the same instant. */
+static void
+complete_rollbacks(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline)
+{
+	size_t		kept = 0;
+	int64_t    *instants;
+
+	for (size_t i = 0; i < instant_count(replay); i++)
+	{
+		if (instant_at(replay, i)->is_rolled_back)
+			buffer_append(&files->rolled_back, &instant_at(replay, i)->instant, sizeof *instants);
+	}
+	instants = (int64_t *) (void *) files->rolled_back.data;
+	for (size_t i = 0; i < files->rolled_back.len / sizeof *instants; i++)
+	{
+		if (!is_known_commit(replay, timeline, instants[i]))
+			instants[kept++] = instants[i];
+	}
+	files->rolled_back.len = kept * sizeof *instants;
+}
+
+static bool
+is_cleaned(const ArchivedGroup *group, const BytesMap *cleaned)
+{
+	for (const ArchivedWrite *write = group->writes; write != NULL; write = write->next)
+	{
+		if (write->is_cleaned || bytes_map_find(cleaned, text_as_bytes(write->write.path)) != NULL)
+			return true;
+	}
+	return false;
+}
+
+bool
+hudi_replay_has_absent_group(const HudiReplay *replay, const HudiFiles *files)
+{
+	for (size_t i = 0; i < replay->groups.capacity; i++)
+	{
+		const ArchivedGroup *group = replay->groups.entries[i].value;
+
+		if (group != NULL && group->writes != NULL && bytes_map_find(&files->by_name, replay->groups.entries[i].key) == NULL)
+			return true;
+	}
+	return false;
+}
+
+void
+hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline, int archived_count,
+				  const BytesMap *cleaned)
+{
+	int64_t		last_gap = find_last_gap(replay, files, timeline, archived_count);
+
+	for (size_t i = 0; i < replay->groups.capacity; i++)
+	{
+		const ArchivedGroup *group = replay->groups.entries[i].value;
+		const HudiGroup *listed;
+
+		if (group == NULL)
+			continue;
+		lake_check_interrupts();
+		listed = bytes_map_find(&files->by_name, replay->groups.entries[i].key);
+		if (listed == NULL && (group->may_be_replaced || group->last_commit <= last_gap || is_cleaned(group, cleaned)))
+			continue;
+		for (const ArchivedWrite *write = group->writes; write != NULL; write = write->next)
+		{
+			int			order = first_including(timeline, write->commit);
+
+			if (order < timeline->commit_count && !may_be_renamed(replay, timeline, listed, write))
+				hudi_files_add_write(files, &write->write, order);
+		}
+	}
+	set_completion_times(replay, files);
+	complete_rollbacks(replay, files, timeline);
+}
