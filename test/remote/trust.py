@@ -328,6 +328,8 @@ class Revocation(harness.LakeTest):
         self.check_each_file(r"0[45]\.json$|\.checkpoint\.", [
             "SELECT count(*) FROM d", "SELECT lake.files('d')", "SELECT lake.schemas('d')"], 3)
         self.check_each_file(r"/d/[^_]*\.parquet$", ["TABLE d"], 5)
+        rescans = "SELECT (SELECT count(*) + min(id) FROM d OFFSET g * 0) FROM generate_series(1, %d) g"
+        self.assertEqual(len(self.requests(rescans % 50, "list-type")), len(self.requests(rescans % 1, "list-type")))
 
     def test_parquet_dataset(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}/p"

@@ -327,10 +327,14 @@ bind_files(LakeScan *scan)
 	/* A changelog scan plans its files as each part arrives. */
 	if (scan->changes != NULL)
 		return;
-	if (may_count_from_metadata(scan))
-		table_check_access(arena, relation->table, relation->store, relation->snapshot);
-	else
+	if (!may_count_from_metadata(scan))
 		relation->store->defers_checks = true;
+	else if (!scan->has_checked_metadata)
+	{
+		/* This can take a listing, which rescans must not repeat. */
+		table_check_access(arena, relation->table, relation->store, relation->snapshot);
+		scan->has_checked_metadata = true;
+	}
 	if (scan->top_n != NULL)
 		scan->plan = scan_top_n_plan(scan);
 	else if (relation->snapshot != NULL)
@@ -505,6 +509,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 		psprintf("%s at snapshot " INT64_FORMAT, relation->name,
 				 relation->snapshot->id);
 	scan->relation = relation;
+	scan->has_checked_metadata = false;
 	scan->plan_bytes += relation->store->counters.bytes_read;
 	MemoryContextSwitchTo(old_context);
 }
