@@ -245,6 +245,34 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertFails("INSERT INTO t VALUES (2, 0)", "08007")
         self.assertEqual((self.ids(), len(self.data_files()), self.resolve("0")), ([1], 2, ["unknown"]))
 
+    def test_conflict_without_sequence_numbers(self):
+        self.drop()
+        self.create_table(format_version=1)
+        self.insert(1)
+
+        def set_main(snapshot):
+            return {"action": "set-snapshot-ref", "ref-name": "main", "type": "branch", "snapshot-id": snapshot}
+
+        def add_child(parent):
+            metadata = self.request("t")
+            child = next(s for s in metadata["snapshots"] if s["snapshot-id"] == parent) | {
+                "snapshot-id": parent // 2, "parent-snapshot-id": parent,
+                "timestamp-ms": metadata["last-updated-ms"] + 1}
+            self.request("t", {"action": "add-snapshot", "snapshot": child}, set_main(parent // 2))
+            self.overflow_metadata_log()
+
+        def undo():
+            ours = self.request("t")["current-snapshot-id"]
+            self.request("t", set_main(base))
+            self.request("t", {"action": "remove-snapshots", "snapshot-ids": [ours]})
+            add_child(base)
+
+        self.before_commit(lambda: add_child(self.request("t")["current-snapshot-id"]))
+        base = self.insert(2)
+        self.assertEqual((self.ids(), self.resolve()), ([1, 2], []))
+        self.repeat_commit(undo)
+        self.assertFails("INSERT INTO t VALUES (3, 0)", "08007")
+
     def test_repeated_commit_to_renamed_table(self):
         self.create_table("other")
         self.repeat_commit(lambda: self.rename("t", "moved"))

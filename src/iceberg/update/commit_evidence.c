@@ -5,7 +5,8 @@
  * for a catalog to accept the commit, and "after" holds once it has.  A fact
  * gives the state of one snapshot, ref, property or part of the definition,
  * which is "" if it is absent.  An optional third list, "slot", names the owner of
- * a sequence number, and the member "expires" marks a commit that removes snapshots.
+ * a sequence number.  The member "expires" marks a commit that removes snapshots, and
+ * "follows" is the parent of a commit's only snapshot, if that becomes current.
  * Evidence is stored, so later releases must be able to read it.
  */
 #include <stdlib.h>
@@ -177,19 +178,52 @@ removes_snapshots(LakeArena *arena, const TableUpdates *updates)
 	return false;
 }
 
+/* Returns the value of "follows", or -1 if the commit has none. */
+static int64_t
+find_followed(LakeArena *arena, const TableUpdates *updates)
+{
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+	LakeJson   *added = NULL;
+	int64_t		current = -1;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (list[i].action == UPDATE_ADD_SNAPSHOT && added != NULL)
+			return -1;
+		if (list[i].action == UPDATE_ADD_SNAPSHOT)
+			added = list[i].json;
+		else if (list[i].action == UPDATE_SET_SNAPSHOT_REF && strcmp(list[i].ref->name, "main") == 0)
+		{
+			if (current != -1)
+				return -1;
+			current = list[i].ref->snapshot_id;
+		}
+	}
+	if (added == NULL || json_get_int64(added, "snapshot-id") != current ||
+		json_find(added, "parent-snapshot-id") == NULL)
+		return -1;
+	return json_get_int64(added, "parent-snapshot-id");
+}
+
 const char *
 iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 {
 	LakeJson   *evidence = json_new_object(arena);
 	size_t		count;
 	const TableRequirement *list = updates_requirements(arena, updates, &count);
+	int64_t		followed = find_followed(arena, updates);
 	FactList	before;
 
 	facts_init(&before, arena);
 	for (size_t i = 0; i < count; i++)
 	{
 		if (list[i].kind == ASSERT_REF_SNAPSHOT_ID)
+		{
 			add_fact(&before, "head", list[i].name, id_text(arena, list[i].id));
+			if (followed != -1 && list[i].id == followed && strcmp(list[i].name, "main") == 0)
+				json_add_int(evidence, "follows", followed);
+		}
 		else if (list[i].kind == ASSERT_LAST_FIELD_ID)
 			add_fact(&before, "counter", "last-column-id", id_text(arena, list[i].id));
 		else if (list[i].kind == ASSERT_LAST_PARTITION_ID)
@@ -285,6 +319,29 @@ is_slot_taken(const TableState *state, LakeJson *facts)
 	return false;
 }
 
+/*
+ * Does the snapshot log show that a snapshot was current only once, and was followed
+ * by a child that still exists?  That identifies the winner without sequence numbers.
+ * Had the commit been applied, rolled back and expired, the parent's last entry would
+ * be that of the rollback, which has a later time than the snapshot itself.
+ */
+static bool
+has_lasting_successor(const TableState *state, int64_t id)
+{
+	size_t		count;
+	const SnapshotLogEntry *log = iceberg_snapshot_log(state->arena, state->table, &count);
+	const SnapshotInfo *parent = snapshot_index_find(state->snapshots, id);
+	const SnapshotInfo *child;
+	size_t		next = count;
+
+	while (next > 0 && log[next - 1].snapshot_id != id)
+		next--;
+	if (parent == NULL || next == 0 || next == count || log[next - 1].timestamp_ms != parent->timestamp_ms)
+		return false;
+	child = snapshot_index_find(state->snapshots, log[next].snapshot_id);
+	return child != NULL && child->has_parent && child->parent_id == id;
+}
+
 EvidenceMatch
 iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 					   const char *evidence)
@@ -300,6 +357,8 @@ iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 		return EVIDENCE_APPLIED;
 	if (facts_hold(&state, json_get(json, "before")))
 		return EVIDENCE_APPLICABLE;
+	if (json_find(json, "follows") != NULL && has_lasting_successor(&state, json_get_int64(json, "follows")))
+		return EVIDENCE_REFUTED;
 	return is_slot_taken(&state, json_find(json, "slot")) ? EVIDENCE_REFUTED : EVIDENCE_CONFLICTS;
 }
 
