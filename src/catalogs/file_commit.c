@@ -192,6 +192,19 @@ compare_version(LakeArena *arena, ObjectStore *store, const char *table_location
 	return expected->file == current->file ? CATALOG_OK : CATALOG_GONE;
 }
 
+/* Open a version, or return NULL if its file has been deleted. */
+static const LakeTable *
+open_if_exists(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	LakeBytes	text = iceberg_find_metadata_text(arena, store, location);
+	TableHandle handle = {.format = &iceberg_format, .location = location};
+
+	if (text.len == 0)
+		return NULL;
+	handle.metadata = lake_strndup(arena, (const char *) text.data, text.len);
+	return iceberg_format.open(arena, store, &handle);
+}
+
 /* Has another writer created a version's file with a different suffix? */
 static bool
 has_rival(LakeArena *arena, ObjectStore *store, const char *location)
@@ -225,6 +238,7 @@ is_committed(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
 			 const char *location, const char *newest)
 {
 	MetadataName name;
+	const LakeTable *head;
 
 	if (newest == NULL)
 		return false;
@@ -237,7 +251,24 @@ is_committed(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
 						"could not determine whether \"%s\" was committed, because another writer created the same version with different compression",
 						location);
 	}
-	return metadata_file_is_committed(arena, store, &iceberg_format, commit, location, newest);
+	if (strcmp(base_name(newest), base_name(location)) == 0)
+		return true;
+
+	/*
+	 * The newest version may have been superseded and deleted since the
+	 * listing.
+	 */
+	while ((head = open_if_exists(arena, store, newest)) == NULL)
+	{
+		const char *later = metadata_refresh_newest(arena, store, directory_of(arena, location));
+
+		if (later == NULL || strcmp(later, newest) == 0)
+			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+					   "could not determine whether \"%s\" was committed, because \"%s\" has been deleted",
+					   location, newest);
+		newest = later;
+	}
+	return metadata_file_is_ancestor(arena, store, commit, location, head);
 }
 
 static LakeBytes
@@ -245,6 +276,42 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location)
 {
 	return lake_file_read_all(lake_file_open(store, arena, location, "metadata file"),
 							  arena, SIZE_MAX);
+}
+
+/* Is the base gone, with another table's file in its place or in that of version 1? */
+static bool
+is_table_replaced(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
+				  const LakeTable *base)
+{
+	const char *other = expected->location;
+	const LakeTable *table;
+	LakeFileStatus status;
+
+	if (!lake_file_find_status(store, arena, other, &status))
+		other = metadata_find_version(arena, store, directory_of(arena, other), 1);
+	else if (status.identity == expected->file)
+		return false;
+	table = other == NULL ? NULL : open_if_exists(arena, store, other);
+	return table != NULL && !format_is_same_table(base, table);
+}
+
+/*
+ * Throw if the table was recreated during our put.  Our version must not remain in the
+ * new table's directory, but the file of that name may belong to the new table by now.
+ */
+static void
+check_not_replaced(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
+				   const LakeTable *base, const char *location)
+{
+	const LakeTable *created;
+
+	if (expected->location == NULL || !is_table_replaced(arena, store, expected, base))
+		return;
+	created = open_if_exists(arena, store, location);
+	if (created != NULL && format_is_same_table(base, created))
+		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
+	lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+			   "table was dropped and recreated while \"%s\" was being committed", location);
 }
 
 /* Other engines need the hint.  Failure is harmless, as they search forward from it. */
@@ -335,6 +402,7 @@ create_version(LakeArena *arena, ObjectStore *store, const FileVersion *expected
 	remove_checksum(arena, store, directory, name);
 	if (!metadata_file_publish(arena, store, location, bytes))
 		return NULL;
+	check_not_replaced(arena, store, expected, commit->base_table, location);
 	newest = metadata_refresh_newest(arena, store, directory);
 	if (!is_committed(arena, store, commit, location, newest))
 	{

@@ -14,7 +14,6 @@
 #include "catalogs/file_identity.h"
 #include "iceberg/metadata/metadata.h"
 #include "io/backend.h"
-#include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/metadata_name.h"
@@ -46,13 +45,11 @@ read_uuid(const IdentityCheck *check, const char *name)
 	static const char key[] = "table-uuid";
 	LakeArena  *scratch = lake_arena_create(check->arena, "metadata file");
 	const char *location = location_join(scratch, check->directory, name);
+	LakeBytes	text = iceberg_find_metadata_text(scratch, check->store, location);
 	const char *uuid = "";
 	LakeBytes	value;
 
-	if (lake_file_find(check->store, scratch, location) != NULL &&
-		json_scan_member(iceberg_read_metadata_text(scratch, check->store,
-													location), key, &value) &&
-		!json_scan_is_null(value))
+	if (text.len > 0 && json_scan_member(text, key, &value) && !json_scan_is_null(value))
 		uuid = lake_strndup(check->arena, (const char *) value.data, value.len);
 	lake_arena_destroy(scratch);
 	return uuid;

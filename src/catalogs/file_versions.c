@@ -209,6 +209,22 @@ list_versions(LakeArena *arena, ObjectStore *store, const char *directory, const
 	}
 }
 
+/* Remove the files that are numbered lower than the hint from a listing. */
+static void
+forget_below_hint(VersionListing *listing)
+{
+	size_t		kept = 0;
+
+	for (size_t i = 0; i < listing->count; i++)
+	{
+		MetadataName parsed;
+
+		if (metadata_name_parse(listing->entries[i].name, &parsed) && parsed.number >= listing->hint)
+			listing->entries[kept++] = listing->entries[i];
+	}
+	listing->count = kept;
+}
+
 /* Return the name of the newest file, or NULL.  Throws CORRUPT for several tables. */
 static const char *
 choose_newest(VersionListing *listing)
@@ -223,9 +239,12 @@ choose_newest(VersionListing *listing)
 	if (name == NULL)
 		return NULL;
 
-	/* If the hint confirms our choice, lower numbers do not matter. */
-	if (listing->unversioned.name == NULL && listing->hint == listing->versioned.parsed.number)
-		return name;
+	/*
+	 * Numbers below a valid hint do not matter, even while it lags behind.
+	 * Otherwise a commit could make a readable table unreadable.
+	 */
+	if (listing->unversioned.name == NULL && listing->hinted.name != NULL)
+		forget_below_hint(listing);
 	if (listing->hinted.name != NULL)
 		metadata_check_same_table(listing->arena, listing->store, listing->directory,
 								  listing->hinted.name, name);

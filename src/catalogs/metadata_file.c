@@ -134,12 +134,18 @@ metadata_file_is_committed(LakeArena *arena, ObjectStore *store, const TableForm
 						   const TableCommit *commit, const char *location,
 						   const char *current)
 {
-	const LakeTable *head;
+	return strcmp(location_name(current), location_name(location)) == 0 ||
+		metadata_file_is_ancestor(arena, store, commit, location,
+								  format_open_file(format, arena, store, current));
+}
+
+bool
+metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
+						  const char *location, const LakeTable *head)
+{
+	const TableFormat *format = head->format;
 	EvidenceMatch match;
 
-	if (strcmp(location_name(current), location_name(location)) == 0)
-		return true;
-	head = format_open_file(format, arena, store, current);
 	if (!is_same_table(arena, store, head, commit))
 		return false;
 	if (commit->base_table == NULL || is_in_history(arena, head, location))

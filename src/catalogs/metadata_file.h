@@ -46,6 +46,10 @@ extern bool metadata_file_is_committed(LakeArena *arena, ObjectStore *store,
 									   const TableFormat *format, const TableCommit *commit,
 									   const char *location, const char *current);
 
+/* Like metadata_file_is_committed(), for a current version that is already open. */
+extern bool metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
+									  const char *location, const LakeTable *head);
+
 /*
  * Commits by creating a version's file, as uncommitted_commit() does.  Returns false
  * if another writer has created it.  Throws UNKNOWN_OUTCOME if that may have been us.

@@ -623,18 +623,19 @@ parse_counters(const MetadataText *text, IcebergTable *table)
 	table->default_sort_order_id = get_int32(text, KEY_DEFAULT_SORT_ORDER_ID);
 }
 
-LakeBytes
-iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
-						   const char *location)
+static LakeBytes
+read_text(LakeArena *arena, ObjectStore *store, const char *location, bool missing_ok)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "metadata file");
 	LakeErrorContext context;
 	InputFile  *file;
-	LakeBytes	bytes;
+	LakeBytes	bytes = {0};
 
 	lake_context_push(&context, "reading table metadata", location);
-	file = lake_file_open(store, scratch, location, "metadata file");
-	bytes = lake_file_read_all(file, arena, ICEBERG_MAX_METADATA_BYTES);
+	file = missing_ok ? lake_file_find(store, scratch, location) :
+		lake_file_open(store, scratch, location, "metadata file");
+	if (file != NULL)
+		bytes = lake_file_read_all(file, arena, ICEBERG_MAX_METADATA_BYTES);
 	/* Detect gzip by its magic number, regardless of the file name. */
 	if (bytes.len >= 2 && bytes.data[0] == 0x1f && bytes.data[1] == 0x8b)
 	{
@@ -647,11 +648,24 @@ iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
 		bytes.data = text.data;
 		bytes.len = text.len;
 	}
-	if (bytes.len == 0)
+	if (file != NULL && bytes.len == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "the file is empty");
 	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 	return bytes;
+}
+
+LakeBytes
+iceberg_read_metadata_text(LakeArena *arena, ObjectStore *store,
+						   const char *location)
+{
+	return read_text(arena, store, location, false);
+}
+
+LakeBytes
+iceberg_find_metadata_text(LakeArena *arena, ObjectStore *store, const char *location)
+{
+	return read_text(arena, store, location, true);
 }
 
 /* Gives a clear error for a location that names, say, a Parquet file. */

@@ -17,6 +17,10 @@ extern LakeBytes iceberg_read_metadata_text(LakeArena *arena,
 											ObjectStore *store,
 											const char *location);
 
+/* Like iceberg_read_metadata_text(), but return no bytes if the file is absent. */
+extern LakeBytes iceberg_find_metadata_text(LakeArena *arena, ObjectStore *store,
+											const char *location);
+
 /*
  * Read and parse a metadata file into arena.  The caller must set the
  * result's format.  Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.

@@ -612,6 +612,88 @@ commit_succeeds_despite_immediate_successor(LakeArena *arena)
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 }
 
+/* The hint always lags behind when a commit lists the versions. */
+static void
+files_below_the_hint_are_not_read(LakeArena *arena)
+{
+	Warehouse  *w = warehouse(arena);
+
+	create_table(w, NULL, 0);
+	hook_warehouse = w;
+	append_many();
+	delete_versions(w, 2, 2);
+	write_file(w, "v1.metadata.json", "{\"table-uuid\":\"dropped\"}");
+	CHECK_STRING(append(w, "a"), metadata_path(w, "v14.metadata.json"));
+	CHECK_STRING(hint(w), "14");
+}
+
+static void
+recreate_table(void)
+{
+	delete_versions(hook_warehouse, 1, 1);
+	create_table(new_writer(hook_warehouse), NULL, 0);
+}
+
+static void
+recreate_table_and_append(void)
+{
+	delete_versions(hook_warehouse, 2, 2);
+	recreate_table();
+	append(new_writer(hook_warehouse), "theirs");
+}
+
+static void
+version_is_not_left_in_recreated_table(LakeArena *arena)
+{
+	Warehouse  *w = warehouse(arena);
+	FileVersion current;
+
+	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "recreated",
+				 commit_with_hooks(w, recreate_table, NULL, &current));
+	CHECK_STRING(newest(w).location, metadata_path(w, "v1.metadata.json"));
+
+	/* The new table's own version 2 must survive. */
+	w = warehouse(arena);
+	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "recreated",
+				 commit_with_hooks(w, NULL, recreate_table_and_append, &current));
+	CHECK_STRING(newest(w).location, metadata_path(w, "v2.metadata.json"));
+}
+
+static int	opens_left;
+
+/* At the chosen call, let another writer commit and delete all earlier versions. */
+static InputFile *
+open_after_delay(StoreBackend *backend, LakeArena *arena, const char *path, int64_t size)
+{
+	if (--opens_left == 0)
+	{
+		append(new_writer(hook_warehouse), "later");
+		delete_versions(hook_warehouse, 1, 3);
+	}
+	return local_store_ops.open(backend, arena, path, size);
+}
+
+static void
+commit_more_and_delay_open(void)
+{
+	commit_more();
+	write_file(hook_warehouse, "version-hint.text", "1");
+	((ObjectStoreOps *) hook_writer->store->backends->ops)->open = open_after_delay;
+}
+
+static void
+commit_succeeds_despite_deletions_during_check(LakeArena *arena)
+{
+	for (int delayed = 1; opens_left <= 0; delayed++)
+	{
+		Warehouse  *w = warehouse(arena);
+		FileVersion current;
+
+		opens_left = delayed;
+		CHECK_INT(commit_with_hooks(w, NULL, commit_more_and_delay_open, &current), CATALOG_OK);
+	}
+}
+
 /* ---- concurrent processes ---- */
 
 /* Several processes append files concurrently; no append may be lost. */
@@ -861,6 +943,9 @@ static const UnitTest tests[] = {
 	UNIT(outdated_hint_does_not_confirm_commit),
 	UNIT(delayed_writer_corrects_its_hint),
 	UNIT(commit_succeeds_despite_immediate_successor),
+	UNIT(files_below_the_hint_are_not_read),
+	UNIT(version_is_not_left_in_recreated_table),
+	UNIT(commit_succeeds_despite_deletions_during_check),
 	UNIT(concurrent_appends_are_not_lost),
 	UNIT(commit_to_recreated_or_dropped_table_fails),
 	UNIT(only_one_creation_succeeds),
