@@ -73,6 +73,24 @@ is_key(LakeBytes key, const char *name)
 	return key.len == strlen(name) && memcmp(key.data, name, key.len) == 0;
 }
 
+/*
+ * A partition's name comes from the rows, and can have leading, trailing or repeated
+ * slashes.  The paths of its files do not.
+ */
+static const char *
+partition_directory(LakeArena *arena, const char *partition)
+{
+	char	   *directory = lake_alloc(arena, strlen(partition) + 1);
+	size_t		len = 0;
+
+	for (const char *next = partition; *next != '\0'; next++)
+	{
+		if (*next != '/' || (len > 0 && next[1] != '/' && next[1] != '\0'))
+			directory[len++] = *next;
+	}
+	return directory;
+}
+
 static void
 add_write(LakeBuffer *writes, const char *partition, LakeBytes element)
 {
@@ -117,7 +135,8 @@ add_write(LakeBuffer *writes, const char *partition, LakeBytes element)
 static void
 add_replacement(LakeBuffer *replacements, const char *partition, LakeBytes element)
 {
-	HudiReplacement replacement = {partition, string_value(replacements->arena, element)};
+	const char *directory = partition_directory(replacements->arena, partition);
+	HudiReplacement replacement = {directory, string_value(replacements->arena, element), strcmp(directory, partition) != 0};
 
 	if (replacement.file_id == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi commit replaces a file group without an id");
@@ -270,7 +289,7 @@ parse_clean(LakeBytes text, LakeBuffer *paths)
 		return;
 	for (json_scan_begin_object(&partitions, value); json_scan_next_member(&partitions, &key, &value);)
 	{
-		const char *partition = decode_string(paths->arena, key);
+		const char *partition = partition_directory(paths->arena, decode_string(paths->arena, key));
 
 		if (!json_scan_member(value, "deletePathPatterns", &value) || json_scan_is_null(value))
 			continue;

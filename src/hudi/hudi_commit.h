@@ -28,8 +28,9 @@ typedef struct HudiWrite
 /* A file group that a commit removed from the table. */
 typedef struct HudiReplacement
 {
-	const char *partition;
+	const char *partition;		/* directory, as in the paths of files */
 	const char *file_id;
+	bool		had_extra_slashes;	/* in the commit's name for the partition */
 } HudiReplacement;
 
 typedef struct HudiCommit

@@ -264,8 +264,34 @@ hudi_files_add_commit(HudiFiles *files, const HudiCommit *commit, int order)
 		const HudiReplacement *replaced = &commit->replacements[i];
 		HudiGroup  *group = enter_group(files, text_as_bytes(replaced->partition), text_as_bytes(replaced->file_id));
 
-		if (order < group->replaced_at)
+		if (replaced->had_extra_slashes)
+		{
+			HudiOverlooked *overlooked = lake_alloc(files->arena, sizeof *overlooked);
+
+			*overlooked = (HudiOverlooked) {files->overlooked, group, order};
+			files->overlooked = overlooked;
+		}
+		else if (order < group->replaced_at)
 			group->replaced_at = order;
+	}
+}
+
+void
+hudi_files_apply_cleans(HudiFiles *files, LakeArena *scratch, const BytesMap *cleaned)
+{
+	for (const HudiOverlooked *replaced = files->overlooked; replaced != NULL; replaced = replaced->next)
+	{
+		HudiGroup  *group = replaced->group;
+		const HudiFile *newest = group->files;
+		const char *path;
+
+		if (newest == NULL || replaced->order >= group->replaced_at)
+			continue;
+		for (const HudiFile *file = newest->next; file != NULL; file = file->next)
+			newest = file->instant > newest->instant ? file : newest;
+		path = hudi_file_location(scratch, "", group, newest) + strlen("/");
+		if (bytes_map_find(cleaned, text_as_bytes(path)) != NULL)
+			group->replaced_at = replaced->order;
 	}
 }
 

@@ -60,11 +60,23 @@ typedef struct HudiGroup
 	int			replaced_at;	/* position of the commit, or HUDI_NEVER */
 } HudiGroup;
 
+/*
+ * A replacement in a partition whose name has extra slashes.  Hudi's readers overlook
+ * it, and return the group's rows unless the cleaner has deleted its files.
+ */
+typedef struct HudiOverlooked
+{
+	struct HudiOverlooked *next;
+	HudiGroup  *group;
+	int			order;			/* position of the commit */
+} HudiOverlooked;
+
 typedef struct HudiFiles
 {
 	LakeArena  *arena;			/* owns the groups */
 	BytesMap	by_name;
 	LakeBuffer	rolled_back;	/* int64_t instants that never completed */
+	HudiOverlooked *overlooked;
 	size_t		count;			/* these are set by hudi_files_sort() */
 	HudiGroup **groups;
 } HudiFiles;
@@ -94,6 +106,12 @@ extern void hudi_files_add_commit(HudiFiles *files, const HudiCommit *commit, in
 
 /* Likewise for one file of a commit. */
 extern void hudi_files_add_write(HudiFiles *files, const HudiWrite *write, int order);
+
+/*
+ * Applies the overlooked replacements whose groups have been cleaned.  The keys of
+ * cleaned are the paths of the deleted files, relative to the table.
+ */
+extern void hudi_files_apply_cleans(HudiFiles *files, LakeArena *scratch, const BytesMap *cleaned);
 
 /* Fills in the array of groups, in an order that every process agrees on. */
 extern void hudi_files_sort(HudiFiles *files);

@@ -293,7 +293,7 @@ load_archive(Loader *loader)
 
 	buffer_init(&paths, loader->scratch);
 	bytes_map_init(&cleaned, loader->scratch);
-	if (hudi_replay_has_absent_group(replay, &table->files))
+	if (table->files.overlooked != NULL || hudi_replay_has_absent_group(replay, &table->files))
 		load_actions(loader, "clean", hudi_clean_read, &paths);
 	for (size_t i = 0; i < paths.len / sizeof(char *); i++)
 	{
@@ -303,6 +303,7 @@ load_archive(Loader *loader)
 			bytes_map_add(&cleaned, text_as_bytes(path), path);
 	}
 	hudi_replay_apply(replay, &table->files, table->timeline, table->first_snapshot, &cleaned);
+	hudi_files_apply_cleans(&table->files, loader->scratch, &cleaned);
 }
 
 /* ---- opening ---- */

@@ -25,23 +25,24 @@ append_string(LakeBuffer *out, const char *text)
 	buffer_append_text(out, text);
 }
 
-/* Encodes a map from the empty partition to the text, or to nothing, without ending it. */
+/* Encodes a map from a partition to the text, or to nothing, without ending it. */
 static void
-begin_map(LakeBuffer *out, const char *text)
+begin_map(LakeBuffer *out, const char *partition, const char *text)
 {
 	if (text == NULL)
 		return;
 	append_long(out, 1);
-	append_string(out, "");
+	append_string(out, partition);
 	append_long(out, 1);
 	append_string(out, text);
 }
 
-/* Writes an archive file with a commit that wrote a file, replaced a group, or both. */
+/* Writes an archive file with a commit that wrote a file, replaced a [partition:]group, or both. */
 static void
 put_archived(MemoryStore *memory, int number, const char *instant, const char *path, const char *previous,
 			 const char *replaced)
 {
+	const char *colon = replaced == NULL ? NULL : strchr(replaced, ':');
 	LakeBuffer	record;
 	LakeBuffer	content;
 	LakeBuffer	log;
@@ -51,14 +52,17 @@ put_archived(MemoryStore *memory, int number, const char *instant, const char *p
 	append_string(&record, "text");
 	append_string(&record, replaced == NULL ? "commit" : "replacecommit");
 	append_string(&record, "COMPLETED");
-	begin_map(&record, path);
+	begin_map(&record, "", path);
 	if (path != NULL)
 	{
 		append_string(&record, previous);
 		append_long(&record, 1);
 	}
 	buffer_append(&record, "\0", path == NULL ? 1 : 2);
-	begin_map(&record, replaced);
+	if (colon == NULL)
+		begin_map(&record, "", replaced);
+	else
+		begin_map(&record, lake_strndup(memory->arena, replaced, (size_t) (colon - replaced)), colon + 1);
 	buffer_append(&record, "\0", replaced == NULL ? 1 : 2);
 
 	buffer_init(&content, memory->arena);
@@ -168,6 +172,25 @@ a_write_can_follow_the_replacement_of_its_group(LakeArena *arena)
 	CHECK(count_slices(memory) == 1);
 }
 
+/* Spark 3.5 with Hudi 1.0.2 returns the replaced group's rows until it is cleaned. */
+static void
+a_replaced_partition_can_have_extra_slashes(LakeArena *arena)
+{
+	const char *text = "{\"partitionToWriteStats\":{},\"partitionToReplaceFileIds\":{\"/p//q/\":[\"f\"]}}";
+	MemoryStore *memory = create_table(arena);
+
+	put_archived(memory, 1, "10", "p/q/f_0_10.parquet", "null", NULL);
+	hudi_put(memory, ".hoodie/95.replacecommit", text);
+	hudi_put(memory, "p/q/.hoodie_partition_metadata", "x");
+	hudi_put(memory, "p/q/f_0_10.parquet", "x");
+	CHECK(count_slices(memory) == 1);
+	memory_store_delete(memory, "/lake/t/.hoodie/95.replacecommit");
+	put_archived(memory, 2, "20", NULL, NULL, "/p//q/:f");
+	CHECK(count_slices(memory) == 1);
+	memory_store_delete(memory, "/lake/t/p/q/f_0_10.parquet");
+	CHECK(count_slices(memory) == 0);
+}
+
 static void
 unscheduling_a_compaction_renames_logs(LakeArena *arena)
 {
@@ -253,7 +276,7 @@ a_clean_of_the_last_slice_reveals_a_gap(LakeArena *arena)
 static void
 a_clean_has_names_or_locations(LakeArena *arena)
 {
-	static const char record[] = "\2\2p\4\2f\10/p/g\0";
+	static const char record[] = "\2\4p/\4\2f\10/p/g\0";
 	const char *schema = RECORD("e", FIELD("hoodieCleanMetadata", CLEAN));
 	HudiArchiveEntry entry = hudi_archive_entry_decode(arena, hudi_archive_entry_schema(arena, text_as_bytes(schema)),
 													   (LakeBytes) {(const uint8_t *) record, sizeof record});
@@ -262,6 +285,45 @@ a_clean_has_names_or_locations(LakeArena *arena)
 	CHECK(entry.cleaned.len == 2 * sizeof *paths);
 	CHECK_STRING(paths[0], "p/f");
 	CHECK_STRING(paths[1], "p/g");
+}
+
+/* Writes an Avro file that says that a file of the partition "p//q" was cleaned. */
+static void
+put_clean(MemoryStore *memory, const char *location, const char *name)
+{
+	static const char sync[16];
+	LakeBuffer	record;
+	LakeBuffer	file;
+
+	buffer_init(&record, memory->arena);
+	begin_map(&record, "p//q", name);
+	buffer_append(&record, "\0", 2);
+	buffer_init(&file, memory->arena);
+	buffer_append_text(&file, "Obj\1\2");
+	append_string(&file, "avro.schema");
+	append_string(&file, CLEAN);
+	append_long(&file, 0);
+	buffer_append(&file, sync, sizeof sync);
+	append_long(&file, 1);
+	append_long(&file, (long) record.len);
+	buffer_append(&file, record.data, record.len);
+	buffer_append(&file, sync, sizeof sync);
+	memory_store_put(memory, location, (LakeBytes) {file.data, file.len});
+}
+
+static void
+a_clean_completes_an_overlooked_replacement(LakeArena *arena)
+{
+	MemoryStore *memory = create_table(arena);
+
+	hudi_put(memory, ".hoodie/91.commit", "{\"partitionToWriteStats\":{\"p//q\":[{\"path\":\"p/q/f_0_91.parquet\"}]}}");
+	hudi_put(memory, ".hoodie/92.commit", "{\"partitionToWriteStats\":{\"p//q\":[{\"path\":\"p/q/f_0_92.parquet\"}]}}");
+	hudi_put(memory, ".hoodie/93.replacecommit",
+			 "{\"partitionToWriteStats\":{},\"partitionToReplaceFileIds\":{\"p//q\":[\"f\"]}}");
+	put_clean(memory, "/lake/t/.hoodie/94.clean", "f_0_91.parquet");
+	CHECK_THROWS(LAKE_ERROR_MISSING, "f_0_92.parquet", count_slices(memory));
+	put_clean(memory, "/lake/t/.hoodie/95.clean", "f_0_92.parquet");
+	CHECK(count_slices(memory) == 0);
 }
 
 static void
@@ -274,7 +336,7 @@ replaced_groups_are_freed(LakeArena *arena)
 	for (int i = 1; i <= count; i++)
 	{
 		HudiWrite	write = {.path = lake_printf(arena, "f%d_0_%d.parquet", i, i), .previous = HUDI_NO_INSTANT};
-		HudiReplacement replaced = {"", lake_printf(arena, "f%d", i - 1)};
+		HudiReplacement replaced = {.partition = "", .file_id = lake_printf(arena, "f%d", i - 1)};
 
 		hudi_replay_add(replay, i, true,
 						&(HudiCommit) {.write_count = 1, .writes = &write, .replacement_count = 1, .replacements = &replaced});
@@ -286,11 +348,13 @@ static const UnitTest tests[] = {
 	UNIT(only_new_files_are_read),
 	UNIT(a_gap_can_hide_a_replace_commit),
 	UNIT(a_write_can_follow_the_replacement_of_its_group),
+	UNIT(a_replaced_partition_can_have_extra_slashes),
 	UNIT(unscheduling_a_compaction_renames_logs),
 	UNIT(a_failed_task_does_not_replace_a_lost_file),
 	UNIT(a_log_that_completes_during_compaction_is_kept),
 	UNIT(a_clean_of_the_last_slice_reveals_a_gap),
 	UNIT(a_clean_has_names_or_locations),
+	UNIT(a_clean_completes_an_overlooked_replacement),
 	UNIT(replaced_groups_are_freed),
 };
 
