@@ -1,12 +1,13 @@
 /*
  * Fuzzer for Delta logs: actions, schemas, statistics, partition values, deletion
- * vector descriptors and checkpoints.
+ * vector descriptors, checkpoints and checksum files.
  *
  * A table that opens is planned, listed and summarized.  A checkpoint that we write
  * of it must lead to the same number of files.  That takes far longer than the rest,
  * so it is done only for some input sizes.
  *
- * Input: a Parquet checkpoint if it starts with "PAR1", and otherwise a commit.
+ * Input: a Parquet checkpoint if it starts with "PAR1", and otherwise a commit.  A zero
+ * byte ends the commit, and the rest is its checksum file.
  */
 #include "delta/delta_format.h"
 #include "delta/log/log_listing.h"
@@ -20,6 +21,7 @@
 #define ALLOC_CEILING ((size_t) 64 << 20)
 #define CHECKPOINT_EVERY 32
 #define TABLE "/lake/t"
+#define VERSION TABLE "/_delta_log/00000000000000000000"
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -55,16 +57,34 @@ plan_columns(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 }
 
 static void
+put_log(MemoryStore *memory, LakeBytes input)
+{
+	const uint8_t *end;
+
+	if (input.len >= 4 && memcmp(input.data, "PAR1", 4) == 0)
+	{
+		memory_store_put(memory, VERSION ".checkpoint.parquet", input);
+		return;
+	}
+	if (input.len > 0 && (end = memchr(input.data, '\0', input.len)) != NULL)
+	{
+		size_t		len = (size_t) (end - input.data);
+
+		memory_store_put(memory, VERSION ".crc", (LakeBytes) {end + 1, input.len - len - 1});
+		input.len = len;
+	}
+	memory_store_put(memory, VERSION ".json", input);
+}
+
+static void
 run(LakeArena *arena, LakeBytes input)
 {
 	MemoryStore *memory = memory_store_create(arena);
 	ObjectStore *store = &memory->store;
-	bool		is_checkpoint = input.len >= 4 && memcmp(input.data, "PAR1", 4) == 0;
 	FileListing listing = {.wants_data = true, .wants_deletes = true, .visit = ignore_file};
 	const LakeTable *table;
 
-	memory_store_put(memory, is_checkpoint ? TABLE "/_delta_log/00000000000000000000.checkpoint.parquet" :
-					 TABLE "/_delta_log/00000000000000000000.json", input);
+	put_log(memory, input);
 	table = open_table(arena, store);
 	plan_columns(arena, store, table);
 	table_list_files(arena, table, store, table->current_snapshot, &listing);
