@@ -78,6 +78,15 @@ SELECT outcome(name, path, 'truncate -s -100 "$f"'), count(*) > 5 FROM files WHE
 \! echo PAR1 > "$HERE"/logs8/.hoodie/timeline/history/1_2_0.parquet
 SELECT outcome('logs8');
 
+-- Another table takes the place of a cached one.  One of its archive files spans the time of all the cached ones.
+RESET lakefdw.metadata_cache;
+SELECT outcome('logs8');
+\! mv "$HERE"/logs8 "$HERE"/aside && cp -a "$HERE"/replaced8 "$HERE"/logs8
+\! cd "$HERE"/logs8/.hoodie/timeline/history && f=$(grep -o '[0-9_]*\.parquet' manifest_$(cat _version_) | sort | tail -n 1) && mv $f 1_99999999999999999_1.parquet && sed -i s/$f/1_99999999999999999_1.parquet/ manifest_*
+SELECT ARRAY(SELECT id FROM logs8 ORDER BY 1) = ARRAY(SELECT id FROM replaced8 ORDER BY 1);
+\! rm -r "$HERE"/logs8 && mv "$HERE"/aside "$HERE"/logs8
+SET lakefdw.metadata_cache = 0;
+
 -- A damaged file that the manifest lists is an error.
 SELECT outcome('logs8', max(path), 'truncate -s -1 "$f"') FROM files WHERE name = 'logs8' AND path ~ '/history/.*parquet';
 

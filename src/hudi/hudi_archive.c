@@ -36,6 +36,7 @@ typedef struct ArchiveFile
 	int64_t		last;
 	int64_t		size;			/* in bytes; -1 if it is missing */
 	int64_t		modified_ms;
+	size_t		action_count;	/* of an LSM file, once it has been read */
 } ArchiveFile;
 
 /* Log files come first, and each kind is in the order of archival. */
@@ -201,33 +202,21 @@ find_file(const ArchiveFiles *files, const ArchiveFile *file)
 }
 
 static bool
-is_merged(const ArchiveFiles *files, const ArchiveFile *file)
-{
-	for (size_t i = 0; i < files->count && !file->is_log && file->size >= 0; i++)
-	{
-		const ArchiveFile *other = &files->items[i];
-
-		if (!other->is_log && other->size >= 0 && other->first <= file->first && other->last >= file->last)
-			return true;
-	}
-	return false;
-}
-
-static bool
 is_same_file(const ArchiveFile *a, const ArchiveFile *b)
 {
 	return compare_files(a, b) == 0 && a->size == b->size && a->modified_ms == b->modified_ms;
 }
 
-/* Does the archive still have all that was replayed? */
+/* Might the archive still have all that was replayed?  LSM files may have been merged. */
 static bool
 is_continued(const ArchiveFiles *before, const ArchiveFiles *now)
 {
 	for (size_t i = 0; i < before->count; i++)
 	{
-		const ArchiveFile *file = find_file(now, &before->items[i]);
+		const ArchiveFile *old = &before->items[i];
+		const ArchiveFile *file = find_file(now, old);
 
-		if (file == NULL ? !is_merged(now, &before->items[i]) : !is_same_file(file, &before->items[i]))
+		if (file == NULL ? old->is_log || old->size < 0 : !is_same_file(file, old))
 			return false;
 	}
 	return true;
@@ -244,11 +233,22 @@ is_unchanged(const ArchiveFiles *before, const ArchiveFiles *now)
 	return before->count == now->count;
 }
 
+/* Were LSM files deleted, or replaced by those of another table, rather than merged? */
+static bool
+has_stale_actions(const Archive *archive)
+{
+	size_t		count = 0;
+
+	for (size_t i = 0; i < archive->files.count; i++)
+		count += archive->files.items[i].action_count;
+	return hudi_replay_count_history(archive->replay) > count;
+}
+
 /* ---- replaying ---- */
 
 /* Returns false if the file is missing. */
 static bool
-read_file(HudiArchiveReader *reader, ObjectStore *store, const ArchiveFile *file)
+read_file(HudiArchiveReader *reader, ObjectStore *store, ArchiveFile *file)
 {
 	LakeArena  *arena = lake_arena_create(reader->arena, "Hudi archive file");
 	InputFile  *input = file->size < 0 ? NULL : lake_file_find(store, arena, file->location);
@@ -260,7 +260,7 @@ read_file(HudiArchiveReader *reader, ObjectStore *store, const ArchiveFile *file
 	else if (file->is_log)
 		hudi_archive_read_log(reader, arena, input);
 	else
-		hudi_archive_read_parquet(reader, arena, input);
+		file->action_count = hudi_archive_read_parquet(reader, arena, input);
 	lake_context_pop(&context);
 	lake_arena_destroy(arena);
 	return input != NULL;
@@ -284,9 +284,13 @@ read_new_files(LakeArena *arena, ObjectStore *store, const HudiConfig *config, A
 	for (size_t i = 0; i < files->count; i++)
 	{
 		ArchiveFile *file = &files->items[i];
+		const ArchiveFile *old = find_file(before, file);
 
-		if (find_file(before, file) != NULL)
+		if (old != NULL)
+		{
+			file->action_count = old->action_count;
 			continue;
+		}
 		if (file->is_log && i > 0 && file->first > file[-1].last + 1)
 			hudi_replay_add_gap(archive->replay, HUDI_NO_INSTANT);
 		file_window_advance(window, file->location);
@@ -347,6 +351,12 @@ hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location, c
 		entry = lake_arena_create(holder, "Hudi archive");
 		next = create_archive(entry, &files, archive);
 		is_complete = read_new_files(holder, store, config, next, archive == NULL ? &no_files : &archive->files);
+		if (archive != NULL && has_stale_actions(next))
+		{
+			lake_arena_reset(entry);
+			next = create_archive(entry, &files, NULL);
+			is_complete = read_new_files(holder, store, config, next, &no_files);
+		}
 		lake_file_cache_insert(store, holder, cache_kind, &key, entry, next);
 		archive = next;
 	}

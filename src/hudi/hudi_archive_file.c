@@ -100,6 +100,7 @@ typedef struct HistoryReader
 	LakeArena  *row_arena;
 	bool		reads_metadata;
 	bool		has_new_actions;
+	size_t		action_count;
 } HistoryReader;
 
 static LakeBytes
@@ -144,8 +145,10 @@ add_rows(void *arg, const LakeVector *const *columns, uint32_t count)
 		LakeBytes	kind = bytes_at(columns[COLUMN_ACTION], i);
 
 		lake_check_interrupts();
-		if (instant == HUDI_NO_INSTANT || !(is_commit(kind) || equals(kind, "clean")) ||
-			!hudi_replay_complete(reader->replay, instant, instant_at(columns[COLUMN_COMPLETION], i)))
+		if (instant == HUDI_NO_INSTANT || !(is_commit(kind) || equals(kind, "clean")))
+			continue;
+		reader->action_count += !reader->reads_metadata;
+		if (!hudi_replay_complete(reader->replay, instant, instant_at(columns[COLUMN_COMPLETION], i)))
 			continue;
 		reader->has_new_actions = true;
 		if (reader->reads_metadata)
@@ -154,7 +157,7 @@ add_rows(void *arg, const LakeVector *const *columns, uint32_t count)
 }
 
 /* A file that merges earlier ones has no new actions, so its metadata is not read. */
-void
+size_t
 hudi_archive_read_parquet(HudiArchiveReader *archive, LakeArena *arena, InputFile *file)
 {
 	static const LakeType string_type = {.kind = LAKE_STRING};
@@ -175,9 +178,10 @@ hudi_archive_read_parquet(HudiArchiveReader *archive, LakeArena *arena, InputFil
 	delete_scan_begin(&scan, columns, COLUMN_METADATA);
 	delete_scan_all(&scan, add_rows, &reader);
 	if (!reader.has_new_actions)
-		return;
+		return reader.action_count;
 	reader.reads_metadata = true;
 	scan = (DeleteScan) {.arena = arena, .schema = schema, .batch_rows = METADATA_BATCH_ROWS};
 	delete_scan_begin(&scan, columns, COLUMN_COUNT);
 	delete_scan_all(&scan, add_rows, &reader);
+	return reader.action_count;
 }

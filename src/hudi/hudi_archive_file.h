@@ -25,7 +25,7 @@ typedef struct HudiArchiveReader
 /* Replays a log file.  A block that is damaged, or still being written, is a gap. */
 extern void hudi_archive_read_log(HudiArchiveReader *reader, LakeArena *arena, InputFile *file);
 
-/* Replays a Parquet file of the LSM archive. */
-extern void hudi_archive_read_parquet(HudiArchiveReader *reader, LakeArena *arena, InputFile *file);
+/* Replays a Parquet file of the LSM archive.  Returns the number of its commits and cleans. */
+extern size_t hudi_archive_read_parquet(HudiArchiveReader *reader, LakeArena *arena, InputFile *file);
 
 #endif							/* LAKE_HUDI_ARCHIVE_FILE_H */

@@ -347,6 +347,16 @@ hudi_replay_complete(HudiReplay *replay, int64_t instant, int64_t completed)
 	return !known->is_archived;
 }
 
+size_t
+hudi_replay_count_history(const HudiReplay *replay)
+{
+	size_t		count = 0;
+
+	for (size_t i = 0; i < instant_count(replay); i++)
+		count += instant_at(replay, i)->is_in_history;
+	return count;
+}
+
 void
 hudi_replay_add_gap(HudiReplay *replay, int64_t instant)
 {

@@ -30,6 +30,9 @@ extern void hudi_replay_add_rollback(HudiReplay *replay, int64_t instant);
  */
 extern bool hudi_replay_complete(HudiReplay *replay, int64_t instant, int64_t completed);
 
+/* Returns the number of distinct instants that hudi_replay_complete() has noted. */
+extern size_t hudi_replay_count_history(const HudiReplay *replay);
+
 /*
  * Notes that the archive may lack commits up to instant or, if that is
  * HUDI_NO_INSTANT, after those that have been added so far.
