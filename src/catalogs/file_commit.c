@@ -175,7 +175,10 @@ compare_version(LakeArena *arena, ObjectStore *store, const char *table_location
 {
 	bool		exists;
 
-	/* create_version() lists the versions after the put in any case. */
+	/*
+	 * If a new version is going to be written, the cheap check is enough,
+	 * because create_version() lists the versions after the put.
+	 */
 	if ((commit->metadata_file != NULL || commit->is_preliminary) &&
 		seems_newest(arena, store, expected))
 	{
@@ -229,9 +232,10 @@ has_rival(LakeArena *arena, ObjectStore *store, const char *location)
  * It is not if the name was free only because the table had long passed that version
  * and deleted its file (write.metadata.delete-after-commit.enabled).
  *
- * If another engine has used the same number with another suffix, we give way,
- * since it does not check for that.  But a third writer may already be building on
- * our version, so the outcome is unknown until there is a later one.
+ * If another engine has used the same number with another suffix, we delete our file,
+ * because that engine does not detect the collision.  A third writer may already be
+ * building on our version, however, so we report an unknown outcome.  If a later
+ * version already exists, its ancestry decides instead.
  */
 static bool
 is_committed(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
@@ -314,7 +318,7 @@ check_not_replaced(LakeArena *arena, ObjectStore *store, const FileVersion *expe
 			   "table was dropped and recreated while \"%s\" was being committed", location);
 }
 
-/* Other engines need the hint.  Failure is harmless, as they search forward from it. */
+/* Other engines need the hint.  Failure is harmless, as they search forward from an old one. */
 static void
 write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 {

@@ -187,8 +187,8 @@ list_once(LakeArena *arena, ObjectStore *store, const char *directory, const cha
 /*
  * A listing is not atomic.  If it is slow enough, it can miss both the versions that
  * are deleted meanwhile and those that replace them.  So if the hint is ahead of it,
- * list again.  The result is then acceptable if it has caught up with that hint, or
- * if the hint has not advanced, which shows that it is merely wrong.
+ * list again.  Accept the new listing if it has caught up with the earlier hint.  Also
+ * accept it if the hint has not advanced, because the hint is then simply wrong.
  */
 static VersionListing
 list_versions(LakeArena *arena, ObjectStore *store, const char *directory, const char *prefix)

@@ -12,9 +12,9 @@
 
 /*
  * Return the location of the newest metadata file in a directory, or NULL if
- * there is none.  README.md describes how it is chosen.  The store's cache saves
- * the listing until the directory changes.  Throws CORRUPT if the directory has
- * the files of several tables.
+ * there is none.  README.md describes how it is chosen.  The result for a local
+ * directory is cached until the directory changes.  Throws CORRUPT if the directory
+ * has the files of several tables.
  */
 extern const char *metadata_find_newest(LakeArena *arena, ObjectStore *store,
 										const char *directory);

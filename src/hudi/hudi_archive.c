@@ -23,7 +23,7 @@
 #define MANIFEST_PREFIX		"manifest_"
 #define MAX_MANIFEST_BYTES	((size_t) 64 << 20)
 
-/* How often to list the archive while Hudi deletes files that it has merged */
+/* Hudi deletes archive files after merging them, so a listing may have to be repeated. */
 #define MAX_ATTEMPTS 3
 
 static const char cache_kind[] = "Hudi archive";
@@ -92,7 +92,7 @@ list_logs(LakeBuffer *files, ObjectStore *store, const char *directory)
 	}
 }
 
-/* sizes has the entries of the directory, by name. */
+/* Appends the files that a manifest lists.  sizes maps names to the directory's entries. */
 static void
 parse_manifest(LakeBuffer *files, LakeBytes text, const char *directory, const BytesMap *sizes)
 {
@@ -176,7 +176,7 @@ compare_files(const void *left, const void *right)
 	return strcmp(a->location, b->location);
 }
 
-/* Returns false if the archiver interfered. */
+/* Lists the files of both archives in order.  Returns false if the listing must be repeated. */
 static bool
 list_files(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config, ArchiveFiles *files)
 {
@@ -266,7 +266,7 @@ read_file(HudiArchiveReader *reader, ObjectStore *store, ArchiveFile *file)
 	return input != NULL;
 }
 
-/* Replays the files that are not among those before.  Returns false if one is missing. */
+/* Replays the files that the earlier listing did not have.  Returns false if one is missing. */
 static bool
 read_new_files(LakeArena *arena, ObjectStore *store, const HudiConfig *config, Archive *archive,
 			   const ArchiveFiles *before)

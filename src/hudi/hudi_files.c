@@ -93,7 +93,7 @@ hudi_file_location(LakeArena *arena, const char *location, const HudiGroup *grou
 
 /* ---- groups ---- */
 
-/* Both parts are followed by a zero byte. */
+/* Each part of the key is followed by a zero byte, so that it can be used as a C string. */
 LakeBytes
 hudi_group_key(LakeArena *arena, LakeBytes partition, LakeBytes file_id)
 {

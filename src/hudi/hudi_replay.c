@@ -7,11 +7,12 @@
  * replaced groups, and a rollback or restore undoes only active commits.
  *
  * Hudi does not need its archive, so operators delete parts of it.  A missing commit
- * that wrote files does no harm, because the listing has them and they supersede
- * ours.  But a missing replace commit would make a cleaned group look lost.  If the
- * archive may have a gap after a group's last write, the group is therefore checked
- * only if a file or an active commit shows that it still exists.  A gap can leave no
- * other trace than a clean that deleted the group's last slice, so that counts too.
+ * that wrote files does no harm, because the listing has those files, and they
+ * supersede the ones that we know.  But a missing replace commit would make a cleaned
+ * group look lost.  If the archive may have a gap after a group's last write, the group
+ * is therefore checked only if a file or an active commit shows that it still exists.
+ * The same applies if a clean has deleted the group's last slice, since that may be the
+ * only evidence of a gap.
  */
 #include <string.h>
 
@@ -106,7 +107,7 @@ find_instant(const HudiReplay *replay, int64_t instant)
 	return locate_instant(replay, instant, &position) ? *instant_at(replay, position) : (KnownInstant) {0};
 }
 
-/* The result is valid until the next call. */
+/* Finds or adds an instant.  The result is valid until the next call. */
 static KnownInstant *
 enter_instant(HudiReplay *replay, int64_t instant)
 {
@@ -457,7 +458,11 @@ set_completion_times(const HudiReplay *replay, HudiFiles *files)
 	}
 }
 
-/* An action that was rolled back can be retried with the same instant. */
+/*
+ * Adds the archived rollbacks to files->rolled_back, and then removes the instants of
+ * completed commits from it.  An action that was rolled back can be retried with the
+ * same instant.
+ */
 static void
 complete_rollbacks(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline)
 {

@@ -14,11 +14,12 @@ extern HudiReplay *hudi_replay_create(LakeArena *arena, const HudiReplay *previo
 
 /*
  * Adds a completed action, unless it has been added with its metadata before.  commit
- * is NULL if the archive lacks that or if it is a clean, and is not referenced afterwards.
+ * is NULL for a clean, or if the archive lacks the metadata.  The replay copies what it
+ * needs from commit.
  */
 extern void hudi_replay_add(HudiReplay *replay, int64_t instant, bool is_replace, const HudiCommit *commit);
 
-/* Notes the result of hudi_clean_read(), and allocates temporary memory in its arena. */
+/* Notes the paths that hudi_clean_read() returned.  Uses their arena for temporary memory. */
 extern void hudi_replay_add_clean(HudiReplay *replay, const LakeBuffer *paths);
 
 /* Notes that an instant was rolled back. */

@@ -273,7 +273,8 @@ load_actions(Loader *loader, const char *kind, void (*read) (LakeArena *, InputF
 
 /*
  * Before table version 8, a rollback leaves log blocks in place, and cancels them with
- * a block in another file.  If that were lost, they would pass for archived ones.
+ * a block in another file.  If that file were lost, the blocks would be mistaken for
+ * those of archived commits.  So we also collect the rolled-back instants from the timeline.
  */
 static void
 load_rollbacks(Loader *loader)
@@ -282,7 +283,7 @@ load_rollbacks(Loader *loader)
 	load_actions(loader, "restore", hudi_rollback_read, &loader->table->files.rolled_back);
 }
 
-/* This follows the active actions, since the archiver may have moved some meanwhile. */
+/* Call this after reading the active actions, since some may have been archived meanwhile. */
 static void
 load_archive(Loader *loader)
 {

@@ -128,8 +128,9 @@ typedef struct StoreError
  */
 typedef enum AccessPeriod
 {
-	ACCESS_IN_STATEMENT,
-	ACCESS_IN_SCAN				/* and since the store began to use the bucket */
+	ACCESS_IN_STATEMENT,		/* during the current statement */
+	ACCESS_IN_SCAN				/* during the current statement, and after
+								 * this store connected to the bucket */
 } AccessPeriod;
 
 typedef enum PutResult

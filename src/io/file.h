@@ -124,7 +124,7 @@ extern void *lake_file_cache_lookup(ObjectStore *store, LakeArena *holder,
 									const char *location, const char *what,
 									LakeFileStatus *key);
 
-/* Like lake_file_cache_lookup(), which uses ACCESS_IN_SCAN. */
+/* Like lake_file_cache_lookup(), but checks access with period instead of ACCESS_IN_SCAN. */
 extern void *lake_file_cache_lookup_within(ObjectStore *store, LakeArena *holder,
 										   const char *location, const char *what,
 										   AccessPeriod period, LakeFileStatus *key);

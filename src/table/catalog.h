@@ -77,8 +77,8 @@ typedef struct TableCommit
 	/* Without updates and metadata_file, commit() only verifies the base. */
 	const TableUpdates *updates;
 	bool		exclusive;		/* lock as a writer even if only verifying */
-	bool		is_preliminary; /* only verifying, before a commit with
-								 * updates */
+	bool		is_preliminary; /* will a commit with updates follow this
+								 * verification, and repeat it? */
 
 	/* set by the catalog */
 	const char *metadata_file;	/* written by prepare(), or NULL */

@@ -204,7 +204,8 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 
 /*
  * Is the commit's metadata file the table's current one, or an ancestor of it?
- * A table that is gone may have been renamed after the commit, and need its files.
+ * A table that is gone may have been renamed after the commit, and would then still
+ * need the commit's files, so the outcome is unknown in that case.
  */
 static bool
 is_applied(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)

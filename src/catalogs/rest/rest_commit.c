@@ -156,7 +156,8 @@ has_other_commits(LakeArena *arena, const TableCommit *commit, const LakeTable *
 
 /*
  * Throw unless commit->current shows the commit.  If a later commit may have
- * undone it, the host searches the earlier versions.
+ * undone it, throw UNKNOWN_OUTCOME, so that the host searches the earlier versions.
+ * If another table has taken the name, there is nothing to compare with.
  */
 static void
 verify_applied(const Attempt *attempt, const TableCommit *commit)

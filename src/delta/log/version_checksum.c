@@ -10,7 +10,7 @@
 #include "delta/log/version_checksum.h"
 #include "io/file.h"
 
-/* A file may list all add actions.  Beyond this size, it is not worth reading. */
+/* A checksum file may repeat all add actions.  Files larger than this are ignored. */
 #define MAX_CHECKSUM_BYTES ((size_t) 8 << 20)
 
 typedef struct Verification

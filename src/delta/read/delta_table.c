@@ -428,8 +428,8 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 }
 
 /*
- * Checks the files that a new session would read.  Those from which the cached
- * version was built may be far more, and log cleanup may have deleted them.
+ * Checks the files that a new session would read.  The cached version may have been
+ * built from many more files, some of which log cleanup has since deleted.
  */
 void
 delta_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,

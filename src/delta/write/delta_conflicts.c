@@ -88,7 +88,7 @@ might_have_read(const ConflictFinder *finder, LakeArena *scratch, const DeltaAct
 	return false;
 }
 
-/* Is a version a restore or revert, or might it have been one before it left the log? */
+/* Is a version a restore or revert?  Assume so if log cleanup has removed its commit. */
 static bool
 may_be_undo(const ConflictFinder *finder, LakeArena *scratch, int64_t version)
 {

@@ -26,7 +26,10 @@
 #include "types/batch.h"
 #include "types/type.h"
 
-/* Deleting a file takes a bit per row, so a higher count is verified first. */
+/*
+ * Deleting a whole file allocates one bit per row.  An advisory row count above this
+ * limit is therefore compared with the file first.
+ */
 #define MAX_TRUSTED_ROWS	(INT64CONST(1) << 28)
 
 /* ---- row numbers ---- */

@@ -1,8 +1,8 @@
 /*
  * Deciding when to trust the row counts in a table's metadata.
  *
- * Some formats have these counts only as statistics, in text that nothing
- * protects.  Comparing them with the Parquet footers takes a request per file,
+ * Some formats store these counts only as optional statistics, without a
+ * checksum.  Comparing them with the Parquet footers takes a request per file,
  * so that is done only for up to lakefdw.max_verified_files files.
  */
 #include "postgres.h"
@@ -20,7 +20,10 @@ row_count_needs_check(const ScanTask *task, int64 file_count)
 	if (!task->count_is_advisory || lake_max_verified_files == 0)
 		return false;
 
-	/* Empty files are rare, and DELETE would leave one in the table. */
+	/*
+	 * Always check a count of zero.  That is cheap, since empty files are
+	 * rare, and DELETE would leave a file's rows behind if it were wrong.
+	 */
 	return lake_max_verified_files < 0 || file_count <= lake_max_verified_files ||
 		task->record_count == 0;
 }

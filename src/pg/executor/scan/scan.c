@@ -102,7 +102,7 @@ create_reader(LakeScan *scan)
 		scan->plan->task_count <= MAX_CACHED_FOOTERS;
 	if (has_remote_files(scan))
 		options.queue = scan->queue = split_queue_create(arena, &options);
-	/* Rescans, as in a semijoin, often end early. */
+	/* Prefetch fully only in the first pass, since rescans often end early. */
 	if (options.queue != NULL && is_first && reads_all_files(scan))
 		split_queue_expect_all(options.queue);
 	scan->reader = task_reader_create(arena, &options);
@@ -237,7 +237,7 @@ begin_split(LakeScan *scan)
 		scan->relation->store->defers_checks = true;
 	has_split = next_split(scan, &split);
 
-	/* Having waited until now, this overlaps with the first data requests. */
+	/* Check the metadata only now, to overlap with the first data requests. */
 	if (scan->relation != NULL)
 		lake_store_check_deferred(scan->relation->store);
 	if (!has_split)

@@ -302,8 +302,8 @@ bind_columns(LakeScan *scan)
 }
 
 /*
- * Can the scan return row counts from metadata, without opening the files?  So
- * does count(*), and a DELETE of whole files.
+ * Can the scan return row counts from metadata, without opening the files?  That
+ * is the case for count(*), and for a DELETE of whole files.
  */
 static bool
 may_count_from_metadata(const LakeScan *scan)

@@ -189,8 +189,8 @@ has_reverted_any(const SnapshotInfo *info, const LakeBitmap *ids)
 
 /*
  * Raises an error if a later snapshot may have returned the rows that reverting the
- * commit would return.  Call this for each such snapshot, in order; it collects the
- * rollbacks among them.
+ * commit would return.  Call this for each later snapshot, oldest first.  It collects
+ * the IDs of the rollbacks among them in "rollbacks".
  */
 static void
 check_later_snapshot(const LakeRelation *relation, const SnapshotInfo *commit, const SnapshotInfo *later,
@@ -312,7 +312,7 @@ plan_commit(const LakeRelation *relation, const LakeSnapshot *snapshot, const Sn
 	const ChangePlan *plan = table_plan_changes(arena, relation->table, relation->store,
 												parent, snapshot, NULL);
 
-	/* A revert changes only rows, so it would lose the columns that are gone. */
+	/* A revert cannot bring back columns that a rollback has removed. */
 	if (is_rollback(info) && parent != NULL && parent->schema != NULL &&
 		!lake_schema_equal(parent->schema, snapshot->schema))
 		throw_cannot_revert(relation, info->id, "It is a rollback that has changed the schema.",
