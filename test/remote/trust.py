@@ -6,6 +6,8 @@ Servers: s3
 import json
 import pathlib
 import re
+import tarfile
+import tempfile
 import time
 import uuid
 
@@ -330,6 +332,17 @@ class Revocation(harness.LakeTest):
         self.check_each_file(r"/d/[^_]*\.parquet$", ["TABLE d"], 5)
         rescans = "SELECT (SELECT count(*) + min(id) FROM d OFFSET g * 0) FROM generate_series(1, %d) g"
         self.assertEqual(len(self.requests(rescans % 50, "list-type")), len(self.requests(rescans % 1, "list-type")))
+
+    def test_delta_sidecars_as_the_result(self):
+        root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}/d"
+        # Spark wrote a V2 checkpoint of this table's last version.
+        samples = pathlib.Path(__file__).resolve().parents[1] / "data" / "delta.tar.gz"
+        with tempfile.TemporaryDirectory() as directory, tarfile.open(samples) as archive:
+            archive.extractall(directory)
+            s3_client.upload(directory + "/delta/modern", root.split("/", 3)[3])
+        self.db.run(f"CREATE FOREIGN TABLE d () SERVER {self.name} OPTIONS (format 'delta', location '{root}')")
+        self.check_each_file(r"/_sidecars/|\.checkpoint\..*\.json$",
+                             ["SELECT count(*) FROM d", "SELECT lake.files('d')"], 2)
 
     def test_parquet_dataset(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}/p"
