@@ -96,6 +96,28 @@ SELECT split_part(:'added'::jsonb #>> '{add, path}', '=', 1);
 -- Counts that the log lacks are unknown.
 CALL commit_as('odd', 3, jsonb_build_object('remove', (:'added'::jsonb -> 'add') - 'stats'));
 SELECT graph('odd') LIMIT 1;
+
+-- A checkpoint can have its statistics only as structs.  This one keeps them in a sidecar.
+\! cd "$HERE" && mkdir -p -m 777 parsed parsed/_delta_log
+CALL define('parsed', 0, struct(field('id', 'integer'::text), field('s', 'string'::text)));
+CALL map('parsed', 'parsed', format => 'delta');
+INSERT INTO parsed VALUES (1, 'a'), (2, 'b');
+INSERT INTO parsed VALUES (3, 'c');
+CREATE TYPE bound AS (id int, s text);
+CREATE TYPE stats AS ("numRecords" bigint, "minValues" bound, "maxValues" bound);
+CREATE TYPE add_action AS (path text, size bigint, stats_parsed stats);
+CREATE TABLE sidecar AS
+  SELECT jsonb_populate_record(NULL::add_action, (a -> 'add') || jsonb_build_object('stats_parsed', (a #>> '{add, stats}')::jsonb)) AS add
+  FROM generate_series(1, 2) v, actions('parsed', v) a WHERE a ? 'add';
+SELECT lake.export_parquet('TABLE sidecar', 'delta_features', here('1.parquet'));
+\! cd "$HERE" && install -D 1.parquet parsed/_delta_log/_sidecars/1.parquet
+SELECT array_agg(a) || '{"sidecar": {"path": "1.parquet"}}'::jsonb AS checkpoint FROM actions('parsed', 0) a \gset
+CALL commit_as('parsed', 3, VARIADIC :'checkpoint'::jsonb[]);
+\! cd "$HERE"/parsed/_delta_log && rm *[012].json && mv *3.json 00000000000000000003.checkpoint.1.json
+CALL commit_as('parsed', 3, '{"commitInfo": {}}');
+SET lakefdw.metadata_cache = 0;
+SELECT id, skipped('parsed WHERE id = ' || id), skipped(format('parsed WHERE s > %L', s)) FROM parsed ORDER BY id;
+RESET lakefdw.metadata_cache;
 SET client_min_messages = warning;
 DROP SCHEMA delta_features CASCADE;
 DROP SERVER delta_features;

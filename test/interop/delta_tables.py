@@ -32,7 +32,8 @@ SPARK = {
           (5, ' ', NULL, NULL, CAST('1e27' AS decimal(38, 10)), 3.4e38F, -0.0D, NULL, NULL, NULL)
           AS v(id, s, ts, local, n, f, d, b, day, _tiny);
         SET spark.sql.session.timeZone = UTC"""),
-    # One row per file, and a V2 checkpoint that has its statistics only as structs, in sidecars.
+    # One row per file, and a V2 checkpoint with several sidecars.  They have no statistics, because Spark's
+    # writeStatsAsStruct adds only partitionValues_parsed.  sql/delta_features.sql tests stats_parsed.
     "bounds": Table(
         f"s = '{LONG}' AND ts = '2024-01-01T00:00:00.000999Z' AND d > 1e300", f"""
         SET spark.sql.session.timeZone = Africa/Monrovia;
