@@ -203,6 +203,13 @@ TABLE versions;
 \! cd "$HERE/archived" && rm a/*.parquet
 SELECT result('SELECT count(*) FROM archived');
 
+-- A read-optimized query needs no log files.
+\! cd "$HERE" && cp -r "$LAKE_DIR"/hudi/event_time no_logs && chmod -R a+rwX no_logs && find no_logs -name '.*.log.*' -delete
+CALL map('no_logs', 'no_logs', format => 'hudi');
+SELECT left(result('SELECT count(*) FROM no_logs'), 5);
+ALTER FOREIGN TABLE no_logs OPTIONS (read_optimized 'true');
+SELECT result('SELECT count(*) FROM no_logs');
+
 -- A base file of an archived commit is known to be lost if a later commit or log block refers to it.
 \! cd "$HERE" && cp -r "$LAKE_DIR"/hudi/archived lost && cp -r commit_time lost6 && chmod -R a+rwX lost lost6
 CALL map('lost', 'lost', format => 'hudi');

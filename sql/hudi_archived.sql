@@ -53,6 +53,9 @@ BEGIN
 END $$;
 SELECT name, outcome(name) FROM tables ORDER BY 1;
 
+-- Row counts are shown only for the files of active commits.
+SELECT bool_or(record_count IS NULL) FROM lake.files('replaced8') WHERE file_path LIKE '%.parquet';
+
 -- Deleting a data file is an error if the table needs it.  Before version 8, lake.files also lists rolled-back logs.
 CREATE TABLE live AS SELECT name, file_path AS path FROM tables, lake.files(name::regclass);
 SELECT name, path IN (SELECT path FROM live) AS is_live, outcome(name, path, 'rm "$f"'), count(*) > 0

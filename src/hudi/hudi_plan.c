@@ -213,11 +213,14 @@ hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store, const 
 	lake_arena_destroy(scan.arena);
 }
 
+/* Row counts from the archive are not shown, because hudi_check_access() does not cover it. */
 static void
 list_file(const SliceScan *scan, const HudiFile *file, FileListing *listing)
 {
+	bool		has_rows = !file->is_log && file->recorded_at != HUDI_NEVER &&
+		hudi_timeline_find(scan->table->timeline, file->instant) != NULL;
 	FileEntry	entry = file_entry_create(CONTENT_DATA, hudi_slice_location(scan->arena, &scan->slice, file),
-										  file->is_log || file->recorded_at == HUDI_NEVER ? -1 : file->rows, file->size);
+										  has_rows ? file->rows : -1, file->size);
 
 	if (file->is_log)
 		entry.format = text_as_bytes("log");

@@ -90,7 +90,8 @@ supersedes(const HudiSlice *slice, const HudiFile *file, const HudiFile *other)
 static _Noreturn void
 throw_cleaned(LakeArena *arena, const HudiSlice *slice, const char *name)
 {
-	lake_throw_hint(LAKE_ERROR_MISSING, "Hudi's cleaner deletes the files of old commits.  Read a newer one.",
+	lake_throw_hint(LAKE_ERROR_MISSING,
+					"If this is an old commit, Hudi's cleaner may have deleted its files, so read a newer one. Otherwise restore the file.",
 					"files of Hudi commit %lld have been cleaned or lost, such as \"%s\"",
 					(long long) slice->snapshot->base.id, hudi_slice_location(arena, slice, &(HudiFile) {.name = name}));
 }
@@ -118,6 +119,20 @@ check_file(LakeArena *arena, const HudiSlice *slice, const HudiFile *file)
 				   strrchr(file->name, '.') + 1);
 }
 
+/* From table version 8, a log file has the instant of the commit that wrote it. */
+static bool
+is_unread_log(const HudiSlice *slice, int64_t instant)
+{
+	if (slice->table->reads_logs || !slice->table->config->has_completion_times || slice->base == NULL)
+		return false;
+	for (const HudiFile *file = slice->group->files; file != NULL; file = file->next)
+	{
+		if (file->is_log && file->instant == instant)
+			return true;
+	}
+	return false;
+}
+
 /* Did a later commit change or replace a slice that is gone? */
 static bool
 is_cleaned(const HudiSlice *slice)
@@ -132,7 +147,8 @@ is_cleaned(const HudiSlice *slice)
 	}
 	for (const HudiSuccessor *successor = group->successors; successor != NULL; successor = successor->next)
 	{
-		if (successor->previous > newest && includes(slice, successor->previous))
+		if (successor->previous > newest && includes(slice, successor->previous) &&
+			!is_unread_log(slice, successor->previous))
 			return true;
 	}
 
