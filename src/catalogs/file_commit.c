@@ -348,7 +348,8 @@ write_checked_hint(LakeArena *arena, ObjectStore *store, const char *version)
 
 		write_hint(arena, store, version);
 		newest = metadata_refresh_newest(arena, store, directory);
-		if (newest == NULL || version_number(newest) - version_number(version) <= MIN_KEPT_VERSIONS)
+		if (newest == NULL || base_name(newest)[0] != 'v' ||
+			version_number(newest) - version_number(version) <= MIN_KEPT_VERSIONS)
 			break;
 		version = newest;
 	}
