@@ -201,6 +201,12 @@ unusual_directories_are_found(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_DENIED, "outside", contents(s->store, at(s, "../x")));
 }
 
+static bool
+is_minio(void)
+{
+	return strcmp(getenv("S3_SERVER"), "minio") == 0;
+}
+
 static void
 wrong_settings_are_reported(LakeArena *arena)
 {
@@ -210,7 +216,8 @@ wrong_settings_are_reported(LakeArena *arena)
 	path_rules_allow(arena, &s->rules, "s3://no-such-bucket");
 	CHECK_THROWS(LAKE_ERROR_IO, "NoSuchBucket", contents(s->store, "s3://no-such-bucket/a"));
 	properties_set(properties, "s3.secret-access-key", "wrong");
-	CHECK_THROWS(LAKE_ERROR_AUTH, "403", contents(s->store, at(s, "a")));
+	/* radosgw answers a wrong signature with AccessDenied. */
+	CHECK_THROWS(is_minio() ? LAKE_ERROR_AUTH : LAKE_ERROR_FORBIDDEN, "403", contents(s->store, at(s, "a")));
 	CHECK_INT(put(s, "b", "1", true), PUT_FAILED);
 	properties_set(properties, "s3.anonymous", "true");
 	CHECK_THROWS(LAKE_ERROR_FORBIDDEN, "AccessDenied", contents(s->store, at(s, "a")));
@@ -256,5 +263,5 @@ main(void)
 {
 	size_t		count = sizeof tests / sizeof *tests;
 
-	return unit_run(tests, strcmp(getenv("S3_SERVER"), "minio") == 0 ? count : count - 1);
+	return unit_run(tests, is_minio() ? count : count - 1);
 }
