@@ -32,15 +32,14 @@ SPARK = {
           (5, ' ', NULL, NULL, CAST('1e27' AS decimal(38, 10)), 3.4e38F, -0.0D, NULL, NULL, NULL)
           AS v(id, s, ts, local, n, f, d, b, day, _tiny);
         SET spark.sql.session.timeZone = UTC"""),
-    # One row per file, and a V2 checkpoint with several sidecars.  They have no statistics, because Spark's
-    # writeStatsAsStruct adds only partitionValues_parsed.  sql/delta_features.sql tests stats_parsed.
+    # One row per file, and a V2 checkpoint with several sidecars.
     "bounds": Table(
         f"s = '{LONG}' AND ts = '2024-01-01T00:00:00.000999Z' AND d > 1e300", f"""
         SET spark.sql.session.timeZone = Africa/Monrovia;
         SET spark.sql.files.maxRecordsPerFile = 1;
         SET spark.databricks.delta.checkpoint.partSize = 3;
-        CREATE TABLE {{t}} USING delta TBLPROPERTIES (delta.checkpointPolicy = 'v2', delta.checkpointInterval = 2,
-            delta.checkpoint.writeStatsAsJson = false, delta.checkpoint.writeStatsAsStruct = true) AS SELECT * FROM VALUES
+        CREATE TABLE {{t}} USING delta TBLPROPERTIES (delta.checkpointPolicy = 'v2', delta.checkpointInterval = 2)
+          AS SELECT * FROM VALUES
           (1, '{LONG}', timestamp '2024-01-01 00:00:00.000999Z', timestamp_ntz '2024-01-01 00:00:00.999999',
            double('Infinity'), 0.1F, CAST('99999999999999999999.999999999999999999' AS decimal(38, 18)), named_struct('x', 1)),
           (2, repeat('\U0010ffff', 40), timestamp '1930-06-01 12:00:00.5', timestamp_ntz '1969-12-31 23:59:59.999999',
