@@ -40,6 +40,8 @@ SPARK_INTERRUPTED = "ValidationException|CommitFailedException|CommitStateUnknow
 # Failed commits delay the deletion of files; see doc/deleting-files.md.
 MAINTENANCE_DELAYED = ("^canceling |has an unresolved commit|may be the current version in another catalog|"
                        "is still used by metadata file")
+# A SIGINT can reach the worker while it waits for the response to a commit.
+COMMIT_CANCELED = "is unknown: canceling statement due to user request"
 
 
 def setUpModule():
@@ -277,7 +279,7 @@ class Soak(unittest.TestCase):
             SELECT sum(processed), (SELECT count(*) FROM lake.deletion_queue)
             FROM lake.maintenance_log WHERE action = 'process_deletions'""")[0])
         self.assertEqual(run(f"""SELECT action, message FROM lake.maintenance_log
-                                 WHERE status = 'failed' AND message !~ '{MAINTENANCE_DELAYED}'"""), [])
+                                 WHERE status = 'failed' AND message !~ '{MAINTENANCE_DELAYED}|{COMMIT_CANCELED}'"""), [])
         self.assertEqual(self.missing_events(), [])
 
 
