@@ -9,6 +9,7 @@ import pathlib
 import re
 import subprocess
 import tempfile
+import time
 import unittest
 import urllib.request
 
@@ -55,6 +56,17 @@ class Trino(unittest.TestCase):
         cls.uri = (home / "env").read_text().split("=")[1].strip()
 
     def trino(self, sql):
+        """Run a statement.  Trino discovers its own node only some seconds after it has started."""
+        deadline = time.monotonic() + harness.TIMEOUT
+        rows, error = self.submit(sql)
+        while error and error["errorName"] == "NO_NODES_AVAILABLE" and time.monotonic() < deadline:
+            time.sleep(0.5)
+            rows, error = self.submit(sql)
+        if error:
+            self.fail(f"{sql}: {error['message']}")
+        return rows
+
+    def submit(self, sql):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         request = urllib.request.Request(f"{self.uri}/v1/statement", sql.encode(),
                                          {"X-Trino-User": "test"})
@@ -63,10 +75,10 @@ class Trino(unittest.TestCase):
             with opener.open(request) as response:
                 page = json.load(response)
             if "error" in page:
-                self.fail(f"{sql}: {page['error']['message']}")
+                return None, page["error"]
             rows += map(tuple, page.get("data", []))
             request = page.get("nextUri")
-        return rows
+        return rows, None
 
     def take_turns(self, catalog):
         name = harness.unique_name()
