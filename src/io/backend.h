@@ -138,6 +138,7 @@ typedef enum PutResult
 	PUT_OK,						/* stored and durable */
 	PUT_EXISTS,					/* another writer's object has the name */
 	PUT_FAILED,					/* certainly not stored */
+	PUT_REJECTED,				/* not stored, unless a proxy sent it twice */
 	PUT_UNKNOWN					/* may have been stored, or may yet be */
 } PutResult;
 
@@ -259,9 +260,9 @@ typedef struct ObjectStoreOps
 						 size_t count);
 
 	/*
-	 * Store a whole object atomically.  Sets error for PUT_FAILED and
-	 * PUT_UNKNOWN.  A backend that retries must not return PUT_EXISTS for an
-	 * object that its own earlier attempt may have created.
+	 * Store a whole object atomically.  Sets error unless the result is
+	 * PUT_OK or PUT_EXISTS.  A backend that retries must not return
+	 * PUT_EXISTS for an object that its own earlier attempt may have created.
 	 */
 	PutResult	(*put) (StoreBackend *backend, const char *path, LakeBytes bytes,
 						bool if_absent, StoreError *error);

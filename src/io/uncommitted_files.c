@@ -44,6 +44,8 @@ struct UncommittedFiles
 	TrackedFile *discarded;		/* list for uncommitted_flush_discards() */
 	int			removals_left;	/* during arena cleanup */
 	bool		is_kept;		/* a commit may reference the synced files */
+	bool		was_rejected;	/* see uncommitted_reject() */
+	bool		is_retained;	/* see uncommitted_retain() */
 };
 
 static TrackedFile *
@@ -302,7 +304,9 @@ uncommitted_commit(ObjectStore *store, LakeArena *arena, const char *location,
 	store->counters.bytes_written += bytes.len;
 	if (result == PUT_EXISTS || result == PUT_FAILED)
 		uncommitted_release(store->uncommitted);
-	if (result == PUT_FAILED || result == PUT_UNKNOWN)
+	else if (result == PUT_REJECTED)
+		uncommitted_reject(store->uncommitted);
+	if (result != PUT_OK && result != PUT_EXISTS)
 		store_error_throw(&error);
 	return result == PUT_OK;
 }
@@ -311,18 +315,45 @@ void
 uncommitted_keep(UncommittedFiles *set)
 {
 	set->is_kept = true;
+	set->was_rejected = false;
 }
 
 void
 uncommitted_release(UncommittedFiles *set)
 {
 	set->is_kept = false;
+	set->was_rejected = false;
+}
+
+void
+uncommitted_reject(UncommittedFiles *set)
+{
+	set->is_kept = false;
+	set->was_rejected = true;
+}
+
+void
+uncommitted_retain(UncommittedFiles *set)
+{
+	set->is_retained = true;
 }
 
 bool
 uncommitted_is_kept(const UncommittedFiles *set)
 {
 	return set->is_kept;
+}
+
+bool
+uncommitted_was_rejected(const UncommittedFiles *set)
+{
+	return set->was_rejected;
+}
+
+bool
+uncommitted_is_retained(const UncommittedFiles *set)
+{
+	return set->is_retained;
 }
 
 /* ---- deleting ---- */
@@ -333,7 +364,7 @@ discard_file(TrackedFile *file)
 {
 	StoreError	error;
 
-	if (file == NULL || file->output == NULL)
+	if (file == NULL || file->output == NULL || (file->is_synced && file->set->is_retained))
 		return;
 	if (file->ops->discard != NULL)
 	{
@@ -424,7 +455,7 @@ uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
 	size_t		count = 0;
 	size_t		left;
 
-	if (set->is_kept)
+	if (set->is_kept || set->is_retained)
 		return 0;
 	left = discard_in_batches(set);
 	for (size_t i = file_count(set); i-- > 0;)

@@ -74,8 +74,8 @@ extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
 /*
  * Commit the synced files of store->uncommitted by creating the file that references
- * them, with a conditional put.  Returns false if location already exists.  The
- * set is kept unless the file was certainly not created, even if this throws.
+ * them, with a conditional put.  Returns false if location already exists.  If this
+ * throws, the set is left kept, rejected or released, as the failure requires.
  */
 extern bool uncommitted_commit(ObjectStore *store, LakeArena *arena,
 							   const char *location, LakeBytes bytes);
@@ -86,8 +86,24 @@ extern void uncommitted_keep(UncommittedFiles *set);
 /* Undo uncommitted_keep() once the commit is known to have failed. */
 extern void uncommitted_release(UncommittedFiles *set);
 
-/* May a commit reference the set's files? */
+/*
+ * Undo uncommitted_keep() because a server has answered the commit with an error,
+ * which the caller is about to throw.  A proxy may have sent the request twice, so
+ * whoever catches the error must check the table before any file is deleted.
+ */
+extern void uncommitted_reject(UncommittedFiles *set);
+
+/*
+ * Never delete a synced file of the set from now on, whatever later attempts do.
+ * This is for a commit that has failed for a transient reason, since the cause can
+ * be a copy of the same request that the server is still processing.
+ */
+extern void uncommitted_retain(UncommittedFiles *set);
+
+/* Return the states that the functions above have set. */
 extern bool uncommitted_is_kept(const UncommittedFiles *set);
+extern bool uncommitted_was_rejected(const UncommittedFiles *set);
+extern bool uncommitted_is_retained(const UncommittedFiles *set);
 
 /* Return the path that opens a finished file of the set, or NULL. */
 extern const char *uncommitted_path(const UncommittedFiles *set,

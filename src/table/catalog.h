@@ -193,7 +193,8 @@ typedef struct CatalogOps
 	 * files as kept (see uncommitted_keep) before the change can take effect,
 	 * and release them once it certainly has not.  An error while they are
 	 * kept means that the outcome is unknown, and no file is deleted.  The
-	 * host then reloads the table to learn the outcome.
+	 * host then reloads the table to learn the outcome.  It also does so
+	 * after uncommitted_reject().
 	 */
 	CommitResult (*commit) (Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);

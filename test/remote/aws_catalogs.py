@@ -133,6 +133,41 @@ class CatalogTests:
         self.assertEqual(self.connect().run("SELECT id FROM t"), [(1,)])
         self.assertFails(f"SELECT lake.drop_table('{self.name}', '{self.name}.u')", "42P01")
 
+    def test_repeated_requests_are_denied(self):
+        """The credentials stop working between the two copies of a request."""
+        def deny_copy(handler):
+            handler.forward()
+            error("AccessDeniedException")(handler)
+        self.db.run(f"SELECT lake.create_namespace('{self.name}', '{self.name}')")
+        self.faults[self.CREATE] = [deny_copy]
+        self.create_table()
+        self.faults[self.UPDATE] = [deny_copy]
+        self.db.run("INSERT INTO t VALUES (1)")
+
+        def deny_reload(handler):
+            self.faults[self.GET] = [error("AccessDeniedException")] * 2
+            deny_copy(handler)
+        self.faults[self.UPDATE] = [deny_reload]
+        self.assertFails("INSERT INTO t VALUES (2)", "08007", "AccessDenied")
+        self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(1,), (2,)])
+
+    def test_conflict_with_a_copy_in_progress(self):
+        """The first copy takes effect just after we have looked for it."""
+        def conflict(handler):
+            first_copy = handler.postpone()
+
+            def reload(get):
+                response = get.forward()
+                first_copy()
+                get.respond(*response)
+            self.faults[self.GET] = [reload]
+            error(self.CONFLICT)(handler)
+        self.create_table()
+        for i, level in enumerate(("READ COMMITTED", "SERIALIZABLE")):
+            self.faults[self.UPDATE] = [conflict]
+            self.db.run(f"BEGIN ISOLATION LEVEL {level}; INSERT INTO t VALUES ({i}); COMMIT")
+        self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(0,), (1,)])
+
     def test_request_repeated_after_many_commits(self):
         """When the second copy is rejected, the metadata log no longer reaches our commit."""
         def repeat_later(handler):
@@ -207,6 +242,7 @@ class CatalogTests:
 class Glue(CatalogTests, AwsTest):
     catalog = "glue"
     GET, CREATE, UPDATE, LIST = "GetTable", "CreateTable", "UpdateTable", "GetTables"
+    CONFLICT = "ConcurrentModificationException"
     PAGING = "TableList", "NextToken", "NextToken", "next"
 
     def record(self):
@@ -294,6 +330,7 @@ class Glue(CatalogTests, AwsTest):
 class DynamoDb(CatalogTests, AwsTest):
     catalog = "dynamodb"
     GET, CREATE, UPDATE, LIST = "GetItem", "PutItem", "UpdateItem", "Scan"
+    CONFLICT = "TransactionConflictException"
     PAGING = "Items", "LastEvaluatedKey", "ExclusiveStartKey", {"identifier": {"S": "a"}}
 
     def test_repeated_commit_to_renamed_table(self):

@@ -36,16 +36,19 @@ class Delta(faults.FaultTest):
             self.clear()
             self.assertEqual(self.rows("d"), self.rows("model"), fault)
 
-    def test_rejected_commit(self):
-        self.s3.inject(COMMIT, "status", status=403, times=None)
-        self.assertFails(self.change("d", "model"), "42501|28000")
-        self.clear()
-        self.assertEqual(self.rows("d"), [(0, 0)])
-
     def test_failed_checkpoint(self):
         self.s3.inject("PUT .*checkpoint", "status", status=403, times=None)
         self.db.run(self.change("d", "model"))
         self.assertEqual(self.rows("d"), self.rows("model"))
+
+
+class Rejections(faults.Rejections, faults.FaultTest):
+    COMMIT = COMMIT
+
+    def create_table(self, **options):
+        root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
+        self.db.run(f"""CREATE FOREIGN TABLE t (id int, v int) SERVER {self.name}
+            OPTIONS (format 'delta', location '{root}/t', create_if_missing 'true')""")
 
 
 if __name__ == "__main__":

@@ -257,10 +257,64 @@ class Interruptions:
         harness.wait_for(reconnect)
 
 
-class UnknownOutcomes:
-    """Loses the response to the request that commits to an external catalog."""
+class Rejections:
+    """A proxy sends a commit twice, and passes on only the rejection of its second copy."""
 
     COMMIT = r"POST /v1/.*/tables/|PUT .*/v\d+\.metadata\.json"
+
+    def reject_commit(self, status, applied):
+        """Reject the next commit and its retries, after applying it if "applied" is true."""
+        self.clear()
+        proxy = self.proxies[-1]
+        rule = proxy.inject(self.COMMIT, "status", status=status, applied=applied)
+        proxy.inject(self.COMMIT, "status", status=status, times=None)
+        return rule
+
+    def test_rejection_of_an_applied_commit(self):
+        for status in 400, 401, 403, 409, 419, 422, 429:
+            with self.subTest(status=status):
+                rule = self.reject_commit(status, applied=True)
+                error = self.db.error(self.change("t", "model"))
+                self.assertMatchesModel()
+                self.assertEqual((error, rule.hits), (None, 1))
+
+    def test_rejection_that_cannot_be_verified(self):
+        """The credentials have expired between the two copies."""
+        for applied in True, False:
+            self.reject_commit(401, applied)
+            self.proxies[-1].inject("GET|HEAD", "status", status=401, times=None, after=self.COMMIT)
+            self.assertFails(self.change("t", "model"), "08007", "401")
+            self.clear()
+            outcome = self.db.value(f"SELECT outcome FROM lake.resolve_commits('{self.name}', '0')")
+            self.assertEqual(outcome, "committed" if applied else "failed")
+            if applied:
+                self.db.run(self.change("model"))
+            self.assertMatchesModel()
+
+    def test_denied_commit_leaves_nothing(self):
+        before = self.objects()
+        self.reject_commit(403, applied=False)
+        self.assertFails(self.change("t", "model"), "28000|42501")
+        self.assertEqual(self.objects(), before)
+        self.assertEqual(self.db.run(f"SELECT lake.resolve_commits('{self.name}', '0')"), [])
+
+    def test_first_copy_outlives_the_rejection(self):
+        """A copy that is still being processed can be the reason for throttling."""
+        delayed = []
+
+        def throttle(handler):
+            delayed.append(handler.postpone())
+            handler.fault_status(429)
+
+        self.proxies[-1].inject(self.COMMIT, throttle, times=None)
+        self.assertFails("INSERT INTO t VALUES (1, 1)", "(?!08007).....", "429")
+        self.clear()
+        self.assertEqual(delayed[0]()[0], 200)
+        self.assertEqual(self.rows("t"), [(0, 0), (1, 1)])
+
+
+class UnknownOutcomes(Rejections):
+    """Loses the response to the request that commits to an external catalog."""
 
     def test_lost_response_is_recognized(self):
         for fault in dict(fault="reset"), dict(fault="status", status=504):

@@ -95,15 +95,27 @@ class Authentication(RestTest):
             self.rest.tokens = []
         self.assertEqual([entry.status for entry in self.rest.log].count(401), 1)
 
-    def test_failed_renewal_during_commit_is_definite(self):
-        self.rest.tokens = []
+    def test_failed_renewal_before_commit_is_definite(self):
+        self.rest.tokens, self.rest.token_lifetime = [], 0
         self.alter_mapping("credential 'id:a:&test-secret'")
         before = self.objects()
-        self.rest.inject(COMMIT, "expired_token", times=2)
-        self.rest.inject("POST /v1/oauth", "status", status=401, after=COMMIT)
+
+        def revoke(handler):
+            self.rest.inject("POST /v1/oauth", "status", status=401, times=None)
+            handler.respond(*handler.forward())
+
+        self.s3.inject("PUT .*parquet", revoke)
         self.assertFails(INSERT, "28000")
         self.assertEqual(self.objects(), before)
-        self.db.run(INSERT)
+
+    def test_failed_renewal_after_commit_keeps_files(self):
+        """A proxy has repeated the commit, and the token has expired in between."""
+        self.rest.tokens = []
+        self.alter_mapping("credential 'id:a:&test-secret'")
+        self.rest.inject(COMMIT, "status", status=419, applied=True)
+        self.rest.inject("POST /v1/oauth", "status", status=401, after=COMMIT, times=None)
+        self.assertFails(INSERT, "08007", "401")
+        self.rest.clear()
         self.assertSum(13)
 
     def test_token_expires_during_listing(self):

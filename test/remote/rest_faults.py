@@ -31,6 +31,58 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
         self.db.run(self.change("t", "model"))
         self.assertMatchesModel()
 
+    def test_conflict_with_a_copy_in_progress(self):
+        """The first copy takes effect only after we have given up."""
+        delayed = []
+
+        def conflict(handler):
+            delayed.append(handler.postpone())
+            handler.fault_status(409, "CommitFailedException")
+
+        self.create_table("u", properties='{"commit.retry.num-retries": "1"}')
+        self.rest.inject("POST .*/transactions/commit", conflict, times=None)
+        self.assertFails("INSERT INTO t VALUES (1, 1); INSERT INTO u VALUES (2, 2)", "40001")
+        delayed[0]()
+        self.assertEqual((self.rows("t"), self.rows("u")), ([(0, 0), (1, 1)], [(2, 2)]))
+
+    def test_copy_in_progress_arrives_before_the_retry(self):
+        def conflict(handler):
+            first_copy = handler.postpone()
+
+            def reload(get):
+                response = get.forward()
+                first_copy()
+                get.respond(*response)
+            self.rest.inject("GET .*/tables/t$", reload)
+            handler.fault_status(409, "CommitFailedException")
+
+        for start in ("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE", "BEGIN; SELECT * FROM t FOR UPDATE"):
+            rule = self.rest.inject(self.COMMIT, conflict)
+            self.db.run(f"{start}; {self.change('t', 'model')} COMMIT")
+            self.assertEqual(rule.hits, 1)
+            self.assertMatchesModel()
+
+    def test_copy_in_progress_loses_to_another_commit(self):
+        def conflict(handler):
+            def reload(get):
+                response = get.forward()
+                self.run_elsewhere("INSERT INTO t VALUES (2, 2)")
+                get.respond(*response)
+            self.rest.inject("GET .*/tables/t$", reload)
+            handler.fault_status(409, "CommitFailedException")
+
+        self.rest.inject(self.COMMIT, conflict)
+        self.connect().run(self.change("t", "model") + "INSERT INTO model VALUES (2, 2)")
+        self.assertMatchesModel()
+
+    def test_rejection_of_an_applied_multi_table_commit(self):
+        self.create_table("u")
+        self.db.run("INSERT INTO u TABLE model")
+        self.rest.inject("POST .*/transactions/commit", "status", status=403, applied=True)
+        self.db.run(self.change("t", "u", "model"))
+        self.assertMatchesModel()
+        self.assertEqual(self.rows("u"), self.rows("model"))
+
     def test_lost_response_to_a_rollback(self):
         first = self.db.value("SELECT snapshot_id FROM lake.snapshots('t')")
         self.db.run(self.change("t"))

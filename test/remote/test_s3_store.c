@@ -218,7 +218,7 @@ wrong_settings_are_reported(LakeArena *arena)
 	properties_set(properties, "s3.secret-access-key", "wrong");
 	/* radosgw answers a wrong signature with AccessDenied. */
 	CHECK_THROWS(is_minio() ? LAKE_ERROR_AUTH : LAKE_ERROR_FORBIDDEN, "403", contents(s->store, at(s, "a")));
-	CHECK_INT(put(s, "b", "1", true), PUT_FAILED);
+	CHECK_INT(put(s, "b", "1", true), PUT_REJECTED);
 	properties_set(properties, "s3.anonymous", "true");
 	CHECK_THROWS(LAKE_ERROR_FORBIDDEN, "AccessDenied", contents(s->store, at(s, "a")));
 }

@@ -19,6 +19,7 @@ The fault_* methods of Handler define the faults and their arguments.
 """
 
 import argparse
+import copy
 import dataclasses
 import http.client
 import http.server
@@ -113,6 +114,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.upstream.request(self.command, self.path, self.body or None, headers)
         response = self.upstream.getresponse()
         return response.status, dict(response.getheaders()), response.read()
+
+    def postpone(self):
+        """Return a function that calls forward(), even after this connection has moved on."""
+        saved = copy.copy(self)
+        saved.upstream = http.client.HTTPConnection(self.server.upstream)
+        return saved.forward
 
     def send_head(self, status, headers, length):
         headers = {k.lower(): v for k, v in headers.items()}

@@ -5,9 +5,9 @@
  * that its version is unchanged.  Versions are not kept in table handles,
  * because Glue restarts them when a table is recreated.
  *
- * We never repeat a write that may have been executed, but a proxy might.  The
- * write then conflicts with itself, so a conflict alone does not allow us to
- * delete its files.
+ * We never repeat a write that may have been executed, but a proxy might.  We then
+ * see only the error for the second copy, so an error alone does not allow us to
+ * delete a commit's files.
  */
 #include <stdlib.h>
 
@@ -19,6 +19,7 @@
 #include "iceberg/iceberg_format.h"
 #include "io/http/http.h"
 #include "io/uncommitted_files.h"
+#include "table/commit_outcome.h"
 
 #define MAX_WRITE_ATTEMPTS	5
 #define MAX_LISTING_PAGES	20000
@@ -203,12 +204,12 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 /* ---- writing ---- */
 
 /*
- * Is the commit's metadata file the table's current one, or an ancestor of it?
- * A table that is gone may have been renamed after the commit, and would then still
- * need the commit's files, so the outcome is unknown in that case.
+ * Reload the table to learn the outcome of a write that has failed.  A table that
+ * is gone may have been renamed after the commit, and would then still need the
+ * commit's files, so that throws UNKNOWN_OUTCOME.
  */
-static bool
-is_applied(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
+static CommitOutcome
+find_outcome(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
 {
 	ObjectStore *store = catalog->base.store;
 	const TableFormat *format = catalog->base.format;
@@ -218,14 +219,15 @@ is_applied(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
 
 	if (exists &&
 		metadata_file_is_committed(arena, store, format, commit, commit->metadata_file, table.location))
-		return true;
-	if (commit->base_table != NULL &&
-		(!exists || !format_is_same_table(commit->base_table,
-										  format_open_file(format, arena, store, table.location))))
+		return OUTCOME_COMMITTED;
+	if (commit->base_table == NULL)
+		return exists ? OUTCOME_FAILED : OUTCOME_PENDING;
+	if (!exists ||
+		!format_is_same_table(commit->base_table, format_open_file(format, arena, store, table.location)))
 		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
 				   "table \"%s.%s\" was dropped, renamed or replaced during the commit",
 				   commit->ident.name_space, commit->ident.name);
-	return false;
+	return points_to(&table, commit->base.location) ? OUTCOME_PENDING : OUTCOME_FAILED;
 }
 
 /*
@@ -238,6 +240,7 @@ send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
 {
 	UncommittedFiles *files = catalog->base.store->uncommitted;
 	AwsJsonResponse response;
+	CommitOutcome outcome;
 
 	request.at_most_once = true;
 	if (commit != NULL)
@@ -245,9 +248,12 @@ send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
 	response = aws_catalog_send(catalog, arena, request);
 	if (commit == NULL || response.result != NULL || response.is_ambiguous)
 		return response;
-	if (aws_json_error_is(&response, catalog->dialect->conflict_errors) &&
-		is_applied(catalog, arena, commit))
+	outcome = response.http->was_sent ? find_outcome(catalog, arena, commit) : OUTCOME_FAILED;
+	if (outcome == OUTCOME_COMMITTED)
 		return (AwsJsonResponse) {.result = json_new_object(arena)};
+	if (outcome == OUTCOME_PENDING &&
+		(aws_json_error_is(&response, catalog->dialect->conflict_errors) || response.http->attempts > 1))
+		uncommitted_retain(files);
 	uncommitted_release(files);
 	return response;
 }

@@ -43,16 +43,12 @@ open_current(const Attempt *attempt, LakeArena *arena, const TableCommit *commit
 
 /* ---- sending ---- */
 
-/*
- * Failing to get a token is a definite failure.  Any earlier attempt was one
- * too, or the HTTP client would not be trying again.
- */
+/* Keep the files only once there is a token to send the first attempt with. */
 static void
 authorize(void *arg, LakeArena *arena, HttpRequest *copy)
 {
 	Attempt    *attempt = arg;
 
-	uncommitted_release(attempt->files);
 	attempt->request.authorize(attempt->request.arg, arena, copy);
 	uncommitted_keep(attempt->files);
 }
@@ -99,18 +95,16 @@ send_updates(Attempt *attempt)
 
 /* ---- interpreting the response ---- */
 
-/* Might the commit have been applied before the table became commit->current? */
-static bool
-may_be_applied(const Attempt *attempt, LakeArena *arena, const TableCommit *commit)
+/* Look for the commit in the history of commit->current. */
+static CommitOutcome
+find_outcome(const Attempt *attempt, LakeArena *arena, const TableCommit *commit)
 {
 	const LakeTable *head = open_current(attempt, arena, commit);
-	CommitOutcome outcome;
 
 	if (!format_is_same_table(commit->base_table, head))
-		return true;
-	outcome = commit_outcome_find(arena, attempt->access->store, head, commit->base.location,
-								  head->format->commit_evidence(arena, commit->updates));
-	return outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN;
+		return OUTCOME_UNKNOWN;
+	return commit_outcome_find(arena, attempt->access->store, head, commit->base.location,
+							   head->format->commit_evidence(arena, commit->updates));
 }
 
 /*
@@ -121,24 +115,30 @@ may_be_applied(const Attempt *attempt, LakeArena *arena, const TableCommit *comm
  * may have been renamed since then, and still need our files.
  */
 static CommitResult
-examine_rejection(const Attempt *attempt)
+examine_rejection(const Attempt *attempt, bool is_conflict)
 {
 	LakeArena  *scratch = lake_arena_create(attempt->arena, "rejected commit");
 	CommitResult result = CATALOG_OK;
+	bool		is_applicable = true;
 
 	for (int i = 0; i < attempt->count; i++)
 	{
 		TableCommit *commit = attempt->commits[i];
 		CommitResult state = reload(attempt, commit);
+		CommitOutcome outcome = state == CATALOG_GONE ? OUTCOME_UNKNOWN :
+			state == CATALOG_OK ? OUTCOME_PENDING : find_outcome(attempt, scratch, commit);
 
-		if (state == CATALOG_GONE ||
-			(state == CATALOG_STALE && may_be_applied(attempt, scratch, commit)))
+		if (outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN)
 			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
 					   "REST catalog rejected a commit but may have applied it to table \"%s\"",
 					   rest_table_name(scratch, commit->ident));
 		if (state != CATALOG_OK)
 			result = state;
+		is_applicable &= outcome == OUTCOME_PENDING;
 	}
+	if (is_conflict && is_applicable)
+		uncommitted_retain(attempt->files);
+	uncommitted_release(attempt->files);
 	lake_arena_destroy(scratch);
 	return result;
 }
@@ -212,17 +212,14 @@ commit_updates(Attempt *attempt)
 	const HttpResponse *response = send_updates(attempt);
 	int			status = response->status;
 
-	if (!response->is_ambiguous && (status == 0 || status / 100 == 4))
-	{
-		CommitResult result = CATALOG_OK;
-
-		/* Some servers report an outdated sequence number with status 400. */
-		if (status == 400 || status == 404 || status == 409)
-			result = examine_rejection(attempt);
+	if (!response->was_sent)
 		uncommitted_release(attempt->files);
-		if (result != CATALOG_OK)
-			return result;
-		if (status == 409)
+	else if (!response->is_ambiguous && (status == 0 || status / 100 == 4))
+	{
+		/* Some servers report an outdated sequence number with status 400. */
+		if (status != 400 && status != 404 && status != 409)
+			uncommitted_reject(attempt->files);
+		else if (examine_rejection(attempt, status == 409) != CATALOG_OK || status == 409)
 			return CATALOG_STALE;
 	}
 	rest_check(attempt->access->client, attempt->arena, response, "commit to table",

@@ -34,6 +34,7 @@ struct HttpCall
 	int			attempts;
 	int64_t		waited_us;
 	bool		is_ambiguous;
+	bool		was_sent;
 	bool		is_done;
 };
 
@@ -166,6 +167,8 @@ finish_attempt(HttpCall *call)
 	call->response = transfer_response(transfer);
 	call->is_ambiguous |= call->response.is_ambiguous;
 	call->response.is_ambiguous = call->is_ambiguous;
+	call->was_sent |= transfer->sends > 0;
+	call->response.was_sent = call->was_sent;
 	call->response.attempts = call->attempts;
 }
 

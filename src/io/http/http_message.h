@@ -58,6 +58,9 @@ typedef struct HttpResponse
 	 * last one.
 	 */
 	bool		is_ambiguous;
+
+	/* Has any attempt been sent?  If not, nothing can have executed it. */
+	bool		was_sent;
 } HttpResponse;
 
 typedef struct HttpRequest HttpRequest;

@@ -193,8 +193,12 @@ send_put(LakeArena *arena, void *arg)
 		return;
 	}
 	remote_call_error(call, "write file", put->error);
-	if (!call->response->is_ambiguous && !http_succeeded(call->response))
-		put->result = outcome == REMOTE_EXISTS && put->if_absent ? PUT_EXISTS : PUT_FAILED;
+	if (call->response->is_ambiguous || http_succeeded(call->response))
+		return;
+	if (outcome == REMOTE_EXISTS && put->if_absent)
+		put->result = PUT_EXISTS;
+	else
+		put->result = call->response->was_sent ? PUT_REJECTED : PUT_FAILED;
 }
 
 /*

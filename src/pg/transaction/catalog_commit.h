@@ -19,6 +19,7 @@ typedef struct EntryCommit
 	bool		may_update;		/* false if the entry is only verified */
 	bool		only_writes_rows;	/* to one branch, without row locks */
 	bool		has_waited;		/* for the lock on an external entry */
+	bool		is_applied;		/* see entries_find_late_commit() */
 	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
 	instr_time	locked_at;		/* zero if the entry is not locked */
 } EntryCommit;
@@ -48,5 +49,13 @@ extern const EntryCommit *entries_commit(EntryCommit *entries, int count);
  * blocks only the sessions of this database.
  */
 extern void entries_lock(EntryCommit *entries, int count);
+
+/*
+ * Check the updated bases for the previous attempt.  If a proxy has sent it twice,
+ * the conflict may have been with its first copy, which has been applied since.
+ * In that case, set is_applied in the entries that it changed.  They must not be
+ * rebuilt, and entries_commit() does not send them again.
+ */
+extern void entries_find_late_commit(EntryCommit *entries, int count);
 
 #endif							/* LAKE_CATALOG_COMMIT_H */

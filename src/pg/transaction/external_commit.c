@@ -9,6 +9,9 @@
  * If the response to a remote commit is lost, we reload the table and look for
  * the change.  Its absence proves nothing, because the request may still be on
  * its way.  We therefore never send it again, but raise 08007.
+ *
+ * We also reload the table after a rejection.  A proxy may have sent the request
+ * twice, and passed on only the response to the second copy.
  */
 #include "postgres.h"
 
@@ -43,6 +46,7 @@ typedef struct Attempt
 	const ExternalChange *changes;
 	CommitIntent *intents;
 	CommitResult result;
+	CommitOutcome outcome;		/* set by find_outcome() */
 } Attempt;
 
 /* Name of the first external table that we have committed, or NULL */
@@ -121,7 +125,7 @@ record_intents(Attempt *attempt)
 			.server = GetForeignServer(change->relation->server_oid)->servername,
 			.ident = commit->ident,
 			.table_uuid = commit->base_table->uuid,
-			.base_location = commit->base.location,
+			.base_location = commit->base_table->metadata_location,
 			.evidence = commit->base.format->commit_evidence(lake_current_arena(),
 															 commit->updates),
 			.snapshot_id = change->snapshot_id,
@@ -147,25 +151,40 @@ send_commit(Attempt *attempt)
 		if (i > 0)
 			uncommitted_keep(attempt->changes[i].relation->store->uncommitted);
 	}
-	attempt->result = attempt->count == 1 ?
-		catalog->ops->commit(catalog, lake_current_arena(), commits[0]) :
-		catalog->ops->commit_tables(catalog, lake_current_arena(), commits,
-									attempt->count);
+	if (attempt->changes[0].is_applied)
+		attempt->result = CATALOG_OK;
+	else if (attempt->count == 1)
+		attempt->result = catalog->ops->commit(catalog, lake_current_arena(), commits[0]);
+	else
+		attempt->result = catalog->ops->commit_tables(catalog, lake_current_arena(), commits,
+													  attempt->count);
 }
 
-/* Reload the tables, and return true if all of them show the commit. */
-static bool
-is_applied(const Attempt *attempt)
+/*
+ * Reload the tables and set the outcome, and also the result if all of them show
+ * the commit.  The outcome is unknown if only some of them do.
+ */
+static void
+find_outcome(Attempt *attempt)
 {
+	int			counts[OUTCOME_UNKNOWN + 1] = {0};
+
 	for (int i = 0; i < attempt->count; i++)
 	{
 		const ExternalChange *change = &attempt->changes[i];
 
-		if (commit_intent_outcome(&attempt->intents[i], change->relation->catalog,
-								  &change->commit->current) != OUTCOME_COMMITTED)
-			return false;
+		counts[commit_intent_outcome(&attempt->intents[i], change->relation->catalog,
+									 &change->commit->current)]++;
 	}
-	return true;
+	if (counts[OUTCOME_COMMITTED] == attempt->count)
+	{
+		attempt->outcome = OUTCOME_COMMITTED;
+		attempt->result = CATALOG_OK;
+	}
+	else if (counts[OUTCOME_COMMITTED] > 0 || counts[OUTCOME_UNKNOWN] > 0)
+		attempt->outcome = OUTCOME_UNKNOWN;
+	else
+		attempt->outcome = counts[OUTCOME_PENDING] > 0 ? OUTCOME_PENDING : OUTCOME_FAILED;
 }
 
 /* Wait briefly for the commit to appear; set the result if it does. */
@@ -178,8 +197,7 @@ await_outcome(Attempt *attempt)
 						 reload_delays_ms[i], PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
-		if (is_applied(attempt))
-			attempt->result = CATALOG_OK;
+		find_outcome(attempt);
 	}
 }
 
@@ -208,12 +226,24 @@ run_step(void (*step) (Attempt *attempt), Attempt *attempt)
 	return error;
 }
 
+static void
+report_unknown_outcome(const ErrorData *error)
+{
+	const char *name = committed_table;
+
+	committed_table = NULL;		/* the warning would repeat this error */
+	ereport(ERROR,
+			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
+			 errmsg("outcome of the commit to lake table \"%s\" is unknown: %s",
+					name, error->message),
+			 errdetail("The commit's files have been kept, and the rest of the transaction was rolled back."),
+			 errhint("Call lake.resolve_commits() before you retry the transaction.")));
+}
+
 /* After an error of unknown effect, return only if the commit succeeded. */
 static void
 recover_outcome(Attempt *attempt, ErrorData *error)
 {
-	const char *name = committed_table;
-
 	/*
 	 * Seeing the commit is no proof of success after a failed fsync, or if
 	 * the catalog has ignored a part of it.
@@ -223,15 +253,28 @@ recover_outcome(Attempt *attempt, ErrorData *error)
 		ReThrowError(error);
 	if (error->sqlerrcode != ERRCODE_QUERY_CANCELED)
 		(void) run_step(await_outcome, attempt);
-	if (attempt->result == CATALOG_OK)
+	if (attempt->result != CATALOG_OK)
+		report_unknown_outcome(error);
+}
+
+/* After a rejection, return only if the tables show whether the commit succeeded. */
+static void
+verify_rejection(Attempt *attempt, const ErrorData *error)
+{
+	UncommittedFiles *files = attempt->catalog->store->uncommitted;
+
+	uncommitted_keep(files);
+	if (run_step(find_outcome, attempt) != NULL || attempt->outcome == OUTCOME_UNKNOWN)
+		report_unknown_outcome(error);
+	if (attempt->outcome == OUTCOME_COMMITTED)
 		return;
-	committed_table = NULL;		/* the warning would repeat this error */
-	ereport(ERROR,
-			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
-			 errmsg("outcome of the commit to lake table \"%s\" is unknown: %s",
-					name, error->message),
-			 errdetail("The commit's files have been kept, and the rest of the transaction was rolled back."),
-			 errhint("Call lake.resolve_commits() before you retry the transaction.")));
+
+	/* A copy that is still in progress can cause throttling, but no denial. */
+	if (attempt->outcome == OUTCOME_PENDING &&
+		error->sqlerrcode != ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION &&
+		error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
+		uncommitted_retain(files);
+	uncommitted_release(files);
 }
 
 static void
@@ -271,13 +314,19 @@ reconcile_commit(Attempt *attempt)
 			 errhint("Call lake.resolve_commits() to restore it.")));
 }
 
-/* Clean up after a commit that has certainly not been applied. */
+/* Clean up after a commit that has failed.  All tables follow the first one. */
 static void
 abandon_attempt(Attempt *attempt)
 {
 	committed_table = NULL;
 	for (int i = 1; i < attempt->count; i++)
-		uncommitted_release(attempt->changes[i].relation->store->uncommitted);
+	{
+		UncommittedFiles *files = attempt->changes[i].relation->store->uncommitted;
+
+		if (uncommitted_is_retained(attempt->catalog->store->uncommitted))
+			uncommitted_retain(files);
+		uncommitted_release(files);
+	}
 	commit_intent_retract(attempt->intents, attempt->count);
 }
 
@@ -294,7 +343,7 @@ CommitResult
 external_commit(const ExternalChange *changes, int count)
 {
 	Catalog    *catalog = changes[0].relation->catalog;
-	Attempt		attempt = {catalog, count, changes, NULL, CATALOG_STALE};
+	Attempt		attempt = {catalog, count, changes, NULL, CATALOG_STALE, OUTCOME_UNKNOWN};
 	TableIdent	ident = changes[0].commit->ident;
 	const char *name = psprintf("%s.%s", name_from_lake(ident.name_space),
 								name_from_lake(ident.name));
@@ -302,7 +351,8 @@ external_commit(const ExternalChange *changes, int count)
 	ErrorData  *error;
 
 	ForceSyncCommit();
-	external_reads_validate();
+	if (!changes[0].is_applied)
+		external_reads_validate();
 	record_intents(&attempt);
 	injection_point("before-name");
 
@@ -315,6 +365,8 @@ external_commit(const ExternalChange *changes, int count)
 	error = run_step(is_remote ? send_commit : send_local_commit, &attempt);
 	if (error != NULL && uncommitted_is_kept(catalog->store->uncommitted))
 		recover_outcome(&attempt, error);
+	else if (error != NULL && uncommitted_was_rejected(catalog->store->uncommitted))
+		verify_rejection(&attempt, error);
 	if (attempt.result == CATALOG_OK && catalog->ops->reconcile != NULL)
 		reconcile_commit(&attempt);
 	commit_timer_end_request();

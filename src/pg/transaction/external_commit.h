@@ -23,6 +23,7 @@ typedef struct ExternalChange
 	const LakeRelation *relation;
 	TableCommit *commit;
 	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
+	bool		is_applied;		/* by an earlier attempt; true in all or none */
 } ExternalChange;
 
 /*

@@ -250,6 +250,7 @@ commit_tables(Commits *commits)
 	while (!try_commit(commits))
 	{
 		prepare_retry(commits, &retry, since);
+		entries_find_late_commit(commits->entries, commits->count);
 		build_all(commits);
 	}
 	UnregisterSnapshot(since);

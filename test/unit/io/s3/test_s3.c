@@ -216,6 +216,7 @@ conditional_put_resolves_lost_responses(LakeArena *arena)
 	CHECK_INT(put_if_absent(CLIENT(LOST, LOST, LOST, FAILURE(404, "NoSuchKey"))), PUT_UNKNOWN);
 	CHECK_INT(put_if_absent(CLIENT(FAILURE(200, "InternalError"))), PUT_UNKNOWN);
 	CHECK_INT(put_if_absent(CLIENT(FAILURE(409, "ConditionalRequestConflict"), STORED)), PUT_OK);
+	CHECK_INT(put_if_absent(CLIENT(FAILURE(403, "AccessDenied"))), PUT_REJECTED);
 	server_stop(unreachable->server);
 	CHECK_INT(put_if_absent(unreachable), PUT_FAILED);
 }
