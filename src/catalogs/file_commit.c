@@ -282,40 +282,55 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location)
 							  arena, SIZE_MAX);
 }
 
-/* Is the base gone, with another table's file in its place or in that of version 1? */
+/* Does location hold another table than base?  It can be NULL. */
 static bool
-is_table_replaced(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
-				  const LakeTable *base)
+is_other_table(LakeArena *arena, ObjectStore *store, const char *location, const LakeTable *base)
 {
-	const char *other = expected->location;
-	const LakeTable *table;
-	LakeFileStatus status;
+	const LakeTable *table = location == NULL ? NULL : open_if_exists(arena, store, location);
 
-	if (!lake_file_find_status(store, arena, other, &status))
-		other = metadata_find_version(arena, store, directory_of(arena, other), 1);
-	else if (status.identity == expected->file)
-		return false;
-	table = other == NULL ? NULL : open_if_exists(arena, store, other);
 	return table != NULL && !format_is_same_table(base, table);
 }
 
 /*
- * Throw if the table was recreated during our put.  Our version must not remain in the
- * new table's directory, but the file of that name may belong to the new table by now.
+ * Was the table dropped before we created the version at location?  It was if another
+ * table's file is in the place of the base or, if that is gone, of version 1.  It also
+ * was if the base is gone and ours is the newest version, because only later commits
+ * delete the base of a live table.
+ */
+static bool
+is_table_dropped(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
+				 const LakeTable *base, const char *location)
+{
+	const char *directory = directory_of(arena, location);
+	const char *newest;
+	LakeFileStatus status;
+
+	if (lake_file_find_status(store, arena, expected->location, &status))
+		return status.identity != expected->file &&
+			is_other_table(arena, store, expected->location, base);
+	if (is_other_table(arena, store, metadata_find_version(arena, store, directory, 1), base))
+		return true;
+	newest = metadata_refresh_newest(arena, store, directory);
+	return newest != NULL && strcmp(base_name(newest), base_name(location)) == 0;
+}
+
+/*
+ * Throw if the table was dropped during our put.  Our version must not remain, as it would
+ * revive the table or damage a new one, but the file of that name may be the new table's.
  */
 static void
-check_not_replaced(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
-				   const LakeTable *base, const char *location)
+check_not_dropped(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
+				  const LakeTable *base, const char *location)
 {
 	const LakeTable *created;
 
-	if (expected->location == NULL || !is_table_replaced(arena, store, expected, base))
+	if (expected->location == NULL || !is_table_dropped(arena, store, expected, base, location))
 		return;
 	created = open_if_exists(arena, store, location);
 	if (created != NULL && format_is_same_table(base, created))
 		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
 	lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-			   "table was dropped and recreated while \"%s\" was being committed", location);
+			   "table was dropped or recreated while \"%s\" was being committed", location);
 }
 
 /* Other engines need the hint.  Failure is harmless, as they search forward from an old one. */
@@ -407,7 +422,7 @@ create_version(LakeArena *arena, ObjectStore *store, const FileVersion *expected
 	remove_checksum(arena, store, directory, name);
 	if (!metadata_file_publish(arena, store, location, bytes))
 		return NULL;
-	check_not_replaced(arena, store, expected, commit->base_table, location);
+	check_not_dropped(arena, store, expected, commit->base_table, location);
 	newest = metadata_refresh_newest(arena, store, directory);
 	if (!is_committed(arena, store, commit, location, newest))
 	{

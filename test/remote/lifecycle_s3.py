@@ -472,6 +472,12 @@ class FileCatalog(Lifecycle, Outcomes, harness.LakeTest):
             session.run("INSERT INTO t VALUES (1, 0)")
         self.assertEqual([entry.status for entry in self.s3.log].count(412), 1)
 
+    def test_table_dropped_during_commit(self):
+        self.insert(1)
+        self.before_commit(lambda: [s3_client.request("DELETE", key) for key in self.objects()])
+        self.assertFails("INSERT INTO t VALUES (2, 0)", "08007", "dropped")
+        self.assertEqual(self.objects(), [])
+
     def test_lost_race(self):
         self.insert(1)
         key = [key for key in self.objects() if key.endswith("/v2.metadata.json")][0]
