@@ -25,3 +25,13 @@ store_error_throw(const StoreError *error)
 		lake_throw_hint(error->code, error->hint, "%s", error->message);
 	lake_throw(error->code, "%s", error->message);
 }
+
+_Noreturn void
+store_throw_missing(const StoreBackend *backend, const char *what, const char *location)
+{
+	StoreError	error;
+
+	store_error_set(&error, LAKE_ERROR_MISSING, "%s \"%s\" does not exist", what, location);
+	error.hint = backend->missing_hint;
+	store_error_throw(&error);
+}

@@ -36,6 +36,9 @@ typedef struct StoreBackend
 	 * hits always need a stat, which then serves as the access check.
 	 */
 	const char *cache_scope;
+
+	/* A string literal that may explain why files are missing, or NULL */
+	const char *missing_hint;
 } StoreBackend;
 
 typedef struct InputFile
@@ -300,5 +303,9 @@ extern void store_error_set(StoreError *error, LakeErrorCode code,
 
 /* Throw an error that an operation returned. */
 extern _Noreturn void store_error_throw(const StoreError *error);
+
+/* Throw MISSING for a file of a backend.  what is its kind, such as "manifest". */
+extern _Noreturn void store_throw_missing(const StoreBackend *backend, const char *what,
+										  const char *location);
 
 #endif							/* LAKE_BACKEND_H */

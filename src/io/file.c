@@ -136,9 +136,9 @@ lake_file_find(ObjectStore *store, LakeArena *arena, const char *location)
 }
 
 static _Noreturn void
-throw_missing(const char *location, const char *what)
+throw_missing(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
 {
-	lake_throw(LAKE_ERROR_MISSING, "%s \"%s\" does not exist", what, location);
+	store_throw_missing(resolve_file(store, arena, location).backend, what, location);
 }
 
 InputFile *
@@ -148,7 +148,7 @@ lake_file_open_sized(ObjectStore *store, LakeArena *arena, const char *location,
 	InputFile  *file = find_file(store, arena, location, size);
 
 	if (file == NULL)
-		throw_missing(location, what);
+		throw_missing(store, arena, location, what);
 	return file;
 }
 
@@ -185,7 +185,7 @@ lake_file_stat(ObjectStore *store, LakeArena *arena, const char *location,
 			   const char *what, LakeFileStatus *status)
 {
 	if (!lake_file_find_status(store, arena, location, status))
-		throw_missing(location, what);
+		throw_missing(store, arena, location, what);
 }
 
 /* ---- caching ---- */
@@ -253,7 +253,7 @@ lake_file_cache_key(ObjectStore *store, LakeArena *arena, const char *location,
 	ResolvedFile file = resolve_file(store, arena, location);
 
 	if (!make_cache_key(&file, arena, key))
-		throw_missing(location, what);
+		throw_missing(store, arena, location, what);
 }
 
 void *
@@ -286,7 +286,7 @@ revalidate(ObjectStore *store, LakeArena *arena, const char *location, const cha
 		if (file.backend->ops->revalidate(file.backend, arena, file.candidates.paths[i], period))
 			return;
 	}
-	throw_missing(location, what);
+	throw_missing(store, arena, location, what);
 }
 
 void

@@ -102,6 +102,15 @@ class Retries:
 
         return proxy.inject(pattern, handle, times=None)
 
+    def test_endpoint_includes_bucket(self):
+        bucket = os.environ["S3_BUCKET"]
+        self.alter_server(f"SET endpoint '{self.s3.url}/{bucket}'")
+        hint = "HINT.*endpoint.*bucket's name"
+        self.assertFails("TABLE t", "58P01|58030", hint, self.connect())
+        self.alter_server(f"SET endpoint '{self.s3.url}'")
+        self.s3.inject("GET .*parquet", "status", times=None, status=404, code="NoSuchKey")
+        self.assertNotRegex(str(self.connect().error("TABLE t")), hint)
+
     def test_transient_faults(self):
         for fault in TRANSIENT:
             with self.subTest(**fault):

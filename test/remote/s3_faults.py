@@ -97,7 +97,7 @@ class Hosted(faults.Retries, faults.Resources, faults.Interruptions, faults.Faul
 
     def test_unreachable_endpoint(self):
         self.alter_server("SET endpoint 'http://127.0.0.1:1', max_attempts '2'")
-        self.assertFails("TABLE t", "08006")
+        self.assertFails("TABLE t", "08006", r"endpoint 127\.0\.0\.1:1\)")
 
     def test_errors_name_their_cause(self):
         for pattern, response in [

@@ -1,10 +1,12 @@
 /*
  * Requests to an object store: credentials, retries and error messages.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hash.h"
 #include "io/http/http_time.h"
+#include "io/http/url.h"
 #include "io/remote/remote_call.h"
 #include "io/store.h"
 
@@ -274,8 +276,22 @@ remote_call_wait(RemoteCall *call)
 
 		call->verdict = classify_response(call, call->arena, response);
 		call->response = response;
+		if (call->verdict.outcome == REMOTE_ABSENT)
+			call->backend->base.missing_hint = call->verdict.hint;
 	}
 	return call->verdict.outcome;
+}
+
+/* Name only the host and port, because the rest of a URL can contain secrets. */
+static void
+append_endpoint(const RemoteCall *call, StoreError *error)
+{
+	size_t		len = strlen(error->message);
+	Url			url;
+
+	if (url_parse(call->arena, call->request.url, &url))
+		snprintf(error->message + len, sizeof error->message - len, " (endpoint %s:%d)",
+				 url.host, url.port);
 }
 
 void
@@ -283,6 +299,8 @@ remote_call_error(const RemoteCall *call, const char *action, StoreError *error)
 {
 	http_error_set(error, call->response, call->verdict.detail,
 				   "could not %s \"%s\"", action, call->path);
+	if (error->code == LAKE_ERROR_CONNECTION)
+		append_endpoint(call, error);
 	if (call->verdict.hint != NULL)
 		error->hint = call->verdict.hint;
 	if (call->verdict.outcome == REMOTE_DENIED)

@@ -211,7 +211,7 @@ finish_range(RemoteCall *call, const ReadRange *range)
 	LakeFileStatus status = {0};
 
 	if (remote_call_wait(call) == REMOTE_ABSENT)
-		lake_throw(LAKE_ERROR_MISSING, "file \"%s\" does not exist", location);
+		store_throw_missing(range->file->backend, "file", location);
 	if (call->response->status != HTTP_RANGE_NOT_SATISFIABLE)
 		status = verify_response(call, range->offset, range->len);
 	if (status.size != input->base.size)

@@ -75,6 +75,23 @@ bucket_url(LakeArena *arena, const Properties *properties, const char *region,
 					   endpoint.authority, endpoint.path[0] == '\0' ? "/" : endpoint.path);
 }
 
+/*
+ * Is the bucket's name the first label or a path segment of a custom endpoint?
+ * That is a common mistake, but it can also be a coincidence.
+ */
+static bool
+endpoint_has_name(LakeArena *arena, const Properties *properties, const char *name)
+{
+	const char *custom = properties_get(properties, "s3.endpoint");
+	size_t		len = strlen(name);
+	Url			endpoint;
+
+	if (custom == NULL || !url_parse(arena, custom, &endpoint))
+		return false;
+	return (strncmp(endpoint.host, name, len) == 0 && endpoint.host[len] == '.') ||
+		strstr(url_join(arena, endpoint.path, ""), lake_printf(arena, "/%s/", name)) != NULL;
+}
+
 static HttpHeaders
 customer_key_headers(LakeArena *arena, const char *key)
 {
@@ -129,12 +146,14 @@ s3_bucket_open(LakeArena *arena, const char *root, const Properties *properties,
 			   const HttpOptions *http)
 {
 	S3Bucket   *bucket = lake_alloc(arena, sizeof *bucket);
+	const char *name = strstr(root, "://") + 3;
 
 	bucket->arena = arena;
 	bucket->properties = properties;
 	bucket->http = http;
 	bucket->region = configured_region(properties);
-	bucket->url = bucket_url(arena, properties, bucket->region, strstr(root, "://") + 3);
+	bucket->url = bucket_url(arena, properties, bucket->region, name);
+	bucket->is_named_twice = endpoint_has_name(arena, properties, name);
 	bucket->sends_md5 = properties_get_bool(properties, "s3.checksum-enabled", false);
 	configure_encryption(bucket);
 	return bucket;

@@ -15,6 +15,8 @@ typedef struct S3Bucket
 	const char *url;			/* of the bucket itself */
 	const char *region;
 	bool		sends_md5;
+	bool		is_named_twice; /* does the endpoint seem to include the
+								 * bucket? */
 
 	/* Server-side encryption. */
 	HttpHeaders create_headers; /* for requests that create an object */

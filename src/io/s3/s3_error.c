@@ -80,8 +80,8 @@ expected_region(const S3Bucket *bucket, const HttpResponse *response,
 }
 
 static RemoteVerdict
-classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpResponse *response,
-			   const XmlElement *error)
+classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpRequest *request,
+			   const HttpResponse *response, const XmlElement *error)
 {
 	const char *code = xml_find_text(error, "Code");
 	const char *message = xml_find_text(error, "Message");
@@ -114,6 +114,17 @@ classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpResponse *res
 		verdict.outcome = known_errors[i].outcome;
 		verdict.hint = known_errors[i].hint;
 	}
+	if (bucket->is_named_twice && strcmp(code, "NoSuchKey") == 0)
+	{
+		verdict.hint = "Check that the server's option endpoint does not include the bucket's name.";
+
+		/*
+		 * The service has mistaken a request for the bucket for one for an
+		 * object.
+		 */
+		if (strstr(request->url, "?list-type=") != NULL)
+			verdict.outcome = REMOTE_FAILED;
+	}
 	return verdict;
 }
 
@@ -140,7 +151,7 @@ s3_classify(RemoteBucket *remote, LakeArena *arena, const HttpRequest *request,
 		xml_tree_try_parse(arena, response->body);
 
 	if (!http_succeeded(response) || (root != NULL && strcmp(root->name, "Error") == 0))
-		return classify_error(remote, arena, response, root);
+		return classify_error(remote, arena, request, response, root);
 	if (!confirms_request(request, response, root))
 		return (RemoteVerdict) {REMOTE_RETRY, "response is incomplete or not from S3", NULL};
 	return (RemoteVerdict) {.outcome = REMOTE_OK};

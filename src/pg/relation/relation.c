@@ -168,6 +168,12 @@ suggest_repair(void *arg)
 {
 	const Catalog *catalog = arg;
 
+	/* Do not replace a more specific hint. */
+	for (const StoreBackend *backend = catalog->store->backends; backend != NULL; backend = backend->next)
+	{
+		if (backend->missing_hint != NULL)
+			return;
+	}
 	if (catalog->ops->transactional && geterrcode() == ERRCODE_UNDEFINED_FILE)
 		errhint("If this database was restored from a backup, use lake.repair_table() with the time of the backup.");
 }
