@@ -65,14 +65,21 @@ lake_error_sqlstate(LakeErrorCode code)
 	return sqlstates[code];
 }
 
-/* This DETAIL distinguishes FORBIDDEN from AUTH, which has the same SQLSTATE. */
-static const char forbidden_detail[] = "The credentials lack the permission for this request.";
+/*
+ * FORBIDDEN and AUTH have the same SQLSTATE.  They are distinguished by
+ * ErrorData.saved_errno, which ereport() takes from errno.
+ */
+static int
+errno_for_lake(LakeErrorCode code)
+{
+	return code == LAKE_ERROR_FORBIDDEN ? EACCES : 0;
+}
 
 static int
 errcode_for_lake(LakeErrorCode code)
 {
 	if (code == LAKE_ERROR_FORBIDDEN)
-		errdetail_internal("%s", forbidden_detail);
+		errdetail_internal("The credentials lack the permission for this request.");
 	return errcode(sqlstates[code]);
 }
 
@@ -81,7 +88,7 @@ error_is_denial(const ErrorData *error)
 {
 	return error->sqlerrcode == sqlstates[LAKE_ERROR_DENIED] ||
 		(error->sqlerrcode == sqlstates[LAKE_ERROR_FORBIDDEN] &&
-		 error->detail != NULL && strcmp(error->detail, forbidden_detail) == 0);
+		 error->saved_errno == errno_for_lake(LAKE_ERROR_FORBIDDEN));
 }
 
 /* ---- memory ---- */
@@ -272,6 +279,7 @@ lake_throw(LakeErrorCode code, const char *fmt,...)
 	format_message(message, fmt, args);
 	va_end(args);
 	throw_if_guarded(code, message);
+	errno = errno_for_lake(code);
 	ereport(ERROR,
 			(errcode_for_lake(code),
 			 errmsg_internal("%s", message)));
@@ -292,6 +300,7 @@ lake_throw_hint(LakeErrorCode code, const char *hint, const char *fmt,...)
 	/* The hint can also quote names from a file. */
 	snprintf(sanitized, sizeof sanitized, "%s", hint);
 	sanitize_message(sanitized);
+	errno = errno_for_lake(code);
 	ereport(ERROR,
 			(errcode_for_lake(code),
 			 errmsg_internal("%s", message),
