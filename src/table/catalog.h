@@ -254,17 +254,22 @@ typedef struct CatalogOps
 								   TableIdent ident, const char *location);
 
 	/*
-	 * Remove an entry but not its files; return false if there is none. *last
-	 * receives its final version, whose location is NULL for a damaged entry.
+	 * Remove an entry but not its files; return CATALOG_GONE if there is
+	 * none. *last receives its final version, whose location is NULL for a
+	 * damaged entry.  Return CATALOG_STALE if another table has taken the
+	 * name, either during the call or since the caller loaded expected.  That
+	 * can be NULL, and always is for a transactional catalog.
 	 */
-	bool		(*drop_table) (Catalog *catalog, LakeArena *arena,
-							   TableIdent ident, TableHandle *last);
+	CommitResult (*drop_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
+								const LakeTable *expected, TableHandle *last);
 
 	/*
 	 * Optional: remove an entry, and have the catalog's server delete every
-	 * file that the table refers to.  Return false if there is no such table.
+	 * file that the table refers to.  Return CATALOG_GONE if there is no such
+	 * table, or CATALOG_STALE if expected is not its current version.
 	 */
-	bool		(*purge_table) (Catalog *catalog, LakeArena *arena, TableIdent ident);
+	CommitResult (*purge_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
+								 const LakeTable *expected);
 
 	/*
 	 * Rename an entry, leaving its files in place.  Return CATALOG_GONE if it

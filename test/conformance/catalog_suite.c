@@ -299,7 +299,7 @@ commit_to_a_removed_table_fails(const Suite *s)
 	if (s->ops->undo_create != NULL)
 		s->ops->undo_create(creator.catalog, &creator.commit);
 	else
-		EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, &last));
+		EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, &last) == CATALOG_OK);
 	EXPECT(commit_to_removed(s, &w) == CATALOG_GONE && !exists(s, s->ident));
 	last = w.commit.base;
 	EXPECT(!catalog_refresh(w.catalog, s->arena, s->ident, &last));
@@ -340,8 +340,8 @@ dropped_table_can_be_registered(const Suite *s)
 
 	create_table(s, s->ident);
 	append(s, "a");
-	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, &last));
-	EXPECT(!s->ops->drop_table(s->reader, s->arena, s->ident, &none));
+	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, &last) == CATALOG_OK);
+	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, &none) == CATALOG_GONE);
 	EXPECT(s->ops->register_table(s->reader, s->arena, s->ident, last.location));
 	EXPECT(!s->ops->register_table(s->reader, s->arena, s->ident, last.location));
 	EXPECT(has_property(s, "a"));

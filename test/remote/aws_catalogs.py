@@ -5,6 +5,7 @@ Servers: minio moto
 
 import json
 import os
+import re
 
 import harness
 import s3_client
@@ -24,7 +25,7 @@ def setUpModule():
 
 
 class CatalogTests:
-    """Subclasses name the actions GET, CREATE, UPDATE and LIST."""
+    """Subclasses name the actions GET, CREATE, UPDATE, DELETE and LIST, and can move() a record."""
 
     def test_conformance(self):
         self.db.run("""CREATE FUNCTION suite(name) RETURNS int STRICT
@@ -168,6 +169,63 @@ class CatalogTests:
             self.db.run(f"BEGIN ISOLATION LEVEL {level}; INSERT INTO t VALUES ({i}); COMMIT")
         self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(0,), (1,)])
 
+    def repeat(self, action, meanwhile=list):
+        self.faults[action] = [lambda h: (h.forward(), meanwhile(), self.serve(h))]
+
+    def tables(self):
+        return dict(self.db.run(f"SELECT table_name, metadata_location FROM lake.tables('{self.name}')"))
+
+    def purge(self):
+        return f"SELECT lake.drop_table('{self.name}', '{self.name}.t', purge => true)"
+
+    def queued_tables(self):
+        paths = self.db.run(f"SELECT path FROM lake.deletion_queue WHERE server = '{self.name}'")
+        return {re.search(r"\.db/(\w+)-", path)[1] for path, in paths}
+
+    def test_repeated_drop_and_registration(self):
+        self.create_table()
+        register = f"SELECT lake.register_table('{self.name}', '{self.name}.t', '{self.tables()['t']}')"
+        self.repeat(self.DELETE)
+        self.db.run(f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")
+        self.repeat(self.CREATE)
+        self.db.run(register)
+        self.assertFails(register, "42P07")
+        self.repeat(self.DELETE)
+        self.db.run(self.purge())
+        self.assertEqual((self.tables(), self.queued_tables()), ({}, {"t"}))
+
+    def test_drop_is_not_retried_on_new_table(self):
+        self.create_table()
+        self.create_table("other")
+        other = self.tables()["other"]
+
+        def reject_second_copy(handler):
+            handler.forward()
+            response = handler.forward()
+            self.move("other", "t")
+            handler.respond(*response)
+        self.faults[self.DELETE] = [reject_second_copy]
+        self.db.run(self.purge())
+        self.assertEqual((self.tables(), self.queued_tables()), ({"t": other}, {"t"}))
+
+    def test_table_replaced_while_files_are_queued(self):
+        self.create_table()
+        self.create_table("other")
+        self.s3.inject("GET .*list-type=2", lambda h: (
+            self.move("t", "moved"), self.move("other", "t"), h.respond(*h.forward())))
+        self.assertFails(self.purge(), "40001", "replaced")
+        self.assertEqual((sorted(self.tables()), self.queued_tables()), (["moved", "t"], set()))
+
+    def test_table_renamed_before_drop(self):
+        self.create_table()
+        self.before(self.DELETE, lambda: self.move("t", "moved"))
+        self.assertFails(self.purge(), "42P01")
+        self.move("moved", "t")
+        self.before(self.DELETE, lambda: (self.move("t", "moved"), self.faults.update(
+            {self.LIST: [error("AccessDeniedException")]})))
+        self.assertFails(self.purge(), "08007")
+        self.assertEqual(self.queued_tables(), set())
+
     def test_request_repeated_after_many_commits(self):
         """When the second copy is rejected, the metadata log no longer reaches our commit."""
         def repeat_later(handler):
@@ -243,10 +301,17 @@ class Glue(CatalogTests, AwsTest):
     catalog = "glue"
     GET, CREATE, UPDATE, LIST = "GetTable", "CreateTable", "UpdateTable", "GetTables"
     CONFLICT = "ConcurrentModificationException"
+
+    GET, CREATE, UPDATE, DELETE, LIST = "GetTable", "CreateTable", "UpdateTable", "DeleteTable", "GetTables"
     PAGING = "TableList", "NextToken", "NextToken", "next"
 
     def record(self):
         return self.call("GetTable", DatabaseName=self.name, Name="t")["Table"]
+
+    def move(self, old, new):
+        parameters = self.call("GetTable", DatabaseName=self.name, Name=old)["Table"]["Parameters"]
+        self.call("CreateTable", DatabaseName=self.name, TableInput={"Name": new, "Parameters": parameters})
+        self.call("DeleteTable", DatabaseName=self.name, Name=old)
 
     def test_concurrent_edit_is_preserved(self):
         self.create_table()
@@ -331,19 +396,51 @@ class DynamoDb(CatalogTests, AwsTest):
     catalog = "dynamodb"
     GET, CREATE, UPDATE, LIST = "GetItem", "PutItem", "UpdateItem", "Scan"
     CONFLICT = "TransactionConflictException"
+
+    GET, CREATE, UPDATE, DELETE, LIST = "GetItem", "PutItem", "UpdateItem", "DeleteItem", "Scan"
     PAGING = "Items", "LastEvaluatedKey", "ExclusiveStartKey", {"identifier": {"S": "a"}}
 
+    def move(self, old, new):
+        key = {"identifier": {"S": f"{self.name}.{old}"}, "namespace": {"S": self.name}}
+        item = self.call("DeleteItem", TableName="iceberg", Key=key, ReturnValues="ALL_OLD")["Attributes"]
+        self.call("PutItem", TableName="iceberg", Item=item | {"identifier": {"S": f"{self.name}.{new}"}})
+
+    def test_repeated_rename(self):
+        self.create_table()
+        self.create_table("other")
+        self.repeat("TransactWriteItems", lambda: self.move("other", "t"))
+        self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.t', '{self.name}.u')")
+        self.repeat("TransactWriteItems")
+        self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.u', '{self.name}.v')")
+        self.assertEqual((sorted(self.tables()), self.ids()), (["t", "v"], []))
+
+    def test_table_replaced_before_rename_or_drop(self):
+        self.create_table()
+        self.create_table("other")
+        before = self.tables()
+        for action, sql in (("TransactWriteItems", f"SELECT lake.rename_table('{self.name}', '{self.name}.t', 'a.u')"),
+                            (self.DELETE, f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")):
+            self.before(action, lambda: (self.move("t", "moved"), self.move("other", "t")))
+            self.assertFails(sql, "42P01")
+            self.move("t", "other")
+            self.move("moved", "t")
+        self.assertEqual(self.tables(), before)
+
+    def test_drop_is_retried_after_commit(self):
+        self.create_table()
+        self.faults[self.UPDATE] = [lambda h: h.fault_reset()]
+        self.assertFails("INSERT INTO t VALUES (1)", "08007")
+        self.before(self.DELETE, lambda: self.call(self.UPDATE, **self.sent(self.UPDATE)[0]))
+        self.db.run(f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")
+        self.assertEqual((self.tables(), len(self.sent(self.DELETE))), ({}, 2))
+
     def test_repeated_commit_to_renamed_table(self):
-        def move(old, new):
-            key = {"identifier": {"S": f"{self.name}.{old}"}, "namespace": {"S": self.name}}
-            item = self.call("DeleteItem", TableName="iceberg", Key=key, ReturnValues="ALL_OLD")["Attributes"]
-            self.call("PutItem", TableName="iceberg", Item=item | {"identifier": {"S": f"{self.name}.{new}"}})
         self.create_table()
         self.create_table("other")
         for renames in [("t", "moved")], [("t", "moved"), ("other", "t")]:
-            self.faults[self.UPDATE] = [lambda h: (h.forward(), [move(*r) for r in renames], self.serve(h))]
+            self.faults[self.UPDATE] = [lambda h: (h.forward(), [self.move(*r) for r in renames], self.serve(h))]
             self.assertFails("INSERT INTO t VALUES (1)", "08007")
-            move("moved", "t")
+            self.move("moved", "t")
         self.assertEqual(self.connect().run("SELECT id FROM t"), [(1,), (1,)])
 
     def test_rename_and_layout(self):

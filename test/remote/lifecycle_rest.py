@@ -24,17 +24,15 @@ class OneNamespace(Handler):
         return super().forward()
 
 
-class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
+class RestSupport:
+    """Acts as another engine, or as a catalog that vends credentials."""
+
     catalog = "rest"
 
     def proxy(self, upstream):
         server = super().proxy(upstream)
         server.RequestHandlerClass, server.namespace = OneNamespace, self.name
         return server
-
-    def inject_commit(self, fault, **arguments):
-        self.rest.inject(r"POST .*/(tables/|transactions/commit)", fault, **arguments)
-        return self.rest
 
     def request(self, table, *updates):
         """Load or update a table as another engine, and return its metadata."""
@@ -44,6 +42,31 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
             {"Content-Type": "application/json"})
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
             return json.load(response)["metadata"]
+
+    def post(self, route, body):
+        request = urllib.request.Request(f"{os.environ['REST_URI']}/v1/{route}", json.dumps(body).encode(),
+                                         {"Content-Type": "application/json"})
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
+
+    def rename(self, old, new):
+        self.post("tables/rename", {"source": {"namespace": [self.name], "name": old},
+                                    "destination": {"namespace": [self.name], "name": new}})
+
+    def use_vended_credentials(self):
+        def vend(handler):
+            del handler.headers["Accept-Encoding"]
+            status, headers, body = handler.forward()
+            config = {"s3." + k.replace("_", "-"): v for k, v in harness.s3_credentials().items()}
+            handler.respond(status, headers, json.dumps(json.loads(body) | {"config": config}).encode())
+        self.rest.inject("GET .*/tables/", vend, times=None)
+        self.db.run(f"""ALTER SERVER {self.name} OPTIONS (DROP allowed_locations);
+            ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (DROP access_key_id, DROP secret_access_key)""")
+
+
+class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
+    def inject_commit(self, fault, **arguments):
+        self.rest.inject(r"POST .*/(tables/|transactions/commit)", fault, **arguments)
+        return self.rest
 
     def test_multi_table_commit(self):
         self.create_table("u")
@@ -203,15 +226,6 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
     def repeat_commit(self, meanwhile):
         """Send the next commit twice, and answer with the second response."""
         self.inject_commit(lambda h: (h.forward(), meanwhile(), h.respond(*h.forward())))
-
-    def post(self, route, body):
-        request = urllib.request.Request(f"{os.environ['REST_URI']}/v1/{route}", json.dumps(body).encode(),
-                                         {"Content-Type": "application/json"})
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request).close()
-
-    def rename(self, old, new):
-        self.post("tables/rename", {"source": {"namespace": [self.name], "name": old},
-                                    "destination": {"namespace": [self.name], "name": new}})
 
     def replace_snapshot(self, table="t", **changes):
         """Commit a copy of the current snapshot as another engine, and expire the original."""
@@ -427,16 +441,6 @@ class RestCatalog(Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.db.run("ROLLBACK")
         self.assertIn("could not remove new table", self.db.connection.notices[-1])
         self.assertIn("table-uuid", self.request("u"))
-
-    def use_vended_credentials(self):
-        def vend(handler):
-            del handler.headers["Accept-Encoding"]
-            status, headers, body = handler.forward()
-            config = {"s3." + k.replace("_", "-"): v for k, v in harness.s3_credentials().items()}
-            handler.respond(status, headers, json.dumps(json.loads(body) | {"config": config}).encode())
-        self.rest.inject("GET .*/tables/", vend, times=None)
-        self.db.run(f"""ALTER SERVER {self.name} OPTIONS (DROP allowed_locations);
-            ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (DROP access_key_id, DROP secret_access_key)""")
 
     def test_cleanup_with_vended_credentials(self):
         self.use_vended_credentials()

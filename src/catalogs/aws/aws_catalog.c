@@ -411,10 +411,17 @@ create_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 	return true;
 }
 
+/* Look first, so that after a conflict the same location shows a repeated request. */
 static bool
 register_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location)
 {
-	return add_table(base, arena, ident, location, NULL);
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	AwsTable	table;
+
+	if (catalog->dialect->get_table(catalog, arena, ident, &table))
+		return false;
+	return add_table(base, arena, ident, location, NULL) ||
+		(catalog->dialect->get_table(catalog, arena, ident, &table) && points_to(&table, location));
 }
 
 /* Ensure that deleting the record loses no commit; false if it has changed. */
@@ -462,20 +469,98 @@ undo_create(Catalog *base, const TableCommit *commit)
 				 commit->ident.name_space, commit->ident.name, base->description);
 }
 
+/* Is a record that of the table whose metadata file was at location? */
 static bool
-drop_table(Catalog *base, LakeArena *arena, TableIdent ident, TableHandle *last)
+is_same_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table, const char *location)
+{
+	const TableFormat *format = catalog->base.format;
+	ObjectStore *store = catalog->base.store;
+
+	if (table->location == NULL || location == NULL)
+		return table->is_iceberg && table->location == location;
+	return points_to(table, location) ||
+		format_is_same_table(format_open_file(format, arena, store, location),
+							 format_open_file(format, arena, store, table->location));
+}
+
+/* Read a record again after a conflict; false if its table no longer has the name. */
+static bool
+reload_table(AwsCatalog *catalog, LakeArena *arena, AwsTable *table)
+{
+	AwsTable	current;
+
+	if (!catalog->dialect->get_table(catalog, arena, table->ident, &current) ||
+		!is_same_table(catalog, arena, &current, table->location))
+		return false;
+	current.ident = table->ident;
+	*table = current;
+	return true;
+}
+
+/* A search for a table that has lost its name */
+typedef struct TableSearch
+{
+	AwsCatalog *catalog;
+	const AwsTable *table;
+	bool		is_found;
+} TableSearch;
+
+static void
+search_other_names(LakeArena *arena, void *arg)
+{
+	TableSearch *search = arg;
+	const AwsTable *table = search->table;
+	const char *directory = location_parent(arena, table->location);
+	size_t		count;
+	CatalogEntry *entries = list_within(&search->catalog->base, arena, NULL, 0, &count);
+
+	for (const CatalogEntry *entry = entries; count > 0; entry++, count--)
+	{
+		if (entry->location != NULL && path_is_below(entry->location, directory) &&
+			(strcmp(entry->ident.name_space, table->ident.name_space) != 0 ||
+			 strcmp(entry->ident.name, table->ident.name) != 0))
+			search->is_found = true;
+	}
+}
+
+/*
+ * A table has lost its name although our deletion was rejected.  Either a proxy has
+ * repeated the request, or another engine has dropped or renamed the table.  In the
+ * last case we must not report success, or the table's files might be purged.
+ */
+static bool
+is_dropped(AwsCatalog *catalog, const AwsTable *table)
+{
+	TableSearch search = {catalog, table, false};
+	StoreError	error;
+
+	if (table->location != NULL && !http_run_guarded(search_other_names, &search, 0, &error))
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "could not determine whether table \"%s.%s\" was dropped or renamed: %s",
+				   table->ident.name_space, table->ident.name, error.message);
+	return !search.is_found;
+}
+
+static CommitResult
+drop_table(Catalog *base, LakeArena *arena, TableIdent ident, const LakeTable *expected,
+		   TableHandle *last)
 {
 	AwsCatalog *catalog = (AwsCatalog *) base;
 	AwsTable	table;
 
-	for (int attempt = 0; get_table(catalog, arena, ident, &table); attempt++)
+	if (!get_table(catalog, arena, ident, &table))
+		return CATALOG_GONE;
+	if (expected != NULL && !is_same_table(catalog, arena, &table, expected->metadata_location))
+		return CATALOG_STALE;
+	for (int attempt = 0;; attempt++)
 	{
 		check_attempt(catalog, &table, attempt);
 		*last = make_handle(table.location);
 		if (try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
-			return true;
+			return CATALOG_OK;
+		if (!reload_table(catalog, arena, &table))
+			return is_dropped(catalog, &table) ? CATALOG_OK : CATALOG_GONE;
 	}
-	return false;
 }
 
 static CommitResult
@@ -485,17 +570,23 @@ rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
 	AwsTable	table;
 	AwsTable	other;
 
-	for (int attempt = 0; get_table(catalog, arena, from, &table); attempt++)
+	if (!get_table(catalog, arena, from, &table))
+		return CATALOG_GONE;
+	for (int attempt = 0; !catalog->dialect->get_table(catalog, arena, to, &other); attempt++)
 	{
-		if (catalog->dialect->get_table(catalog, arena, to, &other))
-			return CATALOG_STALE;
 		check_attempt(catalog, &table, attempt);
 		(void) create_namespace(base, arena, to.name_space, 0, NULL);
 		if (try_write(catalog, arena,
 					  catalog->dialect->rename_table(catalog, arena, &table, to), NULL))
 			return CATALOG_OK;
+		if (!reload_table(catalog, arena, &table))
+		{
+			/* The request may have been repeated. */
+			table.ident = to;
+			return reload_table(catalog, arena, &table) ? CATALOG_OK : CATALOG_GONE;
+		}
 	}
-	return CATALOG_GONE;
+	return CATALOG_STALE;
 }
 
 Catalog *

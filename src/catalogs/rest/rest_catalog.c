@@ -3,13 +3,13 @@
  *
  * The server writes the metadata files, so there is nothing to prepare.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/json_writer.h"
 #include "base/random.h"
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_commit.h"
+#include "catalogs/rest/rest_entry.h"
 #include "catalogs/rest/rest_listing.h"
 #include "catalogs/rest/rest_reconcile.h"
 #include "catalogs/rest/rest_verify.h"
@@ -51,30 +51,6 @@ attach(Catalog *catalog, TableIdent ident, const TableHandle *handle)
 	rest_access_attach(access_of(catalog), ident, handle);
 }
 
-/*
- * Return NULL if the table is gone, or if we may list it but not load it.  A 403
- * that is not the catalog's own comes from a gateway that rejects the credentials.
- */
-static const char *
-find_location(RestClient *client, LakeArena *arena, TableIdent ident)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "REST request");
-	const char *route = url_add_query(scratch, rest_table_route(client, scratch, ident),
-									  "snapshots", "refs");
-	const HttpResponse *response = rest_call(client, scratch, "GET", route, NULL);
-	bool		is_forbidden = response->status == 403 &&
-		rest_parse_error(scratch, response->body).type != NULL;
-	const char *location = NULL;
-
-	if (!is_forbidden && !rest_is_missing(scratch, response))
-	{
-		rest_check(client, scratch, response, "load table", rest_table_name(scratch, ident));
-		location = lake_strdup(arena, rest_parse_table(scratch, response->body).location);
-	}
-	lake_arena_destroy(scratch);
-	return location;
-}
-
 static bool
 list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 			bool with_locations, CatalogEntry **entries, size_t *count)
@@ -84,7 +60,7 @@ list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 	if (!rest_list_tables(client, arena, name_space, entries, count))
 		return false;
 	for (size_t i = 0; with_locations && i < *count; i++)
-		(*entries)[i].location = find_location(client, arena, (*entries)[i].ident);
+		(*entries)[i].location = rest_find_location(client, arena, (*entries)[i].ident);
 	return true;
 }
 
@@ -122,51 +98,6 @@ reconcile(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable 
 
 /* ---- creating and dropping ---- */
 
-/* Like rest_check(), for a request that changes the catalog. */
-static void
-check_change(RestClient *client, LakeArena *arena, const HttpResponse *response,
-			 const char *action, const char *name)
-{
-	if (response->is_ambiguous)
-		lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
-						"Check the catalog before trying again.",
-						"outcome of request to %s \"%s\" is unknown: %s", action, name,
-						response->status == 0 ? response->failure :
-						lake_printf(arena, "HTTP status %d", response->status));
-	rest_check(client, arena, response, action, name);
-}
-
-static void
-add_namespace(LakeArena *arena, LakeJson *object, const char *name_space)
-{
-	LakeJson   *array = json_add_array(object, "namespace");
-	int			depth;
-	const char **levels = rest_namespace_levels(arena, name_space, &depth);
-
-	for (int i = 0; i < depth; i++)
-		json_push_string(array, levels[i]);
-}
-
-static void
-add_identifier(LakeArena *arena, LakeJson *object, const char *key, TableIdent ident)
-{
-	LakeJson   *identifier = json_add_object(object, key);
-
-	add_namespace(arena, identifier, ident.name_space);
-	json_add_string(identifier, "name", ident.name);
-}
-
-/* Return a RenameTableRequest. */
-static LakeJson *
-rename_request(LakeArena *arena, TableIdent from, TableIdent to)
-{
-	LakeJson   *body = json_new_object(arena);
-
-	add_identifier(arena, body, "source", from);
-	add_identifier(arena, body, "destination", to);
-	return body;
-}
-
 static bool
 create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int count,
 				 const char *const *properties)
@@ -176,7 +107,7 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 	LakeJson   *body = json_new_object(arena);
 	const HttpResponse *response;
 
-	add_namespace(arena, body, name_space);
+	rest_add_namespace(arena, body, name_space);
 	json_add_strings(json_add_object(body, "properties"), properties, count);
 	if (dot != NULL)
 		ensure_namespace(catalog, arena,
@@ -184,7 +115,7 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 	response = rest_call(client, arena, "POST", "namespaces", body);
 	if (response->status == 409)
 		return false;
-	check_change(client, arena, response, "create namespace", name_space);
+	rest_check_change(client, arena, response, "create namespace", name_space);
 	return true;
 }
 
@@ -208,27 +139,6 @@ ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space)
 	return response;
 }
 
-static const HttpResponse *
-post_in_namespace(Catalog *catalog, LakeArena *arena, const char *name_space,
-				  const char *route, LakeJson *body)
-{
-	ensure_namespace(catalog, arena, name_space);
-	return rest_call(access_of(catalog)->client, arena, "POST", route, body);
-}
-
-static bool
-delete_entry(RestClient *client, LakeArena *arena, TableIdent ident, bool purge)
-{
-	const char *route = url_add_query(arena, rest_table_route(client, arena, ident),
-									  "purgeRequested", purge ? "true" : "false");
-	const HttpResponse *response = rest_call(client, arena, "DELETE", route, NULL);
-
-	if (rest_is_missing(arena, response))
-		return false;
-	check_change(client, arena, response, "drop table", rest_table_name(arena, ident));
-	return true;
-}
-
 /* The server chooses the location. */
 static const char *
 default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
@@ -249,39 +159,7 @@ typedef struct Creation
 	const char *location;		/* an unused directory to propose, or NULL */
 	bool		is_placed;		/* has the directory been checked or chosen? */
 	bool		is_dropped;
-	char		alias[32];		/* the name that it may have now, or "" */
 } Creation;
-
-/*
- * Drop the new table unless it has changed.  The protocol has no conditional drop,
- * so we first rename it, after which no other engine can commit to it.
- */
-static void
-rename_and_drop(LakeArena *arena, Creation *creation)
-{
-	RestClient *client = access_of(creation->catalog)->client;
-	TableIdent	ident = creation->commit->ident;
-	TableIdent	alias = {ident.name_space, creation->alias};
-	const char *name = rest_table_name(arena, ident);
-	const HttpResponse *response;
-	unsigned long long suffix;
-
-	random_fill(&suffix, sizeof suffix);
-	snprintf(creation->alias, sizeof creation->alias, "dropped_%016llx", suffix);
-	response = rest_call(client, arena, "POST", "tables/rename", rename_request(arena, ident, alias));
-	if (!http_succeeded(response) && !response->is_ambiguous)
-		creation->alias[0] = '\0';
-	check_change(client, arena, response, "rename table", name);
-	response = rest_call(client, arena, "GET", rest_table_route(client, arena, alias), NULL);
-	if (http_succeeded(response) &&
-		strcmp(rest_parse_table(arena, response->body).location, creation->commit->current.location) == 0)
-		creation->is_dropped = delete_entry(client, arena, alias, false);
-	else
-		check_change(client, arena,
-					 rest_call(client, arena, "POST", "tables/rename", rename_request(arena, alias, ident)),
-					 "restore the name of table", name);
-	creation->alias[0] = '\0';
-}
 
 /*
  * Drop the new table if it is unused.  Also delete its metadata file, since the
@@ -299,7 +177,8 @@ drop_if_unchanged(LakeArena *arena, void *arg)
 	if (!load_table(catalog, arena, ident, NULL, &handle) ||
 		strcmp(handle.location, creation->commit->current.location) != 0)
 		return;
-	rename_and_drop(arena, creation);
+	creation->is_dropped = rest_drop(access_of(catalog)->client, arena, ident, REST_DROP_UNUSED,
+									 &handle) == CATALOG_OK;
 	if (creation->is_dropped && has_metadata_name(location_name(handle.location)) &&
 		lake_store_allows(store, arena, lake_store_canonical(store, arena, handle.location)) &&
 		handle.format->cleanup->allows_deletion(handle.format->open(arena, store, &handle)))
@@ -310,11 +189,11 @@ static void
 undo_create(Catalog *catalog, const TableCommit *commit)
 {
 	Creation	creation = {.catalog = catalog, .commit = commit};
+	StoreError	error;
 
-	if (!http_run_cleanup(drop_if_unchanged, &creation, NULL))
-		lake_log(LAKE_LOG_WARNING, "could not remove new table \"%s.%s\" from %s%s%s",
-				 commit->ident.name_space, commit->ident.name, catalog->description,
-				 creation.alias[0] == '\0' ? "" : "; it may have been renamed to ", creation.alias);
+	if (!http_run_cleanup(drop_if_unchanged, &creation, &error))
+		lake_log(LAKE_LOG_WARNING, "could not remove new table \"%s.%s\" from %s: %s",
+				 commit->ident.name_space, commit->ident.name, catalog->description, error.message);
 }
 
 /* Propose a sibling of root if directory has more than own_files entries. */
@@ -395,7 +274,7 @@ post_table(Catalog *catalog, LakeArena *arena, TableCommit *commit, const char *
 		return post_table(catalog, arena, commit, NULL);
 	if (response->status == 409)
 		return false;
-	check_change(client, arena, response, "create table", rest_table_name(arena, ident));
+	rest_check_change(client, arena, response, "create table", rest_table_name(arena, ident));
 	created = rest_parse_table(arena, response->body);
 	commit->current.format = catalog->format;
 	commit->current.location = created.location;
@@ -453,79 +332,52 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 static bool
 register_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const char *location)
 {
-	RestClient *client = access_of(catalog)->client;
-	LakeJson   *body = json_new_object(arena);
-	const HttpResponse *response;
-
-	json_add_string(body, "name", ident.name);
-	json_add_string(body, "metadata-location", location);
-	response = post_in_namespace(catalog, arena, ident.name_space,
-								 rest_namespace_route(client, arena, ident.name_space, "register"),
-								 body);
-	if (response->status == 409)
-		return false;
-	check_change(client, arena, response, "register table", rest_table_name(arena, ident));
-	return true;
+	(void) ensure_namespace(catalog, arena, ident.name_space);
+	return rest_register(access_of(catalog)->client, arena, ident, location);
 }
 
-static bool
-drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, TableHandle *last)
+static TableHandle
+handle_of(const LakeTable *table)
 {
-	return load_table(catalog, arena, ident, NULL, last) &&
-		delete_entry(access_of(catalog)->client, arena, ident, false);
+	TableHandle handle = {
+		.format = table->format,
+		.location = table->metadata_location,
+		.metadata = table->inline_metadata
+	};
+
+	return handle;
 }
 
-static bool
-purge_table(Catalog *catalog, LakeArena *arena, TableIdent ident)
+static CommitResult
+drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable *expected,
+		   TableHandle *last)
 {
-	return delete_entry(access_of(catalog)->client, arena, ident, true);
+	if (expected != NULL)
+		*last = handle_of(expected);
+	else if (!load_table(catalog, arena, ident, NULL, last))
+		return CATALOG_GONE;
+	return rest_drop(access_of(catalog)->client, arena, ident, REST_DROP_ENTRY, last);
 }
 
-/* Return the UUID of the table with this name, or "" if there is none. */
-static const char *
-find_uuid(Catalog *catalog, LakeArena *arena, TableIdent ident)
+static CommitResult
+purge_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable *expected)
 {
-	TableHandle handle;
-	const char *uuid;
+	TableHandle handle = handle_of(expected);
 
-	if (!load_table(catalog, arena, ident, NULL, &handle))
-		return "";
-	uuid = handle.format->open(arena, catalog->store, &handle)->uuid;
-	return uuid != NULL ? uuid : "";
-}
-
-/* Has a table lost its old name, and does it have the new one? */
-static bool
-is_renamed(Catalog *catalog, LakeArena *arena, const TableHandle *table,
-		   TableIdent from, TableIdent to)
-{
-	const char *uuid = table->format->open(arena, catalog->store, table)->uuid;
-
-	return uuid != NULL && strcmp(find_uuid(catalog, arena, from), uuid) != 0 &&
-		strcmp(find_uuid(catalog, arena, to), uuid) == 0;
+	return rest_drop(access_of(catalog)->client, arena, ident, REST_DROP_PURGE, &handle);
 }
 
 static CommitResult
 rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 {
 	RestClient *client = access_of(catalog)->client;
-	const HttpResponse *response;
 	TableHandle handle;
 
 	(void) rest_table_route(client, arena, to);
 	if (!load_table(catalog, arena, from, NULL, &handle))
 		return CATALOG_GONE;
-	response = post_in_namespace(catalog, arena, to.name_space, "tables/rename",
-								 rename_request(arena, from, to));
-
-	/* If a proxy sends the request twice, the second copy is rejected. */
-	if ((response->status == 404 || response->status == 409) &&
-		is_renamed(catalog, arena, &handle, from, to))
-		return CATALOG_OK;
-	if (response->status == 409)
-		return CATALOG_STALE;
-	check_change(client, arena, response, "rename table", rest_table_name(arena, from));
-	return CATALOG_OK;
+	(void) ensure_namespace(catalog, arena, to.name_space);
+	return rest_rename(client, arena, &handle, from, to);
 }
 
 static const CatalogOps rest_ops = {

@@ -135,6 +135,19 @@ rest_is_missing(LakeArena *arena, const HttpResponse *response)
 	return error.type != NULL && strstr(error.type, "Warehouse") == NULL;
 }
 
+void
+rest_check_change(RestClient *client, LakeArena *arena, const HttpResponse *response,
+				  const char *action, const char *name)
+{
+	if (response->is_ambiguous)
+		lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
+						"Check the catalog before trying again.",
+						"outcome of request to %s \"%s\" is unknown: %s", action, name,
+						response->status == 0 ? response->failure :
+						lake_printf(arena, "HTTP status %d", response->status));
+	rest_check(client, arena, response, action, name);
+}
+
 /* ---- authentication ---- */
 
 static bool
@@ -463,4 +476,15 @@ const char *
 rest_table_name(LakeArena *arena, TableIdent ident)
 {
 	return lake_printf(arena, "%s.%s", ident.name_space, ident.name);
+}
+
+void
+rest_add_namespace(LakeArena *arena, LakeJson *object, const char *name_space)
+{
+	LakeJson   *array = json_add_array(object, "namespace");
+	int			depth;
+	const char **levels = rest_namespace_levels(arena, name_space, &depth);
+
+	for (int i = 0; i < depth; i++)
+		json_push_string(array, levels[i]);
 }

@@ -60,6 +60,17 @@ extern void rest_check(RestClient *client, LakeArena *arena,
 					   const HttpResponse *response, const char *action,
 					   const char *name);
 
+/*
+ * Like rest_check(), for a request that changes the catalog.  Throws
+ * UNKNOWN_OUTCOME if the request may have been executed.
+ */
+extern void rest_check_change(RestClient *client, LakeArena *arena,
+							  const HttpResponse *response, const char *action,
+							  const char *name);
+
+/* Add the levels of a namespace to a request, as its member "namespace". */
+extern void rest_add_namespace(LakeArena *arena, LakeJson *object, const char *name_space);
+
 /* Split a namespace at its dots.  Throws INVALID if a level is empty. */
 extern const char **rest_namespace_levels(LakeArena *arena, const char *name_space,
 										  int *depth);

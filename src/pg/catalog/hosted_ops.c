@@ -158,16 +158,17 @@ hosted_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 								 commit->metadata_file);
 }
 
-static bool
+static CommitResult
 hosted_drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
-				  TableHandle *last)
+				  const LakeTable *expected, TableHandle *last)
 {
 	const char *location;
 
+	Assert(expected == NULL);
 	if (!hosted_catalog_delete(server_of(catalog), ident, &location))
-		return false;
+		return CATALOG_GONE;
 	*last = make_handle(arena, location);
-	return true;
+	return CATALOG_OK;
 }
 
 /* The lock keeps the location from changing before the old row is deleted. */
@@ -182,7 +183,7 @@ hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableId
 		return CATALOG_GONE;
 	if (!hosted_register_table(catalog, arena, to, handle.location))
 		return CATALOG_STALE;
-	if (!hosted_drop_table(catalog, arena, from, &last) || last.location == NULL ||
+	if (hosted_drop_table(catalog, arena, from, NULL, &last) != CATALOG_OK || last.location == NULL ||
 		strcmp(last.location, handle.location) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),

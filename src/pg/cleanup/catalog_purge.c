@@ -138,7 +138,7 @@ catalog_purge(const KnownTable *table, const LakeTable *version)
 	Catalog    *catalog = table->catalog;
 	TableIdent	ident = options_ident(table->options);
 	SearchScope *scope = known_table_scope(table);
-	TableHandle latest;
+	CommitResult result;
 	List	   *known;
 	ListCell   *cell;
 
@@ -163,9 +163,9 @@ catalog_purge(const KnownTable *table, const LakeTable *version)
 		if (strcmp(other->key, table->key) != 0)
 			check_other_table(table, other, scope);
 	}
-	if (catalog->ops->load_table(catalog, arena, ident, NULL, &latest) &&
-		strcmp(latest.location, table->metadata_location) != 0)
-		purge_reject(table, "It was changed concurrently.", "Stop its writers first.");
-	if (!catalog->ops->purge_table(catalog, arena, ident))
+	result = catalog->ops->purge_table(catalog, arena, ident, version);
+	if (result == CATALOG_STALE)
+		purge_reject(table, "It was changed or replaced concurrently.", "Stop its writers first.");
+	if (result == CATALOG_GONE)
 		catalog_throw_missing(catalog, ident);
 }

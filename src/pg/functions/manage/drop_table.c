@@ -130,12 +130,12 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
  *
  * A catalog vends no credentials for a dropped table.  If the server has no
  * access of its own, the catalog drops and purges the table here, and the
- * result has no location.
+ * result is NULL.
  *
  * A catalog that sets gc.enabled to false, as Nessie does, may need
  * even the metadata files for its other branches.
  */
-static TableHandle
+static const LakeTable *
 purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 				  Catalog *catalog, TableIdent ident)
 {
@@ -158,11 +158,33 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 		if (catalog->ops->purge_table == NULL || !lake_store_allows(catalog->store, arena, known->root))
 			purge_reject(known, "The server's allowed_locations do not include it.", NULL);
 		catalog_purge(known, table);
-		return (TableHandle) {0};
+		return NULL;
 	}
 	handle.storage_config = NULL;
 	purge_files(server, options, &ident, &handle);
-	return handle;
+	return table;
+}
+
+/* Remove the catalog entry, and return its final version.  expected can be NULL. */
+static TableHandle
+drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
+{
+	TableHandle last;
+	CommitResult result = catalog->ops->drop_table(catalog, lake_current_arena(), ident,
+												   expected, &last);
+
+	if (result == CATALOG_STALE)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not drop lake table \"%s.%s\" because it was replaced concurrently",
+						name_from_lake(ident.name_space), name_from_lake(ident.name))));
+	if (result == CATALOG_GONE)
+	{
+		/* The hint must not suggest a table that was dropped concurrently. */
+		PushActiveSnapshot(GetLatestSnapshot());
+		catalog_throw_missing(catalog, ident);
+	}
+	return last;
 }
 
 Datum
@@ -172,7 +194,7 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	ForeignServer *server;
 	TableIdent	table;
 	Catalog    *catalog;
-	TableHandle purged = {0};
+	const LakeTable *purged = NULL;
 	TableHandle last;
 	bool		purge;
 
@@ -197,17 +219,12 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	if (purge && !catalog->ops->transactional)
 	{
 		purged = purge_before_drop(server, &options, catalog, table);
-		if (purged.location == NULL)
+		if (purged == NULL)
 			PG_RETURN_VOID();
 	}
-	if (!catalog->ops->drop_table(catalog, lake_current_arena(), table, &last))
-	{
-		/* The hint must not suggest a table that was dropped concurrently. */
-		PushActiveSnapshot(GetLatestSnapshot());
-		catalog_throw_missing(catalog, table);
-	}
+	last = drop_entry(catalog, table, purged);
 	if (purge && last.location != NULL &&
-		(purged.location == NULL || strcmp(purged.location, last.location) != 0))
+		(purged == NULL || strcmp(purged->metadata_location, last.location) != 0))
 		purge_files(server, &options, &table, &last);
 	PG_RETURN_VOID();
 }
