@@ -113,7 +113,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.upstream.close()
         self.upstream.request(self.command, self.path, self.body or None, headers)
         response = self.upstream.getresponse()
-        return response.status, dict(response.getheaders()), response.read()
+        body = response.read()
+        # MinIO resets the connection shortly after rejecting a body that it has not read.
+        if self.body and response.status >= 400:
+            self.upstream.close()
+        return response.status, dict(response.getheaders()), body
 
     def postpone(self):
         """Return a function that calls forward(), even after this connection has moved on."""
