@@ -1,0 +1,89 @@
+/*
+ * Requests and paginated listings for Glue and DynamoDB.
+ */
+#include <string.h>
+
+#include "base/json_writer.h"
+#include "catalogs/aws/aws_dialect.h"
+
+#define MAX_LISTING_PAGES	20000
+#define MAX_LISTING_SIZE	((size_t) 256 << 20)
+
+AwsJsonResponse
+aws_catalog_send(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request)
+{
+	if (catalog->client == NULL)
+		catalog->client = aws_json_client(catalog->arena, &catalog->dialect->service,
+										  catalog->properties, &catalog->base.store->counters);
+	return aws_json_send(catalog->client, arena, request);
+}
+
+static const char *
+listing_copy(AwsListing *listing, const char *text)
+{
+	if (text == NULL)
+		return NULL;
+	listing->size += strlen(text) + 1;
+	return lake_strdup(listing->entries.arena, text);
+}
+
+void
+aws_listing_add(AwsListing *listing, const AwsTable *table)
+{
+	CatalogEntry entry = {.type = table->is_iceberg ? "TABLE" : table->other_format};
+
+	if (!table->is_iceberg && table->directory == NULL)
+		return;
+	entry.ident.name_space = listing_copy(listing, table->ident.name_space);
+	entry.ident.name = listing_copy(listing, table->ident.name);
+	entry.location = listing_copy(listing, table->location);
+	entry.directory = listing_copy(listing, table->directory);
+	buffer_append(&listing->entries, &entry, sizeof entry);
+	listing->size += sizeof entry;
+	if (listing->size > MAX_LISTING_SIZE)
+		lake_throw(LAKE_ERROR_LIMIT, "listing of %s is too large",
+				   listing->catalog->base.description);
+}
+
+static bool
+is_last_page(LakeJson *token)
+{
+	return token == NULL || strcmp(json_text(token), "\"\"") == 0 ||
+		strcmp(json_text(token), "{}") == 0;
+}
+
+static AwsJsonResponse
+request_page(AwsListing *listing, LakeArena *arena, AwsJsonRequest request)
+{
+	if (listing->max_requests > 0 && ++listing->requests > listing->max_requests)
+		lake_throw(LAKE_ERROR_LIMIT, "listing of %s takes more than %d requests",
+				   listing->catalog->base.description, listing->max_requests);
+	return aws_catalog_send(listing->catalog, arena, request);
+}
+
+void
+aws_listing_fetch(AwsListing *listing, LakeArena *arena, AwsJsonRequest request,
+				  const AwsPaging *paging)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake catalog page");
+
+	for (;;)
+	{
+		AwsJsonResponse response = request_page(listing, scratch, request);
+		LakeJson   *items = json_get(aws_json_result(&response), paging->items);
+		LakeJson   *next = json_find(response.result, paging->output_token);
+		LakeJson   *previous = json_find(request.body, paging->input_token);
+
+		for (size_t i = 0; i < json_array_count(items, paging->items); i++)
+			paging->visit(listing, scratch, json_array_at(items, i));
+		if (is_last_page(next))
+			break;
+		if (++listing->pages >= MAX_LISTING_PAGES ||
+			(previous != NULL && strcmp(json_text(previous), json_text(next)) == 0))
+			lake_throw(LAKE_ERROR_LIMIT, "listing of %s does not end",
+					   listing->catalog->base.description);
+		json_add(request.body, paging->input_token, next);
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+}
