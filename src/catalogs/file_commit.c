@@ -282,7 +282,7 @@ read_file(LakeArena *arena, ObjectStore *store, const char *location)
 							  arena, SIZE_MAX);
 }
 
-/* Does location hold another table than base?  It can be NULL. */
+/* Does the file at location belong to a different table than base?  location can be NULL. */
 static bool
 is_other_table(LakeArena *arena, ObjectStore *store, const char *location, const LakeTable *base)
 {
@@ -292,10 +292,11 @@ is_other_table(LakeArena *arena, ObjectStore *store, const char *location, const
 }
 
 /*
- * Was the table dropped before we created the version at location?  It was if another
- * table's file is in the place of the base or, if that is gone, of version 1.  It also
- * was if the base is gone and ours is the newest version, because only later commits
- * delete the base of a live table.
+ * Was the table dropped before we created the version at location?
+ *
+ * If the base file exists, check whether it now belongs to another table.  If it is
+ * gone, check the same for version 1.  A missing base also proves a drop if ours is the
+ * newest version, because only later commits delete the base of a live table.
  */
 static bool
 is_table_dropped(LakeArena *arena, ObjectStore *store, const FileVersion *expected,

@@ -37,7 +37,7 @@ typedef struct StoreBackend
 	 */
 	const char *cache_scope;
 
-	/* A string literal that may explain why files are missing, or NULL */
+	/* A static hint for errors about missing files, or NULL */
 	const char *missing_hint;
 } StoreBackend;
 

@@ -64,8 +64,8 @@ extern size_t uncommitted_mark(const UncommittedFiles *set);
 extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 
 /*
- * After an abort, delete at most limit synced files, unless the set is kept.
- * Never throws, and returns how many unneeded files remain.  The newest are
+ * After an abort, delete at most limit synced files, unless the set is kept or
+ * retained.  Never throws, and returns how many unneeded files remain.  The newest are
  * deleted first: they are metadata files, whose names do not tell orphan
  * removal which transaction wrote them.  A backend with a discard operation
  * deletes all of its files, whether synced or not.
@@ -100,7 +100,7 @@ extern void uncommitted_reject(UncommittedFiles *set);
  */
 extern void uncommitted_retain(UncommittedFiles *set);
 
-/* Return the states that the functions above have set. */
+/* Test the states set by uncommitted_keep(), uncommitted_reject() and uncommitted_retain(). */
 extern bool uncommitted_is_kept(const UncommittedFiles *set);
 extern bool uncommitted_was_rejected(const UncommittedFiles *set);
 extern bool uncommitted_is_retained(const UncommittedFiles *set);

@@ -257,8 +257,8 @@ typedef struct CatalogOps
 	 * Remove an entry but not its files; return CATALOG_GONE if there is
 	 * none. *last receives its final version, whose location is NULL for a
 	 * damaged entry.  Return CATALOG_STALE if another table has taken the
-	 * name, either during the call or since the caller loaded expected.  That
-	 * can be NULL, and always is for a transactional catalog.
+	 * name, either during the call or since the caller loaded expected.
+	 * expected can be NULL, and always is for a transactional catalog.
 	 */
 	CommitResult (*drop_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
 								const LakeTable *expected, TableHandle *last);

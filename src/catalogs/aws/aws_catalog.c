@@ -330,7 +330,10 @@ create_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 	return true;
 }
 
-/* Look first, so that after a conflict the same location shows a repeated request. */
+/*
+ * Check first that the name is free.  If we then get a conflict with a record that has
+ * our location, a proxy has repeated our request.
+ */
 static bool
 register_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location)
 {
@@ -388,7 +391,7 @@ undo_create(Catalog *base, const TableCommit *commit)
 				 commit->ident.name_space, commit->ident.name, base->description);
 }
 
-/* Is a record that of the table whose metadata file was at location? */
+/* Does a record belong to the same table as the metadata file at location? */
 static bool
 is_same_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table, const char *location)
 {
@@ -416,7 +419,7 @@ reload_table(AwsCatalog *catalog, LakeArena *arena, AwsTable *table)
 	return true;
 }
 
-/* A search for a table that has lost its name */
+/* A search for a table that may have been renamed */
 typedef struct TableSearch
 {
 	AwsCatalog *catalog;
@@ -443,9 +446,9 @@ search_other_names(LakeArena *arena, void *arg)
 }
 
 /*
- * A table has lost its name although our deletion was rejected.  Either a proxy has
- * repeated the request, or another engine has dropped or renamed the table.  In the
- * last case we must not report success, or the table's files might be purged.
+ * Was a table dropped, given that its record is gone although our deletion was rejected?
+ * Either a proxy has repeated the request, or another engine has dropped or renamed the
+ * table.  After a rename we must not report success, or its files might be purged.
  */
 static bool
 is_dropped(AwsCatalog *catalog, const AwsTable *table)

@@ -1,5 +1,5 @@
 /*
- * What Glue and DynamoDB each implement, and the requests that they share.
+ * The interface that Glue and DynamoDB implement, and their shared request functions.
  */
 #ifndef LAKE_AWS_DIALECT_H
 #define LAKE_AWS_DIALECT_H

@@ -43,7 +43,7 @@ open_current(const Attempt *attempt, LakeArena *arena, const TableCommit *commit
 
 /* ---- sending ---- */
 
-/* Keep the files only once there is a token to send the first attempt with. */
+/* Failing to get a token for the first attempt is a definite failure, so keep the files afterward. */
 static void
 authorize(void *arg, LakeArena *arena, HttpRequest *copy)
 {
@@ -108,7 +108,8 @@ find_outcome(const Attempt *attempt, LakeArena *arena, const TableCommit *commit
 }
 
 /*
- * Reload the tables after a rejection.  Return CATALOG_OK if none has changed.
+ * Reload the tables after a rejection, and release the files unless the commit may
+ * have been applied.  Return CATALOG_OK if no table has changed.
  *
  * A conflict can hide a success: a proxy may have sent the request twice, and
  * some servers apply a transaction one table at a time.  A table that is gone

@@ -1,10 +1,11 @@
 /*
  * Registering, renaming and dropping the tables of an Iceberg REST catalog.
  *
- * A DELETE request hits whichever table has the name when it arrives.  We therefore
+ * A DELETE request drops whichever table has the name when it arrives.  We therefore
  * first rename the table to a unique alias, which no other engine commits to or
  * reuses.  We can then check what we have renamed, and either drop the alias or
- * restore the name.  Only if the catalog refuses that do we drop the name itself.
+ * restore the name.  If the catalog refuses the alias, we drop the table under its
+ * own name.
  */
 #include <string.h>
 #include <strings.h>
@@ -222,7 +223,7 @@ check_alias_request(TableDrop *drop, LakeArena *arena, const HttpResponse *respo
 		rest_check(drop->client, arena, response, "drop table", drop->name);
 }
 
-/* May the table in a LoadTableResult be dropped?  If so, it is the final version. */
+/* May the table in a LoadTableResult be dropped?  If so, store it in *drop->table. */
 static bool
 accept_version(TableDrop *drop, LakeArena *arena, const HttpResponse *response)
 {
@@ -307,7 +308,7 @@ restore_name(LakeArena *arena, void *arg)
 		drop->has_alias = false;
 }
 
-/* This cannot exclude that the table is replaced between the two requests. */
+/* Drop without an alias.  The table could still be replaced between the two requests. */
 static CommitResult
 drop_by_name(TableDrop *drop, LakeArena *arena)
 {

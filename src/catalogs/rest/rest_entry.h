@@ -38,8 +38,8 @@ extern CommitResult rest_rename(RestClient *client, LakeArena *arena, const Tabl
 /*
  * Drop the table that has been loaded as *table, and replace *table with its final
  * version.  Returns CATALOG_GONE if no table has the name, and CATALOG_STALE if
- * mode does not allow dropping the one that has it.  Throws UNKNOWN_OUTCOME if the
- * table may have been dropped, or left under a temporary name.
+ * another table has it or mode does not allow dropping the current version.  Throws
+ * UNKNOWN_OUTCOME if the table may have been dropped, or left under a temporary name.
  */
 extern CommitResult rest_drop(RestClient *client, LakeArena *arena, TableIdent ident,
 							  RestDropMode mode, TableHandle *table);

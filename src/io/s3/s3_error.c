@@ -118,10 +118,7 @@ classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpRequest *requ
 	{
 		verdict.hint = "Check that the server's option endpoint does not include the bucket's name.";
 
-		/*
-		 * The service has mistaken a request for the bucket for one for an
-		 * object.
-		 */
+		/* The service has interpreted a listing as a request for an object. */
 		if (strstr(request->url, "?list-type=") != NULL)
 			verdict.outcome = REMOTE_FAILED;
 	}

@@ -297,7 +297,7 @@ shows_previous_attempt(const EntryCommit *entry)
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *head;
 
-	/* Otherwise the catalog has already ruled it out. */
+	/* The files are retained whenever the attempt could still take effect. */
 	if (!uncommitted_is_retained(store->uncommitted))
 		return false;
 	head = metadata_cache_open(store, &commit->base, CurrentMemoryContext);

@@ -51,10 +51,10 @@ extern const EntryCommit *entries_commit(EntryCommit *entries, int count);
 extern void entries_lock(EntryCommit *entries, int count);
 
 /*
- * Check the updated bases for the previous attempt.  If a proxy has sent it twice,
- * the conflict may have been with its first copy, which has been applied since.
- * In that case, set is_applied in the entries that it changed.  They must not be
- * rebuilt, and entries_commit() does not send them again.
+ * Check whether the entries' refreshed bases include the previous attempt.  If a
+ * proxy sent it twice, it may have conflicted with its own first copy, which has
+ * been applied since.  If so, set is_applied in the entries that it changed.  They
+ * must not be rebuilt, and entries_commit() does not send them again.
  */
 extern void entries_find_late_commit(EntryCommit *entries, int count);
 

@@ -161,8 +161,8 @@ send_commit(Attempt *attempt)
 }
 
 /*
- * Reload the tables and set the outcome, and also the result if all of them show
- * the commit.  The outcome is unknown if only some of them do.
+ * Reload the tables and set attempt->outcome.  If all of them show the commit, also
+ * set attempt->result.  If only some do, the outcome is unknown.
  */
 static void
 find_outcome(Attempt *attempt)
@@ -257,7 +257,7 @@ recover_outcome(Attempt *attempt, ErrorData *error)
 		report_unknown_outcome(error);
 }
 
-/* After a rejection, return only if the tables show whether the commit succeeded. */
+/* Reload the tables after a rejection, and throw if the outcome remains unknown. */
 static void
 verify_rejection(Attempt *attempt, const ErrorData *error)
 {
@@ -269,7 +269,10 @@ verify_rejection(Attempt *attempt, const ErrorData *error)
 	if (attempt->outcome == OUTCOME_COMMITTED)
 		return;
 
-	/* A copy that is still in progress can cause throttling, but no denial. */
+	/*
+	 * A copy that is still in progress can cause throttling, but not a
+	 * denial.
+	 */
 	if (attempt->outcome == OUTCOME_PENDING &&
 		error->sqlerrcode != ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION &&
 		error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
@@ -314,7 +317,7 @@ reconcile_commit(Attempt *attempt)
 			 errhint("Call lake.resolve_commits() to restore it.")));
 }
 
-/* Clean up after a commit that has failed.  All tables follow the first one. */
+/* Clean up after a failed commit, treating every table's files like those of the first. */
 static void
 abandon_attempt(Attempt *attempt)
 {
