@@ -71,8 +71,8 @@ publish(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
 	LakeBytes	contents = delta_encode(arena, commit->base_table, commit->updates).contents;
 
 	lake_store_check_conditional_put(store, arena, commit->metadata_file, contents);
-	if (!metadata_file_publish(arena, store, log_commit_location(arena, updates->location, updates->version),
-							   contents))
+	if (!metadata_file_publish(arena, store, commit->base.location,
+							   log_commit_location(arena, updates->location, updates->version), contents))
 		return false;
 	uncommitted_discard(store->uncommitted, commit->metadata_file);
 	return true;

@@ -421,7 +421,7 @@ create_version(LakeArena *arena, ObjectStore *store, const FileVersion *expected
 	if (gzip != name_has_suffix(next, metadata_suffixes[1]))
 		bytes = transcode(arena, store, next, gzip);
 	remove_checksum(arena, store, directory, name);
-	if (!metadata_file_publish(arena, store, location, bytes))
+	if (!metadata_file_publish(arena, store, expected->location, location, bytes))
 		return NULL;
 	check_not_dropped(arena, store, expected, commit->base_table, location);
 	newest = metadata_refresh_newest(arena, store, directory);

@@ -163,26 +163,35 @@ metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store, const TableCommi
 	return match == EVIDENCE_APPLIED;
 }
 
-/* If a proxy sends our request twice, the file that it conflicts with is our own. */
+/*
+ * If a proxy sends our request twice, the second copy can be rejected although the
+ * first has created the file.  Old versions are deleted in order, so the file's
+ * absence disproves that as long as its predecessor exists.
+ */
 bool
-metadata_file_publish(LakeArena *arena, ObjectStore *store, const char *location,
-					  LakeBytes contents)
+metadata_file_publish(LakeArena *arena, ObjectStore *store, const char *previous,
+					  const char *location, LakeBytes contents)
 {
+	StoreError	error;
+	PutResult	result = uncommitted_commit(store, arena, location, contents, &error);
+	LakeFileStatus status;
 	InputFile  *existing;
 
-	if (uncommitted_commit(store, arena, location, contents))
-		return true;
-	if (lake_store_maps_to_local(store, arena, location))
-		return false;
+	if (result == PUT_OK || lake_store_maps_to_local(store, arena, location))
+		return result == PUT_OK;
 	uncommitted_keep(store->uncommitted);
 	existing = lake_file_find(store, arena, location);
-	if (existing == NULL)
-		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-				   "could not determine who created \"%s\", because it has been deleted", location);
-	if (existing->size == contents.len &&
+	if (existing != NULL && existing->size == contents.len &&
 		memcmp(lake_file_read_all(existing, arena, SIZE_MAX).data,
 			   contents.data, contents.len) == 0)
 		return true;
+	if (existing == NULL &&
+		(result == PUT_EXISTS ||
+		 (previous != NULL && !lake_file_find_status(store, arena, previous, &status))))
+		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+				   "could not determine who created \"%s\", because it has been deleted", location);
 	uncommitted_release(store->uncommitted);
+	if (result == PUT_REJECTED)
+		store_error_throw(&error);
 	return false;
 }

@@ -51,10 +51,12 @@ extern bool metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store, cons
 									  const char *location, const LakeTable *head);
 
 /*
- * Commits by creating a version's file, as uncommitted_commit() does.  Returns false
- * if another writer has created it.  Throws UNKNOWN_OUTCOME if that may have been us.
+ * Commits by creating a version's file, as uncommitted_commit() does.  previous is the
+ * file of the version before it, or NULL for a new table.  Returns false if another
+ * writer has created it.  Throws UNKNOWN_OUTCOME if that may have been us, and the
+ * store's errors.
  */
-extern bool metadata_file_publish(LakeArena *arena, ObjectStore *store, const char *location,
-								  LakeBytes contents);
+extern bool metadata_file_publish(LakeArena *arena, ObjectStore *store, const char *previous,
+								  const char *location, LakeBytes contents);
 
 #endif							/* LAKE_METADATA_FILE_H */

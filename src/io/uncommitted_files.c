@@ -44,7 +44,6 @@ struct UncommittedFiles
 	TrackedFile *discarded;		/* list for uncommitted_flush_discards() */
 	int			removals_left;	/* during arena cleanup */
 	bool		is_kept;		/* a commit may reference the synced files */
-	bool		was_rejected;	/* see uncommitted_reject() */
 	bool		is_retained;	/* see uncommitted_retain() */
 };
 
@@ -289,53 +288,35 @@ uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 	lake_arena_destroy(scratch);
 }
 
-bool
+PutResult
 uncommitted_commit(ObjectStore *store, LakeArena *arena, const char *location,
-				   LakeBytes bytes)
+				   LakeBytes bytes, StoreError *error)
 {
 	PathCandidates candidates;
 	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
-	StoreError	error;
 	PutResult	result;
 
 	/* If the put is interrupted, its outcome is unknown. */
 	uncommitted_keep(store->uncommitted);
-	result = backend->ops->put(backend, candidates.paths[0], bytes, true, &error);
+	result = backend->ops->put(backend, candidates.paths[0], bytes, true, error);
 	store->counters.bytes_written += bytes.len;
 	if (result == PUT_EXISTS || result == PUT_FAILED)
 		uncommitted_release(store->uncommitted);
-	else if (result == PUT_REJECTED)
-		uncommitted_reject(store->uncommitted);
-	if (result != PUT_OK && result != PUT_EXISTS)
-		store_error_throw(&error);
-	return result == PUT_OK;
+	if (result == PUT_FAILED || result == PUT_UNKNOWN)
+		store_error_throw(error);
+	return result;
 }
 
 void
 uncommitted_keep(UncommittedFiles *set)
 {
 	set->is_kept = true;
-	set->was_rejected = false;
 }
 
 void
 uncommitted_release(UncommittedFiles *set)
 {
 	set->is_kept = false;
-	set->was_rejected = false;
-}
-
-void
-uncommitted_reject(UncommittedFiles *set)
-{
-	set->is_kept = false;
-	set->was_rejected = true;
-}
-
-void
-uncommitted_retain(UncommittedFiles *set)
-{
-	set->is_retained = true;
 }
 
 bool
@@ -344,10 +325,10 @@ uncommitted_is_kept(const UncommittedFiles *set)
 	return set->is_kept;
 }
 
-bool
-uncommitted_was_rejected(const UncommittedFiles *set)
+void
+uncommitted_retain(UncommittedFiles *set)
 {
-	return set->was_rejected;
+	set->is_retained = true;
 }
 
 bool

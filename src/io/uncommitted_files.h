@@ -74,11 +74,12 @@ extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
 /*
  * Commit the synced files of store->uncommitted by creating the file that references
- * them, with a conditional put.  Returns false if location already exists.  If this
- * throws, the set is left kept, rejected or released, as the failure requires.
+ * them, with a conditional put.  Returns PUT_OK, PUT_EXISTS, or PUT_REJECTED after
+ * setting *error, and throws for other failures.  The set is released after
+ * PUT_EXISTS, or if the file was certainly not created.  Otherwise it is kept.
  */
-extern bool uncommitted_commit(ObjectStore *store, LakeArena *arena,
-							   const char *location, LakeBytes bytes);
+extern PutResult uncommitted_commit(ObjectStore *store, LakeArena *arena,
+									const char *location, LakeBytes bytes, StoreError *error);
 
 /* Keep the synced files after an abort, because a commit may reference them. */
 extern void uncommitted_keep(UncommittedFiles *set);
@@ -86,23 +87,18 @@ extern void uncommitted_keep(UncommittedFiles *set);
 /* Undo uncommitted_keep() once the commit is known to have failed. */
 extern void uncommitted_release(UncommittedFiles *set);
 
-/*
- * Undo uncommitted_keep() because a server has answered the commit with an error,
- * which the caller is about to throw.  A proxy may have sent the request twice, so
- * whoever catches the error must check the table before any file is deleted.
- */
-extern void uncommitted_reject(UncommittedFiles *set);
+/* May a commit reference the set's files? */
+extern bool uncommitted_is_kept(const UncommittedFiles *set);
 
 /*
  * Never delete a synced file of the set from now on, whatever later attempts do.
- * This is for a commit that has failed for a transient reason, since the cause can
- * be a copy of the same request that the server is still processing.
+ * Call this if a commit has met a conflict or a transient error although it could
+ * still be applied.  The cause can be a copy of the same request, sent by a proxy,
+ * that the server is still processing.
  */
 extern void uncommitted_retain(UncommittedFiles *set);
 
-/* Test the states set by uncommitted_keep(), uncommitted_reject() and uncommitted_retain(). */
-extern bool uncommitted_is_kept(const UncommittedFiles *set);
-extern bool uncommitted_was_rejected(const UncommittedFiles *set);
+/* Has uncommitted_retain() been called? */
 extern bool uncommitted_is_retained(const UncommittedFiles *set);
 
 /* Return the path that opens a finished file of the set, or NULL. */

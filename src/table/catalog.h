@@ -193,8 +193,10 @@ typedef struct CatalogOps
 	 * files as kept (see uncommitted_keep) before the change can take effect,
 	 * and release them once it certainly has not.  An error while they are
 	 * kept means that the outcome is unknown, and no file is deleted.  The
-	 * host then reloads the table to learn the outcome.  It also does so
-	 * after uncommitted_reject().
+	 * host then reloads the table to learn the outcome.
+	 *
+	 * A rejection alone is no proof of failure, because a proxy may have sent
+	 * the request twice.  The catalog must check the table first.
 	 */
 	CommitResult (*commit) (Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);

@@ -164,9 +164,9 @@ class CatalogTests:
             self.faults[self.GET] = [reload]
             error(self.CONFLICT)(handler)
         self.create_table()
-        for i, level in enumerate(("READ COMMITTED", "SERIALIZABLE")):
-            self.faults[self.UPDATE] = [conflict]
-            self.db.run(f"BEGIN ISOLATION LEVEL {level}; INSERT INTO t VALUES ({i}); COMMIT")
+        self.faults[self.UPDATE] = [conflict] * 2
+        self.db.run("INSERT INTO t VALUES (0)")
+        self.assertFails("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (1); COMMIT", "08007")
         self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(0,), (1,)])
 
     def repeat(self, action, meanwhile=list):
@@ -226,6 +226,16 @@ class CatalogTests:
         self.assertFails(self.purge(), "08007")
         self.assertEqual(self.queued_tables(), set())
 
+    def test_throttling_by_a_copy_in_progress(self):
+        self.create_table()
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
+        self.faults[self.UPDATE] = [error("ThrottlingException")]
+        self.assertFails("INSERT INTO t VALUES (1)", ".....", "Throttling")
+        self.call(self.UPDATE, **self.sent(self.UPDATE)[0])
+        self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),
+                         [("committed",)])
+        self.assertEqual(self.connect().run("SELECT id FROM t"), [(1,)])
+
     def test_request_repeated_after_many_commits(self):
         """When the second copy is rejected, the metadata log no longer reaches our commit."""
         def repeat_later(handler):
@@ -269,9 +279,11 @@ class CatalogTests:
     def test_errors(self):
         self.create_table()
         files = self.objects()
-        self.faults[self.UPDATE] = [error("ThrottlingException"), error("AccessDeniedException")]
+        self.faults[self.UPDATE] = [error("AccessDeniedException")]
         self.assertFails("INSERT INTO t VALUES (1)", "28000", "AccessDenied")
         self.assertEqual(self.objects(), files)
+        self.faults[self.UPDATE] = [error("ThrottlingException")]
+        self.db.run("INSERT INTO t VALUES (1)")
         self.faults[self.GET] = [error("InvalidSignatureException", "expired\ntest-secret"),
                                  lambda h: h.fault_status(400, body="<html>"),
                                  lambda h: h.fault_status(200, body="[]"),

@@ -9,6 +9,7 @@ import time
 import psycopg2
 
 import harness
+import s3_client
 
 WRITE = "PUT|POST"
 LAST_WRITE = "POST|PUT .*json"
@@ -302,24 +303,50 @@ class Rejections:
 
     def test_denied_commit_leaves_nothing(self):
         before = self.objects()
-        self.reject_commit(403, applied=False)
-        self.assertFails(self.change("t", "model"), "28000|42501")
-        self.assertEqual(self.objects(), before)
+        for status in 403, 422:
+            self.reject_commit(status, applied=False)
+            self.assertFails(self.change("t", "model"), "28000|42501|58030", str(status))
+            self.assertEqual(self.objects(), before)
         self.assertEqual(self.db.run(f"SELECT lake.resolve_commits('{self.name}', '0')"), [])
 
     def test_first_copy_outlives_the_rejection(self):
-        """A copy that is still being processed can be the reason for throttling."""
+        """A copy that is still in progress causes throttling, and our retry is rejected too."""
         delayed = []
 
         def throttle(handler):
             delayed.append(handler.postpone())
             handler.fault_status(429)
 
-        self.proxies[-1].inject(self.COMMIT, throttle, times=None)
-        self.assertFails("INSERT INTO t VALUES (1, 1)", "(?!08007).....", "429")
-        self.clear()
-        self.assertEqual(delayed[0]()[0], 200)
-        self.assertEqual(self.rows("t"), [(0, 0), (1, 1)])
+        for status in 429, 403:
+            self.proxies[-1].inject(self.COMMIT, throttle)
+            self.proxies[-1].inject(self.COMMIT, "status", status=status, times=None)
+            self.assertFails(self.change("t", "model"), ".....", str(status))
+            self.clear()
+            self.assertEqual(delayed.pop()()[0], 200)
+            self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),
+                             [("committed",)])
+            self.db.run(self.change("model"))
+            self.assertMatchesModel()
+
+
+class DroppedTables:
+    """Someone deletes a table's directory while the put of its next version is in flight."""
+
+    def test_dropped_table_is_not_revived(self):
+        self.check_drop(lambda handler: handler.respond(*handler.forward()))
+
+    def test_dropped_table_is_not_revived_by_a_rejected_put(self):
+        self.check_drop(lambda handler: handler.fault_status(403, applied=True))
+
+    def check_drop(self, respond):
+        def drop(handler):
+            for key in self.objects():
+                s3_client.request("DELETE", key)
+            respond(handler)
+
+        self.s3.inject(self.COMMIT, drop)
+        self.assertFails("INSERT INTO t VALUES (1, 1)", "08007", "dropped")
+        self.assertEqual(self.objects(), [])
 
 
 class UnknownOutcomes(Rejections):

@@ -13,6 +13,9 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
            faults.FaultTest):
     catalog = "rest"
 
+    def resolve(self):
+        return [row[0] for row in self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')")]
+
     def test_throttled_commit_is_retried(self):
         rule = self.rest.inject(self.COMMIT, "status", status=429, times=2)
         self.db.run(self.change("t", "model"))
@@ -42,7 +45,9 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
         self.create_table("u", properties='{"commit.retry.num-retries": "1"}')
         self.rest.inject("POST .*/transactions/commit", conflict, times=None)
         self.assertFails("INSERT INTO t VALUES (1, 1); INSERT INTO u VALUES (2, 2)", "40001")
+        self.assertEqual(len(delayed), 2)
         delayed[0]()
+        self.assertEqual(self.resolve(), ["committed"] * 2)
         self.assertEqual((self.rows("t"), self.rows("u")), ([(0, 0), (1, 1)], [(2, 2)]))
 
     def test_copy_in_progress_arrives_before_the_retry(self):
@@ -56,10 +61,17 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
             self.rest.inject("GET .*/tables/t$", reload)
             handler.fault_status(409, "CommitFailedException")
 
-        for start in ("BEGIN", "BEGIN ISOLATION LEVEL SERIALIZABLE", "BEGIN; SELECT * FROM t FOR UPDATE"):
-            rule = self.rest.inject(self.COMMIT, conflict)
-            self.db.run(f"{start}; {self.change('t', 'model')} COMMIT")
-            self.assertEqual(rule.hits, 1)
+        rule = self.rest.inject(self.COMMIT, conflict)
+        self.db.run(self.change("t", "model"))
+        self.assertEqual((rule.hits, self.resolve()), (1, []))
+        self.assertMatchesModel()
+
+        # Where the copy makes the retry fail, the error must not invite another one.
+        for start in ("BEGIN ISOLATION LEVEL SERIALIZABLE", "BEGIN; SELECT * FROM t FOR UPDATE"):
+            self.rest.inject(self.COMMIT, conflict)
+            self.assertFails(f"{start}; {self.change('t', 'model')} COMMIT", "08007")
+            self.assertEqual(self.resolve(), ["committed"])
+            self.db.run(self.change("model"))
             self.assertMatchesModel()
 
     def test_copy_in_progress_loses_to_another_commit(self):
@@ -73,6 +85,7 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
 
         self.rest.inject(self.COMMIT, conflict)
         self.connect().run(self.change("t", "model") + "INSERT INTO model VALUES (2, 2)")
+        self.assertEqual(self.resolve(), [])
         self.assertMatchesModel()
 
     def test_rejection_of_an_applied_multi_table_commit(self):

@@ -120,11 +120,18 @@ class Hosted(faults.Retries, faults.Resources, faults.Interruptions, faults.Faul
         self.assertFalse(os.environ["S3_SECRET_ACCESS_KEY"] in str([plan, log, objects, self.s3.log]))
 
 
-class File(faults.Retries, faults.Interruptions, faults.UnknownOutcomes, faults.FaultTest):
+class File(faults.Retries, faults.Interruptions, faults.UnknownOutcomes, faults.DroppedTables,
+           faults.FaultTest):
     catalog = "file"
 
     def test_endless_listing(self):
         self.check_endless_listing("GET .*list-type")
+
+    def test_rejection_of_an_applied_creation(self):
+        self.reject_commit(403, applied=True)
+        self.create_table("u")
+        self.clear()
+        self.assertEqual(self.rows("u"), [])
 
     def test_listing_skips_a_denied_table(self):
         self.create_table("secret")

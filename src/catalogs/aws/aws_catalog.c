@@ -171,7 +171,8 @@ send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
 	if (outcome == OUTCOME_COMMITTED)
 		return (AwsJsonResponse) {.result = json_new_object(arena)};
 	if (outcome == OUTCOME_PENDING &&
-		(aws_json_error_is(&response, catalog->dialect->conflict_errors) || response.http->attempts > 1))
+		(aws_json_error_is(&response, catalog->dialect->conflict_errors) ||
+		 response.http->had_transient_error))
 		uncommitted_retain(files);
 	uncommitted_release(files);
 	return response;

@@ -111,12 +111,12 @@ find_outcome(const Attempt *attempt, LakeArena *arena, const TableCommit *commit
  * Reload the tables after a rejection, and release the files unless the commit may
  * have been applied.  Return CATALOG_OK if no table has changed.
  *
- * A conflict can hide a success: a proxy may have sent the request twice, and
+ * A rejection can hide a success: a proxy may have sent the request twice, and
  * some servers apply a transaction one table at a time.  A table that is gone
  * may have been renamed since then, and still need our files.
  */
 static CommitResult
-examine_rejection(const Attempt *attempt, bool is_conflict)
+examine_rejection(const Attempt *attempt, const HttpResponse *response)
 {
 	LakeArena  *scratch = lake_arena_create(attempt->arena, "rejected commit");
 	CommitResult result = CATALOG_OK;
@@ -137,7 +137,7 @@ examine_rejection(const Attempt *attempt, bool is_conflict)
 			result = state;
 		is_applicable &= outcome == OUTCOME_PENDING;
 	}
-	if (is_conflict && is_applicable)
+	if (is_applicable && (response->status == 409 || response->had_transient_error))
 		uncommitted_retain(attempt->files);
 	uncommitted_release(attempt->files);
 	lake_arena_destroy(scratch);
@@ -217,10 +217,10 @@ commit_updates(Attempt *attempt)
 		uncommitted_release(attempt->files);
 	else if (!response->is_ambiguous && (status == 0 || status / 100 == 4))
 	{
+		bool		is_stale = examine_rejection(attempt, response) != CATALOG_OK;
+
 		/* Some servers report an outdated sequence number with status 400. */
-		if (status != 400 && status != 404 && status != 409)
-			uncommitted_reject(attempt->files);
-		else if (examine_rejection(attempt, status == 409) != CATALOG_OK || status == 409)
+		if (status == 409 || (is_stale && (status == 400 || status == 404)))
 			return CATALOG_STALE;
 	}
 	rest_check(attempt->access->client, attempt->arena, response, "commit to table",

@@ -35,6 +35,7 @@ struct HttpCall
 	int64_t		waited_us;
 	bool		is_ambiguous;
 	bool		was_sent;
+	bool		had_transient_error;
 	bool		is_done;
 };
 
@@ -169,6 +170,7 @@ finish_attempt(HttpCall *call)
 	call->response.is_ambiguous = call->is_ambiguous;
 	call->was_sent |= transfer->sends > 0;
 	call->response.was_sent = call->was_sent;
+	call->response.had_transient_error = call->had_transient_error;
 	call->response.attempts = call->attempts;
 }
 
@@ -207,6 +209,8 @@ needs_retry(HttpCall *call)
 		if (http_succeeded(response))
 			call->is_ambiguous = response->is_ambiguous = true;
 	}
+	if (response->status != 0)
+		call->had_transient_error = response->had_transient_error = true;
 	return call->attempts < call->options.max_attempts &&
 		!(request->at_most_once && call->is_ambiguous);
 }

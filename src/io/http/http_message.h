@@ -61,6 +61,12 @@ typedef struct HttpResponse
 
 	/* Has any attempt been sent?  If not, nothing can have executed it. */
 	bool		was_sent;
+
+	/*
+	 * Has the server answered any attempt with an error that calls for a
+	 * retry?
+	 */
+	bool		had_transient_error;
 } HttpResponse;
 
 typedef struct HttpRequest HttpRequest;

@@ -195,10 +195,17 @@ send_put(LakeArena *arena, void *arg)
 	remote_call_error(call, "write file", put->error);
 	if (call->response->is_ambiguous || http_succeeded(call->response))
 		return;
+
+	/*
+	 * A transient error can be caused by a proxy's copy that is still in
+	 * progress.
+	 */
 	if (outcome == REMOTE_EXISTS && put->if_absent)
 		put->result = PUT_EXISTS;
-	else
-		put->result = call->response->was_sent ? PUT_REJECTED : PUT_FAILED;
+	else if (!call->response->was_sent)
+		put->result = PUT_FAILED;
+	else if (!call->response->had_transient_error)
+		put->result = PUT_REJECTED;
 }
 
 /*

@@ -11,8 +11,6 @@
 #include "access/xact.h"
 #include "utils/resowner.h"
 
-#include "io/uncommitted_files.h"
-#include "pg/catalog/metadata_cache.h"
 #include "pg/config/option.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/catalog_commit.h"
@@ -21,7 +19,6 @@
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
-#include "table/commit_outcome.h"
 #include "table/handle.h"
 
 static pg_noinline void
@@ -174,11 +171,9 @@ commit_external(EntryCommit *entries, int count)
 		lock_external(&entries[i]);
 	for (EntryCommit *entry = entries; entry < entries + count; entry++)
 	{
-		ExternalChange change = {
-			entry->table->relation, &entry->commit, entry->snapshot_id, entry->is_applied
-		};
+		ExternalChange change = {entry->table->relation, &entry->commit, entry->snapshot_id};
 
-		if (!entry->is_applied && needs_verification(entry) && !verify_external(entry))
+		if (needs_verification(entry) && !verify_external(entry))
 			return entry;
 		if (entry->commit.updates == NULL)
 			continue;
@@ -280,40 +275,4 @@ entries_lock(EntryCommit *entries, int count)
 			entry_refresh(entry);
 		}
 	}
-}
-
-static bool
-has_external_updates(const EntryCommit *entry)
-{
-	return !is_transactional(entry) && entry->commit.updates != NULL;
-}
-
-/* Does the entry's updated base include the previous attempt? */
-static bool
-shows_previous_attempt(const EntryCommit *entry)
-{
-	const TableCommit *commit = &entry->commit;
-	ObjectStore *store = entry->table->relation->store;
-	LakeArena  *arena = lake_current_arena();
-	const LakeTable *head;
-
-	/* The files are retained whenever the attempt could still take effect. */
-	if (!uncommitted_is_retained(store->uncommitted))
-		return false;
-	head = metadata_cache_open(store, &commit->base, CurrentMemoryContext);
-	return format_is_same_table(commit->base_table, head) &&
-		commit_outcome_find(arena, store, head, commit->base_table->metadata_location,
-							head->format->commit_evidence(arena, commit->updates)) == OUTCOME_COMMITTED;
-}
-
-void
-entries_find_late_commit(EntryCommit *entries, int count)
-{
-	for (EntryCommit *entry = entries; entry < entries + count; entry++)
-	{
-		if (has_external_updates(entry) && !shows_previous_attempt(entry))
-			return;
-	}
-	for (EntryCommit *entry = entries; entry < entries + count; entry++)
-		entry->is_applied = has_external_updates(entry);
 }

@@ -19,7 +19,6 @@ typedef struct EntryCommit
 	bool		may_update;		/* false if the entry is only verified */
 	bool		only_writes_rows;	/* to one branch, without row locks */
 	bool		has_waited;		/* for the lock on an external entry */
-	bool		is_applied;		/* see entries_find_late_commit() */
 	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
 	instr_time	locked_at;		/* zero if the entry is not locked */
 } EntryCommit;
@@ -49,13 +48,5 @@ extern const EntryCommit *entries_commit(EntryCommit *entries, int count);
  * blocks only the sessions of this database.
  */
 extern void entries_lock(EntryCommit *entries, int count);
-
-/*
- * Check whether the entries' refreshed bases include the previous attempt.  If a
- * proxy sent it twice, it may have conflicted with its own first copy, which has
- * been applied since.  If so, set is_applied in the entries that it changed.  They
- * must not be rebuilt, and entries_commit() does not send them again.
- */
-extern void entries_find_late_commit(EntryCommit *entries, int count);
 
 #endif							/* LAKE_CATALOG_COMMIT_H */

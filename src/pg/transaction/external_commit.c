@@ -10,8 +10,10 @@
  * the change.  Its absence proves nothing, because the request may still be on
  * its way.  We therefore never send it again, but raise 08007.
  *
- * We also reload the table after a rejection.  A proxy may have sent the request
- * twice, and passed on only the response to the second copy.
+ * Even a rejected attempt can take effect later, if a proxy has sent it twice and
+ * the first copy is still in progress.  When the catalog considers that possible,
+ * it retains the files, and we leave the attempt in lake.external_commits until
+ * another one replaces it or the transaction commits.
  */
 #include "postgres.h"
 
@@ -19,6 +21,7 @@
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 #include "utils/wait_event.h"
 
 #include "io/store.h"
@@ -46,7 +49,7 @@ typedef struct Attempt
 	const ExternalChange *changes;
 	CommitIntent *intents;
 	CommitResult result;
-	CommitOutcome outcome;		/* set by find_outcome() */
+	bool		is_absent;		/* set by check_absence() */
 } Attempt;
 
 /* Name of the first external table that we have committed, or NULL */
@@ -57,6 +60,9 @@ static bool is_uncertain = false;
 
 /* The kind of that table's catalog, for messages */
 static const char *catalog_name = NULL;
+
+/* A rejected attempt of the current transaction that may yet take effect, or NULL */
+static Attempt *open_attempt = NULL;
 
 /* Return why two external tables cannot share a commit, or NULL if they can. */
 static const char *
@@ -125,7 +131,7 @@ record_intents(Attempt *attempt)
 			.server = GetForeignServer(change->relation->server_oid)->servername,
 			.ident = commit->ident,
 			.table_uuid = commit->base_table->uuid,
-			.base_location = commit->base_table->metadata_location,
+			.base_location = commit->base.location,
 			.evidence = commit->base.format->commit_evidence(lake_current_arena(),
 															 commit->updates),
 			.snapshot_id = change->snapshot_id,
@@ -151,40 +157,25 @@ send_commit(Attempt *attempt)
 		if (i > 0)
 			uncommitted_keep(attempt->changes[i].relation->store->uncommitted);
 	}
-	if (attempt->changes[0].is_applied)
-		attempt->result = CATALOG_OK;
-	else if (attempt->count == 1)
-		attempt->result = catalog->ops->commit(catalog, lake_current_arena(), commits[0]);
-	else
-		attempt->result = catalog->ops->commit_tables(catalog, lake_current_arena(), commits,
-													  attempt->count);
+	attempt->result = attempt->count == 1 ?
+		catalog->ops->commit(catalog, lake_current_arena(), commits[0]) :
+		catalog->ops->commit_tables(catalog, lake_current_arena(), commits,
+									attempt->count);
 }
 
-/*
- * Reload the tables and set attempt->outcome.  If all of them show the commit, also
- * set attempt->result.  If only some do, the outcome is unknown.
- */
-static void
-find_outcome(Attempt *attempt)
+/* Reload the tables, and return true if all of them show the commit. */
+static bool
+is_applied(const Attempt *attempt)
 {
-	int			counts[OUTCOME_UNKNOWN + 1] = {0};
-
 	for (int i = 0; i < attempt->count; i++)
 	{
 		const ExternalChange *change = &attempt->changes[i];
 
-		counts[commit_intent_outcome(&attempt->intents[i], change->relation->catalog,
-									 &change->commit->current)]++;
+		if (commit_intent_outcome(&attempt->intents[i], change->relation->catalog,
+								  &change->commit->current) != OUTCOME_COMMITTED)
+			return false;
 	}
-	if (counts[OUTCOME_COMMITTED] == attempt->count)
-	{
-		attempt->outcome = OUTCOME_COMMITTED;
-		attempt->result = CATALOG_OK;
-	}
-	else if (counts[OUTCOME_COMMITTED] > 0 || counts[OUTCOME_UNKNOWN] > 0)
-		attempt->outcome = OUTCOME_UNKNOWN;
-	else
-		attempt->outcome = counts[OUTCOME_PENDING] > 0 ? OUTCOME_PENDING : OUTCOME_FAILED;
+	return true;
 }
 
 /* Wait briefly for the commit to appear; set the result if it does. */
@@ -197,7 +188,8 @@ await_outcome(Attempt *attempt)
 						 reload_delays_ms[i], PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
-		find_outcome(attempt);
+		if (is_applied(attempt))
+			attempt->result = CATALOG_OK;
 	}
 }
 
@@ -226,16 +218,20 @@ run_step(void (*step) (Attempt *attempt), Attempt *attempt)
 	return error;
 }
 
-static void
-report_unknown_outcome(const ErrorData *error)
+static char *
+table_name(TableIdent ident)
 {
-	const char *name = committed_table;
+	return psprintf("%s.%s", name_from_lake(ident.name_space), name_from_lake(ident.name));
+}
 
+static void
+report_unknown_outcome(const Attempt *attempt, const ErrorData *error)
+{
 	committed_table = NULL;		/* the warning would repeat this error */
 	ereport(ERROR,
 			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
 			 errmsg("outcome of the commit to lake table \"%s\" is unknown: %s",
-					name, error->message),
+					table_name(attempt->intents[0].ident), error->message),
 			 errdetail("The commit's files have been kept, and the rest of the transaction was rolled back."),
 			 errhint("Call lake.resolve_commits() before you retry the transaction.")));
 }
@@ -254,30 +250,7 @@ recover_outcome(Attempt *attempt, ErrorData *error)
 	if (error->sqlerrcode != ERRCODE_QUERY_CANCELED)
 		(void) run_step(await_outcome, attempt);
 	if (attempt->result != CATALOG_OK)
-		report_unknown_outcome(error);
-}
-
-/* Reload the tables after a rejection, and throw if the outcome remains unknown. */
-static void
-verify_rejection(Attempt *attempt, const ErrorData *error)
-{
-	UncommittedFiles *files = attempt->catalog->store->uncommitted;
-
-	uncommitted_keep(files);
-	if (run_step(find_outcome, attempt) != NULL || attempt->outcome == OUTCOME_UNKNOWN)
-		report_unknown_outcome(error);
-	if (attempt->outcome == OUTCOME_COMMITTED)
-		return;
-
-	/*
-	 * A copy that is still in progress can cause throttling, but not a
-	 * denial.
-	 */
-	if (attempt->outcome == OUTCOME_PENDING &&
-		error->sqlerrcode != ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION &&
-		error->sqlerrcode != ERRCODE_INSUFFICIENT_PRIVILEGE)
-		uncommitted_retain(files);
-	uncommitted_release(files);
+		report_unknown_outcome(attempt, error);
 }
 
 static void
@@ -319,18 +292,26 @@ reconcile_commit(Attempt *attempt)
 
 /* Clean up after a failed commit, treating every table's files like those of the first. */
 static void
-abandon_attempt(Attempt *attempt)
+abandon_attempt(const Attempt *attempt)
 {
+	bool		is_open = uncommitted_is_retained(attempt->catalog->store->uncommitted);
+
 	committed_table = NULL;
 	for (int i = 1; i < attempt->count; i++)
 	{
 		UncommittedFiles *files = attempt->changes[i].relation->store->uncommitted;
 
-		if (uncommitted_is_retained(attempt->catalog->store->uncommitted))
+		if (is_open)
 			uncommitted_retain(files);
 		uncommitted_release(files);
 	}
-	commit_intent_retract(attempt->intents, attempt->count);
+	if (is_open)
+	{
+		open_attempt = palloc(sizeof *open_attempt);
+		*open_attempt = *attempt;
+	}
+	else
+		commit_intent_retract(attempt->intents, attempt->count);
 }
 
 /* A local commit is brief, so a cancel need not leave its outcome open. */
@@ -346,17 +327,17 @@ CommitResult
 external_commit(const ExternalChange *changes, int count)
 {
 	Catalog    *catalog = changes[0].relation->catalog;
-	Attempt		attempt = {catalog, count, changes, NULL, CATALOG_STALE, OUTCOME_UNKNOWN};
-	TableIdent	ident = changes[0].commit->ident;
-	const char *name = psprintf("%s.%s", name_from_lake(ident.name_space),
-								name_from_lake(ident.name));
+	Attempt		attempt = {catalog, count, changes, NULL, CATALOG_STALE};
+	const char *name = table_name(changes[0].commit->ident);
 	bool		is_remote = external_commit_is_remote(changes[0].relation);
 	ErrorData  *error;
 
 	ForceSyncCommit();
-	if (!changes[0].is_applied)
-		external_reads_validate();
+	external_reads_validate();
 	record_intents(&attempt);
+	if (open_attempt != NULL)
+		commit_intent_retract(open_attempt->intents, open_attempt->count);
+	open_attempt = NULL;
 	injection_point("before-name");
 
 	/* Set these first, since a FATAL error cannot be caught. */
@@ -368,8 +349,6 @@ external_commit(const ExternalChange *changes, int count)
 	error = run_step(is_remote ? send_commit : send_local_commit, &attempt);
 	if (error != NULL && uncommitted_is_kept(catalog->store->uncommitted))
 		recover_outcome(&attempt, error);
-	else if (error != NULL && uncommitted_was_rejected(catalog->store->uncommitted))
-		verify_rejection(&attempt, error);
 	if (attempt.result == CATALOG_OK && catalog->ops->reconcile != NULL)
 		reconcile_commit(&attempt);
 	commit_timer_end_request();
@@ -391,10 +370,53 @@ external_commit(const ExternalChange *changes, int count)
 
 /* ---- the rest of the transaction ---- */
 
+/* Reload the tables, and set is_absent if they show that none has the commit. */
+static void
+check_absence(Attempt *attempt)
+{
+	for (int i = 0; i < attempt->count; i++)
+	{
+		TableHandle current;
+		CommitOutcome outcome = commit_intent_outcome(&attempt->intents[i],
+													  attempt->changes[i].relation->catalog, &current);
+
+		if (outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN)
+			return;
+	}
+	attempt->is_absent = true;
+}
+
+void
+external_commit_check_failure(void)
+{
+	ErrorData  *error;
+
+	if (open_attempt == NULL || geterrcode() != ERRCODE_T_R_SERIALIZATION_FAILURE)
+		return;
+	error = CopyErrorData();
+	FlushErrorState();
+	(void) run_step(check_absence, open_attempt);
+	if (!open_attempt->is_absent)
+		report_unknown_outcome(open_attempt, error);
+	ReThrowError(error);
+}
+
+/* The retry has found the open attempt applied, or has had nothing left to do. */
+static void
+close_attempt(Attempt *attempt)
+{
+	PushActiveSnapshot(GetLatestSnapshot());
+	for (int i = 0; i < attempt->count; i++)
+		(void) commit_intent_delete(&attempt->intents[i]);
+	PopActiveSnapshot();
+}
+
 /* Other wrappers commit next.  That can take long, so allow cancels again. */
 void
 external_commit_finish(void)
 {
+	if (open_attempt != NULL)
+		close_attempt(open_attempt);
 	if (committed_table != NULL)
 		RESUME_INTERRUPTS();
 	else
@@ -437,6 +459,7 @@ end_transaction(XactEvent event, void *arg)
 	}
 	committed_table = NULL;
 	is_uncertain = false;
+	open_attempt = NULL;
 }
 
 void

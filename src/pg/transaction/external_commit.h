@@ -23,7 +23,6 @@ typedef struct ExternalChange
 	const LakeRelation *relation;
 	TableCommit *commit;
 	int64		snapshot_id;	/* resulting snapshot, or -1 if none */
-	bool		is_applied;		/* by an earlier attempt; true in all or none */
 } ExternalChange;
 
 /*
@@ -33,6 +32,13 @@ typedef struct ExternalChange
  * external_commit_finish().  Raises 08007 if the outcome is unknown.
  */
 extern CommitResult external_commit(const ExternalChange *changes, int count);
+
+/*
+ * Call this in PG_CATCH when committing has failed.  A serialization failure
+ * invites a retry, so this raises 08007 instead if an attempt that was rejected
+ * has taken effect since.  It can also rethrow the original error.
+ */
+extern void external_commit_check_failure(void);
 
 /*
  * Call this when all lake tables are committed, whatever their catalogs.

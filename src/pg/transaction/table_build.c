@@ -200,8 +200,7 @@ table_build_attempt(TableBuild *commit)
 	const char *location = commit->entry->commit.base.location;
 	const LakeTable *head;
 
-	if (commit->entry->is_applied ||
-		(commit->built_on != NULL && strcmp(commit->built_on, location) == 0))
+	if (commit->built_on != NULL && strcmp(commit->built_on, location) == 0)
 		return;
 	if (strcmp(location, base->metadata_location) != 0)
 	{

@@ -250,7 +250,6 @@ commit_tables(Commits *commits)
 	while (!try_commit(commits))
 	{
 		prepare_retry(commits, &retry, since);
-		entries_find_late_commit(commits->entries, commits->count);
 		build_all(commits);
 	}
 	UnregisterSnapshot(since);
@@ -372,6 +371,7 @@ pre_commit(void)
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(caller);
+		external_commit_check_failure();
 		commit_timer_rethrow();
 	}
 	PG_END_TRY();

@@ -291,11 +291,12 @@ static void
 only_a_successful_commit_keeps_files(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
+	StoreError	error;
 
-	CHECK(uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("1")));
+	CHECK_INT(uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("1"), &error), PUT_OK);
 	CHECK(uncommitted_is_kept(s->store->uncommitted));
 	s->store->uncommitted = uncommitted_create(arena);
-	CHECK(!uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("2")));
+	CHECK_INT(uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("2"), &error), PUT_EXISTS);
 	CHECK(!uncommitted_is_kept(s->store->uncommitted));
 }
 

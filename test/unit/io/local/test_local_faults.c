@@ -423,8 +423,10 @@ links_are_removed_if_set_is_freed_first(LakeArena *arena)
 static bool
 commit(const Scratch *s)
 {
+	StoreError	error;
+
 	return uncommitted_commit(s->store, s->arena, at(s, "v1"),
-							  (LakeBytes) {(const uint8_t *) "1", 1});
+							  (LakeBytes) {(const uint8_t *) "1", 1}, &error) == PUT_OK;
 }
 
 static void
