@@ -5,6 +5,7 @@
  * other tables that are addressed by path, a Delta table is meant to be written this
  * way; one that leaves its commits to a real catalog says so in its protocol.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogs/delta_catalog.h"
@@ -78,34 +79,56 @@ publish(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
 	return true;
 }
 
+/* Did the base have this modification time when it was loaded?  Compares in units of unit_ms. */
+static bool
+has_time_of_base(const TableCommit *commit, int64_t modified_ms, int64_t unit_ms)
+{
+	return commit->base.token == NULL ||
+		modified_ms / unit_ms == strtoll(commit->base.token, NULL, 10) / unit_ms;
+}
+
 /*
+ * Does the new commit file continue the log of its base?
+ *
  * If we were delayed before the put, the name may have been free only because log
  * cleanup had deleted it, and no reader will ever replay our file.  Cleanup deletes the
  * oldest files first, up to a checkpoint, so that is ruled out while the base exists.
- * Otherwise it cannot be told from a delay after the put.
+ * Otherwise it cannot be told from a delay after the put.  The table may also have been
+ * dropped or recreated.  The status of an object has its time only in seconds, so if
+ * that differs, compare the time in a listing, which is where the token came from.
  */
-static void
-check_log_cleanup(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
+static bool
+continues_log(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
-	const char *location = log_commit_location(arena, updates->location, updates->version);
+	const LogCommit *base;
 	LakeFileStatus status;
 	LogListing	listing;
 
-	if (lake_file_find_status(store, arena, commit->base.location, &status))
-		return;
+	if (lake_file_find_status(store, arena, commit->base.location, &status) &&
+		has_time_of_base(commit, status.modified_ms, 1000))
+		return true;
 	listing = log_list_all(arena, store, updates->location);
-	if (listing.checkpoint_count == 0 || log_find_checkpoint(&listing, updates->version) != NULL)
+	base = log_find_commit(&listing, updates->version - 1);
+	return base != NULL ? has_time_of_base(commit, base->modified_ms, 1) :
+		log_find_checkpoint(&listing, updates->version) != NULL;
+}
+
+/* Delete the new commit file and throw, unless it continues the log. */
+static void
+check_log(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
+{
+	const DeltaUpdates *updates = delta_updates(commit->updates);
+	const char *location = log_commit_location(arena, updates->location, updates->version);
+
+	if (continues_log(arena, store, commit))
 		return;
 
-	/*
-	 * No version is read from the file, but it would pass for proof of
-	 * success.
-	 */
+	/* The file would pass for proof of success, or damage a new table. */
 	lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
 	lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
 					"Check whether the table has the change before you retry the transaction.",
-					"could not determine whether \"%s\" was committed, because the log has been cleaned up beyond it",
+					"could not determine whether \"%s\" was committed, because the log has been cleaned up beyond it or the table was dropped",
 					location);
 }
 
@@ -160,7 +183,7 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	commit->current.location = commit->current.token = NULL;
 	if (!publish(arena, catalog->store, commit))
 		return CATALOG_STALE;
-	check_log_cleanup(arena, catalog->store, commit);
+	check_log(arena, catalog->store, commit);
 	commit->current.location = log_commit_location(arena, updates->location, updates->version);
 	checkpoint_if_due(catalog->store, commit);
 	return CATALOG_OK;

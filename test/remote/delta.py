@@ -3,8 +3,11 @@
 Servers: s3
 """
 
+import time
+
 import faults
 import harness
+import s3_client
 
 COMMIT = r"PUT .*_delta_log/\d+\.json"
 
@@ -42,13 +45,27 @@ class Delta(faults.FaultTest):
         self.assertEqual(self.rows("d"), self.rows("model"))
 
 
-class Rejections(faults.Rejections, faults.FaultTest):
+class Commits(faults.Rejections, faults.DroppedTables, faults.FaultTest):
     COMMIT = COMMIT
 
     def create_table(self, **options):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
         self.db.run(f"""CREATE FOREIGN TABLE t (id int, v int) SERVER {self.name}
             OPTIONS (format 'delta', location '{root}/t', create_if_missing 'true')""")
+
+    def test_table_recreated_during_commit(self):
+        """The new table has reached the same version, so only the time of its log differs."""
+        log = [key for key in self.objects() if "_delta_log" in key]
+
+        def recreate(handler):
+            time.sleep(1)  # for a different Last-Modified header
+            for key in log:
+                s3_client.request("PUT", key, s3_client.request("GET", key))
+            handler.respond(*handler.forward())
+
+        self.s3.inject(COMMIT, recreate)
+        self.assertFails("INSERT INTO t VALUES (1, 1)", "08007", "dropped")
+        self.assertEqual([key for key in self.objects() if "_delta_log" in key], log)
 
 
 if __name__ == "__main__":
