@@ -12,6 +12,7 @@ from lifecycle_rest import RestSupport
 from lifecycle_s3 import Entries
 
 RENAME = "POST .*/rename"
+LOAD_ALIAS = "GET .*/dropped_"
 
 
 def repeat(meanwhile=list):
@@ -120,17 +121,69 @@ class Drops(RestSupport, harness.LakeTest):
     def test_failure_restores_name(self):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         for pattern, status, sqlstate in ("DELETE", 403, "28000"), ("DELETE", 503, "58030"), \
-                                         ("GET .*/dropped_", 503, "58030"), (RENAME, 429, "58030"):
+                                         (LOAD_ALIAS, 503, "58030"), (RENAME, 429, "58030"):
             self.rest.clear()
-            self.rest.inject(pattern, "status", times=None, status=status)
+            self.rest.inject(pattern, "status", times=None, status=status, after=LOAD_ALIAS)
             self.assertFails(self.purge, sqlstate)
             self.assertEqual((self.tables(), self.queued()), (self.original, 0))
 
+    def assertAliasIsReported(self):
+        error = self.db.error(self.drop)
+        alias, = self.tables().keys() - {"t", "other"}
+        self.assertRegex(f"{error.pgcode} {error}", f'08007 .*renamed to "{self.name}.{alias}"')
+
     def test_error_reports_temporary_name(self):
         self.rest.inject("DELETE", lambda h: (self.reuse_name(), h.fault_status(403)))
-        error = self.db.error(self.drop)
-        alias, = self.tables().keys() - {"t"}
-        self.assertRegex(f"{error.pgcode} {error}", f'08007 .*renamed to "{self.name}.{alias}"')
+        self.assertAliasIsReported()
+
+    def fail_renewal_after_rename(self, times):
+        """A proxy repeats the rename, and the token expires between the two copies."""
+        self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (credential 'id:test-secret')")
+        self.rest.inject(RENAME, "status", status=401, applied=True)
+        self.rest.inject("POST /v1/oauth", "status", status=401, after=RENAME, times=times)
+
+    def test_failed_renewal_restores_name(self):
+        self.fail_renewal_after_rename(times=1)
+        self.assertFails(self.drop, "28000")
+        self.assertEqual(self.tables(), self.original)
+
+    def test_failed_renewals_report_temporary_name(self):
+        self.fail_renewal_after_rename(times=None)
+        self.assertAliasIsReported()
+
+    def test_privileges_revoked_after_rename(self):
+        self.rest.inject(RENAME, "status", status=403, applied=True)
+        self.rest.inject("", "status", status=403, after=RENAME, times=None)
+        self.assertAliasIsReported()
+
+    def test_late_rename_moves_new_table(self):
+        copies = []
+        self.rest.inject(RENAME, lambda h: (copies.append(h.postpone()), h.respond(*h.forward())))
+        self.db.run(self.drop)
+        self.reuse_name()
+        copies[0]()
+        alias = self.db.value(f"SELECT table_name FROM lake.tables('{self.name}', '{self.name}')")
+        self.assertRegex(alias, "^dropped_")
+        self.db.run(self.call("rename_table", alias, "t"))
+        self.assertDropped(other="t")
+
+    def test_privileges_by_name(self):
+        """Renaming t is allowed, but no request for the new name is."""
+        self.rest.inject("(GET|DELETE) .*/dropped_", "status", status=403, times=None)
+        self.rest.inject(RENAME, "status", status=403, skip=1, times=None)
+        self.db.run(self.drop)
+        self.assertDropped()
+        self.db.run("BEGIN")
+        self.create_table("u")
+        self.db.run("ROLLBACK")
+        self.assertIn("could not remove new table", self.db.connection.notices[-1])
+        self.assertCountEqual(self.tables(), ["other", "u"])
+
+    def test_temporary_failure_is_no_refusal(self):
+        self.rest.inject(LOAD_ALIAS, "status", status=503, times=None)
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
+        self.assertFails(self.drop, "58030")
+        self.assertEqual(self.tables(), self.original)
 
     def test_cancel(self):
         self.rest.inject("DELETE", "hang")
@@ -144,9 +197,9 @@ class Drops(RestSupport, harness.LakeTest):
         location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}') "
                                  "WHERE table_name = 't'")
         refusals = [(RENAME, status) for status in (400, 403, 404, 405, 406, 500, 501)]
-        for pattern, status in refusals + [("GET .*/dropped_", 403), ("DELETE .*/dropped_", 403)]:
+        for pattern, status in refusals + [(LOAD_ALIAS, 403), ("DELETE .*/dropped_", 403)]:
             self.rest.clear()
-            self.rest.inject(pattern, "status", times=None, status=status)
+            self.rest.inject(pattern, "status", times=None, status=status, after=LOAD_ALIAS)
             self.db.run(self.drop)
             self.assertDropped()
             self.db.run(self.call("register_table", "t", extra=f", '{location}'"))

@@ -271,15 +271,40 @@ delete_alias(TableDrop *drop, LakeArena *arena)
 	check_alias_request(drop, arena, response);
 }
 
+/*
+ * Where privileges are granted by name, the catalog may allow the rename and then deny
+ * every request for the alias, including the one that would restore the name.
+ */
+static bool
+can_use_alias(TableDrop *drop, LakeArena *arena)
+{
+	const HttpResponse *response = get_table(drop->client, arena, drop->alias);
+
+	if (rest_is_missing(arena, response))
+		return true;
+	check_alias_request(drop, arena, response);
+	drop->is_refused = drop->mode != REST_DROP_UNUSED;
+	return false;
+}
+
 /* A rename may have been repeated, so only loading the alias shows its effect. */
 static void
 drop_by_alias(LakeArena *arena, void *arg)
 {
 	TableDrop  *drop = arg;
-	const HttpResponse *renamed = post_rename(drop->client, arena, drop->ident, drop->alias);
+	const HttpResponse *renamed;
 	const HttpResponse *loaded;
 
+	if (!can_use_alias(drop, arena))
+		return;
+
+	/*
+	 * The call can throw after the rename, for example while renewing a
+	 * token.
+	 */
 	drop->has_alias = true;
+	drop->is_in_doubt = true;
+	renamed = post_rename(drop->client, arena, drop->ident, drop->alias);
 	drop->is_in_doubt = renamed->is_ambiguous && !is_refusal(arena, renamed);
 	loaded = get_table(drop->client, arena, drop->alias);
 	if (http_succeeded(loaded))
@@ -288,7 +313,7 @@ drop_by_alias(LakeArena *arena, void *arg)
 		if (accept_version(drop, arena, loaded))
 			delete_alias(drop, arena);
 	}
-	else if (!http_succeeded(renamed) && is_refusal(arena, loaded))
+	else if (!http_succeeded(renamed) && rest_is_missing(arena, loaded))
 	{
 		drop->has_alias = drop->is_in_doubt;
 		check_alias_request(drop, arena, renamed);
