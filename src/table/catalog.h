@@ -260,7 +260,9 @@ typedef struct CatalogOps
 	 * none. *last receives its final version, whose location is NULL for a
 	 * damaged entry.  Return CATALOG_STALE if another table has taken the
 	 * name, either during the call or since the caller loaded expected.
-	 * expected can be NULL, and always is for a transactional catalog.
+	 * expected can be NULL, and always is for a transactional catalog.  A
+	 * concurrent drop can count as success, even if the name has been reused,
+	 * because it looks the same as a repeated request.
 	 */
 	CommitResult (*drop_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
 								const LakeTable *expected, TableHandle *last);

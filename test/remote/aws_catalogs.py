@@ -311,9 +311,7 @@ class CatalogTests:
 
 class Glue(CatalogTests, AwsTest):
     catalog = "glue"
-    GET, CREATE, UPDATE, LIST = "GetTable", "CreateTable", "UpdateTable", "GetTables"
     CONFLICT = "ConcurrentModificationException"
-
     GET, CREATE, UPDATE, DELETE, LIST = "GetTable", "CreateTable", "UpdateTable", "DeleteTable", "GetTables"
     PAGING = "TableList", "NextToken", "NextToken", "next"
 
@@ -406,9 +404,7 @@ class Glue(CatalogTests, AwsTest):
 
 class DynamoDb(CatalogTests, AwsTest):
     catalog = "dynamodb"
-    GET, CREATE, UPDATE, LIST = "GetItem", "PutItem", "UpdateItem", "Scan"
     CONFLICT = "TransactionConflictException"
-
     GET, CREATE, UPDATE, DELETE, LIST = "GetItem", "PutItem", "UpdateItem", "DeleteItem", "Scan"
     PAGING = "Items", "LastEvaluatedKey", "ExclusiveStartKey", {"identifier": {"S": "a"}}
 
@@ -426,14 +422,40 @@ class DynamoDb(CatalogTests, AwsTest):
         self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.u', '{self.name}.v')")
         self.assertEqual((sorted(self.tables()), self.ids()), (["t", "v"], []))
 
+    def test_rename_conflicts_with_a_copy_in_progress(self):
+        """The first copy takes effect after the first or the second read that follows the conflict."""
+        def conflict(handler):
+            first_copy = handler.postpone()
+
+            def reload(get):
+                response = get.forward()
+                first_copy()
+                get.respond(*response)
+            self.faults[self.GET] = [self.serve] * skip + [reload]
+            error(self.CONFLICT)(handler)
+        self.create_table()
+        for skip, (old, new) in enumerate(("tu", "uv")):
+            self.faults["TransactWriteItems"] = [conflict]
+            self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.{old}', '{self.name}.{new}')")
+            self.assertEqual(list(self.tables()), [new])
+
+    def test_new_name_taken_by_twin(self):
+        """Finding our table under the new name does not prove that we have renamed it."""
+        self.create_table()
+        register = f"SELECT lake.register_table('{self.name}', '{self.name}.twin', '{self.tables()['t']}')"
+        self.db.run(register)
+        self.before("TransactWriteItems", lambda: self.move("twin", "u"))
+        self.assertFails(f"SELECT lake.rename_table('{self.name}', '{self.name}.t', '{self.name}.u')", "42P07")
+
     def test_table_replaced_before_rename_or_drop(self):
         self.create_table()
         self.create_table("other")
         before = self.tables()
-        for action, sql in (("TransactWriteItems", f"SELECT lake.rename_table('{self.name}', '{self.name}.t', 'a.u')"),
-                            (self.DELETE, f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")):
+        for action, sql, sqlstate in (
+                ("TransactWriteItems", f"SELECT lake.rename_table('{self.name}', '{self.name}.t', 'a.u')", "42P01"),
+                (self.DELETE, f"SELECT lake.drop_table('{self.name}', '{self.name}.t')", "40001")):
             self.before(action, lambda: (self.move("t", "moved"), self.move("other", "t")))
-            self.assertFails(sql, "42P01")
+            self.assertFails(sql, sqlstate)
             self.move("t", "other")
             self.move("moved", "t")
         self.assertEqual(self.tables(), before)

@@ -406,18 +406,22 @@ is_same_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table, cons
 							 format_open_file(format, arena, store, table->location));
 }
 
-/* Read a record again after a conflict; false if its table no longer has the name. */
-static bool
+/*
+ * Read a record again after a conflict.  Returns CATALOG_GONE if no table has its
+ * name, and CATALOG_STALE if another table has it.
+ */
+static CommitResult
 reload_table(AwsCatalog *catalog, LakeArena *arena, AwsTable *table)
 {
 	AwsTable	current;
 
-	if (!catalog->dialect->get_table(catalog, arena, table->ident, &current) ||
-		!is_same_table(catalog, arena, &current, table->location))
-		return false;
+	if (!catalog->dialect->get_table(catalog, arena, table->ident, &current))
+		return CATALOG_GONE;
+	if (!is_same_table(catalog, arena, &current, table->location))
+		return CATALOG_STALE;
 	current.ident = table->ident;
 	*table = current;
-	return true;
+	return CATALOG_OK;
 }
 
 /* A search for a table that may have been renamed */
@@ -477,12 +481,15 @@ drop_table(Catalog *base, LakeArena *arena, TableIdent ident, const LakeTable *e
 		return CATALOG_STALE;
 	for (int attempt = 0;; attempt++)
 	{
+		CommitResult reloaded;
+
 		check_attempt(catalog, &table, attempt);
 		*last = make_handle(table.location);
 		if (try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
 			return CATALOG_OK;
-		if (!reload_table(catalog, arena, &table))
-			return is_dropped(catalog, &table) ? CATALOG_OK : CATALOG_GONE;
+		reloaded = reload_table(catalog, arena, &table);
+		if (reloaded != CATALOG_OK)
+			return is_dropped(catalog, &table) ? CATALOG_OK : reloaded;
 	}
 }
 
@@ -492,21 +499,28 @@ rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
 	AwsCatalog *catalog = (AwsCatalog *) base;
 	AwsTable	table;
 	AwsTable	other;
+	bool		is_taken;
 
 	if (!get_table(catalog, arena, from, &table))
 		return CATALOG_GONE;
-	for (int attempt = 0; !catalog->dialect->get_table(catalog, arena, to, &other); attempt++)
+	is_taken = catalog->dialect->get_table(catalog, arena, to, &other);
+	for (int attempt = 0; !is_taken; attempt++)
 	{
 		check_attempt(catalog, &table, attempt);
 		(void) create_namespace(base, arena, to.name_space, 0, NULL);
 		if (try_write(catalog, arena,
 					  catalog->dialect->rename_table(catalog, arena, &table, to), NULL))
 			return CATALOG_OK;
-		if (!reload_table(catalog, arena, &table))
+
+		/*
+		 * Another copy of our request can take effect at any time.  Read the
+		 * new name first: if that copy has taken it, the old one is gone.
+		 */
+		is_taken = catalog->dialect->get_table(catalog, arena, to, &other);
+		if (reload_table(catalog, arena, &table) != CATALOG_OK)
 		{
-			/* The request may have been repeated. */
 			table.ident = to;
-			return reload_table(catalog, arena, &table) ? CATALOG_OK : CATALOG_GONE;
+			return reload_table(catalog, arena, &table) == CATALOG_OK ? CATALOG_OK : CATALOG_GONE;
 		}
 	}
 	return CATALOG_STALE;
