@@ -107,7 +107,11 @@ class Retries:
         bucket = os.environ["S3_BUCKET"]
         self.alter_server(f"SET endpoint '{self.s3.url}/{bucket}'")
         hint = "HINT.*endpoint.*bucket's name"
-        self.assertFails("TABLE t", "58P01|58030", hint, self.connect())
+        # A file catalog starts with a listing, which must not appear to be empty.
+        sqlstate, pattern = {"file": ("58030", f"could not list.*NoSuchKey.*{hint}"),
+                             "hosted": ("58P01", f"{hint}.*repair_table"),
+                             "rest": ("58P01", hint)}[self.catalog]
+        self.assertFails("TABLE t", sqlstate, pattern, self.connect())
         self.alter_server(f"SET endpoint '{self.s3.url}'")
         self.s3.inject("GET .*parquet", "status", times=None, status=404, code="NoSuchKey")
         self.assertNotRegex(str(self.connect().error("TABLE t")), hint)

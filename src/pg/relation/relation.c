@@ -167,15 +167,19 @@ static void
 suggest_repair(void *arg)
 {
 	const Catalog *catalog = arg;
+	const char *other = "";
 
-	/* Do not replace a more specific hint. */
+	if (!catalog->ops->transactional || geterrcode() != ERRCODE_UNDEFINED_FILE)
+		return;
+
+	/* errhint() replaces the store's hint, and either one can be right. */
 	for (const StoreBackend *backend = catalog->store->backends; backend != NULL; backend = backend->next)
 	{
 		if (backend->missing_hint != NULL)
-			return;
+			other = backend->missing_hint;
 	}
-	if (catalog->ops->transactional && geterrcode() == ERRCODE_UNDEFINED_FILE)
-		errhint("If this database was restored from a backup, use lake.repair_table() with the time of the backup.");
+	errhint("%s%sIf this database was restored from a backup, use lake.repair_table() with the time of the backup.",
+			other, other[0] == '\0' ? "" : "  ");
 }
 
 /*
