@@ -203,6 +203,7 @@ struct PendingTable
 	bool		is_sealed;		/* has a later log replaced this one? */
 	bool		is_evolved;		/* does the chain change the definition? */
 	bool		is_checked;		/* has the catalog's check_writable passed? */
+	bool		is_storage_checked; /* has storage_check_metadata() passed? */
 	CommandId	begun_cid;		/* command that began this log */
 	int			begun_level;	/* nesting level whose rollback discards it */
 	size_t		file_mark;		/* uncommitted_mark() to roll back to */

@@ -25,6 +25,7 @@
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/external_commit.h"
+#include "pg/transaction/storage_check.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/runtime_pg.h"
@@ -106,6 +107,7 @@ adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 			return;
 		pending_set_relation(table, relation, &relation->selector);
 		pending_reset_layout(table);
+		table->is_storage_checked = false;
 	}
 	else if (is_moved && (use != PENDING_INSERT || !pending_has_rows(table) ||
 						  strcmp(table->branch, relation->branch) != 0))
@@ -241,6 +243,27 @@ check_catalog(PendingTable *table)
 }
 
 /*
+ * A commit reads the files of its parent snapshot, and so fails if we reach
+ * other storage than the catalog's server.  Without a parent, check that now.
+ */
+static void
+check_storage(PendingTable *table, const LakeRelation *relation)
+{
+	const LakeRelation *base = pending_base(table);
+
+	if (!catalog_owns_metadata(base->catalog) ||
+		(base->table->current_snapshot != NULL && relation->snapshot != NULL))
+		return;
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
+	{
+		if (log->is_storage_checked)
+			return;
+	}
+	storage_check_metadata(base);
+	table->is_storage_checked = true;
+}
+
+/*
  * A table's changes are committed together, with the credentials of its log.
  * Credentials that might not be allowed to write must not add to them.
  */
@@ -277,7 +300,10 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	else
 		pending_check_version(table, relation, use);
 	if (use != PENDING_LOCK)
+	{
 		check_catalog(table);
+		check_storage(table, relation);
+	}
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		table = log_of_branch(table, relation);
 	xact_run_first();
