@@ -240,6 +240,21 @@ class Azure(CloudTests, harness.LakeTest):
         self.create_vending_server({f"adls.sas-token.{ACCOUNT}.dfs.core.windows.net": SAS})
         self.assertSum(3)
 
+    def test_endpoint_includes_container(self):
+        catalog = ScriptedCatalog()
+        catalog.location = f"{self.root}/{self.name}/rest"
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET azure_endpoint '{self.store.url}/{CONTAINER}')")
+        create = f"""CREATE FOREIGN TABLE u (id int) SERVER {self.name}
+                     OPTIONS (namespace 'n', "table" 'u', create_if_missing 'true')"""
+        hint = "HINT.*azure_endpoint.*container's name"
+        self.assertFails(SUM, "58P01", hint)
+        self.assertFails(create, "58030", hint)
+        self.db.run(f"""DROP FOREIGN TABLE t;
+            ALTER SERVER {self.name} OPTIONS (DROP catalog_name, DROP warehouse, catalog 'rest',
+                uri '{catalog.url}', allowed_locations '{catalog.location}')""")
+        self.db.run(create)
+        self.assertFails("INSERT INTO u VALUES (1)", "58P01", hint)
+
     def test_wasbs_names_the_same_files(self):
         root = f"wasbs://{CONTAINER}@{ACCOUNT}.blob.core.windows.net"
         self.create_server(warehouse=f"{root}/aliases")
@@ -294,6 +309,13 @@ class Gcs(CloudTests, harness.LakeTest):
         for key in "{}", '{"client_email": "a", "private_key": "test-secret"}':
             self.use({"gcs_service_account_key": key})
             self.assertFails(SUM, "28000", "private.key")
+
+    def test_endpoint_includes_bucket(self):
+        self.create_vending_server({"gcs.oauth2.token": "vended"})
+        self.create_table("u")
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS "
+                    f"(SET gcs_endpoint '{self.store.url}/{os.environ['GCS_BUCKET']}')")
+        self.assertFails("INSERT INTO u VALUES (1)", "58030")
 
     def test_vended_token(self):
         self.require_tokens("vended")

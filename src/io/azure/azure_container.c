@@ -79,6 +79,21 @@ account_url(LakeArena *arena, const Properties *properties, const AzureRoot *roo
 	return endpoint;
 }
 
+/*
+ * Is the container's name a path segment of a custom endpoint?  An emulator's
+ * path begins with the account, which may have the same name.
+ */
+static bool
+endpoint_has_name(LakeArena *arena, const char *endpoint, const AzureRoot *root)
+{
+	const char *path = url_join(arena, url_require(arena, endpoint, "Azure endpoint").path, "");
+	const char *account = lake_printf(arena, "/%s/", root->account);
+
+	if (strncmp(path, account, strlen(account)) == 0)
+		path += strlen(account) - 1;
+	return strstr(path, lake_printf(arena, "/%s/", root->container)) != NULL;
+}
+
 /* ---- credentials ---- */
 
 /* Catalogs differ in how they name the account of a vended token. */
@@ -177,10 +192,12 @@ azure_container_open(LakeArena *arena, const char *root, const Properties *prope
 {
 	AzureContainer *container = lake_alloc(arena, sizeof *container);
 	AzureRoot	parts = parse_root(arena, root);
+	const char *endpoint = account_url(arena, properties, &parts);
 
 	container->arena = arena;
 	container->account = parts.account;
-	container->url = url_join(arena, account_url(arena, properties, &parts), parts.container);
+	container->url = url_join(arena, endpoint, parts.container);
+	container->is_named_twice = endpoint_has_name(arena, endpoint, &parts);
 	container->sas = find_account_sas(arena, properties, &parts);
 	if (container->sas == NULL && !read_credentials(container, properties, http) &&
 		!properties_get_bool(properties, "client.anonymous", false))

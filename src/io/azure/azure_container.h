@@ -12,6 +12,8 @@ typedef struct AzureContainer
 	LakeArena  *arena;
 	const char *account;
 	const char *url;			/* without a final slash */
+	bool		is_named_twice; /* does the endpoint seem to include the
+								 * container's name? */
 
 	/* At most one of these is set. */
 	const char *sas;			/* an encoded query string */

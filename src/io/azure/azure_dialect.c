@@ -29,7 +29,8 @@ confirms_request(const HttpRequest *request, const HttpResponse *response)
 }
 
 static RemoteVerdict
-classify_error(const AzureContainer *container, LakeArena *arena, const HttpResponse *response)
+classify_error(const AzureContainer *container, LakeArena *arena, const HttpRequest *request,
+			   const HttpResponse *response)
 {
 	const XmlElement *error = xml_tree_try_parse(arena, response->body);
 	const char *code = http_header_get(&response->headers, "x-ms-error-code");
@@ -56,6 +57,14 @@ classify_error(const AzureContainer *container, LakeArena *arena, const HttpResp
 		verdict.outcome = REMOTE_ABSENT;
 	else if (matches(code, "BlobAlreadyExists") || matches(code, "ConditionNotMet"))
 		verdict.outcome = REMOTE_EXISTS;
+	if (container->is_named_twice && (response->status == 400 || response->status == 404))
+	{
+		verdict.hint = "Check that the server's option azure_endpoint does not include the container's name.";
+
+		/* A request for the container has been mistaken for one for a blob. */
+		if (strstr(request->url, "?restype=container") != NULL)
+			verdict.outcome = REMOTE_FAILED;
+	}
 	return verdict;
 }
 
@@ -64,7 +73,7 @@ azure_classify(RemoteBucket *remote, LakeArena *arena, const HttpRequest *reques
 			   const HttpResponse *response)
 {
 	if (!http_succeeded(response))
-		return classify_error(remote, arena, response);
+		return classify_error(remote, arena, request, response);
 	if (!confirms_request(request, response))
 		return (RemoteVerdict) {REMOTE_RETRY, "response is not from Azure Storage", NULL};
 	return (RemoteVerdict) {.outcome = REMOTE_OK};
