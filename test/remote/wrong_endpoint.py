@@ -1,4 +1,4 @@
-"""Writes through an endpoint that includes the bucket's name.
+"""Writes through an endpoint that addresses the bucket wrongly.
 
 Servers: s3 rest moto
 """
@@ -36,6 +36,12 @@ class Hosted(Creation, harness.LakeTest):
     def test_delta_creation(self):
         self.misconfigure()
         self.assertRejected(self.create(f"format 'delta', location 's3://{BUCKET}/tests/{self.name}'"))
+
+    def test_service_without_virtual_hosts(self):
+        endpoint = self.s3.url.replace("127.0.0.1", "minio.localhost")
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET endpoint '{endpoint}', SET path_style 'false')")
+        self.assertFails(self.create("namespace 'n', \"table\" 't'"), "58030",
+                         "not a listing.*HINT.*endpoint and path_style")
 
     def test_export(self):
         self.misconfigure()

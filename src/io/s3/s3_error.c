@@ -79,6 +79,12 @@ expected_region(const S3Bucket *bucket, const HttpResponse *response,
 	return s3_region_is_valid(region) && strcmp(region, bucket->region) != 0 ? region : NULL;
 }
 
+static bool
+is_listing(const HttpRequest *request)
+{
+	return strstr(request->url, "?list-type=") != NULL;
+}
+
 static RemoteVerdict
 classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpRequest *request,
 			   const HttpResponse *response, const XmlElement *error)
@@ -119,7 +125,7 @@ classify_error(const S3Bucket *bucket, LakeArena *arena, const HttpRequest *requ
 		verdict.hint = "Check that the server's option endpoint does not include the bucket's name.";
 
 		/* The service has interpreted a listing as a request for an object. */
-		if (strstr(request->url, "?list-type=") != NULL)
+		if (is_listing(request))
 			verdict.outcome = REMOTE_FAILED;
 	}
 	return verdict;
@@ -151,5 +157,15 @@ s3_classify(RemoteBucket *remote, LakeArena *arena, const HttpRequest *request,
 		return classify_error(remote, arena, request, response, root);
 	if (!confirms_request(request, response, root))
 		return (RemoteVerdict) {REMOTE_RETRY, "response is incomplete or not from S3", NULL};
+
+	/* A service that ignores the bucket in the host name lists its buckets. */
+	if (is_listing(request) && strcmp(root->name, "ListBucketResult") != 0)
+	{
+		RemoteVerdict verdict = {.outcome = REMOTE_FAILED};
+
+		verdict.detail = "response is not a listing of the bucket";
+		verdict.hint = "Check the server's options endpoint and path_style.";
+		return verdict;
+	}
 	return (RemoteVerdict) {.outcome = REMOTE_OK};
 }
