@@ -547,7 +547,7 @@ path_rules_check(LakeArena *arena, const LakePathRules *rules,
 		add_object_candidates(arena, rules, mapped, parts.path, candidates);
 	if (candidates->count == 0)
 		lake_throw_hint(LAKE_ERROR_DENIED,
-						"Locations are allowed by the server's warehouse, allowed_locations and path_map.",
+						"Add its directory to the server's option allowed_locations, or map it with path_map.",
 						"location \"%s\" is outside the allowed directories: %s",
 						location,
 						path_rules_describe(rules, allowed, sizeof allowed));

@@ -183,6 +183,12 @@ class Names(RestTest):
         self.db.run(drop)
         self.assertEqual(self.rest.tables, {})
 
+    def test_location_is_not_allowed(self):
+        self.alter(f"DROP allowed_locations, warehouse '{self.rest.location}'")
+        self.assertFails(SUM, "42501", "HINT(?!.*warehouse).*allowed_locations")
+        self.assertFails(f"SELECT lake.drop_table('{self.name}', '{self.name}.t', purge => true)",
+                         "55000", "HINT.*allowed_locations")
+
     def test_aborted_creation(self):
         self.db.run("BEGIN")
         self.create_table("u")

@@ -156,7 +156,8 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 	if (!lake_store_allows(store, arena, known->root))
 	{
 		if (catalog->ops->purge_table == NULL || !lake_store_allows(catalog->store, arena, known->root))
-			purge_reject(known, "The server's allowed_locations do not include it.", NULL);
+			purge_reject(known, "The server's allowed_locations do not include it.",
+						 "Add the table's directory to the server's option allowed_locations, or drop the table without purge.");
 		catalog_purge(known, table);
 		return NULL;
 	}
