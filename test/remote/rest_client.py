@@ -138,6 +138,16 @@ class Authentication(RestTest):
         self.alter_mapping("SET token 'test-secret'")
         self.assertFails(SUM, "28000", r"invalid token \*+")
 
+    def test_hints(self):
+        self.rest.tokens = []
+        for session, action in (self.db, "connect"), (self.connect(), "load"):
+            self.assertFails(SUM, "28000", f"{action}.*401.*HINT.*token or credential", session)
+            self.rest.inject("GET /v1/config", lambda handler: handler.respond(
+                200, {}, json.dumps(self.rest.config).encode()))
+        self.alter_mapping("credential 'id:test-secret'")
+        self.rest.inject("POST /v1/oauth", "status", status=404)
+        self.assertFails(SUM, "28000", "OAuth2 token.*404.*HINT.*oauth2_server_uri")
+
     def test_sigv4(self):
         self.alter("sigv4 'true', signing_name 's3'")
         self.alter_mapping("token 'both'")

@@ -115,13 +115,27 @@ error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
 	return detail;
 }
 
+static void
+describe_error(RestClient *client, LakeArena *arena, const HttpResponse *response,
+			   const char *action, const char *name, StoreError *error)
+{
+	http_error_set(error, response, error_detail(client, arena, response),
+				   "could not %s \"%s\"", action, name);
+	if (response->status == 401 || response->status == 419)
+		error->hint = client->aws != NULL ? "Check the credentials in the user mapping." :
+			"Check the option token or credential in the user mapping.";
+}
+
 void
 rest_check(RestClient *client, LakeArena *arena, const HttpResponse *response,
 		   const char *action, const char *name)
 {
-	if (!http_succeeded(response))
-		http_throw(response, error_detail(client, arena, response),
-				   "could not %s \"%s\"", action, name);
+	StoreError	error;
+
+	if (http_succeeded(response))
+		return;
+	describe_error(client, arena, response, action, name, &error);
+	store_error_throw(&error);
 }
 
 bool
@@ -177,6 +191,7 @@ token_grant(RestClient *client, LakeArena *arena)
 		.service = lake_printf(arena, "REST catalog \"%s\"", uri),
 		.http = &client->http,
 		.url = setting(client, "oauth2-server-uri", url_join(arena, uri, "v1/oauth/tokens")),
+		.url_hint = "Set the server's option oauth2_server_uri to the URL of the token endpoint.",
 		.client_secret = client_secret(client),
 		.scope = setting(client, "scope", "catalog"),
 		.audience = setting(client, "audience", NULL),
@@ -341,8 +356,7 @@ fetch_config(RestClient *client)
 	{
 		StoreError	error;
 
-		http_error_set(&error, response, error_detail(client, scratch, response),
-					   "could not connect to REST catalog \"%s\"", uri);
+		describe_error(client, scratch, response, "connect to REST catalog", uri, &error);
 		if (response->status == 400 || response->status == 404)
 			error.hint = "Check the server's options uri and warehouse.  The URI must end before \"/v1\".";
 		store_error_throw(&error);

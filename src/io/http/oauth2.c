@@ -96,6 +96,8 @@ throw_failure(LakeArena *arena, const OAuth2Grant *grant, const HttpResponse *re
 	/* Section 5.2 uses 400 for wrong credentials; 404 is not a missing file. */
 	if (response->status == 400 || response->status == 404)
 		error.code = LAKE_ERROR_AUTH;
+	if (response->status == 404 || response->status == 405)
+		error.hint = grant->url_hint;
 	store_error_throw(&error);
 }
 

@@ -12,6 +12,7 @@ typedef struct OAuth2Grant
 	const char *service;		/* what the token is for, in messages */
 	const HttpOptions *http;
 	const char *url;			/* the token endpoint */
+	const char *url_hint;		/* a HINT for a wrong url, or NULL */
 	HttpHeaders headers;
 
 	/* For the client credentials grant; each may be NULL. */
