@@ -18,6 +18,16 @@ CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse 'relative/path');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations '/a,b');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (path_map '/a');
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 's3a://lake, s3://lake/*');
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 's3://');
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 's3:/lake');
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 'http://host/lake');
+
+-- A dump with such a location can still be restored.
+SET check_function_bodies = off;
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations '/, s3://lake/*');
+RESET check_function_bodies;
+DROP SERVER s;
 
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw
   OPTIONS (catalog 'file', warehouse :'lake', allowed_locations '/a, file:///b',

@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_foreign_server.h"
+#include "utils/guc.h"
 
 #include "catalogs/aws/dynamodb_catalog.h"
 #include "catalogs/aws/glue_catalog.h"
@@ -176,6 +177,47 @@ configure_schemes(const LakeServerOptions *server)
 		schemes[i].options = options;
 	}
 	return schemes;
+}
+
+/* Return a hint if no file can be below an allowed prefix, or else NULL. */
+static const char *
+prefix_mistake(const char *prefix)
+{
+	const StoreScheme *entry = store_schemes;
+	const char *authority = strstr(location_root(lake_current_arena(), prefix), "://");
+
+	while (entry->scheme != NULL && !location_has_scheme(prefix, entry->scheme))
+		entry++;
+	if (entry->scheme == NULL)
+		return "Use an absolute path, or a URI that begins with s3://, abfss:// or gs://.";
+	if (authority != NULL && strcmp(authority, "://") == 0)
+		return "Name a bucket or container after the scheme.";
+	if (strchr(prefix, '*') != NULL)
+		return "Wildcards are not supported. A directory includes everything below it.";
+	return NULL;
+}
+
+/*
+ * Earlier versions accepted these mistakes, so only warn while a dump, which
+ * turns off check_function_bodies, is being restored.
+ */
+static void
+check_allowed_locations(const char *list)
+{
+	LakePathRules rules = {0};
+
+	options_allow_list(lake_current_arena(), &rules, name_to_lake(list));
+	for (int i = 0; i < rules.allowed_count; i++)
+	{
+		const char *hint = prefix_mistake(rules.allowed[i]);
+
+		if (hint != NULL)
+			ereport(check_function_bodies ? ERROR : WARNING,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("invalid location \"%s\" in option \"allowed_locations\"",
+							name_from_lake(rules.allowed[i])),
+					 errhint("%s", hint)));
+	}
 }
 
 RemoteOptions *
@@ -379,7 +421,10 @@ registry_validate_server(List *options)
 	const char *name = options_find(options, "catalog");
 	const CatalogType *chosen = find_type(name == NULL ? DEFAULT_CATALOG : name);
 	const char *warehouse = options_find(options, "warehouse");
+	const char *allowed = options_find(options, "allowed_locations");
 
+	if (allowed != NULL)
+		check_allowed_locations(allowed);
 	if (warehouse != NULL && !chosen->warehouse_is_name)
 	{
 		LakeErrorContext error_context;
