@@ -35,6 +35,7 @@ SELECT register('file:///etc/passwd');
 SELECT register('file:///srv/lake/shop/../../../etc/passwd');
 SELECT register('file:///srv/lake/shop/orders/metadata/v99.metadata.json');
 SELECT register('file:///srv/lake/shop/orders/metadata/version-hint.text');
+SELECT register('file:///srv/lake/shop/orders');
 SELECT * FROM lake.register_table('lake', 'shop.x', :'v2');
 SELECT * FROM lake.register_table('nothing', 'shop.x', :'v2');
 SELECT * FROM lake.register_table(NULL, 'shop.x', :'v2');

@@ -265,6 +265,12 @@ class Entries:
         self.empty_queue()
         self.assertEqual(self.objects(), [])
 
+    def test_register_directory(self):
+        path = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}') LIMIT 1")
+        for directory in path.split("/metadata/")[0], path.rsplit("/", 1)[0] + "/":
+            self.assertFails(f"SELECT lake.register_table('{self.name}', 'a.b', '{directory}')",
+                             "58P01", "HINT.*metadata file")
+
     def test_fork_prevents_purge(self):
         self.insert(1)
         key = [key for key in self.objects() if key.endswith(".metadata.json")][-1]

@@ -29,6 +29,7 @@
 #include "pg/util/try.h"
 #include "table/catalog.h"
 #include "table/format.h"
+#include "table/metadata_name.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_tables);
 PG_FUNCTION_INFO_V1(lakefdw_register_table);
@@ -265,6 +266,29 @@ check_not_purged(const ForeignServer *server, const char *metadata_location)
 			 errhint("To keep the table, a superuser can delete its rows from lake.deletion_queue.")));
 }
 
+/* Error context callback: a location that may be the table's directory. */
+static void
+suggest_metadata_file(void *location)
+{
+	int			code = geterrcode();
+
+	if (!has_metadata_name(location_name(location)) &&
+		(code == ERRCODE_UNDEFINED_FILE || code == ERRCODE_DATA_CORRUPTED))
+		errhint("Specify the current metadata file, such as metadata/v3.metadata.json in the table's directory.");
+}
+
+static const LakeTable *
+open_metadata_file(const ForeignServer *server, const char *location)
+{
+	ErrorContextCallback callback = {error_context_stack, suggest_metadata_file, (void *) location};
+	const LakeTable *table;
+
+	error_context_stack = &callback;
+	table = lake_metadata_open(server->serverid, location, GetUserId());
+	error_context_stack = callback.previous;
+	return table;
+}
+
 /* Set a bigint column; a negative value is unknown and becomes NULL. */
 static void
 set_count(Datum *value, bool *is_null, int64 count)
@@ -305,8 +329,7 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	table.location =
 		name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	ownership_lock(OWNERSHIP_ADOPT);
-	metadata = lake_metadata_open(server->serverid, table.location,
-								  GetUserId());
+	metadata = open_metadata_file(server, table.location);
 	snapshot = metadata->current_snapshot;
 	check_location(server, &options, &table.ident, metadata);
 	check_not_purged(server, table.location);
