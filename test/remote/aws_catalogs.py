@@ -151,6 +151,9 @@ class CatalogTests:
         self.faults[self.UPDATE] = [deny_reload]
         self.assertFails("INSERT INTO t VALUES (2)", "08007", "AccessDenied")
         self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(1,), (2,)])
+        self.faults[self.DELETE] = [deny_copy]
+        self.db.run(self.purge())
+        self.assertEqual((self.tables(), self.queued_tables()), ({}, {"t"}))
 
     def test_conflict_with_a_copy_in_progress(self):
         """The first copy takes effect just after we have looked for it."""
@@ -420,7 +423,9 @@ class DynamoDb(CatalogTests, AwsTest):
         self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.t', '{self.name}.u')")
         self.repeat("TransactWriteItems")
         self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.u', '{self.name}.v')")
-        self.assertEqual((sorted(self.tables()), self.ids()), (["t", "v"], []))
+        self.faults["TransactWriteItems"] = [lambda h: (h.forward(), error("ExpiredTokenException")(h))]
+        self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.v', '{self.name}.w')")
+        self.assertEqual((sorted(self.tables()), self.ids()), (["t", "w"], []))
 
     def test_rename_conflicts_with_a_copy_in_progress(self):
         """The first copy takes effect after the first or the second read that follows the conflict."""

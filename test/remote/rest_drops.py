@@ -83,6 +83,23 @@ class Drops(RestSupport, harness.LakeTest):
         self.assertDropped(other="t")
         self.assertGreater(self.queued(), 0)
 
+    def test_repeated_requests_are_denied(self):
+        for status in 401, 403:
+            self.rest.clear()
+            self.rest.inject(RENAME, "status", status=status, applied=True)
+            self.db.run(self.call("rename_table", "t", "u"))
+            self.db.run(self.call("rename_table", "u", "t"))
+        self.rest.inject("DELETE", "status", status=403, applied=True)
+        self.db.run(self.purge)
+        self.assertDropped()
+        self.assertGreater(self.queued(), 0)
+
+    def test_repeated_rename_to_forbidden_name(self):
+        self.rest.inject(RENAME, "status", status=403, applied=True)
+        self.rest.inject("GET .*/dropped_", "status", status=403, times=None)
+        self.db.run(self.drop)
+        self.assertDropped()
+
     def test_lost_responses(self):
         self.rest.inject(f"DELETE|{RENAME}", "reset", times=2, applied=True)
         self.db.run(self.drop)

@@ -407,7 +407,7 @@ is_same_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table, cons
 }
 
 /*
- * Read a record again after a conflict.  Returns CATALOG_GONE if no table has its
+ * Read a record again after a rejection.  Returns CATALOG_GONE if no table has its
  * name, and CATALOG_STALE if another table has it.
  */
 static CommitResult
@@ -422,6 +422,17 @@ reload_table(AwsCatalog *catalog, LakeArena *arena, AwsTable *table)
 	current.ident = table->ident;
 	*table = current;
 	return CATALOG_OK;
+}
+
+/*
+ * Return true if a write has succeeded, and throw unless it was rejected.  A rejection
+ * may be that of a proxy's second copy, so the caller must then reload the record.
+ */
+static bool
+is_accepted(const AwsCatalog *catalog, const AwsJsonResponse *response)
+{
+	return (response->result != NULL || response->is_ambiguous || !response->http->was_sent) &&
+		check_write(catalog, response);
 }
 
 /* A search for a table that may have been renamed */
@@ -481,15 +492,18 @@ drop_table(Catalog *base, LakeArena *arena, TableIdent ident, const LakeTable *e
 		return CATALOG_STALE;
 	for (int attempt = 0;; attempt++)
 	{
+		AwsJsonResponse response;
 		CommitResult reloaded;
 
 		check_attempt(catalog, &table, attempt);
 		*last = make_handle(table.location);
-		if (try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
+		response = send_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL);
+		if (is_accepted(catalog, &response))
 			return CATALOG_OK;
 		reloaded = reload_table(catalog, arena, &table);
 		if (reloaded != CATALOG_OK)
 			return is_dropped(catalog, &table) ? CATALOG_OK : reloaded;
+		(void) check_write(catalog, &response);
 	}
 }
 
@@ -506,10 +520,12 @@ rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
 	is_taken = catalog->dialect->get_table(catalog, arena, to, &other);
 	for (int attempt = 0; !is_taken; attempt++)
 	{
+		AwsJsonResponse response;
+
 		check_attempt(catalog, &table, attempt);
 		(void) create_namespace(base, arena, to.name_space, 0, NULL);
-		if (try_write(catalog, arena,
-					  catalog->dialect->rename_table(catalog, arena, &table, to), NULL))
+		response = send_write(catalog, arena, catalog->dialect->rename_table(catalog, arena, &table, to), NULL);
+		if (is_accepted(catalog, &response))
 			return CATALOG_OK;
 
 		/*
@@ -522,6 +538,7 @@ rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
 			table.ident = to;
 			return reload_table(catalog, arena, &table) == CATALOG_OK ? CATALOG_OK : CATALOG_GONE;
 		}
+		(void) check_write(catalog, &response);
 	}
 	return CATALOG_STALE;
 }

@@ -140,10 +140,10 @@ static bool
 finish_change(EntryChange *change, LakeArena *arena, const HttpResponse *response,
 			  LakeGuardedFn confirm, const char *action, TableIdent ident)
 {
-	if (response->is_ambiguous)
-		(void) http_run_guarded(confirm, change, 0, NULL);
-	else if (response->status == 404 || response->status == 409)
+	if (!response->is_ambiguous && (response->status == 404 || response->status == 409))
 		confirm(arena, change);
+	else if (response->is_ambiguous || response->status / 100 == 4)
+		(void) http_run_guarded(confirm, change, 0, NULL);
 	if (change->is_applied)
 		return true;
 	if (response->status == 409)
@@ -251,7 +251,10 @@ delete_request(const TableDrop *drop, LakeArena *arena, TableIdent ident)
 	return rest_request(drop->client, arena, "DELETE", route, NULL);
 }
 
-/* Nobody else uses the alias, so we can retry, and its absence proves success. */
+/*
+ * Nobody else uses the alias, so we can retry, and its absence proves success.  That
+ * includes a rejection, which may be that of a proxy's second copy.
+ */
 static void
 delete_alias(TableDrop *drop, LakeArena *arena)
 {
@@ -261,7 +264,9 @@ delete_alias(TableDrop *drop, LakeArena *arena)
 	request.at_most_once = false;
 	drop->is_in_doubt = true;
 	response = rest_send(drop->client, arena, &request);
-	if (http_succeeded(response) || rest_is_missing(arena, response))
+	if (http_succeeded(response) || rest_is_missing(arena, response) ||
+		(response->status / 100 == 4 &&
+		 rest_is_missing(arena, get_table(drop->client, arena, drop->alias))))
 	{
 		drop->has_alias = false;
 		drop->result = CATALOG_OK;
@@ -315,7 +320,10 @@ drop_by_alias(LakeArena *arena, void *arg)
 	}
 	else if (!http_succeeded(renamed) && rest_is_missing(arena, loaded))
 	{
-		drop->has_alias = drop->is_in_doubt;
+		/* If we may not load the alias, the old name shows the effect. */
+		drop->has_alias = drop->is_in_doubt ||
+			(!rest_is_missing(arena, loaded) &&
+			 !has_name(drop->client, arena, drop->table, drop->ident));
 		check_alias_request(drop, arena, renamed);
 	}
 	else
