@@ -100,6 +100,12 @@ class Drops(RestSupport, harness.LakeTest):
         self.db.run(self.drop)
         self.assertDropped()
 
+    def test_error_with_status_200(self):
+        for pattern, sql in ("DELETE", self.purge), (RENAME, self.call("rename_table", "t", "u")):
+            self.rest.inject(pattern, "status", status=200)
+            self.assertFails(sql, "08006|08007", "200")
+            self.assertEqual((self.tables(), self.queued()), (self.original, 0))
+
     def test_lost_responses(self):
         self.rest.inject(f"DELETE|{RENAME}", "reset", times=2, applied=True)
         self.db.run(self.drop)

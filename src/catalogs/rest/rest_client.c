@@ -23,6 +23,9 @@
 #define MAX_DETAIL_LENGTH	500
 #define DELEGATION_HEADER	"X-Iceberg-Access-Delegation"
 
+/* A longer body of a successful response is not searched for an error. */
+#define MAX_ERROR_BODY	(32 * 1024)
+
 /* What a process remembers about a catalog for one set of credentials. */
 typedef struct RestSession
 {
@@ -397,7 +400,20 @@ rest_request(RestClient *client, LakeArena *arena, const char *method,
 const HttpResponse *
 rest_send(RestClient *client, LakeArena *arena, const HttpRequest *request)
 {
-	return http_perform(arena, &client->http, request);
+	const HttpResponse *response = http_perform(arena, &client->http, request);
+	HttpResponse *failed;
+
+	/* The responses to many changes have no body that we would have to parse. */
+	if (!http_succeeded(response) || strcmp(request->method, "GET") == 0 ||
+		response->body.len > MAX_ERROR_BODY || rest_parse_error(arena, response->body).type == NULL)
+		return response;
+	failed = lake_alloc(arena, sizeof *failed);
+	*failed = *response;
+	failed->status = 0;
+	failed->failure = lake_printf(arena, "response with HTTP status %d reports an error",
+								  response->status);
+	failed->is_ambiguous = true;
+	return failed;
 }
 
 const HttpResponse *

@@ -36,7 +36,10 @@ extern HttpRequest rest_request(RestClient *client, LakeArena *arena,
 								const char *method, const char *target,
 								LakeJson *body);
 
-/* Send a request and return the response, whatever its status. */
+/*
+ * Send a request and return the response, whatever its status.  If a change is answered
+ * with a 2xx status but an error in the body, the result is an ambiguous failure.
+ */
 extern const HttpResponse *rest_send(RestClient *client, LakeArena *arena,
 									 const HttpRequest *request);
 
