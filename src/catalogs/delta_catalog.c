@@ -5,7 +5,6 @@
  * other tables that are addressed by path, a Delta table is meant to be written this
  * way; one that leaves its commits to a real catalog says so in its protocol.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "catalogs/delta_catalog.h"
@@ -79,57 +78,63 @@ publish(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
 	return true;
 }
 
-/* Did the base have this modification time when it was loaded?  Compares in units of unit_ms. */
-static bool
-has_time_of_base(const TableCommit *commit, int64_t modified_ms, int64_t unit_ms)
-{
-	return commit->base.token == NULL ||
-		modified_ms / unit_ms == strtoll(commit->base.token, NULL, 10) / unit_ms;
-}
-
 /*
- * Does the new commit file continue the log of its base?
- *
- * If we were delayed before the put, the name may have been free only because log
- * cleanup had deleted it, and no reader will ever replay our file.  Cleanup deletes the
- * oldest files first, up to a checkpoint, so that is ruled out while the base exists.
- * Otherwise it cannot be told from a delay after the put.  The table may also have been
- * dropped or recreated.  The status of an object has its time only in seconds, so if
- * that differs, compare the time in a listing, which is where the token came from.
+ * The base of our commit is gone.  If we were delayed before the put, the name may have
+ * been free only because the table had been dropped, or because log cleanup had deleted
+ * it, and no reader will ever replay our file.  Only a checkpoint of the base or of our
+ * own version rules that out.  Otherwise it cannot be told from a delay after the put.
  */
-static bool
-continues_log(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
-{
-	const DeltaUpdates *updates = delta_updates(commit->updates);
-	const LogCommit *base;
-	LakeFileStatus status;
-	LogListing	listing;
-
-	if (lake_file_find_status(store, arena, commit->base.location, &status) &&
-		has_time_of_base(commit, status.modified_ms, 1000))
-		return true;
-	listing = log_list_all(arena, store, updates->location);
-	base = log_find_commit(&listing, updates->version - 1);
-	return base != NULL ? has_time_of_base(commit, base->modified_ms, 1) :
-		log_find_checkpoint(&listing, updates->version) != NULL;
-}
-
-/* Delete the new commit file and throw, unless it continues the log. */
 static void
-check_log(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
+check_missing_base(LakeArena *arena, ObjectStore *store, const DeltaUpdates *updates)
 {
-	const DeltaUpdates *updates = delta_updates(commit->updates);
 	const char *location = log_commit_location(arena, updates->location, updates->version);
+	LogListing	listing = log_list_all(arena, store, updates->location);
+	const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, updates->version);
 
-	if (continues_log(arena, store, commit))
+	if (checkpoint != NULL && checkpoint->version >= updates->version - 1)
 		return;
 
-	/* The file would pass for proof of success, or damage a new table. */
+	/*
+	 * No version is read from the file, but it would pass for proof of
+	 * success.
+	 */
 	lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
 	lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
 					"Check whether the table has the change before you retry the transaction.",
-					"could not determine whether \"%s\" was committed, because the log has been cleaned up beyond it or the table was dropped",
+					"could not determine whether \"%s\" was committed, because the table was dropped or the log has been cleaned up beyond it",
 					location);
+}
+
+/*
+ * Throw unless our new commit file follows its base, whose identity is from before the
+ * put.  In a recreated table, our file would add data files that no longer exist.  But
+ * it must stay if it already has a successor, or the log would have a gap.
+ */
+static void
+check_base(LakeArena *arena, ObjectStore *store, const TableCommit *commit, uint64_t identity)
+{
+	const DeltaUpdates *updates = delta_updates(commit->updates);
+	const char *location = log_commit_location(arena, updates->location, updates->version);
+	LakeFileStatus status;
+	TableHandle head = {.format = commit->base.format};
+	const LakeTable *table;
+
+	if (!lake_file_find_status(store, arena, commit->base.location, &status))
+	{
+		check_missing_base(arena, store, updates);
+		return;
+	}
+	if (status.identity == identity || !delta_locate(arena, store, updates->location, &head))
+		return;
+	table = head.format->open(arena, store, &commit->base);
+	if (format_is_same_table(commit->base_table, table))
+		return;
+	if (strcmp(head.location, location) == 0 &&
+		delta_search_log(arena, head.format->open(arena, store, &head), store,
+						 delta_commit_evidence(arena, commit->updates)) == EVIDENCE_APPLIED)
+		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
+	lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
+			   "table was dropped and recreated while \"%s\" was being committed", location);
 }
 
 static void
@@ -166,6 +171,10 @@ static CommitResult
 commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
+	LakeFileStatus base = {0};
+
+	if (updates != NULL)
+		(void) lake_file_find_status(catalog->store, arena, commit->base.location, &base);
 
 	/*
 	 * A free name does not prove that the base is current: log cleanup frees
@@ -183,7 +192,7 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	commit->current.location = commit->current.token = NULL;
 	if (!publish(arena, catalog->store, commit))
 		return CATALOG_STALE;
-	check_log(arena, catalog->store, commit);
+	check_base(arena, catalog->store, commit, base.identity);
 	commit->current.location = log_commit_location(arena, updates->location, updates->version);
 	checkpoint_if_due(catalog->store, commit);
 	return CATALOG_OK;

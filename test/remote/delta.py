@@ -3,8 +3,6 @@
 Servers: s3
 """
 
-import time
-
 import faults
 import harness
 import s3_client
@@ -48,24 +46,27 @@ class Delta(faults.FaultTest):
 class Commits(faults.Rejections, faults.DroppedTables, faults.FaultTest):
     COMMIT = COMMIT
 
-    def create_table(self, **options):
+    def create_table(self, session=None, **options):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
-        self.db.run(f"""CREATE FOREIGN TABLE t (id int, v int) SERVER {self.name}
+        (session or self.db).run(f"""CREATE FOREIGN TABLE t (id int, v int) SERVER {self.name}
             OPTIONS (format 'delta', location '{root}/t', create_if_missing 'true')""")
 
     def test_table_recreated_during_commit(self):
-        """The new table has reached the same version, so only the time of its log differs."""
-        log = [key for key in self.objects() if "_delta_log" in key]
-
         def recreate(handler):
-            time.sleep(1)  # for a different Last-Modified header
-            for key in log:
-                s3_client.request("PUT", key, s3_client.request("GET", key))
+            for key in self.objects():
+                s3_client.request("DELETE", key)
+            self.create_table(other)
+            other.run("INSERT INTO t VALUES (2, 2)")
             handler.respond(*handler.forward())
 
+        # Use another database, because this one locks the table for the commit.
+        self.db.run(f"CREATE DATABASE {self.name}")
+        other = harness.Session(dbname=self.name)
+        self.addCleanup(other.close)
+        other.run(harness.server_sql(self.name, harness.server_options("hosted", "tests")))
         self.s3.inject(COMMIT, recreate)
         self.assertFails("INSERT INTO t VALUES (1, 1)", "08007", "dropped")
-        self.assertEqual([key for key in self.objects() if "_delta_log" in key], log)
+        self.assertEqual(other.run("TABLE t"), [(2, 2)])
 
 
 if __name__ == "__main__":
