@@ -106,9 +106,10 @@ check_missing_base(LakeArena *arena, ObjectStore *store, const DeltaUpdates *upd
 }
 
 /*
- * Throw unless our new commit file follows its base, whose identity is from before the
- * put.  In a recreated table, our file would add data files that no longer exist.  But
- * it must stay if it already has a successor, or the log would have a gap.
+ * Throw if the table was dropped or recreated during the put.  identity is that of the
+ * base file before the put.  In a recreated table, our commit file would add data files
+ * that no longer exist, so we delete it.  If it already has a successor, however, it must
+ * stay, or the log would have a gap.
  */
 static void
 check_base(LakeArena *arena, ObjectStore *store, const TableCommit *commit, uint64_t identity)

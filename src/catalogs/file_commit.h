@@ -42,8 +42,8 @@ extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
  * have been synced.  *current receives the committed version, or else the newest
  * one, in arena.
  *
- * After an error, the commit may have succeeded if uncommitted_is_kept() or
- * uncommitted_was_rejected() returns true.
+ * After an error, uncommitted_is_kept() tells whether the commit may have
+ * succeeded.
  */
 extern CommitResult file_catalog_commit(LakeArena *arena, ObjectStore *store,
 										const char *table_location,

@@ -165,8 +165,8 @@ metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store, const TableCommi
 
 /*
  * If a proxy sends our request twice, the second copy can be rejected although the
- * first has created the file.  Old versions are deleted in order, so the file's
- * absence disproves that as long as its predecessor exists.
+ * first has created the file.  Old versions are deleted in order, so if the file is
+ * missing while its predecessor exists, it was never created.
  */
 bool
 metadata_file_publish(LakeArena *arena, ObjectStore *store, const char *previous,

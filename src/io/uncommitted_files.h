@@ -65,8 +65,8 @@ extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 
 /*
  * After an abort, delete at most limit synced files, unless the set is kept or
- * retained.  Never throws, and returns how many unneeded files remain.  The newest are
- * deleted first: they are metadata files, whose names do not tell orphan
+ * retained.  Never throws, and returns how many unneeded files remain.  The newest
+ * are deleted first: they are metadata files, whose names do not tell orphan
  * removal which transaction wrote them.  A backend with a discard operation
  * deletes all of its files, whether synced or not.
  */

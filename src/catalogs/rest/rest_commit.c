@@ -43,7 +43,10 @@ open_current(const Attempt *attempt, LakeArena *arena, const TableCommit *commit
 
 /* ---- sending ---- */
 
-/* Failing to get a token for the first attempt is a definite failure, so keep the files afterward. */
+/*
+ * Mark the files as kept only once we have a token.  If we cannot get one for the
+ * first attempt, nothing has been sent, and the commit has certainly failed.
+ */
 static void
 authorize(void *arg, LakeArena *arena, HttpRequest *copy)
 {

@@ -243,8 +243,8 @@ check_catalog(PendingTable *table)
 }
 
 /*
- * A commit reads the files of its parent snapshot, and so fails if we reach
- * other storage than the catalog's server.  Without a parent, check that now.
+ * A commit reads the files of its parent snapshot, and so fails if we do not use
+ * the same storage as the catalog's server.  Without a parent, check that now.
  */
 static void
 check_storage(PendingTable *table, const LakeRelation *relation)

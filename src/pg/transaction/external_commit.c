@@ -401,7 +401,10 @@ external_commit_check_failure(void)
 	ReThrowError(error);
 }
 
-/* The retry has found the open attempt applied, or has had nothing left to do. */
+/*
+ * Delete the rows of an open attempt that no other attempt has replaced.  The retry
+ * found either that it had been applied, or that nothing was left to commit.
+ */
 static void
 close_attempt(Attempt *attempt)
 {

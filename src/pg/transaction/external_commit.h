@@ -35,8 +35,9 @@ extern CommitResult external_commit(const ExternalChange *changes, int count);
 
 /*
  * Call this in PG_CATCH when committing has failed.  A serialization failure
- * invites a retry, so this raises 08007 instead if an attempt that was rejected
- * has taken effect since.  It can also rethrow the original error.
+ * invites a retry, so if a rejected attempt could still take effect, reload its
+ * tables.  Raises 08007 if they show the commit or cannot be read, and otherwise
+ * rethrows the original error.  Returns if there is nothing to check.
  */
 extern void external_commit_check_failure(void);
 
