@@ -118,8 +118,13 @@ class Rest(Mistake, harness.LakeTest):
 
     def test_failed_check(self):
         self.create_table()
-        self.s3.inject("GET .*metadata.json", "status", status=404, code="NoSuchBucket", times=None)
-        self.assertFails(INSERT, "58030", "HINT.*Create the bucket")
+        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
+        self.s3.inject("GET .*metadata.json", "reset", times=None)
+        self.assertFails(INSERT, "08006")
+        self.s3.clear()
+        rule = self.s3.inject("GET .*metadata.json", "status", status=400, times=None)
+        self.db.run(INSERT)
+        self.assertEqual(rule.hits, 1)
 
 
 if __name__ == "__main__":

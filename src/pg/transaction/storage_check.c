@@ -43,13 +43,11 @@ is_missing(ObjectStore *store, const char *location)
 	if (http_run_guarded(probe_file, &probe, 0, &error))
 		return !probe.exists;
 	CHECK_FOR_INTERRUPTS();
-	if (error.code == LAKE_ERROR_DENIED || error.code == LAKE_ERROR_AUTH ||
-		error.code == LAKE_ERROR_FORBIDDEN || error.code == LAKE_ERROR_UNSUPPORTED)
-		return false;
 
-	/* A caught error has lost its hint, so let another attempt raise it. */
-	probe_file(lake_current_arena(), &probe);
-	return !probe.exists;
+	/* A write would only wait for the same timeout again. */
+	if (error.code == LAKE_ERROR_CONNECTION)
+		store_error_throw(&error);
+	return false;
 }
 
 void

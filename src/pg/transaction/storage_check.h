@@ -9,8 +9,8 @@
 /*
  * Looks for the metadata file of a committed version, through the relation's
  * store.  If the file is missing, raises 58P01 if the endpoint seems to be
- * wrong, and a warning otherwise.  Does nothing if access is denied.  Other
- * errors of the store are passed on.
+ * wrong, and a warning otherwise.  Raises 08006 if the store is unreachable, and
+ * does nothing after other failures, such as a denial.
  */
 extern void storage_check_metadata(const LakeRelation *relation);
 
