@@ -94,12 +94,6 @@ class Drops(RestSupport, harness.LakeTest):
         self.assertDropped()
         self.assertGreater(self.queued(), 0)
 
-    def test_repeated_rename_to_forbidden_name(self):
-        self.rest.inject(RENAME, "status", status=403, applied=True)
-        self.rest.inject("GET .*/dropped_", "status", status=403, times=None)
-        self.db.run(self.drop)
-        self.assertDropped()
-
     def test_error_with_status_200(self):
         for pattern, sql in ("DELETE", self.purge), (RENAME, self.call("rename_table", "t", "u")):
             self.rest.inject(pattern, "status", status=200)

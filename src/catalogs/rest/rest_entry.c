@@ -320,10 +320,7 @@ drop_by_alias(LakeArena *arena, void *arg)
 	}
 	else if (!http_succeeded(renamed) && rest_is_missing(arena, loaded))
 	{
-		/* If we may not load the alias, the old name shows the effect. */
-		drop->has_alias = drop->is_in_doubt ||
-			(!rest_is_missing(arena, loaded) &&
-			 !has_name(drop->client, arena, drop->table, drop->ident));
+		drop->has_alias = drop->is_in_doubt;
 		check_alias_request(drop, arena, renamed);
 	}
 	else
