@@ -233,7 +233,7 @@ class CatalogTests:
         self.create_table()
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         self.faults[self.UPDATE] = [error("ThrottlingException")]
-        self.assertFails("INSERT INTO t VALUES (1)", ".....", "Throttling")
+        self.assertFails("INSERT INTO t VALUES (1)", "58030", "Throttling")
         self.call(self.UPDATE, **self.sent(self.UPDATE)[0])
         self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),
                          [("committed",)])

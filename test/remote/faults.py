@@ -321,10 +321,11 @@ class Rejections:
             delayed.append(handler.postpone())
             handler.fault_status(429)
 
-        for status in 429, 403:
+        for status, sqlstate in (429, "58030"), (403, "28000"):
             self.proxies[-1].inject(self.COMMIT, throttle)
             self.proxies[-1].inject(self.COMMIT, "status", status=status, times=None)
-            self.assertFails(self.change("t", "model"), ".....", str(status))
+            self.assertFails(self.change("t", "model"), sqlstate if self.catalog == "rest" else "08007",
+                             str(status))
             self.clear()
             self.assertEqual(delayed.pop()()[0], 200)
             self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),

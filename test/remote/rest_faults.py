@@ -88,6 +88,49 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
         self.assertEqual(self.resolve(), [])
         self.assertMatchesModel()
 
+    def test_record_of_a_late_copy_moves(self):
+        """VACUUM FULL rewrites lake.commit_intents before the retry finds the copy applied."""
+        def conflict(handler):
+            first_copy = handler.postpone()
+
+            def vacuum(get):
+                self.connect().run("VACUUM FULL lake.commit_intents")
+                first_copy()
+                get.respond(*get.forward())
+            self.rest.inject("GET .*/tables/t$", vacuum, skip=1)
+            handler.fault_status(409, "CommitFailedException")
+
+        self.rest.inject(self.COMMIT, conflict)
+        self.db.run(f"BEGIN; {self.change('t', 'model')} COMMIT")
+        self.assertEqual(self.resolve(), [])
+        self.assertMatchesModel()
+
+    def lose_race(self, other):
+        """Lose to another engine's commit, and check that nothing of ours is kept."""
+        def race(handler):
+            self.run_elsewhere(other)
+            handler.respond(*handler.forward())
+
+        self.rest.inject(self.COMMIT, race)
+        self.assertFails("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (1, 1); COMMIT", "40001",
+                         session=self.connect())
+        self.assertEqual(self.resolve(), [])
+
+    def test_conflict_with_a_schema_change_is_final(self):
+        self.lose_race("ALTER FOREIGN TABLE t OPTIONS (schema_changes 'lake'); ALTER FOREIGN TABLE t ADD w int")
+
+    def test_conflict_with_another_branch_is_final(self):
+        self.db.run("SELECT lake.create_branch('t', 'b')")
+        self.lose_race("SET lakefdw.branch = b; INSERT INTO t VALUES (2, 2)")
+
+    def test_denial_after_a_renewal_is_final(self):
+        self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (credential 'id:test-secret')")
+        before = self.objects()
+        self.rest.inject(self.COMMIT, "expired_token")
+        self.rest.inject(self.COMMIT, "status", status=403)
+        self.assertFails("INSERT INTO t VALUES (1, 1)", "28000")
+        self.assertEqual((self.objects(), self.resolve()), (before, []))
+
     def test_rejection_of_an_applied_multi_table_commit(self):
         self.create_table("u")
         self.db.run("INSERT INTO u TABLE model")

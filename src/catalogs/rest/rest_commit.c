@@ -10,7 +10,9 @@
 #include "base/json_writer.h"
 #include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_verify.h"
+#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/update/rest_request.h"
+#include "iceberg/update/table_update.h"
 #include "io/uncommitted_files.h"
 #include "table/cleanup.h"
 #include "table/commit_outcome.h"
@@ -98,16 +100,43 @@ send_updates(Attempt *attempt)
 
 /* ---- interpreting the response ---- */
 
+/* Would a server accept the updates for this version of the table? */
+static bool
+can_apply(LakeArena *arena, const TableUpdates *updates, const LakeTable *head)
+{
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+	int64_t		last = iceberg_table(head)->last_sequence_number;
+
+	/*
+	 * Servers do not check the sequence number of a snapshot without a
+	 * parent.
+	 */
+	for (const TableUpdate *update = list; update < list + count; update++)
+	{
+		if (update->action == UPDATE_ADD_SNAPSHOT && head->format_version > 1 &&
+			json_find(update->json, "parent-snapshot-id") != NULL &&
+			json_get_int64(update->json, "sequence-number") <= last)
+			return false;
+	}
+	return updates_find_unmet(arena, updates, head) == NULL;
+}
+
 /* Look for the commit in the history of commit->current. */
 static CommitOutcome
 find_outcome(const Attempt *attempt, LakeArena *arena, const TableCommit *commit)
 {
 	const LakeTable *head = open_current(attempt, arena, commit);
+	CommitOutcome outcome;
 
 	if (!format_is_same_table(commit->base_table, head))
 		return OUTCOME_UNKNOWN;
-	return commit_outcome_find(arena, attempt->access->store, head, commit->base.location,
-							   head->format->commit_evidence(arena, commit->updates));
+	outcome = commit_outcome_find(arena, attempt->access->store, head, commit->base.location,
+								  head->format->commit_evidence(arena, commit->updates));
+
+	/* The evidence covers only some of the conditions that the server checks. */
+	return outcome == OUTCOME_PENDING && !can_apply(arena, commit->updates, head) ?
+		OUTCOME_FAILED : outcome;
 }
 
 /*

@@ -209,7 +209,8 @@ needs_retry(HttpCall *call)
 		if (http_succeeded(response))
 			call->is_ambiguous = response->is_ambiguous = true;
 	}
-	if (response->status != 0)
+	if (response->status != 0 && response->status != 401 && response->status != 403 &&
+		response->status != 419)
 		call->had_transient_error = response->had_transient_error = true;
 	return call->attempts < call->options.max_attempts &&
 		!(request->at_most_once && call->is_ambiguous);

@@ -64,7 +64,7 @@ typedef struct HttpResponse
 
 	/*
 	 * Has the server answered any attempt with an error that calls for a
-	 * retry?
+	 * retry, other than a rejection of the credentials?
 	 */
 	bool		had_transient_error;
 } HttpResponse;

@@ -428,6 +428,24 @@ commit_intent_delete(CommitIntent *intent)
 	return is_locked;
 }
 
+/* The rows may have moved, if a subtransaction's rollback has released our lock. */
+void
+commit_intent_delete_own(void)
+{
+	ListCell   *cell;
+
+	table_close(open_intents(RowExclusiveLock), NoLock);
+	PushActiveSnapshot(GetLatestSnapshot());
+	foreach(cell, commit_intent_list_unresolved())
+	{
+		CommitIntent *intent = lfirst(cell);
+
+		if (FullTransactionIdEquals(intent->xid, GetTopFullTransactionId()))
+			(void) commit_intent_delete(intent);
+	}
+	PopActiveSnapshot();
+}
+
 void
 commit_intent_rename_server(const char *from, const char *to)
 {

@@ -58,6 +58,9 @@ extern bool commit_intent_is_pending(const char *table_uuid);
 /* Deletes an unresolved row; false if another session is doing or did that. */
 extern bool commit_intent_delete(CommitIntent *intent);
 
+/* Deletes the rows of this transaction's attempts that have not been retracted. */
+extern void commit_intent_delete_own(void);
+
 /* Updates the unresolved rows of a server after ALTER SERVER ... RENAME. */
 extern void commit_intent_rename_server(const char *from, const char *to);
 

@@ -21,7 +21,6 @@
 #include "miscadmin.h"
 #include "storage/latch.h"
 #include "utils/memutils.h"
-#include "utils/snapmgr.h"
 #include "utils/wait_event.h"
 
 #include "io/store.h"
@@ -290,6 +289,25 @@ reconcile_commit(Attempt *attempt)
 			 errhint("Call lake.resolve_commits() to restore it.")));
 }
 
+/* Copy an attempt, with the parts of its TableCommits that reconciliation needs. */
+static Attempt *
+copy_attempt(const Attempt *attempt)
+{
+	Attempt    *copy = palloc(sizeof *copy);
+	ExternalChange *changes = palloc(attempt->count * sizeof *changes);
+
+	for (int i = 0; i < attempt->count; i++)
+	{
+		changes[i] = attempt->changes[i];
+		changes[i].commit = palloc0(sizeof(TableCommit));
+		changes[i].commit->ident = attempt->changes[i].commit->ident;
+		changes[i].commit->base_table = attempt->changes[i].commit->base_table;
+	}
+	*copy = *attempt;
+	copy->changes = changes;
+	return copy;
+}
+
 /* Clean up after a failed commit, treating every table's files like those of the first. */
 static void
 abandon_attempt(const Attempt *attempt)
@@ -306,10 +324,7 @@ abandon_attempt(const Attempt *attempt)
 		uncommitted_release(files);
 	}
 	if (is_open)
-	{
-		open_attempt = palloc(sizeof *open_attempt);
-		*open_attempt = *attempt;
-	}
+		open_attempt = copy_attempt(attempt);
 	else
 		commit_intent_retract(attempt->intents, attempt->count);
 }
@@ -391,7 +406,7 @@ external_commit_check_failure(void)
 {
 	ErrorData  *error;
 
-	if (open_attempt == NULL || geterrcode() != ERRCODE_T_R_SERIALIZATION_FAILURE)
+	if (open_attempt == NULL || ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_TRANSACTION_ROLLBACK)
 		return;
 	error = CopyErrorData();
 	FlushErrorState();
@@ -402,16 +417,18 @@ external_commit_check_failure(void)
 }
 
 /*
- * Delete the rows of an open attempt that no other attempt has replaced.  The retry
- * found either that it had been applied, or that nothing was left to commit.
+ * The retry had nothing left to send, most likely because the open attempt has been
+ * applied.  Treat that attempt like a successful one.
  */
 static void
 close_attempt(Attempt *attempt)
 {
-	PushActiveSnapshot(GetLatestSnapshot());
-	for (int i = 0; i < attempt->count; i++)
-		(void) commit_intent_delete(&attempt->intents[i]);
-	PopActiveSnapshot();
+	committed_table = MemoryContextStrdup(TopTransactionContext,
+										  table_name(attempt->intents[0].ident));
+	is_uncertain = true;
+	commit_intent_delete_own();
+	if (attempt->catalog->ops->reconcile != NULL)
+		reconcile_commit(attempt);
 }
 
 /* Other wrappers commit next.  That can take long, so allow cancels again. */
@@ -420,7 +437,7 @@ external_commit_finish(void)
 {
 	if (open_attempt != NULL)
 		close_attempt(open_attempt);
-	if (committed_table != NULL)
+	else if (committed_table != NULL)
 		RESUME_INTERRUPTS();
 	else
 		external_reads_validate();	/* external_commit has not done it */
