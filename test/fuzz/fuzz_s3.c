@@ -33,7 +33,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	LakeArena  *arena = lake_arena_create(NULL, "fuzz");
 	RemoteBucket *bucket = s3_dialect.open(arena, "s3://b", NULL, NULL);
-	HttpRequest request = {.method = "POST"};
+	const HttpRequest requests[] = {
+		{.method = "POST", .url = "http://host/b/key?uploads"},
+		{.method = "GET", .url = "http://host/b?list-type=2"}
+	};
 	HttpResponse response = {.body = {data, size}};
 
 	response.headers = http_headers_parse(arena, response.body);
@@ -41,9 +44,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		run_parser(arena, parser, &response);
 	for (response.status = 200; response.status <= 400; response.status += 100)
 	{
-		if (s3_dialect.classify(bucket, arena, &request, &response).outcome == REMOTE_OK &&
-			response.status != 200)
-			abort();
+		for (size_t i = 0; i < sizeof requests / sizeof *requests; i++)
+		{
+			if (s3_dialect.classify(bucket, arena, &requests[i], &response).outcome == REMOTE_OK &&
+				response.status != 200)
+				abort();
+		}
 	}
 	lake_arena_destroy(arena);
 	return 0;
