@@ -135,6 +135,13 @@ class Drops(RestSupport, harness.LakeTest):
         self.assertFails(self.purge, "55000", "concurrently")
         self.assertEqual(self.tables(), self.original)
 
+    def test_purge_by_catalog_needs_rename(self):
+        self.use_vended_credentials()
+        for pattern, sqlstate in (RENAME, "0A000"), ("DELETE", "28000"):
+            self.rest.inject(pattern, "status", status=403)
+            self.assertFails(self.purge, sqlstate)
+            self.assertEqual(self.tables(), self.original)
+
     def test_failure_restores_name(self):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         for pattern, status, sqlstate in ("DELETE", 403, "28000"), ("DELETE", 503, "58030"), \

@@ -273,6 +273,8 @@ delete_alias(TableDrop *drop, LakeArena *arena)
 		return;
 	}
 	drop->is_in_doubt = response->is_ambiguous;
+	if (drop->mode == REST_DROP_PURGE)
+		rest_check(drop->client, arena, response, "purge table", drop->name);
 	check_alias_request(drop, arena, response);
 }
 
@@ -389,5 +391,15 @@ rest_drop(RestClient *client, LakeArena *arena, TableIdent ident, RestDropMode m
 		lake_check_interrupts();
 		store_error_throw(&error);
 	}
+
+	/*
+	 * A table that is dropped by mistake can be registered again, unless it
+	 * is purged.
+	 */
+	if (drop.is_refused && mode == REST_DROP_PURGE)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Drop the table without purge, or give the server credentials and allowed_locations of its own.",
+						"cannot have the catalog purge table \"%s\" because it does not allow renaming the table first",
+						drop.name);
 	return drop.is_refused ? drop_by_name(&drop, arena) : drop.result;
 }

@@ -12,10 +12,10 @@
 typedef enum RestDropMode
 {
 	REST_DROP_ENTRY,			/* drop any version of the table */
-	REST_DROP_PURGE,			/* drop only the expected version, and have
-								 * the server delete its files */
-	REST_DROP_UNUSED			/* drop only the expected version, and throw
+	REST_DROP_UNUSED,			/* drop only the expected version, and throw
 								 * if the table cannot be renamed */
+	REST_DROP_PURGE				/* likewise, and have the server delete its
+								 * files */
 } RestDropMode;
 
 /*
