@@ -7,6 +7,7 @@ import json
 import os
 import re
 
+import faults
 import harness
 import s3_client
 from aws_harness import AwsTest, error
@@ -155,19 +156,17 @@ class CatalogTests:
         self.db.run(self.purge())
         self.assertEqual((self.tables(), self.queued_tables()), ({}, {"t"}))
 
+    def conflict_with_copy(self, skip=0):
+        """Return a fault that reports a conflict, and applies the request after skip + 1 reads."""
+        def conflict(handler):
+            self.faults[self.GET] = [self.serve] * skip + [faults.respond_after(handler.postpone())]
+            error(self.CONFLICT)(handler)
+        return conflict
+
     def test_conflict_with_a_copy_in_progress(self):
         """The first copy takes effect just after we have looked for it."""
-        def conflict(handler):
-            first_copy = handler.postpone()
-
-            def reload(get):
-                response = get.forward()
-                first_copy()
-                get.respond(*response)
-            self.faults[self.GET] = [reload]
-            error(self.CONFLICT)(handler)
         self.create_table()
-        self.faults[self.UPDATE] = [conflict] * 2
+        self.faults[self.UPDATE] = [self.conflict_with_copy()] * 2
         self.db.run("INSERT INTO t VALUES (0)")
         self.assertFails("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (1); COMMIT", "08007")
         self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(0,), (1,)])
@@ -233,7 +232,7 @@ class CatalogTests:
         self.create_table()
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         self.faults[self.UPDATE] = [error("ThrottlingException")]
-        self.assertFails("INSERT INTO t VALUES (1)", "58030", "Throttling")
+        self.assertFails("INSERT INTO t VALUES (1)", "08007", "Throttling")
         self.call(self.UPDATE, **self.sent(self.UPDATE)[0])
         self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),
                          [("committed",)])
@@ -429,18 +428,9 @@ class DynamoDb(CatalogTests, AwsTest):
 
     def test_rename_conflicts_with_a_copy_in_progress(self):
         """The first copy takes effect after the first or the second read that follows the conflict."""
-        def conflict(handler):
-            first_copy = handler.postpone()
-
-            def reload(get):
-                response = get.forward()
-                first_copy()
-                get.respond(*response)
-            self.faults[self.GET] = [self.serve] * skip + [reload]
-            error(self.CONFLICT)(handler)
         self.create_table()
         for skip, (old, new) in enumerate(("tu", "uv")):
-            self.faults["TransactWriteItems"] = [conflict]
+            self.faults["TransactWriteItems"] = [self.conflict_with_copy(skip)]
             self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.{old}', '{self.name}.{new}')")
             self.assertEqual(list(self.tables()), [new])
 

@@ -25,6 +25,15 @@ TRANSIENT = [
 ]
 
 
+def respond_after(action):
+    """Return a fault that forwards a request, and calls action before it responds."""
+    def fault(handler):
+        response = handler.forward()
+        action()
+        handler.respond(*response)
+    return fault
+
+
 class FaultTest(harness.LakeTest):
     """Provides a lake table t with one row, and a local table with the same rows."""
 
@@ -321,11 +330,10 @@ class Rejections:
             delayed.append(handler.postpone())
             handler.fault_status(429)
 
-        for status, sqlstate in (429, "58030"), (403, "28000"):
+        for status in 429, 403:
             self.proxies[-1].inject(self.COMMIT, throttle)
             self.proxies[-1].inject(self.COMMIT, "status", status=status, times=None)
-            self.assertFails(self.change("t", "model"), sqlstate if self.catalog == "rest" else "08007",
-                             str(status))
+            self.assertFails(self.change("t", "model"), "08007", str(status))
             self.clear()
             self.assertEqual(delayed.pop()()[0], 200)
             self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),

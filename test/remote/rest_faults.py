@@ -44,7 +44,7 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
 
         self.create_table("u", properties='{"commit.retry.num-retries": "1"}')
         self.rest.inject("POST .*/transactions/commit", conflict, times=None)
-        self.assertFails("INSERT INTO t VALUES (1, 1); INSERT INTO u VALUES (2, 2)", "40001")
+        self.assertFails("INSERT INTO t VALUES (1, 1); INSERT INTO u VALUES (2, 2)", "08007")
         self.assertEqual(len(delayed), 2)
         delayed[0]()
         self.assertEqual(self.resolve(), ["committed"] * 2)
@@ -52,13 +52,7 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
 
     def test_copy_in_progress_arrives_before_the_retry(self):
         def conflict(handler):
-            first_copy = handler.postpone()
-
-            def reload(get):
-                response = get.forward()
-                first_copy()
-                get.respond(*response)
-            self.rest.inject("GET .*/tables/t$", reload)
+            self.rest.inject("GET .*/tables/t$", faults.respond_after(handler.postpone()))
             handler.fault_status(409, "CommitFailedException")
 
         rule = self.rest.inject(self.COMMIT, conflict)
@@ -76,17 +70,28 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
 
     def test_copy_in_progress_loses_to_another_commit(self):
         def conflict(handler):
-            def reload(get):
-                response = get.forward()
-                self.run_elsewhere("INSERT INTO t VALUES (2, 2)")
-                get.respond(*response)
-            self.rest.inject("GET .*/tables/t$", reload)
+            self.rest.inject("GET .*/tables/t$",
+                             faults.respond_after(lambda: self.run_elsewhere("INSERT INTO t VALUES (2, 2)")))
             handler.fault_status(409, "CommitFailedException")
 
         self.rest.inject(self.COMMIT, conflict)
         self.connect().run(self.change("t", "model") + "INSERT INTO model VALUES (2, 2)")
         self.assertEqual(self.resolve(), [])
         self.assertMatchesModel()
+
+    def test_conflict_is_final_once_the_copy_has_lost(self):
+        def race(get):
+            self.run_elsewhere("INSERT INTO t VALUES (2, 2)")
+            get.respond(*get.forward())
+
+        def conflict(handler):
+            self.rest.inject("GET .*/tables/t$", race, skip=1)
+            handler.fault_status(409, "CommitFailedException")
+
+        self.rest.inject(self.COMMIT, conflict)
+        self.assertFails("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (1, 1); COMMIT", "40001",
+                         session=self.connect())
+        self.assertEqual(self.resolve(), ["failed"])
 
     def test_record_of_a_late_copy_moves(self):
         """VACUUM FULL rewrites lake.commit_intents before the retry finds the copy applied."""

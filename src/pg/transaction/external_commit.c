@@ -48,7 +48,7 @@ typedef struct Attempt
 	const ExternalChange *changes;
 	CommitIntent *intents;
 	CommitResult result;
-	bool		is_absent;		/* set by check_absence() */
+	bool		has_lost;		/* set by check_lost() */
 } Attempt;
 
 /* Name of the first external table that we have committed, or NULL */
@@ -385,10 +385,12 @@ external_commit(const ExternalChange *changes, int count)
 
 /* ---- the rest of the transaction ---- */
 
-/* Reload the tables, and set is_absent if they show that none has the commit. */
+/* Reload the tables, and set has_lost if another commit has ruled out the attempt. */
 static void
-check_absence(Attempt *attempt)
+check_lost(Attempt *attempt)
 {
+	bool		has_lost = false;
+
 	for (int i = 0; i < attempt->count; i++)
 	{
 		TableHandle current;
@@ -397,8 +399,9 @@ check_absence(Attempt *attempt)
 
 		if (outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN)
 			return;
+		has_lost |= outcome == OUTCOME_FAILED;
 	}
-	attempt->is_absent = true;
+	attempt->has_lost = has_lost;
 }
 
 void
@@ -406,12 +409,14 @@ external_commit_check_failure(void)
 {
 	ErrorData  *error;
 
-	if (open_attempt == NULL || ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_TRANSACTION_ROLLBACK)
+	if (open_attempt == NULL)
 		return;
 	error = CopyErrorData();
 	FlushErrorState();
-	(void) run_step(check_absence, open_attempt);
-	if (!open_attempt->is_absent)
+	commit_timer_explain(error);
+	if (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE)
+		(void) run_step(check_lost, open_attempt);
+	if (!open_attempt->has_lost)
 		report_unknown_outcome(open_attempt, error);
 	ReThrowError(error);
 }

@@ -34,10 +34,9 @@ typedef struct ExternalChange
 extern CommitResult external_commit(const ExternalChange *changes, int count);
 
 /*
- * Call this in PG_CATCH when committing has failed.  A serialization failure
- * invites a retry, so if a rejected attempt could still take effect, reload its
- * tables.  Raises 08007 if they show the commit or cannot be read, and otherwise
- * rethrows the original error.  Returns if there is nothing to check.
+ * Call this in PG_CATCH when committing has failed.  Returns unless a rejected
+ * attempt could still take effect.  In that case, raises 08007, or rethrows a
+ * serialization failure if another commit has since ruled out that attempt.
  */
 extern void external_commit_check_failure(void);
 
