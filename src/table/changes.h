@@ -91,6 +91,9 @@ typedef struct ChangeRead
 /* The summary entry in which a revert records the snapshot that it undoes */
 #define SUMMARY_REVERTED_ID "lakefdw.reverted-snapshot-id"
 
+/* The last snapshot of a reverted range; SUMMARY_REVERTED_ID is then the first. */
+#define SUMMARY_REVERTED_THROUGH_ID "lakefdw.reverted-through-snapshot-id"
+
 /* The purpose of a change, where it matters.  All zero for ordinary writes. */
 typedef struct ChangeIntent
 {
