@@ -11,8 +11,7 @@
 
 EXTENSION = lakefdw
 EXTENSION_VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" lakefdw.control)
-# in the order in which CREATE EXTENSION runs them
-DATA = sql/lakefdw--0.4.0.sql sql/lakefdw--0.4.0--0.5.0.sql
+DATA = $(wildcard sql/lakefdw--*.sql)
 
 PG_CONFIG ?= pg_config
 BUILD ?= build
@@ -83,10 +82,11 @@ $(BUILD)/server/%.o: src/%.c $(SERVER_STAMP)
 
 $(MODULE_big)$(DLSUFFIX): $(CORE_LIBRARY) src/lakefdw.map
 
-# Early builds of 0.5.0 installed this script, and CREATE EXTENSION would prefer
-# it to those in DATA.
+# The scripts of earlier releases let the owner of the schema run code as the
+# superuser, so CREATE EXTENSION ... VERSION must not find them.
 remove-obsolete:
-	rm -f '$(DESTDIR)$(datadir)/extension/lakefdw--0.5.0.sql'
+	rm -f '$(DESTDIR)$(datadir)/extension/'lakefdw--0.[0-4].*.sql \
+		'$(DESTDIR)$(datadir)/extension/lakefdw--0.5.0.sql'
 
 deps:
 	@test/support/deps.sh

@@ -107,9 +107,11 @@ $(BUILD)/fuzz/fuzz_aws: FUZZ_LDFLAGS = -Wl,--wrap=http_perform
 #
 # CREATE EXTENSION lakefdw VERSION 'test' creates the usual SQL objects on top
 # of it.  Only the files that include injection_point.h are compiled again.
+# The objects of the previous release are installed with it, to test the update.
 
 TEST_LIBRARY = $(BUILD)/injection/lakefdw_test$(DLSUFFIX)
-TEST_DATA = $(BUILD)/injection/lakefdw--test.sql $(BUILD)/injection/lakefdw--test.control
+TEST_DATA = $(BUILD)/injection/lakefdw--test.sql $(BUILD)/injection/lakefdw--test.control \
+	test/support/lakefdw--0.5.0.sql
 INJECTION_SOURCES := $(filter src/pg/testing/%,$(SOURCES)) \
 	$(shell grep -l 'injection_point\.h' $(SERVER_SOURCES))
 TEST_OBJS = $(INJECTION_SOURCES:src/%.c=$(BUILD)/injection/%.o) \
@@ -135,9 +137,9 @@ $(TEST_LIBRARY): $(TEST_OBJS) $(CORE_LIBRARY) src/lakefdw.map
 	$(CC) $(CFLAGS) -shared $(TEST_OBJS) $(LDFLAGS) $(WRAPPED_CALLS:%=-Wl,--wrap=%) \
 		$(SHLIB_LINK) -o $@
 
-$(BUILD)/injection/lakefdw--test.sql: $(DATA)
+$(BUILD)/injection/lakefdw--test.sql: sql/lakefdw--$(EXTENSION_VERSION).sql
 	@mkdir -p $(@D)
-	cat $^ >$@
+	cp $< $@
 
 $(BUILD)/injection/lakefdw--test.control:
 	@mkdir -p $(@D)

@@ -123,16 +123,10 @@ check('guest', $_, $denied)
   "UPDATE as_reader SET id = (SELECT max(id) FROM $at)";
 check('id_reader', $_, $denied) foreach 'SELECT FROM as_reader, as_guest', 'INSERT INTO as_guest VALUES (2)';
 
-# Version 0.4.0 did not mark calls with the rule or policy that contains them.
+# The mark is an OID, which pg_upgrade changes.
 $node->safe_psql('postgres', 'CREATE DATABASE old');
-$node->safe_psql('old', q{CREATE EXTENSION lakefdw VERSION '0.4.0'; CREATE TABLE t (id int)});
-$node->safe_psql('old', "CREATE VIEW v AS SELECT * FROM $at; CREATE POLICY p ON t USING (EXISTS (SELECT FROM $at))");
+$node->safe_psql('old', "CREATE EXTENSION lakefdw; CREATE TABLE t (id int); CREATE VIEW v AS SELECT * FROM $at");
 my $is_marked = q{SELECT ev_action::text ~ (':funccollid ' || oid) FROM pg_rewrite WHERE ev_class = 'v'::regclass};
-is($node->safe_psql('old', $is_marked), 'f', 'an old view has no mark');
-$node->safe_psql('old', 'ALTER EXTENSION lakefdw UPDATE');
-is($node->safe_psql('old', $is_marked), 't', 'the update marks it');
-is($node->safe_psql('old', q{SELECT polqual::text ~ (':inputcollid ' || polrelid) FROM pg_policy}),
-	't', 'the update marks policies');
 
 $node->stop;
 my $upgraded = PostgreSQL::Test::Cluster->new('upgraded');

@@ -75,13 +75,6 @@ foreach my $option ('--jobs=3', '--clean')
 is(sql("DROP SERVER lake CASCADE; DROP EXTENSION lakefdw; $loaders", 'restored'), '',
 	'restored loaders do not prevent DROP EXTENSION');
 
-sql("CREATE EXTENSION lakefdw VERSION '0.4.0';
-	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$node->{warehouse}');
-	SELECT lake.register_table('lake', 'db.t', '" . metadata_location($node, 't') . "');
-	CREATE FOREIGN TABLE leaf PARTITION OF branch DEFAULT $mapping;
-	ALTER EXTENSION lakefdw UPDATE", 'restored');
-finds_null('update from 0.4.0', 'restored');
-
 wait_unused($node, 'restored');
 my $bindir = sql("DROP DATABASE restored; SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 my $old = $node;

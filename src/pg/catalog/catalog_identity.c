@@ -522,7 +522,7 @@ catalog_identity_claim(void)
 	values[IDENTITY_CLAIMED_AT] = TimestampTzGetDatum(GetCurrentTimestamp());
 	values[IDENTITY_CONTROL_FILE] = Int64GetDatum(identify_control_file());
 	values[IDENTITY_CLAIMED_BY] = TransactionIdGetDatum(GetCurrentTransactionId());
-	values[IDENTITY_IS_TAKEOVER] = BoolGetDatum(true);
+	values[IDENTITY_IS_TAKEOVER] = BoolGetDatum(!creating_extension);
 	values[IDENTITY_HOST_ID] = Int64GetDatum(identify_host());
 	values[IDENTITY_COPIED_FROM] = makeArrayResult(originals, CurrentMemoryContext);
 	values[IDENTITY_PREDECESSORS] = makeArrayResult(predecessors, CurrentMemoryContext);

@@ -1,0 +1,79 @@
+-- Changes from version 0.5.0 to version 0.6.0
+
+-- complain if script is sourced in psql, rather than via ALTER EXTENSION
+\echo Use "ALTER EXTENSION lakefdw UPDATE TO '0.6.0'" to load this file. \quit
+
+-- Names are never looked up in the extension's schema, which may have existed
+-- before.  Always write "lake." in this script.
+SET LOCAL search_path = pg_catalog, pg_temp;
+
+-- A role that can create objects in the schema could capture the calls that
+-- superusers make later: lake.snapshots('t') would prefer that role's function
+-- snapshots(text), or a cast to its domain of that name.
+DO $$
+DECLARE
+  nsp pg_catalog.pg_namespace;
+  culprits pg_catalog.text;
+BEGIN
+  SELECT * INTO STRICT nsp FROM pg_catalog.pg_namespace WHERE nspname = 'lake';
+  IF NOT (SELECT rolsuper FROM pg_catalog.pg_roles WHERE oid = nsp.nspowner) THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'schema "lake" must be owned by a superuser',
+      HINT = 'Rename the schema, or check its objects and then change its owner.';
+  END IF;
+
+  SELECT string_agg(coalesce(quote_ident(r.rolname), 'PUBLIC'), ', ' ORDER BY r.rolname) INTO culprits
+  FROM aclexplode(nsp.nspacl) a LEFT JOIN pg_catalog.pg_roles r ON r.oid = a.grantee
+  WHERE a.privilege_type = 'CREATE' AND r.rolsuper IS NOT TRUE;
+  IF culprits IS NOT NULL THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'only superusers may have the CREATE privilege on schema "lake"',
+      HINT = format('Run REVOKE CREATE ON SCHEMA lake FROM %s.', culprits);
+  END IF;
+
+  SELECT string_agg(pg_describe_object(o.class, o.oid, 0), ', ' ORDER BY o.oid) INTO culprits
+  FROM (SELECT tableoid, oid, proowner FROM pg_catalog.pg_proc WHERE pronamespace = nsp.oid
+        UNION ALL
+        SELECT tableoid, oid, oprowner FROM pg_catalog.pg_operator WHERE oprnamespace = nsp.oid
+        UNION ALL
+        SELECT tableoid, oid, typowner FROM pg_catalog.pg_type
+        WHERE typnamespace = nsp.oid AND typtype NOT IN ('b', 'c')) o (class, oid, owner)
+    JOIN pg_catalog.pg_roles r ON r.oid = o.owner
+  WHERE NOT r.rolsuper;
+  IF culprits IS NOT NULL THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'functions, operators and types in schema "lake" must be owned by superusers',
+      DETAIL = format('Other roles own %s.', culprits),
+      HINT = 'Drop these objects, or move them to another schema.';
+  END IF;
+END
+$$;
+
+--
+-- Functions with new arguments
+--
+
+-- Gives a new function the owner and privileges of the one that it replaces,
+-- and drops that one.  This fails if a view depends on it.  GRANT would record
+-- the user's privileges as the extension's own, and pg_dump would omit them.
+CREATE PROCEDURE lake.lakefdw_replace(old_function regprocedure, new_function regprocedure)
+LANGUAGE plpgsql AS $$
+DECLARE
+  class CONSTANT pg_catalog.oid = 'pg_catalog.pg_proc'::regclass;
+  db CONSTANT pg_catalog.oid =
+    (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database());
+BEGIN
+  UPDATE pg_catalog.pg_proc SET (proowner, proacl) =
+    (SELECT proowner, proacl FROM pg_catalog.pg_proc WHERE oid = old_function)
+  WHERE oid = new_function;
+  DELETE FROM pg_catalog.pg_shdepend WHERE (dbid, classid, objid) = (db, class, new_function);
+  UPDATE pg_catalog.pg_shdepend SET objid = new_function
+  WHERE (dbid, classid, objid) = (db, class, old_function);
+  EXECUTE format('DROP FUNCTION %s', old_function);
+END
+$$;
+
+-- Each CREATE FUNCTION and COMMENT below is followed by
+-- CALL lake.lakefdw_replace('lake.f(old arguments)', 'lake.f(new arguments)').
+
+DROP PROCEDURE lake.lakefdw_replace;

@@ -1,0 +1,903 @@
+-- The objects of version 0.5.0, which tests install to check the update script.
+
+COMMENT ON SCHEMA lake IS
+  'functions and catalog tables of the lakefdw extension';
+GRANT USAGE ON SCHEMA lake TO PUBLIC;
+
+CREATE FUNCTION lake.lakefdw_handler() RETURNS fdw_handler
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake.lakefdw_handler() IS
+  'planner and executor callbacks of foreign-data wrapper lakefdw';
+
+CREATE FUNCTION lake.lakefdw_validator(options text[], catalog oid) RETURNS void
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake.lakefdw_validator(text[], oid) IS
+  'checks the options of servers, foreign tables and columns of lakefdw';
+
+CREATE FOREIGN DATA WRAPPER lakefdw
+  HANDLER lake.lakefdw_handler VALIDATOR lake.lakefdw_validator;
+COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
+  'reads and writes Apache Iceberg tables';
+
+CREATE FUNCTION lake.lakefdw_load_support(internal) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake.lakefdw_load_support(internal) IS
+  'planner support for lake.lakefdw_load';
+
+CREATE FUNCTION lake.lakefdw_load() RETURNS boolean
+  AS 'SELECT true' LANGUAGE sql STABLE SUPPORT lake.lakefdw_load_support;
+COMMENT ON FUNCTION lake.lakefdw_load() IS
+  'in a statistics object, loads the library before a query on the table is planned';
+
+CREATE TABLE lake.iceberg_tables (
+  catalog_name varchar(255) COLLATE "C" NOT NULL,
+  table_namespace varchar(255) COLLATE "C" NOT NULL,
+  table_name varchar(255) COLLATE "C" NOT NULL,
+  metadata_location varchar(1000),
+  previous_metadata_location varchar(1000),
+  iceberg_type varchar(5),
+  PRIMARY KEY (catalog_name, table_namespace, table_name)
+) WITH (fillfactor = 50, autovacuum_vacuum_scale_factor = 0,
+  autovacuum_vacuum_threshold = 500, autovacuum_analyze_scale_factor = 0,
+  autovacuum_analyze_threshold = 5000);
+COMMENT ON TABLE lake.iceberg_tables IS
+  'tables and views of the hosted catalog (Iceberg JDBC catalog, schema V1)';
+COMMENT ON COLUMN lake.iceberg_tables.catalog_name IS
+  'catalog name, which must be the same in all engines';
+COMMENT ON COLUMN lake.iceberg_tables.table_namespace IS
+  'namespace, its levels joined by dots';
+COMMENT ON COLUMN lake.iceberg_tables.table_name IS
+  'name of the table or view, case-sensitive';
+COMMENT ON COLUMN lake.iceberg_tables.metadata_location IS
+  'location of the current metadata file';
+COMMENT ON COLUMN lake.iceberg_tables.previous_metadata_location IS
+  'location of the previous metadata file';
+COMMENT ON COLUMN lake.iceberg_tables.iceberg_type IS
+  'TABLE or VIEW; NULL is a table';
+SELECT pg_extension_config_dump('lake.iceberg_tables', '');
+
+CREATE TABLE lake.iceberg_namespace_properties (
+  catalog_name varchar(255) COLLATE "C" NOT NULL,
+  namespace varchar(255) COLLATE "C" NOT NULL,
+  property_key varchar(255) COLLATE "C",
+  property_value varchar(1000),
+  PRIMARY KEY (catalog_name, namespace, property_key)
+);
+COMMENT ON TABLE lake.iceberg_namespace_properties IS
+  'hosted catalog: namespaces and their properties (Iceberg JDBC catalog)';
+COMMENT ON COLUMN lake.iceberg_namespace_properties.catalog_name IS
+  'name that all engines give the catalog';
+COMMENT ON COLUMN lake.iceberg_namespace_properties.namespace IS
+  'namespace, its levels joined by dots';
+COMMENT ON COLUMN lake.iceberg_namespace_properties.property_key IS
+  'name of the property; "exists" marks a namespace without others';
+COMMENT ON COLUMN lake.iceberg_namespace_properties.property_value IS
+  'its value';
+SELECT pg_extension_config_dump('lake.iceberg_namespace_properties', '');
+
+CREATE FUNCTION lake.tables(server name, namespace text = NULL,
+    OUT namespace text, OUT table_name text, OUT table_type text,
+    OUT metadata_location text) RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_tables'
+  LANGUAGE C STABLE PARALLEL UNSAFE ROWS 100;
+COMMENT ON FUNCTION lake.tables(name, text) IS
+  'lists the tables and views in a server''s catalog';
+
+CREATE FUNCTION lake.create_namespace(server name, namespace text,
+    properties jsonb = '{}') RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_create_namespace'
+  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_namespace(name, text, jsonb) IS
+  'creates a namespace in a catalog';
+
+CREATE FUNCTION lake.register_table(server name, ident text,
+    metadata_location text, OUT current_snapshot_id bigint,
+    OUT total_records_count bigint, OUT total_data_files_count bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_register_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.register_table(name, text, text) IS
+  'adds an existing table to a catalog, given its metadata file';
+
+CREATE FUNCTION lake.rename_table(server name, ident text, new_ident text)
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_rename_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rename_table(name, text, text) IS
+  'renames a table in a catalog and updates the foreign tables that map it';
+
+CREATE FUNCTION lake.drop_table(server name, ident text, purge boolean = false)
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_drop_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.drop_table(name, text, boolean) IS
+  'removes a table from a catalog and, with purge, queues its files for deletion';
+
+CREATE FUNCTION lake.repair_table(server name, ident text, as_of timestamptz = NULL,
+    OUT repaired boolean, OUT metadata_location text,
+    OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_repair_table'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.repair_table(name, text, timestamptz) IS
+  'points a catalog entry whose files are gone at a surviving version of the table';
+
+CREATE FUNCTION lake.sync_schema(rel regclass, add_columns boolean = true,
+    drop_columns boolean = false)
+  RETURNS TABLE (action text, column_name text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_sync_schema' LANGUAGE C;
+COMMENT ON FUNCTION lake.sync_schema(regclass, boolean, boolean) IS
+  'alters a foreign table to follow the schema of its lake table';
+
+CREATE FUNCTION lake.add_partition_field(rel regclass, field text, name text = NULL)
+  RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_add_partition_field' LANGUAGE C;
+COMMENT ON FUNCTION lake.add_partition_field(regclass, text, text) IS
+  'partitions new data files by one more field';
+
+CREATE FUNCTION lake.drop_partition_field(rel regclass, field text) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_drop_partition_field' LANGUAGE C;
+COMMENT ON FUNCTION lake.drop_partition_field(regclass, text) IS
+  'stops partitioning new data files by a field';
+
+CREATE FUNCTION lake.set_sort_order(rel regclass, sort_order text) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_set_sort_order' LANGUAGE C;
+COMMENT ON FUNCTION lake.set_sort_order(regclass, text) IS
+  'sets the sort order of new data files';
+
+CREATE FUNCTION lake.set_properties(rel regclass, properties jsonb) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_set_properties'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.set_properties(regclass, jsonb) IS
+  'sets properties of a lake table';
+
+CREATE FUNCTION lake.unset_properties(rel regclass, keys text[]) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_unset_properties'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.unset_properties(regclass, text[]) IS
+  'removes properties of a lake table';
+
+CREATE FUNCTION lake.create_table_as(name text, server name, query text,
+    options jsonb = '{}', with_data boolean = true) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_create_table_as'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_table_as(text, name, text, jsonb, boolean) IS
+  'creates a lake table from the result of a query';
+
+CREATE FUNCTION lake.archive_partition(partition regclass, server name,
+    options jsonb = '{}') RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_archive_partition'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.archive_partition(regclass, name, jsonb) IS
+  'replaces a heap partition with a lake partition';
+
+CREATE FUNCTION lake.overwrite(rel regclass, query text, "where" text,
+    OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_overwrite'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.overwrite(regclass, text, text) IS
+  'replaces the rows that satisfy a condition with the result of a query';
+
+CREATE FUNCTION lake.overwrite_partitions(rel regclass, query text,
+    OUT snapshot_id bigint, OUT deleted_files bigint, OUT added_rows bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_overwrite_partitions'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.overwrite_partitions(regclass, text) IS
+  'replaces the partitions for which a query returns rows';
+
+CREATE FUNCTION lake.merge(statement text,
+    OUT inserted bigint, OUT updated bigint, OUT deleted bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge(text) IS
+  'runs a MERGE statement on a lake table';
+
+CREATE FUNCTION lake.merge(statement text, VARIADIC params "any",
+    OUT inserted bigint, OUT updated bigint, OUT deleted bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_merge'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge(text, "any") IS
+  'runs a MERGE statement with parameters on a lake table';
+
+CREATE FUNCTION lake.merge_returning(statement text) RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_returning'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge_returning(text) IS
+  'runs a MERGE statement, and returns the rows of its RETURNING clause';
+
+CREATE FUNCTION lake.merge_returning(statement text, VARIADIC params "any") RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_merge_returning'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.merge_returning(text, "any") IS
+  'runs a MERGE statement with parameters, and returns the rows of its RETURNING clause';
+
+CREATE FUNCTION lake.add_files(rel regclass, location text,
+    OUT added_files_count bigint, OUT changed_partition_count bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_add_files'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.add_files(regclass, text) IS
+  'appends existing Parquet files to a table without copying them';
+
+CREATE FUNCTION lake.export_parquet(query text, server name, location text) RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_export_parquet'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.export_parquet(text, name, text) IS
+  'writes the result of a query to a new Parquet file';
+
+CREATE FUNCTION lake.lakefdw_call_support(internal) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake.lakefdw_call_support(internal) IS
+  'planner support for lake.at and lake.changes';
+
+CREATE FUNCTION lake.at(rel anyelement, snapshot bigint = NULL,
+    as_of timestamptz = NULL, ref text = NULL) RETURNS SETOF anyelement
+  AS 'MODULE_PATHNAME', 'lakefdw_at'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1000000
+  SUPPORT lake.lakefdw_call_support;
+COMMENT ON FUNCTION lake.at(anyelement, bigint, timestamptz, text) IS
+  'reads a lake table as of a snapshot, timestamp, branch or tag';
+
+CREATE FUNCTION lake.at_pin(internal) RETURNS internal
+  AS 'MODULE_PATHNAME', 'lakefdw_at_pin'
+  LANGUAGE C VOLATILE PARALLEL SAFE STRICT
+  SUPPORT lake.lakefdw_call_support;
+COMMENT ON FUNCTION lake.at_pin(internal) IS
+  'internal: marks the scans of lake.at in a plan';
+REVOKE ALL ON FUNCTION lake.at_pin(internal) FROM PUBLIC;
+
+CREATE FUNCTION lake.pins(OUT relation regclass, OUT catalog text, OUT ident text,
+    OUT ref text, OUT snapshot_id bigint, OUT metadata_location text,
+    OUT pinned_at timestamptz, OUT scope text, OUT staged_ops int)
+    RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_pins'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 10;
+COMMENT ON FUNCTION lake.pins() IS
+  'lists the table versions that this session is reading';
+
+CREATE FUNCTION lake.changes(rel anyelement, from_snapshot bigint,
+    to_snapshot bigint = NULL, identifier_columns text[] = NULL,
+    net boolean = false)
+  RETURNS TABLE(_change_type text, _change_ordinal int,
+    _commit_snapshot_id bigint, "row" anyelement)
+  AS 'MODULE_PATHNAME', 'lakefdw_changes'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1000
+  SUPPORT lake.lakefdw_call_support;
+COMMENT ON FUNCTION lake.changes(anyelement, bigint, bigint, text[], boolean) IS
+  'returns the rows that changed between two snapshots of a lake table';
+
+CREATE FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean,
+    OUT _change_type text, OUT _change_ordinal int,
+    OUT _commit_snapshot_id bigint, OUT part bytea)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_change_parts'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1;
+COMMENT ON FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean) IS
+  'internal: lists the work for the scans of lake.changes';
+
+CREATE FUNCTION lake.create_changelog_view(rel regclass, changelog_view text,
+    from_snapshot bigint, to_snapshot bigint = NULL,
+    OUT changelog_view text)
+  RETURNS text
+  AS 'MODULE_PATHNAME', 'lakefdw_create_changelog_view'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_changelog_view(regclass, text, bigint, bigint) IS
+  'creates a view of lake.changes with the columns of the table';
+
+CREATE FUNCTION lake.snapshots(rel regclass,
+    OUT committed_at timestamptz, OUT snapshot_id bigint,
+    OUT parent_id bigint, OUT operation text, OUT manifest_list text,
+    OUT summary jsonb)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_snapshots'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 100;
+COMMENT ON FUNCTION lake.snapshots(regclass) IS
+  'lists all snapshots of a lake table, including staged and rolled-back ones';
+
+CREATE FUNCTION lake.history(rel regclass,
+    OUT made_current_at timestamptz, OUT snapshot_id bigint,
+    OUT parent_id bigint, OUT is_current_ancestor boolean)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_history'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 100;
+COMMENT ON FUNCTION lake.history(regclass) IS
+  'lists when each snapshot of a lake table became current';
+
+CREATE FUNCTION lake.refs(rel regclass,
+    OUT name text, OUT type text, OUT snapshot_id bigint,
+    OUT max_reference_age_in_ms bigint, OUT min_snapshots_to_keep int,
+    OUT max_snapshot_age_in_ms bigint)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_refs'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 10;
+COMMENT ON FUNCTION lake.refs(regclass) IS
+  'lists the branches and tags of a lake table';
+
+CREATE FUNCTION lake.metadata_log_entries(rel regclass,
+    OUT "timestamp" timestamptz, OUT file text,
+    OUT latest_snapshot_id bigint, OUT latest_schema_id int,
+    OUT latest_sequence_number bigint)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_metadata_log_entries'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 100;
+COMMENT ON FUNCTION lake.metadata_log_entries(regclass) IS
+  'lists the metadata files of a lake table, oldest first';
+
+CREATE FUNCTION lake.properties(rel regclass,
+    OUT key text, OUT value text)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_properties'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 10;
+COMMENT ON FUNCTION lake.properties(regclass) IS
+  'lists the properties of a lake table';
+
+CREATE FUNCTION lake.schemas(rel regclass,
+    OUT schema_id int, OUT is_current boolean, OUT field_id int,
+    OUT parent_field_id int, OUT path text, OUT type text,
+    OUT required boolean, OUT doc text, OUT initial_default jsonb,
+    OUT write_default jsonb)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_schemas'
+  LANGUAGE C STABLE PARALLEL RESTRICTED STRICT ROWS 100;
+COMMENT ON FUNCTION lake.schemas(regclass) IS
+  'lists the fields of the current and earlier schemas of a lake table';
+
+CREATE FUNCTION lake.files(rel regclass, snapshot bigint = NULL,
+    as_of timestamptz = NULL, ref text = NULL,
+    OUT content integer, OUT file_path text, OUT file_format text,
+    OUT spec_id integer, OUT partition jsonb, OUT record_count bigint,
+    OUT file_size_in_bytes bigint, OUT column_sizes jsonb,
+    OUT value_counts jsonb, OUT null_value_counts jsonb,
+    OUT nan_value_counts jsonb, OUT lower_bounds jsonb,
+    OUT upper_bounds jsonb, OUT key_metadata bytea,
+    OUT split_offsets bigint[], OUT equality_ids integer[],
+    OUT sort_order_id integer, OUT first_row_id bigint,
+    OUT referenced_data_file text, OUT content_offset bigint,
+    OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_files'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.files(regclass, bigint, timestamptz, text) IS
+  'lists the data files and delete files of a snapshot';
+
+CREATE FUNCTION lake.data_files(rel regclass, snapshot bigint = NULL,
+    as_of timestamptz = NULL, ref text = NULL,
+    OUT content integer, OUT file_path text, OUT file_format text,
+    OUT spec_id integer, OUT partition jsonb, OUT record_count bigint,
+    OUT file_size_in_bytes bigint, OUT column_sizes jsonb,
+    OUT value_counts jsonb, OUT null_value_counts jsonb,
+    OUT nan_value_counts jsonb, OUT lower_bounds jsonb,
+    OUT upper_bounds jsonb, OUT key_metadata bytea,
+    OUT split_offsets bigint[], OUT equality_ids integer[],
+    OUT sort_order_id integer, OUT first_row_id bigint,
+    OUT referenced_data_file text, OUT content_offset bigint,
+    OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_data_files'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.data_files(regclass, bigint, timestamptz, text) IS
+  'lists the data files of a snapshot';
+
+CREATE FUNCTION lake.delete_files(rel regclass, snapshot bigint = NULL,
+    as_of timestamptz = NULL, ref text = NULL,
+    OUT content integer, OUT file_path text, OUT file_format text,
+    OUT spec_id integer, OUT partition jsonb, OUT record_count bigint,
+    OUT file_size_in_bytes bigint, OUT column_sizes jsonb,
+    OUT value_counts jsonb, OUT null_value_counts jsonb,
+    OUT nan_value_counts jsonb, OUT lower_bounds jsonb,
+    OUT upper_bounds jsonb, OUT key_metadata bytea,
+    OUT split_offsets bigint[], OUT equality_ids integer[],
+    OUT sort_order_id integer, OUT first_row_id bigint,
+    OUT referenced_data_file text, OUT content_offset bigint,
+    OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_delete_files'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.delete_files(regclass, bigint, timestamptz, text) IS
+  'lists the delete files of a snapshot';
+
+CREATE FUNCTION lake.entries(rel regclass, snapshot bigint = NULL,
+    as_of timestamptz = NULL, ref text = NULL,
+    OUT status integer, OUT snapshot_id bigint, OUT sequence_number bigint,
+    OUT file_sequence_number bigint, OUT data_file jsonb,
+    OUT readable_metrics jsonb)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_entries'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.entries(regclass, bigint, timestamptz, text) IS
+  'lists the manifest entries of a snapshot';
+
+CREATE FUNCTION lake.manifests(rel regclass, snapshot bigint = NULL,
+    as_of timestamptz = NULL, ref text = NULL,
+    OUT content integer, OUT path text, OUT length bigint,
+    OUT partition_spec_id integer, OUT added_snapshot_id bigint,
+    OUT added_data_files_count integer, OUT existing_data_files_count integer,
+    OUT deleted_data_files_count integer, OUT added_delete_files_count integer,
+    OUT existing_delete_files_count integer,
+    OUT deleted_delete_files_count integer, OUT partition_summaries jsonb[])
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_manifests'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.manifests(regclass, bigint, timestamptz, text) IS
+  'lists the manifests of a snapshot';
+
+CREATE FUNCTION lake.partitions(rel regclass, snapshot bigint = NULL,
+    as_of timestamptz = NULL, ref text = NULL,
+    OUT partition jsonb, OUT spec_id integer, OUT record_count bigint,
+    OUT file_count integer, OUT total_data_file_size_in_bytes bigint,
+    OUT position_delete_record_count bigint,
+    OUT position_delete_file_count integer,
+    OUT equality_delete_record_count bigint,
+    OUT equality_delete_file_count integer, OUT last_updated_at timestamptz,
+    OUT last_updated_snapshot_id bigint)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_partitions'
+  LANGUAGE C STABLE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.partitions(regclass, bigint, timestamptz, text) IS
+  'lists the partitions of a snapshot with their row and file counts';
+
+CREATE FUNCTION lake.table_size(rel regclass) RETURNS bigint
+  AS 'MODULE_PATHNAME', 'lakefdw_table_size'
+  LANGUAGE C STABLE STRICT PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.table_size(regclass) IS
+  'returns the size in bytes of the data and delete files that a table reads';
+
+CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
+    max_rows int = 200) RETURNS SETOF text
+  AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
+COMMENT ON FUNCTION lake.history_graph(regclass, text, int) IS
+  'draws the snapshots, branches and tags of a lake table as a graph';
+
+CREATE FUNCTION lake.ancestors_of(rel regclass, snapshot_id bigint = NULL,
+    OUT snapshot_id bigint, OUT "timestamp" timestamptz)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_ancestors_of'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
+COMMENT ON FUNCTION lake.ancestors_of(regclass, bigint) IS
+  'lists a snapshot, by default the current one, and its ancestors';
+
+CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint,
+    OUT snapshot_id bigint, OUT committed_at timestamptz, OUT operation text,
+    OUT files_added bigint, OUT files_removed bigint, OUT rows_added bigint,
+    OUT rows_removed bigint)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_preview_rollback'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
+COMMENT ON FUNCTION lake.preview_rollback(regclass, bigint) IS
+  'lists the snapshots that a rollback would undo';
+
+CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint,
+    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_rollback_to_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rollback_to_snapshot(regclass, bigint) IS
+  'rolls a lake table back to an ancestor of its current snapshot';
+
+CREATE FUNCTION lake.rollback_to_timestamp(rel regclass, "timestamp" timestamptz,
+    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_rollback_to_timestamp'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rollback_to_timestamp(regclass, timestamptz) IS
+  'rolls a lake table back to the latest ancestor committed before a timestamp';
+
+CREATE FUNCTION lake.set_current_snapshot(rel regclass,
+    snapshot_id bigint = NULL, ref text = NULL,
+    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_set_current_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text) IS
+  'makes any snapshot, branch or tag of a lake table its current snapshot';
+
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint,
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint) IS
+  'undoes one commit to a lake table, keeping all later ones';
+
+CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint) IS
+  'applies the changes of a snapshot to the current state of a lake table';
+
+CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.publish_changes(regclass, text) IS
+  'publishes the snapshot staged with a write-audit-publish ID';
+
+CREATE FUNCTION lake.create_branch(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
+    if_not_exists boolean = false)
+  AS 'MODULE_PATHNAME', 'lakefdw_create_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_branch(regclass, text, bigint, interval, int, interval, boolean) IS
+  'creates a branch of a lake table';
+
+CREATE FUNCTION lake.replace_branch(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_replace_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.replace_branch(regclass, text, bigint, interval, int, interval) IS
+  'moves a branch of a lake table to any snapshot, or changes its retention';
+
+CREATE FUNCTION lake.fast_forward(rel regclass, branch text, "to" text,
+    OUT branch_updated text, OUT previous_ref bigint, OUT updated_ref bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_fast_forward'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.fast_forward(regclass, text, text) IS
+  'moves a branch of a lake table forward to another branch or tag';
+
+CREATE FUNCTION lake.drop_branch(rel regclass, name text, if_exists boolean = false)
+  RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_drop_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.drop_branch(regclass, text, boolean) IS
+  'drops a branch of a lake table; its snapshots stay until they expire';
+
+CREATE FUNCTION lake.create_tag(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    if_not_exists boolean = false)
+  AS 'MODULE_PATHNAME', 'lakefdw_create_tag'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.create_tag(regclass, text, bigint, interval, boolean) IS
+  'creates a tag of a lake table';
+
+CREATE FUNCTION lake.replace_tag(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_replace_tag'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.replace_tag(regclass, text, bigint, interval) IS
+  'moves a tag to another snapshot or changes its retention';
+
+CREATE FUNCTION lake.drop_tag(rel regclass, name text, if_exists boolean = false)
+  RETURNS boolean
+  AS 'MODULE_PATHNAME', 'lakefdw_drop_tag'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.drop_tag(regclass, text, boolean) IS
+  'drops a tag of a lake table; its snapshot stays until it expires';
+
+CREATE FUNCTION lake.lock_table(rel regclass, nowait boolean = false) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_lock_table'
+  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.lock_table(regclass, boolean) IS
+  'makes other commits to a lake table wait until the end of the transaction';
+
+CREATE FUNCTION lake.lock_tables(rels regclass[]) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_lock_tables'
+  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.lock_tables(regclass[]) IS
+  'locks several lake tables in a fixed order, to avoid deadlocks';
+
+CREATE TABLE lake.commit_intents (
+  server name NOT NULL,
+  ident text NOT NULL,
+  base_location text NOT NULL,
+  snapshot_id bigint,
+  xid xid8 NOT NULL,
+  started_at timestamptz NOT NULL,
+  namespace text,
+  table_uuid text,
+  evidence bytea,
+  is_remote boolean
+);
+COMMENT ON TABLE lake.commit_intents IS
+  'internal: attempts to commit to external catalogs; see lake.external_commits';
+COMMENT ON COLUMN lake.commit_intents.server IS
+  'foreign server of the catalog';
+COMMENT ON COLUMN lake.commit_intents.ident IS
+  'the lake table, namespace.table';
+COMMENT ON COLUMN lake.commit_intents.base_location IS
+  'metadata file on which the commit was based';
+COMMENT ON COLUMN lake.commit_intents.snapshot_id IS
+  'current snapshot of the table if the commit succeeded';
+COMMENT ON COLUMN lake.commit_intents.xid IS
+  'transaction ID, also stored as lakefdw.xid in the snapshot summary';
+COMMENT ON COLUMN lake.commit_intents.started_at IS
+  'time of the commit attempt';
+COMMENT ON COLUMN lake.commit_intents.namespace IS
+  'the part of ident that is the namespace';
+COMMENT ON COLUMN lake.commit_intents.table_uuid IS
+  'UUID of the lake table';
+COMMENT ON COLUMN lake.commit_intents.evidence IS
+  'internal: how lake.resolve_commits() recognizes the commit';
+COMMENT ON COLUMN lake.commit_intents.is_remote IS
+  'true if the commit was a network request, which can take effect late';
+
+CREATE VIEW lake.external_commits AS
+  SELECT * FROM lake.commit_intents i
+  WHERE NOT EXISTS (SELECT FROM lake.commit_intents r
+    WHERE r.xid = i.xid AND r.started_at = i.started_at AND r.base_location = '');
+COMMENT ON VIEW lake.external_commits IS
+  'commits to external catalogs that lake.resolve_commits() has yet to resolve';
+
+CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 hour',
+    force boolean = false)
+  RETURNS TABLE (server_name name, ident text, xid xid8, snapshot_id bigint,
+    outcome text)
+  AS 'MODULE_PATHNAME', 'lakefdw_resolve_commits'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.resolve_commits(name, interval, boolean) IS
+  'determines the outcome of the commits in lake.external_commits';
+
+CREATE TABLE lake.catalog_identity (
+  system_identifier bigint NOT NULL,
+  database_oid oid NOT NULL,
+  timeline integer NOT NULL,
+  claimed_at timestamptz NOT NULL,
+  control_file bigint,
+  claimed_by xid,
+  is_takeover boolean NOT NULL DEFAULT false,
+  host_id bigint,
+  copied_from oid[],
+  predecessors bigint[]
+);
+COMMENT ON TABLE lake.catalog_identity IS
+  'identifies the database that may delete lake files, so that its copies do not';
+COMMENT ON COLUMN lake.catalog_identity.system_identifier IS
+  'system identifier of the cluster, as in pg_control_system()';
+COMMENT ON COLUMN lake.catalog_identity.database_oid IS
+  'OID of the database';
+COMMENT ON COLUMN lake.catalog_identity.timeline IS
+  'WAL timeline, which changes on promotion and point-in-time recovery';
+COMMENT ON COLUMN lake.catalog_identity.claimed_at IS
+  'time of CREATE EXTENSION or lake.claim_catalog()';
+COMMENT ON COLUMN lake.catalog_identity.control_file IS
+  'identity of the file global/pg_control, which differs in a copy of the data directory';
+COMMENT ON COLUMN lake.catalog_identity.claimed_by IS
+  'the xmin of this row, unless the row was restored from a dump';
+COMMENT ON COLUMN lake.catalog_identity.is_takeover IS
+  'true if claimed by lake.claim_catalog() rather than by CREATE EXTENSION';
+COMMENT ON COLUMN lake.catalog_identity.host_id IS
+  'a hash of the host name and the path of the data directory';
+COMMENT ON COLUMN lake.catalog_identity.copied_from IS
+  'databases of this cluster that must be dropped before this copy deletes files';
+COMMENT ON COLUMN lake.catalog_identity.predecessors IS
+  'earlier owners of the catalog, as they appear in the names of their metadata files';
+SELECT pg_extension_config_dump('lake.catalog_identity', '');
+ALTER TABLE lake.catalog_identity REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.claim_catalog() RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_claim_catalog'
+  LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.claim_catalog() IS
+  'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
+SELECT lake.claim_catalog();
+
+CREATE TABLE lake.deletion_queue (
+  server name NOT NULL,
+  table_uuid text,
+  path text NOT NULL,
+  kind text NOT NULL,
+  queued_by xid8 NOT NULL DEFAULT pg_current_xact_id(),
+  queued_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  table_location text,
+  metadata_directory text,
+  is_redundant boolean,
+  queued_lsn pg_lsn
+);
+COMMENT ON TABLE lake.deletion_queue IS
+  'files waiting to be deleted by lake.process_deletions()';
+COMMENT ON COLUMN lake.deletion_queue.server IS
+  'foreign server through which the file is deleted';
+COMMENT ON COLUMN lake.deletion_queue.table_uuid IS
+  'UUID of the lake table that the file belonged to';
+COMMENT ON COLUMN lake.deletion_queue.path IS
+  'location of the file, after applying path_map';
+COMMENT ON COLUMN lake.deletion_queue.kind IS
+  'data, deletes, manifest, manifest list, metadata or statistics';
+COMMENT ON COLUMN lake.deletion_queue.queued_by IS
+  'transaction that queued the file';
+COMMENT ON COLUMN lake.deletion_queue.queued_at IS
+  'time when the file was queued';
+COMMENT ON COLUMN lake.deletion_queue.table_location IS
+  'directory of the table, which is checked for other owners before the file is deleted';
+COMMENT ON COLUMN lake.deletion_queue.metadata_directory IS
+  'directory of the table''s metadata files';
+COMMENT ON COLUMN lake.deletion_queue.is_redundant IS
+  'true for a superseded metadata file that need not wait for lakefdw.deletion_delay';
+COMMENT ON COLUMN lake.deletion_queue.queued_lsn IS
+  'WAL position that standbys must replay before a redundant file is deleted';
+CREATE INDEX deletion_queue_metadata
+  ON lake.deletion_queue (is_redundant, table_uuid COLLATE "C", queued_at);
+SELECT pg_extension_config_dump('lake.deletion_queue', '');
+
+CREATE FUNCTION lake.process_deletions(server name = NULL, max_files integer = NULL,
+    OUT deleted bigint, OUT kept bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_process_deletions'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.process_deletions(name, integer) IS
+  'deletes the queued files that are no longer in use';
+
+CREATE FUNCTION lake.expire_snapshots(rel regclass, older_than timestamptz = NULL,
+    retain_last int = NULL, snapshot_ids bigint[] = NULL,
+    dry_run boolean = false,
+    OUT deleted_data_files_count bigint,
+    OUT deleted_position_delete_files_count bigint,
+    OUT deleted_equality_delete_files_count bigint,
+    OUT deleted_manifest_files_count bigint,
+    OUT deleted_manifest_lists_count bigint,
+    OUT deleted_statistics_files_count bigint,
+    OUT expired_snapshot_ids bigint[])
+  AS 'MODULE_PATHNAME', 'lakefdw_expire_snapshots'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.expire_snapshots(regclass, timestamptz, int, bigint[], boolean) IS
+  'expires old snapshots and queues the files that only they use for deletion';
+
+CREATE FUNCTION lake.remove_orphan_files(rel regclass,
+    older_than timestamptz = NULL, location text = NULL,
+    dry_run boolean = true)
+  RETURNS TABLE (orphan_file_location text)
+  AS 'MODULE_PATHNAME', 'lakefdw_remove_orphan_files'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.remove_orphan_files(regclass, timestamptz, text, boolean) IS
+  'lists unreferenced files in a table''s location and, unless dry_run, queues them for deletion';
+
+CREATE FUNCTION lake.rewrite_data_files(rel regclass, strategy text = 'binpack',
+    sort_order text = NULL, options jsonb = '{}', "where" text = NULL,
+    OUT rewritten_data_files_count int,
+    OUT added_data_files_count int,
+    OUT rewritten_bytes_count bigint,
+    OUT failed_data_files_count int,
+    OUT removed_delete_files_count int)
+  AS 'MODULE_PATHNAME', 'lakefdw_rewrite_data_files'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rewrite_data_files(regclass, text, text, jsonb, text) IS
+  'compacts or sorts the data files of a lake table';
+
+CREATE FUNCTION lake.rewrite_position_delete_files(rel regclass, options jsonb = '{}',
+    OUT rewritten_delete_files_count int,
+    OUT added_delete_files_count int,
+    OUT rewritten_bytes_count bigint,
+    OUT added_bytes_count bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_rewrite_position_delete_files'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rewrite_position_delete_files(regclass, jsonb) IS
+  'merges the position delete files of a lake table';
+
+CREATE FUNCTION lake.rewrite_manifests(rel regclass,
+    OUT rewritten_manifests_count integer, OUT added_manifests_count integer)
+  AS 'MODULE_PATHNAME', 'lakefdw_rewrite_manifests'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.rewrite_manifests(regclass) IS
+  'combines the manifests of a lake table and clusters them by partition';
+
+CREATE PROCEDURE lake.maintain(rel regclass = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_maintain' LANGUAGE C;
+COMMENT ON PROCEDURE lake.maintain(regclass) IS
+  'compacts and analyzes lake tables, expires their snapshots and deletes queued files';
+
+CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
+    OUT small_files bigint, OUT data_bytes bigint, OUT total_rows bigint,
+    OUT delete_files bigint, OUT deleted_rows bigint, OUT equality_deletes bigint,
+    OUT manifests bigint, OUT snapshots bigint, OUT metadata_bytes bigint,
+    OUT history_bytes bigint, OUT maintenance_enabled boolean,
+    OUT recommended_actions text[])
+  AS 'MODULE_PATHNAME', 'lakefdw_table_health'
+  LANGUAGE C VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION lake.table_health(regclass) IS
+  'reports the files of a lake table and the maintenance that it needs';
+
+CREATE TABLE lake.maintenance_schedule (
+  relid oid,
+  server oid,
+  version bigint NOT NULL,
+  failures integer NOT NULL,
+  poll_at timestamptz NOT NULL,
+  review_at timestamptz NOT NULL,
+  cleanup_at timestamptz NOT NULL,
+  PRIMARY KEY (relid, server)
+) WITH (fillfactor = 50);
+COMMENT ON TABLE lake.maintenance_schedule IS
+  'internal: when the maintenance worker next examines each table and server';
+
+CREATE TABLE lake.maintenance_runs (
+  id bigint GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY,
+  started_at timestamptz NOT NULL,
+  duration interval NOT NULL,
+  rel regclass,
+  name text NOT NULL,
+  run_as regrole NOT NULL,
+  automatic boolean NOT NULL,
+  action text NOT NULL,
+  status text NOT NULL,
+  processed bigint NOT NULL,
+  sqlstate text,
+  message text
+);
+COMMENT ON TABLE lake.maintenance_runs IS
+  'internal: the rows of the view maintenance_log';
+
+CREATE VIEW lake.maintenance_log WITH (security_barrier) AS
+  SELECT * FROM lake.maintenance_runs WHERE pg_catalog.pg_has_role(run_as::oid, 'USAGE');
+COMMENT ON VIEW lake.maintenance_log IS
+  'recent actions and errors of lake.maintain() and the maintenance worker';
+
+CREATE FUNCTION lake.stat_get_commits(OUT scope text, OUT ident text,
+    OUT commits bigint, OUT rebases bigint, OUT conflicts jsonb,
+    OUT cas_losses bigint, OUT lock_wait_ms_total double precision,
+    OUT lock_wait_ms_max double precision, OUT retry_ms double precision,
+    OUT bytes_rewritten bigint) RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_stat_get_commits'
+  LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 100;
+COMMENT ON FUNCTION lake.stat_get_commits() IS
+  'returns the rows of the view stat_commits';
+
+CREATE VIEW lake.stat_commits AS
+  SELECT scope, ident, commits, rebases, conflicts, cas_losses,
+    lock_wait_ms_total, lock_wait_ms_max, retry_ms, bytes_rewritten
+  FROM lake.stat_get_commits();
+COMMENT ON VIEW lake.stat_commits IS
+  'commit, conflict, retry and lock wait statistics of lake tables';
+
+CREATE FUNCTION lake.stat_get_io(OUT scope text, OUT server text,
+    OUT requests bigint, OUT retries bigint, OUT bytes_read bigint,
+    OUT bytes_written bigint, OUT bytes_received bigint, OUT bytes_sent bigint,
+    OUT cache_hits bigint, OUT wait_ms double precision) RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_stat_get_io'
+  LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION lake.stat_get_io() IS
+  'returns the rows of the view stat_io';
+
+CREATE VIEW lake.stat_io AS SELECT * FROM lake.stat_get_io();
+COMMENT ON VIEW lake.stat_io IS
+  'request, transfer, cache and wait statistics of foreign servers';
+
+CREATE FUNCTION lake.stat_get_progress(OUT pid integer, OUT rel regclass,
+    OUT operation text, OUT phase text, OUT started_at timestamptz,
+    OUT files_done bigint, OUT files_total bigint, OUT bytes_done bigint,
+    OUT bytes_total bigint, OUT rows_done bigint, OUT rows_total bigint)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_stat_get_progress'
+  LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION lake.stat_get_progress() IS
+  'returns the rows of the view stat_progress';
+
+CREATE VIEW lake.stat_progress AS SELECT * FROM lake.stat_get_progress();
+COMMENT ON VIEW lake.stat_progress IS
+  'progress of long operations on lake tables in this database';
+
+GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress TO PUBLIC;
+
+CREATE FUNCTION lake.lakefdw_ddl_end() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_ddl_end() IS
+  'completes and checks DDL commands that affect lake foreign tables';
+
+CREATE FUNCTION lake.lakefdw_rule_start() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_rule_start() IS
+  'loads the library before a view, rule or policy is stored';
+
+CREATE EVENT TRIGGER lakefdw_rule_start ON ddl_command_start
+  WHEN TAG IN ('CREATE VIEW', 'CREATE RULE', 'CREATE SCHEMA', 'CREATE POLICY',
+    'ALTER POLICY')
+  EXECUTE FUNCTION lake.lakefdw_rule_start();
+ALTER EVENT TRIGGER lakefdw_rule_start ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
+  'makes lake.at and lake.changes in a view or rule use the privileges of its owner';
+
+CREATE EVENT TRIGGER lakefdw_ddl_end ON ddl_command_end
+  WHEN TAG IN ('CREATE FOREIGN TABLE')
+  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+ALTER EVENT TRIGGER lakefdw_ddl_end ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_ddl_end IS
+  'creates the lake table or imports its columns after CREATE FOREIGN TABLE';
+
+CREATE EVENT TRIGGER lakefdw_drop ON sql_drop
+  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+ALTER EVENT TRIGGER lakefdw_drop ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_drop IS
+  'checks DROP ... CASCADE commands, and applies them to lake tables';
+
+CREATE EVENT TRIGGER lakefdw_alter ON ddl_command_end
+  WHEN TAG IN ('ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS', 'COMMENT',
+    'ALTER DOMAIN')
+  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+ALTER EVENT TRIGGER lakefdw_alter ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_alter IS
+  'checks ALTER and COMMENT commands, and applies them to lake tables';
