@@ -71,18 +71,14 @@ CALL appended('twice', 2);
 SELECT lake.revert_snapshot('twice', 2);
 SELECT lake.rollback_to_snapshot('twice', 2);
 SELECT lake.revert_snapshot('twice', 2);
-SELECT lake.cherrypick_snapshot('twice', 2);
+SELECT lake.revert_snapshot('twice', 5);
 SELECT compact('twice');
 SELECT try_revert('twice', 3), try_revert('twice', 5), try_pick('twice', 2), rows_of('twice');
 
--- The rows of a reverted append can return in two ways, but not in both.
+-- The rows of a reverted append return only by reverting the revert.
 CALL appended('both_ways', 2);
 SELECT lake.revert_snapshot('both_ways', 2);
-BEGIN;
-SELECT lake.cherrypick_snapshot('both_ways', 2);
-SELECT compact('both_ways');
-SELECT try_revert('both_ways', 3);
-ROLLBACK;
+SELECT try_pick('both_ways', 2);
 SELECT lake.revert_snapshot('both_ways', 3);
 SELECT compact('both_ways');
 SELECT try_pick('both_ways', 2), rows_of('both_ways');

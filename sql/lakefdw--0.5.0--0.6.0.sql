@@ -76,4 +76,24 @@ $$;
 -- Each CREATE FUNCTION and COMMENT below is followed by
 -- CALL lake.lakefdw_replace('lake.f(old arguments)', 'lake.f(new arguments)').
 
+CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
+    force boolean = false,
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean) IS
+  'applies the changes of a snapshot to the current state of a lake table';
+CALL lake.lakefdw_replace('lake.cherrypick_snapshot(regclass, bigint)',
+  'lake.cherrypick_snapshot(regclass, bigint, boolean)');
+
+CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
+    force boolean = false,
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
+  'publishes the snapshot staged with a write-audit-publish ID';
+CALL lake.lakefdw_replace('lake.publish_changes(regclass, text)',
+  'lake.publish_changes(regclass, text, boolean)');
+
 DROP PROCEDURE lake.lakefdw_replace;

@@ -601,17 +601,19 @@ COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint) IS
   'undoes one commit to a lake table, keeping all later ones';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
+    force boolean = false,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint) IS
+COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean) IS
   'applies the changes of a snapshot to the current state of a lake table';
 
 CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
+    force boolean = false,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.publish_changes(regclass, text) IS
+COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
   'publishes the snapshot staged with a write-audit-publish ID';
 
 --

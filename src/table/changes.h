@@ -86,6 +86,7 @@ typedef struct ChangeRead
 	const Predicate *filter;
 	bool		is_truncate;	/* TRUNCATE? (used in messages) */
 	bool		is_merge;		/* a MERGE, for which is_update is set too */
+	bool		is_recorded;	/* from the summary of a picked snapshot? */
 } ChangeRead;
 
 /* The summary entry in which a revert records the snapshot that it undoes */
@@ -332,6 +333,9 @@ typedef struct HistoryChange
 	 */
 	bool		may_fast_forward;
 
+	/* Cherry-pick even if lost history could hide an earlier application? */
+	bool		is_forced;
+
 	/*
 	 * For HISTORY_EXPIRE, the result of iceberg_find_expired().  The commit
 	 * removes the snapshots, their snapshot log entries and their statistics
@@ -480,6 +484,11 @@ typedef struct CommitAttempt
 	 */
 	const char *conflict;
 	ConflictKind conflict_kind;
+	const char *hint;			/* static advice for the conflict, or NULL */
 } CommitAttempt;
+
+/* Hints for a cherry-pick whose change has been applied, or might have been */
+#define HINT_PICK_REVERTED "If the change has been reverted, revert that revert instead."
+#define HINT_PICK_FORCE "Check that the table lacks the snapshot's rows, and then pass force => true."
 
 #endif							/* LAKE_CHANGES_H */

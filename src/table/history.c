@@ -57,6 +57,28 @@ snapshot_summary_value(const SnapshotInfo *info, const char *key)
 	return NULL;
 }
 
+bool
+snapshot_is_first(const SnapshotInfo *info)
+{
+	const char *added = snapshot_summary_value(info, "added-data-files");
+	const char *deleted = snapshot_summary_value(info, "deleted-data-files");
+	const char *total = snapshot_summary_value(info, "total-data-files");
+
+	if (info->has_parent || total == NULL)
+		return !info->has_parent && info->sequence_number == 1;
+	return (deleted == NULL || strcmp(deleted, "0") == 0) &&
+		strcmp(added == NULL ? "0" : added, total) == 0;
+}
+
+bool
+snapshot_summary_is_visible(const char *key, bool shows_partitions)
+{
+	static const char prefix[] = "partitions.";
+
+	return strcmp(key, SUMMARY_READS) != 0 &&
+		(shows_partitions || strncmp(key, prefix, strlen(prefix)) != 0);
+}
+
 /* Another engine might copy the entry from a parent, so check the engine too. */
 bool
 snapshot_has_only_own_files(const SnapshotInfo *info)

@@ -21,6 +21,12 @@
  */
 #define SUMMARY_RESTORED_ID "lakefdw.restored-snapshot-id"
 
+/* The summary entry in which a cherry-pick records the snapshot that it copied */
+#define SUMMARY_SOURCE_ID "source-snapshot-id"
+
+/* The summary entry with the statements' filters, which contain column values */
+#define SUMMARY_READS "lakefdw.conflict-filters"
+
 /* The "engine-name" in the summaries of the Iceberg snapshots that we make */
 #define SUMMARY_OWN_ENGINE "postgres-lakefdw"
 
@@ -251,6 +257,18 @@ extern const SnapshotInfo *snapshot_iterator_next(SnapshotIterator *iterator,
 /* Returns a value of the summary, or NULL if it is absent or null. */
 extern const char *snapshot_summary_value(const SnapshotInfo *info,
 										  const char *key);
+
+/*
+ * Was a snapshot made from an empty table?  The lack of a parent does not prove that,
+ * because some engines clear the parent id when they expire the parent.
+ */
+extern bool snapshot_is_first(const SnapshotInfo *info);
+
+/*
+ * May a role see this entry of a summary?  shows_partitions says whether it can read
+ * all partition columns.
+ */
+extern bool snapshot_summary_is_visible(const char *key, bool shows_partitions);
 
 /*
  * Is it certain that we wrote all data and delete files of a snapshot, and wrote

@@ -26,7 +26,7 @@ LAYERS = """
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table table/graph
     data/avro data/sort data/write data/read
-    data/rewrite | dataset
+    data/rewrite | data/conflict | dataset
     iceberg/metadata iceberg/manifest iceberg/update iceberg/scan
     iceberg/inspect | iceberg/maintenance iceberg/commit
     iceberg | hudi

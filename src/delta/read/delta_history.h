@@ -10,9 +10,6 @@
 /* The member of commitInfo that holds the summary entries of our own commits */
 #define DELTA_SUMMARY_MEMBER "lakefdw"
 
-/* The summary entry of a cherry-pick */
-#define SUMMARY_SOURCE_ID "source-snapshot-id"
-
 /* What one commit did */
 typedef struct CommitSummary
 {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "data/conflict/recorded_reads.h"
 #include "delta/log/log_listing.h"
 #include "delta/write/add_action.h"
 #include "delta/write/delta_commit.h"
@@ -18,6 +19,7 @@
 #include "delta/write/delta_options.h"
 #include "delta/write/delta_restore.h"
 #include "delta/write/row_tracking.h"
+#include "table/history.h"
 
 #define NOT_READ (-2)
 
@@ -175,6 +177,7 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 {
 	const ChangeSet *changes = commit->options.changes;
 	bool		removes = changes->removes_all || changes->removed_count > 0;
+	const char *reads = properties_get(updates->summary, SUMMARY_READS);
 	const char *reason = changes->condition == NULL ? NULL :
 		changes->condition->find_conflict(changes->condition, commit->arena, commit->options.store, &head->base);
 
@@ -198,6 +201,9 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 		delta_updates_add(updates, action);
 	}
 	updates->changes_data |= changes->rewrite == NULL;
+	/* The summary has the filters of one step, so they would be incomplete. */
+	if ((updates->has_read || removes) && reads != NULL && strcmp(reads, RECORDED_ALL_ROWS) != 0)
+		properties_set(updates->summary, SUMMARY_READS, NULL);
 	updates->has_read |= removes || changes->read_count > 0;
 	updates->has_compacted |= changes->rewrite != NULL;
 
@@ -227,13 +233,9 @@ static CommitAttempt
 change_history(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 {
 	const HistoryChange *change = commit->options.history;
-	const char *reason;
 
 	if (change->kind == HISTORY_CHERRYPICK)
-	{
-		reason = delta_cherrypick(updates, commit->options.store, head, change->snapshot_id);
-		return conflict(reason == NULL ? CONFLICT_NONE : CONFLICT_HISTORY, reason);
-	}
+		return delta_cherrypick(updates, commit->options.store, head, change);
 	if (commit->built_on != commit->read_version)
 		return conflict(CONFLICT_HISTORY, "The table has a newer version than the one that was rolled back.");
 	delta_restore(updates, commit->options.store, head, change->snapshot_id);

@@ -7,6 +7,7 @@
  */
 #include "base/roaring/bitmap_build.h"
 #include "base/text.h"
+#include "data/conflict/recorded_reads.h"
 #include "delta/log/action_json.h"
 #include "delta/read/delta_history.h"
 #include "delta/write/delta_evolve.h"
@@ -128,68 +129,111 @@ repeats_rows(LakeArena *scratch, const CommitSummary *commit)
 		commit_info_version(scratch, commit->info, SUMMARY_REVERTED_ID, 1) >= 0;
 }
 
+static CommitAttempt
+refusal(const char *reason, const char *hint)
+{
+	return (CommitAttempt) {.conflict = reason, .conflict_kind = reason == NULL ? CONFLICT_NONE : CONFLICT_HISTORY, .hint = hint};
+}
+
+/* Adds the versions after "lowest" that a commit may have reverted to a set. */
+static void
+add_reverted(LakeArena *scratch, LakeBitmap *reverted, LakeBytes info, int64_t lowest, int64_t version)
+{
+	int64_t		first = version;
+	int64_t		last = -1;
+	int64_t		other;
+
+	for (int i = 1; (other = commit_info_version(scratch, info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
+	{
+		int64_t		through = commit_info_version(scratch, info, SUMMARY_REVERTED_THROUGH_ID, i);
+
+		bitmap_add(reverted, (uint64_t) other);
+		first = other < first ? other : first;
+		last = through > last ? through : last;
+	}
+	for (other = first > lowest ? first : lowest; other <= last && other < version; other++)
+	{
+		lake_check_interrupts();
+		bitmap_add(reverted, (uint64_t) other);
+	}
+}
+
 /*
- * Returns NULL if a version's rows are absent because of a restore or revert, or else
- * why it cannot be applied again.  Absent files prove nothing, since a compaction may
- * have moved the rows.  This walks back from head, and follows each restore to its target.
+ * Returns a conflict unless a restore has undone a version.  Absent files prove nothing,
+ * since a compaction may have moved the rows.  This walks back from head, and follows
+ * each restore to its target.
  */
-static const char *
-check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head, int64_t version)
+static CommitAttempt
+check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head, const HistoryChange *change)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
 	LakeBitmap *reverted = bitmap_create(arena);	/* by later commits */
+	int64_t		version = change->snapshot_id;
 	int64_t		at = head->snapshot.id;
 	CommitSummary commit;
 
-	while (at > version && delta_summarize(scratch, head, store, at, &commit))
+	while (at > version && delta_summarize(scratch, head, store, at, &commit) &&
+		   !commit_info_lists(scratch, commit.info, SUMMARY_SOURCE_ID, version))
 	{
-		bool		is_revert = commit_info_lists(scratch, commit.info, SUMMARY_REVERTED_ID, version);
 		int64_t		target;
 		bool		is_restore = commit_info_restores(commit.info, &target);
-		int64_t		other;
 
-		if (commit_info_lists(scratch, commit.info, SUMMARY_SOURCE_ID, version))
-			break;
-		if (is_revert)
-			return !bitmap_contains(reverted, (uint64_t) at) ? NULL :
-				"The version's revert has been reverted, so its rows might be duplicated.";
-		if (is_restore && target < 0)
-			return "A later restore has an unknown target, so the version's rows might be duplicated.";
 		if (is_restore && bitmap_contains(reverted, (uint64_t) at))
-			return "A later restore has been reverted, so the version's rows might be duplicated.";
-		for (int i = 1; (other = commit_info_version(scratch, commit.info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
-			bitmap_add(reverted, (uint64_t) other);
+			return refusal("A later restore has been reverted, so the version's rows might be duplicated.", NULL);
+		if (is_restore && target < 0)
+			return change->is_forced ? (CommitAttempt) {0} :
+				refusal("A later restore has an unknown target, so the version's rows might be duplicated.", HINT_PICK_FORCE);
+		add_reverted(scratch, reverted, commit.info, version, at);
 		at = is_restore && target < at ? target : at - 1;
 		lake_arena_reset(scratch);
 	}
-	return at < version ? NULL : "The version has not been rolled back, so its rows would be duplicated.";
+	return at < version ? (CommitAttempt) {0} :
+		refusal("The version has not been rolled back, so its rows would be duplicated.", HINT_PICK_REVERTED);
 }
 
-const char *
-delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head, int64_t version)
+/* Validates what a version's statements read.  Other engines only record whether they did. */
+static CommitAttempt
+check_reads(LakeArena *arena, ObjectStore *store, const DeltaTable *head, const DeltaTable *source, LakeBytes info)
+{
+	LakeBytes	entry = commit_info_member(commit_info_member(info, DELTA_SUMMARY_MEMBER), SUMMARY_READS);
+	const char *reads = RECORDED_ANY_FILTER;
+
+	if (entry.data != NULL)
+		reads = (const char *) json_string(json_parse(arena, entry, SUMMARY_READS), SUMMARY_READS).data;
+	else if (!token_is(commit_info_member(info, "isBlindAppend"), "false") &&
+			 !token_is(commit_info_member(info, "operation"), "\"MERGE\""))
+		return (CommitAttempt) {0};
+	return refusal(recorded_reads_compare(arena, &head->base, store, &source->snapshot, reads), NULL);
+}
+
+CommitAttempt
+delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head, const HistoryChange *change)
 {
 	LakeArena  *scratch = lake_arena_create(updates->arena, "Delta cherry-pick");
+	int64_t		version = change->snapshot_id;
 	const DeltaTable *source = delta_get_version(scratch, head, store, version);
-	const char *obstacle = NULL;
+	CommitAttempt result;
 	FileRestorer restorer;
 	CommitSummary commit;
 
 	if (!delta_summarize(scratch, head, store, version, &commit) || commit.removes_rows || !commit.adds_rows)
-		obstacle = "Only an append to a Delta table can be cherry-picked.";
+		result = refusal("Only an append to a Delta table can be cherry-picked.", NULL);
 	else if (repeats_rows(scratch, &commit))
-		obstacle = "The version is a restore, revert or cherry-pick, whose rows come from another version.";
+		result = refusal("The version is a restore, revert or cherry-pick, whose rows come from another version.", NULL);
 	else if (!definition_reads_files_of(head->definition, source->definition))
-		obstacle = "The table's schema or partitioning has changed since that version.";
+		result = refusal("The table's schema or partitioning has changed since that version.", NULL);
 	else
-		obstacle = check_undone(scratch, store, head, version);
-	if (obstacle == NULL)
+		result = check_undone(scratch, store, head, change);
+	if (result.conflict == NULL)
+		result = check_reads(updates->arena, store, head, source, commit.info);
+	if (result.conflict == NULL)
 	{
 		begin_restore(&restorer, scratch, updates, head, true);
 		(void) delta_read_commit(scratch, head, store, version, &restorer.base);
 		for (int i = 0; i < head->file_count; i++)
 		{
 			if (restorer.is_kept[i])
-				obstacle = "The table already has files of that version.";
+				result = refusal("The table already has files of that version.", NULL);
 		}
 	}
 	updates->operation = "WRITE";
@@ -197,5 +241,5 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 	updates->parameter[1] = "Append";
 	delta_updates_list(updates, SUMMARY_SOURCE_ID, lake_printf(scratch, "%lld", (long long) version));
 	lake_arena_destroy(scratch);
-	return obstacle;
+	return result;
 }

@@ -13,9 +13,9 @@
 extern void delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 						  int64_t version);
 
-/* Adds the files of an earlier append again.  Returns NULL, or a sentence that says why not. */
-extern const char *delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
-									int64_t version);
+/* Adds the files of an earlier append again, or sets the result's conflict. */
+extern CommitAttempt delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
+									  const HistoryChange *change);
 
 /* Adds the action that removes a live file. */
 extern void delta_remove_file(DeltaUpdates *updates, const DeltaFile *file);

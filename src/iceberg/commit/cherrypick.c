@@ -7,6 +7,9 @@
  * same data files. That is safe only for appends and for overwrites of whole
  * partitions; other operations depend on files that main may not contain.
  *
+ * A replay must pass the checks that the snapshot's COMMIT would have made on
+ * main's head. Its summary has the filters for those.
+ *
  * The first attempt chooses between fast-forward and replay. Retries cannot
  * change that choice, because the user has already seen the resulting
  * snapshot id.
@@ -15,11 +18,15 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "compute/transform.h"
+#include "data/conflict/recorded_reads.h"
+#include "data/write/replaced_partitions.h"
 #include "iceberg/commit/cherrypick.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/new_manifests.h"
+#include "iceberg/commit/pick_history.h"
 #include "iceberg/commit/picked_manifests.h"
 #include "iceberg/commit/snapshot_producer.h"
 #include "iceberg/commit/summary.h"
@@ -27,7 +34,6 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
-#include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/manifest_cache.h"
 #include "iceberg/update/table_update.h"
 #include "io/file.h"
@@ -35,12 +41,6 @@
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
-
-static LakeBytes
-text_bytes(const char *text)
-{
-	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
-}
 
 /* Adds a copy of key to set and returns it, or NULL for a duplicate. */
 static const char *
@@ -56,87 +56,7 @@ add_to_set(BytesMap *set, LakeBytes key)
 	return copy;
 }
 
-/* ---- detecting repeated cherry-picks ---- */
-
-static bool
-summary_contains(const SnapshotInfo *info, const char *key, const char *value)
-{
-	const char *found = snapshot_summary_value(info, key);
-
-	return found != NULL && value != NULL && strcmp(found, value) == 0;
-}
-
-/*
- * Returns a conflict if this ancestor of main is the picked snapshot, is a
- * cherry-pick of it, has published the same wap.id, or reverts the same commit.
- */
-static const Conflict *
-check_ancestor(const LakeCommit *commit, const SnapshotInfo *picked,
-			   const SnapshotInfo *ancestor)
-{
-	const char *wap_id = snapshot_summary_value(picked, "wap.id");
-	const char *reverted = snapshot_summary_value(picked, SUMMARY_REVERTED_ID);
-	const char *id = lake_printf(commit->scratch, "%lld",
-								 (long long) picked->id);
-
-	if (ancestor->id == picked->id)
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %s is the current snapshot or one of "
-							 "its ancestors.", id);
-	if (summary_contains(ancestor, "source-snapshot-id", id))
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %s has already been cherry-picked as snapshot %lld.", id, (long long) ancestor->id);
-	if (summary_contains(ancestor, "wap.id", wap_id) ||
-		summary_contains(ancestor, "published-wap-id", wap_id))
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Changes with wap.id \"%s\" have already been published by snapshot %lld.", wap_id,
-							 (long long) ancestor->id);
-	if (summary_contains(ancestor, SUMMARY_REVERTED_ID, reverted))
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %s has already been reverted by snapshot %lld.",
-							 reverted, (long long) ancestor->id);
-	return NULL;
-}
-
-static const Conflict *
-check_ancestors(const LakeCommit *commit, const SnapshotIndex *index,
-				const bool *is_ancestor, const SnapshotInfo *picked)
-{
-	LakeArena  *arena = lake_arena_create(commit->scratch, "ancestor");
-	SnapshotIterator *iter = iceberg_snapshot_iterator(commit->scratch,
-													   commit->head);
-	const SnapshotInfo *info;
-	const Conflict *conflict = NULL;
-
-	while (conflict == NULL &&
-		   (info = snapshot_iterator_next(iter, arena)) != NULL)
-	{
-		lake_check_interrupts();
-		if (is_ancestor[snapshot_index_find(index, info->id) -
-						index->snapshots])
-			conflict = check_ancestor(commit, picked, info);
-		lake_arena_reset(arena);
-	}
-	lake_arena_destroy(arena);
-	return conflict;
-}
-
-/*
- * Records the current entry's partition as replaced. The key must have the
- * format that manifest_reader_partition_key() produces.
- */
-static void
-record_partition(CherryPick *pick, const EntryIterator *iter,
-				 const LakePartitionSpec *spec)
-{
-	LakeBuffer *key = &pick->key;
-
-	key->len = 0;
-	buffer_append(key, &spec->id, sizeof spec->id);
-	entry_iterator_partition_key(iter, key);
-	(void) add_to_set(&pick->partitions, (LakeBytes) {key->data, key->len});
-	pick->replaces_all |= partition_spec_is_unpartitioned(spec);
-}
+/* ---- reading the picked snapshot ---- */
 
 /* Records a data file that the picked snapshot added. */
 static void
@@ -154,8 +74,6 @@ record_added_file(LakeCommit *commit, const IcebergEntry *entry,
 					   &status);
 	summary_add_entry(pick->summary, entry, spec,
 					  entry_iterator_partition(iter, arena));
-	if (pick->is_overwrite)
-		record_partition(pick, iter, spec);
 }
 
 /*
@@ -191,7 +109,7 @@ read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 			has_added = true;
 		}
 		else if (entry->status == STATUS_ADDED ||
-				 (entry->content == CONTENT_DATA && !pick->is_overwrite))
+				 (entry->content == CONTENT_DATA && !pick->changes.intent.replaces_partitions))
 			conflict = conflict_make(commit->arena, CONFLICT_HISTORY,
 									 "Snapshot %lld also deletes rows (file \"%.*s\"), so it can be cherry-picked only if it is a child of the current snapshot.",
 									 (long long) pick->snapshot_id,
@@ -235,8 +153,6 @@ read_changes(LakeCommit *commit)
 	buffer_init(&pick->manifests, commit->arena);
 	bytes_map_init(&pick->added, commit->arena);
 	bytes_map_init(&pick->removed, commit->arena);
-	bytes_map_init(&pick->partitions, commit->arena);
-	buffer_init(&pick->key, commit->arena);
 	buffer_init(&removed, commit->arena);
 	manifests = manifest_list_read(commit->arena, commit->options->store,
 								   picked, &count);
@@ -248,7 +164,6 @@ read_changes(LakeCommit *commit)
 	}
 	pick->changes.removed = (const RemovedFile *) (const void *) removed.data;
 	pick->changes.removed_count = (int) (removed.len / sizeof(RemovedFile));
-	pick->changes.base_snapshot_id = -1;
 	commit->changes = &pick->changes;
 	commit->removal = removal_create(commit->arena, commit->changes);
 	return conflict;
@@ -256,74 +171,9 @@ read_changes(LakeCommit *commit)
 
 /* ---- validation against the current contents of main ---- */
 
-static bool
-is_replaced(const CherryPick *pick, const ManifestTuple *tuple)
-{
-	return pick->replaces_all ||
-		bytes_map_find(&pick->partitions, tuple->key) != NULL;
-}
-
-/*
- * Returns a conflict if a manifest of main already contains one of the files
- * to be added, or has a new file in a partition to be replaced.
- */
+/* Returns a conflict if main already contains one of the files to be added. */
 static const Conflict *
-check_data(const LakeCommit *commit, const ManifestContents *contents)
-{
-	const CherryPick *pick = commit->pick;
-
-	for (size_t i = 0; i < contents->file_count; i++)
-	{
-		const ManifestDataFile *file = &contents->files[i];
-		LakeBytes	path = text_bytes(file->path);
-
-		if (bytes_map_find(&pick->added, path) != NULL)
-			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Data file \"%s\", added by snapshot %lld, is already in the table.", file->path,
-								 (long long) pick->snapshot_id);
-		if (pick->is_overwrite && is_replaced(pick, file->tuple) &&
-			bytes_map_find(&pick->removed, path) == NULL)
-			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Data file \"%s\" has since been added to a partition that snapshot %lld replaces.", file->path,
-								 (long long) pick->snapshot_id);
-	}
-	return NULL;
-}
-
-/*
- * Returns a conflict if rows have been deleted from a replaced partition
- * since base_number. The overwrite would bring them back.
- */
-static const Conflict *
-check_deletes(const LakeCommit *commit, const ManifestContents *contents,
-			  int64_t base_number)
-{
-	const CherryPick *pick = commit->pick;
-
-	for (size_t i = 0; i < contents->delete_count; i++)
-	{
-		const ManifestDeleteFile *file = &contents->deletes[i];
-
-		if (file->entry.sequence_number > base_number &&
-			(is_replaced(pick, file->tuple) ||
-			 (file->entry.content == CONTENT_EQUALITY_DELETES &&
-			  partition_spec_is_unpartitioned(&contents->spec))))
-			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Rows of a partition that snapshot %lld "
-								 "replaces have since been deleted by "
-								 "\"%.*s\".", (long long) pick->snapshot_id,
-								 (int) file->entry.path.len,
-								 (const char *) file->entry.path.data);
-	}
-	return NULL;
-}
-
-/*
- * Checks all manifests of main. base_number is the sequence number of the
- * picked snapshot's parent.
- */
-static const Conflict *
-check_head(LakeCommit *commit, int64_t base_number)
+check_live_files(LakeCommit *commit)
 {
 	const Conflict *conflict = NULL;
 	const ManifestFile *manifests;
@@ -341,127 +191,187 @@ check_head(LakeCommit *commit, int64_t base_number)
 		LakeErrorContext errctx;
 
 		lake_check_interrupts();
-		if (manifests[i].live_files == 0 ||
-			(manifests[i].has_deletes && !commit->pick->is_overwrite))
+		if (manifests[i].live_files == 0 || manifests[i].has_deletes)
 			continue;
 		lake_context_push(&errctx, "reading manifest", manifests[i].path);
 		arena = lake_arena_create(commit->scratch, "manifest");
 		contents = manifest_contents_get(arena, arena, commit->head,
 										 commit->options->store, &manifests[i],
 										 NULL, 0, &spec);
-		conflict = check_data(commit, contents);
-		if (conflict == NULL && commit->pick->is_overwrite)
-			conflict = check_deletes(commit, contents, base_number);
+		for (size_t j = 0; j < contents->file_count && conflict == NULL; j++)
+		{
+			if (bytes_map_find(&commit->pick->added, text_as_bytes(contents->files[j].path)) != NULL)
+				conflict = conflict_make(commit->arena, CONFLICT_HISTORY,
+										 "Data file \"%s\", added by snapshot %lld, is already in the table.",
+										 contents->files[j].path, (long long) commit->pick->snapshot_id);
+		}
 		lake_arena_destroy(arena);
 		lake_context_pop(&errctx);
 	}
 	return conflict;
 }
 
-/* ---- replaying a snapshot ---- */
-
 /*
- * Returns a conflict unless the snapshot is an append, or a partition
- * overwrite whose parent, if any, is an ancestor of main.
+ * Returns a conflict if main and the parent of a partition overwrite differ in a
+ * file, of any partition spec, that may have rows of the replaced partitions.
  */
 static const Conflict *
-check_replayable(const LakeCommit *commit, const SnapshotInfo *picked,
-				 const SnapshotInfo *base, bool is_base_known)
+check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 {
-	const char *operation = picked->operation == NULL ? "unknown" :
-		picked->operation;
+	LakeArena  *arena = commit->scratch;
+	ObjectStore *store = commit->options->store;
+	const LakeSnapshot *base = info->has_parent ? iceberg_find_snapshot(arena, commit->head, info->parent_id) : NULL;
+	const ChangePlan *picked;
+	const ChangePlan *since;
+	const WrittenFile **added;
+	ScanTask   *tasks;
+	const PartitionOverlap *overlaps;
 
-	if (strcmp(operation, "append") == 0)
+	if (base == NULL && !snapshot_is_first(info))
+		return conflict_make(commit->arena, CONFLICT_HISTORY,
+							 "Snapshot %lld replaces partitions of a snapshot that has expired.", (long long) info->id);
+	picked = table_plan_changes(arena, commit->head, store, base, iceberg_find_snapshot(arena, commit->head, info->id), NULL);
+	if (picked->added_count == 0)
 		return NULL;
-	if (!commit->pick->is_overwrite)
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld is not a child of the current snapshot, and its operation is %s. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) picked->id, operation);
-	if (picked->has_parent && (base == NULL || !is_base_known))
-		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld replaces partitions of snapshot "
-							 "%lld, which is not a known ancestor of the "
-							 "current one.", (long long) picked->id,
-							 (long long) picked->parent_id);
+	added = lake_alloc_array(arena, (size_t) picked->added_count, sizeof *added);
+	for (int i = 0; i < picked->added_count; i++)
+	{
+		const ScanTask *task = picked->files[picked->file_count - 1 - i].task;
+		WrittenFile *file = lake_alloc(arena, sizeof *file);
+
+		*file = (WrittenFile) {.spec = task->spec, .partition = task->partition};
+		added[i] = file;
+		if (file->spec->id != added[0]->spec->id)
+			return conflict_make(commit->arena, CONFLICT_HISTORY,
+								 "Snapshot %lld replaces partitions of several partition specs.", (long long) info->id);
+	}
+	since = table_plan_changes(arena, commit->head, store, base, commit->parent, NULL);
+	tasks = lake_alloc_array(arena, (size_t) since->file_count + 1, sizeof *tasks);
+	for (int i = 0; i < since->file_count; i++)
+		tasks[i] = *since->files[i].task;
+	overlaps = replaced_partitions_find(arena, added, picked->added_count,
+										&(ScanPlan) {.task_count = since->file_count, .tasks = tasks});
+	for (int i = 0; i < since->file_count; i++)
+	{
+		if (overlaps[i] != OVERLAP_NONE)
+			return conflict_make(commit->arena, CONFLICT_HISTORY,
+								 "A partition that snapshot %lld replaces has changed since, in data file \"%s\".",
+								 (long long) info->id, tasks[i].path);
+	}
 	return NULL;
 }
 
-/* Replaying a revert would duplicate rows that main has never lost. */
+/* Validates a snapshot's reads by the files in which main differs from it. */
 static const Conflict *
-check_reverted(const LakeCommit *commit, const SnapshotInfo *picked,
-			   const SnapshotIndex *index, const bool *is_ancestor)
+compare_reads(const LakeCommit *commit, const SnapshotInfo *source)
 {
-	const char *text = snapshot_summary_value(picked, SUMMARY_REVERTED_ID);
-	const SnapshotInfo *reverted;
-	int64_t		id;
+	const char *reads = snapshot_summary_value(source, SUMMARY_READS);
+	const char *reason = reads == NULL ? NULL :
+		recorded_reads_compare(commit->scratch, commit->head, commit->options->store,
+						   iceberg_find_snapshot(commit->scratch, commit->head, source->id), reads);
 
-	if (text == NULL || !snapshot_parse_id(text_bytes(text), &id))
-		return NULL;
-	reverted = snapshot_index_find(index, id);
-	if (reverted != NULL && is_ancestor[reverted - index->snapshots])
-		return NULL;
-	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "Snapshot %lld reverts snapshot %s, which is not a known ancestor of the current one.",
-						 (long long) picked->id, text);
+	return reason == NULL ? NULL : conflict_make(commit->arena, CONFLICT_ADDED_ROWS, "%s", reason);
 }
 
-/* Extends the caller's summary entries with the origin of the changes. */
+/*
+ * Validates what the snapshot's statements read.  If main descends from their base, this
+ * only sets up the changes for conflict_find(), which examines the commits since.
+ */
+static const Conflict *
+check_reads(LakeCommit *commit, const PickHistory *history)
+{
+	ChangeSet  *changes = &commit->pick->changes;
+	const SnapshotInfo *source = history->origin.source;
+	const SnapshotInfo *base = source->has_parent ? snapshot_index_find(history->index, source->parent_id) : NULL;
+	const char *reads = snapshot_summary_value(source, SUMMARY_READS);
+
+	changes->read_count = 0;
+	changes->base_snapshot_id = source->has_parent ? source->parent_id : -1;
+	if (reads == NULL || commit->parent == NULL)
+		return NULL;
+	changes->base_sequence_number = base != NULL ? base->sequence_number :
+		history->main[history->count - 1]->sequence_number - 1;
+	if (strcmp(reads, RECORDED_ALL_ROWS) != 0 && pick_history_has_parent(history, source))
+	{
+		recorded_reads_decode(commit->arena, commit->head->schema, reads, changes);
+		return NULL;
+	}
+	return compare_reads(commit, source);
+}
+
+/* ---- replaying a snapshot ---- */
+
+/* Returns a conflict unless the snapshot is an append or a partition overwrite. */
+static const Conflict *
+check_operation(LakeCommit *commit, const SnapshotInfo *picked)
+{
+	const char *operation = picked->operation == NULL ? "unknown" : picked->operation;
+	const char *replaces = snapshot_summary_value(picked, "replace-partitions");
+	ChangeIntent *intent = &commit->pick->changes.intent;
+
+	intent->borrows_files = !snapshot_has_only_own_files(picked);
+	intent->replaces_partitions = strcmp(operation, "overwrite") == 0 &&
+		replaces != NULL && strcmp(replaces, "true") == 0;
+	if (intent->replaces_partitions || strcmp(operation, "append") == 0)
+		return NULL;
+	return conflict_make(commit->arena, CONFLICT_HISTORY,
+						 "Snapshot %lld is not a child of the current snapshot, and its operation is %s. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) picked->id, operation);
+}
+
+/* Extends the caller's summary entries with all that a pick of this pick needs. */
 static void
-set_summary_pairs(LakeCommit *commit, const SnapshotInfo *picked)
+set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 {
 	const CommitOptions *options = commit->options;
-	const char *wap_id = snapshot_summary_value(picked, "wap.id");
-	const char *reverted = snapshot_summary_value(picked, SUMMARY_REVERTED_ID);
-	size_t		count = 2 * (size_t) options->summary_count;
-	const char **pairs = lake_alloc_array(commit->scratch, count + 6,
-										  sizeof *pairs);
+	const SnapshotInfo *picked = history->picked;
+	const ChangeOrigin *origin = &history->origin;
+	const char *const entries[][2] = {
+		{SUMMARY_SOURCE_ID, lake_printf(commit->scratch, "%lld", (long long) picked->id)},
+		{SUMMARY_ORIGIN_ID, origin->is_known ? lake_printf(commit->scratch, "%lld", (long long) origin->id) : NULL},
+		{"published-wap-id", pick_wap_id(picked)},
+		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL},
+		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)},
+		{SUMMARY_REVERTED_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_ID)},
+		{SUMMARY_REVERTED_THROUGH_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_THROUGH_ID)}
+	};
+	LakeBuffer	pairs;
 
-	if (count > 0)
-		memcpy(pairs, options->summary, count * sizeof *pairs);
-	pairs[count++] = "source-snapshot-id";
-	pairs[count++] = lake_printf(commit->scratch, "%lld",
-								 (long long) picked->id);
-	if (wap_id != NULL)
+	buffer_init(&pairs, commit->scratch);
+	buffer_append(&pairs, options->summary, 2 * (size_t) options->summary_count * sizeof *options->summary);
+	for (size_t i = 0; i < sizeof entries / sizeof *entries; i++)
 	{
-		pairs[count++] = "published-wap-id";
-		pairs[count++] = wap_id;
+		if (entries[i][1] != NULL)
+			buffer_append(&pairs, entries[i], sizeof entries[i]);
 	}
-	if (reverted != NULL)
-	{
-		pairs[count++] = SUMMARY_REVERTED_ID;
-		pairs[count++] = reverted;
-	}
-	commit->pairs = pairs;
-	commit->pair_count = (int) (count / 2);
+	commit->pairs = (const void *) pairs.data;
+	commit->pair_count = (int) (pairs.len / sizeof *entries);
 }
 
 /* Creates a snapshot on main that repeats the picked one's changes. */
 static const Conflict *
-replay_snapshot(LakeCommit *commit, const SnapshotInfo *picked,
-				const SnapshotIndex *index, const bool *is_ancestor)
+replay_snapshot(LakeCommit *commit, const PickHistory *history)
 {
 	CherryPick *pick = commit->pick;
-	const SnapshotInfo *base = picked->has_parent ?
-		snapshot_index_find(index, picked->parent_id) : NULL;
-	const Conflict *conflict;
+	const SnapshotInfo *picked = history->picked;
+	const Conflict *conflict = check_operation(commit, picked);
 
-	pick->is_overwrite = summary_contains(picked, "replace-partitions", "true") &&
-		picked->operation != NULL &&
-		strcmp(picked->operation, "overwrite") == 0;
-	conflict = check_replayable(commit, picked, base, base != NULL &&
-								is_ancestor[base - index->snapshots]);
 	if (conflict == NULL)
-		conflict = check_reverted(commit, picked, index, is_ancestor);
+		conflict = pick_history_check_revert(commit, history);
 	/* A snapshot of this transaction is rebuilt by every attempt. */
 	if (conflict == NULL &&
 		(!pick->is_read || commit_is_own(commit, picked->id)))
 		conflict = read_changes(commit);
 	if (conflict == NULL)
-		conflict = check_head(commit, base == NULL ? 0 :
-							  base->sequence_number);
+		conflict = check_live_files(commit);
+	if (conflict == NULL && pick->changes.intent.replaces_partitions)
+		conflict = check_partitions(commit, picked);
+	if (conflict == NULL)
+		conflict = check_reads(commit, history);
+	if (conflict == NULL && !commit->options->history->is_forced)
+		conflict = pick_history_find_doubt(commit, history);
 	if (conflict != NULL)
 		return conflict;
-	pick->changes.intent.borrows_files = !snapshot_has_only_own_files(picked);
-	set_summary_pairs(commit, picked);
+	set_summary_pairs(commit, history);
 	conflict = commit_snapshot_build(commit);
 	if (conflict != NULL || commit->manifest_list == NULL)
 		return conflict;
@@ -489,14 +399,21 @@ report_missing_snapshot(const LakeCommit *commit)
 
 /* Moves main to the picked snapshot, which must still be a child of it. */
 static const Conflict *
-fast_forward(LakeCommit *commit, bool is_child)
+fast_forward(LakeCommit *commit, const PickHistory *history, bool is_child)
 {
 	int64_t		id = commit->pick->snapshot_id;
+	const Conflict *conflict;
 
 	if (!is_child)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %lld, to which this transaction has "
 							 "moved the branch \"main\", is no longer a child of the current snapshot.", (long long) id);
+	/* Another engine's cherry-pick was not validated on its parent. */
+	conflict = commit->options->history->is_forced ? NULL : pick_history_find_doubt(commit, history);
+	if (conflict == NULL && history->origin.source != history->picked)
+		conflict = compare_reads(commit, history->origin.source);
+	if (conflict != NULL)
+		return conflict;
 	updates_move_branch(commit->updates, commit->head, "main", id);
 	commit->result_id = id;
 	return NULL;
@@ -505,38 +422,30 @@ fast_forward(LakeCommit *commit, bool is_child)
 const Conflict *
 cherrypick_update(LakeCommit *commit)
 {
-	const HistoryChange *history = commit->options->history;
+	const HistoryChange *change = commit->options->history;
 	const LakeSnapshot *head = commit->parent;
-	const SnapshotIndex *index;
-	const SnapshotInfo *picked;
-	const bool *is_ancestor;
+	PickHistory history;
 	const Conflict *conflict;
 	bool		is_child;
 
 	/* Parse the snapshot, so that main never points to an invalid one. */
-	if (iceberg_find_snapshot(commit->scratch, commit->head,
-							  history->snapshot_id) == NULL)
+	if (iceberg_find_snapshot(commit->scratch, commit->head, change->snapshot_id) == NULL)
 		return report_missing_snapshot(commit);
-	picked = snapshot_info_read(commit->scratch,
-								snapshot_find_text(commit->head,
-												   history->snapshot_id));
-	index = iceberg_index_snapshots(commit->scratch, commit->head);
-	is_ancestor = snapshot_index_ancestors(commit->scratch, index,
-										   head == NULL ? -1 : head->id);
-	conflict = check_ancestors(commit, index, is_ancestor, picked);
+	history = pick_history_read(commit, change->snapshot_id);
+	conflict = pick_history_find_duplicate(commit, &history);
 	if (conflict != NULL)
 		return conflict;
-	is_child = head == NULL ? !picked->has_parent :
-		picked->has_parent && picked->parent_id == head->id;
+	is_child = head == NULL ? !history.picked->has_parent :
+		history.picked->has_parent && history.picked->parent_id == head->id;
 	if (commit->pick == NULL)
 	{
 		commit->pick = lake_alloc(commit->arena, sizeof *commit->pick);
-		commit->pick->snapshot_id = history->snapshot_id;
-		commit->pick->is_fast_forward = is_child && history->may_fast_forward;
+		commit->pick->snapshot_id = change->snapshot_id;
+		commit->pick->is_fast_forward = is_child && change->may_fast_forward;
 	}
 	if (commit->pick->is_fast_forward)
-		return fast_forward(commit, is_child);
-	return replay_snapshot(commit, picked, index, is_ancestor);
+		return fast_forward(commit, &history, is_child);
+	return replay_snapshot(commit, &history);
 }
 
 CherryPick *

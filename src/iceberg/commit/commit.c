@@ -378,6 +378,7 @@ iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 	{
 		result.conflict = conflict->text;
 		result.conflict_kind = conflict->kind;
+		result.hint = conflict->hint;
 		commit->updates = NULL;
 	}
 	else

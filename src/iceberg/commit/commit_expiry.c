@@ -121,7 +121,7 @@ static int64_t
 find_source(const SeenHistory *seen, const SnapshotIndex *index,
 			const SnapshotInfo *info)
 {
-	const char *source = snapshot_summary_value(info, "source-snapshot-id");
+	const char *source = snapshot_summary_value(info, SUMMARY_SOURCE_ID);
 	LakeBytes	digits = {(const uint8_t *) source,
 	source == NULL ? 0 : strlen(source)};
 	int64_t		id;

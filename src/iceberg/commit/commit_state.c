@@ -41,6 +41,12 @@ commit_is_own(const LakeCommit *commit, int64_t snapshot_id)
 	return find_creator(commit, snapshot_id) != NULL;
 }
 
+bool
+commit_has_seen(const LakeCommit *commit, int64_t snapshot_id)
+{
+	return commit->pick == NULL && commit_is_own(commit, snapshot_id);
+}
+
 CommitBase
 commit_base(const LakeCommit *commit, const LakeSnapshot *snapshot)
 {
@@ -71,7 +77,7 @@ commit_seen_base(const LakeCommit *commit)
 	CommitBase	base = {.snapshot_id = changes->base_snapshot_id,
 	.sequence_number = changes->base_sequence_number};
 
-	if (creator == NULL)
+	if (creator == NULL || commit->pick != NULL)
 		return base;
 	for (size_t i = 0; i < base_count(creator); i++)
 	{
@@ -94,7 +100,7 @@ commit_rewrite_revisions(const LakeCommit *commit)
 	return sum;
 }
 
-const Conflict *
+Conflict *
 conflict_make(LakeArena *arena, ConflictKind kind, const char *format,...)
 {
 	Conflict   *conflict = lake_alloc(arena, sizeof *conflict);

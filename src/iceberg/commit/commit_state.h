@@ -47,6 +47,7 @@ typedef struct Conflict
 {
 	ConflictKind kind;
 	const char *text;			/* a sentence for the error's DETAIL */
+	const char *hint;			/* static, or NULL */
 } Conflict;
 typedef struct ManifestMerge ManifestMerge;
 
@@ -119,6 +120,12 @@ commit_manifest_file(const CommitManifest *manifest)
 extern bool commit_is_own(const LakeCommit *commit, int64_t snapshot_id);
 
 /*
+ * Did the statements see this snapshot although it is newer than their base?  That is
+ * so for the transaction's own, unless the statements are those of a picked snapshot.
+ */
+extern bool commit_has_seen(const LakeCommit *commit, int64_t snapshot_id);
+
+/*
  * Returns snapshot itself or, if this transaction created it, the base that
  * it was last built on. For a NULL snapshot, the id is -1.
  */
@@ -135,8 +142,8 @@ extern CommitBase commit_seen_base(const LakeCommit *commit);
 extern int	commit_rewrite_revisions(const LakeCommit *commit);
 
 /* Returns a conflict with a printf-style message, allocated in arena. */
-extern const Conflict *conflict_make(LakeArena *arena, ConflictKind kind,
-									 const char *format,...)
+extern Conflict *conflict_make(LakeArena *arena, ConflictKind kind,
+							   const char *format,...)
 			__attribute__((format(printf, 3, 4)));
 
 #endif							/* LAKE_COMMIT_STATE_H */

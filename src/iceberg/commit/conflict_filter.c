@@ -38,6 +38,10 @@ conflict_filter_text(const ConflictCheck *check, const ChangeRead *read)
 		read->is_truncate ? "TRUNCATE" : "DELETE";
 	const char *text;
 
+	/* The filter is another user's, and may have values that we cannot read. */
+	if (read->is_recorded)
+		return "that the statements of the cherry-picked snapshot should have seen";
+
 	/*
 	 * The filter of a MERGE lists the source's keys, which must not be
 	 * logged.

@@ -25,11 +25,6 @@ struct CherryPick
 	LakeBuffer	manifests;		/* of OwnManifest *, for the added files */
 	BytesMap	added;			/* paths of the added files */
 	BytesMap	removed;
-	/* For a partition overwrite, the keys of the replaced partitions. */
-	bool		is_overwrite;
-	bool		replaces_all;	/* was an unpartitioned spec used? */
-	BytesMap	partitions;
-	LakeBuffer	key;
 };
 
 /*

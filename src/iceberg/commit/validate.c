@@ -90,7 +90,7 @@ collect_snapshots(ConflictCheck *check)
 		if (info == NULL || depths[info - index->snapshots] != 0)
 			return false;
 		depths[info - index->snapshots] =
-			commit_is_own(check->commit, id) ? -1 : ++check->snapshot_count;
+			commit_has_seen(check->commit, id) ? -1 : ++check->snapshot_count;
 		id = info->has_parent ? info->parent_id : -1;
 	}
 	check->snapshots = lake_alloc_array(check->scratch,
@@ -342,7 +342,7 @@ conflict_find(const LakeCommit *commit)
 	if (changes->read_count == 0 && changes->referenced_count == 0)
 		return NULL;
 	check.base = commit_seen_base(commit);
-	if (check.base.snapshot_id == commit_base(commit, commit->parent).snapshot_id)
+	if (commit->pick == NULL && check.base.snapshot_id == commit_base(commit, commit->parent).snapshot_id)
 		return NULL;
 	check.scratch = lake_arena_create(commit->arena, "conflict check");
 	check.spent = lake_alloc(check.scratch, sizeof *check.spent);
@@ -357,7 +357,7 @@ conflict_find(const LakeCommit *commit)
 	else
 	{
 		conflict = find_same_revert(&check);
-		if (conflict == NULL && changes->intent.replaces_partitions)
+		if (conflict == NULL && changes->intent.replaces_partitions && changes->added_count > 0)
 			conflict = find_added_to_partitions(&check);
 		if (conflict == NULL)
 			conflict = check_snapshots(&check);

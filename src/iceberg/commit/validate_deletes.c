@@ -308,7 +308,7 @@ index_manifest(DeleteCheck *deletes, const ManifestFile *manifest,
 	{
 		lake_check_interrupts();
 		if (entry.content == CONTENT_DATA || entry.sequence_number <= after ||
-			commit_is_own(check->commit, entry.snapshot_id))
+			commit_has_seen(check->commit, entry.snapshot_id))
 			continue;
 		if (validate)
 			conflict = match_dv(deletes, values, &entry);

@@ -20,6 +20,7 @@
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
+#include "data/conflict/recorded_reads.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/pending/conflict_error.h"
@@ -36,14 +37,35 @@
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "table/format.h"
+#include "table/history.h"
 
 /* ---- commit options ---- */
 
+/*
+ * Returns what a cherry-pick of the changes must validate, or NULL.  A commit to main is
+ * rarely picked, so it gets less room in the table's metadata.
+ */
+static const char *
+describe_reads(const PendingTable *table, const ChangeSet *changes)
+{
+	bool		is_main = table->wap_id == NULL && strcmp(table->branch, "main") == 0;
+	bool		reads_all = pin_was_scanned(table->key);
+
+	/* Other changes can only be fast-forwarded to. */
+	if (changes == NULL || changes->added_count == 0 ||
+		((changes->removed_count > 0 || changes->referenced_count > 0) && !changes->intent.replaces_partitions))
+		return NULL;
+	for (const PendingTable *log = table; log != NULL; log = log->previous)
+		reads_all |= log->extent.is_locked;
+	return reads_all ? RECORDED_ALL_ROWS :
+		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
+}
+
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
 static const char *const *
-make_summary(const ChangeSet *changes, const char *wap_id, int *count)
+make_summary(const ChangeSet *changes, const char *wap_id, const char *reads, int *count)
 {
-	const char **pairs = palloc_array(const char *, 12);
+	const char **pairs = palloc_array(const char *, 16);
 	const char *application = application_name == NULL ? "" :
 		application_name;
 	int			size = 0;
@@ -73,6 +95,11 @@ make_summary(const ChangeSet *changes, const char *wap_id, int *count)
 		pairs[size++] = "wap.id";
 		pairs[size++] = name_to_lake(wap_id);
 	}
+	if (reads != NULL)
+	{
+		pairs[size++] = SUMMARY_READS;
+		pairs[size++] = reads;
+	}
 	*count = size / 2;
 	return pairs;
 }
@@ -85,7 +112,7 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 
 	options->store = table->relation->store;
 	options->changes = changes;
-	options->summary = make_summary(changes, table->wap_id,
+	options->summary = make_summary(changes, table->wap_id, describe_reads(table, changes),
 									&options->summary_count);
 	options->file_prefix = pending_make_prefix();
 	options->table_uuid = table->relation->table->uuid;
@@ -147,14 +174,15 @@ add_commit(Chain *chain, CommitOptions *options)
  * involved, so this is not a serialization failure.
  */
 static pg_noinline void
-throw_invalid_change(const LakeRelation *relation, const char *reason)
+throw_invalid_change(const LakeRelation *relation, const CommitAttempt *attempt)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot change the history of lake table \"%s.%s\"",
 					name_from_lake(relation->options->name_space),
 					name_from_lake(relation->options->table)),
-			 errdetail("%s", redact_paths(pstrdup(name_from_lake(reason))))));
+			 errdetail("%s", redact_paths(pstrdup(name_from_lake(attempt->conflict)))),
+			 attempt->hint != NULL ? errhint("%s", attempt->hint) : 0));
 }
 
 /*
@@ -180,7 +208,7 @@ build_commits(Chain *chain, CommitOptions *options)
 	if (add_commit(chain, options))
 		return true;
 	if (chain->attempt.conflict != NULL)
-		throw_invalid_change(table->relation, chain->attempt.conflict);
+		throw_invalid_change(table->relation, &chain->attempt);
 	return false;
 }
 

@@ -78,6 +78,9 @@ static uint64 epoch = 0;
 /* Transaction-level LakePins, oldest first, in TopTransactionContext. */
 static List *transaction_pins = NIL;
 
+/* Keys of the tables that a SERIALIZABLE transaction has scanned, likewise. */
+static List *scanned_keys = NIL;
+
 /*
  * A version that this transaction's pending changes depend on, or that it has
  * created by changing the table's history.  A version of the second kind is
@@ -128,6 +131,7 @@ pin_xact_callback(XactEvent event, void *arg)
 			last_mark = 0;
 			epoch++;
 			transaction_pins = NIL;
+			scanned_keys = NIL;
 			break;
 		case XACT_EVENT_PRE_COMMIT:
 			release_snapshots();
@@ -654,4 +658,30 @@ pin_list(void)
 			list = lappend(list, copy_pin(&shown->pin));
 	}
 	return list;
+}
+
+bool
+pin_was_scanned(const char *key)
+{
+	ListCell   *cell;
+
+	foreach(cell, scanned_keys)
+	{
+		if (strcmp(lfirst(cell), key) == 0)
+			return true;
+	}
+	return false;
+}
+
+void
+pin_note_scan(const char *key)
+{
+	MemoryContext caller;
+
+	if (!IsolationIsSerializable() || pin_was_scanned(key))
+		return;
+	register_xact_callback();
+	caller = MemoryContextSwitchTo(TopTransactionContext);
+	scanned_keys = lappend(scanned_keys, pstrdup(key));
+	MemoryContextSwitchTo(caller);
 }

@@ -123,4 +123,10 @@ extern bool pin_is_kept(const char *key);
  */
 extern void pin_show(const LakePin *pin);
 
+/* Records that the transaction scans a table, if it is SERIALIZABLE. */
+extern void pin_note_scan(const char *key);
+
+/* Has pin_note_scan() recorded the table? */
+extern bool pin_was_scanned(const char *key);
+
 #endif							/* LAKE_PIN_H */

@@ -503,6 +503,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 
 	relation = lake_relation_open(scan_relid(scan), &options);
 	relation->store->defers_checks = false;
+	pin_note_scan(relation->key);
 	scan->converters = palloc0(sizeof *scan->converters *
 							   Max(relation->column_count, 1));
 	scan->title = relation->snapshot == NULL ? relation->name :

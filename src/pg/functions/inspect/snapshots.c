@@ -238,18 +238,17 @@ summary_json(SummaryWriter *writer, const SnapshotInfo *info)
 	return JsonbPGetDatum(JsonbValueToJsonb(&object));
 }
 
-/* A copy without the summary keys "partitions.<partition path>". */
+/* A copy without the summary entries that would disclose column values. */
 static const SnapshotInfo *
-without_partitions(const SnapshotInfo *info)
+visible_summary(const SnapshotInfo *info, bool shows_partitions)
 {
-	static const char prefix[] = "partitions.";
 	SnapshotInfo *copy = palloc(sizeof *copy);
 	const char **summary = palloc(sizeof *summary * 2 * info->summary_count);
 	int			count = 0;
 
 	for (int i = 0; i < info->summary_count; i++)
 	{
-		if (strncmp(info->summary[2 * i], prefix, strlen(prefix)) == 0)
+		if (!snapshot_summary_is_visible(info->summary[2 * i], shows_partitions))
 			continue;
 		summary[2 * count] = info->summary[2 * i];
 		summary[2 * count + 1] = info->summary[2 * i + 1];
@@ -286,8 +285,7 @@ lakefdw_snapshots(PG_FUNCTION_ARGS)
 
 		if (info == NULL)
 			break;
-		if (!shows_partitions)
-			info = without_partitions(info);
+		info = visible_summary(info, shows_partitions);
 		put_time(&row, info->timestamp_ms, info->id);
 		put(&row, Int64GetDatum(info->id));
 		if (info->has_parent)

@@ -186,7 +186,8 @@ cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot
 		.ref = "main",
 		.snapshot_id = snapshot_id,
 		.seen_id = inspect_current_id(relation->table),
-		.may_fast_forward = true
+		.may_fast_forward = true,
+		.is_forced = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2)
 	};
 	int64		ids[2];
 
@@ -238,7 +239,7 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 								change_table_name(relation), name_from_lake(wap_id)),
 						 errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
 								   snapshot_id, (int64) info->id),
-						 errhint("Publish them one by one with lake.cherrypick_snapshot().")));
+						 errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot().")));
 			snapshot_id = info->id;
 		}
 		MemoryContextReset((MemoryContext) arena);

@@ -183,13 +183,11 @@ partitions_are_overwritten(LakeArena *arena)
 	changes = lake_drop(insert(lake, "/w", 1), "/a");
 	staged = stage(lake, changes, "w1", true);
 
-	/*
-	 * Files added to another partition or under another spec do not conflict.
-	 */
+	/* Files added to another partition do not conflict. */
 	lake_commit(lake, insert(lake, "/c", 2));
-	lake_commit(lake, insert(lake, "/0", -1));
 	cherrypick(lake, staged);
-	CHECK_STRING(lake_files(lake), "/0 /b /c /w");
+	CHECK_STRING(lake_files(lake), "/b /c /w");
+	CHECK_STRING(lake_summary(lake, "replace-partitions"), "true");
 	CHECK_STRING(lake_summary(lake, "operation"), "overwrite");
 	CHECK_STRING(lake_summary(lake, "deleted-data-files"), "1");
 }
@@ -275,46 +273,44 @@ replaced_partitions_must_be_unchanged(LakeArena *arena)
 {
 	static const uint64_t rows[] = {1};
 
-	for (int i = 0; i < 4; i++)
+	static const char *const files[] = {"/c", "/a", "/b", "/a", "/0"};
+
+	for (int i = 0; i < 5; i++)
 	{
 		Lake	   *lake = make_lake(arena, 2, "");
 		int64_t		a = lake_commit(lake, insert(lake, "/a", 1));
-		int64_t		b = lake_commit(lake, insert(lake, "/b", 1));
-		LakeChanges *changes = lake_drop(insert(lake, "/w", 1), "/a");
-		int64_t		staged = stage(lake, lake_drop(changes, "/b"), "w1", true);
-		const char *reason = "";
+		int64_t		staged;
 
+		lake_commit(lake, insert(lake, "/b", 1));
+		staged = stage(lake, lake_drop(lake_drop(insert(lake, "/w", 1), "/a"), "/b"), "w1", true);
 		switch (i)
 		{
 			case 0:
 				lake_commit(lake, insert(lake, "/c", 1));
-				reason = "Data file \"/c\" has since been added to a partition that snapshot %lld replaces.";
 				break;
 			case 1:
 				lake_commit(lake, lake_add(lake_changes(lake),
 										   lake_delete_rows(lake, "/a", 1,
 															true, rows, 1)));
-				reason = "Rows of a partition that snapshot %lld replaces have since been deleted by ";
 				break;
 			case 2:
 				lake_roll_back(lake, a);
-				reason = "Snapshot %lld replaces partitions of snapshot %lld, "
-					"which is not a known ancestor of the current one.";
 				break;
 			case 3:
 				lake_commit(lake, lake_drop(lake_changes(lake), "/a"));
-				CHECK_STRING(lake_step_history(lake_steps(lake),
-											   cherrypick_of(lake,
-															 staged))->conflict,
-							 "Data file \"/a\", which this transaction "
-							 "replaces or removes, has been removed by a "
-							 "concurrent commit.");
-				continue;
+				break;
+			case 4:
+
+				/*
+				 * A file of an unpartitioned spec may have rows of any
+				 * partition.
+				 */
+				lake_commit(lake, insert(lake, "/0", -1));
+				break;
 		}
-		reason = i == 2 ? lake_printf(arena, reason, (long long) staged,
-									  (long long) b) :
-			lake_printf(arena, reason, (long long) staged);
-		CHECK(strncmp(conflict_of(lake, staged), reason, strlen(reason)) == 0);
+		CHECK_STRING(conflict_of(lake, staged),
+					 lake_printf(arena, "A partition that snapshot %lld replaces has changed since, in data file \"%s\".",
+								 (long long) staged, files[i]));
 	}
 }
 
