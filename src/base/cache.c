@@ -59,6 +59,8 @@ cache_create(LakeArena *arena)
 {
 	LakeCache  *cache = lake_alloc(arena, sizeof *cache);
 
+	/* After this call, cache_set_limit() allocates nothing and cannot throw. */
+	lake_arena_exempt(arena, 0);
 	cache->arena = arena;
 	cache->limit = SIZE_MAX;
 	cache->bucket_count = FIRST_BUCKETS;
@@ -187,6 +189,7 @@ trim(LakeCache *cache)
 void
 cache_set_limit(LakeCache *cache, size_t bytes)
 {
+	lake_arena_exempt(cache->arena, bytes);
 	cache->limit = bytes;
 	trim(cache);
 }

@@ -8,7 +8,9 @@
 #include "base/json.h"
 #include "base/json_scan.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Rename json-c's json_bool type, which conflicts with our function. */
@@ -17,7 +19,7 @@
 #undef json_bool
 
 /* Bytes of input passed to json-c between two interrupt checks. */
-#define PARSE_CHUNK_SIZE	((size_t) 1 << 20)
+#define PARSE_CHUNK_SIZE	((size_t) 64 << 10)
 
 /*
  * Arena cleanup callback; the argument is the address of a LakeJson pointer.
@@ -63,6 +65,29 @@ estimate_memory(LakeBytes text)
 	return total;
 }
 
+static _Noreturn void
+throw_no_memory(const char *what)
+{
+	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while parsing %s", what);
+}
+
+/*
+ * Charge size bytes to arena, and verify that malloc can provide them.  When
+ * malloc fails, json-c before 0.17 reports a syntax error, truncates a string
+ * or crashes.
+ */
+static void
+reserve_memory(LakeArena *arena, size_t size, const char *what)
+{
+	void	   *volatile probe;
+
+	lake_arena_charge(arena, size);
+	probe = malloc(size);
+	if (probe == NULL)
+		throw_no_memory(what);
+	free(probe);
+}
+
 /*
  * Return the length of the input chunk at offset start.  Either all its bytes
  * are ASCII or none is, and it does not end inside a UTF-8 sequence.
@@ -106,8 +131,14 @@ tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 		 */
 		json_tokener_set_flags(tokener, text.data[end] < 0x80 ?
 							   JSON_TOKENER_STRICT : JSON_TOKENER_VALIDATE_UTF8);
+		errno = 0;
 		result = json_tokener_parse_ex(tokener, (const char *) text.data + end,
 									   (int) chunk_size(text, end));
+		if (errno == ENOMEM)
+		{
+			json_object_put(result);
+			throw_no_memory(what);
+		}
 		error = json_tokener_get_error(tokener);
 		end += json_tokener_get_parse_end(tokener);
 	} while (error == json_tokener_continue && end < text.len);
@@ -145,17 +176,13 @@ json_parse(LakeArena *arena, LakeBytes text, const char *what)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "%s has %zu bytes of JSON, more than the limit of %d",
 				   what, text.len, JSON_MAX_SIZE);
-	if (estimate_memory(text) > JSON_MAX_MEMORY)
-		lake_throw(LAKE_ERROR_LIMIT,
-				   "%s has too many JSON values: parsing would need more than %zu MB",
-				   what, JSON_MAX_MEMORY >> 20);
 	if (text.len == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "%s is not valid JSON: input is empty",
 				   what);
+	reserve_memory(arena, estimate_memory(text), what);
 	tokener = json_tokener_new_ex(JSON_MAX_DEPTH);
 	if (tokener == NULL)
-		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while parsing %s",
-				   what);
+		throw_no_memory(what);
 	lake_defer(scratch, free_tokener, tokener);
 
 	/* lake_defer() can throw, so call it before there is a result to leak. */

@@ -1,7 +1,7 @@
 /*
  * JSON parsing, and type-checked access to the result.
  *
- * The parser wraps json-c with limits on depth, size and memory.  The scanner
+ * The parser wraps json-c with limits on depth and size.  The scanner
  * in json_scan.h locates object members and array elements in unparsed text,
  * so that callers can parse only those they need: table metadata with 10,000
  * snapshots takes 75 ms to parse but 4 ms to scan.  Within a value that it
@@ -14,7 +14,6 @@
 #include "runtime/runtime.h"
 
 #define JSON_MAX_SIZE	(64 * 1024 * 1024)
-#define JSON_MAX_MEMORY	((size_t) 512 << 20)
 
 /*
  * A parsed value, valid until the arena passed to json_parse() is reset or
@@ -25,8 +24,7 @@ typedef struct json_object LakeJson;
 
 /*
  * Parse a complete JSON text.  arena owns the result, which does not reference
- * text.  Throws CORRUPT for invalid JSON, and LIMIT if JSON_MAX_SIZE or
- * JSON_MAX_MEMORY would be exceeded.
+ * text.  Throws CORRUPT for invalid JSON, and LIMIT beyond JSON_MAX_SIZE.
  */
 extern LakeJson *json_parse(LakeArena *arena, LakeBytes text,
 							const char *what);

@@ -10,10 +10,6 @@
  * Nesting beyond JSON_MAX_DEPTH makes both the scanner and the parser throw
  * CORRUPT.  Each nested struct in a schema takes three levels; see
  * LAKE_MAX_TYPE_DEPTH.
- *
- * The other limits, in bytes, apply only to the parser, which throws LIMIT.
- * Memory is limited separately because json-c can allocate 260 bytes per byte
- * of input.  One schema field takes about 1,800 bytes.
  */
 #define JSON_MAX_DEPTH	640
 

@@ -48,7 +48,8 @@ codec_snappy_append(CodecContext *context,
 		return false;
 	if (size > limit)
 		codec_throw_limit(limit);
-	buffer_reserve(dst, size);
+	/* An empty block also needs a buffer to point into. */
+	buffer_reserve(dst, size > 0 ? size : 1);
 	if (!codec_snappy_decompress(context, src, src_size,
 								 dst->data + dst->len, size))
 		return false;

@@ -48,6 +48,7 @@ row_match_create(LakeArena *arena, size_t max_bytes)
 {
 	RowMatch   *match = lake_alloc(arena, sizeof *match);
 
+	lake_arena_exempt(arena, max_bytes);
 	match->arena = arena;
 	match->max_bytes = max_bytes;
 	match->slot_count = FIRST_SLOTS;

@@ -51,6 +51,7 @@ plain_writer_create(LakeArena *arena, OutputFile *output, const LakeSchema *sche
 	PlainWriter *writer = lake_alloc(arena, sizeof *writer);
 	int			leaf_count;
 
+	lake_arena_exempt(arena, memory_limit);
 	writer->scratch = lake_arena_create(arena, "plain Parquet batch");
 	writer->row.kind = LAKE_STRUCT;
 	writer->row.field_count = schema->field_count;

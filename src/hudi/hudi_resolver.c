@@ -65,6 +65,7 @@ hudi_resolver_create(LakeArena *arena, size_t memory, LakeBitmap *const *obsolet
 	resolver->visit = visit;
 	resolver->arg = arg;
 	resolver->hash_arena = lake_arena_create(arena, "Hudi record keys");
+	lake_arena_exempt(resolver->hash_arena, resolver->memory);
 	resolver->keys = key_set_create(resolver->hash_arena);
 	buffer_init(&resolver->versions, resolver->hash_arena);
 	buffer_init(&resolver->orderings, resolver->hash_arena);

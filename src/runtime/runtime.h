@@ -9,8 +9,9 @@
  *
  * To "throw" is to raise an error with lake_throw(), which does not return.
  * Comments name error codes without their LAKE_ERROR_ prefix, and usually do
- * not mention that a function that allocates can throw NO_MEMORY.  Core code
- * follows three rules:
+ * not mention that any function that allocates can throw: NO_MEMORY, LIMIT if
+ * the host's memory budget is exceeded, or the error of a pending cancel.  Core
+ * code follows three rules:
  *
  * 1. It throws errors but never catches them.  Expected outcomes, such as an
  * absent file, a lost race or the end of the data, are return values.
@@ -84,10 +85,21 @@ extern void lake_arena_destroy(LakeArena *arena);
  */
 extern void lake_arena_adopt(LakeArena *parent, LakeArena *arena);
 
-/*
- * Return the bytes that the arena and its descendants obtained from the host.
- */
+/* Return the bytes that the arena and its descendants hold or are charged. */
 extern size_t lake_arena_size(const LakeArena *arena);
+
+/*
+ * Count size bytes that a library is about to allocate against the memory
+ * budget, until the arena is reset.  Throws like an allocation.
+ */
+extern void lake_arena_charge(LakeArena *arena, size_t size);
+
+/*
+ * Exempt up to size bytes of the arena and its descendants from the memory
+ * budget, until the arena is reset.  This is for memory that has a limit of its
+ * own, such as work_mem.  Can throw NO_MEMORY.
+ */
+extern void lake_arena_exempt(LakeArena *arena, size_t size);
 
 /* Allocate size zeroed bytes in arena.  Throws NO_MEMORY on failure. */
 extern void *lake_alloc(LakeArena *arena, size_t size);
@@ -97,13 +109,14 @@ extern void *lake_alloc_raw(LakeArena *arena, size_t size);
 
 /*
  * Allocate size uninitialized bytes in arena, or return NULL on failure.
- * Never throws, so it is safe in callbacks from external libraries.
+ * Never throws, so it is safe in callbacks from external libraries.  The caller
+ * must later throw NO_MEMORY, which the host reports as LIMIT if it applies.
  */
 extern void *lake_alloc_try(LakeArena *arena, size_t size);
 
 /*
  * Allocate count zeroed elements of size bytes each in arena.  Throws
- * NO_MEMORY on failure, including overflow of count * size.
+ * on failure, including overflow of count * size.
  */
 extern void *lake_alloc_array(LakeArena *arena, size_t count, size_t size);
 

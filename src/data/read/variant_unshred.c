@@ -347,9 +347,9 @@ put_group(Unshredder *unshredder, const ShreddedGroup *group, const LakeVector *
 	return true;
 }
 
-/* Return the value of a row that is not NULL.  *total counts the bytes copied. */
+/* Return the value of a row that is not NULL. */
 static LakeBytes
-unshred_row(Unshredder *unshredder, const LakeVector *vector, uint32_t row, uint64_t *total)
+unshred_row(Unshredder *unshredder, const LakeVector *vector, uint32_t row)
 {
 	const LakeVector *metadata = present_part(vector, unshredder->metadata_index, row);
 	const LakeVector *value = present_part(vector, unshredder->root.value_index, row);
@@ -365,9 +365,6 @@ unshred_row(Unshredder *unshredder, const LakeVector *vector, uint32_t row, uint
 	out->len = 0;
 	if (!put_group(unshredder, &unshredder->root, vector, row))
 		variant_put_fixed(&unshredder->builder, PRIMITIVE_NULL, NULL);
-	*total += out->len;
-	if (*total > PARQUET_MAX_HELD_BYTES)
-		lake_throw(LAKE_ERROR_LIMIT, "shredded variants in one batch of rows are too large");
 	result.data = memcpy(lake_alloc_raw(unshredder->batch_arena, out->len), out->data, out->len);
 	result.len = out->len;
 	return result;
@@ -377,7 +374,6 @@ const LakeVector *
 unshredder_apply(Unshredder *unshredder, const LakeVector *vector)
 {
 	LakeBytes  *values;
-	uint64_t	total = 0;
 
 	lake_arena_reset(unshredder->batch_arena);
 	variant_builder_init(&unshredder->builder, unshredder->batch_arena);
@@ -386,7 +382,7 @@ unshredder_apply(Unshredder *unshredder, const LakeVector *vector)
 	for (uint32_t row = 0; row < vector->count; row++)
 	{
 		if (!vector_is_null(vector, row))
-			values[row] = unshred_row(unshredder, vector, row, &total);
+			values[row] = unshred_row(unshredder, vector, row);
 	}
 	unshredder->values.layout = VECTOR_BYTES;
 	unshredder->values.count = vector->count;

@@ -77,6 +77,7 @@ bucket_sorter_create(LakeArena *parent, size_t memory)
 	BucketSorter *sorter = lake_alloc(arena, sizeof *sorter);
 	size_t		share;
 
+	lake_arena_exempt(arena, memory);
 	sorter->arena = arena;
 	sorter->memory = memory > MIN_MEMORY ? memory : MIN_MEMORY;
 	share = sorter->memory / 2 / PARTITION_COUNT;

@@ -406,6 +406,7 @@ record_sorter_create(LakeArena *arena, size_t memory)
 
 	if (memory < MIN_MEMORY)
 		memory = MIN_MEMORY;
+	lake_arena_exempt(own, memory);
 	sorter->arena = own;
 	sorter->work = lake_arena_create(own, "lake sort records");
 	sorter->block_bytes = memory < 64 * MAX_BLOCK_BYTES ? MIN_BLOCK_BYTES :

@@ -309,6 +309,7 @@ row_cache_create(LakeArena *arena, const LakeSchema *schema,
 {
 	RowCache   *cache = lake_alloc(arena, sizeof *cache);
 
+	lake_arena_exempt(arena, memory);
 	cache->arena = arena;
 	cache->schema = schema;
 	cache->memory = memory < MAX_MEMORY ? memory : MAX_MEMORY;

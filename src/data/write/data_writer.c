@@ -104,6 +104,7 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	writer->row.fields = fields;
 	writer->root = create_root(arena, write, &writer->row, &leaf_count);
 	buffer_init(&writer->touched, arena);
+	lake_arena_exempt(arena, options->memory_limit);
 	writer->keys = key_set_create(arena);
 	writer->scratch = lake_arena_create(arena, "lake data writer batch");
 	open_files_init(&writer->files, arena, writer->scratch, &writer->options,

@@ -308,11 +308,6 @@ read_entries(Loader *loader)
 			add_data_file(loader, &entry, tuple);
 		else
 			add_delete_file(loader, &entry, tuple);
-		if ((loader->files.len / sizeof(ManifestDataFile)) +
-			(loader->deletes.len / sizeof(ManifestDeleteFile)) >
-			ICEBERG_MAX_PLANNED_FILES)
-			lake_throw(LAKE_ERROR_LIMIT, "manifest has more than %d files",
-					   ICEBERG_MAX_PLANNED_FILES);
 	}
 }
 

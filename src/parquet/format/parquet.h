@@ -104,8 +104,6 @@ typedef struct ParquetFile ParquetFile;
 /* Exceeding any of these limits throws LAKE_ERROR_LIMIT. */
 #define PARQUET_MAX_FOOTER_BYTES	((size_t) 256 << 20)
 #define PARQUET_MAX_PAGE_BYTES		((size_t) 512 << 20)
-/* total size of one reader's buffers for decompressed pages */
-#define PARQUET_MAX_HELD_BYTES		((uint64_t) 2 << 30)
 #define PARQUET_MAX_SCHEMA_NODES	100000
 #define PARQUET_MAX_NESTING			200
 /* list elements per leaf in one read, counting NULLs and empty lists */
@@ -137,7 +135,6 @@ typedef struct ParquetReaderCounters
 {
 	uint64_t	pages_read;
 	uint64_t	pages_skipped;	/* never decompressed */
-	uint64_t	held_bytes;		/* current size of page buffers */
 } ParquetReaderCounters;
 
 /* rows first .. end - 1 of a row group */

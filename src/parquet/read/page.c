@@ -431,7 +431,6 @@ page_stream_next(PageStream *stream, PageHeader *header)
 
 /* ---- page contents ---- */
 
-/* Free a page's buffer and deduct it from the reader's held_bytes. */
 static void
 free_page_buffer(PageStream *stream, Page *page)
 {
@@ -439,7 +438,6 @@ free_page_buffer(PageStream *stream, Page *page)
 		return;
 	lake_free(stream->arena, page->bytes);
 	page->bytes = NULL;
-	stream->counters->held_bytes -= page->capacity;
 	page->capacity = 0;
 }
 
@@ -462,14 +460,9 @@ take_page(PageStream *stream, size_t size)
 	if (page->bytes == NULL || size > page->capacity)
 	{
 		free_page_buffer(stream, page);
-		if (size > PARQUET_MAX_HELD_BYTES - stream->counters->held_bytes)
-			lake_throw(LAKE_ERROR_LIMIT,
-					   "Parquet pages held in memory exceed the limit of %llu bytes",
-					   (unsigned long long) PARQUET_MAX_HELD_BYTES);
 		page->bytes = lake_alloc_raw(stream->arena,
 									 size + PARQUET_PAGE_SLACK);
 		page->capacity = size;
-		stream->counters->held_bytes += size;
 	}
 	page->size = size;
 	memset(page->bytes + size, 0, PARQUET_PAGE_SLACK);

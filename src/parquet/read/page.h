@@ -119,7 +119,7 @@ extern bool page_stream_next(PageStream *stream, PageHeader *header);
  * Fetch and decompress the page last returned by page_stream_next().  The
  * contents are followed by PARQUET_PAGE_SLACK zero bytes and remain valid
  * until page_stream_recycle().  Throws CORRUPT for a bad checksum or
- * contents, and LIMIT if the reader would exceed PARQUET_MAX_HELD_BYTES.
+ * contents.
  */
 extern Page *page_stream_load(PageStream *stream, const PageHeader *header);
 

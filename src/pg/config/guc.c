@@ -10,6 +10,7 @@
 
 #include "io/http/http.h"
 #include "pg/config/guc.h"
+#include "pg/util/memory_budget.h"
 
 bool		lake_truncate_nanoseconds = false;
 bool		lake_enable_vectorized = true;
@@ -149,6 +150,16 @@ static const LakeSetting settings[] = {
 		.summary = "Sets the percentage of its time that the maintenance worker sleeps.",
 		.int_value = &lake_maintenance_throttle,
 		.max = 99,
+		.superuser_only = true
+	},
+	{
+		.name = "lakefdw.max_file_memory",
+		.summary = "Sets the maximum memory that a statement can use for the contents of lake files, in each process.",
+		.detail = "Memory that work_mem, lakefdw.write_memory or another setting limits does not count.",
+		.int_value = &memory_budget_kb,
+		.min = 16384,
+		.max = MAX_KILOBYTES,
+		.flags = GUC_UNIT_KB,
 		.superuser_only = true
 	},
 	{

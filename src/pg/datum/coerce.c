@@ -16,6 +16,7 @@
 #include "pg/datum/coerce.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
 #include "types/type.h"
 
 typedef Datum (*CoerceValue) (const Coercion *coercion, Datum value);
@@ -84,6 +85,7 @@ coerce_varchar(const Coercion *coercion, Datum value)
 static Datum
 coerce_bpchar(const Coercion *coercion, Datum value)
 {
+	lake_arena_expect(lake_current_arena(), coercion->typmod);
 	return DirectFunctionCall3(bpchar, value,
 							   Int32GetDatum(coercion->typmod),
 							   BoolGetDatum(false));

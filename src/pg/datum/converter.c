@@ -12,6 +12,7 @@
 #include "pg/datum/coerce.h"
 #include "pg/datum/converter.h"
 #include "pg/util/redaction.h"
+#include "pg/util/runtime_pg.h"
 #include "types/vector.h"
 
 /*
@@ -23,10 +24,7 @@ change_dictionary(ColumnConverter *converter, const LakeDictionary *dict)
 {
 	converter->dict_id = 0;
 	MemoryContextReset(converter->dict_context);
-	converter->entries =
-		MemoryContextAllocExtended(converter->dict_context,
-								   (Size) dict->count * sizeof(Datum),
-								   MCXT_ALLOC_HUGE | MCXT_ALLOC_ZERO);
+	converter->entries = lake_alloc_array(lake_arena_of(converter->dict_context), dict->count, sizeof(Datum));
 	converter->dict_generation = word_new_generation();
 	converter->dict_id = dict->id;
 }

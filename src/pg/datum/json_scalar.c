@@ -16,12 +16,17 @@
 #include "utils/timestamp.h"
 
 #include "base/bits.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/to_datum_scalar.h"
+#include "pg/util/runtime_pg.h"
 #include "types/type.h"
 #include "types/value.h"
+
+#define CHARGE_STEP	((Size) 64 << 10)
+#define FEW_PAIRS	1024
 
 /* Store a copy of an ASCII string. */
 static void
@@ -277,4 +282,44 @@ json_set_value(JsonbValue *json, const LakeType *type, const LakeValue *value)
 			set_integer_value(json, type->kind, value->i);
 			break;
 	}
+}
+
+/* Order pairs like jsonb: by length, by bytes, and the last duplicate first. */
+static int
+compare_pairs(const void *left, const void *right)
+{
+	const JsonbPair *a = left;
+	const JsonbPair *b = right;
+	int			len = a->key.val.string.len;
+	int			order = len != b->key.val.string.len ? len - b->key.val.string.len :
+		memcmp(a->key.val.string.val, b->key.val.string.val, len);
+
+	return order != 0 ? order : (a->order < b->order) - (a->order > b->order);
+}
+
+JsonbValue *
+jsonb_push(JsonbParseState **state, JsonbIteratorToken token, JsonbValue *json)
+{
+	/* Charging each value separately would be slow. */
+	static Size uncharged;
+
+	uncharged += sizeof(JsonbPair);
+	if (json != NULL && json->type == jbvString)
+		uncharged += 2 * (Size) json->val.string.len;
+	if (uncharged > CHARGE_STEP)
+	{
+		Size		size = uncharged;
+
+		uncharged = 0;
+		lake_arena_charge(lake_current_arena(), size);
+	}
+
+	/*
+	 * PostgreSQL's sort cannot be interrupted, but it is fast for sorted
+	 * input.
+	 */
+	if (token == WJB_END_OBJECT && (*state)->contVal.val.object.nPairs > FEW_PAIRS)
+		lake_sort((*state)->contVal.val.object.pairs, (*state)->contVal.val.object.nPairs,
+				  sizeof(JsonbPair), compare_pairs);
+	return pushJsonbValue(state, token, json);
 }

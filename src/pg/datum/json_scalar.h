@@ -55,4 +55,10 @@ extern void json_set_timestamp(JsonbValue *json, int64 ticks, int digits,
 extern void json_set_value(JsonbValue *json, const LakeType *type,
 						   const LakeValue *value);
 
+/*
+ * Like pushJsonbValue(), but observes the memory budget and interrupts.  The
+ * current memory context is also charged for the finished jsonb.
+ */
+extern JsonbValue *jsonb_push(JsonbParseState **state, JsonbIteratorToken token, JsonbValue *json);
+
 #endif							/* LAKE_JSON_SCALAR_H */

@@ -29,6 +29,7 @@
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/redaction.h"
+#include "pg/util/runtime_pg.h"
 
 struct TextForm
 {
@@ -326,6 +327,9 @@ server_string(LakeBytes bytes)
 						   pg_any_to_server(utf8, (int) bytes.len, PG_UTF8));
 }
 
+/* The assumed memory of an input function, per byte of its input */
+#define INPUT_EXPANSION 8
+
 /* MakeDatum function.  The input function's garbage stays in the scratch context. */
 static Datum
 text_form_make(const ColumnConverter *converter, const void *bytes)
@@ -335,6 +339,7 @@ text_form_make(const ColumnConverter *converter, const void *bytes)
 	volatile Datum value = 0;
 
 	MemoryContextReset(form->scratch);
+	lake_arena_expect(lake_arena_of(caller), ((const LakeBytes *) bytes)->len * INPUT_EXPANSION);
 	MemoryContextSwitchTo(form->scratch);
 	PG_TRY();
 	{

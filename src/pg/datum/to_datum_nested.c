@@ -19,8 +19,13 @@
 
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum_nested.h"
+#include "pg/util/runtime_pg.h"
 #include "types/type.h"
 #include "types/vector.h"
+
+/* Limits on the elements that are converted between two checks for interrupts */
+#define STEP_ELEMENTS	65536
+#define STEP_BYTES		((Size) 8 << 20)
 
 /* Dimensions and element range of one row's array */
 typedef struct ArrayShape
@@ -57,6 +62,7 @@ common_length(const ColumnConverter *converter, const LakeVector *lists,
 
 	for (uint32 i = first; i < end; i++)
 	{
+		CHECK_FOR_INTERRUPTS();
 		if (vector_is_null(lists, i))
 			throw_shape(converter, "An inner list is NULL.");
 		if (offsets[i + 1] - offsets[i] != length)
@@ -141,24 +147,73 @@ find_shapes(const ColumnConverter *converter, const LakeVector *vector,
 	return count;
 }
 
-/* Build an array from converted elements. */
-static Datum
-make_array(const ArrayConverter *array, ArrayShape *shape, Datum *values,
-		   bool *nulls)
+/* Return the bytes that an array needs for its non-null elements. */
+static Size
+elements_size(const ArrayConverter *array, const Datum *values, const bool *nulls,
+			  uint32 count, bool *has_nulls)
 {
-	int			lower_bounds[MAXDIM];
+	Size		size = 0;
 
-	if (shape->first == shape->end)
+	for (uint32 i = 0; i < count; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (nulls[i])
+			*has_nulls = true;
+		else
+			size = att_align_nominal(att_addlength_datum(size, array->element_len, values[i]),
+									 array->element_align);
+	}
+	return size;
+}
+
+/*
+ * Build an array from converted elements.  construct_md_array() would neither
+ * observe the memory budget nor check for interrupts.
+ */
+static Datum
+make_array(const ArrayConverter *array, const ArrayShape *shape, const Datum *values,
+		   const bool *nulls)
+{
+	uint32		count = shape->end - shape->first;
+	bool		has_nulls = false;
+	Size		size = elements_size(array, values, nulls, count, &has_nulls);
+	Size		offset = has_nulls ? ARR_OVERHEAD_WITHNULLS(array->dimensions, (Size) count) :
+		ARR_OVERHEAD_NONULLS(array->dimensions);
+	ArrayType  *result;
+	bits8	   *bitmap;
+
+	if (count == 0)
 		return PointerGetDatum(construct_empty_array(array->element_oid));
+	result = lake_alloc(lake_current_arena(), offset + size);
+	if (count > MaxArraySize || !AllocSizeIsValid(offset + size))
+		lake_throw(LAKE_ERROR_LIMIT, "array size exceeds the maximum allowed");
+	SET_VARSIZE(result, offset + size);
+	result->ndim = array->dimensions;
+	result->dataoffset = has_nulls ? (int32) offset : 0;
+	result->elemtype = array->element_oid;
 	for (int i = 0; i < array->dimensions; i++)
-		lower_bounds[i] = 1;
-	return PointerGetDatum(construct_md_array(values, nulls,
-											  array->dimensions,
-											  shape->lengths, lower_bounds,
-											  array->element_oid,
-											  array->element_len,
-											  array->element_by_value,
-											  array->element_align));
+	{
+		ARR_DIMS(result)[i] = shape->lengths[i];
+		ARR_LBOUND(result)[i] = 1;
+	}
+	bitmap = ARR_NULLBITMAP(result);
+	for (uint32 i = 0; i < count; i++)
+	{
+		char	   *out = (char *) result + offset;
+
+		CHECK_FOR_INTERRUPTS();
+		if (nulls[i])
+			continue;
+		if (bitmap != NULL)
+			bitmap[i / 8] |= 1 << (i % 8);
+		size = att_addlength_datum(0, array->element_len, values[i]);
+		if (array->element_by_value)
+			store_att_byval(out, values[i], array->element_len);
+		else
+			memcpy(out, DatumGetPointer(values[i]), size);
+		offset += att_align_nominal(size, array->element_align);
+	}
+	return PointerGetDatum(result);
 }
 
 void
@@ -168,8 +223,7 @@ convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
 {
 	const ArrayConverter *array = converter->array;
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	ArrayShape *shapes = palloc_extended(count * sizeof *shapes,
-										 MCXT_ALLOC_HUGE);
+	ArrayShape *shapes = lake_alloc_raw(lake_arena_of(context), count * sizeof *shapes);
 	LakeVector	entries;
 	const LakeVector *source = element_vector(converter, vector, &entries);
 	Size		element_count;
@@ -180,22 +234,27 @@ convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
 
 	count = find_shapes(converter, vector, selection, count, nulls, shapes,
 						&element_count);
-	elements = palloc_extended(element_count * sizeof *elements,
-							   MCXT_ALLOC_HUGE);
-	element_values = palloc_extended(element_count * sizeof(Datum),
-									 MCXT_ALLOC_HUGE);
-	element_nulls = palloc_extended(element_count, MCXT_ALLOC_HUGE);
+	elements = lake_alloc_raw(lake_arena_of(context), element_count * sizeof *elements);
+	element_values = lake_alloc_raw(lake_arena_of(context), element_count * sizeof(Datum));
+	element_nulls = lake_alloc_raw(lake_arena_of(context), element_count);
 	for (uint32 i = 0; i < count; i++)
 	{
 		for (uint32 element = shapes[i].first; element < shapes[i].end;
 			 element++)
+		{
+			CHECK_FOR_INTERRUPTS();
 			elements[n++] = element;
+		}
 	}
 	for (Size i = 0; i < element_count;)
-		i += converter_convert(array->element, source, elements + i,
-							   (uint32) Min(element_count - i, PG_UINT32_MAX),
-							   MaxAllocHugeSize, context, element_values + i,
-							   element_nulls + i);
+	{
+		uint32		step = (uint32) Min(element_count - i, STEP_ELEMENTS);
+
+		/* Not every converter announces its small allocations. */
+		lake_arena_expect(lake_arena_of(context), step * sizeof(Datum) * 4);
+		i += converter_convert(array->element, source, elements + i, step, STEP_BYTES,
+							   context, element_values + i, element_nulls + i);
+	}
 	for (uint32 i = 0; i < count; i++)
 	{
 		values[i] = 0;
@@ -226,9 +285,8 @@ convert_attributes(ColumnConverter *converter, const LakeVector *vector,
 	{
 		RowAttribute *attribute = &row->attributes[i];
 
-		attribute->values = palloc_extended(count * sizeof(Datum),
-											MCXT_ALLOC_HUGE);
-		attribute->nulls = palloc_extended(count, MCXT_ALLOC_HUGE);
+		attribute->values = lake_alloc_raw(lake_arena_of(context), count * sizeof(Datum));
+		attribute->nulls = lake_alloc_raw(lake_arena_of(context), count);
 		count = column_converter_convert(attribute->converter,
 										 vector->children[attribute->field],
 										 present, count,
@@ -243,6 +301,7 @@ convert_attributes(ColumnConverter *converter, const LakeVector *vector,
 static Datum
 make_row(const RowConverter *row, uint32 index)
 {
+	Size		size = HEAPTUPLESIZE + SizeofHeapTupleHeader;
 	HeapTuple	tuple;
 
 	for (int i = 0; i < row->attribute_count; i++)
@@ -251,7 +310,11 @@ make_row(const RowConverter *row, uint32 index)
 
 		row->values[attribute->attribute] = attribute->values[index];
 		row->nulls[attribute->attribute] = attribute->nulls[index];
+		if (!attribute->nulls[index])
+			size = att_addlength_datum(size, TupleDescAttr(row->desc, attribute->attribute)->attlen,
+									   attribute->values[index]);
 	}
+	lake_arena_expect(lake_current_arena(), size);
 	tuple = heap_form_tuple(row->desc, row->values, row->nulls);
 	return HeapTupleGetDatum(tuple);
 }
@@ -262,8 +325,7 @@ convert_composite_rows(ColumnConverter *converter, const LakeVector *vector,
 					   Datum *values, const bool *nulls)
 {
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	uint32	   *present = palloc_extended(count * sizeof *present,
-										  MCXT_ALLOC_HUGE);
+	uint32	   *present = lake_alloc_raw(lake_arena_of(context), count * sizeof *present);
 	uint32		present_count = 0;
 	uint32		next = 0;
 

@@ -27,6 +27,7 @@
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
+#include "pg/util/runtime_pg.h"
 #include "types/type.h"
 #include "types/vector.h"
 
@@ -230,7 +231,7 @@ name##_rows(ColumnConverter *converter, const LakeVector *vector, \
 			Datum *values, const bool *nulls) \
 { \
 	const source *in = vector->values; \
-	char	   *out = MemoryContextAllocHuge(context, (Size) count * (size)); \
+	char	   *out = lake_alloc_raw(lake_arena_of(context), (Size) count * (size)); \
 \
 	for (uint32 i = 0; i < count; i++) \
 	{ \
@@ -297,7 +298,7 @@ bytes_rows(ColumnConverter *converter, const LakeVector *vector,
 			total += INTALIGN(varlena_size(in[selection[i]]));
 	}
 	count = converter->done;
-	out = MemoryContextAllocHuge(context, total);
+	out = lake_alloc_raw(lake_arena_of(context), total);
 	for (uint32 i = 0; i < count; i++)
 	{
 		LakeBytes	value;
@@ -316,8 +317,7 @@ static Datum
 bytes_make(const ColumnConverter *converter, const void *value)
 {
 	LakeBytes	bytes = *(const LakeBytes *) value;
-	void	   *out = MemoryContextAllocHuge(CurrentMemoryContext,
-											 varlena_size(bytes));
+	void	   *out = lake_alloc_raw(lake_current_arena(), varlena_size(bytes));
 
 	build_varlena(out, bytes);
 	return PointerGetDatum(out);
@@ -365,12 +365,14 @@ text_rows(ColumnConverter *converter, const LakeVector *vector,
 {
 	const LakeBytes *in = vector->values;
 
+	/* Check only the rows that fit, since all can refer to one long string. */
+	bytes_rows(converter, vector, selection, count, context, values, nulls);
+	count = converter->done;
 	for (uint32 i = 0; i < count; i++)
 	{
 		if (!nulls[i])
 			text_check(in[selection[i]]);
 	}
-	bytes_rows(converter, vector, selection, count, context, values, nulls);
 }
 
 /* Validate one string and convert it to the database encoding. */
@@ -383,7 +385,7 @@ text_make(const ColumnConverter *converter, const void *value)
 	text_check(text);
 	if (GetDatabaseEncoding() == PG_UTF8)
 		return bytes_make(converter, value);
-	(void) varlena_size(text);
+	lake_arena_expect(lake_current_arena(), 2 * varlena_size(text));
 	converted = pg_any_to_server((const char *) text.data, (int) text.len,
 								 PG_UTF8);
 	if (converted == (const char *) text.data)

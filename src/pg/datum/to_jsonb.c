@@ -137,14 +137,14 @@ static JsonbValue *
 push_struct(const JsonConverter *converter, const LakeVector *vector,
 			uint32 row, JsonbParseState **state)
 {
-	pushJsonbValue(state, WJB_BEGIN_OBJECT, NULL);
+	jsonb_push(state, WJB_BEGIN_OBJECT, NULL);
 	for (int i = 0; i < converter->type->field_count; i++)
 	{
-		pushJsonbValue(state, WJB_KEY, &converter->names[i]);
+		jsonb_push(state, WJB_KEY, &converter->names[i]);
 		push_value(&converter->children[i], vector->children[i], row, state,
 				   WJB_VALUE);
 	}
-	return pushJsonbValue(state, WJB_END_OBJECT, NULL);
+	return jsonb_push(state, WJB_END_OBJECT, NULL);
 }
 
 /* Add a list as an array. */
@@ -152,11 +152,11 @@ static JsonbValue *
 push_list(const JsonConverter *converter, const LakeVector *vector,
 		  uint32 row, JsonbParseState **state)
 {
-	pushJsonbValue(state, WJB_BEGIN_ARRAY, NULL);
+	jsonb_push(state, WJB_BEGIN_ARRAY, NULL);
 	for (uint32 i = vector->offsets[row]; i < vector->offsets[row + 1]; i++)
 		push_value(&converter->children[0], vector->children[0], i, state,
 				   WJB_ELEM);
-	return pushJsonbValue(state, WJB_END_ARRAY, NULL);
+	return jsonb_push(state, WJB_END_ARRAY, NULL);
 }
 
 /* Add a map with string keys as an object. */
@@ -166,7 +166,7 @@ push_object_map(const JsonConverter *converter, const LakeVector *vector,
 {
 	const LakeVector *keys = vector->children[0];
 
-	pushJsonbValue(state, WJB_BEGIN_OBJECT, NULL);
+	jsonb_push(state, WJB_BEGIN_OBJECT, NULL);
 	for (uint32 i = vector->offsets[row]; i < vector->offsets[row + 1]; i++)
 	{
 		JsonbValue	key;
@@ -174,11 +174,11 @@ push_object_map(const JsonConverter *converter, const LakeVector *vector,
 		if (vector_is_null(keys, i))
 			lake_throw(LAKE_ERROR_CORRUPT, "map has a NULL key");
 		json_set_string(&key, *(const LakeBytes *) vector_value(keys, i));
-		pushJsonbValue(state, WJB_KEY, &key);
+		jsonb_push(state, WJB_KEY, &key);
 		push_value(&converter->children[1], vector->children[1], i, state,
 				   WJB_VALUE);
 	}
-	return pushJsonbValue(state, WJB_END_OBJECT, NULL);
+	return jsonb_push(state, WJB_END_OBJECT, NULL);
 }
 
 /* Add a map as an array of {"key", "value"} objects. */
@@ -186,19 +186,19 @@ static JsonbValue *
 push_entry_map(const JsonConverter *converter, const LakeVector *vector,
 			   uint32 row, JsonbParseState **state)
 {
-	pushJsonbValue(state, WJB_BEGIN_ARRAY, NULL);
+	jsonb_push(state, WJB_BEGIN_ARRAY, NULL);
 	for (uint32 i = vector->offsets[row]; i < vector->offsets[row + 1]; i++)
 	{
-		pushJsonbValue(state, WJB_BEGIN_OBJECT, NULL);
+		jsonb_push(state, WJB_BEGIN_OBJECT, NULL);
 		for (int child = 0; child < 2; child++)
 		{
-			pushJsonbValue(state, WJB_KEY, &converter->names[child]);
+			jsonb_push(state, WJB_KEY, &converter->names[child]);
 			push_value(&converter->children[child], vector->children[child],
 					   i, state, WJB_VALUE);
 		}
-		pushJsonbValue(state, WJB_END_OBJECT, NULL);
+		jsonb_push(state, WJB_END_OBJECT, NULL);
 	}
-	return pushJsonbValue(state, WJB_END_ARRAY, NULL);
+	return jsonb_push(state, WJB_END_ARRAY, NULL);
 }
 
 /* Add a variant, which the reader has already unshredded. */
@@ -229,7 +229,7 @@ push_value(const JsonConverter *converter, const LakeVector *vector,
 	if (vector_is_null(vector, row))
 	{
 		scalar.type = jbvNull;
-		return pushJsonbValue(state, token, &scalar);
+		return jsonb_push(state, token, &scalar);
 	}
 	switch (converter->type->kind)
 	{
@@ -247,7 +247,7 @@ push_value(const JsonConverter *converter, const LakeVector *vector,
 			set_scalar(converter->type, vector->dict != NULL ?
 					   vector->dict->layout : vector->layout,
 					   vector_value(vector, row), &scalar);
-			return pushJsonbValue(state, token, &scalar);
+			return jsonb_push(state, token, &scalar);
 	}
 }
 

@@ -155,7 +155,7 @@ push_key(Variant *variant, uint32 id)
 	if (variant->key_bytes > JENTRY_OFFLENMASK)
 		lake_throw(LAKE_ERROR_LIMIT, "total size of variant keys is too large for jsonb");
 	json_set_string(&json, key);
-	pushJsonbValue(variant->state, WJB_KEY, &json);
+	jsonb_push(variant->state, WJB_KEY, &json);
 }
 
 static JsonbValue *push_value(Variant *variant, LakeBytes value, JsonbIteratorToken token);
@@ -168,7 +168,7 @@ push_container(Variant *variant, LakeBytes value)
 
 	variant_container_open(&container, value);
 	charge(variant, container.values.data - value.data - 1);
-	pushJsonbValue(variant->state, container.is_object ? WJB_BEGIN_OBJECT : WJB_BEGIN_ARRAY, NULL);
+	jsonb_push(variant->state, container.is_object ? WJB_BEGIN_OBJECT : WJB_BEGIN_ARRAY, NULL);
 	for (uint32 i = 0; i < container.count; i++)
 	{
 		if (container.is_object)
@@ -176,7 +176,7 @@ push_container(Variant *variant, LakeBytes value)
 		push_value(variant, variant_member(&container, i),
 				   container.is_object ? WJB_VALUE : WJB_ELEM);
 	}
-	return pushJsonbValue(variant->state, container.is_object ? WJB_END_OBJECT : WJB_END_ARRAY, NULL);
+	return jsonb_push(variant->state, container.is_object ? WJB_END_OBJECT : WJB_END_ARRAY, NULL);
 }
 
 /* Decode a primitive or a short string. */
@@ -193,7 +193,7 @@ push_scalar(Variant *variant, ByteCursor *cursor, BasicType basic,
 		set_primitive(json, cursor, header);
 	charge(variant, cursor->pos - start);
 	return *variant->state == NULL ? json :
-		pushJsonbValue(variant->state, token, json);
+		jsonb_push(variant->state, token, json);
 }
 
 /* Decode a value and add it to the jsonb. */

@@ -140,8 +140,13 @@ RowBuffer *
 pending_rows(PendingTable *table)
 {
 	if (table->rows == NULL)
-		table->rows = row_buffer_create(lake_arena_of(table->context),
-										pending_row_schema(table));
+	{
+		LakeArena  *arena = lake_arena_create(lake_arena_of(table->context), "lake pending rows");
+
+		/* lakefdw.write_memory applies instead. */
+		lake_arena_exempt(arena, SIZE_MAX);
+		table->rows = row_buffer_create(arena, pending_row_schema(table));
+	}
 	return table->rows;
 }
 

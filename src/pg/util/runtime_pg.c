@@ -17,11 +17,15 @@
 #include "utils/resowner.h"
 #include "utils/wait_event.h"
 
+#include "pg/util/memory_budget.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 
 /* Messages can quote arbitrarily long names; truncate them to this size. */
 #define MESSAGE_MAX 2048
+
+/* Bytes that are zeroed between two checks for interrupts */
+#define ZERO_STEP ((size_t) 8 << 20)
 
 StaticAssertDecl(sizeof(ErrorContextCallback) ==
 				 sizeof(((LakeErrorContext *) NULL)->host),
@@ -35,6 +39,9 @@ typedef struct Guard
 } Guard;
 
 static Guard *current_guard;
+
+/* Has lake_alloc_try() failed because of the budget, since the last error? */
+static bool budget_has_refused;
 
 static const int sqlstates[] = {
 	[LAKE_ERROR_CORRUPT] = ERRCODE_DATA_CORRUPTED,
@@ -99,14 +106,45 @@ context_of(LakeArena *arena)
 	return (MemoryContext) arena;
 }
 
+static _Noreturn void
+throw_over_budget(void)
+{
+	lake_throw_hint(LAKE_ERROR_LIMIT,
+					"A file may be damaged or malicious. Otherwise, a superuser can increase the setting.",
+					"memory needed for lake files exceeds lakefdw.max_file_memory (%d kB)",
+					memory_budget_kb);
+}
+
+/*
+ * The slow path of allocations.  Checking for interrupts here covers every loop
+ * that allocates; such code is already prepared for an error.
+ */
+static pg_noinline void
+enforce_budget(LakeArena *arena, size_t size)
+{
+	if (!memory_budget_admits(context_of(arena), size))
+		throw_over_budget();
+	CHECK_FOR_INTERRUPTS();
+}
+
+void
+lake_arena_expect(LakeArena *arena, size_t size)
+{
+	if (unlikely(memory_budget_is_due(size)))
+		enforce_budget(arena, size);
+}
+
 LakeArena *
 lake_arena_create(LakeArena *parent, const char *name)
 {
 	MemoryContext parent_context = parent == NULL ?
 		CurrentMemoryContext : context_of(parent);
+	MemoryContext context;
 
-	return lake_arena_of(AllocSetContextCreateInternal(parent_context, name,
-													   ALLOCSET_DEFAULT_SIZES));
+	lake_arena_expect(lake_arena_of(parent_context), ALLOCSET_DEFAULT_INITSIZE);
+	context = AllocSetContextCreateInternal(parent_context, name, ALLOCSET_DEFAULT_SIZES);
+	context->ident = memory_budget_ident;
+	return lake_arena_of(context);
 }
 
 void
@@ -130,41 +168,70 @@ lake_arena_adopt(LakeArena *parent, LakeArena *arena)
 size_t
 lake_arena_size(const LakeArena *arena)
 {
-	return MemoryContextMemAllocated((MemoryContext) arena, true);
+	return memory_budget_size((MemoryContext) arena);
 }
 
-/*
- * palloc reports an invalid size as an internal error, but our sizes can come
- * from a file.
- */
-static void
-check_size(size_t size)
+void
+lake_arena_charge(LakeArena *arena, size_t size)
 {
-	if (!AllocHugeSizeIsValid(size))
-		lake_throw(LAKE_ERROR_NO_MEMORY,
-				   "out of memory: could not allocate %zu bytes", size);
+	lake_arena_expect(arena, size);
+	memory_budget_charge(context_of(arena), size);
+}
+
+void
+lake_arena_exempt(LakeArena *arena, size_t size)
+{
+	memory_budget_exempt(context_of(arena), size);
+}
+
+/* The slow path of lake_alloc().  Zeroing a gigabyte would delay a cancel. */
+static pg_noinline void *
+alloc_zeroed_slowly(LakeArena *arena, size_t size)
+{
+	char	   *memory;
+
+	enforce_budget(arena, size);
+	memory = MemoryContextAllocHuge(context_of(arena), size);
+	for (size_t done = 0; done < size; done += ZERO_STEP)
+	{
+		CHECK_FOR_INTERRUPTS();
+		memset(memory + done, 0, Min(size - done, ZERO_STEP));
+	}
+	return memory;
 }
 
 void *
 lake_alloc(LakeArena *arena, size_t size)
 {
-	check_size(size);
+	if (unlikely(memory_budget_is_due(size)))
+		return alloc_zeroed_slowly(arena, size);
 	return MemoryContextAllocExtended(context_of(arena), size,
 									  MCXT_ALLOC_HUGE | MCXT_ALLOC_ZERO);
+}
+
+static pg_noinline void *
+alloc_slowly(LakeArena *arena, size_t size)
+{
+	enforce_budget(arena, size);
+	return MemoryContextAllocHuge(context_of(arena), size);
 }
 
 void *
 lake_alloc_raw(LakeArena *arena, size_t size)
 {
-	check_size(size);
+	if (unlikely(memory_budget_is_due(size)))
+		return alloc_slowly(arena, size);
 	return MemoryContextAllocHuge(context_of(arena), size);
 }
 
 void *
 lake_alloc_try(LakeArena *arena, size_t size)
 {
-	if (!AllocHugeSizeIsValid(size))
+	if (memory_budget_is_due(size) && !memory_budget_admits(context_of(arena), size))
+	{
+		budget_has_refused = true;
 		return NULL;
+	}
 	return MemoryContextAllocExtended(context_of(arena), size,
 									  MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM);
 }
@@ -175,9 +242,7 @@ lake_alloc_array(LakeArena *arena, size_t count, size_t size)
 	size_t		total;
 
 	if (__builtin_mul_overflow(count, size, &total))
-		lake_throw(LAKE_ERROR_NO_MEMORY,
-				   "out of memory: could not allocate %zu elements of %zu bytes",
-				   count, size);
+		throw_over_budget();
 	return lake_alloc(arena, total);
 }
 
@@ -186,7 +251,8 @@ lake_realloc(LakeArena *arena, void *ptr, size_t old_size, size_t new_size)
 {
 	if (ptr == NULL)
 		return lake_alloc_raw(arena, new_size);
-	check_size(new_size);
+	if (new_size > old_size)
+		lake_arena_expect(arena, new_size - old_size);
 	return repalloc_huge(ptr, new_size);
 }
 
@@ -274,7 +340,11 @@ lake_throw(LakeErrorCode code, const char *fmt,...)
 {
 	char		message[MESSAGE_MAX];
 	va_list		args;
+	bool		is_over_budget = budget_has_refused && code == LAKE_ERROR_NO_MEMORY;
 
+	budget_has_refused = false;
+	if (is_over_budget)
+		throw_over_budget();
 	va_start(args, fmt);
 	format_message(message, fmt, args);
 	va_end(args);

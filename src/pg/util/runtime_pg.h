@@ -21,6 +21,13 @@ lake_current_arena(void)
 	return lake_arena_of(CurrentMemoryContext);
 }
 
+/*
+ * Announce that about size bytes are allocated in arena with palloc.  Throws
+ * like an allocation.  Call this if a file controls the size or the number of
+ * such allocations.
+ */
+extern void lake_arena_expect(LakeArena *arena, size_t size);
+
 /* Return the SQLSTATE under which an error code is reported. */
 extern int	lake_error_sqlstate(LakeErrorCode code);
 

@@ -93,8 +93,9 @@ too_many_values_are_rejected(LakeArena *arena)
 	for (int i = 0; i < count; i++)
 		memcpy(text + 1 + i * 3, "{},", 3);
 	text[count * 3] = ']';
-	CHECK_THROWS(LAKE_ERROR_LIMIT, "too many JSON values",
-				 parse(arena, text));
+	lake_memory_budget = (size_t) 512 << 20;
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "memory budget", parse(arena, text));
+	lake_memory_budget = 0;
 }
 
 /* Return empty arrays nested to the given depth. */

@@ -341,6 +341,7 @@ begin_pass(VectorAgg *agg)
 	if (agg->groups != NULL)
 		MemoryContextDelete(agg->pass_context);
 	agg->pass_context = AllocSetContextCreate(agg->run_context, "lake groups", ALLOCSET_DEFAULT_SIZES);
+	lake_arena_exempt(lake_arena_of(agg->pass_context), SIZE_MAX);
 	agg->value_context = AllocSetContextCreate(agg->pass_context, "lake aggregate values",
 											   ALLOCSET_DEFAULT_SIZES);
 	agg->groups = group_table_create(lake_arena_of(agg->pass_context), agg->stored_types,

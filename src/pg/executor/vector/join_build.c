@@ -64,6 +64,7 @@ reset_table(VectorJoin *join)
 	if (join->table != NULL)
 		join_table_discard(join->table);
 	MemoryContextReset(join->table_context);
+	lake_arena_exempt(lake_arena_of(join->table_context), SIZE_MAX);
 	join->table = join_table_create(lake_arena_of(join->table_context), join->build.types,
 									join->build.column_count, join->key_count);
 }

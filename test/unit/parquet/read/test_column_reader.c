@@ -817,31 +817,6 @@ leaves_of_one_list_must_have_the_same_length(LakeArena *arena)
 }
 
 static void
-page_memory_is_limited(LakeArena *arena)
-{
-	Draft		draft;
-	ParquetReader *reader;
-	ParquetReaderCounters *counters;
-
-	draft_begin(&draft, arena, required_int, 6);
-	put_plain(&draft, INT32S(1, 2, 3));
-	put_plain(&draft, INT32S(4, 5, 6));
-	reader = draft_read(&draft);
-	counters = (ParquetReaderCounters *) (uintptr_t)
-		parquet_reader_counters(reader);
-	parquet_reader_read(reader, 0, 6);
-	CHECK(counters->held_bytes >= 3 * sizeof(int32_t));
-	CHECK(counters->held_bytes <= 6 * sizeof(int32_t));
-
-	reader = draft_read(&draft);
-	counters = (ParquetReaderCounters *) (uintptr_t)
-		parquet_reader_counters(reader);
-	counters->held_bytes = PARQUET_MAX_HELD_BYTES - 3 * sizeof(int32_t) + 1;
-	CHECK_THROWS(LAKE_ERROR_LIMIT, "held in memory",
-				 parquet_reader_read(reader, 0, 3));
-}
-
-static void
 leaves_of_one_list_must_agree_on_row_boundaries(LakeArena *arena)
 {
 	static const BuildElement elements[] = {
@@ -923,7 +898,6 @@ static const UnitTest tests[] = {
 	UNIT(a_repetition_without_an_element_is_rejected),
 	UNIT(rows_beyond_the_row_group_are_rejected),
 	UNIT(leaves_of_one_list_must_have_the_same_length),
-	UNIT(page_memory_is_limited),
 	UNIT(leaves_of_one_list_must_agree_on_row_boundaries),
 	UNIT(a_null_list_cannot_have_further_elements),
 };
