@@ -133,6 +133,7 @@ hudi_schemas_add(HudiSchemas *schemas, const char *text)
 		if (lake_schema_find_name(schema, partitions->names[i]) == NULL)
 			add_column(schemas, schema, &(ParquetField) {.name = partitions->names[i], .logical = PARQUET_LOGICAL_STRING});
 	}
+	lake_schema_index(arena, schema);
 	result->mapping = mapping = name_mapping_create(arena, schema->fields, schema->field_count);
 	mapping->overrides_ids = mapping->ignores_case = true;
 	bytes_map_add(&schemas->by_text, text_as_bytes(lake_strdup(arena, text)), result);

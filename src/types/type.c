@@ -5,8 +5,21 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
+#include "base/sort.h"
 #include "types/type.h"
 #include "types/vector.h"
+
+/* Searching this many fields is faster than indexing them. */
+#define FEW_FIELDS 32
+
+typedef struct SchemaIndex
+{
+	const LakeField *fields;	/* the top-level fields that were indexed */
+	int			field_count;
+	const LakeField **by_name;	/* these, sorted */
+	const LakeField **by_id;	/* the fields at all depths, sorted */
+	size_t		id_count;
+} SchemaIndex;
 
 const char *
 lake_type_kind_name(LakeTypeKind kind)
@@ -100,6 +113,91 @@ lake_type_is_nested(const LakeType *type)
 		type->kind == LAKE_MAP;
 }
 
+/* Count the fields at all depths, and list them unless all is NULL. */
+static size_t
+list_fields(const LakeField *fields, int count, const LakeField **all, size_t total)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (all != NULL)
+			all[total] = &fields[i];
+		total++;
+		if (fields[i].type->field_count > 0)
+			total = list_fields(fields[i].type->fields, fields[i].type->field_count, all, total);
+	}
+	return total;
+}
+
+static int
+compare_ids(const void *left, const void *right)
+{
+	const LakeField *const *a = left;
+	const LakeField *const *b = right;
+
+	return ((*a)->id > (*b)->id) - ((*a)->id < (*b)->id);
+}
+
+static int
+compare_names(const void *left, const void *right)
+{
+	const LakeField *const *a = left;
+	const LakeField *const *b = right;
+
+	return strcmp((*a)->name, (*b)->name);
+}
+
+void
+lake_schema_index(LakeArena *arena, LakeSchema *schema)
+{
+	size_t		total = list_fields(schema->fields, schema->field_count, NULL, 0);
+	SchemaIndex *index;
+
+	if (total <= FEW_FIELDS)
+		return;
+	index = lake_alloc(arena, sizeof *index);
+	index->fields = schema->fields;
+	index->field_count = schema->field_count;
+	index->by_id = lake_alloc_array(arena, total, sizeof *index->by_id);
+	index->id_count = list_fields(schema->fields, schema->field_count, index->by_id, 0);
+	lake_sort(index->by_id, total, sizeof *index->by_id, compare_ids);
+	index->by_name = lake_alloc_array(arena, (size_t) schema->field_count, sizeof *index->by_name);
+	for (int i = 0; i < schema->field_count; i++)
+		index->by_name[i] = &schema->fields[i];
+	lake_sort(index->by_name, (size_t) schema->field_count, sizeof *index->by_name, compare_names);
+	schema->index = index;
+}
+
+/* Begin a lookup.  Returns the schema's index, or NULL if it has no valid one. */
+static const SchemaIndex *
+begin_lookup(const LakeSchema *schema)
+{
+	const SchemaIndex *index = schema->index;
+
+	lake_check_interrupts();
+	return index != NULL && index->fields == schema->fields &&
+		index->field_count == schema->field_count ? index : NULL;
+}
+
+/* Return the first of the sorted fields that compares equal to key, or NULL. */
+static const LakeField *
+search(const LakeField **sorted, size_t count, const LakeField *key,
+	   int (*compare) (const void *, const void *))
+{
+	size_t		low = 0;
+	size_t		high = count;
+
+	while (low < high)
+	{
+		size_t		middle = low + (high - low) / 2;
+
+		if (compare(&sorted[middle], &key) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low < count && compare(&sorted[low], &key) == 0 ? sorted[low] : NULL;
+}
+
 static const LakeField *
 find_id(const LakeField *fields, int count, int32_t id)
 {
@@ -125,12 +223,17 @@ find_id(const LakeField *fields, int count, int32_t id)
 const LakeField *
 lake_schema_find_id(const LakeSchema *schema, int32_t id)
 {
+	const SchemaIndex *index = begin_lookup(schema);
+
+	if (index != NULL)
+		return search(index->by_id, index->id_count, &(LakeField) {.id = id}, compare_ids);
 	return find_id(schema->fields, schema->field_count, id);
 }
 
 int
 lake_fields_find_member(const LakeField *fields, int count, int32_t id)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < count; i++)
 	{
 		const LakeType *type = fields[i].type;
@@ -146,6 +249,11 @@ lake_fields_find_member(const LakeField *fields, int count, int32_t id)
 const LakeField *
 lake_schema_find_name(const LakeSchema *schema, const char *name)
 {
+	const SchemaIndex *index = begin_lookup(schema);
+
+	if (index != NULL)
+		return search(index->by_name, (size_t) index->field_count, &(LakeField) {.name = name},
+					  compare_names);
 	for (int i = 0; i < schema->field_count; i++)
 		if (strcmp(schema->fields[i].name, name) == 0)
 			return &schema->fields[i];
@@ -179,11 +287,15 @@ append_path(LakeBuffer *buffer, const LakeField *fields, int count,
 const char *
 lake_schema_path(LakeArena *arena, const LakeSchema *schema, int32_t id)
 {
+	const LakeField *field = lake_schema_find_id(schema, id);
 	LakeBuffer	buffer;
 
-	buffer_init(&buffer, arena);
-	if (!append_path(&buffer, schema->fields, schema->field_count, id))
+	if (field == NULL)
 		return NULL;
+	if (field == lake_schema_find_name(schema, field->name))
+		return lake_strdup(arena, field->name);
+	buffer_init(&buffer, arena);
+	append_path(&buffer, schema->fields, schema->field_count, id);
 	buffer_append_byte(&buffer, '\0');
 	return (const char *) buffer.data;
 }
@@ -316,6 +428,9 @@ find_path(const LakeField *fields, int count, const char *path)
 const LakeField *
 lake_schema_find_path(const LakeSchema *schema, const char *path)
 {
+	if (strchr(path, '.') == NULL)
+		return lake_schema_find_name(schema, path);
+	lake_check_interrupts();
 	return find_path(schema->fields, schema->field_count, path);
 }
 

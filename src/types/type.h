@@ -86,6 +86,7 @@ typedef struct LakeSchema
 	LakeField  *fields;			/* top level */
 	int			identifier_count;
 	int32_t    *identifier_ids;
+	const struct SchemaIndex *index;	/* NULL, or see lake_schema_index() */
 } LakeSchema;
 
 /* The parser throws LAKE_ERROR_LIMIT beyond these limits. */
@@ -119,6 +120,13 @@ extern bool lake_primitive_equal(const LakeType *a, const LakeType *b);
 
 /* Is the type a struct, list or map? */
 extern bool lake_type_is_nested(const LakeType *type);
+
+/*
+ * Build an index in arena, so that lookups by ID and by name take logarithmic
+ * time.  The fields' IDs and names must not change afterwards.  A copy of the
+ * schema ignores the index if it has another array of fields.
+ */
+extern void lake_schema_index(LakeArena *arena, LakeSchema *schema);
 
 /* Find a field by ID at any depth. Returns a pointer into schema, or NULL. */
 extern const LakeField *lake_schema_find_id(const LakeSchema *schema,

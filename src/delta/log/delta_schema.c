@@ -410,6 +410,8 @@ delta_schema_parse(LakeArena *arena, const char *text, ColumnMapping mode)
 				 &logical, &physical);
 	schema->logical = (LakeSchema) {.field_count = logical.field_count, .fields = logical.fields};
 	schema->physical = (LakeSchema) {.field_count = physical.field_count, .fields = physical.fields};
+	lake_schema_index(arena, &schema->logical);
+	lake_schema_index(arena, &schema->physical);
 	schema->mapping = map_names(&parser, &logical, &physical);
 	lake_arena_destroy(parser.scratch);
 	return schema;
