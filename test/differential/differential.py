@@ -14,6 +14,8 @@ import time
 import analytics
 import delta_transactions
 import evolution
+import history
+import history_table
 import permitted
 import plans
 import smith
@@ -24,6 +26,7 @@ import twins
 SOURCES = {"transactions": (transactions.script, 20),
            "delta": (delta_transactions.script, 5),
            "evolution": (evolution.script, 5),
+           "history": (history.script, 30),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
            "analytics": (analytics.script, 1)}
@@ -37,6 +40,14 @@ REQUIRED = {
         "lake.merge")},
     "delta": {("compared", name): 10 for name in ("SELECT", "INSERT", "UPDATE", "DELETE", "COMMIT")},
     "evolution": {("compared", "ALTER"): 30},
+    "history": {
+        **{("required to succeed", f"{call} in {format}"): 1
+           for call in ("revert", "pick") for format in ("v2", "v3", "delta")},
+        **{("succeeded", name): 2 for name in (
+            "revert of append", "revert of change", "revert of revert", "revert of a range",
+            "pick of append", "pick of pick", "publish", "rollback", "fast_forward")},
+        **{("reverts with rows", name): 2 for name in ("removed", "restored", "skipped", "matched", "moved")},
+        ("revert refused", "conflict"): 2, ("pick refused", "applied twice"): 2},
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "analytics": {
@@ -49,40 +60,51 @@ REQUIRED = {
 }
 
 
+def run_script(script, counts):
+    is_history = callable(script) or script[0].startswith("history: ")
+    return (history_table if is_history else twins).run_script(script, counts)
+
+
 def minimize(failure, script):
     """Removes ever smaller runs of lines while the last line fails the same way."""
     deadline = time.monotonic() + MINIMIZE_SECONDS
     # Queries change nothing, so the last one normally fails without the others.
     candidate = [line for line in script[:-1] if not line.startswith("query: ")] + script[-1:]
     if candidate != script:
-        outcome = twins.run_script(candidate, collections.Counter())
+        outcome = run_script(candidate, collections.Counter())
         if outcome and outcome[0].kind == failure.kind:
             failure, script = outcome
-    size = len(script)
-    while size > 1:
-        size = (size + 1) // 2
+    size, length = len(script), None
+    # Removing one line can make a later one unnecessary, so the last pass is repeated.
+    while size > 1 or len(script) != length:
+        size, length = (size + 1) // 2, len(script)
         end = len(script) - 1
         while end > 0 and time.monotonic() < deadline:
             start = max(end - size, 0)
             candidate = script[:start] + script[end:]
-            outcome = twins.run_script(candidate, collections.Counter())
+            outcome = run_script(candidate, collections.Counter())
             if outcome and outcome[0].kind == failure.kind and outcome[1] == candidate:
                 failure, script = outcome
             end = start
     return failure, script
 
 
-def psql_script(script):
-    """Returns the lake side of a script of queries, for psql in an empty database."""
+def query_transcript(script):
+    """Returns the lake side of a script of queries."""
+    statements = [line.split(": ", 1)[1] + ";" for line in script]
+    if "BEGIN;" not in statements:
+        statements.insert(-1, "BEGIN;")
+    return statements
+
+
+def psql_script(statements):
+    """Returns a script that runs the statements in an empty database."""
     here = pathlib.Path(__file__).resolve().parent
     lines = ["SET search_path = test, public;",
              "SELECT '/tmp/lakefdw-differential-' || gen_random_uuid() AS directory \\gset",
              "SET differential.directory = :'directory';",
              *(f"\\i {here / name}" for name in twins.SETUP_FILES["lake"]),
              "CALL reset_schema();"]
-    statements = [line.split(": ", 1)[1] + ";" for line in script]
-    if "BEGIN;" not in statements:
-        statements.insert(-1, "BEGIN;")
     return "".join(f"{line}\n" for line in lines + statements)
 
 
@@ -92,8 +114,8 @@ def report(name, failure, script):
     text += "".join(f"# {line}\n" for line in str(failure).splitlines())
     path.parent.mkdir(exist_ok=True)
     path.write_text(text, "utf-8")
-    if script[-1].startswith("query: "):
-        path.with_suffix(".sql").write_text(psql_script(script), "utf-8")
+    if transcript := query_transcript(script) if script[-1].startswith("query: ") else failure.transcript:
+        path.with_suffix(".sql").write_text(psql_script(transcript), "utf-8")
         text += f"# in an empty database: psql -f {path.with_suffix('.sql')}\n"
     print(f"{text}FAILED {name}: make check-differential REPLAY={path}\n", flush=True)
 
@@ -141,7 +163,7 @@ def main():
     counts = collections.defaultdict(collections.Counter)
     twins.create_databases()
     for source, name, script in scripts():
-        outcome = twins.run_script(script, counts[source])
+        outcome = run_script(script, counts[source])
         counts[source]["scripts", "failed" if outcome else "passed"] += 1
         if outcome:
             report(name, *minimize(*outcome))

@@ -58,6 +58,7 @@ class Failure(Exception):
         super().__init__(f"{kind}\n{detail}")
         self.kind = kind
         self.detail = detail
+        self.transcript = None      # lines for psql that reproduce it
 
 
 def connect(database):
@@ -143,6 +144,13 @@ def check_internal_error(result):
         raise Failure("timeout", result.message)
 
 
+def check_warnings(connection):
+    for notice in connection.notices:
+        if re.match(r"WARNING:.*(leak|not closed|still (active|referenced)|"
+                    r"problem in alloc|past chunk end|while in|non-empty SPI)", notice):
+            raise Failure("internal warning", notice)
+
+
 def different_states(lake, heap):
     return Failure(f"lake: {lake.state or 'success'}, heap: {heap.state or 'success'}",
                    f"lake: {lake.message or lake.tag}\nheap: {heap.message or heap.tag}")
@@ -200,10 +208,7 @@ class Twins:
         connection = self.lake[session]
         connection.notices.clear()
         result = execute(connection, sql)
-        for notice in connection.notices:
-            if re.match(r"WARNING:.*(leak|not closed|still (active|referenced)|"
-                        r"problem in alloc|past chunk end|while in|non-empty SPI)", notice):
-                raise Failure("internal warning", notice)
+        check_warnings(connection)
         return result
 
     def run(self, line):

@@ -1,0 +1,155 @@
+"""The rules of revert and cherry-pick, for a table whose rows know their origin.
+
+A call that succeeds must have exactly the effect that the origins dictate, and
+some calls must succeed.  In the other cases lakefdw may refuse, because the
+files of a table prove less than the model knows.
+"""
+import collections
+import dataclasses
+import itertools
+
+from twins import Failure
+
+COLUMNS = "k", "p", "v"
+
+# UPDATE keeps a row's lineage and gives it a new version.  A revert or
+# cherry-pick brings back the very same Row.
+Row = collections.namedtuple("Row", "values lineage version")
+Counts = collections.namedtuple("Counts", "removed restored skipped matched")
+
+serial = itertools.count()
+
+
+def new_rows(values):
+    return frozenset(Row(row, next(serial), 0) for row in values)
+
+
+def values_of(rows):
+    return collections.Counter(row.values for row in rows)
+
+
+def lineages(rows):
+    return {row.lineage for row in rows}
+
+
+def satisfies(row, condition):
+    """A condition is None for all rows, or a column and a list of its values."""
+    return not condition or row.values[COLUMNS.index(condition[0])] in condition[1]
+
+
+def difference(expected, actual):
+    return f"missing: {list((expected - actual).elements())}\nextra: {list((actual - expected).elements())}"
+
+
+@dataclasses.dataclass(frozen=True)
+class Commit:
+    """The table after a commit.  A range of commits has the same form.
+
+    kind is append, change, revert, pick, restore, replace (a compaction),
+    rewrite (any other commit that keeps all rows), or mixed.
+    """
+    kind: str = "append"
+    parent: "Commit" = None
+    rows: frozenset = frozenset()
+    applied: frozenset = frozenset()    # the writes that are in effect
+    reads: tuple = ()                   # the conditions of its statements
+    steps: tuple = ()                   # the steps of the script that made it
+
+    written = property(lambda self: self.rows - self.parent.rows)
+    erased = property(lambda self: self.parent.rows - self.rows)
+    gained = property(lambda self: self.applied - self.parent.applied)
+    lost = property(lambda self: self.parent.applied - self.applied)
+
+    def in_effect(self, head):
+        """Whether head has any of the writes that this commit applied, or lacks one that it undid."""
+        return bool(self.gained & head.applied or self.lost - head.applied)
+
+    def then(self, other):
+        """Returns one commit with the effect of both."""
+        kinds = {self.kind, other.kind}
+        kind = "append" if kinds == {"append"} else "change" if kinds <= {"append", "change"} else "mixed"
+        return Commit(kind, self.parent, other.rows, other.applied,
+                      self.reads + other.reads, self.steps + other.steps)
+
+
+class Revert:
+    """A revert of target, where later lists the commits from there to head."""
+
+    def __init__(self, target, later, head, on_conflict):
+        self.target, self.later, self.head, self.on_conflict = target, later, head, on_conflict
+        self.present = target.written & head.rows
+        self.gone = target.written - head.rows
+        # Rows that a later commit has removed, even if they are back.
+        self.touched = self.gone.union(*(target.written & commit.erased for commit in later))
+        # Rows that have been updated, but to the values that they had.
+        unchanged = {row[:2] for row in self.gone}
+        self.unchanged = {row for row in head.rows if row[:2] in unchanged}
+        self.matched, self.ambiguous, unmatched = set(), set(), set(self.gone)
+        if on_conflict == "match":
+            for values, count in values_of(self.gone).items():
+                equal = sorted(row for row in head.rows - self.present if row.values == values)
+                self.matched.update(equal[:count])
+                unmatched -= set(sorted(row for row in self.gone if row.values == values)[:len(equal)])
+                if equal and len(equal) != count:
+                    self.ambiguous |= lineages(equal)
+        kept = head.rows - self.present - self.matched
+        # The old version of a row does not return beside a newer one, or after its deletion.
+        self.restored = {row for row in target.erased if row.lineage not in lineages(kept | unmatched)}
+        self.rows = kept | self.restored
+        self.counts = Counts(len(self.present), len(self.restored), len(unmatched), len(self.matched))
+
+    def must_succeed(self):
+        """Assumes that no snapshot has expired, and that target has never been reverted."""
+        kinds = {commit.kind for commit in self.later}
+        if self.target.kind == "append" and self.on_conflict != "error":
+            return not kinds & {"restore", "mixed"}
+        return self.target.kind not in ("restore", "mixed") and kinds <= {"append", "replace"}
+
+    def check_blockers(self, named, is_complete):
+        """named lists the later commits that an error names."""
+        if any(commit.kind in ("append", "replace") for commit in named):
+            raise Failure("error names an innocent commit", "")
+        # What a commit has replaced by equal rows may count as unchanged.
+        if (is_complete and self.on_conflict == "error" and not named and
+                values_of(self.gone) - values_of(self.target.erased)):
+            raise Failure("error names no blocker", "")
+
+    def check(self, actual, counts):
+        """Raises a Failure unless the table's values and the result's counts are acceptable.
+
+        They may deviate from self.rows and self.counts in three ways.  A row that
+        target replaced by an equal one may count as never changed.  So may a row
+        that was later updated to the same values.  And a row that was removed and
+        brought back may count as a conflict.
+        """
+        target, before = self.target, values_of(self.head.rows)
+        equal = values_of(target.written) & values_of(target.erased)
+        unchanged, returned = values_of(self.unchanged), self.touched - self.gone
+        if self.on_conflict == "error":
+            returned = set()
+            if conflicts := values_of(self.gone) - equal - unchanged:
+                raise Failure("revert ignores a conflict", f"later commits changed {list(conflicts.elements())}")
+        if (counts.restored or counts.matched) and not target.in_effect(self.head) and target.gained | target.lost:
+            raise Failure("reverted twice", str(counts))
+        undecided = lineages(self.unchanged | returned) | (lineages(self.gone) if self.ambiguous else set())
+        optional = values_of(row for row in target.erased if row.lineage in undecided)
+        ideal = values_of(self.rows)
+        least = ideal - unchanged - optional - (equal & values_of(self.gone))
+        most = ideal + values_of(returned) + optional + (equal & values_of(self.matched))
+        if least - actual or actual - most:
+            raise Failure("wrong rows after revert", difference(ideal, actual))
+        slack = sum((equal + unchanged + optional).values()) + len(returned)
+        if (counts.restored - counts.removed - counts.matched != actual.total() - before.total() or
+                any(abs(got - expected) > slack for got, expected in zip(counts, self.counts))):
+            raise Failure("wrong counts", f"expected {self.counts}\nreturned {counts}")
+
+
+def pick_conflict(source, head):
+    """Returns the reason why source must not be applied to head, or None."""
+    if source.in_effect(head) or lineages(source.written) & lineages(head.rows - source.erased):
+        return "applied twice"
+    if source.erased - head.rows:
+        return "pick removes rows that have changed"
+    if any(satisfies(row, condition) for row in head.rows - source.parent.rows for condition in source.reads):
+        return "pick ignores new rows that it would have read"
+    return None
