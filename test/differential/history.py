@@ -85,7 +85,7 @@ class Generator:
 
     def alter(self):
         others = () if self.format == "delta" else (
-            ("alter", "ALTER v TYPE bigint"), ("alter", "OPTIONS (SET format_version '3')"),
+            ("alter", "ALTER v TYPE bigint"), ("alter", "OPTIONS (format_version '3')"),
             ("partition", self.pick("p", "k", "bucket(2, k)")))
         yield self.pick(("add_column", None), ("add_column", 7), *others)
 
@@ -127,8 +127,12 @@ class Generator:
         if others or self.chance(0.2):
             yield ("pick", self.snapshot(lambda commit: {"append": 4, "pick": 12}.get(commit.kind, 1),
                                          others if others and self.chance(0.95) else None), self.chance(0.15))
-        else:
+        # Leaving the new snapshot behind makes it a candidate for the next call.
+        if not others or self.chance(0.35):
             yield from self.rollback()
+            if self.chance(0.7):
+                yield from self.pick(self.append, self.compact)()
+                yield from self.cherrypick()
 
     def publish(self):
         if self.staged:

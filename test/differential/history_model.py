@@ -149,7 +149,27 @@ def pick_conflict(source, head):
     if source.in_effect(head) or lineages(source.written) & lineages(head.rows - source.erased):
         return "applied twice"
     if source.erased - head.rows:
-        return "pick removes rows that have changed"
+        return "removed rows have changed"
     if any(satisfies(row, condition) for row in head.rows - source.parent.rows for condition in source.reads):
-        return "pick ignores new rows that it would have read"
+        return "new rows match its conditions"
     return None
+
+
+def must_pick(source, since, is_delta, is_descendant, is_complete):
+    """Whether a cherry-pick without a conflict must succeed.
+
+    since lists the commits of main that the source's parent lacks.  is_descendant
+    says whether that parent is an ancestor of main.
+    """
+    kinds = {commit.kind for commit in since}
+    if not source.written:
+        return False
+    if is_delta:
+        return source.kind == "append" and not kinds & {"mixed", "revert"}
+    if is_descendant and not since:
+        return True
+    # A write that has been reverted is brought back by reverting the revert.
+    if source.erased or source.kind == "revert" or any(source.gained & commit.applied for commit in since):
+        return False
+    # Conditions are compared with the statistics of files, so any new row might match.
+    return not source.reads or (is_descendant and is_complete and kinds <= {"replace"})

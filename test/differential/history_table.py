@@ -326,6 +326,8 @@ class Table:
         self.execute(f"ALTER TABLE t {action}")
 
     def step_add_column(self, default):
+        # The model cannot tell the snapshot of a table rewrite from others of its transaction.
+        require(not (default and self.saved) or self.format == "delta")
         self.step_alter(f"ADD c{self.number} int" + (f" DEFAULT {default}" if default else ""))
         self.state.defaults += (default,)
         if self.format == "delta":
@@ -441,14 +443,9 @@ class Table:
         origin = min(source.gained | source.lost, default=0)
         is_complete = all(other in self.retained for other in history[:len(since) + 1] + own[:2] + [
             other for other in history + own if max(state.commits[other].steps) >= origin])
-        commits = [state.commits[other] for other in since] + state.pending
-        if self.format == "delta":
-            is_new = all(commit.kind not in ("mixed", "revert") for commit in commits)
-        else:
-            is_new = not any(source.gained & commit.applied for commit in commits)
-        must_succeed = is_new and not conflict and (is_complete or force) and bool(source.written) and (
-            source.kind == "append" or (self.format != "delta" and state.parents[id] == self.heads["main"]
-                                        and not state.pending))
+        must_succeed = (is_complete or force) and not conflict and model.must_pick(
+            source, [state.commits[other] for other in since] + state.pending, self.format == "delta",
+            is_descendant=state.parents[id] in history, is_complete=is_complete)
         name = "publish" if call.startswith("publish") else f"pick of {source.kind}"
         result = self.call(name, call + (", force => true)" if force else ")"), must_succeed,
                            lambda _: conflict or ("unproven" if is_complete else "expired history"))
@@ -461,7 +458,7 @@ class Table:
         is_evident = source.in_effect(head) and any(
             source.gained & state.commits[other].gained for other in self.ancestors(self.heads["main"], visible=True))
         if conflict and (is_complete or is_evident or not force):
-            raise Failure(conflict, model.difference(values_of(head.rows), self.read()))
+            raise Failure(f"wrong pick: {conflict}", model.difference(values_of(head.rows), self.read()))
         if conflict:
             written = model.new_rows(row.values for row in written)
             self.uncertain |= model.lineages(written | source.written)
