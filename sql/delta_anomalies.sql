@@ -160,14 +160,13 @@ COMMIT;
 \set VERBOSITY default
 SELECT rows_of('raced');
 
--- A transaction can restore an earlier schema and then write rows.
+-- A transaction can roll back past a required column and then write rows.
 CALL appended('narrowed', 1);
 ALTER TABLE narrowed ADD required text NOT NULL DEFAULT 'r';
 BEGIN;
 INSERT INTO narrowed VALUES (2, 'gone');
 SELECT lake.rollback_to_snapshot('narrowed', 1);
-SELECT count(*) FROM lake.sync_schema('narrowed', drop_columns => true);
-INSERT INTO narrowed VALUES (3);
+INSERT INTO narrowed VALUES (3, 's');
 COMMIT;
 SELECT rows_of('narrowed'), try_revert('narrowed', 3);
 

@@ -40,13 +40,6 @@ ALTER TABLE t ADD computed int DEFAULT (random() * 0)::int + 7;
 SELECT * FROM lake.rollback_to_snapshot('t', 2);
 SELECT rows_of('t');
 
--- After a required column was added, the old schema is restored, and its defaults are forgotten.
-ALTER TABLE t ADD required text NOT NULL DEFAULT 'r';
-SELECT * FROM lake.rollback_to_snapshot('t', 2);
-SELECT count(*) FROM lake.sync_schema('t', drop_columns => true);
-ALTER TABLE t ADD c text;
-SELECT rows_of('t'), rows_of('lake.at(NULL::t, 1)');
-
 -- A version whose files have been vacuumed cannot be restored, even after other changes.
 SELECT create_delta('vacuumed', '(id int)');
 INSERT INTO vacuumed VALUES (1);

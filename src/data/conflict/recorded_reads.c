@@ -188,10 +188,9 @@ recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *te
 
 /* ---- comparing two snapshots ---- */
 
-/* Does the current snapshot have a matching row in a file that the other one lacks? */
-static bool
-has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
-			 const Predicate *filter)
+bool
+table_has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
+				   const Predicate *filter)
 {
 	const ChangePlan *plan = table_plan_changes(arena, table, store, snapshot, table->current_snapshot, filter);
 	TaskReaderOptions options = {
@@ -237,7 +236,7 @@ recorded_reads_compare(LakeArena *arena, const LakeTable *table, ObjectStore *st
 	for (int i = 0; i < changes.read_count && format == NULL; i++)
 	{
 		if (changes.reads[i].isolation == CHANGE_SERIALIZABLE &&
-			has_new_rows(scratch, table, store, snapshot, changes.reads[i].filter))
+			table_has_new_rows(scratch, table, store, snapshot, changes.reads[i].filter))
 			format = "The table may have rows that the statements of snapshot %lld should have seen.";
 		lake_arena_reset(scratch);
 	}

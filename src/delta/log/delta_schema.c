@@ -78,31 +78,35 @@ find_primitive(const char *name, LakeType *type)
 
 /* ---- field metadata ---- */
 
+bool
+delta_type_widens(const LakeType *from, const LakeType *to)
+{
+	switch (from->kind)
+	{
+		case LAKE_INT:
+			return to->kind == LAKE_LONG || to->kind == LAKE_DOUBLE || to->kind == LAKE_DECIMAL ||
+				(to->kind == LAKE_INT && delta_limit_covers(to, from));
+		case LAKE_LONG:
+			return to->kind == LAKE_DECIMAL;
+		case LAKE_FLOAT:
+			return to->kind == LAKE_DOUBLE;
+		case LAKE_DATE:
+			return to->kind == LAKE_TIMESTAMP;
+		case LAKE_DECIMAL:
+			return to->kind == LAKE_DECIMAL && to->scale >= from->scale &&
+				to->precision - to->scale >= from->precision - from->scale;
+		default:
+			return false;
+	}
+}
+
 static bool
 is_supported_change(const char *from_name, const char *to_name)
 {
 	LakeType	from = {0};
 	LakeType	to = {0};
 
-	if (!find_primitive(from_name, &from) || !find_primitive(to_name, &to))
-		return false;
-	switch (from.kind)
-	{
-		case LAKE_INT:
-			return to.kind == LAKE_LONG || to.kind == LAKE_DOUBLE || to.kind == LAKE_DECIMAL ||
-				(to.kind == LAKE_INT && delta_limit_covers(&to, &from));
-		case LAKE_LONG:
-			return to.kind == LAKE_DECIMAL;
-		case LAKE_FLOAT:
-			return to.kind == LAKE_DOUBLE;
-		case LAKE_DATE:
-			return to.kind == LAKE_TIMESTAMP;
-		case LAKE_DECIMAL:
-			return to.kind == LAKE_DECIMAL && to.scale >= from.scale &&
-				to.precision - to.scale >= from.precision - from.scale;
-		default:
-			return false;
-	}
+	return find_primitive(from_name, &from) && find_primitive(to_name, &to) && delta_type_widens(&from, &to);
 }
 
 /* Returns whether a field's type was ever widened. */

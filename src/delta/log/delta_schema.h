@@ -51,4 +51,7 @@ delta_limit_covers(const LakeType *type, const LakeType *other)
 /* Returns the name of a primitive type, in arena, or NULL if Delta has no such type. */
 extern const char *delta_type_name(LakeArena *arena, const LakeType *type);
 
+/* Can one primitive type be changed to the other?  Delta protocol, "Type Widening". */
+extern bool delta_type_widens(const LakeType *from, const LakeType *to);
+
 #endif							/* LAKE_DELTA_SCHEMA_H */

@@ -442,34 +442,105 @@ delta_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *evo
 
 /* ---- restoring ---- */
 
-bool
-definition_reads_files_of(const DeltaDefinition *definition, const DeltaDefinition *other)
+static bool reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old);
+
+/* Fields are matched by id, which follows a rename.  If is_top is set, nulls are allowed. */
+static bool
+reads_fields(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old, bool is_top)
+{
+	int			found = 0;
+	BytesMap	by_id;
+
+	bytes_map_init(&by_id, arena);
+	for (int i = 0; i < old->field_count; i++)
+		bytes_map_add(&by_id, (LakeBytes) {(const uint8_t *) &old->fields[i].id, sizeof(int32_t)}, &old->fields[i]);
+	for (int i = 0; i < type->field_count; i++)
+	{
+		const LakeField *field = &type->fields[i];
+		const LakeField *before = bytes_map_find(&by_id, (LakeBytes) {(const uint8_t *) &field->id, sizeof(int32_t)});
+
+		lake_check_interrupts();
+		if ((field->required && !is_top && (before == NULL || !before->required)) ||
+			(before != NULL && !reads_type(arena, definition, field->type, before->type)))
+			return false;
+		found += before != NULL;
+	}
+
+	/*
+	 * DROP COLUMN needs column mapping and leaves some column.  Otherwise the
+	 * table was replaced, and its schema would hide the old values.
+	 */
+	return found == old->field_count || (found > 0 && definition->mode != MAPPING_NONE);
+}
+
+static bool
+reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old)
+{
+	const Properties *features = definition->protocol.reader_features;
+
+	if (lake_type_is_nested(old))
+		return type->kind == old->kind && reads_fields(arena, definition, type, old, false);
+	if (lake_primitive_equal(old, type))
+		return delta_limit_covers(type, old);
+	return delta_type_widens(old, type) &&
+		(properties_get(features, "typeWidening") != NULL || properties_get(features, "typeWidening-preview") != NULL);
+}
+
+static bool
+reads_columns(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
 {
 	const LakeSchema *new = &definition->schema->logical;
-	const LakeSchema *old = &other->schema->logical;
+	const LakeSchema *old = &earlier->schema->logical;
 
-	if (new->field_count < old->field_count || definition->spec.field_count != other->spec.field_count ||
-		memcmp(definition->partition_columns, other->partition_columns,
-			   (size_t) other->spec.field_count * sizeof(int)) != 0)
-		return false;
-	for (int i = 0; i < new->field_count; i++)
+	/* Files from before column mapping have no field ids. */
+	return (definition->mode == earlier->mode || (definition->mode == MAPPING_NAME && earlier->mode == MAPPING_NONE)) &&
+		reads_fields(arena, definition, &(LakeType) {.field_count = new->field_count, .fields = new->fields},
+					 &(LakeType) {.field_count = old->field_count, .fields = old->fields}, true);
+}
+
+/* Returns the current names of an earlier version's partition columns, or NULL if one is gone. */
+static LakeJson *
+current_partition_names(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
+{
+	LakeJson   *names = json_new_array(arena);
+
+	for (int i = 0; i < earlier->spec.field_count; i++)
 	{
-		const LakeField *field = &new->fields[i];
+		const LakeField *field = lake_schema_find_id(&definition->schema->logical, earlier->spec.fields[i].source_id);
 
-		if (i >= old->field_count ? field->required :
-			field->id != old->fields[i].id || !has_same_type(&old->fields[i], field) ||
-			(field->required && !old->fields[i].required))
+		lake_check_interrupts();
+		if (field == NULL)
+			return NULL;
+		json_push_string(names, field->name);
+	}
+	return names;
+}
+
+bool
+definition_reads_files_of(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
+{
+	if (definition->spec.field_count != earlier->spec.field_count)
+		return false;
+	for (int i = 0; i < earlier->spec.field_count; i++)
+	{
+		if (definition->spec.fields[i].source_id != earlier->spec.fields[i].source_id)
 			return false;
 	}
-	return true;
+	return reads_columns(arena, definition, earlier);
 }
 
 LakeBytes
-metadata_with_schema_of(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
+metadata_for_files_of(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
 {
 	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
 	const Properties *features = earlier->protocol.reader_features;
+	LakeJson   *partitions = current_partition_names(arena, definition, earlier);
 
+	if (partitions != NULL && reads_columns(arena, definition, earlier))
+	{
+		json_add(metadata, "partitionColumns", partitions);
+		return to_bytes(arena, metadata);
+	}
 	if (definition->mode != earlier->mode)
 		throw_unsupported("restoring a schema from before a change of the column mapping mode");
 	for (int i = 0; i < features->count; i++)

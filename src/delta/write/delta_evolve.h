@@ -33,13 +33,18 @@ extern LakeBytes metadata_with_properties(LakeArena *arena, const DeltaDefinitio
 										  const char *const *changes);
 
 /*
- * Returns a table's metaData, in arena, with the schema and partitioning of an earlier
- * version.  Throws UNSUPPORTED if the table no longer has the features for those.
+ * Returns a table's metaData, in arena, with the partitioning of an earlier version.  It has
+ * that version's schema only if the current one cannot read its files.  Throws UNSUPPORTED if
+ * the table no longer has the features for that schema.
  */
-extern LakeBytes metadata_with_schema_of(LakeArena *arena, const DeltaDefinition *definition,
-										 const DeltaDefinition *earlier);
+extern LakeBytes metadata_for_files_of(LakeArena *arena, const DeltaDefinition *definition,
+									   const DeltaDefinition *earlier);
 
-/* Does a definition have the same partitioning as another, and at most more optional fields? */
-extern bool definition_reads_files_of(const DeltaDefinition *definition, const DeltaDefinition *other);
+/*
+ * Can the files of an earlier version be added without a change of the metadata?  The caller
+ * must deal with top-level columns that have become required.  Allocates in arena.
+ */
+extern bool definition_reads_files_of(LakeArena *arena, const DeltaDefinition *definition,
+									  const DeltaDefinition *earlier);
 
 #endif							/* LAKE_DELTA_EVOLVE_H */

@@ -98,8 +98,8 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 	LogReplay	replay;
 
 	delta_check_removal(head->definition);
-	if (!definition_reads_files_of(head->definition, target->definition))
-		updates->metadata = metadata_with_schema_of(updates->arena, head->definition, target->definition);
+	if (!definition_reads_files_of(scratch, head->definition, target->definition))
+		updates->metadata = metadata_for_files_of(updates->arena, head->definition, target->definition);
 	begin_restore(&restorer, scratch, updates, head, false);
 	replay_init(&replay, scratch, store, head->base.location, ACTION_BIT(ACTION_ADD));
 	replay_load(&replay, version);
@@ -220,7 +220,7 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 		result = refusal("Only an append to a Delta table can be cherry-picked.", NULL);
 	else if (repeats_rows(scratch, &commit))
 		result = refusal("The version is a restore, revert or cherry-pick, whose rows come from another version.", NULL);
-	else if (!definition_reads_files_of(head->definition, source->definition))
+	else if (!definition_reads_files_of(scratch, head->definition, source->definition))
 		result = refusal("The table's schema or partitioning has changed since that version.", NULL);
 	else
 		result = check_undone(scratch, store, head, change);

@@ -175,12 +175,14 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 		version.table = table->relation->table;
 		if (strcmp(table->branch, relation->branch) != 0)
 			pending_set_relation(table, &version, &relation->selector);
+	}
+	/* Locking rows does not decide whether the later writes are staged. */
+	if (is_unused(table) ||
+		(!pending_changes_rows(table) && table->extent.reads == 0 && table->active_writes == 0))
 		table->wap_id = wap_id == NULL ? NULL :
 			MemoryContextStrdup(table->context, wap_id);
-		return table;
-	}
-	if ((wap_id == NULL) != (table->wap_id == NULL) ||
-		(wap_id != NULL && strcmp(wap_id, table->wap_id) != 0))
+	else if ((wap_id == NULL) != (table->wap_id == NULL) ||
+			 (wap_id != NULL && strcmp(wap_id, table->wap_id) != 0))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("lakefdw.wap_id has changed since the transaction wrote to foreign table \"%s\"",

@@ -9,6 +9,9 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "data/conflict/recorded_reads.h"
+#include "pg/datum/to_datum.h"
+#include "pg/datum/typemap.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
@@ -18,6 +21,7 @@
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/backfill.h"
@@ -121,30 +125,38 @@ snapshot_schema(const LakeRelation *relation, int64 snapshot_id)
 	return relation_resolve(relation, &selector).schema;
 }
 
+/* Returns the field of a column in the table's current schema, or NULL. */
+static const LakeField *
+find_column_field(const LakeRelation *relation, const LakeTable *table, Form_pg_attribute column)
+{
+	ColumnKey	key = {.attribute = NameStr(column->attname)};
+	const ColumnScope scope = {
+		.table = table,
+		.relation_name = relation->name,
+		.ids = binding_id_state(table, relation->options->table_uuid),
+		.declared = table->schema,
+		.read = table->schema
+	};
+
+	options_get_column(relation->relid, column->attnum, &key.column_name, &key.field_id);
+	return binding_find_field(&scope, &key, true);
+}
+
 void
 history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool enforce_not_null)
 {
 	const LakeSchema *old = snapshot_schema(relation, snapshot_id);
 	const Backfills *backfills = backfills_load(lake_current_arena(), relation->table);
 	Relation	rel = table_open(relation->relid, AccessShareLock);
-	const ColumnScope scope = {
-		.table = relation->table,
-		.relation_name = relation->name,
-		.ids = binding_id_state(relation->table, relation->options->table_uuid),
-		.declared = relation->table->schema,
-		.read = relation->table->schema
-	};
 
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
-		ColumnKey	key = {.attribute = NameStr(column->attname)};
 		const LakeField *field;
 
 		if (column->attisdropped || !column->attnotnull)
 			continue;
-		options_get_column(relation->relid, i + 1, &key.column_name, &key.field_id);
-		field = binding_find_field(&scope, &key, true);
+		field = find_column_field(relation, relation->table, column);
 		if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID ||
 			field->initial_default != NULL || backfills_contain(backfills, field->id) ||
 			lake_schema_find_id(old, field->id) != NULL)
@@ -153,12 +165,12 @@ history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool 
 			ereport(ERROR,
 					errcode(ERRCODE_NOT_NULL_VIOLATION),
 					errmsg("column \"%s\" of foreign table \"%s\" would contain null values",
-						   key.attribute, relation->name),
+						   NameStr(column->attname), relation->name),
 					errdetail("The rows were written before the column was added."),
 					errhint("Drop the NOT NULL constraint first, and fill the column with UPDATE afterwards."));
 		ereport(WARNING,
 				errmsg("column \"%s\" of foreign table \"%s\" is null in the restored rows",
-					   key.attribute, relation->name),
+					   NameStr(column->attname), relation->name),
 				errdetail("The rows were written before the column was added."),
 				errhint("Fill the column with UPDATE."));
 	}
@@ -166,14 +178,90 @@ history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool 
 }
 
 /*
- * Branches are read with the current schema.  When one receives the files of an
- * old snapshot, columns that were not required then must become optional again.
+ * Raises an error if a cherry-pick has given main a null in a field.  Returns false if the
+ * rows have yet to be given the default that the field was added with.
  */
-static void
-admit_snapshot(const LakeRelation *relation, int64 snapshot_id)
+static bool
+check_picked_nulls(const LakeRelation *relation, int64 snapshot_id, const LakeField *field)
 {
 	const LakeRelation *head = pending_find(relation)->relation;
-	const LakeSchema *old = snapshot_schema(head, snapshot_id);
+	const LakeSnapshot *before = relation->table->current_snapshot;
+	LakeArena  *arena = lake_current_arena();
+	LakeField	copy = *field;
+
+	if (backfills_apply(backfills_load(arena, head->table),
+						table_find_snapshot(arena, head->table, head->store, snapshot_id), &copy))
+		return false;
+	if (lake_schema_guarantees(snapshot_schema(head, snapshot_id), field))
+		return true;
+	/* A snapshot that was changed in place cannot be compared with itself. */
+	if (before != NULL && before->id == head->table->current_snapshot->id)
+		before = NULL;
+	arena = lake_arena_create(arena, "lake null check");
+	if (table_has_new_rows(arena, head->table, head->store, before,
+						   predicate_normalize(arena, predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0))))
+		ereport(ERROR,
+				errcode(ERRCODE_NOT_NULL_VIOLATION),
+				errmsg("lake column \"%s\" of foreign table \"%s\" would contain null values",
+					   name_from_lake(field->name), relation->name),
+				errdetail("The rows were written before the column became NOT NULL."),
+				errhint("Drop the NOT NULL constraint first, and fill the column with UPDATE afterwards."));
+	lake_arena_destroy(arena);
+	return true;
+}
+
+/*
+ * Checks the foreign table's columns after a change of main.  A rollback restores an earlier
+ * schema only in some formats, and only if the current one cannot read the earlier files.
+ */
+static void
+check_columns(const LakeRelation *relation, const HistoryChange *change)
+{
+	const LakeTable *table = pending_find(relation)->relation->table;
+	bool		is_restored = !lake_schema_equal(relation->table->schema, table->schema);
+	Relation	rel = table_open(relation->relid, AccessShareLock);
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+		bool		is_picked = change->kind == HISTORY_CHERRYPICK && column->attnotnull;
+		const LakeField *field;
+
+		if (column->attisdropped || compat_is_virtual_generated(column) || (!is_restored && !is_picked))
+			continue;
+		field = find_column_field(relation, table, column);
+		if (is_picked && field != NULL && !field->required)
+			(void) check_picked_nulls(relation, change->snapshot_id, field);
+		if (!is_restored)
+			continue;
+		if (field == NULL || !typemap_is_readable(field->type, column->atttypid, column->atttypmod))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("column \"%s\" of foreign table \"%s\" does not fit the schema of snapshot " INT64_FORMAT,
+						   NameStr(column->attname), relation->name, (int64) change->snapshot_id),
+					errdetail("That schema would have to be restored, because the current one cannot read the snapshot's files."),
+					errhint("Roll back through a foreign table that lacks the column, and then call lake.sync_schema()."));
+		(void) column_converter_create(CurrentMemoryContext, field->type, column->atttypid, column->atttypmod,
+									   NameStr(column->attname));
+	}
+	table_close(rel, NoLock);
+	if (is_restored)
+		ereport(NOTICE,
+				errmsg("the lake table of foreign table \"%s\" now has the schema of snapshot " INT64_FORMAT,
+					   relation->name, (int64) change->snapshot_id),
+				errhint("Call lake.sync_schema() to update the foreign table."));
+}
+
+/*
+ * Branches are read with the current schema.  When one receives the files of an
+ * old snapshot, columns that were not required then must become optional again.
+ * A cherry-pick adds rows like any other write, so it is checked instead.
+ */
+static void
+admit_snapshot(const LakeRelation *relation, const HistoryChange *change)
+{
+	const LakeRelation *head = pending_find(relation)->relation;
+	const LakeSchema *old = snapshot_schema(head, change->snapshot_id);
 	LakeSchema *schema = lake_schema_copy(lake_current_arena(), head->table->schema);
 	TableEvolution evolution = {0};
 
@@ -182,6 +270,8 @@ admit_snapshot(const LakeRelation *relation, int64 snapshot_id)
 		LakeField  *field = &schema->fields[i];
 
 		if (!field->required || lake_schema_guarantees(old, field))
+			continue;
+		if (change->kind == HISTORY_CHERRYPICK && check_picked_nulls(relation, change->snapshot_id, field))
 			continue;
 		ereport(NOTICE,
 				errmsg("lake column \"%s\" is no longer required", name_from_lake(field->name)),
@@ -297,7 +387,8 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 		{
 			history_check_new_columns(relation, change->snapshot_id,
 									  change->kind == HISTORY_CHERRYPICK);
-			admit_snapshot(relation, change->snapshot_id);
+			check_columns(relation, change);
+			admit_snapshot(relation, change);
 		}
 	}
 	return attempt.snapshot_id;
