@@ -103,6 +103,19 @@ SELECT * FROM lake.history_graph('bare');
 SELECT * FROM lake.preview_rollback('bare', 1);
 SELECT * FROM lake.ancestors_of('bare');
 
+\echo == reverts: of a range, of a revert, and one that was rolled back; and a summary key
+\set reverts :work '/reverts.metadata.json'
+SELECT write_history(:'reverts', (SELECT jsonb_agg(jsonb_build_object('snapshot-id', id, 'parent-snapshot-id', parent,
+      'timestamp-ms', id * 1007, 'manifest-list', 'gone', 'summary', jsonb_strip_nulls(jsonb_build_object('operation', 'append',
+        'lakefdw.reverted-snapshot-id', first::text, 'lakefdw.reverted-through-snapshot-id', last::text, 'run', run))))
+    FROM (VALUES (1, NULL, NULL, NULL, 'scheduled__2026-12-03T10:00:00.123456+00:00'), (2, 1, NULL, NULL, E'"] (main)\n' || chr(27)),
+      (3, 2, NULL, NULL, repeat('x', 999)), (4, 3, NULL, NULL, NULL), (5, 4, 2, 3, ''), (6, 5, 4, NULL, NULL), (7, 6, 6, NULL, NULL),
+      (8, 7, 1, NULL, NULL)) v (id, parent, first, last, run)),
+  '{"main": {"snapshot-id": 7, "type": "branch"}}', '[{"timestamp-ms": 8056, "snapshot-id": 8}, {"timestamp-ms": 9000, "snapshot-id": 7}]', 7);
+SELECT * FROM lake.history_graph('reverts');
+SELECT * FROM lake.history_graph('reverts', summary_key => 'run') OFFSET 4;
+SELECT * FROM unnest('{mermaid, dot}'::text[]) f, lake.history_graph('reverts', f, summary_key => 'run') l WHERE l ~ ' s[36]\M.*run';
+
 \echo == arguments
 SELECT count(*) FROM lake.history_graph(NULL);
 SELECT * FROM lake.history_graph('cases.refs', 'svg');
@@ -131,6 +144,6 @@ COMMIT;
 RESET ROLE;
 DROP OWNED BY regress_historian;
 DROP ROLE regress_historian;
-DROP FOREIGN TABLE incident, long, names, bare;
+DROP FOREIGN TABLE incident, reverts, long, names, bare;
 DROP TABLE snaps, source;
 DROP FUNCTION write_history, ms;

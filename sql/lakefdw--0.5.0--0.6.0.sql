@@ -96,4 +96,13 @@ COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
 CALL lake.lakefdw_replace('lake.publish_changes(regclass, text)',
   'lake.publish_changes(regclass, text, boolean)');
 
+CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
+    max_rows int = 200, summary_key text = NULL) RETURNS SETOF text
+  AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
+COMMENT ON FUNCTION lake.history_graph(regclass, text, int, text) IS
+  'draws the snapshots, branches and tags of a lake table as a graph';
+CALL lake.lakefdw_replace('lake.history_graph(regclass, text, int)',
+  'lake.history_graph(regclass, text, int, text)');
+
 DROP PROCEDURE lake.lakefdw_replace;

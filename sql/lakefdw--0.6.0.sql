@@ -543,10 +543,10 @@ COMMENT ON FUNCTION lake.table_size(regclass) IS
   'returns the size in bytes of the data and delete files that a table reads';
 
 CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
-    max_rows int = 200) RETURNS SETOF text
+    max_rows int = 200, summary_key text = NULL) RETURNS SETOF text
   AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.history_graph(regclass, text, int) IS
+COMMENT ON FUNCTION lake.history_graph(regclass, text, int, text) IS
   'draws the snapshots, branches and tags of a lake table as a graph';
 
 CREATE FUNCTION lake.ancestors_of(rel regclass, snapshot_id bigint = NULL,

@@ -17,6 +17,9 @@
 /* Maximum number of characters displayed for a name. */
 #define NAME_MAX_SHOWN	40
 
+/* The same for the summary value that the user asks for, such as a run id. */
+#define VALUE_MAX_SHOWN	80
+
 /* No more refs are added to a list once it exceeds this many bytes. */
 #define REFS_MAX_SHOWN	24
 
@@ -82,11 +85,11 @@ append_character(LakeBuffer *out, const char *text, bool is_ascii)
 }
 
 static void
-append_name(LakeBuffer *out, const char *name, bool is_ascii)
+append_name(LakeBuffer *out, const char *name, int max_shown, bool is_ascii)
 {
 	for (int shown = 0; *name != '\0'; shown++)
 	{
-		if (shown == NAME_MAX_SHOWN)
+		if (shown == max_shown)
 		{
 			buffer_append_text(out, "...");
 			return;
@@ -122,14 +125,14 @@ needs_quotes(const char *name)
 
 /* Escapes a name and quotes it if needed, doubling quotes as in SQL. */
 static const char *
-quote_name(LakeArena *arena, const char *name, bool is_ascii)
+quote_text(LakeArena *arena, const char *name, int max_shown, bool is_ascii)
 {
 	LakeBuffer	shown;
 	LakeBuffer	quoted;
 	const char *text;
 
 	buffer_init(&shown, arena);
-	append_name(&shown, name, is_ascii);
+	append_name(&shown, name, max_shown, is_ascii);
 	text = finish(&shown);
 	if (!needs_quotes(name))
 		return text;
@@ -143,6 +146,12 @@ quote_name(LakeArena *arena, const char *name, bool is_ascii)
 	}
 	buffer_append_byte(&quoted, '"');
 	return finish(&quoted);
+}
+
+static const char *
+quote_name(LakeArena *arena, const char *name, bool is_ascii)
+{
+	return quote_text(arena, name, NAME_MAX_SHOWN, is_ascii);
 }
 
 /* ---- parts of a label ---- */
@@ -185,7 +194,7 @@ author_name(LakeArena *arena, const char *name, bool is_ascii)
 	if (strchr("([\" ", name[0]) != NULL)
 		return quote_name(arena, name, is_ascii);
 	buffer_init(&out, arena);
-	append_name(&out, name, is_ascii);
+	append_name(&out, name, NAME_MAX_SHOWN, is_ascii);
 	return finish(&out);
 }
 
@@ -268,6 +277,17 @@ append_note(LakeBuffer *notes, const char *note)
 	buffer_printf(notes, "%s%s", notes->len == 0 ? "" : ", ", note);
 }
 
+static const char *
+revert_text(LakeArena *arena, const HistoryDetails *details)
+{
+	const RevertedRange *range = details->reverted;
+	const char *text = lake_printf(arena, "revert of %lld", (long long) range->first_id);
+
+	if (range->last_id != range->first_id)
+		text = lake_printf(arena, "%s through %lld", text, (long long) range->last_id);
+	return details->reverted_count == 1 ? text : lake_printf(arena, "%s and %zu more", text, details->reverted_count - 1);
+}
+
 const char *
 history_notes_text(LakeArena *arena, const HistoryTree *tree,
 				   const HistoryNode *node, const HistoryGraphOptions *options)
@@ -288,10 +308,17 @@ history_notes_text(LakeArena *arena, const HistoryTree *tree,
 	else if (details->has_source)
 		append_note(&notes, lake_printf(arena, "pick of %lld",
 										(long long) details->source_id));
+	if (details->reverted_count > 0)
+		append_note(&notes, revert_text(arena, details));
+	if ((node->marks & HISTORY_IS_REVERTED) != 0)
+		append_note(&notes, "reverted");
 	if ((node->marks & HISTORY_IS_CIRCULAR) != 0)
 		append_note(&notes, "circular parents");
 	else if (node->parent == HISTORY_NONE && node->info->has_parent)
 		append_note(&notes, "parent expired");
+	if (details->value != NULL)
+		append_note(&notes, lake_printf(arena, "%s=%s", quote_name(arena, options->summary_key, options->is_ascii),
+										quote_text(arena, details->value, VALUE_MAX_SHOWN, options->is_ascii)));
 	return finish(&notes);
 }
 

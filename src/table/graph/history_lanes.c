@@ -23,10 +23,10 @@
 #define MAX_LANES	12
 
 /*
- * Lines should fit a 120-column terminal, allowing for psql's margins.  The
+ * Lines should fit a 132-column terminal, allowing for psql's margins.  The
  * author gets the remaining width, but at least MIN_AUTHOR characters.
  */
-#define LINE_WIDTH	118
+#define LINE_WIDTH	130
 #define MIN_AUTHOR	12
 
 /* Lane state.  leads_to holds a node index, or HISTORY_NONE if free. */
@@ -338,8 +338,7 @@ void
 history_draw(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			 const HistoryGraphOptions *options)
 {
-	const HistoryTree *tree = history_tree_create(arena, table, store,
-												  options->limit);
+	const HistoryTree *tree = history_tree_create(arena, table, store, options);
 
 	if (options->format == HISTORY_TEXT)
 		draw_text(arena, tree, options);

@@ -12,7 +12,10 @@
  */
 #include <string.h>
 
+#include "base/bytes.h"
+#include "base/text.h"
 #include "io/store.h"
+#include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
 #include "table/graph/history_tree.h"
@@ -426,13 +429,61 @@ find_job(LakeArena *arena, const SnapshotInfo *info)
 	return NULL;
 }
 
+/* Sets details->reverted.  The keys of further reverts in one commit have suffixes. */
+static void
+read_reverts(LakeArena *arena, const SnapshotInfo *info, HistoryDetails *details)
+{
+	size_t		length = strlen(SUMMARY_REVERTED_ID);
+	LakeBuffer	ranges;
+
+	buffer_init(&ranges, arena);
+	for (int i = 0; i < info->summary_count; i++)
+	{
+		const char *const *pair = &info->summary[2 * i];
+		const char *through;
+		RevertedRange range;
+
+		lake_check_interrupts();
+		if (strncmp(pair[0], SUMMARY_REVERTED_ID, length) != 0 || pair[1] == NULL ||
+			!snapshot_parse_id(text_as_bytes(pair[1]), &range.first_id))
+			continue;
+		through = find_summary(info, lake_printf(arena, SUMMARY_REVERTED_THROUGH_ID "%s", pair[0] + length));
+		if (through == NULL || !snapshot_parse_id(text_as_bytes(through), &range.last_id))
+			range.last_id = range.first_id;
+		buffer_append(&ranges, &range, sizeof range);
+	}
+	details->reverted = (const void *) ranges.data;
+	details->reverted_count = ranges.len / sizeof(RevertedRange);
+}
+
+/*
+ * Marks the snapshots that a revert undoes.  It has no effect if it has been
+ * reverted itself, or on the snapshots of main if it is not there.
+ */
+static void
+mark_reverted(const NodeMap *map, HistoryTree *tree, const HistoryNode *revert)
+{
+	for (size_t i = 0; (revert->marks & HISTORY_IS_REVERTED) == 0 && i < revert->details->reverted_count; i++)
+	{
+		size_t		first = find_node(map, revert->details->reverted[i].first_id);
+
+		for (size_t at = find_node(map, revert->details->reverted[i].last_id);
+			 at < tree->shown && at <= first; at = tree->nodes[at].parent)
+		{
+			lake_check_interrupts();
+			if ((tree->nodes[at].marks & ~revert->marks & HISTORY_IS_MAIN) == 0)
+				tree->nodes[at].marks |= HISTORY_IS_REVERTED;
+		}
+	}
+}
+
 /* Extracts a summary's details, and marks the source of a cherry-pick. */
 static const HistoryDetails *
-read_details(LakeArena *arena, const SnapshotInfo *info,
+read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 			 const NodeMap *map, HistoryTree *tree)
 {
 	HistoryDetails *details = lake_alloc(arena, sizeof *details);
-	const char *source = find_summary(info, "source-snapshot-id");
+	const char *source = find_summary(info, SUMMARY_SOURCE_ID);
 	LakeBytes	digits = {(const uint8_t *) source,
 	source == NULL ? 0 : strlen(source)};
 
@@ -444,6 +495,8 @@ read_details(LakeArena *arena, const SnapshotInfo *info,
 	details->wap_id = copy_truncated(arena, find_summary(info, "wap.id"));
 	details->published_wap_id =
 		copy_truncated(arena, find_summary(info, "published-wap-id"));
+	details->value = key == NULL ? NULL : copy_truncated(arena, snapshot_summary_value(info, key));
+	read_reverts(arena, info, details);
 	details->has_source = snapshot_parse_id(digits, &details->source_id);
 	if (details->has_source)
 	{
@@ -457,7 +510,7 @@ read_details(LakeArena *arena, const SnapshotInfo *info,
 
 /* Sets the details of the nodes that will be displayed. */
 static void
-read_shown(LakeArena *arena, SnapshotIterator *iterator, const NodeMap *map,
+read_shown(LakeArena *arena, SnapshotIterator *iterator, const char *key, const NodeMap *map,
 		   HistoryTree *tree)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
@@ -473,7 +526,7 @@ read_shown(LakeArena *arena, SnapshotIterator *iterator, const NodeMap *map,
 		position = find_node(map, info->id);
 		if (position < tree->shown)
 		{
-			tree->nodes[position].details = read_details(arena, info, map,
+			tree->nodes[position].details = read_details(arena, info, key, map,
 														 tree);
 			left--;
 		}
@@ -484,16 +537,21 @@ read_shown(LakeArena *arena, SnapshotIterator *iterator, const NodeMap *map,
 
 const HistoryTree *
 history_tree_create(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-					size_t limit)
+					const HistoryGraphOptions *options)
 {
 	HistoryTree *tree = lake_alloc(arena, sizeof *tree);
 	NodeMap		map = {.index = table_snapshot_index(arena, table, store)};
 
 	map.positions = make_nodes(arena, map.index, tree);
-	tree->shown = limit < tree->count ? limit : tree->count;
+	tree->shown = options->limit < tree->count ? options->limit : tree->count;
 	tree->main_head = HISTORY_NONE;
 	attach_refs(arena, table, &map, tree);
 	mark_main_history(arena, table, store, &map, tree);
-	read_shown(arena, table_snapshots(arena, table, store), &map, tree);
+	read_shown(arena, table_snapshots(arena, table, store), options->summary_key, &map, tree);
+	for (size_t i = 0; i < tree->shown; i++)
+	{
+		if (tree->nodes[i].details != NULL)
+			mark_reverted(&map, tree, &tree->nodes[i]);
+	}
 	return tree;
 }

@@ -43,6 +43,7 @@ typedef struct HistoryGraphOptions
 {
 	HistoryFormat format;
 	size_t		limit;			/* show only this many of the newest snapshots */
+	const char *summary_key;	/* a summary entry to show, or NULL */
 	bool		is_ascii;		/* escape non-ASCII characters? */
 
 	/* Formats a Unix time for display, in arena.  Must accept any value. */
@@ -67,6 +68,15 @@ typedef struct HistoryGraphOptions
 #define HISTORY_IS_CHERRYPICKED		0x08	/* source of a displayed
 											 * cherry-pick */
 #define HISTORY_IS_CIRCULAR		0x10	/* parent link cut to break a cycle */
+#define HISTORY_IS_REVERTED		0x20	/* by a displayed revert that is in
+										 * effect */
+
+/* The first and last snapshot that a revert undoes; they may be the same. */
+typedef struct RevertedRange
+{
+	int64_t		first_id;
+	int64_t		last_id;
+} RevertedRange;
 
 /* Values extracted from a snapshot's summary.  Any string may be NULL. */
 typedef struct HistoryDetails
@@ -80,6 +90,9 @@ typedef struct HistoryDetails
 	const char *published_wap_id;
 	bool		has_source;		/* is it a cherry-pick of source_id? */
 	int64_t		source_id;
+	size_t		reverted_count; /* a Delta commit can have several reverts */
+	const RevertedRange *reverted;
+	const char *value;			/* of HistoryGraphOptions.summary_key */
 } HistoryDetails;
 
 typedef struct HistoryNode
@@ -109,10 +122,10 @@ typedef struct HistoryTree
 
 /*
  * Builds the tree of all retained snapshots in arena, with details for at most
- * limit of the newest ones.  Throws CORRUPT for malformed metadata.
+ * options->limit of the newest ones.  Throws CORRUPT for malformed metadata.
  */
 extern const HistoryTree *history_tree_create(LakeArena *arena,
 											  const LakeTable *table,
-											  ObjectStore *store, size_t limit);
+											  ObjectStore *store, const HistoryGraphOptions *options);
 
 #endif							/* LAKE_HISTORY_TREE_H */

@@ -13,6 +13,7 @@
 #include "utils/datetime.h"
 
 #include "pg/functions/arguments.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/graph/history_lanes.h"
@@ -21,8 +22,8 @@
 PG_FUNCTION_INFO_V1(lakefdw_history_graph);
 
 /*
- * Format a time in the session's time zone, to the second.  An out-of-range
- * time is printed as a number of milliseconds.
+ * Format a time in the session's time zone, with the milliseconds that lake.at
+ * needs to find the snapshot.  An out-of-range time is printed as a number of milliseconds.
  */
 static const char *
 time_text(LakeArena *arena, int64_t milliseconds)
@@ -32,6 +33,7 @@ time_text(LakeArena *arena, int64_t milliseconds)
 	struct pg_tm tm;
 	fsec_t		fraction;
 	int			zone;
+	const char *rest;
 
 	if (milliseconds == LAKE_UNKNOWN_TIME)
 		return "unknown time";
@@ -39,7 +41,8 @@ time_text(LakeArena *arena, int64_t milliseconds)
 		timestamp2tm(time, &zone, &tm, &fraction, NULL, NULL) != 0)
 		return lake_printf(arena, "%lld ms", (long long) milliseconds);
 	EncodeDateTime(&tm, 0, false, 0, NULL, USE_ISO_DATES, text);
-	return lake_strdup(arena, text);
+	rest = strrchr(text, ':') + 3;
+	return lake_printf(arena, "%.*s.%03d%s", (int) (rest - text), text, (int) (fraction / 1000), rest);
 }
 
 /* State of put_line() */
@@ -100,6 +103,16 @@ get_limit(FunctionCallInfo fcinfo)
 	return (size_t) PG_GETARG_INT32(2);
 }
 
+/* Return the summary_key argument in UTF-8, or NULL if lake.snapshots() would omit it. */
+static const char *
+get_summary_key(FunctionCallInfo fcinfo, const LakeRelation *relation)
+{
+	const char *key = PG_ARGISNULL(3) ? NULL : name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(3)));
+
+	return key != NULL && snapshot_summary_is_visible(key, privilege_reads_partitions(relation, GetUserId())) ?
+		key : NULL;
+}
+
 Datum
 lakefdw_history_graph(PG_FUNCTION_ARGS)
 {
@@ -115,6 +128,7 @@ lakefdw_history_graph(PG_FUNCTION_ARGS)
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	picture.format = get_format(fcinfo);
 	picture.limit = get_limit(fcinfo);
+	picture.summary_key = get_summary_key(fcinfo, relation);
 	picture.is_ascii = GetDatabaseEncoding() != PG_UTF8;
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	lines.context = AllocSetContextCreate(CurrentMemoryContext, "lake line",
