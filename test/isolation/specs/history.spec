@@ -41,6 +41,9 @@ step s1_begin		{ BEGIN; }
 step s1_rollback	{ SELECT count(*) FROM lake.rollback_to_snapshot('t', first_id()); }
 step s1_set_current	{ SELECT count(*) FROM lake.set_current_snapshot('t', first_id()); }
 step s1_pick		{ SELECT current_snapshot_id = source_snapshot_id AS itself FROM lake.cherrypick_snapshot('t', staged_id()); }
+step s1_stage		{ SET lakefdw.wap_id = 'u'; SELECT count(*) FROM lake.merge('MERGE INTO t USING (VALUES (7)) s (k) ON id = k WHEN NOT MATCHED THEN INSERT VALUES (k)'); RESET lakefdw.wap_id; }
+step s1_publish		{ SELECT count(*) FROM lake.publish_changes('t', 'u'); }
+step s1_main		{ SELECT string_agg(id::text, ' ' ORDER BY id) AS main FROM t; }
 step s1_tag			{ SELECT name FROM lake.create_tag('t', 'now'); }
 step s1_forward		{ SELECT branch_updated FROM lake.fast_forward('t', 'main', 'b'); }
 step s1_drop		{ SELECT lake.drop_branch('t', 'b'); }
@@ -52,6 +55,9 @@ step s1_commit		{ COMMIT; }
 session s2
 step s2_insert		{ INSERT INTO t VALUES (5, 'a', 50); }
 step s2_pick		{ SELECT count(*) FROM lake.cherrypick_snapshot('t', staged_id()); }
+step s2_same_key	{ INSERT INTO t VALUES (7, 'a', 70); }
+step s2_compact		{ SELECT count(*) FROM lake.rewrite_data_files('t', options => jsonb_build_object('rewrite-all', true)); }
+step s2_expire		{ SELECT count(*) FROM lake.create_tag('t', 'keep', staged_id()), lake.expire_snapshots('t', clock_timestamp()); }
 step s2_rollback	{ SELECT count(*) FROM lake.rollback_to_snapshot('t', first_id()); }
 step s2_tag			{ SELECT name FROM lake.create_tag('t', 'now', first_id()); }
 step s2_other		{ SELECT name FROM lake.create_tag('t', 'other'); }
@@ -76,6 +82,12 @@ permutation s2_insert s1_begin s1_pick s2_rollback s1_commit s2_main
 permutation s2_insert s1_begin s1_pick s2_pick s1_commit s2_main
 permutation s1_begin s1_pick s2_insert s1_commit s2_main
 permutation s1_begin s1_pick s1_insert s2_other s1_commit s2_ids
+permutation s2_insert s1_begin s1_pick s2_pick s2_compact s2_expire s1_commit s2_main
+
+# A staged upsert is validated again at COMMIT, and by the next statement.
+permutation s1_stage s2_insert s1_begin s1_publish s2_same_key s1_commit s2_main
+permutation s1_stage s2_insert s1_begin s1_publish s2_same_key s1_main s1_commit s2_main
+permutation s1_stage s2_insert s1_begin s1_insert s1_publish s2_insert s1_main s2_compact s1_commit s2_main
 
 # refs
 permutation s1_begin s1_tag s2_insert s1_commit s2_ids
