@@ -47,22 +47,6 @@ typedef struct KeyState
 	Expr	   *qual;
 } KeyState;
 
-typedef struct ScanSearch
-{
-	Index		varno;
-	LakeScan   *scan;
-} ScanSearch;
-
-/* Plan state walker that finds the scan of the target. */
-static bool
-find_scan(PlanState *node, ScanSearch *search)
-{
-	if (!IsA(node, ForeignScanState) || ((Scan *) node->plan)->scanrelid != search->varno)
-		return planstate_tree_walker(node, find_scan, search);
-	search->scan = ((ForeignScanState *) node)->fdw_state;
-	return true;
-}
-
 /* Extends a lower or upper bound to include value. */
 static void
 extend_bound(TypeCacheEntry *type, Const *bound, Datum value, bool is_upper)
@@ -222,11 +206,13 @@ merge_prune_target(ModifyTableState *state, const List *keys)
 		states[i].key = list_nth(keys, i);
 	for (int i = 0; i < state->mt_nrels; i++)
 	{
-		ScanSearch	search = {state->resultRelInfo[i].ri_RangeTableIndex};
+		const ResultRelInfo *result = &state->resultRelInfo[i];
+		LakeScan   *scan = result->ri_FdwRoutine == NULL ? NULL :
+			scan_find(outerPlanState(state), result->ri_RangeTableIndex);
 
 		/* The planner omits the scan if no row can match. */
-		if (state->resultRelInfo[i].ri_FdwRoutine != NULL && find_scan(outerPlanState(state), &search))
-			prune_scan(state, search.scan, states, list_length(keys));
+		if (scan != NULL && !scan->is_postponed)
+			prune_scan(state, scan, states, list_length(keys));
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);

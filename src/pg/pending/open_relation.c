@@ -82,10 +82,9 @@ lake_table_open(Oid server_oid, const LakeTableOptions *options, Oid role,
 	return relation.table;
 }
 
-LakeRelation *
-lake_relation_open(Oid relid, const LakeOpen *how)
+void
+lake_relation_load(LakeRelation *relation, const LakeOpen *how)
 {
-	LakeRelation *relation = lake_relation_create(relid, how);
 	LakeErrorContext error_context;
 	TableHandle handle;
 
@@ -93,5 +92,13 @@ lake_relation_open(Oid relid, const LakeOpen *how)
 	handle = find_metadata(relation, how);
 	lake_context_pop(&error_context);
 	lake_relation_bind(relation, &handle, how);
+}
+
+LakeRelation *
+lake_relation_open(Oid relid, const LakeOpen *how)
+{
+	LakeRelation *relation = lake_relation_create(relid, how);
+
+	lake_relation_load(relation, how);
 	return relation;
 }

@@ -25,6 +25,9 @@
  */
 extern LakeRelation *lake_relation_open(Oid relid, const LakeOpen *how);
 
+/* The part of lake_relation_open() after lake_relation_create(), which does the I/O. */
+extern void lake_relation_load(LakeRelation *relation, const LakeOpen *how);
+
 /*
  * Returns the newest metadata of a table that has no foreign table yet, for
  * IMPORT FOREIGN SCHEMA and CREATE FOREIGN TABLE without columns.  It is

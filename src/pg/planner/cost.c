@@ -66,6 +66,9 @@
 /* Row width to assume if the metadata lacks a row count or a size */
 #define BYTES_PER_UNKNOWN_ROW 100.0
 
+/* Row count to assume if nothing is known */
+#define UNKNOWN_ROWS 1000.0
+
 const Predicate *
 cost_known_predicate(PushScope *scope, const List *quals,
 					 void (*prepare) (void *arg, const RestrictInfo *qual))
@@ -127,7 +130,7 @@ estimate_table(LakePlan *plan)
 			rows = total_rows;
 	}
 	if (rows < 0)
-		rows = bytes > 0 ? bytes / BYTES_PER_UNKNOWN_ROW : 1000;
+		rows = bytes > 0 ? bytes / BYTES_PER_UNKNOWN_ROW : UNKNOWN_ROWS;
 	if (bytes < 0)
 		bytes = rows * BYTES_PER_UNKNOWN_ROW;
 	rows -= Max(snapshot->total_position_deletes, 0);
@@ -339,11 +342,12 @@ cautious_selectivity(PlannerInfo *root, const RelOptInfo *baserel)
 	return known == NIL ? result : selectivity(root, baserel, known) * sqrt(result);
 }
 
-void
-cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
+/* Estimates a table from its metadata.  arg is its RelOptInfo. */
+static void
+estimate_from_metadata(void *arg)
 {
-	bool		is_analyzed = baserel->tuples >= 0;
-	double		limit;
+	const RelOptInfo *baserel = arg;
+	LakePlan   *plan = baserel->fdw_private;
 
 	plan->table_rows = 0;
 	plan->counts_rows = true;
@@ -355,6 +359,29 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 		if (plan->planned_files <= MAX_FILES_TO_PLAN && !plan->hides_values)
 			estimate_files(plan, baserel->relid);
 	}
+}
+
+/* Estimates a table from what ANALYZE has stored in pg_class, if anything. */
+static void
+estimate_from_catalog(const RelOptInfo *baserel, LakePlan *plan)
+{
+	plan->table_rows = baserel->tuples >= 0 ? baserel->tuples : UNKNOWN_ROWS;
+	plan->planned_rows = plan->table_rows;
+	plan->planned_files = 1;
+	plan->planned_bytes = baserel->pages > 0 ? (double) baserel->pages * BLCKSZ :
+		plan->table_rows * BYTES_PER_UNKNOWN_ROW;
+}
+
+void
+cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
+{
+	bool		is_analyzed = baserel->tuples >= 0;
+	double		limit;
+
+	/* The totals of the snapshot remain valid if its files cannot be pruned. */
+	if (plan->is_unavailable ||
+		(!plan_try_estimate(plan, estimate_from_metadata, baserel) && plan->planned_files == 0))
+		estimate_from_catalog(baserel, plan);
 	if (!plan->reads_changes)
 		estimate_pending(plan);
 	baserel->tuples = plan->table_rows;

@@ -14,8 +14,8 @@
 
 /*
  * Sets the estimates in plan, and baserel's tuples, rows, pages and width.
- * The quals must have been classified.  Raises an error if the table's
- * metadata cannot be read.
+ * The quals must have been classified.  Raises an error if the statement
+ * is certain to need the table, and its metadata cannot be read.
  */
 extern void cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel,
 							   LakePlan *plan);

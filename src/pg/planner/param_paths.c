@@ -197,6 +197,21 @@ typical_value(void *arg, Expr *expr, Datum *value, bool *is_null)
 	return false;
 }
 
+typedef struct PruneCall
+{
+	const LakeRelation *relation;
+	const Predicate *predicate;
+	const ScanPlan *found;
+} PruneCall;
+
+static void
+call_prune(void *arg)
+{
+	PruneCall  *call = arg;
+
+	call->found = cost_plan_files(call->relation, call->predicate);
+}
+
 /* Estimates the files read per rescan by pruning with typical values. */
 static void
 estimate_files(ClauseColumn *column, ParamScan *scan)
@@ -210,17 +225,17 @@ estimate_files(ClauseColumn *column, ParamScan *scan)
 		.value_arg = column,
 	};
 	List	   *quals = list_concat_copy(plan->pushed, scan->pushed);
-	const ScanPlan *found;
+	PruneCall	call = {plan->relation};
 
 	scan->files = plan->planned_files;
 	scan->bytes_fraction = 1.0;
 	if (!plan->knows_files || plan->planned_files <= 1)
 		return;
-	found = cost_plan_files(plan->relation,
-							cost_known_predicate(&scope, quals,
-												 find_clause_column));
-	scan->files = found->task_count;
-	scan->bytes_fraction = Max(found->bytes_planned, 0) /
+	call.predicate = cost_known_predicate(&scope, quals, find_clause_column);
+	if (!plan_try_estimate(plan, call_prune, &call))
+		return;
+	scan->files = call.found->task_count;
+	scan->bytes_fraction = Max(call.found->bytes_planned, 0) /
 		Max(plan->planned_bytes, 1);
 }
 
@@ -400,7 +415,7 @@ param_paths_add(PlannerInfo *root, RelOptInfo *baserel)
 	 * An empty table gains nothing, and a changelog scan might have to repeat
 	 * its row comparison on every rescan.
 	 */
-	if (plan->relation->snapshot == NULL || plan->reads_changes)
+	if ((plan->relation->snapshot == NULL && !plan->is_unavailable) || plan->reads_changes)
 		return;
 	foreach(cell, find_outers(root, baserel))
 		add_param_path(root, baserel, lfirst(cell));

@@ -97,21 +97,43 @@ is_target(const PlannerInfo *root, const RelOptInfo *rel)
 	return bms_is_member(rel->relid, root->all_result_relids);
 }
 
+static void
+load_relation(void *arg)
+{
+	static const LakeOpen newest;
+
+	lake_relation_load(arg, &newest);
+}
+
 /*
- * Opens the table for planning. expr is the selector of lake.at, or NULL.  If
- * its value cannot be estimated, the current version is used.
+ * Opens the table for a scan without a selector.
  *
  * Access to cached metadata is not checked, just as for a cached plan.  The scan
  * does that before it returns or explains anything.
  */
+static void
+open_relation(PlannerInfo *root, RelOptInfo *baserel, Oid relid, LakePlan *plan)
+{
+	LakeOpen	options = {.user = baserel->userid, .defers_checks = true};
+
+	plan->need = IS_OTHER_REL(baserel) ? NEED_POSSIBLE :
+		root->parent_root != NULL ? NEED_PROBABLE : NEED_CERTAIN;
+	plan->relation = lake_relation_create(relid, &options);
+	plan->is_unavailable = !plan_try_estimate(plan, load_relation, plan->relation);
+	if (plan->is_unavailable)
+		lake_relation_bind_declared(plan->relation);
+}
+
+/*
+ * Opens the table for lake.at.  If the value of its selector cannot be estimated,
+ * the current version is used.
+ */
 static LakeRelation *
-open_relation(PlannerInfo *root, Oid relid, Oid user, Expr *expr)
+open_version(PlannerInfo *root, Oid relid, Oid user, Expr *expr)
 {
 	LakeSelector selector = {LAKE_SELECT_CURRENT};
 	LakeOpen	options = {.user = user, .defers_checks = true};
 
-	if (expr == NULL)
-		return lake_relation_open(relid, &options);
 	/* An invalid constant is an error, but an invalid estimate is not. */
 	if (IsA(expr, Const))
 		time_travel_value(expr, ((Const *) expr)->constvalue,
@@ -254,8 +276,10 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	plan->selector_function = time_travel_function(rte);
 	if (changelog_bounds(rte, &from, &to))
 		open_changelog(root, relid, baserel->userid, plan, from, to);
+	else if (plan->selector != NULL)
+		plan->relation = open_version(root, relid, baserel->userid, plan->selector);
 	else
-		plan->relation = open_relation(root, relid, baserel->userid, plan->selector);
+		open_relation(root, baserel, relid, plan);
 	baserel->fdw_private = plan;
 	return plan;
 }
@@ -483,15 +507,17 @@ make_scan(const LakePlan *plan, List *tlist, List *local, Index relid,
 {
 	List	   *exprs = pushed;
 	List	   *function = NIL;
+	List	   *items;
 
 	if (plan->selector != NULL)
 	{
 		exprs = lcons(copyObject(plan->selector), list_copy(pushed));
 		function = list_make1_oid(plan->selector_function);
 	}
-	return make_foreignscan(tlist, local, relid, exprs,
-							plan_private(attnums, function, target, NIL),
-							scan_tlist,
+	items = plan_private(attnums, function, target, NIL);
+	if (plan->need != NEED_CERTAIN)
+		lfirst(list_nth_cell(items, LAKE_PRIVATE_NEED)) = list_make1_int(plan->need);
+	return make_foreignscan(tlist, local, relid, exprs, items, scan_tlist,
 							copyObject(pushed), outer_plan);
 }
 

@@ -4,6 +4,8 @@
 #include "postgres.h"
 
 #include "foreign/fdwapi.h"
+#include "optimizer/clauses.h"
+#include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
 
 #include "compute/predicate.h"
@@ -12,6 +14,30 @@
 #include "pg/pushdown/quals.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+
+bool
+plan_try_estimate(const LakePlan *plan, void (*function) (void *arg), void *arg)
+{
+	return outage_try(plan->relation->server_oid, plan->need, function, arg);
+}
+
+/*
+ * Without the lake schema we cannot tell which quals can be pushed down, but the
+ * plan may be cached long after the outage.  So the scan gets every qual that it
+ * is able to evaluate itself, which it does if the qual cannot be pushed down.
+ */
+static bool
+scan_can_evaluate(Node *clause)
+{
+	ListCell   *cell;
+
+	foreach(cell, pull_var_clause(clause, PVC_INCLUDE_PLACEHOLDERS))
+	{
+		if (!IsA(lfirst(cell), Var) || lfirst_node(Var, cell)->varattno <= 0)
+			return false;
+	}
+	return !contain_volatile_functions(clause) && !contain_subplans(clause);
+}
 
 /*
  * Security barriers are handled as for index quals: a qual may be evaluated
@@ -29,8 +55,11 @@ plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info)
 	};
 	Predicate  *predicate;
 
-	return restriction_is_securely_promotable(info, baserel) &&
-		pushdown_qual(&scope, info->clause, &predicate) != PUSH_NO;
+	if (!restriction_is_securely_promotable(info, baserel))
+		return false;
+	if (plan->is_unavailable)
+		return scan_can_evaluate((Node *) info->clause);
+	return pushdown_qual(&scope, info->clause, &predicate) != PUSH_NO;
 }
 
 /*

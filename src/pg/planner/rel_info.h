@@ -7,6 +7,7 @@
 #include "access/htup.h"
 #include "nodes/pathnodes.h"
 
+#include "pg/relation/outage.h"
 #include "pg/relation/relation.h"
 #include "table/format.h"
 
@@ -14,6 +15,8 @@
 typedef struct LakePlan
 {
 	LakeRelation *relation;		/* table version used for planning */
+	TableNeed	need;
+	bool		is_unavailable; /* relation has only its declared columns */
 	Expr	   *selector;		/* version or changelog part, or NULL */
 	Oid			selector_function;	/* lake.at or lake.changes */
 	bool		reads_changes;	/* is this a scan for lake.changes? */
@@ -38,6 +41,12 @@ typedef struct LakePlan
 	Bitmapset  *summarized;		/* attributes already considered */
 	HeapTuple  *statistics;		/* by attnum - 1; array or entry may be NULL */
 } LakePlan;
+
+/*
+ * Calls function(arg), which reads the table's metadata to refine an estimate.
+ * Returns false if the estimate must do without; see outage_try().
+ */
+extern bool plan_try_estimate(const LakePlan *plan, void (*function) (void *arg), void *arg);
 
 /* Can the qual be pushed down, assuming that its parameters are known? */
 extern bool plan_is_pushable(RelOptInfo *baserel, RestrictInfo *info);

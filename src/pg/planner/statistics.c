@@ -40,7 +40,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/try.h"
 #include "table/column_summary.h"
 #include "types/type.h"
 #include "types/vector.h"
@@ -330,15 +329,19 @@ call_estimate(void *arg)
  * include an unreadable file that the query prunes, which must not be an error.
  */
 static ColumnEstimate *
-estimate_fields(const LakeRelation *relation, const LakeField *const *fields, int count)
+estimate_fields(const LakePlan *plan, const LakeField *const *fields, int count)
 {
+	const LakeRelation *relation = plan->relation;
 	EstimateCall call = {relation, fields, count, palloc(sizeof(ColumnEstimate) * count)};
+	TableNeed	need = plan->need;
 
-	if (!relation->table->format->estimate_samples_files)
-		call_estimate(&call);
-	else if (IsInParallelMode() || lake_try(call_estimate, &call) != NULL)
-		return NULL;
-	return call.estimates;
+	if (relation->table->format->estimate_samples_files)
+	{
+		if (IsInParallelMode())
+			return NULL;
+		need = Max(need, NEED_PROBABLE);
+	}
+	return outage_try(relation->server_oid, need, call_estimate, &call) ? call.estimates : NULL;
 }
 
 /*
@@ -377,7 +380,7 @@ summarize(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 	if (plan->statistics == NULL)
 		plan->statistics = palloc0(sizeof *plan->statistics *
 								   relation->column_count);
-	estimates = estimate_fields(relation, fields, count);
+	estimates = estimate_fields(plan, fields, count);
 	for (int i = 0; i < count; i++)
 	{
 		const LakeColumn *column = &relation->columns[attributes[i]];

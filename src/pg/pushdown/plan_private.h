@@ -50,6 +50,9 @@ typedef enum LakePrivate
 
 	/* Not NIL if the query is expected to fetch all rows of the scan. */
 	LAKE_PRIVATE_READS_ALL,
+
+	/* Integer list with the scan's TableNeed, or NIL for NEED_CERTAIN. */
+	LAKE_PRIVATE_NEED,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
 

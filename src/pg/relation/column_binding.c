@@ -540,6 +540,9 @@ void
 binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 					 TupleDesc descriptor)
 {
+	static const LakeType unknown_type = {.kind = LAKE_UNKNOWN};
+	static const LakeField unknown_field = {.name = "", .type = &unknown_type};
+
 	relation->column_count = descriptor->natts;
 	relation->columns = palloc0(sizeof(LakeColumn) * descriptor->natts);
 	for (int i = 0; i < descriptor->natts; i++)
@@ -554,8 +557,9 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 		column->type_oid = attribute->atttypid;
 		column->typmod = attribute->atttypmod;
 		column->collation = attribute->attcollation;
-		column->field = bind_column(scope, relation->relid, attribute);
+		column->field = scope == NULL ? &unknown_field :
+			bind_column(scope, relation->relid, attribute);
 	}
-	if (relation->branch == NULL)
+	if (scope != NULL && relation->branch == NULL)
 		extend_schema(relation);
 }

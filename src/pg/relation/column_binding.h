@@ -56,7 +56,8 @@ extern const LakeField *binding_find_field(const ColumnScope *scope,
 
 /*
  * Fills in relation->columns, in the current memory context.  Raises the
- * errors of binding_find_field().
+ * errors of binding_find_field().  If scope is NULL, each column gets a field of
+ * type "unknown".
  */
 extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);

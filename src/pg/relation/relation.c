@@ -396,3 +396,16 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 	lake_context_pop(&error_context);
 	table_close(rel, NoLock);
 }
+
+void
+lake_relation_bind_declared(LakeRelation *relation)
+{
+	Relation	rel = table_open(relation->relid, NoLock);
+
+	relation->table = NULL;
+	relation->snapshot = NULL;
+	relation->schema = NULL;
+	relation->branch = NULL;
+	binding_bind_columns(relation, NULL, RelationGetDescr(rel));
+	table_close(rel, NoLock);
+}

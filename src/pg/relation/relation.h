@@ -132,6 +132,12 @@ extern void lake_relation_bind(LakeRelation *relation, const TableHandle *handle
 							   const LakeOpen *how);
 
 /*
+ * Replaces that step if the table cannot be read.  The relation gets no table,
+ * snapshot or schema, and the fields of its columns have the type "unknown".
+ */
+extern void lake_relation_bind_declared(LakeRelation *relation);
+
+/*
  * Returns the LakeRelation.key of a foreign table without opening it.  Returns
  * NULL if it has been dropped, or if its owner is not allowed to map tables of
  * the server.

@@ -33,6 +33,7 @@
 #include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/commit_stats.h"
+#include "pg/relation/outage.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
@@ -320,6 +321,39 @@ is_lake_entry(const RangeTblEntry *rte)
 		is_lake_foreign_table(rte->relid);
 }
 
+typedef struct OpenCall
+{
+	const QueryDesc *query;
+	Index		rti;
+	LakeRelation *relation;
+} OpenCall;
+
+static void
+call_open(void *arg)
+{
+	OpenCall   *call = arg;
+	const PlannedStmt *plan = call->query->plannedstmt;
+
+	call->relation = open_at(rt_fetch(call->rti, plan->rtable)->relid,
+							 compat_plan_user(plan, call->rti), call->query->snapshot);
+}
+
+/*
+ * Takes the table lock for a range table entry.  A partition that is unavailable
+ * may yet be pruned, and is left unlocked.  If its scan does run, conflicts are
+ * found at commit, as they are without the lock.
+ */
+static void
+lock_entry(const QueryDesc *query, Index rti, bool nowait, PendingUse use)
+{
+	Oid			relid = rt_fetch(rti, query->plannedstmt->rtable)->relid;
+	OpenCall	call = {query, rti};
+
+	if (outage_try(GetForeignServerIdByRelId(relid),
+				   get_rel_relispartition(relid) ? NEED_PROBABLE : NEED_CERTAIN, call_open, &call))
+		lock_version(query->snapshot, call.relation, nowait, use);
+}
+
 /* Locks the lake tables among the plan's result relations. */
 static void
 lock_targets(const QueryDesc *query)
@@ -332,14 +366,14 @@ lock_targets(const QueryDesc *query)
 		const RangeTblEntry *rte = rt_fetch(lfirst_int(cell), plan->rtable);
 
 		if (is_lake_entry(rte))
-			lock_version(query->snapshot,
-						 open_at(rte->relid, compat_plan_user(plan, lfirst_int(cell)),
-								 query->snapshot),
-						 false, use_of_command(plan->commandType));
+			lock_entry(query, lfirst_int(cell), false, use_of_command(plan->commandType));
 	}
 }
 
-/* Applies the plan's FOR UPDATE and FOR SHARE clauses to lake tables. */
+/*
+ * Checks the plan's FOR UPDATE and FOR SHARE clauses, and takes any table locks.
+ * The scans record the dependency on their tables, since they may be pruned.
+ */
 static void
 process_row_marks(const QueryDesc *query)
 {
@@ -350,7 +384,6 @@ process_row_marks(const QueryDesc *query)
 	{
 		const PlanRowMark *mark = lfirst(cell);
 		const RangeTblEntry *rte;
-		LakeRelation *relation;
 
 		if (mark->isParent || mark->strength == LCS_NONE)
 			continue;
@@ -362,12 +395,8 @@ process_row_marks(const QueryDesc *query)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("SKIP LOCKED is not supported on lake tables"),
 					 errdetail("Rows of lake tables are not locked individually.")));
-		relation = open_at(rte->relid, compat_plan_user(plan, mark->rti), query->snapshot);
 		if (lake_write_lock)
-			lock_version(query->snapshot, relation,
-						 mark->waitPolicy == LockWaitError, PENDING_LOCK);
-		else
-			(void) pending_begin(relation, PENDING_LOCK);
+			lock_entry(query, mark->rti, mark->waitPolicy == LockWaitError, PENDING_LOCK);
 	}
 }
 

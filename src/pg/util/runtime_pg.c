@@ -15,6 +15,7 @@
 #include "storage/latch.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
+#include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
 #include "pg/util/memory_budget.h"
@@ -42,6 +43,8 @@ static Guard *current_guard;
 
 /* Has lake_alloc_try() failed because of the budget, since the last error? */
 static bool budget_has_refused;
+
+int64		lake_wait_allowance_us = -1;
 
 static const int sqlstates[] = {
 	[LAKE_ERROR_CORRUPT] = ERRCODE_DATA_CORRUPTED,
@@ -436,9 +439,16 @@ remote_wait_event(void)
 bool
 lake_wait_readable(int fd, int timeout_ms)
 {
+	bool		is_limited = lake_wait_allowance_us >= 0 && current_guard == NULL;
+	TimestampTz start = is_limited ? GetCurrentTimestamp() : 0;
+
 	CHECK_FOR_INTERRUPTS();
 	if (!INTERRUPTS_CAN_BE_PROCESSED() && (QueryCancelPending || ProcDiePending))
 		return false;
+	if (is_limited && lake_wait_allowance_us == 0)
+		lake_throw(LAKE_ERROR_CONNECTION, "the remote service did not respond in time");
+	if (is_limited)
+		timeout_ms = Min(timeout_ms, lake_wait_allowance_us / 1000 + 1);
 	if (timeout_ms > 0 &&
 		(WaitLatchOrSocket(MyLatch,
 						   WL_LATCH_SET | WL_SOCKET_READABLE | WL_TIMEOUT |
@@ -448,6 +458,8 @@ lake_wait_readable(int fd, int timeout_ms)
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
 	}
+	if (is_limited)
+		lake_wait_allowance_us = Max(lake_wait_allowance_us - (GetCurrentTimestamp() - start), 0);
 	return true;
 }
 

@@ -28,6 +28,9 @@ lake_current_arena(void)
  */
 extern void lake_arena_expect(LakeArena *arena, size_t size);
 
+/* Microseconds that lake_wait_readable() may still wait, or -1 for no limit */
+extern int64 lake_wait_allowance_us;
+
 /* Return the SQLSTATE under which an error code is reported. */
 extern int	lake_error_sqlstate(LakeErrorCode code);
 

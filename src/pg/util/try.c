@@ -64,6 +64,25 @@ lake_try(void (*function) (void *arg), void *arg)
 	return rethrow_session_error(lake_try_all(function, arg));
 }
 
+ErrorData *
+lake_try_briefly(void (*function) (void *arg), void *arg, int max_wait_ms)
+{
+	int64		outer_allowance = lake_wait_allowance_us;
+	ErrorData  *volatile error;
+
+	lake_wait_allowance_us = max_wait_ms < 0 ? -1 : max_wait_ms * INT64CONST(1000);
+	PG_TRY();
+	{
+		error = lake_try(function, arg);
+	}
+	PG_FINALLY();
+	{
+		lake_wait_allowance_us = outer_allowance;
+	}
+	PG_END_TRY();
+	return error;
+}
+
 /*
  * RollbackAndReleaseCurrentSubTransaction asserts that the parent is not
  * executing COMMIT, so interpose a level that is always released.

@@ -16,6 +16,12 @@ extern ErrorData *lake_try(void (*function) (void *arg), void *arg);
 /* Like lake_try(), for code that can run during COMMIT. */
 extern ErrorData *lake_try_in_commit(void (*function) (void *arg), void *arg);
 
+/*
+ * Like lake_try(), but the function fails with 08006 once it has waited for the
+ * network for a total of max_wait_ms.  A negative value means no limit.
+ */
+extern ErrorData *lake_try_briefly(void (*function) (void *arg), void *arg, int max_wait_ms);
+
 /* Like lake_try(), but returns every error.  The caller must honor a cancel. */
 extern ErrorData *lake_try_all(void (*function) (void *arg), void *arg);
 

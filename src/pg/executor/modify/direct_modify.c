@@ -74,17 +74,24 @@ lakePlanDirectModify(PlannerInfo *root, ModifyTable *plan,
 	return true;
 }
 
-void
-lakeBeginDirectModify(ForeignScanState *node, int eflags)
+/* Registers the table of the ForeignScanState in arg as the statement's target. */
+static void
+begin_delete(void *arg)
 {
+	ForeignScanState *node = arg;
 	EState	   *estate = node->ss.ps.state;
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 
-	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		modify_begin_direct_delete(node->ss.ss_currentRelation,
-								   compat_scan_user(node), estate);
+	modify_begin_direct_delete(node->ss.ss_currentRelation, compat_scan_user(node), estate);
 	MemoryContextSwitchTo(caller);
+}
+
+void
+lakeBeginDirectModify(ForeignScanState *node, int eflags)
+{
 	lakeBeginForeignScan(node, eflags);
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		scan_when_open(node->fdw_state, begin_delete, node);
 }
 
 static int

@@ -38,6 +38,7 @@
 #include "pg/executor/modify/row_check.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/executor/modify/update_rows.h"
+#include "pg/executor/scan/scan_state.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
@@ -294,32 +295,37 @@ begin_operation(LakeModify *modify, ModifyTableState *state, ResultRelInfo *resu
 		begin_update(modify, result, fdw_private);
 	else
 		check_delete(modify);
-	if (result->ri_TrigDesc != NULL &&
-		(result->ri_TrigDesc->trig_update_before_row ||
-		 result->ri_TrigDesc->trig_delete_before_row))
-		plan_filter_install(outerPlanState(state), NULL, is_repeated_row, state);
 }
 
-void
-lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
-					   List *fdw_private, int subplan_index, int eflags)
+/* The arguments of lakeBeginForeignModify() */
+typedef struct ModifyStart
 {
+	ModifyTableState *state;
+	ResultRelInfo *result;
+	List	   *fdw_private;
+} ModifyStart;
+
+/* Opens the target of an UPDATE, DELETE or MERGE.  arg is a ModifyStart. */
+static void
+begin_target(void *arg)
+{
+	ModifyTableState *state = ((ModifyStart *) arg)->state;
+	ResultRelInfo *result = ((ModifyStart *) arg)->result;
+	List	   *fdw_private = ((ModifyStart *) arg)->fdw_private;
+	const LakeModify *routed = result->ri_FdwState;
 	EState	   *estate = state->ps.state;
-	Relation	rel = result->ri_RelationDesc;
-	MemoryContext caller;
+	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	LakeModify *modify;
 
-	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
-		return;
-	if (state->operation == CMD_INSERT)
+	modify = create_modify(result->ri_RelationDesc, compat_result_user(result, estate),
+						   estate->es_snapshot,
+						   state->operation == CMD_UPDATE ? PENDING_UPDATE : PENDING_DELETE);
+	/* Rows may have been moved here before a postponed scan began. */
+	if (routed != NULL)
 	{
-		lakeBeginForeignInsert(state, result);
-		return;
+		modify->inserter = routed->inserter;
+		modify->insert_state = routed->insert_state;
 	}
-	caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	modify = create_modify(rel, compat_result_user(result, estate), estate->es_snapshot,
-						   state->operation == CMD_UPDATE ?
-						   PENDING_UPDATE : PENDING_DELETE);
 	modify->target = statement_target(estate, modify->table);
 	modify->tid_attribute = junk_attribute(state, TID_NAME);
 	modify->row_attribute = junk_attribute(state, ROW_NAME);
@@ -331,6 +337,41 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	modify->merged = fdw_private;
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
+}
+
+void
+lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
+					   List *fdw_private, int subplan_index, int eflags)
+{
+	bool		is_merge = ((ModifyTable *) state->ps.plan)->mergeActionLists != NIL;
+	ModifyStart *start;
+	LakeScan   *scan;
+
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
+		return;
+	if (state->operation == CMD_INSERT)
+	{
+		lakeBeginForeignInsert(state, result);
+		return;
+	}
+	start = MemoryContextAlloc(state->ps.state->es_query_cxt, sizeof *start);
+	*start = (ModifyStart) {state, result, fdw_private};
+	scan = scan_find(outerPlanState(state), result->ri_RangeTableIndex);
+
+	/*
+	 * Before PostgreSQL 18, a partition remains a target after its scan is
+	 * pruned.
+	 */
+	if (scan == NULL && result->ri_RootResultRelInfo != NULL && !is_merge)
+		return;
+	if (!is_merge && result->ri_TrigDesc != NULL &&
+		(result->ri_TrigDesc->trig_update_before_row ||
+		 result->ri_TrigDesc->trig_delete_before_row))
+		plan_filter_install(outerPlanState(state), NULL, is_repeated_row, state);
+	if (scan != NULL && !is_merge)
+		scan_when_open(scan, begin_target, start);
+	else
+		begin_target(start);
 }
 
 /*

@@ -232,11 +232,15 @@ explain_execution(const LakeScan *scan, ExplainState *es)
  * ended, with no active snapshot, but functions in quals may need one.
  */
 static void
-bind_late(LakeScan *scan)
+bind_late(void *arg)
 {
+	LakeScan   *scan = arg;
+
 	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
 	scan->explain_only = true;
 	scan_bind(scan);
+	if (scan->relation != NULL)
+		lake_store_check_deferred(scan->relation->store);
 	PopActiveSnapshot();
 }
 
@@ -293,9 +297,9 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 	LakeScan   *scan = node->fdw_state;
 	const char *filter;
 
-	if (!scan->is_bound)
-		bind_late(scan);
-	if (scan->relation != NULL)
+	if (!scan->is_bound && !scan->is_postponed)
+		(void) scan_try(scan, bind_late);
+	else if (scan->relation != NULL)
 		lake_store_check_deferred(scan->relation->store);
 	ExplainPropertyText("Lake Table", lake_name(scan_relid(scan)), es);
 	explain_selector(scan, es);

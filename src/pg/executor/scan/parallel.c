@@ -298,6 +298,15 @@ lakeEstimateDSMForeignScan(ForeignScanState *node, ParallelContext *context)
 	LakeScan   *scan = node->fdw_state;
 	LakeSelector selector;
 
+	/*
+	 * We have no version to pass to workers.  Do without them, as the server
+	 * does when it has no shared memory segment to spare.
+	 */
+	if (scan->is_postponed)
+	{
+		context->nworkers = 0;
+		return 0;
+	}
 	scan_open(scan);
 	scan_selector(scan, &selector);
 	/* Remember the size, since a volatile selector may change its length. */
@@ -362,14 +371,17 @@ lakeInitializeWorkerForeignScan(ForeignScanState *node, shm_toc *toc,
 {
 	LakeScan   *scan = node->fdw_state;
 	ParallelScan *parallel = coordinate;
-	LakeSelector selector = parallel->selector;
-	TableHandle handle = handle_unpack(registry_format(parallel->format),
-									   parallel->texts);
+	LakeSelector *selector = MemoryContextAlloc(scan->context, sizeof *selector);
+	TableHandle *handle = MemoryContextAlloc(scan->context, sizeof *handle);
 
-	if (selector.kind == LAKE_SELECT_REF)
-		selector.ref = parallel->texts + parallel->ref_offset;
+	*selector = parallel->selector;
+	if (selector->kind == LAKE_SELECT_REF)
+		selector->ref = parallel->texts + parallel->ref_offset;
+	*handle = handle_unpack(registry_format(parallel->format), parallel->texts);
 	scan->parallel = parallel;
-	scan_open_version(scan, &selector, &handle);
+	scan->leader_selector = selector;
+	scan->leader_handle = handle;
+	scan->is_postponed = true;
 }
 
 void

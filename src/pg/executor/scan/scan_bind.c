@@ -32,10 +32,13 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pending/open_relation.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_table.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
+#include "pg/transaction/begin_write.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -552,10 +555,94 @@ apply_selector(LakeScan *scan)
 	scan->selector_is_stale = false;
 }
 
+/* Does FOR UPDATE or FOR SHARE apply to the table? */
+static bool
+is_locked(const LakeScan *scan)
+{
+	EState	   *estate = scan->node->ss.ps.state;
+	Index		varno = ((Scan *) scan->node->ss.ps.plan)->scanrelid;
+	const ExecRowMark *mark = varno == 0 ? NULL : ExecFindRowMark(estate, varno, true);
+
+	return mark != NULL && mark->strength != LCS_NONE && estate->es_epq_active == NULL;
+}
+
+/* Opens the version that the table's options and the settings select. */
+static void
+open_default(void *arg)
+{
+	LakeScan   *scan = arg;
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+
+	scan_open_version(scan, scan->leader_selector, scan->leader_handle);
+
+	/*
+	 * Beginning to write does not trust cached metadata, and cannot be
+	 * postponed.
+	 */
+	if (scan->need != NEED_CERTAIN &&
+		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan)))
+		lake_store_check_deferred(scan->relation->store);
+}
+
+/* Does what executor startup has left until the table is open. */
+static void
+finish_startup(LakeScan *scan)
+{
+	const PendingTable *visible;
+
+	scan->is_postponed = false;
+	if (!scan->explain_only && is_locked(scan))
+		(void) pending_begin(scan->relation, PENDING_LOCK);
+	if (scan->begin_write == NULL)
+		return;
+
+	/*
+	 * A trigger may have changed the table's history since the statement
+	 * began.
+	 */
+	visible = pending_find_visible(scan->relation, scan->node->ss.ps.state->es_snapshot->curcid);
+	if (visible != NULL)
+		pending_check_unsealed(visible);
+	scan->begin_write(scan->begin_write_arg);
+}
+
+bool
+scan_try(LakeScan *scan, void (*function) (void *arg))
+{
+	if (outage_try(((ForeignScan *) scan->node->ss.ps.plan)->fs_server, scan->need, function, scan))
+		return true;
+	close_relation(scan);
+	return false;
+}
+
+/*
+ * Opens the table of a scan without a selector.  Doing so at once pins the
+ * version in an external catalog, which a cursor must not outrun.  A worker cannot
+ * catch errors, but its version is fixed already.
+ */
+static void
+begin_default(LakeScan *scan)
+{
+	List	   *need = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
+								LAKE_PRIVATE_NEED);
+
+	if (need != NIL && !scan->explain_only)
+		scan->need = linitial_int(need);
+	scan->is_postponed = IsParallelWorker() || !scan_try(scan, open_default);
+	if (!scan->is_postponed)
+		finish_startup(scan);
+}
+
 void
 scan_open(LakeScan *scan)
 {
-	if (scan->relation == NULL || scan->selector_is_stale)
+	if (scan->is_postponed)
+	{
+		open_default(scan);
+		finish_startup(scan);
+		pending_scan_prepare(scan->relation);
+	}
+	else if (scan->relation == NULL || scan->selector_is_stale)
 		apply_selector(scan);
 }
 
@@ -580,8 +667,7 @@ scan_begin_relation(LakeScan *scan)
 
 	if (function == NIL)
 	{
-		if (!is_worker)
-			scan_open_version(scan, NULL, NULL);
+		begin_default(scan);
 		return;
 	}
 	/* Check EXECUTE privilege on the function that the scan replaces. */

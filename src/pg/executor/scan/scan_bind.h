@@ -11,10 +11,17 @@
 
 /*
  * Initializes the selector, and opens the table unless the version depends on
- * executor parameters or comes from a parallel leader.  Checks EXECUTE
- * privilege on lake.at or lake.changes.  Must be called in scan->context.
+ * executor parameters or comes from a parallel leader, or the table is
+ * unavailable and might not be needed.  Checks EXECUTE privilege on lake.at or
+ * lake.changes.  Must be called in scan->context.
  */
 extern void scan_begin_relation(LakeScan *scan);
+
+/*
+ * Calls function(scan) ahead of the scan's first row; see outage_try().  After a
+ * failure, closes the table and returns false.
+ */
+extern bool scan_try(LakeScan *scan, void (*function) (void *arg));
 
 /* Returns the OID of the foreign table. */
 extern Oid	scan_relid(const LakeScan *scan);

@@ -10,6 +10,40 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/util/compat.h"
 
+typedef struct ScanSearch
+{
+	Index		varno;
+	LakeScan   *scan;
+} ScanSearch;
+
+/* Plan state walker that implements scan_find(). */
+static bool
+find_scan(PlanState *node, ScanSearch *search)
+{
+	if (!IsA(node, ForeignScanState) || ((Scan *) node->plan)->scanrelid != search->varno)
+		return planstate_tree_walker(node, find_scan, search);
+	search->scan = ((ForeignScanState *) node)->fdw_state;
+	return true;
+}
+
+LakeScan *
+scan_find(PlanState *node, Index varno)
+{
+	ScanSearch	search = {varno};
+
+	(void) find_scan(node, &search);
+	return search.scan;
+}
+
+void
+scan_when_open(LakeScan *scan, void (*begin_write) (void *arg), void *arg)
+{
+	scan->begin_write = begin_write;
+	scan->begin_write_arg = arg;
+	if (!scan->is_postponed)
+		begin_write(arg);
+}
+
 Index
 scan_varno(const LakeScan *scan)
 {

@@ -11,6 +11,7 @@
 #include "data/read/read_options.h"
 #include "data/read/task_reader.h"
 #include "pg/datum/converter.h"
+#include "pg/relation/outage.h"
 #include "pg/relation/relation.h"
 #include "table/task.h"
 #include "types/batch.h"
@@ -72,6 +73,14 @@ typedef struct LakeScan
 	struct ScanTopN *top_n;		/* see scan_top_n.h; NULL if order is
 								 * irrelevant */
 	struct ScanFeed *feed;		/* outer plan of a changelog join, or NULL */
+
+	/* For a scan that opens its table only when it needs a row; see outage.c */
+	TableNeed	need;
+	bool		is_postponed;
+	const LakeSelector *leader_selector;	/* in a parallel worker, or NULL */
+	const TableHandle *leader_handle;
+	void		(*begin_write) (void *arg); /* called once the table is open */
+	void	   *begin_write_arg;
 
 	/* Set by scan_open_version(), in open_context */
 	MemoryContext open_context;
@@ -164,6 +173,12 @@ typedef struct ScanSplit
 	/* For a changelog: if set, read only the rows deleted in this task */
 	const ScanTask *other;
 } ScanSplit;
+
+/* Returns the scan of a lake table's range table entry in a plan tree, or NULL. */
+extern LakeScan *scan_find(PlanState *node, Index varno);
+
+/* Calls begin_write(arg) now or, for a postponed scan, once it opens its table. */
+extern void scan_when_open(LakeScan *scan, void (*begin_write) (void *arg), void *arg);
 
 /* Returns the range table index of the table.  Not for a changelog join. */
 extern Index scan_varno(const LakeScan *scan);
