@@ -102,9 +102,9 @@ find_outers(PlannerInfo *root, RelOptInfo *baserel)
 		ColumnMatch match = {baserel->relid, i + 1};
 		List	   *clauses;
 
+		/* attr_needed would not do, since it is empty for a partition. */
 		if (plan->relation->columns[i].field == NULL ||
-			bms_is_empty(baserel->attr_needed[match.attnum -
-											  baserel->min_attr]))
+			!bms_is_member(match.attnum - FirstLowInvalidHeapAttributeNumber, plan->attnums))
 			continue;
 		clauses = generate_implied_equalities_for_column(root, baserel,
 														 is_column, &match,
