@@ -27,15 +27,19 @@ lake_strdup(LakeArena *arena, const char *text)
 char *
 lake_printf(LakeArena *arena, const char *fmt,...)
 {
+	char		buffer[512];
 	va_list		args;
 	int			len;
 	char	   *text;
 
+	/* Most results are paths, which fit, and need not be formatted twice. */
 	va_start(args, fmt);
-	len = vsnprintf(NULL, 0, fmt, args);
+	len = vsnprintf(buffer, sizeof buffer, fmt, args);
 	va_end(args);
 	if (len < 0)
 		lake_throw(LAKE_ERROR_INTERNAL, "could not format \"%s\"", fmt);
+	if ((size_t) len < sizeof buffer)
+		return lake_strndup(arena, buffer, (size_t) len);
 	text = lake_alloc_raw(arena, (size_t) len + 1);
 	va_start(args, fmt);
 	vsnprintf(text, (size_t) len + 1, fmt, args);
