@@ -96,6 +96,7 @@ COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
 CALL lake.lakefdw_replace('lake.publish_changes(regclass, text)',
   'lake.publish_changes(regclass, text, boolean)');
 
+<<<<<<< HEAD
 CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
     max_rows int = 200, summary_key text = NULL) RETURNS SETOF text
   AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
@@ -104,5 +105,17 @@ COMMENT ON FUNCTION lake.history_graph(regclass, text, int, text) IS
   'draws the snapshots, branches and tags of a lake table as a graph';
 CALL lake.lakefdw_replace('lake.history_graph(regclass, text, int)',
   'lake.history_graph(regclass, text, int, text)');
+=======
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint,
+    through bigint = NULL, on_conflict text = 'error',
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
+    OUT rows_skipped bigint, OUT rows_matched bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text) IS
+  'undoes a commit or a range of commits to a lake table, keeping all later ones';
+CALL lake.lakefdw_replace('lake.revert_snapshot(regclass, bigint)',
+  'lake.revert_snapshot(regclass, bigint, bigint, text)');
+>>>>>>> 5ddd9724 (pg: make revert follow rows by origin, with ranges and on_conflict)
 
 DROP PROCEDURE lake.lakefdw_replace;

@@ -594,11 +594,13 @@ COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text) IS
   'makes any snapshot, branch or tag of a lake table its current snapshot';
 
 CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint,
-    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint)
+    through bigint = NULL, on_conflict text = 'error',
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
+    OUT rows_skipped bigint, OUT rows_matched bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint) IS
-  'undoes one commit to a lake table, keeping all later ones';
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text) IS
+  'undoes a commit or a range of commits to a lake table, keeping all later ones';
 
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
     force boolean = false,

@@ -1,4 +1,4 @@
--- lake.revert_snapshot.  See also revert_random and the isolation test.
+-- lake.revert_snapshot.  See also revert_origin, revert_random and the isolation test.
 \getenv work LAKE_WORK
 \set here :work '/reverts'
 \! mkdir -p "$LAKE_WORK/reverts" && chmod a+rwX "$LAKE_WORK/reverts"
@@ -202,7 +202,7 @@ SELECT partition FROM lake.files('fresh') WHERE spec_id = 1 ORDER BY 1;
 CALL make('big', 'id int');
 INSERT INTO big SELECT generate_series(1, 10000);
 INSERT INTO big SELECT generate_series(5001, 15000);
-WITH old AS (DELETE FROM big RETURNING id) INSERT INTO big SELECT id FROM old ORDER BY id DESC;
+SELECT FROM lake.rewrite_data_files('big', 'sort', 'id DESC', '{"rewrite-all": true}');
 SET work_mem = '64kB';
 SELECT undo('big', 2);
 SELECT count(*), count(DISTINCT id), max(id) FROM big;

@@ -10,6 +10,7 @@
 #include "iceberg/commit/write_options.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/inspect/file_listing.h"
+#include "iceberg/inspect/other_writers.h"
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/maintenance/table_traces.h"
@@ -118,7 +119,9 @@ static const HistoryOps history_ops = {
 	.snapshot_log = snapshot_log,
 	.refs = iceberg_refs,
 	.plan_changes = iceberg_plan_changes,
-	.check_snapshot = iceberg_check_snapshot
+	.check_snapshot = iceberg_check_snapshot,
+	.count_copies = iceberg_count_copies,
+	.committed_together = iceberg_committed_together
 };
 
 /* A malformed value must not prevent the commit that repairs it. */

@@ -95,14 +95,23 @@ typedef struct ChangeRead
 /* The last snapshot of a reverted range; SUMMARY_REVERTED_ID is then the first. */
 #define SUMMARY_REVERTED_THROUGH_ID "lakefdw.reverted-through-snapshot-id"
 
+/*
+ * Present if the commit of a revert also changed rows that are not those of the
+ * range, such as rows that were only equal to them.
+ */
+#define SUMMARY_INEXACT_REVERT "lakefdw.inexact-revert"
+
 /* The purpose of a change, where it matters.  All zero for ordinary writes. */
 typedef struct ChangeIntent
 {
 	/*
-	 * The decimal id of the snapshot that is undone, or NULL.  A concurrent
-	 * commit with the same SUMMARY_REVERTED_ID is a conflict.
+	 * The decimal ids of the first and last snapshot that are undone, or
+	 * NULL.  The last is NULL too if it is the same.  A concurrent revert of
+	 * any of these snapshots is a conflict.
 	 */
 	const char *reverted_id;
+	const char *reverted_through_id;
+	bool		is_inexact_revert;	/* see SUMMARY_INEXACT_REVERT */
 
 	/*
 	 * Do the added files replace all data files of their partitions?  Those
@@ -128,6 +137,10 @@ typedef struct ChangeSet
 	 * If this is set, "removed" is empty.
 	 */
 	bool		removes_all;
+
+	/* Values for the summary entries of copied_rows.h, or NULL */
+	const char *copied_records;
+	const char *deleted_positions;
 
 	/* Set if the added files hold the same rows as the removed ones. */
 	const struct FileRewrite *rewrite;

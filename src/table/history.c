@@ -8,6 +8,7 @@
 #include "base/json_scan.h"
 #include "compute/predicate.h"
 #include "io/store.h"
+#include "base/text.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -44,6 +45,12 @@ snapshot_iterator_next(SnapshotIterator *iterator, LakeArena *arena)
 
 	lake_check_interrupts();
 	return iterator->next(iterator, arena, info) ? info : NULL;
+}
+
+bool
+snapshot_has_operation(const SnapshotInfo *info, const char *operation)
+{
+	return info->operation != NULL && strcmp(info->operation, operation) == 0;
 }
 
 const char *
@@ -109,6 +116,44 @@ snapshot_parse_id(LakeBytes value, int64_t *id)
 	}
 	memcpy(id, &wrapped, sizeof *id);
 	return true;
+}
+
+/* Is id among the snapshots from range[0] to range[1]?  Returns if_expired if unknown. */
+static bool
+range_contains(const SnapshotIndex *index, const int64_t *range, int64_t id, bool if_expired)
+{
+	int64_t		at = range[1];
+
+	for (size_t passed = 0; at != id && at != range[0]; passed++)
+	{
+		const SnapshotInfo *info = snapshot_index_find(index, at);
+
+		lake_check_interrupts();
+		if (info == NULL || !info->has_parent || passed == index->count)
+			return if_expired;
+		at = info->parent_id;
+	}
+	return at == id;
+}
+
+static bool
+parse_range(const char *first, const char *last, int64_t *range)
+{
+	return first != NULL && snapshot_parse_id(text_as_bytes(first), &range[0]) &&
+		snapshot_parse_id(text_as_bytes(last == NULL ? first : last), &range[1]);
+}
+
+bool
+snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info, const char *first, const char *last)
+{
+	int64_t		ours[2];
+	int64_t		theirs[2];
+
+	return parse_range(first, last, ours) &&
+		parse_range(snapshot_summary_value(info, SUMMARY_REVERTED_ID),
+					snapshot_summary_value(info, SUMMARY_REVERTED_THROUGH_ID), theirs) &&
+		(range_contains(index, ours, theirs[1], true) ||
+		 range_contains(index, theirs, ours[1], snapshot_index_find(index, ours[1]) == NULL));
 }
 
 const SnapshotRef *

@@ -190,6 +190,20 @@ typedef struct HistoryOps
 	 */
 	const LakeSchema *const *(*schemas) (LakeArena *arena, const LakeTable *table,
 										 ObjectStore *store, int *count);
+
+	/*
+	 * Optional.  Returns CopiedRows.count for another engine's commit that
+	 * has both removed and added the files in plan.
+	 */
+	int64_t		(*count_copies) (LakeArena *arena, const LakeTable *table, ObjectStore *store,
+								 const SnapshotInfo *info, const ChangePlan *plan);
+
+	/*
+	 * Optional.  Is it known that another engine committed a snapshot and its
+	 * parent in one transaction?  Uses arena for temporary memory.
+	 */
+	bool		(*committed_together) (LakeArena *arena, const LakeTable *table,
+									   const SnapshotInfo *parent, const SnapshotInfo *child);
 } HistoryOps;
 
 /* HistoryOps.refs for a format with a linear history. */
@@ -254,6 +268,9 @@ extern void table_check_snapshot(LakeArena *arena, ObjectStore *store,
 extern const SnapshotInfo *snapshot_iterator_next(SnapshotIterator *iterator,
 												  LakeArena *arena);
 
+/* Is the snapshot known to have this operation? */
+extern bool snapshot_has_operation(const SnapshotInfo *info, const char *operation);
+
 /* Returns a value of the summary, or NULL if it is absent or null. */
 extern const char *snapshot_summary_value(const SnapshotInfo *info,
 										  const char *key);
@@ -303,6 +320,14 @@ extern const SnapshotInfo *const *snapshot_index_lineage(LakeArena *arena,
 														 const SnapshotIndex *index,
 														 int64_t head,
 														 size_t *count);
+
+/*
+ * Has a snapshot reverted any of the snapshots from first to last?  These are
+ * decimal ids, and last is NULL if it is the same as first.  If some of those
+ * snapshots have expired, any revert might have.
+ */
+extern bool snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info,
+								 const char *first, const char *last);
 
 /* Returns the element of refs that has this name, or NULL. */
 extern const SnapshotRef *snapshot_refs_find(const SnapshotRef *refs, size_t count,

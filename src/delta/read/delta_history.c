@@ -15,6 +15,7 @@
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"
+#include "table/copied_rows.h"
 
 /* ---- summaries ---- */
 
@@ -69,6 +70,27 @@ commit_info_lists(LakeArena *arena, LakeBytes info, const char *key, int64_t ver
 	for (int i = 1; (listed = commit_info_version(arena, info, key, i)) >= 0; i++)
 	{
 		if (listed == version)
+			return true;
+	}
+	return false;
+}
+
+int64_t
+commit_info_reverted_through(LakeArena *arena, LakeBytes info, int number)
+{
+	int64_t		last = commit_info_version(arena, info, SUMMARY_REVERTED_THROUGH_ID, number);
+
+	return last >= 0 ? last : commit_info_version(arena, info, SUMMARY_REVERTED_ID, number);
+}
+
+bool
+commit_info_reverts(LakeArena *arena, LakeBytes info, int64_t first, int64_t last)
+{
+	int64_t		listed;
+
+	for (int i = 1; (listed = commit_info_version(arena, info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
+	{
+		if (listed <= last && commit_info_reverted_through(arena, info, i) >= first)
 			return true;
 	}
 	return false;
@@ -563,6 +585,36 @@ list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *c
 	return (const LakeSchema *const *) (void *) collector.schemas.data;
 }
 
+/* Spark and delta-rs count the copied rows in operationMetrics. */
+static int64_t
+count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store, const SnapshotInfo *info,
+			 const ChangePlan *plan)
+{
+	static const char *const metrics[] = {"numCopiedRows", "numTargetRowsCopied", "num_copied_rows", "num_target_rows_copied"};
+	CommitSummary commit;
+	LakeBytes	operation;
+
+	(void) plan;
+
+	/* Our own commits are named after the last of their statements. */
+	if (!delta_summarize(arena, delta_table(table), store, info->id, &commit) ||
+		commit_info_member(commit.info, DELTA_SUMMARY_MEMBER).data != NULL)
+		return COPIED_UNKNOWN;
+	operation = commit_info_member(commit.info, "operation");
+	if (token_is(operation, "\"DELETE\""))
+		return COPIED_ALL;
+	for (size_t i = 0; i < sizeof metrics / sizeof *metrics; i++)
+	{
+		int64_t		count = number_in(commit_info_member(commit.info, "operationMetrics"), metrics[i]);
+
+		if (count >= 0)
+			return count;
+	}
+	return token_is(operation, "\"WRITE\"") &&
+		commit_info_member(commit_info_member(commit.info, "operationParameters"), "predicate").data == NULL ?
+		0 : COPIED_UNKNOWN;
+}
+
 const HistoryOps delta_history_ops = {
 	.find_snapshot = find_snapshot,
 	.snapshots = list_snapshots,
@@ -570,5 +622,6 @@ const HistoryOps delta_history_ops = {
 	.refs = history_linear_refs,
 	.plan_changes = delta_plan_changes,
 	.check_snapshot = delta_check_snapshot,
-	.schemas = list_schemas
+	.schemas = list_schemas,
+	.count_copies = count_copies
 };

@@ -46,6 +46,12 @@ extern int64_t commit_info_version(LakeArena *arena, LakeBytes info, const char 
 /* Is version in any of the entries with this key? */
 extern bool commit_info_lists(LakeArena *arena, LakeBytes info, const char *key, int64_t version);
 
+/* Has the commit reverted any of the versions from first to last? */
+extern bool commit_info_reverts(LakeArena *arena, LakeBytes info, int64_t first, int64_t last);
+
+/* Returns the last version of the range that starts in an entry of SUMMARY_REVERTED_ID. */
+extern int64_t commit_info_reverted_through(LakeArena *arena, LakeBytes info, int number);
+
 /* Does a commitInfo describe a restore?  If so, sets *target, to -1 if it is unknown. */
 extern bool commit_info_restores(LakeBytes info, int64_t *target);
 

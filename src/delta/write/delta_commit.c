@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "data/conflict/recorded_reads.h"
 #include "delta/log/log_listing.h"
+#include "delta/read/delta_history.h"
 #include "delta/write/add_action.h"
 #include "delta/write/delta_commit.h"
 #include "delta/write/delta_conflicts.h"
@@ -19,6 +20,7 @@
 #include "delta/write/delta_options.h"
 #include "delta/write/delta_restore.h"
 #include "delta/write/row_tracking.h"
+#include "table/copied_rows.h"
 #include "table/history.h"
 
 #define NOT_READ (-2)
@@ -261,7 +263,9 @@ static void
 check_supported(const CommitOptions *options, const LakeTable *head)
 {
 	const HistoryChange *history = options->history;
-	const char *reverted = options->changes == NULL ? NULL : options->changes->intent.reverted_id;
+	const ChangeIntent *intent = options->changes == NULL ? NULL : &options->changes->intent;
+	const char *reverted = intent == NULL ? NULL :
+		intent->reverted_through_id != NULL ? intent->reverted_through_id : intent->reverted_id;
 
 	delta_check_writable(delta_table(head)->definition);
 	format_require(head->format, options->branch == NULL && !options->is_staged_only &&
@@ -291,6 +295,42 @@ has_effect(const CommitOptions *options, const DeltaTable *head)
 		(changes->added_count > 0 || changes->removed_count > 0 || (changes->removes_all && head->file_count > 0));
 }
 
+/* Makes the summary describe this step together with the earlier ones. */
+static void
+extend_summary(DeltaUpdates *updates, const CommitOptions *options)
+{
+	const ChangeSet *changes = options->changes;
+	int			number = 0;
+
+	for (int i = 0; i < options->summary_count; i++)
+	{
+		const char *key = options->summary[2 * i];
+
+		if (strcmp(key, SUMMARY_REVERTED_ID) == 0)
+			number = delta_updates_list(updates, key, options->summary[2 * i + 1]);
+		else if (strcmp(key, SUMMARY_REVERTED_THROUGH_ID) != 0)
+			properties_set(updates->summary, key, options->summary[2 * i + 1]);
+	}
+	if (number > 0 && changes != NULL)
+		properties_set(updates->summary, delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, number),
+					   changes->intent.reverted_through_id);
+	if (changes == NULL && options->history == NULL)
+		return;
+
+	/* What a step has copied is relative to a state that the log never shows. */
+	if (updates->file_steps++ > 0)
+	{
+		properties_set(updates->summary, SUMMARY_COPIED_RECORDS, NULL);
+		properties_set(updates->summary, SUMMARY_DELETED_POSITIONS, NULL);
+	}
+	if (changes == NULL)
+		updates->has_written = options->history->kind == HISTORY_CHERRYPICK;
+	else if (changes->rewrite == NULL && (number == 0 || changes->intent.is_inexact_revert))
+		updates->has_written = true;
+	properties_set(updates->summary, SUMMARY_INEXACT_REVERT,
+				   updates->has_written && properties_get(updates->summary, SUMMARY_REVERTED_ID) != NULL ? "true" : NULL);
+}
+
 /* Adds this step to the updates of the earlier ones. */
 static CommitAttempt
 extend_updates(DeltaCommit *commit, const DeltaTable *head)
@@ -308,13 +348,7 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 	if (updates->has_commit_time && updates->time_ms <= head->snapshot.timestamp_ms &&
 		head->snapshot.timestamp_ms < INT64_MAX)
 		updates->time_ms = head->snapshot.timestamp_ms + 1;
-	for (int i = 0; i < options->summary_count; i++)
-	{
-		if (strcmp(options->summary[2 * i], SUMMARY_REVERTED_ID) == 0)
-			delta_updates_list(updates, SUMMARY_REVERTED_ID, options->summary[2 * i + 1]);
-		else
-			properties_set(updates->summary, options->summary[2 * i], options->summary[2 * i + 1]);
-	}
+	extend_summary(updates, options);
 	if (options->property_count > 0)
 	{
 		updates->metadata = metadata_with_properties(commit->arena, head->definition, options->property_count,

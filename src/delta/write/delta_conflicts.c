@@ -88,51 +88,63 @@ might_have_read(const ConflictFinder *finder, LakeArena *scratch, const DeltaAct
 	return false;
 }
 
-/* Is a version a restore or revert?  Assume so if log cleanup has removed its commit. */
+/* Is any of these versions a restore or revert?  Assume so if log cleanup has removed its commit. */
 static bool
-may_be_undo(const ConflictFinder *finder, LakeArena *scratch, int64_t version)
+may_be_undo(const ConflictFinder *finder, LakeArena *arena, int64_t first, int64_t last)
 {
-	CommitSummary commit;
-	int64_t		target;
+	bool		found = false;
 
-	return !delta_summarize(scratch, finder->head, finder->store, version, &commit) ||
-		commit_info_restores(commit.info, &target) ||
-		commit_info_version(scratch, commit.info, SUMMARY_REVERTED_ID, 1) >= 0;
+	for (int64_t version = first; version <= last && !found; version++)
+	{
+		LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
+		CommitSummary commit;
+		int64_t		target;
+
+		found = !delta_summarize(scratch, finder->head, finder->store, version, &commit) ||
+			commit_info_restores(commit.info, &target) ||
+			commit_info_version(scratch, commit.info, SUMMARY_REVERTED_ID, 1) >= 0;
+		lake_arena_destroy(scratch);
+	}
+	return found;
 }
 
 /*
  * Reverting a restore or a revert returns rows of other versions, which a concurrent
- * revert or cherry-pick may return too.  "ours" is the version that we revert.
+ * revert or cherry-pick may return too.  We revert the versions from first to last.
  */
 static bool
-may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes info, int64_t ours)
+may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes info, int64_t first, int64_t last)
 {
 	int64_t		theirs;
 
 	for (int i = 1; (theirs = commit_info_version(scratch, info, SUMMARY_REVERTED_ID, i)) >= 0; i++)
 	{
-		if (may_be_undo(finder, scratch, theirs))
+		if (may_be_undo(finder, scratch, theirs, commit_info_reverted_through(scratch, info, i)))
 			return true;
 	}
 	return (commit_info_version(scratch, info, SUMMARY_REVERTED_ID, 1) >= 0 ||
 			commit_info_version(scratch, info, SUMMARY_SOURCE_ID, 1) >= 0) &&
-		may_be_undo(finder, scratch, ours);
+		may_be_undo(finder, scratch, first, last);
 }
 
 static void
 examine_info(ConflictFinder *finder, LakeArena *scratch, LakeBytes info)
 {
-	const char *reverted_id = finder->changes->intent.reverted_id;
+	const ChangeIntent *intent = &finder->changes->intent;
+	int64_t		first;
+	int64_t		last;
 	int64_t		target;
 
 	finder->is_blind_append = token_is(commit_info_member(info, "isBlindAppend"), "true");
-	if (reverted_id == NULL)
+	if (intent->reverted_id == NULL)
 		return;
-	if (commit_info_lists(scratch, info, SUMMARY_REVERTED_ID, strtoll(reverted_id, NULL, 10)))
+	first = strtoll(intent->reverted_id, NULL, 10);
+	last = intent->reverted_through_id == NULL ? first : strtoll(intent->reverted_through_id, NULL, 10);
+	if (commit_info_reverts(scratch, info, first, last))
 		set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has reverted the same snapshot.");
 	else if (commit_info_restores(info, &target))
 		set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has restored an earlier version.");
-	else if (may_return_same_rows(finder, scratch, info, strtoll(reverted_id, NULL, 10)))
+	else if (may_return_same_rows(finder, scratch, info, first, last))
 		set_conflict(finder, CONFLICT_HISTORY, "A concurrent revert or cherry-pick may have returned the same rows.");
 }
 

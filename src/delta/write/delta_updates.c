@@ -2,6 +2,7 @@
  * Accumulating and encoding the contents of a Delta commit.
  */
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 #include "base/json_writer.h"
@@ -83,17 +84,24 @@ list_length(const DeltaUpdates *updates, const char *key)
 	return length;
 }
 
-void
+int
 delta_updates_list(DeltaUpdates *updates, const char *key, const char *version)
 {
-	properties_set(updates->summary, delta_summary_key(updates->arena, key, list_length(updates, key) + 1), version);
+	int			number = list_length(updates, key) + 1;
+
+	properties_set(updates->summary, delta_summary_key(updates->arena, key, number), version);
+	return number;
 }
 
 void
 delta_updates_clear_list(DeltaUpdates *updates, const char *key)
 {
 	for (int i = list_length(updates, key); i > 0; i--)
+	{
 		properties_set(updates->summary, delta_summary_key(updates->arena, key, i), NULL);
+		if (strcmp(key, SUMMARY_REVERTED_ID) == 0)
+			properties_set(updates->summary, delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, i), NULL);
+	}
 }
 
 /* ---- encoding ---- */

@@ -25,6 +25,8 @@ typedef struct DeltaUpdates
 	bool		changes_data;
 	bool		has_read;		/* does it depend on the table's rows? */
 	bool		has_compacted;
+	int			file_steps;		/* steps that have changed files */
+	bool		has_written;	/* since any restore, other than by a revert? */
 	Properties *summary;
 	LakeBytes	protocol;		/* data is NULL if it is unchanged */
 	LakeBytes	metadata;		/* likewise */
@@ -64,10 +66,13 @@ extern DeltaAction *const *delta_updates_actions(const DeltaUpdates *updates, si
 /* Adds a file action, whose strings are borrowed.  It cancels an opposite one. */
 extern void delta_updates_add(DeltaUpdates *updates, DeltaAction action);
 
-/* Adds a decimal version to the summary's entries with this key; see delta_summary_key(). */
-extern void delta_updates_list(DeltaUpdates *updates, const char *key, const char *version);
+/*
+ * Adds a decimal version to the summary's entries with this key, and returns the number of
+ * the new entry; see delta_summary_key().
+ */
+extern int	delta_updates_list(DeltaUpdates *updates, const char *key, const char *version);
 
-/* Removes all of those entries. */
+/* Removes all of those entries, and the ends of reverted ranges with their starts. */
 extern void delta_updates_clear_list(DeltaUpdates *updates, const char *key);
 
 /* These implement the TableFormat members of the same names. */

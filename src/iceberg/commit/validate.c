@@ -295,17 +295,18 @@ find_added_to_partitions(const ConflictCheck *check)
 static const Conflict *
 find_same_revert(const ConflictCheck *check)
 {
-	const char *id = check->changes->intent.reverted_id;
+	const ChangeIntent *intent = &check->changes->intent;
+	const SnapshotIndex *index = intent->reverted_id == NULL ? NULL :
+		iceberg_index_snapshots(check->scratch, check->head);
 
-	for (int i = 0; id != NULL && i < check->snapshot_count; i++)
+	for (int i = 0; index != NULL && i < check->snapshot_count; i++)
 	{
 		const SnapshotInfo *info =
 			snapshot_info_read(check->scratch,
 						   snapshot_find_text(check->head, check->snapshots[i]->id));
-		const char *other = snapshot_summary_value(info, SUMMARY_REVERTED_ID);
 
 		lake_check_interrupts();
-		if (other != NULL && strcmp(other, id) == 0)
+		if (snapshot_reverts_any(index, info, intent->reverted_id, intent->reverted_through_id))
 			return conflict_make(check->arena, CONFLICT_HISTORY,
 								 "A concurrent commit has reverted the same snapshot.");
 	}

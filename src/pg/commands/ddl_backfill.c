@@ -23,6 +23,8 @@
 
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_log.h"
 #include "pg/planner/whole_row.h"
 #include "pg/util/compat.h"
 
@@ -133,6 +135,8 @@ ddl_backfill(Oid relid, List *targets)
 	Query	   *query;
 	QueryDesc  *desc;
 	ListCell   *cell;
+	PendingTable *table;
+	bool		only_copies;
 
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "UPDATE ONLY %s SET", ddl_quoted_name(relid));
@@ -150,9 +154,13 @@ ddl_backfill(Oid relid, List *targets)
 						   GetActiveSnapshot(), InvalidSnapshot, None_Receiver, NULL, NULL, 0);
 	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
 	disable_triggers_and_checks(castNode(ModifyTableState, desc->planstate)->resultRelInfo);
+	table = pending_find(lake_relation_open(relid, &(LakeOpen) {.without_columns = true}));
+	only_copies = table != NULL && pending_only_copies(table);
 	compat_executor_run(desc);
 	ExecutorFinish(desc);
 	ExecutorEnd(desc);
+	if (only_copies)
+		pending_mark_copies(table);
 	FreeQueryDesc(desc);
 	PopActiveSnapshot();
 }

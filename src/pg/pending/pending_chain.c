@@ -36,6 +36,7 @@
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
+#include "table/copied_rows.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -61,46 +62,39 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }
 
+#define MAX_SUMMARY_ENTRIES 12
+
+/* Appends a key and value to an array of *count pairs, unless the value is NULL. */
+static void
+add_entry(const char **pairs, int *count, const char *key, const char *value)
+{
+	pairs[2 * *count] = key;
+	pairs[2 * *count + 1] = value;
+	*count += value != NULL;
+}
+
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
 static const char *const *
 make_summary(const ChangeSet *changes, const char *wap_id, const char *reads, int *count)
 {
-	const char **pairs = palloc_array(const char *, 16);
-	const char *application = application_name == NULL ? "" :
-		application_name;
-	int			size = 0;
+	const char **pairs = palloc_array(const char *, 2 * MAX_SUMMARY_ENTRIES);
 
-	pairs[size++] = "lakefdw.xid";
-	pairs[size++] = psprintf("%llu", (unsigned long long)
-							 U64FromFullTransactionId(GetTopFullTransactionId()));
-	pairs[size++] = "lakefdw.user";
-	pairs[size++] = name_to_lake(GetUserNameFromId(GetSessionUserId(), false));
-	if (application[0] != '\0')
-	{
-		pairs[size++] = "lakefdw.application-name";
-		pairs[size++] = name_to_lake(application);
-	}
-	if (changes != NULL && changes->intent.reverted_id != NULL)
-	{
-		pairs[size++] = SUMMARY_REVERTED_ID;
-		pairs[size++] = changes->intent.reverted_id;
-	}
-	if (changes != NULL && changes->intent.replaces_partitions)
-	{
-		pairs[size++] = "replace-partitions";
-		pairs[size++] = "true";
-	}
-	if (changes != NULL && wap_id != NULL)
-	{
-		pairs[size++] = "wap.id";
-		pairs[size++] = name_to_lake(wap_id);
-	}
-	if (reads != NULL)
-	{
-		pairs[size++] = SUMMARY_READS;
-		pairs[size++] = reads;
-	}
-	*count = size / 2;
+	*count = 0;
+	add_entry(pairs, count, "lakefdw.xid",
+			  psprintf(UINT64_FORMAT, U64FromFullTransactionId(GetTopFullTransactionId())));
+	add_entry(pairs, count, "lakefdw.user", name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
+	if (application_name != NULL && application_name[0] != '\0')
+		add_entry(pairs, count, "lakefdw.application-name", name_to_lake(application_name));
+	if (changes == NULL)
+		return pairs;
+	add_entry(pairs, count, SUMMARY_REVERTED_ID, changes->intent.reverted_id);
+	add_entry(pairs, count, SUMMARY_REVERTED_THROUGH_ID, changes->intent.reverted_through_id);
+	add_entry(pairs, count, SUMMARY_INEXACT_REVERT, changes->intent.is_inexact_revert ? "true" : NULL);
+	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
+	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
+	add_entry(pairs, count, "replace-partitions", changes->intent.replaces_partitions ? "true" : NULL);
+	add_entry(pairs, count, SUMMARY_READS, reads);
+	add_entry(pairs, count, "wap.id", wap_id == NULL ? NULL : name_to_lake(wap_id));
 	return pairs;
 }
 

@@ -28,6 +28,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
+#include "table/copied_rows.h"
 #include "table/duplicate_files.h"
 #include "table/format.h"
 #include "table/task.h"
@@ -47,6 +48,8 @@ typedef struct ChangeBuilder
 	List	   *added;			/* WrittenFile */
 	List	   *removed;		/* RemovedFile */
 	List	   *deletes;		/* FileDeletes */
+	List	   *rewritten;		/* committed RegisteredFiles that are removed */
+	int64		copied;			/* rows copied from those */
 } ChangeBuilder;
 
 static uint64
@@ -123,6 +126,8 @@ rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
 			builder->columns[i] = task_reader_column(builder->reader, i);
 		data_writer_write(get_writer(builder), builder->columns,
 						  batch.selection, batch.selected_count);
+		if (file->file.written == NULL)
+			builder->copied += batch.selected_count;
 	}
 	lake_arena_destroy(scratch);
 }
@@ -289,6 +294,7 @@ change_files(ChangeBuilder *builder)
 			if (!is_fully_deleted(file, deleted))
 				rewrite_file(builder, file);
 			remove_file(builder, file->file.task.path, false, -1);
+			builder->rewritten = lappend(builder->rewritten, (void *) file);
 
 			/*
 			 * An earlier commit of the chain may merge concurrent deletes
@@ -420,6 +426,38 @@ set_files(ChangeBuilder *builder, ChangeSet *changes)
 	changes->removed = removed;
 }
 
+/* Records which rows were only copied; see copied_rows.h. */
+static void
+describe_copies(const ChangeBuilder *builder, ChangeSet *changes)
+{
+	int			count = list_length(builder->rewritten);
+	LakeArena  *scratch;
+	RewrittenFile *files;
+	const char *positions;
+
+	if (changes->added_count == 0)
+		return;
+	if (pending_only_copies(builder->table))
+		changes->copied_records = "all";
+	else if (count > 0 || changes->removes_all || changes->intent.replaces_partitions)
+		changes->copied_records = lake_printf(builder->arena, "%lld", (long long) builder->copied);
+	if (builder->copied == 0)
+		return;
+	scratch = lake_arena_create(builder->arena, "lake copied rows");
+	files = lake_alloc_array(scratch, count, sizeof *files);
+	for (int i = 0; i < count; i++)
+	{
+		const RegisteredFile *file = list_nth(builder->rewritten, i);
+
+		files[i].path = file->file.task.path;
+		if (!is_fully_deleted(file, count_bits(file->deleted, file->word_count)))
+			files[i].deleted = pending_bits_to_bitmap(scratch, file->deleted, file->word_count);
+	}
+	positions = copied_rows_encode(scratch, files, count);
+	changes->deleted_positions = positions == NULL ? NULL : lake_strdup(builder->arena, positions);
+	lake_arena_destroy(scratch);
+}
+
 const ChangeSet *
 pending_changes(PendingTable *table)
 {
@@ -458,6 +496,7 @@ pending_changes(PendingTable *table)
 	write_deletes(&builder, changes);
 	pending_describe_reads(table, builder.arena, changes);
 	set_files(&builder, changes);
+	describe_copies(&builder, changes);
 	if (changes->added_count == 0 && changes->removed_count == 0 &&
 		!changes->removes_all)
 		return NULL;

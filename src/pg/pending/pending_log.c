@@ -137,6 +137,22 @@ pending_set_intent(PendingTable *table, const ChangeIntent *intent)
 	if (intent->reverted_id != NULL)
 		table->extent.intent.reverted_id =
 			MemoryContextStrdup(table->context, intent->reverted_id);
+	if (intent->reverted_through_id != NULL)
+		table->extent.intent.reverted_through_id =
+			MemoryContextStrdup(table->context, intent->reverted_through_id);
+}
+
+bool
+pending_only_copies(const PendingTable *table)
+{
+	return table->extent.copy_operations == table->extent.operations ||
+		(!pending_changes_rows(table) && table->extent.deferred == 0);
+}
+
+void
+pending_mark_copies(PendingTable *table)
+{
+	table->extent.copy_operations = table->extent.operations;
 }
 
 void

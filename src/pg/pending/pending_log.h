@@ -37,6 +37,15 @@ extern void pending_add_read(PendingTable *table, PendingUse use,
  */
 extern void pending_set_intent(PendingTable *table, const ChangeIntent *intent);
 
+/* Has the log at most copied rows, without changing what they stand for? */
+extern bool pending_only_copies(const PendingTable *table);
+
+/*
+ * Declares that the log's operations so far have only copied rows, as when they fill
+ * a new column.  A revert can then follow the rows to their new files.
+ */
+extern void pending_mark_copies(PendingTable *table);
+
 /*
  * Defers work, such as completing updated rows, until the next
  * pending_flush_rows(), which precedes any later command's use of the log.

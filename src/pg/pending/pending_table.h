@@ -108,6 +108,7 @@ typedef struct PendingExtent
 	int			deferred;
 	int			flushed;		/* deferred callbacks that have run */
 	int			operations;
+	int			copy_operations;	/* see pending_mark_copies() */
 	/* TRUNCATE hides the rows and files before these positions. */
 	bool		is_truncated;
 	uint64		truncated_rows;

@@ -1,13 +1,10 @@
 /*
- * Undoing the row changes of one commit.
+ * Undoing the row changes of a range of commits.
  *
- * The commit's net changes are found as in lake.changes(), but over all lake
- * columns.  The rows that it added are deleted where they are.  Those that are
- * no longer there are looked for in the files that later commits added, and are
- * conflicts if they are not found.  Sets of rows are bitmaps of positions, with
- * NULL for the empty set.
+ * row_origin.c finds the rows that the range wrote and removed.  This file resolves
+ * conflicts with later commits, and changes the log.
  *
- * The rows that the commit removed are always copied to new files, because both
+ * The rows that the range removed are always copied to new files, because both
  * alternatives can lose data.  If a data file were added back, an engine that
  * expires snapshots incrementally would delete it with the snapshot that removed
  * it (Iceberg spec, "Manifest Entry Fields").  If a delete file were dropped, a
@@ -18,14 +15,12 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-#include "base/bytes_map.h"
-#include "base/roaring/bitmap_build.h"
-#include "data/read/task_difference.h"
+#include "base/text.h"
 #include "data/read/task_reader.h"
 #include "data/write/value_limits.h"
 #include "io/location.h"
 #include "pg/executor/modify/revert_rows.h"
-#include "pg/executor/scan/changelog_match.h"
+#include "pg/executor/modify/row_origin.h"
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
@@ -35,271 +30,152 @@
 #include "pg/util/runtime_pg.h"
 #include "table/backfill.h"
 #include "table/duplicate_files.h"
-#include "table/history.h"
-
-/* Some rows of one data file */
-typedef struct FileRows
-{
-	const ScanTask *task;
-	const LakeBitmap *positions;	/* NULL for the whole file */
-} FileRows;
 
 typedef struct Revert
 {
 	LakeArena  *arena;
 	const LakeRelation *relation;	/* the current version */
-	const LakeSnapshot *snapshot;	/* the commit to undo */
-	const ChangePlan *changes;	/* its files */
-	BytesMap	current;		/* path -> ScanTask in the current version */
-	TaskReader *reader;			/* returns only positions */
-	TaskDifference *difference;
-	int			column_count;
-	const LakeField **fields;	/* the columns, then _row_id if there is one */
-	bool		keeps_ids;		/* compare and restore _row_id? */
+	BytesMap	current;		/* comparable path -> ScanTask in that version */
+	const RowSetSource *source;
+	RowColumns	columns;
+	bool		keeps_ids;		/* restore _row_id? */
 	bool		allows_unknown; /* read unknown backfilled values as NULL? */
-
-	/* the result of plan_revert() */
-	List	   *removals;		/* FileRows of the current version */
-	List	   *restorations;	/* FileRows of the commit's parent */
-	RevertCounts counts;
+	RowSet	   *removals;		/* rows of the current version */
+	RowSet	   *restorations;	/* rows of older versions */
 } Revert;
 
-/* ---- sets of rows ---- */
-
-static LakeBytes
-path_key(const Revert *revert, const ScanTask *task)
-{
-	const char *path = location_comparable(revert->arena, task->path);
-
-	return (LakeBytes) {(const uint8_t *) path, strlen(path)};
-}
-
-/* Returns the same file in the current version, or NULL. */
-static const ScanTask *
-current_task(const Revert *revert, const ScanTask *task)
-{
-	return bytes_map_find(&revert->current, path_key(revert, task));
-}
-
-static int64
-count_rows(const LakeBitmap *rows)
-{
-	return rows == NULL ? 0 : bitmap_cardinality(rows);
-}
-
-/* Returns the rows of the task that the reader has begun, less "except". */
-static LakeBitmap *
-collect_rows(Revert *revert, const LakeBitmap *except)
-{
-	LakeBitmap *rows = NULL;
-	LakeBatch	batch;
-
-	task_reader_check_count(revert->reader);
-	while (task_reader_next(revert->reader, &batch))
-	{
-		CHECK_FOR_INTERRUPTS();
-		for (uint32 i = 0; i < batch.selected_count; i++)
-		{
-			uint64		position = batch.first_position + batch.selection[i];
-
-			if (except != NULL && bitmap_contains(except, position))
-				continue;
-			if (rows == NULL)
-				rows = bitmap_create(revert->arena);
-			bitmap_add(rows, position);
-		}
-	}
-	return rows;
-}
-
-/* Returns the rows that were added to or removed from a file, less "except". */
-static LakeBitmap *
-changed_rows(Revert *revert, const ChangedFile *file, const LakeBitmap *except)
-{
-	task_reader_begin(revert->reader, file->task);
-	if (file->other != NULL)
-		task_difference_apply(revert->difference, revert->reader, file->task, file->other);
-	return collect_rows(revert, except);
-}
-
-/* Returns those of the rows that are live in task, less "except". */
-static LakeBitmap *
-live_rows(Revert *revert, const ScanTask *task, const LakeBitmap *rows,
-		  const LakeBitmap *except)
-{
-	if (task == NULL || rows == NULL)
-		return NULL;
-	task_reader_begin(revert->reader, task);
-	task_reader_select(revert->reader, rows);
-	return collect_rows(revert, except);
-}
-
-/* Returns an empty ChangeSource for each file. */
-static ChangeSource *
-make_sources(Revert *revert, const ChangePlan *plan)
-{
-	ChangeSource *sources = lake_alloc_array(revert->arena, plan->file_count + 1,
-											 sizeof *sources);
-
-	for (int i = 0; i < plan->file_count; i++)
-		sources[i].file = &plan->files[i];
-	return sources;
-}
-
-/* Pairs equal removed and added rows; see changelog_match_fields(). */
-static void
-match_sources(Revert *revert, ChangeSource *sources, int count)
-{
-	ChangeMatching matching = {
-		.relation = revert->relation,
-		.context = CurrentMemoryContext,
-		.source_count = count,
-		.sources = sources
-	};
-	bool		has_rows[2] = {false, false};
-
-	for (int i = 0; i < count; i++)
-	{
-		has_rows[sources[i].file->is_added] |= sources[i].single != NULL;
-		sources[i].updated = NULL;
-	}
-	if (has_rows[0] && has_rows[1])
-		changelog_match_fields(&matching, revert->fields,
-							   revert->column_count + revert->keeps_ids);
-}
-
-/* ---- planning ---- */
-
-/* Appends a FileRows to *list, and adds its size to *total. */
-static void
-add_rows(List **list, int64 *total, const ScanTask *task, const LakeBitmap *positions)
-{
-	FileRows   *rows = palloc(sizeof *rows);
-
-	rows->task = task;
-	rows->positions = positions;
-	*list = lappend(*list, rows);
-	*total += positions == NULL ? task->record_count : count_rows(positions);
-}
+/* ---- conflicts ---- */
 
 /*
- * Finds rows that later commits have moved to other files.  missing maps a path
- * to the positions that are no longer live in it.
- *
- * Other moved rows are accounted for first.  If one of several equal rows has
- * been deleted, we thus report a conflict instead of removing another copy.
+ * Removes rows that later commits added and that equal one of the lost rows, and
+ * takes those out of "lost".  Rows that equal some other row of "end", the result of
+ * the range, are accounted for first, so that its copy is not mistaken for a match.
  */
-static void
-find_moved_rows(Revert *revert, const BytesMap *missing)
+static int64
+match_lost_rows(Revert *revert, const RowOrigins *origins, const LakeSnapshot *end, RowSet *lost)
 {
 	const LakeRelation *relation = revert->relation;
-	const ChangePlan *later = table_plan_changes(revert->arena, relation->table,
-												 relation->store, revert->snapshot,
-												 relation->snapshot, NULL);
-	ChangeSource *sources = make_sources(revert, later);
-	int			first_added = later->file_count - later->added_count;
+	const ChangePlan *later = table_plan_changes(revert->arena, relation->table, relation->store,
+												 end, relation->snapshot, NULL);
+	RowSet	   *others = row_set_create(revert->source);
+	RowSet	   *added = row_set_create(revert->source);
+	RowSet	   *found = row_set_create(revert->source);
+	RowGroups  *groups;
+	int64		counts[3];
 
 	for (int i = 0; i < later->file_count; i++)
-		sources[i].single =
-			changed_rows(revert, &later->files[i],
-						 bytes_map_find(missing, path_key(revert, later->files[i].task)));
-	match_sources(revert, sources, later->file_count);
-	for (int i = 0; i < first_added; i++)
-		sources[i].single = bytes_map_find(missing, path_key(revert, later->files[i].task));
-	match_sources(revert, sources, later->file_count);
-	for (int i = first_added; i < later->file_count; i++)
+		row_set_add_changed(later->files[i].is_added ? added : others, &later->files[i]);
+	row_set_move(others, origins->written, NULL);
+	row_set_move(added, revert->removals, NULL);
+	groups = row_groups_begin((RowSet *[]) {lost, others, added}, 3, 1, revert->columns.fields, revert->columns.count);
+	while (row_groups_next(groups, counts))
 	{
-		if (sources[i].updated != NULL)
-			add_rows(&revert->removals, &revert->counts.removed,
-					 later->files[i].task, sources[i].updated);
+		int64		matches = Min(counts[0], counts[2] - counts[1]);
+
+		row_groups_take(groups, 0, matches, found, NULL);
+		row_groups_take(groups, 2, matches, revert->removals, NULL);
 	}
+	row_set_move(lost, found, NULL);
+	return found->count;
 }
 
 /*
- * Plans the removal of the rows that the commit added to one file.  Those that
- * are no longer there are entered in missing.
+ * Pairs old versions with the skipped and the removed rows by a key, and takes the
+ * paired rows out of "old" and "skipped".  That of a skipped row is not restored.
  */
 static void
-plan_removal(Revert *revert, const ChangeSource *source, BytesMap *missing)
+pair_versions(Revert *revert, RowSet *old, RowSet *skipped, const LakeField **key, int key_count)
 {
-	const ScanTask *task = source->file->task;
-	const ScanTask *current = current_task(revert, task);
-	const LakeBitmap *live = live_rows(revert, current, source->single, NULL);
+	RowSet	   *paired = row_set_create(revert->source);
+	RowSet	   *withheld = row_set_create(revert->source);
+	RowGroups  *groups = row_groups_begin((RowSet *[]) {old, skipped, revert->removals}, 3, 1, key, key_count);
+	int64		counts[3];
 
-	if (live != NULL)
-		add_rows(&revert->removals, &revert->counts.removed, current, live);
-	if (count_rows(live) < count_rows(source->single))
-		bytes_map_add(missing, path_key(revert, task),
-					  live == NULL ? source->single :
-					  live_rows(revert, task, source->single, live));
+	while (row_groups_next(groups, counts))
+	{
+		/* A key that several rows share does not tell which is which. */
+		if (counts[0] == 0 || (counts[1] > 0) == (counts[2] > 0))
+			continue;
+		row_groups_take(groups, 0, counts[0], paired, counts[1] > 0 ? withheld : NULL);
+		row_groups_take(groups, 1, counts[1], paired, NULL);
+	}
+	row_set_move(old, paired, NULL);
+	row_set_move(skipped, paired, NULL);
+	row_set_move(revert->restorations, withheld, NULL);
 }
 
-/* Plans to restore the rows that the commit removed from one file. */
-static void
-plan_restoration(Revert *revert, const ChangeSource *source)
-{
-	const ScanTask *task = source->file->task;
-
-	add_rows(&revert->restorations, &revert->counts.restored, task, source->single);
-	/* Another engine may have brought the file or its rows back. */
-	revert->counts.conflicts +=
-		count_rows(live_rows(revert, current_task(revert, task), source->single, NULL));
-}
-
-/* Is this an appended file that can be removed without reading its rows? */
 static bool
-is_untouched_append(const Revert *revert, const ChangedFile *file)
+has_row_ids(const Revert *revert, const RowSet *set)
 {
-	const ScanTask *current = current_task(revert, file->task);
-
-	return revert->changes->added_count == revert->changes->file_count &&
-		file->other == NULL && file->task->delete_count == 0 &&
-		current != NULL && current->delete_count == 0 && current->record_count > 0;
+	for (const FileRows *file = set->files; file != NULL; file = file->next)
+	{
+		if (file->task->first_row_id < 0)
+			return false;
+	}
+	return revert->columns.has_lineage;
 }
 
-/* Determines the rows to remove and to restore, and counts the conflicts. */
-static void
-plan_revert(Revert *revert)
+/*
+ * Restoring the old version of a skipped row would duplicate its key, or bring back
+ * a row that has been erased since.  Finds those versions by row id and by the
+ * identifier fields.  Returns the number of skipped rows that may still have one
+ * among the rows to restore.
+ */
+static int64
+withhold_old_versions(Revert *revert, RowSet *skipped)
 {
-	const ChangePlan *changes = revert->changes;
-	ChangeSource *sources = make_sources(revert, changes);
-	List	   *untouched = NIL;
-	BytesMap	missing;
-	int64		added;
+	const RowColumns *columns = &revert->columns;
+	const LakeSchema *schema = revert->relation->table->schema;
+	const LakeField **key = palloc((columns->count + 1) * sizeof *key);
+	RowSet	   *old = row_set_create(revert->source);
+	int			key_count = 0;
 
-	revert->removals = revert->restorations = NIL;
-	revert->counts = (RevertCounts) {0};
-	bytes_map_init(&missing, revert->arena);
-	for (int i = 0; i < changes->file_count; i++)
+	row_set_add(old, revert->restorations);
+	if (has_row_ids(revert, old) && has_row_ids(revert, skipped))
+		pair_versions(revert, old, skipped, &columns->fields[columns->count], 1);
+	for (int i = 0; i < columns->count; i++)
 	{
-		const ChangedFile *file = &changes->files[i];
-
-		if (is_untouched_append(revert, file))
+		for (int j = 0; j < schema->identifier_count && key_count < columns->count; j++)
 		{
-			const ScanTask *task = current_task(revert, file->task);
-
-			add_rows(&revert->removals, &revert->counts.removed, task, NULL);
-			untouched = lappend(untouched, unconstify(ScanTask *, task));
+			if (schema->identifier_ids[j] == columns->fields[i]->id)
+				key[key_count++] = columns->fields[i];
 		}
-		else
-			sources[i].single = changed_rows(revert, file, NULL);
 	}
-	row_counts_check(revert->relation, untouched);
-	added = revert->counts.removed;
-	match_sources(revert, sources, changes->file_count);
-	for (int i = 0; i < changes->file_count; i++)
+	if (key_count > 0 && key_count == schema->identifier_count && skipped->count > 0)
+		pair_versions(revert, old, skipped, key, key_count);
+	return old->count > 0 ? skipped->count : 0;
+}
+
+/* Determines the rows to remove and to restore.  The list of blockers is not set. */
+static RevertResult
+plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, const LakeSnapshot *end,
+			RevertConflictAction action)
+{
+	RevertResult result = {.removed = origins->surviving->count, .returned = origins->removed->count};
+	RowSet	   *lost = row_set_create(revert->source);
+
+	revert->removals = origins->surviving;
+	revert->restorations = origins->removed;
+
+	/* Another engine may have brought the file or its rows back. */
+	row_set_move(revert->restorations, row_origins_live(revert->restorations, &revert->current), NULL);
+	result.returned -= revert->restorations->count;
+	for (int i = 0; i < path->count; i++)
 	{
-		if (sources[i].file->is_added)
-		{
-			added += count_rows(sources[i].single);
-			plan_removal(revert, &sources[i], &missing);
-		}
-		else if (sources[i].single != NULL)
-			plan_restoration(revert, &sources[i]);
+		if (origins->lost[i] != NULL)
+			row_set_add(lost, origins->lost[i]);
 	}
-	if (missing.count > 0)
-		find_moved_rows(revert, &missing);
-	revert->counts.conflicts += added - revert->counts.removed;
+	if (action == REVERT_MATCH && lost->count > 0)
+		result.matched = match_lost_rows(revert, origins, end, lost);
+	result.skipped = origins->written->count - result.removed - result.matched;
+	if (lost->count > 0 && revert->restorations->count > 0)
+		result.unpaired = withhold_old_versions(revert, lost);
+	result.restored = revert->restorations->count;
+	result.is_refused = action == REVERT_ERROR ? result.skipped + result.returned > 0 : result.unpaired > 0;
+
+	/* A row that was chosen by value may leave another with a restored row's id. */
+	revert->keeps_ids = has_row_ids(revert, revert->restorations) && !origins->is_ambiguous && result.matched == 0;
+	return result;
 }
 
 /* ---- changing the log ---- */
@@ -351,25 +227,25 @@ check_not_null(const Revert *revert, const LakeField *field,
 static void
 restore_rows(Revert *revert, PendingTable *table)
 {
-	int			count = revert->column_count + revert->keeps_ids;
+	int			count = revert->columns.count + revert->keeps_ids;
 	int			total = pending_row_schema(table)->field_count;
 	TaskReader *reader = scan_rewriter_create(revert->arena, revert->relation,
-											  revert->fields, count);
+											  revert->columns.fields, count);
 	const LakeVector **columns = palloc((total + 1) * sizeof *columns);
 	LakeVector	unassigned = {
 		.layout = VECTOR_I64,
 		.nulls = memset(palloc(BATCH_MAX_ROWS), 1, BATCH_MAX_ROWS),
 		.values = palloc0(BATCH_MAX_ROWS * sizeof(int64))
 	};
-	ListCell   *cell;
 
 	for (int i = count; i < total; i++)
 		columns[i] = &unassigned;
-	foreach(cell, revert->restorations)
+	for (const FileRows *rows = revert->restorations->files; rows != NULL; rows = rows->next)
 	{
-		const FileRows *rows = lfirst(cell);
 		LakeBatch	batch;
 
+		if (rows->count == 0)
+			continue;
 		task_reader_begin(reader, rows->task);
 		task_reader_check_count(reader);
 		if (rows->positions != NULL)
@@ -391,31 +267,46 @@ restore_rows(Revert *revert, PendingTable *table)
 }
 
 static void
-apply_revert(Revert *revert, PendingTable *table)
+apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool is_inexact)
 {
 	ChangeIntent intent = {
-		.reverted_id = psprintf("%lld", (long long) revert->snapshot->id)
+		.reverted_id = psprintf("%lld", (long long) path->commits[path->range.first].info.id),
+		.reverted_through_id = path->range.first == path->range.last ? NULL :
+		psprintf("%lld", (long long) path->commits[path->range.last].info.id),
+		.is_inexact_revert = is_inexact
 	};
-	ListCell   *cell;
+	List	   *unread = NIL;
 
+	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
+	{
+		if (rows->count > 0 && rows->positions == NULL)
+			unread = lappend(unread, bytes_map_find(&revert->current, rows->key));
+	}
+	row_counts_check(revert->relation, unread);
 	pending_set_intent(table, &intent);
 	/* Any concurrent equality delete might match a row that we remove. */
-	pending_add_read(table, PENDING_DELETE, revert->removals != NIL ? NULL :
+	pending_add_read(table, PENDING_DELETE, revert->removals->count > 0 ? NULL :
 					 predicate_constant(revert->arena, false));
-	foreach(cell, revert->removals)
+	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
 	{
-		const FileRows *rows = lfirst(cell);
+		const ScanTask *task = bytes_map_find(&revert->current, rows->key);
 
-		if (rows->positions == NULL)
-			(void) pending_delete_file(table, rows->task);
-		else
-			pending_delete_positions(table, rows->task, rows->positions);
+		if (rows->count > 0 && rows->positions == NULL)
+			(void) pending_delete_file(table, task);
+		else if (rows->count > 0)
+			pending_delete_positions(table, task, rows->positions);
 	}
-	if (revert->restorations != NIL)
+	if (revert->restorations->count > 0)
 		restore_rows(revert, table);
 }
 
 /* ---- setup ---- */
+
+static LakeBytes
+path_key(const Revert *revert, const ScanTask *task)
+{
+	return text_as_bytes(location_comparable(revert->arena, task->path));
+}
 
 /*
  * Maps the paths of a snapshot's files to their tasks.  Positions do not identify
@@ -461,92 +352,87 @@ copy_as_optional(const LakeField *fields, int count)
 	return copies;
 }
 
-/* The files to read are those of revert->snapshot, of parent, or newer. */
+/* The files to read are those of snapshot, of parent (which may be NULL), or newer. */
 static void
-begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *parent)
+begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot, const LakeSnapshot *parent)
 {
-	const LakeRelation *relation = revert->relation;
+	const LakeRelation *relation = table->relation;
 	const LakeSchema *schema = pending_row_schema(table);
 
 	/* Old files may predate a required field; see check_not_null(). */
 	LakeField  *fields = copy_as_optional(schema->fields, schema->field_count);
-	const Backfills *backfills = backfills_load(revert->arena, relation->table);
+	const Backfills *backfills = backfills_load(lake_current_arena(), relation->table);
 
+	revert->arena = lake_current_arena();
+	revert->relation = relation;
 	index_files(revert, relation->snapshot, &revert->current);
-	revert->reader = scan_reader_create(revert->arena, relation, NULL, 0, NULL);
-	revert->difference = scan_difference_create(revert->arena, relation);
-	revert->column_count = table->write->schema->field_count;
-	revert->fields = palloc((schema->field_count + 1) * sizeof *revert->fields);
+	revert->source = row_set_source_create(relation);
+	revert->columns.count = table->write->schema->field_count;
+	revert->columns.has_lineage = table->write->row_lineage;
+	revert->columns.fields = palloc((schema->field_count + 1) * sizeof *revert->columns.fields);
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		if (!backfills_apply(backfills, parent, &fields[i]))
-			(void) backfills_apply(backfills, revert->snapshot, &fields[i]);
+			(void) backfills_apply(backfills, snapshot, &fields[i]);
 		fields[i].has_unknown_default &= !revert->allows_unknown;
-		revert->fields[i] = &fields[i];
+		revert->columns.fields[i] = &fields[i];
 	}
-	revert->keeps_ids = table->write->row_lineage;
-	for (int i = 0; i < revert->changes->file_count; i++)
-		revert->keeps_ids &= revert->changes->files[i].task->first_row_id >= 0;
 }
 
-RevertCounts
-revert_rows(PendingTable *table, const LakeSnapshot *snapshot, const ChangePlan *changes)
+static const LakeSnapshot *
+find_snapshot(const PendingTable *table, int64 id)
+{
+	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), table->relation->table, table->relation->store, id);
+}
+
+RevertResult
+revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first, RevertConflictAction action)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake revert",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	Revert		revert = {
-		.arena = lake_arena_of(context),
-		.relation = table->relation,
-		.snapshot = snapshot,
-		.changes = changes
-	};
-	const LakeSnapshot *parent = snapshot->parent_id == -1 ? NULL :
-		table_find_snapshot(revert.arena, table->relation->table, table->relation->store,
-						snapshot->parent_id);
+	const PathCommit *start = &path->commits[path->range.first];
+	const LakeSnapshot *end = find_snapshot(table, path->commits[path->range.last].info.id);
+	Revert		revert = {0};
 	BytesMap	unused;
+	RowOrigins	origins;
+	RevertResult result;
 
-	index_files(&revert, snapshot, &unused);
-	begin_revert(&revert, table, parent);
-	plan_revert(&revert);
-
-	/*
-	 * Not every writer preserves row ids.  Values alone may select another of
-	 * several equal rows, so the restored rows then need new ids to be
-	 * unique.
-	 */
-	if (revert.counts.conflicts > 0 && revert.keeps_ids)
-	{
-		revert.keeps_ids = false;
-		plan_revert(&revert);
-	}
-	if (revert.counts.conflicts == 0 && revert.counts.removed + revert.counts.restored > 0)
-		apply_revert(&revert, table);
+	begin_revert(&revert, table, find_snapshot(table, start->info.id), find_snapshot(table, start->base_id));
+	index_files(&revert, end, &unused);
+	origins = row_origins_trace(revert.source, &revert.columns, path, first, &revert.current);
+	result = plan_revert(&revert, path, &origins, end, action);
+	if (!result.is_refused && result.removed + result.matched + result.restored > 0)
+		apply_revert(&revert, table, path, result.matched > 0);
 	MemoryContextSwitchTo(caller);
+	for (int i = 0; i < path->count; i++)
+	{
+		if (origins.lost[i] != NULL && origins.lost[i]->count > 0)
+			result.blockers = lappend_int(result.blockers, i);
+	}
 	MemoryContextDelete(context);
-	return revert.counts;
+	return result;
 }
 
 void
 revert_rewrite_files(PendingTable *table, const LakeSnapshot *snapshot,
 					 const ChangePlan *changes, bool allows_unknown)
 {
-	Revert		revert = {
-		.arena = lake_current_arena(),
-		.relation = table->relation,
-		.snapshot = snapshot,
-		.changes = changes,
-		.allows_unknown = allows_unknown
-	};
+	Revert		revert = {.allows_unknown = allows_unknown};
+	bool		only_copies = pending_only_copies(table);
 
-	begin_revert(&revert, table, NULL);
+	begin_revert(&revert, table, snapshot, NULL);
+	revert.restorations = row_set_create(revert.source);
 	pending_add_read(table, PENDING_DELETE, predicate_constant(revert.arena, false));
 	for (int i = changes->file_count - changes->added_count; i < changes->file_count; i++)
 	{
-		const ScanTask *task = current_task(&revert, changes->files[i].task);
+		ChangedFile current = {.task = bytes_map_find(&revert.current, path_key(&revert, changes->files[i].task))};
 
-		(void) pending_delete_file(table, task);
-		add_rows(&revert.restorations, &revert.counts.restored, task, NULL);
+		(void) pending_delete_file(table, current.task);
+		row_set_add_changed(revert.restorations, &current);
 	}
+	revert.keeps_ids = has_row_ids(&revert, revert.restorations);
 	restore_rows(&revert, table);
+	if (only_copies)
+		pending_mark_copies(table);
 }

@@ -1,27 +1,42 @@
 /*
- * Undoing the row changes of one commit.
+ * Undoing the row changes of a range of commits.
  */
 #ifndef LAKE_REVERT_ROWS_H
 #define LAKE_REVERT_ROWS_H
 
 #include "pg/pending/pending_table.h"
-#include "table/history.h"
+#include "table/revert_path.h"
 
-typedef struct RevertCounts
+/* What to do about rows of the range that later commits have changed */
+typedef enum RevertConflictAction
+{
+	REVERT_ERROR,
+	REVERT_SKIP,
+	REVERT_MATCH				/* remove equal rows, and skip the rest */
+} RevertConflictAction;
+
+typedef struct RevertResult
 {
 	int64		removed;
 	int64		restored;
-	int64		conflicts;		/* rows that later commits have changed */
-} RevertCounts;
+	int64		skipped;		/* rows that later commits have changed */
+	int64		matched;		/* rows removed only because they are equal */
+	int64		returned;		/* removed rows that are back already */
+
+	/* Skipped rows whose old versions, if they have any, were not found */
+	int64		unpaired;
+	List	   *blockers;		/* indexes of the commits that changed rows */
+	bool		is_refused;		/* because of conflicts or unpaired rows */
+} RevertResult;
 
 /*
- * Adds the inverse of a commit to a log that holds no rows.  changes lists the
- * files that the commit changed.  snapshot, its result, must be the log's or
- * one of its ancestors.  If there are conflicts, the log is left unchanged.
- * Otherwise, unless all counts are zero, the caller must end the log at once.
+ * Adds the inverse of path->range to a log that holds no rows, and whose version is
+ * the head of the path.  first lists the files that the range's first commit changed.
+ * If the revert is refused or changes no rows, the log is left unchanged.  Otherwise
+ * the caller must end the log at once.
  */
-extern RevertCounts revert_rows(PendingTable *table, const LakeSnapshot *snapshot,
-								const ChangePlan *changes);
+extern RevertResult revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first,
+								RevertConflictAction action);
 
 /*
  * Copies the live rows of the added files of changes to new files, which thereby

@@ -65,7 +65,7 @@ extern int64 change_now(void);
 /* Return "namespace.table" as a palloc'd string for use in messages. */
 extern const char *change_table_name(const LakeRelation *relation);
 
-#define CHANGE_MAX_IDS	4
+#define CHANGE_MAX_IDS	5
 
 /* Build a result row of count <= CHANGE_MAX_IDS snapshot IDs; -1 is NULL. */
 extern Datum change_result(FunctionCallInfo fcinfo, const int64 *ids,

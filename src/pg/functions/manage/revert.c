@@ -1,13 +1,14 @@
 /*
- * lake.revert_snapshot(), which undoes one commit and keeps all later ones.
+ * lake.revert_snapshot(), which undoes a range of commits and keeps all later ones.
  *
- * This file checks the request against the table's history.  The rows are
- * changed by executor/modify/revert_rows.c.
+ * This file checks the arguments and reports the outcome.  table/revert_path.c
+ * checks the history, and executor/modify/revert_rows.c changes the rows.
  */
 #include "postgres.h"
 
-#include "base/roaring/bitmap_build.h"
-#include "base/text.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
 #include "pg/commands/restore_rows.h"
 #include "pg/config/guc.h"
 #include "pg/executor/modify/revert_rows.h"
@@ -17,256 +18,149 @@
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
-#include "table/history.h"
+#include "table/revert_path.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_revert_snapshot);
 
+/* The most snapshots that a message lists */
+#define MAX_LISTED 10
+
+typedef struct RevertRequest
+{
+	const LakeRelation *relation;
+	int64		first_id;
+	int64		last_id;
+	RevertConflictAction action;
+} RevertRequest;
+
 /* hint may be NULL. */
 static _Noreturn void
-throw_cannot_revert(const LakeRelation *relation, int64 id, const char *detail,
-					const char *hint)
+throw_cannot_revert(const RevertRequest *request, const char *detail, const char *hint)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			request->first_id == request->last_id ?
 			errmsg("cannot revert snapshot " INT64_FORMAT " of lake table \"%s\"",
-				   id, change_table_name(relation)),
+				   request->first_id, change_table_name(request->relation)) :
+			errmsg("cannot revert snapshots " INT64_FORMAT " through " INT64_FORMAT " of lake table \"%s\"",
+				   request->first_id, request->last_id, change_table_name(request->relation)),
 			errdetail("%s", detail),
 			hint == NULL ? 0 : errhint("%s", hint));
 }
 
-/*
- * Was the table empty before this snapshot, which names no parent?  Some engines
- * erase the parent's id when they expire it, and taking that at face value would
- * remove every row.
- */
-static bool
-is_first_commit(const SnapshotInfo *info)
-{
-	const char *added = snapshot_summary_value(info, "added-data-files");
-	const char *deleted = snapshot_summary_value(info, "deleted-data-files");
-	const char *total = snapshot_summary_value(info, "total-data-files");
-
-	if (total == NULL)
-		return info->sequence_number == 1;
-	return (deleted == NULL || strcmp(deleted, "0") == 0) &&
-		strcmp(added == NULL ? "0" : added, total) == 0;
-}
-
-static bool
-has_operation(const SnapshotInfo *info, const char *operation)
-{
-	return info->operation != NULL && strcmp(info->operation, operation) == 0;
-}
-
-/*
- * Follows the rollbacks that are snapshots of their own; their ids increase.  Call
- * this in order for each snapshot after commit "id".  undone is the set of those
- * in which that commit has been rolled back, and doubtful of those in which it may
- * have been, by a rollback whose target is unknown.
- */
-static void
-track_rollback(LakeBitmap *undone, LakeBitmap *doubtful, const SnapshotInfo *info, int64 id)
-{
-	const char *restored = snapshot_summary_value(info, SUMMARY_RESTORED_ID);
-	int64_t		base = info->parent_id;
-
-	if (restored != NULL && !snapshot_parse_id(text_as_bytes(restored), &base))
-		bitmap_add(doubtful, info->id);
-	else if ((restored != NULL && base < id) || bitmap_contains(undone, base))
-		bitmap_add(undone, info->id);
-	else if (bitmap_contains(doubtful, base))
-		bitmap_add(doubtful, info->id);
-}
-
-/*
- * Returns the next snapshot id that the summary has under key, starting at *entry.  If
- * a format makes one commit of a whole transaction, further keys have suffixes.
- */
+/* Returns the ids of the commits with these indexes, separated by commas. */
 static const char *
-next_listed(const SnapshotInfo *info, const char *key, int *entry)
+list_commits(const RevertPath *path, const List *indexes)
 {
-	while (*entry < info->summary_count)
-	{
-		const char *const *pair = &info->summary[2 * (*entry)++];
+	StringInfoData text;
 
-		if (strncmp(pair[0], key, strlen(key)) == 0)
-			return pair[1];
-	}
-	return NULL;
+	initStringInfo(&text);
+	for (int i = 0; i < Min(list_length(indexes), MAX_LISTED); i++)
+		appendStringInfo(&text, "%s%lld", i == 0 ? "" : ", ", (long long) path->commits[list_nth_int(indexes, i)].info.id);
+	if (list_length(indexes) > MAX_LISTED)
+		appendStringInfo(&text, " and %d more", list_length(indexes) - MAX_LISTED);
+	return text.data;
 }
 
+/* ---- the range ---- */
+
+static int
+find_commit(const RevertRequest *request, const RevertPath *path, int64 id)
+{
+	int			index = revert_path_find(path, id);
+
+	if (index < 0)
+		throw_cannot_revert(request,
+							psprintf("%s is not in the history of branch \"%s\".",
+									 request->first_id == request->last_id ? "It" : psprintf("Snapshot " INT64_FORMAT, id),
+									 name_from_lake(request->relation->branch)), NULL);
+	return index;
+}
+
+/* Checks that the range is on the branch and has not been undone. */
+static const RevertPath *
+check_history(const RevertRequest *request)
+{
+	const LakeRelation *relation = request->relation;
+	RevertPath *path = revert_path_read(lake_current_arena(), relation->table, relation->store,
+										relation->snapshot == NULL ? -1 : relation->snapshot->id);
+	CommitSpan	range;
+	RevertObstacle obstacle;
+
+	range.first = find_commit(request, path, request->first_id);
+	range.last = find_commit(request, path, request->last_id);
+	if (range.last < range.first)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("snapshot " INT64_FORMAT " is older than snapshot " INT64_FORMAT,
+					   request->last_id, request->first_id),
+				errhint("Pass the oldest snapshot of the range as \"snapshot_id\", and the newest as \"through\"."));
+	obstacle = revert_path_select(lake_current_arena(), path, range);
+	if (obstacle.detail != NULL)
+		throw_cannot_revert(request, obstacle.detail, obstacle.hint);
+	return path;
+}
+
+/* Was this commit of the path made in the same transaction as its parent? */
 static bool
-has_reverted(const SnapshotInfo *info, const char *id)
+continues_parent(const LakeTable *table, const RevertPath *path, int index)
 {
-	const char *reverted;
+	const HistoryOps *history = table->format->history;
+	LakeArena  *scratch;
+	bool		result;
 
-	for (int entry = 0; (reverted = next_listed(info, SUMMARY_REVERTED_ID, &entry)) != NULL;)
-	{
-		if (strcmp(reverted, id) == 0)
-			return true;
-	}
-	return false;
+	CHECK_FOR_INTERRUPTS();
+	if (history->committed_together == NULL || index == 0 || index == path->count)
+		return false;
+	scratch = lake_arena_create(lake_current_arena(), "lake history");
+	result = history->committed_together(scratch, table, &path->commits[index - 1].info, &path->commits[index].info);
+	lake_arena_destroy(scratch);
+	return result;
 }
 
-/* Has a later commit cherry-picked a snapshot that this one reverted? */
-static bool
-is_reapplied(const SnapshotInfo *info, const SnapshotInfo *later)
-{
-	const char *source;
-
-	for (int entry = 0; (source = next_listed(later, "source-snapshot-id", &entry)) != NULL;)
-	{
-		if (has_reverted(info, source))
-			return true;
-	}
-	return false;
-}
-
-/* A snapshot that has reverted the commit in question, or that is a rollback */
-typedef struct Undo
-{
-	int64		id;
-	bool		is_revert;		/* after its rollback, if it has both */
-	int64_t		target;			/* of the rollback */
-} Undo;
-
-/* Appends the snapshot to a list of Undo if it is one.  id is the commit's. */
-static List *
-track_undo(List *undos, const SnapshotInfo *info, const char *id)
-{
-	const char *restored = snapshot_summary_value(info, SUMMARY_RESTORED_ID);
-	Undo		undo = {info->id, has_reverted(info, id)};
-
-	if (!undo.is_revert && (restored == NULL || !snapshot_parse_id(text_as_bytes(restored), &undo.target)))
-		return undos;
-	return lappend(undos, memcpy(palloc(sizeof undo), &undo, sizeof undo));
-}
-
-/*
- * Raises an error if the commit has a revert that has not been rolled back.  This
- * walks back from the head, and follows each rollback to its target.
- */
+/* Reverting half of an overwrite would lose or duplicate its rows. */
 static void
-check_not_reverted(const LakeRelation *relation, int64 id, List *undos)
+warn_if_partial(const LakeRelation *relation, const RevertPath *path)
 {
-	int64		at = PG_INT64_MAX;
+	CommitSpan	whole = path->range;
+	List	   *others = NIL;
 
-	for (int i = list_length(undos) - 1; i >= 0; i--)
-	{
-		const Undo *undo = list_nth(undos, i);
-
-		if (undo->id > at)
-			continue;
-		if (undo->is_revert)
-			throw_cannot_revert(relation, id,
-								psprintf("It has already been reverted by snapshot %lld.",
-										 (long long) undo->id),
-								"To undo a revert, revert the snapshot that it created.");
-		at = undo->target;
-	}
+	while (continues_parent(relation->table, path, whole.first))
+		others = lcons_int(--whole.first, others);
+	while (continues_parent(relation->table, path, whole.last + 1))
+		others = lappend_int(others, ++whole.last);
+	if (others != NIL)
+		ereport(WARNING,
+				errmsg("reverting only part of a transaction on lake table \"%s\"", change_table_name(relation)),
+				errdetail_plural("Snapshot %s was committed in the same transaction.",
+								 "Snapshots %s were committed in the same transaction.",
+								 list_length(others), list_commits(path, others)),
+				errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) instead.",
+						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relation->relid)))),
+						(long long) path->commits[whole.first].info.id, (long long) path->commits[whole.last].info.id));
 }
 
-static bool
-is_rollback(const SnapshotInfo *info)
+static const LakeSnapshot *
+find_snapshot(const LakeRelation *relation, int64 id)
 {
-	return snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL;
+	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
 }
 
-/* Has the snapshot reverted one of a set of snapshots? */
-static bool
-has_reverted_any(const SnapshotInfo *info, const LakeBitmap *ids)
-{
-	const char *reverted;
-	int64_t		id;
-
-	for (int entry = 0; (reverted = next_listed(info, SUMMARY_REVERTED_ID, &entry)) != NULL;)
-	{
-		if (snapshot_parse_id(text_as_bytes(reverted), &id) && bitmap_contains(ids, id))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Raises an error if a later snapshot may have returned the rows that reverting the
- * commit would return.  Call this for each later snapshot, oldest first.  It collects
- * the IDs of the rollbacks among them in "rollbacks".
- */
+/* A revert cannot bring back columns that a rollback has removed. */
 static void
-check_later_snapshot(const LakeRelation *relation, const SnapshotInfo *commit, const SnapshotInfo *later,
-					 LakeBitmap *rollbacks)
+check_rollbacks(const RevertRequest *request, const RevertPath *path)
 {
-	if (is_reapplied(commit, later))
-		throw_cannot_revert(relation, commit->id,
-							psprintf("Snapshot %lld has cherry-picked what it reverted.",
-									 (long long) later->id), NULL);
-	if (is_rollback(commit) && !has_reverted(later, psprintf("%lld", (long long) commit->id)) &&
-		(is_rollback(later) || snapshot_summary_value(later, SUMMARY_REVERTED_ID) != NULL ||
-		 snapshot_summary_value(later, "source-snapshot-id") != NULL))
-		throw_cannot_revert(relation, commit->id,
-							psprintf("It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.",
-									 (long long) later->id),
-							"Use lake.rollback_to_snapshot() to return to its parent.");
-	if (!has_operation(commit, "append") && has_reverted_any(later, rollbacks))
-		throw_cannot_revert(relation, commit->id,
-							psprintf("Snapshot %lld has reverted a later rollback, so the state of its rows is unknown.",
-									 (long long) later->id), NULL);
-	if (is_rollback(later))
-		bitmap_add(rollbacks, later->id);
-}
-
-/* Checks that the commit is on the branch and has not been undone, and returns it. */
-static const SnapshotInfo *
-check_history(const LakeRelation *relation, int64 id)
-{
-	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake history");
-	LakeArena  *scratch = lake_arena_create(arena, "lake snapshot");
-	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
-	const bool *is_ancestor = snapshot_index_ancestors(arena, index,
-													   relation->snapshot == NULL ? -1 :
-													   relation->snapshot->id);
-	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
-	const char *id_text = psprintf(INT64_FORMAT, id);
-	const SnapshotInfo *found = NULL;
-	LakeBitmap *undone = bitmap_create(arena);
-	LakeBitmap *doubtful = bitmap_create(arena);
-	LakeBitmap *rollbacks = bitmap_create(arena);
-	List	   *undos = NIL;
-	const SnapshotInfo *info;
-
-	while ((info = snapshot_iterator_next(iterator, scratch)) != NULL)
+	for (int i = path->range.first; i <= path->range.last; i++)
 	{
-		bool		is_on_branch = is_ancestor[snapshot_index_find(index, info->id) - index->snapshots];
+		const PathCommit *commit = &path->commits[i];
+		const LakeSnapshot *parent = snapshot_summary_value(&commit->info, SUMMARY_RESTORED_ID) == NULL ? NULL :
+			find_snapshot(request->relation, commit->base_id);
 
-		if (is_on_branch)
-			undos = track_undo(undos, info, id_text);
-		if (is_on_branch && found != NULL)
-			check_later_snapshot(relation, found, info, rollbacks);
-
-		/*
-		 * A rolled-back append may have been cherry-picked; its rows will
-		 * tell.
-		 */
-		if (is_on_branch && found != NULL && !has_operation(found, "append"))
-			track_rollback(undone, doubtful, info, id);
-		if (is_on_branch && info->id == id)
-		{
-			found = info;
-			scratch = lake_arena_create(arena, "lake snapshot");
-		}
-		lake_arena_reset(scratch);
+		if (parent != NULL && parent->schema != NULL &&
+			!lake_schema_equal(parent->schema, find_snapshot(request->relation, commit->info.id)->schema))
+			throw_cannot_revert(request, "It is a rollback that has changed the schema.",
+								"Use lake.rollback_to_snapshot() to return to its parent.");
 	}
-	check_not_reverted(relation, id, undos);
-	if (found == NULL)
-		throw_cannot_revert(relation, id,
-							psprintf("It is not in the history of branch \"%s\".",
-									 name_from_lake(relation->branch)), NULL);
-	if (bitmap_contains(undone, relation->snapshot->id))
-		throw_cannot_revert(relation, id, "It has been rolled back.", NULL);
-	if (bitmap_contains(doubtful, relation->snapshot->id))
-		throw_cannot_revert(relation, id,
-							"It might have been rolled back by a later restore whose target is unknown.", NULL);
-	return found;
 }
 
 static bool
@@ -302,72 +196,113 @@ find_appended_files(const SnapshotInfo *info, const ChangePlan *all)
 		summary_equals(info, "added-records", rows) ? plan : NULL;
 }
 
-/* Returns the files that the commit changed. */
+/* Returns the files that the first commit of the range changed. */
 static const ChangePlan *
-plan_commit(const LakeRelation *relation, const LakeSnapshot *snapshot, const SnapshotInfo *info)
+plan_first_commit(const RevertRequest *request, const PathCommit *commit)
 {
-	LakeArena  *arena = lake_current_arena();
-	const LakeSnapshot *parent = !info->has_parent ? NULL :
-		table_find_snapshot(arena, relation->table, relation->store, info->parent_id);
-	const ChangePlan *plan = table_plan_changes(arena, relation->table, relation->store,
-												parent, snapshot, NULL);
+	static const ChangePlan no_changes = {0};
+	const LakeRelation *relation = request->relation;
+	const SnapshotInfo *info = &commit->info;
+	const LakeSnapshot *parent = find_snapshot(relation, commit->base_id);
+	const ChangePlan *plan;
 
-	/* A revert cannot bring back columns that a rollback has removed. */
-	if (is_rollback(info) && parent != NULL && parent->schema != NULL &&
-		!lake_schema_equal(parent->schema, snapshot->schema))
-		throw_cannot_revert(relation, info->id, "It is a rollback that has changed the schema.",
-							"Use lake.rollback_to_snapshot() to return to its parent.");
-	if (info->has_parent ? parent != NULL : is_first_commit(info))
+	if (snapshot_has_operation(info, "replace"))
+		return &no_changes;
+	plan = table_plan_changes(lake_current_arena(), relation->table, relation->store,
+							  parent, find_snapshot(relation, info->id), NULL);
+	if (info->has_parent ? parent != NULL : snapshot_is_first(info))
 		return plan;
 
 	/* The files that other operations removed have expired with the parent. */
-	plan = has_operation(info, "append") ? find_appended_files(info, plan) : NULL;
+	plan = snapshot_has_operation(info, "append") ? find_appended_files(info, plan) : NULL;
 	if (plan == NULL)
-		throw_cannot_revert(relation, info->id,
-							"Its parent has expired, so its changes are unknown.", NULL);
+		throw_cannot_revert(request, request->first_id == request->last_id ?
+							"Its parent has expired, so its changes are unknown." :
+							"The parent of the first has expired, so its changes are unknown.", NULL);
 	return plan;
 }
 
-/* Adds the inverse of a commit to the transaction, as a snapshot of its own. */
-static RevertCounts
-revert(const LakeRelation *relation, int64 id)
-{
-	PendingTable *table = pending_begin(relation, PENDING_DELETE);
-	const SnapshotInfo *info = check_history(relation, id);
-	const LakeSnapshot *snapshot = table_find_snapshot(lake_current_arena(), relation->table,
-													   relation->store, id);
-	RevertCounts counts = {0};
+/* ---- the outcome ---- */
 
-	if (!has_operation(info, "replace"))
-		counts = revert_rows(table, snapshot, plan_commit(relation, snapshot, info));
-	if (counts.conflicts > 0)
-		throw_cannot_revert(relation, id,
-							psprintf("Later commits have changed " INT64_FORMAT " of its rows.",
-									 counts.conflicts),
-							"Find those commits with lake.changes(), and revert them first.");
-	if (counts.restored > 0)
-		history_check_new_columns(relation, snapshot->parent_id, true);
-	if (counts.removed + counts.restored > 0)
+static _Noreturn void
+throw_conflict(const RevertRequest *request, const RevertPath *path, const RevertResult *result)
+{
+	const char *changed;
+
+	if (result->skipped == 0)
+		throw_cannot_revert(request,
+							psprintf("Later commits have already brought back " INT64_FORMAT " of the rows to restore.",
+									 result->returned),
+							"Use on_conflict => 'skip' to restore only the others.");
+	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.", result->skipped,
+					   request->first_id == request->last_id ? "its" : "their",
+					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots", list_commits(path, result->blockers));
+	if (result->unpaired > 0)
+		throw_cannot_revert(request,
+							psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
+									 changed),
+							"Restore the rows with lake.overwrite() and a query on lake.at(). That brings back rows that were deleted later, unless the query excludes them.");
+	throw_cannot_revert(request, changed,
+						"Use on_conflict => 'skip' to leave those rows alone, or 'match' to also remove rows that are still equal. Reverting the later commits first would bring back all rows that they deleted.");
+}
+
+/* Adds the inverse of the range to the transaction, as a snapshot of its own. */
+static RevertResult
+revert(const RevertRequest *request)
+{
+	const LakeRelation *relation = request->relation;
+	PendingTable *table = pending_begin(relation, PENDING_DELETE);
+	const RevertPath *path = check_history(request);
+	const PathCommit *first = &path->commits[path->range.first];
+	RevertResult result;
+
+	check_rollbacks(request, path);
+	warn_if_partial(relation, path);
+	result = revert_rows(table, path, plan_first_commit(request, first), request->action);
+	if (result.is_refused)
+		throw_conflict(request, path, &result);
+	if (result.restored > 0)
+		history_check_new_columns(relation, path->range.first > 0 ? first->base_id : first->info.id, true);
+	if (result.removed + result.matched + result.restored > 0)
 		(void) pending_end_log(table, relation, NULL, NULL);
-	else
+	else if (result.skipped + result.returned == 0)
 		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
-	if (counts.restored > 0)
+	if (result.restored > 0)
 		restore_generated_columns(relation, relation->branch);
-	return counts;
+	return result;
+}
+
+static RevertConflictAction
+parse_action(const char *name)
+{
+	static const char *const names[] = {[REVERT_ERROR] = "error",[REVERT_SKIP] = "skip",[REVERT_MATCH] = "match"};
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (pg_strcasecmp(name, names[i]) == 0)
+			return (RevertConflictAction) i;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			errmsg("invalid value for argument \"on_conflict\": \"%s\"", name),
+			errhint("Valid values are \"error\", \"skip\" and \"match\"."));
 }
 
 /* Unlike a rollback, this can be rebased, so it does not lock the table. */
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 {
-	LakeRelation *relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER);
-	int64		id = PG_GETARG_INT64(1);
-	RevertCounts counts;
+	RevertRequest request = {.relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER)};
+	RevertResult result;
 
+	request.first_id = PG_GETARG_INT64(1);
+	request.last_id = PG_ARGISNULL(2) ? request.first_id : PG_GETARG_INT64(2);
+	request.action = PG_ARGISNULL(3) ? REVERT_ERROR : parse_action(text_to_cstring(PG_GETARG_TEXT_PP(3)));
 	if (lake_wap_id[0] != '\0')
-		throw_cannot_revert(relation, id, "A revert cannot be staged.",
+		throw_cannot_revert(&request, "A revert cannot be staged.",
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");
-	inspect_check_snapshot(relation, id);
-	counts = revert(relation, id);
-	return change_result(fcinfo, (int64[]) {id, counts.removed, counts.restored}, 3);
+	inspect_check_snapshot(request.relation, request.first_id);
+	inspect_check_snapshot(request.relation, request.last_id);
+	result = revert(&request);
+	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored, result.skipped, result.matched}, 5);
 }

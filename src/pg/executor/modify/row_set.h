@@ -1,0 +1,94 @@
+/*
+ * Sets of rows in data files, and grouping their rows by value.
+ */
+#ifndef LAKE_ROW_SET_H
+#define LAKE_ROW_SET_H
+
+#include "base/bytes_map.h"
+#include "base/roaring/bitmap.h"
+#include "data/read/task_difference.h"
+#include "pg/relation/relation.h"
+#include "table/history.h"
+
+/* Some rows of one data file */
+typedef struct FileRows
+{
+	const ScanTask *task;		/* in which the rows are live; borrowed */
+	LakeBitmap *positions;		/* NULL for the whole file */
+	int64		count;			/* may be zero */
+	LakeBytes	key;			/* comparable path */
+	struct FileRows *next;
+} FileRows;
+
+/* What sets need to read the files of a table */
+typedef struct RowSetSource
+{
+	LakeArena  *arena;			/* outlives the sets */
+	const LakeRelation *relation;
+	TaskReader *reader;			/* returns only positions */
+	TaskDifference *difference;
+} RowSetSource;
+
+/* A row is identified by its path and position.  Sets share no bitmaps. */
+typedef struct RowSet
+{
+	LakeArena  *arena;
+	const RowSetSource *source;
+	int64		count;
+	FileRows   *files;
+	FileRows  **end;			/* of that list */
+	BytesMap	by_path;
+} RowSet;
+
+/* These create a source and an empty set in the current memory context. */
+extern const RowSetSource *row_set_source_create(const LakeRelation *relation);
+extern RowSet *row_set_create(const RowSetSource *source);
+
+/* Does the set have rows of this file? */
+extern bool row_set_has_file(const RowSet *set, const ScanTask *task);
+
+/* Adds the rows that a commit added to or removed from a file. */
+extern void row_set_add_changed(RowSet *set, const ChangedFile *file);
+
+/* Adds positions of a file. */
+extern void row_set_add_positions(RowSet *set, const ScanTask *task, const LakeBitmap *positions);
+
+/* Adds all rows of another set. */
+extern void row_set_add(RowSet *set, const RowSet *other);
+
+/*
+ * Removes the rows that are also in "which", and adds them to "target" unless it is
+ * NULL.  They keep the task that they had in set.
+ */
+extern void row_set_move(RowSet *set, const RowSet *which, RowSet *target);
+
+/* The rows of several sets, arranged in groups of equal rows */
+typedef struct RowGroups RowGroups;
+
+#define ROW_GROUPS_MAX_SETS 4
+
+/*
+ * Reads the given fields of count sets, and sorts their digests within work_mem.
+ * Groups that have no row of the first "needed" sets may be incomplete or absent.
+ * The sets can be changed afterwards.
+ */
+extern RowGroups *row_groups_begin(RowSet *const *sets, int count, int needed,
+								   const LakeField **fields, int field_count);
+
+/*
+ * Advances to the next group, and stores the number of its rows from each set.
+ * After the last one, frees the groups and returns false.
+ */
+extern bool row_groups_next(RowGroups *groups, int64 *counts);
+
+/*
+ * Adds count further rows that the current group has from one set to target, and
+ * to "also" unless that is NULL.  Calls must be in the order of the sets.
+ */
+extern void row_groups_take(RowGroups *groups, int set, int64 count, RowSet *target, RowSet *also);
+
+/* Adds rows of set to target, one for each equal row of wanted, and those to found. */
+extern void row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields, int field_count,
+						  RowSet *found, RowSet *target);
+
+#endif							/* LAKE_ROW_SET_H */

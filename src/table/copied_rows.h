@@ -1,0 +1,58 @@
+/*
+ * Which rows a commit merely copied from one file to another.
+ *
+ * A copy-on-write commit removes files and adds others.  Without row ids, the
+ * files do not show whether a row that is in both was carried over, or was
+ * deleted and then inserted again.  Our commits record that in their summaries.
+ */
+#ifndef LAKE_COPIED_ROWS_H
+#define LAKE_COPIED_ROWS_H
+
+#include "base/roaring/bitmap.h"
+#include "table/history.h"
+
+/* The number of rows copied from removed files, or "all" if no row is new */
+#define SUMMARY_COPIED_RECORDS "lakefdw.copied-records"
+
+/*
+ * The positions that were not copied, for each removed data file in the order of
+ * their paths, as in "3-5,9;*;0".  It is omitted if it would be long.
+ */
+#define SUMMARY_DELETED_POSITIONS "lakefdw.deleted-positions"
+
+/* Special values of CopiedRows.count */
+#define COPIED_UNKNOWN	(-1)
+#define COPIED_ALL		(-2)	/* the commit inserted and updated nothing */
+
+/* A data file that a commit removes */
+typedef struct RewrittenFile
+{
+	const char *path;
+	const LakeBitmap *deleted;	/* rows that are not copied; NULL for all */
+} RewrittenFile;
+
+typedef struct CopiedRows
+{
+	int64_t		count;
+
+	/*
+	 * If known, RewrittenFile.deleted for each file of the ChangePlan;
+	 * otherwise NULL.
+	 */
+	const LakeBitmap **deleted;
+} CopiedRows;
+
+/*
+ * Returns the value for SUMMARY_DELETED_POSITIONS in arena, or NULL if it is too
+ * long.  Sorts the files.
+ */
+extern const char *copied_rows_encode(LakeArena *arena, RewrittenFile *files, int count);
+
+/*
+ * Returns what is known about the copies of a commit, in arena.  plan lists the
+ * files that it changed.  Malformed summary entries are ignored.
+ */
+extern CopiedRows copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+								   const SnapshotInfo *info, const ChangePlan *plan);
+
+#endif							/* LAKE_COPIED_ROWS_H */

@@ -1,0 +1,66 @@
+/*
+ * The commits that a revert undoes, and those that follow them.
+ */
+#ifndef LAKE_REVERT_PATH_H
+#define LAKE_REVERT_PATH_H
+
+#include "table/history.h"
+
+/* Some consecutive commits, as inclusive indexes into RevertPath.commits */
+typedef struct CommitSpan
+{
+	int			first;			/* -1 if it has expired */
+	int			last;			/* likewise */
+} CommitSpan;
+
+typedef struct PathCommit
+{
+	SnapshotInfo info;
+
+	/*
+	 * The snapshot that it changed: its parent, or the one that it first
+	 * rolled back to.  -1 if there is none.
+	 */
+	int64_t		base_id;
+	int			reverted_count;
+	CommitSpan *reverted;		/* what it has reverted */
+
+	/* The remaining members are set only for commits after the range. */
+	bool		is_rolled_back;
+	bool		is_reverted;	/* by an exact revert that is still in effect */
+	bool		is_exact_revert;	/* see SUMMARY_INEXACT_REVERT */
+	bool		spares_range;	/* a revert that cannot remove the range's
+								 * rows? */
+} PathCommit;
+
+typedef struct RevertPath
+{
+	int			count;
+	PathCommit *commits;		/* the head and its ancestors, oldest first */
+	CommitSpan	range;			/* the commits to undo */
+} RevertPath;
+
+/* Why a range cannot be reverted */
+typedef struct RevertObstacle
+{
+	const char *detail;
+	const char *hint;			/* may be NULL */
+} RevertObstacle;
+
+/*
+ * Reads the history of a branch whose head is head_id (-1 if it has none) into
+ * arena.  The range is not set.
+ */
+extern RevertPath *revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+									int64_t head_id);
+
+/* Returns the index of a snapshot in path->commits, or -1. */
+extern int	revert_path_find(const RevertPath *path, int64_t id);
+
+/*
+ * Sets the range and completes the later commits.  Returns an obstacle, whose text
+ * is in arena, if the history forbids the revert.  Its detail is NULL otherwise.
+ */
+extern RevertObstacle revert_path_select(LakeArena *arena, RevertPath *path, CommitSpan range);
+
+#endif							/* LAKE_REVERT_PATH_H */
