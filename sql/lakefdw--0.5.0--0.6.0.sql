@@ -96,7 +96,6 @@ COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
 CALL lake.lakefdw_replace('lake.publish_changes(regclass, text)',
   'lake.publish_changes(regclass, text, boolean)');
 
-<<<<<<< HEAD
 CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
     max_rows int = 200, summary_key text = NULL) RETURNS SETOF text
   AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
@@ -105,7 +104,7 @@ COMMENT ON FUNCTION lake.history_graph(regclass, text, int, text) IS
   'draws the snapshots, branches and tags of a lake table as a graph';
 CALL lake.lakefdw_replace('lake.history_graph(regclass, text, int)',
   'lake.history_graph(regclass, text, int, text)');
-=======
+
 CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint,
     through bigint = NULL, on_conflict text = 'error',
     OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
@@ -116,6 +115,5 @@ COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text) IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
 CALL lake.lakefdw_replace('lake.revert_snapshot(regclass, bigint)',
   'lake.revert_snapshot(regclass, bigint, bigint, text)');
->>>>>>> 5ddd9724 (pg: make revert follow rows by origin, with ranges and on_conflict)
 
 DROP PROCEDURE lake.lakefdw_replace;
