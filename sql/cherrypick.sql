@@ -144,6 +144,28 @@ SELECT pick('reverted', staged('reverted'));
 SELECT FROM lake.revert_snapshot('reverted', head('reverted'));
 SELECT pick('reverted', staged('reverted'), force => true);
 
+-- A revert applies only on top of the updates and deletes that it saw, and only if main has reverted none of its range.
+CALL new('undo');
+INSERT INTO undo VALUES (2, 1);
+DELETE FROM undo WHERE id = 1;
+SELECT head('undo') AS first \gset
+DELETE FROM undo WHERE id = 2;
+SELECT head('undo') AS last \gset
+INSERT INTO undo VALUES (3, 1);
+UPDATE undo SET p = 2;
+SELECT head('undo') AS base \gset
+SELECT FROM lake.revert_snapshot('undo', :first, through => :last);
+SELECT head('undo') AS revert \gset
+SELECT FROM lake.rollback_to_snapshot('undo', :last);
+SELECT pick('undo', :revert);
+SELECT FROM lake.set_current_snapshot('undo', :base);
+SELECT FROM lake.revert_snapshot('undo', :last);
+SELECT pick('undo', :revert);
+SELECT FROM lake.rollback_to_snapshot('undo', :base);
+INSERT INTO undo VALUES (4, 1);
+SELECT pick('undo', :revert);
+SELECT left(try(format('SELECT lake.revert_snapshot(%L, %s)', 'undo', :last)), 5);
+
 -- A staged upsert or overwrite conflicts with new rows that it would have matched.
 CREATE TABLE races (name text, statement text, concurrent text, version int DEFAULT 2, options text DEFAULT '', properties jsonb DEFAULT '{}');
 -- Stages each statement on a new table @, runs the concurrent one, and publishes.
@@ -294,6 +316,15 @@ UPDATE d SET id = 7 WHERE id = 5;
 ALTER TABLE d ALTER p SET NOT NULL;
 SELECT pick('d', 2);
 SELECT pick('d', 3);
+CALL compact('d');
+SELECT pick('d', 2, force => true);
+SELECT count(*) FROM lake.snapshots('d') WHERE summary::text ~ 'filters';
+-- Reverting a range that contains the restore brings the version back.
+SELECT FROM lake.rollback_to_snapshot('d', 2);
+INSERT INTO d VALUES (8, 1);
+SELECT head('d') AS first \gset
+SELECT FROM lake.rollback_to_snapshot('d', 1);
+SELECT FROM lake.revert_snapshot('d', :first, through => :first + 1);
 CALL compact('d');
 SELECT pick('d', 2, force => true);
 -- Another engine's RESTORE may not say where it went.

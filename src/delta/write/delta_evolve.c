@@ -536,7 +536,8 @@ metadata_for_files_of(LakeArena *arena, const DeltaDefinition *definition, const
 	const Properties *features = earlier->protocol.reader_features;
 	LakeJson   *partitions = current_partition_names(arena, definition, earlier);
 
-	if (partitions != NULL && reads_columns(arena, definition, earlier))
+	if (partitions != NULL && earlier->spec.field_count < definition->schema->logical.field_count &&
+		reads_columns(arena, definition, earlier))
 	{
 		json_add(metadata, "partitionColumns", partitions);
 		return to_bytes(arena, metadata);

@@ -332,7 +332,8 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL},
 		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)},
 		{SUMMARY_REVERTED_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_ID)},
-		{SUMMARY_REVERTED_THROUGH_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_THROUGH_ID)}
+		{SUMMARY_REVERTED_THROUGH_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_THROUGH_ID)},
+		{SUMMARY_INEXACT_REVERT, snapshot_summary_value(origin->source, SUMMARY_INEXACT_REVERT)}
 	};
 	LakeBuffer	pairs;
 

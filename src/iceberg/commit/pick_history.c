@@ -148,6 +148,22 @@ find_reverted(const PickHistory *history, const SnapshotInfo *info, size_t *olde
 	return true;
 }
 
+/* Are the ancestors of the change that main lacks all known to be appends? */
+static bool
+lacks_only_appends(LakeArena *arena, const PickHistory *history)
+{
+	size_t		count;
+	const SnapshotInfo *const *lineage = snapshot_index_lineage(arena, history->index, history->origin.source->id, &count);
+
+	for (size_t i = 0; i < count && snapshot_has_operation(lineage[i], "append"); i++)
+	{
+		lake_check_interrupts();
+		if (pick_history_has_parent(history, lineage[i]))
+			return true;
+	}
+	return false;
+}
+
 const Conflict *
 pick_history_check_revert(const LakeCommit *commit, const PickHistory *history)
 {
@@ -159,6 +175,11 @@ pick_history_check_revert(const LakeCommit *commit, const PickHistory *history)
 	if (oldest[0] >= history->count || newest[0] >= history->count)
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %lld reverts a snapshot that is not a known ancestor of the current one.",
+							 (long long) history->picked->id);
+	/* It may have left rows alone because of commits that main lacks. */
+	if (!lacks_only_appends(commit->scratch, history))
+		return conflict_make(commit->arena, CONFLICT_HISTORY,
+							 "Snapshot %lld is a revert that follows changes of rows that the table lacks.",
 							 (long long) history->picked->id);
 	for (size_t i = 0; i < oldest[0]; i++)
 	{
