@@ -14,11 +14,11 @@
 #include "avro/avro_program.h"
 #include "avro/avro_schema.h"
 #include "base/bits.h"
+#include "runtime/interrupts.h"
 
 /* maximum number of slots in all lists of one record */
 #define MAX_ITEMS		((size_t) 1 << 22)
 /* items between interrupt checks; a power of two */
-#define ITEMS_PER_CHECK	65536
 
 static const uint8_t *run(AvroDecoder *decoder, const uint8_t *pos,
 						  const AvroOp *op, AvroSlot *base);
@@ -116,12 +116,14 @@ read_length(const AvroDecoder *decoder, const uint8_t *pos, size_t *length)
 static inline const uint8_t *
 skip_varint(const AvroDecoder *decoder, const uint8_t *pos)
 {
-	do
+	for (;;)
 	{
 		if (pos == decoder->end)
 			throw_truncated(decoder);
-	} while (*pos++ >= 0x80);
-	return pos;
+		if (*pos++ < 0x80)
+			return pos;
+		lake_poll_interrupts();
+	}
 }
 
 static inline const uint8_t *
@@ -165,6 +167,7 @@ read_block_header(const AvroDecoder *decoder, const uint8_t *pos,
 	uint64_t	item_size = node->children[0]->min_size;
 	int64_t		value;
 
+	lake_poll_interrupts();
 	/* A map entry needs at least one more byte, for its key's length. */
 	if (node->type == AVRO_TYPE_MAP)
 		item_size++;
@@ -198,14 +201,6 @@ check_block_end(const AvroDecoder *decoder, const uint8_t *start, int64_t size,
 				   (long long) size);
 }
 
-/* Check for interrupts periodically; a block can have millions of items. */
-static inline void
-check_items(uint64_t left)
-{
-	if (left % ITEMS_PER_CHECK == 0)
-		lake_check_interrupts();
-}
-
 /* Execute AVRO_OP_SKIP_ITEMS: skip a whole array or map. */
 static const uint8_t *
 skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
@@ -237,14 +232,14 @@ skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
 			case AVRO_ITEM_BYTES:
 				for (; count > 0; count--)
 				{
-					check_items(count);
+					lake_poll_interrupts();
 					pos = skip_bytes(decoder, pos);
 				}
 				break;
 			case AVRO_ITEM_INT_BYTES:
 				for (; count > 0; count--)
 				{
-					check_items(count);
+					lake_poll_interrupts();
 					pos = skip_varint(decoder, pos);
 					pos = skip_bytes(decoder, pos);
 				}
@@ -253,7 +248,7 @@ skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
 			case AVRO_ITEM_ANY:
 				for (; count > 0; count--)
 				{
-					check_items(count);
+					lake_poll_interrupts();
 					pos = run(decoder, pos, body, NULL);
 				}
 				break;
@@ -315,7 +310,7 @@ read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 		slot->list.count += (size_t) count * width;
 		for (; count > 0; count--, items += width)
 		{
-			check_items(count);
+			lake_poll_interrupts();
 			pos = run(decoder, pos, op + 1, items);
 		}
 		check_block_end(decoder, start, size, pos);
@@ -363,7 +358,7 @@ find_entries(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 			AvroSlot	entry[2] = {{.kind = AVRO_NULL}};
 			AvroSlot   *found;
 
-			check_items(count);
+			lake_poll_interrupts();
 			if (op->shape == AVRO_ITEM_INT_BYTES)
 			{
 				size_t		length;

@@ -10,7 +10,9 @@
 
 #include "avro/avro_reader.h"
 #include "avro/avro_schema.h"
+#include "base/bytes_map.h"
 #include "base/json.h"
+#include "base/text.h"
 
 /* cap on min_size that prevents overflow; larger than any block */
 #define HUGE_SIZE	((uint64_t) 1 << 40)
@@ -18,7 +20,6 @@
 /* A named type. Its JSON is converted to new nodes for each reference. */
 typedef struct Definition
 {
-	struct Definition *next;
 	const char *full_name;
 	const char *name_space;		/* namespace for names inside the type */
 	LakeJson   *json;
@@ -28,7 +29,8 @@ typedef struct Definition
 typedef struct SchemaParser
 {
 	LakeArena  *arena;
-	Definition *definitions;	/* newest first */
+	BytesMap	by_name;		/* of the newest Definition of each name */
+	BytesMap	by_json;		/* of all, by the address of their JSON */
 	int			node_count;
 	int			depth;
 } SchemaParser;
@@ -121,12 +123,9 @@ full_name(SchemaParser *parser, const char *name, const char *name_space)
 static Definition *
 find_definition(SchemaParser *parser, const char *name)
 {
-	for (Definition *d = parser->definitions; d != NULL; d = d->next)
-	{
-		if (strcmp(d->full_name, name) == 0)
-			return d;
-	}
-	return NULL;
+	Definition **newest = bytes_map_find(&parser->by_name, text_as_bytes(name));
+
+	return newest == NULL ? NULL : *newest;
 }
 
 /* Return the Definition for json, registering it on first use. */
@@ -136,14 +135,11 @@ enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 	const char *name = json_get_string(json, "name");
 	const char *declared_namespace = json_find_string(json, "namespace");
 	const char *dot = strrchr(name, '.');
-	Definition *definition;
+	Definition *definition = bytes_map_find(&parser->by_json, (LakeBytes) {(const uint8_t *) &json, sizeof json});
+	Definition **newest;
 
-	for (definition = parser->definitions; definition != NULL;
-		 definition = definition->next)
-	{
-		if (definition->json == json)
-			return definition;
-	}
+	if (definition != NULL)
+		return definition;
 	if (dot != NULL)
 		name_space = lake_strndup(parser->arena, name, (size_t) (dot - name));
 	else if (declared_namespace != NULL)
@@ -152,8 +148,14 @@ enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 	definition->full_name = full_name(parser, name, name_space);
 	definition->name_space = name_space;
 	definition->json = json;
-	definition->next = parser->definitions;
-	parser->definitions = definition;
+	bytes_map_add(&parser->by_json, (LakeBytes) {(const uint8_t *) &definition->json, sizeof json}, definition);
+	newest = bytes_map_find(&parser->by_name, text_as_bytes(definition->full_name));
+	if (newest == NULL)
+	{
+		newest = lake_alloc(parser->arena, sizeof *newest);
+		bytes_map_add(&parser->by_name, text_as_bytes(definition->full_name), newest);
+	}
+	*newest = definition;
 	return definition;
 }
 
@@ -348,10 +350,12 @@ parse_type(SchemaParser *parser, LakeJson *json, const char *name_space)
 AvroNode *
 avro_schema_parse(LakeArena *arena, LakeBytes text)
 {
-	SchemaParser parser = {arena, NULL, 0, 0};
-	AvroNode   *top = parse_type(&parser,
-								 json_parse(arena, text, "Avro schema"), "");
+	SchemaParser parser = {.arena = arena};
+	AvroNode   *top;
 
+	bytes_map_init(&parser.by_name, arena);
+	bytes_map_init(&parser.by_json, arena);
+	top = parse_type(&parser, json_parse(arena, text, "Avro schema"), "");
 	if (top->type != AVRO_TYPE_RECORD)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "Avro files with top-level type %s are not supported",
@@ -362,6 +366,7 @@ avro_schema_parse(LakeArena *arena, LakeBytes text)
 AvroNode *
 avro_find_field(const AvroNode *record, int32_t field_id)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < record->child_count; i++)
 	{
 		if (record->children[i]->field_id == field_id)

@@ -6,8 +6,18 @@
 
 #include "base/bytes_map.h"
 #include "base/hash.h"
+#include "runtime/interrupts.h"
 
 #define FIRST_CAPACITY 64
+
+/* The seed is an address, which the author of a file cannot predict. */
+static uint64_t
+hash_key(LakeBytes key)
+{
+	static const char seed;
+
+	return hash_xxh64(key.data, key.len, (uintptr_t) &seed);
+}
 
 void
 bytes_map_init(BytesMap *map, LakeArena *arena)
@@ -35,6 +45,7 @@ find_slot(const BytesMap *map, LakeBytes key, uint64_t hash)
 			(key.len == 0 ||
 			 memcmp(entry->key.data, key.data, key.len) == 0))
 			return entry;
+		lake_poll_interrupts();
 		i = (i + 1) & (map->capacity - 1);
 	}
 }
@@ -42,30 +53,29 @@ find_slot(const BytesMap *map, LakeBytes key, uint64_t hash)
 void *
 bytes_map_find(const BytesMap *map, LakeBytes key)
 {
-	return find_slot(map, key, hash_xxh64(key.data, key.len, 0))->value;
+	return find_slot(map, key, hash_key(key))->value;
 }
 
 static void
 grow(BytesMap *map)
 {
-	BytesMapEntry *old = map->entries;
-	size_t		old_capacity = map->capacity;
+	BytesMap	grown = *map;
 
-	map->entries = lake_alloc_array(map->arena, old_capacity * 2,
-									sizeof(BytesMapEntry));
-	map->capacity = old_capacity * 2;
-	for (size_t i = 0; i < old_capacity; i++)
+	grown.capacity *= 2;
+	grown.entries = lake_alloc_array(map->arena, grown.capacity, sizeof(BytesMapEntry));
+	for (const BytesMapEntry *old = map->entries; old < map->entries + map->capacity; old++)
 	{
-		if (old[i].value != NULL)
-			*find_slot(map, old[i].key, old[i].hash) = old[i];
+		if (old->value != NULL)
+			*find_slot(&grown, old->key, old->hash) = *old;
 	}
-	lake_free(map->arena, old);
+	lake_free(map->arena, map->entries);
+	*map = grown;
 }
 
 void
 bytes_map_add(BytesMap *map, LakeBytes key, void *value)
 {
-	BytesMapEntry entry = {key, hash_xxh64(key.data, key.len, 0), value};
+	BytesMapEntry entry = {key, hash_key(key), value};
 
 	if (map->count >= map->capacity / 2)
 		grow(map);

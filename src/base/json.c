@@ -380,5 +380,6 @@ json_array_count(LakeJson *array, const char *what)
 LakeJson *
 json_array_at(LakeJson *array, size_t index)
 {
+	lake_check_interrupts();
 	return json_object_array_get_idx(array, index);
 }

@@ -6,6 +6,7 @@
  * of snapshots.  Brackets are matched with a stack, which avoids recursion.
  */
 #include "base/json_scan.h"
+#include "runtime/interrupts.h"
 
 #include <string.h>
 
@@ -48,8 +49,8 @@ throw_truncated(void)
 static const uint8_t *
 skip_space(const uint8_t *pos, const uint8_t *end)
 {
-	while (pos < end && is_space(*pos))
-		pos++;
+	for (; pos < end && is_space(*pos); pos++)
+		lake_poll_interrupts();
 	return pos;
 }
 
@@ -69,8 +70,8 @@ find_quote(const uint8_t *pos, const uint8_t *end)
 
 		if (quote == NULL)
 			throw_truncated();
-		while (slash > start && slash[-1] == '\\')
-			slash--;
+		for (; slash > start && slash[-1] == '\\'; slash--)
+			lake_poll_interrupts();
 		if ((quote - slash) % 2 == 0)
 			return quote;
 		/* The quote was escaped; resume the search after it. */
@@ -166,6 +167,7 @@ skip_brackets(const uint8_t *start, const uint8_t *end)
 	{
 		uint64_t	brackets = find_brackets(start + offset, len - offset, &state);
 
+		lake_poll_interrupts();
 		for (; brackets != 0; brackets &= brackets - 1)
 		{
 			const uint8_t *pos = start + offset + __builtin_ctzll(brackets);
@@ -199,8 +201,8 @@ skip_value(const uint8_t *pos, const uint8_t *end)
 		return find_quote(pos + 1, end) + 1;
 	if (*pos == '[' || *pos == '{')
 		return skip_brackets(pos, end);
-	while (pos < end && is_word(*pos))
-		pos++;
+	for (; pos < end && is_word(*pos); pos++)
+		lake_poll_interrupts();
 	if (pos == start)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "invalid JSON: expected a value, but found character code %d",
@@ -226,6 +228,7 @@ advance(JsonScan *scan, char close)
 {
 	const uint8_t *pos = skip_space(scan->pos, scan->end);
 
+	lake_poll_interrupts();
 	if (pos == scan->end)
 		throw_truncated();
 	if (*pos == close)

@@ -68,6 +68,19 @@ permute(char *items, size_t count, size_t size, char **sources, char *held)
 	}
 }
 
+static bool
+is_sorted(const char *items, size_t count, size_t size, Comparator compare)
+{
+	for (size_t i = 1; i < count; i++)
+	{
+		if (i % CHECK_INTERVAL == 0)
+			lake_check_interrupts();
+		if (compare(items + (i - 1) * size, items + i * size) > 0)
+			return false;
+	}
+	return true;
+}
+
 void
 lake_sort(void *items, size_t count, size_t size, Comparator compare)
 {
@@ -76,7 +89,7 @@ lake_sort(void *items, size_t count, size_t size, Comparator compare)
 	size_t		bytes = (count + count / 2) * sizeof *pointers + size;
 	LakeArena  *scratch = NULL;
 
-	if (count < 2)
+	if (is_sorted(items, count, size, compare))
 		return;
 	if (bytes > sizeof stack)
 	{

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/json_scan.h"
+#include "base/sort.h"
 #include "catalogs/file_identity.h"
 #include "iceberg/metadata/metadata.h"
 #include "io/backend.h"
@@ -116,7 +117,7 @@ metadata_check_one_table(LakeArena *arena, ObjectStore *store,
 			metadata_name_parse(entries[i].name, &files[count].name))
 			files[count++].entry = &entries[i];
 	}
-	qsort(files, count, sizeof *files, compare_files);
+	lake_sort(files, count, sizeof *files, compare_files);
 	for (size_t i = 1; i < count; i++)
 	{
 		const NumberedFile *file = &files[i];

@@ -110,6 +110,7 @@ is_in_history(LakeArena *arena, const LakeTable *head, const char *location)
 	size_t		count;
 	const MetadataLogEntry *log = head->format->cleanup->metadata_log(arena, head, &count);
 
+	lake_check_interrupts();
 	for (size_t i = 0; i < count; i++)
 	{
 		if (strcmp(location_name(log[i].file), name) == 0)

@@ -18,7 +18,7 @@ void
 codec_throw_no_state(const char *library)
 {
 	lake_throw(LAKE_ERROR_NO_MEMORY,
-			   "out of memory while initializing %s", library);
+			   "out of memory in %s", library);
 }
 
 size_t

@@ -23,6 +23,7 @@ struct CodecContext
 	void	   *inflate;		/* z_stream, set up for gzip and zlib */
 	void	   *inflate_raw;	/* z_stream, set up for raw deflate */
 	void	   *zstd;			/* ZSTD_DCtx */
+	size_t		zstd_charged;	/* bytes of it that arena is charged for */
 	void	   *lz4_frame;		/* LZ4F_dctx */
 	void	   *zstd_out;		/* ZSTD_CCtx */
 	void	   *deflate_out;	/* struct libdeflate_compressor */
@@ -64,12 +65,21 @@ typedef struct CodecLevels
 } CodecLevels;
 
 /* Maximum bytes of streaming output between two interrupt checks. */
-#define CODEC_CHUNK_MAX	((size_t) 8 << 20)
+#define CODEC_CHUNK_MAX	((size_t) 2 << 20)
+
+/* Largest input or output for a call that cannot be interrupted. */
+#define CODEC_SINGLE_CALL_MAX ((size_t) 16 << 20)
+
+static inline size_t
+codec_chunk(size_t left)
+{
+	return left < CODEC_CHUNK_MAX ? left : CODEC_CHUNK_MAX;
+}
 
 /* Throw LIMIT to report that decompressed data exceeds limit bytes. */
 extern _Noreturn void codec_throw_limit(size_t limit);
 
-/* Throw NO_MEMORY to report that the library could not allocate its state. */
+/* Throw NO_MEMORY to report that the library could not allocate memory. */
 extern _Noreturn void codec_throw_no_state(const char *library);
 
 /*

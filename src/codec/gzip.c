@@ -3,8 +3,8 @@
  * Parquet and table metadata.  zlib streams are accepted in place of gzip.
  *
  * libdeflate is about twice as fast as zlib, but it needs the whole output
- * buffer in advance and cannot be interrupted.  When the output size is
- * unknown and appears to be large, we use zlib's streaming interface instead.
+ * buffer in advance and cannot be interrupted.  When the output is
+ * large, or appears to be, we use zlib's streaming interface instead.
  */
 #include "base/bytes.h"
 #include "codec/codec.h"
@@ -14,11 +14,6 @@
 #include <libdeflate.h>
 #include <zlib.h>
 
-/*
- * Largest output buffer to try with libdeflate when the size is unknown.  It
- * fills this quickly enough not to delay a query cancel noticeably.
- */
-#define SINGLE_CALL_MAX	((size_t) 32 << 20)
 /* Maximum bytes of input passed to zlib between two interrupt checks. */
 #define PIECE_SIZE		((size_t) 1 << 20)
 
@@ -75,39 +70,6 @@ wrapper_of(const uint8_t *src, size_t src_size)
 	return WRAPPER_GZIP;
 }
 
-/*
- * Decompress one raw stream, or concatenated gzip or zlib streams.  Returns
- * true if they yield exactly dst_size bytes.
- */
-static bool
-inflate_all(CodecContext *context, Wrapper wrapper,
-			const uint8_t *src, size_t src_size,
-			uint8_t *dst, size_t dst_size)
-{
-	struct libdeflate_decompressor *state = get_state(context);
-	size_t		used = 0;
-	size_t		produced = 0;
-
-	do
-	{
-		size_t		in_size;
-		size_t		out_size;
-
-		if (inflate_fns[wrapper] (state, src + used, src_size - used,
-								  dst + produced, dst_size - produced,
-								  &in_size, &out_size) != LIBDEFLATE_SUCCESS)
-			return false;
-		used += in_size;
-		produced += out_size;
-
-		/*
-		 * Ignore data after a raw stream: fastavro leaves part of the zlib
-		 * checksum there.
-		 */
-	} while (used < src_size && wrapper != WRAPPER_NONE);
-	return produced == dst_size;
-}
-
 static void
 destroy_stream(void *arg)
 {
@@ -135,6 +97,68 @@ get_stream(CodecContext *context, Wrapper wrapper)
 	lake_defer(context->arena, destroy_stream, stream);
 	*slot = stream;
 	return stream;
+}
+
+/* Like an InflateFn, but uses zlib and checks for interrupts. */
+static bool
+inflate_chunks(CodecContext *context, Wrapper wrapper, const uint8_t *src, size_t src_size,
+			   uint8_t *dst, size_t dst_size, size_t *used, size_t *produced)
+{
+	z_stream   *stream = get_stream(context, wrapper);
+	int			result = Z_OK;
+
+	stream->next_in = (uint8_t *) (uintptr_t) src;
+	stream->next_out = dst;
+	*used = *produced = 0;
+	while (result == Z_OK)
+	{
+		lake_check_interrupts();
+		stream->avail_in = (uInt) codec_chunk(src_size - *used);
+		stream->avail_out = (uInt) codec_chunk(dst_size - *produced);
+		result = inflate(stream, Z_NO_FLUSH);
+		*used = (size_t) (stream->next_in - src);
+		*produced = (size_t) (stream->next_out - dst);
+	}
+	if (result == Z_MEM_ERROR)
+		codec_throw_no_state("zlib");
+	return result == Z_STREAM_END;
+}
+
+/*
+ * Decompress one raw stream, or concatenated gzip or zlib streams.  Returns
+ * true if they yield exactly dst_size bytes.
+ */
+static bool
+inflate_all(CodecContext *context, Wrapper wrapper,
+			const uint8_t *src, size_t src_size,
+			uint8_t *dst, size_t dst_size)
+{
+	struct libdeflate_decompressor *state = get_state(context);
+	size_t		used = 0;
+	size_t		produced = 0;
+
+	do
+	{
+		size_t		in_size;
+		size_t		out_size;
+
+		lake_check_interrupts();
+		if (src_size > CODEC_SINGLE_CALL_MAX || dst_size > CODEC_SINGLE_CALL_MAX ?
+			!inflate_chunks(context, wrapper, src + used, src_size - used,
+							dst + produced, dst_size - produced, &in_size, &out_size) :
+			inflate_fns[wrapper] (state, src + used, src_size - used,
+								  dst + produced, dst_size - produced,
+								  &in_size, &out_size) != LIBDEFLATE_SUCCESS)
+			return false;
+		used += in_size;
+		produced += out_size;
+
+		/*
+		 * Ignore data after a raw stream: fastavro leaves part of the zlib
+		 * checksum there.
+		 */
+	} while (used < src_size && wrapper != WRAPPER_NONE);
+	return produced == dst_size;
 }
 
 /*
@@ -168,6 +192,8 @@ append_chunks(CodecContext *context, Wrapper wrapper,
 		stream->next_out = available == 0 ? &spare : dst->data + dst->len;
 		stream->avail_out = available == 0 ? 1 : (uInt) available;
 		result = inflate(stream, Z_NO_FLUSH);
+		if (result == Z_MEM_ERROR)
+			codec_throw_no_state("zlib");
 		if (result != Z_OK && result != Z_STREAM_END)
 			return false;
 		*used += in_size - stream->avail_in;
@@ -195,7 +221,7 @@ append_stream(CodecContext *context, Wrapper wrapper,
 	struct libdeflate_decompressor *state = get_state(context);
 	size_t		guess = src_size < 4096 ? 16384 : src_size * 4;
 
-	while (guess <= SINGLE_CALL_MAX)
+	while (guess <= CODEC_SINGLE_CALL_MAX)
 	{
 		size_t		left = limit - (dst->len - start);
 		size_t		available;
@@ -204,7 +230,7 @@ append_stream(CodecContext *context, Wrapper wrapper,
 
 		buffer_reserve(dst, guess < left ? guess : left + 1);
 		available = dst->capacity - dst->len;
-		available = available < SINGLE_CALL_MAX ? available : SINGLE_CALL_MAX;
+		available = available < CODEC_SINGLE_CALL_MAX ? available : CODEC_SINGLE_CALL_MAX;
 		available = available < left ? available : left;
 		result = inflate_fns[wrapper] (state, src, src_size,
 									   dst->data + dst->len, available,

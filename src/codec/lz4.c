@@ -69,6 +69,7 @@ decompress_hadoop(const uint8_t *src, size_t src_size,
 			size_t		block_size;
 			int			size;
 
+			lake_check_interrupts();
 			if (end - src < 4)
 				return false;
 			block_size = bits_load_u32be(src);
@@ -122,9 +123,10 @@ codec_lz4_frame_decompress(CodecContext *context,
 
 	while (hint != 0)
 	{
-		size_t		in_size = src_size - used;
-		size_t		out_size = dst_size - produced;
+		size_t		in_size = codec_chunk(src_size - used);
+		size_t		out_size = codec_chunk(dst_size - produced);
 
+		lake_check_interrupts();
 		hint = LZ4F_decompress(state, dst + produced, &out_size,
 							   src + used, &in_size, NULL);
 		if (LZ4F_isError(hint) || (hint != 0 && in_size == 0 && out_size == 0))

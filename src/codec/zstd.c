@@ -2,7 +2,7 @@
  * Zstandard compression and decompression.  The input can consist of several
  * frames, including skippable frames.
  *
- * If the output size is known, the library decompresses directly into the
+ * If the output size is known and small, the library decompresses directly into the
  * caller's buffer.  Otherwise it allocates a window whose size comes from the
  * untrusted frame header, so we limit that size.
  */
@@ -13,6 +13,7 @@
 
 #define ZSTD_STATIC_LINKING_ONLY
 #include <zstd.h>
+#include <zstd_errors.h>
 
 /* 128 MiB is the library's default limit and the window size of level 22. */
 #define MAX_WINDOW_LOG	27
@@ -39,15 +40,48 @@ get_state(CodecContext *context)
 	return state;
 }
 
+/* Decompress some of the input.  Returns the library's result. */
+static size_t
+decompress_step(CodecContext *context, ZSTD_outBuffer * out, ZSTD_inBuffer * in)
+{
+	size_t		result = ZSTD_decompressStream(context->zstd, out, in);
+	size_t		size = ZSTD_sizeof_DCtx(context->zstd);
+
+	if (ZSTD_getErrorCode(result) == ZSTD_error_memory_allocation)
+		codec_throw_no_state("zstd");
+	if (size > context->zstd_charged)
+	{
+		lake_arena_charge(context->arena, size - context->zstd_charged);
+		context->zstd_charged = size;
+	}
+	lake_check_interrupts();
+	return result;
+}
+
 bool
 codec_zstd_decompress(CodecContext *context,
 					  const uint8_t *src, size_t src_size,
 					  uint8_t *dst, size_t dst_size)
 {
-	size_t		size = ZSTD_decompressDCtx(get_state(context), dst, dst_size,
-										   src, src_size);
+	ZSTD_DCtx  *state = get_state(context);
+	ZSTD_inBuffer in = {src, 0, 0};
+	ZSTD_outBuffer out = {dst, 0, 0};
+	size_t		more = 1;
 
-	return !ZSTD_isError(size) && size == dst_size;
+	if (src_size <= CODEC_SINGLE_CALL_MAX && dst_size <= CODEC_SINGLE_CALL_MAX)
+		return ZSTD_decompressDCtx(state, dst, dst_size, src, src_size) == dst_size;
+	ZSTD_DCtx_reset(state, ZSTD_reset_session_only);
+	while (in.pos < src_size || more != 0)
+	{
+		size_t		before = in.pos + out.pos;
+
+		in.size = in.pos + codec_chunk(src_size - in.pos);
+		out.size = out.pos + codec_chunk(dst_size - out.pos);
+		more = decompress_step(context, &out, &in);
+		if (ZSTD_isError(more) || in.pos + out.pos == before)
+			return false;
+	}
+	return out.pos == dst_size;
 }
 
 /*
@@ -80,7 +114,7 @@ codec_zstd_append(CodecContext *context,
 	ZSTD_DCtx_reset(state, ZSTD_reset_session_only);
 	reserve_content(src, src_size, dst, limit);
 	/* "more" is 0 at the end of a frame, but another frame may follow. */
-	while (in.pos < in.size || more != 0)
+	while (in.pos < src_size || more != 0)
 	{
 		size_t		available = 0;
 		size_t		consumed = in.pos;
@@ -96,7 +130,8 @@ codec_zstd_append(CodecContext *context,
 		out.dst = available == 0 ? &spare : dst->data + dst->len;
 		out.size = available == 0 ? 1 : available;
 		out.pos = 0;
-		more = ZSTD_decompressStream(state, &out, &in);
+		in.size = in.pos + codec_chunk(src_size - in.pos);
+		more = decompress_step(context, &out, &in);
 		if (ZSTD_isError(more))
 			return false;
 		if (available == 0 && out.pos > 0)
@@ -104,7 +139,6 @@ codec_zstd_append(CodecContext *context,
 		dst->len += out.pos;
 		if (out.pos == 0 && in.pos == consumed)
 			return false;		/* no progress: the frame is truncated */
-		lake_check_interrupts();
 	}
 	return true;
 }

@@ -293,6 +293,7 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 
 	read_partitions(arena, scratch, dataset);
 	add_partition_columns(arena, scratch, dataset, inference.last_id);
+	lake_schema_index(arena, &dataset->schema);
 	lake_arena_destroy(scratch);
 	return table;
 }

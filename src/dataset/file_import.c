@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/bytes_map.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
 #include "compute/partition_key.h"
@@ -65,6 +66,7 @@ find_column(const FileImport *import, int32_t field_id)
 {
 	const StoredColumn *columns = (const void *) import->columns.data;
 
+	lake_check_interrupts();
 	for (size_t i = 0; i < import->columns.len / sizeof *columns; i++)
 	{
 		if (columns[i].field->id == field_id)
@@ -154,8 +156,7 @@ set_metrics(FileImport *import, WrittenFile *file)
 	size_t		count = import->columns.len / sizeof *columns;
 	ColumnMetrics *metrics = lake_alloc_array(import->arena, count + 1, sizeof *metrics);
 
-	if (count > 1)
-		qsort(columns, count, sizeof *columns, compare_columns);
+	lake_sort(columns, count, sizeof *columns, compare_columns);
 	file->metrics = metrics;
 	for (size_t i = 0; i < count; i++)
 	{
@@ -270,6 +271,7 @@ find_member(const FileImport *import, const LakeType *type, const char *name,
 static bool
 is_identity_source(const LakePartitionSpec *spec, int32_t field_id)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		if (spec->fields[i].source_id == field_id &&

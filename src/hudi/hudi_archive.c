@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/cache.h"
 #include "base/json_scan.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "hudi/hudi_archive.h"
 #include "hudi/hudi_archive_file.h"
@@ -188,8 +189,7 @@ list_files(LakeArena *arena, ObjectStore *store, const char *location, const Hud
 	if (config->history_path != NULL)
 		is_complete = list_history(&items, store, lake_printf(arena, "%s/%s", location, config->history_path));
 	*files = (ArchiveFiles) {items.len / sizeof(ArchiveFile), (ArchiveFile *) (void *) items.data};
-	if (files->count > 0)
-		qsort(files->items, files->count, sizeof(ArchiveFile), compare_files);
+	lake_sort(files->items, files->count, sizeof(ArchiveFile), compare_files);
 	return is_complete;
 }
 

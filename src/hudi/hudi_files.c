@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "base/text.h"
 #include "hudi/hudi_files.h"
 #include "hudi/hudi_timeline.h"
@@ -193,6 +194,7 @@ hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *store, const ch
 static HudiFile *
 enter_file(HudiFiles *files, HudiGroup *group, const HudiFile *parsed)
 {
+	lake_check_interrupts();
 	for (HudiFile *file = group->files; file != NULL; file = file->next)
 	{
 		if (strcmp(file->name, parsed->name) == 0)
@@ -323,9 +325,8 @@ hudi_files_sort(HudiFiles *files)
 		if (files->by_name.entries[i].value != NULL)
 			files->groups[files->count++] = files->by_name.entries[i].value;
 	}
-	qsort(files->groups, files->count, sizeof *files->groups, compare_groups);
-	if (files->rolled_back.len > 0)
-		qsort(files->rolled_back.data, files->rolled_back.len / sizeof(int64_t), sizeof(int64_t), compare_instants);
+	lake_sort(files->groups, files->count, sizeof *files->groups, compare_groups);
+	lake_sort(files->rolled_back.data, files->rolled_back.len / sizeof(int64_t), sizeof(int64_t), compare_instants);
 }
 
 bool

@@ -23,6 +23,7 @@ find_snapshot(LakeArena *arena, const LakeTable *base, ObjectStore *store, int64
 	const HudiTable *table = (const HudiTable *) base;
 
 	(void) arena, (void) store;
+	lake_check_interrupts();
 	for (int i = table->first_snapshot; i < table->timeline->commit_count; i++)
 	{
 		if (table->snapshots[i].base.id == id)

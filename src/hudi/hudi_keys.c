@@ -70,6 +70,7 @@ key_column(const HudiConfig *config, const LakeSchema *schema)
 static bool
 is_in_millis(const HudiSchema *schema, const char *name)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < schema->declared->child_count; i++)
 	{
 		const ParquetField *field = schema->declared->children[i];

@@ -427,6 +427,7 @@ may_be_renamed(const HudiReplay *replay, const HudiTimeline *timeline, const Hud
 {
 	if (!write->is_log || is_known_commit(replay, timeline, write->named))
 		return false;
+	lake_check_interrupts();
 	for (const HudiFile *file = listed == NULL ? NULL : listed->files; file != NULL; file = file->next)
 	{
 		if (file->instant == write->named)

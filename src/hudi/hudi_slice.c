@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "hudi/hudi_slice.h"
 
 const char *
@@ -125,6 +126,7 @@ is_unread_log(const HudiSlice *slice, int64_t instant)
 {
 	if (slice->table->reads_logs || !slice->table->config->has_completion_times || slice->base == NULL)
 		return false;
+	lake_check_interrupts();
 	for (const HudiFile *file = slice->group->files; file != NULL; file = file->next)
 	{
 		if (file->is_log && file->instant == instant)
@@ -198,7 +200,7 @@ hudi_slice_find(LakeArena *arena, const HudiTable *table, const HudiSnapshot *sn
 			if (follows_base(slice, file))
 				slice->logs[slice->log_count++] = file;
 		}
-		qsort(slice->logs, (size_t) slice->log_count, sizeof *slice->logs, compare_files);
+		lake_sort(slice->logs, (size_t) slice->log_count, sizeof *slice->logs, compare_files);
 	}
 	return slice->base != NULL || slice->log_count > 0 || is_cleaned(slice);
 }

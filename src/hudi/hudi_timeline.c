@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "base/text.h"
 #include "hudi/hudi_timeline.h"
 
@@ -148,7 +149,7 @@ hudi_timeline_create(LakeArena *arena, const LakeListEntry *entries, size_t coun
 
 	for (size_t i = 0; i < count; i++)
 		found += parse_action(arena, &entries[i], &actions[found]);
-	qsort(actions, (size_t) found, sizeof *actions, compare_instants);
+	lake_sort(actions, (size_t) found, sizeof *actions, compare_instants);
 	timeline->first_active = find_first_active(actions, found);
 	for (int i = 0; i < found; i++)
 	{
@@ -167,7 +168,7 @@ hudi_timeline_create(LakeArena *arena, const LakeListEntry *entries, size_t coun
 			action->written_ms = first_written(&actions[i], found - i);
 		commits[timeline->commit_count++] = action;
 	}
-	qsort(commits, (size_t) timeline->commit_count, sizeof *commits, compare_completions);
+	lake_sort(commits, (size_t) timeline->commit_count, sizeof *commits, compare_completions);
 	for (int i = 0; i < timeline->commit_count; i++)
 		commits[i]->order = i;
 	timeline->actions = actions;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "io/file.h"
 #include "io/file_pattern.h"
 #include "io/tree_listing.h"
@@ -178,7 +179,6 @@ file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern)
 	lake_arena_destroy(scratch);
 	list.files = (MatchedFile *) (void *) walk.files.data;
 	list.count = (int) (walk.files.len / sizeof *list.files);
-	if (list.count > 1)
-		qsort(list.files, (size_t) list.count, sizeof *list.files, compare_files);
+	lake_sort(list.files, (size_t) list.count, sizeof *list.files, compare_files);
 	return list;
 }

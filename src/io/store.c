@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "io/store.h"
 
@@ -303,8 +304,7 @@ list_directory(StoreBackend *backend, LakeArena *arena, const char *path,
 
 	*entries = (LakeListEntry *) (void *) all.data;
 	*count = all.len / sizeof **entries;
-	if (*count > 1)
-		qsort(*entries, *count, sizeof **entries, compare_entries);
+	lake_sort(*entries, *count, sizeof **entries, compare_entries);
 	return exists;
 }
 

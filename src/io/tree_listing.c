@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "io/tree_listing.h"
 
 #define MAX_PAGES 1000
@@ -56,7 +57,7 @@ load_files(TreeListing *tree, LakeArena *arena)
 	if (tree->count == 0)
 		return false;
 	tree->files = (LakeListEntry *) (void *) all.data;
-	qsort(tree->files, tree->count, sizeof *tree->files, compare_files);
+	lake_sort(tree->files, tree->count, sizeof *tree->files, compare_files);
 	return true;
 }
 

@@ -62,6 +62,7 @@ backfills_load(LakeArena *arena, const LakeTable *table)
 static const char *
 find_key(const Backfills *backfills, const char *key)
 {
+	lake_check_interrupts();
 	for (int i = 0; backfills != NULL && i < backfills->count; i++)
 	{
 		if (strcmp(backfills->pairs[2 * i], key) == 0)

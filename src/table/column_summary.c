@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/decimal.h"
+#include "base/sort.h"
 #include "compute/predicate_bounds.h"
 #include "table/column_summary.h"
 #include "types/type.h"
@@ -221,7 +222,7 @@ estimate_distinct(ColumnSummary *summary)
 		return 2;
 	if (!is_discrete(type) || count == 0)
 		return 0;
-	qsort(ranges, count, sizeof *ranges, compare_ranges);
+	lake_sort(ranges, count, sizeof *ranges, compare_ranges);
 	for (size_t i = 0; i < count;)
 	{
 		double		lower = ranges[i].lower;
@@ -277,7 +278,7 @@ create_edges(ColumnSummary *summary, size_t *edge_count)
 			edges[n++] = (SummaryEdge) {ranges[i].upper, -density, 0};
 		}
 	}
-	qsort(edges, n, sizeof *edges, compare_edges);
+	lake_sort(edges, n, sizeof *edges, compare_edges);
 	*edge_count = n;
 	return edges;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "io/location.h"
 #include "table/duplicate_files.h"
 #include "table/task.h"
@@ -33,7 +34,7 @@ duplicate_files_find(LakeArena *arena, const ScanPlan *plan)
 		paths[i].path = location_comparable(arena, plan->tasks[i].path);
 		paths[i].task = i;
 	}
-	qsort(paths, count, sizeof *paths, compare_paths);
+	lake_sort(paths, count, sizeof *paths, compare_paths);
 	for (size_t i = 1; i < count; i++)
 	{
 		if (compare_paths(&paths[i - 1], &paths[i]) == 0)

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/json_scan.h"
+#include "base/sort.h"
 #include "compute/predicate.h"
 #include "io/store.h"
 #include "base/text.h"
@@ -159,6 +160,7 @@ snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info, const
 const SnapshotRef *
 snapshot_refs_find(const SnapshotRef *refs, size_t count, const char *name)
 {
+	lake_check_interrupts();
 	for (size_t i = 0; i < count; i++)
 	{
 		if (strcmp(refs[i].name, name) == 0)
@@ -213,8 +215,7 @@ snapshot_index_build(LakeArena *arena, SnapshotIterator *iterator)
 		memset(&info, 0, sizeof info);
 	}
 	index->count = infos.len / sizeof info;
-	if (index->count > 0)
-		qsort(infos.data, index->count, sizeof info, compare_snapshots);
+	lake_sort(infos.data, index->count, sizeof info, compare_snapshots);
 	index->snapshots = (const SnapshotInfo *) (const void *) infos.data;
 	return index;
 }
@@ -318,7 +319,7 @@ timeline_from_log(LakeArena *arena, const SnapshotLogEntry *log, size_t *count)
 	sorted = lake_alloc_array(arena, *count, sizeof *sorted);
 	for (size_t i = 0; i < *count; i++)
 		sorted[i] = &log[i];
-	qsort(sorted, *count, sizeof *sorted, compare_log_entries);
+	lake_sort(sorted, *count, sizeof *sorted, compare_log_entries);
 	timeline = lake_alloc_array(arena, *count, sizeof *timeline);
 	for (size_t i = 0; i < *count; i++)
 	{
@@ -406,8 +407,7 @@ read_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store, int
 		lake_arena_reset(scratch);
 	}
 	*count = snapshots.len / sizeof(Ancestor);
-	if (*count > 0)
-		qsort(snapshots.data, *count, sizeof(Ancestor), compare_ids);
+	lake_sort(snapshots.data, *count, sizeof(Ancestor), compare_ids);
 	return (const Ancestor *) (const void *) snapshots.data;
 }
 

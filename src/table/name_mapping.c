@@ -9,6 +9,7 @@
  * Iceberg spec, "Column Projection", "Name Mapping Serialization".
  */
 #include "base/json.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "table/name_mapping.h"
 #include "types/type.h"
@@ -32,8 +33,7 @@ compare_names(const void *a, const void *b)
 void
 name_mapping_sort(NameMapping *mapping)
 {
-	if (mapping->count > 0)
-		qsort(mapping->names, (size_t) mapping->count, sizeof(MappedName), compare_names);
+	lake_sort(mapping->names, (size_t) mapping->count, sizeof(MappedName), compare_names);
 }
 
 /* Counts the names of one level and enforces the limit on the total. */
@@ -141,6 +141,7 @@ name_mapping_match(const NameMapping *mapping, const char *name, int32_t stored_
 	if (by_id ? found != NULL && found->stored_id == stored_id :
 		found != NULL || !mapping->ignores_case)
 		return found;
+	lake_check_interrupts();
 	for (int i = 0; i < mapping->count; i++)
 	{
 		found = &mapping->names[i];

@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "base/sort.h"
 #include "types/value.h"
 #include "types/variant_encoding.h"
 
@@ -241,8 +242,7 @@ sort_members(VariantMember *members, uint32_t count)
 {
 	uint32_t	id_bits = 0;
 
-	if (count > 1)
-		qsort(members, count, sizeof *members, compare_members);
+	lake_sort(members, count, sizeof *members, compare_members);
 	for (uint32_t i = 0; i < count; i++)
 	{
 		if (i > 0 && compare_members(&members[i - 1], &members[i]) == 0)

@@ -13,6 +13,7 @@
 
 #include "base/json_writer.h"
 #include "base/random.h"
+#include "base/sort.h"
 #include "catalogs/aws/aws_catalog.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/metadata_file.h"
@@ -115,8 +116,7 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 		catalog->dialect->list(&listing, arena, name_space);
 	*entries = (CatalogEntry *) listing.entries.data;
 	*count = listing.entries.len / sizeof **entries;
-	if (*count > 1)
-		qsort(*entries, *count, sizeof **entries, compare_entries);
+	lake_sort(*entries, *count, sizeof **entries, compare_entries);
 	return exists;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "catalogs/rest/rest_listing.h"
 #include "io/http/url.h"
 
@@ -156,8 +157,7 @@ rest_list_tables(RestClient *client, LakeArena *arena, const char *name_space,
 		return false;
 	*entries = all = (CatalogEntry *) listing.entries.data;
 	total = listing.entries.len / sizeof *all;
-	if (total > 1)
-		qsort(all, total, sizeof *all, compare_entries);
+	lake_sort(all, total, sizeof *all, compare_entries);
 
 	/* Pages can overlap if tables are created during the listing. */
 	for (size_t i = 0; i < total; i++)

@@ -11,7 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes_map.h"
 #include "base/cache.h"
+#include "base/sort.h"
+#include "base/text.h"
 #include "data/read/column_map.h"
 #include "io/file.h"
 #include "io/store.h"
@@ -63,8 +66,7 @@ index_fields(FileSchema *schema, LakeArena *arena)
 		schema->index[schema->index_count].position = i;
 		schema->index_count++;
 	}
-	if (schema->index_count > 0)
-		qsort(schema->index, (size_t) schema->index_count,
+	lake_sort(schema->index, (size_t) schema->index_count,
 			  sizeof(FileFieldId), compare_ids);
 }
 
@@ -224,19 +226,38 @@ wanted_shape(const LakeType *type)
 	}
 }
 
-static int
-find_child(const FileSchema *schema, bool by_name, const NameMapping *level,
-		   const ParquetField *parent, const LakeField *wanted)
+/*
+ * Return the position in parent of each member of a struct, or -1 for those that
+ * it lacks.  The array is allocated in arena.
+ */
+static int *
+find_members(LakeArena *arena, const FileSchema *schema, bool by_name, const NameMapping *level,
+			 const ParquetField *parent, const LakeType *type)
 {
+	int		   *positions = lake_alloc_array(arena, (size_t) type->field_count, sizeof(int));
+	BytesMap	members;
+
+	bytes_map_init(&members, arena);
+	for (int i = 0; i < type->field_count; i++)
+	{
+		const LakeField *field = &type->fields[i];
+
+		positions[i] = -1;
+		bytes_map_add(&members, by_name ? text_as_bytes(field->name) :
+					  (LakeBytes) {(const uint8_t *) &field->id, sizeof field->id}, &positions[i]);
+	}
 	for (int i = 0; i < parent->child_count; i++)
 	{
 		const ParquetField *child = parent->children[i];
+		int32_t		id = by_name ? -1 : field_id(schema->ids, level, child);
+		int		   *position = bytes_map_find(&members, by_name ? text_as_bytes(child->name) :
+											  (LakeBytes) {(const uint8_t *) &id, sizeof id});
 
-		if (by_name ? strcmp(child->name, wanted->name) == 0 :
-			field_id(schema->ids, level, child) == wanted->id)
-			return i;
+		if (position != NULL && *position < 0)
+			*position = i;
 	}
-	return -1;
+	lake_free(arena, members.entries);
+	return positions;
 }
 
 /*
@@ -247,15 +268,17 @@ find_child(const FileSchema *schema, bool by_name, const NameMapping *level,
  * such as a list and a string, assume that it is wrong and use names.
  */
 static bool
-should_match_by_name(const FileSchema *schema, const NameMapping *level,
+should_match_by_name(LakeArena *arena, const FileSchema *schema, const NameMapping *level,
 					 const ParquetField *source, const LakeType *type)
 {
+	const int  *positions;
+
 	if (schema->ids != FILE_IDS_MAPPED)
 		return schema->ids == FILE_IDS_POSITION;
+	positions = find_members(arena, schema, false, level, source, type);
 	for (int i = 0; i < type->field_count; i++)
 	{
-		int			position = find_child(schema, false, level, source,
-										  &type->fields[i]);
+		int			position = positions[i];
 
 		if (position >= 0 && source->children[position]->shape !=
 			wanted_shape(type->fields[i].type))
@@ -346,14 +369,14 @@ map_struct(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 		   const NameMapping *level)
 {
 	const LakeType *type = map->field->type;
-	bool		by_name = should_match_by_name(schema, level, map->source, type);
+	bool		by_name = should_match_by_name(arena, schema, level, map->source, type);
+	const int  *positions = find_members(arena, schema, by_name, level, map->source, type);
 
 	allocate_children(map, arena, type->field_count);
 	for (int i = 0; i < type->field_count; i++)
 	{
 		const LakeField *field = &type->fields[i];
-		int			position = find_child(schema, by_name, level, map->source,
-										  field);
+		int			position = positions[i];
 		const ParquetField *source = position < 0 ? NULL : map->source->children[position];
 
 		if (source == NULL)

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/key_set.h"
+#include "base/sort.h"
 #include "data/read/delete_keys.h"
 #include "data/read/delete_scan.h"
 #include "data/read/equality_deletes.h"
@@ -119,7 +120,7 @@ key_group_ids(LakeArena *arena, const DeleteFile *deletes, int32_t **ids)
 				   deletes->path, DELETES_MAX_KEY_FIELDS);
 	*ids = lake_alloc_array(arena, (size_t) count, sizeof(int32_t));
 	memcpy(*ids, deletes->equality_ids, (size_t) count * sizeof(int32_t));
-	qsort(*ids, (size_t) count, sizeof(int32_t), compare_ids);
+	lake_sort(*ids, (size_t) count, sizeof(int32_t), compare_ids);
 	for (int i = 1; i < count; i++)
 		if ((*ids)[i] != (*ids)[kept - 1])
 			(*ids)[kept++] = (*ids)[i];

@@ -21,6 +21,7 @@
 static bool
 has_fixed(const TaskColumns *set, int32_t id)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < set->fixed_count; i++)
 		if (set->fixed[i]->id == id)
 			return true;

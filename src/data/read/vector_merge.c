@@ -48,6 +48,7 @@ child_of(VectorCell cell, int field, uint32_t element)
 static int
 find_field(const LakeType *type, int32_t id)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < type->field_count; i++)
 	{
 		if (type->fields[i].id == id)

@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/sort.h"
 #include "compute/partition_key.h"
 #include "data/rewrite/rewrite_plan.h"
 #include "table/duplicate_files.h"
@@ -275,7 +276,7 @@ find_groups(GroupPlanner *planner, const ScanPlan *scan)
 		size_t		count = candidates->tasks.len / sizeof *tasks;
 
 		lake_check_interrupts();
-		qsort(tasks, count, sizeof *tasks, compare_age);
+		lake_sort(tasks, count, sizeof *tasks, compare_age);
 		if (planner->options->kind == REWRITE_DATA)
 			group_data_files(planner, candidates->partition, tasks, (int) count);
 		else
@@ -308,7 +309,7 @@ select_groups(const GroupPlanner *planner, RewritePlan *plan)
 	FileGroup  *selected = lake_alloc_array(planner->arena, count, sizeof *selected);
 
 	if (order != REWRITE_ORDER_NONE && count > 1)
-		qsort(found, count, sizeof *found, by_bytes ? compare_bytes : compare_file_counts);
+		lake_sort(found, count, sizeof *found, by_bytes ? compare_bytes : compare_file_counts);
 	for (size_t i = 0; i < count && plan->file_count < planner->options->max_files; i++)
 	{
 		FileGroup	group = found[descends ? count - 1 - i : i];

@@ -18,6 +18,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/sort.h"
 #include "data/sort/bucket_sorter.h"
 #include "data/sort/packed_row.h"
 #include "data/sort/row_cache.h"
@@ -505,7 +506,7 @@ hash_predicate(RowCache *cache, const Predicate *predicate)
 		count *= (size_t) leaf->value_count;
 		cache->hashes.len = count * sizeof *hashes;
 	}
-	qsort(cache->hashes.data, count, sizeof(uint32_t), compare_hashes);
+	lake_sort(cache->hashes.data, count, sizeof(uint32_t), compare_hashes);
 	return cache->key_count > 0;
 }
 

@@ -17,6 +17,7 @@
 #include "base/json_writer.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_format.h"
+#include "base/sort.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
@@ -74,7 +75,7 @@ sort_deletes(LakeArena *arena, const FileDeletes *deletes, int count)
 		sorted[i].deletes = deletes[i];
 		sorted[i].partition = (LakeBytes) {key.data, key.len};
 	}
-	qsort(sorted, (size_t) count, sizeof *sorted, compare_deletes);
+	lake_sort(sorted, (size_t) count, sizeof *sorted, compare_deletes);
 	return sorted;
 }
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "data/write/file_metrics.h"
 #include "parquet/format/parquet.h"
 #include "parquet/write/writer_options.h"
@@ -193,8 +194,7 @@ file_metrics_set(LakeArena *arena, WrittenFile *file,
 	for (int i = 0; i < totals->leaf_count; i++)
 		file->metric_count += set_column(arena, &metrics[file->metric_count],
 										 write, &totals->leaves[i]);
-	if (file->metric_count > 1)
-		qsort(metrics, (size_t) file->metric_count, sizeof *metrics,
+	lake_sort(metrics, (size_t) file->metric_count, sizeof *metrics,
 			  compare_metrics);
 	file->metrics = metrics;
 }

@@ -22,6 +22,7 @@ typedef struct SharedFields
 static int
 find_field(const LakePartitionSpec *spec, const PartitionField *field)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		const PartitionField *other = &spec->fields[i];

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/bytes_map.h"
 #include "base/json_scan.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
@@ -170,18 +171,22 @@ parse_partition_columns(LakeArena *arena, DeltaDefinition *definition, LakeJson 
 {
 	const DeltaSchema *schema = definition->schema;
 	size_t		count = names == NULL ? 0 : json_array_count(names, "partitionColumns");
+	BytesMap	ids;
 
 	if (count > (size_t) schema->logical.field_count)
 		lake_throw(LAKE_ERROR_CORRUPT, "Delta table has more partition columns than columns");
 	definition->spec.field_count = (int) count;
 	definition->spec.fields = lake_alloc_array(arena, count, sizeof(PartitionField));
 	definition->partition_columns = lake_alloc_array(arena, count, sizeof(int));
+	bytes_map_init(&ids, arena);
 	for (size_t i = 0; i < count; i++)
 	{
 		const char *name = (const char *) json_string(json_array_at(names, i), "partition column").data;
 		const LakeField *field = find_partition_source(&schema->logical, name);
+		LakeBytes	id = {(const uint8_t *) &field->id, sizeof field->id};
 
-		lake_check_interrupts();
+		if (bytes_map_find(&ids, id) == NULL)
+			bytes_map_add(&ids, id, &definition->spec.fields[i]);
 		definition->partition_columns[i] = (int) (field - schema->logical.fields);
 		definition->spec.fields[i] = (PartitionField)
 		{
@@ -189,12 +194,14 @@ parse_partition_columns(LakeArena *arena, DeltaDefinition *definition, LakeJson 
 				.transform = transform_parse(arena, "identity"),
 				.source_type = field->type, .result_type = field->type
 		};
-		/* The value in the log counts, even if a file has the column too. */
-		for (int j = 0; j < schema->mapping->count; j++)
-		{
-			if (schema->mapping->names[j].field_id == field->id)
-				schema->mapping->names[j].field_id = -1;
-		}
+	}
+	/* The value in the log counts, even if a file has the column too. */
+	for (int i = 0; count > 0 && i < schema->mapping->count; i++)
+	{
+		int32_t    *id = &schema->mapping->names[i].field_id;
+
+		if (bytes_map_find(&ids, (LakeBytes) {(const uint8_t *) id, sizeof *id}) != NULL)
+			*id = -1;
 	}
 }
 

@@ -200,6 +200,7 @@ stats_find(LakeBytes packed, int column)
 	if (packed.len == 0)
 		return found;
 	cursor_init(&cursor, packed.data, packed.len, "file statistics");
+	lake_check_interrupts();
 	while (cursor_left(&cursor) > 0)
 	{
 		uint64_t	tag = cursor_varint(&cursor);

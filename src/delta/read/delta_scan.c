@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/sort.h"
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_scan.h"
 #include "io/file.h"
@@ -315,8 +316,7 @@ fill_metric(LakeArena *arena, const LakeSchema *schema, const DeltaFile *file, M
 		if (kind == METRIC_NULL_COUNT ? metric.count >= 0 : metric.bound.data != NULL)
 			fields[count++] = metric;
 	}
-	if (count > 0)
-		qsort(fields, count, sizeof *fields, compare_metrics);
+	lake_sort(fields, count, sizeof *fields, compare_metrics);
 	*metrics = (FieldMetrics) {count, count == 0 ? NULL : fields};
 }
 

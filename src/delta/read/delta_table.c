@@ -11,6 +11,7 @@
 
 #include "base/cache.h"
 #include "base/json_scan.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "delta/log/action_json.h"
 #include "delta/log/checkpoint_reader.h"
@@ -182,18 +183,6 @@ compare_files(const void *a, const void *b)
 	return order != 0 ? order : value_compare_bytes(vector_json(left), vector_json(right));
 }
 
-/* Parallel workers must list the same files in the same order. */
-static void
-sort_files(DeltaFile *files, int count)
-{
-	int			sorted = 1;
-
-	while (sorted < count && compare_files(&files[sorted - 1], &files[sorted]) <= 0)
-		sorted++;
-	if (sorted < count)
-		qsort(files, (size_t) count, sizeof *files, compare_files);
-}
-
 static void
 add_total(int64_t *total, int64_t amount)
 {
@@ -292,7 +281,8 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 	replay_visit(replay, &builder->base);
 	buffer_trim(&builder->files);
 	table->file_count = (int) (builder->files.len / sizeof(DeltaFile));
-	sort_files((DeltaFile *) (void *) builder->files.data, table->file_count);
+	/* Parallel workers must list the same files in the same order. */
+	lake_sort(builder->files.data, (size_t) table->file_count, sizeof(DeltaFile), compare_files);
 	table->files = table->file_count == 0 ? no_files : (const DeltaFile *) (void *) builder->files.data;
 	set_snapshot(table, replay->commit_info);
 	if (table->private_commit.data == NULL)

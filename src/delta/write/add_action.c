@@ -171,6 +171,7 @@ bound_text(LakeArena *scratch, const LakeType *type, LakeBytes bound)
 static bool
 is_partition_column(const DeltaDefinition *definition, int column)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < definition->spec.field_count; i++)
 	{
 		if (definition->partition_columns[i] == column)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "delta/write/add_action.h"
 #include "delta/write/delta_options.h"
 #include "io/location.h"
@@ -142,8 +143,7 @@ set_columns(LakeArena *arena, const DeltaSchema *schema, WriteOptions *options)
 	buffer_init(&columns, arena);
 	add_columns(schema->physical.fields, schema->physical.field_count, &columns);
 	options->column_count = (int) (columns.len / sizeof(ColumnWriteOptions));
-	if (options->column_count > 0)
-		qsort(columns.data, (size_t) options->column_count, sizeof(ColumnWriteOptions), compare_columns);
+	lake_sort(columns.data, (size_t) options->column_count, sizeof(ColumnWriteOptions), compare_columns);
 	options->columns = (const ColumnWriteOptions *) (void *) columns.data;
 }
 

@@ -29,6 +29,7 @@ find_creator(const LakeCommit *commit, int64_t snapshot_id)
 {
 	const LakeCommit *previous = commit->options->previous;
 
+	lake_check_interrupts();
 	while (previous != NULL && (previous->snapshot_id != snapshot_id ||
 								base_count(previous) == 0))
 		previous = previous->options->previous;

@@ -244,6 +244,7 @@ find_task(const ConflictCheck *check, LakeArena *arena, const LakeSnapshot *snap
 {
 	const ScanPlan *plan = iceberg_plan(arena, check->head, check->store, snapshot, filter);
 
+	lake_check_interrupts();
 	for (int i = 0; i < plan->task_count; i++)
 	{
 		if (strcmp(plan->tasks[i].path, path) == 0)

@@ -212,6 +212,7 @@ next_spec(const CommitManifest *rows, size_t count, int64_t below,
 {
 	bool		found = false;
 
+	lake_check_interrupts();
 	for (size_t i = 0; i < count; i++)
 	{
 		int64_t		id = commit_manifest_file(&rows[i])->spec_id;

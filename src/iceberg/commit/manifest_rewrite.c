@@ -241,6 +241,7 @@ rewrite_group(LakeCommit *commit, const ManifestGroup *group)
 static const RewrittenGroup *
 find_result(LakeCommit *commit, const ManifestGroup *group)
 {
+	lake_check_interrupts();
 	for (const RewrittenGroup *result = commit->rewritten; result != NULL;
 		 result = result->next)
 	{

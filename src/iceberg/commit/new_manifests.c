@@ -6,6 +6,7 @@
  * later attempt that needs it must write it again.
  */
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "compute/transform.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/new_manifests.h"
@@ -138,8 +139,7 @@ group_files(LakeCommit *commit)
 
 	for (size_t i = 0; i < count; i++)
 		order[i] = &changes->added[i];
-	if (count > 1)
-		qsort(order, count, sizeof *order, compare_files);
+	lake_sort(order, count, sizeof *order, compare_files);
 	for (size_t i = 0; i < count; i++)
 		files[i] = *order[i];
 	buffer_init(&added[0], commit->arena);

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/sort.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
 #include "data/sort/sort_key.h"
@@ -231,6 +232,7 @@ column_property(const ColumnList *list, const char *prefix)
 static bool
 is_sort_source(const LakeSortOrder *order, int32_t field_id)
 {
+	lake_check_interrupts();
 	for (int i = 0; order != NULL && i < order->field_count; i++)
 	{
 		if (order->fields[i].source_id == field_id)
@@ -334,8 +336,7 @@ set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 	add_fields(&list, table->schema->fields, table->schema->field_count);
 	options->column_count = (int) (list.columns.len /
 								   sizeof(ColumnWriteOptions));
-	if (options->column_count > 1)
-		qsort(list.columns.data, (size_t) options->column_count,
+	lake_sort(list.columns.data, (size_t) options->column_count,
 			  sizeof(ColumnWriteOptions), compare_columns);
 	options->columns = (const ColumnWriteOptions *) (const void *)
 		list.columns.data;

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/sort.h"
 #include "compute/transform.h"
 #include "iceberg/inspect/partition_type.h"
 #include "table/format.h"
@@ -45,20 +46,6 @@ compare_fields(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static PartitionField *
-find_field(LakeBuffer *fields, int32_t id)
-{
-	PartitionField *field = (PartitionField *) (void *) fields->data;
-	size_t		count = fields->len / sizeof *field;
-
-	for (size_t i = 0; i < count; i++)
-	{
-		if (field[i].field_id == id)
-			return &field[i];
-	}
-	return NULL;
-}
-
 /* Reconciles a field of an older spec with the newer one of the same id. */
 static void
 merge_field(PartitionField *known, const PartitionField *field,
@@ -82,11 +69,12 @@ merge_field(PartitionField *known, const PartitionField *field,
 }
 
 static void
-add_spec(LakeBuffer *fields, const LakePartitionSpec *spec)
+add_spec(LakePartitionSpec *type, BytesMap *by_id, const LakePartitionSpec *spec)
 {
 	for (int i = 0; i < spec->field_count; i++)
 	{
 		const PartitionField *field = &spec->fields[i];
+		LakeBytes	id = {(const uint8_t *) &field->field_id, sizeof field->field_id};
 		PartitionField *known;
 
 		lake_check_interrupts();
@@ -96,9 +84,12 @@ add_spec(LakeBuffer *fields, const LakePartitionSpec *spec)
 					   "\"%s\"", field->name, field->transform.text);
 		if (field->source_type == NULL)
 			continue;
-		known = find_field(fields, field->field_id);
+		known = bytes_map_find(by_id, id);
 		if (known == NULL)
-			buffer_append(fields, field, sizeof *field);
+		{
+			type->fields[type->field_count] = *field;
+			bytes_map_add(by_id, id, &type->fields[type->field_count++]);
+		}
 		else
 			merge_field(known, field, spec->id);
 	}
@@ -132,20 +123,21 @@ iceberg_partition_type(LakeArena *arena, const LakeTable *table)
 	const LakePartitionSpec **specs = lake_alloc_array(arena, count,
 													   sizeof *specs);
 	LakePartitionSpec *type = lake_alloc(arena, sizeof *type);
-	LakeBuffer	fields;
+	size_t		total = 0;
+	BytesMap	by_id;
 
 	for (size_t i = 0; i < count; i++)
+	{
 		specs[i] = &table->specs[i];
-	if (count > 1)
-		qsort(specs, count, sizeof *specs, compare_specs);
-	buffer_init(&fields, arena);
+		total += (size_t) specs[i]->field_count;
+	}
+	lake_sort(specs, count, sizeof *specs, compare_specs);
+	type->fields = lake_alloc_array(arena, total, sizeof(PartitionField));
+	bytes_map_init(&by_id, arena);
 	for (size_t i = 0; i < count; i++)
-		add_spec(&fields, specs[i]);
+		add_spec(type, &by_id, specs[i]);
 	type->id = -1;
-	type->field_count = (int) (fields.len / sizeof(PartitionField));
-	type->fields = (PartitionField *) (void *) fields.data;
-	if (type->field_count > 1)
-		qsort(type->fields, (size_t) type->field_count,
+	lake_sort(type->fields, (size_t) type->field_count,
 			  sizeof(PartitionField), compare_fields);
 	make_names_unique(arena, type);
 	return type;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
@@ -290,7 +291,7 @@ list_snapshots(const Retention *retention, Expiry *expiry)
 	}
 	if (count == 0)
 		return;
-	qsort(expired, (size_t) count, sizeof *expired, compare_times);
+	lake_sort(expired, (size_t) count, sizeof *expired, compare_times);
 	ids = lake_alloc_array(retention->arena, (size_t) count, sizeof *ids);
 	for (int i = 0; i < count; i++)
 		ids[i] = expired[i]->id;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/bytes_map.h"
+#include "base/sort.h"
 #include "iceberg/maintenance/table_traces.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
@@ -138,7 +139,7 @@ static void
 infer_contents(LakeArena *arena, LakeArena *scratch, ObjectStore *store,
 			   MetadataFile *files, size_t count)
 {
-	qsort(files, count, sizeof *files, compare_numbers);
+	lake_sort(files, count, sizeof *files, compare_numbers);
 	for (size_t first = 0, last; first < count; first = last + 1)
 	{
 		MetadataFile low = files[first];
@@ -207,7 +208,7 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 		lake_arena_reset(scratch);
 	}
 	lake_arena_destroy(scratch);
-	qsort(files, *count, sizeof *files, compare_files);
+	lake_sort(files, *count, sizeof *files, compare_files);
 	return files;
 }
 
@@ -285,6 +286,7 @@ contradicts(const LakeTable *head, const SnapshotIndex *index, const LakeSnapsho
 	if (snapshot == NULL || snapshot->sequence_number <= 0 ||
 		snapshot_index_find(index, snapshot->id) != NULL)
 		return false;
+	lake_check_interrupts();
 	for (size_t i = 0; i < index->count; i++)
 	{
 		if (index->snapshots[i].sequence_number == snapshot->sequence_number)

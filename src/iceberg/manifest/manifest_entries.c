@@ -11,6 +11,7 @@
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
@@ -332,7 +333,7 @@ sort_fields(FieldMetric *fields, size_t count)
 		is_sorted = fields[i - 1].field_id < fields[i].field_id;
 	if (is_sorted)
 		return count;
-	qsort(fields, count, sizeof *fields, compare_fields);
+	lake_sort(fields, count, sizeof *fields, compare_fields);
 	for (size_t i = 0; i < count; i++)
 	{
 		if (kept > 0 && fields[kept - 1].field_id == fields[i].field_id)

@@ -202,6 +202,7 @@ static bool
 is_defined(LakeArena *arena, const LakePartitionSpec *spec, int field,
 		   const char *name)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < field; i++)
 	{
 		const LakeType *type = spec->fields[i].result_type;

@@ -119,6 +119,8 @@ tuple_position(const ManifestSpec *spec, AvroReader *avro, int i)
 	bool		has_ids = false;
 	int			position;
 
+	if (i < written && avro_reader_record_field_id(avro, tuple_path, 2, i) == field->field_id)
+		return i;
 	for (position = 0; position < written; position++)
 	{
 		int32_t		id = avro_reader_record_field_id(avro, tuple_path, 2,

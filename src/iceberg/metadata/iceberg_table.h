@@ -5,6 +5,7 @@
 #ifndef LAKE_ICEBERG_TABLE_H
 #define LAKE_ICEBERG_TABLE_H
 
+#include "iceberg/metadata/id_index.h"
 #include "table/format.h"
 
 typedef struct IcebergTable IcebergTable;
@@ -47,6 +48,7 @@ struct IcebergTable
 	LakeBytes	statistics[2];	/* table and partition statistics */
 	LakeBytes	refs;
 	const SnapshotText *snapshot_texts; /* in the order of the file */
+	IdIndex		snapshot_positions; /* in snapshot_texts */
 	size_t		snapshot_count;
 	int64_t		last_updated_ms;
 	int64_t		last_sequence_number;	/* 0 in v1 */

@@ -11,10 +11,10 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "base/json_splice.h"
+#include "base/sort.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
@@ -191,35 +191,11 @@ check_version(const MetadataText *text)
 	return (int) version;
 }
 
-/*
- * Throw CORRUPT if a buffer of int64_t IDs has duplicates.  They would make
- * lookups ambiguous, and Iceberg's Java library rejects them too.  This runs
- * for every new version of a table, so it hashes the IDs instead of sorting.
- */
+/* Throw CORRUPT if a buffer of int64_t IDs has duplicates. */
 static void
-check_unique(const LakeBuffer *buffer, const char *what)
+check_unique(const LakeBuffer *ids, const char *what)
 {
-	const int64_t *ids = (const void *) buffer->data;
-	size_t		count = buffer->len / sizeof *ids;
-	size_t		size = 1;
-	const int64_t **slots;
-
-	while (size < 2 * count)
-		size *= 2;
-	slots = lake_alloc_array(buffer->arena, size, sizeof *slots);
-	for (size_t i = 0; i < count; i++)
-	{
-		size_t		slot = hash_xxh64(&ids[i], sizeof *ids, 0) & (size - 1);
-
-		for (; slots[slot] != NULL; slot = (slot + 1) & (size - 1))
-		{
-			lake_check_interrupts();
-			if (*slots[slot] == ids[i])
-				lake_throw(LAKE_ERROR_CORRUPT, "table metadata has two %s with id %lld",
-						   what, (long long) ids[i]);
-		}
-		slots[slot] = &ids[i];
-	}
+	(void) id_index_build(ids->arena, ids->data, ids->len / sizeof(int64_t), sizeof(int64_t), what);
 }
 
 static void
@@ -493,11 +469,10 @@ skip_base_snapshots(const IcebergTable *base, const IcebergTable *table, JsonSca
  * table's.
  */
 static void
-scan_snapshots(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
+scan_snapshots(LakeArena *arena, const MetadataText *text,
 			   IcebergTable *table)
 {
 	LakeBuffer	found;			/* of SnapshotText */
-	LakeBuffer	ids;
 	int64_t		last_sequence_number = 0;
 	JsonScan	scan;
 	LakeBytes	snapshot;
@@ -530,10 +505,8 @@ scan_snapshots(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 	}
 	table->snapshot_texts = (const void *) found.data;
 	table->snapshot_count = found.len / sizeof(SnapshotText);
-	buffer_init(&ids, scratch);
-	for (size_t i = 0; i < table->snapshot_count; i++)
-		buffer_append(&ids, &table->snapshot_texts[i].id, sizeof(int64_t));
-	check_unique(&ids, "snapshots");
+	table->snapshot_positions = id_index_build(arena, found.data, table->snapshot_count,
+											   sizeof(SnapshotText), "snapshots");
 }
 
 /* Verify that all refs have a snapshot.  current_id is -1 if there is none. */
@@ -552,7 +525,7 @@ check_refs(LakeArena *scratch, const MetadataText *text,
 	refs = (RefTarget *) (void *) buffer.data;
 	count = buffer.len / sizeof *refs;
 	check_main(refs, count, current_id);
-	qsort(refs, count, sizeof *refs, compare_refs);
+	lake_sort(refs, count, sizeof *refs, compare_refs);
 	for (size_t i = 0; i < table->snapshot_count; i++)
 		mark_refs(refs, count, table->snapshot_texts[i].id);
 	for (size_t i = 0; i < count; i++)
@@ -589,7 +562,7 @@ parse_snapshots(LakeArena *arena, LakeArena *scratch,
 	else if (!snapshot_parse_id(text->members[KEY_CURRENT_SNAPSHOT_ID],
 								&current_id))
 		throw_not_integer(KEY_CURRENT_SNAPSHOT_ID);
-	scan_snapshots(arena, scratch, text, table);
+	scan_snapshots(arena, text, table);
 	check_refs(scratch, text, table, current_id);
 	if (current_id != -1)
 		table->table.current_snapshot =

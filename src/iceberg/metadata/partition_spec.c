@@ -6,8 +6,11 @@
  * unknown transform: it still distinguishes partitions, although it cannot be
  * used for pruning.
  */
+#include <stdlib.h>
+
 #include "base/json.h"
 #include "base/json_writer.h"
+#include "base/sort.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "table/format.h"
@@ -16,46 +19,89 @@
 /* Fields without an ID (v1 only) are numbered from here, by position. */
 #define FIRST_FIELD_ID 1000
 
-static const LakeType *
-source_type_in(const LakeSchema *schema, int32_t source_id)
+/* What the table's schemas say about one source column */
+typedef struct SourceHistory
 {
-	const LakeField *field = lake_schema_find_id(schema, source_id);
+	int32_t		id;				/* must be first */
+	uint32_t	kinds;			/* bit mask of its LakeTypeKinds */
+	const LakeType *last_type;	/* NULL if it has never been a primitive */
+} SourceHistory;
 
-	if (field == NULL || lake_type_is_nested(field->type))
-		return NULL;
-	return field->type;
+static int
+compare_sources(const void *a, const void *b)
+{
+	int32_t		x = *(const int32_t *) a;
+	int32_t		y = *(const int32_t *) b;
+
+	return (x > y) - (x < y);
+}
+
+/* Record the types of those fields that are among the sorted sources. */
+static void
+note_types(SourceHistory *sources, size_t count, const LakeField *fields, int field_count)
+{
+	lake_check_interrupts();
+	for (const LakeField *field = fields; field_count-- > 0; field++)
+	{
+		SourceHistory *source;
+
+		if (lake_type_is_nested(field->type))
+			note_types(sources, count, field->type->fields, field->type->field_count);
+		else if ((source = bsearch(&field->id, sources, count, sizeof *sources, compare_sources)) != NULL)
+		{
+			source->kinds |= 1U << field->type->kind;
+			source->last_type = field->type;
+		}
+	}
+}
+
+static void
+bind_field(LakeArena *arena, const LakeTable *table, const SourceHistory *source, PartitionField *field)
+{
+	const LakeField *column = lake_schema_find_id(table->schema, field->source_id);
+	const LakeType *type = source->last_type;
+
+	if (column != NULL && !lake_type_is_nested(column->type))
+	{
+		field->source_type = type = column->type;
+		field->source_was_promoted = (source->kinds & ~(1U << type->kind | 1U << LAKE_UNKNOWN)) != 0;
+	}
+	if (type != NULL && field->transform.kind != TRANSFORM_UNKNOWN)
+		field->result_type = transform_result_type(arena, &field->transform, type);
 }
 
 /*
- * Find the last type of a dropped column.  Schemas are listed oldest first.
+ * Bind the fields of specs to their source columns.  Each schema is visited
+ * once, oldest first, since both the schemas and the fields can be many.
  */
-static const LakeType *
-previous_source_type(const LakeTable *table, int32_t source_id)
+static void
+bind_specs(LakeArena *arena, const LakeTable *table, LakePartitionSpec *specs, size_t spec_count)
 {
-	for (int i = table->schema_count - 1; i >= 0; i--)
+	SourceHistory *sources;
+	size_t		total = 0;
+	size_t		count = 0;
+
+	for (size_t i = 0; i < spec_count; i++)
+		total += (size_t) specs[i].field_count;
+	if (total == 0)
+		return;
+	sources = lake_alloc_array(arena, total, sizeof *sources);
+	for (size_t i = 0; i < spec_count; i++)
 	{
-		const LakeType *type = source_type_in(table->schemas[i], source_id);
-
-		if (type != NULL)
-			return type;
+		for (int j = 0; j < specs[i].field_count; j++)
+			sources[count++].id = specs[i].fields[j].source_id;
 	}
-	return NULL;
-}
-
-/* Does the source column have a different type in any of the schemas? */
-static bool
-source_was_promoted(const LakeTable *table, const PartitionField *field)
-{
-	for (int i = 0; field->source_type != NULL && i < table->schema_count; i++)
+	/* Among duplicates, bsearch() finds the same one each time. */
+	lake_sort(sources, count, sizeof *sources, compare_sources);
+	for (int i = 0; i < table->schema_count; i++)
+		note_types(sources, count, table->schemas[i]->fields, table->schemas[i]->field_count);
+	for (size_t i = 0; i < spec_count; i++)
 	{
-		const LakeType *type = source_type_in(table->schemas[i],
-											  field->source_id);
-
-		if (type != NULL && type->kind != LAKE_UNKNOWN &&
-			type->kind != field->source_type->kind)
-			return true;
+		for (PartitionField *field = specs[i].fields; field < specs[i].fields + specs[i].field_count; field++)
+			bind_field(arena, table, bsearch(&field->source_id, sources, count, sizeof *sources, compare_sources),
+					   field);
 	}
-	return false;
+	lake_free(arena, sources);
 }
 
 static void
@@ -88,31 +134,18 @@ parse_source(LakeJson *json, PartitionField *field)
 }
 
 static void
-parse_field(LakeArena *arena, LakeJson *json, int position,
-			const LakeTable *table, PartitionField *field)
+parse_field(LakeArena *arena, LakeJson *json, int position, PartitionField *field)
 {
-	const LakeType *type;
-
 	field->name = lake_strdup(arena, json_get_string(json, "name"));
 	field->transform =
 		transform_parse(arena, json_get_string(json, "transform"));
 	parse_source(json, field);
 	if (!json_find_int32(json, "field-id", &field->field_id))
 		field->field_id = FIRST_FIELD_ID + position;
-
-	field->source_type = source_type_in(table->schema, field->source_id);
-	field->source_was_promoted = source_was_promoted(table, field);
-	type = field->source_type;
-	if (type == NULL)
-		type = previous_source_type(table, field->source_id);
-	if (type != NULL && field->transform.kind != TRANSFORM_UNKNOWN)
-		field->result_type =
-			transform_result_type(arena, &field->transform, type);
 }
 
-void
-partition_spec_parse(LakeArena *arena, LakeJson *fields, int32_t id,
-					 const LakeTable *table, LakePartitionSpec *spec)
+static void
+parse_spec(LakeArena *arena, LakeJson *fields, int32_t id, LakePartitionSpec *spec)
 {
 	size_t		count = json_array_length(fields, "partition spec");
 
@@ -124,8 +157,15 @@ partition_spec_parse(LakeArena *arena, LakeJson *fields, int32_t id,
 	spec->field_count = (int) count;
 	spec->fields = lake_alloc_array(arena, count, sizeof(PartitionField));
 	for (int i = 0; i < spec->field_count; i++)
-		parse_field(arena, json_array_at(fields, (size_t) i), i, table,
-					&spec->fields[i]);
+		parse_field(arena, json_array_at(fields, (size_t) i), i, &spec->fields[i]);
+}
+
+void
+partition_spec_parse(LakeArena *arena, LakeJson *fields, int32_t id,
+					 const LakeTable *table, LakePartitionSpec *spec)
+{
+	parse_spec(arena, fields, id, spec);
+	bind_specs(arena, table, spec, 1);
 }
 
 LakePartitionSpec *
@@ -144,11 +184,9 @@ partition_specs_parse(LakeArena *arena, LakeJson *specs,
 	{
 		LakeJson   *json = json_array_at(specs, i);
 
-		lake_check_interrupts();
-		partition_spec_parse(arena, json_get(json, "fields"),
-							 json_get_int32(json, "spec-id"), table,
-							 &result[i]);
+		parse_spec(arena, json_get(json, "fields"), json_get_int32(json, "spec-id"), &result[i]);
 	}
+	bind_specs(arena, table, result, length);
 	*count = (int) length;
 	return result;
 }
@@ -156,6 +194,10 @@ partition_specs_parse(LakeArena *arena, LakeJson *specs,
 const LakePartitionSpec *
 iceberg_find_spec(const LakeTable *table, int32_t spec_id)
 {
+	/* Specs are normally numbered by position. */
+	if (spec_id >= 0 && spec_id < table->spec_count && table->specs[spec_id].id == spec_id)
+		return &table->specs[spec_id];
+	lake_check_interrupts();
 	for (int i = 0; i < table->spec_count; i++)
 	{
 		if (table->specs[i].id == spec_id)

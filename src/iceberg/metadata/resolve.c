@@ -47,6 +47,7 @@ time_text(LakeArena *arena, int64_t milliseconds)
 static const LakeSchema *
 find_schema(const LakeTable *table, int32_t id)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < table->schema_count; i++)
 	{
 		if (table->schemas[i]->id == id)

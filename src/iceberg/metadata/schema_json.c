@@ -13,6 +13,7 @@
 #include "base/decimal.h"
 #include "base/json.h"
 #include "base/json_writer.h"
+#include "base/sort.h"
 #include "iceberg/metadata/schema_json.h"
 #include "types/type.h"
 
@@ -264,7 +265,7 @@ check_names(LakeArena *arena, const LakeField *fields, int count)
 	names = lake_alloc_array(arena, (size_t) count, sizeof(char *));
 	for (int i = 0; i < count; i++)
 		names[i] = fields[i].name;
-	qsort(names, (size_t) count, sizeof(char *), compare_names);
+	lake_sort(names, (size_t) count, sizeof(char *), compare_names);
 	for (int i = 1; i < count; i++)
 		if (strcmp(names[i - 1], names[i]) == 0)
 			lake_throw(LAKE_ERROR_CORRUPT,
@@ -375,8 +376,8 @@ check_ids(TypeParser *parser)
 {
 	if (parser->field_count == 0)
 		return;
-	qsort(parser->ids, (size_t) parser->field_count, sizeof(int32_t),
-		  compare_ids);
+	lake_sort(parser->ids, (size_t) parser->field_count, sizeof(int32_t),
+			  compare_ids);
 	for (int i = 1; i < parser->field_count; i++)
 		if (parser->ids[i - 1] == parser->ids[i])
 			lake_throw(LAKE_ERROR_CORRUPT,

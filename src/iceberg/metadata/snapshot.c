@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/sort.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "table/format.h"
@@ -38,8 +39,8 @@ void
 snapshot_ids_sort(LakeBuffer *ids)
 {
 	if (ids->len > sizeof(int64_t))
-		qsort(ids->data, ids->len / sizeof(int64_t), sizeof(int64_t),
-			  compare_ids);
+		lake_sort(ids->data, ids->len / sizeof(int64_t), sizeof(int64_t),
+				  compare_ids);
 }
 
 bool
@@ -196,16 +197,11 @@ LakeBytes
 snapshot_find_text(const LakeTable *table, int64_t snapshot_id)
 {
 	const IcebergTable *iceberg = iceberg_table(table);
+	const SnapshotText *text = id_index_find(&iceberg->snapshot_positions, snapshot_id);
 
-	/* Recent snapshots are the most likely to be wanted. */
-	for (size_t i = iceberg->snapshot_count; i-- > 0;)
-	{
-		const SnapshotText *text = &iceberg->snapshot_texts[i];
-
-		if (text->id == snapshot_id)
-			return (LakeBytes) {iceberg->snapshots.data + text->offset, text->len};
-	}
-	return (LakeBytes) {NULL, 0};
+	if (text == NULL)
+		return (LakeBytes) {NULL, 0};
+	return (LakeBytes) {iceberg->snapshots.data + text->offset, text->len};
 }
 
 const LakeSnapshot *

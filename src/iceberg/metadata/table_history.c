@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/sort.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/store.h"
@@ -433,8 +434,7 @@ sort_refs(LakeBuffer *refs, size_t *count)
 	SnapshotRef *sorted = (SnapshotRef *) (void *) refs->data;
 
 	*count = refs->len / sizeof *sorted;
-	if (*count > 1)
-		qsort(sorted, *count, sizeof *sorted, compare_refs);
+	lake_sort(sorted, *count, sizeof *sorted, compare_refs);
 	for (size_t i = 1; i < *count; i++)
 	{
 		if (strcmp(sorted[i].name, sorted[i - 1].name) == 0)

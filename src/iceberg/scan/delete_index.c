@@ -16,6 +16,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/sort.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
@@ -131,7 +132,7 @@ list_sort(DeleteList *list, LakeArena *arena)
 
 	if (list->is_sorted)
 		return;
-	qsort(entries, count, sizeof *entries, compare_entries);
+	lake_sort(entries, count, sizeof *entries, compare_entries);
 	list->files = lake_alloc_array(arena, count, sizeof *list->files);
 	for (size_t i = 0; i < count; i++)
 		list->files[i] = &entries[i]->file;

@@ -106,6 +106,7 @@ identify_field(SpecBuilder *builder, PartitionField *field, const LakeTerm *term
 	if (name == NULL && builder->table != NULL && term->transform.parameter > 0)
 		field->name = lake_printf(builder->arena, "%s_%d", field->name,
 								  term->transform.parameter);
+	lake_check_interrupts();
 	for (int i = count - 1; i >= 0; i--)
 	{
 		const LakePartitionSpec *spec = &builder->table->specs[i];

@@ -7,6 +7,10 @@
 #include "base/json_scan.h"
 #include "base/text.h"
 #include "io/http/xml_tree.h"
+#include "runtime/interrupts.h"
+
+/* Bytes of input between two checks for interrupts */
+#define CHUNK_BYTES (1 << 20)
 
 typedef struct TreeBuilder
 {
@@ -139,10 +143,31 @@ on_doctype(void *arg, const char *name, const char *system_id,
 	stop(arg, LAKE_ERROR_CORRUPT, "DOCTYPE is not allowed");
 }
 
+static void
+free_parser(void *parser)
+{
+	XML_ParserFree(*(XML_Parser *) parser);
+}
+
+static bool
+parse_chunks(XML_Parser parser, LakeBytes text)
+{
+	for (; text.len > CHUNK_BYTES; text.data += CHUNK_BYTES, text.len -= CHUNK_BYTES)
+	{
+		if (XML_Parse(parser, (const char *) text.data, CHUNK_BYTES, XML_FALSE) != XML_STATUS_OK)
+			return false;
+		lake_check_interrupts();
+	}
+	return XML_Parse(parser, (const char *) text.data, (int) text.len, XML_TRUE) == XML_STATUS_OK;
+}
+
 /* Returns the root, or NULL after setting builder->error. */
 static const XmlElement *
 build_tree(TreeBuilder *builder, LakeBytes text)
 {
+	LakeArena  *scratch;
+	XML_Parser *parser;
+
 	if (text.len > XML_TREE_MAX_SIZE)
 	{
 		builder->code = LAKE_ERROR_LIMIT;
@@ -150,22 +175,30 @@ build_tree(TreeBuilder *builder, LakeBytes text)
 		return NULL;
 	}
 	/* S3 sends white space to keep the connection open during slow requests. */
-	for (; text.len > 0 && memchr(" \t\r\n", text.data[0], 4) != NULL; text.len--)
-		text.data++;
+	for (; text.len > 0 && memchr(" \t\r\n", text.data[0], 4) != NULL; text.len--, text.data++)
+		lake_poll_interrupts();
 
 	/* Decoding UTF-8 input never makes it longer. */
 	builder->text_capacity = text.len;
 	builder->text = lake_alloc_raw(builder->arena, text.len);
 	builder->tail = &builder->root;
-	builder->parser = XML_ParserCreate("UTF-8");
+	scratch = lake_arena_create(builder->arena, "XML parser");
+
+	/*
+	 * Expat holds a whole tag, and some 20 bytes for each byte of its
+	 * attributes.
+	 */
+	lake_arena_charge(scratch, text.len * 20);
+	parser = lake_alloc(scratch, sizeof *parser);
+	lake_defer(scratch, free_parser, parser);
+	*parser = builder->parser = XML_ParserCreate("UTF-8");
 	if (builder->parser == NULL)
 		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory");
 	XML_SetUserData(builder->parser, builder);
 	XML_SetElementHandler(builder->parser, on_start, on_end);
 	XML_SetCharacterDataHandler(builder->parser, on_text);
 	XML_SetStartDoctypeDeclHandler(builder->parser, on_doctype);
-	if (XML_Parse(builder->parser, (const char *) text.data, (int) text.len,
-				  XML_TRUE) != XML_STATUS_OK && builder->error == NULL)
+	if (!parse_chunks(builder->parser, text) && builder->error == NULL)
 	{
 		enum XML_Error error = XML_GetErrorCode(builder->parser);
 
@@ -173,7 +206,7 @@ build_tree(TreeBuilder *builder, LakeBytes text)
 			LAKE_ERROR_NO_MEMORY : LAKE_ERROR_CORRUPT;
 		builder->error = XML_ErrorString(error);
 	}
-	XML_ParserFree(builder->parser);
+	lake_arena_destroy(scratch);
 	lake_free(builder->arena, builder->text);
 	if (builder->code == LAKE_ERROR_NO_MEMORY)
 		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory");

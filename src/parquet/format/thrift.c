@@ -10,6 +10,7 @@
 #include "base/bits.h"
 #include "base/bytes.h"
 #include "parquet/format/thrift.h"
+#include "runtime/interrupts.h"
 
 /* Recursion limit for skipping, well above the depth of Parquet's structs */
 #define MAX_SKIP_DEPTH	32
@@ -35,6 +36,7 @@ thrift_next(ByteCursor *cursor, ThriftField *field)
 	uint8_t		byte = cursor_u8(cursor);
 	int64_t		id;
 
+	lake_poll_interrupts();
 	field->type = byte & 0x0f;
 	if (field->type == THRIFT_STOP)
 		return false;
@@ -167,6 +169,7 @@ static Step step_value(ByteCursor *cursor, int type, int depth);
 static Step
 step_element(ByteCursor *cursor, int type, int depth)
 {
+	lake_poll_interrupts();
 	if (type == THRIFT_TRUE || type == THRIFT_FALSE)
 		return step_bytes(cursor, 1);
 	return step_value(cursor, type, depth);
@@ -234,6 +237,7 @@ step_struct(ByteCursor *cursor, int depth)
 		head = *cursor->pos++;
 		if ((head & 0x0f) == THRIFT_STOP)
 			return STEP_OK;
+		lake_poll_interrupts();
 		id += head >> 4;
 		if (head >> 4 == 0)
 		{

@@ -15,12 +15,16 @@
 #include "parquet/format/parquet.h"
 #include "parquet/read/column_reader.h"
 #include "parquet/read/nested_reader.h"
+#include "runtime/interrupts.h"
 #include "types/vector.h"
 
 #include <string.h>
 
 /* Levels decoded at a time, so that a page header cannot dictate memory use */
 #define BLOCK_LEVELS	4096
+
+/* Levels that are assembled between two checks for interrupts */
+#define STEP_LEVELS (1U << 20)
 
 /* ---- levels ---- */
 
@@ -36,6 +40,7 @@ read_block(LeafReader *leaf)
 		leaf->block_defs = lake_alloc_raw(leaf->arena, BLOCK_LEVELS *
 										  sizeof *leaf->block_defs);
 	}
+	lake_check_interrupts();
 	levels_read(&leaf->rep, leaf->block_reps, count);
 	levels_read(&leaf->def, leaf->block_defs, count);
 	leaf->left -= count;
@@ -254,6 +259,20 @@ first_leaf_reader(const Scope *scope, const ParquetNode *node)
 	return &scope->leaves[node->first_leaf - scope->first_leaf];
 }
 
+/*
+ * Move the end of a loop towards count, and check for interrupts.  Returns false
+ * if it is there already.  Polling for each level would slow the loop down.
+ */
+static inline bool
+next_step(uint32_t *end, uint32_t count)
+{
+	if (*end == count)
+		return false;
+	lake_check_interrupts();
+	*end = count - *end > STEP_LEVELS ? *end + STEP_LEVELS : count;
+	return true;
+}
+
 static _Noreturn void
 throw_inconsistent(const ParquetNode *node)
 {
@@ -281,7 +300,7 @@ build_nulls(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 	uint32_t	slot = 0;
 	uint32_t	found = 0;
 
-	for (uint32_t i = 0; i < leaf->level_count; i++)
+	for (uint32_t i = 0, end = 0; i < end || next_step(&end, leaf->level_count); i++)
 	{
 		if (leaf->reps[i] > scope->repeated || leaf->defs[i] < scope->element)
 			continue;
@@ -360,6 +379,7 @@ leaves_are_aligned(const Scope *scope, const LeafReader *a, const LeafReader *b)
 		return true;
 	for (uint32_t i = 0, j = 0;; i++, j++)
 	{
+		lake_poll_interrupts();
 		i = next_in_scope(scope, a, i);
 		j = next_in_scope(scope, b, j);
 		if (i == a->level_count || j == b->level_count)
@@ -401,7 +421,7 @@ build_offsets(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 	uint32_t	slot = 0;
 	uint32_t	elements = 0;
 
-	for (uint32_t i = 0; i < leaf->level_count; i++)
+	for (uint32_t i = 0, end = 0; i < end || next_step(&end, leaf->level_count); i++)
 	{
 		uint16_t	rep = leaf->reps[i];
 		uint16_t	def = leaf->defs[i];

@@ -500,6 +500,7 @@ struct_field_index(const LakeType *type, const char *attribute)
 	const char *name = name_to_lake(attribute);
 	int			found = -1;
 
+	CHECK_FOR_INTERRUPTS();
 	for (int i = 0; i < type->field_count; i++)
 	{
 		if (strcmp(type->fields[i].name, name) == 0)

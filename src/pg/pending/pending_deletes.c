@@ -15,6 +15,7 @@
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
+#include "pg/util/runtime_pg.h"
 #include "table/duplicate_files.h"
 #include "table/task.h"
 
@@ -31,6 +32,7 @@ set_bit(PendingTable *table, uint64 **words, uint64 *word_count, uint64 bit)
 	{
 		uint64		capacity = Max(Max(*word_count * 2, 16), word + 1);
 
+		lake_arena_expect(lake_arena_of(table->context), (capacity - *word_count) * 8);
 		if (*words == NULL)
 			*words = MemoryContextAllocHuge(table->context, capacity * 8);
 		else
@@ -189,8 +191,9 @@ reserve_delete(PendingTable *table)
 {
 	if (table->extent.deletes >= table->delete_capacity)
 	{
-		uint64		capacity = Max(table->delete_capacity * 2, 64);
+		uint64		capacity = Max(table->delete_capacity + table->delete_capacity / 4, 64);
 
+		lake_arena_expect(lake_arena_of(table->context), (capacity - table->delete_capacity) * sizeof(RowNumber));
 		if (table->deletes == NULL)
 			table->deletes = MemoryContextAllocHuge(table->context,
 													capacity * sizeof(RowNumber));

@@ -11,6 +11,7 @@
 #include "miscadmin.h"
 
 #include "base/roaring/bitmap.h"
+#include "base/sort.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/read/task_reader.h"
@@ -354,7 +355,7 @@ list_tasks(const LakeRelation *relation, int *count)
 	tasks = lake_alloc_array(arena, *count + 1, sizeof *tasks);
 	for (int i = 0; i < *count; i++)
 		tasks[i] = plan->tasks[i];
-	qsort(tasks, *count, sizeof *tasks, compare_tasks);
+	lake_sort(tasks, *count, sizeof *tasks, compare_tasks);
 	return tasks;
 }
 

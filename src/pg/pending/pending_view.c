@@ -10,13 +10,16 @@
 
 #include "utils/memutils.h"
 
+#include "base/bytes_map.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
+#include "base/sort.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
+#include "runtime/interrupts.h"
 
 typedef struct ViewDeletes
 {
@@ -32,6 +35,7 @@ typedef struct BuiltView
 	int			delete_count;
 	int			delete_capacity;
 	ViewDeletes *deletes;		/* sorted by path when complete */
+	BytesMap	bitmaps;		/* the same, by the address of the file */
 } BuiltView;
 
 /* A reference to a view, which lasts until a memory context is reset */
@@ -133,12 +137,14 @@ static LakeBitmap *
 deletes_of(BuiltView *built, const RegisteredFile *file)
 {
 	LakeArena  *arena = lake_arena_of(built->context);
+	LakeBytes	key = {(const uint8 *) &file, sizeof file};
+	LakeBitmap *positions = bytes_map_find(&built->bitmaps, key);
 
-	for (int i = built->delete_count - 1; i >= 0; i--)
-	{
-		if (built->deletes[i].file == file)
-			return built->deletes[i].positions;
-	}
+	if (positions != NULL)
+		return positions;
+	positions = bitmap_create(arena);
+	key.data = memcpy(lake_alloc_raw(arena, key.len), key.data, key.len);
+	bytes_map_add(&built->bitmaps, key, positions);
 	if (built->delete_count >= built->delete_capacity)
 	{
 		int			capacity = Max(built->delete_capacity * 2, 16);
@@ -152,8 +158,8 @@ deletes_of(BuiltView *built, const RegisteredFile *file)
 		built->delete_capacity = capacity;
 	}
 	built->deletes[built->delete_count].file = file;
-	built->deletes[built->delete_count].positions = bitmap_create(arena);
-	return built->deletes[built->delete_count++].positions;
+	built->deletes[built->delete_count++].positions = positions;
+	return positions;
 }
 
 static int
@@ -193,7 +199,10 @@ add_whole_file(BuiltView *built, const PendingTable *table, RowNumber first)
 	LakeBitmap *positions = deletes_of(built, file);
 
 	for (uint64 i = 0; i < file->file.row_count; i++)
+	{
+		lake_poll_interrupts();
 		bitmap_add(positions, i);
+	}
 	for (uint64 i = 0; i < file->forward_count; i++)
 		add_copies(built, table, file->forwards[i].from);
 }
@@ -209,14 +218,16 @@ add_deletes(BuiltView *built, const PendingTable *table)
 
 	if (count == 0)
 		return;
+	bytes_map_init(&built->bitmaps, lake_arena_of(built->context));
 	numbers = MemoryContextAllocHuge(CurrentMemoryContext,
 									 count * sizeof *numbers);
 	memcpy(numbers, table->deletes, count * sizeof *numbers);
-	qsort(numbers, count, sizeof *numbers, compare_numbers);
+	lake_sort(numbers, count, sizeof *numbers, compare_numbers);
 	for (uint64 i = 0; i < count; i++)
 	{
 		RowNumber	number = numbers[i];
 
+		lake_poll_interrupts();
 		if ((number & PENDING_WHOLE_FILE) != 0)
 		{
 			add_whole_file(built, table, number & ~PENDING_WHOLE_FILE);
@@ -241,8 +252,8 @@ add_deletes(BuiltView *built, const PendingTable *table)
 			add_copies(built, table, number);
 	}
 	pfree(numbers);
-	qsort(built->deletes, built->delete_count, sizeof *built->deletes,
-		  compare_paths);
+	lake_sort(built->deletes, built->delete_count, sizeof *built->deletes,
+			  compare_paths);
 }
 
 /* Builds the view of an extent, in a new child of the log's context. */

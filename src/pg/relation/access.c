@@ -26,6 +26,7 @@
 #include "utils/acl.h"
 #include "utils/memutils.h"
 
+#include "base/sort.h"
 #include "base/text.h"
 #include "io/file.h"
 #include "io/http/digest.h"
@@ -201,8 +202,7 @@ digest_properties(const Properties *properties)
 	Properties *sorted = properties_copy(arena, properties);
 	StringInfoData text;
 
-	if (sorted->count > 1)
-		qsort(sorted->items, sorted->count, sizeof *sorted->items, compare_entries);
+	lake_sort(sorted->items, sorted->count, sizeof *sorted->items, compare_entries);
 	initStringInfo(&text);
 	for (int i = 0; i < sorted->count; i++)
 		appendStringInfo(&text, "%s=%zu:%s", sorted->items[i].key,
@@ -368,6 +368,7 @@ has_version(ObjectStore *store, const LakeTable *table, const char *location)
 		return true;
 	if (table->format->cleanup->metadata_log != NULL)
 		log = table->format->cleanup->metadata_log(arena, table, &count);
+	CHECK_FOR_INTERRUPTS();
 	for (size_t i = 0; i < count; i++)
 	{
 		if (strcmp(log[i].file, location) == 0)

@@ -50,7 +50,7 @@ typedef struct Adjustment
 	Size		exempt;			/* of the context and its descendants */
 } Adjustment;
 
-int			memory_budget_kb = 1024 * 1024;
+int			memory_budget_kb = 1280 * 1024;
 Size		memory_budget_credit = SAMPLE_BYTES;
 const char	memory_budget_ident[] = "lakefdw";
 

@@ -25,6 +25,9 @@
 /* Messages can quote arbitrarily long names; truncate them to this size. */
 #define MESSAGE_MAX 2048
 
+/* How long guarded code can continue after a cancel */
+#define GUARD_GRACE_MS 50
+
 /* Bytes that are zeroed between two checks for interrupts */
 #define ZERO_STEP ((size_t) 8 << 20)
 
@@ -40,6 +43,9 @@ typedef struct Guard
 } Guard;
 
 static Guard *current_guard;
+
+/* When the outermost guarded call first saw a pending cancel, or 0 */
+static TimestampTz guard_canceled_at;
 
 /* Has lake_alloc_try() failed because of the budget, since the last error? */
 static bool budget_has_refused;
@@ -127,7 +133,7 @@ enforce_budget(LakeArena *arena, size_t size)
 {
 	if (!memory_budget_admits(context_of(arena), size))
 		throw_over_budget();
-	CHECK_FOR_INTERRUPTS();
+	lake_check_interrupts();
 }
 
 void
@@ -417,10 +423,27 @@ lake_context_pop(LakeErrorContext *context)
 	error_context_stack = ((ErrorContextCallback *) context->host)->previous;
 }
 
+/*
+ * Guarded code cannot process a cancel, but it can read files of any size.  It
+ * therefore fails after a grace period, and leaves the cancel pending.
+ */
+static pg_noinline void
+handle_interrupts(void)
+{
+	CHECK_FOR_INTERRUPTS();
+	if (current_guard == NULL || !(QueryCancelPending || ProcDiePending))
+		return;
+	if (guard_canceled_at == 0)
+		guard_canceled_at = GetCurrentTimestamp();
+	else if (TimestampDifferenceExceeds(guard_canceled_at, GetCurrentTimestamp(), GUARD_GRACE_MS))
+		lake_throw(LAKE_ERROR_INTERNAL, "interrupted by a cancel request");
+}
+
 void
 lake_check_interrupts(void)
 {
-	CHECK_FOR_INTERRUPTS();
+	if (INTERRUPTS_PENDING_CONDITION())
+		handle_interrupts();
 }
 
 static uint32
@@ -492,6 +515,8 @@ lake_run_guarded(LakeGuardedFn fn, void *arg, LakeCaughtError *error)
 
 	/* The current context and resource owner may be partly released. */
 	CurrentResourceOwner = NULL;
+	if (outer_guard == NULL)
+		guard_canceled_at = 0;
 	current_guard = &guard;
 	HOLD_INTERRUPTS();
 	PG_TRY();

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "io/store.h"
 #include "table/changes.h"
@@ -123,7 +124,7 @@ make_nodes(LakeArena *arena, const SnapshotIndex *index,
 		trace_lineage(lineages, i, map);
 	}
 	if (count > 0)
-		qsort(lineages, count, sizeof *lineages, compare_lineages);
+		lake_sort(lineages, count, sizeof *lineages, compare_lineages);
 	for (size_t i = 0; i < count; i++)
 		map[lineages[i].info - index->snapshots] = i;
 	for (size_t i = 0; i < count; i++)
@@ -251,7 +252,7 @@ attach_refs(LakeArena *arena, const LakeTable *table, const NodeMap *map,
 					 is_main(&refs[i]) ? HISTORY_IS_MAIN : HISTORY_IS_REFERENCED);
 	}
 	if (count > 0)
-		qsort(node_refs, count, sizeof *node_refs, compare_refs);
+		lake_sort(node_refs, count, sizeof *node_refs, compare_refs);
 	for (size_t i = 0; i < count; i++)
 	{
 		HistoryNode *node;

@@ -2,6 +2,8 @@
  * Tests for reading JSON: the limits enforced around json-c, the typed
  * accessors, and the scanner that iterates over text without building a tree.
  */
+#include <sys/resource.h>
+
 #include "unit.h"
 
 #include "base/json.h"
@@ -97,6 +99,26 @@ too_many_values_are_rejected(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_LIMIT, "memory budget", parse(arena, text));
 	lake_memory_budget = 0;
 }
+
+/* The sanitizers cannot run with a limited address space. */
+#ifndef __SANITIZE_ADDRESS__
+static void
+failed_malloc_is_not_corruption(LakeArena *arena)
+{
+	const int	count = 1 << 20;
+	char	   *text = lake_alloc(arena, (size_t) count * 3 + 2);
+	struct rlimit old;
+
+	text[0] = '[';
+	for (int i = 0; i < count; i++)
+		memcpy(text + 1 + i * 3, "{},", 3);
+	text[count * 3] = ']';
+	CHECK_INT(getrlimit(RLIMIT_AS, &old), 0);
+	CHECK_INT(setrlimit(RLIMIT_AS, &(struct rlimit) {256 << 20, old.rlim_max}), 0);
+	CHECK_THROWS(LAKE_ERROR_NO_MEMORY, "out of memory", parse(arena, text));
+	CHECK_INT(setrlimit(RLIMIT_AS, &old), 0);
+}
+#endif
 
 /* Return empty arrays nested to the given depth. */
 static LakeBytes
@@ -321,6 +343,9 @@ static const UnitTest tests[] = {
 	UNIT(malformed_json_is_rejected),
 	UNIT(input_larger_than_a_chunk_is_parsed),
 	UNIT(too_many_values_are_rejected),
+#ifndef __SANITIZE_ADDRESS__
+	UNIT(failed_malloc_is_not_corruption),
+#endif
 	UNIT(parser_and_scanner_limit_depth),
 	UNIT(integers_must_fit),
 	UNIT(member_accessors_check_types),

@@ -707,7 +707,48 @@ property_values_map_to_codecs(LakeArena *arena)
 				 codec_from_property("p", "lz4", true));
 }
 
+static bool
+always_cancel(void)
+{
+	return true;
+}
+
+static void
+check_large_page(LakeArena *arena, LakeCodec codec, LakeBytes text, uint8_t *out)
+{
+	CodecContext *context = codec_context_create(arena);
+	LakeBuffer	block;
+
+	buffer_init(&block, arena);
+	codec_compress_append(context, codec, 1, text.data, text.len, &block);
+	memset(out, 0, text.len);
+	codec_decompress(context, codec, block.data, block.len, out, text.len);
+	CHECK(memcmp(out, text.data, text.len) == 0);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "corrupt",
+				 codec_decompress(context, codec, block.data, block.len, out, text.len - 1));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "corrupt",
+				 codec_decompress(context, codec, block.data, block.len, out, text.len + 1));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "corrupt",
+				 codec_decompress(context, codec, block.data, block.len - 1, out, text.len));
+	lake_cancel_hook = always_cancel;
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "canceled",
+				 codec_decompress(context, codec, block.data, block.len, out, text.len));
+	lake_cancel_hook = NULL;
+}
+
+static void
+large_pages_can_be_canceled(LakeArena *arena)
+{
+	LakeBytes	text = make_text(arena, (size_t) 17 << 20);
+	uint8_t    *out = lake_alloc_raw(arena, text.len + 1);
+
+	check_large_page(arena, CODEC_ZSTD, text, out);
+	check_large_page(arena, CODEC_GZIP, text, out);
+	check_large_page(arena, CODEC_BROTLI, text, out);
+}
+
 static const UnitTest tests[] = {
+	UNIT(large_pages_can_be_canceled),
 	UNIT(compression_round_trips),
 	UNIT(levels_change_from_block_to_block),
 	UNIT(invalid_levels_are_rejected),

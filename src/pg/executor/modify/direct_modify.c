@@ -13,6 +13,7 @@
 #include "optimizer/planmain.h"
 #include "utils/rel.h"
 
+#include "base/sort.h"
 #include "compute/predicate.h"
 #include "pg/executor/modify/direct_modify.h"
 #include "pg/executor/modify/modify.h"
@@ -122,7 +123,7 @@ partial_match_paths(const LakeScan *scan, int *count)
 	for (int i = 0; i < plan->task_count; i++)
 		paths[i] = plan->tasks[i].path;
 	*count = plan->task_count;
-	qsort(paths, *count, sizeof *paths, compare_paths);
+	lake_sort(paths, *count, sizeof *paths, compare_paths);
 	return paths;
 }
 

@@ -22,9 +22,11 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
+#include "base/sort.h"
 #include "data/read/task_reader.h"
 #include "data/read/vector_merge.h"
 #include "data/write/value_limits.h"
+#include "pg/config/guc.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/executor/modify/row_writer.h"
@@ -336,7 +338,7 @@ rewrite_batch(UpdateBatch *batch)
 	uint64		row = 0;
 
 	begin_flush(&run, batch);
-	qsort(batch->rows, batch->count, sizeof *batch->rows, compare_rows);
+	lake_sort(batch->rows, batch->count, sizeof *batch->rows, compare_rows);
 	while (row < batch->count)
 	{
 		const PendingFile *file = pending_file_of(batch->table,
@@ -399,6 +401,7 @@ begin_batch(RowUpdater *updater)
 	batch->context = AllocSetContextCreate(CurTransactionContext,
 										   "lake updates",
 										   ALLOCSET_DEFAULT_SIZES);
+	lake_arena_exempt(lake_arena_of(batch->context), (Size) lake_write_memory_kb * 1024);
 	MemoryContextSwitchTo(batch->context);
 	batch->columns = updater->columns;
 	batch->values = row_buffer_create(lake_arena_of(batch->context),

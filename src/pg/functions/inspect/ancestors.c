@@ -7,6 +7,7 @@
 #include "funcapi.h"
 #include "miscadmin.h"
 
+#include "base/sort.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
@@ -98,7 +99,7 @@ read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
 
 	for (size_t i = 0; i < count; i++)
 		by_id[i] = &undone[i];
-	qsort(by_id, count, sizeof *by_id, compare_undone);
+	lake_sort(by_id, count, sizeof *by_id, compare_undone);
 	while (count > 0 && (info = snapshot_iterator_next(iterator, snapshot_arena)) != NULL)
 	{
 		Undone		wanted = {.info = info};

@@ -11,6 +11,7 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
+#include "base/sort.h"
 #include "compute/transform.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/functions/inspect/entry_json.h"
@@ -161,7 +162,7 @@ make_readable(EntryJson *json, const LakeSchema *schema)
 						 METRIC_COUNT);
 		*json->readable.members[i] = leaf->metrics.value;
 	}
-	qsort(json->leaves, leaves.count, sizeof(Leaf), compare_leaves);
+	lake_sort(json->leaves, leaves.count, sizeof(Leaf), compare_leaves);
 }
 
 EntryJson *
@@ -252,7 +253,7 @@ set_metrics(JsonbValue *object, const FieldMetrics *metrics, bool is_bound)
 			json_set_integer(&pair->value, field->count);
 	}
 	if (metrics->count > 0 && metrics->fields[0].field_id < 0)
-		qsort(pairs, metrics->count, sizeof(JsonbPair), compare_pairs);
+		lake_sort(pairs, metrics->count, sizeof(JsonbPair), compare_pairs);
 	object->type = jbvObject;
 	object->val.object.nPairs = (int) metrics->count;
 	object->val.object.pairs = pairs;

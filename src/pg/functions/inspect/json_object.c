@@ -8,6 +8,7 @@
 
 #include "miscadmin.h"
 
+#include "base/sort.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/functions/inspect/json_object.h"
 
@@ -48,7 +49,7 @@ sort_members(Member *members, const int32 *numbers, int count)
 	for (int pass = 0; !is_unique; pass++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		qsort(members, count, sizeof(Member), compare_members);
+		lake_sort(members, count, sizeof(Member), compare_members);
 		is_unique = true;
 		for (int i = count - 1; i > 0; i--)
 		{

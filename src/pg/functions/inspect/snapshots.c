@@ -13,6 +13,7 @@
 #include "utils/builtins.h"
 #include "utils/jsonb.h"
 
+#include "base/sort.h"
 #include "iceberg/metadata/table_history.h"
 #include "pg/functions/arguments.h"
 #include "pg/relation/privilege.h"
@@ -199,7 +200,7 @@ sort_pairs(SummaryWriter *writer, int count)
 	JsonbPair  *pairs = writer->pairs;
 	int			kept = 0;
 
-	qsort(pairs, count, sizeof(JsonbPair), compare_pairs);
+	lake_sort(pairs, count, sizeof(JsonbPair), compare_pairs);
 	for (int i = 0; i < count; i++)
 		writer->positions[pairs[i].order] = i;
 	for (int i = 0; i < count; i++)

@@ -1,0 +1,122 @@
+# lakefdw.max_file_memory stops files that expand to a great deal of memory, but
+# not work whose memory has another limit.
+use strict;
+use warnings;
+use File::Copy;
+use Lake;
+use Test::More;
+
+my $dir = lake_copy();
+my $node = lake_node('budget');
+my $small = "SET lakefdw.max_file_memory = '16MB';";
+
+sub exceeds_budget
+{
+	my ($sql, $name) = @_;
+	my (undef, undef, $stderr) =
+	  $node->psql('postgres', "\\set VERBOSITY verbose\n$small $sql");
+
+	like($stderr, qr/54000: .* exceeds lakefdw\.max_file_memory \(16384 kB\)/, $name);
+}
+
+sub fits_budget
+{
+	my ($sql, $expected, $name) = @_;
+
+	is($node->safe_psql('postgres', "$small $sql"), $expected, $name);
+}
+
+# Applies a function to the text of the current metadata file of a hosted table.
+sub edit_metadata
+{
+	my ($table, $edit) = @_;
+	my $path = $node->safe_psql('postgres', "SELECT metadata_location
+		FROM lake.iceberg_tables WHERE table_name = '$table'") =~ s/^file:\/\///r;
+
+	local $_ = slurp($path);
+	$edit->() or BAIL_OUT("cannot edit $path");
+	write_file($path, $_);
+}
+
+sub create_table
+{
+	my ($name, $columns) = @_;
+
+	return "CREATE FOREIGN TABLE $name ($columns) SERVER hosted
+		OPTIONS (namespace 'n', \"table\" '$name', create_if_missing 'true');";
+}
+
+# Each row is a list that repeats a 1 MiB dictionary entry 20 times.
+copy("$ENV{LAKE_DIR}/../reader/repeated.parquet",
+	only_file("$dir/cases/nested_types/data/*.parquet"))
+  or BAIL_OUT("repeated.parquet: $!");
+mkdir "$dir/hosted";
+$node->safe_psql('postgres', import_lake($dir) . "
+	CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/hosted');
+	CREATE FOREIGN TABLE arrays (ls text[]) SERVER lake
+	OPTIONS (namespace 'cases', \"table\" 'nested_types');
+	CREATE FOREIGN TABLE documents (ls jsonb) SERVER lake
+	OPTIONS (namespace 'cases', \"table\" 'nested_types');
+	CREATE ROLE reader;" .
+	  join '', map { create_table($_, 'id int, s text') } qw(objects spec big));
+
+my (undef, undef, $stderr) = $node->psql('postgres',
+	"LOAD 'lakefdw'; SET ROLE reader; SET lakefdw.max_file_memory = '1TB'");
+like($stderr, qr/permission denied to set parameter/, 'only superusers set the budget');
+
+exceeds_budget('SELECT cardinality(ls) FROM arrays LIMIT 1', 'conversion to an array');
+exceeds_budget('SELECT jsonb_array_length(ls) FROM documents LIMIT 1', 'conversion to jsonb');
+exceeds_budget('ANALYZE arrays', 'ANALYZE');
+exceeds_budget("SET parallel_leader_participation = off; SET parallel_setup_cost = 0;
+	SET min_parallel_table_scan_size = 0;
+	SELECT set_config(name, 'on', false) FROM pg_settings
+	WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
+	SELECT max(cardinality(ls)) FROM arrays", 'parallel query');
+
+my $list = only_file("$dir/cases/nested_types/metadata/snap-*.avro");
+write_file($list, repeat_records(slurp($list), 200_000));
+exceeds_budget('EXPLAIN SELECT * FROM arrays', 'manifest list');
+
+edit_metadata('objects', sub { s/("spec-id":\s*0,)/$1 . '"x":[' . '{},' x 100_000 . '{}],'/e });
+exceeds_budget('SELECT * FROM objects', 'memory of the JSON library');
+is($node->safe_psql('postgres', 'SELECT count(*) FROM objects'), '0', 'a larger budget admits it');
+
+# Binding this spec with linear lookups takes minutes, during which nothing
+# could stop the backend.
+edit_metadata('spec', sub {
+	my $columns = join ',', map { qq({"id":$_,"name":"c$_","required":false,"type":"int"}) } 3 .. 50_000;
+	my $fields = join ',',
+	  map { qq({"source-id":99999,"field-id":$_,"name":"p$_","transform":"identity"}) } 1000 .. 50_000;
+	my $schemas = join '', map { qq({"type":"struct","schema-id":$_,"fields":[$columns]},) } 1 .. 4;
+
+	s/("schemas":\s*\[)/$1$schemas/ && s/("partition-specs":\s*\[)/$1\{"spec-id":1,"fields":[$fields]},/;
+});
+is($node->safe_psql('postgres', "SET statement_timeout = '60s'; SELECT count(*) FROM spec"),
+	'0', 'wide schemas and a large partition spec');
+
+# The rows take 40 MB.
+fits_budget("SET lakefdw.write_memory = '1GB';
+	INSERT INTO big SELECT i, repeat(md5(i::text), 64) FROM generate_series(1, 20000) i;
+	UPDATE big SET s = s || 'x';
+	SELECT count(*) FROM big", '20000', 'write_memory does not count');
+foreach my $vectorized ('on', 'off')
+{
+	fits_budget("SET work_mem = '1GB'; SET lakefdw.enable_vectorized = $vectorized;
+		SET enable_mergejoin = off; SET enable_sort = off; SET max_parallel_workers_per_gather = 0;
+		SELECT count(*) FROM big a JOIN big b USING (s);
+		SELECT count(*) FROM (SELECT s, count(*) FROM big GROUP BY s) groups",
+		"20000\n20000", "work_mem does not count, with enable_vectorized $vectorized");
+}
+
+# Each table's metadata takes about 2 MB, which the transaction keeps.
+my @tables = map { "t$_" } 1 .. 30;
+$node->safe_psql('postgres', join '', map { create_table($_, 'id int') } @tables);
+edit_metadata($_, sub { s/^\{/'{' . ' ' x 2_000_000/e }) foreach @tables;
+fits_budget("SET lakefdw.metadata_cache = 0; BEGIN;" .
+	  join('', map { "INSERT INTO $_ VALUES (1);" } @tables) . 'SELECT id FROM t30; ROLLBACK',
+	'1', 'earlier statements do not count');
+my $all = 'SELECT count(*) FROM (' . join(' UNION ALL ', map { "TABLE $_" } @tables) . ') tables';
+exceeds_budget("SET lakefdw.metadata_cache = 0; $all", 'the tables of a statement share the budget');
+fits_budget("SET lakefdw.metadata_cache = '1GB'; $all", '0', 'metadata_cache does not count');
+
+done_testing();
