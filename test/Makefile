@@ -96,10 +96,10 @@ $(BUILD)/remote/%: test/remote/%.c $(TEST_CORE)
 
 # A fuzz harness, linked with the driver that replays a corpus or with libFuzzer
 FUZZ_DRIVER = test/fuzz/driver.c
-$(BUILD)/fuzz/%: test/fuzz/%.c test/fuzz/driver.c $(TEST_CORE)
+$(BUILD)/fuzz/%: test/fuzz/%.c test/fuzz/driver.c test/fuzz/limits.c $(TEST_CORE)
 	@mkdir -p $(@D)
-	$(CC) $(TEST_CFLAGS) -Wno-missing-prototypes $(FUZZ_DRIVER) $< $(TEST_CORE) \
-		$(CORE_LIBS) $(FUZZ_LDFLAGS) -o $@
+	$(CC) $(TEST_CFLAGS) -Wno-missing-prototypes -DLLVMFuzzerTestOneInput=fuzz_one_input \
+		$(FUZZ_DRIVER) test/fuzz/limits.c $< $(TEST_CORE) $(CORE_LIBS) $(FUZZ_LDFLAGS) -o $@
 
 $(BUILD)/fuzz/fuzz_aws: FUZZ_LDFLAGS = -Wl,--wrap=http_perform
 

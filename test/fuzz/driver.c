@@ -14,9 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "runtime_std.h"
-
-#define ALLOC_CEILING ((size_t) 1 << 30)
+/* Call the entry point in limits.c, not the harness's own. */
+#undef LLVMFuzzerTestOneInput
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -122,7 +121,6 @@ run_directory(const char *path)
 int
 main(int argc, char **argv)
 {
-	lake_alloc_ceiling = ALLOC_CEILING;
 	install_crash_handlers();
 	for (int i = 1; i < argc; i++)
 	{
