@@ -197,6 +197,15 @@ codec_decompress(CodecContext *context, LakeCodec codec,
 				 const void *src, size_t src_size,
 				 void *dst, size_t dst_size)
 {
+	/*
+	 * Snappy and LZ4 blocks are decompressed in one call.  Page faults would
+	 * take most of its time, so take them here, where a cancel is noticed.
+	 */
+	for (size_t done = 0; dst_size > CODEC_SINGLE_CALL_MAX && done < dst_size; done += CODEC_CHUNK_MAX)
+	{
+		lake_check_interrupts();
+		memset((char *) dst + done, 0, codec_chunk(dst_size - done));
+	}
 	if (!codecs[codec].decompress(context,
 								  src_size == 0 ? nothing : src, src_size,
 								  dst_size == 0 ? nothing : dst, dst_size))

@@ -5,6 +5,7 @@
 #ifndef LAKE_ICEBERG_TABLE_H
 #define LAKE_ICEBERG_TABLE_H
 
+#include "base/bytes_map.h"
 #include "iceberg/metadata/id_index.h"
 #include "table/format.h"
 
@@ -56,6 +57,7 @@ struct IcebergTable
 	int32_t		default_spec_id;
 	int32_t		default_sort_order_id;	/* 0 means unsorted */
 	int			property_count;
+	BytesMap	properties_by_key;	/* zeroed if there are none */
 	IcebergProperty *properties;
 };
 

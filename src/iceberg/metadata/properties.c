@@ -87,20 +87,19 @@ count_members(LakeBytes object)
 void
 properties_parse(LakeArena *arena, LakeBytes text, IcebergTable *table)
 {
-	LakeArena  *scratch = lake_arena_create(arena, "keys of properties");
-	BytesMap	by_key;			/* from key to IcebergProperty */
+	BytesMap   *by_key = &table->properties_by_key;
 	JsonScan	scan;
 	LakeBytes	raw_key;
 	LakeBytes	value;
 
 	table->properties = lake_alloc_array(arena, count_members(text),
 										 sizeof(IcebergProperty));
-	bytes_map_init(&by_key, scratch);
+	bytes_map_init(by_key, arena);
 	json_scan_begin_object(&scan, text);
 	while (json_scan_next_member(&scan, &raw_key, &value))
 	{
 		LakeBytes	key = copy_string(arena, raw_key);
-		IcebergProperty *property = bytes_map_find(&by_key, key);
+		IcebergProperty *property = bytes_map_find(by_key, key);
 
 		lake_check_interrupts();
 		/* If a key is repeated, the last value wins. */
@@ -109,11 +108,10 @@ properties_parse(LakeArena *arena, LakeBytes text, IcebergTable *table)
 			property = &table->properties[table->property_count++];
 			property->raw_key = raw_key;
 			property->key = has_nul(key) ? NULL : (const char *) key.data;
-			bytes_map_add(&by_key, key, property);
+			bytes_map_add(by_key, key, property);
 		}
 		read_value(arena, value, property);
 	}
-	lake_arena_destroy(scratch);
 }
 
 static const char *
@@ -131,14 +129,8 @@ find_property(const LakeTable *table, const char *key)
 {
 	const IcebergTable *iceberg = iceberg_table(table);
 
-	for (int i = 0; i < iceberg->property_count; i++)
-	{
-		const IcebergProperty *property = &iceberg->properties[i];
-
-		if (property->key != NULL && strcmp(property->key, key) == 0)
-			return property;
-	}
-	return NULL;
+	return iceberg->property_count == 0 ? NULL :
+		bytes_map_find(&iceberg->properties_by_key, text_as_bytes(key));
 }
 
 const char *

@@ -270,12 +270,27 @@ varlena_size(LakeBytes value)
 	return value.len + VARHDRSZ;
 }
 
+/* Bytes of a long value that are handled between two checks for interrupts */
+#define STEP_BYTES ((size_t) 4 << 20)
+
+static pg_noinline void
+copy_long_value(char *dst, LakeBytes value)
+{
+	for (size_t done = 0; done < value.len; done += STEP_BYTES)
+	{
+		lake_check_interrupts();
+		memcpy(dst + done, value.data + done, Min(value.len - done, STEP_BYTES));
+	}
+}
+
 static inline void
 build_varlena(void *dst, LakeBytes value)
 {
 	SET_VARSIZE(dst, value.len + VARHDRSZ);
-	if (value.len > 0)
+	if (likely(value.len > 0 && value.len <= STEP_BYTES))
 		memcpy(VARDATA(dst), value.data, value.len);
+	else if (value.len > 0)
+		copy_long_value(VARDATA(dst), value);
 }
 
 /* Copy byte strings to varlenas until the memory budget is exhausted. */
@@ -349,12 +364,31 @@ text_is_plain(LakeBytes text)
 	return true;
 }
 
+/* Validate text in steps that end between two characters. */
+static pg_noinline void
+validate_text(LakeBytes text)
+{
+	while (text.len > 0)
+	{
+		size_t		len = Min(text.len, STEP_BYTES);
+
+		for (int i = 0; i < 3 && len < text.len && (text.data[len] & 0xc0) == 0x80; i++)
+			len++;
+		if (!text_is_valid((LakeBytes) {text.data, len}))
+			lake_throw(LAKE_ERROR_ENCODING,
+					   "text value is not valid UTF-8 or contains a NUL");
+		text.data += len;
+		text.len -= len;
+		if (text.len > 0)
+			lake_check_interrupts();
+	}
+}
+
 void
 text_check(LakeBytes text)
 {
-	if (!text_is_plain(text) && !text_is_valid(text))
-		lake_throw(LAKE_ERROR_ENCODING,
-				   "text value is not valid UTF-8 or contains a NUL");
+	if (!text_is_plain(text))
+		validate_text(text);
 }
 
 /* ConvertRows function for strings in a UTF-8 database. */

@@ -707,10 +707,13 @@ property_values_map_to_codecs(LakeArena *arena)
 				 codec_from_property("p", "lz4", true));
 }
 
+/* Cancels once the start of the output has been written. */
+static const uint8_t *watched;
+
 static bool
-always_cancel(void)
+cancel_after_start(void)
 {
-	return true;
+	return watched[0] != 0;
 }
 
 static void
@@ -730,10 +733,13 @@ check_large_page(LakeArena *arena, LakeCodec codec, LakeBytes text, uint8_t *out
 				 codec_decompress(context, codec, block.data, block.len, out, text.len + 1));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "corrupt",
 				 codec_decompress(context, codec, block.data, block.len - 1, out, text.len));
-	lake_cancel_hook = always_cancel;
+	out[0] = 0;
+	watched = out;
+	lake_cancel_hook = cancel_after_start;
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "canceled",
 				 codec_decompress(context, codec, block.data, block.len, out, text.len));
 	lake_cancel_hook = NULL;
+	CHECK_INT(out[text.len - 1], 0);
 }
 
 static void
