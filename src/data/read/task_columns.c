@@ -280,7 +280,12 @@ task_columns_load_memory(TaskColumns *set, const LakeSchema *schema,
 	{
 		ReaderColumn *column = &set->items[i];
 
-		column->vector = NULL;
+		/* The columns are usually in the order of the schema. */
+		column->vector = i < schema->field_count && schema->fields[i].id == column->field->id ?
+			columns[i] : NULL;
+		if (column->vector != NULL)
+			continue;
+		lake_check_interrupts();
 		for (int j = 0; j < schema->field_count; j++)
 		{
 			if (schema->fields[j].id == column->field->id)

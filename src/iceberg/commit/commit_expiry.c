@@ -36,6 +36,7 @@ struct SeenHistory
 static bool
 is_dropped(const HistoryChange *history, const SnapshotRef *ref, int *position)
 {
+	lake_check_interrupts();
 	for (*position = 0; *position < history->dropped_count; (*position)++)
 	{
 		if (strcmp(history->dropped[*position], ref->name) == 0)
