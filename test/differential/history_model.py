@@ -54,6 +54,7 @@ class Commit:
     applied: frozenset = frozenset()    # the writes that are in effect
     reads: tuple = ()                   # the conditions of its statements
     steps: tuple = ()                   # the steps of the script that made it
+    interim: frozenset = frozenset()    # rows that a part of it removed
 
     written = property(lambda self: self.rows - self.parent.rows)
     erased = property(lambda self: self.parent.rows - self.rows)
@@ -69,7 +70,8 @@ class Commit:
         kinds = {self.kind, other.kind}
         kind = "append" if kinds == {"append"} else "change" if kinds <= {"append", "change"} else "mixed"
         return Commit(kind, self.parent, other.rows, other.applied,
-                      self.reads + other.reads, self.steps + other.steps)
+                      self.reads + other.reads, self.steps + other.steps,
+                      self.interim | self.erased | other.interim | other.erased)
 
 
 class Revert:
@@ -77,6 +79,7 @@ class Revert:
 
     def __init__(self, target, later, head, on_conflict):
         self.target, self.later, self.head, self.on_conflict = target, later, head, on_conflict
+        self.kinds = {commit.kind for commit in later}
         self.present = target.written & head.rows
         self.gone = target.written - head.rows
         # Rows that a later commit has removed, even if they are back.
@@ -100,10 +103,9 @@ class Revert:
 
     def must_succeed(self):
         """Assumes that no snapshot has expired, and that target has never been reverted."""
-        kinds = {commit.kind for commit in self.later}
         if self.target.kind == "append" and self.on_conflict != "error":
-            return not kinds & {"restore", "mixed"}
-        return self.target.kind not in ("restore", "mixed") and kinds <= {"append", "replace"}
+            return not self.kinds & {"restore", "mixed"}
+        return self.target.kind not in ("restore", "mixed") and self.kinds <= {"append", "replace"}
 
     def check_blockers(self, named, is_complete):
         """named lists the later commits that an error names."""
@@ -117,10 +119,11 @@ class Revert:
     def check(self, actual, counts):
         """Raises a Failure unless the table's values and the result's counts are acceptable.
 
-        They may deviate from self.rows and self.counts in three ways.  A row that
-        target replaced by an equal one may count as never changed.  So may a row
-        that was later updated to the same values.  And a row that was removed and
-        brought back may count as a conflict.
+        They may deviate from self.rows and self.counts where files prove less than
+        the model knows.  A row that target replaced by an equal one may count as
+        never changed, and so may a row that was later updated to the same values.
+        A row that was removed and brought back may count as changed.  A row need
+        not be matched if it could be the replacement of another, equal row.
         """
         target, before = self.target, values_of(self.head.rows)
         equal = values_of(target.written) & values_of(target.erased)
@@ -129,16 +132,21 @@ class Revert:
             returned = set()
             if conflicts := values_of(self.gone) - equal - unchanged:
                 raise Failure("revert ignores a conflict", f"later commits changed {list(conflicts.elements())}")
-        if (counts.restored or counts.matched) and not target.in_effect(self.head) and target.gained | target.lost:
+        # To "match", a Delta restore is like any other commit that has deleted rows.
+        is_repeated = counts.restored or (counts.matched and not self.kinds & {"restore", "mixed"})
+        if is_repeated and target.gained | target.lost and not target.in_effect(self.head):
             raise Failure("reverted twice", str(counts))
-        undecided = lineages(self.unchanged | returned) | (lineages(self.gone) if self.ambiguous else set())
+        others = {row.values for commit in self.later for row in commit.erased - target.written}
+        contested = values_of(row for row in self.matched if row.values in others)
+        undecided = lineages(self.unchanged | returned | (self.gone if self.ambiguous or contested else set()))
         optional = values_of(row for row in target.erased if row.lineage in undecided)
         ideal = values_of(self.rows)
         least = ideal - unchanged - optional - (equal & values_of(self.gone))
-        most = ideal + values_of(returned) + optional + (equal & values_of(self.matched))
+        most = ideal + values_of(returned) + contested + optional + (equal & values_of(self.matched))
         if least - actual or actual - most:
             raise Failure("wrong rows after revert", difference(ideal, actual))
-        slack = sum((equal + unchanged + optional).values()) + len(returned)
+        slack = ((equal + unchanged + contested + optional).total() + len(returned) +
+                 len(target.interim & target.rows & target.parent.rows))
         if (counts.restored - counts.removed - counts.matched != actual.total() - before.total() or
                 any(abs(got - expected) > slack for got, expected in zip(counts, self.counts))):
             raise Failure("wrong counts", f"expected {self.counts}\nreturned {counts}")
