@@ -54,7 +54,7 @@ class Commit:
     applied: frozenset = frozenset()    # the writes that are in effect
     reads: tuple = ()                   # the conditions of its statements
     steps: tuple = ()                   # the steps of the script that made it
-    interim: frozenset = frozenset()    # rows that a part of it removed
+    interim: frozenset = frozenset()    # rows that it may have removed and brought back
 
     written = property(lambda self: self.rows - self.parent.rows)
     erased = property(lambda self: self.parent.rows - self.rows)
@@ -83,7 +83,7 @@ class Revert:
         self.present = target.written & head.rows
         self.gone = target.written - head.rows
         # Rows that a later commit has removed, even if they are back.
-        self.touched = self.gone.union(*(target.written & commit.erased for commit in later))
+        self.touched = self.gone.union(*(target.written & (commit.erased | commit.interim) for commit in later))
         # Rows that have been updated, but to the values that they had.
         unchanged = {row[:2] for row in self.gone}
         self.unchanged = {row for row in head.rows if row[:2] in unchanged}
@@ -105,7 +105,11 @@ class Revert:
         """Assumes that no snapshot has expired, and that target has never been reverted."""
         if self.target.kind == "append" and self.on_conflict != "error":
             return not self.kinds & {"restore", "mixed"}
-        return self.target.kind not in ("restore", "mixed") and self.kinds <= {"append", "replace"}
+        if self.target.kind in ("restore", "mixed"):
+            return False
+        if self.target.kind == "revert":
+            return self.kinds <= {"append", "replace"}
+        return not self.touched and self.kinds <= {"append", "replace", "change", "rewrite", "pick"}
 
     def check_blockers(self, named, is_complete):
         """named lists the later commits that an error names."""

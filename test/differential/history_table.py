@@ -144,9 +144,9 @@ class Table:
         require(ids)
         return ids[0]
 
-    def add(self, kind, rows, applied, reads=(), alone=True):
+    def add(self, kind, rows, applied, reads=(), alone=True, interim=frozenset()):
         """Records a commit.  Plain statements share one, as does all of a Delta transaction."""
-        commit = Commit(kind, self.head, frozenset(rows), applied, tuple(reads), (self.number,))
+        commit = Commit(kind, self.head, frozenset(rows), applied, tuple(reads), (self.number,), interim)
         pending = self.state.pending
         if pending and (self.format == "delta" or not alone):
             commit = pending.pop().then(commit)
@@ -164,7 +164,8 @@ class Table:
         """Finds the Commit that a new snapshot stands for."""
         state, parent = self.state, self.state.commits[parent_id]
         if self.format != "delta":
-            state.pending = [commit for commit in state.pending if commit.rows != commit.parent.rows]
+            state.pending = [commit for commit in state.pending
+                             if commit.rows != commit.parent.rows or commit.kind == "revert"]
         if (state.pending and state.pending[0].parent.rows == parent.rows and
                 (operation != "replace" or self.format == "delta")):
             commit = state.pending.pop(0)
@@ -369,7 +370,7 @@ class Table:
             raise Failure("rollback to a snapshot that is not an ancestor", "")
         target = self.state.commits[id]
         if self.format == "delta":
-            self.add("restore", target.rows, target.applied)
+            self.add("restore", target.rows, target.applied, interim=self.head.rows)
         else:
             self.state.refs["main"] = target
 
@@ -414,7 +415,8 @@ class Table:
         state.reverted |= target.gained | target.lost
         if counts.removed or counts.restored or counts.matched:
             self.uncertain |= revert.ambiguous
-            self.add("revert", self.adjust(revert.rows, actual), self.head.applied - target.gained | target.lost)
+            self.add("revert", self.adjust(revert.rows, actual), self.head.applied - target.gained | target.lost,
+                     interim=target.interim)
 
     def adjust(self, rows, actual):
         """Follows a permitted deviation.  The origin of the affected rows is then unknown."""
@@ -456,7 +458,8 @@ class Table:
             return
         written = source.written
         is_evident = source.in_effect(head) and any(
-            source.gained & state.commits[other].gained for other in self.ancestors(self.heads["main"], visible=True))
+            source.gained & commit.gained and commit.kind != "revert"
+            for commit in map(state.commits.get, self.ancestors(self.heads["main"], visible=True)))
         if conflict and (is_complete or is_evident or not force):
             raise Failure(f"wrong pick: {conflict}", model.difference(values_of(head.rows), self.read()))
         if conflict:
