@@ -7,17 +7,16 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_operator.h"
-#include "catalog/pg_type.h"
-#include "executor/tuptable.h"
 #include "lib/bloomfilter.h"
 #include "miscadmin.h"
+#include "nodes/execnodes.h"
 #include "utils/memutils.h"
-#include "utils/tuplesort.h"
 
+#include "base/bytes.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/text.h"
 #include "compute/row_digest.h"
+#include "data/sort/record_sorter.h"
 #include "io/location.h"
 #include "pg/executor/modify/row_set.h"
 #include "pg/relation/relation_reader.h"
@@ -205,15 +204,13 @@ row_set_move(RowSet *set, const RowSet *which, RowSet *target)
 
 /* ---- groups of equal rows ---- */
 
-/* Columns of the tuplesort */
-enum
+/* Consecutive rows of a file */
+typedef struct RowRun
 {
-	SORT_LOW,
-	SORT_HIGH,
-	SORT_FILE,					/* index into RowGroups.files */
-	SORT_POSITION,
-	SORT_COLUMNS
-};
+	int32		file;			/* index into RowGroups.files */
+	uint32		count;
+	uint64		position;
+} RowRun;
 
 typedef struct GroupFile
 {
@@ -227,43 +224,13 @@ struct RowGroups
 	int			set_count;
 	int			file_count;
 	GroupFile  *files;			/* in the order of their sets */
-	Tuplesortstate *sort;
-	TupleTableSlot *slot;
-	int64		unread;			/* rows of the current group */
+	RecordSorter *sorter;		/* maps digests to runs of one row */
+	LakeBytes	key;			/* of the first row of the next group */
+	LakeBytes	payload;
+	bool		has_next;
+	LakeBuffer	runs;			/* of the current group */
+	RowRun	   *next_run;		/* the first that has not been taken */
 };
-
-static void
-begin_sort(RowGroups *groups)
-{
-	AttrNumber	columns[SORT_COLUMNS];
-	Oid			operators[SORT_COLUMNS];
-	Oid			collations[SORT_COLUMNS] = {0};
-	bool		nulls_first[SORT_COLUMNS] = {0};
-	TupleDesc	desc = CreateTemplateTupleDesc(SORT_COLUMNS);
-
-	for (int i = 0; i < SORT_COLUMNS; i++)
-	{
-		columns[i] = i + 1;
-		operators[i] = Int8LessOperator;
-		TupleDescInitEntry(desc, i + 1, NULL, INT8OID, -1, 0);
-	}
-	groups->slot = MakeSingleTupleTableSlot(desc, &TTSOpsMinimalTuple);
-	groups->sort = tuplesort_begin_heap(desc, SORT_COLUMNS, columns, operators, collations, nulls_first,
-										work_mem, NULL, TUPLESORT_RANDOMACCESS);
-}
-
-static void
-sort_row(RowGroups *groups, const RowDigest *digest, int file, uint64 position)
-{
-	TupleTableSlot *slot = ExecClearTuple(groups->slot);
-
-	memset(slot->tts_isnull, false, SORT_COLUMNS * sizeof(bool));
-	slot->tts_values[SORT_LOW] = Int64GetDatum((int64) digest->low);
-	slot->tts_values[SORT_HIGH] = Int64GetDatum((int64) digest->high);
-	slot->tts_values[SORT_FILE] = Int64GetDatum(file);
-	slot->tts_values[SORT_POSITION] = Int64GetDatum((int64) position);
-	tuplesort_puttupleslot(groups->sort, ExecStoreVirtualTuple(slot));
-}
 
 /* filter, unless it is NULL, keeps most rows that are not needed out of the sort. */
 static void
@@ -290,17 +257,18 @@ sort_files(RowGroups *groups, TaskReader *reader, int field_count, bloom_filter 
 			row_digester_apply(digester, vectors, batch.selection, batch.selected_count, digests);
 			for (uint32 i = 0; i < batch.selected_count; i++)
 			{
-				unsigned char *key = (unsigned char *) &digests[i].low;
+				unsigned char *key = (unsigned char *) &digests[i];
+				RowRun		run = {file, 1, batch.first_position + batch.selection[i]};
 
 				if (filter != NULL && groups->files[file].set < needed)
 					bloom_add_element(filter, key, sizeof digests[i].low);
 				else if (filter != NULL && bloom_lacks_element(filter, key, sizeof digests[i].low))
 					continue;
-				sort_row(groups, &digests[i], file, batch.first_position + batch.selection[i]);
+				record_sorter_add(groups->sorter, (LakeBytes) {key, sizeof *digests}, (LakeBytes) {(uint8 *) &run, sizeof run});
 			}
 		}
 	}
-	tuplesort_performsort(groups->sort);
+	groups->has_next = record_sorter_next(groups->sorter, &groups->key, &groups->payload);
 }
 
 RowGroups *
@@ -328,73 +296,70 @@ row_groups_begin(RowSet *const *sets, int count, int needed, const LakeField **f
 				groups->files[groups->file_count++] = (GroupFile) {i, file};
 		}
 	}
-	begin_sort(groups);
+	groups->sorter = record_sorter_create(lake_current_arena(), get_hash_memory_limit());
+	buffer_init(&groups->runs, lake_current_arena());
 	sort_files(groups, scan_reader_create(lake_current_arena(), sets[0]->source->relation, fields, field_count, NULL),
 			   field_count, rows[1] > 0 && rows[0] / 2 > rows[1] ? bloom_create(rows[1], work_mem, 0) : NULL, needed);
 	MemoryContextSwitchTo(caller);
 	return groups;
 }
 
-/* Reads the next sorted row into the slot, and returns its file, or NULL at the end. */
-static const GroupFile *
-read_sorted(RowGroups *groups)
-{
-	CHECK_FOR_INTERRUPTS();
-	if (!tuplesort_gettupleslot(groups->sort, true, false, groups->slot, NULL))
-		return NULL;
-	slot_getallattrs(groups->slot);
-	return &groups->files[DatumGetInt64(groups->slot->tts_values[SORT_FILE])];
-}
-
 bool
 row_groups_next(RowGroups *groups, int64 *counts)
 {
-	const Datum *values = groups->slot->tts_values;
-	const GroupFile *file;
-	int64		low = 0;
-	int64		high = 0;
+	RowRun	   *last = NULL;
+	RowDigest	digest;
 
-	(void) tuplesort_skiptuples(groups->sort, groups->unread, true);
-	groups->unread = 0;
+	if (!groups->has_next)
+	{
+		record_sorter_destroy(groups->sorter);
+		MemoryContextDelete(groups->context);
+		return false;
+	}
 	memset(counts, 0, groups->set_count * sizeof *counts);
-	tuplesort_markpos(groups->sort);
-	while ((file = read_sorted(groups)) != NULL)
+	memcpy(&digest, groups->key.data, sizeof digest);
+	groups->runs.len = 0;
+
+	/* The sort is stable, so the rows arrive in the order of their sets. */
+	do
 	{
-		if (groups->unread > 0 && (low != DatumGetInt64(values[SORT_LOW]) || high != DatumGetInt64(values[SORT_HIGH])))
-			break;
-		low = DatumGetInt64(values[SORT_LOW]);
-		high = DatumGetInt64(values[SORT_HIGH]);
-		counts[file->set]++;
-		groups->unread++;
-	}
-	if (groups->unread > 0)
-	{
-		tuplesort_restorepos(groups->sort);
-		return true;
-	}
-	ExecDropSingleTupleTableSlot(groups->slot);
-	tuplesort_end(groups->sort);
-	MemoryContextDelete(groups->context);
-	return false;
+		RowRun		run;
+
+		CHECK_FOR_INTERRUPTS();
+		memcpy(&run, groups->payload.data, sizeof run);
+		counts[groups->files[run.file].set]++;
+		if (last != NULL && last->file == run.file && last->position + last->count == run.position &&
+			last->count < PG_UINT32_MAX)
+			last->count++;
+		else
+		{
+			buffer_append(&groups->runs, &run, sizeof run);
+			last = (RowRun *) (groups->runs.data + groups->runs.len) - 1;
+		}
+		groups->has_next = record_sorter_next(groups->sorter, &groups->key, &groups->payload);
+	} while (groups->has_next && memcmp(groups->key.data, &digest, sizeof digest) == 0);
+	groups->next_run = (RowRun *) groups->runs.data;
+	return true;
 }
 
 void
 row_groups_take(RowGroups *groups, int set, int64 count, RowSet *target, RowSet *also)
 {
-	while (count > 0)
+	for (; count > 0; count--)
 	{
-		const GroupFile *file = read_sorted(groups);
-		uint64		position;
+		const FileRows *rows;
+		RowRun	   *run = groups->next_run;
 
-		if (file == NULL || groups->unread-- == 0)
-			elog(ERROR, "unexpected end of a group of equal rows");
-		if (file->set != set)
-			continue;
-		position = DatumGetInt64(groups->slot->tts_values[SORT_POSITION]);
-		add_row(target, enter_file(target, file->rows->task, file->rows->key), position);
+		CHECK_FOR_INTERRUPTS();
+		while (run->count == 0 || groups->files[run->file].set != set)
+			run++;
+		rows = groups->files[run->file].rows;
+		add_row(target, enter_file(target, rows->task, rows->key), run->position);
 		if (also != NULL)
-			add_row(also, enter_file(also, file->rows->task, file->rows->key), position);
-		count--;
+			add_row(also, enter_file(also, rows->task, rows->key), run->position);
+		run->position++;
+		run->count--;
+		groups->next_run = run;
 	}
 }
 

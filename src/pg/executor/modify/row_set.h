@@ -65,10 +65,8 @@ extern void row_set_move(RowSet *set, const RowSet *which, RowSet *target);
 /* The rows of several sets, arranged in groups of equal rows */
 typedef struct RowGroups RowGroups;
 
-#define ROW_GROUPS_MAX_SETS 4
-
 /*
- * Reads the given fields of count sets, and sorts their digests within work_mem.
+ * Reads the given fields of count sets, and sorts their digests, on disk if needed.
  * Groups that have no row of the first "needed" sets may be incomplete or absent.
  * The sets can be changed afterwards.
  */
@@ -83,7 +81,8 @@ extern bool row_groups_next(RowGroups *groups, int64 *counts);
 
 /*
  * Adds count further rows that the current group has from one set to target, and
- * to "also" unless that is NULL.  Calls must be in the order of the sets.
+ * to "also" unless that is NULL.  Calls must be in the order of the sets, and must not
+ * ask for more rows than the group has left.
  */
 extern void row_groups_take(RowGroups *groups, int set, int64 count, RowSet *target, RowSet *also);
 
