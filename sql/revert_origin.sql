@@ -132,6 +132,7 @@ CALL run(ARRAY[:base, :load, 'ALTER TABLE t ADD c int DEFAULT 1; DELETE FROM t W
 CALL run(ARRAY[:base, :load, :compact, 'TRUNCATE t', :restore, :compact, 'undo(2)'], '{delta}');
 CALL run(ARRAY[:base, 'DELETE FROM t WHERE id = 1', :load, :restore, 'undo(3)', 'SELECT lake.cherrypick_snapshot(''t'', snap(3))',
   :compact, 'undo(3)'], '{delta}');
+CALL run(ARRAY[:base, :load, 'TRUNCATE t', :load, :restore, $$undo(4, 4, 'match')$$], '{delta}');
 CALL run(ARRAY[:base, :load, 'DELETE FROM t WHERE id IN (1, 2, 10)', :restore, $$undo(3, 4, 'skip')$$], '{delta}');
 
 DROP SCHEMA origins CASCADE;

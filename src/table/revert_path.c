@@ -262,7 +262,6 @@ static RevertObstacle
 follow_rollbacks(LakeArena *arena, RevertPath *path)
 {
 	bool		removes_rows = any_commit(path, path->range.first, path->range.last, is_not_append);
-	bool		is_undone = false;
 	RevertObstacle obstacle = {0};
 
 	for (int i = path->count - 1; i > path->range.last && obstacle.detail == NULL; i--)
@@ -272,7 +271,7 @@ follow_rollbacks(LakeArena *arena, RevertPath *path)
 		int			target = find_text(path, restored);
 		int64_t		id;
 
-		if (!is_undone && has_reverted(commit, path->range))
+		if (!path->is_undone && has_reverted(commit, path->range))
 		{
 			obstacle.detail = lake_printf(arena, path->range.first == path->range.last ?
 										  "It has already been reverted by snapshot %lld." :
@@ -290,7 +289,7 @@ follow_rollbacks(LakeArena *arena, RevertPath *path)
 		{
 			bool		is_known = snapshot_parse_id(text_as_bytes(restored), &id);
 
-			is_undone |= is_known;
+			path->is_undone |= is_known;
 			if (removes_rows)
 				obstacle.detail = is_known ? "It has been rolled back." :
 					"It might have been rolled back by a later restore whose target is unknown.";

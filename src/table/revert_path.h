@@ -38,6 +38,7 @@ typedef struct RevertPath
 	int			count;
 	PathCommit *commits;		/* the head and its ancestors, oldest first */
 	CommitSpan	range;			/* the commits to undo */
+	bool		is_undone;		/* has a later rollback passed them? */
 } RevertPath;
 
 /* Why a range cannot be reverted */

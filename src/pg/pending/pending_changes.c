@@ -437,7 +437,7 @@ describe_copies(const ChangeBuilder *builder, ChangeSet *changes)
 
 	if (changes->added_count == 0)
 		return;
-	if (pending_only_copies(builder->table))
+	if (builder->table->extent.copy_operations > 0 && pending_only_copies(builder->table))
 		changes->copied_records = "all";
 	else if (count > 0 || changes->removes_all || changes->intent.replaces_partitions)
 		changes->copied_records = lake_printf(builder->arena, "%lld", (long long) builder->copied);

@@ -165,7 +165,9 @@ plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, c
 		if (origins->lost[i] != NULL)
 			row_set_add(lost, origins->lost[i]);
 	}
-	if (action == REVERT_MATCH && lost->count > 0)
+
+	/* The equal rows that a rollback has brought back are older than the range. */
+	if (action == REVERT_MATCH && lost->count > 0 && !path->is_undone)
 		result.matched = match_lost_rows(revert, origins, end, lost);
 	result.skipped = origins->written->count - result.removed - result.matched;
 	if (lost->count > 0 && revert->restorations->count > 0)
