@@ -122,7 +122,13 @@ BEGIN;
 SELECT lake.revert_snapshot('unrestored_first', 2);
 CALL commit_summary('unrestored_first', 5, 'lakefdw.reverted-snapshot-id', '4');
 COMMIT;
--- So does reverting a revert.
+-- A range conflicts with the revert of any of its versions.
+CALL appended('overlapped', 3);
+BEGIN;
+SELECT lake.revert_snapshot('overlapped', 1, 3);
+CALL commit_summary('overlapped', 4, 'lakefdw.reverted-snapshot-id', '2');
+COMMIT;
+-- Reverting a revert conflicts with a cherry-pick.
 BEGIN;
 SELECT lake.revert_snapshot('unreverted', 2);
 CALL commit_summary('unreverted', 3, 'source-snapshot-id', '1');

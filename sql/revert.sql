@@ -198,6 +198,27 @@ SELECT undo('fresh', 2);
 TABLE fresh ORDER BY id;
 SELECT partition FROM lake.files('fresh') WHERE spec_id = 1 ORDER BY 1;
 
+-- Another engine's snapshots, first as separate commits and then as one transaction
+CALL make('parts', 'id int');
+INSERT INTO parts VALUES (1);
+TRUNCATE parts;
+INSERT INTO parts VALUES (2);
+DO $$ BEGIN
+  FOR i IN 0..2 LOOP
+    CALL edit('parts', ARRAY['snapshots', i::text, 'summary', 'engine-name'], '"other"');
+    CALL edit('parts', ARRAY['snapshots', i::text, 'timestamp-ms'], to_jsonb(1000 + 10 * i));
+  END LOOP;
+END $$;
+CALL edit('parts', '{metadata-log}', '[{"timestamp-ms": 1001, "metadata-file": "a"}, {"timestamp-ms": 1011, "metadata-file": "b"}]');
+\set VERBOSITY terse
+SELECT try($$SELECT lake.revert_snapshot('parts', snap('parts', 3))$$);
+CALL edit('parts', '{metadata-log}', '[{"timestamp-ms": 1001, "metadata-file": "a"}]');
+SELECT try($$SELECT lake.revert_snapshot('parts', snap('parts', 3))$$);
+CALL edit('parts', '{snapshot-log}', (metadata('parts')->'snapshot-log') - 1);
+SELECT try(format($$SELECT lake.revert_snapshot('parts', snap('parts', %s), snap('parts', %s))$$, first, last))
+FROM (VALUES (2, 2), (3, 3), (2, 3)) r(first, last);
+\set VERBOSITY default
+
 -- More moved rows than fit in work_mem
 CALL make('big', 'id int');
 INSERT INTO big SELECT generate_series(1, 10000);

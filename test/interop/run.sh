@@ -105,6 +105,10 @@ compare test/interop/variants.py "$written" "$PG_BIN/psql"
 echo "writing Delta tables, and checking them with deltalake and Spark"
 cluster_psql -q -c "CREATE DATABASE delta" -d postgres
 count "$DELTALAKE_PYTHON" test/interop/delta.py "$written" "$ENGINES_PYTHON"
+echo "reverting the commits of PyIceberg and deltalake"
+cluster_psql -q -c "CREATE DATABASE reverts" -c "CREATE DATABASE delta_reverts" -d postgres
+count env PGDATABASE=reverts "$ENGINES_PYTHON" test/interop/reverts.py "$written" pyiceberg
+count env PGDATABASE=delta_reverts "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
 if [ -n "${LAKEFDW_CORPUS:-}" ]; then
 	echo "comparing the Delta tables of the corpus with deltalake"
 	count "$DELTALAKE_PYTHON" test/corpus/run_delta.py

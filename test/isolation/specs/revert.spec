@@ -23,11 +23,13 @@ session s1
 setup				{ BEGIN; }
 step s1_undelete	{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(2)); }
 step s1_unupdate	{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(3)); }
+step s1_range		{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(2), snap(3)); }
 step s1_read		{ SELECT array_agg(val ORDER BY id) FROM t; }
 step s1_commit		{ COMMIT; }
 
 session s2
 step s2_undelete	{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(2)); }
+step s2_range		{ SELECT rows_restored FROM lake.revert_snapshot('t', snap(1), snap(3)); }
 step s2_insert		{ INSERT INTO t VALUES (4, 'a', 40); }
 step s2_same_row	{ UPDATE t SET val = 21 WHERE id = 2; }
 step s2_other_row	{ UPDATE t SET val = 31 WHERE id = 3; }
@@ -38,10 +40,13 @@ step s2_expire		{ SELECT cardinality(expired_snapshot_ids) FROM lake.expire_snap
 
 # These succeed.
 permutation s1_unupdate s2_insert s1_read s2_other_row s2_undelete s1_commit s1_read
+permutation s1_range s2_insert s1_commit s1_read
 permutation s1_undelete s2_expire s1_commit s1_read
 
 # These would duplicate a row.
 permutation s1_undelete s2_undelete s1_commit s1_read
+permutation s1_range s2_undelete s1_commit s1_read
+permutation s1_undelete s2_range s1_commit s1_read
 permutation s1_undelete s2_rollback s1_commit s1_read
 permutation s1_unupdate s2_same_row s1_commit s1_read
 

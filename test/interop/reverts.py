@@ -1,0 +1,132 @@
+"""Reverts the commits of PyIceberg or deltalake, and others that precede them.
+
+    reverts.py DIRECTORY pyiceberg|deltalake
+
+Both the server and the caller must be able to write to DIRECTORY.  PyIceberg uses
+the hosted catalog of the database PGDATABASE, or the REST catalog REVERTS_REST_URI.
+"""
+
+import os
+import re
+import sys
+
+import psycopg2
+import pyarrow as pa
+
+import rows
+from rows import check
+
+ROOT = sys.argv[1]
+REST_URI = os.environ.get("REVERTS_REST_URI")
+SCHEMA = pa.schema([("id", pa.int64()), ("v", pa.string())])
+
+
+def data(text):
+    """Converts "1a 2b" to two rows."""
+    return pa.Table.from_pylist([{"id": int(row[:-1]), "v": row[-1]} for row in text.split()], SCHEMA)
+
+
+def column(query):
+    db.execute(query)
+    return [row[0] for row in db.fetchall()]
+
+
+def expect(name, first, last, action, outcome, parts=()):
+    """Reverts commits by number, and rolls back.  outcome is the rows, or the commits that the error names."""
+    ids = column(f"SELECT snapshot_id FROM lake.ancestors_of('{name}')")[::-1]
+
+    def numbers(text):
+        return [ids.index(int(id)) for id in re.findall(r"\d+", text)]
+
+    db.connection.notices.clear()
+    db.execute("BEGIN")
+    try:
+        db.execute("SELECT lake.revert_snapshot(%s, %s, %s, %s)", [name, ids[first], ids[last], action])
+        found = " ".join(column(f"SELECT id || v FROM {name} ORDER BY id, v"))
+    except psycopg2.errors.ObjectNotInPrerequisiteState as error:
+        found = numbers(error.diag.message_detail.split(":")[-1])
+    db.execute("ROLLBACK")
+    warned = numbers(" ".join(re.findall("DETAIL:.*", "".join(db.connection.notices))))
+    check(f"{name} {first}..{last} {action}", (found, warned) == (outcome, list(parts)), (found, warned))
+
+
+def with_pyiceberg():
+    from pyiceberg.catalog import load_catalog
+
+    options = f"catalog 'rest', uri '{REST_URI}', allowed_locations" if REST_URI else "warehouse"
+    db.execute(f"CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS ({options} 'file://{ROOT}')")
+    catalog = load_catalog("lake", uri=REST_URI) if REST_URI else load_catalog(
+        "lake", uri="postgresql+psycopg2:///?options=-csearch_path%3Dlake", init_catalog_tables="false")
+    catalog.create_namespace("reverts")
+
+    def create(name):
+        table = catalog.create_table("reverts." + name, SCHEMA, location=f"file://{ROOT}/reverts/{name}")
+        db.execute(f"CREATE FOREIGN TABLE {name} () SERVER lake OPTIONS (namespace 'reverts', \"table\" '{name}')")
+        table.append(data("1a 2b"))
+        table.append(data("10x 11y"))
+        return table
+
+    table = create("erased")
+    table.delete("id in (1, 10)")
+    table.append(data("10x"))
+    expect("erased", 1, 1, "error", [2])
+    expect("erased", 1, 1, "skip", "2b 10x")
+    expect("erased", 2, 2, "error", "1a 2b 10x 10x 11y")
+    expect("erased", 3, 3, "error", "2b 11y")
+
+    table = create("reloaded")
+    table.overwrite(data("10x 11y 12z"), "id >= 10")
+    table.append(data("20k"))
+    expect("reloaded", 1, 1, "error", [2])
+    expect("reloaded", 1, 1, "match", "1a 2b 12z 20k")
+    expect("reloaded", 2, 2, "error", "1a 2b 10x 10x 11y 11y 12z 20k", parts=[3])
+    expect("reloaded", 3, 3, "error", "1a 2b 20k", parts=[2])
+    expect("reloaded", 2, 3, "error", "1a 2b 10x 11y 20k")
+
+    table = create("upserted")
+    table.upsert(data("10u 12z"), join_cols=["id"])
+    expect("upserted", 1, 1, "skip", "1a 2b 10u 12z")
+    expect("upserted", 3, 3, "error", "1a 2b 11y 12z", parts=[2, 4])
+    expect("upserted", 2, 3, "error", "1a 2b 10x 11y 12z", parts=[4])
+    expect("upserted", 2, 4, "error", "1a 2b 10x 11y")
+
+
+def with_deltalake():
+    from deltalake import DeltaTable, write_deltalake
+
+    db.execute(f"CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations '{ROOT}')")
+
+    def create(name):
+        path = f"{ROOT}/reverts/{name}"
+        for text in "1a 2b", "10x 11y":
+            write_deltalake(path, data(text), mode="append")
+        DeltaTable(path).optimize.compact()
+        db.execute(f"CREATE FOREIGN TABLE {name} () SERVER lake OPTIONS (format 'delta', location '{path}')")
+        return DeltaTable(path)
+
+    # Each of these changes row 10 of the second load, and copies the other rows.
+    create("deleted").delete("id = 10")
+    create("updated").update({"v": "'u'"}, predicate="id = 10")
+    create("merged").merge(data("10u 12z"), "t.id = s.id", "s", "t") \
+        .when_matched_update_all().when_not_matched_insert_all().execute()
+    for name, written in ("deleted", ""), ("updated", " 10u"), ("merged", " 10u 12z"):
+        expect(name, 0, 0, "error", " ".join(sorted(written.split() + ["11y"])))
+        expect(name, 1, 1, "error", [3])
+        expect(name, 1, 1, "skip", "1a 2b" + written)
+        expect(name, 3, 3, "error", "1a 2b 10x 11y")
+
+    create("unchanged").update({"v": "v"}, predicate="id >= 10")
+    write_deltalake(create("reloaded"), data("10x 11y"), mode="overwrite", predicate="id >= 10")
+    write_deltalake(create("replaced"), data("1a 2b 10x 11y"), mode="overwrite")
+    for name in "unchanged", "reloaded", "replaced":
+        expect(name, 1, 1, "error", [3])
+        expect(name, 1, 1, "match", "1a 2b")
+
+
+os.umask(0)
+connection = psycopg2.connect("")
+connection.autocommit = True
+db = connection.cursor()
+db.execute("CREATE EXTENSION lakefdw")
+{"pyiceberg": with_pyiceberg, "deltalake": with_deltalake}[sys.argv[2]]()
+rows.close()
