@@ -126,6 +126,9 @@ CALL run(ARRAY[:base, $$undo(1, 1, 'ignore')$$], '{copy}');
 -- Filling a new column only copies the rows, unless the transaction goes on to change them.
 CALL run(ARRAY[:base, :load, 'ALTER TABLE t ADD c int DEFAULT 1, ADD r float8 DEFAULT random()', :compact, 'undo(2)']);
 CALL run(ARRAY[:base, :load, 'ALTER TABLE t ADD c int DEFAULT 1; DELETE FROM t WHERE id >= 10; ' || :load, 'undo(2)'], '{copy,merge,delta}');
+CALL run(ARRAY[:base, :load, $$ALTER TABLE t ADD c int DEFAULT 1; SELECT lake.set_properties('t', '{"k": "v"}')$$, 'undo(2)']);
+CALL run(ARRAY[:base, :load, $$SELECT lake.create_branch('t', 'b')$$, 'ALTER TABLE t ADD c int DEFAULT 1',
+  $$SELECT lake.set_current_snapshot('t', ref => 'b')$$, 'undo(2)'], '{copy,merge,v3}');
 
 -- Rollbacks that are commits
 \set restore '$$SELECT lake.rollback_to_snapshot(''t'', snap(2))$$'

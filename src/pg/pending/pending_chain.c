@@ -251,13 +251,18 @@ pending_end_log(PendingTable *table, const LakeRelation *relation,
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
 	PendingTable *volatile next = table;
 	Chain		chain = {.table = table, .head = table->relation->table};
+	bool		only_copies = pending_changes_rows(table) && pending_only_copies(table);
 	size_t		mark;
+
+	/* Ending the log counts as an operation, but not as one that writes rows. */
+	pending_begin_operation(table);
+	if (only_copies)
+		pending_mark_copies(table);
 
 	/*
 	 * Finish earlier writes before the mark, so their files are not
 	 * discarded.
 	 */
-	pending_begin_operation(table);
 	pending_flush_rows(table);
 	pending_end_writer(table);
 	mark = uncommitted_mark(uncommitted);
