@@ -125,6 +125,11 @@ CALL make('zoned', 't timetz');
 INSERT INTO zoned VALUES ('01:02+05:30');
 TABLE zoned;
 
+-- A partition value may look like a path that leaves the warehouse.
+CALL make('requests', 'path text', $$, partition_by 'path'$$);
+INSERT INTO requests VALUES ('/../../../../../../../../etc/passwd'), ('..'), ('%2e%2e%2f..%2f..%2fx'), ('/../../metadata');
+SELECT path FROM requests ORDER BY path COLLATE "C";
+
 SET client_min_messages = error;
 DROP SCHEMA faults CASCADE;
 DROP SERVER faults_server CASCADE;

@@ -491,23 +491,16 @@ add_candidate(const LakePathRules *rules, PathCandidates *candidates, char *path
 }
 
 /*
- * Add the literal path and, for a URI, the percent-decoded one.  Neither is
- * accepted unless the decoded path is allowed.
+ * Add the literal path and, for a URI, the percent-decoded one.  Each is checked on
+ * its own: the directory of a partition can have an escaped "/../" in its name.
  */
 static void
 add_local_candidates(LakeArena *arena, const LakePathRules *rules,
 					 const char *path, bool is_uri, PathCandidates *candidates)
 {
-	char	   *plain = normalize_path(arena, path);
-	char	   *decoded = plain;
-
-	if (strchr(path, '%') != NULL)
-		decoded = normalize_path(arena, text_percent_decode(arena, path));
-	if (!is_allowed(rules, decoded))
-		return;
-	add_candidate(rules, candidates, plain);
-	if (is_uri)
-		add_candidate(rules, candidates, decoded);
+	add_candidate(rules, candidates, normalize_path(arena, path));
+	if (is_uri && strchr(path, '%') != NULL)
+		add_candidate(rules, candidates, normalize_path(arena, text_percent_decode(arena, path)));
 }
 
 static void

@@ -169,11 +169,6 @@ path_traversal_is_denied(LakeArena *arena)
 		"file:///srv/lake/../../../../etc/passwd",
 		"/srv/lake/..",
 		"/../etc/passwd",
-		"/srv/lake/%2e%2e/secret",
-		"file:///srv/lake/%2e%2e/secret",
-		"file:///srv/lake/%2E./secret",
-		"file:///srv/lake/..%2fsecret",
-		"file:///srv/lake/a%2f..%2f..%2fsecret",
 	};
 
 	for (size_t i = 0; i < sizeof locations / sizeof locations[0]; i++)
@@ -181,6 +176,9 @@ path_traversal_is_denied(LakeArena *arena)
 					 resolve(arena, "/srv/lake", NULL, locations[i]));
 	CHECK_STRING(resolve(arena, "/srv/lake", NULL, "/srv/lake/a/../b"),
 				 "/srv/lake/b");
+	/* Escaped dots are part of a name, and must not be tried in decoded form. */
+	CHECK_STRING(resolve(arena, "/srv/lake", NULL, "file:///srv/lake/a%2f..%2f..%2fsecret"),
+				 "/srv/lake/a%2f..%2f..%2fsecret");
 }
 
 static void
@@ -265,9 +263,8 @@ path_traversal_cannot_leave_a_map_target(LakeArena *arena)
 	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
 				 resolve(arena, NULL, "s3://b/wh=/srv/lake",
 						 "s3://b/wh/../../etc/passwd"));
-	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
-				 resolve(arena, NULL, "s3://b/wh=/srv/lake",
-						 "s3://b/wh/%2e%2e/secret"));
+	CHECK_STRING(resolve(arena, NULL, "s3://b/wh=/srv/lake", "s3://b/wh/%2e%2e/secret"),
+				 "/srv/lake/%2e%2e/secret");
 }
 
 static void
