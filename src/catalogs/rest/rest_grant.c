@@ -251,6 +251,14 @@ rest_grant_properties(LakeArena *arena, const Properties *vended, const Properti
 						"Set the server's option access_delegation to 'none'.",
 						"a customer-provided encryption key cannot be used with access delegated by a catalog");
 	check_endpoints(vended, base);
+
+	/*
+	 * Otherwise the name of a bucket would select a subdomain of the user's
+	 * endpoint.
+	 */
+	if (!properties_get_bool(base, "rest.vended-endpoints-enabled", true) &&
+		properties_get(base, "s3.endpoint") != NULL)
+		properties_set(result, "s3.path-style-access", "true");
 	overlay_classes(result, base, SHARED);
 	return result;
 }

@@ -280,9 +280,12 @@ may_use_any_endpoint(Oid role)
 	return pg_parameter_aclcheck("lakefdw.allowed_endpoints", role, ACL_SET) == ACLCHECK_OK;
 }
 
-/* May the current user make the database server connect to this valid URL? */
+/*
+ * May the current user make the database server connect to this valid URL, or to
+ * its subdomains?  The latter need an entry whose host begins with "*.".
+ */
 static bool
-is_allowed_endpoint(const char *value)
+is_allowed_endpoint(const char *value, bool for_subdomains)
 {
 	LakeArena  *arena = lake_current_arena();
 	Url			url = url_require(arena, value, "endpoint");
@@ -293,9 +296,13 @@ is_allowed_endpoint(const char *value)
 	for (char *item = strtok_r(pstrdup(lake_allowed_endpoints), ", ", &rest);
 		 item != NULL; item = strtok_r(NULL, ", ", &rest))
 	{
+		char	   *wildcard = strstr(item, "//*.");
 		Url			allowed;
 
-		if (url_parse(arena, item, &allowed) && url_same_origin(&url, &allowed))
+		if (wildcard != NULL)
+			memmove(wildcard + 2, wildcard + 4, strlen(wildcard + 4) + 1);
+		if ((wildcard != NULL || !for_subdomains) &&
+			url_parse(arena, item, &allowed) && url_same_origin(&url, &allowed))
 			return true;
 	}
 	return false;
@@ -310,7 +317,7 @@ check_privilege(const ConnectionOption *option, const char *value)
 {
 	if (option->type == OPTION_FILE)
 		options_check_file_role(option->name);
-	if (option->type == OPTION_ENDPOINT && !is_allowed_endpoint(value))
+	if (option->type == OPTION_ENDPOINT && !is_allowed_endpoint(value, false))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to set option \"%s\"", option->name),
@@ -381,6 +388,23 @@ check_sse_key(List *options, const char *name, List *server_options, const char 
 						name, "sse_type", options_quote_words(types, " or "))));
 }
 
+/* Without path-style requests, the name of a bucket selects a host. */
+static void
+check_virtual_hosts(List *options)
+{
+	const char *endpoint = options_find(options, "endpoint");
+
+	if (endpoint != NULL && options_find(options, "path_style") != NULL &&
+		find_enabled(options, ForeignServerRelationId, "path_style") == NULL &&
+		!is_allowed_endpoint(endpoint, true))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to set option \"%s\"", "path_style"),
+				 errdetail("The subdomains of the endpoint are not listed in \"%s\".",
+						   "lakefdw.allowed_endpoints"),
+				 errhint("A superuser can put \"*.\" before the host in that parameter.")));
+}
+
 void
 connection_options_validate(List *options, Oid object)
 {
@@ -400,6 +424,7 @@ connection_options_validate(List *options, Oid object)
 			check_dependencies(option, options);
 	}
 	check_sse_key(options, "sse_kms_key_id", options, "kms|dsse-kms");
+	check_virtual_hosts(options);
 }
 
 void
