@@ -31,6 +31,12 @@ extern List *with_descendants(const List *relids);
 extern bool privilege_is_owner(Oid relid, Oid role);
 
 /*
+ * Throws 42501 unless the current user may execute a function or aggregate.  Call
+ * this for each one that is evaluated without PostgreSQL's executor.
+ */
+extern void privilege_check_execute(Oid function);
+
+/*
  * Does a maintenance function's server argument select the named server?  NULL
  * selects all servers whose owner's privileges the current user has, and for
  * a superuser also those that no longer exist.

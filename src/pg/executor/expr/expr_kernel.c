@@ -15,6 +15,7 @@
 #include "pg/executor/expr/batch_attempt.h"
 #include "pg/executor/expr/expr_kernel.h"
 #include "pg/executor/expr/vector_type.h"
+#include "pg/util/lake_objects.h"
 
 typedef struct KernelExpr
 {
@@ -233,7 +234,7 @@ kernel_call_create(const KernelCall *call, const List *args)
 {
 	KernelExpr *self;
 
-	vector_check_execute(call->function, false);
+	privilege_check_execute(call->function);
 	if (call->kernel == NULL)
 		return linitial(args);
 	self = palloc0(sizeof *self);

@@ -3,7 +3,6 @@
  */
 #include "postgres.h"
 
-#include "catalog/objectaccess.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/datum.h"
@@ -15,6 +14,7 @@
 #include "pg/datum/numeric_build.h"
 #include "pg/executor/expr/vector_type.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 
 StaticAssertDecl(sizeof(Datum) == sizeof(Word) && FLOAT8PASSBYVAL,
 				 "a word must hold the Datum of any 64-bit type");
@@ -244,17 +244,6 @@ vector_type_create(Oid type_oid)
 	return type;
 }
 
-void
-vector_check_execute(Oid function, bool is_aggregate)
-{
-	AclResult	result = compat_function_aclcheck(function, GetUserId());
-
-	if (result != ACLCHECK_OK)
-		aclcheck_error(result, is_aggregate ? OBJECT_AGGREGATE : OBJECT_FUNCTION,
-					   get_func_name(function));
-	InvokeFunctionExecuteHook(function);
-}
-
 /* Does the function compare its arguments as the integers that they are? */
 static bool
 is_integer_equality(Oid function)
@@ -280,7 +269,7 @@ vector_type_create_key(Oid type_oid, Oid operator, Oid collation)
 	RegProcedure left_hash;
 	RegProcedure right_hash;
 
-	vector_check_execute(function, false);
+	privilege_check_execute(function);
 	if (type->kind <= DATUM_INT64 && is_integer_equality(function))
 		return type;
 	if (function == F_BYTEAEQ ||

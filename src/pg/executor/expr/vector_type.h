@@ -51,9 +51,6 @@ extern VectorType *vector_type_create(Oid type);
  */
 extern VectorType *vector_type_create_key(Oid type, Oid operator, Oid collation);
 
-/* Raises an error unless the user may execute the function or aggregate. */
-extern void vector_check_execute(Oid function, bool is_aggregate);
-
 /*
  * Converts a non-null Datum.  If the word is a pointer, its value is a copy in
  * context, or the Datum's own flat and aligned value if context is NULL.

@@ -38,6 +38,7 @@
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/row_counts.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
 #include "types/type.h"
@@ -455,6 +456,8 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 		scan_slot_create(scan);
 	if (plan->scan.scanrelid == 0)
 		hold_relations(plan, node->ss.ps.state);
+	for (int i = 0; scan->counts && i < list_length(plan->fdw_scan_tlist); i++)
+		privilege_check_execute(castNode(Aggref, list_nth_node(TargetEntry, plan->fdw_scan_tlist, i)->expr)->aggfnoid);
 	scan_begin_relation(scan);
 	scan->attnums = list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS);
 	scan->wants_tid = list_member_int(scan->attnums,

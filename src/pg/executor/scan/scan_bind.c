@@ -9,7 +9,6 @@
 
 #include "access/parallel.h"
 #include "access/sysattr.h"
-#include "catalog/objectaccess.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -40,6 +39,7 @@
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/handle.h"
@@ -663,7 +663,6 @@ scan_begin_relation(LakeScan *scan)
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	List	   *function = list_nth(plan->fdw_private, LAKE_PRIVATE_SELECTOR);
 	List	   *feed;
-	AclResult	result;
 
 	if (function == NIL)
 	{
@@ -671,11 +670,7 @@ scan_begin_relation(LakeScan *scan)
 		return;
 	}
 	/* Check EXECUTE privilege on the function that the scan replaces. */
-	result = compat_function_aclcheck(linitial_oid(function), GetUserId());
-	if (result != ACLCHECK_OK)
-		aclcheck_error(result, OBJECT_FUNCTION,
-					   get_func_name(linitial_oid(function)));
-	InvokeFunctionExecuteHook(linitial_oid(function));
+	privilege_check_execute(linitial_oid(function));
 	feed = list_nth(plan->fdw_private, LAKE_PRIVATE_FEED);
 	if (feed != NIL)
 	{

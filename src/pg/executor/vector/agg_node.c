@@ -17,6 +17,7 @@
 #include "pg/executor/vector/agg_pass.h"
 #include "pg/executor/vector/plan_source.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
 static int
@@ -207,7 +208,7 @@ agg_begin(CustomScanState *state, EState *estate, int eflags)
 		AggOutput  *output = &agg->outputs[i];
 
 		output->aggref = castNode(Aggref, vector_node_attribute(&agg->node, agg->input_width + i));
-		vector_check_execute(output->aggref->aggfnoid, true);
+		privilege_check_execute(output->aggref->aggfnoid);
 		output->input = find_input(agg, output->aggref, list_nth(vector_node_exprs(&agg->node), i));
 		output->type = vector_type_create(output->aggref->aggtype);
 	}
