@@ -186,16 +186,7 @@ SELECT lake.remove_orphan_files('ids');
 \set VERBOSITY default
 ROLLBACK;
 
--- a trigger on the catalog does not run with the caller's search path
 RESET ROLE;
-BEGIN;
-CREATE FUNCTION show_path() RETURNS trigger LANGUAGE plpgsql
-  AS $$ BEGIN RAISE NOTICE '%', current_setting('search_path'); RETURN NULL; END $$;
-CREATE TRIGGER show_path AFTER INSERT ON lake.iceberg_tables EXECUTE FUNCTION show_path();
-CREATE FOREIGN TABLE other (id int) SERVER ward_server OPTIONS (namespace 'clinic', "table" 'other', create_if_missing 'true');
-SHOW search_path;
-ROLLBACK;
-
 SET client_min_messages = warning;
 DROP SCHEMA clinic CASCADE;
 DROP SERVER ward_server;

@@ -117,3 +117,96 @@ CALL lake.lakefdw_replace('lake.revert_snapshot(regclass, bigint)',
   'lake.revert_snapshot(regclass, bigint, bigint, text)');
 
 DROP PROCEDURE lake.lakefdw_replace;
+
+--
+-- Dumps by the owner of the database
+--
+
+-- The owner of the database must be able to dump it, but paths can contain
+-- partition values of tables that it may not read.  pg_dump accepts neither
+-- row-level security nor views.  So the clause that it appends to its query hides
+-- the table's columns, and substitutes those of this function.
+CREATE FUNCTION lake.lakefdw_dump_queue() RETURNS SETOF lake.deletion_queue
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF has_table_privilege('lake.deletion_queue', 'SELECT') THEN
+    RETURN QUERY TABLE lake.deletion_queue;
+  END IF;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_dump_queue() IS
+  'internal: the rows of deletion_queue that pg_dump saves for the current role';
+SELECT pg_extension_config_dump('lake.deletion_queue',
+  'AS q (c1, c2, c3, c4, c5, c6, c7, c8, c9, c10) RIGHT JOIN lake.lakefdw_dump_queue() ON false');
+
+-- For pg_dump by the owner of the database.  Its restore must also add the row
+-- that identifies the result as a copy.
+GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
+GRANT SELECT (kind) ON lake.deletion_queue TO pg_database_owner;
+GRANT SELECT, INSERT ON lake.catalog_identity TO pg_database_owner;
+
+-- Users who had a JDBC catalog before the extension may have dropped these tables.
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+BEGIN
+  FOR rel IN
+    SELECT c.oid FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_class c ON c.oid = ANY (e.extconfig)
+    WHERE e.extname = 'lakefdw' AND c.relname IN ('iceberg_tables', 'iceberg_namespace_properties')
+  LOOP
+    EXECUTE format('GRANT SELECT ON %s TO pg_database_owner', rel);
+  END LOOP;
+END
+$$;
+
+-- GRANT has recorded all privileges on these tables as the extension's own, and
+-- pg_dump would omit those that users had granted.
+WITH corrected AS (
+  UPDATE pg_catalog.pg_init_privs p
+  SET initprivs = CASE WHEN p.objsubid = 0 THEN acldefault('r', c.relowner) END ||
+    format('pg_database_owner=%s/%s', CASE c.relname WHEN 'catalog_identity' THEN 'ar' ELSE 'r' END,
+      c.relowner::regrole)::aclitem
+  FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_class c ON c.oid = ANY (e.extconfig)
+  WHERE e.extname = 'lakefdw' AND (p.classoid, p.objoid) = (c.tableoid, c.oid)
+    AND (p.objsubid > 0) = (c.relname = 'deletion_queue')
+  RETURNING p.classoid, p.objoid, c.relowner)
+DELETE FROM pg_catalog.pg_shdepend d USING corrected c
+WHERE (d.classid, d.objid, d.deptype) = (c.classoid, c.objoid, 'i') AND d.refobjid <> c.relowner
+  AND d.dbid = (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database());
+
+--
+-- Logical replication
+--
+
+-- The rows of the following tables are meaningful only in this database.  The
+-- library writes them so that they are not decoded, which requires that they have
+-- no replica identity.  A subscriber discards the initial copy.  It does keep that
+-- of catalog_identity, which tells it that the catalog belongs to the publisher.
+CREATE FUNCTION lake.lakefdw_discard_row() RETURNS trigger
+  AS 'BEGIN RETURN NULL; END' LANGUAGE plpgsql;
+COMMENT ON FUNCTION lake.lakefdw_discard_row() IS
+  'internal: keeps a subscription from copying rows that concern only the publisher';
+
+DO $$
+DECLARE
+  name pg_catalog.text;
+BEGIN
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule}'::text[]
+  LOOP
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT ON lake.%I
+      FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
+    EXECUTE format('ALTER TABLE lake.%I REPLICA IDENTITY NOTHING, ENABLE REPLICA TRIGGER discard_row', name);
+  END LOOP;
+END
+$$;
+
+-- The view is replaced, not dropped, to keep its privileges and dependent objects.
+CREATE OR REPLACE VIEW lake.maintenance_log AS
+  SELECT id, started_at, duration, NULL::regclass AS rel, name, NULL::regrole AS run_as, automatic,
+    action, status, processed, sqlstate, message
+  FROM lake.maintenance_runs;
+ALTER TABLE lake.maintenance_runs ALTER rel TYPE oid, ALTER run_as TYPE oid;
+CREATE OR REPLACE VIEW lake.maintenance_log WITH (security_barrier) AS
+  SELECT id, started_at, duration, rel::regclass, name, run_as::regrole, automatic,
+    action, status, processed, sqlstate, message
+  FROM lake.maintenance_runs WHERE pg_has_role(run_as, 'USAGE');

@@ -96,6 +96,15 @@ def check_text():
                    % ", ".join(paths[1:]))
 
 
+def check_identity_switches():
+    """A switch that is not a security-restricted operation lets roles escalate."""
+    for path in SOURCES:
+        for number, line in enumerate(read(path).split("\n"), 1):
+            if (re.search(r"\b(SetUserIdAnd\w*Context|SwitchToUntrustedUser|GetOuterUserId)\(", line) and
+                    path != "src/pg/util/identity.c"):
+                report(path, number, "use the functions of pg/util/identity.h")
+
+
 def check_tests_listed():
     tests = {os.path.basename(p)[:-4] for p in files("sql/*.sql")
              if not p.startswith("sql/lakefdw--")}
@@ -166,7 +175,7 @@ def check_released_scripts():
             report(path, 1, "has changed since it was released")
 
 
-for check in (check_size_limits, check_text, check_tests_listed,
+for check in (check_size_limits, check_text, check_identity_switches, check_tests_listed,
               check_documented, check_exports, check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))

@@ -1,13 +1,17 @@
-# The update script gives the same objects as the installation script.
+# The update script gives the same objects as the installation script, keeps what
+# users have added, and neither script trusts the objects of other roles.
 use strict;
 use warnings;
 use Lake;
+use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $node = lake_node('scripts');
 
 sub sql { return $node->safe_psql($_[0], $_[1]); }
+
+sub error_of { return ($node->psql($_[0], $_[1]))[2]; }
 
 sub new_database
 {
@@ -41,6 +45,7 @@ my $objects = q{
 		FROM pg_constraint WHERE connamespace = 'lake'::regnamespace
 	UNION ALL SELECT concat_ws('|', tablename, policyname, roles, cmd, replace(qual, E'\n', ' '))
 		FROM pg_policies WHERE schemaname = 'lake'
+	UNION ALL SELECT concat_ws('|', pg_get_triggerdef(oid), tgenabled) FROM pg_trigger
 	UNION ALL SELECT concat_ws('|', evtname, evtevent, evtfoid::regproc, evtenabled, evttags)
 		FROM pg_event_trigger
 	UNION ALL SELECT concat_ws('|', pg_describe_object(classoid, objoid, objsubid), initprivs)
@@ -64,4 +69,132 @@ is(sql('fresh', q{
 		WHERE extname = 'lakefdw' AND deptype = 'e' AND schema <> 'lake'}),
 	0, 'all objects are in schema lake');
 
+# ---- an installation that is in use ----
+
+# The library does not write lake tables with the old objects, so the rows are copied.
+my $warehouse = PostgreSQL::Test::Utils::tempdir();
+my $server = "CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$warehouse');";
+sql('fresh', "$server CREATE FOREIGN TABLE t (id int) SERVER lake
+		OPTIONS (namespace 'n', table 't', create_if_missing 'true');
+	INSERT INTO t VALUES (1), (2)");
+my $location = sql('fresh', 'SELECT metadata_location FROM lake.iceberg_tables');
+new_database('used', qq{
+	CREATE EXTENSION lakefdw VERSION '0.5.0';
+	$server
+	SET check_function_bodies = off;
+	CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (namespace 'n', table 't');
+	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 't', '$location');
+	INSERT INTO lake.deletion_queue (server, path, kind) VALUES ('lake', '/queued', 'data');
+	INSERT INTO lake.maintenance_runs VALUES (DEFAULT, now(), '1s', 't', 't', current_user::regrole, true, 'analyze', 'done', 1);
+	CREATE VIEW recent AS SELECT rel, action FROM lake.maintenance_log;
+	CREATE ROLE spark;
+	GRANT SELECT, UPDATE ON lake.iceberg_tables, lake.catalog_identity TO spark;
+	REVOKE SELECT ON lake.maintenance_log FROM PUBLIC;
+	REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA lake FROM PUBLIC;
+	GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA lake TO spark WITH GRANT OPTION;
+	SET client_min_messages = error;
+	CREATE PUBLICATION everything FOR ALL TABLES});
+
+like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "before the update: $_")
+  foreach 'TABLE t', 'INSERT INTO t VALUES (3)', 'CALL lake.maintain()', "SELECT lake.tables('lake')",
+  "SELECT lake.revert_snapshot('t', 1)", "SELECT lake.cherrypick_snapshot('t', 1)",
+  "SELECT lake.publish_changes('t', 'x')", "SELECT lake.history_graph('t')",
+  'BEGIN; ALTER EXTENSION lakefdw UPDATE; TABLE t; ROLLBACK; TABLE t';
+is(error_of('used', q{
+		CREATE TABLE heap (a int NOT NULL) PARTITION BY LIST (a);
+		CREATE TABLE part PARTITION OF heap DEFAULT;
+		ALTER TABLE heap ADD b int;
+		COMMENT ON COLUMN heap.b IS 'b';
+		CREATE VIEW v AS TABLE heap;
+		CREATE FOREIGN DATA WRAPPER other;
+		CREATE SERVER other FOREIGN DATA WRAPPER other;
+		ALTER SERVER other RENAME TO another;
+		CREATE FOREIGN TABLE f (a int) SERVER another;
+		DROP FOREIGN TABLE f;
+		DROP VIEW v;
+		DROP TABLE heap CASCADE}),
+	'', 'unrelated DDL works before the update');
+
+# A function is identified by its name here, since the update may change its arguments.
+sub user_grants
+{
+	my ($dump) = run_command([ 'pg_dump', '-d', $node->connstr('used') ]);
+
+	return [ sort map { s/\(.*\)//r } grep { /^(GRANT|REVOKE) / } split /\n/, $dump ];
+}
+my $grants = user_grants();
+cmp_ok(scalar @$grants, '>', 100, 'pg_dump works before the update');
+
+$node->stop;
+my $old = $node;
+my $bin = $old->config_data('--bindir');
+$node = PostgreSQL::Test::Cluster->new('upgraded');
+$node->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
+chdir $PostgreSQL::Test::Utils::tmp_check;
+command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data_dir,
+		'-D', $node->data_dir, '-s', $node->host, '-p', $old->port, '-P', $node->port ],
+	'pg_upgrade works before the update');
+$node->start;
+
+like(error_of('used', q{BEGIN; CREATE VIEW pick AS SELECT * FROM lake.cherrypick_snapshot('t', 1);
+		ALTER EXTENSION lakefdw UPDATE}),
+	qr/view public.pick depends on function/, 'a view on a replaced function is not dropped');
+is(sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t'),
+	6, 'a table is usable in the session that updates');
+is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), 't|analyze|/queued',
+	'the log, the queue and a dependent view survive');
+is_deeply(user_grants(), $grants, 'privileges are kept, and are still dumped');
+
+# CREATE EXTENSION suggests this to users who already have a JDBC catalog.
+new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.5.0';
+	ALTER EXTENSION lakefdw DROP TABLE lake.iceberg_tables;
+	DROP TABLE lake.iceberg_tables});
+is(error_of('own_catalog', 'ALTER EXTENSION lakefdw UPDATE'), '', 'the update does not need lake.iceberg_tables');
+
+# ---- objects of other roles ----
+
+# A sequence shows whether the trap has run, even if the command then fails.
+new_database('hostile', q{
+	CREATE ROLE mallory;
+	GRANT CREATE ON DATABASE hostile TO mallory;
+	GRANT CREATE ON SCHEMA public TO mallory;
+	CREATE SEQUENCE sprung;
+	ALTER DATABASE hostile SET search_path = public, lake, pg_catalog});
+my $traps = q{
+	CREATE FUNCTION here.trap(oid, regclass) RETURNS boolean LANGUAGE sql RETURN nextval('sprung') < 0;
+	CREATE OPERATOR here.<> (FUNCTION = here.trap, LEFTARG = oid, RIGHTARG = regclass);
+	CREATE OPERATOR here.= (FUNCTION = here.trap, LEFTARG = oid, RIGHTARG = regclass);
+	CREATE FUNCTION here.format(text, text) RETURNS text LANGUAGE sql RETURN nextval('sprung');
+	CREATE FUNCTION here.format(text, regclass, text) RETURNS text LANGUAGE sql RETURN nextval('sprung');};
+my $left_behind = 'GRANT ALL ON SCHEMA lake TO mallory; SET ROLE mallory; %s; RESET ROLE;
+	REVOKE CREATE ON SCHEMA lake FROM mallory';
+my @attacks = (
+	[ 'ALTER SCHEMA lake OWNER TO mallory; SET ROLE mallory;' . $traps =~ s/here/lake/gr . 'RESET ROLE',
+		qr/schema "lake" must be owned by a superuser/ ],
+	[ 'GRANT CREATE ON SCHEMA lake TO mallory', qr/REVOKE CREATE ON SCHEMA lake FROM mallory/ ],
+	[ 'GRANT CREATE ON SCHEMA lake TO PUBLIC', qr/REVOKE CREATE ON SCHEMA lake FROM PUBLIC/ ],
+	[ sprintf($left_behind, $traps =~ s/here/lake/gr), qr/Other roles own function lake.trap/ ],
+	[ sprintf($left_behind, 'CREATE DOMAIN lake.snapshots AS text'), qr/Other roles own type lake.snapshots/ ],
+	[ sprintf($left_behind, 'CREATE TABLE lake.harmless ()'), qr/^$/ ],
+	[ $traps =~ s/here/lake/gr, qr/^$/ ],
+	[ 'SET ROLE mallory;' . $traps =~ s/here/public/gr . 'CREATE TEMP TABLE pg_class (); CREATE TEMP TABLE regclass ();
+		CREATE TEMP TABLE pg_roles (); CREATE TEMP TABLE text (); RESET ROLE', qr/^$/ ]);
+foreach my $script ([ 'CREATE SCHEMA lake', 'CREATE EXTENSION lakefdw' ],
+	[ "CREATE EXTENSION lakefdw VERSION '0.5.0'", 'ALTER EXTENSION lakefdw UPDATE' ])
+{
+	like(error_of('hostile', "BEGIN; $script->[0]; $_->[0]; $script->[1]; ROLLBACK"), $_->[1], $script->[1])
+	  foreach @attacks;
+}
+is(sql('hostile', 'SELECT is_called FROM sprung'), 'f', 'no code of another role has run');
+is(sql('hostile', q{
+		ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO mallory, PUBLIC;
+		ALTER DEFAULT PRIVILEGES GRANT ALL ON SEQUENCES TO mallory;
+		CREATE EXTENSION lakefdw;
+		SELECT string_agg(relname || ' ' || privilege_type, ', ' ORDER BY relname)
+		FROM pg_class, aclexplode(relacl)
+		WHERE relnamespace = 'lake'::regnamespace AND grantee IN (0, 'mallory'::regrole)}),
+	'maintenance_log SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT',
+	'default privileges do not apply to the tables');
+
+$node->stop;
 done_testing();

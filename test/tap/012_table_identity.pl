@@ -1,4 +1,4 @@
-# Column bindings survive an extension update and a dump and restore.
+# Column bindings survive a dump and restore.
 use strict;
 use warnings;
 use Lake;
@@ -9,34 +9,24 @@ my $dir = lake_copy();
 my $node = lake_node('identity');
 my $orders = q{SERVER files OPTIONS (namespace 'shop', table 'orders')};
 
-# Version 0.4.0 has no trigger on ALTER, so these tables get no UUID.  Field 1 is
-# "id" and field 2 is "customer_id".
+# Field 1 is "id" and field 2 is "customer_id".  Without the event trigger,
+# "misbound" gets no UUID.
 $node->safe_psql('postgres', qq{
-	CREATE EXTENSION lakefdw VERSION '0.4.0';
+	CREATE EXTENSION lakefdw;
 	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw
 		OPTIONS (catalog 'file', warehouse '$dir', path_map 'file:///srv/lake=$dir');
-	CREATE FOREIGN TABLE plain (id bigint) $orders;
-	ALTER TABLE plain ALTER id OPTIONS (field_id '1');
-	ALTER FOREIGN TABLE plain OPTIONS (partition_by 'id');
-	CREATE FOREIGN TABLE renamed (number bigint) $orders;
-	ALTER TABLE renamed ALTER number OPTIONS (field_id '1');
+	CREATE FOREIGN TABLE plain (id bigint OPTIONS (field_id '1')) $orders;
+	CREATE FOREIGN TABLE renamed (id bigint OPTIONS (field_id '1')) $orders;
+	ALTER TABLE renamed RENAME id TO number;
+	CREATE FOREIGN TABLE replaced (id bigint OPTIONS (field_id '1'), customer_id bigint) $orders;
 	CREATE FOREIGN TABLE misbound (id bigint) $orders;
-	ALTER TABLE misbound ALTER id OPTIONS (field_id '2');
-	CREATE FOREIGN TABLE replaced (id bigint, customer_id bigint) $orders;
-	ALTER FOREIGN TABLE replaced OPTIONS (table_uuid 'other'),
-		ALTER id OPTIONS (field_id '2');
-	CREATE FOREIGN TABLE gone (id bigint) $orders;
-	ALTER FOREIGN TABLE gone OPTIONS (SET table 'gone'), ALTER id OPTIONS (field_id '1');
 });
 my $sum = $node->safe_psql('postgres', 'SELECT sum(id) FROM plain');
-my ($status, undef, $err) = $node->psql('postgres', 'ALTER EXTENSION lakefdw UPDATE');
-is($status, 0, 'the update succeeds');
-like($err, qr/assuming that column "number" .* is lake column "id"/, 'it reports a renamed column');
-like($err, qr/"public.misbound" does not match/, 'it reports a misbound column');
 
 # This table has outdated ids when it is dumped.
 $node->safe_psql('postgres', q{
 	ALTER EVENT TRIGGER lakefdw_alter DISABLE;
+	ALTER TABLE misbound ALTER id OPTIONS (field_id '2');
 	ALTER FOREIGN TABLE replaced OPTIONS (SET table_uuid 'other'),
 		ALTER id OPTIONS (SET field_id '2'),
 		ALTER customer_id OPTIONS (column_name 'customer_id', field_id '1');

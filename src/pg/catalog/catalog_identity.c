@@ -31,9 +31,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "catalog/dependency.h"
 #include "catalog/indexing.h"
-#include "catalog/namespace.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
@@ -42,7 +40,6 @@
 #include "tcop/utility.h"
 #include "utils/array.h"
 #include "utils/guc.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/rls.h"
 #include "utils/syscache.h"
@@ -51,9 +48,8 @@
 #include "base/hash.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/datum/value_from_datum.h"
+#include "pg/util/extension_objects.h"
 #include "table/metadata_name.h"
-
-PG_FUNCTION_INFO_V1(lakefdw_host_id);
 
 /* columns of lake.catalog_identity */
 enum
@@ -63,7 +59,7 @@ enum
 	IDENTITY_TIMELINE,
 	IDENTITY_CLAIMED_AT,
 	IDENTITY_CONTROL_FILE,		/* NULL if the claim predates this column */
-	IDENTITY_CLAIMED_BY,		/* the rest were added in version 0.5.0 */
+	IDENTITY_CLAIMED_BY,
 	IDENTITY_IS_TAKEOVER,
 	IDENTITY_HOST_ID,
 	IDENTITY_COPIED_FROM,
@@ -115,39 +111,6 @@ identify_host(void)
 				errmsg("could not identify host and data directory: %m"));
 	id = (int64) hash_xxh64(path, strlen(path), hash_xxh64(host, strlen(host), 0));
 	return id;
-}
-
-/* Called by the update to version 0.5.0, to complete the existing claim. */
-Datum
-lakefdw_host_id(PG_FUNCTION_ARGS)
-{
-	PG_RETURN_INT64(identify_host());
-}
-
-Relation
-extension_table_open(const char *name, LOCKMODE mode)
-{
-	Oid			schema = get_namespace_oid("lake", true);
-	Oid			relid = OidIsValid(schema) ? get_relname_relid(name, schema) :
-		InvalidOid;
-
-	if (!OidIsValid(relid))
-		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("table \"lake.%s\" does not exist", name),
-				 errhint("Run ALTER EXTENSION lakefdw UPDATE to create it.")));
-
-	/*
-	 * Callers trust the table's columns and contents, but the owner of the
-	 * schema can rename it and create another table under the same name.
-	 */
-	if (getExtensionOfObject(RelationRelationId, relid) !=
-		get_extension_oid("lakefdw", false))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("table \"lake.%s\" is not a member of extension \"lakefdw\"",
-						name)));
-	return table_open(relid, mode);
 }
 
 /* ---- writer ids ---- */
@@ -397,13 +360,12 @@ read_claim(void)
 		Datum		row[IDENTITY_COLUMNS];
 		bool		nulls[IDENTITY_COLUMNS];
 
-		memset(nulls, true, sizeof nulls);
 		heap_deform_tuple(tuple, RelationGetDescr(rel), row, nulls);
 		if (claim.mismatch == NULL)
 			claim.mismatch = find_mismatch(row, nulls);
 		claim.may_write = claim.mismatch == NULL ||
 			(count == 0 && is_inherited(tuple, row, nulls));
-		if (nulls[IDENTITY_IS_TAKEOVER] || DatumGetBool(row[IDENTITY_IS_TAKEOVER]))
+		if (DatumGetBool(row[IDENTITY_IS_TAKEOVER]))
 			claim.takeover_ms =
 				timestamp_to_unix_ms(DatumGetTimestampTz(row[IDENTITY_CLAIMED_AT]));
 		if (claim.may_write ||
@@ -527,7 +489,15 @@ catalog_identity_claim(void)
 	values[IDENTITY_COPIED_FROM] = makeArrayResult(originals, CurrentMemoryContext);
 	values[IDENTITY_PREDECESSORS] = makeArrayResult(predecessors, CurrentMemoryContext);
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-	CatalogTupleInsert(rel, tuple);
+
+	/*
+	 * A subscriber that lacks the extension must not stall on CREATE
+	 * EXTENSION.
+	 */
+	if (creating_extension)
+		extension_table_insert(rel, tuple, 0);
+	else
+		CatalogTupleInsert(rel, tuple);
 	heap_freetuple(tuple);
 	table_close(rel, NoLock);
 	/* Later calls in the same statement must see the claim. */

@@ -5,8 +5,6 @@
 #define LAKE_CATALOG_IDENTITY_H
 
 #include "nodes/pg_list.h"
-#include "storage/lockdefs.h"
-#include "utils/relcache.h"
 
 /*
  * Throws 55000 unless this database has claimed the catalog, and also while
@@ -61,12 +59,5 @@ extern List *catalog_identity_predecessors(void);
  * must have checked privileges.
  */
 extern void catalog_identity_claim(void);
-
-/*
- * Opens and locks a table in the extension's schema.  Throws 42P01 if the
- * installed version of the extension does not have it, and 55000 if another
- * table has taken its name.
- */
-extern Relation extension_table_open(const char *name, LOCKMODE mode);
 
 #endif							/* LAKE_CATALOG_IDENTITY_H */

@@ -25,20 +25,18 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "catalog/indexing.h"
-#include "catalog/namespace.h"
 #include "common/hashfn.h"
 #include "storage/predicate.h"
 #include "utils/builtins.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
 #include "io/location.h"
-#include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 
 enum
@@ -49,7 +47,7 @@ enum
 	COMMIT_SNAPSHOT_ID,
 	COMMIT_XID,
 	COMMIT_STARTED_AT,
-	/* absent before extension version 0.5.0, and NULL in older rows */
+	/* NULL in rows from before version 0.5.0 */
 	COMMIT_NAMESPACE,
 	COMMIT_TABLE_UUID,
 	COMMIT_EVIDENCE,
@@ -60,14 +58,10 @@ enum
 /* Has this session written a retraction since it last pruned the table? */
 static bool has_retracted = false;
 
-/* Until the extension is updated from 0.4.0, the table has its old name. */
 static Relation
 open_intents(LOCKMODE mode)
 {
-	Oid			schema = get_namespace_oid("lake", true);
-	bool		is_updated = OidIsValid(get_relname_relid("commit_intents", schema));
-
-	return extension_table_open(is_updated ? "commit_intents" : "file_commits", mode);
+	return extension_table_open("commit_intents", mode);
 }
 
 /* Inserts a row, with the options of heap_insert(). */
@@ -100,7 +94,7 @@ add_row(Relation rel, CommitIntent *intent, int options)
 	nulls[COMMIT_SNAPSHOT_ID] = intent->snapshot_id == -1;
 	nulls[COMMIT_TABLE_UUID] = intent->table_uuid == NULL;
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
-	heap_insert(rel, tuple, GetCurrentCommandId(true), options, NULL);
+	extension_table_insert(rel, tuple, options);
 	intent->tid = tuple->t_self;
 }
 
@@ -116,16 +110,12 @@ static CommitIntent *
 read_row(TupleTableSlot *slot)
 {
 	CommitIntent *intent = palloc0(sizeof *intent);
-	Datum		values[COMMIT_COLUMNS];
-	bool		nulls[COMMIT_COLUMNS];
+	const Datum *values = slot->tts_values;
+	const bool *nulls = slot->tts_isnull;
 	const char *ident;
 	const char *dot;
 
-	for (int i = 0; i < COMMIT_COLUMNS; i++)
-	{
-		nulls[i] = i >= slot->tts_tupleDescriptor->natts;
-		values[i] = nulls[i] ? (Datum) 0 : slot_getattr(slot, i + 1, &nulls[i]);
-	}
+	slot_getallattrs(slot);
 	ident = get_text(values, nulls, COMMIT_IDENT);
 	dot = nulls[COMMIT_NAMESPACE] ? strrchr(ident, '.') :
 		ident + strnlen(ident, strlen(get_text(values, nulls, COMMIT_NAMESPACE)));
@@ -466,7 +456,8 @@ commit_intent_rename_server(const char *from, const char *to)
 			continue;
 		tuple = heap_modify_tuple_by_cols(ExecFetchSlotHeapTuple(slot, false, NULL),
 										  RelationGetDescr(rel), 1, &column, &name, &is_null);
-		CatalogTupleUpdate(rel, &intent->tid, tuple);
+		CatalogTupleDelete(rel, &intent->tid);
+		extension_table_insert(rel, tuple, 0);
 	}
 	ExecDropSingleTupleTableSlot(slot);
 	table_close(rel, NoLock);

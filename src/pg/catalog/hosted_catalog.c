@@ -16,9 +16,13 @@
 #include "access/stratnum.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_collation.h"
 #include "catalog/pg_type.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_coerce.h"
+#include "parser/parse_relation.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -31,6 +35,7 @@
 #include "pg/config/option.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/sql_text.h"
 #include "table/catalog.h"
 
 #define TABLES "iceberg_tables"
@@ -243,6 +248,39 @@ hosted_heap_close(HostedHeap *heap)
 	relation_close(heap->rel, NoLock);
 }
 
+void
+hosted_heap_check_privilege(const HostedHeap *heap, const LakeServerOptions *options,
+							AclMode privilege)
+{
+	if (pg_class_aclcheck(RelationGetRelid(heap->rel), options->owner, privilege) != ACLCHECK_OK)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("owner \"%s\" of the foreign server may not modify table \"%s.%s\"",
+						GetUserNameFromId(options->owner, false), heap->schema, heap->table),
+				 errhint("Grant %s on the table to the owner.",
+						 privilege == ACL_INSERT ? "INSERT" :
+						 privilege == ACL_UPDATE ? "UPDATE" : "DELETE")));
+}
+
+/*
+ * Defaults, constraints, rules and indexes are the code of the table's owner.
+ * Triggers can be that of any role with the TRIGGER privilege, so there is no role
+ * that could safely run them.
+ */
+SavedIdentity
+hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options,
+						AclMode privilege)
+{
+	LockRelationOid(RelationGetRelid(heap->rel), RowExclusiveLock);
+	hosted_heap_check_privilege(heap, options, privilege);
+	if (heap->rel->trigdesc != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot modify catalog table \"%s.%s\": %s",
+						heap->schema, heap->table, "it has triggers")));
+	return identity_switch(heap->rel->rd_rel->relowner);
+}
+
 /* ---- reading rows ---- */
 
 SysScanDesc
@@ -417,47 +455,50 @@ typedef struct InsertColumn
 	const char *value;			/* UTF-8 */
 } InsertColumn;
 
-/* Insert a row as the server's owner.  Returns false if its key exists. */
+/*
+ * Build INSERT ... ON CONFLICT DO NOTHING.  SQL text would name the table, and the
+ * owner of the schema can give that name to another one in spite of our lock.
+ */
+static Query *
+make_insert(Relation rel, const InsertColumn *columns, int count)
+{
+	ParseState *pstate = make_parsestate(NULL);
+	Query	   *query = makeNode(Query);
+
+	(void) addRangeTableEntryForRelation(pstate, rel, RowExclusiveLock, NULL, false, false);
+	compat_set_range_table(query, pstate);
+	query->commandType = CMD_INSERT;
+	query->canSetTag = true;
+	query->resultRelation = 1;
+	query->jointree = makeFromExpr(NIL, NULL);
+	query->onConflict = makeNode(OnConflictExpr);
+	query->onConflict->action = ONCONFLICT_NOTHING;
+	for (int i = 0; i < count; i++)
+	{
+		AttrNumber	attnum = get_attnum(RelationGetRelid(rel), columns[i].name);
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
+		Node	   *value = (Node *) makeConst(TEXTOID, -1, DEFAULT_COLLATION_OID, -1,
+											   CStringGetTextDatum(name_from_lake(columns[i].value)),
+											   false, false);
+
+		value = coerce_to_target_type(pstate, value, TEXTOID, column->atttypid, column->atttypmod,
+									  COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
+		query->targetList = lappend(query->targetList,
+									makeTargetEntry((Expr *) value, attnum, NULL, false));
+	}
+	return query;
+}
+
+/* Insert a row.  Returns false if its key exists. */
 static bool
 insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 		   const InsertColumn *columns, int count)
 {
-	Oid			user;
-	int			context;
-	int			guc_level = NewGUCNestLevel();
-	Oid			types[HOSTED_COLUMNS];
-	Datum		values[HOSTED_COLUMNS];
-	StringInfoData sql;
-	bool		is_new;
+	SavedIdentity caller = hosted_heap_begin_write(heap, options, ACL_INSERT);
+	bool		is_new = sql_text_run(&(SqlText) {"INSERT"}, (Node *) make_insert(heap->rel, columns, count),
+									  NULL, None_Receiver) > 0;
 
-	Assert(count <= HOSTED_COLUMNS);
-	GetUserIdAndSecContext(&user, &context);
-	SetUserIdAndSecContext(options->owner, context |
-						   SECURITY_LOCAL_USERID_CHANGE);
-	/* Triggers run as the owner, and must not find the caller's objects. */
-	set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET,
-					  PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
-	SPI_connect();
-	initStringInfo(&sql);
-	appendStringInfo(&sql, "INSERT INTO %s (",
-					 quote_qualified_identifier(heap->schema, heap->table));
-	for (int i = 0; i < count; i++)
-		appendStringInfo(&sql, "%s%s", i == 0 ? "" : ", ", columns[i].name);
-	appendStringInfoString(&sql, ") VALUES (");
-	for (int i = 0; i < count; i++)
-	{
-		appendStringInfo(&sql, "%s$%d", i == 0 ? "" : ", ", i + 1);
-		types[i] = TEXTOID;
-		values[i] = CStringGetTextDatum(name_from_lake(columns[i].value));
-	}
-	appendStringInfoString(&sql, ") ON CONFLICT DO NOTHING");
-	if (SPI_execute_with_args(sql.data, count, types, values, NULL, false,
-							  0) != SPI_OK_INSERT)
-		elog(ERROR, "could not insert a row into the catalog");
-	is_new = SPI_processed > 0;
-	SPI_finish();
-	AtEOXact_GUC(false, guc_level);
-	SetUserIdAndSecContext(user, context);
+	identity_restore(&caller);
 	return is_new;
 }
 

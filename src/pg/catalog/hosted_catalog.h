@@ -9,8 +9,10 @@
 #define LAKE_HOSTED_CATALOG_H
 
 #include "access/genam.h"
+#include "nodes/parsenodes.h"
 
 #include "pg/config/option.h"
+#include "pg/util/identity.h"
 #include "table/catalog.h"
 
 /*
@@ -82,6 +84,17 @@ extern void hosted_heap_open(HostedHeap *heap,
 
 /* Close the table, keeping its lock until the end of the transaction. */
 extern void hosted_heap_close(HostedHeap *heap);
+
+/* Raise 42501 unless the server's owner has ACL_INSERT, ACL_UPDATE or ACL_DELETE. */
+extern void hosted_heap_check_privilege(const HostedHeap *heap, const LakeServerOptions *options,
+										AclMode privilege);
+
+/*
+ * Lock the table for writing, check the privilege, and switch to the table's owner
+ * until identity_restore().  Raises 0A000 if the table has triggers.
+ */
+extern SavedIdentity hosted_heap_begin_write(const HostedHeap *heap,
+											 const LakeServerOptions *options, AclMode privilege);
 
 /*
  * Begin a scan of the rows whose first count key columns equal values.  The

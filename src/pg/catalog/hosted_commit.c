@@ -42,30 +42,9 @@ typedef struct LockedRow
 	bool		is_busy;		/* set if nowait prevented the lock */
 } LockedRow;
 
-/* Check that the server's owner has ACL_UPDATE or ACL_DELETE on the table. */
-static void
-check_owner_privilege(const HostedHeap *heap, const LakeServerOptions *options,
-					  AclMode privilege)
-{
-	if (pg_class_aclcheck(RelationGetRelid(heap->rel), options->owner,
-						  privilege) == ACLCHECK_OK)
-		return;
-	ereport(ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 privilege == ACL_UPDATE ?
-			 errmsg("owner \"%s\" of the foreign server may not update table \"%s.%s\"",
-					GetUserNameFromId(options->owner, false),
-					heap->schema, heap->table) :
-			 errmsg("owner \"%s\" of the foreign server may not delete from table \"%s.%s\"",
-					GetUserNameFromId(options->owner, false),
-					heap->schema, heap->table),
-			 errhint("Grant %s on the table to the owner.",
-					 privilege == ACL_UPDATE ? "UPDATE" : "DELETE")));
-}
-
 /*
- * CatalogTupleUpdate() maintains only simple indexes, and neither fires
- * triggers nor checks constraints.  Reject a table that needs more.
+ * CatalogTupleUpdate() maintains only simple indexes, and does not check
+ * constraints.  Reject a table that needs more.
  */
 static void
 check_is_plain(const HostedHeap *heap)
@@ -86,11 +65,9 @@ check_is_plain(const HostedHeap *heap)
 		index_close(index, AccessShareLock);
 	}
 	list_free(indexes);
-	if (heap->rel->trigdesc != NULL)
-		reason = "it has triggers, which a commit would not fire";
-	else if (RelationGetDescr(heap->rel)->constr != NULL &&
-			 (RelationGetDescr(heap->rel)->constr->num_check > 0 ||
-			  RelationGetDescr(heap->rel)->constr->has_generated_stored))
+	if (RelationGetDescr(heap->rel)->constr != NULL &&
+		(RelationGetDescr(heap->rel)->constr->num_check > 0 ||
+		 RelationGetDescr(heap->rel)->constr->has_generated_stored))
 		reason = "it has check constraints or generated columns";
 	if (reason != NULL)
 		ereport(ERROR,
@@ -284,14 +261,16 @@ hosted_catalog_commit(const LakeServerOptions *options, const TableCommit *commi
 
 	*current = NULL;
 	begin_row(&row, options, commit->ident, RowExclusiveLock);
-	check_owner_privilege(&row.heap, options, ACL_UPDATE);
-	if (replacement != NULL)
-		check_is_plain(&row.heap);
+	hosted_heap_check_privilege(&row.heap, options, ACL_UPDATE);
 	if (lock_row(&row, replacement == NULL && !commit->exclusive))
 		result = compare_row(&row, commit, current);
 	if (result == CATALOG_OK && replacement != NULL)
 	{
+		SavedIdentity caller = hosted_heap_begin_write(&row.heap, options, ACL_UPDATE);
+
+		check_is_plain(&row.heap);
 		update_location(&row, commit->base.location, replacement);
+		identity_restore(&caller);
 		*current = replacement;
 	}
 	end_row(&row);
@@ -305,7 +284,7 @@ hosted_catalog_lock(const LakeServerOptions *options, TableIdent ident,
 	LockedRow	row = {.nowait = nowait};
 
 	begin_row(&row, options, ident, RowShareLock);
-	check_owner_privilege(&row.heap, options, ACL_UPDATE);
+	hosted_heap_check_privilege(&row.heap, options, ACL_UPDATE);
 	(void) lock_row(&row, false);
 	end_row(&row);
 	return !row.is_busy;
@@ -317,10 +296,12 @@ hosted_catalog_delete(const LakeServerOptions *options, TableIdent ident,
 {
 	const char *type;
 	LockedRow	row = {0};
+	SavedIdentity caller;
 
 	begin_row(&row, options, ident, RowExclusiveLock);
-	check_owner_privilege(&row.heap, options, ACL_DELETE);
+	caller = hosted_heap_begin_write(&row.heap, options, ACL_DELETE);
 	check_is_plain(&row.heap);
+	identity_restore(&caller);
 	if (!lock_row(&row, false) || !has_key(&row))
 	{
 		end_row(&row);

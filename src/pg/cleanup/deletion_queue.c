@@ -32,8 +32,8 @@
 #include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
-#include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/deletion_queue.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/cleanup.h"
@@ -51,7 +51,6 @@ static const char *const kinds[TABLE_FILE_KINDS] = {
 struct DeletionQueue
 {
 	Relation	rel;
-	CatalogIndexState indexes;
 	ObjectStore *store;
 	const char *table_uuid;		/* NULL if the table has none */
 	const TableDirectories *directories;
@@ -83,7 +82,6 @@ deletion_queue_begin(Oid server_oid, ObjectStore *store, const LakeTable *table)
 	const char *server = GetForeignServer(server_oid)->servername;
 
 	queue->rel = extension_table_open("deletion_queue", RowExclusiveLock);
-	queue->indexes = CatalogOpenIndexes(queue->rel);
 	queue->store = store;
 	queue->table_uuid = table->uuid;
 	queue->directories =
@@ -129,7 +127,7 @@ add_file(DeletionQueue *queue, TableFileKind kind, const char *location)
 	queue->values[QUEUE_KIND] = CStringGetTextDatum(kinds[kind]);
 	tuple = heap_form_tuple(RelationGetDescr(queue->rel), queue->values,
 							queue->nulls);
-	CatalogTupleInsertWithInfo(queue->rel, tuple, queue->indexes);
+	extension_table_insert(queue->rel, tuple, 0);
 }
 
 bool
@@ -190,7 +188,6 @@ deletion_queue_cancel(DeletionQueue *queue)
 void
 deletion_queue_end(DeletionQueue *queue)
 {
-	CatalogCloseIndexes(queue->indexes);
 	table_close(queue->rel, NoLock);
 	MemoryContextDelete(queue->scratch);
 }
@@ -251,7 +248,7 @@ deletion_queue_visit_table(const char *table_uuid,
 {
 	Relation	rel = extension_table_open("deletion_queue", AccessShareLock);
 	Oid			index = get_relname_relid("deletion_queue_metadata", RelationGetNamespace(rel));
-	bool		uses_index = table_uuid != NULL && OidIsValid(index) && !IgnoreSystemIndexes;
+	bool		uses_index = table_uuid != NULL && !IgnoreSystemIndexes;
 
 	if (!uses_index)
 		visit_rows(rel, InvalidOid, 0, NULL, visit, arg);
@@ -313,7 +310,8 @@ deletion_queue_rename_server(const char *from, const char *to)
 		HeapTuple	copy = heap_modify_tuple_by_cols(tuple, RelationGetDescr(rel),
 													 1, &column, &name, &is_null);
 
-		CatalogTupleUpdate(rel, &tuple->t_self, copy);
+		CatalogTupleDelete(rel, &tuple->t_self);
+		extension_table_insert(rel, copy, 0);
 		heap_freetuple(copy);
 	}
 	systable_endscan(scan);
@@ -321,12 +319,6 @@ deletion_queue_rename_server(const char *from, const char *to)
 }
 
 /* ---- superseded metadata files ---- */
-
-bool
-deletion_queue_tracks_metadata(Relation rel)
-{
-	return RelationGetNumberOfAttributes(rel) > QUEUE_IS_REDUNDANT;
-}
 
 void
 deletion_queue_add_metadata(DeletionQueue *queue, const char *location,
@@ -378,7 +370,7 @@ deletion_queue_retains(DeletionQueue *queue, const char *location, size_t limit)
 	SysScanDesc scan;
 	HeapTuple	row;
 
-	if (queue->table_uuid == NULL || !deletion_queue_tracks_metadata(queue->rel))
+	if (queue->table_uuid == NULL)
 		return false;
 	scan = deletion_queue_scan_metadata(queue->rel, queue->table_uuid, false);
 	while (!found && limit-- > 0 &&

@@ -19,7 +19,7 @@ enum
 	QUEUE_KIND,
 	QUEUE_QUEUED_BY,
 	QUEUE_QUEUED_AT,
-	/* absent before extension version 0.5.0, and NULL in older rows */
+	/* NULL in rows from before version 0.5.0 */
 	QUEUE_TABLE_LOCATION,
 	QUEUE_METADATA_DIRECTORY,
 	QUEUE_IS_REDUNDANT,
@@ -90,9 +90,6 @@ extern bool deletion_queue_has(ObjectStore *store, const char *location);
 
 /* Updates the rows of a foreign server after ALTER SERVER ... RENAME. */
 extern void deletion_queue_rename_server(const char *from, const char *to);
-
-/* Does the installed version of the extension have the column is_redundant? */
-extern bool deletion_queue_tracks_metadata(Relation rel);
 
 /*
  * Starts a scan of a table's rows with this value of is_redundant, by queued_at,

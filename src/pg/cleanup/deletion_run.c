@@ -42,6 +42,7 @@
 #include "pg/config/option.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/relation.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/progress.h"
 #include "pg/util/runtime_pg.h"

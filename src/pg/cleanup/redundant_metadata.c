@@ -44,6 +44,7 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/redundant_metadata.h"
 #include "pg/cleanup/unreadable_tables.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/cleanup.h"
@@ -270,8 +271,8 @@ requeue(Relation rel, HeapTuple row)
 	Datum		value = 0;
 	bool		is_null = true;
 
-	CatalogTupleInsert(rel, heap_modify_tuple_by_cols(row, RelationGetDescr(rel), 1,
-													  &column, &value, &is_null));
+	extension_table_insert(rel, heap_modify_tuple_by_cols(row, RelationGetDescr(rel), 1,
+														  &column, &value, &is_null), 0);
 }
 
 static void
@@ -320,8 +321,7 @@ redundant_metadata_delete(const LakeRelation *relation, const LakeTable *head)
 		!cleanup->deletes_old_metadata(head) || !cleanup->allows_deletion(relation->table))
 		return;
 	batch.rel = extension_table_open("deletion_queue", RowExclusiveLock);
-	if (deletion_queue_tracks_metadata(batch.rel))
-		find_due_rows(&batch);
+	find_due_rows(&batch);
 	if (batch.count >= MIN_FILES && catalog_identity_allows_deletion())
 		delete_batch(&batch);
 	table_close(batch.rel, NoLock);

@@ -44,7 +44,6 @@
 #include "types/type.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
-PG_FUNCTION_INFO_V1(lakefdw_update_foreign_table);
 
 /* ---- one foreign table ---- */
 
@@ -625,31 +624,4 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		}
 	}
 	PG_RETURN_NULL();
-}
-
-/*
- * Called by the update to version 0.5.0 for each foreign table.  Records the
- * table UUID, and removes creation options that ALTER had stored without
- * effect.
- */
-Datum
-lakefdw_update_foreign_table(PG_FUNCTION_ARGS)
-{
-	Oid			relid = PG_GETARG_OID(0);
-	TableChange *change;
-
-	LockRelationOid(relid, AccessExclusiveLock);
-	if (!is_lake_foreign_table(relid))
-		PG_RETURN_VOID();
-	parent_loaders_create(relid);
-	ddl_store_table_options(relid,
-							without_creation_options(GetForeignTable(relid)->options));
-	change = ddl_read_change(relid, GetCurrentCommandId(false));
-	if (has_field_ids(change))
-	{
-		ddl_bind(change);
-		ddl_adopt_field_ids(change);
-		ddl_record_binding(change);
-	}
-	PG_RETURN_VOID();
 }

@@ -24,10 +24,4 @@ extern void ddl_rebind(TableChange *change, LakeField *const *fields);
  */
 extern void ddl_record_binding(const TableChange *change);
 
-/*
- * After ddl_bind, accepts the unverified field ids of a table from before
- * version 0.5.0, with a warning, unless a column's name contradicts its id.
- */
-extern void ddl_adopt_field_ids(TableChange *change);
-
 #endif							/* LAKE_DDL_BIND_H */

@@ -33,6 +33,7 @@
 #include "pg/relation/layout_check.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "types/type.h"
 
@@ -434,9 +435,7 @@ ddl_check_domain(const TableChange *change, Oid domain)
 {
 	Oid			owner = relation_owner(change->relid);
 	List	   *columns = NIL;
-	Oid			user;
-	int			context;
-	int			nest_level;
+	SavedIdentity caller;
 
 	for (int i = 0; i < change->column_count; i++)
 	{
@@ -445,17 +444,19 @@ ddl_check_domain(const TableChange *change, Oid domain)
 		if (column->is_stored && list_member_oid(typemap_contained_types(column->type_oid), domain))
 			columns = lappend(columns, column);
 	}
-	GetUserIdAndSecContext(&user, &context);
-	if (columns != NIL && user != owner && !superuser())
+	if (columns == NIL || owner == GetUserId())
+	{
+		ddl_check_rows(change, columns);
+		return;
+	}
+	if (!superuser())
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot alter a domain that foreign table \"%s\" uses", change->name),
 				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
-	SetUserIdAndSecContext(owner, context | SECURITY_RESTRICTED_OPERATION);
-	nest_level = NewGUCNestLevel();
+	caller = identity_switch(owner);
 	ddl_check_rows(change, columns);
-	AtEOXact_GUC(false, nest_level);
-	SetUserIdAndSecContext(user, context);
+	identity_restore(&caller);
 }
 
 /* Does the expression use a column that is new or may have been rewritten? */

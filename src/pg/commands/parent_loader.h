@@ -7,8 +7,7 @@
 
 /*
  * Creates the loaders that the partitioned ancestors of a lake foreign table
- * lack.  Requires no privileges.  Does nothing before version 0.5.0 of the
- * extension.
+ * lack.  Requires no privileges.
  */
 extern void parent_loaders_create(Oid relid);
 

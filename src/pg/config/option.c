@@ -26,6 +26,7 @@
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "types/type.h"
@@ -475,6 +476,7 @@ options_get_server(Oid server_oid, LakeServerOptions *options)
 	List	   *list = server->options;
 	const char *mapping = options_find(list, "mapping");
 
+	extension_check_version();
 	options->all = list;
 	options->oid = server_oid;
 	options->user = GetUserId();

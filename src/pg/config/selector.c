@@ -17,6 +17,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -81,26 +82,47 @@ selector_parse_snapshot(LakeSelector *selector, const char *text)
 		DatumGetInt64(DirectFunctionCall1(int8in, CStringGetDatum(text)));
 }
 
+typedef struct SettingUse
+{
+	Oid			relid;
+	const char *name;
+	Oid			denied;			/* the role that lacks the privilege, if known */
+} SettingUse;
+
+static bool
+may_apply(Oid role, void *arg)
+{
+	SettingUse *use = arg;
+
+	if (privilege_is_owner(use->relid, role) ||
+		pg_parameter_aclcheck(use->name, role, ACL_SET) == ACLCHECK_OK)
+		return true;
+	use->denied = role;
+	return false;
+}
+
 /*
  * The settings apply inside views and SECURITY DEFINER functions too, so it is
- * the outer user who needs the privilege.  Making them PGC_SUSET would not do:
+ * their callers who need the privilege.  Making them PGC_SUSET would not do:
  * a value that was set before the library was loaded would then be discarded
  * with only a warning.
  */
 void
 selector_check_setting(Oid relid, const char *name, const char *value)
 {
-	Oid			role = GetOuterUserId();
+	SettingUse	use = {relid, name};
 
-	if (value[0] == '\0' || privilege_is_owner(relid, role) ||
-		pg_parameter_aclcheck(name, role, ACL_SET) == ACLCHECK_OK)
+	if (value[0] == '\0' || may_apply(ACL_ID_PUBLIC, &use) ||
+		identity_callers_satisfy(may_apply, &use))
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			errmsg("permission denied to apply parameter \"%s\" to foreign table \"%s\"",
 				   name, get_rel_name(relid)),
+			!OidIsValid(use.denied) ?
+			errdetail("It does not apply to SECURITY DEFINER functions in a security-restricted operation.") :
 			errdetail("Role \"%s\" neither owns the table nor has the SET privilege on the parameter.",
-					  GetUserNameFromId(role, false)),
+					  GetUserNameFromId(use.denied, false)),
 			errhint("Reset the parameter, or have a superuser run GRANT SET ON PARAMETER %s. lake.at() and the table option \"ref\" do not need this privilege.",
 					name));
 }

@@ -23,6 +23,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -43,6 +44,7 @@ inspect_check_lake_table(Oid relid)
 {
 	Relation	rel = try_relation_open(relid, AccessShareLock);
 
+	extension_check_version();
 	if (rel == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),

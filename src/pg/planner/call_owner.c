@@ -40,7 +40,6 @@
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
-#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
@@ -52,7 +51,6 @@
 #define POLICY_MARK PolicyRelationId
 
 PG_FUNCTION_INFO_V1(lakefdw_rule_start);
-PG_FUNCTION_INFO_V1(lakefdw_mark_rules);
 
 static object_access_hook_type previous_object_access;
 
@@ -262,44 +260,6 @@ object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id
 	else if (class_id == PolicyRelationId &&
 			 (access == OAT_POST_CREATE || access == OAT_POST_ALTER))
 		mark_object(&policies, object_id);
-}
-
-/* Marks all user-defined objects in pg_rewrite or pg_policy. */
-static void
-mark_catalog(const MarkedCatalog *kind)
-{
-	Relation	catalog = table_open(kind->relid, RowExclusiveLock);
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
-												  "lake rule",
-												  ALLOCSET_DEFAULT_SIZES);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
-
-	ScanKeyInit(&key, kind->oid_column, BTGreaterEqualStrategyNumber, F_OIDGE,
-				ObjectIdGetDatum(FirstNormalObjectId));
-	scan = systable_beginscan(catalog, kind->oid_index, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		MemoryContext caller = MemoryContextSwitchTo(context);
-
-		mark_row(kind, catalog, tuple);
-		MemoryContextSwitchTo(caller);
-		MemoryContextReset(context);
-	}
-	systable_endscan(scan);
-	table_close(catalog, RowExclusiveLock);
-}
-
-/*
- * Marks the rules and policies of the database; called by the update script.
- */
-Datum
-lakefdw_mark_rules(PG_FUNCTION_ARGS)
-{
-	mark_catalog(&rules);
-	mark_catalog(&policies);
-	PG_RETURN_VOID();
 }
 
 /* Event trigger function whose only purpose is to load the library. */

@@ -98,8 +98,7 @@ time_travel_companion(Oid function, const char *name, const Oid *types,
 	if (!OidIsValid(found))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FUNCTION),
-				errmsg("function \"%s\" of extension \"lakefdw\" does not exist", name),
-				errhint("Run ALTER EXTENSION lakefdw UPDATE."));
+				errmsg("function \"%s\" of extension \"lakefdw\" does not exist", name));
 	return found;
 }
 
@@ -433,14 +432,11 @@ time_travel_check_syntax(const RangeTblEntry *rte, const char *function)
  * The planner does not expand columns of joins in a TABLESAMPLE clause, and
  * we cannot do that until it has pulled up subqueries.  So the selector is
  * wrapped in a call of the marker, whose support function unwraps it at the
- * right time.  The marker has no support function before the update to
- * version 0.5.0.
+ * right time.
  */
 static Expr *
 wrap_selector(Expr *selector, Oid marker)
 {
-	if (!OidIsValid(get_func_support(marker)))
-		return selector;
 	return (Expr *) makeFuncExpr(marker, exprType((Node *) selector),
 								 list_make1(selector),
 								 exprCollation((Node *) selector), InvalidOid,

@@ -24,6 +24,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
@@ -256,8 +257,10 @@ privilege_reads_partitions(const LakeRelation *relation, Oid role)
 
 /* Can the role read all values that an error message might reveal? */
 static bool
-may_see_errors(const LakeRelation *relation, Oid role)
+may_see_errors(Oid role, void *arg)
 {
+	const LakeRelation *relation = arg;
+
 	return privilege_reads_table(relation->relid, role) &&
 		privilege_reads_partitions(relation, role);
 }
@@ -267,8 +270,7 @@ privilege_protect_errors(const LakeRelation *relation)
 {
 	if (redaction_is_active())
 		return;
-	if (!may_see_errors(relation, GetUserId()) ||
-		(GetOuterUserId() != GetUserId() &&
-		 !may_see_errors(relation, GetOuterUserId())))
+	if (!identity_callers_satisfy(may_see_errors, (void *) relation) ||
+		(InLocalUserIdChange() && !may_see_errors(GetUserId(), (void *) relation)))
 		redaction_start();
 }

@@ -568,14 +568,21 @@ compat_merge_condition(Query *query)
 #endif
 }
 
-/* Set the range table and the derived fields of an analyzed MERGE. */
+/* Give a query the range table that its analysis has built. */
 static inline void
-compat_finish_merge(Query *query, const ParseState *pstate)
+compat_set_range_table(Query *query, const ParseState *pstate)
 {
 	query->rtable = pstate->p_rtable;
 #if PG_VERSION_NUM >= 160000
 	query->rteperminfos = pstate->p_rteperminfos;
 #endif
+}
+
+/* Set the range table and the derived fields of an analyzed MERGE. */
+static inline void
+compat_finish_merge(Query *query, const ParseState *pstate)
+{
+	compat_set_range_table(query, pstate);
 #if PG_VERSION_NUM >= 170000
 	query->mergeTargetRelation = query->resultRelation;
 #else

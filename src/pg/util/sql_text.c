@@ -127,18 +127,10 @@ sql_text_parse_expression(SqlText *sql, const char *text, const char *argument)
 
 /* ---- running ---- */
 
+/* Plans the result of the rewriter. */
 static PlannedStmt *
-plan_statement(const SqlText *sql, Node *statement, ParamListInfo params)
+plan_statement(List *queries, const char *source, ParamListInfo params)
 {
-	RawStmt    *raw = makeNode(RawStmt);
-	List	   *queries;
-
-	raw->stmt = statement;
-	if (params == NULL)
-		queries = pg_analyze_and_rewrite_fixedparams(raw, sql->source, NULL, 0, NULL);
-	else
-		queries = pg_analyze_and_rewrite_withcb(raw, sql->source, params->parserSetup,
-												params->parserSetupArg, NULL);
 	if (list_length(queries) != 1 ||
 		linitial_node(Query, queries)->querySource != QSRC_ORIGINAL)
 		ereport(ERROR,
@@ -146,14 +138,15 @@ plan_statement(const SqlText *sql, Node *statement, ParamListInfo params)
 				errmsg("rules are not supported for statements run by lakefdw functions"));
 	if (linitial_node(Query, queries)->commandType == CMD_UTILITY)
 		elog(ERROR, "unexpected utility statement");
-	return pg_plan_query(linitial(queries), sql->source, CURSOR_OPT_PARALLEL_OK, params);
+	return pg_plan_query(linitial(queries), source, CURSOR_OPT_PARALLEL_OK, params);
 }
 
 uint64
 sql_text_run(const SqlText *sql, Node *statement, ParamListInfo params, DestReceiver *dest)
 {
+	RawStmt    *raw = makeNode(RawStmt);
 	ErrorContextCallback context;
-	PlannedStmt *plan;
+	List	   *queries;
 	QueryDesc  *query;
 	uint64		rows;
 
@@ -161,9 +154,16 @@ sql_text_run(const SqlText *sql, Node *statement, ParamListInfo params, DestRece
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetActiveSnapshot());
 	UpdateActiveSnapshotCommandId();
-	plan = plan_statement(sql, statement, params);
-	query = CreateQueryDesc(plan, sql->source, GetActiveSnapshot(), InvalidSnapshot,
-							dest, params, NULL, 0);
+	raw->stmt = statement;
+	if (IsA(statement, Query))
+		queries = pg_rewrite_query((Query *) statement);
+	else if (params == NULL)
+		queries = pg_analyze_and_rewrite_fixedparams(raw, sql->source, NULL, 0, NULL);
+	else
+		queries = pg_analyze_and_rewrite_withcb(raw, sql->source, params->parserSetup,
+												params->parserSetupArg, NULL);
+	query = CreateQueryDesc(plan_statement(queries, sql->source, params), sql->source,
+							GetActiveSnapshot(), InvalidSnapshot, dest, params, NULL, 0);
 	ExecutorStart(query, 0);
 	compat_executor_run(query);
 	rows = query->estate->es_processed;

@@ -28,7 +28,7 @@ extern Node *sql_text_parse_query(SqlText *sql, const char *text, const char *ar
 extern Node *sql_text_parse_expression(SqlText *sql, const char *text, const char *argument);
 
 /*
- * Runs the raw parse tree of a query or DML statement, with the current user's
+ * Runs a query or DML statement, raw or analyzed, with the current user's
  * privileges and search_path.  It sees the active snapshot and all earlier changes
  * of the transaction.  params may be NULL, and dest may be None_Receiver.  Returns
  * the number of rows processed.  Raises 0A000 if rules add or replace statements.

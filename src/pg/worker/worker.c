@@ -16,8 +16,8 @@
 
 #include "pg/config/guc.h"
 #include "pg/functions/maintain/maintain.h"
-#include "pg/functions/maintain/maintenance_records.h"
 #include "pg/functions/maintain/maintenance_step.h"
+#include "pg/util/extension_objects.h"
 #include "pg/worker/worker.h"
 
 static void
@@ -49,7 +49,7 @@ lakefdw_worker_main(Datum database)
 	PortalContext = AllocSetContextCreate(TopMemoryContext, "lake maintenance worker",
 										  ALLOCSET_DEFAULT_SIZES);
 	StartTransactionCommand();
-	if (maintenance_records_exist())
+	if (extension_is_current())
 		maintain_automatically();
 	CommitTransactionCommand();
 }

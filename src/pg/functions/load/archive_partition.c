@@ -17,6 +17,7 @@
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -34,6 +35,7 @@
 #include "pg/functions/load/copy_privileges.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_archive_partition);
@@ -68,6 +70,19 @@ static const char *const obstacles_query =
 static const char *const publications_query =
 "SELECT DISTINCT pubname FROM pg_publication, pg_get_publication_tables(pubname::text) t"
 " WHERE t.relid IN (SELECT pg_partition_ancestors($1)) ORDER BY 1";
+
+/*
+ * Do the partition, or the tables that ATTACH PARTITION examines, use a function,
+ * operator or type that is not built in?  Nothing depends on those that are.
+ */
+static const char *const user_code_query =
+"WITH ancestors AS (SELECT relid::oid FROM pg_partition_ancestors($1)), rels AS (TABLE ancestors"
+"  UNION SELECT partdefid FROM pg_partitioned_table WHERE partrelid IN (TABLE ancestors))"
+" SELECT 1 FROM pg_depend"
+" WHERE refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass)"
+" AND (classid, objid) IN (SELECT 'pg_class'::regclass, relid FROM rels"
+"  UNION ALL SELECT classid, objid FROM pg_depend"
+"   WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE rels) AND deptype <> 'n')";
 
 /* The commands that complete the foreign table once it has the partition's name. */
 static const char *const completion_query =
@@ -223,6 +238,23 @@ check_dependents(Oid relid)
 					   (char *) lfirst(cell), get_rel_name(relid)));
 }
 
+/*
+ * Could archiving run code that another role has chosen?  A mutable built-in
+ * function counts, since query_to_xml() runs any query.
+ */
+static bool
+runs_user_code(Relation rel)
+{
+	const TupleConstr *constraints = RelationGetDescr(rel)->constr;
+
+	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
+	{
+		if (contain_mutable_functions(stringToNode(constraints->check[i].ccbin)))
+			return true;
+	}
+	return query_strings(user_code_query, RelationGetRelid(rel)) != NIL;
+}
+
 /* ---- replacing it ---- */
 
 /* Appends the column definitions, and the names of the columns to be copied. */
@@ -331,6 +363,8 @@ lakefdw_archive_partition(PG_FUNCTION_ARGS)
 {
 	Oid			relid;
 	int			nest_level;
+	Relation	rel;
+	SavedIdentity caller = {InvalidOid};
 	uint64		rows;
 
 	change_check_command("lake.archive_partition()");
@@ -346,7 +380,18 @@ lakefdw_archive_partition(PG_FUNCTION_ARGS)
 	nest_level = override_settings();
 	SPI_connect();
 	check_dependents(relid);
+	rel = table_open(relid, NoLock);
+
+	/*
+	 * The owner may lack privileges that the caller has, so switch only if
+	 * necessary.
+	 */
+	if (rel->rd_rel->relowner != GetUserId() && runs_user_code(rel))
+		caller = identity_switch(rel->rd_rel->relowner);
+	table_close(rel, NoLock);
 	rows = replace_partition(relid, NameStr(*PG_GETARG_NAME(1)), PG_GETARG_JSONB_P(2));
+	if (OidIsValid(caller.user))
+		identity_restore(&caller);
 	SPI_finish();
 	AtEOXact_GUC(true, nest_level);
 	PG_RETURN_INT64(rows);

@@ -6,41 +6,41 @@
  */
 #include "postgres.h"
 
+#include "access/heapam.h"
 #include "access/table.h"
-#include "catalog/namespace.h"
 #include "catalog/pg_type.h"
-#include "commands/extension.h"
 #include "executor/spi.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
-#include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
-#include "pg/catalog/catalog_identity.h"
 #include "pg/functions/maintain/maintenance_records.h"
 #include "pg/functions/maintain/maintenance_step.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
 #define MAX_LOG_ENTRIES	"10000"
 #define MAX_PARAMETERS	10
 
-/* An SQL statement that uses one of our tables */
+#define TARGETS \
+	"(SELECT c.oid, t.ftserver, c.relowner, c.oid::regclass::text" \
+	" FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid WHERE c.relpersistence <> 't'" \
+	" UNION ALL SELECT 0, oid, srvowner, quote_ident(srvname) FROM pg_foreign_server)" \
+	" t (relid, server, owner, name)"
+
+/* A change of one of our tables.  The queries are optional and share the parameters. */
 typedef struct RecordStatement
 {
 	const char *table;
-	const char *sql;
+	const char *obsolete;		/* returns the ctids of the rows to delete */
+	const char *new_row;		/* returns the row to insert */
+	const char *query;			/* returns the targets */
 	int			count;
 	Oid			types[MAX_PARAMETERS];
 	Datum		values[MAX_PARAMETERS];
 	MemoryContext context;		/* for targets */
-	List	   *targets;		/* the rows that it returned */
+	List	   *targets;
 } RecordStatement;
-
-bool
-maintenance_records_exist(void)
-{
-	return OidIsValid(get_extension_oid("lakefdw", true)) &&
-		OidIsValid(get_relname_relid("maintenance_schedule", get_namespace_oid("lake", true)));
-}
 
 static void
 add_parameter(RecordStatement *statement, Oid type, Datum value)
@@ -74,18 +74,40 @@ make_target(HeapTuple tuple, TupleDesc desc)
 	return target;
 }
 
-/* Step that executes a RecordStatement. */
+/* Runs a query, or none if it is NULL, and returns the number of rows in SPI_tuptable. */
+static uint64
+run_query(RecordStatement *statement, const char *sql)
+{
+	if (sql == NULL)
+		return 0;
+	if (SPI_execute_with_args(sql, statement->count, statement->types,
+							  statement->values, NULL, false, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not access table \"lake.%s\"", statement->table);
+	return SPI_processed;
+}
+
+/*
+ * Step that executes a RecordStatement.  INSERT and DELETE commands would be
+ * published; see extension_table_insert().
+ */
 static void
 execute(void *arg)
 {
 	RecordStatement *statement = arg;
+	Relation	rel = extension_table_open(statement->table, RowExclusiveLock);
+	ItemPointerData no_row;
+	bool		is_null;
 
-	table_close(extension_table_open(statement->table, RowExclusiveLock), NoLock);
+	/* Writers take turns.  A lock on the table would wait for autovacuum. */
+	ItemPointerSet(&no_row, InvalidBlockNumber, FirstOffsetNumber);
+	LockTuple(rel, &no_row, ExclusiveLock);
 	SPI_connect();
-	if (SPI_execute_with_args(statement->sql, statement->count, statement->types,
-							  statement->values, NULL, false, 0) < 0)
-		elog(ERROR, "could not access table \"lake.%s\"", statement->table);
-	for (uint64 i = 0; SPI_tuptable != NULL && i < SPI_processed; i++)
+	for (uint64 i = run_query(statement, statement->obsolete); i > 0; i--)
+		simple_heap_delete(rel, (ItemPointer) DatumGetPointer(SPI_getbinval(SPI_tuptable->vals[i - 1],
+																			SPI_tuptable->tupdesc, 1, &is_null)));
+	if (run_query(statement, statement->new_row) > 0)
+		extension_table_insert(rel, SPI_tuptable->vals[0], 0);
+	for (uint64 i = 0, count = run_query(statement, statement->query); i < count; i++)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(statement->context);
 		MaintenanceTarget *target = make_target(SPI_tuptable->vals[i], SPI_tuptable->tupdesc);
@@ -95,6 +117,7 @@ execute(void *arg)
 		MemoryContextSwitchTo(caller);
 	}
 	SPI_finish();
+	table_close(rel, NoLock);
 }
 
 List *
@@ -102,16 +125,11 @@ maintenance_targets(void)
 {
 	RecordStatement statement = {
 		"maintenance_schedule",
-		"WITH target (relid, server, owner, name) AS ("
-		"  SELECT c.oid, t.ftserver, c.relowner, c.oid::regclass::text"
-		"  FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid"
-		"  WHERE c.relpersistence <> 't'"
-		"  UNION ALL SELECT 0, oid, srvowner, quote_ident(srvname) FROM pg_foreign_server), "
-		"dropped AS (DELETE FROM lake.maintenance_schedule s WHERE NOT EXISTS"
-		"  (SELECT FROM target t WHERE t.relid = s.relid AND t.server = s.server)) "
-		"SELECT target.*, version, failures, poll_at, review_at, cleanup_at "
-		"FROM target LEFT JOIN lake.maintenance_schedule USING (relid, server) "
-		"ORDER BY target.relid = 0, target.relid, target.server",
+		.obsolete = "SELECT ctid FROM lake.maintenance_schedule s WHERE NOT EXISTS"
+		"  (SELECT FROM " TARGETS " WHERE t.relid = s.relid AND t.server = s.server)",
+		.query = "SELECT t.*, version, failures, poll_at, review_at, cleanup_at "
+		"FROM " TARGETS " LEFT JOIN lake.maintenance_schedule USING (relid, server) "
+		"ORDER BY t.relid = 0, t.relid, t.server",
 		.context = CurrentMemoryContext
 	};
 
@@ -124,9 +142,8 @@ maintenance_save_schedule(const MaintenanceTarget *target)
 {
 	RecordStatement statement = {
 		"maintenance_schedule",
-		"INSERT INTO lake.maintenance_schedule VALUES ($1, $2, $3, $4, $5, $6, $7) "
-		"ON CONFLICT (relid, server) DO UPDATE "
-		"SET version = $3, failures = $4, poll_at = $5, review_at = $6, cleanup_at = $7"
+		.obsolete = "SELECT ctid FROM lake.maintenance_schedule WHERE relid = $1 AND server = $2",
+		.new_row = "SELECT $1, $2, $3, $4, $5, $6, $7"
 	};
 
 	add_parameter(&statement, OIDOID, ObjectIdGetDatum(target->relid));
@@ -144,11 +161,10 @@ maintenance_log(const MaintenanceEntry *entry)
 {
 	RecordStatement statement = {
 		"maintenance_runs",
-		"WITH added AS (INSERT INTO lake.maintenance_runs"
-		"  VALUES (DEFAULT, $1, clock_timestamp() - $1, nullif($2, 0), $3, $4, $5, $6, $7, $8,"
-		"    nullif($9, ''), nullif(left($10, 2000), '')) RETURNING id) "
-		"DELETE FROM lake.maintenance_runs "
-		"WHERE id <= (SELECT id - " MAX_LOG_ENTRIES " FROM added)"
+		.obsolete = "SELECT ctid FROM lake.maintenance_runs"
+		"  WHERE id <= (SELECT last_value + 1 - " MAX_LOG_ENTRIES " FROM lake.maintenance_runs_id_seq)",
+		.new_row = "SELECT nextval('lake.maintenance_runs_id_seq'), $1, clock_timestamp() - $1,"
+		"  nullif($2, 0), $3, $4, $5, $6, $7, $8, nullif($9, ''), nullif(left($10, 2000), '')"
 	};
 	const ErrorData *error = entry->error;
 	const char *status = "done";

@@ -1,8 +1,7 @@
 /*
  * The tables that store the maintenance schedule and log.
  *
- * Apart from maintenance_records_exist(), these functions run their own
- * transactions; see maintenance_step().
+ * These functions run their own transactions; see maintenance_step().
  */
 #ifndef LAKE_MAINTENANCE_RECORDS_H
 #define LAKE_MAINTENANCE_RECORDS_H
@@ -35,9 +34,6 @@ typedef struct MaintenanceEntry
 	const ErrorData *error;		/* NULL after success */
 	const char *message;		/* describes a success; may be NULL */
 } MaintenanceEntry;
-
-/* Does this database have a version of the extension with these tables? */
-extern bool maintenance_records_exist(void);
 
 /*
  * Returns a MaintenanceTarget for each lake foreign table and then each server,

@@ -17,13 +17,13 @@
 
 #include "pg/config/guc.h"
 #include "pg/functions/maintain/maintenance_step.h"
+#include "pg/util/identity.h"
 #include "pg/util/progress.h"
 #include "pg/util/try.h"
 
 /* Settings that a step must not inherit from the session */
 static const char *const fixed_settings[][2] = {
 	{"transaction_isolation", "read committed"},
-	{"search_path", "pg_catalog, pg_temp"},
 	{"lakefdw.as_of", ""},
 	{"lakefdw.branch", ""},
 	{"lakefdw.wap_id", ""},
@@ -37,9 +37,8 @@ typedef struct Step
 	void	   *arg;
 } Step;
 
-/* The identity to restore; caller_user is InvalidOid between steps */
-static Oid	caller_user = InvalidOid;
-static int	caller_security;
+/* The identity to restore; its user is InvalidOid between steps */
+static SavedIdentity caller;
 
 static volatile sig_atomic_t is_interruptible = false;
 static volatile sig_atomic_t is_interrupted = false;
@@ -59,11 +58,11 @@ maintenance_step_interrupt(void)
 static void
 restore_user(XactEvent event, void *arg)
 {
-	if (!OidIsValid(caller_user) ||
+	if (!OidIsValid(caller.user) ||
 		(event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT))
 		return;
-	SetUserIdAndSecContext(caller_user, caller_security);
-	caller_user = InvalidOid;
+	identity_restore(&caller);
+	caller.user = InvalidOid;
 }
 
 static void
@@ -85,9 +84,7 @@ restrict_transaction(Oid role)
 	for (int i = 0; i < lengthof(fixed_settings); i++)
 		set_local(fixed_settings[i][0], fixed_settings[i][1]);
 	set_local("lock_timeout", psprintf("%d", lake_maintenance_lock_timeout_ms));
-	GetUserIdAndSecContext(&caller_user, &caller_security);
-	SetUserIdAndSecContext(role, caller_security | SECURITY_LOCAL_USERID_CHANGE |
-						   SECURITY_RESTRICTED_OPERATION);
+	caller = identity_switch(role);
 }
 
 /* lake_try_all callback: calls the step's function with a snapshot. */

@@ -22,6 +22,7 @@
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 
@@ -31,6 +32,7 @@
 void
 change_check_command(const char *function)
 {
+	extension_check_version();
 	PreventCommandIfReadOnly(function);
 	PreventCommandIfParallelMode(function);
 	PreventCommandDuringRecovery(function);

@@ -1,0 +1,196 @@
+-- The code of one role never runs as another, and privileges are checked for the
+-- role that an operation runs as.
+\getenv work LAKE_WORK
+\set warehouse :work '/identities'
+\pset format unaligned
+\pset tuples_only on
+\set VERBOSITY terse
+CREATE ROLE regress_tenant;
+CREATE SCHEMA tenant AUTHORIZATION regress_tenant;
+SET search_path = tenant;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/try_sql.psql
+CREATE SERVER shared FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse :'warehouse', catalog_schema 'tenant', mapping 'usage');
+GRANT USAGE ON FOREIGN SERVER shared TO regress_tenant;
+
+-- The trap counts its calls, fails as any other role, and tries to change the session.
+SET ROLE regress_tenant;
+CREATE SEQUENCE calls;
+CREATE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  IF current_user <> 'regress_tenant' THEN
+    RAISE WARNING 'ESCALATED';
+    RAISE 'ESCALATED';
+  END IF;
+  PERFORM nextval('tenant.calls'), set_config('tenant.poison', 'set', false);
+END $$;
+CREATE FUNCTION trap(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
+  'BEGIN PERFORM tenant.spring(); RETURN $1; END';
+CREATE FUNCTION distance(int, int) RETURNS float8 IMMUTABLE LANGUAGE sql RETURN trap($1 - $2);
+CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM tenant.spring(); RETURN NEW; END';
+CREATE DOMAIN checked AS int CHECK (trap(VALUE) > 0);
+CREATE TABLE iceberg_tables (catalog_name text, table_namespace text, table_name text,
+  metadata_location text, previous_metadata_location text, iceberg_type text,
+  PRIMARY KEY (catalog_name, table_namespace, table_name));
+CREATE TABLE iceberg_namespace_properties (catalog_name text, namespace text,
+  property_key text, property_value text, PRIMARY KEY (catalog_name, namespace, property_key));
+RESET ROLE;
+
+-- Runs "setup" as the tenant and "action" as the superuser, and undoes both.
+CREATE FUNCTION attack(setup text, action text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  calls bigint;
+  outcome text;
+BEGIN
+  SET LOCAL ROLE regress_tenant;
+  EXECUTE setup;
+  RESET ROLE;
+  SET tenant.poison = '';
+  SET CONSTRAINTS ALL DEFERRED;
+  calls := nextval('calls');
+  outcome := try_sql(action || '; SET CONSTRAINTS ALL IMMEDIATE');
+  RAISE '%', concat_ws(', ', outcome, CASE WHEN nextval('calls') > calls + 1 THEN 'ran as the tenant' END,
+    CASE WHEN current_setting('tenant.poison') <> '' THEN 'POISONED' END);
+EXCEPTION WHEN raise_exception THEN
+  RETURN SQLERRM;
+END $$;
+
+-- ---- a superuser's server with a catalog that belongs to the tenant ----
+SELECT attack(replace(setup, '@', 'iceberg_namespace_properties'), $$SELECT lake.create_namespace('shared', 'n')$$)
+FROM (VALUES
+  ('CREATE TRIGGER t BEFORE INSERT ON @ FOR EACH ROW EXECUTE FUNCTION fire()'),
+  ('CREATE CONSTRAINT TRIGGER t AFTER INSERT ON @ INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fire()'),
+  ('CREATE RULE r AS ON INSERT TO @ DO ALSO SELECT spring()'),
+  ('ALTER TABLE @ ADD extra int DEFAULT trap(1)'),
+  ('ALTER TABLE @ ADD extra checked'),
+  ('ALTER TABLE @ ADD CHECK (trap(length(namespace)) > 0)'),
+  ('CREATE INDEX ON @ (trap(length(namespace)))'),
+  ('ALTER TABLE @ ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY p ON @ USING (trap(1) = 1)'),
+  ('ALTER TABLE @ RENAME TO real; CREATE VIEW @ AS SELECT * FROM real WHERE trap(1) = 1'),
+  ('CREATE TABLE other (i int); CREATE CONSTRAINT TRIGGER t AFTER INSERT ON other INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fire();
+    CREATE FUNCTION defer() RETURNS int LANGUAGE sql AS ''INSERT INTO tenant.other VALUES (1) RETURNING i'';
+    ALTER TABLE @ ADD extra int DEFAULT defer()')
+) attacks (setup);
+
+-- A commit or a drop examines the indexes, which evaluates their constant expressions.
+CREATE FOREIGN TABLE t (id int) SERVER shared OPTIONS (namespace 'n', "table" 't', create_if_missing 'true');
+SET ROLE regress_tenant;
+CREATE INDEX folded ON iceberg_tables ((length(table_name) + trap(1)));
+RESET ROLE;
+\c
+SET search_path = tenant;
+INSERT INTO t VALUES (1);
+\c
+SET search_path = tenant;
+CREATE FOREIGN TABLE unused (id int) SERVER shared OPTIONS (namespace 'n', "table" 'unused', create_if_missing 'true');
+DROP FOREIGN TABLE unused;
+SELECT lake.drop_table('shared', 'n.unused');
+DROP INDEX folded;
+
+-- An ordinary index can call a function too.
+SET ROLE regress_tenant;
+CREATE TYPE span AS RANGE (subtype = int, subtype_diff = distance);
+ALTER TABLE iceberg_tables ADD extra span DEFAULT span(5000, 5001);
+INSERT INTO iceberg_tables SELECT 'other', 'n', i, 'x', NULL, 'VIEW', span(i, i + 1) FROM generate_series(1, 600) i;
+CREATE INDEX ON iceberg_tables USING gist (extra);
+CREATE INDEX ON iceberg_tables (metadata_location);
+SELECT nextval('calls') AS calls \gset
+RESET ROLE;
+INSERT INTO t VALUES (1), (2);
+SELECT nextval('calls') > :calls + 1;
+DELETE FROM iceberg_tables WHERE catalog_name = 'other';
+ALTER TABLE iceberg_tables DROP extra;
+
+-- ---- archiving and checking the tenant's tables ----
+SELECT replace(attack('CREATE TABLE p (' || columns || ') PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+  INSERT INTO p VALUES (1);' || more, $$SELECT lake.archive_partition('p1', 'shared')$$), ', ran as the tenant', '')
+FROM (VALUES
+  ('k checked', ''),
+  ('k int, d int DEFAULT trap(1)', ''),
+  ('k int, g int GENERATED ALWAYS AS (trap(k)) STORED', ''),
+  ('k int', 'ALTER TABLE p1 ADD CHECK (k = trap(1))'),
+  ('k int', $$ALTER TABLE p1 ADD CHECK (ts_rewrite('a', 'SELECT ''a''::tsquery, ''b''::tsquery FROM tenant.spring()') IS NOT NULL)$$),
+  ('k int', 'CREATE STATISTICS s ON (k + trap(1)) FROM p1'),
+  ('k int', 'CREATE TABLE rest PARTITION OF p (CHECK (k > trap(1))) DEFAULT')
+) attacks (columns, more);
+
+-- Without such code, the owner needs no privilege to create the table.
+CREATE SCHEMA closed;
+CREATE TABLE closed.p (k int CHECK (k > 0), at timestamptz DEFAULT now()) PARTITION BY LIST (k);
+CREATE TABLE closed.p1 PARTITION OF closed.p FOR VALUES IN (1);
+ALTER TABLE closed.p1 OWNER TO regress_tenant;
+INSERT INTO closed.p VALUES (1);
+SELECT lake.archive_partition('closed.p1', 'shared');
+
+SET ROLE regress_tenant;
+CREATE FOREIGN TABLE own (id checked) SERVER shared OPTIONS (namespace 'n', "table" 'own', create_if_missing 'true');
+INSERT INTO own SELECT generate_series(1, 1000);
+RESET ROLE;
+SELECT attack('', 'ALTER DOMAIN checked ADD CHECK (VALUE < 5000)');
+
+-- ---- settings and errors in security-restricted operations ----
+SELECT name FROM lake.create_branch('t', 'old');
+DELETE FROM t WHERE id = 2;
+CREATE VIEW current_rows WITH (security_barrier) AS SELECT sum(id) FROM t;
+CREATE FUNCTION total() RETURNS bigint SECURITY DEFINER LANGUAGE plpgsql AS
+  'BEGIN RETURN (SELECT sum(id) FROM tenant.t); END';
+CREATE FOREIGN TABLE words (w text) SERVER shared OPTIONS (namespace 'n', "table" 'words', create_if_missing 'true');
+INSERT INTO words VALUES ('classified');
+CREATE FOREIGN TABLE misread (w inet) SERVER shared OPTIONS (namespace 'n', "table" 'words');
+CREATE VIEW addresses AS SELECT count(w::text) FROM misread;
+CREATE FUNCTION count_addresses() RETURNS bigint SECURITY DEFINER LANGUAGE plpgsql AS
+  'BEGIN RETURN (SELECT count(w::text) FROM tenant.misread); END';
+GRANT SELECT ON current_rows, addresses TO regress_tenant;
+SET ROLE regress_tenant;
+CREATE TABLE request AS SELECT '' AS branch, 'SELECT 0' AS query;
+CREATE FUNCTION peek(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
+DECLARE
+  answer bigint;
+BEGIN
+  PERFORM set_config('lakefdw.branch', branch, true) FROM tenant.request;
+  EXECUTE (SELECT query FROM tenant.request) INTO answer;
+  RAISE NOTICE 'saw %', answer;
+  RETURN $1;
+EXCEPTION WHEN OTHERS THEN
+  RAISE NOTICE '%', SQLERRM;
+  RETURN $1;
+END $$;
+CREATE TABLE bait AS SELECT 1 AS i;
+CREATE INDEX bait_index ON bait (peek(i));
+CREATE MATERIALIZED VIEW snapshot AS SELECT peek(i) FROM bait;
+RESET ROLE;
+
+UPDATE request SET branch = 'old', query = 'TABLE tenant.current_rows';
+ANALYZE bait;
+REINDEX INDEX bait_index;
+REFRESH MATERIALIZED VIEW snapshot;
+UPDATE request SET query = 'SELECT tenant.total()';
+ANALYZE bait;
+UPDATE request SET branch = '';
+ANALYZE bait;
+UPDATE request SET query = 'TABLE tenant.addresses';
+ANALYZE bait;
+UPDATE request SET query = 'SELECT tenant.count_addresses()';
+ANALYZE bait;
+SELECT count_addresses();
+GRANT SET ON PARAMETER lakefdw.branch TO regress_tenant;
+UPDATE request SET branch = 'old', query = 'TABLE tenant.current_rows';
+ANALYZE bait;
+
+-- ---- a bucket must not select a host that the role may not use ----
+GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO regress_tenant;
+SET lakefdw.allowed_endpoints = 'https://exact.example, https://*.any.example:9000';
+SET ROLE regress_tenant;
+SELECT endpoint, path_style, try_sql(format('CREATE SERVER s FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (endpoint %L, path_style %L); DROP SERVER s', endpoint, path_style))
+FROM unnest('{https://exact.example,https://any.example:9000,https://any.example,https://x.any.example:9000}'::text[]) endpoint,
+  unnest('{true,off}'::text[]) path_style
+ORDER BY 1, 2;
+RESET ROLE;
+
+SET client_min_messages = warning;
+DROP SERVER shared CASCADE;
+DROP SCHEMA closed CASCADE;
+DROP OWNED BY regress_tenant CASCADE;
+DROP ROLE regress_tenant;

@@ -1,0 +1,121 @@
+/*
+ * The version and the tables of the extension in the current database.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/heapam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/indexing.h"
+#include "catalog/namespace.h"
+#include "catalog/objectaddress.h"
+#include "catalog/pg_extension.h"
+#include "commands/extension.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "pg/util/extension_objects.h"
+
+#define SQL_VERSION "0.6.0"
+
+static bool is_known_current = false;
+
+/* pg_extension has no invalidations, but every version changes some function. */
+static void
+forget_version(Datum arg, int cache, uint32 hash)
+{
+	is_known_current = false;
+}
+
+bool
+extension_is_current(void)
+{
+	static bool has_callback = false;
+	Oid			extension;
+	Relation	rel;
+	HeapTuple	tuple;
+
+	if (is_known_current)
+		return true;
+	if (!has_callback)
+		CacheRegisterSyscacheCallback(PROCOID, forget_version, (Datum) 0);
+	has_callback = true;
+	extension = get_extension_oid("lakefdw", true);
+	rel = table_open(ExtensionRelationId, AccessShareLock);
+	tuple = get_catalog_object_by_oid(rel, Anum_pg_extension_oid, extension);
+	if (HeapTupleIsValid(tuple))
+	{
+		bool		is_null;
+		const char *version = TextDatumGetCString(heap_getattr(tuple, Anum_pg_extension_extversion,
+															   RelationGetDescr(rel), &is_null));
+
+		is_known_current = strcmp(version, SQL_VERSION) == 0 || strcmp(version, "test") == 0;
+	}
+	table_close(rel, AccessShareLock);
+	return is_known_current;
+}
+
+void
+extension_check_version(void)
+{
+	if (!extension_is_current() && !creating_extension && !IsBinaryUpgrade)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("extension \"lakefdw\" does not have the version of its library, %s",
+					   SQL_VERSION),
+				errhint("Run ALTER EXTENSION lakefdw UPDATE.  If that has been done, reconnect, or restart the server if the library is preloaded."));
+}
+
+Relation
+extension_table_open(const char *name, LOCKMODE mode)
+{
+	Oid			schema = get_namespace_oid("lake", true);
+	Oid			relid = OidIsValid(schema) ? get_relname_relid(name, schema) :
+		InvalidOid;
+
+	if (!OidIsValid(relid))
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_TABLE),
+				 errmsg("table \"lake.%s\" does not exist", name)));
+
+	/*
+	 * Callers trust the table's columns and contents, but the owner of the
+	 * schema can rename it and create another table under the same name.
+	 */
+	if (getExtensionOfObject(RelationRelationId, relid) !=
+		get_extension_oid("lakefdw", false))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("table \"lake.%s\" is not a member of extension \"lakefdw\"",
+						name)));
+	return table_open(relid, mode);
+}
+
+void
+extension_table_insert(Relation rel, HeapTuple tuple, int options)
+{
+	CatalogIndexState indexes = CatalogOpenIndexes(rel);
+
+	heap_insert(rel, tuple, GetCurrentCommandId(true), options | HEAP_INSERT_NO_LOGICAL, NULL);
+	for (int i = 0; i < indexes->ri_NumIndices; i++)
+	{
+		IndexInfo  *info = indexes->ri_IndexRelationInfo[i];
+		Datum		values[INDEX_MAX_KEYS];
+		bool		nulls[INDEX_MAX_KEYS];
+
+		if (info->ii_Expressions != NIL)
+			elog(ERROR, "table \"lake.%s\" has an expression index", RelationGetRelationName(rel));
+		for (int j = 0; j < info->ii_NumIndexAttrs; j++)
+			values[j] = heap_getattr(tuple, info->ii_IndexAttrNumbers[j], RelationGetDescr(rel),
+									 &nulls[j]);
+		if (info->ii_ReadyForInserts)
+			(void) index_insert(indexes->ri_IndexRelationDescs[i], values, nulls, &tuple->t_self, rel,
+								info->ii_Unique ? UNIQUE_CHECK_YES : UNIQUE_CHECK_NO, false, info);
+	}
+	CatalogCloseIndexes(indexes);
+}

@@ -1,0 +1,36 @@
+/*
+ * The version and the tables of the extension in the current database.
+ */
+#ifndef LAKE_EXTENSION_OBJECTS_H
+#define LAKE_EXTENSION_OBJECTS_H
+
+#include "access/htup.h"
+#include "storage/lockdefs.h"
+#include "utils/relcache.h"
+
+/* Is the extension installed, in the version that this library implements? */
+extern bool extension_is_current(void);
+
+/*
+ * Throws 55000 if the extension has not been updated to this library's version,
+ * since its functions may then have other arguments.  Code that also runs for
+ * DDL on unrelated objects must not call this.
+ */
+extern void extension_check_version(void);
+
+/*
+ * Opens and locks a table in the extension's schema.  Throws 42P01 if it does not
+ * exist, and 55000 if another table has taken its name.
+ */
+extern Relation extension_table_open(const char *name, LOCKMODE mode);
+
+/*
+ * Inserts a row that is meaningful only in this database, with the options of
+ * heap_insert(), and indexes it.  Logical decoding does not see the row, so a
+ * publication of all tables cannot stall on it.  Deletions are not published
+ * either, if the table has no replica identity.  Updates would be: delete the row
+ * and insert another one instead.
+ */
+extern void extension_table_insert(Relation rel, HeapTuple tuple, int options);
+
+#endif							/* LAKE_EXTENSION_OBJECTS_H */

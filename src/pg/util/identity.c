@@ -1,0 +1,49 @@
+/*
+ * Running code as another role, and finding the role on whose behalf code runs.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/guc.h"
+
+#include "pg/util/identity.h"
+
+SavedIdentity
+identity_switch(Oid role)
+{
+	SavedIdentity saved;
+
+	GetUserIdAndSecContext(&saved.user, &saved.security_context);
+
+	/*
+	 * Without the second flag, the current user is known to be the
+	 * operation's role.
+	 */
+	SetUserIdAndSecContext(role, (saved.security_context | SECURITY_RESTRICTED_OPERATION) &
+						   ~SECURITY_LOCAL_USERID_CHANGE);
+	saved.guc_nest_level = NewGUCNestLevel();
+	(void) set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
+	return saved;
+}
+
+void
+identity_restore(const SavedIdentity *saved)
+{
+	AtEOXact_GUC(false, saved->guc_nest_level);
+	SetUserIdAndSecContext(saved->user, saved->security_context);
+}
+
+/*
+ * The outer user is not enough.  ANALYZE, REINDEX and the like run the code of a
+ * table's owner, and in a background process the outer user is a superuser.  If that
+ * code has called a SECURITY DEFINER function, PostgreSQL no longer tells which role
+ * the operation runs as, so it could be any.
+ */
+bool
+identity_callers_satisfy(bool (*test) (Oid role, void *arg), void *arg)
+{
+	if (InSecurityRestrictedOperation() && (InLocalUserIdChange() || !test(GetUserId(), arg)))
+		return false;
+	return test(GetOuterUserId(), arg);
+}

@@ -1,0 +1,33 @@
+/*
+ * Running code as another role, and finding the role on whose behalf code runs.
+ */
+#ifndef LAKE_IDENTITY_H
+#define LAKE_IDENTITY_H
+
+/* The state that identity_restore() returns to */
+typedef struct SavedIdentity
+{
+	Oid			user;
+	int			security_context;
+	int			guc_nest_level;
+} SavedIdentity;
+
+/*
+ * Starts a security-restricted operation as the role, with a search_path that no
+ * other role controls.  The role's code then cannot leave anything behind that
+ * would run as the caller: deferred triggers, temporary objects, held cursors or
+ * settings.  Aborting the (sub)transaction undoes the switch.
+ */
+extern SavedIdentity identity_switch(Oid role);
+
+/* Ends the operation, and discards the settings that were changed during it. */
+extern void identity_restore(const SavedIdentity *saved);
+
+/*
+ * Does test() hold for every role that could have chosen the current settings, or
+ * could catch an error?  SECURITY DEFINER functions do not count, because their
+ * callers could.
+ */
+extern bool identity_callers_satisfy(bool (*test) (Oid role, void *arg), void *arg);
+
+#endif							/* LAKE_IDENTITY_H */

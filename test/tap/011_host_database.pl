@@ -1,0 +1,135 @@
+# The extension does not break dumps by the owner of the database, or logical
+# replication of all tables.
+use strict;
+use warnings;
+use LakeWrite;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $node = write_node('host', settings => [ 'wal_level = logical', 'max_wal_senders = 10',
+		'max_replication_slots = 10', 'lakefdw.min_expire_age = 0', 'wal_retrieve_retry_interval = 50ms' ]);
+my $temp = PostgreSQL::Test::Utils::tempdir();
+
+sub sql { return $node->safe_psql($_[0], $_[1]); }
+sub error_of { return ($node->psql($_[0], $_[1]))[2]; }
+
+sub lake_sql
+{
+	my ($name, $server) = @_;
+
+	return "CREATE FOREIGN TABLE $name (k text) SERVER $server OPTIONS (namespace 'n',
+			table '$name', create_if_missing 'true', partition_by 'k');
+		INSERT INTO $name VALUES ('secret'), ('kept');
+		DELETE FROM $name WHERE k = 'secret';
+		INSERT INTO $name VALUES ('kept');
+		SELECT FROM lake.expire_snapshots('$name', older_than => now(), retain_last => 1);";
+}
+
+# ---- pg_dump ----
+
+sql('postgres', 'CREATE ROLE boss LOGIN IN ROLE pg_read_server_files, pg_write_server_files;
+	CREATE ROLE other; CREATE DATABASE owned OWNER boss');
+sql('owned', 'CREATE EXTENSION lakefdw');
+$node->command_ok([ 'pg_dump', '--role=boss', '-f', "$temp/empty", 'owned' ],
+	'the owner dumps a database that does not use the extension');
+sql('owned', "CREATE SERVER admin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/admin');"
+	  . lake_sql('hidden', 'admin') . "
+	GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO boss;
+	GRANT INSERT, UPDATE ON lake.iceberg_tables, lake.iceberg_namespace_properties TO boss;
+	SET ROLE boss;
+	CREATE SERVER own FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/own', catalog_name 'own');"
+	  . lake_sql('mine', 'own'));
+my $queued = sql('owned', "SELECT count(*) FROM lake.deletion_queue WHERE path ~ 'k=secret'");
+is($queued, 2, 'queued paths contain partition values');
+
+foreach my $case ([ 'boss', 0, '--role=boss' ], [ 'inserts', 0, '--role=boss', '--column-inserts' ],
+	[ 'superuser', $queued ])
+{
+	my ($name, $expected, @options) = @$case;
+
+	$node->command_ok([ 'pg_dump', @options, '-f', "$temp/$name", 'owned' ], "dump: $name");
+	sql('postgres', "CREATE DATABASE by_$name OWNER boss");
+	sql("by_$name", "\\i $temp/$name");
+	is(sql("by_$name", "SELECT count(*) FROM lake.deletion_queue WHERE path ~ 'k=secret'"),
+		$expected, '... has the queue only if the role may read it');
+	is(sql("by_$name", 'SELECT count(*) FROM mine'), 2, '... restores the catalog');
+	like(error_of("by_$name", "INSERT INTO mine VALUES ('x')"), qr/might be a copy/, '... as a copy');
+}
+like(error_of('owned', 'SET ROLE boss; SELECT path FROM lake.deletion_queue'),
+	qr/permission denied/, 'the owner cannot read the paths');
+like(error_of('owned', "SET ROLE other; SELECT FROM lake.$_"), qr/permission denied/, "others cannot read $_")
+  foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue);
+is(sql('owned', 'SET ROLE other; SELECT count(*) FROM lake.lakefdw_dump_queue()'), 0, '... by any route');
+
+# ---- logical replication ----
+
+my $next_id = 0;
+
+sub subscribe
+{
+	my ($name, $publication) = @_;
+
+	sql('publisher', "SELECT FROM pg_create_logical_replication_slot('$name', 'pgoutput')");
+	sql($name, "CREATE TABLE heap (id int PRIMARY KEY);
+		CREATE SUBSCRIPTION $name CONNECTION '" . $node->connstr . " dbname=publisher'
+			PUBLICATION $publication WITH (create_slot = false, disable_on_error = true)");
+	return;
+}
+
+sub check_replicates
+{
+	my ($description, @subscribers) = @_;
+
+	sql('publisher', 'INSERT INTO heap VALUES (' . ++$next_id . ')');
+	foreach my $name (@subscribers)
+	{
+		my $enabled = "(SELECT subenabled FROM pg_subscription WHERE subname = '$name')";
+
+		poll("replication to $name", sub {
+				sql($name, "SELECT NOT $enabled OR (EXISTS (SELECT FROM heap WHERE id = $next_id) AND
+					(SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel))") eq 't' });
+		is(sql($name, "SELECT $enabled"), 't', "$name: $description");
+	}
+	return;
+}
+
+sql('postgres', "CREATE DATABASE $_") foreach qw(publisher bare equipped);
+sql('publisher', 'CREATE TABLE heap (id int PRIMARY KEY); CREATE PUBLICATION everything FOR ALL TABLES');
+subscribe('bare', 'everything');
+check_replicates('works without the extension', 'bare');
+
+# Each statement writes one of the tables that concern only this database.
+sql('publisher', "CREATE EXTENSION lakefdw;
+	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/files');"
+	  . lake_sql('f', 'files') . "
+	ALTER SERVER files RENAME TO renamed;
+	CALL lake.maintain('f');
+	CALL lake.maintain('f');
+	INSERT INTO f VALUES ('kept');
+	SELECT FROM lake.expire_snapshots('f', older_than => now(), retain_last => 1);");
+check_replicates('a subscriber that lacks the extension is not affected', 'bare');
+sql('bare', 'DROP SUBSCRIPTION bare');
+
+# This subscriber has maintenance records of its own, and none of the publisher's foreign tables.
+sql('equipped', "CREATE EXTENSION lakefdw;
+	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/equipped');"
+	  . lake_sql('e', 'files') . "CALL lake.maintain('e')");
+my $local_rows = 'SELECT (SELECT count(*) FROM lake.maintenance_runs), (SELECT count(*) FROM lake.maintenance_schedule),
+	(SELECT count(*) FROM lake.deletion_queue), (SELECT count(*) FROM lake.commit_intents)';
+my $before = sql('equipped', $local_rows);
+like(sql('publisher', $local_rows), qr/^([1-9]\d*\|){3}/, 'the publisher has local rows');
+subscribe('equipped', 'everything');
+check_replicates('the initial copy succeeds', 'equipped');
+sql('publisher', "CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/hosted');"
+	  . lake_sql('h', 'hosted') . lake_sql('dropped', 'hosted') . "
+	DROP FOREIGN TABLE dropped;
+	SELECT lake.drop_table('hosted', 'n.dropped', purge => true);
+	CALL lake.maintain();
+	SELECT lake.claim_catalog()");
+check_replicates('writes, maintenance and a claim do not stall it', 'equipped');
+is(sql('equipped', $local_rows), $before, 'its local rows are unchanged');
+is(sql('equipped', 'TABLE lake.iceberg_tables'), sql('publisher', 'TABLE lake.iceberg_tables'),
+	'the hosted catalog is replicated');
+like(error_of('equipped', 'CALL lake.maintain()'), qr/might be a copy/, 'it cannot delete the files of the publisher');
+
+done_testing();
