@@ -85,4 +85,5 @@ SET client_min_messages = warning;
 DROP SCHEMA executed CASCADE;
 SELECT lake.drop_table('execute_server', 'executed.lake');
 DROP SERVER execute_server;
+DELETE FROM lake.iceberg_namespace_properties WHERE namespace = 'executed';
 DROP ROLE regress_caller;

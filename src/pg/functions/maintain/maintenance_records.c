@@ -10,7 +10,8 @@
 #include "access/table.h"
 #include "catalog/pg_type.h"
 #include "executor/spi.h"
-#include "storage/lmgr.h"
+#include "miscadmin.h"
+#include "storage/lock.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
@@ -21,6 +22,9 @@
 
 #define MAX_LOG_ENTRIES	"10000"
 #define MAX_PARAMETERS	10
+
+/* The advisory locks of SQL functions have 1 or 2 in this field. */
+#define RECORDS_LOCK_SPACE 0x4c52
 
 #define TARGETS \
 	"(SELECT c.oid, t.ftserver, c.relowner, c.oid::regclass::text" \
@@ -95,12 +99,12 @@ execute(void *arg)
 {
 	RecordStatement *statement = arg;
 	Relation	rel = extension_table_open(statement->table, RowExclusiveLock);
-	ItemPointerData no_row;
+	LOCKTAG		tag;
 	bool		is_null;
 
 	/* Writers take turns.  A lock on the table would wait for autovacuum. */
-	ItemPointerSet(&no_row, InvalidBlockNumber, FirstOffsetNumber);
-	LockTuple(rel, &no_row, ExclusiveLock);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, RelationGetRelid(rel), 0, RECORDS_LOCK_SPACE);
+	(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	SPI_connect();
 	for (uint64 i = run_query(statement, statement->obsolete); i > 0; i--)
 		simple_heap_delete(rel, (ItemPointer) DatumGetPointer(SPI_getbinval(SPI_tuptable->vals[i - 1],
