@@ -90,7 +90,7 @@ class Revert:
         self.matched, self.ambiguous, unmatched = set(), set(), set(self.gone)
         if on_conflict == "match":
             for values, count in values_of(self.gone).items():
-                equal = sorted(row for row in head.rows - self.present if row.values == values)
+                equal = sorted(row for row in head.rows - target.rows if row.values == values)
                 self.matched.update(equal[:count])
                 unmatched -= set(sorted(row for row in self.gone if row.values == values)[:len(equal)])
                 if equal and len(equal) != count:
@@ -127,7 +127,7 @@ class Revert:
         the model knows.  A row that target replaced by an equal one may count as
         never changed, and so may a row that was later updated to the same values.
         A row that was removed and brought back may count as changed.  A row need
-        not be matched if it could be the replacement of another, equal row.
+        not be matched if it was only brought back, or could replace another equal row.
         """
         target, before = self.target, values_of(self.head.rows)
         equal = values_of(target.written) & values_of(target.erased)
@@ -141,7 +141,8 @@ class Revert:
         if is_repeated and target.gained | target.lost and not target.in_effect(self.head):
             raise Failure("reverted twice", str(counts))
         others = {row.values for commit in self.later for row in commit.erased - target.written}
-        contested = values_of(row for row in self.matched if row.values in others)
+        loaded = {row for commit in self.later if commit.kind in ("append", "change") for row in commit.written}
+        contested = values_of(row for row in self.matched if row.values in others or row not in loaded)
         undecided = lineages(self.unchanged | returned | (self.gone if self.ambiguous or contested else set()))
         optional = values_of(row for row in target.erased if row.lineage in undecided)
         ideal = values_of(self.rows)

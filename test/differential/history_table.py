@@ -415,6 +415,9 @@ class Table:
         state.reverted |= target.gained | target.lost
         if counts.removed or counts.restored or counts.matched:
             self.uncertain |= revert.ambiguous
+            if counts != revert.counts and (counts.matched or revert.counts.matched):
+                values = values_of(target.written | target.interim)
+                self.uncertain |= model.lineages(row for row in revert.rows | self.head.rows if row.values in values)
             self.add("revert", self.adjust(revert.rows, actual), self.head.applied - target.gained | target.lost,
                      interim=target.interim)
 
