@@ -82,8 +82,11 @@ class Revert:
         self.kinds = {commit.kind for commit in later}
         self.present = target.written & head.rows
         self.gone = target.written - head.rows
-        # Rows that a later commit has removed, even if they are back.
-        self.touched = self.gone.union(*(target.written & (commit.erased | commit.interim) for commit in later))
+        # Rows that a later commit has removed, even if they are back.  A commit
+        # with several parts does not show which of two equal rows it removed.
+        interim = {row.values for commit in later for row in commit.interim}
+        self.touched = self.gone.union((row for row in target.written if row.values in interim),
+                                       *(target.written & commit.erased for commit in later))
         # Rows that have been updated, but to the values that they had.
         unchanged = {row[:2] for row in self.gone}
         self.unchanged = {row for row in head.rows if row[:2] in unchanged}
