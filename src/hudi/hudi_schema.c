@@ -84,6 +84,7 @@ convert_field(HudiSchemas *schemas, int32_t parent, const ParquetField *source)
 	type->precision = source->precision;
 	type->scale = source->scale;
 	type->reads_narrower = type->reads_float_text = type->has_file_calendar = true;
+	type->is_in_millis = source->logical == PARQUET_LOGICAL_TIMESTAMP && source->unit == PARQUET_MILLIS;
 	type->field_count = source->child_count;
 	type->fields = lake_alloc_array(schemas->arena, (size_t) source->child_count, sizeof(LakeField));
 	for (int i = 0; i < source->child_count; i++)

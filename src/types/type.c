@@ -371,7 +371,7 @@ fields_equal(const LakeField *a, const LakeField *b, int count)
 			return false;
 		if (left->kind != right->kind || left->precision != right->precision ||
 			left->scale != right->scale || left->length != right->length ||
-			left->limit != right->limit ||
+			left->limit != right->limit || left->is_in_millis != right->is_in_millis ||
 			!texts_equal(left->geo_parameters, right->geo_parameters) ||
 			left->field_count != right->field_count ||
 			!fields_equal(left->fields, right->fields, left->field_count))

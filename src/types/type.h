@@ -49,6 +49,8 @@ typedef struct LakeType
 	bool		reads_float_text;
 	/* Does a file's footer decide its calendar?  See legacy_calendar.h. */
 	bool		has_file_calendar;
+	/* Are timestamps declared in milliseconds?  See conversion_relabel(). */
+	bool		is_in_millis;
 
 	/*
 	 * A limit that writers enforce, or 0: the bits of a LAKE_INT, or the

@@ -640,10 +640,26 @@ throw_mismatch(LakeArena *arena, const ParquetField *source,
 			   path, found, wanted);
 }
 
+const ParquetField *
+conversion_relabel(const ParquetField *source, const LakeType *type, ParquetField *copy)
+{
+	if (!type->is_in_millis || source->physical != PARQUET_INT64 ||
+		!(source->logical == PARQUET_LOGICAL_NONE ||
+		  (source->logical == PARQUET_LOGICAL_TIMESTAMP && source->unit == PARQUET_MICROS &&
+		   source->utc && type->kind == LAKE_TIMESTAMPTZ)))
+		return source;
+	*copy = *source;
+	copy->logical = PARQUET_LOGICAL_TIMESTAMP;
+	copy->unit = PARQUET_MILLIS;
+	return copy;
+}
+
 void
 conversion_find(Conversion *conversion, LakeArena *arena,
-				const ParquetField *source, const LakeType *type)
+				const ParquetField *declared, const LakeType *type)
 {
+	ParquetField copy;
+	const ParquetField *source = conversion_relabel(declared, type, &copy);
 	bool		found = type->kind == LAKE_DECIMAL ?
 		find_decimal_rule(conversion, source, type) :
 		find_rule(conversion, source, type);

@@ -45,11 +45,21 @@ struct Conversion
 };
 
 /*
- * Choose the conversion from the primitive column source to type, setting
+ * Returns source, or *copy if the table's type overrides the unit that the file declares.
+ *
+ * Before version 1.1, Hudi wrote timestamp-millis values with the label of microseconds,
+ * and local-timestamp-millis values without a label.  Its reader repairs both from the
+ * table's schema, since a column's unit cannot legitimately become coarser.
+ */
+extern const ParquetField *conversion_relabel(const ParquetField *source, const LakeType *type,
+											  ParquetField *copy);
+
+/*
+ * Choose the conversion from the primitive column declared to type, setting
  * every member except truncate. Throws CORRUPT if the types are incompatible.
  */
 extern void conversion_find(Conversion *conversion, LakeArena *arena,
-							const ParquetField *source, const LakeType *type);
+							const ParquetField *declared, const LakeType *type);
 
 /*
  * Make a conversion to a date or timestamp type fail for results below first, which

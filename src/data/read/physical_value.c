@@ -8,6 +8,7 @@
  *
  * Parquet format: BloomFilter.md; Encodings.md, "Plain".
  */
+#include "data/read/conversion.h"
 #include "data/read/physical_value.h"
 #include "parquet/format/parquet.h"
 #include "types/type.h"
@@ -99,7 +100,8 @@ static PhysicalForm
 encode_integer(const ParquetField *source, const LakeType *type,
 			   const LakeValue *value, PhysicalValue *out)
 {
-	int64_t		factor = integer_factor(source, type->kind);
+	ParquetField copy;
+	int64_t		factor = integer_factor(conversion_relabel(source, type, &copy), type->kind);
 
 	if (factor == 0)
 		return PHYSICAL_UNKNOWN;

@@ -131,6 +131,8 @@ times_use_the_file_unit(LakeArena *arena)
 									   .unit = PARQUET_MICROS);
 	const ParquetField nanos = SOURCE(INT64, LOGICAL(TIMESTAMP),
 									  .unit = PARQUET_NANOS);
+	const ParquetField micros_in_utc = SOURCE(INT64, LOGICAL(TIMESTAMP), .unit = PARQUET_MICROS, .utc = true);
+	const LakeType declared_millis = {.kind = LAKE_TIMESTAMPTZ, .is_in_millis = true};
 	const ParquetField time_millis = SOURCE(INT32, LOGICAL(TIME),
 											.unit = PARQUET_MILLIS);
 	const ParquetField date = SOURCE(INT32, LOGICAL(DATE));
@@ -141,6 +143,7 @@ times_use_the_file_unit(LakeArena *arena)
 	check_known(millis, &timestamptz, integer(-2000),
 				"\xfe\xff\xff\xff\xff\xff\xff\xff", 8);
 	check_known(micros, &timestamp_ns, integer(3000), "\3\0\0\0\0\0\0\0", 8);
+	check_known(micros_in_utc, &declared_millis, integer(7000), "\7\0\0\0\0\0\0\0", 8);
 	check_known(time_millis, &time_type, integer(7000), "\7\0\0\0", 4);
 	CHECK_INT(form_of(millis, &timestamp, integer(-2001)), PHYSICAL_ABSENT);
 	CHECK_INT(form_of(micros, &timestamp_ns, integer(1)), PHYSICAL_ABSENT);
