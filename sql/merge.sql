@@ -42,6 +42,21 @@ CREATE FUNCTION twin(rest text, prefix text = '', role name = 'none') RETURNS te
 $$;
 \set upsert ' WHEN MATCHED THEN UPDATE SET v = w WHEN NOT MATCHED THEN INSERT VALUES (k, w)'
 
+-- Terms of ON guard expressions that would fail on other source rows.
+CREATE TABLE mixed (kind, k, divisor) AS VALUES ('order', '1', 4), ('customer', 'abc', 0);
+CREATE FUNCTION is_order(kind text) RETURNS bool LANGUAGE plpgsql COST 0.1 AS $$BEGIN RETURN kind = 'order'; END$$;
+SELECT twin(clause || ' WHEN MATCHED THEN UPDATE SET v = kind', 'WITH kinds AS (SELECT ''order'')') FROM unnest(ARRAY[
+  $$mixed ON kind = 'order' AND id = k::int$$, 'mixed ON id = 8 / divisor AND divisor <> 0',
+  'mixed ON is_order(kind) AND id = k::int', 'mixed ON kind = (TABLE kinds) AND id = k::int',
+  $$(SELECT kind, k::int AS number FROM mixed) m ON kind = 'order' AND id = number$$,
+  $$(VALUES ('customer', 'abc')) m (kind, k) ON kind = 'order' AND id = k::int$$]) clause;
+SET enable_hashjoin = off;
+SET enable_mergejoin = off;
+SELECT twin('mixed ON ' || guard || ' AND id = k::int WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (9, kind)')
+FROM unnest(ARRAY[$$kind = 'order'$$, 'is_order(kind)', $$kind = (SELECT 'order')$$]) guard;
+RESET enable_hashjoin;
+RESET enable_mergejoin;
+
 -- Actions
 SELECT twin('s ON id = k WHEN ' || clauses) FROM unnest(ARRAY[
   'MATCHED AND n = 2 THEN DELETE WHEN MATCHED THEN UPDATE SET v = DEFAULT, n = 1 / (n - 2) WHEN NOT MATCHED THEN INSERT (n, id) VALUES (0, k)',

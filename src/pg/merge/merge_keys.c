@@ -4,6 +4,10 @@
  * The source is read once for each key and once for the join.  It could return
  * different rows each time, even without volatile functions, so it is moved
  * into a materialized WITH query.
+ *
+ * Terms of the join condition that concern only the source often guard an
+ * expression that would fail on other rows.  The planner applies such guards first,
+ * and so must we.
  */
 #include "postgres.h"
 
@@ -116,9 +120,12 @@ add_cte(Query *query, Query *source)
 	return rte;
 }
 
-/* Moves everything in the range table but the target into a WITH query. */
+/*
+ * Moves everything in the range table but the target into a WITH query, which has a
+ * list of quals.
+ */
 static void
-materialize_source(Query *query)
+materialize_source(Query *query, List *quals)
 {
 	Query	   *source = makeNode(Query);
 	RangeTblEntry *unused = makeNode(RangeTblEntry);
@@ -131,7 +138,8 @@ materialize_source(Query *query)
 	source->commandType = CMD_SELECT;
 	source->rtable = list_copy(query->rtable);
 	lfirst(list_nth_cell(source->rtable, walk.target - 1)) = unused;
-	source->jointree = makeFromExpr(query->jointree->fromlist, NULL);
+	source->jointree = makeFromExpr(query->jointree->fromlist,
+									quals == NIL ? NULL : (Node *) make_ands_explicit(quals));
 	source->hasSubLinks = query->hasSubLinks;
 	source->hasRowSecurity = query->hasRowSecurity;
 	compat_copy_permissions(source, query);
@@ -170,30 +178,43 @@ is_key_pair(Node *column, Node *value, Index target)
 		OidIsValid(get_array_type(exprType(value)));
 }
 
+/* Returns the conjuncts of a condition that refer to the target, or those that do not. */
+static List *
+find_terms(Node *condition, Index target, bool use_target)
+{
+	List	   *terms = NIL;
+	ListCell   *cell;
+
+	check_stack_depth();
+	if (!is_andclause(condition))
+		return rangeTableEntry_used(condition, target, 0) == use_target ? list_make1(condition) : NIL;
+	foreach(cell, ((BoolExpr *) condition)->args)
+		terms = list_concat(terms, find_terms(lfirst(cell), target, use_target));
+	return terms;
+}
+
 /* Returns copies of the condition's key terms, with the column on the left. */
 static List *
 find_key_terms(Node *condition, Index target)
 {
 	List	   *terms = NIL;
-	OpExpr	   *term = (OpExpr *) condition;
 	ListCell   *cell;
 
-	check_stack_depth();
-	if (is_andclause(condition))
+	foreach(cell, find_terms(condition, target, true))
 	{
-		foreach(cell, ((BoolExpr *) condition)->args)
-			terms = list_concat(terms, find_key_terms(lfirst(cell), target));
-		return terms;
+		OpExpr	   *term = copyObject(lfirst(cell));
+
+		if (!is_opclause(term) || get_mergejoin_opfamilies(term->opno) == NIL)
+			continue;
+		if (!is_key_pair(get_leftop(term), get_rightop(term), target))
+		{
+			term->opno = get_commutator(term->opno);
+			term->args = list_make2(get_rightop(term), get_leftop(term));
+		}
+		if (OidIsValid(term->opno) && is_key_pair(get_leftop(term), get_rightop(term), target))
+			terms = lappend(terms, term);
 	}
-	if (!is_opclause(term) || get_mergejoin_opfamilies(term->opno) == NIL)
-		return NIL;
-	term = copyObject(term);
-	if (is_key_pair(get_leftop(term), get_rightop(term), target))
-		return list_make1(term);
-	term->opno = get_commutator(term->opno);
-	term->args = list_make2(get_rightop(term), get_leftop(term));
-	return OidIsValid(term->opno) && is_key_pair(get_leftop(term), get_rightop(term), target) ?
-		list_make1(term) : NIL;
+	return terms;
 }
 
 /*
@@ -246,19 +267,21 @@ add_constant_terms(Query *query, const List *terms)
 	}
 }
 
-/* Returns ARRAY(SELECT value FROM source), changing value in place. */
+/* Returns ARRAY(SELECT value FROM source WHERE guards), changing value in place. */
 static Node *
-make_values_query(const List *rtable, Node *value)
+make_values_query(const List *rtable, Node *value, List *guards)
 {
+	Node	   *qual = guards == NIL ? NULL : (Node *) make_ands_explicit(copyObject(guards));
 	Query	   *query = makeNode(Query);
 	SubLink    *link = makeNode(SubLink);
 	RangeTblEntry *source = copyObject(llast_node(RangeTblEntry, rtable));
 
 	source->ctelevelsup = 1;
 	ChangeVarNodes(value, list_length(rtable), 1, 0);
+	ChangeVarNodes(qual, list_length(rtable), 1, 0);
 	query->commandType = CMD_SELECT;
 	query->rtable = list_make1(source);
-	query->jointree = makeFromExpr(make_from_list(1), NULL);
+	query->jointree = makeFromExpr(make_from_list(1), qual);
 	query->targetList = list_make1(makeTargetEntry((Expr *) value, 1, "key", false));
 	link->subLinkType = ARRAY_SUBLINK;
 	link->subselect = (Node *) query;
@@ -269,8 +292,13 @@ make_values_query(const List *rtable, Node *value)
 List *
 merge_keys_extract(Query *query)
 {
+	Node	  **condition = compat_merge_condition(query);
+	Index		target = query->resultRelation;
+	bool		keeps_unmatched = false;
 	List	   *keys = NIL;
+	List	   *guards = NIL;
 	List	   *terms;
+	bool		is_unguarded;
 	ListCell   *cell;
 
 	foreach(cell, query->mergeActionList)
@@ -279,23 +307,44 @@ merge_keys_extract(Query *query)
 
 		if (COMPAT_MATCH_KIND(action) == MERGE_WHEN_NOT_MATCHED_BY_SOURCE)
 			return NIL;
+		keeps_unmatched |= action->commandType == CMD_INSERT;
 	}
-	terms = find_key_terms(*compat_merge_condition(query), query->resultRelation);
+	terms = find_key_terms(*condition, target);
 	if (terms == NIL)
 		return NIL;
+
+	/*
+	 * Unless they can be inserted, the source need not even return excluded
+	 * rows.
+	 */
+	if (!keeps_unmatched)
+	{
+		guards = find_terms(*condition, target, false);
+		*condition = (Node *) make_ands_explicit(find_terms(*condition, target, true));
+	}
 	add_constant_terms(query, terms);
-	materialize_source(query);
+	materialize_source(query, guards);
 	query->hasSubLinks = true;
-	foreach(cell, find_key_terms(*compat_merge_condition(query), query->resultRelation))
+
+	/*
+	 * If the remaining guards cannot be repeated, use only keys that cannot
+	 * fail.
+	 */
+	guards = find_terms(*condition, target, false);
+	is_unguarded = checkExprHasSubLink((Node *) guards) || contain_volatile_functions((Node *) guards);
+	foreach(cell, find_key_terms(*condition, target))
 	{
 		OpExpr	   *term = lfirst(cell);
-		MergeKey   *key = palloc(sizeof *key);
+		MergeKey   *key;
 
+		if (is_unguarded && !IsA(strip_implicit_coercions(get_rightop(term)), Var))
+			continue;
+		key = palloc(sizeof *key);
 		key->column = linitial(term->args);
 		key->opno = term->opno;
 		key->collation = term->inputcollid;
 		key->value_type = exprType(get_rightop(term));
-		key->values = make_values_query(query->rtable, get_rightop(term));
+		key->values = make_values_query(query->rtable, get_rightop(term), is_unguarded ? NIL : guards);
 		keys = lappend(keys, key);
 	}
 	return keys;

@@ -19,7 +19,7 @@ typedef struct MergeKey
 } MergeKey;
 
 /*
- * Returns the MergeKeys that every affected target row satisfies.  If there are
+ * Returns the MergeKeys that every affected target row satisfies.  If there may be
  * any, the query is changed to materialize its source.
  */
 extern List *merge_keys_extract(Query *query);
