@@ -101,3 +101,11 @@ SELECT line FROM public.explain_lines('SELECT a.id FROM lake a JOIN local l ON a
 WHERE line ~ 'Scan|Join|Cond|Filter';
 SELECT line FROM public.explain_lines('SELECT a.id FROM lake a LEFT JOIN local l ON a.k = l.k WHERE coalesce(l.id, 0) < a.id') line
 WHERE line ~ 'Join|Filter';
+-- It names the fields of an anonymous record, so no vector node may hide their source.
+SELECT DISTINCT field[1] FROM unnest(ARRAY[
+  'SELECT (w.x).depth FROM lake JOIN w ON lake.id = (w.x).id',
+  'SELECT (w.x).depth, count(*) FROM lake JOIN w ON lake.id = w.id GROUP BY 1',
+  'SELECT max((s.x).depth) FROM (SELECT x FROM (SELECT id, k AS depth FROM lake) x OFFSET 0) s']) query,
+  public.explain_lines('WITH w AS MATERIALIZED (SELECT id, x FROM (SELECT id, k AS depth FROM lake) x) ' || query,
+                       'VERBOSE, COSTS off') line,
+  regexp_matches(line, '\)\.(\w+)', 'g') field ORDER BY 1;

@@ -337,7 +337,7 @@ add_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, R
 	if (previous_hook != NULL)
 		previous_hook(root, stage, input, output, extra);
 	if ((stage != UPPERREL_GROUP_AGG && stage != UPPERREL_DISTINCT) || !vector_path_is_enabled(root) ||
-		!has_batches(input))
+		!has_batches(input) || !vector_path_can_read(input))
 		return;
 	if (stage == UPPERREL_GROUP_AGG)
 		add_aggregation_paths(root, input, output, extra);

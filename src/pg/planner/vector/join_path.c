@@ -439,7 +439,9 @@ add_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOpt
 	if (!enable_hashjoin || !vector_path_is_enabled(root) || joinrel->lateral_relids != NULL ||
 		outer->cheapest_total_path->param_info != NULL ||
 		inner->cheapest_total_path->param_info != NULL ||
-		(!has_batches(outer) && !has_batches(inner)) || !classify_clauses(&join, IS_OUTER_JOIN(type)))
+		(!has_batches(outer) && !has_batches(inner)) ||
+		!vector_path_can_read(outer) || !vector_path_can_read(inner) ||
+		!classify_clauses(&join, IS_OUTER_JOIN(type)))
 		return;
 	switch (type)
 	{

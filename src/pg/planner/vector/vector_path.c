@@ -8,6 +8,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
@@ -49,6 +50,23 @@ vector_path_is_enabled(const PlannerInfo *root)
 	/* EvalPlanQual must be able to recheck each table's row separately. */
 	return lake_enable_vectorized && (command == CMD_SELECT || command == CMD_INSERT) &&
 		root->rowMarks == NIL;
+}
+
+/* Expression walker that finds a column whose type is an anonymous record. */
+static bool
+has_record_column(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Var))
+		return ((Var *) node)->vartype == RECORDOID && ((Var *) node)->varattno != InvalidAttrNumber;
+	return expression_tree_walker(node, has_record_column, arg);
+}
+
+bool
+vector_path_can_read(const RelOptInfo *input)
+{
+	return !has_record_column((Node *) input->reltarget->exprs, NULL);
 }
 
 bool

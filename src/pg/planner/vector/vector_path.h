@@ -12,6 +12,13 @@
 /* May this query level use vector nodes? */
 extern bool vector_path_is_enabled(const PlannerInfo *root);
 
+/*
+ * May a relation be the input of a vector node?  Not if it has a column of an anonymous
+ * record type: EXPLAIN finds the names of its fields by descending to the subquery that
+ * forms the record, and cannot descend through a CustomScan.
+ */
+extern bool vector_path_can_read(const RelOptInfo *input);
+
 /* Does the executor read at least a part of this path in batches? */
 extern bool vector_path_has_batches(const Path *path);
 
