@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "compute/hive_partition.h"
+#include "dataset/committed_files.h"
 #include "dataset/dataset.h"
 #include "dataset/footer_visit.h"
 #include "dataset/schema_inference.h"
@@ -31,17 +32,38 @@ static const LakeType date_type = {.kind = LAKE_DATE};
 
 /* ---- the file list ---- */
 
+/*
+ * The directory of a table also holds rows that were deleted or never committed.  A
+ * glob pattern is the way to read them anyway.
+ */
+static void
+report_table(LakeArena *arena, const char *location, const TableRoot *root)
+{
+	if (strlen(location) > strlen(file_pattern_root(arena, location)) + 1)
+		lake_log(LAKE_LOG_WARNING,
+				 "pattern matches files of a table in %s format, whose rows may be deleted or uncommitted",
+				 root->format);
+	else
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						lake_printf(arena, "%s To read its files regardless of the table's metadata, use a glob pattern.",
+									table_root_hint(arena, root->format)),
+						"\"%s\" is the directory of a table in %s format", root->path, root->format);
+}
+
 bool
 dataset_locate(LakeArena *arena, ObjectStore *store, const char *location, int sample_size,
 			   TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "dataset listing");
-	FileList	list = file_pattern_list(scratch, store, location);
+	TableRoot	root;
+	FileList	list = committed_files_list(scratch, store, location, &root);
 	LakeBuffer	text;
 	size_t		start;
 
 	if (list.count == 0)
 		return false;
+	if (root.format != NULL)
+		report_table(scratch, location, &root);
 	buffer_init(&text, arena);
 	buffer_printf(&text, "%d %llx\n", sample_size,
 				  (unsigned long long) lake_store_identify(store, scratch, list.files[0].location));
@@ -85,24 +107,6 @@ read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 	dataset->tasks = (ScanTask *) (void *) tasks.data;
 	dataset->task_count = (int) (tasks.len / sizeof *dataset->tasks);
 	snapshot->total_data_files = dataset->task_count;
-}
-
-/* The directory of a table also holds rows that were deleted or never committed. */
-static void
-check_not_a_table(LakeArena *arena, ObjectStore *store, const Dataset *dataset)
-{
-	const char *location = dataset->table.location;
-	const char *directory = file_pattern_root(arena, location);
-	const TableRoot *root;
-
-	if (strlen(location) > strlen(directory) + 1 || strcmp(location, dataset->tasks[0].path) == 0)
-		return;
-	root = table_root_at(arena, store, lake_store_canonical(store, arena, directory));
-	if (root != NULL)
-		lake_throw_hint(LAKE_ERROR_INVALID,
-						lake_printf(arena, "%s To read its files regardless of the table's metadata, use a glob pattern.",
-									table_root_hint(arena, root->format)),
-						"\"%s\" is the directory of a table in %s format", location, root->format);
 }
 
 /* ---- the columns in the files ---- */
@@ -282,7 +286,6 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	dataset->snapshot.id = strtoll(hash + 1, NULL, 10);
 	dataset->snapshot.parent_id = dataset->snapshot.total_records = -1;
 	read_file_list(arena, dataset, handle->metadata);
-	check_not_a_table(scratch, store, dataset);
 
 	inference = sample_files(arena, store, dataset);
 	dataset->schema.fields = inference.row.fields;

@@ -18,15 +18,16 @@ typedef struct Dataset
 } Dataset;
 
 /*
- * Like a TableLocator; see file_pattern_list() for the location.  The schema will
- * come from at most sample_size files.
+ * Like a TableLocator; see committed_files_list() for the location.  The schema will
+ * come from at most sample_size files.  If files belong to another kind of table, it
+ * warns for a glob pattern, and otherwise throws INVALID.
  */
 extern bool dataset_locate(LakeArena *arena, ObjectStore *store, const char *location,
 						   int sample_size, TableHandle *handle);
 
 /*
  * TableFormat.open for a result of dataset_locate().  Reads some footers.  Throws
- * INVALID for incompatible files, and for the directory of another kind of table.
+ * INVALID for incompatible files.
  */
 extern LakeTable *dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
 

@@ -30,6 +30,8 @@ typedef struct PatternWalk
 	int			count;
 	const char *components[MAX_LEVELS];
 	LakeBuffer	files;			/* MatchedFiles */
+	EntryObserver observe;
+	void	   *arg;
 } PatternWalk;
 
 char *
@@ -126,6 +128,7 @@ walk_directory(PatternWalk *walk, const char *directory, Positions positions, in
 		Positions	next = advance(walk, positions, entry);
 
 		lake_check_interrupts();
+		walk->observe(walk->arg, directory, entry);
 		if (entry->is_directory && next != 0)
 			walk_directory(walk, location_join(scratch, directory, entry->name), next, depth + 1);
 		else if ((next & POSITION(walk->count)) != 0 && entry->size > 0 && !entry->is_temporary)
@@ -154,10 +157,10 @@ compare_files(const void *a, const void *b)
 }
 
 FileList
-file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern)
+file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, EntryObserver observe, void *arg)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake file pattern");
-	PatternWalk walk = {.arena = arena, .store = store};
+	PatternWalk walk = {.arena = arena, .store = store, .observe = observe, .arg = arg};
 	const char *root = file_pattern_root(arena, pattern);
 	bool		may_be_file = strcmp(root, pattern) == 0 &&
 		strlen(location_path(scratch, root)) > 1;

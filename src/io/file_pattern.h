@@ -19,6 +19,9 @@ typedef struct FileList
 	MatchedFile *files;			/* sorted by location */
 } FileList;
 
+/* Is told of an entry in a directory.  Both are valid only during the call. */
+typedef void (*EntryObserver) (void *arg, const char *directory, const LakeListEntry *entry);
+
 /* Return the components of a pattern that precede any wildcard, in arena. */
 extern char *file_pattern_root(LakeArena *arena, const char *pattern);
 
@@ -30,7 +33,10 @@ extern char *file_pattern_root(LakeArena *arena, const char *pattern);
  * As in Hadoop, empty files are omitted, and wildcards do not match names that
  * begin with "." or "_".  Recursion does not follow symbolic links.  Throws the
  * errors of lake_store_list(), and LIMIT for too many files or levels.
+ *
+ * observe sees all entries of each directory that is listed.
  */
-extern FileList file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern);
+extern FileList file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern,
+								  EntryObserver observe, void *arg);
 
 #endif							/* LAKE_FILE_PATTERN_H */

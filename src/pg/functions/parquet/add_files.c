@@ -13,6 +13,7 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "compute/partition_key.h"
+#include "dataset/committed_files.h"
 #include "dataset/file_import.h"
 #include "iceberg/update/column_properties.h"
 #include "pg/config/guc.h"
@@ -80,7 +81,7 @@ list_files(const LakeRelation *relation, const char *location)
 	FileList	list;
 
 	loose_files_check_location(relation->server, location);
-	list = file_pattern_list(arena, relation->store, location);
+	list = committed_files_list(arena, relation->store, location, NULL);
 	if (list.count == 0)
 		lake_throw(LAKE_ERROR_MISSING, "no files match \"%s\"", location);
 	loose_files_check_unowned(relation->server, relation->store,
