@@ -22,6 +22,27 @@ ALTER TABLE blanks ALTER c TYPE bpchar;
 ALTER TABLE blanks ALTER c TYPE text;
 SELECT blanks FROM blanks;
 
+-- A later change of type must not bring back what an earlier one has normalized.
+CREATE FUNCTION chain(value text, types text[]) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  type text;
+BEGIN
+  EXECUTE format($q$CREATE TABLE chain_heap AS SELECT %L::%s AS c;
+    CREATE FOREIGN TABLE chain_lake (c %2$s) SERVER retype OPTIONS (namespace 'n', "table" 'chain', create_if_missing 'true');
+    INSERT INTO chain_lake TABLE chain_heap$q$, value, types[1]);
+  FOREACH type IN ARRAY types[2:] LOOP
+    EXECUTE format('ALTER TABLE chain_heap ALTER c TYPE %s USING c::%1$s; ALTER TABLE chain_lake ALTER c TYPE %1$s', type);
+  END LOOP;
+  RAISE '%', (SELECT format('lake %s, heap %s', l, h) FROM chain_lake l, chain_heap h);
+EXCEPTION WHEN raise_exception THEN RETURN SQLERRM;
+WHEN feature_not_supported THEN RETURN 'cannot change to ' || type;
+END $$;
+SELECT types, chain(changed, types), chain(unchanged, types) FROM (VALUES
+  ('{text,char(4),text}'::text[], 'a ', 'a'), ('{text,char(4),varchar(9)}', 'a ', 'a'), ('{text,char(4),char(6)}', 'a ', 'a'),
+  ('{text[],char(4)[],text[]}', '{"a "}', '{a}'), ('{json,jsonb,json}', '{"k": 1, "k": 2}', '{"k": 2}'),
+  ('{numeric,"numeric(50,2)",numeric}', '1.5', '1.50'), ('{numeric,"numeric(50,2)","numeric(50,3)"}', '1.5', '1.50')
+) v (types, changed, unchanged);
+
 -- A key cannot get a type that is stored as a string.
 CREATE FOREIGN TABLE keys (p text, s text, v text) :new, "table" 'keys', partition_by 'p', sort_by 's');
 ALTER TABLE keys ALTER p TYPE inet;

@@ -97,8 +97,8 @@ throw_needs_cast(const TableChange *change, int index)
 }
 
 /*
- * Does a column that has become a string have a value that its old type would have
- * printed differently?  Another engine or an earlier type can have written one.
+ * Does the new type show a difference that the old one hid, such as trailing blanks or
+ * duplicate keys?  Another engine or an earlier type can have written such a value.
  */
 static bool
 has_other_spelling(const TableChange *change, int index)
@@ -126,13 +126,15 @@ check_cast(const TableChange *change, int index)
 
 	while (stored->kind == LAKE_LIST)
 		stored = stored->fields[0].type;
-	if (from == BPCHAROID && to_string && stores_blanks(before) != stores_blanks(after))
+	if (from == BPCHAROID && to_string &&
+		(stores_blanks(before) != stores_blanks(after) ||
+		 (to != BPCHAROID && has_other_spelling(change, index))))
 		throw_needs_cast(change, index);
 	if (!typemap_uses_text_form(stored, from))
 		return;
 	if (!needs_no_cast(from, to) ||
-		(to_string && TypeCategory(from) != TYPCATEGORY_STRING && from != JSONOID &&
-		 !type_is_enum(from) && has_other_spelling(change, index)))
+		(TypeCategory(from) != TYPCATEGORY_STRING && from != JSONOID && !type_is_enum(from) &&
+		 has_other_spelling(change, index)))
 		throw_needs_cast(change, index);
 }
 
