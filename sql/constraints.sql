@@ -108,8 +108,11 @@ UPDATE placed SET status = 'x' WHERE id = 1001;
 \echo == partitions
 CREATE TABLE parted (LIKE orders) PARTITION BY RANGE (id);
 CREATE TABLE parted_heap PARTITION OF parted FOR VALUES FROM (0) TO (5);
+-- As in a dump, do not verify the existing rows.
+SET check_function_bodies = off;
 CREATE FOREIGN TABLE parted_lake PARTITION OF parted FOR VALUES FROM (5) TO (1000000)
   SERVER constraint_server OPTIONS (namespace 'con', "table" 'orders');
+RESET check_function_bodies;
 BEGIN;
 INSERT INTO parted SELECT g, g, 'new' FROM generate_series(3, 6) g;
 SELECT tableoid::regclass, id FROM parted WHERE status = 'new' ORDER BY id;

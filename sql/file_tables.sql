@@ -99,7 +99,7 @@ INSERT INTO b VALUES (12);
 COMMIT;
 -- With tuple routing, the target tables are known only during execution.
 CREATE TABLE both_of_them (id int, t text) PARTITION BY LIST (id);
-ALTER TABLE both_of_them ATTACH PARTITION a FOR VALUES IN (20);
+ALTER TABLE both_of_them ATTACH PARTITION a DEFAULT;
 CREATE FOREIGN TABLE d (id int, t text) SERVER files_server OPTIONS (namespace 'made', "table" 'd', create_if_missing 'true');
 ALTER TABLE both_of_them ATTACH PARTITION d FOR VALUES IN (21);
 INSERT INTO both_of_them VALUES (20), (20);

@@ -210,3 +210,17 @@ CREATE OR REPLACE VIEW lake.maintenance_log WITH (security_barrier) AS
   SELECT id, started_at, duration, rel::regclass, name, run_as::regrole, automatic,
     action, status, processed, sqlstate, message
   FROM lake.maintenance_runs WHERE pg_has_role(run_as, 'USAGE');
+
+-- These event triggers must fire before those of users.
+DROP EVENT TRIGGER lakefdw_ddl_end;
+DROP EVENT TRIGGER lakefdw_alter;
+ALTER EVENT TRIGGER lakefdw_drop RENAME TO "!lakefdw_drop";
+CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
+  WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
+    'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS', 'COMMENT',
+    'ALTER DOMAIN')
+  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
+  'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';

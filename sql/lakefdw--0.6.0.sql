@@ -1101,25 +1101,21 @@ ALTER EVENT TRIGGER lakefdw_rule_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
   'makes lake.at and lake.changes in a view or rule use the privileges of its owner';
 
-CREATE EVENT TRIGGER lakefdw_ddl_end ON ddl_command_end
-  WHEN TAG IN ('CREATE FOREIGN TABLE')
-  EXECUTE FUNCTION lake.lakefdw_ddl_end();
-ALTER EVENT TRIGGER lakefdw_ddl_end ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER lakefdw_ddl_end IS
-  'creates the lake table or imports its columns after CREATE FOREIGN TABLE';
-
-CREATE EVENT TRIGGER lakefdw_drop ON sql_drop
-  EXECUTE FUNCTION lake.lakefdw_ddl_end();
-ALTER EVENT TRIGGER lakefdw_drop ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER lakefdw_drop IS
-  'checks DROP ... CASCADE commands, and applies them to lake tables';
-
+-- Event triggers fire in the order of their names.  Ours must be first, because a
+-- foreign table cannot be used until they have changed its lake table to match.
 -- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.
-CREATE EVENT TRIGGER lakefdw_alter ON ddl_command_end
-  WHEN TAG IN ('ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
+  WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
+    'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
     'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS', 'COMMENT',
     'ALTER DOMAIN')
   EXECUTE FUNCTION lake.lakefdw_ddl_end();
-ALTER EVENT TRIGGER lakefdw_alter ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER lakefdw_alter IS
-  'checks ALTER and COMMENT commands, and applies them to lake tables';
+ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
+  'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
+
+CREATE EVENT TRIGGER "!lakefdw_drop" ON sql_drop
+  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+ALTER EVENT TRIGGER "!lakefdw_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_drop" IS
+  'checks DROP ... CASCADE commands, and applies them to lake tables';

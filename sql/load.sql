@@ -104,7 +104,7 @@ CREATE VIEW definition AS SELECT relname, relowner, relacl::text, obj_descriptio
 CREATE TABLE original AS TABLE definition;
 
 -- What cannot be carried over is an error.
-SELECT try(format($$SELECT lake.archive_partition(%L, 'loads')$$, r)) FROM unnest('{p, t, original, rest1, 1}'::text[]) r;
+SELECT try(format($$SELECT lake.archive_partition(%L, 'loads')$$, r)) FROM unnest('{p, t, original, 1}'::text[]) r;
 SELECT left(try(s || $$; SELECT lake.archive_partition('p1', 'loads')$$), 5), s FROM unnest(ARRAY['SELECT',
   'CREATE UNIQUE INDEX ON p1 ((id + 1))', 'ALTER TABLE p ADD PRIMARY KEY (k)', 'ALTER TABLE p1 ADD EXCLUDE (k WITH =)',
   'CREATE TABLE f AS SELECT k FROM p; ALTER TABLE f ADD UNIQUE (k); ALTER TABLE p ADD FOREIGN KEY (k) REFERENCES f (k)',

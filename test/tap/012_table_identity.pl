@@ -25,7 +25,7 @@ my $sum = $node->safe_psql('postgres', 'SELECT sum(id) FROM plain');
 
 # This table has outdated ids when it is dumped.
 $node->safe_psql('postgres', q{
-	ALTER EVENT TRIGGER lakefdw_alter DISABLE;
+	ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;
 	ALTER TABLE misbound ALTER id OPTIONS (field_id '2');
 	ALTER FOREIGN TABLE replaced OPTIONS (SET table_uuid 'other'),
 		ALTER id OPTIONS (SET field_id '2'),

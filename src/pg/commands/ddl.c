@@ -12,6 +12,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/partition.h"
 #include "catalog/pg_depend.h"
 #include "catalog/pg_type.h"
 #include "commands/event_trigger.h"
@@ -98,8 +99,8 @@ import_defaults(const TableChange *change)
  * Completes CREATE FOREIGN TABLE: creates the lake table or imports its
  * columns if requested, and records the column binding.
  *
- * A plain declaration is not checked, since the lake table may be created
- * later.  For one restored from a dump, the lake is not even accessed; see
+ * The columns of a plain declaration are not checked, since the lake table may
+ * be created later.  For one restored from a dump, the lake is not even accessed; see
  * is_restore_step().
  */
 static void
@@ -107,6 +108,7 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 {
 	bool		is_checked = create_lake_table(relid);
 	TableChange *change = ddl_read_change(relid, start);
+	List	   *constraints = is_checked || check_function_bodies ? ddl_new_constraints(change) : NIL;
 	List	   *columns = NIL;
 
 	if (change->column_count == 0 && statement->tableElts == NIL &&
@@ -125,6 +127,13 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	}
 	else if (check_function_bodies)
 		ddl_bind(change);
+	if (constraints != NIL)
+	{
+		int			nest_level = begin_table();
+
+		ddl_check_constraints(change, constraints, NIL);
+		end_table(nest_level);
+	}
 	import_defaults(change);
 	parent_loaders_create(relid);
 }
@@ -183,7 +192,7 @@ reject_new_generation(const TableChange *change)
  * Does the command look like part of restoring a dump?
  *
  * A dump sets options, defaults, comments and NOT NULL one column at a time,
- * before the catalog's rows are loaded.  They must be restored exactly as they
+ * and attaches partitions, before the catalog's rows are loaded.  They must be restored exactly as they
  * were, without changing the lake table.  Dumps turn
  * off check_function_bodies to defer checks of this kind.
  */
@@ -271,7 +280,7 @@ alter_other_branches(const TableChange *change, List *columns, List *targets)
 		if (targets != NIL)
 			ddl_backfill(change->relid, copyObject(targets));
 		ddl_check_types(change, columns);
-		ddl_check_constraints(change, targets);
+		ddl_check_constraints(change, NIL, targets);
 		error_context_stack = context.previous;
 		AtEOXact_GUC(true, nest_level);
 	}
@@ -279,24 +288,15 @@ alter_other_branches(const TableChange *change, List *columns, List *targets)
 
 /*
  * Applies a command to the lake table if it is meant to, checks the foreign
- * table, and updates its column binding.  in_column_type is true if a composite
- * type that it uses has changed.
+ * table, and updates its column binding.  Returns the targets of ddl_backfill().
  */
-static void
-table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_type)
+static List *
+apply_change(TableChange *change, const Node *statement, bool is_changed)
 {
-	TableChange *change = ddl_read_change(relid, start);
-	bool		is_changed = ddl_changes_definition(change) || ddl_newly_generated(change) != NULL;
-	bool		is_annotated = ddl_changes_annotations(change) && shares_schema(relid);
+	Oid			relid = change->relid;
 	bool		evolves;
-	int			nest_level;
 	List	   *targets = NIL;
 	List	   *columns;
-
-	if (!in_column_type && (!(is_changed || is_annotated) || is_restore_step(change)))
-		return;
-	nest_level = begin_table();
-	ddl_bind(change);
 
 	/* Owning a type is not enough to change the lake tables that use it. */
 	evolves = ddl_should_evolve(change) &&
@@ -323,11 +323,31 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 		ddl_backfill(relid, targets);
 	ddl_check_rows(change, columns);
 	if (evolves)
-	{
-		ddl_check_constraints(change, targets);
 		ddl_require_fields(change);
-	}
 	import_defaults(change);
+	return targets;
+}
+
+/* in_column_type is true if a composite type that the table uses has changed. */
+static void
+table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_type)
+{
+	TableChange *change = ddl_read_change(relid, start);
+	bool		is_changed = ddl_changes_definition(change) || ddl_newly_generated(change) != NULL;
+	bool		applies = in_column_type || is_changed ||
+		(ddl_changes_annotations(change) && shares_schema(relid));
+	List	   *constraints = ddl_new_constraints(change);
+	List	   *targets = NIL;
+	int			nest_level;
+
+	if ((!applies && constraints == NIL) || (!in_column_type && is_restore_step(change)))
+		return;
+	nest_level = begin_table();
+	ddl_bind(change);
+	if (applies)
+		targets = apply_change(change, statement, is_changed);
+	if (is_changed || constraints != NIL)
+		ddl_check_constraints(change, constraints, targets);
 	end_table(nest_level);
 }
 
@@ -518,6 +538,23 @@ relations_altered(List *relids, const Node *statement, CommandId start, bool is_
 	}
 }
 
+/* Checks the default partitions that new partitions have narrowed. */
+static void
+partitions_created(List *relids, const Node *statement, CommandId start)
+{
+	ListCell   *cell;
+
+	foreach(cell, relids)
+	{
+		Oid			relid = lfirst_oid(cell);
+		Oid			sibling = !get_rel_relispartition(relid) ? InvalidOid :
+			get_default_partition_oid(get_partition_parent(relid, true));
+
+		if (OidIsValid(sibling) && sibling != relid)
+			relations_altered(list_make1_oid(sibling), statement, start, false);
+	}
+}
+
 /*
  * Only a cascading drop removes columns of a table that remains.  ALTER TABLE
  * does so too, but it is checked later, at ddl_command_end.
@@ -579,7 +616,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 				errmsg("function \"%s\" was not called by an event trigger",
 					   "lakefdw_ddl_end"));
 
-	if (IsBinaryUpgrade)
+	if (IsBinaryUpgrade ||
+		(IsA(trigger->parsetree, CreateStmt) && ((CreateStmt *) trigger->parsetree)->partbound == NULL))
 		PG_RETURN_NULL();
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
 	if (may_release_loader(trigger, is_drop))
@@ -613,6 +651,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		domain_altered((AlterDomainStmt *) trigger->parsetree, start);
 	else if (IsA(trigger->parsetree, AlterEnumStmt))
 		check_enum_change((AlterEnumStmt *) trigger->parsetree);
+	else if (IsA(trigger->parsetree, CreateStmt) || IsA(trigger->parsetree, CreateSchemaStmt))
+		partitions_created(command_relations(false), trigger->parsetree, start);
 	else if (!IsA(trigger->parsetree, CreateForeignTableStmt))
 		relations_altered(command_relations(is_drop), trigger->parsetree, start, is_drop);
 	else
@@ -622,6 +662,7 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 			if (is_lake_foreign_table(lfirst_oid(cell)))
 				table_created(lfirst_oid(cell), (CreateStmt *) trigger->parsetree, start);
 		}
+		partitions_created(command_relations(false), trigger->parsetree, start);
 	}
 	PG_RETURN_NULL();
 }

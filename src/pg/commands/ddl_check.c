@@ -11,15 +11,18 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/pg_type.h"
+#include "executor/executor.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "optimizer/optimizer.h"
+#include "parser/analyze.h"
 #include "parser/parsetree.h"
+#include "tcop/tcopprot.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
 #include "utils/typcache.h"
 
@@ -31,6 +34,7 @@
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/layout_check.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -459,56 +463,167 @@ ddl_check_domain(const TableChange *change, Oid domain)
 	identity_restore(&caller);
 }
 
-/* Does the expression use a column that is new or may have been rewritten? */
-static bool
-uses_changed_column(const TableChange *change, Node *expression, List *targets)
-{
-	Bitmapset  *used = NULL;
+/* ---- constraints that the planner trusts ---- */
 
-	pull_varattnos(expression, 1, &used);
-	for (int i = 0; i < change->column_count; i++)
+static bool
+has_constraint(const TableDefinition *definition, const TrustedConstraint *constraint)
+{
+	ListCell   *cell;
+
+	foreach(cell, definition->constraints)
 	{
-		if (change->after.columns[i].is_stored &&
-			(!change->before.columns[i].is_stored || get_tle_by_resno(targets, i + 1) != NULL) &&
-			bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, used))
+		if (equal(((const TrustedConstraint *) lfirst(cell))->expression, constraint->expression))
 			return true;
 	}
 	return false;
 }
 
-static void
-check_constraint(const TableChange *change, const char *name, Node *expression)
-{
-	const char *table = get_rel_name(change->relid);
-	const char *condition = deparse_expression(expression, deparse_context_for(table, change->relid),
-											   false, false);
-
-	lock_check_snapshot(change->relid);
-	if (ddl_any_row(change->relid, psprintf("NOT (%s)", condition)))
-		ereport(ERROR,
-				errcode(ERRCODE_CHECK_VIOLATION),
-				errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row",
-					   name, table));
-}
-
-void
-ddl_check_constraints(const TableChange *change, List *targets)
+List *
+ddl_new_constraints(TableChange *change)
 {
 	Relation	rel = table_open(change->relid, NoLock);
-	const TupleConstr *constraints = CreateTupleDescCopyConstr(RelationGetDescr(rel))->constr;
+	List	   *bound = ddl_new_bound(rel, change->start);
+	List	   *constraints = NIL;
+	bool		is_redefined = false;
+	ListCell   *cell;
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const Node *before = change->before.columns[i].virtual_value;
+		const Node *after = change->after.columns[i].virtual_value;
+
+		is_redefined |= before != NULL && after != NULL && !equal(before, after);
+	}
+	foreach(cell, change->after.constraints)
+	{
+		if (is_redefined || !has_constraint(&change->before, lfirst(cell)))
+			constraints = lappend(constraints, lfirst(cell));
+	}
+	change->after.constraints = list_concat(change->after.constraints,
+											bound != NIL ? bound : trusted_bound(rel, TRUSTED_BOUND));
+	table_close(rel, NoLock);
+	return list_concat(constraints, bound);
+}
+
+/* Can the foreign table be queried with this definition? */
+static bool
+is_bound(const TableChange *change, const TableDefinition *definition)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		if (definition->columns[i].is_stored && definition->columns[i].field == NULL)
+			return false;
+	}
+	return definition->scope.table != NULL;
+}
+
+/*
+ * May the command have made the foreign table show rows that it did not show before?
+ * Any option counts, unless it is known to be harmless.
+ */
+static bool
+shows_other_rows(const TableChange *change)
+{
+	static const char *const harmless[] = {
+		"schema_changes", "table_uuid", "partition_by", "sort_by", "format_version"
+	};
+	List	   *before = change->before.options;
+	List	   *after = change->after.options;
+
+	for (int i = 0; i < lengthof(harmless); i++)
+	{
+		before = ddl_with_option(before, harmless[i], NULL);
+		after = ddl_with_option(after, harmless[i], NULL);
+	}
+	return !equal(before, after) || !is_bound(change, &change->before);
+}
+
+/* Does the expression use a column that is new, has another field or is rewritten? */
+static bool
+uses_changed_column(const TableChange *change, Expr *expression, List *targets)
+{
+	Bitmapset  *used = NULL;
+	bool		uses_all;
+
+	pull_varattnos((Node *) expression, 1, &used);
+	uses_all = bms_is_member(-FirstLowInvalidHeapAttributeNumber, used);
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const LakeField *before = change->before.columns[i].field;
+		const LakeField *after = change->after.columns[i].field;
+
+		if (after != NULL &&
+			(before == NULL || before->id != after->id || get_tle_by_resno(targets, i + 1) != NULL) &&
+			(uses_all || bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, used)))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Does a condition hold for any row?  It is pushed down, so pruning often answers.
+ *
+ * The condition runs as the current user, as it would for a heap table.  That user
+ * may lack privileges on a default partition, which is then read as its owner.
+ */
+static bool
+has_row(Relation rel, Expr *condition)
+{
+	Oid			relid = RelationGetRelid(rel);
+	char	   *sql = psprintf("SELECT FROM ONLY %s LIMIT 1", ddl_quoted_name(relid));
+	RawStmt    *statement = linitial_node(RawStmt, pg_parse_query(sql));
 	int			nest_level = NewGUCNestLevel();
+	Query	   *query;
+	QueryDesc  *desc;
+	bool		found;
 
 	/* The planner must not assume what is being checked. */
 	(void) set_config_option("constraint_exclusion", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, 0, false);
-	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
-	{
-		const ConstrCheck *check = &constraints->check[i];
-		Node	   *expression = stringToNode(check->ccbin);
+	query = parse_analyze_fixedparams(statement, sql, NULL, 0, NULL);
+	query->jointree->quals = (Node *) condition;
+	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
+		compat_set_query_user(query, rel->rd_rel->relowner);
 
-		if (check->ccvalid && uses_changed_column(change, expression, targets))
-			check_constraint(change, check->ccname, expression);
-	}
+	lock_check_snapshot(relid);
+	ddl_push_snapshot();
+	desc = CreateQueryDesc(pg_plan_query(query, sql, 0, NULL), sql, GetActiveSnapshot(), InvalidSnapshot,
+						   None_Receiver, NULL, NULL, 0);
+	ExecutorStart(desc, 0);
+	compat_executor_run(desc);
+	found = desc->estate->es_processed > 0;
+	ExecutorFinish(desc);
+	ExecutorEnd(desc);
+	FreeQueryDesc(desc);
+	PopActiveSnapshot();
 	AtEOXact_GUC(true, nest_level);
+	return found;
+}
+
+void
+ddl_check_constraints(const TableChange *change, List *constraints, List *targets)
+{
+	const TableDefinition *after = &change->after;
+	Relation	rel;
+	bool		checks_all;
+	ListCell   *cell;
+
+	/* A lake table that does not exist yet has no rows. */
+	if (after->error != NULL && constraints != NIL && after->error->sqlerrcode != ERRCODE_UNDEFINED_TABLE)
+		ReThrowError(after->error);
+
+	/* The command that completes the repair of a definition will check it. */
+	if (after->error != NULL || !is_bound(change, after))
+		return;
+	rel = table_open(change->relid, NoLock);
+	checks_all = shows_other_rows(change);
+	foreach(cell, after->constraints)
+	{
+		Expr	   *violation = trusted_violation(rel, lfirst(cell));
+
+		if ((checks_all || list_member_ptr(constraints, lfirst(cell)) ||
+			 uses_changed_column(change, violation, targets)) && has_row(rel, violation))
+			trusted_throw(rel, lfirst(cell), NULL, NULL);
+	}
 	table_close(rel, NoLock);
 }

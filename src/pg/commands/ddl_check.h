@@ -32,9 +32,17 @@ extern void ddl_check_types(const TableChange *change, List *columns);
 extern void ddl_check_domain(const TableChange *change, Oid domain);
 
 /*
- * Raises 23514 if a row violates a valid CHECK constraint on a new column, or on
- * one of the targets of ddl_backfill().
+ * Returns the TrustedConstraints that the command has added to the locked table, or
+ * validated or narrowed.  Also appends the partition constraint to
+ * change->after.constraints, so call it only once.  It does not access the lake.
  */
-extern void ddl_check_constraints(const TableChange *change, List *targets);
+extern List *ddl_new_constraints(TableChange *change);
+
+/*
+ * After ddl_bind, verifies a list of TrustedConstraints, and also those that now apply
+ * to other values: the table reads other rows or fields, or a column is among the
+ * targets of ddl_backfill().  Raises the errors of trusted_throw().
+ */
+extern void ddl_check_constraints(const TableChange *change, List *constraints, List *targets);
 
 #endif							/* LAKE_DDL_CHECK_H */

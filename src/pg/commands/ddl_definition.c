@@ -13,9 +13,11 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
+#include "catalog/partition.h"
 #include "catalog/pg_attrdef.h"
 #include "catalog/pg_description.h"
 #include "catalog/pg_foreign_table.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
@@ -30,6 +32,7 @@
 #include "utils/syscache.h"
 
 #include "pg/commands/ddl_definition.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 
 static bool is_following_lake = false;
@@ -100,16 +103,19 @@ read_expression(Oid relid, AttrNumber attnum, Snapshot snapshot)
 	return strip_implicit_coercions(expression);
 }
 
-/* Returns the first count columns of a relation, as visible to snapshot. */
-static ColumnDefinition *
-read_columns(Oid relid, int count, Snapshot snapshot)
+/* Reads a relation's constraints and first count columns, as visible to snapshot. */
+static void
+read_columns(TableDefinition *definition, Oid relid, int count, Snapshot snapshot)
 {
 	Relation	catalog = table_open(AttributeRelationId, AccessShareLock);
 	ColumnDefinition *columns = palloc0_array(ColumnDefinition, count);
+	Bitmapset  *unvalidated = NULL;
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
+	definition->columns = columns;
+	definition->constraints = trusted_constraints(relid, snapshot, &unvalidated);
 	ScanKeyInit(&key, Anum_pg_attribute_attrelid, BTEqualStrategyNumber,
 				F_OIDEQ, ObjectIdGetDatum(relid));
 	scan = systable_beginscan(catalog, AttributeRelidNumIndexId, true,
@@ -119,17 +125,21 @@ read_columns(Oid relid, int count, Snapshot snapshot)
 		Form_pg_attribute attribute = (Form_pg_attribute) GETSTRUCT(tuple);
 		ColumnDefinition *column;
 
-		if (attribute->attnum <= 0 || attribute->attnum > count ||
-			attribute->attisdropped || compat_is_virtual_generated(attribute))
+		if (attribute->attnum <= 0 || attribute->attnum > count || attribute->attisdropped)
 			continue;
 		column = &columns[attribute->attnum - 1];
+		if (compat_is_virtual_generated(attribute))
+		{
+			column->virtual_value = read_expression(relid, attribute->attnum, snapshot);
+			continue;
+		}
 		column->is_stored = true;
 		column->options = tuple_options(catalog, tuple,
 										Anum_pg_attribute_attfdwoptions);
 		column->key.attribute = pstrdup(NameStr(attribute->attname));
 		column->type_oid = attribute->atttypid;
 		column->typmod = attribute->atttypmod;
-		column->not_null = attribute->attnotnull;
+		column->not_null = attribute->attnotnull && !bms_is_member(attribute->attnum, unvalidated);
 		if (attribute->attgenerated == ATTRIBUTE_GENERATED_STORED)
 			column->generation = read_expression(relid, attribute->attnum,
 												 snapshot);
@@ -139,7 +149,6 @@ read_columns(Oid relid, int count, Snapshot snapshot)
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
-	return columns;
 }
 
 /* Sets the comments of a relation and of its first count columns. */
@@ -194,11 +203,11 @@ ddl_read_change(Oid relid, CommandId start)
 	PushCopiedSnapshot(GetLatestSnapshot());
 	snapshot = GetActiveSnapshot();
 	change->after.options = read_table_options(relid, snapshot);
-	change->after.columns = read_columns(relid, change->column_count, snapshot);
+	read_columns(&change->after, relid, change->column_count, snapshot);
 	read_comments(&change->after, relid, change->column_count, snapshot);
 	snapshot->curcid = start;
 	change->before.options = read_table_options(relid, snapshot);
-	change->before.columns = read_columns(relid, change->column_count, snapshot);
+	read_columns(&change->before, relid, change->column_count, snapshot);
 	read_comments(&change->before, relid, change->column_count, snapshot);
 	PopActiveSnapshot();
 	return change;
@@ -214,6 +223,70 @@ ddl_read_old_options(Oid relid, CommandId start)
 	options = read_table_options(relid, GetActiveSnapshot());
 	PopActiveSnapshot();
 	return options;
+}
+
+/* Counts a relation's parents, or its children, as visible to the active snapshot. */
+static int
+count_relatives(Oid relid, bool are_parents)
+{
+	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
+	int			count = 0;
+	ScanKeyData key;
+	SysScanDesc scan;
+
+	ScanKeyInit(&key, are_parents ? Anum_pg_inherits_inhrelid : Anum_pg_inherits_inhparent,
+				BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, are_parents ? InheritsRelidSeqnoIndexId : InheritsParentIndexId,
+							  true, GetActiveSnapshot(), 1, &key);
+	while (HeapTupleIsValid(systable_getnext(scan)))
+		count++;
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return count;
+}
+
+/* Has the command given a relation a new parent, or a new child? */
+static bool
+has_new_relative(Oid relid, bool is_parent, CommandId start)
+{
+	int			added;
+
+	PushCopiedSnapshot(GetLatestSnapshot());
+	added = count_relatives(relid, is_parent);
+	GetActiveSnapshot()->curcid = start;
+	added -= count_relatives(relid, is_parent);
+	PopActiveSnapshot();
+	return added > 0;
+}
+
+List *
+ddl_new_bound(Relation rel, CommandId start)
+{
+	Oid			child = RelationGetRelid(rel);
+	List	   *ancestors = rel->rd_rel->relispartition ? get_partition_ancestors(child) : NIL;
+	ListCell   *cell;
+
+	foreach(cell, ancestors)
+	{
+		Oid			parent = lfirst_oid(cell);
+
+		if (has_new_relative(child, true, start))
+			return trusted_bound(rel, TRUSTED_BOUND);
+		if (get_default_partition_oid(parent) == child && has_new_relative(parent, false, start))
+		{
+			/*
+			 * PostgreSQL does not reset the cached constraints below the
+			 * default partition.
+			 */
+			CacheInvalidateRelcache(rel);
+			for (int i = 0; i < foreach_current_index(cell); i++)
+				CacheInvalidateRelcacheByRelid(list_nth_oid(ancestors, i));
+			CommandCounterIncrement();
+			return trusted_bound(rel, TRUSTED_DEFAULT_BOUND);
+		}
+		child = parent;
+	}
+	return NIL;
 }
 
 bool

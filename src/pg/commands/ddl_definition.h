@@ -4,6 +4,8 @@
 #ifndef LAKE_DDL_DEFINITION_H
 #define LAKE_DDL_DEFINITION_H
 
+#include "utils/relcache.h"
+
 #include "pg/config/option.h"
 #include "pg/relation/column_binding.h"
 #include "types/type.h"
@@ -16,8 +18,9 @@ typedef struct ColumnDefinition
 	ColumnKey	key;
 	Oid			type_oid;
 	int32		typmod;
-	bool		not_null;
+	bool		not_null;		/* false if the constraint is NOT VALID */
 	Node	   *generation;		/* expression of a generated column, or NULL */
+	Node	   *virtual_value;	/* expression of a virtual column, or NULL */
 	Node	   *default_value;	/* DEFAULT expression, or NULL */
 	const char *comment;		/* NULL if none */
 	const LakeField *field;		/* NULL if not bound */
@@ -28,6 +31,7 @@ typedef struct TableDefinition
 	List	   *options;		/* DefElems; NIL unless it is a foreign table */
 	ColumnDefinition *columns;	/* indexed by attnum - 1 */
 	const char *comment;		/* NULL if none */
+	List	   *constraints;	/* see trusted_constraints() */
 	LakeTableOptions parsed;	/* this and the rest are set by ddl_bind */
 	ColumnScope scope;
 	ErrorData  *error;			/* why the lake table could not be opened */
@@ -53,6 +57,12 @@ extern TableChange *ddl_read_change(Oid relid, CommandId start);
 
 /* Returns the options that a foreign table, even a dropped one, had before "start". */
 extern List *ddl_read_old_options(Oid relid, CommandId start);
+
+/*
+ * Returns a list of the table's partition constraint if the command has attached the
+ * table or an ancestor, or has added a partition that narrows it.  Else returns NIL.
+ */
+extern List *ddl_new_bound(Relation rel, CommandId start);
 
 /* Was a column added, dropped, renamed or given another type? */
 extern bool ddl_changes_row_type(const TableChange *change);

@@ -7,8 +7,10 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "access/xact.h"
 #include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -17,9 +19,11 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/restore_rows.h"
+#include "pg/executor/modify/file_constraints.h"
 #include "pg/executor/modify/revert_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_table.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
@@ -156,22 +160,61 @@ restore_generated_columns(const LakeRelation *relation, const char *name)
 	CommandCounterIncrement();
 }
 
-int64
-restore_change_add(const LakeRelation *relation, const HistoryChange *change)
+/*
+ * Other branches are exempt, so that old rows can be repaired there and then be
+ * published.
+ */
+void
+restore_check_constraints(const LakeRelation *relation, const char *name)
+{
+	const LakeSelector *option = &relation->options->selector;
+	const char *shown = option->kind == LAKE_SELECT_CURRENT ? "main" :
+		option->kind == LAKE_SELECT_REF ? option->ref : NULL;
+	Bitmapset  *unvalidated = NULL;
+	const SnapshotRef *ref;
+	const LakeSnapshot *before = NULL;
+	const LakeRelation *branch;
+	List	   *constraints;
+	Relation	rel;
+
+	if (shown == NULL || strcmp(shown, name) != 0)
+		return;
+
+	/* A concurrent VALIDATE CONSTRAINT would not see the restored rows. */
+	(void) trusted_constraints(relation->relid, NULL, &unvalidated);
+	if (unvalidated != NULL)
+		LockRelationOid(relation->relid, ShareUpdateExclusiveLock);
+	rel = table_open(relation->relid, NoLock);
+	constraints = list_concat(trusted_constraints(relation->relid, NULL, NULL), trusted_bound(rel, TRUSTED_BOUND));
+	table_close(rel, NoLock);
+	if (constraints == NIL)
+		return;
+	branch = open_branch(relation->relid, name, true);
+	if (branch->snapshot == NULL)
+		return;
+
+	/* A snapshot that was changed in place cannot be compared with itself. */
+	ref = table_find_ref(lake_current_arena(), relation->table, name);
+	if (ref != NULL && ref->snapshot_id != branch->snapshot->id)
+		before = table_find_snapshot(lake_current_arena(), branch->table, branch->store, ref->snapshot_id);
+	file_constraints_check_changes(branch, before, constraints);
+}
+
+static int64
+add_and_fill(const LakeRelation *relation, const HistoryChange *change, bool *has_moved)
 {
 	LakeArena  *arena = lake_current_arena();
 	const Backfills *backfills = backfills_load(arena, relation->table);
 	const LakeSnapshot *source = backfills == NULL || change->snapshot_id == -1 ? NULL :
 		table_find_snapshot(arena, relation->table, relation->store, change->snapshot_id);
 	const LakeSnapshot *current = relation->table->current_snapshot;
-	bool		has_moved;
-	int64		result = history_change_add(relation, change, &has_moved);
+	int64		result = history_change_add(relation, change, has_moved);
 	bool		has_constants;
 	List	   *unknown;
 	bool		lacks_fields;
 	int			nest_level;
 
-	if (change->is_tag || !has_moved || source == NULL)
+	if (change->is_tag || !*has_moved || source == NULL)
 		return result;
 
 	/* The change may have restored an earlier schema as well. */
@@ -194,5 +237,16 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 	restore_generated_columns(relation, change->ref);
 	result = open_branch(relation->relid, change->ref, false)->snapshot->id;
 	AtEOXact_GUC(true, nest_level);
+	return result;
+}
+
+int64
+restore_change_add(const LakeRelation *relation, const HistoryChange *change)
+{
+	bool		has_moved;
+	int64		result = add_and_fill(relation, change, &has_moved);
+
+	if (has_moved)
+		restore_check_constraints(relation, change->ref);
 	return result;
 }

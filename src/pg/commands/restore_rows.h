@@ -9,7 +9,7 @@
 /*
  * Like history_change_add(), but then writes the values of columns that ALTER has
  * filled since the snapshot was made.  Returns the ref's final snapshot id.  Raises
- * 0A000 if such values cannot be reproduced.
+ * 0A000 if such values cannot be reproduced, and the errors of restore_check_constraints().
  */
 extern int64 restore_change_add(const LakeRelation *relation, const HistoryChange *change);
 
@@ -18,5 +18,12 @@ extern int64 restore_change_add(const LakeRelation *relation, const HistoryChang
  * out of date on the named branch, which the session's settings must select.
  */
 extern void restore_generated_columns(const LakeRelation *relation, const char *name);
+
+/*
+ * Raises 23514 or 23502 if the named branch is the one that the foreign table reads, and
+ * has received a row that violates a constraint which the planner trusts.  "relation" is
+ * the table as it was before the change.
+ */
+extern void restore_check_constraints(const LakeRelation *relation, const char *name);
 
 #endif							/* LAKE_RESTORE_ROWS_H */

@@ -7,6 +7,7 @@
 
 #include "datatype/timestamp.h"
 #include "utils/guc.h"
+#include "utils/plancache.h"
 
 #include "io/http/http.h"
 #include "pg/config/guc.h"
@@ -42,12 +43,30 @@ typedef struct LakeSetting
 	bool	   *bool_value;		/* exactly one of the three is set */
 	int		   *int_value;
 	char	  **string_value;
+	GucStringAssignHook assign_string;
 	int			min;
 	int			max;
 	int			flags;
 	bool		superuser_only;
 	bool		server_wide;	/* set only in the configuration file? */
 } LakeSetting;
+
+/*
+ * Assign hook for the settings that select other versions.  Cached plans may rely on
+ * CHECK constraints, which those versions need not satisfy; see planner_hook.c.
+ */
+static void
+assign_version(const char *value, void *extra)
+{
+	if (value[0] != '\0' && !guc_selects_version())
+		ResetPlanCache();
+}
+
+bool
+guc_selects_version(void)
+{
+	return lake_as_of[0] != '\0' || lake_branch[0] != '\0';
+}
 
 static const LakeSetting settings[] = {
 	{
@@ -76,7 +95,8 @@ static const LakeSetting settings[] = {
 		.name = "lakefdw.as_of",
 		.summary = "Sets the point in time as of which lake tables are read.",
 		.detail = "The value is a timestamptz literal or milliseconds since 1970. An empty string means the current snapshot. lake.at() and table options take precedence.",
-		.string_value = &lake_as_of
+		.string_value = &lake_as_of,
+		.assign_string = assign_version
 	},
 	{
 		.name = "lakefdw.auto_maintenance",
@@ -89,7 +109,8 @@ static const LakeSetting settings[] = {
 		.name = "lakefdw.branch",
 		.summary = "Sets the branch used to read and write lake tables.",
 		.detail = "The branch must exist. An empty string means main. lake.at() and table options take precedence.",
-		.string_value = &lake_branch
+		.string_value = &lake_branch,
+		.assign_string = assign_version
 	},
 	{
 		.name = "lakefdw.check_cached_files",
@@ -242,7 +263,7 @@ guc_define(void)
 			DefineCustomStringVariable(s->name, s->summary, s->detail,
 									   s->string_value, *s->string_value,
 									   context, s->flags,
-									   NULL, NULL, NULL);
+									   NULL, s->assign_string, NULL);
 		else
 			DefineCustomIntVariable(s->name, s->summary, s->detail,
 									s->int_value, *s->int_value, s->min, s->max,

@@ -28,4 +28,7 @@ extern char *lake_wap_id;		/* empty if writes are not staged */
 /* Register the parameters and reserve their prefix, at library load. */
 extern void guc_define(void);
 
+/* Is lakefdw.as_of or lakefdw.branch set? */
+extern bool guc_selects_version(void);
+
 #endif							/* LAKE_GUC_H */

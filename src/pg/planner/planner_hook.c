@@ -12,9 +12,12 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "nodes/supportnodes.h"
+#include "optimizer/cost.h"
 #include "optimizer/planner.h"
 #include "rewrite/rewriteManip.h"
+#include "utils/guc.h"
 
+#include "pg/config/guc.h"
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_query.h"
 #include "pg/planner/planner_hook.h"
@@ -23,6 +26,9 @@
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
 static planner_hook_type previous_planner;
+
+/* The number of calls that this process has converted */
+static uint64 converted_count = 0;
 
 /* Returns the entry's call of lake.at or lake.changes, or NULL if none. */
 static const FuncExpr *
@@ -50,6 +56,7 @@ convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 {
 	const FuncExpr *call = find_call(rte);
 
+	converted_count++;
 	if (time_travel_identify(call->funcid) == FUNCTION_CHANGES)
 		changelog_convert_call(rte, call, view_owner);
 	else
@@ -92,16 +99,34 @@ convert_calls(Node *node, void *arg)
 							 QTW_IGNORE_JOINALIASES);
 }
 
-/* planner_hook: converts the calls before planning begins. */
+/*
+ * planner_hook: converts the calls before planning begins.
+ *
+ * CHECK constraints are verified only for the current rows, so constraint exclusion
+ * could skip rows of other versions.
+ */
 static PlannedStmt *
 plan_query(Query *query, const char *text, int options, ParamListInfo params)
 {
 	Oid			view_owner = InvalidOid;
+	uint64		old_count = converted_count;
+	int			nest_level = 0;
+	PlannedStmt *plan;
 
 	convert_calls((Node *) query, &view_owner);
-	return previous_planner != NULL ?
+	if ((converted_count != old_count || guc_selects_version()) &&
+		constraint_exclusion != CONSTRAINT_EXCLUSION_OFF)
+	{
+		nest_level = NewGUCNestLevel();
+		(void) set_config_option("constraint_exclusion", "off", PGC_USERSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, 0, false);
+	}
+	plan = previous_planner != NULL ?
 		previous_planner(query, text, options, params) :
 		standard_planner(query, text, options, params);
+	if (nest_level != 0)
+		AtEOXact_GUC(true, nest_level);
+	return plan;
 }
 
 /*

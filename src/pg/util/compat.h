@@ -10,6 +10,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_class.h"
+#include "catalog/pg_constraint.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -26,6 +27,7 @@
 #include "parser/parse_relation.h"
 #include "parser/parse_type.h"
 #include "pgstat.h"
+#include "rewrite/rewriteHandler.h"
 #include "utils/acl.h"
 #include "utils/backend_status.h"
 #include "utils/guc.h"
@@ -171,6 +173,42 @@ compat_is_virtual_generated(Form_pg_attribute attribute)
 	return attribute->attgenerated == ATTRIBUTE_GENERATED_VIRTUAL;
 #else
 	return false;
+#endif
+}
+
+/* Replaces the virtual columns in an expression whose Vars have varno 1. */
+static inline Expr *
+compat_expand_virtual_columns(Expr *expression, Relation rel)
+{
+#if PG_VERSION_NUM >= 180000
+	return (Expr *) expand_generated_columns_in_expr((Node *) expression, rel, 1);
+#else
+	return expression;
+#endif
+}
+
+/*
+ * Returns the column of a pg_constraint tuple for NOT NULL, or else InvalidAttrNumber.
+ * There are no such tuples before PostgreSQL 18.
+ */
+static inline AttrNumber
+compat_not_null_column(HeapTuple constraint)
+{
+#if PG_VERSION_NUM >= 180000
+	if (((Form_pg_constraint) GETSTRUCT(constraint))->contype == CONSTRAINT_NOTNULL)
+		return extractNotNullColumn(constraint);
+#endif
+	return InvalidAttrNumber;
+}
+
+/* Makes a query on one table use the privileges and the user mapping of a role. */
+static inline void
+compat_set_query_user(Query *query, Oid role)
+{
+#if PG_VERSION_NUM >= 160000
+	linitial_node(RTEPermissionInfo, query->rteperminfos)->checkAsUser = role;
+#else
+	linitial_node(RangeTblEntry, query->rtable)->checkAsUser = role;
 #endif
 }
 

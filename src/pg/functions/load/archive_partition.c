@@ -195,27 +195,14 @@ lock_partition(Oid relid)
 		LockRelationOid(default_partition, AccessExclusiveLock);
 }
 
-/* Rejects a partition that is being detached, or whose bounds can shrink. */
 static void
-check_bounds(Oid relid)
+check_attached(Oid relid)
 {
-	Oid			child = relid;
-	ListCell   *cell;
-
 	if (PartitionHasPendingDetach(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot archive partition \"%s\" because it is being detached",
 					   get_rel_name(relid)));
-	foreach(cell, get_partition_ancestors(relid))
-	{
-		if (get_default_partition_oid(lfirst_oid(cell)) == child)
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot archive rows of default partition \"%s\"", get_rel_name(child)),
-					errdetail("PostgreSQL does not check the rows of a foreign table when a partition is added, so queries could miss them."));
-		child = lfirst_oid(cell);
-	}
 }
 
 static void
@@ -353,6 +340,13 @@ replace_partition(Oid relid, const char *server, Jsonb *options)
 	check_domain_values(new_relid);
 	copy_privileges(relid, new_relid);
 	new_table_execute(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
+
+	/*
+	 * The rows satisfied the constraints in the heap, so restore them as a
+	 * dump does.
+	 */
+	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
 	execute_all(completion);
 	return rows;
 }
@@ -376,7 +370,7 @@ lakefdw_archive_partition(PG_FUNCTION_ARGS)
 				errdetail("The transaction's snapshot might not include all rows of the partition."));
 	relid = PG_GETARG_OID(0);
 	lock_partition(relid);
-	check_bounds(relid);
+	check_attached(relid);
 	nest_level = override_settings();
 	SPI_connect();
 	check_dependents(relid);

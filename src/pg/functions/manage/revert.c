@@ -268,7 +268,10 @@ revert(const RevertRequest *request)
 	else if (result.skipped + result.returned == 0)
 		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
 	if (result.restored > 0)
+	{
 		restore_generated_columns(relation, relation->branch);
+		restore_check_constraints(relation, relation->branch);
+	}
 	return result;
 }
 

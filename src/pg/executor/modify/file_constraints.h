@@ -15,4 +15,12 @@
 extern void file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 								   const WrittenFile *const *files, int count);
 
+/*
+ * Raises an error unless the rows that the relation's snapshot has, and "before" lacks,
+ * satisfy a list of TrustedConstraints.  "before" is NULL for an empty table.  The
+ * relation must have columns.  Files whose statistics rule out a violation are not read.
+ */
+extern void file_constraints_check_changes(const LakeRelation *relation, const LakeSnapshot *before,
+										   const List *constraints);
+
 #endif							/* LAKE_FILE_CONSTRAINTS_H */

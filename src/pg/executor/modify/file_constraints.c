@@ -7,20 +7,31 @@
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/datum.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
-#include "pg/functions/parquet/file_constraints.h"
+#include "pg/executor/modify/file_constraints.h"
 #include "pg/pending/open_relation.h"
+#include "pg/pushdown/quals.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+#include "table/history.h"
+
+/* How pull_varattnos() represents attribute number 0 */
+#define WHOLE_ROW (-FirstLowInvalidHeapAttributeNumber)
 
 typedef struct ConstraintCheck
 {
@@ -30,7 +41,10 @@ typedef struct ConstraintCheck
 	TaskReader *reader;
 	ColumnConverter **converters;	/* by attribute; NULL if it is not read */
 	ExprState **generated;		/* by attribute; NULL unless stored generated */
-	bool		has_constraints;	/* if not, only some columns are read */
+	bool		has_constraints;	/* are all constraints checked, as for
+									 * INSERT? */
+	const TrustedConstraint *trusted;	/* if not NULL, the only one to check */
+	ExprState  *violation;		/* of that constraint */
 } ConstraintCheck;
 
 /* Might the PostgreSQL type reject values that the lake type's default accepts? */
@@ -64,9 +78,13 @@ has_constraints(Relation rel, const LakeRelation *relation)
 		(desc->constr != NULL && (desc->constr->num_check > 0 || desc->constr->has_generated_stored));
 }
 
-/* Prepares the check.  Its reader is NULL if there is nothing to check. */
+/*
+ * Prepares a check that reads a set of attribute numbers, offset as by pull_varattnos().
+ * predicate may be NULL.
+ */
 static ConstraintCheck
-begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mapping)
+begin_check(Relation rel, const LakeRelation *relation, const Bitmapset *columns,
+			const Predicate *predicate, const NameMapping *mapping)
 {
 	ConstraintCheck check = {.estate = CreateExecutorState()};
 	MemoryContext caller = MemoryContextSwitchTo(check.estate->es_query_cxt);
@@ -74,7 +92,6 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 	TaskReaderOptions options;
 	int			count = 0;
 
-	check.has_constraints = has_constraints(rel, relation);
 	check.result = makeNode(ResultRelInfo);
 	InitResultRelInfo(check.result, rel, 0, NULL, 0);
 	check.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)), &TTSOpsVirtual);
@@ -87,7 +104,7 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 
 		check.slot->tts_isnull[i] = true;
 		if (column->field == NULL ||
-			!(check.has_constraints || is_narrower(column->field->type, column->type_oid, column->typmod)))
+			!(bms_is_member(WHOLE_ROW, columns) || bms_is_member(WHOLE_ROW + i + 1, columns)))
 			continue;
 		if (TupleDescAttr(rel->rd_att, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
 			check.generated[i] = ExecPrepareExpr((Expr *) build_column_default(rel, i + 1), check.estate);
@@ -95,10 +112,10 @@ begin_check(Relation rel, const LakeRelation *relation, const NameMapping *mappi
 		check.converters[i] = column_converter_create(CurrentMemoryContext, column->field->type,
 													  column->type_oid, column->typmod, column->name);
 	}
-	options = relation_reader_options(relation, fields, count, NULL);
-	options.name_mapping = mapping;
-	if (check.has_constraints || count > 0)
-		check.reader = task_reader_create(lake_current_arena(), &options);
+	options = relation_reader_options(relation, fields, count, predicate);
+	if (mapping != NULL)
+		options.name_mapping = mapping;
+	check.reader = task_reader_create(lake_current_arena(), &options);
 	MemoryContextSwitchTo(caller);
 	return check;
 }
@@ -121,6 +138,36 @@ check_generated(const ConstraintCheck *check, int index)
 				errcode(ERRCODE_GENERATED_ALWAYS),
 				errmsg("file does not have the values of generated column \"%s\"", NameStr(column->attname)),
 				errhint("Use INSERT ... SELECT to copy the rows and compute the column."));
+}
+
+/* Raises the error that INSERT would for the row in the slot. */
+static void
+check_new_row(const ConstraintCheck *check)
+{
+	Relation	rel = check->result->ri_RelationDesc;
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		if (check->generated[i] != NULL)
+			check_generated(check, i);
+	}
+	if (rel->rd_att->constr != NULL)
+		ExecConstraints(check->result, check->slot, check->estate);
+	if (rel->rd_rel->relispartition)
+		ExecPartitionCheck(check->result, check->slot, check->estate, true);
+}
+
+static void
+check_restored_row(const ConstraintCheck *check)
+{
+	ExprContext *context = GetPerTupleExprContext(check->estate);
+
+	context->ecxt_scantuple = check->slot;
+	if (ExecQual(check->violation, context))
+		trusted_throw(check->result->ri_RelationDesc, check->trusted,
+					  "The row is among those that the command would restore.",
+					  check->trusted->kind == TRUSTED_BOUND ? "Detach the partition first." :
+					  "Drop the constraint first, or add it again as NOT VALID.");
 }
 
 static void
@@ -146,15 +193,10 @@ check_batch(const ConstraintCheck *check, const LakeBatch *batch)
 										 &slot->tts_values[i], &slot->tts_isnull[i]);
 		}
 		ExecStoreVirtualTuple(slot);
-		for (int i = 0; i < natts; i++)
-		{
-			if (check->generated[i] != NULL)
-				check_generated(check, i);
-		}
-		if (check->has_constraints && rel->rd_att->constr != NULL)
-			ExecConstraints(check->result, slot, check->estate);
-		if (rel->rd_rel->relispartition)
-			ExecPartitionCheck(check->result, slot, check->estate, true);
+		if (check->has_constraints)
+			check_new_row(check);
+		else if (check->trusted != NULL)
+			check_restored_row(check);
 	}
 	pfree(vectors);
 }
@@ -191,10 +233,113 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 		.uncommitted = relation->store->uncommitted
 	};
 	Relation	rel = table_open(relation->relid, NoLock);
-	ConstraintCheck check = begin_check(rel, lake_relation_open(relation->relid, &with_columns), mapping);
+	const LakeRelation *bound = lake_relation_open(relation->relid, &with_columns);
+	bool		checks_rows = has_constraints(rel, bound);
+	Bitmapset  *columns = checks_rows ? bms_make_singleton(WHOLE_ROW) : NULL;
+	ConstraintCheck check;
 
-	for (int i = 0; check.reader != NULL && i < count; i++)
+	for (int i = 0; i < bound->column_count; i++)
+	{
+		const LakeColumn *column = &bound->columns[i];
+
+		if (column->field != NULL && is_narrower(column->field->type, column->type_oid, column->typmod))
+			columns = bms_add_member(columns, WHOLE_ROW + i + 1);
+	}
+	check = begin_check(rel, bound, columns, NULL, mapping);
+	check.has_constraints = checks_rows;
+	for (int i = 0; columns != NULL && i < count; i++)
 		check_file(&check, files[i]);
 	FreeExecutorState(check.estate);
+	table_close(rel, NoLock);
+}
+
+/* ---- rows that a change of history restores ---- */
+
+typedef struct ChangeSearch
+{
+	const LakeRelation *relation;
+	const LakeSnapshot *before;
+	const Predicate *predicate; /* accepts every violating row; may be NULL */
+	const ChangePlan *plan;
+} ChangeSearch;
+
+static void
+plan_changes(void *arg)
+{
+	ChangeSearch *search = arg;
+	const LakeRelation *relation = search->relation;
+
+	search->plan = table_plan_changes(lake_current_arena(), relation->table, relation->store,
+									  search->before, relation->snapshot, search->predicate);
+}
+
+/* Returns the normalized predicate for the terms that can be pushed down, or NULL. */
+static const Predicate *
+push_terms(const LakeRelation *relation, const List *terms)
+{
+	PushScope	scope = {lake_current_arena(), relation, 1, pushdown_constant};
+	Predicate **pushed = palloc_array(Predicate *, list_length(terms));
+	int			count = 0;
+	ListCell   *cell;
+
+	foreach(cell, terms)
+		count += pushdown_qual(&scope, lfirst(cell), &pushed[count]) == PUSH_DONE;
+	return count == 0 ? NULL :
+		predicate_normalize(scope.arena, predicate_combine(scope.arena, PREDICATE_AND, pushed, count));
+}
+
+static void
+check_changes(Relation rel, ChangeSearch search, const TrustedConstraint *constraint)
+{
+	List	   *terms = make_ands_implicit(expression_planner(trusted_violation(rel, constraint)));
+	TaskDifference *difference = scan_difference_create(lake_current_arena(), search.relation);
+	Bitmapset  *columns = NULL;
+	ConstraintCheck check;
+
+	/*
+	 * Damage to the snapshot that is being replaced must not prevent a
+	 * rollback.
+	 */
+	search.predicate = push_terms(search.relation, terms);
+	if (lake_try(plan_changes, &search) != NULL)
+	{
+		search.before = NULL;
+		plan_changes(&search);
+	}
+	pull_varattnos((Node *) terms, 1, &columns);
+	check = begin_check(rel, search.relation, columns, search.predicate, NULL);
+	check.trusted = constraint;
+	check.violation = ExecPrepareQual(terms, check.estate);
+	for (int i = search.plan->file_count - search.plan->added_count; i < search.plan->file_count; i++)
+	{
+		const ChangedFile *file = &search.plan->files[i];
+		LakeBatch	batch;
+
+		task_reader_begin(check.reader, file->task);
+		if (file->other != NULL)
+			task_difference_apply(difference, check.reader, file->task, file->other);
+		while (task_reader_next(check.reader, &batch))
+			check_batch(&check, &batch);
+	}
+	FreeExecutorState(check.estate);
+}
+
+void
+file_constraints_check_changes(const LakeRelation *relation, const LakeSnapshot *before,
+							   const List *constraints)
+{
+	Relation	rel = table_open(relation->relid, NoLock);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake constraint",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	ListCell   *cell;
+
+	foreach(cell, constraints)
+	{
+		check_changes(rel, (ChangeSearch) {relation, before}, lfirst(cell));
+		MemoryContextReset(context);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
 	table_close(rel, NoLock);
 }

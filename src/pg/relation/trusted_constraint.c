@@ -1,0 +1,124 @@
+/*
+ * The constraints of a lake table that the planner assumes to hold.
+ *
+ * Constraint exclusion and partition pruning skip a table on the strength of these
+ * constraints, so a row that violates one would be missing from some results.
+ * PostgreSQL never verifies them for a foreign table.  NOT NULL on a stored column
+ * is not among them; see planner/not_null.c.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_constraint.h"
+#include "nodes/makefuncs.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/partcache.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "pg/relation/trusted_constraint.h"
+#include "pg/util/compat.h"
+
+static List *
+add_constraint(List *constraints, TrustedKind kind, const char *name, Expr *expression)
+{
+	TrustedConstraint *constraint = palloc(sizeof *constraint);
+
+	*constraint = (TrustedConstraint) {kind, name, expression};
+	return lappend(constraints, constraint);
+}
+
+/* Adds the NOT NULL constraint of a column if the column is virtual. */
+static List *
+add_not_null(List *constraints, Oid relid, AttrNumber attnum)
+{
+	HeapTuple	tuple = SearchSysCacheCopyAttNum(relid, attnum);
+	Form_pg_attribute column = tuple == NULL ? NULL : (Form_pg_attribute) GETSTRUCT(tuple);
+	NullTest   *test = makeNode(NullTest);
+
+	if (column == NULL || !compat_is_virtual_generated(column))
+		return constraints;
+	test->arg = (Expr *) makeVar(1, attnum, column->atttypid, column->atttypmod, column->attcollation, 0);
+	test->nulltesttype = IS_NOT_NULL;
+	test->location = -1;
+	return add_constraint(constraints, TRUSTED_NOT_NULL, NameStr(column->attname), (Expr *) test);
+}
+
+List *
+trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
+{
+	Relation	catalog = table_open(ConstraintRelationId, AccessShareLock);
+	List	   *constraints = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_constraint_conrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, ConstraintRelidTypidNameIndexId, true, snapshot, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(tuple);
+		AttrNumber	not_null = compat_not_null_column(tuple);
+		bool		is_null;
+
+		if (form->contype != CONSTRAINT_CHECK && not_null == InvalidAttrNumber)
+			continue;
+		if (!form->convalidated)
+		{
+			if (unvalidated != NULL)
+				*unvalidated = bms_add_member(*unvalidated, not_null);
+		}
+		else if (not_null != InvalidAttrNumber)
+			constraints = add_not_null(constraints, relid, not_null);
+		else
+		{
+			Datum		tree = heap_getattr(tuple, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &is_null);
+
+			constraints = add_constraint(constraints, TRUSTED_CHECK, pstrdup(NameStr(form->conname)),
+										 stringToNode(TextDatumGetCString(tree)));
+		}
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return constraints;
+}
+
+List *
+trusted_bound(Relation rel, TrustedKind kind)
+{
+	List	   *terms = RelationGetPartitionQual(rel);
+
+	return terms == NIL ? NIL : add_constraint(NIL, kind, NULL, make_ands_explicit(terms));
+}
+
+Expr *
+trusted_violation(Relation rel, const TrustedConstraint *constraint)
+{
+	return make_notclause(compat_expand_virtual_columns(copyObject(constraint->expression), rel));
+}
+
+void
+trusted_throw(Relation rel, const TrustedConstraint *constraint, const char *detail, const char *hint)
+{
+	const char *table = RelationGetRelationName(rel);
+	const char *name = constraint->name;
+	TrustedKind kind = constraint->kind;
+
+	ereport(ERROR,
+			errcode(kind == TRUSTED_NOT_NULL ? ERRCODE_NOT_NULL_VIOLATION : ERRCODE_CHECK_VIOLATION),
+			kind == TRUSTED_CHECK ?
+			errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row", name, table) :
+			kind == TRUSTED_NOT_NULL ?
+			errmsg("column \"%s\" of relation \"%s\" contains null values", name, table) :
+			kind == TRUSTED_BOUND ?
+			errmsg("partition constraint of relation \"%s\" is violated by some row", table) :
+			errmsg("updated partition constraint for default partition \"%s\" would be violated by some row",
+				   table),
+			detail == NULL ? 0 : errdetail("%s", detail),
+			hint == NULL ? 0 : errhint("%s", hint),
+			kind == TRUSTED_CHECK ? errtableconstraint(rel, name) :
+			kind == TRUSTED_NOT_NULL ? errtablecolname(rel, name) : errtable(rel));
+}
