@@ -62,6 +62,20 @@ snapshot_time(int64 milliseconds)
 }
 
 /*
+ * Expression mutator that makes the executor's parameters print as $n.  A wrapper is
+ * not told the plan's ancestors, which set them, and from PostgreSQL 17 on, the
+ * deparser asserts that it can find the source of such a parameter.
+ */
+static Node *
+number_params(Node *node, void *arg)
+{
+	node = expression_tree_mutator(node, number_params, arg);
+	if (node != NULL && IsA(node, Param))
+		((Param *) node)->paramkind = PARAM_EXTERN;
+	return node;
+}
+
+/*
  * Deparses the quals that the planner pushed down: those that fell back to
  * row-by-row evaluation if is_local is set, else the others.  Returns NULL if
  * there are none.
@@ -80,7 +94,7 @@ deparsed_quals(const LakeScan *scan, bool is_local, ExplainState *es)
 	}
 	if (clauses == NIL)
 		return NULL;
-	return deparse_expression((Node *) make_ands_explicit(clauses), context,
+	return deparse_expression(number_params((Node *) make_ands_explicit(clauses), NULL), context,
 							  list_length(es->rtable) > 1 || es->verbose,
 							  false);
 }
@@ -263,7 +277,7 @@ explain_selector(const LakeScan *scan, ExplainState *es)
 									   scan->node->ss.ps.plan, NIL);
 	foreach(cell, time_travel_arguments(scan->selector))
 		ExplainPropertyText(labels[time_travel_kind(exprType(lfirst(cell)))],
-							deparse_expression(lfirst(cell), context,
+							deparse_expression(number_params(lfirst(cell), NULL), context,
 											   list_length(es->rtable) > 1 ||
 											   es->verbose, false), es);
 }
