@@ -94,18 +94,18 @@ edit_metadata('spec', sub {
 is($node->safe_psql('postgres', "SET statement_timeout = '60s'; SELECT count(*) FROM spec"),
 	'0', 'wide schemas and a large partition spec');
 
-# The rows take 40 MB.
+# The rows take 30 MB.
 fits_budget("SET lakefdw.write_memory = '1GB';
-	INSERT INTO big SELECT i, repeat(md5(i::text), 64) FROM generate_series(1, 20000) i;
+	INSERT INTO big SELECT i, repeat(md5(i::text), 8) FROM generate_series(1, 120000) i;
 	UPDATE big SET s = s || 'x';
-	SELECT count(*) FROM big", '20000', 'write_memory does not count');
+	SELECT count(*) FROM big", '120000', 'write_memory does not count');
 foreach my $vectorized ('on', 'off')
 {
 	fits_budget("SET work_mem = '1GB'; SET lakefdw.enable_vectorized = $vectorized;
 		SET enable_mergejoin = off; SET enable_sort = off; SET max_parallel_workers_per_gather = 0;
 		SELECT count(*) FROM big a JOIN big b USING (s);
 		SELECT count(*) FROM (SELECT s, count(*) FROM big GROUP BY s) groups",
-		"20000\n20000", "work_mem does not count, with enable_vectorized $vectorized");
+		"120000\n120000", "work_mem does not count, with enable_vectorized $vectorized");
 }
 
 # Each table's metadata takes about 2 MB, which the transaction keeps.
