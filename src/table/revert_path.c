@@ -319,6 +319,7 @@ classify_reverts(RevertPath *path)
 		{
 			CommitSpan	span = after_range(path, commit->reverted[j]);
 
+			lake_check_interrupts();
 			for (int k = span.first; k <= span.last; k++)
 				path->commits[k].is_reverted = true;
 		}
