@@ -30,16 +30,16 @@ read_blocks(LakeArena *arena, const char *old_type, const char *table_type)
 static void
 the_table_corrects_the_unit(LakeArena *arena)
 {
-	CHECK_STR(read_blocks(arena, LABELED("timestamp-micros"), LABELED("timestamp-millis")), "7000");
-	CHECK_STR(read_blocks(arena, PLAIN, LABELED("local-timestamp-millis")), "7000");
+	CHECK_STRING(read_blocks(arena, LABELED("timestamp-micros"), LABELED("timestamp-millis")), "7000");
+	CHECK_STRING(read_blocks(arena, PLAIN, LABELED("local-timestamp-millis")), "7000");
 }
 
 static void
 other_labels_are_believed(LakeArena *arena)
 {
-	CHECK_STR(read_blocks(arena, LABELED("timestamp-millis"), LABELED("timestamp-micros")), "7000");
-	CHECK_STR(read_blocks(arena, LABELED("local-timestamp-micros"), LABELED("local-timestamp-millis")), "5000");
-	CHECK_STR(read_blocks(arena, PLAIN, LABELED("local-timestamp-micros")), "7");
+	CHECK_STRING(read_blocks(arena, LABELED("timestamp-millis"), LABELED("timestamp-micros")), "7000");
+	CHECK_STRING(read_blocks(arena, LABELED("local-timestamp-micros"), LABELED("local-timestamp-millis")), "5000");
+	CHECK_STRING(read_blocks(arena, PLAIN, LABELED("local-timestamp-micros")), "7");
 }
 
 static const UnitTest tests[] = {
