@@ -80,6 +80,8 @@ class Revert:
     def __init__(self, target, later, head, on_conflict):
         self.target, self.later, self.head, self.on_conflict = target, later, head, on_conflict
         self.kinds = {commit.kind for commit in later}
+        # A Delta restore may have undone target, or may count as deleting its rows.
+        self.is_restored = bool(self.kinds & {"restore", "mixed"})
         self.present = target.written & head.rows
         self.gone = target.written - head.rows
         # Rows that a later commit has removed, even if they are back.  A commit
@@ -107,7 +109,7 @@ class Revert:
     def must_succeed(self):
         """Assumes that no snapshot has expired, and that target has never been reverted."""
         if self.target.kind == "append" and self.on_conflict != "error":
-            return not self.kinds & {"restore", "mixed"}
+            return not self.is_restored
         if self.target.kind in ("restore", "mixed"):
             return False
         if self.target.kind == "revert":
@@ -119,7 +121,7 @@ class Revert:
         if any(commit.kind in ("append", "replace") for commit in named):
             raise Failure("error names an innocent commit", "")
         # What a commit has replaced by equal rows may count as unchanged.
-        if (is_complete and self.on_conflict == "error" and not named and
+        if (is_complete and self.on_conflict == "error" and not named and not self.is_restored and
                 values_of(self.gone) - values_of(self.target.erased)):
             raise Failure("error names no blocker", "")
 
@@ -139,13 +141,13 @@ class Revert:
             returned = set()
             if conflicts := values_of(self.gone) - equal - unchanged:
                 raise Failure("revert ignores a conflict", f"later commits changed {list(conflicts.elements())}")
-        # To "match", a Delta restore is like any other commit that has deleted rows.
-        is_repeated = counts.restored or (counts.matched and not self.kinds & {"restore", "mixed"})
+        is_repeated = counts.restored or (counts.matched and not self.is_restored)
         if is_repeated and target.gained | target.lost and not target.in_effect(self.head):
             raise Failure("reverted twice", str(counts))
         others = {row.values for commit in self.later for row in commit.erased - target.written}
         loaded = {row for commit in self.later if commit.kind in ("append", "change") for row in commit.written}
-        contested = values_of(row for row in self.matched if row.values in others or row not in loaded)
+        contested = values_of(row for row in self.matched
+                              if row.values in others or row not in loaded or self.is_restored)
         undecided = lineages(self.unchanged | returned | (self.gone if self.ambiguous or contested else set()))
         optional = values_of(row for row in target.erased if row.lineage in undecided)
         ideal = values_of(self.rows)
