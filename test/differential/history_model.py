@@ -85,9 +85,9 @@ class Revert:
         self.present = target.written & head.rows
         self.gone = target.written - head.rows
         # Rows that a later commit has removed, even if they are back.  A commit
-        # with several parts does not show which of two equal rows it removed.
+        # with several parts may not show which rows it has only copied.
         interim = {row.values for commit in later for row in commit.interim}
-        self.touched = self.gone.union((row for row in target.written if row.values in interim),
+        self.touched = self.gone.union((row for row in target.written if row.values in interim or "mixed" in self.kinds),
                                        *(target.written & commit.erased for commit in later))
         # Rows that have been updated, but to the values that they had.
         unchanged = {row[:2] for row in self.gone}

@@ -148,7 +148,7 @@ class Table:
         """Records a commit.  Plain statements share one, as does all of a Delta transaction."""
         commit = Commit(kind, self.head, frozenset(rows), applied, tuple(reads), (self.number,), interim)
         pending = self.state.pending
-        if pending and (self.format == "delta" or not alone):
+        if pending and pending[-1] is self.head and (self.format == "delta" or not alone):
             commit = pending.pop().then(commit)
         pending.append(commit)
         self.state.refs[self.branch] = commit
