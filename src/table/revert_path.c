@@ -277,7 +277,7 @@ follow_rollbacks(LakeArena *arena, RevertPath *path)
 										  "It has already been reverted by snapshot %lld." :
 										  "Some of them have already been reverted by snapshot %lld.",
 										  (long long) commit->info.id);
-			obstacle.hint = "To undo a revert, revert the snapshot that it created. That brings back the rows that it removed.";
+			obstacle.hint = "To undo a revert, revert the snapshot that it created. That brings back the rows that it removed. If that has been done, revert the newest of those reverts to undo the commit again.";
 		}
 		else if (target >= path->range.last && target < i)
 		{
