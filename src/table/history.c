@@ -1,15 +1,17 @@
 /*
  * Ancestry, time lookups and other history queries, built on HistoryOps.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/json_scan.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "compute/predicate.h"
 #include "io/store.h"
-#include "base/text.h"
+#include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
 
@@ -63,6 +65,40 @@ snapshot_summary_value(const SnapshotInfo *info, const char *key)
 			return info->summary[2 * i + 1];
 	}
 	return NULL;
+}
+
+static bool
+parse_text_id(const char *text, int64_t *id)
+{
+	return text != NULL && snapshot_parse_id(text_as_bytes(text), id);
+}
+
+bool
+snapshot_summary_id(const SnapshotInfo *info, const char *key, int64_t *id)
+{
+	return parse_text_id(snapshot_summary_value(info, key), id);
+}
+
+/* The keys of further reverts in one commit have suffixes; see delta_summary_key(). */
+bool
+snapshot_next_reverted(const SnapshotInfo *info, int *position, RevertedRange *range)
+{
+	size_t		length = strlen(SUMMARY_REVERTED_ID);
+
+	while (*position < info->summary_count)
+	{
+		const char *const *entry = &info->summary[2 * (*position)++];
+		char		through_key[64];
+
+		lake_check_interrupts();
+		if (strncmp(entry[0], SUMMARY_REVERTED_ID, length) != 0 || !parse_text_id(entry[1], &range->first_id))
+			continue;
+		snprintf(through_key, sizeof through_key, SUMMARY_REVERTED_THROUGH_ID "%.16s", entry[0] + length);
+		if (!snapshot_summary_id(info, through_key, &range->last_id))
+			range->last_id = range->first_id;
+		return true;
+	}
+	return false;
 }
 
 bool
@@ -119,13 +155,13 @@ snapshot_parse_id(LakeBytes value, int64_t *id)
 	return true;
 }
 
-/* Is id among the snapshots from range[0] to range[1]?  Returns if_expired if unknown. */
+/* Is id among the snapshots of a range?  Returns if_expired if unknown. */
 static bool
-range_contains(const SnapshotIndex *index, const int64_t *range, int64_t id, bool if_expired)
+range_contains(const SnapshotIndex *index, RevertedRange range, int64_t id, bool if_expired)
 {
-	int64_t		at = range[1];
+	int64_t		at = range.last_id;
 
-	for (size_t passed = 0; at != id && at != range[0]; passed++)
+	for (size_t passed = 0; at != id && at != range.first_id; passed++)
 	{
 		const SnapshotInfo *info = snapshot_index_find(index, at);
 
@@ -137,24 +173,17 @@ range_contains(const SnapshotIndex *index, const int64_t *range, int64_t id, boo
 	return at == id;
 }
 
-static bool
-parse_range(const char *first, const char *last, int64_t *range)
-{
-	return first != NULL && snapshot_parse_id(text_as_bytes(first), &range[0]) &&
-		snapshot_parse_id(text_as_bytes(last == NULL ? first : last), &range[1]);
-}
-
 bool
 snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info, const char *first, const char *last)
 {
-	int64_t		ours[2];
-	int64_t		theirs[2];
+	RevertedRange ours;
+	RevertedRange theirs;
+	int			position = 0;
 
-	return parse_range(first, last, ours) &&
-		parse_range(snapshot_summary_value(info, SUMMARY_REVERTED_ID),
-					snapshot_summary_value(info, SUMMARY_REVERTED_THROUGH_ID), theirs) &&
-		(range_contains(index, ours, theirs[1], true) ||
-		 range_contains(index, theirs, ours[1], snapshot_index_find(index, ours[1]) == NULL));
+	return parse_text_id(first, &ours.first_id) && parse_text_id(last == NULL ? first : last, &ours.last_id) &&
+		snapshot_next_reverted(info, &position, &theirs) &&
+		(range_contains(index, ours, theirs.last_id, true) ||
+		 range_contains(index, theirs, ours.last_id, snapshot_index_find(index, ours.last_id) == NULL));
 }
 
 const SnapshotRef *
@@ -399,8 +428,7 @@ read_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store, int
 			.id = info->id,
 			.parent_id = info->parent_id,
 			.has_parent = info->has_parent,
-			.is_rewrite = info->operation != NULL &&
-			strcmp(info->operation, "replace") == 0
+			.is_rewrite = snapshot_has_operation(info, "replace")
 		};
 
 		buffer_append(&snapshots, &snapshot, sizeof snapshot);

@@ -275,6 +275,22 @@ extern bool snapshot_has_operation(const SnapshotInfo *info, const char *operati
 extern const char *snapshot_summary_value(const SnapshotInfo *info,
 										  const char *key);
 
+/* Sets *id from a summary entry.  Returns false if it is absent or not a snapshot id. */
+extern bool snapshot_summary_id(const SnapshotInfo *info, const char *key, int64_t *id);
+
+/* The first and last snapshot that a revert undoes; they may be the same. */
+typedef struct RevertedRange
+{
+	int64_t		first_id;
+	int64_t		last_id;
+} RevertedRange;
+
+/*
+ * Sets *range to the next range that a snapshot has reverted, or returns false.  Start
+ * with *position at 0.  Only a format with a linear history can have several.
+ */
+extern bool snapshot_next_reverted(const SnapshotInfo *info, int *position, RevertedRange *range);
+
 /*
  * Was a snapshot made from an empty table?  The lack of a parent does not prove that,
  * because some engines clear the parent id when they expire the parent.

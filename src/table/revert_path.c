@@ -45,16 +45,6 @@ find_text(const RevertPath *path, const char *text)
 	return text != NULL && snapshot_parse_id(text_as_bytes(text), &id) ? revert_path_find(path, id) : -1;
 }
 
-/* Returns what follows the prefix in the key of a summary entry, or NULL. */
-static const char *
-key_suffix(const SnapshotInfo *info, int entry, const char *prefix)
-{
-	const char *key = info->summary[2 * entry];
-
-	lake_check_interrupts();
-	return strncmp(key, prefix, strlen(prefix)) == 0 ? key + strlen(prefix) : NULL;
-}
-
 static const char *
 copy_text(LakeArena *arena, const char *text)
 {
@@ -77,21 +67,14 @@ copy_info(LakeArena *arena, SnapshotInfo *copy, const SnapshotInfo *info)
 static void
 read_reverted(LakeArena *arena, const RevertPath *path, PathCommit *commit)
 {
-	const SnapshotInfo *info = &commit->info;
 	LakeBuffer	spans;
+	RevertedRange range;
 
 	buffer_init(&spans, arena);
-	for (int i = 0; i < info->summary_count; i++)
+	for (int position = 0; snapshot_next_reverted(&commit->info, &position, &range);)
 	{
-		const char *suffix = key_suffix(info, i, SUMMARY_REVERTED_ID);
-		const char *through;
-		CommitSpan	span;
+		CommitSpan	span = {revert_path_find(path, range.first_id), revert_path_find(path, range.last_id)};
 
-		if (suffix == NULL)
-			continue;
-		through = snapshot_summary_value(info, lake_printf(arena, SUMMARY_REVERTED_THROUGH_ID "%s", suffix));
-		span.first = find_text(path, info->summary[2 * i + 1]);
-		span.last = through == NULL ? span.first : find_text(path, through);
 		buffer_append(&spans, &span, sizeof span);
 	}
 	commit->reverted = (CommitSpan *) (void *) spans.data;
@@ -193,7 +176,8 @@ is_reapplied(const RevertPath *path, const PathCommit *later)
 	{
 		int			source;
 
-		if (key_suffix(&later->info, entry, SUMMARY_SOURCE_ID) == NULL)
+		lake_check_interrupts();
+		if (strncmp(later->info.summary[2 * entry], SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) != 0)
 			continue;
 		source = find_text(path, later->info.summary[2 * entry + 1]);
 		for (int i = path->range.first; i <= path->range.last; i++)

@@ -122,14 +122,11 @@ static int64_t
 find_source(const SeenHistory *seen, const SnapshotIndex *index,
 			const SnapshotInfo *info)
 {
-	const char *source = snapshot_summary_value(info, SUMMARY_SOURCE_ID);
-	LakeBytes	digits = {(const uint8_t *) source,
-	source == NULL ? 0 : strlen(source)};
 	int64_t		id;
 
 	if (info->has_parent && is_lost(seen, index, info->parent_id))
 		return info->parent_id;
-	return snapshot_parse_id(digits, &id) && is_lost(seen, index, id) ? id : -1;
+	return snapshot_summary_id(info, SUMMARY_SOURCE_ID, &id) && is_lost(seen, index, id) ? id : -1;
 }
 
 /* Returns a conflict if a new snapshot may need the expired files. */

@@ -10,17 +10,8 @@
  */
 #include <string.h>
 
-#include "base/text.h"
 #include "iceberg/commit/pick_history.h"
 #include "iceberg/metadata/table_history.h"
-
-static bool
-summary_id(const SnapshotInfo *info, const char *key, int64_t *id)
-{
-	const char *text = snapshot_summary_value(info, key);
-
-	return text != NULL && snapshot_parse_id(text_as_bytes(text), id);
-}
 
 const char *
 pick_wap_id(const SnapshotInfo *info)
@@ -41,7 +32,7 @@ find_origin(const SnapshotIndex *index, const SnapshotInfo *info)
 		lake_check_interrupts();
 		origin.source = info;
 		origin.id = info->id;
-		if (summary_id(info, SUMMARY_ORIGIN_ID, &origin.id) || !summary_id(info, SUMMARY_SOURCE_ID, &origin.id))
+		if (snapshot_summary_id(info, SUMMARY_ORIGIN_ID, &origin.id) || !snapshot_summary_id(info, SUMMARY_SOURCE_ID, &origin.id))
 			return origin;
 		info = snapshot_index_find(index, origin.id);
 	}
@@ -122,7 +113,7 @@ pick_history_find_duplicate(const LakeCommit *commit, const PickHistory *history
 		int64_t		source;
 
 		if (find_origin(history->index, ancestor).id == history->origin.id ||
-			(summary_id(ancestor, SUMMARY_SOURCE_ID, &source) && source == id))
+			(snapshot_summary_id(ancestor, SUMMARY_SOURCE_ID, &source) && source == id))
 			return with_revert_hint(conflict_make(commit->arena, CONFLICT_HISTORY,
 												  "Snapshot %lld has already been cherry-picked as snapshot %lld.",
 												  id, (long long) ancestor->id));
@@ -138,13 +129,13 @@ pick_history_find_duplicate(const LakeCommit *commit, const PickHistory *history
 static bool
 find_reverted(const PickHistory *history, const SnapshotInfo *info, size_t *oldest, size_t *newest)
 {
-	int64_t		id;
+	RevertedRange range;
+	int			position = 0;
 
-	if (!summary_id(info, SUMMARY_REVERTED_ID, &id))
+	if (!snapshot_next_reverted(info, &position, &range))
 		return false;
-	*oldest = *newest = position_of(history, id);
-	if (summary_id(info, SUMMARY_REVERTED_THROUGH_ID, &id))
-		*newest = position_of(history, id);
+	*oldest = position_of(history, range.first_id);
+	*newest = position_of(history, range.last_id);
 	return true;
 }
 

@@ -14,9 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/sort.h"
-#include "base/text.h"
 #include "io/store.h"
-#include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
 #include "table/graph/history_tree.h"
@@ -339,8 +337,7 @@ snapshot_count_changes(const SnapshotInfo *info,
 {
 	bool		has_counts = false;
 	bool		has_equality_deletes = false;
-	bool		is_replace = info->operation != NULL &&
-		strcmp(info->operation, "replace") == 0;
+	bool		is_replace = snapshot_has_operation(info, "replace");
 
 	memset(counts, 0, sizeof *counts);
 	for (int i = 0; i < info->summary_count; i++)
@@ -430,29 +427,15 @@ find_job(LakeArena *arena, const SnapshotInfo *info)
 	return NULL;
 }
 
-/* Sets details->reverted.  The keys of further reverts in one commit have suffixes. */
 static void
 read_reverts(LakeArena *arena, const SnapshotInfo *info, HistoryDetails *details)
 {
-	size_t		length = strlen(SUMMARY_REVERTED_ID);
 	LakeBuffer	ranges;
+	RevertedRange range;
 
 	buffer_init(&ranges, arena);
-	for (int i = 0; i < info->summary_count; i++)
-	{
-		const char *const *pair = &info->summary[2 * i];
-		const char *through;
-		RevertedRange range;
-
-		lake_check_interrupts();
-		if (strncmp(pair[0], SUMMARY_REVERTED_ID, length) != 0 || pair[1] == NULL ||
-			!snapshot_parse_id(text_as_bytes(pair[1]), &range.first_id))
-			continue;
-		through = find_summary(info, lake_printf(arena, SUMMARY_REVERTED_THROUGH_ID "%s", pair[0] + length));
-		if (through == NULL || !snapshot_parse_id(text_as_bytes(through), &range.last_id))
-			range.last_id = range.first_id;
+	for (int position = 0; snapshot_next_reverted(info, &position, &range);)
 		buffer_append(&ranges, &range, sizeof range);
-	}
 	details->reverted = (const void *) ranges.data;
 	details->reverted_count = ranges.len / sizeof(RevertedRange);
 }
@@ -484,9 +467,6 @@ read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 			 const NodeMap *map, HistoryTree *tree)
 {
 	HistoryDetails *details = lake_alloc(arena, sizeof *details);
-	const char *source = find_summary(info, SUMMARY_SOURCE_ID);
-	LakeBytes	digits = {(const uint8_t *) source,
-	source == NULL ? 0 : strlen(source)};
 
 	details->operation = copy_truncated(arena, info->operation);
 	details->label = info->label;
@@ -498,7 +478,7 @@ read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 		copy_truncated(arena, find_summary(info, "published-wap-id"));
 	details->value = key == NULL ? NULL : copy_truncated(arena, snapshot_summary_value(info, key));
 	read_reverts(arena, info, details);
-	details->has_source = snapshot_parse_id(digits, &details->source_id);
+	details->has_source = snapshot_summary_id(info, SUMMARY_SOURCE_ID, &details->source_id);
 	if (details->has_source)
 	{
 		size_t		position = find_node(map, details->source_id);

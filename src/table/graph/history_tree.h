@@ -71,13 +71,6 @@ typedef struct HistoryGraphOptions
 #define HISTORY_IS_REVERTED		0x20	/* by a displayed revert that is in
 										 * effect */
 
-/* The first and last snapshot that a revert undoes; they may be the same. */
-typedef struct RevertedRange
-{
-	int64_t		first_id;
-	int64_t		last_id;
-} RevertedRange;
-
 /* Values extracted from a snapshot's summary.  Any string may be NULL. */
 typedef struct HistoryDetails
 {

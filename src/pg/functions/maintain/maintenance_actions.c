@@ -185,8 +185,7 @@ count_changes(const LakeRelation *relation, int64 since_ms)
 
 	while ((info = snapshot_iterator_next(snapshots, scratch)) != NULL)
 	{
-		if (info->timestamp_ms > since_ms &&
-			(info->operation == NULL || strcmp(info->operation, "replace") != 0))
+		if (info->timestamp_ms > since_ms && !snapshot_has_operation(info, "replace"))
 			changes += Max(summary_number(info, "added-records"),
 						   summary_number(info, "deleted-records") +
 						   summary_number(info, "added-equality-deletes"));
