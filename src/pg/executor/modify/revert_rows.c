@@ -15,10 +15,8 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-#include "base/text.h"
 #include "data/read/task_reader.h"
 #include "data/write/value_limits.h"
-#include "io/location.h"
 #include "pg/executor/modify/revert_rows.h"
 #include "pg/executor/modify/row_origin.h"
 #include "pg/pending/pending_deletes.h"
@@ -107,12 +105,7 @@ pair_versions(Revert *revert, RowSet *old, RowSet *skipped, const LakeField **ke
 static bool
 has_row_ids(const Revert *revert, const RowSet *set)
 {
-	for (const FileRows *file = set->files; file != NULL; file = file->next)
-	{
-		if (file->task->first_row_id < 0)
-			return false;
-	}
-	return revert->columns.has_lineage;
+	return revert->columns.has_lineage && row_set_has_ids(set);
 }
 
 /*
@@ -248,10 +241,7 @@ restore_rows(Revert *revert, PendingTable *table)
 
 		if (rows->count == 0)
 			continue;
-		task_reader_begin(reader, rows->task);
-		task_reader_check_count(reader);
-		if (rows->positions != NULL)
-			task_reader_select(reader, rows->positions);
+		row_set_begin_file(reader, rows);
 		while (task_reader_next(reader, &batch))
 		{
 			CHECK_FOR_INTERRUPTS();
@@ -304,12 +294,6 @@ apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool i
 
 /* ---- setup ---- */
 
-static LakeBytes
-path_key(const Revert *revert, const ScanTask *task)
-{
-	return text_as_bytes(location_comparable(revert->arena, task->path));
-}
-
 /*
  * Maps the paths of a snapshot's files to their tasks.  Positions do not identify
  * the rows of a file that is listed twice, so that is an error.
@@ -324,7 +308,7 @@ index_files(Revert *revert, const LakeSnapshot *snapshot, BytesMap *files)
 	bytes_map_init(files, revert->arena);
 	for (int i = 0; i < plan->task_count; i++)
 	{
-		LakeBytes	key = path_key(revert, &plan->tasks[i]);
+		LakeBytes	key = row_set_key(&plan->tasks[i]);
 
 		if (bytes_map_find(files, key) != NULL)
 			duplicate_file_throw(plan->tasks[i].path);
@@ -428,7 +412,7 @@ revert_rewrite_files(PendingTable *table, const LakeSnapshot *snapshot,
 	pending_add_read(table, PENDING_DELETE, predicate_constant(revert.arena, false));
 	for (int i = changes->file_count - changes->added_count; i < changes->file_count; i++)
 	{
-		ChangedFile current = {.task = bytes_map_find(&revert.current, path_key(&revert, changes->files[i].task))};
+		ChangedFile current = {.task = bytes_map_find(&revert.current, row_set_key(changes->files[i].task))};
 
 		(void) pending_delete_file(table, current.task);
 		row_set_add_changed(revert.restorations, &current);

@@ -243,11 +243,8 @@ static void
 follow_restored(Tracker *tracker, Step *step, RowSet *revivable)
 {
 	RowSet	   *none = row_set_create(tracker->source);
-	bool		has_ids = step->has_ids;
+	bool		has_ids = step->has_ids && row_set_has_ids(revivable);
 	Copies		found;
-
-	for (const FileRows *file = revivable->files; file != NULL; file = file->next)
-		has_ids &= file->task->first_row_id >= 0;
 
 	found = find_copies(step, (RowSet *[]) {revivable, none, none, step->rows[ADDED]},
 						step->values, step->value_count + has_ids, false);

@@ -46,8 +46,8 @@ row_set_create(const RowSetSource *source)
 	return set;
 }
 
-static LakeBytes
-path_key(const ScanTask *task)
+LakeBytes
+row_set_key(const ScanTask *task)
 {
 	return text_as_bytes(location_comparable(lake_current_arena(), task->path));
 }
@@ -55,12 +55,32 @@ path_key(const ScanTask *task)
 bool
 row_set_has_file(const RowSet *set, const ScanTask *task)
 {
-	const FileRows *file = bytes_map_find(&set->by_path, path_key(task));
+	const FileRows *file = bytes_map_find(&set->by_path, row_set_key(task));
 
 	return file != NULL && file->count > 0;
 }
 
-/* Returns the entry for adding rows of a task, whose path_key() is key. */
+bool
+row_set_has_ids(const RowSet *set)
+{
+	for (const FileRows *file = set->files; file != NULL; file = file->next)
+	{
+		if (file->task->first_row_id < 0)
+			return false;
+	}
+	return true;
+}
+
+void
+row_set_begin_file(TaskReader *reader, const FileRows *rows)
+{
+	task_reader_begin(reader, rows->task);
+	task_reader_check_count(reader);
+	if (rows->positions != NULL)
+		task_reader_select(reader, rows->positions);
+}
+
+/* Returns the entry for adding rows of a task, whose row_set_key() is key. */
 static FileRows *
 enter_file(RowSet *set, const ScanTask *task, LakeBytes key)
 {
@@ -123,7 +143,7 @@ add_rows(RowSet *set, const ScanTask *task, LakeBytes key, const LakeBitmap *pos
 void
 row_set_add_positions(RowSet *set, const ScanTask *task, const LakeBitmap *positions)
 {
-	add_rows(set, task, path_key(task), positions);
+	add_rows(set, task, row_set_key(task), positions);
 }
 
 void
@@ -243,12 +263,7 @@ sort_files(RowGroups *groups, TaskReader *reader, int field_count, bloom_filter 
 
 	for (int file = 0; file < groups->file_count; file++)
 	{
-		const FileRows *rows = groups->files[file].rows;
-
-		task_reader_begin(reader, rows->task);
-		task_reader_check_count(reader);
-		if (rows->positions != NULL)
-			task_reader_select(reader, rows->positions);
+		row_set_begin_file(reader, groups->files[file].rows);
 		while (task_reader_next(reader, &batch))
 		{
 			CHECK_FOR_INTERRUPTS();

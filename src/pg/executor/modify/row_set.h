@@ -47,10 +47,19 @@ extern RowSet *row_set_create(const RowSetSource *source);
 /* Does the set have rows of this file? */
 extern bool row_set_has_file(const RowSet *set, const ScanTask *task);
 
+/* Do all files of the set have row ids? */
+extern bool row_set_has_ids(const RowSet *set);
+
+/* Begins to read the rows of one file of a set. */
+extern void row_set_begin_file(TaskReader *reader, const FileRows *rows);
+
+/* Returns the FileRows.key of a task's file, in the current memory context. */
+extern LakeBytes row_set_key(const ScanTask *task);
+
 /* Adds the rows that a commit added to or removed from a file. */
 extern void row_set_add_changed(RowSet *set, const ChangedFile *file);
 
-/* Adds positions of a file. */
+/* Adds the given rows of a file, or all of them if positions is NULL. */
 extern void row_set_add_positions(RowSet *set, const ScanTask *task, const LakeBitmap *positions);
 
 /* Adds all rows of another set. */
@@ -86,7 +95,10 @@ extern bool row_groups_next(RowGroups *groups, int64 *counts);
  */
 extern void row_groups_take(RowGroups *groups, int set, int64 count, RowSet *target, RowSet *also);
 
-/* Adds rows of set to target, one for each equal row of wanted, and those to found. */
+/*
+ * Pairs rows of "wanted" with equal rows of "set".  Adds the former to "found", and the
+ * latter to "target".
+ */
 extern void row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields, int field_count,
 						  RowSet *found, RowSet *target);
 
