@@ -73,9 +73,6 @@ BEGIN
 END
 $$;
 
--- Each CREATE FUNCTION and COMMENT below is followed by
--- CALL lake.lakefdw_replace('lake.f(old arguments)', 'lake.f(new arguments)').
-
 CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
     force boolean = false,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)

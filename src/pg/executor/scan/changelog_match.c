@@ -421,18 +421,6 @@ make_pass(ChangeMatching *matching, bool is_selective,
 }
 
 void
-changelog_match_fields(ChangeMatching *matching, const LakeField **fields, int count)
-{
-	const MatchPass *pass = make_pass(matching, true, fields, count);
-
-	for (int i = 0; i < matching->source_count; i++)
-	{
-		matching->sources[i].single = pass->unmatched[i];
-		matching->sources[i].updated = pass->matched[i];
-	}
-}
-
-void
 changelog_match(ChangeMatching *matching)
 {
 	const LakeField **fields = palloc(sizeof *fields *
@@ -443,6 +431,12 @@ changelog_match(ChangeMatching *matching)
 	matching->rows += pass->sides[0].rows + pass->sides[1].rows;
 	for (int i = 0; i < matching->source_count; i++)
 		matching->sources[i].single = pass->unmatched[i];
-	if (matching->identifier_count > 0)
-		changelog_match_fields(matching, fields, choose_fields(matching, true, fields));
+	if (matching->identifier_count == 0)
+		return;
+	pass = make_pass(matching, true, fields, choose_fields(matching, true, fields));
+	for (int i = 0; i < matching->source_count; i++)
+	{
+		matching->sources[i].single = pass->unmatched[i];
+		matching->sources[i].updated = pass->matched[i];
+	}
 }

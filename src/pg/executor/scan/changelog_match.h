@@ -36,12 +36,4 @@ typedef struct ChangeMatching
  */
 extern void changelog_match(ChangeMatching *matching);
 
-/*
- * Matches the rows in the sources' "single" bitmaps on count fields, which need
- * not be declared, and moves those that have a partner to "updated".  The old
- * bitmaps are replaced, not modified.  Spills like changelog_match().
- */
-extern void changelog_match_fields(ChangeMatching *matching,
-								   const LakeField **fields, int count);
-
 #endif							/* LAKE_CHANGELOG_MATCH_H */

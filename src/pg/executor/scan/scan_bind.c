@@ -490,7 +490,12 @@ is_same_selector(const LakeSelector *a, const LakeSelector *b)
 	return a->snapshot_id == b->snapshot_id && a->time_us == b->time_us;
 }
 
-void
+/*
+ * Opens the table in scan->open_context.  A NULL selector means the table's
+ * default version; a NULL handle means the metadata that is pinned for the
+ * executor's snapshot.
+ */
+static void
 scan_open_version(LakeScan *scan, const LakeSelector *selector,
 				  const TableHandle *handle)
 {

@@ -30,14 +30,6 @@ extern Oid	scan_relid(const LakeScan *scan);
 extern void scan_open(LakeScan *scan);
 
 /*
- * Opens the table in scan->open_context.  A NULL selector means the table's
- * default version; a NULL handle means the metadata that is pinned for the
- * executor's snapshot.
- */
-extern void scan_open_version(LakeScan *scan, const LakeSelector *selector,
-							  const TableHandle *handle);
-
-/*
  * Gets the selector's current value.  The table must be open.  A ref name may
  * be in per-tuple memory.
  */
