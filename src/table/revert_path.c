@@ -225,7 +225,7 @@ check_later_commits(LakeArena *arena, const RevertPath *path)
 		long long	id = later->info.id;
 
 		if (is_reapplied(path, later))
-			obstacle.detail = lake_printf(arena, "Snapshot %lld has cherry-picked what it reverted.", id);
+			obstacle.detail = lake_printf(arena, "It is a revert, and snapshot %lld has cherry-picked the reverted commit again.", id);
 		else if (has_rollback && is_undo(later) && !has_reverted(later, path->range))
 		{
 			obstacle.detail = lake_printf(arena, "It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.", id);

@@ -36,7 +36,7 @@ extern void recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, co
 /*
  * Validates a value of SUMMARY_READS by comparing its snapshot with the current one,
  * which need not be related to it.  Returns NULL, or a sentence in arena that describes
- * the conflict.  Unlike COMMIT, this takes matching rows that were compacted for new.
+ * the conflict.  Unlike COMMIT, this regards rows that a compaction has moved as new.
  */
 extern const char *recorded_reads_compare(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 										  const LakeSnapshot *snapshot, const char *text);

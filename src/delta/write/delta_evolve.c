@@ -444,7 +444,7 @@ delta_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *evo
 
 static bool reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old);
 
-/* Fields are matched by id, which follows a rename.  If is_top is set, nulls are allowed. */
+/* Fields are matched by id, which follows a rename.  Only nested fields are checked for NOT NULL. */
 static bool
 reads_fields(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old, bool is_top)
 {

@@ -318,7 +318,7 @@ check_operation(LakeCommit *commit, const SnapshotInfo *picked)
 						 "Snapshot %lld is not a child of the current snapshot, and its operation is %s. In that case, only appends and overwrites of whole partitions can be cherry-picked.", (long long) picked->id, operation);
 }
 
-/* Extends the caller's summary entries with all that a pick of this pick needs. */
+/* Adds the summary entries that are needed to cherry-pick the new snapshot in turn. */
 static void
 set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 {

@@ -170,7 +170,7 @@ pick_history_check_revert(const LakeCommit *commit, const PickHistory *history)
 	/* It may have left rows alone because of commits that main lacks. */
 	if (!lacks_only_appends(commit->scratch, history))
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld is a revert that follows changes of rows that the table lacks.",
+							 "Snapshot %lld is a revert that follows updates or deletes that are not in the current history.",
 							 (long long) history->picked->id);
 	for (size_t i = 0; i < oldest[0]; i++)
 	{

@@ -46,8 +46,8 @@ extern const Conflict *pick_history_find_duplicate(const LakeCommit *commit, con
 extern const Conflict *pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history);
 
 /*
- * Returns a conflict if the snapshot is a revert whose rows main has never lost, or
- * has got back already.
+ * Returns a conflict if the snapshot is a revert of commits that main lacks, or has
+ * already reverted.
  */
 extern const Conflict *pick_history_check_revert(const LakeCommit *commit, const PickHistory *history);
 

@@ -100,8 +100,8 @@ import_defaults(const TableChange *change)
  * columns if requested, and records the column binding.
  *
  * The columns of a plain declaration are not checked, since the lake table may
- * be created later.  For one restored from a dump, the lake is not even accessed; see
- * is_restore_step().
+ * be created later.  For one restored from a dump, the lake is not even
+ * accessed; see is_restore_step().
  */
 static void
 table_created(Oid relid, const CreateStmt *statement, CommandId start)
@@ -192,9 +192,9 @@ reject_new_generation(const TableChange *change)
  * Does the command look like part of restoring a dump?
  *
  * A dump sets options, defaults, comments and NOT NULL one column at a time,
- * and attaches partitions, before the catalog's rows are loaded.  They must be restored exactly as they
- * were, without changing the lake table.  Dumps turn
- * off check_function_bodies to defer checks of this kind.
+ * and attaches partitions, before the catalog's rows are loaded.  All of these
+ * must be restored exactly as they were, without changing the lake table.
+ * Dumps turn off check_function_bodies to defer checks of this kind.
  */
 static bool
 is_restore_step(const TableChange *change)

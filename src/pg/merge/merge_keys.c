@@ -121,8 +121,8 @@ add_cte(Query *query, Query *source)
 }
 
 /*
- * Moves everything in the range table but the target into a WITH query, which has a
- * list of quals.
+ * Moves everything in the range table but the target into a WITH query, and filters
+ * that by quals.
  */
 static void
 materialize_source(Query *query, List *quals)
@@ -314,8 +314,8 @@ merge_keys_extract(Query *query)
 		return NIL;
 
 	/*
-	 * Unless they can be inserted, the source need not even return excluded
-	 * rows.
+	 * Source rows that fail a guard match nothing, so only an INSERT action
+	 * needs them.
 	 */
 	if (!keeps_unmatched)
 	{

@@ -37,7 +37,7 @@ extern void pending_add_read(PendingTable *table, PendingUse use,
  */
 extern void pending_set_intent(PendingTable *table, const ChangeIntent *intent);
 
-/* Has the log at most copied rows, without changing what they stand for? */
+/* Has the log changed no rows, or only copied them?  See pending_mark_copies(). */
 extern bool pending_only_copies(const PendingTable *table);
 
 /*

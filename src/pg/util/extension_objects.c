@@ -54,6 +54,7 @@ extension_is_current(void)
 		const char *version = TextDatumGetCString(heap_getattr(tuple, Anum_pg_extension_extversion,
 															   RelationGetDescr(rel), &is_null));
 
+		/* The test suites install the same objects as version "test". */
 		is_known_current = strcmp(version, SQL_VERSION) == 0 || strcmp(version, "test") == 0;
 	}
 	table_close(rel, AccessShareLock);

@@ -16,8 +16,8 @@ identity_switch(Oid role)
 	GetUserIdAndSecContext(&saved.user, &saved.security_context);
 
 	/*
-	 * Without the second flag, the current user is known to be the
-	 * operation's role.
+	 * Clearing SECURITY_LOCAL_USERID_CHANGE tells identity_callers_satisfy()
+	 * that the current user is the role that the operation runs as.
 	 */
 	SetUserIdAndSecContext(role, (saved.security_context | SECURITY_RESTRICTED_OPERATION) &
 						   ~SECURITY_LOCAL_USERID_CHANGE);

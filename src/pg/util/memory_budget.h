@@ -15,7 +15,7 @@ extern Size memory_budget_credit;
 /* The identifier of memory contexts that lake_arena_create() has created */
 extern const char memory_budget_ident[];
 
-/* Or'ed into a size, so that tiny requests count too, without overflow */
+/* Makes tiny requests count too.  It is ORed into the size, since adding could overflow. */
 #define MEMORY_BUDGET_OVERHEAD 32
 
 /* Count a request.  Returns true if the caller must take the slow path. */

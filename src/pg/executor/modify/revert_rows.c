@@ -78,8 +78,9 @@ match_lost_rows(Revert *revert, const RowOrigins *origins, const LakeSnapshot *e
 }
 
 /*
- * Pairs old versions with the skipped and the removed rows by a key, and takes the
- * paired rows out of "old" and "skipped".  That of a skipped row is not restored.
+ * Pairs each old version with a skipped or a removed row that has the same key, and
+ * takes the paired rows out of "old" and "skipped".  The old version of a skipped row
+ * is also taken out of the rows to restore.
  */
 static void
 pair_versions(Revert *revert, RowSet *old, RowSet *skipped, const LakeField **key, int key_count)
@@ -385,6 +386,7 @@ revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first
 	RevertResult result;
 
 	begin_revert(&revert, table, find_snapshot(table, start->info.id), find_snapshot(table, start->base_id));
+	/* This only checks that the range's result lists no file twice. */
 	index_files(&revert, end, &unused);
 	origins = row_origins_trace(revert.source, &revert.columns, path, first, &revert.current);
 	result = plan_revert(&revert, path, &origins, end, action);

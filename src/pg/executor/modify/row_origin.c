@@ -1,10 +1,10 @@
 /*
  * Following the rows that a range of commits wrote, one commit at a time.
  *
- * A row is identified by its file and position.  When a commit removes it from
- * there, it lives on only if the commit is known to have copied it.  The copy is
- * found by row id, or else by value.  Equal values alone prove nothing, because a
- * load that is repeated deletes rows and inserts equal ones.
+ * These are called our rows below.  A row is identified by its file and position.
+ * When a commit removes it from there, it lives on only if the commit is known to
+ * have copied it.  The copy is found by row id, or else by value.  Equal values alone
+ * prove nothing, because a load that is repeated deletes rows and inserts equal ones.
  *
  * If one of our rows is copied together with an equal row of another origin, the
  * copies cannot be told apart.  We then choose one, and call the others its twins.
@@ -208,7 +208,10 @@ follow_copies(const Tracker *tracker, Step *step)
 
 /* ---- rows that return ---- */
 
-/* Returns the first commit whose lost rows a revert has restored, of those in a span. */
+/*
+ * Returns the first commit whose lost rows come back when a span is reverted, or
+ * span.last + 1 if there is none.
+ */
 static int
 first_restored(const Tracker *tracker, CommitSpan span)
 {
@@ -339,7 +342,7 @@ begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
 	row_set_move(step->rows[REMOVED_OTHER], step->rows[REMOVED_OWN], NULL);
 	row_set_move(step->rows[REMOVED_OTHER], step->rows[REMOVED_TWIN], NULL);
 
-	/* A column that is filled by this commit or a later one says nothing yet. */
+	/* Do not compare columns that this commit or a later one backfills. */
 	step->values = palloc((columns->count + 1) * sizeof *step->values);
 	for (int i = 0; i < columns->count; i++)
 	{

@@ -11,7 +11,7 @@
 typedef struct RowColumns
 {
 	int			count;
-	const LakeField **fields;	/* then the row lineage columns, if any */
+	const LakeField **fields;	/* followed by any row lineage columns */
 	bool		has_lineage;
 } RowColumns;
 

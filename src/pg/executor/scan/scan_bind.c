@@ -621,9 +621,10 @@ scan_try(LakeScan *scan, void (*function) (void *arg))
 }
 
 /*
- * Opens the table of a scan without a selector.  Doing so at once pins the
- * version in an external catalog, which a cursor must not outrun.  A worker cannot
- * catch errors, but its version is fixed already.
+ * Opens the table of a scan without a selector.  Doing so at once pins the version
+ * in an external catalog, so that a cursor cannot see later commits.  A parallel
+ * worker cannot catch errors, so it waits until it needs a row; the leader has
+ * already chosen its version.
  */
 static void
 begin_default(LakeScan *scan)

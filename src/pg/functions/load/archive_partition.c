@@ -73,7 +73,7 @@ static const char *const publications_query =
 
 /*
  * Do the partition, or the tables that ATTACH PARTITION examines, use a function,
- * operator or type that is not built in?  Nothing depends on those that are.
+ * operator or type that is not built in?  Built-in ones are absent from pg_depend.
  */
 static const char *const user_code_query =
 "WITH ancestors AS (SELECT relid::oid FROM pg_partition_ancestors($1)), rels AS (TABLE ancestors"
@@ -342,8 +342,8 @@ replace_partition(Oid relid, const char *server, Jsonb *options)
 	new_table_execute(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
 
 	/*
-	 * The rows satisfied the constraints in the heap, so restore them as a
-	 * dump does.
+	 * The heap has enforced the constraints and bounds, so skip the scans
+	 * that would verify them, as restoring a dump does.
 	 */
 	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, 0, false);

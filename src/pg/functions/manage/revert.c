@@ -218,7 +218,7 @@ plan_first_commit(const RevertRequest *request, const PathCommit *commit)
 	if (plan == NULL)
 		throw_cannot_revert(request, request->first_id == request->last_id ?
 							"Its parent has expired, so its changes are unknown." :
-							"The parent of the first has expired, so its changes are unknown.", NULL);
+							"The parent of the first snapshot has expired, so its changes are unknown.", NULL);
 	return plan;
 }
 
