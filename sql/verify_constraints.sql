@@ -107,6 +107,9 @@ SET LOCAL lakefdw.branch = 'old';
 EXECUTE negative;
 RESET lakefdw.branch;
 SELECT count(*) FROM (TABLE lake UNION ALL SELECT * FROM lake.at(NULL::lake, ref => 'old')) u WHERE v < 0;
+CREATE FUNCTION old_rows() RETURNS SETOF lake LANGUAGE sql STABLE AS $$SELECT * FROM lake.at(NULL::lake, ref => 'old')$$;
+SET LOCAL constraint_exclusion = on;
+SELECT count(*), current_setting('constraint_exclusion') FROM old_rows() WHERE v < 0;
 ROLLBACK;
 
 -- Statistics can answer without the data files.  A dump needs no lake at all.

@@ -15,7 +15,6 @@
 #include "optimizer/cost.h"
 #include "optimizer/planner.h"
 #include "rewrite/rewriteManip.h"
-#include "utils/guc.h"
 
 #include "pg/config/guc.h"
 #include "pg/planner/call_owner.h"
@@ -27,8 +26,8 @@ PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
 static planner_hook_type previous_planner;
 
-/* The number of calls that this process has converted */
-static uint64 converted_count = 0;
+/* Is plan_query() running, and will it therefore restore constraint_exclusion? */
+static bool is_planning = false;
 
 /* Returns the entry's call of lake.at or lake.changes, or NULL if none. */
 static const FuncExpr *
@@ -56,7 +55,8 @@ convert_entry(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
 {
 	const FuncExpr *call = find_call(rte);
 
-	converted_count++;
+	if (is_planning)
+		constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
 	if (time_travel_identify(call->funcid) == FUNCTION_CHANGES)
 		changelog_convert_call(rte, call, view_owner);
 	else
@@ -103,29 +103,33 @@ convert_calls(Node *node, void *arg)
  * planner_hook: converts the calls before planning begins.
  *
  * CHECK constraints are verified only for the current rows, so constraint exclusion
- * could skip rows of other versions.
+ * could skip rows of other versions.  A call in an inlined SQL function appears only
+ * during planning, so convert_entry() is what turns it off.
  */
 static PlannedStmt *
 plan_query(Query *query, const char *text, int options, ParamListInfo params)
 {
 	Oid			view_owner = InvalidOid;
-	uint64		old_count = converted_count;
-	int			nest_level = 0;
+	int			saved_exclusion = constraint_exclusion;
+	bool		was_planning = is_planning;
 	PlannedStmt *plan;
 
-	convert_calls((Node *) query, &view_owner);
-	if ((converted_count != old_count || guc_selects_version()) &&
-		constraint_exclusion != CONSTRAINT_EXCLUSION_OFF)
+	PG_TRY();
 	{
-		nest_level = NewGUCNestLevel();
-		(void) set_config_option("constraint_exclusion", "off", PGC_USERSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, 0, false);
+		is_planning = true;
+		if (guc_selects_version())
+			constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
+		convert_calls((Node *) query, &view_owner);
+		plan = previous_planner != NULL ?
+			previous_planner(query, text, options, params) :
+			standard_planner(query, text, options, params);
 	}
-	plan = previous_planner != NULL ?
-		previous_planner(query, text, options, params) :
-		standard_planner(query, text, options, params);
-	if (nest_level != 0)
-		AtEOXact_GUC(true, nest_level);
+	PG_FINALLY();
+	{
+		is_planning = was_planning;
+		constraint_exclusion = saved_exclusion;
+	}
+	PG_END_TRY();
 	return plan;
 }
 
