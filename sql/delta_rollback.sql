@@ -85,6 +85,8 @@ SELECT left(try($$SELECT lake.revert_snapshot('narrowed', 3)$$), 5);
 CALL evolve('retyped', ARRAY[field('a', 'integer'), field('b', 'date')], features => '[]');
 SELECT FROM lake.rollback_to_snapshot('retyped', 1);
 CALL evolve('replaced', ARRAY[field('a', 'integer'), field('c', 'integer')], features => '[]');
+-- A revert would restore the row without its value of b.
+SELECT left(try($$SELECT lake.revert_snapshot('replaced', 2)$$), 5);
 SELECT FROM lake.rollback_to_snapshot('replaced', 1);
 SELECT columns('replaced');
 CALL map('common', 'replaced', 'a int', 'delta');

@@ -146,20 +146,52 @@ find_snapshot(const LakeRelation *relation, int64 id)
 	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
 }
 
-/* A revert cannot bring back columns that a rollback has removed. */
-static void
-check_rollbacks(const RevertRequest *request, const RevertPath *path)
+/* Returns one of the fields, or of their members, that the schema lacks, or NULL. */
+static const LakeField *
+find_dropped_field(const LakeField *fields, int count, const LakeSchema *schema)
 {
+	const LakeField *found = NULL;
+
+	for (int i = 0; i < count && found == NULL; i++)
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (lake_schema_find_id(schema, fields[i].id) == NULL)
+			found = &fields[i];
+		else if (lake_type_is_nested(fields[i].type))
+			found = find_dropped_field(fields[i].type->fields, fields[i].type->field_count, schema);
+	}
+	return found;
+}
+
+/*
+ * In some formats, one commit can replace both the rows and the schema.  A revert keeps
+ * the schema, so the restored rows would lack the columns that were removed.
+ */
+static void
+check_schema_changes(const RevertRequest *request, const RevertPath *path)
+{
+	const char *hint = "Use lake.rollback_to_snapshot() to return to its parent.";
+
 	for (int i = path->range.first; i <= path->range.last; i++)
 	{
-		const PathCommit *commit = &path->commits[i];
-		const LakeSnapshot *parent = snapshot_summary_value(&commit->info, SUMMARY_RESTORED_ID) == NULL ? NULL :
-			find_snapshot(request->relation, commit->base_id);
+		const SnapshotInfo *info = &path->commits[i].info;
+		bool		is_rollback = snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL;
+		bool		removes_rows = snapshot_has_operation(info, "overwrite") || snapshot_has_operation(info, "delete");
+		const LakeSnapshot *parent = is_rollback || removes_rows ?
+			find_snapshot(request->relation, path->commits[i].base_id) : NULL;
+		const LakeSchema *schema;
+		const LakeField *dropped;
 
-		if (parent != NULL && parent->schema != NULL &&
-			!lake_schema_equal(parent->schema, find_snapshot(request->relation, commit->info.id)->schema))
-			throw_cannot_revert(request, "It is a rollback that has changed the schema.",
-								"Use lake.rollback_to_snapshot() to return to its parent.");
+		if (parent == NULL || parent->schema == NULL)
+			continue;
+		schema = find_snapshot(request->relation, info->id)->schema;
+		if (is_rollback && !lake_schema_equal(parent->schema, schema))
+			throw_cannot_revert(request, "It is a rollback that has changed the schema.", hint);
+		dropped = find_dropped_field(parent->schema->fields, parent->schema->field_count, schema);
+		if (dropped != NULL)
+			throw_cannot_revert(request,
+								psprintf("Snapshot %lld has replaced the schema, so the restored rows would lack field \"%s\".",
+										 (long long) info->id, name_from_lake(dropped->name)), hint);
 	}
 }
 
@@ -256,7 +288,7 @@ revert(const RevertRequest *request)
 	const PathCommit *first = &path->commits[path->range.first];
 	RevertResult result;
 
-	check_rollbacks(request, path);
+	check_schema_changes(request, path);
 	warn_if_partial(relation, path);
 	result = revert_rows(table, path, plan_first_commit(request, first), request->action);
 	if (result.is_refused)
