@@ -459,6 +459,20 @@ settle_rows(Tracker *tracker, const BytesMap *head_files)
 	row_set_move(tracker->own, tracker->result.surviving, NULL);
 }
 
+/* Has one of our files been removed and added again, as by a repeated import? */
+static bool
+has_readded_file(const Tracker *tracker, const BytesMap *head_files)
+{
+	for (const FileRows *file = tracker->own->files; file != NULL; file = file->next)
+	{
+		const ScanTask *current = bytes_map_find(head_files, file->key);
+
+		if (file->count > 0 && current != NULL && current->snapshot_id != file->task->snapshot_id)
+			return true;
+	}
+	return false;
+}
+
 RowOrigins
 row_origins_trace(const RowSetSource *source, const RowColumns *columns, const RevertPath *path,
 				  const ChangePlan *first, const BytesMap *head_files)
@@ -478,7 +492,7 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 	row_set_add(tracker.result.written, tracker.own);
 
 	/* If no row has moved, the later commits need not be read at all. */
-	if (tracker.twins->count == 0)
+	if (tracker.twins->count == 0 && !has_readded_file(&tracker, head_files))
 		settle_rows(&tracker, head_files);
 	follow_commits(&tracker, path->range.last + 1, path->count - 1, NULL);
 	settle_rows(&tracker, head_files);
