@@ -12,6 +12,7 @@ import sys
 
 import psycopg2
 import pyarrow as pa
+import pyarrow.parquet as pq
 
 import rows
 from rows import check
@@ -83,12 +84,36 @@ def with_pyiceberg():
     expect("reloaded", 3, 3, "error", "1a 2b 20k", parts=[2])
     expect("reloaded", 2, 3, "error", "1a 2b 10x 11y 20k")
 
+    # An import is repeated, with the same file and another.
+    table = create("imported")
+    paths = [f"{ROOT}/reverts/{text}.parquet" for text in ("20k", "21l")]
+    pq.write_table(data("20k"), paths[0])
+    pq.write_table(data("21l"), paths[1])
+    table.add_files(paths[:1])
+    table.delete("id >= 20")
+    table.add_files(paths)
+    expect("imported", 2, 2, "error", [3])
+    expect("imported", 2, 2, "skip", "1a 2b 10x 11y 20k 21l")
+    expect("imported", 3, 4, "error", "1a 2b 10x 11y 20k")
+
     table = create("upserted")
     table.upsert(data("10u 12z"), join_cols=["id"])
     expect("upserted", 1, 1, "skip", "1a 2b 10u 12z")
     expect("upserted", 3, 3, "error", "1a 2b 11y 12z", parts=[2, 4])
     expect("upserted", 2, 3, "error", "1a 2b 10x 11y 12z", parts=[4])
     expect("upserted", 2, 4, "error", "1a 2b 10x 11y")
+
+    table = create("picked")
+    db.execute("SELECT lake.create_branch('picked', 'b')")
+    table.refresh()
+    table.overwrite(data("10u 11u"), "id >= 10", branch="b")
+    overwrite = table.snapshot_by_name("b")
+    table.append(data("20k"), branch="b")
+    for snapshot, parts in (table.snapshot_by_name("b"), []), (overwrite, [str(overwrite.parent_snapshot_id)]):
+        db.connection.notices.clear()
+        db.execute("SELECT lake.cherrypick_snapshot('picked', %s)", [snapshot.snapshot_id])
+        warned = re.findall(r"DETAIL:\D*(\d+)", "".join(db.connection.notices))
+        check(f"picked with {len(parts)} other parts", warned == parts, warned)
 
 
 def with_deltalake():

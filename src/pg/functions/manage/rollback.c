@@ -21,6 +21,7 @@
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
+#include "table/revert_path.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_snapshot);
 PG_FUNCTION_INFO_V1(lakefdw_rollback_to_timestamp);
@@ -177,6 +178,26 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 
 /* ---- cherry-pick ---- */
 
+/* The append that ends another engine's overwrite or upsert would duplicate its keys. */
+static void
+warn_if_partial(const LakeRelation *relation, int64 snapshot_id)
+{
+	const HistoryOps *history = relation->table->format->history;
+	const RevertPath *path;
+	const SnapshotInfo *parent;
+
+	if (history->committed_together == NULL)
+		return;
+	path = revert_path_read(current_arena(), relation->table, relation->store, snapshot_id);
+	parent = path->count < 2 ? NULL : &path->commits[path->count - 2].info;
+	if (parent != NULL && !is_ancestor(relation, parent->id, inspect_current_id(relation->table)) &&
+		history->committed_together(current_arena(), relation->table, parent, &path->commits[path->count - 1].info))
+		ereport(WARNING,
+				errmsg("cherry-picking only part of a transaction on lake table \"%s\"", change_table_name(relation)),
+				errdetail("Snapshot %lld was committed in the same transaction.", (long long) parent->id),
+				errhint("If that transaction replaced rows, their old versions remain."));
+}
+
 /* Apply a snapshot to main; return a row of the source and new IDs. */
 static Datum
 cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
@@ -193,6 +214,7 @@ cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot
 
 	ids[0] = snapshot_id;
 	ids[1] = restore_change_add(relation, &change);
+	warn_if_partial(relation, snapshot_id);
 	return change_result(fcinfo, ids, 2);
 }
 
