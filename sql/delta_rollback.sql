@@ -105,6 +105,20 @@ SELECT count(*) FROM lake.sync_schema('replaced', drop_columns => true);
 ALTER TABLE replaced ADD d text;
 SELECT rows_of('replaced'), rows_of('lake.at(NULL::replaced, 1)');
 
+-- The graph marks a version as reverted only while the revert is in effect.
+\set location :here '/marked'
+CREATE FOREIGN TABLE marked (id int) SERVER delta_rollback OPTIONS (format 'delta', location :'location', create_if_missing 'true');
+CREATE VIEW marks AS SELECT (SELECT count(*) FROM marked) AS row_count, count(*) AS reverted
+  FROM lake.history_graph('marked') line WHERE line LIKE '%[reverted]%';
+INSERT INTO marked VALUES (1);
+INSERT INTO marked VALUES (2);
+SELECT FROM lake.revert_snapshot('marked', 1);
+TABLE marks;
+SELECT FROM lake.rollback_to_snapshot('marked', 2);
+TABLE marks;
+SELECT FROM lake.revert_snapshot('marked', 4);
+TABLE marks;
+
 SET client_min_messages = error;
 DROP SCHEMA delta_rollback CASCADE;
 DROP SERVER delta_rollback;

@@ -461,12 +461,29 @@ mark_reverted(const NodeMap *map, HistoryTree *tree, const HistoryNode *revert)
 	}
 }
 
+/* Applies the reverts, newest first, except those that a later restore has undone. */
+static void
+mark_all_reverted(const NodeMap *map, HistoryTree *tree)
+{
+	for (size_t i = 0; i < tree->shown; i++)
+	{
+		const HistoryNode *node = &tree->nodes[i];
+
+		if (node->details == NULL)
+			continue;
+		mark_reverted(map, tree, node);
+		if (node->details->restored > i && (node->marks & HISTORY_IS_REVERTED) == 0)
+			i = node->details->restored - 1;
+	}
+}
+
 /* Extracts a summary's details, and marks the source of a cherry-pick. */
 static const HistoryDetails *
 read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 			 const NodeMap *map, HistoryTree *tree)
 {
 	HistoryDetails *details = lake_alloc(arena, sizeof *details);
+	int64_t		restored_id;
 
 	details->operation = copy_truncated(arena, info->operation);
 	details->label = info->label;
@@ -478,6 +495,8 @@ read_details(LakeArena *arena, const SnapshotInfo *info, const char *key,
 		copy_truncated(arena, find_summary(info, "published-wap-id"));
 	details->value = key == NULL ? NULL : copy_truncated(arena, snapshot_summary_value(info, key));
 	read_reverts(arena, info, details);
+	if (snapshot_summary_id(info, SUMMARY_RESTORED_ID, &restored_id))
+		details->restored = find_node(map, restored_id);
 	details->has_source = snapshot_summary_id(info, SUMMARY_SOURCE_ID, &details->source_id);
 	if (details->has_source)
 	{
@@ -529,10 +548,6 @@ history_tree_create(LakeArena *arena, const LakeTable *table, ObjectStore *store
 	attach_refs(arena, table, &map, tree);
 	mark_main_history(arena, table, store, &map, tree);
 	read_shown(arena, table_snapshots(arena, table, store), options->summary_key, &map, tree);
-	for (size_t i = 0; i < tree->shown; i++)
-	{
-		if (tree->nodes[i].details != NULL)
-			mark_reverted(&map, tree, &tree->nodes[i]);
-	}
+	mark_all_reverted(&map, tree);
 	return tree;
 }

@@ -83,6 +83,7 @@ typedef struct HistoryDetails
 	const char *published_wap_id;
 	bool		has_source;		/* is it a cherry-pick of source_id? */
 	int64_t		source_id;
+	size_t		restored;		/* node that a Delta restore returns to, or 0 */
 	size_t		reverted_count; /* a Delta commit can have several reverts */
 	const RevertedRange *reverted;
 	const char *value;			/* of HistoryGraphOptions.summary_key */
