@@ -130,6 +130,11 @@ CALL run(ARRAY[:base, :load, $$ALTER TABLE t ADD c int DEFAULT 1; SELECT lake.se
 CALL run(ARRAY[:base, :load, $$SELECT lake.create_branch('t', 'b')$$, 'ALTER TABLE t ADD c int DEFAULT 1',
   $$SELECT lake.set_current_snapshot('t', ref => 'b')$$, 'undo(2)'], '{copy,merge,v3}');
 
+-- The source of an unrelated cherry-pick is not mistaken for a reverted snapshot that has expired.
+CALL run(ARRAY[:base, :load, $$INSERT INTO t VALUES (20, 'x')$$, $$SELECT lake.rollback_to_snapshot('t', snap(2))$$, 'undo(1)',
+  $$SELECT lake.cherrypick_snapshot('t', snap(3))$$, $$SELECT lake.expire_snapshots('t', snapshot_ids => ARRAY[snap(1)])$$,
+  'undo(5)'], '{copy}');
+
 -- Rollbacks that are commits
 \set restore '$$SELECT lake.rollback_to_snapshot(''t'', snap(2))$$'
 CALL run(ARRAY[:base, :load, :compact, 'TRUNCATE t', :restore, :compact, 'undo(2)'], '{delta}');

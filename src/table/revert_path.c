@@ -168,21 +168,38 @@ has_reverted(const PathCommit *commit, CommitSpan span)
 	return false;
 }
 
+/* Might the commit have reverted this snapshot, which need not be on the path? */
+static bool
+has_reverted_id(const RevertPath *path, const PathCommit *commit, int64_t id)
+{
+	int			index = revert_path_find(path, id);
+	RevertedRange range;
+
+	for (int position = 0; snapshot_next_reverted(&commit->info, &position, &range);)
+	{
+		if (range.first_id == range.last_id ? id == range.first_id :
+			revert_path_find(path, range.first_id) <= index && index <= revert_path_find(path, range.last_id))
+			return true;
+	}
+	return false;
+}
+
 /* Has a later commit cherry-picked a snapshot that the range reverted? */
 static bool
 is_reapplied(const RevertPath *path, const PathCommit *later)
 {
 	for (int entry = 0; entry < later->info.summary_count; entry++)
 	{
-		int			source;
+		const char *key = later->info.summary[2 * entry];
+		int64_t		source;
 
 		lake_check_interrupts();
-		if (strncmp(later->info.summary[2 * entry], SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) != 0)
+		if (strncmp(key, SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) != 0 ||
+			!snapshot_summary_id(&later->info, key, &source))
 			continue;
-		source = find_text(path, later->info.summary[2 * entry + 1]);
 		for (int i = path->range.first; i <= path->range.last; i++)
 		{
-			if (has_reverted(&path->commits[i], (CommitSpan) {source, source}))
+			if (has_reverted_id(path, &path->commits[i], source))
 				return true;
 		}
 	}
