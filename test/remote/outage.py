@@ -73,6 +73,16 @@ class Outage(harness.LakeTest):
         self.break_lake()
         self.assertEqual(self.db.value("EXECUTE p"), 3)
 
+    def test_function_in_parallel_query(self):
+        self.db.run("""CREATE FUNCTION total(d int) RETURNS bigint LANGUAGE plpgsql STABLE PARALLEL RESTRICTED
+            AS 'BEGIN RETURN (SELECT sum(v) FROM events WHERE day = (SELECT d)); END'""")
+        session = self.connect()
+        session.run("""SELECT set_config(name, 'on', false) FROM pg_settings
+            WHERE name IN ('force_parallel_mode', 'debug_parallel_query')""")
+        self.assertEqual(session.value("SELECT total(3)"), 4)
+        self.break_lake()
+        self.assertEqual(session.value("SELECT total(150)"), 3)
+
     def test_lake_rows(self):
         self.break_lake()
         session = self.connect()

@@ -62,7 +62,12 @@ outage_try(Oid server, TableNeed need, void (*function) (void *arg), void *arg)
 {
 	ErrorData  *error;
 
-	/* Before PostgreSQL 17, a parallel operation cannot have subtransactions. */
+	/*
+	 * Before PostgreSQL 17, a parallel operation cannot have subtransactions.
+	 * A function that it calls therefore does not touch a partition early.
+	 */
+	if (need == NEED_POSSIBLE && IsInParallelMode())
+		return false;
 	if (need == NEED_CERTAIN || IsInParallelMode())
 	{
 		function(arg);

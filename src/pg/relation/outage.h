@@ -20,7 +20,8 @@ typedef enum TableNeed
  * concerns the table (see lake_try).  It also returns false without calling the
  * function if the server was recently unreachable and, for NEED_POSSIBLE, once
  * the server has kept us waiting for two seconds.  The table may thus be readable
- * after all, and a caller that turns out to need it must try again.
+ * after all, and a caller that turns out to need it must try again.  In parallel
+ * mode, NEED_POSSIBLE always returns false, and errors are never caught.
  */
 extern bool outage_try(Oid server, TableNeed need, void (*function) (void *arg), void *arg);
 
