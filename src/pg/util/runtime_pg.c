@@ -351,7 +351,9 @@ lake_throw(LakeErrorCode code, const char *fmt,...)
 	va_list		args;
 	bool		is_over_budget = budget_has_refused && code == LAKE_ERROR_NO_MEMORY;
 
-	budget_has_refused = false;
+	/* The refusal is reported after a guarded attempt to parse the response. */
+	if (is_over_budget || current_guard == NULL)
+		budget_has_refused = false;
 	if (is_over_budget)
 		throw_over_budget();
 	va_start(args, fmt);
