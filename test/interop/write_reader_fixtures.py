@@ -69,6 +69,16 @@ def write_repeated():
         dictionary_pagesize_limit=1 << 30)
 
 
+def write_long_values():
+    """8,192 rows that repeat a 16 MiB string."""
+    text = pa.DictionaryArray.from_arrays(
+        pa.array([0] * 8192, type=pa.int32()), pa.array(["x" * (16 << 20)]))
+    pq.write_table(
+        pa.table({"s": text}), os.path.join(TARGET, "long_values.parquet"),
+        compression="zstd", store_schema=False, write_statistics=False,
+        dictionary_pagesize_limit=1 << 30)
+
+
 def write_pages():
     """One row group of 20,000 rows with many small pages per column."""
     rows = range(20000)
@@ -250,6 +260,7 @@ def main():
     write_groups()
     write_avro()
     write_repeated()
+    write_long_values()
     write_pages()
     write_position_deletes()
     write_old()

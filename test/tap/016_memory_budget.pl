@@ -73,6 +73,16 @@ exceeds_budget("SET parallel_leader_participation = off; SET parallel_setup_cost
 	WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
 	SELECT max(cardinality(ls)) FROM arrays", 'parallel query');
 
+# The scan needs only one of these values of 16 MiB, but a sample keeps many.
+copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");
+$node->safe_psql('postgres', "CREATE FOREIGN TABLE long_values (s bytea) SERVER lake
+	OPTIONS (format 'parquet', location '$dir/long_values.parquet')");
+(undef, undef, $stderr) = $node->psql('postgres',
+	"SET lakefdw.max_file_memory = '100MB'; ANALYZE long_values");
+like($stderr, qr/exceeds lakefdw\.max_file_memory/, 'the wide rows of a sample count');
+is($node->safe_psql('postgres', "ANALYZE long_values;
+	SELECT reltuples FROM pg_class WHERE relname = 'long_values'"), 8192, 'a sample is thinned within a batch');
+
 my $list = only_file("$dir/cases/nested_types/metadata/snap-*.avro");
 write_file($list, repeat_records(slurp($list), 200_000));
 exceeds_budget('EXPLAIN SELECT * FROM arrays', 'manifest list');

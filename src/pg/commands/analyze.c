@@ -74,10 +74,13 @@ typedef struct Sample
 	int			capacity;		/* allocated length of rows[] */
 	int			count;
 	Size		bytes;			/* total size of the tuples in rows[] */
-	int			thinning;		/* keep one in this many drawn rows */
+	Size		max_bytes;
+	uint64		thinning;		/* keep one in this many drawn rows */
 	uint64		drawn;
 
 	/* rows chosen from the current batch */
+	uint64		chosen_thinning;	/* the thinning that chose them */
+	uint64		offered;		/* calls of keeps_row() */
 	uint32		chosen_count;
 	uint32		chosen[BATCH_MAX_ROWS];
 
@@ -176,6 +179,7 @@ choose_rows(Sample *sample, const LakeBatch *batch, int64 start)
 	uint32		selected = 0;
 
 	sample->chosen_count = 0;
+	sample->chosen_thinning = sample->thinning;
 	while (sample->next_window < sample->window_count)
 	{
 		Window	   *window = &sample->windows[sample->next_window];
@@ -246,7 +250,14 @@ halve_sample(Sample *sample)
 		}
 	}
 	sample->count = kept;
-	sample->thinning *= 2;
+	sample->thinning = Min(sample->thinning * 2, UINT64_C(1) << 62);
+}
+
+/* Applies the halvings since the batch's rows were chosen to the next of them. */
+static bool
+keeps_row(Sample *sample)
+{
+	return sample->offered++ % (sample->thinning / sample->chosen_thinning) == 0;
 }
 
 /*
@@ -267,6 +278,9 @@ store_rows(Sample *sample, uint32 count)
 	{
 		HeapTuple	tuple;
 
+		CHECK_FOR_INTERRUPTS();
+		if (!keeps_row(sample))
+			continue;
 		for (int i = 0; i < sample->column_count; i++)
 		{
 			const ScanColumn *column = &sample->columns[i];
@@ -276,7 +290,7 @@ store_rows(Sample *sample, uint32 count)
 		}
 		while (sample->count > 1 &&
 			   (sample->count == sample->capacity ||
-				sample->bytes > SAMPLE_BYTES_MAX))
+				sample->bytes > sample->max_bytes))
 			halve_sample(sample);
 		/* A small inheritance child may be allotted only one row. */
 		if (sample->count == sample->capacity)
@@ -286,6 +300,9 @@ store_rows(Sample *sample, uint32 count)
 		MemoryContextSwitchTo(old_context);
 		sample->rows[sample->count++] = tuple;
 		sample->bytes += tuple->t_len;
+		/* A heap table's sample can have rows of up to a page too. */
+		if (tuple->t_len > BLCKSZ)
+			lake_arena_expect(lake_arena_of(sample->tuple_context), tuple->t_len);
 	}
 	pfree(values);
 	pfree(nulls);
@@ -425,6 +442,18 @@ open_relation(Relation rel)
 }
 
 /*
+ * Returns the memory limit for a sample of target rows.  context also holds the
+ * samples of earlier partitions, with which this one shares SAMPLE_BYTES_MAX.
+ */
+static Size
+sample_limit(MemoryContext context, int target)
+{
+	Size		held = Min(MemoryContextMemAllocated(context, false), SAMPLE_BYTES_MAX);
+
+	return Max(SAMPLE_BYTES_MAX - held, Min((Size) target * BLCKSZ, SAMPLE_BYTES_MAX));
+}
+
+/*
  * AcquireSampleRowsFunc: stores up to target tuples in rows, allocated in the
  * caller's memory context, and returns their number.
  */
@@ -449,6 +478,7 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	lake_context_push(&error_context, "sampling", sample->relation->name);
 	sample->rows = rows;
 	sample->capacity = target;
+	sample->max_bytes = sample_limit(old_context, target);
 	sample->thinning = 1;
 	sample->tuple_context = old_context;
 	sampler_random_init_state(pg_prng_uint32(&pg_global_prng_state),
