@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/key_set.h"
+#include "runtime/interrupts.h"
 
 #define FIRST_SLOTS		64		/* a power of two */
 #define HASH_BLOCK		256		/* rows hashed ahead of their lookup */
@@ -61,7 +62,10 @@ hash_bytes(const uint8_t *data, size_t len, uint64_t seed)
 	uint64_t	high;
 
 	if (len > 16)
+	{
+		lake_check_long_value(len);
 		return (uint32_t) hash_xxh64(data, len, seed);
+	}
 	if (len >= 8)
 	{
 		low = bits_load_u64le(data);

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "compute/row_digest.h"
+#include "runtime/interrupts.h"
 #include "types/vector.h"
 
 /* For functions that must be specialized for constant arguments. */
@@ -71,6 +72,7 @@ add(RowDigest *digest, RowDigest value)
 static inline RowDigest
 digest_bytes(const RowDigester *digester, const void *data, size_t len)
 {
+	lake_check_long_value(len);
 	return (RowDigest)
 	{
 		hash_xxh64(data, len, digester->seed.low),

@@ -5,12 +5,13 @@
  * a value out is always safe, because the threshold then excludes fewer rows.
  */
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/sort.h"
 #include "compute/predicate.h"
 #include "compute/predicate_term.h"
 #include "compute/top_n.h"
+#include "runtime/interrupts.h"
 #include "types/batch.h"
 
 /* A string is left out if "limit" strings of its length would exceed this. */
@@ -69,13 +70,15 @@ top_n_best(const TopNOrder *order, const LakeBounds *bounds, TopNBest *best)
 	}
 }
 
-/* qsort_r() comparator; the context argument is the TopNOrder. */
+/* The argument of top_n_sort(), for its comparator */
+static const TopNOrder *sort_order;
+
 static int
-compare_best(const void *left, const void *right, void *order)
+compare_best(const void *left, const void *right)
 {
 	const TopNBest *a = left;
 	const TopNBest *b = right;
-	int			result = a->is_known && b->is_known ? compare(order, &a->value, &b->value) :
+	int			result = a->is_known && b->is_known ? compare(sort_order, &a->value, &b->value) :
 		a->is_known - b->is_known;
 
 	return result != 0 ? result : a->index - b->index;
@@ -84,8 +87,8 @@ compare_best(const void *left, const void *right, void *order)
 void
 top_n_sort(const TopNOrder *order, TopNBest *items, int count)
 {
-	if (count > 1)
-		qsort_r(items, (size_t) count, sizeof *items, compare_best, (void *) order);
+	sort_order = order;
+	lake_sort(items, (size_t) count, sizeof *items, compare_best);
 }
 
 /* ---- the heap ---- */
@@ -185,6 +188,8 @@ add_row(TopN *top, const LakeVector *vector, uint32_t row)
 
 	if (!vector_is_null(vector, row))
 		lake_value_from_slot(top->order.type, vector_value(vector, row), &value);
+	if (!value.is_null && lake_type_has_bytes(top->order.type))
+		lake_check_long_value(value.bytes.len);
 	top_n_add(top, &value);
 }
 
@@ -273,6 +278,9 @@ top_n_filter(TopN *top, const LakeVector *vector, uint32_t *selection, uint32_t 
 	uint32_t	kept = 0;
 
 	if (threshold == NULL)
+		return count;
+	/* The filters compare a whole batch without checking for interrupts. */
+	if (!threshold->is_null && lake_type_has_bytes(top->order.type) && threshold->bytes.len > LAKE_SHORT_VALUE)
 		return count;
 	if (!threshold->is_null && vector->nulls == NULL && vector->dict == NULL)
 		return filter_values(top, vector->layout, vector->values, selection, count);

@@ -11,6 +11,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "compute/transform.h"
+#include "runtime/interrupts.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -148,6 +149,7 @@ hash_value(const LakeType *source, const LakeValue *value)
 			return hash_murmur3(decimal,
 								decimal_to_bytes(value->decimal, decimal), 0);
 		case VALUE_BYTES:
+			lake_check_long_value(value->bytes.len);
 			return hash_murmur3(value->bytes.data, value->bytes.len, 0);
 		default:
 			break;

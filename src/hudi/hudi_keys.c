@@ -208,6 +208,8 @@ take_rows(void *arg, const LakeVector *const *vectors, uint32_t count)
 		LakeValue	value = value_at(reader, vectors, COLUMN_KEY, row);
 		HudiRecord	record = {.key = value.bytes, .row = reader->row++, .is_partial = reader->is_partial};
 
+		/* Every record can refer to the same long key or ordering value. */
+		lake_check_interrupts();
 		if (value.is_null)
 			lake_throw(LAKE_ERROR_CORRUPT, "Hudi record has no key");
 		if (columns->fields[COLUMN_KEY].type->kind != LAKE_STRING)
@@ -334,6 +336,7 @@ take_delete(RowReader *reader, HudiDelete entry)
 	const LakeField *field = &columns->fields[COLUMN_ORDERING];
 	HudiRecord	record = {.kind = HUDI_RECORD_UNORDERED_DELETE, .key = entry.key, .row = -1};
 
+	lake_check_interrupts();
 	if (columns->count > COLUMN_ORDERING && entry.form != VALUE_NONE)
 	{
 		/* The unit of a plain number depends on the writer. */

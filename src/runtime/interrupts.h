@@ -19,4 +19,18 @@ lake_poll_interrupts(void)
 		lake_check_interrupts();
 }
 
+/* A batch of values of this many bytes is processed within milliseconds. */
+#define LAKE_SHORT_VALUE 4096
+
+/*
+ * Call lake_check_interrupts() before hashing, comparing or copying a value of len
+ * bytes, if it is long.  A dictionary can repeat such a value in every row.
+ */
+static inline void
+lake_check_long_value(size_t len)
+{
+	if (__builtin_expect(len > LAKE_SHORT_VALUE, 0))
+		lake_check_interrupts();
+}
+
 #endif							/* LAKE_INTERRUPTS_H */

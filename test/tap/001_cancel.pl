@@ -3,6 +3,7 @@
 # depend on the load of the machine.
 use strict;
 use warnings;
+use File::Copy;
 use Lake;
 use LakeWrite;
 use POSIX ();
@@ -136,6 +137,15 @@ is_canceled('a large OFFSET',
 	'SELECT id FROM deep.leaf OFFSET 39999999999');
 is_canceled('the inner side of a join', 'SELECT count(*) FROM shop.events e, LATERAL
 	(SELECT id FROM deep.leaf WHERE id > 1 + 0 * e.id) l');
+
+# Each row has the same dictionary entry of 16 MiB.
+copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");
+$node->safe_psql('postgres', "CREATE FOREIGN TABLE long_values (s bytea) SERVER lake
+	OPTIONS (format 'parquet', location '$dir/long_values.parquet')");
+is_canceled('a top-N scan of long values', 'SELECT s FROM long_values ORDER BY s LIMIT 1');
+is_canceled('a rescan keyed by long values', 'SELECT count(*) FROM long_values a,
+	LATERAL (SELECT FROM long_values b WHERE b.s = a.s OFFSET 0) b');
+is_canceled('ANALYZE of long values', 'ANALYZE long_values');
 
 # One table under 3,000 names.
 mkdir "$dir/many" or BAIL_OUT("many: $!");

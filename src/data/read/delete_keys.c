@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/key_set.h"
 #include "data/read/delete_keys.h"
+#include "runtime/interrupts.h"
 #include "types/batch.h"
 #include "types/vector.h"
 
@@ -154,6 +155,7 @@ append_bytes_part(EncodedRows *rows, const LakeVector *part, uint32_t count)
 		if (!part_is_null(part, i))
 			value = *(const LakeBytes *) part_slot(part, i, sizeof value);
 		len = (uint32_t) value.len;
+		lake_check_long_value(len);
 		memcpy(dst + 1, &len, sizeof len);
 		if (len > 0)
 			memcpy(dst + 1 + sizeof len, value.data, len);

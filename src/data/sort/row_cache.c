@@ -22,6 +22,7 @@
 #include "data/sort/bucket_sorter.h"
 #include "data/sort/packed_row.h"
 #include "data/sort/row_cache.h"
+#include "runtime/interrupts.h"
 #include "runtime/temp_file.h"
 #include "types/value.h"
 
@@ -99,6 +100,7 @@ float_word(double value)
 static inline uint64_t
 bytes_word(LakeBytes value)
 {
+	lake_check_long_value(value.len);
 	return hash_xxh64(value.data, value.len, 0);
 }
 

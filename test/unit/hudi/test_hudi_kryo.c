@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "hudi/hudi_keys.h"
 #include "hudi/hudi_kryo.h"
 
 /* Returns "key=ordering" for each delete, with keys cut to four bytes. */
@@ -59,7 +60,44 @@ decodes_other_ordering_values(LakeArena *arena)
 	CHECK_STRING(decode(arena, utf8, 0), "aa=ord;aa=orx;");
 }
 
+static int	visits;
+
+static void
+count_visit(void *arg, const HudiRecord *record)
+{
+	(void) arg;
+	(void) record;
+	visits++;
+}
+
+static bool
+cancel_after_visit(void)
+{
+	return visits > 0;
+}
+
+/* The records of a block can all refer to one long key. */
+static void
+cancel_is_noticed_between_deletes(LakeArena *arena)
+{
+	const char *hex = "0000000200000000"
+	"01005b4c6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f7264bb01030101"
+	"6f72672e6170616368652e687564692e636f6d6d6f6e2e6d6f64656c2e44656c6574655265636f72e40101026f72672e6170"
+	"616368652e687564692e636f6d6d6f6e2e6d6f64656c2e486f6f6469654b65f9010182700161e11d01046f72640101010102"
+	"0105061d01046f7278";
+	LakeField	fields[4] = {0};
+	HudiKeyColumns columns = {.count = 3, .fields = fields};
+	LakeBytes	bytes;
+
+	CHECK(text_parse_hex(arena, hex, strlen(hex), &bytes));
+	lake_cancel_hook = cancel_after_visit;
+	CHECK_THROWS(LAKE_ERROR_INTERNAL, "", hudi_keys_read_deletes(arena, &columns, bytes, count_visit, NULL));
+	lake_cancel_hook = NULL;
+	CHECK_INT(visits, 1);
+}
+
 static const UnitTest tests[] = {
+	UNIT(cancel_is_noticed_between_deletes),
 	UNIT(decodes_integers_and_all_forms_of_strings),
 	UNIT(decodes_other_ordering_values),
 };

@@ -289,7 +289,31 @@ key_in_a_null_struct_is_null(LakeArena *arena)
 	CHECK(!vector_is_null(&result, 2));
 }
 
+static int	interrupt_checks;
+
+static bool
+count_check(void)
+{
+	interrupt_checks++;
+	return false;
+}
+
+static void
+long_keys_are_copied_and_hashed_interruptibly(LakeArena *arena)
+{
+	LakeBytes	values[50] = {0};
+	LakeVector	part = texts(values, 50, NULL);
+
+	for (int i = 0; i < 50; i++)
+		values[i] = (LakeBytes) {lake_alloc(arena, 10000), 10000};
+	lake_cancel_hook = count_check;
+	delete_keys_add(delete_keys_create(arena, 1), 0, &part, 50);
+	lake_cancel_hook = NULL;
+	CHECK(interrupt_checks >= 2 * 50);
+}
+
 static const UnitTest tests[] = {
+	UNIT(long_keys_are_copied_and_hashed_interruptibly),
 	UNIT(keys_are_numbered_in_insertion_order),
 	UNIT(set_grows_without_losing_keys),
 	UNIT(null_equals_null_only),
