@@ -70,6 +70,9 @@ END $$;
 CALL evolve('swapped', ARRAY[field('b', 'integer', 'a'), field('c', 'integer', 'b')]);
 CALL evolve('dropped', ARRAY[field('b', 'integer', 'b'), field('c', 'string', 'c')]);
 CALL evolve('wider', ARRAY[field('a', 'long'), field('b', 'double')], features => '["typeWidening"]');
+BEGIN;
+SELECT rows_restored, rows_of('wider') FROM lake.revert_snapshot('wider', 2);
+ROLLBACK;
 CALL evolve('required', ARRAY[field('a', 'integer'), field('b', 'integer'), field('c', 'integer', nullable => false)], features => '[]');
 CALL evolve('partitioned', ARRAY[field('a', 'integer'), field('b', 'integer'), field('c', 'integer')], '["c"]', '[]');
 CALL evolve('unpartitioned', ARRAY[field('a', 'integer', 'a'), field('c', 'integer', 'b')]);
@@ -83,6 +86,8 @@ SELECT FROM lake.rollback_to_snapshot('narrowed', 1);
 SELECT rows_of('narrowed'), columns('narrowed');
 SELECT left(try($$SELECT lake.revert_snapshot('narrowed', 3)$$), 5);
 CALL evolve('retyped', ARRAY[field('a', 'integer'), field('b', 'date')], features => '[]');
+-- A revert would restore the integer as a date.
+SELECT left(try($$SELECT lake.revert_snapshot('retyped', 2)$$), 5);
 SELECT FROM lake.rollback_to_snapshot('retyped', 1);
 CALL evolve('replaced', ARRAY[field('a', 'integer'), field('c', 'integer')], features => '[]');
 -- A revert would restore the row without its value of b.

@@ -204,6 +204,12 @@ typedef struct HistoryOps
 	 */
 	bool		(*committed_together) (LakeArena *arena, const LakeTable *table,
 									   const SnapshotInfo *parent, const SnapshotInfo *child);
+
+	/*
+	 * Set by a format in which a commit can give a field any other type.  Do
+	 * the values of a primitive type keep their meaning in another?
+	 */
+	bool		(*type_widens) (const LakeType *from, const LakeType *to);
 } HistoryOps;
 
 /* HistoryOps.refs for a format with a linear history. */

@@ -623,5 +623,6 @@ const HistoryOps delta_history_ops = {
 	.plan_changes = delta_plan_changes,
 	.check_snapshot = delta_check_snapshot,
 	.schemas = list_schemas,
-	.count_copies = count_copies
+	.count_copies = count_copies,
+	.type_widens = delta_type_widens
 };

@@ -146,26 +146,35 @@ find_snapshot(const LakeRelation *relation, int64 id)
 	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
 }
 
-/* Returns one of the fields, or of their members, that the schema lacks, or NULL. */
+/*
+ * Returns one of the fields, or of their members, that the schema "next" lacks, or that
+ * now has an unrelated type.  Returns NULL if there is none.
+ */
 static const LakeField *
-find_dropped_field(const LakeField *fields, int count, const LakeSchema *schema)
+find_replaced_field(const LakeTable *table, const LakeField *fields, int count, const LakeSchema *next)
 {
+	const HistoryOps *history = table->format->history;
 	const LakeField *found = NULL;
 
 	for (int i = 0; i < count && found == NULL; i++)
 	{
+		const LakeType *type = fields[i].type;
+		const LakeField *current = lake_schema_find_id(table->schema, fields[i].id);
+
 		CHECK_FOR_INTERRUPTS();
-		if (lake_schema_find_id(schema, fields[i].id) == NULL)
+		if (lake_schema_find_id(next, fields[i].id) == NULL ||
+			(current != NULL && current->type->kind != type->kind &&
+			 history->type_widens != NULL && !history->type_widens(type, current->type)))
 			found = &fields[i];
-		else if (lake_type_is_nested(fields[i].type))
-			found = find_dropped_field(fields[i].type->fields, fields[i].type->field_count, schema);
+		else if (lake_type_is_nested(type))
+			found = find_replaced_field(table, type->fields, type->field_count, next);
 	}
 	return found;
 }
 
 /*
  * In some formats, one commit can replace both the rows and the schema.  A revert keeps
- * the schema, so the restored rows would lack the columns that were removed.
+ * the schema, so the restored rows would lose or misread the values of some columns.
  */
 static void
 check_schema_changes(const RevertRequest *request, const RevertPath *path)
@@ -180,18 +189,18 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 		const LakeSnapshot *parent = is_rollback || removes_rows ?
 			find_snapshot(request->relation, path->commits[i].base_id) : NULL;
 		const LakeSchema *schema;
-		const LakeField *dropped;
+		const LakeField *replaced;
 
 		if (parent == NULL || parent->schema == NULL)
 			continue;
 		schema = find_snapshot(request->relation, info->id)->schema;
 		if (is_rollback && !lake_schema_equal(parent->schema, schema))
 			throw_cannot_revert(request, "It is a rollback that has changed the schema.", hint);
-		dropped = find_dropped_field(parent->schema->fields, parent->schema->field_count, schema);
-		if (dropped != NULL)
+		replaced = find_replaced_field(request->relation->table, parent->schema->fields, parent->schema->field_count, schema);
+		if (replaced != NULL)
 			throw_cannot_revert(request,
-								psprintf("Snapshot %lld has replaced the schema, so the restored rows would lack field \"%s\".",
-										 (long long) info->id, name_from_lake(dropped->name)), hint);
+								psprintf("The schema has been replaced, so the values of field \"%s\" cannot be restored.",
+										 name_from_lake(replaced->name)), hint);
 	}
 }
 
