@@ -143,8 +143,6 @@ copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_val
 $node->safe_psql('postgres', "CREATE FOREIGN TABLE long_values (s bytea) SERVER lake
 	OPTIONS (format 'parquet', location '$dir/long_values.parquet')");
 is_canceled('a top-N scan of long values', 'SELECT s FROM long_values ORDER BY s LIMIT 1');
-is_canceled('a rescan keyed by long values', 'SELECT count(*) FROM long_values a,
-	LATERAL (SELECT FROM long_values b WHERE b.s = a.s OFFSET 0) b');
 is_canceled('ANALYZE of long values', 'ANALYZE long_values');
 
 # One table under 3,000 names.

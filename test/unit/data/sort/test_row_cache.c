@@ -163,7 +163,39 @@ empty_cache_finds_nothing(LakeArena *arena)
 	CHECK(row_cache_next(cache) == NULL);
 }
 
+static int	interrupt_checks;
+
+static bool
+count_check(void)
+{
+	interrupt_checks++;
+	return false;
+}
+
+static void
+long_keys_are_hashed_interruptibly(LakeArena *arena)
+{
+	LakeValue	key = {.bytes = {(const uint8_t *) "x", 1}};
+	const Predicate *example = predicate_normalize(arena, predicate_leaf(arena, PREDICATE_EQ, &fields[2], &key, 1));
+	RowCache   *cache = row_cache_create(arena, &schema, example, LARGE);
+	RowBuffer  *rows = row_buffer_create(arena, &schema);
+	uint32_t	selection[100] = {0};
+	LakeBatch	batch = {.selection = selection, .selected_count = 100};
+	const LakeVector *const *columns;
+
+	vector_append_i64(row_buffer_column(rows, 0), 0);
+	vector_append_i64(row_buffer_column(rows, 1), 0);
+	memset(vector_append_bytes_uninit(row_buffer_column(rows, 2), 10000), 'x', 10000);
+	row_buffer_end_row(rows);
+	(void) row_buffer_batch(rows, 0, &columns);
+	lake_cancel_hook = count_check;
+	row_cache_add(cache, columns, &batch);
+	lake_cancel_hook = NULL;
+	CHECK(interrupt_checks >= 100);
+}
+
 static const UnitTest tests[] = {
+	UNIT(long_keys_are_hashed_interruptibly),
 	UNIT(keys_are_found_in_memory),
 	UNIT(keys_are_found_in_a_file),
 	UNIT(all_rows_are_returned_without_keys),
