@@ -563,11 +563,11 @@ uses_changed_column(const TableChange *change, Expr *expression, List *targets)
 /*
  * Does a condition hold for any row?  It is pushed down, so pruning often answers.
  *
- * The condition runs as the current user, as it would for a heap table.  That user
+ * The table is read with the privileges and the user mapping of reader.  That role
  * may lack privileges on a default partition, which is then read as its owner.
  */
 static bool
-has_row(Relation rel, Expr *condition)
+has_row(Relation rel, Expr *condition, Oid reader)
 {
 	Oid			relid = RelationGetRelid(rel);
 	char	   *sql = psprintf("SELECT FROM ONLY %s LIMIT 1", ddl_quoted_name(relid));
@@ -582,8 +582,8 @@ has_row(Relation rel, Expr *condition)
 							 GUC_ACTION_SAVE, true, 0, false);
 	query = parse_analyze_fixedparams(statement, sql, NULL, 0, NULL);
 	query->jointree->quals = (Node *) condition;
-	if (pg_class_aclcheck(relid, GetUserId(), ACL_SELECT) != ACLCHECK_OK)
-		compat_set_query_user(query, rel->rd_rel->relowner);
+	compat_set_query_user(query, pg_class_aclcheck(relid, reader, ACL_SELECT) == ACLCHECK_OK ?
+						  reader : rel->rd_rel->relowner);
 
 	lock_check_snapshot(relid);
 	ddl_push_snapshot();
@@ -598,6 +598,26 @@ has_row(Relation rel, Expr *condition)
 	PopActiveSnapshot();
 	AtEOXact_GUC(true, nest_level);
 	return found;
+}
+
+/*
+ * A new constraint runs as the current user, as it would for a heap table.  The others
+ * are the owner's code, which the user has no reason to expect: even dropping a type
+ * with CASCADE can repair the definition of another role's table.
+ */
+static bool
+is_violated(Relation rel, Expr *violation, bool is_new)
+{
+	Oid			user = GetUserId();
+	SavedIdentity caller;
+	bool		result;
+
+	if (is_new || user == rel->rd_rel->relowner)
+		return has_row(rel, violation, user);
+	caller = identity_switch(rel->rd_rel->relowner);
+	result = has_row(rel, violation, user);
+	identity_restore(&caller);
+	return result;
 }
 
 void
@@ -620,9 +640,10 @@ ddl_check_constraints(const TableChange *change, List *constraints, List *target
 	foreach(cell, after->constraints)
 	{
 		Expr	   *violation = trusted_violation(rel, lfirst(cell));
+		bool		is_new = list_member_ptr(constraints, lfirst(cell));
 
-		if ((checks_all || list_member_ptr(constraints, lfirst(cell)) ||
-			 uses_changed_column(change, violation, targets)) && has_row(rel, violation))
+		if ((checks_all || is_new || uses_changed_column(change, violation, targets)) &&
+			is_violated(rel, violation, is_new))
 			trusted_throw(rel, lfirst(cell), NULL, NULL);
 	}
 	table_close(rel, NoLock);
