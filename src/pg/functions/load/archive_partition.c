@@ -74,15 +74,24 @@ static const char *const publications_query =
 /*
  * Do the partition, or the tables that ATTACH PARTITION examines, use a function,
  * operator or type that is not built in?  Built-in ones are absent from pg_depend.
+ * One of them, satisfies_hash_partition(), simplifies the partition key of any table.
  */
 static const char *const user_code_query =
 "WITH ancestors AS (SELECT relid::oid FROM pg_partition_ancestors($1)), rels AS (TABLE ancestors"
-"  UNION SELECT partdefid FROM pg_partitioned_table WHERE partrelid IN (TABLE ancestors))"
+"  UNION SELECT t.relid FROM pg_partitioned_table, pg_partition_tree(partdefid) t"
+"  WHERE partrelid IN (TABLE ancestors))"
 " SELECT 1 FROM pg_depend"
 " WHERE refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass)"
 " AND (classid, objid) IN (SELECT 'pg_class'::regclass, relid FROM rels"
 "  UNION ALL SELECT classid, objid FROM pg_depend"
-"   WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE rels) AND deptype <> 'n')";
+"   WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE rels) AND deptype <> 'n')"
+" UNION ALL SELECT 1 FROM (SELECT conrelid, conbin::text FROM pg_constraint"
+"  UNION ALL SELECT adrelid, adbin::text FROM pg_attrdef"
+"  UNION ALL SELECT indrelid, concat(indexprs, indpred) FROM pg_index"
+"  UNION ALL SELECT stxrelid, stxexprs::text FROM pg_statistic_ext"
+"  UNION ALL SELECT partrelid, partexprs::text FROM pg_partitioned_table) e (relid, tree)"
+" WHERE relid = ANY (ARRAY(TABLE rels))"
+" AND strpos(tree, format(':funcid %s ', 'satisfies_hash_partition'::regproc::oid)) > 0";
 
 /* The commands that complete the foreign table once it has the partition's name. */
 static const char *const completion_query =
