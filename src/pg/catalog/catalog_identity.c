@@ -298,15 +298,20 @@ static void
 add_originals(Claim *claim, const Datum *row, const bool *nulls)
 {
 	Datum	   *oids;
+	bool	   *is_null;		/* the owner of the database can insert any
+								 * row */
 	int			count;
 
 	add_original(claim, row[IDENTITY_DATABASE_OID]);
 	if (nulls[IDENTITY_COPIED_FROM])
 		return;
 	deconstruct_array(DatumGetArrayTypeP(row[IDENTITY_COPIED_FROM]), OIDOID,
-					  sizeof(Oid), true, TYPALIGN_INT, &oids, NULL, &count);
+					  sizeof(Oid), true, TYPALIGN_INT, &oids, &is_null, &count);
 	for (int i = 0; i < count; i++)
-		add_original(claim, oids[i]);
+	{
+		if (!is_null[i])
+			add_original(claim, oids[i]);
+	}
 }
 
 static void
@@ -326,6 +331,7 @@ static void
 add_predecessors(Claim *claim, const Datum *row, const bool *nulls)
 {
 	Datum	   *ids;
+	bool	   *is_null;
 	int			count;
 
 	if (!nulls[IDENTITY_CONTROL_FILE] && !nulls[IDENTITY_HOST_ID])
@@ -337,9 +343,12 @@ add_predecessors(Claim *claim, const Datum *row, const bool *nulls)
 	if (nulls[IDENTITY_PREDECESSORS])
 		return;
 	deconstruct_array(DatumGetArrayTypeP(row[IDENTITY_PREDECESSORS]), INT8OID,
-					  sizeof(int64), FLOAT8PASSBYVAL, TYPALIGN_DOUBLE, &ids, NULL, &count);
+					  sizeof(int64), FLOAT8PASSBYVAL, TYPALIGN_DOUBLE, &ids, &is_null, &count);
 	for (int i = 0; i < count; i++)
-		add_predecessor(claim, DatumGetUInt64(ids[i]));
+	{
+		if (!is_null[i])
+			add_predecessor(claim, DatumGetUInt64(ids[i]));
+	}
 }
 
 /*
