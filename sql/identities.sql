@@ -114,6 +114,14 @@ FROM (VALUES
   ('k int', 'CREATE STATISTICS s ON (k + trap(1)) FROM p1'),
   ('k int', 'CREATE TABLE rest PARTITION OF p (CHECK (k > trap(1))) DEFAULT')
 ) attacks (columns, more);
+SELECT attack('CREATE TABLE p (k int) PARTITION BY LIST (k); CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);' || more,
+  $$SELECT lake.archive_partition('p1', 'shared')$$)
+FROM (VALUES
+  ('CREATE TABLE rest PARTITION OF p DEFAULT PARTITION BY LIST (k);
+    CREATE TABLE leaf PARTITION OF rest (CHECK (k > trap(1))) DEFAULT'),
+  ($$CREATE TABLE h (i int) PARTITION BY HASH ((i + trap(1)));
+    CREATE STATISTICS s ON (satisfies_hash_partition('h'::regclass, 1, 0, 1) OR k > 0) FROM p1$$)
+) attacks (more);
 
 -- Without such code, the owner needs no privilege to create the table.
 CREATE SCHEMA closed;
@@ -128,6 +136,16 @@ CREATE FOREIGN TABLE own (id checked) SERVER shared OPTIONS (namespace 'n', "tab
 INSERT INTO own SELECT generate_series(1, 1000);
 RESET ROLE;
 SELECT attack('', 'ALTER DOMAIN checked ADD CHECK (VALUE < 5000)');
+
+-- Existing constraints are verified again when a table shows other rows, or is repaired.
+CREATE TYPE obsolete AS ENUM ();
+SELECT attack(format($$CREATE FOREIGN TABLE again (id int CHECK (trap(id) < %s)%s) SERVER shared
+  OPTIONS (namespace 'n', "table" 'own')$$, bound, more), action)
+FROM (VALUES
+  (5000, ', unbound obsolete', 'DROP TYPE obsolete CASCADE'),
+  (500, ', unbound obsolete', 'DROP TYPE obsolete CASCADE'),
+  (5000, '', $$ALTER FOREIGN TABLE again OPTIONS (ADD ref 'main')$$)
+) attacks (bound, more, action);
 
 -- ---- settings and errors in security-restricted operations ----
 SELECT name FROM lake.create_branch('t', 'old');
@@ -174,7 +192,34 @@ ANALYZE bait;
 UPDATE request SET query = 'SELECT tenant.count_addresses()';
 ANALYZE bait;
 SELECT count_addresses();
+
+-- The owner of the database needs the privilege to redirect the sessions of other roles.
+ALTER DATABASE :"DBNAME" OWNER TO regress_tenant;
+SET ROLE regress_tenant;
+ALTER DATABASE :"DBNAME" SET lakefdw.branch = 'old';
+\c
+SET search_path = tenant;
+ALTER DATABASE :"DBNAME" RESET lakefdw.branch;
+TABLE current_rows;
+BEGIN;
+SET LOCAL lakefdw.branch = 'old';
+TABLE current_rows;
+COMMIT;
 GRANT SET ON PARAMETER lakefdw.branch TO regress_tenant;
+TABLE current_rows;
+
+-- It can add rows to catalog_identity, but not ones that prevent a new claim.
+BEGIN;
+SET LOCAL ROLE regress_tenant;
+INSERT INTO lake.catalog_identity (system_identifier, database_oid, timeline, claimed_at, copied_from, predecessors)
+  SELECT system_identifier, database_oid, timeline, now(), '{NULL}', '{NULL}' FROM lake.catalog_identity;
+RESET ROLE;
+SELECT lake.claim_catalog();
+SELECT copied_from, predecessors FROM lake.catalog_identity;
+ROLLBACK;
+ALTER DATABASE :"DBNAME" OWNER TO CURRENT_USER;
+\c
+SET search_path = tenant;
 UPDATE request SET branch = 'old', query = 'TABLE tenant.current_rows';
 ANALYZE bait;
 

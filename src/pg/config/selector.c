@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_database.h"
 #include "common/int.h"
 #include "datatype/timestamp.h"
 #include "fmgr.h"
@@ -13,10 +14,12 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 #include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -101,6 +104,14 @@ may_apply(Oid role, void *arg)
 	return false;
 }
 
+/* With ALTER DATABASE SET, its owner chooses the value for the sessions of all roles. */
+static bool
+source_may_apply(SettingUse *use)
+{
+	return compat_setting_source(use->name) != PGC_S_DATABASE ||
+		may_apply(GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba, ObjectIdGetDatum(MyDatabaseId)), use);
+}
+
 /*
  * The settings apply inside views and SECURITY DEFINER functions too, so it is
  * their callers who need the privilege.  Making them PGC_SUSET would not do:
@@ -113,7 +124,7 @@ selector_check_setting(Oid relid, const char *name, const char *value)
 	SettingUse	use = {relid, name};
 
 	if (value[0] == '\0' || may_apply(ACL_ID_PUBLIC, &use) ||
-		identity_callers_satisfy(may_apply, &use))
+		(identity_callers_satisfy(may_apply, &use) && source_may_apply(&use)))
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

@@ -31,6 +31,7 @@
 #include "utils/acl.h"
 #include "utils/backend_status.h"
 #include "utils/guc.h"
+#include "utils/guc_tables.h"
 #include "utils/pg_locale.h"
 
 #if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 190000
@@ -199,6 +200,21 @@ compat_not_null_column(HeapTuple constraint)
 		return extractNotNullColumn(constraint);
 #endif
 	return InvalidAttrNumber;
+}
+
+/* Returns where an existing parameter got its current value. */
+static inline GucSource
+compat_setting_source(const char *name)
+{
+#if PG_VERSION_NUM >= 160000
+	return find_option(name, false, false, ERROR)->source;
+#else
+	struct config_generic **setting = get_guc_variables();
+
+	while (pg_strcasecmp((*setting)->name, name) != 0)
+		setting++;
+	return (*setting)->source;
+#endif
 }
 
 /* Makes a query on one table use the privileges and the user mapping of a role. */
