@@ -499,6 +499,7 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 									  NULL, None_Receiver) > 0;
 
 	identity_restore(&caller);
+	CommandCounterIncrement();
 	return is_new;
 }
 
