@@ -60,7 +60,8 @@ is(sql("BEGIN; $_; $loaders; ROLLBACK"), '', $_)
 	foreach 'ALTER TABLE root DROP v', 'ALTER TABLE root ALTER v DROP NOT NULL', 'DROP TABLE root',
 	'DROP SERVER lake CASCADE', 'DROP EXTENSION lakefdw CASCADE';
 
-my $session = open_session($node, "BEGIN; CREATE FOREIGN TABLE bud PARTITION OF twig DEFAULT $mapping;");
+my $session = open_session($node, q{BEGIN; CREATE FOREIGN TABLE bud PARTITION OF twig DEFAULT
+	SERVER lake OPTIONS (namespace 'db', "table" 'bud', create_if_missing 'true');});
 sql('ALTER TABLE branch DETACH PARTITION leaf');
 is(do_sql($session, "COMMIT; $loaders;"), 'root,twig', 'an uncommitted partition keeps the loader');
 $session->{handle}->finish;
