@@ -223,6 +223,27 @@ SET search_path = tenant;
 UPDATE request SET branch = 'old', query = 'TABLE tenant.current_rows';
 ANALYZE bait;
 
+-- ---- a rollback, and DDL that only concerns the name of a partition ----
+SET ROLE regress_tenant;
+CREATE FUNCTION as_tenant(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS $$
+BEGIN
+  IF current_user <> 'regress_tenant' THEN
+    RAISE 'running as another role';
+  END IF;
+  RETURN $1;
+END $$;
+CREATE TABLE keyed (k int CHECK (as_tenant(k) > 0)) PARTITION BY LIST ((k + as_tenant(0)));
+CREATE FOREIGN TABLE keyed_1 PARTITION OF keyed FOR VALUES IN (1)
+  SERVER shared OPTIONS (namespace 'n', "table" 'keyed_1', create_if_missing 'true');
+INSERT INTO keyed VALUES (1);
+SELECT snapshot_id AS filled FROM lake.refs('keyed_1') \gset
+DELETE FROM keyed;
+\c
+SET search_path = tenant;
+ALTER TABLE keyed_1 RENAME TO keyed_one;
+SELECT count(*) FROM lake.rollback_to_snapshot('keyed_one', :filled);
+TABLE keyed_one;
+
 -- ---- a bucket must not select a host that the role may not use ----
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO regress_tenant;
 SET lakefdw.allowed_endpoints = 'https://exact.example, https://*.any.example:9000';

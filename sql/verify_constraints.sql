@@ -203,5 +203,12 @@ ALTER TABLE lake ADD y int DEFAULT 8;
 DROP EVENT TRIGGER "00_audit";
 SELECT DISTINCT y, audit FROM lake;
 
+-- A constraint that is added again sees the rows of other writers.
+CALL make('again', 'v int CONSTRAINT c CHECK (v > 0)');
+SELECT format('CREATE FOREIGN TABLE unchecked () SERVER verified OPTIONS (namespace %L, "table" ''again'')', option_value)
+FROM pg_foreign_table, pg_options_to_table(ftoptions) WHERE ftrelid = 'again'::regclass AND option_name = 'namespace' \gexec
+INSERT INTO unchecked VALUES (-1);
+ALTER TABLE again DROP CONSTRAINT c, ADD CONSTRAINT c CHECK (v > 0);
+
 DROP SCHEMA verified CASCADE;
 DROP SERVER verified;

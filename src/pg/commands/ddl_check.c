@@ -472,7 +472,13 @@ has_constraint(const TableDefinition *definition, const TrustedConstraint *const
 
 	foreach(cell, definition->constraints)
 	{
-		if (equal(((const TrustedConstraint *) lfirst(cell))->expression, constraint->expression))
+		const TrustedConstraint *other = lfirst(cell);
+
+		/*
+		 * Users add a constraint again in order to check another engine's
+		 * rows.
+		 */
+		if (other->oid == constraint->oid && equal(other->expression, constraint->expression))
 			return true;
 	}
 	return false;

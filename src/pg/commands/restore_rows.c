@@ -19,6 +19,7 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/restore_rows.h"
+#include "pg/commands/type_users.h"
 #include "pg/executor/modify/file_constraints.h"
 #include "pg/executor/modify/revert_rows.h"
 #include "pg/pending/open_relation.h"
@@ -26,6 +27,7 @@
 #include "pg/relation/trusted_constraint.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "table/backfill.h"
 #include "table/history.h"
@@ -175,6 +177,7 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	const LakeSnapshot *before = NULL;
 	const LakeRelation *branch;
 	List	   *constraints;
+	SavedIdentity caller;
 	Relation	rel;
 
 	if (shown == NULL || strcmp(shown, name) != 0)
@@ -197,7 +200,14 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	ref = table_find_ref(lake_current_arena(), relation->table, name);
 	if (ref != NULL && ref->snapshot_id != branch->snapshot->id)
 		before = table_find_snapshot(lake_current_arena(), branch->table, branch->store, ref->snapshot_id);
+
+	/*
+	 * Administrators roll back the tables of roles whose code they do not
+	 * trust.
+	 */
+	caller = identity_switch(relation_owner(relation->relid));
 	file_constraints_check_changes(branch, before, constraints);
+	identity_restore(&caller);
 }
 
 static int64

@@ -21,6 +21,7 @@
 
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 
 static List *
 add_constraint(List *constraints, TrustedKind kind, const char *name, Expr *expression)
@@ -79,6 +80,7 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 
 			constraints = add_constraint(constraints, TRUSTED_CHECK, pstrdup(NameStr(form->conname)),
 										 stringToNode(TextDatumGetCString(tree)));
+			((TrustedConstraint *) llast(constraints))->oid = form->oid;
 		}
 	}
 	systable_endscan(scan);
@@ -89,8 +91,19 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 List *
 trusted_bound(Relation rel, TrustedKind kind)
 {
-	List	   *terms = RelationGetPartitionQual(rel);
+	SavedIdentity caller;
+	List	   *terms;
 
+	if (!rel->rd_rel->relispartition)
+		return NIL;
+
+	/*
+	 * Loading a partition key folds its expressions, which are the owner's
+	 * code.
+	 */
+	caller = identity_switch(rel->rd_rel->relowner);
+	terms = RelationGetPartitionQual(rel);
+	identity_restore(&caller);
 	return terms == NIL ? NIL : add_constraint(NIL, kind, NULL, make_ands_explicit(terms));
 }
 

@@ -21,6 +21,7 @@ typedef struct TrustedConstraint
 	TrustedKind kind;
 	const char *name;			/* of the CHECK constraint, or of the column */
 	Expr	   *expression;		/* its Vars have varno 1 */
+	Oid			oid;			/* of a CHECK constraint, or InvalidOid */
 } TrustedConstraint;
 
 /*
