@@ -250,7 +250,7 @@ static const LakeOption lake_options[] = {
 
 /* Look up an option of one kind of object; return NULL if it is unknown. */
 static const LakeOption *
-find_option(const char *name, Oid catalog)
+lookup_option(const char *name, Oid catalog)
 {
 	for (size_t i = 0; i < lengthof(lake_options); i++)
 	{
@@ -338,7 +338,7 @@ throw_unknown_option(const char *name, Oid catalog)
 static void
 check_option(const DefElem *def, Oid catalog)
 {
-	const LakeOption *option = find_option(def->defname, catalog);
+	const LakeOption *option = lookup_option(def->defname, catalog);
 	const char *value;
 	LakeErrorContext error_context;
 
