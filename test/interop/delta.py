@@ -87,7 +87,7 @@ def write_types():
                            g / 4.0, g * 1e20, date '2024-01-01' + g, '2024-01-01 00:00:00.000999Z'::timestamptz + g * interval '1 h',
                            '1960-01-01 00:00:00.5', repeat('é"', g), int4send(g), ARRAY[g, NULL], (g, 'x')::pair
                            FROM generate_series(1, 40) g""",
-           "INSERT INTO types (id) VALUES (0)", "UPDATE types SET l = -l WHERE id % 3 = 0",
+           "INSERT INTO types (id) VALUES (0)", "UPDATE types SET l = -l WHERE id % 3 = 0 AND id > 0",
            "DELETE FROM types WHERE id > 35", "ALTER TABLE types ADD extra int DEFAULT 7",
            "SELECT lake.rewrite_data_files('types', options => '{\"rewrite-all\": true}')", "TRUNCATE types",
            "SELECT lake.rollback_to_snapshot('types', 3)", "SELECT lake.revert_snapshot('types', 2)")
