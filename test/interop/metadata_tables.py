@@ -123,7 +123,8 @@ def sort_key(row):
 
 def differences(ours, theirs, path=""):
     if isinstance(ours, dict) and isinstance(theirs, dict):
-        return [d for k in sorted(set(ours) | set(theirs))
+        # lake.snapshots omits the conflict filters, which contain column values.
+        return [d for k in sorted(set(ours) | (set(theirs) - {"lakefdw.conflict-filters"}))
                 for d in differences(ours.get(k, "(absent)"),
                                      theirs.get(k, "(absent)"),
                                      path + "." + k)]
