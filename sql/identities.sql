@@ -215,7 +215,7 @@ INSERT INTO lake.catalog_identity (system_identifier, database_oid, timeline, cl
   SELECT system_identifier, database_oid, timeline, now(), '{NULL}', '{NULL}' FROM lake.catalog_identity;
 RESET ROLE;
 SELECT lake.claim_catalog();
-SELECT array_position(copied_from || predecessors, NULL) IS NULL FROM lake.catalog_identity;
+SELECT array_position(copied_from::bigint[] || predecessors, NULL) IS NULL FROM lake.catalog_identity;
 ROLLBACK;
 ALTER DATABASE :"DBNAME" OWNER TO CURRENT_USER;
 \c

@@ -90,6 +90,10 @@ def compare(spark, name, function, relation, frame, snapshot=None):
     if theirs is None:
         NOT_COMPARED.append(name)
         return
+    if function == "snapshots":
+        # lake.snapshots omits the conflict filters, which contain column values.
+        for row in theirs:
+            (row["summary"] or {}).pop("lakefdw.conflict-filters", None)
     status, out, err = psql(
         "COPY (SELECT to_jsonb(r) FROM lake.%s(%s%s) r) TO STDOUT"
         " (FORMAT csv, DELIMITER E'\\x02', QUOTE E'\\x01');"
@@ -123,8 +127,7 @@ def sort_key(row):
 
 def differences(ours, theirs, path=""):
     if isinstance(ours, dict) and isinstance(theirs, dict):
-        # lake.snapshots omits the conflict filters, which contain column values.
-        return [d for k in sorted(set(ours) | (set(theirs) - {"lakefdw.conflict-filters"}))
+        return [d for k in sorted(set(ours) | set(theirs))
                 for d in differences(ours.get(k, "(absent)"),
                                      theirs.get(k, "(absent)"),
                                      path + "." + k)]
