@@ -142,6 +142,8 @@ SELECT c, * FROM computed c;
 SELECT c, * FROM lake.at(NULL::computed, ref => 'main') c;
 SELECT lake.at(NULL::computed, ref => 'main');
 SELECT "row", ("row").triple FROM lake.changes(NULL::computed, NULL, net => true);
+SELECT r.name, c, c.triple FROM lake.refs('computed') r
+  LEFT JOIN LATERAL lake.at(NULL::computed, ref => r.name) c ON c.a > 0;
 
 -- A local ALTER cannot recompute stored generated columns.
 CREATE FOREIGN TABLE stored (a int, b int GENERATED ALWAYS AS (a * 2) STORED) SERVER ddl

@@ -487,7 +487,10 @@ has_constraint(const TableDefinition *definition, const TrustedConstraint *const
 List *
 ddl_new_constraints(TableChange *change)
 {
-	/* Some commands on a parent, such as ENABLE ROW LEVEL SECURITY, lock no partition. */
+	/*
+	 * Some commands on a parent, such as ENABLE ROW LEVEL SECURITY, lock no
+	 * partition.
+	 */
 	Relation	rel = table_open(change->relid, AccessShareLock);
 	List	   *bound = ddl_new_bound(rel, change->start);
 	List	   *constraints = NIL;

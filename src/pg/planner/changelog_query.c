@@ -1,8 +1,8 @@
 /*
  * Expansion of lake.changes() in FROM into this subquery:
  *
- *	SELECT s.type, s.ordinal, s.snapshot_id, t
- *	FROM lake.change_parts(...) s, <scan of t for s.part>
+ *	SELECT s.type, s.ordinal, s.snapshot_id, r.row
+ *	FROM lake.change_parts(...) s, LATERAL (SELECT t FROM <t for s.part>) r(row)
  *
  * The planner pulls it up.  Then (c."row").id is a column of t, conditions on
  * it reach the scan, and conditions on the other columns keep parts from being
@@ -198,7 +198,6 @@ make_table(const FuncExpr *call, Oid relid, List *args)
 	rte->rellockmode = AccessShareLock;
 	rte->tablesample = sample;
 	rte->eref = makeAlias(get_rel_name(relid), column_names(relid));
-	rte->lateral = true;
 	rte->inFromCl = true;
 	return rte;
 }
@@ -213,6 +212,14 @@ changelog_bounds(const RangeTblEntry *rte, Expr **from, Expr **to)
 	return true;
 }
 
+/* Builds a target entry for a column that holds the table's whole row. */
+static TargetEntry *
+row_target(AttrNumber resno, int varno, AttrNumber attnum, Oid row_type)
+{
+	return makeTargetEntry((Expr *) makeVar(varno, attnum, row_type, -1, InvalidOid, 0),
+						   resno, pstrdup("row"), false);
+}
+
 /* Builds the target list: the three change columns and the whole row. */
 static List *
 make_target_list(Oid row_type)
@@ -224,12 +231,7 @@ make_target_list(Oid row_type)
 						  makeTargetEntry((Expr *) part_var(i), i,
 										  pstrdup(part_columns[i - 1].name),
 										  false));
-	return lappend(targets,
-				   makeTargetEntry((Expr *) makeVar(TABLE_VARNO,
-													InvalidAttrNumber,
-													row_type, -1, InvalidOid,
-													0),
-								   PART_COLUMN, pstrdup("row"), false));
+	return lappend(targets, row_target(PART_COLUMN, TABLE_VARNO, 1, row_type));
 }
 
 static Node *
@@ -253,21 +255,24 @@ changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
 	List	   *args = call_arguments(call);
 	Oid			row_type = exprType(linitial(args));
 	Oid			relid;
+	RangeTblEntry *rows;
 	RangeTblEntry *table;
 
 	time_travel_check_syntax(rte, "lake.changes");
 	relid = time_travel_relation(row_type, "lake.changes");
 	time_travel_depend(relid, call->funcid);
-	table = make_table(call, relid, args);
+	rows = make_table(call, relid, args);
+	table = time_travel_make_lateral(rows, list_make1(row_target(1, 1, InvalidAttrNumber, row_type)));
+	rows->eref = makeAlias("rows", list_make1(makeString("row")));
 	compat_copy_reader(table, rte);
 	query->commandType = CMD_SELECT;
 	query->canSetTag = true;
-	compat_require_select(query, table,
+	compat_require_select(rows->subquery, table,
 						  bms_make_singleton(InvalidAttrNumber -
 											 FirstLowInvalidHeapAttributeNumber),
 						  view_owner);
-	query->rtable = list_make2(make_parts(call, relid, compat_check_as_user(query, table),
-										  args, rte->eref->aliasname), table);
+	query->rtable = list_make2(make_parts(call, relid, compat_check_as_user(rows->subquery, table),
+										  args, rte->eref->aliasname), rows);
 	query->jointree = makeFromExpr(list_make2(make_reference(PARTS_VARNO),
 											  make_reference(TABLE_VARNO)),
 								   NULL);

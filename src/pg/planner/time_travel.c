@@ -22,6 +22,7 @@
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
@@ -397,19 +398,36 @@ collect_columns(Node *node, void *arg)
 }
 
 /*
- * Requires SELECT privilege on the referenced columns, as the parser would
- * for an ordinary reference to the table.
+ * Returns the columns that need SELECT privilege, as the parser would find
+ * them for an ordinary reference to the table.
  */
-static void
-require_select(Query *query, RangeTblEntry *rte, Index varno, Oid view_owner)
+static Bitmapset *
+referenced_columns(Query *query, Index varno, TupleDesc desc)
 {
-	ColumnUse	use = {.query = query, .varno = varno};
-	Relation	rel = relation_open(rte->relid, NoLock);
+	ColumnUse	use = {.query = query, .varno = varno, .desc = desc};
 
-	use.desc = RelationGetDescr(rel);
 	query_tree_walker(query, collect_columns, &use, QTW_IGNORE_JOINALIASES);
-	relation_close(rel, NoLock);
-	compat_require_select(query, rte, use.attnums, view_owner);
+	return use.attnums;
+}
+
+/* Returns the columns of range table entry 1, with nulls for dropped ones. */
+static List *
+all_columns(TupleDesc desc)
+{
+	List	   *targets = NIL;
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(desc, i);
+		Expr	   *value = column->attisdropped ?
+			(Expr *) makeNullConst(INT4OID, -1, InvalidOid) :
+			(Expr *) makeVar(1, i + 1, column->atttypid, column->atttypmod,
+						 column->attcollation, 0);
+
+		targets = lappend(targets,
+						  makeTargetEntry(value, i + 1, pstrdup(NameStr(column->attname)), false));
+	}
+	return targets;
 }
 
 /* ---- conversion ---- */
@@ -455,6 +473,37 @@ time_travel_unwrap_selector(PlannerInfo *root, const FuncExpr *wrapper)
 }
 
 /*
+ * The parser never marks a table as LATERAL, and PostgreSQL 18 relies on that
+ * when it expands virtual generated columns.  Subquery pull-up, which comes
+ * later, does set the mark.
+ */
+RangeTblEntry *
+time_travel_make_lateral(RangeTblEntry *rte, List *targets)
+{
+	RangeTblEntry *table = copyObject(rte);
+	RangeTblRef *reference = makeNode(RangeTblRef);
+	Query	   *query = makeNode(Query);
+
+	IncrementVarSublevelsUp((Node *) table->tablesample, 1, 0);
+	reference->rtindex = 1;
+	query->commandType = CMD_SELECT;
+	query->canSetTag = true;
+	query->rtable = list_make1(table);
+	query->jointree = makeFromExpr(list_make1(reference), NULL);
+	query->targetList = targets;
+	query->hasSubLinks = checkExprHasSubLink((Node *) table->tablesample);
+
+	rte->rtekind = RTE_SUBQUERY;
+	rte->subquery = query;
+	rte->lateral = true;
+	rte->relid = InvalidOid;
+	rte->relkind = 0;
+	rte->rellockmode = NoLock;
+	rte->tablesample = NULL;
+	return table;
+}
+
+/*
  * Vars need no renumbering.  The columns of a function that returns a table's
  * row type have the table's attribute numbers, even with dropped columns.
  */
@@ -464,6 +513,8 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 {
 	TableSampleClause *sample = makeNode(TableSampleClause);
 	Expr	   *selector;
+	Relation	rel;
+	Bitmapset  *columns;
 
 	time_travel_check_syntax(rte, "lake.at");
 	rte->relid = time_travel_relation(call->funcresulttype, "lake.at");
@@ -480,8 +531,19 @@ time_travel_convert_call(Query *query, RangeTblEntry *rte, Index varno,
 	rte->inh = false;
 	rte->tablesample = sample;
 	rte->functions = NIL;
-	rte->lateral = contain_vars_of_level((Node *) selector, 0);
-	require_select(query, rte, varno, view_owner);
+	rte->lateral = false;
+
+	rel = relation_open(rte->relid, NoLock);
+	columns = referenced_columns(query, varno, RelationGetDescr(rel));
+	if (contain_vars_of_level((Node *) selector, 0))
+	{
+		RangeTblEntry *table = time_travel_make_lateral(rte, all_columns(RelationGetDescr(rel)));
+
+		compat_require_select(rte->subquery, table, columns, view_owner);
+	}
+	else
+		compat_require_select(query, rte, columns, view_owner);
+	relation_close(rel, NoLock);
 }
 
 void

@@ -27,6 +27,14 @@ extern void time_travel_convert_call(Query *query, RangeTblEntry *rte,
 									 Oid view_owner);
 
 /*
+ * Turns rte, a table whose selector refers to other entries of its query, into
+ * a LATERAL subquery.  targets is its target list, in which the table has
+ * varno 1.  Returns the table's entry in rte->subquery, for which the caller
+ * must require privileges.
+ */
+extern RangeTblEntry *time_travel_make_lateral(RangeTblEntry *rte, List *targets);
+
+/*
  * Simplifies the call of lake.at_pin that the conversion puts around a
  * selector.
  */
