@@ -120,26 +120,69 @@ DROP PROCEDURE lake.lakefdw_replace;
 --
 
 -- The owner of the database must be able to dump it, but paths can contain
--- partition values of tables that it may not read.  pg_dump accepts neither
--- row-level security nor views.  So the clause that it appends to its query hides
--- the table's columns, and substitutes those of this function.
-CREATE FUNCTION lake.lakefdw_dump_queue() RETURNS SETOF lake.deletion_queue
+-- partition values of tables that it may not read.  pg_dump accepts neither views
+-- nor row-level security, and its workers need SELECT on a whole table to lock it.
+-- So it dumps a table that is always empty, together with the rows of a function.
+-- On restore, a trigger diverts them to the queue.
+CREATE TABLE lake.deletion_queue_dump (entry jsonb CONSTRAINT is_empty CHECK (false));
+COMMENT ON TABLE lake.deletion_queue_dump IS
+  'internal: stands in for deletion_queue in dumps';
+ALTER TABLE lake.deletion_queue_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.lakefdw_dump_queue() RETURNS SETOF jsonb
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
   IF has_table_privilege('lake.deletion_queue', 'SELECT') THEN
-    RETURN QUERY TABLE lake.deletion_queue;
+    RETURN QUERY SELECT to_jsonb(q) FROM lake.deletion_queue q;
   END IF;
 END
 $$;
 COMMENT ON FUNCTION lake.lakefdw_dump_queue() IS
   'internal: the rows of deletion_queue that pg_dump saves for the current role';
-SELECT pg_extension_config_dump('lake.deletion_queue',
-  'AS q (c1, c2, c3, c4, c5, c6, c7, c8, c9, c10) RIGHT JOIN lake.lakefdw_dump_queue() ON false');
+SELECT pg_extension_config_dump('lake.deletion_queue_dump',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_queue()');
+
+CREATE FUNCTION lake.lakefdw_restore_queue() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  INSERT INTO lake.deletion_queue
+  SELECT * FROM jsonb_populate_record(NULL::lake.deletion_queue, NEW.entry);
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_restore_queue() IS
+  'internal: adds a row of a dump to deletion_queue';
+CREATE TRIGGER restore_queue BEFORE INSERT ON lake.deletion_queue_dump
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_restore_queue();
+ALTER TABLE lake.deletion_queue_dump ENABLE ALWAYS TRIGGER restore_queue;
+
+-- ALTER EXTENSION DROP and ADD would record users' privileges as the extension's own.
+UPDATE pg_catalog.pg_extension SET (extconfig, extcondition) =
+  (SELECT array_agg(config), array_agg(condition)
+   FROM unnest(extconfig, extcondition) u (config, condition)
+   WHERE config <> 'lake.deletion_queue'::regclass)
+WHERE extname = 'lakefdw';
+
+-- The updating role's default privileges must not apply.
+DO $$
+DECLARE
+  grantee pg_catalog.text;
+BEGIN
+  FOR grantee IN
+    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
+    WHERE c.oid = 'lake.deletion_queue_dump'::regclass AND a.grantee <> c.relowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump FROM %s', grantee);
+  END LOOP;
+END
+$$;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.
 GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
-GRANT SELECT (kind) ON lake.deletion_queue TO pg_database_owner;
+GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
+GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity TO pg_database_owner;
 
 -- Users who had a JDBC catalog before the extension may have dropped these tables.
@@ -160,12 +203,12 @@ $$;
 -- pg_dump would omit those that users had granted.
 WITH corrected AS (
   UPDATE pg_catalog.pg_init_privs p
-  SET initprivs = CASE WHEN p.objsubid = 0 THEN acldefault('r', c.relowner) END ||
+  SET initprivs = acldefault('r', c.relowner) ||
     format('pg_database_owner=%s/%s', CASE c.relname WHEN 'catalog_identity' THEN 'ar' ELSE 'r' END,
       c.relowner::regrole)::aclitem
   FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_class c ON c.oid = ANY (e.extconfig)
   WHERE e.extname = 'lakefdw' AND (p.classoid, p.objoid) = (c.tableoid, c.oid)
-    AND (p.objsubid > 0) = (c.relname = 'deletion_queue')
+    AND p.objsubid = 0 AND c.relname <> 'deletion_queue_dump'
   RETURNING p.classoid, p.objoid, c.relowner)
 DELETE FROM pg_catalog.pg_shdepend d USING corrected c
 WHERE (d.classid, d.objid, d.deptype) = (c.classoid, c.objoid, 'i') AND d.refobjid <> c.relowner

@@ -837,21 +837,41 @@ CREATE INDEX deletion_queue_metadata
   ON lake.deletion_queue (is_redundant, table_uuid COLLATE "C", queued_at);
 
 -- The owner of the database must be able to dump it, but paths can contain
--- partition values of tables that it may not read.  pg_dump accepts neither
--- row-level security nor views.  So the clause that it appends to its query hides
--- the table's columns, and substitutes those of this function.
-CREATE FUNCTION lake.lakefdw_dump_queue() RETURNS SETOF lake.deletion_queue
+-- partition values of tables that it may not read.  pg_dump accepts neither views
+-- nor row-level security, and its workers need SELECT on a whole table to lock it.
+-- So it dumps a table that is always empty, together with the rows of a function.
+-- On restore, a trigger diverts them to the queue.
+CREATE TABLE lake.deletion_queue_dump (entry jsonb CONSTRAINT is_empty CHECK (false));
+COMMENT ON TABLE lake.deletion_queue_dump IS
+  'internal: stands in for deletion_queue in dumps';
+ALTER TABLE lake.deletion_queue_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.lakefdw_dump_queue() RETURNS SETOF jsonb
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
   IF has_table_privilege('lake.deletion_queue', 'SELECT') THEN
-    RETURN QUERY TABLE lake.deletion_queue;
+    RETURN QUERY SELECT to_jsonb(q) FROM lake.deletion_queue q;
   END IF;
 END
 $$;
 COMMENT ON FUNCTION lake.lakefdw_dump_queue() IS
   'internal: the rows of deletion_queue that pg_dump saves for the current role';
-SELECT pg_extension_config_dump('lake.deletion_queue',
-  'AS q (c1, c2, c3, c4, c5, c6, c7, c8, c9, c10) RIGHT JOIN lake.lakefdw_dump_queue() ON false');
+SELECT pg_extension_config_dump('lake.deletion_queue_dump',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_queue()');
+
+CREATE FUNCTION lake.lakefdw_restore_queue() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  INSERT INTO lake.deletion_queue
+  SELECT * FROM jsonb_populate_record(NULL::lake.deletion_queue, NEW.entry);
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_restore_queue() IS
+  'internal: adds a row of a dump to deletion_queue';
+CREATE TRIGGER restore_queue BEFORE INSERT ON lake.deletion_queue_dump
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_restore_queue();
+ALTER TABLE lake.deletion_queue_dump ENABLE ALWAYS TRIGGER restore_queue;
 
 CREATE FUNCTION lake.process_deletions(server name = NULL, max_files integer = NULL,
     OUT deleted bigint, OUT kept bigint)
@@ -1075,7 +1095,8 @@ GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.
 GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
-GRANT SELECT (kind) ON lake.deletion_queue TO pg_database_owner;
+GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
+GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity TO pg_database_owner;
 GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
 

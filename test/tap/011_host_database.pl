@@ -42,24 +42,35 @@ sql('owned', "CREATE SERVER admin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehous
 my $queued = sql('owned', "SELECT count(*) FROM lake.deletion_queue WHERE path ~ 'k=secret'");
 is($queued, 2, 'queued paths contain partition values');
 
-foreach my $case ([ 'boss', 0, '--role=boss' ], [ 'inserts', 0, '--role=boss', '--column-inserts' ],
-	[ 'superuser', $queued ])
-{
-	my ($name, $expected, @options) = @$case;
+my $queue = 'SELECT * FROM lake.deletion_queue ORDER BY path';
 
-	$node->command_ok([ 'pg_dump', @options, '-f', "$temp/$name", 'owned' ], "dump: $name");
+# Dumps the database with pg_dump's options, and restores it with those of pg_restore.
+sub check_restore
+{
+	my ($name, $has_queue, $dump, $restore) = @_;
+
+	$node->command_ok([ 'pg_dump', '-Fd', @$dump, '-f', "$temp/$name", 'owned' ], "dump: $name");
 	sql('postgres', "CREATE DATABASE by_$name OWNER boss");
-	sql("by_$name", "\\i $temp/$name");
-	is(sql("by_$name", "SELECT count(*) FROM lake.deletion_queue WHERE path ~ 'k=secret'"),
-		$expected, '... has the queue only if the role may read it');
+	$node->command_ok([ 'pg_restore', '-e', @$_, '-d', "by_$name", "$temp/$name" ], "... pg_restore @$_")
+	  foreach @$restore;
+	is(sql("by_$name", $queue), $has_queue ? sql('owned', $queue) : '', '... has the queue only if the role may read it');
+	is(sql("by_$name", 'SET ROLE boss; SELECT count(*) FROM lake.deletion_queue_dump'), 0, '... does not disclose it');
 	is(sql("by_$name", 'SELECT count(*) FROM mine'), 2, '... restores the catalog');
 	like(error_of("by_$name", "INSERT INTO mine VALUES ('x')"), qr/might be a copy/, '... as a copy');
+	return;
 }
+
+check_restore('boss', 0, [ '--role=boss', '-j2' ], [ ['-j2'] ]);
+check_restore('inserts', 0, [ '--role=boss', '--column-inserts' ], [ [] ]);
+check_restore('superuser', 1, ['-j2'], [ ['-j2'] ]);
+check_restore('steps', 1, ['--inserts'], [ ['--schema-only'], [ '--data-only', '--disable-triggers' ] ]);
 like(error_of('owned', 'SET ROLE boss; SELECT path FROM lake.deletion_queue'),
 	qr/permission denied/, 'the owner cannot read the paths');
 like(error_of('owned', "SET ROLE other; SELECT FROM lake.$_"), qr/permission denied/, "others cannot read $_")
   foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue);
 is(sql('owned', 'SET ROLE other; SELECT count(*) FROM lake.lakefdw_dump_queue()'), 0, '... by any route');
+like(error_of('owned', q{SET ROLE boss; INSERT INTO lake.deletion_queue_dump VALUES ('{"path": "/x"}')}),
+	qr/permission denied for table deletion_queue\b/, 'the owner cannot queue a file');
 
 # ---- logical replication ----
 

@@ -600,6 +600,26 @@ may_release_loader(const EventTriggerData *trigger, bool is_drop)
 }
 
 /*
+ * pg_restore --disable-triggers would keep the deletion queue from being restored,
+ * since its rows arrive through a trigger.
+ */
+static void
+keep_restore_trigger(const AlterTableStmt *alter)
+{
+	AlterTableType type = linitial_node(AlterTableCmd, alter->cmds)->subtype;
+
+	if ((type != AT_DisableTrigAll && type != AT_EnableTrigAll) || alter->relation->schemaname == NULL ||
+		strcmp(alter->relation->schemaname, "lake") != 0 ||
+		strcmp(alter->relation->relname, "deletion_queue_dump") != 0)
+		return;
+	SPI_connect();
+	if (SPI_execute("ALTER TABLE lake.deletion_queue_dump ENABLE ALWAYS TRIGGER restore_queue",
+					false, 0) != SPI_OK_UTILITY)
+		elog(ERROR, "could not enable trigger \"restore_queue\"");
+	SPI_finish();
+}
+
+/*
  * The function of the extension's ddl_command_end and sql_drop event triggers.
  */
 Datum
@@ -645,6 +665,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 
 	/* The command's own snapshot does not see what the command has done. */
 	start = GetActiveSnapshot()->curcid;
+	if (IsA(trigger->parsetree, AlterTableStmt))
+		keep_restore_trigger((AlterTableStmt *) trigger->parsetree);
 	if (IsA(trigger->parsetree, CommentStmt))
 		comment_changed((CommentStmt *) trigger->parsetree, start);
 	else if (IsA(trigger->parsetree, AlterDomainStmt))
