@@ -219,9 +219,10 @@ WHERE (d.classid, d.objid, d.deptype) = (c.classoid, c.objoid, 'i') AND d.refobj
 --
 
 -- The rows of the following tables are meaningful only in this database.  The
--- library writes them so that they are not decoded, which requires that they have
--- no replica identity.  A subscriber discards the initial copy.  It does keep that
--- of catalog_identity, which tells it that the catalog belongs to the publisher.
+-- library writes them so that they are not decoded.  An administrator's commands
+-- are, and need a replica identity.  A subscriber discards those changes and the
+-- initial copy.  It does keep that of catalog_identity, which tells it that the
+-- catalog belongs to the publisher.
 CREATE FUNCTION lake.lakefdw_discard_row() RETURNS trigger
   AS 'BEGIN RETURN NULL; END' LANGUAGE plpgsql;
 COMMENT ON FUNCTION lake.lakefdw_discard_row() IS
@@ -233,9 +234,9 @@ DECLARE
 BEGIN
   FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule}'::text[]
   LOOP
-    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT ON lake.%I
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
-    EXECUTE format('ALTER TABLE lake.%I REPLICA IDENTITY NOTHING, ENABLE REPLICA TRIGGER discard_row', name);
+    EXECUTE format('ALTER TABLE lake.%I REPLICA IDENTITY FULL, ENABLE REPLICA TRIGGER discard_row', name);
   END LOOP;
 END
 $$;

@@ -113,11 +113,14 @@ check_replicates('works without the extension', 'bare');
 sql('publisher', "CREATE EXTENSION lakefdw;
 	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/files');"
 	  . lake_sql('f', 'files') . "
+	SELECT FROM lake.set_properties('f', '{\"write.metadata.previous-versions-max\": \"1\"}');"
+	  . "INSERT INTO f VALUES ('kept');" x 12 . "
 	ALTER SERVER files RENAME TO renamed;
 	CALL lake.maintain('f');
 	CALL lake.maintain('f');
 	INSERT INTO f VALUES ('kept');
 	SELECT FROM lake.expire_snapshots('f', older_than => now(), retain_last => 1);");
+sql('publisher', 'SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions(max_files => 2)');
 check_replicates('a subscriber that lacks the extension is not affected', 'bare');
 sql('bare', 'DROP SUBSCRIPTION bare');
 
@@ -142,5 +145,22 @@ is(sql('equipped', $local_rows), $before, 'its local rows are unchanged');
 is(sql('equipped', 'TABLE lake.iceberg_tables'), sql('publisher', 'TABLE lake.iceberg_tables'),
 	'the hosted catalog is replicated');
 like(error_of('equipped', 'CALL lake.maintain()'), qr/might be a copy/, 'it cannot delete the files of the publisher');
+$before = sql('equipped', $local_rows);
+
+# An administrator can change every table by hand.
+my @tables = split /\n/, sql('publisher', q{SELECT format('%s %I', attrelid::regclass, attname)
+	FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+	WHERE relnamespace = 'lake'::regnamespace AND relkind = 'r' AND attnum = 1 AND relname <> 'catalog_identity'});
+cmp_ok(scalar @tables, '>=', 7, 'the tables of the extension are found');
+foreach (@tables)
+{
+	my ($table, $column) = split;
+
+	is(error_of('publisher', "UPDATE $table SET $column = $column; DELETE FROM $table"), '', "UPDATE and DELETE on $table");
+}
+is(error_of('publisher', 'UPDATE lake.catalog_identity SET copied_from = NULL; DELETE FROM lake.catalog_identity'),
+	'', 'UPDATE and DELETE on lake.catalog_identity');
+check_replicates('they do not stall it', 'equipped');
+is(sql('equipped', $local_rows), $before, '... or change its local rows');
 
 done_testing();

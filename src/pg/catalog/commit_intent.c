@@ -24,7 +24,6 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "catalog/indexing.h"
 #include "common/hashfn.h"
 #include "storage/predicate.h"
 #include "utils/builtins.h"
@@ -301,7 +300,7 @@ commit_intent_record(CommitIntent *intents, int count)
 		intents[i].xid = GetTopFullTransactionId();
 		intents[i].started_at = unique_timestamp();
 		add_row(rel, &intents[i], HEAP_INSERT_FROZEN);
-		simple_heap_delete(rel, &intents[i].tid);
+		extension_table_delete(rel, &intents[i].tid);
 		/* Check again, for readers that came too early to find the row. */
 		CheckForSerializableConflictIn(rel, NULL, table_page(intents[i].base_location));
 	}
@@ -413,7 +412,7 @@ commit_intent_delete(CommitIntent *intent)
 
 	ExecDropSingleTupleTableSlot(slot);
 	if (is_locked)
-		CatalogTupleDelete(rel, &intent->tid);
+		extension_table_delete(rel, &intent->tid);
 	table_close(rel, NoLock);
 	return is_locked;
 }
@@ -456,7 +455,7 @@ commit_intent_rename_server(const char *from, const char *to)
 			continue;
 		tuple = heap_modify_tuple_by_cols(ExecFetchSlotHeapTuple(slot, false, NULL),
 										  RelationGetDescr(rel), 1, &column, &name, &is_null);
-		CatalogTupleDelete(rel, &intent->tid);
+		extension_table_delete(rel, &intent->tid);
 		extension_table_insert(rel, tuple, 0);
 	}
 	ExecDropSingleTupleTableSlot(slot);

@@ -13,7 +13,6 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "catalog/indexing.h"
 #include "catalog/pg_collation.h"
 #include "common/string.h"
 #include "foreign/foreign.h"
@@ -178,7 +177,7 @@ deletion_queue_cancel(DeletionQueue *queue)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (is_own_row(queue, tuple))
-			CatalogTupleDelete(queue->rel, &tuple->t_self);
+			extension_table_delete(queue->rel, &tuple->t_self);
 		MemoryContextReset(queue->scratch);
 	}
 	MemoryContextSwitchTo(caller);
@@ -310,7 +309,7 @@ deletion_queue_rename_server(const char *from, const char *to)
 		HeapTuple	copy = heap_modify_tuple_by_cols(tuple, RelationGetDescr(rel),
 													 1, &column, &name, &is_null);
 
-		CatalogTupleDelete(rel, &tuple->t_self);
+		extension_table_delete(rel, &tuple->t_self);
 		extension_table_insert(rel, copy, 0);
 		heap_freetuple(copy);
 	}

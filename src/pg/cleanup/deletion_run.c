@@ -17,7 +17,6 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xloginsert.h"
-#include "catalog/indexing.h"
 #include "catalog/pg_control.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -364,7 +363,7 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 {
 	if (problem == NULL)
 	{
-		CatalogTupleDelete(run->rel, &row->tid);
+		extension_table_delete(run->rel, &row->tid);
 		run->counts.deleted++;
 		run->counts.deleted_versions += row->is_metadata;
 		return;
@@ -440,7 +439,7 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 	if ((row->group->problem == NULL && row->needed_by == row->group->table) ||
 		queue_contains(run, row->path, false))
 	{
-		CatalogTupleDelete(run->rel, &row->tid);
+		extension_table_delete(run->rel, &row->tid);
 		return;
 	}
 	run->row = row;

@@ -25,10 +25,8 @@
 #include "access/htup_details.h"
 #include "access/reloptions.h"
 #include "access/table.h"
-#include "access/tableam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "catalog/indexing.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
@@ -162,11 +160,8 @@ take_rows(Batch *batch)
 	for (int i = 0; i < batch->count; i++)
 	{
 		HeapTuple	row = batch->rows[i];
-		TM_FailureData failure;
 
-		if (table_tuple_delete(batch->rel, &row->t_self, GetCurrentCommandId(true),
-							   InvalidSnapshot, InvalidSnapshot, false, &failure,
-							   false) != TM_Ok)
+		if (!extension_table_try_delete(batch->rel, &row->t_self))
 		{
 			batch->count = i;
 			return;

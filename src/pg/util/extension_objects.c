@@ -120,3 +120,43 @@ extension_table_insert(Relation rel, HeapTuple tuple, int options)
 	}
 	CatalogCloseIndexes(indexes);
 }
+
+/*
+ * There is no counterpart of HEAP_INSERT_NO_LOGICAL, but a deletion is not published
+ * unless the old row was logged, which depends on the replica identity.
+ */
+static bool
+delete_unpublished(Relation rel, ItemPointer tid, bool wait)
+{
+	char		identity = rel->rd_rel->relreplident;
+	volatile bool is_deleted = true;
+	TM_FailureData failure;
+
+	PG_TRY();
+	{
+		rel->rd_rel->relreplident = REPLICA_IDENTITY_NOTHING;
+		if (wait)
+			simple_heap_delete(rel, tid);
+		else
+			is_deleted = heap_delete(rel, tid, GetCurrentCommandId(true), InvalidSnapshot, false,
+									 &failure, false) == TM_Ok;
+	}
+	PG_FINALLY();
+	{
+		rel->rd_rel->relreplident = identity;
+	}
+	PG_END_TRY();
+	return is_deleted;
+}
+
+void
+extension_table_delete(Relation rel, ItemPointer tid)
+{
+	(void) delete_unpublished(rel, tid, true);
+}
+
+bool
+extension_table_try_delete(Relation rel, ItemPointer tid)
+{
+	return delete_unpublished(rel, tid, false);
+}

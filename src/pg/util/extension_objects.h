@@ -27,10 +27,15 @@ extern Relation extension_table_open(const char *name, LOCKMODE mode);
 /*
  * Inserts a row that is meaningful only in this database, with the options of
  * heap_insert(), and indexes it.  Logical decoding does not see the row, so a
- * publication of all tables cannot stall on it.  Deletions are not published
- * either, if the table has no replica identity.  Updates would be: delete the row
- * and insert another one instead.
+ * publication of all tables cannot stall on it.  Updates would be published:
+ * delete the row and insert another one instead.
  */
 extern void extension_table_insert(Relation rel, HeapTuple tuple, int options);
+
+/* Deletes such a row, like simple_heap_delete(), without publishing that. */
+extern void extension_table_delete(Relation rel, ItemPointer tid);
+
+/* The same, but returns false if another transaction has locked or deleted the row. */
+extern bool extension_table_try_delete(Relation rel, ItemPointer tid);
 
 #endif							/* LAKE_EXTENSION_OBJECTS_H */
