@@ -178,6 +178,23 @@ BEGIN
 END
 $$;
 
+-- The owner of the database may insert rows in order to restore a dump.  Such a
+-- row must never count as a claim, which could enable deletion in a copy.
+CREATE FUNCTION lake.lakefdw_void_claim() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF NOT has_table_privilege(TG_RELID, 'UPDATE') THEN
+    NEW.claimed_by := '0';
+  END IF;
+  RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_void_claim() IS
+  'internal: keeps the owner of the database from claiming the catalog';
+CREATE TRIGGER void_claim BEFORE INSERT ON lake.catalog_identity
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_void_claim();
+ALTER TABLE lake.catalog_identity ENABLE ALWAYS TRIGGER void_claim;
+
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.
 GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;

@@ -791,6 +791,23 @@ SELECT pg_extension_config_dump('lake.catalog_identity', '');
 -- Without a replica identity, a publication of all tables would forbid updates.
 ALTER TABLE lake.catalog_identity REPLICA IDENTITY FULL;
 
+-- The owner of the database may insert rows in order to restore a dump.  Such a
+-- row must never count as a claim, which could enable deletion in a copy.
+CREATE FUNCTION lake.lakefdw_void_claim() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF NOT has_table_privilege(TG_RELID, 'UPDATE') THEN
+    NEW.claimed_by := '0';
+  END IF;
+  RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_void_claim() IS
+  'internal: keeps the owner of the database from claiming the catalog';
+CREATE TRIGGER void_claim BEFORE INSERT ON lake.catalog_identity
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_void_claim();
+ALTER TABLE lake.catalog_identity ENABLE ALWAYS TRIGGER void_claim;
+
 CREATE FUNCTION lake.claim_catalog() RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_claim_catalog'
   LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;

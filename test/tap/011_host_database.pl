@@ -72,6 +72,21 @@ is(sql('owned', 'SET ROLE other; SELECT count(*) FROM lake.lakefdw_dump_queue()'
 like(error_of('owned', q{SET ROLE boss; INSERT INTO lake.deletion_queue_dump VALUES ('{"path": "/x"}')}),
 	qr/permission denied for table deletion_queue\b/, 'the owner cannot queue a file');
 
+# The owner can add rows to catalog_identity, but they only ever mark the database as a copy.
+my $forge = 'SET ROLE boss; INSERT INTO lake.catalog_identity (system_identifier, database_oid, timeline, claimed_at, is_takeover)
+	SELECT system_identifier + %d, oid, 1, now(), true FROM pg_control_system(), pg_database WHERE datname = current_database();
+	RESET ROLE;';
+foreach my $case ([ 'a takeover', '', 0 ], [ 'a claim', 'TRUNCATE lake.catalog_identity;', 0 ],
+	[ 'an upgrade', 'TRUNCATE lake.catalog_identity;', 1 ])
+{
+	my ($name, $setup, $offset) = @$case;
+
+	like(error_of('owned', "BEGIN; $setup" . sprintf($forge, $offset) . $_), qr/might be a copy/, "the owner cannot forge $name: $_")
+	  foreach 'SELECT lake.process_deletions()', "INSERT INTO mine VALUES ('x')";
+}
+is(error_of('owned', sprintf($forge, 0) . 'SELECT lake.claim_catalog(); SELECT lake.process_deletions()'), '',
+	'a superuser can claim the catalog again');
+
 # ---- logical replication ----
 
 my $next_id = 0;

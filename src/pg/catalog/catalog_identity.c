@@ -243,6 +243,10 @@ find_mismatch(const Datum *row, const bool *nulls)
 	if (!nulls[IDENTITY_HOST_ID] &&
 		DatumGetInt64(row[IDENTITY_HOST_ID]) != identify_host())
 		return "The catalog was claimed on another host, or with another path of the data directory.";
+
+	/* See the trigger void_claim. */
+	if (!nulls[IDENTITY_CLAIMED_BY] && !TransactionIdIsValid(DatumGetTransactionId(row[IDENTITY_CLAIMED_BY])))
+		return "A role that cannot claim the catalog has added a row to lake.catalog_identity.";
 	return NULL;
 }
 
