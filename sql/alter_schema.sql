@@ -198,6 +198,9 @@ SELECT sum(record_count) FROM lake.files('nn');
 SELECT FROM lake.create_branch('nn', 'dev');
 ALTER TABLE nn ALTER b SET NOT NULL;
 SELECT fields('nn');
+SELECT FROM lake.drop_branch('nn', 'dev');
+ALTER TABLE nn ALTER b SET NOT NULL;
+SELECT fields('nn');
 
 -- Composite types and comments
 CREATE TYPE dims AS (w int, h int);

@@ -328,11 +328,31 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 	return targets;
 }
 
+/*
+ * Like ddl_read_change(), but SET NOT NULL always counts as a change.  The lake field may
+ * be optional although the column had the constraint, as after a rollback.
+ */
+static TableChange *
+read_alteration(Oid relid, const Node *statement, CommandId start)
+{
+	TableChange *change = ddl_read_change(relid, start);
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		ColumnDefinition *before = &change->before.columns[i];
+
+		if (before->is_stored && ddl_find_subcommand(statement, AT_SetNotNull, before->key.attribute) != NULL &&
+			shares_schema(relid))
+			before->not_null = false;
+	}
+	return change;
+}
+
 /* in_column_type is true if a composite type that the table uses has changed. */
 static void
 table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_type)
 {
-	TableChange *change = ddl_read_change(relid, start);
+	TableChange *change = read_alteration(relid, statement, start);
 	bool		is_changed = ddl_changes_definition(change) || ddl_newly_generated(change) != NULL;
 	bool		applies = in_column_type || is_changed ||
 		(ddl_changes_annotations(change) && shares_schema(relid));

@@ -28,9 +28,8 @@
 #include "pg/planner/whole_row.h"
 #include "pg/util/compat.h"
 
-/* Returns the subcommand of this type for a column, or NULL. */
-static const AlterTableCmd *
-find_subcommand(const Node *statement, AlterTableType type, const char *column)
+const AlterTableCmd *
+ddl_find_subcommand(const Node *statement, AlterTableType type, const char *column)
 {
 	ListCell   *cell;
 
@@ -73,12 +72,12 @@ Node *
 ddl_backfill_expression(const TableChange *change, int index, const Node *statement)
 {
 	const ColumnDefinition *column = &change->after.columns[index];
-	const AlterTableCmd *add = find_subcommand(statement, AT_AddColumn, column->key.attribute);
+	const AlterTableCmd *add = ddl_find_subcommand(statement, AT_AddColumn, column->key.attribute);
 	Node	   *expression;
 	Node	   *bare;
 
 	/* SET DEFAULT in the same command applies only to future rows. */
-	if (add != NULL && find_subcommand(statement, AT_ColumnDefault, column->key.attribute) != NULL)
+	if (add != NULL && ddl_find_subcommand(statement, AT_ColumnDefault, column->key.attribute) != NULL)
 		expression = declared_default(column, castNode(ColumnDef, add->def));
 	else
 		expression = column_default_expression(change->relid, index + 1);
