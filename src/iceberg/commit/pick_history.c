@@ -84,14 +84,14 @@ pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info)
 		(history->count == 0 || snapshot_is_first(history->main[history->count - 1]));
 }
 
-/* ---- known duplicates ---- */
-
 static const Conflict *
-with_revert_hint(Conflict *conflict)
+with_hint(const char *hint, Conflict *conflict)
 {
-	conflict->hint = HINT_PICK_REVERTED;
+	conflict->hint = hint;
 	return conflict;
 }
+
+/* ---- known duplicates ---- */
 
 const Conflict *
 pick_history_find_duplicate(const LakeCommit *commit, const PickHistory *history)
@@ -100,12 +100,12 @@ pick_history_find_duplicate(const LakeCommit *commit, const PickHistory *history
 	long long	id = history->picked->id;
 
 	if (position_of(history, id) <= history->count)
-		return with_revert_hint(conflict_make(commit->arena, CONFLICT_HISTORY,
-											  "Snapshot %lld is the current snapshot or one of its ancestors.", id));
+		return with_hint(HINT_PICK_REVERTED, conflict_make(commit->arena, CONFLICT_HISTORY,
+														   "Snapshot %lld is the current snapshot or one of its ancestors.", id));
 	if (position_of(history, history->origin.id) <= history->count)
-		return with_revert_hint(conflict_make(commit->arena, CONFLICT_HISTORY,
-											  "Snapshot %lld is a cherry-pick of snapshot %lld, which is the current snapshot or one of its ancestors.",
-											  id, (long long) history->origin.id));
+		return with_hint(HINT_PICK_REVERTED, conflict_make(commit->arena, CONFLICT_HISTORY,
+														   "Snapshot %lld is a cherry-pick of snapshot %lld, which is the current snapshot or one of its ancestors.",
+														   id, (long long) history->origin.id));
 	for (size_t i = 0; i < history->count; i++)
 	{
 		const SnapshotInfo *ancestor = history->main[i];
@@ -114,9 +114,9 @@ pick_history_find_duplicate(const LakeCommit *commit, const PickHistory *history
 
 		if (find_origin(history->index, ancestor).id == history->origin.id ||
 			(snapshot_summary_id(ancestor, SUMMARY_SOURCE_ID, &source) && source == id))
-			return with_revert_hint(conflict_make(commit->arena, CONFLICT_HISTORY,
-												  "Snapshot %lld has already been cherry-picked as snapshot %lld.",
-												  id, (long long) ancestor->id));
+			return with_hint(HINT_PICK_REVERTED, conflict_make(commit->arena, CONFLICT_HISTORY,
+															   "Snapshot %lld has already been cherry-picked as snapshot %lld.",
+															   id, (long long) ancestor->id));
 		if (wap_id != NULL && published != NULL && strcmp(published, wap_id) == 0)
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
 								 "Changes with wap.id \"%s\" have already been published by snapshot %lld.",
@@ -139,14 +139,19 @@ find_reverted(const PickHistory *history, const SnapshotInfo *info, size_t *olde
 	return true;
 }
 
-/* Are the ancestors of the change that main lacks all known to be appends? */
+/*
+ * Are the ancestors of the change that main lacks all known to keep every row?  What
+ * preceded a copy of the change matters only if the original has expired.
+ */
 static bool
-lacks_only_appends(LakeArena *arena, const PickHistory *history)
+lacks_no_deletes(LakeArena *arena, const PickHistory *history)
 {
+	const SnapshotInfo *origin = snapshot_index_find(history->index, history->origin.id);
 	size_t		count;
-	const SnapshotInfo *const *lineage = snapshot_index_lineage(arena, history->index, history->origin.source->id, &count);
+	const SnapshotInfo *const *lineage = snapshot_index_lineage(arena, history->index,
+																(origin != NULL ? origin : history->origin.source)->id, &count);
 
-	for (size_t i = 0; i < count && snapshot_has_operation(lineage[i], "append"); i++)
+	for (size_t i = 0; i < count && (snapshot_has_operation(lineage[i], "append") || snapshot_has_operation(lineage[i], "replace")); i++)
 	{
 		lake_check_interrupts();
 		if (pick_history_has_parent(history, lineage[i]))
@@ -168,7 +173,7 @@ pick_history_check_revert(const LakeCommit *commit, const PickHistory *history)
 							 "Snapshot %lld reverts a snapshot that is not a known ancestor of the current one.",
 							 (long long) history->picked->id);
 	/* It may have left rows alone because of commits that main lacks. */
-	if (!lacks_only_appends(commit->scratch, history))
+	if (!lacks_no_deletes(commit->scratch, history))
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
 							 "Snapshot %lld is a revert that follows updates or deletes that are not in the current history.",
 							 (long long) history->picked->id);
@@ -220,13 +225,6 @@ may_be_copy(const SnapshotIndex *index, const ChangeOrigin *copy, const ChangeOr
 		may_have_gap(index, other->id, copy->source);
 }
 
-static const Conflict *
-with_force_hint(Conflict *conflict)
-{
-	conflict->hint = HINT_PICK_FORCE;
-	return conflict;
-}
-
 const Conflict *
 pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history)
 {
@@ -244,9 +242,9 @@ pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history)
 		if (origin->is_known && is_shared[history->main[i] - history->index->snapshots])
 			return NULL;
 		if (may_be_copy(history->index, &other, origin) || may_be_copy(history->index, origin, &other))
-			return with_force_hint(conflict_make(commit->arena, CONFLICT_HISTORY,
-												 "Snapshots %lld and %lld might make the same change, because the source of a cherry-pick has expired.",
-												 (long long) history->picked->id, (long long) history->main[i]->id));
+			return with_hint(HINT_PICK_FORCE, conflict_make(commit->arena, CONFLICT_HISTORY,
+															"Snapshots %lld and %lld might make the same change, because the source of a cherry-pick has expired.",
+															(long long) history->picked->id, (long long) history->main[i]->id));
 	}
 	if (history->count == 0 || snapshot_is_first(oldest = history->main[history->count - 1]))
 		return NULL;
@@ -254,7 +252,7 @@ pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history)
 		((source[count - 1]->has_parent && position_of(history, source[count - 1]->parent_id) == history->count) ||
 		 !may_have_gap(history->index, origin->id, oldest)))
 		return NULL;
-	return with_force_hint(conflict_make(commit->arena, CONFLICT_HISTORY,
-										 "The history before snapshot %lld has expired, so snapshot %lld might have been applied already.",
-										 (long long) oldest->id, (long long) history->picked->id));
+	return with_hint(HINT_PICK_FORCE, conflict_make(commit->arena, CONFLICT_HISTORY,
+													"The history before snapshot %lld has expired, so snapshot %lld might have been applied already.",
+													(long long) oldest->id, (long long) history->picked->id));
 }
