@@ -34,6 +34,14 @@ SELECT * FROM lake.rollback_to_snapshot('t', 1);
 INSERT INTO t VALUES (2, 'b');
 COMMIT;
 SELECT rows_of('t'), columns('t');
+-- Filling the column is part of the restore.  SET NOT NULL makes it required again.
+BEGIN;
+SELECT FROM lake.rollback_to_snapshot('t', 2);
+SELECT summary->>'delta.operation' FROM lake.snapshots('t') WHERE snapshot_id = 5;
+ALTER TABLE t ALTER currency SET NOT NULL;
+SELECT path FROM lake.schemas('t') WHERE is_current AND required;
+ROLLBACK;
+ALTER TABLE t ALTER v SET NOT NULL;
 SELECT FROM lake.rollback_to_timestamp('t', (SELECT committed_at FROM lake.snapshots('t') WHERE snapshot_id = 3) + '0.1 ms');
 SELECT rows_of('t');
 

@@ -104,6 +104,16 @@ CALL run(ARRAY[:load, :load, :compact, 'undo(2)', :compact, 'undo(1)']);
 CALL run(ARRAY[:load, :load, :compact, 'undo(1)', 'undo(2)']);
 CALL run(ARRAY[:load, :load, :compact, 'ALTER TABLE t ADD _pos bigint OPTIONS (column_name ''_pos'')',
   'DELETE FROM t WHERE _pos = (SELECT min(_pos) FROM t WHERE id = 10)', 'undo(1)', 'undo(2)', $$undo(2, 2, 'skip')$$], '{copy,merge}');
+-- A revert of one load spares the other, also if either was cherry-picked or brought back.
+\set pick '$$SELECT lake.rollback_to_snapshot(''t'', snap(1))$$, $$SELECT lake.cherrypick_snapshot(''t'', snap(3))$$'
+CALL run(ARRAY[:load, :base, :load, :pick, :compact, 'undo(5)', 'undo(1)']);
+CALL run(ARRAY[:load, :base, :load, :pick, :compact, 'undo(1)', 'undo(5)']);
+CALL run(ARRAY[:load, :load, 'undo(2)', 'undo(3)', :compact, 'undo(4)', 'undo(1)']);
+CALL run(ARRAY[:load, :load, 'undo(2)', 'undo(3)', :compact, 'undo(1)', 'undo(4)']);
+CALL run(ARRAY[:load, 'TRUNCATE t', :load, 'undo(2)', :compact, 'undo(3)', 'undo(4)']);
+-- It does not if both have the same rows.  The other load's must then stay.
+CALL run(ARRAY[:load, 'TRUNCATE t', :load, 'undo(2)', :compact, 'undo(1)', 'undo(4)']);
+CALL run(ARRAY[:load, :base, :load, :pick, :compact, 'undo(3)', 'undo(5)'], '{delta}');
 -- 'match' takes a reloaded row, but not another load's copy.
 CALL run(ARRAY[:load, 'TRUNCATE t', $$INSERT INTO t VALUES (10, 'x'), (11, 'new')$$, $$undo(1, 1, 'match')$$]);
 CALL run(ARRAY[:load, :load, 'WITH old AS (DELETE FROM t RETURNING *) INSERT INTO t SELECT DISTINCT * FROM old', $$undo(2, 2, 'match')$$]);
@@ -115,6 +125,19 @@ CALL run(ARRAY[:base, :update, $$UPDATE t SET v = 'fixed' WHERE id = 1$$, $$undo
 CALL run(ARRAY[:base, $$DELETE FROM t; INSERT INTO t VALUES (1, 'bad'), (2, 'bad')$$, 'DELETE FROM t WHERE id = 1', $$undo(2, 2, 'skip')$$]);
 CALL run(ARRAY[:base, $$DELETE FROM t; INSERT INTO t VALUES (1, 'bad'), (2, 'bad'), (3, 'bad')$$, 'DELETE FROM t WHERE id <> 2',
   $$CALL edit('@', '{schemas,0,identifier-field-ids}', '[1]')$$, $$undo(2, 2, 'skip')$$], '{copy,merge,v3}');
+-- The key does not identify a row if an update may have changed it.
+\set key '$$CALL edit(''@'', ''{schemas,0,identifier-field-ids}'', ''[1]'')$$'
+\set erase '$$DELETE FROM t WHERE id = 2$$'
+CALL run(ARRAY[:base, :update, :erase, :key, $$undo(2, 2, 'skip')$$], '{copy,merge,v3}');
+CALL run(ARRAY[:base, 'UPDATE t SET id = id + 1', :erase, :key, $$undo(2, 2, 'skip')$$], '{copy,merge,v3}');
+CALL run(ARRAY[:base, $$SELECT lake.merge('MERGE INTO t USING (VALUES (1), (2)) s (id) ON t.id = s.id
+  WHEN MATCHED THEN UPDATE SET v = ''bad'', id = 3 - s.id')$$, :erase, :key, $$undo(2, 2, 'skip')$$], '{copy,merge,v3}');
+CREATE FUNCTION swap() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.id := 3 - NEW.id; RETURN NEW; END$$;
+CALL run(ARRAY[:base, 'CREATE TRIGGER swap BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION swap(); ' || :update, :erase, :key,
+  $$undo(2, 2, 'skip')$$], '{merge}');
+-- Other engines do not record what they have updated.
+CALL run(ARRAY[:base, :update, :erase, :key, $$CALL edit('@', '{snapshots,1,summary}', '{"operation": "overwrite"}')$$,
+  $$undo(2, 2, 'skip')$$], '{merge}');
 
 -- Ranges
 CALL run(ARRAY[:base, 'DELETE FROM t WHERE id = 1', :load, :compact, $$UPDATE t SET v = 'bad' WHERE id <> 11$$, $$INSERT INTO t VALUES (20, 'k')$$,
@@ -135,6 +158,19 @@ CALL run(ARRAY[:base, :load, $$INSERT INTO t VALUES (20, 'x')$$, $$SELECT lake.r
   $$SELECT lake.cherrypick_snapshot('t', snap(3))$$, $$SELECT lake.expire_snapshots('t', snapshot_ids => ARRAY[snap(1)])$$,
   'undo(5)'], '{copy}');
 
+-- A compaction before a cherry-pick of a revert does not keep that from being picked in turn.
+CALL run(ARRAY[:base, 'TRUNCATE t', :load, 'undo(2)', $$SELECT lake.rollback_to_snapshot('t', snap(3))$$, :compact,
+  $$SELECT lake.cherrypick_snapshot('t', snap(4))$$, $$SELECT lake.rollback_to_snapshot('t', snap(2))$$,
+  $$SELECT lake.cherrypick_snapshot('t', snap(7))$$], '{copy}');
+
+-- A Delta version with several steps.  Rows that it may only have copied are never skipped.
+\set replace 'SELECT lake.overwrite(''t'', $v$VALUES (10, ''x'')$v$, ''id = 10'')'
+CALL run(ARRAY[:base, :load, :compact, 'DELETE FROM t WHERE id = 1; SELECT compact()', 'undo(2)'], '{delta}');
+CALL run(ARRAY[:base, :load, $$INSERT INTO t VALUES (20, 'k')$$, :compact,
+  $$SELECT undo(3); INSERT INTO t VALUES (21, 'l'); UPDATE t SET v = 'u' WHERE id = 1$$, 'undo(2)'], '{delta}');
+CALL run(ARRAY[:load, 'TRUNCATE t; ' || :'replace', $$undo(1, 1, 'skip')$$], '{delta}');
+CALL run(ARRAY[:load, :base || '; ' || :'replace', 'undo(1)', $$undo(1, 1, 'skip')$$, $$undo(1, 1, 'match')$$], '{delta}');
+
 -- Rollbacks that are commits
 \set restore '$$SELECT lake.rollback_to_snapshot(''t'', snap(2))$$'
 CALL run(ARRAY[:base, :load, :compact, 'TRUNCATE t', :restore, :compact, 'undo(2)'], '{delta}');
@@ -142,6 +178,9 @@ CALL run(ARRAY[:base, 'DELETE FROM t WHERE id = 1', :load, :restore, 'undo(3)', 
   :compact, 'undo(3)'], '{delta}');
 CALL run(ARRAY[:base, :load, 'TRUNCATE t', :load, :restore, $$undo(4, 4, 'match')$$], '{delta}');
 CALL run(ARRAY[:base, :load, 'DELETE FROM t WHERE id IN (1, 2, 10)', :restore, $$undo(3, 4, 'skip')$$], '{delta}');
+-- Reverting a rollback leaves equal rows in place, but they are those of the reload again.
+CALL run(ARRAY[:base, :load, $$SELECT lake.overwrite('t', 'VALUES (10, ''x''), (11, ''y''), (12, ''z'')', 'id >= 10')$$, :restore,
+  'undo(4)', 'undo(2)', 'undo(1)'], '{delta}');
 
 DROP SCHEMA origins CASCADE;
 DROP SERVER origins;

@@ -141,6 +141,7 @@ typedef struct ChangeSet
 	/* Values for the summary entries of copied_rows.h, or NULL */
 	const char *copied_records;
 	const char *deleted_positions;
+	const char *updated_fields;
 
 	/* Set if the added files hold the same rows as the removed ones. */
 	const struct FileRewrite *rewrite;

@@ -1,5 +1,5 @@
 /*
- * Writing and reading the summary entries that describe a commit's copies.
+ * Writing and reading the summary entries that describe a commit's copies and updates.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -124,6 +124,25 @@ parse_positions(LakeArena *arena, const char *text, const ChangePlan *plan)
 	return deleted;
 }
 
+/* Returns the least number of copies, given the value of SUMMARY_NEW_RECORDS. */
+static int64_t
+count_minimum(const char *new_records, const ChangePlan *plan)
+{
+	int64_t		count;
+
+	if (!text_to_int64(new_records, &count) || count < 0)
+		return COPIED_UNKNOWN;
+	count = -count;
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
+	{
+		const ScanTask *task = plan->files[i].task;
+
+		if (task->delete_count > 0 || __builtin_add_overflow(count, task->record_count, &count))
+			return COPIED_UNKNOWN;
+	}
+	return count > 0 ? count : COPIED_UNKNOWN;
+}
+
 CopiedRows
 copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store, const SnapshotInfo *info,
 				 const ChangePlan *plan)
@@ -131,12 +150,15 @@ copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store, c
 	const HistoryOps *history = table->format->history;
 	const char *records = snapshot_summary_value(info, SUMMARY_COPIED_RECORDS);
 	const char *positions = snapshot_summary_value(info, SUMMARY_DELETED_POSITIONS);
+	const char *new_records = snapshot_summary_value(info, SUMMARY_NEW_RECORDS);
 	CopiedRows	copied = {0};
 
 	if (snapshot_has_operation(info, "replace") || (records != NULL && strcmp(records, "all") == 0))
 		copied.count = COPIED_ALL;
 	else if (plan->added_count == 0 || plan->added_count == plan->file_count)
 		copied.count = 0;
+	else if (new_records != NULL)
+		copied = (CopiedRows) {.count = count_minimum(new_records, plan), .is_minimum = true};
 	else if (records == NULL)
 		copied.count = history->count_copies == NULL ? COPIED_UNKNOWN :
 			history->count_copies(arena, table, store, info, plan);
@@ -145,4 +167,34 @@ copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store, c
 	else if (positions != NULL)
 		copied.deleted = parse_positions(arena, positions, plan);
 	return copied;
+}
+
+const char *
+updated_fields_encode(LakeArena *arena, const LakeBitmap *ids)
+{
+	LakeBuffer	out;
+
+	if (ids == NULL)
+		return "none";
+	buffer_init(&out, arena);
+	encode_runs(&out, ids);
+	buffer_append_byte(&out, '\0');
+	return out.len > MAX_POSITIONS_BYTES ? NULL : (const char *) out.data;
+}
+
+bool
+updated_fields_include_key(LakeArena *arena, const SnapshotInfo *info, const LakeSchema *schema)
+{
+	const char *text = snapshot_summary_value(info, SUMMARY_UPDATED_FIELDS);
+	LakeBitmap *ids = bitmap_create(arena);
+	int64_t		budget = MAX_POSITIONS;
+
+	if (text == NULL || (strcmp(text, "none") != 0 && parse_runs(text, ids, &budget) == NULL))
+		return true;
+	for (int i = 0; i < schema->identifier_count; i++)
+	{
+		if (bitmap_contains(ids, (uint32_t) schema->identifier_ids[i]))
+			return true;
+	}
+	return false;
 }

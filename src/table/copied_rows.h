@@ -20,6 +20,19 @@
  */
 #define SUMMARY_DELETED_POSITIONS "lakefdw.deleted-positions"
 
+/*
+ * Replaces both in a commit that is the net effect of several steps, whose later steps may
+ * have deleted copies.  It is an upper bound of the added rows that are not copies, or
+ * "unknown".
+ */
+#define SUMMARY_NEW_RECORDS "lakefdw.new-records"
+
+/*
+ * The ids of the fields that a commit's updates have assigned, as in "2,4-6", or "none".
+ * It is omitted if it would be long, or unless the commit both removes and writes rows.
+ */
+#define SUMMARY_UPDATED_FIELDS "lakefdw.updated-fields"
+
 /* Special values of CopiedRows.count */
 #define COPIED_UNKNOWN	(-1)
 #define COPIED_ALL		(-2)	/* the commit inserted and updated nothing */
@@ -34,6 +47,8 @@ typedef struct RewrittenFile
 typedef struct CopiedRows
 {
 	int64_t		count;
+	bool		is_minimum;		/* may there be more?  See
+								 * SUMMARY_NEW_RECORDS. */
 
 	/*
 	 * If known, RewrittenFile.deleted for each file of the ChangePlan;
@@ -54,5 +69,14 @@ extern const char *copied_rows_encode(LakeArena *arena, RewrittenFile *files, in
  */
 extern CopiedRows copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								   const SnapshotInfo *info, const ChangePlan *plan);
+
+/* Returns the value for SUMMARY_UPDATED_FIELDS in arena, or NULL.  ids may be NULL. */
+extern const char *updated_fields_encode(LakeArena *arena, const LakeBitmap *ids);
+
+/*
+ * Might a commit that has removed and written rows have updated one of the schema's
+ * identifier fields?  Uses arena for temporary memory.
+ */
+extern bool updated_fields_include_key(LakeArena *arena, const SnapshotInfo *info, const LakeSchema *schema);
 
 #endif							/* LAKE_COPIED_ROWS_H */

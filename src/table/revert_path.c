@@ -20,6 +20,7 @@ typedef struct IndexedPath
 {
 	RevertPath	path;
 	BytesMap	by_id;			/* to PathCommit */
+	bool		is_linear;		/* is every snapshot an ancestor of the head? */
 } IndexedPath;
 
 static LakeBytes
@@ -94,6 +95,7 @@ revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, i
 	SnapshotIterator *iterator = table_snapshots(work, table, store);
 	const SnapshotInfo *info;
 
+	indexed->is_linear = table->format->history->refs == history_linear_refs;
 	path->count = (int) count;
 	path->commits = lake_alloc_array(arena, count + 1, sizeof *path->commits);
 	bytes_map_init(&indexed->by_id, arena);
@@ -114,6 +116,8 @@ revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, i
 		{
 			copy_info(arena, &path->commits[index].info, info);
 			read_reverted(arena, path, &path->commits[index]);
+			path->commits[index].may_readd = snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL ||
+				snapshot_summary_value(info, SUMMARY_SOURCE_ID) != NULL;
 		}
 		lake_arena_reset(scratch);
 	}
@@ -133,8 +137,30 @@ is_rollback(const PathCommit *commit)
 static bool
 is_undo(const PathCommit *commit)
 {
-	return is_rollback(commit) || commit->reverted_count > 0 ||
-		snapshot_summary_value(&commit->info, SUMMARY_SOURCE_ID) != NULL;
+	return commit->may_readd || commit->reverted_count > 0;
+}
+
+/* Does the commit remove only rows that the commits it reverts have written? */
+static bool
+is_exact_revert(const PathCommit *commit)
+{
+	return commit->reverted_count > 0 && snapshot_summary_value(&commit->info, SUMMARY_INEXACT_REVERT) == NULL;
+}
+
+/* Sets *id to the next snapshot that a commit has picked.  Start with *position at 0. */
+static bool
+next_source(const PathCommit *commit, int *position, int64_t *id)
+{
+	while (*position < commit->info.summary_count)
+	{
+		const char *const *entry = &commit->info.summary[2 * (*position)++];
+
+		lake_check_interrupts();
+		if (strncmp(entry[0], SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) == 0 &&
+			entry[1] != NULL && snapshot_parse_id(text_as_bytes(entry[1]), id))
+			return true;
+	}
+	return false;
 }
 
 static bool
@@ -188,15 +214,10 @@ has_reverted_id(const RevertPath *path, const PathCommit *commit, int64_t id)
 static bool
 is_reapplied(const RevertPath *path, const PathCommit *later)
 {
-	for (int entry = 0; entry < later->info.summary_count; entry++)
-	{
-		const char *key = later->info.summary[2 * entry];
-		int64_t		source;
+	int64_t		source;
 
-		lake_check_interrupts();
-		if (strncmp(key, SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) != 0 ||
-			!snapshot_summary_id(&later->info, key, &source))
-			continue;
+	for (int position = 0; next_source(later, &position, &source);)
+	{
 		for (int i = path->range.first; i <= path->range.last; i++)
 		{
 			if (has_reverted_id(path, &path->commits[i], source))
@@ -216,13 +237,13 @@ after_range(const RevertPath *path, CommitSpan span)
 }
 
 static bool
-has_reverted_later(const RevertPath *path, const PathCommit *commit, bool (*test) (const PathCommit *))
+has_reverted_later_rollback(const RevertPath *path, const PathCommit *commit)
 {
 	for (int i = 0; i < commit->reverted_count; i++)
 	{
 		CommitSpan	span = after_range(path, commit->reverted[i]);
 
-		if (any_commit(path, span.first, span.last, test))
+		if (any_commit(path, span.first, span.last, is_rollback))
 			return true;
 	}
 	return false;
@@ -248,19 +269,39 @@ check_later_commits(LakeArena *arena, const RevertPath *path)
 			obstacle.detail = lake_printf(arena, "It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.", id);
 			obstacle.hint = ROLLBACK_HINT;
 		}
-		else if (removes_rows && has_reverted_later(path, later, is_rollback))
+		else if (removes_rows && has_reverted_later_rollback(path, later))
 			obstacle.detail = lake_printf(arena, "Snapshot %lld has reverted a later rollback, so the state of its rows is unknown.", id);
 	}
 	return obstacle;
 }
 
+/* Marks the commits after the range that a commit has reverted, unless that is undone. */
+static void
+apply_reverts(RevertPath *path, PathCommit *commit)
+{
+	commit->is_exact_revert = is_exact_revert(commit);
+	for (int i = 0; i < commit->reverted_count && !commit->is_reverted; i++)
+	{
+		CommitSpan	span = after_range(path, commit->reverted[i]);
+
+		lake_check_interrupts();
+		for (int j = span.first; j <= span.last; j++)
+		{
+			path->commits[j].may_be_reverted = true;
+			path->commits[j].is_reverted |= commit->is_exact_revert && !commit->may_be_reverted;
+		}
+	}
+}
+
 /*
- * Walks back from the head, and follows each rollback to its target.  A rollback
- * of the range itself is treated like a DELETE if the range only added rows, since
- * a cherry-pick or revert may have brought those back.
+ * Walks back from the head, to find the later commits that are still in effect.
+ *
+ * A rollback is followed to its target, unless it has been reverted.  A rollback of the
+ * range itself is treated like a DELETE if the range only added rows, since a
+ * cherry-pick or revert may have brought those back.
  */
 static RevertObstacle
-follow_rollbacks(LakeArena *arena, RevertPath *path)
+follow_undos(LakeArena *arena, RevertPath *path)
 {
 	bool		removes_rows = any_commit(path, path->range.first, path->range.last, is_not_append);
 	RevertObstacle obstacle = {0};
@@ -272,6 +313,7 @@ follow_rollbacks(LakeArena *arena, RevertPath *path)
 		int			target = find_text(path, restored);
 		int64_t		id;
 
+		apply_reverts(path, commit);
 		if (!path->is_undone && has_reverted(commit, path->range))
 		{
 			obstacle.detail = lake_printf(arena, path->range.first == path->range.last ?
@@ -282,6 +324,8 @@ follow_rollbacks(LakeArena *arena, RevertPath *path)
 		}
 		else if (target >= path->range.last && target < i)
 		{
+			if (commit->may_be_reverted)
+				continue;
 			commit->base_id = path->commits[target].info.id;
 			while (i - 1 > target)
 				path->commits[--i].is_rolled_back = true;
@@ -299,31 +343,75 @@ follow_rollbacks(LakeArena *arena, RevertPath *path)
 	return obstacle;
 }
 
-/* Sets the members of PathCommit that concern later reverts. */
-static void
-classify_reverts(RevertPath *path)
-{
-	bool		range_has_undo = any_commit(path, path->range.first, path->range.last, is_undo);
+/* ---- commits that may have written the same rows ---- */
 
-	for (int i = path->count - 1; i > path->range.last; i--)
+/* Flags of a commit: are the rows that it wrote, or removed, among those in question? */
+#define ROWS_WRITTEN	1
+#define ROWS_REMOVED	2
+
+/* marks[0] stands for all expired commits, and the others for those of the path. */
+static void
+mark_spans(uint8_t *marks, const CommitSpan *spans, int count, uint8_t flag)
+{
+	for (int i = 0; i < count; i++)
+	{
+		lake_check_interrupts();
+		for (int j = spans[i].first; j <= spans[i].last; j++)
+			marks[j + 1] |= flag;
+	}
+}
+
+/*
+ * Sets ROWS_WRITTEN for each commit that may have written a row that the spans wrote.
+ * Besides the spans themselves, those are the commits whose rows they brought back.
+ */
+static void
+find_writers(const RevertPath *path, const CommitSpan *spans, int count, uint8_t *marks)
+{
+	memset(marks, 0, (size_t) path->count + 1);
+	mark_spans(marks, spans, count, ROWS_WRITTEN);
+	for (int i = path->count - 1; i >= 0; i--)
+	{
+		const PathCommit *commit = &path->commits[i];
+		bool		has_written = (marks[i + 1] & ROWS_WRITTEN) != 0;
+		bool		has_removed = (marks[i + 1] & ROWS_REMOVED) != 0 && is_not_append(commit) &&
+			!snapshot_has_operation(&commit->info, "replace");
+		int64_t		id;
+
+		/* These rows may have any origin. */
+		if ((has_removed && !is_exact_revert(commit)) || ((has_written || has_removed) && is_rollback(commit)))
+		{
+			mark_spans(marks, &(CommitSpan) {-1, i - 1}, 1, ROWS_WRITTEN);
+			return;
+		}
+		if (has_written || has_removed)
+			mark_spans(marks, commit->reverted, commit->reverted_count,
+					   (has_written ? ROWS_REMOVED : 0) | (has_removed ? ROWS_WRITTEN : 0));
+
+		/* In a history with branches, the source's rows are new to this one. */
+		for (int position = 0; has_written && ((const IndexedPath *) path)->is_linear && next_source(commit, &position, &id);)
+			marks[revert_path_find(path, id) + 1] |= ROWS_WRITTEN;
+	}
+}
+
+/* Sets PathCommit.spares_range. */
+static void
+find_unrelated_reverts(LakeArena *arena, RevertPath *path)
+{
+	uint8_t    *ours = lake_alloc(arena, (size_t) path->count + 1);
+	uint8_t    *theirs = lake_alloc(arena, (size_t) path->count + 1);
+
+	find_writers(path, &path->range, 1, ours);
+	for (int i = path->range.last + 1; i < path->count; i++)
 	{
 		PathCommit *commit = &path->commits[i];
 
-		commit->is_exact_revert = commit->reverted_count > 0 && !commit->is_rolled_back &&
-			snapshot_summary_value(&commit->info, SUMMARY_INEXACT_REVERT) == NULL;
-		if (!commit->is_exact_revert)
+		if (!commit->is_exact_revert || (is_rollback(commit) && commit->base_id == commit->info.parent_id))
 			continue;
-		commit->spares_range = !range_has_undo && !has_reverted(commit, path->range) &&
-			!has_reverted_later(path, commit, is_undo) &&
-			(!is_rollback(commit) || commit->base_id != commit->info.parent_id);
-		for (int j = 0; j < commit->reverted_count && !commit->is_reverted; j++)
-		{
-			CommitSpan	span = after_range(path, commit->reverted[j]);
-
-			lake_check_interrupts();
-			for (int k = span.first; k <= span.last; k++)
-				path->commits[k].is_reverted = true;
-		}
+		find_writers(path, commit->reverted, commit->reverted_count, theirs);
+		commit->spares_range = true;
+		for (int j = 0; j <= path->count; j++)
+			commit->spares_range &= (ours[j] & theirs[j] & ROWS_WRITTEN) == 0;
 	}
 }
 
@@ -335,7 +423,8 @@ revert_path_select(LakeArena *arena, RevertPath *path, CommitSpan range)
 	path->range = range;
 	obstacle = check_later_commits(arena, path);
 	if (obstacle.detail == NULL)
-		obstacle = follow_rollbacks(arena, path);
-	classify_reverts(path);
+		obstacle = follow_undos(arena, path);
+	if (obstacle.detail == NULL)
+		find_unrelated_reverts(arena, path);
 	return obstacle;
 }

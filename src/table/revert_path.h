@@ -24,10 +24,12 @@ typedef struct PathCommit
 	int64_t		base_id;
 	int			reverted_count;
 	CommitSpan *reverted;		/* what it has reverted */
+	bool		may_readd;		/* a rollback or cherry-pick? */
 
 	/* The remaining members are set only for commits after the range. */
 	bool		is_rolled_back;
 	bool		is_reverted;	/* by an exact revert that is still in effect */
+	bool		may_be_reverted;	/* by any revert that may be in effect */
 	bool		is_exact_revert;	/* see SUMMARY_INEXACT_REVERT */
 	bool		spares_range;	/* a revert that cannot remove the range's
 								 * rows? */

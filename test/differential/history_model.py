@@ -55,6 +55,8 @@ class Commit:
     reads: tuple = ()                   # the conditions of its statements
     steps: tuple = ()                   # the steps of the script that made it
     interim: frozenset = frozenset()    # rows that it may have removed and brought back
+    is_alone: bool = False              # whether a Delta version has it as a separate step
+    is_undo: bool = False               # whether it is a revert, or a cherry-pick of one
 
     written = property(lambda self: self.rows - self.parent.rows)
     erased = property(lambda self: self.parent.rows - self.rows)
@@ -84,10 +86,11 @@ class Revert:
         self.is_restored = bool(self.kinds & {"restore", "mixed"})
         self.present = target.written & head.rows
         self.gone = target.written - head.rows
-        # Rows that a later commit has removed, even if they are back.  A commit
-        # with several parts may not show which rows it has only copied.
+        # Rows that a later commit has removed, even if they are back.  A commit with several
+        # parts may not show which rows it has only copied, so those may have to be matched.
         interim = {row.values for commit in later for row in commit.interim}
-        self.touched = self.gone.union((row for row in target.written if row.values in interim or "mixed" in self.kinds),
+        is_unproven = "mixed" in self.kinds and on_conflict == "match"
+        self.touched = self.gone.union((row for row in target.written if row.values in interim or is_unproven),
                                        *(target.written & commit.erased for commit in later))
         # Rows that have been updated, but to the values that they had.
         unchanged = {row[:2] for row in self.gone}
@@ -187,7 +190,7 @@ def must_pick(source, since, is_delta, is_descendant, is_complete):
     if is_descendant and not since:
         return True
     # A write that has been reverted is brought back by reverting the revert.
-    if source.erased or source.kind == "revert" or any(source.gained & commit.applied for commit in since):
+    if source.erased or source.is_undo or any(source.gained & commit.applied for commit in since):
         return False
     # Conditions are compared with the statistics of files, so any new row might match.
     return not source.reads or (is_descendant and is_complete and kinds <= {"replace"})

@@ -144,12 +144,15 @@ class Table:
         require(ids)
         return ids[0]
 
-    def add(self, kind, rows, applied, reads=(), alone=True, interim=frozenset()):
+    def add(self, kind, rows, applied, reads=(), alone=True, interim=frozenset(), is_undo=False):
         """Records a commit.  Plain statements share one, as does all of a Delta transaction."""
-        commit = Commit(kind, self.head, frozenset(rows), applied, tuple(reads), (self.number,), interim)
+        commit = Commit(kind, self.head, frozenset(rows), applied, tuple(reads), (self.number,), interim, alone, is_undo)
         pending = self.state.pending
         if pending and pending[-1] is self.head and (self.format == "delta" or not alone):
+            has_steps = self.format == "delta" and (alone or self.head.is_alone)
             commit = pending.pop().then(commit)
+            if has_steps:
+                commit = dataclasses.replace(commit, kind="mixed")
         pending.append(commit)
         self.state.refs[self.branch] = commit
 
@@ -392,7 +395,7 @@ class Table:
         for id in reversed(history[len(later):history.index(first)]):
             target = target.then(state.commits[id])
         revert = model.Revert(target, [state.commits[id] for id in later] + state.pending, self.head, on_conflict)
-        require(not self.uncertain & model.lineages(target.written | target.erased))
+        require(not self.uncertain & model.lineages(target.written | target.erased | target.interim))
         is_complete = all(id in self.retained for id in history[:history.index(first) + 2])
         is_first = not state.reverted & target.gained and target.in_effect(self.head)
 
@@ -419,7 +422,7 @@ class Table:
                 values = values_of(target.written | target.interim)
                 self.uncertain |= model.lineages(row for row in revert.rows | self.head.rows if row.values in values)
             self.add("revert", self.adjust(revert.rows, actual), self.head.applied - target.gained | target.lost,
-                     interim=target.interim)
+                     interim=target.interim, is_undo=True)
 
     def adjust(self, rows, actual):
         """Follows a permitted deviation.  The origin of the affected rows is then unknown."""
@@ -468,7 +471,8 @@ class Table:
         if conflict:
             written = model.new_rows(row.values for row in written)
             self.uncertain |= model.lineages(written | source.written)
-        self.add("pick", head.rows - source.erased | written, head.applied - source.lost | source.gained, source.reads)
+        self.add("pick", head.rows - source.erased | written, head.applied - source.lost | source.gained, source.reads,
+                 is_undo=source.is_undo)
 
 
 def run_script(script, counts):

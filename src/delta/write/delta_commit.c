@@ -295,6 +295,50 @@ has_effect(const CommitOptions *options, const DeltaTable *head)
 		(changes->added_count > 0 || changes->removed_count > 0 || (changes->removes_all && head->file_count > 0));
 }
 
+static bool
+only_copies(const ChangeSet *changes)
+{
+	return changes->rewrite != NULL || (changes->copied_records != NULL && strcmp(changes->copied_records, "all") == 0);
+}
+
+/*
+ * What a later step has copied is relative to a state that the log never shows.  Only the
+ * number of rows that are not copies adds up.
+ */
+static void
+describe_copies(DeltaUpdates *updates, const CommitOptions *options)
+{
+	const ChangeSet *changes = options->changes;
+	const char *records;
+	int64_t		copied = 0;
+	int64_t		added = 0;
+
+	if (changes == NULL)
+	{
+		updates->has_copied |= options->history->kind != HISTORY_CHERRYPICK;
+		updates->new_records = -1;
+	}
+	else if (only_copies(changes))
+		updates->has_copied = true;
+	else
+	{
+		if (changes->copied_records != NULL)
+			copied = strtoll(changes->copied_records, NULL, 10);
+		updates->has_copied |= copied > 0;
+		for (int i = 0; i < changes->added_count; i++)
+			added += changes->added[i]->record_count;
+		if (updates->new_records >= 0)
+			updates->new_records += added - copied;
+	}
+	if (updates->file_steps++ == 0)
+		return;
+	records = !updates->has_copied ? "0" : updates->new_records == 0 ? "all" : NULL;
+	properties_set(updates->summary, SUMMARY_COPIED_RECORDS, records);
+	properties_set(updates->summary, SUMMARY_DELETED_POSITIONS, NULL);
+	properties_set(updates->summary, SUMMARY_NEW_RECORDS, records != NULL ? NULL : updates->new_records < 0 ? "unknown" :
+				   lake_printf(updates->arena, "%lld", (long long) updates->new_records));
+}
+
 /* Makes the summary describe this step together with the earlier ones. */
 static void
 extend_summary(DeltaUpdates *updates, const CommitOptions *options)
@@ -316,13 +360,10 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 					   changes->intent.reverted_through_id);
 	if (changes == NULL && options->history == NULL)
 		return;
+	describe_copies(updates, options);
 
-	/* What a step has copied is relative to a state that the log never shows. */
-	if (updates->file_steps++ > 0)
-	{
-		properties_set(updates->summary, SUMMARY_COPIED_RECORDS, NULL);
-		properties_set(updates->summary, SUMMARY_DELETED_POSITIONS, NULL);
-	}
+	/* Without identifier fields, this is of no use. */
+	properties_set(updates->summary, SUMMARY_UPDATED_FIELDS, NULL);
 	if (changes == NULL)
 		updates->has_written = options->history->kind == HISTORY_CHERRYPICK;
 	else if (changes->rewrite == NULL && (number == 0 || changes->intent.is_inexact_revert))
@@ -365,6 +406,14 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 	attempt.changed = attempt.conflict == NULL;
 	if (!attempt.changed)
 		return attempt;
+
+	/* Adapting the restored rows to the current columns is part of a restore. */
+	if (commit->updates != NULL && strcmp(commit->updates->operation, "RESTORE") == 0 && options->history == NULL &&
+		(options->changes == NULL || only_copies(options->changes)))
+	{
+		updates->operation = commit->updates->operation;
+		memcpy(updates->parameter, commit->updates->parameter, sizeof updates->parameter);
+	}
 	row_tracking_assign(updates, head);
 	commit->updates = updates;
 	return attempt;

@@ -26,6 +26,8 @@ typedef struct DeltaUpdates
 	bool		has_read;		/* does it depend on the table's rows? */
 	bool		has_compacted;
 	int			file_steps;		/* steps that have changed files */
+	bool		has_copied;		/* may one of them have copied rows? */
+	int64_t		new_records;	/* other rows that they added; -1 if unknown */
 	bool		has_written;	/* since any restore, other than by a revert? */
 	Properties *summary;
 	LakeBytes	protocol;		/* data is NULL if it is unchanged */

@@ -62,7 +62,7 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }
 
-#define MAX_SUMMARY_ENTRIES 12
+#define MAX_SUMMARY_ENTRIES 13
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
@@ -92,6 +92,7 @@ make_summary(const ChangeSet *changes, const char *wap_id, const char *reads, in
 	add_entry(pairs, count, SUMMARY_INEXACT_REVERT, changes->intent.is_inexact_revert ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
 	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
+	add_entry(pairs, count, SUMMARY_UPDATED_FIELDS, changes->updated_fields);
 	add_entry(pairs, count, "replace-partitions", changes->intent.replaces_partitions ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_READS, reads);
 	add_entry(pairs, count, "wap.id", wap_id == NULL ? NULL : name_to_lake(wap_id));
@@ -168,15 +169,19 @@ add_commit(Chain *chain, CommitOptions *options)
  * involved, so this is not a serialization failure.
  */
 static pg_noinline void
-throw_invalid_change(const LakeRelation *relation, const CommitAttempt *attempt)
+throw_invalid_change(const LakeRelation *relation, const HistoryChange *change, const CommitAttempt *attempt)
 {
+	const char *hint = attempt->hint;
+
+	if (hint == NULL && change != NULL && change->kind == HISTORY_CHERRYPICK)
+		hint = "If the table lacks the change, run the statements that made it again, on the current version.";
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot change the history of lake table \"%s.%s\"",
 					name_from_lake(relation->options->name_space),
 					name_from_lake(relation->options->table)),
 			 errdetail("%s", redact_paths(pstrdup(name_from_lake(attempt->conflict)))),
-			 attempt->hint != NULL ? errhint("%s", attempt->hint) : 0));
+			 hint != NULL ? errhint("%s", hint) : 0));
 }
 
 /*
@@ -202,7 +207,7 @@ build_commits(Chain *chain, CommitOptions *options)
 	if (add_commit(chain, options))
 		return true;
 	if (chain->attempt.conflict != NULL)
-		throw_invalid_change(table->relation, &chain->attempt);
+		throw_invalid_change(table->relation, options->history, &chain->attempt);
 	return false;
 }
 

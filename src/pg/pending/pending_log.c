@@ -9,6 +9,7 @@
 #include "access/xact.h"
 
 #include "compute/predicate.h"
+#include "base/roaring/bitmap_build.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
@@ -127,6 +128,14 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 	read->filter = filter == NULL ? NULL :
 		predicate_copy(lake_arena_of(table->context), filter);
 	table->extent.reads++;
+}
+
+void
+pending_add_updated(PendingTable *table, int32 field_id)
+{
+	if (table->updated_fields == NULL)
+		table->updated_fields = bitmap_create(lake_arena_of(table->context));
+	bitmap_add(table->updated_fields, (uint32) field_id);
 }
 
 void

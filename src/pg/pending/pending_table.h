@@ -243,6 +243,7 @@ struct PendingTable
 	int			deferred_capacity;
 	PendingDeferred *deferred;
 	Size		deferred_size;	/* see pending_account_deferred() */
+	LakeBitmap *updated_fields; /* see pending_add_updated(); may be NULL */
 
 	/* files that have row numbers */
 	int			registered_count;

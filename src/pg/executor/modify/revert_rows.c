@@ -111,12 +111,12 @@ has_row_ids(const Revert *revert, const RowSet *set)
 
 /*
  * Restoring the old version of a skipped row would duplicate its key, or bring back
- * a row that has been erased since.  Finds those versions by row id and by the
- * identifier fields.  Returns the number of skipped rows that may still have one
- * among the rows to restore.
+ * a row that has been erased since.  Finds those versions by row id, and by the
+ * identifier fields unless an update may have changed them.  Returns the number of
+ * skipped rows that may still have one among the rows to restore.
  */
 static int64
-withhold_old_versions(Revert *revert, RowSet *skipped)
+withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys)
 {
 	const RowColumns *columns = &revert->columns;
 	const LakeSchema *schema = revert->relation->table->schema;
@@ -125,8 +125,12 @@ withhold_old_versions(Revert *revert, RowSet *skipped)
 	int			key_count = 0;
 
 	row_set_add(old, revert->restorations);
+
+	/* An update keeps the row id, so no updated row is left after this. */
 	if (has_row_ids(revert, old) && has_row_ids(revert, skipped))
 		pair_versions(revert, old, skipped, &columns->fields[columns->count], 1);
+	else if (may_change_keys)
+		return skipped->count;
 	for (int i = 0; i < columns->count; i++)
 	{
 		for (int j = 0; j < schema->identifier_count && key_count < columns->count; j++)
@@ -156,8 +160,10 @@ plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, c
 	result.returned -= revert->restorations->count;
 	for (int i = 0; i < path->count; i++)
 	{
-		if (origins->lost[i] != NULL)
-			row_set_add(lost, origins->lost[i]);
+		if (origins->lost[i] == NULL || origins->lost[i]->count == 0)
+			continue;
+		row_set_add(lost, origins->lost[i]);
+		result.may_skip_copies |= action == REVERT_SKIP && origins->may_have_copied[i];
 	}
 
 	/* The equal rows that a rollback has brought back are older than the range. */
@@ -165,9 +171,10 @@ plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, c
 		result.matched = match_lost_rows(revert, origins, end, lost);
 	result.skipped = origins->written->count - result.removed - result.matched;
 	if (lost->count > 0 && revert->restorations->count > 0)
-		result.unpaired = withhold_old_versions(revert, lost);
+		result.unpaired = withhold_old_versions(revert, lost, origins->may_change_keys);
 	result.restored = revert->restorations->count;
-	result.is_refused = action == REVERT_ERROR ? result.skipped + result.returned > 0 : result.unpaired > 0;
+	result.is_refused = action == REVERT_ERROR ? result.skipped + result.returned > 0 :
+		result.unpaired > 0 || result.may_skip_copies;
 
 	/* A row that was chosen by value may leave another with a restored row's id. */
 	revert->keeps_ids = has_row_ids(revert, revert->restorations) && !origins->is_ambiguous && result.matched == 0;

@@ -25,8 +25,10 @@ typedef struct RevertResult
 
 	/* Skipped rows whose old versions, if they have any, were not found */
 	int64		unpaired;
+	bool		may_skip_copies;	/* some may merely have been copied */
 	List	   *blockers;		/* indexes of the commits that changed rows */
-	bool		is_refused;		/* because of conflicts or unpaired rows */
+	bool		is_refused;		/* for conflicts, or rows that cannot be
+								 * skipped */
 } RevertResult;
 
 /*

@@ -60,6 +60,7 @@ typedef struct Step
 	const PathCommit *commit;
 	bool		is_in_range;
 	const ChangePlan *plan;
+	CopiedRows	copied;
 	bool		has_ids;		/* do all of its files have row ids? */
 	int			value_count;
 	const LakeField **values;	/* to compare, followed by _row_id */
@@ -154,6 +155,13 @@ find_deleted(const Step *step, const CopiedRows *copied)
 	return deleted;
 }
 
+/* Is it known which of the removed rows the commit has copied? */
+static bool
+knows_copies(const Step *step)
+{
+	return step->copied.count == 0 || step->copied.count == COPIED_ALL || step->copied.deleted != NULL;
+}
+
 static bool
 needs_copies(const Step *step, RowSet **sources)
 {
@@ -170,13 +178,11 @@ needs_copies(const Step *step, RowSet **sources)
  * rows in place, where they stand for the old ones.
  */
 static void
-follow_copies(const Tracker *tracker, Step *step)
+follow_copies(Tracker *tracker, Step *step)
 {
-	const LakeRelation *relation = tracker->source->relation;
-	CopiedRows	copied = copied_rows_find(lake_current_arena(), relation->table, relation->store,
-										  &step->commit->info, step->plan);
+	CopiedRows	copied = step->copied;
 	bool		is_trusted = step->is_in_range || step->commit->is_reverted || step->commit->spares_range ||
-		copied.count == COPIED_ALL || copied.deleted != NULL;
+		knows_copies(step);
 	bool		is_complete = step->is_in_range || (copied.count > 0 && copied.deleted == NULL);
 	const RowSet *deleted = find_deleted(step, &copied);
 	RowSet	   *sources[ROW_KINDS];
@@ -199,11 +205,14 @@ follow_copies(const Tracker *tracker, Step *step)
 	}
 
 	/* Not every writer preserves row ids. */
-	if (copied.count == 0 || (copied.count == COPIED_UNKNOWN && !is_trusted) || !needs_copies(step, sources))
+	if (copied.count == 0 || (copied.count == COPIED_UNKNOWN && !is_trusted && !copied.is_minimum) ||
+		 !needs_copies(step, sources))
 		return;
 	found = find_copies(step, sources, step->values, step->value_count, is_complete);
 	if (is_trusted || found.copies->count == copied.count)
 		accept_copies(step, sources, &found);
+	else if (copied.is_minimum && found.own->count + found.twins->count > 0)
+		tracker->result.may_have_copied[step->index] = true;
 }
 
 /* ---- rows that return ---- */
@@ -323,8 +332,10 @@ is_touched(const Tracker *tracker, const Step *step)
 static void
 begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
 {
+	const LakeRelation *relation = tracker->source->relation;
 	const RowColumns *columns = tracker->columns;
 
+	step->copied = copied_rows_find(lake_current_arena(), relation->table, relation->store, &step->commit->info, step->plan);
 	step->own = row_set_create(tracker->source);
 	step->twins = row_set_create(tracker->source);
 	for (int kind = 0; kind < ROW_KINDS; kind++)
@@ -360,6 +371,10 @@ end_step(Tracker *tracker, Step *step)
 {
 	if (step->is_in_range)
 	{
+		if (step->rows[ADDED]->count > 0 &&
+			step->rows[REMOVED_OWN]->count + step->rows[REMOVED_TWIN]->count + step->rows[REMOVED_OTHER]->count > 0)
+			tracker->result.may_change_keys |= updated_fields_include_key(lake_current_arena(), &step->commit->info,
+																		  tracker->source->relation->table->schema);
 		row_set_add(step->own, step->rows[ADDED]);
 		row_set_add(tracker->result.removed, step->rows[REMOVED_TWIN]);
 		row_set_add(tracker->result.removed, step->rows[REMOVED_OTHER]);
@@ -392,10 +407,9 @@ follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
 	Step		step = {.index = index, .commit = commit, .is_in_range = index <= tracker->path->range.last};
 	RowSet	   *revivable = find_revivable(tracker, commit);
 	bool		is_needed = revivable->count > 0 || (step.is_in_range && !snapshot_has_operation(&commit->info, "replace"));
-	bool		may_readd = snapshot_summary_value(&commit->info, SUMMARY_SOURCE_ID) != NULL;
 	const LakeSnapshot *base;
 
-	if (!is_needed && !may_readd &&
+	if (!is_needed && !commit->may_readd &&
 		(tracker->own->count + tracker->twins->count == 0 ||
 		 (snapshot_has_operation(&commit->info, "append") && commit->base_id == commit->info.parent_id)))
 		return false;
@@ -405,9 +419,17 @@ follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
 	if (!is_needed && !is_touched(tracker, &step))
 		return false;
 	begin_step(tracker, &step, base);
-	follow_readded(tracker, &step);
-	if (revivable->count > 0)
-		follow_restored(tracker, &step, revivable);
+
+	/*
+	 * A revert of this commit may have left our rows in place of equal ones;
+	 * see follow_copies().  They are then no longer ours.
+	 */
+	if (!commit->may_be_reverted || knows_copies(&step))
+	{
+		follow_readded(tracker, &step);
+		if (revivable->count > 0)
+			follow_restored(tracker, &step, revivable);
+	}
 	tracker->has_revived[index] = step.own->count > 0;
 	follow_copies(tracker, &step);
 	end_step(tracker, &step);
@@ -459,10 +481,18 @@ settle_rows(Tracker *tracker, const BytesMap *head_files)
 	row_set_move(tracker->own, tracker->result.surviving, NULL);
 }
 
-/* Has one of our files been removed and added again, as by a repeated import? */
+/*
+ * Might one of our files hold rows of another commit now?  It may have been imported
+ * again, or have been brought back and then left in place by a revert.
+ */
 static bool
 has_readded_file(const Tracker *tracker, const BytesMap *head_files)
 {
+	for (int i = 0; i < tracker->path->count; i++)
+	{
+		if (tracker->path->commits[i].may_readd && tracker->path->commits[i].may_be_reverted)
+			return true;
+	}
 	for (const FileRows *file = tracker->own->files; file != NULL; file = file->next)
 	{
 		const ScanTask *current = bytes_map_find(head_files, file->key);
@@ -484,7 +514,8 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 		.has_revived = palloc0(path->count * sizeof(bool)),
 		.result = {
 			.written = row_set_create(source), .removed = row_set_create(source),
-			.surviving = row_set_create(source), .lost = palloc0(path->count * sizeof(RowSet *))
+			.surviving = row_set_create(source), .lost = palloc0(path->count * sizeof(RowSet *)),
+			.may_have_copied = palloc0(path->count * sizeof(bool))
 		}
 	};
 

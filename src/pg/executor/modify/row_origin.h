@@ -26,7 +26,9 @@ typedef struct RowOrigins
 	 * deleted, or may have; or NULL.
 	 */
 	RowSet	  **lost;
+	bool	   *may_have_copied;	/* by commit: its several steps hide that? */
 	bool		is_ambiguous;	/* was a row chosen from several equal ones? */
+	bool		may_change_keys;	/* by updating identifier fields? */
 } RowOrigins;
 
 /*

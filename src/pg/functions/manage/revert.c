@@ -278,11 +278,16 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.", result->skipped,
 					   request->first_id == request->last_id ? "its" : "their",
 					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots", list_commits(path, result->blockers));
+	if (result->may_skip_copies)
+		throw_cannot_revert(request,
+							psprintf("%s They cannot be skipped, because a transaction with several steps may only have copied some of them.",
+									 changed),
+							"Use on_conflict => 'match' to remove the rows that are still equal, even if that transaction has written them again.");
 	if (result->unpaired > 0)
 		throw_cannot_revert(request,
 							psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
 									 changed),
-							"An Iceberg table's key can be declared now, as its identifier fields. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
+							"An Iceberg table's key can be declared now, as its identifier fields, unless the commit may have updated it. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
 	throw_cannot_revert(request, changed,
 						"Use on_conflict => 'skip' to leave those rows alone, or 'match' to also remove rows that are still equal. Reverting the later commits first would bring back all rows that they deleted.");
 }
