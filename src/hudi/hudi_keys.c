@@ -107,7 +107,7 @@ hudi_key_columns(LakeArena *arena, const HudiConfig *config, const HudiSchema *s
 		 */
 		if (field != NULL)
 			fields[columns->count++] = *field;
-		columns->has_millis |= is_in_millis(schema, name);
+		columns->has_millis |= is_in_millis(schema, name) || (field != NULL && field->type->is_in_millis);
 	}
 	columns->fields = fields;
 	columns->mapping = mapping = name_mapping_create(arena, fields, columns->count);

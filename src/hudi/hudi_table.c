@@ -23,6 +23,7 @@
 #include "hudi/hudi_time.h"
 #include "io/file.h"
 #include "io/file_window.h"
+#include "runtime/interrupts.h"
 
 #define MAX_PROPERTIES_BYTES ((size_t) 16 << 20)
 
@@ -370,6 +371,44 @@ link_snapshots(Loader *loader)
 	table->base.schema_count = (int) loader->schemas.by_text.count;
 }
 
+/*
+ * Gives older fields the unit of their newest type, which is recorded by field id.
+ * The commits that wrote mislabeled files can have the same wrong label.
+ */
+static void
+correct_fields(const LakeField *fields, int count, const LakeType **newest)
+{
+	for (int i = 0; i < count; i++)
+	{
+		LakeType   *type = (LakeType *) fields[i].type;
+
+		lake_poll_interrupts();
+		if (newest[fields[i].id] == NULL)
+			newest[fields[i].id] = type;
+		if (type->kind == LAKE_TIMESTAMPTZ && newest[fields[i].id]->kind == LAKE_TIMESTAMPTZ)
+			type->is_in_millis |= newest[fields[i].id]->is_in_millis;
+		correct_fields(type->fields, type->field_count, newest);
+	}
+}
+
+/* Makes time travel read timestamps like the current version; see conversion_relabel(). */
+static void
+correct_units(const Loader *loader)
+{
+	const HudiTable *table = loader->table;
+	const LakeType **newest = lake_alloc_array(loader->scratch, loader->schemas.field_ids.count + 1, sizeof *newest);
+	const HudiSchema *later = NULL;
+
+	for (int i = table->timeline->commit_count - 1; i >= 0; i--)
+	{
+		const HudiSchema *schema = table->snapshots[i].schema;
+
+		if (schema != later)
+			correct_fields(schema->schema.fields, schema->schema.field_count, newest);
+		later = schema;
+	}
+}
+
 /* The fields correspond to the levels of directories, so it is all or none. */
 static void
 create_spec(HudiTable *table)
@@ -422,6 +461,7 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	load_archive(&loader);
 	hudi_files_sort(&table->files);
 	link_snapshots(&loader);
+	correct_units(&loader);
 	create_spec(table);
 	lake_arena_destroy(loader.scratch);
 	return base;

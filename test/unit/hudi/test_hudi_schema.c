@@ -1,6 +1,7 @@
 /*
  * Tests of the unit in which a Hudi table's timestamps are read.
  */
+#include "base/json_writer.h"
 #include "hudi_log_fixture.h"
 #include "unit.h"
 
@@ -42,9 +43,42 @@ other_labels_are_believed(LakeArena *arena)
 	CHECK_STRING(read_blocks(arena, PLAIN, LABELED("local-timestamp-micros")), "7");
 }
 
+/* Returns whether a snapshot reads ts as milliseconds, given the units of three commits. */
+static bool
+reads_millis(LakeArena *arena, const char *const units[3], int64_t instant)
+{
+	MemoryStore *memory = hudi_create(arena, 6, KEYED);
+	TableHandle handle;
+	LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = instant};
+	LakeVersion version;
+
+	for (int i = 0; i < 3; i++)
+	{
+		LakeJson   *commit = json_new_object(arena);
+
+		(void) json_add_object(commit, "partitionToWriteStats");
+		json_add_string(json_add_object(commit, "extraMetadata"), "schema",
+						schema_with(arena, lake_printf(arena, LABELED("timestamp-%s"), units[i])));
+		hudi_put(memory, lake_printf(arena, ".hoodie/%d0.deltacommit", i + 1), json_to_cstring(arena, commit));
+	}
+	handle = hudi_pin(memory);
+	version = hudi_format.resolve(arena, hudi_format.open(arena, &memory->store, &handle), &memory->store, &selector);
+	return lake_schema_find_name(version.schema, "ts")->type->is_in_millis;
+}
+
+static void
+time_travel_uses_the_current_unit(LakeArena *arena)
+{
+	CHECK(reads_millis(arena, (const char *[]) {"micros", "micros", "millis"}, 10));
+	CHECK(!reads_millis(arena, (const char *[]) {"micros", "micros", "micros"}, 10));
+	CHECK(reads_millis(arena, (const char *[]) {"micros", "millis", "micros"}, 20));
+	CHECK(!reads_millis(arena, (const char *[]) {"micros", "millis", "micros"}, 30));
+}
+
 static const UnitTest tests[] = {
 	UNIT(the_table_corrects_the_unit),
 	UNIT(other_labels_are_believed),
+	UNIT(time_travel_uses_the_current_unit),
 };
 
 UNIT_MAIN(tests)
