@@ -3,6 +3,11 @@
  *
  * A delete is recorded twice: in a bit array of its file or of the row
  * buffer, for fast lookup, and in an ordered list, for views and savepoints.
+ *
+ * An entry of the list takes 8 bytes.  Once a command has deleted many rows of
+ * a file, the others go into a DeleteSet, which has a single entry.  A command
+ * therefore needs a few bits for each row of the files that it changes, in
+ * whatever order it visits them.
  */
 #include "postgres.h"
 
@@ -18,6 +23,9 @@
 #include "pg/util/runtime_pg.h"
 #include "table/duplicate_files.h"
 #include "table/task.h"
+
+/* A command lists at least this many rows of a file before it begins a set. */
+#define MIN_LISTED_ROWS 32
 
 /*
  * Sets a bit, enlarging the array if needed.  Returns false if already set.
@@ -60,16 +68,10 @@ check_deletable(const RegisteredFile *file)
 		partition_spec_check_writable(file->file.task.spec);
 }
 
-/* Sets a row's bit.  Returns false if it was already set. */
+/* Sets the bit of a file's row.  Returns false if it was already set. */
 static bool
-mark_deleted(PendingTable *table, RowNumber number)
+mark_deleted(PendingTable *table, RegisteredFile *file, RowNumber number)
 {
-	RegisteredFile *file;
-
-	if (number >= PENDING_FIRST_ROW)
-		return set_bit(table, &table->deleted_rows, &table->deleted_words,
-					   number - PENDING_FIRST_ROW);
-	file = pending_registered_file(table, number);
 	check_deletable(file);
 	return set_bit(table, &file->deleted, &file->word_count,
 				   number - file->file.first);
@@ -121,8 +123,17 @@ change_row(PendingTable *table, RowNumber number, bool is_deleted)
 }
 
 static void
+change_set(PendingTable *table, const DeleteSet *set, bool is_deleted)
+{
+	for (uint64 i = 0; pending_set_next(set, &i); i++)
+		change_row(table, set->file->file.first + i, is_deleted);
+}
+
+static void
 undelete_file(PendingTable *table, RegisteredFile *file)
 {
+	ListCell   *cell;
+
 	memset(file->deleted, 0, file->word_count * sizeof(uint64));
 	for (uint64 i = 0; i < file->forward_count; i++)
 		change_row(table, file->forwards[i].to, false);
@@ -131,6 +142,11 @@ undelete_file(PendingTable *table, RegisteredFile *file)
 	{
 		if (table->deletes[i] - file->file.first < file->file.row_count)
 			change_row(table, table->deletes[i], true);
+	}
+	foreach(cell, table->delete_sets)
+	{
+		if (((const DeleteSet *) lfirst(cell))->file == file)
+			change_set(table, lfirst(cell), true);
 	}
 	/* Likewise for the rows that have been forwarded to this file. */
 	for (int i = 0; file->has_copies && i < table->registered_count; i++)
@@ -152,6 +168,12 @@ pending_undelete(PendingTable *table, RowNumber number)
 {
 	if ((number & PENDING_WHOLE_FILE) != 0)
 		undelete_file(table, pending_registered_file(table, number & ~PENDING_WHOLE_FILE));
+	else if ((number & PENDING_DELETE_SET) != 0)
+	{
+		change_set(table, llast(table->delete_sets), false);
+		pfree(llast(table->delete_sets));
+		table->delete_sets = list_delete_last(table->delete_sets);
+	}
 	else if (number >= PENDING_FIRST_ROW)
 		clear_bit(table->deleted_rows, number - PENDING_FIRST_ROW);
 	else
@@ -165,7 +187,7 @@ pending_forward_rows(PendingTable *table, const RowForward *forwards, uint64 cou
 	for (uint64 i = 0; i < count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (!mark_deleted(table, forwards[i].to))
+		if (!mark_deleted(table, pending_registered_file(table, forwards[i].to), forwards[i].to))
 			return false;
 		change_row(table, forwards[i].to, false);
 	}
@@ -204,12 +226,64 @@ reserve_delete(PendingTable *table)
 	}
 }
 
+/*
+ * Begins a set for the file's next deletes, once it is no larger than the
+ * entries that have been listed.  The list must have space for one more.
+ */
+static void
+consider_set(PendingTable *table, RegisteredFile *file)
+{
+	uint64		word_count = (file->file.row_count + 63) / 64;
+	DeleteSet  *set;
+	MemoryContext caller;
+
+	if (file->epoch != table->delete_epoch)
+	{
+		file->epoch = table->delete_epoch;
+		file->listed_count = 0;
+		file->open_set = NULL;
+	}
+	if (file->open_set != NULL || file->listed_count < Max(word_count, MIN_LISTED_ROWS))
+		return;
+	set = lake_alloc(lake_arena_of(table->context), offsetof(DeleteSet, words) + word_count * sizeof(uint64));
+	set->file = file;
+	caller = MemoryContextSwitchTo(table->context);
+	table->delete_sets = lappend(table->delete_sets, set);
+	MemoryContextSwitchTo(caller);
+	table->deletes[table->extent.deletes++] = PENDING_DELETE_SET | (list_length(table->delete_sets) - 1);
+	file->open_set = set;
+}
+
+static bool
+delete_file_row(PendingTable *table, RowNumber number)
+{
+	RegisteredFile *file = pending_registered_file(table, number);
+	uint64		position = number - file->file.first;
+
+	consider_set(table, file);
+	if (!mark_deleted(table, file, number))
+		return false;
+	if (file->open_set != NULL)
+	{
+		file->open_set->words[position / 64] |= UINT64CONST(1) << (position % 64);
+		table->extent.set_rows++;
+	}
+	else
+	{
+		table->deletes[table->extent.deletes++] = number;
+		file->listed_count++;
+	}
+	return true;
+}
+
 bool
 pending_delete_row(PendingTable *table, RowNumber number)
 {
 	pending_begin_operation(table);
 	reserve_delete(table);
-	if (!mark_deleted(table, number))
+	if (number < PENDING_FIRST_ROW)
+		return delete_file_row(table, number);
+	if (!set_bit(table, &table->deleted_rows, &table->deleted_words, number - PENDING_FIRST_ROW))
 		return false;
 	table->deletes[table->extent.deletes++] = number;
 	return true;

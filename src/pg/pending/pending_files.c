@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "port/pg_bitutils.h"
 #include "common/hashfn.h"
 #include "miscadmin.h"
 
@@ -467,4 +468,20 @@ pending_forward(const PendingTable *table, RowNumber *number)
 	if (forward != NULL)
 		*number = forward->to;
 	return forward != NULL;
+}
+
+bool
+pending_set_next(const DeleteSet *set, uint64 *position)
+{
+	for (uint64 next = *position; next < set->file->file.row_count; next = (next / 64 + 1) * 64)
+	{
+		uint64		word = set->words[next / 64] >> (next % 64);
+
+		if (word != 0)
+		{
+			*position = next + pg_rightmost_one_pos64(word);
+			return true;
+		}
+	}
+	return false;
 }

@@ -72,4 +72,10 @@ extern const RegisteredFile *pending_find_deleted(const PendingTable *table, con
 /* Replaces a row of a file with its copy.  Returns false if it has none. */
 extern bool pending_forward(const PendingTable *table, RowNumber *number);
 
+/*
+ * Advances *position, a row's index in its file, to the first row of the set
+ * that is not before it.  Returns false if there is none.
+ */
+extern bool pending_set_next(const DeleteSet *set, uint64 *position);
+
 #endif							/* LAKE_PENDING_FILES_H */

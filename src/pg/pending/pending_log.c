@@ -32,6 +32,7 @@ begin_level(PendingTable *table, int nest_level)
 	level = &table->levels[table->level_count++];
 	level->nest_level = nest_level;
 	level->before = table->extent;
+	table->delete_epoch++;
 	level->mark_count = table->mark_count;
 	if (table->mark_count > 0)
 		level->last_mark = table->marks[table->mark_count - 1];
@@ -44,6 +45,7 @@ begin_mark(PendingTable *table, CommandId cid)
 	PENDING_GROW(table, table->marks, table->mark_count, table->mark_capacity);
 	if (table->mark_count > 0)
 		table->marks[table->mark_count - 1].end = table->extent;
+	table->delete_epoch++;
 	table->marks[table->mark_count].cid = cid;
 	table->marks[table->mark_count].start_size = table->rows == NULL ? 0 : row_buffer_size(table->rows);
 	table->marks[table->mark_count++].is_merged = false;

@@ -98,11 +98,15 @@ extern int	pending_operation_count(const char *key);
  */
 #define PENDING_WHOLE_FILE	(UINT64CONST(1) << 63)
 
+/* This flag marks an index in the log's delete_sets, instead of a row number. */
+#define PENDING_DELETE_SET	(UINT64CONST(1) << 62)
+
 /* A position in a log: the lengths of its arrays, and its flags */
 typedef struct PendingExtent
 {
 	uint64		rows;			/* rows in pending_rows() */
 	uint64		deletes;		/* entries in the list of deletes */
+	uint64		set_rows;		/* rows in its DeleteSets */
 	int			files;			/* spilled files */
 	int			reads;
 	int			deferred;
@@ -159,6 +163,13 @@ typedef struct RowForward
 								 * itself */
 } RowForward;
 
+/* Rows of one file that share an entry in the list of deletes */
+typedef struct DeleteSet
+{
+	struct RegisteredFile *file;
+	uint64		words[FLEXIBLE_ARRAY_MEMBER];	/* one bit per row of the file */
+} DeleteSet;
+
 /* A PendingFile and the rows that the transaction has deleted from it */
 typedef struct RegisteredFile
 {
@@ -166,6 +177,11 @@ typedef struct RegisteredFile
 	uint64	   *deleted;		/* one bit per row, or NULL if none yet */
 	uint64		word_count;
 	bool		is_duplicate;	/* the snapshot lists it more than once */
+
+	/* The rows deleted in the log's delete_epoch, if that equals epoch */
+	uint64		epoch;
+	uint64		listed_count;	/* those with entries of their own */
+	DeleteSet  *open_set;		/* the others, or NULL */
 
 	/*
 	 * If the file has been compacted, the rows that were deleted at the time,
@@ -236,6 +252,8 @@ struct PendingTable
 	PendingLevel *levels;
 	uint64		delete_capacity;
 	RowNumber  *deletes;
+	List	   *delete_sets;	/* DeleteSet, in the order of their entries */
+	uint64		delete_epoch;	/* advances when extent is saved or restored */
 	int			file_capacity;
 	RegisteredFile **files;		/* spilled files */
 	int			read_capacity;

@@ -207,6 +207,20 @@ add_whole_file(BuiltView *built, const PendingTable *table, RowNumber first)
 		add_copies(built, table, file->forwards[i].from);
 }
 
+static void
+add_set(BuiltView *built, const PendingTable *table, const DeleteSet *set)
+{
+	LakeBitmap *positions = deletes_of(built, set->file);
+
+	for (uint64 i = 0; pending_set_next(set, &i); i++)
+	{
+		lake_poll_interrupts();
+		bitmap_add(positions, i);
+		if (set->file->forwards != NULL)
+			add_copies(built, table, set->file->file.first + i);
+	}
+}
+
 /* Builds the view's bitmaps.  Sorting the row numbers groups them by file. */
 static void
 add_deletes(BuiltView *built, const PendingTable *table)
@@ -231,6 +245,11 @@ add_deletes(BuiltView *built, const PendingTable *table)
 		if ((number & PENDING_WHOLE_FILE) != 0)
 		{
 			add_whole_file(built, table, number & ~PENDING_WHOLE_FILE);
+			continue;
+		}
+		if ((number & PENDING_DELETE_SET) != 0)
+		{
+			add_set(built, table, list_nth(table->delete_sets, number & ~PENDING_DELETE_SET));
 			continue;
 		}
 		if (number >= PENDING_FIRST_ROW)
@@ -352,7 +371,7 @@ pending_scan_estimate(const LakeRelation *relation, PendingEstimate *estimate)
 	extent = &table->extent;
 	estimate->hides_base = extent->is_truncated;
 	estimate->added = extent->rows;
-	estimate->deleted = extent->deletes;
+	estimate->deleted = extent->deletes - list_length(table->delete_sets) + extent->set_rows;
 	if (extent->is_truncated)
 		estimate->added -= extent->truncated_rows;
 	first = extent->is_truncated ? extent->truncated_files : 0;

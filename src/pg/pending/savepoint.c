@@ -31,6 +31,7 @@ roll_back(PendingTable *table, const PendingLevel *level)
 	if (table->extent.is_pinned && !level->before.is_pinned)
 		pin_release(table->key);
 	table->extent = level->before;
+	table->delete_epoch++;
 	table->is_flushing = false;
 	pending_invalidate_views(table);
 	table->mark_count = level->mark_count;

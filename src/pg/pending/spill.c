@@ -202,7 +202,7 @@ forget_deletes(PendingTable *table, uint64 first)
 	{
 		RowNumber	number = table->deletes[i];
 
-		if ((number & PENDING_WHOLE_FILE) != 0 ||
+		if ((number & (PENDING_WHOLE_FILE | PENDING_DELETE_SET)) != 0 ||
 			number < PENDING_FIRST_ROW + first)
 			table->deletes[kept++] = number;
 	}
