@@ -3,7 +3,9 @@
 use strict;
 use warnings;
 use File::Copy;
+use IO::Socket::INET;
 use Lake;
+use POSIX ();
 use Test::More;
 
 my $dir = lake_copy();
@@ -58,7 +60,7 @@ $node->safe_psql('postgres', import_lake($dir) . "
 	CREATE FOREIGN TABLE documents (ls jsonb) SERVER lake
 	OPTIONS (namespace 'cases', \"table\" 'nested_types');
 	CREATE ROLE reader;" .
-	  join '', map { create_table($_, 'id int, s text') } qw(objects spec big));
+	  join '', map { create_table($_, 'id int, s text') } qw(objects spec big many));
 
 my (undef, undef, $stderr) = $node->psql('postgres',
 	"LOAD 'lakefdw'; SET ROLE reader; SET lakefdw.max_file_memory = '1TB'");
@@ -91,6 +93,31 @@ edit_metadata('objects', sub { s/("spec-id":\s*0,)/$1 . '"x":[' . '{},' x 100_00
 exceeds_budget('SELECT * FROM objects', 'memory of the JSON library');
 is($node->safe_psql('postgres', 'SELECT count(*) FROM objects'), '0', 'a larger budget admits it');
 
+# A listing that never ends.  Each page also needs a large temporary allocation,
+# which must not hide the many small names that are kept.
+my $listener = IO::Socket::INET->new(LocalAddr => '127.0.0.1', Listen => 1) or BAIL_OUT("listen: $!");
+my $catalog = fork // BAIL_OUT("fork: $!");
+if ($catalog == 0)
+{
+	my $names = join ',', ('{"namespace":["n"],"name":"' . 'x' x 20_000 . '"}') x 40;
+
+	alarm $PostgreSQL::Test::Utils::timeout_default;
+	for (my $page = 0; my $client = $listener->accept; $page++)
+	{
+		my $body = qq({"identifiers":[$names],"next-page-token":"$page"}) . ' ' x 1_200_000;
+
+		local $/ = "\r\n\r\n";
+		$body = '{}' if readline($client) =~ m{/config};
+		print $client "HTTP/1.0 200 OK\r\nContent-Length: " . length($body) . "\r\n\r\n$body";
+	}
+	POSIX::_exit(0);
+}
+exceeds_budget("CREATE SERVER endless FOREIGN DATA WRAPPER lakefdw
+	OPTIONS (catalog 'rest', uri 'http://127.0.0.1:" . $listener->sockport . "');
+	IMPORT FOREIGN SCHEMA n FROM SERVER endless INTO public", 'pages of a REST catalog');
+kill 'KILL', $catalog;
+waitpid $catalog, 0;
+
 # Binding this spec with linear lookups takes minutes, during which nothing
 # could stop the backend.
 edit_metadata('spec', sub {
@@ -117,6 +144,11 @@ foreach my $vectorized ('on', 'off')
 		SELECT count(*) FROM (SELECT s, count(*) FROM big GROUP BY s) groups",
 		"120000\n120000", "work_mem does not count, with enable_vectorized $vectorized");
 }
+
+# A list of these rows would take 20 MB.
+$node->safe_psql('postgres', 'INSERT INTO many SELECT generate_series(1, 3000000)');
+fits_budget('BEGIN; DELETE FROM many WHERE id % 6 <> 0; SELECT count(id) FROM many; COMMIT; SELECT count(id) FROM many',
+	"500000\n500000", 'deleted rows are stored compactly');
 
 # Each table's metadata takes about 2 MB, which the transaction keeps.
 my @tables = map { "t$_" } 1 .. 30;

@@ -21,12 +21,13 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "common/pg_prng.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
 #include "pg/util/memory_budget.h"
 
-/* Requested bytes between two calls of the slow path */
+/* Average of the requested bytes between two calls of the slow path */
 #define SAMPLE_BYTES ((Size) 1 << 20)
 
 /*
@@ -171,14 +172,31 @@ exempt_headroom(MemoryContext context)
 	return headroom;
 }
 
+/*
+ * Choose the next sampling point, after a request has passed the current one.
+ * Returns the bytes that this request stands for.
+ *
+ * The intervals do not restart at a request, and their length varies.  Otherwise
+ * a loop could take all of its samples at a large temporary allocation, and none
+ * at the small ones that it keeps.
+ */
+static Size
+take_sample(void)
+{
+	Size		excess = Min(0 - memory_budget_credit, MaxAllocHugeSize);
+	Size		interval = SAMPLE_BYTES / 2 + pg_prng_uint32(&pg_global_prng_state) % SAMPLE_BYTES;
+
+	memory_budget_credit = interval - excess % interval;
+	return excess + memory_budget_credit;
+}
+
 bool
 memory_budget_admits(MemoryContext context, Size size)
 {
 	Size		limit = (Size) memory_budget_kb * 1024;
-	Size		requested = Min(size, MaxAllocHugeSize) + SAMPLE_BYTES;
+	Size		requested = take_sample();
 	Adjustment *adjustment;
 
-	memory_budget_credit = SAMPLE_BYTES;
 	if (requested < until_measurement)
 		until_measurement -= requested;
 	else
@@ -196,7 +214,7 @@ memory_budget_admits(MemoryContext context, Size size)
 		until_measurement -= Min(until_measurement, size);
 	}
 	if (!is_ours(context) && (adjustment = get_adjustment(context, MCXT_ALLOC_NO_OOM)) != NULL)
-		adjustment->requested += Max(size, SAMPLE_BYTES);
+		adjustment->requested += requested;
 	return true;
 }
 
