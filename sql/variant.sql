@@ -76,6 +76,17 @@ SELECT try(format($$SELECT lake.revert_snapshot('places', %s)$$, metadata('place
 CALL edit('places', '{properties,write.delete.mode}', '"copy-on-write"');
 SELECT try('DELETE FROM places WHERE id = 2');
 
+-- jsonb stores an offset for every 32nd child, and pads numbers and containers.
+CALL make('wide', $$n int, v jsonb OPTIONS (lake_type 'variant')$$, $$, format_version '3'$$);
+CREATE VIEW documents AS
+SELECT n, jsonb_build_array(jsonb_object_agg('k' || i, e), jsonb_agg(e ORDER BY i)) AS v
+FROM generate_series(1, 70) n, generate_series(1, n) i,
+  LATERAL (SELECT (ARRAY[to_jsonb(i), to_jsonb(repeat('x', i)), '[1]', 'true', '{"a": null}'])[i % 5 + 1] AS e) e
+GROUP BY n;
+INSERT INTO wide TABLE documents;
+SELECT count(*) FROM wide w JOIN documents d USING (n)
+WHERE w.v = d.v AND pg_column_size(w.v->0) = pg_column_size(d.v->0) AND w.v->0->('k' || n) = d.v->1->(n - 1);
+
 SET client_min_messages = warning;
 DROP SCHEMA variants CASCADE;
 DROP SERVER variants;

@@ -26,6 +26,7 @@
 #include "types/value.h"
 
 #define CHARGE_STEP	((Size) 64 << 10)
+#define HEX_STEP	((Size) 1 << 20)
 #define FEW_PAIRS	1024
 
 /* Store a copy of an ASCII string. */
@@ -129,11 +130,14 @@ json_set_bytes(JsonbValue *json, LakeBytes bytes)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "binary value of %zu bytes is too long for jsonb",
 				   bytes.len);
-	hex = palloc(bytes.len * 2 + 2);
+	hex = lake_alloc_raw(lake_current_arena(), bytes.len * 2 + 2);
 	hex[0] = '\\';
 	hex[1] = 'x';
-	if (bytes.len > 0)
-		hex_encode((const char *) bytes.data, bytes.len, hex + 2);
+	for (size_t done = 0; done < bytes.len; done += HEX_STEP)
+	{
+		lake_check_interrupts();
+		hex_encode((const char *) bytes.data + done, Min(bytes.len - done, HEX_STEP), hex + 2 + 2 * done);
+	}
 	json->type = jbvString;
 	json->val.string.val = hex;
 	json->val.string.len = (int) bytes.len * 2 + 2;

@@ -14,6 +14,7 @@
 
 #include "pg/datum/converter.h"
 #include "pg/datum/json_scalar.h"
+#include "pg/datum/jsonb_build.h"
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/variant.h"
 #include "types/type.h"
@@ -258,15 +259,12 @@ json_converter_make(JsonConverter *converter, const LakeVector *vector,
 	MemoryContext caller;
 	JsonbParseState *state = NULL;
 	JsonbValue *value;
-	Jsonb	   *jsonb;
 
 	MemoryContextReset(converter->work);
 	caller = MemoryContextSwitchTo(converter->work);
 	value = push_value(converter, vector, row, &state, WJB_ELEM);
-	MemoryContextSwitchTo(context);
-	jsonb = JsonbValueToJsonb(value);
 	MemoryContextSwitchTo(caller);
-	return JsonbPGetDatum(jsonb);
+	return JsonbPGetDatum(jsonb_build(value, context));
 }
 
 /* MakeDatum function for the text of a scalar. */
