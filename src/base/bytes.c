@@ -10,6 +10,7 @@
 
 #include "base/bits.h"
 #include "base/bytes.h"
+#include "base/long_copy.h"
 
 void
 buffer_init(LakeBuffer *buffer, LakeArena *arena)
@@ -54,8 +55,12 @@ buffer_append(LakeBuffer *buffer, const void *data, size_t size)
 	if (size == 0)
 		return;
 	if (size > buffer->capacity - buffer->len)
+	{
 		buffer_reserve(buffer, size);
-	memcpy(buffer->data + buffer->len, data, size);
+		long_copy(buffer->data + buffer->len, data, size);
+	}
+	else
+		memcpy(buffer->data + buffer->len, data, size);
 	buffer->len += size;
 }
 

@@ -6,6 +6,7 @@
  * failure results into errors.
  */
 #include "base/bytes.h"
+#include "base/long_copy.h"
 #include "codec/brotli.h"
 #include "codec/codec.h"
 #include "codec/codec_int.h"
@@ -40,7 +41,7 @@ none_decompress(CodecContext *context, const uint8_t *src, size_t src_size,
 	(void) context;
 	if (src_size != dst_size)
 		return false;
-	memcpy(dst, src, dst_size);
+	long_copy(dst, src, dst_size);
 	return true;
 }
 
@@ -197,15 +198,6 @@ codec_decompress(CodecContext *context, LakeCodec codec,
 				 const void *src, size_t src_size,
 				 void *dst, size_t dst_size)
 {
-	/*
-	 * Snappy and LZ4 blocks are decompressed in one call.  Page faults would
-	 * take most of its time, so take them here, where a cancel is noticed.
-	 */
-	for (size_t done = 0; dst_size > CODEC_SINGLE_CALL_MAX && done < dst_size; done += CODEC_CHUNK_MAX)
-	{
-		lake_check_interrupts();
-		memset((char *) dst + done, 0, codec_chunk(dst_size - done));
-	}
 	if (!codecs[codec].decompress(context,
 								  src_size == 0 ? nothing : src, src_size,
 								  dst_size == 0 ? nothing : dst, dst_size))

@@ -76,6 +76,32 @@ codec_chunk(size_t left)
 	return left < CODEC_CHUNK_MAX ? left : CODEC_CHUNK_MAX;
 }
 
+/*
+ * The Snappy and LZ4 libraries decode a block in one call.  Blocks beyond
+ * CODEC_SINGLE_CALL_MAX therefore go to slower decoders of our own, which check
+ * for interrupts.  Both formats are a sequence of the two operations below.
+ */
+typedef struct BlockDecoder
+{
+	const uint8_t *src;			/* the next input byte */
+	const uint8_t *src_end;
+	uint8_t    *dst;
+	size_t		dst_size;
+	size_t		produced;		/* bytes of dst that have been written */
+} BlockDecoder;
+
+/* Read a little-endian integer of size bytes.  Returns false if the input ends. */
+extern bool codec_block_integer(BlockDecoder *block, size_t size, size_t *value);
+
+/* Copy len bytes of input.  Returns false if the input or output is too short. */
+extern bool codec_block_literal(BlockDecoder *block, size_t len);
+
+/*
+ * Append len bytes that start distance bytes back in the output, and can
+ * overlap their copy.  Returns false if either range is outside the output.
+ */
+extern bool codec_block_match(BlockDecoder *block, size_t distance, size_t len);
+
 /* Throw LIMIT to report that decompressed data exceeds limit bytes. */
 extern _Noreturn void codec_throw_limit(size_t limit);
 

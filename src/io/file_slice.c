@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/long_copy.h"
 #include "io/file.h"
 #include "io/file_slice.h"
 
@@ -24,7 +25,7 @@ read_slice(const ReadRange *range)
 	if (slice->outer != NULL)
 		lake_file_read(slice->outer, slice->offset + range->offset, range->len, range->dst);
 	else if (range->len > 0)
-		memcpy(range->dst, slice->data + range->offset, range->len);
+		long_copy(range->dst, slice->data + range->offset, range->len);
 }
 
 static FileSlice *

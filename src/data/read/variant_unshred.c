@@ -8,6 +8,7 @@
  */
 #include "base/bytes_map.h"
 #include "base/decimal.h"
+#include "base/long_copy.h"
 #include "data/read/variant_unshred.h"
 #include "types/variant_encoding.h"
 
@@ -365,7 +366,8 @@ unshred_row(Unshredder *unshredder, const LakeVector *vector, uint32_t row)
 	out->len = 0;
 	if (!put_group(unshredder, &unshredder->root, vector, row))
 		variant_put_fixed(&unshredder->builder, PRIMITIVE_NULL, NULL);
-	result.data = memcpy(lake_alloc_raw(unshredder->batch_arena, out->len), out->data, out->len);
+	result.data = lake_alloc_raw(unshredder->batch_arena, out->len);
+	long_copy((void *) result.data, out->data, out->len);
 	result.len = out->len;
 	return result;
 }

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/long_copy.h"
 #include "io/http/http_time.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
@@ -223,7 +224,7 @@ finish_range(RemoteCall *call, const ReadRange *range)
 				   location);
 	input->seen_version = status.version;
 	if (call->request.dst == NULL)
-		memcpy(range->dst, call->response->body.data, range->len);
+		long_copy(range->dst, call->response->body.data, range->len);
 }
 
 /*
@@ -350,8 +351,8 @@ remote_read_wait(void *batch, int index)
 		{
 			const ReadRange *member = fetch->members[i];
 
-			memcpy(member->dst, (char *) span->dst + (member->offset - span->offset),
-				   member->len);
+			long_copy(member->dst, (char *) span->dst + (member->offset - span->offset),
+					  member->len);
 		}
 		lake_arena_destroy(fetch->call->arena);
 		fetch->call = NULL;

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/long_copy.h"
 #include "codec/codec.h"
 #include "io/file.h"
 #include "io/store.h"
@@ -483,7 +484,7 @@ unpack_page(PageStream *stream, const PageHeader *header,
 	size_t		dst_size = header->size - levels;
 
 	if (levels > 0)
-		memcpy(bytes, stored, levels);
+		long_copy(bytes, stored, levels);
 	/* An all-NULL page may have no compressed stream at all. */
 	if (dst_size == 0)
 		return;
@@ -498,7 +499,7 @@ unpack_page(PageStream *stream, const PageHeader *header,
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "uncompressed page declares %zu bytes, but has %zu",
 				   dst_size, src_size);
-	memcpy(bytes + levels, stored + levels, dst_size);
+	long_copy(bytes + levels, stored + levels, dst_size);
 }
 
 Page *

@@ -17,6 +17,7 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
+#include "base/long_copy.h"
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum_nested.h"
 #include "pg/util/runtime_pg.h"
@@ -210,7 +211,7 @@ make_array(const ArrayConverter *array, const ArrayShape *shape, const Datum *va
 		if (array->element_by_value)
 			store_att_byval(out, values[i], array->element_len);
 		else
-			memcpy(out, DatumGetPointer(values[i]), size);
+			long_copy(out, DatumGetPointer(values[i]), size);
 		offset += att_align_nominal(size, array->element_align);
 	}
 	return PointerGetDatum(result);

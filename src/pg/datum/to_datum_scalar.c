@@ -20,6 +20,7 @@
 
 #include "base/bits.h"
 #include "base/decimal.h"
+#include "base/long_copy.h"
 #include "base/text.h"
 #include "pg/config/guc.h"
 #include "pg/datum/converter.h"
@@ -273,16 +274,6 @@ varlena_size(LakeBytes value)
 /* Bytes of a long value that are handled between two checks for interrupts */
 #define STEP_BYTES ((size_t) 4 << 20)
 
-static pg_noinline void
-copy_long_value(char *dst, LakeBytes value)
-{
-	for (size_t done = 0; done < value.len; done += STEP_BYTES)
-	{
-		lake_check_interrupts();
-		memcpy(dst + done, value.data + done, Min(value.len - done, STEP_BYTES));
-	}
-}
-
 static inline void
 build_varlena(void *dst, LakeBytes value)
 {
@@ -290,7 +281,7 @@ build_varlena(void *dst, LakeBytes value)
 	if (likely(value.len > 0 && value.len <= STEP_BYTES))
 		memcpy(VARDATA(dst), value.data, value.len);
 	else if (value.len > 0)
-		copy_long_value(VARDATA(dst), value);
+		long_copy(VARDATA(dst), value.data, value.len);
 }
 
 /* Copy byte strings to varlenas until the memory budget is exhausted. */

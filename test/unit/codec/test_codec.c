@@ -733,7 +733,7 @@ check_large_page(LakeArena *arena, LakeCodec codec, LakeBytes text, uint8_t *out
 				 codec_decompress(context, codec, block.data, block.len, out, text.len + 1));
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "corrupt",
 				 codec_decompress(context, codec, block.data, block.len - 1, out, text.len));
-	out[0] = 0;
+	memset(out, 0, text.len);
 	watched = out;
 	lake_cancel_hook = cancel_after_start;
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "canceled",
@@ -751,10 +751,53 @@ large_pages_can_be_canceled(LakeArena *arena)
 	check_large_page(arena, CODEC_ZSTD, text, out);
 	check_large_page(arena, CODEC_GZIP, text, out);
 	check_large_page(arena, CODEC_BROTLI, text, out);
+	check_large_page(arena, CODEC_NONE, text, out);
+
+	/* Add long literals, and long matches that overlap their copy. */
+	for (uint32_t i = 0, state = 1; i < 200000; i++)
+		((uint8_t *) text.data)[i + 100] = i < 100000 ? (uint8_t) ((state = state * 1664525 + 1013904223) >> 24) : (uint8_t) (i % 3);
+	check_large_page(arena, CODEC_SNAPPY, text, out);
+	check_large_page(arena, CODEC_LZ4_RAW, text, out);
+}
+
+/* The blocks are invalid within their first bytes. */
+static void
+large_blocks_stay_within_bounds(LakeArena *arena)
+{
+#define SNAPPY_SIZE "\x80\x80\x80\x10"
+#define BLOCK(codec, bytes) {codec, bytes, sizeof bytes - 1}
+	static const struct
+	{
+		LakeCodec	codec;
+		const char *bytes;
+		size_t		len;
+	}			blocks[] = {
+		BLOCK(CODEC_SNAPPY, SNAPPY_SIZE),
+		BLOCK(CODEC_SNAPPY, SNAPPY_SIZE "\xfc\xff\xff\xff\xffx"),
+		BLOCK(CODEC_SNAPPY, SNAPPY_SIZE "\0x\1\2"),
+		BLOCK(CODEC_SNAPPY, SNAPPY_SIZE "\0x\2\0\0"),
+		BLOCK(CODEC_SNAPPY, SNAPPY_SIZE "\0x\3\1\0\0"),
+		BLOCK(CODEC_LZ4_RAW, "\xf0\xff"),
+		BLOCK(CODEC_LZ4_RAW, "\x20x"),
+		BLOCK(CODEC_LZ4_RAW, "\x10x\2\0\0"),
+		BLOCK(CODEC_LZ4_RAW, "\x10x\0\0\0"),
+		BLOCK(CODEC_LZ4_RAW, "\x10x\1"),
+	};
+	const size_t size = (size_t) 32 << 20;
+	uint8_t    *out = lake_alloc_raw(arena, size);
+
+	for (size_t i = 0; i < sizeof blocks / sizeof *blocks; i++)
+	{
+		void	   *src = memcpy(lake_alloc_raw(arena, blocks[i].len), blocks[i].bytes, blocks[i].len);
+
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "corrupt",
+					 codec_decompress(codec_context_create(arena), blocks[i].codec, src, blocks[i].len, out, size));
+	}
 }
 
 static const UnitTest tests[] = {
 	UNIT(large_pages_can_be_canceled),
+	UNIT(large_blocks_stay_within_bounds),
 	UNIT(compression_round_trips),
 	UNIT(levels_change_from_block_to_block),
 	UNIT(invalid_levels_are_rejected),
