@@ -88,9 +88,10 @@ def write_types():
                            '1960-01-01 00:00:00.5', repeat('é"', g), int4send(g), ARRAY[g, NULL], (g, 'x')::pair
                            FROM generate_series(1, 40) g""",
            "INSERT INTO types (id) VALUES (0)", "UPDATE types SET l = -l WHERE id % 3 = 0 AND id > 0",
-           "DELETE FROM types WHERE id > 35", "ALTER TABLE types ADD extra int DEFAULT 7",
+           "DELETE FROM types WHERE id > 35", "SELECT lake.revert_snapshot('types', 2)",
+           "ALTER TABLE types ADD extra int DEFAULT 7",
            "SELECT lake.rewrite_data_files('types', options => '{\"rewrite-all\": true}')", "TRUNCATE types",
-           "SELECT lake.rollback_to_snapshot('types', 3)", "SELECT lake.revert_snapshot('types', 2)")
+           "SELECT lake.rollback_to_snapshot('types', 3)")
     # deltalake prunes with our statistics.
     for test in "l = 3000000000", "n = 10", "day = '2024-02-10'", "ts > '1960-01-01 00:00:00.4'", "f > 5.7":
         rows = query_deltalake("types", f"SELECT * FROM t WHERE {test}")
