@@ -86,6 +86,21 @@ INSERT INTO t VALUES (7, 'g');
 SELECT source_snapshot_id = current_snapshot_id AS moved FROM lake.publish_changes('t', 'w5');
 COMMIT;
 SELECT * FROM state;
+\echo == a conflict has a hint
+BEGIN;
+SET LOCAL lakefdw.wap_id = 'w6';
+SELECT FROM lake.overwrite('t', 'VALUES (8, ''h'')', 'id = 8');
+COMMIT;
+INSERT INTO t VALUES (8, 'i');
+DO $$
+DECLARE
+  hint text;
+BEGIN
+  PERFORM lake.publish_changes('t', 'w6');
+EXCEPTION WHEN object_not_in_prerequisite_state THEN
+  GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+  RAISE WARNING '%', hint;
+END $$;
 
 SET client_min_messages = error;
 DROP SCHEMA publish CASCADE;

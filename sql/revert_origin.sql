@@ -170,6 +170,7 @@ CALL run(ARRAY[:base, :load, $$INSERT INTO t VALUES (20, 'k')$$, :compact,
   $$SELECT undo(3); INSERT INTO t VALUES (21, 'l'); UPDATE t SET v = 'u' WHERE id = 1$$, 'undo(2)'], '{delta}');
 CALL run(ARRAY[:load, 'TRUNCATE t; ' || :'replace', $$undo(1, 1, 'skip')$$], '{delta}');
 CALL run(ARRAY[:load, :base || '; ' || :'replace', 'undo(1)', $$undo(1, 1, 'skip')$$, $$undo(1, 1, 'match')$$], '{delta}');
+CALL run(ARRAY[:load, :load, :base, :compact, 'SELECT undo(2); DELETE FROM t WHERE id = 1', $$undo(1, 1, 'skip')$$], '{delta}');
 
 -- Rollbacks that are commits
 \set restore '$$SELECT lake.rollback_to_snapshot(''t'', snap(2))$$'

@@ -132,6 +132,8 @@ count_minimum(const char *new_records, const ChangePlan *plan)
 
 	if (!text_to_int64(new_records, &count) || count < 0)
 		return COPIED_UNKNOWN;
+	if (count == 0)
+		return COPIED_ALL;
 	count = -count;
 	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
 	{
@@ -151,14 +153,14 @@ copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store, c
 	const char *records = snapshot_summary_value(info, SUMMARY_COPIED_RECORDS);
 	const char *positions = snapshot_summary_value(info, SUMMARY_DELETED_POSITIONS);
 	const char *new_records = snapshot_summary_value(info, SUMMARY_NEW_RECORDS);
-	CopiedRows	copied = {0};
+	CopiedRows	copied = {.has_steps = new_records != NULL};
 
 	if (snapshot_has_operation(info, "replace") || (records != NULL && strcmp(records, "all") == 0))
 		copied.count = COPIED_ALL;
 	else if (plan->added_count == 0 || plan->added_count == plan->file_count)
 		copied.count = 0;
-	else if (new_records != NULL)
-		copied = (CopiedRows) {.count = count_minimum(new_records, plan), .is_minimum = true};
+	else if (records == NULL && copied.has_steps)
+		copied.count = count_minimum(new_records, plan);
 	else if (records == NULL)
 		copied.count = history->count_copies == NULL ? COPIED_UNKNOWN :
 			history->count_copies(arena, table, store, info, plan);

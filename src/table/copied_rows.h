@@ -21,9 +21,9 @@
 #define SUMMARY_DELETED_POSITIONS "lakefdw.deleted-positions"
 
 /*
- * Replaces both in a commit that is the net effect of several steps, whose later steps may
- * have deleted copies.  It is an upper bound of the added rows that are not copies, or
- * "unknown".
+ * Present in a commit that is the net effect of several steps.  It is an upper bound of the
+ * added rows that are not copies, or "unknown".  The number of copies itself is known only
+ * if it is zero, because a later step may have deleted some.
  */
 #define SUMMARY_NEW_RECORDS "lakefdw.new-records"
 
@@ -47,8 +47,7 @@ typedef struct RewrittenFile
 typedef struct CopiedRows
 {
 	int64_t		count;
-	bool		is_minimum;		/* may there be more?  See
-								 * SUMMARY_NEW_RECORDS. */
+	bool		has_steps;		/* if so, count is only a lower bound */
 
 	/*
 	 * If known, RewrittenFile.deleted for each file of the ChangePlan;

@@ -423,6 +423,9 @@ class Table:
                 self.uncertain |= model.lineages(row for row in revert.rows | self.head.rows if row.values in values)
             self.add("revert", self.adjust(revert.rows, actual), self.head.applied - target.gained | target.lost,
                      interim=target.interim, is_undo=True)
+        elif self.format == "delta" and state.pending:
+            # The call has still ended the transaction's current step.
+            state.pending[-1] = state.refs[self.branch] = dataclasses.replace(self.head, is_alone=True)
 
     def adjust(self, rows, actual):
         """Follows a permitted deviation.  The origin of the affected rows is then unknown."""

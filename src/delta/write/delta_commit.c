@@ -309,7 +309,6 @@ static void
 describe_copies(DeltaUpdates *updates, const CommitOptions *options)
 {
 	const ChangeSet *changes = options->changes;
-	const char *records;
 	int64_t		copied = 0;
 	int64_t		added = 0;
 
@@ -332,10 +331,9 @@ describe_copies(DeltaUpdates *updates, const CommitOptions *options)
 	}
 	if (updates->file_steps++ == 0)
 		return;
-	records = !updates->has_copied ? "0" : updates->new_records == 0 ? "all" : NULL;
-	properties_set(updates->summary, SUMMARY_COPIED_RECORDS, records);
+	properties_set(updates->summary, SUMMARY_COPIED_RECORDS, updates->has_copied ? NULL : "0");
 	properties_set(updates->summary, SUMMARY_DELETED_POSITIONS, NULL);
-	properties_set(updates->summary, SUMMARY_NEW_RECORDS, records != NULL ? NULL : updates->new_records < 0 ? "unknown" :
+	properties_set(updates->summary, SUMMARY_NEW_RECORDS, updates->new_records < 0 ? "unknown" :
 				   lake_printf(updates->arena, "%lld", (long long) updates->new_records));
 }
 

@@ -205,13 +205,13 @@ follow_copies(Tracker *tracker, Step *step)
 	}
 
 	/* Not every writer preserves row ids. */
-	if (copied.count == 0 || (copied.count == COPIED_UNKNOWN && !is_trusted && !copied.is_minimum) ||
+	if (copied.count == 0 || (copied.count == COPIED_UNKNOWN && !is_trusted && !copied.has_steps) ||
 		 !needs_copies(step, sources))
 		return;
 	found = find_copies(step, sources, step->values, step->value_count, is_complete);
 	if (is_trusted || found.copies->count == copied.count)
 		accept_copies(step, sources, &found);
-	else if (copied.is_minimum && found.own->count + found.twins->count > 0)
+	else if (copied.has_steps && found.own->count + found.twins->count > 0)
 		tracker->result.may_have_copied[step->index] = true;
 }
 
@@ -386,6 +386,10 @@ end_step(Tracker *tracker, Step *step)
 	if (step->is_in_range)
 		return;
 	resolve_twins(tracker, step);
+
+	/* A revert among the steps may have deleted only the twins. */
+	if (step->copied.has_steps && step->commit->reverted_count > 0 && !step->commit->spares_range)
+		tracker->result.may_have_copied[step->index] |= tracker->result.is_ambiguous;
 	if (step->rows[REMOVED_OWN]->count > 0)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(tracker->context);
