@@ -244,6 +244,39 @@ ALTER TABLE keyed_1 RENAME TO keyed_one;
 SELECT count(*) FROM lake.rollback_to_snapshot('keyed_one', :filled);
 TABLE keyed_one;
 
+-- ---- functions that compute or check the rows of the tenant's table ----
+SET ROLE regress_tenant;
+CREATE FUNCTION fresh() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN tenant.trap(1); END';
+CREATE FOREIGN TABLE grown (k int) SERVER shared OPTIONS (namespace 'n', "table" 'grown', create_if_missing 'true');
+INSERT INTO grown VALUES (1);
+SELECT snapshot_id AS filled FROM lake.create_tag('grown', 'filled') \gset
+DELETE FROM grown;
+RESET ROLE;
+SELECT attack('ALTER TABLE grown ADD ' || definition, format('SELECT lake.' || action, :filled))
+FROM unnest('{n int DEFAULT fresh(), n int GENERATED ALWAYS AS (trap(k)) STORED}'::text[]) definition,
+  unnest(ARRAY[$$rollback_to_snapshot('grown', %s)$$, $$create_branch('grown', 'b', %s)$$]) action;
+
+-- SET EXPRESSION exists since PostgreSQL 17.
+SELECT current_setting('server_version_num')::int < 170000 OR
+  attack($$ALTER TABLE grown ADD n int GENERATED ALWAYS AS (k) STORED; INSERT INTO grown VALUES (1);
+      SELECT lake.create_tag('grown', 'stale'); ALTER TABLE grown ALTER n SET EXPRESSION AS (trap(k) + 1)$$,
+    $$SELECT lake.set_current_snapshot('grown', ref => 'stale')$$) = 'none, ran as the tenant';
+
+SELECT lake.export_parquet('SELECT 1 AS k', 'shared', :'warehouse' || '/loose/k.parquet');
+SELECT attack('ALTER TABLE grown ' || change, format($$SELECT lake.add_files('grown', %L)$$, :'warehouse' || '/loose'))
+FROM unnest('{ADD CHECK (trap(k) > 0), ALTER k TYPE checked}'::text[]) change;
+SELECT attack($$INSERT INTO grown VALUES (1);
+    CREATE FOREIGN TABLE follower (k int CHECK (trap(length(k::text)) > 0)) SERVER shared OPTIONS (namespace 'n', "table" 'grown');
+    ALTER TABLE grown ALTER k TYPE bigint$$, $$SELECT lake.sync_schema('follower')$$);
+
+-- The owner's own call keeps the search_path.
+SET ROLE regress_tenant;
+CREATE FUNCTION unqualified(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN as_tenant($1); END';
+ALTER TABLE grown ADD n int DEFAULT unqualified(7), ADD CHECK (unqualified(k) > 0);
+SELECT count(*) FROM lake.rollback_to_snapshot('grown', :filled);
+TABLE grown;
+RESET ROLE;
+
 -- ---- a bucket must not select a host that the role may not use ----
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO regress_tenant;
 SET lakefdw.allowed_endpoints = 'https://exact.example, https://*.any.example:9000';

@@ -619,13 +619,9 @@ static bool
 is_violated(Relation rel, Expr *violation, bool is_new)
 {
 	Oid			user = GetUserId();
-	SavedIdentity caller;
-	bool		result;
+	SavedIdentity caller = identity_switch_if_other(is_new ? user : rel->rd_rel->relowner);
+	bool		result = has_row(rel, violation, user);
 
-	if (is_new || user == rel->rd_rel->relowner)
-		return has_row(rel, violation, user);
-	caller = identity_switch(rel->rd_rel->relowner);
-	result = has_row(rel, violation, user);
 	identity_restore(&caller);
 	return result;
 }

@@ -4,6 +4,9 @@
  * Other engines read null from a file that lacks a column, unless the schema has a
  * default.  A rollback, cherry-pick or new branch must therefore repeat the rewrite
  * of ALTER TABLE for the rows that it restores, in the same transaction.
+ *
+ * Administrators roll back the tables of roles whose code they do not trust.  As in
+ * REINDEX or REFRESH MATERIALIZED VIEW, expressions therefore run as the table's owner.
  */
 #include "postgres.h"
 
@@ -122,7 +125,12 @@ fill_branch(const LakeRelation *branch, const HistoryChange *change, const LakeS
 												kept, branch->snapshot, NULL),
 							 is_moved);
 	if (targets != NIL)
+	{
+		SavedIdentity caller = identity_switch_if_other(relation_owner(branch->relid));
+
 		ddl_backfill(branch->relid, targets);
+		identity_restore(&caller);
+	}
 	CommandCounterIncrement();
 }
 
@@ -144,10 +152,12 @@ restore_generated_columns(const LakeRelation *relation, const char *name)
 {
 	const LakeRelation *branch;
 	List	   *targets = NIL;
+	SavedIdentity caller;
 
 	if (!backfills_regenerated(backfills_load(lake_current_arena(), relation->table)))
 		return;
 	branch = open_branch(relation->relid, name, true);
+	caller = identity_switch_if_other(relation_owner(relation->relid));
 	for (int i = 0; i < branch->column_count; i++)
 	{
 		const LakeColumn *column = &branch->columns[i];
@@ -159,6 +169,7 @@ restore_generated_columns(const LakeRelation *relation, const char *name)
 	}
 	if (targets != NIL)
 		ddl_backfill(branch->relid, targets);
+	identity_restore(&caller);
 	CommandCounterIncrement();
 }
 
@@ -200,12 +211,7 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	ref = table_find_ref(lake_current_arena(), relation->table, name);
 	if (ref != NULL && ref->snapshot_id != branch->snapshot->id)
 		before = table_find_snapshot(lake_current_arena(), branch->table, branch->store, ref->snapshot_id);
-
-	/*
-	 * Administrators roll back the tables of roles whose code they do not
-	 * trust.
-	 */
-	caller = identity_switch(relation_owner(relation->relid));
+	caller = identity_switch_if_other(relation_owner(relation->relid));
 	file_constraints_check_changes(branch, before, constraints);
 	identity_restore(&caller);
 }

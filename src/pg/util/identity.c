@@ -27,9 +27,17 @@ identity_switch(Oid role)
 	return saved;
 }
 
+SavedIdentity
+identity_switch_if_other(Oid role)
+{
+	return role == GetUserId() ? (SavedIdentity) {InvalidOid} : identity_switch(role);
+}
+
 void
 identity_restore(const SavedIdentity *saved)
 {
+	if (!OidIsValid(saved->user))
+		return;
 	AtEOXact_GUC(false, saved->guc_nest_level);
 	SetUserIdAndSecContext(saved->user, saved->security_context);
 }

@@ -20,6 +20,12 @@ typedef struct SavedIdentity
  */
 extern SavedIdentity identity_switch(Oid role);
 
+/*
+ * The same, unless the role is the current user.  A role's own functions may rely
+ * on its search_path.
+ */
+extern SavedIdentity identity_switch_if_other(Oid role);
+
 /* Ends the operation, and discards the settings that were changed during it. */
 extern void identity_restore(const SavedIdentity *saved);
 

@@ -26,6 +26,7 @@
 #include "pg/pushdown/quals.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/trusted_constraint.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/history.h"
@@ -238,6 +239,9 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 	Bitmapset  *columns = checks_rows ? bms_make_singleton(WHOLE_ROW) : NULL;
 	ConstraintCheck check;
 
+	/* An administrator who adds the files need not trust the owner's code. */
+	SavedIdentity caller = identity_switch_if_other(rel->rd_rel->relowner);
+
 	for (int i = 0; i < bound->column_count; i++)
 	{
 		const LakeColumn *column = &bound->columns[i];
@@ -250,6 +254,7 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 	for (int i = 0; columns != NULL && i < count; i++)
 		check_file(&check, files[i]);
 	FreeExecutorState(check.estate);
+	identity_restore(&caller);
 	table_close(rel, NoLock);
 }
 

@@ -18,11 +18,13 @@
 
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/import.h"
+#include "pg/commands/type_users.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/transaction/lock.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -252,6 +254,7 @@ lakefdw_sync_schema(PG_FUNCTION_ARGS)
 {
 	SchemaSync	sync = {.result = (ReturnSetInfo *) fcinfo->resultinfo};
 	TableChange *change;
+	SavedIdentity caller;
 
 	change_check_command("lake.sync_schema()");
 	arguments_require(fcinfo, PG_NARGS());
@@ -263,6 +266,11 @@ lakefdw_sync_schema(PG_FUNCTION_ARGS)
 	sync.column_count = change->column_count;
 	load_schemas(&sync);
 
+	/*
+	 * ALTER TABLE evaluates the owner's constraints.  Any caller but a
+	 * superuser is a member of that role, and keeps its own user mapping.
+	 */
+	caller = identity_switch_if_other(superuser() ? relation_owner(sync.relid) : GetUserId());
 	drop_columns(&sync, PG_GETARG_BOOL(2));
 	rename_columns(&sync);
 	for (int i = 0; i < sync.column_count; i++)
@@ -272,5 +280,6 @@ lakefdw_sync_schema(PG_FUNCTION_ARGS)
 	}
 	for (int i = 0; PG_GETARG_BOOL(1) && i < sync.scope->declared->field_count; i++)
 		add_column(&sync, &sync.scope->declared->fields[i]);
+	identity_restore(&caller);
 	return (Datum) 0;
 }
