@@ -3,6 +3,8 @@
 Servers: s3
 """
 
+import re
+
 import harness
 
 HOT = "(SELECT 150)"
@@ -89,6 +91,35 @@ class Outage(harness.LakeTest):
         for sql in ("SELECT * FROM events", "SELECT count(*) FROM events", f"DELETE FROM events WHERE day = {COLD}",
                     "UPDATE events SET v = 0", "SELECT (SELECT count(*) FROM cold)"):
             self.assertFails(sql, "08006", session=session)
+
+    def test_pruning_only_by_the_planner(self):
+        """A statement fails exactly if it would run the scan of a heap table in the lake table's place."""
+        self.db.run(f"""CREATE TABLE tree (day int, v int);
+            INSERT INTO tree VALUES (150, 3);
+            CREATE FOREIGN TABLE leaf (CHECK (day < 100)) INHERITS (tree)
+              SERVER {self.name} OPTIONS (namespace '{self.name}', "table" 'cold');
+            CREATE TABLE heap_tree (day int, v int);
+            CREATE TABLE heap_leaf (CHECK (day < 100)) INHERITS (heap_tree);
+            INSERT INTO heap_tree VALUES (150, 3);
+            CREATE TABLE heap_events (LIKE events) PARTITION BY RANGE (day);
+            CREATE TABLE heap_hot PARTITION OF heap_events FOR VALUES FROM (100) TO (MAXVALUE);
+            CREATE TABLE heap_cold PARTITION OF heap_events FOR VALUES FROM (0) TO (100);
+            INSERT INTO heap_events SELECT g, 1 FROM generate_series(1, 200) g""")
+        self.break_lake()
+        session = self.connect()
+        session.run("SET enable_partitionwise_aggregate = on")
+        for sql, is_scanned in (("SELECT v FROM {}tree WHERE day = 150", False),
+                                ("SELECT v FROM {}tree WHERE day = today() LIMIT 1", False),
+                                ("SELECT v FROM {}tree WHERE day = today()", True),
+                                ("SELECT sum(v) FROM {}events WHERE day >= 150 GROUP BY day", False),
+                                ("SELECT sum(v) FROM {}events WHERE day >= today() GROUP BY day", True)):
+            with self.subTest(sql=sql):
+                plan = str(session.run("EXPLAIN (ANALYZE, COSTS off) " + sql.format("heap_")))
+                self.assertEqual(bool(re.search(r"on heap_(leaf|cold)[^(]*\(actual", plan)), is_scanned, plan)
+                if is_scanned:
+                    self.assertFails(sql.format(""), "08006", session=session)
+                else:
+                    self.assertEqual(session.value(sql.format("")), 3)
 
     def test_unresponsive_server(self):
         session = self.connect()
