@@ -112,6 +112,39 @@ SET LOCAL constraint_exclusion = on;
 SELECT count(*), current_setting('constraint_exclusion') FROM old_rows() WHERE v < 0;
 ROLLBACK;
 
+-- Queries on heap tables keep constraint exclusion.
+BEGIN;
+CREATE TABLE child (CHECK (v > 0)) INHERITS (other);
+SELECT FROM lake.create_branch('lake', 'old');
+SET LOCAL lakefdw.branch = 'old';
+SELECT count(*) FILTER (WHERE line ~ 'on child') FROM public.explain_lines('SELECT FROM other WHERE v < 0') line;
+SELECT count(*) FILTER (WHERE line ~ 'on child') FROM public.explain_lines('SELECT FROM other, lake WHERE other.v < 0') line;
+ROLLBACK;
+
+-- A parent shows the old rows that are within the bounds, whether or not a query is pruned.
+CREATE FUNCTION old_keys(parent regclass, bound text, condition text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  result text;
+BEGIN
+  PERFORM lake.create_branch('lake', 'old');
+  EXECUTE 'DELETE FROM lake WHERE ' || condition;
+  EXECUTE format('ALTER TABLE %s ATTACH PARTITION lake %s', parent, bound);
+  SET LOCAL lakefdw.branch = 'old';
+  EXECUTE format('SELECT concat_ws('' | '', (SELECT array_agg(k ORDER BY k) FROM %s), (SELECT count(*) FROM %1$s),
+    (SELECT count(*) FROM %1$s WHERE %s), (SELECT count(*) FROM lake WHERE %2$s),
+    (SELECT count(*) FROM (TABLE lake UNION ALL TABLE other) u))', parent, condition) INTO result;
+  RAISE '%', result;
+EXCEPTION WHEN raise_exception THEN
+  RETURN SQLERRM;
+END $$;
+BEGIN;
+CREATE TABLE high PARTITION OF top FOR VALUES FROM (10) TO (99);
+SELECT old_keys('top', 'FOR VALUES FROM (1) TO (10)', 'k = 50');
+SELECT old_keys('top', 'DEFAULT', 'k = 50');
+SELECT old_keys('middle', $$FOR VALUES IN ('b', 'c', NULL)$$, $$s = 'a'$$);
+SELECT old_keys('hashed', 'FOR VALUES WITH (MODULUS 4, REMAINDER 0)', $$NOT satisfies_hash_partition('hashed'::regclass, 4, 0, k)$$);
+ROLLBACK;
+
 -- Statistics can answer without the data files.  A dump needs no lake at all.
 CALL make('lost', 'k int, v int, s text');
 INSERT INTO lost TABLE heap;

@@ -20,10 +20,13 @@
 #include "optimizer/restrictinfo.h"
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
 #include "utils/rel.h"
 
+#include "pg/config/guc.h"
 #include "pg/pending/open_relation.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/changelog_query.h"
@@ -284,6 +287,36 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	return plan;
 }
 
+/*
+ * Only the current rows of a partition are known to be within its bounds.  In another
+ * version, a query on the parent would see the rest unless the partition was pruned, so
+ * that its result would depend on the plan.  Leave them out.  Turning pruning off instead
+ * would make every query fail if any partition lacks the selected version.
+ */
+static void
+restrict_to_bounds(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
+{
+	Index		parent = root->append_rel_array[baserel->relid]->parent_relid;
+	Node	   *bound = planner_rt_fetch(parent, root)->relkind != RELKIND_PARTITIONED_TABLE ? NULL :
+		(Node *) get_partition_qual_relid(relid);
+	ListCell   *cell;
+
+	if (bound == NULL)
+		return;
+	ChangeVarNodes(bound, 1, baserel->relid, 0);
+	bound = (Node *) canonicalize_qual((Expr *) eval_const_expressions(root, bound), false);
+
+	/* A lower level would keep the query's own quals from being pushed down. */
+	baserel->baserestrict_min_security = Min(baserel->baserestrict_min_security, root->qual_security_level);
+	foreach(cell, make_ands_implicit((Expr *) bound))
+	{
+		RestrictInfo *info = make_simple_restrictinfo(root, lfirst(cell));
+
+		info->security_level = baserel->baserestrict_min_security;
+		baserel->baserestrictinfo = lappend(baserel->baserestrictinfo, info);
+	}
+}
+
 void
 lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 {
@@ -292,6 +325,8 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 
 	lake_context_push(&errctx, "planning a scan of", plan->relation->name);
 	not_null_prepare_quals(baserel);
+	if (IS_OTHER_REL(baserel) && guc_selects_version())
+		restrict_to_bounds(root, baserel, relid);
 	whole_row_set_type(root, baserel, relid);
 	classify_quals(baserel, plan);
 	plan->attnums = system_columns_check_scan(root, baserel, plan->relation->name,

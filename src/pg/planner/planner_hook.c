@@ -13,6 +13,7 @@
 #include "nodes/nodeFuncs.h"
 #include "nodes/supportnodes.h"
 #include "optimizer/cost.h"
+#include "optimizer/plancat.h"
 #include "optimizer/planner.h"
 #include "rewrite/rewriteManip.h"
 
@@ -20,11 +21,13 @@
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_query.h"
 #include "pg/planner/planner_hook.h"
+#include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
 static planner_hook_type previous_planner;
+static get_relation_info_hook_type previous_relation_info;
 
 /* Is plan_query() running, and will it therefore restore constraint_exclusion? */
 static bool is_planning = false;
@@ -103,8 +106,8 @@ convert_calls(Node *node, void *arg)
  * planner_hook: converts the calls before planning begins.
  *
  * CHECK constraints are verified only for the current rows, so constraint exclusion
- * could skip rows of other versions.  A call in an inlined SQL function appears only
- * during planning, so convert_entry() is what turns it off.
+ * could skip rows of other versions.  convert_entry() and note_relation() turn it off
+ * when they find a table that is read in another version.
  */
 static PlannedStmt *
 plan_query(Query *query, const char *text, int options, ParamListInfo params)
@@ -117,8 +120,6 @@ plan_query(Query *query, const char *text, int options, ParamListInfo params)
 	PG_TRY();
 	{
 		is_planning = true;
-		if (guc_selects_version())
-			constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
 		convert_calls((Node *) query, &view_owner);
 		plan = previous_planner != NULL ?
 			previous_planner(query, text, options, params) :
@@ -131,6 +132,17 @@ plan_query(Query *query, const char *text, int options, ParamListInfo params)
 	}
 	PG_END_TRY();
 	return plan;
+}
+
+/* get_relation_info_hook, which runs before any relation of its query level is excluded */
+static void
+note_relation(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+{
+	if (previous_relation_info != NULL)
+		previous_relation_info(root, relid, is_parent, rel);
+	if (rel->fdwroutine != NULL && is_planning && guc_selects_version() && plan_is_lake_rel(rel) &&
+		(IS_OTHER_REL(rel) || constraint_exclusion == CONSTRAINT_EXCLUSION_ON))
+		constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
 }
 
 /*
@@ -186,4 +198,6 @@ call_planner_init(void)
 {
 	previous_planner = planner_hook;
 	planner_hook = plan_query;
+	previous_relation_info = get_relation_info_hook;
+	get_relation_info_hook = note_relation;
 }
