@@ -3,9 +3,7 @@
  *
  * Property values must be strings.  A malformed one should not make the whole
  * table unreadable, so we record the problem and report it only when the
- * property is used.  We iterate with the JSON scanner because json-c
- * truncates a key at an embedded NUL, which could turn it into another
- * property's key.
+ * property is used.
  */
 #include <ctype.h>
 #include <stdlib.h>
