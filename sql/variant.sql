@@ -87,6 +87,16 @@ INSERT INTO wide TABLE documents;
 SELECT count(*) FROM wide w JOIN documents d USING (n)
 WHERE w.v = d.v AND pg_column_size(w.v->0) = pg_column_size(d.v->0) AND w.v->0->('k' || n) = d.v->1->(n - 1);
 
+-- Long json and jsonb values that are stored as strings have an input routine of their own.
+CALL make('strings', 'n int, j json, b jsonb');
+CREATE TABLE long_documents AS
+SELECT n, (d || repeat(' ', 70000))::json AS j FROM unnest(ARRAY['1.50', '"\u0041"', 'null', '[[], {}, true, false]',
+  '{"b": 1, "a": [1e3, {"c": null}], "b": "last"}', (SELECT json_agg(v)::text FROM documents)]) WITH ORDINALITY u(d, n);
+INSERT INTO strings SELECT n, j, j::jsonb FROM long_documents;
+SELECT count(*) FROM strings s JOIN long_documents d USING (n) WHERE s.j::text = d.j::text AND s.b = d.j::jsonb;
+CREATE FOREIGN TABLE as_jsonb (n int, j jsonb) SERVER variants OPTIONS (namespace 'n', "table" 'strings');
+SELECT count(*) FROM as_jsonb s JOIN long_documents d USING (n) WHERE s.j::text = d.j::jsonb::text;
+
 SET client_min_messages = warning;
 DROP SCHEMA variants CASCADE;
 DROP SERVER variants;

@@ -60,7 +60,7 @@ $node->safe_psql('postgres', import_lake($dir) . "
 	CREATE FOREIGN TABLE documents (ls jsonb) SERVER lake
 	OPTIONS (namespace 'cases', \"table\" 'nested_types');
 	CREATE ROLE reader;" .
-	  join '', map { create_table($_, 'id int, s text') } qw(objects spec big many));
+	  join '', map { create_table($_, 'id int, s text') } qw(objects spec big many strings));
 
 my (undef, undef, $stderr) = $node->psql('postgres',
 	"LOAD 'lakefdw'; SET ROLE reader; SET lakefdw.max_file_memory = '1TB'");
@@ -74,6 +74,11 @@ exceeds_budget("SET parallel_leader_participation = off; SET parallel_setup_cost
 	SELECT set_config(name, 'on', false) FROM pg_settings
 	WHERE name IN ('force_parallel_mode', 'debug_parallel_query');
 	SELECT max(cardinality(ls)) FROM arrays", 'parallel query');
+
+# This string of 1 MB takes 50 MB to parse.
+$node->safe_psql('postgres', "INSERT INTO strings VALUES (1, '[' || repeat('1,', 500000) || '1]');
+	CREATE FOREIGN TABLE parsed (s jsonb) SERVER hosted OPTIONS (namespace 'n', \"table\" 'strings')");
+exceeds_budget('SELECT jsonb_array_length(s) FROM parsed', 'conversion of a string to jsonb');
 
 # The scan needs only one of these values of 16 MiB, but a sample keeps many.
 copy("$ENV{LAKE_DIR}/../reader/long_values.parquet", $dir) or BAIL_OUT("long_values.parquet: $!");

@@ -22,10 +22,10 @@
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/util/runtime_pg.h"
+#include "runtime/interrupts.h"
 #include "types/type.h"
 #include "types/value.h"
 
-#define CHARGE_STEP	((Size) 64 << 10)
 #define HEX_STEP	((Size) 1 << 20)
 #define FEW_PAIRS	1024
 
@@ -304,19 +304,13 @@ compare_pairs(const void *left, const void *right)
 JsonbValue *
 jsonb_push(JsonbParseState **state, JsonbIteratorToken token, JsonbValue *json)
 {
-	/* Charging each value separately would be slow. */
-	static Size uncharged;
+	Size		len = json != NULL && json->type == jbvString ? json->val.string.len : 0;
 
-	uncharged += sizeof(JsonbPair);
-	if (json != NULL && json->type == jbvString)
-		uncharged += 2 * (Size) json->val.string.len;
-	if (uncharged > CHARGE_STEP)
-	{
-		Size		size = uncharged;
+	lake_arena_expect(lake_current_arena(), 2 * (sizeof(JsonbPair) + len));
 
-		uncharged = 0;
-		lake_arena_charge(lake_current_arena(), size);
-	}
+	/* A long key may take no memory of its own, but sorting it takes time. */
+	if (token == WJB_KEY && len > LAKE_SHORT_VALUE)
+		lake_arena_charge(lake_current_arena(), 2 * len);
 
 	/*
 	 * PostgreSQL's sort cannot be interrupted, but it is fast for sorted

@@ -56,8 +56,8 @@ extern void json_set_value(JsonbValue *json, const LakeType *type,
 						   const LakeValue *value);
 
 /*
- * Like pushJsonbValue(), but observes the memory budget and interrupts.  The
- * current memory context is also charged for the finished jsonb.
+ * Like pushJsonbValue(), but observes the memory budget and interrupts.  Use
+ * jsonb_build() to serialize the result.
  */
 extern JsonbValue *jsonb_push(JsonbParseState **state, JsonbIteratorToken token, JsonbValue *json);
 

@@ -25,6 +25,7 @@
 #include "utils/xml.h"
 
 #include "pg/datum/from_datum_scalar.h"
+#include "pg/datum/json_input.h"
 #include "pg/datum/text_form.h"
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/typemap.h"
@@ -327,31 +328,43 @@ server_string(LakeBytes bytes)
 						   pg_any_to_server(utf8, (int) bytes.len, PG_UTF8));
 }
 
-/* The assumed memory of an input function, per byte of its input */
+/*
+ * The assumed memory of an input function, per byte of its input.  The higher
+ * figure is for a long list of tiny elements, which json_input() counts itself.
+ */
 #define INPUT_EXPANSION 8
+#define LONG_INPUT_EXPANSION 64
+#define LONG_INPUT ((Size) 64 << 10)
 
 /* MakeDatum function.  The input function's garbage stays in the scratch context. */
 static Datum
 text_form_make(const ColumnConverter *converter, const void *bytes)
 {
 	TextForm   *form = converter->text_form;
-	MemoryContext caller = CurrentMemoryContext;
+	const LakeBytes string = *(const LakeBytes *) bytes;
+	const bool	is_long_json = string.len > LONG_INPUT && (form->type_oid == JSONBOID || form->type_oid == JSONOID);
+	volatile	MemoryContext caller = CurrentMemoryContext;
 	volatile Datum value = 0;
 
 	MemoryContextReset(form->scratch);
-	lake_arena_expect(lake_arena_of(caller), ((const LakeBytes *) bytes)->len * INPUT_EXPANSION);
+	lake_arena_expect(lake_arena_of(caller),
+					  string.len * (string.len > LONG_INPUT && !is_long_json ? LONG_INPUT_EXPANSION : INPUT_EXPANSION));
 	MemoryContextSwitchTo(form->scratch);
 	PG_TRY();
 	{
-		value = call_with_settings(parse_value, form, server_string(*(const LakeBytes *) bytes));
+		value = is_long_json ? json_input(string, form->type_oid == JSONBOID, caller) :
+			call_with_settings(parse_value, form, server_string(string));
 	}
 	PG_CATCH();
 	{
+		/* Exceeding the memory budget does not make the value invalid. */
+		if (is_long_json && geterrcode() == ERRCODE_PROGRAM_LIMIT_EXCEEDED)
+			PG_RE_THROW();
 		rethrow_input_error(form);
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
-	return datumCopy(value, form->by_value, form->length);
+	return is_long_json ? value : datumCopy(value, form->by_value, form->length);
 }
 
 /* ConvertRows function for vectors without a dictionary. */
