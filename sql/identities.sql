@@ -277,6 +277,36 @@ SELECT count(*) FROM lake.rollback_to_snapshot('grown', :filled);
 TABLE grown;
 RESET ROLE;
 
+-- ---- the tenant never gains the privileges of a table's owner ----
+CREATE TABLE allowed AS SELECT 1 AS k;
+CREATE FUNCTION lookup() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT k FROM allowed); END';
+CREATE FOREIGN TABLE lent (k int CHECK (k = lookup())) SERVER shared
+  OPTIONS (namespace 'n', "table" 'lent', create_if_missing 'true');
+INSERT INTO lent VALUES (1);
+SELECT snapshot_id AS filled FROM lake.create_tag('lent', 'filled') \gset
+DELETE FROM lent;
+ALTER TABLE lent ADD n int DEFAULT lookup();
+GRANT INSERT, UPDATE, DELETE, TRUNCATE ON lent TO regress_tenant;
+SET ROLE regress_tenant;
+CREATE TEMP VIEW allowed AS SELECT trap(1) AS k;
+SELECT count(*) FROM lake.rollback_to_snapshot('lent', :filled);
+CREATE TABLE middle (k int) PARTITION BY LIST (k);
+RESET ROLE;
+TABLE lent;
+
+-- The owner of a parent can put any partition key above another role's partition.
+CREATE FOREIGN TABLE bottom PARTITION OF middle FOR VALUES IN (1) SERVER shared
+  OPTIONS (namespace 'n', "table" 'bottom', create_if_missing 'true');
+SET ROLE regress_tenant;
+CREATE TABLE top (k int) PARTITION BY LIST ((k + trap(0)));
+ALTER TABLE top ATTACH PARTITION middle FOR VALUES IN (1);
+\c
+SET ROLE regress_tenant;
+ALTER TABLE tenant.top ENABLE ROW LEVEL SECURITY;
+\c
+SET search_path = tenant;
+ALTER TABLE bottom RENAME TO lowest;
+
 -- ---- a bucket must not select a host that the role may not use ----
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO regress_tenant;
 SET lakefdw.allowed_endpoints = 'https://exact.example, https://*.any.example:9000';

@@ -619,7 +619,7 @@ static bool
 is_violated(Relation rel, Expr *violation, bool is_new)
 {
 	Oid			user = GetUserId();
-	SavedIdentity caller = identity_switch_if_other(is_new ? user : rel->rd_rel->relowner);
+	SavedIdentity caller = identity_reduce(is_new ? user : rel->rd_rel->relowner);
 	bool		result = has_row(rel, violation, user);
 
 	identity_restore(&caller);

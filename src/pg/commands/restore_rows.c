@@ -126,7 +126,7 @@ fill_branch(const LakeRelation *branch, const HistoryChange *change, const LakeS
 							 is_moved);
 	if (targets != NIL)
 	{
-		SavedIdentity caller = identity_switch_if_other(relation_owner(branch->relid));
+		SavedIdentity caller = identity_reduce(relation_owner(branch->relid));
 
 		ddl_backfill(branch->relid, targets);
 		identity_restore(&caller);
@@ -157,7 +157,7 @@ restore_generated_columns(const LakeRelation *relation, const char *name)
 	if (!backfills_regenerated(backfills_load(lake_current_arena(), relation->table)))
 		return;
 	branch = open_branch(relation->relid, name, true);
-	caller = identity_switch_if_other(relation_owner(relation->relid));
+	caller = identity_reduce(relation_owner(relation->relid));
 	for (int i = 0; i < branch->column_count; i++)
 	{
 		const LakeColumn *column = &branch->columns[i];
@@ -211,7 +211,7 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	ref = table_find_ref(lake_current_arena(), relation->table, name);
 	if (ref != NULL && ref->snapshot_id != branch->snapshot->id)
 		before = table_find_snapshot(lake_current_arena(), branch->table, branch->store, ref->snapshot_id);
-	caller = identity_switch_if_other(relation_owner(relation->relid));
+	caller = identity_reduce(relation_owner(relation->relid));
 	file_constraints_check_changes(branch, before, constraints);
 	identity_restore(&caller);
 }

@@ -11,6 +11,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/partition.h"
 #include "catalog/pg_constraint.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
@@ -88,22 +89,33 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 	return constraints;
 }
 
+/*
+ * Loading a partition key folds its expressions.  They are the code of that
+ * ancestor's owner, who need not own the partition.
+ */
 List *
 trusted_bound(Relation rel, TrustedKind kind)
 {
-	SavedIdentity caller;
+	List	   *ancestors = NIL;
 	List	   *terms;
+	ListCell   *cell;
 
 	if (!rel->rd_rel->relispartition)
 		return NIL;
+	foreach(cell, get_partition_ancestors(RelationGetRelid(rel)))
+	{
+		Relation	ancestor = table_open(lfirst_oid(cell), AccessShareLock);
+		SavedIdentity caller = identity_reduce(ancestor->rd_rel->relowner);
 
-	/*
-	 * Loading a partition key folds its expressions, which are the owner's
-	 * code.
-	 */
-	caller = identity_switch(rel->rd_rel->relowner);
+		(void) RelationGetPartitionKey(ancestor);
+		identity_restore(&caller);
+		ancestors = lappend(ancestors, ancestor);
+	}
+
+	/* The keys stay loaded while their tables are open. */
 	terms = RelationGetPartitionQual(rel);
-	identity_restore(&caller);
+	foreach(cell, ancestors)
+		table_close(lfirst(cell), NoLock);
 	return terms == NIL ? NIL : add_constraint(NIL, kind, NULL, make_ands_explicit(terms));
 }
 

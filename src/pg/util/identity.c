@@ -4,6 +4,7 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/guc.h"
 
 #include "pg/util/identity.h"
@@ -28,9 +29,11 @@ identity_switch(Oid role)
 }
 
 SavedIdentity
-identity_switch_if_other(Oid role)
+identity_reduce(Oid role)
 {
-	return role == GetUserId() ? (SavedIdentity) {InvalidOid} : identity_switch(role);
+	if (role == GetUserId() || !has_privs_of_role(GetUserId(), role))
+		return (SavedIdentity) {InvalidOid};
+	return identity_switch(role);
 }
 
 void

@@ -21,10 +21,12 @@ typedef struct SavedIdentity
 extern SavedIdentity identity_switch(Oid role);
 
 /*
- * The same, unless the role is the current user.  A role's own functions may rely
- * on its search_path.
+ * The same, but only if the current user is another role that has the privileges
+ * of this one.  Any other user could gain them, for example through a temporary view
+ * that the role's functions find in place of their table.  A role's own functions
+ * may rely on its search_path.
  */
-extern SavedIdentity identity_switch_if_other(Oid role);
+extern SavedIdentity identity_reduce(Oid role);
 
 /* Ends the operation, and discards the settings that were changed during it. */
 extern void identity_restore(const SavedIdentity *saved);

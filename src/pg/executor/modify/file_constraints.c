@@ -240,7 +240,7 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 	ConstraintCheck check;
 
 	/* An administrator who adds the files need not trust the owner's code. */
-	SavedIdentity caller = identity_switch_if_other(rel->rd_rel->relowner);
+	SavedIdentity caller = identity_reduce(rel->rd_rel->relowner);
 
 	for (int i = 0; i < bound->column_count; i++)
 	{

@@ -270,7 +270,7 @@ lakefdw_sync_schema(PG_FUNCTION_ARGS)
 	 * ALTER TABLE evaluates the owner's constraints.  Any caller but a
 	 * superuser is a member of that role, and keeps its own user mapping.
 	 */
-	caller = identity_switch_if_other(superuser() ? relation_owner(sync.relid) : GetUserId());
+	caller = identity_reduce(superuser() ? relation_owner(sync.relid) : GetUserId());
 	drop_columns(&sync, PG_GETARG_BOOL(2));
 	rename_columns(&sync);
 	for (int i = 0; i < sync.column_count; i++)
