@@ -294,6 +294,24 @@ CREATE TABLE middle (k int) PARTITION BY LIST (k);
 RESET ROLE;
 TABLE lent;
 
+-- The owner of the database can analyze any table.  A range checks the domain of its bounds.
+CREATE DOMAIN listed AS int CHECK (VALUE = lookup());
+CREATE TYPE listed_range AS RANGE (subtype = listed);
+CREATE FOREIGN TABLE ranged (d listed, r listed_range) SERVER shared
+  OPTIONS (namespace 'n', "table" 'ranged', create_if_missing 'true');
+DROP VIEW pg_temp.allowed;
+INSERT INTO ranged VALUES (1, '[1,1]');
+ALTER DATABASE :"DBNAME" OWNER TO regress_tenant;
+SET ROLE regress_tenant;
+CREATE TEMP VIEW allowed AS SELECT trap(1) AS k;
+SELECT try_sql('ANALYZE ranged');
+RESET ROLE;
+ALTER FOREIGN TABLE ranged DROP r;
+SET ROLE regress_tenant;
+SELECT try_sql('ANALYZE ranged');
+RESET ROLE;
+ALTER DATABASE :"DBNAME" OWNER TO CURRENT_USER;
+
 -- The owner of a parent can put any partition key above another role's partition.
 CREATE FOREIGN TABLE bottom PARTITION OF middle FOR VALUES IN (1) SERVER shared
   OPTIONS (namespace 'n', "table" 'bottom', create_if_missing 'true');

@@ -18,6 +18,7 @@
 #include "common/int.h"
 #include "common/pg_prng.h"
 #include "miscadmin.h"
+#include "utils/acl.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
@@ -91,6 +92,23 @@ typedef struct Sample
 	double		rows_live;		/* rows in windows, excluding deleted ones */
 } Sample;
 
+/*
+ * ANALYZE runs as the table's owner, but the owner of the database can start it.
+ * That role could capture the names in a constraint's functions, with its
+ * search_path or its temporary tables.
+ */
+static void
+check_may_run_domains(const LakeColumn *column)
+{
+	if (!has_privs_of_role(GetOuterUserId(), GetUserId()))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to analyze column \"%s\"", column->name),
+				errdetail("Reading it evaluates domain constraints as role \"%s\".",
+						  GetUserNameFromId(GetUserId(), false)),
+				errhint("Run ANALYZE as that role."));
+}
+
 /* Creates the reader, and a converter for each stored column. */
 static void
 create_columns(Sample *sample)
@@ -116,7 +134,8 @@ create_columns(Sample *sample)
 													source->type_oid,
 													source->typmod,
 													source->name);
-		column_converter_ignore_domains(column->converter);
+		if (!column_converter_ignore_domains(column->converter))
+			check_may_run_domains(source);
 		column->values = palloc(sizeof(Datum) * BATCH_MAX_ROWS);
 		column->nulls = palloc(sizeof(bool) * BATCH_MAX_ROWS);
 	}

@@ -211,12 +211,20 @@ column_converter_checks_domains(const ColumnConverter *converter)
 	return converter->domain_parts != NIL;
 }
 
-void
+bool
 column_converter_ignore_domains(ColumnConverter *converter)
 {
+	bool		ignores_all = true;
 	ListCell   *cell;
 
 	foreach(cell, converter->domain_parts)
-		((ColumnConverter *) lfirst(cell))->domain = NULL;
+	{
+		ColumnConverter *part = lfirst(cell);
+
+		/* A text form that checks a domain is listed in addition to it. */
+		ignores_all &= part->domain != NULL;
+		part->domain = NULL;
+	}
 	converter->domain_parts = NIL;
+	return ignores_all;
 }

@@ -20,7 +20,10 @@ extern ColumnConverter *column_converter_create(MemoryContext context,
 /* Returns whether conversion evaluates domain constraints, at any depth. */
 extern bool column_converter_checks_domains(const ColumnConverter *converter);
 
-/* Disables domain checks, for values that no query result depends on. */
-extern void column_converter_ignore_domains(ColumnConverter *converter);
+/*
+ * Disables domain checks, for values that no query result depends on.  Returns
+ * false if some remain, because an input function performs them.
+ */
+extern bool column_converter_ignore_domains(ColumnConverter *converter);
 
 #endif							/* LAKE_TO_DATUM_H */
