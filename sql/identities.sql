@@ -301,6 +301,7 @@ CREATE FOREIGN TABLE ranged (d listed, r listed_range) SERVER shared
   OPTIONS (namespace 'n', "table" 'ranged', create_if_missing 'true');
 DROP VIEW pg_temp.allowed;
 INSERT INTO ranged VALUES (1, '[1,1]');
+ANALYZE ranged;
 ALTER DATABASE :"DBNAME" OWNER TO regress_tenant;
 SET ROLE regress_tenant;
 CREATE TEMP VIEW allowed AS SELECT trap(1) AS k;

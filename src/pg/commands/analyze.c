@@ -36,6 +36,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/task.h"
@@ -92,6 +93,12 @@ typedef struct Sample
 	double		rows_live;		/* rows in windows, excluding deleted ones */
 } Sample;
 
+static bool
+has_current_privileges(Oid role, void *arg)
+{
+	return has_privs_of_role(role, GetUserId());
+}
+
 /*
  * ANALYZE runs as the table's owner, but the owner of the database can start it.
  * That role could capture the names in a constraint's functions, with its
@@ -100,7 +107,7 @@ typedef struct Sample
 static void
 check_may_run_domains(const LakeColumn *column)
 {
-	if (!has_privs_of_role(GetOuterUserId(), GetUserId()))
+	if (!identity_callers_satisfy(has_current_privileges, NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied to analyze column \"%s\"", column->name),
