@@ -114,6 +114,7 @@ CALL run(ARRAY[:load, 'TRUNCATE t', :load, 'undo(2)', :compact, 'undo(3)', 'undo
 -- It does not if both have the same rows.  The other load's must then stay.
 CALL run(ARRAY[:load, 'TRUNCATE t', :load, 'undo(2)', :compact, 'undo(1)', 'undo(4)']);
 CALL run(ARRAY[:load, :base, :load, :pick, :compact, 'undo(3)', 'undo(5)'], '{delta}');
+CALL run(ARRAY[:base, :base, :load, :pick, :pick, :load, 'undo(5)', $$undo(7, 7, 'match')$$], '{delta}');
 -- 'match' takes a reloaded row, but not another load's copy.
 CALL run(ARRAY[:load, 'TRUNCATE t', $$INSERT INTO t VALUES (10, 'x'), (11, 'new')$$, $$undo(1, 1, 'match')$$]);
 CALL run(ARRAY[:load, :load, 'WITH old AS (DELETE FROM t RETURNING *) INSERT INTO t SELECT DISTINCT * FROM old', $$undo(2, 2, 'match')$$]);

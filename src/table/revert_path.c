@@ -182,14 +182,47 @@ any_commit(const RevertPath *path, int first, int last, bool (*test) (const Path
 	return false;
 }
 
-/* Has the commit reverted any of a span? */
+/* Does a span have this snapshot, or a cherry-pick of it? */
 static bool
-has_reverted(const PathCommit *commit, CommitSpan span)
+has_change(const RevertPath *path, CommitSpan span, int64_t id)
 {
+	int64_t		source;
+
+	for (int i = span.first < 0 ? 0 : span.first; i <= span.last; i++)
+	{
+		lake_check_interrupts();
+		if (path->commits[i].info.id == id)
+			return true;
+		for (int position = 0; next_source(&path->commits[i], &position, &source);)
+		{
+			if (source == id)
+				return true;
+		}
+	}
+	return false;
+}
+
+/*
+ * Has the commit reverted any of the range?  A cherry-pick has the same rows as its source
+ * and as the other cherry-picks of that, so reverting those counts too.
+ */
+static bool
+has_reverted_range(const RevertPath *path, const PathCommit *commit)
+{
+	int64_t		source;
+
 	for (int i = 0; i < commit->reverted_count; i++)
 	{
-		if (commit->reverted[i].first <= span.last && commit->reverted[i].last >= span.first)
+		if (commit->reverted[i].first <= path->range.last && commit->reverted[i].last >= path->range.first)
 			return true;
+		for (int j = path->range.first; j <= path->range.last; j++)
+		{
+			for (int position = 0; next_source(&path->commits[j], &position, &source);)
+			{
+				if (has_change(path, commit->reverted[i], source))
+					return true;
+			}
+		}
 	}
 	return false;
 }
@@ -264,7 +297,7 @@ check_later_commits(LakeArena *arena, const RevertPath *path)
 
 		if (is_reapplied(path, later))
 			obstacle.detail = lake_printf(arena, "It is a revert, and snapshot %lld has cherry-picked the reverted commit again.", id);
-		else if (has_rollback && is_undo(later) && !has_reverted(later, path->range))
+		else if (has_rollback && is_undo(later) && !has_reverted_range(path, later))
 		{
 			obstacle.detail = lake_printf(arena, "It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.", id);
 			obstacle.hint = ROLLBACK_HINT;
@@ -314,7 +347,7 @@ follow_undos(LakeArena *arena, RevertPath *path)
 		int64_t		id;
 
 		apply_reverts(path, commit);
-		if (!path->is_undone && has_reverted(commit, path->range))
+		if (!path->is_undone && has_reverted_range(path, commit))
 		{
 			obstacle.detail = lake_printf(arena, path->range.first == path->range.last ?
 										  "It has already been reverted by snapshot %lld." :
