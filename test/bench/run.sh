@@ -27,13 +27,14 @@ finish()
 	trap - EXIT
 	trap '' INT TERM
 	cluster_destroy
+	installation_destroy
 	servers_stop
 	exit $status
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-install_extension >/dev/null
+installation_create
 BENCH_DIR=${BENCH_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-bench}
 mkdir -p "$BENCH_DIR"
 cluster_create "shared_buffers = 3GB" "jit = off" \

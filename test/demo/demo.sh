@@ -53,7 +53,9 @@ trap 'exit 143' TERM
 
 [ ! -f "$kept" ] || "$0" stop
 echo "building and installing lakefdw for $("$PG_CONFIG" --version)"
-install_extension >/dev/null
+make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" all >/dev/null
+# PG_CONFIG is passed as an argument, because sudo resets the environment.
+as_root make -s PG_CONFIG="$PG_CONFIG" install >/dev/null
 cluster_create "autovacuum = on"
 lake=$LAKE_DIR
 as_server tar -xz -C "$LAKE_DIR" hudi/event_time <test/data/hudi.tar.gz

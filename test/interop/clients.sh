@@ -26,12 +26,13 @@ finish()
 	trap '' INT TERM
 	[ ! -s "$pid_file" ] || kill "$(cat "$pid_file")" || true
 	cluster_destroy
+	installation_destroy
 	exit $status
 }
 trap finish EXIT
 trap 'exit 130' INT TERM
 
-install_extension >/dev/null
+installation_create
 cluster_create
 cluster_psql -q -c "CREATE DATABASE shop" -d postgres
 pid_file=$CLUSTER_DIR/pgbouncer.pid

@@ -21,6 +21,7 @@ finish()
 	trap - EXIT
 	trap '' INT TERM
 	cluster_destroy
+	installation_destroy
 	rm -rf ${warehouse:+"$warehouse"} ${hosted:+"$hosted"} \
 		${written:+"$written"} ${out:+"$out"}
 	exit $status
@@ -52,7 +53,7 @@ count()
 	failed=$((failed + ${line%% *}))
 }
 
-install_extension >/dev/null
+installation_create
 # Spark and PyIceberg connect to the hosted catalog over TCP.
 port=$(python3 -c 'import socket
 s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')

@@ -3,9 +3,9 @@
 #   cluster_create [setting ...]   creates CLUSTER_DIR and starts a server in it
 #   cluster_psql ARG ...           runs psql against that server
 #   cluster_destroy                stops the server and removes the directory
-#   install_extension              builds and installs the extension
-#   install_test_library           also installs the library with injection
-#                                  points; undone by uninstall_test_library
+#   installation_create [target]   builds the extension, and installs it into a
+#                                  private copy of the server
+#   installation_destroy           removes that copy
 #
 # CLUSTER_DIR/lake is a copy of the sample lake, since the server might not be
 # able to read the checkout.  By default the server listens only on a Unix
@@ -16,14 +16,14 @@
 
 . "$(dirname "${BASH_SOURCE[0]}")/../support/shell.sh"
 
-# Make the path absolute, because sudo resets PATH.
+# Make the path absolute, because PATH changes below.
 PG_CONFIG=${PG_CONFIG:-pg_config}
 if ! command -v "$PG_CONFIG" >/dev/null; then
 	echo "$PG_CONFIG is missing: run 'make deps', or set PG_CONFIG" >&2
 	exit 1
 fi
 PG_CONFIG=$(command -v "$PG_CONFIG")
-PG_BIN=$("$PG_CONFIG" --bindir)
+PG_BIN=${LAKE_INSTALLATION:-}$("$PG_CONFIG" --bindir)
 export PATH=$PG_BIN:$PATH
 
 # The caller's PGPORT, PGDATABASE, PGOPTIONS, PGTZ and so on describe another
@@ -48,22 +48,36 @@ as_server()
 	fi
 }
 
-# PG_CONFIG is passed as an argument, because sudo resets the environment.
-install_extension()
+# The server finds its libraries and extensions relative to its executable, after
+# resolving symbolic links.  So the programs are copied, and the rest is linked.
+# Child processes that source this file use the same installation.
+installation_create()
 {
-	make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" all &&
-		as_root make -s PG_CONFIG="$PG_CONFIG" install >/dev/null
+	local option directory
+
+	own_installation=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
+	export LAKE_INSTALLATION=$own_installation
+	chmod 755 "$LAKE_INSTALLATION"
+	(
+		umask 022
+		for option in --bindir --pkglibdir --sharedir; do
+			directory=$("$PG_CONFIG" $option)
+			mkdir -p "$LAKE_INSTALLATION$directory"
+			cp -r "$([ $option = --bindir ] && echo -f || echo -s)" \
+				"$directory/." "$LAKE_INSTALLATION$directory" || exit
+		done
+		# A copy of pg_config would name header directories that do not exist.
+		find "$LAKE_INSTALLATION/" -mindepth 1 \( -name pg_config -o -type l -name 'lakefdw*' \) -delete
+		make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" "${1:-install}" >/dev/null
+	) || return
+	PG_BIN=$LAKE_INSTALLATION$("$PG_CONFIG" --bindir)
+	PATH=$PG_BIN:$PATH
 }
 
-install_test_library()
+installation_destroy()
 {
-	make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" all test-library &&
-		as_root make -s PG_CONFIG="$PG_CONFIG" install-test-library >/dev/null
-}
-
-uninstall_test_library()
-{
-	as_root make -s PG_CONFIG="$PG_CONFIG" uninstall-test-library
+	[ -z "${own_installation:-}" ] || rm -rf "$own_installation"
+	own_installation=
 }
 
 cluster_create()

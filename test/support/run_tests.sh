@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds and installs the extension, runs test suites concurrently, and ends with
-# "N passed, N failed".  suites.sh defines the suites.
+# Builds the extension, runs test suites concurrently in a private installation,
+# and ends with "N passed, N failed".  suites.sh defines the suites.
 #
 #   run_tests.sh [all | suite ...]     default: all but differential
 set -uo pipefail
@@ -22,9 +22,9 @@ install=
 for suite in "$@"; do
 	case $suite in
 		lint | unit | fuzz) lane=core ;;
-		isolation | tap) lane=$suite install=install_test_library ;;
-		remote | services) lane=remote install=install_test_library ;;
-		*) lane=server install=${install:-install_extension} ;;
+		isolation | tap) lane=$suite install=install-test-library ;;
+		remote | services) lane=remote install=install-test-library ;;
+		*) lane=server install=${install:-install} ;;
 	esac
 	lanes[$lane]+=" $suite"
 done
@@ -33,7 +33,7 @@ finish()
 {
 	trap '' INT TERM
 	rm -f "$TOTALS"
-	[ "$install" != install_test_library ] || uninstall_test_library
+	installation_destroy
 }
 TOTALS=$(mktemp)
 export TOTALS
@@ -43,7 +43,7 @@ trap 'exit 130' INT TERM
 # Builds everything that the suites outside the core lane need.
 prepare()
 {
-	$install || return 1
+	[ -z "$install" ] || installation_create $install || return 1
 	[ -z "${lanes[remote]:-}" ] || make -s remote-tests || return 1
 	[[ ${lanes[server]:-} != *corpus* ]] || make -s build/parquet_digest
 }
