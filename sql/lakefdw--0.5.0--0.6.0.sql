@@ -49,6 +49,22 @@ BEGIN
 END
 $$;
 
+-- Partitioned tables had statistics objects on this function, to load the library.
+DO $$
+DECLARE
+  statistics pg_catalog.text;
+BEGIN
+  FOR statistics IN
+    SELECT (pg_identify_object(classid, objid, 0)).identity FROM pg_catalog.pg_depend
+    WHERE (classid, refclassid, refobjid) = ('pg_catalog.pg_statistic_ext'::regclass,
+      'pg_catalog.pg_proc'::regclass, 'lake.lakefdw_load()'::regprocedure)
+  LOOP
+    EXECUTE format('DROP STATISTICS %s', statistics);
+  END LOOP;
+END
+$$;
+DROP FUNCTION lake.lakefdw_load(), lake.lakefdw_load_support(internal);
+
 --
 -- Functions with new arguments
 --
@@ -276,7 +292,7 @@ ALTER EVENT TRIGGER lakefdw_drop RENAME TO "!lakefdw_drop";
 CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
   WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
     'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
-    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS', 'COMMENT',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
     'ALTER DOMAIN')
   EXECUTE FUNCTION lake.lakefdw_ddl_end();
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;

@@ -72,17 +72,6 @@ CREATE FOREIGN DATA WRAPPER lakefdw
 COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
   'reads and writes Apache Iceberg tables';
 
-CREATE FUNCTION lake.lakefdw_load_support(internal) RETURNS internal
-  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
-COMMENT ON FUNCTION lake.lakefdw_load_support(internal) IS
-  'planner support for lake.lakefdw_load';
-
--- The planner would evaluate an immutable function instead of calling its support.
-CREATE FUNCTION lake.lakefdw_load() RETURNS boolean
-  AS 'SELECT true' LANGUAGE sql STABLE SUPPORT lake.lakefdw_load_support;
-COMMENT ON FUNCTION lake.lakefdw_load() IS
-  'in a statistics object, loads the library before a query on the table is planned';
-
 --
 -- The hosted catalog
 --
@@ -1146,7 +1135,7 @@ COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
 CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
   WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
     'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
-    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS', 'COMMENT',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
     'ALTER DOMAIN')
   EXECUTE FUNCTION lake.lakefdw_ddl_end();
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;

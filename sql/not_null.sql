@@ -47,15 +47,11 @@ ALTER TABLE chapter ATTACH PARTITION contacts DEFAULT;
 SELECT count(*) FROM book WHERE phone IS NULL;
 RESET constraint_exclusion;
 
--- In a new session, the planner sees a parent before the library is loaded.
-\c
-SET search_path = ddl;
+-- The planner sees a parent before its lake partitions.
 BEGIN;
 DELETE FROM book WHERE phone IS NOT NULL;
 SELECT id FROM book;
 ROLLBACK;
-\c
-SET search_path = ddl;
 DELETE FROM contacts WHERE phone IS NOT NULL RETURNING id;
 
 -- A required column is null in versions from before it was added.

@@ -58,6 +58,7 @@ extern PGDLLEXPORT void _PG_init(void);
 
 PG_FUNCTION_INFO_V1(lakefdw_handler);
 PG_FUNCTION_INFO_V1(lakefdw_validator);
+PG_FUNCTION_INFO_V1(lakefdw_load_support);
 
 void
 _PG_init(void)
@@ -185,4 +186,11 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 		registry_validate_table(options);
 	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
+}
+
+/* Version 0.5.0 refers to this symbol until the extension is updated. */
+Datum
+lakefdw_load_support(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_POINTER(NULL);
 }

@@ -143,7 +143,8 @@ is(sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT
 	6, 'a table is usable in the session that updates');
 is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), 't|analyze|/queued',
 	'the log, the queue and a dependent view survive');
-is_deeply(user_grants(), $grants, 'privileges are kept, and are still dumped');
+is_deeply(user_grants(), [ grep { !/lakefdw_load/ } @$grants ],
+	'the privileges on the remaining objects are kept, and are still dumped');
 
 # CREATE EXTENSION suggests this to users who already have a JDBC catalog.
 new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.5.0';

@@ -39,7 +39,6 @@
 #include "pg/commands/ddl_notice.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
-#include "pg/commands/parent_loader.h"
 #include "pg/commands/type_users.h"
 #include "pg/util/lake_objects.h"
 #include "types/type.h"
@@ -135,7 +134,6 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 		end_table(nest_level);
 	}
 	import_defaults(change);
-	parent_loaders_create(relid);
 }
 
 /* Rejects the creation options that would have no effect in ALTER. */
@@ -549,7 +547,6 @@ relations_altered(List *relids, const Node *statement, CommandId start, bool is_
 		if (is_lake_foreign_table(relid) &&
 			(!is_drop || has_privs_of_role(GetUserId(), relation_owner(relid))))
 		{
-			parent_loaders_create(relid);
 			report_table_rename(relid, statement);
 			table_altered(relid, statement, start, uses_type);
 		}
@@ -585,38 +582,6 @@ drop_needs_check(const Node *statement)
 	if (IsA(statement, DropStmt))
 		return ((const DropStmt *) statement)->behavior == DROP_CASCADE;
 	return !IsA(statement, AlterTableStmt);
-}
-
-/* Does a row of pg_event_trigger_dropped_objects() satisfy an SQL condition? */
-static bool
-has_dropped(const char *condition)
-{
-	bool		found;
-
-	if (!ActiveSnapshotSet())
-		return false;
-	SPI_connect();
-	if (SPI_execute(psprintf("SELECT FROM pg_catalog.pg_event_trigger_dropped_objects() WHERE %s",
-							 condition), true, 1) != SPI_OK_SELECT)
-		elog(ERROR, "could not list the objects of a command");
-	found = SPI_processed > 0;
-	SPI_finish();
-	return found;
-}
-
-/* Can the command have made a loader unnecessary?  See parent_loader.c. */
-static bool
-may_release_loader(const EventTriggerData *trigger, bool is_drop)
-{
-	const AlterTableStmt *alter = (const AlterTableStmt *) trigger->parsetree;
-
-	if (IsA(trigger->parsetree, AlterTableStmt))
-		return !is_drop &&
-			get_rel_relkind(RangeVarGetRelid(alter->relation, NoLock, true)) ==
-			RELKIND_PARTITIONED_TABLE;
-	if (!is_drop)
-		return trigger->tag == CMDTAG_CREATE_STATISTICS;
-	return has_dropped("pg_catalog.texteq(object_type, 'foreign table')");
 }
 
 /*
@@ -660,10 +625,6 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		(IsA(trigger->parsetree, CreateStmt) && ((CreateStmt *) trigger->parsetree)->partbound == NULL))
 		PG_RETURN_NULL();
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
-	if (may_release_loader(trigger, is_drop))
-		parent_loaders_prune();
-	if (is_drop && has_dropped("original AND pg_catalog.texteq(object_type, 'statistics object')"))
-		parent_loaders_create_all();
 	if (trigger->tag == CMDTAG_DROP_FOREIGN_TABLE && ActiveSnapshotSet())
 		ddl_notice_drop(GetActiveSnapshot()->curcid);
 

@@ -13,8 +13,8 @@
  * It has no hook, so we present that test as "COALESCE(column) IS NULL",
  * about which it can prove nothing, until the scan is planned.
  *
- * commands/parent_loader.c ensures that the hook is installed in time for a
- * partitioned table.
+ * The planner uses a partitioned table's constraints before it opens any
+ * partition.  Without preloading, a session's first query thus trusts them.
  */
 #include "postgres.h"
 
