@@ -50,7 +50,7 @@ sub pause_at
 query(table_sql('early'));
 do_sql($keeper, "SET lakefdw.maintenance_lock_timeout = '20ms';");
 foreach my $begin ("; SELECT lake.overwrite('early', 'SELECT 0', 'id = -1')",
-	' ISOLATION LEVEL SERIALIZABLE; SELECT 1', ' ISOLATION LEVEL SERIALIZABLE; TABLE early')
+	' ISOLATION LEVEL SERIALIZABLE; TABLE early')
 {
 	do_sql($writer, "BEGIN$begin;");
 	like(do_sql($keeper, "CALL lake.maintain('early');"), qr/postponed rewrite_data_files/,
@@ -58,8 +58,10 @@ foreach my $begin ("; SELECT lake.overwrite('early', 'SELECT 0', 'id = -1')",
 	is(do_sql($writer, 'UPDATE early SET id = id WHERE id = 2; COMMIT;'), '', 'which commits');
 }
 do_sql($writer, 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;');
+do_sql($control, 'BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1;');
 is(do_sql($keeper, "CALL lake.maintain('early'); RESET ALL;"), '',
-	'REPEATABLE READ does not delay it');
+	'neither REPEATABLE READ nor an unrelated SERIALIZABLE transaction delays it');
+do_sql($control, 'COMMIT;');
 is(do_sql($writer, 'DELETE FROM early WHERE id = 3; COMMIT; SELECT sum(id) FROM early;'), -2,
 	'and can delete compacted rows because their history has not expired');
 
@@ -76,29 +78,19 @@ release();
 is(result_of($keeper) . files_of('during'), 1, 'nor does the DELETE prevent compaction');
 is(query('SELECT sum(id) FROM during; TABLE lake.stat_progress'), 4, 'the row stays deleted');
 
-# Makes the statements wait for the commit of a compaction, and returns its output.
-sub write_during_commit
-{
-	my ($table, $sql, $name) = @_;
-
-	pause_at('maintenance-locked', $table);
-	send_sql($writer, $sql);
-	wait_blocked($node, $writer) or die 'the writer does not wait';
-	release();
-	is(result_of($writer), '', $name);
-	return result_of($keeper);
-}
-
 pause_at('maintenance-locked', 'late');
 is(do_sql($writer, 'BEGIN; DELETE FROM late WHERE id = -4;'), '', 'a DELETE does not wait');
 release();
 is(result_of($keeper) . do_sql($writer, 'COMMIT;'), '', 'and commits');
 is(files_of('late') . query('SELECT sum(id) FROM late'), '14', 'on the compacted file');
 my $fixed = 'BEGIN ISOLATION LEVEL SERIALIZABLE; DELETE FROM fixed WHERE id = %d; COMMIT;';
-like(write_during_commit('fixed', sprintf($fixed, 1), 'a waiting SERIALIZABLE one succeeds'),
-	qr/postponed/, 'because maintenance rolls back');
-write_during_commit('fixed', sprintf($fixed, 2), 'the next one waits at BEGIN instead');
-is(files_of('fixed'), 1, 'so that compaction is not starved');
+pause_at('maintenance-locked', 'fixed');
+send_sql($writer, sprintf($fixed, 1));
+wait_blocked($node, $writer) or die 'the writer does not wait';
+release();
+is(result_of($keeper) . files_of('fixed'), 1, 'a waiting SERIALIZABLE transaction does not starve compaction');
+like(result_of($writer), qr/ERROR:  40001/, 'it has to retry');
+is(do_sql($writer, sprintf($fixed, 1)), '', 'and then succeeds');
 
 # ---- interrupted runs ----
 

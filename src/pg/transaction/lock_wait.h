@@ -18,7 +18,6 @@ typedef enum LakeLockClass
 	LAKE_LOCK_TABLE = 3,		/* lake.lock_table() and lakefdw.write_lock */
 	LAKE_LOCK_COMMIT = 4,		/* stands for an external catalog's entry */
 	LAKE_LOCK_WRITER = 5,		/* see writer_lock.c */
-	LAKE_LOCK_LATE_WRITER = 6,	/* waiting for that in SERIALIZABLE */
 	LAKE_LOCK_MAINTENANCE = 7	/* one lake.maintain() at a time */
 } LakeLockClass;
 

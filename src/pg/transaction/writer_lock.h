@@ -18,20 +18,11 @@ extern bool writer_lock_share(const char *key);
 /* Takes the locks that a starting query needs. */
 extern void writer_lock_start_query(const PlannedStmt *plan);
 
-/* Takes locks ahead of the snapshot.  Call this after BEGIN and SET. */
-extern void writer_lock_start_transaction(void);
-
 /*
  * Waits for the transactions that depend on the table's version, and makes new
  * ones wait until the current (sub)transaction ends.  Raises 55P03 after
  * lakefdw.maintenance_lock_timeout.
  */
 extern void writer_lock_exclude(const LakeRelation *relation);
-
-/*
- * Raises 55P03 if a transaction that cannot move to a new version has started to
- * wait for writer_lock_exclude().  Call this immediately before committing.
- */
-extern void writer_lock_check_waiters(const LakeRelation *relation);
 
 #endif							/* LAKE_WRITER_LOCK_H */

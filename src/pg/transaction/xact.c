@@ -39,7 +39,6 @@
 #include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/table_build.h"
-#include "pg/transaction/writer_lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -490,16 +489,12 @@ process_utility(PlannedStmt *statement, const char *query, bool is_read_only_tre
 				QueryEnvironment *environment, DestReceiver *receiver,
 				QueryCompletion *completion)
 {
-	NodeTag		kind = nodeTag(statement->utilityStmt);
-
 	if (previous_utility != NULL)
 		previous_utility(statement, query, is_read_only_tree, context, params,
 						 environment, receiver, completion);
 	else
 		standard_ProcessUtility(statement, query, is_read_only_tree, context,
 								params, environment, receiver, completion);
-	if (kind == T_TransactionStmt || kind == T_VariableSetStmt)
-		writer_lock_start_transaction();
 	if (!dlist_is_empty(&pending_tables) || external_reads_exist())
 		xact_run_first();
 }

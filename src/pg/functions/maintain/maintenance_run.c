@@ -329,7 +329,6 @@ run_task(void *arg)
 	injection_point("maintenance-prepared");
 	writer_lock_exclude(relation);
 	injection_point("maintenance-locked");
-	writer_lock_check_waiters(relation);
 	progress_phase("committing");
 }
 
