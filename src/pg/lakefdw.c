@@ -12,10 +12,8 @@
 
 #include "io/remote/remote_store.h"
 #include "pg/catalog/disk_cache.h"
-#include "pg/catalog/io_stats.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/commands/alter_server.h"
 #include "pg/commands/analyze.h"
 #include "pg/commands/import.h"
 #include "pg/config/guc.h"
@@ -27,28 +25,15 @@
 #include "pg/executor/scan/explain.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan.h"
-#include "pg/executor/scan/scan_pending.h"
-#include "pg/executor/scan/sort_link.h"
 #include "pg/executor/vector/agg_node.h"
 #include "pg/executor/vector/join_node.h"
-#include "pg/executor/vector/read_ahead.h"
-#include "pg/planner/call_owner.h"
-#include "pg/planner/changelog_join.h"
-#include "pg/planner/member_placeholders.h"
-#include "pg/planner/not_null.h"
+#include "pg/hooks.h"
 #include "pg/planner/plan.h"
-#include "pg/planner/planner_hook.h"
 #include "pg/planner/rel_info.h"
-#include "pg/planner/statistics.h"
 #include "pg/planner/time_travel.h"
-#include "pg/planner/vector/agg_path.h"
-#include "pg/planner/vector/join_path.h"
-#include "pg/relation/commit_stats.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/external_commit.h"
-#include "pg/transaction/lock.h"
 #include "pg/transaction/xact.h"
-#include "pg/util/cancel_watch.h"
 #include "pg/worker/launcher.h"
 
 PG_MODULE_MAGIC;
@@ -69,28 +54,13 @@ _PG_init(void)
 	disk_cache_init();
 	remote_store_set_statement_source(GetCurrentStatementStartTimestamp);
 	guc_define();
-	commit_stats_init();
-	io_stats_init();
-	alter_server_init();
-	statistics_init();
-	not_null_init();
-	member_placeholders_init();
 	xact_init();
-	cancel_watch_init();
-	lock_init();
 	time_travel_init();
-	call_planner_init();
-	call_owner_init();
-	changelog_join_init();
 	agg_node_init();
-	agg_path_init();
 	join_node_init();
-	join_path_init();
-	read_ahead_init();
-	pending_scan_init();
-	sort_link_init();
 	inserter_init();
 	launcher_init();
+	hooks_install();
 }
 
 /*

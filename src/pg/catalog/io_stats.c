@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "storage/ipc.h"
 #include "storage/lwlock.h"
 #include "storage/shmem.h"
 
@@ -36,27 +35,18 @@ typedef struct TrackedStore
 static IoStats local_stats;
 static IoStats *stats = &local_stats;
 
-static shmem_request_hook_type previous_request = NULL;
-static shmem_startup_hook_type previous_startup = NULL;
-
-/* shmem_request_hook: requests our shared memory and lock. */
-static void
-request_memory(void)
+void
+io_stats_request_memory(void)
 {
-	if (previous_request != NULL)
-		previous_request();
 	RequestAddinShmemSpace(sizeof *stats);
 	RequestNamedLWLockTranche(TRANCHE_NAME, 1);
 }
 
-/* shmem_startup_hook: creates or attaches to the shared state. */
-static void
-attach_memory(void)
+void
+io_stats_attach_memory(void)
 {
 	bool		found;
 
-	if (previous_startup != NULL)
-		previous_startup();
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
 	stats = ShmemInitStruct(TRANCHE_NAME, sizeof *stats, &found);
 	if (!found)
@@ -65,17 +55,6 @@ attach_memory(void)
 		stats->count = 0;
 	}
 	LWLockRelease(AddinShmemInitLock);
-}
-
-void
-io_stats_init(void)
-{
-	if (!process_shared_preload_libraries_in_progress)
-		return;
-	previous_request = shmem_request_hook;
-	shmem_request_hook = request_memory;
-	previous_startup = shmem_startup_hook;
-	shmem_startup_hook = attach_memory;
 }
 
 bool

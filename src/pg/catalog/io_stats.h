@@ -13,8 +13,11 @@ typedef struct IoStatsEntry
 	IoCounters	counters;
 } IoStatsEntry;
 
-/* Requests shared memory if the library is being preloaded. */
-extern void io_stats_init(void);
+/* Requests shared memory and a lock.  Called from shmem_request_hook. */
+extern void io_stats_request_memory(void);
+
+/* Creates or attaches to the shared state.  Called from shmem_startup_hook. */
+extern void io_stats_attach_memory(void);
 
 /* Do the statistics cover all processes, rather than only this one? */
 extern bool io_stats_are_shared(void);

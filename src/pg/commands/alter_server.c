@@ -30,8 +30,6 @@
 #include "pg/config/option_value.h"
 #include "pg/util/lake_objects.h"
 
-static object_access_hook_type previous_hook = NULL;
-
 static List *
 options_of(Relation catalog, HeapTuple tuple, AttrNumber column)
 {
@@ -189,23 +187,12 @@ check_mapping(Oid mapping_oid)
 				 errhint("Check the server's options before you try again.")));
 }
 
-/* object_access_hook */
-static void
-object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
-				void *arg)
+void
+alter_server_object_accessed(ObjectAccessType access, Oid class_id, Oid object_id)
 {
-	if (previous_hook != NULL)
-		previous_hook(access, class_id, object_id, sub_id, arg);
 	if (class_id == ForeignServerRelationId && access == OAT_POST_ALTER)
 		check_server(object_id);
 	if (class_id == UserMappingRelationId &&
 		(access == OAT_POST_CREATE || access == OAT_POST_ALTER))
 		check_mapping(object_id);
-}
-
-void
-alter_server_init(void)
-{
-	previous_hook = object_access_hook;
-	object_access_hook = object_accessed;
 }

@@ -4,7 +4,12 @@
 #ifndef LAKE_ALTER_SERVER_H
 #define LAKE_ALTER_SERVER_H
 
-/* Installs the hook that checks ALTER SERVER, at library load. */
-extern void alter_server_init(void);
+#include "catalog/objectaccess.h"
+
+/*
+ * Checks a changed server or user mapping, and raises an error if the change is
+ * not allowed.  Called from object_access_hook.
+ */
+extern void alter_server_object_accessed(ObjectAccessType access, Oid class_id, Oid object_id);
 
 #endif							/* LAKE_ALTER_SERVER_H */

@@ -52,8 +52,6 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_rule_start);
 
-static object_access_hook_type previous_object_access;
-
 /* ---- reading marks ---- */
 
 /*
@@ -248,13 +246,10 @@ mark_object(const MarkedCatalog *kind, Oid object_id)
 	table_close(catalog, RowExclusiveLock);
 }
 
-/* Object access hook. PostgreSQL also reports a replaced rule as created. */
-static void
-object_accessed(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id,
-				void *arg)
+/* PostgreSQL also reports a replaced rule as created. */
+void
+call_owner_object_accessed(ObjectAccessType access, Oid class_id, Oid object_id)
 {
-	if (previous_object_access != NULL)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
 	if (class_id == RewriteRelationId && access == OAT_POST_CREATE)
 		mark_object(&rules, object_id);
 	else if (class_id == PolicyRelationId &&
@@ -267,11 +262,4 @@ Datum
 lakefdw_rule_start(PG_FUNCTION_ARGS)
 {
 	PG_RETURN_VOID();
-}
-
-void
-call_owner_init(void)
-{
-	previous_object_access = object_access_hook;
-	object_access_hook = object_accessed;
 }

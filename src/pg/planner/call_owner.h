@@ -5,10 +5,11 @@
 #ifndef LAKE_CALL_OWNER_H
 #define LAKE_CALL_OWNER_H
 
+#include "catalog/objectaccess.h"
 #include "nodes/pathnodes.h"
 
-/* Installs the hook that marks the calls in new views, rules and policies. */
-extern void call_owner_init(void);
+/* Marks the calls in a new view, rule or policy.  Called from object_access_hook. */
+extern void call_owner_object_accessed(ObjectAccessType access, Oid class_id, Oid object_id);
 
 /*
  * Returns the role whose privileges apply to a call that is stored in a view

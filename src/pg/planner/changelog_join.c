@@ -28,8 +28,6 @@
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 
-static set_join_pathlist_hook_type previous_hook;
-
 /*
  * Are the expressions free of placeholders, aggregates and window functions,
  * and of whole-row and system column references to the table?
@@ -84,17 +82,14 @@ is_changelog(const RelOptInfo *rel)
 		((const LakePlan *) rel->fdw_private)->reads_changes;
 }
 
-/* set_join_pathlist_hook: adds the single-scan path where possible. */
-static void
-add_join_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
+void
+changelog_join_add_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
 			  RelOptInfo *inner, JoinType jointype, JoinPathExtraData *extra)
 {
 	Path	   *parts = outer->cheapest_total_path;
 	Cost		startup;
 	Cost		total;
 
-	if (previous_hook != NULL)
-		previous_hook(root, joinrel, outer, inner, jointype, extra);
 	if (!is_changelog(inner) ||
 		!join_is_safe(root, joinrel, outer, inner, jointype, extra))
 		return;
@@ -110,13 +105,6 @@ add_join_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
 			 compat_foreign_join_path(root, joinrel, joinrel->rows, startup,
 									  total, parts,
 									  list_make1_int(inner->relid)));
-}
-
-void
-changelog_join_init(void)
-{
-	previous_hook = set_join_pathlist_hook;
-	set_join_pathlist_hook = add_join_path;
 }
 
 /* Returns the column number of expr in the plan's target list. */

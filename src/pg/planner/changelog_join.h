@@ -7,8 +7,12 @@
 #include "nodes/pathnodes.h"
 #include "nodes/plannodes.h"
 
-/* Installs the hook that adds the join paths. */
-extern void changelog_join_init(void);
+/*
+ * Adds the single-scan path to joinrel where possible.  The arguments are those
+ * of set_join_pathlist_hook.
+ */
+extern void changelog_join_add_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
+			  RelOptInfo *inner, JoinType jointype, JoinPathExtraData *extra);
 
 /*
  * Creates the ForeignScan for a join path that the hook has added. parts is

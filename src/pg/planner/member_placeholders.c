@@ -31,8 +31,6 @@ typedef struct Wrapping
 	List	   *placeholders;	/* those created so far */
 } Wrapping;
 
-static get_relation_info_hook_type previous_hook;
-
 /* Equal expressions must get equal placeholders, for GROUP BY. */
 static Node *
 wrap_member(Wrapping *wrapping, Node *member)
@@ -104,14 +102,12 @@ may_wrap(const PlannerInfo *root, const RelOptInfo *rel)
 		!changelog_bounds(planner_rt_fetch(rel->relid, root), &from, &to);
 }
 
-static void
-relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+void
+member_placeholders_add(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 {
 	Wrapping	wrapping = {root, rel, relid};
 	ListCell   *cell;
 
-	if (previous_hook != NULL)
-		previous_hook(root, relid, is_parent, rel);
 	if (is_parent || !plan_is_lake_rel(rel) || !may_wrap(root, rel))
 		return;
 	foreach(cell, root->processed_tlist)
@@ -121,11 +117,4 @@ relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 		entry->expr = (Expr *) wrap_members((Node *) entry->expr, &wrapping);
 	}
 	root->parse->havingQual = wrap_members(root->parse->havingQual, &wrapping);
-}
-
-void
-member_placeholders_init(void)
-{
-	previous_hook = get_relation_info_hook;
-	get_relation_info_hook = relation_info;
 }

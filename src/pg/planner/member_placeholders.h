@@ -4,7 +4,9 @@
 #ifndef LAKE_MEMBER_PLACEHOLDERS_H
 #define LAKE_MEMBER_PLACEHOLDERS_H
 
-/* Installs the planner hook. */
-extern void member_placeholders_init(void);
+#include "nodes/pathnodes.h"
+
+/* Wraps rel's members in placeholders.  The arguments are those of get_relation_info_hook. */
+extern void member_placeholders_add(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel);
 
 #endif							/* LAKE_MEMBER_PLACEHOLDERS_H */

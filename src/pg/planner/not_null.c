@@ -35,8 +35,6 @@
 /* The parse location that identifies the COALESCE nodes created here. */
 #define MASK_LOCATION (-2)
 
-static get_relation_info_hook_type previous_hook = NULL;
-
 /* Collects the NullTests in an expression, a join tree or RestrictInfos. */
 static bool
 collect_null_tests(Node *node, void *arg)
@@ -174,14 +172,12 @@ is_excludable(const RelOptInfo *rel)
 }
 
 /*
- * get_relation_info_hook: masks the null tests of a lake table.
- *
- * A child relation copies its parent's clauses right after this hook has run
+ * A child relation copies its parent's clauses right after this function has run
  * for it.  So the masks are reset for each child, and other tables see them
  * only if the parent itself needs them.
  */
-static void
-relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+void
+not_null_mask(PlannerInfo *root, Oid relid, RelOptInfo *rel)
 {
 	const AppendRelInfo *info = append_info(root, rel);
 	bool		resets_masks = info != NULL &&
@@ -192,8 +188,6 @@ relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 	List	   *tests = NIL;
 	ListCell   *cell;
 
-	if (previous_hook != NULL)
-		previous_hook(root, relid, is_parent, rel);
 	if (!is_lake && !is_partitioned && !resets_masks)
 		return;
 	foreach(cell, source_tests(root, rel))
@@ -214,13 +208,6 @@ relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
 		if (lfirst_node(NullTest, cell)->nulltesttype == IS_NULL)
 			mask_test(lfirst(cell));
 	}
-}
-
-void
-not_null_init(void)
-{
-	previous_hook = get_relation_info_hook;
-	get_relation_info_hook = relation_info;
 }
 
 void

@@ -6,8 +6,8 @@
 
 #include "nodes/pathnodes.h"
 
-/* Installs the planner hook. */
-extern void not_null_init(void);
+/* Masks the null tests of a lake table.  Called from get_relation_info_hook. */
+extern void not_null_mask(PlannerInfo *root, Oid relid, RelOptInfo *rel);
 
 /*
  * Restores the null tests that the hook has masked in a lake relation's

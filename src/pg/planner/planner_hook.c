@@ -13,7 +13,6 @@
 #include "nodes/nodeFuncs.h"
 #include "nodes/supportnodes.h"
 #include "optimizer/cost.h"
-#include "optimizer/plancat.h"
 #include "optimizer/planner.h"
 #include "rewrite/rewriteManip.h"
 
@@ -25,9 +24,6 @@
 #include "pg/planner/time_travel.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
-
-static planner_hook_type previous_planner;
-static get_relation_info_hook_type previous_relation_info;
 
 /* Is plan_query() running, and will it therefore restore constraint_exclusion? */
 static bool is_planning = false;
@@ -103,14 +99,12 @@ convert_calls(Node *node, void *arg)
 }
 
 /*
- * planner_hook: converts the calls before planning begins.
- *
  * CHECK constraints are verified only for the current rows, so constraint exclusion
- * could skip rows of other versions.  convert_entry() and note_relation() turn it off
+ * could skip rows of other versions.  convert_entry() and plan_note_relation() turn it off
  * when they find a table that is read in another version.
  */
-static PlannedStmt *
-plan_query(Query *query, const char *text, int options, ParamListInfo params)
+PlannedStmt *
+plan_query(planner_hook_type planner, Query *query, const char *text, int options, ParamListInfo params)
 {
 	Oid			view_owner = InvalidOid;
 	int			saved_exclusion = constraint_exclusion;
@@ -121,9 +115,7 @@ plan_query(Query *query, const char *text, int options, ParamListInfo params)
 	{
 		is_planning = true;
 		convert_calls((Node *) query, &view_owner);
-		plan = previous_planner != NULL ?
-			previous_planner(query, text, options, params) :
-			standard_planner(query, text, options, params);
+		plan = planner(query, text, options, params);
 	}
 	PG_FINALLY();
 	{
@@ -134,12 +126,9 @@ plan_query(Query *query, const char *text, int options, ParamListInfo params)
 	return plan;
 }
 
-/* get_relation_info_hook, which runs before any relation of its query level is excluded */
-static void
-note_relation(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+void
+plan_note_relation(RelOptInfo *rel)
 {
-	if (previous_relation_info != NULL)
-		previous_relation_info(root, relid, is_parent, rel);
 	if (rel->fdwroutine != NULL && is_planning && guc_selects_version() && plan_is_lake_rel(rel) &&
 		(IS_OTHER_REL(rel) || constraint_exclusion == CONSTRAINT_EXCLUSION_ON))
 		constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
@@ -191,13 +180,4 @@ lakefdw_call_support(PG_FUNCTION_ARGS)
 										InvalidOid));
 	}
 	PG_RETURN_POINTER(NULL);
-}
-
-void
-call_planner_init(void)
-{
-	previous_planner = planner_hook;
-	planner_hook = plan_query;
-	previous_relation_info = get_relation_info_hook;
-	get_relation_info_hook = note_relation;
 }

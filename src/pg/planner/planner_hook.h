@@ -4,7 +4,16 @@
 #ifndef LAKE_PLANNER_HOOK_H
 #define LAKE_PLANNER_HOOK_H
 
-/* Installs the planner hook that converts the calls. */
-extern void call_planner_init(void);
+#include "optimizer/planner.h"
+
+/* Converts the calls in a query, and then passes the other arguments to planner. */
+extern PlannedStmt *plan_query(planner_hook_type planner, Query *query, const char *text,
+							   int options, ParamListInfo params);
+
+/*
+ * Turns off constraint exclusion if rel is read in another version than the current one.
+ * Called from get_relation_info_hook, before any relation of the query level is excluded.
+ */
+extern void plan_note_relation(RelOptInfo *rel);
 
 #endif							/* LAKE_PLANNER_HOOK_H */

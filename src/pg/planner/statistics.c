@@ -96,8 +96,6 @@ static const struct
 	{LAKE_BINARY, BYTEAOID},
 };
 
-static get_relation_stats_hook_type previous_hook = NULL;
-
 /* Returns the column's index in ordered_types, or -1 if it is not listed. */
 static int
 find_ordered_type(const LakeColumn *column)
@@ -417,8 +415,7 @@ keep_statistic(HeapTuple tuple)
 {
 }
 
-/* get_relation_stats_hook: returns true if it has supplied statistics. */
-static bool
+bool
 lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 					VariableStatData *vardata)
 {
@@ -427,8 +424,6 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	MemoryContext old_context;
 	LakeErrorContext errctx;
 
-	if (previous_hook != NULL && previous_hook(root, rte, attnum, vardata))
-		return true;
 	rel = attnum > 0 ? find_lake_relation(root, rte) : NULL;
 	if (rel == NULL)
 		return false;
@@ -454,11 +449,4 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 		privilege_reads_column(rte->relid, attnum, OidIsValid(rel->userid) ?
 							   rel->userid : GetUserId());
 	return true;
-}
-
-void
-statistics_init(void)
-{
-	previous_hook = get_relation_stats_hook;
-	get_relation_stats_hook = lake_relation_stats;
 }

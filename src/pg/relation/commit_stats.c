@@ -15,7 +15,6 @@
 #include "common/hashfn.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
-#include "storage/ipc.h"
 #include "storage/lwlock.h"
 #include "storage/shmem.h"
 #include "utils/hsearch.h"
@@ -69,17 +68,11 @@ static const char *const conflict_names[SERVER_CONFLICT_KINDS] = {
 static SharedStats *shared = NULL;
 static HTAB * entries = NULL;	/* StatsKey -> CommitStats, or NULL */
 
-static shmem_request_hook_type previous_request = NULL;
-static shmem_startup_hook_type previous_startup = NULL;
-
 /* ---- shared memory ---- */
 
-/* shmem_request_hook: requests our shared memory and lock. */
-static void
-request_memory(void)
+void
+commit_stats_request_memory(void)
 {
-	if (previous_request != NULL)
-		previous_request();
 	RequestAddinShmemSpace(MAXALIGN(sizeof(SharedStats)) +
 						   hash_estimate_size(MAX_SHARED_TABLES,
 											  sizeof(CommitStats)));
@@ -95,9 +88,8 @@ clear_counters(CommitStats *stats)
 		pg_atomic_init_u64(&stats->conflicts[i], 0);
 }
 
-/* shmem_startup_hook: creates or attaches to the shared state. */
-static void
-attach_memory(void)
+void
+commit_stats_attach_memory(void)
 {
 	HASHCTL		control = {
 		.keysize = sizeof(StatsKey),
@@ -105,8 +97,6 @@ attach_memory(void)
 	};
 	bool		found;
 
-	if (previous_startup != NULL)
-		previous_startup();
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
 	shared = ShmemInitStruct("lakefdw commit counters", sizeof *shared,
 							 &found);
@@ -120,17 +110,6 @@ attach_memory(void)
 							MAX_SHARED_TABLES, MAX_SHARED_TABLES, &control,
 							HASH_ELEM | HASH_BLOBS | HASH_FIXED_SIZE);
 	LWLockRelease(AddinShmemInitLock);
-}
-
-void
-commit_stats_init(void)
-{
-	if (!process_shared_preload_libraries_in_progress)
-		return;
-	previous_request = shmem_request_hook;
-	shmem_request_hook = request_memory;
-	previous_startup = shmem_startup_hook;
-	shmem_startup_hook = attach_memory;
 }
 
 /* ---- hash table entries ---- */

@@ -35,8 +35,11 @@ typedef enum CommitCounter
 	COMMIT_COUNTERS
 } CommitCounter;
 
-/* Installs the shared memory hooks if the library is being preloaded. */
-extern void commit_stats_init(void);
+/* Requests shared memory and a lock.  Called from shmem_request_hook. */
+extern void commit_stats_request_memory(void);
+
+/* Creates or attaches to the shared state.  Called from shmem_startup_hook. */
+extern void commit_stats_attach_memory(void);
 
 /*
  * Finds or creates the table's counters.  This can raise an error, so call it

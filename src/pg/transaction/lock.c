@@ -48,7 +48,7 @@
 #include "table/format.h"
 #include "table/handle.h"
 
-static ExecutorStart_hook_type previous_executor_start = NULL;
+
 
 /* ---- table locks ---- */
 
@@ -400,13 +400,11 @@ process_row_marks(const QueryDesc *query)
 	}
 }
 
-/* ExecutorStart hook: takes locks before the scans choose their versions. */
-static void
-executor_start(QueryDesc *query, int eflags)
+void
+lock_start_query(QueryDesc *query)
 {
-	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-		writer_lock_start_query(query->plannedstmt);
-	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !IsParallelWorker() &&
+	writer_lock_start_query(query->plannedstmt);
+	if (!IsParallelWorker() &&
 		(query->plannedstmt->rowMarks != NIL ||
 		 (lake_write_lock && query->plannedstmt->resultRelations != NIL)))
 	{
@@ -421,15 +419,4 @@ executor_start(QueryDesc *query, int eflags)
 		MemoryContextSwitchTo(caller);
 		MemoryContextDelete(context);
 	}
-	if (previous_executor_start != NULL)
-		previous_executor_start(query, eflags);
-	else
-		standard_ExecutorStart(query, eflags);
-}
-
-void
-lock_init(void)
-{
-	previous_executor_start = ExecutorStart_hook;
-	ExecutorStart_hook = executor_start;
 }

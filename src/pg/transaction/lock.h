@@ -4,10 +4,14 @@
 #ifndef LAKE_LOCK_H
 #define LAKE_LOCK_H
 
+#include "executor/execdesc.h"
 #include "pg/relation/relation.h"
 
-/* Installs the executor hook for locking clauses and lakefdw.write_lock. */
-extern void lock_init(void);
+/*
+ * Takes the locks that a query needs, for its locking clauses and for
+ * lakefdw.write_lock.  Call this before its scans choose their versions.
+ */
+extern void lock_start_query(QueryDesc *query);
 
 /*
  * In REPEATABLE READ and SERIALIZABLE, raises 40001 if the foreign table's

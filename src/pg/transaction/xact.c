@@ -67,8 +67,6 @@ typedef struct Commits
 static CommitStats *retried = NULL;
 static instr_time retried_since;
 
-static ExecutorEnd_hook_type previous_executor_end = NULL;
-static ProcessUtility_hook_type previous_utility = NULL;
 
 static void
 refresh_entries(Commits *commits)
@@ -465,36 +463,12 @@ xact_run_first(void)
 }
 
 /*
- * ExecutorEnd hook.  Another wrapper registers its callback on first use,
- * which can be after our last write, so reorder after every statement.
+ * Another wrapper registers its callback on first use, which can be after our
+ * last write.
  */
-static void
-executor_end(QueryDesc *query)
+void
+xact_end_statement(void)
 {
-	if (previous_executor_end != NULL)
-		previous_executor_end(query);
-	else
-		standard_ExecutorEnd(query);
-	if (!dlist_is_empty(&pending_tables) || external_reads_exist())
-		xact_run_first();
-}
-
-/*
- * ProcessUtility hook.  COPY and TRUNCATE can use other wrappers without
- * calling ExecutorEnd.
- */
-static void
-process_utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
-				ProcessUtilityContext context, ParamListInfo params,
-				QueryEnvironment *environment, DestReceiver *receiver,
-				QueryCompletion *completion)
-{
-	if (previous_utility != NULL)
-		previous_utility(statement, query, is_read_only_tree, context, params,
-						 environment, receiver, completion);
-	else
-		standard_ProcessUtility(statement, query, is_read_only_tree, context,
-								params, environment, receiver, completion);
 	if (!dlist_is_empty(&pending_tables) || external_reads_exist())
 		xact_run_first();
 }
@@ -504,8 +478,4 @@ xact_init(void)
 {
 	RegisterXactCallback(end_transaction, NULL);
 	RegisterSubXactCallback(end_subtransaction, NULL);
-	previous_executor_end = ExecutorEnd_hook;
-	ExecutorEnd_hook = executor_end;
-	previous_utility = ProcessUtility_hook;
-	ProcessUtility_hook = process_utility;
 }

@@ -211,16 +211,13 @@ pending_scan_set_tid(const LakeScan *scan, uint64 position,
 
 /* ---- disabling parallel workers ---- */
 
-static ExecutorStart_hook_type previous_executor_start = NULL;
-
 /*
- * ExecutorStart_hook: disables workers once there are pending changes.  The
- * planner's check is not enough, because a cached plan may predate the
+ * The planner's check is not enough, because a cached plan may predate the
  * changes and a function called in a worker may read any table.  Gather then
  * runs its subplan in the leader.
  */
-static void
-executor_start(QueryDesc *query, int eflags)
+void
+pending_scan_disable_workers(QueryDesc *query)
 {
 	if (pending_scan_is_serial() && query->plannedstmt->parallelModeNeeded)
 	{
@@ -231,18 +228,4 @@ executor_start(QueryDesc *query, int eflags)
 		serial->parallelModeNeeded = false;
 		query->plannedstmt = serial;
 	}
-	if (previous_executor_start != NULL)
-		previous_executor_start(query, eflags);
-	else
-		standard_ExecutorStart(query, eflags);
-	/* A statement that starts before the first change sees no pending rows. */
-	if (!dlist_is_empty(&pending_tables))
-		statement_register(query->estate);
-}
-
-void
-pending_scan_init(void)
-{
-	previous_executor_start = ExecutorStart_hook;
-	ExecutorStart_hook = executor_start;
 }

@@ -4,6 +4,7 @@
 #ifndef LAKE_SCAN_PENDING_H
 #define LAKE_SCAN_PENDING_H
 
+#include "executor/execdesc.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/relation/relation.h"
 
@@ -52,9 +53,9 @@ extern void pending_scan_set_tid(const LakeScan *scan, uint64 position,
 								 TupleTableSlot *slot);
 
 /*
- * Installs the hook that disables parallel workers in a transaction that has
- * changed a lake table, since workers cannot see pending changes.
+ * Disables the parallel workers of a query that is about to start, if the
+ * transaction has changed a lake table.  Workers cannot see pending changes.
  */
-extern void pending_scan_init(void);
+extern void pending_scan_disable_workers(QueryDesc *query);
 
 #endif							/* LAKE_SCAN_PENDING_H */

@@ -26,7 +26,7 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/sort_link.h"
 
-static ExecutorStart_hook_type previous_executor_start;
+
 
 static bool
 is_lake_scan(const PlanState *node)
@@ -194,26 +194,11 @@ find_sorts(PlanState *node, void *arg)
 	return planstate_tree_walker(node, find_sorts, arg);
 }
 
-static void
-executor_start(QueryDesc *query, int eflags)
+void
+sort_link_scans(QueryDesc *query)
 {
-	uint64		scans_before = scans_begun;
-	MemoryContext caller;
+	MemoryContext caller = MemoryContextSwitchTo(query->estate->es_query_cxt);
 
-	if (previous_executor_start != NULL)
-		previous_executor_start(query, eflags);
-	else
-		standard_ExecutorStart(query, eflags);
-	if (scans_begun == scans_before)
-		return;
-	caller = MemoryContextSwitchTo(query->estate->es_query_cxt);
 	find_sorts(query->planstate, NULL);
 	MemoryContextSwitchTo(caller);
-}
-
-void
-sort_link_init(void)
-{
-	previous_executor_start = ExecutorStart_hook;
-	ExecutorStart_hook = executor_start;
 }

@@ -4,7 +4,9 @@
 #ifndef LAKE_SORT_LINK_H
 #define LAKE_SORT_LINK_H
 
-/* Installs the executor hook that sets LakeScan.top_n. */
-extern void sort_link_init(void);
+#include "executor/execdesc.h"
+
+/* Sets LakeScan.top_n in the scans of a query that has been started. */
+extern void sort_link_scans(QueryDesc *query);
 
 #endif							/* LAKE_SORT_LINK_H */

@@ -15,7 +15,7 @@
 #include "pg/executor/vector/vector_node.h"
 #include "pg/util/compat.h"
 
-static ExecutorRun_hook_type previous_executor_run;
+
 
 /* A plan node, and whether its parent reads all its rows */
 typedef struct Parent
@@ -98,20 +98,9 @@ mark_child(PlanState *plan, void *arg)
 	return false;
 }
 
-static void
-executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
+void
+read_ahead_mark(QueryDesc *query, uint64 count)
 {
 	if (vector_nodes_are_used)
 		mark_plan(query->planstate, count == 0 || IsParallelWorker());
-	if (previous_executor_run != NULL)
-		previous_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
-	else
-		standard_ExecutorRun(COMPAT_EXECUTOR_RUN_ARGUMENTS);
-}
-
-void
-read_ahead_init(void)
-{
-	previous_executor_run = ExecutorRun_hook;
-	ExecutorRun_hook = executor_run;
 }

@@ -4,7 +4,9 @@
 #ifndef LAKE_READ_AHEAD_H
 #define LAKE_READ_AHEAD_H
 
-/* Installs the hook that sets VectorNode.is_read_to_end.  Call from _PG_init(). */
-extern void read_ahead_init(void);
+#include "executor/execdesc.h"
+
+/* Sets VectorNode.is_read_to_end before ExecutorRun fetches count rows, or all if 0. */
+extern void read_ahead_mark(QueryDesc *query, uint64 count);
 
 #endif							/* LAKE_READ_AHEAD_H */

@@ -55,8 +55,6 @@ typedef enum AggPathPrivate
 	AGG_PATH_HAVING
 } AggPathPrivate;
 
-static create_upper_paths_hook_type previous_hook;
-
 /* Returns the arguments and the filter of an aggregate, as two lists. */
 static List *
 aggregate_exprs(const Aggref *aggregate)
@@ -329,13 +327,10 @@ has_batches(const RelOptInfo *rel)
 	return rel->partial_pathlist != NIL && vector_path_has_batches(linitial(rel->partial_pathlist));
 }
 
-/* create_upper_paths_hook */
-static void
-add_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output,
+void
+vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output,
 				void *extra)
 {
-	if (previous_hook != NULL)
-		previous_hook(root, stage, input, output, extra);
 	if ((stage != UPPERREL_GROUP_AGG && stage != UPPERREL_DISTINCT) || !vector_path_is_enabled(root) ||
 		!has_batches(input) || !vector_path_can_read(input))
 		return;
@@ -343,11 +338,4 @@ add_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, R
 		add_aggregation_paths(root, input, output, extra);
 	else
 		add_distinct_paths(root, input, output);
-}
-
-void
-agg_path_init(void)
-{
-	previous_hook = create_upper_paths_hook;
-	create_upper_paths_hook = add_upper_paths;
 }

@@ -4,7 +4,10 @@
 #ifndef LAKE_AGG_PATH_H
 #define LAKE_AGG_PATH_H
 
-/* Installs the planner hook, at library load. */
-extern void agg_path_init(void);
+#include "nodes/pathnodes.h"
+
+/* Adds paths to output.  The arguments are those of create_upper_paths_hook. */
+extern void vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output,
+				void *extra);
 
 #endif							/* LAKE_AGG_PATH_H */

@@ -61,8 +61,6 @@ typedef enum JoinPathPrivate
 	JOIN_PATH_OUTPUT			/* the join's target, before any projection */
 } JoinPathPrivate;
 
-static set_join_pathlist_hook_type previous_hook;
-
 /* ---- columns ---- */
 
 /*
@@ -427,15 +425,13 @@ has_batches(const RelOptInfo *rel)
 		(rel->partial_pathlist != NIL && vector_path_has_batches(linitial(rel->partial_pathlist)));
 }
 
-/* set_join_pathlist_hook.  Inner, left and full joins are offered both ways. */
-static void
-add_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOptInfo *inner,
+/* Inner, left and full joins are offered both ways. */
+void
+vector_join_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOptInfo *inner,
 			   JoinType type, JoinPathExtraData *extra)
 {
 	JoinChoice	join = {root, joinrel, extra, .probe = outer, .build = inner};
 
-	if (previous_hook != NULL)
-		previous_hook(root, joinrel, outer, inner, type, extra);
 	if (!enable_hashjoin || !vector_path_is_enabled(root) || joinrel->lateral_relids != NULL ||
 		outer->cheapest_total_path->param_info != NULL ||
 		inner->cheapest_total_path->param_info != NULL ||
@@ -468,11 +464,4 @@ add_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOpt
 		default:
 			break;
 	}
-}
-
-void
-join_path_init(void)
-{
-	previous_hook = set_join_pathlist_hook;
-	set_join_pathlist_hook = add_join_paths;
 }

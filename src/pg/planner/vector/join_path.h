@@ -4,7 +4,10 @@
 #ifndef LAKE_JOIN_PATH_H
 #define LAKE_JOIN_PATH_H
 
-/* Installs the planner hook, at library load. */
-extern void join_path_init(void);
+#include "nodes/pathnodes.h"
+
+/* Adds paths to joinrel.  The arguments are those of set_join_pathlist_hook. */
+extern void vector_join_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOptInfo *inner,
+			   JoinType type, JoinPathExtraData *extra);
 
 #endif							/* LAKE_JOIN_PATH_H */

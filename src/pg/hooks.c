@@ -1,0 +1,236 @@
+/*
+ * The server hooks that the extension uses.
+ *
+ * Each hook is installed once, here, so that the order of its steps is written
+ * down instead of following from the order of initialization.  The hooks run for
+ * every statement of the server, so a step must return at once if no lake table
+ * is involved.
+ */
+#include "postgres.h"
+
+#include "catalog/objectaccess.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "optimizer/paths.h"
+#include "optimizer/plancat.h"
+#include "optimizer/planner.h"
+#include "storage/ipc.h"
+#include "tcop/utility.h"
+#include "utils/selfuncs.h"
+
+#include "io/http/http.h"
+#include "pg/catalog/io_stats.h"
+#include "pg/commands/alter_server.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/executor/scan/sort_link.h"
+#include "pg/executor/vector/read_ahead.h"
+#include "pg/hooks.h"
+#include "pg/pending/pending_table.h"
+#include "pg/pending/statement.h"
+#include "pg/planner/call_owner.h"
+#include "pg/planner/changelog_join.h"
+#include "pg/planner/member_placeholders.h"
+#include "pg/planner/not_null.h"
+#include "pg/planner/planner_hook.h"
+#include "pg/planner/statistics.h"
+#include "pg/planner/vector/agg_path.h"
+#include "pg/planner/vector/join_path.h"
+#include "pg/relation/commit_stats.h"
+#include "pg/transaction/lock.h"
+#include "pg/transaction/xact.h"
+#include "pg/util/compat.h"
+
+/* What was installed before us, or else the server's standard function */
+static planner_hook_type next_planner;
+static ExecutorStart_hook_type next_executor_start;
+static ExecutorRun_hook_type next_executor_run;
+static ExecutorEnd_hook_type next_executor_end;
+static ProcessUtility_hook_type next_process_utility;
+
+/* What was installed before us, or NULL */
+static shmem_request_hook_type next_shmem_request;
+static shmem_startup_hook_type next_shmem_startup;
+static object_access_hook_type next_object_access;
+static get_relation_info_hook_type next_relation_info;
+static get_relation_stats_hook_type next_relation_stats;
+static set_join_pathlist_hook_type next_join_paths;
+static create_upper_paths_hook_type next_upper_paths;
+static emit_log_hook_type next_emit_log;
+
+/* ---- shared memory; these hooks run only if the library is preloaded ---- */
+
+static void
+lake_shmem_request(void)
+{
+	if (next_shmem_request != NULL)
+		next_shmem_request();
+	commit_stats_request_memory();
+	io_stats_request_memory();
+}
+
+static void
+lake_shmem_startup(void)
+{
+	if (next_shmem_startup != NULL)
+		next_shmem_startup();
+	commit_stats_attach_memory();
+	io_stats_attach_memory();
+}
+
+/* ---- planner ---- */
+
+static PlannedStmt *
+lake_planner(Query *query, const char *text, int options, ParamListInfo params)
+{
+	return plan_query(next_planner, query, text, options, params);
+}
+
+static void
+lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel)
+{
+	if (next_relation_info != NULL)
+		next_relation_info(root, relid, is_parent, rel);
+	not_null_mask(root, relid, rel);
+	member_placeholders_add(root, relid, is_parent, rel);
+	plan_note_relation(rel);
+}
+
+static bool
+lake_column_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
+				  VariableStatData *vardata)
+{
+	if (next_relation_stats != NULL && next_relation_stats(root, rte, attnum, vardata))
+		return true;
+	return lake_relation_stats(root, rte, attnum, vardata);
+}
+
+static void
+lake_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOptInfo *inner,
+				JoinType type, JoinPathExtraData *extra)
+{
+	if (next_join_paths != NULL)
+		next_join_paths(root, joinrel, outer, inner, type, extra);
+	changelog_join_add_path(root, joinrel, outer, inner, type, extra);
+	vector_join_add_paths(root, joinrel, outer, inner, type, extra);
+}
+
+static void
+lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
+				 RelOptInfo *output, void *extra)
+{
+	if (next_upper_paths != NULL)
+		next_upper_paths(root, stage, input, output, extra);
+	vector_agg_add_paths(root, stage, input, output, extra);
+}
+
+/* ---- query cancels ---- */
+
+/*
+ * The rollback after a cancel must not wait for a stalled object store, but
+ * transaction callbacks are not told the cause of an abort.  This hook sees the
+ * cancels that end a top-level statement.
+ */
+static void
+lake_emit_log(ErrorData *error)
+{
+	if (error->elevel >= ERROR && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+		http_note_cancel();
+	if (next_emit_log != NULL)
+		next_emit_log(error);
+}
+
+/*
+ * An error context callback, under which statements run.  It also sees the
+ * cancels that an exception handler catches.  It adds no context.
+ */
+static void
+watch_for_cancel(void *arg)
+{
+	if (geterrcode() == ERRCODE_QUERY_CANCELED)
+		http_note_cancel();
+}
+
+/* ---- executor ---- */
+
+static void
+lake_executor_start(QueryDesc *query, int eflags)
+{
+	uint64		scans_before = scans_begun;
+
+	pending_scan_disable_workers(query);
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		lock_start_query(query);
+	next_executor_start(query, eflags);
+	/* A statement that starts before the first change sees no pending rows. */
+	if (!dlist_is_empty(&pending_tables))
+		statement_register(query->estate);
+	if (scans_begun != scans_before)
+		sort_link_scans(query);
+}
+
+static void
+lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
+{
+	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
+
+	read_ahead_mark(query, count);
+	error_context_stack = &watch;
+	next_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
+	error_context_stack = watch.previous;
+}
+
+static void
+lake_executor_end(QueryDesc *query)
+{
+	next_executor_end(query);
+	xact_end_statement();
+}
+
+/* ---- utility commands ---- */
+
+static void
+lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_only_tree,
+					 ProcessUtilityContext context, ParamListInfo params,
+					 QueryEnvironment *environment, DestReceiver *receiver,
+					 QueryCompletion *completion)
+{
+	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
+
+	error_context_stack = &watch;
+	next_process_utility(statement, query, is_read_only_tree, context, params,
+						 environment, receiver, completion);
+	/* COPY and TRUNCATE can use other wrappers without calling ExecutorEnd. */
+	xact_end_statement();
+	error_context_stack = watch.previous;
+}
+
+static void
+lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	if (next_object_access != NULL)
+		next_object_access(access, class_id, object_id, sub_id, arg);
+	alter_server_object_accessed(access, class_id, object_id);
+	call_owner_object_accessed(access, class_id, object_id);
+}
+
+#define INSTALL_HOOK(hook, function, next, standard) \
+	((next) = (hook) != NULL ? (hook) : (standard), (hook) = (function))
+
+void
+hooks_install(void)
+{
+	INSTALL_HOOK(shmem_request_hook, lake_shmem_request, next_shmem_request, NULL);
+	INSTALL_HOOK(shmem_startup_hook, lake_shmem_startup, next_shmem_startup, NULL);
+	INSTALL_HOOK(planner_hook, lake_planner, next_planner, standard_planner);
+	INSTALL_HOOK(get_relation_info_hook, lake_relation_info, next_relation_info, NULL);
+	INSTALL_HOOK(get_relation_stats_hook, lake_column_stats, next_relation_stats, NULL);
+	INSTALL_HOOK(set_join_pathlist_hook, lake_join_paths, next_join_paths, NULL);
+	INSTALL_HOOK(create_upper_paths_hook, lake_upper_paths, next_upper_paths, NULL);
+	INSTALL_HOOK(emit_log_hook, lake_emit_log, next_emit_log, NULL);
+	INSTALL_HOOK(ExecutorStart_hook, lake_executor_start, next_executor_start, standard_ExecutorStart);
+	INSTALL_HOOK(ExecutorRun_hook, lake_executor_run, next_executor_run, standard_ExecutorRun);
+	INSTALL_HOOK(ExecutorEnd_hook, lake_executor_end, next_executor_end, standard_ExecutorEnd);
+	INSTALL_HOOK(ProcessUtility_hook, lake_process_utility, next_process_utility, standard_ProcessUtility);
+	INSTALL_HOOK(object_access_hook, lake_object_access, next_object_access, NULL);
+}
