@@ -15,7 +15,6 @@
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
-#include "optimizer/paths.h"
 #include "optimizer/planmain.h"
 #include "optimizer/restrictinfo.h"
 #include "optimizer/tlist.h"
@@ -84,7 +83,7 @@ is_changelog(const RelOptInfo *rel)
 
 void
 changelog_join_add_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
-			  RelOptInfo *inner, JoinType jointype, JoinPathExtraData *extra)
+						RelOptInfo *inner, JoinType jointype, JoinPathExtraData *extra)
 {
 	Path	   *parts = outer->cheapest_total_path;
 	Cost		startup;

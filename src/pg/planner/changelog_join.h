@@ -12,7 +12,7 @@
  * of set_join_pathlist_hook.
  */
 extern void changelog_join_add_path(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
-			  RelOptInfo *inner, JoinType jointype, JoinPathExtraData *extra);
+									RelOptInfo *inner, JoinType jointype, JoinPathExtraData *extra);
 
 /*
  * Creates the ForeignScan for a join path that the hook has added. parts is

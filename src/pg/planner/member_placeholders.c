@@ -13,7 +13,6 @@
 
 #include "nodes/nodeFuncs.h"
 #include "optimizer/placeholder.h"
-#include "optimizer/plancat.h"
 #include "parser/parsetree.h"
 
 #include "pg/planner/changelog_query.h"

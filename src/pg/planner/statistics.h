@@ -11,6 +11,6 @@
  * statistics.  The arguments are those of get_relation_stats_hook.
  */
 extern bool lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
-					VariableStatData *vardata);
+								VariableStatData *vardata);
 
 #endif							/* LAKE_STATISTICS_H */

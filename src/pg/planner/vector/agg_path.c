@@ -329,7 +329,7 @@ has_batches(const RelOptInfo *rel)
 
 void
 vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output,
-				void *extra)
+					 void *extra)
 {
 	if ((stage != UPPERREL_GROUP_AGG && stage != UPPERREL_DISTINCT) || !vector_path_is_enabled(root) ||
 		!has_batches(input) || !vector_path_can_read(input))

@@ -428,7 +428,7 @@ has_batches(const RelOptInfo *rel)
 /* Inner, left and full joins are offered both ways. */
 void
 vector_join_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOptInfo *inner,
-			   JoinType type, JoinPathExtraData *extra)
+					  JoinType type, JoinPathExtraData *extra)
 {
 	JoinChoice	join = {root, joinrel, extra, .probe = outer, .build = inner};
 
