@@ -1,290 +1,176 @@
 /*
- * JSON parsing (RFC 8259) with resource limits, and type-checked access to the
- * result.
+ * JSON parsing with resource limits, and type-checked access to the result.
  *
- * Like common parsers, we also accept NaN and Infinity as numbers, control
- * characters in strings, and escapes of unpaired surrogates, which become U+FFFD.
+ * json-c does the parsing.  It never calls back into our code, so no error is
+ * thrown through it.  It allocates with malloc, so its objects are freed by
+ * arena cleanup callbacks.
  */
 #include "base/json.h"
-#include "base/json_int.h"
 #include "base/json_scan.h"
-#include "base/json_writer.h"
-#include "base/long_copy.h"
-#include "base/text.h"
-#include "runtime/interrupts.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define REPLACEMENT_CHARACTER 0xfffd
+/* Rename json-c's json_bool type, which conflicts with our function. */
+#define json_bool json_c_bool
+#include <json-c/json.h>
+#undef json_bool
 
-/* Bytes of a string that are validated between two checks for interrupts */
-#define VALIDATION_STEP ((size_t) 1 << 20)
+/* Bytes of input passed to json-c between two interrupt checks. */
+#define PARSE_CHUNK_SIZE	((size_t) 64 << 10)
 
-typedef struct JsonParser
+/*
+ * Arena cleanup callback; the argument is the address of a LakeJson pointer.
+ */
+static void
+put_object(void *object)
 {
-	LakeArena  *arena;
-	const char *what;
-	const uint8_t *start;
-	const uint8_t *pos;
-	const uint8_t *end;
-} JsonParser;
+	LakeJson  **owned = object;
+
+	json_object_put(*owned);
+}
+
+static void
+free_tokener(void *tokener)
+{
+	json_tokener_free(tokener);
+}
+
+static bool
+is_space(char c)
+{
+	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
+}
+
+/*
+ * Estimate, on the high side, the bytes that json-c will allocate for text.
+ * It needs about 760 per object, 130 per array, 140 per member with its key,
+ * and 80 per value.  Punctuation inside strings is counted too.
+ */
+static size_t
+estimate_memory(LakeBytes text)
+{
+	static const uint16_t costs[UINT8_MAX + 1] = {
+		['{'] = 800,
+		['['] = 160,
+		[':'] = 150,
+		[','] = 80,
+	};
+	size_t		total = 2 * text.len;
+
+	for (size_t i = 0; i < text.len; i++)
+		total += costs[text.data[i]];
+	return total;
+}
 
 static _Noreturn void
-throw_invalid(const JsonParser *parser, const char *problem)
+throw_no_memory(const char *what)
 {
-	lake_throw(LAKE_ERROR_CORRUPT, "%s is not valid JSON: %s at byte %zu", parser->what,
-			   parser->pos == parser->end ? "unexpected end of input" : problem,
-			   (size_t) (parser->pos - parser->start));
+	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while parsing %s", what);
 }
 
+/*
+ * Charge size bytes to arena, and verify that malloc can provide them.  When
+ * malloc fails, json-c before 0.17 reports a syntax error, truncates a string
+ * or crashes.
+ */
 static void
-skip_space(JsonParser *parser)
+reserve_memory(LakeArena *arena, size_t size, const char *what)
 {
-	for (; parser->pos < parser->end &&
-		 (*parser->pos == ' ' || *parser->pos == '\t' || *parser->pos == '\n' || *parser->pos == '\r'); parser->pos++)
-		lake_poll_interrupts();
+	void	   *volatile probe;
+
+	lake_arena_charge(arena, size);
+	probe = malloc(size);
+	if (probe == NULL)
+		throw_no_memory(what);
+	free(probe);
 }
 
-/* Consume word if it comes next. */
-static inline bool
-consume(JsonParser *parser, const char *word)
+/*
+ * Return the length of the input chunk at offset start.  Either all its bytes
+ * are ASCII or none is, and it does not end inside a UTF-8 sequence.
+ */
+static size_t
+chunk_size(LakeBytes text, size_t start)
 {
-	size_t		len = strlen(word);
+	size_t		limit = text.len - start > PARSE_CHUNK_SIZE ? start + PARSE_CHUNK_SIZE : text.len;
+	size_t		end = start;
 
-	if (len > (size_t) (parser->end - parser->pos) || memcmp(parser->pos, word, len) != 0)
-		return false;
-	parser->pos += len;
-	return true;
+	while (end < limit && text.data[end] < 0x80)
+		end++;
+	if (end > start)
+		return end - start;
+	while (end < limit && text.data[end] >= 0x80)
+		end++;
+	while (end < text.len && (text.data[end] & 0xc0) == 0x80)
+		end++;
+	return end - start;
 }
 
-/* Read the four hexadecimal digits of an escape. */
-static uint32_t
-parse_code_unit(JsonParser *parser)
+/*
+ * Parse text in chunks, checking for interrupts.  The caller must release the
+ * result.  Throws CORRUPT on invalid JSON or trailing garbage.
+ */
+static LakeJson *
+tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 {
-	uint32_t	code = 0;
+	LakeJson   *result;
+	enum json_tokener_error error;
+	size_t		end = 0;
 
-	for (int i = 0; i < 4; i++, parser->pos++)
+	do
 	{
-		uint32_t	c = parser->pos < parser->end ? *parser->pos : 0;
-
-		if (c - '0' > 9 && (c | 0x20) - 'a' > 5)
-			throw_invalid(parser, "invalid escape");
-		code = code << 4 | (c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10);
-	}
-	return code;
-}
-
-/* Read an escape after its backslash, and return the code point. */
-static uint32_t
-parse_escape(JsonParser *parser)
-{
-	static const char letters[] = "\"\\/bfnrt";
-	const char *letter = memchr(letters, *parser->pos, sizeof letters - 1);
-	const uint8_t *after_first;
-	uint32_t	code;
-	uint32_t	low;
-
-	if (letter != NULL)
-	{
-		parser->pos++;
-		return (uint32_t) "\"\\/\b\f\n\r\t"[letter - letters];
-	}
-	if (!consume(parser, "u"))
-		throw_invalid(parser, "invalid escape");
-	code = parse_code_unit(parser);
-	if (code < 0xd800 || code > 0xdfff)
-		return code;
-	after_first = parser->pos;
-	if (code < 0xdc00 && consume(parser, "\\u") && (low = parse_code_unit(parser) - 0xdc00) < 0x400)
-		return 0x10000 + ((code - 0xd800) << 10) + low;
-	parser->pos = after_first;
-	return REPLACEMENT_CHARACTER;
-}
-
-/* Write a code point as UTF-8, and return the end. */
-static uint8_t *
-put_utf8(uint8_t *out, uint32_t code)
-{
-	static const uint8_t leads[] = {0, 0xc0, 0xe0, 0xf0};
-	int			more = (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-	*out++ = (uint8_t) (leads[more] | code >> (6 * more));
-	while (more-- > 0)
-		*out++ = (uint8_t) (0x80 | ((code >> (6 * more)) & 0x3f));
-	return out;
-}
-
-/* Return the closing quote of the string at the current position, and validate its encoding. */
-static const uint8_t *
-find_string_end(JsonParser *parser)
-{
-	const uint8_t *pos = parser->pos;
-
-	for (;;)
-	{
-		const uint8_t *first = pos;
-		const uint8_t *limit = (size_t) (parser->end - pos) > VALIDATION_STEP ? pos + VALIDATION_STEP : parser->end;
-
-		while (pos < limit && *pos != '"')
-			pos += *pos == '\\' && pos + 1 < parser->end ? 2 : 1;
-		for (int i = 0; i < 3 && pos < parser->end && (*pos & 0xc0) == 0x80; i++)
-			pos++;
-		if (pos == parser->end)
-			parser->pos = pos;
-		if (pos == parser->end || !text_is_valid((LakeBytes) {first, (size_t) (pos - first)}))
-			throw_invalid(parser, "invalid UTF-8 in string");
-		if (*pos == '"')
-			return pos;
 		lake_check_interrupts();
-	}
-}
 
-/* Decode a string after its opening quote.  No escape is shorter than its result. */
-static LakeBytes
-parse_string(JsonParser *parser)
-{
-	const uint8_t *quote = find_string_end(parser);
-	uint8_t    *text = lake_alloc_raw(parser->arena, (size_t) (quote - parser->pos) + 1);
-	uint8_t    *out = text;
-
-	while (parser->pos < quote)
-	{
-		size_t		len = (size_t) (quote - parser->pos);
-		const uint8_t *backslash = memchr(parser->pos, '\\', len);
-
-		lake_poll_interrupts();
-		if (backslash != NULL)
-			len = (size_t) (backslash - parser->pos);
-		long_copy(out, parser->pos, len);
-		out += len;
-		parser->pos += len;
-		if (consume(parser, "\\"))
-			out = put_utf8(out, parse_escape(parser));
-	}
-	parser->pos++;
-	*out = '\0';
-	return (LakeBytes) {text, (size_t) (out - text)};
-}
-
-static void
-skip_digits(JsonParser *parser)
-{
-	const uint8_t *first = parser->pos;
-
-	for (; parser->pos < parser->end && *parser->pos >= '0' && *parser->pos <= '9'; parser->pos++)
-		lake_poll_interrupts();
-	if (parser->pos == first)
-		throw_invalid(parser, "value expected");
-}
-
-/* Skip a number, and return true if it is an integer. */
-static bool
-skip_number(JsonParser *parser)
-{
-	const uint8_t *integer_end;
-
-	if (consume(parser, "NaN"))
-		return false;
-	(void) consume(parser, "-");
-	if (consume(parser, "Infinity"))
-		return false;
-	if (!consume(parser, "0"))
-		skip_digits(parser);
-	integer_end = parser->pos;
-	if (consume(parser, "."))
-		skip_digits(parser);
-	if (consume(parser, "e") || consume(parser, "E"))
-	{
-		if (!consume(parser, "+"))
-			(void) consume(parser, "-");
-		skip_digits(parser);
-	}
-	return parser->pos == integer_end;
-}
-
-static LakeJson *
-parse_number(JsonParser *parser)
-{
-	LakeBytes	literal = {.data = parser->pos};
-	LakeJson   *value = json_create(parser->arena, skip_number(parser) ? JSON_INT : JSON_DOUBLE);
-
-	literal.len = (size_t) (parser->pos - literal.data);
-	if (value->kind == JSON_DOUBLE || !json_scan_int64(literal, &value->integer))
-		value->text = json_copy_text(parser->arena, literal);
-	return value;
-}
-
-static LakeJson *parse_value(JsonParser *parser, int depth);
-
-/* Parse an array or object after its opening bracket. */
-static LakeJson *
-parse_container(JsonParser *parser, JsonKind kind, int depth)
-{
-	LakeJson   *container = json_create(parser->arena, kind);
-	uint8_t		close = kind == JSON_OBJECT ? '}' : ']';
-
-	if (depth == JSON_MAX_DEPTH)
-		throw_invalid(parser, "nesting too deep");
-	skip_space(parser);
-	for (bool is_first = true; parser->pos == parser->end || *parser->pos != close; is_first = false)
-	{
-		JsonMember	member = {0};
-
-		lake_poll_interrupts();
-		if (!is_first && !consume(parser, ","))
-			throw_invalid(parser, "comma expected");
-		if (kind == JSON_OBJECT)
+		/*
+		 * In strict mode, json-c 0.18 rejects every non-ASCII byte in a
+		 * string.  Such bytes are invalid outside strings in any mode, so
+		 * they do not need strict mode.
+		 */
+		json_tokener_set_flags(tokener, text.data[end] < 0x80 ?
+							   JSON_TOKENER_STRICT : JSON_TOKENER_VALIDATE_UTF8);
+		errno = 0;
+		result = json_tokener_parse_ex(tokener, (const char *) text.data + end,
+									   (int) chunk_size(text, end));
+		if (errno == ENOMEM)
 		{
-			skip_space(parser);
-			if (!consume(parser, "\""))
-				throw_invalid(parser, "key expected");
-			member.key = parse_string(parser);
-			skip_space(parser);
-			if (!consume(parser, ":"))
-				throw_invalid(parser, "colon expected");
+			json_object_put(result);
+			throw_no_memory(what);
 		}
-		member.value = parse_value(parser, depth + 1);
-		json_insert(container, member);
-	}
-	parser->pos++;
-	return container;
-}
-
-/* Parse a value and the white space around it.  depth counts the enclosing containers. */
-static LakeJson *
-parse_value(JsonParser *parser, int depth)
-{
-	LakeJson   *value = NULL;
-	bool		is_true;
-
-	skip_space(parser);
-	if (consume(parser, "\""))
+		error = json_tokener_get_error(tokener);
+		end += json_tokener_get_parse_end(tokener);
+	} while (error == json_tokener_continue && end < text.len);
+	if (error == json_tokener_continue)
 	{
-		value = json_create(parser->arena, JSON_STRING);
-		value->text = parse_string(parser);
+		/* Signal the end of input, which terminates a top-level number. */
+		result = json_tokener_parse_ex(tokener, "", 1);
+		error = json_tokener_get_error(tokener);
+		end = text.len;
 	}
-	else if (consume(parser, "{"))
-		value = parse_container(parser, JSON_OBJECT, depth);
-	else if (consume(parser, "["))
-		value = parse_container(parser, JSON_ARRAY, depth);
-	else if ((is_true = consume(parser, "true")) || consume(parser, "false"))
+	while (error == json_tokener_success && end < text.len &&
+		   is_space((char) text.data[end]))
+		end++;
+	if (error == json_tokener_success && end < text.len)
 	{
-		value = json_create(parser->arena, JSON_BOOL);
-		value->integer = is_true;
+		json_object_put(result);
+		error = json_tokener_error_parse_unexpected;
 	}
-	else if (!consume(parser, "null"))
-		value = parse_number(parser);
-	skip_space(parser);
-	return value;
+	if (error != json_tokener_success)
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "%s is not valid JSON: %s at byte %zu", what,
+				   error == json_tokener_continue ? "unexpected end of input" :
+				   json_tokener_error_desc(error), end);
+	return result;
 }
 
 LakeJson *
 json_parse(LakeArena *arena, LakeBytes text, const char *what)
 {
-	JsonParser	parser;
-	LakeJson   *value;
+	LakeArena  *scratch = lake_arena_create(arena, "json tokener");
+	LakeJson  **result = lake_alloc(arena, sizeof *result);
+	json_tokener *tokener;
 
 	if (text.len > JSON_MAX_SIZE)
 		lake_throw(LAKE_ERROR_LIMIT,
@@ -293,17 +179,33 @@ json_parse(LakeArena *arena, LakeBytes text, const char *what)
 	if (text.len == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "%s is not valid JSON: input is empty",
 				   what);
-	parser = (JsonParser) {arena, what, text.data, text.data, text.data + text.len};
-	value = parse_value(&parser, 0);
-	if (parser.pos != parser.end)
-		throw_invalid(&parser, "unexpected character");
-	return value;
+	reserve_memory(arena, estimate_memory(text), what);
+	tokener = json_tokener_new_ex(JSON_MAX_DEPTH);
+	if (tokener == NULL)
+		throw_no_memory(what);
+	lake_defer(scratch, free_tokener, tokener);
+
+	/* lake_defer() can throw, so call it before there is a result to leak. */
+	lake_defer(arena, put_object, result);
+	*result = tokenize(tokener, text, what);
+	lake_arena_destroy(scratch);
+	return *result;
 }
 
 JsonKind
 json_kind(LakeJson *value)
 {
-	return value == NULL ? JSON_NULL : value->kind;
+	static const JsonKind kinds[] = {
+		[json_type_null] = JSON_NULL,
+		[json_type_boolean] = JSON_BOOL,
+		[json_type_double] = JSON_DOUBLE,
+		[json_type_int] = JSON_INT,
+		[json_type_object] = JSON_OBJECT,
+		[json_type_array] = JSON_ARRAY,
+		[json_type_string] = JSON_STRING,
+	};
+
+	return kinds[json_object_get_type(value)];
 }
 
 static void
@@ -330,11 +232,12 @@ int64_t
 json_int64(LakeJson *value, const char *what)
 {
 	require_kind(value, JSON_INT, what);
-	if (value->text.data != NULL)
+	/* json_object_get_int64() would silently clamp values above INT64_MAX. */
+	if (json_object_get_uint64(value) > INT64_MAX)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "JSON value \"%s\" is out of range for a 64-bit integer",
 				   what);
-	return value->integer;
+	return json_object_get_int64(value);
 }
 
 double
@@ -342,51 +245,41 @@ json_double(LakeJson *value, const char *what)
 {
 	if (json_kind(value) != JSON_INT)
 		require_kind(value, JSON_DOUBLE, what);
-	return value->text.data != NULL ? strtod((const char *) value->text.data, NULL) : (double) value->integer;
+	return json_object_get_double(value);
 }
 
 bool
 json_bool(LakeJson *value, const char *what)
 {
 	require_kind(value, JSON_BOOL, what);
-	return value->integer != 0;
+	return json_object_get_boolean(value);
 }
 
 const char *
 json_text(LakeJson *value)
 {
-	if (value == NULL)
-		return "null";
-
-	/* Reuse the buffer, since a cached value can be serialized many times. */
-	if (value->serialized == NULL)
-	{
-		value->serialized = lake_alloc(value->arena, sizeof(LakeBuffer));
-		buffer_init(value->serialized, value->arena);
-	}
-	value->serialized->len = 0;
-	json_write(value->serialized, value);
-	return buffer_cstring(value->serialized);
+	return json_object_to_json_string_ext(value, JSON_C_TO_STRING_PLAIN);
 }
 
 LakeBytes
 json_string(LakeJson *value, const char *what)
 {
+	LakeBytes	bytes;
+
 	require_kind(value, JSON_STRING, what);
-	return value->text;
+	bytes.data = (const uint8_t *) json_object_get_string(value);
+	bytes.len = (size_t) json_object_get_string_len(value);
+	return bytes;
 }
 
 LakeJson *
 json_find(LakeJson *object, const char *key)
 {
-	const JsonMember *member;
-
 	if (json_kind(object) != JSON_OBJECT)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "expected a JSON object with member \"%s\"",
 				   key);
-	member = json_lookup(object, text_as_bytes(key));
-	return member == NULL ? NULL : member->value;
+	return json_object_object_get(object, key);
 }
 
 LakeJson *
@@ -481,12 +374,12 @@ size_t
 json_array_count(LakeJson *array, const char *what)
 {
 	require_kind(array, JSON_ARRAY, what);
-	return array->count;
+	return json_object_array_length(array);
 }
 
 LakeJson *
 json_array_at(LakeJson *array, size_t index)
 {
 	lake_check_interrupts();
-	return index < array->count ? array->members[index].value : NULL;
+	return json_object_array_get_idx(array, index);
 }

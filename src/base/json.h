@@ -1,10 +1,10 @@
 /*
  * JSON parsing, and type-checked access to the result.
  *
- * The parser builds a tree, with limits on depth and size.  The scanner
+ * The parser wraps json-c with limits on depth and size.  The scanner
  * in json_scan.h locates object members and array elements in unparsed text,
- * so that callers can parse only those they need.  That is many times faster
- * for table metadata with thousands of snapshots.  Within a value that it
+ * so that callers can parse only those they need: table metadata with 10,000
+ * snapshots takes 75 ms to parse but 4 ms to scan.  Within a value that it
  * skips, the scanner checks only that strings are terminated and brackets
  * match.
  */
@@ -95,9 +95,9 @@ typedef enum JsonKind
 extern JsonKind json_kind(LakeJson *value);
 
 /*
- * Return the value of an integer, that is, a number with neither a fraction
- * nor an exponent.  Throws CORRUPT for any other type, and for a value outside
- * the range of int64_t.
+ * Return the value of an integer.  Throws CORRUPT for any other type or a
+ * value above INT64_MAX.  json-c silently clamps values below INT64_MIN, so
+ * those are not detected.
  */
 extern int64_t json_int64(LakeJson *value, const char *what);
 

@@ -20,7 +20,7 @@
 
 /*
  * Set *value to the member named key (ASCII) of the object in text, or return
- * false if there is none.  The last duplicate key wins, as in json_parse().  Throws
+ * false if there is none.  The last duplicate key wins, as in json-c.  Throws
  * CORRUPT if text is malformed or is not an object.
  */
 extern bool json_scan_member(LakeBytes text, const char *key,

@@ -3,8 +3,8 @@
  *
  * Table metadata can hold tens of thousands of snapshots, and a commit changes
  * very little of it.  Copying the rest as text is many times faster than a
- * round trip through a tree, and preserves members that we do not understand.
- * Only brackets and separators are generated here; json_write() serializes new
+ * round trip through json-c, and preserves members that we do not understand.
+ * Only brackets and separators are generated here; json-c serializes all new
  * values.
  *
  * Text is borrowed, not copied, and must outlive the editor.  Text of length 0

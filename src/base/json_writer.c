@@ -1,114 +1,136 @@
 /*
- * Building and serializing JSON values.
+ * Building and serializing JSON values with json-c.
+ *
+ * json-c allocates with malloc and counts references.  Nothing here throws
+ * while it holds a reference that neither an arena nor a container owns.
  */
-#include <inttypes.h>
+#include <errno.h>
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "base/json_int.h"
 #include "base/json_writer.h"
-#include "base/text.h"
-#include "runtime/interrupts.h"
+
+/* Rename json-c's json_bool type, which conflicts with our function. */
+#define json_bool json_c_bool
+#include <json-c/json.h>
+#undef json_bool
+
+static _Noreturn void
+throw_no_memory(void)
+{
+	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while building JSON");
+}
+
+/* Check the result of a json-c constructor. */
+static LakeJson *
+allocated(LakeJson *value)
+{
+	if (value == NULL)
+		throw_no_memory();
+	return value;
+}
+
+static void
+release_slot(void *slot)
+{
+	json_object_put(*(LakeJson **) slot);
+}
+
+/*
+ * Return a place for a reference that is released with arena.  This can throw,
+ * so it must be called before the value is created.
+ */
+static LakeJson **
+create_slot(LakeArena *arena)
+{
+	LakeJson  **slot = lake_alloc(arena, sizeof *slot);
+
+	lake_defer(arena, release_slot, slot);
+	return slot;
+}
 
 LakeJson *
 json_new_object(LakeArena *arena)
 {
-	return json_create(arena, JSON_OBJECT);
+	LakeJson  **slot = create_slot(arena);
+
+	*slot = json_object_new_object();
+	return allocated(*slot);
 }
 
 LakeJson *
 json_new_array(LakeArena *arena)
 {
-	return json_create(arena, JSON_ARRAY);
+	LakeJson  **slot = create_slot(arena);
+
+	*slot = json_object_new_array();
+	return allocated(*slot);
 }
 
 LakeJson *
 json_new_string(LakeArena *arena, const char *text)
 {
-	LakeJson   *value = json_create(arena, JSON_STRING);
+	LakeJson  **slot = create_slot(arena);
 
-	value->text = json_copy_text(arena, text_as_bytes(text));
-	return value;
+	*slot = json_object_new_string(text);
+	return allocated(*slot);
 }
 
 LakeJson *
 json_new_int(LakeArena *arena, int64_t number)
 {
-	LakeJson   *value = json_create(arena, JSON_INT);
+	LakeJson  **slot = create_slot(arena);
 
-	value->integer = number;
-	return value;
+	*slot = json_object_new_int64(number);
+	return allocated(*slot);
 }
 
-/* Return value if it is in arena, or else a copy of it in arena. */
+/* Transfer the caller's reference to the object, or release it and throw. */
 static LakeJson *
-in_arena(LakeArena *arena, LakeJson *value)
+adopt_member(LakeJson *object, const char *key, LakeJson *value)
 {
-	LakeJson   *copy;
-
-	if (value == NULL || value->arena == arena)
-		return value;
-	copy = json_create(arena, value->kind);
-	if (value->kind != JSON_ARRAY && value->kind != JSON_OBJECT)
+	if (json_object_object_add(object, key, value) != 0)
 	{
-		copy->integer = value->integer;
-		if (value->text.data != NULL)
-			copy->text = json_copy_text(arena, value->text);
+		json_object_put(value);
+		throw_no_memory();
 	}
-	for (uint32_t i = 0; i < value->count; i++)
-	{
-		JsonMember	member = {.value = in_arena(arena, value->members[i].value)};
-
-		if (value->kind == JSON_OBJECT)
-			member.key = json_copy_text(arena, value->members[i].key);
-		json_insert(copy, member);
-	}
-	return copy;
+	return value;
 }
 
 void
 json_add(LakeJson *object, const char *key, LakeJson *value)
 {
-	json_insert(object, (JsonMember) {json_copy_text(object->arena, text_as_bytes(key)), in_arena(object->arena, value)});
+	adopt_member(object, key, json_object_get(value));
 }
 
 void
 json_add_string(LakeJson *object, const char *key, const char *text)
 {
-	json_add(object, key, json_new_string(object->arena, text));
+	adopt_member(object, key, allocated(json_object_new_string(text)));
 }
 
 void
 json_add_int(LakeJson *object, const char *key, int64_t number)
 {
-	json_add(object, key, json_new_int(object->arena, number));
+	adopt_member(object, key, allocated(json_object_new_int64(number)));
 }
 
 void
 json_add_bool(LakeJson *object, const char *key, bool flag)
 {
-	LakeJson   *value = json_create(object->arena, JSON_BOOL);
-
-	value->integer = flag;
-	json_add(object, key, value);
+	adopt_member(object, key, allocated(json_object_new_boolean(flag)));
 }
 
 LakeJson *
 json_add_object(LakeJson *object, const char *key)
 {
-	LakeJson   *value = json_new_object(object->arena);
-
-	json_add(object, key, value);
-	return value;
+	return adopt_member(object, key, allocated(json_object_new_object()));
 }
 
 LakeJson *
 json_add_array(LakeJson *object, const char *key)
 {
-	LakeJson   *value = json_new_array(object->arena);
-
-	json_add(object, key, value);
-	return value;
+	return adopt_member(object, key, allocated(json_object_new_array()));
 }
 
 void
@@ -118,104 +140,71 @@ json_add_strings(LakeJson *object, const char *const *pairs, int count)
 		json_add_string(object, pairs[2 * i], pairs[2 * i + 1]);
 }
 
+/* Transfer the caller's reference to the array, or release it and throw. */
+static LakeJson *
+adopt_element(LakeJson *array, LakeJson *value)
+{
+	if (json_object_array_add(array, value) != 0)
+	{
+		json_object_put(value);
+		throw_no_memory();
+	}
+	return value;
+}
+
 void
 json_push(LakeJson *array, LakeJson *value)
 {
-	json_insert(array, (JsonMember) {.value = in_arena(array->arena, value)});
+	adopt_element(array, json_object_get(value));
 }
 
 void
 json_push_string(LakeJson *array, const char *text)
 {
-	json_push(array, json_new_string(array->arena, text));
+	adopt_element(array, allocated(json_object_new_string(text)));
 }
 
 void
 json_push_int(LakeJson *array, int64_t number)
 {
-	json_push(array, json_new_int(array->arena, number));
+	adopt_element(array, allocated(json_object_new_int64(number)));
 }
 
 LakeJson *
 json_push_object(LakeJson *array)
 {
-	LakeJson   *value = json_new_object(array->arena);
-
-	json_push(array, value);
-	return value;
+	return adopt_element(array, allocated(json_object_new_object()));
 }
 
-static void
-write_string(LakeBuffer *out, LakeBytes text)
+/* The result belongs to value and is valid until it is serialized again. */
+static const char *
+serialize(LakeJson *value, size_t *length)
 {
-	static const char specials[] = "\"\\\b\f\n\r\t";
-	size_t		done = 0;
+	const int	flags = JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE;
+	const char *text;
 
-	buffer_append_byte(out, '"');
-	for (size_t i = 0; i < text.len; i++)
-	{
-		uint8_t		c = text.data[i];
-		const char *special;
-
-		lake_poll_interrupts();
-		if (c >= ' ' && c != '"' && c != '\\')
-			continue;
-		buffer_append(out, text.data + done, i - done);
-		done = i + 1;
-		special = memchr(specials, c, sizeof specials - 1);
-		if (special != NULL)
-			buffer_append(out, (char[]) {'\\', "\"\\bfnrt"[special - specials]}, 2);
-		else
-			buffer_printf(out, "\\u%04x", c);
-	}
-	buffer_append(out, text.data + done, text.len - done);
-	buffer_append_byte(out, '"');
-}
-
-static void
-write_container(LakeBuffer *out, const LakeJson *container)
-{
-	bool		is_object = container->kind == JSON_OBJECT;
-
-	buffer_append_byte(out, is_object ? '{' : '[');
-	for (uint32_t i = 0; i < container->count; i++)
-	{
-		lake_poll_interrupts();
-		if (i > 0)
-			buffer_append_byte(out, ',');
-		if (is_object)
-		{
-			write_string(out, container->members[i].key);
-			buffer_append_byte(out, ':');
-		}
-		json_write(out, container->members[i].value);
-	}
-	buffer_append_byte(out, is_object ? '}' : ']');
+	/* If its buffer cannot grow, json-c may omit text and report success. */
+	errno = 0;
+	text = json_object_to_json_string_length(value, flags, length);
+	if (text == NULL || errno == ENOMEM || errno == EFBIG)
+		throw_no_memory();
+	return text;
 }
 
 void
 json_write(LakeBuffer *out, LakeJson *value)
 {
-	if (value == NULL)
-		buffer_append_text(out, "null");
-	else if (value->kind == JSON_ARRAY || value->kind == JSON_OBJECT)
-		write_container(out, value);
-	else if (value->kind == JSON_STRING)
-		write_string(out, value->text);
-	else if (value->kind == JSON_BOOL)
-		buffer_append_text(out, value->integer != 0 ? "true" : "false");
-	else if (value->text.data != NULL)
-		buffer_append(out, value->text.data, value->text.len);
-	else
-		buffer_printf(out, "%" PRId64, value->integer);
+	size_t		length;
+	const char *text = serialize(value, &length);
+
+	buffer_append(out, text, length);
 }
 
 char *
 json_to_cstring(LakeArena *arena, LakeJson *value)
 {
-	LakeBuffer	out;
+	size_t		length;
+	const char *text = serialize(value, &length);
 
-	buffer_init(&out, arena);
-	json_write(&out, value);
-	return buffer_cstring(&out);
+	return lake_strndup(arena, text, length);
 }

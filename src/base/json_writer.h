@@ -25,8 +25,8 @@ extern LakeJson *json_new_string(LakeArena *arena, const char *text);
 extern LakeJson *json_new_int(LakeArena *arena, int64_t number);
 
 /*
- * Add or replace a member.  value is NULL for JSON null.  It is shared if it
- * belongs to the object's arena, and copied otherwise, so complete it first.
+ * Add or replace a member.  value is NULL for JSON null.  It is shared rather
+ * than copied, and the object keeps it alive even after its own arena is gone.
  */
 extern void json_add(LakeJson *object, const char *key, LakeJson *value);
 

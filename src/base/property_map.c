@@ -3,10 +3,14 @@
  */
 #include <stdlib.h>
 
-#include "base/json_int.h"
 #include "base/json_writer.h"
 #include "base/property_map.h"
 #include "base/text.h"
+
+/* json-c has a type with the name of our json_bool(). */
+#define json_bool json_c_bool
+#include <json-c/json.h>
+#undef json_bool
 
 static int
 find_key(const Properties *map, const char *key)
@@ -96,20 +100,19 @@ properties_overlay(Properties *map, const Properties *overrides)
 void
 properties_overlay_json(Properties *map, LakeJson *object)
 {
+	struct json_object_iter member;
+
 	if (object == NULL)
 		return;
 	if (json_kind(object) != JSON_OBJECT)
 		lake_throw(LAKE_ERROR_CORRUPT, "properties are not a JSON object");
-	for (uint32_t i = 0; i < object->count; i++)
+	json_object_object_foreachC(object, member)
 	{
-		const char *key = (const char *) object->members[i].key.data;
-		LakeJson   *value = object->members[i].value;
-
 		lake_check_interrupts();
-		if (json_kind(value) == JSON_STRING)
-			properties_set(map, key, json_get_string(object, key));
-		else if (value != NULL)
-			properties_set(map, key, json_text(value));
+		if (json_kind(member.val) == JSON_STRING)
+			properties_set(map, member.key, json_get_string(object, member.key));
+		else if (member.val != NULL)
+			properties_set(map, member.key, json_text(member.val));
 	}
 }
 

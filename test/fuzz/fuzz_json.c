@@ -1,7 +1,7 @@
 /*
- * Differential fuzzer for the JSON parser, writer and scanner.
+ * Differential fuzzer for the JSON scanner.
  *
- * If the parser accepts the input as an object or array, the scanner must find
+ * If json-c accepts the input as an object or array, the scanner must find
  * the same members or elements, with the same values.
  */
 #include <stdlib.h>
@@ -11,7 +11,14 @@
 
 #include "base/json.h"
 #include "base/json_scan.h"
-#include "base/text.h"
+
+/*
+ * Values are compared as serialized by json-c, whose json_bool type would
+ * clash with our function of that name.
+ */
+#define json_bool json_c_bool
+#include <json-c/json.h>
+#undef json_bool
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -28,8 +35,8 @@ check_same(LakeArena *arena, LakeJson *expected, LakeBytes text)
 	LakeJson   *actual = json_parse(arena, text, "scanned value");
 	int64_t		value;
 
-	require(strcmp(json_text(expected), json_text(actual)) == 0);
-	require(strcmp(json_text(json_parse(arena, text_as_bytes(json_text(actual)), "output")), json_text(actual)) == 0);
+	require(strcmp(json_object_to_json_string(expected),
+				   json_object_to_json_string(actual)) == 0);
 	require(json_scan_is_null(text) == (expected == NULL));
 	if (json_scan_int64(text, &value))
 		require(json_int64(expected, "x") == value);
@@ -64,8 +71,14 @@ check_object(LakeArena *arena, LakeJson *object, LakeBytes text)
 	{
 		LakeBytes	quoted = {raw_key.data - 1, raw_key.len + 2};
 		LakeBytes	key;
+		bool		has_control = false;
 		bool		is_ascii = true;
 
+		/* json-c 0.18 accepts control characters in keys but not in strings. */
+		for (size_t i = 0; i < raw_key.len; i++)
+			has_control = has_control || raw_key.data[i] < 0x20;
+		if (has_control)
+			continue;
 		key = json_string(json_parse(arena, quoted, "key"), "key");
 
 		/* Callers only look up ASCII keys. */
@@ -86,7 +99,7 @@ check(LakeArena *arena, LakeBytes text)
 	LakeJson   *json = json_parse(arena, text, "input");
 	JsonKind	kind = json_kind(json);
 
-	/* A key with a NUL cannot be looked up. */
+	/* json-c truncates a key at a NUL, but the scanner does not. */
 	if (memmem(text.data, text.len, "\\u0000", 6) != NULL)
 		return;
 	if (kind == JSON_ARRAY)
@@ -95,7 +108,7 @@ check(LakeArena *arena, LakeBytes text)
 		check_object(arena, json, text);
 }
 
-/* Run the scanner alone, on input that the parser rejects. */
+/* Run the scanner alone, on input that json-c rejects. */
 static void
 scan_members(LakeBytes text)
 {
@@ -122,7 +135,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		is_valid = true;
 		lake_try_end(&try);
 	}
-	/* The scanner must not throw on input that the parser accepts. */
+	/* The scanner must not throw on input that json-c accepts. */
 	if (is_valid)
 		check(arena, text);
 	else if (lake_try_begin(&try))

@@ -16,7 +16,7 @@ if ! command -v apt-get >/dev/null; then
 fi
 
 # The server's headers include ICU's, but its package does not depend on them.
-packages="gcc libc6-dev libicu-dev libzstd-dev liblz4-dev
+packages="gcc libc6-dev libicu-dev libjson-c-dev libzstd-dev liblz4-dev
 	libsnappy-dev libbrotli-dev libdeflate-dev libxxhash-dev zlib1g-dev
 	libcurl4-openssl-dev libexpat1-dev libssl-dev $*"
 

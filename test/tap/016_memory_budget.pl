@@ -94,8 +94,8 @@ my $list = only_file("$dir/cases/nested_types/metadata/snap-*.avro");
 write_file($list, repeat_records(slurp($list), 200_000));
 exceeds_budget('EXPLAIN SELECT * FROM arrays', 'manifest list');
 
-edit_metadata('objects', sub { s/("spec-id":\s*0,)/$1 . '"x":[' . '{},' x 300_000 . '{}],'/e });
-exceeds_budget('SELECT * FROM objects', 'parsed JSON');
+edit_metadata('objects', sub { s/("spec-id":\s*0,)/$1 . '"x":[' . '{},' x 100_000 . '{}],'/e });
+exceeds_budget('SELECT * FROM objects', 'memory of the JSON library');
 is($node->safe_psql('postgres', 'SELECT count(*) FROM objects'), '0', 'a larger budget admits it');
 
 # A listing that never ends.  Each page also needs a large temporary allocation,

@@ -378,7 +378,7 @@ format_footer(const WriteOptions *write, WrittenFile *const *files, int count,
 	LakeBytes  *blobs = lake_alloc_array(arena, (size_t) count, sizeof *blobs);
 	LakeJson   *properties = json_new_object(arena);
 
-	/* Serialize the entries one by one: a tree is much larger than its text. */
+	/* Serialize the entries one by one: json-c needs kilobytes for each. */
 	for (int i = 0; i < count; i++)
 		blobs[i] = format_blob_metadata(arena, files[i]);
 	splice_set_elements(payload, "blobs", blobs, (size_t) count);

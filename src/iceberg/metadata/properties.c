@@ -3,7 +3,9 @@
  *
  * Property values must be strings.  A malformed one should not make the whole
  * table unreadable, so we record the problem and report it only when the
- * property is used.
+ * property is used.  We iterate with the JSON scanner because json-c
+ * truncates a key at an embedded NUL, which could turn it into another
+ * property's key.
  */
 #include <ctype.h>
 #include <stdlib.h>

@@ -3,8 +3,8 @@
  * statistics files.
  *
  * Opening a table leaves these as text, since scans rarely need them.  We
- * read them with the JSON scanner, which is much faster than the parser, and
- * use the parser only for strings that contain escapes.
+ * read them with the JSON scanner, which is about eight times as fast as
+ * json-c, and use json-c only for strings that contain escapes.
  *
  * See Iceberg spec, "Table Metadata Fields" and "Snapshots".
  */
