@@ -183,6 +183,8 @@ CALL run(ARRAY[:base, :load, 'DELETE FROM t WHERE id IN (1, 2, 10)', :restore, $
 -- Reverting a rollback leaves equal rows in place, but they are those of the reload again.
 CALL run(ARRAY[:base, :load, $$SELECT lake.overwrite('t', 'VALUES (10, ''x''), (11, ''y''), (12, ''z'')', 'id >= 10')$$, :restore,
   'undo(4)', 'undo(2)', 'undo(1)'], '{delta}');
+CALL run(ARRAY[:load, $$INSERT INTO t VALUES (10, 'x')$$, 'undo(1)', $$SELECT lake.rollback_to_snapshot('t', snap(1))$$,
+  'undo(4)', 'undo(5)', $$undo(2, 2, 'skip')$$], '{delta}');
 
 DROP SCHEMA origins CASCADE;
 DROP SERVER origins;

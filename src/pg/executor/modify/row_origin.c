@@ -155,13 +155,6 @@ find_deleted(const Step *step, const CopiedRows *copied)
 	return deleted;
 }
 
-/* Is it known which of the removed rows the commit has copied? */
-static bool
-knows_copies(const Step *step)
-{
-	return step->copied.count == 0 || step->copied.count == COPIED_ALL || step->copied.deleted != NULL;
-}
-
 static bool
 needs_copies(const Step *step, RowSet **sources)
 {
@@ -182,7 +175,7 @@ follow_copies(Tracker *tracker, Step *step)
 {
 	CopiedRows	copied = step->copied;
 	bool		is_trusted = step->is_in_range || step->commit->is_reverted || step->commit->spares_range ||
-		knows_copies(step);
+		copied.count == COPIED_ALL || copied.deleted != NULL;
 	bool		is_complete = step->is_in_range || (copied.count > 0 && copied.deleted == NULL);
 	const RowSet *deleted = find_deleted(step, &copied);
 	RowSet	   *sources[ROW_KINDS];
@@ -425,10 +418,10 @@ follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
 	begin_step(tracker, &step, base);
 
 	/*
-	 * A revert of this commit may have left our rows in place of equal ones;
-	 * see follow_copies().  They are then no longer ours.
+	 * If this commit has been reverted, our rows are gone again.  That may not
+	 * show, because a revert leaves in place whatever it takes for a copy.
 	 */
-	if (!commit->may_be_reverted || knows_copies(&step))
+	if (!commit->may_be_reverted || step.copied.count == 0)
 	{
 		follow_readded(tracker, &step);
 		if (revivable->count > 0)
