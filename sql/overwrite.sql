@@ -47,6 +47,7 @@ SET lakefdw.wap_id = 'one';
 SET lakefdw.wap_id = 'two';
 :call lake.overwrite_partitions('t', $$VALUES ('d', 5)$$);
 SELECT try($$INSERT INTO t VALUES ('e'); SELECT lake.overwrite_partitions('t', 'TABLE t')$$);
+SELECT try($$SELECT lake.overwrite_partitions('t', 'TABLE t'); INSERT INTO t VALUES ('e')$$);
 RESET lakefdw.wap_id;
 INSERT INTO t VALUES ('d', 1);
 SELECT current_snapshot_id AS published FROM lake.publish_changes('t', 'one') \gset

@@ -147,6 +147,18 @@ is_unused(const PendingTable *table)
 		table->registered_count == 0 && table->extent.operations == 0;
 }
 
+/* Has an earlier log of the transaction become a snapshot with this id? */
+static bool
+has_staged(const PendingTable *table, const char *wap_id)
+{
+	for (const PendingTable *log = table->previous; log != NULL; log = log->previous)
+	{
+		if (log->wap_id != NULL && strcmp(log->wap_id, wap_id) == 0 && pending_changes_rows(log))
+			return true;
+	}
+	return false;
+}
+
 /*
  * Returns the log for the relation's branch, ending the current log if it is
  * for another branch.  Staged (write-audit-publish) rows cannot share a log
@@ -167,6 +179,13 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 				 errmsg("lakefdw.wap_id is set, but foreign table \"%s\" does not allow staged writes",
 						relation->name),
 				 errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id.")));
+	if (wap_id != NULL && has_staged(table, wap_id))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot stage further changes of foreign table \"%s\" under the same lakefdw.wap_id",
+					   relation->name),
+				errdetail("The transaction has already completed a staged snapshot, and only one could be published."),
+				errhint("Use a branch to stage an overwrite together with other changes."));
 	if (is_unused(table))
 	{
 		LakeRelation version = *relation;
