@@ -40,6 +40,7 @@
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
+#include "pg/transaction/metadata_change.h"
 #include "pg/util/lake_objects.h"
 #include "types/type.h"
 
@@ -322,6 +323,17 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 	ddl_check_rows(change, columns);
 	if (evolves)
 		ddl_require_fields(change);
+
+	/*
+	 * End the rewrite's snapshot.  If later statements shared it, a revert
+	 * would take all of the table's rows for changed.
+	 */
+	if (targets != NIL)
+	{
+		ddl_push_snapshot();
+		(void) history_open(relid, InvalidOid);
+		PopActiveSnapshot();
+	}
 	import_defaults(change);
 	return targets;
 }
