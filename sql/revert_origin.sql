@@ -91,6 +91,12 @@ CALL run(ARRAY[:base, $$INSERT INTO t SELECT g, '' FROM generate_series(100, 599
 CALL run(ARRAY[:base, $$INSERT INTO t SELECT g, '' FROM generate_series(100, 599) g$$, :compact,
   'UPDATE t SET id = id WHERE id > 9 AND id % 2 = 0', 'DELETE FROM t WHERE id NOT IN (1, 2)', 'undo(1)',
   $$undo(1, 1, 'match')$$], '{copy,v3}');
+-- If the number does not show which rows were only copied, they are not skipped.
+CALL run(ARRAY[:base, $$INSERT INTO t SELECT g, '' FROM generate_series(100, 599) g$$, :compact,
+  'UPDATE t SET id = id WHERE id > 9 AND id % 2 = 0', 'DELETE FROM t WHERE id > 99', $$undo(1, 1, 'skip')$$,
+  $$undo(1, 1, 'match')$$], '{copy,delta}');
+-- Filling a new column changes no rows, even if the transaction goes on to write.
+CALL run(ARRAY[:base, :load, $$ALTER TABLE t ADD c int DEFAULT 7; INSERT INTO t VALUES (20, 'k')$$, 'undo(2)']);
 
 -- An erasure is named, and can be skipped or reverted.
 CALL run(ARRAY[:base, :load, 'DELETE FROM t WHERE id IN (1, 10)', 'DELETE FROM t WHERE id = 2', 'undo(2)', $$undo(2, 2, 'skip')$$]);
@@ -136,6 +142,8 @@ CALL run(ARRAY[:base, $$SELECT lake.merge('MERGE INTO t USING (VALUES (1), (2)) 
 CREATE FUNCTION swap() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN NEW.id := 3 - NEW.id; RETURN NEW; END$$;
 CALL run(ARRAY[:base, 'CREATE TRIGGER swap BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION swap(); ' || :update, :erase, :key,
   $$undo(2, 2, 'skip')$$], '{merge}');
+CALL run(ARRAY[:base, 'UPDATE t SET id = 3 - id', $$SELECT lake.overwrite('t', 'TABLE t', 'true')$$, :erase, :key,
+  $$undo(2, 3, 'skip')$$], '{merge,v3}');
 -- Other engines do not record what they have updated.
 CALL run(ARRAY[:base, :update, :erase, :key, $$CALL edit('@', '{snapshots,1,summary}', '{"operation": "overwrite"}')$$,
   $$undo(2, 2, 'skip')$$], '{merge}');

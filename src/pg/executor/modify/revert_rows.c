@@ -116,7 +116,7 @@ has_row_ids(const Revert *revert, const RowSet *set)
  * skipped rows that may still have one among the rows to restore.
  */
 static int64
-withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys)
+withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys, bool is_range)
 {
 	const RowColumns *columns = &revert->columns;
 	const LakeSchema *schema = revert->relation->table->schema;
@@ -126,12 +126,16 @@ withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys)
 
 	row_set_add(old, revert->restorations);
 
-	/* An update keeps the row id, so no updated row is left after this. */
+	/*
+	 * An update keeps the row id, so no updated row is left after this,
+	 * unless another commit of the range has replaced it.
+	 */
 	if (has_row_ids(revert, old) && has_row_ids(revert, skipped))
+	{
 		pair_versions(revert, old, skipped, &columns->fields[columns->count], 1);
-	else if (may_change_keys)
-		return skipped->count;
-	for (int i = 0; i < columns->count; i++)
+		may_change_keys &= is_range;
+	}
+	for (int i = 0; i < columns->count && !may_change_keys; i++)
 	{
 		for (int j = 0; j < schema->identifier_count && key_count < columns->count; j++)
 		{
@@ -171,7 +175,8 @@ plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, c
 		result.matched = match_lost_rows(revert, origins, end, lost);
 	result.skipped = origins->written->count - result.removed - result.matched;
 	if (lost->count > 0 && revert->restorations->count > 0)
-		result.unpaired = withhold_old_versions(revert, lost, origins->may_change_keys);
+		result.unpaired = withhold_old_versions(revert, lost, origins->may_change_keys,
+												path->range.first < path->range.last);
 	result.restored = revert->restorations->count;
 	result.is_refused = action == REVERT_ERROR ? result.skipped + result.returned > 0 :
 		result.unpaired > 0 || result.may_skip_copies;

@@ -204,7 +204,7 @@ follow_copies(Tracker *tracker, Step *step)
 	found = find_copies(step, sources, step->values, step->value_count, is_complete);
 	if (is_trusted || found.copies->count == copied.count)
 		accept_copies(step, sources, &found);
-	else if (copied.has_steps && found.own->count + found.twins->count > 0)
+	else if (found.own->count + found.twins->count > 0)
 		tracker->result.may_have_copied[step->index] = true;
 }
 

@@ -26,7 +26,8 @@ typedef struct RowOrigins
 	 * deleted, or may have; or NULL.
 	 */
 	RowSet	  **lost;
-	bool	   *may_have_copied;	/* by commit: its several steps hide that? */
+	bool	   *may_have_copied;	/* by commit: its summary leaves that
+									 * open? */
 	bool		is_ambiguous;	/* was a row chosen from several equal ones? */
 	bool		may_change_keys;	/* by updating identifier fields? */
 } RowOrigins;

@@ -280,9 +280,9 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots", list_commits(path, result->blockers));
 	if (result->may_skip_copies)
 		throw_cannot_revert(request,
-							psprintf("%s They cannot be skipped, because a transaction with several steps may only have copied some of them.",
+							psprintf("%s They cannot be skipped, because a later commit may only have copied some of them.",
 									 changed),
-							"Use on_conflict => 'match' to remove the rows that are still equal, even if that transaction has written them again.");
+							"Use on_conflict => 'match' to remove the rows that are still equal, even if that commit has written them again.");
 	if (result->unpaired > 0)
 		throw_cannot_revert(request,
 							psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
