@@ -107,7 +107,14 @@ extern void ddl_store_table_options(Oid relid, List *options);
 extern void ddl_store_column_options(Oid relid, AttrNumber attnum,
 									 List *options);
 
-/* Returns the quoted, schema-qualified name of a relation. */
+/*
+ * Makes the qualified name of a locked relation refer to it until the transaction ends.
+ * The owner of its schema could otherwise swap that for another one, and have SQL text
+ * act on a relation that the caller has not checked.
+ */
+extern void ddl_lock_name(Oid relid);
+
+/* Calls ddl_lock_name(), and returns the quoted, schema-qualified name. */
 extern char *ddl_quoted_name(Oid relid);
 
 /*

@@ -202,6 +202,8 @@ lock_partition(Oid relid)
 	default_partition = get_default_partition_oid(parent);
 	if (OidIsValid(default_partition))
 		LockRelationOid(default_partition, AccessExclusiveLock);
+	ddl_lock_name(parent);
+	ddl_lock_name(relid);
 }
 
 static void
