@@ -313,6 +313,40 @@ SELECT try_sql('ANALYZE ranged');
 RESET ROLE;
 ALTER DATABASE :"DBNAME" OWNER TO CURRENT_USER;
 
+-- A child is sampled as the owner of its parent.
+CREATE TABLE elder (k int);
+CREATE FOREIGN TABLE heir () INHERITS (elder) SERVER shared OPTIONS (namespace 'n', "table" 'heir', create_if_missing 'true');
+ALTER TABLE heir OWNER TO regress_tenant;
+SET ROLE regress_tenant;
+CREATE TYPE checked_range AS RANGE (subtype = checked);
+ALTER TABLE heir ADD r checked_range;
+INSERT INTO heir VALUES (1, '[1,1]');
+RESET ROLE;
+SELECT attack('', action) FROM unnest('{ANALYZE heir, ANALYZE elder}'::text[]) action;
+
+-- The functions of a more privileged role's catalog could be captured too.
+BEGIN;
+ALTER TABLE iceberg_tables OWNER TO CURRENT_USER, ADD created timestamptz DEFAULT now();
+ALTER FUNCTION lookup() SET search_path = tenant;
+CREATE POLICY unused ON iceberg_tables USING (lookup() = 1);
+CREATE FUNCTION add_as_tenant(change text) RETURNS text LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE change;
+  SET LOCAL ROLE regress_tenant;
+  RAISE '%', try_sql('CREATE FOREIGN TABLE added (k int) SERVER shared
+    OPTIONS (namespace ''n'', "table" ''added'', create_if_missing ''true'')');
+EXCEPTION WHEN raise_exception THEN
+  RETURN SQLERRM;
+END $$;
+SELECT add_as_tenant(change)
+FROM (VALUES
+  (''),
+  ('ALTER TABLE iceberg_tables ADD extra int, ALTER extra SET DEFAULT lookup()'),
+  ('ALTER TABLE iceberg_tables ADD CHECK (lookup() = 1) NOT VALID'),
+  ('CREATE DOMAIN plain AS int; ALTER TABLE iceberg_tables ADD extra plain')
+) changes (change);
+ROLLBACK;
+
 -- The owner of a parent can put any partition key above another role's partition.
 CREATE FOREIGN TABLE bottom PARTITION OF middle FOR VALUES IN (1) SERVER shared
   OPTIONS (namespace 'n', "table" 'bottom', create_if_missing 'true');

@@ -36,6 +36,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
+#include "pg/util/user_code.h"
 #include "table/catalog.h"
 
 #define TABLES "iceberg_tables"
@@ -265,7 +266,8 @@ hosted_heap_check_privilege(const HostedHeap *heap, const LakeServerOptions *opt
 /*
  * Defaults, constraints, rules and indexes are the code of the table's owner.
  * Triggers can be that of any role with the TRIGGER privilege, so there is no role
- * that could safely run them.
+ * that could safely run them.  Nor is there one if the user lacks the owner's
+ * privileges; see identity_reduce().
  */
 SavedIdentity
 hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options,
@@ -278,6 +280,11 @@ hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot modify catalog table \"%s.%s\": %s",
 						heap->schema, heap->table, "it has triggers")));
+	if (!has_privs_of_role(GetUserId(), heap->rel->rd_rel->relowner) && user_code_in_table(heap->rel))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to modify catalog table \"%s.%s\"", heap->schema, heap->table),
+				 errdetail("It uses a user-defined function, operator or type, whose code would run as its owner.")));
 	return identity_switch(heap->rel->rd_rel->relowner);
 }
 

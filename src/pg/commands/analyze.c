@@ -102,18 +102,22 @@ has_current_privileges(Oid role, void *arg)
 /*
  * ANALYZE runs as the table's owner, but the owner of the database can start it.
  * That role could capture the names in a constraint's functions, with its
- * search_path or its temporary tables.
+ * search_path or its temporary tables.  A child is sampled as the owner of its parent,
+ * although its own owner can add columns.
  */
 static void
-check_may_run_domains(const LakeColumn *column)
+check_may_run_domains(Relation rel, const LakeColumn *column)
 {
-	if (!identity_callers_satisfy(has_current_privileges, NULL))
+	bool		is_trusted = has_current_privileges(rel->rd_rel->relowner, NULL);
+
+	if (!is_trusted || !identity_callers_satisfy(has_current_privileges, NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied to analyze column \"%s\"", column->name),
 				errdetail("Reading it evaluates domain constraints as role \"%s\".",
 						  GetUserNameFromId(GetUserId(), false)),
-				errhint("Run ANALYZE as that role."));
+				is_trusted ? errhint("Run ANALYZE as that role.") :
+				errhint("Make that role the owner of foreign table \"%s\".", RelationGetRelationName(rel)));
 }
 
 /* Creates the reader, and a converter for each stored column. */
@@ -142,7 +146,7 @@ create_columns(Sample *sample)
 													source->typmod,
 													source->name);
 		if (!column_converter_ignore_domains(column->converter))
-			check_may_run_domains(source);
+			check_may_run_domains(sample->rel, source);
 		column->values = palloc(sizeof(Datum) * BATCH_MAX_ROWS);
 		column->nulls = palloc(sizeof(bool) * BATCH_MAX_ROWS);
 	}
