@@ -11,7 +11,7 @@
 #include "io/prefetch.h"
 #include "io/uncommitted_files.h"
 
-/* How many requests lake_files_check_access() has in progress */
+/* How many requests probe_files() has in progress */
 #define CHECKS_AHEAD 64
 
 typedef struct ResolvedFile
@@ -273,20 +273,26 @@ lake_file_cache_peek(ObjectStore *store, LakeArena *holder, const char *location
 	return value;
 }
 
+/* Throws if the credentials cannot read a remote file, and returns false if it is absent. */
+static bool
+probe_file(const ResolvedFile *file, LakeArena *arena, AccessPeriod period)
+{
+	for (int i = 0; i < file->candidates.count; i++)
+	{
+		if (file->backend->ops->revalidate(file->backend, arena, file->candidates.paths[i], period))
+			return true;
+	}
+	return false;
+}
+
 static void
 revalidate(ObjectStore *store, LakeArena *arena, const char *location, const char *what,
 		   AccessPeriod period)
 {
 	ResolvedFile file = resolve_file(store, arena, location);
 
-	if (needs_stat(&file) || file.backend->ops->revalidate == NULL)
-		return;
-	for (int i = 0; i < file.candidates.count; i++)
-	{
-		if (file.backend->ops->revalidate(file.backend, arena, file.candidates.paths[i], period))
-			return;
-	}
-	throw_missing(store, arena, location, what);
+	if (!needs_stat(&file) && file.backend->ops->revalidate != NULL && !probe_file(&file, arena, period))
+		throw_missing(store, arena, location, what);
 }
 
 void
@@ -295,15 +301,18 @@ lake_file_revalidate(ObjectStore *store, LakeArena *arena, const char *location,
 	revalidate(store, arena, location, what, ACCESS_IN_SCAN);
 }
 
-void
-lake_files_check_access(ObjectStore *store, LakeArena *arena, const char *const *locations,
-						size_t count)
+/* Probes files with overlapping requests.  If must_exist, returns the first absent one. */
+static const char *
+probe_files(ObjectStore *store, LakeArena *arena, const char *const *locations, size_t count,
+			bool must_exist)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake access check");
+	const char *missing = NULL;
 
-	for (size_t done = 0, started = 0; done < count; done++)
+	for (size_t done = 0, started = 0; done < count && missing == NULL; done++)
 	{
 		ResolvedFile file;
+		bool		is_confirmed;
 
 		lake_check_interrupts();
 		for (; started < count && started < done + CHECKS_AHEAD; started++)
@@ -313,15 +322,28 @@ lake_files_check_access(ObjectStore *store, LakeArena *arena, const char *const 
 				file.backend->ops->revalidate_ahead(file.backend, file.candidates.paths[0]);
 		}
 		file = resolve_file(store, scratch, locations[done]);
-		for (int i = 0; file.backend->ops->revalidate != NULL && i < file.candidates.count; i++)
-		{
-			if (file.is_uncommitted ||
-				file.backend->ops->revalidate(file.backend, scratch, file.candidates.paths[i], ACCESS_IN_SCAN))
-				break;
-		}
+		is_confirmed = !file.is_uncommitted && file.backend->ops->revalidate != NULL &&
+			probe_file(&file, scratch, ACCESS_IN_SCAN) && !store->defers_checks;
+		if (must_exist && !is_confirmed && lake_file_find(store, scratch, locations[done]) == NULL)
+			missing = locations[done];
 		lake_arena_reset(scratch);
 	}
 	lake_arena_destroy(scratch);
+	return missing;
+}
+
+void
+lake_files_check_access(ObjectStore *store, LakeArena *arena, const char *const *locations,
+						size_t count)
+{
+	(void) probe_files(store, arena, locations, count, false);
+}
+
+const char *
+lake_files_find_missing(ObjectStore *store, LakeArena *arena, const char *const *locations,
+						size_t count)
+{
+	return probe_files(store, arena, locations, count, true);
 }
 
 void *

@@ -115,6 +115,13 @@ extern void lake_files_check_access(ObjectStore *store, LakeArena *arena,
 									const char *const *locations, size_t count);
 
 /*
+ * Return the first of count locations whose file does not exist, or NULL.  The
+ * requests overlap.  arena is for temporary memory.
+ */
+extern const char *lake_files_find_missing(ObjectStore *store, LakeArena *arena,
+										   const char *const *locations, size_t count);
+
+/*
  * Return the value of kind "what" that was parsed from a file, pinned for
  * holder, or NULL.  After a miss, parse the file and pass the same key to
  * lake_file_cache_insert(); if the file was replaced in between, that entry

@@ -4,6 +4,7 @@ Servers: s3
 """
 
 import os
+import re
 import shutil
 import subprocess
 import tarfile
@@ -40,6 +41,9 @@ class Prefetch(harness.LakeTest):
         self.s3.clear()
         self.assertEqual((session or self.db).run(sql % "t"), self.db.run(sql % "h"))
         return [entry.request for entry in self.s3.log if ".parquet" in entry.request]
+
+    def reads(self, pattern):
+        return [entry.request for entry in self.s3.log if re.search("GET .*" + pattern, entry.request)]
 
     def require_overlap(self, pattern, count, skip=0):
         """Hold matching requests until "count" of them are in progress."""
@@ -133,6 +137,20 @@ class Prefetch(harness.LakeTest):
             self.assertEqual([rule.hits for rule in rules], [6, 4])
             reads = [entry.request for entry in self.s3.log if ".avro" in entry.request]
             self.assertCountEqual(reads, set(reads))
+
+    def test_rollback_probes_only_restored_files(self):
+        self.create_table(partition_by="id")
+        self.db.run("INSERT INTO t SELECT generate_series(1, 30), 1")
+        for i in range(5):
+            self.db.run(f"INSERT INTO t VALUES ({100 + i}, 1)")
+        good = self.db.value("SELECT snapshot_id FROM lake.refs('t')")
+        self.db.run("DELETE FROM t WHERE id <= 4")
+        self.s3.clear()
+        rule = self.require_overlap(r"GET .*parquet", 4)
+        self.connect().run(f"""SET lakefdw.enable_cache = off; SET statement_timeout = '25s';
+                               SELECT lake.rollback_to_snapshot('t', {good})""")
+        self.assertEqual((rule.hits, len(self.reads(r"\.parquet")), len(self.reads(r"-m\d+\.avro"))), (4, 4, 2))
+        self.assertEqual(self.db.value("SELECT count(*) FROM t"), 35)
 
     def test_deletes_rescans_and_workers(self):
         for version in (2, 3):

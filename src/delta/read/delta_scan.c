@@ -343,14 +343,15 @@ delta_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 }
 
 static void
-check_file_exists(LakeArena *arena, ObjectStore *store, const char *location, const char *what)
+check_files_exist(LakeArena *arena, ObjectStore *store, const LakeBuffer *locations, const char *what)
 {
-	LakeFileStatus status;
+	const char *missing = lake_files_find_missing(store, arena, (const void *) locations->data,
+												  locations->len / sizeof(char *));
 
-	if (!lake_file_find_status(store, arena, location, &status))
+	if (missing != NULL)
 		lake_throw_hint(LAKE_ERROR_MISSING,
 						"Another engine's VACUUM may have deleted the files of that version. Choose a more recent one.",
-						"%s \"%s\" does not exist", what, location);
+						"%s \"%s\" does not exist", what, missing);
 }
 
 void
@@ -359,18 +360,23 @@ delta_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Delta snapshot check");
 	const ChangePlan *plan = delta_plan_changes(scratch, table, store, trusted, target, NULL);
+	LakeBuffer	files;
+	LakeBuffer	vectors;
 
+	buffer_init(&files, scratch);
+	buffer_init(&vectors, scratch);
 	for (int i = 0; i < plan->file_count; i++)
 	{
 		const ChangedFile *file = &plan->files[i];
 		const ScanTask *task = file->is_added ? file->task : file->other;
 
-		lake_check_interrupts();
 		if (task == NULL)
 			continue;
-		check_file_exists(scratch, store, task->path, "data file");
+		buffer_append(&files, &task->path, sizeof task->path);
 		if (task->delete_count > 0 && task->deletes[0]->inline_blob == NULL)
-			check_file_exists(scratch, store, task->deletes[0]->path, "deletion vector file");
+			buffer_append(&vectors, &task->deletes[0]->path, sizeof task->path);
 	}
+	check_files_exist(scratch, store, &files, "data file");
+	check_files_exist(scratch, store, &vectors, "deletion vector file");
 	lake_arena_destroy(scratch);
 }

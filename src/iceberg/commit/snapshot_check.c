@@ -1,87 +1,132 @@
 /*
  * Checking that a snapshot's files exist before a branch or tag is moved to it.
+ *
+ * Each probe of a remote file is a request, so only the files that the current
+ * snapshot lacks are probed.  Manifests that both snapshots list are not read.
  */
-#include <string.h>
-
-#include "base/bytes_map.h"
-#include "compute/transform.h"
+#include "base/hash.h"
+#include "base/key_set.h"
+#include "base/text.h"
 #include "iceberg/commit/snapshot_check.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "io/file.h"
-#include "io/store.h"
-#include "table/format.h"
 
-static LakeBytes
-path_key(const char *path)
+/* The most files that wait for their probes */
+#define BATCH_FILES 4096
+
+typedef struct SnapshotCheck
 {
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
-
-	return key;
-}
-
-/* Opening a remote file would download its start, or find it in a cache. */
-static void
-check_file(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
-{
-	LakeFileStatus status;
-
-	if (lake_store_maps_to_local(store, arena, location))
-		(void) lake_file_open(store, arena, location, what);
-	else
-		lake_file_stat(store, arena, location, what, &status);
-}
+	LakeArena  *arena;
+	ObjectStore *store;
+	const LakeTable *table;
+	KeySet	   *known;			/* hashes of paths; a collision only saves a
+								 * probe */
+	LakeArena  *batch_arena;
+	size_t		batch_count;
+	const char *batch[BATCH_FILES];
+	const char *kinds[BATCH_FILES]; /* for the error message */
+} SnapshotCheck;
 
 static void
-check_live_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-				 const ManifestFile *manifest)
+probe_batch(SnapshotCheck *check)
+{
+	const char *missing = lake_files_find_missing(check->store, check->arena, check->batch, check->batch_count);
+
+	for (size_t i = 0; i < check->batch_count; i++)
+	{
+		if (check->batch[i] == missing)
+			(void) lake_file_open(check->store, check->arena, missing, check->kinds[i]);
+	}
+	check->batch_count = 0;
+	lake_arena_reset(check->batch_arena);
+}
+
+/* Adds a manifest's live files to check->known.  If probes is set, probes the new ones. */
+static void
+visit_manifest(SnapshotCheck *check, const ManifestFile *manifest, bool probes)
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
-	EntryIterator *iter = entry_iterator_open(arena, table, store, manifest,
-											  &no_fields, false);
-	LakeArena  *scratch = lake_arena_create(arena, "checked file");
+	LakeArena  *scratch = lake_arena_create(check->arena, "checked manifest");
+	EntryIterator *iter = entry_iterator_open(scratch, check->table, check->store, manifest, &no_fields, false);
 	const IcebergEntry *entry;
 
 	while ((entry = entry_iterator_next(iter)) != NULL)
 	{
+		uint64_t	hash = hash_xxh64(entry->path.data, entry->path.len, 0);
+		uint32_t	next = key_set_count(check->known);
+
 		lake_check_interrupts();
-		if (entry->status == STATUS_DELETED)
+		if (entry->status == STATUS_DELETED ||
+			key_set_add(check->known, (LakeBytes) {(const uint8_t *) &hash, sizeof hash}) != next || !probes)
 			continue;
-		check_file(store, scratch,
-				   lake_strndup(scratch, (const char *) entry->path.data,
-								entry->path.len),
-				   entry->content == CONTENT_DATA ? "data file" :
-				   "delete file");
-		lake_arena_reset(scratch);
+		check->kinds[check->batch_count] = entry->content == CONTENT_DATA ? "data file" : "delete file";
+		check->batch[check->batch_count++] =
+			lake_strndup(check->batch_arena, (const char *) entry->path.data, entry->path.len);
+		if (check->batch_count == BATCH_FILES)
+			probe_batch(check);
 	}
+	lake_arena_destroy(scratch);
+}
+
+/* Returns the *count manifests that snapshot lists and other, which may be NULL, does not. */
+static const ManifestFile *
+find_unshared(const SnapshotCheck *check, const LakeSnapshot *snapshot, const LakeSnapshot *other, size_t *count)
+{
+	KeySet	   *shared = key_set_create(check->arena);
+	size_t		listed = 0;
+	const ManifestFile *manifests = other == NULL ? NULL : manifest_list_read(check->arena, check->store, other, &listed);
+	ManifestFile *result;
+
+	for (size_t i = 0; i < listed; i++)
+		(void) key_set_add(shared, text_as_bytes(manifests[i].path));
+	manifests = manifest_list_read(check->arena, check->store, snapshot, &listed);
+	result = lake_alloc_array(check->arena, listed, sizeof *result);
+	*count = 0;
+	for (size_t i = 0; i < listed; i++)
+	{
+		if (key_set_find(shared, text_as_bytes(manifests[i].path)) == KEY_SET_NONE)
+			result[(*count)++] = manifests[i];
+	}
+	return result;
+}
+
+static void
+visit_manifests(SnapshotCheck *check, const ManifestFile *manifests, size_t count, bool probes)
+{
+	FileWindow *window = manifest_window_create(check->arena, check->store, manifests, count);
+
+	for (size_t i = 0; i < count; i++)
+		file_window_add(window, manifests[i].path, manifests[i].length);
+	for (size_t i = 0; i < count; i++)
+	{
+		file_window_advance(window, manifests[i].path);
+		visit_manifest(check, &manifests[i], probes);
+	}
+	file_window_destroy(window);
 }
 
 void
 iceberg_check_snapshot(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					   const LakeSnapshot *target, const LakeSnapshot *current)
 {
-	const ManifestFile *manifests = NULL;
-	size_t		count = 0;
-	BytesMap	shared;
+	SnapshotCheck *check = lake_alloc(arena, sizeof *check);
+	const ManifestFile *restored;
+	size_t		restored_count;
 
-	bytes_map_init(&shared, arena);
-	if (current != NULL)
-		manifests = manifest_list_read(arena, store, current, &count);
-	for (size_t i = 0; i < count; i++)
+	check->arena = arena;
+	check->store = store;
+	check->table = table;
+	check->known = key_set_create(arena);
+	check->batch_arena = lake_arena_create(arena, "checked files");
+	restored = find_unshared(check, target, current, &restored_count);
+	if (restored_count > 0 && current != NULL)
 	{
-		if (bytes_map_find(&shared, path_key(manifests[i].path)) == NULL)
-			bytes_map_add(&shared, path_key(manifests[i].path), &shared);
-	}
-	manifests = manifest_list_read(arena, store, target, &count);
-	for (size_t i = 0; i < count; i++)
-	{
-		LakeArena  *scratch = lake_arena_create(arena, "checked manifest");
+		size_t		count;
+		const ManifestFile *dropped = find_unshared(check, current, target, &count);
 
-		lake_check_interrupts();
-		if (bytes_map_find(&shared, path_key(manifests[i].path)) == NULL)
-			check_live_files(scratch, store, table, &manifests[i]);
-		else
-			check_file(store, scratch, manifests[i].path, "manifest");
-		lake_arena_destroy(scratch);
+		visit_manifests(check, dropped, count, false);
 	}
+	visit_manifests(check, restored, restored_count, true);
+	probe_batch(check);
 }

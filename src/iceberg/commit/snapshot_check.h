@@ -9,8 +9,8 @@
 
 /*
  * Throws MISSING unless target's manifest list, its manifests and their live data
- * and delete files exist.  Manifests that are shared with current, which may be
- * NULL, are not read.  Leaves working memory in arena.
+ * and delete files exist.  Those that are shared with current, which may be NULL,
+ * are not checked.  Leaves working memory in arena.
  */
 extern void iceberg_check_snapshot(LakeArena *arena, ObjectStore *store,
 								   const LakeTable *table,
