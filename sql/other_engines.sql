@@ -84,11 +84,11 @@ COMMIT;
 DELETE FROM twice3 WHERE id = 1;
 SELECT array_agg(id ORDER BY id) FROM twice3;
 
-\echo == the second entry has another spelling, in a partition that the scan prunes
+\echo == the second entry has bounds that the scan prunes
 CALL make('pruned', 'id int, p text', $$, format_version '3', partition_by 'p'$$, '{"write.delete.mode": "merge-on-read"}');
 INSERT INTO pruned VALUES (1, 'a'), (2, 'a');
-SELECT replace(data_file('pruned'), '/p=a/', '/p=a//') AS first \gset
-INSERT INTO pruned VALUES (1, 'bb'), (2, 'bb');
+SELECT data_file('pruned') AS first \gset
+INSERT INTO pruned VALUES (8, 'a'), (9, 'a');
 SELECT redirect(manifest('pruned'), data_file('pruned'), :'first');
 \set VERBOSITY sqlstate
 DELETE FROM pruned WHERE id = 1 AND p = 'a';

@@ -189,6 +189,7 @@ const TableFormat iceberg_format = {
 	.resolve = resolve,
 	.plan = iceberg_plan,
 	.plan_with_bounds = iceberg_plan_with_bounds,
+	.plan_partitions = iceberg_plan_partitions,
 	.estimate = iceberg_estimate,
 	.totals = snapshot_totals,
 	.list_files = iceberg_list_files,

@@ -67,6 +67,7 @@ typedef struct RemovedFile
 	const char *path;			/* exactly as in the manifest */
 	bool		is_deletes;
 	int64_t		content_offset; /* deletion vector's byte offset, or -1 */
+	FilePartition partition;	/* if known, it limits the search for the file */
 } RemovedFile;
 
 /* Values of the table properties write.{delete,update,merge}.isolation-level. */

@@ -72,6 +72,15 @@ write_options_conflict(LakeArena *arena, const WriteOptions *options,
 					   options->format_version, table->format_version);
 }
 
+const ScanPlan *
+table_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					  const LakeSnapshot *snapshot, const FilePartition *partitions, size_t count)
+{
+	if (table->format->plan_partitions == NULL)
+		return table->format->plan(arena, table, store, snapshot, NULL);
+	return table->format->plan_partitions(arena, table, store, snapshot, partitions, count);
+}
+
 void
 table_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				 const LakeSnapshot *snapshot, FileListing *listing)

@@ -216,6 +216,14 @@ typedef struct TableFormat
 										 const LakeBounds **bounds);
 
 	/*
+	 * Like plan without a predicate, but may omit files that cannot hold rows
+	 * of any of count partitions.  Optional; see table_plan_partitions().
+	 */
+	const ScanPlan *(*plan_partitions) (LakeArena *arena, const LakeTable *table,
+										ObjectStore *store, const LakeSnapshot *snapshot,
+										const FilePartition *partitions, size_t count);
+
+	/*
 	 * Fills estimates[] for count top-level primitive fields from the metrics
 	 * of the snapshot's data files, ignoring deletes.  The values are
 	 * read-only and valid until arena is reset.
@@ -430,6 +438,14 @@ extern bool property_is_reserved(const char *key);
 extern const char *write_options_conflict(LakeArena *arena,
 										  const WriteOptions *options,
 										  const LakeTable *table, bool as_files);
+
+/*
+ * Plans at least those files of a snapshot that are in one of count partitions, in
+ * arena.  This finds known files again without reading the whole table's metadata.
+ */
+extern const ScanPlan *table_plan_partitions(LakeArena *arena, const LakeTable *table,
+											 ObjectStore *store, const LakeSnapshot *snapshot,
+											 const FilePartition *partitions, size_t count);
 
 /*
  * Calls TableFormat.list_files.  Without it, lists the tasks of a full scan,

@@ -39,6 +39,13 @@ typedef struct DeleteFile
 	const uint8_t *inline_blob;
 } DeleteFile;
 
+/* The partition of a data or delete file */
+typedef struct FilePartition
+{
+	const LakePartitionSpec *spec;	/* NULL if it is unknown */
+	const LakeValue *values;	/* spec->field_count of them */
+} FilePartition;
+
 typedef struct ScanTask
 {
 	const char *path;			/* as recorded in the manifest */

@@ -152,6 +152,22 @@ class Prefetch(harness.LakeTest):
         self.assertEqual((rule.hits, len(self.reads(r"\.parquet")), len(self.reads(r"-m\d+\.avro"))), (4, 4, 2))
         self.assertEqual(self.db.value("SELECT count(*) FROM t"), 35)
 
+    def test_changes_read_only_their_manifests(self):
+        for version, mode in (2, "copy-on-write"), (2, "merge-on-read"), (3, "merge-on-read"):
+            self.create_table(partition_by="v", format_version=version,
+                              properties=f'{{"write.delete.mode": "{mode}", "write.update.mode": "{mode}"}}')
+            for v in range(1, 6):
+                self.db.run(f"INSERT INTO t SELECT generate_series(1, 3), {v}")
+            self.db.run("INSERT INTO t VALUES (1, NULL), (5, NULL), (0, 6)")
+            for sql, manifests in (("DELETE FROM t WHERE v = 1", 1),
+                                   ("DELETE FROM t WHERE v = 2 AND id = 1", 1),
+                                   ("UPDATE t SET id = 0 WHERE (v = 4 OR v IS NULL) AND id = 1", 2)):
+                self.s3.clear()
+                self.connect().run("SET lakefdw.enable_cache = off; " + sql)
+                self.assertEqual(len(set(self.reads(r"-m\d+\.avro"))), manifests, sql)
+            self.assertEqual(self.db.run("SELECT count(*), sum(id) FROM t"), [(14, 27)])
+            self.setUp()
+
     def test_deletes_rescans_and_workers(self):
         for version in (2, 3):
             self.load(version)

@@ -83,7 +83,7 @@ conflict_bounds_match(const Predicate *filter, LakeArena *arena,
 {
 	EntryLookup file = {reader, entry};
 	const LakePartitionSpec *spec = manifest_reader_spec(reader);
-	TupleLookup lookup = {spec, manifest_reader_partition(reader, arena)};
+	FilePartition lookup = {spec, manifest_reader_partition(reader, arena)};
 
 	return filter == NULL ||
 		(predicate_may_match(predicate_project(arena, filter, spec),

@@ -327,6 +327,8 @@ set_removed(const DvRebase *rebase, ChangeSet *result)
 			continue;
 		removed[count].path = dv->other.path;
 		removed[count].is_deletes = true;
+		removed[count].partition.spec = changes->added[dv->added]->spec;
+		removed[count].partition.values = changes->added[dv->added]->partition;
 		removed[count++].content_offset = dv->other.content_offset;
 	}
 	result->removed = removed;

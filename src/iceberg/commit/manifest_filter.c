@@ -1,13 +1,14 @@
 /*
  * Removing files from a table by rewriting the manifests that list them.
  *
- * Entries of removed files get status DELETED, and the others EXISTING. The
+ * Entries of removed files get status DELETED, and the others EXISTING. Only
+ * manifests whose partition summaries admit a changed file are searched. The
  * search continues after every file has been found, because a file with two
- * entries would otherwise stay in the table. Most manifests are still cached
- * from scan planning.
+ * entries would otherwise stay in the table.
  *
- * Removing data files also removes their deletion vectors, and any delete
- * files that are older than all remaining data files.
+ * Removing data files also removes their deletion vectors. If no data manifest
+ * was skipped, it also removes the delete files that are older than all remaining
+ * data files; otherwise these are left to compaction.
  *
  * Iceberg spec, "Manifest Entry Fields" and "Deletion Vectors".
  */
@@ -28,6 +29,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/scan/manifest_cache.h"
+#include "iceberg/scan/scan_plan.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/changes.h"
@@ -69,6 +71,7 @@ struct Removal
 	BytesMap	changed;		/* files with deleted rows -> int, the last
 								 * attempt that found an entry */
 	BytesMap	filtered;		/* commit_source_key() -> FilteredManifest */
+	LakeBuffer	partitions;		/* FilePartition of each changed file */
 	LakeBuffer	key;
 
 	/* ---- state of the current attempt ---- */
@@ -127,6 +130,7 @@ add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 							   text_bytes(file->path), file->content_offset);
 
 	state->file = file;
+	buffer_append(&removal->partitions, &file->partition, sizeof file->partition);
 	if (bytes_map_find(&removal->by_key, key) != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" is removed twice",
 				   file->path);
@@ -194,6 +198,7 @@ removal_create(LakeArena *arena, const ChangeSet *changes)
 	bytes_map_init(&removal->dvs, arena);
 	bytes_map_init(&removal->changed, arena);
 	bytes_map_init(&removal->filtered, arena);
+	buffer_init(&removal->partitions, arena);
 	buffer_init(&removal->key, arena);
 	removal->state_count = changes->removed_count;
 	removal->states = lake_alloc_array(arena, (size_t) changes->removed_count,
@@ -208,8 +213,14 @@ removal_create(LakeArena *arena, const ChangeSet *changes)
 		add_changed(removal, changes->referenced[i]);
 	for (int i = 0; i < changes->added_count; i++)
 	{
-		if (changes->added[i]->kind == WRITTEN_DELETION_VECTOR)
-			add_dv(removal, changes->added[i]);
+		const WrittenFile *file = changes->added[i];
+		FilePartition partition = {file->spec, file->partition};
+
+		/* Deletes are in the partition of the data files that they refer to. */
+		if (file->kind != WRITTEN_DATA)
+			buffer_append(&removal->partitions, &partition, sizeof partition);
+		if (file->kind == WRITTEN_DELETION_VECTOR)
+			add_dv(removal, file);
 	}
 	return removal;
 }
@@ -273,8 +284,7 @@ is_removed(LakeCommit *commit, const LiveFile *file)
 /*
  * Rows are identified by file and position, so changing a file that has a second
  * entry would lose that entry's rows.  The statement cannot notice an entry that
- * its scan pruned or that a concurrent commit has added.  No manifest can be
- * skipped by partition, because a delete that names a file applies in any of them.
+ * a concurrent commit has added.
  */
 static void
 check_first_entry(LakeCommit *commit, const char *path)
@@ -525,29 +535,55 @@ oldest_added_data(const LakeCommit *commit)
 	return oldest;
 }
 
+/* Returns a flag for each manifest, which is set if it is of this kind and must be searched. */
+static const bool *
+select_manifests(LakeCommit *commit, const ManifestFile *manifests, size_t count, bool has_deletes)
+{
+	Removal    *removal = commit->removal;
+	bool	   *selected = lake_alloc_array(commit->scratch, count, sizeof *selected);
+	const bool *in_partitions;
+
+	if (!removal->has_data && (has_deletes ? !removal->has_deletes && removal->dvs.count == 0 : removal->changed.count == 0))
+		return selected;
+	in_partitions = manifests_with_partitions(commit->scratch, commit->head, manifests, count,
+											  (const void *) removal->partitions.data,
+											  removal->partitions.len / sizeof(FilePartition));
+	for (size_t i = 0; i < count; i++)
+	{
+		if (manifests[i].has_deletes != has_deletes || manifests[i].live_files == 0)
+			continue;
+		selected[i] = in_partitions[i] || removal->changes->removes_all ||
+			(has_deletes && removal->has_data && manifests[i].min_sequence_number < removal->oldest_data);
+
+		/* A min_sequence_number that is too high would bring deleted rows back. */
+		if (!selected[i] && !has_deletes)
+			removal->oldest_data = 0;
+	}
+	return selected;
+}
+
 void
 removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 			  bool has_deletes, LakeBuffer *rows)
 {
 	Removal    *removal = commit->removal;
-	bool		must_scan = removal->has_data ||
-		(has_deletes ? removal->has_deletes || removal->dvs.count > 0 :
-	 removal->changed.count > 0);
 	ObjectStore *store = commit->options->store;
-	FileWindow *window = must_scan ?
-		manifest_window_create(commit->scratch, store, manifests, count) : NULL;
-
-	for (size_t i = 0; window != NULL && i < count; i++)
-	{
-		if (manifests[i].has_deletes == has_deletes && manifests[i].live_files != 0)
-			manifest_contents_prefetch(window, store, &manifests[i], NULL, 0);
-	}
+	FileWindow *window = NULL;
+	const bool *must_scan;
 
 	/* Data manifests come first, so reset the attempt's state here. */
 	if (!has_deletes)
 	{
 		removal->conflict = NULL;
 		removal->oldest_data = oldest_added_data(commit);
+	}
+	must_scan = select_manifests(commit, manifests, count, has_deletes);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (must_scan[i] && window == NULL)
+			window = manifest_window_create(commit->scratch, store, manifests, count);
+		if (must_scan[i] && window != NULL)
+			manifest_contents_prefetch(window, store, &manifests[i], NULL, 0);
 	}
 	for (size_t i = 0; i < count; i++)
 	{
@@ -558,7 +594,7 @@ removal_apply(LakeCommit *commit, const ManifestFile *manifests, size_t count,
 		if (manifest->has_deletes != has_deletes || manifest->live_files == 0)
 			continue;
 		file_window_advance(window, manifest->path);
-		if ((must_scan && scan_manifest(commit, manifest)) || !is_listed(manifest))
+		if ((must_scan[i] && scan_manifest(commit, manifest)) || !is_listed(manifest))
 			filter_manifest(commit, manifest, rows);
 		else
 			buffer_append(rows, &row, sizeof row);

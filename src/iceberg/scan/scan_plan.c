@@ -45,6 +45,8 @@ typedef struct Planner
 	ObjectStore *store;
 	const Predicate *predicate; /* NULL selects all rows */
 	const LakeField *field;		/* whose bounds are wanted, or NULL */
+	const FilePartition *wanted;	/* instead of a predicate, or NULL */
+	size_t		wanted_count;
 	LakeBuffer	bounds;			/* LakeBounds of it for each task, in arena */
 	LakeBuffer	columns;		/* BoundsColumn for it and the predicate's */
 	LakeBuffer	projections;	/* of Projection */
@@ -92,17 +94,83 @@ project(Planner *planner, const LakePartitionSpec *spec)
 	size_t		count = planner->projections.len / sizeof *known;
 	Projection	projection = {spec, NULL};
 
-	if (planner->predicate == NULL)
-		return NULL;
 	for (size_t i = 0; i < count; i++)
 	{
 		if (known[i].spec == spec)
 			return known[i].predicate;
 	}
+	if (planner->predicate == NULL)
+		return NULL;
 	projection.predicate = predicate_project(planner->scratch,
 											 planner->predicate, spec);
 	buffer_append(&planner->projections, &projection, sizeof projection);
 	return projection.predicate;
+}
+
+/* Return a predicate that accepts the values of one field in the partitions of spec. */
+static Predicate *
+select_values(LakeArena *arena, const LakePartitionSpec *spec, int index,
+			  const FilePartition *partitions, size_t count)
+{
+	const LakeField field = {.id = spec->fields[index].field_id, .type = spec->fields[index].result_type};
+	Predicate **terms = lake_alloc_array(arena, 2, sizeof *terms);
+	LakeValue  *values = lake_alloc_array(arena, count, sizeof *values);
+	int			value_count = 0;
+	bool		has_null = false;
+
+	for (const FilePartition *next = partitions; next < partitions + count; next++)
+	{
+		if (next->spec->id != spec->id)
+			continue;
+		/* The source column may have been promoted or dropped since. */
+		if (field.type == NULL || next->spec->field_count != spec->field_count ||
+			!lake_primitive_equal(next->spec->fields[index].result_type, field.type))
+			return predicate_constant(arena, true);
+		if (next->values[index].is_null)
+			has_null = true;
+		else
+			values[value_count++] = next->values[index];
+	}
+	terms[0] = value_count == 0 ? predicate_constant(arena, false) :
+		predicate_leaf(arena, PREDICATE_IN, &field, values, value_count);
+	terms[1] = has_null ? predicate_leaf(arena, PREDICATE_IS_NULL, &field, NULL, 0) : predicate_constant(arena, false);
+	return predicate_combine(arena, PREDICATE_OR, terms, 2);
+}
+
+/*
+ * Restrict each spec to those of the partitions that belong to it.  A file can also be
+ * listed under another spec than before.  If keeps_others is set, a spec is therefore
+ * restricted only if all of the partitions belong to it.
+ */
+static void
+project_partitions(Planner *planner, const FilePartition *partitions, size_t count, bool keeps_others)
+{
+	LakeArena  *arena = planner->scratch;
+
+	for (int i = 0; i < planner->table->spec_count; i++)
+	{
+		Projection	projection = {&planner->table->specs[i], NULL};
+		const LakePartitionSpec *spec = projection.spec;
+		Predicate **terms;
+		size_t		own = 0;
+
+		lake_check_interrupts();
+		for (size_t j = 0; j < count; j++)
+		{
+			if (partitions[j].spec == NULL)
+				return;
+			own += partitions[j].spec->id == spec->id;
+		}
+		if (keeps_others && own < count)
+			continue;
+		terms = lake_alloc_array(arena, (size_t) spec->field_count + 1, sizeof *terms);
+		terms[0] = predicate_constant(arena, own > 0);
+		for (int j = 0; own > 0 && j < spec->field_count; j++)
+			terms[j + 1] = select_values(arena, spec, j, partitions, count);
+		projection.predicate =
+			predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND, terms, own > 0 ? spec->field_count + 1 : 1));
+		buffer_append(&planner->projections, &projection, sizeof projection);
+	}
 }
 
 /* Return the index of the partition field with this ID and type, or -1. */
@@ -173,6 +241,24 @@ manifest_may_match(Planner *planner, const ManifestFile *manifest)
 		predicate_may_match(projected, summary_bounds, &lookup);
 }
 
+const bool *
+manifests_with_partitions(LakeArena *arena, const LakeTable *table, const ManifestFile *manifests,
+						  size_t count, const FilePartition *partitions, size_t partition_count)
+{
+	Planner		planner = {.scratch = lake_arena_create(arena, "partition filter"), .table = table};
+	bool	   *flags = lake_alloc_array(arena, count, sizeof *flags);
+
+	buffer_init(&planner.projections, planner.scratch);
+	project_partitions(&planner, partitions, partition_count, false);
+	for (size_t i = 0; i < count; i++)
+	{
+		lake_check_interrupts();
+		flags[i] = manifest_may_match(&planner, &manifests[i]);
+	}
+	lake_arena_destroy(planner.scratch);
+	return flags;
+}
+
 /* ---- partitions ---- */
 
 /*
@@ -211,7 +297,7 @@ bool
 plan_tuple_bounds(void *arg, int32_t field_id, const LakeType *type,
 				  LakeBounds *bounds)
 {
-	const TupleLookup *lookup = arg;
+	const FilePartition *lookup = arg;
 	int			i = find_field(lookup->spec, field_id, type);
 
 	if (i < 0)
@@ -228,7 +314,7 @@ find_partition(Planner *planner, const LakePartitionSpec *spec,
 			   const ManifestTuple *tuple)
 {
 	Partition  *partition = bytes_map_find(&planner->partitions, tuple->key);
-	TupleLookup lookup = {spec, tuple->values};
+	FilePartition lookup = {spec, tuple->values};
 	const Predicate *projected;
 
 	if (partition != NULL)
@@ -556,44 +642,52 @@ finish_tasks(Planner *planner)
 	}
 }
 
-/* Implement plan_manifest_files(), and set *bounds unless field is NULL. */
+/* Plan a scan of count manifests.  The caller has set the planner's inputs and zeroed the rest. */
 static const ScanPlan *
-plan_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		   const ManifestFile *manifests, size_t count, const Predicate *predicate,
-		   const LakeField *field, const LakeBounds **bounds)
+plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 {
+	LakeArena  *arena = planner->arena;
 	LakeArena  *scratch = lake_arena_create(arena, "scan planning");
-	Planner		planner;
 
-	memset(&planner, 0, sizeof planner);
-	planner.arena = arena;
-	planner.scratch = scratch;
-	planner.table = table;
-	planner.store = store;
-	planner.predicate = predicate;
-	planner.field = field;
-	planner.plan = lake_alloc(arena, sizeof *planner.plan);
-	buffer_init(&planner.columns, scratch);
-	buffer_init(&planner.projections, scratch);
-	buffer_init(&planner.copies, scratch);
-	buffer_init(&planner.task_tuples, scratch);
-	buffer_init(&planner.tasks, arena);
-	buffer_init(&planner.bounds, arena);
-	bytes_map_init(&planner.partitions, scratch);
-	planner.deletes = delete_index_create(arena, scratch);
-	if (predicate != NULL)
-		plan_collect_columns(&planner.columns, predicate);
-	if (field != NULL)
-		plan_collect_columns(&planner.columns,
-							 predicate_leaf(scratch, PREDICATE_NOT_NULL, field, NULL, 0));
-	plan_manifests(&planner, manifests, count, false);
-	if (planner.tasks.len > 0 || predicate == NULL)
-		plan_manifests(&planner, manifests, count, true);
-	finish_tasks(&planner);
+	planner->scratch = scratch;
+	planner->plan = lake_alloc(arena, sizeof *planner->plan);
+	buffer_init(&planner->columns, scratch);
+	buffer_init(&planner->projections, scratch);
+	buffer_init(&planner->copies, scratch);
+	buffer_init(&planner->task_tuples, scratch);
+	buffer_init(&planner->tasks, arena);
+	buffer_init(&planner->bounds, arena);
+	bytes_map_init(&planner->partitions, scratch);
+	planner->deletes = delete_index_create(arena, scratch);
+	if (planner->predicate != NULL)
+		plan_collect_columns(&planner->columns, planner->predicate);
+	if (planner->field != NULL)
+		plan_collect_columns(&planner->columns,
+							 predicate_leaf(scratch, PREDICATE_NOT_NULL, planner->field, NULL, 0));
+	if (planner->wanted != NULL)
+		project_partitions(planner, planner->wanted, planner->wanted_count, true);
+	plan_manifests(planner, manifests, count, false);
+	if (planner->tasks.len > 0 || planner->predicate == NULL)
+		plan_manifests(planner, manifests, count, true);
+	finish_tasks(planner);
 	lake_arena_destroy(scratch);
-	if (field != NULL)
-		*bounds = (const LakeBounds *) (const void *) planner.bounds.data;
-	return planner.plan;
+	return planner->plan;
+}
+
+static const ScanPlan *
+plan_snapshot(Planner *planner, const LakeSnapshot *snapshot)
+{
+	LakeArena  *scratch;
+	const ManifestFile *manifests;
+	size_t		count;
+
+	if (snapshot == NULL)
+		return lake_alloc(planner->arena, sizeof(ScanPlan));
+	scratch = lake_arena_create(planner->arena, "manifest list");
+	manifests = manifest_list_read(scratch, planner->store, snapshot, &count);
+	(void) plan_files(planner, manifests, count);
+	lake_arena_destroy(scratch);
+	return planner->plan;
 }
 
 const ScanPlan *
@@ -601,7 +695,9 @@ plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store
 					const ManifestFile *manifests, size_t count,
 					const Predicate *predicate)
 {
-	return plan_files(arena, table, store, manifests, count, predicate, NULL, NULL);
+	Planner		planner = {.arena = arena, .table = table, .store = store, .predicate = predicate};
+
+	return plan_files(&planner, manifests, count);
 }
 
 const ScanPlan *
@@ -616,16 +712,19 @@ iceberg_plan_with_bounds(LakeArena *arena, const LakeTable *table, ObjectStore *
 						 const LakeSnapshot *snapshot, const Predicate *predicate,
 						 const LakeField *field, const LakeBounds **bounds)
 {
-	LakeArena  *scratch;
-	const ManifestFile *manifests;
-	const ScanPlan *plan;
-	size_t		count;
+	Planner		planner = {.arena = arena, .table = table, .store = store, .predicate = predicate, .field = field};
+	const ScanPlan *plan = plan_snapshot(&planner, snapshot);
 
-	if (snapshot == NULL)
-		return lake_alloc(arena, sizeof *plan);
-	scratch = lake_arena_create(arena, "manifest list");
-	manifests = manifest_list_read(scratch, store, snapshot, &count);
-	plan = plan_files(arena, table, store, manifests, count, predicate, field, bounds);
-	lake_arena_destroy(scratch);
+	if (field != NULL)
+		*bounds = (const LakeBounds *) (const void *) planner.bounds.data;
 	return plan;
+}
+
+const ScanPlan *
+iceberg_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+						const LakeSnapshot *snapshot, const FilePartition *partitions, size_t count)
+{
+	Planner		planner = {.arena = arena, .table = table, .store = store, .wanted = partitions, .wanted_count = count};
+
+	return plan_snapshot(&planner, snapshot);
 }

@@ -42,16 +42,9 @@ extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 extern void plan_collect_columns(LakeBuffer *columns,
 								 const Predicate *predicate);
 
-/* A partition tuple, as the argument of plan_tuple_bounds(). */
-typedef struct TupleLookup
-{
-	const LakePartitionSpec *spec;
-	const LakeValue *values;
-} TupleLookup;
-
 /*
  * A BoundsLookup that tests a projected predicate against one partition
- * tuple.  arg is a TupleLookup.
+ * tuple.  arg is a FilePartition.
  */
 extern bool plan_tuple_bounds(void *arg, int32_t field_id,
 							  const LakeType *type, LakeBounds *bounds);
@@ -61,5 +54,18 @@ extern const ScanPlan *iceberg_plan_with_bounds(LakeArena *arena, const LakeTabl
 												ObjectStore *store, const LakeSnapshot *snapshot,
 												const Predicate *predicate, const LakeField *field,
 												const LakeBounds **bounds);
+
+/* Implements TableFormat.plan_partitions. */
+extern const ScanPlan *iceberg_plan_partitions(LakeArena *arena, const LakeTable *table,
+											   ObjectStore *store, const LakeSnapshot *snapshot,
+											   const FilePartition *partitions, size_t count);
+
+/*
+ * Return a flag for each of count manifests, in arena.  It is false if the manifest's
+ * spec or summaries show that it lists no file in any of the partitions.
+ */
+extern const bool *manifests_with_partitions(LakeArena *arena, const LakeTable *table,
+											 const ManifestFile *manifests, size_t count,
+											 const FilePartition *partitions, size_t partition_count);
 
 #endif							/* LAKE_SCAN_PLAN_H */

@@ -178,15 +178,16 @@ is_fully_deleted(const RegisteredFile *file, uint64 deleted)
 	return deleted + hidden == file->file.row_count;
 }
 
+/* Removes a task's data file, or else one of its deletion vectors. */
 static void
-remove_file(ChangeBuilder *builder, const char *path, bool is_deletes,
-			int64 content_offset)
+remove_file(ChangeBuilder *builder, const ScanTask *task, const DeleteFile *vector)
 {
 	RemovedFile *removed = lake_alloc(builder->arena, sizeof *removed);
 
-	removed->path = lake_strdup(builder->arena, path);
-	removed->is_deletes = is_deletes;
-	removed->content_offset = content_offset;
+	removed->path = lake_strdup(builder->arena, vector != NULL ? vector->path : task->path);
+	removed->is_deletes = vector != NULL;
+	removed->content_offset = vector != NULL ? vector->content_offset : -1;
+	removed->partition = pending_copy_partition(builder->table, task);
 	builder->removed = lappend(builder->removed, removed);
 }
 
@@ -198,8 +199,7 @@ remove_dvs(ChangeBuilder *builder, const ScanTask *task)
 		const DeleteFile *deletes = task->deletes[i];
 
 		if (deletes->kind == DELETE_VECTOR)
-			remove_file(builder, deletes->path, true,
-						deletes->content_offset);
+			remove_file(builder, task, deletes);
 	}
 }
 
@@ -293,7 +293,7 @@ change_files(ChangeBuilder *builder)
 		{
 			if (!is_fully_deleted(file, deleted))
 				rewrite_file(builder, file);
-			remove_file(builder, file->file.task.path, false, -1);
+			remove_file(builder, &file->file.task, NULL);
 			builder->rewritten = lappend(builder->rewritten, (void *) file);
 
 			/*
@@ -335,7 +335,7 @@ remove_replaced_files(ChangeBuilder *builder)
 					errhint("Use lake.overwrite(), or rewrite the files with lake.rewrite_data_files()."));
 		if (is_duplicate[i])
 			duplicate_file_throw(plan->tasks[i].path);
-		remove_file(builder, plan->tasks[i].path, false, -1);
+		remove_file(builder, &plan->tasks[i], NULL);
 		/* See change_files(). */
 		if (builder->table->previous != NULL)
 			remove_dvs(builder, &plan->tasks[i]);

@@ -120,6 +120,15 @@ intern_spec(PendingTable *table, const LakePartitionSpec *from)
 	return spec;
 }
 
+FilePartition
+pending_copy_partition(PendingTable *table, const ScanTask *task)
+{
+	FilePartition copy = {intern_spec(table, task->spec)};
+
+	copy.values = partition_values_copy(lake_arena_of(table->context), task->spec, task->partition);
+	return copy;
+}
+
 /* Makes a deep copy of a task in the log's memory context. */
 static ScanTask
 copy_task(PendingTable *table, const ScanTask *from)
@@ -128,11 +137,12 @@ copy_task(PendingTable *table, const ScanTask *from)
 	const DeleteFile **deletes = lake_alloc_array(arena,
 												  from->delete_count + 1,
 												  sizeof *deletes);
+	FilePartition partition = pending_copy_partition(table, from);
 	ScanTask	task = *from;
 
 	task.path = lake_strdup(arena, from->path);
-	task.spec = intern_spec(table, from->spec);
-	task.partition = partition_values_copy(arena, from->spec, from->partition);
+	task.spec = partition.spec;
+	task.partition = partition.values;
 	for (int i = 0; i < from->delete_count; i++)
 		deletes[i] = copy_delete(arena, from->deletes[i]);
 	task.deletes = deletes;
@@ -342,16 +352,26 @@ compare_tasks(const void *a, const void *b)
 	return strcmp(((const ScanTask *) a)->path, ((const ScanTask *) b)->path);
 }
 
-/* Returns all tasks of a version, sorted by path. */
+/* Returns a version's tasks in the partitions from which the log deletes rows, sorted by path. */
 static const ScanTask *
-list_tasks(const LakeRelation *relation, int *count)
+list_tasks(const PendingTable *table, const LakeRelation *relation, int *count)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const ScanPlan *plan = relation->snapshot == NULL ? NULL :
-		relation->table->format->plan(arena, relation->table, relation->store,
-								  relation->snapshot, NULL);
+	FilePartition *partitions = lake_alloc_array(arena, table->registered_count, sizeof *partitions);
+	size_t		partition_count = 0;
+	const ScanPlan *plan = NULL;
 	ScanTask   *tasks;
 
+	for (int i = 0; i < table->registered_count; i++)
+	{
+		const ScanTask *task = &table->registered[i]->file.task;
+
+		if (has_deleted_rows(table->registered[i]))
+			partitions[partition_count++] = (FilePartition) {task->spec, task->partition};
+	}
+	if (relation->snapshot != NULL)
+		plan = table_plan_partitions(arena, relation->table, relation->store, relation->snapshot,
+									 partitions, partition_count);
 	*count = plan == NULL ? 0 : plan->task_count;
 	tasks = lake_alloc_array(arena, *count + 1, sizeof *tasks);
 	for (int i = 0; i < *count; i++)
@@ -381,7 +401,7 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 		if (!has_deleted_rows(file))
 			continue;
 		if (tasks == NULL)
-			tasks = list_tasks(relation, &count);
+			tasks = list_tasks(table, relation, &count);
 		task = bsearch(old, tasks, count, sizeof *tasks, compare_tasks);
 		if (task == NULL)
 			conflict_throw(table->relation, table, latest, CONFLICT_REMOVED_FILE,

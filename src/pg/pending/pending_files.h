@@ -26,6 +26,9 @@ extern RowNumber row_number_from_tid(const ItemPointerData *tid);
 extern RowNumber pending_register_task(PendingTable *table,
 									   const ScanTask *task);
 
+/* Returns a copy of a task's partition, in the log's memory context. */
+extern FilePartition pending_copy_partition(PendingTable *table, const ScanTask *task);
+
 /*
  * Notes the files that occur more than once in the plan of an UPDATE or
  * DELETE, so that deleting one of their rows raises an error.

@@ -576,7 +576,7 @@ duplicate_entry_is_found_in_a_large_table(LakeArena *arena)
 
 	for (int i = 0; i < 6000; i++)
 		files[i] = lake_data(c.lake, i == 0 ? "/f" : lake_printf(arena, "/%d", i),
-							 10, 2, 1, 10);
+							 10, 1, 1, 10);
 	changes->set.added = files;
 	changes->set.added_count = 6000;
 	lake_commit(c.lake, changes);
