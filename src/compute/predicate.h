@@ -84,7 +84,8 @@ extern Predicate *predicate_leaf(LakeArena *arena, PredicateOp op,
  * Return a normalized copy in arena: NOT is pushed into the leaves, AND and
  * OR are flattened, constants are folded, IN lists are sorted and
  * deduplicated, LIKE patterns are compiled and leaves are numbered. Only the
- * types are borrowed. Throws LIMIT if the tree is too deep.
+ * types are borrowed. Throws LIMIT if the tree is too deep.  Contradictory terms
+ * are kept; DELETE relies on that to find files that match only in part.
  */
 extern Predicate *predicate_normalize(LakeArena *arena,
 									  const Predicate *predicate);

@@ -102,23 +102,26 @@ compare_paths(const void *a, const void *b)
 }
 
 /*
- * Returns the sorted paths of the files that may contain a nonmatching row.
+ * Returns the sorted paths of the scan's files that may contain a nonmatching row.
+ * The complement alone would select almost the whole table.  No row satisfies both
+ * terms, but pruning tests each of them separately against a file's bounds.
  */
 static const char **
 partial_match_paths(const LakeScan *scan, int *count)
 {
 	const LakeRelation *relation = scan->relation;
 	LakeArena  *arena = lake_arena_of(scan->bind_context);
+	Predicate  *terms[2];
 	const ScanPlan *plan;
 	const char **paths;
 
 	*count = 0;
 	if (scan->predicate == NULL)
 		return NULL;
-	plan = relation->table->format->plan(arena, relation->table,
-										 relation->store, relation->snapshot,
-										 predicate_complement(arena,
-															  scan->predicate));
+	terms[0] = unconstify(Predicate *, scan->predicate);
+	terms[1] = predicate_complement(arena, scan->predicate);
+	plan = relation->table->format->plan(arena, relation->table, relation->store, relation->snapshot,
+										 predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND, terms, 2)));
 	paths = lake_alloc_array(arena, plan->task_count + 1, sizeof *paths);
 	for (int i = 0; i < plan->task_count; i++)
 		paths[i] = plan->tasks[i].path;
