@@ -13,6 +13,7 @@
 
 #include "base/roaring/bitmap.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/read/task_reader.h"
@@ -54,26 +55,85 @@ row_number_from_tid(const ItemPointerData *tid)
 
 /* ---- registration ---- */
 
-static DeleteFile *
-copy_delete(LakeArena *arena, const DeleteFile *from)
+/*
+ * The log's copy of a delete file, and the longest list of delete files so far that
+ * ends with it.  The list fills its array from the back.
+ */
+typedef struct SharedDelete
 {
-	DeleteFile *copy = lake_alloc(arena, sizeof *copy);
+	DeleteFile	file;
+	const DeleteFile **end;
+	int			count;
+	int			capacity;
+} SharedDelete;
+
+static bool
+is_same_delete(const DeleteFile *a, const DeleteFile *b)
+{
+	return a->content_offset == b->content_offset && a->sequence_number == b->sequence_number &&
+		strcmp(a->path, b->path) == 0;
+}
+
+static void
+copy_delete(LakeArena *arena, const DeleteFile *from, DeleteFile *copy)
+{
+	size_t		size = from->equality_count * sizeof(int32);
 
 	*copy = *from;
 	copy->path = lake_strdup(arena, from->path);
 	if (from->inline_blob != NULL)
 		copy->inline_blob = (const uint8 *) lake_strndup(arena, (const char *) from->inline_blob,
 														 from->content_size);
-	if (from->equality_count > 0)
-	{
-		int32	   *ids = lake_alloc_array(arena, from->equality_count,
-										   sizeof *ids);
+	if (size > 0)
+		copy->equality_ids = memcpy(lake_alloc_raw(arena, size), from->equality_ids, size);
+}
 
-		memcpy(ids, from->equality_ids,
-			   from->equality_count * sizeof *ids);
-		copy->equality_ids = ids;
-	}
+/* Returns the log's copy of a delete file.  Only a deletion vector is never shared. */
+static SharedDelete *
+intern_delete(PendingTable *table, const DeleteFile *from)
+{
+	LakeArena  *arena = lake_arena_of(table->context);
+	SharedDelete *known;
+	SharedDelete *copy;
+
+	if (table->delete_files.arena == NULL)
+		bytes_map_init(&table->delete_files, arena);
+	known = bytes_map_find(&table->delete_files, text_as_bytes(from->path));
+	if (known != NULL && is_same_delete(&known->file, from))
+		return known;
+	copy = lake_alloc(arena, sizeof *copy);
+	copy_delete(arena, from, &copy->file);
+	if (known == NULL && from->kind != DELETE_VECTOR)
+		bytes_map_add(&table->delete_files, text_as_bytes(copy->file.path), copy);
 	return copy;
+}
+
+/*
+ * Returns the log's copy of a task's delete files.  After streaming upserts, each data
+ * file has all newer equality delete files, so separate lists would take quadratic
+ * memory.  Each list is then a suffix of the longest one, and shares its array.
+ */
+static const DeleteFile *const *
+intern_deletes(PendingTable *table, const ScanTask *task)
+{
+	const DeleteFile *const *end = task->deletes + task->delete_count;
+	SharedDelete *last = intern_delete(table, end[-1]);
+	int			common = 0;
+
+	while (common < Min(last->count, task->delete_count) && is_same_delete(last->end[-1 - common], end[-1 - common]))
+		common++;
+	if (common < task->delete_count && (common < last->count || task->delete_count > last->capacity))
+	{
+		int			capacity = Max(task->delete_count, common == last->count ? 2 * common : 0);
+		const DeleteFile **array = lake_alloc_array(lake_arena_of(table->context), capacity, sizeof *array);
+
+		last->end = array + capacity;
+		last->capacity = capacity;
+		last->count = 0;
+	}
+	for (; last->count < task->delete_count; last->count++)
+		last->end[-1 - last->count] = last->count == 0 ? &last->file : &intern_delete(table, end[-1 - last->count])->file;
+	return last->end - task->delete_count;
 }
 
 /* A shallow copy suffices, since partition fields have primitive types. */
@@ -134,18 +194,13 @@ static ScanTask
 copy_task(PendingTable *table, const ScanTask *from)
 {
 	LakeArena  *arena = lake_arena_of(table->context);
-	const DeleteFile **deletes = lake_alloc_array(arena,
-												  from->delete_count + 1,
-												  sizeof *deletes);
 	FilePartition partition = pending_copy_partition(table, from);
 	ScanTask	task = *from;
 
 	task.path = lake_strdup(arena, from->path);
 	task.spec = partition.spec;
 	task.partition = partition.values;
-	for (int i = 0; i < from->delete_count; i++)
-		deletes[i] = copy_delete(arena, from->deletes[i]);
-	task.deletes = deletes;
+	task.deletes = from->delete_count == 0 ? NULL : intern_deletes(table, from);
 	task.name_mapping = NULL;	/* changes apply to the current snapshot */
 	return task;
 }
@@ -160,8 +215,7 @@ is_same_task(const ScanTask *a, const ScanTask *b)
 		return false;
 	for (int i = 0; i < a->delete_count; i++)
 	{
-		if (a->deletes[i]->content_offset != b->deletes[i]->content_offset ||
-			strcmp(a->deletes[i]->path, b->deletes[i]->path) != 0)
+		if (!is_same_delete(a->deletes[i], b->deletes[i]))
 			return false;
 	}
 	return true;

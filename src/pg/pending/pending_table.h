@@ -12,6 +12,7 @@
 #include "lib/ilist.h"
 #include "utils/hsearch.h"
 
+#include "base/bytes_map.h"
 #include "base/roaring/bitmap_int.h"
 #include "compute/predicate.h"
 #include "data/write/data_writer.h"
@@ -269,6 +270,7 @@ struct PendingTable
 	RegisteredFile **registered;	/* sorted by first row number */
 	HTAB	   *by_path;
 	List	   *specs;			/* LakePartitionSpec of their tasks */
+	BytesMap	delete_files;	/* path -> the copy that their tasks share */
 	RowNumber	next_first;
 
 	/* one bit for each deleted row of the buffer */
