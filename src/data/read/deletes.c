@@ -38,6 +38,7 @@ struct DeleteCache
 	TaskReaderOptions options;
 	LakeArena  *arena;			/* holds everything below */
 	uint64_t	position_bytes;
+	double		file_bytes;		/* total size of the cached files */
 	KeySet	   *files;			/* paths of position delete files */
 	uint32_t	file_capacity;
 	PositionFile **position_files;
@@ -112,6 +113,7 @@ cache_reset(DeleteCache *cache)
 		lake_arena_destroy(cache->arena);
 	cache->arena = lake_arena_create(cache->parent, "delete files");
 	cache->position_bytes = 0;
+	cache->file_bytes = 0;
 	cache->files = key_set_create(cache->arena);
 	cache->file_capacity = 0;
 	cache->position_files = NULL;
@@ -153,6 +155,27 @@ cache_size(const DeleteCache *cache)
 	for (int i = 0; i < cache->group_count; i++)
 		size += delete_keys_size(cache->groups[i]->keys);
 	return size;
+}
+
+/*
+ * Should a cache that exceeds its limit be emptied for this task?  Not if it would
+ * have to read most of the contents again, which for a large set of equality deletes
+ * would happen for each data file.  Nor if it will add nothing.
+ */
+static bool
+is_worth_emptying(const DeleteCache *cache, const ScanTask *task)
+{
+	double		reused_bytes = 0;
+	bool		will_grow = false;
+
+	for (int i = 0; i < task->delete_count; i++)
+	{
+		if (delete_cache_has(cache, task->deletes[i]))
+			reused_bytes += (double) task->deletes[i]->size;
+		else if (task->deletes[i]->kind != DELETE_VECTOR)
+			will_grow = true;
+	}
+	return will_grow && 2 * reused_bytes <= cache->file_bytes;
 }
 
 static void
@@ -201,6 +224,7 @@ load_positions(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes,
 		PositionFile *file = position_file_read(cache->arena, &scan);
 
 		remember_position_file(cache, deletes->path, file);
+		cache->file_bytes += (double) deletes->size;
 		bitmap = position_file_find(file, data_path);
 	}
 	lake_arena_destroy(temporary);
@@ -329,6 +353,7 @@ find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
 		return number;
 	lake_context_push(&error_context, "reading delete file", deletes->path);
 	number = key_group_load(group, arena, &cache->options, deletes);
+	cache->file_bytes += (double) deletes->size;
 	lake_context_pop(&error_context);
 	return number;
 }
@@ -385,7 +410,7 @@ delete_cache_load(DeleteCache *cache, LakeArena *arena, const ScanTask *task,
 	memset(deletes, 0, sizeof *deletes);
 	if (task->delete_count == 0)
 		return;
-	if (cache_size(cache) > DELETES_CACHE_BYTES)
+	if (cache_size(cache) > DELETES_CACHE_BYTES && is_worth_emptying(cache, task))
 		cache_reset(cache);
 	deletes->positions = vector != NULL ? load_vector(cache, arena, vector) :
 		load_all_positions(cache, arena, task);

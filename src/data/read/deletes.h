@@ -18,7 +18,7 @@
 
 /*
  * When the delete cache exceeds this many bytes, it is emptied before the
- * next task's deletes are loaded.  A single task may exceed the limit.
+ * next task's deletes are loaded, unless that task needs most of its contents.
  */
 #define DELETES_CACHE_BYTES		((uint64_t) 128 << 20)
 
