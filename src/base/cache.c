@@ -5,6 +5,12 @@
  * ordered by last use, for eviction.  A pin is a cleanup callback on the
  * holder's arena, so it is also released after an error.
  *
+ * Under plain LRU, a repeated scan of more files than fit would evict each entry
+ * just before it is needed.  We therefore remember when evicted entries were last
+ * used.  If one returns, and every cached entry has been used since then, it is
+ * needed less often than they are and becomes the next victim.  This is the rule
+ * of LIRS (Jiang and Zhang, 2002).
+ *
  * Insertion does everything that can throw before it links the entry.  An
  * error therefore leaves the cached entries unchanged and the new entry's
  * arena still owned by the caller.
@@ -15,6 +21,7 @@
 #include "base/hash.h"
 
 #define FIRST_BUCKETS	64
+#define EVICTED_SLOTS	16384
 
 typedef struct CacheEntry CacheEntry;
 struct CacheEntry
@@ -31,9 +38,18 @@ struct CacheEntry
 	void	   *value;
 	size_t		bytes;			/* size of arena when last measured */
 	size_t		pin_count;
+	uint64_t	used_at;		/* LakeCache.clock at the last use */
+	uint64_t	rank;			/* the same, unless linked as the oldest */
 	bool		is_replaced;	/* removed from the hash table; destroy when
 								 * the last pin is released */
 };
+
+/* What is remembered of an evicted entry, until another takes its slot */
+typedef struct Evicted
+{
+	uint64_t	hash;
+	uint64_t	used_at;
+} Evicted;
 
 struct LakeCache
 {
@@ -43,6 +59,8 @@ struct LakeCache
 	CacheEntry **buckets;
 	CacheEntry *newest;
 	CacheEntry *oldest;
+	uint64_t	clock;			/* counts the uses of entries */
+	Evicted    *evicted;		/* NULL until the cache is first full */
 	CacheStatistics statistics;
 };
 
@@ -74,6 +92,7 @@ cache_create(LakeArena *arena)
 static void
 link_newest(LakeCache *cache, CacheEntry *entry)
 {
+	entry->used_at = entry->rank = ++cache->clock;
 	entry->newer = NULL;
 	entry->older = cache->newest;
 	if (cache->newest != NULL)
@@ -81,6 +100,24 @@ link_newest(LakeCache *cache, CacheEntry *entry)
 	else
 		cache->oldest = entry;
 	cache->newest = entry;
+}
+
+/* Link a new entry as the newest, or as the oldest if it is too rarely used. */
+static void
+link_added(LakeCache *cache, CacheEntry *entry)
+{
+	const Evicted *slot = cache->evicted == NULL ? NULL : &cache->evicted[entry->hash % EVICTED_SLOTS];
+	CacheEntry *oldest = cache->oldest;
+
+	if (slot == NULL || slot->hash != entry->hash || oldest == NULL || slot->used_at > oldest->rank)
+	{
+		link_newest(cache, entry);
+		return;
+	}
+	entry->used_at = ++cache->clock;
+	entry->rank = oldest->rank;
+	entry->newer = oldest;
+	cache->oldest = oldest->older = entry;
 }
 
 /* Remove an entry from the LRU list. */
@@ -181,7 +218,11 @@ trim(LakeCache *cache)
 		CacheEntry *newer = entry->newer;
 
 		if (entry->pin_count == 0)
+		{
+			if (cache->evicted != NULL)
+				cache->evicted[entry->hash % EVICTED_SLOTS] = (Evicted) {entry->hash, entry->used_at};
 			destroy(cache, entry);
+		}
 		entry = newer;
 	}
 }
@@ -288,13 +329,15 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 	pin = prepare_pin(holder);
 	grow(cache);
 	entry->bytes = lake_arena_size(arena);
+	if (cache->evicted == NULL && cache->statistics.bytes + entry->bytes > cache->limit)
+		cache->evicted = lake_alloc_array(cache->arena, EVICTED_SLOTS, sizeof *cache->evicted);
 	/* Nothing below can throw. */
 	older = find(cache, kind, path, entry->hash);
 	if (older != NULL)
 		replace(cache, older);
 	lake_arena_adopt(cache->arena, arena);
 	link_bucket(cache, entry);
-	link_newest(cache, entry);
+	link_added(cache, entry);
 	cache->statistics.entries++;
 	cache->statistics.bytes += entry->bytes;
 	set_pin(pin, entry);

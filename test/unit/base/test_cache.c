@@ -93,6 +93,47 @@ hits_and_misses_are_counted(LakeArena *arena)
 	CHECK_INT(cache_statistics(cache).entries, 1);
 }
 
+/* Read count files, adding those that are absent.  Returns the number of hits. */
+static int
+scan(LakeCache *cache, const char *prefix, int count)
+{
+	int			hits = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		char		path[32];
+
+		snprintf(path, sizeof path, "%s%d", prefix, i);
+		if (lookup(cache, path, 1) == i)
+			hits++;
+		else
+			add_unpinned(cache, path, i, 128 * KB);
+	}
+	return hits;
+}
+
+static void
+repeated_scan_keeps_what_fits(LakeArena *arena)
+{
+	LakeCache  *cache = create(arena);
+	int			capacity;
+
+	cache_set_limit(cache, 4096 * KB);
+	CHECK_INT(scan(cache, "/large", 100), 0);
+	capacity = (int) cache_statistics(cache).entries;
+	CHECK(capacity > 20);
+	for (int i = 0; i < 50; i++)
+		CHECK(scan(cache, "/large", 100) >= capacity - 2);
+
+	/* New files are admitted at once, and evicted ones when they are used again. */
+	CHECK_INT(scan(cache, "/new", 10), 0);
+	CHECK_INT(scan(cache, "/new", 10), 10);
+	CHECK_INT(scan(cache, "/other", 100), 0);
+	CHECK_INT(scan(cache, "/new", 10), 0);
+	(void) scan(cache, "/new", 10);
+	CHECK_INT(scan(cache, "/new", 10), 10);
+}
+
 static void
 least_recently_used_is_evicted_first(LakeArena *arena)
 {
@@ -342,6 +383,7 @@ static const UnitTest tests[] = {
 	UNIT(entry_is_found_by_kind_path_and_version),
 	UNIT(kinds_are_compared_by_content),
 	UNIT(hits_and_misses_are_counted),
+	UNIT(repeated_scan_keeps_what_fits),
 	UNIT(least_recently_used_is_evicted_first),
 	UNIT(lower_limit_applies_immediately),
 	UNIT(pinned_entries_may_exceed_the_limit),
