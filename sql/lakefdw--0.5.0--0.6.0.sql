@@ -285,6 +285,20 @@ CREATE OR REPLACE VIEW lake.maintenance_log WITH (security_barrier) AS
     action, status, processed, sqlstate, message
   FROM lake.maintenance_runs WHERE pg_has_role(run_as, 'USAGE');
 
+CREATE FUNCTION lake.lakefdw_files_support(internal) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake.lakefdw_files_support(internal) IS
+  'planner support for lake.files and similar functions';
+
+ALTER FUNCTION lake.files(regclass, bigint, timestamptz, text)
+  SUPPORT lake.lakefdw_files_support;
+ALTER FUNCTION lake.data_files(regclass, bigint, timestamptz, text)
+  SUPPORT lake.lakefdw_files_support;
+ALTER FUNCTION lake.delete_files(regclass, bigint, timestamptz, text)
+  SUPPORT lake.lakefdw_files_support;
+ALTER FUNCTION lake.entries(regclass, bigint, timestamptz, text)
+  SUPPORT lake.lakefdw_files_support;
+
 -- These event triggers must fire before those of users.
 DROP EVENT TRIGGER lakefdw_ddl_end;
 DROP EVENT TRIGGER lakefdw_alter;

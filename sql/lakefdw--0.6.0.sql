@@ -431,6 +431,11 @@ CREATE FUNCTION lake.schemas(rel regclass,
 COMMENT ON FUNCTION lake.schemas(regclass) IS
   'lists the fields of the current and earlier schemas of a lake table';
 
+CREATE FUNCTION lake.lakefdw_files_support(internal) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake.lakefdw_files_support(internal) IS
+  'planner support for lake.files and similar functions';
+
 CREATE FUNCTION lake.files(rel regclass, snapshot bigint = NULL,
     as_of timestamptz = NULL, ref text = NULL,
     OUT content integer, OUT file_path text, OUT file_format text,
@@ -445,7 +450,8 @@ CREATE FUNCTION lake.files(rel regclass, snapshot bigint = NULL,
     OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_files'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.files(regclass, bigint, timestamptz, text) IS
   'lists the data files and delete files of a snapshot';
 
@@ -463,7 +469,8 @@ CREATE FUNCTION lake.data_files(rel regclass, snapshot bigint = NULL,
     OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_data_files'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.data_files(regclass, bigint, timestamptz, text) IS
   'lists the data files of a snapshot';
 
@@ -481,7 +488,8 @@ CREATE FUNCTION lake.delete_files(rel regclass, snapshot bigint = NULL,
     OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_delete_files'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.delete_files(regclass, bigint, timestamptz, text) IS
   'lists the delete files of a snapshot';
 
@@ -492,7 +500,8 @@ CREATE FUNCTION lake.entries(rel regclass, snapshot bigint = NULL,
     OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_entries'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.entries(regclass, bigint, timestamptz, text) IS
   'lists the manifest entries of a snapshot';
 

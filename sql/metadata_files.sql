@@ -115,7 +115,30 @@ FROM lake.iceberg_tables WHERE table_namespace = 'colliding_keys' \gset
 SELECT lo_export(:metadata, :'renamed'), lo_unlink(:metadata);
 CREATE FOREIGN TABLE renamed_keys () SERVER colliding_keys OPTIONS (metadata_location :'renamed');
 SELECT count(*) FROM lake.files('renamed_keys'), jsonb_object_keys(readable_metrics);
-DROP FOREIGN TABLE colliding_keys, renamed_keys;
+\echo == only the columns that a query uses are computed and stored
+CREATE FOREIGN TABLE many_files (id int, a int, b int) SERVER colliding_keys
+  OPTIONS (namespace 'colliding_keys', table 'many', create_if_missing 'true', partition_by 'id');
+INSERT INTO many_files SELECT i, i, i FROM generate_series(1, 80) i;
+SET work_mem = '64kB';
+SET temp_file_limit = 0;
+SELECT count(*), sum(record_count) FROM lake.files('many_files');
+SELECT count(*) FROM lake.entries('many_files') WHERE status = 1;
+SELECT count(*) FROM lake.data_files('many_files') WITH ORDINALITY WHERE partition ->> 'id' = '7' AND ordinality > 0;
+SELECT count(*) FROM (SELECT * FROM lake.files('many_files') UNION ALL SELECT * FROM lake.data_files('many_files')) f
+  JOIN generate_series(1, 3) i ON (f.partition ->> 'id')::int = i WHERE record_count = 1;
+SELECT sum(n) FROM generate_series(1, 3) i
+  LEFT JOIN (SELECT coalesce(record_count, 0) AS n, spec_id FROM lake.files('many_files')) f ON i = spec_id + 1;
+SELECT sum(n) FROM lake.files('many_files') f, LATERAL generate_series(1, f.record_count) n;
+\set VERBOSITY sqlstate
+SELECT count(f) FROM lake.files('many_files') f;
+\set VERBOSITY default
+RESET temp_file_limit;
+RESET work_mem;
+SELECT count(to_jsonb(f) ->> 'readable_metrics') FROM lake.files('many_files') f;
+SELECT count(lower_bounds) FROM ROWS FROM (generate_series(1, 2), lake.files('many_files'));
+SELECT count(*) > 0 FROM explain_lines($$SELECT count(*) FROM lake.files('many_files')$$, 'VERBOSE');
+SELECT lake.drop_table('colliding_keys', 'colliding_keys.many');
+DROP FOREIGN TABLE colliding_keys, renamed_keys, many_files;
 DROP TYPE colliding;
 SELECT lake.drop_table('colliding_keys', 'colliding_keys.t');
 DELETE FROM lake.iceberg_namespace_properties WHERE namespace = 'colliding_keys';

@@ -3,12 +3,21 @@
  *
  * These correspond to Iceberg's metadata tables of the same names, and return
  * one row per file of a snapshot.  Only lake.entries() needs manifests.
+ *
+ * A function scan stores all rows before it returns one, and the statistics of a file
+ * take kilobytes.  The support function therefore tells a call which columns the
+ * query uses, and the others are left NULL.
  */
 #include "postgres.h"
 
+#include "access/sysattr.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/pathnodes.h"
+#include "nodes/supportnodes.h"
+#include "optimizer/optimizer.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 
@@ -26,6 +35,10 @@ PG_FUNCTION_INFO_V1(lakefdw_files);
 PG_FUNCTION_INFO_V1(lakefdw_data_files);
 PG_FUNCTION_INFO_V1(lakefdw_delete_files);
 PG_FUNCTION_INFO_V1(lakefdw_entries);
+PG_FUNCTION_INFO_V1(lakefdw_files_support);
+
+/* The declared arguments, which EntryRow.wanted may follow */
+#define ARGUMENT_COUNT 4
 
 /* Result columns of all functions except lake.entries() */
 typedef enum FilesColumn
@@ -63,6 +76,7 @@ typedef enum EntriesColumn
 /* A file and the result row being built from it */
 typedef struct EntryRow
 {
+	int32		wanted;			/* one bit for each column */
 	EntryJson  *json;
 	const FileEntry *entry;
 	int32		spec_id;
@@ -86,11 +100,17 @@ typedef struct FilesCall
 	EntryRow	row;
 } FilesCall;
 
+static bool
+is_wanted(const EntryRow *row, int column)
+{
+	return (row->wanted & (1 << column)) != 0;
+}
+
 static void
 set_column(EntryRow *row, int column, Datum value)
 {
 	row->values[column] = value;
-	row->nulls[column] = false;
+	row->nulls[column] = !is_wanted(row, column);
 }
 
 static void
@@ -148,13 +168,14 @@ fill_file_row(EntryRow *row)
 	set_optional_text(row, FILES_FILE_FORMAT, entry_json_format(entry));
 	set_column(row, FILES_SPEC_ID,
 			   Int32GetDatum(row->spec_id));
-	set_column(row, FILES_PARTITION,
-			   entry_json_partition(row->json, row->partition));
+	if (is_wanted(row, FILES_PARTITION))
+		set_column(row, FILES_PARTITION,
+				   entry_json_partition(row->json, row->partition));
 	set_optional_int64(row, FILES_RECORD_COUNT, entry->record_count);
 	set_optional_int64(row, FILES_FILE_SIZE, entry->size);
 	for (int i = 0; i < METRIC_COUNT; i++)
 	{
-		if (entry->metrics[i].fields != NULL)
+		if (entry->metrics[i].fields != NULL && is_wanted(row, FILES_COLUMN_SIZES + i))
 			set_column(row, FILES_COLUMN_SIZES + i,
 					   entry_json_metrics(row->json, entry, (MetricKind) i));
 	}
@@ -168,8 +189,9 @@ fill_file_row(EntryRow *row)
 	set_optional_text(row, FILES_REFERENCED_FILE, entry->referenced_file);
 	set_optional_int64(row, FILES_CONTENT_OFFSET, entry->content_offset);
 	set_optional_int64(row, FILES_CONTENT_SIZE, entry->content_size);
-	set_column(row, FILES_READABLE_METRICS,
-			   entry_json_readable_metrics(row->json, entry));
+	if (is_wanted(row, FILES_READABLE_METRICS))
+		set_column(row, FILES_READABLE_METRICS,
+				   entry_json_readable_metrics(row->json, entry));
 }
 
 /* Fill in a row of lake.entries(). */
@@ -184,12 +206,14 @@ fill_entry_row(EntryRow *row)
 					   entry->sequence_number);
 	set_optional_int64(row, ENTRIES_FILE_SEQUENCE_NUMBER,
 					   entry->file_sequence_number);
-	set_column(row, ENTRIES_DATA_FILE,
-			   entry_json_data_file(row->json, entry,
-									row->spec_id,
-									row->partition));
-	set_column(row, ENTRIES_READABLE_METRICS,
-			   entry_json_readable_metrics(row->json, entry));
+	if (is_wanted(row, ENTRIES_DATA_FILE))
+		set_column(row, ENTRIES_DATA_FILE,
+				   entry_json_data_file(row->json, entry,
+										row->spec_id,
+										row->partition));
+	if (is_wanted(row, ENTRIES_READABLE_METRICS))
+		set_column(row, ENTRIES_READABLE_METRICS,
+				   entry_json_readable_metrics(row->json, entry));
 }
 
 /* A copy of the entry without the metrics of fields that are not readable. */
@@ -256,6 +280,7 @@ list_entries(FunctionCallInfo fcinfo, FillRow fill, FileListing listing)
 		require_iceberg(fcinfo, rel->table->format);
 	if (rel->snapshot == NULL)
 		return (Datum) 0;
+	call.row.wanted = PG_NARGS() > ARGUMENT_COUNT ? PG_GETARG_INT32(ARGUMENT_COUNT) : -1;
 	call.listing.visit = put_row;
 	call.table = rel->table;
 	call.readable = privilege_readable_fields(rel, GetUserId());
@@ -296,4 +321,45 @@ lakefdw_entries(PG_FUNCTION_ARGS)
 	const FileListing listing = {.wants_data = true, .wants_deletes = true, .wants_removed = true};
 
 	return list_entries(fcinfo, fill_entry_row, listing);
+}
+
+/* Returns EntryRow.wanted for the scan of a function. */
+static int32
+used_columns(const RelOptInfo *rel)
+{
+	Bitmapset  *used = NULL;
+	int32		wanted = 0;
+	ListCell   *cell;
+
+	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &used);
+	foreach(cell, rel->baserestrictinfo)
+		pull_varattnos((Node *) lfirst_node(RestrictInfo, cell)->clause, rel->relid, &used);
+	if (bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, used))
+		return -1;
+	for (int i = 0; i < FILES_COLUMN_COUNT; i++)
+		wanted |= bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, used) << i;
+	return wanted;
+}
+
+/*
+ * Appends the used columns to the arguments of a call that is alone in its FROM item.
+ * The planner asks for its number of rows once the target lists and quals are known.
+ */
+Datum
+lakefdw_files_support(PG_FUNCTION_ARGS)
+{
+	const SupportRequestRows *request = (SupportRequestRows *) PG_GETARG_POINTER(0);
+	const PlannerInfo *root = IsA(request, SupportRequestRows) ? request->root : NULL;
+
+	for (int i = 1; root != NULL && i < root->simple_rel_array_size; i++)
+	{
+		const RelOptInfo *rel = root->simple_rel_array[i];
+		const List *functions = rel == NULL ? NIL : root->simple_rte_array[i]->functions;
+		FuncExpr   *call = (FuncExpr *) request->node;
+
+		if (list_length(functions) == 1 && linitial_node(RangeTblFunction, functions)->funcexpr == request->node)
+			call->args = lappend(list_truncate(list_copy(call->args), ARGUMENT_COUNT),
+								 makeConst(INT4OID, -1, InvalidOid, sizeof(int32), Int32GetDatum(used_columns(rel)), false, true));
+	}
+	PG_RETURN_POINTER(NULL);
 }
