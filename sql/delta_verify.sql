@@ -121,5 +121,30 @@ SELECT with_checksum('{"numFiles": null}');
 SELECT with_checksum('');
 SELECT outcome(format('SELECT count(*) FROM lake.at(NULL::summed, %s)', v)) FROM generate_series(3, 4) v;
 
+-- A list of files that exceeds the cache is read only when it is needed.
+CALL create_delta('large');
+SELECT put_file(log_file('large', 3), convert_to(string_agg(jsonb_set(jsonb_set(added('large', 2),
+  '{add, path}', to_jsonb('absent' || i)), '{add, partitionValues, p}', '"9"')::text, E'\n'), 'UTF8')) FROM generate_series(1, 5000) i;
+SET lakefdw.metadata_cache = '1MB';
+INSERT INTO large VALUES (0, 1);
+INSERT INTO large VALUES (4, 1);
+-- The cached version has all that an INSERT needs.
+\! mv "$HERE"/large/_delta_log/*3.json "$HERE"/saved.json
+INSERT INTO large VALUES (5, 1);
+SELECT outcome('SELECT count(*) FROM large WHERE p < 9');
+\! mv "$HERE"/saved.json "$HERE"/large/_delta_log/00000000000000000003.json
+BEGIN;
+INSERT INTO large VALUES (6, 1);
+SELECT lake.set_properties('large', '{"a": "b"}');
+DELETE FROM large WHERE p = 1 AND id = 1;
+COMMIT;
+SELECT array_agg(id ORDER BY id) FROM large WHERE p = 1;
+SELECT count(*) FROM lake.files('large');
+TRUNCATE large;
+SELECT count(*) FROM actions('large', 8) a WHERE a ? 'remove';
+SELECT FROM lake.rollback_to_snapshot('large', 2);
+SELECT count(*), sum(id) FROM large;
+RESET lakefdw.metadata_cache;
+
 DROP SCHEMA delta_verify CASCADE;
 DROP SERVER delta_verify;

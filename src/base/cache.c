@@ -361,6 +361,12 @@ cache_measure(LakeCache *cache, const void *value)
 	}
 }
 
+size_t
+cache_limit(const LakeCache *cache)
+{
+	return cache->limit;
+}
+
 CacheStatistics
 cache_statistics(const LakeCache *cache)
 {

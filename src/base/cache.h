@@ -55,6 +55,9 @@ extern void cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
  */
 extern void cache_measure(LakeCache *cache, const void *value);
 
+/* Return the limit in bytes. */
+extern size_t cache_limit(const LakeCache *cache);
+
 typedef struct CacheStatistics
 {
 	size_t		entries;

@@ -101,6 +101,7 @@ find_parts(LakeArena *arena, const char *table_location, const LakeListEntry *en
 			lake_free(arena, checkpoint->parts);
 			return false;
 		}
+		checkpoint->size = (i == 0 ? 0 : checkpoint->size) + (double) part->size;
 		checkpoint->parts[i] = log_file_location(arena, table_location, part->name);
 	}
 	return true;

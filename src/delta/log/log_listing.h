@@ -25,6 +25,7 @@ typedef struct LogCheckpoint
 {
 	int64_t		version;
 	int64_t		modified_ms;
+	double		size;			/* bytes in all parts, without sidecars */
 	int			part_count;
 	const char **parts;			/* locations */
 } LogCheckpoint;

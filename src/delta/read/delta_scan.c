@@ -110,7 +110,10 @@ delta_file_may_match(const DeltaDefinition *definition, const DeltaFile *file,
 static const DeltaTable *
 version_of(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
 {
-	return delta_get_version(arena, delta_table(table), store, snapshot->id);
+	const DeltaTable *version = delta_get_version(arena, delta_table(table), store, snapshot->id);
+
+	delta_load_files(arena, version, store);
+	return version;
 }
 
 static ScanTask
@@ -283,9 +286,9 @@ delta_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		known_rows += (double) version->files[i].record_count;
 		known_bytes += (double) version->files[i].size;
 	}
-	estimate = known_bytes > 0 ? known_rows * ((double) snapshot->total_size / known_bytes) : -1;
+	estimate = known_bytes > 0 ? known_rows * ((double) version->snapshot.total_size / known_bytes) : -1;
 	*files = version->file_count;
-	*rows = snapshot->total_records >= 0 ? snapshot->total_records :
+	*rows = version->snapshot.total_records >= 0 ? version->snapshot.total_records :
 		estimate < (double) INT64_MAX ? (int64_t) estimate : -1;
 }
 

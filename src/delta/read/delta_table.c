@@ -5,6 +5,9 @@
  * If an earlier version is in the cache, only the commits since then are read, and
  * the files that they leave alone are copied.  Each version owns all of its memory,
  * so that versions can be evicted independently.
+ *
+ * A list of files that is too large for the cache would be read for each statement,
+ * even for an INSERT.  Such a version is opened without it; see delta_load_files().
  */
 #include <stdlib.h>
 #include <string.h>
@@ -26,6 +29,10 @@
 
 #define RECENT_VERSIONS 4
 
+/* Typical sizes of a file in memory, and in a checkpoint */
+#define FILE_BYTES 250.0
+#define CHECKPOINT_FILE_BYTES 80.0
+
 #define TABLE_ACTIONS (ACTION_BIT(ACTION_ADD) | ACTION_BIT(ACTION_DOMAIN))
 
 /* The versions of a table that were loaded last, which may still be cached */
@@ -40,6 +47,7 @@ typedef struct TableBuilder
 	ActionVisitor base;
 	DeltaTable *table;
 	LakeArena  *scratch;		/* destroyed when the table is complete */
+	bool		omits_files;
 	LogReplay	replay;
 	BytesPool	pool;
 	BytesMap	partitions;		/* JSON to DeltaPartition */
@@ -130,9 +138,9 @@ add_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *action
 	TableBuilder *builder = (TableBuilder *) visitor;
 	LakeBytes	domain;
 
-	if (action->kind == ACTION_ADD)
+	if (action->kind == ACTION_ADD && !builder->omits_files)
 		add_file(builder, scratch, action);
-	else if (json_scan_member(action->body, "domain", &domain) && token_is(domain, "\"" DELTA_ROW_DOMAIN "\""))
+	else if (action->kind == ACTION_DOMAIN && json_scan_member(action->body, "domain", &domain) && token_is(domain, "\"" DELTA_ROW_DOMAIN "\""))
 		builder->table->row_domain = bytes_pool_copy(&builder->pool, action->body);
 }
 
@@ -244,6 +252,12 @@ set_snapshot(DeltaTable *table, LakeBytes commit_info)
 	if (definition_has_commit_times(table->definition) && commit_info.data != NULL &&
 		json_scan_member(commit_info, "inCommitTimestamp", &time))
 		(void) json_scan_int64(time, &snapshot->timestamp_ms);
+	table->base.current_snapshot = snapshot;
+	if (table->files == NULL)
+	{
+		snapshot->total_data_files = snapshot->total_size = snapshot->total_records = snapshot->total_position_deletes = -1;
+		return;
+	}
 	for (const DeltaFile *file = table->files; file != table->files + table->file_count; file++)
 	{
 		add_total(&snapshot->total_size, file->size);
@@ -253,7 +267,6 @@ set_snapshot(DeltaTable *table, LakeBytes commit_info)
 	}
 	if (snapshot->total_size < 0 || snapshot->total_position_deletes < 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "Delta log has impossibly large files");
-	table->base.current_snapshot = snapshot;
 }
 
 /* Completes the table from the replayed commits and base, which they build on unless it is NULL. */
@@ -271,21 +284,24 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 	if (replay->protocol.data == NULL || replay->metadata.data == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "first Delta commit does not define the table");
 	set_definition(table, definition_parse(table->base.arena, replay->protocol, replay->metadata));
-	if (base != NULL)
+	if (base != NULL && !builder->omits_files)
 		inherit_files(builder, base);
 	if (base != NULL && base->row_domain.data != NULL)
 		table->row_domain = bytes_pool_copy(&builder->pool, base->row_domain);
 	/* Avoid reading a column of the checkpoint in vain. */
-	if (!definition_tracks_rows(table->definition))
-		replay->wanted = ACTION_BIT(ACTION_ADD);
+	replay->wanted = (builder->omits_files ? 0 : ACTION_BIT(ACTION_ADD)) |
+		(definition_tracks_rows(table->definition) ? ACTION_BIT(ACTION_DOMAIN) : 0);
+	if (replay->wanted == 0)
+		replay->checkpoint = NULL;
 	replay_visit(replay, &builder->base);
 	buffer_trim(&builder->files);
 	table->file_count = (int) (builder->files.len / sizeof(DeltaFile));
 	/* Parallel workers must list the same files in the same order. */
 	lake_sort(builder->files.data, (size_t) table->file_count, sizeof(DeltaFile), compare_files);
-	table->files = table->file_count == 0 ? no_files : (const DeltaFile *) (void *) builder->files.data;
+	if (!builder->omits_files)
+		table->files = table->file_count == 0 ? no_files : (const DeltaFile *) (void *) builder->files.data;
 	set_snapshot(table, replay->commit_info);
-	if (table->private_commit.data == NULL)
+	if (table->private_commit.data == NULL && !builder->omits_files)
 		checksum_verify(builder->scratch, replay->store, table->base.location, &table->snapshot,
 						replay->commit_info);
 	lake_arena_destroy(builder->scratch);
@@ -301,6 +317,7 @@ delta_table_apply(LakeArena *arena, const TableFormat *format, const char *table
 	begin_table(&builder, arena, format, table_location, metadata_location);
 	builder.table->snapshot.id = base == NULL ? 0 : base->snapshot.id + 1;
 	builder.table->private_commit = bytes_pool_copy(&builder.pool, commit);
+	builder.omits_files = base != NULL && base->files == NULL;
 	begin_replay(&builder, NULL);
 	return finish_table(&builder, base);
 }
@@ -351,13 +368,13 @@ find_base(TableBuilder *builder, ObjectStore *store, const RecentVersions *recen
 
 /* Replays the log, and returns the cached version that the commits build on, or NULL. */
 static const DeltaTable *
-replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *recent)
+replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *recent, bool needs_files)
 {
 	int64_t		version = delta_committed_version(builder->table);
 	const DeltaTable *base = find_base(builder, store, recent, version);
 
 	begin_replay(builder, store);
-	if (base != NULL)
+	if (base != NULL && (base->files != NULL || !needs_files))
 	{
 		/* Statistics are packed for one schema, so new metadata means a full load. */
 		if (replay_add_commits(&builder->replay, base->snapshot.id + 1, version) < 0 &&
@@ -368,6 +385,17 @@ replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *rece
 	if (version >= 0)
 		replay_load(&builder->replay, version);
 	return NULL;
+}
+
+/* Would the files of a replayed log probably exceed the cache? */
+static bool
+exceeds_cache(const LogReplay *replay, const LakeCache *cache)
+{
+	double		files = (double) (replay->actions.len / sizeof(DeltaAction));
+
+	if (replay->checkpoint != NULL)
+		files += replay->checkpoint->size / CHECKPOINT_FILE_BYTES;
+	return cache != NULL && files * FILE_BYTES > (double) cache_limit(cache);
 }
 
 /* Returns the version in the name of a private file, or -1 for other names. */
@@ -406,7 +434,8 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	if (table->private_commit.data == NULL)
 		checksum_prefetch(builder.scratch, store, location, table->snapshot.id);
 	recent = recent_versions(builder.scratch, store, location);
-	base = replay_log(&builder, store, recent);
+	base = replay_log(&builder, store, recent, false);
+	builder.omits_files = (base != NULL && base->files == NULL) || exceeds_cache(&builder.replay, store->cache);
 	if (table->private_commit.data == NULL)
 	{
 		recent->versions[recent->next] = table->snapshot.id;
@@ -415,6 +444,55 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	(void) finish_table(&builder, base);
 	lake_context_pop(&context);
 	return &table->base;
+}
+
+static bool
+partition_specs_match(const LakePartitionSpec *a, const LakePartitionSpec *b)
+{
+	for (int i = 0; a->field_count == b->field_count && i < a->field_count; i++)
+	{
+		if (a->fields[i].source_id != b->fields[i].source_id)
+			return false;
+	}
+	return a->field_count == b->field_count;
+}
+
+void
+delta_load_files(LakeArena *arena, const DeltaTable *version, ObjectStore *store)
+{
+	DeltaTable *table = (DeltaTable *) version;
+	TableBuilder builder;
+	LakeErrorContext context;
+	const RecentVersions *recent;
+
+	if (table->files != NULL)
+		return;
+	arena = lake_arena_create(arena, "lake table");
+	begin_table(&builder, arena, table->base.format, table->base.location, table->base.metadata_location);
+	builder.table->snapshot.id = table->snapshot.id;
+	builder.table->snapshot.timestamp_ms = table->snapshot.timestamp_ms;
+	builder.table->private_commit = table->private_commit;
+	lake_context_push(&context, "reading Delta table", table->base.location);
+	recent = recent_versions(builder.scratch, store, table->base.location);
+	(void) finish_table(&builder, replay_log(&builder, store, recent, true));
+	lake_context_pop(&context);
+
+	/* The files' partition values and statistics must fit the version's definition. */
+	if (strcmp(builder.table->base.uuid, table->base.uuid) != 0 ||
+		strcmp(builder.table->definition->schema_string, table->definition->schema_string) != 0 ||
+		!partition_specs_match(&builder.table->definition->spec, &table->definition->spec))
+		lake_throw(LAKE_ERROR_IO, "Delta table \"%s\" was replaced while it was being read", table->base.location);
+
+	/* The version may be shared, so nothing below is allowed to throw. */
+	lake_arena_adopt(table->base.arena, arena);
+	table->files = builder.table->files;
+	table->file_count = builder.table->file_count;
+	table->snapshot.total_data_files = builder.table->snapshot.total_data_files;
+	table->snapshot.total_size = builder.table->snapshot.total_size;
+	table->snapshot.total_records = builder.table->snapshot.total_records;
+	table->snapshot.total_position_deletes = builder.table->snapshot.total_position_deletes;
+	if (store->cache != NULL)
+		cache_measure(store->cache, table);
 }
 
 /*

@@ -52,7 +52,11 @@ typedef struct DeltaTable
 								 * committed */
 	LakeBytes	row_domain;		/* the action for DELTA_ROW_DOMAIN, if any */
 
-	/* In an order that does not depend on how the version was loaded */
+	/*
+	 * In an order that does not depend on how the version was loaded.  Call
+	 * delta_load_files() first.  Until then, files may be NULL, and the
+	 * snapshot's totals unknown.
+	 */
 	int			file_count;
 	const DeltaFile *files;
 } DeltaTable;
@@ -72,6 +76,12 @@ delta_committed_version(const DeltaTable *table)
 
 /* TableFormat.open for a result of delta_locate(), or for a private version. */
 extern LakeTable *delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
+
+/*
+ * Adds the files to a version that was opened without them.  arena is for temporary
+ * memory.  Throws the errors of delta_open().
+ */
+extern void delta_load_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store);
 
 /* Implements TableFormat.check_access. */
 extern void delta_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,

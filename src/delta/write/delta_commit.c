@@ -433,6 +433,9 @@ delta_commit_build(LakeCommit *opaque, const LakeTable *head)
 	commit->updates = options->previous == NULL ? NULL : commit_of(options->previous)->updates;
 	if (options->changes != NULL && options->changes->rewrite != NULL)
 		rebase_compaction(commit, head);
+	if (options->history != NULL ||
+		(options->changes != NULL && (options->changes->removes_all || options->changes->removed_count > 0)))
+		delta_load_files(commit->arena, delta_table(head), options->store);
 	if (has_effect(options, delta_table(head)))
 		attempt = extend_updates(commit, delta_table(head));
 	if (attempt.conflict != NULL)

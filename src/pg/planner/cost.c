@@ -113,7 +113,7 @@ estimate_table(LakePlan *plan)
 	const LakeSnapshot *snapshot = plan->relation->snapshot;
 	double		rows = snapshot->total_records;
 	double		files = snapshot->total_data_files;
-	double		bytes = snapshot->total_size;
+	double		bytes;
 
 	if (rows < 0 || files < 0)
 	{
@@ -129,6 +129,8 @@ estimate_table(LakePlan *plan)
 		if (rows < 0)
 			rows = total_rows;
 	}
+	/* The call above can fill in the snapshot's totals. */
+	bytes = snapshot->total_size;
 	if (rows < 0)
 		rows = bytes > 0 ? bytes / BYTES_PER_UNKNOWN_ROW : UNKNOWN_ROWS;
 	if (bytes < 0)
