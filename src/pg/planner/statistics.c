@@ -409,6 +409,17 @@ find_lake_relation(PlannerInfo *root, const RangeTblEntry *rte)
 	return NULL;
 }
 
+/*
+ * Is this an UPDATE or DELETE without joins?  Statistics cannot improve its plan, and
+ * would cost it a pass over all manifests, however few it changes.
+ */
+static bool
+has_only_one_plan(const PlannerInfo *root)
+{
+	return (root->parse->commandType == CMD_UPDATE || root->parse->commandType == CMD_DELETE) &&
+		!root->parse->hasSubLinks && bms_membership(root->all_baserels) == BMS_SINGLETON;
+}
+
 /* A freefunc that does nothing, since the LakePlan owns the tuple. */
 static void
 keep_statistic(HeapTuple tuple)
@@ -429,7 +440,7 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 		return false;
 	plan = rel->fdw_private;
 	if (plan->relation->snapshot == NULL || plan->hides_values ||
-		plan->planned_files > MAX_FILES_TO_SUMMARIZE)
+		plan->planned_files > MAX_FILES_TO_SUMMARIZE || has_only_one_plan(root))
 		return false;
 	if (!bms_is_member(attnum, plan->summarized))
 	{
