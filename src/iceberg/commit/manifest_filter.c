@@ -555,7 +555,10 @@ select_manifests(LakeCommit *commit, const ManifestFile *manifests, size_t count
 		selected[i] = in_partitions[i] || removal->changes->removes_all ||
 			(has_deletes && removal->has_data && manifests[i].min_sequence_number < removal->oldest_data);
 
-		/* A min_sequence_number that is too high would bring deleted rows back. */
+		/*
+		 * A min_sequence_number that is too high would bring deleted rows
+		 * back.
+		 */
 		if (!selected[i] && !has_deletes)
 			removal->oldest_data = 0;
 	}

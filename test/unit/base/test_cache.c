@@ -125,7 +125,10 @@ repeated_scan_keeps_what_fits(LakeArena *arena)
 	for (int i = 0; i < 50; i++)
 		CHECK(scan(cache, "/large", 100) >= capacity - 2);
 
-	/* New files are admitted at once, and evicted ones when they are used again. */
+	/*
+	 * New files are admitted at once, and evicted ones when they are used
+	 * again.
+	 */
 	CHECK_INT(scan(cache, "/new", 10), 0);
 	CHECK_INT(scan(cache, "/new", 10), 10);
 	CHECK_INT(scan(cache, "/other", 100), 0);
