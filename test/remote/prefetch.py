@@ -166,6 +166,13 @@ class Prefetch(harness.LakeTest):
                 self.connect().run("SET lakefdw.enable_cache = off; " + sql)
                 self.assertEqual(len(set(self.reads(r"-m\d+\.avro"))), manifests, sql)
             self.assertEqual(self.db.run("SELECT count(*), sum(id) FROM t"), [(14, 27)])
+            self.db.run("INSERT INTO t VALUES (9, 5)")
+            appended = self.db.value("SELECT snapshot_id FROM lake.refs('t')")
+            self.s3.clear()
+            self.connect().run(f"SET lakefdw.enable_cache = off; SELECT lake.revert_snapshot('t', {appended})")
+            # Those with files of the partition, and any delete manifests of the append's snapshot
+            self.assertLessEqual(len(set(self.reads(r"-m\d+\.avro"))), 2 if mode == "copy-on-write" else 4)
+            self.assertEqual(self.db.run("SELECT count(*), sum(id) FROM t"), [(14, 27)])
             self.setUp()
 
     def test_deletes_rescans_and_workers(self):

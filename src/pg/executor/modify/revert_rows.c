@@ -27,13 +27,12 @@
 #include "pg/relation/row_counts.h"
 #include "pg/util/runtime_pg.h"
 #include "table/backfill.h"
-#include "table/duplicate_files.h"
 
 typedef struct Revert
 {
 	LakeArena  *arena;
 	const LakeRelation *relation;	/* the current version */
-	BytesMap	current;		/* comparable path -> ScanTask in that version */
+	SnapshotFiles current;		/* of that version */
 	const RowSetSource *source;
 	RowColumns	columns;
 	bool		keeps_ids;		/* restore _row_id? */
@@ -282,10 +281,11 @@ apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool i
 	};
 	List	   *unread = NIL;
 
+	snapshot_files_load(&revert->current, revert->removals);
 	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
 	{
 		if (rows->count > 0 && rows->positions == NULL)
-			unread = lappend(unread, bytes_map_find(&revert->current, rows->key));
+			unread = lappend(unread, bytes_map_find(&revert->current.tasks, rows->key));
 	}
 	row_counts_check(revert->relation, unread);
 	pending_set_intent(table, &intent);
@@ -294,7 +294,7 @@ apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool i
 					 predicate_constant(revert->arena, false));
 	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
 	{
-		const ScanTask *task = bytes_map_find(&revert->current, rows->key);
+		const ScanTask *task = bytes_map_find(&revert->current.tasks, rows->key);
 
 		if (rows->count > 0 && rows->positions == NULL)
 			(void) pending_delete_file(table, task);
@@ -306,28 +306,6 @@ apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool i
 }
 
 /* ---- setup ---- */
-
-/*
- * Maps the paths of a snapshot's files to their tasks.  Positions do not identify
- * the rows of a file that is listed twice, so that is an error.
- */
-static void
-index_files(Revert *revert, const LakeSnapshot *snapshot, BytesMap *files)
-{
-	const LakeTable *lake = revert->relation->table;
-	const ScanPlan *plan = lake->format->plan(revert->arena, lake,
-											  revert->relation->store, snapshot, NULL);
-
-	bytes_map_init(files, revert->arena);
-	for (int i = 0; i < plan->task_count; i++)
-	{
-		LakeBytes	key = row_set_key(&plan->tasks[i]);
-
-		if (bytes_map_find(files, key) != NULL)
-			duplicate_file_throw(plan->tasks[i].path);
-		bytes_map_add(files, key, unconstify(ScanTask *, &plan->tasks[i]));
-	}
-}
 
 /* Copies fields, making them and their members optional. */
 static LakeField *
@@ -364,7 +342,7 @@ begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot, 
 
 	revert->arena = lake_current_arena();
 	revert->relation = relation;
-	index_files(revert, relation->snapshot, &revert->current);
+	revert->current = (SnapshotFiles) {relation, relation->snapshot};
 	revert->source = row_set_source_create(relation);
 	revert->columns.count = table->write->schema->field_count;
 	revert->columns.has_lineage = table->write->row_lineage;
@@ -393,14 +371,14 @@ revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first
 	const PathCommit *start = &path->commits[path->range.first];
 	const LakeSnapshot *end = find_snapshot(table, path->commits[path->range.last].info.id);
 	Revert		revert = {0};
-	BytesMap	unused;
+	SnapshotFiles result_files = {table->relation, end};
 	RowOrigins	origins;
 	RevertResult result;
 
 	begin_revert(&revert, table, find_snapshot(table, start->info.id), find_snapshot(table, start->base_id));
-	/* This only checks that the range's result lists no file twice. */
-	index_files(&revert, end, &unused);
 	origins = row_origins_trace(revert.source, &revert.columns, path, first, &revert.current);
+	/* This only checks that the range's result lists none of its files twice. */
+	snapshot_files_load(&result_files, origins.written);
 	result = plan_revert(&revert, path, &origins, end, action);
 	if (!result.is_refused && result.removed + result.matched + result.restored > 0)
 		apply_revert(&revert, table, path, result.matched > 0);
@@ -422,11 +400,12 @@ revert_rewrite_files(PendingTable *table, const LakeSnapshot *snapshot,
 	bool		only_copies = pending_only_copies(table);
 
 	begin_revert(&revert, table, snapshot, NULL);
+	snapshot_files_load(&revert.current, NULL);
 	revert.restorations = row_set_create(revert.source);
 	pending_add_read(table, PENDING_DELETE, predicate_constant(revert.arena, false));
 	for (int i = changes->file_count - changes->added_count; i < changes->file_count; i++)
 	{
-		ChangedFile current = {.task = bytes_map_find(&revert.current, row_set_key(changes->files[i].task))};
+		ChangedFile current = {.task = bytes_map_find(&revert.current.tasks, row_set_key(changes->files[i].task))};
 
 		(void) pending_delete_file(table, current.task);
 		row_set_add_changed(revert.restorations, &current);

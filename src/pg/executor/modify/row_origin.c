@@ -20,6 +20,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/backfill.h"
 #include "table/copied_rows.h"
+#include "table/duplicate_files.h"
 
 typedef struct Tracker
 {
@@ -455,14 +456,52 @@ follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_pl
 	}
 }
 
+void
+snapshot_files_load(SnapshotFiles *files, const RowSet *set)
+{
+	const LakeTable *table = files->relation->table;
+	LakeArena  *arena = lake_current_arena();
+	bool		is_lacking = set == NULL;
+	LakeBuffer	partitions;
+	const ScanPlan *plan;
+
+	if (files->tasks.arena == NULL)
+		bytes_map_init(&files->tasks, arena);
+	buffer_init(&partitions, arena);
+	for (const FileRows *file = set == NULL ? NULL : set->files; file != NULL; file = file->next)
+	{
+		FilePartition partition = {file->task->spec, file->task->partition};
+
+		buffer_append(&partitions, &partition, sizeof partition);
+		is_lacking |= file->count > 0 && bytes_map_find(&files->tasks, file->key) == NULL;
+	}
+	if (!is_lacking || files->is_complete)
+		return;
+	files->is_complete = set == NULL || table->format->plan_partitions == NULL ||
+		(table->spec_count == 1 && table->specs[0].field_count == 0);
+	plan = files->is_complete ? table->format->plan(arena, table, files->relation->store, files->snapshot, NULL) :
+		table_plan_partitions(arena, table, files->relation->store, files->snapshot,
+							  (const void *) partitions.data, partitions.len / sizeof(FilePartition));
+	bytes_map_init(&files->tasks, arena);
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		LakeBytes	key = row_set_key(&plan->tasks[i]);
+
+		if (bytes_map_find(&files->tasks, key) != NULL)
+			duplicate_file_throw(plan->tasks[i].path);
+		bytes_map_add(&files->tasks, key, unconstify(ScanTask *, &plan->tasks[i]));
+	}
+}
+
 RowSet *
-row_origins_live(const RowSet *set, const BytesMap *head_files)
+row_origins_live(const RowSet *set, SnapshotFiles *head_files)
 {
 	RowSet	   *live = row_set_create(set->source);
 
+	snapshot_files_load(head_files, set);
 	for (const FileRows *file = set->files; file != NULL; file = file->next)
 	{
-		ChangedFile current = {.task = bytes_map_find(head_files, file->key)};
+		ChangedFile current = {.task = bytes_map_find(&head_files->tasks, file->key)};
 
 		if (file->count > 0 && current.task != NULL)
 			row_set_add_changed(live, &current);
@@ -472,7 +511,7 @@ row_origins_live(const RowSet *set, const BytesMap *head_files)
 
 /* Stops following those of our rows that the head has in the same place. */
 static void
-settle_rows(Tracker *tracker, const BytesMap *head_files)
+settle_rows(Tracker *tracker, SnapshotFiles *head_files)
 {
 	row_set_move(row_origins_live(tracker->own, head_files), tracker->own, tracker->result.surviving);
 	row_set_move(tracker->own, tracker->result.surviving, NULL);
@@ -483,16 +522,17 @@ settle_rows(Tracker *tracker, const BytesMap *head_files)
  * again, or have been brought back and then left in place by a revert.
  */
 static bool
-has_readded_file(const Tracker *tracker, const BytesMap *head_files)
+has_readded_file(const Tracker *tracker, SnapshotFiles *head_files)
 {
 	for (int i = 0; i < tracker->path->count; i++)
 	{
 		if (tracker->path->commits[i].may_readd && tracker->path->commits[i].may_be_reverted)
 			return true;
 	}
+	snapshot_files_load(head_files, tracker->own);
 	for (const FileRows *file = tracker->own->files; file != NULL; file = file->next)
 	{
-		const ScanTask *current = bytes_map_find(head_files, file->key);
+		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);
 
 		if (file->count > 0 && current != NULL && current->snapshot_id != file->task->snapshot_id)
 			return true;
@@ -502,7 +542,7 @@ has_readded_file(const Tracker *tracker, const BytesMap *head_files)
 
 RowOrigins
 row_origins_trace(const RowSetSource *source, const RowColumns *columns, const RevertPath *path,
-				  const ChangePlan *first, const BytesMap *head_files)
+				  const ChangePlan *first, SnapshotFiles *head_files)
 {
 	Tracker		tracker = {
 		.context = CurrentMemoryContext, .source = source, .columns = columns, .path = path,

@@ -15,6 +15,22 @@ typedef struct RowColumns
 	bool		has_lineage;
 } RowColumns;
 
+/* Some of a snapshot's files.  Set the first two members, and zero the others. */
+typedef struct SnapshotFiles
+{
+	const LakeRelation *relation;
+	const LakeSnapshot *snapshot;
+	BytesMap	tasks;			/* comparable path -> ScanTask */
+	bool		is_complete;
+} SnapshotFiles;
+
+/*
+ * Makes files->tasks contain those files of a set that the snapshot has, or all of its
+ * files if set is NULL.  Allocates in the current memory context.  Throws UNSUPPORTED for
+ * a file that is listed twice, because positions do not identify its rows.
+ */
+extern void snapshot_files_load(SnapshotFiles *files, const RowSet *set);
+
 typedef struct RowOrigins
 {
 	RowSet	   *written;		/* by the range, as of its end */
@@ -34,13 +50,13 @@ typedef struct RowOrigins
 
 /*
  * Follows the rows of path->range to the head of the source's relation.  first lists
- * the files that the first commit changed.  head_files maps the comparable paths of
- * the head's files to their tasks.  The result is in the current memory context.
+ * the files that the first commit changed.  head_files is loaded as
+ * needed.  The result is in the current memory context.
  */
 extern RowOrigins row_origins_trace(const RowSetSource *source, const RowColumns *columns, const RevertPath *path,
-									const ChangePlan *first, const BytesMap *head_files);
+									const ChangePlan *first, SnapshotFiles *head_files);
 
 /* Returns the rows of the head that are in the same files as those of a set. */
-extern RowSet *row_origins_live(const RowSet *set, const BytesMap *head_files);
+extern RowSet *row_origins_live(const RowSet *set, SnapshotFiles *head_files);
 
 #endif							/* LAKE_ROW_ORIGIN_H */
