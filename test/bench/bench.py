@@ -3,7 +3,7 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 parquet count project temp analyze parallel point travel changes planning
-metadata memory write history merge compaction delta remote analytics (all by default),
+metadata memory write history merge compaction delta remote scale analytics (all by default),
 and streaming.
 """
 
@@ -27,6 +27,7 @@ import history
 import hudi_scans
 import merge
 import remote
+import scale
 import streaming
 import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
@@ -35,7 +36,7 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "history",
-                         "merge", "compaction", "delta", "remote", "analytics"]
+                         "merge", "compaction", "delta", "remote", "scale", "analytics"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -485,6 +486,10 @@ def bench_streaming(server, _):
     streaming.measure(server)
 
 
+def bench_scale(server, _):
+    scale.measure(server)
+
+
 def bench_memory(server, _):
     base, peak = peak_memory(Server(), EACH % "lake.snappy")
     print("%-34s %9.1f MiB (backend before: %.1f)  goal <= 64 MiB" % (
@@ -526,8 +531,8 @@ def set_up(server):
 def main():
     machine()
     server, duck = Server(), Duck()
-    # That part has its own data.
-    if PARTS != ["analytics"]:
+    # Those parts have their own data.
+    if set(PARTS) - {"scale", "analytics"}:
         write_data()
         write_sorted()
         create_tables()
