@@ -453,7 +453,8 @@ class Table:
         # The history is complete if it reaches back to where the original write left it.
         origin = min(source.gained | source.lost, default=0)
         is_complete = all(other in self.retained for other in history[:len(since) + 1] + own[:2] + [
-            other for other in history + own if max(state.commits[other].steps) >= origin])
+            other for other in history + own if max(state.commits[other].steps) >= origin] + [
+            other for other, commit in state.commits.items() if origin in commit.steps])
         must_succeed = (is_complete or force) and not conflict and model.must_pick(
             source, [state.commits[other] for other in since] + state.pending, self.format == "delta",
             is_descendant=state.parents[id] in history, is_complete=is_complete)
