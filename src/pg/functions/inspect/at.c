@@ -53,12 +53,8 @@ selector_argument(FunctionCallInfo fcinfo)
 
 /* Build the query, with NULL placeholders for dropped columns. */
 static char *
-make_query(FunctionCallInfo fcinfo, Oid relid, TupleDesc desc,
-		   const char *selector)
+make_query(FunctionCallInfo fcinfo, TupleDesc desc, const char *selector)
 {
-	const char *table_schema = get_namespace_name(get_rel_namespace(relid));
-	const char *table = quote_qualified_identifier(table_schema,
-												   get_rel_name(relid));
 	Oid			function_schema = get_func_namespace(fcinfo->flinfo->fn_oid);
 	StringInfoData sql;
 
@@ -73,9 +69,8 @@ make_query(FunctionCallInfo fcinfo, Oid relid, TupleDesc desc,
 						 psprintf("t.%s",
 								  quote_identifier(NameStr(attribute->attname))));
 	}
-	appendStringInfo(&sql, " FROM %s.at(NULL::%s, %s => $1) AS t",
-					 quote_identifier(get_namespace_name(function_schema)), table,
-					 selector);
+	appendStringInfo(&sql, " FROM %s.at($1, %s => $2) AS t",
+					 quote_identifier(get_namespace_name(function_schema)), selector);
 	return sql.data;
 }
 
@@ -84,8 +79,8 @@ Datum
 lakefdw_at(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-	Oid			relid;
-	ParamListInfo params = makeParamList(1);
+	Oid			row_type = get_fn_expr_argtype(fcinfo->flinfo, 0);
+	ParamListInfo params = makeParamList(2);
 	int			argument;
 	char	   *sql;
 
@@ -95,12 +90,12 @@ lakefdw_at(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("lake.at cannot be called here"));
 	argument = selector_argument(fcinfo);
-	relid = time_travel_relation(get_fn_expr_argtype(fcinfo->flinfo, 0),
-								 "lake.at");
+	(void) time_travel_relation(row_type, "lake.at");
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
-	sql = make_query(fcinfo, relid, result->setDesc,
+	sql = make_query(fcinfo, result->setDesc,
 					 time_travel_name(selectors[argument - 1].kind));
-	planned_call_set(params, fcinfo, argument, selectors[argument - 1].type, 0);
+	planned_call_set(params, fcinfo, 0, row_type, 0);
+	planned_call_set(params, fcinfo, argument, selectors[argument - 1].type, 1);
 	planned_call_run(sql, params, result);
 	PG_RETURN_NULL();
 }

@@ -46,23 +46,20 @@ qualified_name(Oid relid)
 Datum
 lakefdw_changes(PG_FUNCTION_ARGS)
 {
-	static const Oid types[] = {INT8OID, INT8OID, TEXTARRAYOID, BOOLOID};
+	const Oid	types[] = {get_fn_expr_argtype(fcinfo->flinfo, 0), INT8OID, INT8OID, TEXTARRAYOID, BOOLOID};
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	ParamListInfo params = makeParamList(lengthof(types));
-	Oid			relid;
 
 	if (fcinfo->flinfo->fn_expr == NULL ||
 		!IsA(fcinfo->flinfo->fn_expr, FuncExpr))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("lake.changes cannot be called here"));
-	relid = time_travel_relation(get_fn_expr_argtype(fcinfo->flinfo, 0),
-								 "lake.changes");
+	(void) time_travel_relation(types[0], "lake.changes");
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < lengthof(types); i++)
-		planned_call_set(params, fcinfo, i + 1, types[i], i);
-	planned_call_run(psprintf("SELECT * FROM %s.changes(NULL::%s, $1, $2, $3, $4)",
-							  function_schema(fcinfo), qualified_name(relid)),
+		planned_call_set(params, fcinfo, i, types[i], i);
+	planned_call_run(psprintf("SELECT * FROM %s.changes($1, $2, $3, $4, $5)", function_schema(fcinfo)),
 					 params, result);
 	return (Datum) 0;
 }

@@ -1,6 +1,9 @@
 /*
  * Executes a call of lake.at or lake.changes in a target list, by running a
  * query that has the same call in FROM, where the planner turns it into a scan.
+ *
+ * The query identifies the table by the type of a parameter.  The owner of its schema
+ * could give a name another meaning, and the rows would then have the wrong type.
  */
 #include "postgres.h"
 
