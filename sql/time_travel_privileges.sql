@@ -125,6 +125,15 @@ CREATE FUNCTION at_acl.at(rel anyelement, snapshot bigint = NULL) RETURNS SETOF 
     LANGUAGE sql AS $$ SELECT rel $$;
 SELECT count(*) FROM at_acl.at(NULL::orders, snapshot => :s1);
 
+-- A call in a target list does not look up the table's name again.
+CREATE VIEW listed AS SELECT (SELECT count(*) FROM (SELECT lake.at(NULL::orders, ref => 'main')) a) > 0 AS at,
+  (SELECT count(*) FROM (SELECT lake.changes(NULL::orders, NULL)) c) > 0 AS changes;
+GRANT SELECT ON listed, orders TO lake_reader;
+REVOKE USAGE ON SCHEMA shop FROM lake_reader;
+SET ROLE lake_reader;
+TABLE listed;
+RESET ROLE;
+
 REVOKE ALL ON orders FROM lake_reader, lake_owner;
 SET client_min_messages = warning;
 DROP SCHEMA at_acl CASCADE;
