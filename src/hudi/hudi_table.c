@@ -120,7 +120,7 @@ typedef struct Loader
 	ObjectStore *store;
 	LakeArena  *scratch;
 	HudiSchemas schemas;
-}			Loader;
+} Loader;
 
 static const char *
 action_location(LakeArena *arena, const HudiTable *table, const HudiAction *action)
@@ -150,7 +150,7 @@ add_count(int64_t *sum, int64_t count)
 }
 
 static void
-describe_snapshot(Loader * loader, HudiSnapshot *snapshot, const HudiCommit *commit)
+describe_snapshot(Loader *loader, HudiSnapshot *snapshot, const HudiCommit *commit)
 {
 	for (size_t i = 0; i < commit->write_count; i++)
 	{
@@ -171,7 +171,7 @@ describe_snapshot(Loader * loader, HudiSnapshot *snapshot, const HudiCommit *com
 
 /* Returns false if the file is gone.  pinned is NULL for a newer commit. */
 static bool
-load_commit(Loader * loader, const char *location, const HudiAction *pinned)
+load_commit(Loader *loader, const char *location, const HudiAction *pinned)
 {
 	HudiTable  *table = loader->table;
 	LakeArena  *arena = lake_arena_create(loader->scratch, "Hudi commit");
@@ -209,7 +209,7 @@ commit_locations(LakeArena *arena, const HudiTable *table, const HudiTimeline *t
 
 /* Reads the commits that are active now.  The pinned ones before them are skipped. */
 static void
-load_commits(Loader * loader)
+load_commits(Loader *loader)
 {
 	HudiTable  *table = loader->table;
 	const HudiTimeline *pinned = table->timeline;
@@ -245,7 +245,7 @@ load_commits(Loader * loader)
 
 /* Calls read for the completed actions of one kind, unless they have been archived since. */
 static void
-load_actions(Loader * loader, const char *kind, void (*read) (LakeArena *, InputFile *, LakeBuffer *), LakeBuffer *out)
+load_actions(Loader *loader, const char *kind, void (*read) (LakeArena *, InputFile *, LakeBuffer *), LakeBuffer *out)
 {
 	const HudiTimeline *timeline = loader->table->timeline;
 	const char **locations = lake_alloc_array(loader->scratch, (size_t) timeline->action_count, sizeof *locations);
@@ -278,7 +278,7 @@ load_actions(Loader * loader, const char *kind, void (*read) (LakeArena *, Input
  * those of archived commits.  So we also collect the rolled-back instants from the timeline.
  */
 static void
-load_rollbacks(Loader * loader)
+load_rollbacks(Loader *loader)
 {
 	load_actions(loader, "rollback", hudi_rollback_read, &loader->table->files.rolled_back);
 	load_actions(loader, "restore", hudi_rollback_read, &loader->table->files.rolled_back);
@@ -286,7 +286,7 @@ load_rollbacks(Loader * loader)
 
 /* Call this after reading the active actions, since some may have been archived meanwhile. */
 static void
-load_archive(Loader * loader)
+load_archive(Loader *loader)
 {
 	HudiTable  *table = loader->table;
 	const HudiReplay *replay = hudi_archive_read(loader->scratch, loader->store, table->base.location, table->config);
@@ -323,7 +323,7 @@ sets_schema(const HudiSnapshot *snapshot)
 
 /* Returns the schema for the snapshots before the first that records one. */
 static const HudiSchema *
-initial_schema(Loader * loader)
+initial_schema(Loader *loader)
 {
 	const HudiTable *table = loader->table;
 	const char *created = properties_get(table->config->properties, "hoodie.table.create.schema");
@@ -340,7 +340,7 @@ initial_schema(Loader * loader)
 }
 
 static void
-link_snapshots(Loader * loader)
+link_snapshots(Loader *loader)
 {
 	HudiTable  *table = loader->table;
 	const HudiSchema *schema = initial_schema(loader);
@@ -393,7 +393,7 @@ correct_fields(const LakeField *fields, int count, const LakeType **newest)
 
 /* Makes time travel read timestamps like the current version; see conversion_relabel(). */
 static void
-correct_units(const Loader * loader)
+correct_units(const Loader *loader)
 {
 	const HudiTable *table = loader->table;
 	const LakeType **newest = lake_alloc_array(loader->scratch, loader->schemas.field_ids.count + 1, sizeof *newest);

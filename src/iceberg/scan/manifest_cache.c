@@ -55,7 +55,7 @@ typedef struct Loader
 	BytesMap	tuples;			/* key -> ManifestTuple */
 	LakeBuffer	key;
 	ManifestTuple *last_tuple;	/* tuple of the previous entry */
-}			Loader;
+} Loader;
 
 /* Would both specs decode a manifest's partition tuples identically? */
 static bool
@@ -121,7 +121,7 @@ copy_spec(LakeArena *arena, const LakePartitionSpec *spec,
 
 /* Return the current entry's partition tuple, storing each one only once. */
 static ManifestTuple *
-read_tuple(Loader * loader)
+read_tuple(Loader *loader)
 {
 	LakeBuffer *buffer = &loader->key;
 	LakeBytes	key;
@@ -150,7 +150,7 @@ read_tuple(Loader * loader)
 }
 
 static void
-add_tuple_bounds(Loader * loader, const ManifestTuple *tuple)
+add_tuple_bounds(Loader *loader, const ManifestTuple *tuple)
 {
 	const LakePartitionSpec *spec = &loader->contents->spec;
 	LakeBounds	bounds;
@@ -166,7 +166,7 @@ add_tuple_bounds(Loader * loader, const ManifestTuple *tuple)
 }
 
 static void
-add_column_bounds(Loader * loader)
+add_column_bounds(Loader *loader)
 {
 	LakeBounds	bounds;
 
@@ -182,13 +182,13 @@ add_column_bounds(Loader * loader)
 }
 
 static const char *
-copy_text(Loader * loader, LakeBytes bytes)
+copy_text(Loader *loader, LakeBytes bytes)
 {
 	return (const char *) bytes_pool_copy(&loader->pool, bytes).data;
 }
 
 static void
-add_data_file(Loader * loader, const ManifestEntry *entry,
+add_data_file(Loader *loader, const ManifestEntry *entry,
 			  const ManifestTuple *tuple)
 {
 	ManifestDataFile file = {
@@ -209,7 +209,7 @@ add_data_file(Loader * loader, const ManifestEntry *entry,
 }
 
 static void
-add_delete_file(Loader * loader, const ManifestEntry *entry,
+add_delete_file(Loader *loader, const ManifestEntry *entry,
 				const ManifestTuple *tuple)
 {
 	ManifestDeleteFile file = {.entry = *entry, .tuple = tuple};
@@ -235,7 +235,7 @@ add_delete_file(Loader * loader, const ManifestEntry *entry,
 }
 
 static PackedBounds **
-create_column_bounds(Loader * loader, LakeArena *arena)
+create_column_bounds(Loader *loader, LakeArena *arena)
 {
 	PackedBounds **bounds = lake_alloc_array(loader->scratch,
 											 (size_t) loader->column_count,
@@ -249,7 +249,7 @@ create_column_bounds(Loader * loader, LakeArena *arena)
 
 /* Finish the column bounds, and transfer them and arena to the contents. */
 static void
-link_columns(Loader * loader, LakeArena *arena)
+link_columns(Loader *loader, LakeArena *arena)
 {
 	ManifestContents *contents = loader->contents;
 	ManifestColumn *columns = lake_alloc_array(arena,
@@ -271,7 +271,7 @@ link_columns(Loader * loader, LakeArena *arena)
 }
 
 static void
-create_tuple_bounds(Loader * loader)
+create_tuple_bounds(Loader *loader)
 {
 	ManifestContents *contents = loader->contents;
 	size_t		count = (size_t) contents->spec.field_count;
@@ -295,7 +295,7 @@ create_tuple_bounds(Loader * loader)
 }
 
 static void
-read_entries(Loader * loader)
+read_entries(Loader *loader)
 {
 	ManifestEntry entry;
 
@@ -312,7 +312,7 @@ read_entries(Loader * loader)
 }
 
 static void
-finish(Loader * loader)
+finish(Loader *loader)
 {
 	ManifestContents *contents = loader->contents;
 
@@ -333,7 +333,7 @@ finish(Loader * loader)
 
 /* Load all live entries of the manifest into loader->arena. */
 static ManifestContents *
-load(Loader * loader, const ManifestFile *manifest,
+load(Loader *loader, const ManifestFile *manifest,
 	 const LakePartitionSpec *spec)
 {
 	ManifestContents *contents = lake_alloc(loader->arena, sizeof *contents);
@@ -377,7 +377,7 @@ find_column(const ManifestContents *contents, const BoundsColumn *column)
  * file has been replaced since the contents were loaded.
  */
 static bool
-add_columns(Loader * loader, ObjectStore *store, const ManifestFile *manifest,
+add_columns(Loader *loader, ObjectStore *store, const ManifestFile *manifest,
 			const LakeFileStatus *status)
 {
 	ManifestContents *contents = loader->contents;
@@ -424,7 +424,7 @@ typedef struct Request
  * NULL, load only the requested columns that it lacks.
  */
 static void
-init_loader(Loader * loader, const Request *request, LakeArena *scratch,
+init_loader(Loader *loader, const Request *request, LakeArena *scratch,
 			LakeArena *arena, ManifestContents *contents)
 {
 	BoundsColumn *columns = lake_alloc_array(scratch,

@@ -48,8 +48,6 @@
 #include "table/format.h"
 #include "table/handle.h"
 
-
-
 /* ---- table locks ---- */
 
 static pg_noinline void
