@@ -14,7 +14,7 @@
  * about which it can prove nothing, until the scan is planned.
  *
  * The planner uses a partitioned table's constraints before it opens any
- * partition.  Without preloading, a session's first query thus trusts them.
+ * partition.  It thus trusts them until something has loaded the library.
  */
 #include "postgres.h"
 
