@@ -277,6 +277,18 @@ SELECT count(*) FROM lake.rollback_to_snapshot('grown', :filled);
 TABLE grown;
 RESET ROLE;
 
+-- A computed column is written with the caller's credentials, like the rest of the rollback.
+ALTER SERVER shared OPTIONS (allowed_locations 's3://bucket/');
+CREATE USER MAPPING FOR regress_tenant SERVER shared OPTIONS (access_key_id 'tenant', secret_access_key 'secret');
+CREATE USER MAPPING FOR CURRENT_USER SERVER shared OPTIONS (access_key_id 'admin', secret_access_key 'secret');
+ALTER TABLE grown DROP n, DROP CONSTRAINT grown_k_check;
+ALTER TABLE grown ADD m int DEFAULT 8 + floor(random());
+SELECT count(*) FROM lake.rollback_to_snapshot('grown', :filled);
+TABLE grown;
+DROP USER MAPPING FOR regress_tenant SERVER shared;
+DROP USER MAPPING FOR CURRENT_USER SERVER shared;
+ALTER SERVER shared OPTIONS (DROP allowed_locations);
+
 -- ---- the tenant never gains the privileges of a table's owner ----
 CREATE TABLE allowed AS SELECT 1 AS k;
 CREATE FUNCTION lookup() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT k FROM allowed); END';

@@ -277,7 +277,7 @@ alter_other_branches(const TableChange *change, List *columns, List *targets)
 		error_context_stack = &context;
 		ddl_check_casts(change, targets);
 		if (targets != NIL)
-			ddl_backfill(change->relid, copyObject(targets));
+			ddl_backfill(change->relid, copyObject(targets), InvalidOid);
 		ddl_check_types(change, columns);
 		ddl_check_constraints(change, NIL, targets);
 		error_context_stack = context.previous;
@@ -319,7 +319,7 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 		alter_other_branches(change, columns, targets);
 	}
 	if (targets != NIL)
-		ddl_backfill(relid, targets);
+		ddl_backfill(relid, targets, InvalidOid);
 	ddl_check_rows(change, columns);
 	if (evolves)
 		ddl_require_fields(change);

@@ -128,7 +128,7 @@ disable_triggers_and_checks(ResultRelInfo *result)
 }
 
 void
-ddl_backfill(Oid relid, List *targets)
+ddl_backfill(Oid relid, List *targets, Oid writer)
 {
 	StringInfoData sql;
 	Query	   *query;
@@ -147,13 +147,14 @@ ddl_backfill(Oid relid, List *targets)
 	defer_generated_columns(relid, targets);
 	query->targetList = targets;
 	query->querySource = QSRC_TABLE_REWRITE;
+	compat_set_query_user(query, writer);
 
 	ddl_push_snapshot();
 	desc = CreateQueryDesc(pg_plan_query(query, sql.data, 0, NULL), sql.data,
 						   GetActiveSnapshot(), InvalidSnapshot, None_Receiver, NULL, NULL, 0);
 	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
 	disable_triggers_and_checks(castNode(ModifyTableState, desc->planstate)->resultRelInfo);
-	table = pending_find(lake_relation_open(relid, &(LakeOpen) {.without_columns = true}));
+	table = pending_find(lake_relation_open(relid, &(LakeOpen) {.user = writer, .without_columns = true}));
 	only_copies = table != NULL && pending_only_copies(table);
 	compat_executor_run(desc);
 	ExecutorFinish(desc);

@@ -128,7 +128,7 @@ fill_branch(const LakeRelation *branch, const HistoryChange *change, const LakeS
 	{
 		SavedIdentity caller = identity_reduce(relation_owner(branch->relid));
 
-		ddl_backfill(branch->relid, targets);
+		ddl_backfill(branch->relid, targets, caller.user);
 		identity_restore(&caller);
 	}
 	CommandCounterIncrement();
@@ -168,7 +168,7 @@ restore_generated_columns(const LakeRelation *relation, const char *name)
 			targets = lappend(targets, target);
 	}
 	if (targets != NIL)
-		ddl_backfill(branch->relid, targets);
+		ddl_backfill(branch->relid, targets, caller.user);
 	identity_restore(&caller);
 	CommandCounterIncrement();
 }
