@@ -128,10 +128,10 @@ $node->safe_psql('postgres', 'CREATE DATABASE old');
 $node->safe_psql('old', "CREATE EXTENSION lakefdw; CREATE TABLE t (id int); CREATE VIEW v AS SELECT * FROM $at");
 my $is_marked = q{SELECT ev_action::text ~ (':funccollid ' || oid) FROM pg_rewrite WHERE ev_class = 'v'::regclass};
 
+my $bin = $node->safe_psql('postgres', "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 $node->stop;
 my $upgraded = PostgreSQL::Test::Cluster->new('upgraded');
 $upgraded->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
-my $bin = $node->config_data('--bindir');
 chdir $PostgreSQL::Test::Utils::tmp_check;
 command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $node->data_dir,
 		'-D', $upgraded->data_dir, '-s', $node->host, '-p', $node->port, '-P', $upgraded->port ],

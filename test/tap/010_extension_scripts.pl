@@ -125,9 +125,9 @@ sub user_grants
 my $grants = user_grants();
 cmp_ok(scalar @$grants, '>', 100, 'pg_dump works before the update');
 
+my $bin = $node->safe_psql('postgres', "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 $node->stop;
 my $old = $node;
-my $bin = $old->config_data('--bindir');
 $node = PostgreSQL::Test::Cluster->new('upgraded');
 $node->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
 chdir $PostgreSQL::Test::Utils::tmp_check;
