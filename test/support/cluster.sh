@@ -48,36 +48,53 @@ as_server()
 	fi
 }
 
-# The server finds its libraries and extensions relative to its executable, after
-# resolving symbolic links.  So the programs are copied, and the rest is linked.
+# copy_server PREFIX: the server finds its libraries and extensions relative to its
+# executable, after resolving symbolic links.  So the programs are copied, and the rest is linked.
+copy_server()
+(
+	umask 022
+	for option in --bindir --pkglibdir --sharedir; do
+		directory=$("$PG_CONFIG" $option)
+		mkdir -p "$1$directory" &&
+			cp -r "$([ $option = --bindir ] && echo -f || echo -s)" "$directory/." "$1$directory" || exit
+	done
+	find "$1/" -mindepth 1 -type l -name 'lakefdw*' -delete
+)
+
 # Child processes that source this file use the same installation.
 installation_create()
 {
-	local option directory
+	local target=${1:-install} bindir
 
+	bindir=$("$PG_CONFIG" --bindir)
+	make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" all \
+		$([ "$target" = install ] || echo test-library) >/dev/null || return
 	own_installation=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
-	export LAKE_INSTALLATION=$own_installation
-	chmod 755 "$LAKE_INSTALLATION"
-	(
-		umask 022
-		for option in --bindir --pkglibdir --sharedir; do
-			directory=$("$PG_CONFIG" $option)
-			mkdir -p "$LAKE_INSTALLATION$directory"
-			cp -r "$([ $option = --bindir ] && echo -f || echo -s)" \
-				"$directory/." "$LAKE_INSTALLATION$directory" || exit
-		done
-		# A copy of pg_config would name header directories that do not exist.
-		find "$LAKE_INSTALLATION/" -mindepth 1 \( -name pg_config -o -type l -name 'lakefdw*' \) -delete
-		make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATION" "${1:-install}" >/dev/null
-	) || return
-	PG_BIN=$LAKE_INSTALLATION$("$PG_CONFIG" --bindir)
+	chmod 755 "$own_installation"
+	copy_server "$own_installation" || return
+
+	# Some builds, such as conda-forge's, have absolute paths.  A copy would silently
+	# load whatever version is installed in the original.
+	if [[ $("$own_installation$bindir/pg_config" --sharedir) != "$(realpath "$own_installation")"/* ]]; then
+		export LAKE_INSTALLATION=
+		shared_target=$target
+		as_root make -s PG_CONFIG="$PG_CONFIG" "$target" >/dev/null || return
+	else
+		export LAKE_INSTALLATION=$own_installation
+		# This copy would name header directories that do not exist.
+		rm "$own_installation$bindir/pg_config"
+		(umask 022 && make -s PG_CONFIG="$PG_CONFIG" DESTDIR="$own_installation" "$target" >/dev/null) || return
+	fi
+	PG_BIN=$LAKE_INSTALLATION$bindir
 	PATH=$PG_BIN:$PATH
 }
 
 installation_destroy()
 {
+	[ "${shared_target:-}" != install-test-library ] ||
+		as_root make -s PG_CONFIG="$PG_CONFIG" uninstall-test-library
 	[ -z "${own_installation:-}" ] || rm -rf "$own_installation"
-	own_installation=
+	own_installation= shared_target=
 }
 
 cluster_create()
