@@ -1,6 +1,6 @@
 -- The deletion queue: lake.process_deletions, its path and privilege checks,
 -- and lake.claim_catalog.
-DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
+TRUNCATE lake.deletion_queue;  -- so that rows are processed in the order of their insertion
 \getenv work LAKE_WORK
 \set VERBOSITY terse
 CREATE SERVER bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
@@ -15,8 +15,8 @@ BEGIN
   FOREACH name IN ARRAY names LOOP
     EXECUTE format('COPY (SELECT) TO %L', dir || '/' || name) FROM bin;
   END LOOP;
-  INSERT INTO lake.deletion_queue (server, path, kind)
-    SELECT $2, dir || '/' || n, 'data' FROM bin, unnest(names) n;
+  INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
+    SELECT $2, dir || '/' || n, 'data', dir, dir || '/metadata' FROM bin, unnest(names) n;
 END $$;
 CREATE VIEW files AS SELECT coalesce(string_agg(f, ' ' ORDER BY f), '') AS files
   FROM bin, pg_ls_dir(dir) f WHERE f <> 'sub';
@@ -52,13 +52,15 @@ RESET client_min_messages;
 SELECT * FROM files;
 SELECT dir FROM bin \gset
 ALTER SERVER bin OPTIONS (SET warehouse :'dir', DROP allowed_locations);
-INSERT INTO lake.deletion_queue (server, path, kind) SELECT coalesce(server, 'bin'), path, 'data' FROM bin,
+INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
+SELECT coalesce(server, 'bin'), path, 'data', dir, dir || '/metadata' FROM bin,
   LATERAL (VALUES (NULL, '/etc/passwd'), (NULL, 'relative'), (NULL, ''), (NULL, 's3://bucket/x'),
     ('no_server', '/etc/passwd')) v (server, path);
 SELECT * FROM lake.process_deletions();
 SELECT * FROM files;
 DELETE FROM lake.deletion_queue;
-INSERT INTO lake.deletion_queue (server, path, kind) SELECT 'bin', dir || path, 'data' FROM bin,
+INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
+SELECT 'bin', dir || path, 'data', dir, dir || '/metadata' FROM bin,
   unnest('{/../outside/precious,/link/precious,/sub,/sub/../../outside/precious,/alias}'::text[]) path;
 SET client_min_messages = error;
 SELECT * FROM lake.process_deletions();
@@ -67,7 +69,8 @@ SELECT replace(path, dir, '') AS path FROM lake.deletion_queue, bin ORDER BY 1;
 -- The symbolic link is deleted, but its target is not.
 SELECT files, (pg_stat_file(dir || '/../outside/precious')).size FROM files, bin;
 DELETE FROM lake.deletion_queue;
-INSERT INTO lake.deletion_queue (server, path, kind) SELECT 'bin', '/etc/' || i, 'data' FROM generate_series(1, 13) i;
+INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
+SELECT 'bin', '/etc/' || i, 'data', dir, dir || '/metadata' FROM bin, generate_series(1, 13) i;
 SELECT * FROM lake.process_deletions();
 DELETE FROM lake.deletion_queue;
 \echo == privileges
@@ -77,6 +80,7 @@ CREATE ROLE bin_user;
 GRANT bin_owner TO bin_user;
 GRANT pg_read_server_files TO bin_owner;
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO bin_owner;
+GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO bin_owner;
 ALTER SERVER other_bin OWNER TO bin_owner;
 SET ROLE bin_user;
 SELECT * FROM lake.process_deletions('bin');

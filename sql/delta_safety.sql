@@ -174,14 +174,11 @@ SELECT left(attempt($$SELECT lake.remove_orphan_files('ice')$$), 5);
 SELECT left(attempt($$SELECT lake.process_deletions('delta_safety')$$), 5);
 \! cd "$HERE" && diff -r renamed ice | grep -v '^Only in ice'
 
--- An unreadable Delta table may refer to the files of a purged table.
+-- An unreadable Delta table does not keep the files of a purged table.
 CALL make('lender', 'id int');
 INSERT INTO lender VALUES (1);
-SELECT file_path AS lent, jsonb_build_object('add', jsonb_build_object('path', file_path, 'size', file_size_in_bytes)) AS a FROM lake.files('lender') \gset
-CALL commit_as('vacuumed', 3, :'a', '{"protocol": {"minReaderVersion": 4, "minWriterVersion": 7}}');
+CALL commit_as('vacuumed', 3, '{"protocol": {"minReaderVersion": 4, "minWriterVersion": 7}}');
 SELECT left(attempt($$SELECT lake.drop_table('delta_safety', 'n.lender', purge => true)$$), 5);
-SELECT deleted, length(get_file(:'lent')) > 0 FROM lake.process_deletions('delta_safety');
-DROP FOREIGN TABLE vacuumed;
 SELECT deleted > 0, kept FROM lake.process_deletions('delta_safety');
 
 -- Nothing purges a Delta or Hudi table.

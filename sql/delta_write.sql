@@ -173,15 +173,7 @@ EXCEPTION WHEN feature_not_supported THEN
   RAISE NOTICE '% %', detail, hint;
 END $$;
 
--- Purging an Iceberg table spares a file that a Delta table refers to.
-CALL make('ice', 'id bigint');
-INSERT INTO ice VALUES (777);
-SELECT jsonb_build_object('add', jsonb_build_object('path', file_path, 'size', file_size_in_bytes)) AS a FROM lake.files('ice') \gset
-CALL commit_as('vectors', 7, :'a');
-SELECT left(attempt($$SELECT lake.drop_table('delta_write', 'n.ice', purge => true)$$), 5);
 SET client_min_messages = error;
-SELECT count(*) > 0 FROM lake.process_deletions();
-SELECT id FROM vectors WHERE id = 777;
 DELETE FROM lake.deletion_queue WHERE server = 'delta_write';
 DROP SCHEMA delta_write CASCADE;
 DROP SERVER delta_write;

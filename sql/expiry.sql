@@ -264,6 +264,8 @@ INSERT INTO guest VALUES (1, 1);
 UPDATE lake.iceberg_tables SET metadata_location = replace(metadata_location, '/t/guest/', '/t/litter/guest/') WHERE table_name = 'guest';
 CALL run('mkdir guest && cp -r ../guest/metadata guest/ && sed -i s,/t/guest,/t/litter/guests,g guest/metadata/*.json && mkdir -p guests/data '
   || '&& touch -d "4 days ago" guests/data/x guest/x');
+CREATE FOREIGN TABLE guest2 () SERVER old OPTIONS (namespace 't', "table" 'guest');
+DROP FOREIGN TABLE guest2;
 SELECT * FROM orphans WHERE file LIKE '%guest%';
 SELECT lake.drop_table('old', 't.guest');
 SELECT * FROM orphans WHERE file LIKE '%guest%';
@@ -276,6 +278,8 @@ ROLLBACK;
 \echo == error cases
 \set VERBOSITY default
 INSERT INTO lake.iceberg_tables SELECT 'old', 't', 'twin', metadata_location FROM lake.iceberg_tables WHERE table_name = 'litter';
+CREATE FOREIGN TABLE twin () SERVER old OPTIONS (namespace 't', "table" 'twin');
+DROP FOREIGN TABLE twin;
 SELECT count(*) FROM orphans;
 SELECT lake.drop_table('old', 't.twin');
 SELECT lake.remove_orphan_files('litter', now() - interval '23 hours');

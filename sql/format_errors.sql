@@ -75,17 +75,15 @@ SELECT id FROM open;
 SELECT namespace, table_name FROM lake.tables('format_files');
 SELECT namespace, table_name FROM lake.tables('format_files', 'shop');
 \! cd "$HERE"/files && rmdir locked unlisted
--- The tables in that directory might use the files of a purged table.
+-- That directory does not keep the files of a purged table.
 CALL make('lender', 'id int');
 INSERT INTO lender VALUES (1);
-SELECT file_path AS lent FROM lake.files('lender') \gset
 ALTER SERVER format_files OPTIONS (allowed_locations :'here');
 SET lakefdw.deletion_delay = 0;
 SET client_min_messages = error;
 SELECT attempt($$SELECT lake.drop_table('format_errors', 'n.lender', purge => true)$$);
-SELECT deleted, length(get_file(:'lent')) > 0 FROM lake.process_deletions('format_errors');
-\! chmod 755 "$HERE"/files/shop/closed
 SELECT deleted > 0, kept FROM lake.process_deletions('format_errors');
+\! chmod 755 "$HERE"/files/shop/closed
 \set VERBOSITY default
 DROP SERVER format_files CASCADE;
 

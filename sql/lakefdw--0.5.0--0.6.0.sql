@@ -129,7 +129,90 @@ COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text) IS
 CALL lake.lakefdw_replace('lake.revert_snapshot(regclass, bigint)',
   'lake.revert_snapshot(regclass, bigint, bigint, text)');
 
+ALTER FUNCTION lake.table_health(regclass) RENAME TO lakefdw_old_health;
+CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
+    OUT small_files bigint, OUT data_bytes bigint, OUT total_rows bigint,
+    OUT delete_files bigint, OUT deleted_rows bigint, OUT equality_deletes bigint,
+    OUT manifests bigint, OUT snapshots bigint, OUT metadata_bytes bigint,
+    OUT history_bytes bigint, OUT maintenance_enabled boolean,
+    OUT recommended_actions text[], OUT queued_files bigint, OUT queued_bytes bigint,
+    OUT oldest_queued timestamptz, OUT deletion_blocked_by text)
+  AS 'MODULE_PATHNAME', 'lakefdw_table_health'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.table_health(regclass) IS
+  'reports the files of a lake table and the maintenance that it needs';
+CALL lake.lakefdw_replace('lake.lakefdw_old_health(regclass)', 'lake.table_health(regclass)');
+
 DROP PROCEDURE lake.lakefdw_replace;
+
+--
+-- Recorded directories
+--
+
+-- Cleanup deletes files only in the directories that are recorded here.  The rows
+-- hold names instead of OIDs, so that they can be restored in any order.
+CREATE TABLE lake.table_directories (
+  server name NOT NULL,
+  table_namespace text COLLATE "C" NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  directory text COLLATE "C" NOT NULL,
+  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read')),
+  path_map text,
+  route text
+);
+COMMENT ON TABLE lake.table_directories IS
+  'directories in which each lake table may delete files, or which it reads';
+COMMENT ON COLUMN lake.table_directories.server IS
+  'foreign server through which the directory was recorded';
+COMMENT ON COLUMN lake.table_directories.table_namespace IS
+  'namespace of the table, or its format if it is addressed by path';
+COMMENT ON COLUMN lake.table_directories.table_name IS
+  'name of the table, or its path';
+COMMENT ON COLUMN lake.table_directories.directory IS
+  'the directory, after applying path_map and resolving symbolic links';
+COMMENT ON COLUMN lake.table_directories.kind IS
+  'owned or registered if the table may delete files there, otherwise borrowed or read';
+COMMENT ON COLUMN lake.table_directories.path_map IS
+  'option path_map of the foreign table';
+COMMENT ON COLUMN lake.table_directories.route IS
+  'digest of the endpoints through which the server has listed the directory';
+CREATE INDEX table_directories_path ON lake.table_directories (directory);
+CREATE INDEX table_directories_name ON lake.table_directories (table_namespace, table_name);
+SELECT pg_extension_config_dump('lake.table_directories', '');
+
+-- The owner of the database must be able to restore a dump, but may speak only for
+-- its own servers.  Whether those can access a directory is checked when it matters.
+CREATE FUNCTION lake.lakefdw_check_directory() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    RETURN NEW;
+  END IF;
+  IF NOT EXISTS (SELECT FROM pg_foreign_server WHERE srvname = NEW.server AND pg_has_role(srvowner, 'USAGE')) THEN
+    RETURN NULL;
+  END IF;
+  NEW.route = NULL;
+  NEW.path_map = NULL;
+  RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_check_directory() IS
+  'internal: discards rows of table_directories for the servers of other roles';
+CREATE TRIGGER check_directory BEFORE INSERT ON lake.table_directories
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_directory();
+
+ALTER TABLE lake.deletion_queue ADD size bigint, ADD written_at timestamptz;
+DROP INDEX lake.deletion_queue_metadata;
+CREATE INDEX deletion_queue_metadata
+  ON lake.deletion_queue (table_uuid COLLATE "C", is_redundant, queued_at);
+COMMENT ON COLUMN lake.deletion_queue.size IS
+  'size of the file in bytes, if known; an estimate for a superseded metadata file';
+COMMENT ON COLUMN lake.deletion_queue.written_at IS
+  'time when a superseded metadata file was written';
+COMMENT ON COLUMN lake.deletion_queue.table_location IS
+  'recorded directory of the table that contains the file';
+COMMENT ON COLUMN lake.catalog_identity.predecessors IS
+  'unused; allows restoring the dumps of earlier versions';
 
 --
 -- Dumps by the owner of the database
@@ -187,9 +270,10 @@ BEGIN
   FOR grantee IN
     SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
     FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
-    WHERE c.oid = 'lake.deletion_queue_dump'::regclass AND a.grantee <> c.relowner
+    WHERE c.oid IN ('lake.deletion_queue_dump'::regclass, 'lake.table_directories'::regclass)
+      AND a.grantee <> c.relowner
   LOOP
-    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump, lake.table_directories FROM %s', grantee);
   END LOOP;
 END
 $$;
@@ -216,7 +300,7 @@ ALTER TABLE lake.catalog_identity ENABLE ALWAYS TRIGGER void_claim;
 GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
-GRANT SELECT, INSERT ON lake.catalog_identity TO pg_database_owner;
+GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
 
 -- Users who had a JDBC catalog before the extension may have dropped these tables.
 DO $$
@@ -241,7 +325,7 @@ WITH corrected AS (
       c.relowner::regrole)::aclitem
   FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_class c ON c.oid = ANY (e.extconfig)
   WHERE e.extname = 'lakefdw' AND (p.classoid, p.objoid) = (c.tableoid, c.oid)
-    AND p.objsubid = 0 AND c.relname <> 'deletion_queue_dump'
+    AND p.objsubid = 0 AND c.relname NOT IN ('deletion_queue_dump', 'table_directories')
   RETURNING p.classoid, p.objoid, c.relowner)
 DELETE FROM pg_catalog.pg_shdepend d USING corrected c
 WHERE (d.classid, d.objid, d.deptype) = (c.classoid, c.objoid, 'i') AND d.refobjid <> c.relowner
@@ -265,7 +349,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -312,3 +396,21 @@ CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
   'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
+
+--
+-- Existing tables
+--
+
+-- ALTER SERVER would validate the other options too.
+UPDATE pg_catalog.pg_foreign_server s
+SET srvoptions = (SELECT array_agg(o) FROM unnest(srvoptions) o WHERE NOT starts_with(o, 'ignore_unreadable='))
+FROM pg_catalog.pg_foreign_data_wrapper w
+WHERE w.oid = s.srvfdw AND w.fdwhandler = 'lake.lakefdw_handler'::regproc
+  AND EXISTS (SELECT FROM unnest(srvoptions) o WHERE starts_with(o, 'ignore_unreadable='));
+
+-- This also drops the queued files that are outside their table's location.  Version
+-- 0.5.0 queued those on the word of a metadata file.
+CREATE PROCEDURE lake.lakefdw_record_directories()
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+CALL lake.lakefdw_record_directories();
+DROP PROCEDURE lake.lakefdw_record_directories();

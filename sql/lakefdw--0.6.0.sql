@@ -784,7 +784,7 @@ COMMENT ON COLUMN lake.catalog_identity.host_id IS
 COMMENT ON COLUMN lake.catalog_identity.copied_from IS
   'databases of this cluster that must be dropped before this copy deletes files';
 COMMENT ON COLUMN lake.catalog_identity.predecessors IS
-  'earlier owners of the catalog, as they appear in the names of their metadata files';
+  'unused; allows restoring the dumps of earlier versions';
 SELECT pg_extension_config_dump('lake.catalog_identity', '');
 -- Without a replica identity, a publication of all tables would forbid updates.
 ALTER TABLE lake.catalog_identity REPLICA IDENTITY FULL;
@@ -813,6 +813,58 @@ COMMENT ON FUNCTION lake.claim_catalog() IS
   'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
 SELECT lake.claim_catalog();
 
+-- Cleanup deletes files only in the directories that are recorded here.  The rows
+-- hold names instead of OIDs, so that they can be restored in any order.
+CREATE TABLE lake.table_directories (
+  server name NOT NULL,
+  table_namespace text COLLATE "C" NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  directory text COLLATE "C" NOT NULL,
+  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read')),
+  path_map text,
+  route text
+);
+COMMENT ON TABLE lake.table_directories IS
+  'directories in which each lake table may delete files, or which it reads';
+COMMENT ON COLUMN lake.table_directories.server IS
+  'foreign server through which the directory was recorded';
+COMMENT ON COLUMN lake.table_directories.table_namespace IS
+  'namespace of the table, or its format if it is addressed by path';
+COMMENT ON COLUMN lake.table_directories.table_name IS
+  'name of the table, or its path';
+COMMENT ON COLUMN lake.table_directories.directory IS
+  'the directory, after applying path_map and resolving symbolic links';
+COMMENT ON COLUMN lake.table_directories.kind IS
+  'owned or registered if the table may delete files there, otherwise borrowed or read';
+COMMENT ON COLUMN lake.table_directories.path_map IS
+  'option path_map of the foreign table';
+COMMENT ON COLUMN lake.table_directories.route IS
+  'digest of the endpoints through which the server has listed the directory';
+CREATE INDEX table_directories_path ON lake.table_directories (directory);
+CREATE INDEX table_directories_name ON lake.table_directories (table_namespace, table_name);
+SELECT pg_extension_config_dump('lake.table_directories', '');
+
+-- The owner of the database must be able to restore a dump, but may speak only for
+-- its own servers.  Whether those can access a directory is checked when it matters.
+CREATE FUNCTION lake.lakefdw_check_directory() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    RETURN NEW;
+  END IF;
+  IF NOT EXISTS (SELECT FROM pg_foreign_server WHERE srvname = NEW.server AND pg_has_role(srvowner, 'USAGE')) THEN
+    RETURN NULL;
+  END IF;
+  NEW.route = NULL;
+  NEW.path_map = NULL;
+  RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_check_directory() IS
+  'internal: discards rows of table_directories for the servers of other roles';
+CREATE TRIGGER check_directory BEFORE INSERT ON lake.table_directories
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_directory();
+
 -- Servers are stored by name because a restore or pg_upgrade changes their OIDs.
 CREATE TABLE lake.deletion_queue (
   server name NOT NULL,
@@ -824,7 +876,9 @@ CREATE TABLE lake.deletion_queue (
   table_location text,
   metadata_directory text,
   is_redundant boolean,
-  queued_lsn pg_lsn
+  queued_lsn pg_lsn,
+  size bigint,
+  written_at timestamptz
 );
 COMMENT ON TABLE lake.deletion_queue IS
   'files waiting to be deleted by lake.process_deletions()';
@@ -841,15 +895,19 @@ COMMENT ON COLUMN lake.deletion_queue.queued_by IS
 COMMENT ON COLUMN lake.deletion_queue.queued_at IS
   'time when the file was queued';
 COMMENT ON COLUMN lake.deletion_queue.table_location IS
-  'directory of the table, which is checked for other owners before the file is deleted';
+  'recorded directory of the table that contains the file';
 COMMENT ON COLUMN lake.deletion_queue.metadata_directory IS
   'directory of the table''s metadata files';
 COMMENT ON COLUMN lake.deletion_queue.is_redundant IS
   'true for a superseded metadata file that need not wait for lakefdw.deletion_delay';
 COMMENT ON COLUMN lake.deletion_queue.queued_lsn IS
   'WAL position that standbys must replay before a redundant file is deleted';
+COMMENT ON COLUMN lake.deletion_queue.size IS
+  'size of the file in bytes, if known; an estimate for a superseded metadata file';
+COMMENT ON COLUMN lake.deletion_queue.written_at IS
+  'time when a superseded metadata file was written';
 CREATE INDEX deletion_queue_metadata
-  ON lake.deletion_queue (is_redundant, table_uuid COLLATE "C", queued_at);
+  ON lake.deletion_queue (table_uuid COLLATE "C", is_redundant, queued_at);
 
 -- The owner of the database must be able to dump it, but paths can contain
 -- partition values of tables that it may not read.  pg_dump accepts neither views
@@ -962,9 +1020,10 @@ CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
     OUT delete_files bigint, OUT deleted_rows bigint, OUT equality_deletes bigint,
     OUT manifests bigint, OUT snapshots bigint, OUT metadata_bytes bigint,
     OUT history_bytes bigint, OUT maintenance_enabled boolean,
-    OUT recommended_actions text[])
+    OUT recommended_actions text[], OUT queued_files bigint, OUT queued_bytes bigint,
+    OUT oldest_queued timestamptz, OUT deletion_blocked_by text)
   AS 'MODULE_PATHNAME', 'lakefdw_table_health'
-  LANGUAGE C VOLATILE PARALLEL RESTRICTED;
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.table_health(regclass) IS
   'reports the files of a lake table and the maintenance that it needs';
 
@@ -1074,7 +1133,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1113,7 +1172,7 @@ GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat
 GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
-GRANT SELECT, INSERT ON lake.catalog_identity TO pg_database_owner;
+GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
 GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
 
 --

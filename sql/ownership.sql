@@ -59,12 +59,14 @@ CREATE FUNCTION expire(name regclass) RETURNS bigint LANGUAGE sql AS $$
 CREATE FUNCTION delete_all_ways(name text) RETURNS SETOF text LANGUAGE sql AS $$
   SELECT DISTINCT try(format(command, name)) FROM unnest(ARRAY['SELECT expire(%L)',
     'SELECT lake.remove_orphan_files(%L, dry_run => false)', 'SELECT lake.drop_table(''lake'', ''n.%s'', true)']) command $$;
+CREATE FUNCTION blocker(name regclass) RETURNS text LANGUAGE sql AS $$
+  SELECT regexp_replace(replace(deletion_blocked_by, current_setting('my.here'), '@'), '^cannot.*?: ', '') FROM lake.table_health(name) $$;
 CREATE VIEW process AS SELECT format('deleted %s, kept %s', deleted > 0, kept > 0) FROM lake.process_deletions();
 -- Writes a changed copy of a metadata file, as another engine would.
 CREATE FUNCTION forge(source text, target text, changes jsonb) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
   target := current_setting('my.here') || target || '.metadata.json';
-  EXECUTE format('COPY (SELECT %L) TO %L', pg_read_file(source)::jsonb || changes, target);
+  EXECUTE format('COPY (SELECT %L) TO %L (FORMAT csv, QUOTE %L, DELIMITER %L)', pg_read_file(source)::jsonb || changes, target, chr(1), chr(2));
   RETURN target;
 END $$;
 
@@ -101,12 +103,17 @@ SELECT expire('a');
 SELECT boot_val, unit, context FROM pg_settings WHERE name = 'lakefdw.deletion_delay';
 SET lakefdw.deletion_delay = '1h';
 TABLE process;
+SELECT queued_files, queued_bytes = (SELECT (pg_stat_file(path)).size FROM lake.deletion_queue WHERE kind = 'data') +
+  (SELECT size FROM lake.deletion_queue WHERE kind = 'metadata'),
+  oldest_queued = (SELECT min(queued_at) FROM lake.deletion_queue), deletion_blocked_by
+FROM lake.table_health('a');
 UPDATE lake.deletion_queue SET queued_at = queued_at - interval '61 min';
 
 -- Any evidence of another owner prevents both queueing files and deleting
 -- those already queued.
 SELECT FROM lake.register_table('second', 'n.twin', earlier('a'));
 SELECT delete_all_ways('a');
+SELECT blocker('a');
 TABLE process;
 BEGIN;
 SELECT lake.drop_table('second', 'n.twin');
@@ -118,10 +125,10 @@ SELECT lake.drop_table('second', 'n.twin');
 CALL shell('mkdir n/a/_delta_log');
 SELECT delete_all_ways('a');
 TABLE process;
-CALL shell('mv n/a/_delta_log n/.hoodie');
+CALL shell('mv n/a/_delta_log n/a/.hoodie');
 SELECT delete_all_ways('a');
 TABLE process;
-CALL shell('rmdir n/.hoodie');
+CALL shell('rmdir n/a/.hoodie');
 SELECT FROM forge(pointer('t'), '/n/a/metadata/00001-other', '{}');
 SELECT delete_all_ways('a');
 TABLE process;
@@ -130,17 +137,17 @@ SELECT FROM forge(earlier('a'), '/n/a/metadata/v1', '{}');
 SELECT delete_all_ways('a');
 TABLE process;
 CALL shell('rm n/a/metadata/v1.*');
--- One version outside the history may be a failed commit, so only its files
--- are kept.
+-- One version outside the history is a failed commit.
 SELECT forge(earlier('a'), '/n/a/metadata/00002-fork', '{"last-updated-ms": 9000000000000}') AS fork \gset
-SELECT expire('a');
-TABLE process;
+SELECT expire('a'), blocker('a');
 -- A second one on top of it proves that another catalog has the table.
 SELECT FROM forge(:'fork', '/n/a/metadata/00003-fork', jsonb_build_object('metadata-log',
   jsonb_build_array(jsonb_build_object('timestamp-ms', 1, 'metadata-file', :'fork'))));
 SELECT delete_all_ways('a');
+TABLE process;
 CALL shell('rm n/a/metadata/*-fork.*');
 SELECT lake.set_properties('a', '{"gc.enabled": "false"}');
+SELECT blocker('a');
 TABLE process;
 SELECT lake.unset_properties('a', '{gc.enabled}');
 -- a foreign table that names a metadata file
@@ -148,35 +155,138 @@ SELECT earlier('a') AS pinned \gset
 CREATE FOREIGN TABLE pinned () SERVER lake OPTIONS (metadata_location :'pinned');
 TABLE process;
 TABLE pinned;
-DROP FOREIGN TABLE pinned;
--- a table of a file catalog whose current version is ambiguous
-CALL shell('mkdir -p f/unclear/metadata');
-SELECT FROM forge(earlier('a'), '/f/unclear/metadata/v1',
-  jsonb_build_object('location', :'here' || '/f/unclear', 'table-uuid', gen_random_uuid()));
-CREATE FOREIGN TABLE unclear () SERVER files OPTIONS (namespace 'f', "table" 'unclear');
-SELECT FROM forge(pointer('t'), '/f/unclear/metadata/v2', '{}');
-CALL shell('echo 1 >f/unclear/metadata/version-hint.text');
-SELECT left(try('TABLE unclear'), 5);
-TABLE process;
-CALL shell('rm f/unclear/metadata/v2.*');
-TABLE unclear;
-DROP FOREIGN TABLE unclear;
-CALL shell('rm -r f/unclear');
--- a table elsewhere that refers to the files
-CALL shell('mkdir -p borrower/metadata');
-SELECT FROM lake.register_table('lake', 'n.borrower', forge(earlier('a'), '/borrower/metadata/00001-b',
-  jsonb_build_object('location', :'here' || '/borrower', 'table-uuid', gen_random_uuid())));
-CREATE FOREIGN TABLE borrower () SERVER lake OPTIONS (namespace 'n', "table" 'borrower');
-TABLE process;
-TABLE borrower;
+SELECT blocker('a');
 -- A blocked table does not hold up others.
 RESET lakefdw.deletion_delay;
 CALL fill('b');
 SELECT expire('b');
 TABLE process;
-SELECT lake.drop_table('lake', 'n.borrower', purge => true);
+-- plain Parquet files, in the table's directory or around it
+DROP FOREIGN TABLE pinned;
+\set plain :here '/n/a/data/*.parquet'
+CREATE FOREIGN TABLE plain (id int) SERVER lake OPTIONS (format 'parquet', location 's3://bucket/n/*/data/*.parquet');
+SELECT blocker('a'), try($$SELECT expire('a')$$), try($$SELECT lake.remove_orphan_files('a')$$);
+ALTER FOREIGN TABLE plain OPTIONS (SET location :'plain');
+SELECT blocker('a'), blocker('b');
+-- A server's path_map decides which directory is read.
+ALTER FOREIGN TABLE plain OPTIONS (SET location 's3://bucket/n/b/data/*.parquet');
+SELECT blocker('a'), blocker('b');
+\set moved 's3://bucket/n/b=' :here '/n/a'
+ALTER SERVER lake OPTIONS (SET path_map :'moved');
+TABLE process;
+SELECT id FROM plain ORDER BY id;
+ALTER SERVER lake OPTIONS (SET path_map :'map');
+DROP FOREIGN TABLE plain;
 TABLE process;
 TABLE a;
+SELECT count(*) FROM lake.table_directories WHERE kind = 'read' AND directory ~ '/n/a/';
+
+-- A role whose server cannot access a directory has no say in it.  The owner of the
+-- database can restore the rows of its own servers only.
+CREATE ROLE regress_intruder;
+GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO regress_intruder;
+ALTER DATABASE regression_ownership OWNER TO regress_intruder;
+SET ROLE regress_intruder;
+CREATE SERVER intruder FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse 's3://elsewhere');
+INSERT INTO lake.table_directories
+SELECT server, 'n', 'a', :'here', kind, NULL, 'forged' FROM unnest('{intruder,lake,gone}'::name[]) server,
+  unnest('{registered,owned}'::text[]) kind;
+DELETE FROM lake.table_directories;
+RESET ROLE;
+SELECT server, route FROM lake.table_directories WHERE directory = :'here';
+SELECT blocker('a'), blocker('b'), make('unhindered');
+ALTER DATABASE regression_ownership OWNER TO CURRENT_USER;
+SET client_min_messages = error;
+DROP OWNED BY regress_intruder CASCADE;
+DROP ROLE regress_intruder;
+
+-- A path that only the metadata names is not enough to delete a file, until a
+-- privileged role sets it too.
+CREATE PROCEDURE commit_outside(name text, changes text) LANGUAGE sql AS $$
+  UPDATE lake.iceberg_tables SET metadata_location = forge(metadata_location, format('/n/%s/metadata/00090-%s', name, gen_random_uuid()),
+    replace(changes, '@', current_setting('my.here'))::jsonb) WHERE table_name = name $$;
+CREATE PROCEDURE churn(name text) LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE format('INSERT INTO %I VALUES (3)', name);
+  COMMIT;
+  EXECUTE format('TRUNCATE %I', name);
+  COMMIT;
+  PERFORM expire(name::regclass);
+END $$;
+CALL fill('p');
+CALL commit_outside('p', '{"properties": {"write.data.path": "@/finance"}}');
+CALL churn('p');
+TABLE process;
+SELECT count(*), blocker('p') FROM pg_ls_dir(:'here' || '/finance');
+SELECT try($$SELECT lake.remove_orphan_files('p', location => '@/finance')$$);
+-- Mapping the table again does not help, and neither does moving its location there.
+CREATE FOREIGN TABLE p2 () SERVER lake OPTIONS (namespace 'n', "table" 'p');
+CALL commit_outside('p', '{"location": "@/finance", "properties": {}}');
+CALL churn('p');
+TABLE process;
+SELECT count(*) FROM pg_ls_dir(:'here' || '/finance/data');
+SELECT try($$SELECT lake.remove_orphan_files('p')$$);
+SELECT lake.drop_table('lake', 'n.p', purge => true);
+TABLE process;
+SELECT count(*) FROM pg_ls_dir(:'here' || '/finance/data');
+-- Our own commits can be sent elsewhere.  Only a privileged role's mapping records that.
+CALL fill('s');
+CALL commit_outside('s', '{"location": "@/payroll", "properties": {}}');
+INSERT INTO s VALUES (3);
+ALTER SERVER lake OPTIONS (mapping 'usage');
+GRANT USAGE ON FOREIGN SERVER lake TO PUBLIC;
+SET ROLE pg_monitor;
+CREATE FOREIGN TABLE pg_temp.s2 () SERVER lake OPTIONS (namespace 'n', "table" 's');
+RESET ROLE;
+SELECT blocker('s');
+CREATE FOREIGN TABLE s3 () SERVER lake OPTIONS (namespace 'n', "table" 's');
+SELECT blocker('s');
+DROP FOREIGN TABLE s2;
+CALL fill('q');
+CALL commit_outside('q', '{"properties": {"write.data.path": "@/q_data"}}');
+INSERT INTO q VALUES (3);
+SELECT try($$SELECT lake.set_properties('q', '{"write.data.path": "@/q_data"}')$$);
+CALL churn('q');
+TABLE process;
+SELECT count(*), blocker('q') FROM pg_ls_dir(:'here' || '/q_data');
+
+-- Another engine's table writes into a table's directory, and is then mapped.
+CALL fill('guest');
+CALL commit_outside('guest', '{"properties": {"write.data.path": "@/n/q/data"}}');
+CREATE FOREIGN TABLE guest2 () SERVER lake OPTIONS (namespace 'n', "table" 'guest');
+SELECT try($$SELECT lake.remove_orphan_files('q')$$);
+SELECT lake.drop_table('lake', 'n.guest');
+
+-- Files that lake.add_files has added stay when a table is registered around them.
+SELECT try($$SELECT lake.export_parquet('SELECT 7 AS id', 'lake', '@/loose/k=secret/a.parquet')$$),
+  try($$SELECT lake.add_files('b', '@/loose')$$);
+SELECT replace(directory, :'here', '@'), kind FROM lake.table_directories WHERE table_name = 'b' ORDER BY 1;
+CALL shell('mkdir loose/metadata');
+SELECT FROM lake.register_table('lake', 'n.around', forge(earlier('q'), '/loose/metadata/00001-a',
+  jsonb_build_object('location', :'here' || '/loose', 'table-uuid', gen_random_uuid())));
+CREATE FOREIGN TABLE around () SERVER lake OPTIONS (namespace 'n', "table" 'around');
+SELECT try($$SELECT lake.remove_orphan_files('around')$$);
+
+-- The record follows a renamed table, and a rollback undoes that.
+BEGIN;
+SELECT lake.rename_table('lake', 'n.q', 'n.q2');
+SELECT table_name, count(*) FROM lake.table_directories WHERE table_name LIKE 'q%' GROUP BY 1;
+ROLLBACK;
+SELECT table_name, count(*) FROM lake.table_directories WHERE table_name LIKE 'q%' GROUP BY 1;
+
+-- A table that was declared before it existed is recorded by its first commit.
+CALL fill('late');
+DELETE FROM lake.table_directories WHERE table_name = 'late';
+CALL churn('late');
+TABLE process;
+SELECT count(*) FROM pg_ls_dir(:'here' || '/n/late/data');
+
+-- An unreadable table concerns neither the cleanup of others nor their creation.
+CALL shell('chmod 0 n/late/metadata');
+CALL churn('q');
+TABLE process;
+SELECT make('beside');
+CALL shell('chmod 700 n/late/metadata');
 
 -- A table that is in a file catalog and in the hosted one
 SELECT make('c', server => 'files', ns => 'both');
@@ -190,11 +300,9 @@ SELECT FROM lake.drop_table('lake', 'n.c2');
 SELECT try($$SELECT expire('c')$$);
 
 -- Registering an earlier version cancels the deletion of its files; so does
--- another engine's registration of a purged table.  Rows of 0.4.0 have no
--- location.
+-- another engine's registration of a purged table.
 CALL fill('d');
 SELECT expire('d');
-UPDATE lake.deletion_queue SET table_location = NULL, metadata_directory = NULL;
 SELECT lake.drop_table('lake', 'n.d');
 SELECT FROM lake.register_table('lake', 'n.d', earlier('d'));
 SELECT kept FROM lake.process_deletions();
@@ -217,7 +325,7 @@ SELECT lake.drop_table('lake', 'n.e', purge => true);
 TABLE process;
 SELECT make('e3', $$, location '@/n/e'$$);
 
--- Another catalog's only commit is neither an orphan nor purged.
+-- A single commit outside the history is an orphan, once it is old enough.
 CREATE FUNCTION fork(parent text, target text) RETURNS text LANGUAGE sql AS $$
   SELECT forge(parent, target, jsonb_build_object(
     'last-updated-ms', (pg_read_file(parent)::jsonb ->> 'last-updated-ms')::bigint + 1,
@@ -226,26 +334,14 @@ CALL fill('g');
 SELECT fork(earlier('g'), '/n/g/metadata/00002-fork') AS fork \gset
 SELECT count(*) FROM lake.remove_orphan_files('g');
 CALL shell('touch -t 200001010000 n/g/metadata/*');
-SELECT try($$SELECT lake.remove_orphan_files('g')$$);
-SELECT try($$SELECT lake.drop_table('lake', 'n.g', true)$$);
+SELECT substring(f FROM 'fork') FROM lake.remove_orphan_files('g') f;
 -- A fork is still recognized when it is older than the whole metadata log.
 SELECT FROM fork(:'fork', '/n/g/metadata/00003-fork');
 SELECT lake.set_properties('g', '{"write.metadata.previous-versions-max": "1"}');
 INSERT INTO g VALUES (3);
 SELECT delete_all_ways('g');
--- An unrelated commit by another engine does not prove that the fork's commit
--- failed.
+-- Incomplete files are orphans too.
 CALL shell('cd n/g/metadata && rm 00003-fork* && touch -t 200001010000 00008-empty.metadata.json');
-UPDATE lake.iceberg_tables SET metadata_location = fork(metadata_location, '/n/g/metadata/00005-other')
-WHERE table_name = 'g';
-SELECT try($$SELECT lake.remove_orphan_files('g')$$);
-SELECT try($$SELECT lake.drop_table('lake', 'n.g', true)$$);
--- Incomplete files are orphans, and so is another attempt at one of our
--- snapshots, even after the other engine's successful version was deleted.
-INSERT INTO g VALUES (4);
-INSERT INTO g VALUES (5);
-CALL shell('rm -f n/g/metadata/00005-other*');
-CALL shell('cd n/g/metadata && sed -i s,/snap-,/attempt-, 00002-fork* && mv 00002-fork* 00001-fork.metadata.json && touch -t 200001010000 *-fork*');
 SELECT substring(f FROM 'fork|empty') FROM lake.remove_orphan_files('g') f WHERE f ~ '-(fork|empty)' ORDER BY 1;
 SELECT lake.drop_table('lake', 'n.g', true);
 TABLE process;
@@ -262,9 +358,18 @@ SELECT lake.drop_table('lake', 'n.h');
 TABLE process;
 SELECT FROM lake.register_table('lake', 'n.h', :'dropped');
 TABLE process;
+-- A table that another engine has renamed is still found.
+CALL fill('m');
+SELECT expire('m');
+UPDATE lake.iceberg_tables SET table_name = 'renamed', metadata_location = earlier('m') WHERE table_name = 'm';
+TABLE process;
+ALTER FOREIGN TABLE m OPTIONS (SET "table" 'renamed');
+TABLE m;
 -- Malformed queue rows do not delete live files.
-INSERT INTO lake.deletion_queue (server, path, kind)
-SELECT 'lake', replace(file_path, 'file://', '') || suffix, 'metadata' FROM lake.files('h'), unnest('{"",/,/.}'::text[]) suffix;
+INSERT INTO lake.deletion_queue (server, path, kind, table_uuid, table_location, metadata_directory)
+SELECT 'lake', replace(file_path, 'file://', '') || suffix, 'metadata', pg_read_file(pointer('h'))::jsonb ->> 'table-uuid',
+  :'here' || '/n/h', :'here' || '/n/h/metadata'
+FROM lake.files('h'), unnest('{"",/,/.}'::text[]) suffix;
 TABLE process;
 SELECT id FROM h ORDER BY id;
 TRUNCATE lake.deletion_queue;
@@ -276,25 +381,16 @@ ALTER SERVER lake RENAME TO renamed;
 TABLE process;
 ALTER SERVER renamed RENAME TO lake;
 
--- The final check does not rely on the session's cached directories.
+-- A symbolic link does not lead the deletion out of the table's directory.
 CALL fill('j');
 SELECT expire('j');
-CALL shell('mv n/i/data n/j/moved && ln -s ../j/moved n/i/data');
+CALL shell('mv n/j/data moved && ln -s ../../moved n/j/data');
 TABLE process;
-CALL shell('rm n/i/data && mv n/j/moved n/i/data');
+CALL shell('rm n/j/data && mv moved n/j/data');
+-- Nor are files deleted in another table inside it.
+CALL shell('mkdir n/j/data/_delta_log');
 TABLE process;
-
--- The versions that reveal a fork are kept, and with them the fork's data.
-CALL fill('k');
-SELECT lake.set_properties('k', '{"write.metadata.delete-after-commit.enabled": "true"}');
--- This fork has the same timestamp as one of our own versions.
-SELECT FROM forge(earlier('k'), '/n/k/metadata/00002-fork', '{"properties": {"a": "b"}}');
-SELECT lake.set_properties('k', '{"write.metadata.previous-versions-max": "1"}');
-TABLE process;
-SELECT expire('k');
-SELECT FROM lake.process_deletions();
-SELECT count(*) FROM pg_ls_dir(:'here' || '/n/k/data');
-CALL shell('rm n/k/metadata/*-fork.*');
+CALL shell('rmdir n/j/data/_delta_log');
 TABLE process;
 
 -- lake.repair_table

@@ -208,7 +208,6 @@ static const CatalogOps file_ops = {
 	.load_table = file_load_table,
 	.refresh = file_refresh,
 	.list_tables = file_list_tables,
-	.load_directory = file_load_directory,
 	.is_own_metadata = file_is_own_metadata,
 	.check_writable = file_check_writable,
 	.check_property = file_check_property,

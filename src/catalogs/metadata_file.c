@@ -44,7 +44,7 @@ put_file(LakeArena *arena, ObjectStore *store, const EncodedMetadata *file,
 
 	/* This lets a listing reveal that two databases write to one directory. */
 	if (store->writer_id != 0)
-		metadata_name_sign(uuid, store->writer_id, file->adds_only_own_files);
+		metadata_name_sign(uuid, store->writer_id);
 	location = location_join(arena, file->directory,
 							 lake_printf(arena, "%s%s%s", prefix, uuid, file->suffix));
 	lake_store_put(store, location, file->contents);

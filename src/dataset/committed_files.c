@@ -286,7 +286,7 @@ load_log(LogSearch *search, DirectoryLog *log)
 	if (log->has_metadata && log->format == NULL)
 	{
 		const TableRoot *root = table_root_at(search->arena, search->store,
-											  lake_store_canonical(search->store, search->arena, log->directory));
+											  lake_store_canonical(search->store, search->arena, log->directory), NULL, NULL);
 
 		log->format = root == NULL ? NULL : root->format;
 	}

@@ -466,11 +466,12 @@ typedef struct DuplicateSearch
 } DuplicateSearch;
 
 static void
-check_table_file(void *arg, TableFileKind kind, const char *location)
+check_table_file(void *arg, TableFileKind kind, const char *location, int64_t size)
 {
 	DuplicateSearch *search = arg;
 	const char *path;
 
+	(void) size;
 	if (kind != TABLE_FILE_DATA || search->found != NULL)
 		return;
 	lake_arena_reset(search->scratch);

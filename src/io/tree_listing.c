@@ -14,9 +14,6 @@
 
 #define MAX_PAGES 1000
 
-/* A listing that is longer than this, about 100 million objects, may be endless. */
-#define MAX_VISITED_PAGES 100000
-
 struct TreeListing
 {
 	ObjectStore *store;
@@ -72,36 +69,6 @@ tree_listing_create(LakeArena *arena, ObjectStore *store, const char *root)
 	if (lake_store_maps_to_local(store, files, root) || !load_files(tree, files))
 		lake_arena_destroy(files);
 	return tree;
-}
-
-void
-tree_visit_objects(LakeArena *arena, ObjectStore *store, const char *root,
-				   void (*visit) (void *arg, const char *path), void *arg)
-{
-	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, arena, root, &candidates);
-	ListRequest request = {.prefix = lake_printf(arena, "%s/", candidates.paths[0])};
-	LakeArena  *previous = NULL;
-	int			pages = 0;
-
-	do
-	{
-		/* The token is in the previous page's arena. */
-		LakeArena  *scratch = lake_arena_create(arena, "lake listing page");
-		ListPage	page = backend->ops->list(backend, scratch, &request);
-
-		lake_check_interrupts();
-		if (++pages > MAX_VISITED_PAGES)
-			lake_throw(LAKE_ERROR_LIMIT, "listing of \"%s\" has more than %d pages",
-					   root, MAX_VISITED_PAGES);
-		for (size_t i = 0; i < page.count; i++)
-			visit(arg, page.entries[i].name);
-		request.page_token = page.next_token;
-		if (previous != NULL)
-			lake_arena_destroy(previous);
-		previous = scratch;
-	} while (request.page_token != NULL);
-	lake_arena_destroy(previous);
 }
 
 /* Return the index of the first file whose path does not sort before key. */

@@ -24,12 +24,4 @@ extern bool tree_listing_get(const TreeListing *tree, LakeArena *arena,
 							 const char *location, LakeListEntry **entries,
 							 size_t *count);
 
-/*
- * Call visit with the relative path of each object below a directory of an object
- * store, without keeping them.  The path is valid only during the call.  Throws
- * the errors of lake_store_list().
- */
-extern void tree_visit_objects(LakeArena *arena, ObjectStore *store, const char *root,
-							   void (*visit) (void *arg, const char *path), void *arg);
-
 #endif							/* LAKE_TREE_LISTING_H */

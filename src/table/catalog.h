@@ -146,28 +146,14 @@ typedef struct CatalogOps
 								const char *name_space, bool with_locations,
 								CatalogEntry **entries, size_t *count);
 
-	/*
-	 * Like list_tables with locations, but unsorted, and throw LIMIT rather
-	 * than make more than max_requests.  The namespace must exist.  Provided
-	 * by the remote catalogs whose metadata files the host writes and
-	 * deletes.
-	 */
-	CatalogEntry *(*list_within) (Catalog *catalog, LakeArena *arena,
-								  const char *name_space, int max_requests,
-								  size_t *count);
-
 	/* Optional: return a HINT for the error that a table does not exist. */
 	const char *(*missing_hint) (Catalog *catalog, LakeArena *arena,
 								 TableIdent ident);
 
 	/*
-	 * Like load_table, but identify the table by its directory.  Only
-	 * path-based catalogs provide this operation and the next.
+	 * Return false if another kind of catalog committed this version.  Only
+	 * path-based catalogs provide this operation.
 	 */
-	bool		(*load_directory) (Catalog *catalog, LakeArena *arena,
-								   const char *directory, TableHandle *handle);
-
-	/* Return false if another kind of catalog committed this version. */
 	bool		(*is_own_metadata) (const char *location);
 
 	/* ---- committing ---- */
@@ -304,8 +290,7 @@ struct Catalog
 
 	/*
 	 * If the host sets this, list_tables may report entries as denied instead
-	 * of throwing.  They can hide any number of tables, so such a listing
-	 * must not be used to decide that a file is unused.
+	 * of throwing.  They can hide any number of tables.
 	 */
 	AccessGuard access_guard;
 };
@@ -327,7 +312,7 @@ access_guard_call(AccessGuard guard, void (*function) (void *arg), void *arg)
 static inline bool
 catalog_is_path_based(const Catalog *catalog)
 {
-	return catalog->ops->load_directory != NULL;
+	return catalog->ops->is_own_metadata != NULL;
 }
 
 /* Does the catalog merely stand for one location that the user has given? */

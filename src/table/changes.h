@@ -119,9 +119,6 @@ typedef struct ChangeIntent
 	 * are listed as removed, and a concurrently added one is a conflict.
 	 */
 	bool		replaces_partitions;
-
-	/* Might an added file not have been written by us for this table? */
-	bool		borrows_files;
 } ChangeIntent;
 
 /* File changes to be committed as one snapshot. */

@@ -2,7 +2,7 @@
  * Which files and directories belong to a table, independent of its format.
  *
  * The PostgreSQL layer uses these operations to keep tables from overlapping,
- * and to prove that no table needs a file before deleting it.
+ * and to check that a table does not need a file before deleting it.
  */
 #ifndef LAKE_CLEANUP_H
 #define LAKE_CLEANUP_H
@@ -22,15 +22,16 @@ typedef enum TableFileKind
 	TABLE_FILE_KINDS
 } TableFileKind;
 
-/* Receives a file; location is valid only during the call. */
-typedef void (*FileVisitor) (void *arg, TableFileKind kind, const char *location);
+/*
+ * Receives a file.  location is valid only during the call.  size is in bytes, or
+ * negative if the metadata does not record it.
+ */
+typedef void (*FileVisitor) (void *arg, TableFileKind kind, const char *location, int64_t size);
 
 /* Which files to visit.  Each scope includes the previous one. */
 typedef enum VisitScope
 {
 	VISIT_METADATA,				/* everything but data and delete files */
-	VISIT_READABLE,				/* as below, but a corrupt manifest counts as
-								 * missing instead of being an error */
 	VISIT_LIVE,					/* files that a retained snapshot reads */
 	VISIT_ALL					/* files that are only recorded as removed */
 } VisitScope;

@@ -112,7 +112,6 @@ typedef struct EncodedMetadata
 	const char *suffix;			/* the required end of the file name */
 	LakeTable  *table;			/* as open would return it, except that format
 								 * and metadata_location are not set */
-	bool		adds_only_own_files;	/* see snapshot_has_only_own_files() */
 } EncodedMetadata;
 
 /* How a version of a table relates to a commit whose outcome is unknown. */

@@ -123,16 +123,6 @@ snapshot_summary_is_visible(const char *key, bool shows_partitions)
 		(shows_partitions || strncmp(key, prefix, strlen(prefix)) != 0);
 }
 
-/* Another engine might copy the entry from a parent, so check the engine too. */
-bool
-snapshot_has_only_own_files(const SnapshotInfo *info)
-{
-	const char *engine = snapshot_summary_value(info, "engine-name");
-
-	return engine != NULL && strcmp(engine, SUMMARY_OWN_ENGINE) == 0 &&
-		snapshot_summary_value(info, SUMMARY_OWN_FILES) != NULL;
-}
-
 bool
 snapshot_parse_id(LakeBytes value, int64_t *id)
 {

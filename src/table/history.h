@@ -30,9 +30,6 @@
 /* The "engine-name" in the summaries of the Iceberg snapshots that we make */
 #define SUMMARY_OWN_ENGINE "postgres-lakefdw"
 
-/* The summary entry that snapshot_has_only_own_files() looks for */
-#define SUMMARY_OWN_FILES "lakefdw.own-files"
-
 /* A snapshot as it appears in listings. */
 typedef struct SnapshotInfo
 {
@@ -308,13 +305,6 @@ extern bool snapshot_is_first(const SnapshotInfo *info);
  * all partition columns.
  */
 extern bool snapshot_summary_is_visible(const char *key, bool shows_partitions);
-
-/*
- * Is it certain that we wrote all data and delete files of a snapshot, and wrote
- * them for this table?  Each snapshot that we make inherits this from its parent,
- * so the answer depends neither on manifests nor on expired snapshots.
- */
-extern bool snapshot_has_only_own_files(const SnapshotInfo *info);
 
 /*
  * Parses a decimal snapshot id; returns false if it is malformed.  Some

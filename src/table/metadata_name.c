@@ -124,26 +124,16 @@ metadata_name_set_instance(uint64_t instance)
 	current_instance = hash_xxh64(&instance, sizeof instance, 0) & 0xffff;
 }
 
-/* The result is a custom UUID (RFC 9562, version 8) with 54 random bits. */
+/* The result is a custom UUID (RFC 9562, version 8) with 58 random bits. */
 void
-metadata_name_sign(char *uuid, uint64_t writer_id, bool adds_only_own_files)
+metadata_name_sign(char *uuid, uint64_t writer_id)
 {
 	char		text[sizeof "xxxx-8xxxxxxxxxxxx"];
 
 	snprintf(text, sizeof text, "%04x-8%012llx", current_instance & 0xffff,
 			 (unsigned long long) writer_id & 0xffffffffffff);
 	memcpy(uuid + 9, text, 6);
-	uuid[15] = adds_only_own_files ? '1' : '0';
 	memcpy(uuid + 24, text + 6, 12);
-}
-
-bool
-metadata_name_adds_only_own_files(const char *name)
-{
-	char		flag;
-
-	return metadata_name_writer(name) != 0 &&
-		sscanf(name, "%*[0-9]-%*8x-%*4x-8%c", &flag) == 1 && flag == '1';
 }
 
 bool

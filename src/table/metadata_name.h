@@ -55,14 +55,8 @@ extern uint64_t metadata_name_writer(const char *name);
  */
 extern void metadata_name_set_instance(uint64_t instance);
 
-/*
- * Embed a nonzero writer id, the instance and EncodedMetadata.adds_only_own_files
- * in the text of a random UUID.
- */
-extern void metadata_name_sign(char *uuid, uint64_t writer_id, bool adds_only_own_files);
-
-/* Was a name signed with that flag?  This can be asked of a damaged file. */
-extern bool metadata_name_adds_only_own_files(const char *name);
+/* Embed a nonzero writer id and the instance in the text of a random UUID. */
+extern void metadata_name_sign(char *uuid, uint64_t writer_id);
 
 /* Does a name have this writer id, but come from another instance? */
 extern bool metadata_name_is_other_instance(const char *name, uint64_t writer_id);

@@ -3,13 +3,10 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
-#include "base/bytes_map.h"
 #include "base/text.h"
 #include "io/backend.h"
 #include "io/location.h"
 #include "io/store.h"
-#include "io/tree_listing.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
 
@@ -161,122 +158,11 @@ table_root_below(LakeArena *arena, ObjectStore *store, const char *directory,
 		search_below(&search, directory, 1) : NULL;
 }
 
-/* The state of table_roots_within() */
-typedef struct TreeSearch
-{
-	RootSearch	search;
-	const char *directory;
-	LakeArena  *arena;			/* for everything but the result */
-	BytesMap	examined;		/* relative paths of directories */
-	LakeBuffer	roots;
-} TreeSearch;
-
-/* Is it the name of a subdirectory by which find_format() recognizes a table? */
-static bool
-is_mark(const char *name, size_t length)
-{
-	for (int i = 0; i < OTHER_FORMATS; i++)
-	{
-		if (length == strlen(other_formats[i].mark) && memcmp(name, other_formats[i].mark, length) == 0)
-			return true;
-	}
-	return length == strlen("metadata") && memcmp(name, "metadata", length) == 0;
-}
-
-/* Adds the table whose root is directory, and returns whether there is one. */
-static bool
-add_root(TreeSearch *tree, const char *directory)
-{
-	const TableRoot *root = root_at(&tree->search, directory);
-
-	if (root != NULL)
-		buffer_append(&tree->roots, root, sizeof *root);
-	return root != NULL;
-}
-
-/* Callback for tree_visit_objects(): examines the parent of each mark in the path. */
-static void
-examine_object(void *arg, const char *path)
-{
-	TreeSearch *tree = arg;
-	const char *end;
-
-	for (const char *name = path; (end = strchr(name, '/')) != NULL; name = end + 1)
-	{
-		size_t		length = (size_t) (end - name);
-		LakeBytes	parent = {(const uint8_t *) path, name == path ? 0 : (size_t) (name - path) - 1};
-		char	   *copy;
-
-		/* No location can have the components "", "." and "..". */
-		if (length <= 2 && strspn(name, ".") == length)
-			return;
-		if (parent.len == 0 || !is_mark(name, length) ||
-			bytes_map_find(&tree->examined, parent) != NULL)
-			continue;
-		copy = lake_strndup(tree->arena, path, parent.len);
-		bytes_map_add(&tree->examined, text_as_bytes(copy), copy);
-		(void) add_root(tree, location_join(tree->arena, tree->directory, copy));
-	}
-}
-
-static void
-examine_local_tree(TreeSearch *tree)
-{
-	LakeArena  *scratch = lake_arena_create(tree->arena, "lake directory");
-	LakeBuffer	pending;
-
-	buffer_init(&pending, tree->arena);
-	buffer_append(&pending, &tree->directory, sizeof tree->directory);
-	while (pending.len > 0)
-	{
-		bool		is_root = false;
-		const char *parent;
-		LakeListEntry *entries;
-		size_t		count;
-
-		lake_check_interrupts();
-		lake_arena_reset(scratch);
-		pending.len -= sizeof parent;
-		memcpy(&parent, pending.data + pending.len, sizeof parent);
-		if (!lake_store_list_path(tree->search.store, scratch, parent, &entries, &count))
-			continue;
-		for (size_t i = 0; !is_root && parent != tree->directory && i < count; i++)
-			is_root = entries[i].is_directory && is_mark(entries[i].name, strlen(entries[i].name)) &&
-				add_root(tree, parent);
-		for (size_t i = 0; !is_root && i < count; i++)
-		{
-			const char *child;
-
-			if (!entries[i].is_directory || entries[i].is_link)
-				continue;
-			child = location_join(tree->arena, parent, entries[i].name);
-			buffer_append(&pending, &child, sizeof child);
-		}
-	}
-}
-
 const TableRoot *
-table_roots_within(LakeArena *arena, ObjectStore *store, const char *directory,
-				   const char *own_root, const char *own_metadata, size_t *count)
+table_root_at(LakeArena *arena, ObjectStore *store, const char *directory,
+			  const char *own_root, const char *own_metadata)
 {
-	TreeSearch	tree = {{arena, store, own_root, own_metadata}, .directory = directory};
-
-	tree.arena = lake_arena_create(arena, "lake table roots");
-	bytes_map_init(&tree.examined, tree.arena);
-	buffer_init(&tree.roots, arena);
-	if (location_has_scheme(directory, "file") || lake_store_maps_to_local(store, tree.arena, directory))
-		examine_local_tree(&tree);
-	else
-		tree_visit_objects(tree.arena, store, directory, examine_object, &tree);
-	lake_arena_destroy(tree.arena);
-	*count = tree.roots.len / sizeof(TableRoot);
-	return (const void *) tree.roots.data;
-}
-
-const TableRoot *
-table_root_at(LakeArena *arena, ObjectStore *store, const char *directory)
-{
-	const RootSearch search = {arena, store, NULL, NULL};
+	const RootSearch search = {arena, store, own_root, own_metadata};
 
 	return root_at(&search, directory);
 }
@@ -292,7 +178,8 @@ const char *
 table_root_mismatch_hint(LakeArena *arena, ObjectStore *store, const char *location,
 						 const char *expected)
 {
-	const TableRoot *root = table_root_at(arena, store, lake_store_canonical(store, arena, location));
+	const TableRoot *root = table_root_at(arena, store, lake_store_canonical(store, arena, location),
+										  NULL, NULL);
 
 	return root == NULL || text_equal_ignore_case(root->format, expected) ? NULL :
 		table_root_hint(arena, root->format);

@@ -49,15 +49,6 @@ extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
 										 const char *own_metadata);
 
 /*
- * Return all *count tables rooted below a directory, however deep, and even in
- * partitions.  This lists the whole tree.  Tables inside those may be omitted,
- * and symbolic links are not followed.  See table_root_above() for the rest.
- */
-extern const TableRoot *table_roots_within(LakeArena *arena, ObjectStore *store,
-										   const char *directory, const char *own_root,
-										   const char *own_metadata, size_t *count);
-
-/*
  * Return the nearest directory at or above a canonical one that is worth
  * examining for a table root.  In an object store, that excludes partitions.
  * The result is the argument itself or is allocated in arena.
@@ -66,7 +57,8 @@ extern const char *table_root_candidate(LakeArena *arena, const char *directory)
 
 /* Like table_root_above(), but examine only the directory itself. */
 extern const TableRoot *table_root_at(LakeArena *arena, ObjectStore *store,
-									  const char *directory);
+									  const char *directory, const char *own_root,
+									  const char *own_metadata);
 
 /*
  * Return a hint, in arena, on how to map a table of a format that is named as in

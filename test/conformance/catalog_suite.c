@@ -361,14 +361,12 @@ namespace_is_created_once(const Suite *s)
 }
 
 static void
-table_can_be_loaded_by_directory(const Suite *s)
+own_metadata_is_recognized(const Suite *s)
 {
-	const char *directory = s->ops->default_location(s->reader, s->arena, s->ident);
 	TableHandle handle;
 
-	EXPECT(!s->ops->load_directory(s->reader, s->arena, directory, &handle));
 	create_table(s, s->ident);
-	EXPECT(s->ops->load_directory(s->reader, s->arena, directory, &handle));
+	EXPECT(s->ops->load_table(s->reader, s->arena, s->ident, NULL, &handle));
 	EXPECT(is_current(s, handle.location) && s->ops->is_own_metadata(handle.location));
 }
 
@@ -401,6 +399,6 @@ catalog_suite_run(LakeArena *arena, CatalogFactory factory, void *arg)
 	if (s.ops->create_namespace != NULL)
 		run(&s, namespace_is_created_once);
 	if (catalog_is_path_based(s.reader))
-		run(&s, table_can_be_loaded_by_directory);
+		run(&s, own_metadata_is_recognized);
 	return s.count;
 }

@@ -52,53 +52,22 @@ class CatalogTests:
         self.db.run("SELECT lake.process_deletions()")
         self.assertEqual(self.objects(), [])
 
-    def test_commits_delete_old_metadata(self):
+    def test_commits_delete_old_versions(self):
         self.create_table()
-        self.db.run("INSERT INTO t VALUES (0)")
-        twin = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}')")
+        self.requests.clear()
+        for i in range(20):
+            self.db.run(f"INSERT INTO t VALUES ({i})")
+        # The current version, ten in its log, and an incomplete batch
+        self.assertLessEqual(sum(key.endswith(".metadata.json") for key in self.objects()), 1 + 10 + 4)
+        self.assertEqual(self.sent(self.LIST) + self.sent("GetDatabases"), [])
+
+    def test_commits_keep_versions_of_registered_twin(self):
+        self.create_table()
+        twin = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}')")
         self.db.run(f"SELECT lake.register_table('{self.name}', '{self.name}.twin', '{twin}')")
-        for i in range(32):
+        for i in range(20):
             self.db.run(f"INSERT INTO t VALUES ({i})")
-        versions = [os.path.basename(key) for key in self.objects() if key.endswith(".metadata.json")]
-        # The current version, ten in its log, an incomplete batch, and the twin's
-        self.assertLessEqual(len(versions), 1 + 10 + 16 + 1)
-        self.assertIn(os.path.basename(twin), versions)
-
-    def append_beside_twin(self, namespaces, count):
-        """Register an early version in the last of some other namespaces, and return the versions."""
-        self.create_table()
-        self.db.run("INSERT INTO t VALUES (0)")
-        twin = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}')")
-        for i in range(namespaces):
-            self.db.run(f"SELECT lake.create_namespace('{self.name}', 'z{i}')")
-        self.db.run(f"SELECT lake.register_table('{self.name}', 'z{namespaces - 1}.twin', '{twin}')")
-        self.requests.clear()
-        for i in range(count):
-            self.db.run(f"INSERT INTO t VALUES ({i})")
-        versions = [os.path.basename(key) for key in self.objects() if key.endswith(".metadata.json")]
-        self.assertIn(os.path.basename(twin), versions)
-        return versions
-
-    def test_commits_see_other_namespaces(self):
-        self.assertLess(len(self.append_beside_twin(1, 16)), 18)
-
-    def test_commits_list_large_catalog_less_often(self):
-        self.assertLessEqual(len(self.append_beside_twin(5, 32)), 14)
-        self.assertLessEqual(len(self.sent(self.LIST) + self.sent("GetDatabases")), 4 + 8)
-
-    def test_commits_without_listing(self):
-        """The files stay until the catalog can be listed, or need not be."""
-        self.create_table()
-        self.faults[self.LIST] = [error("AccessDeniedException")]
-        for i in range(32):
-            self.db.run(f"INSERT INTO t VALUES ({i})")
-        self.assertEqual(sum(key.endswith(".metadata.json") for key in self.objects()), 33)
-        self.db.run(f"ALTER SERVER {self.name} OPTIONS (ignore_unreadable '{self.name}')")
-        self.requests.clear()
-        self.db.run("INSERT INTO t VALUES (0)")
-        self.assertLessEqual(sum(key.endswith(".metadata.json") for key in self.objects()), 13)
-        self.assertEqual([self.name in json.dumps(body) for body in self.sent(self.LIST)], [True])
-        self.assertEqual(self.sent("GetDatabases"), [])
+        self.assertIn(os.path.basename(twin), map(os.path.basename, self.objects()))
 
     def test_aborted_creation(self):
         self.db.run("BEGIN")
@@ -370,23 +339,6 @@ class Glue(CatalogTests, AwsTest):
         self.call("UpdateTable", DatabaseName=name, TableInput={"Name": "t", "Parameters": {
             "table_type": "iceberg", "metadata_location": "/etc/passwd"}})
         self.assertFails("TABLE t", "42501")
-
-    def test_cleanup_sees_unmapped_delta_clone(self):
-        name, key = self.name, f"tests/{self.name}/clone"
-        self.create_table()
-        self.db.run(f"""INSERT INTO t VALUES (1);
-            CREATE FOREIGN TABLE d (id int) SERVER {name}
-                OPTIONS (format 'delta', location '{self.options['warehouse']}/clone', create_if_missing 'true')""")
-        path, size = self.db.run("SELECT file_path, file_size_in_bytes FROM lake.files('t')")[0]
-        s3_client.request("PUT", f"{key}/_delta_log/{1:020}.json", json.dumps({"add": {
-            "path": path, "size": size, "partitionValues": {}, "modificationTime": 0, "dataChange": True}}).encode())
-        self.call("CreateTable", DatabaseName=name, TableInput={
-            "Name": "clone", "Parameters": {"table_type": "DELTA"},
-            "StorageDescriptor": {"Location": f"{self.options['warehouse']}/clone"}})
-        self.db.run("DROP FOREIGN TABLE d; TRUNCATE t; SET lakefdw.deletion_delay = 0")
-        self.db.run("SELECT lake.expire_snapshots('t', clock_timestamp(), 1)")
-        harness.wait_for(lambda: self.db.value(f"SELECT kept FROM lake.process_deletions('{name}')") == 1)
-        self.assertIn(f'still used by lake table "{name}.clone"', self.db.connection.notices[-1])
 
     def test_import_of_delta_tables(self):
         name, location = self.name, f"{self.options['warehouse']}/delta"

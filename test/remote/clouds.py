@@ -45,8 +45,6 @@ class CloudTests:
         self.db = self.connect()
         options = self.options() | {"warehouse": f"{self.root}/{self.name}",
                                     "retry_delay": "1ms"} | options
-        # Entries that earlier tests left in the same catalog would be unreadable here,
-        # and would pause deletion.
         if "catalog" not in options:
             options["catalog_name"] = self.name
         self.db.run(f"""

@@ -10,29 +10,14 @@ import urllib.request
 import harness
 import s3_client
 from lifecycle_s3 import Entries, Lifecycle, Outcomes
-from proxy import Handler
 
 BOTH = "INSERT INTO t VALUES (1, 0); INSERT INTO u VALUES (2, 0)"
-
-
-class OneNamespace(Handler):
-    """Hides the tables of other tests, all of which cleanup would load."""
-
-    def forward(self):
-        if (self.command, self.path) == ("GET", "/v1/namespaces"):
-            return 200, {}, json.dumps({"namespaces": [[self.server.namespace]]}).encode()
-        return super().forward()
 
 
 class RestSupport:
     """Acts as another engine, or as a catalog that vends credentials."""
 
     catalog = "rest"
-
-    def proxy(self, upstream):
-        server = super().proxy(upstream)
-        server.RequestHandlerClass, server.namespace = OneNamespace, self.name
-        return server
 
     def request(self, table, *updates):
         """Load or update a table as another engine, and return its metadata."""
@@ -354,44 +339,14 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertRegex("".join(self.db.connection.notices), pattern)
         self.db.connection.notices.clear()
 
-    def test_unmapped_table(self):
-        self.create_table("u")
-        self.db.run("DROP FOREIGN TABLE u")
-        snapshot = self.queue_one_file()
-        self.request("u", {"action": "set-properties",
-                           "updates": {"write.data.path": self.request("t")["location"] + "/data"}})
-        self.assertKept(r'directory of lake table "\w+\.u"')
-        self.request("u", {"action": "remove-properties", "removals": ["write.data.path"]},
-                     {"action": "add-snapshot", "snapshot": snapshot})
-        self.assertKept("still used by lake table")
-        self.rest.inject("GET .*/namespaces$", "status", status=403)
-        self.assertKept(f'Could not read.*add "{self.name}" to')
-        self.db.run(self.call("drop_table", "u"))
-        self.empty_queue()
-
-    def ignore_unreadable(self, names):
-        self.db.run(f"ALTER SERVER {self.name} OPTIONS (ignore_unreadable '{names}')")
-
-    def test_unreadable_table_keeps_files_until_ignored(self):
+    def test_only_own_table_must_be_readable(self):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
-        self.create_table("u", location=f"{os.environ['REST_LOCATION'].rstrip('/')}/{self.name}/elsewhere")
-        self.queue_one_file()
-        for sql in "SELECT", "DROP FOREIGN TABLE u":
-            self.db.run(sql)
-            for status in 400, 403, 500, 503:
-                self.rest.clear()
-                self.rest.inject(f"GET .*{self.name}/tables/u", "status", times=None, status=status)
-                self.assertKept(f'Could not read.*add "{self.name}.{self.name}.u" to')
-        self.ignore_unreadable(f"other, {self.name}.{self.name}")
-        self.empty_queue()
-
-    def test_only_unreadable_neighbors_are_ignored(self):
         self.create_table("u")
-        self.request("u", {"action": "add-snapshot", "snapshot": self.queue_one_file()})
-        self.ignore_unreadable("*")
-        self.assertKept("still used")
+        self.queue_one_file()
         self.rest.inject(f"GET .*{self.name}/tables/t", "status", status=501)
-        self.assertKept("could not determine")
+        self.assertKept("501")
+        self.rest.inject(f"GET .*(namespaces$|{self.name}/tables/u)", "status", times=None, status=403)
+        self.empty_queue()
 
     def test_fork_outlives_metadata_log(self):
         """Another catalog has registered the table, and has committed twice."""
@@ -408,9 +363,7 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
             s3_client.request("PUT", key, json.dumps(metadata).encode())
         for i in range(14):
             self.request("t", {"action": "set-properties", "updates": {"n": str(i)}})
-        self.db.run("TRUNCATE t")
-        self.expire()
-        self.assertKept("still used by metadata file .*00003-fork")
+        self.assertFails("SELECT lake.expire_snapshots('t')", "55000", "00003-fork")
 
     def test_versions_from_before_deletion_are_no_fork(self):
         for enabled in "false", "true":
@@ -463,7 +416,6 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.insert(2)
         self.create_table("u")
         self.request("u", {"action": "add-snapshot", "snapshot": self.request("t")["snapshots"][-1]})
-        self.assertFails(purge, "55000", "still used")
         self.assertFails(self.call("drop_table", "u", extra=", purge => true"), "55000", "outside")
         self.db.run(self.call("drop_table", "u"))
         self.db.run(purge)
@@ -480,17 +432,6 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertEqual(reader.run("FETCH ALL c"), [(1,)])
         reader.run("COMMIT")
         self.assertEqual((future.result(harness.TIMEOUT), self.data_files()), (None, []))
-
-    def test_purge_by_catalog_checks_unmapped_tables(self):
-        self.use_vended_credentials()
-        self.insert(1)
-        self.create_table("u")
-        self.db.run("DROP FOREIGN TABLE u")
-        self.request("u", {"action": "add-snapshot", "snapshot": self.request("t")["snapshots"][-1]})
-        purge = self.call("drop_table", "t", extra=", purge => true")
-        self.assertFails(purge, "55000", "still used")
-        self.rest.inject("GET .*/(namespaces|tables)$", "status", times=None, status=403)
-        self.assertFails(purge, "55000", "Could not read")
 
     def test_recreated_with_vended_credentials(self):
         self.use_vended_credentials()

@@ -128,17 +128,10 @@ class Lifecycle:
         self.create_table("u")
         self.addCleanup(self.db.run, f"DELETE FROM lake.iceberg_tables WHERE catalog_name = '{self.name}'")
         self.db.run("INSERT INTO u VALUES (1, 1)")
-        first, second = sorted(key for key in self.objects()
-                               if key.endswith(".metadata.json") and key not in before)
-        sql = "SET lakefdw.enable_cache = off; SELECT lake.remove_orphan_files('t')"
-        s3_client.request("PUT", second, b"{")
-        self.connect().run(sql)
-        metadata = json.loads(s3_client.request("GET", first))
-        metadata["properties"]["write.data.path"] = metadata["location"].rsplit("/", 1)[0]
-        s3_client.request("PUT", first, json.dumps(metadata).encode())
-        self.assertFails(sql, "55000", "another owner", self.connect())
-        s3_client.request("PUT", first, b"{")
-        self.assertFails(sql, "XX001", "could not determine", self.connect())
+        for key in self.objects():
+            if key.endswith(".metadata.json") and key not in before:
+                s3_client.request("PUT", key, b"{")
+        self.connect().run("SET lakefdw.enable_cache = off; SELECT lake.remove_orphan_files('t')")
 
     def test_other_table_in_directory(self):
         for i in range(6):
@@ -165,46 +158,24 @@ class Lifecycle:
         change(metadata)
         s3_client.request("PUT", key % 3, json.dumps(metadata).encode())
 
-    def test_files_shared_with_other_directory(self):
-        self.insert(1)
-        server, _ = self.other_server()
-        shared = self.db.value("SELECT manifest_list FROM lake.snapshots('t')")
-        self.db.run(f"ALTER SERVER {server} OPTIONS (allowed_locations 's3://{os.environ['S3_BUCKET']}')")
-        self.edit_other_table(server, lambda m: m["snapshots"][0].update({"manifest-list": shared}))
-        self.db.run("TRUNCATE t")
-        self.expire()
-        self.process_deletions()
-        self.assertEqual(len(self.data_files()), 1)
-        self.assertIn("still used by foreign table", self.db.connection.notices[-1])
-        self.db.run("DROP FOREIGN TABLE u")
-        self.process_deletions()
-        self.assertEqual(len(self.data_files()), 1)
-        self.assertIn('still used by lake table "n.u"', self.db.connection.notices[-1])
-        s3_client.request("DELETE", server + "/n/u/metadata/v3.metadata.json")
-        self.empty_queue()
-
     def test_other_table_writes_to_directory(self):
         self.insert(1)
         path = f"s3://{os.environ['S3_BUCKET']}/{os.path.dirname(self.data_files()[0])}"
-        self.edit_other_table(self.other_server()[0], lambda m: m["properties"].update({"write.data.path": path}))
-        for function in "expire_snapshots", "remove_orphan_files":
-            self.assertFails(f"SELECT lake.{function}('t')", "55000", "contains a directory")
+        server, _ = self.other_server()
+        self.db.run(f"ALTER SERVER {server} OPTIONS (allowed_locations '{path}')")
+        self.edit_other_table(server, lambda m: m["properties"].update({"write.data.path": path}))
+        self.db.run(f"""CREATE FOREIGN TABLE again () SERVER {server} OPTIONS (namespace 'n', "table" 'u')""")
+        self.assertFails("SELECT lake.remove_orphan_files('t')", "55000", 'also read by lake table "n.u"')
 
-    def test_unreadable_table_keeps_files(self):
+    def test_unreadable_neighbor(self):
         self.insert(1)
         self.db.run("TRUNCATE t; SET lakefdw.enable_cache = off")
+        _, proxy = self.other_server()
+        proxy.clear()
+        proxy.inject("", "status", times=None, status=403, code="AccessDenied")
         self.expire()
-        server, proxy = self.other_server()
-        for pattern, status in ("GET", 403), ("GET .*avro", 403), ("GET .*avro", 501):
-            proxy.inject(pattern, "status", times=None, status=status, code="AccessDenied")
-            self.process_deletions()
-            self.assertEqual(len(self.data_files()), 1, (pattern, status))
-            proxy.clear()
-        self.db.run(f"DROP USER MAPPING FOR PUBLIC SERVER {server}")
-        self.process_deletions()
-        self.assertEqual(len(self.data_files()), 1)
-        self.db.run(f"ALTER SERVER {server} OPTIONS (SET warehouse 's3://another-bucket/w')")
         self.empty_queue()
+        self.assertEqual((self.data_files(), proxy.log), ([], []))
 
     def test_outage(self):
         """Remote files stay queued, and local tables cause no requests."""
@@ -274,8 +245,12 @@ class Entries:
     def test_fork_prevents_purge(self):
         self.insert(1)
         key = [key for key in self.objects() if key.endswith(".metadata.json")][-1]
-        s3_client.request("PUT", os.path.dirname(key) + "/00002-fork.metadata.json",
-                          s3_client.request("GET", key) + b" ")
+        for number in 2, 3:
+            metadata = json.loads(s3_client.request("GET", key))
+            metadata["metadata-log"].append({"timestamp-ms": metadata["last-updated-ms"],
+                                             "metadata-file": f"s3://{os.environ['S3_BUCKET']}/{key}"})
+            key = f"{os.path.dirname(key)}/{number:05}-fork.metadata.json"
+            s3_client.request("PUT", key, json.dumps(metadata).encode())
         self.assertFails(self.call("drop_table", "t", extra=", purge => true"), "55000", "fork")
         self.assertEqual(self.ids(), [1])
 
@@ -424,11 +399,10 @@ class HostedCatalog(Lifecycle, Entries, harness.LakeTest):
         self.insert(1)
         key = [key for key in self.objects() if key.endswith(".metadata.json")][-1]
         self.db.run("TRUNCATE t")
-        manifests = self.db.value("SELECT manifest_list FROM lake.snapshots('t') WHERE parent_id IS NULL")
         self.expire()
         s3_client.request("PUT", os.path.dirname(key) + "/00002-fork.metadata.json",
                           s3_client.request("GET", key) + b" ")
-        rule = self.s3.inject(f"GET .*{os.path.basename(manifests)}", "status", times=None, status=501)
+        rule = self.s3.inject("GET .*00002-fork", "status", times=None, status=501)
         self.db.run("SET lakefdw.metadata_cache = 0")
         self.process_deletions()
         self.assertGreater(rule.hits, 0)

@@ -61,8 +61,6 @@ def catalog_properties(catalog):
 class Engines:
     def setUp(self):
         super().setUp()
-        # Other tests damage and drop tables of the same REST catalog.
-        self.db.run(f"ALTER SERVER {self.name} OPTIONS (ignore_unreadable '*')")
         for_spark, for_pyiceberg = catalog_properties(self.catalog)
         self.spark = spark_session(self.name, for_spark)
         self.pyiceberg = load_catalog(self.name, **STORAGE, **for_pyiceberg)

@@ -37,9 +37,7 @@ REJECTED = "^40001 "
 # Errors after which it may or may not have committed
 INTERRUPTED = r"^(57014|57P0[123]|08007|40003|None) "
 SPARK_INTERRUPTED = "ValidationException|CommitFailedException|CommitStateUnknown|SQLException"
-# Failed commits delay the deletion of files; see doc/deleting-files.md.
-MAINTENANCE_DELAYED = ("^canceling |has an unresolved commit|may be the current version in another catalog|"
-                       "is still used by metadata file")
+MAINTENANCE_DELAYED = "^canceling |has an unresolved commit"
 # A SIGINT can reach the worker while it waits for the response to a commit.
 COMMIT_CANCELED = "is unknown: canceling statement due to user request"
 
@@ -120,8 +118,7 @@ class Table:
         self.spark_name = f"{self.space}.{self.name}"
         self.model, self.counts, self.peak_files = Model(), collections.Counter(), 0
         self.rewrites_at_kill = 0
-        # Other tests damage and drop tables of the same REST catalog.
-        options = harness.server_options(catalog, "tests") | {"ignore_unreadable": "*"}
+        options = harness.server_options(catalog, "tests")
         if catalog == "hosted":
             options["catalog_name"] = self.space
         # Snapshot isolation lets Spark's slow statements commit despite the appenders.

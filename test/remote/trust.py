@@ -100,11 +100,9 @@ class OtherOwner(AccessTest):
                 self.map_as(owner, option + others)
                 self.s3.log.clear()
                 self.victim_paths.clear()
-                self.connect().run(f"SET ROLE {victim}; SELECT lake.remove_orphan_files('t')")
+                self.connect().run(f"SET ROLE {victim}; SELECT lake.expire_snapshots('t')")
                 self.assertNotEqual(self.victim_paths, [])
                 self.assertEqual([path for path in self.victim_paths if "/secret/" in path], [])
-                # The table must still be checked for references.
-                self.assertTrue(any("/secret/" in entry.request for entry in self.s3.log))
                 self.assertFails(f"SET LOCAL ROLE {victim}; TABLE mine", "42501", option.split()[0])
                 self.assertEqual(self.db.run(f"SET LOCAL ROLE {owner}; TABLE mine"), [(1,)])
             self.db.run("DROP FOREIGN TABLE IF EXISTS mine")

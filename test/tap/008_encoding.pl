@@ -61,27 +61,4 @@ foreach my $encoding ('UTF8', 'LATIN1')
 		qr/\(\\xe9t\\xe9\).*\(tag: \\u\{20ac\}\)/s, "$encoding: history_graph escapes names unless the encoding is UTF8");
 }
 
-# A queue row that cannot be converted to UTF-8 does not stop the others.
-foreach my $encoding ('SQL_ASCII', 'WIN1252')
-{
-	my $name = lc $encoding;
-
-	$node->safe_psql('postgres', "CREATE DATABASE $name TEMPLATE template0
-		ENCODING '$encoding' LOCALE 'C'");
-	$node->safe_psql($name, qq{
-		CREATE EXTENSION lakefdw;
-		CREATE SERVER hosted FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/$name');
-		INSERT INTO lake.deletion_queue (server, path, kind, table_location)
-			VALUES ('hosted', E'/\\x81', 'data', NULL), ('hosted', '/x', 'data', E'/\\x81');
-		CREATE FOREIGN TABLE t (id int) SERVER hosted
-			OPTIONS (namespace 'n', "table" 't', create_if_missing 'true');
-		DROP FOREIGN TABLE t;
-		SELECT lake.drop_table('hosted', 'n.t', purge => true);});
-	like(outcome($name, 'SET lakefdw.deletion_delay = 0; SELECT lake.process_deletions()'),
-		qr/WARNING:  row with ctid \(0,1\) remains.*WARNING:  row with ctid \(0,2\) remains/s,
-		"$encoding: unconvertible queue rows are reported");
-	is(outcome($name, 'SELECT count(*) FROM lake.deletion_queue'), '2',
-		"$encoding: the other rows are processed");
-}
-
 done_testing();

@@ -78,13 +78,17 @@ sql('fresh', "$server CREATE FOREIGN TABLE t (id int) SERVER lake
 		OPTIONS (namespace 'n', table 't', create_if_missing 'true');
 	INSERT INTO t VALUES (1), (2)");
 my $location = sql('fresh', 'SELECT metadata_location FROM lake.iceberg_tables');
+my $root = $location =~ s{^file://|/metadata/.*}{}gr;
 new_database('used', qq{
 	CREATE EXTENSION lakefdw VERSION '0.5.0';
 	$server
 	SET check_function_bodies = off;
 	CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (namespace 'n', table 't');
 	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 't', '$location');
-	INSERT INTO lake.deletion_queue (server, path, kind) VALUES ('lake', '/queued', 'data');
+	CREATE FOREIGN TABLE plain (id int) SERVER lake OPTIONS (format 'parquet', location '$warehouse/plain');
+	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 'unmapped', '$warehouse/u/metadata/00000-a.metadata.json');
+	INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
+	SELECT 'lake', unnest('{$root/queued,$warehouse/outside}'::text[]), 'data', '$root', '$root/metadata';
 	INSERT INTO lake.maintenance_runs VALUES (DEFAULT, now(), '1s', 't', 't', current_user::regrole, true, 'analyze', 'done', 1);
 	CREATE VIEW recent AS SELECT rel, action FROM lake.maintenance_log;
 	CREATE ROLE spark;
@@ -136,13 +140,17 @@ command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data
 	'pg_upgrade works before the update');
 $node->start;
 
+sql('used', q{UPDATE pg_foreign_server SET srvoptions = srvoptions || '{ignore_unreadable=*}' WHERE srvname = 'lake'});
 like(error_of('used', q{BEGIN; CREATE VIEW pick AS SELECT * FROM lake.cherrypick_snapshot('t', 1);
 		ALTER EXTENSION lakefdw UPDATE}),
 	qr/view public.pick depends on function/, 'a view on a replaced function is not dropped');
 is(sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t'),
 	6, 'a table is usable in the session that updates');
-is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), 't|analyze|/queued',
-	'the log, the queue and a dependent view survive');
+is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), "t|analyze|$root/queued",
+	"the log, a dependent view and the queued files in the table's location survive");
+is(sql('used', "SELECT kind, directory FROM lake.table_directories WHERE kind <> 'borrowed' OR table_name <> 't' ORDER BY 1"),
+	"borrowed|$warehouse/u/metadata\nowned|$root\nread|$warehouse/plain", 'the directories of existing tables are recorded');
+is(error_of('used', "ALTER SERVER lake OPTIONS (mapping 'owner')"), '', 'an obsolete server option is removed');
 is_deeply(user_grants(), [ grep { !/lakefdw_load/ } @$grants ],
 	'the privileges on the remaining objects are kept, and are still dumped');
 

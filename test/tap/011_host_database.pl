@@ -42,6 +42,9 @@ sql('owned', "CREATE SERVER admin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehous
 my $queued = sql('owned', "SELECT count(*) FROM lake.deletion_queue WHERE path ~ 'k=secret'");
 is($queued, 2, 'queued paths contain partition values');
 
+my $directories = 'SELECT DISTINCT * FROM lake.table_directories ORDER BY directory';
+sql('owned', qq{SELECT lake.set_properties('mine', '{"write.data.path": "$temp/own/data"}')});
+is(sql('owned', 'SELECT count(*) FROM lake.table_directories'), 3, 'directories are recorded');
 my $queue = 'SELECT * FROM lake.deletion_queue ORDER BY path';
 
 # Dumps the database with pg_dump's options, and restores it with those of pg_restore.
@@ -55,6 +58,7 @@ sub check_restore
 	  foreach @$restore;
 	is(sql("by_$name", $queue), $has_queue ? sql('owned', $queue) : '', '... has the queue only if the role may read it');
 	is(sql("by_$name", 'SET ROLE boss; SELECT count(*) FROM lake.deletion_queue_dump'), 0, '... does not disclose it');
+	is(sql("by_$name", $directories), sql('owned', $directories), '... restores the recorded directories');
 	is(sql("by_$name", 'SELECT count(*) FROM mine'), 2, '... restores the catalog');
 	like(error_of("by_$name", "INSERT INTO mine VALUES ('x')"), qr/might be a copy/, '... as a copy');
 	return;
@@ -64,10 +68,14 @@ check_restore('boss', 0, [ '--role=boss', '-j2' ], [ ['-j2'] ]);
 check_restore('inserts', 0, [ '--role=boss', '--column-inserts' ], [ [] ]);
 check_restore('superuser', 1, ['-j2'], [ ['-j2'] ]);
 check_restore('steps', 1, ['--inserts'], [ ['--schema-only'], [ '--data-only', '--disable-triggers' ] ]);
+sql('by_boss', 'TRUNCATE lake.table_directories');
+$node->command_ok([ 'pg_restore', '-e', '--role=boss', '-a', '-t', 'table_directories', '-d', 'by_boss', "$temp/boss" ],
+	'the owner restores the recorded directories');
+is(sql('by_boss', 'SELECT server, count(*) FROM lake.table_directories GROUP BY 1'), 'own|2', '... of its own servers');
 like(error_of('owned', 'SET ROLE boss; SELECT path FROM lake.deletion_queue'),
 	qr/permission denied/, 'the owner cannot read the paths');
 like(error_of('owned', "SET ROLE other; SELECT FROM lake.$_"), qr/permission denied/, "others cannot read $_")
-  foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue);
+  foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue table_directories);
 is(sql('owned', 'SET ROLE other; SELECT count(*) FROM lake.lakefdw_dump_queue()'), 0, '... by any route');
 like(error_of('owned', q{SET ROLE boss; INSERT INTO lake.deletion_queue_dump VALUES ('{"path": "/x"}')}),
 	qr/permission denied for table deletion_queue\b/, 'the owner cannot queue a file');
@@ -144,7 +152,7 @@ sql('equipped', "CREATE EXTENSION lakefdw;
 	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/equipped');"
 	  . lake_sql('e', 'files') . "CALL lake.maintain('e')");
 my $local_rows = 'SELECT (SELECT count(*) FROM lake.maintenance_runs), (SELECT count(*) FROM lake.maintenance_schedule),
-	(SELECT count(*) FROM lake.deletion_queue), (SELECT count(*) FROM lake.commit_intents)';
+	(SELECT count(*) FROM lake.deletion_queue), (SELECT count(*) FROM lake.table_directories), (SELECT count(*) FROM lake.commit_intents)';
 my $before = sql('equipped', $local_rows);
 like(sql('publisher', $local_rows), qr/^([1-9]\d*\|){3}/, 'the publisher has local rows');
 subscribe('equipped', 'everything');

@@ -46,9 +46,19 @@ foreach my $table ('t', 'f')
 	append($table, 50);
 	is(do_sql($reader, "SELECT count(*) FROM $table; ROLLBACK;"), 91, '... nor that of an idle writer');
 
+	cmp_ok(versions($table), '<=', 2 * $LIMIT + 12, '... while the later versions are deleted');
+
+	# An active query can take a new snapshot at any time.
+	my $blocker = open_session($node, 'SELECT pg_advisory_lock(1);');
+	send_sql($reader, 'SELECT pg_advisory_xact_lock(1);');
+	wait_blocked($node, $reader) or die 'the query does not wait';
+	append($table, 50);
+	do_sql($blocker, 'SELECT pg_advisory_unlock(1);');
+	result_of($reader);
+
 	my $backlog = versions($table);
 	append($table, 1);
-	is(versions($table), $backlog + 1 - 32, '... and only a limited number at once');
+	is(versions($table), $backlog + 1 - 32, '... and a commit deletes only a limited number at once');
 	sql('SELECT lake.process_deletions()');
 	is(versions($table), 11, '... lake.process_deletions() deletes the rest');
 
@@ -61,6 +71,31 @@ foreach my $table ('t', 'f')
 		unlike(do_sql($reader, "$next COMMIT;"), qr/ERROR/, "... an insert outlives its base: $next COMMIT");
 	}
 }
+
+# ---- idle transactions ----
+
+create('idle');
+append('idle', 1);
+sql('CREATE TABLE heap (id int)');
+foreach my $level ('READ COMMITTED', 'REPEATABLE READ')
+{
+	my $rows = sql('SELECT count(*) FROM idle');
+	my $idle = open_session($node, "BEGIN ISOLATION LEVEL $level; INSERT INTO heap VALUES (1);");
+
+	append('idle', 60);
+	cmp_ok(versions('idle'), '<=', 2 * $LIMIT, "an idle transaction in $level keeps few versions");
+	is(do_sql($idle, 'SELECT count(*) FROM idle; COMMIT;'), $level =~ /COMMITTED/ ? $rows + 60 : $rows,
+		'... including its own');
+}
+
+my $rows = sql('SELECT count(*) FROM idle');
+my $exporter = open_session($node, 'BEGIN ISOLATION LEVEL REPEATABLE READ;');
+my $snapshot = do_sql($exporter, 'SELECT pg_export_snapshot();');
+append('idle', 20);
+my $importer = open_session($node, "BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT '$snapshot';");
+do_sql($exporter, 'COMMIT;');
+append('idle', 20);
+is(do_sql($importer, 'SELECT count(*) FROM idle; COMMIT;'), $rows, 'an imported snapshot keeps its version');
 
 # ---- other users of a file ----
 
@@ -85,26 +120,12 @@ sql(q{SELECT lake.set_properties('delayed', '{"gc.enabled": "false"}')});
 append('delayed', 1);
 is(versions('delayed'), 23, 'so does gc.enabled');
 
-# Another engine commits version 2 to its own catalog.
-create('forked');
-append('forked', 2);
-my $id = sql("SELECT snapshot_id FROM lake.refs('forked')");
-write_file("$node->{warehouse}/db/forked/metadata/00002-fork.metadata.json",
-	slurp(current('forked')) =~ s/\b$id\b/42/gr);
-append('forked', 20);
-like(($node->psql('postgres', "SELECT lake.drop_table('lake', 'db.forked', purge => true)"))[2],
-	qr/00002-fork.* may be the current version/, 'a fork is recognized without our old versions');
-
-# Commits leave the files that a remote catalog can reach to maintenance.
 create('reached');
 sql("CREATE SERVER remote FOREIGN DATA WRAPPER lakefdw
 	OPTIONS (catalog 'rest', uri 'http://127.0.0.1:1', allowed_locations '$node->{warehouse}/db/reached')");
-append('reached', 45);
-is(versions('reached'), 46, 'commits keep the versions that a remote catalog may point to');
-sql("DROP SERVER remote; CALL lake.maintain('adopted')");
-cmp_ok(versions('reached'), '<=', $LIMIT, '... and maintenance deletes them');
-is(sql("SELECT min(poll_at) < now() + interval '55min' FROM lake.maintenance_schedule WHERE relid = 0"),
-	't', '... and comes back early');
+append('reached', 30);
+cmp_ok(versions('reached'), '<=', $LIMIT, 'another server does not keep commits from deleting versions');
+sql('DROP SERVER remote');
 
 # ---- backups ----
 

@@ -80,18 +80,6 @@ has_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space)
 
 /* ---- listing ---- */
 
-static CatalogEntry *
-list_within(Catalog *base, LakeArena *arena, const char *name_space, int max_requests,
-			size_t *count)
-{
-	AwsListing	listing = {.catalog = (AwsCatalog *) base, .max_requests = max_requests};
-
-	buffer_init(&listing.entries, arena);
-	listing.catalog->dialect->list(&listing, arena, name_space);
-	*count = listing.entries.len / sizeof(CatalogEntry);
-	return (CatalogEntry *) listing.entries.data;
-}
-
 static int
 compare_entries(const void *left, const void *right)
 {
@@ -450,7 +438,9 @@ search_other_names(LakeArena *arena, void *arg)
 	const AwsTable *table = search->table;
 	const char *directory = location_parent(arena, table->location);
 	size_t		count;
-	CatalogEntry *entries = list_within(&search->catalog->base, arena, NULL, 0, &count);
+	CatalogEntry *entries;
+
+	(void) list_tables(&search->catalog->base, arena, NULL, true, &entries, &count);
 
 	for (const CatalogEntry *entry = entries; count > 0; entry++, count--)
 	{
@@ -553,7 +543,6 @@ aws_catalog_create(LakeArena *arena, const AwsCatalogDialect *dialect,
 		.remote = true,
 		.load_table = load_table,
 		.list_tables = list_tables,
-		.list_within = list_within,
 		.prepare = metadata_file_prepare,
 		.commit = commit_table,
 		.default_location = default_location,

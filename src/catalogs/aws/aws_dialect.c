@@ -52,15 +52,6 @@ is_last_page(LakeJson *token)
 		strcmp(json_text(token), "{}") == 0;
 }
 
-static AwsJsonResponse
-request_page(AwsListing *listing, LakeArena *arena, AwsJsonRequest request)
-{
-	if (listing->max_requests > 0 && ++listing->requests > listing->max_requests)
-		lake_throw(LAKE_ERROR_LIMIT, "listing of %s takes more than %d requests",
-				   listing->catalog->base.description, listing->max_requests);
-	return aws_catalog_send(listing->catalog, arena, request);
-}
-
 void
 aws_listing_fetch(AwsListing *listing, LakeArena *arena, AwsJsonRequest request,
 				  const AwsPaging *paging)
@@ -69,7 +60,7 @@ aws_listing_fetch(AwsListing *listing, LakeArena *arena, AwsJsonRequest request,
 
 	for (;;)
 	{
-		AwsJsonResponse response = request_page(listing, scratch, request);
+		AwsJsonResponse response = aws_catalog_send(listing->catalog, scratch, request);
 		LakeJson   *items = json_get(aws_json_result(&response), paging->items);
 		LakeJson   *next = json_find(response.result, paging->output_token);
 		LakeJson   *previous = json_find(request.body, paging->input_token);

@@ -37,8 +37,6 @@ typedef struct AwsListing
 	LakeBuffer	entries;		/* array of CatalogEntry */
 	size_t		size;			/* bytes, including the strings */
 	int			pages;
-	int			requests;
-	int			max_requests;	/* 0 for no limit */
 } AwsListing;
 
 /* How a list action is paginated */

@@ -28,7 +28,7 @@ report_once(FileReporter *reporter, TableFileKind kind, const char *location)
 		return;
 	bytes_map_add(&reporter->reported, bytes_pool_copy(&reporter->pool, text_as_bytes(location)),
 				  reporter);
-	reporter->visitor(reporter->arg, kind, location);
+	reporter->visitor(reporter->arg, kind, location, -1);
 }
 
 static void
@@ -72,7 +72,7 @@ visit_files(LakeArena *parent, ObjectStore *store, const LakeTable *table, Visit
 	for (size_t i = 0; i < listing.checkpoint_count; i++)
 	{
 		for (int j = 0; j < listing.checkpoints[i].part_count; j++)
-			visitor(arg, TABLE_FILE_MANIFEST, listing.checkpoints[i].parts[j]);
+			visitor(arg, TABLE_FILE_MANIFEST, listing.checkpoints[i].parts[j], -1);
 		if (scope != VISIT_METADATA && starts_history(&listing, i))
 			checkpoint_read(arena, store, table->location, &listing.checkpoints[i], &reporter.base);
 	}
@@ -80,7 +80,7 @@ visit_files(LakeArena *parent, ObjectStore *store, const LakeTable *table, Visit
 	{
 		const char *location = log_commit_location(arena, table->location, listing.commits[i].version);
 
-		visitor(arg, TABLE_FILE_METADATA, location);
+		visitor(arg, TABLE_FILE_METADATA, location, -1);
 		missing += scope != VISIT_METADATA && !actions_read(arena, store, location, &reporter.base);
 	}
 	lake_arena_destroy(arena);

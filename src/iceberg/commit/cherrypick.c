@@ -309,7 +309,6 @@ check_operation(LakeCommit *commit, const SnapshotInfo *picked)
 	const char *replaces = snapshot_summary_value(picked, "replace-partitions");
 	ChangeIntent *intent = &commit->pick->changes.intent;
 
-	intent->borrows_files = !snapshot_has_only_own_files(picked);
 	intent->replaces_partitions = strcmp(operation, "overwrite") == 0 &&
 		replaces != NULL && strcmp(replaces, "true") == 0;
 	if (intent->replaces_partitions || strcmp(operation, "append") == 0)

@@ -242,25 +242,6 @@ remember_snapshot(LakeCommit *commit, const NewSnapshot *snapshot)
 	}
 }
 
-/* Adds SUMMARY_OWN_FILES to this attempt's summary entries, if it applies. */
-static void
-note_own_files(LakeCommit *commit, const SnapshotInfo *parent)
-{
-	size_t		count = 2 * (size_t) commit->pair_count;
-	const char **pairs;
-
-	if ((parent != NULL && !snapshot_has_only_own_files(parent)) ||
-		(commit->changes != NULL && commit->changes->intent.borrows_files))
-		return;
-	pairs = lake_alloc_array(commit->scratch, count + 2, sizeof *pairs);
-	for (size_t i = 0; i < count; i++)
-		pairs[i] = commit->pairs[i];
-	pairs[count] = SUMMARY_OWN_FILES;
-	pairs[count + 1] = "true";
-	commit->pairs = pairs;
-	commit->pair_count++;
-}
-
 /* Writes the manifest list and adds the snapshot to the commit's updates. */
 static void
 write_snapshot(LakeCommit *commit, const LakeBuffer *rows, const char *operation)
@@ -285,7 +266,6 @@ write_snapshot(LakeCommit *commit, const LakeBuffer *rows, const char *operation
 	/* Even if the partitions were empty, a cherry-pick must not just append. */
 	if (commit->changes != NULL && commit->changes->intent.replaces_partitions)
 		snapshot->operation = "overwrite";
-	note_own_files(commit, parent);
 	snapshot->summary = summary_pairs(commit->summary, parent, limit, &counts,
 									  commit->pairs, commit->pair_count,
 									  &snapshot->summary_count);

@@ -111,7 +111,7 @@ borrow_path(ExpiredFiles *search, LakeBytes path)
  * as needed until mark_deletable() is called.
  */
 static Candidate *
-add_candidate(ExpiredFiles *search, ExpiredFileKind kind, const char *path)
+add_candidate(ExpiredFiles *search, ExpiredFileKind kind, const char *path, int64_t size)
 {
 	LakeBytes	key = path_key(search->scratch, path);
 	Candidate  *candidate;
@@ -125,6 +125,7 @@ add_candidate(ExpiredFiles *search, ExpiredFileKind kind, const char *path)
 							search->directories, path) ? kind :
 		EXPIRED_FOREIGN;
 	candidate->file.path = copy_path(search, path, &key);
+	candidate->file.size = size;
 	candidate->is_needed = true;
 	bytes_map_add(&search->files, key, candidate);
 	buffer_append(&search->order, &candidate, sizeof candidate);
@@ -139,9 +140,9 @@ mark_deletable(ExpiredFiles *search, Candidate *candidate)
 }
 
 static void
-add_file(ExpiredFiles *search, ExpiredFileKind kind, const char *path)
+add_file(ExpiredFiles *search, ExpiredFileKind kind, const char *path, int64_t size)
 {
-	Candidate  *candidate = add_candidate(search, kind, path);
+	Candidate  *candidate = add_candidate(search, kind, path, size);
 
 	if (candidate != NULL)
 		mark_deletable(search, candidate);
@@ -313,6 +314,7 @@ read_manifest(ExpiredFiles *search, const char *path, bool is_expired)
 	AvroReader *avro;
 	LakeErrorContext errctx;
 	EntryIterator *entries;
+	const ManifestFile manifest = {.path = path, .first_row_id = ICEBERG_NONE};
 	const IcebergEntry *entry;
 
 	lake_arena_reset(search->scratch);
@@ -326,13 +328,13 @@ read_manifest(ExpiredFiles *search, const char *path, bool is_expired)
 		lake_context_pop(&errctx);
 		return false;
 	}
-	entries = entry_iterator_create(search->scratch, avro, NULL, 0);
+	entries = entry_iterator_create(search->scratch, avro, &manifest, is_expired ? ENTRIES_FILE : 0);
 	while ((entry = entry_iterator_next(entries)) != NULL)
 	{
 		const char *location = borrow_path(search, entry->path);
 
 		if (is_expired)
-			add_file(search, kinds[entry->content], location);
+			add_file(search, kinds[entry->content], location, entry->size);
 		else
 			keep_file(search, location);
 	}
@@ -363,7 +365,7 @@ add_statistics(ExpiredFiles *search)
 				is_expired)
 				continue;
 			if (is_expired)
-				add_file(search, EXPIRED_STATISTICS, files[i].path);
+				add_file(search, EXPIRED_STATISTICS, files[i].path, -1);
 			else
 				(void) retain(search, files[i].path);
 		}
@@ -412,7 +414,7 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 static void
 queue_manifest(ExpiredFiles *search, const char *path)
 {
-	Candidate  *manifest = add_candidate(search, EXPIRED_MANIFEST, path);
+	Candidate  *manifest = add_candidate(search, EXPIRED_MANIFEST, path, -1);
 
 	if (manifest == NULL)
 		return;
@@ -435,7 +437,7 @@ read_next_list(ExpiredFiles *search)
 			file_window_advance(search->window, snapshot->manifest_list);
 		if (visit_manifests(search, search->table, snapshot, true,
 							queue_manifest))
-			add_file(search, EXPIRED_MANIFEST_LIST, snapshot->manifest_list);
+			add_file(search, EXPIRED_MANIFEST_LIST, snapshot->manifest_list, -1);
 		return true;
 	}
 	return false;
@@ -563,7 +565,7 @@ visit_unreachable(const UnreachableFiles *unreachable, FileVisitor visitor,
 	const ExpiredFile *file;
 
 	while ((file = expired_files_next(files, &position)) != NULL)
-		visitor(arg, expired_files_kinds[file->kind], file->path);
+		visitor(arg, expired_files_kinds[file->kind], file->path, file->size);
 }
 
 static bool

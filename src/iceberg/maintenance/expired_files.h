@@ -25,6 +25,7 @@ typedef struct ExpiredFile
 {
 	ExpiredFileKind kind;
 	const char *path;			/* as recorded in the metadata */
+	int64_t		size;			/* in bytes; -1 if unknown */
 } ExpiredFile;
 
 typedef struct ExpiredFiles ExpiredFiles;

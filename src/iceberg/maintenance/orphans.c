@@ -155,6 +155,7 @@ add_entry(OrphanSearch *search, const char *directory,
 	file->name = strrchr(path, '/') + 1;
 	file->is_temporary = is_temporary(entry);
 	file->modified_ms = entry->modified_ms;
+	file->size = (int64_t) entry->size;
 	buffer_append(&search->files, &file, sizeof file);
 	key.data = (const uint8_t *) path;
 	key.len = strlen(path);
@@ -298,11 +299,12 @@ mark_resolved(OrphanSearch *search, const char *path)
 }
 
 static void
-mark_location(void *arg, TableFileKind kind, const char *location)
+mark_location(void *arg, TableFileKind kind, const char *location, int64_t size)
 {
 	OrphanSearch *search = arg;
 	const char *path;
 
+	(void) size;
 	(void) kind;
 	lake_arena_reset(search->scratch);
 	path = lake_store_new_path(search->store, search->scratch, location);

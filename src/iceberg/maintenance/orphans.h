@@ -14,6 +14,7 @@ typedef struct OrphanFile
 	const char *name;			/* last path component */
 	bool		is_temporary;	/* incomplete or uncommitted write? */
 	int64_t		modified_ms;	/* since 1970 UTC */
+	int64_t		size;			/* in bytes */
 	bool		is_needed;		/* not an orphan; the caller may set this */
 } OrphanFile;
 

@@ -2,8 +2,7 @@
  * Visiting every file that is reachable from a table's metadata.
  *
  * Missing manifest lists and manifests are counted and skipped, so that a
- * damaged table can still be dropped. So are corrupt ones with VISIT_READABLE.
- * Any other read failure is an error.
+ * damaged table can still be dropped. Any other read failure is an error.
  */
 #include <string.h>
 
@@ -46,7 +45,6 @@ typedef struct VisitState
 	const LakeTable *table;
 	bool		with_contents;
 	bool		only_live;		/* skip entries with status DELETED */
-	bool		skips_corrupt;
 	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
@@ -55,14 +53,6 @@ typedef struct VisitState
 	uint64_t	manifest_bytes; /* sizes of the files visited so far */
 	uint64_t	content_bytes;
 } VisitState;
-
-/* The reading of one manifest or manifest list */
-typedef struct EntryRead
-{
-	VisitState *state;
-	const ManifestFile *manifest;	/* NULL to read the snapshot's list */
-	const LakeSnapshot *snapshot;
-} EntryRead;
 
 /* Inserts a hash. Returns false if it was already present. */
 static bool
@@ -101,7 +91,7 @@ grow(SeenFiles *seen, LakeArena *arena)
 
 /* Calls the visitor and returns true, unless the file was seen before. */
 static bool
-visit(VisitState *state, TableFileKind kind, const char *location)
+visit(VisitState *state, TableFileKind kind, const char *location, int64_t size)
 {
 	size_t		len = strlen(location);
 	LocationHash hash = {
@@ -115,7 +105,7 @@ visit(VisitState *state, TableFileKind kind, const char *location)
 		return false;
 	state->seen.count++;
 	if (state->visit != NULL)
-		state->visit(state->arg, kind, location);
+		state->visit(state->arg, kind, location, size);
 	return true;
 }
 
@@ -148,7 +138,7 @@ visit_contents(VisitState *state, LakeArena *scratch, const ManifestFile *manife
 		if (visit(state, entry->content == CONTENT_DATA ?
 				  TABLE_FILE_DATA : TABLE_FILE_DELETES,
 				  lake_strndup(name, (const char *) entry->path.data,
-							   entry->path.len)) && entry->size > 0)
+							   entry->path.len), entry->size) && entry->size > 0)
 			state->content_bytes += (uint64_t) entry->size;
 		lake_arena_reset(name);
 	}
@@ -166,7 +156,7 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 	{
 		ManifestFile manifest = manifests[i];
 
-		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path) || !state->with_contents)
+		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path, manifest.length) || !state->with_contents)
 			continue;
 		if (manifest.length > 0)
 			state->manifest_bytes += (uint64_t) manifest.length;
@@ -176,34 +166,6 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 		manifest.summaries = NULL;
 		manifest.summary_count = 0;
 		buffer_append(&state->unread, &manifest, sizeof manifest);
-	}
-}
-
-static void
-visit_entries(LakeArena *scratch, void *arg)
-{
-	const EntryRead *read = arg;
-
-	if (read->manifest != NULL)
-		visit_contents(read->state, scratch, read->manifest);
-	else
-		visit_manifests(read->state, scratch, read->snapshot);
-}
-
-/* Visits the entries of a file.  A corrupt one may be read only in part. */
-static void
-read_file(LakeArena *scratch, EntryRead read)
-{
-	LakeCaughtError error;
-
-	if (!read.state->skips_corrupt)
-		visit_entries(scratch, &read);
-	else if (!lake_run_guarded(visit_entries, &read, &error))
-	{
-		lake_check_interrupts();
-		if (error.code != LAKE_ERROR_CORRUPT)
-			lake_throw(error.code, "%s", error.message);
-		read.state->missing++;
 	}
 }
 
@@ -222,7 +184,7 @@ read_manifests(VisitState *state, LakeArena *scratch)
 	{
 		file_window_advance(window, manifests[i].path);
 		if (check_exists(state, scratch, manifests[i].path))
-			read_file(scratch, (EntryRead) {state, .manifest = &manifests[i]});
+			visit_contents(state, scratch, &manifests[i]);
 		lake_arena_reset(scratch);
 	}
 	lake_arena_reset(arena);
@@ -241,9 +203,9 @@ visit_snapshot(VisitState *state, LakeArena *scratch,
 	if (info->manifest_list == NULL)
 		visit_manifests(state, scratch,
 						iceberg_find_snapshot(scratch, state->table, info->id));
-	else if (visit(state, TABLE_FILE_MANIFEST_LIST, info->manifest_list) &&
+	else if (visit(state, TABLE_FILE_MANIFEST_LIST, info->manifest_list, -1) &&
 			 check_exists(state, scratch, info->manifest_list))
-		read_file(scratch, (EntryRead) {state, .snapshot = &snapshot.snapshot});
+		visit_manifests(state, scratch, &snapshot.snapshot);
 }
 
 /*
@@ -285,7 +247,7 @@ visit_statistics(VisitState *state, LakeArena *scratch)
 		iceberg_statistics_files(scratch, state->table, &count);
 
 	for (size_t i = 0; i < count; i++)
-		(void) visit(state, TABLE_FILE_STATISTICS, files[i].path);
+		(void) visit(state, TABLE_FILE_STATISTICS, files[i].path, -1);
 }
 
 static void
@@ -297,8 +259,8 @@ visit_metadata(VisitState *state, LakeArena *scratch)
 													   &count);
 
 	for (size_t i = 0; i < count; i++)
-		(void) visit(state, TABLE_FILE_METADATA, log[i].file);
-	(void) visit(state, TABLE_FILE_METADATA, state->table->metadata_location);
+		(void) visit(state, TABLE_FILE_METADATA, log[i].file, -1);
+	(void) visit(state, TABLE_FILE_METADATA, state->table->metadata_location, -1);
 }
 
 size_t
@@ -311,7 +273,6 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 		.table = table,
 		.with_contents = scope != VISIT_METADATA,
 		.only_live = scope != VISIT_ALL,
-		.skips_corrupt = scope == VISIT_READABLE,
 		.visit = visitor,
 		.arg = arg
 	};

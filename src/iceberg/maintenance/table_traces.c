@@ -26,9 +26,6 @@
 /* The number of versions at the end of a series that are always read. */
 #define SERIES_TAIL		2
 
-/* The number of unlogged versions, newest first, that are checked for a fork. */
-#define MAX_FORK_READS	100
-
 /* ---- metadata files ---- */
 
 /*
@@ -279,74 +276,6 @@ mark_inferred(MetadataFile *files, size_t count)
 	}
 }
 
-/* Has head given the sequence number of a snapshot to another one, or to none? */
-static bool
-contradicts(const LakeTable *head, const SnapshotIndex *index, const LakeSnapshot *snapshot)
-{
-	if (snapshot == NULL || snapshot->sequence_number <= 0 ||
-		snapshot_index_find(index, snapshot->id) != NULL)
-		return false;
-	lake_check_interrupts();
-	for (size_t i = 0; i < index->count; i++)
-	{
-		if (index->snapshots[i].sequence_number == snapshot->sequence_number)
-			return true;
-	}
-	return snapshot->sequence_number > iceberg_table(head)->last_sequence_number;
-}
-
-/* Is the file a whole JSON object?  A crash can leave it incomplete. */
-static bool
-is_complete(LakeBytes text)
-{
-	int			depth = 0;
-
-	for (size_t i = 0; i < text.len; i++)
-		depth += (text.data[i] == '{') - (text.data[i] == '}');
-	return text.len > 0 && depth == 0;
-}
-
-/*
- * Marks the files up to oldest_ms, which no metadata log reaches.  If commits
- * delete our old versions, a fork by another engine duplicates no version number
- * for long, and only its snapshots reveal it.
- */
-static void
-mark_unlogged(LakeArena *arena, ObjectStore *store, const LakeTable *head,
-			  MetadataFile *files, size_t count, int64_t oldest_ms)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "lake metadata file");
-	const SnapshotIndex *index = NULL;
-	int64_t		since_ms = INT64_MAX;
-	int			reads = 0;
-
-	if (head->format->cleanup->deletes_old_metadata(head))
-		index = iceberg_index_snapshots(arena, head);
-	for (size_t i = 0; index != NULL && i < index->count; i++)
-	{
-		if (index->snapshots[i].timestamp_ms < since_ms)
-			since_ms = index->snapshots[i].timestamp_ms;
-	}
-	while (count-- > 0)
-	{
-		MetadataFile *file = &files[count];
-		LakeBytes	text;
-
-		if (file->updated_ms > oldest_ms || file->is_ancestor || file->is_inferred)
-			continue;
-		file->is_ancestor = true;
-		lake_arena_reset(scratch);
-		if (!file->is_numbered || file->writer_id != 0 || file->updated_ms < since_ms ||
-			reads++ >= MAX_FORK_READS || lake_file_find(store, scratch, file->location) == NULL)
-			continue;
-		text = iceberg_read_metadata_text(scratch, store, file->location);
-		if (is_complete(text))
-			file->is_ancestor =
-				!contradicts(head, index,
-							 iceberg_metadata_parse(scratch, text, file->location)->current_snapshot);
-	}
-}
-
 void
 iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 					 MetadataFile *files, size_t count)
@@ -382,7 +311,8 @@ iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head
 		lake_arena_reset(scratch);
 		table = format_open_file(head->format, scratch, store, oldest->location);
 	}
-	mark_unlogged(index, store, head, files, count, oldest_ms);
+	for (size_t i = 0; i < count; i++)
+		files[i].is_ancestor |= files[i].updated_ms <= oldest_ms && !files[i].is_inferred;
 	mark_inferred(files, count);
 	lake_arena_destroy(index);
 }

@@ -308,26 +308,6 @@ is_compressed(const MetadataEditor *editor)
 	return true;
 }
 
-/* Do all new snapshots have only files that we wrote for the table? */
-static bool
-adds_only_own_files(LakeArena *arena, const TableUpdates *updates)
-{
-	size_t		count;
-	const TableUpdate *list = updates_list(arena, updates, &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		LakeJson   *summary;
-
-		if (list[i].action != UPDATE_ADD_SNAPSHOT)
-			continue;
-		summary = json_find(list[i].json, "summary");
-		if (summary == NULL || json_find(summary, SUMMARY_OWN_FILES) == NULL)
-			return false;
-	}
-	return true;
-}
-
 EncodedMetadata
 metadata_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
@@ -341,7 +321,6 @@ metadata_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *upd
 										 editor.removes_snapshots ? NULL : base);
 	file.contents = iceberg_table(file.table)->text;
 	file.suffix = ".metadata.json";
-	file.adds_only_own_files = adds_only_own_files(scratch, updates);
 	if (is_compressed(&editor))
 	{
 		LakeBuffer	packed;

@@ -222,7 +222,6 @@ typedef struct Claim
 	bool		may_write;
 	int64		takeover_ms;
 	List	   *originals;		/* Form_pg_database; see add_originals */
-	List	   *predecessors;	/* writer ids; see add_predecessors */
 } Claim;
 
 /* Returns a DETAIL if the row does not describe this database, else NULL. */
@@ -318,43 +317,6 @@ add_originals(Claim *claim, const Datum *row, const bool *nulls)
 	}
 }
 
-static void
-add_predecessor(Claim *claim, uint64 writer_id)
-{
-	uint64	   *copy;
-
-	if (writer_id == make_writer_id(MyDatabaseId))
-		return;
-	copy = palloc(sizeof *copy);
-	*copy = writer_id;
-	claim->predecessors = lappend(claim->predecessors, copy);
-}
-
-/* Adds the other databases that a row shows to have owned the catalog. */
-static void
-add_predecessors(Claim *claim, const Datum *row, const bool *nulls)
-{
-	Datum	   *ids;
-	bool	   *is_null;
-	int			count;
-
-	if (!nulls[IDENTITY_CONTROL_FILE] && !nulls[IDENTITY_HOST_ID])
-		add_predecessor(claim, hash_writer(DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]),
-										   DatumGetUInt32(row[IDENTITY_TIMELINE]),
-										   DatumGetInt64(row[IDENTITY_CONTROL_FILE]),
-										   DatumGetInt64(row[IDENTITY_HOST_ID]),
-										   DatumGetObjectId(row[IDENTITY_DATABASE_OID])));
-	if (nulls[IDENTITY_PREDECESSORS])
-		return;
-	deconstruct_array(DatumGetArrayTypeP(row[IDENTITY_PREDECESSORS]), INT8OID,
-					  sizeof(int64), FLOAT8PASSBYVAL, TYPALIGN_DOUBLE, &ids, &is_null, &count);
-	for (int i = 0; i < count; i++)
-	{
-		if (!is_null[i])
-			add_predecessor(claim, DatumGetUInt64(ids[i]));
-	}
-}
-
 /*
  * Reads lake.catalog_identity and compares it with this database.  A restored
  * dump has two rows: the original's and the one from CREATE EXTENSION.
@@ -384,7 +346,6 @@ read_claim(void)
 		if (claim.may_write ||
 			DatumGetUInt64(row[IDENTITY_SYSTEM_IDENTIFIER]) == GetSystemIdentifier())
 			add_originals(&claim, row, nulls);
-		add_predecessors(&claim, row, nulls);
 		count++;
 	}
 	systable_endscan(scan);
@@ -460,12 +421,6 @@ catalog_identity_takeover_ms(void)
 	return read_claim().takeover_ms;
 }
 
-List *
-catalog_identity_predecessors(void)
-{
-	return read_claim().predecessors;
-}
-
 void
 catalog_identity_claim(void)
 {
@@ -476,14 +431,10 @@ catalog_identity_claim(void)
 	Datum		values[IDENTITY_COLUMNS];
 	bool		nulls[IDENTITY_COLUMNS] = {false};
 	ArrayBuildState *originals = initArrayResult(OIDOID, CurrentMemoryContext, false);
-	ArrayBuildState *predecessors = initArrayResult(INT8OID, CurrentMemoryContext, false);
 	Claim		claim = read_claim();
 	HeapTuple	tuple;
 	ListCell   *cell;
 
-	foreach(cell, claim.predecessors)
-		accumArrayResult(predecessors, UInt64GetDatum(*(uint64 *) lfirst(cell)),
-						 false, INT8OID, CurrentMemoryContext);
 	foreach(cell, claim.originals)
 		accumArrayResult(originals,
 						 ObjectIdGetDatum(((Form_pg_database) lfirst(cell))->oid),
@@ -500,7 +451,7 @@ catalog_identity_claim(void)
 	values[IDENTITY_IS_TAKEOVER] = BoolGetDatum(!creating_extension);
 	values[IDENTITY_HOST_ID] = Int64GetDatum(identify_host());
 	values[IDENTITY_COPIED_FROM] = makeArrayResult(originals, CurrentMemoryContext);
-	values[IDENTITY_PREDECESSORS] = makeArrayResult(predecessors, CurrentMemoryContext);
+	nulls[IDENTITY_PREDECESSORS] = true;
 	tuple = heap_form_tuple(RelationGetDescr(rel), values, nulls);
 
 	/*

@@ -49,12 +49,6 @@ extern const char *catalog_identity_find_database(uint64 writer_id);
 extern int64 catalog_identity_takeover_ms(void);
 
 /*
- * Returns the writer ids of the databases from which this one has taken over the
- * catalog, as a palloc'd list of pointers to uint64.
- */
-extern List *catalog_identity_predecessors(void);
-
-/*
  * Records this database and server as the owner of the catalog.  The caller
  * must have checked privileges.
  */

@@ -6,9 +6,8 @@
 
 #include "access/genam.h"
 
-#include "io/store.h"
+#include "pg/cleanup/recorded_directories.h"
 #include "table/cleanup.h"
-#include "table/format.h"
 
 /* Zero-based column numbers of lake.deletion_queue. */
 enum
@@ -19,47 +18,40 @@ enum
 	QUEUE_KIND,
 	QUEUE_QUEUED_BY,
 	QUEUE_QUEUED_AT,
-	/* NULL in rows from before version 0.5.0 */
 	QUEUE_TABLE_LOCATION,
 	QUEUE_METADATA_DIRECTORY,
 	QUEUE_IS_REDUNDANT,
 	QUEUE_QUEUED_LSN,
+	QUEUE_SIZE,
+	QUEUE_WRITTEN_AT,
 	QUEUE_COLUMNS
 };
-
-/*
- * Can a text value of the queue be converted to UTF-8?  That may not hold for
- * a row that was inserted by hand or restored with the wrong encoding.
- */
-extern bool deletion_queue_is_convertible(Datum value);
 
 typedef struct DeletionQueue DeletionQueue;
 
 /*
  * Prepares to queue files that the table will not need once the current
- * (sub)transaction commits.  store must allow writing to the table.  The
+ * (sub)transaction commits.  Records its directories if necessary.  The
  * result is in the current memory context.  Can be called during pre-commit.
  *
  * The caller must check privileges.  File ownership is checked when the queue
  * is processed.
  */
-extern DeletionQueue *deletion_queue_begin(Oid server_oid, ObjectStore *store,
-										   const LakeTable *table);
+extern DeletionQueue *deletion_queue_begin(CleanupTable *table);
 
 /*
- * Queues a file.  Returns false without doing so if it is outside the table's
- * directories (see table_directories), since other tables may share it.
- * Raises the errors of lake_store_resolve().
+ * Queues a file of size bytes (negative if unknown).  Returns false without doing
+ * so if it is outside the table's recorded directories.
  */
 extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
-							   const char *location);
+							   const char *location, int64 size);
 
 /*
  * Queues a superseded metadata file like deletion_queue_add(), and records
  * whether it is redundant (see redundant_metadata.c).
  */
-extern void deletion_queue_add_metadata(DeletionQueue *queue, const char *location,
-										bool is_redundant);
+extern void deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version,
+										int64 size, bool is_redundant);
 
 /*
  * Is the file among the table's last "limit" metadata files that were queued as
@@ -75,31 +67,18 @@ extern void deletion_queue_end(DeletionQueue *queue);
 extern void deletion_queue_cancel(DeletionQueue *queue);
 
 /*
- * Calls visit with the UTF-8 path of each queued file, skipping paths that
- * cannot be converted.  The path is valid only during the call.
+ * Calls visit for each row of the table with this UUID, or of all tables if it is
+ * NULL.  The row and its UTF-8 path are valid only during the call.
  */
-extern void deletion_queue_visit(void (*visit) (void *arg, const char *path),
-								 void *arg);
-
-/* Likewise, but may skip the files of tables with another UUID, unless it is NULL. */
-extern void deletion_queue_visit_table(const char *table_uuid,
-									   void (*visit) (void *arg, const char *path), void *arg);
-
-/* Is the file queued for any table of any server? */
-extern bool deletion_queue_has(ObjectStore *store, const char *location);
-
-/* Updates the rows of a foreign server after ALTER SERVER ... RENAME. */
-extern void deletion_queue_rename_server(const char *from, const char *to);
+typedef void (*QueueVisitor) (void *arg, const char *path, Relation rel, HeapTuple row);
+extern void deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg);
 
 /*
- * Starts a scan of a table's rows with this value of is_redundant, by queued_at,
- * for systable_getnext_ordered().  It takes no predicate locks.
+ * Returns copies of up to limit rows of a table that have this value of is_redundant,
+ * in the order of queued_at or its reverse.  Takes no predicate locks.
  */
-extern SysScanDesc deletion_queue_scan_metadata(Relation rel, const char *table_uuid,
-												bool is_redundant);
-
-/* Ends a scan from deletion_queue_scan_metadata(). */
-extern void deletion_queue_end_scan(SysScanDesc scan);
+extern List *deletion_queue_metadata_rows(Relation rel, const char *table_uuid, bool is_redundant,
+										  ScanDirection direction, size_t limit);
 
 /* Returns a row's path in UTF-8, in the current memory context. */
 extern const char *deletion_queue_path(Relation rel, HeapTuple row);

@@ -1,12 +1,16 @@
 /*
  * Processing of the deletion queue.
  *
- * deletion_horizon.c decides which rows are due, and deletion_check.c decides
- * which of those files must be kept.  After a failure, only the affected rows
- * remain in the queue.
+ * Days pass between queuing a file and deleting it.  Meanwhile its table can go back
+ * to an earlier version, or gain a second owner.  So everything is checked again.
  *
- * A row is deleted after its file.  A crash in between leaves a row without a
- * file, which the next run deletes.
+ * 1. The rows are grouped by table, and each group is checked and deleted by itself.
+ *    After a failure, only the affected rows remain in the queue.
+ * 2. A file is deleted only if it is due (deletion_horizon.c), its table has no other
+ *    owner (ownership.c) and does not refer to it, and it is really inside the
+ *    recorded directory that its row names.
+ * 3. A row is deleted after its file.  A crash in between leaves a row without a
+ *    file, which the next run deletes.
  */
 #include "postgres.h"
 
@@ -18,33 +22,34 @@
 #include "access/xlog.h"
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
-#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
-#include "utils/hsearch.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "base/bytes_map.h"
+#include "base/text.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/deletion_check.h"
 #include "pg/cleanup/deletion_horizon.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
-#include "pg/cleanup/known_tables.h"
+#include "pg/cleanup/forks.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/config/guc.h"
 #include "pg/config/option.h"
 #include "pg/datum/value_from_datum.h"
+#include "pg/relation/access.h"
 #include "pg/relation/relation.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/progress.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
 
@@ -54,8 +59,53 @@
 /* The number of remote files that are deleted at once. */
 #define BATCH_SIZE		1000
 
-/* The number of checked directories that a group remembers. */
-#define MAX_CHECKED		16
+/* The due rows of one recorded directory of one table */
+typedef struct QueueGroup
+{
+	const char *server;
+	const char *uuid;			/* these three are "" if unknown */
+	const char *location;
+	const char *metadata_directory;
+	List	   *rows;
+	bool		has_contents;	/* is anything but metadata files due? */
+
+	/* set while the group is being processed */
+	CleanupTable *table;
+	ObjectStore *store;			/* for deleting */
+	const char *directory;		/* location, with links resolved */
+	const char *last_version;	/* of a dropped table, if it keeps its files */
+	bool		is_gc_disabled;
+	const char *problem;		/* why no file may be deleted, or NULL */
+	BytesMap	checked;		/* subdirectories that hold no other table */
+} QueueGroup;
+
+typedef struct QueueRow
+{
+	ItemPointerData tid;
+	QueueGroup *group;			/* NULL if the row is not due */
+	const char *path;
+	bool		is_metadata;
+	bool		is_referenced;	/* by its table? */
+	int64		written_until;	/* Unix ms; a newer file is not the queued one */
+	struct QueueRow *same_name;
+} QueueRow;
+
+typedef struct QueueRun
+{
+	Relation	rel;
+	MemoryContext context;		/* lives as long as the run */
+	MemoryContext scratch;		/* reset after each row or reference */
+	List	   *groups;
+	BytesMap	names;			/* file name to QueueRow; resolving is slow */
+	List	   *batch;			/* checked rows of the group, to be deleted */
+	int64		due;
+	int64		failed;
+	DeletionCounts counts;
+
+	/* arguments of the functions that lake_try calls */
+	QueueGroup *group;
+	QueueRow   *row;
+} QueueRun;
 
 /* ---- reading the queue ---- */
 
@@ -66,30 +116,14 @@ get_text(const Datum *values, const bool *nulls, int column)
 	return nulls[column] ? "" : name_to_lake(TextDatumGetCString(values[column]));
 }
 
-/* Infers a table's location for rows of version 0.4.0, which lack it. */
-static const char *
-guess_location(const char *path)
-{
-	while (path[0] != '\0')
-	{
-		const char *name = location_name(path);
-
-		path = location_parent(lake_arena_of(CurrentMemoryContext), path);
-		if (strcmp(name, "data") == 0 || strcmp(name, "metadata") == 0)
-			break;
-	}
-	return path;
-}
-
 /* Finds or creates the group for a row's server and table. */
 static QueueGroup *
-find_group(QueueRun *run, const Datum *values, const bool *nulls,
-		   const char *path)
+find_group(QueueRun *run, const Datum *values, const bool *nulls)
 {
 	const char *server = NameStr(*DatumGetName(values[QUEUE_SERVER]));
 	const char *uuid = get_text(values, nulls, QUEUE_TABLE_UUID);
-	const char *location = nulls[QUEUE_TABLE_LOCATION] ? guess_location(path) :
-		get_text(values, nulls, QUEUE_TABLE_LOCATION);
+	const char *metadata = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
+	const char *location = get_text(values, nulls, QUEUE_TABLE_LOCATION);
 	MemoryContext caller;
 	QueueGroup *group;
 	ListCell   *cell;
@@ -99,6 +133,7 @@ find_group(QueueRun *run, const Datum *values, const bool *nulls,
 		group = lfirst(cell);
 		if (strcmp(group->uuid, uuid) == 0 &&
 			strcmp(group->location, location) == 0 &&
+			strcmp(group->metadata_directory, metadata) == 0 &&
 			strcmp(group->server, server) == 0)
 			return group;
 	}
@@ -107,40 +142,17 @@ find_group(QueueRun *run, const Datum *values, const bool *nulls,
 	group->server = pstrdup(server);
 	group->uuid = pstrdup(uuid);
 	group->location = pstrdup(location);
-	group->metadata_directory = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
-	group->first_path = path;
+	group->metadata_directory = pstrdup(metadata);
 	run->groups = lcons(group, run->groups);
 	MemoryContextSwitchTo(caller);
 	return group;
 }
 
-/* Can all text columns of the row be converted to UTF-8? */
-static bool
-is_convertible(TupleDesc desc, const Datum *values, const bool *nulls)
+/* Returns the first of the rows with the same file name as path, or NULL. */
+static QueueRow *
+find_name(const QueueRun *run, const char *path)
 {
-	for (int i = 0; i < QUEUE_COLUMNS; i++)
-	{
-		if (!nulls[i] && TupleDescAttr(desc, i)->atttypid == TEXTOID &&
-			!deletion_queue_is_convertible(values[i]))
-			return false;
-	}
-	return true;
-}
-
-/*
- * Warns about a row without showing its path, which could not be sent to a
- * UTF-8 client.
- */
-static void
-keep_unconvertible(QueueRun *run, ItemPointer tid)
-{
-	run->counts.kept++;
-	if (run->failed++ < MAX_WARNINGS)
-		ereport(WARNING,
-				(errmsg("row with ctid (%u,%u) remains in lake.deletion_queue",
-						ItemPointerGetBlockNumber(tid),
-						ItemPointerGetOffsetNumber(tid)),
-				 errdetail("Its text cannot be converted to UTF-8.")));
+	return bytes_map_find(&run->names, text_as_bytes(location_name(path)));
 }
 
 /* Adds a row to the rows with its file name. */
@@ -148,26 +160,30 @@ static QueueRow *
 index_row(QueueRun *run, HeapTuple tuple, const char *path)
 {
 	QueueRow   *row = MemoryContextAllocZero(run->context, sizeof *row);
-	NameEntry  *entry = queue_find_name(run, path, HASH_ENTER);
+	QueueRow   *first = find_name(run, path);
 
 	row->tid = tuple->t_self;
 	row->path = MemoryContextStrdup(run->context, path);
-	row->same_name = entry->rows;
-	entry->rows = row;
+	if (first == NULL)
+		bytes_map_add(&run->names, text_as_bytes(location_name(row->path)), row);
+	else
+	{
+		row->same_name = first->same_name;
+		first->same_name = row;
+	}
 	return row;
 }
 
-/* Adds a row to run->rows if it is due. */
+/* Adds a row to its group if it is due. */
 static void
 read_row(QueueRun *run, HeapTuple tuple, const char *server,
-		 const DeletionHorizon *horizon)
+		 DeletionHorizon *horizon)
 {
 	QueueRow   *row;
 	Datum		values[QUEUE_COLUMNS];
 	bool		nulls[QUEUE_COLUMNS];
 	TimestampTz queued_at;
 
-	memset(nulls, true, sizeof nulls);
 	heap_deform_tuple(tuple, RelationGetDescr(run->rel), values, nulls);
 	if (!server_is_selected(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
 		return;
@@ -176,43 +192,30 @@ read_row(QueueRun *run, HeapTuple tuple, const char *server,
 		run->counts.kept++;
 		return;
 	}
-	if (!is_convertible(RelationGetDescr(run->rel), values, nulls))
-	{
-		keep_unconvertible(run, &tuple->t_self);
-		return;
-	}
 	queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
 	row = index_row(run, tuple, get_text(values, nulls, QUEUE_PATH));
 
 	/* Only a file catalog reuses file names, when a table is recreated. */
 	row->written_until = PG_INT64_MAX;
 	row->is_metadata = has_metadata_name(location_name(row->path));
-	if (!row->is_metadata)
-		run->has_contents = true;
-	else if (location_name(row->path)[0] == 'v')
+	if (row->is_metadata && location_name(row->path)[0] == 'v')
 		row->written_until = timestamp_to_unix_ms(queued_at);
-	row->group = find_group(run, values, nulls, row->path);
+	row->group = find_group(run, values, nulls);
 	row->group->has_contents |= !row->is_metadata;
 	MemoryContextSwitchTo(run->context);
-	run->rows = lappend(run->rows, row);
+	row->group->rows = lappend(row->group->rows, row);
+	run->due++;
 }
 
 /* Indexes a row that is not due, if a due row has the same file name. */
 static void
 read_waiting_row(QueueRun *run, HeapTuple tuple)
 {
-	bool		is_null;
-	Datum		value = heap_getattr(tuple, QUEUE_PATH + 1, RelationGetDescr(run->rel), &is_null);
-	const char *path;
-	const NameEntry *entry;
+	const char *path = deletion_queue_path(run->rel, tuple);
 
-	if (!deletion_queue_is_convertible(value))
+	if (find_name(run, path) == NULL)
 		return;
-	path = name_to_lake(TextDatumGetCString(value));
-	entry = queue_find_name(run, path, HASH_FIND);
-	if (entry == NULL)
-		return;
-	for (QueueRow *row = entry->rows; row != NULL; row = row->same_name)
+	for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
 	{
 		if (ItemPointerEquals(&row->tid, &tuple->t_self))
 			return;
@@ -230,7 +233,7 @@ read_queue(QueueRun *run, const char *server)
 	DeletionHorizon horizon = deletion_horizon(run->rel);
 	Snapshot	snapshot = RegisterSnapshot(GetCatalogSnapshot(RelationGetRelid(run->rel)));
 
-	for (int pass = 1; pass <= (run->rows == NIL ? 1 : 2); pass++)
+	for (int pass = 1; pass <= (run->due == 0 ? 1 : 2); pass++)
 	{
 		SysScanDesc scan = systable_beginscan(run->rel, InvalidOid, false, snapshot, 0, NULL);
 		HeapTuple	tuple;
@@ -251,6 +254,203 @@ read_queue(QueueRun *run, const char *server)
 	UnregisterSnapshot(snapshot);
 }
 
+/* ---- checking a table ---- */
+
+/* Calls function and returns its error as text, or NULL. */
+static const char *
+try_step(void (*function) (void *arg), QueueRun *run)
+{
+	const ErrorData *error = lake_try(function, run);
+
+	if (error == NULL)
+		return NULL;
+
+	/* Do not wait for an unreachable store again for each of its files. */
+	if (error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
+		run->group->problem = MemoryContextStrdup(run->context, error->message);
+	return error_text(error);
+}
+
+static char *
+real_path(const QueueGroup *group, const char *path)
+{
+	return lake_store_real_path(group->store, lake_current_arena(), path);
+}
+
+/* Is there a row for path that is not due? */
+static bool
+is_waiting(const QueueRun *run, const char *path)
+{
+	for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
+	{
+		if (row->group == NULL && strcmp(row->path, path) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Looks in a hosted catalog for an entry that another engine has renamed, or has
+ * registered again after a purge.  Returns NULL if there is none.
+ */
+static const LakeTableOptions *
+find_unrecorded_entry(const CleanupTable *dropped, const char *directory)
+{
+	LakeArena  *arena = lake_current_arena();
+	const char *name = psprintf("/%s/", location_name(directory));
+	LakeTableOptions *options = NULL;
+	CatalogEntry *entries;
+	size_t		count = 0;
+
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (dropped->catalog->ops->transactional)
+		(void) dropped->catalog->ops->list_tables(dropped->catalog, arena, NULL, true, &entries, &count);
+	PopActiveSnapshot();
+	for (size_t i = 0; i < count && options == NULL; i++)
+	{
+		if (entries[i].location == NULL || strstr(entries[i].location, name) == NULL ||
+			!path_is_below(cleanup_table_path(dropped, entries[i].location), directory))
+			continue;
+		options = palloc0(sizeof *options);
+		options->name_space = entries[i].ident.name_space;
+		options->table = entries[i].ident.name;
+	}
+	return options;
+}
+
+/* Loads an entry, and returns NULL if it is gone or is not the group's table. */
+static CleanupTable *
+load_entry(const QueueGroup *group, CleanupTable *dropped, const LakeTableOptions *options)
+{
+	const LakeServerOptions *server = dropped->server;
+	Catalog    *catalog = dropped->catalog;
+	const LakeTable *version;
+	TableHandle handle;
+
+	if (options == NULL)
+		return NULL;
+
+	/* Another role's path_map must not divert the caller's own credentials. */
+	if (options->path_map != NULL && access_diverting_option(server, options, server->owner) == NULL)
+		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL, &handle))
+		return NULL;
+	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->uuid) == 0)
+		return cleanup_table_make(server, options, catalog, version);
+
+	/* The name, and what is recorded under it, now belong to another table. */
+	dropped->options = NULL;
+	return NULL;
+}
+
+/*
+ * Loads the group's table by the name under which its directory is recorded, which
+ * also gives group->store any vended credentials.  If it cannot be found, the result
+ * has no version.
+ */
+static CleanupTable *
+find_table(const QueueGroup *group, const LakeServerOptions *server)
+{
+	CleanupTable *dropped = cleanup_table_make(server, NULL, registry_open_server(server->oid, group->store), NULL);
+	char	   *metadata = real_path(group, group->metadata_directory);
+	CleanupTable *table;
+
+	dropped->uuid = group->uuid[0] == '\0' ? NULL : group->uuid;
+	dropped->metadata_directory = group->metadata_directory;
+	dropped->directories = list_make2((void *) group->directory, metadata);
+	dropped->options = other_tables_identify(dropped);
+	table = load_entry(group, dropped, dropped->options);
+	if (table == NULL)
+		table = load_entry(group, dropped, find_unrecorded_entry(dropped, group->directory));
+	if (path_is_below(metadata, group->directory))
+		dropped->directories = list_truncate(dropped->directories, 1);
+	return table != NULL ? table : dropped;
+}
+
+/* FileVisitor: marks the group's rows for a file as referenced. */
+static void
+note_reference(void *arg, TableFileKind kind, const char *location, int64 size)
+{
+	QueueRun   *run = arg;
+	const QueueGroup *group = run->group;
+	MemoryContext caller;
+	const char *path;
+
+	if (find_name(run, location) == NULL && strchr(location_name(location), '%') == NULL)
+		return;
+	/* A dropped table does not need the files in its metadata log. */
+	if (kind == TABLE_FILE_METADATA && group->last_version != NULL)
+		return;
+	caller = MemoryContextSwitchTo(run->scratch);
+	path = cleanup_table_path(group->table, location);
+	for (QueueRow *row = find_name(run, find_name(run, location) != NULL ? location : path);
+		 row != NULL; row = row->same_name)
+		row->is_referenced |= row->group == group && strcmp(real_path(group, row->path), path) == 0;
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(run->scratch);
+}
+
+/*
+ * A table that we cannot find may have been renamed by another engine, or dropped in
+ * order to register it elsewhere.  Unless it was purged, its last version keeps its files.
+ */
+static const LakeTable *
+open_last_version(const QueueRun *run, QueueGroup *group, MetadataListing listing)
+{
+	for (size_t i = listing.count; i-- > 0;)
+	{
+		const char *location = listing.files[i].location;
+		const char *path = real_path(group, location);
+		const LakeTable *version;
+
+		for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
+		{
+			if (row->group != NULL && strcmp(real_path(group, row->path), path) == 0)
+				return NULL;
+		}
+		if ((version = metadata_open_if_valid(group->store, location)) != NULL)
+		{
+			group->last_version = location;
+			return version;
+		}
+	}
+	return NULL;
+}
+
+/* lake_try callback: checks privileges and ownership, and finds the references. */
+static void
+check_group(void *arg)
+{
+	QueueRun   *run = arg;
+	QueueGroup *group = run->group;
+	LakeServerOptions *server = palloc(sizeof *server);
+	const LakeTable *version;
+	MetadataListing listing;
+
+	options_get_server(get_foreign_server_oid(group->server, false), server);
+	group->store = lake_writing_store(server->oid, GetUserId());
+	group->directory = real_path(group, group->location);
+	if (group->location[0] != '\0' && group->metadata_directory[0] != '\0')
+		group->table = find_table(group, server);
+	if (group->table == NULL || cleanup_table_find(group->table, group->directory) == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("its directory is not recorded for the table"));
+	ownership_check_commits(group->table);
+	listing = ownership_check(group->table, OVERLAP_ANY_SNAPSHOT);
+	version = group->table->version != NULL ? group->table->version :
+		open_last_version(run, group, listing);
+	if (version == NULL)
+		return;
+	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);
+	if (table_visit_files(lake_current_arena(), group->table->catalog->store, version,
+						  group->has_contents ? VISIT_LIVE : VISIT_METADATA, note_reference, run) > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_FILE),
+				errmsg("a manifest or manifest list of %s is missing", group->table->description));
+}
+
 /* ---- deleting ---- */
 
 void
@@ -263,50 +463,24 @@ flush_new_wal_record(void)
 	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
 }
 
-/*
- * Raises an error if the directory belongs to another table, or resolves to a
- * path outside this one.  Remembers the last directories that passed.
- */
+/* Raises an error unless the file is in the group's directory, and in no table inside that. */
 static void
-check_directory(const QueueRun *run, QueueGroup *group, const char *directory)
+check_directory(const QueueRun *run, QueueGroup *group, const char *path)
 {
-	const char *real;
-	MemoryContext caller;
-	ListCell   *cell;
+	LakeArena  *arena = lake_current_arena();
+	const char *directory = real_path(group, location_parent(arena, path));
 
-	foreach(cell, group->checked)
-	{
-		if (strcmp(lfirst(cell), directory) == 0)
-			return;
-	}
-	real = queue_canonical_path(group->store, directory);
-	ownership_check_directory(group->table, run->known, real);
-	if (group->location[0] != '\0' && path_is_below(directory, group->location) &&
-		!known_table_contains(group->table, real))
+	if (!path_is_below(directory, group->directory))
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("directory \"%s\" resolves to a path outside the table's location",
-						name_from_lake(directory))));
-	caller = MemoryContextSwitchTo(run->context);
-	group->checked = lcons(pstrdup(directory), list_truncate(group->checked, MAX_CHECKED - 1));
-	MemoryContextSwitchTo(caller);
-}
-
-/* Raises an error if the file is inside a table that check_directory() skips. */
-static void
-check_nested_tables(const QueueGroup *group, const char *path)
-{
-	ListCell   *cell;
-
-	foreach(cell, group->nested)
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("it is outside the table's directory \"%s\"", name_from_lake(group->directory)));
+	for (directory = table_root_candidate(arena, directory); strlen(directory) > strlen(group->directory);
+		 directory = table_root_candidate(arena, location_parent(arena, directory)))
 	{
-		const KnownTable *nested = lfirst(cell);
-
-		if (nested->uses_whole_root &&
-			path_is_below(queue_canonical_path(group->store, path), nested->root))
-			ereport(ERROR,
-					(errcode(ERRCODE_OBJECT_IN_USE),
-					 errmsg("the file is in the directory of %s", nested->description)));
+		if (bytes_map_find(&group->checked, text_as_bytes(directory)) != NULL)
+			continue;
+		ownership_check_subdirectory(group->table, directory);
+		bytes_map_add(&group->checked, text_as_bytes(MemoryContextStrdup(run->context, directory)), group);
 	}
 }
 
@@ -335,18 +509,13 @@ delete_file(void *arg)
 	/* References are found by name, which "file/" or "file/." would evade. */
 	if (problem == NULL && name[strspn(name, ".")] == '\0')
 		problem = "The path does not end in a file name.";
-	if (problem == NULL && row->needed_by != NULL)
-		problem = psprintf("It is still used by %s.", row->needed_by->description);
-	if (problem == NULL && !row->is_metadata && group->table->is_gc_disabled)
+	if (problem == NULL && row->is_referenced)
+		problem = psprintf("It is still used by metadata file \"%s\".", name_from_lake(group->last_version));
+	if (problem == NULL && !row->is_metadata && group->is_gc_disabled)
 		problem = "Table property gc.enabled is false.";
 	if (problem == NULL)
 	{
-		/* A fork shares our earlier versions. */
-		for (int i = 0; row->is_metadata && i < list_length(group->strays); i++)
-			ownership_check_stray(group->table, list_nth(group->strays, i));
-		check_directory(run, group,
-						table_root_candidate(arena, location_parent(arena, row->path)));
-		check_nested_tables(group, row->path);
+		check_directory(run, group, row->path);
 		if (!is_batched(row))
 			lake_store_remove_old(group->store, arena, row->path, row->written_until);
 	}
@@ -383,12 +552,11 @@ static void
 delete_batch(void *arg)
 {
 	const QueueRun *run = arg;
-	const QueueRow *first = linitial(run->batch);
 	const char **paths = palloc(list_length(run->batch) * sizeof *paths);
 
 	for (int i = 0; i < list_length(run->batch); i++)
 		paths[i] = ((const QueueRow *) list_nth(run->batch, i))->path;
-	lake_store_remove_all(first->group->store, lake_current_arena(), paths,
+	lake_store_remove_all(run->group->store, lake_current_arena(), paths,
 						  list_length(run->batch));
 }
 
@@ -396,7 +564,7 @@ delete_batch(void *arg)
 static void
 flush_batch(QueueRun *run)
 {
-	const char *problem = run->batch == NIL ? NULL : queue_try_step(delete_batch, run);
+	const char *problem = run->batch == NIL ? NULL : try_step(delete_batch, run);
 	ListCell   *cell;
 
 	foreach(cell, run->batch)
@@ -410,8 +578,7 @@ add_to_batch(QueueRun *run, QueueRow *row)
 {
 	MemoryContext caller;
 
-	if (list_length(run->batch) == BATCH_SIZE ||
-		(run->batch != NIL && ((QueueRow *) linitial(run->batch))->group != row->group))
+	if (list_length(run->batch) == BATCH_SIZE)
 		flush_batch(run);
 	caller = MemoryContextSwitchTo(run->context);
 	run->batch = lappend(run->batch, row);
@@ -436,37 +603,39 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 	 * The row is obsolete if its table uses the file again, or if the file
 	 * has another row that is not due.
 	 */
-	if ((row->group->problem == NULL && row->needed_by == row->group->table) ||
-		queue_contains(run, row->path, false))
+	if ((row->group->problem == NULL && row->is_referenced && row->group->last_version == NULL) ||
+		is_waiting(run, row->path))
 	{
 		extension_table_delete(run->rel, &row->tid);
 		return;
 	}
 	run->row = row;
-	problem = queue_try_step(delete_file, run);
+	problem = try_step(delete_file, run);
 	if (problem == NULL && is_batched(row))
 		add_to_batch(run, row);
 	else
 		finish_row(run, row, problem);
 }
 
-/* Checks the due rows, then deletes up to max_files files. */
+/* Checks a group, then deletes its files until the run has deleted max_files. */
 static void
-process_rows(QueueRun *run, int64 max_files)
+process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot *slot)
 {
-	TupleTableSlot *slot = table_slot_create(run->rel, NULL);
+	MemoryContext context = AllocSetContextCreate(run->context, "lake table deletions",
+												  ALLOCSET_DEFAULT_SIZES);
 	TimestampTz start = GetCurrentTimestamp();
 	ListCell   *cell;
 
+	MemoryContextSwitchTo(context);
+	run->group = group;
+	bytes_map_init(&group->checked, lake_current_arena());
 	progress_phase("checking references");
-	progress_total(PROGRESS_FILES, list_length(run->rows));
-	queue_check_rows(run);
-	run->counts.check_ms = TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
+	if (run->counts.deleted < max_files)
+		group->problem = try_step(check_group, run);
+	run->counts.check_ms += TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
 	progress_phase("deleting files");
-	/* An asynchronous commit is visible before it is durable. */
-	flush_new_wal_record();
 	MemoryContextSwitchTo(run->scratch);
-	foreach(cell, run->rows)
+	foreach(cell, group->rows)
 	{
 		progress_advance(PROGRESS_FILES, 1);
 		if (run->counts.deleted + list_length(run->batch) < max_files)
@@ -476,6 +645,23 @@ process_rows(QueueRun *run, int64 max_files)
 		MemoryContextReset(run->scratch);
 	}
 	flush_batch(run);
+	MemoryContextSwitchTo(run->context);
+	MemoryContextDelete(context);
+}
+
+static void
+process_groups(QueueRun *run, int64 max_files)
+{
+	TupleTableSlot *slot = table_slot_create(run->rel, NULL);
+	TimestampTz start = GetCurrentTimestamp();
+
+	progress_total(PROGRESS_FILES, run->due);
+	ownership_lock(OWNERSHIP_DELETE);
+	run->counts.check_ms = TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
+	/* An asynchronous commit is visible before it is durable. */
+	flush_new_wal_record();
+	for (int i = list_length(run->groups); i-- > 0;)
+		process_group(run, list_nth(run->groups, i), max_files, slot);
 	ExecDropSingleTupleTableSlot(slot);
 	CommandCounterIncrement();
 }
@@ -484,21 +670,19 @@ DeletionCounts
 deletion_queue_process(const char *server, int64 max_files)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	HASHCTL		names = {.keysize = sizeof(uint64), .entrysize = sizeof(NameEntry)};
 	QueueRun	run = {.rel = extension_table_open("deletion_queue", RowExclusiveLock)};
 
 	catalog_identity_check();
-	run.context = names.hcxt = AllocSetContextCreate(caller, "lake deletions",
-													 ALLOCSET_DEFAULT_SIZES);
+	run.context = AllocSetContextCreate(caller, "lake deletions",
+										ALLOCSET_DEFAULT_SIZES);
 	run.scratch = AllocSetContextCreate(run.context, "lake deletion",
 										ALLOCSET_DEFAULT_SIZES);
-	run.names = hash_create("lake queued files", 1024, &names,
-							HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
+	bytes_map_init(&run.names, lake_arena_of(run.context));
 	MemoryContextSwitchTo(run.context);
 	progress_begin("process_deletions", InvalidOid);
 	read_queue(&run, server);
-	if (run.rows != NIL)
-		process_rows(&run, max_files);
+	if (run.due > 0)
+		process_groups(&run, max_files);
 	progress_end();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(run.context);

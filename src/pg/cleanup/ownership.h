@@ -1,6 +1,5 @@
 /*
- * File ownership checks, which decide where a table may be placed and whether
- * its files may be deleted.
+ * Checks that a table is the only owner of its directories.
  *
  * Everything is allocated in the current memory context.  Locations and paths
  * are UTF-8; text for messages is in the database encoding.
@@ -8,69 +7,35 @@
 #ifndef LAKE_OWNERSHIP_H
 #define LAKE_OWNERSHIP_H
 
-#include "nodes/pg_list.h"
+#include "pg/cleanup/other_tables.h"
+#include "table/cleanup.h"
+#include "table/table_root.h"
 
-#include "pg/cleanup/known_tables.h"
-
-/*
- * Throws 55000, naming the evidence, if anything suggests that table is not
- * the only owner of its directories.  known is the result of
- * known_tables_list.
- *
- * Returns a reader for each metadata file that is either left over from
- * another engine's failed commit or the current version in a catalog that we
- * cannot see.  The files that those refer to must be kept as long as they
- * exist.
- */
-extern List *ownership_check(const KnownTable *table, List *known);
+/* The files in a table's metadata directory, oldest first */
+typedef struct MetadataListing
+{
+	MetadataFile *files;
+	size_t		count;
+} MetadataListing;
 
 /*
- * Returns a DETAIL if a table of an inventory shows that a copy or the original of
- * this database is in use, or else NULL.  No hosted table's files may be deleted
- * then.  Raises the store's errors.
+ * Throws 55000, naming the evidence, if another table in scope has recorded one of
+ * the table's directories, or if these show another owner.  Also raises the errors
+ * of the store.  Unless the table has been dropped, is_ancestor is set in the result.
  */
-extern const char *ownership_find_copy(const KnownTable *table);
+extern MetadataListing ownership_check(const CleanupTable *table, OverlapScope scope);
 
-/*
- * Throws 55000 unless stray, one of the readers that ownership_check returned,
- * is left over from a failed commit.  Call this before deleting metadata
- * files.
- */
-extern void ownership_check_stray(const KnownTable *table,
-								  const KnownTable *stray);
+/* Throws 55000 if a subdirectory (a canonical path) is the root of another table. */
+extern void ownership_check_subdirectory(const CleanupTable *table, const char *directory);
 
-/*
- * Throws the error of a table in known that its remote catalog could not load, if
- * its foreign table has this UUID.  It must not be taken for a dropped table.
- */
-extern void ownership_check_availability(List *known, const char *uuid);
+/* Throws 55006 if a commit to the table may yet bring files back into use. */
+extern void ownership_check_commits(const CleanupTable *table);
 
-/*
- * Throws 55000 if a directory (a canonical path) from which files of table are
- * about to be deleted is inside another table.
- */
-extern void ownership_check_directory(const KnownTable *table, List *known,
-									  const char *directory);
+/* Returns a DETAIL if a metadata file has a UUID other than uuid, or else NULL. */
+extern const char *ownership_find_other_uuid(const char *uuid, const MetadataFile *file);
 
-/*
- * Throws 42P17 if a directory of table contains another table or is inside
- * one.  A second catalog entry for the same table is accepted.
- */
-extern void placement_check(const KnownTable *table, List *known);
-
-/*
- * Runs placement_check() for a new table.  Also throws 42P17 if its metadata
- * directory has files of another table, or its location uses a directory name
- * that another format reserves.
- */
-extern void placement_check_new(const KnownTable *table, List *known);
-
-/*
- * Adds the directories that count table properties name (key, value, key, ...)
- * to table.  Returns whether there were any.
- */
-extern bool placement_add_properties(KnownTable *table, int count,
-									 const char *const *properties);
+/* Returns a DETAIL about the table at root, or NULL if root is NULL. */
+extern const char *ownership_describe_root(const TableRoot *root);
 
 typedef enum OwnershipLock
 {
@@ -81,5 +46,8 @@ typedef enum OwnershipLock
 
 /* Takes a database-wide lock until the end of the transaction. */
 extern void ownership_lock(OwnershipLock purpose);
+
+/* Returns an error's message and DETAIL as one string. */
+extern const char *error_text(const ErrorData *error);
 
 #endif							/* LAKE_OWNERSHIP_H */

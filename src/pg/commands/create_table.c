@@ -32,10 +32,8 @@
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/empty_directory.h"
-#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/cleanup/table_inventory.h"
+#include "pg/cleanup/placement.h"
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/create_undo.h"
@@ -50,11 +48,11 @@
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/handle.h"
-#include "table/table_root.h"
 #include "types/type.h"
 
 /* Parsed creation options.  Strings are UTF-8, or NULL if not specified. */
@@ -281,30 +279,44 @@ check_new_table(const Catalog *catalog, const TableUpdates *updates,
 	return table;
 }
 
+/* Sets the directories of the new table; returns whether properties name any. */
+static bool
+locate_table(CleanupTable *table, const CreateRequest *request, const char *location)
+{
+	table->metadata_directory = location_join(lake_current_arena(), location,
+											  table->catalog->format->cleanup->metadata_subdirectory);
+	cleanup_table_add(table, location);
+	return placement_add_properties(table, request->property_count, request->properties);
+}
+
+/* lake_try callback */
+static void
+check_empty(void *table)
+{
+	placement_check_empty(table, NULL);
+}
+
 /*
- * Checks the directories of the new table before anything is written there.
- *
- * Reading every known table is slow in a large catalog.  A directory with a
- * random name can only overlap a table that encloses its parent, and that has
- * been ruled out if the parent already holds a table.
+ * Checks and records the directories of a table that a catalog's server has just
+ * placed.  Its location and vended credentials are not known earlier.
  */
 static void
-check_location(KnownTable *table, const CreateRequest *request, const char *location)
+record_placed_table(CleanupTable *table, const CreateRequest *request, const TableCommit *commit)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	bool		has_sibling = false;
+	Catalog    *catalog = table->catalog;
+	ErrorData  *error;
 
-	known_table_locate(table, location);
-	if (placement_add_properties(table, request->property_count, request->properties))
-		ownership_lock(OWNERSHIP_PLACE);
-	else if (request->location == NULL && table->options->location == NULL &&
-			 table->kind == KNOWN_ENTRY)
-		has_sibling = table_root_below(arena, table->store,
-									   location_parent(arena, table->root),
-									   NULL, NULL) != NULL;
-	placement_check_new(table,
-						has_sibling ? NIL : known_tables_near(table));
-	placement_check_empty(table, NULL);
+	if (catalog->ops->attach == NULL || commit->current.metadata == NULL)
+		return;
+	catalog->ops->attach(catalog, commit->ident, &commit->current);
+	table->version = metadata_cache_open(catalog->store, &commit->current, CurrentMemoryContext);
+	(void) locate_table(table, request, table->version->location);
+	error = lake_try(check_empty, table);
+
+	/* Some services allow no listing, and therefore no orphan removal either. */
+	if (error != NULL && error->sqlerrcode == ERRCODE_INVALID_OBJECT_DEFINITION)
+		ReThrowError(error);
+	directories_record(table, DIRECTORY_OWNED);
 }
 
 /*
@@ -358,11 +370,10 @@ create_new_table(Relation rel, const CreateRequest *request,
 		.properties = request->properties
 	};
 	const TableUpdates *updates;
-	KnownTable *known = known_table_make(store, server, options, NULL);
+	CleanupTable *known = cleanup_table_make(server, options, file->catalog, NULL);
 
 	creation.schema = make_schema(arena, rel,
 								  file->catalog->format->has_defaults(creation.format_version));
-	known->format = file->catalog->format;
 
 	/*
 	 * These need the field ids, which only a catalog's tables assign in
@@ -376,10 +387,13 @@ create_new_table(Relation rel, const CreateRequest *request,
 	{
 		create_on_server(file, request, &creation);
 		if (file->is_created)
-			placement_check_created(known, file->catalog, &file->commit);
+			record_placed_table(known, request, &file->commit);
 		return;
 	}
-	check_location(known, request, creation.location);
+	if (locate_table(known, request, creation.location))
+		ownership_lock(OWNERSHIP_PLACE);
+	placement_check_new(known, creation.location);
+	placement_check_empty(known, NULL);
 	updates = file->catalog->format->create(arena, &creation);
 	known->uuid = check_new_table(file->catalog, updates, request)->uuid;
 	add_to_catalog(file, request, updates);
@@ -390,7 +404,9 @@ create_new_table(Relation rel, const CreateRequest *request,
 										  CurrentMemoryContext)->uuid;
 
 	/* Of two concurrent creations, at least one now sees the other's file. */
-	placement_check_new(known, NIL);
+	placement_check_new(known, creation.location);
+	if (file->is_created && options->location == NULL)
+		directories_record(known, DIRECTORY_OWNED);
 }
 
 /* Does the catalog have the table, as of the active snapshot? */

@@ -28,7 +28,7 @@
 #include "utils/syscache.h"
 
 #include "pg/catalog/commit_intent.h"
-#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/other_tables.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_bind.h"
@@ -41,6 +41,7 @@
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "types/type.h"
 
@@ -95,6 +96,27 @@ import_defaults(const TableChange *change)
 	}
 }
 
+/* A dump has its own record, which the metadata of today must not replace. */
+static void
+record_directories(const TableChange *change, bool may_load)
+{
+	if (extension_is_current())
+		(void) directories_record_mapping(change->relid,
+										  check_function_bodies ? change->after.scope.table : NULL, may_load);
+}
+
+/* Does the command make the foreign table map another lake table? */
+static bool
+is_remapped(const TableChange *change)
+{
+	static const char *const names[] = {"namespace", "table", "metadata_location", "location", "format", "path_map"};
+	bool		result = false;
+
+	for (int i = 0; i < lengthof(names); i++)
+		result |= ddl_sets_option(change->before.options, change->after.options, names[i]);
+	return result;
+}
+
 /*
  * Completes CREATE FOREIGN TABLE: creates the lake table or imports its
  * columns if requested, and records the column binding.
@@ -110,9 +132,10 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	TableChange *change = ddl_read_change(relid, start);
 	List	   *constraints = is_checked || check_function_bodies ? ddl_new_constraints(change) : NIL;
 	List	   *columns = NIL;
+	bool		imports = change->column_count == 0 && statement->tableElts == NIL &&
+		statement->inhRelations == NIL;
 
-	if (change->column_count == 0 && statement->tableElts == NIL &&
-		statement->inhRelations == NIL)
+	if (imports)
 		import_columns(relid);
 	else if (is_checked || has_field_ids(change))
 	{
@@ -135,6 +158,7 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 		end_table(nest_level);
 	}
 	import_defaults(change);
+	record_directories(change, imports && check_function_bodies);
 }
 
 /* Rejects the creation options that would have no effect in ALTER. */
@@ -370,6 +394,8 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	List	   *targets = NIL;
 	int			nest_level;
 
+	/* A path in the options may have become valid with a new owner. */
+	record_directories(change, is_remapped(change));
 	if ((!applies && constraints == NIL) || (!in_column_type && is_restore_step(change)))
 		return;
 	nest_level = begin_table();
@@ -596,6 +622,31 @@ drop_needs_check(const Node *statement)
 	return !IsA(statement, AlterTableStmt);
 }
 
+/* A new path_map or allowed location changes which directories foreign tables read. */
+static void
+server_altered(const Node *statement)
+{
+	const RenameStmt *rename = (const RenameStmt *) statement;
+	Oid			server = InvalidOid;
+	ListCell   *cell;
+
+	if (IsA(statement, RenameStmt))
+	{
+		extension_table_rename_server("deletion_queue", strVal(rename->object), rename->newname);
+		if (extension_is_current())
+			extension_table_rename_server("table_directories", strVal(rename->object), rename->newname);
+		commit_intent_rename_server(strVal(rename->object), rename->newname);
+	}
+	else if (IsA(statement, AlterForeignServerStmt))
+		server = get_foreign_server_oid(((const AlterForeignServerStmt *) statement)->servername, true);
+	else if (IsA(statement, AlterOwnerStmt))
+		server = get_foreign_server_oid(strVal(((const AlterOwnerStmt *) statement)->object), true);
+	if (!OidIsValid(server) || !is_lake_server(server) || !extension_is_current())
+		return;
+	foreach(cell, foreign_tables_list(server))
+		(void) directories_record_mapping(lfirst_oid(cell), NULL, false);
+}
+
 /*
  * pg_restore --disable-triggers would keep the deletion queue from being restored,
  * since its rows arrive through a trigger.
@@ -646,13 +697,7 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 
 	if (trigger->tag == CMDTAG_ALTER_SERVER)
 	{
-		const RenameStmt *stmt = (const RenameStmt *) trigger->parsetree;
-
-		if (IsA(trigger->parsetree, RenameStmt))
-		{
-			deletion_queue_rename_server(strVal(stmt->object), stmt->newname);
-			commit_intent_rename_server(strVal(stmt->object), stmt->newname);
-		}
+		server_altered(trigger->parsetree);
 		PG_RETURN_NULL();
 	}
 

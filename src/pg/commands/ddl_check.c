@@ -29,7 +29,6 @@
 #include "pg/catalog/registry.h"
 #include "pg/commands/ddl_check.h"
 #include "pg/commands/ddl_definition.h"
-#include "pg/commands/type_users.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
@@ -38,6 +37,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "types/type.h"
 

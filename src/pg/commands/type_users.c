@@ -21,13 +21,6 @@
 #include "pg/commands/type_users.h"
 #include "pg/util/lake_objects.h"
 
-Oid
-relation_owner(Oid relid)
-{
-	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner,
-						   ObjectIdGetDatum(relid));
-}
-
 List *
 add_type_users(List *relids, Oid type_oid)
 {

@@ -6,9 +6,6 @@
 
 #include "nodes/parsenodes.h"
 
-/* Returns a relation's owner without locking it, or InvalidOid if dropped. */
-extern Oid	relation_owner(Oid relid);
-
 /* Adds to relids the relations that contain a type, at any depth. */
 extern List *add_type_users(List *relids, Oid type_oid);
 

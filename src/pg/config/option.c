@@ -225,7 +225,6 @@ static const LakeOption lake_options[] = {
 	{"mapping", ForeignServerRelationId, NULL, "owner|usage"},
 	{"catalog_schema", ForeignServerRelationId, check_not_empty, NULL},
 	{"catalog_name", ForeignServerRelationId, check_not_empty, NULL},
-	{"ignore_unreadable", ForeignServerRelationId, check_not_empty, NULL},
 	{"namespace", ForeignTableRelationId, check_not_empty, NULL},
 	{"table", ForeignTableRelationId, check_not_empty, NULL},
 	{"metadata_location", ForeignTableRelationId, options_check_location, NULL},

@@ -226,6 +226,16 @@ digest_route(const LakeServerOptions *server, const LakeTableOptions *table)
 	return digest_properties(route);
 }
 
+const char *
+access_digest_destination(const LakeServerOptions *server)
+{
+	LakeServerOptions unmapped = *server;
+	const LakeTableOptions table = {0};
+
+	unmapped.path_map = NULL;
+	return digest_route(&unmapped, &table);
+}
+
 static void
 forget_entries(void *arg)
 {

@@ -60,6 +60,9 @@ extern void access_check_properties(const LakeServerOptions *server,
 									const TableFormat *format,
 									int count, const char *const *pairs);
 
+/* Returns a palloc'd digest of the options that decide which service a bucket name refers to. */
+extern const char *access_digest_destination(const LakeServerOptions *server);
+
 /*
  * Notes that this transaction uses the table with this key through catalog.
  * Returns a digest of the configuration and credentials, which is valid in the

@@ -55,18 +55,16 @@ forget_cleanup(void *arg)
 }
 
 static void
-queue_file(void *queue, TableFileKind kind, const char *location)
+queue_file(void *queue, TableFileKind kind, const char *location, int64 size)
 {
-	(void) deletion_queue_add(queue, kind, location);
+	(void) deletion_queue_add(queue, kind, location, size);
 }
 
 void
 file_cleanup_queue(const LakeRelation *relation, UnreachableFiles *files)
 {
 	FileCleanup *cleanup = palloc0(sizeof *cleanup);
-	DeletionQueue *queue = deletion_queue_begin(relation->server_oid,
-												relation->store,
-												relation->table);
+	DeletionQueue *queue = deletion_queue_begin(cleanup_table_of(relation));
 
 	files->visit(files, queue_file, queue);
 	deletion_queue_end(queue);
@@ -120,8 +118,7 @@ file_cleanup_recheck(const LakeRelation *relation, const TableCommit *commit)
 	if (dlist_is_empty(&cleanups) ||
 		!recheck_cleanups(relation->key, resulting_version(relation, commit)))
 		return;
-	queue = deletion_queue_begin(relation->server_oid, relation->store,
-								 relation->table);
+	queue = deletion_queue_begin(cleanup_table_of(relation));
 	deletion_queue_cancel(queue);
 	dlist_foreach(iter, &cleanups)
 	{
@@ -163,8 +160,7 @@ file_cleanup_recheck_committed(const LakeRelation *relation, const TableCommit *
 	error = lake_try(recheck_current, &recheck);
 	if (error == NULL)
 		return;
-	queue = deletion_queue_begin(relation->server_oid, relation->store,
-								 relation->table);
+	queue = deletion_queue_begin(cleanup_table_of(relation));
 	deletion_queue_cancel(queue);
 	deletion_queue_end(queue);
 	ereport(WARNING,
@@ -196,14 +192,15 @@ is_own_version(const LakeRelation *relation, const char *location)
 
 /* Queues a file that drops out of the metadata log. */
 static void
-queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const char *file)
+queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const MetadataLogEntry *version,
+			  int64 size)
 {
 	const LakeTable *table = relation->table;
 
-	if (is_own_version(relation, file) && table->format->cleanup->allows_deletion(table))
-		deletion_queue_add_metadata(queue, file, true);
+	if (is_own_version(relation, version->file) && table->format->cleanup->allows_deletion(table))
+		deletion_queue_add_metadata(queue, version, size, true);
 	else
-		(void) deletion_queue_add(queue, TABLE_FILE_METADATA, file);
+		(void) deletion_queue_add(queue, TABLE_FILE_METADATA, version->file, size);
 }
 
 /* Reading the new metadata file would cost a request, so we predict its log. */
@@ -216,28 +213,39 @@ file_cleanup_queue_metadata(const LakeRelation *relation, const TableCommit *com
 	bool		has_backups = relation->catalog->ops->transactional;
 	bool		was_enabled;
 	const MetadataLogEntry *log;
+	CleanupTable *table;
 	DeletionQueue *queue;
+	int64		size;
 	size_t		count;
 	size_t		limit;
 
 	if (cleanup->deletes_old_metadata == NULL)
 		return;
+
+	/* After this commit, the metadata may be wherever its properties say. */
+	table = cleanup_table_make(relation->server, relation->options, relation->catalog, old);
+	directories_ensure(table);
 	was_enabled = cleanup->deletes_old_metadata(old);
 	if (!was_enabled && !(has_backups && cleanup->deletes_old_metadata(relation->table)))
 		return;
 	log = cleanup->metadata_log(arena, old, &count);
 	limit = cleanup->metadata_log_limit(arena, old, commit->updates);
-	queue = deletion_queue_begin(relation->server_oid, relation->store,
-								 relation->table);
+	queue = deletion_queue_begin(table);
+
+	/*
+	 * The log has no sizes, but recent versions are about as large as this
+	 * one.
+	 */
+	size = (int64) old->format->metadata_text(old).len;
 	for (size_t i = 0; i < count; i++)
 	{
 		/* When deletion is turned on, any version may precede an expiration. */
 		if (!was_enabled)
-			deletion_queue_add_metadata(queue, log[i].file, false);
+			deletion_queue_add_metadata(queue, &log[i], size, false);
 		else if (count - i >= limit && !deletion_queue_retains(queue, log[i].file, count))
-			queue_dropped(queue, relation, log[i].file);
+			queue_dropped(queue, relation, &log[i], size);
 	}
 	if (has_backups && cleanup->loses_history(arena, commit->updates))
-		deletion_queue_add_metadata(queue, old->metadata_location, false);
+		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {0, old->metadata_location}, size, false);
 	deletion_queue_end(queue);
 }

@@ -734,4 +734,9 @@ compat_var_is_old(const Var *var)
 #endif
 }
 
+/* Renamed in PostgreSQL 16 */
+#if PG_VERSION_NUM < 160000
+#define pgstat_get_local_beentry_by_index(index) pgstat_fetch_stat_local_beentry(index)
+#endif
+
 #endif							/* LAKE_COMPAT_H */

@@ -15,6 +15,7 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
@@ -159,4 +160,30 @@ bool
 extension_table_try_delete(Relation rel, ItemPointer tid)
 {
 	return delete_unpublished(rel, tid, false);
+}
+
+void
+extension_table_rename_server(const char *name, const char *from, const char *to)
+{
+	Relation	rel = extension_table_open(name, RowExclusiveLock);
+	int			column = 1;
+	Datum		value = DirectFunctionCall1(namein, CStringGetDatum(to));
+	bool		is_null = false;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, column, BTEqualStrategyNumber, F_NAMEEQ, CStringGetDatum(from));
+	scan = systable_beginscan(rel, InvalidOid, false, NULL, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		HeapTuple	copy = heap_modify_tuple_by_cols(tuple, RelationGetDescr(rel),
+													 1, &column, &value, &is_null);
+
+		extension_table_delete(rel, &tuple->t_self);
+		extension_table_insert(rel, copy, 0);
+		heap_freetuple(copy);
+	}
+	systable_endscan(scan);
+	table_close(rel, NoLock);
 }

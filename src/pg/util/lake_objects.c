@@ -170,6 +170,12 @@ has_lake_partition(Oid relid)
 	return false;
 }
 
+Oid
+relation_owner(Oid relid)
+{
+	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+}
+
 bool
 privilege_is_owner(Oid relid, Oid role)
 {

@@ -27,6 +27,9 @@ extern bool has_lake_partition(Oid relid);
  */
 extern List *with_descendants(const List *relids);
 
+/* Returns the owner of a relation, or InvalidOid if it has been dropped. */
+extern Oid	relation_owner(Oid relid);
+
 /* Does the role have the privileges of the relation's owner? */
 extern bool privilege_is_owner(Oid relid, Oid role);
 

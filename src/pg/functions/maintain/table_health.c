@@ -6,9 +6,11 @@
 #include "catalog/pg_type.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/timestamp.h"
 
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/manifest/manifest_list.h"
+#include "pg/cleanup/deletion_status.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/maintain/maintenance_actions.h"
 #include "pg/maintenance/rewrite_files.h"
@@ -33,6 +35,10 @@ enum
 	HEALTH_HISTORY_BYTES,
 	HEALTH_ENABLED,
 	HEALTH_ACTIONS,
+	HEALTH_QUEUED_FILES,
+	HEALTH_QUEUED_BYTES,
+	HEALTH_OLDEST_QUEUED,
+	HEALTH_BLOCKED_BY,
 	HEALTH_COLUMNS
 };
 
@@ -75,6 +81,20 @@ recommend(const LakeRelation *relation)
 	return makeArrayResult(names, CurrentMemoryContext);
 }
 
+static void
+describe_deletions(const LakeRelation *relation, Datum *values, bool *nulls)
+{
+	DeletionStatus status = deletion_status(relation);
+
+	values[HEALTH_QUEUED_FILES] = Int64GetDatum(status.files);
+	values[HEALTH_QUEUED_BYTES] = Int64GetDatum(status.bytes);
+	values[HEALTH_OLDEST_QUEUED] = TimestampTzGetDatum(status.oldest);
+	nulls[HEALTH_OLDEST_QUEUED] = status.files == 0;
+	nulls[HEALTH_BLOCKED_BY] = status.blocked_by == NULL;
+	if (status.blocked_by != NULL)
+		values[HEALTH_BLOCKED_BY] = CStringGetTextDatum(status.blocked_by);
+}
+
 Datum
 lakefdw_table_health(PG_FUNCTION_ARGS)
 {
@@ -101,5 +121,6 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	values[HEALTH_ENABLED] = BoolGetDatum(maintenance_is_possible(relation->options) &&
 										  maintenance_is_enabled(table));
 	values[HEALTH_ACTIONS] = recommend(relation);
+	describe_deletions(relation, values, nulls);
 	return inspect_row(fcinfo, values, nulls);
 }

@@ -15,9 +15,8 @@
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
-#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/cleanup/table_inventory.h"
+#include "pg/cleanup/placement.h"
 #include "pg/config/option.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -237,32 +236,19 @@ warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
 	}
 }
 
-/* Check that the table's directories do not conflict with another table's. */
+/* QueueVisitor: some files of a purged table may have been deleted already. */
 static void
-check_location(const ForeignServer *server, const LakeServerOptions *catalog,
-			   const TableIdent *entry, const LakeTable *table)
+check_not_purged(void *registered, const char *path, Relation rel, HeapTuple row)
 {
-	const LakeTableOptions options = {
-		.name_space = entry->name_space,
-		.table = entry->name
-	};
-	ObjectStore *store = lake_server_store(server->serverid, GetUserId());
-	const KnownTable *known = known_table_make(store, catalog, &options, table);
+	const CleanupTable *table = registered;
+	const char *location = table->version->metadata_location;
 
-	placement_check(known, known_tables_near(known));
-}
-
-/* Some files of a purged table may have been deleted already. */
-static void
-check_not_purged(const ForeignServer *server, const char *metadata_location)
-{
-	if (!deletion_queue_has(lake_server_store(server->serverid, GetUserId()),
-							metadata_location))
+	if (strcmp(location_name(path), location_name(location)) != 0 ||
+		strcmp(path, lake_store_path(table->catalog->store, lake_current_arena(), location)) != 0)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("metadata file \"%s\" is queued for deletion",
-					name_from_lake(metadata_location)),
+			 errmsg("metadata file \"%s\" is queued for deletion", name_from_lake(location)),
 			 errhint("To keep the table, a superuser can delete its rows from lake.deletion_queue.")));
 }
 
@@ -310,6 +296,8 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	ForeignServer *server;
 	const LakeTable *metadata;
 	const LakeSnapshot *snapshot;
+	LakeTableOptions entry = {0};
+	CleanupTable *registered;
 	Datum		values[REGISTER_COLUMNS] = {0};
 	bool		nulls[REGISTER_COLUMNS] = {true, true, true};
 
@@ -331,11 +319,16 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	ownership_lock(OWNERSHIP_ADOPT);
 	metadata = open_metadata_file(server, table.location);
 	snapshot = metadata->current_snapshot;
-	check_location(server, &options, &table.ident, metadata);
-	check_not_purged(server, table.location);
+	entry.name_space = table.ident.name_space;
+	entry.table = table.ident.name;
+	registered = cleanup_table_make(&options, &entry, catalog, metadata);
+	cleanup_table_locate(registered);
+	placement_check_existing(registered);
+	deletion_queue_visit(metadata->uuid, check_not_purged, registered);
 	if (!catalog->ops->register_table(catalog, lake_current_arena(), table.ident,
 									  table.location))
 		catalog_throw_duplicate(catalog, table.ident);
+	directories_record(registered, DIRECTORY_REGISTERED);
 	if (!catalog->ops->remote)
 		warn_of_other_names(catalog, &table);
 	if (snapshot != NULL)

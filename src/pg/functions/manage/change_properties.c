@@ -8,10 +8,8 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 
-#include "pg/cleanup/empty_directory.h"
-#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/cleanup/table_inventory.h"
+#include "pg/cleanup/placement.h"
 #include "pg/config/option.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/relation/access.h"
@@ -23,20 +21,29 @@
 PG_FUNCTION_INFO_V1(lakefdw_set_properties);
 PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
 
-/* Check directories named by the new properties against other tables. */
+/* Check and record the directories that the new properties name. */
 static void
-check_new_directories(const LakeRelation *relation, int count,
-					  const char *const *pairs)
+add_directories(const LakeRelation *relation, int count, const char *const *pairs)
 {
-	KnownTable *table = known_table_of(relation);
+	CleanupTable *table = cleanup_table_of(relation);
+	CleanupTable added = *table;
+	CleanupTable used = *table;
+	ListCell   *cell;
 
 	/* Ignore the current directories, so a table can leave a shared one. */
-	table->directories = NIL;
-	if (!placement_add_properties(table, count, pairs))
+	added.directories = NIL;
+	if (!placement_add_properties(&added, count, pairs))
 		return;
 	ownership_lock(OWNERSHIP_PLACE);
-	placement_check(table, known_tables_near(table));
-	placement_check_empty(table, known_table_of(relation));
+	placement_check(&added, relation->table->location, OVERLAP_OWNERS);
+
+	/* Setting a path that another engine has set already approves it. */
+	used.directories = list_copy(table->directories);
+	placement_add_named(&used);
+	placement_check_empty(&added, &used);
+	directories_ensure(table);
+	foreach(cell, added.directories)
+		directories_add_path(table, lfirst(cell), DIRECTORY_OWNED);
 }
 
 /* Set the properties given as a jsonb object of strings. */
@@ -51,7 +58,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 	access_check_properties(relation->server, relation->store,
 							relation->table->format, count, pairs);
 	properties_check(relation->table->format, count, pairs);
-	check_new_directories(relation, count, pairs);
+	add_directories(relation, count, pairs);
 	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();
 }

@@ -1,19 +1,35 @@
 /*
  * lake.process_deletions(), which deletes queued files, and
- * lake.claim_catalog(), which allows a copied or restored database to do so.
+ * lake.claim_catalog(), which allows a copied or restored database to do so.  Also
+ * the function with which the update script records the directories of existing tables.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
+#include "pg/cleanup/other_tables.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/change_table.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_process_deletions);
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
+PG_FUNCTION_INFO_V1(lakefdw_record_directories);
+
+/* An update waits this long for the network, for each table. */
+#define UPDATE_WAIT_MS 5000
 
 /* Return the server argument; NULL means all servers that the user owns. */
 static const char *
@@ -56,5 +72,93 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 				 errmsg("permission denied to claim the catalog"),
 				 errdetail("Only superusers can claim the catalog.")));
 	catalog_identity_claim();
+	PG_RETURN_VOID();
+}
+
+/*
+ * lake_try callback: protects the entries of a hosted catalog from other entries in
+ * their directories, without reading them.
+ */
+static void
+record_entries(void *arg)
+{
+	const LakeServerOptions *server = arg;
+	Catalog    *catalog = registry_catalog(server, NULL, lake_server_store(server->oid, server->owner));
+	CatalogEntry *entries;
+	size_t		count = 0;
+
+	if (catalog->ops->transactional)
+		(void) catalog->ops->list_tables(catalog, lake_current_arena(), NULL, true, &entries, &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		LakeTableOptions options = {entries[i].ident.name_space, entries[i].ident.name};
+		CleanupTable *table = cleanup_table_make(server, &options, catalog, NULL);
+
+		if (entries[i].location != NULL)
+			directories_add_path(table,
+								 cleanup_table_path(table, location_parent(lake_current_arena(),
+																		   entries[i].location)),
+								 DIRECTORY_BORROWED);
+	}
+}
+
+/* QueueVisitor.  DELETE would be published, and could stall a subscriber. */
+static void
+drop_unapproved_row(void *arg, const char *path, Relation rel, HeapTuple row)
+{
+	Datum		values[QUEUE_COLUMNS];
+	bool		nulls[QUEUE_COLUMNS];
+
+	heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+	if (nulls[QUEUE_TABLE_LOCATION] || nulls[QUEUE_METADATA_DIRECTORY] ||
+		!path_is_below(name_from_lake(path), TextDatumGetCString(values[QUEUE_TABLE_LOCATION])))
+		extension_table_delete(rel, &row->t_self);
+}
+
+typedef struct MappingUpdate
+{
+	Oid			relid;
+	bool		is_reachable;	/* has the server responded so far? */
+} MappingUpdate;
+
+/* lake_try callback */
+static void
+record_mapping(void *arg)
+{
+	MappingUpdate *update = arg;
+	const ErrorData *error = directories_record_mapping(update->relid, NULL, update->is_reachable);
+
+	if (error != NULL && error->sqlerrcode == ERRCODE_CONNECTION_FAILURE)
+		update->is_reachable = false;
+}
+
+/* A table that cannot be read now is recorded by its first commit or cleanup. */
+Datum
+lakefdw_record_directories(PG_FUNCTION_ARGS)
+{
+	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake update",
+											   ALLOCSET_DEFAULT_SIZES);
+	ListCell   *server;
+	ListCell   *cell;
+
+	deletion_queue_visit(NULL, drop_unapproved_row, NULL);
+	foreach(server, lake_servers_list())
+	{
+		MappingUpdate update = {.is_reachable = true};
+		LakeServerOptions options;
+
+		options_get_server(lfirst_oid(server), &options);
+		options.user = options.owner;
+		(void) lake_try_briefly(record_entries, &options, UPDATE_WAIT_MS);
+		foreach(cell, foreign_tables_list(options.oid))
+		{
+			MemoryContext caller = MemoryContextSwitchTo(work);
+
+			update.relid = lfirst_oid(cell);
+			(void) lake_try_briefly(record_mapping, &update, UPDATE_WAIT_MS);
+			MemoryContextSwitchTo(caller);
+			MemoryContextReset(work);
+		}
+	}
 	PG_RETURN_VOID();
 }

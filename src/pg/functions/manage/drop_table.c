@@ -17,9 +17,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/catalog_purge.h"
 #include "pg/cleanup/deletion_queue.h"
-#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/cleanup/table_inventory.h"
 #include "pg/config/option.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -41,11 +39,11 @@ typedef struct Purge
 
 /* Callback that queues a file, or counts it if it has to be kept. */
 static void
-queue_file(void *arg, TableFileKind kind, const char *location)
+queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 {
 	Purge	   *purge = arg;
 
-	if (!deletion_queue_add(purge->queue, kind, location))
+	if (!deletion_queue_add(purge->queue, kind, location, size))
 		purge->foreign_files++;
 }
 
@@ -73,25 +71,16 @@ report_purge(const Purge *purge, bool with_contents, size_t missing)
 }
 
 /*
- * Queue metadata files that are no longer in the metadata log.  They would
- * make the directory appear to be still in use.
+ * Queue metadata files that are not in the metadata log.  They would make the
+ * directory appear to be still in use.
  */
 static void
-queue_old_versions(Purge *purge, const KnownTable *known, const LakeTable *table)
+queue_old_versions(Purge *purge, MetadataListing listing)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	size_t		count;
-	MetadataFile *files =
-		format_list_metadata(table->format, arena, known->store,
-						 known->metadata_directory, &count);
-
-	if (count == 0)
-		return;
-	table->format->cleanup->mark_history(arena, known->store, table, files, count);
-	for (size_t i = 0; i < count; i++)
+	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)
 	{
-		if (files[i].table_uuid != NULL && !files[i].is_logged)
-			queue_file(purge, TABLE_FILE_METADATA, files[i].location);
+		if (file->table_uuid != NULL && !file->is_logged)
+			queue_file(purge, TABLE_FILE_METADATA, file->location, (int64) file->size);
 	}
 }
 
@@ -108,15 +97,12 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 		.name_space = entry->name_space,
 		.table = entry->name
 	};
-	const KnownTable *known = known_table_make(store, catalog, &options, table);
-	Purge		purge = {0};
+	CleanupTable *dropped = cleanup_table_make(catalog, &options, registry_catalog(catalog, NULL, store), table);
+	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
+	Purge		purge = {deletion_queue_begin(dropped)};
 	size_t		missing;
-	ListCell   *cell;
 
-	foreach(cell, ownership_check(known, known_tables_for_cleanup(known)))
-		ownership_check_stray(known, lfirst(cell));
-	purge.queue = deletion_queue_begin(server->serverid, store, table);
-	queue_old_versions(&purge, known, table);
+	queue_old_versions(&purge, listing);
 	missing = table_visit_files(arena, store, table,
 								with_contents ? VISIT_ALL : VISIT_METADATA,
 								queue_file, &purge);
@@ -142,23 +128,25 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 	LakeArena  *arena = lake_current_arena();
 	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
 	const LakeTableOptions entry = {.name_space = ident.name_space, .table = ident.name};
-	KnownTable *known;
+	CleanupTable *known;
+	const char *root;
 	const LakeTable *table;
 	TableHandle handle;
 
 	if (!catalog->ops->load_table(catalog, arena, ident, NULL, &handle))
 		catalog_throw_missing(catalog, ident);
 	table = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
-	known = known_table_make(catalog->store, options, &entry, table);
-	known->catalog = catalog;
-	if (known->is_gc_disabled)
+	known = cleanup_table_make(options, &entry, catalog, table);
+	root = cleanup_table_path(known, table->location);
+	if (!table->format->cleanup->allows_deletion(table))
 		purge_reject(known, "Table property gc.enabled is false.", NULL);
-	if (!lake_store_allows(store, arena, known->root))
+	if (!lake_store_allows(store, arena, root))
 	{
-		if (catalog->ops->purge_table == NULL || !lake_store_allows(catalog->store, arena, known->root))
+		if (catalog->ops->purge_table == NULL || !lake_store_allows(catalog->store, arena, root))
 			purge_reject(known, "The server's allowed_locations do not include it.",
 						 "Add the table's directory to the server's option allowed_locations, or drop the table without purge.");
-		catalog_purge(known, table);
+		catalog_purge(known);
+		directories_rename(options, ident, NULL);
 		return NULL;
 	}
 	handle.storage_config = NULL;
@@ -227,5 +215,6 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	if (purge && last.location != NULL &&
 		(purged == NULL || strcmp(purged->metadata_location, last.location) != 0))
 		purge_files(server, &options, &table, &last);
+	directories_rename(&options, table, NULL);
 	PG_RETURN_VOID();
 }

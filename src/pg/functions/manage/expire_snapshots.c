@@ -18,9 +18,8 @@
 #include "iceberg/maintenance/expire.h"
 #include "iceberg/maintenance/expired_files.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "pg/cleanup/known_tables.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/cleanup/table_inventory.h"
 #include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
@@ -105,15 +104,14 @@ get_rules(FunctionCallInfo fcinfo)
 static void
 check_table(const LakeRelation *relation)
 {
-	const KnownTable *table = known_table_of(relation);
-
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
 						change_table_name(relation)),
 				 errdetail("The files might belong to other tables.")));
-	(void) ownership_check(table, known_tables_for_cleanup(table));
+	catalog_identity_check();
+	(void) ownership_check(cleanup_table_of(relation), OVERLAP_OWNERS);
 }
 
 /*

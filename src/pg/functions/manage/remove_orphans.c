@@ -27,12 +27,11 @@
 #include "iceberg/maintenance/orphans.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
-#include "pg/cleanup/known_tables.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/cleanup/table_inventory.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/functions/manage/remove_orphans.h"
@@ -78,28 +77,17 @@ get_older_than(FunctionCallInfo fcinfo)
 
 /*
  * Return the directory to search.  Only the foreign server's owner can
- * specify one, and it must be within the table's directories.
+ * specify one.
  */
 static const char *
 get_location(FunctionCallInfo fcinfo, const LakeRelation *relation)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	const char *location;
-
 	if (PG_ARGISNULL(2))
 		return relation->table->location;
 	if (!has_privs_of_role(GetUserId(), relation->server->owner))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_SERVER,
 					   GetForeignServer(relation->server_oid)->servername);
-	location = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
-	if (!directories_contain(arena, relation->store,
-							 table_directories(arena, relation->table), location))
-		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("\"%s\" is not within a directory of lake table \"%s\"",
-						name_from_lake(location), change_table_name(relation)),
-				 errdetail("Files in that location might belong to other tables.")));
-	return location;
+	return name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
 }
 
 /* ---- the table ---- */
@@ -145,39 +133,26 @@ check_table(const LakeRelation *relation)
 }
 
 /*
- * Unlike expired files, orphans are not known ever to have belonged to the table,
- * so a neighbor with unknown directories is reason enough to stop.  Returns the
- * result of ownership_check.
+ * Unlike expired files, orphans are not known ever to have belonged to the table, so
+ * even a table that only reads its directory is reason enough to stop.
  */
-static List *
+static MetadataListing
 check_ownership(const LakeRelation *relation, const char *location)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	ObjectStore *store = relation->store;
-	const KnownTable *table = known_table_of(relation);
-	List	   *known = known_tables_for_cleanup(table);
-	List	   *strays;
-	ListCell   *cell;
+	const CleanupTable *table = cleanup_table_of(relation);
+	const char *path = cleanup_table_path(table, location);
+	const char *directory = cleanup_table_find(table, path);
 
-	foreach(cell, known)
-	{
-		KnownTable *other = lfirst(cell);
-
-		if (other->kind == KNOWN_ENTRY && other->error != NULL &&
-			strcmp(lake_table_key(relation->server, other->options),
-				   other->key) == 0 &&
-			lake_store_allows(store, arena,
-							  lake_store_canonical(store, arena,
-												   other->metadata_location)) &&
-			!known_table_recover_directories(other))
-			ereport(ERROR,
-					(errcode(other->error->sqlerrcode),
-					 errmsg("could not determine the directories of %s: %s",
-							other->description, other->error->message)));
-	}
-	strays = ownership_check(table, known);
-	ownership_check_directory(table, known, lake_store_canonical(store, arena, location));
-	return strays;
+	if (directory == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("\"%s\" is not within a directory of lake table \"%s\"",
+						name_from_lake(location), change_table_name(relation)),
+				 errdetail("Files in that location might belong to other tables.")));
+	catalog_identity_check();
+	for (; strcmp(path, directory) != 0; path = location_parent(lake_current_arena(), path))
+		ownership_check_subdirectory(table, path);
+	return ownership_check(table, OVERLAP_READERS);
 }
 
 /* ---- files ---- */
@@ -248,7 +223,7 @@ keep_recent_files(const OrphanSearch *search, int64 older_than,
 
 /* Callback that excludes a file that is already in the deletion queue. */
 static void
-keep_queued_file(void *arg, const char *path)
+keep_queued_file(void *arg, const char *path, Relation rel, HeapTuple row)
 {
 	orphans_mark_needed(arg, path);
 }
@@ -268,55 +243,24 @@ kind_of(const char *name)
 }
 
 /*
- * Check the stray metadata files from ownership_check() that would be
- * deleted.  Those that are too recent to be orphans might be commits in
- * progress.
+ * Keep the metadata files of a catalog that deletes superseded ones itself.  It does
+ * not know about those outside the table's history.
  */
 static void
-check_strays(const LakeRelation *relation, const OrphanSearch *search,
-			 List *strays)
+keep_catalog_metadata(const OrphanSearch *search, MetadataListing listing)
 {
-	const KnownTable *table = known_table_of(relation);
-	size_t		position = 0;
-	const OrphanFile *file;
-	ListCell   *cell;
-
-	while ((file = orphans_next(search, &position)) != NULL)
-	{
-		if (kind_of(file->name) != TABLE_FILE_METADATA)
-			continue;
-		foreach(cell, strays)
-		{
-			const KnownTable *stray = lfirst(cell);
-
-			if (strcmp(location_name(stray->metadata_location), file->name) == 0)
-				ownership_check_stray(table, stray);
-		}
-	}
-}
-
-/*
- * Keep the metadata files of a catalog that deletes superseded ones itself.
- * Strays are exempt, since they would prevent the deletion of their files.
- */
-static void
-keep_catalog_metadata(const OrphanSearch *search, List *strays)
-{
+	List	   *strays = NIL;
 	size_t		position = 0;
 	OrphanFile *file;
-	ListCell   *cell;
 
-	while ((file = orphans_next(search, &position)) != NULL)
+	for (size_t i = 0; i < listing.count; i++)
 	{
-		file->is_needed = kind_of(file->name) == TABLE_FILE_METADATA;
-		foreach(cell, strays)
-		{
-			const KnownTable *stray = lfirst(cell);
-
-			if (strcmp(location_name(stray->metadata_location), file->name) == 0)
-				file->is_needed = false;
-		}
+		if (!listing.files[i].is_ancestor)
+			strays = lappend(strays, makeString((char *) listing.files[i].name));
 	}
+	while ((file = orphans_next(search, &position)) != NULL)
+		file->is_needed = kind_of(file->name) == TABLE_FILE_METADATA &&
+			!list_member(strays, makeString((char *) file->name));
 }
 
 /* Warn and return true if a failed transaction's commit might yet succeed. */
@@ -342,8 +286,7 @@ process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
 				const OrphanSearch *search, bool dry_run)
 {
 	DeletionQueue *queue = dry_run ? NULL :
-		deletion_queue_begin(relation->server_oid, relation->store,
-						 relation->table);
+		deletion_queue_begin(cleanup_table_of(relation));
 	size_t		position = 0;
 	int64		count = 0;
 	const OrphanFile *file;
@@ -354,7 +297,7 @@ process_orphans(ReturnSetInfo *result, const LakeRelation *relation,
 		bool		is_null = false;
 
 		if (!dry_run && !deletion_queue_add(queue, kind_of(file->name),
-											file->location))
+											file->location, file->size))
 			continue;
 		count++;
 		if (result == NULL)
@@ -392,11 +335,11 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 	const LakeTable *listed = (*relation)->table;
 	const TableFormat *format = listed->format;
 	OrphanSearch *search;
-	List	   *strays;
+	MetadataListing listing;
 
 	check_table(*relation);
 	progress_begin("remove_orphan_files", (*relation)->relid);
-	strays = check_ownership(*relation, location);
+	listing = check_ownership(*relation, location);
 	progress_phase("listing files");
 	search = orphans_list(lake_current_arena(), (*relation)->store, (*relation)->table,
 						  location);
@@ -413,10 +356,9 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 				 errmsg("lake table \"%s\" was replaced while its files were being listed",
 						change_table_name(*relation))));
 	orphans_match(search, (*relation)->table);
-	deletion_queue_visit(keep_queued_file, search);
+	deletion_queue_visit(NULL, keep_queued_file, search);
 	if (catalog_owns_metadata((*relation)->catalog))
-		keep_catalog_metadata(search, strays);
-	check_strays(*relation, search, strays);
+		keep_catalog_metadata(search, listing);
 	return search;
 }
 

@@ -16,6 +16,7 @@
 
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/option.h"
 #include "pg/functions/arguments.h"
@@ -111,6 +112,7 @@ lakefdw_rename_table(PG_FUNCTION_ARGS)
 
 	/* A remote catalog cannot roll back, so it comes last. */
 	update_mappings(server->serverid, from, to);
+	directories_rename(&options, from, &to);
 	result = catalog->ops->rename_table(catalog, lake_current_arena(), from, to);
 	if (result == CATALOG_GONE)
 		catalog_throw_missing(catalog, from);

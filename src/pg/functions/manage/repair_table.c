@@ -19,9 +19,9 @@
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/known_tables.h"
+#include "pg/cleanup/forks.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/cleanup/table_inventory.h"
+#include "pg/cleanup/placement.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
@@ -208,7 +208,6 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 		as_of->time_us / 1000 : PG_INT64_MAX;
 	const LakeTable *table = choose_version(repair, as_of_ms);
 	const LakeSnapshot *snapshot = table->current_snapshot;
-	const KnownTable *known;
 
 	if (iceberg_last_updated_ms(table) > as_of_ms)
 		snapshot = table->format->resolve(repair->arena, table, relation->store,
@@ -216,8 +215,8 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 	if (snapshot != NULL)
 		table_check_snapshot(repair->arena, relation->store, table, snapshot,
 							 NULL);
-	known = known_table_make(relation->store, relation->server, relation->options, table);
-	placement_check(known, known_tables_list(relation->server, known_table_scope(known)));
+	placement_check_existing(cleanup_table_make(relation->server, relation->options,
+												relation->catalog, table));
 	if (strtoll(location_name(table->metadata_location), NULL, 10) <
 		strtoll(location_name(repair->broken.location), NULL, 10))
 		ereport(WARNING,

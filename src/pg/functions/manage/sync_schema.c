@@ -18,13 +18,13 @@
 
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/import.h"
-#include "pg/commands/type_users.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/identity.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 

@@ -16,6 +16,7 @@
 #include "dataset/committed_files.h"
 #include "dataset/file_import.h"
 #include "iceberg/update/column_properties.h"
+#include "pg/cleanup/recorded_directories.h"
 #include "pg/config/guc.h"
 #include "pg/executor/modify/file_constraints.h"
 #include "pg/functions/arguments.h"
@@ -84,9 +85,31 @@ list_files(const LakeRelation *relation, const char *location)
 	list = committed_files_list(arena, relation->store, location, NULL);
 	if (list.count == 0)
 		lake_throw(LAKE_ERROR_MISSING, "no files match \"%s\"", location);
-	loose_files_check_unowned(relation->server, relation->store,
-							  file_pattern_root(arena, location), list);
+	loose_files_check_unowned(relation->server, relation->store, list);
 	return list;
+}
+
+/*
+ * Keeps a table that is later given these directories from deleting the files.  The
+ * record omits partitions, whose names are data.
+ */
+static void
+record_directories(const LakeRelation *relation, FileList list)
+{
+	LakeArena  *arena = lake_current_arena();
+	CleanupTable *table = cleanup_table_of(relation);
+	const char *previous = "";
+
+	for (int i = 0; i < list.count; i++)
+	{
+		const char *directory = location_parent(arena, cleanup_table_path(table, list.files[i].location));
+
+		while (strchr(location_name(directory), '=') != NULL)
+			directory = location_parent(arena, directory);
+		if (strcmp(directory, previous) != 0)
+			directories_add_path(table, directory, DIRECTORY_BORROWED);
+		previous = directory;
+	}
 }
 
 /* Reads the footers, and describes the commit in the given context. */
@@ -182,10 +205,10 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 	list = list_files(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
 	added = describe_files(pending, relation, list, context);
 	check_duplicates(added, pending->relation->store);
+	record_directories(relation, list);
 
 	MemoryContextSetParent(context, pending->context);
 	commit = pending_commit_options(pending, NULL);
-	added->changes.intent.borrows_files = true;
 	commit->changes = &added->changes;
 	commit->property_count = 2;
 	commit->properties = added->properties;

@@ -310,7 +310,7 @@ open_store(const char *server_name, const char *location)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("argument \"location\" must name a file, not a directory"));
-	loose_files_check_unowned(&server, store, location, (FileList) {1, &file});
+	loose_files_check_unowned(&server, store, (FileList) {1, &file});
 	store->durable = enableFsync;
 	store->uncommitted = uncommitted_create(arena);
 	return store;

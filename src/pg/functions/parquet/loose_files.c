@@ -8,8 +8,8 @@
 
 #include "base/bytes_map.h"
 #include "base/text.h"
-#include "pg/cleanup/known_tables.h"
-#include "pg/cleanup/table_inventory.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/other_tables.h"
 #include "pg/functions/parquet/loose_files.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
@@ -18,7 +18,7 @@
 typedef struct OwnerSearch
 {
 	ObjectStore *store;
-	BytesMap	owned;			/* directories of the known tables */
+	CleanupTable *probe;		/* stands for the caller */
 	BytesMap	examined;		/* directories that have no owner */
 } OwnerSearch;
 
@@ -39,47 +39,33 @@ has_owner(OwnerSearch *search, const char *directory)
 {
 	LakeArena  *arena = lake_current_arena();
 
+	if (bytes_map_find(&search->examined, text_as_bytes(directory)) != NULL)
+		return false;
+	search->probe->directories = list_make1((void *) directory);
+	if (other_tables_find(search->probe, OVERLAP_ENCLOSING) != NULL)
+		return true;
 	for (; directory[0] != '\0'; directory = location_parent(arena, directory))
 	{
 		LakeBytes	key = text_as_bytes(directory);
 
 		if (bytes_map_find(&search->examined, key) != NULL)
 			break;
-		if (bytes_map_find(&search->owned, key) != NULL ||
-			(lake_store_allows(search->store, arena, directory) &&
-			 table_root_candidate(arena, directory) == directory &&
-			 table_root_at(arena, search->store, directory) != NULL))
+		if (lake_store_allows(search->store, arena, directory) &&
+			table_root_candidate(arena, directory) == directory &&
+			table_root_at(arena, search->store, directory, NULL, NULL) != NULL)
 			return true;
 		bytes_map_add(&search->examined, key, search);
 	}
 	return false;
 }
 
-static void
-add_directories(OwnerSearch *search, const KnownTable *table)
-{
-	ListCell   *cell;
-
-	foreach(cell, table->directories)
-	{
-		if (bytes_map_find(&search->owned, text_as_bytes(lfirst(cell))) == NULL)
-			bytes_map_add(&search->owned, text_as_bytes(lfirst(cell)), search);
-	}
-}
-
 void
-loose_files_check_unowned(const LakeServerOptions *server, ObjectStore *store, const char *root,
-						  FileList list)
+loose_files_check_unowned(const LakeServerOptions *server, ObjectStore *store, FileList list)
 {
 	LakeArena  *arena = lake_current_arena();
-	SearchScope scope = {.directories = list_make1(lake_store_canonical(store, arena, root))};
-	OwnerSearch search = {.store = store};
-	ListCell   *cell;
+	OwnerSearch search = {store, cleanup_table_make(server, NULL, registry_catalog(server, NULL, store), NULL)};
 
-	bytes_map_init(&search.owned, arena);
 	bytes_map_init(&search.examined, arena);
-	foreach(cell, known_tables_list(server, &scope))
-		add_directories(&search, lfirst(cell));
 	for (int i = 0; i < list.count; i++)
 	{
 		const char *location = list.files[i].location;

@@ -14,10 +14,10 @@
 extern void loose_files_check_location(const LakeServerOptions *server, const char *location);
 
 /*
- * Raises 55000 if one of the files, which are at or below root and need not
- * exist, is in a table's directory.  That table's cleanup could delete it.
+ * Raises 55000 if one of the files, which need not exist,
+ * is in a table's directory.  That table's cleanup could delete it.
  */
 extern void loose_files_check_unowned(const LakeServerOptions *server, ObjectStore *store,
-									  const char *root, FileList list);
+									  FileList list);
 
 #endif							/* LAKE_LOOSE_FILES_H */

@@ -20,8 +20,9 @@
 #define LIST "\"manifest-list\":\"/lake/t/metadata/list.avro\""
 
 static void
-record_file(void *arg, TableFileKind kind, const char *location)
+record_file(void *arg, TableFileKind kind, const char *location, int64_t size)
 {
+	(void) size;
 	static const char *const kinds[] = {
 		[TABLE_FILE_DATA] = "data",
 		[TABLE_FILE_DELETES] = "deletes",
@@ -114,7 +115,7 @@ missing_files_do_not_stop_traversal(LakeArena *arena)
 }
 
 static void
-corrupt_files_can_be_skipped(LakeArena *arena)
+corrupt_files_are_errors(LakeArena *arena)
 {
 	static const char list[] = "\"snapshots\":["
 	SNAPSHOT("1", "\"manifest-list\":\"/lake/t/metadata/bad.avro\"") "," SNAPSHOT("2", LIST) "]";
@@ -123,13 +124,7 @@ corrupt_files_can_be_skipped(LakeArena *arena)
 	size_t		missing;
 
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "", files_of(arena, list, VISIT_LIVE, &missing));
-	CHECK_STRING(files_of(arena, list, VISIT_READABLE, &missing),
-				 "list bad.avro\nlist list.avro\nmanifest m0.avro\nmanifest m1.avro\n"
-				 "data a\ndeletes c-deletes\nmetadata v3.metadata.json\n");
-	CHECK_INT(missing, 1);
-	CHECK_STRING(files_of(arena, manifest, VISIT_READABLE, &missing),
-				 "manifest bad.avro\nmanifest m0.avro\ndata a\nmetadata v3.metadata.json\n");
-	CHECK_INT(missing, 1);
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "", files_of(arena, manifest, VISIT_LIVE, &missing));
 }
 
 static void
@@ -155,7 +150,7 @@ statistics_without_a_path_are_corrupt(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(each_file_is_visited_once),
 	UNIT(missing_files_do_not_stop_traversal),
-	UNIT(corrupt_files_can_be_skipped),
+	UNIT(corrupt_files_are_errors),
 	UNIT(table_without_snapshots_has_its_metadata),
 	UNIT(statistics_without_a_path_are_corrupt),
 };

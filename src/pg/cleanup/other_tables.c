@@ -1,0 +1,240 @@
+/*
+ * Finding the other tables of this database that have recorded a directory.
+ *
+ * If two tables use one directory, the files that one no longer needs can be the
+ * live files of the other.  But if every claim were believed, any role that can
+ * create a server could stop the cleanup of the whole warehouse.
+ *
+ * 1. A row counts only if its server can access the directory.
+ * 2. A row counts only while its table exists.  For an entry of an external
+ *    catalog, that means while a foreign table maps it; if it was registered
+ *    through us, until it is dropped through us.
+ * 3. Only tables of this database are read to decide that, and only for the rows
+ *    that overlap.  No other table's files or catalog can delay the answer.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_authid.h"
+#include "catalog/pg_foreign_table.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/lsyscache.h"
+
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/other_tables.h"
+#include "pg/relation/access.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+/* A row, and what is known about its table */
+typedef struct Claimant
+{
+	const DirectoryRow *row;
+	LakeServerOptions server;
+	bool		exists;
+	Oid			relid;			/* a foreign table that maps it, if looked up */
+} Claimant;
+
+List *
+foreign_tables_list(Oid server_oid)
+{
+	List	   *servers = OidIsValid(server_oid) ? list_make1_oid(server_oid) : lake_servers_list();
+	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	List	   *relids = NIL;
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+
+		if (list_member_oid(servers, form->ftserver))
+			relids = lappend_oid(relids, form->ftrelid);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return relids;
+}
+
+static bool
+is_same_name(TableIdent a, TableIdent b)
+{
+	return a.name != NULL && a.name_space != NULL &&
+		strcmp(a.name, b.name) == 0 && strcmp(a.name_space, b.name_space) == 0;
+}
+
+/* lake_try callback: sets exists and relid. */
+static void
+look_up(void *arg)
+{
+	Claimant   *claimant = arg;
+	const DirectoryRow *row = claimant->row;
+	Catalog    *catalog = registry_catalog(&claimant->server, NULL, NULL);
+	TableHandle handle;
+	ListCell   *cell;
+
+	if (row->kind != DIRECTORY_READ && catalog->ops->transactional)
+	{
+		claimant->exists = catalog->ops->load_table(catalog, lake_current_arena(), row->ident,
+													NULL, &handle);
+		return;
+	}
+	foreach(cell, foreign_tables_list(claimant->server.oid))
+	{
+		LakeTableOptions options;
+
+		CHECK_FOR_INTERRUPTS();
+		options_get_table(lfirst_oid(cell), &options);
+		if (is_same_name(directory_ident(&options), row->ident))
+			claimant->relid = lfirst_oid(cell);
+	}
+	claimant->exists = OidIsValid(claimant->relid) || row->kind == DIRECTORY_REGISTERED;
+}
+
+/* If that cannot be determined, the table is assumed to exist. */
+static bool
+table_exists(Claimant *claimant)
+{
+	return lake_try(look_up, claimant) != NULL || claimant->exists;
+}
+
+/*
+ * Fetches the row's server, and decides whether it has a say in the directory.  A
+ * server with other endpoints may or may not reach the same bucket, so we believe it
+ * only if its owner could have changed our server anyway.
+ */
+static bool
+has_access(const CleanupTable *table, Claimant *claimant)
+{
+	const DirectoryRow *row = claimant->row;
+
+	if (!directory_server(row, &claimant->server))
+		return false;
+	if (has_privs_of_role(claimant->server.owner, table->server->owner))
+		return true;
+	if (location_has_scheme(row->directory, "file"))
+		return has_privs_of_role(claimant->server.owner, ROLE_PG_READ_SERVER_FILES);
+	return row->route != NULL && strcmp(row->route, access_digest_destination(table->server)) == 0;
+}
+
+/* In a file catalog, the directory identifies the table, whatever the warehouse. */
+static bool
+is_same_table(const CleanupTable *table, const Claimant *claimant, const char *directory)
+{
+	const DirectoryRow *row = claimant->row;
+
+	if (row->kind == DIRECTORY_READ)
+		return false;
+	if (catalog_is_path_based(table->catalog) && directory_is_owned(row) &&
+		strcmp(row->directory, directory) == 0 &&
+		strcmp(claimant->server.catalog, table->server->catalog) == 0 &&
+		table->metadata_directory != NULL &&
+		path_is_below(cleanup_table_path(table, table->metadata_directory), directory))
+		return true;
+	return table->options != NULL && is_same_name(options_ident(table->options), row->ident) &&
+		servers_share_catalog(table->server, &claimant->server);
+}
+
+/*
+ * Borrowing a file from the top of the warehouse must not stop all cleanup, so a
+ * borrowed directory does not protect the tables inside it.
+ */
+static bool
+is_in_scope(const DirectoryRow *row, const char *directory, OverlapScope scope)
+{
+	/* Unlike a catalog entry, a dropped foreign table has no readers left. */
+	if (row->is_deleted && row->kind == DIRECTORY_READ)
+		return false;
+	return (row->is_visible || scope == OVERLAP_ANY_SNAPSHOT) &&
+		(directory_is_owned(row) || scope <= OVERLAP_READERS) &&
+		(scope != OVERLAP_NESTED || strcmp(row->directory, directory) != 0) &&
+		(scope != OVERLAP_ENCLOSING || path_is_below(directory, row->directory)) &&
+		(row->kind != DIRECTORY_BORROWED || path_is_below(row->directory, directory));
+}
+
+static const char *
+describe(const Claimant *claimant, const char *directory)
+{
+	const DirectoryRow *row = claimant->row;
+	const char *other;
+
+	if (row->kind != DIRECTORY_READ)
+		other = psprintf("lake table \"%s.%s\" of server \"%s\"", name_from_lake(row->ident.name_space),
+						 name_from_lake(row->ident.name), row->server);
+	else if (OidIsValid(claimant->relid))
+		other = psprintf("foreign table \"%s.%s\"", get_namespace_name(get_rel_namespace(claimant->relid)),
+						 get_rel_name(claimant->relid));
+	else
+		other = psprintf("a foreign table of server \"%s\"", row->server);
+	if (!directory_is_owned(row))
+		return psprintf("Its directory is also read by %s.", other);
+	if (strcmp(row->directory, directory) == 0)
+		return psprintf("It shares a directory with %s.", other);
+	if (path_is_below(directory, row->directory))
+		return psprintf("It is inside a directory of %s.", other);
+	return psprintf("It contains a directory of %s.", other);
+}
+
+const char *
+other_tables_find(const CleanupTable *table, OverlapScope scope)
+{
+	ListCell   *own;
+	ListCell   *cell;
+
+	foreach(own, table->directories)
+	{
+		const char *directory = lfirst(own);
+
+		foreach(cell, directory_rows_overlapping(directory))
+		{
+			Claimant	claimant = {lfirst(cell)};
+			const DirectoryRow *row = claimant.row;
+
+			if (!is_in_scope(row, directory, scope) || !has_access(table, &claimant) ||
+				is_same_table(table, &claimant, directory))
+				continue;
+			if (!row->is_visible || table_exists(&claimant))
+				return describe(&claimant, directory);
+			if (scope == OVERLAP_ANY_SNAPSHOT && row->kind == DIRECTORY_READ)
+				directory_row_delete(row);
+		}
+	}
+	return NULL;
+}
+
+/* A table that has been renamed or registered again can have rows with two names. */
+const LakeTableOptions *
+other_tables_identify(const CleanupTable *table)
+{
+	Claimant	best = {NULL};
+	LakeTableOptions *options;
+	ListCell   *own;
+	ListCell   *cell;
+
+	foreach(own, table->directories)
+	{
+		foreach(cell, directory_rows_overlapping(lfirst(own)))
+		{
+			Claimant	claimant = {lfirst(cell)};
+			const DirectoryRow *row = claimant.row;
+
+			if (row->kind == DIRECTORY_READ || strcmp(row->directory, lfirst(own)) != 0 ||
+				!has_access(table, &claimant) || !servers_share_catalog(table->server, &claimant.server))
+				continue;
+			if (best.row == NULL || (row->is_visible && !best.row->is_visible) ||
+				(row->is_visible && !is_same_name(row->ident, best.row->ident) && !table_exists(&best)))
+				best = claimant;
+		}
+	}
+	if (best.row == NULL)
+		return NULL;
+	options = palloc0(sizeof *options);
+	options->name_space = best.row->ident.name_space;
+	options->table = best.row->ident.name;
+	options->path_map = best.row->path_map;
+	return options;
+}

@@ -1,0 +1,35 @@
+/*
+ * Finding the other tables of this database that have recorded a directory.
+ */
+#ifndef LAKE_OTHER_TABLES_H
+#define LAKE_OTHER_TABLES_H
+
+#include "pg/cleanup/recorded_directories.h"
+
+/* Which tables count.  The first three scopes include all later ones. */
+typedef enum OverlapScope
+{
+	OVERLAP_ANY_SNAPSHOT,		/* uncommitted and recently dropped ones */
+	OVERLAP_READERS,			/* those that only read the directory */
+	OVERLAP_OWNERS,				/* those that may delete files there */
+	OVERLAP_NESTED,				/* owners, unless the directories are equal */
+	OVERLAP_ENCLOSING			/* owners of the directory or of an ancestor */
+} OverlapScope;
+
+/*
+ * Returns a DETAIL if another table has recorded a directory that overlaps one of
+ * table->directories, or else NULL.  Makes no request.  OVERLAP_ANY_SNAPSHOT also
+ * deletes obsolete rows.  Allocates in the current memory context.
+ */
+extern const char *other_tables_find(const CleanupTable *table, OverlapScope scope);
+
+/*
+ * Returns the name and path_map of the entry in the catalog of table->server that
+ * has recorded one of table->directories, or NULL.  That entry need not exist.
+ */
+extern const LakeTableOptions *other_tables_identify(const CleanupTable *table);
+
+/* Returns the OIDs of the foreign tables of all lakefdw servers, or of one. */
+extern List *foreign_tables_list(Oid server_oid);
+
+#endif							/* LAKE_OTHER_TABLES_H */

@@ -1,0 +1,175 @@
+/*
+ * Deciding where a table may be placed.
+ *
+ * A table inside another one's directory would be taken for that table's orphans,
+ * and so would any files that its own directory already has.  Cleanup refuses to run
+ * in the first case, and cannot detect the second, so both are rejected beforehand.
+ * The recorded directories show the tables of this database, and listings show the
+ * others.  No file of another table is read.
+ */
+#include "postgres.h"
+
+#include "common/string.h"
+#include "miscadmin.h"
+
+#include "pg/cleanup/ownership.h"
+#include "pg/cleanup/placement.h"
+#include "pg/util/runtime_pg.h"
+#include "table/metadata_name.h"
+#include "table/table_root.h"
+
+/* Raises an error for an overlapping location, unless evidence is NULL. */
+static void
+reject(const CleanupTable *table, const char *evidence)
+{
+	if (evidence != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
+				errmsg("location of %s overlaps another table", table->description),
+				errdetail_internal("%s", evidence),
+				errhint("Choose directories that no other table uses."));
+}
+
+void
+placement_check(const CleanupTable *table, const char *location, OverlapScope scope)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = table->catalog->store;
+	const char *root = cleanup_table_path(table, location);
+	const char *metadata = cleanup_table_path(table, table->metadata_directory);
+	ListCell   *cell;
+
+	reject(table, other_tables_find(table, scope));
+	foreach(cell, table->directories)
+	{
+		const char *directory = lfirst(cell);
+		const char *above = directory;
+
+		/* An existing table may also be published in another format. */
+		if (table->version != NULL && strcmp(directory, root) == 0)
+			above = location_parent(arena, directory);
+		reject(table, ownership_describe_root(table_root_above(arena, store, above, root, metadata)));
+		reject(table, ownership_describe_root(table_root_below(arena, store, directory, root, metadata)));
+	}
+}
+
+void
+placement_check_new(const CleanupTable *table, const char *location)
+{
+	const char *root = psprintf("%s/", cleanup_table_path(table, location));
+	const MetadataFile *files;
+	size_t		count;
+
+	/* Such a component would make its parent look like a table. */
+	for (int i = 0; i < OTHER_FORMATS; i++)
+	{
+		if (strstr(root, psprintf("/%s/", other_formats[i].mark)) != NULL)
+			reject(table, psprintf("Directories named \"%s\" belong to %s tables.",
+								   other_formats[i].mark, other_formats[i].name));
+	}
+	placement_check(table, location, OVERLAP_OWNERS);
+	files = format_list_metadata(table->catalog->format, lake_current_arena(), table->catalog->store,
+								 table->metadata_directory, &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		/* A file catalog handles concurrent creation of a table itself. */
+		if (!catalog_is_path_based(table->catalog) || !files[i].is_file_catalog)
+			reject(table, ownership_find_other_uuid(table->uuid == NULL ? "" : table->uuid, &files[i]));
+	}
+}
+
+bool
+placement_add_properties(CleanupTable *table, int count, const char *const *properties)
+{
+	bool		found = false;
+
+	for (int i = 0; i < count; i++)
+	{
+		if (!table->catalog->format->properties->is_path(properties[2 * i]))
+			continue;
+		cleanup_table_add(table, properties[2 * i + 1]);
+		found = true;
+	}
+	return found;
+}
+
+void
+placement_add_named(CleanupTable *table)
+{
+	const TableDirectories *named = table_directories(lake_current_arena(), table->version);
+
+	for (int i = 0; i < named->count; i++)
+		cleanup_table_add(table, named->locations[i]);
+}
+
+void
+placement_check_existing(const CleanupTable *table)
+{
+	CleanupTable named = *table;
+
+	cleanup_table_locate(&named);
+	placement_add_named(&named);
+	placement_check(&named, table->version->location, OVERLAP_NESTED);
+}
+
+/* Returns whether a directory has a file that is not left over from a table. */
+static bool
+has_unrelated_file(const CleanupTable *table, const char *directory, bool allow_own)
+{
+	LakeArena  *arena = lake_current_arena();
+	bool		is_metadata = strcmp(directory, cleanup_table_path(table, table->metadata_directory)) == 0;
+	LakeListEntry *entries;
+	size_t		count;
+
+	CHECK_FOR_INTERRUPTS();
+	check_stack_depth();
+	if (!lake_store_list_path(table->catalog->store, arena, directory, &entries, &count))
+		return false;
+	for (const LakeListEntry *entry = entries; entry < entries + count; entry++)
+	{
+		const char *name = entry->name;
+
+		if (entry->is_link || entry->is_temporary || name[0] == '.' || name[0] == '\0')
+			continue;
+		if (entry->is_directory)
+		{
+			if (has_unrelated_file(table, location_join(arena, directory, name), allow_own))
+				return true;
+		}
+		else if (entry->size > 0 && !has_metadata_name(name) &&
+				 !(is_metadata && (pg_str_endswith(name, ".avro") || strcmp(name, "version-hint.text") == 0)) &&
+				 !(allow_own && strstr(name, "lakefdw-") != NULL))
+			return true;
+	}
+	return false;
+}
+
+void
+placement_check_empty(const CleanupTable *table, const CleanupTable *before)
+{
+	bool		is_by_path = table->options->location != NULL;
+
+	/*
+	 * Files that we wrote are expected when a table returns to a former
+	 * directory, or when a catalog names the directory after the table.
+	 */
+	bool		allow_own = before != NULL || (!table->catalog->ops->transactional && !is_by_path);
+	ListCell   *cell;
+
+	foreach(cell, table->directories)
+	{
+		const char *directory = lfirst(cell);
+
+		if ((before == NULL || cleanup_table_find(before, directory) == NULL) &&
+			lake_store_allows(table->catalog->store, lake_current_arena(), directory) &&
+			has_unrelated_file(table, directory, allow_own))
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
+					errmsg("directory \"%s\" for %s is not empty",
+						   name_from_lake(directory), table->description),
+					is_by_path ? errdetail("Another engine's VACUUM would delete the existing files.") :
+					errdetail("Orphan removal would delete the existing files."),
+					is_by_path ? errhint("Choose an empty directory. To query existing Parquet files, map them with format 'parquet'.") :
+					errhint("Choose an empty directory. Use lake.add_files() to add existing Parquet files to the table."));
+	}
+}

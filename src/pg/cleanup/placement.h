@@ -1,0 +1,44 @@
+/*
+ * Deciding where a table may be placed.
+ *
+ * The checks throw 42P17, and apply to table->directories.  location is the table's
+ * root directory, in UTF-8.  Everything is allocated in the current memory context.
+ */
+#ifndef LAKE_PLACEMENT_H
+#define LAKE_PLACEMENT_H
+
+#include "pg/cleanup/other_tables.h"
+
+/* Checks that no directory contains another table in scope, or is inside one. */
+extern void placement_check(const CleanupTable *table, const char *location, OverlapScope scope);
+
+/*
+ * Runs placement_check() for a new table.  Also checks that its metadata directory
+ * has no files of another table, and that location has no component that another
+ * format reserves.
+ */
+extern void placement_check_new(const CleanupTable *table, const char *location);
+
+/*
+ * Runs placement_check() for all directories that table->version names.  A second
+ * catalog entry for the same table is accepted.
+ */
+extern void placement_check_existing(const CleanupTable *table);
+
+/*
+ * Checks that no directory has files that would become the table's orphans.  before
+ * has the directories that it already uses, and is NULL for a new table.
+ */
+extern void placement_check_empty(const CleanupTable *table, const CleanupTable *before);
+
+/*
+ * Adds the directories that count table properties (key, value, key, ...) name to
+ * table->directories.  Returns whether there were any.
+ */
+extern bool placement_add_properties(CleanupTable *table, int count,
+									 const char *const *properties);
+
+/* Adds the directories that table->version names to table->directories. */
+extern void placement_add_named(CleanupTable *table);
+
+#endif							/* LAKE_PLACEMENT_H */

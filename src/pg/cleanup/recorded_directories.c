@@ -1,0 +1,410 @@
+/*
+ * Recording the directories of each table in lake.table_directories.
+ *
+ * Whoever can commit to a table decides which directories and files its metadata
+ * names.  If cleanup believed the metadata, such a writer could have the database
+ * delete any file of the warehouse.  So cleanup relies on a record instead.
+ *
+ * 1. A table owns the directory of its metadata file at the time it was created,
+ *    registered or mapped, and the directories that a privileged role has set
+ *    through us.  If it could not be read when it was mapped, its first commit or
+ *    cleanup takes the place of that.  Later metadata never extends the record, and
+ *    only a privileged role replaces it by mapping the table again.
+ * 2. Other directories that the metadata names are recorded as borrowed.  That
+ *    can only keep files from being deleted.
+ * 3. A record gives the right to delete only to the server that made it, since
+ *    another server's path_map or endpoint can give a name another meaning.
+ * 4. Rows are not deleted with their foreign table or server.  other_tables.c
+ *    finds out whether a row still counts, in the rare case that it matters.
+ */
+#include "postgres.h"
+
+#include "commands/extension.h"
+#include "foreign/fdwapi.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+
+#include "io/file_pattern.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/recorded_directories.h"
+#include "pg/relation/access.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+#include "table/cleanup.h"
+#include "table/metadata_name.h"
+
+/* ---- rows and servers ---- */
+
+TableIdent
+directory_ident(const LakeTableOptions *options)
+{
+	return options->metadata_location == NULL ? options_ident(options) :
+		(TableIdent) {"", options->metadata_location};
+}
+
+bool
+directory_server(const DirectoryRow *row, LakeServerOptions *server)
+{
+	Oid			oid = get_foreign_server_oid(row->server, true);
+
+	if (!OidIsValid(oid) || !is_lake_server(oid))
+		return false;
+	options_get_server(oid, server);
+	return true;
+}
+
+bool
+servers_share_catalog(const LakeServerOptions *a, const LakeServerOptions *b)
+{
+	const LakeTableOptions any = {.name_space = "", .table = ""};
+
+	return a->oid == b->oid || strcmp(lake_table_key(a, &any), lake_table_key(b, &any)) == 0;
+}
+
+/* Returns the rows that the table's own server has recorded for it, with the same path_map. */
+static List *
+own_rows(const CleanupTable *table)
+{
+	const char *server = GetForeignServer(table->server->oid)->servername;
+	bool		is_by_path = options_path(table->options) != NULL;
+	const char *map = table->options->path_map == NULL ? "" : table->options->path_map;
+	List	   *rows = NIL;
+	ListCell   *cell;
+
+	foreach(cell, directory_rows_named(directory_ident(table->options)))
+	{
+		DirectoryRow *row = lfirst(cell);
+
+		if (strcmp(row->server, server) == 0 && (row->kind == DIRECTORY_READ) == is_by_path &&
+			strcmp(row->path_map == NULL ? "" : row->path_map, map) == 0)
+			rows = lappend(rows, row);
+	}
+	return rows;
+}
+
+/* A catalog that vends credentials grants access to its tables' locations. */
+static bool
+may_access(const CleanupTable *table, const char *path)
+{
+	return lake_store_allows(table->catalog->store, lake_current_arena(), path) ||
+		(catalog_owns_metadata(table->catalog) && !location_has_scheme(path, "file"));
+}
+
+/* ---- describing a table ---- */
+
+char *
+cleanup_table_path(const CleanupTable *table, const char *location)
+{
+	return lake_store_canonical(table->catalog->store, lake_current_arena(), location);
+}
+
+const char *
+cleanup_table_find(const CleanupTable *table, const char *path)
+{
+	ListCell   *cell;
+
+	foreach(cell, table->directories)
+	{
+		if (path_is_below(path, lfirst(cell)))
+			return lfirst(cell);
+	}
+	return NULL;
+}
+
+void
+cleanup_table_add(CleanupTable *table, const char *location)
+{
+	char	   *path = cleanup_table_path(table, location);
+
+	if (path[0] != '\0' && cleanup_table_find(table, path) == NULL)
+		table->directories = lappend(table->directories, path);
+}
+
+/*
+ * The table's location counts only if the metadata file is where that implies.
+ * Otherwise, write.metadata.path = 's3://bucket/metadata' would claim the bucket.
+ */
+void
+cleanup_table_locate(CleanupTable *table)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *version = table->version;
+	const char *directory = location_parent(arena, version->metadata_location);
+	const char *parent = location_parent(arena, directory);
+
+	table->directories = NIL;
+	table->is_recorded = false;
+	if (!has_metadata_name(location_name(version->metadata_location)))
+		return;
+	if (strcmp(location_name(directory), version->format->cleanup->metadata_subdirectory) == 0 &&
+		strcmp(cleanup_table_path(table, parent), cleanup_table_path(table, version->location)) == 0)
+		cleanup_table_add(table, parent);
+	cleanup_table_add(table, directory);
+}
+
+CleanupTable *
+cleanup_table_make(const LakeServerOptions *server, const LakeTableOptions *options,
+				   Catalog *catalog, const LakeTable *version)
+{
+	CleanupTable *table = palloc0(sizeof *table);
+	ListCell   *cell;
+
+	table->server = server;
+	table->options = options;
+	table->catalog = catalog;
+	table->description = options == NULL || options->metadata_location != NULL ? "a lake table" :
+		psprintf("lake table \"%s.%s\"", name_from_lake(options->name_space), name_from_lake(options->table));
+	if (version == NULL)
+		return table;
+	table->version = version;
+	table->uuid = version->uuid;
+	table->metadata_directory = table_directories(lake_current_arena(), version)->metadata;
+	if (options_path(options) != NULL)
+		return table;
+
+	/* After the warehouse has moved, the table starts a new record. */
+	foreach(cell, own_rows(table))
+	{
+		const DirectoryRow *row = lfirst(cell);
+
+		if (directory_is_owned(row) && may_access(table, row->directory))
+			table->directories = lappend(table->directories, (void *) row->directory);
+	}
+	table->is_recorded = table->directories != NIL;
+	if (!table->is_recorded)
+		cleanup_table_locate(table);
+	return table;
+}
+
+CleanupTable *
+cleanup_table_of(const LakeRelation *relation)
+{
+	return cleanup_table_make(relation->server, relation->options, relation->catalog,
+							  relation->table);
+}
+
+/* ---- recording ---- */
+
+typedef struct AccessProof
+{
+	const LakeServerOptions *server;
+	const char *path;
+} AccessProof;
+
+/* lake_try callback.  A new store lacks any endpoint that a catalog has vended. */
+static void
+try_listing(void *arg)
+{
+	const AccessProof *proof = arg;
+	ObjectStore *store = lake_store_create(proof->server, NULL);
+	LakeListEntry *entries;
+	size_t		count;
+
+	access_check_store(proof->server, store);
+	(void) lake_store_list_matching(store, lake_current_arena(), proof->path, "lakefdw-probe", NULL,
+									&entries, &count);
+}
+
+/*
+ * Anyone who can create a server can name any bucket in it.  With with_proof, we
+ * therefore note whether the service really lets this one in.
+ */
+static void
+insert_path(const CleanupTable *table, const char *path, DirectoryKind kind, bool with_proof)
+{
+	AccessProof proof = {table->server, path};
+	DirectoryRow row = {
+		.server = GetForeignServer(table->server->oid)->servername,
+		.ident = directory_ident(table->options),
+		.directory = path,
+		.kind = kind,
+		.path_map = table->options->path_map
+	};
+
+	if (!may_access(table, path))
+		return;
+	if (with_proof && !location_has_scheme(path, "file") && !superuser_arg(table->server->owner) &&
+		lake_try(try_listing, &proof) == NULL)
+		row.route = access_digest_destination(table->server);
+	directory_row_insert(&row);
+}
+
+static void
+insert_owned(CleanupTable *table, DirectoryKind kind, bool with_proof)
+{
+	ListCell   *cell;
+
+	foreach(cell, table->directories)
+		insert_path(table, lfirst(cell), kind, with_proof);
+	table->is_recorded = true;
+}
+
+/* A row of DIRECTORY_READ is always renewed, as it may be being pruned. */
+static void
+add_path(CleanupTable *table, const char *path, DirectoryKind kind, bool with_proof)
+{
+	ListCell   *cell;
+
+	if (!table->is_recorded)
+		insert_owned(table, DIRECTORY_OWNED, with_proof);
+	if (cleanup_table_find(table, path) != NULL)
+		return;
+	foreach(cell, own_rows(table))
+	{
+		const DirectoryRow *row = lfirst(cell);
+
+		if (row->kind != kind || strcmp(row->directory, path) != 0)
+			continue;
+		if (kind != DIRECTORY_READ)
+			return;
+		directory_row_delete(row);
+	}
+	insert_path(table, path, kind, with_proof);
+}
+
+void
+directories_add_path(CleanupTable *table, const char *path, DirectoryKind kind)
+{
+	add_path(table, path, kind, true);
+}
+
+/* Records the directories that only the metadata names. */
+static void
+add_named(CleanupTable *table, DirectoryKind kind, bool with_proof)
+{
+	const TableDirectories *named = table->version == NULL ? NULL :
+		table_directories(lake_current_arena(), table->version);
+
+	for (int i = 0; named != NULL && i < named->count; i++)
+		add_path(table, cleanup_table_path(table, named->locations[i]), kind, with_proof);
+}
+
+/* Our own commits write wherever the metadata says, even into another table. */
+void
+directories_ensure(CleanupTable *table)
+{
+	add_named(table, DIRECTORY_BORROWED, false);
+}
+
+void
+directories_record(CleanupTable *table, DirectoryKind kind)
+{
+	ListCell   *cell;
+
+	foreach(cell, own_rows(table))
+		directory_row_delete(lfirst(cell));
+	insert_owned(table, kind, true);
+	add_named(table, DIRECTORY_BORROWED, true);
+}
+
+void
+directories_rename(const LakeServerOptions *server, TableIdent from, const TableIdent *to)
+{
+	ListCell   *cell;
+
+	foreach(cell, directory_rows_named(from))
+	{
+		DirectoryRow *row = lfirst(cell);
+		LakeServerOptions other;
+
+		if (row->kind == DIRECTORY_READ || !directory_server(row, &other) ||
+			!servers_share_catalog(server, &other) || !has_privs_of_role(GetUserId(), other.owner))
+			continue;
+		directory_row_delete(row);
+		if (to == NULL)
+			continue;
+		row->ident = *to;
+		directory_row_insert(row);
+	}
+}
+
+/* ---- foreign tables ---- */
+
+typedef struct Mapping
+{
+	Oid			relid;
+	const LakeTable *version;
+	LakeServerOptions server;
+	LakeTableOptions options;
+	Catalog    *catalog;
+} Mapping;
+
+/*
+ * lake_try callback: records the path in the options, without reading it.  An
+ * Iceberg table that is addressed by its location follows the newest version, so
+ * it needs no file that the owner of the directory would delete.
+ */
+static void
+record_options(void *arg)
+{
+	Mapping    *mapping = arg;
+	LakeServerOptions *server = &mapping->server;
+	LakeTableOptions *options = &mapping->options;
+	ObjectStore *store;
+
+	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
+	if (creating_extension)
+		server->user = relation_owner(mapping->relid);
+	(void) lake_server_store(server->oid, relation_owner(mapping->relid));
+	access_check_location(server, options, relation_owner(mapping->relid));
+	access_check_table(server, options, relation_owner(mapping->relid));
+	store = lake_store_create(server, options);
+	access_check_store(server, store);
+	mapping->catalog = registry_catalog(server, options, store);
+	if (options_path(options) != NULL &&
+		(options->format == NULL || strcmp(options->format, lake_format()->name) != 0))
+		directories_add_path(cleanup_table_make(server, options, mapping->catalog, NULL),
+							 lake_store_canonical(store, lake_current_arena(),
+												  file_pattern_root(lake_current_arena(), options_path(options))),
+							 DIRECTORY_READ);
+}
+
+/* lake_try callback: records the directories that only the lake table can tell. */
+static void
+record_version(void *arg)
+{
+	Mapping    *mapping = arg;
+	Catalog    *catalog = mapping->catalog;
+	const LakeTable *version = mapping->version;
+	CleanupTable *table;
+	TableHandle handle;
+
+	if (version == NULL)
+	{
+		if (!catalog->ops->load_table(catalog, lake_current_arena(),
+									  options_ident(&mapping->options), NULL, &handle))
+			return;
+		version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	}
+	table = cleanup_table_make(&mapping->server, &mapping->options, catalog, version);
+	if (mapping->options.metadata_location != NULL)
+		add_named(table, DIRECTORY_READ, true);
+	else if (table->is_recorded &&
+			 cleanup_table_find(table, cleanup_table_path(table, version->metadata_location)) != NULL)
+		add_named(table, DIRECTORY_BORROWED, true);
+	else
+	{
+		/* A property can have made our own commits write the metadata there. */
+		if (table->is_recorded)
+			access_check_directory(table->server, catalog->store, "option", "table");
+		cleanup_table_locate(table);
+		directories_record(table, DIRECTORY_OWNED);
+	}
+}
+
+ErrorData *
+directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
+{
+	Mapping		mapping = {relid, version};
+	bool		has_version = version != NULL || may_load;
+	ErrorData  *error = NULL;
+
+	options_get_table(relid, &mapping.options);
+	if (has_version || options_path(&mapping.options) != NULL)
+		error = lake_try(record_options, &mapping);
+	if (error == NULL && has_version && mapping.options.location == NULL)
+		error = lake_try(record_version, &mapping);
+	return error;
+}

@@ -1,0 +1,83 @@
+/*
+ * A lake table as cleanup sees it, and the recording of its directories.
+ *
+ * Results are allocated in the current memory context and borrow the arguments.
+ * Paths are UTF-8.  Unless noted otherwise, the caller must check privileges.
+ */
+#ifndef LAKE_RECORDED_DIRECTORIES_H
+#define LAKE_RECORDED_DIRECTORIES_H
+
+#include "pg/cleanup/directory_rows.h"
+#include "pg/relation/relation.h"
+
+typedef struct CleanupTable
+{
+	const LakeServerOptions *server;
+	const LakeTableOptions *options;	/* NULL if its name is unknown */
+	Catalog    *catalog;		/* its store reaches the table's files */
+	const char *description;	/* such as: lake table "a.b" */
+	const LakeTable *version;	/* NULL if it is new, or has been dropped */
+	const char *uuid;			/* NULL if unknown */
+	const char *metadata_directory; /* location of new metadata files */
+	List	   *directories;	/* canonical paths in which it may delete */
+	bool		is_recorded;	/* are those in lake.table_directories yet? */
+} CleanupTable;
+
+/*
+ * Describes a table.  If version is NULL, it has no directories yet.  Otherwise they
+ * are the recorded ones, or if there are none, those that directories_record() would
+ * record.
+ */
+extern CleanupTable *cleanup_table_make(const LakeServerOptions *server,
+										const LakeTableOptions *options,
+										Catalog *catalog, const LakeTable *version);
+
+/* Describes the table of an open relation. */
+extern CleanupTable *cleanup_table_of(const LakeRelation *relation);
+
+/* Returns the canonical path of a location, as the table's store resolves it. */
+extern char *cleanup_table_path(const CleanupTable *table, const char *location);
+
+/* Returns the directory of the table that contains a canonical path, or NULL. */
+extern const char *cleanup_table_find(const CleanupTable *table, const char *path);
+
+/* Adds a location to table->directories, without recording it. */
+extern void cleanup_table_add(CleanupTable *table, const char *location);
+
+/* Sets table->directories to the directory of the metadata of table->version. */
+extern void cleanup_table_locate(CleanupTable *table);
+
+/*
+ * Replaces the record of a table that is being created, registered or mapped by
+ * table->directories.  kind is DIRECTORY_OWNED or DIRECTORY_REGISTERED.
+ */
+extern void directories_record(CleanupTable *table, DirectoryKind kind);
+
+/* Completes the record before a commit or cleanup, without any request. */
+extern void directories_ensure(CleanupTable *table);
+
+/* Adds a canonical path to a table's record, unless its server may not access it. */
+extern void directories_add_path(CleanupTable *table, const char *path, DirectoryKind kind);
+
+/*
+ * Records the directories of a foreign table that has been created or altered.
+ * version is its lake table, or NULL.  In that case, the table is loaded if
+ * may_load is set.  Checks the privileges of its owner.  Returns any error
+ * instead of raising it, since the lake table need not be readable yet.
+ */
+extern ErrorData *directories_record_mapping(Oid relid, const LakeTable *version, bool may_load);
+
+/* Moves the record of a catalog entry to a new name, or deletes it if to is NULL. */
+extern void directories_rename(const LakeServerOptions *server, TableIdent from,
+							   const TableIdent *to);
+
+/* Returns the name under which the directories of a foreign table are recorded. */
+extern TableIdent directory_ident(const LakeTableOptions *options);
+
+/* Fetches the options of a row's server.  Returns false if it has been dropped. */
+extern bool directory_server(const DirectoryRow *row, LakeServerOptions *server);
+
+/* Do two servers have the same catalog? */
+extern bool servers_share_catalog(const LakeServerOptions *a, const LakeServerOptions *b);
+
+#endif							/* LAKE_RECORDED_DIRECTORIES_H */
