@@ -201,7 +201,8 @@ COMMENT ON FUNCTION lake.lakefdw_check_directory() IS
 CREATE TRIGGER check_directory BEFORE INSERT ON lake.table_directories
   FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_directory();
 
-ALTER TABLE lake.deletion_queue ADD size bigint, ADD written_at timestamptz;
+ALTER TABLE lake.deletion_queue ADD size bigint, ADD written_at timestamptz,
+  ADD table_namespace text, ADD table_name text;
 DROP INDEX lake.deletion_queue_metadata;
 CREATE INDEX deletion_queue_metadata
   ON lake.deletion_queue (table_uuid COLLATE "C", is_redundant, queued_at);
@@ -209,6 +210,10 @@ COMMENT ON COLUMN lake.deletion_queue.size IS
   'size of the file in bytes, if known; an estimate for a superseded metadata file';
 COMMENT ON COLUMN lake.deletion_queue.written_at IS
   'time when a superseded metadata file was written';
+COMMENT ON COLUMN lake.deletion_queue.table_namespace IS
+  'namespace of the table when the file was queued';
+COMMENT ON COLUMN lake.deletion_queue.table_name IS
+  'name of the table when the file was queued';
 COMMENT ON COLUMN lake.deletion_queue.table_location IS
   'recorded directory of the table that contains the file';
 COMMENT ON COLUMN lake.catalog_identity.predecessors IS
@@ -391,7 +396,7 @@ CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
   WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
     'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
     'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
-    'ALTER DOMAIN')
+    'ALTER DOMAIN', 'CREATE SERVER')
   EXECUTE FUNCTION lake.lakefdw_ddl_end();
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
@@ -408,7 +413,7 @@ FROM pg_catalog.pg_foreign_data_wrapper w
 WHERE w.oid = s.srvfdw AND w.fdwhandler = 'lake.lakefdw_handler'::regproc
   AND EXISTS (SELECT FROM unnest(srvoptions) o WHERE starts_with(o, 'ignore_unreadable='));
 
--- This also drops the queued files that are outside their table's location.  Version
+-- This also drops the queued files that are outside the recorded directories.  Version
 -- 0.5.0 queued those on the word of a metadata file.
 CREATE PROCEDURE lake.lakefdw_record_directories()
   AS 'MODULE_PATHNAME' LANGUAGE C;

@@ -878,7 +878,9 @@ CREATE TABLE lake.deletion_queue (
   is_redundant boolean,
   queued_lsn pg_lsn,
   size bigint,
-  written_at timestamptz
+  written_at timestamptz,
+  table_namespace text,
+  table_name text
 );
 COMMENT ON TABLE lake.deletion_queue IS
   'files waiting to be deleted by lake.process_deletions()';
@@ -906,6 +908,10 @@ COMMENT ON COLUMN lake.deletion_queue.size IS
   'size of the file in bytes, if known; an estimate for a superseded metadata file';
 COMMENT ON COLUMN lake.deletion_queue.written_at IS
   'time when a superseded metadata file was written';
+COMMENT ON COLUMN lake.deletion_queue.table_namespace IS
+  'namespace of the table when the file was queued';
+COMMENT ON COLUMN lake.deletion_queue.table_name IS
+  'name of the table when the file was queued';
 CREATE INDEX deletion_queue_metadata
   ON lake.deletion_queue (table_uuid COLLATE "C", is_redundant, queued_at);
 
@@ -1204,7 +1210,7 @@ CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
   WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
     'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
     'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
-    'ALTER DOMAIN')
+    'ALTER DOMAIN', 'CREATE SERVER')
   EXECUTE FUNCTION lake.lakefdw_ddl_end();
 ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS

@@ -229,9 +229,19 @@ SELECT try($$SELECT lake.remove_orphan_files('p')$$);
 SELECT lake.drop_table('lake', 'n.p', purge => true);
 TABLE process;
 SELECT count(*) FROM pg_ls_dir(:'here' || '/finance/data');
--- Our own commits can be sent elsewhere.  Only a privileged role's mapping records that.
+-- Our own commits can be sent elsewhere.  Not even a superuser's mapping records that.
+CALL fill('sent');
+SELECT try($$SELECT lake.export_parquet('SELECT 7 AS id', 'lake', '@/payroll/a.parquet')$$);
+CALL commit_outside('sent', '{"location": "@/payroll", "properties": {}}');
+INSERT INTO sent VALUES (3);
+INSERT INTO sent VALUES (4);
+CREATE FOREIGN TABLE sent2 () SERVER lake OPTIONS (namespace 'n', "table" 'sent');
+SELECT blocker('sent'), try($$SELECT lake.remove_orphan_files('sent')$$);
+-- If another engine has moved the table, a privileged role's mapping does.
 CALL fill('s');
-CALL commit_outside('s', '{"location": "@/payroll", "properties": {}}');
+CALL shell('mkdir -p s_moved/metadata');
+UPDATE lake.iceberg_tables SET metadata_location = forge(metadata_location, '/s_moved/metadata/00090-moved',
+  jsonb_build_object('location', :'here' || '/s_moved')) WHERE table_name = 's';
 INSERT INTO s VALUES (3);
 ALTER SERVER lake OPTIONS (mapping 'usage');
 GRANT USAGE ON FOREIGN SERVER lake TO PUBLIC;
@@ -358,13 +368,16 @@ SELECT lake.drop_table('lake', 'n.h');
 TABLE process;
 SELECT FROM lake.register_table('lake', 'n.h', :'dropped');
 TABLE process;
--- A table that another engine has renamed is still found.
+-- So does a table that another engine has renamed.
 CALL fill('m');
 SELECT expire('m');
-UPDATE lake.iceberg_tables SET table_name = 'renamed', metadata_location = earlier('m') WHERE table_name = 'm';
+UPDATE lake.iceberg_tables SET metadata_location = earlier('m') WHERE table_name = 'm';
+SELECT pg_sleep(0.003);
+INSERT INTO m VALUES (3);
+UPDATE lake.iceberg_tables SET table_name = 'renamed' WHERE table_name = 'm';
 TABLE process;
 ALTER FOREIGN TABLE m OPTIONS (SET "table" 'renamed');
-TABLE m;
+SELECT id FROM m ORDER BY id;
 -- Malformed queue rows do not delete live files.
 INSERT INTO lake.deletion_queue (server, path, kind, table_uuid, table_location, metadata_directory)
 SELECT 'lake', replace(file_path, 'file://', '') || suffix, 'metadata', pg_read_file(pointer('h'))::jsonb ->> 'table-uuid',
@@ -372,6 +385,16 @@ SELECT 'lake', replace(file_path, 'file://', '') || suffix, 'metadata', pg_read_
 FROM lake.files('h'), unnest('{"",/,/.}'::text[]) suffix;
 TABLE process;
 SELECT id FROM h ORDER BY id;
+TRUNCATE lake.deletion_queue;
+
+-- A file that is queued again waits for its later row.
+CALL fill('twice');
+SELECT expire('twice');
+INSERT INTO lake.deletion_queue SELECT * FROM lake.deletion_queue;
+UPDATE lake.deletion_queue SET queued_at = now() + interval '1 day'
+WHERE ctid IN (SELECT max(ctid) FROM lake.deletion_queue GROUP BY path);
+TABLE process;
+SELECT count(*) = count(DISTINCT path) FROM lake.deletion_queue;
 TRUNCATE lake.deletion_queue;
 
 -- Queued files follow a renamed server.
@@ -392,6 +415,54 @@ CALL shell('mkdir n/j/data/_delta_log');
 TABLE process;
 CALL shell('rmdir n/j/data/_delta_log');
 TABLE process;
+
+-- The files of a table that another engine has replaced are still deleted.
+CALL fill('old');
+CALL fill('new');
+SELECT expire('old');
+DELETE FROM lake.iceberg_tables WHERE table_name = 'old';
+UPDATE lake.iceberg_tables SET table_name = 'old' WHERE table_name = 'new';
+TABLE process;
+
+-- Versions from before write.metadata.delete-after-commit.enabled was set are no fork,
+-- even if orphan removal has deleted the first ones.
+CALL fill('long');
+SELECT forge(earlier('long'), '/n/long/metadata/00002-left', '{"properties": {}}') AS left_over \gset
+SELECT FROM forge(:'left_over', '/n/long/metadata/00003-left', jsonb_build_object('metadata-log',
+  jsonb_build_array(jsonb_build_object('timestamp-ms', 1, 'metadata-file', :'left_over'))));
+SELECT lake.set_properties('long', '{"write.metadata.previous-versions-max": "1"}');
+INSERT INTO long VALUES (3);
+INSERT INTO long VALUES (4);
+CALL shell('cd n/long/metadata && find . -name "0000[0-4]-*" ! -name "*-left.*" -delete');
+SELECT blocker('long');
+TRUNCATE lake.deletion_queue;
+
+-- A record does not pass to a later server of the same name.
+CALL fill('victim');
+SELECT expire('victim');
+CREATE ROLE regress_intruder;
+GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO regress_intruder;
+ALTER DATABASE regression_ownership OWNER TO regress_intruder;
+SET ROLE regress_intruder;
+CREATE SERVER future FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse 's3://elsewhere');
+INSERT INTO lake.table_directories VALUES ('future', 'x', 'y', :'here', 'registered');
+DROP SERVER future;
+RESET ROLE;
+CREATE SERVER future FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse 's3://elsewhere');
+SELECT blocker('victim');
+DROP SERVER future;
+SET ROLE regress_intruder;
+CREATE SERVER IF NOT EXISTS lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse 's3://elsewhere');
+RESET ROLE;
+SELECT queued_files > 0 FROM lake.table_health('victim');
+-- Nor do queued files.
+UPDATE lake.deletion_queue SET server = 'future';
+ALTER SERVER lake RENAME TO future;
+TABLE process;
+ALTER SERVER future RENAME TO lake;
+ALTER DATABASE regression_ownership OWNER TO CURRENT_USER;
+DROP OWNED BY regress_intruder;
+DROP ROLE regress_intruder;
 
 -- lake.repair_table
 CALL fill('r');

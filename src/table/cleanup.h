@@ -75,24 +75,6 @@ typedef struct MetadataFile
 	bool		is_ancestor;	/* set by CleanupOps.mark_history */
 } MetadataFile;
 
-/*
- * The files that a pending commit makes unreachable.  An implementation embeds
- * this as the first member of its own state.
- */
-typedef struct UnreachableFiles
-{
-	/* Calls visitor for each file in the set. */
-	void		(*visit) (const struct UnreachableFiles *files,
-						  FileVisitor visitor, void *arg);
-
-	/*
-	 * Removes the files that a newer version of the table needs from the set,
-	 * and returns whether there were any.  If it throws, none may be deleted.
-	 */
-	bool		(*recheck) (struct UnreachableFiles *files,
-							const LakeTable *newer);
-} UnreachableFiles;
-
 /* The cleanup operations of a TableFormat. */
 typedef struct CleanupOps
 {

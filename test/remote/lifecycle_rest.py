@@ -102,7 +102,8 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.before_commit(lambda: self.request("t", {"action": "add-snapshot", "snapshot": staged}))
         self.expire()
         self.assertEqual(len(self.request("t")["snapshots"]), 2)
-        self.assertEqual(self.db.run(f"SELECT path FROM lake.deletion_queue WHERE server = '{self.name}'"), [])
+        self.empty_queue()
+        self.assertEqual(self.db.value("SELECT sum(id) FROM lake.at(NULL::t, 42)"), 1)
 
     def abandoned_snapshot(self):
         """Return an append that is neither an ancestor nor a child of main."""

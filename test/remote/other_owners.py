@@ -105,6 +105,13 @@ class OtherOwners(RestTest):
         self.db.run("DROP FOREIGN TABLE registered")
         self.assertEqual((self.process(), self.files(".parquet")), ("", []))
 
+    def test_purged_table_is_registered_again(self):
+        table = copy.deepcopy(self.rest.find([self.name], "t"))
+        self.db.run(f"SELECT lake.drop_table('{self.name}', '{self.name}.t', purge => true)")
+        self.rest.tables[(self.name,), "t"] = table
+        self.assertEqual(self.process(self.name), "")
+        self.assertEqual(self.db.value("SELECT sum(id) FROM t"), 3)
+
     def test_only_servers_with_access_count(self):
         role = self.name + "_role"
         self.db.run(f"""CREATE ROLE {role}; GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO {role};

@@ -89,6 +89,8 @@ new_database('used', qq{
 	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 'unmapped', '$warehouse/u/metadata/00000-a.metadata.json');
 	INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
 	SELECT 'lake', unnest('{$root/queued,$warehouse/outside}'::text[]), 'data', '$root', '$root/metadata';
+	INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
+	VALUES ('lake', '$warehouse/forged/a', 'data', '$warehouse/forged', '$warehouse/forged/metadata');
 	INSERT INTO lake.maintenance_runs VALUES (DEFAULT, now(), '1s', 't', 't', current_user::regrole, true, 'analyze', 'done', 1);
 	CREATE VIEW recent AS SELECT rel, action FROM lake.maintenance_log;
 	CREATE ROLE spark;
@@ -147,7 +149,7 @@ like(error_of('used', q{BEGIN; CREATE VIEW pick AS SELECT * FROM lake.cherrypick
 is(sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t'),
 	6, 'a table is usable in the session that updates');
 is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), "t|analyze|$root/queued",
-	"the log, a dependent view and the queued files in the table's location survive");
+	"the log, a dependent view and the queued files in recorded directories survive");
 is(sql('used', "SELECT kind, directory FROM lake.table_directories WHERE kind <> 'borrowed' OR table_name <> 't' ORDER BY 1"),
 	"borrowed|$warehouse/u/metadata\nowned|$root\nread|$warehouse/plain", 'the directories of existing tables are recorded');
 is(error_of('used', "ALTER SERVER lake OPTIONS (mapping 'owner')"), '', 'an obsolete server option is removed');

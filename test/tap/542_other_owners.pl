@@ -38,10 +38,10 @@ foreach my $version (1, 2)
 	my $table = "fork$version";
 	my @forks = map { "$node->{warehouse}/db/$table/metadata/0000$_-fork.metadata.json" } 2, 3;
 
-	# Another catalog registers version 1, turns off the deletion of metadata, and commits again.
+	# Another catalog registers version 1, and commits twice.
 	create($table, ", format_version '$version'");
 	append($table, 1);
-	my $text = slurp(current($table)) =~ s/delete-after-commit.enabled/unrelated/r;
+	my $text = slurp(current($table));
 	append($table, 20);
 	expire_rows($table);
 	write_file($forks[0], $text);

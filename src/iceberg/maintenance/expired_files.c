@@ -42,7 +42,6 @@ typedef struct Candidate
 
 struct ExpiredFiles
 {
-	UnreachableFiles unreachable;	/* must be first */
 	LakeArena  *arena;
 	LakeArena  *scratch;		/* reset for each file that is read */
 	ObjectStore *store;
@@ -267,18 +266,18 @@ will_remain(void *search, const SnapshotInfo *snapshot)
 }
 
 static bool
-is_unread(void *search, const SnapshotInfo *snapshot)
+is_unread(ExpiredFiles *search, const SnapshotInfo *snapshot)
 {
 	return snapshot->manifest_list == NULL || !is_retained(search, snapshot->manifest_list);
 }
 
-/* Records the manifests of the snapshots for which is_wanted returns true. */
+/* Records the manifests of the snapshots that remain. */
 static void
-retain_snapshots(ExpiredFiles *search, const LakeTable *table, const SnapshotIndex *index,
-				 bool (*is_wanted) (void *search, const SnapshotInfo *snapshot))
+retain_snapshots(ExpiredFiles *search)
 {
+	const SnapshotIndex *index = search->snapshots;
 	FileWindow *window = manifest_list_window(search->arena, search->store, index->snapshots,
-											  index->count, is_wanted, search);
+											  index->count, will_remain, search);
 
 	for (size_t i = 0; i < index->count; i++)
 	{
@@ -287,10 +286,10 @@ retain_snapshots(ExpiredFiles *search, const LakeTable *table, const SnapshotInd
 		lake_check_interrupts();
 		if (snapshot->manifest_list != NULL)
 			file_window_advance(window, snapshot->manifest_list);
-		if (!is_wanted(search, snapshot) || !is_unread(search, snapshot))
+		if (will_expire(search, snapshot) || !is_unread(search, snapshot))
 			continue;
 		/* Record the list only after it has been read completely. */
-		if (visit_manifests(search, table, snapshot, false, retain_manifest))
+		if (visit_manifests(search, search->table, snapshot, false, retain_manifest))
 			(void) retain(search, snapshot->manifest_list);
 	}
 	file_window_destroy(window);
@@ -403,7 +402,7 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 			search->is_expired[snapshot - search->snapshots->snapshots] =
 				true;
 	}
-	retain_snapshots(search, table, search->snapshots, will_remain);
+	retain_snapshots(search);
 	search->window = manifest_list_window(arena, store, search->snapshots->snapshots,
 										  search->snapshots->count, will_expire, search);
 	add_statistics(search);
@@ -475,28 +474,13 @@ has_content_files(const ExpiredFiles *search)
 		search->counts[EXPIRED_FOREIGN] > 0;
 }
 
-static void
-retain_newer(ExpiredFiles *search, const LakeTable *newer)
-{
-	size_t		count;
-	const IcebergStatisticsFile *files =
-		iceberg_statistics_files(search->arena, newer, &count);
-
-	retain_snapshots(search, newer,
-					 iceberg_index_snapshots(search->arena, newer), is_unread);
-	for (size_t i = 0; i < count; i++)
-		keep_file(search, files[i].path);
-}
-
 void
-expired_files_recheck(ExpiredFiles *search, const LakeTable *newer)
+expired_files_finish(ExpiredFiles *search)
 {
 	const char *const *manifests;
 	FileWindow *window;
 	size_t		count;
 
-	if (newer != NULL)
-		retain_newer(search, newer);
 	manifests = (const void *) search->unread.data;
 	count = search->unread.len / sizeof *manifests;
 	window = count < 2 ? NULL : file_window_create(search->arena, search->store, manifests[0]);
@@ -535,8 +519,6 @@ expired_files_next(const ExpiredFiles *search, size_t *position)
 	return NULL;
 }
 
-/* ---- the UnreachableFiles interface ---- */
-
 static const TableFileKind expired_files_kinds[] = {
 	[EXPIRED_DATA] = TABLE_FILE_DATA,
 	[EXPIRED_POSITION_DELETES] = TABLE_FILE_DELETES,
@@ -546,42 +528,12 @@ static const TableFileKind expired_files_kinds[] = {
 	[EXPIRED_STATISTICS] = TABLE_FILE_STATISTICS
 };
 
-static size_t
-count_expired_files(const ExpiredFiles *search)
+void
+expired_files_visit(const ExpiredFiles *search, FileVisitor visitor, void *arg)
 {
-	size_t		count = 0;
-
-	for (ExpiredFileKind kind = 0; kind < EXPIRED_FOREIGN; kind++)
-		count += expired_files_count(search, kind);
-	return count;
-}
-
-static void
-visit_unreachable(const UnreachableFiles *unreachable, FileVisitor visitor,
-				  void *arg)
-{
-	const ExpiredFiles *files = (const ExpiredFiles *) unreachable;
 	size_t		position = 0;
 	const ExpiredFile *file;
 
-	while ((file = expired_files_next(files, &position)) != NULL)
+	while ((file = expired_files_next(search, &position)) != NULL)
 		visitor(arg, expired_files_kinds[file->kind], file->path, file->size);
-}
-
-static bool
-recheck_unreachable(UnreachableFiles *unreachable, const LakeTable *newer)
-{
-	ExpiredFiles *files = (ExpiredFiles *) unreachable;
-	size_t		before = count_expired_files(files);
-
-	expired_files_recheck(files, newer);
-	return count_expired_files(files) < before;
-}
-
-UnreachableFiles *
-expired_files_unreachable(ExpiredFiles *files)
-{
-	files->unreachable.visit = visit_unreachable;
-	files->unreachable.recheck = recheck_unreachable;
-	return &files->unreachable;
 }

@@ -36,7 +36,7 @@ typedef struct ExpiredFiles ExpiredFiles;
  * retained snapshots, and throws if one is unreadable.
  *
  * Before deleting anything, the caller must call expired_files_read() until
- * it returns false, and then expired_files_recheck().
+ * it returns false, and then expired_files_finish().
  */
 extern ExpiredFiles *expired_files_create(LakeArena *arena, ObjectStore *store,
 										  const LakeTable *table, const int64_t *expired,
@@ -50,12 +50,10 @@ extern ExpiredFiles *expired_files_create(LakeArena *arena, ObjectStore *store,
 extern bool expired_files_read(ExpiredFiles *search);
 
 /*
- * Excludes the candidates that retained snapshots reference. If newer is not
- * NULL, all snapshots of that version of the table count as retained too. No
- * manifest is read twice. Throws if a retained list or manifest is
- * unreadable, in which case nothing may be deleted.
+ * Excludes the candidates that retained snapshots reference. Throws if a retained
+ * manifest is unreadable, in which case nothing may be deleted.
  */
-extern void expired_files_recheck(ExpiredFiles *search, const LakeTable *newer);
+extern void expired_files_finish(ExpiredFiles *search);
 
 /* Returns the number of unreferenced files of one kind. */
 extern size_t expired_files_count(const ExpiredFiles *search, ExpiredFileKind kind);
@@ -67,7 +65,7 @@ extern size_t expired_files_count(const ExpiredFiles *search, ExpiredFileKind ki
 extern const ExpiredFile *expired_files_next(const ExpiredFiles *search,
 											 size_t *position);
 
-/* Returns the format-independent view of the set, with the same lifetime. */
-extern UnreachableFiles *expired_files_unreachable(ExpiredFiles *files);
+/* Calls visitor for each file that expired_files_next() would return. */
+extern void expired_files_visit(const ExpiredFiles *search, FileVisitor visitor, void *arg);
 
 #endif							/* LAKE_EXPIRED_FILES_H */

@@ -15,7 +15,7 @@
  * preserves even that, and differs only in its host or mount point.  So does
  * a server that was moved or has failed over on shared storage, so it is
  * treated as promoted.  If not even those differ, only the files that it writes
- * reveal it; see cleanup/copy_evidence.c.
+ * reveal it; see cleanup/ownership.c.
  */
 #include "postgres.h"
 

@@ -77,9 +77,9 @@ lock_foreign_tables(const CleanupTable *table)
 
 /* QueueVisitor: the table's queued files could not be deleted after the purge. */
 static void
-check_queued_file(void *table, const char *path, Relation rel, HeapTuple row)
+check_queued_file(void *table, const QueuedFile *file)
 {
-	if (cleanup_table_find(table, path) != NULL)
+	if (cleanup_table_find(table, file->path) != NULL)
 		purge_reject(table, "It has files in lake.deletion_queue.",
 					 "Call lake.process_deletions() first.");
 }

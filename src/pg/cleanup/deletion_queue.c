@@ -3,8 +3,20 @@
  *
  * The transaction that removes the last reference to a file also queues it, so
  * a rollback undoes both.  deletion_run.c deletes the files later.  Only files in the
- * table's recorded directories are queued, and each row names that directory, so it
- * remains valid after the table and its record have been dropped.
+ * table's recorded directories are queued, and each row names that directory and the
+ * table, so it remains valid after the table and its record have been dropped.
+ *
+ * A query reads the version of a table that its snapshot sees, and a standby or a
+ * backup can be further behind still.  None of them may find its files gone.
+ *
+ * 1. No snapshot may predate the row, according to the horizon that VACUUM uses.
+ * 2. lakefdw.deletion_delay must have passed, for backups and for standbys without
+ *    feedback.  Redundant metadata files (see redundant_metadata.c) have a shorter
+ *    delay, so they wait for standbys explicitly.
+ * 3. One idle transaction holds that horizon back, while metadata grows with the
+ *    square of the number of commits.  But a snapshot needs only the one metadata file
+ *    that was current when it was taken.  So a redundant file is also due if no
+ *    transaction can have taken a snapshot while it was current.
  */
 #include "postgres.h"
 
@@ -15,9 +27,15 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "catalog/pg_collation.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
+#include "replication/slot.h"
+#include "replication/walsender.h"
+#include "replication/walsender_private.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
+#include "storage/standby.h"
+#include "utils/backend_status.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -30,10 +48,32 @@
 
 #include "io/location.h"
 #include "pg/cleanup/deletion_queue.h"
+#include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/cleanup.h"
+
+/* Zero-based column numbers of lake.deletion_queue. */
+enum
+{
+	QUEUE_SERVER,
+	QUEUE_TABLE_UUID,
+	QUEUE_PATH,
+	QUEUE_KIND,
+	QUEUE_QUEUED_BY,
+	QUEUE_QUEUED_AT,
+	QUEUE_TABLE_LOCATION,
+	QUEUE_METADATA_DIRECTORY,
+	QUEUE_IS_REDUNDANT,
+	QUEUE_QUEUED_LSN,
+	QUEUE_SIZE,
+	QUEUE_WRITTEN_AT,
+	QUEUE_TABLE_NAMESPACE,
+	QUEUE_TABLE_NAME,
+	QUEUE_COLUMNS
+};
 
 static const char *const kinds[TABLE_FILE_KINDS] = {
 	[TABLE_FILE_DATA] = "data",
@@ -47,12 +87,19 @@ static const char *const kinds[TABLE_FILE_KINDS] = {
 struct DeletionQueue
 {
 	Relation	rel;
-	ObjectStore *store;
 	const CleanupTable *table;
 	MemoryContext scratch;		/* reset after each file */
 	Datum		values[QUEUE_COLUMNS];
 	bool		nulls[QUEUE_COLUMNS];
 };
+
+/* Sets a column from UTF-8 text, which may be NULL. */
+static void
+set_text(DeletionQueue *queue, int column, const char *text)
+{
+	queue->nulls[column] = text == NULL;
+	queue->values[column] = text == NULL ? 0 : CStringGetTextDatum(name_from_lake(text));
+}
 
 DeletionQueue *
 deletion_queue_begin(CleanupTable *table)
@@ -61,26 +108,20 @@ deletion_queue_begin(CleanupTable *table)
 	const char *server = GetForeignServer(table->server->oid)->servername;
 
 	queue->rel = extension_table_open("deletion_queue", RowExclusiveLock);
-	queue->store = table->catalog->store;
 	queue->table = table;
 	directories_ensure(table);
 	queue->scratch = AllocSetContextCreate(CurrentMemoryContext,
 										   "lake deletion queue",
 										   ALLOCSET_SMALL_SIZES);
-	queue->values[QUEUE_SERVER] =
-		DirectFunctionCall1(namein, CStringGetDatum(server));
-	queue->nulls[QUEUE_TABLE_UUID] = table->uuid == NULL;
-	if (table->uuid != NULL)
-		queue->values[QUEUE_TABLE_UUID] =
-			CStringGetTextDatum(name_from_lake(table->uuid));
-	queue->values[QUEUE_QUEUED_BY] =
-		FullTransactionIdGetDatum(GetTopFullTransactionId());
-	queue->values[QUEUE_QUEUED_AT] =
-		TimestampTzGetDatum(GetCurrentTimestamp());
+	queue->values[QUEUE_SERVER] = DirectFunctionCall1(namein, CStringGetDatum(server));
+	set_text(queue, QUEUE_TABLE_UUID, table->uuid);
+	set_text(queue, QUEUE_TABLE_NAMESPACE, table->options->name_space);
+	set_text(queue, QUEUE_TABLE_NAME, table->options->table);
+	set_text(queue, QUEUE_METADATA_DIRECTORY, cleanup_table_path(table, table->metadata_directory));
+	queue->values[QUEUE_QUEUED_BY] = FullTransactionIdGetDatum(GetTopFullTransactionId());
+	queue->values[QUEUE_QUEUED_AT] = TimestampTzGetDatum(GetCurrentTimestamp());
 	queue->values[QUEUE_QUEUED_LSN] = LSNGetDatum(GetXLogInsertRecPtr());
 	queue->nulls[QUEUE_IS_REDUNDANT] = queue->nulls[QUEUE_WRITTEN_AT] = true;
-	queue->values[QUEUE_METADATA_DIRECTORY] =
-		CStringGetTextDatum(name_from_lake(cleanup_table_path(table, table->metadata_directory)));
 	return queue;
 }
 
@@ -94,10 +135,9 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 	CHECK_FOR_INTERRUPTS();
 	if (directory != NULL)
 	{
-		path = lake_store_path(queue->store, lake_current_arena(), location);
-		queue->values[QUEUE_PATH] = CStringGetTextDatum(name_from_lake(path));
-		queue->values[QUEUE_KIND] = CStringGetTextDatum(kinds[kind]);
-		queue->values[QUEUE_TABLE_LOCATION] = CStringGetTextDatum(name_from_lake(directory));
+		set_text(queue, QUEUE_PATH, lake_store_path(queue->table->catalog->store, lake_current_arena(), location));
+		set_text(queue, QUEUE_KIND, kinds[kind]);
+		set_text(queue, QUEUE_TABLE_LOCATION, directory);
 		queue->values[QUEUE_SIZE] = Int64GetDatum(size);
 		queue->nulls[QUEUE_SIZE] = size < 0;
 		extension_table_insert(queue->rel, heap_form_tuple(RelationGetDescr(queue->rel),
@@ -108,26 +148,31 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 	return directory != NULL;
 }
 
-/* QueueVisitor: deletes the row if the current transaction has queued it through this server. */
-static void
-cancel_row(void *arg, const char *path, Relation rel, HeapTuple row)
+void
+deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version, int64 size,
+							bool is_redundant)
 {
-	const DeletionQueue *queue = arg;
-	Datum		values[QUEUE_COLUMNS];
-	bool		nulls[QUEUE_COLUMNS];
+	int64		age_ms = timestamp_to_unix_ms(DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT])) -
+		Max(version->timestamp_ms, 0);
 
-	heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
-	if (FullTransactionIdEquals(DatumGetFullTransactionId(values[QUEUE_QUEUED_BY]), GetTopFullTransactionId()) &&
-		DatumGetBool(DirectFunctionCall2Coll(nameeq, C_COLLATION_OID, values[QUEUE_SERVER], queue->values[QUEUE_SERVER])) &&
-		nulls[QUEUE_TABLE_UUID] == queue->nulls[QUEUE_TABLE_UUID])
-		extension_table_delete(rel, &row->t_self);
+	queue->values[QUEUE_IS_REDUNDANT] = BoolGetDatum(is_redundant);
+	queue->nulls[QUEUE_IS_REDUNDANT] = false;
+
+	/* Round down.  A time in the future comes from another engine's clock. */
+	queue->nulls[QUEUE_WRITTEN_AT] = age_ms < 0;
+	if (age_ms >= 0)
+		queue->values[QUEUE_WRITTEN_AT] =
+			TimestampTzGetDatum(DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT]) - (age_ms + 1) * 1000);
+	(void) deletion_queue_add(queue, TABLE_FILE_METADATA, version->file, size);
+	queue->nulls[QUEUE_IS_REDUNDANT] = queue->nulls[QUEUE_WRITTEN_AT] = true;
 }
 
 void
-deletion_queue_cancel(DeletionQueue *queue)
+deletion_queue_postpone(Relation rel, const QueuedFile *file)
 {
-	CommandCounterIncrement();
-	deletion_queue_visit(queue->table->uuid, cancel_row, queue);
+	extension_table_insert(rel, heap_modify_tuple_by_cols(file->tuple, RelationGetDescr(rel), 1,
+														  (int[]) {QUEUE_IS_REDUNDANT + 1},
+														  (Datum[]) {0}, (bool[]) {true}), 0);
 }
 
 void
@@ -135,6 +180,40 @@ deletion_queue_end(DeletionQueue *queue)
 {
 	table_close(queue->rel, NoLock);
 	MemoryContextDelete(queue->scratch);
+}
+
+/* ---- reading ---- */
+
+static const char *
+get_text(const Datum *values, const bool *nulls, int column)
+{
+	return nulls[column] ? "" : name_to_lake(TextDatumGetCString(values[column]));
+}
+
+/* The result borrows the tuple. */
+static QueuedFile *
+decode_row(Relation rel, HeapTuple tuple)
+{
+	QueuedFile *file = palloc(sizeof *file);
+	Datum		values[QUEUE_COLUMNS];
+	bool		nulls[QUEUE_COLUMNS];
+
+	heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+	file->tuple = tuple;
+	file->server = NameStr(*DatumGetName(values[QUEUE_SERVER]));
+	file->uuid = get_text(values, nulls, QUEUE_TABLE_UUID);
+	file->ident.name_space = get_text(values, nulls, QUEUE_TABLE_NAMESPACE);
+	file->ident.name = get_text(values, nulls, QUEUE_TABLE_NAME);
+	file->path = get_text(values, nulls, QUEUE_PATH);
+	file->directory = get_text(values, nulls, QUEUE_TABLE_LOCATION);
+	file->metadata_directory = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
+	file->size = nulls[QUEUE_SIZE] ? 0 : DatumGetInt64(values[QUEUE_SIZE]);
+	file->queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
+	file->written_at = nulls[QUEUE_WRITTEN_AT] ? DT_NOBEGIN : DatumGetTimestampTz(values[QUEUE_WRITTEN_AT]);
+	file->is_redundant = !nulls[QUEUE_IS_REDUNDANT] && DatumGetBool(values[QUEUE_IS_REDUNDANT]) &&
+		!nulls[QUEUE_QUEUED_LSN];
+	file->lsn = file->is_redundant ? DatumGetLSN(values[QUEUE_QUEUED_LSN]) : InvalidXLogRecPtr;
+	return file;
 }
 
 /* Sets the first key of the index, and returns its OID. */
@@ -160,11 +239,11 @@ deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
 	while ((row = systable_getnext(scan)) != NULL)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scratch);
-		const char *path = deletion_queue_path(rel, row);
+		const QueuedFile *file = decode_row(rel, row);
 
 		MemoryContextSwitchTo(caller);
 		CHECK_FOR_INTERRUPTS();
-		visit(arg, path, rel, row);
+		visit(arg, file);
 		MemoryContextReset(scratch);
 	}
 	MemoryContextDelete(scratch);
@@ -172,31 +251,11 @@ deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
 	table_close(rel, NoLock);
 }
 
-/* ---- superseded metadata files ---- */
-
-void
-deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version, int64 size,
-							bool is_redundant)
-{
-	int64		age_ms = timestamp_to_unix_ms(DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT])) -
-		Max(version->timestamp_ms, 0);
-
-	queue->values[QUEUE_IS_REDUNDANT] = BoolGetDatum(is_redundant);
-	queue->nulls[QUEUE_IS_REDUNDANT] = false;
-
-	/* Round down.  A time in the future comes from another engine's clock. */
-	queue->nulls[QUEUE_WRITTEN_AT] = age_ms < 0;
-	if (age_ms >= 0)
-		queue->values[QUEUE_WRITTEN_AT] =
-			TimestampTzGetDatum(DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT]) - (age_ms + 1) * 1000);
-	(void) deletion_queue_add(queue, TABLE_FILE_METADATA, version->file, size);
-	queue->nulls[QUEUE_IS_REDUNDANT] = queue->nulls[QUEUE_WRITTEN_AT] = true;
-}
-
 List *
-deletion_queue_metadata_rows(Relation rel, const char *table_uuid, bool is_redundant,
-							 ScanDirection direction, size_t limit)
+deletion_queue_versions(const char *table_uuid, bool is_redundant, size_t limit)
 {
+	Relation	rel = extension_table_open("deletion_queue", AccessShareLock);
+	ScanDirection direction = is_redundant ? ForwardScanDirection : BackwardScanDirection;
 	ScanKeyData keys[2];
 	Relation	index = index_open(set_uuid_key(rel, &keys[0], table_uuid), AccessShareLock);
 	List	   *rows = NIL;
@@ -207,33 +266,194 @@ deletion_queue_metadata_rows(Relation rel, const char *table_uuid, bool is_redun
 				BoolGetDatum(is_redundant));
 	scan = systable_beginscan_ordered(rel, index, SnapshotSelf, lengthof(keys), keys);
 	while (limit-- > 0 && (row = systable_getnext_ordered(scan, direction)) != NULL)
-		rows = lappend(rows, heap_copytuple(row));
+		rows = lappend(rows, decode_row(rel, heap_copytuple(row)));
 	systable_endscan_ordered(scan);
 	index_close(index, AccessShareLock);
+	table_close(rel, NoLock);
 	return rows;
 }
 
-const char *
-deletion_queue_path(Relation rel, HeapTuple row)
-{
-	bool		is_null;
-
-	return name_to_lake(TextDatumGetCString(heap_getattr(row, QUEUE_PATH + 1,
-														 RelationGetDescr(rel), &is_null)));
-}
-
 bool
-deletion_queue_retains(DeletionQueue *queue, const char *location, size_t limit)
+deletion_queue_retains(const char *table_uuid, const char *location, size_t limit)
 {
 	ListCell   *cell;
 
-	if (queue->table->uuid == NULL)
-		return false;
-	foreach(cell, deletion_queue_metadata_rows(queue->rel, queue->table->uuid, false,
-											   BackwardScanDirection, limit))
+	foreach(cell, table_uuid == NULL ? NIL : deletion_queue_versions(table_uuid, false, limit))
 	{
-		if (strcmp(location_name(deletion_queue_path(queue->rel, lfirst(cell))), location_name(location)) == 0)
+		if (strcmp(location_name(((QueuedFile *) lfirst(cell))->path), location_name(location)) == 0)
 			return true;
 	}
 	return false;
+}
+
+/* ---- the horizon ---- */
+
+#define NO_STANDBY	PG_UINT64_MAX
+
+/* A process that may hold snapshots, and the period in which it has taken them */
+typedef struct Reader
+{
+	TransactionId xmin;
+	TimestampTz from;
+	TimestampTz until;
+} Reader;
+
+/* Returns the replay position of the slowest connected physical standby. */
+static XLogRecPtr
+connected_position(void)
+{
+	XLogRecPtr	oldest = NO_STANDBY;
+
+	for (int i = 0; i < max_wal_senders; i++)
+	{
+		WalSnd	   *sender = &WalSndCtl->walsnds[i];
+		const		PGPROC *process;
+		XLogRecPtr	applied;
+		pid_t		pid;
+
+		SpinLockAcquire(&sender->mutex);
+		pid = sender->pid;
+		applied = sender->apply;
+		SpinLockRelease(&sender->mutex);
+
+		/* Backup tools apply nothing, and logical senders have a database. */
+		process = XLogRecPtrIsInvalid(applied) ? NULL : BackendPidGetProc(pid);
+		if (process != NULL && !OidIsValid(process->databaseId))
+			oldest = Min(oldest, applied);
+	}
+	return oldest;
+}
+
+/* Also considers physical replication slots, whose standbys may be offline. */
+static XLogRecPtr
+standby_position(void)
+{
+	XLogRecPtr	oldest = connected_position();
+
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		if (!slot->in_use || !SlotIsPhysical(slot))
+			continue;
+		SpinLockAcquire(&slot->mutex);
+		if (slot->active_pid == 0 && !XLogRecPtrIsInvalid(slot->data.restart_lsn))
+			oldest = Min(oldest, slot->data.restart_lsn);
+		SpinLockRelease(&slot->mutex);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+	return oldest;
+}
+
+DeletionHorizon
+deletion_horizon(void)
+{
+	Relation	queue = extension_table_open("deletion_queue", AccessShareLock);
+	TimestampTz now = GetCurrentTimestamp();
+	DeletionHorizon horizon = {
+		.xid = GetOldestNonRemovableTransactionId(queue),
+		.cutoff = now - lake_deletion_delay_s * USECS_PER_SEC,
+		.redundant_cutoff = now - lake_metadata_deletion_delay_s * USECS_PER_SEC,
+		.replayed = standby_position(),
+		.context = CurrentMemoryContext
+	};
+
+	table_close(queue, NoLock);
+
+	/* Give a standby's queries as much time as they would have after VACUUM. */
+	if (horizon.replayed != NO_STANDBY)
+		horizon.redundant_cutoff = max_standby_streaming_delay < 0 ? horizon.cutoff :
+			Min(horizon.redundant_cutoff, now - max_standby_streaming_delay * INT64CONST(1000));
+	return horizon;
+}
+
+static List *
+add_reader(List *readers, TransactionId xmin, TimestampTz from, TimestampTz until)
+{
+	Reader	   *reader = palloc(sizeof *reader);
+
+	*reader = (Reader) {xmin, from, until};
+	return lappend(readers, reader);
+}
+
+/*
+ * Lists the readers of this database, including replication slots.  A snapshot can be
+ * imported from an earlier transaction, so the start of a transaction counts only if
+ * its xmin is explained by one that is still running.  Without track_activities, and
+ * for standbys, the period is unlimited.
+ */
+static List *
+list_readers(void)
+{
+	TransactionId running = GetLatestSnapshot()->xmin;
+	TransactionId slot_xmin;
+	List	   *readers;
+
+	ProcArrayGetReplicationSlotXmin(&slot_xmin, NULL);
+	readers = add_reader(NIL, slot_xmin, DT_NOBEGIN, DT_NOEND);
+	pgstat_clear_backend_activity_snapshot();
+	for (int i = pgstat_fetch_stat_numbackends(); i > 0; i--)
+	{
+		const LocalPgBackendStatus *local = pgstat_get_local_beentry_by_index(i);
+		const PgBackendStatus *status = &local->backendStatus;
+		TransactionId xmin = TransactionIdIsValid(local->backend_xmin) ? local->backend_xmin :
+			local->backend_xid;
+		bool		is_dated = status->st_xact_start_timestamp != 0 &&
+			(status->st_state == STATE_RUNNING || status->st_state == STATE_IDLEINTRANSACTION);
+
+		if (!TransactionIdIsValid(xmin) || status->st_backendType == B_AUTOVAC_WORKER ||
+			(OidIsValid(status->st_databaseid) && status->st_databaseid != MyDatabaseId))
+			continue;
+		readers = add_reader(readers, xmin,
+							 is_dated && !TransactionIdPrecedes(xmin, running) ?
+							 status->st_xact_start_timestamp : DT_NOBEGIN,
+							 is_dated && status->st_state == STATE_IDLEINTRANSACTION ?
+							 status->st_state_start_timestamp : DT_NOEND);
+	}
+	pgstat_clear_backend_activity_snapshot();
+	return readers;
+}
+
+/*
+ * Can a snapshot see a version that was written and queued at these times?  It is
+ * queued when it leaves the metadata log, so its successor had committed by then.
+ */
+static bool
+has_reader(DeletionHorizon *horizon, TransactionId queued_by, TimestampTz written_at,
+		   TimestampTz queued_at)
+{
+	MemoryContext caller = MemoryContextSwitchTo(horizon->context);
+	ListCell   *cell;
+
+	if (horizon->readers == NIL)
+		horizon->readers = list_readers();
+	MemoryContextSwitchTo(caller);
+	foreach(cell, horizon->readers)
+	{
+		const Reader *reader = lfirst(cell);
+
+		if (TransactionIdIsValid(reader->xmin) && TransactionIdPrecedesOrEquals(reader->xmin, queued_by) &&
+			reader->from <= queued_at && reader->until >= written_at)
+			return true;
+	}
+	return TransactionIdIsCurrentTransactionId(queued_by);
+}
+
+/*
+ * After a restore from a dump, queued_by and queued_lsn are those of another
+ * cluster.  So we use xmin, and ignore a position that is in the future.
+ */
+bool
+deletion_is_due(DeletionHorizon *horizon, const QueuedFile *file)
+{
+	TransactionId xmin = HeapTupleHeaderGetXmin(file->tuple->t_data);
+	bool		is_old = TransactionIdPrecedes(xmin, horizon->xid);
+
+	if (is_old && file->queued_at <= horizon->cutoff)
+		return true;
+	if (!file->is_redundant || file->queued_at > horizon->redundant_cutoff ||
+		(file->lsn > horizon->replayed && file->lsn <= GetXLogInsertRecPtr()))
+		return false;
+	return is_old || !has_reader(horizon, xmin, file->written_at, file->queued_at);
 }

@@ -4,28 +4,30 @@
 #ifndef LAKE_DELETION_QUEUE_H
 #define LAKE_DELETION_QUEUE_H
 
-#include "access/genam.h"
+#include "access/htup.h"
+#include "access/xlogdefs.h"
+#include "datatype/timestamp.h"
+#include "utils/relcache.h"
 
 #include "pg/cleanup/recorded_directories.h"
 #include "table/cleanup.h"
 
-/* Zero-based column numbers of lake.deletion_queue. */
-enum
+/* A row of the queue.  Unknown strings are "", and all but server are UTF-8. */
+typedef struct QueuedFile
 {
-	QUEUE_SERVER,
-	QUEUE_TABLE_UUID,
-	QUEUE_PATH,
-	QUEUE_KIND,
-	QUEUE_QUEUED_BY,
-	QUEUE_QUEUED_AT,
-	QUEUE_TABLE_LOCATION,
-	QUEUE_METADATA_DIRECTORY,
-	QUEUE_IS_REDUNDANT,
-	QUEUE_QUEUED_LSN,
-	QUEUE_SIZE,
-	QUEUE_WRITTEN_AT,
-	QUEUE_COLUMNS
-};
+	HeapTuple	tuple;
+	const char *server;
+	const char *uuid;
+	TableIdent	ident;			/* when the file was queued */
+	const char *path;
+	const char *directory;		/* the recorded one that contains it */
+	const char *metadata_directory;
+	int64		size;			/* in bytes, or 0 */
+	TimestampTz queued_at;
+	TimestampTz written_at;		/* DT_NOBEGIN if unknown */
+	bool		is_redundant;	/* see redundant_metadata.c */
+	XLogRecPtr	lsn;
+} QueuedFile;
 
 typedef struct DeletionQueue DeletionQueue;
 
@@ -53,34 +55,44 @@ extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 extern void deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version,
 										int64 size, bool is_redundant);
 
-/*
- * Is the file among the table's last "limit" metadata files that were queued as
- * not redundant?
- */
-extern bool deletion_queue_retains(DeletionQueue *queue, const char *location,
-								   size_t limit);
+/* Is the file among the table's last "limit" metadata files that are not redundant? */
+extern bool deletion_queue_retains(const char *table_uuid, const char *location, size_t limit);
 
 /* Closes the queue.  Its lock is held until the end of the transaction. */
 extern void deletion_queue_end(DeletionQueue *queue);
 
-/* Removes the rows that the current transaction has queued for the table. */
-extern void deletion_queue_cancel(DeletionQueue *queue);
-
 /*
  * Calls visit for each row of the table with this UUID, or of all tables if it is
- * NULL.  The row and its UTF-8 path are valid only during the call.
+ * NULL.  The file is valid only during the call.
  */
-typedef void (*QueueVisitor) (void *arg, const char *path, Relation rel, HeapTuple row);
+typedef void (*QueueVisitor) (void *arg, const QueuedFile *file);
 extern void deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg);
 
 /*
- * Returns copies of up to limit rows of a table that have this value of is_redundant,
- * in the order of queued_at or its reverse.  Takes no predicate locks.
+ * Returns up to limit of a table's redundant QueuedFiles, oldest first, or of its other
+ * superseded metadata files, newest first.  Takes no predicate locks.
  */
-extern List *deletion_queue_metadata_rows(Relation rel, const char *table_uuid, bool is_redundant,
-										  ScanDirection direction, size_t limit);
+extern List *deletion_queue_versions(const char *table_uuid, bool is_redundant, size_t limit);
 
-/* Returns a row's path in UTF-8, in the current memory context. */
-extern const char *deletion_queue_path(Relation rel, HeapTuple row);
+/* Queues a file again as an ordinary one.  The caller must delete its old row. */
+extern void deletion_queue_postpone(Relation rel, const QueuedFile *file);
+
+typedef struct DeletionHorizon
+{
+	TransactionId xid;			/* every snapshot sees earlier transactions */
+	TimestampTz cutoff;			/* latest queued_at of a due row */
+
+	/* Redundant metadata files are also due if they meet both of these. */
+	TimestampTz redundant_cutoff;
+	XLogRecPtr	replayed;		/* by all standbys */
+	List	   *readers;		/* NIL until needed */
+	MemoryContext context;		/* for that list */
+} DeletionHorizon;
+
+/* Returns the current horizon. */
+extern DeletionHorizon deletion_horizon(void);
+
+/* Has the file waited long enough? */
+extern bool deletion_is_due(DeletionHorizon *horizon, const QueuedFile *file);
 
 #endif							/* LAKE_DELETION_QUEUE_H */

@@ -6,7 +6,7 @@
  *
  * 1. The rows are grouped by table, and each group is checked and deleted by itself.
  *    After a failure, only the affected rows remain in the queue.
- * 2. A file is deleted only if it is due (deletion_horizon.c), its table has no other
+ * 2. A file is deleted only if it is due (deletion_queue.c), its table has no other
  *    owner (ownership.c) and does not refer to it, and it is really inside the
  *    recorded directory that its row names.
  * 3. A row is deleted after its file.  A crash in between leaves a row without a
@@ -14,8 +14,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
@@ -25,7 +23,6 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
-#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
@@ -33,18 +30,14 @@
 #include "base/text.h"
 #include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/commit_intent.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/deletion_horizon.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
-#include "pg/cleanup/forks.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/config/guc.h"
-#include "pg/config/option.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
-#include "pg/relation/relation.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/progress.h"
@@ -59,13 +52,14 @@
 /* The number of remote files that are deleted at once. */
 #define BATCH_SIZE		1000
 
-/* The due rows of one recorded directory of one table */
+/* The due rows of one recorded directory of one table.  Unknown strings are "". */
 typedef struct QueueGroup
 {
 	const char *server;
-	const char *uuid;			/* these three are "" if unknown */
-	const char *location;
+	const char *uuid;
+	const char *location;		/* the recorded directory */
 	const char *metadata_directory;
+	LakeTableOptions name;		/* when the rows were queued */
 	List	   *rows;
 	bool		has_contents;	/* is anything but metadata files due? */
 
@@ -73,7 +67,6 @@ typedef struct QueueGroup
 	CleanupTable *table;
 	ObjectStore *store;			/* for deleting */
 	const char *directory;		/* location, with links resolved */
-	const char *last_version;	/* of a dropped table, if it keeps its files */
 	bool		is_gc_disabled;
 	const char *problem;		/* why no file may be deleted, or NULL */
 	BytesMap	checked;		/* subdirectories that hold no other table */
@@ -82,22 +75,26 @@ typedef struct QueueGroup
 typedef struct QueueRow
 {
 	ItemPointerData tid;
-	QueueGroup *group;			/* NULL if the row is not due */
+	QueueGroup *group;
 	const char *path;
 	bool		is_metadata;
-	bool		is_referenced;	/* by its table? */
+	bool		is_obsolete;	/* must the file stay, but not the row? */
 	int64		written_until;	/* Unix ms; a newer file is not the queued one */
 	struct QueueRow *same_name;
 } QueueRow;
 
 typedef struct QueueRun
 {
+	const char *server;			/* see server_is_selected() */
 	Relation	rel;
 	MemoryContext context;		/* lives as long as the run */
 	MemoryContext scratch;		/* reset after each row or reference */
+	DeletionHorizon horizon;
 	List	   *groups;
+	BytesMap	group_keys;
 	BytesMap	names;			/* file name to QueueRow; resolving is slow */
-	List	   *batch;			/* checked rows of the group, to be deleted */
+	QueueRow   *batch[BATCH_SIZE];	/* checked rows of the group */
+	int			batch_count;
 	int64		due;
 	int64		failed;
 	DeletionCounts counts;
@@ -109,42 +106,28 @@ typedef struct QueueRun
 
 /* ---- reading the queue ---- */
 
-/* Returns a text column in UTF-8, or "" if it is NULL. */
-static const char *
-get_text(const Datum *values, const bool *nulls, int column)
-{
-	return nulls[column] ? "" : name_to_lake(TextDatumGetCString(values[column]));
-}
-
-/* Finds or creates the group for a row's server and table. */
+/* Finds or creates the group of a file. */
 static QueueGroup *
-find_group(QueueRun *run, const Datum *values, const bool *nulls)
+find_group(QueueRun *run, const QueuedFile *file)
 {
-	const char *server = NameStr(*DatumGetName(values[QUEUE_SERVER]));
-	const char *uuid = get_text(values, nulls, QUEUE_TABLE_UUID);
-	const char *metadata = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
-	const char *location = get_text(values, nulls, QUEUE_TABLE_LOCATION);
-	MemoryContext caller;
-	QueueGroup *group;
-	ListCell   *cell;
+	MemoryContext caller = MemoryContextSwitchTo(run->scratch);
+	const char *key = psprintf("%s %s %s", quote_qualified_identifier(file->server, file->uuid),
+							   quote_qualified_identifier(file->ident.name_space, file->ident.name),
+							   quote_qualified_identifier(file->directory, file->metadata_directory));
+	QueueGroup *group = bytes_map_find(&run->group_keys, text_as_bytes(key));
 
-	foreach(cell, run->groups)
-	{
-		group = lfirst(cell);
-		if (strcmp(group->uuid, uuid) == 0 &&
-			strcmp(group->location, location) == 0 &&
-			strcmp(group->metadata_directory, metadata) == 0 &&
-			strcmp(group->server, server) == 0)
-			return group;
-	}
-	caller = MemoryContextSwitchTo(run->context);
-	group = palloc0(sizeof *group);
-	group->server = pstrdup(server);
-	group->uuid = pstrdup(uuid);
-	group->location = pstrdup(location);
-	group->metadata_directory = pstrdup(metadata);
-	run->groups = lcons(group, run->groups);
 	MemoryContextSwitchTo(caller);
+	if (group != NULL)
+		return group;
+	group = palloc0(sizeof *group);
+	group->server = pstrdup(file->server);
+	group->uuid = pstrdup(file->uuid);
+	group->location = pstrdup(file->directory);
+	group->metadata_directory = pstrdup(file->metadata_directory);
+	group->name.name_space = pstrdup(file->ident.name_space);
+	group->name.table = pstrdup(file->ident.name);
+	bytes_map_add(&run->group_keys, text_as_bytes(pstrdup(key)), group);
+	run->groups = lappend(run->groups, group);
 	return group;
 }
 
@@ -155,103 +138,46 @@ find_name(const QueueRun *run, const char *path)
 	return bytes_map_find(&run->names, text_as_bytes(location_name(path)));
 }
 
-/* Adds a row to the rows with its file name. */
-static QueueRow *
-index_row(QueueRun *run, HeapTuple tuple, const char *path)
+/* Adds a row to its group, and to the rows with its file name. */
+static void
+add_row(QueueRun *run, const QueuedFile *file)
 {
-	QueueRow   *row = MemoryContextAllocZero(run->context, sizeof *row);
+	QueueGroup *group = find_group(run, file);
+	QueueRow   *row = palloc0(sizeof *row);
+	const char *path = pstrdup(file->path);
+	const char *name = location_name(path);
 	QueueRow   *first = find_name(run, path);
 
-	row->tid = tuple->t_self;
-	row->path = MemoryContextStrdup(run->context, path);
+	*row = (QueueRow) {file->tuple->t_self, group, path, has_metadata_name(name)};
+
+	/* Only a file catalog reuses file names, when a table is recreated. */
+	row->written_until = row->is_metadata && name[0] == 'v' ? timestamp_to_unix_ms(file->queued_at) : PG_INT64_MAX;
 	if (first == NULL)
-		bytes_map_add(&run->names, text_as_bytes(location_name(row->path)), row);
+		bytes_map_add(&run->names, text_as_bytes(name), row);
 	else
 	{
 		row->same_name = first->same_name;
 		first->same_name = row;
 	}
-	return row;
-}
-
-/* Adds a row to its group if it is due. */
-static void
-read_row(QueueRun *run, HeapTuple tuple, const char *server,
-		 DeletionHorizon *horizon)
-{
-	QueueRow   *row;
-	Datum		values[QUEUE_COLUMNS];
-	bool		nulls[QUEUE_COLUMNS];
-	TimestampTz queued_at;
-
-	heap_deform_tuple(tuple, RelationGetDescr(run->rel), values, nulls);
-	if (!server_is_selected(server, NameStr(*DatumGetName(values[QUEUE_SERVER]))))
-		return;
-	if (!deletion_is_due(horizon, run->rel, tuple))
-	{
-		run->counts.kept++;
-		return;
-	}
-	queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
-	row = index_row(run, tuple, get_text(values, nulls, QUEUE_PATH));
-
-	/* Only a file catalog reuses file names, when a table is recreated. */
-	row->written_until = PG_INT64_MAX;
-	row->is_metadata = has_metadata_name(location_name(row->path));
-	if (row->is_metadata && location_name(row->path)[0] == 'v')
-		row->written_until = timestamp_to_unix_ms(queued_at);
-	row->group = find_group(run, values, nulls);
-	row->group->has_contents |= !row->is_metadata;
-	MemoryContextSwitchTo(run->context);
-	row->group->rows = lappend(row->group->rows, row);
+	group->has_contents |= !row->is_metadata;
+	group->rows = lappend(group->rows, row);
 	run->due++;
 }
 
-/* Indexes a row that is not due, if a due row has the same file name. */
+/* QueueVisitor.  The many rows that are just waiting for the delay take no memory. */
 static void
-read_waiting_row(QueueRun *run, HeapTuple tuple)
+read_row(void *arg, const QueuedFile *file)
 {
-	const char *path = deletion_queue_path(run->rel, tuple);
+	QueueRun   *run = arg;
+	MemoryContext caller = MemoryContextSwitchTo(run->scratch);
+	bool		is_selected = server_is_selected(run->server, file->server);
 
-	if (find_name(run, path) == NULL)
-		return;
-	for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
-	{
-		if (ItemPointerEquals(&row->tid, &tuple->t_self))
-			return;
-	}
-	(void) index_row(run, tuple, path);
-}
-
-/*
- * Loads the due rows, and in a second pass the others that may concern the same
- * files.  The many rows that are just waiting for the delay take no memory.
- */
-static void
-read_queue(QueueRun *run, const char *server)
-{
-	DeletionHorizon horizon = deletion_horizon(run->rel);
-	Snapshot	snapshot = RegisterSnapshot(GetCatalogSnapshot(RelationGetRelid(run->rel)));
-
-	for (int pass = 1; pass <= (run->due == 0 ? 1 : 2); pass++)
-	{
-		SysScanDesc scan = systable_beginscan(run->rel, InvalidOid, false, snapshot, 0, NULL);
-		HeapTuple	tuple;
-
-		while ((tuple = systable_getnext(scan)) != NULL)
-		{
-			CHECK_FOR_INTERRUPTS();
-			MemoryContextSwitchTo(run->scratch);
-			if (pass == 1)
-				read_row(run, tuple, server, &horizon);
-			else
-				read_waiting_row(run, tuple);
-			MemoryContextSwitchTo(run->context);
-			MemoryContextReset(run->scratch);
-		}
-		systable_endscan(scan);
-	}
-	UnregisterSnapshot(snapshot);
+	MemoryContextSwitchTo(caller);
+	MemoryContextReset(run->scratch);
+	if (is_selected && deletion_is_due(&run->horizon, file))
+		add_row(run, file);
+	else
+		run->counts.kept += is_selected;
 }
 
 /* ---- checking a table ---- */
@@ -277,98 +203,50 @@ real_path(const QueueGroup *group, const char *path)
 	return lake_store_real_path(group->store, lake_current_arena(), path);
 }
 
-/* Is there a row for path that is not due? */
-static bool
-is_waiting(const QueueRun *run, const char *path)
-{
-	for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
-	{
-		if (row->group == NULL && strcmp(row->path, path) == 0)
-			return true;
-	}
-	return false;
-}
-
 /*
- * Looks in a hosted catalog for an entry that another engine has renamed, or has
- * registered again after a purge.  Returns NULL if there is none.
+ * Describes the group's table, whose version is NULL unless its catalog has it.  Loading
+ * it also gives group->store any vended credentials.  The record follows a rename, but
+ * only the queue knows the name of a purged table, which may have been registered again.
  */
-static const LakeTableOptions *
-find_unrecorded_entry(const CleanupTable *dropped, const char *directory)
-{
-	LakeArena  *arena = lake_current_arena();
-	const char *name = psprintf("/%s/", location_name(directory));
-	LakeTableOptions *options = NULL;
-	CatalogEntry *entries;
-	size_t		count = 0;
-
-	PushActiveSnapshot(GetLatestSnapshot());
-	if (dropped->catalog->ops->transactional)
-		(void) dropped->catalog->ops->list_tables(dropped->catalog, arena, NULL, true, &entries, &count);
-	PopActiveSnapshot();
-	for (size_t i = 0; i < count && options == NULL; i++)
-	{
-		if (entries[i].location == NULL || strstr(entries[i].location, name) == NULL ||
-			!path_is_below(cleanup_table_path(dropped, entries[i].location), directory))
-			continue;
-		options = palloc0(sizeof *options);
-		options->name_space = entries[i].ident.name_space;
-		options->table = entries[i].ident.name;
-	}
-	return options;
-}
-
-/* Loads an entry, and returns NULL if it is gone or is not the group's table. */
 static CleanupTable *
-load_entry(const QueueGroup *group, CleanupTable *dropped, const LakeTableOptions *options)
+find_table(const QueueGroup *group, const LakeServerOptions *server)
 {
-	const LakeServerOptions *server = dropped->server;
-	Catalog    *catalog = dropped->catalog;
+	Catalog    *catalog = registry_open_server(server->oid, group->store);
+	CleanupTable *queued = cleanup_table_make(server, NULL, catalog, NULL);
+	const LakeTableOptions *options;
 	const LakeTable *version;
+	CleanupTable *table;
 	TableHandle handle;
 
-	if (options == NULL)
-		return NULL;
+	queued->uuid = group->uuid[0] == '\0' ? NULL : group->uuid;
+	queued->metadata_directory = group->metadata_directory;
+	queued->directories = list_make1((void *) group->directory);
+	if (cleanup_table_find(queued, real_path(group, group->metadata_directory)) == NULL)
+		queued->directories = lappend(queued->directories, real_path(group, group->metadata_directory));
+	if ((options = other_tables_identify(queued)) == NULL && group->name.table[0] == '\0')
+		return queued;
+	queued->options = options = options != NULL ? options : &group->name;
 
 	/* Another role's path_map must not divert the caller's own credentials. */
 	if (options->path_map != NULL && access_diverting_option(server, options, server->owner) == NULL)
 		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
 	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL, &handle))
-		return NULL;
+		return queued;
 	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
-	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->uuid) == 0)
-		return cleanup_table_make(server, options, catalog, version);
+	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->uuid) != 0)
+		return queued;
+	table = cleanup_table_make(server, options, catalog, version);
 
-	/* The name, and what is recorded under it, now belong to another table. */
-	dropped->options = NULL;
-	return NULL;
+	/* A table that has moved can still use the files in its former directory. */
+	if (cleanup_table_find(table, group->directory) == NULL)
+	{
+		table->directories = queued->directories;
+		table->metadata_directory = queued->metadata_directory;
+	}
+	return table;
 }
 
-/*
- * Loads the group's table by the name under which its directory is recorded, which
- * also gives group->store any vended credentials.  If it cannot be found, the result
- * has no version.
- */
-static CleanupTable *
-find_table(const QueueGroup *group, const LakeServerOptions *server)
-{
-	CleanupTable *dropped = cleanup_table_make(server, NULL, registry_open_server(server->oid, group->store), NULL);
-	char	   *metadata = real_path(group, group->metadata_directory);
-	CleanupTable *table;
-
-	dropped->uuid = group->uuid[0] == '\0' ? NULL : group->uuid;
-	dropped->metadata_directory = group->metadata_directory;
-	dropped->directories = list_make2((void *) group->directory, metadata);
-	dropped->options = other_tables_identify(dropped);
-	table = load_entry(group, dropped, dropped->options);
-	if (table == NULL)
-		table = load_entry(group, dropped, find_unrecorded_entry(dropped, group->directory));
-	if (path_is_below(metadata, group->directory))
-		dropped->directories = list_truncate(dropped->directories, 1);
-	return table != NULL ? table : dropped;
-}
-
-/* FileVisitor: marks the group's rows for a file as referenced. */
+/* FileVisitor: the rows of a file that the table refers to are obsolete. */
 static void
 note_reference(void *arg, TableFileKind kind, const char *location, int64 size)
 {
@@ -380,15 +258,26 @@ note_reference(void *arg, TableFileKind kind, const char *location, int64 size)
 	if (find_name(run, location) == NULL && strchr(location_name(location), '%') == NULL)
 		return;
 	/* A dropped table does not need the files in its metadata log. */
-	if (kind == TABLE_FILE_METADATA && group->last_version != NULL)
+	if (kind == TABLE_FILE_METADATA && group->table->version == NULL)
 		return;
 	caller = MemoryContextSwitchTo(run->scratch);
 	path = cleanup_table_path(group->table, location);
 	for (QueueRow *row = find_name(run, find_name(run, location) != NULL ? location : path);
 		 row != NULL; row = row->same_name)
-		row->is_referenced |= row->group == group && strcmp(real_path(group, row->path), path) == 0;
+		row->is_obsolete |= row->group == group && strcmp(real_path(group, row->path), path) == 0;
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(run->scratch);
+}
+
+/* QueueVisitor: so are those of a file that came back into use, and was queued again. */
+static void
+note_waiting(void *arg, const QueuedFile *file)
+{
+	QueueRun   *run = arg;
+
+	for (QueueRow *row = find_name(run, file->path); row != NULL; row = row->same_name)
+		row->is_obsolete |= strcmp(row->path, file->path) == 0 && strcmp(row->group->server, file->server) == 0 &&
+			!deletion_is_due(&run->horizon, file);
 }
 
 /*
@@ -396,29 +285,36 @@ note_reference(void *arg, TableFileKind kind, const char *location, int64 size)
  * order to register it elsewhere.  Unless it was purged, its last version keeps its files.
  */
 static const LakeTable *
-open_last_version(const QueueRun *run, QueueGroup *group, MetadataListing listing)
+open_last_version(const QueueRun *run, const QueueGroup *group, MetadataListing listing)
 {
-	for (size_t i = listing.count; i-- > 0;)
+	const LakeTable *version = NULL;
+
+	for (size_t i = listing.count; version == NULL && i-- > 0;)
 	{
-		const char *location = listing.files[i].location;
-		const char *path = real_path(group, location);
-		const LakeTable *version;
+		const char *path = real_path(group, listing.files[i].location);
 
 		for (QueueRow *row = find_name(run, path); row != NULL; row = row->same_name)
 		{
-			if (row->group != NULL && strcmp(real_path(group, row->path), path) == 0)
+			if (strcmp(real_path(group, row->path), path) == 0)
 				return NULL;
 		}
-		if ((version = metadata_open_if_valid(group->store, location)) != NULL)
-		{
-			group->last_version = location;
-			return version;
-		}
+		version = metadata_open_if_valid(group->store, listing.files[i].location);
 	}
-	return NULL;
+	return version;
 }
 
-/* lake_try callback: checks privileges and ownership, and finds the references. */
+/* An unresolved commit may yet bring files back into use. */
+static void
+check_commits(const CleanupTable *table)
+{
+	if (commit_intent_is_pending(table->uuid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("%s has an unresolved commit", table->description),
+				errdetail("Call lake.resolve_commits()."));
+}
+
+/* lake_try callback: checks privileges and ownership, and finds the obsolete rows. */
 static void
 check_group(void *arg)
 {
@@ -430,17 +326,16 @@ check_group(void *arg)
 
 	options_get_server(get_foreign_server_oid(group->server, false), server);
 	group->store = lake_writing_store(server->oid, GetUserId());
-	group->directory = real_path(group, group->location);
-	if (group->location[0] != '\0' && group->metadata_directory[0] != '\0')
-		group->table = find_table(group, server);
-	if (group->table == NULL || cleanup_table_find(group->table, group->directory) == NULL)
+	if (group->location[0] == '\0' || group->metadata_directory[0] == '\0')
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("its directory is not recorded for the table"));
-	ownership_check_commits(group->table);
+	group->directory = real_path(group, group->location);
+	group->table = find_table(group, server);
+	check_commits(group->table);
 	listing = ownership_check(group->table, OVERLAP_ANY_SNAPSHOT);
-	version = group->table->version != NULL ? group->table->version :
-		open_last_version(run, group, listing);
+	deletion_queue_visit(group->table->uuid, note_waiting, run);
+	version = group->table->version != NULL ? group->table->version : open_last_version(run, group, listing);
 	if (version == NULL)
 		return;
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);
@@ -509,8 +404,6 @@ delete_file(void *arg)
 	/* References are found by name, which "file/" or "file/." would evade. */
 	if (problem == NULL && name[strspn(name, ".")] == '\0')
 		problem = "The path does not end in a file name.";
-	if (problem == NULL && row->is_referenced)
-		problem = psprintf("It is still used by metadata file \"%s\".", name_from_lake(group->last_version));
 	if (problem == NULL && !row->is_metadata && group->is_gc_disabled)
 		problem = "Table property gc.enabled is false.";
 	if (problem == NULL)
@@ -552,37 +445,22 @@ static void
 delete_batch(void *arg)
 {
 	const QueueRun *run = arg;
-	const char **paths = palloc(list_length(run->batch) * sizeof *paths);
+	const char *paths[BATCH_SIZE];
 
-	for (int i = 0; i < list_length(run->batch); i++)
-		paths[i] = ((const QueueRow *) list_nth(run->batch, i))->path;
-	lake_store_remove_all(run->group->store, lake_current_arena(), paths,
-						  list_length(run->batch));
+	for (int i = 0; i < run->batch_count; i++)
+		paths[i] = run->batch[i]->path;
+	lake_store_remove_all(run->group->store, lake_current_arena(), paths, run->batch_count);
 }
 
 /* Deletes the batch.  If any file fails, all rows remain for the next run. */
 static void
 flush_batch(QueueRun *run)
 {
-	const char *problem = run->batch == NIL ? NULL : try_step(delete_batch, run);
-	ListCell   *cell;
+	const char *problem = run->batch_count == 0 ? NULL : try_step(delete_batch, run);
 
-	foreach(cell, run->batch)
-		finish_row(run, lfirst(cell), problem);
-	run->batch = NIL;
-}
-
-/* Adds a checked row to the batch, after making room for it. */
-static void
-add_to_batch(QueueRun *run, QueueRow *row)
-{
-	MemoryContext caller;
-
-	if (list_length(run->batch) == BATCH_SIZE)
-		flush_batch(run);
-	caller = MemoryContextSwitchTo(run->context);
-	run->batch = lappend(run->batch, row);
-	MemoryContextSwitchTo(caller);
+	for (int i = 0; i < run->batch_count; i++)
+		finish_row(run, run->batch[i], problem);
+	run->batch_count = 0;
 }
 
 /* Deletes one file and its row, or keeps both and warns. */
@@ -598,23 +476,15 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 						 LockWaitSkip, 0, &failure) != TM_Ok)
 		return;
 	ExecClearTuple(slot);
-
-	/*
-	 * The row is obsolete if its table uses the file again, or if the file
-	 * has another row that is not due.
-	 */
-	if ((row->group->problem == NULL && row->is_referenced && row->group->last_version == NULL) ||
-		is_waiting(run, row->path))
-	{
-		extension_table_delete(run->rel, &row->tid);
-		return;
-	}
 	run->row = row;
-	problem = try_step(delete_file, run);
-	if (problem == NULL && is_batched(row))
-		add_to_batch(run, row);
-	else
+	if (row->is_obsolete && row->group->problem == NULL)
+		extension_table_delete(run->rel, &row->tid);
+	else if ((problem = try_step(delete_file, run)) != NULL || !is_batched(row))
 		finish_row(run, row, problem);
+	else
+		run->batch[run->batch_count++] = row;
+	if (run->batch_count == BATCH_SIZE)
+		flush_batch(run);
 }
 
 /* Checks a group, then deletes its files until the run has deleted max_files. */
@@ -638,7 +508,7 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 	foreach(cell, group->rows)
 	{
 		progress_advance(PROGRESS_FILES, 1);
-		if (run->counts.deleted + list_length(run->batch) < max_files)
+		if (run->counts.deleted + run->batch_count < max_files)
 			process_row(run, lfirst(cell), slot);
 		else
 			run->counts.kept++;
@@ -660,7 +530,7 @@ process_groups(QueueRun *run, int64 max_files)
 	run->counts.check_ms = TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
 	/* An asynchronous commit is visible before it is durable. */
 	flush_new_wal_record();
-	for (int i = list_length(run->groups); i-- > 0;)
+	for (int i = 0; i < list_length(run->groups); i++)
 		process_group(run, list_nth(run->groups, i), max_files, slot);
 	ExecDropSingleTupleTableSlot(slot);
 	CommandCounterIncrement();
@@ -670,17 +540,19 @@ DeletionCounts
 deletion_queue_process(const char *server, int64 max_files)
 {
 	MemoryContext caller = CurrentMemoryContext;
-	QueueRun	run = {.rel = extension_table_open("deletion_queue", RowExclusiveLock)};
+	QueueRun	run = {server, extension_table_open("deletion_queue", RowExclusiveLock)};
 
 	catalog_identity_check();
 	run.context = AllocSetContextCreate(caller, "lake deletions",
 										ALLOCSET_DEFAULT_SIZES);
 	run.scratch = AllocSetContextCreate(run.context, "lake deletion",
 										ALLOCSET_DEFAULT_SIZES);
+	bytes_map_init(&run.group_keys, lake_arena_of(run.context));
 	bytes_map_init(&run.names, lake_arena_of(run.context));
 	MemoryContextSwitchTo(run.context);
 	progress_begin("process_deletions", InvalidOid);
-	read_queue(&run, server);
+	run.horizon = deletion_horizon();
+	deletion_queue_visit(NULL, read_row, &run);
 	if (run.due > 0)
 		process_groups(&run, max_files);
 	progress_end();
@@ -694,4 +566,72 @@ deletion_queue_process(const char *server, int64 max_files)
 							   run.failed - MAX_WARNINGS,
 							   (long long) (run.failed - MAX_WARNINGS))));
 	return run.counts;
+}
+
+/* ---- reporting ---- */
+
+typedef struct StatusCheck
+{
+	const LakeRelation *relation;
+	DeletionStatus status;
+	DeletionHorizon horizon;	/* set with the first row */
+	bool		is_held;		/* has a file waited for longer than the
+								 * delay? */
+} StatusCheck;
+
+/* QueueVisitor */
+static void
+count_row(void *arg, const QueuedFile *file)
+{
+	StatusCheck *check = arg;
+	DeletionStatus *status = &check->status;
+
+	status->oldest = Min(status->oldest, file->queued_at);
+	status->bytes += Min(file->size, PG_INT64_MAX - status->bytes);
+	if (status->files++ == 0)
+		check->horizon = deletion_horizon();
+	if (!check->is_held && !RecoveryInProgress() && file->queued_at <= check->horizon.cutoff)
+		check->is_held = !deletion_is_due(&check->horizon, file);
+}
+
+/* lake_try callback: raises the error that would stop the deletion, or sets blocked_by. */
+static void
+check_table(void *arg)
+{
+	StatusCheck *check = arg;
+	const CleanupTable *table = cleanup_table_of(check->relation);
+	const LakeTable *version = table->version;
+	const TableDirectories *named = table_directories(lake_current_arena(), version);
+
+	if (!RecoveryInProgress())
+	{
+		catalog_identity_check();
+		check_commits(table);
+	}
+	(void) ownership_check(table, OVERLAP_READERS);
+	for (int i = 0; i < named->count; i++)
+	{
+		if (cleanup_table_find(table, cleanup_table_path(table, named->locations[i])) == NULL)
+			check->status.blocked_by = psprintf("directory \"%s\" is not recorded for the table",
+												name_from_lake(named->locations[i]));
+	}
+	if (check->is_held)
+		check->status.blocked_by = "an open transaction or a standby may still read the files";
+	if (!version->format->cleanup->allows_deletion(version))
+		check->status.blocked_by = "table property gc.enabled is false";
+}
+
+DeletionStatus
+deletion_status(const LakeRelation *relation)
+{
+	StatusCheck check = {relation, {.oldest = DT_NOEND}};
+	const ErrorData *error;
+
+	if (options_path(relation->options) != NULL)
+		return check.status;
+	if (relation->table->uuid != NULL)
+		deletion_queue_visit(relation->table->uuid, count_row, &check);
+	if ((error = lake_try(check_table, &check)) != NULL)
+		check.status.blocked_by = error_text(error);
+	return check.status;
 }

@@ -4,6 +4,10 @@
 #ifndef LAKE_DELETION_RUN_H
 #define LAKE_DELETION_RUN_H
 
+#include "datatype/timestamp.h"
+
+#include "pg/relation/relation.h"
+
 typedef struct DeletionCounts
 {
 	int64		deleted;
@@ -22,6 +26,20 @@ typedef struct DeletionCounts
  */
 extern DeletionCounts deletion_queue_process(const char *server,
 											 int64 max_files);
+
+typedef struct DeletionStatus
+{
+	int64		files;
+	int64		bytes;			/* of the files whose size is known */
+	TimestampTz oldest;			/* valid if there are files */
+	const char *blocked_by;		/* a message, or NULL */
+} DeletionStatus;
+
+/*
+ * Sums up the table's rows in the deletion queue, and makes the checks that would
+ * precede their deletion.  Changes nothing.  Allocates in the current memory context.
+ */
+extern DeletionStatus deletion_status(const LakeRelation *relation);
 
 /*
  * Writes and flushes an empty WAL record.  This makes all visible commits durable,

@@ -121,13 +121,16 @@ has_access(const CleanupTable *table, Claimant *claimant)
 	return row->route != NULL && strcmp(row->route, access_digest_destination(table->server)) == 0;
 }
 
-/* In a file catalog, the directory identifies the table, whatever the warehouse. */
+/*
+ * In a file catalog, the directory identifies the table, whatever the warehouse.  The
+ * name of a dropped table can have passed to one that borrows its files.
+ */
 static bool
 is_same_table(const CleanupTable *table, const Claimant *claimant, const char *directory)
 {
 	const DirectoryRow *row = claimant->row;
 
-	if (row->kind == DIRECTORY_READ)
+	if (row->kind == DIRECTORY_READ || (row->kind == DIRECTORY_BORROWED && table->version == NULL))
 		return false;
 	if (catalog_is_path_based(table->catalog) && directory_is_owned(row) &&
 		strcmp(row->directory, directory) == 0 &&
@@ -222,11 +225,9 @@ other_tables_identify(const CleanupTable *table)
 			Claimant	claimant = {lfirst(cell)};
 			const DirectoryRow *row = claimant.row;
 
-			if (row->kind == DIRECTORY_READ || strcmp(row->directory, lfirst(own)) != 0 ||
-				!has_access(table, &claimant) || !servers_share_catalog(table->server, &claimant.server))
-				continue;
-			if (best.row == NULL || (row->is_visible && !best.row->is_visible) ||
-				(row->is_visible && !is_same_name(row->ident, best.row->ident) && !table_exists(&best)))
+			if (row->is_visible && row->kind != DIRECTORY_READ && strcmp(row->directory, lfirst(own)) == 0 &&
+				has_access(table, &claimant) && servers_share_catalog(table->server, &claimant.server) &&
+				(best.row == NULL || (!is_same_name(row->ident, best.row->ident) && !table_exists(&best))))
 				best = claimant;
 		}
 	}

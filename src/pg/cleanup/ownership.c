@@ -15,15 +15,20 @@
 
 #include "catalog/pg_extension.h"
 #include "commands/extension.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/memutils.h"
 
+#include "base/bytes_map.h"
+#include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/commit_intent.h"
 #include "pg/catalog/metadata_cache.h"
-#include "pg/cleanup/forks.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/util/runtime_pg.h"
-#include "table/table_root.h"
+#include "pg/util/try.h"
+#include "table/metadata_name.h"
 
 #define RETIRE_HINT "Drop or shut down the other database, then call lake.claim_catalog()."
 #define DELETE_HINT "If that table was dropped, delete its metadata files."
@@ -58,6 +63,192 @@ reject(const CleanupTable *table, const char *evidence, const char *hint)
 					   table->description),
 				errdetail_internal("%s", evidence),
 				hint == NULL ? 0 : errhint("%s", hint));
+}
+
+/* ---- forks ---- */
+
+typedef struct MetadataRead
+{
+	ObjectStore *store;
+	TableHandle handle;
+	const LakeTable *table;
+} MetadataRead;
+
+/* lake_try callback for metadata_open_if_valid(). */
+static void
+read_metadata(void *arg)
+{
+	MetadataRead *read = arg;
+
+	read->table = metadata_cache_open(read->store, &read->handle, CurrentMemoryContext);
+}
+
+const LakeTable *
+metadata_open_if_valid(ObjectStore *store, const char *location)
+{
+	MetadataRead read = {store, registry_file_handle(location), NULL};
+	ErrorData  *error = lake_try(read_metadata, &read);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
+		error->sqlerrcode != ERRCODE_UNDEFINED_FILE)
+		ReThrowError(error);
+	return read.table;
+}
+
+typedef struct ForkSearch
+{
+	ObjectStore *store;
+	MetadataListing listing;
+	BytesMap	names;			/* of its files */
+	bool	   *is_named;		/* for each file: by the queue or a successor? */
+	MemoryContext scratch;		/* holds one version */
+} ForkSearch;
+
+/* Returns a file's metadata log, valid until the next call; *version may be NULL. */
+static const MetadataLogEntry *
+read_log(const ForkSearch *search, const MetadataFile *file, size_t *length,
+		 const LakeTable **version)
+{
+	const MetadataLogEntry *log = NULL;
+	MemoryContext caller;
+
+	MemoryContextReset(search->scratch);
+	caller = MemoryContextSwitchTo(search->scratch);
+	*length = 0;
+	*version = metadata_open_if_valid(search->store, file->location);
+	if (*version != NULL)
+		log = (*version)->format->cleanup->metadata_log(lake_current_arena(), *version, length);
+	MemoryContextSwitchTo(caller);
+	return log;
+}
+
+static MetadataFile *
+find_file(const ForkSearch *search, const char *location)
+{
+	return bytes_map_find(&search->names, text_as_bytes(location_name(location)));
+}
+
+/* QueueVisitor */
+static void
+note_queued(void *arg, const QueuedFile *queued)
+{
+	const ForkSearch *search = arg;
+	const MetadataFile *file = find_file(search, queued->path);
+
+	if (file != NULL)
+		search->is_named[file - search->listing.files] = true;
+}
+
+/* A disk snapshot has our writer id, but is another instance of the server. */
+static bool
+is_by_other_writer(const ForkSearch *search, const MetadataFile *file)
+{
+	return file->is_numbered &&
+		(file->writer_id == 0 || file->writer_id != search->store->writer_id ||
+		 metadata_name_is_other_instance(file->name, file->writer_id));
+}
+
+/*
+ * Does a file that is older than the metadata log belong to the history?  Age alone does
+ * not say so, or a fork would vanish with our own versions of that time.  It does if
+ *
+ * 1. it is in the deletion queue, where commits put the files that leave the log, or
+ * 2. a later version that belongs there names it in its metadata log, or
+ * 3. its own properties do not ask for old versions to be deleted.  Then ours of that
+ *    time remain too, and mark_history has seen any numbers that a fork repeats.
+ */
+static bool
+is_in_history(const ForkSearch *search, size_t index)
+{
+	const MetadataFile *file = &search->listing.files[index];
+	const LakeTable *version;
+	size_t		length;
+
+	for (size_t i = index + 1; i < search->listing.count && !search->is_named[index]; i++)
+	{
+		const MetadataFile *next = &search->listing.files[i];
+		const MetadataLogEntry *log;
+
+		if (!next->is_ancestor || !next->is_numbered || next->version - 1 != file->version)
+			continue;
+
+		/*
+		 * Do not read all of an unbroken series in an object store.  Where
+		 * the log begins, however, a fork can happen to continue the numbers.
+		 */
+		if ((file->is_inferred || next->is_inferred) && !next->is_logged)
+			return true;
+		log = read_log(search, next, &length, &version);
+		while (length-- > 0)
+		{
+			const MetadataFile *named = find_file(search, log[length].file);
+
+			if (named != NULL)
+				search->is_named[named - search->listing.files] = true;
+		}
+	}
+	if (search->is_named[index])
+		return true;
+	(void) read_log(search, file, &length, &version);
+	return version != NULL && !version->format->cleanup->deletes_old_metadata(version);
+}
+
+/* Is the file's predecessor outside the history too? */
+static bool
+continues_fork(const ForkSearch *search, const MetadataFile *file)
+{
+	const LakeTable *version;
+	size_t		length;
+	const MetadataLogEntry *log = read_log(search, file, &length, &version);
+	const MetadataFile *previous = length == 0 ? NULL : find_file(search, log[length - 1].file);
+
+	return previous != NULL && previous != file && !previous->is_ancestor &&
+		is_by_other_writer(search, previous);
+}
+
+/*
+ * A failed commit leaves a metadata file outside the history, but nothing ever builds on
+ * that.  Returns a file that does build on one and is later than claimed_ms, or NULL.  Sets
+ * is_logged and is_ancestor in the listing.
+ */
+static const MetadataFile *
+find_fork(const CleanupTable *table, MetadataListing listing, int64 claimed_ms)
+{
+	Catalog    *catalog = table->catalog;
+	ForkSearch	search = {catalog->store, listing};
+	MetadataFile *files = listing.files;
+	const LakeTable *head = table->version;
+	TableHandle latest;
+
+	/* Loaded after the listing, its log has any concurrent commits. */
+	if (catalog->ops->load_table(catalog, lake_current_arena(), options_ident(table->options), NULL, &latest))
+		head = metadata_cache_open(catalog->store, &latest, CurrentMemoryContext);
+	head = format_is_same_table(head, table->version) ? head : table->version;
+	head->format->cleanup->mark_history(lake_current_arena(), search.store, head, files, listing.count);
+	search.scratch = AllocSetContextCreate(CurrentMemoryContext, "lake fork search", ALLOCSET_SMALL_SIZES);
+	bytes_map_init(&search.names, lake_current_arena());
+	for (size_t i = 0; i < listing.count; i++)
+		bytes_map_add(&search.names, text_as_bytes(files[i].name), &files[i]);
+
+	/* Newest first, so that one log accounts for many files. */
+	for (size_t i = listing.count; i-- > 0 && files[i].updated_ms > claimed_ms;)
+	{
+		CHECK_FOR_INTERRUPTS();
+		if (!files[i].is_ancestor || files[i].is_logged || !is_by_other_writer(&search, &files[i]))
+			continue;
+		if (search.is_named == NULL)
+		{
+			search.is_named = palloc0(listing.count * sizeof(bool));
+			deletion_queue_visit(table->uuid, note_queued, &search);
+		}
+		files[i].is_ancestor = is_in_history(&search, i);
+	}
+	for (size_t i = listing.count; i-- > 0 && files[i].updated_ms > claimed_ms;)
+	{
+		if (!files[i].is_ancestor && is_by_other_writer(&search, &files[i]) && continues_fork(&search, &files[i]))
+			return &files[i];
+	}
+	return NULL;
 }
 
 /* ---- metadata files ---- */
@@ -116,28 +307,13 @@ find_other_catalog(const CleanupTable *table, const MetadataFile *file)
 				 file->is_file_catalog ? "a file catalog" : "another catalog");
 }
 
-/* Returns the latest committed version, or table->version if the entry is gone. */
-static const LakeTable *
-open_head(const CleanupTable *table)
-{
-	Catalog    *catalog = table->catalog;
-	const LakeTable *head = table->version;
-	TableHandle latest;
-
-	if (catalog->ops->load_table(catalog, lake_current_arena(), options_ident(table->options),
-								 NULL, &latest))
-		head = metadata_cache_open(catalog->store, &latest, CurrentMemoryContext);
-	return format_is_same_table(head, table->version) ? head : table->version;
-}
-
-/* The head is read after the listing, so that its log has any concurrent commits. */
 static MetadataListing
 check_metadata_files(const CleanupTable *table)
 {
 	MetadataListing listing = list_metadata(table, table->metadata_directory);
 	int64		claimed_ms = catalog_identity_takeover_ms();
-	const MetadataFile *fork = table->version == NULL ? NULL :
-		forks_find(table, open_head(table), listing.files, listing.count, claimed_ms);
+	const MetadataFile *fork = table->version == NULL || listing.count == 0 ? NULL :
+		find_fork(table, listing, claimed_ms);
 
 	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)
 	{
@@ -185,12 +361,6 @@ check_directory(const CleanupTable *table, const char *directory)
 
 	reject(table, ownership_describe_root(table_root_at(arena, table->catalog->store, directory, directory, NULL)),
 		   NULL);
-	for (int i = 0; i < OTHER_FORMATS; i++)
-	{
-		if (strcmp(location_name(directory), other_formats[i].mark) == 0)
-			reject(table, psprintf("Directories named \"%s\" belong to %s tables.",
-								   other_formats[i].mark, other_formats[i].name), NULL);
-	}
 	if (strcmp(cleanup_table_path(table, subdirectory),
 			   cleanup_table_path(table, table->metadata_directory)) != 0)
 		listing = list_metadata(table, subdirectory);
@@ -207,14 +377,4 @@ ownership_check(const CleanupTable *table, OverlapScope scope)
 	foreach(cell, table->directories)
 		check_directory(table, lfirst(cell));
 	return check_metadata_files(table);
-}
-
-void
-ownership_check_commits(const CleanupTable *table)
-{
-	if (commit_intent_is_pending(table->uuid))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_IN_USE),
-				errmsg("%s has an unresolved commit", table->description),
-				errdetail("Call lake.resolve_commits()."));
 }

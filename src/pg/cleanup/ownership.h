@@ -28,14 +28,14 @@ extern MetadataListing ownership_check(const CleanupTable *table, OverlapScope s
 /* Throws 55000 if a subdirectory (a canonical path) is the root of another table. */
 extern void ownership_check_subdirectory(const CleanupTable *table, const char *directory);
 
-/* Throws 55006 if a commit to the table may yet bring files back into use. */
-extern void ownership_check_commits(const CleanupTable *table);
-
 /* Returns a DETAIL if a metadata file has a UUID other than uuid, or else NULL. */
 extern const char *ownership_find_other_uuid(const char *uuid, const MetadataFile *file);
 
 /* Returns a DETAIL about the table at root, or NULL if root is NULL. */
 extern const char *ownership_describe_root(const TableRoot *root);
+
+/* Opens a metadata file.  Returns NULL if it is incomplete, corrupt or gone. */
+extern const LakeTable *metadata_open_if_valid(ObjectStore *store, const char *location);
 
 typedef enum OwnershipLock
 {

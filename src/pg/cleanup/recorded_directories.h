@@ -2,13 +2,43 @@
  * A lake table as cleanup sees it, and the recording of its directories.
  *
  * Results are allocated in the current memory context and borrow the arguments.
- * Paths are UTF-8.  Unless noted otherwise, the caller must check privileges.
+ * Paths are UTF-8.  Unless noted otherwise, the caller must check privileges.  Scans
+ * take no predicate locks.
  */
 #ifndef LAKE_RECORDED_DIRECTORIES_H
 #define LAKE_RECORDED_DIRECTORIES_H
 
-#include "pg/cleanup/directory_rows.h"
+#include "storage/itemptr.h"
+
 #include "pg/relation/relation.h"
+
+typedef enum DirectoryKind
+{
+	DIRECTORY_OWNED,			/* the catalog entry may delete files there */
+	DIRECTORY_REGISTERED,		/* likewise, and it counts even if unmapped */
+	DIRECTORY_BORROWED,			/* the entry has files there, but deletes none */
+	DIRECTORY_READ				/* a foreign table reads it by path */
+} DirectoryKind;
+
+typedef struct DirectoryRow
+{
+	const char *server;
+	TableIdent	ident;			/* see directory_ident() */
+	const char *directory;		/* canonical path */
+	DirectoryKind kind;
+	const char *path_map;		/* option of the foreign table, or NULL */
+	const char *route;			/* access_digest_destination(), if access was
+								 * proven */
+	ItemPointerData tid;
+	bool		is_visible;		/* false if uncommitted, or recently deleted */
+	bool		is_deleted;
+} DirectoryRow;
+
+static inline bool
+directory_is_owned(const DirectoryRow *row)
+{
+	return row->kind == DIRECTORY_OWNED || row->kind == DIRECTORY_REGISTERED;
+}
 
 typedef struct CleanupTable
 {
@@ -70,6 +100,15 @@ extern ErrorData *directories_record_mapping(Oid relid, const LakeTable *version
 /* Moves the record of a catalog entry to a new name, or deletes it if to is NULL. */
 extern void directories_rename(const LakeServerOptions *server, TableIdent from,
 							   const TableIdent *to);
+
+/*
+ * Returns the DirectoryRows at, above or below a canonical path.  This includes
+ * those that are visible only to other transactions.
+ */
+extern List *directory_rows_overlapping(const char *path);
+
+/* Deletes a visible row, unless another transaction is doing so. */
+extern void directory_row_delete(const DirectoryRow *row);
 
 /* Returns the name under which the directories of a foreign table are recorded. */
 extern TableIdent directory_ident(const LakeTableOptions *options);

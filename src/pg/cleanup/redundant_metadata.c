@@ -16,25 +16,19 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "utils/rel.h"
 
-#include "io/location.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_identity.h"
-#include "pg/cleanup/deletion_horizon.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/redundant_metadata.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
-#include "table/cleanup.h"
 #include "table/metadata_name.h"
 
 /* Files are deleted in batches, to amortize the cost of the checks. */
@@ -49,7 +43,7 @@ typedef struct Batch
 	const LakeRelation *relation;
 	Relation	rel;
 	int			count;
-	HeapTuple	rows[MAX_FILES];
+	const QueuedFile *files[MAX_FILES];
 	const char *paths[MAX_FILES];
 	bool		is_shared;		/* with another table? */
 } Batch;
@@ -71,7 +65,7 @@ static void
 find_due_rows(Batch *batch, const LakeTable *head)
 {
 	LakeArena  *arena = lake_current_arena();
-	List	   *rows = deletion_queue_metadata_rows(batch->rel, head->uuid, true, ForwardScanDirection, MAX_ROWS);
+	List	   *rows = deletion_queue_versions(head->uuid, true, MAX_ROWS);
 	const MetadataLogEntry *log;
 	const char *directory;
 	DeletionHorizon horizon;
@@ -81,17 +75,14 @@ find_due_rows(Batch *batch, const LakeTable *head)
 		return;
 	log = head->format->cleanup->metadata_log(arena, head, &length);
 	directory = location_parent(arena, lake_store_new_path(batch->relation->store, arena, head->metadata_location));
-	horizon = deletion_horizon(batch->rel);
+	horizon = deletion_horizon();
 	for (int i = 0; length > 0 && i < list_length(rows) && batch->count < MAX_FILES; i++)
 	{
-		HeapTuple	row = batch->rows[batch->count] = list_nth(rows, i);
-		const char *path;
+		const QueuedFile *file = batch->files[batch->count] = list_nth(rows, i);
 
-		if (!deletion_is_due(&horizon, batch->rel, row))
-			continue;
-		path = batch->paths[batch->count] = deletion_queue_path(batch->rel, row);
-		if (strcmp(location_parent(arena, path), directory) == 0 &&
-			version_number(path, PG_INT64_MAX) < version_number(log[0].file, 0))
+		batch->paths[batch->count] = file->path;
+		if (deletion_is_due(&horizon, file) && strcmp(location_parent(arena, file->path), directory) == 0 &&
+			version_number(file->path, PG_INT64_MAX) < version_number(log[0].file, 0))
 			batch->count++;
 	}
 }
@@ -109,18 +100,12 @@ check_other_tables(void *arg)
 static void
 take_rows(Batch *batch)
 {
-	for (int i = 0; i < batch->count; i++)
-	{
-		HeapTuple	row = batch->rows[i];
+	int			taken = 0;
 
-		if (!extension_table_try_delete(batch->rel, &row->t_self))
-		{
-			batch->count = i;
-			return;
-		}
-		/* An asynchronous commit is visible before it is durable. */
-		XLogFlush(TransactionIdGetCommitLSN(HeapTupleHeaderGetXmin(row->t_data)));
-	}
+	/* An asynchronous commit is visible before it is durable. */
+	for (; taken < batch->count && extension_table_try_delete(batch->rel, &batch->files[taken]->tuple->t_self); taken++)
+		XLogFlush(TransactionIdGetCommitLSN(HeapTupleHeaderGetXmin(batch->files[taken]->tuple->t_data)));
+	batch->count = taken;
 }
 
 /* lake_try callback */
@@ -130,18 +115,6 @@ delete_files(void *arg)
 	Batch	   *batch = arg;
 
 	lake_store_remove_all(batch->relation->store, lake_current_arena(), batch->paths, batch->count);
-}
-
-/* Queues a file again as an ordinary one, so that commits do not retry it. */
-static void
-requeue(Relation rel, HeapTuple row)
-{
-	int			column = QUEUE_IS_REDUNDANT + 1;
-	Datum		value = 0;
-	bool		is_null = true;
-
-	extension_table_insert(rel, heap_modify_tuple_by_cols(row, RelationGetDescr(rel), 1,
-														  &column, &value, &is_null), 0);
 }
 
 /* If the transaction aborts, the rows return, and a later commit drops them. */
@@ -162,8 +135,9 @@ delete_batch(Batch *batch)
 			errcode(error->sqlerrcode),
 			errmsg("could not delete superseded metadata files of foreign table \"%s\": %s",
 				   batch->relation->name, error->message));
+	/* Keep later commits from retrying them. */
 	for (int i = 0; i < batch->count; i++)
-		requeue(batch->rel, batch->rows[i]);
+		deletion_queue_postpone(batch->rel, batch->files[i]);
 }
 
 void

@@ -622,6 +622,31 @@ drop_needs_check(const Node *statement)
 	return !IsA(statement, AlterTableStmt);
 }
 
+/*
+ * Cleanup's rows hold the name of their server.  The owner of a dropped server must not
+ * leave any to a later one, which would delete or block files with its own privileges.
+ */
+static void
+forget_former_server(const char *name)
+{
+	if (!extension_is_current())
+		return;
+	extension_table_rename_server("deletion_queue", name, NULL);
+	extension_table_rename_server("table_directories", name, NULL);
+}
+
+/* With IF NOT EXISTS, the command may have created nothing. */
+static void
+server_created(const CreateForeignServerStmt *statement)
+{
+	SPI_connect();
+	if (SPI_execute("SELECT FROM pg_catalog.pg_event_trigger_ddl_commands()", true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not list the objects of a command");
+	if (SPI_processed > 0 && is_lake_server(get_foreign_server_oid(statement->servername, false)))
+		forget_former_server(statement->servername);
+	SPI_finish();
+}
+
 /* A new path_map or allowed location changes which directories foreign tables read. */
 static void
 server_altered(const Node *statement)
@@ -632,6 +657,7 @@ server_altered(const Node *statement)
 
 	if (IsA(statement, RenameStmt))
 	{
+		forget_former_server(rename->newname);
 		extension_table_rename_server("deletion_queue", strVal(rename->object), rename->newname);
 		if (extension_is_current())
 			extension_table_rename_server("table_directories", strVal(rename->object), rename->newname);
@@ -695,6 +721,11 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 	if (!ActiveSnapshotSet() || (is_drop && !drop_needs_check(trigger->parsetree)))
 		PG_RETURN_NULL();
 
+	if (trigger->tag == CMDTAG_CREATE_SERVER)
+	{
+		server_created((CreateForeignServerStmt *) trigger->parsetree);
+		PG_RETURN_NULL();
+	}
 	if (trigger->tag == CMDTAG_ALTER_SERVER)
 	{
 		server_altered(trigger->parsetree);

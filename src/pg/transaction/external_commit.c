@@ -33,7 +33,6 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
-#include "pg/transaction/file_cleanup.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
@@ -375,8 +374,6 @@ external_commit(const ExternalChange *changes, int count)
 			ReThrowError(error);
 		return attempt.result;
 	}
-	for (int i = 0; i < count; i++)
-		file_cleanup_recheck_committed(changes[i].relation, changes[i].commit);
 
 	/* A cancel could now abort only PostgreSQL's half of the transaction. */
 	HOLD_INTERRUPTS();

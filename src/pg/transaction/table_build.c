@@ -22,7 +22,6 @@
 #include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/catalog_commit.h"
-#include "pg/transaction/file_cleanup.h"
 #include "pg/transaction/table_build.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/runtime_pg.h"
@@ -54,7 +53,6 @@ create_steps(TableBuild *commit)
 	const ChangeSet *changes = pending_changes(table);
 
 	commit->base = pending_base(table);
-	commit->rechecked_on = pending_first(table)->relation->table->metadata_location;
 	for (int i = 0; i < list_length(table->commits); i++)
 		format->commit_discard_originals(list_nth(table->commits, i));
 	commit->steps = list_copy(table->commits);
@@ -223,14 +221,4 @@ table_build_attempt(TableBuild *commit)
 	pending_check_table(commit->table, head, true);
 	follow_compactions(commit, head);
 	build_on(commit, head);
-}
-
-/* A file that was unreachable in one version may be needed in another. */
-void
-table_build_recheck_files(TableBuild *commit)
-{
-	if (strcmp(commit->rechecked_on, commit->built_on) == 0)
-		return;
-	file_cleanup_recheck(commit->base, &commit->entry->commit);
-	commit->rechecked_on = commit->built_on;
 }

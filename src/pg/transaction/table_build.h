@@ -18,8 +18,6 @@ typedef struct TableBuild
 	int			built_count;	/* number of steps already built on base */
 	List	   *versions;		/* their intermediate metadata files */
 	const char *built_on;		/* base location of the last attempt, or NULL */
-	const char *rechecked_on;	/* base location for which the deletion queue
-								 * is valid */
 	CommitAttempt attempt;		/* result of the last step */
 	bool		is_locked;		/* must base still be current at commit? */
 	int			attempts;
@@ -37,9 +35,6 @@ extern void table_build_begin(TableBuild *commit);
  * The files are not synced.  Raises 40001 on a conflict.
  */
 extern void table_build_attempt(TableBuild *commit);
-
-/* Take files that the prepared version needs off the deletion queue. */
-extern void table_build_recheck_files(TableBuild *commit);
 
 /*
  * Raise 40001 for a ConflictKind or ServerConflict, with reason as its

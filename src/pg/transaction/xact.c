@@ -116,8 +116,6 @@ build_all(Commits *commits)
 			metadata_cache_add_written(store, commit->new_table);
 		commit->new_table = NULL;
 	}
-	for (int i = 0; i < commits->count; i++)
-		table_build_recheck_files(&commits->tables[i]);
 	injection_point("after-put");
 }
 

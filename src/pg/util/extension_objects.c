@@ -167,7 +167,7 @@ extension_table_rename_server(const char *name, const char *from, const char *to
 {
 	Relation	rel = extension_table_open(name, RowExclusiveLock);
 	int			column = 1;
-	Datum		value = DirectFunctionCall1(namein, CStringGetDatum(to));
+	Datum		value = DirectFunctionCall1(namein, CStringGetDatum(to == NULL ? "" : to));
 	bool		is_null = false;
 	ScanKeyData key;
 	SysScanDesc scan;
@@ -181,7 +181,8 @@ extension_table_rename_server(const char *name, const char *from, const char *to
 													 1, &column, &value, &is_null);
 
 		extension_table_delete(rel, &tuple->t_self);
-		extension_table_insert(rel, copy, 0);
+		if (to != NULL)
+			extension_table_insert(rel, copy, 0);
 		heap_freetuple(copy);
 	}
 	systable_endscan(scan);

@@ -38,7 +38,10 @@ extern void extension_table_delete(Relation rel, ItemPointer tid);
 /* The same, but returns false if another transaction has locked or deleted the row. */
 extern bool extension_table_try_delete(Relation rel, ItemPointer tid);
 
-/* Updates a table whose first column is the name of a server that has been renamed. */
+/*
+ * Updates a table whose first column is the name of a server that has been renamed.  If
+ * to is NULL, deletes the server's rows.
+ */
 extern void extension_table_rename_server(const char *name, const char *from, const char *to);
 
 #endif							/* LAKE_EXTENSION_OBJECTS_H */

@@ -10,7 +10,7 @@
 
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/manifest/manifest_list.h"
-#include "pg/cleanup/deletion_status.h"
+#include "pg/cleanup/deletion_run.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/maintain/maintenance_actions.h"
 #include "pg/maintenance/rewrite_files.h"

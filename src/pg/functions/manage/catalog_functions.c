@@ -238,13 +238,13 @@ warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
 
 /* QueueVisitor: some files of a purged table may have been deleted already. */
 static void
-check_not_purged(void *registered, const char *path, Relation rel, HeapTuple row)
+check_not_purged(void *registered, const QueuedFile *file)
 {
 	const CleanupTable *table = registered;
 	const char *location = table->version->metadata_location;
 
-	if (strcmp(location_name(path), location_name(location)) != 0 ||
-		strcmp(path, lake_store_path(table->catalog->store, lake_current_arena(), location)) != 0)
+	if (strcmp(location_name(file->path), location_name(location)) != 0 ||
+		strcmp(file->path, lake_store_path(table->catalog->store, lake_current_arena(), location)) != 0)
 		return;
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -5,11 +5,9 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
+#include "access/table.h"
 #include "miscadmin.h"
-#include "utils/builtins.h"
 #include "utils/memutils.h"
-#include "utils/rel.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
@@ -102,17 +100,29 @@ record_entries(void *arg)
 	}
 }
 
-/* QueueVisitor.  DELETE would be published, and could stall a subscriber. */
+/*
+ * QueueVisitor: deletes a row outside its server's recorded directories.  Version 0.5.0
+ * believed any location in a metadata file.  DELETE would be published, and could stall
+ * a subscriber.
+ */
 static void
-drop_unapproved_row(void *arg, const char *path, Relation rel, HeapTuple row)
+drop_unapproved_row(void *queue, const QueuedFile *file)
 {
-	Datum		values[QUEUE_COLUMNS];
-	bool		nulls[QUEUE_COLUMNS];
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "lake update",
+																	   ALLOCSET_SMALL_SIZES));
+	bool		is_approved = false;
+	ListCell   *cell;
 
-	heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
-	if (nulls[QUEUE_TABLE_LOCATION] || nulls[QUEUE_METADATA_DIRECTORY] ||
-		!path_is_below(name_from_lake(path), TextDatumGetCString(values[QUEUE_TABLE_LOCATION])))
-		extension_table_delete(rel, &row->t_self);
+	foreach(cell, directory_rows_overlapping(location_parent(lake_current_arena(), file->path)))
+	{
+		const DirectoryRow *row = lfirst(cell);
+
+		is_approved |= row->is_visible && directory_is_owned(row) && strcmp(row->server, file->server) == 0 &&
+			strcmp(row->directory, file->directory) == 0 && path_is_below(file->path, row->directory);
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+	if (!is_approved || file->metadata_directory[0] == '\0')
+		extension_table_delete(queue, &file->tuple->t_self);
 }
 
 typedef struct MappingUpdate
@@ -138,10 +148,10 @@ lakefdw_record_directories(PG_FUNCTION_ARGS)
 {
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake update",
 											   ALLOCSET_DEFAULT_SIZES);
+	Relation	queue = extension_table_open("deletion_queue", RowExclusiveLock);
 	ListCell   *server;
 	ListCell   *cell;
 
-	deletion_queue_visit(NULL, drop_unapproved_row, NULL);
 	foreach(server, lake_servers_list())
 	{
 		MappingUpdate update = {.is_reachable = true};
@@ -160,5 +170,7 @@ lakefdw_record_directories(PG_FUNCTION_ARGS)
 			MemoryContextReset(work);
 		}
 	}
+	deletion_queue_visit(NULL, drop_unapproved_row, queue);
+	table_close(queue, NoLock);
 	PG_RETURN_VOID();
 }

@@ -19,13 +19,13 @@
 #include "iceberg/maintenance/expired_files.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "pg/catalog/catalog_identity.h"
+#include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/manage/change_table.h"
 #include "pg/functions/manage/expire_snapshots.h"
 #include "pg/relation/relation.h"
-#include "pg/transaction/file_cleanup.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/progress.h"
@@ -218,7 +218,7 @@ find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 	while (read_expired_files(files))
 		progress_advance(PROGRESS_FILES, 1);
 	progress_phase("checking references");
-	expired_files_recheck(files, NULL);
+	expired_files_finish(files);
 	progress_end();
 	return files;
 }
@@ -245,7 +245,18 @@ make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *file
 	return inspect_row(fcinfo, values, nulls);
 }
 
-/* Add the expiration and its file cleanup to the current transaction. */
+/* FileVisitor */
+static void
+queue_file(void *queue, TableFileKind kind, const char *location, int64 size)
+{
+	(void) deletion_queue_add(queue, kind, location, size);
+}
+
+/*
+ * Add the expiration to the current transaction, and queue its files.  A concurrent
+ * commit may need some of them again, for example by cherry-picking an expired
+ * snapshot.  That is noticed when the queue is processed.
+ */
 static void
 expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *files)
 {
@@ -259,7 +270,12 @@ expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *files)
 
 	(void) history_change_add(relation, &change, NULL);
 	if (files != NULL)
-		file_cleanup_queue(relation, expired_files_unreachable(files));
+	{
+		DeletionQueue *queue = deletion_queue_begin(cleanup_table_of(relation));
+
+		expired_files_visit(files, queue_file, queue);
+		deletion_queue_end(queue);
+	}
 }
 
 int
@@ -279,7 +295,7 @@ expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules)
 Datum
 lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 {
-	/* Keep the file list until commit; concurrent commits force a recheck. */
+	/* The change refers to the expired snapshots until commit. */
 	MemoryContext context = AllocSetContextCreate(CurTransactionContext,
 												  "lake expiry",
 												  ALLOCSET_DEFAULT_SIZES);

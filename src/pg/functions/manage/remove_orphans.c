@@ -223,9 +223,9 @@ keep_recent_files(const OrphanSearch *search, int64 older_than,
 
 /* Callback that excludes a file that is already in the deletion queue. */
 static void
-keep_queued_file(void *arg, const char *path, Relation rel, HeapTuple row)
+keep_queued_file(void *arg, const QueuedFile *file)
 {
-	orphans_mark_needed(arg, path);
+	orphans_mark_needed(arg, file->path);
 }
 
 /* Guess the kind of a file from its name. */

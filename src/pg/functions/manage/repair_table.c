@@ -19,7 +19,6 @@
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/forks.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/config/option.h"

@@ -46,7 +46,7 @@ collect(Lake *lake, const int64_t *expired, int count)
 
 	while (expired_files_read(files))
 		;
-	expired_files_recheck(files, NULL);
+	expired_files_finish(files);
 	return files;
 }
 
@@ -54,24 +54,6 @@ static int
 compare(const void *a, const void *b)
 {
 	return strcmp(*(const char *const *) a, *(const char *const *) b);
-}
-
-/* Remove a snapshot from the metadata.  It must not be the last one listed. */
-static void
-remove_snapshot(Lake *lake, int64_t id)
-{
-	JsonScan	scan;
-	LakeBytes	text;
-	int64_t		found;
-
-	json_scan_begin(&scan, iceberg_table(lake_head(lake))->snapshots);
-	while (json_scan_next(&scan, &text))
-	{
-		snapshot_scan(text, &found, NULL);
-		if (found == id)
-			lake_edit(lake, lake_printf(lake->arena, "%.*s,", (int) text.len,
-										(const char *) text.data), "");
-	}
 }
 
 /* Overwrite a file, or delete it if "contents" is NULL. */
@@ -283,42 +265,6 @@ files_outside_the_table_are_kept(LakeArena *arena)
 				 "..e b | 2 0 0 1 1 0 5");
 }
 
-/* Another engine may commit after the expired files have been collected. */
-static void
-recheck_keeps_newly_referenced_files(LakeArena *arena)
-{
-	Lake	   *lake = lake_create(arena, 2, 0, "");
-	LakeChanges *changes = lake_changes(lake);
-	ExpiredFiles *files;
-	int64_t		id;
-
-	lake_add(lake_add(changes, data(lake, "a")), data(lake, "b"));
-	id = lake_commit(lake, changes);
-	changes = lake_changes(lake);
-	lake_drop(lake_drop(changes, path_of(lake, "a")), path_of(lake, "b"));
-	lake_commit(lake, changes);
-	files = collect(lake, &id, 1);
-	CHECK_STRING(describe(lake, files), "a b | 2 0 0 1 1 0 0");
-	expired_files_recheck(files, lake_head(lake));
-	/* The snapshot still exists, so nothing can be deleted. */
-	CHECK_STRING(describe(lake, files), "| 0 0 0 0 0 0 0");
-
-	/* The snapshot is removed, but a new one references file a again. */
-	files = collect(lake, &id, 1);
-	append(lake, "a");
-	remove_snapshot(lake, id);
-	expired_files_recheck(files, lake_head(lake));
-	CHECK_STRING(describe(lake, files), "b | 1 0 0 1 1 0 0");
-	/* If a new manifest is unreadable, every recheck must fail. */
-	append(lake, "b");
-	damage(manifest_of(lake, lake_head(lake)->current_snapshot->id),
-		   "Obj");
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 expired_files_recheck(files, lake_head(lake)));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 expired_files_recheck(files, lake_head(lake)));
-}
-
 /* ---- missing and corrupt files ---- */
 
 static void
@@ -337,7 +283,7 @@ unreadable_retained_snapshot_is_an_error(LakeArena *arena)
 		;
 	damage(manifest_of(lake, ids[2]), NULL);
 	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest \"",
-				 expired_files_recheck(files, NULL));
+				 expired_files_finish(files));
 	list = list_of(lake, ids[2]);
 	damage(list, "Obj");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
@@ -376,7 +322,7 @@ damaged_snapshots_can_expire(LakeArena *arena)
 		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", while (expired_files_read(files)));
 	while (expired_files_read(files))
 		;
-	expired_files_recheck(files, NULL);
+	expired_files_finish(files);
 	CHECK_STRING(describe(lake, files), "c d | 2 0 0 2 2 0 0");
 }
 
@@ -453,7 +399,6 @@ static const UnitTest tests[] = {
 	UNIT(delete_files_are_counted_separately),
 	UNIT(paths_are_compared_without_scheme),
 	UNIT(files_outside_the_table_are_kept),
-	UNIT(recheck_keeps_newly_referenced_files),
 	UNIT(unreadable_retained_snapshot_is_an_error),
 	UNIT(damaged_snapshots_can_expire),
 	UNIT(statistics_expire_with_their_snapshot),
