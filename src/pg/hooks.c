@@ -19,12 +19,11 @@
 #include "utils/selfuncs.h"
 
 #include "io/http/http.h"
-#include "pg/catalog/io_stats.h"
 #include "pg/commands/alter_server.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/sort_link.h"
-#include "pg/executor/vector/read_ahead.h"
+#include "pg/executor/vector/full_consumption.h"
 #include "pg/hooks.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
@@ -36,7 +35,8 @@
 #include "pg/planner/statistics.h"
 #include "pg/planner/vector/agg_path.h"
 #include "pg/planner/vector/join_path.h"
-#include "pg/relation/commit_stats.h"
+#include "pg/stats/commit_stats.h"
+#include "pg/stats/io_stats.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
@@ -174,7 +174,7 @@ lake_executor_run(COMPAT_EXECUTOR_RUN_PARAMETERS)
 {
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
 
-	read_ahead_mark(query, count);
+	full_consumption_mark(query, count);
 	error_context_stack = &watch;
 	next_executor_run(COMPAT_EXECUTOR_RUN_ARGUMENTS);
 	error_context_stack = watch.previous;

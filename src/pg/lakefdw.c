@@ -28,13 +28,13 @@
 #include "pg/executor/vector/agg_node.h"
 #include "pg/executor/vector/join_node.h"
 #include "pg/hooks.h"
+#include "pg/maintenance/launcher.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/xact.h"
-#include "pg/worker/launcher.h"
 
 PG_MODULE_MAGIC;
 

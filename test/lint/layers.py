@@ -32,27 +32,26 @@ LAYERS = """
     iceberg | hudi
     delta/log delta/read delta/write delta
     catalogs catalogs/aws catalogs/rest
-    pg/util pg/testing pg/config
+    pg/util pg/testing pg/config | pg/stats
     pg/datum
     pg/catalog
     pg/relation
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
-    pg/maintenance
     pg/executor/scan pg/executor/modify pg/executor/expr pg/executor/vector | pg/planner pg/planner/vector
     pg/merge
     pg/commands
     pg/functions
-    pg/functions/inspect | pg/functions/manage
-    pg/functions/load | pg/functions/maintain | pg/functions/parquet
-    pg/worker
+    pg/functions/inspect | pg/functions/history | pg/functions/manage
+    pg/functions/load | pg/functions/cleanup | pg/functions/parquet
+    pg/maintenance
     pg
 """
 
 MAX_MODULES = 20
 
 # The rest of pg/ reaches table formats only through TableFormat.
-FORMAT_AWARE = ("pg/catalog/", "pg/functions/")
+FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/maintenance/")
 FORMATS = ("iceberg/", "delta/", "hudi/")
 
 # "delta" alone is too common a variable name to forbid, and iceberg_tables is

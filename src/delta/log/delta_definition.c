@@ -6,9 +6,9 @@
 
 #include "base/bytes_map.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/text.h"
 #include "compute/hive_partition.h"
-#include "delta/log/action_json.h"
 #include "delta/log/delta_definition.h"
 
 #define FEATURES_READER_VERSION 3

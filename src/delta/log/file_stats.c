@@ -10,7 +10,7 @@
 #include <math.h>
 
 #include "base/json_scan.h"
-#include "delta/log/action_json.h"
+#include "base/json_token.h"
 #include "delta/log/file_stats.h"
 
 typedef enum StatisticKind

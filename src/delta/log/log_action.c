@@ -3,8 +3,8 @@
  */
 #include "base/hash.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/text.h"
-#include "delta/log/action_json.h"
 #include "delta/log/log_action.h"
 #include "io/file.h"
 #include "io/location.h"

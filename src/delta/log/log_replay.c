@@ -8,7 +8,7 @@
  * Delta protocol, "Action Reconciliation".
  */
 #include "base/json_scan.h"
-#include "delta/log/action_json.h"
+#include "base/json_token.h"
 #include "delta/log/checkpoint_reader.h"
 #include "delta/log/log_replay.h"
 #include "io/file.h"

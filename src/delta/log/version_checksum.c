@@ -5,7 +5,7 @@
  * that files are missing from the table, or have returned to it.
  */
 #include "base/json_scan.h"
-#include "delta/log/action_json.h"
+#include "base/json_token.h"
 #include "delta/log/log_listing.h"
 #include "delta/log/version_checksum.h"
 #include "io/file.h"

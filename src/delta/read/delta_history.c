@@ -9,8 +9,8 @@
 #include <time.h>
 
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/text.h"
-#include "delta/log/action_json.h"
 #include "delta/log/checkpoint_reader.h"
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_history.h"

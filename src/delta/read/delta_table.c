@@ -14,9 +14,9 @@
 
 #include "base/cache.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/sort.h"
 #include "base/text.h"
-#include "delta/log/action_json.h"
 #include "delta/log/checkpoint_reader.h"
 #include "delta/log/file_stats.h"
 #include "delta/log/version_checksum.h"

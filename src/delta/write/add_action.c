@@ -6,8 +6,8 @@
 
 #include "base/bits.h"
 #include "base/decimal.h"
+#include "base/json_token.h"
 #include "base/text.h"
-#include "delta/log/action_json.h"
 #include "delta/write/add_action.h"
 
 #define MICROS_PER_DAY INT64_C(86400000000)

@@ -9,9 +9,9 @@
  * Delta protocol, "Checkpoint Schema" and "Last Checkpoint File".
  */
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/text.h"
 #include "data/write/parquet_fields.h"
-#include "delta/log/action_json.h"
 #include "delta/log/delta_definition.h"
 #include "delta/log/log_replay.h"
 #include "delta/write/checkpoint_writer.h"

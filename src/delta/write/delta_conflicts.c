@@ -9,8 +9,8 @@
  */
 #include <stdlib.h>
 
+#include "base/json_token.h"
 #include "base/text.h"
-#include "delta/log/action_json.h"
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"

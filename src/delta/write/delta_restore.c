@@ -5,10 +5,10 @@
  * files and adds the older ones again.  Their actions are copied from the log, with
  * their statistics and tags.
  */
+#include "base/json_token.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/text.h"
 #include "data/conflict/recorded_reads.h"
-#include "delta/log/action_json.h"
 #include "delta/read/delta_history.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/json_token.h"
 #include "base/json_writer.h"
 #include "base/random.h"
-#include "delta/log/action_json.h"
 #include "delta/read/delta_history.h"
 #include "delta/write/delta_updates.h"
 #include "io/location.h"

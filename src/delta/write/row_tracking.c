@@ -8,8 +8,8 @@
  * Delta protocol, "Writer Requirements for Row Tracking".
  */
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/text.h"
-#include "delta/log/action_json.h"
 #include "delta/log/file_stats.h"
 #include "delta/write/row_tracking.h"
 

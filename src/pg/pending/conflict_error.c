@@ -8,8 +8,8 @@
 
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_table.h"
-#include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/commit_stats.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
@@ -156,7 +156,7 @@ conflict_throw(const LakeRelation *base, const PendingTable *table,
 								name_from_lake(base->options->name_space),
 								name_from_lake(base->options->table));
 
-	commit_stats_conflict(commit_stats_of(base), kind);
+	commit_stats_conflict(relation_commit_stats(base), kind);
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",

@@ -8,8 +8,8 @@
 
 #include "access/xact.h"
 
-#include "compute/predicate.h"
 #include "base/roaring/bitmap_build.h"
+#include "compute/predicate.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"

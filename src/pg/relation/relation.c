@@ -409,3 +409,10 @@ lake_relation_bind_declared(LakeRelation *relation)
 	binding_bind_columns(relation, NULL, RelationGetDescr(rel));
 	table_close(rel, NoLock);
 }
+
+CommitStats *
+relation_commit_stats(const LakeRelation *relation)
+{
+	return commit_stats_of(relation->key, psprintf("%s.%s", relation->options->name_space,
+												   relation->options->table));
+}

@@ -13,6 +13,7 @@
 #include "io/store.h"
 #include "pg/config/option.h"
 #include "pg/relation/pin.h"
+#include "pg/stats/commit_stats.h"
 #include "table/catalog.h"
 #include "table/format.h"
 #include "table/handle.h"
@@ -198,5 +199,8 @@ extern ObjectStore *lake_server_store(Oid server_oid, Oid role);
  * pg_write_server_files, and the errors of catalog_identity_check_write().
  */
 extern ObjectStore *lake_writing_store(Oid server_oid, Oid role);
+
+/* Returns the counters of the lake table; see commit_stats_of(). */
+extern CommitStats *relation_commit_stats(const LakeRelation *relation);
 
 #endif							/* LAKE_RELATION_H */

@@ -32,10 +32,10 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_table.h"
-#include "pg/relation/commit_stats.h"
 #include "pg/relation/outage.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/commit_stats.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/lock.h"
@@ -94,7 +94,7 @@ take_table_lock(const LakeRelation *relation, bool nowait)
 						relation->name, relation->catalog->description)));
 	(void) writer_lock_share(relation->key);
 	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
-							commit_stats_of(relation)))
+							relation_commit_stats(relation)))
 		throw_unavailable(relation);
 }
 
@@ -103,7 +103,7 @@ static void
 block_commits(const LakeRelation *relation, bool nowait)
 {
 	take_table_lock(relation, nowait);
-	if (!lock_wait_entry(relation, nowait, commit_stats_of(relation)))
+	if (!lock_wait_entry(relation, nowait, relation_commit_stats(relation)))
 		throw_unavailable(relation);
 }
 

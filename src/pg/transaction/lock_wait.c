@@ -8,8 +8,8 @@
 #include "storage/lock.h"
 
 #include "pg/config/option.h"
-#include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/commit_stats.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"

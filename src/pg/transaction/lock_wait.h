@@ -8,8 +8,8 @@
 
 #include "storage/lock.h"
 
-#include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/commit_stats.h"
 #include "table/catalog.h"
 
 /* Advisory lock classes; pg_advisory_lock() uses 1 and 2. */

@@ -31,8 +31,8 @@
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
-#include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/commit_stats.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/commit_retry.h"
@@ -304,7 +304,7 @@ begin_commits(Commits *commits)
 		table_build_begin(commit);
 		if (commit->steps != NIL || commit->is_locked)
 		{
-			commit->table->stats = commit_stats_of(commit->table->relation);
+			commit->table->stats = relation_commit_stats(commit->table->relation);
 			commits->count++;
 		}
 	}

@@ -8,8 +8,8 @@
 #ifndef LAKE_HISTORY_LABEL_H
 #define LAKE_HISTORY_LABEL_H
 
-#include "table/history.h"
 #include "table/graph/history_tree.h"
+#include "table/history.h"
 
 /* Returns a ref's name, quoted if needed and with "tag: " before a tag. */
 extern const char *history_ref_text(LakeArena *arena, const SnapshotRef *ref,

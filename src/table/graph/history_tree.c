@@ -16,8 +16,8 @@
 #include "base/sort.h"
 #include "io/store.h"
 #include "table/format.h"
-#include "table/history.h"
 #include "table/graph/history_tree.h"
+#include "table/history.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -12,8 +12,8 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
-#include "table/history.h"
 #include "table/graph/history_tree.h"
+#include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_ancestors_of);
 PG_FUNCTION_INFO_V1(lakefdw_preview_rollback);

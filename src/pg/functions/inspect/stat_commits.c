@@ -19,8 +19,8 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
-#include "pg/relation/commit_stats.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/commit_stats.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 

@@ -14,7 +14,7 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 
-#include "pg/catalog/io_stats.h"
+#include "pg/stats/io_stats.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_stat_get_io);
 

@@ -14,9 +14,9 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "pg/stats/progress.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
-#include "pg/util/progress.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_stat_get_progress);
 

@@ -32,9 +32,9 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
 #include "pg/functions/load/copy_privileges.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/functions/manage/change_table.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 

@@ -16,8 +16,8 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/functions/manage/change_table.h"
 #include "pg/util/sql_text.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_create_table_as);

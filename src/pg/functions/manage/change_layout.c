@@ -6,7 +6,7 @@
 
 #include "utils/builtins.h"
 
-#include "pg/functions/manage/change_table.h"
+#include "pg/functions/change_table.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 

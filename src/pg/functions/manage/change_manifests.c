@@ -4,8 +4,8 @@
 #include "postgres.h"
 
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_table.h"
-#include "pg/maintenance/rewrite_manifests.h"
+#include "pg/functions/change_table.h"
+#include "pg/transaction/rewrite_manifests.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rewrite_manifests);
 

@@ -11,7 +11,7 @@
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
 #include "pg/config/option.h"
-#include "pg/functions/manage/change_table.h"
+#include "pg/functions/change_table.h"
 #include "pg/relation/access.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"

@@ -12,12 +12,12 @@
 
 #include "compute/field_term.h"
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_table.h"
-#include "pg/maintenance/rewrite_files.h"
+#include "pg/functions/change_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/filter_text.h"
 #include "pg/relation/layout_check.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/transaction/rewrite_files.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rewrite_data_files);

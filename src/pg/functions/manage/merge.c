@@ -12,7 +12,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_table.h"
+#include "pg/functions/change_table.h"
 #include "pg/merge/merge_analyze.h"
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_plan.h"

@@ -18,7 +18,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_table.h"
+#include "pg/functions/change_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_layout.h"

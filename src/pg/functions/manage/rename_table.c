@@ -20,8 +20,8 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/option.h"
 #include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
-#include "pg/functions/manage/change_table.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 

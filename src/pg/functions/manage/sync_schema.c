@@ -20,7 +20,7 @@
 #include "pg/commands/import.h"
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_table.h"
+#include "pg/functions/change_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/identity.h"

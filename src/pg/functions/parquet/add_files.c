@@ -20,7 +20,7 @@
 #include "pg/config/guc.h"
 #include "pg/executor/modify/file_constraints.h"
 #include "pg/functions/arguments.h"
-#include "pg/functions/manage/change_table.h"
+#include "pg/functions/change_table.h"
 #include "pg/functions/parquet/import_log.h"
 #include "pg/functions/parquet/loose_files.h"
 #include "pg/pending/pending_chain.h"

@@ -1,0 +1,200 @@
+/*
+ * Common checks and helpers for the SQL functions that change a table's
+ * history, refs or properties.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "catalog/pg_proc.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "tcop/utility.h"
+#include "utils/acl.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+#include "utils/timestamp.h"
+
+#include "pg/config/option.h"
+#include "pg/config/selector.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/pending/open_relation.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/format.h"
+
+/* Moving a branch can have the same effect as any of these commands. */
+#define WRITER_PRIVILEGES (ACL_INSERT | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
+
+void
+change_check_command(const char *function)
+{
+	extension_check_version();
+	PreventCommandIfReadOnly(function);
+	PreventCommandIfParallelMode(function);
+	PreventCommandDuringRecovery(function);
+}
+
+/*
+ * Write privileges on a foreign table whose options select another branch or
+ * an old version must not allow changes to main.  The owner, who could change
+ * the options anyway, and roles with MAINTAIN are exempt.
+ */
+static void
+check_is_main(Oid relid)
+{
+	LakeTableOptions options;
+
+	options_get_table(relid, &options);
+	if (options.selector.kind == LAKE_SELECT_CURRENT ||
+		(options.selector.kind == LAKE_SELECT_REF &&
+		 strcmp(options.selector.ref, "main") == 0) ||
+		compat_may_maintain(relid, GetUserId()))
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("permission denied for foreign table %s",
+					get_rel_name(relid)),
+			 errdetail("The foreign table's options select a version other than branch \"main\", so only its owner can change the history.")));
+}
+
+/* Raise an error unless the current user has the required privileges. */
+static void
+check_privilege(Oid relid, ChangePrivilege privilege)
+{
+	if (privilege == CHANGE_AS_OWNER && !compat_may_maintain(relid, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_TABLE,
+					   get_rel_name(relid));
+	if (privilege == CHANGE_AS_WRITER &&
+		pg_class_aclmask(relid, GetUserId(), WRITER_PRIVILEGES,
+						 ACLMASK_ALL) != WRITER_PRIVILEGES)
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for foreign table %s",
+						get_rel_name(relid)),
+				 errhint("Changing a table's history requires the INSERT, UPDATE, DELETE, and TRUNCATE privileges.")));
+	if (privilege == CHANGE_AS_WRITER)
+		check_is_main(relid);
+}
+
+/*
+ * Reject NULL for arguments without a default.  The functions are not STRICT,
+ * because a NULL result could be mistaken for success.
+ */
+static void
+check_arguments(FunctionCallInfo fcinfo)
+{
+	Oid			function = fcinfo->flinfo->fn_oid;
+	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	Form_pg_proc proc;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", function);
+	proc = (Form_pg_proc) GETSTRUCT(tuple);
+	arguments_require(fcinfo, proc->pronargs - proc->pronargdefaults);
+	ReleaseSysCache(tuple);
+}
+
+static Oid
+check_call(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+{
+	Oid			relid;
+
+	change_check_command(function);
+	check_arguments(fcinfo);
+	relid = PG_GETARG_OID(0);
+	inspect_check_lake_table(relid);
+	check_privilege(relid, privilege);
+	selector_check_settings(relid);
+	return relid;
+}
+
+Oid
+change_check(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+{
+	Oid			relid = check_call(fcinfo, function, privilege);
+
+	selector_report_unused(function);
+	return relid;
+}
+
+LakeRelation *
+change_open(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+{
+	return history_open(change_check(fcinfo, function, privilege), InvalidOid);
+}
+
+LakeRelation *
+change_open_branch(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+{
+	const LakeRelation *head = history_open(check_call(fcinfo, function, privilege), InvalidOid);
+	TableHandle handle = lake_relation_handle(head);
+	LakeOpen	how = {
+		.handle = &handle,
+		.uncommitted = head->store->uncommitted,
+		.without_columns = true
+	};
+	LakeRelation *relation = lake_relation_open(head->relid, &how);
+
+	relation->committed = head->committed;
+	return relation;
+}
+
+LakeRelation *
+change_open_ref(FunctionCallInfo fcinfo, const char *function, ChangePrivilege privilege)
+{
+	return history_open(change_check(fcinfo, function, privilege),
+						fcinfo->flinfo->fn_oid);
+}
+
+/* Convert to milliseconds since 1970, rounding up. */
+static int64
+to_milliseconds(TimestampTz time)
+{
+	LakeSelector selector;
+
+	selector_set_time(&selector, time);
+	return selector.time_us / 1000 + (selector.time_us % 1000 > 0);
+}
+
+int64
+change_get_time(FunctionCallInfo fcinfo, int argument, const char *name)
+{
+	TimestampTz time = PG_GETARG_TIMESTAMPTZ(argument);
+
+	if (TIMESTAMP_NOT_FINITE(time))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("argument \"%s\" must be finite", name)));
+	return to_milliseconds(time);
+}
+
+int64
+change_now(void)
+{
+	return to_milliseconds(GetCurrentTimestamp());
+}
+
+const char *
+change_table_name(const LakeRelation *relation)
+{
+	return name_from_lake(options_table_name(relation->options));
+}
+
+Datum
+change_result(FunctionCallInfo fcinfo, const int64 *ids, int count)
+{
+	Datum		values[CHANGE_MAX_IDS];
+	bool		nulls[CHANGE_MAX_IDS];
+
+	Assert(count <= CHANGE_MAX_IDS);
+	for (int i = 0; i < count; i++)
+	{
+		values[i] = Int64GetDatum(ids[i]);
+		nulls[i] = ids[i] == -1;
+	}
+	return inspect_row(fcinfo, values, nulls);
+}

@@ -1,0 +1,220 @@
+/*
+ * lake.drop_table(), which removes a table from its catalog.
+ *
+ * With purge, the table's files are added to the deletion queue.  They cannot
+ * be deleted immediately, because other sessions might still be reading them.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/snapmgr.h"
+
+#include "io/store.h"
+#include "pg/catalog/catalog_error.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/catalog_purge.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/ownership.h"
+#include "pg/config/option.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/catalog.h"
+#include "table/cleanup.h"
+#include "table/format.h"
+#include "table/handle.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_drop_table);
+
+typedef struct Purge
+{
+	DeletionQueue *queue;
+	int64		foreign_files;	/* files outside the table's directories */
+} Purge;
+
+/* Callback that queues a file, or counts it if it has to be kept. */
+static void
+queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
+{
+	Purge	   *purge = arg;
+
+	if (!deletion_queue_add(purge->queue, kind, location, size))
+		purge->foreign_files++;
+}
+
+/* Tell the user about files that will not be deleted. */
+static void
+report_purge(const Purge *purge, bool with_contents, size_t missing)
+{
+	if (!with_contents)
+		ereport(NOTICE,
+				(errmsg("data files will not be deleted because table property gc.enabled is false"),
+				 errdetail("The files might belong to other tables.")));
+	if (purge->foreign_files > 0)
+		ereport(NOTICE,
+				(errmsg_plural("%lld file will not be deleted because it is outside the table's directories",
+							   "%lld files will not be deleted because they are outside the table's directories",
+							   purge->foreign_files,
+							   (long long) purge->foreign_files),
+				 errdetail("The files might belong to other tables.")));
+	if (missing > 0)
+		ereport(WARNING,
+				(errmsg_plural("%lld manifest or manifest list of the table is missing",
+							   "%lld manifests or manifest lists of the table are missing",
+							   missing, (long long) missing),
+				 errdetail("Files that were referenced only by missing files will not be deleted.")));
+}
+
+/*
+ * Queue metadata files that are not in the metadata log.  They would make the
+ * directory appear to be still in use.
+ */
+static void
+queue_old_versions(Purge *purge, MetadataListing listing)
+{
+	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)
+	{
+		if (file->table_uuid != NULL && !file->is_logged)
+			queue_file(purge, TABLE_FILE_METADATA, file->location, (int64) file->size);
+	}
+}
+
+/* Queue the files of every version of the dropped table for deletion. */
+static void
+purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
+			const TableIdent *entry, const TableHandle *last)
+{
+	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
+	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
+	const LakeTable *table = metadata_cache_open(store, last, CurrentMemoryContext);
+	bool		with_contents = table->format->cleanup->allows_deletion(table);
+	const LakeTableOptions options = {
+		.name_space = entry->name_space,
+		.table = entry->name
+	};
+	CleanupTable *dropped = cleanup_table_make(catalog, &options, registry_catalog(catalog, NULL, store), table);
+	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
+	Purge		purge = {deletion_queue_begin(dropped)};
+	size_t		missing;
+
+	queue_old_versions(&purge, listing);
+	missing = table_visit_files(arena, store, table,
+								with_contents ? VISIT_ALL : VISIT_METADATA,
+								queue_file, &purge);
+	deletion_queue_end(purge.queue);
+	report_purge(&purge, with_contents, missing);
+}
+
+/*
+ * Queue the files of a table whose drop cannot be rolled back, so that an error
+ * leaves it in the catalog.  Returns the version whose files were queued.
+ *
+ * A catalog vends no credentials for a dropped table.  If the server has no
+ * access of its own, the catalog drops and purges the table here, and the
+ * result is NULL.
+ *
+ * A catalog that sets gc.enabled to false, as Nessie does, may need
+ * even the metadata files for its other branches.
+ */
+static const LakeTable *
+purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
+				  Catalog *catalog, TableIdent ident)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
+	const LakeTableOptions entry = {.name_space = ident.name_space, .table = ident.name};
+	CleanupTable *known;
+	const char *root;
+	const LakeTable *table;
+	TableHandle handle;
+
+	if (!catalog->ops->load_table(catalog, arena, ident, NULL, &handle))
+		catalog_throw_missing(catalog, ident);
+	table = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	known = cleanup_table_make(options, &entry, catalog, table);
+	root = cleanup_table_path(known, table->location);
+	if (!table->format->cleanup->allows_deletion(table))
+		purge_reject(known, "Table property gc.enabled is false.", NULL);
+	if (!lake_store_allows(store, arena, root))
+	{
+		if (catalog->ops->purge_table == NULL || !lake_store_allows(catalog->store, arena, root))
+			purge_reject(known, "The server's allowed_locations do not include it.",
+						 "Add the table's directory to the server's option allowed_locations, or drop the table without purge.");
+		catalog_purge(known);
+		directories_rename(options, ident, NULL);
+		return NULL;
+	}
+	handle.storage_config = NULL;
+	purge_files(server, options, &ident, &handle);
+	return table;
+}
+
+/* Remove the catalog entry, and return its final version.  expected can be NULL. */
+static TableHandle
+drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
+{
+	TableHandle last;
+	CommitResult result = catalog->ops->drop_table(catalog, lake_current_arena(), ident,
+												   expected, &last);
+
+	if (result == CATALOG_STALE)
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not drop lake table \"%s.%s\" because it was replaced concurrently",
+						name_from_lake(ident.name_space), name_from_lake(ident.name))));
+	if (result == CATALOG_GONE)
+	{
+		/* The hint must not suggest a table that was dropped concurrently. */
+		PushActiveSnapshot(GetLatestSnapshot());
+		catalog_throw_missing(catalog, ident);
+	}
+	return last;
+}
+
+Datum
+lakefdw_drop_table(PG_FUNCTION_ARGS)
+{
+	LakeServerOptions options;
+	ForeignServer *server;
+	TableIdent	table;
+	Catalog    *catalog;
+	const LakeTable *purged = NULL;
+	TableHandle last;
+	bool		purge;
+
+	change_check_command("lake.drop_table()");
+	arguments_require(fcinfo, PG_NARGS());
+	purge = PG_GETARG_BOOL(2);
+	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
+	options_get_server(server->serverid, &options);
+	catalog = registry_open_server(server->serverid, NULL);
+	if (catalog->ops->drop_table == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot drop tables from catalog \"%s\" of server \"%s\"",
+						options.catalog, server->servername),
+				 !catalog_is_path_based(catalog) ? 0 :
+				 errhint("To drop a table from a file catalog, remove its directory.")));
+	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
+					 &table);
+	check_entry_removable(catalog, &options, table, "drop");
+	if (purge)
+		catalog_identity_check();
+	if (purge && !catalog->ops->transactional)
+	{
+		purged = purge_before_drop(server, &options, catalog, table);
+		if (purged == NULL)
+			PG_RETURN_VOID();
+	}
+	last = drop_entry(catalog, table, purged);
+	if (purge && last.location != NULL &&
+		(purged == NULL || strcmp(purged->metadata_location, last.location) != 0))
+		purge_files(server, &options, &table, &last);
+	directories_rename(&options, table, NULL);
+	PG_RETURN_VOID();
+}

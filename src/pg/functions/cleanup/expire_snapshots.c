@@ -1,0 +1,324 @@
+/*
+ * lake.expire_snapshots(), which removes old snapshots and the files that no
+ * retained snapshot references.
+ *
+ * The files are queued instead of being deleted immediately, because running
+ * statements might still read them and the transaction can roll back.  See
+ * "Snapshot Retention Policy" in the Iceberg specification.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+
+#include "iceberg/maintenance/expire.h"
+#include "iceberg/maintenance/expired_files.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/ownership.h"
+#include "pg/config/guc.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/cleanup/expire_snapshots.h"
+#include "pg/relation/relation.h"
+#include "pg/stats/progress.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_expire_snapshots);
+
+/* arguments */
+enum
+{
+	ARG_REL,
+	ARG_OLDER_THAN,
+	ARG_RETAIN_LAST,
+	ARG_SNAPSHOT_IDS,
+	ARG_DRY_RUN
+};
+
+/* The result has a count for each kind of file, then the snapshot IDs. */
+#define EXPIRE_COLUMNS	(EXPIRED_FOREIGN + 1)
+
+/* ---- arguments ---- */
+
+/* Copy the snapshot_ids argument, if any, into the rules. */
+static void
+get_snapshot_ids(FunctionCallInfo fcinfo, ExpiryRules *rules)
+{
+	int64	   *ids;
+	Datum	   *values;
+	bool	   *nulls;
+
+	if (PG_ARGISNULL(ARG_SNAPSHOT_IDS))
+		return;
+	deconstruct_array(PG_GETARG_ARRAYTYPE_P(ARG_SNAPSHOT_IDS), INT8OID,
+					  sizeof(int64), FLOAT8PASSBYVAL, TYPALIGN_DOUBLE, &values,
+					  &nulls, &rules->named_count);
+	ids = palloc_array(int64, rules->named_count + 1);
+	for (int i = 0; i < rules->named_count; i++)
+	{
+		if (nulls[i])
+			ereport(ERROR,
+					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					 errmsg("snapshot IDs must not be NULL")));
+		ids[i] = DatumGetInt64(values[i]);
+	}
+	rules->named = ids;
+}
+
+/* Build the expiration rules from the function's arguments. */
+static ExpiryRules
+get_rules(FunctionCallInfo fcinfo)
+{
+	ExpiryRules rules = {
+		.now_ms = change_now(),
+		.older_than_ms = ICEBERG_NONE
+	};
+
+	if (!PG_ARGISNULL(ARG_OLDER_THAN))
+		rules.older_than_ms = change_get_time(fcinfo, ARG_OLDER_THAN,
+											  "older_than");
+	if (!PG_ARGISNULL(ARG_RETAIN_LAST))
+	{
+		rules.retain_last = PG_GETARG_INT32(ARG_RETAIN_LAST);
+		if (rules.retain_last < 1)
+			ereport(ERROR,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("argument \"retain_last\" must be positive")));
+	}
+	get_snapshot_ids(fcinfo, &rules);
+	return rules;
+}
+
+/* ---- safety checks ---- */
+
+/* Raise an error if the table might share its files with another table. */
+static void
+check_table(const LakeRelation *relation)
+{
+	if (!iceberg_allows_deletion(relation->table))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
+						change_table_name(relation)),
+				 errdetail("The files might belong to other tables.")));
+	catalog_identity_check();
+	(void) ownership_check(cleanup_table_of(relation), OVERLAP_OWNERS);
+}
+
+/*
+ * Other engines and standbys without hot_standby_feedback can read snapshots
+ * without our knowledge.  Only the foreign server's owner can therefore
+ * expire snapshots newer than lakefdw.min_expire_age.
+ */
+static void
+check_age(const LakeRelation *relation, const ExpiryRules *rules,
+		  const Expiry *expiry)
+{
+	int64		limit = rules->now_ms - lake_min_expire_age_s * INT64CONST(1000);
+
+	if ((rules->older_than_ms == ICEBERG_NONE ||
+		 rules->older_than_ms <= limit) &&
+		(expiry->snapshot_count == 0 || expiry->newest_ms <= limit))
+		return;
+	if (has_privs_of_role(GetUserId(), relation->server->owner))
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			 errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than lakefdw.min_expire_age",
+					change_table_name(relation)),
+			 errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them.")));
+}
+
+/* Choose the snapshots and refs to expire, and check that this is allowed. */
+static const Expiry *
+find_expired(const LakeRelation *relation, const ExpiryRules *rules)
+{
+	const Expiry *expiry =
+		iceberg_find_expired(lake_arena_of(CurrentMemoryContext),
+						 relation->table, rules);
+
+	if (expiry->needed_by != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot expire snapshot " INT64_FORMAT " of lake table \"%s\"",
+						(int64) expiry->needed_id,
+						change_table_name(relation)),
+				 errdetail("The snapshot is referenced by these branches or tags: %s.",
+						   name_from_lake(expiry->needed_by))));
+	check_age(relation, rules, expiry);
+	return expiry;
+}
+
+/* ---- files ---- */
+
+/* Does the SQLSTATE indicate an unreadable file? */
+static bool
+is_file_error(int code)
+{
+	return code == ERRCODE_DATA_CORRUPTED || code == ERRCODE_IO_ERROR ||
+		code == ERRCODE_UNDEFINED_FILE ||
+		code == ERRCODE_INSUFFICIENT_PRIVILEGE ||
+		code == ERRCODE_FEATURE_NOT_SUPPORTED;
+}
+
+/*
+ * Call expired_files_read() and return true if there is more to read.  An
+ * unreadable file causes only a warning, so that damaged snapshots can be
+ * expired.
+ */
+static bool
+read_expired_files(ExpiredFiles *files)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	volatile bool has_more = true;
+
+	PG_TRY();
+	{
+		has_more = expired_files_read(files);
+	}
+	PG_CATCH();
+	{
+		ErrorData  *error;
+
+		MemoryContextSwitchTo(caller);
+		error = CopyErrorData();
+		if (!is_file_error(error->sqlerrcode))
+			PG_RE_THROW();
+		FlushErrorState();
+		ereport(WARNING,
+				(errmsg("files referenced only by an expired snapshot might be left behind"),
+				 errdetail_internal("%s", error->message),
+				 errhint("Use lake.remove_orphan_files() to remove them.")));
+	}
+	PG_END_TRY();
+	return has_more;
+}
+
+/* Find the files that only the expired snapshots reference. */
+static ExpiredFiles *
+find_expired_files(const LakeRelation *relation, const Expiry *expiry)
+{
+	ExpiredFiles *files;
+
+	progress_begin("expire_snapshots", relation->relid);
+	progress_phase("reading manifests");
+	files = expired_files_create(lake_arena_of(CurrentMemoryContext),
+								 relation->store, relation->table,
+								 expiry->snapshots,
+								 expiry->snapshot_count);
+	while (read_expired_files(files))
+		progress_advance(PROGRESS_FILES, 1);
+	progress_phase("checking references");
+	expired_files_finish(files);
+	progress_end();
+	return files;
+}
+
+/* ---- the result ---- */
+
+/* Build the result row; files is NULL if no snapshot expires. */
+static Datum
+make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *files)
+{
+	Datum		values[EXPIRE_COLUMNS];
+	bool		nulls[EXPIRE_COLUMNS] = {false};
+	Datum	   *ids = palloc_array(Datum, expiry->snapshot_count + 1);
+
+	for (int i = 0; i < EXPIRED_FOREIGN; i++)
+		values[i] = Int64GetDatum(files == NULL ? 0 :
+								  (int64) expired_files_count(files, i));
+	for (int i = 0; i < expiry->snapshot_count; i++)
+		ids[i] = Int64GetDatum(expiry->snapshots[i]);
+	values[EXPIRED_FOREIGN] =
+		PointerGetDatum(construct_array(ids, expiry->snapshot_count, INT8OID,
+										sizeof(int64), FLOAT8PASSBYVAL,
+										TYPALIGN_DOUBLE));
+	return inspect_row(fcinfo, values, nulls);
+}
+
+/* FileVisitor */
+static void
+queue_file(void *queue, TableFileKind kind, const char *location, int64 size)
+{
+	(void) deletion_queue_add(queue, kind, location, size);
+}
+
+/*
+ * Add the expiration to the current transaction, and queue its files.  A concurrent
+ * commit may need some of them again, for example by cherry-picking an expired
+ * snapshot.  That is noticed when the queue is processed.
+ */
+static void
+expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *files)
+{
+	HistoryChange change = {
+		.kind = HISTORY_EXPIRE,
+		.expired_count = expiry->snapshot_count,
+		.expired = expiry->snapshots,
+		.dropped_count = expiry->ref_count,
+		.dropped = expiry->refs
+	};
+
+	(void) history_change_add(relation, &change, NULL);
+	if (files != NULL)
+	{
+		DeletionQueue *queue = deletion_queue_begin(cleanup_table_of(relation));
+
+		expired_files_visit(files, queue_file, queue);
+		deletion_queue_end(queue);
+	}
+}
+
+int
+expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules)
+{
+	const Expiry *expiry;
+
+	check_table(relation);
+	expiry = find_expired(relation, rules);
+	if (expiry->snapshot_count > 0)
+		expire(relation, expiry, find_expired_files(relation, expiry));
+	else if (expiry->ref_count > 0)
+		expire(relation, expiry, NULL);
+	return expiry->snapshot_count;
+}
+
+Datum
+lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
+{
+	/* The change refers to the expired snapshots until commit. */
+	MemoryContext context = AllocSetContextCreate(CurTransactionContext,
+												  "lake expiry",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	LakeRelation *relation = change_open(fcinfo, "lake.expire_snapshots()",
+										 CHANGE_AS_OWNER);
+	ExpiryRules rules = get_rules(fcinfo);
+	const Expiry *expiry;
+	ExpiredFiles *files = NULL;
+	bool		dry_run = !PG_ARGISNULL(ARG_DRY_RUN) &&
+		PG_GETARG_BOOL(ARG_DRY_RUN);
+	Datum		row;
+
+	require_iceberg(fcinfo, relation->table->format);
+	check_table(relation);
+	expiry = find_expired(relation, &rules);
+	if (expiry->snapshot_count > 0)
+		files = find_expired_files(relation, expiry);
+	if (!dry_run && (expiry->snapshot_count > 0 || expiry->ref_count > 0))
+		expire(relation, expiry, files);
+	MemoryContextSwitchTo(caller);
+	row = make_row(fcinfo, expiry, files);
+	if (dry_run || files == NULL)
+		MemoryContextDelete(context);
+	return row;
+}

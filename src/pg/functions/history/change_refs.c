@@ -1,0 +1,259 @@
+/*
+ * SQL functions that create, replace and drop branches and tags.
+ *
+ * The changes are committed with the current transaction.  See "Snapshot
+ * References" in the Iceberg specification.
+ */
+#include "postgres.h"
+
+#include "utils/builtins.h"
+#include "utils/timestamp.h"
+
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/history/restore_rows.h"
+#include "pg/relation/relation.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/history.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_create_branch);
+PG_FUNCTION_INFO_V1(lakefdw_replace_branch);
+PG_FUNCTION_INFO_V1(lakefdw_create_tag);
+PG_FUNCTION_INFO_V1(lakefdw_replace_tag);
+PG_FUNCTION_INFO_V1(lakefdw_drop_branch);
+PG_FUNCTION_INFO_V1(lakefdw_drop_tag);
+
+static const char *
+kind_name(bool is_tag)
+{
+	return is_tag ? "tag" : "branch";
+}
+
+/* Return the branch or tag name argument in UTF-8. */
+static const char *
+get_name(FunctionCallInfo fcinfo, bool is_tag)
+{
+	const char *name = text_to_cstring(PG_GETARG_TEXT_PP(1));
+
+	if (name[0] == '\0')
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_NAME),
+				 errmsg("name of a %s must not be empty",
+						kind_name(is_tag))));
+	return name_to_lake(name);
+}
+
+/* Reject a tag where a branch is expected, and vice versa. */
+static void
+check_kind(const LakeRelation *relation, const SnapshotRef *ref, bool is_tag)
+{
+	if (ref->is_tag != is_tag)
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is a %s of lake table \"%s\", not a %s",
+						name_from_lake(ref->name), kind_name(ref->is_tag),
+						change_table_name(relation), kind_name(is_tag))));
+}
+
+static pg_noinline void
+throw_no_ref(const LakeRelation *relation, const char *name, bool is_tag)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_UNDEFINED_OBJECT),
+			 errmsg("%s \"%s\" of lake table \"%s\" does not exist",
+					kind_name(is_tag), name_from_lake(name),
+					change_table_name(relation)),
+			 errhint("Use lake.refs() to list branches and tags.")));
+}
+
+/* ---- creating and replacing ---- */
+
+/*
+ * Return an interval argument in milliseconds, or -1 if it is NULL.  As in
+ * interval comparisons, a month counts as 30 days.
+ */
+static int64
+get_age_ms(FunctionCallInfo fcinfo, int argument, const char *name)
+{
+	const Interval *age;
+	double		ms;
+
+	if (PG_ARGISNULL(argument))
+		return -1;
+	age = PG_GETARG_INTERVAL_P(argument);
+	ms = age->time / 1000.0 +
+		((double) age->month * DAYS_PER_MONTH + age->day) * SECS_PER_DAY * 1000.0;
+	if (ms < 1 || ms > (double) (PG_INT64_MAX / 2))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("%s must be a positive interval", name)));
+	return (int64) ms;
+}
+
+/* Build the result row; a snapshot_id of -1 becomes NULL. */
+static Datum
+ref_result(FunctionCallInfo fcinfo, const char *name, int64 snapshot_id)
+{
+	Datum		values[2];
+	bool		nulls[2] = {false, snapshot_id == -1};
+
+	values[0] = inspect_text(name);
+	values[1] = Int64GetDatum(snapshot_id);
+	return inspect_row(fcinfo, values, nulls);
+}
+
+/*
+ * Point a ref at the requested snapshot, by default the current one.  The
+ * caller has filled in the ref's name, type and retention settings in
+ * *change.
+ */
+static Datum
+set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
+		HistoryChange *change, bool replaces, bool if_not_exists)
+{
+	const SnapshotRef *old = table_find_ref(lake_arena_of(CurrentMemoryContext),
+											relation->table, change->ref);
+	int64		result;
+
+	change->kind = HISTORY_SET_REF;
+	change->seen_id = old == NULL ? -1 : old->snapshot_id;
+	if (old != NULL)
+	{
+		if (replaces || if_not_exists)
+			check_kind(relation, old, change->is_tag);
+		if (!replaces && if_not_exists)
+			return ref_result(fcinfo, change->ref, old->snapshot_id);
+		if (!replaces)
+			ereport(ERROR,
+					(errcode(ERRCODE_DUPLICATE_OBJECT),
+					 errmsg("%s \"%s\" of lake table \"%s\" already exists",
+							kind_name(old->is_tag),
+							name_from_lake(change->ref),
+							change_table_name(relation)),
+					 errhint("Use lake.replace_%s() to move it.",
+							 kind_name(old->is_tag))));
+	}
+	else if (replaces)
+		throw_no_ref(relation, change->ref, change->is_tag);
+	if (!PG_ARGISNULL(2))
+	{
+		change->snapshot_id = PG_GETARG_INT64(2);
+		inspect_check_snapshot(relation, change->snapshot_id);
+	}
+	else
+		change->snapshot_id = inspect_current_id(relation->table);
+	if (change->snapshot_id == -1 && change->is_tag)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("lake table \"%s\" has no snapshot to tag",
+						change_table_name(relation))));
+	result = restore_change_add(relation, change);
+	return ref_result(fcinfo, change->ref, change->snapshot_id == -1 ? -1 : result);
+}
+
+/* Common code of lake.create_branch() and lake.replace_branch(). */
+static Datum
+set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
+	HistoryChange change = {
+		.ref = get_name(fcinfo, false),
+		.max_ref_age_ms = get_age_ms(fcinfo, 3, "max_ref_age"),
+		.min_snapshots_to_keep = PG_ARGISNULL(4) ? -1 : PG_GETARG_INT32(4),
+		.max_snapshot_age_ms = get_age_ms(fcinfo, 5, "max_snapshot_age")
+	};
+
+	if (!PG_ARGISNULL(4) && change.min_snapshots_to_keep < 1)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("min_snapshots_to_keep must be positive")));
+	return set_ref(fcinfo, relation, &change, replaces,
+				   !replaces && !PG_ARGISNULL(6) && PG_GETARG_BOOL(6));
+}
+
+/* Common code of lake.create_tag() and lake.replace_tag(). */
+static Datum
+set_tag(FunctionCallInfo fcinfo, const char *function, bool replaces)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
+	HistoryChange change = {
+		.ref = get_name(fcinfo, true),
+		.is_tag = true,
+		.max_ref_age_ms = get_age_ms(fcinfo, 3, "max_ref_age"),
+		.min_snapshots_to_keep = -1,
+		.max_snapshot_age_ms = -1
+	};
+
+	return set_ref(fcinfo, relation, &change, replaces,
+				   !replaces && !PG_ARGISNULL(4) && PG_GETARG_BOOL(4));
+}
+
+Datum
+lakefdw_create_branch(PG_FUNCTION_ARGS)
+{
+	return set_branch(fcinfo, "lake.create_branch()", false);
+}
+
+Datum
+lakefdw_replace_branch(PG_FUNCTION_ARGS)
+{
+	return set_branch(fcinfo, "lake.replace_branch()", true);
+}
+
+Datum
+lakefdw_create_tag(PG_FUNCTION_ARGS)
+{
+	return set_tag(fcinfo, "lake.create_tag()", false);
+}
+
+Datum
+lakefdw_replace_tag(PG_FUNCTION_ARGS)
+{
+	return set_tag(fcinfo, "lake.replace_tag()", true);
+}
+
+/* ---- dropping ---- */
+
+/* Drop a branch or tag; return false if it is missing and if_exists is set. */
+static bool
+drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
+	HistoryChange change = {
+		.kind = HISTORY_DROP_REF,
+		.ref = get_name(fcinfo, is_tag),
+		.is_tag = is_tag
+	};
+	const SnapshotRef *old = table_find_ref(lake_arena_of(CurrentMemoryContext),
+											relation->table, change.ref);
+
+	if (!is_tag && strcmp(change.ref, "main") == 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("branch \"main\" of lake table \"%s\" cannot be dropped",
+						change_table_name(relation))));
+	if (old == NULL)
+	{
+		if (PG_ARGISNULL(2) || !PG_GETARG_BOOL(2))
+			throw_no_ref(relation, change.ref, is_tag);
+		return false;
+	}
+	check_kind(relation, old, is_tag);
+	change.seen_id = old->snapshot_id;
+	(void) history_change_add(relation, &change, NULL);
+	return true;
+}
+
+Datum
+lakefdw_drop_branch(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_BOOL(drop_ref(fcinfo, "lake.drop_branch()", false));
+}
+
+Datum
+lakefdw_drop_tag(PG_FUNCTION_ARGS)
+{
+	PG_RETURN_BOOL(drop_ref(fcinfo, "lake.drop_tag()", true));
+}

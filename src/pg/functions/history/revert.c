@@ -1,0 +1,357 @@
+/*
+ * lake.revert_snapshot(), which undoes a range of commits and keeps all later ones.
+ *
+ * This file checks the arguments and reports the outcome.  table/revert_path.c
+ * checks the history, and executor/modify/revert_rows.c changes the rows.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
+#include "pg/config/guc.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/history/restore_rows.h"
+#include "pg/functions/history/revert_rows.h"
+#include "pg/pending/pending_chain.h"
+#include "pg/transaction/begin_write.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/runtime_pg.h"
+#include "table/revert_path.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_revert_snapshot);
+
+/* The most snapshots that a message lists */
+#define MAX_LISTED 10
+
+typedef struct RevertRequest
+{
+	const LakeRelation *relation;
+	int64		first_id;
+	int64		last_id;
+	RevertConflictAction action;
+} RevertRequest;
+
+/* hint may be NULL. */
+static _Noreturn void
+throw_cannot_revert(const RevertRequest *request, const char *detail, const char *hint)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			request->first_id == request->last_id ?
+			errmsg("cannot revert snapshot " INT64_FORMAT " of lake table \"%s\"",
+				   request->first_id, change_table_name(request->relation)) :
+			errmsg("cannot revert snapshots " INT64_FORMAT " through " INT64_FORMAT " of lake table \"%s\"",
+				   request->first_id, request->last_id, change_table_name(request->relation)),
+			errdetail("%s", detail),
+			hint == NULL ? 0 : errhint("%s", hint));
+}
+
+/* Returns the ids of the commits with these indexes, separated by commas. */
+static const char *
+list_commits(const RevertPath *path, const List *indexes)
+{
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (int i = 0; i < Min(list_length(indexes), MAX_LISTED); i++)
+		appendStringInfo(&text, "%s%lld", i == 0 ? "" : ", ", (long long) path->commits[list_nth_int(indexes, i)].info.id);
+	if (list_length(indexes) > MAX_LISTED)
+		appendStringInfo(&text, " and %d more", list_length(indexes) - MAX_LISTED);
+	return text.data;
+}
+
+/* ---- the range ---- */
+
+static int
+find_commit(const RevertRequest *request, const RevertPath *path, int64 id)
+{
+	int			index = revert_path_find(path, id);
+
+	if (index < 0)
+		throw_cannot_revert(request,
+							psprintf("%s is not in the history of branch \"%s\".",
+									 request->first_id == request->last_id ? "It" : psprintf("Snapshot " INT64_FORMAT, id),
+									 name_from_lake(request->relation->branch)), NULL);
+	return index;
+}
+
+/* Checks that the range is on the branch and has not been undone. */
+static const RevertPath *
+check_history(const RevertRequest *request)
+{
+	const LakeRelation *relation = request->relation;
+	RevertPath *path = revert_path_read(lake_current_arena(), relation->table, relation->store,
+										relation->snapshot == NULL ? -1 : relation->snapshot->id);
+	CommitSpan	range;
+	RevertObstacle obstacle;
+
+	range.first = find_commit(request, path, request->first_id);
+	range.last = find_commit(request, path, request->last_id);
+	if (range.last < range.first)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("snapshot " INT64_FORMAT " is older than snapshot " INT64_FORMAT,
+					   request->last_id, request->first_id),
+				errhint("Pass the oldest snapshot of the range as \"snapshot_id\", and the newest as \"through\"."));
+	obstacle = revert_path_select(lake_current_arena(), path, range);
+	if (obstacle.detail != NULL)
+		throw_cannot_revert(request, obstacle.detail, obstacle.hint);
+	return path;
+}
+
+/* Was this commit of the path made in the same transaction as its parent? */
+static bool
+continues_parent(const LakeTable *table, const RevertPath *path, int index)
+{
+	const HistoryOps *history = table->format->history;
+	LakeArena  *scratch;
+	bool		result;
+
+	CHECK_FOR_INTERRUPTS();
+	if (history->committed_together == NULL || index == 0 || index == path->count)
+		return false;
+	scratch = lake_arena_create(lake_current_arena(), "lake history");
+	result = history->committed_together(scratch, table, &path->commits[index - 1].info, &path->commits[index].info);
+	lake_arena_destroy(scratch);
+	return result;
+}
+
+/* Reverting half of an overwrite would lose or duplicate its rows. */
+static void
+warn_if_partial(const LakeRelation *relation, const RevertPath *path)
+{
+	CommitSpan	whole = path->range;
+	List	   *others = NIL;
+
+	while (continues_parent(relation->table, path, whole.first))
+		others = lcons_int(--whole.first, others);
+	while (continues_parent(relation->table, path, whole.last + 1))
+		others = lappend_int(others, ++whole.last);
+	if (others != NIL)
+		ereport(WARNING,
+				errmsg("reverting only part of a transaction on lake table \"%s\"", change_table_name(relation)),
+				errdetail_plural("Snapshot %s was committed in the same transaction.",
+								 "Snapshots %s were committed in the same transaction.",
+								 list_length(others), list_commits(path, others)),
+				errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) instead.",
+						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relation->relid)))),
+						(long long) path->commits[whole.first].info.id, (long long) path->commits[whole.last].info.id));
+}
+
+static const LakeSnapshot *
+find_snapshot(const LakeRelation *relation, int64 id)
+{
+	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
+}
+
+/*
+ * Returns one of the fields, or of their members, that the schema "next" lacks, or that
+ * now has an unrelated type.  Returns NULL if there is none.
+ */
+static const LakeField *
+find_replaced_field(const LakeTable *table, const LakeField *fields, int count, const LakeSchema *next)
+{
+	const HistoryOps *history = table->format->history;
+	const LakeField *found = NULL;
+
+	for (int i = 0; i < count && found == NULL; i++)
+	{
+		const LakeType *type = fields[i].type;
+		const LakeField *current = lake_schema_find_id(table->schema, fields[i].id);
+
+		CHECK_FOR_INTERRUPTS();
+		if (lake_schema_find_id(next, fields[i].id) == NULL ||
+			(current != NULL && current->type->kind != type->kind &&
+			 history->type_widens != NULL && !history->type_widens(type, current->type)))
+			found = &fields[i];
+		else if (lake_type_is_nested(type))
+			found = find_replaced_field(table, type->fields, type->field_count, next);
+	}
+	return found;
+}
+
+/*
+ * In some formats, one commit can replace both the rows and the schema.  A revert keeps
+ * the schema, so the restored rows would lose or misread the values of some columns.
+ */
+static void
+check_schema_changes(const RevertRequest *request, const RevertPath *path)
+{
+	const char *hint = "Use lake.rollback_to_snapshot() to return to its parent.";
+
+	for (int i = path->range.first; i <= path->range.last; i++)
+	{
+		const SnapshotInfo *info = &path->commits[i].info;
+		bool		is_rollback = snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL;
+		bool		removes_rows = snapshot_has_operation(info, "overwrite") || snapshot_has_operation(info, "delete");
+		const LakeSnapshot *parent = is_rollback || removes_rows ?
+			find_snapshot(request->relation, path->commits[i].base_id) : NULL;
+		const LakeSchema *schema;
+		const LakeField *replaced;
+
+		if (parent == NULL || parent->schema == NULL)
+			continue;
+		schema = find_snapshot(request->relation, info->id)->schema;
+		if (is_rollback && !lake_schema_equal(parent->schema, schema))
+			throw_cannot_revert(request, "It is a rollback that has changed the schema.", hint);
+		replaced = find_replaced_field(request->relation->table, parent->schema->fields, parent->schema->field_count, schema);
+		if (replaced != NULL)
+			throw_cannot_revert(request,
+								psprintf("The schema has been replaced, so the values of field \"%s\" cannot be restored.",
+										 name_from_lake(replaced->name)), hint);
+	}
+}
+
+static bool
+summary_equals(const SnapshotInfo *info, const char *key, uint64 number)
+{
+	const char *value = snapshot_summary_value(info, key);
+
+	return value != NULL && strcmp(value, psprintf(UINT64_FORMAT, number)) == 0;
+}
+
+/*
+ * Selects the files that an append added from all files of its snapshot.  They
+ * have its sequence number.  Returns NULL unless the summary confirms the result,
+ * which it does not in format version 1, where all sequence numbers are zero.
+ */
+static const ChangePlan *
+find_appended_files(const SnapshotInfo *info, const ChangePlan *all)
+{
+	ChangePlan *plan = palloc0(sizeof *plan);
+	ChangedFile *files = palloc(all->file_count * sizeof *files);
+	uint64		rows = 0;
+
+	for (int i = 0; i < all->file_count; i++)
+	{
+		if (all->files[i].task->sequence_number != info->sequence_number)
+			continue;
+		files[plan->file_count++] = all->files[i];
+		rows += all->files[i].task->record_count;
+	}
+	plan->files = files;
+	plan->added_count = plan->file_count;
+	return summary_equals(info, "added-data-files", plan->file_count) &&
+		summary_equals(info, "added-records", rows) ? plan : NULL;
+}
+
+/* Returns the files that the first commit of the range changed. */
+static const ChangePlan *
+plan_first_commit(const RevertRequest *request, const PathCommit *commit)
+{
+	static const ChangePlan no_changes = {0};
+	const LakeRelation *relation = request->relation;
+	const SnapshotInfo *info = &commit->info;
+	const LakeSnapshot *parent = find_snapshot(relation, commit->base_id);
+	const ChangePlan *plan;
+
+	if (snapshot_has_operation(info, "replace"))
+		return &no_changes;
+	plan = table_plan_changes(lake_current_arena(), relation->table, relation->store,
+							  parent, find_snapshot(relation, info->id), NULL);
+	if (info->has_parent ? parent != NULL : snapshot_is_first(info))
+		return plan;
+
+	/* The files that other operations removed have expired with the parent. */
+	plan = snapshot_has_operation(info, "append") ? find_appended_files(info, plan) : NULL;
+	if (plan == NULL)
+		throw_cannot_revert(request, request->first_id == request->last_id ?
+							"Its parent has expired, so its changes are unknown." :
+							"The parent of the first snapshot has expired, so its changes are unknown.", NULL);
+	return plan;
+}
+
+/* ---- the outcome ---- */
+
+static _Noreturn void
+throw_conflict(const RevertRequest *request, const RevertPath *path, const RevertResult *result)
+{
+	const char *changed;
+
+	if (result->skipped == 0)
+		throw_cannot_revert(request,
+							psprintf("Later commits have already brought back " INT64_FORMAT " of the rows to restore.",
+									 result->returned),
+							"Use on_conflict => 'skip' to restore only the others.");
+	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.", result->skipped,
+					   request->first_id == request->last_id ? "its" : "their",
+					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots", list_commits(path, result->blockers));
+	if (result->may_skip_copies)
+		throw_cannot_revert(request,
+							psprintf("%s They cannot be skipped, because a later commit may only have copied some of them.",
+									 changed),
+							"Use on_conflict => 'match' to remove the rows that are still equal, even if that commit has written them again.");
+	if (result->unpaired > 0)
+		throw_cannot_revert(request,
+							psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
+									 changed),
+							"An Iceberg table's key can be declared now, as its identifier fields, unless the commit may have updated it. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
+	throw_cannot_revert(request, changed,
+						"Use on_conflict => 'skip' to leave those rows alone, or 'match' to also remove rows that are still equal. Reverting the later commits first would bring back all rows that they deleted.");
+}
+
+/* Adds the inverse of the range to the transaction, as a snapshot of its own. */
+static RevertResult
+revert(const RevertRequest *request)
+{
+	const LakeRelation *relation = request->relation;
+	PendingTable *table = pending_begin(relation, PENDING_DELETE);
+	const RevertPath *path = check_history(request);
+	const PathCommit *first = &path->commits[path->range.first];
+	RevertResult result;
+
+	check_schema_changes(request, path);
+	warn_if_partial(relation, path);
+	result = revert_rows(table, path, plan_first_commit(request, first), request->action);
+	if (result.is_refused)
+		throw_conflict(request, path, &result);
+	if (result.restored > 0)
+		history_check_new_columns(relation, path->range.first > 0 ? first->base_id : first->info.id, true);
+	if (result.removed + result.matched + result.restored > 0)
+		(void) pending_end_log(table, relation, NULL, NULL);
+	else if (result.skipped + result.returned == 0)
+		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
+	if (result.restored > 0)
+	{
+		restore_generated_columns(relation, relation->branch);
+		restore_check_constraints(relation, relation->branch);
+	}
+	return result;
+}
+
+static RevertConflictAction
+parse_action(const char *name)
+{
+	static const char *const names[] = {[REVERT_ERROR] = "error",[REVERT_SKIP] = "skip",[REVERT_MATCH] = "match"};
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (pg_strcasecmp(name, names[i]) == 0)
+			return (RevertConflictAction) i;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			errmsg("invalid value for argument \"on_conflict\": \"%s\"", name),
+			errhint("Valid values are \"error\", \"skip\" and \"match\"."));
+}
+
+/* Unlike a rollback, this can be rebased, so it does not lock the table. */
+Datum
+lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
+{
+	RevertRequest request = {.relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER)};
+	RevertResult result;
+
+	request.first_id = PG_GETARG_INT64(1);
+	request.last_id = PG_ARGISNULL(2) ? request.first_id : PG_GETARG_INT64(2);
+	request.action = PG_ARGISNULL(3) ? REVERT_ERROR : parse_action(text_to_cstring(PG_GETARG_TEXT_PP(3)));
+	if (lake_wap_id[0] != '\0')
+		throw_cannot_revert(&request, "A revert cannot be staged.",
+							"Reset \"lakefdw.wap_id\", and use a branch instead.");
+	inspect_check_snapshot(request.relation, request.first_id);
+	inspect_check_snapshot(request.relation, request.last_id);
+	result = revert(&request);
+	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored, result.skipped, result.matched}, 5);
+}

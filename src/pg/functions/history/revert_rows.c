@@ -1,0 +1,417 @@
+/*
+ * Undoing the row changes of a range of commits.
+ *
+ * row_origin.c finds the rows that the range wrote and removed.  This file resolves
+ * conflicts with later commits, and changes the log.
+ *
+ * The rows that the range removed are always copied to new files, because both
+ * alternatives can lose data.  If a data file were added back, an engine that
+ * expires snapshots incrementally would delete it with the snapshot that removed
+ * it (Iceberg spec, "Manifest Entry Fields").  If a delete file were dropped, a
+ * concurrent compaction that has applied it would not see a conflict.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/memutils.h"
+
+#include "data/read/task_reader.h"
+#include "data/write/value_limits.h"
+#include "pg/functions/history/revert_rows.h"
+#include "pg/functions/history/row_origin.h"
+#include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_files.h"
+#include "pg/pending/pending_log.h"
+#include "pg/pending/spill.h"
+#include "pg/relation/relation_reader.h"
+#include "pg/relation/row_counts.h"
+#include "pg/util/runtime_pg.h"
+#include "table/backfill.h"
+
+typedef struct Revert
+{
+	LakeArena  *arena;
+	const LakeRelation *relation;	/* the current version */
+	SnapshotFiles current;		/* of that version */
+	const RowSetSource *source;
+	RowColumns	columns;
+	bool		keeps_ids;		/* restore _row_id? */
+	bool		allows_unknown; /* read unknown backfilled values as NULL? */
+	RowSet	   *removals;		/* rows of the current version */
+	RowSet	   *restorations;	/* rows of older versions */
+} Revert;
+
+/* ---- conflicts ---- */
+
+/*
+ * Removes rows that later commits added and that equal one of the lost rows, and
+ * takes those out of "lost".  Rows that equal some other row of "end", the result of
+ * the range, are accounted for first, so that its copy is not mistaken for a match.
+ */
+static int64
+match_lost_rows(Revert *revert, const RowOrigins *origins, const LakeSnapshot *end, RowSet *lost)
+{
+	const LakeRelation *relation = revert->relation;
+	const ChangePlan *later = table_plan_changes(revert->arena, relation->table, relation->store,
+												 end, relation->snapshot, NULL);
+	RowSet	   *others = row_set_create(revert->source);
+	RowSet	   *added = row_set_create(revert->source);
+	RowSet	   *found = row_set_create(revert->source);
+	RowGroups  *groups;
+	int64		counts[3];
+
+	for (int i = 0; i < later->file_count; i++)
+		row_set_add_changed(later->files[i].is_added ? added : others, &later->files[i]);
+	row_set_move(others, origins->written, NULL);
+	row_set_move(added, revert->removals, NULL);
+	groups = row_groups_begin((RowSet *[]) {lost, others, added}, 3, 1, revert->columns.fields, revert->columns.count);
+	while (row_groups_next(groups, counts))
+	{
+		int64		matches = Min(counts[0], counts[2] - counts[1]);
+
+		row_groups_take(groups, 0, matches, found, NULL);
+		row_groups_take(groups, 2, matches, revert->removals, NULL);
+	}
+	row_set_move(lost, found, NULL);
+	return found->count;
+}
+
+/*
+ * Pairs each old version with a skipped or a removed row that has the same key, and
+ * takes the paired rows out of "old" and "skipped".  The old version of a skipped row
+ * is also taken out of the rows to restore.
+ */
+static void
+pair_versions(Revert *revert, RowSet *old, RowSet *skipped, const LakeField **key, int key_count)
+{
+	RowSet	   *paired = row_set_create(revert->source);
+	RowSet	   *withheld = row_set_create(revert->source);
+	RowGroups  *groups = row_groups_begin((RowSet *[]) {old, skipped, revert->removals}, 3, 1, key, key_count);
+	int64		counts[3];
+
+	while (row_groups_next(groups, counts))
+	{
+		/* A key that several rows share does not tell which is which. */
+		if (counts[0] == 0 || (counts[1] > 0) == (counts[2] > 0))
+			continue;
+		row_groups_take(groups, 0, counts[0], paired, counts[1] > 0 ? withheld : NULL);
+		row_groups_take(groups, 1, counts[1], paired, NULL);
+	}
+	row_set_move(old, paired, NULL);
+	row_set_move(skipped, paired, NULL);
+	row_set_move(revert->restorations, withheld, NULL);
+}
+
+static bool
+has_row_ids(const Revert *revert, const RowSet *set)
+{
+	return revert->columns.has_lineage && row_set_has_ids(set);
+}
+
+/*
+ * Restoring the old version of a skipped row would duplicate its key, or bring back
+ * a row that has been erased since.  Finds those versions by row id, and by the
+ * identifier fields unless an update may have changed them.  Returns the number of
+ * skipped rows that may still have one among the rows to restore.
+ */
+static int64
+withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys, bool is_range)
+{
+	const RowColumns *columns = &revert->columns;
+	const LakeSchema *schema = revert->relation->table->schema;
+	const LakeField **key = palloc((columns->count + 1) * sizeof *key);
+	RowSet	   *old = row_set_create(revert->source);
+	int			key_count = 0;
+
+	row_set_add(old, revert->restorations);
+
+	/*
+	 * An update keeps the row id, so no updated row is left after this,
+	 * unless another commit of the range has replaced it.
+	 */
+	if (has_row_ids(revert, old) && has_row_ids(revert, skipped))
+	{
+		pair_versions(revert, old, skipped, &columns->fields[columns->count], 1);
+		may_change_keys &= is_range;
+	}
+	for (int i = 0; i < columns->count && !may_change_keys; i++)
+	{
+		for (int j = 0; j < schema->identifier_count && key_count < columns->count; j++)
+		{
+			if (schema->identifier_ids[j] == columns->fields[i]->id)
+				key[key_count++] = columns->fields[i];
+		}
+	}
+	if (key_count > 0 && key_count == schema->identifier_count && skipped->count > 0)
+		pair_versions(revert, old, skipped, key, key_count);
+	return old->count > 0 ? skipped->count : 0;
+}
+
+/* Determines the rows to remove and to restore.  The list of blockers is not set. */
+static RevertResult
+plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, const LakeSnapshot *end,
+			RevertConflictAction action)
+{
+	RevertResult result = {.removed = origins->surviving->count, .returned = origins->removed->count};
+	RowSet	   *lost = row_set_create(revert->source);
+
+	revert->removals = origins->surviving;
+	revert->restorations = origins->removed;
+
+	/* Another engine may have brought the file or its rows back. */
+	row_set_move(revert->restorations, row_origins_live(revert->restorations, &revert->current), NULL);
+	result.returned -= revert->restorations->count;
+	for (int i = 0; i < path->count; i++)
+	{
+		if (origins->lost[i] == NULL || origins->lost[i]->count == 0)
+			continue;
+		row_set_add(lost, origins->lost[i]);
+		result.may_skip_copies |= action == REVERT_SKIP && origins->may_have_copied[i];
+	}
+
+	/* The equal rows that a rollback has brought back are older than the range. */
+	if (action == REVERT_MATCH && lost->count > 0 && !path->is_undone)
+		result.matched = match_lost_rows(revert, origins, end, lost);
+	result.skipped = origins->written->count - result.removed - result.matched;
+	if (lost->count > 0 && revert->restorations->count > 0)
+		result.unpaired = withhold_old_versions(revert, lost, origins->may_change_keys,
+												path->range.first < path->range.last);
+	result.restored = revert->restorations->count;
+	result.is_refused = action == REVERT_ERROR ? result.skipped + result.returned > 0 :
+		result.unpaired > 0 || result.may_skip_copies;
+
+	/* A row that was chosen by value may leave another with a restored row's id. */
+	revert->keeps_ids = has_row_ids(revert, revert->restorations) && !origins->is_ambiguous && result.matched == 0;
+	return result;
+}
+
+/* ---- changing the log ---- */
+
+/* Returns a required field that is NULL in one value or its members, if any. */
+static const LakeField *
+find_null(const LakeField *field, const LakeVector *vector, uint32 row)
+{
+	const LakeType *type = field->type;
+	const LakeField *found = NULL;
+
+	if (vector_is_null(vector, row))
+		return field->required ? field : NULL;
+	for (int i = 0; lake_type_is_nested(type) && i < type->field_count; i++)
+	{
+		uint32		first = vector->layout == VECTOR_STRUCT ? row : vector->offsets[row];
+		uint32		end = vector->layout == VECTOR_STRUCT ? row + 1 : vector->offsets[row + 1];
+
+		for (uint32 j = first; j < end && found == NULL; j++)
+			found = find_null(&type->fields[i], vector->children[i], j);
+	}
+	return found;
+}
+
+/* A field may have become required since the rows were removed. */
+static void
+check_not_null(const Revert *revert, const LakeField *field,
+			   const LakeVector *column, const LakeBatch *batch)
+{
+	if (!lake_type_is_nested(field->type) && (!field->required || column->nulls == NULL))
+		return;
+	for (uint32 i = 0; i < batch->selected_count; i++)
+	{
+		const LakeField *found = find_null(field, column, batch->selection[i]);
+
+		if (found != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_NOT_NULL_VIOLATION),
+					errmsg("cannot restore a null value in column \"%s\" of foreign table \"%s\"",
+						   name_from_lake(field->name), revert->relation->name),
+					errdetail("Field \"%s\" is now required.", name_from_lake(found->name)));
+	}
+}
+
+/*
+ * Copies the rows to restore, using the current schema and partition spec.  The
+ * lineage columns that are not copied are NULL, so that the commit assigns them.
+ */
+static void
+restore_rows(Revert *revert, PendingTable *table)
+{
+	int			count = revert->columns.count + revert->keeps_ids;
+	int			total = pending_row_schema(table)->field_count;
+	TaskReader *reader = scan_rewriter_create(revert->arena, revert->relation,
+											  revert->columns.fields, count);
+	const LakeVector **columns = palloc((total + 1) * sizeof *columns);
+	LakeVector	unassigned = {
+		.layout = VECTOR_I64,
+		.nulls = memset(palloc(BATCH_MAX_ROWS), 1, BATCH_MAX_ROWS),
+		.values = palloc0(BATCH_MAX_ROWS * sizeof(int64))
+	};
+
+	for (int i = count; i < total; i++)
+		columns[i] = &unassigned;
+	for (const FileRows *rows = revert->restorations->files; rows != NULL; rows = rows->next)
+	{
+		LakeBatch	batch;
+
+		if (rows->count == 0)
+			continue;
+		row_set_begin_file(reader, rows);
+		while (task_reader_next(reader, &batch))
+		{
+			CHECK_FOR_INTERRUPTS();
+			for (int i = 0; i < count; i++)
+			{
+				columns[i] = task_reader_column(reader, i);
+				check_not_null(revert, &pending_row_schema(table)->fields[i], columns[i], &batch);
+				for (uint32 j = 0; table->write->has_limits && j < batch.selected_count; j++)
+					limits_check_value(&pending_row_schema(table)->fields[i], columns[i], batch.selection[j]);
+			}
+			unassigned.count = batch.row_count;
+			pending_write_vectors(table, columns, batch.selection, batch.selected_count);
+		}
+	}
+}
+
+static void
+apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool is_inexact)
+{
+	ChangeIntent intent = {
+		.reverted_id = psprintf("%lld", (long long) path->commits[path->range.first].info.id),
+		.reverted_through_id = path->range.first == path->range.last ? NULL :
+		psprintf("%lld", (long long) path->commits[path->range.last].info.id),
+		.is_inexact_revert = is_inexact
+	};
+	List	   *unread = NIL;
+
+	snapshot_files_load(&revert->current, revert->removals);
+	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
+	{
+		if (rows->count > 0 && rows->positions == NULL)
+			unread = lappend(unread, bytes_map_find(&revert->current.tasks, rows->key));
+	}
+	row_counts_check(revert->relation, unread);
+	pending_set_intent(table, &intent);
+	/* Any concurrent equality delete might match a row that we remove. */
+	pending_add_read(table, PENDING_DELETE, revert->removals->count > 0 ? NULL :
+					 predicate_constant(revert->arena, false));
+	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
+	{
+		const ScanTask *task = bytes_map_find(&revert->current.tasks, rows->key);
+
+		if (rows->count > 0 && rows->positions == NULL)
+			(void) pending_delete_file(table, task);
+		else if (rows->count > 0)
+			pending_delete_positions(table, task, rows->positions);
+	}
+	if (revert->restorations->count > 0)
+		restore_rows(revert, table);
+}
+
+/* ---- setup ---- */
+
+/* Copies fields, making them and their members optional. */
+static LakeField *
+copy_as_optional(const LakeField *fields, int count)
+{
+	LakeField  *copies = palloc(count * sizeof *copies);
+
+	for (int i = 0; i < count; i++)
+	{
+		copies[i] = fields[i];
+		copies[i].required = false;
+		if (lake_type_is_nested(fields[i].type))
+		{
+			LakeType   *type = palloc(sizeof *type);
+
+			*type = *fields[i].type;
+			type->fields = copy_as_optional(type->fields, type->field_count);
+			copies[i].type = type;
+		}
+	}
+	return copies;
+}
+
+/* The files to read are those of snapshot, of parent (which may be NULL), or newer. */
+static void
+begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot, const LakeSnapshot *parent)
+{
+	const LakeRelation *relation = table->relation;
+	const LakeSchema *schema = pending_row_schema(table);
+
+	/* Old files may predate a required field; see check_not_null(). */
+	LakeField  *fields = copy_as_optional(schema->fields, schema->field_count);
+	const Backfills *backfills = backfills_load(lake_current_arena(), relation->table);
+
+	revert->arena = lake_current_arena();
+	revert->relation = relation;
+	revert->current = (SnapshotFiles) {relation, relation->snapshot};
+	revert->source = row_set_source_create(relation);
+	revert->columns.count = table->write->schema->field_count;
+	revert->columns.has_lineage = table->write->row_lineage;
+	revert->columns.fields = palloc((schema->field_count + 1) * sizeof *revert->columns.fields);
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		if (!backfills_apply(backfills, parent, &fields[i]))
+			(void) backfills_apply(backfills, snapshot, &fields[i]);
+		fields[i].has_unknown_default &= !revert->allows_unknown;
+		revert->columns.fields[i] = &fields[i];
+	}
+}
+
+static const LakeSnapshot *
+find_snapshot(const PendingTable *table, int64 id)
+{
+	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), table->relation->table, table->relation->store, id);
+}
+
+RevertResult
+revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first, RevertConflictAction action)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake revert",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	const PathCommit *start = &path->commits[path->range.first];
+	const LakeSnapshot *end = find_snapshot(table, path->commits[path->range.last].info.id);
+	Revert		revert = {0};
+	SnapshotFiles result_files = {table->relation, end};
+	RowOrigins	origins;
+	RevertResult result;
+
+	begin_revert(&revert, table, find_snapshot(table, start->info.id), find_snapshot(table, start->base_id));
+	origins = row_origins_trace(revert.source, &revert.columns, path, first, &revert.current);
+	/* This only checks that the range's result lists none of its files twice. */
+	snapshot_files_load(&result_files, origins.written);
+	result = plan_revert(&revert, path, &origins, end, action);
+	if (!result.is_refused && result.removed + result.matched + result.restored > 0)
+		apply_revert(&revert, table, path, result.matched > 0);
+	MemoryContextSwitchTo(caller);
+	for (int i = 0; i < path->count; i++)
+	{
+		if (origins.lost[i] != NULL && origins.lost[i]->count > 0)
+			result.blockers = lappend_int(result.blockers, i);
+	}
+	MemoryContextDelete(context);
+	return result;
+}
+
+void
+revert_rewrite_files(PendingTable *table, const LakeSnapshot *snapshot,
+					 const ChangePlan *changes, bool allows_unknown)
+{
+	Revert		revert = {.allows_unknown = allows_unknown};
+	bool		only_copies = pending_only_copies(table);
+
+	begin_revert(&revert, table, snapshot, NULL);
+	snapshot_files_load(&revert.current, NULL);
+	revert.restorations = row_set_create(revert.source);
+	pending_add_read(table, PENDING_DELETE, predicate_constant(revert.arena, false));
+	for (int i = changes->file_count - changes->added_count; i < changes->file_count; i++)
+	{
+		ChangedFile current = {.task = bytes_map_find(&revert.current.tasks, row_set_key(changes->files[i].task))};
+
+		(void) pending_delete_file(table, current.task);
+		row_set_add_changed(revert.restorations, &current);
+	}
+	revert.keeps_ids = has_row_ids(&revert, revert.restorations);
+	restore_rows(&revert, table);
+	if (only_copies)
+		pending_mark_copies(table);
+}

@@ -1,0 +1,327 @@
+/*
+ * SQL functions that roll back, cherry-pick, publish and fast-forward.
+ *
+ * Their names, arguments and results follow Iceberg's Spark procedures for
+ * snapshot management.  The changes are committed with the current
+ * transaction.
+ */
+#include "postgres.h"
+
+#include "utils/builtins.h"
+#include "utils/memutils.h"
+#include "utils/timestamp.h"
+
+#include "pg/config/guc.h"
+#include "pg/config/selector.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/history/restore_rows.h"
+#include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
+#include "table/changes.h"
+#include "table/format.h"
+#include "table/history.h"
+#include "table/revert_path.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_rollback_to_snapshot);
+PG_FUNCTION_INFO_V1(lakefdw_rollback_to_timestamp);
+PG_FUNCTION_INFO_V1(lakefdw_set_current_snapshot);
+PG_FUNCTION_INFO_V1(lakefdw_cherrypick_snapshot);
+PG_FUNCTION_INFO_V1(lakefdw_publish_changes);
+PG_FUNCTION_INFO_V1(lakefdw_fast_forward);
+
+/* ---- snapshot lookup ---- */
+
+static LakeArena *
+current_arena(void)
+{
+	return lake_arena_of(CurrentMemoryContext);
+}
+
+/* Return the snapshot ID of a branch or tag, or -1 if it has no snapshot. */
+static int64
+get_ref(const LakeRelation *relation, const char *name)
+{
+	LakeSelector selector = {.kind = LAKE_SELECT_REF, .ref = name};
+	const LakeSnapshot *snapshot =
+		relation_resolve(relation, &selector).snapshot;
+
+	return snapshot == NULL ? -1 : snapshot->id;
+}
+
+/* Is the snapshot either head itself or one of its ancestors? */
+static bool
+is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
+{
+	const SnapshotIndex *index =
+		table_snapshot_index(current_arena(), relation->table, relation->store);
+	const bool *marks = snapshot_index_ancestors(current_arena(), index, head);
+	const SnapshotInfo *info = snapshot_index_find(index, ancestor);
+
+	return info != NULL && marks[info - index->snapshots];
+}
+
+/* ---- rollback ---- */
+
+/* Point main at a snapshot; return a row of the previous and new IDs. */
+static Datum
+move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
+		  int64 snapshot_id)
+{
+	HistoryChange change = {
+		.kind = HISTORY_MOVE_BRANCH,
+		.ref = "main",
+		.snapshot_id = snapshot_id,
+		.seen_id = inspect_current_id(relation->table)
+	};
+	int64		ids[2];
+
+	/* The caller would expect the session's branch to move. */
+	if (lake_branch[0] != '\0' && strcmp(lake_branch, "main") != 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot move branch \"main\" while \"lakefdw.branch\" selects another branch"),
+				errhint("Reset the parameter, or use lake.replace_branch() to move the selected branch."));
+	ids[0] = change.seen_id;
+	ids[1] = restore_change_add(relation, &change);
+	return change_result(fcinfo, ids, 2);
+}
+
+/* Roll main back to one of its ancestors. */
+Datum
+lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_snapshot()",
+											 CHANGE_AS_WRITER);
+	int64		snapshot_id = PG_GETARG_INT64(1);
+	int64		head = inspect_current_id(relation->table);
+
+	inspect_check_snapshot(relation, snapshot_id);
+	if (!is_ancestor(relation, snapshot_id, head))
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot roll back lake table \"%s\" to snapshot " INT64_FORMAT ", which is not an ancestor of the current one",
+						change_table_name(relation), snapshot_id),
+				 errdetail("The current snapshot is " INT64_FORMAT ".", head),
+				 errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot.")));
+	return move_main(fcinfo, relation, snapshot_id);
+}
+
+/*
+ * Return the newest ancestor of main that is older than time, or -1.  This
+ * uses the snapshots' timestamps, not the snapshot log.
+ */
+static int64
+find_before(const LakeRelation *relation, TimestampTz time)
+{
+	const SnapshotIndex *index =
+		table_snapshot_index(current_arena(), relation->table, relation->store);
+	const bool *marks = snapshot_index_ancestors(current_arena(), index,
+												 inspect_current_id(relation->table));
+	const SnapshotInfo *best = NULL;
+	LakeSelector selector;
+
+	selector_set_time(&selector, time);
+	for (size_t i = 0; i < index->count; i++)
+	{
+		const SnapshotInfo *info = &index->snapshots[i];
+
+		/* Round up, so that a fraction of a millisecond counts as later. */
+		if (marks[i] && info->timestamp_ms <
+			selector.time_us / 1000 + (selector.time_us % 1000 > 0) &&
+			(best == NULL || info->timestamp_ms > best->timestamp_ms))
+			best = info;
+	}
+	return best == NULL ? -1 : best->id;
+}
+
+/* Roll main back to its last ancestor before a given time. */
+Datum
+lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_timestamp()",
+											 CHANGE_AS_WRITER);
+	TimestampTz time = PG_GETARG_TIMESTAMPTZ(1);
+	int64		snapshot_id = find_before(relation, time);
+
+	if (snapshot_id == -1)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				 errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
+						change_table_name(relation), timestamptz_to_str(time)),
+				 errhint("Use lake.ancestors_of() to list the ancestors.")));
+	return move_main(fcinfo, relation, snapshot_id);
+}
+
+/* Point main at any snapshot, given by ID or by ref. */
+Datum
+lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.set_current_snapshot()",
+											 CHANGE_AS_WRITER);
+	int64		snapshot_id;
+
+	if (PG_ARGISNULL(1) == PG_ARGISNULL(2))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("exactly one of snapshot_id and ref must be given")));
+	if (!PG_ARGISNULL(1))
+	{
+		snapshot_id = PG_GETARG_INT64(1);
+		inspect_check_snapshot(relation, snapshot_id);
+	}
+	else
+		snapshot_id = get_ref(relation,
+							  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))));
+	return move_main(fcinfo, relation, snapshot_id);
+}
+
+/* ---- cherry-pick ---- */
+
+/* The append that ends another engine's overwrite or upsert would duplicate its keys. */
+static void
+warn_if_partial(const LakeRelation *relation, int64 snapshot_id)
+{
+	const HistoryOps *history = relation->table->format->history;
+	const RevertPath *path;
+	const SnapshotInfo *parent;
+
+	if (history->committed_together == NULL)
+		return;
+	path = revert_path_read(current_arena(), relation->table, relation->store, snapshot_id);
+	parent = path->count < 2 ? NULL : &path->commits[path->count - 2].info;
+	if (parent != NULL && !is_ancestor(relation, parent->id, inspect_current_id(relation->table)) &&
+		history->committed_together(current_arena(), relation->table, parent, &path->commits[path->count - 1].info))
+		ereport(WARNING,
+				errmsg("cherry-picking only part of a transaction on lake table \"%s\"", change_table_name(relation)),
+				errdetail("Snapshot %lld was committed in the same transaction.", (long long) parent->id),
+				errhint("If that transaction replaced rows, their old versions remain."));
+}
+
+/* Apply a snapshot to main; return a row of the source and new IDs. */
+static Datum
+cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
+{
+	HistoryChange change = {
+		.kind = HISTORY_CHERRYPICK,
+		.ref = "main",
+		.snapshot_id = snapshot_id,
+		.seen_id = inspect_current_id(relation->table),
+		.may_fast_forward = true,
+		.is_forced = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2)
+	};
+	int64		ids[2];
+
+	ids[0] = snapshot_id;
+	ids[1] = restore_change_add(relation, &change);
+	warn_if_partial(relation, snapshot_id);
+	return change_result(fcinfo, ids, 2);
+}
+
+Datum
+lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.cherrypick_snapshot()",
+											 CHANGE_AS_WRITER);
+	int64		snapshot_id = PG_GETARG_INT64(1);
+
+	inspect_check_snapshot(relation, snapshot_id);
+	return cherrypick(fcinfo, relation, snapshot_id);
+}
+
+static bool
+has_wap_id(const SnapshotInfo *info, const char *wap_id)
+{
+	const char *value = snapshot_summary_value(info, "wap.id");
+
+	return value != NULL && strcmp(value, wap_id) == 0;
+}
+
+/* Cherry-pick the one snapshot staged under a write-audit-publish ID. */
+Datum
+lakefdw_publish_changes(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.publish_changes()",
+											 CHANGE_AS_WRITER);
+	const char *wap_id = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	LakeArena  *arena = lake_arena_create(current_arena(), "lake snapshot");
+	SnapshotIterator *iterator = table_snapshots(current_arena(),
+												 relation->table, relation->store);
+	const SnapshotInfo *info;
+	int64		snapshot_id = -1;
+
+	while ((info = snapshot_iterator_next(iterator, arena)) != NULL)
+	{
+		if (has_wap_id(info, wap_id))
+		{
+			if (snapshot_id != -1)
+				ereport(ERROR,
+						(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						 errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
+								change_table_name(relation), name_from_lake(wap_id)),
+						 errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
+								   snapshot_id, (int64) info->id),
+						 errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot().")));
+			snapshot_id = info->id;
+		}
+		MemoryContextReset((MemoryContext) arena);
+	}
+	if (snapshot_id == -1)
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				 errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
+						change_table_name(relation), name_from_lake(wap_id))));
+	return cherrypick(fcinfo, relation, snapshot_id);
+}
+
+/* ---- fast-forward ---- */
+
+/* Check that the branch's head, if it has one, is an ancestor of target. */
+static void
+check_fast_forward(const LakeRelation *relation, const char *branch,
+				   int64 from, const char *to, int64 target)
+{
+	if (from == -1 || from == target ||
+		is_ancestor(relation, from, target))
+		return;
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("cannot fast-forward branch \"%s\" of lake table \"%s\" to \"%s\": its head is not an ancestor",
+					name_from_lake(branch), change_table_name(relation),
+					name_from_lake(to)),
+			 errdetail("The branch is at snapshot " INT64_FORMAT ", and \"%s\" is at " INT64_FORMAT ".",
+					   from, name_from_lake(to), target)));
+}
+
+/* Advance a branch to the snapshot of another ref. */
+Datum
+lakefdw_fast_forward(PG_FUNCTION_ARGS)
+{
+	LakeRelation *relation = change_open_ref(fcinfo, "lake.fast_forward()",
+											 CHANGE_AS_WRITER);
+	const char *branch = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	const char *to = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	const SnapshotRef *old =
+		table_find_ref(current_arena(), relation->table, branch);
+	HistoryChange change = {
+		.kind = HISTORY_MOVE_BRANCH,
+		.ref = branch,
+		.snapshot_id = get_ref(relation, to),
+		.seen_id = old == NULL ? -1 : old->snapshot_id
+	};
+	Datum		values[3];
+	bool		nulls[3] = {false, false, false};
+
+	if (old != NULL && old->is_tag)
+		ereport(ERROR,
+				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("\"%s\" is a tag of lake table \"%s\", not a branch",
+						name_from_lake(branch), change_table_name(relation))));
+	check_fast_forward(relation, branch, change.seen_id, to,
+					   change.snapshot_id);
+	values[2] = Int64GetDatum(restore_change_add(relation, &change));
+	values[0] = inspect_text(branch);
+	values[1] = Int64GetDatum(change.seen_id);
+	nulls[1] = change.seen_id == -1;
+	return inspect_row(fcinfo, values, nulls);
+}

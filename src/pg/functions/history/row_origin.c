@@ -1,0 +1,572 @@
+/*
+ * Following the rows that a range of commits wrote, one commit at a time.
+ *
+ * These are called our rows below.  A row is identified by its file and position.
+ * When a commit removes it from there, it lives on only if the commit is known to
+ * have copied it.  The copy is found by row id, or else by value.  Equal values alone
+ * prove nothing, because a load that is repeated deletes rows and inserts equal ones.
+ *
+ * If one of our rows is copied together with an equal row of another origin, the
+ * copies cannot be told apart.  We then choose one, and call the others its twins.
+ * When a twin is deleted, our row counts as deleted instead, so that a revert
+ * never removes more rows than the range certainly has left.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/memutils.h"
+
+#include "pg/functions/history/row_origin.h"
+#include "pg/util/runtime_pg.h"
+#include "table/backfill.h"
+#include "table/copied_rows.h"
+#include "table/duplicate_files.h"
+
+typedef struct Tracker
+{
+	MemoryContext context;
+	const RowSetSource *source;
+	const RowColumns *columns;
+	const RevertPath *path;
+	const Backfills *backfills;
+	RowSet	   *own;			/* our rows after the latest commit */
+	RowSet	   *twins;
+	bool	   *has_revived;	/* by commit: did it bring back our rows? */
+	RowOrigins	result;
+} Tracker;
+
+/* The kinds of rows that a commit changes, in the order of grouping */
+enum
+{
+	REMOVED_OWN,
+	REMOVED_TWIN,
+	REMOVED_OTHER,
+	ADDED,
+	ROW_KINDS
+};
+
+/* Removed rows and their copies */
+typedef struct Copies
+{
+	RowSet	   *originals;
+	RowSet	   *copies;
+	RowSet	   *own;			/* added rows that stand for ours */
+	RowSet	   *twins;
+} Copies;
+
+/* The work on one commit */
+typedef struct Step
+{
+	int			index;			/* in the path */
+	const PathCommit *commit;
+	bool		is_in_range;
+	const ChangePlan *plan;
+	CopiedRows	copied;
+	bool		has_ids;		/* do all of its files have row ids? */
+	int			value_count;
+	const LakeField **values;	/* to compare, followed by _row_id */
+	RowSet	   *rows[ROW_KINDS];	/* that are not yet explained */
+	RowSet	   *own;			/* see Copies */
+	RowSet	   *twins;
+} Step;
+
+static RowSet *
+copy_set(const RowSet *set)
+{
+	RowSet	   *copy = row_set_create(set->source);
+
+	row_set_add(copy, set);
+	return copy;
+}
+
+static const LakeSnapshot *
+find_snapshot(const Tracker *tracker, int64 id)
+{
+	const LakeRelation *relation = tracker->source->relation;
+	const LakeSnapshot *snapshot = table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
+
+	if (snapshot == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("snapshot " INT64_FORMAT " of foreign table \"%s\" has expired", id, relation->name));
+	return snapshot;
+}
+
+/* ---- copies ---- */
+
+/*
+ * Pairs the removed rows in "sets" with equal added rows.  If too few of those
+ * exist, our rows are the first to count as deleted, then their twins.  Unless
+ * is_complete, pairs that do not concern us may be missed.
+ */
+static Copies
+find_copies(const Step *step, RowSet **sets, const LakeField **fields, int field_count, bool is_complete)
+{
+	const RowSetSource *source = sets[ADDED]->source;
+	Copies		found = {row_set_create(source), row_set_create(source), row_set_create(source), row_set_create(source)};
+	RowGroups  *groups = row_groups_begin(sets, ROW_KINDS, is_complete ? ADDED : REMOVED_OTHER, fields, field_count);
+	int64		counts[ROW_KINDS];
+
+	while (row_groups_next(groups, counts))
+	{
+		int64		other = Min(counts[REMOVED_OTHER], counts[ADDED]);
+		int64		twin = Min(counts[REMOVED_TWIN], counts[ADDED] - other);
+		int64		own = Min(counts[REMOVED_OWN], counts[ADDED] - other - twin);
+		int64		inserted = counts[ADDED] - other - twin - own;
+		bool		has_twins = counts[REMOVED_OWN] + counts[REMOVED_TWIN] > 0 || (step->is_in_range && inserted > 0);
+
+		row_groups_take(groups, REMOVED_OWN, own, found.originals, NULL);
+		row_groups_take(groups, REMOVED_TWIN, twin, found.originals, NULL);
+		row_groups_take(groups, REMOVED_OTHER, other, found.originals, NULL);
+		row_groups_take(groups, ADDED, own, found.copies, found.own);
+		row_groups_take(groups, ADDED, twin + other, found.copies, has_twins ? found.twins : NULL);
+		if (has_twins && !step->is_in_range)
+			row_groups_take(groups, ADDED, inserted, found.twins, NULL);
+	}
+	return found;
+}
+
+/* sources are the step's rows that may have been copied. */
+static void
+accept_copies(Step *step, RowSet **sources, const Copies *found)
+{
+	for (int kind = 0; kind < ROW_KINDS; kind++)
+	{
+		row_set_move(step->rows[kind], kind == ADDED ? found->copies : found->originals, NULL);
+		row_set_move(sources[kind], kind == ADDED ? found->copies : found->originals, NULL);
+	}
+	row_set_add(step->own, found->own);
+	row_set_add(step->twins, found->twins);
+}
+
+/* Returns the removed rows that certainly were not copied. */
+static RowSet *
+find_deleted(const Step *step, const CopiedRows *copied)
+{
+	RowSet	   *deleted = row_set_create(step->own->source);
+
+	for (int i = 0; copied->count != COPIED_ALL && i < step->plan->file_count - step->plan->added_count; i++)
+	{
+		const ChangedFile *file = &step->plan->files[i];
+
+		/* Only a copy-on-write commit copies rows, and it removes their files. */
+		if (file->other != NULL || copied->deleted != NULL)
+			row_set_add_positions(deleted, file->task, file->other != NULL ? NULL : copied->deleted[i]);
+	}
+	return deleted;
+}
+
+static bool
+needs_copies(const Step *step, RowSet **sources)
+{
+	return sources[ADDED]->count > 0 &&
+		sources[REMOVED_OWN]->count + sources[REMOVED_TWIN]->count +
+		(step->is_in_range ? sources[REMOVED_OTHER]->count : 0) > 0;
+}
+
+/*
+ * Explains the rows that the commit copied.
+ *
+ * If only their number is known, and more rows than that are equal, some were
+ * inserted again and we cannot tell which.  Reverting such a commit leaves all equal
+ * rows in place, where they stand for the old ones.
+ */
+static void
+follow_copies(Tracker *tracker, Step *step)
+{
+	CopiedRows	copied = step->copied;
+	bool		is_trusted = step->is_in_range || step->commit->is_reverted || step->commit->spares_range ||
+		copied.count == COPIED_ALL || copied.deleted != NULL;
+	bool		is_complete = step->is_in_range || (copied.count > 0 && copied.deleted == NULL);
+	const RowSet *deleted = find_deleted(step, &copied);
+	RowSet	   *sources[ROW_KINDS];
+	Copies		found;
+
+	for (int kind = 0; kind < ROW_KINDS; kind++)
+	{
+		sources[kind] = copy_set(step->rows[kind]);
+		if (kind != ADDED)
+			row_set_move(sources[kind], deleted, NULL);
+	}
+
+	/* An update keeps the row id, but changes the sequence number. */
+	if (step->has_ids && copied.count != 0 && needs_copies(step, sources))
+	{
+		found = find_copies(step, sources, &tracker->columns->fields[tracker->columns->count], 2, is_complete);
+		accept_copies(step, sources, &found);
+		if (copied.count != COPIED_ALL)
+			copied.count = Max(copied.count - found.copies->count, 0);
+	}
+
+	/* Not every writer preserves row ids. */
+	if (copied.count == 0 || (copied.count == COPIED_UNKNOWN && !is_trusted && !copied.has_steps) ||
+		 !needs_copies(step, sources))
+		return;
+	found = find_copies(step, sources, step->values, step->value_count, is_complete);
+	if (is_trusted || found.copies->count == copied.count)
+		accept_copies(step, sources, &found);
+	else if (found.own->count + found.twins->count > 0)
+		tracker->result.may_have_copied[step->index] = true;
+}
+
+/* ---- rows that return ---- */
+
+/*
+ * Returns the first commit whose lost rows come back when a span is reverted, or
+ * span.last + 1 if there is none.
+ */
+static int
+first_restored(const Tracker *tracker, CommitSpan span)
+{
+	/* A range that itself brought rows back does not restore those. */
+	for (int i = Max(span.first, 0); i <= span.last; i++)
+	{
+		if (tracker->has_revived[i])
+			return span.last + 1;
+	}
+	return span.first > tracker->path->range.last ? span.first : span.last + 1;
+}
+
+/* Returns the lost rows that a commit may bring back. */
+static RowSet *
+find_revivable(const Tracker *tracker, const PathCommit *commit)
+{
+	RowSet	   *rows = row_set_create(tracker->source);
+
+	for (int i = 0; commit->is_exact_revert && i < commit->reverted_count; i++)
+	{
+		for (int j = first_restored(tracker, commit->reverted[i]); j <= commit->reverted[i].last; j++)
+		{
+			if (tracker->result.lost[j] != NULL)
+				row_set_add(rows, tracker->result.lost[j]);
+		}
+	}
+	return rows;
+}
+
+/* Finds the copies that a revert has made of lost rows. */
+static void
+follow_restored(Tracker *tracker, Step *step, RowSet *revivable)
+{
+	RowSet	   *none = row_set_create(tracker->source);
+	bool		has_ids = step->has_ids && row_set_has_ids(revivable);
+	Copies		found;
+
+	found = find_copies(step, (RowSet *[]) {revivable, none, none, step->rows[ADDED]},
+						step->values, step->value_count + has_ids, false);
+
+	row_set_move(step->rows[ADDED], found.copies, NULL);
+	row_set_add(step->own, found.own);
+	row_set_add(step->twins, found.twins);
+	for (int i = 0; i < step->index; i++)
+	{
+		if (tracker->result.lost[i] != NULL)
+			row_set_move(tracker->result.lost[i], found.originals, NULL);
+	}
+}
+
+/* Finds deleted rows whose files have been added again, as by a cherry-pick or rollback. */
+static void
+follow_readded(Tracker *tracker, Step *step)
+{
+	RowSet	   *returned = row_set_create(tracker->source);
+
+	if (step->is_in_range)
+		row_set_move(tracker->result.removed, step->rows[ADDED], returned);
+	row_set_move(step->rows[ADDED], returned, NULL);
+	for (int i = 0; i < step->index; i++)
+	{
+		if (tracker->result.lost[i] == NULL)
+			continue;
+		row_set_move(step->rows[ADDED], tracker->result.lost[i], step->own);
+		row_set_move(tracker->result.lost[i], step->own, NULL);
+	}
+}
+
+/* ---- one commit ---- */
+
+/* Decides who owned the deleted rows that had twins. */
+static void
+resolve_twins(Tracker *tracker, Step *step)
+{
+	RowSet	   *deleted = row_set_create(tracker->source);
+	RowSet	   *live = row_set_create(tracker->source);
+
+	if (step->commit->spares_range)
+	{
+		row_set_match(step->rows[REMOVED_OWN], tracker->twins, step->values, step->value_count, deleted, live);
+		row_set_move(step->rows[REMOVED_OWN], deleted, NULL);
+		row_set_move(tracker->twins, live, tracker->own);
+	}
+	else
+	{
+		row_set_match(step->rows[REMOVED_TWIN], tracker->own, step->values, step->value_count, deleted, live);
+		row_set_move(tracker->own, live, tracker->twins);
+		row_set_add(step->rows[REMOVED_OWN], live);
+	}
+}
+
+/* Does the commit change a file that has, or had, our rows or their twins? */
+static bool
+is_touched(const Tracker *tracker, const Step *step)
+{
+	for (int i = 0; i < step->plan->file_count; i++)
+	{
+		const ChangedFile *file = &step->plan->files[i];
+
+		CHECK_FOR_INTERRUPTS();
+		if (file->is_added ? row_set_has_file(tracker->result.written, file->task) :
+			row_set_has_file(tracker->own, file->task) || row_set_has_file(tracker->twins, file->task))
+			return true;
+	}
+	return false;
+}
+
+/* base is the snapshot that the commit changed, or NULL. */
+static void
+begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
+{
+	const LakeRelation *relation = tracker->source->relation;
+	const RowColumns *columns = tracker->columns;
+
+	step->copied = copied_rows_find(lake_current_arena(), relation->table, relation->store, &step->commit->info, step->plan);
+	step->own = row_set_create(tracker->source);
+	step->twins = row_set_create(tracker->source);
+	for (int kind = 0; kind < ROW_KINDS; kind++)
+		step->rows[kind] = row_set_create(tracker->source);
+	step->has_ids = columns->has_lineage;
+	for (int i = 0; i < step->plan->file_count; i++)
+	{
+		const ChangedFile *file = &step->plan->files[i];
+
+		row_set_add_changed(step->rows[file->is_added ? ADDED : REMOVED_OTHER], file);
+		step->has_ids &= file->task->first_row_id >= 0;
+	}
+	row_set_move(tracker->own, step->rows[REMOVED_OTHER], step->rows[REMOVED_OWN]);
+	row_set_move(tracker->twins, step->rows[REMOVED_OTHER], step->rows[REMOVED_TWIN]);
+	row_set_move(step->rows[REMOVED_OTHER], step->rows[REMOVED_OWN], NULL);
+	row_set_move(step->rows[REMOVED_OTHER], step->rows[REMOVED_TWIN], NULL);
+
+	/* Do not compare columns that this commit or a later one backfills. */
+	step->values = palloc((columns->count + 1) * sizeof *step->values);
+	for (int i = 0; i < columns->count; i++)
+	{
+		LakeField	field = *columns->fields[i];
+
+		if (!backfills_apply(tracker->backfills, base, &field) || !field.has_unknown_default)
+			step->values[step->value_count++] = columns->fields[i];
+	}
+	step->values[step->value_count] = columns->has_lineage ? columns->fields[columns->count] : NULL;
+}
+
+/* Records the rows that remain unexplained as inserted and deleted. */
+static void
+end_step(Tracker *tracker, Step *step)
+{
+	if (step->is_in_range)
+	{
+		if (step->rows[ADDED]->count > 0 &&
+			step->rows[REMOVED_OWN]->count + step->rows[REMOVED_TWIN]->count + step->rows[REMOVED_OTHER]->count > 0)
+			tracker->result.may_change_keys |= updated_fields_include_key(lake_current_arena(), &step->commit->info,
+																		  tracker->source->relation->table->schema);
+		row_set_add(step->own, step->rows[ADDED]);
+		row_set_add(tracker->result.removed, step->rows[REMOVED_TWIN]);
+		row_set_add(tracker->result.removed, step->rows[REMOVED_OTHER]);
+	}
+	row_set_move(step->twins, step->own, NULL);
+	row_set_add(tracker->own, step->own);
+	row_set_add(tracker->twins, step->twins);
+	tracker->result.is_ambiguous |= step->twins->count > 0;
+	if (step->is_in_range)
+		return;
+	resolve_twins(tracker, step);
+
+	/* A revert among the steps may have deleted only the twins. */
+	if (step->copied.has_steps && step->commit->reverted_count > 0 && !step->commit->spares_range)
+		tracker->result.may_have_copied[step->index] |= tracker->result.is_ambiguous;
+	if (step->rows[REMOVED_OWN]->count > 0)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(tracker->context);
+
+		tracker->result.lost[step->index] = copy_set(step->rows[REMOVED_OWN]);
+		MemoryContextSwitchTo(caller);
+	}
+}
+
+/*
+ * Follows our rows through a commit.  plan lists its files, or is NULL.  Returns
+ * true if the tracker now refers to tasks in the current memory context.
+ */
+static bool
+follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
+{
+	const LakeRelation *relation = tracker->source->relation;
+	const PathCommit *commit = &tracker->path->commits[index];
+	Step		step = {.index = index, .commit = commit, .is_in_range = index <= tracker->path->range.last};
+	RowSet	   *revivable = find_revivable(tracker, commit);
+	bool		is_needed = revivable->count > 0 || (step.is_in_range && !snapshot_has_operation(&commit->info, "replace"));
+	const LakeSnapshot *base;
+
+	if (!is_needed && !commit->may_readd &&
+		(tracker->own->count + tracker->twins->count == 0 ||
+		 (snapshot_has_operation(&commit->info, "append") && commit->base_id == commit->info.parent_id)))
+		return false;
+	base = index == 0 ? NULL : find_snapshot(tracker, commit->base_id);
+	step.plan = plan != NULL ? plan : table_plan_changes(lake_current_arena(), relation->table, relation->store, base,
+														 find_snapshot(tracker, commit->info.id), NULL);
+	if (!is_needed && !is_touched(tracker, &step))
+		return false;
+	begin_step(tracker, &step, base);
+
+	/*
+	 * If this commit has been reverted, our rows are gone again.  That may not
+	 * show, because a revert leaves in place whatever it takes for a copy.
+	 */
+	if (!commit->may_be_reverted || step.copied.count == 0)
+	{
+		follow_readded(tracker, &step);
+		if (revivable->count > 0)
+			follow_restored(tracker, &step, revivable);
+	}
+	tracker->has_revived[index] = step.own->count > 0;
+	follow_copies(tracker, &step);
+	end_step(tracker, &step);
+	return step.is_in_range || step.own->count + step.twins->count > 0;
+}
+
+/* ---- the whole path ---- */
+
+static void
+follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_plan)
+{
+	for (int i = first; i <= last; i++)
+	{
+		MemoryContext context;
+		bool		is_referenced;
+
+		CHECK_FOR_INTERRUPTS();
+		if (tracker->path->commits[i].is_rolled_back)
+			continue;
+		context = AllocSetContextCreate(tracker->context, "lake revert step", ALLOCSET_DEFAULT_SIZES);
+		MemoryContextSwitchTo(context);
+		is_referenced = follow_commit(tracker, i, i == first ? first_plan : NULL);
+		MemoryContextSwitchTo(tracker->context);
+		if (!is_referenced)
+			MemoryContextDelete(context);
+	}
+}
+
+void
+snapshot_files_load(SnapshotFiles *files, const RowSet *set)
+{
+	const LakeTable *table = files->relation->table;
+	LakeArena  *arena = lake_current_arena();
+	bool		is_lacking = set == NULL;
+	LakeBuffer	partitions;
+	const ScanPlan *plan;
+
+	if (files->tasks.arena == NULL)
+		bytes_map_init(&files->tasks, arena);
+	buffer_init(&partitions, arena);
+	for (const FileRows *file = set == NULL ? NULL : set->files; file != NULL; file = file->next)
+	{
+		FilePartition partition = {file->task->spec, file->task->partition};
+
+		buffer_append(&partitions, &partition, sizeof partition);
+		is_lacking |= file->count > 0 && bytes_map_find(&files->tasks, file->key) == NULL;
+	}
+	if (!is_lacking || files->is_complete)
+		return;
+	files->is_complete = set == NULL || table->format->plan_partitions == NULL ||
+		(table->spec_count == 1 && table->specs[0].field_count == 0);
+	plan = files->is_complete ? table->format->plan(arena, table, files->relation->store, files->snapshot, NULL) :
+		table_plan_partitions(arena, table, files->relation->store, files->snapshot,
+							  (const void *) partitions.data, partitions.len / sizeof(FilePartition));
+	bytes_map_init(&files->tasks, arena);
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		LakeBytes	key = row_set_key(&plan->tasks[i]);
+
+		if (bytes_map_find(&files->tasks, key) != NULL)
+			duplicate_file_throw(plan->tasks[i].path);
+		bytes_map_add(&files->tasks, key, unconstify(ScanTask *, &plan->tasks[i]));
+	}
+}
+
+RowSet *
+row_origins_live(const RowSet *set, SnapshotFiles *head_files)
+{
+	RowSet	   *live = row_set_create(set->source);
+
+	snapshot_files_load(head_files, set);
+	for (const FileRows *file = set->files; file != NULL; file = file->next)
+	{
+		ChangedFile current = {.task = bytes_map_find(&head_files->tasks, file->key)};
+
+		if (file->count > 0 && current.task != NULL)
+			row_set_add_changed(live, &current);
+	}
+	return live;
+}
+
+/* Stops following those of our rows that the head has in the same place. */
+static void
+settle_rows(Tracker *tracker, SnapshotFiles *head_files)
+{
+	row_set_move(row_origins_live(tracker->own, head_files), tracker->own, tracker->result.surviving);
+	row_set_move(tracker->own, tracker->result.surviving, NULL);
+}
+
+/*
+ * Might one of our files hold rows of another commit now?  It may have been imported
+ * again, or have been brought back and then left in place by a revert.
+ */
+static bool
+has_readded_file(const Tracker *tracker, SnapshotFiles *head_files)
+{
+	for (int i = 0; i < tracker->path->count; i++)
+	{
+		if (tracker->path->commits[i].may_readd && tracker->path->commits[i].may_be_reverted)
+			return true;
+	}
+	snapshot_files_load(head_files, tracker->own);
+	for (const FileRows *file = tracker->own->files; file != NULL; file = file->next)
+	{
+		const ScanTask *current = bytes_map_find(&head_files->tasks, file->key);
+
+		if (file->count > 0 && current != NULL && current->snapshot_id != file->task->snapshot_id)
+			return true;
+	}
+	return false;
+}
+
+RowOrigins
+row_origins_trace(const RowSetSource *source, const RowColumns *columns, const RevertPath *path,
+				  const ChangePlan *first, SnapshotFiles *head_files)
+{
+	Tracker		tracker = {
+		.context = CurrentMemoryContext, .source = source, .columns = columns, .path = path,
+		.backfills = backfills_load(lake_current_arena(), source->relation->table),
+		.own = row_set_create(source), .twins = row_set_create(source),
+		.has_revived = palloc0(path->count * sizeof(bool)),
+		.result = {
+			.written = row_set_create(source), .removed = row_set_create(source),
+			.surviving = row_set_create(source), .lost = palloc0(path->count * sizeof(RowSet *)),
+			.may_have_copied = palloc0(path->count * sizeof(bool))
+		}
+	};
+
+	follow_commits(&tracker, path->range.first, path->range.last, first);
+	row_set_add(tracker.result.written, tracker.own);
+
+	/* If no row has moved, the later commits need not be read at all. */
+	if (tracker.twins->count == 0 && !has_readded_file(&tracker, head_files))
+		settle_rows(&tracker, head_files);
+	follow_commits(&tracker, path->range.last + 1, path->count - 1, NULL);
+	settle_rows(&tracker, head_files);
+	if (tracker.own->count > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_DATA_CORRUPTED),
+				errmsg("history of foreign table \"%s\" has an append that removes rows", source->relation->name));
+	return tracker.result;
+}

@@ -1,0 +1,445 @@
+/*
+ * What maintenance can do to a table, and when each action is worthwhile.
+ */
+#include "postgres.h"
+
+#include <math.h>
+
+#include "access/genam.h"
+#include "access/reloptions.h"
+#include "access/table.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_foreign_table.h"
+#include "commands/vacuum.h"
+#include "nodes/makefuncs.h"
+#include "postmaster/autovacuum.h"
+#include "utils/rel.h"
+
+#include "iceberg/iceberg_format.h"
+#include "iceberg/metadata/properties.h"
+#include "pg/config/guc.h"
+#include "pg/datum/value_from_datum.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/cleanup/expire_snapshots.h"
+#include "pg/maintenance/maintenance_actions.h"
+#include "pg/transaction/rewrite_files.h"
+#include "pg/transaction/rewrite_manifests.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+/* The maximum that a commit copies again after a conflict, while writers wait */
+#define MAX_REPLAN_BYTES	(INT64CONST(16) << 20)
+
+/* Equality delete files can be removed only by rewriting their data files. */
+#define MAX_DELETE_FILES	100
+
+/* The worker lets this fraction of the snapshots, or this time, accumulate. */
+#define EXPIRY_FRACTION		0.1
+#define EXPIRY_DELAY_MS		(SECS_PER_HOUR * 1000)
+
+/* Returns one task for the whole table, or NIL. */
+static List *
+whole_table_if(bool is_due)
+{
+	return is_due ? list_make1(palloc0(sizeof(MaintenanceTask))) : NIL;
+}
+
+/* Returns the pg_class row of a locked table. */
+static FormData_pg_class
+class_row(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	FormData_pg_class row = *rel->rd_rel;
+
+	table_close(rel, NoLock);
+	return row;
+}
+
+/* ---- compaction ---- */
+
+static RewriteOptions
+rewrite_options(const LakeRelation *relation, RewriteKind kind)
+{
+	RewriteOptions options = rewrite_files_defaults(relation, kind);
+
+	options.is_incremental = true;
+	options.delete_file_threshold = MAX_DELETE_FILES;
+	options.max_replan_bytes = MAX_REPLAN_BYTES;
+	if (kind == REWRITE_DATA)
+		options.sort_order = rewrite_files_write_options(relation)->sort_order;
+	return options;
+}
+
+static bool
+is_in_partition(const FileGroup *group, LakeBytes partition)
+{
+	return group->partition.len == partition.len &&
+		memcmp(group->partition.data, partition.data, partition.len) == 0;
+}
+
+static MaintenanceTask *
+copy_task(MaintenanceTask task)
+{
+	return memcpy(palloc(sizeof task), &task, sizeof task);
+}
+
+/*
+ * Returns the tasks for each partition that has file groups.  Concurrent deletes
+ * can defeat a large group every time.  To bound the number of files even then,
+ * the smallest ones are first merged in groups that a commit can copy again.
+ */
+static List *
+plan_rewrite(const LakeRelation *relation, RewriteKind kind)
+{
+	RewriteOptions options = rewrite_options(relation, kind);
+	const RewritePlan *plan = rewrite_files_plan(relation, &options);
+	List	   *tasks = NIL;
+
+	for (int i = 0; i < plan->group_count;)
+	{
+		MaintenanceTask task = {plan->groups[i].partition};
+		MaintenanceTask tiny = {task.partition, .only_tiny = true};
+
+		for (; i < plan->group_count && is_in_partition(&plan->groups[i], task.partition); i++)
+			task.bytes += plan->groups[i].bytes;
+		if (kind == REWRITE_DATA && task.bytes > MAX_REPLAN_BYTES)
+			tasks = lappend(tasks, copy_task(tiny));
+		tasks = lappend(tasks, copy_task(task));
+	}
+	return tasks != NIL ? tasks : whole_table_if(plan->dangling_count > 0);
+}
+
+static int64
+run_rewrite(const LakeRelation *relation, const MaintenanceTask *task, RewriteKind kind)
+{
+	RewriteOptions options = rewrite_options(relation, kind);
+	RewriteResult result;
+
+	options.partition = task->partition;
+	if (task->only_tiny)
+	{
+		options.max_group_bytes = MAX_REPLAN_BYTES;
+		options.min_bytes = Min(options.min_bytes, MAX_REPLAN_BYTES / options.min_input_files);
+	}
+	result = rewrite_files(relation, &options);
+	return result.rewritten_data_files + result.removed_delete_files;
+}
+
+static List *
+plan_data(const LakeRelation *relation, bool is_automatic)
+{
+	return plan_rewrite(relation, REWRITE_DATA);
+}
+
+static int64
+run_data(const LakeRelation *relation, const MaintenanceTask *task)
+{
+	return run_rewrite(relation, task, REWRITE_DATA);
+}
+
+static List *
+plan_deletes(const LakeRelation *relation, bool is_automatic)
+{
+	return plan_rewrite(relation, REWRITE_POSITION_DELETES);
+}
+
+static int64
+run_deletes(const LakeRelation *relation, const MaintenanceTask *task)
+{
+	return run_rewrite(relation, task, REWRITE_POSITION_DELETES);
+}
+
+static List *
+plan_manifests(const LakeRelation *relation, bool is_automatic)
+{
+	return whole_table_if(rewrite_manifests_is_worthwhile(relation));
+}
+
+static int64
+run_manifests(const LakeRelation *relation, const MaintenanceTask *task)
+{
+	return rewrite_manifests(relation).rewritten;
+}
+
+/* ---- statistics ---- */
+
+static double
+summary_number(const SnapshotInfo *info, const char *key)
+{
+	const char *value = snapshot_summary_value(info, key);
+
+	return value == NULL ? 0 : strtod(value, NULL);
+}
+
+/* Adds up the rows that retained snapshots have changed since a time. */
+static double
+count_changes(const LakeRelation *relation, int64 since_ms)
+{
+	SnapshotIterator *snapshots = table_snapshots(lake_current_arena(), relation->table,
+												  relation->store);
+	LakeArena  *scratch = lake_arena_create(lake_current_arena(), "lake snapshot");
+	const SnapshotInfo *info;
+	double		changes = 0;
+
+	while ((info = snapshot_iterator_next(snapshots, scratch)) != NULL)
+	{
+		if (info->timestamp_ms > since_ms && !snapshot_has_operation(info, "replace"))
+			changes += Max(summary_number(info, "added-records"),
+						   summary_number(info, "deleted-records") +
+						   summary_number(info, "added-equality-deletes"));
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+	return changes;
+}
+
+/*
+ * Applies autovacuum's threshold.  The row count also reveals position deletes,
+ * and changes whose snapshots have expired.
+ */
+static List *
+plan_analyze(const LakeRelation *relation, bool is_automatic)
+{
+	const LakeSnapshot *head = relation->snapshot;
+	int64		since_ms = timestamp_to_unix_ms(compat_last_analyze_time(relation->relid));
+	double		rows = Max(class_row(relation->relid).reltuples, 0);
+	double		threshold = autovacuum_anl_thresh + autovacuum_anl_scale * rows;
+
+	if (head == NULL || head->timestamp_ms <= since_ms || !pgstat_track_counts)
+		return NIL;
+	if (head->total_records >= 0 && head->total_equality_deletes <= 0 &&
+		fabs(head->total_records - Max(head->total_position_deletes, 0) - rows) > threshold)
+		return whole_table_if(true);
+	return whole_table_if(count_changes(relation, since_ms) > threshold);
+}
+
+static int64
+run_analyze(const LakeRelation *relation, const MaintenanceTask *task)
+{
+	VacuumStmt *statement = makeNode(VacuumStmt);
+
+	statement->rels = list_make1(makeVacuumRelation(NULL, relation->relid, NIL));
+	ExecVacuum(make_parsestate(NULL), statement, false);
+	return 1;
+}
+
+/* ---- snapshot expiration ---- */
+
+static void
+keep_since(ExpiryRules *rules, int64 time_ms)
+{
+	if (rules->keep_since_ms == 0 || time_ms < rules->keep_since_ms)
+		rules->keep_since_ms = time_ms;
+}
+
+/*
+ * Keeps the snapshot that was current at a time.  Looking it up requires the
+ * history since then to be complete.
+ */
+static void
+keep_time(ExpiryRules *rules, const LakeRelation *relation, int64 time_ms)
+{
+	LakeArena  *arena = lake_current_arena();
+	size_t		count;
+	const SnapshotLogEntry *timeline = table_timeline(arena, relation->table,
+													  relation->store, &count);
+	const SnapshotLogEntry *entry = timeline_entry_at(timeline, count, time_ms);
+	const SnapshotIndex *index = table_snapshot_index(arena, relation->table, relation->store);
+
+	for (; entry != NULL && entry < timeline + count; entry++)
+	{
+		const SnapshotInfo *info = snapshot_index_find(index, entry->snapshot_id);
+
+		if (info != NULL)
+			keep_since(rules, info->timestamp_ms);
+	}
+}
+
+/* Keeps the history against which open transactions will validate their changes. */
+static void
+keep_open_transactions(ExpiryRules *rules, const LakeRelation *relation)
+{
+	TimestampTz oldest = DT_NOEND;
+	const SnapshotLogEntry *timeline;
+	const SnapshotLogEntry *entry;
+	size_t		count;
+
+	for (int i = 1; i <= pgstat_fetch_stat_numbackends(); i++)
+	{
+		const PgBackendStatus *backend = compat_backend_status(i);
+
+		if (backend->st_databaseid == MyDatabaseId && backend->st_procpid != MyProcPid &&
+			backend->st_backendType != B_AUTOVAC_WORKER && backend->st_xact_start_timestamp != 0)
+			oldest = Min(oldest, backend->st_xact_start_timestamp);
+	}
+	timeline = table_timeline(lake_current_arena(), relation->table, relation->store, &count);
+	if (oldest == DT_NOEND || count == 0)
+		return;
+	/* A snapshot becomes visible after its timestamp, so keep one more. */
+	entry = timeline_entry_at(timeline, count, timestamp_to_unix_ms(oldest));
+	entry = entry == NULL || entry == timeline ? timeline : entry - 1;
+	keep_time(rules, relation, entry->timestamp_ms);
+}
+
+/* Keeps the versions that foreign tables select by ID or by time. */
+static void
+keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
+{
+	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	int64	   *kept = palloc(sizeof *kept);
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+		bool		is_null;
+		Datum		options = heap_getattr(tuple, Anum_pg_foreign_table_ftoptions,
+										   RelationGetDescr(catalog), &is_null);
+		LakeSelector selector = {0};
+		const char *key;
+
+		if (!is_null && is_lake_server(form->ftserver))
+			options_get_selector(untransformRelOptions(options), &selector);
+		if (selector.kind != LAKE_SELECT_SNAPSHOT && selector.kind != LAKE_SELECT_TIME)
+			continue;
+		key = lake_relation_key(form->ftrelid);
+		if (key == NULL || strcmp(key, relation->key) != 0)
+			continue;
+		if (selector.kind == LAKE_SELECT_TIME)
+			keep_time(rules, relation, selector.time_us / 1000);
+		else
+		{
+			rules->kept = kept = repalloc(kept, (rules->kept_count + 1) * sizeof *kept);
+			kept[rules->kept_count++] = selector.snapshot_id;
+		}
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+}
+
+/*
+ * Returns the table's retention, limited to what its owner could expire by hand.
+ * If snapshots aged from their commit, a mistake in a table that had been idle
+ * would lose its parent within seconds, and could not be undone.
+ */
+static ExpiryRules
+owner_rules(const LakeRelation *relation)
+{
+	ExpiryRules rules = {
+		.now_ms = change_now(),
+		.older_than_ms = ICEBERG_NONE,
+		.ages_when_superseded = true
+	};
+
+	if (!has_privs_of_role(class_row(relation->relid).relowner, relation->server->owner))
+		keep_since(&rules, rules.now_ms - lake_min_expire_age_s * INT64CONST(1000));
+	return rules;
+}
+
+static int
+count_expired(const LakeRelation *relation, const ExpiryRules *rules)
+{
+	const Expiry *expiry = iceberg_find_expired(lake_current_arena(), relation->table, rules);
+
+	return expiry->snapshot_count + expiry->ref_count;
+}
+
+/* Expiration reads every manifest list, so the worker does it in batches. */
+static List *
+plan_expiry(const LakeRelation *relation, bool is_automatic)
+{
+	ExpiryRules rules = owner_rules(relation);
+	int			count;
+
+	if (!iceberg_allows_deletion(relation->table) || count_expired(relation, &rules) == 0)
+		return NIL;
+	keep_selected_versions(&rules, relation);
+	keep_open_transactions(&rules, relation);
+	count = count_expired(relation, &rules);
+	if (is_automatic &&
+		count < EXPIRY_FRACTION * table_snapshot_index(lake_current_arena(), relation->table,
+													   relation->store)->count)
+	{
+		rules.now_ms -= EXPIRY_DELAY_MS;
+		count = count_expired(relation, &rules);
+	}
+	return whole_table_if(count > 0);
+}
+
+static int64
+run_expiry(const LakeRelation *relation, const MaintenanceTask *task)
+{
+	ExpiryRules rules = owner_rules(relation);
+
+	keep_selected_versions(&rules, relation);
+	keep_open_transactions(&rules, relation);
+	return expire_snapshots(relation, &rules);
+}
+
+/* ANALYZE is planned from the snapshots, so it precedes their expiration. */
+const MaintenanceAction maintenance_actions[] = {
+	{"rewrite_data_files", true, plan_data, run_data, .adds_snapshot = true},
+	{"rewrite_position_delete_files", true, plan_deletes, run_deletes, .adds_snapshot = true},
+	{"rewrite_manifests", true, plan_manifests, run_manifests, .adds_snapshot = true},
+	{"analyze", false, plan_analyze, run_analyze},
+	{"expire_snapshots", true, plan_expiry, run_expiry},
+	{NULL}
+};
+
+/* ---- eligibility ---- */
+
+bool
+maintenance_is_possible(const LakeTableOptions *options)
+{
+	const LakeSelector *selector = &options->selector;
+
+	return options_path(options) == NULL &&
+		(selector->kind == LAKE_SELECT_CURRENT ||
+		 (selector->kind == LAKE_SELECT_REF && strcmp(selector->ref, "main") == 0));
+}
+
+bool
+maintenance_is_enabled(const LakeTable *table)
+{
+	return table->format == &iceberg_format &&
+		iceberg_property_is_true(table, "lakefdw.maintenance.enabled");
+}
+
+bool
+maintenance_would_diverge(const LakeRelation *relation)
+{
+	const LakeTable *table = relation->table;
+	const LakeSnapshot *head = relation->snapshot;
+	const SnapshotIndex *index = table_snapshot_index(lake_current_arena(), table, relation->store);
+	size_t		count;
+	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
+
+	if (head == NULL)
+		return false;
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!refs[i].is_tag && refs[i].snapshot_id == head->id && strcmp(refs[i].name, "main") != 0)
+			return true;
+	}
+	for (size_t i = 0; i < index->count; i++)
+	{
+		if (index->snapshots[i].has_parent && index->snapshots[i].parent_id == head->id)
+			return true;
+	}
+	return false;
+}
+
+void
+maintenance_check_execute(const char *name)
+{
+	List	   *qualified = list_make2(makeString("lake"), makeString(pstrdup(name)));
+	FuncCandidateList function = FuncnameGetCandidates(qualified, -1, NIL, false, false,
+													   false, false);
+
+	if (function != NULL &&
+		compat_function_aclcheck(function->oid, GetUserId()) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FUNCTION, name);
+}

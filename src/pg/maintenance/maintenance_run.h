@@ -1,0 +1,24 @@
+/*
+ * Maintaining one table, or the deletion queue of one server.
+ */
+#ifndef LAKE_MAINTENANCE_RUN_H
+#define LAKE_MAINTENANCE_RUN_H
+
+#include "pg/maintenance/maintenance_records.h"
+
+typedef enum MaintenanceMode
+{
+	MAINTAIN_AUTOMATIC,			/* by the schedule, and throttled */
+	MAINTAIN_ENABLED,			/* now, if the table has maintenance enabled */
+	MAINTAIN_NAMED				/* now */
+} MaintenanceMode;
+
+/*
+ * Does what the target needs in a series of transactions (see
+ * maintenance_step), and updates its schedule.  Errors are logged and reported
+ * as warnings.  Returns the SQLSTATE of the last action that failed, or 0; being
+ * postponed is not a failure.  The caller must have checked privileges.
+ */
+extern int	maintenance_run(MaintenanceTarget *target, MaintenanceMode mode);
+
+#endif							/* LAKE_MAINTENANCE_RUN_H */
