@@ -9,14 +9,9 @@
 #include "base/json_scan.h"
 #include "base/json_splice.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 
 static const LakeBytes absent = {NULL, 0};
-
-static LakeBytes
-cstring_bytes(const char *text)
-{
-	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
-}
 
 static SplicedMember *
 add_member(SplicedObject *object, LakeBytes name, LakeBytes key)
@@ -89,7 +84,7 @@ splice_copy(LakeArena *arena, const SplicedObject *original)
 LakeBytes
 splice_get(const SplicedObject *object, const char *name)
 {
-	SplicedMember *member = bytes_map_find(&object->by_name, cstring_bytes(name));
+	SplicedMember *member = bytes_map_find(&object->by_name, text_as_bytes(name));
 
 	if (member == NULL || json_scan_is_null(member->value))
 		return absent;
@@ -122,14 +117,14 @@ splice_get_string(const SplicedObject *object, const char *name)
 void
 splice_set_text(SplicedObject *object, const char *name, LakeBytes text)
 {
-	SplicedMember *member = bytes_map_find(&object->by_name, cstring_bytes(name));
+	SplicedMember *member = bytes_map_find(&object->by_name, text_as_bytes(name));
 
 	if (member == NULL)
 	{
 		LakeJson   *key = json_new_string(object->arena, name);
 
 		member = add_member(object, json_string(key, "key"),
-							cstring_bytes(json_to_cstring(object->arena, key)));
+							text_as_bytes(json_to_cstring(object->arena, key)));
 	}
 	member->value = text;
 	member->suffix = absent;
@@ -138,7 +133,7 @@ splice_set_text(SplicedObject *object, const char *name, LakeBytes text)
 void
 splice_set(SplicedObject *object, const char *name, LakeJson *value)
 {
-	splice_set_text(object, name, cstring_bytes(json_to_cstring(object->arena, value)));
+	splice_set_text(object, name, text_as_bytes(json_to_cstring(object->arena, value)));
 }
 
 void
@@ -275,7 +270,7 @@ splice_append(SplicedObject *object, const char *name, LakeJson *const *values,
 	bool		has_elements;
 
 	if (old.len == 0)
-		old = cstring_bytes("[]");
+		old = text_as_bytes("[]");
 	json_scan_begin(&scan, old);
 	has_elements = json_scan_next(&scan, &first);
 	buffer_init(&suffix, object->arena);
@@ -290,6 +285,6 @@ splice_append(SplicedObject *object, const char *name, LakeJson *const *values,
 	/* The existing elements are neither scanned nor copied here. */
 	old.len = has_elements ? old.len - 1 : 1;
 	splice_set_text(object, name, old);
-	member = bytes_map_find(&object->by_name, cstring_bytes(name));
+	member = bytes_map_find(&object->by_name, text_as_bytes(name));
 	member->suffix = (LakeBytes) {suffix.data, suffix.len};
 }

@@ -1,8 +1,8 @@
 /*
  * Decoding and encoding JSON strings without building a tree.
  *
- * A log can have millions of file actions, so they are read with the scanner
- * of base/json_scan.h and written directly to a buffer.
+ * Table metadata can have millions of entries, so they are read with the scanner
+ * of json_scan.h and written directly to a buffer.
  */
 #ifndef LAKE_JSON_TOKEN_H
 #define LAKE_JSON_TOKEN_H
@@ -33,6 +33,13 @@ extern LakeBytes token_string(LakeArena *arena, LakeBytes token, const char *wha
 
 /* Like token_string(), but returns a copy in arena and also rejects NUL characters. */
 extern char *token_cstring(LakeArena *arena, LakeBytes token, const char *what);
+
+/* token_cstring() for a key that the scanner has returned, without its quotes. */
+static inline char *
+token_key(LakeArena *arena, LakeBytes key, const char *what)
+{
+	return token_cstring(arena, (LakeBytes) {key.data - 1, key.len + 2}, what);
+}
 
 /* Returns a scanned integer.  Throws CORRUPT, naming what, for other types. */
 extern int64_t token_int64(LakeBytes token, const char *what);

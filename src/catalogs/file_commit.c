@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "catalogs/file_commit.h"
+#include "base/text.h"
 #include "catalogs/file_versions.h"
 #include "catalogs/metadata_file.h"
 #include "codec/codec.h"
@@ -341,7 +342,7 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 	const char *directory = location_parent(arena, version);
 	char	   *text = lake_printf(arena, "%lld",
 								   (long long) version_number(version));
-	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
+	LakeBytes	bytes = text_as_bytes(text);
 
 	remove_checksum(arena, store, directory, VERSION_HINT_NAME);
 	(void) lake_store_try_overwrite(store, arena,

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/text.h"
 #include "iceberg/commit/commit.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/manifest_rewrite.h"
@@ -49,7 +50,7 @@ iceberg_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	else
 	{
 		const char *copy = lake_strdup(arena, handle->metadata);
-		LakeBytes	text = {(const uint8_t *) copy, strlen(copy)};
+		LakeBytes	text = text_as_bytes(copy);
 
 		table = iceberg_metadata_parse(arena, text, handle->location);
 		table->inline_metadata = copy;

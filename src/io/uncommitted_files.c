@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "io/uncommitted_files.h"
 
 /* Arena cleanup cannot be interrupted, so it deletes only this many files. */
@@ -62,7 +63,7 @@ file_count(const UncommittedFiles *set)
 static LakeBytes
 location_key(const char *location)
 {
-	LakeBytes	key = {(const uint8_t *) location, strlen(location)};
+	LakeBytes	key = text_as_bytes(location);
 
 	return key;
 }

@@ -70,6 +70,13 @@ typedef struct RemovedFile
 	FilePartition partition;	/* if known, it limits the search for the file */
 } RemovedFile;
 
+/* Values of the table properties write.{delete,update,merge}.mode. */
+typedef enum ChangeMode
+{
+	CHANGE_COPY_ON_WRITE,
+	CHANGE_MERGE_ON_READ		/* only if the format version allows it */
+} ChangeMode;
+
 /* Values of the table properties write.{delete,update,merge}.isolation-level. */
 typedef enum ChangeIsolation
 {
@@ -271,9 +278,9 @@ struct WriteOptions
 	int			column_count;
 	const ColumnWriteOptions *columns;	/* ascending by field id */
 	/* write.{delete,update,merge}.{mode,isolation-level} */
-	bool		delete_merges;	/* merge-on-read is chosen and possible */
-	bool		update_merges;
-	bool		merge_merges;
+	ChangeMode	delete_mode;
+	ChangeMode	update_mode;
+	ChangeMode	merge_mode;
 	ChangeIsolation delete_isolation;
 	ChangeIsolation update_isolation;
 	ChangeIsolation merge_isolation;

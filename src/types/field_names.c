@@ -12,7 +12,7 @@ static bool
 claim_name(KeySet *taken, const char *name)
 {
 	uint32_t	count = key_set_count(taken);
-	LakeBytes	key = {(const uint8_t *) name, strlen(name)};
+	LakeBytes	key = text_as_bytes(name);
 
 	return key.len > 0 && key_set_add(taken, key) == count;
 }

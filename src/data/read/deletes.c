@@ -16,6 +16,7 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_parse.h"
+#include "base/text.h"
 #include "data/read/delete_keys.h"
 #include "data/read/delete_scan.h"
 #include "data/read/deletes.h"
@@ -139,7 +140,7 @@ delete_cache_create(LakeArena *arena, const TaskReaderOptions *options)
 bool
 delete_cache_has(const DeleteCache *cache, const DeleteFile *deletes)
 {
-	LakeBytes	key = {(const uint8_t *) deletes->path, strlen(deletes->path)};
+	LakeBytes	key = text_as_bytes(deletes->path);
 
 	for (int i = 0; i < cache->group_count; i++)
 		if (key_set_find(cache->groups[i]->files, key) != KEY_SET_NONE)
@@ -182,7 +183,7 @@ static void
 remember_position_file(DeleteCache *cache, const char *path,
 					   PositionFile *file)
 {
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	key = text_as_bytes(path);
 	uint32_t	number = key_set_count(cache->files);
 
 	if (number == cache->file_capacity)
@@ -236,7 +237,7 @@ static LakeBitmap *
 find_positions(DeleteCache *cache, LakeArena *arena, const DeleteFile *deletes,
 			   const char *data_path)
 {
-	LakeBytes	key = {(const uint8_t *) deletes->path, strlen(deletes->path)};
+	LakeBytes	key = text_as_bytes(deletes->path);
 	uint32_t	number = key_set_find(cache->files, key);
 
 	if (number == KEY_SET_NONE)
@@ -345,7 +346,7 @@ static uint32_t
 find_or_load_keys(DeleteCache *cache, LakeArena *arena, KeyGroup *group,
 				  const DeleteFile *deletes)
 {
-	LakeBytes	key = {(const uint8_t *) deletes->path, strlen(deletes->path)};
+	LakeBytes	key = text_as_bytes(deletes->path);
 	uint32_t	number = key_set_find(group->files, key);
 	LakeErrorContext error_context;
 

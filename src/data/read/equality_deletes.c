@@ -13,6 +13,7 @@
 
 #include "base/key_set.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "data/read/delete_keys.h"
 #include "data/read/delete_scan.h"
 #include "data/read/equality_deletes.h"
@@ -201,7 +202,7 @@ key_group_load(KeyGroup *group, LakeArena *arena,
 			   const TaskReaderOptions *options, const DeleteFile *file)
 {
 	LakeArena  *temporary = lake_arena_create(arena, "equality delete file");
-	LakeBytes	key = {(const uint8_t *) file->path, strlen(file->path)};
+	LakeBytes	key = text_as_bytes(file->path);
 	size_t		count = (size_t) group->part_count;
 	DeleteScan	scan;
 	KeyCollector collector;

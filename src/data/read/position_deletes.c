@@ -12,6 +12,7 @@
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
+#include "base/text.h"
 #include "data/read/delete_scan.h"
 #include "data/read/position_deletes.h"
 #include "io/location.h"
@@ -78,7 +79,7 @@ find_or_add_bitmap(PositionCollector *collector, const char *path)
 {
 	PositionFile *file = collector->file;
 	uint32_t	known = key_set_count(file->paths);
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	key = text_as_bytes(path);
 	uint32_t	number = key_set_add(file->paths, key);
 
 	if (number < known)
@@ -284,7 +285,7 @@ position_file_size(const PositionFile *file)
 LakeBitmap *
 position_file_find(const PositionFile *file, const char *data_path)
 {
-	LakeBytes	key = {(const uint8_t *) data_path, strlen(data_path)};
+	LakeBytes	key = text_as_bytes(data_path);
 	uint32_t	number = key_set_find(file->paths, key);
 
 	return number == KEY_SET_NONE ? NULL : file->bitmaps[number];

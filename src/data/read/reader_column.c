@@ -6,6 +6,7 @@
  * value stored in the file overrides the computed one. Iceberg spec, "Column
  * Projection", "Reserved Field IDs", "Row Lineage".
  */
+#include "base/text.h"
 #include "compute/hive_partition.h"
 #include "compute/predicate_bounds.h"
 #include "compute/transform.h"
@@ -27,7 +28,7 @@
 static void
 map_string(ColumnMap *map, const LakeField *field, const char *text)
 {
-	LakeValue	value = {.bytes = {(const uint8_t *) text, strlen(text)}};
+	LakeValue	value = {.bytes = text_as_bytes(text)};
 
 	column_map_constant(map, field, &value);
 }

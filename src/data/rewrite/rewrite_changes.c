@@ -13,6 +13,7 @@
 
 #include "base/bytes_map.h"
 #include "base/key_set.h"
+#include "base/text.h"
 #include "data/read/deletes.h"
 #include "data/rewrite/rewrite_changes.h"
 #include "data/rewrite/rewrite_group.h"
@@ -63,7 +64,7 @@ static const ChangeSet *rebase_rewrite(LakeArena *parent, const ChangeSet *chang
 static LakeBytes
 path_key(const ScanTask *task)
 {
-	return (LakeBytes) {(const uint8_t *) task->path, strlen(task->path)};
+	return text_as_bytes(task->path);
 }
 
 static void

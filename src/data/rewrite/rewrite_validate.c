@@ -142,7 +142,7 @@ map_positions(GroupCheck *check, const GroupInput *input, const LakeBitmap *now)
 static bool
 map_removed_file(GroupCheck *check, const GroupInput *input)
 {
-	if (!check->rewriter->writer.write->delete_merges ||
+	if (check->rewriter->writer.write->delete_mode == CHANGE_COPY_ON_WRITE ||
 		check->rewriter->options->kind != REWRITE_DATA)
 		return false;
 	for (uint64_t i = 0; i < input->row_count; i++)

@@ -18,6 +18,7 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_format.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/write/data_writer.h"
@@ -263,7 +264,7 @@ write_deletes(DeleteWriter *writer, const FileDeletes *deletes)
 {
 	uint64_t	next = 0;
 	uint64_t	left = bitmap_cardinality(deletes->positions);
-	LakeBytes	path = {(const uint8_t *) deletes->path, strlen(deletes->path)};
+	LakeBytes	path = text_as_bytes(deletes->path);
 
 	for (int i = 0; i < CHUNK_ROWS; i++)
 		writer->paths[i] = path;
@@ -363,7 +364,7 @@ format_blob_metadata(LakeArena *arena, const WrittenFile *file)
 					lake_printf(scratch, "%lld", (long long) file->record_count));
 	text = json_to_cstring(arena, blob);
 	lake_arena_destroy(scratch);
-	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
+	return text_as_bytes(text);
 }
 
 /* Builds the Puffin footer: magic, JSON payload, its length, flags, magic. */

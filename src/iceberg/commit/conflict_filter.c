@@ -12,6 +12,7 @@
 
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
+#include "base/text.h"
 #include "compute/predicate.h"
 #include "compute/predicate_bounds.h"
 #include "compute/predicate_project.h"
@@ -301,7 +302,7 @@ restrict_deletes(LakeArena *arena, const ScanTask *task, const BytesMap *suspect
 	{
 		const char *path = task->deletes[i]->path;
 
-		if (bytes_map_find(suspects, (LakeBytes) {(const uint8_t *) path, strlen(path)}) != NULL)
+		if (bytes_map_find(suspects, text_as_bytes(path)) != NULL)
 			files[result.delete_count++] = task->deletes[i];
 	}
 	return result;

@@ -15,6 +15,7 @@
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
+#include "base/text.h"
 #include "compute/transform.h"
 #include "data/read/deletes.h"
 #include "data/write/data_writer.h"
@@ -68,15 +69,9 @@ typedef void (*DeleteVisitor) (DvRebase *rebase,
 /* ---- finding concurrent deletion vectors ---- */
 
 static LakeBytes
-text_bytes(const char *text)
-{
-	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
-}
-
-static LakeBytes
 removed_key(LakeArena *arena, LakeBytes path, int64_t offset)
 {
-	return text_bytes(lake_printf(arena, "%lld %.*s", (long long) offset,
+	return text_as_bytes(lake_printf(arena, "%lld %.*s", (long long) offset,
 								  (int) path.len, (const char *) path.data));
 }
 
@@ -96,7 +91,7 @@ index_changes(DvRebase *rebase)
 		dv = lake_alloc(rebase->scratch, sizeof *dv);
 		dv->added = i;
 		bytes_map_add(&rebase->dvs,
-					  text_bytes(location_comparable(rebase->scratch,
+					  text_as_bytes(location_comparable(rebase->scratch,
 													 file->referenced_file)),
 					  dv);
 	}
@@ -106,7 +101,7 @@ index_changes(DvRebase *rebase)
 
 		if (file->is_deletes)
 			bytes_map_add(&rebase->removed,
-						  removed_key(rebase->scratch, text_bytes(file->path),
+						  removed_key(rebase->scratch, text_as_bytes(file->path),
 									  file->content_offset),
 						  lake_alloc(rebase->scratch, sizeof(RemovedDelete)));
 	}
@@ -130,7 +125,7 @@ find_dv(DvRebase *rebase, const ManifestEntry *entry)
 						(const char *) entry->referenced_file.data,
 						entry->referenced_file.len);
 	path = location_comparable(rebase->scratch, path);
-	return bytes_map_find(&rebase->dvs, text_bytes(path));
+	return bytes_map_find(&rebase->dvs, text_as_bytes(path));
 }
 
 static RemovedDelete *
@@ -314,7 +309,7 @@ set_removed(const DvRebase *rebase, ChangeSet *result)
 		if (file->is_deletes)
 			state = bytes_map_find(&rebase->removed,
 								   removed_key(rebase->scratch,
-											   text_bytes(file->path),
+											   text_as_bytes(file->path),
 											   file->content_offset));
 		if (state == NULL || state->is_live || !state->is_superseded)
 			removed[count++] = *file;

@@ -16,6 +16,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "compute/transform.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
@@ -117,17 +118,11 @@ copy_key(LakeArena *arena, LakeBytes key)
 	return key;
 }
 
-static LakeBytes
-text_bytes(const char *text)
-{
-	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
-}
-
 static void
 add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 {
 	LakeBytes	key = file_key(&removal->key, file->is_deletes,
-							   text_bytes(file->path), file->content_offset);
+							   text_as_bytes(file->path), file->content_offset);
 
 	state->file = file;
 	buffer_append(&removal->partitions, &file->partition, sizeof file->partition);
@@ -139,7 +134,7 @@ add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 		removal->has_deletes = true;
 	else
 	{
-		LakeBytes	path = text_bytes(location_comparable(removal->arena,
+		LakeBytes	path = text_as_bytes(location_comparable(removal->arena,
 														  file->path));
 
 		removal->has_data = true;
@@ -158,7 +153,7 @@ add_dv(Removal *removal, const WrittenFile *file)
 		lake_throw(LAKE_ERROR_INTERNAL,
 				   "a deletion vector in \"%s\" has no referenced data file",
 				   file->path);
-	path = text_bytes(location_comparable(removal->arena,
+	path = text_as_bytes(location_comparable(removal->arena,
 										  file->referenced_file));
 	if (bytes_map_find(&removal->dvs, path) != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL,
@@ -176,7 +171,7 @@ add_dv(Removal *removal, const WrittenFile *file)
 static void
 add_changed(Removal *removal, const char *location)
 {
-	LakeBytes	path = text_bytes(location_comparable(removal->arena, location));
+	LakeBytes	path = text_as_bytes(location_comparable(removal->arena, location));
 
 	if (removal->changes->read_count > 0 && !removal->changes->removes_all &&
 		bytes_map_find(&removal->changed, path) == NULL)
@@ -238,7 +233,7 @@ has_path(Removal *removal, const BytesMap *map, LakeBytes path)
 	scratch = lake_arena_create(removal->arena, "data file of a vector");
 	text = lake_strndup(scratch, (const char *) path.data, path.len);
 	text = location_comparable(scratch, text);
-	result = bytes_map_find(map, text_bytes(text)) != NULL;
+	result = bytes_map_find(map, text_as_bytes(text)) != NULL;
 	lake_arena_destroy(scratch);
 	return result;
 }
@@ -295,7 +290,7 @@ check_first_entry(LakeCommit *commit, const char *path)
 	if (changed->count == 0)
 		return;
 	seen_in = bytes_map_find(changed,
-							 text_bytes(location_comparable(commit->scratch,
+							 text_as_bytes(location_comparable(commit->scratch,
 															path)));
 	if (seen_in == NULL)
 		return;
@@ -318,7 +313,7 @@ scan_data_files(LakeCommit *commit, const ManifestContents *contents)
 	{
 		const ManifestDataFile *data = &contents->files[i];
 		LiveFile	file = {.content = CONTENT_DATA,
-			.path = text_bytes(data->path),
+			.path = text_as_bytes(data->path),
 		.sequence_number = data->sequence_number};
 
 		check_first_entry(commit, data->path);

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "compute/transform.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/summary.h"
@@ -137,7 +138,7 @@ count_deletes(Counters *to, Direction direction, CounterKind files,
 static PartitionChange *
 find_partition(SnapshotSummary *summary, const char *path)
 {
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	key = text_as_bytes(path);
 	PartitionChange *change = bytes_map_find(&summary->partitions, key);
 
 	if (change != NULL)

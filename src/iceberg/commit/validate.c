@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/json_scan.h"
+#include "base/text.h"
 #include "compute/transform.h"
 #include "data/write/replaced_partitions.h"
 #include "iceberg/commit/commit_state.h"
@@ -219,7 +220,7 @@ map_referenced(const ConflictCheck *check, BytesMap *referenced)
 	for (int i = 0; i < changes->referenced_count; i++)
 	{
 		const char *path = changes->referenced[i];
-		LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+		LakeBytes	key = text_as_bytes(path);
 
 		if (bytes_map_find(referenced, key) == NULL)
 			bytes_map_add(referenced, key, referenced);

@@ -14,6 +14,7 @@
 #include "base/bytes_map.h"
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
+#include "base/text.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
 #include "data/read/deletes.h"
@@ -58,18 +59,12 @@ typedef struct DeleteCheck
 	DeleteCache *positions;
 } DeleteCheck;
 
-static LakeBytes
-text_bytes(const char *text)
-{
-	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
-}
-
 /* ---- collecting the affected data files ---- */
 
 static void
 add_file(DeleteCheck *deletes, const char *path, bool is_removed)
 {
-	LakeBytes	key = text_bytes(path);
+	LakeBytes	key = text_as_bytes(path);
 	AffectedFile *file = bytes_map_find(&deletes->files, key);
 
 	if (file != NULL)
@@ -103,7 +98,7 @@ collect_files(DeleteCheck *deletes)
 		if (file->kind != WRITTEN_DELETION_VECTOR ||
 			file->referenced_file == NULL)
 			continue;
-		path = text_bytes(location_comparable(deletes->scratch,
+		path = text_as_bytes(location_comparable(deletes->scratch,
 											  file->referenced_file));
 		if (bytes_map_find(&deletes->dvs, path) == NULL)
 			bytes_map_add(&deletes->dvs, path, deletes);
@@ -146,7 +141,7 @@ locate_files_in(DeleteCheck *deletes, const ManifestFile *manifest)
 	{
 		const ManifestDataFile *data = &contents->files[i];
 		AffectedFile *file = bytes_map_find(&deletes->files,
-											text_bytes(data->path));
+											text_as_bytes(data->path));
 
 		if (file == NULL)
 			continue;
@@ -229,8 +224,8 @@ match_filters(DeleteCheck *deletes, LakeArena *arena,
 			return filter_conflict(check, read, path);
 		if (suspects->count == 0)
 			bytes_map_init(suspects, deletes->scratch);
-		if (bytes_map_find(suspects, text_bytes(path)) == NULL)
-			bytes_map_add(suspects, text_bytes(path), path);
+		if (bytes_map_find(suspects, text_as_bytes(path)) == NULL)
+			bytes_map_add(suspects, text_as_bytes(path), path);
 	}
 	return NULL;
 }
@@ -274,7 +269,7 @@ match_dv(const DeleteCheck *deletes, LakeArena *arena,
 	path = lake_strndup(arena, (const char *) entry->referenced_file.data,
 						entry->referenced_file.len);
 	if (bytes_map_find(&deletes->dvs,
-					   text_bytes(location_comparable(arena, path))) == NULL)
+					   text_as_bytes(location_comparable(arena, path))) == NULL)
 		return NULL;
 	return conflict_make(deletes->check->arena, CONFLICT_DELETED_ROWS,
 						 "A concurrent commit has deleted rows of data "

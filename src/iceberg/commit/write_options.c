@@ -48,6 +48,13 @@ property_is(const LakeTable *table, const char *key, const char *word)
 	return text != NULL && strcasecmp(text, word) == 0;
 }
 
+static ChangeMode
+change_mode(const LakeTable *table, const char *key)
+{
+	return table->format_version >= 2 && property_is(table, key, "merge-on-read") ?
+		CHANGE_MERGE_ON_READ : CHANGE_COPY_ON_WRITE;
+}
+
 /* ---- unsupported tables ---- */
 
 static void
@@ -395,12 +402,9 @@ set_changes(const LakeTable *table, WriteOptions *options)
 	options->delete_kind =
 		table->format_version >= 3 ? DELETE_VECTOR : DELETE_POSITION;
 	options->row_lineage = table->format_version >= 3;
-	options->delete_merges = table->format_version >= 2 &&
-		property_is(table, "write.delete.mode", "merge-on-read");
-	options->update_merges = table->format_version >= 2 &&
-		property_is(table, "write.update.mode", "merge-on-read");
-	options->merge_merges = table->format_version >= 2 &&
-		property_is(table, "write.merge.mode", "merge-on-read");
+	options->delete_mode = change_mode(table, "write.delete.mode");
+	options->update_mode = change_mode(table, "write.update.mode");
+	options->merge_mode = change_mode(table, "write.merge.mode");
 	options->merge_isolation =
 		property_is(table, "write.merge.isolation-level", "snapshot") ?
 		CHANGE_SNAPSHOT : CHANGE_SERIALIZABLE;

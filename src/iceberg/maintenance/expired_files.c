@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/bytes_pool.h"
+#include "base/text.h"
 #include "iceberg/maintenance/expired_files.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
@@ -77,7 +78,7 @@ static LakeBytes
 path_key(LakeArena *arena, const char *path)
 {
 	const char *comparable = location_path(arena, path);
-	LakeBytes	key = {(const uint8_t *) comparable, strlen(comparable)};
+	LakeBytes	key = text_as_bytes(comparable);
 
 	return key;
 }
@@ -86,7 +87,7 @@ path_key(LakeArena *arena, const char *path)
 static const char *
 copy_path(ExpiredFiles *search, const char *path, LakeBytes *key)
 {
-	LakeBytes	bytes = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	bytes = text_as_bytes(path);
 
 	path = (const char *) bytes_pool_copy(&search->pool, bytes).data;
 	*key = path_key(search->arena, path);

@@ -7,6 +7,7 @@
 
 #include "base/bytes_map.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "iceberg/maintenance/metadata_listing.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
@@ -211,12 +212,6 @@ iceberg_list_metadata_files(LakeArena *arena, ObjectStore *store,
 
 /* ---- history ---- */
 
-static LakeBytes
-name_key(const char *name)
-{
-	return (LakeBytes) {(const uint8_t *) name, strlen(name)};
-}
-
 /* Returns the time of the oldest version that another writer has duplicated. */
 static int64_t
 find_first_fork(LakeArena *arena, const ObjectStore *store, MetadataFile *files,
@@ -246,7 +241,7 @@ static const MetadataFile *
 mark_ancestor(LakeArena *arena, ObjectStore *store, const BytesMap *names,
 			  const char *location, bool is_logged)
 {
-	MetadataFile *file = bytes_map_find(names, name_key(location_name(location)));
+	MetadataFile *file = bytes_map_find(names, text_as_bytes(location_name(location)));
 
 	if (file == NULL || file->is_ancestor)
 		return NULL;
@@ -289,7 +284,7 @@ iceberg_mark_history(LakeArena *arena, ObjectStore *store, const LakeTable *head
 
 	bytes_map_init(&names, index);
 	for (size_t i = 0; i < count; i++)
-		bytes_map_add(&names, name_key(files[i].name), &files[i]);
+		bytes_map_add(&names, text_as_bytes(files[i].name), &files[i]);
 	(void) mark_ancestor(scratch, store, &names, head->metadata_location, true);
 	for (;;)
 	{

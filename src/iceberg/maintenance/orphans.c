@@ -11,6 +11,7 @@
  */
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "compute/transform.h"
 #include "iceberg/maintenance/orphans.h"
 #include "iceberg/maintenance/reachable_files.h"
@@ -235,7 +236,7 @@ orphans_next(const OrphanSearch *search, size_t *position)
 static bool
 mark_path(const OrphanSearch *search, const char *path)
 {
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	key = text_as_bytes(path);
 	OrphanFile *file = bytes_map_find(&search->by_path, key);
 
 	if (file != NULL)

@@ -15,6 +15,7 @@
 #include "base/json_scan.h"
 #include "base/json_splice.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "codec/codec.h"
 #include "compute/transform.h"
 #include "iceberg/metadata/iceberg_table.h"
@@ -361,7 +362,7 @@ parse_properties(LakeArena *arena, const MetadataText *text,
 	mapping = iceberg_property(&table->table, "schema.name-mapping.default");
 	if (mapping != NULL)
 	{
-		LakeBytes	json = {(const uint8_t *) mapping, strlen(mapping)};
+		LakeBytes	json = text_as_bytes(mapping);
 
 		table->table.name_mapping = name_mapping_parse(arena, json);
 	}

@@ -15,6 +15,7 @@
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/text.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
@@ -24,20 +25,9 @@
 static LakeBytes
 copy_string(LakeArena *arena, LakeBytes raw)
 {
-	LakeArena  *scratch = NULL;
-	LakeBytes	quoted = {raw.data - 1, raw.len + 2};
-	LakeBytes	text = raw;
+	LakeBytes	text = token_unescape(arena, raw);
 
-	if (memchr(raw.data, '\\', raw.len) != NULL)
-	{
-		scratch = lake_arena_create(arena, "property");
-		text = json_string(json_parse(scratch, quoted, "properties"),
-						   "properties");
-	}
-	text.data = (const uint8_t *)
-		lake_strndup(arena, (const char *) text.data, text.len);
-	if (scratch != NULL)
-		lake_arena_destroy(scratch);
+	text.data = (const uint8_t *) lake_strndup(arena, (const char *) text.data, text.len);
 	return text;
 }
 

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -310,7 +311,7 @@ static _Noreturn void
 throw_no_ref(LakeArena *arena, const LakeTable *table, const SnapshotRef *refs,
 			 size_t count, const char *name)
 {
-	LakeBytes	digits = {(const uint8_t *) name, strlen(name)};
+	LakeBytes	digits = text_as_bytes(name);
 	const char *similar = similar_ref(refs, count, name);
 	const char *hint;
 	int64_t		id;

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/sort.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
@@ -32,39 +33,11 @@ typedef struct SnapshotScan
 
 /* ---- JSON values ---- */
 
-static bool
-key_is(LakeBytes key, const char *name)
-{
-	size_t		len = strlen(name);
-
-	return key.len == len && memcmp(key.data, name, len) == 0;
-}
-
-/* Unescape a JSON string into arena.  raw is the text between its quotes. */
-static const char *
-copy_string(LakeArena *arena, LakeBytes raw, const char *what)
-{
-	LakeBytes	quoted = {raw.data - 1, raw.len + 2};
-	LakeBytes	text = raw;
-
-	if (memchr(raw.data, '\\', raw.len) != NULL)
-		text = json_string(json_parse(arena, quoted, what), what);
-	if (memchr(text.data, '\0', text.len) != NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "%s has a NUL character", what);
-	return lake_strndup(arena, (const char *) text.data, text.len);
-}
-
 /* Return a JSON string value in arena, or NULL for a JSON null. */
 static const char *
 read_string(LakeArena *arena, LakeBytes value, const char *what)
 {
-	LakeBytes	raw = {value.data + 1, value.len - 2};
-
-	if (json_scan_is_null(value))
-		return NULL;
-	if (value.len < 2 || value.data[0] != '"')
-		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" is not a string", what);
-	return copy_string(arena, raw, what);
+	return json_scan_is_null(value) ? NULL : token_cstring(arena, value, what);
 }
 
 /*
@@ -79,20 +52,10 @@ read_text(LakeArena *arena, LakeBytes value, const char *what)
 	return lake_strndup(arena, (const char *) value.data, value.len);
 }
 
-static int64_t
-read_int64(LakeBytes value, const char *what)
-{
-	int64_t		result;
-
-	if (!json_scan_int64(value, &result))
-		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" is not an integer", what);
-	return result;
-}
-
 static int32_t
 read_int32(LakeBytes value, const char *what)
 {
-	int64_t		result = read_int64(value, what);
+	int64_t		result = token_int64(value, what);
 
 	if (result < INT32_MIN || result > INT32_MAX)
 		lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" does not fit in 32 bits", what);
@@ -150,13 +113,13 @@ read_summary(LakeArena *arena, LakeBytes value, SnapshotInfo *info)
 		if (info->operation == NULL)
 			info->operation = "overwrite";
 		pair[1] = read_text(arena, value, "summary");
-		if (key_is(key, "operation"))
+		if (token_is(key, "operation"))
 		{
 			if (pair[1] != NULL)
 				info->operation = pair[1];
 			continue;
 		}
-		pair[0] = copy_string(arena, key, "summary");
+		pair[0] = token_key(arena, key, "summary");
 		buffer_append(&pairs, pair, sizeof pair);
 		info->summary_count++;
 	}
@@ -183,28 +146,28 @@ read_snapshot(LakeArena *arena, LakeBytes text, bool with_summary,
 		/*
 		 * If the ID is repeated, use the first one, as snapshot_scan() does.
 		 */
-		if (!has_id && key_is(key, "snapshot-id"))
+		if (!has_id && token_is(key, "snapshot-id"))
 		{
 			info->id = read_id(value, "snapshot-id");
 			has_id = true;
 		}
-		else if (key_is(key, "parent-snapshot-id"))
+		else if (token_is(key, "parent-snapshot-id"))
 		{
 			info->parent_id = read_id(value, "parent-snapshot-id");
 			info->has_parent = info->parent_id != -1;
 		}
-		else if (key_is(key, "timestamp-ms"))
+		else if (token_is(key, "timestamp-ms"))
 		{
-			info->timestamp_ms = read_int64(value, "timestamp-ms");
+			info->timestamp_ms = token_int64(value, "timestamp-ms");
 			has_time = true;
 		}
-		else if (key_is(key, "sequence-number"))
-			info->sequence_number = read_int64(value, "sequence-number");
-		else if (key_is(key, "schema-id"))
+		else if (token_is(key, "sequence-number"))
+			info->sequence_number = token_int64(value, "sequence-number");
+		else if (token_is(key, "schema-id"))
 			info->schema_id = read_int32(value, "schema-id");
-		else if (key_is(key, "manifest-list"))
+		else if (token_is(key, "manifest-list"))
 			info->manifest_list = read_string(arena, value, "manifest-list");
-		else if (with_summary && key_is(key, "summary"))
+		else if (with_summary && token_is(key, "summary"))
 			read_summary(arena, value, info);
 	}
 	if (!has_id || !has_time)
@@ -277,12 +240,12 @@ read_snapshot_log_entry(LakeBytes text, LakeBuffer *out)
 	json_scan_begin_object(&scan, text);
 	while (json_scan_next_member(&scan, &key, &value))
 	{
-		if (key_is(key, "timestamp-ms"))
+		if (token_is(key, "timestamp-ms"))
 		{
-			entry.timestamp_ms = read_int64(value, "timestamp-ms");
+			entry.timestamp_ms = token_int64(value, "timestamp-ms");
 			has_time = true;
 		}
-		else if (key_is(key, "snapshot-id"))
+		else if (token_is(key, "snapshot-id"))
 		{
 			entry.snapshot_id = read_id(value, "snapshot-id");
 			has_id = true;
@@ -318,7 +281,7 @@ read_metadata_log_entry(LakeBytes text, LakeBuffer *out)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "an entry of \"metadata-log\" lacks \"timestamp-ms\" "
 				   "or \"metadata-file\"");
-	entry.timestamp_ms = read_int64(time, "timestamp-ms");
+	entry.timestamp_ms = token_int64(time, "timestamp-ms");
 	entry.file = read_string(out->arena, file, "metadata-file");
 	if (entry.file == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT,
@@ -389,7 +352,7 @@ read_ref(LakeArena *arena, LakeBytes key, LakeBytes text, SnapshotRef *ref)
 	const char *type = NULL;
 
 	memset(ref, 0, sizeof *ref);
-	ref->name = copy_string(arena, key, "ref");
+	ref->name = token_key(arena, key, "ref");
 	ref->max_ref_age_ms = -1;
 	ref->max_snapshot_age_ms = -1;
 	ref->min_snapshots_to_keep = -1;
@@ -398,16 +361,16 @@ read_ref(LakeArena *arena, LakeBytes key, LakeBytes text, SnapshotRef *ref)
 	{
 		if (json_scan_is_null(value))
 			continue;
-		if (key_is(key, "snapshot-id"))
+		if (token_is(key, "snapshot-id"))
 			ref->snapshot_id = read_id(value, "snapshot-id");
-		else if (key_is(key, "type"))
+		else if (token_is(key, "type"))
 			type = read_string(arena, value, "type");
-		else if (key_is(key, "max-ref-age-ms"))
-			ref->max_ref_age_ms = read_int64(value, "max-ref-age-ms");
-		else if (key_is(key, "max-snapshot-age-ms"))
+		else if (token_is(key, "max-ref-age-ms"))
+			ref->max_ref_age_ms = token_int64(value, "max-ref-age-ms");
+		else if (token_is(key, "max-snapshot-age-ms"))
 			ref->max_snapshot_age_ms =
-				read_int64(value, "max-snapshot-age-ms");
-		else if (key_is(key, "min-snapshots-to-keep"))
+				token_int64(value, "max-snapshot-age-ms");
+		else if (token_is(key, "min-snapshots-to-keep"))
 			ref->min_snapshots_to_keep =
 				read_int32(value, "min-snapshots-to-keep");
 	}

@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "compute/predicate.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/scan/changelog.h"
@@ -43,9 +44,7 @@ static LakeBytes
 text_key(const char *text)
 {
 	return (LakeBytes)
-	{
-		(const uint8_t *) text, strlen(text)
-	};
+	text_as_bytes(text);
 }
 
 static void

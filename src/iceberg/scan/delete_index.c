@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
@@ -243,7 +244,7 @@ single_path(LakeArena *scratch, const ManifestEntry *manifest_entry,
 static PathDeletes *
 path_deletes(DeleteIndex *index, const char *path)
 {
-	LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+	LakeBytes	key = text_as_bytes(path);
 	PathDeletes *deletes = bytes_map_find(&index->by_path, key);
 
 	if (deletes == NULL)

@@ -76,7 +76,7 @@ array_member(LakeJson *object, const char *key)
 static bool
 is_mapped(LakeJson *level, const char *name)
 {
-	LakeBytes	wanted = {(const uint8_t *) name, strlen(name)};
+	LakeBytes	wanted = text_as_bytes(name);
 
 	for (size_t i = 0; i < json_array_count(level, NAME_MAPPING); i++)
 	{

@@ -16,6 +16,7 @@
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
@@ -73,7 +74,7 @@ static bool
 add_fact(FactList *facts, const char *kind, const char *name, const char *state)
 {
 	char	   *subject = lake_printf(facts->arena, "%s %s", kind, name);
-	LakeBytes	key = {(const uint8_t *) subject, strlen(subject)};
+	LakeBytes	key = text_as_bytes(subject);
 	const char *const members[] = {"kind", kind, "name", name, "state", state};
 
 	if (bytes_map_find(&facts->subjects, key) != NULL)
@@ -240,7 +241,7 @@ iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 bool
 iceberg_evidence_expires(LakeArena *arena, const char *evidence)
 {
-	LakeBytes	text = {(const uint8_t *) evidence, strlen(evidence)};
+	LakeBytes	text = text_as_bytes(evidence);
 
 	return json_find(json_parse(arena, text, "commit evidence"), "expires") != NULL;
 }
@@ -346,7 +347,7 @@ EvidenceMatch
 iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 					   const char *evidence)
 {
-	LakeBytes	text = {(const uint8_t *) evidence, strlen(evidence)};
+	LakeBytes	text = text_as_bytes(evidence);
 	LakeJson   *json = json_parse(arena, text, "commit evidence");
 	LakeJson   *after = json_get(json, "after");
 	TableState	state = {.arena = arena, .table = table};
@@ -382,7 +383,7 @@ EvidenceMatch
 iceberg_search_manifests(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 						 const char *evidence)
 {
-	LakeBytes	text = {(const uint8_t *) evidence, strlen(evidence)};
+	LakeBytes	text = text_as_bytes(evidence);
 	LakeJson   *facts = json_find(json_parse(arena, text, "commit evidence"), "slot");
 	TableState	state = {.snapshots = iceberg_index_snapshots(arena, table)};
 	EvidenceMatch match = is_slot_taken(&state, facts) ? EVIDENCE_REFUTED : EVIDENCE_CONFLICTS;

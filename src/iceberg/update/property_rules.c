@@ -284,7 +284,7 @@ void
 iceberg_check_property(LakeArena *arena, const char *key, const char *value)
 {
 	const PropertyRule *rule = find_rule(key);
-	LakeBytes	text = {(const uint8_t *) value, strlen(value)};
+	LakeBytes	text = text_as_bytes(value);
 
 	if (rule == NULL)
 	{

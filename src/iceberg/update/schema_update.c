@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "iceberg/update/schema_update.h"
 
 /* The format version that added column defaults and several types. */
@@ -121,7 +122,7 @@ check_fields(SchemaCheck *check, const LakeField *fields, int count,
 		const LakeField *field = &fields[i];
 		const char *path = parent == NULL ? field->name :
 			lake_printf(check->arena, "%s.%s", parent, field->name);
-		LakeBytes	key = {(const uint8_t *) path, strlen(path)};
+		LakeBytes	key = text_as_bytes(path);
 
 		lake_check_interrupts();
 		if (field->name[0] == '\0')

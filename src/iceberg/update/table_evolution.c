@@ -10,6 +10,7 @@
 
 #include "base/hash.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "iceberg/metadata/schema_json.h"
 #include "iceberg/update/column_properties.h"
 #include "iceberg/update/layout_update.h"
@@ -233,7 +234,7 @@ definition_change_apply(const DefinitionChange *change, LakeArena *scratch,
 
 		if (text == NULL)
 			continue;
-		json = json_parse(updates->arena, (LakeBytes) {(const uint8_t *) text, strlen(text)},
+		json = json_parse(updates->arena, text_as_bytes(text),
 						  part_keys[part].list);
 		if (updates_set_part(updates, head, part, json, change->last_ids[part]) &&
 			part == PART_SCHEMA)

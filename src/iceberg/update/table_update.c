@@ -10,6 +10,7 @@
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
 #include "table/changes.h"
@@ -399,7 +400,7 @@ updates_requirements(LakeArena *arena, const TableUpdates *updates, size_t *coun
 		{
 			char	   *subject = lake_printf(arena, "%d %s", (int) own[i].kind,
 											  own[i].name);
-			LakeBytes	key = {(const uint8_t *) subject, strlen(subject)};
+			LakeBytes	key = text_as_bytes(subject);
 
 			/* Nothing else can be required of a table that does not exist. */
 			if (own[i].kind == ASSERT_CREATE)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "io/cache/cached_file.h"
+#include "base/text.h"
 #include "io/http/digest.h"
 #include "io/store.h"
 
@@ -252,7 +253,7 @@ cached_file_open(LakeArena *arena, BlockCache *cache, InputFile *source, const c
 	file->cache = cache;
 	name = lake_printf(arena, "%" PRIu64 ":%zu:%s%s", source->size, strlen(scope), scope, path);
 	memcpy(file->key.file,
-		   digest_sha256(arena, (LakeBytes) {(const uint8_t *) name, strlen(name)}).data,
+		   digest_sha256(arena, text_as_bytes(name)).data,
 		   sizeof file->key.file);
 	return &file->base;
 }

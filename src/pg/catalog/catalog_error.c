@@ -14,13 +14,13 @@ catalog_throw_missing(Catalog *catalog, TableIdent ident)
 		catalog->ops->missing_hint(catalog, lake_current_arena(), ident);
 
 	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_TABLE),
+			errcode(ERRCODE_UNDEFINED_TABLE),
 			 catalog->ops->is_table_log ?
 			 errmsg("%s does not exist", name_from_lake(catalog->description)) :
 			 errmsg("lake table \"%s.%s\" does not exist in %s",
 					name_from_lake(ident.name_space), name_from_lake(ident.name),
 					name_from_lake(catalog->description)),
-			 hint == NULL ? 0 : errhint("%s", name_from_lake(hint))));
+			 hint == NULL ? 0 : errhint("%s", name_from_lake(hint)));
 	pg_unreachable();
 }
 
@@ -28,11 +28,11 @@ void
 catalog_throw_duplicate(const Catalog *catalog, TableIdent ident)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_DUPLICATE_TABLE),
+			errcode(ERRCODE_DUPLICATE_TABLE),
 			 catalog->ops->is_table_log ?
 			 errmsg("%s already exists", name_from_lake(catalog->description)) :
 			 errmsg("lake table \"%s.%s\" already exists in %s",
 					name_from_lake(ident.name_space), name_from_lake(ident.name),
-					name_from_lake(catalog->description))));
+					name_from_lake(catalog->description)));
 	pg_unreachable();
 }

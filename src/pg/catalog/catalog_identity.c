@@ -81,8 +81,8 @@ identify_control_file(void)
 	snprintf(path, sizeof path, "%s/%s", DataDir, XLOG_CONTROL_FILE);
 	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &status) != 0)
 		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not stat file \"%s\": %m", path)));
+				errcode_for_file_access(),
+				 errmsg("could not stat file \"%s\": %m", path));
 	fields[0] = (int64) status.stx_ino;
 	if (status.stx_mask & STATX_BTIME)
 	{
@@ -359,11 +359,11 @@ static pg_noinline void
 throw_copy(const char *action, const char *detail)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot %s because this database might be a copy",
 					action),
 			 errdetail_internal("%s", detail),
-			 errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser.")));
+			 errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser."));
 }
 
 void

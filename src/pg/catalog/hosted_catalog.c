@@ -97,10 +97,10 @@ static pg_noinline void
 throw_bad_layout(const HostedHeap *heap, int sqlstate, const char *detail)
 {
 	ereport(ERROR,
-			(errcode(sqlstate),
+			errcode(sqlstate),
 			 errmsg("table \"%s.%s\" does not have the layout of an Iceberg JDBC catalog",
 					heap->schema, heap->table),
-			 errdetail_internal("%s", detail)));
+			 errdetail_internal("%s", detail));
 }
 
 /* Require an ordinary, permanent table. */
@@ -203,12 +203,12 @@ check_owner(const HostedHeap *heap, const LakeServerOptions *options)
 	if (detail == NULL)
 		return;
 	ereport(ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("owner \"%s\" of the foreign server may not read table \"%s.%s\"",
 					GetUserNameFromId(options->owner, false),
 					heap->schema, heap->table),
 			 errdetail_internal("%s", detail),
-			 errhint("%s", hint)));
+			 errhint("%s", hint));
 }
 
 /* Open and verify a catalog table.  Returns false if it does not exist. */
@@ -237,10 +237,10 @@ hosted_heap_open(HostedHeap *heap, const LakeServerOptions *options)
 {
 	if (!heap_open_checked(heap, options, TABLES))
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_TABLE),
+				errcode(ERRCODE_UNDEFINED_TABLE),
 				 errmsg("catalog table \"%s.%s\" does not exist",
 						heap->schema, TABLES),
-				 errhint("Set the server's option catalog_schema to the schema of an Iceberg JDBC catalog.")));
+				 errhint("Set the server's option catalog_schema to the schema of an Iceberg JDBC catalog."));
 }
 
 void
@@ -255,12 +255,12 @@ hosted_heap_check_privilege(const HostedHeap *heap, const LakeServerOptions *opt
 {
 	if (pg_class_aclcheck(RelationGetRelid(heap->rel), options->owner, privilege) != ACLCHECK_OK)
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("owner \"%s\" of the foreign server may not modify table \"%s.%s\"",
 						GetUserNameFromId(options->owner, false), heap->schema, heap->table),
 				 errhint("Grant %s on the table to the owner.",
 						 privilege == ACL_INSERT ? "INSERT" :
-						 privilege == ACL_UPDATE ? "UPDATE" : "DELETE")));
+						 privilege == ACL_UPDATE ? "UPDATE" : "DELETE"));
 }
 
 /*
@@ -277,14 +277,14 @@ hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options
 	hosted_heap_check_privilege(heap, options, privilege);
 	if (heap->rel->trigdesc != NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot modify catalog table \"%s.%s\": %s",
-						heap->schema, heap->table, "it has triggers")));
+						heap->schema, heap->table, "it has triggers"));
 	if (!has_privs_of_role(GetUserId(), heap->rel->rd_rel->relowner) && user_code_in_table(heap->rel))
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to modify catalog table \"%s.%s\"", heap->schema, heap->table),
-				 errdetail("It uses a user-defined function, operator or type, whose code would run as its owner.")));
+				 errdetail("It uses a user-defined function, operator or type, whose code would run as its owner."));
 	return identity_switch(heap->rel->rd_rel->relowner);
 }
 
@@ -437,21 +437,21 @@ hosted_table_check(const LakeServerOptions *options, const CatalogEntry *row)
 
 	if (strcmp(row->type, "VIEW") == 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s\" is an Iceberg view, not a table", name),
-				 errhint("Views of other engines are listed by lake.tables, but cannot be read.")));
+				 errhint("Views of other engines are listed by lake.tables, but cannot be read."));
 	if (strcmp(row->type, "TABLE") != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("\"%s\" has iceberg_type \"%s\", which is not supported",
-						name, name_from_lake(row->type))));
+						name, name_from_lake(row->type)));
 	if (row->location == NULL || row->location[0] == '\0')
 		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED),
+				errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("lake table \"%s\" has no metadata_location in catalog \"%s\" of schema \"%s\"",
 						name, name_from_lake(options->catalog_name),
 						name_from_lake(options->catalog_schema)),
-				 errhint("Delete the row from iceberg_tables, then add it again with lake.register_table.")));
+				 errhint("Delete the row from iceberg_tables, then add it again with lake.register_table."));
 }
 
 /* ---- inserting rows ---- */
@@ -560,10 +560,10 @@ hosted_catalog_create_namespace(const LakeServerOptions *options,
 	(void) hosted_catalog_list(options, name_space, &exists);
 	if (!heap_open_checked(&heap, options, PROPERTIES))
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_TABLE),
+				errcode(ERRCODE_UNDEFINED_TABLE),
 				 errmsg("catalog table \"%s.%s\" does not exist",
 						name_from_lake(options->catalog_schema), PROPERTIES),
-				 errhint("In this catalog, a namespace is created implicitly with its first table.")));
+				 errhint("In this catalog, a namespace is created implicitly with its first table."));
 	/* The primary key detects concurrent creation of the namespace. */
 	exists = exists ||
 		!insert_property(&heap, options, name_space, EXISTS_KEY, "true");

@@ -71,9 +71,9 @@ check_is_plain(const HostedHeap *heap)
 		reason = "it has check constraints or generated columns";
 	if (reason != NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot modify catalog table \"%s.%s\": %s",
-						heap->schema, heap->table, reason)));
+						heap->schema, heap->table, reason));
 }
 
 /* Return a column of the fetched row in UTF-8, or NULL if null or missing. */
@@ -172,12 +172,12 @@ location_datum(const HostedHeap *heap, int column, const char *location)
 	if (typmod >= (int32) VARHDRSZ &&
 		pg_mbstrlen(text) > typmod - (int32) VARHDRSZ)
 		ereport(ERROR,
-				(errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
+				errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
 				 errmsg("metadata location is too long for catalog column \"%s.%s\"",
 						heap->table,
 						NameStr(TupleDescAttr(RelationGetDescr(heap->rel),
 											  heap->columns[column] - 1)->attname)),
-				 errdetail("The location is \"%s\".", text)));
+				 errdetail("The location is \"%s\".", text));
 	return CStringGetTextDatum(text);
 }
 
@@ -219,10 +219,10 @@ compare_row(const LockedRow *row, const TableCommit *commit, const char **curren
 		return CATALOG_GONE;
 	if (type != NULL && strcmp(type, "TABLE") != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("lake table \"%s.%s\" has become a view",
 						name_from_lake(commit->ident.name_space),
-						name_from_lake(commit->ident.name))));
+						name_from_lake(commit->ident.name)));
 	*current = slot_text(row, HOSTED_METADATA_LOCATION);
 	if (*current == NULL)
 		return CATALOG_GONE;
@@ -310,11 +310,11 @@ hosted_catalog_delete(const LakeServerOptions *options, TableIdent ident,
 	type = slot_text(&row, HOSTED_ICEBERG_TYPE);
 	if (type != NULL && strcmp(type, "TABLE") != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s.%s\" is not a lake table",
 						name_from_lake(ident.name_space), name_from_lake(ident.name)),
 				 errdetail("Its iceberg_type is \"%s\".",
-						   name_from_lake(type))));
+						   name_from_lake(type)));
 	*location = slot_text(&row, HOSTED_METADATA_LOCATION);
 	CatalogTupleDelete(row.heap.rel, &row.slot->tts_tid);
 

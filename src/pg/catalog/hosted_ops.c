@@ -186,8 +186,8 @@ hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableId
 	if (hosted_drop_table(catalog, arena, from, NULL, &last) != CATALOG_OK || last.location == NULL ||
 		strcmp(last.location, handle.location) != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not serialize access due to concurrent update")));
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not serialize access due to concurrent update"));
 	return CATALOG_OK;
 }
 

@@ -213,10 +213,10 @@ check_allowed_locations(const char *list)
 
 		if (hint != NULL)
 			ereport(check_function_bodies ? ERROR : WARNING,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("invalid location \"%s\" in option \"allowed_locations\"",
 							name_from_lake(rules.allowed[i])),
-					 errhint("%s", hint)));
+					 errhint("%s", hint));
 	}
 }
 
@@ -257,9 +257,9 @@ check_locations(const char *server_name, const LakeServerOptions *server)
 	if (server->warehouse == NULL && server->allowed_locations == NULL &&
 		server->path_map == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("server \"%s\" has no allowed locations", server_name),
-				 errhint("Set its option warehouse or allowed_locations.")));
+				 errhint("Set its option warehouse or allowed_locations."));
 }
 
 static const char *
@@ -273,9 +273,9 @@ check_file(const char *server_name, const LakeServerOptions *server)
 {
 	if (server->warehouse == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("server \"%s\" has catalog 'file' but no warehouse",
-						server_name)));
+						server_name));
 }
 
 static const char *
@@ -313,8 +313,8 @@ check_rest(const char *server_name, const LakeServerOptions *server)
 {
 	if (options_find(server->all, "uri") == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("server \"%s\" has catalog 'rest' but no uri", server_name)));
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("server \"%s\" has catalog 'rest' but no uri", server_name));
 }
 
 /* Add a line to identity for each of the named options. */
@@ -351,9 +351,9 @@ check_aws(const char *server_name, const LakeServerOptions *server)
 {
 	if (options_find(server->all, "region") == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("server \"%s\" has catalog '%s' but no region",
-						server_name, server->catalog)));
+						server_name, server->catalog));
 	check_locations(server_name, server);
 }
 
@@ -442,9 +442,9 @@ registry_validate_server(List *options)
 		{
 			if (type != chosen && options_find(options, *option) != NULL)
 				ereport(ERROR,
-						(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+						errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 						 errmsg("option \"%s\" is for servers with catalog '%s', not '%s'",
-								*option, type->name, chosen->name)));
+								*option, type->name, chosen->name));
 		}
 	}
 }

@@ -24,10 +24,10 @@ void
 purge_reject(const CleanupTable *table, const char *obstacle, const char *hint)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot purge %s", table->description),
 			 errdetail_internal("%s", obstacle),
-			 errhint("%s", hint != NULL ? hint : "Drop the table without purge.")));
+			 errhint("%s", hint != NULL ? hint : "Drop the table without purge."));
 }
 
 typedef struct PurgeCheck

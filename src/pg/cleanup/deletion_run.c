@@ -416,7 +416,7 @@ delete_file(void *arg)
 			 lake_store_has_old(group->store, arena, row->path,
 								row->written_until))
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_IN_USE), errmsg_internal("%s", problem)));
+				errcode(ERRCODE_OBJECT_IN_USE), errmsg_internal("%s", problem));
 }
 
 /* Deletes the row of a deleted file, or warns of the problem if there is one. */
@@ -435,9 +435,9 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 	run->counts.kept++;
 	if (run->failed++ < MAX_WARNINGS)
 		ereport(WARNING,
-				(errmsg("file \"%s\" remains in lake.deletion_queue",
+				errmsg("file \"%s\" remains in lake.deletion_queue",
 						name_from_lake(row->path)),
-				 errdetail_internal("%s", problem)));
+				 errdetail_internal("%s", problem));
 }
 
 /* lake_try callback: deletes the files of run->batch. */
@@ -561,10 +561,10 @@ deletion_queue_process(const char *server, int64 max_files)
 	table_close(run.rel, NoLock);
 	if (run.failed > MAX_WARNINGS)
 		ereport(WARNING,
-				(errmsg_plural("%lld more file remains in lake.deletion_queue",
+				errmsg_plural("%lld more file remains in lake.deletion_queue",
 							   "%lld more files remain in lake.deletion_queue",
 							   run.failed - MAX_WARNINGS,
-							   (long long) (run.failed - MAX_WARNINGS))));
+							   (long long) (run.failed - MAX_WARNINGS)));
 	return run.counts;
 }
 

@@ -31,8 +31,8 @@ creation_xact_callback(XactEvent event, void *arg)
 	/* ROLLBACK PREPARED would not know which files to delete. */
 	if (event == XACT_EVENT_PRE_PREPARE && !dlist_is_empty(&created_files))
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot PREPARE a transaction that has created lake tables")));
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has created lake tables"));
 	if (event == XACT_EVENT_ABORT)
 	{
 		dlist_foreach(iter, &created_files)

@@ -153,8 +153,8 @@ list_columns(const LakeTable *table, const LakeSchema *schema, const char *table
 			n++;
 		else
 			ereport(NOTICE,
-					(errmsg("skipping column \"%s\" of lake table \"%s\": %s",
-							column->lake_name, table_name, reason)));
+					errmsg("skipping column \"%s\" of lake table \"%s\": %s",
+							column->lake_name, table_name, reason));
 	}
 	*count = n;
 	return columns;
@@ -312,10 +312,10 @@ try_import_table(const ImportTarget *target, const Catalog *catalog)
 		ReThrowError(error);
 	else
 		ereport(WARNING,
-				(errcode(error->sqlerrcode),
+				errcode(error->sqlerrcode),
 				 errmsg("skipping lake table \"%s\": %s", target->name,
 						error->message),
-				 error->hint == NULL ? 0 : errhint("%s", error->hint)));
+				 error->hint == NULL ? 0 : errhint("%s", error->hint));
 	MemoryContextDelete(work);
 	return sql;
 }
@@ -341,9 +341,9 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 
 		if (list_member(seen, makeString(option->defname)))
 			ereport(ERROR,
-					(errcode(ERRCODE_DUPLICATE_OBJECT),
+					errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("option \"%s\" provided more than once",
-							option->defname)));
+							option->defname));
 		seen = lappend(seen, makeString(option->defname));
 		if (strcmp(option->defname, "suffix") == 0)
 			suffix = defGetString(option);
@@ -353,24 +353,24 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 			*version = lappend(*version, option);
 		else
 			ereport(ERROR,
-					(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+					errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 					 errmsg("invalid option \"%s\"", option->defname),
 					 errhint("Valid options for IMPORT FOREIGN SCHEMA are %s.",
-							 "as_of_timestamp, ref, snapshot_id, suffix")));
+							 "as_of_timestamp, ref, snapshot_id, suffix"));
 	}
 	options_get_selector(*version, &selector);
 	if (selector.kind == LAKE_SELECT_SNAPSHOT &&
 		(stmt->list_type != FDW_IMPORT_SCHEMA_LIMIT_TO ||
 		 list_length(stmt->table_list) != 1))
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("option \"%s\" requires LIMIT TO with exactly one table",
 						"snapshot_id"),
-				 errdetail("A snapshot id belongs to one table.")));
+				 errdetail("A snapshot id belongs to one table."));
 	if (strlen(suffix) >= NAMEDATALEN - 1)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("suffix \"%s\" is too long", suffix)));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("suffix \"%s\" is too long", suffix));
 	return suffix;
 }
 
@@ -421,9 +421,9 @@ list_tables(ImportForeignSchemaStmt *stmt, Catalog *catalog, size_t *count)
 								   name_to_lake(stmt->remote_schema), false,
 								   &tables, count))
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_SCHEMA),
+				errcode(ERRCODE_UNDEFINED_SCHEMA),
 				 errmsg("namespace \"%s\" does not exist in %s",
-						stmt->remote_schema, name_from_lake(catalog->description))));
+						stmt->remote_schema, name_from_lake(catalog->description)));
 	return tables;
 }
 
@@ -497,8 +497,8 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		if (is_imported(local_names, target.local_name))
 		{
 			ereport(NOTICE,
-					(errmsg("skipping lake table \"%s\": its truncated name conflicts with another table",
-							target.name)));
+					errmsg("skipping lake table \"%s\": its truncated name conflicts with another table",
+							target.name));
 			continue;
 		}
 		sql = try_import_table(&target, catalog);

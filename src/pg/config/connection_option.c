@@ -140,9 +140,9 @@ require_valid(bool is_valid, const ConnectionOption *option, const char *expecte
 {
 	if (!is_valid)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("invalid value for option \"%s\"", option->name),
-				 errdetail("The value must be %s.", expected)));
+				 errdetail("The value must be %s.", expected));
 }
 
 static bool
@@ -319,15 +319,15 @@ check_privilege(const ConnectionOption *option, const char *value)
 		options_check_file_role(option->name);
 	if (option->type == OPTION_ENDPOINT && !is_allowed_endpoint(value, false))
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to set option \"%s\"", option->name),
 				 errdetail("The URL is not listed in \"%s\".", "lakefdw.allowed_endpoints"),
-				 errhint("A superuser can add it to that parameter, or grant SET on the parameter to allow any URL.")));
+				 errhint("A superuser can add it to that parameter, or grant SET on the parameter to allow any URL."));
 	if (option->type == OPTION_AMBIENT && boolean_value(option, value) && !superuser())
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to set option \"%s\"", option->name),
-				 errdetail("Only superusers may allow the use of the database server's own credentials.")));
+				 errdetail("Only superusers may allow the use of the database server's own credentials."));
 }
 
 /* A Boolean option that is false counts as not set. */
@@ -363,15 +363,15 @@ check_dependencies(const ConnectionOption *option, List *options)
 
 	if (conflict != NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
-						option->name, conflict)));
+						option->name, conflict));
 	if (option->needs != NULL &&
 		find_enabled(options, option->object, option->needs) == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("option \"%s\" requires option %s", option->name,
-						options_quote_words(option->needs, " or "))));
+						options_quote_words(option->needs, " or ")));
 }
 
 /* Both kinds of key have the same property, but only one of them is secret. */
@@ -383,9 +383,9 @@ check_sse_key(List *options, const char *name, List *server_options, const char 
 	if (options_find(options, name) != NULL &&
 		(type == NULL || !options_is_word(types, type)))
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("option \"%s\" requires server option \"%s\" to be %s",
-						name, "sse_type", options_quote_words(types, " or "))));
+						name, "sse_type", options_quote_words(types, " or ")));
 }
 
 /* Without path-style requests, the name of a bucket selects a host. */
@@ -398,11 +398,11 @@ check_virtual_hosts(List *options)
 		find_enabled(options, ForeignServerRelationId, "path_style") == NULL &&
 		!is_allowed_endpoint(endpoint, true))
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to set option \"%s\"", "path_style"),
 				 errdetail("The subdomains of the endpoint are not listed in \"%s\".",
 						   "lakefdw.allowed_endpoints"),
-				 errhint("A superuser can put \"*.\" before the host in that parameter.")));
+				 errhint("A superuser can put \"*.\" before the host in that parameter."));
 }
 
 void
@@ -440,10 +440,10 @@ connection_options_check_catalog(List *options, Oid object, const char *catalog)
 		if (option != NULL && option->catalogs != NULL &&
 			!options_is_word(option->catalogs, catalog))
 			ereport(ERROR,
-					(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+					errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 					 errmsg("option \"%s\" is for servers with catalog %s, not \"%s\"",
 							option->name, options_quote_words(option->catalogs, " or "),
-							catalog)));
+							catalog));
 	}
 }
 
@@ -495,10 +495,10 @@ connection_check_mapping(Oid server_oid, Oid role, const char *catalog)
 	server = GetForeignServer(server_oid);
 	if (is_ambient_denied(server, mapping))
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("cannot use option \"%s\" with server \"%s\"",
 						connection_ambient_option(mapping), server->servername),
-				 errdetail("The database server's own credentials are used only for foreign servers that a superuser owns.")));
+				 errdetail("The database server's own credentials are used only for foreign servers that a superuser owns."));
 	connection_options_check_catalog(mapping, MAPPING, catalog);
 	check_sse_key(mapping, "sse_customer_key", server->options, "custom");
 }

@@ -46,8 +46,8 @@ check_not_empty(const char *name, const char *value)
 {
 	if (value[0] == '\0')
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("option \"%s\" must not be empty", name)));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("option \"%s\" must not be empty", name));
 }
 
 void
@@ -99,11 +99,11 @@ check_field_id(const char *name, const char *value)
 	if (errno != 0 || end == value || *end != '\0' ||
 		id < 0 || id > LAKE_MAX_USER_FIELD_ID)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("invalid value for option \"%s\": \"%s\"",
 						name, value),
 				 errhint("A field id is an integer between 0 and %d.",
-						 LAKE_MAX_USER_FIELD_ID)));
+						 LAKE_MAX_USER_FIELD_ID));
 }
 
 static void
@@ -127,10 +127,10 @@ options_check_write_role(const char *kind, const char *name)
 {
 	if (!has_privs_of_role(GetUserId(), ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to set %s \"%s\"", kind, name),
 				 errdetail("Only roles with privileges of the \"%s\" role may specify where files are written on the server.",
-						   "pg_write_server_files")));
+						   "pg_write_server_files"));
 }
 
 /* Only a new table's location is written to.  Stores confine all others. */
@@ -188,18 +188,18 @@ properties_from_json(Datum properties, int *count)
 
 	if (!JB_ROOT_IS_OBJECT(json))
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("properties must be a JSON object of strings")));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("properties must be a JSON object of strings"));
 	pairs = palloc_array(const char *, 2 * JB_ROOT_COUNT(json) + 1);
 	iterator = JsonbIteratorInit((JsonbContainer *) &json->root);
 	while ((token = JsonbIteratorNext(&iterator, &value, true)) != WJB_DONE)
 	{
 		if (token == WJB_VALUE && value.type != jbvString)
 			ereport(ERROR,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("value of property \"%s\" is not a string",
 							name_from_lake(pairs[strings - 1])),
-					 errhint("Quote it, as in {\"commit.retry.num-retries\": \"8\"}.")));
+					 errhint("Quote it, as in {\"commit.retry.num-retries\": \"8\"}."));
 		if (token == WJB_KEY || token == WJB_VALUE)
 			pairs[strings++] = string_of(&value);
 	}
@@ -319,7 +319,7 @@ throw_unknown_option(const char *name, Oid catalog)
 		near_match_consider(&match, option->name);
 	}
 	ereport(ERROR,
-			(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+			errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 			 errmsg("invalid option \"%s\"", name),
 			 connection_option_find(name, ForeignServerRelationId) != NULL ?
 			 errhint("Set this option on the server.") :
@@ -330,7 +330,7 @@ throw_unknown_option(const char *name, Oid catalog)
 			 has_many ? 0 :
 			 valid.len > 0 ?
 			 errhint("Valid options in this context are: %s.", valid.data) :
-			 errhint("There are no valid options in this context.")));
+			 errhint("There are no valid options in this context."));
 }
 
 /* Validate the name and value of a single option. */
@@ -370,9 +370,9 @@ options_get_selector(List *options, LakeSelector *selector)
 			continue;
 		if (first >= 0)
 			ereport(ERROR,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
-							names[first], names[i])));
+							names[first], names[i]));
 		first = i;
 	}
 	if (first == 0)
@@ -398,15 +398,15 @@ check_path_options(List *options)
 	{
 		if (options_find(options, excluded[i]) != NULL)
 			ereport(ERROR,
-					(errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+					errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 					 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
 							"format", excluded[i]),
-					 errdetail("Option \"format\" is for tables that are addressed by their location.")));
+					 errdetail("Option \"format\" is for tables that are addressed by their location."));
 	}
 	if (options_find(options, "location") == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("option \"format\" requires option \"location\"")));
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("option \"format\" requires option \"location\""));
 }
 
 void
@@ -430,25 +430,25 @@ options_validate(List *options, Oid catalog)
 
 	if (options_find(options, "read_optimized") != NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("option \"read_optimized\" requires option \"format\"")));
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				 errmsg("option \"read_optimized\" requires option \"format\""));
 
 	/* Not an error, because dumps of version 0.4.0 can have this combination. */
 	if (options_find(options, "metadata_location") != NULL &&
 		(options_find(options, "namespace") != NULL ||
 		 options_find(options, "table") != NULL))
 		ereport(WARNING,
-				(errmsg("options \"namespace\" and \"table\" have no effect while \"metadata_location\" is set")));
+				errmsg("options \"namespace\" and \"table\" have no effect while \"metadata_location\" is set"));
 
 	if (catalog == ForeignTableRelationId &&
 		options_find(options, "metadata_location") == NULL &&
 		(options_find(options, "namespace") == NULL ||
 		 options_find(options, "table") == NULL))
 		ereport(ERROR,
-				(errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				 errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"),
 				 options_find(options, "location") == NULL ? 0 :
-				 errhint("To read the files at that location, add the option \"format\".")));
+				 errhint("To read the files at that location, add the option \"format\"."));
 }
 
 void

@@ -44,12 +44,12 @@ coerce_numeric(const Coercion *coercion, Datum value)
 
 	if (!DatumGetBool(DirectFunctionCall2(numeric_eq, value, coerced)))
 		ereport(ERROR,
-				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
 				 errmsg("value %s has too many fractional digits for type %s",
 						DatumGetCString(DirectFunctionCall1(numeric_out,
 															value)),
 						format_type_with_typemod(NUMERICOID,
-												 coercion->typmod))));
+												 coercion->typmod)));
 	return coerced;
 }
 
@@ -59,9 +59,9 @@ coerce_time(const Coercion *coercion, Datum value)
 {
 	if (DatumGetInt64(value) % coercion->unit != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
+				errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
 				 errmsg("value has more than %d fractional digits in the seconds field",
-						coercion->typmod)));
+						coercion->typmod));
 	return value;
 }
 
@@ -75,9 +75,9 @@ coerce_varchar(const Coercion *coercion, Datum value)
 	if (pg_mbstrlen_with_len(VARDATA_ANY(string),
 							 VARSIZE_ANY_EXHDR(string)) > limit)
 		ereport(ERROR,
-				(errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
+				errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
 				 errmsg("value too long for type character varying(%d)",
-						limit)));
+						limit));
 	return value;
 }
 

@@ -9,7 +9,7 @@ pg_noinline void
 writer_throw_null(const char *name)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_NOT_NULL_VIOLATION),
+			errcode(ERRCODE_NOT_NULL_VIOLATION),
 			 errmsg("null value in required column \"%s\" of lake table",
-					name)));
+					name));
 }

@@ -156,10 +156,10 @@ create_composite(const LakeType *type, Oid row_oid, const char *name)
 			struct_throw_no_field(type, name, row_oid, NameStr(form->attname));
 		if (attributes[field] >= 0)
 			ereport(ERROR,
-					(errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					errcode(ERRCODE_AMBIGUOUS_COLUMN),
 					 errmsg("more than one attribute of type %s matches field \"%s\" of column \"%s\"",
 							format_type_be(row_oid),
-							name_from_lake(type->fields[field].name), name)));
+							name_from_lake(type->fields[field].name), name));
 		attributes[field] = i;
 	}
 	for (int i = 0; i < type->field_count; i++)
@@ -216,19 +216,19 @@ check_shape(const DatumWriter *writer, ArrayType *array)
 		return;
 	if (dimensions != writer->array->dimensions)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot store a %d-dimensional array in column \"%s\"",
 						dimensions, writer->name),
 				 errdetail("The column's lake type requires a %d-dimensional array.",
 						   writer->array->dimensions),
-				 errhint("The dimensions are those declared when the lake column was created, such as two for integer[][].")));
+				 errhint("The dimensions are those declared when the lake column was created, such as two for integer[][]."));
 	for (int i = 0; i < dimensions; i++)
 	{
 		if (ARR_LBOUND(array)[i] != 1)
 			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("lower bound of array in column \"%s\" must be 1, not %d",
-							writer->name, ARR_LBOUND(array)[i])));
+							writer->name, ARR_LBOUND(array)[i]));
 	}
 }
 
@@ -409,10 +409,10 @@ throw_not_writable(const LakeType *type, Oid type_oid, int32 typmod,
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
 	ereport(ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot write column \"%s\" of type %s as lake type %s",
 					name, format_type_with_typemod(type_oid, typmod),
-					name_from_lake(lake_type_text(arena, type)))));
+					name_from_lake(lake_type_text(arena, type))));
 }
 
 DatumWriter *
@@ -427,9 +427,9 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 	if (GetDatabaseEncoding() == PG_SQL_ASCII &&
 		(type->kind == LAKE_STRING || type->kind == LAKE_VARIANT || lake_type_is_nested(type)))
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("column \"%s\" cannot be written in a database with encoding SQL_ASCII",
-						name)));
+						name));
 	writer->type = type;
 	writer->required = required;
 	writer->name = pstrdup(name);

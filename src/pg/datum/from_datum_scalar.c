@@ -56,18 +56,18 @@ pg_noinline void
 writer_throw_range(const char *name, const LakeType *type, const char *value)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+			errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
 			 errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
-					value, name, type_text(type))));
+					value, name, type_text(type)));
 }
 
 static pg_noinline void
 throw_datetime(const DatumWriter *writer, const char *value)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
+			errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
 			 errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
-					value, writer->name, type_text(writer->type))));
+					value, writer->name, type_text(writer->type)));
 }
 
 static pg_noinline void
@@ -390,11 +390,11 @@ writer_put_bytes(const char *name, const LakeType *type, LakeBytes bytes,
 {
 	if (type->kind == LAKE_FIXED && bytes.len != (size_t) type->length)
 		ereport(ERROR,
-				(errcode(bytes.len > (size_t) type->length ?
+				errcode(bytes.len > (size_t) type->length ?
 						 ERRCODE_STRING_DATA_RIGHT_TRUNCATION :
 						 ERRCODE_STRING_DATA_LENGTH_MISMATCH),
 				 errmsg("value of %zu bytes in column \"%s\" has the wrong length for lake type %s",
-						bytes.len, name, type_text(type))));
+						bytes.len, name, type_text(type)));
 	vector_append_bytes(out, bytes);
 }
 

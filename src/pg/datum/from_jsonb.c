@@ -44,10 +44,10 @@ throw_kind(const JsonWriter *writer, const JsonbValue *json)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
 	ereport(ERROR,
-			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			 errmsg("cannot convert jsonb %s in column \"%s\" to lake type %s",
 					JsonbTypeName((JsonbValue *) json), writer->name,
-					name_from_lake(lake_type_text(arena, writer->type)))));
+					name_from_lake(lake_type_text(arena, writer->type))));
 }
 
 /* Report a JSON string that could not be parsed as the lake type. */
@@ -57,11 +57,11 @@ throw_text(const JsonWriter *writer, const JsonbValue *json)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
 	ereport(ERROR,
-			(errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
+			errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
 			 errmsg("invalid value \"%s\" in column \"%s\" for lake type %s",
 					pnstrdup(json->val.string.val, json->val.string.len),
 					writer->name,
-					name_from_lake(lake_type_text(arena, writer->type)))));
+					name_from_lake(lake_type_text(arena, writer->type))));
 }
 
 /* ---- scalars ---- */
@@ -261,11 +261,11 @@ throw_unknown_key(const JsonWriter *writer, JsonbContainer *object)
 					   json.val.string.len) == 0;
 		if (!is_known)
 			ereport(ERROR,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("column \"%s\" has no field that matches jsonb key \"%s\"",
 							writer->name,
 							pnstrdup(json.val.string.val,
-									 json.val.string.len))));
+									 json.val.string.len)));
 	}
 	elog(ERROR, "duplicate key in jsonb object of column \"%s\"", writer->name);
 }

@@ -53,15 +53,15 @@ check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 	lake_name = name_from_lake(lake_type_text(arena, type));
 	if (declaration == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("column \"%s\" has lake type %s, which is not supported",
-						column_name, lake_name)));
+						column_name, lake_name));
 	ereport(ERROR,
-			(errcode(ERRCODE_DATATYPE_MISMATCH),
+			errcode(ERRCODE_DATATYPE_MISMATCH),
 			 errmsg("cannot read lake type %s as %s in column \"%s\"",
 					lake_name, format_type_with_typemod(type_oid, typmod),
 					column_name),
-			 errhint("Declare the column as %s.", declaration)));
+			 errhint("Declare the column as %s.", declaration));
 }
 
 /* Return the vector layout of a nested type or variant. */
@@ -172,9 +172,9 @@ column_converter_create(MemoryContext context, const LakeType *type,
 		(type->kind == LAKE_STRING || type->kind == LAKE_VARIANT ||
 		 lake_type_is_nested(type)))
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("column \"%s\" cannot be read in a database with encoding SQL_ASCII",
-						column_name)));
+						column_name));
 
 	converter->column_name = pstrdup(column_name);
 	converter->type = type;

@@ -43,11 +43,11 @@ static pg_noinline void
 throw_shape(const ColumnConverter *converter, const char *detail)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
+			errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
 			 errmsg("cannot convert nested list in column \"%s\" to a multidimensional array",
 					converter->column_name),
 			 errdetail("%s", detail),
-			 errhint("Declare the column as jsonb.")));
+			 errhint("Declare the column as jsonb."));
 }
 
 /*

@@ -378,10 +378,10 @@ throw_no_lake_type(Oid type_oid, int32 typmod, const char *column_name,
 				   const char *hint)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("type %s of column \"%s\" is not supported in lake tables",
 					format_type_with_typemod(type_oid, typmod), column_name),
-			 errhint("%s", hint)));
+			 errhint("%s", hint));
 }
 
 void
@@ -529,9 +529,9 @@ struct_throw_no_field(const LakeType *type, const char *column_name,
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
 	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_COLUMN),
+			errcode(ERRCODE_UNDEFINED_COLUMN),
 			 errmsg("column \"%s\" has no field \"%s\", which type %s declares",
 					column_name, attribute, format_type_be(row_oid)),
 			 errdetail("The column's lake type is %s.",
-					   name_from_lake(lake_type_text(arena, type)))));
+					   name_from_lake(lake_type_text(arena, type))));
 }

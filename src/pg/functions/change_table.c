@@ -55,10 +55,10 @@ check_is_main(Oid relid)
 		compat_may_maintain(relid, GetUserId()))
 		return;
 	ereport(ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("permission denied for foreign table %s",
 					get_rel_name(relid)),
-			 errdetail("The foreign table's options select a version other than branch \"main\", so only its owner can change the history.")));
+			 errdetail("The foreign table's options select a version other than branch \"main\", so only its owner can change the history."));
 }
 
 /* Raise an error unless the current user has the required privileges. */
@@ -72,10 +72,10 @@ check_privilege(Oid relid, ChangePrivilege privilege)
 		pg_class_aclmask(relid, GetUserId(), WRITER_PRIVILEGES,
 						 ACLMASK_ALL) != WRITER_PRIVILEGES)
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for foreign table %s",
 						get_rel_name(relid)),
-				 errhint("Changing a table's history requires the INSERT, UPDATE, DELETE, and TRUNCATE privileges.")));
+				 errhint("Changing a table's history requires the INSERT, UPDATE, DELETE, and TRUNCATE privileges."));
 	if (privilege == CHANGE_AS_WRITER)
 		check_is_main(relid);
 }
@@ -167,8 +167,8 @@ change_get_time(FunctionCallInfo fcinfo, int argument, const char *name)
 
 	if (TIMESTAMP_NOT_FINITE(time))
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"%s\" must be finite", name)));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("argument \"%s\" must be finite", name));
 	return to_milliseconds(time);
 }
 

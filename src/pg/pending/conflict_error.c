@@ -158,12 +158,12 @@ conflict_throw(const LakeRelation *base, const PendingTable *table,
 
 	commit_stats_conflict(relation_commit_stats(base), kind);
 	ereport(ERROR,
-			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
 					name),
 			 errdetail("%s The transaction%s is based on %s. %s",
 					   reason_text(kind, reason),
 					   table == NULL ? "" : operations_text(table),
 					   base_text(base, name), head_text(base, latest)),
-			 errhint("%s", hint_text(base, table, kind))));
+			 errhint("%s", hint_text(base, table, kind)));
 }

@@ -176,12 +176,12 @@ throw_invalid_change(const LakeRelation *relation, const HistoryChange *change, 
 	if (hint == NULL && change != NULL && change->kind == HISTORY_CHERRYPICK)
 		hint = "If the table lacks the change, run the statements that made it again, on the current version.";
 	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot change the history of lake table \"%s.%s\"",
 					name_from_lake(relation->options->name_space),
 					name_from_lake(relation->options->table)),
 			 errdetail("%s", redact_paths(pstrdup(name_from_lake(attempt->conflict)))),
-			 hint != NULL ? errhint("%s", hint) : 0));
+			 hint != NULL ? errhint("%s", hint) : 0);
 }
 
 /*
@@ -229,7 +229,7 @@ begin_next_log(const Chain *chain, const LakeRelation *relation, size_t mark)
 	PendingTable *table = chain->table;
 	LakeRelation version = *relation;
 	PendingTable *next;
-	LakePin		pin;
+	PinInfo		pin;
 
 	version.table = chain->head;
 	next = pending_create(&version, table);

@@ -246,16 +246,16 @@ add_deletes(ChangeBuilder *builder, const RegisteredFile *file)
 static bool
 merges_on_read(const PendingTable *table)
 {
-	bool		merges = table->write->delete_merges;
+	ChangeMode	mode = table->write->delete_mode;
 
 	for (int i = 0; i < table->extent.reads; i++)
 	{
 		if (table->reads[i].use == PENDING_UPDATE)
-			merges = table->write->update_merges;
+			mode = table->write->update_mode;
 		else if (table->reads[i].use == PENDING_MERGE)
-			return table->write->merge_merges;
+			return table->write->merge_mode == CHANGE_MERGE_ON_READ;
 	}
-	return merges;
+	return mode == CHANGE_MERGE_ON_READ;
 }
 
 /* Applies the log's deletes to spilled and committed files. */

@@ -301,9 +301,9 @@ register_file(PendingTable *table, const ScanTask *task)
 	count = count_file_rows(table, task);
 	if (count >= PENDING_FIRST_ROW - table->next_first)
 		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("foreign table \"%s\" has more rows than a transaction can change",
-						table->relation->name)));
+						table->relation->name));
 	PENDING_GROW(table, table->registered, table->registered_count,
 				 table->registered_capacity);
 	file = MemoryContextAllocZero(table->context, sizeof *file);

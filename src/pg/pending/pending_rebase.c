@@ -295,7 +295,7 @@ rebase(PendingTable *table, const CommittedVersion *pointer)
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	UncommittedFiles *uncommitted = pending_store(table)->uncommitted;
 	size_t		mark = uncommitted_mark(uncommitted);
-	LakePin		pin;
+	PinInfo		pin;
 
 	PG_TRY();
 	{

@@ -38,8 +38,8 @@ analyze_condition(Oid relid, const char *argument, const char *source)
 	condition = transformWhereClause(state, condition, EXPR_KIND_WHERE, "WHERE");
 	if (state->p_hasSubLinks)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot use subquery in argument \"%s\"", argument)));
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot use subquery in argument \"%s\"", argument));
 	assign_expr_collations(state, condition);
 	error_context_stack = context.previous;
 	free_parsestate(state);
@@ -95,9 +95,9 @@ filter_text_parse(const LakeRelation *relation, const char *argument, const char
 									   DatumGetBool(((Const *) qual)->constvalue));
 	else if (pushdown_qual(&scope, qual, &predicate) != PUSH_DONE)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot select files by the condition in argument \"%s\"", argument),
-				 errhint("Compare columns with constant values.  To compare text by order, add COLLATE \"C\".")));
+				 errhint("Compare columns with constant values.  To compare text by order, add COLLATE \"C\"."));
 	predicate = predicate_normalize(scope.arena, predicate);
 	FreeExecutorState(scope.value_arg);
 	return predicate;

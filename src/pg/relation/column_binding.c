@@ -84,12 +84,12 @@ find_folded(const LakeSchema *schema, const char *name,
 			return NULL;
 		if (found != NULL)
 			ereport(ERROR,
-					(errcode(ERRCODE_AMBIGUOUS_COLUMN),
+					errcode(ERRCODE_AMBIGUOUS_COLUMN),
 					 errmsg("column \"%s\" of foreign table \"%s\" matches both lake columns \"%s\" and \"%s\"",
 							name_from_lake(name), relation_name,
 							name_from_lake(found->name),
 							name_from_lake(field->name)),
-					 errhint("Set the column_name option of the column.")));
+					 errhint("Set the column_name option of the column."));
 		found = field;
 	}
 	return found;
@@ -173,15 +173,15 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 
 	if (uses_id(scope, key))
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_COLUMN),
+				errcode(ERRCODE_UNDEFINED_COLUMN),
 				 errmsg("column \"%s\" of foreign table \"%s\" refers to field id %d, which does not exist in the lake table",
 						key->attribute, scope->relation_name, key->field_id),
-				 errhint("The lake column may have been dropped.  Use lake.sync_schema() with drop_columns => true to update the foreign table.")));
+				 errhint("The lake column may have been dropped.  Use lake.sync_schema() with drop_columns => true to update the foreign table."));
 	near_match_init(&match, lake_name(key));
 	for (int i = 0; i < scope->declared->field_count; i++)
 		near_match_consider(&match, scope->declared->fields[i].name);
 	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_COLUMN),
+			errcode(ERRCODE_UNDEFINED_COLUMN),
 			 errmsg("the lake table of foreign table \"%s\" has no column \"%s\"",
 					scope->relation_name, name_from_lake(match.wanted)),
 			 scope->ids != FIELD_IDS_STALE || scope->table->format->binds_by_name ? 0 :
@@ -189,7 +189,7 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 			 match.best == NULL ?
 			 errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table.") :
 			 errhint("Perhaps you meant the lake column \"%s\".",
-					 name_from_lake(match.best))));
+					 name_from_lake(match.best)));
 }
 
 /*

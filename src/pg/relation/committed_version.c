@@ -98,10 +98,10 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 	/* A worker cannot see the leader's pins, and might pin another version. */
 	if (IsParallelWorker())
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_TRANSACTION_STATE),
+				errcode(ERRCODE_INVALID_TRANSACTION_STATE),
 				 errmsg("cannot read lake table \"%s\" of a %s catalog in a parallel worker",
 						name_from_lake(options_table_name(options)), relation->catalog->ops->name),
-				 errhint("Mark functions that read it PARALLEL RESTRICTED.")));
+				 errhint("Mark functions that read it PARALLEL RESTRICTED."));
 	handle = committed_version_load(relation, NULL);
 	if (IsolationIsSerializable())
 	{

@@ -39,7 +39,7 @@
 typedef struct PinHold PinHold;
 
 /* The version of one table that a range of snapshots reads. */
-typedef struct Pin
+typedef struct SnapshotPin
 {
 	dlist_node	node;
 	char	   *key;			/* see LakeRelation.key */
@@ -52,7 +52,7 @@ typedef struct Pin
 	uint32		last_mark;
 	PinTime		time;			/* time of the latest lookup that found it */
 	dlist_head	holds;
-} Pin;
+} SnapshotPin;
 
 /* A portal's reference to a pin, allocated in the portal's context. */
 struct PinHold
@@ -86,14 +86,14 @@ static List *scanned_keys = NIL;
  * created by changing the table's history.  A version of the second kind is
  * visible only to later commands of this transaction.
  */
-typedef struct KeptPin
+typedef struct WritePin
 {
 	dlist_node	node;
 	MemoryContext context;		/* owns this struct, so that exception blocks
 								 * in a loop do not leak memory */
-	LakePin    *pin;
+	PinInfo    *pin;
 	Snapshot	snapshot;		/* registered with the transaction, or NULL */
-} KeptPin;
+} WritePin;
 
 /* All KeptPins, newest first, under TopTransactionContext. */
 static dlist_head kept_pins = DLIST_STATIC_INIT(kept_pins);
@@ -106,7 +106,7 @@ release_snapshots(void)
 
 	dlist_foreach(iter, &kept_pins)
 	{
-		KeptPin    *kept = dlist_container(KeptPin, node, iter.cur);
+		WritePin    *kept = dlist_container(WritePin, node, iter.cur);
 
 		if (kept->snapshot != NULL)
 			UnregisterSnapshotFromOwner(kept->snapshot,
@@ -158,10 +158,10 @@ copy_or_null(const char *text)
 }
 
 /* Returns a deep copy in the current memory context. */
-static LakePin *
-copy_pin(const LakePin *pin)
+static PinInfo *
+copy_pin(const PinInfo *pin)
 {
-	LakePin    *copy = palloc(sizeof *copy);
+	PinInfo    *copy = palloc(sizeof *copy);
 
 	*copy = *pin;
 	copy->key = pstrdup(pin->key);
@@ -205,14 +205,14 @@ pin_time_precedes(const PinTime *a, const PinTime *b)
 /* ---- versions that pending changes depend on ---- */
 
 /* Returns the table's newest kept pin, or NULL. */
-static KeptPin *
+static WritePin *
 find_kept(const char *key)
 {
 	dlist_iter	iter;
 
 	dlist_foreach(iter, &kept_pins)
 	{
-		KeptPin    *kept = dlist_container(KeptPin, node, iter.cur);
+		WritePin    *kept = dlist_container(WritePin, node, iter.cur);
 
 		if (strcmp(kept->pin->key, key) == 0)
 			return kept;
@@ -227,12 +227,12 @@ pin_is_kept(const char *key)
 }
 
 /* Adds a copy of pin to kept_pins, without a snapshot. */
-static KeptPin *
-keep_pin(const LakePin *pin)
+static WritePin *
+keep_pin(const PinInfo *pin)
 {
 	MemoryContext context;
 	MemoryContext caller;
-	KeptPin    *kept;
+	WritePin    *kept;
 
 	register_xact_callback();
 	context = AllocSetContextCreate(TopTransactionContext, "lake kept pin",
@@ -248,7 +248,7 @@ keep_pin(const LakePin *pin)
 }
 
 void
-pin_keep(const LakePin *pin, Snapshot snapshot)
+pin_keep(const PinInfo *pin, Snapshot snapshot)
 {
 	if (find_kept(pin->key) != NULL)
 		return;
@@ -266,16 +266,16 @@ pin_keep(const LakePin *pin, Snapshot snapshot)
 }
 
 void
-pin_replace(const LakePin *pin)
+pin_replace(const PinInfo *pin)
 {
 	(void) keep_pin(pin);
 }
 
 void
-pin_move(const LakePin *pin)
+pin_move(const PinInfo *pin)
 {
-	KeptPin    *old = find_kept(pin->key);
-	KeptPin    *kept = keep_pin(pin);
+	WritePin    *old = find_kept(pin->key);
+	WritePin    *kept = keep_pin(pin);
 
 	kept->snapshot = old->snapshot;
 	dlist_delete(&old->node);
@@ -285,7 +285,7 @@ pin_move(const LakePin *pin)
 void
 pin_release(const char *key)
 {
-	KeptPin    *kept = find_kept(key);
+	WritePin    *kept = find_kept(key);
 
 	if (kept == NULL)
 		return;
@@ -310,7 +310,7 @@ release_hold(void *arg)
 
 /* Retains the pin for the life of the active portal, which may reuse it. */
 static void
-hold_pin(Pin *pin)
+hold_pin(SnapshotPin *pin)
 {
 	PinHold    *hold;
 	dlist_iter	iter;
@@ -348,7 +348,7 @@ mark_snapshot(Snapshot snapshot)
 }
 
 /* Returns the table's newest pin that covers the snapshot, or NULL. */
-static Pin *
+static SnapshotPin *
 find_pin(const char *key, Snapshot snapshot)
 {
 	uint32		mark;
@@ -359,7 +359,7 @@ find_pin(const char *key, Snapshot snapshot)
 	mark = mark_snapshot(snapshot);
 	dlist_foreach(iter, &pins)
 	{
-		Pin		   *pin = dlist_container(Pin, node, iter.cur);
+		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (pin->first_mark <= mark && mark <= pin->last_mark &&
 			strcmp(pin->key, key) == 0)
@@ -371,7 +371,7 @@ find_pin(const char *key, Snapshot snapshot)
 const TableHandle *
 pin_find(const char *key, Snapshot snapshot)
 {
-	Pin		   *pin = find_pin(key, snapshot);
+	SnapshotPin		   *pin = find_pin(key, snapshot);
 
 	if (pin == NULL)
 		return NULL;
@@ -382,7 +382,7 @@ pin_find(const char *key, Snapshot snapshot)
 PinTime
 pin_time(const char *key, Snapshot snapshot)
 {
-	const Pin  *pin = find_pin(key, snapshot);
+	const SnapshotPin  *pin = find_pin(key, snapshot);
 
 	return pin != NULL ? pin->time : snapshot_time(snapshot);
 }
@@ -396,7 +396,7 @@ evict_unheld_pins(void)
 
 	dlist_foreach_modify(iter, &pins)
 	{
-		Pin		   *pin = dlist_container(Pin, node, iter.cur);
+		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (pin->first_mark == 0 || !dlist_is_empty(&pin->holds) ||
 			++count <= MAX_UNHELD_PINS)
@@ -419,12 +419,12 @@ evict_unheld_pins(void)
 static bool
 extend_pin(const char *key, uint32 mark, const TableHandle *handle)
 {
-	Pin		   *highest = NULL;
+	SnapshotPin		   *highest = NULL;
 	dlist_iter	iter;
 
 	dlist_foreach(iter, &pins)
 	{
-		Pin		   *pin = dlist_container(Pin, node, iter.cur);
+		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (strcmp(pin->key, key) == 0 &&
 			(highest == NULL || pin->last_mark > highest->last_mark))
@@ -445,7 +445,7 @@ create_pin(const char *key, uint32 mark, const TableHandle *handle,
 		   PinTime time)
 {
 	MemoryContext caller;
-	Pin		   *pin;
+	SnapshotPin		   *pin;
 
 	evict_unheld_pins();
 	caller = MemoryContextSwitchTo(TopTransactionContext);
@@ -485,7 +485,7 @@ pin_confirm(const char *key, const char *location, const char *uuid)
 
 	dlist_foreach(iter, &pins)
 	{
-		Pin		   *pin = dlist_container(Pin, node, iter.cur);
+		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (strcmp(pin->key, key) != 0 || strcmp(pin->handle.location, location) != 0)
 			continue;
@@ -504,7 +504,7 @@ pin_note_creation(const char *key)
 
 	dlist_foreach(iter, &pins)
 	{
-		Pin		   *pin = dlist_container(Pin, node, iter.cur);
+		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (strcmp(pin->key, key) != 0)
 			continue;
@@ -520,7 +520,7 @@ pin_metadata(const char *key, const char *location)
 
 	dlist_foreach(iter, &pins)
 	{
-		Pin		   *pin = dlist_container(Pin, node, iter.cur);
+		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (pin->first_mark == 0 && strcmp(pin->key, key) == 0 &&
 			strcmp(pin->handle.location, location) == 0)
@@ -532,12 +532,12 @@ pin_metadata(const char *key, const char *location)
 /* ---- reporting for lake.pins() ---- */
 
 /* A pin that is reported until its memory context is reset. */
-typedef struct ShownPin
+typedef struct ListedPin
 {
 	dlist_node	node;
-	LakePin		pin;
+	PinInfo		pin;
 	MemoryContextCallback callback;
-} ShownPin;
+} ListedPin;
 
 /* ShownPins of running statements and open cursors, newest first. */
 static dlist_head statement_pins = DLIST_STATIC_INIT(statement_pins);
@@ -550,7 +550,7 @@ equal_or_null(const char *a, const char *b)
 
 /* Are the pins duplicates, ignoring which foreign table took them? */
 static bool
-is_same_version(const LakePin *a, const LakePin *b)
+is_same_version(const PinInfo *a, const PinInfo *b)
 {
 	return a->snapshot_id == b->snapshot_id &&
 		a->is_transaction == b->is_transaction &&
@@ -560,7 +560,7 @@ is_same_version(const LakePin *a, const LakePin *b)
 }
 
 static bool
-has_version(List *list, const LakePin *wanted)
+has_version(List *list, const PinInfo *wanted)
 {
 	ListCell   *cell;
 
@@ -572,24 +572,24 @@ has_version(List *list, const LakePin *wanted)
 	return false;
 }
 
-/* Memory context reset callback: stops reporting a ShownPin. */
+/* Memory context reset callback: stops reporting a ListedPin. */
 static void
 hide_pin(void *arg)
 {
-	dlist_delete(&((ShownPin *) arg)->node);
+	dlist_delete(&((ListedPin *) arg)->node);
 }
 
 void
-pin_show(const LakePin *pin)
+pin_show(const PinInfo *pin)
 {
-	const KeptPin *kept = find_kept(pin->key);
+	const WritePin *kept = find_kept(pin->key);
 
 	if (kept != NULL && strcmp(kept->pin->metadata_location,
 							   pin->metadata_location) == 0)
 		return;
 	if (IsolationUsesXactSnapshot())
 	{
-		LakePin		wanted = *pin;
+		PinInfo		wanted = *pin;
 		MemoryContext caller;
 
 		wanted.is_transaction = true;
@@ -602,7 +602,7 @@ pin_show(const LakePin *pin)
 	}
 	else
 	{
-		ShownPin   *shown = palloc0(sizeof *shown);
+		ListedPin   *shown = palloc0(sizeof *shown);
 
 		shown->pin = *pin;
 		shown->callback.func = hide_pin;
@@ -615,15 +615,15 @@ pin_show(const LakePin *pin)
 
 /* Does any kept pin, not necessarily the newest, have this version? */
 static bool
-is_kept(const LakePin *pin)
+is_kept(const PinInfo *pin)
 {
-	LakePin		kept = *pin;
+	PinInfo		kept = *pin;
 	dlist_iter	iter;
 
 	kept.is_transaction = true;
 	dlist_foreach(iter, &kept_pins)
 	{
-		if (is_same_version(dlist_container(KeptPin, node, iter.cur)->pin,
+		if (is_same_version(dlist_container(WritePin, node, iter.cur)->pin,
 							&kept))
 			return true;
 	}
@@ -639,7 +639,7 @@ pin_list(void)
 
 	dlist_reverse_foreach(iter, &kept_pins)
 	{
-		KeptPin    *kept = dlist_container(KeptPin, node, iter.cur);
+		WritePin    *kept = dlist_container(WritePin, node, iter.cur);
 
 		if (find_kept(kept->pin->key) == kept)
 			list = lappend(list, copy_pin(kept->pin));
@@ -651,7 +651,7 @@ pin_list(void)
 	}
 	dlist_reverse_foreach(iter, &statement_pins)
 	{
-		const ShownPin *shown = dlist_container(ShownPin, node, iter.cur);
+		const ListedPin *shown = dlist_container(ListedPin, node, iter.cur);
 
 		/* An INSERT's pin outlives it; omit it if it duplicates a kept pin. */
 		if (!has_version(list, &shown->pin) && !is_kept(&shown->pin))

@@ -29,7 +29,7 @@ typedef struct CommittedVersion
 } CommittedVersion;
 
 /* One row of lake.pins(). */
-typedef struct LakePin
+typedef struct PinInfo
 {
 	Oid			relid;			/* foreign table that took the pin */
 	const char *key;			/* identity of the lake table */
@@ -40,10 +40,10 @@ typedef struct LakePin
 	const char *metadata_location;
 	TimestampTz pinned_at;
 	bool		is_transaction; /* held by the transaction, not a statement? */
-} LakePin;
+} PinInfo;
 
 /*
- * Returns a LakePin for each table version in use by the transaction, its
+ * Returns a PinInfo for each table version in use by the transaction, its
  * running statements or its open cursors, in the current memory context.
  */
 extern List *pin_list(void);
@@ -66,13 +66,13 @@ extern void pin_advance(const Catalog *catalog, const char *key,
  * Records that pending changes depend on this version, until pin_release or
  * the end of the transaction.  snapshot stays registered to protect the files.
  */
-extern void pin_keep(const LakePin *pin, Snapshot snapshot);
+extern void pin_keep(const PinInfo *pin, Snapshot snapshot);
 
 /* Adds a kept pin for a version that this transaction has created. */
-extern void pin_replace(const LakePin *pin);
+extern void pin_replace(const PinInfo *pin);
 
 /* Updates the table's newest kept pin after a rebase. */
-extern void pin_move(const LakePin *pin);
+extern void pin_move(const PinInfo *pin);
 
 /* Undoes the table's latest pin_keep or pin_replace. */
 extern void pin_release(const char *key);
@@ -121,7 +121,7 @@ extern bool pin_is_kept(const char *key);
  * snapshot, the entry lasts until it ends.  Otherwise the entry lasts as long
  * as the current memory context, which must own the strings.
  */
-extern void pin_show(const LakePin *pin);
+extern void pin_show(const PinInfo *pin);
 
 /* Records that the transaction scans a table, if it is SERIALIZABLE. */
 extern void pin_note_scan(const char *key);

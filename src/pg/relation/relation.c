@@ -66,12 +66,12 @@ check_mapping(const ForeignServer *server, const LakeServerOptions *options,
 	if (may_map(server, options, role))
 		return;
 	ereport(ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("role \"%s\" is not allowed to map tables of server \"%s\"",
 					GetUserNameFromId(role, false), server->servername),
 			 options->mapping_by_usage ?
 			 errhint("Grant USAGE on the server to the role.") :
-			 errhint("Make the role a member of the server owner's role, or set the server's mapping option to 'usage'.")));
+			 errhint("Make the role a member of the server owner's role, or set the server's mapping option to 'usage'."));
 }
 
 ObjectStore *
@@ -97,12 +97,12 @@ lake_writing_store(Oid server_oid, Oid role)
 	if (path_rules_have_local(store->rules) &&
 		!has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("owner \"%s\" of server \"%s\" is not allowed to write files",
 						GetUserNameFromId(server->owner, false),
 						server->servername),
 				 errhint("Grant role \"%s\" to the server's owner.",
-						 "pg_write_server_files")));
+						 "pg_write_server_files"));
 	catalog_identity_check_write();
 	store->durable = enableFsync;
 	return store;
@@ -235,11 +235,11 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 	if (relation->table->uuid != NULL &&
 		!pin_confirm(relation->key, handle->location, relation->table->uuid))
 		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
 						name_from_lake(options_table_name(relation->options))),
 				 errdetail("The table has been replaced by another table of the same name."),
-				 errhint("The transaction might succeed if retried.")));
+				 errhint("The transaction might succeed if retried."));
 	access_check_version(relation->key, relation->access, catalog,
 						 options_ident(relation->options), relation->table);
 }
@@ -308,12 +308,12 @@ choose_selector(LakeSelector *selector, Oid relid, const LakeOpen *how,
 		selector->kind = LAKE_SELECT_CURRENT;
 }
 
-LakePin
+PinInfo
 lake_relation_pin(const LakeRelation *relation)
 {
 	const LakeTableOptions *options = relation->options;
 	bool		in_catalog = options_path(options) == NULL;
-	LakePin		pin = {
+	PinInfo		pin = {
 		.relid = relation->relid,
 		.key = relation->key,
 		.catalog = in_catalog ? relation->server->catalog : NULL,
@@ -389,7 +389,7 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 	}
 	if (how->snapshot != NULL)
 	{
-		LakePin		pin = lake_relation_pin(relation);
+		PinInfo		pin = lake_relation_pin(relation);
 
 		pin_show(&pin);
 	}

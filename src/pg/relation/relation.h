@@ -155,7 +155,7 @@ extern TableHandle lake_relation_handle(const LakeRelation *relation);
 extern void lake_relation_move(LakeRelation *relation, const TableHandle *handle);
 
 /* Describes the version for lake.pins(), borrowing the relation's strings. */
-extern LakePin lake_relation_pin(const LakeRelation *relation);
+extern PinInfo lake_relation_pin(const LakeRelation *relation);
 
 /*
  * Opens another metadata file of the relation's lake table.  The result is

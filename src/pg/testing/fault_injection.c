@@ -93,7 +93,7 @@ trace(const char *what, const char *name)
 	if (!is_traced)
 		return;
 	HOLD_INTERRUPTS();
-	ereport(NOTICE, (errmsg_internal("%s %s", what, name)));
+	ereport(NOTICE, errmsg_internal("%s %s", what, name));
 	RESUME_INTERRUPTS();
 	errno = error;
 }
@@ -201,9 +201,9 @@ maybe_fail_alloc(Size size)
 {
 	if (should_fail("alloc"))
 		ereport(ERROR,
-				(errcode(ERRCODE_OUT_OF_MEMORY),
+				errcode(ERRCODE_OUT_OF_MEMORY),
 				 errmsg("out of memory"),
-				 errdetail("Failed on request of size %zu.", size)));
+				 errdetail("Failed on request of size %zu.", size));
 }
 
 void *

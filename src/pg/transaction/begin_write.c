@@ -41,25 +41,25 @@ check_writable(const LakeRelation *relation, PendingUse use)
 
 	if (catalog_is_read_only(relation->catalog))
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot %s foreign table \"%s\": it refers to %s instead of a table in a catalog",
 						action, relation->name, relation->catalog->description),
-				 errhint("Register the metadata file with lake.register_table, and create a foreign table for it.")));
+				 errhint("Register the metadata file with lake.register_table, and create a foreign table for it."));
 	if (relation->branch == NULL)
 		ereport(ERROR,
-				(errcode(use == PENDING_LOCK ? ERRCODE_FEATURE_NOT_SUPPORTED :
+				errcode(use == PENDING_LOCK ? ERRCODE_FEATURE_NOT_SUPPORTED :
 						 ERRCODE_READ_ONLY_SQL_TRANSACTION),
 				 errmsg("cannot %s an old version of foreign table \"%s\"",
 						action, relation->name),
-				 errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref.")));
+				 errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref."));
 	if (use != PENDING_LOCK && path_rules_have_local(relation->store->rules) &&
 		!has_privs_of_role(relation->server->owner,
 						   ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("owner \"%s\" of the foreign server is not allowed to write files",
 						GetUserNameFromId(relation->server->owner, false)),
-				 errhint("Grant the role \"%s\" to the server's owner.", "pg_write_server_files")));
+				 errhint("Grant the role \"%s\" to the server's owner.", "pg_write_server_files"));
 	if (use != PENDING_LOCK)
 		catalog_identity_check_write();
 	if (use == PENDING_INSERT && relation->table->current_snapshot != NULL)
@@ -127,7 +127,7 @@ adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 static void
 pin_table(PendingTable *table, const LakeRelation *relation)
 {
-	LakePin		pin;
+	PinInfo		pin;
 
 	if (table->extent.is_pinned)
 		return;
@@ -175,10 +175,10 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 	wap_id = lake_wap_id[0] != '\0' ? lake_wap_id : NULL;
 	if (wap_id != NULL && !table->write->stages_for_audit)
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("lakefdw.wap_id is set, but foreign table \"%s\" does not allow staged writes",
 						relation->name),
-				 errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id.")));
+				 errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id."));
 	if (wap_id != NULL && has_staged(table, wap_id))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -203,10 +203,10 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 	else if ((wap_id == NULL) != (table->wap_id == NULL) ||
 			 (wap_id != NULL && strcmp(wap_id, table->wap_id) != 0))
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("lakefdw.wap_id has changed since the transaction wrote to foreign table \"%s\"",
 						relation->name),
-				 errhint("Commit before you change the setting.")));
+				 errhint("Commit before you change the setting."));
 	if (strcmp(table->branch, relation->branch) == 0)
 		return table;
 	pin_table(table, relation);
@@ -233,11 +233,11 @@ check_files_writable(const PendingTable *table, PendingUse use)
 	}
 	if (use != PENDING_INSERT && write->is_append_only)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot update or delete rows of foreign table \"%s\"", table->relation->name),
-				 errdetail("The lake table is append-only.")));
+				 errdetail("The lake table is append-only."));
 	lake_store_check_writable(store, arena, write->data_directory);
-	if (use != PENDING_DELETE || !write->delete_merges)
+	if (use != PENDING_DELETE || write->delete_mode == CHANGE_COPY_ON_WRITE)
 		data_writer_check(arena, write);
 }
 
@@ -293,10 +293,10 @@ check_same_access(const PendingTable *table, const LakeRelation *relation)
 {
 	if (!pending_is_blank(table) && strcmp(table->relation->access, relation->access) != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot change foreign table \"%s\" with different credentials in one transaction",
 						relation->name),
-				 errdetail("The transaction has changed or locked the lake table using other server or user mapping options.")));
+				 errdetail("The transaction has changed or locked the lake table using other server or user mapping options."));
 }
 
 PendingTable *

@@ -27,11 +27,11 @@ throw_gone(const EntryCommit *entry)
 	const LakeTableOptions *options = entry->table->relation->options;
 
 	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_TABLE),
+			errcode(ERRCODE_UNDEFINED_TABLE),
 			 errmsg("lake table \"%s.%s\" was dropped, renamed or replaced by a concurrent commit",
 					name_from_lake(options->name_space),
 					name_from_lake(options->table)),
-			 errdetail("None of the transaction's changes have been committed.")));
+			 errdetail("None of the transaction's changes have been committed."));
 }
 
 static bool

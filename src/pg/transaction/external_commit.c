@@ -94,7 +94,7 @@ external_commit_check_pair(const LakeRelation *first, const LakeRelation *second
 	if (obstacle == NULL)
 		return;
 	ereport(ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot change lake tables \"%s.%s\" and \"%s.%s\" in one transaction",
 					name_from_lake(first->options->name_space),
 					name_from_lake(first->options->table),
@@ -103,7 +103,7 @@ external_commit_check_pair(const LakeRelation *first, const LakeRelation *second
 			 errdetail_internal("%s", obstacle),
 			 first->catalog->ops->is_table_log || second->catalog->ops->is_table_log ?
 			 errhint("Use separate transactions.") :
-			 errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table.")));
+			 errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table."));
 }
 
 bool
@@ -227,11 +227,11 @@ report_unknown_outcome(const Attempt *attempt, const ErrorData *error)
 {
 	committed_table = NULL;		/* the warning would repeat this error */
 	ereport(ERROR,
-			(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
+			errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
 			 errmsg("outcome of the commit to lake table \"%s\" is unknown: %s",
 					table_name(attempt->intents[0].ident), error->message),
 			 errdetail("The commit's files have been kept, and the rest of the transaction was rolled back."),
-			 errhint("Call lake.resolve_commits() before you retry the transaction.")));
+			 errhint("Call lake.resolve_commits() before you retry the transaction."));
 }
 
 /* After an error of unknown effect, return only if the commit succeeded. */
@@ -282,10 +282,10 @@ reconcile_commit(Attempt *attempt)
 		return;
 	commit_intent_keep(attempt->intents, attempt->count);
 	ereport(WARNING,
-			(errcode(error->sqlerrcode),
+			errcode(error->sqlerrcode),
 			 errmsg("commit to lake table \"%s\" might have overwritten a concurrent change to a branch or tag: %s",
 					committed_table, error->message),
-			 errhint("Call lake.resolve_commits() to restore it.")));
+			 errhint("Call lake.resolve_commits() to restore it."));
 }
 
 /* Copy an attempt, with the parts of its TableCommits that reconciliation needs. */
@@ -466,7 +466,7 @@ end_transaction(XactEvent event, void *arg)
 		case XACT_EVENT_ABORT:
 			if (committed_table != NULL)
 				ereport(WARNING,
-						(errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
+						errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
 						 is_uncertain ?
 						 errmsg("changes to lake table \"%s\" might have been committed, but the rest of the transaction was rolled back",
 								committed_table) :
@@ -474,7 +474,7 @@ end_transaction(XactEvent event, void *arg)
 								committed_table),
 						 errdetail("The table is in a %s catalog, which cannot roll back a commit.",
 								   catalog_name),
-						 errhint("Find the commit in lake.external_commits, and use lake.rollback_to_snapshot() to undo it.")));
+						 errhint("Find the commit in lake.external_commits, and use lake.rollback_to_snapshot() to undo it."));
 			break;
 		default:
 			return;

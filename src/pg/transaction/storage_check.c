@@ -63,9 +63,9 @@ storage_check_metadata(const LakeRelation *relation)
 	if (backend->missing_hint != NULL)
 		store_throw_missing(backend, "metadata file", location);
 	ereport(WARNING,
-			(errcode(ERRCODE_UNDEFINED_FILE),
+			errcode(ERRCODE_UNDEFINED_FILE),
 			 errmsg("metadata file \"%s\" of foreign table \"%s\" does not exist",
 					name_from_lake(location), relation->name),
 			 errdetail("If the catalog has written this file, other engines will not find the files that are written here."),
-			 errhint("Check that the server's endpoint and path_map lead to the storage that the catalog uses.")));
+			 errhint("Check that the server's endpoint and path_map lead to the storage that the catalog uses."));
 }

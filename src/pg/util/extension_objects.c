@@ -82,8 +82,8 @@ extension_table_open(const char *name, LOCKMODE mode)
 
 	if (!OidIsValid(relid))
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("table \"lake.%s\" does not exist", name)));
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				 errmsg("table \"lake.%s\" does not exist", name));
 
 	/*
 	 * Callers trust the table's columns and contents, but the owner of the
@@ -92,9 +92,9 @@ extension_table_open(const char *name, LOCKMODE mode)
 	if (getExtensionOfObject(RelationRelationId, relid) !=
 		get_extension_oid("lakefdw", false))
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("table \"lake.%s\" is not a member of extension \"lakefdw\"",
-						name)));
+						name));
 	return table_open(relid, mode);
 }
 

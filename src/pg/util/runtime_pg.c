@@ -362,8 +362,8 @@ lake_throw(LakeErrorCode code, const char *fmt,...)
 	throw_if_guarded(code, message);
 	errno = errno_for_lake(code);
 	ereport(ERROR,
-			(errcode_for_lake(code),
-			 errmsg_internal("%s", message)));
+			errcode_for_lake(code),
+			 errmsg_internal("%s", message));
 	pg_unreachable();
 }
 
@@ -383,9 +383,9 @@ lake_throw_hint(LakeErrorCode code, const char *hint, const char *fmt,...)
 	sanitize_message(sanitized);
 	errno = errno_for_lake(code);
 	ereport(ERROR,
-			(errcode_for_lake(code),
+			errcode_for_lake(code),
 			 errmsg_internal("%s", message),
-			 errhint("%s", sanitized)));
+			 errhint("%s", sanitized));
 	pg_unreachable();
 }
 
@@ -561,7 +561,7 @@ lake_log(LakeLogLevel level, const char *fmt,...)
 	va_start(args, fmt);
 	format_message(message, fmt, args);
 	va_end(args);
-	ereport(levels[level], (errmsg_internal("%s", message)));
+	ereport(levels[level], errmsg_internal("%s", message));
 }
 
 /* ---- file descriptors ---- */

@@ -86,8 +86,8 @@ lake_temp_write(LakeTempFile *file, uint64_t offset, const void *data, size_t le
 	if (FileWrite(file->file, unconstify(void *, data), len, offset,
 				  WAIT_EVENT_BUFFILE_WRITE) != (ssize_t) len)
 		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not write to temporary file: %m")));
+				errcode_for_file_access(),
+				 errmsg("could not write to temporary file: %m"));
 }
 
 void
@@ -98,8 +98,8 @@ lake_temp_read(LakeTempFile *file, uint64_t offset, void *data, size_t len)
 	if (file->file <= 0 ||
 		FileRead(file->file, data, len, offset, WAIT_EVENT_BUFFILE_READ) != (ssize_t) len)
 		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not read from temporary file: %m")));
+				errcode_for_file_access(),
+				 errmsg("could not read from temporary file: %m"));
 }
 
 /*

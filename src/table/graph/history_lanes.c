@@ -251,7 +251,7 @@ measure_columns(LakeArena *arena, const HistoryTree *tree, const GraphLine *line
 static const char *
 shorten(LakeArena *arena, const char *text, size_t max_chars)
 {
-	LakeBytes	bytes = {(const uint8_t *) text, strlen(text)};
+	LakeBytes	bytes = text_as_bytes(text);
 	size_t		count = 0;
 	size_t		start;
 	size_t		end;

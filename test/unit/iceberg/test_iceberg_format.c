@@ -33,9 +33,9 @@ main(void)
 	static const FormatTarget targets[] = {
 		{&iceberg_format, 1, MERGE_ON_READ, .commit = commit_metadata},
 		{&iceberg_format, 2, MERGE_ON_READ, .commit = commit_metadata,
-		.delete_merges = true, .delete_kind = DELETE_POSITION},
+		.delete_mode = CHANGE_MERGE_ON_READ, .delete_kind = DELETE_POSITION},
 		{&iceberg_format, 3, MERGE_ON_READ, .commit = commit_metadata,
-		.delete_merges = true, .delete_kind = DELETE_VECTOR, .row_lineage = true}
+		.delete_mode = CHANGE_MERGE_ON_READ, .delete_kind = DELETE_VECTOR, .row_lineage = true}
 	};
 
 	return format_suite_run(targets, sizeof targets / sizeof *targets);

@@ -181,11 +181,11 @@ check_rewritable(const LakeModify *modify, const char *action)
 
 	if (field != NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot %s foreign table \"%s\": lake column \"%s\" has type %s, which cannot be written",
 						action, modify->relation->name,
 						name_from_lake(field->name),
-						name_from_lake(lake_type_text(arena, field->type)))));
+						name_from_lake(lake_type_text(arena, field->type))));
 }
 
 /* Creates the row updater. updated lists the assigned attribute numbers. */
@@ -218,7 +218,7 @@ check_delete(const LakeModify *modify)
 {
 	const WriteOptions *options = pending_write_options(modify->table);
 
-	if (!options->delete_merges)
+	if (options->delete_mode == CHANGE_COPY_ON_WRITE)
 		check_rewritable(modify, "delete from");
 }
 
@@ -441,7 +441,7 @@ modify_begin_merge_action(const ResultRelInfo *target, ResultRelInfo *result,
 	else
 	{
 		system_columns_check_triggers(result, TRIGGER_TYPE_DELETE);
-		if (!pending_write_options(modify->table)->merge_merges)
+		if (pending_write_options(modify->table)->merge_mode == CHANGE_COPY_ON_WRITE)
 			check_rewritable(modify, "delete from");
 	}
 }

@@ -56,9 +56,9 @@ static pg_noinline void
 throw_reserved(const char *name)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot write to metadata column \"%s\"",
-					name)));
+					name));
 }
 
 /* ---- creation ---- */
@@ -74,10 +74,10 @@ static pg_noinline void
 throw_no_field(const LakeRelation *relation, const LakeColumn *column)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("column \"%s\" of foreign table \"%s\" did not exist when the transaction first wrote to the lake table",
 					column->name, relation->name),
-			 errhint("The transaction might succeed if retried.")));
+			 errhint("The transaction might succeed if retried."));
 }
 
 /*
@@ -147,10 +147,10 @@ set_default(RowField *field, const LakeField *source)
 												source);
 	if (field->default_value == NULL && source->required)
 		ereport(ERROR,
-				(errcode(ERRCODE_NOT_NULL_VIOLATION),
+				errcode(ERRCODE_NOT_NULL_VIOLATION),
 				 errmsg("required lake column \"%s\" has no value and no write default",
 						name_from_lake(source->name)),
-				 errhint("Add the column to the foreign table.")));
+				 errhint("Add the column to the foreign table."));
 }
 
 RowWriter *

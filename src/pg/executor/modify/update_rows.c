@@ -176,19 +176,19 @@ append_new_value(const FlushState *run, VectorBuilder *builder, int field,
 
 	if (result == MERGE_AMBIGUOUS)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot update lake column \"%s\" without losing field \"%s\"",
 						name_from_lake(column->name),
 						name_from_lake(hidden->name)),
 				 errdetail("Undeclared fields cannot be kept in a list or map that changes."),
-				 errhint("Add the field to the composite type, or declare the column as jsonb.")));
+				 errhint("Add the field to the composite type, or declare the column as jsonb."));
 	if (result == MERGE_REQUIRED)
 		ereport(ERROR,
-				(errcode(ERRCODE_NOT_NULL_VIOLATION),
+				errcode(ERRCODE_NOT_NULL_VIOLATION),
 				 errmsg("null value in required field \"%s\" of lake column \"%s\"",
 						name_from_lake(hidden->name),
 						name_from_lake(column->name)),
-				 errhint("Add the field to the composite type.")));
+				 errhint("Add the field to the composite type."));
 }
 
 /*
@@ -467,9 +467,9 @@ mark_changes(const RowUpdater *updater, TupleTableSlot *slot,
 			changed[column->field] = differs;
 		else if (differs)
 			ereport(ERROR,
-					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot write to column \"%s\", which a trigger has changed",
-							column->name)));
+							column->name));
 	}
 }
 
@@ -518,9 +518,9 @@ assigned_field(LakeField field, const LakeColumn *column)
 	field.type = row_writer_declared_type(field.type, column->type_oid);
 	if (field.type == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot update column \"%s\"", column->name),
-				 errdetail("Its type does not declare both the key and the value of a map.")));
+				 errdetail("Its type does not declare both the key and the value of a map."));
 	return field;
 }
 

@@ -318,7 +318,7 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 	ExplainPropertyText("Lake Table", lake_name(scan_relid(scan)), es);
 	explain_selector(scan, es);
 	explain_version(scan, es);
-	if (scan->counts)
+	if (scan->returns_aggregates)
 		explain_aggregates(scan, es);
 	filter = pushed_filter(scan, es);
 	if (filter != NULL)

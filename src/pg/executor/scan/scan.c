@@ -360,7 +360,7 @@ next_rows(LakeScan *scan)
 bool
 scan_has_batches(const LakeScan *scan)
 {
-	return !scan->counts && !scan->wants_tid && scan->changes == NULL;
+	return !scan->returns_aggregates && !scan->wants_tid && scan->changes == NULL;
 }
 
 uint64
@@ -448,15 +448,15 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	scan->row_context = AllocSetContextCreate(context, "lake scan rows",
 											  ALLOCSET_DEFAULT_SIZES);
 	scan->explain_only = (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0;
-	scan->counts = plan->scan.scanrelid == 0 &&
+	scan->returns_aggregates = plan->scan.scanrelid == 0 &&
 		list_nth(plan->fdw_private, LAKE_PRIVATE_FEED) == NIL;
-	scan->is_exact = !scan->counts && plan->fdw_scan_tlist != NIL && !scan_has_members(scan);
+	scan->is_exact = !scan->returns_aggregates && plan->fdw_scan_tlist != NIL && !scan_has_members(scan);
 	scan->run_rows = RUN_ROWS_FIRST;
-	scan->slot = scan->counts ? node->ss.ss_ScanTupleSlot :
+	scan->slot = scan->returns_aggregates ? node->ss.ss_ScanTupleSlot :
 		scan_slot_create(scan);
 	if (plan->scan.scanrelid == 0)
 		hold_relations(plan, node->ss.ps.state);
-	for (int i = 0; scan->counts && i < list_length(plan->fdw_scan_tlist); i++)
+	for (int i = 0; scan->returns_aggregates && i < list_length(plan->fdw_scan_tlist); i++)
 		privilege_check_execute(castNode(Aggref, list_nth_node(TargetEntry, plan->fdw_scan_tlist, i)->expr)->aggfnoid);
 	scan_begin_relation(scan);
 	scan->attnums = list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS);
@@ -491,7 +491,7 @@ lakeIterateForeignScan(ForeignScanState *node)
 	ExecClearTuple(slot);
 	if (unlikely(scan->pending != NULL))
 		pending_scan_check(scan);
-	if (unlikely(scan->counts))
+	if (unlikely(scan->returns_aggregates))
 		return return_aggregates(scan, slot);
 	for (;;)
 	{
@@ -525,7 +525,7 @@ lakeRecheckForeignScan(ForeignScanState *node, TupleTableSlot *slot)
 {
 	const LakeScan *scan = node->fdw_state;
 
-	if (scan->counts)
+	if (scan->returns_aggregates)
 		(void) lakeIterateForeignScan(node);
 	/* The count, if any, has been stored in this same slot. */
 	return !TupIsNull(slot);

@@ -234,7 +234,7 @@ scan_cache_rescan(LakeScan *scan)
 	 * Processes share a parallel scan, a changelog has its own splits, and
 	 * pushed-down aggregates bind the scan for each of their passes.
 	 */
-	if (scan->node->ss.ps.plan->parallel_aware || scan->changes != NULL || scan->counts)
+	if (scan->node->ss.ps.plan->parallel_aware || scan->changes != NULL || scan->returns_aggregates)
 		return;
 	if (rescans == NULL)
 	{

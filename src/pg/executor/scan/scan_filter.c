@@ -101,7 +101,7 @@ scan_filter_may_show_counts(const LakeScan *scan)
 	for (int i = 0; i < scan->qual_count; i++)
 		pull_varattnos((Node *) scan->quals[i].clause, varno, &attnums);
 	pull_varattnos((Node *) scan->runtime_columns, varno, &attnums);
-	if (scan->counts)
+	if (scan->returns_aggregates)
 		pull_varattnos((Node *) ((ForeignScan *) scan->node->ss.ps.plan)->fdw_scan_tlist, varno, &attnums);
 	if (scan->top_n != NULL && scan->top_n->is_limited && scan_top_n_column(scan) >= 0)
 		pull_varattnos((Node *) scan->top_n->key, varno, &attnums);

@@ -91,10 +91,10 @@ pending_scan_check(const LakeScan *scan)
 
 	if (view != NULL && view->is_rolled_back)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_CURSOR_STATE),
+				errcode(ERRCODE_INVALID_CURSOR_STATE),
 				 errmsg("cannot continue the scan of foreign table \"%s\"",
 						scan->relation->name),
-				 errdetail("The scan includes changes that have been rolled back.")));
+				 errdetail("The scan includes changes that have been rolled back."));
 }
 
 void

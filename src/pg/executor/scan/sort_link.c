@@ -96,7 +96,7 @@ is_noticeable(Node *node, void *arg)
 static void
 link_scan(LakeScan *scan, Expr *key, const ScanTopN *order)
 {
-	if (scan->counts || scan->changes != NULL || scan->wants_tid)
+	if (scan->returns_aggregates || scan->changes != NULL || scan->wants_tid)
 		return;
 	scan->top_n = MemoryContextAlloc(scan->context, sizeof *scan->top_n);
 	*scan->top_n = *order;

@@ -51,8 +51,8 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 	server = get_server_name(fcinfo);
 	if (max_files < 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"max_files\" must not be negative")));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("argument \"max_files\" must not be negative"));
 	counts = deletion_queue_process(server, max_files);
 	values[0] = Int64GetDatum(counts.deleted);
 	values[1] = Int64GetDatum(counts.kept);
@@ -66,9 +66,9 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 	change_check_command("lake.claim_catalog()");
 	if (!superuser())
 		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied to claim the catalog"),
-				 errdetail("Only superusers can claim the catalog.")));
+				 errdetail("Only superusers can claim the catalog."));
 	catalog_identity_claim();
 	PG_RETURN_VOID();
 }

@@ -53,21 +53,21 @@ report_purge(const Purge *purge, bool with_contents, size_t missing)
 {
 	if (!with_contents)
 		ereport(NOTICE,
-				(errmsg("data files will not be deleted because table property gc.enabled is false"),
-				 errdetail("The files might belong to other tables.")));
+				errmsg("data files will not be deleted because table property gc.enabled is false"),
+				 errdetail("The files might belong to other tables."));
 	if (purge->foreign_files > 0)
 		ereport(NOTICE,
-				(errmsg_plural("%lld file will not be deleted because it is outside the table's directories",
+				errmsg_plural("%lld file will not be deleted because it is outside the table's directories",
 							   "%lld files will not be deleted because they are outside the table's directories",
 							   purge->foreign_files,
 							   (long long) purge->foreign_files),
-				 errdetail("The files might belong to other tables.")));
+				 errdetail("The files might belong to other tables."));
 	if (missing > 0)
 		ereport(WARNING,
-				(errmsg_plural("%lld manifest or manifest list of the table is missing",
+				errmsg_plural("%lld manifest or manifest list of the table is missing",
 							   "%lld manifests or manifest lists of the table are missing",
 							   missing, (long long) missing),
-				 errdetail("Files that were referenced only by missing files will not be deleted.")));
+				 errdetail("Files that were referenced only by missing files will not be deleted."));
 }
 
 /*
@@ -164,9 +164,9 @@ drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
 
 	if (result == CATALOG_STALE)
 		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("could not drop lake table \"%s.%s\" because it was replaced concurrently",
-						name_from_lake(ident.name_space), name_from_lake(ident.name))));
+						name_from_lake(ident.name_space), name_from_lake(ident.name)));
 	if (result == CATALOG_GONE)
 	{
 		/* The hint must not suggest a table that was dropped concurrently. */
@@ -195,11 +195,11 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	catalog = registry_open_server(server->serverid, NULL);
 	if (catalog->ops->drop_table == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot drop tables from catalog \"%s\" of server \"%s\"",
 						options.catalog, server->servername),
 				 !catalog_is_path_based(catalog) ? 0 :
-				 errhint("To drop a table from a file catalog, remove its directory.")));
+				 errhint("To drop a table from a file catalog, remove its directory."));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table);
 	check_entry_removable(catalog, &options, table, "drop");

@@ -67,8 +67,8 @@ get_snapshot_ids(FunctionCallInfo fcinfo, ExpiryRules *rules)
 	{
 		if (nulls[i])
 			ereport(ERROR,
-					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("snapshot IDs must not be NULL")));
+					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					 errmsg("snapshot IDs must not be NULL"));
 		ids[i] = DatumGetInt64(values[i]);
 	}
 	rules->named = ids;
@@ -91,8 +91,8 @@ get_rules(FunctionCallInfo fcinfo)
 		rules.retain_last = PG_GETARG_INT32(ARG_RETAIN_LAST);
 		if (rules.retain_last < 1)
 			ereport(ERROR,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("argument \"retain_last\" must be positive")));
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("argument \"retain_last\" must be positive"));
 	}
 	get_snapshot_ids(fcinfo, &rules);
 	return rules;
@@ -106,10 +106,10 @@ check_table(const LakeRelation *relation)
 {
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
 						change_table_name(relation)),
-				 errdetail("The files might belong to other tables.")));
+				 errdetail("The files might belong to other tables."));
 	catalog_identity_check();
 	(void) ownership_check(cleanup_table_of(relation), OVERLAP_OWNERS);
 }
@@ -132,10 +132,10 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 	if (has_privs_of_role(GetUserId(), relation->server->owner))
 		return;
 	ereport(ERROR,
-			(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 			 errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than lakefdw.min_expire_age",
 					change_table_name(relation)),
-			 errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them.")));
+			 errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them."));
 }
 
 /* Choose the snapshots and refs to expire, and check that this is allowed. */
@@ -148,12 +148,12 @@ find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 
 	if (expiry->needed_by != NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot expire snapshot " INT64_FORMAT " of lake table \"%s\"",
 						(int64) expiry->needed_id,
 						change_table_name(relation)),
 				 errdetail("The snapshot is referenced by these branches or tags: %s.",
-						   name_from_lake(expiry->needed_by))));
+						   name_from_lake(expiry->needed_by)));
 	check_age(relation, rules, expiry);
 	return expiry;
 }
@@ -195,9 +195,9 @@ read_expired_files(ExpiredFiles *files)
 			PG_RE_THROW();
 		FlushErrorState();
 		ereport(WARNING,
-				(errmsg("files referenced only by an expired snapshot might be left behind"),
+				errmsg("files referenced only by an expired snapshot might be left behind"),
 				 errdetail_internal("%s", error->message),
-				 errhint("Use lake.remove_orphan_files() to remove them.")));
+				 errhint("Use lake.remove_orphan_files() to remove them."));
 	}
 	PG_END_TRY();
 	return has_more;

@@ -69,9 +69,9 @@ get_older_than(FunctionCallInfo fcinfo)
 	older_than = change_get_time(fcinfo, 1, "older_than");
 	if (older_than > now - DAY_MS)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("argument \"older_than\" must be at least one day in the past"),
-				 errdetail("Newer files might belong to commits that other engines have in progress.")));
+				 errdetail("Newer files might belong to commits that other engines have in progress."));
 	return older_than;
 }
 
@@ -110,26 +110,26 @@ check_table(const LakeRelation *relation)
 {
 	if (relation->catalog->ops->immutable)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot identify orphan files of foreign table \"%s\" because its metadata_location is fixed",
-						relation->name)));
+						relation->name));
 	if (catalog_is_read_only(relation->catalog))
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot identify orphan files of foreign table \"%s\" because it is not in a catalog",
-						relation->name)));
+						relation->name));
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot remove files of lake table \"%s\" because its property gc.enabled is false",
 						change_table_name(relation)),
-				 errdetail("The files might belong to other tables.")));
+				 errdetail("The files might belong to other tables."));
 	if (pending_operation_count(relation->key) > 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_IN_USE),
+				errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("cannot identify orphan files of lake table \"%s\" because this transaction has changed or locked it",
 						change_table_name(relation)),
-				 errhint("Call the function in a separate transaction.")));
+				 errhint("Call the function in a separate transaction."));
 }
 
 /*
@@ -145,10 +145,10 @@ check_ownership(const LakeRelation *relation, const char *location)
 
 	if (directory == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" is not within a directory of lake table \"%s\"",
 						name_from_lake(location), change_table_name(relation)),
-				 errdetail("Files in that location might belong to other tables.")));
+				 errdetail("Files in that location might belong to other tables."));
 	catalog_identity_check();
 	for (; strcmp(path, directory) != 0; path = location_parent(lake_current_arena(), path))
 		ownership_check_subdirectory(table, path);
@@ -270,10 +270,10 @@ has_pending_commit(const LakeRelation *relation)
 	if (!commit_intent_is_pending(relation->table->uuid))
 		return false;
 	ereport(WARNING,
-			(errcode(ERRCODE_OBJECT_IN_USE),
+			errcode(ERRCODE_OBJECT_IN_USE),
 			 errmsg("skipping lake table \"%s\" because it has an unresolved commit",
 					change_table_name(relation)),
-			 errhint("Call lake.resolve_commits() first.")));
+			 errhint("Call lake.resolve_commits() first."));
 	return true;
 }
 
@@ -352,9 +352,9 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 				   "lake.remove_orphan_files()");
 	if (!format_is_same_table(listed, (*relation)->table))
 		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("lake table \"%s\" was replaced while its files were being listed",
-						change_table_name(*relation))));
+						change_table_name(*relation)));
 	orphans_match(search, (*relation)->table);
 	deletion_queue_visit(NULL, keep_queued_file, search);
 	if (catalog_owns_metadata((*relation)->catalog))

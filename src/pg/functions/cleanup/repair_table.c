@@ -52,11 +52,11 @@ static pg_noinline void
 throw_unrepairable(const Repair *repair, const char *detail)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot repair lake table \"%s\"",
 					change_table_name(&repair->relation)),
 			 errdetail_internal("%s", detail),
-			 errhint("Specify another as_of, or choose a metadata file with lake.drop_table and lake.register_table.")));
+			 errhint("Specify another as_of, or choose a metadata file with lake.drop_table and lake.register_table."));
 }
 
 /* Throws 58P01 if a file of the entry's current version is gone. */
@@ -219,8 +219,8 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 	if (strtoll(location_name(table->metadata_location), NULL, 10) <
 		strtoll(location_name(repair->broken.location), NULL, 10))
 		ereport(WARNING,
-				(errmsg("lake table \"%s\" is restored to an earlier version than the catalog had",
-						change_table_name(relation))));
+				errmsg("lake table \"%s\" is restored to an earlier version than the catalog had",
+						change_table_name(relation)));
 	if (snapshot != NULL && snapshot->id != inspect_current_id(table))
 		table = write_version(repair, table, snapshot);
 	return table;
@@ -247,9 +247,9 @@ repair_entry(Repair *repair, const LakeSelector *as_of)
 	if (lock_wait_commit(relation->catalog, &commit,
 						 relation_commit_stats(relation)) != CATALOG_OK)
 		ereport(ERROR,
-				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				 errmsg("lake table \"%s\" was changed concurrently",
-						change_table_name(relation))));
+						change_table_name(relation)));
 	return table;
 }
 
@@ -269,9 +269,9 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	/* Only a catalog that is restored with the database can fall behind. */
 	if (!ops->transactional)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot repair tables in catalog \"%s\" of server \"%s\"",
-						catalog->catalog, server->servername)));
+						catalog->catalog, server->servername));
 	split_lake_ident(ident, &entry);
 	options->name_space = entry.name_space;
 	options->table = entry.name;
@@ -287,8 +287,8 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	if (!ops->load_table(repair->relation.catalog, repair->arena, entry, NULL,
 						 &repair->broken))
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("lake table \"%s\" does not exist", name_from_lake(ident))));
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				 errmsg("lake table \"%s\" does not exist", name_from_lake(ident)));
 }
 
 Datum

@@ -39,9 +39,9 @@ get_name(FunctionCallInfo fcinfo, bool is_tag)
 
 	if (name[0] == '\0')
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_NAME),
+				errcode(ERRCODE_INVALID_NAME),
 				 errmsg("name of a %s must not be empty",
-						kind_name(is_tag))));
+						kind_name(is_tag)));
 	return name_to_lake(name);
 }
 
@@ -51,21 +51,21 @@ check_kind(const LakeRelation *relation, const SnapshotRef *ref, bool is_tag)
 {
 	if (ref->is_tag != is_tag)
 		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s\" is a %s of lake table \"%s\", not a %s",
 						name_from_lake(ref->name), kind_name(ref->is_tag),
-						change_table_name(relation), kind_name(is_tag))));
+						change_table_name(relation), kind_name(is_tag)));
 }
 
 static pg_noinline void
 throw_no_ref(const LakeRelation *relation, const char *name, bool is_tag)
 {
 	ereport(ERROR,
-			(errcode(ERRCODE_UNDEFINED_OBJECT),
+			errcode(ERRCODE_UNDEFINED_OBJECT),
 			 errmsg("%s \"%s\" of lake table \"%s\" does not exist",
 					kind_name(is_tag), name_from_lake(name),
 					change_table_name(relation)),
-			 errhint("Use lake.refs() to list branches and tags.")));
+			 errhint("Use lake.refs() to list branches and tags."));
 }
 
 /* ---- creating and replacing ---- */
@@ -87,8 +87,8 @@ get_age_ms(FunctionCallInfo fcinfo, int argument, const char *name)
 		((double) age->month * DAYS_PER_MONTH + age->day) * SECS_PER_DAY * 1000.0;
 	if (ms < 1 || ms > (double) (PG_INT64_MAX / 2))
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s must be a positive interval", name)));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("%s must be a positive interval", name));
 	return (int64) ms;
 }
 
@@ -127,13 +127,13 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 			return ref_result(fcinfo, change->ref, old->snapshot_id);
 		if (!replaces)
 			ereport(ERROR,
-					(errcode(ERRCODE_DUPLICATE_OBJECT),
+					errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("%s \"%s\" of lake table \"%s\" already exists",
 							kind_name(old->is_tag),
 							name_from_lake(change->ref),
 							change_table_name(relation)),
 					 errhint("Use lake.replace_%s() to move it.",
-							 kind_name(old->is_tag))));
+							 kind_name(old->is_tag)));
 	}
 	else if (replaces)
 		throw_no_ref(relation, change->ref, change->is_tag);
@@ -146,9 +146,9 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		change->snapshot_id = inspect_current_id(relation->table);
 	if (change->snapshot_id == -1 && change->is_tag)
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("lake table \"%s\" has no snapshot to tag",
-						change_table_name(relation))));
+						change_table_name(relation)));
 	result = restore_change_add(relation, change);
 	return ref_result(fcinfo, change->ref, change->snapshot_id == -1 ? -1 : result);
 }
@@ -167,8 +167,8 @@ set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 
 	if (!PG_ARGISNULL(4) && change.min_snapshots_to_keep < 1)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("min_snapshots_to_keep must be positive")));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("min_snapshots_to_keep must be positive"));
 	return set_ref(fcinfo, relation, &change, replaces,
 				   !replaces && !PG_ARGISNULL(6) && PG_GETARG_BOOL(6));
 }
@@ -231,9 +231,9 @@ drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 
 	if (!is_tag && strcmp(change.ref, "main") == 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("branch \"main\" of lake table \"%s\" cannot be dropped",
-						change_table_name(relation))));
+						change_table_name(relation)));
 	if (old == NULL)
 	{
 		if (PG_ARGISNULL(2) || !PG_GETARG_BOOL(2))

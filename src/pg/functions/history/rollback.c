@@ -99,11 +99,11 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 	inspect_check_snapshot(relation, snapshot_id);
 	if (!is_ancestor(relation, snapshot_id, head))
 		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot roll back lake table \"%s\" to snapshot " INT64_FORMAT ", which is not an ancestor of the current one",
 						change_table_name(relation), snapshot_id),
 				 errdetail("The current snapshot is " INT64_FORMAT ".", head),
-				 errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot.")));
+				 errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot."));
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
@@ -146,10 +146,10 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 
 	if (snapshot_id == -1)
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				errcode(ERRCODE_UNDEFINED_OBJECT),
 				 errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
 						change_table_name(relation), timestamptz_to_str(time)),
-				 errhint("Use lake.ancestors_of() to list the ancestors.")));
+				 errhint("Use lake.ancestors_of() to list the ancestors."));
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
@@ -163,8 +163,8 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 
 	if (PG_ARGISNULL(1) == PG_ARGISNULL(2))
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("exactly one of snapshot_id and ref must be given")));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("exactly one of snapshot_id and ref must be given"));
 	if (!PG_ARGISNULL(1))
 	{
 		snapshot_id = PG_GETARG_INT64(1);
@@ -256,21 +256,21 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 		{
 			if (snapshot_id != -1)
 				ereport(ERROR,
-						(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 						 errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
 								change_table_name(relation), name_from_lake(wap_id)),
 						 errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
 								   snapshot_id, (int64) info->id),
-						 errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot().")));
+						 errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot()."));
 			snapshot_id = info->id;
 		}
 		MemoryContextReset((MemoryContext) arena);
 	}
 	if (snapshot_id == -1)
 		ereport(ERROR,
-				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				errcode(ERRCODE_UNDEFINED_OBJECT),
 				 errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
-						change_table_name(relation), name_from_lake(wap_id))));
+						change_table_name(relation), name_from_lake(wap_id)));
 	return cherrypick(fcinfo, relation, snapshot_id);
 }
 
@@ -285,12 +285,12 @@ check_fast_forward(const LakeRelation *relation, const char *branch,
 		is_ancestor(relation, from, target))
 		return;
 	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot fast-forward branch \"%s\" of lake table \"%s\" to \"%s\": its head is not an ancestor",
 					name_from_lake(branch), change_table_name(relation),
 					name_from_lake(to)),
 			 errdetail("The branch is at snapshot " INT64_FORMAT ", and \"%s\" is at " INT64_FORMAT ".",
-					   from, name_from_lake(to), target)));
+					   from, name_from_lake(to), target));
 }
 
 /* Advance a branch to the snapshot of another ref. */
@@ -314,9 +314,9 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 
 	if (old != NULL && old->is_tag)
 		ereport(ERROR,
-				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("\"%s\" is a tag of lake table \"%s\", not a branch",
-						name_from_lake(branch), change_table_name(relation))));
+						name_from_lake(branch), change_table_name(relation)));
 	check_fast_forward(relation, branch, change.seen_id, to,
 					   change.snapshot_id);
 	values[2] = Int64GetDatum(restore_change_add(relation, &change));

@@ -124,9 +124,9 @@ set_count(Datum *values, bool *nulls, int column, int64 count)
 {
 	if (count > PG_INT32_MAX)
 		ereport(ERROR,
-				(errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
 				 errmsg("file count " INT64_FORMAT " is out of range",
-						count)));
+						count));
 	nulls[column] = count < 0;
 	values[column] = Int32GetDatum((int32) count);
 }

@@ -58,7 +58,7 @@ lakefdw_pins(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	foreach(cell, pin_list())
 	{
-		const LakePin *pin = lfirst(cell);
+		const PinInfo *pin = lfirst(cell);
 		Datum		values[PINS_COLUMNS] = {0};
 		bool		nulls[PINS_COLUMNS] = {0};
 

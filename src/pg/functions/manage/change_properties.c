@@ -81,8 +81,8 @@ lakefdw_unset_properties(PG_FUNCTION_ARGS)
 	{
 		if (nulls[i])
 			ereport(ERROR,
-					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("names of table properties must not be NULL")));
+					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					 errmsg("names of table properties must not be NULL"));
 		pairs[2 * i] = name_to_lake(TextDatumGetCString(keys[i]));
 	}
 	property_change_add(relation, count, pairs);

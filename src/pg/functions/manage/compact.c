@@ -64,8 +64,8 @@ get_settings(FunctionCallInfo fcinfo, int argument)
 	json = PG_GETARG_JSONB_P(argument);
 	if (!JB_ROOT_IS_OBJECT(json))
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"options\" must be a JSON object")));
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("argument \"options\" must be a JSON object"));
 	iterator = JsonbIteratorInit(&json->root);
 	while ((token = JsonbIteratorNext(&iterator, &value, true)) != WJB_DONE)
 	{
@@ -89,23 +89,23 @@ get_sort_order(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	{
 		if (order != NULL)
 			ereport(ERROR,
-					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("argument \"sort_order\" requires strategy \"sort\"")));
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("argument \"sort_order\" requires strategy \"sort\""));
 		return NULL;
 	}
 	if (pg_strcasecmp(strategy, "sort") != 0)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("unrecognized strategy \"%s\"", strategy),
-				 errhint("Valid strategies are \"binpack\" and \"sort\".  For a z-order, use \"sort\" with sort_order => 'zorder(a, b)'.")));
+				 errhint("Valid strategies are \"binpack\" and \"sort\".  For a z-order, use \"sort\" with sort_order => 'zorder(a, b)'."));
 	if (order != NULL)
 		return lake_sort_order_parse(lake_current_arena(), write->schema, "sort_order",
 									 name_to_lake(order));
 	if (write->sort_order == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("lake table \"%s\" has no sort order", change_table_name(relation)),
-				 errhint("Specify the argument \"sort_order\".")));
+				 errhint("Specify the argument \"sort_order\"."));
 	return write->sort_order;
 }
 

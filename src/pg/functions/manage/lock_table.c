@@ -69,8 +69,8 @@ lakefdw_lock_tables(PG_FUNCTION_ARGS)
 	{
 		if (nulls[i])
 			ereport(ERROR,
-					(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("tables to lock must not be NULL")));
+					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+					 errmsg("tables to lock must not be NULL"));
 		check_may_lock(DatumGetObjectId(values[i]));
 		relids = lappend_oid(relids, DatumGetObjectId(values[i]));
 	}

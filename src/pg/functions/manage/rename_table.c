@@ -103,9 +103,9 @@ lakefdw_rename_table(PG_FUNCTION_ARGS)
 	catalog = registry_open_server(server->serverid, NULL);
 	if (catalog->ops->rename_table == NULL)
 		ereport(ERROR,
-				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot rename tables in catalog \"%s\" of server \"%s\"",
-						catalog->ops->name, server->servername)));
+						catalog->ops->name, server->servername));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))), &from);
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))), &to);
 	check_entry_removable(catalog, &options, from, "rename");

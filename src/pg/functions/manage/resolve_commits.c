@@ -107,12 +107,12 @@ resolve_commit(const CommitIntent *intent, TimestampTz cutoff, bool force)
 	if (error != NULL && !(force && resolution.outcome == OUTCOME_COMMITTED))
 	{
 		ereport(WARNING,
-				(errcode(error->sqlerrcode),
+				errcode(error->sqlerrcode),
 				 errmsg("could not resolve the commit to lake table \"%s.%s\": %s",
 						name_from_lake(intent->ident.name_space),
 						name_from_lake(intent->ident.name), error->message),
 				 resolution.outcome != OUTCOME_COMMITTED ? 0 :
-				 errhint("The commit succeeded. If no branch or tag is missing, call lake.resolve_commits(force => true).")));
+				 errhint("The commit succeeded. If no branch or tag is missing, call lake.resolve_commits(force => true)."));
 		return OUTCOME_PENDING;
 	}
 	if (resolution.outcome == OUTCOME_UNKNOWN && may_arrive)
@@ -157,8 +157,8 @@ get_cutoff(FunctionCallInfo fcinfo)
 {
 	if (PG_ARGISNULL(1))
 		ereport(ERROR,
-				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				 errmsg("argument \"min_age\" must not be null")));
+				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				 errmsg("argument \"min_age\" must not be null"));
 	return DatumGetTimestampTz(DirectFunctionCall2(timestamptz_mi_interval,
 												   TimestampTzGetDatum(GetCurrentTimestamp()),
 												   PG_GETARG_DATUM(1)));
