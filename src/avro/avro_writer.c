@@ -58,7 +58,7 @@ put_text(LakeBuffer *out, const char *text)
 
 static void
 write_header(AvroWriter *writer, const char *schema,
-			 const char *const *header, int header_count)
+			 const KeyValue *header, int header_count)
 {
 	LakeBuffer *out = &writer->framed;
 
@@ -68,8 +68,11 @@ write_header(AvroWriter *writer, const char *schema,
 	put_text(out, schema);
 	put_text(out, "avro.codec");
 	put_text(out, codec_avro_name(writer->codec));
-	for (int i = 0; i < 2 * header_count; i++)
-		put_text(out, header[i]);
+	for (int i = 0; i < header_count; i++)
+	{
+		put_text(out, header[i].key);
+		put_text(out, header[i].value);
+	}
 	put_long(out, 0);
 	buffer_append(out, writer->sync, SYNC_SIZE);
 	lake_output_write(writer->output, out->data, out->len);
@@ -77,7 +80,7 @@ write_header(AvroWriter *writer, const char *schema,
 
 AvroWriter *
 avro_writer_create(LakeArena *arena, OutputFile *output, const char *schema,
-				   const char *const *header, int header_count,
+				   const KeyValue *header, int header_count,
 				   LakeCodec codec, int32_t level)
 {
 	AvroWriter *writer = lake_alloc(arena, sizeof *writer);

@@ -15,14 +15,14 @@ typedef struct AvroWriter AvroWriter;
  * outlive the writer. Throws IO if no random sync marker can be generated.
  *
  * schema is the Avro schema in JSON; records are not validated against it.
- * header holds header_count metadata pairs as alternating keys and values, to
+ * header holds header_count metadata pairs, to
  * which "avro.schema" and "avro.codec" are added. codec is CODEC_NONE,
  * CODEC_DEFLATE, CODEC_SNAPPY_AVRO or CODEC_ZSTD, and level is its compression
  * level.
  */
 extern AvroWriter *avro_writer_create(LakeArena *arena, OutputFile *output,
 									  const char *schema,
-									  const char *const *header,
+									  const KeyValue *header,
 									  int header_count, LakeCodec codec,
 									  int32_t level);
 

@@ -134,10 +134,10 @@ json_add_array(LakeJson *object, const char *key)
 }
 
 void
-json_add_strings(LakeJson *object, const char *const *pairs, int count)
+json_add_strings(LakeJson *object, const KeyValue *pairs, int count)
 {
 	for (int i = 0; i < count; i++)
-		json_add_string(object, pairs[2 * i], pairs[2 * i + 1]);
+		json_add_string(object, pairs[i].key, pairs[i].value);
 }
 
 /* Transfer the caller's reference to the array, or release it and throw. */

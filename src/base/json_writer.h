@@ -40,7 +40,7 @@ extern void json_add_int(LakeJson *object, const char *key, int64_t number);
 extern void json_add_bool(LakeJson *object, const char *key, bool flag);
 
 /* Add or replace string members, given as count pairs of key and value. */
-extern void json_add_strings(LakeJson *object, const char *const *pairs,
+extern void json_add_strings(LakeJson *object, const KeyValue *pairs,
 							 int count);
 
 /* Set a member to an empty object and return it; it belongs to object. */

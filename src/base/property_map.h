@@ -12,18 +12,12 @@
 /* Adding more entries than this throws LIMIT. */
 #define PROPERTIES_MAX_COUNT 4096
 
-typedef struct PropertyEntry
-{
-	const char *key;
-	const char *value;
-} PropertyEntry;
-
 typedef struct Properties
 {
 	LakeArena  *arena;			/* owns the map and its strings */
 	int			count;
 	int			capacity;
-	PropertyEntry *items;		/* in insertion order */
+	KeyValue *items;		/* in insertion order */
 } Properties;
 
 /* Create an empty map in arena. */

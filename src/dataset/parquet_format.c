@@ -140,7 +140,7 @@ static const HistoryOps history_ops = {
 
 /* ---- properties ---- */
 
-static const char *const *
+static const KeyValue *
 list_properties(LakeArena *arena, const LakeTable *table, int *count)
 {
 	(void) table;

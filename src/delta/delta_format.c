@@ -10,19 +10,14 @@
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
 
-static const char *const *
+static const KeyValue *
 list_properties(LakeArena *arena, const LakeTable *table, int *count)
 {
 	const Properties *configuration = delta_table(table)->definition->configuration;
-	const char **pairs = lake_alloc_array(arena, (size_t) configuration->count, 2 * sizeof *pairs);
 
+	(void) arena;
 	*count = configuration->count;
-	for (int i = 0; i < *count; i++)
-	{
-		pairs[2 * i] = configuration->items[i].key;
-		pairs[2 * i + 1] = configuration->items[i].value;
-	}
-	return pairs;
+	return configuration->items;
 }
 
 static bool

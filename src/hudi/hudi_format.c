@@ -115,16 +115,16 @@ typedef struct CommitIterator
 } CommitIterator;
 
 static void
-add_summary(SnapshotInfo *info, const char **pairs, const char *key, const char *value)
+add_summary(SnapshotInfo *info, KeyValue   *pairs, const char *key, const char *value)
 {
-	pairs[2 * info->summary_count] = key;
-	pairs[2 * info->summary_count++ + 1] = value;
+	pairs[info->summary_count].key = key;
+	pairs[info->summary_count++].value = value;
 }
 
 static void
 summarize(LakeArena *arena, const HudiSnapshot *snapshot, SnapshotInfo *info)
 {
-	const char **pairs = lake_alloc_array(arena, 2 * MAX_SUMMARY_ENTRIES, sizeof *pairs);
+	KeyValue   *pairs = lake_alloc_array(arena, MAX_SUMMARY_ENTRIES, sizeof *pairs);
 	const HudiWrite *sums = &snapshot->written;
 
 	info->summary = pairs;
@@ -197,19 +197,14 @@ static const HistoryOps history_ops = {
 
 /* ---- properties ---- */
 
-static const char *const *
+static const KeyValue *
 list_properties(LakeArena *arena, const LakeTable *table, int *count)
 {
 	const Properties *properties = ((const HudiTable *) table)->config->properties;
-	const char **pairs = lake_alloc_array(arena, (size_t) properties->count, 2 * sizeof *pairs);
 
+	(void) arena;
 	*count = properties->count;
-	for (int i = 0; i < properties->count; i++)
-	{
-		pairs[2 * i] = properties->items[i].key;
-		pairs[2 * i + 1] = properties->items[i].value;
-	}
-	return pairs;
+	return properties->items;
 }
 
 static const PropertyOps property_ops = {.list = list_properties};

@@ -161,15 +161,15 @@ static const CleanupOps cleanup_ops = {
 	.loses_history = loses_history
 };
 
-static const char *const *
+static const KeyValue *
 list_properties(LakeArena *arena, const LakeTable *table, int *count)
 {
-	const char **pairs;
+	KeyValue   *pairs;
 
 	*count = iceberg_property_count(table);
-	pairs = lake_alloc_array(arena, (size_t) *count, 2 * sizeof *pairs);
+	pairs = lake_alloc_array(arena, (size_t) *count, sizeof *pairs);
 	for (int i = 0; i < *count; i++)
-		iceberg_property_at(table, i, &pairs[2 * i], &pairs[2 * i + 1]);
+		iceberg_property_at(table, i, &pairs[i].key, &pairs[i].value);
 	return pairs;
 }
 

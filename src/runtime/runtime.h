@@ -244,6 +244,13 @@ typedef struct LakeBytes
 	size_t		len;
 } LakeBytes;
 
+/* A property, or an entry of a snapshot summary or a file header. */
+typedef struct KeyValue
+{
+	const char *key;
+	const char *value;
+} KeyValue;
+
 /*
  * A 128-bit integer with its alignment reduced to the 8 bytes that arenas
  * guarantee.  See decimal.h for its use in decimals.

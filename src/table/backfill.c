@@ -24,7 +24,7 @@ struct Backfills
 	LakeArena  *arena;
 	const LakeTable *table;
 	int			count;
-	const char **pairs;			/* keys without the prefix, and values */
+	KeyValue   *pairs;			/* keys without the prefix, and values */
 };
 
 struct BackfillScope
@@ -43,7 +43,7 @@ const Backfills *
 backfills_load(LakeArena *arena, const LakeTable *table)
 {
 	int			count;
-	const char *const *pairs = table->format->properties->list(arena, table, &count);
+	const KeyValue *pairs = table->format->properties->list(arena, table, &count);
 	Backfills  *backfills = lake_alloc(arena, sizeof *backfills);
 
 	backfills->arena = arena;
@@ -51,10 +51,10 @@ backfills_load(LakeArena *arena, const LakeTable *table)
 	backfills->pairs = lake_alloc_array(arena, 2 * (size_t) count + 1, sizeof *pairs);
 	for (int i = 0; i < count; i++)
 	{
-		if (strncmp(pairs[2 * i], BACKFILL_PREFIX, strlen(BACKFILL_PREFIX)) != 0)
+		if (strncmp(pairs[i].key, BACKFILL_PREFIX, strlen(BACKFILL_PREFIX)) != 0)
 			continue;
-		backfills->pairs[2 * backfills->count] = pairs[2 * i] + strlen(BACKFILL_PREFIX);
-		backfills->pairs[2 * backfills->count++ + 1] = pairs[2 * i + 1];
+		backfills->pairs[backfills->count].key = pairs[i].key + strlen(BACKFILL_PREFIX);
+		backfills->pairs[backfills->count++].value = pairs[i].value;
 	}
 	return backfills->count == 0 ? NULL : backfills;
 }
@@ -65,8 +65,8 @@ find_key(const Backfills *backfills, const char *key)
 	lake_check_interrupts();
 	for (int i = 0; backfills != NULL && i < backfills->count; i++)
 	{
-		if (strcmp(backfills->pairs[2 * i], key) == 0)
-			return backfills->pairs[2 * i + 1];
+		if (strcmp(backfills->pairs[i].key, key) == 0)
+			return backfills->pairs[i].value;
 	}
 	return NULL;
 }
@@ -105,10 +105,10 @@ files_schema_id(const Backfills *backfills, const LakeSnapshot *snapshot)
 
 void
 backfill_link_snapshot(const Backfills *backfills, LakeArena *arena, int64_t snapshot_id,
-					   const LakeSnapshot *source, const char **pair)
+					   const LakeSnapshot *source, KeyValue *pair)
 {
-	pair[0] = lake_printf(arena, BACKFILL_PREFIX SNAPSHOT_INFIX "%lld", (long long) snapshot_id);
-	pair[1] = lake_printf(arena, "%lld", (long long) files_schema_id(backfills, source));
+	pair->key = lake_printf(arena, BACKFILL_PREFIX SNAPSHOT_INFIX "%lld", (long long) snapshot_id);
+	pair->value = lake_printf(arena, "%lld", (long long) files_schema_id(backfills, source));
 }
 
 /* A schema that is unknown or has been removed counts as old. */
@@ -215,13 +215,13 @@ is_needed(const LakeTable *table, const SnapshotIndex *index, const bool *is_exp
 	return info != NULL && !is_expired[info - index->snapshots];
 }
 
-const char *const *
+const KeyValue *
 backfills_expire(const Backfills *backfills, const SnapshotIndex *index,
 				 const int64_t *expired, int expired_count, int *count)
 {
 	LakeArena  *arena = backfills->arena;
 	bool	   *is_expired = lake_alloc_array(arena, index->count + 1, sizeof *is_expired);
-	const char **pairs = lake_alloc_array(arena, 2 * (size_t) backfills->count, sizeof *pairs);
+	KeyValue   *pairs = lake_alloc_array(arena, (size_t) backfills->count, sizeof *pairs);
 
 	for (int i = 0; i < expired_count; i++)
 	{
@@ -233,11 +233,11 @@ backfills_expire(const Backfills *backfills, const SnapshotIndex *index,
 	*count = 0;
 	for (int i = 0; i < backfills->count; i++)
 	{
-		const char *key = backfills->pairs[2 * i];
+		const char *key = backfills->pairs[i].key;
 
 		lake_check_interrupts();
 		if (!is_needed(backfills->table, index, is_expired, key))
-			pairs[2 * (*count)++] = lake_printf(arena, BACKFILL_PREFIX "%s", key);
+			pairs[(*count)++].key = lake_printf(arena, BACKFILL_PREFIX "%s", key);
 	}
 	return pairs;
 }

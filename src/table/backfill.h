@@ -37,7 +37,7 @@ extern const char *backfill_key(LakeArena *arena, int32_t field_id);
  */
 extern void backfill_link_snapshot(const Backfills *backfills, LakeArena *arena,
 								   int64_t snapshot_id, const LakeSnapshot *source,
-								   const char **pair);
+								   KeyValue *pair);
 
 /* Reads the properties into arena.  Returns NULL if the table has none. */
 extern const Backfills *backfills_load(LakeArena *arena, const LakeTable *table);
@@ -70,7 +70,7 @@ extern const LakeField *backfill_field_in_file(LakeArena *arena, const LakeField
  * properties that are no longer needed once some snapshots of index have expired.
  * A dropped field needs its property while a snapshot can show it.
  */
-extern const char *const *backfills_expire(const Backfills *backfills, const SnapshotIndex *index,
+extern const KeyValue *backfills_expire(const Backfills *backfills, const SnapshotIndex *index,
 										   const int64_t *expired, int expired_count,
 										   int *count);
 

@@ -27,13 +27,13 @@ catalog_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 void
 catalog_check_properties(const Catalog *catalog, int count,
-						 const char *const *properties)
+						 const KeyValue *properties)
 {
 	if (catalog->ops->check_property == NULL)
 		return;
 	for (int i = 0; i < count; i++)
 	{
-		if (properties[2 * i + 1] != NULL)
-			catalog->ops->check_property(properties[2 * i]);
+		if (properties[i].value != NULL)
+			catalog->ops->check_property(properties[i].key);
 	}
 }

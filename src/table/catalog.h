@@ -269,12 +269,11 @@ typedef struct CatalogOps
 								  TableIdent from, TableIdent to);
 
 	/*
-	 * Create a namespace with count properties, given as alternating keys and
-	 * values.  Return false if it exists.
+	 * Create a namespace with count properties.  Return false if it exists.
 	 */
 	bool		(*create_namespace) (Catalog *catalog, LakeArena *arena,
 									 const char *name_space, int count,
-									 const char *const *properties);
+									 const KeyValue *properties);
 } CatalogOps;
 
 /*
@@ -345,11 +344,10 @@ extern void catalog_prepare(Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);
 
 /*
- * Throw UNSUPPORTED if the catalog forbids one of count table properties,
- * given as alternating keys and values.  Keys with a NULL value are not
+ * Throw UNSUPPORTED if the catalog forbids one of count table properties.  Keys with a NULL value are not
  * checked.
  */
 extern void catalog_check_properties(const Catalog *catalog, int count,
-									 const char *const *properties);
+									 const KeyValue *properties);
 
 #endif							/* LAKE_CATALOG_H */

@@ -456,12 +456,12 @@ typedef struct CommitOptions
 	 * seen by the first attempt is expected.
 	 */
 	const char *table_uuid;
-	/* snapshot summary entries, as alternating keys and values */
+	/* snapshot summary entries */
 	int			summary_count;
-	const char *const *summary;
-	/* property changes, as alternating keys and values (NULL to unset) */
+	const KeyValue *summary;
+	/* property changes (NULL to unset) */
 	int			property_count;
-	const char *const *properties;
+	const KeyValue *properties;
 	const char *file_prefix;	/* manifest name prefix, unique per commit */
 } CommitOptions;
 

@@ -101,7 +101,7 @@ typedef struct TableCreation
 	const char *partition_by;	/* 'day(a), bucket(16, b)', or NULL */
 	const char *sort_by;		/* 'a DESC NULLS LAST, b', or NULL */
 	int			property_count;
-	const char *const *properties;	/* key, value, key, value, ... */
+	const KeyValue *properties;
 } TableCreation;
 
 /* A new version of a table's metadata, for the catalog to name and store. */
@@ -124,13 +124,12 @@ typedef enum EvidenceMatch
 } EvidenceMatch;
 
 /*
- * Operations on table properties.  A list of count properties is an array of
- * alternating keys and values.  A read-only format needs only "list".
+ * Operations on table properties.  A read-only format needs only "list".
  */
 typedef struct PropertyOps
 {
 	/* Returns all properties.  Throws CORRUPT if one is malformed. */
-	const char *const *(*list) (LakeArena *arena, const LakeTable *table,
+	const KeyValue *(*list) (LakeArena *arena, const LakeTable *table,
 								int *count);
 
 	/* Does the property name a directory that the table writes to? */
@@ -150,7 +149,7 @@ typedef struct PropertyOps
 	 */
 	void		(*check_changes) (LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, int count,
-								  const char *const *changes);
+								  const KeyValue *changes);
 } PropertyOps;
 
 typedef struct TableFormat

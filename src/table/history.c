@@ -61,8 +61,8 @@ snapshot_summary_value(const SnapshotInfo *info, const char *key)
 {
 	for (int i = 0; i < info->summary_count; i++)
 	{
-		if (strcmp(info->summary[2 * i], key) == 0)
-			return info->summary[2 * i + 1];
+		if (strcmp(info->summary[i].key, key) == 0)
+			return info->summary[i].value;
 	}
 	return NULL;
 }
@@ -87,13 +87,13 @@ snapshot_next_reverted(const SnapshotInfo *info, int *position, RevertedRange *r
 
 	while (*position < info->summary_count)
 	{
-		const char *const *entry = &info->summary[2 * (*position)++];
+		const KeyValue *entry = &info->summary[(*position)++];
 		char		through_key[64];
 
 		lake_check_interrupts();
-		if (strncmp(entry[0], SUMMARY_REVERTED_ID, length) != 0 || !parse_text_id(entry[1], &range->first_id))
+		if (strncmp(entry->key, SUMMARY_REVERTED_ID, length) != 0 || !parse_text_id(entry->value, &range->first_id))
 			continue;
-		snprintf(through_key, sizeof through_key, SUMMARY_REVERTED_THROUGH_ID "%.16s", entry[0] + length);
+		snprintf(through_key, sizeof through_key, SUMMARY_REVERTED_THROUGH_ID "%.16s", entry->key + length);
 		if (!snapshot_summary_id(info, through_key, &range->last_id))
 			range->last_id = range->first_id;
 		return true;

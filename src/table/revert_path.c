@@ -55,10 +55,13 @@ copy_text(LakeArena *arena, const char *text)
 static void
 copy_info(LakeArena *arena, SnapshotInfo *copy, const SnapshotInfo *info)
 {
-	const char **summary = lake_alloc_array(arena, 2 * (size_t) info->summary_count + 1, sizeof *summary);
+	KeyValue   *summary = lake_alloc_array(arena, (size_t) info->summary_count + 1, sizeof *summary);
 
-	for (int i = 0; i < 2 * info->summary_count; i++)
-		summary[i] = copy_text(arena, info->summary[i]);
+	for (int i = 0; i < info->summary_count; i++)
+	{
+		summary[i].key = copy_text(arena, info->summary[i].key);
+		summary[i].value = copy_text(arena, info->summary[i].value);
+	}
 	*copy = *info;
 	copy->manifest_list = copy_text(arena, info->manifest_list);
 	copy->operation = copy_text(arena, info->operation);
@@ -153,11 +156,11 @@ next_source(const PathCommit *commit, int *position, int64_t *id)
 {
 	while (*position < commit->info.summary_count)
 	{
-		const char *const *entry = &commit->info.summary[2 * (*position)++];
+		const KeyValue *entry = &commit->info.summary[(*position)++];
 
 		lake_check_interrupts();
-		if (strncmp(entry[0], SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) == 0 &&
-			entry[1] != NULL && snapshot_parse_id(text_as_bytes(entry[1]), id))
+		if (strncmp(entry->key, SUMMARY_SOURCE_ID, strlen(SUMMARY_SOURCE_ID)) == 0 &&
+			entry->value != NULL && snapshot_parse_id(text_as_bytes(entry->value), id))
 			return true;
 	}
 	return false;

@@ -59,7 +59,7 @@ static Writer
 prepare_table(const Suite *s, TableIdent ident, const char *key)
 {
 	static const LakeType type = {.kind = LAKE_INT};
-	const char *const properties[] = {key, "set"};
+	const KeyValue properties[] = {{key, "set"}};
 	Writer		w = new_writer(s, ident);
 	LakeField	field = {.name = "id", .type = &type};
 	LakeSchema	schema = {.field_count = 1, .fields = &field};
@@ -139,7 +139,7 @@ prepare_append(const Suite *s, Writer *w, const char *key)
 {
 	const LakeTable *base = open_version(s, w->commit.base);
 	const TableFormat *format = base->format;
-	const char *const properties[] = {key, "set"};
+	const KeyValue properties[] = {{key, "set"}};
 	const WrittenFile file = {
 		.path = key,
 		.spec = format->write_options(s->arena, base)->spec,

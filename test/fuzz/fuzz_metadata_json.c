@@ -106,7 +106,7 @@ iterate_snapshots(LakeArena *arena, const LakeTable *table)
 		require(found != NULL && found->id == info->id);
 		require(info->id != head || ancestors[found - index->snapshots]);
 		for (int i = 0; i < info->summary_count; i++)
-			require(info->summary[2 * i] != NULL);
+			require(info->summary[i].key != NULL);
 		count++;
 	}
 	require(count == index->count);

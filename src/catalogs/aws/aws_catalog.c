@@ -265,7 +265,7 @@ default_location(Catalog *base, LakeArena *arena, TableIdent ident)
 /* Look first, so that using a namespace needs no permission to create it. */
 static bool
 create_namespace(Catalog *base, LakeArena *arena, const char *name_space, int count,
-				 const char *const *properties)
+				 const KeyValue *properties)
 {
 	AwsCatalog *catalog = (AwsCatalog *) base;
 

@@ -75,7 +75,7 @@ typedef struct AwsCatalogDialect
 	/* These only build requests.  update_table may modify old->json. */
 	AwsJsonRequest (*create_namespace) (AwsCatalog *catalog, LakeArena *arena,
 										const char *name_space, int count,
-										const char *const *properties);
+										const KeyValue *properties);
 	AwsJsonRequest (*create_table) (AwsCatalog *catalog, LakeArena *arena,
 									TableIdent ident, const char *location);
 	AwsJsonRequest (*update_table) (AwsCatalog *catalog, LakeArena *arena,

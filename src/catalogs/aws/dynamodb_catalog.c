@@ -188,12 +188,12 @@ change_item(AwsCatalog *catalog, LakeArena *arena, const char *action, const Aws
 
 static AwsJsonRequest
 create_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
-				 int count, const char *const *properties)
+				 int count, const KeyValue *properties)
 {
 	LakeJson   *item = json_new_object(arena);
 
 	for (int i = 0; i < count; i++)
-		set_string(item, lake_printf(arena, "p.%s", properties[2 * i]), properties[2 * i + 1]);
+		set_string(item, lake_printf(arena, "p.%s", properties[i].key), properties[i].value);
 	return put_new_item(catalog, arena, (TableIdent) {name_space, NULL}, item);
 }
 
@@ -211,9 +211,9 @@ static AwsJsonRequest
 update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
 			 const TableCommit *commit)
 {
-	static const char *const names[] = {
-		"#location", "p.metadata_location",
-		"#previous", "p.previous_metadata_location"
+	static const KeyValue names[] = {
+		{"#location", "p.metadata_location"},
+		{"#previous", "p.previous_metadata_location"}
 	};
 	AwsJsonRequest request = change_item(catalog, arena, "UpdateItem", old);
 	LakeJson   *values = json_get(request.body, "ExpressionAttributeValues");

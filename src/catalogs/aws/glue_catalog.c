@@ -184,7 +184,7 @@ list(AwsListing *listing, LakeArena *arena, const char *name_space)
 
 static AwsJsonRequest
 create_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
-				 int count, const char *const *properties)
+				 int count, const KeyValue *properties)
 {
 	AwsJsonRequest request = new_request(catalog, arena, "CreateDatabase", NULL, NULL);
 	LakeJson   *input = json_add_object(request.body, "DatabaseInput");
@@ -193,8 +193,8 @@ create_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
 	add_new_name(input, name_space);
 	for (int i = 0; i < count; i++)
 	{
-		const char *key = properties[2 * i];
-		const char *value = properties[2 * i + 1];
+		const char *key = properties[i].key;
+		const char *value = properties[i].value;
 
 		if (strcmp(key, "comment") == 0)
 			json_add_string(input, "Description", value);
@@ -223,7 +223,7 @@ create_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, const char
 {
 	AwsJsonRequest request = new_request(catalog, arena, "CreateTable", ident.name_space, NULL);
 	LakeJson   *input = json_add_object(request.body, "TableInput");
-	const char *const parameters[] = {"table_type", "ICEBERG", "metadata_location", location};
+	const KeyValue parameters[] = {{"table_type", "ICEBERG"}, {"metadata_location", location}};
 	TableHandle handle = {.format = catalog->base.format, .location = location};
 
 	add_new_name(input, ident.name);
@@ -263,9 +263,9 @@ update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
 	};
 	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space, NULL);
 	LakeJson   *input = json_add_object(request.body, "TableInput");
-	const char *const parameters[] = {
-		"metadata_location", commit->metadata_file,
-		"previous_metadata_location", commit->base.location
+	const KeyValue parameters[] = {
+		{"metadata_location", commit->metadata_file},
+		{"previous_metadata_location", commit->base.location}
 	};
 
 	json_add_string(request.body, "VersionId", old->version);

@@ -80,10 +80,10 @@ add_column(ColumnList *list, const LakeField *field, bool is_current)
 {
 	LakeJson   *column = json_push_object(list->json);
 	const char *comment = column_comment(list, field);
-	const char *const parameters[] = {
-		"iceberg.field.id", lake_printf(list->arena, "%d", field->id),
-		"iceberg.field.optional", field->required ? "false" : "true",
-		"iceberg.field.current", is_current ? "true" : "false"
+	const KeyValue parameters[] = {
+		{"iceberg.field.id", lake_printf(list->arena, "%d", field->id)},
+		{"iceberg.field.optional", field->required ? "false" : "true"},
+		{"iceberg.field.current", is_current ? "true" : "false"}
 	};
 	LakeBuffer	type;
 

@@ -100,7 +100,7 @@ reconcile(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable 
 
 static bool
 create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int count,
-				 const char *const *properties)
+				 const KeyValue *properties)
 {
 	RestClient *client = access_of(catalog)->client;
 	const char *dot = strrchr(name_space, '.');

@@ -129,7 +129,7 @@ restore_snapshot(const Race *race, TableUpdates *updates, const LakeTable *head,
 	snapshot.operation = old->operation != NULL ? old->operation : "overwrite";
 	snapshot.summary = old->summary;
 	while (snapshot.summary_count < old->summary_count &&
-		   old->summary[2 * snapshot.summary_count + 1] != NULL)
+		   old->summary[snapshot.summary_count].value != NULL)
 		snapshot.summary_count++;
 	snapshot.manifest_list = old->manifest_list;
 	snapshot.schema_id = old->schema_id != -1 ? old->schema_id : head->schema->id;

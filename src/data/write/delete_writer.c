@@ -122,7 +122,7 @@ typedef struct DeleteWriter
 static void
 set_delete_options(DeleteWriter *writer)
 {
-	static const char *const metadata[] = {"delete-type", "position"};
+	static const KeyValue metadata[] = {{"delete-type", "position"}};
 	const WriteOptions *write = writer->options->write;
 
 	writer->parquet = (ParquetWriterOptions)

@@ -60,11 +60,9 @@ static void
 set_parquet_options(OpenFiles *set)
 {
 	const WriteOptions *write = set->options.write;
-	const char **metadata = lake_alloc_array(set->arena, 2,
-											 sizeof *metadata);
+	KeyValue   *metadata = lake_alloc(set->arena, sizeof *metadata);
 
-	metadata[0] = "iceberg.schema";
-	metadata[1] = write->schema_json;
+	*metadata = (KeyValue) {"iceberg.schema", write->schema_json};
 	set->parquet = (ParquetWriterOptions)
 	{
 		.workspace = parquet_workspace_create(set->arena),

@@ -201,8 +201,9 @@ delta_summarize(LakeArena *arena, const DeltaTable *table, ObjectStore *store, i
 static void
 add_entry(LakeBuffer *pairs, const char *key, const char *value)
 {
-	buffer_append(pairs, &key, sizeof key);
-	buffer_append(pairs, &value, sizeof value);
+	KeyValue	pair = {key, value};
+
+	buffer_append(pairs, &pair, sizeof pair);
 }
 
 /* An absent counter means zero, so an unknown one is NULL. */
@@ -285,8 +286,8 @@ describe_commit(LakeArena *arena, const CommitSummary *commit, SnapshotInfo *inf
 	}
 	else
 		add_restored_version(&pairs, commit->info);
-	info->summary = (const char *const *) (void *) pairs.data;
-	info->summary_count = (int) (pairs.len / (2 * sizeof(char *)));
+	info->summary = (const KeyValue *) (void *) pairs.data;
+	info->summary_count = (int) (pairs.len / sizeof(KeyValue));
 }
 
 /* ---- the timeline ---- */

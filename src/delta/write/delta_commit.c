@@ -159,7 +159,7 @@ name_operation(DeltaUpdates *updates, const ChangeSet *changes)
 	const ChangeRead *read = changes->read_count == 0 ? NULL : &changes->reads[changes->read_count - 1];
 	bool		overwrites = changes->removes_all || changes->intent.replaces_partitions;
 
-	updates->parameter[0] = NULL;
+	updates->parameter.key = NULL;
 	if (changes->rewrite != NULL)
 		updates->operation = "OPTIMIZE";
 	else if (changes->removes_all && changes->added_count == 0)
@@ -169,8 +169,8 @@ name_operation(DeltaUpdates *updates, const ChangeSet *changes)
 	else
 	{
 		updates->operation = "WRITE";
-		updates->parameter[0] = "mode";
-		updates->parameter[1] = overwrites ? "Overwrite" : "Append";
+		updates->parameter.key = "mode";
+		updates->parameter.value = overwrites ? "Overwrite" : "Append";
 	}
 }
 
@@ -255,7 +255,7 @@ change_definition(const DeltaCommit *commit, DeltaUpdates *updates)
 		updates->protocol = change->protocol;
 	updates->metadata = change->metadata;
 	updates->operation = change->operation;
-	updates->parameter[0] = NULL;
+	updates->parameter.key = NULL;
 	return (CommitAttempt) {0};
 }
 
@@ -346,12 +346,12 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 
 	for (int i = 0; i < options->summary_count; i++)
 	{
-		const char *key = options->summary[2 * i];
+		const char *key = options->summary[i].key;
 
 		if (strcmp(key, SUMMARY_REVERTED_ID) == 0)
-			number = delta_updates_list(updates, key, options->summary[2 * i + 1]);
+			number = delta_updates_list(updates, key, options->summary[i].value);
 		else if (strcmp(key, SUMMARY_REVERTED_THROUGH_ID) != 0)
-			properties_set(updates->summary, key, options->summary[2 * i + 1]);
+			properties_set(updates->summary, key, options->summary[i].value);
 	}
 	if (number > 0 && changes != NULL)
 		properties_set(updates->summary, delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, number),
@@ -410,7 +410,7 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 		(options->changes == NULL || only_copies(options->changes)))
 	{
 		updates->operation = commit->updates->operation;
-		memcpy(updates->parameter, commit->updates->parameter, sizeof updates->parameter);
+		updates->parameter = commit->updates->parameter;
 	}
 	row_tracking_assign(updates, head);
 	commit->updates = updates;

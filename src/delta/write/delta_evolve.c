@@ -210,15 +210,15 @@ delta_check_property(LakeArena *arena, const char *key, const char *value)
 
 void
 delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTable *table, int count,
-							 const char *const *changes)
+							 const KeyValue *changes)
 {
 	const DeltaProtocol *protocol = &delta_table(table)->definition->protocol;
 
 	(void) store;
 	for (int i = 0; i < count; i++)
 	{
-		delta_check_property(arena, changes[2 * i], changes[2 * i + 1]);
-		if (strcmp(changes[2 * i], "delta.appendOnly") == 0 && changes[2 * i + 1] != NULL &&
+		delta_check_property(arena, changes[i].key, changes[i].value);
+		if (strcmp(changes[i].key, "delta.appendOnly") == 0 && changes[i].value != NULL &&
 			(protocol->writer_version < 2 ||
 			 (protocol->writer_version == 7 && properties_get(protocol->writer_features, "appendOnly") == NULL)))
 			throw_unsupported("adding the feature \"appendOnly\"");
@@ -227,13 +227,13 @@ delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTab
 
 LakeBytes
 metadata_with_properties(LakeArena *arena, const DeltaDefinition *definition, int count,
-						 const char *const *changes)
+						 const KeyValue *changes)
 {
 	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
 	Properties *configuration = properties_copy(arena, definition->configuration);
 
 	for (int i = 0; i < count; i++)
-		properties_set(configuration, changes[2 * i], changes[2 * i + 1]);
+		properties_set(configuration, changes[i].key, changes[i].value);
 	json_add(metadata, "configuration", properties_to_json(arena, configuration));
 	return to_bytes(arena, metadata);
 }
@@ -326,9 +326,9 @@ delta_creation_mismatch(LakeArena *arena, ObjectStore *store, const LakeTable *t
 		return "partition_by";
 	for (int i = 0; i < creation->property_count; i++)
 	{
-		const char *value = properties_get(definition->configuration, creation->properties[2 * i]);
+		const char *value = properties_get(definition->configuration, creation->properties[i].key);
 
-		if (value == NULL || strcmp(value, creation->properties[2 * i + 1]) != 0)
+		if (value == NULL || strcmp(value, creation->properties[i].value) != 0)
 			return "properties";
 	}
 	return creation->sort_by != NULL ? "sort_by" : NULL;

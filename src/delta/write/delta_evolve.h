@@ -26,11 +26,11 @@ extern const DefinitionChange *delta_evolve(LakeArena *arena, const LakeTable *t
 											const TableEvolution *evolution);
 extern void delta_check_property(LakeArena *arena, const char *key, const char *value);
 extern void delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-										 int count, const char *const *changes);
+										 int count, const KeyValue *changes);
 
 /* Returns a table's metaData, in arena, after count changes of its properties. */
 extern LakeBytes metadata_with_properties(LakeArena *arena, const DeltaDefinition *definition, int count,
-										  const char *const *changes);
+										  const KeyValue *changes);
 
 /*
  * Returns a table's metaData, in arena, with the partitioning of an earlier version.  It has

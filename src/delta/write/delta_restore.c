@@ -110,9 +110,9 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 			delta_remove_file(updates, &head->files[i]);
 	}
 	updates->operation = "RESTORE";
-	updates->parameter[0] = "version";
-	updates->parameter[1] = lake_printf(updates->arena, "%lld", (long long) version);
-	properties_set(updates->summary, SUMMARY_RESTORED_ID, updates->parameter[1]);
+	updates->parameter.key = "version";
+	updates->parameter.value = lake_printf(updates->arena, "%lld", (long long) version);
+	properties_set(updates->summary, SUMMARY_RESTORED_ID, updates->parameter.value);
 	delta_updates_clear_list(updates, SUMMARY_SOURCE_ID);
 	delta_updates_clear_list(updates, SUMMARY_REVERTED_ID);
 	lake_arena_destroy(scratch);
@@ -237,8 +237,8 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 		}
 	}
 	updates->operation = "WRITE";
-	updates->parameter[0] = "mode";
-	updates->parameter[1] = "Append";
+	updates->parameter.key = "mode";
+	updates->parameter.value = "Append";
 	delta_updates_list(updates, SUMMARY_SOURCE_ID, lake_printf(scratch, "%lld", (long long) version));
 	lake_arena_destroy(scratch);
 	return result;

@@ -117,8 +117,8 @@ append_commit_info(LakeBuffer *out, const DeltaUpdates *updates)
 		json_add_int(info, "inCommitTimestamp", updates->time_ms);
 	json_add_int(info, "timestamp", updates->time_ms);
 	json_add_string(info, "operation", updates->operation);
-	json_add_strings(json_add_object(info, "operationParameters"), updates->parameter,
-					 updates->parameter[0] != NULL);
+	json_add_strings(json_add_object(info, "operationParameters"), &updates->parameter,
+					 updates->parameter.key != NULL);
 	if (updates->version > 0)
 		json_add_int(info, "readVersion", updates->version - 1);
 	json_add_string(info, "isolationLevel", updates->changes_data ? "Serializable" : "SnapshotIsolation");

@@ -20,7 +20,7 @@ typedef struct DeltaUpdates
 	bool		has_commit_time;	/* write time_ms as inCommitTimestamp? */
 	char		txn_id[37];
 	const char *operation;		/* as in Spark's DESCRIBE HISTORY */
-	const char *parameter[2];	/* a key and value of operationParameters, or
+	KeyValue	parameter;	/* a key and value of operationParameters, or
 								 * NULLs */
 	bool		changes_data;
 	bool		has_read;		/* does it depend on the table's rows? */

@@ -324,7 +324,7 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 	const CommitOptions *options = commit->options;
 	const SnapshotInfo *picked = history->picked;
 	const ChangeOrigin *origin = &history->origin;
-	const char *const entries[][2] = {
+	const KeyValue entries[] = {
 		{SUMMARY_SOURCE_ID, lake_printf(commit->scratch, "%lld", (long long) picked->id)},
 		{SUMMARY_ORIGIN_ID, origin->is_known ? lake_printf(commit->scratch, "%lld", (long long) origin->id) : NULL},
 		{"published-wap-id", pick_wap_id(picked)},
@@ -337,11 +337,11 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 	LakeBuffer	pairs;
 
 	buffer_init(&pairs, commit->scratch);
-	buffer_append(&pairs, options->summary, 2 * (size_t) options->summary_count * sizeof *options->summary);
+	buffer_append(&pairs, options->summary, (size_t) options->summary_count * sizeof *options->summary);
 	for (size_t i = 0; i < sizeof entries / sizeof *entries; i++)
 	{
-		if (entries[i][1] != NULL)
-			buffer_append(&pairs, entries[i], sizeof entries[i]);
+		if (entries[i].value != NULL)
+			buffer_append(&pairs, &entries[i], sizeof entries[i]);
 	}
 	commit->pairs = (const void *) pairs.data;
 	commit->pair_count = (int) (pairs.len / sizeof *entries);

@@ -146,8 +146,8 @@ changes_properties(const LakeCommit *commit)
 
 	for (int i = 0; i < options->property_count; i++)
 	{
-		if (!properties_have_value(commit->head, options->properties[2 * i],
-								   options->properties[2 * i + 1]))
+		if (!properties_have_value(commit->head, options->properties[i].key,
+								   options->properties[i].value))
 			return true;
 	}
 	return false;

@@ -217,7 +217,7 @@ static void
 remove_snapshots(LakeCommit *commit, const int64_t *ids, int id_count)
 {
 	const Backfills *backfills = backfills_load(commit->scratch, commit->head);
-	const char *const *pairs;
+	const KeyValue *pairs;
 	int			count;
 
 	updates_remove_snapshots(commit->updates, commit->head, ids, id_count);

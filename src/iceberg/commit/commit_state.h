@@ -99,9 +99,9 @@ struct LakeCommit
 	/* head snapshot of the target branch, or NULL if it has none */
 	const LakeSnapshot *parent;
 	SnapshotSummary *summary;
-	/* extra summary entries, as alternating keys and values */
+	/* extra summary entries */
 	int			pair_count;
-	const char *const *pairs;
+	const KeyValue *pairs;
 	const char *manifest_list;	/* location, or NULL if not written */
 	TableUpdates *updates;		/* NULL after a conflict */
 	int64_t		result_id;		/* becomes CommitAttempt.snapshot_id */

@@ -274,8 +274,9 @@ summary_operation(const SnapshotSummary *summary)
 static void
 put(LakeBuffer *pairs, const char *key, const char *value)
 {
-	buffer_append(pairs, &key, sizeof key);
-	buffer_append(pairs, &value, sizeof value);
+	KeyValue	pair = {key, value};
+
+	buffer_append(pairs, &pair, sizeof pair);
 }
 
 static void
@@ -348,10 +349,10 @@ parent_total(const SnapshotInfo *parent, const char *key,
 		return true;
 	for (int i = 0; i < parent->summary_count; i++)
 	{
-		const char *value = parent->summary[2 * i + 1];
+		const char *value = parent->summary[i].value;
 		char	   *end;
 
-		if (strcmp(parent->summary[2 * i], key) != 0 || value == NULL)
+		if (strcmp(parent->summary[i].key, key) != 0 || value == NULL)
 			continue;
 		errno = 0;
 		*total = strtoll(value, &end, 10);
@@ -378,10 +379,10 @@ put_totals(LakeBuffer *pairs, const SnapshotSummary *summary,
 	}
 }
 
-const char *const *
+const KeyValue *
 summary_pairs(SnapshotSummary *summary, const SnapshotInfo *parent,
 			  int64_t partition_limit, const ManifestCounts *manifests,
-			  const char *const *extra, int extra_count, int *pair_count)
+			  const KeyValue *extra, int extra_count, int *pair_count)
 {
 	LakeBuffer	pairs;
 
@@ -394,7 +395,7 @@ summary_pairs(SnapshotSummary *summary, const SnapshotInfo *parent,
 	put_number(&pairs, "manifests-replaced", manifests->replaced);
 	put(&pairs, "engine-name", SUMMARY_OWN_ENGINE);
 	for (int i = 0; i < extra_count; i++)
-		put(&pairs, extra[2 * i], extra[2 * i + 1]);
-	*pair_count = (int) (pairs.len / sizeof(const char *) / 2);
-	return (const char *const *) (const void *) pairs.data;
+		put(&pairs, extra[i].key, extra[i].value);
+	*pair_count = (int) (pairs.len / sizeof(KeyValue));
+	return (const KeyValue *) (const void *) pairs.data;
 }

@@ -48,16 +48,16 @@ typedef struct ManifestCounts
 } ManifestCounts;
 
 /*
- * Returns *pair_count entries as alternating keys and values, in the
+ * Returns *pair_count entries, in the
  * summary's arena. parent is NULL for a first snapshot. Per-partition counts
  * are included if at most partition_limit partitions changed. The extra_count
  * pairs in extra come last; their strings are not copied.
  */
-extern const char *const *summary_pairs(SnapshotSummary *summary,
+extern const KeyValue *summary_pairs(SnapshotSummary *summary,
 										const SnapshotInfo *parent,
 										int64_t partition_limit,
 										const ManifestCounts *manifests,
-										const char *const *extra,
+										const KeyValue *extra,
 										int extra_count, int *pair_count);
 
 /*

@@ -265,15 +265,15 @@ begin_list(ListWriter *list, OutputFile *output, LakeCodec codec,
 		   int32_t level)
 {
 	const ManifestListHeader *header = list->header;
-	const char *pairs[] = {
-		"snapshot-id", number(list, header->snapshot_id),
-		"parent-snapshot-id", header->parent_id == -1 ? "null" :
-		number(list, header->parent_id),
-		"format-version", number(list, header->format_version),
+	const KeyValue pairs[] = {
+		{"snapshot-id", number(list, header->snapshot_id)},
+		{"parent-snapshot-id", header->parent_id == -1 ? "null" :
+		number(list, header->parent_id)},
+		{"format-version", number(list, header->format_version)},
 		/* since v2 */
-		"sequence-number", number(list, header->sequence_number),
+		{"sequence-number", number(list, header->sequence_number)},
 		/* since v3 */
-		"first-row-id", number(list, header->first_row_id),
+		{"first-row-id", number(list, header->first_row_id)},
 	};
 	int			count = header->format_version == 1 ? 3 :
 		header->format_version == 2 ? 4 : 5;

@@ -206,17 +206,17 @@ begin_file(ManifestWriter *writer, const LakeSchema *schema, LakeCodec codec,
 		   int32_t level)
 {
 	LakeArena  *arena = writer->arena;
-	const char *header[] = {
-		"schema", lake_schema_to_text(arena, schema),
-		"schema-id", lake_printf(arena, "%d", schema->id),
-		"partition-spec",
-		json_to_cstring(arena, partition_spec_to_json(arena, writer->spec)),
-		"partition-spec-id", lake_printf(arena, "%d", writer->spec->id),
-		"format-version", lake_printf(arena, "%d", writer->format_version),
+	const KeyValue header[] = {
+		{"schema", lake_schema_to_text(arena, schema)},
+		{"schema-id", lake_printf(arena, "%d", schema->id)},
+		{"partition-spec",
+		json_to_cstring(arena, partition_spec_to_json(arena, writer->spec))},
+		{"partition-spec-id", lake_printf(arena, "%d", writer->spec->id)},
+		{"format-version", lake_printf(arena, "%d", writer->format_version)},
 		/* This must be last, because it is omitted in v1. */
-		"content", writer->file.has_deletes ? "deletes" : "data",
+		{"content", writer->file.has_deletes ? "deletes" : "data"},
 	};
-	int			count = (int) LENGTH(header) / 2;
+	int			count = (int) LENGTH(header);
 
 	writer->avro = avro_writer_create(arena, writer->output,
 									  entry_schema(writer), header,

@@ -107,23 +107,23 @@ read_summary(LakeArena *arena, LakeBytes value, SnapshotInfo *info)
 	json_scan_begin_object(&scan, value);
 	while (json_scan_next_member(&scan, &key, &value))
 	{
-		const char *pair[2];
+		KeyValue	pair;
 
 		/* As in Java, a nonempty summary defaults to an overwrite. */
 		if (info->operation == NULL)
 			info->operation = "overwrite";
-		pair[1] = read_text(arena, value, "summary");
+		pair.value = read_text(arena, value, "summary");
 		if (token_is(key, "operation"))
 		{
-			if (pair[1] != NULL)
-				info->operation = pair[1];
+			if (pair.value != NULL)
+				info->operation = pair.value;
 			continue;
 		}
-		pair[0] = token_key(arena, key, "summary");
-		buffer_append(&pairs, pair, sizeof pair);
+		pair.key = token_key(arena, key, "summary");
+		buffer_append(&pairs, &pair, sizeof pair);
 		info->summary_count++;
 	}
-	info->summary = (const char *const *) (const void *) pairs.data;
+	info->summary = (const KeyValue *) (const void *) pairs.data;
 }
 
 static void

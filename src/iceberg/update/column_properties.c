@@ -16,9 +16,9 @@
 static void
 add_pair(LakeBuffer *pairs, const char *key, const char *value)
 {
-	const char *pair[] = {key, value};
+	KeyValue	pair = {key, value};
 
-	buffer_append(pairs, pair, sizeof pair);
+	buffer_append(pairs, &pair, sizeof pair);
 }
 
 /* Renames or removes a property such as write.metadata.metrics.column.a. */
@@ -136,5 +136,5 @@ column_properties_update(TableUpdates *updates, LakeArena *scratch,
 	if (iceberg_property(head, NAME_MAPPING) != NULL)
 		add_pair(&pairs, NAME_MAPPING, column_name_mapping(scratch, head, schema));
 	updates_change_properties(updates, (const void *) pairs.data,
-							  (int) (pairs.len / (2 * sizeof(char *))));
+							  (int) (pairs.len / sizeof(KeyValue)));
 }

@@ -75,7 +75,7 @@ add_fact(FactList *facts, const char *kind, const char *name, const char *state)
 {
 	char	   *subject = lake_printf(facts->arena, "%s %s", kind, name);
 	LakeBytes	key = text_as_bytes(subject);
-	const char *const members[] = {"kind", kind, "name", name, "state", state};
+	const KeyValue members[] = {{"kind", kind}, {"name", name}, {"state", state}};
 
 	if (bytes_map_find(&facts->subjects, key) != NULL)
 		return false;
@@ -106,10 +106,10 @@ add_effects(FactList *facts, const TableUpdate *update)
 		if (update->action == UPDATE_REMOVE_SNAPSHOTS)
 			add_fact(facts, "snapshot", id_text(arena, update->ids[i]), "");
 		else if (update->action == UPDATE_REMOVE_PROPERTIES)
-			add_fact(facts, "property", update->strings[i], "");
+			add_fact(facts, "property", update->properties[i].key, "");
 		else if (update->action == UPDATE_SET_PROPERTIES)
-			add_fact(facts, "property", update->strings[2 * i],
-					 property_state(arena, update->strings[2 * i + 1]));
+			add_fact(facts, "property", update->properties[i].key,
+					 property_state(arena, update->properties[i].value));
 	}
 }
 

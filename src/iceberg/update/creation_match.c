@@ -70,9 +70,9 @@ iceberg_creation_mismatch(LakeArena *arena, ObjectStore *store,
 		return "sort_by";
 	for (int i = 0; i < creation->property_count; i++)
 	{
-		const char *value = iceberg_property(table, creation->properties[2 * i]);
+		const char *value = iceberg_property(table, creation->properties[i].key);
 
-		if (value == NULL || strcmp(value, creation->properties[2 * i + 1]) != 0)
+		if (value == NULL || strcmp(value, creation->properties[i].value) != 0)
 			return "properties";
 	}
 	return NULL;

@@ -128,10 +128,10 @@ update_properties(MetadataEditor *editor, const TableUpdate *update)
 	for (int i = 0; i < update->count; i++)
 	{
 		if (update->action == UPDATE_REMOVE_PROPERTIES)
-			splice_remove(editor->properties, update->strings[i]);
+			splice_remove(editor->properties, update->properties[i].key);
 		else
-			splice_set_string(editor->properties, update->strings[2 * i],
-							  update->strings[2 * i + 1]);
+			splice_set_string(editor->properties, update->properties[i].key,
+							  update->properties[i].value);
 	}
 	editor->properties_changed = true;
 }
@@ -227,10 +227,10 @@ metadata_log_limit(LakeArena *arena, const LakeTable *base, const TableUpdates *
 		for (int i = update->count; i-- > 0;)
 		{
 			if (update->action == UPDATE_SET_PROPERTIES &&
-				strcmp(update->strings[2 * i], versions_key) == 0)
-				return previous_versions_max(update->strings[2 * i + 1]);
+				strcmp(update->properties[i].key, versions_key) == 0)
+				return previous_versions_max(update->properties[i].value);
 			if (update->action == UPDATE_REMOVE_PROPERTIES &&
-				strcmp(update->strings[i], versions_key) == 0)
+				strcmp(update->properties[i].key, versions_key) == 0)
 				return PREVIOUS_VERSIONS;
 		}
 	}

@@ -152,7 +152,7 @@ typedef struct PropertyChanges
 {
 	const LakeTable *table;
 	int			count;
-	const char *const *pairs;
+	const KeyValue *pairs;
 } PropertyChanges;
 
 /* ---- single values ---- */
@@ -302,13 +302,13 @@ iceberg_check_property(LakeArena *arena, const char *key, const char *value)
 /* ---- values in the context of a table ---- */
 
 /* Returns the key/value pair that changes key (may be NULL), or NULL. */
-static const char *const *
+static const KeyValue *
 find_change(const PropertyChanges *changes, const char *key)
 {
 	for (int i = 0; key != NULL && i < changes->count; i++)
 	{
-		if (strcmp(changes->pairs[2 * i], key) == 0)
-			return &changes->pairs[2 * i];
+		if (strcmp(changes->pairs[i].key, key) == 0)
+			return &changes->pairs[i];
 	}
 	return NULL;
 }
@@ -316,9 +316,9 @@ find_change(const PropertyChanges *changes, const char *key)
 static const char *
 new_value(const PropertyChanges *changes, const char *key)
 {
-	const char *const *change = find_change(changes, key);
+	const KeyValue *change = find_change(changes, key);
 
-	return change != NULL ? change[1] : iceberg_property(changes->table, key);
+	return change != NULL ? change->value : iceberg_property(changes->table, key);
 }
 
 /* Checks that the level of compressions[i] is valid for its codec. */
@@ -383,12 +383,12 @@ check_applies(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 void
 iceberg_check_property_changes(LakeArena *arena, ObjectStore *store,
 							   const LakeTable *table, int count,
-							   const char *const *changes)
+							   const KeyValue *changes)
 {
 	const PropertyChanges pending = {table, count, changes};
 
 	for (int i = 0; i < count; i++)
-		check_applies(arena, store, table, changes[2 * i], changes[2 * i + 1]);
+		check_applies(arena, store, table, changes[i].key, changes[i].value);
 	for (size_t i = 0; i < sizeof compressions / sizeof *compressions; i++)
 	{
 		if (find_change(&pending, compressions[i].level) != NULL ||

@@ -26,7 +26,7 @@ extern void iceberg_check_property(LakeArena *arena, const char *key,
  */
 extern void iceberg_check_property_changes(LakeArena *arena, ObjectStore *store,
 										   const LakeTable *table, int count,
-										   const char *const *changes);
+										   const KeyValue *changes);
 
 /*
  * Throws INVALID if a stored property has a value that would make a write or its

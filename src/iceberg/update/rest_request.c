@@ -37,13 +37,13 @@ static const ActionNames action_names[] = {
 };
 
 static void
-add_string_array(LakeJson *object, const char *key, const char *const *strings,
+add_property_keys(LakeJson *object, const char *key, const KeyValue *properties,
 				 int count)
 {
 	LakeJson   *array = json_add_array(object, key);
 
 	for (int i = 0; i < count; i++)
-		json_push_string(array, strings[i]);
+		json_push_string(array, properties[i].key);
 }
 
 static void
@@ -119,10 +119,10 @@ push_update(LakeJson *array, const TableUpdate *update)
 			snapshot_ref_to_json(json, update->ref);
 			break;
 		case UPDATE_SET_PROPERTIES:
-			json_add_strings(json_add_object(json, key), update->strings, update->count);
+			json_add_strings(json_add_object(json, key), update->properties, update->count);
 			break;
 		case UPDATE_REMOVE_PROPERTIES:
-			add_string_array(json, key, update->strings, update->count);
+			add_property_keys(json, key, update->properties, update->count);
 			break;
 		case UPDATE_CHECK_SNAPSHOT:
 			lake_throw(LAKE_ERROR_INTERNAL, "a snapshot check is not a single update");
@@ -183,7 +183,9 @@ rest_commit_request(LakeArena *arena, const char *const *levels, int depth,
 	const TableUpdate *list;
 	size_t		count;
 
-	add_string_array(identifier, "namespace", levels, depth);
+	array = json_add_array(identifier, "namespace");
+	for (int i = 0; i < depth; i++)
+		json_push_string(array, levels[i]);
 	json_add_string(identifier, "name", name);
 
 	array = json_add_array(request, "requirements");
@@ -230,7 +232,7 @@ rest_create_request(LakeArena *arena, const char *name, const TableUpdates *upda
 		else if (update->action == UPDATE_ADD_SORT_ORDER)
 			json_add(request, "write-order", update->json);
 		else if (update->action == UPDATE_SET_PROPERTIES)
-			json_add_strings(properties, update->strings, update->count);
+			json_add_strings(properties, update->properties, update->count);
 		else if (update->action == UPDATE_FORMAT_VERSION)
 			json_add_string(properties, "format-version",
 							lake_printf(arena, "%d", (int) update->number));

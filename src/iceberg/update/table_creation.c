@@ -24,7 +24,7 @@
  */
 static const struct
 {
-	const char *pair[2];		/* key and value */
+	KeyValue	pair;		/* key and value */
 	int			min_version;	/* first format version that supports it */
 }			defaults[] = {
 
@@ -42,7 +42,7 @@ has_property(const TableCreation *creation, const char *key)
 {
 	for (int i = 0; i < creation->property_count; i++)
 	{
-		if (strcmp(creation->properties[2 * i], key) == 0)
+		if (strcmp(creation->properties[i].key, key) == 0)
 			return true;
 	}
 	return false;
@@ -51,14 +51,14 @@ has_property(const TableCreation *creation, const char *key)
 static void
 add_properties(TableUpdates *updates, const TableCreation *creation)
 {
-	const char *pairs[2 * (sizeof defaults / sizeof *defaults)];
+	KeyValue	pairs[sizeof defaults / sizeof *defaults];
 	int			count = 0;
 
 	for (size_t i = 0; i < sizeof defaults / sizeof *defaults; i++)
 	{
 		if (creation->format_version >= defaults[i].min_version &&
-			!has_property(creation, defaults[i].pair[0]))
-			memcpy(&pairs[2 * count++], defaults[i].pair, sizeof defaults[i].pair);
+			!has_property(creation, defaults[i].pair.key))
+			pairs[count++] = defaults[i].pair;
 	}
 	updates_change_properties(updates, pairs, count);
 	updates_change_properties(updates, creation->properties, creation->property_count);

@@ -304,27 +304,23 @@ check_property_key(const char *key)
 }
 
 void
-updates_change_properties(TableUpdates *updates, const char *const *pairs, int count)
+updates_change_properties(TableUpdates *updates, const KeyValue *pairs, int count)
 {
 	LakeArena  *arena = updates->arena;
-	const char **keys = lake_alloc_array(arena, (size_t) count, sizeof *keys);
-	const char **kept = lake_alloc_array(arena, (size_t) count, 2 * sizeof *kept);
-	TableUpdate removal = {.action = UPDATE_REMOVE_PROPERTIES, .strings = keys};
-	TableUpdate setting = {.action = UPDATE_SET_PROPERTIES, .strings = kept};
+	KeyValue *removed = lake_alloc_array(arena, (size_t) count, sizeof *removed);
+	KeyValue *kept = lake_alloc_array(arena, (size_t) count, sizeof *kept);
+	TableUpdate removal = {.action = UPDATE_REMOVE_PROPERTIES, .properties = removed};
+	TableUpdate setting = {.action = UPDATE_SET_PROPERTIES, .properties = kept};
 
 	for (int i = 0; i < count; i++)
 	{
-		const char *key = lake_strdup(arena, pairs[2 * i]);
+		const char *key = lake_strdup(arena, pairs[i].key);
 
 		check_property_key(key);
-		if (pairs[2 * i + 1] == NULL)
-			keys[removal.count++] = key;
+		if (pairs[i].value == NULL)
+			removed[removal.count++].key = key;
 		else
-		{
-			kept[2 * setting.count] = key;
-			kept[2 * setting.count + 1] = lake_strdup(arena, pairs[2 * i + 1]);
-			setting.count++;
-		}
+			kept[setting.count++] = (KeyValue) {key, lake_strdup(arena, pairs[i].value)};
 	}
 	if (removal.count > 0)
 		updates_add(updates, removal);

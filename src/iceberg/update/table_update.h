@@ -72,7 +72,7 @@ typedef struct TableUpdate
 		LakeJson   *json;		/* as it appears in table metadata */
 		const SnapshotRef *ref;
 		const int64_t *ids;
-		const char *const *strings;
+		const KeyValue *properties;	/* without values, if they are removed */
 	};
 	int64_t		timestamp_ms;	/* commit time; set by updates_list() */
 } TableUpdate;
@@ -96,7 +96,7 @@ typedef struct NewSnapshot
 	int64_t		timestamp_ms;
 	const char *operation;
 	int			summary_count;	/* number of pairs */
-	const char *const *summary; /* key, value, key, value, ... */
+	const KeyValue *summary;
 	const char *manifest_list;
 	int32_t		schema_id;
 	int64_t		first_row_id;	/* these two since format version 3 */
@@ -175,7 +175,7 @@ extern void updates_remove_ref(TableUpdates *updates, const SnapshotRef *ref);
  * removes the property.  Throws INVALID for a reserved or empty key.
  */
 extern void updates_change_properties(TableUpdates *updates,
-									  const char *const *pairs, int count);
+									  const KeyValue *pairs, int count);
 
 /* Returns true if no commit of the chain, which may be NULL, has an update. */
 extern bool updates_are_empty(const TableUpdates *updates);

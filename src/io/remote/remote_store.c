@@ -34,7 +34,7 @@ compute_cache_scope(LakeArena *arena, const RemoteOptions *options)
 	buffer_append_byte(&text, '\0');
 	for (int i = 0; properties != NULL && i < properties->count; i++)
 	{
-		const PropertyEntry *entry = &properties->items[i];
+		const KeyValue *entry = &properties->items[i];
 
 		buffer_append(&text, entry->key, strlen(entry->key) + 1);
 		buffer_append(&text, entry->value, strlen(entry->value) + 1);

@@ -170,8 +170,8 @@ write_metadata(ThriftOutput *output, const ParquetWriterOptions *options)
 	for (int i = 0; i < options->metadata_count; i++)
 	{
 		thrift_add_struct(output);
-		thrift_write_text(output, 1, options->metadata[2 * i]);
-		thrift_write_text(output, 2, options->metadata[2 * i + 1]);
+		thrift_write_text(output, 1, options->metadata[i].key);
+		thrift_write_text(output, 2, options->metadata[i].value);
 		thrift_end(output);
 	}
 }

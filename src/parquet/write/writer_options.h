@@ -27,7 +27,7 @@ typedef struct ParquetWriterOptions
 									 * dictionaries */
 	const char *created_by;
 	int			metadata_count; /* number of key-value pairs */
-	const char *const *metadata;	/* key, value, key, value, ... */
+	const KeyValue *metadata;
 
 	/*
 	 * One flag per leaf, in schema order, requesting a bloom filter; NULL for

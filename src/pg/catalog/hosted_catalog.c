@@ -552,7 +552,7 @@ insert_namespace(const LakeServerOptions *options, const char *name_space)
 bool
 hosted_catalog_create_namespace(const LakeServerOptions *options,
 								const char *name_space, int count,
-								const char *const *properties)
+								const KeyValue *properties)
 {
 	HostedHeap	heap;
 	bool		exists;
@@ -569,9 +569,9 @@ hosted_catalog_create_namespace(const LakeServerOptions *options,
 		!insert_property(&heap, options, name_space, EXISTS_KEY, "true");
 	for (int i = 0; !exists && i < count; i++)
 	{
-		if (strcmp(properties[2 * i], EXISTS_KEY) != 0)
-			insert_property(&heap, options, name_space, properties[2 * i],
-							properties[2 * i + 1]);
+		if (strcmp(properties[i].key, EXISTS_KEY) != 0)
+			insert_property(&heap, options, name_space, properties[i].key,
+							properties[i].value);
 	}
 	hosted_heap_close(&heap);
 	return !exists;

@@ -40,13 +40,13 @@ extern bool hosted_catalog_insert(const LakeServerOptions *options,
 								  const CatalogEntry *row);
 
 /*
- * Create a namespace as the server's owner, with count properties given as
- * alternating keys and values.  Returns false if it exists, even implicitly.
+ * Create a namespace as the server's owner, with count properties.
+ * Returns false if it exists, even implicitly.
  * Raises 42P01 if the catalog has no iceberg_namespace_properties.
  */
 extern bool hosted_catalog_create_namespace(const LakeServerOptions *options,
 											const char *name_space, int count,
-											const char *const *properties);
+											const KeyValue *properties);
 
 /* Columns of iceberg_tables, starting with the primary key in key order */
 enum

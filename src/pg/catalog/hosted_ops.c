@@ -194,7 +194,7 @@ hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableId
 static bool
 hosted_create_namespace(Catalog *catalog, LakeArena *arena,
 						const char *name_space, int count,
-						const char *const *properties)
+						const KeyValue *properties)
 {
 	return hosted_catalog_create_namespace(server_of(catalog), name_space, count,
 										   properties);

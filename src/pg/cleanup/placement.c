@@ -79,15 +79,15 @@ placement_check_new(const CleanupTable *table, const char *location)
 }
 
 bool
-placement_add_properties(CleanupTable *table, int count, const char *const *properties)
+placement_add_properties(CleanupTable *table, int count, const KeyValue *properties)
 {
 	bool		found = false;
 
 	for (int i = 0; i < count; i++)
 	{
-		if (!table->catalog->format->properties->is_path(properties[2 * i]))
+		if (!table->catalog->format->properties->is_path(properties[i].key))
 			continue;
-		cleanup_table_add(table, properties[2 * i + 1]);
+		cleanup_table_add(table, properties[i].value);
 		found = true;
 	}
 	return found;

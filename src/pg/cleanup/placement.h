@@ -36,7 +36,7 @@ extern void placement_check_empty(const CleanupTable *table, const CleanupTable 
  * table->directories.  Returns whether there were any.
  */
 extern bool placement_add_properties(CleanupTable *table, int count,
-									 const char *const *properties);
+									 const KeyValue *properties);
 
 /* Adds the directories that table->version names to table->directories. */
 extern void placement_add_named(CleanupTable *table);

@@ -67,7 +67,7 @@ typedef struct CreateRequest
 	const char *location;
 	int			format_version; /* 0 if not specified */
 	int			property_count; /* number of key/value pairs */
-	const char **properties;
+	KeyValue   *properties;
 } CreateRequest;
 
 /* Options that are removed from the foreign table once applied. */
@@ -175,11 +175,11 @@ make_schema(LakeArena *arena, Relation rel, bool with_defaults)
 static void
 add_recorded_types(TableCreation *creation, TupleDesc desc)
 {
-	const char **pairs = palloc_array(const char *, 2 * (creation->property_count + desc->natts));
+	KeyValue   *pairs = palloc_array(KeyValue, creation->property_count + desc->natts);
 	int			length;
 	int32		id = 0;
 
-	for (length = 0; length < 2 * creation->property_count; length++)
+	for (length = 0; length < creation->property_count; length++)
 		pairs[length] = creation->properties[length];
 	for (int i = 0; i < desc->natts; i++)
 	{
@@ -190,13 +190,11 @@ add_recorded_types(TableCreation *creation, TupleDesc desc)
 			continue;
 		value = recorded_type_value(creation->schema->fields[id++].type,
 									attribute->atttypid, attribute->atttypmod);
-		if (value == NULL)
-			continue;
-		pairs[length++] = recorded_type_key(id);
-		pairs[length++] = value;
+		if (value != NULL)
+			pairs[length++] = (KeyValue) {recorded_type_key(id), value};
 	}
 	creation->properties = pairs;
-	creation->property_count = length / 2;
+	creation->property_count = length;
 }
 
 /* Returns the location for a new table, or NULL if a server will choose it. */

@@ -157,7 +157,7 @@ static void
 set_comment(const TableChange *change)
 {
 	const char *comment = change->after.comment;
-	const char *const pair[] = {"comment", comment == NULL ? NULL : name_to_lake(comment)};
+	const KeyValue pair[] = {{"comment", comment == NULL ? NULL : name_to_lake(comment)}};
 
 	property_change_add(begin_step(change), 1, pair);
 	PopActiveSnapshot();
@@ -167,7 +167,7 @@ set_comment(const TableChange *change)
 static void
 record_types(const TableChange *change)
 {
-	const char **pairs = palloc_array(const char *, 2 * change->column_count);
+	KeyValue   *pairs = palloc_array(KeyValue, change->column_count);
 	int			count = 0;
 
 	for (int i = 0; i < change->column_count; i++)
@@ -185,8 +185,8 @@ record_types(const TableChange *change)
 		old = recorded_type_find(change->after.scope.table, column->field->id);
 		if (old == new || (old != NULL && new != NULL && strcmp(old, new) == 0))
 			continue;
-		pairs[2 * count] = recorded_type_key(column->field->id);
-		pairs[2 * count++ + 1] = new;
+		pairs[count].key = recorded_type_key(column->field->id);
+		pairs[count++].value = new;
 	}
 	if (count == 0)
 		return;
@@ -198,7 +198,7 @@ record_types(const TableChange *change)
 static void
 record_backfills(const TableChange *change, const List *targets)
 {
-	const char **pairs = palloc_array(const char *, 2 * list_length(targets));
+	KeyValue   *pairs = palloc_array(KeyValue, list_length(targets));
 	int			count = 0;
 	ListCell   *cell;
 
@@ -209,15 +209,15 @@ record_backfills(const TableChange *change, const List *targets)
 
 		if (change->before.columns[target->resno - 1].is_stored)
 		{
-			pairs[2 * count] = BACKFILL_REGENERATED;
-			pairs[2 * count + 1] = "true";
+			pairs[count].key = BACKFILL_REGENERATED;
+			pairs[count].value = "true";
 		}
 		else
 		{
-			pairs[2 * count] = backfill_key(lake_current_arena(), field->id);
-			pairs[2 * count + 1] = column_backfill_value((Node *) target->expr, field->type);
+			pairs[count].key = backfill_key(lake_current_arena(), field->id);
+			pairs[count].value = column_backfill_value((Node *) target->expr, field->type);
 		}
-		if (pairs[2 * count + 1] != NULL)
+		if (pairs[count].value != NULL)
 			count++;
 	}
 	if (count == 0)

@@ -87,12 +87,12 @@ recorded_type_find(const LakeTable *table, int32 field_id)
 	const char *key = recorded_type_key(field_id);
 	const char *value = NULL;
 	int			count;
-	const char *const *pairs = table->format->properties->list(arena, table, &count);
+	const KeyValue *pairs = table->format->properties->list(arena, table, &count);
 
 	for (int i = 0; i < count && value == NULL; i++)
 	{
-		if (strcmp(pairs[2 * i], key) == 0)
-			value = pstrdup(pairs[2 * i + 1]);
+		if (strcmp(pairs[i].key, key) == 0)
+			value = pstrdup(pairs[i].value);
 	}
 	lake_arena_destroy(arena);
 	return value;

@@ -201,7 +201,7 @@ add_headers(Properties *properties, const ConnectionOption *option, const char *
 
 	for (int i = 0; i < headers->count; i++)
 	{
-		const PropertyEntry *header = &headers->items[i];
+		const KeyValue *header = &headers->items[i];
 		const char *key = psprintf("%s%s", option->key, header->key);
 		bool		is_set = false;
 

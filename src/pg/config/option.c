@@ -148,7 +148,7 @@ check_table_location(const char *location, bool is_new)
 }
 
 void
-properties_check(const TableFormat *format, int count, const char *const *pairs)
+properties_check(const TableFormat *format, int count, const KeyValue *pairs)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
@@ -156,7 +156,7 @@ properties_check(const TableFormat *format, int count, const char *const *pairs)
 	PG_TRY();
 	{
 		for (int i = 0; i < count; i++)
-			format->properties->check_value(arena, pairs[2 * i], pairs[2 * i + 1]);
+			format->properties->check_value(arena, pairs[i].key, pairs[i].value);
 	}
 	PG_CATCH();
 	{
@@ -176,21 +176,21 @@ string_of(const JsonbValue *value)
 								 value->val.string.len));
 }
 
-const char **
+KeyValue *
 properties_from_json(Datum properties, int *count)
 {
 	const Jsonb *json = DatumGetJsonbP(properties);
-	const char **pairs;
+	KeyValue   *pairs;
 	JsonbIterator *iterator;
 	JsonbIteratorToken token;
 	JsonbValue	value;
-	int			strings = 0;
 
 	if (!JB_ROOT_IS_OBJECT(json))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("properties must be a JSON object of strings"));
-	pairs = palloc_array(const char *, 2 * JB_ROOT_COUNT(json) + 1);
+	pairs = palloc_array(KeyValue, JB_ROOT_COUNT(json));
+	*count = 0;
 	iterator = JsonbIteratorInit((JsonbContainer *) &json->root);
 	while ((token = JsonbIteratorNext(&iterator, &value, true)) != WJB_DONE)
 	{
@@ -198,12 +198,13 @@ properties_from_json(Datum properties, int *count)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("value of property \"%s\" is not a string",
-							name_from_lake(pairs[strings - 1])),
+							name_from_lake(pairs[*count].key)),
 					 errhint("Quote it, as in {\"commit.retry.num-retries\": \"8\"}."));
-		if (token == WJB_KEY || token == WJB_VALUE)
-			pairs[strings++] = string_of(&value);
+		if (token == WJB_KEY)
+			pairs[*count].key = string_of(&value);
+		else if (token == WJB_VALUE)
+			pairs[(*count)++].value = string_of(&value);
 	}
-	*count = strings / 2;
 	return pairs;
 }
 

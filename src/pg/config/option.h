@@ -90,11 +90,11 @@ extern void options_get_table(Oid relid, LakeTableOptions *options);
 extern void options_get_selector(List *options, LakeSelector *selector);
 
 /*
- * Convert a jsonb object to a palloc'd array of alternating keys and values,
+ * Convert a jsonb object to a palloc'd array of properties,
  * and set *count to the number of pairs.  Raises an error unless the argument
  * is an object whose values are all strings.
  */
-extern const char **properties_from_json(Datum properties, int *count);
+extern KeyValue *properties_from_json(Datum properties, int *count);
 
 /*
  * Raise 42501 unless the current user may choose a local directory for a table,
@@ -108,7 +108,7 @@ extern void options_check_write_role(const char *kind, const char *name);
  * read-only format.  Call access_check_properties() first.
  */
 extern void properties_check(const TableFormat *format, int count,
-							 const char *const *pairs);
+							 const KeyValue *pairs);
 
 /* Fetch a column's options.  *field_id is -1 if that option is not set. */
 extern void options_get_column(Oid relid, AttrNumber attnum,

@@ -66,18 +66,17 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
-add_entry(const char **pairs, int *count, const char *key, const char *value)
+add_entry(KeyValue   *pairs, int *count, const char *key, const char *value)
 {
-	pairs[2 * *count] = key;
-	pairs[2 * *count + 1] = value;
+	pairs[*count] = (KeyValue) {key, value};
 	*count += value != NULL;
 }
 
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
-static const char *const *
+static const KeyValue *
 make_summary(const ChangeSet *changes, const char *wap_id, const char *reads, int *count)
 {
-	const char **pairs = palloc_array(const char *, 2 * MAX_SUMMARY_ENTRIES);
+	KeyValue   *pairs = palloc_array(KeyValue, MAX_SUMMARY_ENTRIES);
 
 	*count = 0;
 	add_entry(pairs, count, "lakefdw.xid",

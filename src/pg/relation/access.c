@@ -176,13 +176,13 @@ access_check_directory(const LakeServerOptions *server, const ObjectStore *store
 
 void
 access_check_properties(const LakeServerOptions *server, const ObjectStore *store,
-						const TableFormat *format, int count, const char *const *pairs)
+						const TableFormat *format, int count, const KeyValue *pairs)
 {
 	format_require_writable(format);
 	for (int i = 0; i < count; i++)
 	{
-		if (format->properties->is_path(pairs[2 * i]))
-			access_check_directory(server, store, "property", pairs[2 * i]);
+		if (format->properties->is_path(pairs[i].key))
+			access_check_directory(server, store, "property", pairs[i].key);
 	}
 }
 
@@ -191,7 +191,7 @@ access_check_properties(const LakeServerOptions *server, const ObjectStore *stor
 static int
 compare_entries(const void *a, const void *b)
 {
-	return strcmp(((const PropertyEntry *) a)->key, ((const PropertyEntry *) b)->key);
+	return strcmp(((const KeyValue *) a)->key, ((const KeyValue *) b)->key);
 }
 
 /* Hashes properties, whatever their order. */

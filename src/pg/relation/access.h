@@ -58,7 +58,7 @@ extern void access_check_directory(const LakeServerOptions *server,
 extern void access_check_properties(const LakeServerOptions *server,
 									const ObjectStore *store,
 									const TableFormat *format,
-									int count, const char *const *pairs);
+									int count, const KeyValue *pairs);
 
 /* Returns a palloc'd digest of the options that decide which service a bucket name refers to. */
 extern const char *access_digest_destination(const LakeServerOptions *server);

@@ -4,6 +4,7 @@
 #ifndef LAKE_COMMIT_STATS_H
 #define LAKE_COMMIT_STATS_H
 
+#include "nodes/pg_list.h"
 #include "portability/instr_time.h"
 
 #include "table/changes.h"

@@ -58,7 +58,7 @@ history_open(Oid relid, Oid function)
 /* Appends a history or property change to the table's chain of commits. */
 static CommitAttempt
 add_change(const LakeRelation *relation, const HistoryChange *history,
-		   int property_count, const char *const *properties)
+		   int property_count, const KeyValue *properties)
 {
 	PendingTable *table = pending_begin(relation, PENDING_HISTORY);
 	CommitOptions *options = pending_commit_options(table, NULL);
@@ -396,18 +396,20 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 
 void
 property_change_add(const LakeRelation *relation, int count,
-					const char *const *properties)
+					const KeyValue *properties)
 {
 	const TableFormat *format = relation->table->format;
-	const char **copy = MemoryContextAlloc(TopTransactionContext,
-										   (2 * count + 1) * sizeof *copy);
+	KeyValue *copy = MemoryContextAlloc(TopTransactionContext, count * sizeof *copy);
 
 	catalog_check_properties(relation->catalog, count, properties);
 	format_require_writable(format);
 	format->properties->check_changes(lake_arena_of(CurrentMemoryContext),
 									  relation->store, relation->table, count,
 									  properties);
-	for (int i = 0; i < 2 * count; i++)
-		copy[i] = copy_text(TopTransactionContext, properties[i]);
+	for (int i = 0; i < count; i++)
+	{
+		copy[i].key = copy_text(TopTransactionContext, properties[i].key);
+		copy[i].value = copy_text(TopTransactionContext, properties[i].value);
+	}
 	(void) add_change(relation, NULL, count, copy);
 }

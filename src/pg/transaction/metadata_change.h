@@ -44,11 +44,11 @@ extern void history_check_new_columns(const LakeRelation *relation, int64 snapsh
 
 /*
  * Validates and applies count table properties as part of the transaction.
- * They are given as alternating keys and values in UTF-8, and are copied.  A
+ * They are in UTF-8, and are copied.  A
  * NULL value removes a property.  The caller must have checked privileges.
  */
 extern void property_change_add(const LakeRelation *relation, int count,
-								const char *const *properties);
+								const KeyValue *properties);
 
 /*
  * Changes the schema, partitioning, sort order or format version of a table

@@ -342,12 +342,12 @@ snapshot_count_changes(const SnapshotInfo *info,
 	memset(counts, 0, sizeof *counts);
 	for (int i = 0; i < info->summary_count; i++)
 	{
-		const Counter *counter = find_counter(info->summary[2 * i]);
+		const Counter *counter = find_counter(info->summary[i].key);
 		int64_t		count;
 
 		if (counter == NULL)
 			continue;
-		count = read_count(info->summary[2 * i + 1]);
+		count = read_count(info->summary[i].value);
 		has_counts = true;
 		if (strcmp(counter->key, "added-equality-deletes") == 0)
 			has_equality_deletes = count != 0;

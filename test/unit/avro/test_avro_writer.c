@@ -149,8 +149,8 @@ boundary_integers_round_trip(LakeArena *arena)
 static void
 header_entries_are_found(LakeArena *arena)
 {
-	static const char *const header[] = {"format-version", "2", "content",
-	"data"};
+	static const KeyValue header[] = {{"format-version", "2"}, {"content",
+	"data"}};
 	MemoryOutput *output = memory_output_create(arena);
 	AvroReader *reader;
 	LakeBytes	value;

@@ -48,7 +48,7 @@ static void
 create_table(LakeArena *arena)
 {
 	static const LakeType type = {.kind = LAKE_INT};
-	static const char *const properties[] = {"delta.checkpointInterval", "2"};
+	static const KeyValue properties[] = {{"delta.checkpointInterval", "2"}};
 	LakeField	field = {.name = "id", .type = &type};
 	LakeSchema	schema = {.field_count = 1, .fields = &field};
 	TableCreation creation = {.location = TABLE, .format_version = 1, .schema = &schema,
@@ -76,7 +76,7 @@ static CommitResult
 commit_change(void)
 {
 	static int	counter;
-	const char *const property[] = {"counter", lake_printf(test_arena, "%d", counter++)};
+	const KeyValue property[] = {{"counter", lake_printf(test_arena, "%d", counter++)}};
 	CommitOptions options = {.store = store, .property_count = 1, .properties = property};
 	UncommittedFiles *outer = store->uncommitted;
 	TableCommit commit = {0};

@@ -123,7 +123,7 @@ count(const Warehouse *w, const char *pattern)
 /* ---- table helpers ---- */
 
 static CommitResult
-create_table(const Warehouse *w, const char *const *properties, int count)
+create_table(const Warehouse *w, const KeyValue *properties, int count)
 {
 	static const LakeType type = {.kind = LAKE_INT};
 	const FileVersion none = {NULL, 0};
@@ -375,7 +375,7 @@ concurrent_version_with_other_suffix_keeps_files(LakeArena *arena)
 static void
 set_property(const Warehouse *w, const char *key, const char *value)
 {
-	const char *const property[] = {key, value};
+	const KeyValue property[] = {{key, value}};
 	CommitOptions options = {.store = w->store, .property_count = 1,
 	.properties = property, .file_prefix = "log"};
 	FileVersion base = newest(w);
@@ -796,7 +796,7 @@ static void
 codec_applies_from_the_following_version(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
-	const char *const gzip[] = {"write.metadata.compression-codec", "gzip"};
+	const KeyValue gzip[] = {{"write.metadata.compression-codec", "gzip"}};
 
 	create_table(w, gzip, 1);
 	CHECK(!is_gzip(w, "v1.metadata.json"));

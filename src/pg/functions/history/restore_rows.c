@@ -241,10 +241,10 @@ add_and_fill(const LakeRelation *relation, const HistoryChange *change, bool *ha
 		return result;
 	if (lacks_fields && result != source->id && source->schema == NULL)
 	{
-		const char *pair[2];
+		KeyValue	pair;
 
-		backfill_link_snapshot(backfills, arena, result, source, pair);
-		property_change_add(history_open(relation->relid, InvalidOid), 1, pair);
+		backfill_link_snapshot(backfills, arena, result, source, &pair);
+		property_change_add(history_open(relation->relid, InvalidOid), 1, &pair);
 	}
 	nest_level = ddl_select_branch(strcmp(change->ref, "main") == 0 ? "" : name_from_lake(change->ref));
 	if (lacks_fields)

@@ -226,8 +226,8 @@ summary_json(SummaryWriter *writer, const SnapshotInfo *info)
 	{
 		JsonbPair  *pair = &writer->pairs[reuse_order ? writer->positions[i] : i];
 
-		set_string(&pair->key, info->summary[2 * i]);
-		set_string(&pair->value, info->summary[2 * i + 1]);
+		set_string(&pair->key, info->summary[i].key);
+		set_string(&pair->value, info->summary[i].value);
 		pair->order = i;
 	}
 	writer->count = count;
@@ -244,16 +244,13 @@ static const SnapshotInfo *
 visible_summary(const SnapshotInfo *info, bool shows_partitions)
 {
 	SnapshotInfo *copy = palloc(sizeof *copy);
-	const char **summary = palloc(sizeof *summary * 2 * info->summary_count);
+	KeyValue   *summary = palloc(sizeof *summary * info->summary_count);
 	int			count = 0;
 
 	for (int i = 0; i < info->summary_count; i++)
 	{
-		if (!snapshot_summary_is_visible(info->summary[2 * i], shows_partitions))
-			continue;
-		summary[2 * count] = info->summary[2 * i];
-		summary[2 * count + 1] = info->summary[2 * i + 1];
-		count++;
+		if (snapshot_summary_is_visible(info->summary[i].key, shows_partitions))
+			summary[count++] = info->summary[i];
 	}
 	*copy = *info;
 	copy->summary = summary;
@@ -465,7 +462,7 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
 	const LakeTable *table = relation->table;
-	const char *const *pairs;
+	const KeyValue *pairs;
 	int			count;
 	MemoryContext caller;
 	Row			row;
@@ -478,8 +475,8 @@ lakefdw_properties(PG_FUNCTION_ARGS)
 	caller = MemoryContextSwitchTo(row.context);
 	for (int i = 0; i < count; i++)
 	{
-		put_text(&row, pairs[2 * i]);
-		put_text(&row, pairs[2 * i + 1]);
+		put_text(&row, pairs[i].key);
+		put_text(&row, pairs[i].value);
 		row_end(&row);
 	}
 	MemoryContextSwitchTo(caller);

@@ -367,7 +367,7 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 	Catalog    *catalog;
 	ForeignServer *server;
 	const char *name_space;
-	const char **properties;
+	KeyValue   *properties;
 	int			count;
 
 	change_check_command("lake.create_namespace()");

@@ -23,7 +23,7 @@ PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
 
 /* Check and record the directories that the new properties name. */
 static void
-add_directories(const LakeRelation *relation, int count, const char *const *pairs)
+add_directories(const LakeRelation *relation, int count, const KeyValue *pairs)
 {
 	CleanupTable *table = cleanup_table_of(relation);
 	CleanupTable added = *table;
@@ -53,7 +53,7 @@ lakefdw_set_properties(PG_FUNCTION_ARGS)
 	LakeRelation *relation = change_open(fcinfo, "lake.set_properties()",
 										 CHANGE_AS_OWNER);
 	int			count;
-	const char **pairs = properties_from_json(PG_GETARG_DATUM(1), &count);
+	KeyValue   *pairs = properties_from_json(PG_GETARG_DATUM(1), &count);
 
 	access_check_properties(relation->server, relation->store,
 							relation->table->format, count, pairs);
@@ -72,18 +72,18 @@ lakefdw_unset_properties(PG_FUNCTION_ARGS)
 	Datum	   *keys;
 	bool	   *nulls;
 	int			count;
-	const char **pairs;
+	KeyValue   *pairs;
 
 	deconstruct_array(PG_GETARG_ARRAYTYPE_P(1), TEXTOID, -1, false, TYPALIGN_INT,
 					  &keys, &nulls, &count);
-	pairs = palloc0_array(const char *, 2 * count + 1);
+	pairs = palloc0_array(KeyValue, count);
 	for (int i = 0; i < count; i++)
 	{
 		if (nulls[i])
 			ereport(ERROR,
 					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
 					 errmsg("names of table properties must not be NULL"));
-		pairs[2 * i] = name_to_lake(TextDatumGetCString(keys[i]));
+		pairs[i].key = name_to_lake(TextDatumGetCString(keys[i]));
 	}
 	property_change_add(relation, count, pairs);
 	PG_RETURN_VOID();

@@ -35,7 +35,7 @@ typedef struct AddedFiles
 	ChangeCondition condition;
 	ChangeSet	changes;
 	const LakeTable *table;		/* the version that the files were checked for */
-	const char *properties[4];	/* the name mapping, then the import log */
+	KeyValue	properties[2];	/* the name mapping, then the import log */
 } AddedFiles;
 
 /* ChangeCondition callback: repeats the checks after a concurrent commit. */
@@ -50,7 +50,7 @@ find_conflict(const ChangeCondition *condition, LakeArena *arena, ObjectStore *s
 	if (head == added->table)
 		return NULL;
 	if (!lake_schema_equal(head->schema, added->table->schema) ||
-		strcmp(column_name_mapping(arena, head, head->schema), added->properties[1]) != 0)
+		strcmp(column_name_mapping(arena, head, head->schema), added->properties[0].value) != 0)
 		return "The table's schema or name mapping has changed.";
 	duplicate = file_import_find_duplicate(arena, store, head, added->changes.added,
 										   added->changes.added_count);
@@ -130,9 +130,9 @@ describe_files(const PendingTable *pending, const LakeRelation *relation, FileLi
 	MemoryContextSwitchTo(caller);
 	write = table->format->write_options(arena, added->table);
 	lake_store_check_writable(pending->relation->store, arena, write->metadata_directory);
-	added->properties[0] = NAME_MAPPING;
-	added->properties[1] = column_name_mapping(arena, table, table->schema);
-	mapping = name_mapping_parse(lake_current_arena(), text_as_bytes(added->properties[1]));
+	added->properties[0].key = NAME_MAPPING;
+	added->properties[0].value = column_name_mapping(arena, table, table->schema);
+	mapping = name_mapping_parse(lake_current_arena(), text_as_bytes(added->properties[0].value));
 	added->condition.find_conflict = find_conflict;
 	added->changes.condition = &added->condition;
 	added->changes.base_snapshot_id = base == NULL ? -1 : base->id;
@@ -140,7 +140,7 @@ describe_files(const PendingTable *pending, const LakeRelation *relation, FileLi
 	added->changes.added_count = list.count;
 	added->changes.added = file_import_describe(arena, relation->store, write, mapping, list);
 	file_constraints_check(relation, mapping, added->changes.added, list.count);
-	import_log_property(arena, relation->store, &added->changes, &added->properties[2]);
+	import_log_property(arena, relation->store, &added->changes, &added->properties[1]);
 	return added;
 }
 

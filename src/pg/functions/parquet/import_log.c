@@ -32,15 +32,15 @@ fingerprint(LakeArena *arena, ObjectStore *store, const WrittenFile *file)
 
 void
 import_log_property(LakeArena *arena, ObjectStore *store, const ChangeSet *changes,
-					const char **pair)
+					KeyValue *pair)
 {
 	char	   *value = lake_alloc_array(arena, changes->added_count + 1, FINGERPRINT_LENGTH);
 
 	for (int i = 0; i < changes->added_count; i++)
 		memcpy(value + (Size) i * FINGERPRINT_LENGTH, fingerprint(arena, store, changes->added[i]),
 			   FINGERPRINT_LENGTH);
-	pair[0] = lake_printf(arena, KEY_PREFIX "%s", hash_text(arena, value, 0));
-	pair[1] = value;
+	pair->key = lake_printf(arena, KEY_PREFIX "%s", hash_text(arena, value, 0));
+	pair->value = value;
 }
 
 const char *
@@ -48,7 +48,7 @@ import_log_find(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 				const ChangeSet *changes, const char **key)
 {
 	int			count;
-	const char *const *pairs = table->format->properties->list(arena, table, &count);
+	const KeyValue *pairs = table->format->properties->list(arena, table, &count);
 	BytesMap	paths;
 
 	bytes_map_init(&paths, arena);
@@ -61,9 +61,9 @@ import_log_find(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	}
 	for (int i = 0; i < count; i++)
 	{
-		LakeBytes	value = text_as_bytes(pairs[2 * i + 1]);
+		LakeBytes	value = text_as_bytes(pairs[i].value);
 
-		*key = pairs[2 * i];
+		*key = pairs[i].key;
 		if (strncmp(*key, KEY_PREFIX, strlen(KEY_PREFIX)) != 0)
 			continue;
 		for (Size at = 0; at + FINGERPRINT_LENGTH <= value.len; at += FINGERPRINT_LENGTH)

@@ -8,7 +8,7 @@
 
 /* Sets pair to the key and value, in arena, of a property that lists the added files. */
 extern void import_log_property(LakeArena *arena, ObjectStore *store,
-								const ChangeSet *changes, const char **pair);
+								const ChangeSet *changes, KeyValue *pair);
 
 /*
  * Returns the location of an added file that a property of the table lists, and sets

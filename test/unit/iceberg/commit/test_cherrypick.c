@@ -45,7 +45,7 @@ static int64_t
 stage(Lake *lake, const LakeChanges *changes, const char *wap_id,
 	  bool is_overwrite)
 {
-	const char *summary[] = {"wap.id", wap_id, "replace-partitions", "true"};
+	const KeyValue summary[] = {{"wap.id", wap_id}, {"replace-partitions", "true"}};
 	CommitOptions options = {.changes = &changes->set,
 		.is_staged_only = true, .summary = summary,
 	.summary_count = is_overwrite ? 2 : 1};

@@ -277,7 +277,7 @@ empty_commit_creates_no_snapshot(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "\"a\":\"1\"");
 	LakeChanges *changes = lake_changes(lake);
-	const char *const same[] = {"a", "1", "b", NULL};
+	const KeyValue same[] = {{"a", "1"}, {"b", NULL}};
 	CommitAttempt attempt;
 
 	changes->set.removes_all = true;
@@ -297,7 +297,7 @@ static void
 properties_change_without_a_snapshot(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "\"a\":\"1\"");
-	const char *const pairs[] = {"a", NULL, "b", "2"};
+	const KeyValue pairs[] = {{"a", NULL}, {"b", "2"}};
 	CommitAttempt attempt;
 
 	attempt = iceberg_commit_build(lake_begin(lake, NULL, pairs, 2),
@@ -312,7 +312,7 @@ static void
 properties_and_files_change_together(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
-	const char *const pairs[] = {"b", "2"};
+	const KeyValue pairs[] = {{"b", "2"}};
 	LakeChanges *changes = lake_add(lake_changes(lake),
 									lake_data(lake, "/A", 5, -1, 1, 5));
 	CommitAttempt attempt =

@@ -308,7 +308,7 @@ audited_branch_becomes_main(LakeArena *arena)
 static void
 staged_snapshot_moves_no_ref(LakeArena *arena)
 {
-	const char *const summary[] = {"wap.id", "w1"};
+	const KeyValue summary[] = {{"wap.id", "w1"}};
 
 	for (int version = 2; version <= 3; version++)
 	{

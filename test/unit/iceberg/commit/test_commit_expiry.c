@@ -274,7 +274,7 @@ concurrent_cherrypick_conflicts(LakeArena *arena)
 	History		h = make_history(arena);
 	LakeSteps  *steps = lake_steps(h.lake);
 	const char *from = lake_printf(arena, "%lld", (long long) h.ids[4]);
-	const char *const summary[] = {"source-snapshot-id", from};
+	const KeyValue summary[] = {{"source-snapshot-id", from}};
 	LakeChanges *changes = lake_add(lake_changes(h.lake),
 									lake_data(h.lake, "/s", 10, 1, 1, 10));
 	CommitOptions options = {.changes = &changes->set, .summary = summary,
@@ -293,7 +293,7 @@ static void
 invalid_source_snapshot_id_is_ignored(LakeArena *arena)
 {
 	static const char *const values[] = {"null", "7.5", "\"\"", "\"none\""};
-	static const char *const summary[] = {"source-snapshot-id", "odd"};
+	static const KeyValue summary[] = {{"source-snapshot-id", "odd"}};
 
 	for (size_t i = 0; i < sizeof values / sizeof *values; i++)
 	{

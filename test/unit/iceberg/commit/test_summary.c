@@ -52,17 +52,17 @@ pairs_text(LakeArena *arena, SnapshotSummary *summary,
 {
 	ManifestCounts manifests = {1, 2, 3};
 	int			count;
-	const char *const *pairs = summary_pairs(summary, parent, limit,
+	const KeyValue *pairs = summary_pairs(summary, parent, limit,
 											 &manifests, NULL, 0, &count);
 	const char *text = "";
 
 	for (int i = 0; i < count; i++)
 	{
-		if (strncmp(pairs[2 * i], "manifests-", 10) == 0 ||
-			strcmp(pairs[2 * i], "engine-name") == 0)
+		if (strncmp(pairs[i].key, "manifests-", 10) == 0 ||
+			strcmp(pairs[i].key, "engine-name") == 0)
 			continue;
 		text = lake_printf(arena, "%s%s%s=%s", text, *text == '\0' ? "" : " ",
-						   pairs[2 * i], pairs[2 * i + 1]);
+						   pairs[i].key, pairs[i].value);
 	}
 	return text;
 }
@@ -132,8 +132,8 @@ static void
 totals_require_valid_parent_totals(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
-	const char *const totals[] = {"total-records", "40", "total-data-files",
-	"x4", "total-files-size", "-3", "total-delete-files", "", "other", "1"};
+	const KeyValue totals[] = {{"total-records", "40"}, {"total-data-files",
+	"x4"}, {"total-files-size", "-3"}, {"total-delete-files", ""}, {"other", "1"}};
 	SnapshotInfo parent = {.summary_count = 5, .summary = totals};
 	WrittenFile a = file_of(WRITTEN_DATA, 2, 1);
 
@@ -147,8 +147,8 @@ static void
 negative_or_overflowing_total_is_omitted(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
-	const char *const totals[] = {"total-records", "9", "total-data-files",
-	"9223372036854775807"};
+	const KeyValue totals[] = {{"total-records", "9"}, {"total-data-files",
+	"9223372036854775807"}};
 	SnapshotInfo parent = {.summary_count = 2, .summary = totals};
 	IcebergEntry entry = {.content = CONTENT_DATA, .record_count = 10};
 	WrittenFile a = file_of(WRITTEN_DATA, 0, 0);
@@ -192,9 +192,9 @@ extra_properties_come_last(LakeArena *arena)
 {
 	SnapshotSummary *summary = summary_create(arena);
 	ManifestCounts manifests = {1, 2, 3};
-	const char *const extra[] = {"lakefdw.xid", "7"};
+	const KeyValue extra[] = {{"lakefdw.xid", "7"}};
 	int			count;
-	const char *const *pairs = summary_pairs(summary, NULL, 0, &manifests,
+	const KeyValue *pairs = summary_pairs(summary, NULL, 0, &manifests,
 											 extra, 1, &count);
 
 	CHECK(summary_is_empty(summary));

@@ -170,7 +170,7 @@ static void
 commit_first(const Case *c, First first)
 {
 	static const uint64_t row[] = {3};
-	static const char *const pair[] = {"a", "b"};
+	static const KeyValue pair[] = {{"a", "b"}};
 	Lake	   *lake = c->lake;
 	LakeChanges *changes = lake_changes(lake);
 	CommitAttempt attempt;

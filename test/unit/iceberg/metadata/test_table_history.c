@@ -106,10 +106,10 @@ all_members_are_read(LakeArena *arena)
 	CHECK_STRING(info->manifest_list, "s3://b/l");
 	CHECK_STRING(info->operation, "append");
 	CHECK_INT(info->summary_count, 2);
-	CHECK_STRING(info->summary[0], "added-records");
-	CHECK_STRING(info->summary[1], "2");
-	CHECK_STRING(info->summary[2], "engine");
-	CHECK_STRING(info->summary[3], "a\xc3\xa4\n");
+	CHECK_STRING(info->summary[0].key, "added-records");
+	CHECK_STRING(info->summary[0].value, "2");
+	CHECK_STRING(info->summary[1].key, "engine");
+	CHECK_STRING(info->summary[1].value, "a\xc3\xa4\n");
 }
 
 static void
@@ -156,9 +156,9 @@ summary_values_need_not_be_strings(LakeArena *arena)
 							 "\"c\":[1, 2]}"));
 
 	CHECK_INT(info->summary_count, 3);
-	CHECK_STRING(info->summary[1], "12");
-	CHECK(info->summary[3] == NULL);
-	CHECK_STRING(info->summary[5], "[1, 2]");
+	CHECK_STRING(info->summary[0].value, "12");
+	CHECK(info->summary[1].value == NULL);
+	CHECK_STRING(info->summary[2].value, "[1, 2]");
 }
 
 static void

@@ -98,7 +98,7 @@ expire(LakeArena *arena, const LakeTable *base, const int64_t *ids, int count)
 }
 
 static LakeBytes
-set_properties(LakeArena *arena, const LakeTable *base, const char *const *pairs,
+set_properties(LakeArena *arena, const LakeTable *base, const KeyValue *pairs,
 			   int count)
 {
 	TableUpdates *updates = updates_create(arena, base, NULL, 1);
@@ -107,7 +107,7 @@ set_properties(LakeArena *arena, const LakeTable *base, const char *const *pairs
 	return apply(arena, base, updates);
 }
 
-static const char *const summary[] = {"added-records", "1", "k\"", "v\n"};
+static const KeyValue summary[] = {{"added-records", "1"}, {"k\"", "v\n"}};
 
 static NewSnapshot
 snapshot(int64_t id, int64_t sequence)
@@ -220,7 +220,7 @@ branch_commit_leaves_main_unchanged(LakeArena *arena)
 static void
 properties_are_set_and_unset(LakeArena *arena)
 {
-	const char *const changes[] = {"b", "3\\", "c", "4", "a", NULL};
+	const KeyValue changes[] = {{"b", "3\\"}, {"c", "4"}, {"a", NULL}};
 	LakeBytes	text = set_properties(arena, table(arena, base_v2, "x"), changes, 3);
 
 	CHECK_STRING(member(arena, text, "properties"),
@@ -232,7 +232,7 @@ properties_are_set_and_unset(LakeArena *arena)
 static void
 reserved_properties_are_rejected(LakeArena *arena)
 {
-	const char *const changes[] = {"current-schema", "x"};
+	const KeyValue changes[] = {{"current-schema", "x"}};
 
 	CHECK_THROWS(LAKE_ERROR_INVALID, "reserved",
 				 set_properties(arena, table(arena, base_v2, "x"), changes, 1));

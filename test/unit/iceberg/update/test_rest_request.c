@@ -51,7 +51,7 @@ request_member(LakeArena *arena, const TableUpdates *updates, const char *key)
 static void
 transaction_is_one_request(LakeArena *arena)
 {
-	static const char *const pairs[] = {"k", "v", "old", NULL};
+	static const KeyValue pairs[] = {{"k", "v"}, {"old", NULL}};
 	Lake	   *lake = lake_create(arena, 2, 0, "\"old\":\"1\"");
 	long long	a = lake_append(lake, lake_data(lake, "/a", 1, -1, 1, 1));
 	LakeSteps  *steps = lake_steps(lake);

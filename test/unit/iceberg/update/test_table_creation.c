@@ -241,9 +241,9 @@ each_version_has_its_members(LakeArena *arena)
 static void
 properties_override_the_defaults(LakeArena *arena)
 {
-	static const char *const pairs[] = {"a\"b", "1", "c", ""};
-	static const char *const codec[] = {
-		"write.parquet.compression-codec", "snappy"
+	static const KeyValue pairs[] = {{"a\"b", "1"}, {"c", ""}};
+	static const KeyValue codec[] = {
+		{"write.parquet.compression-codec", "snappy"}
 	};
 	TableCreation creation = {.format_version = 2,.schema = make_schema(arena)};
 	LakeBytes	text;
@@ -276,9 +276,9 @@ properties_control_metadata_path_and_codec(LakeArena *arena)
 {
 	char	   *directory;
 	ObjectStore  *store = make_store(arena, &directory);
-	const char *pairs[] = {
-		"write.metadata.path", lake_printf(arena, "%s/other//", directory),
-		"write.metadata.compression-codec", "gzip"
+	const KeyValue pairs[] = {
+		{"write.metadata.path", lake_printf(arena, "%s/other//", directory)},
+		{"write.metadata.compression-codec", "gzip"}
 	};
 	TableCreation creation = {
 		.location = lake_printf(arena, "%s/t", directory),
@@ -418,7 +418,7 @@ try_create(LakeArena *arena, int version, LakeSchema *schema,
 static void
 invalid_definitions_are_rejected(LakeArena *arena)
 {
-	static const char *const reserved[] = {"format-version", "2"};
+	static const KeyValue reserved[] = {{"format-version", "2"}};
 	LakeSchema *schema = one_column(arena, "a", &nano_type);
 	LakeSchema *clash = make_schema(arena);
 	TableCreation creation = {.format_version = 2,.schema = clash};

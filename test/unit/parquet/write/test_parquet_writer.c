@@ -772,7 +772,7 @@ values_that_are_all_nan_have_no_bounds(LakeArena *arena)
 static void
 metadata_is_in_the_footer(LakeArena *arena)
 {
-	static const char *const metadata[] = {"k", "v", "empty", ""};
+	static const KeyValue metadata[] = {{"k", "v"}, {"empty", ""}};
 	ParquetWriterOptions options = plain_options;
 	ParquetField field = {.name = "i", .physical = PARQUET_INT32};
 	const ParquetFile *file;
