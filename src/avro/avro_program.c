@@ -10,12 +10,11 @@
 
 #include "avro/avro_program.h"
 #include "avro/avro_schema.h"
-#include "base/bytes.h"
+#include "base/array.h"
 
 typedef struct Compiler
 {
-	LakeBuffer	ops;
-	/* latest jump target; skips must not be merged across it */
+	LAKE_ARRAY(AvroOp) ops; /* latest jump target; skips must not be merged across it */
 	size_t		label;
 } Compiler;
 
@@ -25,13 +24,13 @@ static void compile(Compiler *compiler, AvroNode *node);
 static size_t
 here(const Compiler *compiler)
 {
-	return compiler->ops.len / sizeof(AvroOp);
+	return compiler->ops.count;
 }
 
 static AvroOp *
 op_at(const Compiler *compiler, size_t index)
 {
-	return (AvroOp *) (void *) compiler->ops.data + index;
+	return compiler->ops.items + index;
 }
 
 static size_t
@@ -39,7 +38,7 @@ emit(Compiler *compiler, AvroOpCode code, uint64_t number, int slot)
 {
 	AvroOp		op = {.code = code, .number = number, .slot = slot};
 
-	buffer_append(&compiler->ops, &op, sizeof op);
+	lake_array_append(&compiler->ops, op);
 	return here(compiler) - 1;
 }
 
@@ -243,8 +242,8 @@ avro_program_compile(LakeArena *arena, AvroNode *top)
 {
 	Compiler	compiler = {.label = 0};
 
-	buffer_init(&compiler.ops, arena);
+	lake_array_init(&compiler.ops, arena);
 	compile(&compiler, top);
 	emit(&compiler, AVRO_OP_END, 0, -1);
-	return (const AvroOp *) (void *) compiler.ops.data;
+	return compiler.ops.items;
 }

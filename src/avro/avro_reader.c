@@ -13,6 +13,7 @@
 #include "avro/avro_program.h"
 #include "avro/avro_reader.h"
 #include "avro/avro_schema.h"
+#include "base/array.h"
 #include "base/bits.h"
 #include "base/bytes.h"
 #include "codec/codec.h"
@@ -48,7 +49,7 @@ struct AvroReader
 	size_t		window_pos;		/* position of offset within window */
 
 	uint8_t		sync[SYNC_SIZE];
-	LakeBuffer	header;			/* HeaderEntry[] */
+	LAKE_ARRAY(HeaderEntry) header;
 	LakeCodec	codec;
 	CodecContext *context;
 	AvroNode   *top;
@@ -170,14 +171,14 @@ read_header(AvroReader *reader)
 		{
 			HeaderEntry entry;
 
-			if (reader->header.len / sizeof entry >= MAX_HEADER_ENTRIES)
+			if (reader->header.count >= MAX_HEADER_ENTRIES)
 				lake_throw(LAKE_ERROR_LIMIT,
 						   "%s \"%s\" has a header of more than %d entries",
 						   reader->what, reader->file->location,
 						   MAX_HEADER_ENTRIES);
 			entry.key = take_header_bytes(reader);
 			entry.value = take_header_bytes(reader);
-			buffer_append(&reader->header, &entry, sizeof entry);
+			lake_array_append(&reader->header, entry);
 		}
 		lake_check_interrupts();
 	}
@@ -188,9 +189,8 @@ bool
 avro_reader_header(const AvroReader *reader, const char *key,
 				   LakeBytes *value)
 {
-	const HeaderEntry *entries =
-		(const HeaderEntry *) (const void *) reader->header.data;
-	size_t		count = reader->header.len / sizeof *entries;
+	const HeaderEntry *entries = reader->header.items;
+	size_t		count = reader->header.count;
 
 	for (size_t i = 0; i < count; i++)
 	{
@@ -216,7 +216,7 @@ avro_reader_open(LakeArena *arena, InputFile *file, const char *what)
 	reader->what = what;
 	reader->activity = lake_printf(arena, "reading %s", what);
 	buffer_init(&reader->window, arena);
-	buffer_init(&reader->header, arena);
+	lake_array_init(&reader->header, arena);
 	buffer_init(&reader->block, arena);
 	reader->context = codec_context_create(arena);
 	reader->decoder.arena = arena;

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
@@ -219,22 +220,22 @@ LakeBytes *
 splice_get_elements(const SplicedObject *object, const char *name, size_t *count)
 {
 	LakeBytes	text = splice_get(object, name);
-	LakeBuffer	elements;
+	LAKE_ARRAY(LakeBytes) elements;
 	JsonScan	scan;
 	LakeBytes	element;
 
-	buffer_init(&elements, object->arena);
+	lake_array_init(&elements, object->arena);
 	if (text.len > 0)
 	{
 		json_scan_begin(&scan, text);
 		while (json_scan_next(&scan, &element))
 		{
 			lake_check_interrupts();
-			buffer_append(&elements, &element, sizeof element);
+			lake_array_append(&elements, element);
 		}
 	}
-	*count = elements.len / sizeof element;
-	return (void *) elements.data;
+	*count = elements.count;
+	return elements.items;
 }
 
 void

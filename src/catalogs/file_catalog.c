@@ -222,38 +222,9 @@ typedef struct Listing
 	ObjectStore *store;
 	AccessGuard guard;			/* may be NULL */
 	size_t		current;		/* the namespace being listed */
-	CatalogEntry *tables;
-	size_t		table_count;
-	size_t		table_capacity;
-	Namespace  *namespaces;
-	size_t		namespace_count;
-	size_t		namespace_capacity;
+	LAKE_ARRAY(CatalogEntry) tables;
+	LAKE_ARRAY(Namespace) namespaces;
 } Listing;
-
-/* Return the array, enlarged if necessary to hold one more element. */
-static void *
-grow_array(LakeArena *arena, void *array, size_t count, size_t *capacity,
-		   size_t width)
-{
-	void	   *larger;
-
-	if (count < *capacity)
-		return array;
-	*capacity = count == 0 ? 16 : 2 * count;
-	larger = lake_alloc_array(arena, *capacity, width);
-	if (count > 0)
-		memcpy(larger, array, count * width);
-	return larger;
-}
-
-static void
-add_entry(Listing *listing, CatalogEntry entry)
-{
-	listing->tables = grow_array(listing->arena, listing->tables,
-								 listing->table_count, &listing->table_capacity,
-								 sizeof entry);
-	listing->tables[listing->table_count++] = entry;
-}
 
 /* Record a namespace directory.  parent is NULL at the top level. */
 static void
@@ -262,25 +233,21 @@ add_namespace(Listing *listing, const char *parent, const char *directory,
 {
 	LakeArena  *arena = listing->arena;
 	char	   *name = lake_strdup(arena, directory);
-	Namespace  *namespace;
+	Namespace	namespace;
 
 	if (name_has_suffix(name, ".db"))
 		name[strlen(name) - strlen(".db")] = '\0';
 	/* No namespace name maps to such a directory. */
 	if (name[0] == '\0' || strchr(name, '.') != NULL)
 		return;
-	if (listing->namespace_count == FILE_CATALOG_MAX_DIRECTORIES)
+	if (listing->namespaces.count == FILE_CATALOG_MAX_DIRECTORIES)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "the warehouse has more than %d directories",
 				   FILE_CATALOG_MAX_DIRECTORIES);
-	listing->namespaces = grow_array(arena, listing->namespaces,
-									 listing->namespace_count,
-									 &listing->namespace_capacity,
-									 sizeof *namespace);
-	namespace = &listing->namespaces[listing->namespace_count++];
-	namespace->name = parent == NULL ? name :
+	namespace.name = parent == NULL ? name :
 		lake_printf(arena, "%s.%s", parent, name);
-	namespace->location = location;
+	namespace.location = location;
+	lake_array_append(&listing->namespaces, namespace);
 }
 
 /* Record a subdirectory of a namespace, or of the warehouse if parent is NULL. */
@@ -299,7 +266,7 @@ add_directory(Listing *listing, const char *parent, const char *name,
 		entry.directory = location;
 	}
 	if (entry.denial != NULL || (probe.is_table && parent != NULL))
-		add_entry(listing, entry);
+		lake_array_append(&listing->tables, entry);
 	else if (!probe.is_table)
 		add_namespace(listing, parent, name, location);
 }
@@ -331,7 +298,7 @@ static void
 list_current_namespace(void *arg)
 {
 	Listing    *listing = arg;
-	Namespace	current = listing->namespaces[listing->current];
+	Namespace	current = listing->namespaces.items[listing->current];
 
 	(void) list_namespace(listing, current.name, current.location);
 }
@@ -349,15 +316,15 @@ file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 		location = find_namespace(arena, store, warehouse, name_space);
 	exists = location != NULL &&
 		list_namespace(&listing, name_space, location);
-	for (; name_space == NULL && listing.current < listing.namespace_count; listing.current++)
+	for (; name_space == NULL && listing.current < listing.namespaces.count; listing.current++)
 	{
-		CatalogEntry entry = {.ident.name = listing.namespaces[listing.current].name, .type = "TABLE"};
+		CatalogEntry entry = {.ident.name = listing.namespaces.items[listing.current].name, .type = "TABLE"};
 
 		entry.denial = access_guard_call(guard, list_current_namespace, &listing);
 		if (entry.denial != NULL)
 			add_entry(&listing, entry);
 	}
-	*tables = listing.tables;
-	*count = listing.table_count;
+	*tables = listing.tables.items;
+	*count = listing.tables.count;
 	return exists;
 }

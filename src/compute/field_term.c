@@ -7,7 +7,7 @@
  * unambiguous. A quoted name must match exactly; as in SQL, "" stands for a
  * double quote.
  */
-#include "base/bytes.h"
+#include "base/array.h"
 #include "compute/field_term.h"
 #include "compute/sort_order.h"
 #include "compute/transform.h"
@@ -373,9 +373,9 @@ lake_terms_parse(LakeArena *arena, const LakeSchema *schema,
 		.option = option,
 		.next = text
 	};
-	LakeBuffer	terms;			/* of LakeTerm */
+	LAKE_ARRAY(LakeTerm) terms;
 
-	buffer_init(&terms, arena);
+	lake_array_init(&terms, arena);
 	next_token(&parser);
 	for (;;)
 	{
@@ -385,13 +385,13 @@ lake_terms_parse(LakeArena *arena, const LakeSchema *schema,
 		parse_term(&parser, &term);
 		if (ordered)
 			parse_order(&parser, &term);
-		buffer_append(&terms, &term, sizeof term);
+		lake_array_append(&terms, term);
 		if (parser.kind == TOKEN_END)
 			break;
 		expect_punct(&parser, ',');
 	}
-	*count = (int) (terms.len / sizeof(LakeTerm));
-	return (const LakeTerm *) (const void *) terms.data;
+	*count = (int) terms.count;
+	return terms.items;
 }
 
 /* Parses the argument list of zorder, which must end the input. */

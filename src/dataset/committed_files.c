@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -38,7 +38,7 @@ typedef struct DirectoryLog
 	bool		has_metadata;	/* a subdirectory that may be Iceberg's */
 	bool		is_sink;
 	bool		is_loaded;		/* have the logs been read? */
-	LakeBuffer	commits;		/* names of the commit markers */
+	LAKE_ARRAY(const char *) commits; /* names of the commit markers */
 	BytesMap	jobs;			/* IDs that have a marker */
 	BytesMap	added;			/* file names */
 	BytesMap	removed;
@@ -79,7 +79,7 @@ get_log(LogSearch *search, const char *directory)
 		return log;
 	log = lake_alloc(search->arena, sizeof *log);
 	log->directory = lake_strdup(search->arena, directory);
-	buffer_init(&log->commits, search->arena);
+	lake_array_init(&log->commits, search->arena);
 	bytes_map_init(&log->jobs, search->arena);
 	bytes_map_init(&log->added, search->arena);
 	bytes_map_init(&log->removed, search->arena);
@@ -120,7 +120,7 @@ observe_entry(void *arg, const char *directory, const LakeListEntry *entry)
 		if (after_prefix(name, COMMITTED) != NULL && entry->size > 0)
 		{
 			name = lake_strdup(search->arena, name);
-			buffer_append(&log->commits, &name, sizeof name);
+			lake_array_append(&log->commits, name);
 		}
 	}
 }
@@ -276,12 +276,12 @@ read_sink_log(LogSearch *search, DirectoryLog *log)
 static void
 load_log(LogSearch *search, DirectoryLog *log)
 {
-	const char *const *commits = (const void *) log->commits.data;
+	const char *const *commits = log->commits.items;
 
 	log->is_loaded = true;
 	if (log->is_sink)
 		read_sink_log(search, log);
-	for (size_t i = 0; i < log->commits.len / sizeof *commits; i++)
+	for (size_t i = 0; i < log->commits.count; i++)
 		read_log_file(search, log, commits[i], parse_commit);
 	if (log->has_metadata && log->format == NULL)
 	{

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "compute/hive_partition.h"
@@ -83,9 +84,9 @@ static void
 read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 {
 	LakeSnapshot *snapshot = &dataset->snapshot;
-	LakeBuffer	tasks;
+	LAKE_ARRAY(ScanTask) tasks;
 
-	buffer_init(&tasks, arena);
+	lake_array_init(&tasks, arena);
 	for (char *next = strchr(text, '\n'); next[1] != '\0';)
 	{
 		ScanTask	task = {.record_count = -1, .first_row_id = -1, .spec = &dataset->spec};
@@ -97,15 +98,15 @@ read_file_list(LakeArena *arena, Dataset *dataset, const char *text)
 		len = strtoull(next, &next, 10);
 		task.path = lake_strndup(arena, next + 1, len);
 		next += len + 1;
-		buffer_append(&tasks, &task, sizeof task);
+		lake_array_append(&tasks, task);
 		if (task.size < 0 ||
 			__builtin_add_overflow(snapshot->total_size, task.size, &snapshot->total_size))
 			lake_throw(LAKE_ERROR_LIMIT, "file \"%s\" is too large", task.path);
 		if (modified_ms > snapshot->timestamp_ms)
 			snapshot->timestamp_ms = modified_ms;
 	}
-	dataset->tasks = (ScanTask *) (void *) tasks.data;
-	dataset->task_count = (int) (tasks.len / sizeof *dataset->tasks);
+	dataset->tasks = tasks.items;
+	dataset->task_count = (int) tasks.count;
 	snapshot->total_data_files = dataset->task_count;
 }
 

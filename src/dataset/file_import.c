@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
 #include "base/text.h"
@@ -42,7 +43,7 @@ typedef struct FileImport
 	LakeArena  *scratch;
 	const FileSchema *schema;
 	const char *location;
-	LakeBuffer	columns;		/* StoredColumns */
+	LAKE_ARRAY(StoredColumn) columns;
 } FileImport;
 
 /* problem continues a sentence that begins with the column. */
@@ -64,10 +65,10 @@ reject_field(const FileImport *import, int32_t id, const char *problem)
 static const StoredColumn *
 find_column(const FileImport *import, int32_t field_id)
 {
-	const StoredColumn *columns = (const void *) import->columns.data;
+	const StoredColumn *columns = import->columns.items;
 
 	lake_check_interrupts();
-	for (size_t i = 0; i < import->columns.len / sizeof *columns; i++)
+	for (size_t i = 0; i < import->columns.count; i++)
 	{
 		if (columns[i].field->id == field_id)
 			return &columns[i];
@@ -152,8 +153,8 @@ compare_columns(const void *a, const void *b)
 static void
 set_metrics(FileImport *import, WrittenFile *file)
 {
-	StoredColumn *columns = (void *) import->columns.data;
-	size_t		count = import->columns.len / sizeof *columns;
+	StoredColumn *columns = import->columns.items;
+	size_t		count = import->columns.count;
 	ColumnMetrics *metrics = lake_alloc_array(import->arena, count + 1, sizeof *metrics);
 
 	lake_sort(columns, count, sizeof *columns, compare_columns);
@@ -230,7 +231,7 @@ match_field(FileImport *import, const LakeField *field, const NameMapping *level
 	}
 	if (field->required && source->optional && stored.bounds.null_count != 0)
 		reject_field(import, field->id, "is required, but may contain null values");
-	buffer_append(&import->columns, &stored, sizeof stored);
+	lake_array_append(&import->columns, stored);
 
 	if (source->shape == PARQUET_STRUCT && type->kind == LAKE_STRUCT)
 		match_struct(import, type, level, (const ParquetField *const *) source->children,
@@ -422,7 +423,7 @@ describe_file(void *arg, LakeArena *scratch, int index, const FileSchema *schema
 	import->scratch = scratch;
 	import->schema = schema;
 	import->location = schema->file->location;
-	buffer_init(&import->columns, scratch);
+	lake_array_init(&import->columns, scratch);
 	match_struct(import, &row, schema->mapping, schema->fields, schema->field_count);
 
 	file->kind = WRITTEN_DATA;

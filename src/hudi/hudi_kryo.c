@@ -9,6 +9,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bits.h"
 #include "base/bytes.h"
 #include "base/text.h"
@@ -34,7 +35,7 @@ typedef struct Decoder
 	LakeArena  *arena;
 	ByteCursor	input;
 	uint64_t	name_count;
-	LakeBuffer	objects;		/* of LakeBytes: its text, or a HoodieKey's
+	LAKE_ARRAY(LakeBytes) objects;		/* of LakeBytes: its text, or a HoodieKey's
 								 * key */
 } Decoder;
 
@@ -120,7 +121,7 @@ expect_class(Decoder *decoder, uint64_t index, const char *name)
 static LakeBytes *
 object_at(Decoder *decoder, size_t index)
 {
-	return (LakeBytes *) (void *) decoder->objects.data + index;
+	return decoder->objects.items + index;
 }
 
 /* Reads a marker.  Returns true for a new object, and otherwise sets *known. */
@@ -131,8 +132,8 @@ begin_object(Decoder *decoder, LakeBytes *known)
 
 	*known = (LakeBytes) {0};
 	if (marker == 1)
-		buffer_append(&decoder->objects, known, sizeof *known);
-	else if (marker > 1 && marker - 2 >= decoder->objects.len / sizeof *known)
+		lake_array_append(&decoder->objects, *known);
+	else if (marker > 1 && marker - 2 >= decoder->objects.count)
 		throw_invalid();
 	else if (marker > 1)
 		*known = *object_at(decoder, marker - 2);
@@ -143,7 +144,7 @@ begin_object(Decoder *decoder, LakeBytes *known)
 static LakeBytes
 read_text(Decoder *decoder, bool is_utf8)
 {
-	size_t		index = decoder->objects.len / sizeof(LakeBytes);
+	size_t		index = decoder->objects.count;
 	LakeBytes	text;
 
 	if (!begin_object(decoder, &text))
@@ -161,7 +162,7 @@ read_text(Decoder *decoder, bool is_utf8)
 static LakeBytes
 read_key(Decoder *decoder)
 {
-	size_t		index = decoder->objects.len / sizeof(LakeBytes);
+	size_t		index = decoder->objects.count;
 	LakeBytes	key;
 
 	expect_class(decoder, 2, MODEL_PACKAGE "HoodieKey");
@@ -218,12 +219,12 @@ const HudiDelete *
 hudi_kryo_read_deletes(LakeArena *arena, LakeBytes bytes, size_t *count)
 {
 	Decoder		decoder = {.arena = arena};
-	LakeBuffer	deletes;
+	LAKE_ARRAY(HudiDelete) deletes;
 	LakeBytes	unused;
 
 	cursor_init(&decoder.input, bytes.data, bytes.len, "Hudi delete block");
-	buffer_init(&decoder.objects, arena);
-	buffer_init(&deletes, arena);
+	lake_array_init(&decoder.objects, arena);
+	lake_array_init(&deletes, arena);
 	expect_class(&decoder, 0, "[L" MODEL_PACKAGE "DeleteRecord;");
 	if (!begin_object(&decoder, &unused))
 		throw_invalid();
@@ -237,10 +238,10 @@ hudi_kryo_read_deletes(LakeArena *arena, LakeBytes bytes, size_t *count)
 			continue;			/* it repeats an earlier delete */
 		entry.key = read_key(&decoder);
 		entry.form = read_ordering(&decoder, &entry.ordering);
-		buffer_append(&deletes, &entry, sizeof entry);
+		lake_array_append(&deletes, entry);
 	}
 	if (cursor_left(&decoder.input) > 0)
 		throw_invalid();
-	*count = deletes.len / sizeof(HudiDelete);
-	return (const HudiDelete *) (void *) deletes.data;
+	*count = deletes.count;
+	return deletes.items;
 }

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/text.h"
 #include "data/read/reader_column.h"
@@ -85,12 +86,12 @@ hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store, const La
 	SliceScan	scan = begin_slices(arena, table, snapshot);
 	const HudiSlice *slice = &scan.slice;
 	ScanPlan   *plan = lake_alloc(arena, sizeof *plan);
-	LakeBuffer	tasks;
+	LAKE_ARRAY(ScanTask) tasks;
 
 	(void) store;
 	if (snapshot != NULL && scan.snapshot->has_schema_on_read)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi tables with hoodie.schema.on.read.enable are not supported");
-	buffer_init(&tasks, arena);
+	lake_array_init(&tasks, arena);
 	for (; next_slice(&scan); plan->files_total++)
 	{
 		ScanTask	task;
@@ -101,14 +102,14 @@ hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store, const La
 		task = file_task(&scan, slice->base != NULL ? slice->base : slice->logs[0]);
 		if (slice->log_count > 0)
 			task.merger = hudi_merger_create(arena, slice, task.name_mapping);
-		buffer_append(&tasks, &task, sizeof task);
+		lake_array_append(&tasks, task);
 		plan->task_count++;
 		plan->delete_files += slice->log_count;
 		add_bytes(&plan->bytes_planned, slice->base == NULL ? 0 : slice->base->size);
 		for (int i = 0; i < slice->log_count; i++)
 			add_bytes(&plan->bytes_planned, slice->logs[i]->size);
 	}
-	plan->tasks = (const ScanTask *) (void *) tasks.data;
+	plan->tasks = tasks.items;
 	plan->files_skipped_by_partition = plan->files_total - plan->task_count;
 	plan->rows_planned = plan->task_count == 0 ? 0 : -1;
 	plan->has_equality_deletes = plan->delete_files > 0;

@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/text.h"
@@ -95,19 +96,19 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 static void
 parse_handle(LakeArena *arena, HudiTable *table, const char *text)
 {
-	LakeBuffer	entries;
+	LAKE_ARRAY(LakeListEntry) entries;
 	char	   *next;
 
-	buffer_init(&entries, arena);
+	lake_array_init(&entries, arena);
 	for (next = strchr(text, '\n'); next[1] != '\n'; next = strchr(next, '\n'))
 	{
 		LakeListEntry entry = {.size = strtoull(next, &next, 10)};
 
 		entry.name = lake_strndup(arena, next + 1, strcspn(next + 1, "\n"));
-		buffer_append(&entries, &entry, sizeof entry);
+		lake_array_append(&entries, entry);
 	}
-	table->timeline = hudi_timeline_create(arena, (LakeListEntry *) (void *) entries.data,
-										   entries.len / sizeof(LakeListEntry));
+	table->timeline = hudi_timeline_create(arena, entries.items,
+										   entries.count);
 	table->config = hudi_config_parse(arena, next + 2);
 	table->reads_logs = table->config->is_merge_on_read && text[0] == '0';
 }

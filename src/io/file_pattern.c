@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/sort.h"
 #include "io/file.h"
 #include "io/file_pattern.h"
@@ -29,7 +29,7 @@ typedef struct PatternWalk
 	const TreeListing *tree;	/* NULL to list one directory at a time */
 	int			count;
 	const char *components[MAX_LEVELS];
-	LakeBuffer	files;			/* MatchedFiles */
+	LAKE_ARRAY(MatchedFile) files;
 	EntryObserver observe;
 	void	   *arg;
 } PatternWalk;
@@ -102,9 +102,9 @@ add_file(PatternWalk *walk, const char *location, uint64_t size, int64_t modifie
 {
 	MatchedFile file = {location, (int64_t) size, modified_ms};
 
-	if (walk->files.len / sizeof file == LAKE_MAX_LIST_ENTRIES)
+	if (walk->files.count == LAKE_MAX_LIST_ENTRIES)
 		lake_throw(LAKE_ERROR_LIMIT, "location has more than %d files", LAKE_MAX_LIST_ENTRIES);
-	buffer_append(&walk->files, &file, sizeof file);
+	lake_array_append(&walk->files, file);
 }
 
 /* Returns false if there is no such directory. */
@@ -170,7 +170,7 @@ file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, Ent
 	bool		file_first = may_be_file && strchr(location_name(root), '.') != NULL &&
 		!lake_store_maps_to_local(store, scratch, root);
 
-	buffer_init(&walk.files, arena);
+	lake_array_init(&walk.files, arena);
 	split_components(&walk, pattern + strlen(root));
 	if (!file_first || !add_single_file(&walk, scratch, root))
 	{
@@ -180,8 +180,8 @@ file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, Ent
 			add_single_file(&walk, scratch, root);
 	}
 	lake_arena_destroy(scratch);
-	list.files = (MatchedFile *) (void *) walk.files.data;
-	list.count = (int) (walk.files.len / sizeof *list.files);
+	list.files = walk.files.items;
+	list.count = (int) walk.files.count;
 	lake_sort(list.files, (size_t) list.count, sizeof *list.files, compare_files);
 	return list;
 }

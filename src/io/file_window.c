@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "io/file.h"
 #include "io/file_window.h"
 #include "io/prefetch.h"
@@ -26,7 +26,7 @@ struct FileWindow
 {
 	LakeArena  *arena;
 	ObjectStore *store;
-	LakeBuffer	files;			/* of WindowFile */
+	LAKE_ARRAY(WindowFile) files;
 	size_t		reached;		/* number of files advanced to */
 	size_t		started;		/* number of files requested */
 	size_t		bytes;			/* requested and not yet released */
@@ -43,7 +43,7 @@ file_window_create(LakeArena *arena, ObjectStore *store, const char *sample)
 	window = lake_alloc(arena, sizeof *window);
 	window->arena = arena;
 	window->store = store;
-	buffer_init(&window->files, arena);
+	lake_array_init(&window->files, arena);
 	return window;
 }
 
@@ -55,7 +55,7 @@ file_window_add(FileWindow *window, const char *location, int64_t size)
 	if (size <= 0)
 		file.len = LAKE_OPEN_AHEAD_SIZE;
 	if (window != NULL)
-		buffer_append(&window->files, &file, sizeof file);
+		lake_array_append(&window->files, file);
 }
 
 static void
@@ -85,8 +85,8 @@ file_window_advance(FileWindow *window, const char *location)
 
 	if (window == NULL)
 		return;
-	files = (WindowFile *) (void *) window->files.data;
-	count = window->files.len / sizeof *files;
+	files = window->files.items;
+	count = window->files.count;
 	if (window->reached == count || strcmp(files[window->reached].location, location) != 0)
 		return;
 	if (window->reached > 0)

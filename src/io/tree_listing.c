@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "io/tree_listing.h"
@@ -98,11 +99,11 @@ tree_listing_get(const TreeListing *tree, LakeArena *arena, const char *location
 	size_t		len = strlen(prefix);
 	size_t		first;
 	size_t		next;
-	LakeBuffer	found;
+	LAKE_ARRAY(LakeListEntry) found;
 
 	if (tree->files == NULL)
 		return lake_store_list(tree->store, arena, location, entries, count);
-	buffer_init(&found, arena);
+	lake_array_init(&found, arena);
 	next = first = lower_bound(tree, prefix);
 	while (next < tree->count && strncmp(tree->files[next].name, prefix, len) == 0)
 	{
@@ -117,9 +118,9 @@ tree_listing_get(const TreeListing *tree, LakeArena *arena, const char *location
 
 		/* Like lake_store_list(), omit the names "", "." and "..". */
 		if (name_len > 2 || strspn(name, ".") < name_len)
-			buffer_append(&found, &entry, sizeof entry);
+			lake_array_append(&found, entry);
 	}
-	*entries = (LakeListEntry *) (void *) found.data;
-	*count = found.len / sizeof **entries;
+	*entries = found.items;
+	*count = found.count;
 	return next > first;
 }

@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "io/uncommitted_files.h"
@@ -39,7 +39,7 @@ typedef struct TrackedLocation
 struct UncommittedFiles
 {
 	LakeArena  *arena;
-	LakeBuffer	files;			/* of TrackedFile pointers */
+	LAKE_ARRAY(TrackedFile *) files;
 	BytesMap	locations;		/* of TrackedLocation */
 	LakeArena  *failed;			/* arena to reuse after a failed creation */
 	TrackedFile *discarded;		/* list for uncommitted_flush_discards() */
@@ -51,13 +51,13 @@ struct UncommittedFiles
 static TrackedFile *
 file_at(const UncommittedFiles *set, size_t i)
 {
-	return ((TrackedFile **) (void *) set->files.data)[i];
+	return set->files.items[i];
 }
 
 static size_t
 file_count(const UncommittedFiles *set)
 {
-	return set->files.len / sizeof(TrackedFile *);
+	return set->files.count;
 }
 
 static LakeBytes
@@ -97,7 +97,7 @@ uncommitted_create(LakeArena *arena)
 
 	set->arena = set_arena;
 	set->removals_left = MAX_REMOVED_AT_END;
-	buffer_init(&set->files, set_arena);
+	lake_array_init(&set->files, set_arena);
 	bytes_map_init(&set->locations, set_arena);
 	return set;
 }
@@ -120,7 +120,7 @@ track_file(UncommittedFiles *set, const char *location)
 	file->set = set;
 	file->arena = set->failed;
 	lake_defer(file->arena, abort_unsynced, file);
-	buffer_append(&set->files, &file, sizeof file);
+	lake_array_append(&set->files, file);
 	if (entry == NULL)
 	{
 		entry = lake_alloc(set->arena, sizeof *entry);

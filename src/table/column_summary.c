@@ -10,7 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/decimal.h"
 #include "base/sort.h"
 #include "compute/predicate_bounds.h"
@@ -42,7 +42,7 @@ struct ColumnSummary
 {
 	LakeArena  *arena;
 	const LakeType *type;
-	LakeBuffer	ranges;			/* of SummaryRange; numbers only */
+	LAKE_ARRAY(SummaryRange) ranges; /* numbers only */
 	bool		has_bounds;		/* min and max are set */
 	LakeValue	min;
 	LakeValue	max;
@@ -109,7 +109,7 @@ column_summary_create(LakeArena *arena, const LakeType *type)
 
 	summary->arena = arena;
 	summary->type = type;
-	buffer_init(&summary->ranges, arena);
+	lake_array_init(&summary->ranges, arena);
 	return summary;
 }
 
@@ -161,7 +161,7 @@ add_range(ColumnSummary *summary, const LakeBounds *bounds, double rows)
 	range.lower = value_to_double(type, &bounds->lower);
 	range.upper = value_to_double(type, &bounds->upper);
 	range.rows = rows;
-	buffer_append(&summary->ranges, &range, sizeof range);
+	lake_array_append(&summary->ranges, range);
 }
 
 void
@@ -213,8 +213,8 @@ static double
 estimate_distinct(ColumnSummary *summary)
 {
 	const LakeType *type = summary->type;
-	SummaryRange *ranges = (SummaryRange *) (void *) summary->ranges.data;
-	size_t		count = summary->ranges.len / sizeof *ranges;
+	SummaryRange *ranges = summary->ranges.items;
+	size_t		count = summary->ranges.count;
 	double		total_width = 0;
 	double		distinct = 0;
 
@@ -259,8 +259,8 @@ compare_edges(const void *a, const void *b)
 static SummaryEdge *
 create_edges(ColumnSummary *summary, size_t *edge_count)
 {
-	const SummaryRange *ranges = (const void *) summary->ranges.data;
-	size_t		count = summary->ranges.len / sizeof *ranges;
+	const SummaryRange *ranges = summary->ranges.items;
+	size_t		count = summary->ranges.count;
 	SummaryEdge *edges = lake_alloc_array(summary->arena, count * 2,
 										  sizeof *edges);
 	size_t		n = 0;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/json_scan.h"
 #include "base/sort.h"
 #include "base/text.h"
@@ -224,18 +224,18 @@ snapshot_index_build(LakeArena *arena, SnapshotIterator *iterator)
 {
 	SnapshotIndex *index = lake_alloc(arena, sizeof *index);
 	SnapshotInfo info = {0};
-	LakeBuffer	infos;
+	LAKE_ARRAY(SnapshotInfo) infos;
 
-	buffer_init(&infos, arena);
+	lake_array_init(&infos, arena);
 	while (iterator->next(iterator, arena, &info))
 	{
 		lake_check_interrupts();
-		buffer_append(&infos, &info, sizeof info);
+		lake_array_append(&infos, info);
 		memset(&info, 0, sizeof info);
 	}
-	index->count = infos.len / sizeof info;
-	lake_sort(infos.data, index->count, sizeof info, compare_snapshots);
-	index->snapshots = (const SnapshotInfo *) (const void *) infos.data;
+	index->count = infos.count;
+	lake_sort(infos.items, index->count, sizeof info, compare_snapshots);
+	index->snapshots = infos.items;
 	return index;
 }
 
@@ -407,11 +407,11 @@ read_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store, int
 	SnapshotIterator *iterator = table_snapshots(arena, table, store);
 	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
 	const SnapshotInfo *info;
-	LakeBuffer	snapshots;
+	LAKE_ARRAY(Ancestor) snapshots;
 
 	if (from != -1 && iterator->skip_to != NULL)
 		iterator->skip_to(iterator, from);
-	buffer_init(&snapshots, arena);
+	lake_array_init(&snapshots, arena);
 	while ((info = snapshot_iterator_next(iterator, scratch)) != NULL)
 	{
 		Ancestor	snapshot = {
@@ -421,12 +421,12 @@ read_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store, int
 			.is_rewrite = snapshot_has_operation(info, "replace")
 		};
 
-		buffer_append(&snapshots, &snapshot, sizeof snapshot);
+		lake_array_append(&snapshots, snapshot);
 		lake_arena_reset(scratch);
 	}
-	*count = snapshots.len / sizeof(Ancestor);
-	lake_sort(snapshots.data, *count, sizeof(Ancestor), compare_ids);
-	return (const Ancestor *) (const void *) snapshots.data;
+	*count = snapshots.count;
+	lake_sort(snapshots.items, *count, sizeof(Ancestor), compare_ids);
+	return snapshots.items;
 }
 
 SnapshotLineage

@@ -8,7 +8,7 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "table/revert_path.h"
@@ -71,18 +71,18 @@ copy_info(LakeArena *arena, SnapshotInfo *copy, const SnapshotInfo *info)
 static void
 read_reverted(LakeArena *arena, const RevertPath *path, PathCommit *commit)
 {
-	LakeBuffer	spans;
+	LAKE_ARRAY(CommitSpan) spans;
 	RevertedRange range;
 
-	buffer_init(&spans, arena);
+	lake_array_init(&spans, arena);
 	for (int position = 0; snapshot_next_reverted(&commit->info, &position, &range);)
 	{
 		CommitSpan	span = {revert_path_find(path, range.first_id), revert_path_find(path, range.last_id)};
 
-		buffer_append(&spans, &span, sizeof span);
+		lake_array_append(&spans, span);
 	}
-	commit->reverted = (CommitSpan *) (void *) spans.data;
-	commit->reverted_count = (int) (spans.len / sizeof(CommitSpan));
+	commit->reverted = spans.items;
+	commit->reverted_count = (int) spans.count;
 }
 
 RevertPath *

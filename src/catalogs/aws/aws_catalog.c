@@ -99,11 +99,11 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 	bool		exists = name_space == NULL || has_namespace(catalog, arena, name_space);
 
 	(void) with_locations;
-	buffer_init(&listing.entries, arena);
+	lake_array_init(&listing.entries, arena);
 	if (exists)
 		catalog->dialect->list(&listing, arena, name_space);
-	*entries = (CatalogEntry *) listing.entries.data;
-	*count = listing.entries.len / sizeof **entries;
+	*entries = listing.entries.items;
+	*count = listing.entries.count;
 	lake_sort(*entries, *count, sizeof **entries, compare_entries);
 	return exists;
 }

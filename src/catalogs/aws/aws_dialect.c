@@ -38,7 +38,7 @@ aws_listing_add(AwsListing *listing, const AwsTable *table)
 	entry.ident.name = listing_copy(listing, table->ident.name);
 	entry.location = listing_copy(listing, table->location);
 	entry.directory = listing_copy(listing, table->directory);
-	buffer_append(&listing->entries, &entry, sizeof entry);
+	lake_array_append(&listing->entries, entry);
 	listing->size += sizeof entry;
 	if (listing->size > MAX_LISTING_SIZE)
 		lake_throw(LAKE_ERROR_LIMIT, "listing of %s is too large",

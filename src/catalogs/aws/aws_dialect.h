@@ -4,6 +4,7 @@
 #ifndef LAKE_AWS_DIALECT_H
 #define LAKE_AWS_DIALECT_H
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "io/aws/aws_json.h"
 #include "table/catalog.h"
@@ -34,7 +35,7 @@ typedef struct AwsListing
 {
 	AwsCatalog *catalog;
 	const char *name_space;		/* for use by the dialect */
-	LakeBuffer	entries;		/* array of CatalogEntry */
+	LAKE_ARRAY(CatalogEntry) entries;
 	size_t		size;			/* bytes, including the strings */
 	int			pages;
 } AwsListing;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/sort.h"
 #include "catalogs/rest/rest_listing.h"
 #include "io/http/url.h"
@@ -20,8 +20,8 @@ typedef struct Listing
 	int			requests;
 	size_t		bytes;
 	const char *name_space;		/* being listed; NULL for the top level */
-	LakeBuffer	namespaces;		/* of const char * */
-	LakeBuffer	entries;		/* of CatalogEntry */
+	LAKE_ARRAY(const char *) namespaces;
+	LAKE_ARRAY(CatalogEntry) entries;
 } Listing;
 
 /*
@@ -83,7 +83,7 @@ add_table(Listing *listing, LakeJson *identifier)
 		return;
 	entry.ident.name = rest_parse_string(listing->arena, json_get(identifier, "name"),
 										 "table name");
-	buffer_append(&listing->entries, &entry, sizeof entry);
+	lake_array_append(&listing->entries, entry);
 }
 
 /* Accept only children, since some servers ignore the parameter "parent". */
@@ -96,7 +96,7 @@ add_namespace(Listing *listing, LakeJson *levels)
 	if (name != NULL &&
 		(parent == NULL ||
 		 (strncmp(name, parent, strlen(parent)) == 0 && name[strlen(parent)] == '.')))
-		buffer_append(&listing->namespaces, &name, sizeof name);
+		lake_array_append(&listing->namespaces, name);
 }
 
 static bool
@@ -112,11 +112,11 @@ static void
 list_catalog(Listing *listing)
 {
 	(void) read_pages(listing, "namespaces", "namespaces", add_namespace);
-	for (size_t i = 0; i < listing->namespaces.len / sizeof(char *); i++)
+	for (size_t i = 0; i < listing->namespaces.count; i++)
 	{
 		const char *parent;
 
-		listing->name_space = ((const char **) listing->namespaces.data)[i];
+		listing->name_space = listing->namespaces.items[i];
 		parent = rest_namespace_encode(listing->client, listing->arena, listing->name_space);
 		if (list_namespace(listing))
 			(void) read_pages(listing,
@@ -155,8 +155,8 @@ rest_list_tables(RestClient *client, LakeArena *arena, const char *name_space,
 		list_catalog(&listing);
 	else if (!list_namespace(&listing))
 		return false;
-	*entries = all = (CatalogEntry *) listing.entries.data;
-	total = listing.entries.len / sizeof *all;
+	*entries = all = listing.entries.items;
+	total = listing.entries.count;
 	lake_sort(all, total, sizeof *all, compare_entries);
 
 	/* Pages can overlap if tables are created during the listing. */

@@ -45,13 +45,12 @@ check_ref(const Versions *v, const char *name)
 	return NULL;
 }
 
-/* stride is the distance between keys in the update's strings. */
 static const char *
-check_properties(const Versions *v, const TableUpdate *update, int stride)
+check_properties(const Versions *v, const TableUpdate *update)
 {
 	for (int i = 0; i < update->count; i++)
 	{
-		const char *key = update->strings[i * stride];
+		const char *key = update->properties[i].key;
 		const char *old = properties_get_if_valid(v->base, key);
 
 		if (properties_have_value(v->base, key, old) &&
@@ -112,9 +111,9 @@ check_update(const Versions *v, const TableUpdate *update)
 		case UPDATE_REMOVE_SNAPSHOT_REF:
 			return check_ref(v, update->text);
 		case UPDATE_SET_PROPERTIES:
-			return check_properties(v, update, 2);
+			return check_properties(v, update);
 		case UPDATE_REMOVE_PROPERTIES:
-			return check_properties(v, update, 1);
+			return check_properties(v, update);
 		case UPDATE_SET_CURRENT_SCHEMA:
 			return check_part(v, update, "new schema");
 		case UPDATE_SET_DEFAULT_SPEC:

@@ -11,6 +11,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/key_set.h"
 #include "base/text.h"
@@ -30,7 +31,7 @@ typedef struct RewriteState
 {
 	FileRewrite rewrite;		/* must be first */
 	const RewriteJob *job;
-	LakeBuffer	groups;			/* of const RewrittenGroup * */
+	LAKE_ARRAY(const RewrittenGroup *) groups;
 } RewriteState;
 
 typedef enum DeleteUse
@@ -54,7 +55,7 @@ typedef struct RewriteBuilder
 	DeleteUse  *uses;			/* by DeleteFile.index */
 	RewriteState *state;
 	LakeBuffer	added;			/* of const WrittenFile * */
-	LakeBuffer	removed;		/* of RemovedFile */
+	LAKE_ARRAY(RemovedFile) removed;
 	RewriteResult result;
 } RewriteBuilder;
 
@@ -126,9 +127,9 @@ begin_changes(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job,
 	builder->state = lake_alloc(arena, sizeof *builder->state);
 	builder->state->rewrite.rebase = rebase_rewrite;
 	builder->state->job = job;
-	buffer_init(&builder->state->groups, arena);
+	lake_array_init(&builder->state->groups, arena);
 	buffer_init(&builder->added, arena);
-	buffer_init(&builder->removed, arena);
+	lake_array_init(&builder->removed, arena);
 }
 
 /* ---- adding groups ---- */
@@ -158,7 +159,7 @@ replace_data_file(RewriteBuilder *builder, const RewrittenGroup *group, const Sc
 {
 	RemovedFile removed = {.path = task->path, .content_offset = -1};
 
-	buffer_append(&builder->removed, &removed, sizeof removed);
+	lake_array_append(&builder->removed, removed);
 	builder->result.rewritten_data_files++;
 	builder->result.rewritten_data_bytes += task->size;
 	for (int i = 0; i < task->delete_count; i++)
@@ -185,7 +186,7 @@ replace_delete_files(RewriteBuilder *builder, const ScanTask *read, const ScanTa
 static void
 add_group(RewriteBuilder *builder, const RewrittenGroup *group)
 {
-	buffer_append(&builder->state->groups, &group, sizeof group);
+	lake_array_append(&builder->state->groups, group);
 	buffer_append(&builder->added, group->outputs,
 				  (size_t) group->output_count * sizeof *group->outputs);
 	for (int i = 0; i < group->input_count; i++)
@@ -274,7 +275,7 @@ remove_delete_files(RewriteBuilder *builder)
 
 		if (!add_new_file(decided, &key, file))
 			continue;
-		buffer_append(&builder->removed, &removed, sizeof removed);
+		lake_array_append(&builder->removed, removed);
 		builder->result.removed_delete_files++;
 		builder->result.removed_delete_bytes += is_vector ? file->content_size : file->size;
 	}
@@ -293,8 +294,8 @@ finish_changes(RewriteBuilder *builder)
 	changes->base_sequence_number = builder->rewriter.sequence_number;
 	changes->added = (const void *) builder->added.data;
 	changes->added_count = (int) (builder->added.len / sizeof *changes->added);
-	changes->removed = (const void *) builder->removed.data;
-	changes->removed_count = (int) (builder->removed.len / sizeof *changes->removed);
+	changes->removed = builder->removed.items;
+	changes->removed_count = (int) builder->removed.count;
 	return changes;
 }
 
@@ -387,14 +388,14 @@ static const ChangeSet *
 rebase_rewrite(LakeArena *parent, const ChangeSet *changes, const RewriteBase *base)
 {
 	const RewriteState *state = (const RewriteState *) changes->rewrite;
-	const RewrittenGroup *const *groups = (const void *) state->groups.data;
+	const RewrittenGroup *const *groups = state->groups.items;
 	LakeArena  *arena = lake_arena_create(parent, "lake rebased rewrite");
 	RewriteBuilder builder = {0};
 	const ChangeSet *result;
 	int			skipped = 0;
 
 	begin_changes(&builder, arena, state->job, base);
-	for (size_t i = 0; i < state->groups.len / sizeof *groups; i++)
+	for (size_t i = 0; i < state->groups.count; i++)
 	{
 		if (!rebase_group(&builder, groups[i]))
 			skipped += groups[i]->input_count;

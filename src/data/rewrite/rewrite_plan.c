@@ -9,6 +9,7 @@
  */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
@@ -24,7 +25,7 @@
 typedef struct Candidates
 {
 	LakeBytes	partition;
-	LakeBuffer	tasks;			/* of const ScanTask * */
+	LAKE_ARRAY(const ScanTask *) tasks;
 } Candidates;
 
 typedef struct GroupPlanner
@@ -35,9 +36,9 @@ typedef struct GroupPlanner
 	int		   *uses;			/* tasks per delete file, by DeleteFile.index */
 	bool	   *is_counted;		/* is the delete file part of a group? */
 	BytesMap	by_key;			/* partition -> Candidates */
-	LakeBuffer	partitions;		/* of Candidates * */
+	LAKE_ARRAY(Candidates *) partitions;
 	LakeBuffer	key;
-	LakeBuffer	groups;			/* of FileGroup */
+	LAKE_ARRAY(FileGroup) groups;
 } GroupPlanner;
 
 /* Sizes come from manifests, so their sum can overflow. */
@@ -157,7 +158,7 @@ group_data_files(GroupPlanner *planner, LakeBytes partition, const ScanTask **ta
 		} while (i < count && group.task_count < options->max_group_files &&
 				 add_bytes(group.bytes, tasks[i]->size) <= options->max_group_bytes);
 		if (is_worthwhile(planner, &group))
-			buffer_append(&planner->groups, &group, sizeof group);
+			lake_array_append(&planner->groups, group);
 	}
 }
 
@@ -216,7 +217,7 @@ group_delete_files(GroupPlanner *planner, LakeBytes partition, const ScanTask **
 	}
 	if (planner->options->rewrite_all || planner->write->delete_kind == DELETE_VECTOR ||
 		(mergeable > 1 && mergeable >= planner->options->min_input_files))
-		buffer_append(&planner->groups, &group, sizeof group);
+		lake_array_append(&planner->groups, group);
 }
 
 /* ---- the plan ---- */
@@ -250,11 +251,11 @@ add_candidate(GroupPlanner *planner, const ScanTask *task)
 		candidates->partition.data = (const uint8_t *)
 			lake_strndup(planner->arena, (const char *) key->data, key->len);
 		candidates->partition.len = key->len;
-		buffer_init(&candidates->tasks, planner->arena);
+		lake_array_init(&candidates->tasks, planner->arena);
 		bytes_map_add(&planner->by_key, candidates->partition, candidates);
-		buffer_append(&planner->partitions, &candidates, sizeof candidates);
+		lake_array_append(&planner->partitions, candidates);
 	}
-	buffer_append(&candidates->tasks, &task, sizeof task);
+	lake_array_append(&candidates->tasks, task);
 }
 
 static void
@@ -271,9 +272,9 @@ find_groups(GroupPlanner *planner, const ScanPlan *scan)
 	}
 	for (size_t i = 0; i < planner->by_key.count; i++)
 	{
-		Candidates *candidates = ((Candidates **) (void *) planner->partitions.data)[i];
-		const ScanTask **tasks = (const ScanTask **) (void *) candidates->tasks.data;
-		size_t		count = candidates->tasks.len / sizeof *tasks;
+		Candidates *candidates = planner->partitions.items[i];
+		const ScanTask **tasks = candidates->tasks.items;
+		size_t		count = candidates->tasks.count;
 
 		lake_check_interrupts();
 		lake_sort(tasks, count, sizeof *tasks, compare_age);
@@ -304,8 +305,8 @@ select_groups(const GroupPlanner *planner, RewritePlan *plan)
 	RewriteOrder order = planner->options->order;
 	bool		by_bytes = order == REWRITE_ORDER_BYTES_ASC || order == REWRITE_ORDER_BYTES_DESC;
 	bool		descends = order == REWRITE_ORDER_BYTES_DESC || order == REWRITE_ORDER_FILES_DESC;
-	FileGroup  *found = (FileGroup *) (void *) planner->groups.data;
-	size_t		count = planner->groups.len / sizeof *found;
+	FileGroup  *found = planner->groups.items;
+	size_t		count = planner->groups.count;
 	FileGroup  *selected = lake_alloc_array(planner->arena, count, sizeof *selected);
 
 	if (order != REWRITE_ORDER_NONE && count > 1)
@@ -336,9 +337,9 @@ rewrite_plan(LakeArena *arena, const ScanPlan *scan, const WriteOptions *write,
 	planner.uses = lake_alloc_array(arena, (size_t) scan->live_delete_count, sizeof(int));
 	planner.is_counted = lake_alloc(arena, (size_t) scan->live_delete_count * sizeof(bool));
 	bytes_map_init(&planner.by_key, arena);
-	buffer_init(&planner.partitions, arena);
+	lake_array_init(&planner.partitions, arena);
 	buffer_init(&planner.key, arena);
-	buffer_init(&planner.groups, arena);
+	lake_array_init(&planner.groups, arena);
 	for (int i = 0; i < scan->task_count; i++)
 	{
 		lake_check_interrupts();

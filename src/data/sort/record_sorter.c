@@ -9,7 +9,7 @@
  * payload.  Most comparisons use only an abbreviated key, which is stored
  * with the pointer to the record to avoid a cache miss.
  */
-#include "base/bytes.h"
+#include "base/array.h"
 #include "data/sort/record_sorter.h"
 #include "runtime/temp_file.h"
 #include "types/value.h"
@@ -55,7 +55,7 @@ typedef struct RunFile
 {
 	LakeArena  *arena;
 	LakeTempFile *file;
-	LakeBuffer	ends;			/* uint64_t end offset of each run */
+	LAKE_ARRAY(uint64_t) ends; /* end offset of each run */
 	uint64_t	size;			/* bytes written, excluding the write buffer */
 } RunFile;
 
@@ -211,14 +211,14 @@ run_file_create(LakeArena *parent)
 
 	runs->arena = arena;
 	runs->file = lake_temp_create(arena);
-	buffer_init(&runs->ends, arena);
+	lake_array_init(&runs->ends, arena);
 	return runs;
 }
 
 static size_t
 run_count(const RunFile *runs)
 {
-	return runs->ends.len / sizeof(uint64_t);
+	return runs->ends.count;
 }
 
 static void
@@ -259,7 +259,7 @@ write_run(RecordSorter *sorter, RunFile *runs,
 		}
 	}
 	flush_writes(sorter, runs);
-	buffer_append(&runs->ends, &runs->size, sizeof runs->size);
+	lake_array_append(&runs->ends, runs->size);
 }
 
 /* Moves the records in memory to a new run. */
@@ -336,7 +336,7 @@ sift_down(RunReader **heap, size_t count, size_t at)
 static void
 begin_merge(RecordSorter *sorter, size_t first, size_t fan_in)
 {
-	const uint64_t *ends = (const void *) sorter->runs->ends.data;
+	const uint64_t *ends = sorter->runs->ends.items;
 	size_t		left = run_count(sorter->runs) - first;
 	size_t		count = left < fan_in ? left : fan_in;
 	RunReader  *readers;

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/sort.h"
@@ -54,7 +55,7 @@ struct RowCache
 	bool		resident_is_full;
 	/* Records in memory, or a buffer for writing or reading the file. */
 	LakeBuffer	records;
-	LakeBuffer	segments;		/* offset of every SEGMENT_ROWS-th record */
+	LAKE_ARRAY(size_t) segments; /* offset of every SEGMENT_ROWS-th record */
 	BucketSorter *sorter;		/* receives the records with keys instead */
 	LakeTempFile *file;			/* NULL if everything is in memory */
 	uint64_t	file_size;
@@ -331,7 +332,7 @@ row_cache_create(LakeArena *arena, const LakeSchema *schema,
 	cache->resident_is_full = cache->key_count > 0;
 	cache->result = row_buffer_create(arena, schema);
 	buffer_init(&cache->records, arena);
-	buffer_init(&cache->segments, arena);
+	lake_array_init(&cache->segments, arena);
 	buffer_init(&cache->hashes, arena);
 	return cache;
 }
@@ -373,7 +374,7 @@ row_cache_add(RowCache *cache, const LakeVector *const *columns, const LakeBatch
 	for (uint32_t i = first; i < batch->selected_count; i++)
 	{
 		if ((rows + i) % SEGMENT_ROWS == 0 && cache->file == NULL)
-			buffer_append(&cache->segments, &cache->records.len, sizeof(size_t));
+			lake_array_append(&cache->segments, cache->records.len);
 		append_record(cache, hashes[i], columns, batch->selection[i]);
 		if (cache->records.len > limit)
 		{
@@ -422,14 +423,14 @@ link_segment(RowCache *cache, size_t from, size_t to)
 static void
 index_memory(RowCache *cache)
 {
-	const size_t *segments = (const size_t *) (const void *) cache->segments.data;
+	const size_t *segments = cache->segments.items;
 	size_t		buckets = set_buckets(cache, cache->counters.rows / 3);
 	size_t		end = cache->records.len;
 
 	buffer_trim(&cache->records);
 	cache->heads = lake_alloc_array(cache->arena, buckets, sizeof *cache->heads);
 	note_memory(cache, end + buckets * sizeof *cache->heads);
-	for (size_t i = cache->segments.len / sizeof *segments; i-- > 0; end = segments[i])
+	for (size_t i = cache->segments.count; i-- > 0; end = segments[i])
 	{
 		lake_check_interrupts();
 		link_segment(cache, segments[i], end);

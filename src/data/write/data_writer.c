@@ -7,6 +7,7 @@
  * With a sort order, the groups go to a sorter instead.  The files are then
  * written at the end, one partition after another.
  */
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
@@ -42,7 +43,7 @@ struct DataWriter
 	const LakeValue *no_values; /* all-NULL tuple for the default spec */
 	uint32_t   *numbers;		/* partition number of each row */
 	uint32_t   *sorted;			/* row numbers, grouped by partition */
-	LakeBuffer	touched;		/* uint32_t numbers of partitions with rows */
+	LAKE_ARRAY(uint32_t) touched; /* numbers of partitions with rows */
 	RowBuffer  *gathered;		/* buffer for write_gathered, or NULL */
 };
 
@@ -103,7 +104,7 @@ data_writer_create(LakeArena *arena, const DataWriterOptions *options)
 	writer->row.field_count = count;
 	writer->row.fields = fields;
 	writer->root = create_root(arena, write, &writer->row, &leaf_count);
-	buffer_init(&writer->touched, arena);
+	lake_array_init(&writer->touched, arena);
 	lake_arena_exempt(arena, options->memory_limit);
 	writer->keys = key_set_create(arena);
 	writer->scratch = lake_arena_create(arena, "lake data writer batch");
@@ -204,21 +205,21 @@ number_rows(DataWriter *writer, const LakeVector *const *columns,
 		}
 		partition = open_files_partition(&writer->files, numbers[i]);
 		if (partition->row_count++ == 0)
-			buffer_append(&writer->touched, &numbers[i], sizeof numbers[i]);
+			lake_array_append(&writer->touched, numbers[i]);
 	}
 }
 
 static size_t
 count_touched(const DataWriter *writer)
 {
-	return writer->touched.len / sizeof(uint32_t);
+	return writer->touched.count;
 }
 
 static WriterPartition *
 touched_at(const DataWriter *writer, size_t i)
 {
 	return open_files_partition(&writer->files,
-								((const uint32_t *) (void *) writer->touched.data)[i]);
+								writer->touched.items[i]);
 }
 
 /*
@@ -279,7 +280,7 @@ static void
 write_piece(DataWriter *writer, const LakeVector *const *columns,
 			const uint32_t *selection, uint32_t first, uint32_t count)
 {
-	writer->touched.len = 0;
+	writer->touched.count = 0;
 	number_rows(writer, columns, selection, first, count, writer->numbers);
 	sort_rows(writer, writer->numbers, selection, first, count, writer->sorted);
 	for (size_t i = 0; i < count_touched(writer); i++)
@@ -397,7 +398,7 @@ fill_window(DataWriter *writer, Window *window, uint64_t end,
 
 	window->count = 0;
 	window->batch_count = 0;
-	writer->touched.len = 0;
+	writer->touched.count = 0;
 	while (window->count <= WINDOW_ROWS - BATCH_MAX_ROWS &&
 		   row - window->first <= UINT32_MAX - BATCH_MAX_ROWS &&
 		   (count = next_batch(window->buffer, row, end, &columns)) > 0)

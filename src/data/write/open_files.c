@@ -89,7 +89,7 @@ open_files_init(OpenFiles *set, LakeArena *arena, LakeArena *scratch,
 	set_parquet_options(set);
 	set_bloom(set, leaf_count);
 	buffer_init(&set->files, arena);
-	buffer_init(&set->partitions, arena);
+	lake_array_init(&set->partitions, arena);
 }
 
 static WrittenFile *const *
@@ -207,7 +207,7 @@ compare_held(const void *a, const void *b)
 static HeldBytes *
 list_held(OpenFiles *set, bool rows, size_t *count)
 {
-	size_t		partitions = set->partitions.len / sizeof(WriterPartition *);
+	size_t		partitions = set->partitions.count;
 	HeldBytes  *list = lake_alloc_array(set->scratch, partitions + 1,
 										sizeof *list);
 
@@ -288,10 +288,10 @@ open_files_add_partition(OpenFiles *set, const LakePartitionSpec *spec,
 {
 	WriterPartition *partition = lake_alloc(set->arena, sizeof *partition);
 
-	partition->number = (uint32_t) (set->partitions.len / sizeof partition);
+	partition->number = (uint32_t) set->partitions.count;
 	partition->spec = spec;
 	partition->values = partition_values_copy(set->arena, spec, values);
-	buffer_append(&set->partitions, &partition, sizeof partition);
+	lake_array_append(&set->partitions, partition);
 	return partition;
 }
 
@@ -305,7 +305,7 @@ open_files_close(OpenFiles *set, WriterPartition *partition)
 const WrittenFile *const *
 open_files_finish(OpenFiles *set, int *count)
 {
-	for (size_t i = 0; i < set->partitions.len / sizeof(WriterPartition *);
+	for (size_t i = 0; i < set->partitions.count;
 		 i++)
 	{
 		lake_check_interrupts();

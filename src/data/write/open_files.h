@@ -4,6 +4,7 @@
 #ifndef LAKE_OPEN_FILES_H
 #define LAKE_OPEN_FILES_H
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "compute/sort_order.h"
 #include "compute/transform.h"
@@ -63,7 +64,7 @@ typedef struct OpenFiles
 	int			column_count;
 	const ParquetField *const *fields;
 	ParquetWriterOptions parquet;
-	LakeBuffer	partitions;		/* WriterPartition pointers, by number */
+	LAKE_ARRAY(WriterPartition *) partitions; /* by number */
 	LakeBuffer	files;			/* WrittenFile pointers, in creation order */
 	/* sums of the partitions' held and empty bytes */
 	size_t		held;
@@ -87,7 +88,7 @@ extern WriterPartition *open_files_add_partition(OpenFiles *set,
 static inline WriterPartition *
 open_files_partition(const OpenFiles *set, size_t number)
 {
-	return ((WriterPartition *const *) (void *) set->partitions.data)[number];
+	return set->partitions.items[number];
 }
 
 /*

@@ -1,6 +1,7 @@
 /*
  * Parsing and formatting the actions of a Delta log.
  */
+#include "base/array.h"
 #include "base/hash.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
@@ -103,9 +104,9 @@ void
 actions_parse(LakeArena *arena, LakeBytes text, ActionVisitor *visitor)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Delta action");
-	LakeBuffer	lines;
+	LAKE_ARRAY(LakeBytes) lines;
 
-	buffer_init(&lines, arena);
+	lake_array_init(&lines, arena);
 	for (size_t start = 0; start < text.len;)
 	{
 		const uint8_t *newline = memchr(text.data + start, '\n', text.len - start);
@@ -114,18 +115,18 @@ actions_parse(LakeArena *arena, LakeBytes text, ActionVisitor *visitor)
 		if (newline != NULL)
 			line.len = (size_t) (newline - line.data);
 		if (!is_blank(line))
-			buffer_append(&lines, &line, sizeof line);
+			lake_array_append(&lines, line);
 		start += line.len + 1;
 	}
-	if (lines.len == 0)
+	if (lines.count == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "Delta log file has no actions");
-	for (size_t i = lines.len / sizeof(LakeBytes); i > 0; i--)
+	for (size_t i = lines.count; i > 0; i--)
 	{
 		lake_check_interrupts();
-		parse_line(scratch, ((const LakeBytes *) (void *) lines.data)[i - 1], visitor);
+		parse_line(scratch, lines.items[i - 1], visitor);
 		lake_arena_reset(scratch);
 	}
-	lake_free(arena, lines.data);
+	lake_free(arena, lines.items);
 	lake_arena_destroy(scratch);
 }
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "delta/log/log_listing.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -113,12 +113,12 @@ list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int6
 {
 	LakeListEntry *entries;
 	size_t		count;
-	LakeBuffer	commits;
-	LakeBuffer	checkpoints;
+	LAKE_ARRAY(LogCommit) commits;
+	LAKE_ARRAY(LogCheckpoint) checkpoints;
 	int64_t		last_checkpoint = -1;
 
-	buffer_init(&commits, arena);
-	buffer_init(&checkpoints, arena);
+	lake_array_init(&commits, arena);
+	lake_array_init(&checkpoints, arena);
 	if (!lake_store_list_after(store, arena, location_join(arena, table_location, DELTA_LOG_DIRECTORY),
 							   first == 0 ? NULL : lake_printf(arena, "%020lld", (long long) first),
 							   &entries, &count))
@@ -133,19 +133,19 @@ list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int6
 		if (commit.version < 0 || entries[i].is_directory)
 			continue;
 		if (strcmp(name + VERSION_DIGITS, ".json") == 0)
-			buffer_append(&commits, &commit, sizeof commit);
+			lake_array_append(&commits, commit);
 		else if (strncmp(name + VERSION_DIGITS, CHECKPOINT, strlen(CHECKPOINT)) == 0 &&
 				 commit.version != last_checkpoint &&
 				 find_parts(arena, table_location, entries + i, count - i, &checkpoint))
 		{
-			buffer_append(&checkpoints, &checkpoint, sizeof checkpoint);
+			lake_array_append(&checkpoints, checkpoint);
 			last_checkpoint = commit.version;
 		}
 	}
 	return (LogListing)
 	{
-		commits.len / sizeof(LogCommit), (const LogCommit *) (void *) commits.data,
-			checkpoints.len / sizeof(LogCheckpoint), (const LogCheckpoint *) (void *) checkpoints.data
+		commits.count, commits.items,
+			checkpoints.count, checkpoints.items
 	};
 }
 

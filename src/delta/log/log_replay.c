@@ -62,7 +62,7 @@ take_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *actio
 	if ((replay->wanted & ACTION_BIT(action->kind)) == 0)
 		return;
 	copy = action_copy(&replay->pool, action);
-	buffer_append(&replay->actions, &copy, sizeof copy);
+	lake_array_append(&replay->actions, copy);
 }
 
 void
@@ -79,7 +79,7 @@ replay_init(LogReplay *replay, LakeArena *arena, ObjectStore *store, const char 
 	};
 	bytes_pool_init(&replay->pool, arena);
 	bytes_map_init(&replay->decided, arena);
-	buffer_init(&replay->actions, arena);
+	lake_array_init(&replay->actions, arena);
 }
 
 void
@@ -204,12 +204,12 @@ replay_visit(LogReplay *replay, ActionVisitor *visitor)
 {
 	CheckpointFilter filter = {{replay->wanted, filter_action}, replay, visitor};
 	LakeArena  *scratch = lake_arena_create(replay->arena, "Delta action");
-	const DeltaAction *actions = (const DeltaAction *) (void *) replay->actions.data;
+	const DeltaAction *actions = replay->actions.items;
 
 	if (replay->checkpoint != NULL)
 		checkpoint_read(replay->arena, replay->store, replay->location, replay->checkpoint,
 						&filter.base);
-	for (size_t i = replay->actions.len / sizeof *actions; i > 0; i--)
+	for (size_t i = replay->actions.count; i > 0; i--)
 	{
 		lake_check_interrupts();
 		visitor->visit(visitor, scratch, &actions[i - 1]);

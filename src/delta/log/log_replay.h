@@ -7,6 +7,7 @@
 #ifndef LAKE_LOG_REPLAY_H
 #define LAKE_LOG_REPLAY_H
 
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "delta/log/log_action.h"
 #include "delta/log/log_listing.h"
@@ -20,7 +21,7 @@ typedef struct LogReplay
 	unsigned	wanted;			/* the kinds of actions for replay_visit() */
 	BytesPool	pool;
 	BytesMap	decided;		/* keys of the actions in the commits so far */
-	LakeBuffer	actions;		/* DeltaAction: the wanted ones among those */
+	LAKE_ARRAY(DeltaAction) actions; /* the wanted ones among those */
 	const LogCheckpoint *checkpoint;	/* what the commits build on, or NULL */
 
 	/* The newest of each; data is NULL if none has been seen. */

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/array.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/text.h"
@@ -24,7 +25,7 @@ typedef struct Summarizer
 	ActionVisitor base;
 	const char *location;
 	BytesPool	pool;
-	LakeBuffer	files;			/* DeltaAction */
+	LAKE_ARRAY(DeltaAction) files;
 	CommitSummary *summary;
 } Summarizer;
 
@@ -120,7 +121,7 @@ collect_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 	else if (action->uri == NULL)
 		state->summary->changes_definition = true;
 	else
-		buffer_append(&state->files, &copy, sizeof copy);
+		lake_array_append(&state->files, copy);
 }
 
 static void
@@ -190,11 +191,11 @@ delta_summarize(LakeArena *arena, const DeltaTable *table, ObjectStore *store, i
 
 	*summary = (CommitSummary) {0};
 	bytes_pool_init(&state.pool, arena);
-	buffer_init(&state.files, arena);
+	lake_array_init(&state.files, arena);
 	if (!delta_read_commit(arena, table, store, version, &state.base))
 		return false;
-	count_files(&state, (const DeltaAction *) (void *) state.files.data,
-				state.files.len / sizeof(DeltaAction));
+	count_files(&state, state.files.items,
+				state.files.count);
 	return true;
 }
 
@@ -546,7 +547,7 @@ typedef struct SchemaCollector
 	LakeBytes	protocol;		/* the current one */
 	BytesPool	pool;
 	BytesMap	seen;			/* by schemaString */
-	LakeBuffer	schemas;
+	LAKE_ARRAY(const LakeSchema *) schemas;
 } SchemaCollector;
 
 static void
@@ -561,7 +562,7 @@ collect_schema(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 		return;
 	bytes_map_add(&collector->seen, bytes_pool_copy(&collector->pool, text), collector);
 	schema = &definition_parse(collector->pool.arena, collector->protocol, action->body)->schema->logical;
-	buffer_append(&collector->schemas, &schema, sizeof schema);
+	lake_array_append(&collector->schemas, schema);
 }
 
 /* This reads every commit, and the oldest checkpoint for what preceded them. */
@@ -576,14 +577,14 @@ list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *c
 
 	bytes_pool_init(&collector.pool, arena);
 	bytes_map_init(&collector.seen, arena);
-	buffer_init(&collector.schemas, arena);
-	buffer_append(&collector.schemas, &base->schema, sizeof base->schema);
+	lake_array_init(&collector.schemas, arena);
+	lake_array_append(&collector.schemas, base->schema);
 	if (listing.checkpoint_count > 0 && listing.checkpoints[0].version <= delta_committed_version(table))
 		checkpoint_read(arena, store, base->location, &listing.checkpoints[0], &collector.base);
 	for (size_t i = 0; i < listing.commit_count && listing.commits[i].version <= delta_committed_version(table); i++)
 		(void) delta_read_commit(arena, table, store, listing.commits[i].version, &collector.base);
-	*count = (int) (collector.schemas.len / sizeof(LakeSchema *));
-	return (const LakeSchema *const *) (void *) collector.schemas.data;
+	*count = (int) collector.schemas.count;
+	return collector.schemas.items;
 }
 
 /* Spark and delta-rs count the copied rows in operationMetrics. */

@@ -391,7 +391,7 @@ replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *rece
 static bool
 exceeds_cache(const LogReplay *replay, const LakeCache *cache)
 {
-	double		files = (double) (replay->actions.len / sizeof(DeltaAction));
+	double		files = (double) replay->actions.count;
 
 	if (replay->checkpoint != NULL)
 		files += replay->checkpoint->size / CHECKPOINT_FILE_BYTES;

@@ -24,8 +24,8 @@ delta_now_ms(void)
 DeltaAction *const *
 delta_updates_actions(const DeltaUpdates *updates, size_t *count)
 {
-	*count = updates->actions.len / sizeof(DeltaAction *);
-	return (DeltaAction *const *) (void *) updates->actions.data;
+	*count = updates->actions.count;
+	return updates->actions.items;
 }
 
 DeltaUpdates *
@@ -47,7 +47,7 @@ delta_updates_create(LakeArena *arena, const TableFormat *format, const char *lo
 	random_uuid(updates->txn_id);
 	updates->summary = properties_copy(arena, updates->summary);
 	bytes_map_init(&updates->files, arena);
-	buffer_init(&updates->actions, arena);
+	lake_array_init(&updates->actions, arena);
 	for (size_t i = 0; i < count; i++)
 	{
 		lake_check_interrupts();
@@ -67,7 +67,7 @@ delta_updates_add(DeltaUpdates *updates, DeltaAction action)
 	{
 		slot = lake_alloc(updates->arena, sizeof *slot);
 		bytes_map_add(&updates->files, key, slot);
-		buffer_append(&updates->actions, &slot, sizeof slot);
+		lake_array_append(&updates->actions, slot);
 	}
 	if (slot->uri != NULL && slot->kind != action.kind)
 		action.uri = NULL;

@@ -7,6 +7,7 @@
 #ifndef LAKE_DELTA_UPDATES_H
 #define LAKE_DELTA_UPDATES_H
 
+#include "base/array.h"
 #include "delta/read/delta_table.h"
 
 /* This format's TableUpdates */
@@ -35,7 +36,7 @@ typedef struct DeltaUpdates
 	LakeBytes	row_domain;		/* likewise; see DeltaTable */
 	bool		tracks_rows;	/* does the table have row ids? */
 	BytesMap	files;			/* logical file key to DeltaAction */
-	LakeBuffer	actions;		/* pointers to those, in order; a NULL uri
+	LAKE_ARRAY(DeltaAction *) actions;		/* pointers to those, in order; a NULL uri
 								 * cancels one */
 } DeltaUpdates;
 

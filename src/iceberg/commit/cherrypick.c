@@ -130,7 +130,7 @@ read_manifest(LakeCommit *commit, const ManifestFile *manifest,
 		OwnManifest *own = own_manifest_create(commit);
 
 		own->picked = manifest;
-		buffer_append(&pick->manifests, &own, sizeof own);
+		lake_array_append(&pick->manifests, own);
 	}
 	return conflict;
 }
@@ -150,7 +150,7 @@ read_changes(LakeCommit *commit)
 
 	pick->is_read = true;
 	pick->summary = summary_create(commit->arena);
-	buffer_init(&pick->manifests, commit->arena);
+	lake_array_init(&pick->manifests, commit->arena);
 	bytes_map_init(&pick->added, commit->arena);
 	bytes_map_init(&pick->removed, commit->arena);
 	buffer_init(&removed, commit->arena);

@@ -79,7 +79,7 @@ iceberg_commit_create(LakeArena *arena, const CommitOptions *options)
 	commit->table_uuid = options->table_uuid;
 	commit->snapshot_id = random_id();
 	commit->seen_revisions = commit_rewrite_revisions(commit);
-	buffer_init(&commit->bases, arena);
+	lake_array_init(&commit->bases, arena);
 	commit->merge = manifest_merge_create(arena);
 	if (commit->changes != NULL)
 		commit->removal = removal_create(arena, commit->changes);
@@ -384,7 +384,7 @@ iceberg_commit_build(LakeCommit *commit, const LakeTable *head)
 	else
 	{
 		result.updates = iceberg_commit_updates(commit);
-		result.changed = commit->updates->updates.len > 0;
+		result.changed = commit->updates->updates.count > 0;
 	}
 	lake_arena_destroy(commit->scratch);
 	commit->scratch = NULL;

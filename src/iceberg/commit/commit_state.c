@@ -14,13 +14,13 @@
 static size_t
 base_count(const LakeCommit *commit)
 {
-	return commit->bases.len / sizeof(CommitBase);
+	return commit->bases.count;
 }
 
 static const CommitBase *
 bases_of(const LakeCommit *commit)
 {
-	return (const void *) commit->bases.data;
+	return commit->bases.items;
 }
 
 /* Returns the earlier commit of the chain that built a snapshot, or NULL. */

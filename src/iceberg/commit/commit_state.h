@@ -7,6 +7,7 @@
 #ifndef LAKE_COMMIT_STATE_H
 #define LAKE_COMMIT_STATE_H
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "codec/codec.h"
 #include "iceberg/manifest/manifest_list.h"
@@ -73,7 +74,7 @@ struct LakeCommit
 								 * picked */
 	const char *table_uuid;		/* NULL if unknown */
 	int64_t		snapshot_id;
-	LakeBuffer	bases;			/* a CommitBase for each snapshot built */
+	LAKE_ARRAY(CommitBase) bases; /* a CommitBase for each snapshot built */
 	int			manifest_count; /* counter for manifest file names */
 	OwnManifest *manifests;
 	OwnManifest **added[2];		/* manifests of new data [0] and deletes [1] */

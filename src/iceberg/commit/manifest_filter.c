@@ -14,6 +14,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
@@ -72,7 +73,7 @@ struct Removal
 	BytesMap	changed;		/* files with deleted rows -> int, the last
 								 * attempt that found an entry */
 	BytesMap	filtered;		/* commit_source_key() -> FilteredManifest */
-	LakeBuffer	partitions;		/* FilePartition of each changed file */
+	LAKE_ARRAY(FilePartition) partitions; /* FilePartition of each changed file */
 	LakeBuffer	key;
 
 	/* ---- state of the current attempt ---- */
@@ -125,7 +126,7 @@ add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 							   text_as_bytes(file->path), file->content_offset);
 
 	state->file = file;
-	buffer_append(&removal->partitions, &file->partition, sizeof file->partition);
+	lake_array_append(&removal->partitions, file->partition);
 	if (bytes_map_find(&removal->by_key, key) != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" is removed twice",
 				   file->path);
@@ -193,7 +194,7 @@ removal_create(LakeArena *arena, const ChangeSet *changes)
 	bytes_map_init(&removal->dvs, arena);
 	bytes_map_init(&removal->changed, arena);
 	bytes_map_init(&removal->filtered, arena);
-	buffer_init(&removal->partitions, arena);
+	lake_array_init(&removal->partitions, arena);
 	buffer_init(&removal->key, arena);
 	removal->state_count = changes->removed_count;
 	removal->states = lake_alloc_array(arena, (size_t) changes->removed_count,
@@ -213,7 +214,7 @@ removal_create(LakeArena *arena, const ChangeSet *changes)
 
 		/* Deletes are in the partition of the data files that they refer to. */
 		if (file->kind != WRITTEN_DATA)
-			buffer_append(&removal->partitions, &partition, sizeof partition);
+			lake_array_append(&removal->partitions, partition);
 		if (file->kind == WRITTEN_DELETION_VECTOR)
 			add_dv(removal, file);
 	}
@@ -541,8 +542,8 @@ select_manifests(LakeCommit *commit, const ManifestFile *manifests, size_t count
 	if (!removal->has_data && (has_deletes ? !removal->has_deletes && removal->dvs.count == 0 : removal->changed.count == 0))
 		return selected;
 	in_partitions = manifests_with_partitions(commit->scratch, commit->head, manifests, count,
-											  (const void *) removal->partitions.data,
-											  removal->partitions.len / sizeof(FilePartition));
+											  removal->partitions.items,
+											  removal->partitions.count);
 	for (size_t i = 0; i < count; i++)
 	{
 		if (manifests[i].has_deletes != has_deletes || manifests[i].live_files == 0)

@@ -48,8 +48,8 @@ cherrypick_add_manifests(LakeCommit *commit, LakeBuffer *rows)
 
 	if (pick == NULL)
 		return;
-	manifests = (const void *) pick->manifests.data;
-	for (size_t i = 0; i < pick->manifests.len / sizeof *manifests; i++)
+	manifests = pick->manifests.items;
+	for (size_t i = 0; i < pick->manifests.count; i++)
 	{
 		OwnManifest *own = manifests[i];
 		CommitManifest row = {.own = own};

@@ -4,6 +4,7 @@
 #ifndef LAKE_PICKED_MANIFESTS_H
 #define LAKE_PICKED_MANIFESTS_H
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "iceberg/commit/commit_state.h"
@@ -22,7 +23,7 @@ struct CherryPick
 	bool		is_read;
 	ChangeSet	changes;		/* the files it removed */
 	SnapshotSummary *summary;	/* counts of the files it added */
-	LakeBuffer	manifests;		/* of OwnManifest *, for the added files */
+	LAKE_ARRAY(OwnManifest *) manifests; /* for the added files */
 	BytesMap	added;			/* paths of the added files */
 	BytesMap	removed;
 };

@@ -234,7 +234,7 @@ remember_snapshot(LakeCommit *commit, const NewSnapshot *snapshot)
 	CommitBase	base = commit_base(commit, commit->parent);
 
 	base.own_number = snapshot->sequence_number;
-	buffer_append(&commit->bases, &base, sizeof base);
+	lake_array_append(&commit->bases, base);
 	if (!snapshot_ids_contain(commit->chain_ids, snapshot->id))
 	{
 		buffer_append(commit->chain_ids, &snapshot->id, sizeof snapshot->id);

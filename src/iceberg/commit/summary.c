@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
@@ -89,7 +90,7 @@ struct SnapshotSummary
 	LakeArena  *arena;
 	Counters	counters;
 	BytesMap	partitions;		/* path -> PartitionChange */
-	LakeBuffer	order;			/* of PartitionChange * */
+	LAKE_ARRAY(PartitionChange *) order;
 };
 
 SnapshotSummary *
@@ -99,7 +100,7 @@ summary_create(LakeArena *arena)
 
 	summary->arena = arena;
 	bytes_map_init(&summary->partitions, arena);
-	buffer_init(&summary->order, arena);
+	lake_array_init(&summary->order, arena);
 	return summary;
 }
 
@@ -147,7 +148,7 @@ find_partition(SnapshotSummary *summary, const char *path)
 	change->path.data = (const uint8_t *) lake_strdup(summary->arena, path);
 	change->path.len = key.len;
 	bytes_map_add(&summary->partitions, change->path, change);
-	buffer_append(&summary->order, &change, sizeof change);
+	lake_array_append(&summary->order, change);
 	return change;
 }
 
@@ -240,7 +241,7 @@ summary_remove_entry(SnapshotSummary *summary, const IcebergEntry *entry,
 void
 summary_merge(SnapshotSummary *summary, const SnapshotSummary *other)
 {
-	PartitionChange *const *changes = (const void *) other->order.data;
+	PartitionChange *const *changes = other->order.items;
 
 	add_counters(&summary->counters, &other->counters);
 	for (size_t i = 0; i < other->partitions.count; i++)
@@ -323,7 +324,7 @@ static void
 put_partitions(LakeBuffer *pairs, const SnapshotSummary *summary,
 			   int64_t limit)
 {
-	PartitionChange *const *changes = (const void *) summary->order.data;
+	PartitionChange *const *changes = summary->order.items;
 	size_t		changed = summary->partitions.count;
 
 	put_number(pairs, "changed-partition-count", (int64_t) changed);

@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/roaring/bitmap.h"
@@ -52,7 +53,7 @@ typedef struct DeleteCheck
 								 * files whose rows must be examined */
 	bool		has_unreadable; /* is a new delete file too large for that? */
 	BytesMap	files;			/* path -> AffectedFile */
-	LakeBuffer	order;			/* of AffectedFile * */
+	LAKE_ARRAY(AffectedFile *) order;
 	BytesMap	dvs;			/* comparable paths of data files that get a
 								 * deletion vector */
 	BytesMap	partitions;		/* key -> Partition */
@@ -73,7 +74,7 @@ add_file(DeleteCheck *deletes, const char *path, bool is_removed)
 	file->path = path;
 	file->is_removed = is_removed;
 	bytes_map_add(&deletes->files, key, file);
-	buffer_append(&deletes->order, &file, sizeof file);
+	lake_array_append(&deletes->order, file);
 }
 
 static void
@@ -575,7 +576,7 @@ conflict_find_deletes(const ConflictCheck *check)
 	bytes_map_init(&deletes.files, check->scratch);
 	bytes_map_init(&deletes.dvs, check->scratch);
 	bytes_map_init(&deletes.partitions, check->scratch);
-	buffer_init(&deletes.order, check->scratch);
+	lake_array_init(&deletes.order, check->scratch);
 	deletes.suspects = lake_alloc_array(check->scratch, (size_t) check->changes->read_count,
 										sizeof *deletes.suspects);
 	collect_files(&deletes);
@@ -586,7 +587,7 @@ conflict_find_deletes(const ConflictCheck *check)
 	if (conflict != NULL || delete_index_is_empty(index))
 		return conflict;
 	locate_files(&deletes, manifests, count);
-	files = (const void *) deletes.order.data;
+	files = deletes.order.items;
 	for (size_t i = 0; i < deletes.files.count && conflict == NULL; i++)
 		conflict = check_file(&deletes, files[i], index);
 	return conflict;

@@ -10,6 +10,7 @@
 #include <strings.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/sort.h"
@@ -220,7 +221,7 @@ typedef struct ColumnList
 	LakeArena  *arena;
 	const LakeTable *table;
 	const LakeSortOrder *sort_order;	/* or NULL */
-	LakeBuffer	columns;		/* of ColumnWriteOptions */
+	LAKE_ARRAY(ColumnWriteOptions) columns;
 	LakeBuffer	path;			/* dotted name of the current field */
 	ColumnWriteOptions if_unset;
 	int			inferred_left;	/* columns that may still get the default
@@ -282,7 +283,7 @@ add_column(ColumnList *list, const LakeField *field)
 												  (int) list->path.len,
 												  (const char *) list->path.data),
 									  0.01);
-	buffer_append(&list->columns, &column, sizeof column);
+	lake_array_append(&list->columns, column);
 }
 
 static void
@@ -338,15 +339,13 @@ set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 		lake_log(LAKE_LOG_WARNING,
 				 "table property \"%s\" is \"%s\", which is not a valid metrics mode",
 				 key, mode);
-	buffer_init(&list.columns, arena);
+	lake_array_init(&list.columns, arena);
 	buffer_init(&list.path, arena);
 	add_fields(&list, table->schema->fields, table->schema->field_count);
-	options->column_count = (int) (list.columns.len /
-								   sizeof(ColumnWriteOptions));
-	lake_sort(list.columns.data, (size_t) options->column_count,
+	options->column_count = (int) list.columns.count;
+	lake_sort(list.columns.items, (size_t) options->column_count,
 			  sizeof(ColumnWriteOptions), compare_columns);
-	options->columns = (const ColumnWriteOptions *) (const void *)
-		list.columns.data;
+	options->columns = list.columns.items;
 }
 
 /* ---- table-wide options ---- */

@@ -4,6 +4,7 @@
  * Manifests are read one at a time and without column metrics, so memory use
  * depends on the number of partitions rather than files.
  */
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "compute/transform.h"
@@ -23,7 +24,7 @@ typedef struct TotalsState
 	const LakePartitionSpec *type;
 	const SnapshotIndex *snapshots;
 	BytesMap	partitions;		/* partition key -> PartitionTotals */
-	LakeBuffer	order;			/* of PartitionTotals * */
+	LAKE_ARRAY(PartitionTotals *) order;
 	LakeBuffer	key;
 } TotalsState;
 
@@ -49,7 +50,7 @@ find_partition(TotalsState *state, const EntryIterator *iter)
 			lake_strndup(state->partitions.arena,
 						 (const char *) key.data, key.len);
 	bytes_map_add(&state->partitions, key, partition);
-	buffer_append(&state->order, &partition, sizeof partition);
+	lake_array_append(&state->order, partition);
 	return partition;
 }
 
@@ -140,7 +141,7 @@ iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
 
 	state.snapshots = iceberg_index_snapshots(scratch, table);
 	bytes_map_init(&state.partitions, scratch);
-	buffer_init(&state.order, scratch);
+	lake_array_init(&state.order, scratch);
 	buffer_init(&state.key, scratch);
 	for (size_t i = 0; i < manifest_count; i++)
 		file_window_add(window, manifests[i].path, manifests[i].length);
@@ -153,7 +154,7 @@ iceberg_partition_totals(LakeArena *arena, const LakeTable *table,
 	*count = state.partitions.count;
 	totals = lake_alloc_array(arena, *count, sizeof *totals);
 	for (size_t i = 0; i < *count; i++)
-		totals[i] = *((PartitionTotals **) (void *) state.order.data)[i];
+		totals[i] = *state.order.items[i];
 	lake_arena_destroy(scratch);
 	return totals;
 }

@@ -16,6 +16,7 @@
 
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/bytes_pool.h"
@@ -54,7 +55,7 @@ struct ExpiredFiles
 	/* progress of expired_files_read() */
 	size_t		next_snapshot;
 	size_t		next_manifest;
-	LakeBuffer	manifests;		/* of Candidate *, from the expired lists */
+	LAKE_ARRAY(Candidate *) manifests; /* from the expired lists */
 	FileWindow *window;			/* those lists, followed by the manifests */
 
 	/* comparable paths of retained lists, manifests and statistics files */
@@ -63,7 +64,7 @@ struct ExpiredFiles
 
 	/* candidates for deletion: comparable path -> Candidate */
 	BytesMap	files;
-	LakeBuffer	order;			/* of Candidate * */
+	LAKE_ARRAY(Candidate *) order;
 	size_t		counts[EXPIRED_KINDS];
 	BytesPool	pool;			/* storage for paths */
 	LakeBuffer	text;			/* buffer for borrow_path() */
@@ -128,7 +129,7 @@ add_candidate(ExpiredFiles *search, ExpiredFileKind kind, const char *path, int6
 	candidate->file.size = size;
 	candidate->is_needed = true;
 	bytes_map_add(&search->files, key, candidate);
-	buffer_append(&search->order, &candidate, sizeof candidate);
+	lake_array_append(&search->order, candidate);
 	return candidate;
 }
 
@@ -385,9 +386,9 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 	bytes_map_init(&search->needed, arena);
 	bytes_map_init(&search->files, arena);
 	bytes_pool_init(&search->pool, arena);
-	buffer_init(&search->manifests, arena);
+	lake_array_init(&search->manifests, arena);
 	buffer_init(&search->unread, arena);
-	buffer_init(&search->order, arena);
+	lake_array_init(&search->order, arena);
 	buffer_init(&search->text, arena);
 	search->directories = iceberg_directories(arena, table);
 	search->snapshots = iceberg_index_snapshots(arena, table);
@@ -418,7 +419,7 @@ queue_manifest(ExpiredFiles *search, const char *path)
 
 	if (manifest == NULL)
 		return;
-	buffer_append(&search->manifests, &manifest, sizeof manifest);
+	lake_array_append(&search->manifests, manifest);
 	file_window_add(search->window, manifest->file.path, LAKE_SIZE_UNKNOWN);
 }
 
@@ -446,14 +447,13 @@ read_next_list(ExpiredFiles *search)
 bool
 expired_files_read(ExpiredFiles *search)
 {
-	Candidate  *const *manifests =
-	(Candidate *const *) (const void *) search->manifests.data;
+	Candidate  *const *manifests = search->manifests.items;
 	Candidate  *manifest;
 
 	lake_check_interrupts();
 	if (read_next_list(search))
 		return true;
-	if (search->next_manifest == search->manifests.len / sizeof *manifests)
+	if (search->next_manifest == search->manifests.count)
 	{
 		file_window_destroy(search->window);
 		search->window = NULL;
@@ -506,10 +506,9 @@ expired_files_count(const ExpiredFiles *search, ExpiredFileKind kind)
 const ExpiredFile *
 expired_files_next(const ExpiredFiles *search, size_t *position)
 {
-	Candidate  *const *candidates =
-	(Candidate *const *) (const void *) search->order.data;
+	Candidate  *const *candidates = search->order.items;
 
-	while (*position < search->order.len / sizeof *candidates)
+	while (*position < search->order.count)
 	{
 		const Candidate *candidate = candidates[(*position)++];
 

@@ -9,6 +9,7 @@
  * path mappings and symbolic links can all name the same file. A reference
  * that does not match a listed path is resolved and compared again.
  */
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
@@ -40,7 +41,7 @@ struct OrphanSearch
 	const char *real_root;		/* with links resolved; NULL until needed */
 	TreeListing *tree;
 	LakeBuffer	directories;	/* of const char *, to be listed */
-	LakeBuffer	files;			/* of OrphanFile * */
+	LAKE_ARRAY(OrphanFile *) files;
 	BytesMap	by_path;
 };
 
@@ -157,7 +158,7 @@ add_entry(OrphanSearch *search, const char *directory,
 	file->is_temporary = is_temporary(entry);
 	file->modified_ms = entry->modified_ms;
 	file->size = (int64_t) entry->size;
-	buffer_append(&search->files, &file, sizeof file);
+	lake_array_append(&search->files, file);
 	key.data = (const uint8_t *) path;
 	key.len = strlen(path);
 	bytes_map_add(&search->by_path, key, file);
@@ -193,7 +194,7 @@ orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	search->table = table;
 	search->location = lake_strdup(arena, location);
 	buffer_init(&search->directories, arena);
-	buffer_init(&search->files, arena);
+	lake_array_init(&search->files, arena);
 	bytes_map_init(&search->by_path, arena);
 	search->root = lake_store_new_path(store, arena, location);
 	search->tree = tree_listing_create(arena, store, search->root);
@@ -217,10 +218,9 @@ orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 OrphanFile *
 orphans_next(const OrphanSearch *search, size_t *position)
 {
-	OrphanFile *const *files =
-	(OrphanFile *const *) (const void *) search->files.data;
+	OrphanFile *const *files = search->files.items;
 
-	while (*position < search->files.len / sizeof *files)
+	while (*position < search->files.count)
 	{
 		OrphanFile *file = files[(*position)++];
 

@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "compute/transform.h"
@@ -48,7 +49,7 @@ typedef struct VisitState
 	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
-	LakeBuffer	unread;			/* of ManifestFile, in an arena of its own */
+	LAKE_ARRAY(ManifestFile) unread; /* in an arena of its own */
 	size_t		missing;
 	uint64_t	manifest_bytes; /* sizes of the files visited so far */
 	uint64_t	content_bytes;
@@ -165,7 +166,7 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 		manifest.key_metadata = (LakeBytes) {NULL, 0};
 		manifest.summaries = NULL;
 		manifest.summary_count = 0;
-		buffer_append(&state->unread, &manifest, sizeof manifest);
+		lake_array_append(&state->unread, manifest);
 	}
 }
 
@@ -174,8 +175,8 @@ static void
 read_manifests(VisitState *state, LakeArena *scratch)
 {
 	LakeArena  *arena = state->unread.arena;
-	const ManifestFile *manifests = (const void *) state->unread.data;
-	size_t		count = state->unread.len / sizeof *manifests;
+	const ManifestFile *manifests = state->unread.items;
+	size_t		count = state->unread.count;
 	FileWindow *window = manifest_window_create(arena, state->store, manifests, count);
 
 	for (size_t i = 0; i < count; i++)
@@ -188,7 +189,7 @@ read_manifests(VisitState *state, LakeArena *scratch)
 		lake_arena_reset(scratch);
 	}
 	lake_arena_reset(arena);
-	buffer_init(&state->unread, arena);
+	lake_array_init(&state->unread, arena);
 }
 
 static void
@@ -227,7 +228,7 @@ visit_snapshots(VisitState *state, LakeArena *scratch)
 		buffer_append(&all, info, sizeof *info);
 	snapshots = (const void *) all.data;
 	window = manifest_list_window(state->arena, state->store, snapshots, count, NULL, NULL);
-	buffer_init(&state->unread, lake_arena_create(state->arena, "lake unread manifests"));
+	lake_array_init(&state->unread, lake_arena_create(state->arena, "lake unread manifests"));
 	for (size_t i = 0; i < count; i++)
 	{
 		if (snapshots[i].manifest_list != NULL)
@@ -298,7 +299,7 @@ iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
 	StorageUsage usage = {0};
 
-	buffer_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
+	lake_array_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
 	if (table->current_snapshot != NULL)
 		visit_manifests(&state, scratch, table->current_snapshot);
 	read_manifests(&state, scratch);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -244,13 +245,13 @@ static const LakeSchema **
 parse_schema_list(LakeArena *arena, LakeArena *scratch,
 				  const MetadataText *text, int *count)
 {
-	LakeBuffer	schemas;		/* of const LakeSchema * */
+	LAKE_ARRAY(const LakeSchema *) schemas;
 	LakeBuffer	ids;
 	JsonScan	scan;
 	LakeBytes	element;
 
 	*count = 0;
-	buffer_init(&schemas, arena);
+	lake_array_init(&schemas, arena);
 	buffer_init(&ids, scratch);
 	begin_array(&scan, text, KEY_SCHEMAS);
 	while (json_scan_next(&scan, &element))
@@ -263,12 +264,12 @@ parse_schema_list(LakeArena *arena, LakeArena *scratch,
 			lake_throw(LAKE_ERROR_LIMIT, "table has more than %d schemas",
 					   LAKE_MAX_SCHEMA_FIELDS);
 		schema = parse_schema(arena, element);
-		buffer_append(&schemas, &schema, sizeof schema);
+		lake_array_append(&schemas, schema);
 		id = schema->id;
 		buffer_append(&ids, &id, sizeof id);
 	}
 	check_unique(&ids, "schemas");
-	return (const LakeSchema **) (void *) schemas.data;
+	return schemas.items;
 }
 
 static void

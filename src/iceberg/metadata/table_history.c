@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -97,13 +98,13 @@ read_array(LakeBytes text, ElementReader read_element, LakeBuffer *out)
 static void
 read_summary(LakeArena *arena, LakeBytes value, SnapshotInfo *info)
 {
-	LakeBuffer	pairs;
+	LAKE_ARRAY(KeyValue) pairs;
 	JsonScan	scan;
 	LakeBytes	key;
 
 	info->operation = NULL;
 	info->summary_count = 0;
-	buffer_init(&pairs, arena);
+	lake_array_init(&pairs, arena);
 	json_scan_begin_object(&scan, value);
 	while (json_scan_next_member(&scan, &key, &value))
 	{
@@ -120,10 +121,10 @@ read_summary(LakeArena *arena, LakeBytes value, SnapshotInfo *info)
 			continue;
 		}
 		pair.key = token_key(arena, key, "summary");
-		buffer_append(&pairs, &pair, sizeof pair);
+		lake_array_append(&pairs, pair);
 		info->summary_count++;
 	}
-	info->summary = (const KeyValue *) (const void *) pairs.data;
+	info->summary = pairs.items;
 }
 
 static void

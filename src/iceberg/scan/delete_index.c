@@ -14,6 +14,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
@@ -52,7 +53,7 @@ struct DeleteIndex
 	LakeArena  *arena;			/* owns the scan plan */
 	LakeArena  *scratch;
 	size_t		count;			/* number of delete files */
-	LakeBuffer	files;			/* of const DeleteFile *, in arena */
+	LAKE_ARRAY(const DeleteFile *) files; /* in arena */
 	BytesMap	by_path;		/* comparable path -> PathDeletes */
 	DeleteList global;			/* equality deletes of unpartitioned specs */
 
@@ -81,7 +82,7 @@ delete_index_create(LakeArena *arena, LakeArena *scratch)
 	index->scratch = scratch;
 	bytes_map_init(&index->by_path, scratch);
 	delete_list_init(&index->global, scratch);
-	buffer_init(&index->files, arena);
+	lake_array_init(&index->files, arena);
 	buffer_init(&index->mixed, scratch);
 	return index;
 }
@@ -91,7 +92,7 @@ delete_index_create(LakeArena *arena, LakeArena *scratch)
 void
 delete_list_init(DeleteList *list, LakeArena *scratch)
 {
-	buffer_init(&list->entries, scratch);
+	lake_array_init(&list->entries, scratch);
 	list->is_sorted = true;
 	list->files = NULL;
 	list->counted_from = 0;
@@ -100,19 +101,19 @@ delete_list_init(DeleteList *list, LakeArena *scratch)
 static DeleteEntry **
 list_entries(const DeleteList *list)
 {
-	return (DeleteEntry **) (void *) list->entries.data;
+	return list->entries.items;
 }
 
 static size_t
 list_count(const DeleteList *list)
 {
-	return list->entries.len / sizeof(DeleteEntry *);
+	return list->entries.count;
 }
 
 static void
 list_add(DeleteList *list, DeleteEntry *entry)
 {
-	buffer_append(&list->entries, &entry, sizeof entry);
+	lake_array_append(&list->entries, entry);
 	list->is_sorted = false;
 }
 
@@ -339,7 +340,7 @@ delete_index_add(DeleteIndex *index, const ManifestEntry *manifest_entry,
 	entry->file.size = manifest_entry->size;
 	entry->file.index = (int) index->count++;
 	file = &entry->file;
-	buffer_append(&index->files, &file, sizeof file);
+	lake_array_append(&index->files, file);
 	if (avro_field_is_word(format, "puffin"))
 	{
 		add_dv(index, manifest_entry, entry);
@@ -368,7 +369,7 @@ const DeleteFile *const *
 delete_index_files(const DeleteIndex *index, int *count)
 {
 	*count = (int) index->count;
-	return (const void *) index->files.data;
+	return index->files.items;
 }
 
 /* ---- attaching ---- */

@@ -5,6 +5,7 @@
 #ifndef LAKE_DELETE_INDEX_H
 #define LAKE_DELETE_INDEX_H
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_reader.h"
@@ -15,7 +16,7 @@ typedef struct DeleteEntry DeleteEntry;
 /* A list of delete files, sorted by sequence number on first lookup. */
 typedef struct DeleteList
 {
-	LakeBuffer	entries;		/* of DeleteEntry * */
+	LAKE_ARRAY(DeleteEntry *) entries;
 	bool		is_sorted;
 	const DeleteFile **files;	/* sorted array, in the plan's arena */
 	size_t		counted_from;	/* entries from here on are already counted */

@@ -10,6 +10,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "compute/partition_key.h"
@@ -47,9 +48,9 @@ typedef struct Planner
 	const LakeField *field;		/* whose bounds are wanted, or NULL */
 	const FilePartition *wanted;	/* instead of a predicate, or NULL */
 	size_t		wanted_count;
-	LakeBuffer	bounds;			/* LakeBounds of it for each task, in arena */
+	LAKE_ARRAY(LakeBounds) bounds; /* LakeBounds of it for each task, in arena */
 	LakeBuffer	columns;		/* BoundsColumn for it and the predicate's */
-	LakeBuffer	projections;	/* of Projection */
+	LAKE_ARRAY(Projection) projections;
 	BytesMap	partitions;		/* key -> Partition */
 	/* State for the current manifest. */
 	LakeArena  *manifest_arena; /* pins it; NULL if moved to the plan */
@@ -58,7 +59,7 @@ typedef struct Planner
 								 * if not copied yet */
 	DeleteIndex *deletes;
 	LakeBuffer	tasks;			/* of ScanTask, in arena */
-	LakeBuffer	task_tuples;	/* const ManifestTuple * for each task */
+	LAKE_ARRAY(const ManifestTuple *) task_tuples; /* for each task */
 	ScanPlan   *plan;
 } Planner;
 
@@ -90,8 +91,8 @@ plan_collect_columns(LakeBuffer *columns, const Predicate *predicate)
 static const Predicate *
 project(Planner *planner, const LakePartitionSpec *spec)
 {
-	const Projection *known = (const void *) planner->projections.data;
-	size_t		count = planner->projections.len / sizeof *known;
+	const Projection *known = planner->projections.items;
+	size_t		count = planner->projections.count;
 	Projection	projection = {spec, NULL};
 
 	for (size_t i = 0; i < count; i++)
@@ -103,7 +104,7 @@ project(Planner *planner, const LakePartitionSpec *spec)
 		return NULL;
 	projection.predicate = predicate_project(planner->scratch,
 											 planner->predicate, spec);
-	buffer_append(&planner->projections, &projection, sizeof projection);
+	lake_array_append(&planner->projections, projection);
 	return projection.predicate;
 }
 
@@ -169,7 +170,7 @@ project_partitions(Planner *planner, const FilePartition *partitions, size_t cou
 			terms[j + 1] = select_values(arena, spec, j, partitions, count);
 		projection.predicate =
 			predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND, terms, own > 0 ? spec->field_count + 1 : 1));
-		buffer_append(&planner->projections, &projection, sizeof projection);
+		lake_array_append(&planner->projections, projection);
 	}
 }
 
@@ -248,7 +249,7 @@ manifests_with_partitions(LakeArena *arena, const LakeTable *table, const Manife
 	Planner		planner = {.scratch = lake_arena_create(arena, "partition filter"), .table = table};
 	bool	   *flags = lake_alloc_array(arena, count, sizeof *flags);
 
-	buffer_init(&planner.projections, planner.scratch);
+	lake_array_init(&planner.projections, planner.scratch);
 	project_partitions(&planner, partitions, partition_count, false);
 	for (size_t i = 0; i < count; i++)
 	{
@@ -435,7 +436,7 @@ add_task(Planner *planner, const ManifestDataFile *file, bool is_shared)
 	task.first_row_id = file->first_row_id;
 	task.snapshot_id = file->snapshot_id == -1 ? 0 : file->snapshot_id;
 	buffer_append(&planner->tasks, &task, sizeof task);
-	buffer_append(&planner->task_tuples, &tuple, sizeof tuple);
+	lake_array_append(&planner->task_tuples, tuple);
 }
 
 static LakeBytes
@@ -459,7 +460,7 @@ add_bounds(Planner *planner, const ManifestContents *contents, size_t file)
 		bounds.lower.bytes = copy_bytes(planner->arena, bounds.lower.bytes);
 		bounds.upper.bytes = copy_bytes(planner->arena, bounds.upper.bytes);
 	}
-	buffer_append(&planner->bounds, &bounds, sizeof bounds);
+	lake_array_append(&planner->bounds, bounds);
 }
 
 /*
@@ -610,8 +611,7 @@ finish_tasks(Planner *planner)
 {
 	ScanPlan   *plan = planner->plan;
 	ScanTask   *tasks = (ScanTask *) (void *) planner->tasks.data;
-	const ManifestTuple *const *tuples =
-	(const void *) planner->task_tuples.data;
+	const ManifestTuple *const *tuples = planner->task_tuples.items;
 	bool		has_deletes = !delete_index_is_empty(planner->deletes);
 
 	plan->live_deletes = delete_index_files(planner->deletes, &plan->live_delete_count);
@@ -652,11 +652,11 @@ plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 	planner->scratch = scratch;
 	planner->plan = lake_alloc(arena, sizeof *planner->plan);
 	buffer_init(&planner->columns, scratch);
-	buffer_init(&planner->projections, scratch);
+	lake_array_init(&planner->projections, scratch);
 	buffer_init(&planner->copies, scratch);
-	buffer_init(&planner->task_tuples, scratch);
+	lake_array_init(&planner->task_tuples, scratch);
 	buffer_init(&planner->tasks, arena);
-	buffer_init(&planner->bounds, arena);
+	lake_array_init(&planner->bounds, arena);
 	bytes_map_init(&planner->partitions, scratch);
 	planner->deletes = delete_index_create(arena, scratch);
 	if (planner->predicate != NULL)
@@ -716,7 +716,7 @@ iceberg_plan_with_bounds(LakeArena *arena, const LakeTable *table, ObjectStore *
 	const ScanPlan *plan = plan_snapshot(&planner, snapshot);
 
 	if (field != NULL)
-		*bounds = (const LakeBounds *) (const void *) planner.bounds.data;
+		*bounds = planner.bounds.items;
 	return plan;
 }
 

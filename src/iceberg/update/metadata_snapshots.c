@@ -8,6 +8,7 @@
  */
 #include <string.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -23,7 +24,7 @@ typedef struct SnapshotEditor
 	LakeArena  *arena;
 	SplicedObject *metadata;
 	SplicedObject *refs;		/* NULL until open_refs() is called */
-	LakeBuffer	added;			/* of LakeJson *: new snapshots */
+	LAKE_ARRAY(LakeJson *) added; /* new snapshots */
 	LakeBuffer	removed;		/* of int64_t: snapshot ids */
 	int64_t		base_main_id;	/* main before the updates; -1 if none */
 	const TableUpdate *main;	/* the last update of main, or NULL */
@@ -92,7 +93,7 @@ add_snapshot(SnapshotEditor *editor, LakeJson *snapshot)
 		splice_set_int(metadata, "next-row-id",
 					   next + json_get_int64(snapshot, "added-rows"));
 	}
-	buffer_append(&editor->added, &snapshot, sizeof snapshot);
+	lake_array_append(&editor->added, snapshot);
 }
 
 /*
@@ -102,7 +103,7 @@ add_snapshot(SnapshotEditor *editor, LakeJson *snapshot)
 static void
 finish_main(SnapshotEditor *editor)
 {
-	LakeJson  **added = (void *) editor->added.data;
+	LakeJson  **added = editor->added.items;
 	int64_t		id = editor->main->ref->snapshot_id;
 	int64_t		since_ms = editor->main->timestamp_ms;
 	LakeJson   *entry;
@@ -110,7 +111,7 @@ finish_main(SnapshotEditor *editor)
 	splice_set_int(editor->metadata, "current-snapshot-id", id);
 	if (editor->main_moved && id == editor->base_main_id)
 		return;
-	for (size_t i = 0; i < editor->added.len / sizeof *added; i++)
+	for (size_t i = 0; i < editor->added.count; i++)
 	{
 		if (json_get_int64(added[i], "snapshot-id") == id)
 			since_ms = json_get_int64(added[i], "timestamp-ms");
@@ -214,7 +215,7 @@ metadata_update_snapshots(SplicedObject *metadata, const TableUpdate *updates,
 	SnapshotEditor editor = {.arena = metadata->arena, .metadata = metadata};
 	LakeBytes	current = splice_get(metadata, "current-snapshot-id");
 
-	buffer_init(&editor.added, editor.arena);
+	lake_array_init(&editor.added, editor.arena);
 	buffer_init(&editor.removed, editor.arena);
 	if (current.len == 0 || !snapshot_parse_id(current, &editor.base_main_id))
 		editor.base_main_id = -1;
@@ -232,9 +233,9 @@ metadata_update_snapshots(SplicedObject *metadata, const TableUpdate *updates,
 		else if (update->action == UPDATE_REMOVE_SNAPSHOT_REF)
 			splice_remove(open_refs(&editor), update->text);
 	}
-	if (editor.added.len > 0)
-		splice_append(metadata, "snapshots", (void *) editor.added.data,
-					  editor.added.len / sizeof(LakeJson *));
+	if (editor.added.count > 0)
+		splice_append(metadata, "snapshots", editor.added.items,
+					  editor.added.count);
 	if (editor.main != NULL)
 		finish_main(&editor);
 	if (editor.removed.len > 0)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/json_writer.h"
@@ -21,7 +21,7 @@ require(TableUpdates *updates, RequirementKind kind, const char *name, int64_t i
 {
 	TableRequirement requirement = {kind, lake_strdup(updates->arena, name), id};
 
-	buffer_append(&updates->requirements, &requirement, sizeof requirement);
+	lake_array_append(&updates->requirements, requirement);
 }
 
 TableUpdates *
@@ -33,8 +33,8 @@ updates_create(LakeArena *arena, const LakeTable *head,
 	updates->arena = arena;
 	updates->previous = previous;
 	updates->timestamp_ms = timestamp_ms;
-	buffer_init(&updates->requirements, arena);
-	buffer_init(&updates->updates, arena);
+	lake_array_init(&updates->requirements, arena);
+	lake_array_init(&updates->updates, arena);
 	if (head == NULL)
 		require(updates, ASSERT_CREATE, "", 0);
 	else if (head->uuid != NULL)
@@ -51,7 +51,7 @@ updates_require_ref(TableUpdates *updates, const char *name, int64_t snapshot_id
 void
 updates_add(TableUpdates *updates, TableUpdate update)
 {
-	buffer_append(&updates->updates, &update, sizeof update);
+	lake_array_append(&updates->updates, update);
 }
 
 /* ---- the definition ---- */
@@ -333,7 +333,7 @@ updates_change_properties(TableUpdates *updates, const KeyValue *pairs, int coun
 bool
 updates_are_empty(const TableUpdates *updates)
 {
-	while (updates != NULL && updates->updates.len == 0)
+	while (updates != NULL && updates->updates.count == 0)
 		updates = updates->previous;
 	return updates == NULL;
 }
@@ -356,23 +356,23 @@ list_commits(LakeArena *arena, const TableUpdates *last)
 const TableUpdate *
 updates_list(LakeArena *arena, const TableUpdates *updates, size_t *count)
 {
-	LakeBuffer	list;
+	LAKE_ARRAY(TableUpdate) list;
 
-	buffer_init(&list, arena);
+	lake_array_init(&list, arena);
 	for (const TableUpdates **step = list_commits(arena, updates); *step; step++)
 	{
-		const TableUpdate *own = (const void *) (*step)->updates.data;
+		const TableUpdate *own = (*step)->updates.items;
 
-		for (size_t i = 0; i < (*step)->updates.len / sizeof *own; i++)
+		for (size_t i = 0; i < (*step)->updates.count; i++)
 		{
 			TableUpdate update = own[i];
 
 			update.timestamp_ms = (*step)->timestamp_ms;
-			buffer_append(&list, &update, sizeof update);
+			lake_array_append(&list, update);
 		}
 	}
-	*count = list.len / sizeof(TableUpdate);
-	return (const void *) list.data;
+	*count = list.count;
+	return list.items;
 }
 
 /*
@@ -383,16 +383,16 @@ updates_list(LakeArena *arena, const TableUpdates *updates, size_t *count)
 const TableRequirement *
 updates_requirements(LakeArena *arena, const TableUpdates *updates, size_t *count)
 {
-	LakeBuffer	list;
+	LAKE_ARRAY(TableRequirement) list;
 	BytesMap	subjects;
 
-	buffer_init(&list, arena);
+	lake_array_init(&list, arena);
 	bytes_map_init(&subjects, arena);
 	for (const TableUpdates **step = list_commits(arena, updates); *step; step++)
 	{
-		const TableRequirement *own = (const void *) (*step)->requirements.data;
+		const TableRequirement *own = (*step)->requirements.items;
 
-		for (size_t i = 0; i < (*step)->requirements.len / sizeof *own; i++)
+		for (size_t i = 0; i < (*step)->requirements.count; i++)
 		{
 			char	   *subject = lake_printf(arena, "%d %s", (int) own[i].kind,
 											  own[i].name);
@@ -407,11 +407,11 @@ updates_requirements(LakeArena *arena, const TableUpdates *updates, size_t *coun
 			if (bytes_map_find(&subjects, key) != NULL)
 				continue;
 			bytes_map_add(&subjects, key, subject);
-			buffer_append(&list, &own[i], sizeof *own);
+			lake_array_append(&list, own[i]);
 		}
 	}
-	*count = list.len / sizeof(TableRequirement);
-	return (const void *) list.data;
+	*count = list.count;
+	return list.items;
 }
 
 /* ---- checking requirements ---- */

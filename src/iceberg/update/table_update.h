@@ -11,6 +11,7 @@
 #ifndef LAKE_TABLE_UPDATE_H
 #define LAKE_TABLE_UPDATE_H
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "iceberg/metadata/table_history.h"
@@ -83,8 +84,8 @@ struct TableUpdates
 	LakeArena  *arena;
 	const TableUpdates *previous;	/* NULL for the first commit */
 	int64_t		timestamp_ms;	/* time of the commit, since 1970 UTC */
-	LakeBuffer	requirements;	/* of TableRequirement */
-	LakeBuffer	updates;		/* of TableUpdate */
+	LAKE_ARRAY(TableRequirement) requirements;
+	LAKE_ARRAY(TableUpdate) updates;
 };
 
 /* Iceberg spec, "Snapshots". */

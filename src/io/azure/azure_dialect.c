@@ -2,6 +2,7 @@
  * Requests and responses of Azure Blob Storage.  Comments name the operations
  * of the Blob service REST API.
  */
+#include "base/array.h"
 #include "base/text.h"
 #include "io/azure/azure_container.h"
 #include "io/azure/azure_dialect.h"
@@ -165,11 +166,11 @@ azure_parse_list(LakeArena *arena, const HttpResponse *response)
 	const XmlElement *blobs = xml_child(root, "Blobs");
 	const char *marker = xml_find_text(root, "NextMarker");
 	ListPage	page = {.next_token = matches(marker, "") ? NULL : marker};
-	LakeBuffer	entries;
+	LAKE_ARRAY(LakeListEntry) entries;
 
 	if (blobs == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "Azure listing has no element \"Blobs\"");
-	buffer_init(&entries, arena);
+	lake_array_init(&entries, arena);
 	for (const XmlElement *child = blobs->children; child != NULL; child = child->next)
 	{
 		const XmlElement *properties = xml_child(child, "Properties");
@@ -186,10 +187,10 @@ azure_parse_list(LakeArena *arena, const HttpResponse *response)
 			if (!http_parse_date(xml_get_text(properties, "Last-Modified"), &entry.modified_ms))
 				lake_throw(LAKE_ERROR_CORRUPT, "Azure listing has an invalid modification time");
 		}
-		buffer_append(&entries, &entry, sizeof entry);
+		lake_array_append(&entries, entry);
 		page.count++;
 	}
-	page.entries = (LakeListEntry *) (void *) entries.data;
+	page.entries = entries.items;
 	return page;
 }
 

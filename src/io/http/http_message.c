@@ -3,7 +3,7 @@
  */
 #include <stdlib.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/text.h"
 #include "io/http/http_message.h"
 #include "io/http/url.h"
@@ -72,9 +72,9 @@ HttpHeaders
 http_headers_parse(LakeArena *arena, LakeBytes text)
 {
 	char	   *rest = lake_strndup(arena, (const char *) text.data, text.len);
-	LakeBuffer	list;
+	LAKE_ARRAY(HttpHeader) list;
 
-	buffer_init(&list, arena);
+	lake_array_init(&list, arena);
 	while (rest != NULL)
 	{
 		char	   *value = strsep(&rest, "\r\n");
@@ -87,9 +87,9 @@ http_headers_parse(LakeArena *arena, LakeBytes text)
 		while (len > 0 && (value[len - 1] == ' ' || value[len - 1] == '\t'))
 			value[--len] = '\0';
 		header.value = value + strspn(value, " \t");
-		buffer_append(&list, &header, sizeof header);
+		lake_array_append(&list, header);
 	}
-	return (HttpHeaders) {(int) (list.len / sizeof(HttpHeader)), (HttpHeader *) list.data};
+	return (HttpHeaders) {(int) list.count, list.items};
 }
 
 bool

@@ -3,6 +3,7 @@
  */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/text.h"
 #include "io/http/url.h"
@@ -161,9 +162,9 @@ UrlParameter *
 url_parse_query(LakeArena *arena, const char *query, size_t *count)
 {
 	char	   *rest = lake_strdup(arena, query);
-	LakeBuffer	list;
+	LAKE_ARRAY(UrlParameter) list;
 
-	buffer_init(&list, arena);
+	lake_array_init(&list, arena);
 	while (rest != NULL)
 	{
 		char	   *item = strsep(&rest, "&");
@@ -173,10 +174,10 @@ url_parse_query(LakeArena *arena, const char *query, size_t *count)
 			continue;
 		parameter.name = url_decode_form(arena, strsep(&item, "="));
 		parameter.value = item == NULL ? "" : url_decode_form(arena, item);
-		buffer_append(&list, &parameter, sizeof parameter);
+		lake_array_append(&list, parameter);
 	}
-	*count = list.len / sizeof(UrlParameter);
-	return (UrlParameter *) list.data;
+	*count = list.count;
+	return list.items;
 }
 
 static int

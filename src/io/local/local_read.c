@@ -18,6 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "io/local/local_path.h"
@@ -46,7 +47,7 @@ typedef struct LocalListing
 	LocalStore *local;
 	LakeArena  *arena;
 	const ListRequest *request;
-	LakeBuffer	entries;		/* of LakeListEntry */
+	LAKE_ARRAY(LakeListEntry) entries;
 	LakeBuffer	pending;		/* names of subdirectories still to be read */
 } LocalListing;
 
@@ -341,7 +342,7 @@ add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
 	entry.name = subdirectory == NULL ? lake_strdup(listing->arena, name) :
 		location_join(listing->arena, subdirectory, name);
 	if (request->is_delimited || !entry.is_directory)
-		buffer_append(&listing->entries, &entry, sizeof entry);
+		lake_array_append(&listing->entries, entry);
 	else if (!entry.is_link)
 		buffer_append(&listing->pending, &entry.name, sizeof entry.name);
 }
@@ -369,7 +370,7 @@ read_directory(LocalListing *listing, const char *path, const char *subdirectory
 	for (errno = 0; (next = readdir(handle->dir)) != NULL; errno = 0)
 	{
 		lake_check_interrupts();
-		if (listing->entries.len / sizeof(LakeListEntry) >= LAKE_MAX_LIST_ENTRIES)
+		if (listing->entries.count >= LAKE_MAX_LIST_ENTRIES)
 			lake_throw(LAKE_ERROR_LIMIT,
 					   "directory \"%s\" has more than %d entries", path,
 					   LAKE_MAX_LIST_ENTRIES);
@@ -390,7 +391,7 @@ local_list(StoreBackend *backend, LakeArena *arena, const ListRequest *request)
 	ListPage	page = {0};
 
 	backend->store->counters.requests++;
-	buffer_init(&listing.entries, arena);
+	lake_array_init(&listing.entries, arena);
 	buffer_init(&listing.pending, arena);
 	page.directory_exists = read_directory(&listing, path, NULL);
 	for (size_t at = 0; at < listing.pending.len; at += sizeof(char *))
@@ -400,8 +401,8 @@ local_list(StoreBackend *backend, LakeArena *arena, const ListRequest *request)
 		memcpy(&name, listing.pending.data + at, sizeof name);
 		(void) read_directory(&listing, location_join(arena, path, name), name);
 	}
-	page.entries = (LakeListEntry *) (void *) listing.entries.data;
-	page.count = listing.entries.len / sizeof *page.entries;
+	page.entries = listing.entries.items;
+	page.count = listing.entries.count;
 	return page;
 }
 

@@ -12,6 +12,7 @@
  */
 #include <sys/queue.h>
 
+#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "io/http/http_time.h"
@@ -51,7 +52,7 @@ typedef struct RemoteOutput
 
 	RemoteUpload upload;
 	int			part_count;
-	LakeBuffer	tags;			/* of const char *, by part number */
+	LAKE_ARRAY(const char *) tags; /* by part number */
 
 	/* What there may be to delete. */
 	bool		has_upload;
@@ -110,7 +111,7 @@ create_call(RemoteOutput *output, LakeArena *arena)
 static const char **
 tags_of(const RemoteOutput *output)
 {
-	return (const char **) (void *) output->tags.data;
+	return output->tags.items;
 }
 
 static void
@@ -317,7 +318,7 @@ send_part(RemoteOutput *output, bool is_last)
 		begin_upload(output);
 	if (output->base.backend->dialect->has_sequential_parts)
 		await_output(output);
-	buffer_append(&output->tags, &no_tag, sizeof no_tag);
+	lake_array_append(&output->tags, no_tag);
 	send_payload(enqueue_buffer(output, ++output->part_count, is_last));
 }
 
@@ -357,7 +358,7 @@ remote_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	output->arena = arena;
 	output->owner = backend->store->uncommitted;
 	output->buffer = part_buffer_create(arena);
-	buffer_init(&output->tags, arena);
+	lake_array_init(&output->tags, arena);
 	return &output->base;
 }
 

@@ -2,6 +2,7 @@
  * Requests and responses of Amazon S3.  Comments name the operations of the S3
  * API Reference.
  */
+#include "base/array.h"
 #include "io/http/digest.h"
 #include "io/http/http_time.h"
 #include "io/http/url.h"
@@ -146,9 +147,9 @@ s3_parse_list(LakeArena *arena, const HttpResponse *response)
 	const XmlElement *root = parse_result(arena, response, "ListBucketResult");
 	const char *encoding = xml_find_text(root, "EncodingType");
 	ListPage	page = {0};
-	LakeBuffer	entries;
+	LAKE_ARRAY(LakeListEntry) entries;
 
-	buffer_init(&entries, arena);
+	lake_array_init(&entries, arena);
 	for (const XmlElement *child = root->children; child != NULL; child = child->next)
 	{
 		LakeListEntry entry = {.is_directory = strcmp(child->name, "CommonPrefixes") == 0};
@@ -164,10 +165,10 @@ s3_parse_list(LakeArena *arena, const HttpResponse *response)
 			if (!http_parse_iso_date(xml_get_text(child, "LastModified"), &entry.modified_ms))
 				lake_throw(LAKE_ERROR_CORRUPT, "S3 listing has an invalid modification time");
 		}
-		buffer_append(&entries, &entry, sizeof entry);
+		lake_array_append(&entries, entry);
 		page.count++;
 	}
-	page.entries = (LakeListEntry *) (void *) entries.data;
+	page.entries = entries.items;
 	if (strcmp(xml_get_text(root, "IsTruncated"), "false") != 0)
 		page.next_token = xml_get_text(root, "NextContinuationToken");
 	return page;

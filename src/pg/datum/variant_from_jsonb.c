@@ -11,6 +11,7 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
+#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/decimal.h"
 #include "pg/datum/json_scalar.h"
@@ -23,7 +24,7 @@ typedef struct VariantEncoder
 {
 	const char *column;
 	VariantBuilder builder;
-	LakeBuffer	keys;			/* of LakeBytes, indexed by field ID */
+	LAKE_ARRAY(LakeBytes) keys; /* indexed by field ID */
 	BytesMap	key_ids;		/* of uint32 */
 } VariantEncoder;
 
@@ -48,7 +49,7 @@ key_id(VariantEncoder *encoder, LakeBytes key)
 		id = palloc(sizeof *id);
 		*id = encoder->key_ids.count;
 		bytes_map_add(&encoder->key_ids, key, id);
-		buffer_append(&encoder->keys, &key, sizeof key);
+		lake_array_append(&encoder->keys, key);
 	}
 	return *id;
 }
@@ -171,11 +172,11 @@ variant_from_jsonb(const char *column, const JsonbValue *json, VectorBuilder *ou
 	LakeBuffer	metadata;
 
 	variant_builder_init(&encoder.builder, arena);
-	buffer_init(&encoder.keys, arena);
+	lake_array_init(&encoder.keys, arena);
 	bytes_map_init(&encoder.key_ids, arena);
 	put_value(&encoder, json, 1);
 	buffer_init(&metadata, arena);
-	variant_put_metadata(&metadata, (const LakeBytes *) encoder.keys.data, encoder.key_ids.count);
+	variant_put_metadata(&metadata, encoder.keys.items, encoder.key_ids.count);
 
 	vector_append_struct(out);
 	vector_append_bytes(vector_child(out, 0), (LakeBytes) {metadata.data, metadata.len});

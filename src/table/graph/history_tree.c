@@ -12,7 +12,7 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
+#include "base/array.h"
 #include "base/sort.h"
 #include "io/store.h"
 #include "table/format.h"
@@ -430,14 +430,14 @@ find_job(LakeArena *arena, const SnapshotInfo *info)
 static void
 read_reverts(LakeArena *arena, const SnapshotInfo *info, HistoryDetails *details)
 {
-	LakeBuffer	ranges;
+	LAKE_ARRAY(RevertedRange) ranges;
 	RevertedRange range;
 
-	buffer_init(&ranges, arena);
+	lake_array_init(&ranges, arena);
 	for (int position = 0; snapshot_next_reverted(info, &position, &range);)
-		buffer_append(&ranges, &range, sizeof range);
-	details->reverted = (const void *) ranges.data;
-	details->reverted_count = ranges.len / sizeof(RevertedRange);
+		lake_array_append(&ranges, range);
+	details->reverted = ranges.items;
+	details->reverted_count = ranges.count;
 }
 
 /*

@@ -17,6 +17,7 @@
 #include "utils/memutils.h"
 
 #include "pg/functions/history/row_origin.h"
+#include "base/array.h"
 #include "pg/util/runtime_pg.h"
 #include "table/backfill.h"
 #include "table/copied_rows.h"
@@ -462,17 +463,17 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 	const LakeTable *table = files->relation->table;
 	LakeArena  *arena = lake_current_arena();
 	bool		is_lacking = set == NULL;
-	LakeBuffer	partitions;
+	LAKE_ARRAY(FilePartition) partitions;
 	const ScanPlan *plan;
 
 	if (files->tasks.arena == NULL)
 		bytes_map_init(&files->tasks, arena);
-	buffer_init(&partitions, arena);
+	lake_array_init(&partitions, arena);
 	for (const FileRows *file = set == NULL ? NULL : set->files; file != NULL; file = file->next)
 	{
 		FilePartition partition = {file->task->spec, file->task->partition};
 
-		buffer_append(&partitions, &partition, sizeof partition);
+		lake_array_append(&partitions, partition);
 		is_lacking |= file->count > 0 && bytes_map_find(&files->tasks, file->key) == NULL;
 	}
 	if (!is_lacking || files->is_complete)
@@ -481,7 +482,7 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 		(table->spec_count == 1 && table->specs[0].field_count == 0);
 	plan = files->is_complete ? table->format->plan(arena, table, files->relation->store, files->snapshot, NULL) :
 		table_plan_partitions(arena, table, files->relation->store, files->snapshot,
-							  (const void *) partitions.data, partitions.len / sizeof(FilePartition));
+							  partitions.items, partitions.count);
 	bytes_map_init(&files->tasks, arena);
 	for (int i = 0; i < plan->task_count; i++)
 	{

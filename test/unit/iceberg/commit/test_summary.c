@@ -198,12 +198,12 @@ extra_properties_come_last(LakeArena *arena)
 											 extra, 1, &count);
 
 	CHECK(summary_is_empty(summary));
-	CHECK_STRING(pairs[2 * count - 2], "lakefdw.xid");
-	CHECK_STRING(pairs[2 * count - 1], "7");
-	CHECK_STRING(pairs[2 * count - 4], "engine-name");
-	CHECK_STRING(pairs[2 * count - 3], "postgres-lakefdw");
-	CHECK_STRING(pairs[2 * count - 6], "manifests-replaced");
-	CHECK_STRING(pairs[2 * count - 5], "3");
+	CHECK_STRING(pairs[count - 1].key, "lakefdw.xid");
+	CHECK_STRING(pairs[count - 1].value, "7");
+	CHECK_STRING(pairs[count - 2].key, "engine-name");
+	CHECK_STRING(pairs[count - 2].value, "postgres-lakefdw");
+	CHECK_STRING(pairs[count - 3].key, "manifests-replaced");
+	CHECK_STRING(pairs[count - 3].value, "3");
 }
 
 static const UnitTest tests[] = {
