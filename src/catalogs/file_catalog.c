@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "catalogs/file_catalog.h"
+#include "base/array.h"
 #include "catalogs/file_versions.h"
 #include "io/backend.h"
 #include "io/location.h"
@@ -312,6 +313,8 @@ file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 	const char *location = warehouse;
 	bool		exists;
 
+	lake_array_init(&listing.tables, arena);
+	lake_array_init(&listing.namespaces, arena);
 	if (name_space != NULL)
 		location = find_namespace(arena, store, warehouse, name_space);
 	exists = location != NULL &&
@@ -322,7 +325,7 @@ file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 
 		entry.denial = access_guard_call(guard, list_current_namespace, &listing);
 		if (entry.denial != NULL)
-			add_entry(&listing, entry);
+			lake_array_append(&listing.tables, entry);
 	}
 	*tables = listing.tables.items;
 	*count = listing.tables.count;

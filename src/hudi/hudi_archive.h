@@ -11,7 +11,7 @@
  * Returns the replay of the archive of the table at location, valid until holder is
  * reset.  If the store's cache has an earlier one, only new files are read.
  * An absent or incomplete archive is not an error, but invalid contents are; see
- * hudi_archive_file.h.
+ * hudi_archive.c.
  */
 extern const HudiReplay *hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location,
 										   const HudiConfig *config);

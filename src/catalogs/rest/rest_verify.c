@@ -111,7 +111,6 @@ check_update(const Versions *v, const TableUpdate *update)
 		case UPDATE_REMOVE_SNAPSHOT_REF:
 			return check_ref(v, update->text);
 		case UPDATE_SET_PROPERTIES:
-			return check_properties(v, update);
 		case UPDATE_REMOVE_PROPERTIES:
 			return check_properties(v, update);
 		case UPDATE_SET_CURRENT_SCHEMA:

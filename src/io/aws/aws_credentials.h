@@ -21,7 +21,7 @@ typedef struct AwsCredentialProvider AwsCredentialProvider;
  * are incomplete, or if no source is configured.
  *
  * Instead of keys, client.use-server-credentials selects the chain of
- * aws_chain.h, optionally with client.profile-name.  The "client." credentials
+ * aws_credentials.c, optionally with client.profile-name.  The "client." credentials
  * then assume the role in client.assume-role.{arn,session-name,external-id}, if
  * any, at sts.endpoint.  Never accept these properties from a remote service.
  */

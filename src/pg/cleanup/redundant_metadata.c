@@ -4,7 +4,7 @@
  * Each metadata file repeats the table's whole history, so their total size
  * grows with the square of the number of commits.  A file is "redundant" if its
  * successor describes all of its snapshots, since lake.repair_table() can then
- * do without it.  Commits queue such files (file_cleanup.c), and later commits
+ * do without it.  Commits queue such files (catalog_commit.c), and later commits
  * delete them here.
  *
  * Listing the directory for other owners is too slow for a commit, and such an owner

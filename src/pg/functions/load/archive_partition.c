@@ -7,8 +7,11 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/indexing.h"
 #include "catalog/objectaddress.h"
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
@@ -26,6 +29,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
+#include "utils/syscache.h"
 #include "utils/typcache.h"
 
 #include "pg/commands/column_field.h"
@@ -33,7 +37,6 @@
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
-#include "pg/functions/load/copy_privileges.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
@@ -113,6 +116,64 @@ static const char *const comments_query =
 "  ELSE 'COMMENT ON COLUMN %s.%I IS %L' END, $1, attname, description)"
 " FROM pg_description LEFT JOIN pg_attribute ON attrelid = objoid AND attnum = objsubid"
 " WHERE classoid = 'pg_class'::regclass AND objoid = $1";
+
+/* ---- copying privileges ---- */
+
+/*
+ * The system catalogs are updated directly, because GRANT cannot record another
+ * role as the grantor, and REVOKE ... CASCADE depends on that.
+ */
+
+/* Copies the ACL in the given column between rows of pg_class or pg_attribute. */
+static void
+copy_acl(HeapTuple from, HeapTuple to, int column, Relation target, AttrNumber attnum)
+{
+	Relation	catalog = table_open(to->t_tableOid, RowExclusiveLock);
+	TupleDesc	desc = RelationGetDescr(catalog);
+	bool		old_is_null;
+	bool		new_is_null;
+	Datum		old_acl = heap_getattr(to, column, desc, &old_is_null);
+	Datum		new_acl = heap_getattr(from, column, desc, &new_is_null);
+	Oid		   *old_roles;
+	Oid		   *new_roles;
+	int			old_count = aclmembers(old_is_null ? NULL : DatumGetAclP(old_acl), &old_roles);
+	int			new_count = aclmembers(new_is_null ? NULL : DatumGetAclP(new_acl), &new_roles);
+
+	if (!old_is_null || !new_is_null)
+	{
+		CatalogTupleUpdate(catalog, &to->t_self,
+						   heap_modify_tuple_by_cols(to, desc, 1, &column, &new_acl, &new_is_null));
+		updateAclDependencies(RelationRelationId, RelationGetRelid(target), attnum,
+							  target->rd_rel->relowner, old_count, old_roles, new_count, new_roles);
+	}
+	table_close(catalog, RowExclusiveLock);
+}
+
+/*
+ * Replaces the table and column privileges of target with those of source.  Both
+ * must be locked, and have the same owner and column names.
+ */
+static void
+copy_privileges(Oid source, Oid target)
+{
+	Relation	rel = table_open(target, NoLock);
+
+	copy_acl(SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(source)),
+			 SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(target)), Anum_pg_class_relacl, rel, 0);
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		const char *name = NameStr(TupleDescAttr(RelationGetDescr(rel), i)->attname);
+		HeapTuple	from = SearchSysCacheCopyAttName(source, name);
+
+		if (HeapTupleIsValid(from))
+			copy_acl(from, SearchSysCacheCopyAttName(target, name),
+					 Anum_pg_attribute_attacl, rel, i + 1);
+	}
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+/* ---- archiving ---- */
 
 /* Runs one of the queries above, and returns a list of C strings. */
 static List *
