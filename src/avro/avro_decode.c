@@ -100,7 +100,7 @@ read_int(const AvroDecoder *decoder, const uint8_t *pos, int64_t *value)
 	return pos;
 }
 
-/* Read a length prefix and check that the block contains that many bytes. */
+/* Reads a length prefix and checks that the block contains that many bytes. */
 static inline const uint8_t *
 read_length(const AvroDecoder *decoder, const uint8_t *pos, size_t *length)
 {
@@ -136,7 +136,7 @@ skip_bytes(const AvroDecoder *decoder, const uint8_t *pos)
 }
 
 /*
- * Skip count varints. Each byte below 0x80 ends one. To examine eight bytes at
+ * Skips count varints. Each byte below 0x80 ends one. To examine eight bytes at
  * a time, reduce each such byte to 1 and the others to 0; the multiplication
  * then sums them in the highest byte.
  */
@@ -156,7 +156,7 @@ skip_varints(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count)
 }
 
 /*
- * Read the header of the next block of an array or map. *count is the number
+ * Reads the header of the next block of an array or map. *count is the number
  * of items, or 0 at the end. *size is their size in bytes, or -1 if the writer
  * did not record it.
  */
@@ -189,7 +189,7 @@ read_block_header(const AvroDecoder *decoder, const uint8_t *pos,
 	return pos;
 }
 
-/* Verify that the items consumed the block's declared size, if any. */
+/* Verifies that the items consumed the block's declared size, if any. */
 static void
 check_block_end(const AvroDecoder *decoder, const uint8_t *start, int64_t size,
 				const uint8_t *pos)
@@ -201,7 +201,7 @@ check_block_end(const AvroDecoder *decoder, const uint8_t *start, int64_t size,
 				   (long long) size);
 }
 
-/* Execute AVRO_OP_SKIP_ITEMS: skip a whole array or map. */
+/* Executes AVRO_OP_SKIP_ITEMS: skip a whole array or map. */
 static const uint8_t *
 skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
 {
@@ -256,7 +256,7 @@ skip_items(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op)
 	}
 }
 
-/* Append count zeroed slots to decoder->items and return the first. */
+/* Appends count zeroed slots to decoder->items and returns the first. */
 static AvroSlot *
 add_items(AvroDecoder *decoder, size_t count)
 {
@@ -283,7 +283,7 @@ add_items(AvroDecoder *decoder, size_t count)
 	return items;
 }
 
-/* Execute AVRO_OP_LIST: read a whole array into slot. */
+/* Executes AVRO_OP_LIST: read a whole array into slot. */
 static const uint8_t *
 read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 		  AvroSlot *slot)
@@ -317,7 +317,7 @@ read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	}
 }
 
-/* Return the slot of a map key, or NULL if the key is not projected. */
+/* Returns the slot of a map key, or NULL if the key is not projected. */
 static inline AvroSlot *
 find_key(const AvroNode *node, int64_t key, AvroSlot *base)
 {
@@ -338,7 +338,7 @@ find_key(const AvroNode *node, int64_t key, AvroSlot *base)
 	return base + node->keys[low].slot;
 }
 
-/* Execute AVRO_OP_FIND: store the values of a map's projected keys. */
+/* Executes AVRO_OP_FIND: store the values of a map's projected keys. */
 static const uint8_t *
 find_entries(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 			 AvroSlot *base)
@@ -391,7 +391,7 @@ find_entries(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	}
 }
 
-/* Execute one of the AVRO_OP_READ operations. */
+/* Executes one of the AVRO_OP_READ operations. */
 static inline const uint8_t *
 read_scalar(const AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 			AvroSlot *slot)
@@ -465,7 +465,7 @@ read_branch(const AvroDecoder *decoder, const uint8_t *pos, uint64_t count,
 	return pos;
 }
 
-/* Execute from op to AVRO_OP_END. Slot numbers are relative to base. */
+/* Executes from op to AVRO_OP_END. Slot numbers are relative to base. */
 static const uint8_t *
 run(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 	AvroSlot *base)

@@ -22,8 +22,8 @@ typedef struct AvroDecoder
 } AvroDecoder;
 
 /*
- * Decode the record at pos into decoder->slots, which the caller must have
- * zeroed, and return the position after it. The caller must then set each
+ * Decodes the record at pos into decoder->slots, which the caller must have
+ * zeroed, and returns the position after it. The caller must then set each
  * list's items pointer from list_starts. Throws CORRUPT or LIMIT.
  */
 extern const uint8_t *avro_decode_record(AvroDecoder *decoder,

@@ -50,7 +50,8 @@ write_nested(Converter *converter, const AvroNode *node)
 
 	buffer_append_byte(&converter->out, node->type == AVRO_TYPE_ARRAY ? '[' : '{');
 	for (int i = 0;
-		 node->type == AVRO_TYPE_RECORD ? i < node->child_count : avro_read_item(&converter->input, &left);
+		 node->type == AVRO_TYPE_RECORD ? i < node->child_count :
+		 avro_read_item(&converter->input, &left);
 		 i++)
 	{
 		if (node->type == AVRO_TYPE_RECORD && !node->children[i]->wanted)
@@ -79,7 +80,8 @@ write_value(Converter *converter, const AvroNode *node)
 	LakeBuffer *out = &converter->out;
 
 	if (out->len > converter->limit)
-		lake_throw(LAKE_ERROR_LIMIT, "%s is larger than the limit of %zu bytes", input->what, converter->limit);
+		lake_throw(LAKE_ERROR_LIMIT, "%s is larger than the limit of %zu bytes", input->what,
+				   converter->limit);
 	node = avro_read_branch(input, node);
 	if (node->type >= AVRO_TYPE_RECORD)
 		write_nested(converter, node);
@@ -114,18 +116,21 @@ avro_json_select(const AvroNode *schema, const char *const *names)
 }
 
 LakeBytes
-avro_record_to_json(LakeArena *arena, const AvroNode *schema, LakeBytes record, const char *what, size_t limit)
+avro_record_to_json(LakeArena *arena, const AvroNode *schema, LakeBytes record, const char *what,
+					size_t limit)
 {
 	Converter	converter = {.limit = limit};
 
-	cursor_init(&converter.input, record.len == 0 ? (const void *) "" : record.data, record.len, what);
+	cursor_init(&converter.input, record.len == 0 ? (const void *) "" : record.data, record.len,
+				what);
 	buffer_init(&converter.out, arena);
 	write_value(&converter, schema);
 	return (LakeBytes) {converter.out.data, converter.out.len};
 }
 
 LakeBytes
-avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names, const char *what, size_t limit)
+avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names, const char *what,
+				  size_t limit)
 {
 	AvroReader *reader = avro_reader_open(arena, file, what);
 	LakeBytes	block;

@@ -17,14 +17,16 @@ extern void avro_json_select(const AvroNode *schema, const char *const *names);
  * are replaced by their value, and floating-point and binary values by null.  Throws
  * CORRUPT, or LIMIT if the text would exceed limit bytes.
  */
-extern LakeBytes avro_record_to_json(LakeArena *arena, const AvroNode *schema, LakeBytes record, const char *what,
+extern LakeBytes avro_record_to_json(LakeArena *arena, const AvroNode *schema, LakeBytes record,
+									 const char *what,
 									 size_t limit);
 
 /*
  * Likewise for the named fields of the first record of a container file.  Returns an
  * empty text if it has none.  Also throws the errors of avro_reader_open().
  */
-extern LakeBytes avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names, const char *what,
+extern LakeBytes avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names,
+								   const char *what,
 								   size_t limit);
 
 #endif							/* LAKE_AVRO_JSON_H */

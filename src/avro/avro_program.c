@@ -14,13 +14,14 @@
 
 typedef struct Compiler
 {
-	LAKE_ARRAY(AvroOp) ops; /* latest jump target; skips must not be merged across it */
+	LAKE_ARRAY(AvroOp) ops;		/* latest jump target; skips must not be
+								 * merged across it */
 	size_t		label;
 } Compiler;
 
 static void compile(Compiler *compiler, AvroNode *node);
 
-/* Return the index of the next operation to be emitted. */
+/* Returns the index of the next operation to be emitted. */
 static size_t
 here(const Compiler *compiler)
 {
@@ -42,7 +43,7 @@ emit(Compiler *compiler, AvroOpCode code, uint64_t number, int slot)
 	return here(compiler) - 1;
 }
 
-/* Make operation "from" jump to the next operation to be emitted. */
+/* Makes operation "from" jump to the next operation to be emitted. */
 static void
 patch_jump(Compiler *compiler, size_t from)
 {
@@ -50,7 +51,7 @@ patch_jump(Compiler *compiler, size_t from)
 	compiler->label = here(compiler);
 }
 
-/* Emit a skip, merging it into the previous operation if possible. */
+/* Emits a skip, merging it into the previous operation if possible. */
 static void
 emit_skip(Compiler *compiler, AvroOpCode code, uint64_t number)
 {
@@ -64,7 +65,7 @@ emit_skip(Compiler *compiler, AvroOpCode code, uint64_t number)
 		emit(compiler, code, number, -1);
 }
 
-/* Classify an item's program; count includes the final AVRO_OP_END. */
+/* Classifies an item's program; count includes the final AVRO_OP_END. */
 static AvroItemShape
 item_shape(const AvroOp *ops, size_t count)
 {
@@ -99,7 +100,7 @@ compare_keys(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Emit the loop for an array or map, followed by the program for an item. */
+/* Emits the loop for an array or map, followed by the program for an item. */
 static void
 compile_collection(Compiler *compiler, AvroNode *node)
 {
@@ -126,7 +127,7 @@ compile_collection(Compiler *compiler, AvroNode *node)
 	patch_jump(compiler, start);
 }
 
-/* Compile a union of null and one other type. */
+/* Compiles a union of null and one other type. */
 static void
 compile_optional(Compiler *compiler, AvroNode *node)
 {
@@ -139,7 +140,7 @@ compile_optional(Compiler *compiler, AvroNode *node)
 	patch_jump(compiler, start);
 }
 
-/* Compile a general union as a jump table followed by the branches. */
+/* Compiles a general union as a jump table followed by the branches. */
 static void
 compile_union(Compiler *compiler, AvroNode *node)
 {

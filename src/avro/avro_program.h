@@ -51,7 +51,7 @@ typedef struct AvroOp
 } AvroOp;
 
 /*
- * Compile the schema and its projections into a program that decodes one
+ * Compiles the schema and its projections into a program that decodes one
  * record. The program is allocated in arena and points into the tree.
  */
 extern const AvroOp *avro_program_compile(LakeArena *arena, AvroNode *top);

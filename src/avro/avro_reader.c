@@ -70,7 +70,7 @@ throw_corrupt(const AvroReader *reader, const char *problem)
 			   (unsigned long long) reader->offset);
 }
 
-/* Consume size bytes of the file. The result is valid until the next call. */
+/* Consumes size bytes of the file. The result is valid until the next call. */
 static const uint8_t *
 take(AvroReader *reader, uint64_t size)
 {
@@ -120,7 +120,7 @@ take_long(AvroReader *reader)
 	throw_corrupt(reader, "has an integer of more than 10 bytes");
 }
 
-/* Read a header key or value, copying it because the window is reused. */
+/* Reads a header key or value, copying it because the window is reused. */
 static LakeBytes
 take_header_bytes(AvroReader *reader)
 {
@@ -232,7 +232,7 @@ avro_reader_open(LakeArena *arena, InputFile *file, const char *what)
 	return reader;
 }
 
-/* Unwrap a union of null and one type; return other nodes unchanged. */
+/* Unwraps a union of null and one type; returns other nodes unchanged. */
 static AvroNode *
 non_null(AvroNode *node)
 {
@@ -263,7 +263,7 @@ throw_unsupported(const AvroReader *reader, AvroNode *node,
 			   avro_type_name(non_null(node)->type), expected);
 }
 
-/* Return the field at path (the top-level record for depth 0), or NULL. */
+/* Returns the field at path (the top-level record for depth 0), or NULL. */
 static AvroNode *
 find_path(const AvroReader *reader, const int32_t *path, int depth)
 {
@@ -290,7 +290,7 @@ mark_wanted(AvroNode *node)
 }
 
 /*
- * Assign slot to a scalar node, or to every branch of a union of scalars.
+ * Assigns slot to a scalar node, or to every branch of a union of scalars.
  * field is used only in error messages.
  */
 static void
@@ -309,7 +309,7 @@ project_scalar(const AvroReader *reader, AvroNode *field, AvroNode *node, int sl
 }
 
 /*
- * Reject an array that is already projected as a list. Call this before
+ * Rejects an array that is already projected as a list. Call this before
  * assigning item slots, which would overwrite the earlier projection.
  */
 static void
@@ -321,7 +321,7 @@ check_not_list(const AvroNode *field, const AvroNode *array)
 				   field->field_id);
 }
 
-/* Check that an array can be projected as a list. */
+/* Checks that an array can be projected as a list. */
 static void
 check_list(const AvroReader *reader, AvroNode *field, const AvroNode *array)
 {
@@ -335,7 +335,7 @@ check_list(const AvroReader *reader, AvroNode *field, const AvroNode *array)
 		throw_unsupported(reader, field, "an array of nonempty items");
 }
 
-/* Project an array into slot as a list with width slots per item. */
+/* Projects an array into slot as a list with width slots per item. */
 static void
 project_list(AvroNode *array, int width, int slot)
 {
@@ -345,7 +345,7 @@ project_list(AvroNode *array, int width, int slot)
 }
 
 /*
- * Project a scalar or an array of scalars. A missing (NULL) field gets a slot
+ * Projects a scalar or an array of scalars. A missing (NULL) field gets a slot
  * that is never filled.
  */
 static int
@@ -443,7 +443,7 @@ avro_reader_record_field_is_int(AvroReader *reader, const int32_t *path,
 		non_null(record->children[position])->type == AVRO_TYPE_INT;
 }
 
-/* Return the item type of an array of records; throw for other fields. */
+/* Returns the item type of an array of records; throws for other fields. */
 static AvroNode *
 find_item_record(const AvroReader *reader, AvroNode *field)
 {
@@ -459,7 +459,7 @@ find_item_record(const AvroReader *reader, AvroNode *field)
 }
 
 /*
- * Project a map entry's key and value into item slots 0 and 1. We accept
+ * Projects a map entry's key and value into item slots 0 and 1. We accept
  * optional entries, keys and values because BigQuery declares them that way.
  */
 static void
@@ -554,7 +554,7 @@ avro_reader_project_records(AvroReader *reader, const int32_t *path, int depth,
 	return reader->slot_count++;
 }
 
-/* Allocate the slots and compile the program, which ends projection. */
+/* Allocates the slots and compile the program, which ends projection. */
 static void
 start(AvroReader *reader)
 {
@@ -567,7 +567,7 @@ start(AvroReader *reader)
 	reader->ops = avro_program_compile(reader->arena, reader->top);
 }
 
-/* Reject a record count that is implausible for a block of size bytes. */
+/* Rejects a record count that is implausible for a block of size bytes. */
 static void
 check_record_count(AvroReader *reader, int64_t count, size_t size)
 {
@@ -627,7 +627,7 @@ avro_reader_next_block(AvroReader *reader, LakeBytes *data, uint64_t *records)
 	return true;
 }
 
-/* Point the decoder at the next block; return false at end of file. */
+/* Points the decoder at the next block; returns false at end of file. */
 static bool
 next_block(AvroReader *reader)
 {

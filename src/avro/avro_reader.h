@@ -12,7 +12,7 @@
 typedef struct AvroReader AvroReader;
 
 /*
- * Create a reader in arena and read the file's header and schema. "what"
+ * Creates a reader in arena and reads the file's header and schema. "what"
  * describes the file in error messages, for example "manifest". Both file and
  * what must outlive the reader.
  *
@@ -38,22 +38,22 @@ extern void avro_reader_map_names(AvroReader *reader,
 								  const AvroFieldName *names);
 
 /*
- * Look up a key in the header's metadata; return false if it is absent. *value
+ * Looks up a key in the header's metadata; returns false if it is absent. *value
  * points into the reader's arena.
  */
 extern bool avro_reader_header(const AvroReader *reader, const char *key,
 							   LakeBytes *value);
 
 /*
- * Project a scalar field, or an array of scalars (decoded as AVRO_LIST), and
- * return its slot number. Projecting an existing field again returns the same
+ * Projects a scalar field, or an array of scalars (decoded as AVRO_LIST), and
+ * returns its slot number. Projecting an existing field again returns the same
  * slot. Throws UNSUPPORTED for any other type.
  */
 extern int	avro_reader_project(AvroReader *reader, const int32_t *path,
 								int depth);
 
 /*
- * Project the value stored under "key" in a map with integer keys, and return
+ * Projects the value stored under "key" in a map with integer keys, and returns
  * its slot number. The slot is AVRO_NULL if the key is absent; if the key is
  * repeated, the last value wins.
  *
@@ -65,7 +65,7 @@ extern int	avro_reader_project_map_entry(AvroReader *reader,
 										  int32_t key);
 
 /*
- * Project all entries of a map with integer keys and return the slot number.
+ * Projects all entries of a map with integer keys and returns the slot number.
  * The slot is an AVRO_LIST of alternating keys and values, including repeated
  * keys. Throws UNSUPPORTED if the field is not such a map, and INTERNAL if the
  * map or one of its entries is already projected.
@@ -74,7 +74,7 @@ extern int	avro_reader_project_map(AvroReader *reader, const int32_t *path,
 									int depth);
 
 /*
- * Project "count" scalar fields of an array of records and return the slot
+ * Projects "count" scalar fields of an array of records and returns the slot
  * number. The slot is an AVRO_LIST with count consecutive items per record, in
  * the order of element_ids. Throws UNSUPPORTED if the types do not match, and
  * INTERNAL if the array is already projected.
@@ -84,7 +84,7 @@ extern int	avro_reader_project_records(AvroReader *reader,
 										const int32_t *element_ids, int count);
 
 /*
- * Return the number of fields in the record at path, or 0 if the record is
+ * Returns the number of fields in the record at path, or 0 if the record is
  * absent. Depth 0 means the top-level record. Throws UNSUPPORTED if the field
  * is not a record.
  */
@@ -92,7 +92,7 @@ extern int	avro_reader_record_fields(AvroReader *reader, const int32_t *path,
 									  int depth);
 
 /*
- * Return the ID of the field at a zero-based position in the record at path,
+ * Returns the ID of the field at a zero-based position in the record at path,
  * or -1 if the field is absent or has no ID. Throws UNSUPPORTED if path leads
  * to a field that is not a record.
  */
@@ -109,7 +109,7 @@ extern bool avro_reader_record_field_is_int(AvroReader *reader,
 											int position);
 
 /*
- * Project the field at a zero-based position in the record at path and return
+ * Projects the field at a zero-based position in the record at path and returns
  * its slot number; see avro_reader_project for the supported types. This is
  * needed for Iceberg v1 partition tuples without usable field IDs.
  */
@@ -118,13 +118,13 @@ extern int	avro_reader_project_position(AvroReader *reader,
 										 int position);
 
 /*
- * Decode the next record and return its slots, indexed by slot number, or NULL
+ * Decodes the next record and returns its slots, indexed by slot number, or NULL
  * at end of file. The result is valid until the next call. Throws CORRUPT for
  * invalid data and LIMIT for an oversized block or record.
  */
 extern const AvroSlot *avro_reader_next(AvroReader *reader);
 
-/* Return the file's schema, which belongs to the reader. */
+/* Returns the file's schema, which belongs to the reader. */
 extern const struct AvroNode *avro_reader_schema(const AvroReader *reader);
 
 /*

@@ -128,7 +128,7 @@ find_definition(SchemaParser *parser, const char *name)
 	return newest == NULL ? NULL : *newest;
 }
 
-/* Return the Definition for json, registering it on first use. */
+/* Returns the Definition for json, registering it on first use. */
 static Definition *
 enter_definition(SchemaParser *parser, LakeJson *json, const char *name_space)
 {
@@ -206,7 +206,7 @@ parse_fixed(SchemaParser *parser, LakeJson *json)
 	return node;
 }
 
-/* Build the nodes for one use of a named type, rejecting recursion. */
+/* Builds the nodes for one use of a named type, rejecting recursion. */
 static AvroNode *
 build_named(SchemaParser *parser, Definition *definition)
 {
@@ -229,7 +229,7 @@ build_named(SchemaParser *parser, Definition *definition)
 	return node;
 }
 
-/* Build an array or map node; item is the schema of its items or values. */
+/* Builds an array or map node; item is the schema of its items or values. */
 static AvroNode *
 parse_collection(SchemaParser *parser, AvroType type, LakeJson *item,
 				 const char *name_space)
@@ -268,7 +268,7 @@ parse_union(SchemaParser *parser, LakeJson *json, const char *name_space)
 	return node;
 }
 
-/* Resolve the name of a primitive type or of a previously defined type. */
+/* Resolves the name of a primitive type or of a previously defined type. */
 static AvroNode *
 parse_type_name(SchemaParser *parser, const char *name, const char *name_space)
 {

@@ -66,19 +66,19 @@ struct AvroNode
 };
 
 /*
- * Parse a JSON schema into a tree allocated in arena. Throws CORRUPT if the
+ * Parses a JSON schema into a tree allocated in arena. Throws CORRUPT if the
  * schema is invalid, UNSUPPORTED if it is recursive or not a record, and LIMIT
  * beyond AVRO_MAX_DEPTH or AVRO_MAX_NODES.
  */
 extern AvroNode *avro_schema_parse(LakeArena *arena, LakeBytes text);
 
-/* Return the record's field with the given ID, or NULL. */
+/* Returns the record's field with the given ID, or NULL. */
 extern AvroNode *avro_find_field(const AvroNode *record, int32_t field_id);
 
-/* Assign IDs from the name mapping to fields below node that have none. */
+/* Assigns IDs from the name mapping to fields below node that have none. */
 extern void avro_schema_map_names(AvroNode *node, const AvroFieldName *names);
 
-/* Return a type's Avro name, such as "record", as a static string. */
+/* Returns a type's Avro name, such as "record", as a static string. */
 extern const char *avro_type_name(AvroType type);
 
 #endif							/* LAKE_AVRO_SCHEMA_H */

@@ -35,7 +35,7 @@ struct AvroWriter
 	LakeBuffer	framed;			/* file header or complete block to write */
 };
 
-/* Append a zigzag-encoded varint. */
+/* Appends a zigzag-encoded varint. */
 static void
 put_long(LakeBuffer *out, int64_t value)
 {

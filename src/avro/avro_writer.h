@@ -11,7 +11,7 @@
 typedef struct AvroWriter AvroWriter;
 
 /*
- * Create a writer in arena and write the file header to output, which must
+ * Creates a writer in arena and writes the file header to output, which must
  * outlive the writer. Throws IO if no random sync marker can be generated.
  *
  * schema is the Avro schema in JSON; records are not validated against it.
@@ -27,40 +27,40 @@ extern AvroWriter *avro_writer_create(LakeArena *arena, OutputFile *output,
 									  int32_t level);
 
 /*
- * Append an int or a long to the current record. All avro_write functions
+ * Appends an int or a long to the current record. All avro_write functions
  * must be called in schema order. See "Binary Encoding" in the Avro
  * specification.
  */
 extern void avro_write_long(AvroWriter *writer, int64_t value);
 
-/* Append a boolean as one byte. */
+/* Appends a boolean as one byte. */
 extern void avro_write_bool(AvroWriter *writer, bool value);
 
-/* Append a float as four little-endian bytes. */
+/* Appends a float as four little-endian bytes. */
 extern void avro_write_float(AvroWriter *writer, float value);
 
-/* Append a double as eight little-endian bytes. */
+/* Appends a double as eight little-endian bytes. */
 extern void avro_write_double(AvroWriter *writer, double value);
 
-/* Append a copy of a bytes or string value, prefixed with its length. */
+/* Appends a copy of a bytes or string value, prefixed with its length. */
 extern void avro_write_bytes(AvroWriter *writer, LakeBytes value);
 
-/* Append a copy of a fixed value, whose length must match the schema. */
+/* Appends a copy of a fixed value, whose length must match the schema. */
 extern void avro_write_fixed(AvroWriter *writer, LakeBytes value);
 
-/* Select a union's branch by zero-based index; its value must follow. */
+/* Selects a union's branch by zero-based index; its value must follow. */
 extern void avro_write_branch(AvroWriter *writer, int branch);
 
-/* Begin an array. The caller must then append exactly count items. */
+/* Begins an array. The caller must then append exactly count items. */
 extern void avro_write_array_begin(AvroWriter *writer, size_t count);
 
-/* End an array. This is required even if the array is empty. */
+/* Ends an array. This is required even if the array is empty. */
 extern void avro_write_array_end(AvroWriter *writer);
 
-/* End the current record, and write the block out if it is full. */
+/* Ends the current record, and writes the block out if it is full. */
 extern void avro_writer_end_record(AvroWriter *writer);
 
-/* Write the last block. The caller must still finish the output. */
+/* Writes the last block. The caller must still finish the output. */
 extern void avro_writer_finish(AvroWriter *writer);
 
 #endif							/* LAKE_AVRO_WRITER_H */

@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Load a little-endian 32-bit integer. */
+/* Loads a little-endian 32-bit integer. */
 static inline uint32_t
 bits_load_u32le(const uint8_t *data)
 {
@@ -19,7 +19,7 @@ bits_load_u32le(const uint8_t *data)
 	return value;
 }
 
-/* Load a little-endian 64-bit integer. */
+/* Loads a little-endian 64-bit integer. */
 static inline uint64_t
 bits_load_u64le(const uint8_t *data)
 {
@@ -29,28 +29,28 @@ bits_load_u64le(const uint8_t *data)
 	return value;
 }
 
-/* Load a big-endian 32-bit integer. */
+/* Loads a big-endian 32-bit integer. */
 static inline uint32_t
 bits_load_u32be(const uint8_t *data)
 {
 	return __builtin_bswap32(bits_load_u32le(data));
 }
 
-/* Decode a zigzag-encoded integer: 0, 1, 2, 3 become 0, -1, 1, -2. */
+/* Decodes a zigzag-encoded integer: 0, 1, 2, 3 become 0, -1, 1, -2. */
 static inline int64_t
 bits_zigzag(uint64_t value)
 {
 	return (int64_t) (value >> 1) ^ -(int64_t) (value & 1);
 }
 
-/* Return the number of bits needed to represent the values 0 to max. */
+/* Returns the number of bits needed to represent the values 0 to max. */
 static inline int
 bits_width(uint32_t max)
 {
 	return max == 0 ? 0 : 32 - __builtin_clz(max);
 }
 
-/* Divide, rounding toward minus infinity.  divisor must be positive. */
+/* Divides, rounding toward minus infinity.  divisor must be positive. */
 static inline int64_t
 bits_floor_div(int64_t value, int64_t divisor)
 {

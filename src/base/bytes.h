@@ -20,31 +20,31 @@ typedef struct LakeBuffer
 	size_t		capacity;
 } LakeBuffer;
 
-/* Initialize an empty buffer that will allocate its data in arena. */
+/* Initializes an empty buffer that will allocate its data in arena. */
 extern void buffer_init(LakeBuffer *buffer, LakeArena *arena);
 
 /*
- * Ensure capacity for size more bytes, without changing len.  Throws NO_MEMORY
+ * Ensures capacity for size more bytes, without changing len.  Throws NO_MEMORY
  * on failure.
  */
 extern void buffer_reserve(LakeBuffer *buffer, size_t size);
 
-/* Shrink the allocation to len bytes.  Does nothing to an empty buffer. */
+/* Shrinks the allocation to len bytes.  Does nothing to an empty buffer. */
 extern void buffer_trim(LakeBuffer *buffer);
 
-/* Append size bytes.  data must not point into the buffer. */
+/* Appends size bytes.  data must not point into the buffer. */
 extern void buffer_append(LakeBuffer *buffer, const void *data, size_t size);
 
-/* Append one byte. */
+/* Appends one byte. */
 extern void buffer_append_byte(LakeBuffer *buffer, uint8_t byte);
 
-/* Append a string without its terminating NUL. */
+/* Appends a string without its terminating NUL. */
 extern void buffer_append_text(LakeBuffer *buffer, const char *text);
 
-/* Return the contents as a C string.  Its NUL is not counted in len. */
+/* Returns the contents as a C string.  Its NUL is not counted in len. */
 extern char *buffer_cstring(LakeBuffer *buffer);
 
-/* Append printf-formatted text. */
+/* Appends printf-formatted text. */
 extern void buffer_printf(LakeBuffer *buffer, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
@@ -56,11 +56,11 @@ typedef struct ByteCursor
 	const char *what;
 } ByteCursor;
 
-/* Throw CORRUPT to report that the cursor's input is truncated. */
+/* Throws CORRUPT to report that the cursor's input is truncated. */
 extern _Noreturn void cursor_throw_truncated(const ByteCursor *cursor);
 
 /*
- * Start reading len bytes at data.  "what" names the input in error messages,
+ * Starts reading len bytes at data.  "what" names the input in error messages,
  * for example "Parquet footer".  Neither is copied.
  */
 static inline void
@@ -71,14 +71,14 @@ cursor_init(ByteCursor *cursor, const void *data, size_t len, const char *what)
 	cursor->what = what;
 }
 
-/* Return the number of unread bytes. */
+/* Returns the number of unread bytes. */
 static inline size_t
 cursor_left(const ByteCursor *cursor)
 {
 	return (size_t) (cursor->end - cursor->pos);
 }
 
-/* Consume len bytes and return their address within the input. */
+/* Consumes len bytes and returns their address within the input. */
 static inline const uint8_t *
 cursor_take(ByteCursor *cursor, uint64_t len)
 {
@@ -90,14 +90,14 @@ cursor_take(ByteCursor *cursor, uint64_t len)
 	return start;
 }
 
-/* Read one byte. */
+/* Reads one byte. */
 static inline uint8_t
 cursor_u8(ByteCursor *cursor)
 {
 	return *cursor_take(cursor, 1);
 }
 
-/* Read a little-endian 32-bit integer. */
+/* Reads a little-endian 32-bit integer. */
 static inline uint32_t
 cursor_u32le(ByteCursor *cursor)
 {
@@ -107,7 +107,7 @@ cursor_u32le(ByteCursor *cursor)
 	return value;
 }
 
-/* Read a little-endian 64-bit integer. */
+/* Reads a little-endian 64-bit integer. */
 static inline uint64_t
 cursor_u64le(ByteCursor *cursor)
 {
@@ -117,16 +117,16 @@ cursor_u64le(ByteCursor *cursor)
 	return value;
 }
 
-/* Read an unsigned LEB128 varint.  Throws CORRUPT if it exceeds 64 bits. */
+/* Reads an unsigned LEB128 varint.  Throws CORRUPT if it exceeds 64 bits. */
 extern uint64_t cursor_varint(ByteCursor *cursor);
 
 /*
- * Read a zigzag-encoded signed varint, as used by Avro and the Thrift compact
+ * Reads a zigzag-encoded signed varint, as used by Avro and the Thrift compact
  * protocol.  Throws CORRUPT if it exceeds 64 bits.
  */
 extern int64_t cursor_zigzag(ByteCursor *cursor);
 
-/* Append an unsigned LEB128 varint. */
+/* Appends an unsigned LEB128 varint. */
 extern void buffer_append_varint(LakeBuffer *out, uint64_t value);
 
 #endif							/* LAKE_BYTES_H */

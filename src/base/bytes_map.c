@@ -29,7 +29,7 @@ bytes_map_init(BytesMap *map, LakeArena *arena)
 									sizeof(BytesMapEntry));
 }
 
-/* Return the key's entry, or the empty slot in which to insert it. */
+/* Returns the key's entry, or the empty slot in which to insert it. */
 static BytesMapEntry *
 find_slot(const BytesMap *map, LakeBytes key, uint64_t hash)
 {

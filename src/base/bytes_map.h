@@ -21,14 +21,14 @@ typedef struct BytesMap
 	BytesMapEntry *entries;
 } BytesMap;
 
-/* Initialize an empty map that allocates in arena. */
+/* Initializes an empty map that allocates in arena. */
 extern void bytes_map_init(BytesMap *map, LakeArena *arena);
 
-/* Return the value stored under key, or NULL if there is none. */
+/* Returns the value stored under key, or NULL if there is none. */
 extern void *bytes_map_find(const BytesMap *map, LakeBytes key);
 
 /*
- * Add a key that is not yet in the map.  The key is not copied, and value must
+ * Adds a key that is not yet in the map.  The key is not copied, and value must
  * not be NULL.
  */
 extern void bytes_map_add(BytesMap *map, LakeBytes key, void *value);

@@ -15,10 +15,10 @@ typedef struct BytesPool
 	size_t		left;
 } BytesPool;
 
-/* Initialize an empty pool that allocates in arena. */
+/* Initializes an empty pool that allocates in arena. */
 extern void bytes_pool_init(BytesPool *pool, LakeArena *arena);
 
-/* Return a NUL-terminated copy of bytes, owned by the pool's arena. */
+/* Returns a NUL-terminated copy of bytes, owned by the pool's arena. */
 extern LakeBytes bytes_pool_copy(BytesPool *pool, LakeBytes bytes);
 
 #endif							/* LAKE_BYTES_POOL_H */

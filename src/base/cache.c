@@ -102,11 +102,12 @@ link_newest(LakeCache *cache, CacheEntry *entry)
 	cache->newest = entry;
 }
 
-/* Link a new entry as the newest, or as the oldest if it is too rarely used. */
+/* Links a new entry as the newest, or as the oldest if it is too rarely used. */
 static void
 link_added(LakeCache *cache, CacheEntry *entry)
 {
-	const Evicted *slot = cache->evicted == NULL ? NULL : &cache->evicted[entry->hash % EVICTED_SLOTS];
+	const Evicted *slot = cache->evicted == NULL ? NULL :
+		&cache->evicted[entry->hash % EVICTED_SLOTS];
 	CacheEntry *oldest = cache->oldest;
 
 	if (slot == NULL || slot->hash != entry->hash || oldest == NULL || slot->used_at > oldest->rank)
@@ -120,7 +121,7 @@ link_added(LakeCache *cache, CacheEntry *entry)
 	cache->oldest = oldest->older = entry;
 }
 
-/* Remove an entry from the LRU list. */
+/* Removes an entry from the LRU list. */
 static void
 unlink_lru(LakeCache *cache, CacheEntry *entry)
 {
@@ -159,7 +160,7 @@ link_bucket(LakeCache *cache, CacheEntry *entry)
 	*bucket = entry;
 }
 
-/* Double the hash table once it has as many entries as buckets.  Can throw. */
+/* Doubles the hash table once it has as many entries as buckets.  Can throw. */
 static void
 grow(LakeCache *cache)
 {
@@ -207,7 +208,7 @@ destroy(LakeCache *cache, CacheEntry *entry)
 	lake_arena_destroy(entry->arena);
 }
 
-/* Evict unpinned entries, oldest first, while the cache exceeds its limit. */
+/* Evicts unpinned entries, oldest first, while the cache exceeds its limit. */
 static void
 trim(LakeCache *cache)
 {
@@ -236,7 +237,7 @@ cache_set_limit(LakeCache *cache, size_t bytes)
 }
 
 /*
- * Retire a superseded entry.  If it is pinned, hide it from lookups and let
+ * Retires a superseded entry.  If it is pinned, hide it from lookups and let
  * release() destroy it later.
  */
 static void
@@ -271,7 +272,7 @@ release(void *arg)
 }
 
 /*
- * Allocate and register an unused pin.  This can throw, so it is separate from
+ * Allocates and registers an unused pin.  This can throw, so it is separate from
  * set_pin(), which cannot.
  */
 static CachePin *

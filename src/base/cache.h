@@ -20,19 +20,19 @@
 typedef struct LakeCache LakeCache;
 
 /*
- * Create an empty cache with no size limit.  arena owns the cache and its
+ * Creates an empty cache with no size limit.  arena owns the cache and its
  * entries, and must outlive every holder.
  */
 extern LakeCache *cache_create(LakeArena *arena);
 
 /*
- * Set the limit on the total size of the entries, and immediately evict
+ * Sets the limit on the total size of the entries, and immediately evict
  * unpinned entries, least recently used first, to meet it.
  */
 extern void cache_set_limit(LakeCache *cache, size_t bytes);
 
 /*
- * Return the cached value, or NULL if there is none with this version.  The
+ * Returns the cached value, or NULL if there is none with this version.  The
  * cache owns the value, which stays pinned until holder is reset or destroyed.
  * kind names the type of the value and is compared with strcmp().
  */
@@ -40,7 +40,7 @@ extern void *cache_find(LakeCache *cache, LakeArena *holder, const char *kind,
 						const char *path, uint64_t version);
 
 /*
- * Insert value, which is allocated in the arena "entry", and pin it for
+ * Inserts value, which is allocated in the arena "entry", and pin it for
  * holder.  The cache takes ownership of that arena unless this throws
  * NO_MEMORY.  path is copied; kind must be a string literal.  A previous entry
  * with this kind and path is destroyed as soon as it is unpinned.
@@ -50,12 +50,12 @@ extern void cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 					  void *value);
 
 /*
- * Update the recorded size of a value whose arena has grown, evicting unpinned
+ * Updates the recorded size of a value whose arena has grown, evicting unpinned
  * entries if necessary.  Does nothing if value is not cached.
  */
 extern void cache_measure(LakeCache *cache, const void *value);
 
-/* Return the limit in bytes. */
+/* Returns the limit in bytes. */
 extern size_t cache_limit(const LakeCache *cache);
 
 typedef struct CacheStatistics
@@ -66,7 +66,7 @@ typedef struct CacheStatistics
 	uint64_t	misses;
 } CacheStatistics;
 
-/* Return the current size and the cumulative hit and miss counts. */
+/* Returns the current size and the cumulative hit and miss counts. */
 extern CacheStatistics cache_statistics(const LakeCache *cache);
 
 #endif							/* LAKE_CACHE_H */

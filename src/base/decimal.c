@@ -77,7 +77,7 @@ decimal_fits(LakeInt128 value, int precision)
 	return value < limit && value > -limit;
 }
 
-/* Write value's digits immediately before end, and return their start. */
+/* Writes value's digits immediately before end, and returns their start. */
 static char *
 format_digits(uint64_t value, char *end)
 {
@@ -134,7 +134,7 @@ decimal_format(LakeInt128 value, int scale, char *out)
 }
 
 /*
- * Compute value * 10^exponent.  Returns false if the result is not an integer
+ * Computes value * 10^exponent.  Returns false if the result is not an integer
  * or has more than 38 digits.
  */
 static bool
@@ -163,7 +163,7 @@ shift_exact(LakeInt128 value, int64_t exponent, LakeInt128 *result)
 }
 
 /*
- * Parse the optional sign and the digits that follow "e".  Huge exponents
+ * Parses the optional sign and the digits that follow "e".  Huge exponents
  * saturate instead of overflowing; shift_exact() rejects them for any nonzero
  * value.
  */

@@ -10,7 +10,7 @@
 #include "base/float_text.h"
 
 /*
- * Print value in exponential notation with the fewest digits, but at least two,
+ * Prints value in exponential notation with the fewest digits, but at least two,
  * that convert back to the same number.  Zeros may follow them.
  */
 static void
@@ -18,7 +18,8 @@ shortest_digits(double value, bool is_single, char *text)
 {
 	bool		is_normal = value >= (is_single ? (double) FLT_MIN : DBL_MIN);
 
-	for (int digits = !is_normal ? 2 : is_single ? FLT_DIG : DBL_DIG; digits <= DBL_DECIMAL_DIG; digits++)
+	for (int digits = !is_normal ? 2 : is_single ? FLT_DIG :
+		 DBL_DIG; digits <= DBL_DECIMAL_DIG; digits++)
 	{
 		snprintf(text, FLOAT_TEXT_SIZE, "%.*e", digits - 1, value);
 		if (is_single ? strtof(text, NULL) == (float) value : strtod(text, NULL) == value)
@@ -46,12 +47,15 @@ format_finite(double value, bool is_single, char *out)
 		count--;
 	digits[count] = '\0';
 	if (exponent < -3 || exponent >= 7)
-		return snprintf(out, FLOAT_TEXT_SIZE, "%s%c.%sE%d", sign, digits[0], count > 1 ? digits + 1 : "0", exponent);
+		return snprintf(out, FLOAT_TEXT_SIZE, "%s%c.%sE%d", sign, digits[0],
+						count > 1 ? digits + 1 : "0", exponent);
 	if (exponent < 0)
 		return snprintf(out, FLOAT_TEXT_SIZE, "%s0.%.*s%s", sign, -exponent - 1, "000", digits);
 	if (count <= exponent + 1)
-		return snprintf(out, FLOAT_TEXT_SIZE, "%s%s%.*s.0", sign, digits, exponent + 1 - count, "0000000");
-	return snprintf(out, FLOAT_TEXT_SIZE, "%s%.*s.%s", sign, exponent + 1, digits, digits + exponent + 1);
+		return snprintf(out, FLOAT_TEXT_SIZE, "%s%s%.*s.0", sign, digits, exponent + 1 - count,
+						"0000000");
+	return snprintf(out, FLOAT_TEXT_SIZE, "%s%.*s.%s", sign, exponent + 1, digits,
+					digits + exponent + 1);
 }
 
 size_t
@@ -59,5 +63,6 @@ float_text_format(double value, bool is_single, char *out)
 {
 	if (isfinite(value))
 		return (size_t) format_finite(value, is_single, out);
-	return (size_t) snprintf(out, FLOAT_TEXT_SIZE, "%s", isnan(value) ? "NaN" : value > 0 ? "Infinity" : "-Infinity");
+	return (size_t) snprintf(out, FLOAT_TEXT_SIZE, "%s",
+							 isnan(value) ? "NaN" : value > 0 ? "Infinity" : "-Infinity");
 }

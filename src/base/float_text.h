@@ -9,7 +9,7 @@
 #define FLOAT_TEXT_SIZE 32
 
 /*
- * Write value like Double.toString(), or Float.toString() if is_single, as in
+ * Writes value like Double.toString(), or Float.toString() if is_single, as in
  * "0.1" or "1.0E10".  out needs FLOAT_TEXT_SIZE bytes.  Returns the length,
  * excluding the terminating NUL.
  */

@@ -45,7 +45,7 @@ is_space(char c)
 }
 
 /*
- * Estimate, on the high side, the bytes that json-c will allocate for text.
+ * Estimates, on the high side, the bytes that json-c will allocate for text.
  * It needs about 760 per object, 130 per array, 140 per member with its key,
  * and 80 per value.  Punctuation inside strings is counted too.
  */
@@ -72,7 +72,7 @@ throw_no_memory(const char *what)
 }
 
 /*
- * Charge size bytes to arena, and verify that malloc can provide them.  When
+ * Charges size bytes to arena, and verifies that malloc can provide them.  When
  * malloc fails, json-c before 0.17 reports a syntax error, truncates a string
  * or crashes.
  */
@@ -89,7 +89,7 @@ reserve_memory(LakeArena *arena, size_t size, const char *what)
 }
 
 /*
- * Return the length of the input chunk at offset start.  Either all its bytes
+ * Returns the length of the input chunk at offset start.  Either all its bytes
  * are ASCII or none is, and it does not end inside a UTF-8 sequence.
  */
 static size_t
@@ -110,7 +110,7 @@ chunk_size(LakeBytes text, size_t start)
 }
 
 /*
- * Parse text in chunks, checking for interrupts.  The caller must release the
+ * Parses text in chunks, checking for interrupts.  The caller must release the
  * result.  Throws CORRUPT on invalid JSON or trailing garbage.
  */
 static LakeJson *
@@ -343,7 +343,7 @@ json_get_bool(LakeJson *object, const char *key)
 	return json_bool(json_get(object, key), key);
 }
 
-/* Return a JSON string as a C string, rejecting embedded NULs. */
+/* Returns a JSON string as a C string, rejecting embedded NULs. */
 static const char *
 to_text(LakeJson *value, const char *key)
 {

@@ -23,14 +23,14 @@
 typedef struct json_object LakeJson;
 
 /*
- * Parse a complete JSON text.  arena owns the result, which does not reference
+ * Parses a complete JSON text.  arena owns the result, which does not reference
  * text.  Throws CORRUPT for invalid JSON, and LIMIT beyond JSON_MAX_SIZE.
  */
 extern LakeJson *json_parse(LakeArena *arena, LakeBytes text,
 							const char *what);
 
 /*
- * Return the member named key, or NULL if it is absent or null.
+ * Returns the member named key, or NULL if it is absent or null.
  *
  * All json_find and json_get functions throw CORRUPT if object is not a JSON
  * object.  The typed variants also throw CORRUPT, naming the key, if the
@@ -39,43 +39,43 @@ extern LakeJson *json_parse(LakeArena *arena, LakeBytes text,
  */
 extern LakeJson *json_find(LakeJson *object, const char *key);
 
-/* Return a required member.  Throws CORRUPT if it is absent or null. */
+/* Returns a required member.  Throws CORRUPT if it is absent or null. */
 extern LakeJson *json_get(LakeJson *object, const char *key);
 
-/* Fetch a 64-bit integer member.  Returns false if it is absent or null. */
+/* Fetches a 64-bit integer member.  Returns false if it is absent or null. */
 extern bool json_find_int64(LakeJson *object, const char *key,
 							int64_t *result);
 
-/* Return a 64-bit integer member.  Throws CORRUPT if it is absent or null. */
+/* Returns a 64-bit integer member.  Throws CORRUPT if it is absent or null. */
 extern int64_t json_get_int64(LakeJson *object, const char *key);
 
-/* Fetch a 32-bit integer member.  Returns false if it is absent or null. */
+/* Fetches a 32-bit integer member.  Returns false if it is absent or null. */
 extern bool json_find_int32(LakeJson *object, const char *key,
 							int32_t *result);
 
-/* Return a 32-bit integer member.  Throws CORRUPT if it is absent or null. */
+/* Returns a 32-bit integer member.  Throws CORRUPT if it is absent or null. */
 extern int32_t json_get_int32(LakeJson *object, const char *key);
 
-/* Return a boolean member.  Throws CORRUPT if it is absent or null. */
+/* Returns a boolean member.  Throws CORRUPT if it is absent or null. */
 extern bool json_get_bool(LakeJson *object, const char *key);
 
 /*
- * Return a string member as a C string, or NULL if it is absent or null.
+ * Returns a string member as a C string, or NULL if it is absent or null.
  * Throws CORRUPT if it contains a NUL.
  */
 extern const char *json_find_string(LakeJson *object, const char *key);
 
 /*
- * Return a string member as a C string.  Throws CORRUPT if it is absent, is
+ * Returns a string member as a C string.  Throws CORRUPT if it is absent, is
  * null or contains a NUL.
  */
 extern const char *json_get_string(LakeJson *object, const char *key);
 
-/* Return the length of an array.  Throws CORRUPT for any other type. */
+/* Returns the length of an array.  Throws CORRUPT for any other type. */
 extern size_t json_array_count(LakeJson *array, const char *what);
 
 /*
- * Return the element at a zero-based index; it belongs to array.  The caller
+ * Returns the element at a zero-based index; it belongs to array.  The caller
  * must first check the type and length with json_array_count().
  */
 extern LakeJson *json_array_at(LakeJson *array, size_t index);
@@ -91,30 +91,30 @@ typedef enum JsonKind
 	JSON_OBJECT
 } JsonKind;
 
-/* Return the type of a value, which is JSON_NULL for a NULL pointer. */
+/* Returns the type of a value, which is JSON_NULL for a NULL pointer. */
 extern JsonKind json_kind(LakeJson *value);
 
 /*
- * Return the value of an integer.  Throws CORRUPT for any other type or a
+ * Returns the value of an integer.  Throws CORRUPT for any other type or a
  * value above INT64_MAX.  json-c silently clamps values below INT64_MIN, so
  * those are not detected.
  */
 extern int64_t json_int64(LakeJson *value, const char *what);
 
-/* Return any number as a double.  Throws CORRUPT for any other type. */
+/* Returns any number as a double.  Throws CORRUPT for any other type. */
 extern double json_double(LakeJson *value, const char *what);
 
-/* Return the value of a boolean.  Throws CORRUPT for any other type. */
+/* Returns the value of a boolean.  Throws CORRUPT for any other type. */
 extern bool json_bool(LakeJson *value, const char *what);
 
 /*
- * Return the decoded bytes of a string, which belong to value and can include
+ * Returns the decoded bytes of a string, which belong to value and can include
  * NULs.  Throws CORRUPT for any other type.
  */
 extern LakeBytes json_string(LakeJson *value, const char *what);
 
 /*
- * Serialize value as compact JSON, preserving the original text of
+ * Serializes value as compact JSON, preserving the original text of
  * floating-point numbers.  The result belongs to value and is valid until
  * value is serialized again.
  */

@@ -32,7 +32,7 @@ is_space(uint8_t c)
 	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-/* Return true if c is accepted in an unquoted value (number or keyword). */
+/* Returns true if c is accepted in an unquoted value (number or keyword). */
 static bool
 is_word(uint8_t c)
 {
@@ -55,7 +55,7 @@ skip_space(const uint8_t *pos, const uint8_t *end)
 }
 
 /*
- * Find a string's closing quote, the first that is not preceded by an odd
+ * Finds a string's closing quote, the first that is not preceded by an odd
  * number of backslashes.  pos points just past the opening quote.
  */
 static const uint8_t *
@@ -79,7 +79,7 @@ find_quote(const uint8_t *pos, const uint8_t *end)
 	}
 }
 
-/* Convert the result of a vector comparison to one bit per byte. */
+/* Converts the result of a vector comparison to one bit per byte. */
 static inline uint64_t
 to_mask(ByteVector matches)
 {
@@ -119,7 +119,7 @@ find_brackets_bytewise(const uint8_t *block, size_t len, StringState *state)
 }
 
 /*
- * Return the mask of a block's brackets that are outside strings.  left is the
+ * Returns the mask of a block's brackets that are outside strings.  left is the
  * number of bytes up to the end of the text.  See Langdale and Lemire, "Parsing
  * Gigabytes of JSON per Second", section 3.1.
  */
@@ -154,7 +154,7 @@ find_brackets(const uint8_t *block, size_t left, StringState *state)
 	return brackets & ~quoted;
 }
 
-/* Skip the array or object at start, and return the address just past it. */
+/* Skips the array or object at start, and returns the address just past it. */
 static const uint8_t *
 skip_brackets(const uint8_t *start, const uint8_t *end)
 {
@@ -189,7 +189,7 @@ skip_brackets(const uint8_t *start, const uint8_t *end)
 	throw_truncated();
 }
 
-/* Skip the value at pos, and return the address just past it. */
+/* Skips the value at pos, and returns the address just past it. */
 static const uint8_t *
 skip_value(const uint8_t *pos, const uint8_t *end)
 {
@@ -210,7 +210,7 @@ skip_value(const uint8_t *pos, const uint8_t *end)
 	return pos;
 }
 
-/* Initialize scan and consume the expected opening bracket. */
+/* Initializes scan and consume the expected opening bracket. */
 static void
 begin(JsonScan *scan, LakeBytes text, char open, const char *what)
 {
@@ -222,7 +222,7 @@ begin(JsonScan *scan, LakeBytes text, char open, const char *what)
 	scan->pos++;
 }
 
-/* Move to the next element or key.  Returns false at the closing bracket. */
+/* Moves to the next element or key.  Returns false at the closing bracket. */
 static bool
 advance(JsonScan *scan, char close)
 {
@@ -315,7 +315,7 @@ hex_digit(uint8_t c)
 }
 
 /*
- * Decode the escape sequence whose backslash precedes pos, and set *len to its
+ * Decodes the escape sequence whose backslash precedes pos, and sets *len to its
  * length without the backslash.  Returns -1 if it is invalid or not ASCII;
  * callers only search for ASCII keys.
  */
@@ -344,7 +344,7 @@ decode_escape(const uint8_t *pos, size_t left, size_t *len)
 	return code < 0x80 ? code : -1;
 }
 
-/* Return true if raw equals key after its escapes are decoded. */
+/* Returns true if raw equals key after its escapes are decoded. */
 static bool
 key_equals(LakeBytes raw, const char *key)
 {

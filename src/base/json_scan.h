@@ -19,7 +19,7 @@
  */
 
 /*
- * Set *value to the member named key (ASCII) of the object in text, or return
+ * Sets *value to the member named key (ASCII) of the object in text, or returns
  * false if there is none.  The last duplicate key wins, as in json-c.  Throws
  * CORRUPT if text is malformed or is not an object.
  */
@@ -34,31 +34,31 @@ typedef struct JsonScan
 	bool		first;
 } JsonScan;
 
-/* Start iterating over an array.  Throws CORRUPT if text is not an array. */
+/* Starts iterating over an array.  Throws CORRUPT if text is not an array. */
 extern void json_scan_begin(JsonScan *scan, LakeBytes text);
 
 /*
- * Set *element to the text of the next element, or return false at the end of
+ * Sets *element to the text of the next element, or returns false at the end of
  * the array.  Throws CORRUPT on malformed input.
  */
 extern bool json_scan_next(JsonScan *scan, LakeBytes *element);
 
-/* Start iterating over an object.  Throws CORRUPT if text is not an object. */
+/* Starts iterating over an object.  Throws CORRUPT if text is not an object. */
 extern void json_scan_begin_object(JsonScan *scan, LakeBytes text);
 
 /*
- * Fetch the next member, or return false at the end of the object.  *key is
+ * Fetches the next member, or returns false at the end of the object.  *key is
  * the text between the quotes, with escapes not decoded.  Throws CORRUPT on
  * malformed input.
  */
 extern bool json_scan_next_member(JsonScan *scan, LakeBytes *key,
 								  LakeBytes *value);
 
-/* Return true if a scanned value is the literal null. */
+/* Returns true if a scanned value is the literal null. */
 extern bool json_scan_is_null(LakeBytes value);
 
 /*
- * Convert a scanned value to an integer.  Returns false unless it is an
+ * Converts a scanned value to an integer.  Returns false unless it is an
  * integer literal within the range of int64_t.
  */
 extern bool json_scan_int64(LakeBytes value, int64_t *result);

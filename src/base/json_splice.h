@@ -54,18 +54,18 @@ extern int64_t splice_get_int(const SplicedObject *object, const char *name,
 extern const char *splice_get_string(const SplicedObject *object, const char *name);
 
 /*
- * Set a member to raw JSON text.  All splice_set functions replace an existing
+ * Sets a member to raw JSON text.  All splice_set functions replace an existing
  * member in place, and add a new one at the end.
  */
 extern void splice_set_text(SplicedObject *object, const char *name, LakeBytes text);
 
-/* Set a member to the serialized form of value. */
+/* Sets a member to the serialized form of value. */
 extern void splice_set(SplicedObject *object, const char *name, LakeJson *value);
 
-/* Set a member to an integer. */
+/* Sets a member to an integer. */
 extern void splice_set_int(SplicedObject *object, const char *name, int64_t number);
 
-/* Set a member to a string, which is quoted and escaped. */
+/* Sets a member to a string, which is quoted and escaped. */
 extern void splice_set_string(SplicedObject *object, const char *name,
 							  const char *text);
 

@@ -21,7 +21,7 @@ throw_no_memory(void)
 	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while building JSON");
 }
 
-/* Check the result of a json-c constructor. */
+/* Checks the result of a json-c constructor. */
 static LakeJson *
 allocated(LakeJson *value)
 {
@@ -37,7 +37,7 @@ release_slot(void *slot)
 }
 
 /*
- * Return a place for a reference that is released with arena.  This can throw,
+ * Returns a place for a reference that is released with arena.  This can throw,
  * so it must be called before the value is created.
  */
 static LakeJson **
@@ -85,7 +85,7 @@ json_new_int(LakeArena *arena, int64_t number)
 	return allocated(*slot);
 }
 
-/* Transfer the caller's reference to the object, or release it and throw. */
+/* Transfers the caller's reference to the object, or releases it and throws. */
 static LakeJson *
 adopt_member(LakeJson *object, const char *key, LakeJson *value)
 {
@@ -140,7 +140,7 @@ json_add_strings(LakeJson *object, const KeyValue *pairs, int count)
 		json_add_string(object, pairs[i].key, pairs[i].value);
 }
 
-/* Transfer the caller's reference to the array, or release it and throw. */
+/* Transfers the caller's reference to the array, or releases it and throws. */
 static LakeJson *
 adopt_element(LakeJson *array, LakeJson *value)
 {

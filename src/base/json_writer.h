@@ -12,61 +12,61 @@
 #include "base/bytes.h"
 #include "base/json.h"
 
-/* Create an empty object that is valid until arena is reset or destroyed. */
+/* Creates an empty object that is valid until arena is reset or destroyed. */
 extern LakeJson *json_new_object(LakeArena *arena);
 
-/* Create an empty array owned by arena. */
+/* Creates an empty array owned by arena. */
 extern LakeJson *json_new_array(LakeArena *arena);
 
-/* Create a string value owned by arena. */
+/* Creates a string value owned by arena. */
 extern LakeJson *json_new_string(LakeArena *arena, const char *text);
 
-/* Create an integer value owned by arena. */
+/* Creates an integer value owned by arena. */
 extern LakeJson *json_new_int(LakeArena *arena, int64_t number);
 
 /*
- * Add or replace a member.  value is NULL for JSON null.  It is shared rather
+ * Adds or replaces a member.  value is NULL for JSON null.  It is shared rather
  * than copied, and the object keeps it alive even after its own arena is gone.
  */
 extern void json_add(LakeJson *object, const char *key, LakeJson *value);
 
-/* Add or replace a string member. */
+/* Adds or replaces a string member. */
 extern void json_add_string(LakeJson *object, const char *key, const char *text);
 
-/* Add or replace an integer member. */
+/* Adds or replaces an integer member. */
 extern void json_add_int(LakeJson *object, const char *key, int64_t number);
 
-/* Add or replace a boolean member. */
+/* Adds or replaces a boolean member. */
 extern void json_add_bool(LakeJson *object, const char *key, bool flag);
 
-/* Add or replace string members, given as count pairs of key and value. */
+/* Adds or replaces string members, given as count pairs of key and value. */
 extern void json_add_strings(LakeJson *object, const KeyValue *pairs,
 							 int count);
 
-/* Set a member to an empty object and return it; it belongs to object. */
+/* Sets a member to an empty object and returns it; it belongs to object. */
 extern LakeJson *json_add_object(LakeJson *object, const char *key);
 
-/* Set a member to an empty array and return it; it belongs to object. */
+/* Sets a member to an empty array and returns it; it belongs to object. */
 extern LakeJson *json_add_array(LakeJson *object, const char *key);
 
 /*
- * Append an element to an array.  Ownership is as for the json_add functions.
+ * Appends an element to an array.  Ownership is as for the json_add functions.
  */
 extern void json_push(LakeJson *array, LakeJson *value);
 
-/* Append a string to an array. */
+/* Appends a string to an array. */
 extern void json_push_string(LakeJson *array, const char *text);
 
-/* Append an integer to an array. */
+/* Appends an integer to an array. */
 extern void json_push_int(LakeJson *array, int64_t number);
 
-/* Append an empty object and return it; it belongs to array. */
+/* Appends an empty object and returns it; it belongs to array. */
 extern LakeJson *json_push_object(LakeJson *array);
 
-/* Append the compact text of value to out, without a terminating NUL. */
+/* Appends the compact text of value to out, without a terminating NUL. */
 extern void json_write(LakeBuffer *out, LakeJson *value);
 
-/* Return the compact text of value as a C string in arena. */
+/* Returns the compact text of value as a C string in arena. */
 extern char *json_to_cstring(LakeArena *arena, LakeJson *value);
 
 #endif							/* LAKE_JSON_WRITER_H */

@@ -26,7 +26,7 @@ find_key(const Properties *map, const char *key)
 static void
 append_entry(Properties *map, const char *key, const char *value)
 {
-	KeyValue entry = {lake_strdup(map->arena, key), lake_strdup(map->arena, value)};
+	KeyValue	entry = {lake_strdup(map->arena, key), lake_strdup(map->arena, value)};
 
 	if (map->count == PROPERTIES_MAX_COUNT)
 		lake_throw(LAKE_ERROR_LIMIT, "configuration has more than %d properties",

@@ -17,24 +17,24 @@ typedef struct Properties
 	LakeArena  *arena;			/* owns the map and its strings */
 	int			count;
 	int			capacity;
-	KeyValue *items;		/* in insertion order */
+	KeyValue   *items;			/* in insertion order */
 } Properties;
 
-/* Create an empty map in arena. */
+/* Creates an empty map in arena. */
 extern Properties *properties_create(LakeArena *arena);
 
-/* Make a deep copy in arena. */
+/* Makes a deep copy in arena. */
 extern Properties *properties_copy(LakeArena *arena, const Properties *source);
 
-/* Copy the entries whose keys start with prefix, and remove that prefix. */
+/* Copies the entries whose keys start with prefix, and removes that prefix. */
 extern Properties *properties_with_prefix(LakeArena *arena,
 										  const Properties *source,
 										  const char *prefix);
 
-/* Add or replace an entry, copying both strings.  A NULL value removes it. */
+/* Adds or replaces an entry, copying both strings.  A NULL value removes it. */
 extern void properties_set(Properties *map, const char *key, const char *value);
 
-/* Copy all entries of overrides into map, replacing those with equal keys. */
+/* Copies all entries of overrides into map, replacing those with equal keys. */
 extern void properties_overlay(Properties *map, const Properties *overrides);
 
 /*
@@ -44,17 +44,17 @@ extern void properties_overlay(Properties *map, const Properties *overrides);
  */
 extern void properties_overlay_json(Properties *map, LakeJson *object);
 
-/* Return a JSON object of strings, owned by arena. */
+/* Returns a JSON object of strings, owned by arena. */
 extern LakeJson *properties_to_json(LakeArena *arena, const Properties *map);
 
-/* Return a value, which belongs to the map, or NULL if it is absent. */
+/* Returns a value, which belongs to the map, or NULL if it is absent. */
 extern const char *properties_get(const Properties *map, const char *key);
 
-/* Return fallback if absent.  Throws INVALID unless "true" or "false". */
+/* Returns fallback if absent.  Throws INVALID unless "true" or "false". */
 extern bool properties_get_bool(const Properties *map, const char *key,
 								bool fallback);
 
-/* Return fallback if absent.  Throws INVALID unless between min and max. */
+/* Returns fallback if absent.  Throws INVALID unless between min and max. */
 extern int64_t properties_get_int(const Properties *map, const char *key,
 								  int64_t fallback, int64_t min, int64_t max);
 

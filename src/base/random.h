@@ -6,11 +6,11 @@
 
 #include "runtime/runtime.h"
 
-/* Fill dst with size random bytes.  Throws IO if the system call fails. */
+/* Fills dst with size random bytes.  Throws IO if the system call fails. */
 extern void random_fill(void *dst, size_t size);
 
 /*
- * Write a random UUID (RFC 4122, version 4) to out as NUL-terminated text.
+ * Writes a random UUID (RFC 4122, version 4) to out as NUL-terminated text.
  * Throws IO if random bytes are unavailable.
  */
 extern void random_uuid(char out[37]);

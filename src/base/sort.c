@@ -13,7 +13,7 @@
 
 typedef int (*Comparator) (const void *, const void *);
 
-/* Sort count pointers.  spare has room for half of them. */
+/* Sorts count pointers.  spare has room for half of them. */
 static void
 sort_pointers(char **items, size_t count, char **spare, Comparator compare)
 {
@@ -39,7 +39,7 @@ sort_pointers(char **items, size_t count, char **spare, Comparator compare)
 	}
 }
 
-/* Move the item at sources[i] to position i, by following the cycles. */
+/* Moves the item at sources[i] to position i, by following the cycles. */
 static void
 permute(char *items, size_t count, size_t size, char **sources, char *held)
 {

@@ -7,7 +7,7 @@
 #include "runtime/runtime.h"
 
 /*
- * Sort like qsort(), but stably, and check for interrupts.  Use this if a file
+ * Sorts like qsort(), but stably, and checks for interrupts.  Use this if a file
  * controls count.  items can be NULL if count is 0.  Throws like an allocation,
  * and then leaves the items in some other order.
  */

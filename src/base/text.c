@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 
-/* Return the length of the UTF-8 sequence at pos, or 0 if invalid or NUL. */
+/* Returns the length of the UTF-8 sequence at pos, or 0 if invalid or NUL. */
 static size_t
 utf8_sequence(const uint8_t *pos, size_t left)
 {
@@ -125,7 +125,7 @@ text_encode(uint32_t code_point, uint8_t *out)
 	return len;
 }
 
-/* Return the value of a hexadecimal digit, or -1 for any other character. */
+/* Returns the value of a hexadecimal digit, or -1 for any other character. */
 static int
 hex_digit(char c)
 {
@@ -138,7 +138,7 @@ hex_digit(char c)
 	return -1;
 }
 
-/* Decode two hexadecimal digits, or return -1 if either is invalid. */
+/* Decodes two hexadecimal digits, or returns -1 if either is invalid. */
 static int
 hex_byte(const char *text)
 {
@@ -300,7 +300,7 @@ take_char(TextCursor *cursor, char c)
 }
 
 /*
- * Read up to max decimal digits into *value.  Returns the number of digits, or
+ * Reads up to max decimal digits into *value.  Returns the number of digits, or
  * 0 if there are fewer than min.
  */
 static int
@@ -318,7 +318,7 @@ take_digits(TextCursor *cursor, int min, int max, int64_t *value)
 	return count < min ? 0 : count;
 }
 
-/* Read a two-digit number, which must be less than limit. */
+/* Reads a two-digit number, which must be less than limit. */
 static bool
 take_two(TextCursor *cursor, int limit, int64_t *value)
 {
@@ -336,7 +336,7 @@ month_days(int64_t year, int month)
 	return days[month - 1] + (month == 2 && leap);
 }
 
-/* Read [+-]YYYY-MM-DD as days since 1970-01-01. */
+/* Reads [+-]YYYY-MM-DD as days since 1970-01-01. */
 static bool
 take_date(TextCursor *cursor, int64_t *days)
 {
@@ -359,7 +359,7 @@ take_date(TextCursor *cursor, int64_t *days)
 	return true;
 }
 
-/* Read hh:mm[:ss[.fraction]] in units of 10^-digits seconds. */
+/* Reads hh:mm[:ss[.fraction]] in units of 10^-digits seconds. */
 static bool
 take_time(TextCursor *cursor, int digits, int64_t *value)
 {
@@ -391,7 +391,7 @@ take_time(TextCursor *cursor, int digits, int64_t *value)
 	return true;
 }
 
-/* Read Z, +hh:mm or -hh:mm as seconds east of UTC. */
+/* Reads Z, +hh:mm or -hh:mm as seconds east of UTC. */
 static bool
 take_offset(TextCursor *cursor, int64_t *offset)
 {
@@ -473,14 +473,14 @@ is_letter(uint8_t c)
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
 }
 
-/* Append the escape for one UTF-16 code unit. */
+/* Appends the escape for one UTF-16 code unit. */
 static void
 append_unit(LakeBuffer *name, uint32_t unit)
 {
 	buffer_printf(name, "_x%X", unit);
 }
 
-/* Escape a code point, using a surrogate pair above U+FFFF as Java does. */
+/* Escapes a code point, using a surrogate pair above U+FFFF as Java does. */
 static void
 append_escaped(LakeBuffer *name, uint32_t code)
 {

@@ -35,7 +35,8 @@ typedef struct LogPosition
 } LogPosition;
 
 static bool
-load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snapshot, TableHandle *handle)
+load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snapshot,
+		   TableHandle *handle)
 {
 	(void) ident, (void) snapshot;
 	*handle = (TableHandle) {.format = catalog->format};
@@ -45,7 +46,8 @@ load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snapshot,
 static const char *
 missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 {
-	const char *hint = table_root_mismatch_hint(arena, catalog->store, ((DeltaCatalog *) catalog)->location,
+	const char *hint = table_root_mismatch_hint(arena, catalog->store,
+												((DeltaCatalog *) catalog)->location,
 												catalog->format->name);
 
 	(void) ident;
@@ -72,7 +74,8 @@ publish(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
 
 	lake_store_check_conditional_put(store, arena, commit->metadata_file, contents);
 	if (!metadata_file_publish(arena, store, commit->base.location,
-							   log_commit_location(arena, updates->location, updates->version), contents))
+							   log_commit_location(arena, updates->location, updates->version),
+							   contents))
 		return false;
 	uncommitted_discard(store->uncommitted, commit->metadata_file);
 	return true;
@@ -106,7 +109,7 @@ check_missing_base(LakeArena *arena, ObjectStore *store, const DeltaUpdates *upd
 }
 
 /*
- * Throw if the table was dropped or recreated during the put.  identity is that of the
+ * Throws if the table was dropped or recreated during the put.  identity is that of the
  * base file before the put.  In a recreated table, our commit file would add data files
  * that no longer exist, so we delete it.  If it already has a successor, however, it must
  * stay, or the log would have a gap.
@@ -153,7 +156,8 @@ checkpoint_if_due(ObjectStore *store, const TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	int64_t		interval = definition_number(delta_table(commit->base_table)->definition,
-											 "delta.checkpointInterval", DEFAULT_CHECKPOINT_INTERVAL);
+											 "delta.checkpointInterval",
+											 DEFAULT_CHECKPOINT_INTERVAL);
 	LogPosition position = {store, updates->location, updates->version};
 	UncommittedFiles *files = store->uncommitted;
 	LakeCaughtError error;
@@ -257,5 +261,6 @@ delta_catalog_is_version(const char *location)
 	size_t		len = strlen(directory);
 
 	return slash != NULL && (size_t) (slash + 1 - location) >= len &&
-		strncmp(slash + 1 - len, directory, len) == 0 && strspn(slash + 1, "0123456789") == VERSION_DIGITS;
+		strncmp(slash + 1 - len, directory, len) == 0 &&
+		strspn(slash + 1, "0123456789") == VERSION_DIGITS;
 }

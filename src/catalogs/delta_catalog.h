@@ -7,7 +7,7 @@
 #include "table/catalog.h"
 
 /*
- * Create a catalog, in arena, that returns the Delta table at location for every name.
+ * Creates a catalog, in arena, that returns the Delta table at location for every name.
  * location is copied.
  */
 extern Catalog *delta_catalog_create(LakeArena *arena, ObjectStore *store, const char *location);

@@ -27,7 +27,7 @@ directory_exists(ObjectStore *store, LakeArena *arena, const char *location)
 	return exists;
 }
 
-/* Return the name of the non-Iceberg table format in a directory, or NULL. */
+/* Returns the name of the non-Iceberg table format in a directory, or NULL. */
 static const char *
 find_other_format(LakeArena *arena, ObjectStore *store, const char *directory)
 {
@@ -41,7 +41,7 @@ find_other_format(LakeArena *arena, ObjectStore *store, const char *directory)
 	return NULL;
 }
 
-/* Return a table's newest metadata file, or NULL. */
+/* Returns a table's newest metadata file, or NULL. */
 static const char *
 find_metadata(LakeArena *arena, ObjectStore *store, const char *table_location)
 {
@@ -82,7 +82,7 @@ is_valid_level(const char *name, size_t len)
 		!(len == 2 && name[0] == '.' && name[1] == '.');
 }
 
-/* Return warehouse/a/b for "a.b".  Throws INVALID for an invalid name. */
+/* Returns warehouse/a/b for "a.b".  Throws INVALID for an invalid name. */
 static char *
 namespace_location(LakeArena *arena, const char *warehouse,
 				   const char *name_space)
@@ -116,7 +116,7 @@ catalog_default_location(LakeArena *arena, const char *warehouse,
 }
 
 /*
- * Return the directory of an existing namespace, or NULL.  Hive warehouses,
+ * Returns the directory of an existing namespace, or NULL.  Hive warehouses,
  * which Spark also writes to, name the directory of a database "name.db".
  */
 static const char *
@@ -227,7 +227,7 @@ typedef struct Listing
 	LAKE_ARRAY(Namespace) namespaces;
 } Listing;
 
-/* Record a namespace directory.  parent is NULL at the top level. */
+/* Records a namespace directory.  parent is NULL at the top level. */
 static void
 add_namespace(Listing *listing, const char *parent, const char *directory,
 			  const char *location)
@@ -251,12 +251,13 @@ add_namespace(Listing *listing, const char *parent, const char *directory,
 	lake_array_append(&listing->namespaces, namespace);
 }
 
-/* Record a subdirectory of a namespace, or of the warehouse if parent is NULL. */
+/* Records a subdirectory of a namespace, or of the warehouse if parent is NULL. */
 static void
 add_directory(Listing *listing, const char *parent, const char *name,
 			  const char *location)
 {
-	TableProbe	probe = {lake_arena_create(listing->arena, "table probe"), listing->store, location, NULL, false};
+	TableProbe	probe = {lake_arena_create(listing->arena, "table probe"), listing->store, location,
+	NULL, false};
 	CatalogEntry entry = {.ident = {parent, name}, .type = "TABLE"};
 
 	entry.denial = access_guard_call(listing->guard, run_probe, &probe);
@@ -273,7 +274,7 @@ add_directory(Listing *listing, const char *parent, const char *name,
 }
 
 /*
- * Add the tables and child namespaces of a namespace, or of the warehouse if
+ * Adds the tables and child namespaces of a namespace, or of the warehouse if
  * name is NULL.  Returns false if the directory does not exist.
  */
 static bool
@@ -321,7 +322,8 @@ file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 		list_namespace(&listing, name_space, location);
 	for (; name_space == NULL && listing.current < listing.namespaces.count; listing.current++)
 	{
-		CatalogEntry entry = {.ident.name = listing.namespaces.items[listing.current].name, .type = "TABLE"};
+		CatalogEntry entry = {.ident.name = listing.namespaces.items[listing.current].name,
+		.type = "TABLE"};
 
 		entry.denial = access_guard_call(guard, list_current_namespace, &listing);
 		if (entry.denial != NULL)

@@ -13,7 +13,7 @@
 #define FILE_CATALOG_MAX_DIRECTORIES 100000
 
 /*
- * Return the location of a table's newest metadata file, or NULL if there is
+ * Returns the location of a table's newest metadata file, or NULL if there is
  * no such table.  README.md describes how the file is chosen.  Throws INVALID
  * for an invalid name, UNSUPPORTED if the directory is a Delta Lake or Hudi
  * table, and CORRUPT if it holds the metadata of several tables.
@@ -24,7 +24,7 @@ extern const char *file_catalog_find(LakeArena *arena, ObjectStore *store,
 									 const char *table);
 
 /*
- * List the tables of a namespace, sorted by name, including Delta Lake and
+ * Lists the tables of a namespace, sorted by name, including Delta Lake and
  * Hudi tables.  Returns false if the namespace does not exist.  If name_space
  * is NULL, list all namespaces, parents first.  Throws LIMIT if there are
  * more than FILE_CATALOG_MAX_DIRECTORIES of them.
@@ -36,7 +36,7 @@ extern bool file_catalog_list(LakeArena *arena, ObjectStore *store,
 							  AccessGuard guard, CatalogEntry **tables, size_t *count);
 
 /*
- * Return the conventional directory of a table: warehouse/a/b/table for the
+ * Returns the conventional directory of a table: warehouse/a/b/table for the
  * namespace "a.b".  Throws INVALID if a level of the name is empty, is "." or
  * "..", or contains a slash.
  */
@@ -46,7 +46,7 @@ extern const char *catalog_default_location(LakeArena *arena,
 											const char *table);
 
 /*
- * Return the directory of a table, which need not exist.  An existing
+ * Returns the directory of a table, which need not exist.  An existing
  * "<namespace>.db" directory is used if there is none without the suffix.
  * Throws INVALID for an invalid name.
  */

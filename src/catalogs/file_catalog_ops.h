@@ -7,7 +7,7 @@
 #include "io/store.h"
 #include "table/catalog.h"
 
-/* Create a file catalog in arena.  store and warehouse are borrowed. */
+/* Creates a file catalog in arena.  store and warehouse are borrowed. */
 extern Catalog *file_catalog_create(LakeArena *arena, ObjectStore *store,
 									const char *warehouse);
 

@@ -49,7 +49,7 @@ directory_of(LakeArena *arena, const char *location)
 						(size_t) (base_name(location) - location - 1));
 }
 
-/* Return the N of a file named v<N>.  Throws UNSUPPORTED for other names. */
+/* Returns the N of a file named v<N>.  Throws UNSUPPORTED for other names. */
 static int64_t
 version_number(const char *location)
 {
@@ -169,7 +169,7 @@ seems_newest(LakeArena *arena, ObjectStore *store, const FileVersion *version)
 		status.identity == version->file;
 }
 
-/* Find the newest version, in *current, and compare it with expected. */
+/* Finds the newest version, in *current, and compare it with expected. */
 static CommitResult
 compare_version(LakeArena *arena, ObjectStore *store, const char *table_location,
 				const FileVersion *expected, const TableCommit *commit, FileVersion *current)
@@ -196,7 +196,7 @@ compare_version(LakeArena *arena, ObjectStore *store, const char *table_location
 	return expected->file == current->file ? CATALOG_OK : CATALOG_GONE;
 }
 
-/* Open a version, or return NULL if its file has been deleted. */
+/* Opens a version, or returns NULL if its file has been deleted. */
 static const LakeTable *
 open_if_exists(LakeArena *arena, ObjectStore *store, const char *location)
 {
@@ -317,7 +317,7 @@ is_table_dropped(LakeArena *arena, ObjectStore *store, const FileVersion *expect
 }
 
 /*
- * Throw if the table was dropped during our put.  Our version must not remain, as it would
+ * Throws if the table was dropped during our put.  Our version must not remain, as it would
  * revive the table or damage a new one, but the file of that name may be the new table's.
  */
 static void
@@ -350,7 +350,7 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 }
 
 /*
- * Write the hint of a table that deletes old versions.  If we are delayed, we set
+ * Writes the hint of a table that deletes old versions.  If we are delayed, we set
  * it back, possibly to a file that has outlived its successor.  Other engines would
  * then stay at that version, and commit on it.
  */
@@ -385,7 +385,7 @@ is_successor_compressed(const LakeTable *base)
 	return codec != NULL && strcasecmp(codec, "gzip") == 0;
 }
 
-/* Return the text of a metadata file, with or without compression. */
+/* Returns the text of a metadata file, with or without compression. */
 static LakeBytes
 transcode(LakeArena *arena, ObjectStore *store, const char *location, bool compress)
 {
@@ -401,7 +401,7 @@ transcode(LakeArena *arena, ObjectStore *store, const char *location, bool compr
 }
 
 /*
- * Create the next version and return its location, or NULL after a lost race.
+ * Creates the next version and returns its location, or NULL after a lost race.
  */
 static const char *
 create_version(LakeArena *arena, ObjectStore *store, const FileVersion *expected,

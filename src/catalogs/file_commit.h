@@ -19,7 +19,7 @@ typedef struct FileVersion
 } FileVersion;
 
 /*
- * Find the newest version of the table in directory table_location.  Its
+ * Finds the newest version of the table in directory table_location.  Its
  * location is allocated in arena.  Returns false if there is no table.
  */
 extern bool file_catalog_newest(LakeArena *arena, ObjectStore *store,
@@ -27,7 +27,7 @@ extern bool file_catalog_newest(LakeArena *arena, ObjectStore *store,
 								FileVersion *newest);
 
 /*
- * Throw UNSUPPORTED if committing to the table would be unsafe: its metadata
+ * Throws UNSUPPORTED if committing to the table would be unsafe: its metadata
  * file is not named v<N>, is not under the table's recorded location, or sets
  * write.metadata.path.
  */
@@ -35,7 +35,7 @@ extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
 									  const LakeTable *table);
 
 /*
- * Compare a table's newest version with expected, whose location is NULL for a
+ * Compares a table's newest version with expected, whose location is NULL for a
  * new table.  If they match and commit->metadata_file is set, commit the next
  * version.  That is an uncommitted file with a hidden name in the metadata
  * directory, which is discarded on success.  All files that it references must

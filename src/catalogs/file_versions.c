@@ -213,7 +213,7 @@ metadata_find_version(LakeArena *arena, ObjectStore *store,
 	return NULL;
 }
 
-/* Return the number in the version hint, or -1 if it is missing or not a number. */
+/* Returns the number in the version hint, or -1 if it is missing or not a number. */
 static int64_t
 read_hint(LakeArena *arena, ObjectStore *store, const char *directory)
 {
@@ -238,7 +238,7 @@ read_hint(LakeArena *arena, ObjectStore *store, const char *directory)
 	return hint;
 }
 
-/* Return a metadata file's last-updated-ms, or INT64_MIN if it has none. */
+/* Returns a metadata file's last-updated-ms, or INT64_MIN if it has none. */
 static int64_t
 read_last_updated(LakeArena *arena, ObjectStore *store, const char *location)
 {
@@ -295,7 +295,7 @@ is_version_name(const char *name)
 	return metadata_name_parse(name, &parsed);
 }
 
-/* List the metadata files whose names begin with prefix, and then read the hint. */
+/* Lists the metadata files whose names begin with prefix, and then reads the hint. */
 static VersionListing
 list_once(LakeArena *arena, ObjectStore *store, const char *directory, const char *prefix)
 {
@@ -348,7 +348,7 @@ list_versions(LakeArena *arena, ObjectStore *store, const char *directory, const
 	}
 }
 
-/* Remove the files that are numbered lower than the hint from a listing. */
+/* Removes the files that are numbered lower than the hint from a listing. */
 static void
 forget_below_hint(VersionListing *listing)
 {
@@ -358,13 +358,14 @@ forget_below_hint(VersionListing *listing)
 	{
 		MetadataName parsed;
 
-		if (metadata_name_parse(listing->entries[i].name, &parsed) && parsed.number >= listing->hint)
+		if (metadata_name_parse(listing->entries[i].name, &parsed) &&
+			parsed.number >= listing->hint)
 			listing->entries[kept++] = listing->entries[i];
 	}
 	listing->count = kept;
 }
 
-/* Return the name of the newest file, or NULL.  Throws CORRUPT for several tables. */
+/* Returns the name of the newest file, or NULL.  Throws CORRUPT for several tables. */
 static const char *
 choose_newest(VersionListing *listing)
 {

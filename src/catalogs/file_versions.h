@@ -11,7 +11,7 @@
 #define VERSION_HINT_NAME "version-hint.text"
 
 /*
- * Return the location of the newest metadata file in a directory, or NULL if
+ * Returns the location of the newest metadata file in a directory, or NULL if
  * there is none.  README.md describes how it is chosen.  The result for a local
  * directory is cached until the directory changes.  Throws CORRUPT if the directory
  * has the files of several tables.
@@ -28,7 +28,7 @@ extern const char *metadata_refresh_newest(LakeArena *arena, ObjectStore *store,
 										   const char *directory);
 
 /*
- * Return the location of v<number> in a metadata directory, trying each
+ * Returns the location of v<number> in a metadata directory, trying each
  * metadata file suffix, or NULL if there is none.
  */
 extern const char *metadata_find_version(LakeArena *arena, ObjectStore *store,

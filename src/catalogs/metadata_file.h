@@ -47,7 +47,8 @@ extern bool metadata_file_is_committed(LakeArena *arena, ObjectStore *store,
 									   const char *location, const char *current);
 
 /* Like metadata_file_is_committed(), for a current version that is already open. */
-extern bool metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
+extern bool metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store,
+									  const TableCommit *commit,
 									  const char *location, const LakeTable *head);
 
 /*

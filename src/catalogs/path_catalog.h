@@ -14,7 +14,7 @@ typedef bool (*TableLocator) (LakeArena *arena, ObjectStore *store, const char *
 							  TableHandle *handle);
 
 /*
- * Create a catalog, in arena, that returns the table at location for every name,
+ * Creates a catalog, in arena, that returns the table at location for every name,
  * and throws NO_TABLE if there is none.  location is copied.
  */
 extern Catalog *path_catalog_create(LakeArena *arena, ObjectStore *store,

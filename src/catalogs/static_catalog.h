@@ -9,7 +9,7 @@
 #include "table/format.h"
 
 /*
- * Create, in arena, a catalog that resolves every name to location.  The
+ * Creates, in arena, a catalog that resolves every name to location.  The
  * arguments are borrowed.
  */
 extern Catalog *static_catalog_create(LakeArena *arena, ObjectStore *store,

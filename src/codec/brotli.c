@@ -43,7 +43,8 @@ codec_brotli_decompress(CodecContext *context,
 			 (result == BROTLI_DECODER_RESULT_NEEDS_MORE_OUTPUT && dst < dst_end));
 	error = BrotliDecoderGetErrorCode(*state);
 	lake_arena_destroy(scratch);
-	if (error <= BROTLI_DECODER_ERROR_ALLOC_CONTEXT_MODES && error >= BROTLI_DECODER_ERROR_ALLOC_BLOCK_TYPE_TREES)
+	if (error <= BROTLI_DECODER_ERROR_ALLOC_CONTEXT_MODES &&
+		error >= BROTLI_DECODER_ERROR_ALLOC_BLOCK_TYPE_TREES)
 		codec_throw_no_state("Brotli");
 	return result == BROTLI_DECODER_RESULT_SUCCESS && dst == dst_end;
 }

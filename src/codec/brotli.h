@@ -7,12 +7,12 @@
 #include "base/bytes.h"
 #include "codec/codec.h"
 
-/* Decompress one Brotli stream (RFC 7932). */
+/* Decompresses one Brotli stream (RFC 7932). */
 extern bool codec_brotli_decompress(CodecContext *context,
 									const uint8_t *src, size_t src_size,
 									uint8_t *dst, size_t dst_size);
 
-/* Write one Brotli stream. */
+/* Writes one Brotli stream. */
 extern bool codec_brotli_compress(CodecContext *context, int level,
 								  const uint8_t *src, size_t src_size,
 								  LakeBuffer *dst);

@@ -223,7 +223,7 @@ codec_decompress_append(CodecContext *context, LakeCodec codec,
 }
 
 /*
- * Validate level and resolve CODEC_DEFAULT_LEVEL.  Returns 0 for a codec
+ * Validates level and resolve CODEC_DEFAULT_LEVEL.  Returns 0 for a codec
  * without levels.
  */
 static int

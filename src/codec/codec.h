@@ -27,23 +27,23 @@ typedef enum LakeCodec
 } LakeCodec;
 
 /*
- * Return the codec for a CompressionCodec value of parquet.thrift.  Throws
+ * Returns the codec for a CompressionCodec value of parquet.thrift.  Throws
  * UNSUPPORTED for LZO and for unknown values.
  */
 extern LakeCodec codec_from_parquet_id(int32_t id);
 
 /*
- * Return the codec for the avro.codec entry of a file header (Avro
+ * Returns the codec for the avro.codec entry of a file header (Avro
  * specification, "Object Container Files").  Throws CORRUPT if the name is
  * overlong or unprintable, and UNSUPPORTED for any other unknown name.
  */
 extern LakeCodec codec_from_avro_name(LakeBytes name);
 
-/* Return the codec's name for use in messages, as a static string. */
+/* Returns the codec's name for use in messages, as a static string. */
 extern const char *codec_name(LakeCodec codec);
 
 /*
- * Return the codec's avro.codec value as a static string.  Throws INTERNAL if
+ * Returns the codec's avro.codec value as a static string.  Throws INTERNAL if
  * Avro does not have this codec.
  */
 extern const char *codec_avro_name(LakeCodec codec);
@@ -51,11 +51,11 @@ extern const char *codec_avro_name(LakeCodec codec);
 /* Compressor and decompressor states that are reused between calls. */
 typedef struct CodecContext CodecContext;
 
-/* Create a context.  arena owns it and the library states that it acquires. */
+/* Creates a context.  arena owns it and the library states that it acquires. */
 extern CodecContext *codec_context_create(LakeArena *arena);
 
 /*
- * Decompress src into dst.  Throws CORRUPT if the input is malformed or does
+ * Decompresses src into dst.  Throws CORRUPT if the input is malformed or does
  * not decompress to exactly dst_size bytes.
  */
 extern void codec_decompress(CodecContext *context, LakeCodec codec,
@@ -63,7 +63,7 @@ extern void codec_decompress(CodecContext *context, LakeCodec codec,
 							 void *dst, size_t dst_size);
 
 /*
- * Decompress a block whose uncompressed size is unknown, appending it to dst.
+ * Decompresses a block whose uncompressed size is unknown, appending it to dst.
  * Throws CORRUPT on malformed input, and LIMIT if more than limit bytes would
  * be appended.
  *
@@ -78,7 +78,7 @@ extern void codec_decompress_append(CodecContext *context, LakeCodec codec,
 #define CODEC_DEFAULT_LEVEL INT32_MIN
 
 /*
- * Compress src and append the result to dst.  level is a codec-specific level
+ * Compresses src and appends the result to dst.  level is a codec-specific level
  * or CODEC_DEFAULT_LEVEL; codecs without levels ignore it.  Throws INVALID if
  * level is out of range, and INTERNAL if the library fails or the codec is
  * CODEC_LZ4_HADOOP, which is supported only for reading.
@@ -98,19 +98,19 @@ extern bool codec_compress_integers(CodecContext *context, LakeCodec codec,
 									size_t src_size, LakeBuffer *dst);
 
 /*
- * Return true if the codec has compression levels.  If it does, throws INVALID
+ * Returns true if the codec has compression levels.  If it does, throws INVALID
  * unless level is in range or is CODEC_DEFAULT_LEVEL.
  */
 extern bool codec_check_level(LakeCodec codec, int32_t level);
 
 /*
- * Return the codec's CompressionCodec value in parquet.thrift.  Throws
+ * Returns the codec's CompressionCodec value in parquet.thrift.  Throws
  * INTERNAL if Parquet does not have this codec.
  */
 extern int32_t codec_parquet_id(LakeCodec codec);
 
 /*
- * Return the codec named by a table property's value, ignoring case.  avro is
+ * Returns the codec named by a table property's value, ignoring case.  avro is
  * true for Avro files, including manifests, and false for Parquet.
  *
  * Both accept uncompressed, gzip (CODEC_DEFLATE in Avro), snappy and zstd.

@@ -90,26 +90,26 @@ typedef struct BlockDecoder
 	size_t		produced;		/* bytes of dst that have been written */
 } BlockDecoder;
 
-/* Read a little-endian integer of size bytes.  Returns false if the input ends. */
+/* Reads a little-endian integer of size bytes.  Returns false if the input ends. */
 extern bool codec_block_integer(BlockDecoder *block, size_t size, size_t *value);
 
-/* Copy len bytes of input.  Returns false if the input or output is too short. */
+/* Copies len bytes of input.  Returns false if the input or output is too short. */
 extern bool codec_block_literal(BlockDecoder *block, size_t len);
 
 /*
- * Append len bytes that start distance bytes back in the output, and can
+ * Appends len bytes that start distance bytes back in the output, and can
  * overlap their copy.  Returns false if either range is outside the output.
  */
 extern bool codec_block_match(BlockDecoder *block, size_t distance, size_t len);
 
-/* Throw LIMIT to report that decompressed data exceeds limit bytes. */
+/* Throws LIMIT to report that decompressed data exceeds limit bytes. */
 extern _Noreturn void codec_throw_limit(size_t limit);
 
-/* Throw NO_MEMORY to report that the library could not allocate memory. */
+/* Throws NO_MEMORY to report that the library could not allocate memory. */
 extern _Noreturn void codec_throw_no_state(const char *library);
 
 /*
- * Reserve space in dst for the next chunk of streaming output.  start is the
+ * Reserves space in dst for the next chunk of streaming output.  start is the
  * length of dst when decompression began, and limit is the most that may be
  * appended after that point.  Returns the number of bytes the caller may
  * write, from 1 to CODEC_CHUNK_MAX.  Throws LIMIT if the limit has been

@@ -58,7 +58,7 @@ get_state(CodecContext *context)
 }
 
 /*
- * Detect the wrapper from the first two bytes.  Parquet specifies gzip, but
+ * Detects the wrapper from the first two bytes.  Parquet specifies gzip, but
  * some writers produce zlib streams.
  */
 static Wrapper
@@ -76,7 +76,7 @@ destroy_stream(void *arg)
 	inflateEnd(arg);
 }
 
-/* Return the context's zlib state for wrapper, ready for a new stream. */
+/* Returns the context's zlib state for wrapper, ready for a new stream. */
 static z_stream *
 get_stream(CodecContext *context, Wrapper wrapper)
 {
@@ -125,7 +125,7 @@ inflate_chunks(CodecContext *context, Wrapper wrapper, const uint8_t *src, size_
 }
 
 /*
- * Decompress one raw stream, or concatenated gzip or zlib streams.  Returns
+ * Decompresses one raw stream, or concatenated gzip or zlib streams.  Returns
  * true if they yield exactly dst_size bytes.
  */
 static bool
@@ -162,7 +162,7 @@ inflate_all(CodecContext *context, Wrapper wrapper,
 }
 
 /*
- * Decompress one stream in chunks with zlib, checking for interrupts.  See
+ * Decompresses one stream in chunks with zlib, checking for interrupts.  See
  * append_stream() for the arguments and result.
  */
 static bool
@@ -207,7 +207,7 @@ append_chunks(CodecContext *context, Wrapper wrapper,
 }
 
 /*
- * Decompress one stream of unknown size and append it to dst.  Tries
+ * Decompresses one stream of unknown size and appends it to dst.  Tries
  * libdeflate with increasing buffer sizes, then falls back to zlib.
  *
  * Sets *used to the input bytes consumed, or returns false if the input is
@@ -251,7 +251,7 @@ append_stream(CodecContext *context, Wrapper wrapper,
 }
 
 /*
- * Decompress one raw stream, or concatenated gzip or zlib streams, appending
+ * Decompresses one raw stream, or concatenated gzip or zlib streams, appending
  * at most limit bytes in total to dst.
  */
 static bool
@@ -320,7 +320,7 @@ destroy_compressor(void *arg)
 }
 
 /*
- * Return a compressor for level.  libdeflate fixes the level at creation, so a
+ * Returns a compressor for level.  libdeflate fixes the level at creation, so a
  * different level replaces the cached compressor; that is rare.
  */
 static struct libdeflate_compressor *

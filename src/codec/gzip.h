@@ -8,32 +8,32 @@
 #include "base/bytes.h"
 #include "codec/codec.h"
 
-/* Decompress concatenated gzip (RFC 1952) or zlib (RFC 1950) streams. */
+/* Decompresses concatenated gzip (RFC 1952) or zlib (RFC 1950) streams. */
 extern bool codec_gzip_decompress(CodecContext *context,
 								  const uint8_t *src, size_t src_size,
 								  uint8_t *dst, size_t dst_size);
 
-/* Decompress gzip or zlib streams, appending at most limit bytes to dst. */
+/* Decompresses gzip or zlib streams, appending at most limit bytes to dst. */
 extern bool codec_gzip_append(CodecContext *context,
 							  const uint8_t *src, size_t src_size,
 							  LakeBuffer *dst, size_t limit);
 
-/* Decompress one raw deflate stream (RFC 1951), ignoring trailing bytes. */
+/* Decompresses one raw deflate stream (RFC 1951), ignoring trailing bytes. */
 extern bool codec_deflate_decompress(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 uint8_t *dst, size_t dst_size);
 
-/* Decompress a raw deflate stream, appending at most limit bytes to dst. */
+/* Decompresses a raw deflate stream, appending at most limit bytes to dst. */
 extern bool codec_deflate_append(CodecContext *context,
 								 const uint8_t *src, size_t src_size,
 								 LakeBuffer *dst, size_t limit);
 
-/* Write one gzip member. */
+/* Writes one gzip member. */
 extern bool codec_gzip_compress(CodecContext *context, int level,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst);
 
-/* Write one raw deflate stream. */
+/* Writes one raw deflate stream. */
 extern bool codec_deflate_compress(CodecContext *context, int level,
 								   const uint8_t *src, size_t src_size,
 								   LakeBuffer *dst);

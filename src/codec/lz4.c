@@ -18,7 +18,7 @@
 
 #define MIN_MATCH	4
 
-/* Add the extra bytes to a length that fills its four bits of the token. */
+/* Adds the extra bytes to a length that fills its four bits of the token. */
 static bool
 extend_length(BlockDecoder *block, size_t *len)
 {
@@ -30,7 +30,7 @@ extend_length(BlockDecoder *block, size_t *len)
 	return true;
 }
 
-/* Decode the sequences of lz4_Block_format.md.  The last one has no match. */
+/* Decodes the sequences of lz4_Block_format.md.  The last one has no match. */
 static bool
 decode_large_block(BlockDecoder *block)
 {
@@ -54,7 +54,7 @@ decode_large_block(BlockDecoder *block)
 }
 
 /*
- * Decompress a raw block.  Returns the output size, or a negative value if the
+ * Decompresses a raw block.  Returns the output size, or a negative value if the
  * block is corrupt or does not fit in dst_size bytes.
  */
 static int
@@ -82,7 +82,7 @@ codec_lz4_raw_decompress(CodecContext *context,
 }
 
 /*
- * Decompress the format of Hadoop's BlockCompressorStream.  Each frame is an
+ * Decompresses the format of Hadoop's BlockCompressorStream.  Each frame is an
  * uncompressed size followed by blocks, each prefixed with its compressed
  * size.  All sizes are big-endian 32-bit integers.
  */
@@ -132,7 +132,7 @@ destroy_frame_state(void *arg)
 	LZ4F_freeDecompressionContext(arg);
 }
 
-/* Return the context's frame decompressor, ready for a new frame. */
+/* Returns the context's frame decompressor, ready for a new frame. */
 static LZ4F_dctx *
 get_frame_state(CodecContext *context)
 {

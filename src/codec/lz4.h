@@ -7,32 +7,32 @@
 #include "base/bytes.h"
 #include "codec/codec.h"
 
-/* Decompress one raw LZ4 block. */
+/* Decompresses one raw LZ4 block. */
 extern bool codec_lz4_raw_decompress(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 uint8_t *dst, size_t dst_size);
 
-/* Decompress LZ4, trying Hadoop framing, a raw block, then an LZ4 frame. */
+/* Decompresses LZ4, trying Hadoop framing, a raw block, then an LZ4 frame. */
 extern bool codec_lz4_hadoop_decompress(CodecContext *context,
 										const uint8_t *src, size_t src_size,
 										uint8_t *dst, size_t dst_size);
 
-/* Decompress exactly one LZ4 frame. */
+/* Decompresses exactly one LZ4 frame. */
 extern bool codec_lz4_frame_decompress(CodecContext *context,
 									   const uint8_t *src, size_t src_size,
 									   uint8_t *dst, size_t dst_size);
 
-/* Decompress one LZ4 frame, appending at most limit bytes to dst. */
+/* Decompresses one LZ4 frame, appending at most limit bytes to dst. */
 extern bool codec_lz4_frame_append(CodecContext *context,
 								   const uint8_t *src, size_t src_size,
 								   LakeBuffer *dst, size_t limit);
 
-/* Write one raw LZ4 block.  level is ignored. */
+/* Writes one raw LZ4 block.  level is ignored. */
 extern bool codec_lz4_raw_compress(CodecContext *context, int level,
 								   const uint8_t *src, size_t src_size,
 								   LakeBuffer *dst);
 
-/* Write one LZ4 frame.  level is ignored. */
+/* Writes one LZ4 frame.  level is ignored. */
 extern bool codec_lz4_frame_compress(CodecContext *context, int level,
 									 const uint8_t *src, size_t src_size,
 									 LakeBuffer *dst);

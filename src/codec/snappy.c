@@ -37,7 +37,8 @@ decode_element(BlockDecoder *block, size_t tag)
 	switch (tag & 3)
 	{
 		case TAG_LITERAL:
-			return (len < LONG_LITERAL || codec_block_integer(block, len - LONG_LITERAL + 1, &len)) &&
+			return (len < LONG_LITERAL ||
+					codec_block_integer(block, len - LONG_LITERAL + 1, &len)) &&
 				codec_block_literal(block, len + 1);
 		case TAG_COPY_1:
 			return codec_block_integer(block, 1, &distance) &&
@@ -104,7 +105,7 @@ codec_snappy_append(CodecContext *context,
 	return true;
 }
 
-/* Return true if the big-endian checksum at crc matches data. */
+/* Returns true if the big-endian checksum at crc matches data. */
 static bool
 has_crc(const uint8_t *crc, const uint8_t *data, size_t size)
 {

@@ -8,35 +8,35 @@
 #include "base/bytes.h"
 #include "codec/codec.h"
 
-/* Decompress one raw Snappy block. */
+/* Decompresses one raw Snappy block. */
 extern bool codec_snappy_decompress(CodecContext *context,
 									const uint8_t *src, size_t src_size,
 									uint8_t *dst, size_t dst_size);
 
-/* Decompress one raw Snappy block, appending at most limit bytes to dst. */
+/* Decompresses one raw Snappy block, appending at most limit bytes to dst. */
 extern bool codec_snappy_append(CodecContext *context,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst, size_t limit);
 
-/* Decompress one Snappy block and verify the CRC-32 that follows it. */
+/* Decompresses one Snappy block and verifies the CRC-32 that follows it. */
 extern bool codec_snappy_avro_decompress(CodecContext *context,
 										 const uint8_t *src, size_t src_size,
 										 uint8_t *dst, size_t dst_size);
 
 /*
- * Decompress one checksummed Snappy block, appending at most limit bytes to
+ * Decompresses one checksummed Snappy block, appending at most limit bytes to
  * dst.
  */
 extern bool codec_snappy_avro_append(CodecContext *context,
 									 const uint8_t *src, size_t src_size,
 									 LakeBuffer *dst, size_t limit);
 
-/* Write one raw Snappy block.  level is ignored. */
+/* Writes one raw Snappy block.  level is ignored. */
 extern bool codec_snappy_compress(CodecContext *context, int level,
 								  const uint8_t *src, size_t src_size,
 								  LakeBuffer *dst);
 
-/* Write one Snappy block and the CRC-32 of src.  level is ignored. */
+/* Writes one Snappy block and the CRC-32 of src.  level is ignored. */
 extern bool codec_snappy_avro_compress(CodecContext *context, int level,
 									   const uint8_t *src, size_t src_size,
 									   LakeBuffer *dst);

@@ -40,7 +40,7 @@ get_state(CodecContext *context)
 	return state;
 }
 
-/* Decompress some of the input.  Returns the library's result. */
+/* Decompresses some of the input.  Returns the library's result. */
 static size_t
 decompress_step(CodecContext *context, ZSTD_outBuffer * out, ZSTD_inBuffer * in)
 {
@@ -85,7 +85,7 @@ codec_zstd_decompress(CodecContext *context,
 }
 
 /*
- * Reserve the content size declared by the first frame, which can let the
+ * Reserves the content size declared by the first frame, which can let the
  * library bypass its window buffer.  Ignore a size above limit or above about
  * 64 times the input size; dst then grows as output is produced.
  */

@@ -8,22 +8,22 @@
 #include "base/bytes.h"
 #include "codec/codec.h"
 
-/* Decompress concatenated Zstandard frames (RFC 8878). */
+/* Decompresses concatenated Zstandard frames (RFC 8878). */
 extern bool codec_zstd_decompress(CodecContext *context,
 								  const uint8_t *src, size_t src_size,
 								  uint8_t *dst, size_t dst_size);
 
-/* Decompress Zstandard frames, appending at most limit bytes to dst. */
+/* Decompresses Zstandard frames, appending at most limit bytes to dst. */
 extern bool codec_zstd_append(CodecContext *context,
 							  const uint8_t *src, size_t src_size,
 							  LakeBuffer *dst, size_t limit);
 
-/* Write one Zstandard frame. */
+/* Writes one Zstandard frame. */
 extern bool codec_zstd_compress(CodecContext *context, int level,
 								const uint8_t *src, size_t src_size,
 								LakeBuffer *dst);
 
-/* Write one Zstandard frame, with parameters that suit 64-bit integers. */
+/* Writes one Zstandard frame, with parameters that suit 64-bit integers. */
 extern bool codec_zstd_compress_integers(CodecContext *context, const uint8_t *src,
 										 size_t src_size, LakeBuffer *dst);
 

@@ -61,7 +61,7 @@ parse_timestamp(LakeArena *arena, char *text, LakeTypeKind kind, int64_t *value)
 		 text_parse_timestamp(lake_printf(arena, "%s:00", text), len + 3, digits, true, value));
 }
 
-/* Parse text that is not empty as any type but a string.  May modify text. */
+/* Parses text that is not empty as any type but a string.  May modify text. */
 static bool
 parse_scalar(LakeArena *arena, const LakeType *type, char *text, LakeValue *value)
 {

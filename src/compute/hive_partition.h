@@ -8,15 +8,15 @@
 #include "types/value.h"
 
 /*
- * Find the next directory of the form key=value in a file's location, and
- * advance *position past it.  *key and the string *text, which can be NULL, are
+ * Finds the next directory of the form key=value in a file's location, and
+ * advances *position past it.  *key and the string *text, which can be NULL, are
  * percent-decoded into arena.  Returns false if there are no more.
  */
 extern bool hive_next_partition(LakeArena *arena, const char **position, const char **key,
 								LakeValue *text);
 
 /*
- * Convert the text of a partition value to a type.  *value borrows from text or
+ * Converts the text of a partition value to a type.  *value borrows from text or
  * is allocated in arena.  Returns false if the text is invalid for the type.
  */
 extern bool hive_parse_value(LakeArena *arena, const LakeType *type, const LakeValue *text,

@@ -68,19 +68,19 @@ partition_key_put(uint8_t *end, ValueForm form, const LakeValue *value)
 	return end;
 }
 
-/* Append one value to key.  form is ignored if the value is NULL. */
+/* Appends one value to key.  form is ignored if the value is NULL. */
 extern void partition_key_append(LakeBuffer *key, ValueForm form,
 								 const LakeValue *value);
 
 /*
- * Append to key a byte string that identifies a partition: keys are equal
+ * Appends to key a byte string that identifies a partition: keys are equal
  * when both the spec and the tuple are equal.
  */
 extern void partition_values_key(const LakePartitionSpec *spec,
 								 const LakeValue *values, LakeBuffer *key);
 
 /*
- * Return a deep copy of a partition tuple in arena, with NaNs canonicalized.
+ * Returns a deep copy of a partition tuple in arena, with NaNs canonicalized.
  */
 extern const LakeValue *partition_values_copy(LakeArena *arena,
 											  const LakePartitionSpec *spec,

@@ -142,7 +142,7 @@ copy_values(LakeArena *arena, Predicate *leaf, const Predicate *from)
 }
 
 /*
- * Sort and deduplicate a [NOT] IN list. An empty list becomes a constant, and
+ * Sorts and deduplicate a [NOT] IN list. An empty list becomes a constant, and
  * a single value becomes = or <>.
  */
 static void
@@ -167,7 +167,7 @@ normalize_list(Predicate *leaf)
 }
 
 /*
- * Compile the pattern, and use a simpler operator if it has no wildcards or
+ * Compiles the pattern, and use a simpler operator if it has no wildcards or
  * consists only of %.
  */
 static void
@@ -243,7 +243,7 @@ static Predicate *normalize(LakeArena *arena, const Predicate *from,
 							bool negate, int depth);
 
 /*
- * Add a normalized child to an AND or OR node, flattening nested nodes and
+ * Adds a normalized child to an AND or OR node, flattening nested nodes and
  * dropping neutral constants. Returns false if the child is a constant that
  * determines the node's result.
  */
@@ -297,7 +297,7 @@ normalize_combination(LakeArena *arena, const Predicate *from, bool negate,
 	return node->child_count == 1 ? node->children[0] : node;
 }
 
-/* Return a normalized copy of from, or of NOT from if negate is set. */
+/* Returns a normalized copy of from, or of NOT from if negate is set. */
 static Predicate *
 normalize(LakeArena *arena, const Predicate *from, bool negate, int depth)
 {
@@ -344,7 +344,7 @@ predicate_normalize(LakeArena *arena, const Predicate *predicate)
 	return result;
 }
 
-/* Copy the leaf types. They are primitive, so a shallow copy suffices. */
+/* Copies the leaf types. They are primitive, so a shallow copy suffices. */
 static void
 own_types(LakeArena *arena, Predicate *node)
 {
@@ -418,7 +418,7 @@ predicate_leaf_count(const Predicate *predicate)
 	return count;
 }
 
-/* Append text in quotes, doubling any embedded quote characters. */
+/* Appends text in quotes, doubling any embedded quote characters. */
 static void
 append_quoted(LakeBuffer *out, const char *text, char quote)
 {
@@ -432,7 +432,7 @@ append_quoted(LakeBuffer *out, const char *text, char quote)
 	buffer_append_byte(out, (uint8_t) quote);
 }
 
-/* Append the dotted path of a field. */
+/* Appends the dotted path of a field. */
 static void
 append_name(LakeBuffer *out, const LakeSchema *schema, int32_t field_id)
 {
@@ -456,14 +456,15 @@ append_name(LakeBuffer *out, const LakeSchema *schema, int32_t field_id)
 		append_quoted(out, field->name, '"');
 	if (field->id != field_id)
 	{
-		LakeSchema	members = {.field_count = field->type->field_count, .fields = field->type->fields};
+		LakeSchema	members = {.field_count = field->type->field_count,
+		.fields = field->type->fields};
 
 		buffer_append_byte(out, '.');
 		append_name(out, &members, field_id);
 	}
 }
 
-/* Append a value as an SQL literal. */
+/* Appends a value as an SQL literal. */
 static void
 append_value(LakeBuffer *out, const LakeType *type, const LakeValue *value)
 {

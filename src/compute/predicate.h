@@ -65,15 +65,15 @@ struct Predicate
 	const struct LikePattern *like; /* compiled pattern of LIKE or ILIKE */
 };
 
-/* Create a TRUE or FALSE node in arena. */
+/* Creates a TRUE or FALSE node in arena. */
 extern Predicate *predicate_constant(LakeArena *arena, bool value);
 
-/* Create an AND, OR or NOT node in arena. The children array is borrowed. */
+/* Creates an AND, OR or NOT node in arena. The children array is borrowed. */
 extern Predicate *predicate_combine(LakeArena *arena, PredicateOp op,
 									Predicate **children, int count);
 
 /*
- * Create a leaf in arena that tests field against count literals. The values
+ * Creates a leaf in arena that tests field against count literals. The values
  * array is copied; the bytes it points to and the field's type are borrowed.
  */
 extern Predicate *predicate_leaf(LakeArena *arena, PredicateOp op,
@@ -81,7 +81,7 @@ extern Predicate *predicate_leaf(LakeArena *arena, PredicateOp op,
 								 const LakeValue *values, int count);
 
 /*
- * Return a normalized copy in arena: NOT is pushed into the leaves, AND and
+ * Returns a normalized copy in arena: NOT is pushed into the leaves, AND and
  * OR are flattened, constants are folded, IN lists are sorted and
  * deduplicated, LIKE patterns are compiled and leaves are numbered. Only the
  * types are borrowed. Throws LIMIT if the tree is too deep.  Contradictory terms
@@ -90,11 +90,11 @@ extern Predicate *predicate_leaf(LakeArena *arena, PredicateOp op,
 extern Predicate *predicate_normalize(LakeArena *arena,
 									  const Predicate *predicate);
 
-/* Count the leaves, excluding TRUE and FALSE nodes. */
+/* Counts the leaves, excluding TRUE and FALSE nodes. */
 extern int	predicate_leaf_count(const Predicate *predicate);
 
 /*
- * Return a normalized predicate, in arena, that matches the rows that fail
+ * Returns a normalized predicate, in arena, that matches the rows that fail
  * the given normalized predicate or have a NULL in one of its columns. If
  * predicate_may_match() returns false for the result, every row satisfies the
  * original predicate.
@@ -103,12 +103,12 @@ extern Predicate *predicate_complement(LakeArena *arena,
 									   const Predicate *predicate);
 
 /*
- * Return a normalized deep copy in arena, including the types of the leaves.
+ * Returns a normalized deep copy in arena, including the types of the leaves.
  */
 extern Predicate *predicate_copy(LakeArena *arena, const Predicate *predicate);
 
 /*
- * Format a predicate for EXPLAIN, in arena: "(a >= 3 AND b IN ('x', 'y'))".
+ * Formats a predicate for EXPLAIN, in arena: "(a >= 3 AND b IN ('x', 'y'))".
  * Long lists are abbreviated. Fields are shown by ID if schema is NULL or
  * does not contain them.
  */
@@ -123,7 +123,7 @@ typedef bool (*ValueLookup) (void *arg, const Predicate *leaf,
 							 const LakeValue *value);
 
 /*
- * Return the index of the first value of a normalized leaf that is >= value,
+ * Returns the index of the first value of a normalized leaf that is >= value,
  * or value_count if there is none.
  */
 extern int	predicate_lower_value(const Predicate *leaf,

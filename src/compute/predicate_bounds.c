@@ -35,7 +35,7 @@ typedef struct KnownBounds
 	bool		is_one_value;	/* all values but NaN equal bounds.lower */
 } KnownBounds;
 
-/* Discard unreliable bounds and compute the derived flags. */
+/* Discards unreliable bounds and computes the derived flags. */
 static void
 validate_bounds(const LakeType *type, KnownBounds *known)
 {
@@ -86,7 +86,7 @@ upper_is_below(const Predicate *leaf, const KnownBounds *known,
 		(or_equal ? 0 : -1);
 }
 
-/* Test a comparison with the literal NaN, which is the greatest value. */
+/* Tests a comparison with the literal NaN, which is the greatest value. */
 static bool
 may_match_nan(PredicateOp op, const KnownBounds *known)
 {
@@ -203,7 +203,7 @@ starts_with(LakeBytes text, LakeBytes prefix)
 }
 
 /*
- * Test whether the bounds overlap the range of strings that start with the
+ * Tests whether the bounds overlap the range of strings that start with the
  * pattern's literal prefix.
  */
 static bool

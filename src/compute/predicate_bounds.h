@@ -32,7 +32,7 @@ typedef bool (*BoundsLookup) (void *arg, int32_t field_id,
 							  const LakeType *type, LakeBounds *bounds);
 
 /*
- * Return false only if the bounds prove that no row satisfies the normalized
+ * Returns false only if the bounds prove that no row satisfies the normalized
  * predicate. arg is passed to lookup. NaN and signed zeros compare as in
  * PostgreSQL. Inverted bounds, NaN bounds and uuid bounds are ignored.
  */

@@ -88,7 +88,7 @@ load_column(PredicateEvaluator *evaluator, const EvalLeaf *leaf)
 	return column->vector;
 }
 
-/* Keep the rows whose flag in nulls equals wanted (0 or 1). */
+/* Keeps the rows whose flag in nulls equals wanted (0 or 1). */
 static uint32_t
 filter_nulls(const uint8_t *nulls, uint8_t wanted, uint32_t *selection,
 			 uint32_t count)
@@ -122,7 +122,7 @@ fill_indexes(uint32_t *indexes, uint32_t count)
 		indexes[i] = i;
 }
 
-/* Evaluate the leaf for every dictionary entry and fill leaf->map. */
+/* Evaluates the leaf for every dictionary entry and fills leaf->map. */
 static void
 make_map(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 		 const LakeDictionary *dict)
@@ -163,7 +163,7 @@ make_map(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 		memcpy(to + i * (size_t) (width), \
 			   from + codes[selection[i]] * (size_t) (width), width)
 
-/* Test only the dictionary entries that the selected rows refer to. */
+/* Tests only the dictionary entries that the selected rows refer to. */
 static uint32_t
 filter_gathered(PredicateEvaluator *evaluator, const EvalLeaf *leaf,
 				const LakeDictionary *dict, const uint32_t *codes,
@@ -212,7 +212,7 @@ filter_codes(const uint8_t *map, const uint32_t *codes, uint32_t *selection,
 }
 
 /*
- * Filter a dictionary-encoded vector. Evaluating the whole dictionary is
+ * Filters a dictionary-encoded vector. Evaluating the whole dictionary is
  * wasteful for a few rows, so wait until the number of rows tested reaches
  * half its size.
  */
@@ -273,7 +273,7 @@ filter_leaf(PredicateEvaluator *evaluator, EvalLeaf *leaf,
 static uint32_t filter_node(PredicateEvaluator *evaluator, EvalNode *node,
 							uint32_t *selection, uint32_t count);
 
-/* Evaluate OR, testing each child only on rows that have not matched yet. */
+/* Evaluates OR, testing each child only on rows that have not matched yet. */
 static uint32_t
 filter_or(PredicateEvaluator *evaluator, EvalNode *node, uint32_t *selection,
 		  uint32_t count)
@@ -344,7 +344,7 @@ predicate_evaluate(PredicateEvaluator *evaluator, uint32_t *selection,
 	return filter_node(evaluator, evaluator->root, selection, in_count);
 }
 
-/* Return the index of the field's column, adding it if necessary. */
+/* Returns the index of the field's column, adding it if necessary. */
 static int
 find_column(PredicateEvaluator *evaluator, int32_t field_id)
 {
@@ -358,7 +358,7 @@ find_column(PredicateEvaluator *evaluator, int32_t field_id)
 	return i;
 }
 
-/* Find a child leaf into which a condition on column can be merged. */
+/* Finds a child leaf into which a condition on column can be merged. */
 static EvalLeaf *
 find_sibling(EvalNode *node, int column)
 {

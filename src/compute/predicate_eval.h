@@ -17,7 +17,7 @@ typedef struct PredicateEvaluator PredicateEvaluator;
 typedef const LakeVector *(*VectorLoader) (void *arg, int32_t field_id);
 
 /*
- * Create an evaluator in arena. The predicate must be normalized and must
+ * Creates an evaluator in arena. The predicate must be normalized and must
  * outlive the evaluator. arg is passed to load.
  */
 extern PredicateEvaluator *predicate_evaluator_create(LakeArena *arena,
@@ -26,7 +26,7 @@ extern PredicateEvaluator *predicate_evaluator_create(LakeArena *arena,
 													  void *arg);
 
 /*
- * Filter selection in place and return the number of matching rows. selection
+ * Filters selection in place and returns the number of matching rows. selection
  * holds in_count ascending row numbers below BATCH_MAX_ROWS. Each call starts
  * a new batch. Loaded vectors must have the layout that batch.h defines for
  * their type.

@@ -89,7 +89,7 @@ byte_matches(const LikePiece *piece, size_t index, uint8_t byte)
 	return (byte | piece->ignored[index]) == piece->bytes[index];
 }
 
-/* Compare a piece without wildcards with as many bytes of text. */
+/* Compares a piece without wildcards with as many bytes of text. */
 static inline bool
 piece_equals(const LikePiece *piece, const uint8_t *text)
 {
@@ -105,7 +105,7 @@ piece_equals(const LikePiece *piece, const uint8_t *text)
 	return i == piece->len;
 }
 
-/* Match piece at the start of text. Returns the bytes consumed, or -1. */
+/* Matches piece at the start of text. Returns the bytes consumed, or -1. */
 static ptrdiff_t
 match_start(const LikePiece *piece, const uint8_t *text, size_t len)
 {
@@ -127,7 +127,7 @@ match_start(const LikePiece *piece, const uint8_t *text, size_t len)
 	return (ptrdiff_t) pos;
 }
 
-/* Match piece at the end of text. Returns the bytes consumed, or -1. */
+/* Matches piece at the end of text. Returns the bytes consumed, or -1. */
 static ptrdiff_t
 match_end(const LikePiece *piece, const uint8_t *text, size_t len)
 {
@@ -156,7 +156,7 @@ match_end(const LikePiece *piece, const uint8_t *text, size_t len)
 }
 
 /*
- * Implement find_piece() for a piece without wildcards that can start at the
+ * Implements find_piece() for a piece without wildcards that can start at the
  * first "starts" bytes of text, which must be at least eight.
  *
  * The first and the last byte of the piece are compared at eight positions at
@@ -194,7 +194,7 @@ find_by_words(const LikePiece *piece, const uint8_t *text, size_t starts)
 	return NULL;
 }
 
-/* Return a pointer just past the leftmost match, or NULL if there is none. */
+/* Returns a pointer just past the leftmost match, or NULL if there is none. */
 static const uint8_t *
 find_piece(const LikePiece *piece, const uint8_t *text, const uint8_t *end)
 {

@@ -29,27 +29,27 @@ typedef struct LikePattern
 } LikePattern;
 
 /*
- * Compile a UTF-8 pattern into arena, copying its bytes. Backslash is the
+ * Compiles a UTF-8 pattern into arena, copying its bytes. Backslash is the
  * escape character; a trailing backslash matches itself. If ignore_case is
  * set, the letters a to z also match A to Z.
  */
 extern LikePattern *like_compile(LakeArena *arena, LakeBytes pattern, bool ignore_case);
 
-/* Test whether the whole UTF-8 string matches. */
+/* Tests whether the whole UTF-8 string matches. */
 extern bool like_matches(const LikePattern *pattern, LakeBytes text);
 
-/* Evaluate ILIKE, for a lower-case pattern that was compiled with ignore_case. */
+/* Evaluates ILIKE, for a lower-case pattern that was compiled with ignore_case. */
 extern bool like_matches_folded(const LikePattern *pattern, const CaseFolding *folding,
 								LakeBytes text);
 
-/* Return the bytes before the first wildcard, borrowed from the pattern. */
+/* Returns the bytes before the first wildcard, borrowed from the pattern. */
 extern LakeBytes like_prefix(const LikePattern *pattern);
 
 /* Is the pattern a literal prefix followed only by %? */
 extern bool like_is_prefix(const LikePattern *pattern);
 
 /*
- * Return prefix with its special characters escaped and % appended, in arena.
+ * Returns prefix with its special characters escaped and % appended, in arena.
  */
 extern LakeBytes like_from_prefix(LakeArena *arena, LakeBytes prefix);
 

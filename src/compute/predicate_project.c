@@ -54,7 +54,7 @@ apply(const Projection *projection, const LakeValue *value, LakeValue *result)
 }
 
 /*
- * Build a leaf from the transformed literals. If widen is set, also include n
+ * Builds a leaf from the transformed literals. If widen is set, also include n
  * + 1 for each negative result n; see project_time().
  */
 static Predicate *
@@ -102,7 +102,7 @@ project_bucket(const Projection *projection)
 }
 
 /*
- * Add step times the type's smallest unit to value. Returns false on
+ * Adds step times the type's smallest unit to value. Returns false on
  * overflow.
  */
 static bool
@@ -122,7 +122,7 @@ adjacent_value(const LakeType *type, const LakeValue *value, int step,
 }
 
 /*
- * Convert the literal of a <, <=, > or >= leaf to an inclusive limit, not yet
+ * Converts the literal of a <, <=, > or >= leaf to an inclusive limit, not yet
  * transformed. Returns false on overflow.
  */
 static bool
@@ -144,7 +144,7 @@ is_ordering(PredicateOp op)
 }
 
 /*
- * Project through year, month, day or hour. Iceberg's Java library before
+ * Projects through year, month, day or hour. Iceberg's Java library before
  * 0.11 rounded times before 1970 toward zero, so stored partition values may
  * be one too high. Negative upper limits and equality values are widened to
  * allow for that.
@@ -192,7 +192,7 @@ wraps(const Projection *projection, const LakeValue *value)
 	}
 }
 
-/* Match the partition values that wrapped while a long column was an int. */
+/* Matches the partition values that wrapped while a long column was an int. */
 static Predicate *
 wrapped_as_int(const Projection *projection)
 {
@@ -206,7 +206,7 @@ wrapped_as_int(const Projection *projection)
 }
 
 /*
- * Extend an upper limit to match the highest partition values too, because
+ * Extends an upper limit to match the highest partition values too, because
  * the lowest integers can wrap around to them.
  */
 static Predicate *
@@ -253,7 +253,7 @@ project_truncated_number(const Projection *projection)
 					  partition_leaf(projection, PREDICATE_LE, &result, 1));
 }
 
-/* Project [NOT] LIKE through truncate, using the pattern's literal prefix. */
+/* Projects [NOT] LIKE through truncate, using the pattern's literal prefix. */
 static Predicate *
 project_truncated_like(const Projection *projection)
 {

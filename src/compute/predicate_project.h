@@ -9,7 +9,7 @@
 #include "compute/transform.h"
 
 /*
- * Compute the inclusive projection of a normalized predicate onto spec: if a
+ * Computes the inclusive projection of a normalized predicate onto spec: if a
  * row matches the predicate, its partition tuple matches the result. The
  * result is normalized, is allocated in arena, and uses the IDs and borrows
  * the types of the partition fields. Iceberg spec, "Scan Planning".

@@ -210,7 +210,7 @@ static const struct
 };
 
 /*
- * Return a literal as an int64. Vectors also use that layout for decimals of
+ * Returns a literal as an int64. Vectors also use that layout for decimals of
  * up to 18 digits.
  */
 static int64_t
@@ -298,7 +298,7 @@ init_list(PredicateTerm *term, LakeArena *arena, const Predicate *leaf,
 }
 
 /*
- * Choose the filter for the literal NaN, which equals itself and is greater
+ * Chooses the filter for the literal NaN, which equals itself and is greater
  * than every other value.
  */
 static TermFilter

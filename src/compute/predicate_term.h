@@ -40,7 +40,7 @@ struct PredicateTerm
 };
 
 /*
- * Prepare term for a normalized leaf other than IS [NOT] NULL and for vectors
+ * Prepares term for a normalized leaf other than IS [NOT] NULL and for vectors
  * of the given layout. Allocates in arena and borrows from leaf. Throws
  * INTERNAL if the type is not comparable.
  */

@@ -50,7 +50,7 @@ row_digester_create(LakeArena *arena, int column_count)
 	return digester;
 }
 
-/* Mix value into state. With either argument fixed, this is a bijection. */
+/* Mixes value into state. With either argument fixed, this is a bijection. */
 static inline uint64_t
 mix(uint64_t state, uint64_t value)
 {
@@ -89,7 +89,7 @@ digest_integer(uint64_t value)
 	};
 }
 
-/* Return the bits of a float, mapping all NaNs to one value. */
+/* Returns the bits of a float, mapping all NaNs to one value. */
 static inline uint64_t
 single_bits(float value)
 {
@@ -174,7 +174,7 @@ digest_list(const RowDigester *digester, const LakeVector *vector,
 	return digest;
 }
 
-/* Sum the digests of the entries, so that their order does not matter. */
+/* Sums the digests of the entries, so that their order does not matter. */
 static RowDigest
 digest_map(const RowDigester *digester, const LakeVector *vector, uint32_t row)
 {
@@ -216,7 +216,7 @@ digest_value(const RowDigester *digester, const LakeVector *vector,
 /* ---- columns ---- */
 
 /*
- * Mix a plain scalar column into digests. Inlining with a constant layout
+ * Mixes a plain scalar column into digests. Inlining with a constant layout
  * removes the switch from the loop.
  */
 static ALWAYS_INLINE void

@@ -19,13 +19,13 @@ typedef struct RowDigest
 typedef struct RowDigester RowDigester;
 
 /*
- * Create a digester in arena. It is seeded randomly, so digests from
+ * Creates a digester in arena. It is seeded randomly, so digests from
  * different digesters cannot be compared.
  */
 extern RowDigester *row_digester_create(LakeArena *arena, int column_count);
 
 /*
- * Store the digest of row selection[i] in digests[i], for count rows. columns
+ * Stores the digest of row selection[i] in digests[i], for count rows. columns
  * has one vector per column, whose layout (see batch.h) must not vary between
  * calls.
  *

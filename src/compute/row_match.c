@@ -77,7 +77,7 @@ home(const RowMatch *match, const RowDigest *digest)
 	return (size_t) digest->low & (match->slot_count - 1);
 }
 
-/* Return the digest's slot, or the free slot in which to insert it. */
+/* Returns the digest's slot, or the free slot in which to insert it. */
 static MatchSlot *
 find_slot(const RowMatch *match, const RowDigest *digest)
 {
@@ -110,7 +110,7 @@ grow_slots(RowMatch *match)
 	return true;
 }
 
-/* Free a slot, shifting later entries back to keep probe sequences intact. */
+/* Frees a slot, shifting later entries back to keep probe sequences intact. */
 static void
 remove_slot(RowMatch *match, MatchSlot *slot)
 {
@@ -135,7 +135,7 @@ remove_slot(RowMatch *match, MatchSlot *slot)
 
 /* ---- rows ---- */
 
-/* Allocate a row entry. Returns its index + 1, or 0 at the memory limit. */
+/* Allocates a row entry. Returns its index + 1, or 0 at the memory limit. */
 static uint32_t
 new_row(RowMatch *match)
 {
@@ -158,7 +158,7 @@ new_row(RowMatch *match)
 	return ++match->row_count;
 }
 
-/* Remove the slot's first row, and free the slot if it becomes empty. */
+/* Removes the slot's first row, and frees the slot if it becomes empty. */
 static MatchRowLocation
 take_row(RowMatch *match, MatchSlot *slot)
 {

@@ -26,13 +26,13 @@ typedef enum MatchResult
 typedef struct RowMatch RowMatch;
 
 /*
- * Create an empty table in arena. It does not grow beyond max_bytes, but the
+ * Creates an empty table in arena. It does not grow beyond max_bytes, but the
  * initial few kilobytes are always allocated.
  */
 extern RowMatch *row_match_create(LakeArena *arena, size_t max_bytes);
 
 /*
- * Add a row of set 0 or 1. If the other set has an unmatched row with this
+ * Adds a row of set 0 or 1. If the other set has an unmatched row with this
  * digest, remove that row and return its location in *partner. Otherwise
  * store a copy of digest and place, memory permitting.
  */
@@ -41,7 +41,7 @@ extern MatchResult row_match_add(RowMatch *match, int set,
 								 const MatchRowLocation *place, MatchRowLocation *partner);
 
 /*
- * Remove an arbitrary unmatched row and return it in the output arguments.
+ * Removes an arbitrary unmatched row and returns it in the output arguments.
  * Returns false if the table is empty.
  */
 extern bool row_match_take(RowMatch *match, int *set, RowDigest *digest,

@@ -30,7 +30,7 @@ struct TopN
 	LakeInt128	gathered[BATCH_MAX_ROWS];
 };
 
-/* Return a negative result if a sorts before b, and a positive one if after. */
+/* Returns a negative result if a sorts before b, and a positive one if after. */
 static int
 compare(const TopNOrder *order, const LakeValue *a, const LakeValue *b)
 {
@@ -212,7 +212,7 @@ top_n_may_qualify(const TopN *top, const TopNBest *best)
 		compare(&top->order, &best->value, threshold) < (top->keeps_ties ? 1 : 0);
 }
 
-/* Keep the elements of an array of values that pass a non-NULL threshold. */
+/* Keeps the elements of an array of values that pass a non-NULL threshold. */
 static uint32_t
 filter_values(TopN *top, VectorLayout layout, const void *values, uint32_t *selection,
 			  uint32_t count)
@@ -240,7 +240,7 @@ filter_values(TopN *top, VectorLayout layout, const void *values, uint32_t *sele
 	}
 
 /*
- * Copy the values of the selected rows to the same indexes of top->gathered.
+ * Copies the values of the selected rows to the same indexes of top->gathered.
  * Lists the indexes of non-NULL ones in top->passed, and returns their number.
  */
 static uint32_t
@@ -280,7 +280,8 @@ top_n_filter(TopN *top, const LakeVector *vector, uint32_t *selection, uint32_t 
 	if (threshold == NULL)
 		return count;
 	/* The filters compare a whole batch without checking for interrupts. */
-	if (!threshold->is_null && lake_type_has_bytes(top->order.type) && threshold->bytes.len > LAKE_SHORT_VALUE)
+	if (!threshold->is_null && lake_type_has_bytes(top->order.type) &&
+		threshold->bytes.len > LAKE_SHORT_VALUE)
 		return count;
 	if (!threshold->is_null && vector->nulls == NULL && vector->dict == NULL)
 		return filter_values(top, vector->layout, vector->values, selection, count);

@@ -34,14 +34,14 @@ typedef struct TopNBest
 
 typedef struct TopN TopN;
 
-/* Derive *best from bounds, leaving its index unchanged. */
+/* Derives *best from bounds, leaving its index unchanged. */
 extern void top_n_best(const TopNOrder *order, const LakeBounds *bounds, TopNBest *best);
 
-/* Sort by value, with unknown ones first, and then by index. */
+/* Sorts by value, with unknown ones first, and then by index. */
 extern void top_n_sort(const TopNOrder *order, TopNBest *items, int count);
 
 /*
- * Create a TopN in arena, borrowing the type.  limit is at most
+ * Creates a TopN in arena, borrowing the type.  limit is at most
  * TOP_N_MAX_LIMIT, and 0 means that everything qualifies.  If keeps_ties is set,
  * values equal to the threshold still qualify, as they must if there are further
  * sort keys.
@@ -49,31 +49,31 @@ extern void top_n_sort(const TopNOrder *order, TopNBest *items, int count);
 extern TopN *top_n_create(LakeArena *arena, const TopNOrder *order, uint32_t limit,
 						  bool keeps_ties);
 
-/* Return the order, which the TopN owns. */
+/* Returns the order, which the TopN owns. */
 extern const TopNOrder *top_n_order(const TopN *top);
 
-/* Forget all values, and set a new limit.  0 means that everything qualifies. */
+/* Forgets all values, and sets a new limit.  0 means that everything qualifies. */
 extern void top_n_reset(TopN *top, uint32_t limit);
 
-/* Add the value of one row, copying its bytes. */
+/* Adds the value of one row, copying its bytes. */
 extern void top_n_add(TopN *top, const LakeValue *value);
 
-/* Add count selected rows of a vector. */
+/* Adds count selected rows of a vector. */
 extern void top_n_add_rows(TopN *top, const LakeVector *vector, const uint32_t *selection,
 						   uint32_t count);
 
 /*
- * Return the threshold, valid until the next change, or NULL if there are
+ * Returns the threshold, valid until the next change, or NULL if there are
  * fewer values than the limit.  With a limit of 1, this is the first value.
  */
 extern const LakeValue *top_n_threshold(const TopN *top);
 
-/* Return false if no row can qualify. */
+/* Returns false if no row can qualify. */
 extern bool top_n_may_qualify(const TopN *top, const TopNBest *best);
 
 /*
- * Remove the rows that do not qualify from a selection of at most
- * BATCH_MAX_ROWS rows, and return the number of remaining ones.
+ * Removes the rows that do not qualify from a selection of at most
+ * BATCH_MAX_ROWS rows, and returns the number of remaining ones.
  */
 extern uint32_t top_n_filter(TopN *top, const LakeVector *vector, uint32_t *selection,
 							 uint32_t count);

@@ -34,7 +34,7 @@ static const struct
 	{"void", TRANSFORM_VOID, false},
 };
 
-/* Parse a suffix such as "[16]". The number must be a positive int32. */
+/* Parses a suffix such as "[16]". The number must be a positive int32. */
 static bool
 parse_parameter(const char *text, int32_t *parameter)
 {
@@ -136,7 +136,7 @@ transform_result_type(LakeArena *arena, const LakeTransform *transform,
 	return type;
 }
 
-/* Hash a value for the bucket transform. Iceberg spec, Appendix B. */
+/* Hashes a value for the bucket transform. Iceberg spec, Appendix B. */
 static int32_t
 hash_value(const LakeType *source, const LakeValue *value)
 {
@@ -162,7 +162,7 @@ hash_value(const LakeType *source, const LakeValue *value)
 }
 
 /*
- * Shorten a string or binary value to width, or round a number down to a
+ * Shortens a string or binary value to width, or round a number down to a
  * multiple of width. Integers near the minimum wrap around, as in Java.
  */
 static void
@@ -196,7 +196,7 @@ truncate_value(const LakeType *source, int32_t width, const LakeValue *value,
 	}
 }
 
-/* Return the number of units per second of a timestamp type. */
+/* Returns the number of units per second of a timestamp type. */
 static int64_t
 units_per_second(const LakeType *source)
 {
@@ -212,7 +212,7 @@ days_of(const LakeType *source, int64_t value)
 	return bits_floor_div(value, units_per_second(source) * SECONDS_PER_DAY);
 }
 
-/* Convert days since 1970-01-01 to whole years or months since then. */
+/* Converts days since 1970-01-01 to whole years or months since then. */
 static int64_t
 year_or_month(TransformKind kind, int64_t days)
 {

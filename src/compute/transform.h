@@ -56,13 +56,13 @@ typedef struct LakePartitionSpec
 } LakePartitionSpec;
 
 /*
- * Parse a transform such as "bucket[16]", ignoring case. text is copied into
+ * Parses a transform such as "bucket[16]", ignoring case. text is copied into
  * arena. Unrecognized or malformed text yields TRANSFORM_UNKNOWN.
  */
 extern LakeTransform transform_parse(LakeArena *arena, const char *text);
 
 /*
- * Return the transform's result type, which is either source itself or
+ * Returns the transform's result type, which is either source itself or
  * allocated in arena. Returns NULL if the transform does not accept source.
  */
 extern const LakeType *transform_result_type(LakeArena *arena,
@@ -70,7 +70,7 @@ extern const LakeType *transform_result_type(LakeArena *arena,
 											 const LakeType *source);
 
 /*
- * Apply the transform to a value of type source; NULL maps to NULL. *result
+ * Applies the transform to a value of type source; NULL maps to NULL. *result
  * may borrow bytes from value. Throws INTERNAL if the transform does not
  * accept the type.
  */
@@ -78,7 +78,7 @@ extern void transform_apply(const LakeTransform *transform,
 							const LakeType *source, const LakeValue *value,
 							LakeValue *result);
 
-/* Return true if the spec has no fields other than void transforms. */
+/* Returns true if the spec has no fields other than void transforms. */
 extern bool partition_spec_is_unpartitioned(const LakePartitionSpec *spec);
 
 /*

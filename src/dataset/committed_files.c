@@ -38,7 +38,7 @@ typedef struct DirectoryLog
 	bool		has_metadata;	/* a subdirectory that may be Iceberg's */
 	bool		is_sink;
 	bool		is_loaded;		/* have the logs been read? */
-	LAKE_ARRAY(const char *) commits; /* names of the commit markers */
+	LAKE_ARRAY(const char *) commits;	/* names of the commit markers */
 	BytesMap	jobs;			/* IDs that have a marker */
 	BytesMap	added;			/* file names */
 	BytesMap	removed;
@@ -110,7 +110,8 @@ observe_entry(void *arg, const char *directory, const LakeListEntry *entry)
 	}
 	else if (after_prefix(name, ".hoodie_partition_metadata") != NULL)
 		get_log(search, directory)->format = "Hudi";
-	else if ((job = after_prefix(name, STARTED)) != NULL || (job = after_prefix(name, COMMITTED)) != NULL)
+	else if ((job = after_prefix(name, STARTED)) != NULL ||
+			 (job = after_prefix(name, COMMITTED)) != NULL)
 	{
 		DirectoryLog *log = get_log(search, directory);
 
@@ -139,7 +140,8 @@ list_outer_directory(LakeArena *arena, void *arg)
 	LakeListEntry *entries;
 	size_t		count;
 
-	if (!lake_store_list_matching(listing->search->store, arena, listing->directory, listing->prefix, NULL,
+	if (!lake_store_list_matching(listing->search->store, arena, listing->directory,
+								  listing->prefix, NULL,
 								  &entries, &count))
 		return;
 	for (size_t i = 0; i < count; i++)
@@ -170,7 +172,8 @@ search_above(LogSearch *search, const char *root)
 		directory = location_parent(search->arena, directory);
 	if (directory != root)
 		observe_outer_directory(search, directory, "_");
-	if (strcmp(location_name(directory), "data") == 0 && strlen(location_path(search->arena, directory)) > 1)
+	if (strcmp(location_name(directory), "data") == 0 &&
+		strlen(location_path(search->arena, directory)) > 1)
 		observe_outer_directory(search, location_parent(search->arena, directory), "metadata");
 }
 
@@ -196,7 +199,8 @@ parse_batch(LakeArena *arena, LakeArena *scratch, DirectoryLog *log, LakeBytes t
 		lake_arena_reset(scratch);
 		entry = json_parse(scratch, (LakeBytes) {line, (size_t) (next - line)}, "log entry");
 		name = text_percent_decode(scratch, location_name(json_get_string(entry, "path")));
-		add_name(arena, strcmp(json_get_string(entry, "action"), "delete") == 0 ? &log->removed : &log->added,
+		add_name(arena, strcmp(json_get_string(entry, "action"), "delete") == 0 ? &log->removed :
+				 &log->added,
 				 text_as_bytes(name));
 		line = next;
 	}
@@ -258,7 +262,8 @@ read_sink_log(LogSearch *search, DirectoryLog *log)
 	LakeListEntry *entries;
 	size_t		count;
 
-	if (!lake_store_list(search->store, arena, location_join(arena, log->directory, SINK_LOG), &entries, &count))
+	if (!lake_store_list(search->store, arena, location_join(arena, log->directory, SINK_LOG),
+						 &entries, &count))
 		count = 0;
 	for (size_t i = 0; i < count; i++)
 	{
@@ -269,7 +274,8 @@ read_sink_log(LogSearch *search, DirectoryLog *log)
 		compact = is_compact && batch > compact ? batch : compact;
 	}
 	for (long long batch = compact < 0 ? 0 : compact; batch <= last; batch++)
-		read_log_file(search, log, lake_printf(arena, SINK_LOG "/%lld%s", batch, batch == compact ? ".compact" : ""),
+		read_log_file(search, log,
+					  lake_printf(arena, SINK_LOG "/%lld%s", batch, batch == compact ? ".compact" : ""),
 					  parse_batch);
 }
 
@@ -286,7 +292,8 @@ load_log(LogSearch *search, DirectoryLog *log)
 	if (log->has_metadata && log->format == NULL)
 	{
 		const TableRoot *root = table_root_at(search->arena, search->store,
-											  lake_store_canonical(search->store, search->arena, log->directory), NULL, NULL);
+											  lake_store_canonical(search->store, search->arena,
+																   log->directory), NULL, NULL);
 
 		log->format = root == NULL ? NULL : root->format;
 	}

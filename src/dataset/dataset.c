@@ -46,9 +46,11 @@ report_table(LakeArena *arena, const char *location, const TableRoot *root)
 				 root->format);
 	else
 		lake_throw_hint(LAKE_ERROR_INVALID,
-						lake_printf(arena, "%s To read its files regardless of the table's metadata, use a glob pattern.",
+						lake_printf(arena,
+									"%s To read its files regardless of the table's metadata, use a glob pattern.",
 									table_root_hint(arena, root->format)),
-						"\"%s\" is the directory of a table in %s format", root->path, root->format);
+						"\"%s\" is the directory of a table in %s format", root->path,
+						root->format);
 }
 
 bool
@@ -195,7 +197,8 @@ read_partitions(LakeArena *arena, LakeArena *scratch, Dataset *dataset)
 	{
 		lake_check_interrupts();
 		lake_arena_reset(scratch);
-		for (const char *at = dataset->tasks[i].path; hive_next_partition(scratch, &at, &key, &text);)
+		for (const char *at = dataset->tasks[i].path; hive_next_partition(scratch, &at, &key,
+																		  &text);)
 			partition_index(arena, spec, key);
 	}
 	for (int i = 0; spec->field_count > 0 && i < dataset->task_count; i++)

@@ -164,7 +164,8 @@ set_metrics(FileImport *import, WrittenFile *file)
 		const StoredColumn *column = &columns[i];
 		const ColumnWriteOptions *options = write_options_column(import->write, column->field->id);
 
-		if (column->source->shape != PARQUET_PRIMITIVE || lake_type_is_nested(column->field->type) ||
+		if (column->source->shape != PARQUET_PRIMITIVE ||
+			lake_type_is_nested(column->field->type) ||
 			options == NULL || options->metrics == METRICS_NONE)
 			continue;
 		metrics->field_id = column->field->id;
@@ -376,7 +377,8 @@ find_partition(const FileImport *import)
 
 		if (field != NULL && find_column(import, field->id) == NULL &&
 			!is_identity_source(spec, field->id))
-			reject(import, key, "is stored only in the path, but the table is not partitioned by it");
+			reject(import, key,
+				   "is stored only in the path, but the table is not partitioned by it");
 	}
 	for (int i = 0; i < spec->field_count; i++)
 	{

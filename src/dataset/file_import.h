@@ -8,7 +8,7 @@
 #include "table/format.h"
 
 /*
- * Return one WrittenFile for each listed file, in arena, with the metrics and
+ * Returns one WrittenFile for each listed file, in arena, with the metrics and
  * the partition that its footer and location imply.  The result borrows
  * write->spec.  mapping is the name mapping that the table will have.
  *
@@ -20,7 +20,7 @@ extern const WrittenFile *const *file_import_describe(LakeArena *arena, ObjectSt
 													  const NameMapping *mapping, FileList list);
 
 /*
- * Return the location of one of count files that is the same as another of them,
+ * Returns the location of one of count files that is the same as another of them,
  * or that any retained snapshot of the table refers to, or else NULL.  arena is
  * used only for temporary memory.
  */

@@ -46,7 +46,8 @@ footers_visit(LakeArena *arena, ObjectStore *store, FileList list, const NameMap
 		schema = file_schema_open(scratch, store, file->location, file->size, "data file",
 								  mapping, false);
 		if (schema->parquet == NULL)
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "file \"%s\" is in Avro format, which is not supported",
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "file \"%s\" is in Avro format, which is not supported",
 					   file->location);
 		lake_context_push(&context, "examining data file", file->location);
 		visitor(arg, scratch, i, schema);

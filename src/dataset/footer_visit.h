@@ -12,14 +12,14 @@
 typedef void (*FooterVisitor) (void *arg, LakeArena *scratch, int index, const FileSchema *schema);
 
 /*
- * Call visitor for each file in order, fetching remote footers concurrently.
+ * Calls visitor for each file in order, fetching remote footers concurrently.
  * arena is used only for temporary memory.  For mapping and the errors, see
  * file_schema_open().
  */
 extern void footers_visit(LakeArena *arena, ObjectStore *store, FileList list,
 						  const NameMapping *mapping, FooterVisitor visitor, void *arg);
 
-/* Return plan if it has all row counts, or else a copy in arena that does. */
+/* Returns plan if it has all row counts, or else a copy in arena that does. */
 extern const ScanPlan *footers_count_rows(LakeArena *arena, ObjectStore *store,
 										  const ScanPlan *plan);
 

@@ -10,16 +10,16 @@
 typedef struct PlainWriter PlainWriter;
 
 /*
- * Create a writer in arena, borrowing output and schema.  A row group ends when
+ * Creates a writer in arena, borrowing output and schema.  A row group ends when
  * it takes memory_limit bytes.  Throws UNSUPPORTED for an unwritable schema.
  */
 extern PlainWriter *plain_writer_create(LakeArena *arena, OutputFile *output,
 										const LakeSchema *schema, size_t memory_limit);
 
-/* Write all rows of a buffer that has the writer's schema. */
+/* Writes all rows of a buffer that has the writer's schema. */
 extern void plain_writer_write(PlainWriter *writer, RowBuffer *rows);
 
-/* Write the footer.  The caller must then finish the output. */
+/* Writes the footer.  The caller must then finish the output. */
 extern void plain_writer_finish(PlainWriter *writer);
 
 #endif							/* LAKE_PLAIN_WRITER_H */

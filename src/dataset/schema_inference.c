@@ -108,7 +108,7 @@ column_type(const ParquetField *field)
 	return type;
 }
 
-/* Append a field of unknown type, for which the parent must have room. */
+/* Appends a field of unknown type, for which the parent must have room. */
 static LakeField *
 add_field(SchemaInference *inference, LakeType *parent, const char *name)
 {

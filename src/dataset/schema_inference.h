@@ -15,13 +15,13 @@ typedef struct SchemaInference
 } SchemaInference;
 
 /*
- * Add the columns of a file, matching them by name and widening their types as
+ * Adds the columns of a file, matching them by name and widening their types as
  * needed.  Throws INVALID, naming the file, if it does not fit the earlier ones.
  */
 extern void inference_add_file(SchemaInference *inference, LakeArena *scratch,
 							   const FileSchema *file);
 
-/* Return the type, without its fields, that represents a Parquet field best. */
+/* Returns the type, without its fields, that represents a Parquet field best. */
 extern LakeType inference_field_type(const ParquetField *field);
 
 /*

@@ -35,7 +35,8 @@ static const PropertyOps property_ops = {
 };
 
 static void
-check_truncate(LakeArena *arena, ObjectStore *store, const LakeTable *table, const LakeSnapshot *snapshot)
+check_truncate(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+			   const LakeSnapshot *snapshot)
 {
 	(void) arena, (void) store, (void) snapshot;
 	delta_check_removal(delta_table(table)->definition);

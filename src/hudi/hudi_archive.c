@@ -103,12 +103,16 @@ static void
 add_entry(void *arg, LakeBytes record)
 {
 	HudiArchiveReader *reader = arg;
-	HudiArchiveEntry entry = hudi_archive_entry_decode(reader->action_arena, reader->schema, record);
+	HudiArchiveEntry entry = hudi_archive_entry_decode(reader->action_arena, reader->schema,
+													   record);
 
-	if (entry.kind != NULL && entry.instant != HUDI_NO_INSTANT && is_commit(text_as_bytes(entry.kind)))
-		hudi_replay_add(reader->replay, entry.instant, is_replace(text_as_bytes(entry.kind)), entry.commit);
+	if (entry.kind != NULL && entry.instant != HUDI_NO_INSTANT &&
+		is_commit(text_as_bytes(entry.kind)))
+		hudi_replay_add(reader->replay, entry.instant, is_replace(text_as_bytes(entry.kind)),
+						entry.commit);
 	for (size_t i = 0; entry.kind != NULL && i < entry.rolled_back.len / sizeof(int64_t); i++)
-		hudi_replay_add_rollback(reader->replay, ((const int64_t *) (const void *) entry.rolled_back.data)[i]);
+		hudi_replay_add_rollback(reader->replay,
+								 ((const int64_t *) (const void *) entry.rolled_back.data)[i]);
 	hudi_replay_add_clean(reader->replay, &entry.cleaned);
 	lake_arena_reset(reader->action_arena);
 }
@@ -122,7 +126,8 @@ set_schema(HudiArchiveReader *reader, LakeBytes text)
 		lake_arena_destroy(reader->schema_arena);
 	reader->schema_arena = lake_arena_create(reader->arena, "Hudi archive schema");
 	reader->schema_text = lake_strndup(reader->schema_arena, (const char *) text.data, text.len);
-	reader->schema = hudi_archive_entry_schema(reader->schema_arena, text_as_bytes(reader->schema_text));
+	reader->schema = hudi_archive_entry_schema(reader->schema_arena,
+											   text_as_bytes(reader->schema_text));
 }
 
 /* Replays a log file.  A block that is damaged, or still being written, is a gap. */
@@ -172,7 +177,8 @@ typedef struct HistoryReader
 static LakeBytes
 bytes_at(const LakeVector *vector, uint32_t row)
 {
-	return vector_is_null(vector, row) ? text_as_bytes("") : *(const LakeBytes *) vector_value(vector, row);
+	return vector_is_null(vector, row) ? text_as_bytes("") :
+		*(const LakeBytes *) vector_value(vector, row);
 }
 
 static int64_t
@@ -214,7 +220,8 @@ add_rows(void *arg, const LakeVector *const *columns, uint32_t count)
 		if (instant == HUDI_NO_INSTANT || !(is_commit(kind) || equals(kind, "clean")))
 			continue;
 		reader->action_count += !reader->reads_metadata;
-		if (!hudi_replay_complete(reader->replay, instant, instant_at(columns[COLUMN_COMPLETION], i)))
+		if (!hudi_replay_complete(reader->replay, instant,
+								  instant_at(columns[COLUMN_COMPLETION], i)))
 			continue;
 		reader->has_new_actions = true;
 		if (reader->reads_metadata)
@@ -236,7 +243,8 @@ hudi_archive_read_parquet(HudiArchiveReader *archive, LakeArena *arena, InputFil
 		{.id = 4, .name = "metadata", .type = &binary_type}
 	};
 	const LakeField *const columns[COLUMN_COUNT] = {&fields[0], &fields[1], &fields[2], &fields[3]};
-	HistoryReader reader = {.replay = archive->replay, .row_arena = lake_arena_create(arena, "Hudi archived action")};
+	HistoryReader reader = {.replay = archive->replay,
+	.row_arena = lake_arena_create(arena, "Hudi archived action")};
 	FileSchema *schema = lake_alloc(arena, sizeof *schema);
 	DeleteScan	scan = {.arena = arena, .schema = schema};
 
@@ -284,7 +292,8 @@ list_logs(LakeBuffer *files, ObjectStore *store, const char *directory)
 		const char *token;
 
 		file.first = file.last = parse_number(entries[i].name, LOG_PREFIX, &token);
-		if (file.first < 0 || entries[i].is_directory || token[strspn(token, "_-0123456789")] != '\0')
+		if (file.first < 0 || entries[i].is_directory ||
+			token[strspn(token, "_-0123456789")] != '\0')
 			continue;
 		file.modified_ms = entries[i].modified_ms;
 		file.location = lake_printf(files->arena, "%s/%s", directory, entries[i].name);
@@ -378,7 +387,8 @@ compare_files(const void *left, const void *right)
 
 /* Lists the files of both archives in order.  Returns false if the listing must be repeated. */
 static bool
-list_files(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config, ArchiveFiles *files)
+list_files(LakeArena *arena, ObjectStore *store, const char *location, const HudiConfig *config,
+		   ArchiveFiles *files)
 {
 	bool		is_complete = true;
 	LakeBuffer	items;
@@ -386,7 +396,8 @@ list_files(LakeArena *arena, ObjectStore *store, const char *location, const Hud
 	buffer_init(&items, arena);
 	list_logs(&items, store, lake_printf(arena, "%s/%s", location, config->archive_path));
 	if (config->history_path != NULL)
-		is_complete = list_history(&items, store, lake_printf(arena, "%s/%s", location, config->history_path));
+		is_complete = list_history(&items, store,
+								   lake_printf(arena, "%s/%s", location, config->history_path));
 	*files = (ArchiveFiles) {items.len / sizeof(ArchiveFile), (ArchiveFile *) (void *) items.data};
 	lake_sort(files->items, files->count, sizeof(ArchiveFile), compare_files);
 	return is_complete;
@@ -397,7 +408,8 @@ list_files(LakeArena *arena, ObjectStore *store, const char *location, const Hud
 static const ArchiveFile *
 find_file(const ArchiveFiles *files, const ArchiveFile *file)
 {
-	return files->count == 0 ? NULL : bsearch(file, files->items, files->count, sizeof *file, compare_files);
+	return files->count == 0 ? NULL :
+		bsearch(file, files->items, files->count, sizeof *file, compare_files);
 }
 
 static bool
@@ -470,9 +482,11 @@ static bool
 read_new_files(LakeArena *arena, ObjectStore *store, const HudiConfig *config, Archive *archive,
 			   const ArchiveFiles *before)
 {
-	HudiArchiveReader reader = {.arena = lake_arena_create(arena, "Hudi archive reader"), .replay = archive->replay};
+	HudiArchiveReader reader = {.arena = lake_arena_create(arena, "Hudi archive reader"),
+	.replay = archive->replay};
 	const ArchiveFiles *files = &archive->files;
-	FileWindow *window = files->count == 0 ? NULL : file_window_create(reader.arena, store, files->items[0].location);
+	FileWindow *window = files->count == 0 ? NULL :
+		file_window_create(reader.arena, store, files->items[0].location);
 	bool		is_complete = true;
 
 	for (size_t i = 0; i < files->count; i++)
@@ -522,10 +536,12 @@ create_archive(LakeArena *arena, const ArchiveFiles *files, const Archive *previ
 }
 
 const HudiReplay *
-hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location, const HudiConfig *config)
+hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location,
+				  const HudiConfig *config)
 {
 	static const ArchiveFiles no_files = {0};
-	LakeFileStatus key = {.path = location, .version = lake_store_identify(store, holder, location)};
+	LakeFileStatus key = {.path = location,
+	.version = lake_store_identify(store, holder, location)};
 	const Archive *archive = NULL;
 	bool		is_complete = false;
 
@@ -549,7 +565,8 @@ hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location, c
 			archive = NULL;
 		entry = lake_arena_create(holder, "Hudi archive");
 		next = create_archive(entry, &files, archive);
-		is_complete = read_new_files(holder, store, config, next, archive == NULL ? &no_files : &archive->files);
+		is_complete = read_new_files(holder, store, config, next,
+									 archive == NULL ? &no_files : &archive->files);
 		if (archive != NULL && has_stale_actions(next))
 		{
 			lake_arena_reset(entry);

@@ -13,7 +13,8 @@
  * An absent or incomplete archive is not an error, but invalid contents are; see
  * hudi_archive.c.
  */
-extern const HudiReplay *hudi_archive_read(LakeArena *holder, ObjectStore *store, const char *location,
+extern const HudiReplay *hudi_archive_read(LakeArena *holder, ObjectStore *store,
+										   const char *location,
 										   const HudiConfig *config);
 
 #endif							/* LAKE_HUDI_ARCHIVE_H */

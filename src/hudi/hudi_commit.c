@@ -23,10 +23,13 @@
 static const char what[] = "Hudi commit";
 
 /* The fields that are converted from Avro */
-static const char *const active_fields[] = {FILE_FIELDS, "numUpdateWrites", "extraMetadata", "operationType", NULL};
+static const char *const active_fields[] = {FILE_FIELDS, "numUpdateWrites", "extraMetadata",
+"operationType", NULL};
 static const char *const archived_fields[] = {
-	FILE_FIELDS, "commitTime", "actionType", "actionState", "hoodieCommitMetadata", "hoodieReplaceCommitMetadata",
-	"hoodieRollbackMetadata", "commitsRollback", "hoodieCleanMetadata", "partitionMetadata", "deletePathPatterns", NULL
+	FILE_FIELDS, "commitTime", "actionType", "actionState", "hoodieCommitMetadata",
+	"hoodieReplaceCommitMetadata",
+	"hoodieRollbackMetadata", "commitsRollback", "hoodieCleanMetadata", "partitionMetadata",
+	"deletePathPatterns", NULL
 };
 static const char *const clean_fields[] = {"partitionMetadata", "deletePathPatterns", NULL};
 static const char *const rollback_fields[] = {"commitsRollback", "instantsToRollback", NULL};
@@ -136,7 +139,8 @@ static void
 add_replacement(LakeBuffer *replacements, const char *partition, LakeBytes element)
 {
 	const char *directory = partition_directory(replacements->arena, partition);
-	HudiReplacement replacement = {directory, string_value(replacements->arena, element), strcmp(directory, partition) != 0};
+	HudiReplacement replacement = {directory, string_value(replacements->arena, element),
+	strcmp(directory, partition) != 0};
 
 	if (replacement.file_id == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi commit replaces a file group without an id");
@@ -151,7 +155,8 @@ scan_partitions(LakeBuffer *out, LakeBytes map, void (*add) (LakeBuffer *, const
 	LakeBytes	value;
 	JsonScan	partitions;
 
-	for (json_scan_begin_object(&partitions, map); json_scan_next_member(&partitions, &key, &value);)
+	for (json_scan_begin_object(&partitions, map); json_scan_next_member(&partitions, &key,
+																		 &value);)
 	{
 		const char *partition = decode_string(out->arena, key);
 		JsonScan	elements;
@@ -247,7 +252,8 @@ parse_rollback(LakeBytes text, LakeBuffer *instants)
 
 	for (json_scan_begin_object(&members, text); json_scan_next_member(&members, &key, &value);)
 	{
-		if (json_scan_is_null(value) || !(is_key(key, "commitsRollback") || is_key(key, "instantsToRollback")))
+		if (json_scan_is_null(value) ||
+			!(is_key(key, "commitsRollback") || is_key(key, "instantsToRollback")))
 			continue;
 		for (json_scan_begin(&elements, value); json_scan_next(&elements, &value);)
 		{
@@ -287,7 +293,8 @@ parse_clean(LakeBytes text, LakeBuffer *paths)
 
 	if (!json_scan_member(text, "partitionMetadata", &value) || json_scan_is_null(value))
 		return;
-	for (json_scan_begin_object(&partitions, value); json_scan_next_member(&partitions, &key, &value);)
+	for (json_scan_begin_object(&partitions, value); json_scan_next_member(&partitions, &key,
+																		   &value);)
 	{
 		const char *partition = partition_directory(paths->arena, decode_string(paths->arena, key));
 
@@ -332,7 +339,8 @@ const HudiCommit *
 hudi_commit_read_archived(LakeArena *arena, LakeBytes metadata)
 {
 	if (metadata.len > 0 && metadata.data[0] == 'O')
-		metadata = avro_file_to_json(arena, file_slice_of_bytes(arena, metadata, "metadata"), archived_fields, what,
+		metadata = avro_file_to_json(arena, file_slice_of_bytes(arena, metadata, "metadata"),
+									 archived_fields, what,
 									 HUDI_MAX_COMMIT_BYTES);
 	return metadata.len > 0 && metadata.data[0] == '{' ? parse_commit(arena, metadata) : NULL;
 }
@@ -358,7 +366,8 @@ hudi_archive_entry_decode(LakeArena *arena, const AvroNode *schema, LakeBytes re
 
 	buffer_init(&entry.rolled_back, arena);
 	buffer_init(&entry.cleaned, arena);
-	json_scan_begin_object(&scan, avro_record_to_json(arena, schema, record, what, HUDI_MAX_COMMIT_BYTES));
+	json_scan_begin_object(&scan,
+						   avro_record_to_json(arena, schema, record, what, HUDI_MAX_COMMIT_BYTES));
 	while (json_scan_next_member(&scan, &key, &value))
 	{
 		if (json_scan_is_null(value))

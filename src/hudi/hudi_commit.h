@@ -83,6 +83,7 @@ typedef struct HudiArchiveEntry
 extern const struct AvroNode *hudi_archive_entry_schema(LakeArena *arena, LakeBytes text);
 
 /* Decodes such a record into arena.  Throws CORRUPT or LIMIT. */
-extern HudiArchiveEntry hudi_archive_entry_decode(LakeArena *arena, const struct AvroNode *schema, LakeBytes record);
+extern HudiArchiveEntry hudi_archive_entry_decode(LakeArena *arena, const struct AvroNode *schema,
+												  LakeBytes record);
 
 #endif							/* LAKE_HUDI_COMMIT_H */

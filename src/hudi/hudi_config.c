@@ -41,7 +41,8 @@ static void
 read_escape(const char **position, LakeBuffer *out)
 {
 	char		c = *(*position)++;
-	uint32_t	code = c == 't' ? '\t' : c == 'n' ? '\n' : c == 'r' ? '\r' : c == 'f' ? '\f' : (uint8_t) c;
+	uint32_t	code = c == 't' ? '\t' : c == 'n' ? '\n' : c == 'r' ? '\r' : c == 'f' ? '\f' :
+		(uint8_t) c;
 	uint8_t		encoded[4];
 
 	if (c == '\r' || c == '\n')
@@ -144,7 +145,8 @@ require_value(const HudiConfig *config, const char *key, const char *supported)
 	const char *value = get(config, key, supported);
 
 	if (!text_equal_ignore_case(value, supported))
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi tables with %s = \"%s\" are not supported", key, value);
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi tables with %s = \"%s\" are not supported", key,
+				   value);
 }
 
 static void
@@ -164,10 +166,12 @@ read_version(LakeArena *arena, HudiConfig *config)
 	config->is_merge_on_read = strcmp(type, "MERGE_ON_READ") == 0;
 	if (!config->is_merge_on_read)
 		require_value(config, "hoodie.table.type", "COPY_ON_WRITE");
-	require_value(config, "hoodie.timeline.layout.version", config->has_completion_times ? "2" : "1");
+	require_value(config, "hoodie.timeline.layout.version",
+				  config->has_completion_times ? "2" : "1");
 	config->timeline_path = !config->has_completion_times ? ".hoodie" :
 		lake_printf(arena, ".hoodie/%s", get(config, "hoodie.timeline.path", "timeline"));
-	config->archive_path = lake_printf(arena, ".hoodie/%s", get(config, "hoodie.archivelog.folder", "archived"));
+	config->archive_path = lake_printf(arena, ".hoodie/%s",
+									   get(config, "hoodie.archivelog.folder", "archived"));
 	if (config->has_completion_times)
 		config->history_path = lake_printf(arena, "%s/%s", config->timeline_path,
 										   get(config, "hoodie.timeline.history.path", "history"));
@@ -195,7 +199,8 @@ static void
 read_partitioning(LakeArena *arena, HudiConfig *config)
 {
 	HudiNames	fields = split_names(arena, get(config, "hoodie.table.partition.fields", ""));
-	bool		is_plain = has_key_generator(arena, config, "Simple") || has_key_generator(arena, config, "Complex");
+	bool		is_plain = has_key_generator(arena, config, "Simple") ||
+		has_key_generator(arena, config, "Complex");
 
 	config->is_hive_style = is_true(config, "hoodie.datasource.write.hive_style_partitioning");
 	config->is_url_encoded = is_true(config, "hoodie.datasource.write.partitionpath.urlencode");
@@ -204,12 +209,14 @@ read_partitioning(LakeArena *arena, HudiConfig *config)
 		is_true(config, "hoodie.datasource.write.slash.separated.date.partitioning"))
 	{
 		if (config->drops_partition_columns)
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "%s is not supported with a key generator that transforms values",
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "%s is not supported with a key generator that transforms values",
 					   DROP_PROPERTY);
 		return;
 	}
 	config->partition_fields = fields;
-	config->shows_value = lake_alloc_array(arena, (size_t) fields.count, sizeof *config->shows_value);
+	config->shows_value = lake_alloc_array(arena, (size_t) fields.count,
+										   sizeof *config->shows_value);
 	for (int i = 0; i < fields.count; i++)
 	{
 		const char *type = strchr(fields.names[i], ':');
@@ -229,7 +236,8 @@ merge_mode(const HudiConfig *config, const char *payload, const char *strategy)
 	if (get(config, "hoodie.record.merge.mode", NULL) != NULL)
 		return get(config, "hoodie.record.merge.mode", NULL);
 	if (payload == NULL)
-		return strcmp(strategy, COMMIT_TIME_STRATEGY) == 0 ? "COMMIT_TIME_ORDERING" : "EVENT_TIME_ORDERING";
+		return strcmp(strategy, COMMIT_TIME_STRATEGY) == 0 ? "COMMIT_TIME_ORDERING" :
+			"EVENT_TIME_ORDERING";
 	if (strcmp(payload, MODEL_PACKAGE "OverwriteWithLatestAvroPayload") == 0)
 		return "COMMIT_TIME_ORDERING";
 	if (strcmp(payload, MODEL_PACKAGE "DefaultHoodieRecordPayload") == 0 ||
@@ -243,15 +251,18 @@ read_merge_rule(LakeArena *arena, HudiConfig *config)
 {
 	const char *payload = get(config, "hoodie.compaction.payload.class", NULL);
 	const char *strategy = get(config, "hoodie.record.merge.strategy.id",
-							   get(config, "hoodie.compaction.record.merger.strategy", EVENT_TIME_STRATEGY));
+							   get(config, "hoodie.compaction.record.merger.strategy",
+								   EVENT_TIME_STRATEGY));
 	const char *mode = merge_mode(config, payload, strategy);
 	const char *partial = get(config, "hoodie.table.partial.update.mode", "NONE");
 
 	if (strcmp(mode, "EVENT_TIME_ORDERING") == 0)
 		config->ordering_fields = split_names(arena, get(config, "hoodie.table.ordering.fields",
-														 get(config, "hoodie.table.precombine.field", "")));
+														 get(config,
+															 "hoodie.table.precombine.field", "")));
 	else if (strcmp(mode, "COMMIT_TIME_ORDERING") != 0)
-		config->custom_merge = lake_printf(arena, "merge mode %s (payload class %s, strategy %s)", mode,
+		config->custom_merge = lake_printf(arena, "merge mode %s (payload class %s, strategy %s)",
+										   mode,
 										   payload == NULL ? "unset" : payload, strategy);
 	if (strcmp(partial, "NONE") != 0)
 		config->custom_merge = lake_printf(arena, "partial update mode %s", partial);
@@ -274,7 +285,8 @@ hudi_config_parse(LakeArena *arena, const char *text)
 	require_value(config, "hoodie.table.format", "native");
 	require_value(config, "hoodie.table.base.file.format", "PARQUET");
 	require_value(config, "hoodie.bootstrap.base.path", "");
-	config->has_meta_fields = !text_equal_ignore_case(get(config, "hoodie.populate.meta.fields", ""), "false");
+	config->has_meta_fields = !text_equal_ignore_case(get(config, "hoodie.populate.meta.fields",
+														  ""), "false");
 	config->key_fields = split_names(arena, get(config, "hoodie.table.recordkey.fields", ""));
 	read_partitioning(arena, config);
 	read_merge_rule(arena, config);

@@ -86,9 +86,11 @@ hudi_path_parse(const char *text, HudiPath *path)
 }
 
 const char *
-hudi_file_location(LakeArena *arena, const char *location, const HudiGroup *group, const HudiFile *file)
+hudi_file_location(LakeArena *arena, const char *location, const HudiGroup *group,
+				   const HudiFile *file)
 {
-	return lake_printf(arena, "%s/%s%s%s", location, group->partition, group->partition[0] == '\0' ? "" : "/",
+	return lake_printf(arena, "%s/%s%s%s", location, group->partition,
+					   group->partition[0] == '\0' ? "" : "/",
 					   file->name);
 }
 
@@ -141,7 +143,8 @@ add_file(HudiFiles *files, HudiGroup *group, const HudiFile *parsed)
 /* ---- the listing ---- */
 
 static void
-list_directory(HudiFiles *files, const TreeListing *tree, const char *root, const char *partition, int depth)
+list_directory(HudiFiles *files, const TreeListing *tree, const char *root, const char *partition,
+			   int depth)
 {
 	LakeArena  *scratch = lake_arena_create(files->arena, "Hudi partition");
 	const char *prefix = depth == 0 ? "" : lake_printf(scratch, "%s/", partition);
@@ -151,8 +154,10 @@ list_directory(HudiFiles *files, const TreeListing *tree, const char *root, cons
 
 	lake_check_interrupts();
 	if (depth > MAX_DEPTH)
-		lake_throw(LAKE_ERROR_LIMIT, "Hudi table has more than %d levels of directories", MAX_DEPTH);
-	if (!tree_listing_get(tree, scratch, depth == 0 ? root : lake_printf(scratch, "%s/%s", root, partition),
+		lake_throw(LAKE_ERROR_LIMIT, "Hudi table has more than %d levels of directories",
+				   MAX_DEPTH);
+	if (!tree_listing_get(tree, scratch,
+						  depth == 0 ? root : lake_printf(scratch, "%s/%s", root, partition),
 						  &entries, &count))
 		count = 0;
 	for (size_t i = 0; i < count; i++)
@@ -168,7 +173,8 @@ list_directory(HudiFiles *files, const TreeListing *tree, const char *root, cons
 		LakeBytes	id;
 
 		if (entries[i].is_directory && strcmp(name, ".hoodie") != 0)
-			list_directory(files, tree, root, lake_printf(scratch, "%s%s", prefix, name), depth + 1);
+			list_directory(files, tree, root, lake_printf(scratch, "%s%s", prefix, name),
+						   depth + 1);
 		else if (is_partition && !entries[i].is_directory && parse_name(name, &file, &id))
 			add_file(files, enter_group(files, text_as_bytes(partition), id), &file)->size =
 				(int64_t) (entries[i].size & INT64_MAX);
@@ -237,7 +243,8 @@ hudi_files_add_write(HudiFiles *files, const HudiWrite *write, int order)
 	HudiPath	path;
 
 	if (!hudi_path_parse(write->path, &path))
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi commit refers to the external file \"%s\", which is not supported",
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "Hudi commit refers to the external file \"%s\", which is not supported",
 				   path.file.name);
 	group = enter_group(files, path.partition, path.file_id);
 	*successor = (HudiSuccessor) {group->successors, order, write->previous};
@@ -264,7 +271,8 @@ hudi_files_add_commit(HudiFiles *files, const HudiCommit *commit, int order)
 	for (size_t i = 0; i < commit->replacement_count; i++)
 	{
 		const HudiReplacement *replaced = &commit->replacements[i];
-		HudiGroup  *group = enter_group(files, text_as_bytes(replaced->partition), text_as_bytes(replaced->file_id));
+		HudiGroup  *group = enter_group(files, text_as_bytes(replaced->partition),
+										text_as_bytes(replaced->file_id));
 
 		if (replaced->had_extra_slashes)
 		{
@@ -326,7 +334,8 @@ hudi_files_sort(HudiFiles *files)
 			files->groups[files->count++] = files->by_name.entries[i].value;
 	}
 	lake_sort(files->groups, files->count, sizeof *files->groups, compare_groups);
-	lake_sort(files->rolled_back.data, files->rolled_back.len / sizeof(int64_t), sizeof(int64_t), compare_instants);
+	lake_sort(files->rolled_back.data, files->rolled_back.len / sizeof(int64_t), sizeof(int64_t),
+			  compare_instants);
 }
 
 bool
@@ -334,5 +343,6 @@ hudi_files_is_rolled_back(const HudiFiles *files, int64_t instant)
 {
 	size_t		count = files->rolled_back.len / sizeof instant;
 
-	return count > 0 && bsearch(&instant, files->rolled_back.data, count, sizeof instant, compare_instants) != NULL;
+	return count > 0 && bsearch(&instant, files->rolled_back.data, count, sizeof instant,
+								compare_instants) != NULL;
 }

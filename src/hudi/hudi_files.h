@@ -96,7 +96,8 @@ extern bool hudi_path_parse(const char *text, HudiPath *path);
 extern LakeBytes hudi_group_key(LakeArena *arena, LakeBytes partition, LakeBytes file_id);
 
 /* Initializes files, in arena, with the base and log files below a directory. */
-extern void hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *store, const char *location);
+extern void hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *store,
+							const char *location);
 
 /*
  * Adds what the commit at position order records.  Throws UNSUPPORTED if it
@@ -120,7 +121,8 @@ extern void hudi_files_sort(HudiFiles *files);
 extern bool hudi_files_is_rolled_back(const HudiFiles *files, int64_t instant);
 
 /* Returns the location of a file of the table at location, in arena. */
-extern const char *hudi_file_location(LakeArena *arena, const char *location, const HudiGroup *group,
+extern const char *hudi_file_location(LakeArena *arena, const char *location,
+									  const HudiGroup *group,
 									  const HudiFile *file);
 
 #endif							/* LAKE_HUDI_FILES_H */

@@ -42,7 +42,8 @@ find_by_time(const HudiTable *table, int64_t time_us)
 	const HudiSnapshot *found = NULL;
 	bool		is_ambiguous = false;
 
-	for (int i = table->timeline->commit_count - 1; i >= table->first_snapshot && found == NULL; i--)
+	for (int i = table->timeline->commit_count - 1; i >= table->first_snapshot &&
+		 found == NULL; i--)
 	{
 		const HudiSnapshot *snapshot = &table->snapshots[i];
 		int64_t		earliest = snapshot->base.timestamp_ms;
@@ -63,7 +64,8 @@ find_by_time(const HudiTable *table, int64_t time_us)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Use a snapshot id. If the table's writers use UTC, set hoodie.table.timeline.timezone to UTC.",
 						"cannot select a commit by time, because the time zone of the Hudi timeline is unknown");
-	return found != NULL && found->commit->instant >= table->timeline->first_active ? &found->base : NULL;
+	return found != NULL && found->commit->instant >= table->timeline->first_active ? &found->base :
+		NULL;
 }
 
 static const char *
@@ -101,7 +103,8 @@ resolve(LakeArena *arena, const LakeTable *base, ObjectStore *store, const LakeS
 						"the table had no commit at that time, or it has been archived");
 	if (snapshot == NULL)
 		lake_throw_hint(LAKE_ERROR_UNDEFINED, history_hint(arena, table),
-						"snapshot %lld does not exist, or has been archived", (long long) selector->snapshot_id);
+						"snapshot %lld does not exist, or has been archived",
+						(long long) selector->snapshot_id);
 	return (LakeVersion) {snapshot, base->schemas[snapshot->schema_id], false};
 }
 
@@ -115,7 +118,7 @@ typedef struct CommitIterator
 } CommitIterator;
 
 static void
-add_summary(SnapshotInfo *info, KeyValue   *pairs, const char *key, const char *value)
+add_summary(SnapshotInfo *info, KeyValue *pairs, const char *key, const char *value)
 {
 	pairs[info->summary_count].key = key;
 	pairs[info->summary_count++].value = value;
@@ -132,11 +135,16 @@ summarize(LakeArena *arena, const HudiSnapshot *snapshot, SnapshotInfo *info)
 	if (!snapshot->has_metadata)
 		return;
 	add_summary(info, pairs, "hudi.operation", snapshot->operation);
-	add_summary(info, pairs, "added-data-files", lake_printf(arena, "%lld", (long long) snapshot->written_files));
-	add_summary(info, pairs, "added-files-size", lake_printf(arena, "%lld", (long long) sums->size));
-	add_summary(info, pairs, "added-records", lake_printf(arena, "%lld", (long long) sums->inserts));
-	add_summary(info, pairs, "deleted-records", lake_printf(arena, "%lld", (long long) sums->deletes));
-	add_summary(info, pairs, "hudi.updated-records", lake_printf(arena, "%lld", (long long) sums->updates));
+	add_summary(info, pairs, "added-data-files",
+				lake_printf(arena, "%lld", (long long) snapshot->written_files));
+	add_summary(info, pairs, "added-files-size",
+				lake_printf(arena, "%lld", (long long) sums->size));
+	add_summary(info, pairs, "added-records",
+				lake_printf(arena, "%lld", (long long) sums->inserts));
+	add_summary(info, pairs, "deleted-records",
+				lake_printf(arena, "%lld", (long long) sums->deletes));
+	add_summary(info, pairs, "hudi.updated-records",
+				lake_printf(arena, "%lld", (long long) sums->updates));
 }
 
 static bool

@@ -57,11 +57,14 @@ static const LakeType boolean_type = {.kind = LAKE_BOOLEAN};
 static LakeField
 key_column(const HudiConfig *config, const LakeSchema *schema)
 {
-	const LakeField *field = config->has_meta_fields ? lake_schema_find_name(schema, HUDI_KEY_COLUMN) :
-		config->key_fields.count == 1 ? lake_schema_find_name(schema, config->key_fields.names[0]) : NULL;
+	const LakeField *field = config->has_meta_fields ?
+		lake_schema_find_name(schema, HUDI_KEY_COLUMN) :
+		config->key_fields.count == 1 ? lake_schema_find_name(schema, config->key_fields.names[0]) :
+		NULL;
 
 	if (field == NULL ||
-		(field->type->kind != LAKE_STRING && field->type->kind != LAKE_INT && field->type->kind != LAKE_LONG))
+		(field->type->kind != LAKE_STRING && field->type->kind != LAKE_INT &&
+		 field->type->kind != LAKE_LONG))
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "merging Hudi log files without meta fields requires a single string or integer key");
 	return *field;
@@ -76,7 +79,8 @@ is_in_millis(const HudiSchema *schema, const char *name)
 		const ParquetField *field = schema->declared->children[i];
 
 		if (strcmp(field->name, name) == 0)
-			return (field->logical == PARQUET_LOGICAL_TIMESTAMP || field->logical == PARQUET_LOGICAL_TIME) &&
+			return (field->logical == PARQUET_LOGICAL_TIMESTAMP ||
+					field->logical == PARQUET_LOGICAL_TIME) &&
 				field->unit == PARQUET_MILLIS;
 	}
 	return false;
@@ -86,7 +90,8 @@ const HudiKeyColumns *
 hudi_key_columns(LakeArena *arena, const HudiConfig *config, const HudiSchema *schema)
 {
 	HudiKeyColumns *columns = lake_alloc(arena, sizeof *columns);
-	LakeField  *fields = lake_alloc_array(arena, (size_t) config->ordering_fields.count + COLUMN_ORDERING, sizeof *fields);
+	LakeField  *fields = lake_alloc_array(arena,
+										  (size_t) config->ordering_fields.count + COLUMN_ORDERING, sizeof *fields);
 	NameMapping *mapping;
 
 	fields[COLUMN_KEY] = key_column(config, &schema->schema);
@@ -99,7 +104,8 @@ hudi_key_columns(LakeArena *arena, const HudiConfig *config, const HudiSchema *s
 		const LakeField *field = lake_schema_find_name(&schema->schema, name);
 
 		if (field == NULL ? strchr(name, '.') != NULL : value_form(field->type) == VALUE_NONE)
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi ordering field \"%s\" is nested, which is not supported", name);
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "Hudi ordering field \"%s\" is nested, which is not supported", name);
 
 		/*
 		 * Like Hudi, fall back on the order of commits if there is no such
@@ -107,7 +113,8 @@ hudi_key_columns(LakeArena *arena, const HudiConfig *config, const HudiSchema *s
 		 */
 		if (field != NULL)
 			fields[columns->count++] = *field;
-		columns->has_millis |= is_in_millis(schema, name) || (field != NULL && field->type->is_in_millis);
+		columns->has_millis |= is_in_millis(schema, name) ||
+			(field != NULL && field->type->is_in_millis);
 	}
 	columns->fields = fields;
 	columns->mapping = mapping = name_mapping_create(arena, fields, columns->count);
@@ -180,7 +187,8 @@ value_at(const RowReader *reader, const LakeVector *const *vectors, int column, 
 	if (source >= 0 && !vector_is_null(vectors[source], row))
 	{
 		value.is_null = false;
-		lake_value_from_slot(reader->columns->fields[column].type, vector_value(vectors[source], row), &value);
+		lake_value_from_slot(reader->columns->fields[column].type,
+							 vector_value(vectors[source], row), &value);
 	}
 	return value;
 }
@@ -193,7 +201,8 @@ is_marked_deleted(const RowReader *reader, const LakeVector *const *vectors, uin
 	LakeValue	operation = value_at(reader, vectors, COLUMN_OPERATION, row);
 
 	return (!flag.is_null && flag.i != 0) ||
-		(!operation.is_null && operation.bytes.len > 0 && (operation.bytes.data[0] == 'D' || operation.bytes.data[0] == '-'));
+		(!operation.is_null && operation.bytes.len > 0 &&
+		 (operation.bytes.data[0] == 'D' || operation.bytes.data[0] == '-'));
 }
 
 static void
@@ -206,7 +215,8 @@ take_rows(void *arg, const LakeVector *const *vectors, uint32_t count)
 	for (uint32_t row = 0; row < count; row++)
 	{
 		LakeValue	value = value_at(reader, vectors, COLUMN_KEY, row);
-		HudiRecord	record = {.key = value.bytes, .row = reader->row++, .is_partial = reader->is_partial};
+		HudiRecord	record = {.key = value.bytes, .row = reader->row++,
+		.is_partial = reader->is_partial};
 
 		/* Every record can refer to the same long key or ordering value. */
 		lake_check_interrupts();
@@ -214,7 +224,8 @@ take_rows(void *arg, const LakeVector *const *vectors, uint32_t count)
 			lake_throw(LAKE_ERROR_CORRUPT, "Hudi record has no key");
 		if (columns->fields[COLUMN_KEY].type->kind != LAKE_STRING)
 			record.key = (LakeBytes) {(const uint8_t *) digits,
-									  (size_t) snprintf(digits, sizeof digits, "%lld", (long long) value.i)};
+									  (size_t) snprintf(digits, sizeof digits, "%lld",
+														(long long) value.i)};
 		reader->ordering.len = 0;
 		for (int i = COLUMN_ORDERING; i < columns->count; i++)
 		{
@@ -224,14 +235,16 @@ take_rows(void *arg, const LakeVector *const *vectors, uint32_t count)
 		record.ordering = (LakeBytes) {reader->ordering.data, reader->ordering.len};
 		if (is_marked_deleted(reader, vectors, row))
 			record.kind = columns->count == COLUMN_ORDERING + 1 &&
-				(value.is_null || (columns->fields[COLUMN_ORDERING].type->kind == LAKE_INT && value.i == 0)) ?
+				(value.is_null ||
+				 (columns->fields[COLUMN_ORDERING].type->kind == LAKE_INT && value.i == 0)) ?
 				HUDI_RECORD_UNORDERED_DELETE : HUDI_RECORD_DELETE;
 		reader->visit(reader->arg, &record);
 	}
 }
 
 void
-hudi_keys_read_rows(LakeArena *arena, const HudiKeyColumns *columns, FileSchema *file, bool is_partial,
+hudi_keys_read_rows(LakeArena *arena, const HudiKeyColumns *columns, FileSchema *file,
+					bool is_partial,
 					HudiRecordVisitor visit, void *arg)
 {
 	const LakeField **present = lake_alloc_array(arena, (size_t) columns->count, sizeof *present);
@@ -252,7 +265,8 @@ hudi_keys_read_rows(LakeArena *arena, const HudiKeyColumns *columns, FileSchema 
 			present[count++] = &columns->fields[i];
 		}
 		else if (is_partial && i >= COLUMN_ORDERING)
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi partial updates without ordering field \"%s\" are not supported",
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "Hudi partial updates without ordering field \"%s\" are not supported",
 					   columns->fields[i].name);
 	}
 	delete_scan_begin(&scan, present, count);
@@ -268,7 +282,8 @@ read_wrapped_decimal(ByteCursor *input, int scale)
 	LakeInt128	number;
 
 	if (!decimal_from_bytes(bytes.data, bytes.len, &number) ||
-		(scale > WRAPPED_SCALE && !decimal_fits(number, DECIMAL_MAX_PRECISION - (scale - WRAPPED_SCALE))))
+		(scale > WRAPPED_SCALE &&
+		 !decimal_fits(number, DECIMAL_MAX_PRECISION - (scale - WRAPPED_SCALE))))
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi delete block has an invalid decimal");
 	return scale > WRAPPED_SCALE ? number * decimal_power10(scale - WRAPPED_SCALE) :
 		number / decimal_power10(WRAPPED_SCALE - scale);
@@ -293,7 +308,8 @@ read_wrapped_value(ByteCursor *input, int64_t type, int scale, LakeValue *value)
 			return VALUE_INTEGER;
 		case WRAPPED_FLOAT:
 		case WRAPPED_DOUBLE:
-			value->d = type == WRAPPED_FLOAT ? (double) avro_read_float(input) : avro_read_double(input);
+			value->d = type == WRAPPED_FLOAT ? (double) avro_read_float(input) :
+				avro_read_double(input);
 			return VALUE_FLOAT;
 		case WRAPPED_BYTES:
 		case WRAPPED_STRING:
@@ -303,7 +319,8 @@ read_wrapped_value(ByteCursor *input, int64_t type, int scale, LakeValue *value)
 			value->decimal = read_wrapped_decimal(input, scale);
 			return VALUE_DECIMAL;
 		default:
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi delete block has an ordering value of type %lld, which is not supported",
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "Hudi delete block has an ordering value of type %lld, which is not supported",
 					   (long long) type);
 	}
 }
@@ -312,7 +329,8 @@ read_wrapped_value(ByteCursor *input, int64_t type, int scale, LakeValue *value)
 static HudiDelete
 read_avro_delete(ByteCursor *input, const HudiKeyColumns *columns)
 {
-	int			scale = columns->count > COLUMN_ORDERING ? columns->fields[COLUMN_ORDERING].type->scale : 0;
+	int			scale = columns->count > COLUMN_ORDERING ?
+		columns->fields[COLUMN_ORDERING].type->scale : 0;
 	HudiDelete	entry = {0};
 	int64_t		type;
 
@@ -354,7 +372,8 @@ take_delete(RowReader *reader, HudiDelete entry)
 
 /* The content is an int32 version, an int32 length, and an array of deletes. */
 void
-hudi_keys_read_deletes(LakeArena *arena, const HudiKeyColumns *columns, LakeBytes content, HudiRecordVisitor visit,
+hudi_keys_read_deletes(LakeArena *arena, const HudiKeyColumns *columns, LakeBytes content,
+					   HudiRecordVisitor visit,
 					   void *arg)
 {
 	RowReader	reader = {.columns = columns, .visit = visit, .arg = arg};
@@ -374,7 +393,8 @@ hudi_keys_read_deletes(LakeArena *arena, const HudiKeyColumns *columns, LakeByte
 		return;
 	}
 	if (version != AVRO_DELETES)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi delete block version %u is not supported", version);
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi delete block version %u is not supported",
+				   version);
 	for (uint64_t left = 0; avro_read_item(&input, &left);)
 		take_delete(&reader, read_avro_delete(&input, columns));
 	if (cursor_left(&input) > 0)

@@ -39,17 +39,20 @@ typedef struct HudiKeyColumns
 } HudiKeyColumns;
 
 /* Returns the columns in arena.  Throws UNSUPPORTED for keys or types that we cannot compare. */
-extern const HudiKeyColumns *hudi_key_columns(LakeArena *arena, const HudiConfig *config, const HudiSchema *schema);
+extern const HudiKeyColumns *hudi_key_columns(LakeArena *arena, const HudiConfig *config,
+											  const HudiSchema *schema);
 
 /*
  * Visits the rows of a base file or data block.  Throws CORRUPT for a missing key,
  * and UNSUPPORTED for partial updates that lack an ordering column.
  */
-extern void hudi_keys_read_rows(LakeArena *arena, const HudiKeyColumns *columns, FileSchema *file, bool is_partial,
+extern void hudi_keys_read_rows(LakeArena *arena, const HudiKeyColumns *columns, FileSchema *file,
+								bool is_partial,
 								HudiRecordVisitor visit, void *arg);
 
 /* Visits the content of a delete block.  Throws CORRUPT or UNSUPPORTED. */
-extern void hudi_keys_read_deletes(LakeArena *arena, const HudiKeyColumns *columns, LakeBytes content,
+extern void hudi_keys_read_deletes(LakeArena *arena, const HudiKeyColumns *columns,
+								   LakeBytes content,
 								   HudiRecordVisitor visit, void *arg);
 
 #endif							/* LAKE_HUDI_KEYS_H */

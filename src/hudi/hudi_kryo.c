@@ -35,8 +35,7 @@ typedef struct Decoder
 	LakeArena  *arena;
 	ByteCursor	input;
 	uint64_t	name_count;
-	LAKE_ARRAY(LakeBytes) objects;		/* of LakeBytes: its text, or a HoodieKey's
-								 * key */
+	LAKE_ARRAY(LakeBytes) objects;	/* its text, or a HoodieKey's key */
 } Decoder;
 
 static _Noreturn void
@@ -110,7 +109,8 @@ static void
 expect_class(Decoder *decoder, uint64_t index, const char *name)
 {
 	if (read_varint(&decoder->input) != KRYO_NAMED || read_varint(&decoder->input) != index)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi delete block has an unsupported class instead of %s", name);
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "Hudi delete block has an unsupported class instead of %s", name);
 	if (index < decoder->name_count)
 		return;
 	if (strcmp((const char *) read_string(decoder).data, name) != 0)

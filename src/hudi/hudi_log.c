@@ -57,10 +57,13 @@ take(LogInput *input, uint64_t len)
 	if (len > left)
 		return NULL;
 	if (len > HUDI_MAX_LOG_ITEM_BYTES)
-		lake_throw(LAKE_ERROR_LIMIT, "Hudi log file has an item of more than %zu bytes", HUDI_MAX_LOG_ITEM_BYTES);
-	if (input->buffer.data == NULL || input->position + len > input->buffer_start + input->buffer.len)
+		lake_throw(LAKE_ERROR_LIMIT, "Hudi log file has an item of more than %zu bytes",
+				   HUDI_MAX_LOG_ITEM_BYTES);
+	if (input->buffer.data == NULL ||
+		input->position + len > input->buffer_start + input->buffer.len)
 	{
-		size_t		size = (size_t) (len > input->read_size ? len : left < input->read_size ? left : input->read_size);
+		size_t		size = (size_t) (len > input->read_size ? len : left < input->read_size ? left :
+									 input->read_size);
 
 		input->buffer.len = 0;
 		buffer_reserve(&input->buffer, size + 1);
@@ -158,7 +161,8 @@ find_next_block(LogInput *input, uint64_t start)
 	input->buffer.len = 0;
 	input->buffer_start = 0;
 	input->read_size = HEADER_READ;
-	for (input->position = ++start; (bytes = take(input, MAGIC_SIZE)) != NULL; input->position = ++start)
+	for (input->position = ++start; (bytes = take(input,
+												  MAGIC_SIZE)) != NULL; input->position = ++start)
 	{
 		if (memcmp(bytes, MAGIC, MAGIC_SIZE) == 0)
 			return start;
@@ -171,7 +175,8 @@ find_next_block(LogInput *input, uint64_t start)
 bool
 hudi_log_next(LakeArena *arena, InputFile *file, uint64_t *position, HudiBlock *block)
 {
-	LogInput	input = {.file = file, .position = *position, .end = file->size, .read_size = HEADER_READ};
+	LogInput	input = {.file = file, .position = *position, .end = file->size,
+	.read_size = HEADER_READ};
 
 	if (*position >= file->size)
 		return false;
@@ -222,7 +227,8 @@ open_avro(LakeArena *arena, InputFile *file)
 
 	block->input = (LogInput) {.file = file, .end = file->size, .read_size = CONTENT_READ};
 	buffer_init(&block->input.buffer, arena);
-	if (!take_number(&block->input, 4, &version) || !take_number(&block->input, 4, &block->records_left))
+	if (!take_number(&block->input, 4, &version) ||
+		!take_number(&block->input, 4, &block->records_left))
 		throw_wrong_length();
 	if (version > 3)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi Avro block version %llu is not supported",
@@ -231,9 +237,11 @@ open_avro(LakeArena *arena, InputFile *file)
 }
 
 void
-hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block, HudiAvroVisitor visit, void *arg)
+hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block,
+					  HudiAvroVisitor visit, void *arg)
 {
-	AvroBlock  *records = open_avro(arena, file_slice_open(arena, file, block->offset, block->size));
+	AvroBlock  *records = open_avro(arena,
+									file_slice_open(arena, file, block->offset, block->size));
 	LakeBytes	record;
 	uint64_t	count;
 
@@ -245,7 +253,8 @@ hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block,
 }
 
 FileSchema *
-hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block, const NameMapping *mapping,
+hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block,
+					const NameMapping *mapping,
 					int64_t *rows)
 {
 	FileSchema *schema = lake_alloc(arena, sizeof *schema);
@@ -260,7 +269,8 @@ hudi_log_open_block(LakeArena *arena, InputFile *file, const HudiBlock *block, c
 		if (block->schema.data == NULL)
 			lake_throw(LAKE_ERROR_CORRUPT, "Hudi log block has no schema");
 		count = (int64_t) records->records_left;
-		schema->avro = avro_rows_create(arena, avro_schema_parse(arena, block->schema), next_record, records);
+		schema->avro = avro_rows_create(arena, avro_schema_parse(arena, block->schema), next_record,
+										records);
 	}
 	else
 	{

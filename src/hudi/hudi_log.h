@@ -54,7 +54,8 @@ extern FileSchema *hudi_log_open_block(LakeArena *arena, InputFile *file, const 
 typedef void (*HudiAvroVisitor) (void *arg, LakeBytes record);
 
 /* Visits the records of an Avro block, using arena for buffers.  Throws CORRUPT or UNSUPPORTED. */
-extern void hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block, HudiAvroVisitor visit,
+extern void hudi_log_read_records(LakeArena *arena, InputFile *file, const HudiBlock *block,
+								  HudiAvroVisitor visit,
 								  void *arg);
 
 #endif							/* LAKE_HUDI_LOG_H */

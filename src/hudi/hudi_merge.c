@@ -74,7 +74,8 @@ part_at(const Merge *merge, int number)
 static InputFile *
 open_log(const Merge *merge, LakeArena *arena, const Part *part)
 {
-	return lake_file_open_sized(merge->store, arena, part->location, part->file->size, "Hudi log file");
+	return lake_file_open_sized(merge->store, arena, part->location, part->file->size,
+		"Hudi log file");
 }
 
 /* Opens the base file or a data block, and sets its number of rows. */
@@ -84,8 +85,10 @@ open_part(const Merge *merge, LakeArena *arena, Part *part, const NameMapping *m
 	FileSchema *schema;
 
 	if (part->file->is_log)
-		return hudi_log_open_block(arena, open_log(merge, arena, part), &part->block, mapping, &part->rows);
-	schema = file_schema_open(arena, merge->store, part->location, part->file->size, "data file", mapping, false);
+		return hudi_log_open_block(arena, open_log(merge, arena, part), &part->block, mapping,
+			&part->rows);
+	schema = file_schema_open(arena, merge->store, part->location, part->file->size, "data file",
+		mapping, false);
 	if (schema->parquet == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi base file is not a Parquet file");
 	part->rows = parquet_file_rows(schema->parquet);
@@ -116,7 +119,8 @@ is_committed(const Merge *merge, const Part *part)
 	if (part->block.instant == HUDI_NO_INSTANT)
 		return slice->table->config->has_completion_times ||
 			part->file->recorded_at <= slice->snapshot->commit->order;
-	return hudi_timeline_includes(slice->table->timeline, slice->snapshot->commit, part->block.instant) &&
+	return hudi_timeline_includes(slice->table->timeline, slice->snapshot->commit,
+		part->block.instant) &&
 		!hudi_files_is_rolled_back(&slice->table->files, part->block.instant);
 }
 
@@ -136,7 +140,8 @@ must_be_committed(const Merge *merge, const Part *part, uint64_t position)
 		if (position >= append->start && position < append->end)
 			return append->order <= slice->snapshot->commit->order;
 	}
-	return slice->table->config->has_completion_times && part->block.instant >= timeline->first_active &&
+	return slice->table->config->has_completion_times &&
+		part->block.instant >= timeline->first_active &&
 		hudi_timeline_find(timeline, part->block.instant) == NULL;
 }
 
@@ -145,12 +150,14 @@ static void
 add_blocks(Merge *merge, const HudiFile *log)
 {
 	LakeArena  *scratch = lake_arena_create(merge->arena, "Hudi log file");
-	Part		part = {.file = log, .location = hudi_slice_location(merge->arena, merge->slice, log)};
+	Part		part = {.file = log,
+		.location = hudi_slice_location(merge->arena, merge->slice, log)};
 	InputFile  *file = open_log(merge, scratch, &part);
 	LakeErrorContext context;
 
 	lake_context_push(&context, "reading Hudi log file", part.location);
-	for (uint64_t start = 0, next = 0; hudi_log_next(merge->arena, file, &next, &part.block); start = next)
+	for (uint64_t start = 0, next = 0; hudi_log_next(merge->arena, file, &next,
+		&part.block); start = next)
 	{
 		lake_check_interrupts();
 		if (part.block.instant == HUDI_NO_INSTANT)
@@ -177,9 +184,11 @@ check_block(const Merge *merge, const Part *part)
 	if (part->block.type == HUDI_BLOCK_DAMAGED)
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi log file \"%s\" has a damaged block", part->location);
 	if (part->block.type == HUDI_BLOCK_HFILE || part->block.type == HUDI_BLOCK_UNKNOWN)
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Compact the table, or set the option \"read_optimized\".",
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+			"Compact the table, or set the option \"read_optimized\".",
 						"Hudi log file \"%s\" has %s, which is not supported", part->location,
-						part->block.type == HUDI_BLOCK_HFILE ? "an HFile block" : "an unknown type of block");
+						part->block.type == HUDI_BLOCK_HFILE ? "an HFile block" :
+							"an unknown type of block");
 	hudi_slice_require_base(merge->arena, merge->slice, part->block.base);
 }
 
@@ -197,7 +206,8 @@ prefetch_logs(Merge *merge)
 			continue;
 		total += range.len;
 		range.file = lake_file_open_ahead(merge->store, merge->arena,
-										  hudi_slice_location(merge->arena, merge->slice, log), log->size);
+										  hudi_slice_location(merge->arena, merge->slice, log),
+										  	log->size);
 		if (range.file != NULL)
 			prefetch_start(merge->arena, &range, 1);
 	}
@@ -213,7 +223,8 @@ find_parts(LakeArena *arena, ObjectStore *store, const TaskMerger *merger)
 	buffer_init(&merge->parts, arena);
 	if (slice->base != NULL)
 	{
-		Part		part = {.file = slice->base, .location = hudi_slice_location(arena, slice, slice->base)};
+		Part		part = {.file = slice->base,
+			.location = hudi_slice_location(arena, slice, slice->base)};
 
 		buffer_append(&merge->parts, &part, sizeof part);
 	}
@@ -251,16 +262,20 @@ read_keys(Merge *merge, const HudiKeyColumns *columns, int number)
 	LakeErrorContext context;
 
 	merge->current = number;
-	lake_context_push(&context, part->file->is_log ? "reading Hudi log file" : "reading data file", part->location);
+	lake_context_push(&context, part->file->is_log ? "reading Hudi log file" : "reading data file",
+		part->location);
 	if (part->block.type == HUDI_BLOCK_DELETE)
 	{
-		InputFile  *content = file_slice_open(scratch, open_log(merge, scratch, part), part->block.offset, part->block.size);
+		InputFile  *content = file_slice_open(scratch, open_log(merge, scratch, part),
+			part->block.offset, part->block.size);
 
-		hudi_keys_read_deletes(scratch, columns, lake_file_read_all(content, scratch, HUDI_MAX_LOG_ITEM_BYTES),
+		hudi_keys_read_deletes(scratch, columns,
+			lake_file_read_all(content, scratch, HUDI_MAX_LOG_ITEM_BYTES),
 							   add_log_record, merge);
 	}
 	else
-		hudi_keys_read_rows(scratch, columns, open_part(merge, scratch, part, columns->mapping), part->block.is_partial,
+		hudi_keys_read_rows(scratch, columns, open_part(merge, scratch, part, columns->mapping),
+			part->block.is_partial,
 							part->file->is_log ? add_log_record : add_base_record, merge);
 	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
@@ -271,12 +286,15 @@ find_obsolete_rows(Merge *merge, size_t memory)
 {
 	LakeArena  *scratch = lake_arena_create(merge->arena, "Hudi merge");
 	const HudiSlice *slice = merge->slice;
-	const HudiKeyColumns *columns = hudi_key_columns(scratch, slice->table->config, slice->snapshot->schema);
+	const HudiKeyColumns *columns = hudi_key_columns(scratch, slice->table->config,
+		slice->snapshot->schema);
 
-	merge->obsolete = lake_alloc_array(merge->arena, (size_t) part_count(merge), sizeof *merge->obsolete);
+	merge->obsolete = lake_alloc_array(merge->arena, (size_t) part_count(merge),
+		sizeof *merge->obsolete);
 	for (int i = 0; i < part_count(merge); i++)
 		merge->obsolete[i] = bitmap_create(merge->arena);
-	merge->resolver = hudi_resolver_create(scratch, memory, merge->obsolete, hudi_assembler_add, merge->assembler);
+	merge->resolver = hudi_resolver_create(scratch, memory, merge->obsolete, hudi_assembler_add,
+		merge->assembler);
 	for (int i = slice->base != NULL; i < part_count(merge); i++)
 		read_keys(merge, columns, i);
 	if (slice->base != NULL)
@@ -343,7 +361,8 @@ next_part(TaskParts *parts, LakeArena *arena, TaskPart *result)
 		result->schema->first_position = position;
 		return true;
 	}
-	if (merge->assembler == NULL || (result->rows = hudi_assembler_next_rows(merge->assembler)) == NULL)
+	if (merge->assembler == NULL ||
+		(result->rows = hudi_assembler_next_rows(merge->assembler)) == NULL)
 		return false;
 	result->first_position = merge->position;
 	advance_position(merge, (int64_t) row_buffer_count(result->rows));
@@ -360,7 +379,8 @@ open_parts(const ScanTask *task, LakeArena *arena, const TaskReaderOptions *opti
 	if (has_partial_updates(merge))
 	{
 		/* While the resolver runs, the assembler uses a quarter of its memory. */
-		merge->assembler = hudi_assembler_create(arena, task, options, &merge->slice->snapshot->schema->schema, memory);
+		merge->assembler = hudi_assembler_create(arena, task, options,
+			&merge->slice->snapshot->schema->schema, memory);
 		find_obsolete_rows(merge, memory - memory / 4);
 		read_fragments(merge);
 	}
@@ -395,9 +415,11 @@ check_ahead(const TaskMerger *merger, LakeArena *arena, ObjectStore *store)
 	const HudiSlice *slice = &((const SliceMerger *) merger)->slice;
 
 	if (slice->base != NULL)
-		lake_file_check_ahead(store, arena, hudi_slice_location(arena, slice, slice->base), slice->base->size);
+		lake_file_check_ahead(store, arena, hudi_slice_location(arena, slice, slice->base),
+			slice->base->size);
 	for (int i = 0; i < slice->log_count; i++)
-		lake_file_check_ahead(store, arena, hudi_slice_location(arena, slice, slice->logs[i]), slice->logs[i]->size);
+		lake_file_check_ahead(store, arena, hudi_slice_location(arena, slice, slice->logs[i]),
+			slice->logs[i]->size);
 }
 
 const TaskMerger *
@@ -406,8 +428,10 @@ hudi_merger_create(LakeArena *arena, const HudiSlice *slice, const NameMapping *
 	SliceMerger *merger = lake_alloc(arena, sizeof *merger);
 
 	if (slice->table->config->custom_merge != NULL)
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Compact the table, or set the option \"read_optimized\".",
-						"merging Hudi log files with %s is not supported", slice->table->config->custom_merge);
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+			"Compact the table, or set the option \"read_optimized\".",
+						"merging Hudi log files with %s is not supported",
+							slice->table->config->custom_merge);
 	*merger = (SliceMerger) {{open_parts, count_rows, check_ahead}, *slice, mapping};
 	return &merger->base;
 }

@@ -67,7 +67,8 @@ hudi_assembler_create(LakeArena *arena, const ScanTask *task, const TaskReaderOp
 					  const LakeSchema *schema, size_t memory)
 {
 	HudiAssembler *assembler = lake_alloc(arena, sizeof *assembler);
-	const LakeField **columns = lake_alloc_array(arena, (size_t) options->column_count, sizeof *columns);
+	const LakeField **columns = lake_alloc_array(arena, (size_t) options->column_count,
+												 sizeof *columns);
 	LakeField  *fields = lake_alloc_array(arena, (size_t) options->column_count, sizeof *fields);
 	int			count = 0;
 
@@ -111,7 +112,8 @@ sort_by_pair(RecordSorter *sorter, uint64_t first, uint64_t second, const void *
 void
 hudi_assembler_add(void *assembler, const HudiFragment *fragment)
 {
-	sort_by_pair(((HudiAssembler *) assembler)->by_position, (uint64_t) fragment->part, (uint64_t) fragment->row,
+	sort_by_pair(((HudiAssembler *) assembler)->by_position, (uint64_t) fragment->part,
+				 (uint64_t) fragment->row,
 				 fragment, sizeof *fragment);
 }
 
@@ -157,23 +159,28 @@ open_single_part(const ScanTask *task, LakeArena *arena, const TaskReaderOptions
 
 /* An update replaces a whole top-level column.  A full row has even those added later. */
 static bool *
-find_stored_columns(const HudiAssembler *assembler, LakeArena *arena, const FileSchema *file, bool is_partial)
+find_stored_columns(const HudiAssembler *assembler, LakeArena *arena, const FileSchema *file,
+					bool is_partial)
 {
 	const LakeSchema *table = assembler->table_schema;
-	bool	   *is_stored = lake_alloc_array(arena, (size_t) assembler->schema.field_count, sizeof *is_stored);
+	bool	   *is_stored = lake_alloc_array(arena, (size_t) assembler->schema.field_count,
+											 sizeof *is_stored);
 
 	for (int i = 0; i < assembler->schema.field_count; i++)
 	{
-		int			root = lake_fields_find_member(table->fields, table->field_count, assembler->schema.fields[i].id);
+		int			root = lake_fields_find_member(table->fields, table->field_count,
+												   assembler->schema.fields[i].id);
 		ColumnMap	map;
 
-		is_stored[i] = !is_partial || root < 0 || column_map_resolve(&map, arena, file, &table->fields[root]);
+		is_stored[i] = !is_partial || root < 0 ||
+			column_map_resolve(&map, arena, file, &table->fields[root]);
 	}
 	return is_stored;
 }
 
 static void
-store_fragment(HudiAssembler *assembler, const HudiFragment *fragment, const LakeVector *const *vectors, uint32_t row,
+store_fragment(HudiAssembler *assembler, const HudiFragment *fragment,
+			   const LakeVector *const *vectors, uint32_t row,
 			   const bool *is_stored, bool is_current)
 {
 	LakeBuffer *packed = &assembler->packed;
@@ -194,11 +201,13 @@ store_fragment(HudiAssembler *assembler, const HudiFragment *fragment, const Lak
 }
 
 void
-hudi_assembler_read_part(HudiAssembler *assembler, FileSchema *file, bool is_partial, const LakeBitmap *obsolete)
+hudi_assembler_read_part(HudiAssembler *assembler, FileSchema *file, bool is_partial,
+						 const LakeBitmap *obsolete)
 {
 	LakeArena  *scratch = lake_arena_create(assembler->arena, "Hudi fragments");
 	const bool *is_stored = find_stored_columns(assembler, scratch, file, is_partial);
-	const LakeVector **vectors = lake_alloc_array(scratch, (size_t) assembler->schema.field_count, sizeof *vectors);
+	const LakeVector **vectors = lake_alloc_array(scratch, (size_t) assembler->schema.field_count,
+												  sizeof *vectors);
 	HudiFragment *fragments = lake_alloc_array(scratch, BATCH_MAX_ROWS, sizeof *fragments);
 	uint32_t   *selection = lake_alloc_array(scratch, BATCH_MAX_ROWS, sizeof *selection);
 	TaskReader *reader = task_reader_create(scratch, &assembler->options);
@@ -215,7 +224,8 @@ hudi_assembler_read_part(HudiAssembler *assembler, FileSchema *file, bool is_par
 
 		if (!task_reader_next(reader, &batch))
 			lake_throw(LAKE_ERROR_CORRUPT, "Hudi file changed while it was being read");
-		for (; count < batch.row_count && next->part == part && next->row < batch.first_position + batch.row_count;
+		for (; count < batch.row_count && next->part == part &&
+			 next->row < batch.first_position + batch.row_count;
 			 next_fragment(assembler))
 		{
 			fragments[count] = *next;
@@ -235,7 +245,8 @@ hudi_assembler_read_part(HudiAssembler *assembler, FileSchema *file, bool is_par
 static void
 read_ahead(HudiAssembler *assembler)
 {
-	assembler->has_next = record_sorter_next(assembler->by_record, &assembler->next_key, &assembler->next_payload);
+	assembler->has_next = record_sorter_next(assembler->by_record, &assembler->next_key,
+											 &assembler->next_payload);
 }
 
 /* A column that no fragment stores keeps the first one's NULL or partition value. */
@@ -269,7 +280,8 @@ assemble_record(HudiAssembler *assembler)
 
 	assembler->values.len = assembler->packed.len = 0;
 	take_values(assembler, true);
-	for (read_ahead(assembler); assembler->has_next && bits_load_u64le(assembler->next_key.data) == record;
+	for (read_ahead(assembler); assembler->has_next &&
+		 bits_load_u64le(assembler->next_key.data) == record;
 		 read_ahead(assembler))
 		take_values(assembler, false);
 	if (!is_current)
@@ -292,7 +304,8 @@ hudi_assembler_next_rows(HudiAssembler *assembler)
 		read_ahead(assembler);
 	}
 	row_buffer_truncate(assembler->rows, 0);
-	while (assembler->has_next && row_buffer_count(assembler->rows) < BATCH_MAX_ROWS && bytes <= assembler->memory / 8)
+	while (assembler->has_next && row_buffer_count(assembler->rows) < BATCH_MAX_ROWS &&
+		   bytes <= assembler->memory / 8)
 	{
 		lake_check_interrupts();
 		bytes += assemble_record(assembler);

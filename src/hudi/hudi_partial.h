@@ -14,7 +14,8 @@ typedef struct HudiAssembler HudiAssembler;
  * snapshot's.  *options is copied, and the rest is borrowed.  Beyond about "memory"
  * bytes, or a quarter of that while fragments are added, it uses temporary files.
  */
-extern HudiAssembler *hudi_assembler_create(LakeArena *arena, const ScanTask *task, const TaskReaderOptions *options,
+extern HudiAssembler *hudi_assembler_create(LakeArena *arena, const ScanTask *task,
+											const TaskReaderOptions *options,
 											const LakeSchema *schema, size_t memory);
 
 /* A HudiFragmentVisitor, whose argument is the assembler. */
@@ -27,7 +28,8 @@ extern int	hudi_assembler_next_part(HudiAssembler *assembler);
  * Reads the fragments of that part from file.  obsolete has the part's obsolete
  * rows.  Throws the errors of task_reader_next().
  */
-extern void hudi_assembler_read_part(HudiAssembler *assembler, struct FileSchema *file, bool is_partial,
+extern void hudi_assembler_read_part(HudiAssembler *assembler, struct FileSchema *file,
+									 bool is_partial,
 									 const LakeBitmap *obsolete);
 
 /*

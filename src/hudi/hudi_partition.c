@@ -33,7 +33,8 @@ find_value_end(const HudiPartition *partition, int field, const char *text)
 		later++;
 
 	/* With extra separators, there is no telling which value has them. */
-	return later == (partition->table->config->is_hive_style ? 1 : spec->field_count - field - 1) ? end : NULL;
+	return later == (partition->table->config->is_hive_style ? 1 : spec->field_count - field - 1) ?
+		end : NULL;
 }
 
 static void
@@ -49,7 +50,8 @@ split_path(HudiPartition *partition)
 		const char *value;
 		const char *end;
 
-		if (config->is_hive_style && (strncmp(text, spec->fields[i].name, len) != 0 || text[len] != '='))
+		if (config->is_hive_style &&
+			(strncmp(text, spec->fields[i].name, len) != 0 || text[len] != '='))
 			return;
 		text += config->is_hive_style ? len + 1 : 0;
 		if ((end = find_value_end(partition, i, text)) == NULL)
@@ -57,7 +59,8 @@ split_path(HudiPartition *partition)
 		value = lake_strndup(partition->arena, text, (size_t) (end - text));
 		if (config->is_url_encoded)
 			value = text_percent_decode(partition->arena, value);
-		partition->is_known[i] = config->shows_value[i] && value[0] != '\0' && text_is_valid(text_as_bytes(value));
+		partition->is_known[i] = config->shows_value[i] && value[0] != '\0' &&
+			text_is_valid(text_as_bytes(value));
 		if (partition->is_known[i] && strcmp(value, DEFAULT_PARTITION) != 0)
 			partition->values[i] = (LakeValue) {.bytes = text_as_bytes(value)};
 		text = end + (*end == '/');
@@ -80,7 +83,8 @@ has_standard_text(const LakeType *type)
 static bool
 get_value(const HudiPartition *partition, int field, const LakeType *type, LakeValue *value)
 {
-	return partition->is_known[field] && (partition->values[field].is_null || has_standard_text(type)) &&
+	return partition->is_known[field] &&
+		(partition->values[field].is_null || has_standard_text(type)) &&
 		hive_parse_value(partition->arena, type, &partition->values[field], value);
 }
 
@@ -139,8 +143,10 @@ update_mapping(HudiPartition *partition)
 		{
 			copy = lake_alloc(partition->arena, sizeof *copy);
 			*copy = *partition->mapping;
-			copy->names = lake_alloc_array(partition->arena, (size_t) copy->count, sizeof *copy->names);
-			memcpy(copy->names, partition->mapping->names, (size_t) copy->count * sizeof *copy->names);
+			copy->names = lake_alloc_array(partition->arena, (size_t) copy->count,
+										   sizeof *copy->names);
+			memcpy(copy->names, partition->mapping->names,
+				   (size_t) copy->count * sizeof *copy->names);
 			partition->mapping = copy;
 		}
 		copy->names[name - full->names].field_id = id;
@@ -153,8 +159,10 @@ hudi_partition_enter(HudiPartition *partition, const char *path)
 	int			count = partition->table->spec.field_count;
 
 	partition->path = path;
-	partition->values = lake_alloc_array(partition->arena, (size_t) count, sizeof *partition->values);
-	partition->is_known = lake_alloc_array(partition->arena, (size_t) count, sizeof *partition->is_known);
+	partition->values = lake_alloc_array(partition->arena, (size_t) count,
+										 sizeof *partition->values);
+	partition->is_known = lake_alloc_array(partition->arena, (size_t) count,
+										   sizeof *partition->is_known);
 	for (int i = 0; i < count; i++)
 		partition->values[i].is_null = true;
 	split_path(partition);

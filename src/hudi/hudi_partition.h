@@ -30,6 +30,7 @@ typedef struct HudiPartition
 extern void hudi_partition_enter(HudiPartition *partition, const char *path);
 
 /* A BoundsLookup, whose argument is a HudiPartition. */
-extern bool hudi_partition_bounds(void *partition, int32_t field_id, const LakeType *type, LakeBounds *bounds);
+extern bool hudi_partition_bounds(void *partition, int32_t field_id, const LakeType *type,
+								  LakeBounds *bounds);
 
 #endif							/* LAKE_HUDI_PARTITION_H */

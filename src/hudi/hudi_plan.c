@@ -37,7 +37,8 @@ typedef struct SliceScan
 static SliceScan
 begin_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snapshot)
 {
-	SliceScan	scan = {.arena = arena, .table = (const HudiTable *) table, .snapshot = (const HudiSnapshot *) snapshot};
+	SliceScan	scan = {.arena = arena, .table = (const HudiTable *) table,
+	.snapshot = (const HudiSnapshot *) snapshot};
 
 	if (snapshot != NULL)
 		scan.partition = (HudiPartition) {.arena = arena, .table = scan.table, .schema = scan.snapshot->schema};
@@ -68,7 +69,8 @@ file_task(const SliceScan *scan, const HudiFile *file)
 	{
 		.path = hudi_slice_location(scan->arena, &scan->slice, file),
 			.record_count = -1, .size = file->size, .first_row_id = -1,
-			.spec = &scan->table->spec, .partition = scan->partition.values, .name_mapping = scan->partition.mapping
+			.spec = &scan->table->spec, .partition = scan->partition.values,
+			.name_mapping = scan->partition.mapping
 	};
 }
 
@@ -80,7 +82,8 @@ add_bytes(int64_t *sum, int64_t bytes)
 }
 
 const ScanPlan *
-hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
+hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+		  const LakeSnapshot *snapshot,
 		  const Predicate *predicate)
 {
 	SliceScan	scan = begin_slices(arena, table, snapshot);
@@ -90,13 +93,15 @@ hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store, const La
 
 	(void) store;
 	if (snapshot != NULL && scan.snapshot->has_schema_on_read)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi tables with hoodie.schema.on.read.enable are not supported");
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "Hudi tables with hoodie.schema.on.read.enable are not supported");
 	lake_array_init(&tasks, arena);
 	for (; next_slice(&scan); plan->files_total++)
 	{
 		ScanTask	task;
 
-		if (predicate != NULL && !predicate_may_match(predicate, hudi_partition_bounds, &scan.partition))
+		if (predicate != NULL &&
+			!predicate_may_match(predicate, hudi_partition_bounds, &scan.partition))
 			continue;
 		hudi_slice_check(arena, slice);
 		task = file_task(&scan, slice->base != NULL ? slice->base : slice->logs[0]);
@@ -117,7 +122,8 @@ hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store, const La
 }
 
 static void
-summarize_file(LakeArena *arena, const FileSchema *file, const ScanTask *task, const LakeField *field,
+summarize_file(LakeArena *arena, const FileSchema *file, const ScanTask *task,
+			   const LakeField *field,
 			   ColumnSummary *summary)
 {
 	ReaderColumn column = {.field = field};
@@ -129,7 +135,8 @@ summarize_file(LakeArena *arena, const FileSchema *file, const ScanTask *task, c
 		LakeBounds	bounds;
 
 		reader_bounds_unknown(field->type, rows, &bounds);
-		column_summary_add(summary, rows, reader_column_bounds(&column, arena, file, i, 0, &bounds) ? &bounds : NULL);
+		column_summary_add(summary, rows,
+						   reader_column_bounds(&column, arena, file, i, 0, &bounds) ? &bounds : NULL);
 	}
 }
 
@@ -138,10 +145,12 @@ summarize_file(LakeArena *arena, const FileSchema *file, const ScanTask *task, c
  * A sample does not show how many distinct values there are, or that there is only one.
  */
 void
-hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
+hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			  const LakeSnapshot *snapshot,
 			  const LakeField *const *fields, int count, ColumnEstimate *estimates)
 {
-	SliceScan	scan = begin_slices(lake_arena_create(arena, "Hudi column estimates"), table, snapshot);
+	SliceScan	scan = begin_slices(lake_arena_create(arena, "Hudi column estimates"), table,
+									snapshot);
 	ColumnSummary **summaries = lake_alloc_array(scan.arena, (size_t) count, sizeof *summaries);
 	bool		is_complete = true;
 	const ScanTask *tasks;
@@ -161,8 +170,10 @@ hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store, cons
 		summaries[i] = column_summary_create(scan.arena, fields[i]->type);
 	for (size_t i = 0; i < total && i < SAMPLE_FILES; i++)
 	{
-		const ScanTask *task = &tasks[total <= SAMPLE_FILES ? i : i * (total - 1) / (SAMPLE_FILES - 1)];
-		const FileSchema *file = file_schema_open(scan.arena, store, task->path, task->size, "data file",
+		const ScanTask *task = &tasks[total <= SAMPLE_FILES ? i :
+									  i * (total - 1) / (SAMPLE_FILES - 1)];
+		const FileSchema *file = file_schema_open(scan.arena, store, task->path, task->size,
+												  "data file",
 												  task->name_mapping, true);
 
 		for (int j = 0; file->parquet != NULL && j < count; j++)
@@ -182,7 +193,8 @@ hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store, cons
 
 /* Base files that no commit records are assumed to have rows of the same size as others. */
 void
-hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
+hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			const LakeSnapshot *snapshot,
 			int64_t *files, int64_t *rows)
 {
 	SliceScan	scan = begin_slices(lake_arena_create(arena, "Hudi totals"), table, snapshot);
@@ -220,7 +232,8 @@ list_file(const SliceScan *scan, const HudiFile *file, FileListing *listing)
 {
 	bool		has_rows = !file->is_log && file->recorded_at != HUDI_NEVER &&
 		hudi_timeline_find(scan->table->timeline, file->instant) != NULL;
-	FileEntry	entry = file_entry_create(CONTENT_DATA, hudi_slice_location(scan->arena, &scan->slice, file),
+	FileEntry	entry = file_entry_create(CONTENT_DATA,
+										  hudi_slice_location(scan->arena, &scan->slice, file),
 										  has_rows ? file->rows : -1, file->size);
 
 	if (file->is_log)
@@ -229,7 +242,8 @@ list_file(const SliceScan *scan, const HudiFile *file, FileListing *listing)
 }
 
 void
-hudi_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
+hudi_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				const LakeSnapshot *snapshot,
 				FileListing *listing)
 {
 	SliceScan	scan = begin_slices(arena, table, snapshot);

@@ -14,7 +14,8 @@ extern const ScanPlan *hudi_plan(LakeArena *arena, const LakeTable *table, Objec
 								 const LakeSnapshot *snapshot, const Predicate *predicate);
 
 /* TableFormat.estimate.  Reads the footers of a few base files, which the store caches. */
-extern void hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
+extern void hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+						  const LakeSnapshot *snapshot,
 						  const LakeField *const *fields, int count, ColumnEstimate *estimates);
 
 /* TableFormat.totals. */

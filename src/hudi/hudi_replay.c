@@ -118,7 +118,8 @@ enter_instant(HudiReplay *replay, int64_t instant)
 	if (!locate_instant(replay, instant, &position))
 	{
 		buffer_append(&replay->instants, &known, sizeof known);
-		memmove(instant_at(replay, position + 1), instant_at(replay, position), (count - position) * sizeof known);
+		memmove(instant_at(replay, position + 1), instant_at(replay, position),
+				(count - position) * sizeof known);
 		*instant_at(replay, position) = known;
 	}
 	return instant_at(replay, position);
@@ -242,7 +243,8 @@ add_write(HudiReplay *replay, LakeArena *scratch, const HudiWrite *source, Known
 	HudiPath	path;
 
 	/* Commits also list the logs of their failed tasks, but without counts. */
-	if (!hudi_path_parse(source->path, &path) || (path.file.is_log && source->rows == 0 && source->deletes == 0))
+	if (!hudi_path_parse(source->path, &path) ||
+		(path.file.is_log && source->rows == 0 && source->deletes == 0))
 		return;
 	write.is_log = path.file.is_log;
 	write.included_after = write.named = path.file.instant;
@@ -269,7 +271,8 @@ add_write(HudiReplay *replay, LakeArena *scratch, const HudiWrite *source, Known
 static void
 add_replacement(HudiReplay *replay, LakeArena *scratch, const HudiReplacement *replaced)
 {
-	LakeBytes	key = hudi_group_key(scratch, text_as_bytes(replaced->partition), text_as_bytes(replaced->file_id));
+	LakeBytes	key = hudi_group_key(scratch, text_as_bytes(replaced->partition),
+									 text_as_bytes(replaced->file_id));
 	ArchivedGroup *group = bytes_map_find(&replay->groups, key);
 
 	if (group == NULL || group->writes == NULL)
@@ -326,8 +329,10 @@ hudi_replay_add_clean(HudiReplay *replay, const LakeBuffer *paths)
 		lake_check_interrupts();
 		if (!hudi_path_parse(text, &path))
 			continue;
-		group = bytes_map_find(&replay->groups, hudi_group_key(paths->arena, path.partition, path.file_id));
-		for (ArchivedWrite *write = group == NULL ? NULL : group->writes; write != NULL; write = write->next)
+		group = bytes_map_find(&replay->groups,
+							   hudi_group_key(paths->arena, path.partition, path.file_id));
+		for (ArchivedWrite *write = group == NULL ? NULL :
+			 group->writes; write != NULL; write = write->next)
 			write->is_cleaned |= strcmp(write->write.path, text) == 0;
 	}
 }
@@ -375,19 +380,23 @@ hudi_replay_expect_history(HudiReplay *replay)
 static bool
 is_known_commit(const HudiReplay *replay, const HudiTimeline *timeline, int64_t instant)
 {
-	return find_instant(replay, instant).is_archived || hudi_timeline_find(timeline, instant) != NULL;
+	return find_instant(replay, instant).is_archived ||
+		hudi_timeline_find(timeline, instant) != NULL;
 }
 
 /* A reference to a commit that neither timeline has reveals a gap. */
 static void
-check_reference(const HudiReplay *replay, const HudiTimeline *timeline, int64_t instant, int64_t *last_gap)
+check_reference(const HudiReplay *replay, const HudiTimeline *timeline, int64_t instant,
+				int64_t *last_gap)
 {
-	if (instant > *last_gap && instant < timeline->first_active && !is_known_commit(replay, timeline, instant))
+	if (instant > *last_gap && instant < timeline->first_active &&
+		!is_known_commit(replay, timeline, instant))
 		*last_gap = instant;
 }
 
 static int64_t
-find_last_gap(const HudiReplay *replay, const HudiFiles *files, const HudiTimeline *timeline, int archived_count)
+find_last_gap(const HudiReplay *replay, const HudiFiles *files, const HudiTimeline *timeline,
+			  int archived_count)
 {
 	int64_t		last_gap = replay->last_gap;
 
@@ -410,7 +419,8 @@ find_last_gap(const HudiReplay *replay, const HudiFiles *files, const HudiTimeli
 		if (group == NULL)
 			continue;
 		for (const HudiFile *file = group->files; file != NULL; file = file->next)
-			check_reference(replay, timeline, file->is_log ? HUDI_NO_INSTANT : file->instant, &last_gap);
+			check_reference(replay, timeline, file->is_log ? HUDI_NO_INSTANT : file->instant,
+							&last_gap);
 		for (const HudiSuccessor *successor = group->successors; successor != NULL; successor = successor->next)
 			check_reference(replay, timeline, successor->previous, &last_gap);
 	}
@@ -428,7 +438,8 @@ may_be_renamed(const HudiReplay *replay, const HudiTimeline *timeline, const Hud
 	if (!write->is_log || is_known_commit(replay, timeline, write->named))
 		return false;
 	lake_check_interrupts();
-	for (const HudiFile *file = listed == NULL ? NULL : listed->files; file != NULL; file = file->next)
+	for (const HudiFile *file = listed == NULL ? NULL :
+		 listed->files; file != NULL; file = file->next)
 	{
 		if (file->instant == write->named)
 			return false;
@@ -442,7 +453,8 @@ first_including(const HudiTimeline *timeline, int64_t instant)
 {
 	int			order = 0;
 
-	while (order < timeline->commit_count && !hudi_timeline_includes(timeline, timeline->commits[order], instant))
+	while (order < timeline->commit_count &&
+		   !hudi_timeline_includes(timeline, timeline->commits[order], instant))
 		order++;
 	return order;
 }
@@ -502,14 +514,16 @@ hudi_replay_has_absent_group(const HudiReplay *replay, const HudiFiles *files)
 	{
 		const ArchivedGroup *group = replay->groups.entries[i].value;
 
-		if (group != NULL && group->writes != NULL && bytes_map_find(&files->by_name, replay->groups.entries[i].key) == NULL)
+		if (group != NULL && group->writes != NULL &&
+			bytes_map_find(&files->by_name, replay->groups.entries[i].key) == NULL)
 			return true;
 	}
 	return false;
 }
 
 void
-hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline, int archived_count,
+hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline,
+				  int archived_count,
 				  const BytesMap *cleaned)
 {
 	int64_t		last_gap = find_last_gap(replay, files, timeline, archived_count);
@@ -523,7 +537,8 @@ hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline
 			continue;
 		lake_check_interrupts();
 		listed = bytes_map_find(&files->by_name, replay->groups.entries[i].key);
-		if (listed == NULL && (group->may_be_replaced || group->last_commit <= last_gap || is_cleaned(group, cleaned)))
+		if (listed == NULL && (group->may_be_replaced || group->last_commit <= last_gap ||
+							   is_cleaned(group, cleaned)))
 			continue;
 		for (const ArchivedWrite *write = group->writes; write != NULL; write = write->next)
 		{

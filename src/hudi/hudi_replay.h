@@ -17,7 +17,8 @@ extern HudiReplay *hudi_replay_create(LakeArena *arena, const HudiReplay *previo
  * is NULL for a clean, or if the archive lacks the metadata.  The replay copies what it
  * needs from commit.
  */
-extern void hudi_replay_add(HudiReplay *replay, int64_t instant, bool is_replace, const HudiCommit *commit);
+extern void hudi_replay_add(HudiReplay *replay, int64_t instant, bool is_replace,
+							const HudiCommit *commit);
 
 /* Notes the paths that hudi_clean_read() returned.  Uses their arena for temporary memory. */
 extern void hudi_replay_add_clean(HudiReplay *replay, const LakeBuffer *paths);
@@ -53,7 +54,8 @@ extern bool hudi_replay_has_absent_group(const HudiReplay *replay, const HudiFil
  * the keys of cleaned must be the paths that active cleans deleted.  files does not
  * reference replay afterwards.
  */
-extern void hudi_replay_apply(const HudiReplay *replay, HudiFiles *files, const HudiTimeline *timeline,
+extern void hudi_replay_apply(const HudiReplay *replay, HudiFiles *files,
+							  const HudiTimeline *timeline,
 							  int archived_count, const BytesMap *cleaned);
 
 #endif							/* LAKE_HUDI_REPLAY_H */

@@ -54,7 +54,8 @@ struct HudiResolver
 };
 
 HudiResolver *
-hudi_resolver_create(LakeArena *arena, size_t memory, LakeBitmap *const *obsolete, HudiFragmentVisitor visit,
+hudi_resolver_create(LakeArena *arena, size_t memory, LakeBitmap *const *obsolete,
+					 HudiFragmentVisitor visit,
 					 void *arg)
 {
 	HudiResolver *resolver = lake_alloc(arena, sizeof *resolver);
@@ -87,7 +88,8 @@ static void
 add_fragment(HudiResolver *resolver, const Version *version, uint64_t record, bool is_winner)
 {
 	uint64_t	distance = ++resolver->fragments;
-	HudiFragment fragment = {record, is_winner ? MIDDLE_RANK - distance : MIDDLE_RANK + distance, version->row, version->part};
+	HudiFragment fragment = {record, is_winner ? MIDDLE_RANK - distance : MIDDLE_RANK + distance,
+	version->row, version->part};
 
 	resolver->visit(resolver->arg, &fragment);
 }
@@ -145,7 +147,8 @@ merge(HudiResolver *resolver, Version *current, const Version *next, LakeBytes o
 			discard(resolver, current);
 		current->has_met_base = true;
 	}
-	else if (is_unordered ? next->kind == HUDI_RECORD_ROW : next->kind == HUDI_RECORD_UNORDERED_DELETE || order >= 0)
+	else if (is_unordered ? next->kind == HUDI_RECORD_ROW :
+			 next->kind == HUDI_RECORD_UNORDERED_DELETE || order >= 0)
 	{
 		Version		winner = *next;
 
@@ -180,7 +183,8 @@ spill(HudiResolver *resolver)
 	{
 		if (i % KEYS_PER_CHECK == 0)
 			lake_check_interrupts();
-		add_to_sorter(resolver, key_set_get(resolver->keys, i), &versions[i], ordering_of(resolver, &versions[i]));
+		add_to_sorter(resolver, key_set_get(resolver->keys, i), &versions[i],
+					  ordering_of(resolver, &versions[i]));
 	}
 	lake_arena_reset(resolver->hash_arena);
 	buffer_init(&resolver->orderings, resolver->hash_arena);
@@ -195,7 +199,8 @@ hudi_resolver_finish(HudiResolver *resolver)
 	LakeBytes	payload;
 
 	buffer_init(&current_key, resolver->arena);
-	for (uint64_t i = 0; resolver->sorter != NULL && record_sorter_next(resolver->sorter, &key, &payload); i++)
+	for (uint64_t i = 0; resolver->sorter != NULL &&
+		 record_sorter_next(resolver->sorter, &key, &payload); i++)
 	{
 		LakeBytes	ordering = {payload.data + sizeof(Version), payload.len - sizeof(Version)};
 		Version		next;

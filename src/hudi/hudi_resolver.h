@@ -33,7 +33,8 @@ typedef void (*HudiFragmentVisitor) (void *arg, const HudiFragment *fragment);
  * of the logs in about "memory" bytes, and uses temporary files beyond that.
  * visit receives each fragment once; it can be NULL if no record is partial.
  */
-extern HudiResolver *hudi_resolver_create(LakeArena *arena, size_t memory, LakeBitmap *const *obsolete,
+extern HudiResolver *hudi_resolver_create(LakeArena *arena, size_t memory,
+										  LakeBitmap *const *obsolete,
 										  HudiFragmentVisitor visit, void *arg);
 
 /* Adds a record of a log block. */

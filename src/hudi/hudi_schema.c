@@ -10,7 +10,8 @@
 #include "hudi/hudi_schema.h"
 
 static const char *const meta_fields[] = {
-	"_hoodie_commit_time", "_hoodie_commit_seqno", HUDI_KEY_COLUMN, "_hoodie_partition_path", "_hoodie_file_name"
+	"_hoodie_commit_time", "_hoodie_commit_seqno", HUDI_KEY_COLUMN, "_hoodie_partition_path",
+	"_hoodie_file_name"
 };
 
 #define META_FIELD_COUNT ((int) (sizeof meta_fields / sizeof meta_fields[0]))
@@ -44,7 +45,8 @@ primitive_kind(const ParquetField *source)
 {
 	static const LakeTypeKind plain[] = {
 		[PARQUET_BOOLEAN] = LAKE_BOOLEAN,[PARQUET_INT32] = LAKE_INT,[PARQUET_INT64] = LAKE_LONG,
-		[PARQUET_FLOAT] = LAKE_FLOAT,[PARQUET_DOUBLE] = LAKE_DOUBLE,[PARQUET_BYTE_ARRAY] = LAKE_BINARY,
+		[PARQUET_FLOAT] = LAKE_FLOAT,[PARQUET_DOUBLE] = LAKE_DOUBLE,[PARQUET_BYTE_ARRAY] =
+		LAKE_BINARY,
 		[PARQUET_FIXED_LEN_BYTE_ARRAY] = LAKE_BINARY
 	};
 
@@ -77,16 +79,20 @@ static LakeField
 convert_field(HudiSchemas *schemas, int32_t parent, const ParquetField *source)
 {
 	LakeType   *type = lake_alloc(schemas->arena, sizeof *type);
-	LakeField	field = {.id = assign_id(schemas, parent, source->name), .name = source->name, .type = type};
+	LakeField	field = {.id = assign_id(schemas, parent, source->name), .name = source->name,
+	.type = type};
 
-	type->kind = source->shape == PARQUET_STRUCT ? LAKE_STRUCT : source->shape == PARQUET_LIST ? LAKE_LIST :
+	type->kind = source->shape == PARQUET_STRUCT ? LAKE_STRUCT : source->shape == PARQUET_LIST ?
+		LAKE_LIST :
 		source->shape == PARQUET_MAP ? LAKE_MAP : primitive_kind(source);
 	type->precision = source->precision;
 	type->scale = source->scale;
 	type->reads_narrower = type->reads_float_text = type->has_file_calendar = true;
-	type->is_in_millis = source->logical == PARQUET_LOGICAL_TIMESTAMP && source->unit == PARQUET_MILLIS;
+	type->is_in_millis = source->logical == PARQUET_LOGICAL_TIMESTAMP &&
+		source->unit == PARQUET_MILLIS;
 	type->field_count = source->child_count;
-	type->fields = lake_alloc_array(schemas->arena, (size_t) source->child_count, sizeof(LakeField));
+	type->fields = lake_alloc_array(schemas->arena, (size_t) source->child_count,
+									sizeof(LakeField));
 	for (int i = 0; i < source->child_count; i++)
 		type->fields[i] = convert_field(schemas, field.id, source->children[i]);
 	if (type->kind == LAKE_MAP)
@@ -121,7 +127,8 @@ hudi_schemas_add(HudiSchemas *schemas, const char *text)
 	result->declared = avro_fields_describe(arena, avro_schema_parse(arena, text_as_bytes(text)));
 	schema = &result->schema;
 	schema->id = (int32_t) schemas->by_text.count;
-	schema->fields = lake_alloc_array(arena, (size_t) (META_FIELD_COUNT + result->declared->child_count + partitions->count),
+	schema->fields = lake_alloc_array(arena,
+									  (size_t) (META_FIELD_COUNT + result->declared->child_count + partitions->count),
 									  sizeof(LakeField));
 	for (int i = 0; schemas->config->has_meta_fields && i < META_FIELD_COUNT; i++)
 		add_column(schemas, schema, &(ParquetField) {.name = meta_fields[i], .logical = PARQUET_LOGICAL_STRING});

@@ -42,7 +42,8 @@ is_committed_base(const HudiSlice *slice, const HudiFile *file)
 	const HudiAction *commit = hudi_timeline_find(slice->table->timeline, file->instant);
 
 	return !file->is_log && includes(slice, file->instant) &&
-		(is_recorded(slice, file) || commit == NULL || !slice->table->snapshots[commit->order].has_metadata);
+		(is_recorded(slice, file) || commit == NULL ||
+		 !slice->table->snapshots[commit->order].has_metadata);
 }
 
 /*
@@ -114,7 +115,8 @@ check_file(LakeArena *arena, const HudiSlice *slice, const HudiFile *file)
 	if (file->size < 0)
 		throw_cleaned(arena, slice, file->name);
 	if (file->is_log && is_truncated(slice, file))
-		lake_throw(LAKE_ERROR_CORRUPT, "Hudi log file \"%s\" is truncated", hudi_slice_location(arena, slice, file));
+		lake_throw(LAKE_ERROR_CORRUPT, "Hudi log file \"%s\" is truncated",
+				   hudi_slice_location(arena, slice, file));
 	if (!file->is_log && strcmp(strrchr(file->name, '.'), ".parquet") != 0)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi base files in format \"%s\" are not supported",
 				   strrchr(file->name, '.') + 1);
@@ -124,7 +126,8 @@ check_file(LakeArena *arena, const HudiSlice *slice, const HudiFile *file)
 static bool
 is_unread_log(const HudiSlice *slice, int64_t instant)
 {
-	if (slice->table->reads_logs || !slice->table->config->has_completion_times || slice->base == NULL)
+	if (slice->table->reads_logs || !slice->table->config->has_completion_times ||
+		slice->base == NULL)
 		return false;
 	lake_check_interrupts();
 	for (const HudiFile *file = slice->group->files; file != NULL; file = file->next)
@@ -178,7 +181,8 @@ hudi_slice_require_base(LakeArena *arena, const HudiSlice *slice, int64_t instan
 }
 
 bool
-hudi_slice_find(LakeArena *arena, const HudiTable *table, const HudiSnapshot *snapshot, const HudiGroup *group,
+hudi_slice_find(LakeArena *arena, const HudiTable *table, const HudiSnapshot *snapshot,
+				const HudiGroup *group,
 				HudiSlice *slice)
 {
 	size_t		logs = 0;
@@ -189,7 +193,8 @@ hudi_slice_find(LakeArena *arena, const HudiTable *table, const HudiSnapshot *sn
 	for (const HudiFile *file = group->files; file != NULL; file = file->next)
 	{
 		logs += file->is_log && table->reads_logs;
-		if (is_committed_base(slice, file) && (slice->base == NULL || supersedes(slice, file, slice->base)))
+		if (is_committed_base(slice, file) &&
+			(slice->base == NULL || supersedes(slice, file, slice->base)))
 			slice->base = file;
 	}
 	if (logs > 0)

@@ -37,6 +37,7 @@ extern void hudi_slice_check(LakeArena *arena, const HudiSlice *slice);
 extern void hudi_slice_require_base(LakeArena *arena, const HudiSlice *slice, int64_t instant);
 
 /* Returns the location of one of the slice's files, in arena. */
-extern const char *hudi_slice_location(LakeArena *arena, const HudiSlice *slice, const HudiFile *file);
+extern const char *hudi_slice_location(LakeArena *arena, const HudiSlice *slice,
+									   const HudiFile *file);
 
 #endif							/* LAKE_HUDI_SLICE_H */

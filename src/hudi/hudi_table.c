@@ -41,8 +41,9 @@ read_properties(LakeArena *arena, ObjectStore *store, const char *location)
 
 	for (size_t i = 0; i < sizeof suffixes / sizeof suffixes[0]; i++)
 	{
-		InputFile  *file = lake_file_find(store, arena, lake_printf(arena, "%s/.hoodie/hoodie.properties%s",
-																	location, suffixes[i]));
+		InputFile  *file = lake_file_find(store, arena,
+										  lake_printf(arena, "%s/.hoodie/hoodie.properties%s",
+													  location, suffixes[i]));
 		LakeBytes	bytes;
 
 		if (file == NULL)
@@ -68,7 +69,8 @@ list_timeline(LakeArena *arena, ObjectStore *store, const char *location, const 
 }
 
 bool
-hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized, TableHandle *handle)
+hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized,
+			TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Hudi timeline");
 	char	   *root = lake_strdup(scratch, location);
@@ -83,12 +85,15 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool rea
 		return false;
 	timeline = list_timeline(scratch, store, root, hudi_config_parse(scratch, properties));
 	buffer_init(&text, arena);
-	buffer_printf(&text, "%d %llx\n", read_optimized, (unsigned long long) lake_store_identify(store, scratch, root));
+	buffer_printf(&text, "%d %llx\n", read_optimized,
+				  (unsigned long long) lake_store_identify(store, scratch, root));
 	for (int i = 0; i < timeline->action_count; i++)
-		buffer_printf(&text, "%lld %s\n", (long long) timeline->actions[i].file_size, timeline->actions[i].file_name);
+		buffer_printf(&text, "%lld %s\n", (long long) timeline->actions[i].file_size,
+					  timeline->actions[i].file_name);
 	buffer_printf(&text, "\n%s", properties);
 	handle->metadata = buffer_cstring(&text);
-	handle->location = lake_printf(arena, "%s#%llx", root, (unsigned long long) hash_xxh64(text.data, text.len, 0));
+	handle->location = lake_printf(arena, "%s#%llx", root,
+								   (unsigned long long) hash_xxh64(text.data, text.len, 0));
 	lake_arena_destroy(scratch);
 	return true;
 }
@@ -126,7 +131,8 @@ typedef struct Loader
 static const char *
 action_location(LakeArena *arena, const HudiTable *table, const HudiAction *action)
 {
-	return lake_printf(arena, "%s/%s/%s", table->base.location, table->config->timeline_path, action->file_name);
+	return lake_printf(arena, "%s/%s/%s", table->base.location, table->config->timeline_path,
+					   action->file_name);
 }
 
 /* Translates to the operations of SnapshotInfo. */
@@ -135,11 +141,13 @@ snapshot_operation(const HudiSnapshot *snapshot, const HudiCommit *commit)
 {
 	const char *name = commit->operation == NULL ? "" : commit->operation;
 
-	if (strcmp(name, "COMPACT") == 0 || strcmp(name, "LOG_COMPACT") == 0 || strcmp(name, "CLUSTER") == 0)
+	if (strcmp(name, "COMPACT") == 0 || strcmp(name, "LOG_COMPACT") == 0 ||
+		strcmp(name, "CLUSTER") == 0)
 		return "replace";
 	if (strncmp(name, "DELETE", strlen("DELETE")) == 0)
 		return "delete";
-	return commit->replacement_count > 0 || snapshot->written.updates > 0 || snapshot->written.deletes > 0 ?
+	return commit->replacement_count > 0 || snapshot->written.updates > 0 ||
+		snapshot->written.deletes > 0 ?
 		"overwrite" : "append";
 }
 
@@ -180,10 +188,12 @@ load_commit(Loader *loader, const char *location, const HudiAction *pinned)
 	const HudiCommit *commit = file == NULL ? NULL : hudi_commit_read(arena, file);
 
 	/* Without its list of file groups, their rows would be read twice. */
-	if (file != NULL && commit == NULL && pinned != NULL && strcmp(pinned->kind, "replacecommit") == 0)
+	if (file != NULL && commit == NULL && pinned != NULL &&
+		strcmp(pinned->kind, "replacecommit") == 0)
 		lake_throw(LAKE_ERROR_CORRUPT, "Hudi replace commit \"%s\" is empty", location);
 	if (commit != NULL)
-		hudi_files_add_commit(&table->files, commit, pinned == NULL ? table->timeline->commit_count : pinned->order);
+		hudi_files_add_commit(&table->files, commit,
+							  pinned == NULL ? table->timeline->commit_count : pinned->order);
 	if (commit != NULL && pinned != NULL)
 		describe_snapshot(loader, &table->snapshots[pinned->order], commit);
 	lake_arena_destroy(arena);
@@ -193,7 +203,8 @@ load_commit(Loader *loader, const char *location, const HudiAction *pinned)
 static _Noreturn void
 throw_gone(const HudiTable *table, const HudiAction *commit)
 {
-	lake_throw_hint(LAKE_ERROR_MISSING, "Retry the transaction to read the table's current version.",
+	lake_throw_hint(LAKE_ERROR_MISSING,
+					"Retry the transaction to read the table's current version.",
 					"commit %lld of Hudi table \"%s\" has been rolled back or archived",
 					(long long) commit->instant, table->base.location);
 }
@@ -201,7 +212,8 @@ throw_gone(const HudiTable *table, const HudiAction *commit)
 static const char **
 commit_locations(LakeArena *arena, const HudiTable *table, const HudiTimeline *timeline)
 {
-	const char **locations = lake_alloc_array(arena, (size_t) timeline->commit_count, sizeof *locations);
+	const char **locations = lake_alloc_array(arena, (size_t) timeline->commit_count,
+											  sizeof *locations);
 
 	for (int i = 0; i < timeline->commit_count; i++)
 		locations[i] = action_location(arena, table, timeline->commits[i]);
@@ -214,9 +226,11 @@ load_commits(Loader *loader)
 {
 	HudiTable  *table = loader->table;
 	const HudiTimeline *pinned = table->timeline;
-	const HudiTimeline *now = list_timeline(loader->scratch, loader->store, table->base.location, table->config);
+	const HudiTimeline *now = list_timeline(loader->scratch, loader->store, table->base.location,
+											table->config);
 	const char **locations = commit_locations(loader->scratch, table, now);
-	bool	   *is_loaded = lake_alloc_array(loader->scratch, (size_t) pinned->commit_count, sizeof *is_loaded);
+	bool	   *is_loaded = lake_alloc_array(loader->scratch, (size_t) pinned->commit_count,
+											 sizeof *is_loaded);
 	FileWindow *window = file_window_create(loader->scratch, loader->store, table->base.location);
 
 	for (int i = 0; i < now->commit_count; i++)
@@ -238,7 +252,8 @@ load_commits(Loader *loader)
 		if (is_loaded[i])
 			continue;
 		if (i == pinned->commit_count - 1 ||
-			(commit->instant >= now->first_active && hudi_timeline_find(now, commit->instant) == NULL))
+			(commit->instant >= now->first_active &&
+			 hudi_timeline_find(now, commit->instant) == NULL))
 			throw_gone(table, commit);
 		table->first_snapshot = i + 1;
 	}
@@ -246,11 +261,14 @@ load_commits(Loader *loader)
 
 /* Calls read for the completed actions of one kind, unless they have been archived since. */
 static void
-load_actions(Loader *loader, const char *kind, void (*read) (LakeArena *, InputFile *, LakeBuffer *), LakeBuffer *out)
+load_actions(Loader *loader, const char *kind,
+			 void (*read) (LakeArena *, InputFile *, LakeBuffer *), LakeBuffer *out)
 {
 	const HudiTimeline *timeline = loader->table->timeline;
-	const char **locations = lake_alloc_array(loader->scratch, (size_t) timeline->action_count, sizeof *locations);
-	FileWindow *window = file_window_create(loader->scratch, loader->store, loader->table->base.location);
+	const char **locations = lake_alloc_array(loader->scratch, (size_t) timeline->action_count,
+											  sizeof *locations);
+	FileWindow *window = file_window_create(loader->scratch, loader->store,
+											loader->table->base.location);
 	int			count = 0;
 
 	for (int i = 0; i < timeline->action_count; i++)
@@ -290,7 +308,8 @@ static void
 load_archive(Loader *loader)
 {
 	HudiTable  *table = loader->table;
-	const HudiReplay *replay = hudi_archive_read(loader->scratch, loader->store, table->base.location, table->config);
+	const HudiReplay *replay = hudi_archive_read(loader->scratch, loader->store,
+												 table->base.location, table->config);
 	LakeBuffer	paths;
 	BytesMap	cleaned;
 
@@ -331,11 +350,13 @@ initial_schema(Loader *loader)
 
 	for (int i = 0; i < table->timeline->commit_count; i++)
 	{
-		if (table->snapshots[i].schema != NULL && table->snapshots[i].schema->declared->child_count > 0)
+		if (table->snapshots[i].schema != NULL &&
+			table->snapshots[i].schema->declared->child_count > 0)
 			return table->snapshots[i].schema;
 	}
 	if (created == NULL)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi table \"%s\" has no schema in its properties or active commits",
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "Hudi table \"%s\" has no schema in its properties or active commits",
 				   table->base.location);
 	return hudi_schemas_add(&loader->schemas, created);
 }
@@ -345,7 +366,8 @@ link_snapshots(Loader *loader)
 {
 	HudiTable  *table = loader->table;
 	const HudiSchema *schema = initial_schema(loader);
-	const LakeSchema **schemas = lake_alloc_array(table->base.arena, loader->schemas.by_text.count, sizeof *schemas);
+	const LakeSchema **schemas = lake_alloc_array(table->base.arena, loader->schemas.by_text.count,
+												  sizeof *schemas);
 
 	schemas[schema->schema.id] = &schema->schema;
 	for (int i = 0; i < table->timeline->commit_count; i++)
@@ -397,7 +419,8 @@ static void
 correct_units(const Loader *loader)
 {
 	const HudiTable *table = loader->table;
-	const LakeType **newest = lake_alloc_array(loader->scratch, loader->schemas.field_ids.count + 1, sizeof *newest);
+	const LakeType **newest = lake_alloc_array(loader->scratch, loader->schemas.field_ids.count + 1,
+											   sizeof *newest);
 	const HudiSchema *later = NULL;
 
 	for (int i = table->timeline->commit_count - 1; i >= 0; i--)
@@ -442,17 +465,20 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 {
 	HudiTable  *table = lake_alloc(arena, sizeof *table);
 	LakeTable  *base = &table->base;
-	Loader		loader = {.table = table, .store = store, .scratch = lake_arena_create(arena, "Hudi commits")};
+	Loader		loader = {.table = table, .store = store,
+	.scratch = lake_arena_create(arena, "Hudi commits")};
 
 	format_require(handle->format, handle->metadata != NULL, "metadata files");
 	base->format = handle->format;
 	base->arena = arena;
 	base->metadata_location = lake_strdup(arena, handle->location);
 	base->inline_metadata = lake_strdup(arena, handle->metadata);
-	base->location = lake_strndup(arena, handle->location, (size_t) (strrchr(handle->location, '#') - handle->location));
+	base->location = lake_strndup(arena, handle->location,
+								  (size_t) (strrchr(handle->location, '#') - handle->location));
 	parse_handle(arena, table, handle->metadata);
 	base->format_version = table->config->version;
-	table->snapshots = lake_alloc_array(arena, (size_t) table->timeline->commit_count, sizeof *table->snapshots);
+	table->snapshots = lake_alloc_array(arena, (size_t) table->timeline->commit_count,
+										sizeof *table->snapshots);
 	hudi_schemas_init(&loader.schemas, arena, table->config);
 
 	hudi_files_list(&table->files, arena, store, base->location);
@@ -469,7 +495,8 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 }
 
 void
-hudi_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
+hudi_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				  const LakeSnapshot *snapshot)
 {
 	const HudiTable *hudi = (const HudiTable *) table;
 

@@ -39,7 +39,8 @@ typedef struct HudiTable
  * Like a TableLocator.  If read_optimized is set, the table will ignore log
  * files.  Throws the errors of hudi_config_parse().
  */
-extern bool hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized,
+extern bool hudi_locate(LakeArena *arena, ObjectStore *store, const char *location,
+						bool read_optimized,
 						TableHandle *handle);
 
 /*

@@ -26,12 +26,15 @@ static int64_t
 observed_offset(const HudiAction *commit)
 {
 	/* The zones that are not a whole number of hours from UTC, in minutes */
-	static const int fractional[] = {-570, -210, -150, 210, 270, 330, 345, 390, 525, 570, 630, 765, 825};
+	static const int fractional[] = {-570, -210, -150, 210, 270, 330, 345, 390, 525, 570, 630, 765,
+	825};
 	int64_t		difference;
 	int64_t		hours;
 
-	if (__builtin_sub_overflow(hudi_instant_time(commit->completed), commit->written_ms, &difference) ||
-		difference < HUDI_MIN_ZONE_OFFSET - ZONE_TOLERANCE || difference > HUDI_MAX_ZONE_OFFSET + ZONE_TOLERANCE)
+	if (__builtin_sub_overflow(hudi_instant_time(commit->completed), commit->written_ms,
+							   &difference) ||
+		difference < HUDI_MIN_ZONE_OFFSET - ZONE_TOLERANCE ||
+		difference > HUDI_MAX_ZONE_OFFSET + ZONE_TOLERANCE)
 		return NO_OFFSET;
 	if (llabs(difference) <= UTC_TOLERANCE)
 		return 0;
@@ -41,13 +44,15 @@ observed_offset(const HudiAction *commit)
 			return fractional[i] * MINUTE;
 	}
 	hours = (difference + (difference < 0 ? -30 : 30) * MINUTE) / (60 * MINUTE);
-	return llabs(difference - hours * 60 * MINUTE) <= ZONE_TOLERANCE ? hours * 60 * MINUTE : NO_OFFSET;
+	return llabs(difference - hours * 60 * MINUTE) <= ZONE_TOLERANCE ? hours * 60 * MINUTE :
+		NO_OFFSET;
 }
 
 static bool
 has_offset(const HudiTimeline *timeline, int order, int64_t offset)
 {
-	return order >= 0 && order < timeline->commit_count && observed_offset(timeline->commits[order]) == offset;
+	return order >= 0 && order < timeline->commit_count &&
+		observed_offset(timeline->commits[order]) == offset;
 }
 
 int64_t
@@ -55,10 +60,12 @@ hudi_commit_time(const HudiConfig *config, const HudiTimeline *timeline, int ord
 {
 	const char *zone = properties_get(config->properties, "hoodie.table.timeline.timezone");
 	const HudiAction *commit = timeline->commits[order];
-	int64_t		offset = zone != NULL && text_equal_ignore_case(zone, "UTC") ? 0 : observed_offset(commit);
+	int64_t		offset = zone != NULL && text_equal_ignore_case(zone, "UTC") ? 0 :
+		observed_offset(commit);
 
 	if (offset == NO_OFFSET ||
-		(offset != 0 && !has_offset(timeline, order - 1, offset) && !has_offset(timeline, order + 1, offset)))
+		(offset != 0 && !has_offset(timeline, order - 1, offset) &&
+		 !has_offset(timeline, order + 1, offset)))
 		return LAKE_UNKNOWN_TIME;
 	return hudi_instant_time(commit->completed) - offset;
 }

@@ -39,7 +39,8 @@ hudi_instant_time(int64_t instant)
 
 	if (month < 1 || month > 12)
 		return 0;
-	return ((text_days_from_civil(date / 10000, month, 1) + date % 100 - 1) * 24 + time / 10000000) * 3600000 +
+	return ((text_days_from_civil(date / 10000, month,
+								  1) + date % 100 - 1) * 24 + time / 10000000) * 3600000 +
 		time / 100000 % 100 * 60000 + time % 100000;
 }
 
@@ -72,11 +73,13 @@ parse_action(LakeArena *arena, const LakeListEntry *entry, HudiAction *action)
 	action->file_size = (int64_t) entry->size;
 	action->kind = is_pending ? NULL : action->file_name + dot + 1;
 	action->instant = hudi_instant_parse(name, len);
-	action->completed = completion_len == 0 ? action->instant : hudi_instant_parse(name + len + 1, completion_len);
+	action->completed = completion_len == 0 ? action->instant :
+		hudi_instant_parse(name + len + 1, completion_len);
 	action->written_ms = entry->modified_ms;
 	action->order = -1;
 	if (action->instant == HUDI_NO_INSTANT || action->completed == HUDI_NO_INSTANT)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi instant \"%s\" has more than 17 digits, which is not supported",
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "Hudi instant \"%s\" has more than 17 digits, which is not supported",
 				   name);
 	return true;
 }
@@ -90,7 +93,8 @@ compare_instants(const void *left, const void *right)
 
 	if (a->instant != b->instant)
 		return a->instant < b->instant ? -1 : 1;
-	return is_commit(a) != is_commit(b) ? is_commit(b) - is_commit(a) : strcmp(a->file_name, b->file_name);
+	return is_commit(a) != is_commit(b) ? is_commit(b) - is_commit(a) :
+		strcmp(a->file_name, b->file_name);
 }
 
 static int

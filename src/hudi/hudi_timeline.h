@@ -54,12 +54,14 @@ extern int64_t hudi_instant_time(int64_t instant);
  * Builds a timeline in arena from the listing of its directory, ignoring other
  * files.  Throws CORRUPT if two commits have the same instant.
  */
-extern const HudiTimeline *hudi_timeline_create(LakeArena *arena, const LakeListEntry *entries, size_t count);
+extern const HudiTimeline *hudi_timeline_create(LakeArena *arena, const LakeListEntry *entries,
+												size_t count);
 
 /* Returns the completed commit with this instant, or NULL. */
 extern const HudiAction *hudi_timeline_find(const HudiTimeline *timeline, int64_t instant);
 
 /* Does the table, as of the commit head, include what was written at instant? */
-extern bool hudi_timeline_includes(const HudiTimeline *timeline, const HudiAction *head, int64_t instant);
+extern bool hudi_timeline_includes(const HudiTimeline *timeline, const HudiAction *head,
+								   int64_t instant);
 
 #endif							/* LAKE_HUDI_TIMELINE_H */

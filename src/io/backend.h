@@ -296,15 +296,15 @@ typedef struct ObjectStoreOps
 								   const char *path);
 } ObjectStoreOps;
 
-/* Fill error with a printf-formatted message and no hint.  Never throws. */
+/* Fills error with a printf-formatted message and no hint.  Never throws. */
 extern void store_error_set(StoreError *error, LakeErrorCode code,
 							const char *fmt,...)
 			__attribute__((format(printf, 3, 4)));
 
-/* Throw an error that an operation returned. */
+/* Throws an error that an operation returned. */
 extern _Noreturn void store_error_throw(const StoreError *error);
 
-/* Throw MISSING for a file of a backend.  what is its kind, such as "manifest". */
+/* Throws MISSING for a file of a backend.  what is its kind, such as "manifest". */
 extern _Noreturn void store_throw_missing(const StoreBackend *backend, const char *what,
 										  const char *location);
 

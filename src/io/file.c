@@ -40,7 +40,7 @@ static bool needs_stat(const ResolvedFile *file);
 
 /* ---- opening ---- */
 
-/* Find a location's backend and paths, preferring an uncommitted file. */
+/* Finds a location's backend and paths, preferring an uncommitted file. */
 static ResolvedFile
 resolve_file(ObjectStore *store, LakeArena *arena, const char *location)
 {
@@ -291,7 +291,8 @@ revalidate(ObjectStore *store, LakeArena *arena, const char *location, const cha
 {
 	ResolvedFile file = resolve_file(store, arena, location);
 
-	if (!needs_stat(&file) && file.backend->ops->revalidate != NULL && !probe_file(&file, arena, period))
+	if (!needs_stat(&file) && file.backend->ops->revalidate != NULL &&
+		!probe_file(&file, arena, period))
 		throw_missing(store, arena, location, what);
 }
 
@@ -413,7 +414,7 @@ check_range(const ReadRange *range)
 				   (unsigned long long) range->offset, range->len);
 }
 
-/* Remove the first len bytes from a range, and return them. */
+/* Removes the first len bytes from a range, and returns them. */
 static ReadRange
 take_prefix(ReadRange *range, size_t len)
 {
@@ -468,7 +469,7 @@ is_pending_in(const BatchRead *read, const StoreBackend *backend)
 	return read->range.len > 0 && read->range.file->backend == backend;
 }
 
-/* Pass one backend all of its ranges together, so that it can coalesce them. */
+/* Passes one backend all of its ranges together, so that it can coalesce them. */
 static void
 start_reads(LakeArena *arena, ReadBatch *batch, StoreBackend *backend)
 {

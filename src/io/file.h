@@ -10,16 +10,16 @@
 
 #include "io/store.h"
 
-/* Open a file until arena is reset.  Returns NULL if it does not exist. */
+/* Opens a file until arena is reset.  Returns NULL if it does not exist. */
 extern InputFile *lake_file_find(ObjectStore *store, LakeArena *arena,
 								 const char *location);
 
-/* Open a file until arena is reset.  Throws MISSING if it does not exist. */
+/* Opens a file until arena is reset.  Throws MISSING if it does not exist. */
 extern InputFile *lake_file_open(ObjectStore *store, LakeArena *arena,
 								 const char *location, const char *what);
 
 /*
- * Open a file whose size in bytes is recorded in metadata; 0 or less means
+ * Opens a file whose size in bytes is recorded in metadata; 0 or less means
  * unknown.  This saves a request, so only a read may notice a missing file.
  */
 extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
@@ -27,7 +27,7 @@ extern InputFile *lake_file_open_sized(ObjectStore *store, LakeArena *arena,
 									   const char *what);
 
 /*
- * Start the request that lake_file_find() would make for a remote file.  Until
+ * Starts the request that lake_file_find() would make for a remote file.  Until
  * arena is reset, opening the file uses its response.
  */
 extern void lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const char *location);
@@ -40,33 +40,33 @@ extern InputFile *lake_file_open_ahead(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size);
 
 /*
- * Announce that a file will be read.  If its end is in the disk cache, this starts
+ * Announces that a file will be read.  If its end is in the disk cache, this starts
  * the access check.  arena is for temporary memory.
  */
 extern void lake_file_check_ahead(ObjectStore *store, LakeArena *arena, const char *location,
 								  int64_t size);
 
-/* Get a file's status, in arena.  Returns false if it does not exist. */
+/* Gets a file's status, in arena.  Returns false if it does not exist. */
 extern bool lake_file_find_status(ObjectStore *store, LakeArena *arena,
 								  const char *location, LakeFileStatus *status);
 
-/* Get a file's status, in arena.  Throws MISSING if it does not exist. */
+/* Gets a file's status, in arena.  Throws MISSING if it does not exist. */
 extern void lake_file_stat(ObjectStore *store, LakeArena *arena,
 						   const char *location, const char *what,
 						   LakeFileStatus *status);
 
-/* Read len bytes into dst.  Throws CORRUPT if the file is too short. */
+/* Reads len bytes into dst.  Throws CORRUPT if the file is too short. */
 extern void lake_file_read(InputFile *file, uint64_t offset, size_t len,
 						   void *dst);
 
-/* Read a whole file into arena.  Throws LIMIT if it exceeds limit bytes. */
+/* Reads a whole file into arena.  Throws LIMIT if it exceeds limit bytes. */
 extern LakeBytes lake_file_read_all(InputFile *file, LakeArena *arena,
 									size_t limit);
 
 typedef struct ReadBatch ReadBatch;
 
 /*
- * Start reading ranges of any files, in any stores.  The array is copied, but
+ * Starts reading ranges of any files, in any stores.  The array is copied, but
  * the files and buffers must stay valid until arena is reset, which cancels
  * unfinished reads.  Throws CORRUPT for a range outside of its file.
  */
@@ -74,7 +74,7 @@ extern ReadBatch *lake_read_start(LakeArena *arena, const ReadRange *ranges,
 								  int count);
 
 /*
- * Wait until one range is filled, or throw its error.  Ranges can be awaited
+ * Waits until one range is filled, or throws its error.  Ranges can be awaited
  * in any order, repeatedly, or not at all.
  */
 extern void lake_read_wait(ReadBatch *batch, int index);
@@ -86,7 +86,7 @@ extern void lake_read_wait(ReadBatch *batch, int index);
 extern bool lake_file_can_prefetch(const InputFile *file);
 
 /*
- * Check access to a file, and set key->path (in arena) and key->version to its
+ * Checks access to a file, and sets key->path (in arena) and key->version to its
  * cache key.  This makes a request only if cache hits need a stat.
  */
 extern void lake_file_cache_key(ObjectStore *store, LakeArena *arena,
@@ -94,35 +94,35 @@ extern void lake_file_cache_key(ObjectStore *store, LakeArena *arena,
 								LakeFileStatus *key);
 
 /*
- * Return a value that is cached for an immutable file, pinned for holder, or
+ * Returns a value that is cached for an immutable file, pinned for holder, or
  * NULL.  Unlike lake_file_cache_lookup(), this makes no request and counts no hit.
  */
 extern void *lake_file_cache_peek(ObjectStore *store, LakeArena *holder,
 								  const char *location, const char *what);
 
 /*
- * Throw if the store's credentials can no longer read a file.  Call this before
+ * Throws if the store's credentials can no longer read a file.  Call this before
  * using a value that was cached under a key without a version.
  */
 extern void lake_file_revalidate(ObjectStore *store, LakeArena *arena,
 								 const char *location, const char *what);
 
 /*
- * Throw if the store's credentials can no longer read one of count remote files.
+ * Throws if the store's credentials can no longer read one of count remote files.
  * The requests overlap.  Absent, uncommitted and local files are ignored.
  */
 extern void lake_files_check_access(ObjectStore *store, LakeArena *arena,
 									const char *const *locations, size_t count);
 
 /*
- * Return the first of count locations whose file does not exist, or NULL.  The
+ * Returns the first of count locations whose file does not exist, or NULL.  The
  * requests overlap.  arena is for temporary memory.
  */
 extern const char *lake_files_find_missing(ObjectStore *store, LakeArena *arena,
 										   const char *const *locations, size_t count);
 
 /*
- * Return the value of kind "what" that was parsed from a file, pinned for
+ * Returns the value of kind "what" that was parsed from a file, pinned for
  * holder, or NULL.  After a miss, parse the file and pass the same key to
  * lake_file_cache_insert(); if the file was replaced in between, that entry
  * will never match.
@@ -137,7 +137,7 @@ extern void *lake_file_cache_lookup_within(ObjectStore *store, LakeArena *holder
 										   AccessPeriod period, LakeFileStatus *key);
 
 /*
- * Transfer entry, the arena of a complete value, to the store's cache and pin
+ * Transfers entry, the arena of a complete value, to the store's cache and pin
  * it for holder.  If the store has no cache, holder becomes its owner.
  */
 extern void lake_file_cache_insert(ObjectStore *store, LakeArena *holder,
@@ -145,7 +145,7 @@ extern void lake_file_cache_insert(ObjectStore *store, LakeArena *holder,
 								   LakeArena *entry, void *value);
 
 /*
- * Cache the parsed form of a file that this transaction has written and synced,
+ * Caches the parsed form of a file that this transaction has written and synced,
  * and will not write again.  This takes over entry, and does not pin it.  arena
  * is used for temporary memory.
  */

@@ -74,7 +74,7 @@ is_hidden(const LakeListEntry *entry)
 		(entry->name[0] == '_' && !(entry->is_directory && strchr(entry->name, '=') != NULL));
 }
 
-/* Return the positions that are reached by matching one more name. */
+/* Returns the positions that are reached by matching one more name. */
 static Positions
 advance(const PatternWalk *walk, Positions positions, const LakeListEntry *entry)
 {
@@ -157,7 +157,8 @@ compare_files(const void *a, const void *b)
 }
 
 FileList
-file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, EntryObserver observe, void *arg)
+file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, EntryObserver observe,
+				  void *arg)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake file pattern");
 	PatternWalk walk = {.arena = arena, .store = store, .observe = observe, .arg = arg};

@@ -22,11 +22,11 @@ typedef struct FileList
 /* Is told of an entry in a directory.  Both are valid only during the call. */
 typedef void (*EntryObserver) (void *arg, const char *directory, const LakeListEntry *entry);
 
-/* Return the components of a pattern that precede any wildcard, in arena. */
+/* Returns the components of a pattern that precede any wildcard, in arena. */
 extern char *file_pattern_root(LakeArena *arena, const char *pattern);
 
 /*
- * List the files that match a pattern, in arena.  Its components are matched
+ * Lists the files that match a pattern, in arena.  Its components are matched
  * as by fnmatch(), and "**" matches any number of them.  A matching directory
  * stands for all files below it.
  *

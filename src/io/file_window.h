@@ -14,14 +14,14 @@
 typedef struct FileWindow FileWindow;
 
 /*
- * Create a window in a child of arena.  sample is the location of any of the
+ * Creates a window in a child of arena.  sample is the location of any of the
  * files.  Returns NULL if it is not remote.
  */
 extern FileWindow *file_window_create(LakeArena *arena, ObjectStore *store,
 									  const char *sample);
 
 /*
- * Append a file of size bytes.  Pass LAKE_SIZE_UNKNOWN for one that will be
+ * Appends a file of size bytes.  Pass LAKE_SIZE_UNKNOWN for one that will be
  * opened without a size, or with lake_file_find().  location is borrowed.
  */
 extern void file_window_add(FileWindow *window, const char *location, int64_t size);
@@ -32,7 +32,7 @@ extern void file_window_add(FileWindow *window, const char *location, int64_t si
  */
 extern void file_window_advance(FileWindow *window, const char *location);
 
-/* Cancel the remaining requests and free the window. */
+/* Cancels the remaining requests and frees the window. */
 extern void file_window_destroy(FileWindow *window);
 
 #endif							/* LAKE_FILE_WINDOW_H */

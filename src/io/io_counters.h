@@ -21,7 +21,7 @@ typedef struct IoCounters
 	uint64_t	wait_us;		/* waiting for responses and between attempts */
 } IoCounters;
 
-/* Add each counter of add to that of sum. */
+/* Adds each counter of add to that of sum. */
 static inline void
 io_counters_add(IoCounters *sum, const IoCounters *add)
 {

@@ -32,7 +32,7 @@ is_scheme_char(char c)
 }
 
 /*
- * Split a location according to RFC 3986, except that a colon ends a scheme
+ * Splits a location according to RFC 3986, except that a colon ends a scheme
  * only if a slash follows, because relative paths can contain colons.
  */
 static void
@@ -132,7 +132,7 @@ location_join(LakeArena *arena, const char *dir, const char *name)
 	return lake_printf(arena, "%.*s/%s", (int) len, dir, name);
 }
 
-/* Copy text without trailing slashes, so that "/" becomes "". */
+/* Copies text without trailing slashes, so that "/" becomes "". */
 static char *
 trim_slashes(LakeArena *arena, const char *text)
 {
@@ -144,7 +144,7 @@ trim_slashes(LakeArena *arena, const char *text)
 }
 
 /*
- * Resolve ".", "..", and repeated or trailing slashes in an absolute path.
+ * Resolves ".", "..", and repeated or trailing slashes in an absolute path.
  * The parent of the root is the root.
  */
 static char *
@@ -295,7 +295,7 @@ location_normalize(LakeArena *arena, const char *location)
 					   normalize_path(arena, parts.path));
 }
 
-/* Return the absolute path of a local location.  Throws UNSUPPORTED, DENIED. */
+/* Returns the absolute path of a local location.  Throws UNSUPPORTED, DENIED. */
 static const char *
 local_path(const char *location, const LocationParts *parts)
 {
@@ -381,7 +381,7 @@ path_rules_allow(LakeArena *arena, LakePathRules *rules, const char *location)
 	rules->allowed_count++;
 }
 
-/* Return the root of an object's location, or "" for any file system. */
+/* Returns the root of an object's location, or "" for any file system. */
 static const char *
 bucket_of(LakeArena *arena, const char *location)
 {
@@ -391,7 +391,7 @@ bucket_of(LakeArena *arena, const char *location)
 	return has_bucket(&parts) ? location_root(arena, location) : "";
 }
 
-/* Parse and append a single from=to pair. */
+/* Parses and appends a single from=to pair. */
 static void
 add_map(LakeArena *arena, LakePathRules *rules, const char *text, size_t len)
 {
@@ -491,7 +491,7 @@ add_candidate(const LakePathRules *rules, PathCandidates *candidates, char *path
 }
 
 /*
- * Add the literal path and, for a URI, the percent-decoded one.  Each is checked on
+ * Adds the literal path and, for a URI, the percent-decoded one.  Each is checked on
  * its own: the directory of a partition can have an escaped "/../" in its name.
  */
 static void

@@ -8,7 +8,7 @@
 #include "runtime/runtime.h"
 
 /*
- * Return a location without scheme, authority, "." components and repeated
+ * Returns a location without scheme, authority, "." components and repeated
  * slashes.  Percent escapes and ".." are left alone.  The result points into
  * location or is allocated in arena.  It does not identify an object, because
  * it lacks the bucket.
@@ -16,7 +16,7 @@
 extern const char *location_path(LakeArena *arena, const char *location);
 
 /*
- * Return the "comparable form", which identifies a file within a table: the
+ * Returns the "comparable form", which identifies a file within a table: the
  * result of location_path(), preceded by "//bucket" in an object store.  The
  * host of a file system is ignored, since a delete file may refer to
  * hdfs://host:port/x where the manifest has /x.
@@ -30,26 +30,26 @@ extern const char *location_comparable(LakeArena *arena, const char *location);
 extern bool location_has_scheme(const char *location, const char *scheme);
 
 /*
- * Return the standard spelling of a location's scheme and authority, such as
+ * Returns the standard spelling of a location's scheme and authority, such as
  * "s3://bucket", in arena.  The root of local files is "".
  */
 extern const char *location_root(LakeArena *arena, const char *location);
 
 /*
- * Return the root followed by the path without ".", "..", and repeated or
+ * Returns the root followed by the path without ".", "..", and repeated or
  * trailing slashes, in arena.  A relative location is copied unchanged.
  */
 extern char *location_normalize(LakeArena *arena, const char *location);
 
 /*
- * Join dir and name with exactly one slash, allocating the result in arena.
+ * Joins dir and name with exactly one slash, allocating the result in arena.
  */
 extern char *location_join(LakeArena *arena, const char *dir, const char *name);
 
-/* Return a pointer to the last component of location. */
+/* Returns a pointer to the last component of location. */
 extern const char *location_name(const char *location);
 
-/* Return the text before the last slash, or "" if there is none, in arena. */
+/* Returns the text before the last slash, or "" if there is none, in arena. */
 extern char *location_parent(LakeArena *arena, const char *location);
 
 /*
@@ -76,7 +76,7 @@ typedef struct LakePathRules
 } LakePathRules;
 
 /*
- * Parse 'from=to[,from=to]' and append the maps to rules, allocating in
+ * Parses 'from=to[,from=to]' and appends the maps to rules, allocating in
  * arena.  The targets also become allowed prefixes.  "from" may be relative,
  * but "to" may not.  Neither can contain a comma, and "from" cannot contain
  * an equals sign.  Throws INVALID.
@@ -85,14 +85,14 @@ extern void path_rules_add_map(LakeArena *arena, LakePathRules *rules,
 							   const char *text);
 
 /*
- * Add an allowed prefix, allocating in arena.  Throws INVALID if it is
+ * Adds an allowed prefix, allocating in arena.  Throws INVALID if it is
  * relative, and UNSUPPORTED for a file URI on another host.
  */
 extern void path_rules_allow(LakeArena *arena, LakePathRules *rules,
 							 const char *location);
 
 /*
- * Apply the longest matching map, or the first of equally long ones.  Maps
+ * Applies the longest matching map, or the first of equally long ones.  Maps
  * match whole components within one bucket.  Returns a string in arena, or
  * location itself if no map applies.
  */
@@ -114,7 +114,7 @@ typedef struct PathCandidates
 } PathCandidates;
 
 /*
- * Compute the candidates, in arena, for a location that maps to "mapped".
+ * Computes the candidates, in arena, for a location that maps to "mapped".
  * Throws DENIED if that is relative or outside the allowed prefixes, whose
  * scheme and bucket must match too, and UNSUPPORTED for a file on another host.
  */
@@ -128,7 +128,7 @@ extern bool path_rules_have_local(const LakePathRules *rules);
 /* Is any allowed prefix outside the local file system? */
 extern bool path_rules_have_remote(const LakePathRules *rules);
 
-/* List the allowed prefixes in text, truncated to size bytes, and return it. */
+/* Lists the allowed prefixes in text, truncated to size bytes, and returns it. */
 extern const char *path_rules_describe(const LakePathRules *rules, char *text,
 									   size_t size);
 

@@ -52,7 +52,7 @@ link_prefetch(ObjectStore *store, Prefetch *prefetch)
 	prefetch->next->prev = prefetch;
 }
 
-/* Find the oldest prefetch with a range that contains offset, or NULL. */
+/* Finds the oldest prefetch with a range that contains offset, or NULL. */
 static Prefetch *
 find_prefetch(const InputFile *file, uint64_t offset, int *index)
 {
@@ -76,7 +76,7 @@ find_prefetch(const InputFile *file, uint64_t offset, int *index)
 	return NULL;
 }
 
-/* Measure, and optionally copy, the prefetched bytes at the start of a range. */
+/* Measures, and optionally copy, the prefetched bytes at the start of a range. */
 static size_t
 visit_covered(const ReadRange *range, bool copy)
 {

@@ -12,14 +12,14 @@
 #include "io/store.h"
 
 /*
- * Start fetching ranges of one file, whose backend must have read_start.  Their
+ * Starts fetching ranges of one file, whose backend must have read_start.  Their
  * dst is ignored, and so are ranges that are invalid or already available.  The
  * file must stay open until arena is reset, which drops the prefetch.
  */
 extern void prefetch_start(LakeArena *arena, const ReadRange *ranges, int count);
 
 /*
- * Start opening a file of unknown size, if its backend has open_start.  path
+ * Starts opening a file of unknown size, if its backend has open_start.  path
  * must stay valid until arena is reset, which drops the prefetch.
  */
 extern void prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path);
@@ -28,16 +28,16 @@ extern void prefetch_start_open(StoreBackend *backend, LakeArena *arena, const c
 extern InputFile *prefetch_open(StoreBackend *backend, LakeArena *arena, const char *path,
 								int64_t size);
 
-/* Return how many bytes at the start of a range have been prefetched. */
+/* Returns how many bytes at the start of a range have been prefetched. */
 extern size_t prefetch_covered(const ReadRange *range);
 
 /*
- * Wait for the bytes that prefetch_covered() counts, copy them to range->dst,
- * and return their number.  Throws the errors of the backend.
+ * Waits for the bytes that prefetch_covered() counts, copies them to range->dst,
+ * and returns their number.  Throws the errors of the backend.
  */
 extern size_t prefetch_read(const ReadRange *range);
 
-/* Let the store's background reads advance, without blocking or throwing. */
+/* Lets the store's background reads advance, without blocking or throwing. */
 extern void prefetch_poll(ObjectStore *store);
 
 #endif							/* LAKE_PREFETCH_H */

@@ -64,7 +64,7 @@ require_scheme(const ObjectStore *store, const char *location)
 	return scheme;
 }
 
-/* Return the backend for a path, creating it on first use. */
+/* Returns the backend for a path, creating it on first use. */
 static StoreBackend *
 get_backend(ObjectStore *store, const char *path)
 {
@@ -100,7 +100,7 @@ resolve_mapped(ObjectStore *store, LakeArena *arena, const char *location,
 }
 
 /*
- * Return the backend for a path that may be canonical.  Where there are links,
+ * Returns the backend for a path that may be canonical.  Where there are links,
  * it need not begin with an allowed prefix, and the backend checks it instead.
  */
 static StoreBackend *

@@ -58,13 +58,13 @@ typedef struct ObjectStore
 	IoCounters	counters;
 } ObjectStore;
 
-/* Create a store.  rules and schemes must outlive it. */
+/* Creates a store.  rules and schemes must outlive it. */
 extern ObjectStore *object_store_create(LakeArena *arena,
 										const LakePathRules *rules,
 										const StoreScheme *schemes);
 
 /*
- * Apply the path rules to a location, and return the backend that serves its
+ * Applies the path rules to a location, and returns the backend that serves its
  * candidate paths.  Throws UNSUPPORTED for an unregistered scheme, and the
  * errors of path_rules_check().
  */
@@ -73,7 +73,7 @@ extern StoreBackend *lake_store_resolve(ObjectStore *store, LakeArena *arena,
 										PathCandidates *candidates);
 
 /*
- * Throw if the credentials have lost access to the first file that was used while
+ * Throws if the credentials have lost access to the first file that was used while
  * defers_checks was set.  It stands for the table's metadata as a whole, and is
  * checked only once.
  */
@@ -84,32 +84,32 @@ extern bool lake_store_is_remote(ObjectStore *store, LakeArena *arena,
 								 const char *location);
 
 /*
- * Return a hash of a location's path, endpoint and credentials.  It keeps equal
+ * Returns a hash of a location's path, endpoint and credentials.  It keeps equal
  * listings from different storage apart in the cache.
  */
 extern uint64_t lake_store_identify(ObjectStore *store, LakeArena *arena, const char *location);
 
-/* Return the path that a new file at this location would get. */
+/* Returns the path that a new file at this location would get. */
 extern const char *lake_store_new_path(ObjectStore *store, LakeArena *arena,
 									   const char *location);
 
-/* Return the candidate path at which a file exists, or else the first one. */
+/* Returns the candidate path at which a file exists, or else the first one. */
 extern const char *lake_store_path(ObjectStore *store, LakeArena *arena,
 								   const char *location);
 
 /*
- * Return the canonical path of a location: mapped, normalized, and with
+ * Returns the canonical path of a location: mapped, normalized, and with
  * symbolic links resolved as far as it exists.  It serves to compare locations,
  * so it is also returned for those that are denied or not supported.
  */
 extern char *lake_store_canonical(ObjectStore *store, LakeArena *arena,
 								  const char *location);
 
-/* Return the canonical form of a path, without applying path_map again. */
+/* Returns the canonical form of a path, without applying path_map again. */
 extern char *lake_store_real_path(ObjectStore *store, LakeArena *arena,
 								  const char *path);
 
-/* Add an allowed prefix, without affecting stores with the same rules. */
+/* Adds an allowed prefix, without affecting stores with the same rules. */
 extern void lake_store_allow(ObjectStore *store, const char *location);
 
 /* Is a location in the local file system, after applying path_map? */
@@ -121,7 +121,7 @@ extern bool lake_store_allows(ObjectStore *store, LakeArena *arena,
 							  const char *path);
 
 /*
- * List the files and subdirectories of a directory, sorted by name.  Returns
+ * Lists the files and subdirectories of a directory, sorted by name.  Returns
  * false if it does not exist, which in an object store means that it is empty.
  */
 extern bool lake_store_list(ObjectStore *store, LakeArena *arena,
@@ -150,40 +150,40 @@ extern bool lake_store_list_path(ObjectStore *store, LakeArena *arena,
 								 size_t *count);
 
 /*
- * Return a number that changes when an entry is added to or removed from the
+ * Returns a number that changes when an entry is added to or removed from the
  * directory with this canonical path, or 0 if that cannot be guaranteed.
  */
 extern uint64_t lake_store_directory_version(ObjectStore *store,
 											 const char *path);
 
 /*
- * Throw the error that creating a file in the directory would throw, as far as
+ * Throws the error that creating a file in the directory would throw, as far as
  * that is known without writing.  The directory need not exist yet.
  */
 extern void lake_store_check_writable(ObjectStore *store, LakeArena *arena,
 									  const char *directory);
 
 /*
- * Create or replace a file atomically, outside of any transaction.  Returns
+ * Creates or replaces a file atomically, outside of any transaction.  Returns
  * false if the backend reports a failure.
  */
 extern bool lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 									 const char *location, LakeBytes bytes);
 
 /*
- * Throw UNSUPPORTED if the service would let uncommitted_commit() overwrite a
+ * Throws UNSUPPORTED if the service would let uncommitted_commit() overwrite a
  * file.  location is a synced file of the caller's that contains bytes; the test
  * may write it again.  Also throws the errors of writing.
  */
 extern void lake_store_check_conditional_put(ObjectStore *store, LakeArena *arena,
 											 const char *location, LakeBytes bytes);
 
-/* Delete a file if it exists.  path_map is not applied to path again. */
+/* Deletes a file if it exists.  path_map is not applied to path again. */
 extern void lake_store_remove(ObjectStore *store, LakeArena *arena,
 							  const char *path);
 
 /*
- * Delete a file by a path that this store has resolved.  Returns false on
+ * Deletes a file by a path that this store has resolved.  Returns false on
  * failure instead of throwing, so it can be used during an abort.
  */
 extern bool lake_store_try_remove(ObjectStore *store, const char *path);

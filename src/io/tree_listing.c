@@ -29,7 +29,7 @@ compare_files(const void *a, const void *b)
 	return strcmp(((const LakeListEntry *) a)->name, ((const LakeListEntry *) b)->name);
 }
 
-/* Load all keys below the root.  Returns false if there are none or too many. */
+/* Loads all keys below the root.  Returns false if there are none or too many. */
 static bool
 load_files(TreeListing *tree, LakeArena *arena)
 {
@@ -72,7 +72,7 @@ tree_listing_create(LakeArena *arena, ObjectStore *store, const char *root)
 	return tree;
 }
 
-/* Return the index of the first file whose path does not sort before key. */
+/* Returns the index of the first file whose path does not sort before key. */
 static size_t
 lower_bound(const TreeListing *tree, const char *key)
 {

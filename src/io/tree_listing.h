@@ -9,7 +9,7 @@
 typedef struct TreeListing TreeListing;
 
 /*
- * Prepare to list a directory, which has no trailing slash, and its
+ * Prepares to list a directory, which has no trailing slash, and its
  * descendants.  The result is in arena and borrows root.  Throws the errors of
  * lake_store_list().
  */

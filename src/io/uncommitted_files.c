@@ -104,7 +104,7 @@ uncommitted_create(LakeArena *arena)
 
 /* ---- writing ---- */
 
-/* Register a file before creating it, so that no error can leak it. */
+/* Registers a file before creating it, so that no error can leak it. */
 static TrackedLocation *
 track_file(UncommittedFiles *set, const char *location)
 {
@@ -226,7 +226,7 @@ needs_sync(const TrackedFile *file, const StoreBackend *backend)
 		file->output->backend == backend;
 }
 
-/* Sync one backend's files in a single call, so that their waits overlap. */
+/* Syncs one backend's files in a single call, so that their waits overlap. */
 static void
 sync_backend(UncommittedFiles *set, LakeArena *scratch, StoreBackend *backend)
 {
@@ -340,7 +340,7 @@ uncommitted_is_retained(const UncommittedFiles *set)
 
 /* ---- deleting ---- */
 
-/* Delete a file, or queue it if its backend can discard several at once. */
+/* Deletes a file, or queues it if its backend can discard several at once. */
 static void
 discard_file(TrackedFile *file)
 {
@@ -414,7 +414,7 @@ uncommitted_discard_since(UncommittedFiles *set, size_t mark)
 	(void) uncommitted_flush_discards(set);
 }
 
-/* Delete the files of backends that can do so within a bounded time. */
+/* Deletes the files of backends that can do so within a bounded time. */
 static size_t
 discard_in_batches(UncommittedFiles *set)
 {

@@ -11,41 +11,41 @@
 #include "io/store.h"
 
 /*
- * Create an empty set.  Resetting arena deletes a limited number of the files
+ * Creates an empty set.  Resetting arena deletes a limited number of the files
  * that were not synced, and leaves the rest to orphan removal.
  */
 extern UncommittedFiles *uncommitted_create(LakeArena *arena);
 
 /*
- * Start a file, owned by store->uncommitted.  Throws the errors of
+ * Starts a file, owned by store->uncommitted.  Throws the errors of
  * lake_store_resolve(), and INVALID if the set already has the location.
  */
 extern OutputFile *lake_output_create(ObjectStore *store, const char *location);
 
-/* Append size bytes.  The caller can reuse data afterwards. */
+/* Appends size bytes.  The caller can reuse data afterwards. */
 extern void lake_output_write(OutputFile *output, const void *data,
 							  size_t size);
 
-/* Return the number of bytes written so far. */
+/* Returns the number of bytes written so far. */
 extern uint64_t lake_output_size(const OutputFile *output);
 
-/* Complete the file, so that it can be read and synced. */
+/* Completes the file, so that it can be read and synced. */
 extern void lake_output_finish(OutputFile *output);
 
-/* Create, write and finish an uncommitted file. */
+/* Creates, writes and finishes an uncommitted file. */
 extern void lake_store_put(ObjectStore *store, const char *location,
 						   LakeBytes bytes);
 
 /*
- * Make all files of the set durable under their final names.  They must be
+ * Makes all files of the set durable under their final names.  They must be
  * finished.  After an error, they can only be discarded.
  */
 extern void uncommitted_sync(ObjectStore *store, UncommittedFiles *set);
 
-/* Begin the uploads of uncommitted_sync(), so that other requests overlap them. */
+/* Begins the uploads of uncommitted_sync(), so that other requests overlap them. */
 extern void uncommitted_start_sync(UncommittedFiles *set);
 
-/* Delete a file in any state, if it is in the set.  Failures are ignored. */
+/* Deletes a file in any state, if it is in the set.  Failures are ignored. */
 extern void uncommitted_discard(UncommittedFiles *set, const char *location);
 
 /*
@@ -54,13 +54,13 @@ extern void uncommitted_discard(UncommittedFiles *set, const char *location);
  */
 extern void uncommitted_queue_discard(UncommittedFiles *set, const char *location);
 
-/* Delete the queued files.  Never throws, and returns how many may remain. */
+/* Deletes the queued files.  Never throws, and returns how many may remain. */
 extern size_t uncommitted_flush_discards(UncommittedFiles *set);
 
-/* Return the current position, for uncommitted_discard_since(). */
+/* Returns the current position, for uncommitted_discard_since(). */
 extern size_t uncommitted_mark(const UncommittedFiles *set);
 
-/* Delete all files created after a mark.  Failures are ignored. */
+/* Deletes all files created after a mark.  Failures are ignored. */
 extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 
 /*
@@ -73,7 +73,7 @@ extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
 /*
- * Commit the synced files of store->uncommitted by creating the file that references
+ * Commits the synced files of store->uncommitted by creating the file that references
  * them, with a conditional put.  Returns PUT_OK, PUT_EXISTS, or PUT_REJECTED after
  * setting *error, and throws for other failures.  The set is released after
  * PUT_EXISTS, or if the file was certainly not created.  Otherwise it is kept.
@@ -81,10 +81,10 @@ extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 extern PutResult uncommitted_commit(ObjectStore *store, LakeArena *arena,
 									const char *location, LakeBytes bytes, StoreError *error);
 
-/* Keep the synced files after an abort, because a commit may reference them. */
+/* Keeps the synced files after an abort, because a commit may reference them. */
 extern void uncommitted_keep(UncommittedFiles *set);
 
-/* Undo uncommitted_keep() once the commit is known to have failed. */
+/* Undoes uncommitted_keep() once the commit is known to have failed. */
 extern void uncommitted_release(UncommittedFiles *set);
 
 /* May a commit reference the set's files? */
@@ -101,7 +101,7 @@ extern void uncommitted_retain(UncommittedFiles *set);
 /* Has uncommitted_retain() been called? */
 extern bool uncommitted_is_retained(const UncommittedFiles *set);
 
-/* Return the path that opens a finished file of the set, or NULL. */
+/* Returns the path that opens a finished file of the set, or NULL. */
 extern const char *uncommitted_path(const UncommittedFiles *set,
 									const char *location);
 

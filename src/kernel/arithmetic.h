@@ -42,11 +42,11 @@ typedef enum KernelOp
 	KERNEL_OP_COUNT
 } KernelOp;
 
-/* Return the kernel for an operation, or NULL if there is none. */
+/* Returns the kernel for an operation, or NULL if there is none. */
 extern Kernel kernel_find(KernelDomain domain, KernelOp op);
 
 /*
- * Round count integers down to a multiple of step, which must be positive.
+ * Rounds count integers down to a multiple of step, which must be positive.
  * Values next to the limits of int64_t, which may denote infinity, are kept.
  */
 extern void kernel_round_down(const Word *values, int64_t step, Word *result,

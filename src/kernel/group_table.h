@@ -21,7 +21,7 @@ typedef struct GroupTable
 } GroupTable;
 
 /*
- * Create a table in arena.  A group keeps the columns after the key from its
+ * Creates a table in arena.  A group keeps the columns after the key from its
  * first row.  The other arguments are as for key_table_init().
  */
 extern GroupTable *group_table_create(LakeArena *arena, const WordType *const *types,
@@ -29,7 +29,7 @@ extern GroupTable *group_table_create(LakeArena *arena, const WordType *const *t
 									  size_t limit);
 
 /*
- * Return the group number of count rows, in the arena "batch".  New groups are
+ * Returns the group number of count rows, in the arena "batch".  New groups are
  * numbered consecutively in row order, or are RECORD_NONE if the table is full.
  * other_bytes is the caller's memory that counts towards the limit.  The first
  * batch is accepted, or a part of it if its values are large, so that every pass makes progress.

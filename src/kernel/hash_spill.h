@@ -21,35 +21,35 @@ typedef struct SpillCounters
 } SpillCounters;
 
 /*
- * Create a spill in arena for rows of column_count columns.  types and counters
+ * Creates a spill in arena for rows of column_count columns.  types and counters
  * are borrowed.  The files are deleted when they have been read, or with arena.
  */
 extern HashSpill *hash_spill_create(LakeArena *arena, const WordType *const *types,
 									int column_count, SpillCounters *counters);
 
-/* Split the current pass, if it is not split yet. */
+/* Splits the current pass, if it is not split yet. */
 extern void hash_spill_split(HashSpill *spill);
 
 /*
- * Split the current pass, and write count rows of the columns to the partitions
+ * Splits the current pass, and writes count rows of the columns to the partitions
  * that their hashes select.  Throws if the file cannot be written.
  */
 extern void hash_spill_write(HashSpill *spill, const WordColumn *columns,
 							 const uint64_t *hashes, uint32_t count);
 
-/* Start the next pass, whose partition may be empty.  Returns false at the end. */
+/* Starts the next pass, whose partition may be empty.  Returns false at the end. */
 extern bool hash_spill_next_pass(HashSpill *spill);
 
 /*
- * Read the next rows of the current partition, and return their number, or 0
+ * Reads the next rows of the current partition, and returns their number, or 0
  * at its end.  *columns is valid until the next read or pass.
  */
 extern uint32_t hash_spill_read(HashSpill *spill, const WordColumn **columns);
 
-/* Read the current partition again from its start. */
+/* Reads the current partition again from its start. */
 extern void hash_spill_rewind(HashSpill *spill);
 
-/* Return the number of rows in the current partition. */
+/* Returns the number of rows in the current partition. */
 extern uint64_t hash_spill_rows(const HashSpill *spill);
 
 /*

@@ -310,7 +310,8 @@ continue_round(JoinTable *table, JoinProbe *probe, uint32_t limit, uint32_t *row
 static uint32_t
 copy_pairs(JoinProbe *probe, uint32_t limit, uint32_t *rows, uint32_t *ids)
 {
-	uint32_t	count = probe->count - probe->position < limit ? probe->count - probe->position : limit;
+	uint32_t	count = probe->count - probe->position < limit ? probe->count - probe->position :
+		limit;
 
 	memcpy(rows, probe->rows + probe->position, count * sizeof *rows);
 	memcpy(ids, probe->candidates + probe->position, count * sizeof *ids);

@@ -47,50 +47,50 @@ typedef struct JoinProbe
 } JoinProbe;
 
 /*
- * Create an empty table in arena.  The first key_count of column_count columns
+ * Creates an empty table in arena.  The first key_count of column_count columns
  * are the key.  types is borrowed.
  */
 extern JoinTable *join_table_create(LakeArena *arena, const WordType *const *types,
 									int column_count, int key_count);
 
-/* Copy count rows into the table. */
+/* Copies count rows into the table. */
 extern void join_table_add(JoinTable *table, const WordColumn *columns, uint32_t count);
 
-/* Return the size in bytes that the table will have when it is indexed. */
+/* Returns the size in bytes that the table will have when it is indexed. */
 extern size_t join_table_size(const JoinTable *table);
 
 /* Like record_array_discard(), for the whole table. */
 extern void join_table_discard(JoinTable *table);
 
-/* Index the rows and mark them as unmatched.  This can be repeated. */
+/* Indexes the rows and marks them as unmatched.  This can be repeated. */
 extern void join_table_index(JoinTable *table);
 
 /*
- * Look up count probe rows.  keys need not outlive the call, and the arena
+ * Looks up count probe rows.  keys need not outlive the call, and the arena
  * "batch" is for temporary data.  probe->matched is left as it is.
  */
 extern void join_probe_begin(JoinTable *table, JoinProbe *probe, LakeArena *batch,
 							 const WordColumn *keys, uint32_t count);
 
 /*
- * Store up to limit pairs of a probe row and a build record with equal keys in
- * rows and ids, and return their number, or 0 if the range has no more.
+ * Stores up to limit pairs of a probe row and a build record with equal keys in
+ * rows and ids, and returns their number, or 0 if the range has no more.
  */
 extern uint32_t join_probe_next(JoinTable *table, JoinProbe *probe, uint32_t limit,
 								uint32_t *rows, uint32_t *ids);
 
 /*
- * Take back the count pairs that join_probe_next() has just returned, and shorten
+ * Takes back the count pairs that join_probe_next() has just returned, and shorten
  * the range of probe rows to at most length.
  */
 extern void join_probe_undo(JoinProbe *probe, const uint32_t *rows, const uint32_t *ids,
 							uint32_t count, uint32_t length);
 
-/* Advance to a range of up to length probe rows.  Returns false if none are left. */
+/* Advances to a range of up to length probe rows.  Returns false if none are left. */
 extern bool join_probe_continue(JoinProbe *probe, uint32_t length);
 
 /*
- * Record count pairs as matches, in the build rows too if marks_build is set.
+ * Records count pairs as matches, in the build rows too if marks_build is set.
  * Removes the pairs that once_per_probe or once_per_build exclude, and returns
  * the number left.
  */
@@ -98,7 +98,7 @@ extern uint32_t join_probe_accept(JoinTable *table, JoinProbe *probe, bool marks
 								  uint32_t *rows, uint32_t *ids, uint32_t count);
 
 /*
- * Store up to limit unmatched build records in ids, and return their number.
+ * Stores up to limit unmatched build records in ids, and returns their number.
  * The search starts at *next, which is advanced.
  */
 extern uint32_t join_table_unmatched(const JoinTable *table, uint32_t *next,

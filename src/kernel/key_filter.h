@@ -11,7 +11,7 @@
 typedef struct KeyFilter KeyFilter;
 
 /*
- * Create an empty filter in arena for up to key_count keys of a type, which is
+ * Creates an empty filter in arena for up to key_count keys of a type, which is
  * borrowed.  If the type has no hash callback, the keys must be from min to max.
  * Returns NULL if a filter of at most max_bytes would reject too little.
  */
@@ -19,12 +19,12 @@ extern KeyFilter *key_filter_create(LakeArena *arena, const WordType *type,
 									uint64_t key_count, Word min, Word max,
 									size_t max_bytes);
 
-/* Add count keys, ignoring NULLs. */
+/* Adds count keys, ignoring NULLs. */
 extern void key_filter_add(KeyFilter *filter, const WordColumn *keys, uint32_t count);
 
 /*
- * Store rows[i] in result for each of count keys that may have been added, and
- * return their number.  result may be the same array as rows.
+ * Stores rows[i] in result for each of count keys that may have been added, and
+ * returns their number.  result may be the same array as rows.
  */
 extern uint32_t key_filter_test(const KeyFilter *filter, const WordColumn *keys,
 								const uint32_t *rows, uint32_t count, uint32_t *result);

@@ -22,16 +22,16 @@ typedef struct KeyTable
 									 * limit */
 } KeyTable;
 
-/* Initialize an empty table.  The other arguments are for record_array_init(). */
+/* Initializes an empty table.  The other arguments are for record_array_init(). */
 extern void key_table_init(KeyTable *table, LakeArena *arena, const WordType *const *types,
 						   int column_count, int key_count, size_t state_size);
 
-/* Look up the rows.  The number of an absent key is RECORD_NONE. */
+/* Looks up the rows.  The number of an absent key is RECORD_NONE. */
 extern void key_table_find(KeyTable *table, const WordColumn *columns, uint32_t count,
 						   uint32_t *ids);
 
 /*
- * Look up the rows, and append a record for each absent key, in row order.
+ * Looks up the rows, and appends a record for each absent key, in row order.
  * columns must have all columns of a record.  Once the records' values exceed
  * max_value_bytes, absent keys get RECORD_NONE instead.
  */
@@ -45,13 +45,13 @@ extern void key_table_insert(KeyTable *table, const WordColumn *columns, uint32_
 extern void key_table_index(KeyTable *table, const WordColumn *columns, uint32_t first,
 							uint32_t count, uint32_t *ids);
 
-/* Make room for key_count keys in total, so that the table need not grow. */
+/* Makes room for key_count keys in total, so that the table need not grow. */
 extern void key_table_reserve(KeyTable *table, uint32_t key_count);
 
 /* Like record_array_discard(), for the whole table. */
 extern void key_table_discard(KeyTable *table);
 
-/* Return the bytes of slots that key_count keys need, apart from their records. */
+/* Returns the bytes of slots that key_count keys need, apart from their records. */
 extern size_t key_table_slot_bytes(uint32_t key_count);
 
 #endif							/* LAKE_KEY_TABLE_H */

@@ -38,14 +38,14 @@ packed_scale(Word word)
 	return (int) ((word & PACKED_TAG_MASK) >> 1);
 }
 
-/* Pack value / 10^scale.  Both must be within the limits above. */
+/* Packs value / 10^scale.  Both must be within the limits above. */
 static inline Word
 packed_make(int64_t value, int scale)
 {
 	return (Word) ((uint64_t) value << PACKED_TAG_BITS) | (scale << 1) | 1;
 }
 
-/* Append zeros to *word so that it has the given, larger scale. */
+/* Appends zeros to *word so that it has the given, larger scale. */
 static inline bool
 packed_rescale(Word *word, int scale)
 {
@@ -64,7 +64,7 @@ packed_rescale(Word *word, int scale)
 	return true;
 }
 
-/* Give *a and *b the same scale, after which they compare like integers. */
+/* Gives *a and *b the same scale, after which they compare like integers. */
 static inline bool
 packed_align(Word *a, Word *b)
 {
@@ -102,7 +102,7 @@ packed_multiply(Word a, Word b, Word *result)
 	return true;
 }
 
-/* Remove trailing fractional zeros, so that equal decimals become identical. */
+/* Removes trailing fractional zeros, so that equal decimals become identical. */
 static inline Word
 packed_normalize(Word word)
 {

@@ -39,7 +39,7 @@ typedef struct RecordArray
 } RecordArray;
 
 /*
- * Initialize an empty array that allocates in arena.  types has column_count
+ * Initializes an empty array that allocates in arena.  types has column_count
  * elements and is borrowed.  state_size is in bytes.
  */
 extern void record_array_init(RecordArray *array, LakeArena *arena,
@@ -47,27 +47,27 @@ extern void record_array_init(RecordArray *array, LakeArena *arena,
 							  size_t state_size);
 
 /*
- * Append one row of the columns, with copies of the values that it points to
- * and a zeroed state, and return its number.  Throws LIMIT if the array is full.
+ * Appends one row of the columns, with copies of the values that it points to
+ * and a zeroed state, and returns its number.  Throws LIMIT if the array is full.
  */
 extern uint32_t record_array_add(RecordArray *array, const WordColumn *columns,
 								 uint32_t row);
 
-/* Return one column of count records, in arena.  Pointers are into the array. */
+/* Returns one column of count records, in arena.  Pointers are into the array. */
 extern WordColumn record_array_column(LakeArena *arena, const RecordArray *array,
 									  int column, const uint32_t *ids, uint32_t count);
 
-/* Return the first column_count columns of count consecutive records, in arena. */
+/* Returns the first column_count columns of count consecutive records, in arena. */
 extern WordColumn *record_array_range(LakeArena *arena, const RecordArray *array,
 									  int column_count, uint32_t first, uint32_t count);
 
 /*
- * Free most of a large array, in steps that can be interrupted.  Its arena must be
+ * Frees most of a large array, in steps that can be interrupted.  Its arena must be
  * reset afterwards.
  */
 extern void record_array_discard(RecordArray *array);
 
-/* Return the number of bytes in use. */
+/* Returns the number of bytes in use. */
 static inline size_t
 record_array_size(const RecordArray *array)
 {

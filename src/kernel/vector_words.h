@@ -17,7 +17,7 @@ typedef struct WordMapping
 } WordMapping;
 
 /*
- * Map count rows of a vector, in any order, to a column allocated in arena.
+ * Maps count rows of a vector, in any order, to a column allocated in arena.
  * The layout must be I32, I64, I128 or F64, whose bits are treated as I64.
  * Returns false if a value is outside the mapping's range.
  */

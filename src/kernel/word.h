@@ -86,7 +86,7 @@ word_from_double(double value)
 	return word;
 }
 
-/* Add a value to a hash.  The high bits of the result are the best mixed. */
+/* Adds a value to a hash.  The high bits of the result are the best mixed. */
 static inline uint64_t
 word_mix(uint64_t hash, uint64_t value)
 {
@@ -95,65 +95,65 @@ word_mix(uint64_t hash, uint64_t value)
 	return (bits ^ (bits >> 32)) * UINT64_C(0xd6e8feb86659fd93);
 }
 
-/* Return a generation that has not been used in this process. */
+/* Returns a generation that has not been used in this process. */
 extern uint64_t word_new_generation(void);
 
 /*
- * Return the static array 0, 1, ... of VECTOR_ROWS row numbers.  Functions
+ * Returns the static array 0, 1, ... of VECTOR_ROWS row numbers.  Functions
  * that take row numbers recognize it and avoid copying.
  */
 extern const uint32_t *word_all_rows(void);
 
-/* Return a static column of VECTOR_ROWS NULLs. */
+/* Returns a static column of VECTOR_ROWS NULLs. */
 extern WordColumn word_null_column(void);
 
-/* Allocate count uninitialized words in arena. */
+/* Allocates count uninitialized words in arena. */
 extern Word *word_alloc(LakeArena *arena, uint32_t count);
 
-/* Allocate count uninitialized row numbers in arena. */
+/* Allocates count uninitialized row numbers in arena. */
 extern uint32_t *word_alloc_rows(LakeArena *arena, uint32_t count);
 
 /*
- * Free size bytes, which may be NULL, in steps that can be interrupted.  Returning a
+ * Frees size bytes, which may be NULL, in steps that can be interrupted.  Returning a
  * gigabyte to the operating system takes longer than a cancel should.
  */
 extern void word_free_large(LakeArena *arena, void *data, size_t size);
 
 /*
- * Return rows[positions[i]] for each of count positions.  The result is one of
+ * Returns rows[positions[i]] for each of count positions.  The result is one of
  * the arguments or is allocated in arena.
  */
 extern const uint32_t *word_select_rows(LakeArena *arena, const uint32_t *rows,
 										const uint32_t *positions, uint32_t count);
 
 /*
- * Return count rows of a column, in any order and possibly repeated.  The
+ * Returns count rows of a column, in any order and possibly repeated.  The
  * result shares the column's arrays or is allocated in arena.
  */
 extern WordColumn word_select(LakeArena *arena, const WordColumn *column,
 							  const uint32_t *rows, uint32_t count);
 
-/* Apply word_select() to column_count columns.  The array is in arena. */
+/* Applies word_select() to column_count columns.  The array is in arena. */
 extern WordColumn *word_select_all(LakeArena *arena, const WordColumn *columns,
 								   int column_count, const uint32_t *rows,
 								   uint32_t count);
 
 /*
- * Store rows[i] in result for each of the count rows of a Boolean column that
- * is true, and return their number.  result may be the same array as rows.
+ * Stores rows[i] in result for each of the count rows of a Boolean column that
+ * is true, and returns their number.  result may be the same array as rows.
  */
 extern uint32_t word_true_rows(const WordColumn *column, const uint32_t *rows,
 							   uint32_t count, uint32_t *result);
 
 /*
- * Return the rows in which none of column_count columns is NULL, and replace
+ * Returns the rows in which none of column_count columns is NULL, and replaces
  * *count with their number.  The result is word_all_rows() or is in arena.
  */
 extern const uint32_t *word_rows_without_nulls(LakeArena *arena,
 											   const WordColumn *columns,
 											   int column_count, uint32_t *count);
 
-/* Store the hash of the first key_count columns of count rows in hashes. */
+/* Stores the hash of the first key_count columns of count rows in hashes. */
 extern void word_hash_rows(const WordType *const *types, const WordColumn *columns,
 						   int key_count, uint32_t count, uint64_t *hashes);
 

@@ -13,21 +13,21 @@ typedef struct BlockWriter BlockWriter;
 typedef void (*BlockSink) (void *arg, LakeBytes block);
 
 /*
- * Create a writer in arena for rows of column_count columns.  types is
+ * Creates a writer in arena for rows of column_count columns.  types is
  * borrowed.  Blocks have about 32 kB unless their rows are very large.
  */
 extern BlockWriter *block_writer_create(LakeArena *arena, const WordType *const *types,
 										int column_count, BlockSink sink, void *arg);
 
-/* Append count rows of the columns, and pass each full block to the sink. */
+/* Appends count rows of the columns, and passes each full block to the sink. */
 extern void block_writer_add(BlockWriter *writer, const WordColumn *columns,
 							 const uint32_t *rows, uint32_t count);
 
-/* Pass any remaining rows to the sink. */
+/* Passes any remaining rows to the sink. */
 extern void block_writer_flush(BlockWriter *writer);
 
 /*
- * Decode a block in place, and return its number of rows.  block must be
+ * Decodes a block in place, and returns its number of rows.  block must be
  * 8-byte aligned.  The column_count elements of columns will point into it.
  */
 extern uint32_t block_decode(uint8_t *block, int column_count, WordColumn *columns);

@@ -19,12 +19,12 @@ typedef struct WordCache WordCache;
 typedef WordColumn (*CachedFunction) (void *arg, const WordColumn *columns, uint32_t count,
 									  LakeArena *value_arena);
 
-/* Create, in arena, a cache for function, which has column_count arguments. */
+/* Creates, in arena, a cache for function, which has column_count arguments. */
 extern WordCache *word_cache_create(LakeArena *arena, int column_count,
 									CachedFunction function, void *arg);
 
 /*
- * Return the function's results for count rows of its arguments.  The function
+ * Returns the function's results for count rows of its arguments.  The function
  * sees the rows in their original order.  The result is valid until the arena
  * "batch" is reset, or until the cache is cleared or used with another arena.
  * After an error, the cache must be cleared before it is used again.
@@ -32,7 +32,7 @@ extern WordCache *word_cache_create(LakeArena *arena, int column_count,
 extern WordColumn word_cache_apply(WordCache *cache, LakeArena *batch,
 								   const WordColumn *columns, uint32_t count);
 
-/* Forget all results. */
+/* Forgets all results. */
 extern void word_cache_clear(WordCache *cache);
 
 #endif							/* LAKE_WORD_CACHE_H */

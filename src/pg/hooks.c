@@ -228,9 +228,11 @@ hooks_install(void)
 	INSTALL_HOOK(set_join_pathlist_hook, lake_join_paths, next_join_paths, NULL);
 	INSTALL_HOOK(create_upper_paths_hook, lake_upper_paths, next_upper_paths, NULL);
 	INSTALL_HOOK(emit_log_hook, lake_emit_log, next_emit_log, NULL);
-	INSTALL_HOOK(ExecutorStart_hook, lake_executor_start, next_executor_start, standard_ExecutorStart);
+	INSTALL_HOOK(ExecutorStart_hook, lake_executor_start, next_executor_start,
+				 standard_ExecutorStart);
 	INSTALL_HOOK(ExecutorRun_hook, lake_executor_run, next_executor_run, standard_ExecutorRun);
 	INSTALL_HOOK(ExecutorEnd_hook, lake_executor_end, next_executor_end, standard_ExecutorEnd);
-	INSTALL_HOOK(ProcessUtility_hook, lake_process_utility, next_process_utility, standard_ProcessUtility);
+	INSTALL_HOOK(ProcessUtility_hook, lake_process_utility, next_process_utility,
+				 standard_ProcessUtility);
 	INSTALL_HOOK(object_access_hook, lake_object_access, next_object_access, NULL);
 }

@@ -7,7 +7,7 @@
 #include "runtime/runtime.h"
 
 /*
- * Call lake_check_interrupts() on every 256th call in this source file.  Unlike
+ * Calls lake_check_interrupts() on every 256th call in this source file.  Unlike
  * a test of the loop's own counter, this also works for many short loops.
  */
 static inline void
@@ -23,7 +23,7 @@ lake_poll_interrupts(void)
 #define LAKE_SHORT_VALUE 4096
 
 /*
- * Call lake_check_interrupts() before hashing, comparing or copying a value of len
+ * Calls lake_check_interrupts() before hashing, comparing or copying a value of len
  * bytes, if it is long.  A dictionary can repeat such a value in every row.
  */
 static inline void

@@ -64,64 +64,64 @@ typedef enum LakeErrorCode
 typedef struct LakeArena LakeArena;
 
 /*
- * Create an arena owned by parent, or by the host's current memory context if
+ * Creates an arena owned by parent, or by the host's current memory context if
  * parent is NULL.  name is not copied and must be a string literal.
  */
 extern LakeArena *lake_arena_create(LakeArena *parent, const char *name);
 
 /*
- * Destroy the arena's children, run its cleanup callbacks and free its
+ * Destroys the arena's children, run its cleanup callbacks and frees its
  * allocations.  The arena itself remains usable.
  */
 extern void lake_arena_reset(LakeArena *arena);
 
-/* Release everything that the arena owns, and then the arena itself. */
+/* Releases everything that the arena owns, and then the arena itself. */
 extern void lake_arena_destroy(LakeArena *arena);
 
 /*
- * Make arena a child of parent.  This cannot fail, so a caller can build an
+ * Makes arena a child of parent.  This cannot fail, so a caller can build an
  * object under a short-lived arena, where an error would release it, and
  * transfer it to a long-lived one when it is complete.
  */
 extern void lake_arena_adopt(LakeArena *parent, LakeArena *arena);
 
-/* Return the bytes that the arena and its descendants hold or are charged. */
+/* Returns the bytes that the arena and its descendants hold or are charged. */
 extern size_t lake_arena_size(const LakeArena *arena);
 
 /*
- * Count size bytes that a library is about to allocate against the memory
+ * Counts size bytes that a library is about to allocate against the memory
  * budget, until the arena is reset.  Throws like an allocation.
  */
 extern void lake_arena_charge(LakeArena *arena, size_t size);
 
 /*
- * Exempt up to size bytes of the arena and its descendants from the memory
+ * Exempts up to size bytes of the arena and its descendants from the memory
  * budget, until the arena is reset.  This is for memory that has a limit of its
  * own, such as work_mem.  Can throw NO_MEMORY.
  */
 extern void lake_arena_exempt(LakeArena *arena, size_t size);
 
-/* Allocate size zeroed bytes in arena.  Throws NO_MEMORY on failure. */
+/* Allocates size zeroed bytes in arena.  Throws NO_MEMORY on failure. */
 extern void *lake_alloc(LakeArena *arena, size_t size);
 
-/* Allocate size uninitialized bytes in arena.  Throws NO_MEMORY on failure. */
+/* Allocates size uninitialized bytes in arena.  Throws NO_MEMORY on failure. */
 extern void *lake_alloc_raw(LakeArena *arena, size_t size);
 
 /*
- * Allocate size uninitialized bytes in arena, or return NULL on failure.
+ * Allocates size uninitialized bytes in arena, or returns NULL on failure.
  * Never throws, so it is safe in callbacks from external libraries.  The caller
  * must later throw NO_MEMORY, which the host reports as LIMIT if it applies.
  */
 extern void *lake_alloc_try(LakeArena *arena, size_t size);
 
 /*
- * Allocate count zeroed elements of size bytes each in arena.  Throws
+ * Allocates count zeroed elements of size bytes each in arena.  Throws
  * on failure, including overflow of count * size.
  */
 extern void *lake_alloc_array(LakeArena *arena, size_t count, size_t size);
 
 /*
- * Resize ptr, which must be NULL or allocated in arena, to new_size bytes.
+ * Resizes ptr, which must be NULL or allocated in arena, to new_size bytes.
  * The first min(old_size, new_size) bytes are preserved; any others are
  * uninitialized.  The old pointer becomes invalid.  Throws NO_MEMORY on
  * failure.
@@ -130,33 +130,33 @@ extern void *lake_realloc(LakeArena *arena, void *ptr, size_t old_size,
 						  size_t new_size);
 
 /*
- * Free ptr, which must be NULL or allocated in arena.  The arena may retain
+ * Frees ptr, which must be NULL or allocated in arena.  The arena may retain
  * the memory of small allocations until it is reset.
  */
 extern void lake_free(LakeArena *arena, void *ptr);
 
-/* Copy a NUL-terminated string into arena. */
+/* Copies a NUL-terminated string into arena. */
 extern char *lake_strdup(LakeArena *arena, const char *text);
 
-/* Copy exactly len bytes into arena and append a NUL. */
+/* Copies exactly len bytes into arena and appends a NUL. */
 extern char *lake_strndup(LakeArena *arena, const char *text, size_t len);
 
-/* Return a printf-formatted string allocated in arena. */
+/* Returns a printf-formatted string allocated in arena. */
 extern char *lake_printf(LakeArena *arena, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
 /*
- * Register fn(arg) to run once when the arena is reset or destroyed.
+ * Registers fn(arg) to run once when the arena is reset or destroyed.
  * Callbacks run in reverse order of registration.  Can throw NO_MEMORY.
  */
 extern void lake_defer(LakeArena *arena, void (*fn) (void *), void *arg);
 
-/* Raise an error with a printf-formatted message. */
+/* Raises an error with a printf-formatted message. */
 extern _Noreturn void lake_throw(LakeErrorCode code, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
 /*
- * Raise an error with a printf-formatted message and a HINT that suggests a
+ * Raises an error with a printf-formatted message and a HINT that suggests a
  * fix.  hint is a complete sentence, not a format string.
  */
 extern _Noreturn void lake_throw_hint(LakeErrorCode code, const char *hint,
@@ -176,23 +176,23 @@ typedef struct LakeErrorContext
 } LakeErrorContext;
 
 /*
- * Push an error context.  context, what and name must remain valid until it is
+ * Pushes an error context.  context, what and name must remain valid until it is
  * popped.  Unwinding after an error pops it automatically.
  */
 extern void lake_context_push(LakeErrorContext *context, const char *what,
 							  const char *name);
 
-/* Pop context, which must be the innermost error context. */
+/* Pops context, which must be the innermost error context. */
 extern void lake_context_pop(LakeErrorContext *context);
 
 /*
- * Throw if a query cancel is pending.  This is cheap enough to call for every
+ * Throws if a query cancel is pending.  This is cheap enough to call for every
  * page or file.
  */
 extern void lake_check_interrupts(void);
 
 /*
- * Wait until fd is readable or timeout_ms has passed, or possibly less long.
+ * Waits until fd is readable or timeout_ms has passed, or possibly less long.
  * Throws if the query is canceled.  Where interrupts cannot be processed,
  * returns false instead and leaves the cancel pending.
  */
@@ -207,7 +207,7 @@ typedef struct LakeCaughtError
 } LakeCaughtError;
 
 /*
- * Run fn in a temporary arena without processing interrupts.  If it throws,
+ * Runs fn in a temporary arena without processing interrupts.  If it throws,
  * fill *error and return false.  This exception to rule 1 is for code that must
  * not throw, such as cleanup callbacks.  Only the arena is released after an
  * error, so fn must not acquire locks or other resources of the host.
@@ -221,12 +221,12 @@ typedef enum LakeLogLevel
 	LAKE_LOG_WARNING
 } LakeLogLevel;
 
-/* Emit a printf-formatted message at the given level. */
+/* Emits a printf-formatted message at the given level. */
 extern void lake_log(LakeLogLevel level, const char *fmt,...)
 			__attribute__((format(printf, 2, 3)));
 
 /*
- * Count one file descriptor that the core opens itself against the host's
+ * Counts one file descriptor that the core opens itself against the host's
  * limit.  Throws LIMIT if no more descriptors are available.
  */
 extern void lake_fd_acquire(void);
@@ -234,7 +234,7 @@ extern void lake_fd_acquire(void);
 /* Like lake_fd_acquire(), but return false instead of throwing. */
 extern bool lake_fd_try_acquire(void);
 
-/* Undo one lake_fd_acquire().  This does not close the descriptor. */
+/* Undoes one lake_fd_acquire().  This does not close the descriptor. */
 extern void lake_fd_release(void);
 
 /* A byte string that does not own its data and need not end with a NUL. */

@@ -11,19 +11,19 @@
 
 typedef struct LakeTempFile LakeTempFile;
 
-/* Create an empty file that is deleted when arena is reset. */
+/* Creates an empty file that is deleted when arena is reset. */
 extern LakeTempFile *lake_temp_create(LakeArena *arena);
 
-/* Write len bytes, less than 1 GB, at an offset. */
+/* Writes len bytes, less than 1 GB, at an offset. */
 extern void lake_temp_write(LakeTempFile *file, uint64_t offset,
 							const void *data, size_t len);
 
-/* Read exactly len bytes, less than 1 GB, from an offset. */
+/* Reads exactly len bytes, less than 1 GB, from an offset. */
 extern void lake_temp_read(LakeTempFile *file, uint64_t offset, void *data,
 						   size_t len);
 
 /*
- * Release most of a file that is about to be deleted, in steps that
+ * Releases most of a file that is about to be deleted, in steps that
  * can be interrupted.  Deleting a large file all at once would delay a cancel.
  */
 extern void lake_temp_discard(LakeTempFile *file);

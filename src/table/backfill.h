@@ -71,7 +71,7 @@ extern const LakeField *backfill_field_in_file(LakeArena *arena, const LakeField
  * A dropped field needs its property while a snapshot can show it.
  */
 extern const KeyValue *backfills_expire(const Backfills *backfills, const SnapshotIndex *index,
-										   const int64_t *expired, int expired_count,
-										   int *count);
+										const int64_t *expired, int expired_count,
+										int *count);
 
 #endif							/* LAKE_BACKFILL_H */

@@ -329,22 +329,22 @@ catalog_owns_metadata(const Catalog *catalog)
 }
 
 /*
- * Replace *handle, which is any version of the table, with the latest
- * committed one, for use as the base of a commit.  Return false if the table
+ * Replaces *handle, which is any version of the table, with the latest
+ * committed one, for use as the base of a commit.  Returns false if the table
  * no longer exists.
  */
 extern bool catalog_refresh(Catalog *catalog, LakeArena *arena,
 							TableIdent ident, TableHandle *handle);
 
 /*
- * Discard the metadata file of the commit's previous attempt, and write the
+ * Discards the metadata file of the commit's previous attempt, and writes the
  * files that its updates need, if any.  arena must outlive the commit.
  */
 extern void catalog_prepare(Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);
 
 /*
- * Throw UNSUPPORTED if the catalog forbids one of count table properties.  Keys with a NULL value are not
+ * Throws UNSUPPORTED if the catalog forbids one of count table properties.  Keys with a NULL value are not
  * checked.
  */
 extern void catalog_check_properties(const Catalog *catalog, int count,

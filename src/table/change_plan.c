@@ -34,7 +34,7 @@ path_key(const Comparison *comparison, const ScanTask *task)
 }
 
 /*
- * Index the older snapshot's files by path, chaining duplicates in any order.
+ * Indexes the older snapshot's files by path, chaining duplicates in any order.
  */
 static OldFile *
 index_old_files(Comparison *comparison, const ScanPlan *plan)
@@ -62,8 +62,8 @@ index_old_files(Comparison *comparison, const ScanPlan *plan)
 }
 
 /*
- * Find an unmatched old file with the task's path, mark it as matched and
- * return its task, or NULL.  Matched files are unlinked from their chain,
+ * Finds an unmatched old file with the task's path, marks it as matched and
+ * returns its task, or NULL.  Matched files are unlinked from their chain,
  * except for the head, which the hash table points to.
  */
 static const ScanTask *
@@ -119,7 +119,7 @@ add_file(Comparison *comparison, bool is_added, const ScanTask *task,
 		comparison->rows += (double) task->record_count;
 }
 
-/* Collect the files that were added or removed, or whose deletes changed. */
+/* Collects the files that were added or removed, or whose deletes changed. */
 static void
 compare_files(Comparison *comparison, const ScanPlan *before,
 			  const ScanPlan *after)
@@ -153,7 +153,7 @@ compare_files(Comparison *comparison, const ScanPlan *before,
 									  before->rows_deleted);
 }
 
-/* Build the result, listing removals before additions. */
+/* Builds the result, listing removals before additions. */
 static const ChangePlan *
 make_plan(Comparison *comparison)
 {

@@ -42,7 +42,7 @@ struct ColumnSummary
 {
 	LakeArena  *arena;
 	const LakeType *type;
-	LAKE_ARRAY(SummaryRange) ranges; /* numbers only */
+	LAKE_ARRAY(SummaryRange) ranges;	/* numbers only */
 	bool		has_bounds;		/* min and max are set */
 	LakeValue	min;
 	LakeValue	max;

@@ -11,7 +11,7 @@
 #include "table/cleanup.h"
 #include "table/commit_outcome.h"
 
-/* Examine an earlier version, and return if_absent if it lacks the commit. */
+/* Examines an earlier version, and returns if_absent if it lacks the commit. */
 static CommitOutcome
 search_version(LakeArena *arena, ObjectStore *store, const TableFormat *format,
 			   const char *location, const char *evidence, CommitOutcome if_absent)
@@ -29,7 +29,7 @@ search_version(LakeArena *arena, ObjectStore *store, const TableFormat *format,
 	return outcome;
 }
 
-/* Examine the versions between the base and head, like search_version(). */
+/* Examines the versions between the base and head, like search_version(). */
 static CommitOutcome
 search_metadata_log(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 					const char *base_location, const char *evidence, CommitOutcome if_absent)

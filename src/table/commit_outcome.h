@@ -16,7 +16,7 @@ typedef enum CommitOutcome
 } CommitOutcome;
 
 /*
- * Search head, and the versions between it and the metadata file
+ * Searches head, and the versions between it and the metadata file
  * base_location, for the commit that evidence describes (see
  * TableFormat.commit_evidence).  The caller must check that head is still the
  * same table.  arena is used for temporary memory.  Throws the store's errors.

@@ -27,9 +27,11 @@ encode_runs(LakeBuffer *out, const LakeBitmap *positions)
 {
 	uint64_t	first;
 
-	for (uint64_t next = 0; out->len <= MAX_POSITIONS_BYTES && bitmap_list(positions, next, &first, 1) > 0;)
+	for (uint64_t next = 0; out->len <= MAX_POSITIONS_BYTES &&
+		 bitmap_list(positions, next, &first, 1) > 0;)
 	{
-		const char *text = lake_printf(out->arena, "%s%llu", next == 0 ? "" : ",", (unsigned long long) first);
+		const char *text = lake_printf(out->arena, "%s%llu", next == 0 ? "" : ",",
+									   (unsigned long long) first);
 
 		next = first + 1;
 		while (bitmap_count_range(positions, next, next + 1024) == 1024)
@@ -76,7 +78,8 @@ parse_runs(const char *text, LakeBitmap *positions, int64_t *budget)
 		int64_t		first = strtoll(text, &end, 10);
 		int64_t		last = *end == '-' ? strtoll(end + 1, &end, 10) : first;
 
-		if (end == text || first < 0 || last < first || last == INT64_MAX || last - first >= *budget)
+		if (end == text || first < 0 || last < first || last == INT64_MAX ||
+			last - first >= *budget)
 			return NULL;
 		*budget -= last - first + 1;
 		for (int64_t position = first; position <= last; position++)
@@ -92,15 +95,18 @@ parse_runs(const char *text, LakeBitmap *positions, int64_t *budget)
 static int
 compare_changed(const void *a, const void *b)
 {
-	return strcmp((*(const ChangedFile *const *) a)->task->path, (*(const ChangedFile *const *) b)->task->path);
+	return strcmp((*(const ChangedFile *const *) a)->task->path,
+				  (*(const ChangedFile *const *) b)->task->path);
 }
 
 /* Returns CopiedRows.deleted. */
 static const LakeBitmap **
 parse_positions(LakeArena *arena, const char *text, const ChangePlan *plan)
 {
-	const LakeBitmap **deleted = lake_alloc_array(arena, (size_t) plan->file_count + 1, sizeof *deleted);
-	const ChangedFile **removed = lake_alloc_array(arena, (size_t) plan->file_count + 1, sizeof *removed);
+	const LakeBitmap **deleted = lake_alloc_array(arena, (size_t) plan->file_count + 1,
+												  sizeof *deleted);
+	const ChangedFile **removed = lake_alloc_array(arena, (size_t) plan->file_count + 1,
+												   sizeof *removed);
 	int64_t		budget = MAX_POSITIONS;
 	size_t		count = 0;
 
@@ -146,7 +152,8 @@ count_minimum(const char *new_records, const ChangePlan *plan)
 }
 
 CopiedRows
-copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store, const SnapshotInfo *info,
+copied_rows_find(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				 const SnapshotInfo *info,
 				 const ChangePlan *plan)
 {
 	const HistoryOps *history = table->format->history;

@@ -76,6 +76,7 @@ extern const char *updated_fields_encode(LakeArena *arena, const LakeBitmap *ids
  * Might a commit that has removed and written rows have updated one of the schema's
  * identifier fields?  Uses arena for temporary memory.
  */
-extern bool updated_fields_include_key(LakeArena *arena, const SnapshotInfo *info, const LakeSchema *schema);
+extern bool updated_fields_include_key(LakeArena *arena, const SnapshotInfo *info,
+									   const LakeSchema *schema);
 
 #endif							/* LAKE_COPIED_ROWS_H */

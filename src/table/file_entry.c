@@ -45,7 +45,8 @@ file_listing_add_task(FileListing *listing, const ScanTask *task, const FieldMet
 		const DeleteFile *file = task->deletes[i];
 
 		entry = file_entry_create(file->kind == DELETE_EQUALITY ? CONTENT_EQUALITY_DELETES :
-								  CONTENT_POSITION_DELETES, file->path, file->record_count, file->size);
+								  CONTENT_POSITION_DELETES, file->path, file->record_count,
+								  file->size);
 		entry.referenced_file = text_as_bytes(task->path);
 		if (file->kind == DELETE_VECTOR)
 		{

@@ -105,7 +105,8 @@ typedef struct FileListing
 } FileListing;
 
 /* Returns an entry that borrows path.  A negative count or size is unknown. */
-extern FileEntry file_entry_create(FileContent content, const char *path, int64_t record_count, int64_t size);
+extern FileEntry file_entry_create(FileContent content, const char *path, int64_t record_count,
+								   int64_t size);
 
 /*
  * Passes a task's data file to the listing, and its delete files if they are

@@ -108,7 +108,8 @@ table_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 	if (table->inline_metadata == NULL)
 		lake_files_check_access(store, scratch, &table->metadata_location, 1);
-	if (table->format->check_access != NULL && lake_store_is_remote(store, scratch, table->location))
+	if (table->format->check_access != NULL &&
+		lake_store_is_remote(store, scratch, table->location))
 		table->format->check_access(scratch, table, store, snapshot);
 	lake_arena_destroy(scratch);
 }

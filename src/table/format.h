@@ -130,7 +130,7 @@ typedef struct PropertyOps
 {
 	/* Returns all properties.  Throws CORRUPT if one is malformed. */
 	const KeyValue *(*list) (LakeArena *arena, const LakeTable *table,
-								int *count);
+							 int *count);
 
 	/* Does the property name a directory that the table writes to? */
 	bool		(*is_path) (const char *key);

@@ -22,19 +22,19 @@ typedef struct TableHandle
 								 * credentials; never show it to users */
 } TableHandle;
 
-/* Return a copy of handle whose strings are allocated in arena. */
+/* Returns a copy of handle whose strings are allocated in arena. */
 extern TableHandle handle_copy(LakeArena *arena, const TableHandle *handle);
 
-/* Return the number of bytes that handle_pack() writes. */
+/* Returns the number of bytes that handle_pack() writes. */
 extern size_t handle_packed_size(const TableHandle *handle);
 
 /*
- * Write the handle's strings to buffer, which needs no alignment.  The format
+ * Writes the handle's strings to buffer, which needs no alignment.  The format
  * is omitted, because its address differs between processes.
  */
 extern void handle_pack(const TableHandle *handle, char *buffer);
 
-/* Reverse handle_pack().  The result points into buffer. */
+/* Reverses handle_pack().  The result points into buffer. */
 extern TableHandle handle_unpack(const struct TableFormat *format,
 								 const char *buffer);
 

@@ -91,9 +91,11 @@ snapshot_next_reverted(const SnapshotInfo *info, int *position, RevertedRange *r
 		char		through_key[64];
 
 		lake_check_interrupts();
-		if (strncmp(entry->key, SUMMARY_REVERTED_ID, length) != 0 || !parse_text_id(entry->value, &range->first_id))
+		if (strncmp(entry->key, SUMMARY_REVERTED_ID, length) != 0 ||
+			!parse_text_id(entry->value, &range->first_id))
 			continue;
-		snprintf(through_key, sizeof through_key, SUMMARY_REVERTED_THROUGH_ID "%.16s", entry->key + length);
+		snprintf(through_key, sizeof through_key, SUMMARY_REVERTED_THROUGH_ID "%.16s",
+				 entry->key + length);
 		if (!snapshot_summary_id(info, through_key, &range->last_id))
 			range->last_id = range->first_id;
 		return true;
@@ -164,16 +166,19 @@ range_contains(const SnapshotIndex *index, RevertedRange range, int64_t id, bool
 }
 
 bool
-snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info, const char *first, const char *last)
+snapshot_reverts_any(const SnapshotIndex *index, const SnapshotInfo *info, const char *first,
+					 const char *last)
 {
 	RevertedRange ours;
 	RevertedRange theirs;
 	int			position = 0;
 
-	return parse_text_id(first, &ours.first_id) && parse_text_id(last == NULL ? first : last, &ours.last_id) &&
+	return parse_text_id(first, &ours.first_id) &&
+		parse_text_id(last == NULL ? first : last, &ours.last_id) &&
 		snapshot_next_reverted(info, &position, &theirs) &&
 		(range_contains(index, ours, theirs.last_id, true) ||
-		 range_contains(index, theirs, ours.last_id, snapshot_index_find(index, ours.last_id) == NULL));
+		 range_contains(index, theirs, ours.last_id,
+						snapshot_index_find(index, ours.last_id) == NULL));
 }
 
 const SnapshotRef *

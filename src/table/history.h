@@ -48,7 +48,7 @@ typedef struct SnapshotInfo
 	 */
 	const char *operation;		/* NULL if there is no summary */
 	int			summary_count;
-	const KeyValue *summary; /* values may be NULL */
+	const KeyValue *summary;	/* values may be NULL */
 
 	/*
 	 * A static word that a history graph shows instead of the operation, for

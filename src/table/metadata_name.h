@@ -18,21 +18,21 @@ typedef struct MetadataName
 } MetadataName;
 
 /*
- * Parse a name such as v3.metadata.json or 00003-<uuid>.metadata.json, or
+ * Parses a name such as v3.metadata.json or 00003-<uuid>.metadata.json, or
  * either gzip variant.  Returns false if it is not the name of a version.
  * Iceberg spec, "File System Tables" and "Metastore Tables".
  */
 extern bool metadata_name_parse(const char *name, MetadataName *result);
 
 /*
- * Parse only the leading "vN" or "N" of a name, for callers that must also
+ * Parses only the leading "vN" or "N" of a name, for callers that must also
  * recognize nonstandard names.  Returns the rest of name, or NULL if it does
  * not start with a version.
  */
 extern const char *metadata_name_prefix(const char *name, MetadataName *result);
 
 /*
- * Parse the version number at the start of text.  *length receives its number
+ * Parses the version number at the start of text.  *length receives its number
  * of digits, or 0 if there are none or too many.
  */
 extern int64_t parse_version_digits(const char *text, size_t *length);
@@ -46,16 +46,16 @@ extern bool is_metadata_file(const LakeListEntry *entry);
 /* Is this the name of a table metadata file, or of a temporary copy of one? */
 extern bool has_metadata_name(const char *name);
 
-/* Return the writer id that metadata_file_write() embeds in a name, or 0. */
+/* Returns the writer id that metadata_file_write() embeds in a name, or 0. */
 extern uint64_t metadata_name_writer(const char *name);
 
 /*
- * Identify the current run of the server, for the whole process.  A disk snapshot
+ * Identifies the current run of the server, for the whole process.  A disk snapshot
  * has the writer id of its original, but not this value.
  */
 extern void metadata_name_set_instance(uint64_t instance);
 
-/* Embed a nonzero writer id and the instance in the text of a random UUID. */
+/* Embeds a nonzero writer id and the instance in the text of a random UUID. */
 extern void metadata_name_sign(char *uuid, uint64_t writer_id);
 
 /* Does a name have this writer id, but come from another instance? */

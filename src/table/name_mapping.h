@@ -10,7 +10,7 @@
 typedef struct NameMapping NameMapping;
 
 /*
- * Parse the table property schema.name-mapping.default into arena. Throws
+ * Parses the table property schema.name-mapping.default into arena. Throws
  * CORRUPT if it is malformed. Iceberg spec, "Name Mapping Serialization".
  */
 extern NameMapping *name_mapping_parse(LakeArena *arena, LakeBytes json);
@@ -35,7 +35,7 @@ struct NameMapping
 								 * match by stored_id instead of by name? */
 };
 
-/* Look up name in one level. Returns a pointer into mapping, or NULL. */
+/* Looks up name in one level. Returns a pointer into mapping, or NULL. */
 extern const MappedName *name_mapping_find(const NameMapping *mapping,
 										   const char *name);
 
@@ -43,10 +43,10 @@ extern const MappedName *name_mapping_find(const NameMapping *mapping,
 extern const MappedName *name_mapping_match(const NameMapping *mapping, const char *name,
 											int32_t stored_id);
 
-/* Sort one level, after filling in its names. */
+/* Sorts one level, after filling in its names. */
 extern void name_mapping_sort(NameMapping *mapping);
 
-/* Map the names of count fields and their descendants, borrowing the names. */
+/* Maps the names of count fields and their descendants, borrowing the names. */
 extern NameMapping *name_mapping_create(LakeArena *arena, const LakeField *fields, int count);
 
 #endif							/* LAKE_NAME_MAPPING_H */

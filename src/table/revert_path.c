@@ -43,7 +43,8 @@ find_text(const RevertPath *path, const char *text)
 {
 	int64_t		id;
 
-	return text != NULL && snapshot_parse_id(text_as_bytes(text), &id) ? revert_path_find(path, id) : -1;
+	return text != NULL && snapshot_parse_id(text_as_bytes(text), &id) ?
+		revert_path_find(path, id) : -1;
 }
 
 static const char *
@@ -55,7 +56,8 @@ copy_text(LakeArena *arena, const char *text)
 static void
 copy_info(LakeArena *arena, SnapshotInfo *copy, const SnapshotInfo *info)
 {
-	KeyValue   *summary = lake_alloc_array(arena, (size_t) info->summary_count + 1, sizeof *summary);
+	KeyValue   *summary = lake_alloc_array(arena, (size_t) info->summary_count + 1,
+										   sizeof *summary);
 
 	for (int i = 0; i < info->summary_count; i++)
 	{
@@ -77,7 +79,8 @@ read_reverted(LakeArena *arena, const RevertPath *path, PathCommit *commit)
 	lake_array_init(&spans, arena);
 	for (int position = 0; snapshot_next_reverted(&commit->info, &position, &range);)
 	{
-		CommitSpan	span = {revert_path_find(path, range.first_id), revert_path_find(path, range.last_id)};
+		CommitSpan	span = {revert_path_find(path, range.first_id),
+		revert_path_find(path, range.last_id)};
 
 		lake_array_append(&spans, span);
 	}
@@ -93,7 +96,8 @@ revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, i
 	LakeArena  *work = lake_arena_create(arena, "lake history");
 	LakeArena  *scratch = lake_arena_create(work, "lake snapshot");
 	size_t		count;
-	const SnapshotInfo *const *lineage = snapshot_index_lineage(work, table_snapshot_index(work, table, store),
+	const SnapshotInfo *const *lineage = snapshot_index_lineage(work,
+																table_snapshot_index(work, table, store),
 																head_id, &count);
 	SnapshotIterator *iterator = table_snapshots(work, table, store);
 	const SnapshotInfo *info;
@@ -119,7 +123,8 @@ revert_path_read(LakeArena *arena, const LakeTable *table, ObjectStore *store, i
 		{
 			copy_info(arena, &path->commits[index].info, info);
 			read_reverted(arena, path, &path->commits[index]);
-			path->commits[index].may_readd = snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL ||
+			path->commits[index].may_readd = snapshot_summary_value(info,
+																	SUMMARY_RESTORED_ID) != NULL ||
 				snapshot_summary_value(info, SUMMARY_SOURCE_ID) != NULL;
 		}
 		lake_arena_reset(scratch);
@@ -147,7 +152,8 @@ is_undo(const PathCommit *commit)
 static bool
 is_exact_revert(const PathCommit *commit)
 {
-	return commit->reverted_count > 0 && snapshot_summary_value(&commit->info, SUMMARY_INEXACT_REVERT) == NULL;
+	return commit->reverted_count > 0 &&
+		snapshot_summary_value(&commit->info, SUMMARY_INEXACT_REVERT) == NULL;
 }
 
 /* Sets *id to the next snapshot that a commit has picked.  Start with *position at 0. */
@@ -216,7 +222,8 @@ has_reverted_range(const RevertPath *path, const PathCommit *commit)
 
 	for (int i = 0; i < commit->reverted_count; i++)
 	{
-		if (commit->reverted[i].first <= path->range.last && commit->reverted[i].last >= path->range.first)
+		if (commit->reverted[i].first <= path->range.last &&
+			commit->reverted[i].last >= path->range.first)
 			return true;
 		for (int j = path->range.first; j <= path->range.last; j++)
 		{
@@ -240,7 +247,8 @@ has_reverted_id(const RevertPath *path, const PathCommit *commit, int64_t id)
 	for (int position = 0; snapshot_next_reverted(&commit->info, &position, &range);)
 	{
 		if (range.first_id == range.last_id ? id == range.first_id :
-			revert_path_find(path, range.first_id) <= index && index <= revert_path_find(path, range.last_id))
+			revert_path_find(path, range.first_id) <= index &&
+			index <= revert_path_find(path, range.last_id))
 			return true;
 	}
 	return false;
@@ -299,14 +307,17 @@ check_later_commits(LakeArena *arena, const RevertPath *path)
 		long long	id = later->info.id;
 
 		if (is_reapplied(path, later))
-			obstacle.detail = lake_printf(arena, "It is a revert, and snapshot %lld has cherry-picked the reverted commit again.", id);
+			obstacle.detail = lake_printf(arena,
+										  "It is a revert, and snapshot %lld has cherry-picked the reverted commit again.", id);
 		else if (has_rollback && is_undo(later) && !has_reverted_range(path, later))
 		{
-			obstacle.detail = lake_printf(arena, "It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.", id);
+			obstacle.detail = lake_printf(arena,
+										  "It is a rollback, and the later snapshot %lld is a rollback, revert or cherry-pick.", id);
 			obstacle.hint = ROLLBACK_HINT;
 		}
 		else if (removes_rows && has_reverted_later_rollback(path, later))
-			obstacle.detail = lake_printf(arena, "Snapshot %lld has reverted a later rollback, so the state of its rows is unknown.", id);
+			obstacle.detail = lake_printf(arena,
+										  "Snapshot %lld has reverted a later rollback, so the state of its rows is unknown.", id);
 	}
 	return obstacle;
 }
@@ -415,7 +426,8 @@ find_writers(const RevertPath *path, const CommitSpan *spans, int count, uint8_t
 		int64_t		id;
 
 		/* These rows may have any origin. */
-		if ((has_removed && !is_exact_revert(commit)) || ((has_written || has_removed) && is_rollback(commit)))
+		if ((has_removed && !is_exact_revert(commit)) ||
+			((has_written || has_removed) && is_rollback(commit)))
 		{
 			mark_spans(marks, &(CommitSpan) {-1, i - 1}, 1, ROWS_WRITTEN);
 			return;
@@ -425,7 +437,8 @@ find_writers(const RevertPath *path, const CommitSpan *spans, int count, uint8_t
 					   (has_written ? ROWS_REMOVED : 0) | (has_removed ? ROWS_WRITTEN : 0));
 
 		/* In a history with branches, the source's rows are new to this one. */
-		for (int position = 0; has_written && ((const IndexedPath *) path)->is_linear && next_source(commit, &position, &id);)
+		for (int position = 0; has_written && ((const IndexedPath *) path)->is_linear &&
+			 next_source(commit, &position, &id);)
 			marks[revert_path_find(path, id) + 1] |= ROWS_WRITTEN;
 	}
 }
@@ -442,7 +455,8 @@ find_unrelated_reverts(LakeArena *arena, RevertPath *path)
 	{
 		PathCommit *commit = &path->commits[i];
 
-		if (!commit->is_exact_revert || (is_rollback(commit) && commit->base_id == commit->info.parent_id))
+		if (!commit->is_exact_revert ||
+			(is_rollback(commit) && commit->base_id == commit->info.parent_id))
 			continue;
 		find_writers(path, commit->reverted, commit->reverted_count, theirs);
 		commit->spares_range = true;

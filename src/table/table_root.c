@@ -44,7 +44,8 @@ find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
 	{
 		const char *mark = location_join(scratch, directory, other_formats[i].mark);
 
-		if (!(is_same_path(mark, search->own_metadata) && is_same_path(directory, search->own_root)) &&
+		if (!(is_same_path(mark, search->own_metadata) &&
+			  is_same_path(directory, search->own_root)) &&
 			lake_store_list_path(store, scratch, mark, &entries, &count))
 			return other_formats[i].name;
 	}
@@ -178,7 +179,8 @@ const char *
 table_root_mismatch_hint(LakeArena *arena, ObjectStore *store, const char *location,
 						 const char *expected)
 {
-	const TableRoot *root = table_root_at(arena, store, lake_store_canonical(store, arena, location),
+	const TableRoot *root = table_root_at(arena, store,
+										  lake_store_canonical(store, arena, location),
 										  NULL, NULL);
 
 	return root == NULL || text_equal_ignore_case(root->format, expected) ? NULL :

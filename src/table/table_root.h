@@ -27,7 +27,7 @@ typedef struct TableRoot
 } TableRoot;
 
 /*
- * Look for a table rooted at or above a directory, as far up as the store's
+ * Looks for a table rooted at or above a directory, as far up as the store's
  * rules allow.  All paths are canonical (see lake_store_canonical).  The
  * Iceberg table whose root is own_root or whose metadata is in own_metadata is
  * ignored; both may be NULL.  Returns the root in arena, or NULL if there is
@@ -39,7 +39,7 @@ extern const TableRoot *table_root_above(LakeArena *arena, ObjectStore *store,
 										 const char *own_metadata);
 
 /*
- * Look for a table rooted up to four levels below a directory, skipping
+ * Looks for a table rooted up to four levels below a directory, skipping
  * symbolic links and hidden or partition directories.  See table_root_above()
  * for the arguments, result and errors.
  */
@@ -49,7 +49,7 @@ extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
 										 const char *own_metadata);
 
 /*
- * Return the nearest directory at or above a canonical one that is worth
+ * Returns the nearest directory at or above a canonical one that is worth
  * examining for a table root.  In an object store, that excludes partitions.
  * The result is the argument itself or is allocated in arena.
  */
@@ -61,7 +61,7 @@ extern const TableRoot *table_root_at(LakeArena *arena, ObjectStore *store,
 									  const char *own_metadata);
 
 /*
- * Return a hint, in arena, on how to map a table of a format that is named as in
+ * Returns a hint, in arena, on how to map a table of a format that is named as in
  * TableRoot.
  */
 extern const char *table_root_hint(LakeArena *arena, const char *format);

@@ -92,7 +92,7 @@ has_offsets(const VectorBuilder *builder)
 		builder->vector.layout == VECTOR_MAP;
 }
 
-/* Return a larger copy of an array, without freeing the original. */
+/* Returns a larger copy of an array, without freeing the original. */
 static void *
 grown(const VectorBuilder *builder, const void *old, size_t old_size,
 	  size_t size)
@@ -137,7 +137,7 @@ vector_builder_grow(VectorBuilder *builder)
 	builder->vector.offsets = builder->offsets;
 }
 
-/* Reserve the next value and return its index. */
+/* Reserves the next value and returns its index. */
 static inline uint32_t
 next_row(VectorBuilder *builder)
 {
@@ -353,7 +353,7 @@ vector_append_copy(VectorBuilder *builder, const LakeVector *vector,
 	}
 }
 
-/* Keep only the first count values and their nested elements. */
+/* Keeps only the first count values and their nested elements. */
 static void
 builder_truncate(VectorBuilder *builder, uint32_t count)
 {
@@ -476,7 +476,7 @@ row_buffer_end_row(RowBuffer *buffer)
 	buffer->in_row = false;
 }
 
-/* Remove the values that follow the last complete row. */
+/* Removes the values that follow the last complete row. */
 static void
 trim_columns(RowBuffer *buffer)
 {
@@ -537,7 +537,7 @@ row_buffer_reuse(RowBuffer *buffer)
 	trim_columns(buffer);
 }
 
-/* Set *out to a view of vector that starts at row first. */
+/* Sets *out to a view of vector that starts at row first. */
 static void
 slice(const LakeVector *vector, uint32_t first, LakeArena *arena,
 	  LakeVector *out)

@@ -50,22 +50,22 @@ struct VectorBuilder
 };
 
 /*
- * Create an empty buffer, in a child of arena, with one column per top-level
+ * Creates an empty buffer, in a child of arena, with one column per top-level
  * field. schema is borrowed.
  */
 extern RowBuffer *row_buffer_create(LakeArena *arena, const LakeSchema *schema);
 
-/* Return the schema that the buffer was created with. */
+/* Returns the schema that the buffer was created with. */
 extern const LakeSchema *row_buffer_schema(const RowBuffer *buffer);
 
-/* Return the number of complete rows. */
+/* Returns the number of complete rows. */
 extern uint64_t row_buffer_count(const RowBuffer *buffer);
 
-/* Return the memory allocated for rows, in bytes. */
+/* Returns the memory allocated for rows, in bytes. */
 extern size_t row_buffer_size(const RowBuffer *buffer);
 
 /*
- * Return the array of builders for the columns of the next row. It is valid
+ * Returns the array of builders for the columns of the next row. It is valid
  * until row_buffer_end_row().
  */
 extern VectorBuilder *row_buffer_columns(RowBuffer *buffer);
@@ -78,37 +78,37 @@ row_buffer_column(RowBuffer *buffer, int column)
 }
 
 /*
- * Complete the current row. Throws INTERNAL unless exactly one value was
+ * Completes the current row. Throws INTERNAL unless exactly one value was
  * appended to each column.
  */
 extern void row_buffer_end_row(RowBuffer *buffer);
 
-/* Discard the values of an incomplete row, if there is one. */
+/* Discards the values of an incomplete row, if there is one. */
 extern void row_buffer_cancel_row(RowBuffer *buffer);
 
 /*
- * Keep only the first count complete rows. Pointers into the removed rows
+ * Keeps only the first count complete rows. Pointers into the removed rows
  * become invalid.
  */
 extern void row_buffer_truncate(RowBuffer *buffer, uint64_t count);
 
 /*
- * Remove all rows from a buffer of at most BATCH_MAX_ROWS, but keep its arrays
+ * Removes all rows from a buffer of at most BATCH_MAX_ROWS, but keeps its arrays
  * for the next rows.
  */
 extern void row_buffer_reuse(RowBuffer *buffer);
 
 /*
- * Append a NULL to a vector of any type. The functions below must match the
+ * Appends a NULL to a vector of any type. The functions below must match the
  * layout of the builder's type (see batch.h).
  */
 extern void vector_append_null(VectorBuilder *builder);
 
-/* Enlarge a full builder. This is the slow path of vector_builder_next(). */
+/* Enlarges a full builder. This is the slow path of vector_builder_next(). */
 extern void vector_builder_grow(VectorBuilder *builder);
 
 /*
- * Reserve a non-NULL value of width bytes, and return its address. The null flag
+ * Reserves a non-NULL value of width bytes, and returns its address. The null flag
  * may be uninitialized or left over from a removed row.
  */
 static inline void *
@@ -126,42 +126,42 @@ vector_builder_next(VectorBuilder *builder, size_t width)
 	return builder->values + row * width;
 }
 
-/* Append a value to a vector of booleans. */
+/* Appends a value to a vector of booleans. */
 static inline void
 vector_append_bool(VectorBuilder *builder, bool value)
 {
 	*(uint8_t *) vector_builder_next(builder, sizeof value) = value;
 }
 
-/* Append a value to a vector of 32-bit integers. */
+/* Appends a value to a vector of 32-bit integers. */
 static inline void
 vector_append_i32(VectorBuilder *builder, int32_t value)
 {
 	*(int32_t *) vector_builder_next(builder, sizeof value) = value;
 }
 
-/* Append a value to a vector of 64-bit integers. */
+/* Appends a value to a vector of 64-bit integers. */
 static inline void
 vector_append_i64(VectorBuilder *builder, int64_t value)
 {
 	*(int64_t *) vector_builder_next(builder, sizeof value) = value;
 }
 
-/* Append a value to a vector of 128-bit integers. */
+/* Appends a value to a vector of 128-bit integers. */
 static inline void
 vector_append_i128(VectorBuilder *builder, LakeInt128 value)
 {
 	*(LakeInt128 *) vector_builder_next(builder, sizeof value) = value;
 }
 
-/* Append a value to a vector of floats. */
+/* Appends a value to a vector of floats. */
 static inline void
 vector_append_f32(VectorBuilder *builder, float value)
 {
 	*(float *) vector_builder_next(builder, sizeof value) = value;
 }
 
-/* Append a value to a vector of doubles. */
+/* Appends a value to a vector of doubles. */
 static inline void
 vector_append_f64(VectorBuilder *builder, double value)
 {
@@ -169,12 +169,12 @@ vector_append_f64(VectorBuilder *builder, double value)
 }
 
 /*
- * Append a value of size bytes and return its storage, which the caller must
+ * Appends a value of size bytes and returns its storage, which the caller must
  * fill immediately. Returns NULL if size is 0.
  */
 extern uint8_t *vector_append_bytes_uninit(VectorBuilder *builder, size_t size);
 
-/* Append a copy of value to a vector of byte strings. */
+/* Appends a copy of value to a vector of byte strings. */
 static inline __attribute__((always_inline))
 void
 vector_append_bytes(VectorBuilder *builder, LakeBytes value)
@@ -194,39 +194,39 @@ vector_append_bytes(VectorBuilder *builder, LakeBytes value)
 }
 
 /*
- * Append a non-NULL struct. The caller must then append one value to each
+ * Appends a non-NULL struct. The caller must then append one value to each
  * child. (For a NULL struct, vector_append_null() does that itself.)
  */
 extern void vector_append_struct(VectorBuilder *builder);
 
 /*
- * Append a list or map of count entries. The caller must then append exactly
+ * Appends a list or map of count entries. The caller must then append exactly
  * count values to each child.
  */
 extern void vector_append_list(VectorBuilder *builder, uint32_t count);
 
 /*
- * Return the builder of a struct field (by position), of list elements (0),
+ * Returns the builder of a struct field (by position), of list elements (0),
  * or of map keys (0) or values (1). The buffer owns it.
  */
 extern VectorBuilder *vector_child(VectorBuilder *builder, int child);
 
 /*
- * Append a copy of a scalar of the given type. Throws UNSUPPORTED for a
+ * Appends a copy of a scalar of the given type. Throws UNSUPPORTED for a
  * nested type unless the value is NULL.
  */
 extern void vector_append_value(VectorBuilder *builder, const LakeType *type,
 								const LakeValue *value);
 
 /*
- * Append a deep copy of one row of vector. Throws INTERNAL if its layout or
+ * Appends a deep copy of one row of vector. Throws INTERNAL if its layout or
  * nesting differs from the builder's.
  */
 extern void vector_append_copy(VectorBuilder *builder,
 							   const LakeVector *vector, uint32_t row);
 
 /*
- * Set *columns to one vector per column, starting at row first, and return
+ * Sets *columns to one vector per column, starting at row first, and returns
  * the number of rows, or 0 at the end. A batch ends no later than the next
  * multiple of BATCH_MAX_ROWS.
  *

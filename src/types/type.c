@@ -113,7 +113,7 @@ lake_type_is_nested(const LakeType *type)
 		type->kind == LAKE_MAP;
 }
 
-/* Count the fields at all depths, and list them unless all is NULL. */
+/* Counts the fields at all depths, and list them unless all is NULL. */
 static size_t
 list_fields(const LakeField *fields, int count, const LakeField **all, size_t total)
 {
@@ -167,7 +167,7 @@ lake_schema_index(LakeArena *arena, LakeSchema *schema)
 	schema->index = index;
 }
 
-/* Begin a lookup.  Returns the schema's index, or NULL if it has no valid one. */
+/* Begins a lookup.  Returns the schema's index, or NULL if it has no valid one. */
 static const SchemaIndex *
 begin_lookup(const LakeSchema *schema)
 {
@@ -178,7 +178,7 @@ begin_lookup(const LakeSchema *schema)
 		index->field_count == schema->field_count ? index : NULL;
 }
 
-/* Return the first of the sorted fields that compares equal to key, or NULL. */
+/* Returns the first of the sorted fields that compares equal to key, or NULL. */
 static const LakeField *
 search(const LakeField **sorted, size_t count, const LakeField *key,
 	   int (*compare) (const void *, const void *))
@@ -261,7 +261,7 @@ lake_schema_find_name(const LakeSchema *schema, const char *name)
 }
 
 /*
- * Append the dotted path of field id. Returns false, leaving buffer
+ * Appends the dotted path of field id. Returns false, leaving buffer
  * unchanged, if it is not found under fields.
  */
 static bool

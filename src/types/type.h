@@ -106,12 +106,12 @@ typedef struct LakeSchema
 #define LAKE_MAX_USER_FIELD_ID	2147483447
 
 /*
- * Return the name of a primitive type as a static string, or NULL for decimal,
+ * Returns the name of a primitive type as a static string, or NULL for decimal,
  * fixed and nested types, which have no name without their parameters.
  */
 extern const char *lake_type_kind_name(LakeTypeKind kind);
 
-/* Format a type for messages, in arena: "decimal(9,2)", "list<long>". */
+/* Formats a type for messages, in arena: "decimal(9,2)", "list<long>". */
 extern const char *lake_type_text(LakeArena *arena, const LakeType *type);
 
 /*
@@ -124,37 +124,37 @@ extern bool lake_primitive_equal(const LakeType *a, const LakeType *b);
 extern bool lake_type_is_nested(const LakeType *type);
 
 /*
- * Build an index in arena, so that lookups by ID and by name take logarithmic
+ * Builds an index in arena, so that lookups by ID and by name take logarithmic
  * time.  The fields' IDs and names must not change afterwards.  A copy of the
  * schema ignores the index if it has another array of fields.
  */
 extern void lake_schema_index(LakeArena *arena, LakeSchema *schema);
 
-/* Find a field by ID at any depth. Returns a pointer into schema, or NULL. */
+/* Finds a field by ID at any depth. Returns a pointer into schema, or NULL. */
 extern const LakeField *lake_schema_find_id(const LakeSchema *schema,
 											int32_t id);
 
 /*
- * Return the index of the field that has the ID, or is a struct that contains it
+ * Returns the index of the field that has the ID, or is a struct that contains it
  * outside any list or map.  Returns -1 if there is none.
  */
 extern int	lake_fields_find_member(const LakeField *fields, int count, int32_t id);
 
 /*
- * Find a top-level field by its case-sensitive name. Returns a pointer into
+ * Finds a top-level field by its case-sensitive name. Returns a pointer into
  * schema, or NULL.
  */
 extern const LakeField *lake_schema_find_name(const LakeSchema *schema,
 											  const char *name);
 
 /*
- * Return the dotted path of a field, such as "a.b.element", in arena, or NULL
+ * Returns the dotted path of a field, such as "a.b.element", in arena, or NULL
  * if no field has this ID.
  */
 extern const char *lake_schema_path(LakeArena *arena, const LakeSchema *schema,
 									int32_t id);
 
-/* Return the vector layout that batch.h defines for a type. */
+/* Returns the vector layout that batch.h defines for a type. */
 extern VectorLayout lake_type_layout(const LakeType *type);
 
 /* Are the schemas identical, including ids, comments and default values? */
@@ -166,11 +166,11 @@ extern bool lake_schema_equal(const LakeSchema *a, const LakeSchema *b);
  */
 extern bool lake_type_widens(const LakeType *from, const LakeType *to);
 
-/* Find a field by its dotted path. Returns a pointer into schema, or NULL. */
+/* Finds a field by its dotted path. Returns a pointer into schema, or NULL. */
 extern const LakeField *lake_schema_find_path(const LakeSchema *schema,
 											  const char *path);
 
-/* Copy a schema and its top-level fields to arena; the rest is shared. */
+/* Copies a schema and its top-level fields to arena; the rest is shared. */
 extern LakeSchema *lake_schema_copy(LakeArena *arena, const LakeSchema *schema);
 
 /* Do all rows written with schema have a value for a field of another schema? */

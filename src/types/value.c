@@ -69,7 +69,7 @@ lake_type_has_bytes(const LakeType *type)
 	return value_form(type) == VALUE_BYTES;
 }
 
-/* Compare as PostgreSQL does: NaN is greatest, and -0.0 equals 0.0. */
+/* Compares as PostgreSQL does: NaN is greatest, and -0.0 equals 0.0. */
 static int
 compare_doubles(double a, double b)
 {
@@ -212,7 +212,7 @@ lake_value_to_bound(LakeArena *arena, const LakeType *type,
 }
 
 /*
- * Compute an upper bound for all strings that start with prefix: increment
+ * Computes an upper bound for all strings that start with prefix: increment
  * the last code point that can be incremented and drop the rest. Returns
  * false if there is no such code point.
  */
@@ -247,7 +247,7 @@ increment_text(LakeArena *arena, LakeBytes prefix, LakeBytes *result)
 }
 
 /*
- * Compute an upper bound for all binary values that start with prefix.
+ * Computes an upper bound for all binary values that start with prefix.
  * Returns false if every byte is 0xff.
  */
 static bool
@@ -321,7 +321,7 @@ integer_from_json(const LakeType *type, LakeJson *json, int64_t *value)
 	return type->kind == LAKE_LONG || *value == (int32_t) *value;
 }
 
-/* Parse an ISO 8601 date, time or timestamp into the units of type. */
+/* Parses an ISO 8601 date, time or timestamp into the units of type. */
 static bool
 time_from_text(const LakeType *type, LakeBytes bytes, int64_t *value)
 {
@@ -413,7 +413,7 @@ lake_value_from_json(LakeArena *arena, const LakeType *type, LakeJson *json,
 		throw_default(arena, type, json);
 }
 
-/* Format a date as "2017-11-16". If *is_bc is set, the caller adds "BC". */
+/* Formats a date as "2017-11-16". If *is_bc is set, the caller adds "BC". */
 static const char *
 date_text(LakeArena *arena, int64_t days, bool *is_bc)
 {
@@ -427,7 +427,7 @@ date_text(LakeArena *arena, int64_t days, bool *is_bc)
 					   year <= 0 ? 1 - year : year, month, day);
 }
 
-/* Format a time as "22:31:08.123456", without trailing fractional zeros. */
+/* Formats a time as "22:31:08.123456", without trailing fractional zeros. */
 static const char *
 time_text(LakeArena *arena, int64_t value, int digits)
 {
@@ -470,7 +470,7 @@ timestamp_text(LakeArena *arena, const LakeType *type, int64_t value)
 					   has_zone ? "+00" : "", is_bc ? " BC" : "");
 }
 
-/* Format a float, adding digits until the text reads back exactly. */
+/* Formats a float, adding digits until the text reads back exactly. */
 static const char *
 float_text(LakeArena *arena, double value, bool is_single)
 {

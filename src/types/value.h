@@ -31,7 +31,7 @@ typedef struct LakeValue
 extern bool lake_type_has_bytes(const LakeType *type);
 
 /*
- * Compare two non-NULL values and return a negative, zero or positive result.
+ * Compares two non-NULL values and returns a negative, zero or positive result.
  * As in PostgreSQL, NaN equals itself and exceeds all other numbers, -0.0
  * equals 0.0, and false < true. Strings and binary values compare as unsigned
  * bytes. Throws INTERNAL if the type has no ordering.
@@ -40,7 +40,7 @@ extern int	lake_value_compare(const LakeType *type, const LakeValue *a,
 							   const LakeValue *b);
 
 /*
- * Decode a column bound into *value, which may borrow from bytes. Bounds
+ * Decodes a column bound into *value, which may borrow from bytes. Bounds
  * written before a type promotion are accepted (int for long, float for
  * double, date for timestamp). Returns false if the bytes are invalid for
  * type; the caller should then treat the bound as unknown. Iceberg spec,
@@ -50,19 +50,19 @@ extern bool lake_value_from_bound(const LakeType *type, LakeBytes bytes,
 								  LakeValue *value);
 
 /*
- * Decode a default into *value; a NULL json yields NULL. Strings borrow from
+ * Decodes a default into *value; a NULL json yields NULL. Strings borrow from
  * json, and other bytes are allocated in arena. Throws CORRUPT if json is
  * invalid for type. Iceberg spec, "JSON single-value serialization".
  */
 extern void lake_value_from_json(LakeArena *arena, const LakeType *type,
 								 LakeJson *json, LakeValue *value);
 
-/* Format a value for messages. The result is a constant or is in arena. */
+/* Formats a value for messages. The result is a constant or is in arena. */
 extern const char *lake_value_text(LakeArena *arena, const LakeType *type,
 								   const LakeValue *value);
 
 /*
- * Encode a non-NULL value as a column bound. The result borrows from value or
+ * Encodes a non-NULL value as a column bound. The result borrows from value or
  * is allocated in arena. Throws INTERNAL if the type has no ordering. Iceberg
  * spec, "Binary single-value serialization".
  */
@@ -70,7 +70,7 @@ extern LakeBytes lake_value_to_bound(LakeArena *arena, const LakeType *type,
 									 const LakeValue *value);
 
 /*
- * Truncate a bound to width code points (string) or bytes (binary); other
+ * Truncates a bound to width code points (string) or bytes (binary); other
  * types are unchanged. *result is >= value if upper is true, and <= value
  * otherwise. It borrows from value or is allocated in arena. Returns false if
  * no upper bound of that width exists.
@@ -89,14 +89,14 @@ typedef enum ValueForm
 	VALUE_BYTES					/* bytes */
 } ValueForm;
 
-/* Return which member of LakeValue holds values of type. */
+/* Returns which member of LakeValue holds values of type. */
 extern ValueForm value_form(const LakeType *type);
 
-/* Compare as unsigned bytes, like memcmp(). A prefix sorts first. */
+/* Compares as unsigned bytes, like memcmp(). A prefix sorts first. */
 extern int	value_compare_bytes(LakeBytes a, LakeBytes b);
 
 /*
- * Read *value from a vector element in the scalar layout of type. Bytes are
+ * Reads *value from a vector element in the scalar layout of type. Bytes are
  * borrowed.
  */
 extern void lake_value_from_slot(const LakeType *type, const void *slot,

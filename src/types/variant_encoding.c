@@ -47,7 +47,7 @@ lake_type_storage(const LakeType *type)
 
 /* ---- reading ---- */
 
-/* Load a little-endian unsigned integer of 1 to 4 bytes. */
+/* Loads a little-endian unsigned integer of 1 to 4 bytes. */
 static uint32_t
 load_uint(const uint8_t *data, uint32_t size)
 {
@@ -236,7 +236,7 @@ compare_members(const void *a, const void *b)
 	return value_compare_bytes(x, y);
 }
 
-/* Sort an object's members by key, and return the size of a field ID. */
+/* Sorts an object's members by key, and returns the size of a field ID. */
 static uint32_t
 sort_members(VariantMember *members, uint32_t count)
 {

@@ -49,7 +49,7 @@ typedef enum PrimitiveType
 } PrimitiveType;
 
 /*
- * Return the type that describes the vectors of type: a static struct of
+ * Returns the type that describes the vectors of type: a static struct of
  * metadata and value for a variant, and otherwise type itself.
  */
 extern const LakeType *lake_type_storage(const LakeType *type);
@@ -62,10 +62,10 @@ typedef struct VariantKeys
 	LakeBytes	bytes;
 } VariantKeys;
 
-/* Locate the key dictionary in a variant's metadata. */
+/* Locates the key dictionary in a variant's metadata. */
 extern void variant_keys_open(VariantKeys *keys, LakeBytes metadata);
 
-/* Look up an object key by its field ID. */
+/* Looks up an object key by its field ID. */
 extern LakeBytes variant_key(const VariantKeys *keys, uint32_t id);
 
 typedef struct VariantContainer
@@ -79,13 +79,13 @@ typedef struct VariantContainer
 	LakeBytes	values;
 } VariantContainer;
 
-/* Locate the members of a value whose basic type is object or array. */
+/* Locates the members of a value whose basic type is object or array. */
 extern void variant_container_open(VariantContainer *container, LakeBytes value);
 
-/* Return the field ID of an object's member; index must be less than count. */
+/* Returns the field ID of an object's member; index must be less than count. */
 extern uint32_t variant_member_id(const VariantContainer *container, uint32_t index);
 
-/* Return the value of a member.  In a malicious file, members can overlap. */
+/* Returns the value of a member.  In a malicious file, members can overlap. */
 extern LakeBytes variant_member(const VariantContainer *container, uint32_t index);
 
 /* Encodes a value into out, which the caller empties before the next one. */
@@ -95,29 +95,29 @@ typedef struct VariantBuilder
 	LakeBuffer	members;		/* stack of the members of open containers */
 } VariantBuilder;
 
-/* Initialize a builder that allocates in arena. */
+/* Initializes a builder that allocates in arena. */
 extern void variant_builder_init(VariantBuilder *builder, LakeArena *arena);
 
-/* Append a fixed-size primitive, taking the bytes it needs from little-endian data. */
+/* Appends a fixed-size primitive, taking the bytes it needs from little-endian data. */
 extern void variant_put_fixed(VariantBuilder *builder, PrimitiveType type, const void *data);
 
-/* Append a decimal in the smallest type that holds precision digits. */
+/* Appends a decimal in the smallest type that holds precision digits. */
 extern void variant_put_decimal(VariantBuilder *builder, LakeInt128 unscaled,
 								int precision, int scale);
 
-/* Append a PRIMITIVE_STRING or PRIMITIVE_BINARY. */
+/* Appends a PRIMITIVE_STRING or PRIMITIVE_BINARY. */
 extern void variant_put_bytes(VariantBuilder *builder, PrimitiveType type, LakeBytes bytes);
 
 /*
- * Make the value appended at byte offset start a member of a container.  key,
+ * Makes the value appended at byte offset start a member of a container.  key,
  * which is borrowed, and id are ignored in arrays.  Throws LIMIT at 1 GB.
  */
 extern void variant_end_member(VariantBuilder *builder, size_t start, LakeBytes key, uint32_t id);
 
-/* Replace the last count members with a container.  Duplicate keys throw CORRUPT. */
+/* Replaces the last count members with a container.  Duplicate keys throw CORRUPT. */
 extern void variant_end_container(VariantBuilder *builder, bool is_object, uint32_t count);
 
-/* Append the metadata for count keys, whose indexes are their field IDs. */
+/* Appends the metadata for count keys, whose indexes are their field IDs. */
 extern void variant_put_metadata(LakeBuffer *out, const LakeBytes *keys, uint32_t count);
 
 #endif							/* LAKE_VARIANT_ENCODING_H */

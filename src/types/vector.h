@@ -57,7 +57,7 @@ struct LakeVector
 	LakeVector **children;
 };
 
-/* Return the size in bytes of a scalar value, or 0 for a nested layout. */
+/* Returns the size in bytes of a scalar value, or 0 for a nested layout. */
 static inline size_t
 vector_layout_width(VectorLayout layout)
 {
@@ -83,7 +83,7 @@ vector_layout_width(VectorLayout layout)
 	return 0;
 }
 
-/* Return true if the value at the zero-based index "row" is NULL. */
+/* Returns true if the value at the zero-based index "row" is NULL. */
 static inline bool
 vector_is_null(const LakeVector *vector, uint32_t row)
 {
@@ -91,7 +91,7 @@ vector_is_null(const LakeVector *vector, uint32_t row)
 }
 
 /*
- * Return a pointer to a row's value within the vector or its dictionary.  The
+ * Returns a pointer to a row's value within the vector or its dictionary.  The
  * layout must be scalar and the row must not be NULL.
  */
 static inline const void *

@@ -25,7 +25,8 @@ SERVER_LIST = "test/lint/server.typedefs"
 SERVER_DIRECTORY = "src/pg/"
 BUILT_IN = ("bool size_t ssize_t va_list uintptr_t sigjmp_buf int8_t int16_t"
             " int32_t int64_t uint8_t uint16_t uint32_t uint64_t __m128i"
-            " __m256i json_tokener json_object DIR EVP_MD_CTX unsigned___int128").split()
+            " __m256i json_tokener json_object DIR EVP_MD_CTX unsigned___int128"
+            " QArrayOfElements").split()
 SERVER = set("Datum Oid Size int8 int16 int32 int64 uint8 uint16 uint32"
              " uint64 bytea dsm_segment shm_toc slock_t".split())
 # The options that pgindent uses.
@@ -84,6 +85,8 @@ def hide_literals(text):
 
 
 LITERALS = []
+ARRAYS = []
+ARRAY_TYPE = r"(?<=\t)LAKE_ARRAY\([^()]*\)"
 
 
 def hide(text):
@@ -92,10 +95,14 @@ def hide(text):
     numbers = re.findall(r"\b0x[0-9a-fA-F.]+p[+-]?\d+f?", text)
     for number in numbers:
         text = text.replace(number, "QN" + "n" * (len(number) - 2), 1)
+    ARRAYS[:] = re.findall(ARRAY_TYPE, text)
+    text = re.sub(ARRAY_TYPE, "QArrayOfElements", text)
     return hide_literals(text), numbers
 
 
 def unhide(text, numbers):
+    for array in ARRAYS:
+        text = text.replace("QArrayOfElements", array, 1)
     for number in numbers:
         text = text.replace("QN" + "n" * (len(number) - 2), number, 1)
     for head, length in LITERALS:

@@ -58,7 +58,7 @@ bitmap_cardinality(const LakeBitmap *bitmap)
 	return cardinality;
 }
 
-/* Count the container's values that are less than end (0 to 65536). */
+/* Counts the container's values that are less than end (0 to 65536). */
 static uint32_t
 container_rank(const BitmapContainer *container, uint32_t end)
 {
@@ -91,7 +91,7 @@ container_rank(const BitmapContainer *container, uint32_t end)
 }
 
 /*
- * Intersect [first, end) with the container's range, which it must overlap.
+ * Intersects [first, end) with the container's range, which it must overlap.
  * The result [*from, *to) is relative to the start of the container.
  */
 static void
@@ -129,7 +129,7 @@ bitmap_count_range(const LakeBitmap *bitmap, uint64_t first, uint64_t end)
 	return count;
 }
 
-/* Expand eight bits into eight bytes: byte i of the result equals bit i. */
+/* Expands eight bits into eight bytes: byte i of the result equals bit i. */
 static uint64_t
 spread_bits(uint8_t bits)
 {
@@ -139,7 +139,7 @@ spread_bits(uint8_t bits)
 }
 
 /*
- * Set mask[i - from] for each set bit i in [from, to), and return the number
+ * Sets mask[i - from] for each set bit i in [from, to), and returns the number
  * of such bits.
  */
 static uint32_t
@@ -179,8 +179,8 @@ mark_words(const uint64_t *words, uint32_t from, uint32_t to, uint8_t *mask)
 }
 
 /*
- * Set mask[v - from] for each of the container's values v in [from, to), and
- * return the number of such values.
+ * Sets mask[v - from] for each of the container's values v in [from, to), and
+ * returns the number of such values.
  */
 static uint32_t
 mark_container(const BitmapContainer *container, uint32_t from, uint32_t to,
@@ -249,7 +249,7 @@ typedef struct Listing
 	size_t		capacity;
 } Listing;
 
-/* Append a position.  Returns false if the array is already full. */
+/* Appends a position.  Returns false if the array is already full. */
 static bool
 put(Listing *listing, uint64_t position)
 {
@@ -259,7 +259,7 @@ put(Listing *listing, uint64_t position)
 	return true;
 }
 
-/* Append base + v for each v >= from in the run; false if out of space. */
+/* Appends base + v for each v >= from in the run; false if out of space. */
 static bool
 list_run(Listing *listing, uint64_t base, const BitmapRun *run, uint32_t from)
 {
@@ -272,7 +272,7 @@ list_run(Listing *listing, uint64_t base, const BitmapRun *run, uint32_t from)
 	return true;
 }
 
-/* Append base + i for each set bit i of word; false if out of space. */
+/* Appends base + i for each set bit i of word; false if out of space. */
 static bool
 list_word(Listing *listing, uint64_t base, uint64_t word)
 {
@@ -285,7 +285,7 @@ list_word(Listing *listing, uint64_t base, uint64_t word)
 }
 
 /*
- * Append the container's positions whose low 16 bits are >= from.  Returns
+ * Appends the container's positions whose low 16 bits are >= from.  Returns
  * false if they do not all fit.
  */
 static bool

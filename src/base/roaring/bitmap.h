@@ -12,14 +12,14 @@
 
 typedef struct LakeBitmap LakeBitmap;
 
-/* Return true if the bitmap contains position. */
+/* Returns true if the bitmap contains position. */
 extern bool bitmap_contains(const LakeBitmap *bitmap, uint64_t position);
 
-/* Return the number of positions in the bitmap. */
+/* Returns the number of positions in the bitmap. */
 extern uint64_t bitmap_cardinality(const LakeBitmap *bitmap);
 
 /*
- * Return the number of nonempty blocks of 65536 positions, from which callers
+ * Returns the number of nonempty blocks of 65536 positions, from which callers
  * can estimate memory use.
  */
 extern size_t bitmap_block_count(const LakeBitmap *bitmap);
@@ -31,12 +31,12 @@ extern size_t bitmap_block_count(const LakeBitmap *bitmap);
 extern uint32_t bitmap_mark(const LakeBitmap *bitmap, uint64_t first,
 							uint32_t count, uint8_t *mask);
 
-/* Return the number of positions in the range [first, end). */
+/* Returns the number of positions in the range [first, end). */
 extern uint64_t bitmap_count_range(const LakeBitmap *bitmap, uint64_t first,
 								   uint64_t end);
 
 /*
- * Store the positions >= first, in ascending order, in an array of "capacity"
+ * Stores the positions >= first, in ascending order, in an array of "capacity"
  * elements.  Returns the number stored.  To continue, call again with first
  * set to the last position plus one.
  */

@@ -20,7 +20,7 @@ bitmap_create(LakeArena *arena)
 	return bitmap;
 }
 
-/* Ensure capacity for one more container. */
+/* Ensures capacity for one more container. */
 static void
 reserve_container(LakeBitmap *bitmap)
 {
@@ -48,7 +48,7 @@ bitmap_append(LakeBitmap *bitmap, uint64_t key)
 	return container;
 }
 
-/* Find the container for key, inserting an empty one if there is none. */
+/* Finds the container for key, inserting an empty one if there is none. */
 static BitmapContainer *
 get_container(LakeBitmap *bitmap, uint64_t key)
 {
@@ -76,7 +76,7 @@ get_container(LakeBitmap *bitmap, uint64_t key)
 	return place;
 }
 
-/* Set the bits in the range [start, end). */
+/* Sets the bits in the range [start, end). */
 static void
 set_bits(uint64_t *words, uint32_t start, uint32_t end)
 {
@@ -88,7 +88,7 @@ set_bits(uint64_t *words, uint32_t start, uint32_t end)
 		words[start / 64] |= (uint64_t) 1 << (start % 64);
 }
 
-/* Add the container's values to the bitset "words". */
+/* Adds the container's values to the bitset "words". */
 static void
 add_to_words(const BitmapContainer *container, uint64_t *words)
 {
@@ -111,7 +111,7 @@ add_to_words(const BitmapContainer *container, uint64_t *words)
 	}
 }
 
-/* Convert a container to a bitset in place, unless it already is one. */
+/* Converts a container to a bitset in place, unless it already is one. */
 static void
 convert_to_bitset(LakeArena *arena, BitmapContainer *container)
 {
@@ -128,7 +128,7 @@ convert_to_bitset(LakeArena *arena, BitmapContainer *container)
 	container->capacity = 0;
 }
 
-/* Ensure capacity for one more value or run, of width bytes each. */
+/* Ensures capacity for one more value or run, of width bytes each. */
 static void
 reserve_item(LakeArena *arena, BitmapContainer *container, size_t width)
 {
@@ -166,7 +166,7 @@ add_to_array(LakeArena *arena, BitmapContainer *container, uint32_t low)
 	container->cardinality++;
 }
 
-/* Add a value to a run container, extending or joining adjacent runs. */
+/* Adds a value to a run container, extending or joining adjacent runs. */
 static void
 add_to_runs(LakeArena *arena, BitmapContainer *container, uint32_t low)
 {
@@ -254,7 +254,7 @@ copy_container(LakeArena *arena, const BitmapContainer *container)
 }
 
 /*
- * Get an element of an array or run container as the range [*start, *end).
+ * Gets an element of an array or run container as the range [*start, *end).
  * Returns false if index is past the last element.
  */
 static bool
@@ -277,7 +277,7 @@ range_at(const BitmapContainer *container, uint32_t index, uint32_t *start,
 }
 
 /*
- * Merge other into "into", which becomes a run container.  Neither may be a
+ * Merges other into "into", which becomes a run container.  Neither may be a
  * bitset.  Returns false, changing nothing, if the result would have more than
  * RUN_MAX runs.
  */
@@ -336,7 +336,7 @@ union_runs(LakeArena *arena, BitmapContainer *into,
 	return true;
 }
 
-/* Merge other into "into", using a bitset if an array or runs do not suit. */
+/* Merges other into "into", using a bitset if an array or runs do not suit. */
 static void
 union_container(LakeArena *arena, BitmapContainer *into,
 				const BitmapContainer *other)

@@ -6,20 +6,20 @@
 
 #include "base/roaring/bitmap.h"
 
-/* Create an empty bitmap.  arena owns it and all memory it later allocates. */
+/* Creates an empty bitmap.  arena owns it and all memory it later allocates. */
 extern LakeBitmap *bitmap_create(LakeArena *arena);
 
-/* Add a position, which must be less than 2^63.  Duplicates are ignored. */
+/* Adds a position, which must be less than 2^63.  Duplicates are ignored. */
 extern void bitmap_add(LakeBitmap *bitmap, uint64_t position);
 
 /*
- * Add all positions of other to bitmap.  The two share no memory afterwards.
+ * Adds all positions of other to bitmap.  The two share no memory afterwards.
  * If this throws (cancel or NO_MEMORY), bitmap must not be used again.
  */
 extern void bitmap_union(LakeBitmap *bitmap, const LakeBitmap *other);
 
 /*
- * Append an empty array container for the caller to fill.  key must exceed all
+ * Appends an empty array container for the caller to fill.  key must exceed all
  * existing keys.  Invalidates pointers to the other containers.
  */
 extern struct BitmapContainer *bitmap_append(LakeBitmap *bitmap, uint64_t key);

@@ -32,7 +32,7 @@ typedef struct RunIterator
 } RunIterator;
 
 /*
- * Return the index of the first bit at or after "at" whose value equals "set",
+ * Returns the index of the first bit at or after "at" whose value equals "set",
  * or CONTAINER_SIZE if there is none.
  */
 static uint32_t
@@ -50,7 +50,7 @@ find_bit(const uint64_t *words, uint32_t at, bool set)
 	return CONTAINER_SIZE;
 }
 
-/* Get the next maximal run as [*start, *end).  Returns false at the end. */
+/* Gets the next maximal run as [*start, *end).  Returns false at the end. */
 static bool
 next_run(RunIterator *iter, uint32_t *start, uint32_t *end)
 {
@@ -169,7 +169,7 @@ append_bitset(LakeBuffer *out, const BitmapContainer *container)
 }
 
 /*
- * Write one 32-bit bitmap from containers whose positions share their high 32
+ * Writes one 32-bit bitmap from containers whose positions share their high 32
  * bits.  The layout is: cookie, run flags or container count, keys and
  * cardinalities, optional offsets, container data.
  */
@@ -230,7 +230,7 @@ append_bitmap32(LakeBuffer *out, const BitmapContainer *containers,
 	lake_free(out->arena, runs);
 }
 
-/* Count the containers, starting at first, that form one 32-bit bitmap. */
+/* Counts the containers, starting at first, that form one 32-bit bitmap. */
 static uint32_t
 count_bitmap32_containers(const LakeBitmap *bitmap, size_t first)
 {

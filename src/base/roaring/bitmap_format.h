@@ -8,7 +8,7 @@
 #include "base/roaring/bitmap.h"
 
 /*
- * Append the bitmap to out in the portable 64-bit format.  Throws LIMIT if it
+ * Appends the bitmap to out in the portable 64-bit format.  Throws LIMIT if it
  * contains a position of 2^63 or more.
  *
  * Keys without positions are omitted.  Iceberg's Java library writes an empty

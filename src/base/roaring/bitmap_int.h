@@ -55,7 +55,7 @@ struct LakeBitmap
 	size_t		capacity;
 };
 
-/* Return the last value of a run plus one. */
+/* Returns the last value of a run plus one. */
 static inline uint32_t
 run_end(const BitmapRun *run)
 {
@@ -63,20 +63,20 @@ run_end(const BitmapRun *run)
 }
 
 /*
- * Return the index of the first container whose key is >= key, or
+ * Returns the index of the first container whose key is >= key, or
  * bitmap->count if there is none.
  */
 extern size_t bitmap_lower_container(const LakeBitmap *bitmap, uint64_t key);
 
 /*
- * Return the index of an array container's first element >= value, or
+ * Returns the index of an array container's first element >= value, or
  * container->count if there is none.
  */
 extern uint32_t container_lower_value(const BitmapContainer *container,
 									  uint32_t value);
 
 /*
- * Return the index of the first run that contains or follows value, or
+ * Returns the index of the first run that contains or follows value, or
  * container->count if there is none.
  */
 extern uint32_t container_lower_run(const BitmapContainer *container,

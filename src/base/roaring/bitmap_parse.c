@@ -147,7 +147,7 @@ read_runs(LakeArena *arena, ByteCursor *cursor, BitmapContainer *container)
 		throw_cardinality(container, actual);
 }
 
-/* Read one 32-bit bitmap; high supplies the high 32 bits of its positions. */
+/* Reads one 32-bit bitmap; high supplies the high 32 bits of its positions. */
 static void
 read_bitmap32(LakeBitmap *bitmap, ByteCursor *cursor, uint64_t high)
 {

@@ -7,7 +7,7 @@
 #include "base/roaring/bitmap.h"
 
 /*
- * Deserialize the portable 64-bit format: a little-endian count of 32-bit
+ * Deserializes the portable 64-bit format: a little-endian count of 32-bit
  * bitmaps, then each bitmap preceded by its key (the high 32 bits of its
  * positions).  Keys must be strictly ascending and less than 2^31.
  *

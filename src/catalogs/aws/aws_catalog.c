@@ -27,7 +27,7 @@
 
 /* ---- reading ---- */
 
-/* Read a record, making sure that we never touch another kind of table. */
+/* Reads a record, making sure that we never touch another kind of table. */
 static bool
 get_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, AwsTable *table)
 {
@@ -111,7 +111,7 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 /* ---- writing ---- */
 
 /*
- * Reload the table to learn the outcome of a write that has failed.  A table that
+ * Reloads the table to learn the outcome of a write that has failed.  A table that
  * is gone may have been renamed after the commit, and would then still need the
  * commit's files, so that throws UNKNOWN_OUTCOME.
  */
@@ -125,12 +125,14 @@ find_outcome(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
 		table.location != NULL;
 
 	if (exists &&
-		metadata_file_is_committed(arena, store, format, commit, commit->metadata_file, table.location))
+		metadata_file_is_committed(arena, store, format, commit, commit->metadata_file,
+								   table.location))
 		return OUTCOME_COMMITTED;
 	if (commit->base_table == NULL)
 		return exists ? OUTCOME_FAILED : OUTCOME_PENDING;
 	if (!exists ||
-		!format_is_same_table(commit->base_table, format_open_file(format, arena, store, table.location)))
+		!format_is_same_table(commit->base_table,
+							  format_open_file(format, arena, store, table.location)))
 		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
 				   "table \"%s.%s\" was dropped, renamed or replaced during the commit",
 				   commit->ident.name_space, commit->ident.name);
@@ -138,7 +140,7 @@ find_outcome(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
 }
 
 /*
- * Send a write.  If it publishes the metadata file of a commit, keep the store's
+ * Sends a write.  If it publishes the metadata file of a commit, keep the store's
  * uncommitted files unless it has certainly failed.  Otherwise commit is NULL.
  */
 static AwsJsonResponse
@@ -166,7 +168,7 @@ send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
 	return response;
 }
 
-/* Return true after success and false after a conflict, or else throw. */
+/* Returns true after success and false after a conflict, or else throw. */
 static bool
 check_write(const AwsCatalog *catalog, const AwsJsonResponse *response)
 {
@@ -191,7 +193,7 @@ try_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
 	return check_write(catalog, &response);
 }
 
-/* Throw unless a conditional write of a record should be attempted (again). */
+/* Throws unless a conditional write of a record should be attempted (again). */
 static void
 check_attempt(const AwsCatalog *catalog, const AwsTable *table, int attempt)
 {
@@ -238,7 +240,7 @@ commit_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 /* ---- creating and dropping ---- */
 
 /*
- * Use the directory that Iceberg's Java library would, with a random suffix so
+ * Uses the directory that Iceberg's Java library would, with a random suffix so
  * that the table never shares it with a dropped or renamed one.
  */
 static const char *
@@ -262,7 +264,7 @@ default_location(Catalog *base, LakeArena *arena, TableIdent ident)
 	return location_join(arena, directory, lake_printf(arena, "%s-%016llx", ident.name, suffix));
 }
 
-/* Look first, so that using a namespace needs no permission to create it. */
+/* Looks first, so that using a namespace needs no permission to create it. */
 static bool
 create_namespace(Catalog *base, LakeArena *arena, const char *name_space, int count,
 				 const KeyValue *properties)
@@ -320,7 +322,7 @@ create_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 }
 
 /*
- * Check first that the name is free.  If we then get a conflict with a record that has
+ * Checks first that the name is free.  If we then get a conflict with a record that has
  * our location, a proxy has repeated our request.
  */
 static bool
@@ -335,7 +337,7 @@ register_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *lo
 		(catalog->dialect->get_table(catalog, arena, ident, &table) && points_to(&table, location));
 }
 
-/* Ensure that deleting the record loses no commit; false if it has changed. */
+/* Ensures that deleting the record loses no commit; false if it has changed. */
 static bool
 fence_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table)
 {
@@ -344,7 +346,8 @@ fence_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table)
 
 	if (catalog->dialect->fence_table == NULL)
 		return true;
-	response = send_write(catalog, arena, catalog->dialect->fence_table(catalog, arena, table), NULL);
+	response = send_write(catalog, arena, catalog->dialect->fence_table(catalog, arena, table),
+						  NULL);
 
 	/* The response may have been lost, or the request repeated. */
 	if (response.result == NULL && get_table(catalog, arena, table->ident, &current) &&
@@ -395,7 +398,7 @@ is_same_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table, cons
 }
 
 /*
- * Read a record again after a rejection.  Returns CATALOG_GONE if no table has its
+ * Reads a record again after a rejection.  Returns CATALOG_GONE if no table has its
  * name, and CATALOG_STALE if another table has it.
  */
 static CommitResult
@@ -413,7 +416,7 @@ reload_table(AwsCatalog *catalog, LakeArena *arena, AwsTable *table)
 }
 
 /*
- * Return true if a write has succeeded, and throw unless it was rejected.  A rejection
+ * Returns true if a write has succeeded, and throws unless it was rejected.  A rejection
  * may be that of a proxy's second copy, so the caller must then reload the record.
  */
 static bool
@@ -487,7 +490,8 @@ drop_table(Catalog *base, LakeArena *arena, TableIdent ident, const LakeTable *e
 
 		check_attempt(catalog, &table, attempt);
 		*last = make_handle(table.location);
-		response = send_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL);
+		response = send_write(catalog, arena,
+							  catalog->dialect->delete_table(catalog, arena, &table), NULL);
 		if (is_accepted(catalog, &response))
 			return CATALOG_OK;
 		reloaded = reload_table(catalog, arena, &table);
@@ -514,7 +518,8 @@ rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
 
 		check_attempt(catalog, &table, attempt);
 		(void) create_namespace(base, arena, to.name_space, 0, NULL);
-		response = send_write(catalog, arena, catalog->dialect->rename_table(catalog, arena, &table, to), NULL);
+		response = send_write(catalog, arena,
+							  catalog->dialect->rename_table(catalog, arena, &table, to), NULL);
 		if (is_accepted(catalog, &response))
 			return CATALOG_OK;
 

@@ -11,7 +11,7 @@
 #include "catalogs/aws/aws_dialect.h"
 
 /*
- * Create a catalog in arena, without I/O.  properties has "warehouse" and the
+ * Creates a catalog in arena, without I/O.  properties has "warehouse" and the
  * settings of the dialect and of aws_json_client().  It and store are borrowed,
  * and may be NULL if only the catalog's capabilities are needed.
  */

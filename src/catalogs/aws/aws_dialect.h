@@ -96,15 +96,15 @@ typedef struct AwsCatalogDialect
 									const AwsTable *old, TableIdent to);
 } AwsCatalogDialect;
 
-/* Send a request to the catalog's service; see aws_json_send(). */
+/* Sends a request to the catalog's service; see aws_json_send(). */
 extern AwsJsonResponse aws_catalog_send(AwsCatalog *catalog, LakeArena *arena,
 										AwsJsonRequest request);
 
-/* Visit the items of all pages.  Throws LIMIT if they do not end. */
+/* Visits the items of all pages.  Throws LIMIT if they do not end. */
 extern void aws_listing_fetch(AwsListing *listing, LakeArena *arena,
 							  AwsJsonRequest request, const AwsPaging *paging);
 
-/* Copy a table into a listing, if it has a known format.  Can throw LIMIT. */
+/* Copies a table into a listing, if it has a known format.  Can throw LIMIT. */
 extern void aws_listing_add(AwsListing *listing, const AwsTable *table);
 
 #endif							/* LAKE_AWS_DIALECT_H */

@@ -48,7 +48,7 @@ find_string(LakeJson *item, const char *name)
 	return attribute == NULL ? NULL : json_find_string(attribute, "S");
 }
 
-/* Set the primary key of a table, or of a namespace if ident.name is NULL. */
+/* Sets the primary key of a table, or of a namespace if ident.name is NULL. */
 static void
 set_key(LakeArena *arena, LakeJson *item, TableIdent ident)
 {
@@ -72,7 +72,7 @@ new_request(const AwsCatalog *catalog, LakeArena *arena, const char *action)
 
 /* ---- reading ---- */
 
-/* Return the latest version of an item, or NULL. */
+/* Returns the latest version of an item, or NULL. */
 static LakeJson *
 get_item(AwsCatalog *catalog, LakeArena *arena, TableIdent ident)
 {
@@ -159,7 +159,7 @@ list(AwsListing *listing, LakeArena *arena, const char *name_space)
 
 /* ---- writing ---- */
 
-/* Build a request that stores item under a key that must not exist. */
+/* Builds a request that stores item under a key that must not exist. */
 static AwsJsonRequest
 put_new_item(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, LakeJson *item)
 {
@@ -174,7 +174,7 @@ put_new_item(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, LakeJson *
 	return request;
 }
 
-/* Begin a request that applies only if an item is unchanged. */
+/* Begins a request that applies only if an item is unchanged. */
 static AwsJsonRequest
 change_item(AwsCatalog *catalog, LakeArena *arena, const char *action, const AwsTable *old)
 {
@@ -182,7 +182,8 @@ change_item(AwsCatalog *catalog, LakeArena *arena, const char *action, const Aws
 
 	set_key(arena, json_add_object(request.body, "Key"), old->ident);
 	json_add_string(request.body, "ConditionExpression", "v = :expected");
-	set_string(json_add_object(request.body, "ExpressionAttributeValues"), ":expected", old->version);
+	set_string(json_add_object(request.body, "ExpressionAttributeValues"), ":expected",
+			   old->version);
 	return request;
 }
 

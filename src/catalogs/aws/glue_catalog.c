@@ -127,7 +127,7 @@ add_schema(ColumnList *list, const LakeSchema *schema, bool is_current)
 }
 
 /*
- * Return an array of Glue Column objects in arena: the current columns, followed
+ * Returns an array of Glue Column objects in arena: the current columns, followed
  * by those of earlier schemas.
  */
 static LakeJson *
@@ -194,7 +194,8 @@ optional_member(LakeJson *object, const char *key)
 static const char *
 find_other_format(LakeJson *parameters, LakeJson *storage)
 {
-	static const char *const keys[] = {"table_type", "spark.sql.sources.provider", "classification"};
+	static const char *const keys[] = {"table_type", "spark.sql.sources.provider",
+	"classification"};
 	const char *input = aws_optional_string(storage, "InputFormat");
 
 	for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
@@ -301,7 +302,8 @@ list(AwsListing *listing, LakeArena *arena, const char *name_space)
 		list_database(listing, arena, name_space);
 	else
 		aws_listing_fetch(listing, arena,
-						  new_request(listing->catalog, arena, "GetDatabases", NULL, NULL), &paging);
+						  new_request(listing->catalog, arena, "GetDatabases", NULL, NULL),
+						  &paging);
 }
 
 /* ---- writing ---- */
@@ -330,7 +332,7 @@ create_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
 	return request;
 }
 
-/* Show the table's directory and columns in a TableInput. */
+/* Shows the table's directory and columns in a TableInput. */
 static void
 describe_table(LakeArena *arena, LakeJson *input, const LakeTable *table)
 {
@@ -357,7 +359,7 @@ create_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, const char
 	return request;
 }
 
-/* Carry a new schema or table comment over to a TableInput. */
+/* Carries a new schema or table comment over to a TableInput. */
 static void
 describe_changes(LakeArena *arena, LakeJson *input, const TableCommit *commit)
 {
@@ -385,7 +387,8 @@ update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
 		"StorageDescriptor", "PartitionKeys", "ViewOriginalText", "ViewExpandedText",
 		"TableType", "Parameters", NULL
 	};
-	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space, NULL);
+	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space,
+										 NULL);
 	LakeJson   *input = json_add_object(request.body, "TableInput");
 	const KeyValue parameters[] = {
 		{"metadata_location", commit->metadata_file},
@@ -409,11 +412,12 @@ update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
 	return request;
 }
 
-/* Change the type too, or other engines could create a table in the record. */
+/* Changes the type too, or other engines could create a table in the record. */
 static AwsJsonRequest
 fence_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old)
 {
-	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space, NULL);
+	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space,
+										 NULL);
 	LakeJson   *input = json_add_object(request.body, "TableInput");
 
 	json_add_string(request.body, "VersionId", old->version);

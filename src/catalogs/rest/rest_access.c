@@ -34,7 +34,7 @@ typedef struct Grant
 	int64_t		renew_ms;		/* when to ask for new credentials */
 } Grant;
 
-/* Return the grant with the longest prefix of a normalized path, or NULL. */
+/* Returns the grant with the longest prefix of a normalized path, or NULL. */
 static Grant *
 find_grant(const RestAccess *access, const char *path)
 {
@@ -49,7 +49,7 @@ find_grant(const RestAccess *access, const char *path)
 	return best;
 }
 
-/* Renew before the expiry, but not constantly if the lifetime is short. */
+/* Renews before the expiry, but not constantly if the lifetime is short. */
 static int64_t
 renewal_time(int64_t received_ms, int64_t expires_ms)
 {

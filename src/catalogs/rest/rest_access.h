@@ -20,10 +20,10 @@ typedef struct RestAccess
 	struct Grant *grants;
 } RestAccess;
 
-/* Return the delegate of the store's options, creating it if there is none. */
+/* Returns the delegate of the store's options, creating it if there is none. */
 extern RestAccess *rest_access_get(ObjectStore *store, RemoteOptions *options);
 
-/* Load a table into arena, or return false if it does not exist. */
+/* Loads a table into arena, or returns false if it does not exist. */
 extern bool rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident,
 							 TableHandle *handle);
 

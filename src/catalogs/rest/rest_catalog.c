@@ -50,7 +50,7 @@ typedef struct Listing
 } Listing;
 
 /*
- * Call visit for each element of the array "key" on all pages.  Return false
+ * Calls visit for each element of the array "key" on all pages.  Returns false
  * if the namespace does not exist.
  */
 static bool
@@ -111,7 +111,7 @@ add_table(Listing *listing, LakeJson *identifier)
 	lake_array_append(&listing->entries, entry);
 }
 
-/* Accept only children, since some servers ignore the parameter "parent". */
+/* Accepts only children, since some servers ignore the parameter "parent". */
 static void
 add_namespace(Listing *listing, LakeJson *levels)
 {
@@ -132,7 +132,7 @@ list_namespace(Listing *listing)
 					  "identifiers", add_table);
 }
 
-/* Traverse the namespaces breadth first, skipping those dropped meanwhile. */
+/* Traverses the namespaces breadth first, skipping those dropped meanwhile. */
 static void
 list_catalog(Listing *listing)
 {
@@ -290,7 +290,7 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 }
 
 /*
- * Create a namespace if it is missing, and return the response to its lookup.
+ * Creates a namespace if it is missing, and returns the response to its lookup.
  *
  * Waiting for the request that needs it to fail would not work.  Nessie reports
  * a conflict, and Iceberg's Java catalogs leave a metadata file behind, which
@@ -332,7 +332,7 @@ typedef struct Creation
 } Creation;
 
 /*
- * Drop the new table if it is unused.  Also delete its metadata file, since the
+ * Drops the new table if it is unused.  Also delete its metadata file, since the
  * next table of this name is likely to get the same directory.
  */
 static void
@@ -366,7 +366,7 @@ undo_create(Catalog *catalog, const TableCommit *commit)
 				 commit->ident.name_space, commit->ident.name, catalog->description, error.message);
 }
 
-/* Propose a sibling of root if directory has more than own_files entries. */
+/* Proposes a sibling of root if directory has more than own_files entries. */
 static void
 check_directory(Creation *creation, LakeArena *scratch, const char *root,
 				const char *directory, size_t own_files)
@@ -387,7 +387,7 @@ check_directory(Creation *creation, LakeArena *scratch, const char *root,
 	creation->is_placed = true;
 }
 
-/* Check the directory that is named after the table, before creating it. */
+/* Checks the directory that is named after the table, before creating it. */
 static void
 check_likely_directory(LakeArena *scratch, void *arg)
 {
@@ -403,7 +403,7 @@ check_likely_directory(LakeArena *scratch, void *arg)
 	check_directory(creation, scratch, root, root, 0);
 }
 
-/* Check the new table's directory, and drop the table if it was in use. */
+/* Checks the new table's directory, and drops the table if it was in use. */
 static void
 check_actual_directory(LakeArena *scratch, void *arg)
 {
@@ -423,7 +423,7 @@ check_actual_directory(LakeArena *scratch, void *arg)
 }
 
 /*
- * Send a CreateTableRequest and set commit->current; false if the name is taken.
+ * Sends a CreateTableRequest and sets commit->current; false if the name is taken.
  * If the server rejects the proposed location, the choice remains with it.
  */
 static bool
@@ -471,7 +471,8 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	/* Reject a name that could not be loaded afterwards. */
 	(void) rest_table_route(access_of(catalog)->client, arena, ident);
 	creation.is_placed = strchr(ident.name, '/') != NULL ||
-		json_find(rest_create_request(arena, ident.name, commit->updates, false), "location") != NULL;
+		json_find(rest_create_request(arena, ident.name, commit->updates, false),
+				  "location") != NULL;
 	creation.name_space = ensure_namespace(catalog, arena, ident.name_space);
 	if (!creation.is_placed && http_succeeded(creation.name_space))
 		(void) http_run_guarded(check_likely_directory, &creation, 0, NULL);

@@ -8,7 +8,7 @@
 #include "table/catalog.h"
 
 /*
- * Create a catalog in arena, without I/O.  options must belong to store alone,
+ * Creates a catalog in arena, without I/O.  options must belong to store alone,
  * because the catalog becomes their delegate.  store is NULL if the caller
  * only inspects the operations.  The properties are:
  *

@@ -94,7 +94,7 @@ client_secret(const RestClient *client)
 	return colon != NULL ? colon + 1 : credential;
 }
 
-/* Return the server's explanation, without the secrets that it may quote. */
+/* Returns the server's explanation, without the secrets that it may quote. */
 static const char *
 error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
 {
@@ -267,7 +267,7 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 		sign_request(client, arena, request);
 }
 
-/* Renew rejected credentials once.  Iceberg uses 419 for an expired token. */
+/* Renews rejected credentials once.  Iceberg uses 419 for an expired token. */
 static bool
 should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 {

@@ -15,20 +15,20 @@
 typedef struct RestClient RestClient;
 
 /*
- * Create a client in the store's arena, without I/O.  properties, which are
+ * Creates a client in the store's arena, without I/O.  properties, which are
  * described in rest_catalog.h, must outlive it.  Clients with equal properties
  * share their configuration and OAuth2 token through the store's cache.
  */
 extern RestClient *rest_client_create(ObjectStore *store, const Properties *properties);
 
-/* Return a digest of the client's properties, including its credentials. */
+/* Returns a digest of the client's properties, including its credentials. */
 extern const char *rest_client_identity(const RestClient *client);
 
-/* Return the catalog's configuration, which belongs to the client. */
+/* Returns the catalog's configuration, which belongs to the client. */
 extern const RestConfig *rest_client_config(RestClient *client);
 
 /*
- * Build a request, with an optional body, for rest_send().
+ * Builds a request, with an optional body, for rest_send().
  * target is a route, or a URL with the catalog's origin; other URLs throw
  * DENIED.  Only GET requests are repeated after an ambiguous failure.
  */
@@ -37,18 +37,18 @@ extern HttpRequest rest_request(RestClient *client, LakeArena *arena,
 								LakeJson *body);
 
 /*
- * Send a request and return the response, whatever its status.  If a change is answered
+ * Sends a request and returns the response, whatever its status.  If a change is answered
  * with a 2xx status but an error in the body, the result is an ambiguous failure.
  */
 extern const HttpResponse *rest_send(RestClient *client, LakeArena *arena,
 									 const HttpRequest *request);
 
-/* Call rest_request() and rest_send(). */
+/* Calls rest_request() and rest_send(). */
 extern const HttpResponse *rest_call(RestClient *client, LakeArena *arena,
 									 const char *method, const char *target,
 									 LakeJson *body);
 
-/* Request a table's metadata and access to its files. */
+/* Requests a table's metadata and access to its files. */
 extern const HttpResponse *rest_get_table(RestClient *client, LakeArena *arena,
 										  TableIdent ident);
 
@@ -71,26 +71,26 @@ extern void rest_check_change(RestClient *client, LakeArena *arena,
 							  const HttpResponse *response, const char *action,
 							  const char *name);
 
-/* Add the levels of a namespace to a request, as its member "namespace". */
+/* Adds the levels of a namespace to a request, as its member "namespace". */
 extern void rest_add_namespace(LakeArena *arena, LakeJson *object, const char *name_space);
 
-/* Split a namespace at its dots.  Throws INVALID if a level is empty. */
+/* Splits a namespace at its dots.  Throws INVALID if a level is empty. */
 extern const char **rest_namespace_levels(LakeArena *arena, const char *name_space,
 										  int *depth);
 
-/* Return a namespace as it appears in a path or query string. */
+/* Returns a namespace as it appears in a path or query string. */
 extern const char *rest_namespace_encode(RestClient *client, LakeArena *arena,
 										 const char *name_space);
 
-/* Return the route of a namespace's resource, such as "tables". */
+/* Returns the route of a namespace's resource, such as "tables". */
 extern const char *rest_namespace_route(RestClient *client, LakeArena *arena,
 										const char *name_space, const char *resource);
 
-/* Return the route of a table.  Throws INVALID if a URL cannot express it. */
+/* Returns the route of a table.  Throws INVALID if a URL cannot express it. */
 extern const char *rest_table_route(RestClient *client, LakeArena *arena,
 									TableIdent ident);
 
-/* Return the qualified name of a table, for messages. */
+/* Returns the qualified name of a table, for messages. */
 extern const char *rest_table_name(LakeArena *arena, TableIdent ident);
 
 #endif							/* LAKE_REST_CLIENT_H */

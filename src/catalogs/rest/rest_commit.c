@@ -27,7 +27,7 @@ typedef struct Attempt
 	HttpRequest request;
 } Attempt;
 
-/* Set commit->current, and compare it with the base. */
+/* Sets commit->current, and compare it with the base. */
 static CommitResult
 reload(const Attempt *attempt, TableCommit *commit)
 {
@@ -46,7 +46,7 @@ open_current(const Attempt *attempt, LakeArena *arena, const TableCommit *commit
 /* ---- sending ---- */
 
 /*
- * Mark the files as kept only once we have a token.  If we cannot get one for the
+ * Marks the files as kept only once we have a token.  If we cannot get one for the
  * first attempt, nothing has been sent, and the commit has certainly failed.
  */
 static void
@@ -122,7 +122,7 @@ can_apply(LakeArena *arena, const TableUpdates *updates, const LakeTable *head)
 	return updates_find_unmet(arena, updates, head) == NULL;
 }
 
-/* Look for the commit in the history of commit->current. */
+/* Looks for the commit in the history of commit->current. */
 static CommitOutcome
 find_outcome(const Attempt *attempt, LakeArena *arena, const TableCommit *commit)
 {
@@ -140,8 +140,8 @@ find_outcome(const Attempt *attempt, LakeArena *arena, const TableCommit *commit
 }
 
 /*
- * Reload the tables after a rejection, and release the files unless the commit may
- * have been applied.  Return CATALOG_OK if no table has changed.
+ * Reloads the tables after a rejection, and releases the files unless the commit may
+ * have been applied.  Returns CATALOG_OK if no table has changed.
  *
  * A rejection can hide a success: a proxy may have sent the request twice, and
  * some servers apply a transaction one table at a time.  A table that is gone
@@ -188,7 +188,7 @@ has_other_commits(LakeArena *arena, const TableCommit *commit, const LakeTable *
 }
 
 /*
- * Throw unless commit->current shows the commit.  If a later commit may have
+ * Throws unless commit->current shows the commit.  If a later commit may have
  * undone it, throw UNKNOWN_OUTCOME, so that the host searches the earlier versions.
  * If another table has taken the name, there is nothing to compare with.
  */

@@ -133,7 +133,7 @@ confirm_rename(LakeArena *arena, void *arg)
 }
 
 /*
- * Return true if a change succeeded and false if its new name is taken, or else
+ * Returns true if a change succeeded and false if its new name is taken, or else
  * throw.  If a proxy sends the request twice, the second copy is rejected.
  */
 static bool
@@ -214,7 +214,7 @@ is_refusal(LakeArena *arena, const HttpResponse *response)
 		 status != 401 && status != 419 && status != 429);
 }
 
-/* Throw if a request that involves the alias failed, unless we can do without it. */
+/* Throws if a request that involves the alias failed, unless we can do without it. */
 static void
 check_alias_request(TableDrop *drop, LakeArena *arena, const HttpResponse *response)
 {
@@ -340,7 +340,7 @@ restore_name(LakeArena *arena, void *arg)
 		drop->has_alias = false;
 }
 
-/* Drop without an alias.  The table could still be replaced between the two requests. */
+/* Drops without an alias.  The table could still be replaced between the two requests. */
 static CommitResult
 drop_by_name(TableDrop *drop, LakeArena *arena)
 {
@@ -385,7 +385,8 @@ rest_drop(RestClient *client, LakeArena *arena, TableIdent ident, RestDropMode m
 						"If a table has the new name, restore its name with lake.rename_table().",
 						"table \"%s\" may have been renamed to \"%s\": %s",
 						drop.name, rest_table_name(arena, drop.alias),
-						has_failed ? error.message : "could not restore its name after an attempt to drop it");
+						has_failed ? error.message :
+						"could not restore its name after an attempt to drop it");
 	if (has_failed)
 	{
 		lake_check_interrupts();

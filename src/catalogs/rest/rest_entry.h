@@ -19,7 +19,7 @@ typedef enum RestDropMode
 } RestDropMode;
 
 /*
- * Return the location of a table's metadata file.  Returns NULL if the table does
+ * Returns the location of a table's metadata file.  Returns NULL if the table does
  * not exist, or if we may not load it.
  */
 extern const char *rest_find_location(RestClient *client, LakeArena *arena, TableIdent ident);
@@ -36,7 +36,7 @@ extern CommitResult rest_rename(RestClient *client, LakeArena *arena, const Tabl
 								TableIdent from, TableIdent to);
 
 /*
- * Drop the table that has been loaded as *table, and replace *table with its final
+ * Drops the table that has been loaded as *table, and replaces *table with its final
  * version.  Returns CATALOG_GONE if no table has the name, and CATALOG_STALE if
  * another table has it or mode does not allow dropping the current version.  Throws
  * UNKNOWN_OUTCOME if the table may have been dropped, or left under a temporary name.

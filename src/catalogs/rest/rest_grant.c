@@ -111,7 +111,7 @@ rest_grant_signs(const Properties *vended)
 		!has_credentials(vended);
 }
 
-/* Return map plus a config object, whose credentials replace all earlier ones. */
+/* Returns map plus a config object, whose credentials replace all earlier ones. */
 static Properties *
 with_config(LakeArena *arena, const Properties *map, LakeJson *config)
 {
@@ -142,7 +142,7 @@ credential_count(LakeJson *credentials)
 }
 
 /*
- * Return the config of the longest matching storage credential, or NULL.  Its
+ * Returns the config of the longest matching storage credential, or NULL.  Its
  * prefix need not end at a slash; some catalogs send just "s3".
  */
 static LakeJson *
@@ -222,7 +222,7 @@ rest_grants_build(LakeArena *arena, const RestTable *table, const Properties *de
 	return grants;
 }
 
-/* Throw if the catalog would choose a host without being allowed to. */
+/* Throws if the catalog would choose a host without being allowed to. */
 static void
 check_endpoints(const Properties *vended, const Properties *base)
 {

@@ -11,7 +11,7 @@
 #include "catalogs/rest/rest_response.h"
 
 /*
- * Return a JSON object, owned by arena, that maps normalized prefixes to the
+ * Returns a JSON object, owned by arena, that maps normalized prefixes to the
  * vended settings for the files below them.  It has only prefixes in object
  * stores that come with credentials or remote signing, and only settings that
  * a catalog may choose.  defaults may be NULL.  Throws CORRUPT or LIMIT.
@@ -20,7 +20,7 @@ extern LakeJson *rest_grants_build(LakeArena *arena, const RestTable *table,
 								   const Properties *defaults);
 
 /*
- * Return the store's properties for a grant, in arena.  base is the user's.
+ * Returns the store's properties for a grant, in arena.  base is the user's.
  * If it sets rest.vended-endpoints-enabled to false, an endpoint that base does
  * not override throws DENIED.
  */

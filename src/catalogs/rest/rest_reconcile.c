@@ -56,7 +56,7 @@ are_consecutive(const LakeTable *first, const LakeTable *second)
 		a.number == b.number - 1;
 }
 
-/* Search backwards for race->before and race->after. */
+/* Searches backwards for race->before and race->after. */
 static RaceOutcome
 find_versions(Race *race, const LakeTable *version, const char *evidence)
 {
@@ -95,7 +95,7 @@ has_same_retention(const SnapshotRef *a, const SnapshotRef *b)
 		a->min_snapshots_to_keep == b->min_snapshots_to_keep;
 }
 
-/* Take the concurrent value, unless the commit or a later one chose its own. */
+/* Takes the concurrent value, unless the commit or a later one chose its own. */
 static int64_t
 merge_setting(int64_t base, int64_t before, int64_t after, int64_t now)
 {
@@ -103,7 +103,7 @@ merge_setting(int64_t base, int64_t before, int64_t after, int64_t now)
 }
 
 /*
- * Add an expired snapshot again; return false if its manifest list is gone.
+ * Adds an expired snapshot again; returns false if its manifest list is gone.
  *
  * A server accepts only a new sequence number, time and row ID.  The rows are
  * unaffected, since the manifest list records the numbers that files inherit.
@@ -138,7 +138,7 @@ restore_snapshot(const Race *race, TableUpdates *updates, const LakeTable *head,
 	return true;
 }
 
-/* Return the updates to head that restore a ref of race->before, or NULL. */
+/* Returns the updates to head that restore a ref of race->before, or NULL. */
 static const TableUpdates *
 plan_ref(const Race *race, LakeArena *arena, const LakeTable *head, const SnapshotRef *before)
 {
@@ -173,7 +173,7 @@ plan_ref(const Race *race, LakeArena *arena, const LakeTable *head, const Snapsh
 	return updates;
 }
 
-/* Restore a ref in the latest version.  Return false if a retry is needed. */
+/* Restores a ref in the latest version.  Returns false if a retry is needed. */
 static bool
 try_restore(const Race *race, LakeArena *arena, const SnapshotRef *ref, bool may_retry)
 {
@@ -205,7 +205,7 @@ try_restore(const Race *race, LakeArena *arena, const SnapshotRef *ref, bool may
 	return true;
 }
 
-/* Restore the refs that were concurrently created or changed, if overwritten. */
+/* Restores the refs that were concurrently created or changed, if overwritten. */
 static void
 restore_refs(const Race *race)
 {
@@ -223,7 +223,8 @@ restore_refs(const Race *race)
 		if ((base != NULL && has_same_retention(base, &refs[i])) ||
 			plan_ref(race, scratch, race->after, &refs[i]) == NULL)
 			continue;
-		for (int attempt = 1; !try_restore(race, scratch, &refs[i], attempt < MAX_ATTEMPTS); attempt++)
+		for (int attempt = 1; !try_restore(race, scratch, &refs[i],
+										   attempt < MAX_ATTEMPTS); attempt++)
 			lake_arena_reset(scratch);
 	}
 }

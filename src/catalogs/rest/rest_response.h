@@ -22,7 +22,7 @@ typedef struct RestConfig
 	const Properties *storage;	/* defaults for the config of each table */
 } RestConfig;
 
-/* Merge a CatalogConfig with the client's properties, which include "uri". */
+/* Merges a CatalogConfig with the client's properties, which include "uri". */
 extern RestConfig rest_parse_config(LakeArena *arena, LakeBytes body,
 									const Properties *client);
 
@@ -38,7 +38,7 @@ typedef struct RestTable
 	LakeJson   *credentials;	/* "storage-credentials" */
 } RestTable;
 
-/* Parse a response into arena.  Throws CORRUPT if it has no location. */
+/* Parses a response into arena.  Throws CORRUPT if it has no location. */
 extern RestTable rest_parse_table(LakeArena *arena, LakeBytes body);
 
 /* An IcebergErrorResponse or OAuthError.  Either member can be NULL. */
@@ -52,12 +52,12 @@ typedef struct RestError
 extern RestError rest_parse_error(LakeArena *arena, LakeBytes body);
 
 /*
- * Join the levels of a Namespace with dots.  Returns NULL if a level is empty
+ * Joins the levels of a Namespace with dots.  Returns NULL if a level is empty
  * or contains a dot, because a TableIdent cannot express that.
  */
 extern const char *rest_parse_namespace(LakeArena *arena, LakeJson *levels);
 
-/* Return a copy of a JSON string, which must be valid UTF-8 without NULs. */
+/* Returns a copy of a JSON string, which must be valid UTF-8 without NULs. */
 extern const char *rest_parse_string(LakeArena *arena, LakeJson *value,
 									 const char *what);
 

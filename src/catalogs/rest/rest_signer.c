@@ -15,7 +15,7 @@
 #define MAX_RESPONSE_BYTES	(64 * 1024)
 #define MAX_HEADERS			100
 
-/* Return a setting that has two names. */
+/* Returns a setting that has two names. */
 static const char *
 either(const Properties *grant, const char *key, const char *alias, const char *fallback)
 {

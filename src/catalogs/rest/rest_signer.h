@@ -7,7 +7,7 @@
 #include "catalogs/rest/rest_client.h"
 
 /*
- * Ask the signer named in a grant's properties to sign a request, and return
+ * Asks the signer named in a grant's properties to sign a request, and returns
  * its response in arena.  Throws DENIED if it is not on the catalog's host.
  */
 extern const HttpResponse *rest_signer_call(RestClient *client, LakeArena *arena,
@@ -15,7 +15,7 @@ extern const HttpResponse *rest_signer_call(RestClient *client, LakeArena *arena
 											const HttpRequest *request);
 
 /*
- * Apply the body of the signer's response to request, allocating in arena.
+ * Applies the body of the signer's response to request, allocating in arena.
  * Throws CORRUPT, or DENIED if the request would go to another host.
  */
 extern void rest_signer_apply(LakeArena *arena, LakeBytes body, HttpRequest *request);

@@ -8,7 +8,7 @@
 #include "table/format.h"
 
 /*
- * Describe an update that had no effect, as in: change to reference "main".
+ * Describes an update that had no effect, as in: change to reference "main".
  * Returns NULL if there is none.  base is the table that the updates were built
  * on, or NULL for a new one.  result is the table after the commit, and may
  * include later commits.  Allocates in arena.
@@ -20,7 +20,7 @@ extern const char *rest_find_ignored(LakeArena *arena, const TableUpdates *updat
 extern bool rest_adds_snapshot(LakeArena *arena, const TableUpdates *updates);
 
 /*
- * Throw UNSUPPORTED for updates that must not even be sent.  Nessie publishes
+ * Throws UNSUPPORTED for updates that must not even be sent.  Nessie publishes
  * every new snapshot, even one that is staged or meant for a branch.  Without a
  * metadata log, rest_reconcile() cannot restore a ref that an expiration drops.
  */

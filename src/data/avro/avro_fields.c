@@ -45,11 +45,15 @@ static const struct
 	{"date", AVRO_TYPE_INT, .logical = PARQUET_LOGICAL_DATE},
 	{"time-millis", AVRO_TYPE_INT, .logical = PARQUET_LOGICAL_TIME, PARQUET_MILLIS},
 	{"time-micros", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIME, PARQUET_MICROS},
-	{"timestamp-millis", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_MILLIS, true},
-	{"timestamp-micros", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_MICROS, true},
+	{"timestamp-millis", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_MILLIS,
+	true},
+	{"timestamp-micros", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_MICROS,
+	true},
 	{"timestamp-nanos", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_NANOS, true},
-	{"local-timestamp-millis", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_MILLIS},
-	{"local-timestamp-micros", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_MICROS},
+	{"local-timestamp-millis", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP,
+	PARQUET_MILLIS},
+	{"local-timestamp-micros", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP,
+	PARQUET_MICROS},
 	{"local-timestamp-nanos", AVRO_TYPE_LONG, .logical = PARQUET_LOGICAL_TIMESTAMP, PARQUET_NANOS},
 	{"map", AVRO_TYPE_ARRAY, .logical = PARQUET_LOGICAL_MAP},
 	{"variant", AVRO_TYPE_RECORD, .logical = PARQUET_LOGICAL_VARIANT},
@@ -95,14 +99,16 @@ set_logical_type(ParquetField *field, const AvroNode *node)
 	json_find_int32(node->json, "scale", &field->scale);
 	if (field->precision < 1 || field->precision > DECIMAL_MAX_PRECISION ||
 		field->scale < 0 || field->scale > field->precision)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Avro field \"%s\" has type decimal(%d,%d), which is not supported",
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "Avro field \"%s\" has type decimal(%d,%d), which is not supported",
 				   field->name, (int) field->precision, (int) field->scale);
 	field->layout = field->precision <= 18 ? VECTOR_I64 : VECTOR_I128;
 }
 
 /* Makes field a group, and returns the array of its zeroed children. */
 static ParquetField *
-make_group(LakeArena *arena, ParquetField *field, ParquetShape shape, VectorLayout layout, int count)
+make_group(LakeArena *arena, ParquetField *field, ParquetShape shape, VectorLayout layout,
+		   int count)
 {
 	ParquetField *children = lake_alloc_array(arena, (size_t) count, sizeof *children);
 	ParquetField **pointers = lake_alloc_array(arena, (size_t) count, sizeof *pointers);
@@ -138,7 +144,8 @@ describe_array(LakeArena *arena, ParquetField *field, const AvroNode *node)
 	const AvroNode *item = node->children[0];
 	ParquetField *element;
 
-	if (field->logical == PARQUET_LOGICAL_MAP && item->type == AVRO_TYPE_RECORD && item->child_count == 2)
+	if (field->logical == PARQUET_LOGICAL_MAP && item->type == AVRO_TYPE_RECORD &&
+		item->child_count == 2)
 	{
 		describe_members(arena, make_group(arena, field, PARQUET_MAP, VECTOR_MAP, 2), item);
 		return;
@@ -177,7 +184,8 @@ describe(LakeArena *arena, ParquetField *field, const AvroNode *node)
 	}
 	set_logical_type(field, node);
 	if (node->type == AVRO_TYPE_RECORD)
-		describe_members(arena, make_group(arena, field, PARQUET_STRUCT, VECTOR_STRUCT, node->child_count),
+		describe_members(arena,
+						 make_group(arena, field, PARQUET_STRUCT, VECTOR_STRUCT, node->child_count),
 						 node);
 	else if (node->type == AVRO_TYPE_ARRAY)
 		describe_array(arena, field, node);

@@ -99,7 +99,8 @@ avro_rows_project(AvroRows *rows, int column)
 	if (rows->outputs[column] >= 0)
 		return;
 	rows->outputs[column] = rows->layouts.field_count;
-	rows->layouts.fields[rows->layouts.field_count++] = layout_field(rows->arena, rows->root->children[column]);
+	rows->layouts.fields[rows->layouts.field_count++] = layout_field(rows->arena,
+																	 rows->root->children[column]);
 }
 
 /* ---- values ---- */
@@ -136,7 +137,8 @@ append_bytes(const ParquetField *field, LakeBytes bytes, VectorBuilder *out)
 }
 
 static void
-append_members(AvroRows *rows, const AvroNode *record, const ParquetField *field, VectorBuilder *out)
+append_members(AvroRows *rows, const AvroNode *record, const ParquetField *field,
+			   VectorBuilder *out)
 {
 	for (int i = 0; i < record->child_count; i++)
 		append_value(rows, record->children[i], field->children[i], vector_child(out, i));
@@ -235,7 +237,8 @@ append_record(AvroRows *rows)
 		if (rows->outputs[i] < 0)
 			avro_skip_value(&rows->input, rows->schema->children[i]);
 		else
-			append_value(rows, rows->schema->children[i], rows->root->children[i], &columns[rows->outputs[i]]);
+			append_value(rows, rows->schema->children[i], rows->root->children[i],
+						 &columns[rows->outputs[i]]);
 	}
 	row_buffer_end_row(rows->buffer);
 }
@@ -252,7 +255,8 @@ fill_input(AvroRows *rows)
 			lake_throw(LAKE_ERROR_CORRUPT, "Avro block has extra data after its records");
 		if (!rows->source(rows->source_arg, &data, &rows->records_left))
 			return false;
-		cursor_init(&rows->input, data.len == 0 ? (const void *) "" : data.data, data.len, "Avro record");
+		cursor_init(&rows->input, data.len == 0 ? (const void *) "" : data.data, data.len,
+					"Avro record");
 	}
 	return true;
 }
@@ -267,7 +271,8 @@ avro_rows_next(AvroRows *rows)
 		rows->buffer = row_buffer_create(rows->arena, &rows->layouts);
 	row_buffer_truncate(rows->buffer, 0);
 	rows->values = 0;
-	while (count < BATCH_MAX_ROWS && rows->values < BATCH_VALUES && bytes < BATCH_BYTES && fill_input(rows))
+	while (count < BATCH_MAX_ROWS && rows->values < BATCH_VALUES && bytes < BATCH_BYTES &&
+		   fill_input(rows))
 	{
 		const uint8_t *start = rows->input.pos;
 

@@ -20,7 +20,8 @@
 #define MAX_DEPTH	8
 
 static const char *const op_names[] = {
-	[PREDICATE_TRUE] = "true",[PREDICATE_FALSE] = "false",[PREDICATE_AND] = "and",[PREDICATE_OR] = "or",
+	[PREDICATE_TRUE] = "true",[PREDICATE_FALSE] = "false",[PREDICATE_AND] = "and",[PREDICATE_OR] =
+	"or",
 	[PREDICATE_IS_NULL] = "is-null",[PREDICATE_NOT_NULL] = "not-null",[PREDICATE_EQ] = "eq",
 	[PREDICATE_NE] = "not-eq",[PREDICATE_LT] = "lt",[PREDICATE_LE] = "lt-eq",[PREDICATE_GT] = "gt",
 	[PREDICATE_GE] = "gt-eq",[PREDICATE_IN] = "in",[PREDICATE_NOT_IN] = "not-in"
@@ -32,7 +33,8 @@ static const char *const op_names[] = {
 
 /* Appends a leaf with count of its values, or stops once out exceeds max_size. */
 static void
-append_leaf(LakeBuffer *out, const Predicate *leaf, PredicateOp op, int first, int count, size_t max_size)
+append_leaf(LakeBuffer *out, const Predicate *leaf, PredicateOp op, int first, int count,
+			size_t max_size)
 {
 	buffer_printf(out, "[\"%s\",%d", op_names[op], leaf->field_id);
 	for (int i = first; i < first + count && out->len <= max_size; i++)
@@ -92,7 +94,8 @@ recorded_reads_encode(LakeArena *arena, const ChangeSet *changes, size_t max_siz
 
 			if (read->filter != NULL && read->filter->op == PREDICATE_FALSE)
 				continue;
-			buffer_printf(&out, "%c[\"%s%s%s\",", out.len == 0 ? '[' : ',', read->is_update ? "u" : "",
+			buffer_printf(&out, "%c[\"%s%s%s\",", out.len == 0 ? '[' : ',',
+						  read->is_update ? "u" : "",
 						  read->is_rewrite || read->is_truncate ? "" : "m",
 						  read->isolation == CHANGE_SERIALIZABLE ? "s" : "");
 			append_filter(&out, read->filter, 0, as_ranges, max_size);
@@ -138,7 +141,8 @@ parse_leaf(LakeArena *arena, const LakeSchema *schema, PredicateOp op, LakeJson 
 		fits = text_parse_hex(arena, (const char *) digits.data, digits.len, &bound) &&
 			lake_value_from_bound(field->type, bound, &values[i]);
 	}
-	return fits ? predicate_leaf(arena, op, field, values, (int) count) : predicate_constant(arena, true);
+	return fits ? predicate_leaf(arena, op, field, values, (int) count) :
+		predicate_constant(arena, true);
 }
 
 /* The parser limits the depth. */
@@ -164,9 +168,11 @@ parse_filter(LakeArena *arena, const LakeSchema *schema, LakeJson *json)
 }
 
 void
-recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *text, ChangeSet *changes)
+recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *text,
+					  ChangeSet *changes)
 {
-	LakeJson   *list = json_parse(arena, text_as_bytes(strlen(text) > RECORDED_MAX_SIZE ? RECORDED_ANY_FILTER : text), WHAT);
+	LakeJson   *list = json_parse(arena,
+								  text_as_bytes(strlen(text) > RECORDED_MAX_SIZE ? RECORDED_ANY_FILTER : text), WHAT);
 	size_t		count = json_array_count(list, WHAT);
 	ChangeRead *reads = lake_alloc_array(arena, count + 1, sizeof *reads);
 
@@ -178,7 +184,8 @@ recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *te
 		reads[i].is_update = strchr(flags, 'u') != NULL;
 		reads[i].is_rewrite = strchr(flags, 'm') == NULL;
 		reads[i].isolation = strchr(flags, 's') != NULL ? CHANGE_SERIALIZABLE : CHANGE_SNAPSHOT;
-		reads[i].filter = predicate_normalize(arena, parse_filter(arena, schema, element(element(list, i), 1)));
+		reads[i].filter = predicate_normalize(arena,
+											  parse_filter(arena, schema, element(element(list, i), 1)));
 		if (reads[i].filter->op == PREDICATE_TRUE)
 			reads[i].filter = NULL;
 	}
@@ -189,12 +196,15 @@ recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, const char *te
 /* ---- comparing two snapshots ---- */
 
 bool
-table_has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot,
+table_has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				   const LakeSnapshot *snapshot,
 				   const Predicate *filter)
 {
-	const ChangePlan *plan = table_plan_changes(arena, table, store, snapshot, table->current_snapshot, filter);
+	const ChangePlan *plan = table_plan_changes(arena, table, store, snapshot,
+												table->current_snapshot, filter);
 	TaskReaderOptions options = {
-		.store = store, .schema = table->schema, .schema_count = table->schema_count, .schemas = table->schemas,
+		.store = store, .schema = table->schema, .schema_count = table->schema_count,
+		.schemas = table->schemas,
 		.predicate = filter, .name_mapping = table->name_mapping, .truncate_nanoseconds = true
 	};
 	TaskReader *reader = task_reader_create(arena, &options);
@@ -211,14 +221,17 @@ table_has_new_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 /* Does the current snapshot certainly have the rows of the other one's parent? */
 static bool
-is_unchanged(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
+is_unchanged(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			 const LakeSnapshot *snapshot)
 {
 	const LakeSnapshot *head = table->current_snapshot;
-	SnapshotLineage lineage = table_lineage(arena, table, store, snapshot->parent_id, head == NULL ? -1 : head->id);
+	SnapshotLineage lineage = table_lineage(arena, table, store, snapshot->parent_id,
+											head == NULL ? -1 : head->id);
 	const LakeSnapshot *parent = table_find_snapshot(arena, table, store, snapshot->parent_id);
 
 	return (lineage.is_complete && lineage.count == 0) ||
-		(parent != NULL && table_plan_changes(arena, table, store, parent, head, NULL)->file_count == 0);
+		(parent != NULL && table_plan_changes(arena, table, store, parent, head,
+											  NULL)->file_count == 0);
 }
 
 const char *

@@ -23,7 +23,8 @@
  * Returns the value of SUMMARY_READS, in arena, or NULL if no read can cause a
  * conflict.  The filters are widened until the value has at most max_size bytes.
  */
-extern const char *recorded_reads_encode(LakeArena *arena, const ChangeSet *changes, size_t max_size);
+extern const char *recorded_reads_encode(LakeArena *arena, const ChangeSet *changes,
+										 size_t max_size);
 
 /*
  * Sets the reads of changes, in arena, from a value of SUMMARY_READS other than
@@ -38,7 +39,8 @@ extern void recorded_reads_decode(LakeArena *arena, const LakeSchema *schema, co
  * which need not be related to it.  Returns NULL, or a sentence in arena that describes
  * the conflict.  Unlike COMMIT, this regards rows that a compaction has moved as new.
  */
-extern const char *recorded_reads_compare(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+extern const char *recorded_reads_compare(LakeArena *arena, const LakeTable *table,
+										  ObjectStore *store,
 										  const LakeSnapshot *snapshot, const char *text);
 
 /*

@@ -38,7 +38,7 @@ compare_ids(const void *a, const void *b)
 	return (x->position > y->position) - (x->position < y->position);
 }
 
-/* Return the field's stored ID or its ID in the mapping level; -1 if none. */
+/* Returns the field's stored ID or its ID in the mapping level; -1 if none. */
 static int32_t
 field_id(FileIds ids, const NameMapping *level, const ParquetField *field)
 {
@@ -71,7 +71,7 @@ index_fields(FileSchema *schema, LakeArena *arena)
 }
 
 /*
- * Attach the cached footer to file, parsing and caching it on a miss. The key
+ * Attaches the cached footer to file, parsing and caching it on a miss. The key
  * includes the version of the open handle, in case the path has since been
  * replaced. Hits are not counted in the store's cache_hits, because the file
  * is still read. Returns NULL for an Avro file.
@@ -110,7 +110,7 @@ file_schema_is_cached(LakeArena *holder, const InputFile *file)
 }
 
 /*
- * Reject a field that is missing from a schema inferred from other files, since
+ * Rejects a field that is missing from a schema inferred from other files, since
  * its values would silently be left out.  PARQUET_MAX_NESTING bounds the recursion.
  */
 static void
@@ -153,7 +153,7 @@ file_schema_open(LakeArena *arena, ObjectStore *store, const char *path,
 	return schema;
 }
 
-/* Set the top-level fields, and return whether the file stores field IDs. */
+/* Sets the top-level fields, and returns whether the file stores field IDs. */
 static bool
 load_fields(FileSchema *schema)
 {
@@ -188,7 +188,7 @@ file_schema_init(FileSchema *schema, LakeArena *arena, const NameMapping *mappin
 	index_fields(schema, arena);
 }
 
-/* Return the position of the first top-level field with this ID, or -1. */
+/* Returns the position of the first top-level field with this ID, or -1. */
 static int
 find_top_level(const FileSchema *schema, int32_t id)
 {
@@ -227,7 +227,7 @@ wanted_shape(const LakeType *type)
 }
 
 /*
- * Return the position in parent of each member of a struct, or -1 for those that
+ * Returns the position in parent of each member of a struct, or -1 for those that
  * it lacks.  The array is allocated in arena.
  */
 static int *
@@ -304,7 +304,7 @@ allocate_children(ColumnMap *map, LakeArena *arena, int count)
 }
 
 /*
- * Map field to NULL. A nested vector needs children even if it is all NULL.
+ * Maps field to NULL. A nested vector needs children even if it is all NULL.
  */
 static void
 map_null(ColumnMap *map, LakeArena *arena, const LakeField *field)
@@ -390,7 +390,7 @@ map_struct(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 	}
 }
 
-/* Map a list's element, or a map's key and value, by position. */
+/* Maps a list's element, or a map's key and value, by position. */
 static void
 map_repeated(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 			 const NameMapping *level)
@@ -415,7 +415,7 @@ map_repeated(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 }
 
 /*
- * Map field to the column source. LAKE_MAX_TYPE_DEPTH bounds the recursion.
+ * Maps field to the column source. LAKE_MAX_TYPE_DEPTH bounds the recursion.
  */
 static void
 map_field(ColumnMap *map, LakeArena *arena, const FileSchema *schema,

@@ -44,7 +44,7 @@ typedef struct FileSchema
 } FileSchema;
 
 /*
- * Open a file and read its footer or header. The result lives in arena. what
+ * Opens a file and reads its footer or header. The result lives in arena. what
  * describes the file in messages. mapping, which may be NULL, is used only if
  * the file has no field IDs or it overrides them; both are borrowed. If keep is true, the footer
  * is cached in the store. For size, see lake_file_open_sized().
@@ -57,7 +57,7 @@ extern FileSchema *file_schema_open(LakeArena *arena, ObjectStore *store,
 									const NameMapping *mapping, bool keep);
 
 /*
- * Complete a schema of which the caller has set what, file, and either parquet or
+ * Completes a schema of which the caller has set what, file, and either parquet or
  * avro. The other arguments are as for file_schema_open().
  */
 extern void file_schema_init(FileSchema *schema, LakeArena *arena, const NameMapping *mapping);
@@ -82,7 +82,7 @@ struct ColumnMap
 };
 
 /*
- * Map a top-level field to its column in the file, allocating in arena and
+ * Maps a top-level field to its column in the file, allocating in arena and
  * borrowing field. Returns false, leaving map unchanged, if the file lacks
  * the field. Throws CORRUPT if the nesting differs. Missing struct members
  * are handled by column_map_absent(). Iceberg spec, "Column Projection".
@@ -92,7 +92,7 @@ extern bool column_map_resolve(ColumnMap *map, LakeArena *arena,
 							   const LakeField *field);
 
 /*
- * Map a field that the file lacks to its initial default, or else to NULL.
+ * Maps a field that the file lacks to its initial default, or else to NULL.
  * Allocates in arena. Throws CORRUPT if the default is invalid or a required
  * field has none, and UNSUPPORTED if the default is unknown. Iceberg
  * spec, "Default values".
@@ -101,7 +101,7 @@ extern void column_map_absent(ColumnMap *map, LakeArena *arena,
 							  const LakeField *field);
 
 /*
- * Map a primitive field to a constant. field and the value's bytes are
+ * Maps a primitive field to a constant. field and the value's bytes are
  * borrowed.
  */
 extern void column_map_constant(ColumnMap *map, const LakeField *field,

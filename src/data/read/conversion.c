@@ -157,7 +157,8 @@ round_long_double(const Conversion *conversion, int64_t in, double *out)
 
 /* Formats integers of conversion->factor bytes. */
 static uint32_t
-convert_integer_string(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count, void *out)
+convert_integer_string(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count,
+					   void *out)
 {
 	LakeBytes  *strings = out;
 	char	   *text = (char *) (strings + count);
@@ -165,7 +166,8 @@ convert_integer_string(Conversion *conversion, const void *in, const uint8_t *nu
 	(void) nulls;
 	for (uint32_t i = 0; i < count; i++, text += MAX_DIGITS)
 	{
-		long long	number = conversion->factor == 4 ? ((const int32_t *) in)[i] : ((const int64_t *) in)[i];
+		long long	number = conversion->factor == 4 ? ((const int32_t *) in)[i] :
+		((const int64_t *) in)[i];
 
 		strings[i] = (LakeBytes) {(const uint8_t *) text, (size_t) snprintf(text, MAX_DIGITS, "%lld", number)};
 	}
@@ -174,7 +176,8 @@ convert_integer_string(Conversion *conversion, const void *in, const uint8_t *nu
 
 /* Formats floating-point numbers of conversion->factor bytes. */
 static uint32_t
-convert_float_string(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count, void *out)
+convert_float_string(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count,
+					 void *out)
 {
 	bool		is_single = conversion->factor == 4;
 	LakeBytes  *strings = out;
@@ -183,7 +186,8 @@ convert_float_string(Conversion *conversion, const void *in, const uint8_t *null
 	(void) nulls;
 	for (uint32_t i = 0; i < count; i++, text += FLOAT_TEXT_SIZE)
 	{
-		double		number = is_single ? (double) ((const float *) in)[i] : ((const double *) in)[i];
+		double		number = is_single ? (double) ((const float *) in)[i] :
+			((const double *) in)[i];
 
 		strings[i] = (LakeBytes) {(const uint8_t *) text, float_text_format(number, is_single, text)};
 	}
@@ -679,14 +683,17 @@ conversion_find(Conversion *conversion, LakeArena *arena,
 }
 
 static uint32_t
-convert_recent(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count, void *out)
+convert_recent(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count,
+			   void *out)
 {
 	const void *values = conversion->checks_only ? in : out;
-	uint32_t	done = conversion->checks_only ? count : conversion->unchecked(conversion, in, nulls, count, out);
+	uint32_t	done = conversion->checks_only ? count :
+		conversion->unchecked(conversion, in, nulls, count, out);
 
 	for (uint32_t i = 0; i < done; i++)
 	{
-		int64_t		value = conversion->is_date ? ((const int32_t *) values)[i] : ((const int64_t *) values)[i];
+		int64_t		value = conversion->is_date ? ((const int32_t *) values)[i] :
+			((const int64_t *) values)[i];
 
 		if (value < conversion->first && (nulls == NULL || !nulls[i]))
 		{
@@ -725,7 +732,8 @@ conversion_throw(const Conversion *conversion, LakeArena *arena,
 	if (conversion->failure == CONVERSION_LEGACY_CALENDAR)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Rewrite the file with Spark, setting spark.sql.parquet.datetimeRebaseModeInWrite and spark.sql.parquet.int96RebaseModeInWrite to CORRECTED.",
-						"column \"%s\" has a %s in Spark's legacy calendar, which is not supported", path,
+						"column \"%s\" has a %s in Spark's legacy calendar, which is not supported",
+						path,
 						conversion->is_date || source->logical == PARQUET_LOGICAL_DATE ?
 						"date before 1582-10-15" : "timestamp before 1900");
 	if (conversion->failure == CONVERSION_WRONG_LENGTH)

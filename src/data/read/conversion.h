@@ -55,19 +55,19 @@ extern const ParquetField *conversion_relabel(const ParquetField *source, const 
 											  ParquetField *copy);
 
 /*
- * Choose the conversion from the primitive column declared to type, setting
+ * Chooses the conversion from the primitive column declared to type, setting
  * every member except truncate. Throws CORRUPT if the types are incompatible.
  */
 extern void conversion_find(Conversion *conversion, LakeArena *arena,
 							const ParquetField *declared, const LakeType *type);
 
 /*
- * Make a conversion to a date or timestamp type fail for results below first, which
+ * Makes a conversion to a date or timestamp type fail for results below first, which
  * is from legacy_calendar_applies().  Call this at most once.
  */
 extern void conversion_reject_before(Conversion *conversion, const LakeType *type, int64_t first);
 
-/* Throw the error that corresponds to conversion->failure. */
+/* Throws the error that corresponds to conversion->failure. */
 extern _Noreturn void conversion_throw(const Conversion *conversion,
 									   LakeArena *arena,
 									   const ParquetField *source,

@@ -34,19 +34,19 @@ typedef void (*RowsFunction) (void *arg, const LakeVector *const *columns,
 							  uint32_t count);
 
 /*
- * Open a delete file and initialize scan, allocating in arena. See
+ * Opens a delete file and initializes scan, allocating in arena. See
  * file_schema_open() for mapping and for the errors.
  */
 extern void delete_scan_open(DeleteScan *scan, LakeArena *arena,
 							 const TaskReaderOptions *options,
 							 const DeleteFile *file, const NameMapping *mapping);
 
-/* Select the count fields to read. Throws CORRUPT if the file lacks one. */
+/* Selects the count fields to read. Throws CORRUPT if the file lacks one. */
 extern void delete_scan_begin(DeleteScan *scan,
 							  const LakeField *const *fields, int count);
 
 /*
- * Read a row group and pass each batch to take, along with arg. The vectors
+ * Reads a row group and passes each batch to take, along with arg. The vectors
  * are valid only during the callback.
  */
 extern void delete_scan_row_group(DeleteScan *scan, int row_group,

@@ -66,7 +66,7 @@ extern void delete_cache_load(DeleteCache *cache, LakeArena *arena,
 							  const ScanTask *task, TaskDeletes *deletes);
 
 /*
- * Create a cache in arena for readers of one table version. They may differ
+ * Creates a cache in arena for readers of one table version. They may differ
  * in columns and predicate, but must use the cache one at a time. The options
  * struct is copied.
  */

@@ -86,8 +86,10 @@ add_source(RowSearch *search, const ScanTask *task, const LakeBitmap *positions)
 			size_t		row = search->missing++;
 
 			search->rows[row].source = task;
-			search->rows[row].source_position = (uint64_t) batch.first_position + batch.selection[i];
-			search->rows[row].equal_row = search->first[number] == 0 ? row : search->first[number] - 1;
+			search->rows[row].source_position =
+				(uint64_t) batch.first_position + batch.selection[i];
+			search->rows[row].equal_row = search->first[number] == 0 ? row :
+				search->first[number] - 1;
 			search->next[row] = search->first[number];
 			search->first[number] = row + 1;
 		}
@@ -127,7 +129,8 @@ search_target(RowSearch *search, const ScanTask *task)
 			row = search->first[number] - 1;
 			search->first[number] = search->next[row];
 			search->rows[row].target = task;
-			search->rows[row].target_position = (uint64_t) batch.first_position + batch.selection[i];
+			search->rows[row].target_position =
+				(uint64_t) batch.first_position + batch.selection[i];
 			search->missing--;
 		}
 	}
@@ -147,7 +150,8 @@ moved_rows_find(LakeArena *arena, const TaskReaderOptions *options, const Change
 	for (int i = 0; i < changes->file_count; i++)
 		*count += positions[i] == NULL ? 0 : bitmap_cardinality(positions[i]);
 	search.reader = task_reader_create(scratch, options);
-	search.columns = lake_alloc_array(scratch, (size_t) search.column_count, sizeof *search.columns);
+	search.columns = lake_alloc_array(scratch, (size_t) search.column_count,
+									  sizeof *search.columns);
 	search.digester = row_digester_create(scratch, search.column_count);
 	search.batch_arena = lake_arena_create(scratch, "lake row digests");
 	search.digests = key_set_create(scratch);

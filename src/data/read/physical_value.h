@@ -24,7 +24,7 @@ typedef struct PhysicalValue
 } PhysicalValue;
 
 /*
- * Compute the PLAIN encoding that a value of type would have in the
+ * Computes the PLAIN encoding that a value of type would have in the
  * compatible column source, for probing a bloom filter. On PHYSICAL_KNOWN,
  * *bytes is set and borrows from value or out.
  */

@@ -58,7 +58,7 @@ number_rows(ReaderColumn *column, int64_t first, int step)
 }
 
 /*
- * Map _row_id or _last_updated_sequence_number. Both are NULL if the file has
+ * Maps _row_id or _last_updated_sequence_number. Both are NULL if the file has
  * no first row ID.
  */
 static void
@@ -72,7 +72,7 @@ map_lineage(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 		map_null(&column->map, column->field);
 }
 
-/* Map kinds whose LakeValues are interchangeable to the same number. */
+/* Maps kinds whose LakeValues are interchangeable to the same number. */
 static int
 value_family(const LakeType *type)
 {
@@ -108,7 +108,7 @@ check_partition_type(const LakeField *field, const LakeType *type)
 				   field->name);
 }
 
-/* Map field to its identity partition value. Returns false if it has none. */
+/* Maps field to its identity partition value. Returns false if it has none. */
 static bool
 map_partition(ColumnMap *map, LakeArena *arena, const LakeField *field, const ScanTask *task)
 {
@@ -137,7 +137,7 @@ map_partition(ColumnMap *map, LakeArena *arena, const LakeField *field, const Sc
 }
 
 /*
- * Map a member of a struct.  If the file stores it, its definition levels also
+ * Maps a member of a struct.  If the file stores it, its definition levels also
  * tell where the struct is NULL.  A default value applies only where the struct
  * is not, so in that case the struct must be read.  The same goes for an Avro
  * file, whose decoder returns only top-level columns.
@@ -251,7 +251,7 @@ constant_bounds(const ReaderColumn *column, LakeBounds *bounds)
 	bounds->lower = bounds->upper = *value;
 }
 
-/* Compute the bounds of a numbered column; they stay unknown on overflow. */
+/* Computes the bounds of a numbered column; they stay unknown on overflow. */
 static void
 number_bounds(const ReaderColumn *column, int64_t first_row,
 			  LakeBounds *bounds)
@@ -296,7 +296,7 @@ reader_bounds_from_statistics(const ReaderColumn *column,
 												   &bounds->upper);
 }
 
-/* Use the statistics of the whole row group, which cover any part of it. */
+/* Uses the statistics of the whole row group, which cover any part of it. */
 static void
 stored_bounds(const ReaderColumn *column, LakeArena *arena,
 			  const FileSchema *schema, int row_group, LakeBounds *bounds)
@@ -332,7 +332,7 @@ reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
 /* ---- vectors ---- */
 
 /*
- * Read count rows from start, first skipping the rows of earlier batches that
+ * Reads count rows from start, first skipping the rows of earlier batches that
  * did not load this column.
  */
 static const LakeVector *
@@ -347,7 +347,7 @@ read_stored(const ReaderColumn *column, ParquetReader *parquet,
 	return parquet_reader_read(parquet, column->parquet_column, count);
 }
 
-/* Compute a numbered column, preferring non-NULL stored values. */
+/* Computes a numbered column, preferring non-NULL stored values. */
 static const LakeVector *
 number_vector(ReaderColumn *column, const LakeVector *stored,
 			  int64_t first_row, uint32_t count)

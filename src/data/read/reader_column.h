@@ -40,7 +40,7 @@ typedef struct ReaderColumn
 } ReaderColumn;
 
 /*
- * Prepare to read column->field from the task's file, allocating in arena.
+ * Prepares to read column->field from the task's file, allocating in arena.
  * All members but field and root must be zero on entry. If map.source is set afterwards,
  * the caller must assign parquet_column. Throws CORRUPT if the file is
  * incompatible with the field. Iceberg spec, "Column Projection".
@@ -49,12 +49,12 @@ extern void reader_column_begin(ReaderColumn *column, LakeArena *arena,
 								const FileSchema *schema, const ScanTask *task,
 								bool truncate_nanoseconds);
 
-/* Initialize bounds for a column of which only the row count is known. */
+/* Initializes bounds for a column of which only the row count is known. */
 extern void reader_bounds_unknown(const LakeType *type, int64_t rows,
 								  LakeBounds *bounds);
 
 /*
- * Fill in bounds for a range of rows within row_group, starting at file
+ * Fills in bounds for a range of rows within row_group, starting at file
  * position first_row. The caller must first pass the length of the range to
  * reader_bounds_unknown(). May allocate in arena. Returns false if nothing
  * more is known.
@@ -64,7 +64,7 @@ extern bool reader_column_bounds(const ReaderColumn *column, LakeArena *arena,
 								 int64_t first_row, LakeBounds *bounds);
 
 /*
- * Convert Parquet statistics into initialized bounds, borrowing their bytes.
+ * Converts Parquet statistics into initialized bounds, borrowing their bytes.
  * A bound that does not fit the column's type stays unknown.
  */
 extern void reader_bounds_from_statistics(const ReaderColumn *column,
@@ -72,7 +72,7 @@ extern void reader_bounds_from_statistics(const ReaderColumn *column,
 										  LakeBounds *bounds);
 
 /*
- * Load count rows into column->vector, from row start of the row group that
+ * Loads count rows into column->vector, from row start of the row group that
  * begins at file position group_first. The vector is valid until the next
  * load. Check rows with vector_converter_check() before using them.
  */
@@ -81,7 +81,7 @@ extern void reader_column_load(ReaderColumn *column, ParquetReader *parquet,
 							   uint32_t count);
 
 /*
- * Set column->vector to the column's field within count rows of a vector of the
+ * Sets column->vector to the column's field within count rows of a vector of the
  * struct "root".  member_nulls must have room for count flags.  Returns false
  * if root lacks the field.
  */

@@ -10,7 +10,7 @@
 #include "data/read/reader_column.h"
 
 /*
- * Set *best for a row group of a file; its index is the row group.  column is
+ * Sets *best for a row group of a file; its index is the row group.  column is
  * the sort key.  May allocate in arena.
  */
 extern void reader_top_n_best(const ReadTopN *options, LakeArena *arena,
@@ -18,7 +18,7 @@ extern void reader_top_n_best(const ReadTopN *options, LakeArena *arena,
 							  int row_group, TopNBest *best);
 
 /*
- * Return the row groups [first, end) in the order in which to read them, in
+ * Returns the row groups [first, end) in the order in which to read them, in
  * arena.
  */
 extern const TopNBest *reader_top_n_order(const ReadTopN *options, LakeArena *arena,
@@ -33,8 +33,8 @@ extern bool reader_top_n_is_exact(LakeArena *arena, const FileSchema *schema,
 								  const ReaderColumn *column, const TopNBest *best);
 
 /*
- * Filter a selection in place by column->vector, which must be loaded, and
- * return the number of remaining rows.  Throws like vector_converter_check() if
+ * Filters a selection in place by column->vector, which must be loaded, and
+ * returns the number of remaining rows.  Throws like vector_converter_check() if
  * the rows are added to the threshold.
  */
 extern uint32_t reader_top_n_filter(const ReadTopN *options, const ReaderColumn *column,

@@ -135,7 +135,7 @@ known_bounds(void *arg, int32_t field_id, const LakeType *type,
 }
 
 /*
- * Return the Parquet column whose bloom filter and page index apply, or NULL.
+ * Returns the Parquet column whose bloom filter and page index apply, or NULL.
  * Those of row lineage columns do not cover computed values, which are stored
  * as NULL.
  */
@@ -160,7 +160,8 @@ may_have_value(void *arg, const Predicate *leaf, const LakeValue *value)
 
 	if (source == NULL)
 		return true;
-	if (legacy_calendar_applies(filter->schema->parquet, source, leaf->type, &first) && value->i < first)
+	if (legacy_calendar_applies(filter->schema->parquet, source, leaf->type, &first) &&
+		value->i < first)
 		return true;
 	if (!column->bloom_requested)
 	{
@@ -186,7 +187,7 @@ may_have_value(void *arg, const Predicate *leaf, const LakeValue *value)
 
 /* ---- pages ---- */
 
-/* Read the column's page index, if any, and convert its bounds. */
+/* Reads the column's page index, if any, and converts its bounds. */
 static void
 read_index(RowGroupFilter *filter, FilterColumn *column)
 {
@@ -229,7 +230,7 @@ read_indexes(RowGroupFilter *filter)
 }
 
 /*
- * Advance each column to the page that contains row. Returns the nearest
+ * Advances each column to the page that contains row. Returns the nearest
  * following page boundary, or end if that comes first.
  */
 static int64_t

@@ -21,7 +21,7 @@ typedef enum RowGroupVerdict
 typedef struct RowGroupFilter RowGroupFilter;
 
 /*
- * Create a filter in arena for a normalized predicate, which is borrowed.
+ * Creates a filter in arena for a normalized predicate, which is borrowed.
  * fields lists the reader's columns and must include every field of the
  * predicate.
  */
@@ -30,7 +30,7 @@ extern RowGroupFilter *row_group_filter_create(LakeArena *arena,
 											   const LakeField *const *fields);
 
 /*
- * Start filtering a file. columns must be in the order of the fields given at
+ * Starts filtering a file. columns must be in the order of the fields given at
  * creation. schema and columns are borrowed until the next call.
  */
 extern void row_group_filter_begin(RowGroupFilter *filter,
@@ -38,7 +38,7 @@ extern void row_group_filter_begin(RowGroupFilter *filter,
 								   const ReaderColumn *columns);
 
 /*
- * Decide whether a row group may contain matching rows. On ROW_GROUP_WANTED,
+ * Decides whether a row group may contain matching rows. On ROW_GROUP_WANTED,
  * *ranges holds *count row ranges relative to the row group, valid until the
  * next call. A count of 0 means the whole row group.
  */

@@ -147,7 +147,7 @@ grow_limit(uint64_t limit, uint64_t maximum)
 
 /* ---- footers and delete files ---- */
 
-/* Prefetch a Parquet file's footer, or all of it if it has at most small bytes. */
+/* Prefetches a Parquet file's footer, or all of it if it has at most small bytes. */
 static void
 prefetch_tail(LakeArena *arena, InputFile *file, uint64_t small)
 {
@@ -232,7 +232,7 @@ split_queue_push(SplitQueue *queue, TaskRange range, bool will_read)
 
 /* ---- column chunks ---- */
 
-/* Parse the footer for the split with this number, and for others of its task. */
+/* Parses the footer for the split with this number, and for others of its task. */
 static void
 open_split(SplitQueue *queue, uint64_t number)
 {
@@ -257,7 +257,7 @@ open_split(SplitQueue *queue, uint64_t number)
 	}
 }
 
-/* Append a ReadRange for each chunk that is likely to be read, and sum them. */
+/* Appends a ReadRange for each chunk that is likely to be read, and sum them. */
 static uint64_t
 choose_chunks(const SplitQueue *queue, const QueuedSplit *split, int row_group,
 			  LakeBuffer *ranges)
@@ -327,7 +327,7 @@ may_qualify(const SplitQueue *queue, const QueuedSplit *split, int row_group)
 	return top_n_may_qualify(top_n->threshold, &best);
 }
 
-/* Queue the next split's next row group.  Returns false if it has no more. */
+/* Queues the next split's next row group.  Returns false if it has no more. */
 static bool
 add_group(SplitQueue *queue)
 {
@@ -371,7 +371,7 @@ update_uses(SplitQueue *queue, int64_t group_rows)
 	}
 }
 
-/* Release the row groups before the reader's new position. */
+/* Releases the row groups before the reader's new position. */
 static void
 pass_groups(SplitQueue *queue, uint64_t split, int row_group)
 {

@@ -22,13 +22,13 @@ typedef struct TaskRange
 } TaskRange;
 
 /*
- * Create a queue in arena, for a reader with the same options.  They are copied
+ * Creates a queue in arena, for a reader with the same options.  They are copied
  * as in task_reader_create(); options->deletes must be set.
  */
 extern SplitQueue *split_queue_create(LakeArena *arena,
 									  const TaskReaderOptions *options);
 
-/* Give the queue its full length at once, until split_queue_clear() is called. */
+/* Gives the queue its full length at once, until split_queue_clear() is called. */
 extern void split_queue_expect_all(SplitQueue *queue);
 
 /*
@@ -38,15 +38,15 @@ extern void split_queue_expect_all(SplitQueue *queue);
 extern bool split_queue_has_room(const SplitQueue *queue, int64_t limit);
 
 /*
- * Append a split, whose task is borrowed.  will_read is false if the scan does
+ * Appends a split, whose task is borrowed.  will_read is false if the scan does
  * not expect to open the file.
  */
 extern void split_queue_push(SplitQueue *queue, TaskRange range, bool will_read);
 
-/* Release the previous split and get the next, or return false if none is left. */
+/* Releases the previous split and get the next, or returns false if none is left. */
 extern bool split_queue_pop(SplitQueue *queue, TaskRange *range);
 
-/* Drop all splits and cancel their requests. */
+/* Drops all splits and cancel their requests. */
 extern void split_queue_clear(SplitQueue *queue);
 
 /* For the reader: report that it is about to filter and read a row group. */

@@ -32,12 +32,13 @@ has_fixed(const TaskColumns *set, int32_t id)
 static bool
 is_promoted(const LakeField *field, const Predicate *leaf)
 {
-	return leaf->type != NULL && !lake_type_is_nested(field->type) && field->initial_default == NULL &&
+	return leaf->type != NULL && !lake_type_is_nested(field->type) &&
+		field->initial_default == NULL &&
 		lake_type_layout(leaf->type) != lake_type_layout(field->type);
 }
 
 /*
- * Return the schema field that a leaf tests. If the schema has none, as for a
+ * Returns the schema field that a leaf tests. If the schema has none, as for a
  * metadata column, or leaves its type open, build one from the leaf.  Likewise
  * if time travel reads the column as the type that it was later promoted to.
  */
@@ -68,7 +69,7 @@ add_predicate_columns(TaskColumns *set, const Predicate *predicate)
 		set->fixed[set->fixed_count++] = leaf_field(set, predicate);
 }
 
-/* Return the top-level struct that contains a field, or NULL if it has none. */
+/* Returns the top-level struct that contains a field, or NULL if it has none. */
 static const LakeField *
 find_root(const TaskReaderOptions *options, const LakeField *field)
 {
@@ -79,7 +80,8 @@ find_root(const TaskReaderOptions *options, const LakeField *field)
 	/* A range of history can be read with columns that have been dropped. */
 	for (int i = options->schema_count; i >= 0; i--)
 	{
-		const LakeSchema *schema = i == options->schema_count ? options->schema : options->schemas[i];
+		const LakeSchema *schema = i == options->schema_count ? options->schema :
+			options->schemas[i];
 		int			index = lake_fields_find_member(schema->fields, schema->field_count, field->id);
 
 		if (index >= 0)
@@ -118,7 +120,7 @@ begin_column(TaskColumns *set, ReaderColumn *column)
 						set->task, set->options->truncate_nanoseconds);
 }
 
-/* Return the index of the column for a key part, adding it if necessary. */
+/* Returns the index of the column for a key part, adding it if necessary. */
 static int
 key_column(TaskColumns *set, const KeyPart *part)
 {
@@ -244,7 +246,7 @@ task_columns_begin_memory(TaskColumns *set)
 }
 
 /*
- * Build a column that the row buffer lacks: row numbers for _pos, else NULLs.
+ * Builds a column that the row buffer lacks: row numbers for _pos, else NULLs.
  */
 static const LakeVector *
 memory_column(TaskColumns *set, ReaderColumn *column, int64_t first,

@@ -44,7 +44,7 @@ typedef struct TaskColumns
 } TaskColumns;
 
 /*
- * Collect, in arena, the fields that every task reads. options is borrowed.
+ * Collects, in arena, the fields that every task reads. options is borrowed.
  * The caller resets task_arena between tasks.
  */
 extern void task_columns_init(TaskColumns *set, LakeArena *arena,
@@ -52,7 +52,7 @@ extern void task_columns_init(TaskColumns *set, LakeArena *arena,
 							  const TaskReaderOptions *options);
 
 /*
- * Map the columns to a task's data file; the arguments are borrowed. Throws
+ * Maps the columns to a task's data file; the arguments are borrowed. Throws
  * CORRUPT if the file is incompatible with a field.
  */
 extern void task_columns_begin(TaskColumns *set, const ScanTask *task,
@@ -60,23 +60,23 @@ extern void task_columns_begin(TaskColumns *set, const ScanTask *task,
 							   const TaskDeletes *deletes);
 
 /*
- * Create a reader in task_arena for the columns that the file stores. Returns
+ * Creates a reader in task_arena for the columns that the file stores. Returns
  * NULL if there are none.
  */
 extern ParquetReader *task_columns_open_parquet(TaskColumns *set);
 
-/* Prepare the columns for rows held in memory instead of a file. */
+/* Prepares the columns for rows held in memory instead of a file. */
 extern void task_columns_begin_memory(TaskColumns *set);
 
 /*
- * Point the columns at count rows in memory, starting at position first.
+ * Points the columns at count rows in memory, starting at position first.
  * columns has one borrowed vector per field of schema.
  */
 extern void task_columns_load_memory(TaskColumns *set, const LakeSchema *schema,
 									 const LakeVector *const *columns,
 									 int64_t first, uint32_t count);
 
-/* Find a requested or predicate column. Throws INTERNAL if there is none. */
+/* Finds a requested or predicate column. Throws INTERNAL if there is none. */
 extern ReaderColumn *task_columns_find(TaskColumns *set, int32_t field_id);
 
 #endif							/* LAKE_TASK_COLUMNS_H */

@@ -40,7 +40,7 @@ task_difference_create(LakeArena *arena, const TaskReaderOptions *options)
 	return difference;
 }
 
-/* Return the next equality delete file from index *i on, or NULL. */
+/* Returns the next equality delete file from index *i on, or NULL. */
 static const DeleteFile *
 next_equality(const ScanTask *task, int *i)
 {
@@ -77,7 +77,7 @@ has_same_keys(const ScanTask *a, const ScanTask *b)
 	return true;
 }
 
-/* Collect the positions of the rows that survive the other task's deletes. */
+/* Collects the positions of the rows that survive the other task's deletes. */
 static const LakeBitmap *
 find_live(TaskDifference *difference)
 {

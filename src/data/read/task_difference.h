@@ -13,7 +13,7 @@
 typedef struct TaskDifference TaskDifference;
 
 /*
- * Create the comparison state in arena. options is used as in
+ * Creates the comparison state in arena. options is used as in
  * task_reader_create(), except that columns, predicate and deletes are
  * ignored.
  */
@@ -21,7 +21,7 @@ extern TaskDifference *task_difference_create(LakeArena *arena,
 											  const TaskReaderOptions *options);
 
 /*
- * Restrict reader to the rows that are live in task but deleted in other, a
+ * Restricts reader to the rows that are live in task but deleted in other, a
  * task for the same data file. reader must have begun task and not read from
  * it yet. It borrows a bitmap that is valid until the next call. Throws the
  * errors of task_reader_begin().

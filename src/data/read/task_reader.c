@@ -166,7 +166,7 @@ has_deleted_rows(const TaskReader *reader)
 }
 
 /*
- * Select the consecutive row groups that start in the byte range [from, to).
+ * Selects the consecutive row groups that start in the byte range [from, to).
  */
 static void
 begin_row_groups(TaskReader *reader, int64_t from, int64_t to)
@@ -191,7 +191,7 @@ begin_row_groups(TaskReader *reader, int64_t from, int64_t to)
 	reader->counters.row_groups_total += (uint64_t) (end - first);
 }
 
-/* Start reading reader->schema, whose deletes have been loaded. */
+/* Starts reading reader->schema, whose deletes have been loaded. */
 static void
 begin_file(TaskReader *reader, int64_t from, int64_t to)
 {
@@ -213,7 +213,8 @@ begin_file(TaskReader *reader, int64_t from, int64_t to)
 }
 
 static void
-begin_memory(TaskReader *reader, RowBuffer *rows, uint64_t from, uint64_t to, int64_t first_position)
+begin_memory(TaskReader *reader, RowBuffer *rows, uint64_t from, uint64_t to,
+			 int64_t first_position)
 {
 	reader->rows = rows;
 	reader->rows_from = from;
@@ -223,7 +224,7 @@ begin_memory(TaskReader *reader, RowBuffer *rows, uint64_t from, uint64_t to, in
 	task_columns_begin_memory(&reader->columns);
 }
 
-/* Advance to the next part of a task with a merger. Returns false at the end. */
+/* Advances to the next part of a task with a merger. Returns false at the end. */
 static bool
 next_part(TaskReader *reader)
 {
@@ -363,7 +364,7 @@ task_reader_filter_rows(TaskReader *reader, const Predicate *predicate)
 													 load_for_predicate, reader);
 }
 
-/* Load the next batch from the row buffer. Returns false at the end. */
+/* Loads the next batch from the row buffer. Returns false at the end. */
 static bool
 next_memory(TaskReader *reader)
 {
@@ -388,7 +389,7 @@ next_memory(TaskReader *reader)
 
 /* ---- row groups ---- */
 
-/* Set the row ranges to read. Returns false to skip the whole row group. */
+/* Sets the row ranges to read. Returns false to skip the whole row group. */
 static bool
 filter_row_group(TaskReader *reader)
 {
@@ -440,7 +441,7 @@ passes_threshold(TaskReader *reader, const TopNBest *best)
 	return false;
 }
 
-/* Advance to the next row group that may match. Returns false at the end. */
+/* Advances to the next row group that may match. Returns false at the end. */
 static bool
 next_row_group(TaskReader *reader)
 {
@@ -470,7 +471,7 @@ next_row_group(TaskReader *reader)
 	return false;
 }
 
-/* Decode the next batch of an Avro file. Returns false at the end. */
+/* Decodes the next batch of an Avro file. Returns false at the end. */
 static bool
 next_avro_rows(TaskReader *reader)
 {
@@ -484,7 +485,7 @@ next_avro_rows(TaskReader *reader)
 }
 
 /*
- * Advance to the next row range if the current one is exhausted. Returns
+ * Advances to the next row range if the current one is exhausted. Returns
  * false at the end.
  */
 static bool
@@ -507,7 +508,7 @@ next_file_rows(TaskReader *reader)
 	return true;
 }
 
-/* Return the position in the task of the current batch's first row. */
+/* Returns the position in the task of the current batch's first row. */
 static int64_t
 batch_position(const TaskReader *reader)
 {
@@ -515,7 +516,7 @@ batch_position(const TaskReader *reader)
 		reader->group_first + reader->batch_start;
 }
 
-/* Load a column of the current batch on first use, without range checks. */
+/* Loads a column of the current batch on first use, without range checks. */
 static const LakeVector *
 load_column(TaskReader *reader, ReaderColumn *column)
 {
@@ -536,7 +537,7 @@ load_column(TaskReader *reader, ReaderColumn *column)
 }
 
 /*
- * Load a column by which rows are filtered. Throws if a value does not fit its
+ * Loads a column by which rows are filtered. Throws if a value does not fit its
  * type, unless the row is already known to be deleted.
  */
 static const LakeVector *
@@ -560,7 +561,7 @@ load_for_predicate(void *arg, int32_t field_id)
 						   task_columns_find(&reader->columns, field_id));
 }
 
-/* Mark the rows that match one set of equality delete keys. */
+/* Marks the rows that match one set of equality delete keys. */
 static void
 mark_keys(TaskReader *reader, ReaderKeys *keys)
 {
@@ -579,7 +580,7 @@ mark_keys(TaskReader *reader, ReaderKeys *keys)
 }
 
 /*
- * Mark the rows that the caller excluded by a bitmap or by rows_from. The
+ * Marks the rows that the caller excluded by a bitmap or by rows_from. The
  * mask must be clear on entry. Returns false, leaving it clear, if the caller
  * wants none of the batch.
  */
@@ -603,7 +604,7 @@ mark_excluded_rows(TaskReader *reader)
 	return true;
 }
 
-/* Fill the selection with the rows not deleted, and return their number. */
+/* Fills the selection with the rows not deleted, and returns their number. */
 static uint32_t
 apply_deletes(TaskReader *reader)
 {
@@ -640,7 +641,7 @@ apply_deletes(TaskReader *reader)
 	return left;
 }
 
-/* Apply deletes, predicate and threshold. Returns the number of rows left. */
+/* Applies deletes, predicate and threshold. Returns the number of rows left. */
 static uint32_t
 select_rows(TaskReader *reader, const uint32_t **selection)
 {
@@ -700,7 +701,7 @@ begin_batch(TaskReader *reader)
 		reader->columns.items[i].vector = NULL;
 }
 
-/* Begin the next batch of the current file or part. Returns false at its end. */
+/* Begins the next batch of the current file or part. Returns false at its end. */
 static bool
 next_rows(TaskReader *reader)
 {

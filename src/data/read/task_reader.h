@@ -66,21 +66,23 @@ typedef struct TaskMerger
 	TaskParts  *(*open) (const ScanTask *task, LakeArena *arena, const TaskReaderOptions *options);
 
 	/* Returns the number of row positions, including the deleted ones. */
-	int64_t		(*count_rows) (const struct TaskMerger *merger, LakeArena *arena, ObjectStore *store);
+	int64_t		(*count_rows) (const struct TaskMerger *merger, LakeArena *arena,
+							   ObjectStore *store);
 
 	/* Calls lake_file_check_ahead() for each file. */
-	void		(*check_ahead) (const struct TaskMerger *merger, LakeArena *arena, ObjectStore *store);
+	void		(*check_ahead) (const struct TaskMerger *merger, LakeArena *arena,
+								ObjectStore *store);
 } TaskMerger;
 
 /*
- * Create a reader in arena. The options struct is copied, but the objects it
+ * Creates a reader in arena. The options struct is copied, but the objects it
  * points to must outlive the reader.
  */
 extern TaskReader *task_reader_create(LakeArena *arena,
 									  const TaskReaderOptions *options);
 
 /*
- * End any previous task, open the task's data file and load its deletes. task
+ * Ends any previous task, opens the task's data file and loads its deletes. task
  * is borrowed. Throws MISSING if a file does not exist, UNSUPPORTED for ORC
  * files, and CORRUPT if a file is damaged or incompatible with the
  * columns.
@@ -101,7 +103,7 @@ extern void task_reader_begin_range(TaskReader *reader, const ScanTask *task,
 									int64_t from, int64_t to);
 
 /*
- * End any previous task and start reading rows [from, to) of a row buffer.
+ * Ends any previous task and starts reading rows [from, to) of a row buffer.
  * Columns are matched by field ID, and positions are row numbers. The buffer
  * is borrowed, and its first "to" rows must not change during the read.
  */
@@ -109,21 +111,21 @@ extern void task_reader_begin_rows(TaskReader *reader, RowBuffer *rows,
 								   uint64_t from, uint64_t to);
 
 /*
- * Restrict the rows begun by task_reader_begin_rows() to those that match a
+ * Restricts the rows begun by task_reader_begin_rows() to those that match a
  * normalized predicate, which is borrowed. It may test only options.columns.
  */
 extern void task_reader_filter_rows(TaskReader *reader,
 									const Predicate *predicate);
 
 /*
- * Restrict the current task to the given row positions. Call this before
+ * Restricts the current task to the given row positions. Call this before
  * reading the first batch. The bitmap is borrowed.
  */
 extern void task_reader_select(TaskReader *reader,
 							   const LakeBitmap *positions);
 
 /*
- * Exclude the given row positions in addition to the current task's deletes.
+ * Excludes the given row positions in addition to the current task's deletes.
  * Call this before reading the first batch. The bitmap is borrowed and
  * replaces any passed earlier.
  */
@@ -131,7 +133,7 @@ extern void task_reader_delete(TaskReader *reader,
 							   const LakeBitmap *positions);
 
 /*
- * Return the positions that position deletes and deletion vectors remove from
+ * Returns the positions that position deletes and deletion vectors remove from
  * the current file, or NULL if there are none. The bitmap is valid until the
  * task ends.
  */
@@ -141,20 +143,20 @@ extern const LakeBitmap *task_reader_positions(const TaskReader *reader);
 extern void task_check_count(const ScanTask *task, int64_t rows);
 
 /*
- * Call task_check_count() for the file that was begun last. An Avro file is
+ * Calls task_check_count() for the file that was begun last. An Avro file is
  * checked as it is read.
  */
 extern void task_reader_check_count(const TaskReader *reader);
 
 /*
- * Fetch the next batch in which at least one row survives the deletes and the
+ * Fetches the next batch in which at least one row survives the deletes and the
  * predicate. Returns false at the end of the task or range. The reader owns
  * the selection, which is valid until the next call.
  */
 extern bool task_reader_next(TaskReader *reader, LakeBatch *batch);
 
 /*
- * Return a column (an index into options.columns) of the current batch,
+ * Returns a column (an index into options.columns) of the current batch,
  * decoding it on first use. The vector has the layout defined in batch.h and
  * is valid until the next batch or task. Unselected rows are undefined.
  * Throws OUT_OF_RANGE or DATETIME if a selected value does not fit the
@@ -170,7 +172,7 @@ extern const LakeVector *task_reader_column_rows(TaskReader *reader, int column,
 												 const uint32_t *selection,
 												 uint32_t count);
 
-/* Return the counters accumulated over all tasks. The reader owns them. */
+/* Returns the counters accumulated over all tasks. The reader owns them. */
 extern const TaskReaderCounters *task_reader_counters(const TaskReader *reader);
 
 #endif							/* LAKE_TASK_READER_H */

@@ -39,7 +39,7 @@ struct Unshredder
 	LakeVector	result;
 };
 
-/* Return the variant type of a column, or PRIMITIVE_NULL if there is none. */
+/* Returns the variant type of a column, or PRIMITIVE_NULL if there is none. */
 static PrimitiveType
 primitive_type(const ParquetField *field)
 {
@@ -86,7 +86,7 @@ primitive_type(const ParquetField *field)
 	}
 }
 
-/* Return the position of a group's field, or -1. */
+/* Returns the position of a group's field, or -1. */
 static int
 find_part(const ParquetField *group, const char *name, bool is_binary)
 {
@@ -151,7 +151,7 @@ unshredder_create(LakeArena *arena, const ParquetField *group)
 	return unshredder;
 }
 
-/* Return the child vector at index, or NULL if the row has no value there. */
+/* Returns the child vector at index, or NULL if the row has no value there. */
 static const LakeVector *
 present_part(const LakeVector *vector, int index, uint32_t row)
 {
@@ -201,7 +201,7 @@ load_integer(VectorLayout layout, const void *slot)
 		layout == VECTOR_I64 ? *(const int64_t *) slot : *(const LakeInt128 *) slot;
 }
 
-/* Append a shredded primitive.  Returns false if it does not fit its type. */
+/* Appends a shredded primitive.  Returns false if it does not fit its type. */
 static bool
 put_primitive(VariantBuilder *builder, const ShreddedGroup *group, const void *slot)
 {
@@ -240,7 +240,7 @@ put_primitive(VariantBuilder *builder, const ShreddedGroup *group, const void *s
 	return true;
 }
 
-/* Append the members of an object that were not shredded, and count them. */
+/* Appends the members of an object that were not shredded, and counts them. */
 static uint32_t
 put_encoded_members(Unshredder *unshredder, const ShreddedGroup *group, LakeBytes value)
 {
@@ -321,7 +321,7 @@ put_array(Unshredder *unshredder, const ShreddedGroup *element, const LakeVector
 	variant_end_container(builder, false, list->offsets[row + 1] - list->offsets[row]);
 }
 
-/* Append the value of a group, or return false if it is missing. */
+/* Appends the value of a group, or returns false if it is missing. */
 static bool
 put_group(Unshredder *unshredder, const ShreddedGroup *group, const LakeVector *vector,
 		  uint32_t row)
@@ -348,7 +348,7 @@ put_group(Unshredder *unshredder, const ShreddedGroup *group, const LakeVector *
 	return true;
 }
 
-/* Return the value of a row that is not NULL. */
+/* Returns the value of a row that is not NULL. */
 static LakeBytes
 unshred_row(Unshredder *unshredder, const LakeVector *vector, uint32_t row)
 {

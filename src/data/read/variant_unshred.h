@@ -9,14 +9,14 @@
 typedef struct Unshredder Unshredder;
 
 /*
- * Prepare to read a variant group, shredded or not.  Allocates in arena and
+ * Prepares to read a variant group, shredded or not.  Allocates in arena and
  * borrows group.  Throws CORRUPT if its schema violates VariantShredding.md in
  * the Parquet specification.
  */
 extern Unshredder *unshredder_create(LakeArena *arena, const ParquetField *group);
 
 /*
- * Convert a vector of the group to a struct of metadata and value.  The result
+ * Converts a vector of the group to a struct of metadata and value.  The result
  * borrows from vector and is valid until the next call.  Throws CORRUPT if the
  * parts of a value conflict, and LIMIT if the values are too large.
  */

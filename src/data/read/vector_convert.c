@@ -89,7 +89,7 @@ vector_value_to_slot(const LakeType *type, const LakeValue *value, void *slot)
 }
 
 /*
- * Assign a dictionary ID. These count down from the maximum to avoid the
+ * Assigns a dictionary ID. These count down from the maximum to avoid the
  * Parquet reader's IDs, which count up.
  */
 static uint64_t
@@ -185,7 +185,7 @@ vector_converter_check_calendar(VectorConverter *converter, const ParquetFile *f
 }
 
 /*
- * Ensure that *buffer has at least size bytes. Growing it replaces the
+ * Ensures that *buffer has at least size bytes. Growing it replaces the
  * contents with zeros.
  */
 static void
@@ -200,7 +200,7 @@ reserve(LakeArena *arena, void **buffer, size_t *capacity, size_t size)
 	*capacity = size;
 }
 
-/* Ensure that a constant's null flags and codes cover count rows. */
+/* Ensures that a constant's null flags and codes cover count rows. */
 static void
 fill_constant(VectorConverter *converter, uint32_t count)
 {
@@ -248,7 +248,7 @@ apply_constant(VectorConverter *converter, uint32_t count)
 	return result;
 }
 
-/* Repeat the initial default of a nested field, reusing the last result. */
+/* Repeats the initial default of a nested field, reusing the last result. */
 static const LakeVector *
 apply_nested_default(VectorConverter *converter, uint32_t count)
 {
@@ -406,7 +406,7 @@ vector_converter_load(VectorConverter *converter, const LakeVector *vector,
 	return apply_primitive(converter, vector);
 }
 
-/* Throw if the input row, or a value nested in it, does not fit its type. */
+/* Throws if the input row, or a value nested in it, does not fit its type. */
 static void
 check_row(VectorConverter *converter, uint32_t row)
 {

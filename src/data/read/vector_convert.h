@@ -16,14 +16,14 @@ typedef union ScalarSlot
 	uint8_t		bytes[sizeof(LakeInt128)];
 } ScalarSlot;
 
-/* Store a non-NULL value in the layout of its type, borrowing any bytes. */
+/* Stores a non-NULL value in the layout of its type, borrowing any bytes. */
 extern void vector_value_to_slot(const LakeType *type, const LakeValue *value, void *slot);
 
 /* Converts the vectors of a Parquet column to the requested type. */
 typedef struct VectorConverter VectorConverter;
 
 /*
- * Create a converter in arena; map is borrowed. truncate_nanoseconds allows
+ * Creates a converter in arena; map is borrowed. truncate_nanoseconds allows
  * rounding down to microseconds. Throws CORRUPT if the file's type cannot be
  * read as the requested type.
  */
@@ -32,13 +32,13 @@ extern VectorConverter *vector_converter_create(LakeArena *arena,
 												bool truncate_nanoseconds);
 
 /*
- * Treat the values that are wrong because file is in Spark's legacy calendar as not
+ * Treats the values that are wrong because file is in Spark's legacy calendar as not
  * fitting, at any depth.  They throw UNSUPPORTED.  file may be NULL.
  */
 extern void vector_converter_check_calendar(VectorConverter *converter, const ParquetFile *file);
 
 /*
- * Convert count rows. vector holds the values of map->source, or is NULL if
+ * Converts count rows. vector holds the values of map->source, or is NULL if
  * there is no source. The result may borrow from vector and is valid until
  * the next call. Throws OUT_OF_RANGE or DATETIME if a value does not fit.
  */
@@ -56,7 +56,7 @@ extern const LakeVector *vector_converter_load(VectorConverter *converter,
 											   uint32_t count);
 
 /*
- * Throw OUT_OF_RANGE or DATETIME if one of count selected rows of the last
+ * Throws OUT_OF_RANGE or DATETIME if one of count selected rows of the last
  * loaded vector does not fit. A NULL selection means the first count rows.
  */
 extern void vector_converter_check(VectorConverter *converter,
@@ -73,7 +73,7 @@ extern void vector_converter_check_live(VectorConverter *converter,
 										const uint8_t *deleted, uint32_t count);
 
 /*
- * Convert one non-NULL row of a primitive source vector to *value, which
+ * Converts one non-NULL row of a primitive source vector to *value, which
  * borrows any bytes from vector. Returns false if the value does not fit, or if
  * it is a number that would become text, and so lose its order.
  */

@@ -20,7 +20,7 @@ is_null(VectorCell cell)
 }
 
 /*
- * Return the number of entries that a nested value has in each child vector.
+ * Returns the number of entries that a nested value has in each child vector.
  */
 static uint32_t
 length_of(VectorCell cell)
@@ -130,7 +130,7 @@ find_hidden_value(VectorCell old, const LakeType *type)
 	return NULL;
 }
 
-/* Append the merged fields or elements of a value that was just started. */
+/* Appends the merged fields or elements of a value that was just started. */
 static MergeResult
 merge_children(VectorBuilder *builder, VectorCell old, VectorCell given,
 			   const LakeField **field)

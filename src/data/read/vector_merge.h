@@ -24,7 +24,7 @@ typedef enum MergeResult
 } MergeResult;
 
 /*
- * Merge given into old and append a copy of the result, of old.type, to
+ * Merges given into old and appends a copy of the result, of old.type, to
  * builder.
  *
  * given.type is old.type with some struct fields omitted, at any depth.

@@ -271,7 +271,8 @@ remove_delete_files(RewriteBuilder *builder)
 	{
 		const DeleteFile *file = live->live_deletes[i];
 		bool		is_vector = file->kind == DELETE_VECTOR;
-		RemovedFile removed = {.path = file->path, .is_deletes = true, .content_offset = is_vector ? file->content_offset : -1};
+		RemovedFile removed = {.path = file->path, .is_deletes = true,
+		.content_offset = is_vector ? file->content_offset : -1};
 
 		if (!add_new_file(decided, &key, file))
 			continue;

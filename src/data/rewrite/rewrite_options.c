@@ -149,7 +149,8 @@ rewrite_options_parse(LakeArena *arena, RewriteKind kind, const WriteOptions *wr
 						"Use CALL lake.maintain(), which commits each partition separately.",
 						"option \"partial-progress.enabled\" is not supported");
 	if (unread->count > 0 && strchr(unread->items[0].key, '_') != NULL)
-		lake_throw_hint(LAKE_ERROR_INVALID, "Option names are written with hyphens, not underscores.",
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Option names are written with hyphens, not underscores.",
 						"unrecognized option \"%s\"", unread->items[0].key);
 	if (unread->count > 0)
 		lake_throw(LAKE_ERROR_INVALID, "unrecognized option \"%s\"", unread->items[0].key);

@@ -56,7 +56,8 @@ write_bytes(LakeTempFile *file, uint64_t offset, const uint8_t *data, size_t siz
 	for (size_t done = 0; done < size; done += IO_BYTES)
 	{
 		lake_check_interrupts();
-		lake_temp_write(file, offset + done, data + done, size - done < IO_BYTES ? size - done : IO_BYTES);
+		lake_temp_write(file, offset + done, data + done,
+						size - done < IO_BYTES ? size - done : IO_BYTES);
 	}
 }
 

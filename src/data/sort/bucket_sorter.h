@@ -40,7 +40,7 @@ parse_record(const uint8_t *start)
 	return record;
 }
 
-/* Return the bucket of a hash, if there are 2^bits buckets. */
+/* Returns the bucket of a hash, if there are 2^bits buckets. */
 static inline size_t
 hash_bucket(uint32_t hash, int bits)
 {
@@ -50,16 +50,16 @@ hash_bucket(uint32_t hash, int bits)
 typedef struct BucketSorter BucketSorter;
 
 /*
- * Create a sorter in a child of arena.  It uses about "memory" bytes, but needs at
+ * Creates a sorter in a child of arena.  It uses about "memory" bytes, but needs at
  * least a megabyte and room for the largest records.
  */
 extern BucketSorter *bucket_sorter_create(LakeArena *arena, size_t memory);
 
-/* Add a copy of some whole records. */
+/* Adds a copy of some whole records. */
 extern void bucket_sorter_add(BucketSorter *sorter, LakeBytes records);
 
 /*
- * Write all records to an empty file, and destroy the sorter.  The records of a
+ * Writes all records to an empty file, and destroy the sorter.  The records of a
  * bucket stay in their order.  Returns, in arena, the offset of each of the 2^*bits
  * buckets and of the end.  *peak_memory is set to the bytes that were needed.
  */

@@ -55,7 +55,7 @@ typedef struct RunFile
 {
 	LakeArena  *arena;
 	LakeTempFile *file;
-	LAKE_ARRAY(uint64_t) ends; /* end offset of each run */
+	LAKE_ARRAY(uint64_t) ends;		/* end offset of each run */
 	uint64_t	size;			/* bytes written, excluding the write buffer */
 } RunFile;
 

@@ -55,7 +55,7 @@ struct RowCache
 	bool		resident_is_full;
 	/* Records in memory, or a buffer for writing or reading the file. */
 	LakeBuffer	records;
-	LAKE_ARRAY(size_t) segments; /* offset of every SEGMENT_ROWS-th record */
+	LAKE_ARRAY(size_t) segments;	/* offset of every SEGMENT_ROWS-th record */
 	BucketSorter *sorter;		/* receives the records with keys instead */
 	LakeTempFile *file;			/* NULL if everything is in memory */
 	uint64_t	file_size;
@@ -131,7 +131,7 @@ value_word(const LakeType *type, const LakeValue *value)
 						[column.dict != NULL ? column.codes[row] : row])); \
 	}
 
-/* Add a key to the hashes of the selected rows, like value_word() would. */
+/* Adds a key to the hashes of the selected rows, like value_word() would. */
 static void
 hash_column(LakeVector column, const LakeBatch *batch, uint32_t *hashes)
 {
@@ -171,7 +171,7 @@ bucket_of(const RowCache *cache, uint32_t hash)
 	return hash_bucket(hash, cache->bucket_bits);
 }
 
-/* Return the leaf with the given operator that every matching row satisfies. */
+/* Returns the leaf with the given operator that every matching row satisfies. */
 static const Predicate *
 find_condition(const Predicate *predicate, PredicateOp op, int32_t field_id)
 {
@@ -258,7 +258,7 @@ spill(RowCache *cache)
 	}
 }
 
-/* Read ahead until "size" bytes are buffered, or the range is exhausted. */
+/* Reads ahead until "size" bytes are buffered, or the range is exhausted. */
 static void
 read_ahead(RowCache *cache, size_t size)
 {
@@ -282,7 +282,7 @@ read_ahead(RowCache *cache, size_t size)
 	cache->read_from += size;
 }
 
-/* Prepare to read a range of the file, or else all records in memory. */
+/* Prepares to read a range of the file, or else all records in memory. */
 static void
 begin_reading(RowCache *cache, uint64_t from, uint64_t to)
 {
@@ -337,7 +337,7 @@ row_cache_create(LakeArena *arena, const LakeSchema *schema,
 	return cache;
 }
 
-/* Keep rows as vectors while they fit, and return their number. */
+/* Keeps rows as vectors while they fit, and returns their number. */
 static uint32_t
 add_resident(RowCache *cache, const LakeVector *const *columns, const LakeBatch *batch)
 {
@@ -385,7 +385,7 @@ row_cache_add(RowCache *cache, const LakeVector *const *columns, const LakeBatch
 	cache->counters.rows += batch->selected_count;
 }
 
-/* Choose the smallest power of two that gives at least "count" buckets. */
+/* Chooses the smallest power of two that gives at least "count" buckets. */
 static size_t
 set_buckets(RowCache *cache, uint64_t count)
 {
@@ -394,7 +394,7 @@ set_buckets(RowCache *cache, uint64_t count)
 	return (size_t) 1 << cache->bucket_bits;
 }
 
-/* Link the records in [from, to) into their buckets, the last one first. */
+/* Links the records in [from, to) into their buckets, the last one first. */
 static void
 link_segment(RowCache *cache, size_t from, size_t to)
 {
@@ -478,7 +478,7 @@ compare_hashes(const void *a, const void *b)
 }
 
 /*
- * Hash each combination of the values that the predicate allows for the keys.
+ * Hashes each combination of the values that the predicate allows for the keys.
  * Returns false if it allows too many.
  */
 static bool
@@ -526,7 +526,7 @@ row_cache_search(RowCache *cache, const Predicate *predicate)
 	begin_reading(cache, 0, cache->finds_all ? cache->file_size : 0);
 }
 
-/* Advance to the next hash whose records have not been returned yet. */
+/* Advances to the next hash whose records have not been returned yet. */
 static bool
 next_hash(RowCache *cache)
 {
@@ -586,7 +586,8 @@ row_cache_next(RowCache *cache)
 		return cache->resident;
 	}
 	row_buffer_reuse(cache->result);
-	for (; rows < cache->result_rows && bytes < MAX_RESULT_BYTES && next_record(cache, &record); rows++)
+	for (; rows < cache->result_rows && bytes < MAX_RESULT_BYTES &&
+		 next_record(cache, &record); rows++)
 	{
 		row_unpack(cache->result, record.row);
 		bytes += record.size;

@@ -21,7 +21,7 @@ typedef struct RowCacheCounters
 } RowCacheCounters;
 
 /*
- * Create an empty cache in arena for rows of schema, which is borrowed. The
+ * Creates an empty cache in arena for rows of schema, which is borrowed. The
  * keys are the fields that a normalized predicate compares for equality with
  * one value or a list; there are none if it is NULL or has no such condition.
  *
@@ -31,22 +31,22 @@ typedef struct RowCacheCounters
 extern RowCache *row_cache_create(LakeArena *arena, const LakeSchema *schema,
 								  const Predicate *example, size_t memory);
 
-/* Copy the selected rows of a batch, given one vector per field. */
+/* Copies the selected rows of a batch, given one vector per field. */
 extern void row_cache_add(RowCache *cache, const LakeVector *const *columns,
 						  const LakeBatch *batch);
 
-/* Index the rows. Call this once, after the last row_cache_add(). */
+/* Indexes the rows. Call this once, after the last row_cache_add(). */
 extern void row_cache_finish(RowCache *cache);
 
 /*
- * Start a search for the rows that may match a normalized predicate, or for
+ * Starts a search for the rows that may match a normalized predicate, or for
  * all rows if it is NULL. The caller must test the rows itself. A predicate
  * that does not restrict every key to a few values finds all rows.
  */
 extern void row_cache_search(RowCache *cache, const Predicate *predicate);
 
 /*
- * Return a buffer with the next rows of the search, or NULL at the end. The
+ * Returns a buffer with the next rows of the search, or NULL at the end. The
  * cache owns the buffer, which is valid until the next call. Rows with equal
  * keys are returned in the order in which they were added.
  */
@@ -55,7 +55,7 @@ extern RowBuffer *row_cache_next(RowCache *cache);
 /* Is the field with this zero-based position a key? */
 extern bool row_cache_is_key(const RowCache *cache, int field);
 
-/* Return the counters, which the cache owns. */
+/* Returns the counters, which the cache owns. */
 extern const RowCacheCounters *row_cache_counters(const RowCache *cache);
 
 #endif							/* LAKE_ROW_CACHE_H */

@@ -43,7 +43,7 @@ struct DataWriter
 	const LakeValue *no_values; /* all-NULL tuple for the default spec */
 	uint32_t   *numbers;		/* partition number of each row */
 	uint32_t   *sorted;			/* row numbers, grouped by partition */
-	LAKE_ARRAY(uint32_t) touched; /* numbers of partitions with rows */
+	LAKE_ARRAY(uint32_t) touched;	/* numbers of partitions with rows */
 	RowBuffer  *gathered;		/* buffer for write_gathered, or NULL */
 };
 

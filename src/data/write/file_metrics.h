@@ -15,21 +15,21 @@ extern const ColumnWriteOptions *write_options_column(const WriteOptions *write,
 													  int32_t field_id);
 
 /*
- * Record the row count, size and row groups of a finished file, allocating in
+ * Records the row count, size and row groups of a finished file, allocating in
  * arena.
  */
 extern void file_totals_set(LakeArena *arena, WrittenFile *file,
 							const ParquetTotals *totals);
 
 /*
- * Record the totals of a finished file and the column metrics that the write
+ * Records the totals of a finished file and the column metrics that the write
  * options request, allocating in arena.
  */
 extern void file_metrics_set(LakeArena *arena, WrittenFile *file,
 							 const WriteOptions *write,
 							 const ParquetTotals *totals);
 
-/* Set a column's bounds, in arena.  One that cannot be truncated is omitted. */
+/* Sets a column's bounds, in arena.  One that cannot be truncated is omitted. */
 extern void file_metrics_set_bounds(LakeArena *arena, ColumnMetrics *metrics,
 									const LakeType *type, const ColumnWriteOptions *options,
 									LakeValue lower, LakeValue upper);

@@ -64,7 +64,7 @@ typedef struct OpenFiles
 	int			column_count;
 	const ParquetField *const *fields;
 	ParquetWriterOptions parquet;
-	LAKE_ARRAY(WriterPartition *) partitions; /* by number */
+	LAKE_ARRAY(WriterPartition *) partitions;	/* by number */
 	LakeBuffer	files;			/* WrittenFile pointers, in creation order */
 	/* sums of the partitions' held and empty bytes */
 	size_t		held;

@@ -21,7 +21,7 @@ extern const ParquetField *parquet_fields_create(LakeArena *arena,
 extern void parquet_fields_keep_names(const ParquetField *group, const LakeType *type);
 
 /*
- * Return the index of the leaf column with field_id, or -1 if there is none.
+ * Returns the index of the leaf column with field_id, or -1 if there is none.
  */
 extern int	parquet_fields_leaf(const ParquetField *const *fields, int count,
 								int32_t field_id);

@@ -24,7 +24,7 @@ extern void partition_check_last_row(const LakePartitionSpec *spec,
 typedef struct PartitionRows PartitionRows;
 
 /*
- * Prepare, in arena, to partition rows of schema by spec; both are borrowed.
+ * Prepares, in arena, to partition rows of schema by spec; both are borrowed.
  * Throws UNSUPPORTED if a source column is missing from schema.
  */
 extern PartitionRows *partition_rows_create(LakeArena *arena,
@@ -32,7 +32,7 @@ extern PartitionRows *partition_rows_create(LakeArena *arena,
 											const LakePartitionSpec *spec);
 
 /*
- * Compute the keys, as defined by partition_values_key(), of count rows (at
+ * Computes the keys, as defined by partition_values_key(), of count rows (at
  * most BATCH_MAX_ROWS). The rows are those in selection or, if that is NULL,
  * consecutive rows starting at first. The result is valid until the next
  * call.
@@ -43,7 +43,7 @@ extern KeyRows partition_rows_keys(PartitionRows *rows,
 								   uint32_t count);
 
 /*
- * Return the tuple of one row of the last partition_rows_keys() call. The
+ * Returns the tuple of one row of the last partition_rows_keys() call. The
  * values may borrow from the columns.
  */
 extern const LakeValue *partition_rows_tuple(PartitionRows *rows,

@@ -19,11 +19,13 @@ check_primitive(const char *column, const LakeType *type, const void *slot)
 	{
 		if (value.bytes.len > (size_t) type->limit &&
 			text_prefix(value.bytes, (size_t) type->limit) < value.bytes.len)
-			lake_throw(LAKE_ERROR_TOO_LONG, "value too long for lake column \"%s\", whose maximum length is %d",
+			lake_throw(LAKE_ERROR_TOO_LONG,
+					   "value too long for lake column \"%s\", whose maximum length is %d",
 					   column, type->limit);
 	}
 	else if (value.i < -(1 << (type->limit - 1)) || value.i >= 1 << (type->limit - 1))
-		lake_throw(LAKE_ERROR_OUT_OF_RANGE, "value out of range for lake column \"%s\", which has %d-bit integers",
+		lake_throw(LAKE_ERROR_OUT_OF_RANGE,
+				   "value out of range for lake column \"%s\", which has %d-bit integers",
 				   column, type->limit);
 }
 

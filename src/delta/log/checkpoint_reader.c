@@ -216,7 +216,8 @@ visit_files(LakeArena *scratch, ActionKind kind, Column parent, ActionVisitor *v
 {
 	Column		path = child_named(parent, "path");
 	Column		size = child_named(parent, "size");
-	Column		time = child_named(parent, kind == ACTION_ADD ? "modificationTime" : "deletionTimestamp");
+	Column		time = child_named(parent,
+								   kind == ACTION_ADD ? "modificationTime" : "deletionTimestamp");
 	Column		partition = child_named(parent, "partitionValues");
 	Column		stats = child_named(parent, "stats");
 	Column		parsed = child_named(parent, "stats_parsed");
@@ -383,7 +384,8 @@ void
 checkpoint_list_sidecars(ObjectStore *store, const char *table_location,
 						 const LogCheckpoint *checkpoint, LakeBuffer *locations)
 {
-	SidecarFinder finder = {.base = {ACTION_BIT(ACTION_SIDECAR), find_sidecar}, .locations = *locations};
+	SidecarFinder finder = {.base = {ACTION_BIT(ACTION_SIDECAR), find_sidecar},
+	.locations = *locations};
 
 	finder.directory = log_file_location(locations->arena, table_location, "_sidecars");
 	for (int i = 0; i < checkpoint->part_count; i++)

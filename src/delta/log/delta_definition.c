@@ -41,7 +41,8 @@ parse_features(LakeArena *arena, LakeJson *list)
 	Properties *features = properties_create(arena);
 
 	for (size_t i = 0; list != NULL && i < json_array_count(list, "list of features"); i++)
-		properties_set(features, (const char *) json_string(json_array_at(list, i), "feature").data, "");
+		properties_set(features, (const char *) json_string(json_array_at(list, i), "feature").data,
+					   "");
 	return features;
 }
 
@@ -63,7 +64,8 @@ parse_protocol(LakeArena *arena, LakeJson *json)
 		const char *name = protocol.reader_features->items[i].key;
 
 		if (!can_read_feature(name))
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "Delta reader feature \"%s\" is not supported", name);
+			lake_throw(LAKE_ERROR_UNSUPPORTED, "Delta reader feature \"%s\" is not supported",
+					   name);
 	}
 	return protocol;
 }
@@ -113,7 +115,8 @@ find_mapping_mode(const DeltaDefinition *definition)
 	if (text_equal_ignore_case(mode, "name"))
 		return MAPPING_NAME;
 	if (!text_equal_ignore_case(mode, "id"))
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Delta column mapping mode \"%s\" is not supported", mode);
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "Delta column mapping mode \"%s\" is not supported",
+				   mode);
 	return MAPPING_ID;
 }
 
@@ -162,7 +165,8 @@ find_partition_source(const LakeSchema *schema, const char *name)
 	if (field == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "partition column \"%s\" is not in the Delta schema", name);
 	if (value_form(field->type) == VALUE_NONE)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "type of Delta partition column \"%s\" is not supported", name);
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "type of Delta partition column \"%s\" is not supported",
+				   name);
 	return field;
 }
 
@@ -181,7 +185,8 @@ parse_partition_columns(LakeArena *arena, DeltaDefinition *definition, LakeJson 
 	bytes_map_init(&ids, arena);
 	for (size_t i = 0; i < count; i++)
 	{
-		const char *name = (const char *) json_string(json_array_at(names, i), "partition column").data;
+		const char *name = (const char *) json_string(json_array_at(names, i),
+													  "partition column").data;
 		const LakeField *field = find_partition_source(&schema->logical, name);
 		LakeBytes	id = {(const uint8_t *) &field->id, sizeof field->id};
 
@@ -234,7 +239,8 @@ definition_parse(LakeArena *arena, LakeBytes protocol, LakeBytes metadata)
 	definition->configuration = properties_create(arena);
 	properties_overlay_json(definition->configuration, json_find(json, "configuration"));
 	definition->mode = find_mapping_mode(definition);
-	definition->prefix_length = definition_number(definition, "delta.dataSkippingStringPrefixLength",
+	definition->prefix_length = definition_number(definition,
+												  "delta.dataSkippingStringPrefixLength",
 												  DEFAULT_PREFIX_LENGTH);
 	if (definition->prefix_length > DEFAULT_PREFIX_LENGTH)
 		definition->prefix_length = DEFAULT_PREFIX_LENGTH;	/* older files may have
@@ -320,8 +326,10 @@ definition_parse_partition(const DeltaDefinition *definition, LakeArena *arena, 
 		{
 			if (definition->partition_columns[i] == column &&
 				!delta_parse_value(arena, spec->fields[i].result_type, text, &values[i]))
-				lake_throw(LAKE_ERROR_CORRUPT, "partition value for Delta column \"%s\" is not a valid %s",
-						   spec->fields[i].name, lake_type_text(arena, spec->fields[i].result_type));
+				lake_throw(LAKE_ERROR_CORRUPT,
+						   "partition value for Delta column \"%s\" is not a valid %s",
+						   spec->fields[i].name,
+						   lake_type_text(arena, spec->fields[i].result_type));
 		}
 	}
 	return values;

@@ -106,7 +106,8 @@ is_supported_change(const char *from_name, const char *to_name)
 	LakeType	from = {0};
 	LakeType	to = {0};
 
-	return find_primitive(from_name, &from) && find_primitive(to_name, &to) && delta_type_widens(&from, &to);
+	return find_primitive(from_name, &from) && find_primitive(to_name, &to) &&
+		delta_type_widens(&from, &to);
 }
 
 /* Returns whether a field's type was ever widened. */
@@ -200,8 +201,10 @@ set_string_lengths(LakeType *type, const char **text)
 static void
 find_string_lengths(SchemaParser *parser, LakeJson *metadata, const LakeField *field)
 {
-	LakeJson   *declared = metadata == NULL ? NULL : json_find(metadata, "__CHAR_VARCHAR_TYPE_STRING");
-	const char *text = json_kind(declared) == JSON_STRING ? (const char *) json_string(declared, "type").data : "";
+	LakeJson   *declared = metadata == NULL ? NULL :
+		json_find(metadata, "__CHAR_VARCHAR_TYPE_STRING");
+	const char *text = json_kind(declared) == JSON_STRING ?
+		(const char *) json_string(declared, "type").data : "";
 
 	if (declared == NULL)
 		return;
@@ -267,7 +270,8 @@ parse_field(SchemaParser *parser, LakeJson *json, int32_t parent_id, LakeField *
 	logical->name = physical->name = lake_strdup(parser->arena, json_get_string(json, "name"));
 	logical->required = is_false(json_find(json, "nullable"), "nullable");
 	if (json_kind(comment) == JSON_STRING)
-		logical->doc = lake_strdup(parser->arena, (const char *) json_string(comment, "comment").data);
+		logical->doc = lake_strdup(parser->arena,
+								   (const char *) json_string(comment, "comment").data);
 	if (parser->mode != MAPPING_NONE)
 	{
 		metadata = json_get(json, "metadata");
@@ -285,7 +289,8 @@ parse_field(SchemaParser *parser, LakeJson *json, int32_t parent_id, LakeField *
 }
 
 static void
-parse_struct(SchemaParser *parser, LakeJson *json, int32_t id, LakeType *logical, LakeType *physical)
+parse_struct(SchemaParser *parser, LakeJson *json, int32_t id, LakeType *logical,
+			 LakeType *physical)
 {
 	LakeJson   *fields = json_get(json, "fields");
 	size_t		count = json_array_count(fields, "fields");
@@ -299,9 +304,11 @@ parse_struct(SchemaParser *parser, LakeJson *json, int32_t id, LakeType *logical
 	{
 		LakeField  *stored = &physical->fields[i];
 
-		was_widened[i] = parse_field(parser, json_array_at(fields, i), id, &logical->fields[i], stored);
+		was_widened[i] = parse_field(parser, json_array_at(fields, i), id, &logical->fields[i],
+									 stored);
 		if (bytes_map_find(&names, text_as_bytes(stored->name)) != NULL)
-			lake_throw(LAKE_ERROR_CORRUPT, "Delta schema has two fields named \"%s\"", stored->name);
+			lake_throw(LAKE_ERROR_CORRUPT, "Delta schema has two fields named \"%s\"",
+					   stored->name);
 		bytes_map_add(&names, text_as_bytes(stored->name), stored);
 	}
 	/* The top level is the last to finish. */
@@ -321,7 +328,8 @@ parse_member(SchemaParser *parser, LakeJson *json, int32_t parent_id, const char
 }
 
 static void
-parse_nested(SchemaParser *parser, LakeJson *json, int32_t id, LakeType *logical, LakeType *physical)
+parse_nested(SchemaParser *parser, LakeJson *json, int32_t id, LakeType *logical,
+			 LakeType *physical)
 {
 	const char *kind = json_get_string(json, "type");
 
@@ -359,7 +367,8 @@ parse_type(SchemaParser *parser, LakeJson *json, LakeField *logical, LakeField *
 	while (json_kind(json) == JSON_OBJECT && strcmp(json_get_string(json, "type"), "udt") == 0)
 		json = json_get(json, "sqlType");
 	if (++parser->depth > LAKE_MAX_TYPE_DEPTH)
-		lake_throw(LAKE_ERROR_LIMIT, "schema is nested more than %d levels deep", LAKE_MAX_TYPE_DEPTH);
+		lake_throw(LAKE_ERROR_LIMIT, "schema is nested more than %d levels deep",
+				   LAKE_MAX_TYPE_DEPTH);
 	if (json_kind(json) != JSON_STRING)
 	{
 		stored = lake_alloc(parser->arena, sizeof *stored);

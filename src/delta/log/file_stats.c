@@ -50,7 +50,8 @@ widen_string(const DeltaDefinition *definition, LakeArena *scratch, const LakeTy
 		return true;
 	for (size_t i = 0; i < cut.bytes.len; i++)
 		characters += (cut.bytes.data[i] & 0xC0) != 0x80;
-	return characters > 1 && lake_value_truncate_bound(scratch, type, &cut, characters - 1, true, value);
+	return characters > 1 && lake_value_truncate_bound(scratch, type, &cut, characters - 1, true,
+													   value);
 }
 
 /* Makes a bound safe against the rounding that writers apply.  Returns false to omit it. */
@@ -70,7 +71,8 @@ widen_bound(const DeltaDefinition *definition, LakeArena *scratch, int column, b
 		case LAKE_TIMESTAMP:
 		case LAKE_TIMESTAMPTZ:
 			/* These are truncated or rounded to milliseconds. */
-			error = type->kind == LAKE_TIMESTAMPTZ && value->i < FIRST_WHOLE_OFFSET ? 60000000 : 999;
+			error = type->kind == LAKE_TIMESTAMPTZ && value->i < FIRST_WHOLE_OFFSET ? 60000000 :
+				999;
 			return value->i >= FIRST_SAFE_MICROSECOND &&
 				!__builtin_add_overflow(value->i, is_upper ? error : -error, &value->i);
 		case LAKE_DECIMAL:
@@ -82,7 +84,8 @@ widen_bound(const DeltaDefinition *definition, LakeArena *scratch, int column, b
 		case LAKE_DOUBLE:
 			/* The digits may be those of a float. */
 			if (definition->schema->was_widened[column])
-				value->d += (is_upper ? 1 : -1) * (fabs(value->d) * (double) FLT_EPSILON + (double) FLT_MIN);
+				value->d += (is_upper ? 1 :
+							 -1) * (fabs(value->d) * (double) FLT_EPSILON + (double) FLT_MIN);
 			return isfinite(value->d);
 		default:
 			return type->kind != LAKE_BINARY;
@@ -113,7 +116,8 @@ pack_statistics(const DeltaDefinition *definition, LakeArena *scratch, Statistic
 	json_scan_begin_object(&scan, object);
 	while (json_scan_next_member(&scan, &key, &token))
 	{
-		int			column = definition_find_column(definition, scratch, token_unescape(scratch, key));
+		int			column = definition_find_column(definition, scratch,
+													token_unescape(scratch, key));
 		const LakeType *type = column < 0 ? NULL : definition->schema->logical.fields[column].type;
 		LakeValue	value = {0};
 		LakeBytes	bound = {0};

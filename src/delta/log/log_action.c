@@ -192,7 +192,8 @@ action_append_body(LakeBuffer *out, const DeltaAction *action)
 	buffer_append_text(out, "{\"path\":");
 	buffer_append_quoted(out, text_as_bytes(action->uri));
 	append_member(out, "partitionValues",
-				  is_add && action->partition.data == NULL ? text_as_bytes("{}") : action->partition);
+				  is_add && action->partition.data == NULL ? text_as_bytes("{}") :
+				  action->partition);
 	if (action->size >= 0)
 		buffer_printf(out, ",\"size\":%lld", (long long) action->size);
 	buffer_printf(out, ",\"%s\":%lld,\"dataChange\":%s",
@@ -211,7 +212,8 @@ action_append_body(LakeBuffer *out, const DeltaAction *action)
 	if (action->row_ids.is_assigned)
 		buffer_printf(out, ",\"baseRowId\":%lld", (long long) action->row_ids.base);
 	if (action->row_ids.is_assigned && action->row_ids.version >= 0)
-		buffer_printf(out, ",\"defaultRowCommitVersion\":%lld", (long long) action->row_ids.version);
+		buffer_printf(out, ",\"defaultRowCommitVersion\":%lld",
+					  (long long) action->row_ids.version);
 	buffer_append_byte(out, '}');
 }
 
@@ -407,7 +409,8 @@ vector_descriptor_parse(LakeArena *arena, const char *table_location, LakeBytes 
 	DeleteFile *file = lake_alloc(arena, sizeof *file);
 
 	if (descriptor.size < 4 || descriptor.size > INT32_MAX || descriptor.cardinality < 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "deletion vector descriptor has an invalid size or cardinality");
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "deletion vector descriptor has an invalid size or cardinality");
 	file->kind = DELETE_VECTOR;
 	file->record_count = descriptor.cardinality;
 	file->content_size = descriptor.size + 8;

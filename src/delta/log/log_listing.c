@@ -119,7 +119,8 @@ list_from(LakeArena *arena, ObjectStore *store, const char *table_location, int6
 
 	lake_array_init(&commits, arena);
 	lake_array_init(&checkpoints, arena);
-	if (!lake_store_list_after(store, arena, location_join(arena, table_location, DELTA_LOG_DIRECTORY),
+	if (!lake_store_list_after(store, arena,
+							   location_join(arena, table_location, DELTA_LOG_DIRECTORY),
 							   first == 0 ? NULL : lake_printf(arena, "%020lld", (long long) first),
 							   &entries, &count))
 		count = 0;

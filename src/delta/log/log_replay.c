@@ -95,7 +95,8 @@ add_window(LogReplay *replay, int64_t last, int count)
 {
 	LakeArena  *arena = lake_arena_create(replay->arena, "Delta commits");
 	const char *locations[WINDOW_COMMITS];
-	FileWindow *window = count == 1 ? NULL : file_window_create(arena, replay->store, replay->location);
+	FileWindow *window = count == 1 ? NULL :
+		file_window_create(arena, replay->store, replay->location);
 	int			done = 0;
 
 	for (int i = 0; i < count; i++)
@@ -119,7 +120,8 @@ replay_add_commits(LogReplay *replay, int64_t first, int64_t last)
 {
 	for (; last >= first; last -= WINDOW_COMMITS)
 	{
-		int			count = last - first < WINDOW_COMMITS ? (int) (last - first + 1) : WINDOW_COMMITS;
+		int			count = last - first < WINDOW_COMMITS ? (int) (last - first + 1) :
+			WINDOW_COMMITS;
 		int			done = add_window(replay, last, count);
 
 		if (done < count)
@@ -133,7 +135,8 @@ static void
 read_commit_info(LogReplay *replay, int64_t version)
 {
 	InputFile  *file = lake_file_find(replay->store, replay->arena,
-									  log_commit_location(replay->arena, replay->location, version));
+									  log_commit_location(replay->arena, replay->location,
+														  version));
 	size_t		len = file == NULL ? 0 : file->size < INFO_BYTES ? (size_t) file->size : INFO_BYTES;
 	uint8_t    *text = lake_alloc(replay->arena, len + 1);
 	const uint8_t *end;
@@ -152,7 +155,8 @@ replay_load(LogReplay *replay, int64_t version)
 {
 	LogListing	listing = log_list_for(replay->arena, replay->store, replay->location, version);
 	const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
-	int64_t		missing = replay_add_commits(replay, checkpoint == NULL ? 0 : checkpoint->version + 1,
+	int64_t		missing = replay_add_commits(replay,
+											 checkpoint == NULL ? 0 : checkpoint->version + 1,
 											 version);
 
 	if (missing >= 0)

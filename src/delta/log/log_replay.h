@@ -21,7 +21,7 @@ typedef struct LogReplay
 	unsigned	wanted;			/* the kinds of actions for replay_visit() */
 	BytesPool	pool;
 	BytesMap	decided;		/* keys of the actions in the commits so far */
-	LAKE_ARRAY(DeltaAction) actions; /* the wanted ones among those */
+	LAKE_ARRAY(DeltaAction) actions;	/* the wanted ones among those */
 	const LogCheckpoint *checkpoint;	/* what the commits build on, or NULL */
 
 	/* The newest of each; data is NULL if none has been seen. */

@@ -28,7 +28,8 @@ typedef struct Verification
 static const char *
 checksum_location(LakeArena *arena, const char *table_location, int64_t version)
 {
-	return log_file_location(arena, table_location, lake_printf(arena, "%020lld.crc", (long long) version));
+	return log_file_location(arena, table_location,
+							 lake_printf(arena, "%020lld.crc", (long long) version));
 }
 
 void
@@ -56,7 +57,8 @@ differs(Verification *state, const char *member, int64_t actual)
 {
 	LakeBytes	value;
 
-	if (!json_scan_member(state->text, member, &value) || !json_scan_int64(value, &state->recorded) ||
+	if (!json_scan_member(state->text, member, &value) ||
+		!json_scan_int64(value, &state->recorded) ||
 		state->recorded < 0 || state->recorded == actual)
 		return false;
 	state->member = member;
@@ -92,5 +94,6 @@ checksum_verify(LakeArena *arena, ObjectStore *store, const char *table_location
 		lake_throw_hint(LAKE_ERROR_CORRUPT,
 						"A commit or checkpoint may have lost actions. If the log is correct, delete the checksum file.",
 						"Delta log does not match checksum file \"%s\": %s is %lld instead of %lld",
-						location, state.member, (long long) state.actual, (long long) state.recorded);
+						location, state.member, (long long) state.actual,
+						(long long) state.recorded);
 }

@@ -38,7 +38,8 @@ report_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *act
 	const DeleteFile *vector = action->vector.data == NULL ? NULL :
 		vector_descriptor_parse(scratch, reporter->location, action->vector);
 
-	report_once(reporter, TABLE_FILE_DATA, action_location(scratch, reporter->location, action->uri));
+	report_once(reporter, TABLE_FILE_DATA,
+				action_location(scratch, reporter->location, action->uri));
 	if (vector != NULL && vector->inline_blob == NULL)
 		report_once(reporter, TABLE_FILE_DELETES, vector->path);
 }
@@ -78,7 +79,8 @@ visit_files(LakeArena *parent, ObjectStore *store, const LakeTable *table, Visit
 	}
 	for (size_t i = 0; i < listing.commit_count; i++)
 	{
-		const char *location = log_commit_location(arena, table->location, listing.commits[i].version);
+		const char *location = log_commit_location(arena, table->location,
+												   listing.commits[i].version);
 
 		visitor(arg, TABLE_FILE_METADATA, location, -1);
 		missing += scope != VISIT_METADATA && !actions_read(arena, store, location, &reporter.base);

@@ -60,7 +60,8 @@ int64_t
 commit_info_version(LakeArena *arena, LakeBytes info, const char *key, int number)
 {
 	lake_check_interrupts();
-	return number_in(commit_info_member(info, DELTA_SUMMARY_MEMBER), delta_summary_key(arena, key, number));
+	return number_in(commit_info_member(info, DELTA_SUMMARY_MEMBER),
+					 delta_summary_key(arena, key, number));
 }
 
 bool
@@ -150,7 +151,8 @@ count_files(const Summarizer *state, const DeltaAction *actions, size_t count)
 	for (size_t i = 0; i < count; i++)
 	{
 		if (bytes_map_find(&by_uri[actions[i].kind], text_as_bytes(actions[i].uri)) == NULL)
-			bytes_map_add(&by_uri[actions[i].kind], text_as_bytes(actions[i].uri), (void *) &actions[i]);
+			bytes_map_add(&by_uri[actions[i].kind], text_as_bytes(actions[i].uri),
+						  (void *) &actions[i]);
 	}
 	for (size_t i = 0; i < count; i++)
 	{
@@ -212,7 +214,8 @@ static void
 add_number(LakeBuffer *pairs, const char *key, int64_t number)
 {
 	if (number != 0)
-		add_entry(pairs, key, number < 0 ? NULL : lake_printf(pairs->arena, "%lld", (long long) number));
+		add_entry(pairs, key, number < 0 ? NULL :
+				  lake_printf(pairs->arena, "%lld", (long long) number));
 }
 
 /* Adds a scanned value, if it is a string. */
@@ -227,7 +230,8 @@ add_string(LakeBuffer *pairs, const char *key, LakeBytes value)
 static void
 add_restored_version(LakeBuffer *pairs, LakeBytes info)
 {
-	LakeBytes	version = commit_info_member(commit_info_member(info, "operationParameters"), "version");
+	LakeBytes	version = commit_info_member(commit_info_member(info, "operationParameters"),
+											 "version");
 
 	if (!token_is(commit_info_member(info, "operation"), "\"RESTORE\""))
 		return;
@@ -332,7 +336,8 @@ read_timeline(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 	{
 		const LogCommit *commit = &listing.commits[i];
 
-		for (; j < listing.checkpoint_count && listing.checkpoints[j].version <= commit->version; j++)
+		for (; j < listing.checkpoint_count &&
+			 listing.checkpoints[j].version <= commit->version; j++)
 		{
 			reached = listing.checkpoints[j].version;
 			if (reached < commit->version)
@@ -374,7 +379,8 @@ entry_time(LakeArena *arena, const Timeline *timeline, size_t index)
 	TimeFinder	finder = {{ACTION_BIT(ACTION_COMMIT_INFO), find_time}, entry->timestamp_ms};
 
 	if (entry->snapshot_id >= timeline->first_timed)
-		(void) delta_read_commit(arena, timeline->table, timeline->store, entry->snapshot_id, &finder.base);
+		(void) delta_read_commit(arena, timeline->table, timeline->store, entry->snapshot_id,
+								 &finder.base);
 	return finder.time_ms;
 }
 
@@ -415,7 +421,8 @@ version_at(LakeArena *arena, const Timeline *timeline, int64_t time_us)
 	size_t		untimed = 0;
 	size_t		end;
 
-	while (untimed < timeline->count && timeline->entries[untimed].snapshot_id < timeline->first_timed)
+	while (untimed < timeline->count &&
+		   timeline->entries[untimed].snapshot_id < timeline->first_timed)
 		untimed++;
 	end = search_time(arena, timeline, untimed, timeline->count, time_ms);
 	if (end == untimed)
@@ -429,12 +436,14 @@ version_at(LakeArena *arena, const Timeline *timeline, int64_t time_us)
 	/* The version that was current may be one that the log has lost. */
 	if (end < timeline->count &&
 		timeline->entries[end].snapshot_id != timeline->entries[end - 1].snapshot_id + 1)
-		lake_throw(LAKE_ERROR_UNDEFINED, "log of the Delta table has a gap at %s", format_time(arena, time_ms));
+		lake_throw(LAKE_ERROR_UNDEFINED, "log of the Delta table has a gap at %s",
+				   format_time(arena, time_ms));
 	return timeline->entries[end - 1].snapshot_id;
 }
 
 LakeVersion
-delta_resolve(LakeArena *arena, const LakeTable *base, ObjectStore *store, const LakeSelector *selector)
+delta_resolve(LakeArena *arena, const LakeTable *base, ObjectStore *store,
+			  const LakeSelector *selector)
 {
 	const DeltaTable *table = delta_table(base);
 	int64_t		version = selector->snapshot_id;
@@ -457,7 +466,8 @@ delta_resolve(LakeArena *arena, const LakeTable *base, ObjectStore *store, const
 	if (found == NULL)
 		lake_throw_hint(LAKE_ERROR_UNDEFINED,
 						lake_printf(arena, "The log has versions %lld to %lld.",
-									(long long) read_timeline(arena, table, store).entries[0].snapshot_id,
+									(long long) read_timeline(arena, table,
+															  store).entries[0].snapshot_id,
 									(long long) table->snapshot.id),
 						"Delta table has no version %lld", (long long) version);
 	return (LakeVersion) {&found->snapshot, found->base.schema, false};
@@ -558,10 +568,12 @@ collect_schema(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 	const LakeSchema *schema;
 
 	(void) scratch;
-	if (!json_scan_member(action->body, "schemaString", &text) || bytes_map_find(&collector->seen, text) != NULL)
+	if (!json_scan_member(action->body, "schemaString", &text) ||
+		bytes_map_find(&collector->seen, text) != NULL)
 		return;
 	bytes_map_add(&collector->seen, bytes_pool_copy(&collector->pool, text), collector);
-	schema = &definition_parse(collector->pool.arena, collector->protocol, action->body)->schema->logical;
+	schema = &definition_parse(collector->pool.arena, collector->protocol,
+							   action->body)->schema->logical;
 	lake_array_append(&collector->schemas, schema);
 }
 
@@ -572,16 +584,19 @@ list_schemas(LakeArena *arena, const LakeTable *base, ObjectStore *store, int *c
 	const DeltaTable *table = delta_table(base);
 	LogListing	listing = log_list_all(arena, store, base->location);
 	SchemaCollector collector = {
-		.base = {ACTION_BIT(ACTION_METADATA), collect_schema}, .protocol = table->definition->protocol_json
+		.base = {ACTION_BIT(ACTION_METADATA), collect_schema},
+		.protocol = table->definition->protocol_json
 	};
 
 	bytes_pool_init(&collector.pool, arena);
 	bytes_map_init(&collector.seen, arena);
 	lake_array_init(&collector.schemas, arena);
 	lake_array_append(&collector.schemas, base->schema);
-	if (listing.checkpoint_count > 0 && listing.checkpoints[0].version <= delta_committed_version(table))
+	if (listing.checkpoint_count > 0 &&
+		listing.checkpoints[0].version <= delta_committed_version(table))
 		checkpoint_read(arena, store, base->location, &listing.checkpoints[0], &collector.base);
-	for (size_t i = 0; i < listing.commit_count && listing.commits[i].version <= delta_committed_version(table); i++)
+	for (size_t i = 0; i < listing.commit_count &&
+		 listing.commits[i].version <= delta_committed_version(table); i++)
 		(void) delta_read_commit(arena, table, store, listing.commits[i].version, &collector.base);
 	*count = (int) collector.schemas.count;
 	return collector.schemas.items;
@@ -592,7 +607,8 @@ static int64_t
 count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store, const SnapshotInfo *info,
 			 const ChangePlan *plan)
 {
-	static const char *const metrics[] = {"numCopiedRows", "numTargetRowsCopied", "num_copied_rows", "num_target_rows_copied"};
+	static const char *const metrics[] = {"numCopiedRows", "numTargetRowsCopied", "num_copied_rows",
+	"num_target_rows_copied"};
 	CommitSummary commit;
 	LakeBytes	operation;
 
@@ -607,13 +623,15 @@ count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store, const
 		return COPIED_ALL;
 	for (size_t i = 0; i < sizeof metrics / sizeof *metrics; i++)
 	{
-		int64_t		count = number_in(commit_info_member(commit.info, "operationMetrics"), metrics[i]);
+		int64_t		count = number_in(commit_info_member(commit.info, "operationMetrics"),
+									  metrics[i]);
 
 		if (count >= 0)
 			return count;
 	}
 	return token_is(operation, "\"WRITE\"") &&
-		commit_info_member(commit_info_member(commit.info, "operationParameters"), "predicate").data == NULL ?
+		commit_info_member(commit_info_member(commit.info, "operationParameters"),
+						   "predicate").data == NULL ?
 		0 : COPIED_UNKNOWN;
 }
 

@@ -77,14 +77,17 @@ find_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bound
 	bounds->value_count = file->record_count;
 	bounds->null_count = stats.null_count;
 	bounds->nan_count = value_form(type) == VALUE_FLOAT ? -1 : 0;
-	bounds->has_lower = stats.lower.data != NULL && lake_value_from_bound(type, stats.lower, &bounds->lower);
-	bounds->has_upper = stats.upper.data != NULL && lake_value_from_bound(type, stats.upper, &bounds->upper);
+	bounds->has_lower = stats.lower.data != NULL &&
+		lake_value_from_bound(type, stats.lower, &bounds->lower);
+	bounds->has_upper = stats.upper.data != NULL &&
+		lake_value_from_bound(type, stats.upper, &bounds->upper);
 
 	/*
 	 * A row count that is too low must not make the column seem to be all
 	 * NULL.
 	 */
-	if (bounds->value_count <= bounds->null_count && (bounds->value_count == 0 || bounds->has_lower))
+	if (bounds->value_count <= bounds->null_count &&
+		(bounds->value_count == 0 || bounds->has_lower))
 		bounds->value_count = -1;
 	return true;
 }
@@ -108,7 +111,8 @@ delta_file_may_match(const DeltaDefinition *definition, const DeltaFile *file,
 /* ---- plans ---- */
 
 static const DeltaTable *
-version_of(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
+version_of(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+		   const LakeSnapshot *snapshot)
 {
 	const DeltaTable *version = delta_get_version(arena, delta_table(table), store, snapshot->id);
 
@@ -231,7 +235,8 @@ delta_plan_with_bounds(LakeArena *arena, const LakeTable *table, ObjectStore *st
 
 const ChangePlan *
 delta_plan_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				   const LakeSnapshot *before, const LakeSnapshot *after, const Predicate *predicate)
+				   const LakeSnapshot *before, const LakeSnapshot *after,
+				   const Predicate *predicate)
 {
 	const ScanPlan *old = delta_plan(arena, table, store, before, predicate);
 
@@ -248,7 +253,8 @@ delta_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	LakeArena  *scratch = lake_arena_create(arena, "Delta column estimates");
 	const DeltaTable *version = snapshot == NULL ? NULL : version_of(arena, table, store, snapshot);
 	int			files = version == NULL ? 0 : version->file_count;
-	FileBounds	lookup = {.definition = version == NULL ? NULL : version->definition, .uses_stats = true};
+	FileBounds	lookup = {.definition = version == NULL ? NULL : version->definition,
+	.uses_stats = true};
 
 	for (int i = 0; i < count; i++)
 	{
@@ -261,7 +267,8 @@ delta_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			lake_check_interrupts();
 			lookup.file = &version->files[j];
 			column_summary_add(summary, lookup.file->record_count,
-							   find_bounds(&lookup, fields[i]->id, fields[i]->type, &bounds) ? &bounds : NULL);
+							   find_bounds(&lookup, fields[i]->id, fields[i]->type, &bounds) ?
+							   &bounds : NULL);
 		}
 		column_summary_finish(summary, arena, &estimates[i]);
 		lake_arena_reset(scratch);
@@ -286,7 +293,8 @@ delta_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		known_rows += (double) version->files[i].record_count;
 		known_bytes += (double) version->files[i].size;
 	}
-	estimate = known_bytes > 0 ? known_rows * ((double) version->snapshot.total_size / known_bytes) : -1;
+	estimate = known_bytes > 0 ?
+		known_rows * ((double) version->snapshot.total_size / known_bytes) : -1;
 	*files = version->file_count;
 	*rows = version->snapshot.total_records >= 0 ? version->snapshot.total_records :
 		estimate < (double) INT64_MAX ? (int64_t) estimate : -1;
@@ -338,7 +346,8 @@ delta_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 		lake_check_interrupts();
 		for (size_t j = 0; listing->wants_data && j < sizeof kinds / sizeof *kinds; j++)
-			fill_metric(scratch, version->base.schema, &version->files[i], kinds[j], &metrics[kinds[j]]);
+			fill_metric(scratch, version->base.schema, &version->files[i], kinds[j],
+						&metrics[kinds[j]]);
 		file_listing_add_task(listing, &task, metrics);
 		lake_arena_reset(scratch);
 	}
@@ -346,7 +355,8 @@ delta_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 }
 
 static void
-check_files_exist(LakeArena *arena, ObjectStore *store, const LakeBuffer *locations, const char *what)
+check_files_exist(LakeArena *arena, ObjectStore *store, const LakeBuffer *locations,
+				  const char *what)
 {
 	const char *missing = lake_files_find_missing(store, arena, (const void *) locations->data,
 												  locations->len / sizeof(char *));

@@ -117,7 +117,8 @@ add_file(TableBuilder *builder, LakeArena *scratch, const DeltaAction *action)
 {
 	DeltaFile	file = {
 		.location = action_location(scratch, builder->table->base.location, action->uri),
-		.uri = action->uri, .size = action->size, .modified_ms = action->time_ms, .row_ids = action->row_ids
+		.uri = action->uri, .size = action->size, .modified_ms = action->time_ms,
+			.row_ids = action->row_ids
 	};
 	LakeBytes	key = logical_file_key(scratch, file.location, action->vector);
 
@@ -126,7 +127,8 @@ add_file(TableBuilder *builder, LakeArena *scratch, const DeltaAction *action)
 		return;
 	bytes_map_add(&builder->added, bytes_pool_copy(&builder->replay.pool, key), builder);
 	if (action->size < 0)
-		lake_throw(LAKE_ERROR_CORRUPT, "Delta log has no valid size for file \"%s\"", file.location);
+		lake_throw(LAKE_ERROR_CORRUPT, "Delta log has no valid size for file \"%s\"",
+			file.location);
 	file.record_count = stats_pack(builder->table->definition, action->stats, &builder->stats);
 	file.stats = (LakeBytes) {builder->stats.data, builder->stats.len};
 	keep_file(builder, file, action->partition, action->vector);
@@ -140,7 +142,8 @@ add_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *action
 
 	if (action->kind == ACTION_ADD && !builder->omits_files)
 		add_file(builder, scratch, action);
-	else if (action->kind == ACTION_DOMAIN && json_scan_member(action->body, "domain", &domain) && token_is(domain, "\"" DELTA_ROW_DOMAIN "\""))
+	else if (action->kind == ACTION_DOMAIN && json_scan_member(action->body, "domain", &domain) &&
+		token_is(domain, "\"" DELTA_ROW_DOMAIN "\""))
 		builder->table->row_domain = bytes_pool_copy(&builder->pool, action->body);
 }
 
@@ -203,7 +206,8 @@ add_total(int64_t *total, int64_t amount)
 static void
 begin_replay(TableBuilder *builder, ObjectStore *store)
 {
-	replay_init(&builder->replay, builder->scratch, store, builder->table->base.location, TABLE_ACTIONS);
+	replay_init(&builder->replay, builder->scratch, store, builder->table->base.location,
+		TABLE_ACTIONS);
 	if (builder->table->private_commit.data != NULL)
 		replay_add_text(&builder->replay, builder->table->private_commit);
 }
@@ -255,7 +259,8 @@ set_snapshot(DeltaTable *table, LakeBytes commit_info)
 	table->base.current_snapshot = snapshot;
 	if (table->files == NULL)
 	{
-		snapshot->total_data_files = snapshot->total_size = snapshot->total_records = snapshot->total_position_deletes = -1;
+		snapshot->total_data_files = snapshot->total_size = snapshot->total_records =
+			snapshot->total_position_deletes = -1;
 		return;
 	}
 	for (const DeltaFile *file = table->files; file != table->files + table->file_count; file++)
@@ -299,7 +304,8 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 	/* Parallel workers must list the same files in the same order. */
 	lake_sort(builder->files.data, (size_t) table->file_count, sizeof(DeltaFile), compare_files);
 	if (!builder->omits_files)
-		table->files = table->file_count == 0 ? no_files : (const DeltaFile *) (void *) builder->files.data;
+		table->files = table->file_count == 0 ? no_files :
+			(const DeltaFile *) (void *) builder->files.data;
 	set_snapshot(table, replay->commit_info);
 	if (table->private_commit.data == NULL && !builder->omits_files)
 		checksum_verify(builder->scratch, replay->store, table->base.location, &table->snapshot,
@@ -368,7 +374,8 @@ find_base(TableBuilder *builder, ObjectStore *store, const RecentVersions *recen
 
 /* Replays the log, and returns the cached version that the commits build on, or NULL. */
 static const DeltaTable *
-replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *recent, bool needs_files)
+replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *recent,
+	bool needs_files)
 {
 	int64_t		version = delta_committed_version(builder->table);
 	const DeltaTable *base = find_base(builder, store, recent, version);
@@ -404,7 +411,8 @@ private_version(const char *name)
 {
 	size_t		length = strlen("00000000000000000000.json" DELTA_PRIVATE_SUFFIX);
 
-	return name[0] == '.' && strlen(name) > length ? log_name_version(name + strlen(name) - length) : -1;
+	return name[0] == '.' && strlen(name) > length ?
+		log_name_version(name + strlen(name) - length) : -1;
 }
 
 LakeTable *
@@ -427,7 +435,8 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	table->snapshot.id = log_name_version(name);
 	if (table->snapshot.id < 0 && (table->snapshot.id = private_version(name)) >= 0)
 		table->private_commit =
-			lake_file_read_all(lake_file_open(store, builder.scratch, handle->location, "Delta log file"),
+			lake_file_read_all(lake_file_open(store, builder.scratch, handle->location,
+				"Delta log file"),
 							   arena, DELTA_MAX_COMMIT_BYTES);
 	if (table->snapshot.id < 0)
 		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is not a Delta commit", handle->location);
@@ -435,7 +444,8 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 		checksum_prefetch(builder.scratch, store, location, table->snapshot.id);
 	recent = recent_versions(builder.scratch, store, location);
 	base = replay_log(&builder, store, recent, false);
-	builder.omits_files = (base != NULL && base->files == NULL) || exceeds_cache(&builder.replay, store->cache);
+	builder.omits_files = (base != NULL && base->files == NULL) ||
+		exceeds_cache(&builder.replay, store->cache);
 	if (table->private_commit.data == NULL)
 	{
 		recent->versions[recent->next] = table->snapshot.id;
@@ -468,7 +478,8 @@ delta_load_files(LakeArena *arena, const DeltaTable *version, ObjectStore *store
 	if (table->files != NULL)
 		return;
 	arena = lake_arena_create(arena, "lake table");
-	begin_table(&builder, arena, table->base.format, table->base.location, table->base.metadata_location);
+	begin_table(&builder, arena, table->base.format, table->base.location,
+		table->base.metadata_location);
 	builder.table->snapshot.id = table->snapshot.id;
 	builder.table->snapshot.timestamp_ms = table->snapshot.timestamp_ms;
 	builder.table->private_commit = table->private_commit;
@@ -481,7 +492,8 @@ delta_load_files(LakeArena *arena, const DeltaTable *version, ObjectStore *store
 	if (strcmp(builder.table->base.uuid, table->base.uuid) != 0 ||
 		strcmp(builder.table->definition->schema_string, table->definition->schema_string) != 0 ||
 		!partition_specs_match(&builder.table->definition->spec, &table->definition->spec))
-		lake_throw(LAKE_ERROR_IO, "Delta table \"%s\" was replaced while it was being read", table->base.location);
+		lake_throw(LAKE_ERROR_IO, "Delta table \"%s\" was replaced while it was being read",
+			table->base.location);
 
 	/* The version may be shared, so nothing below is allowed to throw. */
 	lake_arena_adopt(table->base.arena, arena);
@@ -524,7 +536,8 @@ delta_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		location = log_commit_location(arena, table->location, listing.commits[i].version);
 		buffer_append(&files, &location, sizeof location);
 	}
-	lake_files_check_access(store, arena, (const char **) (void *) files.data, files.len / sizeof(char *));
+	lake_files_check_access(store, arena, (const char **) (void *) files.data,
+		files.len / sizeof(char *));
 }
 
 /* ---- earlier versions ---- */
@@ -570,7 +583,8 @@ delta_get_version(LakeArena *holder, const DeltaTable *table, ObjectStore *store
 	const DeltaTable *found = delta_find_version(holder, table, store, version);
 
 	if (found == NULL)
-		lake_throw(LAKE_ERROR_MISSING, "version %lld has been removed from the log of Delta table \"%s\"",
+		lake_throw(LAKE_ERROR_MISSING,
+			"version %lld has been removed from the log of Delta table \"%s\"",
 				   (long long) version, table->base.location);
 	return found;
 }

@@ -31,7 +31,8 @@ date_text(LakeArena *arena, int64_t days)
 	int			day;
 
 	text_civil_from_days(days, &year, &month, &day);
-	return !has_short_year(days) ? NULL : lake_printf(arena, "%04d-%02d-%02d", (int) year, month, day);
+	return !has_short_year(days) ? NULL :
+		lake_printf(arena, "%04d-%02d-%02d", (int) year, month, day);
 }
 
 /* Statistics have milliseconds, and partition values have microseconds. */
@@ -44,8 +45,10 @@ timestamp_text(LakeArena *arena, int64_t micros, bool has_zone, bool is_bound)
 
 	return date == NULL ? NULL :
 		lake_printf(arena, "%s%c%02d:%02d:%02d.%0*d%s", date, has_zone || is_bound ? 'T' : ' ',
-					(int) (time / 3600000000), (int) (time / 60000000 % 60), (int) (time / 1000000 % 60),
-					is_bound ? 3 : 6, (int) (time % 1000000 / (is_bound ? 1000 : 1)), has_zone ? "Z" : "");
+					(int) (time / 3600000000), (int) (time / 60000000 % 60),
+					(int) (time / 1000000 % 60),
+					is_bound ? 3 : 6, (int) (time % 1000000 / (is_bound ? 1000 : 1)), has_zone ?
+					"Z" : "");
 }
 
 /* Formats a value that is not NULL.  Returns NULL if that is impossible. */
@@ -65,7 +68,8 @@ value_text(LakeArena *arena, const LakeType *type, const LakeValue *value, bool 
 		case LAKE_DOUBLE:
 			if (isfinite(value->d))
 				return lake_printf(arena, "%.17g", value->d);
-			return is_bound ? NULL : isnan(value->d) ? "NaN" : value->d > 0 ? "Infinity" : "-Infinity";
+			return is_bound ? NULL : isnan(value->d) ? "NaN" : value->d > 0 ? "Infinity" :
+				"-Infinity";
 		case LAKE_DECIMAL:
 			return lake_strndup(arena, digits, decimal_format(value->decimal, type->scale, digits));
 		case LAKE_DATE:
@@ -91,9 +95,11 @@ partition_value_check(const PartitionField *field, const LakeValue *value)
 
 	if (kind == LAKE_STRING && value->bytes.len == 0)
 		lake_throw_hint(LAKE_ERROR_INVALID, "Delta Lake would read it as NULL.",
-						"cannot store an empty string in Delta partition column \"%s\"", field->name);
+						"cannot store an empty string in Delta partition column \"%s\"",
+						field->name);
 	if (kind == LAKE_STRING && !text_is_valid(value->bytes))
-		lake_throw(LAKE_ERROR_ENCODING, "value of Delta partition column \"%s\" is not valid UTF-8", field->name);
+		lake_throw(LAKE_ERROR_ENCODING, "value of Delta partition column \"%s\" is not valid UTF-8",
+				   field->name);
 	if ((kind == LAKE_DATE || is_timestamp) &&
 		!has_short_year(is_timestamp ? bits_floor_div(value->i, MICROS_PER_DAY) : value->i))
 		lake_throw_hint(LAKE_ERROR_DATETIME, "Only the years 1 to 9999 are supported.",
@@ -156,7 +162,8 @@ static const ColumnMetrics *
 find_metrics(const WrittenFile *file, const LakeField *physical)
 {
 	return file->metric_count == 0 ? NULL :
-		bsearch(&physical->id, file->metrics, (size_t) file->metric_count, sizeof(ColumnMetrics), compare_id);
+		bsearch(&physical->id, file->metrics, (size_t) file->metric_count, sizeof(ColumnMetrics),
+				compare_id);
 }
 
 static const char *
@@ -164,7 +171,8 @@ bound_text(LakeArena *scratch, const LakeType *type, LakeBytes bound)
 {
 	LakeValue	value;
 
-	return bound.data == NULL || type->kind == LAKE_BOOLEAN || !lake_value_from_bound(type, bound, &value) ?
+	return bound.data == NULL || type->kind == LAKE_BOOLEAN ||
+		!lake_value_from_bound(type, bound, &value) ?
 		NULL : value_text(scratch, type, &value, true);
 }
 
@@ -186,7 +194,8 @@ append_column(LakeArena *scratch, const LakeField *field, const ColumnMetrics *m
 			  LakeBuffer objects[3])
 {
 	const char *bounds[] = {
-		bound_text(scratch, field->type, metrics->lower), bound_text(scratch, field->type, metrics->upper)
+		bound_text(scratch, field->type, metrics->lower),
+		bound_text(scratch, field->type, metrics->upper)
 	};
 	LakeTypeKind kind = field->type->kind;
 
@@ -197,7 +206,8 @@ append_column(LakeArena *scratch, const LakeField *field, const ColumnMetrics *m
 	for (int i = 0; i < 2 && bounds[0] != NULL && bounds[1] != NULL && metrics->nan_count <= 0; i++)
 	{
 		append_key(&objects[i], field->name);
-		if (kind == LAKE_STRING || kind == LAKE_DATE || kind == LAKE_TIMESTAMP || kind == LAKE_TIMESTAMPTZ)
+		if (kind == LAKE_STRING || kind == LAKE_DATE || kind == LAKE_TIMESTAMP ||
+			kind == LAKE_TIMESTAMPTZ)
 			buffer_append_quoted(&objects[i], text_as_bytes(bounds[i]));
 		else
 			buffer_append_text(&objects[i], bounds[i]);
@@ -207,11 +217,14 @@ append_column(LakeArena *scratch, const LakeField *field, const ColumnMetrics *m
 }
 
 static LakeBytes
-stats_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *definition, const WrittenFile *file)
+stats_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *definition,
+		   const WrittenFile *file)
 {
 	const LakeSchema *schema = &definition->schema->physical;
-	int64_t		left = definition_number(definition, "delta.dataSkippingNumIndexedCols", DEFAULT_INDEXED_COLUMNS);
-	const char *setting = properties_get(definition->configuration, "delta.dataSkippingNumIndexedCols");
+	int64_t		left = definition_number(definition, "delta.dataSkippingNumIndexedCols",
+										 DEFAULT_INDEXED_COLUMNS);
+	const char *setting = properties_get(definition->configuration,
+										 "delta.dataSkippingNumIndexedCols");
 	LakeBuffer	objects[3];
 
 	/* Chosen columns and clustering columns can be anywhere in the schema. */
@@ -228,10 +241,12 @@ stats_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *definiti
 	{
 		const ColumnMetrics *metrics = find_metrics(file, &schema->fields[i]);
 
-		if (!is_partition_column(definition, i) && left-- > 0 && metrics != NULL && metrics->null_count >= 0)
+		if (!is_partition_column(definition, i) && left-- > 0 && metrics != NULL &&
+			metrics->null_count >= 0)
 			append_column(scratch, &schema->fields[i], metrics, objects);
 	}
-	return text_as_bytes(lake_printf(arena, "{\"numRecords\":%lld,\"minValues\":%s},\"maxValues\":%s},\"nullCount\":%s}}",
+	return text_as_bytes(lake_printf(arena,
+									 "{\"numRecords\":%lld,\"minValues\":%s},\"maxValues\":%s},\"nullCount\":%s}}",
 									 (long long) file->record_count, buffer_cstring(&objects[0]),
 									 buffer_cstring(&objects[1]), buffer_cstring(&objects[2])));
 }
@@ -244,7 +259,8 @@ add_action_create(LakeArena *arena, const DeltaDefinition *definition, const cha
 	DeltaAction action = {.kind = ACTION_ADD, .size = file->size};
 
 	if (file->kind != WRITTEN_DATA)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "writing deletion vectors to a Delta table is not supported");
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "writing deletion vectors to a Delta table is not supported");
 	action.uri = action_uri(arena, table_location, file->path);
 	action.partition = partition_json(arena, scratch, definition, file->partition);
 	action.stats = stats_json(arena, scratch, definition, file);

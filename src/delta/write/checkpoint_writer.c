@@ -36,23 +36,30 @@ static const LakeType int64 = {.kind = LAKE_LONG};
 static const LakeType string = {.kind = LAKE_STRING};
 static const LakeType strings = NESTED(LAKE_LIST, FIELD("element", string));
 static const LakeType map =
-NESTED(LAKE_MAP, {.id = -1, .name = "key", .type = &string, .required = true}, FIELD("value", string));
+NESTED(LAKE_MAP, {.id = -1, .name = "key", .type = &string, .required = true},
+	FIELD("value", string));
 static const LakeType vector_type =
-NESTED(LAKE_STRUCT, FIELD("storageType", string), FIELD("pathOrInlineDv", string), FIELD("offset", int32),
+NESTED(LAKE_STRUCT, FIELD("storageType", string), FIELD("pathOrInlineDv", string),
+	FIELD("offset", int32),
 	   FIELD("sizeInBytes", int32), FIELD("cardinality", int64));
 static const LakeType add_type =
 NESTED(LAKE_STRUCT, FIELD("path", string), FIELD("partitionValues", map), FIELD("size", int64),
 	   FIELD("modificationTime", int64), FIELD("dataChange", boolean), FIELD("stats", string),
-	   FIELD("tags", map), FIELD("deletionVector", vector_type), FIELD("clusteringProvider", string),
+	   FIELD("tags", map), FIELD("deletionVector", vector_type),
+	   	FIELD("clusteringProvider", string),
 	   FIELD("baseRowId", int64), FIELD("defaultRowCommitVersion", int64));
 static const LakeType remove_type =
-NESTED(LAKE_STRUCT, FIELD("path", string), FIELD("deletionTimestamp", int64), FIELD("dataChange", boolean),
+NESTED(LAKE_STRUCT, FIELD("path", string), FIELD("deletionTimestamp", int64),
+	FIELD("dataChange", boolean),
 	   FIELD("extendedFileMetadata", boolean), FIELD("partitionValues", map), FIELD("size", int64),
-	   FIELD("deletionVector", vector_type), FIELD("baseRowId", int64), FIELD("defaultRowCommitVersion", int64));
-static const LakeType format_type = NESTED(LAKE_STRUCT, FIELD("provider", string), FIELD("options", map));
+	   FIELD("deletionVector", vector_type), FIELD("baseRowId", int64),
+	   	FIELD("defaultRowCommitVersion", int64));
+static const LakeType format_type = NESTED(LAKE_STRUCT, FIELD("provider", string),
+	FIELD("options", map));
 static const LakeType metadata_type =
 NESTED(LAKE_STRUCT, FIELD("id", string), FIELD("name", string), FIELD("description", string),
-	   FIELD("format", format_type), FIELD("schemaString", string), FIELD("partitionColumns", strings),
+	   FIELD("format", format_type), FIELD("schemaString", string),
+	   	FIELD("partitionColumns", strings),
 	   FIELD("configuration", map), FIELD("createdTime", int64));
 static const LakeType protocol_type =
 NESTED(LAKE_STRUCT, FIELD("minReaderVersion", int32), FIELD("minWriterVersion", int32),
@@ -60,10 +67,12 @@ NESTED(LAKE_STRUCT, FIELD("minReaderVersion", int32), FIELD("minWriterVersion", 
 static const LakeType txn_type =
 NESTED(LAKE_STRUCT, FIELD("appId", string), FIELD("version", int64), FIELD("lastUpdated", int64));
 static const LakeType domain_type =
-NESTED(LAKE_STRUCT, FIELD("domain", string), FIELD("configuration", string), FIELD("removed", boolean));
+NESTED(LAKE_STRUCT, FIELD("domain", string), FIELD("configuration", string),
+	FIELD("removed", boolean));
 static const LakeType row_type =
 NESTED(LAKE_STRUCT, FIELD("txn", txn_type), FIELD("add", add_type), FIELD("remove", remove_type),
-	   FIELD("metaData", metadata_type), FIELD("protocol", protocol_type), FIELD("domainMetadata", domain_type));
+	   FIELD("metaData", metadata_type), FIELD("protocol", protocol_type),
+	   	FIELD("domainMetadata", domain_type));
 
 #define MAX_MEMBERS 16
 
@@ -153,7 +162,8 @@ column_append(ColumnBuilder *column, LakeBytes json)
 	if (json_scan_is_null(json))
 		json = (LakeBytes) {0};
 	buffer_append_byte(&column->nulls, json.data == NULL);
-	number = json.data != NULL && (kind == LAKE_INT || kind == LAKE_LONG) ? token_int64(json, "member of an action") : 0;
+	number = json.data != NULL && (kind == LAKE_INT || kind == LAKE_LONG) ?
+		token_int64(json, "member of an action") : 0;
 	narrow = (int32_t) number;
 	if (kind == LAKE_STRING && token_is_string(json))
 		json = token_string(column->values.arena, json, "member of an action");
@@ -209,7 +219,8 @@ flush_batch(CheckpointWriter *writer)
 	const LakeVector *root = column_finish(&writer->root, writer->batch);
 
 	if (root->count > 0)
-		parquet_writer_write(writer->parquet, (const LakeVector *const *) root->children, NULL, root->count);
+		parquet_writer_write(writer->parquet, (const LakeVector *const *) root->children, NULL,
+			root->count);
 	lake_arena_reset(writer->batch);
 	column_init(&writer->root, writer->batch, &row_type);
 }
@@ -247,7 +258,8 @@ begin_file(CheckpointWriter *writer, LakeArena *arena, OutputFile *output)
 	int			leaf_count;
 	const ParquetField *root = parquet_fields_create(arena, &row_type, &leaf_count);
 
-	writer->parquet = parquet_writer_create(arena, output, (const ParquetField *const *) root->children,
+	writer->parquet = parquet_writer_create(arena, output,
+		(const ParquetField *const *) root->children,
 											root->child_count, &options);
 	writer->batch = lake_arena_create(arena, "Delta checkpoint batch");
 	column_init(&writer->root, writer->batch, &row_type);
@@ -259,13 +271,16 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *table_location, int
 		   const CheckpointWriter *writer)
 {
 	const char *checksum = log_file_location(arena, table_location, "._last_checkpoint.crc");
-	const char *text = lake_printf(arena, "{\"version\":%lld,\"size\":%lld,\"numOfAddFiles\":%lld}\n",
-								   (long long) version, (long long) writer->rows, (long long) writer->files);
+	const char *text = lake_printf(arena,
+		"{\"version\":%lld,\"size\":%lld,\"numOfAddFiles\":%lld}\n",
+								   (long long) version, (long long) writer->rows,
+								   	(long long) writer->files);
 
 	/* Hadoop would compare the new contents with the checksum of the old. */
 	if (!lake_store_is_remote(store, arena, checksum))
 		(void) lake_store_try_remove(store, lake_store_new_path(store, arena, checksum));
-	(void) lake_store_try_overwrite(store, arena, log_file_location(arena, table_location, "_last_checkpoint"),
+	(void) lake_store_try_overwrite(store, arena,
+		log_file_location(arena, table_location, "_last_checkpoint"),
 									text_as_bytes(text));
 }
 
@@ -284,7 +299,8 @@ checkpoint_write(LakeArena *arena, ObjectStore *store, const char *table_locatio
 	replay_load(&replay, version);
 	if (replay.checkpoint != NULL && replay.checkpoint->version == version)
 		return;
-	retention = properties_get(definition_parse(arena, replay.protocol, replay.metadata)->configuration,
+	retention = properties_get(definition_parse(arena, replay.protocol,
+		replay.metadata)->configuration,
 							   "delta.deletedFileRetentionDuration");
 	retention_ms = delta_parse_interval(retention != NULL ? retention : DEFAULT_RETENTION);
 	writer.expired_ms = retention_ms < 0 ? INT64_MIN : delta_now_ms() - retention_ms;

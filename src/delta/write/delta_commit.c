@@ -65,7 +65,8 @@ high_water_mark(LakeArena *arena, const DeltaTable *table)
 	if (table->row_domain.data == NULL)
 		return -1;
 	(void) json_scan_member(table->row_domain, "configuration", &configuration);
-	(void) json_scan_member(token_string(arena, configuration, "configuration"), "rowIdHighWaterMark", &mark);
+	(void) json_scan_member(token_string(arena, configuration, "configuration"),
+							"rowIdHighWaterMark", &mark);
 	highest = token_int64(mark, "rowIdHighWaterMark");
 	if (highest < -1)
 		lake_throw(LAKE_ERROR_CORRUPT, "row id high water mark of the Delta table is negative");
@@ -86,7 +87,8 @@ row_tracking_assign(DeltaUpdates *updates, const DeltaTable *head)
 	int64_t		highest;
 
 	updates->tracks_rows = definition_tracks_rows(head->definition);
-	if (!updates->tracks_rows || definition_is_enabled(head->definition, "delta.rowTrackingSuspended"))
+	if (!updates->tracks_rows ||
+		definition_is_enabled(head->definition, "delta.rowTrackingSuspended"))
 		return;
 	highest = before = high_water_mark(updates->arena, head);
 	for (size_t i = 0; i < count; i++)
@@ -99,7 +101,8 @@ row_tracking_assign(DeltaUpdates *updates, const DeltaTable *head)
 		lake_check_interrupts();
 		rows = stats_row_count(action->stats);
 		if (rows < 0)
-			lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot restore a file without statistics to a Delta table with row tracking");
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "cannot restore a file without statistics to a Delta table with row tracking");
 		if (highest >= INT64_MAX - rows)
 			lake_throw(LAKE_ERROR_LIMIT, "Delta table has run out of row ids");
 		action->row_ids = (RowIds) {true, highest + 1, updates->version};
@@ -140,7 +143,8 @@ delta_commit_create(LakeArena *arena, const CommitOptions *options)
 }
 
 LakeCommit *
-delta_commit_copy(LakeArena *arena, LakeCommit *original, const LakeCommit *previous, const char *file_prefix)
+delta_commit_copy(LakeArena *arena, LakeCommit *original, const LakeCommit *previous,
+				  const char *file_prefix)
 {
 	DeltaCommit *copy = lake_alloc(arena, sizeof *copy);
 
@@ -166,10 +170,12 @@ delta_commit_validate(LakeCommit *opaque, const LakeTable *head)
 	if (options->table_uuid == NULL)
 		options->table_uuid = lake_strdup(commit->arena, head->uuid);
 	if (strcmp(options->table_uuid, head->uuid) != 0)
-		return conflict(CONFLICT_TABLE, "The table has been replaced by another table at the same location.");
+		return conflict(CONFLICT_TABLE,
+						"The table has been replaced by another table at the same location.");
 	if (commit->read_version == NOT_READ)
 		commit->read_version = delta_committed_version(delta_table(head));
-	return delta_find_conflict(commit->arena, options->store, delta_table(head), commit->read_version,
+	return delta_find_conflict(commit->arena, options->store, delta_table(head),
+							   commit->read_version,
 							   options->changes);
 }
 
@@ -207,7 +213,8 @@ remove_files(DeltaUpdates *updates, const DeltaTable *head, const ChangeSet *cha
 	{
 		if (!is_live[i])
 			result = conflict(CONFLICT_REMOVED_FILE,
-							  lake_printf(updates->arena, "A concurrent commit has removed file \"%s\".",
+							  lake_printf(updates->arena,
+										  "A concurrent commit has removed file \"%s\".",
 										  changes->removed[i].path));
 	}
 	lake_arena_destroy(scratch);
@@ -229,7 +236,8 @@ has_same_fields(const LakePartitionSpec *a, const LakePartitionSpec *b)
 static void
 name_operation(DeltaUpdates *updates, const ChangeSet *changes)
 {
-	const ChangeRead *read = changes->read_count == 0 ? NULL : &changes->reads[changes->read_count - 1];
+	const ChangeRead *read = changes->read_count == 0 ? NULL :
+		&changes->reads[changes->read_count - 1];
 	bool		overwrites = changes->removes_all || changes->intent.replaces_partitions;
 
 	updates->parameter.key = NULL;
@@ -254,7 +262,8 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 	bool		removes = changes->removes_all || changes->removed_count > 0;
 	const char *reads = properties_get(updates->summary, SUMMARY_READS);
 	const char *reason = changes->condition == NULL ? NULL :
-		changes->condition->find_conflict(changes->condition, commit->arena, commit->options.store, &head->base);
+		changes->condition->find_conflict(changes->condition, commit->arena, commit->options.store,
+									  &head->base);
 
 	if (reason != NULL)
 		return conflict(CONFLICT_TABLE, reason);
@@ -268,10 +277,12 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 
 		/* A compaction tries to carry concurrent deletes over to its output. */
 		if (changes->added[i]->kind != WRITTEN_DATA && commit->built_on != commit->read_version)
-			return conflict(CONFLICT_DELETED_ROWS, "A concurrent commit has deleted rows from a file that was compacted.");
+			return conflict(CONFLICT_DELETED_ROWS,
+							"A concurrent commit has deleted rows from a file that was compacted.");
 		if (!has_same_fields(changes->added[i]->spec, &head->definition->spec))
 			return conflict(CONFLICT_TABLE, "The table's partitioning has changed.");
-		action = add_action_create(commit->arena, head->definition, head->base.location, changes->added[i]);
+		action = add_action_create(commit->arena, head->definition, head->base.location,
+								   changes->added[i]);
 		action.time_ms = updates->time_ms;
 		delta_updates_add(updates, action);
 	}
@@ -284,7 +295,8 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 
 	/* Other engines would take the compaction's removals for deletes. */
 	if (updates->has_compacted && updates->changes_data)
-		format_require(head->base.format, !definition_is_enabled(head->definition, "delta.appendOnly"),
+		format_require(head->base.format,
+					   !definition_is_enabled(head->definition, "delta.appendOnly"),
 					   "compacting and changing an append-only table in one transaction");
 	name_operation(updates, changes);
 	return removes ? remove_files(updates, head, changes) : (CommitAttempt) {0};
@@ -296,7 +308,8 @@ rebase_compaction(DeltaCommit *commit, const LakeTable *head)
 	const ChangeSet *changes = commit->options.changes;
 	RewriteBase base = {
 		.store = commit->options.store, .table = head, .snapshot = head->current_snapshot,
-		.file_prefix = lake_printf(commit->arena, "%s-%d", commit->options.file_prefix, commit->attempts)
+		.file_prefix = lake_printf(commit->arena, "%s-%d", commit->options.file_prefix,
+								   commit->attempts)
 	};
 
 	commit->options.changes = changes->rewrite->rebase(commit->arena, changes, &base);
@@ -312,7 +325,8 @@ change_history(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTabl
 	if (change->kind == HISTORY_CHERRYPICK)
 		return delta_cherrypick(updates, commit->options.store, head, change);
 	if (commit->built_on != commit->read_version)
-		return conflict(CONFLICT_HISTORY, "The table has a newer version than the one that was rolled back.");
+		return conflict(CONFLICT_HISTORY,
+						"The table has a newer version than the one that was rolled back.");
 	delta_restore(updates, commit->options.store, head, change->snapshot_id);
 	return (CommitAttempt) {0};
 }
@@ -320,10 +334,12 @@ change_history(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTabl
 static CommitAttempt
 change_definition(const DeltaCommit *commit, DeltaUpdates *updates)
 {
-	const DeltaEvolution *change = (const DeltaEvolution *) (const void *) commit->options.definition;
+	const DeltaEvolution *change =
+		(const DeltaEvolution *) (const void *) commit->options.definition;
 
 	if (change->depends_on_rows && commit->built_on != commit->read_version)
-		return conflict(CONFLICT_HISTORY, "A concurrent commit has changed the rows that the new definition depends on.");
+		return conflict(CONFLICT_HISTORY,
+						"A concurrent commit has changed the rows that the new definition depends on.");
 	if (change->protocol.data != NULL)
 		updates->protocol = change->protocol;
 	updates->metadata = change->metadata;
@@ -363,15 +379,18 @@ has_effect(const CommitOptions *options, const DeltaTable *head)
 	if (options->property_count > 0 || options->definition != NULL)
 		return true;
 	if (options->history != NULL)
-		return options->history->kind == HISTORY_CHERRYPICK || options->history->snapshot_id != head->snapshot.id;
+		return options->history->kind == HISTORY_CHERRYPICK ||
+			options->history->snapshot_id != head->snapshot.id;
 	return changes != NULL &&
-		(changes->added_count > 0 || changes->removed_count > 0 || (changes->removes_all && head->file_count > 0));
+		(changes->added_count > 0 || changes->removed_count > 0 ||
+		 (changes->removes_all && head->file_count > 0));
 }
 
 static bool
 only_copies(const ChangeSet *changes)
 {
-	return changes->rewrite != NULL || (changes->copied_records != NULL && strcmp(changes->copied_records, "all") == 0);
+	return changes->rewrite != NULL ||
+		(changes->copied_records != NULL && strcmp(changes->copied_records, "all") == 0);
 }
 
 /*
@@ -427,7 +446,8 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 			properties_set(updates->summary, key, options->summary[i].value);
 	}
 	if (number > 0 && changes != NULL)
-		properties_set(updates->summary, delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, number),
+		properties_set(updates->summary,
+					   delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, number),
 					   changes->intent.reverted_through_id);
 	if (changes == NULL && options->history == NULL)
 		return;
@@ -440,7 +460,8 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 	else if (changes->rewrite == NULL && (number == 0 || changes->intent.is_inexact_revert))
 		updates->has_written = true;
 	properties_set(updates->summary, SUMMARY_INEXACT_REVERT,
-				   updates->has_written && properties_get(updates->summary, SUMMARY_REVERTED_ID) != NULL ? "true" : NULL);
+				   updates->has_written &&
+				   properties_get(updates->summary, SUMMARY_REVERTED_ID) != NULL ? "true" : NULL);
 }
 
 /* Adds this step to the updates of the earlier ones. */
@@ -448,7 +469,8 @@ static CommitAttempt
 extend_updates(DeltaCommit *commit, const DeltaTable *head)
 {
 	const CommitOptions *options = &commit->options;
-	DeltaUpdates *updates = delta_updates_create(commit->arena, head->base.format, head->base.location,
+	DeltaUpdates *updates = delta_updates_create(commit->arena, head->base.format,
+												 head->base.location,
 												 commit->built_on + 1, commit->updates);
 	CommitAttempt attempt = {0};
 
@@ -463,7 +485,8 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 	extend_summary(updates, options);
 	if (options->property_count > 0)
 	{
-		updates->metadata = metadata_with_properties(commit->arena, head->definition, options->property_count,
+		updates->metadata = metadata_with_properties(commit->arena, head->definition,
+													 options->property_count,
 													 options->properties);
 		if (updates->operation == NULL)
 			updates->operation = "SET TBLPROPERTIES";
@@ -479,7 +502,8 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 		return attempt;
 
 	/* Adapting the restored rows to the current columns is part of a restore. */
-	if (commit->updates != NULL && strcmp(commit->updates->operation, "RESTORE") == 0 && options->history == NULL &&
+	if (commit->updates != NULL && strcmp(commit->updates->operation, "RESTORE") == 0 &&
+		options->history == NULL &&
 		(options->changes == NULL || only_copies(options->changes)))
 	{
 		updates->operation = commit->updates->operation;
@@ -507,7 +531,8 @@ delta_commit_build(LakeCommit *opaque, const LakeTable *head)
 	if (options->changes != NULL && options->changes->rewrite != NULL)
 		rebase_compaction(commit, head);
 	if (options->history != NULL ||
-		(options->changes != NULL && (options->changes->removes_all || options->changes->removed_count > 0)))
+		(options->changes != NULL &&
+		 (options->changes->removes_all || options->changes->removed_count > 0)))
 		delta_load_files(commit->arena, delta_table(head), options->store);
 	if (has_effect(options, delta_table(head)))
 		attempt = extend_updates(commit, delta_table(head));

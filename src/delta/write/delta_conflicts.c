@@ -45,7 +45,8 @@ find_definition(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *a
 {
 	(void) scratch;
 	set_conflict((ConflictFinder *) visitor, CONFLICT_TABLE,
-				 action->kind == ACTION_PROTOCOL ? "A concurrent commit has changed the table's protocol." :
+				 action->kind == ACTION_PROTOCOL ?
+				 "A concurrent commit has changed the table's protocol." :
 				 "A concurrent commit has changed the table's metadata.");
 }
 
@@ -66,7 +67,8 @@ might_have_read(const ConflictFinder *finder, LakeArena *scratch, const DeltaAct
 {
 	const DeltaDefinition *definition = finder->head->definition;
 	const ChangeSet *changes = finder->changes;
-	DeltaPartition partition = {.values = definition_parse_partition(definition, scratch, action->partition)};
+	DeltaPartition partition = {.values = definition_parse_partition(definition, scratch,
+																	 action->partition)};
 	DeltaFile	file = {.partition = &partition};
 	LakeBuffer	stats;
 
@@ -113,7 +115,8 @@ may_be_undo(const ConflictFinder *finder, LakeArena *arena, int64_t first, int64
  * revert or cherry-pick may return too.  We revert the versions from first to last.
  */
 static bool
-may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes info, int64_t first, int64_t last)
+may_return_same_rows(const ConflictFinder *finder, LakeArena *scratch, LakeBytes info,
+					 int64_t first, int64_t last)
 {
 	int64_t		theirs;
 
@@ -139,13 +142,17 @@ examine_info(ConflictFinder *finder, LakeArena *scratch, LakeBytes info)
 	if (intent->reverted_id == NULL)
 		return;
 	first = strtoll(intent->reverted_id, NULL, 10);
-	last = intent->reverted_through_id == NULL ? first : strtoll(intent->reverted_through_id, NULL, 10);
+	last = intent->reverted_through_id == NULL ? first :
+		strtoll(intent->reverted_through_id, NULL, 10);
 	if (commit_info_reverts(scratch, info, first, last))
-		set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has reverted the same snapshot.");
+		set_conflict(finder, CONFLICT_HISTORY,
+					 "A concurrent commit has reverted the same snapshot.");
 	else if (commit_info_restores(info, &target))
-		set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has restored an earlier version.");
+		set_conflict(finder, CONFLICT_HISTORY,
+					 "A concurrent commit has restored an earlier version.");
 	else if (may_return_same_rows(finder, scratch, info, first, last))
-		set_conflict(finder, CONFLICT_HISTORY, "A concurrent revert or cherry-pick may have returned the same rows.");
+		set_conflict(finder, CONFLICT_HISTORY,
+					 "A concurrent revert or cherry-pick may have returned the same rows.");
 }
 
 static void
@@ -160,14 +167,17 @@ examine_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 		return;
 	}
 	location = action_location(scratch, finder->head->base.location, action->uri);
-	if (bytes_map_find(&finder->removed, text_as_bytes(location_comparable(scratch, location))) != NULL)
+	if (bytes_map_find(&finder->removed,
+					   text_as_bytes(location_comparable(scratch, location))) != NULL)
 	{
 		if (action->kind == ACTION_ADD && action->vector.data != NULL)
 			set_conflict(finder, CONFLICT_DELETED_ROWS,
-						 lake_printf(finder->arena, "A concurrent commit has deleted rows from file \"%s\".", location));
+						 lake_printf(finder->arena,
+									 "A concurrent commit has deleted rows from file \"%s\".", location));
 		else if (action->kind == ACTION_REMOVE && finder->found.conflict == NULL)
 			set_conflict(finder, CONFLICT_REMOVED_FILE,
-						 lake_printf(finder->arena, "A concurrent commit has removed file \"%s\".", location));
+						 lake_printf(finder->arena, "A concurrent commit has removed file \"%s\".",
+									 location));
 	}
 	else if (action->kind == ACTION_ADD && action->changes_data && finder->matching_file == NULL &&
 			 might_have_read(finder, scratch, action))
@@ -178,33 +188,42 @@ examine_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *ac
 static void
 examine_commits(ConflictFinder *finder, int64_t read_version)
 {
-	const char *level = properties_get(finder->head->definition->configuration, "delta.isolationLevel");
-	bool		ignores_appends = level != NULL && text_equal_ignore_case(level, "WriteSerializable") &&
-		finder->changes != NULL && !finder->changes->removes_all && !finder->changes->intent.replaces_partitions;
+	const char *level = properties_get(finder->head->definition->configuration,
+									   "delta.isolationLevel");
+	bool		ignores_appends = level != NULL &&
+		text_equal_ignore_case(level, "WriteSerializable") &&
+		finder->changes != NULL && !finder->changes->removes_all &&
+		!finder->changes->intent.replaces_partitions;
 
 	for (int64_t version = read_version + 1;
-		 version <= delta_committed_version(finder->head) && finder->found.conflict == NULL; version++)
+		 version <= delta_committed_version(finder->head) &&
+		 finder->found.conflict == NULL; version++)
 	{
 		finder->matching_file = NULL;
 		finder->is_blind_append = false;
 		if (!delta_read_commit(finder->arena, finder->head, finder->store, version, &finder->base))
-			set_conflict(finder, CONFLICT_HISTORY, "A concurrent commit has been removed from the log.");
+			set_conflict(finder, CONFLICT_HISTORY,
+						 "A concurrent commit has been removed from the log.");
 		if (finder->found.conflict == NULL && finder->matching_file != NULL &&
 			!(finder->is_blind_append && ignores_appends))
 			set_conflict(finder, CONFLICT_ADDED_ROWS,
-						 lake_printf(finder->arena, "A concurrent commit has added file \"%s\", which may contain matching rows.",
+						 lake_printf(finder->arena,
+									 "A concurrent commit has added file \"%s\", which may contain matching rows.",
 									 finder->matching_file));
 	}
 }
 
 CommitAttempt
-delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head, int64_t read_version,
+delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
+					int64_t read_version,
 					const ChangeSet *changes)
 {
-	ConflictFinder finder = {.base = {HEADER_ACTIONS, find_definition}, .arena = arena, .store = store, .head = head};
+	ConflictFinder finder = {.base = {HEADER_ACTIONS, find_definition}, .arena = arena,
+	.store = store, .head = head};
 
 	if (read_version > delta_committed_version(head))
-		set_conflict(&finder, CONFLICT_HISTORY, "The table no longer has the version that the transaction read.");
+		set_conflict(&finder, CONFLICT_HISTORY,
+					 "The table no longer has the version that the transaction read.");
 
 	/*
 	 * File actions can be interpreted only once the definition is known to be
@@ -214,7 +233,8 @@ delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head
 
 	/* A compaction adapts to what others have done to its files. */
 	if (changes == NULL || changes->rewrite != NULL ||
-		(changes->read_count == 0 && changes->removed_count == 0 && changes->intent.reverted_id == NULL &&
+		(changes->read_count == 0 && changes->removed_count == 0 &&
+		 changes->intent.reverted_id == NULL &&
 		 !changes->intent.replaces_partitions))
 		return finder.found;
 	finder.changes = changes;

@@ -11,7 +11,8 @@
  * builds on.  changes may be NULL.  Sets only the conflict fields of the result,
  * whose text is in arena.
  */
-extern CommitAttempt delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
+extern CommitAttempt delta_find_conflict(LakeArena *arena, ObjectStore *store,
+										 const DeltaTable *head,
 										 int64_t read_version, const ChangeSet *changes);
 
 #endif							/* LAKE_DELTA_CONFLICTS_H */

@@ -51,10 +51,12 @@ write_field(FieldWriter *writer, LakeJson *fields, const LakeField *field)
 	for (size_t i = 0; i < json_array_count(fields, "fields"); i++)
 	{
 		if (text_equal_ignore_case(json_get_string(json_array_at(fields, i), "name"), field->name))
-			lake_throw(LAKE_ERROR_INVALID, "Delta column names must differ in more than case: \"%s\"", field->name);
+			lake_throw(LAKE_ERROR_INVALID,
+					   "Delta column names must differ in more than case: \"%s\"", field->name);
 	}
 	if (!writer->has_mapping && strpbrk(field->name, " ,;{}()\n\t=") != NULL)
-		lake_throw_hint(LAKE_ERROR_INVALID, "Choose another name with the column option column_name.",
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Choose another name with the column option column_name.",
 						"invalid character in Delta column name \"%s\"", field->name);
 	json = json_push_object(fields);
 	json_add_string(json, "name", field->name);
@@ -67,7 +69,8 @@ write_field(FieldWriter *writer, LakeJson *fields, const LakeField *field)
 		return;
 	random_uuid(uuid);
 	json_add_int(metadata, "delta.columnMapping.id", ++writer->last_id);
-	json_add_string(metadata, "delta.columnMapping.physicalName", lake_printf(writer->arena, "col-%s", uuid));
+	json_add_string(metadata, "delta.columnMapping.physicalName",
+					lake_printf(writer->arena, "col-%s", uuid));
 }
 
 static LakeJson *
@@ -78,13 +81,16 @@ write_type(FieldWriter *writer, const LakeType *type, const char *name)
 	LakeJson   *json = json_new_object(writer->arena);
 
 	if (type->kind == LAKE_TIMESTAMP || type->kind == LAKE_VARIANT)
-		properties_set(writer->features, type->kind == LAKE_VARIANT ? "variantType" : "timestampNtz", "");
+		properties_set(writer->features,
+					   type->kind == LAKE_VARIANT ? "variantType" : "timestampNtz", "");
 	if (primitive != NULL)
 		return json_new_string(writer->arena, primitive);
 	if (!lake_type_is_nested(type))
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "column \"%s\" has type %s, which Delta Lake does not support",
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "column \"%s\" has type %s, which Delta Lake does not support",
 				   name, lake_type_text(writer->arena, type));
-	json_add_string(json, "type", type->kind == LAKE_STRUCT ? "struct" : type->kind == LAKE_LIST ? "array" : "map");
+	json_add_string(json, "type",
+					type->kind == LAKE_STRUCT ? "struct" : type->kind == LAKE_LIST ? "array" : "map");
 	if (type->kind == LAKE_LIST)
 	{
 		json_add(json, "elementType", write_type(writer, members[0].type, name));
@@ -189,9 +195,11 @@ is_valid_setting(const char *key, const char *value)
 		return value == NULL || (text_to_int64(value, &number) && number > 0);
 	if (strcmp(key, "delta.dataSkippingNumIndexedCols") == 0)
 		return value == NULL || (text_to_int64(value, &number) && number >= -1);
-	if (strcmp(key, "delta.logRetentionDuration") == 0 || strcmp(key, "delta.deletedFileRetentionDuration") == 0)
+	if (strcmp(key, "delta.logRetentionDuration") == 0 ||
+		strcmp(key, "delta.deletedFileRetentionDuration") == 0)
 		return value == NULL || delta_parse_interval(value) >= 0;
-	lake_throw(LAKE_ERROR_UNSUPPORTED, "changing Delta table property \"%s\" is not supported", key);
+	lake_throw(LAKE_ERROR_UNSUPPORTED, "changing Delta table property \"%s\" is not supported",
+			   key);
 }
 
 void
@@ -204,12 +212,15 @@ delta_check_property(LakeArena *arena, const char *key, const char *value)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"The property applies only to Iceberg tables. Delta's own properties begin with \"delta.\".",
 						"table format \"delta\" does not support table property \"%s\"", key);
-	if (strncmp(text_to_lower(arena, key), prefix, strlen(prefix)) == 0 && !is_valid_setting(key, value))
-		lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key, value);
+	if (strncmp(text_to_lower(arena, key), prefix, strlen(prefix)) == 0 &&
+		!is_valid_setting(key, value))
+		lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key,
+				   value);
 }
 
 void
-delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTable *table, int count,
+delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+							 int count,
 							 const KeyValue *changes)
 {
 	const DeltaProtocol *protocol = &delta_table(table)->definition->protocol;
@@ -220,7 +231,8 @@ delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTab
 		delta_check_property(arena, changes[i].key, changes[i].value);
 		if (strcmp(changes[i].key, "delta.appendOnly") == 0 && changes[i].value != NULL &&
 			(protocol->writer_version < 2 ||
-			 (protocol->writer_version == 7 && properties_get(protocol->writer_features, "appendOnly") == NULL)))
+			 (protocol->writer_version == 7 &&
+			  properties_get(protocol->writer_features, "appendOnly") == NULL)))
 			throw_unsupported("adding the feature \"appendOnly\"");
 	}
 }
@@ -258,7 +270,8 @@ parse_partition_by(LakeArena *arena, const LakeSchema *schema, const char *text)
 			throw_unsupported("partition transforms");
 		if (field == NULL && !is_quoted)
 			field = lake_schema_find_name(schema, text_to_lower(arena, name));
-		if (field == NULL || value_form(field->type) == VALUE_NONE || properties_get(seen, field->name) != NULL)
+		if (field == NULL || value_form(field->type) == VALUE_NONE ||
+			properties_get(seen, field->name) != NULL)
 			lake_throw(LAKE_ERROR_INVALID, "invalid partition column \"%s\"", name);
 		properties_set(seen, field->name, "");
 		json_push_string(names, field->name);
@@ -276,27 +289,33 @@ delta_create(LakeArena *arena, const TableFormat *format, const TableCreation *c
 	DeltaUpdates *updates = delta_updates_create(arena, format, creation->location, 0, NULL);
 	FieldWriter writer = {.arena = arena, .features = properties_create(arena)};
 	LakeSchema *schema = creation->schema;
-	const LakeType row = {.kind = LAKE_STRUCT, .field_count = schema->field_count, .fields = schema->fields};
+	const LakeType row = {.kind = LAKE_STRUCT, .field_count = schema->field_count,
+	.fields = schema->fields};
 	LakeJson   *metadata = json_new_object(arena);
 	LakeJson   *file_format = json_add_object(metadata, "format");
 	char		id[37];
 
 	if (creation->sort_by != NULL || creation->format_version != format->default_version)
-		throw_unsupported(creation->sort_by != NULL ? "option \"sort_by\"" : "option \"format_version\"");
+		throw_unsupported(creation->sort_by != NULL ? "option \"sort_by\"" :
+						  "option \"format_version\"");
 	random_uuid(id);
 	json_add_string(metadata, "id", id);
 	json_add_string(file_format, "provider", "parquet");
 	(void) json_add_object(file_format, "options");
-	json_add_string(metadata, "schemaString", json_to_cstring(arena, write_type(&writer, &row, NULL)));
-	json_add(metadata, "partitionColumns", parse_partition_by(arena, schema, creation->partition_by));
-	json_add_strings(json_add_object(metadata, "configuration"), creation->properties, creation->property_count);
+	json_add_string(metadata, "schemaString",
+					json_to_cstring(arena, write_type(&writer, &row, NULL)));
+	json_add(metadata, "partitionColumns",
+			 parse_partition_by(arena, schema, creation->partition_by));
+	json_add_strings(json_add_object(metadata, "configuration"), creation->properties,
+					 creation->property_count);
 	json_add_int(metadata, "createdTime", updates->time_ms);
 	updates->operation = "CREATE TABLE";
 	updates->metadata = to_bytes(arena, metadata);
 	updates->protocol = upgrade_protocol(arena, &lowest, writer.features);
 	if (updates->protocol.data == NULL)
 		updates->protocol = text_as_bytes("{\"minReaderVersion\":1,\"minWriterVersion\":2}");
-	copy_ids(schema->fields, definition_parse(arena, updates->protocol, updates->metadata)->schema->logical.fields,
+	copy_ids(schema->fields, definition_parse(arena, updates->protocol,
+											  updates->metadata)->schema->logical.fields,
 			 schema->field_count);
 	return updates_of_delta(updates);
 }
@@ -384,14 +403,16 @@ highest_id(const LakeField *fields, int count, int64_t highest)
 }
 
 static void
-change_schema(LakeArena *arena, const DeltaDefinition *definition, LakeSchema *schema, DeltaEvolution *change)
+change_schema(LakeArena *arena, const DeltaDefinition *definition, LakeSchema *schema,
+			  DeltaEvolution *change)
 {
 	const LakeSchema *old = &definition->schema->logical;
 	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
 	LakeJson   *root = json_parse(arena, text_as_bytes(definition->schema_string), "Delta schema");
 	LakeJson   *fields = json_get(root, "fields");
 	FieldWriter writer = {
-		.arena = arena, .has_mapping = definition->mode != MAPPING_NONE, .features = properties_create(arena),
+		.arena = arena, .has_mapping = definition->mode != MAPPING_NONE,
+		.features = properties_create(arena),
 		.last_id = highest_id(definition->schema->physical.fields, old->field_count,
 							  definition_number(definition, MAX_COLUMN_ID, 0))
 	};
@@ -431,7 +452,8 @@ delta_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *evo
 	delta_check_writable(definition);
 	if (evolution->format_version != 0)
 		throw_unsupported("changing the format version");
-	if (evolution->partition_by != NULL || evolution->add_partition != NULL || evolution->drop_partition != NULL)
+	if (evolution->partition_by != NULL || evolution->add_partition != NULL ||
+		evolution->drop_partition != NULL)
 		throw_unsupported("changing the partitioning");
 	if (evolution->sort_by != NULL || evolution->schema == NULL)
 		throw_unsupported("sort orders");
@@ -442,11 +464,13 @@ delta_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *evo
 
 /* ---- restoring ---- */
 
-static bool reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old);
+static bool reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type,
+					   const LakeType *old);
 
 /* Fields are matched by id, which follows a rename.  Only nested fields are checked for NOT NULL. */
 static bool
-reads_fields(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old, bool is_top)
+reads_fields(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type,
+			 const LakeType *old, bool is_top)
 {
 	int			found = 0;
 	BytesMap	by_id;
@@ -474,7 +498,8 @@ reads_fields(LakeArena *arena, const DeltaDefinition *definition, const LakeType
 }
 
 static bool
-reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type, const LakeType *old)
+reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *type,
+		   const LakeType *old)
 {
 	const Properties *features = definition->protocol.reader_features;
 
@@ -483,7 +508,8 @@ reads_type(LakeArena *arena, const DeltaDefinition *definition, const LakeType *
 	if (lake_primitive_equal(old, type))
 		return delta_limit_covers(type, old);
 	return delta_type_widens(old, type) &&
-		(properties_get(features, "typeWidening") != NULL || properties_get(features, "typeWidening-preview") != NULL);
+		(properties_get(features, "typeWidening") != NULL ||
+		 properties_get(features, "typeWidening-preview") != NULL);
 }
 
 static bool
@@ -493,20 +519,23 @@ reads_columns(LakeArena *arena, const DeltaDefinition *definition, const DeltaDe
 	const LakeSchema *old = &earlier->schema->logical;
 
 	/* Files from before column mapping have no field ids. */
-	return (definition->mode == earlier->mode || (definition->mode == MAPPING_NAME && earlier->mode == MAPPING_NONE)) &&
+	return (definition->mode == earlier->mode ||
+			(definition->mode == MAPPING_NAME && earlier->mode == MAPPING_NONE)) &&
 		reads_fields(arena, definition, &(LakeType) {.field_count = new->field_count, .fields = new->fields},
 					 &(LakeType) {.field_count = old->field_count, .fields = old->fields}, true);
 }
 
 /* Returns the current names of an earlier version's partition columns, or NULL if one is gone. */
 static LakeJson *
-current_partition_names(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
+current_partition_names(LakeArena *arena, const DeltaDefinition *definition,
+						const DeltaDefinition *earlier)
 {
 	LakeJson   *names = json_new_array(arena);
 
 	for (int i = 0; i < earlier->spec.field_count; i++)
 	{
-		const LakeField *field = lake_schema_find_id(&definition->schema->logical, earlier->spec.fields[i].source_id);
+		const LakeField *field = lake_schema_find_id(&definition->schema->logical,
+													 earlier->spec.fields[i].source_id);
 
 		lake_check_interrupts();
 		if (field == NULL)
@@ -517,7 +546,8 @@ current_partition_names(LakeArena *arena, const DeltaDefinition *definition, con
 }
 
 bool
-definition_reads_files_of(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
+definition_reads_files_of(LakeArena *arena, const DeltaDefinition *definition,
+						  const DeltaDefinition *earlier)
 {
 	if (definition->spec.field_count != earlier->spec.field_count)
 		return false;
@@ -530,7 +560,8 @@ definition_reads_files_of(LakeArena *arena, const DeltaDefinition *definition, c
 }
 
 LakeBytes
-metadata_for_files_of(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *earlier)
+metadata_for_files_of(LakeArena *arena, const DeltaDefinition *definition,
+					  const DeltaDefinition *earlier)
 {
 	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
 	const Properties *features = earlier->protocol.reader_features;

@@ -20,16 +20,19 @@ extern const TableUpdates *delta_create(LakeArena *arena, const TableFormat *for
 										const TableCreation *creation);
 
 /* These implement the TableFormat and PropertyOps members of the same names. */
-extern const char *delta_creation_mismatch(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+extern const char *delta_creation_mismatch(LakeArena *arena, ObjectStore *store,
+										   const LakeTable *table,
 										   const TableCreation *creation);
 extern const DefinitionChange *delta_evolve(LakeArena *arena, const LakeTable *table,
 											const TableEvolution *evolution);
 extern void delta_check_property(LakeArena *arena, const char *key, const char *value);
-extern void delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+extern void delta_check_property_changes(LakeArena *arena, ObjectStore *store,
+										 const LakeTable *table,
 										 int count, const KeyValue *changes);
 
 /* Returns a table's metaData, in arena, after count changes of its properties. */
-extern LakeBytes metadata_with_properties(LakeArena *arena, const DeltaDefinition *definition, int count,
+extern LakeBytes metadata_with_properties(LakeArena *arena, const DeltaDefinition *definition,
+										  int count,
 										  const KeyValue *changes);
 
 /*

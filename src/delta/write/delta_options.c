@@ -20,7 +20,8 @@
 static _Noreturn void
 throw_feature(const char *name)
 {
-	lake_throw(LAKE_ERROR_UNSUPPORTED, "writing to a Delta table with feature \"%s\" is not supported", name);
+	lake_throw(LAKE_ERROR_UNSUPPORTED,
+			   "writing to a Delta table with feature \"%s\" is not supported", name);
 }
 
 /* Those in the second group are harmless only while the table makes no use of them. */
@@ -99,7 +100,8 @@ locate(LakeArena *arena, const WriteOptions *options, const LakePartitionSpec *s
 		/* The name is only decoration, so it need not be reversible. */
 		for (char *c = text; *c != '\0'; c++)
 		{
-			if (!(*c >= 'a' && *c <= 'z') && !(*c >= 'A' && *c <= 'Z') && !(*c >= '0' && *c <= '9') &&
+			if (!(*c >= 'a' && *c <= 'z') && !(*c >= 'A' && *c <= 'Z') &&
+				!(*c >= '0' && *c <= '9') &&
 				*c != '=' && *c != '-' && (*c != '.' || c == text))
 				*c = '_';
 		}
@@ -143,7 +145,8 @@ set_columns(LakeArena *arena, const DeltaSchema *schema, WriteOptions *options)
 	buffer_init(&columns, arena);
 	add_columns(schema->physical.fields, schema->physical.field_count, &columns);
 	options->column_count = (int) (columns.len / sizeof(ColumnWriteOptions));
-	lake_sort(columns.data, (size_t) options->column_count, sizeof(ColumnWriteOptions), compare_columns);
+	lake_sort(columns.data, (size_t) options->column_count, sizeof(ColumnWriteOptions),
+			  compare_columns);
 	options->columns = (const ColumnWriteOptions *) (void *) columns.data;
 }
 

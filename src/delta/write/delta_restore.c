@@ -25,7 +25,8 @@ delta_remove_file(DeltaUpdates *updates, const DeltaFile *file)
 	};
 
 	if (file->record_count >= 0)
-		action.stats = text_as_bytes(lake_printf(arena, "{\"numRecords\":%lld}", (long long) file->record_count));
+		action.stats = text_as_bytes(lake_printf(arena, "{\"numRecords\":%lld}",
+												 (long long) file->record_count));
 	if (file->vector != NULL)
 		action.vector = text_as_bytes(lake_strdup(arena, (const char *) file->vector->json.data));
 	delta_updates_add(updates, action);
@@ -56,14 +57,17 @@ restore_file(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *acti
 	if (is_kept != NULL)
 		*is_kept = true;
 	else if (action->vector.data != NULL &&
-			 properties_get(restorer->definition->protocol.reader_features, "deletionVectors") == NULL)
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot restore deletion vectors to a Delta table that has dropped that feature");
+			 properties_get(restorer->definition->protocol.reader_features,
+							"deletionVectors") == NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot restore deletion vectors to a Delta table that has dropped that feature");
 	else
 		delta_updates_add(restorer->updates, action_copy(&restorer->pool, action));
 }
 
 static void
-begin_restore(FileRestorer *restorer, LakeArena *scratch, DeltaUpdates *updates, const DeltaTable *head,
+begin_restore(FileRestorer *restorer, LakeArena *scratch, DeltaUpdates *updates,
+			  const DeltaTable *head,
 			  bool by_path)
 {
 	*restorer = (FileRestorer)
@@ -72,7 +76,8 @@ begin_restore(FileRestorer *restorer, LakeArena *scratch, DeltaUpdates *updates,
 		{
 			ACTION_BIT(ACTION_ADD), restore_file
 		}, .updates = updates, .definition = head->definition,
-			.by_path = by_path, .is_kept = lake_alloc_array(scratch, (size_t) head->file_count, sizeof(bool))
+			.by_path = by_path,
+			.is_kept = lake_alloc_array(scratch, (size_t) head->file_count, sizeof(bool))
 	};
 	bytes_pool_init(&restorer->pool, updates->arena);
 	bytes_map_init(&restorer->live, scratch);
@@ -99,7 +104,8 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 
 	delta_check_removal(head->definition);
 	if (!definition_reads_files_of(scratch, head->definition, target->definition))
-		updates->metadata = metadata_for_files_of(updates->arena, head->definition, target->definition);
+		updates->metadata = metadata_for_files_of(updates->arena, head->definition,
+												  target->definition);
 	begin_restore(&restorer, scratch, updates, head, false);
 	replay_init(&replay, scratch, store, head->base.location, ACTION_BIT(ACTION_ADD));
 	replay_load(&replay, version);
@@ -137,7 +143,8 @@ refusal(const char *reason, const char *hint)
 
 /* Adds the versions after "lowest" that a commit may have reverted to a set. */
 static void
-add_reverted(LakeArena *scratch, LakeBitmap *reverted, LakeBytes info, int64_t lowest, int64_t version)
+add_reverted(LakeArena *scratch, LakeBitmap *reverted, LakeBytes info, int64_t lowest,
+			 int64_t version)
 {
 	int64_t		first = version;
 	int64_t		last = -1;
@@ -164,7 +171,8 @@ add_reverted(LakeArena *scratch, LakeBitmap *reverted, LakeBytes info, int64_t l
  * each restore to its target.
  */
 static CommitAttempt
-check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head, const HistoryChange *change)
+check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head,
+			 const HistoryChange *change)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
 	LakeBitmap *reverted = bitmap_create(arena);	/* by later commits */
@@ -188,26 +196,32 @@ check_undone(LakeArena *arena, ObjectStore *store, const DeltaTable *head, const
 		lake_arena_reset(scratch);
 	}
 	return at < version ? (CommitAttempt) {0} :
-		refusal("The version has not been rolled back, so its rows would be duplicated.", HINT_PICK_REVERTED);
+		refusal("The version has not been rolled back, so its rows would be duplicated.",
+				HINT_PICK_REVERTED);
 }
 
 /* Validates what a version's statements read.  Other engines only record whether they did. */
 static CommitAttempt
-check_reads(LakeArena *arena, ObjectStore *store, const DeltaTable *head, const DeltaTable *source, LakeBytes info)
+check_reads(LakeArena *arena, ObjectStore *store, const DeltaTable *head, const DeltaTable *source,
+			LakeBytes info)
 {
-	LakeBytes	entry = commit_info_member(commit_info_member(info, DELTA_SUMMARY_MEMBER), SUMMARY_READS);
+	LakeBytes	entry = commit_info_member(commit_info_member(info, DELTA_SUMMARY_MEMBER),
+										   SUMMARY_READS);
 	const char *reads = RECORDED_ANY_FILTER;
 
 	if (entry.data != NULL)
-		reads = (const char *) json_string(json_parse(arena, entry, SUMMARY_READS), SUMMARY_READS).data;
+		reads = (const char *) json_string(json_parse(arena, entry, SUMMARY_READS),
+										   SUMMARY_READS).data;
 	else if (!token_is(commit_info_member(info, "isBlindAppend"), "false") &&
 			 !token_is(commit_info_member(info, "operation"), "\"MERGE\""))
 		return (CommitAttempt) {0};
-	return refusal(recorded_reads_compare(arena, &head->base, store, &source->snapshot, reads), NULL);
+	return refusal(recorded_reads_compare(arena, &head->base, store, &source->snapshot, reads),
+				   NULL);
 }
 
 CommitAttempt
-delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head, const HistoryChange *change)
+delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
+				 const HistoryChange *change)
 {
 	LakeArena  *scratch = lake_arena_create(updates->arena, "Delta cherry-pick");
 	int64_t		version = change->snapshot_id;
@@ -216,12 +230,14 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 	FileRestorer restorer;
 	CommitSummary commit;
 
-	if (!delta_summarize(scratch, head, store, version, &commit) || commit.removes_rows || !commit.adds_rows)
+	if (!delta_summarize(scratch, head, store, version, &commit) || commit.removes_rows ||
+		!commit.adds_rows)
 		result = refusal("Only an append to a Delta table can be cherry-picked.", NULL);
 	else if (repeats_rows(scratch, &commit))
 		result = refusal("The version is a restore, revert or cherry-pick, whose rows come from another version.", NULL);
 	else if (!definition_reads_files_of(scratch, head->definition, source->definition))
-		result = refusal("The table's schema or partitioning has changed since that version.", NULL);
+		result = refusal("The table's schema or partitioning has changed since that version.",
+						 NULL);
 	else
 		result = check_undone(scratch, store, head, change);
 	if (result.conflict == NULL)
@@ -239,7 +255,8 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 	updates->operation = "WRITE";
 	updates->parameter.key = "mode";
 	updates->parameter.value = "Append";
-	delta_updates_list(updates, SUMMARY_SOURCE_ID, lake_printf(scratch, "%lld", (long long) version));
+	delta_updates_list(updates, SUMMARY_SOURCE_ID,
+					   lake_printf(scratch, "%lld", (long long) version));
 	lake_arena_destroy(scratch);
 	return result;
 }

@@ -14,7 +14,8 @@ extern void delta_restore(DeltaUpdates *updates, ObjectStore *store, const Delta
 						  int64_t version);
 
 /* Adds the files of an earlier append again, or sets the result's conflict. */
-extern CommitAttempt delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
+extern CommitAttempt delta_cherrypick(DeltaUpdates *updates, ObjectStore *store,
+									  const DeltaTable *head,
 									  const HistoryChange *change);
 
 /* Adds the action that removes a live file. */

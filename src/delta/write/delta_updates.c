@@ -29,7 +29,8 @@ delta_updates_actions(const DeltaUpdates *updates, size_t *count)
 }
 
 DeltaUpdates *
-delta_updates_create(LakeArena *arena, const TableFormat *format, const char *location, int64_t version,
+delta_updates_create(LakeArena *arena, const TableFormat *format, const char *location,
+					 int64_t version,
 					 const DeltaUpdates *earlier)
 {
 	DeltaUpdates *updates = lake_alloc(arena, sizeof *updates);
@@ -79,7 +80,8 @@ list_length(const DeltaUpdates *updates, const char *key)
 {
 	int			length = 0;
 
-	while (properties_get(updates->summary, delta_summary_key(updates->arena, key, length + 1)) != NULL)
+	while (properties_get(updates->summary,
+						  delta_summary_key(updates->arena, key, length + 1)) != NULL)
 		length++;
 	return length;
 }
@@ -100,7 +102,8 @@ delta_updates_clear_list(DeltaUpdates *updates, const char *key)
 	{
 		properties_set(updates->summary, delta_summary_key(updates->arena, key, i), NULL);
 		if (strcmp(key, SUMMARY_REVERTED_ID) == 0)
-			properties_set(updates->summary, delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, i), NULL);
+			properties_set(updates->summary,
+						   delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, i), NULL);
 	}
 }
 
@@ -121,11 +124,13 @@ append_commit_info(LakeBuffer *out, const DeltaUpdates *updates)
 					 updates->parameter.key != NULL);
 	if (updates->version > 0)
 		json_add_int(info, "readVersion", updates->version - 1);
-	json_add_string(info, "isolationLevel", updates->changes_data ? "Serializable" : "SnapshotIsolation");
+	json_add_string(info, "isolationLevel",
+					updates->changes_data ? "Serializable" : "SnapshotIsolation");
 	json_add_bool(info, "isBlindAppend", !updates->has_read);
 	/* Only a blind append is certain not to have given rows new ids. */
 	if (updates->tracks_rows)
-		json_add_string(json_add_object(info, "tags"), "delta.rowTracking.preserved", updates->has_read ? "false" : "true");
+		json_add_string(json_add_object(info, "tags"), "delta.rowTracking.preserved",
+						updates->has_read ? "false" : "true");
 	json_add_string(info, "engineInfo", "lakefdw/" LAKE_VERSION);
 	json_add_string(info, "txnId", updates->txn_id);
 	json_add(info, DELTA_SUMMARY_MEMBER, properties_to_json(out->arena, updates->summary));
@@ -170,16 +175,19 @@ delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque
 			out.data, out.len
 		},
 			.directory = location_join(arena, updates->location, DELTA_LOG_DIRECTORY),
-			.suffix = lake_printf(arena, ".%020lld.json" DELTA_PRIVATE_SUFFIX, (long long) updates->version)
+			.suffix = lake_printf(arena, ".%020lld.json" DELTA_PRIVATE_SUFFIX,
+								  (long long) updates->version)
 	};
 }
 
 LakeTable *
-delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque, const char *location)
+delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque,
+			const char *location)
 {
 	const DeltaUpdates *updates = delta_updates(opaque);
 	LakeArena  *scratch = lake_arena_create(arena, "Delta commit");
-	LakeTable  *table = delta_table_apply(arena, updates->format, updates->location, delta_table(base),
+	LakeTable  *table = delta_table_apply(arena, updates->format, updates->location,
+										  delta_table(base),
 										  delta_encode(scratch, base, opaque).contents, location);
 
 	lake_arena_destroy(scratch);
@@ -208,5 +216,6 @@ delta_search_log(LakeArena *arena, const LakeTable *table, ObjectStore *store, c
 		return EVIDENCE_APPLICABLE;
 	if (!delta_summarize(arena, delta_table(table), store, version, &commit))
 		return EVIDENCE_CONFLICTS;
-	return token_is(commit_info_member(commit.info, "txnId"), end + 1) ? EVIDENCE_APPLIED : EVIDENCE_REFUTED;
+	return token_is(commit_info_member(commit.info, "txnId"), end + 1) ? EVIDENCE_APPLIED :
+		EVIDENCE_REFUTED;
 }

@@ -21,7 +21,7 @@ typedef struct DeltaUpdates
 	bool		has_commit_time;	/* write time_ms as inCommitTimestamp? */
 	char		txn_id[37];
 	const char *operation;		/* as in Spark's DESCRIBE HISTORY */
-	KeyValue	parameter;	/* a key and value of operationParameters, or
+	KeyValue	parameter;		/* a key and value of operationParameters, or
 								 * NULLs */
 	bool		changes_data;
 	bool		has_read;		/* does it depend on the table's rows? */
@@ -36,7 +36,7 @@ typedef struct DeltaUpdates
 	LakeBytes	row_domain;		/* likewise; see DeltaTable */
 	bool		tracks_rows;	/* does the table have row ids? */
 	BytesMap	files;			/* logical file key to DeltaAction */
-	LAKE_ARRAY(DeltaAction *) actions;		/* pointers to those, in order; a NULL uri
+	LAKE_ARRAY(DeltaAction *) actions;	/* pointers to those, in order; a NULL uri
 								 * cancels one */
 } DeltaUpdates;
 
@@ -79,7 +79,8 @@ extern int	delta_updates_list(DeltaUpdates *updates, const char *key, const char
 extern void delta_updates_clear_list(DeltaUpdates *updates, const char *key);
 
 /* These implement the TableFormat members of the same names. */
-extern EncodedMetadata delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *updates);
+extern EncodedMetadata delta_encode(LakeArena *arena, const LakeTable *base,
+									const TableUpdates *updates);
 extern LakeTable *delta_apply(LakeArena *arena, const LakeTable *base, const TableUpdates *updates,
 							  const char *location);
 extern const char *delta_commit_evidence(LakeArena *arena, const TableUpdates *updates);

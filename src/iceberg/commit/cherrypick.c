@@ -200,10 +200,12 @@ check_live_files(LakeCommit *commit)
 										 NULL, 0, &spec);
 		for (size_t j = 0; j < contents->file_count && conflict == NULL; j++)
 		{
-			if (bytes_map_find(&commit->pick->added, text_as_bytes(contents->files[j].path)) != NULL)
+			if (bytes_map_find(&commit->pick->added,
+							   text_as_bytes(contents->files[j].path)) != NULL)
 				conflict = conflict_make(commit->arena, CONFLICT_HISTORY,
 										 "Data file \"%s\", added by snapshot %lld, is already in the table.",
-										 contents->files[j].path, (long long) commit->pick->snapshot_id);
+										 contents->files[j].path,
+										 (long long) commit->pick->snapshot_id);
 		}
 		lake_arena_destroy(arena);
 		lake_context_pop(&errctx);
@@ -220,7 +222,8 @@ check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 {
 	LakeArena  *arena = commit->scratch;
 	ObjectStore *store = commit->options->store;
-	const LakeSnapshot *base = info->has_parent ? iceberg_find_snapshot(arena, commit->head, info->parent_id) : NULL;
+	const LakeSnapshot *base = info->has_parent ?
+		iceberg_find_snapshot(arena, commit->head, info->parent_id) : NULL;
 	const ChangePlan *picked;
 	const ChangePlan *since;
 	const WrittenFile **added;
@@ -229,8 +232,10 @@ check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 
 	if (base == NULL && !snapshot_is_first(info))
 		return conflict_make(commit->arena, CONFLICT_HISTORY,
-							 "Snapshot %lld replaces partitions of a snapshot that has expired.", (long long) info->id);
-	picked = table_plan_changes(arena, commit->head, store, base, iceberg_find_snapshot(arena, commit->head, info->id), NULL);
+							 "Snapshot %lld replaces partitions of a snapshot that has expired.",
+							 (long long) info->id);
+	picked = table_plan_changes(arena, commit->head, store, base,
+								iceberg_find_snapshot(arena, commit->head, info->id), NULL);
 	if (picked->added_count == 0)
 		return NULL;
 	added = lake_alloc_array(arena, (size_t) picked->added_count, sizeof *added);
@@ -243,7 +248,8 @@ check_partitions(const LakeCommit *commit, const SnapshotInfo *info)
 		added[i] = file;
 		if (file->spec->id != added[0]->spec->id)
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Snapshot %lld replaces partitions of several partition specs.", (long long) info->id);
+								 "Snapshot %lld replaces partitions of several partition specs.",
+								 (long long) info->id);
 	}
 	since = table_plan_changes(arena, commit->head, store, base, commit->parent, NULL);
 	tasks = lake_alloc_array(arena, (size_t) since->file_count + 1, sizeof *tasks);
@@ -282,7 +288,8 @@ check_reads(LakeCommit *commit, const PickHistory *history)
 {
 	ChangeSet  *changes = &commit->pick->changes;
 	const SnapshotInfo *source = history->origin.source;
-	const SnapshotInfo *base = source->has_parent ? snapshot_index_find(history->index, source->parent_id) : NULL;
+	const SnapshotInfo *base = source->has_parent ?
+		snapshot_index_find(history->index, source->parent_id) : NULL;
 	const char *reads = snapshot_summary_value(source, SUMMARY_READS);
 
 	changes->read_count = 0;
@@ -326,18 +333,21 @@ set_summary_pairs(LakeCommit *commit, const PickHistory *history)
 	const ChangeOrigin *origin = &history->origin;
 	const KeyValue entries[] = {
 		{SUMMARY_SOURCE_ID, lake_printf(commit->scratch, "%lld", (long long) picked->id)},
-		{SUMMARY_ORIGIN_ID, origin->is_known ? lake_printf(commit->scratch, "%lld", (long long) origin->id) : NULL},
+		{SUMMARY_ORIGIN_ID, origin->is_known ?
+		lake_printf(commit->scratch, "%lld", (long long) origin->id) : NULL},
 		{"published-wap-id", pick_wap_id(picked)},
 		{"replace-partitions", commit->changes->intent.replaces_partitions ? "true" : NULL},
 		{SUMMARY_READS, snapshot_summary_value(origin->source, SUMMARY_READS)},
 		{SUMMARY_REVERTED_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_ID)},
-		{SUMMARY_REVERTED_THROUGH_ID, snapshot_summary_value(origin->source, SUMMARY_REVERTED_THROUGH_ID)},
+		{SUMMARY_REVERTED_THROUGH_ID,
+		snapshot_summary_value(origin->source, SUMMARY_REVERTED_THROUGH_ID)},
 		{SUMMARY_INEXACT_REVERT, snapshot_summary_value(origin->source, SUMMARY_INEXACT_REVERT)}
 	};
 	LakeBuffer	pairs;
 
 	buffer_init(&pairs, commit->scratch);
-	buffer_append(&pairs, options->summary, (size_t) options->summary_count * sizeof *options->summary);
+	buffer_append(&pairs, options->summary,
+				  (size_t) options->summary_count * sizeof *options->summary);
 	for (size_t i = 0; i < sizeof entries / sizeof *entries; i++)
 	{
 		if (entries[i].value != NULL)
@@ -409,7 +419,8 @@ fast_forward(LakeCommit *commit, const PickHistory *history, bool is_child)
 							 "Snapshot %lld, to which this transaction has "
 							 "moved the branch \"main\", is no longer a child of the current snapshot.", (long long) id);
 	/* Another engine's cherry-pick was not validated on its parent. */
-	conflict = commit->options->history->is_forced ? NULL : pick_history_find_doubt(commit, history);
+	conflict = commit->options->history->is_forced ? NULL :
+		pick_history_find_doubt(commit, history);
 	if (conflict == NULL && history->origin.source != history->picked)
 		conflict = compare_reads(commit, history->origin.source);
 	if (conflict != NULL)

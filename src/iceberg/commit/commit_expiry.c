@@ -94,7 +94,8 @@ remove_refs(const LakeCommit *commit)
 		}
 		else if (snapshot_ids_contain(&seen->expired, ref->snapshot_id))
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
-								 "Snapshot %lld cannot expire: the %s \"%s\" points to it.", (long long) ref->snapshot_id,
+								 "Snapshot %lld cannot expire: the %s \"%s\" points to it.",
+								 (long long) ref->snapshot_id,
 								 ref->is_tag ? "tag" : "branch", ref->name);
 	}
 	return NULL;

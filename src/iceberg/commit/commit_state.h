@@ -74,7 +74,7 @@ struct LakeCommit
 								 * picked */
 	const char *table_uuid;		/* NULL if unknown */
 	int64_t		snapshot_id;
-	LAKE_ARRAY(CommitBase) bases; /* a CommitBase for each snapshot built */
+	LAKE_ARRAY(CommitBase) bases;		/* a CommitBase for each snapshot built */
 	int			manifest_count; /* counter for manifest file names */
 	OwnManifest *manifests;
 	OwnManifest **added[2];		/* manifests of new data [0] and deletes [1] */

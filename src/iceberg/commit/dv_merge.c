@@ -72,7 +72,7 @@ static LakeBytes
 removed_key(LakeArena *arena, LakeBytes path, int64_t offset)
 {
 	return text_as_bytes(lake_printf(arena, "%lld %.*s", (long long) offset,
-								  (int) path.len, (const char *) path.data));
+									 (int) path.len, (const char *) path.data));
 }
 
 /* Indexes the deletion vectors we add and the delete files we remove. */
@@ -92,7 +92,7 @@ index_changes(DvRebase *rebase)
 		dv->added = i;
 		bytes_map_add(&rebase->dvs,
 					  text_as_bytes(location_comparable(rebase->scratch,
-													 file->referenced_file)),
+														file->referenced_file)),
 					  dv);
 	}
 	for (int i = 0; i < changes->removed_count; i++)

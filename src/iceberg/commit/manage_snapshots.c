@@ -63,7 +63,8 @@ moved_conflict(const LakeCommit *commit, const SnapshotRef *ref)
 							 kind, history->ref,
 							 (long long) ref->snapshot_id);
 	return conflict_make(commit->arena, CONFLICT_HISTORY,
-						 "The %s \"%s\" is at snapshot %lld, but this transaction saw it at %lld.", kind,
+						 "The %s \"%s\" is at snapshot %lld, but this transaction saw it at %lld.",
+						 kind,
 						 history->ref, (long long) ref->snapshot_id,
 						 (long long) history->seen_id);
 }

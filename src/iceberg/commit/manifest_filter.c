@@ -73,7 +73,7 @@ struct Removal
 	BytesMap	changed;		/* files with deleted rows -> int, the last
 								 * attempt that found an entry */
 	BytesMap	filtered;		/* commit_source_key() -> FilteredManifest */
-	LAKE_ARRAY(FilePartition) partitions; /* FilePartition of each changed file */
+	LAKE_ARRAY(FilePartition) partitions;	/* FilePartition of each changed file */
 	LakeBuffer	key;
 
 	/* ---- state of the current attempt ---- */
@@ -136,7 +136,7 @@ add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 	else
 	{
 		LakeBytes	path = text_as_bytes(location_comparable(removal->arena,
-														  file->path));
+															 file->path));
 
 		removal->has_data = true;
 		if (bytes_map_find(&removal->data_paths, path) == NULL)
@@ -155,7 +155,7 @@ add_dv(Removal *removal, const WrittenFile *file)
 				   "a deletion vector in \"%s\" has no referenced data file",
 				   file->path);
 	path = text_as_bytes(location_comparable(removal->arena,
-										  file->referenced_file));
+											 file->referenced_file));
 	if (bytes_map_find(&removal->dvs, path) != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL,
 				   "data file \"%s\" would have two deletion vectors",
@@ -292,7 +292,7 @@ check_first_entry(LakeCommit *commit, const char *path)
 		return;
 	seen_in = bytes_map_find(changed,
 							 text_as_bytes(location_comparable(commit->scratch,
-															path)));
+															   path)));
 	if (seen_in == NULL)
 		return;
 	if (*seen_in == commit->attempt)
@@ -539,7 +539,8 @@ select_manifests(LakeCommit *commit, const ManifestFile *manifests, size_t count
 	bool	   *selected = lake_alloc_array(commit->scratch, count, sizeof *selected);
 	const bool *in_partitions;
 
-	if (!removal->has_data && (has_deletes ? !removal->has_deletes && removal->dvs.count == 0 : removal->changed.count == 0))
+	if (!removal->has_data && (has_deletes ? !removal->has_deletes &&
+							   removal->dvs.count == 0 : removal->changed.count == 0))
 		return selected;
 	in_partitions = manifests_with_partitions(commit->scratch, commit->head, manifests, count,
 											  removal->partitions.items,
@@ -549,7 +550,8 @@ select_manifests(LakeCommit *commit, const ManifestFile *manifests, size_t count
 		if (manifests[i].has_deletes != has_deletes || manifests[i].live_files == 0)
 			continue;
 		selected[i] = in_partitions[i] || removal->changes->removes_all ||
-			(has_deletes && removal->has_data && manifests[i].min_sequence_number < removal->oldest_data);
+			(has_deletes && removal->has_data &&
+			 manifests[i].min_sequence_number < removal->oldest_data);
 
 		/*
 		 * A min_sequence_number that is too high would bring deleted rows

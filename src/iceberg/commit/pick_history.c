@@ -32,7 +32,8 @@ find_origin(const SnapshotIndex *index, const SnapshotInfo *info)
 		lake_check_interrupts();
 		origin.source = info;
 		origin.id = info->id;
-		if (snapshot_summary_id(info, SUMMARY_ORIGIN_ID, &origin.id) || !snapshot_summary_id(info, SUMMARY_SOURCE_ID, &origin.id))
+		if (snapshot_summary_id(info, SUMMARY_ORIGIN_ID, &origin.id) ||
+			!snapshot_summary_id(info, SUMMARY_SOURCE_ID, &origin.id))
 			return origin;
 		info = snapshot_index_find(index, origin.id);
 	}
@@ -49,9 +50,11 @@ PickHistory
 pick_history_read(const LakeCommit *commit, int64_t snapshot_id)
 {
 	LakeArena  *arena = commit->scratch;
-	PickHistory history = {.index = snapshot_index_build(arena, iceberg_snapshot_iterator(arena, commit->head))};
+	PickHistory history = {.index = snapshot_index_build(arena,
+														 iceberg_snapshot_iterator(arena, commit->head))};
 
-	history.main = snapshot_index_lineage(arena, history.index, commit->parent == NULL ? -1 : commit->parent->id,
+	history.main = snapshot_index_lineage(arena, history.index,
+										  commit->parent == NULL ? -1 : commit->parent->id,
 										  &history.count);
 	history.picked = snapshot_index_find(history.index, snapshot_id);
 	history.origin = find_origin(history.index, history.picked);
@@ -149,9 +152,11 @@ lacks_no_deletes(LakeArena *arena, const PickHistory *history)
 	const SnapshotInfo *origin = snapshot_index_find(history->index, history->origin.id);
 	size_t		count;
 	const SnapshotInfo *const *lineage = snapshot_index_lineage(arena, history->index,
-																(origin != NULL ? origin : history->origin.source)->id, &count);
+																(origin != NULL ? origin :
+																 history->origin.source)->id, &count);
 
-	for (size_t i = 0; i < count && (snapshot_has_operation(lineage[i], "append") || snapshot_has_operation(lineage[i], "replace")); i++)
+	for (size_t i = 0; i < count &&
+		 (snapshot_has_operation(lineage[i], "append") || snapshot_has_operation(lineage[i], "replace")); i++)
 	{
 		lake_check_interrupts();
 		if (pick_history_has_parent(history, lineage[i]))
@@ -180,11 +185,13 @@ pick_history_check_revert(const LakeCommit *commit, const PickHistory *history)
 	for (size_t i = 0; i < oldest[0]; i++)
 	{
 		lake_check_interrupts();
-		if (find_reverted(history, find_origin(history->index, history->main[i]).source, &oldest[1], &newest[1]) &&
+		if (find_reverted(history, find_origin(history->index, history->main[i]).source, &oldest[1],
+						  &newest[1]) &&
 			newest[1] <= oldest[0] && newest[0] <= oldest[1])
 			return conflict_make(commit->arena, CONFLICT_HISTORY,
 								 "Snapshot %lld has already been reverted by snapshot %lld.",
-								 (long long) history->main[oldest[0] < oldest[1] ? oldest[0] : oldest[1]]->id,
+								 (long long) history->main[oldest[0] < oldest[1] ? oldest[0] :
+														   oldest[1]]->id,
 								 (long long) history->main[i]->id);
 	}
 	return NULL;
@@ -221,7 +228,8 @@ may_be_copy(const SnapshotIndex *index, const ChangeOrigin *copy, const ChangeOr
 	const char *rows = snapshot_summary_value(copy->source, "added-records");
 	const char *other_rows = snapshot_summary_value(other->source, "added-records");
 
-	return !copy->is_known && (rows == NULL || other_rows == NULL || strcmp(rows, other_rows) == 0) &&
+	return !copy->is_known && (rows == NULL || other_rows == NULL ||
+							   strcmp(rows, other_rows) == 0) &&
 		may_have_gap(index, other->id, copy->source);
 }
 
@@ -232,7 +240,8 @@ pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history)
 	size_t		count;
 	const SnapshotInfo *const *source = snapshot_index_lineage(commit->scratch, history->index,
 															   origin->source->id, &count);
-	const bool *is_shared = snapshot_index_ancestors(commit->scratch, history->index, origin->source->id);
+	const bool *is_shared = snapshot_index_ancestors(commit->scratch, history->index,
+													 origin->source->id);
 	const SnapshotInfo *oldest;
 
 	for (size_t i = 0; i < history->count; i++)
@@ -241,18 +250,22 @@ pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history)
 
 		if (origin->is_known && is_shared[history->main[i] - history->index->snapshots])
 			return NULL;
-		if (may_be_copy(history->index, &other, origin) || may_be_copy(history->index, origin, &other))
+		if (may_be_copy(history->index, &other, origin) ||
+			may_be_copy(history->index, origin, &other))
 			return with_hint(HINT_PICK_FORCE, conflict_make(commit->arena, CONFLICT_HISTORY,
 															"Snapshots %lld and %lld might make the same change, because the source of a cherry-pick has expired.",
-															(long long) history->picked->id, (long long) history->main[i]->id));
+															(long long) history->picked->id,
+															(long long) history->main[i]->id));
 	}
 	if (history->count == 0 || snapshot_is_first(oldest = history->main[history->count - 1]))
 		return NULL;
 	if (origin->is_known &&
-		((source[count - 1]->has_parent && position_of(history, source[count - 1]->parent_id) == history->count) ||
+		((source[count - 1]->has_parent &&
+		  position_of(history, source[count - 1]->parent_id) == history->count) ||
 		 !may_have_gap(history->index, origin->id, oldest)))
 		return NULL;
 	return with_hint(HINT_PICK_FORCE, conflict_make(commit->arena, CONFLICT_HISTORY,
 													"The history before snapshot %lld has expired, so snapshot %lld might have been applied already.",
-													(long long) oldest->id, (long long) history->picked->id));
+													(long long) oldest->id,
+													(long long) history->picked->id));
 }

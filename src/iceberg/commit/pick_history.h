@@ -40,16 +40,19 @@ extern PickHistory pick_history_read(const LakeCommit *commit, int64_t snapshot_
 extern bool pick_history_has_parent(const PickHistory *history, const SnapshotInfo *info);
 
 /* Returns a conflict if main is known to have received the change, or else NULL. */
-extern const Conflict *pick_history_find_duplicate(const LakeCommit *commit, const PickHistory *history);
+extern const Conflict *pick_history_find_duplicate(const LakeCommit *commit,
+												   const PickHistory *history);
 
 /* Returns a conflict if expired snapshots could hide that main has received it. */
-extern const Conflict *pick_history_find_doubt(const LakeCommit *commit, const PickHistory *history);
+extern const Conflict *pick_history_find_doubt(const LakeCommit *commit,
+											   const PickHistory *history);
 
 /*
  * Returns a conflict if the snapshot is a revert of commits that main lacks, or has
  * already reverted.
  */
-extern const Conflict *pick_history_check_revert(const LakeCommit *commit, const PickHistory *history);
+extern const Conflict *pick_history_check_revert(const LakeCommit *commit,
+												 const PickHistory *history);
 
 /* Returns the wap.id that a snapshot was staged with or has published, or NULL. */
 extern const char *pick_wap_id(const SnapshotInfo *info);

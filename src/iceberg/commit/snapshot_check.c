@@ -31,7 +31,8 @@ typedef struct SnapshotCheck
 static void
 probe_batch(SnapshotCheck *check)
 {
-	const char *missing = lake_files_find_missing(check->store, check->arena, check->batch, check->batch_count);
+	const char *missing = lake_files_find_missing(check->store, check->arena, check->batch,
+												  check->batch_count);
 
 	for (size_t i = 0; i < check->batch_count; i++)
 	{
@@ -48,7 +49,8 @@ visit_manifest(SnapshotCheck *check, const ManifestFile *manifest, bool probes)
 {
 	static const LakePartitionSpec no_fields = {.id = -1};
 	LakeArena  *scratch = lake_arena_create(check->arena, "checked manifest");
-	EntryIterator *iter = entry_iterator_open(scratch, check->table, check->store, manifest, &no_fields, false);
+	EntryIterator *iter = entry_iterator_open(scratch, check->table, check->store, manifest,
+											  &no_fields, false);
 	const IcebergEntry *entry;
 
 	while ((entry = entry_iterator_next(iter)) != NULL)
@@ -60,7 +62,8 @@ visit_manifest(SnapshotCheck *check, const ManifestFile *manifest, bool probes)
 		if (entry->status == STATUS_DELETED ||
 			key_set_add(check->known, (LakeBytes) {(const uint8_t *) &hash, sizeof hash}) != next || !probes)
 			continue;
-		check->kinds[check->batch_count] = entry->content == CONTENT_DATA ? "data file" : "delete file";
+		check->kinds[check->batch_count] = entry->content == CONTENT_DATA ? "data file" :
+			"delete file";
 		check->batch[check->batch_count++] =
 			lake_strndup(check->batch_arena, (const char *) entry->path.data, entry->path.len);
 		if (check->batch_count == BATCH_FILES)
@@ -71,11 +74,13 @@ visit_manifest(SnapshotCheck *check, const ManifestFile *manifest, bool probes)
 
 /* Returns the *count manifests that snapshot lists and other, which may be NULL, does not. */
 static const ManifestFile *
-find_unshared(const SnapshotCheck *check, const LakeSnapshot *snapshot, const LakeSnapshot *other, size_t *count)
+find_unshared(const SnapshotCheck *check, const LakeSnapshot *snapshot, const LakeSnapshot *other,
+			  size_t *count)
 {
 	KeySet	   *shared = key_set_create(check->arena);
 	size_t		listed = 0;
-	const ManifestFile *manifests = other == NULL ? NULL : manifest_list_read(check->arena, check->store, other, &listed);
+	const ManifestFile *manifests = other == NULL ? NULL :
+		manifest_list_read(check->arena, check->store, other, &listed);
 	ManifestFile *result;
 
 	for (size_t i = 0; i < listed; i++)

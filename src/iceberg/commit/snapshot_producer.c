@@ -88,10 +88,12 @@ check_file(const LakeCommit *commit, const WrittenFile *file)
 
 	if (commit->format_version == 1 && file->kind != WRITTEN_DATA)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "Iceberg format version 1 does not support delete files such as \"%s\"", file->path);
+				   "Iceberg format version 1 does not support delete files such as \"%s\"",
+				   file->path);
 	if (commit->format_version == 2 && file->kind == WRITTEN_DELETION_VECTOR)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "Iceberg format version 2 does not support deletion vectors such as \"%s\"", file->path);
+				   "Iceberg format version 2 does not support deletion vectors such as \"%s\"",
+				   file->path);
 	if (commit->format_version > 2 && file->kind == WRITTEN_POSITION_DELETES)
 		return conflict_make(commit->arena, CONFLICT_TABLE,
 							 "The table has been upgraded to format version "

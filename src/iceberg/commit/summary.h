@@ -54,11 +54,11 @@ typedef struct ManifestCounts
  * pairs in extra come last; their strings are not copied.
  */
 extern const KeyValue *summary_pairs(SnapshotSummary *summary,
-										const SnapshotInfo *parent,
-										int64_t partition_limit,
-										const ManifestCounts *manifests,
-										const KeyValue *extra,
-										int extra_count, int *pair_count);
+									 const SnapshotInfo *parent,
+									 int64_t partition_limit,
+									 const ManifestCounts *manifests,
+									 const KeyValue *extra,
+									 int extra_count, int *pair_count);
 
 /*
  * Returns the snapshot's operation: "append", "delete" or "overwrite". Other

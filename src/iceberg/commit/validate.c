@@ -344,7 +344,8 @@ conflict_find(const LakeCommit *commit)
 	if (changes->read_count == 0 && changes->referenced_count == 0)
 		return NULL;
 	check.base = commit_seen_base(commit);
-	if (commit->pick == NULL && check.base.snapshot_id == commit_base(commit, commit->parent).snapshot_id)
+	if (commit->pick == NULL &&
+		check.base.snapshot_id == commit_base(commit, commit->parent).snapshot_id)
 		return NULL;
 	check.scratch = lake_arena_create(commit->arena, "conflict check");
 	check.spent = lake_alloc(check.scratch, sizeof *check.spent);

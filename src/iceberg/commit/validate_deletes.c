@@ -100,7 +100,7 @@ collect_files(DeleteCheck *deletes)
 			file->referenced_file == NULL)
 			continue;
 		path = text_as_bytes(location_comparable(deletes->scratch,
-											  file->referenced_file));
+												 file->referenced_file));
 		if (bytes_map_find(&deletes->dvs, path) == NULL)
 			bytes_map_add(&deletes->dvs, path, deletes);
 	}

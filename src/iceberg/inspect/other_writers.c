@@ -31,7 +31,8 @@ pyiceberg_uuid(LakeArena *arena, const SnapshotInfo *info)
 	const char *name = info->manifest_list == NULL ? "" : location_name(info->manifest_list);
 
 	return !is_own(info) && strncmp(name, prefix, strlen(prefix)) == 0 &&
-		strlen(name) == strlen(prefix) + UUID_LENGTH + strlen(".avro") ? name + strlen(prefix) : NULL;
+		strlen(name) == strlen(prefix) + UUID_LENGTH + strlen(".avro") ? name + strlen(prefix) :
+		NULL;
 }
 
 /*
@@ -39,12 +40,14 @@ pyiceberg_uuid(LakeArena *arena, const SnapshotInfo *info)
  * own.  Spark's copy-on-write DELETE looks the same as its INSERT OVERWRITE.
  */
 int64_t
-iceberg_count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store, const SnapshotInfo *info,
+iceberg_count_copies(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					 const SnapshotInfo *info,
 					 const ChangePlan *plan)
 {
 	const char *replaces = snapshot_summary_value(info, "replace-partitions");
 	const char *uuid = pyiceberg_uuid(arena, info);
-	const char *suffix = uuid == NULL ? NULL : lake_printf(arena, "-%.*s.parquet", UUID_LENGTH, uuid);
+	const char *suffix = uuid == NULL ? NULL :
+		lake_printf(arena, "-%.*s.parquet", UUID_LENGTH, uuid);
 	int64_t		count = 0;
 
 	(void) table;
@@ -111,12 +114,14 @@ iceberg_committed_together(LakeArena *arena, const LakeTable *table, const Snaps
 		return false;
 	while (older < count && versions[older].timestamp_ms < parent->timestamp_ms)
 		older++;
-	version_ms = older < count ? versions[older].timestamp_ms : iceberg_table(table)->last_updated_ms;
+	version_ms = older < count ? versions[older].timestamp_ms :
+		iceberg_table(table)->last_updated_ms;
 	if (version_ms < child->timestamp_ms)
 		return false;
 
 	/* If the log is too short, the parent may have been a commit to a branch. */
 	if (!was_current(arena, table, parent->id))
-		return older > 0 || (pyiceberg_uuid(arena, parent) != NULL && pyiceberg_uuid(arena, child) != NULL);
+		return older > 0 || (pyiceberg_uuid(arena, parent) != NULL &&
+							 pyiceberg_uuid(arena, child) != NULL);
 	return older > 0 && is_snapshot_time(arena, table, version_ms);
 }

@@ -329,7 +329,8 @@ read_manifest(ExpiredFiles *search, const char *path, bool is_expired)
 		lake_context_pop(&errctx);
 		return false;
 	}
-	entries = entry_iterator_create(search->scratch, avro, &manifest, is_expired ? ENTRIES_FILE : 0);
+	entries = entry_iterator_create(search->scratch, avro, &manifest,
+									is_expired ? ENTRIES_FILE : 0);
 	while ((entry = entry_iterator_next(entries)) != NULL)
 	{
 		const char *location = borrow_path(search, entry->path);

@@ -49,7 +49,7 @@ typedef struct VisitState
 	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
-	LAKE_ARRAY(ManifestFile) unread; /* in an arena of its own */
+	LAKE_ARRAY(ManifestFile) unread;	/* in an arena of its own */
 	size_t		missing;
 	uint64_t	manifest_bytes; /* sizes of the files visited so far */
 	uint64_t	content_bytes;
@@ -157,7 +157,8 @@ visit_manifests(VisitState *state, LakeArena *scratch,
 	{
 		ManifestFile manifest = manifests[i];
 
-		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path, manifest.length) || !state->with_contents)
+		if (!visit(state, TABLE_FILE_MANIFEST, manifest.path, manifest.length) ||
+			!state->with_contents)
 			continue;
 		if (manifest.length > 0)
 			state->manifest_bytes += (uint64_t) manifest.length;

@@ -16,7 +16,7 @@ typedef enum AvroFileKind
 } AvroFileKind;
 
 /*
- * Open a manifest or manifest list until arena is reset.  For size, see
+ * Opens a manifest or manifest list until arena is reset.  For size, see
  * lake_file_open_sized().  Throws MISSING, CORRUPT, or UNSUPPORTED if the
  * file is encrypted.
  */
@@ -27,7 +27,7 @@ extern AvroReader *avro_field_open(LakeArena *arena, ObjectStore *store,
 extern AvroReader *avro_field_find(LakeArena *arena, ObjectStore *store,
 								   const char *path, AvroFileKind kind);
 
-/* Return an integer field; throws CORRUPT, citing name, for other types. */
+/* Returns an integer field; throws CORRUPT, citing name, for other types. */
 static inline int64_t
 avro_field_int64(const AvroSlot *slot, const char *name, int64_t if_null)
 {
@@ -38,7 +38,7 @@ avro_field_int64(const AvroSlot *slot, const char *name, int64_t if_null)
 	return slot->i;
 }
 
-/* Borrow a string or bytes field, with NULL data if the field is NULL. */
+/* Borrows a string or bytes field, with NULL data if the field is NULL. */
 static inline LakeBytes
 avro_field_bytes(const AvroSlot *slot, const char *name)
 {
@@ -56,7 +56,7 @@ avro_field_bytes(const AvroSlot *slot, const char *name)
 extern bool avro_field_is_word(LakeBytes bytes, const char *word);
 
 /*
- * Borrow a required location field.  Throws CORRUPT, citing name, if it is
+ * Borrows a required location field.  Throws CORRUPT, citing name, if it is
  * NULL, is empty or contains a NUL character.
  */
 extern LakeBytes avro_field_location(const AvroSlot *slot, const char *name);

@@ -128,7 +128,7 @@ struct EntryIterator
 
 /* ---- opening ---- */
 
-/* Match the fields of iter->type to those of the manifest's spec by ID. */
+/* Matches the fields of iter->type to those of the manifest's spec by ID. */
 static void
 bind_type(EntryIterator *iter, LakeArena *arena)
 {
@@ -320,7 +320,7 @@ compare_fields(const void *a, const void *b)
 }
 
 /*
- * Sort by field ID, keep the last of any duplicates, and return the new
+ * Sorts by field ID, keeps the last of any duplicates, and returns the new
  * count.  Most writers have already sorted their maps.
  */
 static size_t
@@ -396,7 +396,7 @@ read_metric_fields(EntryIterator *iter)
 		entry_throw(entry, field_info[FIELD_SORT_ORDER_ID].name, "is out of range");
 }
 
-/* Read the fields selected by ENTRIES_DELETE_SCOPE. */
+/* Reads the fields selected by ENTRIES_DELETE_SCOPE. */
 static void
 read_delete_scope(EntryIterator *iter)
 {
@@ -437,7 +437,7 @@ read_file_fields(EntryIterator *iter)
 	entry->first_row_id = inherit_first_row_id(iter);
 }
 
-/* Decode the current record.  Returns false if the caller does not want it. */
+/* Decodes the current record.  Returns false if the caller does not want it. */
 static bool
 read_entry(EntryIterator *iter)
 {
@@ -501,7 +501,7 @@ entry_iterator_bound(const EntryIterator *iter, MetricKind kind, int slot)
 
 /* ---- partition tuples ---- */
 
-/* Return the slot for a field of iter->type, or NULL if its value is NULL. */
+/* Returns the slot for a field of iter->type, or NULL if its value is NULL. */
 static const AvroSlot *
 type_slot(const EntryIterator *iter, int field)
 {

@@ -28,7 +28,7 @@ typedef struct EntryIterator EntryIterator;
 #define ENTRIES_METRICS			0x08	/* all other fields, including maps */
 
 /*
- * Create an iterator in arena over a manifest from avro_field_open().
+ * Creates an iterator in arena over a manifest from avro_field_open().
  * manifest is its borrowed manifest list entry; it may be NULL unless
  * ENTRIES_FILE or partitions are read.  The caller supplies the error context.
  */
@@ -54,7 +54,7 @@ extern int	entry_iterator_project_metric(EntryIterator *iter, MetricKind kind,
 										  int32_t field_id);
 
 /*
- * Open a manifest in arena to read all entries, including deleted ones, with
+ * Opens a manifest in arena to read all entries, including deleted ones, with
  * ENTRIES_FILE, or with every field if metrics is true.  Partition tuples are
  * mapped to the fields of type (see iceberg_partition_type).  The iterator
  * supplies its own error context.
@@ -66,19 +66,19 @@ extern EntryIterator *entry_iterator_open(LakeArena *arena, const LakeTable *tab
 										  bool metrics);
 
 /*
- * Return the manifest's partition spec ID, even if the manifest list omits
+ * Returns the manifest's partition spec ID, even if the manifest list omits
  * it.  The iterator must be reading partition tuples.
  */
 extern int32_t entry_iterator_spec_id(const EntryIterator *iter);
 
 /*
- * Return the next entry, or NULL at the end.  The iterator owns the entry,
+ * Returns the next entry, or NULL at the end.  The iterator owns the entry,
  * which is valid until the next call.  Throws CORRUPT.
  */
 extern const IcebergEntry *entry_iterator_next(EntryIterator *iter);
 
 /*
- * Return the current entry's partition tuple in arena, with one value for
+ * Returns the current entry's partition tuple in arena, with one value for
  * each field of the iterator's partition type.  Fields that the manifest's
  * spec lacks are NULL.  Throws CORRUPT for a value of the wrong type.
  */
@@ -86,20 +86,20 @@ extern LakeValue *entry_iterator_partition(const EntryIterator *iter,
 										   LakeArena *arena);
 
 /*
- * Append a key for the current entry's partition tuple.  Within one partition
+ * Appends a key for the current entry's partition tuple.  Within one partition
  * type, keys are equal if and only if the tuples are.
  */
 extern void entry_iterator_partition_key(const EntryIterator *iter, LakeBuffer *key);
 
-/* Return a projected count of the current entry, or -1 if it is unknown. */
+/* Returns a projected count of the current entry, or -1 if it is unknown. */
 extern int64_t entry_iterator_count(const EntryIterator *iter, MetricKind kind,
 									int slot);
 
-/* Borrow a projected bound of the current entry; data is NULL if it has none. */
+/* Borrows a projected bound of the current entry; data is NULL if it has none. */
 extern LakeBytes entry_iterator_bound(const EntryIterator *iter,
 									  MetricKind kind, int slot);
 
-/* Throw CORRUPT for the named field; problem is a phrase such as "is missing". */
+/* Throws CORRUPT for the named field; problem is a phrase such as "is missing". */
 extern _Noreturn void entry_throw(const IcebergEntry *entry, const char *name,
 								  const char *problem);
 

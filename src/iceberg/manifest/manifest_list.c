@@ -125,7 +125,7 @@ lenient_field(const ListReader *list, const AvroSlot *slots, ListField field,
 	return value < 0 ? if_null : value;
 }
 
-/* Add two counts.  Returns -1 if either is unknown or the sum overflows. */
+/* Adds two counts.  Returns -1 if either is unknown or the sum overflows. */
 static int64_t
 sum_counts(int64_t a, int64_t b)
 {
@@ -357,7 +357,7 @@ manifest_list_read(LakeArena *arena, ObjectStore *store,
 	return manifests;
 }
 
-/* Add to a total, which becomes unknown (-1) if any part is unknown. */
+/* Adds to a total, which becomes unknown (-1) if any part is unknown. */
 static void
 add_total(int64_t *total, int64_t part)
 {
@@ -395,7 +395,8 @@ manifest_window_create(LakeArena *arena, ObjectStore *store,
 }
 
 FileWindow *
-manifest_list_window(LakeArena *arena, ObjectStore *store, const SnapshotInfo *snapshots, size_t count,
+manifest_list_window(LakeArena *arena, ObjectStore *store, const SnapshotInfo *snapshots,
+					 size_t count,
 					 bool (*is_wanted) (void *arg, const SnapshotInfo *snapshot), void *arg)
 {
 	FileWindow *window = NULL;

@@ -11,7 +11,7 @@
 #include "table/history.h"
 
 /*
- * Compute a snapshot's totals for planner estimates, without opening any
+ * Computes a snapshot's totals for planner estimates, without opening any
  * manifest.  Throws the errors of manifest_list_read().
  *
  * arena is for temporary use.  Do not pass a cached table's arena, where an
@@ -56,7 +56,7 @@ typedef struct ManifestFile
 } ManifestFile;
 
 /*
- * Return the *count manifests of a snapshot.  The array may be shared with
+ * Returns the *count manifests of a snapshot.  The array may be shared with
  * the store's cache, and is valid as long as both arena and snapshot are.
  * Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.
  */
@@ -66,14 +66,14 @@ extern const ManifestFile *manifest_list_read(LakeArena *arena,
 											  size_t *count);
 
 /*
- * Create an empty window for prefetching some of these manifests, or return NULL
+ * Creates an empty window for prefetching some of these manifests, or returns NULL
  * if that would gain nothing.
  */
 extern FileWindow *manifest_window_create(LakeArena *arena, ObjectStore *store,
 										  const ManifestFile *manifests, size_t count);
 
 /*
- * Create a window for prefetching the manifest lists of the snapshots for which
+ * Creates a window for prefetching the manifest lists of the snapshots for which
  * is_wanted returns true, or of all if it is NULL.  The result can be NULL.
  */
 extern FileWindow *manifest_list_window(LakeArena *arena, ObjectStore *store,

@@ -118,7 +118,7 @@ count_of(const ManifestFile *row, int column)
 	return *(const int64_t *) (const void *) ((const char *) row + offset);
 }
 
-/* Sum the record counts of a manifest's live files. */
+/* Sums the record counts of a manifest's live files. */
 static int64_t
 read_live_rows(LakeArena *arena, AvroReader *avro, const ManifestFile *row)
 {
@@ -147,7 +147,7 @@ needs_row_ids(const ListWriter *list, const ManifestFile *row)
 		row->first_row_id == -1;
 }
 
-/* Fill in a row's missing required values by reading its manifest. */
+/* Fills in a row's missing required values by reading its manifest. */
 static void
 complete_row(const ListWriter *list, ManifestFile *row)
 {
@@ -182,7 +182,7 @@ assign_row_ids(ListWriter *list, ManifestFile *row)
 		lake_throw(LAKE_ERROR_LIMIT, "table has run out of row ids");
 }
 
-/* Assign the commit's sequence number to a new manifest. */
+/* Assigns the commit's sequence number to a new manifest. */
 static void
 assign_sequence_number(const ManifestListHeader *header, ManifestFile *row)
 {
@@ -192,7 +192,7 @@ assign_sequence_number(const ManifestListHeader *header, ManifestFile *row)
 }
 
 /*
- * Prepare all rows before writing any, because the Avro schema depends on
+ * Prepares all rows before writing any, because the Avro schema depends on
  * which counts are unknown.
  */
 static void

@@ -28,7 +28,7 @@ typedef struct ManifestListHeader
 } ManifestListHeader;
 
 /*
- * Write a list of count manifests as an uncommitted file of the store, using
+ * Writes a list of count manifests as an uncommitted file of the store, using
  * arena for temporary memory.  Returns the table's new next-row-id, which is
  * header->first_row_id before v3.
  *

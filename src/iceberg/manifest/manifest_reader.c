@@ -112,7 +112,7 @@ column_bound(const ManifestReader *reader, const ColumnSlots *column,
 	return entry_iterator_bound(reader->entries, kind, column->maps[kind]);
 }
 
-/* Throw CORRUPT for an entry that a scan could not use correctly. */
+/* Throws CORRUPT for an entry that a scan could not use correctly. */
 static void
 check_entry(const ManifestReader *reader, const IcebergEntry *entry)
 {

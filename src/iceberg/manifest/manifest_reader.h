@@ -47,7 +47,7 @@ typedef struct BoundsColumn
 } BoundsColumn;
 
 /*
- * Open a manifest until arena is reset, to read its entries with the metrics
+ * Opens a manifest until arena is reset, to read its entries with the metrics
  * of the given columns.  manifest must outlive the reader.  A spec that the
  * table lacks is parsed from the manifest's header into spec_arena.  Throws
  * MISSING, CORRUPT or UNSUPPORTED.
@@ -60,22 +60,22 @@ extern ManifestReader *manifest_reader_open(LakeArena *arena,
 											const BoundsColumn *columns,
 											int column_count);
 
-/* Return the manifest's partition spec, owned by the table or spec_arena. */
+/* Returns the manifest's partition spec, owned by the table or spec_arena. */
 extern const LakePartitionSpec *manifest_reader_spec(
 													 const ManifestReader *reader);
 
-/* Read the next live entry, or return false at the end.  Throws CORRUPT. */
+/* Reads the next live entry, or returns false at the end.  Throws CORRUPT. */
 extern bool manifest_reader_next(ManifestReader *reader,
 								 ManifestEntry *entry);
 
 /*
- * Append a key for the current entry's partition.  Keys are equal if and only
+ * Appends a key for the current entry's partition.  Keys are equal if and only
  * if both the spec IDs and the partition tuples are.
  */
 extern void manifest_reader_partition_key(const ManifestReader *reader,
 										  LakeBuffer *key);
 
-/* Return the current entry's partition values, one per field, in arena. */
+/* Returns the current entry's partition values, one per field, in arena. */
 extern LakeValue *manifest_reader_partition(const ManifestReader *reader,
 											LakeArena *arena);
 
@@ -87,14 +87,14 @@ extern bool manifest_reader_bounds(void *arg, int32_t field_id,
 								   const LakeType *type, LakeBounds *bounds);
 
 /*
- * Decode serialized lower and upper bounds (Iceberg spec, Appendix D) into
+ * Decodes serialized lower and upper bounds (Iceberg spec, Appendix D) into
  * *bounds, which may point into them.  Bounds that are absent, invalid, NaN
  * or reversed are marked unknown.  The counts are not changed.
  */
 extern void bounds_set(LakeBounds *bounds, const LakeType *type,
 					   LakeBytes lower, LakeBytes upper);
 
-/* Set *bounds to describe a single value, whose bytes are borrowed. */
+/* Sets *bounds to describe a single value, whose bytes are borrowed. */
 extern void bounds_set_value(LakeBounds *bounds, const LakeType *type,
 							 const LakeValue *value);
 

@@ -94,7 +94,7 @@ avro_decimal_size(int precision)
 	return decimal_to_bytes(decimal_power10(precision) - 1, bytes);
 }
 
-/* Return a name for a type that Avro requires to be named, or else NULL. */
+/* Returns a name for a type that Avro requires to be named, or else NULL. */
 static const char *
 type_name(LakeArena *arena, const LakeType *type)
 {
@@ -154,7 +154,7 @@ fixed_type(LakeArena *arena, const LakeType *type, const char *name)
 }
 
 /*
- * Return the Avro type for a partition value, or NULL if there is none.  name
+ * Returns the Avro type for a partition value, or NULL if there is none.  name
  * is used for fixed types.
  */
 static LakeJson *

@@ -8,32 +8,32 @@
 #include "base/json.h"
 #include "compute/transform.h"
 
-/* Return an empty record type, allocated in arena. */
+/* Returns an empty record type, allocated in arena. */
 extern LakeJson *avro_schema_record(LakeArena *arena, const char *name);
 
 /*
- * Add a field to record, which owns the result.  name must be a valid Avro
+ * Adds a field to record, which owns the result.  name must be a valid Avro
  * name.  An optional field becomes a union of null and type, in that order.
  */
 extern LakeJson *avro_schema_field(LakeJson *record, const char *name, int32_t id,
 								   LakeJson *type, bool is_optional);
 
-/* Return the Avro type for an Iceberg list, allocated in arena. */
+/* Returns the Avro type for an Iceberg list, allocated in arena. */
 extern LakeJson *avro_schema_list(LakeArena *arena, int32_t element_id,
 								  LakeJson *element);
 
-/* Return the type for a map with int keys, an array of pairs, in arena. */
+/* Returns the type for a map with int keys, an array of pairs, in arena. */
 extern LakeJson *avro_schema_int_map(LakeArena *arena, int32_t key_id,
 									 int32_t value_id, LakeJson *value);
 
 /*
- * Return the record type for a spec's partition tuples, allocated in arena.
+ * Returns the record type for a spec's partition tuples, allocated in arena.
  * Throws UNSUPPORTED if one of its fields cannot be written.
  */
 extern LakeJson *avro_schema_partition(LakeArena *arena,
 									   const LakePartitionSpec *spec);
 
-/* Return the size in bytes of the Avro fixed type that stores a decimal. */
+/* Returns the size in bytes of the Avro fixed type that stores a decimal. */
 extern size_t avro_decimal_size(int precision);
 
 #endif							/* LAKE_MANIFEST_SCHEMA_H */

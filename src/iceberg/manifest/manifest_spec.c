@@ -23,7 +23,7 @@
 
 static const int32_t tuple_path[] = {DATA_FILE_ID, PARTITION_ID};
 
-/* Parse the header's array of partition fields, or return NULL if absent. */
+/* Parses the header's array of partition fields, or returns NULL if absent. */
 static LakeJson *
 header_spec_fields(LakeArena *arena, const AvroReader *avro)
 {
@@ -84,7 +84,7 @@ manifest_spec_find(ManifestSpec *spec, LakeArena *arena,
 }
 
 /*
- * Locate a field in tuples that have no field IDs, by matching its source and
+ * Locates a field in tuples that have no field IDs, by matching its source and
  * transform against the spec in the header.  Returns position if that fails.
  */
 static int
@@ -110,7 +110,7 @@ header_position(LakeJson *header_fields, const PartitionField *field,
 	return position;
 }
 
-/* Return the position of the spec's field i in the stored tuples, or -1. */
+/* Returns the position of the spec's field i in the stored tuples, or -1. */
 static int
 tuple_position(const ManifestSpec *spec, AvroReader *avro, int i)
 {
@@ -137,7 +137,7 @@ tuple_position(const ManifestSpec *spec, AvroReader *avro, int i)
 }
 
 /*
- * Return the length of a day in a type that a date can be promoted to, or 0 for
+ * Returns the length of a day in a type that a date can be promoted to, or 0 for
  * other types.  Iceberg spec, "Schema Evolution".
  */
 static int64_t

@@ -28,7 +28,7 @@ typedef struct ManifestSpec
 } ManifestSpec;
 
 /*
- * Find the spec by the ID in the manifest list or, failing that, in the
+ * Finds the spec by the ID in the manifest list or, failing that, in the
  * manifest's header.  A spec that the table lacks is parsed from the header
  * into spec_arena; other allocations are in arena.  Throws CORRUPT if neither
  * defines the spec.
@@ -39,21 +39,21 @@ extern void manifest_spec_find(ManifestSpec *spec, LakeArena *arena,
 							   const AvroReader *avro);
 
 /*
- * Add the partition fields to avro's projection, allocating spec->fields in
+ * Adds the partition fields to avro's projection, allocating spec->fields in
  * arena.  Throws CORRUPT if the tuples lack a non-void field of known type.
  */
 extern void manifest_spec_project(ManifestSpec *spec, LakeArena *arena,
 								  AvroReader *avro);
 
 /*
- * Return a partition value of the record in slots, or NULL if it is NULL or
+ * Returns a partition value of the record in slots, or NULL if it is NULL or
  * void.  The result is valid until the next record is read.  Throws DATETIME
  * for a date that is outside the range of the type it was promoted to.
  */
 extern const AvroSlot *manifest_spec_slot(const ManifestSpec *spec,
 										  const AvroSlot *slots, int field);
 
-/* Return the header's spec ID, or 0 if absent.  Throws CORRUPT if invalid. */
+/* Returns the header's spec ID, or 0 if absent.  Throws CORRUPT if invalid. */
 extern int32_t manifest_spec_header_id(const AvroReader *avro);
 
 /* Does the header identify the file as a delete manifest? */

@@ -267,7 +267,7 @@ add_rows(int64_t *rows, const IcebergEntry *entry)
 				   (long long) INT64_MAX);
 }
 
-/* Update the manifest's minimum sequence number for a live entry. */
+/* Updates the manifest's minimum sequence number for a live entry. */
 static void
 update_min_sequence_number(ManifestFile *file, const IcebergEntry *entry)
 {
@@ -456,7 +456,7 @@ append_metric(ManifestWriter *writer, MetricKind kind, int32_t field_id,
 		buffer_append(&writer->metrics[kind], &metric, sizeof metric);
 }
 
-/* Convert a file's per-column metrics into the entry's per-metric maps. */
+/* Converts a file's per-column metrics into the entry's per-metric maps. */
 static void
 collect_metrics(ManifestWriter *writer, const WrittenFile *file,
 				IcebergEntry *entry)

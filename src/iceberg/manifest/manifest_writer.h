@@ -27,7 +27,7 @@ typedef struct NewManifest
 typedef struct ManifestWriter ManifestWriter;
 
 /*
- * Start a data or delete manifest as an uncommitted file of the store.  The
+ * Starts a data or delete manifest as an uncommitted file of the store.  The
  * writer is allocated in arena and borrows spec.  schema is the table's
  * current schema, and snapshot_id identifies the snapshot being created.
  * Throws UNSUPPORTED if a field of spec cannot be written.
@@ -43,7 +43,7 @@ extern ManifestWriter *manifest_writer_create(LakeArena *arena,
 											  LakeCodec codec, int32_t level);
 
 /*
- * Write an ADDED entry for a new file, which must match the manifest's spec
+ * Writes an ADDED entry for a new file, which must match the manifest's spec
  * and content.  Its sequence numbers and first row ID are left to be
  * inherited, unless the file specifies a data sequence number.
  */
@@ -51,7 +51,7 @@ extern void manifest_writer_add(ManifestWriter *writer,
 								const WrittenFile *file);
 
 /*
- * Copy an entry from another manifest.  partition has one value for each
+ * Copies an entry from another manifest.  partition has one value for each
  * field of the spec.
  *
  * With STATUS_EXISTING or STATUS_DELETED, inherited values are written
@@ -64,10 +64,10 @@ extern void manifest_writer_add_existing(ManifestWriter *writer,
 										 const LakeValue *partition,
 										 EntryStatus status);
 
-/* Return the bytes written so far, excluding the buffered Avro block. */
+/* Returns the bytes written so far, excluding the buffered Avro block. */
 extern uint64_t manifest_writer_size(const ManifestWriter *writer);
 
-/* Complete the file and return its list entry, in the writer's arena. */
+/* Completes the file and returns its list entry, in the writer's arena. */
 extern const NewManifest *manifest_writer_finish(ManifestWriter *writer);
 
 #endif							/* LAKE_MANIFEST_WRITER_H */

@@ -106,7 +106,7 @@ partition_summary_add(PartitionSummary *summary, const LakeValue *partition)
 }
 
 /*
- * Serialize a bound.  We compare -0.0 and 0.0 as equal, but other engines
+ * Serializes a bound.  We compare -0.0 and 0.0 as equal, but other engines
  * sort -0.0 first, so the caller passes the zero that is safe for this bound.
  */
 static LakeBytes

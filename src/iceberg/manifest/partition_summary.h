@@ -10,15 +10,15 @@
 
 typedef struct PartitionSummary PartitionSummary;
 
-/* Create an empty summary in arena.  spec must outlive it. */
+/* Creates an empty summary in arena.  spec must outlive it. */
 extern PartitionSummary *partition_summary_create(LakeArena *arena,
 												  const LakePartitionSpec *spec);
 
-/* Add a tuple, with one value per field.  Values are copied as needed. */
+/* Adds a tuple, with one value per field.  Values are copied as needed. */
 extern void partition_summary_add(PartitionSummary *summary,
 								  const LakeValue *partition);
 
-/* Return one FieldSummary per partition field, in the summary's arena. */
+/* Returns one FieldSummary per partition field, in the summary's arena. */
 extern const FieldSummary *partition_summary_finish(PartitionSummary *summary);
 
 #endif							/* LAKE_PARTITION_SUMMARY_H */

@@ -132,7 +132,7 @@ set_integer(const LakeType *type, int64_t number, LakeValue *value)
 	}
 }
 
-/* Convert slot to type, or return false if it is not a valid value. */
+/* Converts slot to type, or returns false if it is not a valid value. */
 static bool
 set_value(LakeArena *arena, const LakeType *type, const AvroSlot *slot,
 		  LakeValue *value)
@@ -171,7 +171,7 @@ partition_value_read(LakeArena *arena, const PartitionField *field,
 /* ---- writing ---- */
 
 /*
- * Write a decimal, sign-extended to the size of its type.  The truncate
+ * Writes a decimal, sign-extended to the size of its type.  The truncate
  * transform rounds down, so a negative result can exceed the precision.
  */
 static void

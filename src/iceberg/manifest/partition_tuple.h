@@ -11,14 +11,14 @@
 #include "types/value.h"
 
 /*
- * Append a key for the value in slot, which may be NULL.  For one field, keys
+ * Appends a key for the value in slot, which may be NULL.  For one field, keys
  * are equal if and only if the values are.  Throws CORRUPT for a list.
  */
 extern void partition_value_key(const PartitionField *field,
 								const AvroSlot *slot, LakeBuffer *key);
 
 /*
- * Convert slot to the field's result type, copying any bytes into arena.  The
+ * Converts slot to the field's result type, copying any bytes into arena.  The
  * value is NULL if slot is NULL or the type is unknown.  Throws CORRUPT if
  * the value is not valid for the type.
  */
@@ -26,7 +26,7 @@ extern void partition_value_read(LakeArena *arena, const PartitionField *field,
 								 const AvroSlot *slot, LakeValue *value);
 
 /*
- * Write a value with the type that avro_schema_partition() declares for the
+ * Writes a value with the type that avro_schema_partition() declares for the
  * field.  Throws OUT_OF_RANGE if a decimal exceeds its precision.
  */
 extern void partition_value_write(AvroWriter *avro,

@@ -32,7 +32,7 @@ float_text(LakeArena *arena, double value, bool is_single)
 	return text;
 }
 
-/* Format an unscaled decimal value like BigDecimal.toString(). */
+/* Formats an unscaled decimal value like BigDecimal.toString(). */
 static const char *
 decimal_text(LakeArena *arena, LakeInt128 value, int scale)
 {
@@ -82,7 +82,7 @@ base64_text(LakeArena *arena, LakeBytes bytes)
 	return text;
 }
 
-/* Format a date.  A minus sign counts toward the year's four characters. */
+/* Formats a date.  A minus sign counts toward the year's four characters. */
 static const char *
 day_text(LakeArena *arena, int64_t days)
 {
@@ -95,7 +95,7 @@ day_text(LakeArena *arena, int64_t days)
 }
 
 /*
- * Format a time like LocalTime.toString(), which omits zero seconds and
+ * Formats a time like LocalTime.toString(), which omits zero seconds and
  * prints the fraction in groups of three digits.
  */
 static const char *
@@ -118,7 +118,7 @@ time_text(LakeArena *arena, int64_t micros)
 }
 
 /*
- * Format a timestamp like Java's ISO_LOCAL_DATE_TIME, where years after 9999
+ * Formats a timestamp like Java's ISO_LOCAL_DATE_TIME, where years after 9999
  * have a plus sign.  digits is 6 if ticks is in microseconds, or 9 if it is
  * in nanoseconds.
  */
@@ -154,7 +154,7 @@ timestamp_text(LakeArena *arena, int64_t ticks, int digits, bool zone)
 					   zone ? "+00:00" : "");
 }
 
-/* Format a value according to its type alone. */
+/* Formats a value according to its type alone. */
 static const char *
 plain_text(LakeArena *arena, const LakeType *type, const LakeValue *value)
 {

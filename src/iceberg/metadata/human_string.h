@@ -9,7 +9,7 @@
 #include "types/value.h"
 
 /*
- * Format a value of a partition field like Transform.toHumanString() in
+ * Formats a value of a partition field like Transform.toHumanString() in
  * Iceberg's Java library: "2026-03" for a month, base64 for binary data,
  * "null" for NULL.  The result is a constant or is allocated in arena.
  */

@@ -70,7 +70,7 @@ typedef struct IcebergSnapshot
 	const char **manifests;		/* inline manifest locations (v1 only) */
 } IcebergSnapshot;
 
-/* Downcast a table that is known to be an Iceberg table. */
+/* Downcasts a table that is known to be an Iceberg table. */
 static inline const IcebergTable *
 iceberg_table(const LakeTable *table)
 {

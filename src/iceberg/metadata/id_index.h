@@ -14,14 +14,14 @@ typedef struct IdIndex
 } IdIndex;
 
 /*
- * Index count items of size bytes each, in arena.  The items must not move.
+ * Indexes count items of size bytes each, in arena.  The items must not move.
  * Throws CORRUPT if two have the same ID, as Iceberg's Java library does; what
  * names the items in the plural.
  */
 extern IdIndex id_index_build(LakeArena *arena, const void *items, size_t count, size_t size,
 							  const char *what);
 
-/* Return the item with this ID, or NULL. */
+/* Returns the item with this ID, or NULL. */
 extern const void *id_index_find(const IdIndex *index, int64_t id);
 
 #endif							/* LAKE_ID_INDEX_H */

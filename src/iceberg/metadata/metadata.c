@@ -162,7 +162,7 @@ parse_string(LakeArena *arena, LakeArena *scratch, const MetadataText *text,
 }
 
 /*
- * Return the format version, after checking that it is supported and that the
+ * Returns the format version, after checking that it is supported and that the
  * members it requires are present.
  */
 static int
@@ -193,7 +193,7 @@ check_version(const MetadataText *text)
 	return (int) version;
 }
 
-/* Throw CORRUPT if a buffer of int64_t IDs has duplicates. */
+/* Throws CORRUPT if a buffer of int64_t IDs has duplicates. */
 static void
 check_unique(const LakeBuffer *ids, const char *what)
 {
@@ -225,7 +225,7 @@ has_default(const LakeField *fields, int count)
 }
 
 /*
- * Parse a schema.  The json-c tree takes about 1,800 bytes per field, which
+ * Parses a schema.  The json-c tree takes about 1,800 bytes per field, which
  * arena accounting does not see, so keep it only if a default value points
  * into it.
  */
@@ -377,7 +377,7 @@ typedef struct RefTarget
 	bool		found;
 } RefTarget;
 
-/* Append a RefTarget to refs for each branch and tag. */
+/* Appends a RefTarget to refs for each branch and tag. */
 static void
 scan_refs(const MetadataText *text, LakeBuffer *refs)
 {
@@ -410,7 +410,7 @@ compare_refs(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* Mark the refs that point to a snapshot as found.  refs is sorted by ID. */
+/* Marks the refs that point to a snapshot as found.  refs is sorted by ID. */
 static void
 mark_refs(RefTarget *refs, size_t count, int64_t id)
 {
@@ -430,7 +430,7 @@ mark_refs(RefTarget *refs, size_t count, int64_t id)
 		refs[low].found = true;
 }
 
-/* Verify that the main branch agrees with current-snapshot-id. */
+/* Verifies that the main branch agrees with current-snapshot-id. */
 static void
 check_main(const RefTarget *refs, size_t count, int64_t current_id)
 {
@@ -447,7 +447,7 @@ check_main(const RefTarget *refs, size_t count, int64_t current_id)
 }
 
 /*
- * Start from the snapshots that the text has in common with its base, and move
+ * Starts from the snapshots that the text has in common with its base, and moves
  * scan past them.
  */
 static void
@@ -467,7 +467,7 @@ skip_base_snapshots(const IcebergTable *base, const IcebergTable *table, JsonSca
 }
 
 /*
- * Locate all snapshots, rejecting duplicate IDs and sequence numbers above the
+ * Locates all snapshots, rejecting duplicate IDs and sequence numbers above the
  * table's.
  */
 static void
@@ -511,7 +511,7 @@ scan_snapshots(LakeArena *arena, const MetadataText *text,
 											   sizeof(SnapshotText), "snapshots");
 }
 
-/* Verify that all refs have a snapshot.  current_id is -1 if there is none. */
+/* Verifies that all refs have a snapshot.  current_id is -1 if there is none. */
 static void
 check_refs(LakeArena *scratch, const MetadataText *text,
 		   const IcebergTable *table, int64_t current_id)
@@ -572,7 +572,7 @@ parse_snapshots(LakeArena *arena, LakeArena *scratch,
 							current_id)->snapshot;
 }
 
-/* Return a 32-bit integer member, or 0 if it is absent. */
+/* Returns a 32-bit integer member, or 0 if it is absent. */
 static int32_t
 get_int32(const MetadataText *text, MetadataKey key)
 {
@@ -585,7 +585,7 @@ get_int32(const MetadataText *text, MetadataKey key)
 	return (int32_t) value;
 }
 
-/* Parse the counters and default IDs that writers need. */
+/* Parses the counters and default IDs that writers need. */
 static void
 parse_counters(const MetadataText *text, IcebergTable *table)
 {
@@ -657,7 +657,7 @@ check_is_object(LakeBytes json, const char *location)
 				   location);
 }
 
-/* Parse json, whose top-level members have been located. */
+/* Parses json, whose top-level members have been located. */
 static LakeTable *
 parse_members(LakeArena *arena, LakeBytes json, const SplicedObject *members,
 			  const IcebergTable *base)

@@ -10,7 +10,7 @@
 #include "table/format.h"
 
 /*
- * Read the text of a metadata file into arena, decompressing it if it is
+ * Reads the text of a metadata file into arena, decompressing it if it is
  * gzipped.  Throws MISSING, CORRUPT or LIMIT.
  */
 extern LakeBytes iceberg_read_metadata_text(LakeArena *arena,
@@ -22,14 +22,14 @@ extern LakeBytes iceberg_find_metadata_text(LakeArena *arena, ObjectStore *store
 											const char *location);
 
 /*
- * Read and parse a metadata file into arena.  The caller must set the
+ * Reads and parses a metadata file into arena.  The caller must set the
  * result's format.  Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.
  */
 extern LakeTable *iceberg_metadata_read(LakeArena *arena, ObjectStore *store,
 										const char *metadata_location);
 
 /*
- * Parse uncompressed table metadata into arena.  The result points into json,
+ * Parses uncompressed table metadata into arena.  The result points into json,
  * and its format is not set.  Throws CORRUPT, UNSUPPORTED or LIMIT.
  */
 extern LakeTable *iceberg_metadata_parse(LakeArena *arena, LakeBytes json,

@@ -12,7 +12,7 @@
 #include "iceberg/metadata/partition_path.h"
 #include "types/value.h"
 
-/* Append text in HTML form encoding, like Java's URLEncoder. */
+/* Appends text in HTML form encoding, like Java's URLEncoder. */
 static void
 append_encoded(LakeBuffer *path, const char *text)
 {

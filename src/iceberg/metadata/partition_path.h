@@ -8,7 +8,7 @@
 #include "types/value.h"
 
 /*
- * Return a URL-encoded path such as "a=1/b=x+y", allocated in arena.
+ * Returns a URL-encoded path such as "a=1/b=x+y", allocated in arena.
  * partition holds one value for each field of spec.
  */
 extern const char *iceberg_partition_path(LakeArena *arena,

@@ -36,7 +36,7 @@ compare_sources(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Record the types of those fields that are among the sorted sources. */
+/* Records the types of those fields that are among the sorted sources. */
 static void
 note_types(SourceHistory *sources, size_t count, const LakeField *fields, int field_count)
 {
@@ -47,7 +47,8 @@ note_types(SourceHistory *sources, size_t count, const LakeField *fields, int fi
 
 		if (lake_type_is_nested(field->type))
 			note_types(sources, count, field->type->fields, field->type->field_count);
-		else if ((source = bsearch(&field->id, sources, count, sizeof *sources, compare_sources)) != NULL)
+		else if ((source = bsearch(&field->id, sources, count, sizeof *sources,
+								   compare_sources)) != NULL)
 		{
 			source->kinds |= 1U << field->type->kind;
 			source->last_type = field->type;
@@ -56,7 +57,8 @@ note_types(SourceHistory *sources, size_t count, const LakeField *fields, int fi
 }
 
 static void
-bind_field(LakeArena *arena, const LakeTable *table, const SourceHistory *source, PartitionField *field)
+bind_field(LakeArena *arena, const LakeTable *table, const SourceHistory *source,
+		   PartitionField *field)
 {
 	const LakeField *column = lake_schema_find_id(table->schema, field->source_id);
 	const LakeType *type = source->last_type;
@@ -64,14 +66,15 @@ bind_field(LakeArena *arena, const LakeTable *table, const SourceHistory *source
 	if (column != NULL && !lake_type_is_nested(column->type))
 	{
 		field->source_type = type = column->type;
-		field->source_was_promoted = (source->kinds & ~(1U << type->kind | 1U << LAKE_UNKNOWN)) != 0;
+		field->source_was_promoted =
+			(source->kinds & ~(1U << type->kind | 1U << LAKE_UNKNOWN)) != 0;
 	}
 	if (type != NULL && field->transform.kind != TRANSFORM_UNKNOWN)
 		field->result_type = transform_result_type(arena, &field->transform, type);
 }
 
 /*
- * Bind the fields of specs to their source columns.  Each schema is visited
+ * Binds the fields of specs to their source columns.  Each schema is visited
  * once, oldest first, since both the schemas and the fields can be many.
  */
 static void
@@ -98,7 +101,8 @@ bind_specs(LakeArena *arena, const LakeTable *table, LakePartitionSpec *specs, s
 	for (size_t i = 0; i < spec_count; i++)
 	{
 		for (PartitionField *field = specs[i].fields; field < specs[i].fields + specs[i].field_count; field++)
-			bind_field(arena, table, bsearch(&field->source_id, sources, count, sizeof *sources, compare_sources),
+			bind_field(arena, table,
+					   bsearch(&field->source_id, sources, count, sizeof *sources, compare_sources),
 					   field);
 	}
 	lake_free(arena, sources);

@@ -8,12 +8,12 @@
 #include "compute/transform.h"
 #include "table/format.h"
 
-/* Return the spec with this ID, owned by the table, or NULL if none. */
+/* Returns the spec with this ID, owned by the table, or NULL if none. */
 extern const LakePartitionSpec *iceberg_find_spec(const LakeTable *table,
 												  int32_t spec_id);
 
 /*
- * Parse a JSON array of partition fields into *spec, allocating in arena.
+ * Parses a JSON array of partition fields into *spec, allocating in arena.
  * Types are borrowed from the table's current schema.  If a source column was
  * dropped, the result type is derived from the newest schema that has it.
  * Throws CORRUPT or LIMIT.
@@ -23,7 +23,7 @@ extern void partition_spec_parse(LakeArena *arena, LakeJson *fields,
 								 LakePartitionSpec *spec);
 
 /*
- * Parse the "partition-specs" member of table metadata into an array of
+ * Parses the "partition-specs" member of table metadata into an array of
  * *count specs in arena.  Throws CORRUPT or LIMIT.
  */
 extern LakePartitionSpec *partition_specs_parse(LakeArena *arena,
@@ -31,7 +31,7 @@ extern LakePartitionSpec *partition_specs_parse(LakeArena *arena,
 												const LakeTable *table,
 												int *count);
 
-/* Return the JSON array of a spec's fields, allocated in arena. */
+/* Returns the JSON array of a spec's fields, allocated in arena. */
 extern LakeJson *partition_spec_to_json(LakeArena *arena,
 										const LakePartitionSpec *spec);
 

@@ -21,7 +21,7 @@
 #include "iceberg/metadata/properties.h"
 #include "table/format.h"
 
-/* Unescape a JSON string into arena.  raw is the text between its quotes. */
+/* Unescapes a JSON string into arena.  raw is the text between its quotes. */
 static LakeBytes
 copy_string(LakeArena *arena, LakeBytes raw)
 {

@@ -9,7 +9,7 @@
 #include "table/format.h"
 
 /*
- * Return the value of a property, or NULL if it is unset or null.  Throws
+ * Returns the value of a property, or NULL if it is unset or null.  Throws
  * CORRUPT if the value is malformed: not a string, or containing a NUL.
  */
 extern const char *iceberg_property(const LakeTable *table, const char *key);
@@ -17,11 +17,11 @@ extern const char *iceberg_property(const LakeTable *table, const char *key);
 /* Is the value "true", ignoring case?  Returns false if it is malformed. */
 extern bool iceberg_property_is_true(const LakeTable *table, const char *key);
 
-/* Return the number of properties, including null and malformed ones. */
+/* Returns the number of properties, including null and malformed ones. */
 extern int	iceberg_property_count(const LakeTable *table);
 
 /*
- * Get the property at a zero-based index; *value is NULL for a JSON null.
+ * Gets the property at a zero-based index; *value is NULL for a JSON null.
  * Throws CORRUPT if the key or the value is malformed.
  */
 extern void iceberg_property_at(const LakeTable *table, int index,
@@ -39,7 +39,7 @@ typedef struct IcebergTotals
 } IcebergTotals;
 
 /*
- * Parse the JSON object text into table's properties, allocating in arena.
+ * Parses the JSON object text into table's properties, allocating in arena.
  * text must live as long as the table.  Throws CORRUPT for invalid JSON, but
  * malformed values are reported only when they are used.
  */
@@ -57,21 +57,21 @@ extern bool properties_have_value(const LakeTable *table, const char *key,
 								  const char *value);
 
 /*
- * Return a Boolean property, or if_unset.  As in Java, any string other than
+ * Returns a Boolean property, or if_unset.  As in Java, any string other than
  * "true", ignoring case, is false.  Throws CORRUPT for a malformed value.
  */
 extern bool iceberg_property_bool(const LakeTable *table, const char *key,
 								  bool if_unset);
 
 /*
- * Return an integer property, or if_unset.  Throws INVALID if the value is
+ * Returns an integer property, or if_unset.  Throws INVALID if the value is
  * not an integer or is less than minimum.
  */
 extern int64_t iceberg_property_int64(const LakeTable *table, const char *key,
 									  int64_t minimum, int64_t if_unset);
 
 /*
- * Return a numeric property, or if_unset.  Throws INVALID unless the value is
+ * Returns a numeric property, or if_unset.  Throws INVALID unless the value is
  * strictly between 0 and 1.
  */
 extern double iceberg_property_fraction(const LakeTable *table, const char *key,

@@ -33,7 +33,7 @@
 static const LakeType time_type = {.kind = LAKE_TIMESTAMPTZ};
 
 /*
- * Format a Unix time for a message, as a plain number if it would overflow.
+ * Formats a Unix time for a message, as a plain number if it would overflow.
  */
 static const char *
 time_text(LakeArena *arena, int64_t milliseconds)
@@ -145,7 +145,7 @@ resolve_snapshot(LakeArena *arena, const LakeTable *table, int64_t id)
 /* ---- timestamps ---- */
 
 /*
- * Return the entry nearest to time_ms whose snapshot still exists, or NULL.
+ * Returns the entry nearest to time_ms whose snapshot still exists, or NULL.
  */
 static const SnapshotLogEntry *
 nearest_entry(LakeArena *arena, const LakeTable *table,
@@ -165,7 +165,7 @@ nearest_entry(LakeArena *arena, const LakeTable *table,
 	return nearest;
 }
 
-/* Report a time that precedes the table's recorded history. */
+/* Reports a time that precedes the table's recorded history. */
 static _Noreturn void
 throw_no_time(LakeArena *arena, const LakeTable *table,
 			  const SnapshotLogEntry *timeline, size_t count, int64_t time_ms)
@@ -176,10 +176,12 @@ throw_no_time(LakeArena *arena, const LakeTable *table,
 	const char *hint = "The table's history is empty.";
 
 	if (first != NULL)
-		hint = lake_printf(arena, "The earliest known snapshot is %lld (%s).", (long long) first->snapshot_id,
+		hint = lake_printf(arena, "The earliest known snapshot is %lld (%s).",
+						   (long long) first->snapshot_id,
 						   time_text(arena, first->timestamp_ms));
 	else if (current != NULL)
-		hint = lake_printf(arena, "The table has no recorded history. Its current snapshot is %lld (%s).",
+		hint = lake_printf(arena,
+						   "The table has no recorded history. Its current snapshot is %lld (%s).",
 						   (long long) current->id,
 						   time_text(arena, current->timestamp_ms));
 	lake_throw_hint(LAKE_ERROR_UNDEFINED, hint,
@@ -188,7 +190,7 @@ throw_no_time(LakeArena *arena, const LakeTable *table,
 }
 
 /*
- * Report a log entry whose snapshot has expired.  Most writers remove these.
+ * Reports a log entry whose snapshot has expired.  Most writers remove these.
  */
 static _Noreturn void
 throw_expired(LakeArena *arena, const LakeTable *table,
@@ -239,7 +241,7 @@ fold(char c)
 }
 
 /*
- * Return the bytewise Levenshtein distance, ignoring ASCII case.  b must not
+ * Returns the bytewise Levenshtein distance, ignoring ASCII case.  b must not
  * be longer than NAME_MAX_BYTES.
  */
 static size_t
@@ -267,7 +269,7 @@ edit_distance(const char *a, const char *b)
 	return row[len];
 }
 
-/* Return the ref name most similar to name, or NULL if none is close. */
+/* Returns the ref name most similar to name, or NULL if none is close. */
 static const char *
 similar_ref(const SnapshotRef *refs, size_t count, const char *name)
 {

@@ -16,7 +16,7 @@ extern LakeVersion iceberg_resolve(LakeArena *arena, const LakeTable *table,
 								   const LakeSelector *selector);
 
 /*
- * Throw UNDEFINED for an unknown snapshot ID, with a hint that suggests
+ * Throws UNDEFINED for an unknown snapshot ID, with a hint that suggests
  * existing snapshots.  The hint is built in arena.
  */
 extern _Noreturn void resolve_throw_no_snapshot(LakeArena *arena,

@@ -131,7 +131,7 @@ skip_blanks(const char *text)
 }
 
 /*
- * Parse an unsigned integer below 2^31 and any surrounding blanks. Returns
+ * Parses an unsigned integer below 2^31 and any surrounding blanks. Returns
  * the remaining text, or NULL on failure.
  */
 static const char *
@@ -152,7 +152,7 @@ parse_number(const char *text, int *number)
 	return skip_blanks(text);
 }
 
-/* Parse the text that follows "decimal(", such as "9, 2)". */
+/* Parses the text that follows "decimal(", such as "9, 2)". */
 static bool
 parse_decimal(const char *text, LakeType *type)
 {
@@ -170,7 +170,7 @@ parse_fixed(const char *text, LakeType *type)
 	return text != NULL && strcmp(text, "]") == 0;
 }
 
-/* Parse the name of a primitive type, from which *type may borrow. */
+/* Parses the name of a primitive type, from which *type may borrow. */
 static void
 parse_primitive(const char *name, LakeType *type)
 {
@@ -208,7 +208,7 @@ parse_primitive(const char *name, LakeType *type)
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "type \"%s\" is not supported", name);
 }
 
-/* Validate a field ID and record it for check_ids(). */
+/* Validates a field ID and records it for check_ids(). */
 static void
 register_id(TypeParser *parser, int32_t id, const char *name)
 {
@@ -290,7 +290,7 @@ parse_fields(TypeParser *parser, LakeJson *json, int *count,
 	check_names(parser->arena, *fields, *count);
 }
 
-/* Parse the element field of a list, or the key or value field of a map. */
+/* Parses the element field of a list, or the key or value field of a map. */
 static void
 parse_nested_field(TypeParser *parser, LakeJson *json, LakeField *field,
 				   const char *name, const char *id_key,

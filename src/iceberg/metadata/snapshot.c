@@ -77,7 +77,7 @@ snapshot_scan(LakeBytes text, int64_t *id, int64_t *sequence_number)
 }
 
 /*
- * Return a count that a summary stores as a string; -1 if absent or invalid.
+ * Returns a count that a summary stores as a string; -1 if absent or invalid.
  */
 static int64_t
 summary_count(LakeJson *summary, const char *key)

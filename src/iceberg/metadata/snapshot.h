@@ -9,7 +9,7 @@
 #include "table/format.h"
 
 /*
- * Return the snapshot with this ID, or NULL if none.  The current snapshot is
+ * Returns the snapshot with this ID, or NULL if none.  The current snapshot is
  * owned by the table; any other is parsed into arena, which can throw
  * CORRUPT.
  */
@@ -18,19 +18,19 @@ extern const LakeSnapshot *iceberg_find_snapshot(LakeArena *arena,
 												 int64_t snapshot_id);
 
 /*
- * Return a snapshot's JSON, owned by the table, or empty text if not found.
+ * Returns a snapshot's JSON, owned by the table, or empty text if not found.
  */
 extern LakeBytes snapshot_find_text(const LakeTable *table,
 									int64_t snapshot_id);
 
-/* Sort a buffer of int64_t snapshot IDs in place. */
+/* Sorts a buffer of int64_t snapshot IDs in place. */
 extern void snapshot_ids_sort(LakeBuffer *ids);
 
 /* Does a buffer sorted by snapshot_ids_sort() contain id? */
 extern bool snapshot_ids_contain(const LakeBuffer *ids, int64_t id);
 
 /*
- * Extract the ID and sequence number (0 if absent) from a snapshot's JSON
+ * Extracts the ID and sequence number (0 if absent) from a snapshot's JSON
  * without parsing the rest.  sequence_number may be NULL if it is not needed.
  * Throws CORRUPT if there is no valid ID.
  */
@@ -38,13 +38,13 @@ extern void snapshot_scan(LakeBytes text, int64_t *id,
 						  int64_t *sequence_number);
 
 /*
- * Parse a snapshot's JSON into arena.  id is the ID that snapshot_scan()
+ * Parses a snapshot's JSON into arena.  id is the ID that snapshot_scan()
  * found in it.  Throws CORRUPT or LIMIT.
  */
 extern IcebergSnapshot *snapshot_parse(LakeArena *arena, LakeBytes text,
 									   int64_t id);
 
-/* Return the current time in milliseconds since the Unix epoch. */
+/* Returns the current time in milliseconds since the Unix epoch. */
 extern int64_t iceberg_now_ms(void);
 
 #endif							/* LAKE_SNAPSHOT_H */

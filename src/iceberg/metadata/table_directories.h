@@ -7,7 +7,7 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 
-/* Return the directory for new metadata files and manifests, in arena. */
+/* Returns the directory for new metadata files and manifests, in arena. */
 extern const char *metadata_directory(LakeArena *arena, const LakeTable *table);
 
 /*
@@ -18,7 +18,7 @@ extern const char *metadata_directory_for(LakeArena *arena, const char *location
 										  const char *path);
 
 /*
- * Return the table's location and the write paths set by its properties,
+ * Returns the table's location and the write paths set by its properties,
  * allocated in arena.  Throws CORRUPT if one of those properties is
  * malformed.
  */

@@ -34,7 +34,7 @@ typedef struct SnapshotScan
 
 /* ---- JSON values ---- */
 
-/* Return a JSON string value in arena, or NULL for a JSON null. */
+/* Returns a JSON string value in arena, or NULL for a JSON null. */
 static const char *
 read_string(LakeArena *arena, LakeBytes value, const char *what)
 {
@@ -42,7 +42,7 @@ read_string(LakeArena *arena, LakeBytes value, const char *what)
 }
 
 /*
- * Return a summary value as text.  Some writers store numbers instead of
+ * Returns a summary value as text.  Some writers store numbers instead of
  * strings, so other JSON values are copied verbatim.
  */
 static const char *
@@ -76,7 +76,7 @@ read_id(LakeBytes value, const char *what)
 /* Parses one element of an array, and appends the result to out. */
 typedef void (*ElementReader) (LakeBytes text, LakeBuffer *out);
 
-/* Read each element of a JSON array.  text is empty if the array is absent. */
+/* Reads each element of a JSON array.  text is empty if the array is absent. */
 static void
 read_array(LakeBytes text, ElementReader read_element, LakeBuffer *out)
 {
@@ -390,7 +390,7 @@ compare_refs(const void *a, const void *b)
 }
 
 /*
- * Sort refs by name and reject duplicates, which JSON escapes can disguise.
+ * Sorts refs by name and rejects duplicates, which JSON escapes can disguise.
  */
 static const SnapshotRef *
 sort_refs(LakeBuffer *refs, size_t *count)

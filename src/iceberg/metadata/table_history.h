@@ -19,20 +19,20 @@ extern SnapshotIterator *iceberg_snapshots(LakeArena *arena,
 										   ObjectStore *store,
 										   bool with_summaries);
 
-/* Create an iterator over all snapshots, including their summaries. */
+/* Creates an iterator over all snapshots, including their summaries. */
 extern SnapshotIterator *iceberg_snapshot_iterator(LakeArena *arena,
 												   const LakeTable *table);
 
-/* Build an index of all snapshots, without their summaries. */
+/* Builds an index of all snapshots, without their summaries. */
 extern const SnapshotIndex *iceberg_index_snapshots(LakeArena *arena,
 													const LakeTable *table);
 
-/* Return the *count entries of "snapshot-log", in file order. */
+/* Returns the *count entries of "snapshot-log", in file order. */
 extern const SnapshotLogEntry *iceberg_snapshot_log(LakeArena *arena,
 													const LakeTable *table,
 													size_t *count);
 
-/* Return the *count entries of "metadata-log", in file order. */
+/* Returns the *count entries of "metadata-log", in file order. */
 extern const MetadataLogEntry *iceberg_metadata_log(LakeArena *arena,
 													const LakeTable *table,
 													size_t *count);
@@ -44,27 +44,27 @@ typedef struct IcebergStatisticsFile
 	const char *path;
 } IcebergStatisticsFile;
 
-/* Return the *count table statistics and partition statistics files. */
+/* Returns the *count table statistics and partition statistics files. */
 extern const IcebergStatisticsFile *iceberg_statistics_files(LakeArena *arena,
 															 const LakeTable *table,
 															 size_t *count);
 
 /*
- * Return the *count branches and tags, sorted by name.  They include "main"
+ * Returns the *count branches and tags, sorted by name.  They include "main"
  * whenever the table has a current snapshot.
  */
 extern const SnapshotRef *iceberg_refs(LakeArena *arena, const LakeTable *table,
 									   size_t *count);
 
-/* Return the branch or tag with this name, or NULL if none. */
+/* Returns the branch or tag with this name, or NULL if none. */
 extern const SnapshotRef *iceberg_find_ref(LakeArena *arena,
 										   const LakeTable *table,
 										   const char *name);
 
-/* Return the time of the table's last update, in Unix milliseconds. */
+/* Returns the time of the table's last update, in Unix milliseconds. */
 extern int64_t iceberg_last_updated_ms(const LakeTable *table);
 
-/* Parse the JSON of one snapshot, including its summary. */
+/* Parses the JSON of one snapshot, including its summary. */
 extern const SnapshotInfo *snapshot_info_read(LakeArena *arena,
 											  LakeBytes text);
 

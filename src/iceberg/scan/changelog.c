@@ -44,7 +44,7 @@ static LakeBytes
 text_key(const char *text)
 {
 	return (LakeBytes)
-	text_as_bytes(text);
+		text_as_bytes(text);
 }
 
 static void
@@ -82,7 +82,7 @@ has_mislabeled_deletes(const Side *side)
 }
 
 /*
- * Fill side->selected.  Returns true if all manifests must be compared: the
+ * Fills side->selected.  Returns true if all manifests must be compared: the
  * side has live delete files that the other may not have, or the other lists
  * a manifest twice.
  */

@@ -121,7 +121,7 @@ find_estimate(const SnapshotEstimates *cached, const LakeField *field)
 	return estimate;
 }
 
-/* Compute and cache estimates for the fields that do not have one yet. */
+/* Computes and cache estimates for the fields that do not have one yet. */
 static void
 compute_estimates(SnapshotEstimates *cached, BoundsScan *scan,
 				  const LakeSnapshot *snapshot, const LakeField *const *fields, int count)
@@ -156,7 +156,7 @@ compute_estimates(SnapshotEstimates *cached, BoundsScan *scan,
 }
 
 /*
- * Find or create the snapshot's cache entry.  A snapshot without a manifest
+ * Finds or creates the snapshot's cache entry.  A snapshot without a manifest
  * list has no cache key, so it gets a private entry owned by arena.
  */
 static SnapshotEstimates *

@@ -53,7 +53,7 @@ struct DeleteIndex
 	LakeArena  *arena;			/* owns the scan plan */
 	LakeArena  *scratch;
 	size_t		count;			/* number of delete files */
-	LAKE_ARRAY(const DeleteFile *) files; /* in arena */
+	LAKE_ARRAY(const DeleteFile *) files;		/* in arena */
 	BytesMap	by_path;		/* comparable path -> PathDeletes */
 	DeleteList global;			/* equality deletes of unpartitioned specs */
 
@@ -142,7 +142,7 @@ list_sort(DeleteList *list, LakeArena *arena)
 	list->is_sorted = true;
 }
 
-/* Return the index of the first entry with at least this sequence number. */
+/* Returns the index of the first entry with at least this sequence number. */
 static size_t
 list_from(DeleteList *list, LakeArena *arena, int64_t sequence_number)
 {
@@ -182,7 +182,7 @@ throw_entry(const ManifestEntry *entry, const char *problem)
 }
 
 /*
- * Convert the path bounds of a position delete file to comparable form.  This
+ * Converts the path bounds of a position delete file to comparable form.  This
  * is valid only if both have the same scheme and authority, since every path
  * between them then has that prefix too.
  */
@@ -374,7 +374,7 @@ delete_index_files(const DeleteIndex *index, int *count)
 
 /* ---- attaching ---- */
 
-/* Count a delete file on its first use, and check that we can read it. */
+/* Counts a delete file on its first use, and checks that we can read it. */
 static void
 count_in_plan(DeleteEntry *entry, ScanPlan *plan)
 {
@@ -397,7 +397,7 @@ count_in_plan(DeleteEntry *entry, ScanPlan *plan)
 }
 
 /*
- * Copy the current run, if any, to index->mixed so that files can be added.
+ * Copies the current run, if any, to index->mixed so that files can be added.
  */
 static void
 flush_run(DeleteIndex *index)
@@ -418,7 +418,7 @@ apply(DeleteIndex *index, DeleteEntry *entry, ScanPlan *plan)
 }
 
 /*
- * Apply all entries of a list starting at index "from".  A table that
+ * Applies all entries of a list starting at index "from".  A table that
  * receives streaming upserts has as many equality delete files as data files,
  * so tasks share the list's array to avoid quadratic memory use.
  */
@@ -452,7 +452,8 @@ check_partition(const DeleteEntry *entry, const ScanTask *task,
 {
 	if (entry->partition != partition)
 		lake_throw(LAKE_ERROR_CORRUPT,
-				   "delete file \"%s\" references data file \"%s\" in another partition", entry->file.path, task->path);
+				   "delete file \"%s\" references data file \"%s\" in another partition",
+				   entry->file.path, task->path);
 }
 
 static void
@@ -471,7 +472,7 @@ apply_dv(DeleteIndex *index, const PathDeletes *deletes,
 	apply(index, deletes->dv, plan);
 }
 
-/* Apply the equality deletes that are strictly newer than the data file. */
+/* Applies the equality deletes that are strictly newer than the data file. */
 static void
 apply_equality(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 			   ScanPlan *plan)
@@ -487,7 +488,7 @@ apply_equality(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 				  plan);
 }
 
-/* Apply partition-scoped position deletes whose bounds may include path. */
+/* Applies partition-scoped position deletes whose bounds may include path. */
 static void
 apply_partition(DeleteIndex *index, DeleteList *list, const char *path,
 				const ScanTask *task, ScanPlan *plan)
@@ -506,7 +507,7 @@ apply_partition(DeleteIndex *index, DeleteList *list, const char *path,
 	}
 }
 
-/* Apply the position delete files that reference only this data file. */
+/* Applies the position delete files that reference only this data file. */
 static void
 apply_by_path(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 			  const Partition *partition, ScanPlan *plan)
@@ -523,7 +524,7 @@ apply_by_path(DeleteIndex *index, DeleteList *list, const ScanTask *task,
 	}
 }
 
-/* Store the collected delete files in task, sharing an array if possible. */
+/* Stores the collected delete files in task, sharing an array if possible. */
 static void
 set_deletes(DeleteIndex *index, ScanTask *task)
 {

@@ -35,31 +35,31 @@ typedef struct Partition
 typedef struct DeleteIndex DeleteIndex;
 
 /*
- * Create an empty index in scratch, which can be destroyed after planning.
+ * Creates an empty index in scratch, which can be destroyed after planning.
  * The DeleteFile objects and arrays that tasks point to are allocated in
  * arena.
  */
 extern DeleteIndex *delete_index_create(LakeArena *arena, LakeArena *scratch);
 
-/* Initialize an empty list that allocates in scratch. */
+/* Initializes an empty list that allocates in scratch. */
 extern void delete_list_init(DeleteList *list, LakeArena *scratch);
 
 /*
- * Add a delete file, copying what is needed from entry.  Partitions are
+ * Adds a delete file, copying what is needed from entry.  Partitions are
  * compared by address, so each must have a single Partition struct.  Throws
  * CORRUPT for an incomplete entry, and LIMIT for too many files.
  */
 extern void delete_index_add(DeleteIndex *index, const ManifestEntry *entry,
 							 Partition *partition);
 
-/* Return all *count delete files in order of addition, in the plan's arena. */
+/* Returns all *count delete files in order of addition, in the plan's arena. */
 extern const DeleteFile *const *delete_index_files(const DeleteIndex *index, int *count);
 
-/* Return true if no delete file has been added. */
+/* Returns true if no delete file has been added. */
 extern bool delete_index_is_empty(const DeleteIndex *index);
 
 /*
- * Set the delete files of task, and count them in plan.  Call this only after
+ * Sets the delete files of task, and counts them in plan.  Call this only after
  * all delete files have been added.
  *
  * If the task's sequence number is unknown (-1), position deletes of any age

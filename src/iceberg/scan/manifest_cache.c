@@ -90,7 +90,7 @@ is_usable(const ManifestContents *contents, const ManifestFile *manifest,
 		is_same_spec(&contents->spec, spec);
 }
 
-/* Copy the parts of a spec that is_same_spec() compares. */
+/* Copies the parts of a spec that is_same_spec() compares. */
 static void
 copy_spec(LakeArena *arena, const LakePartitionSpec *spec,
 		  LakePartitionSpec *copy)
@@ -119,7 +119,7 @@ copy_spec(LakeArena *arena, const LakePartitionSpec *spec,
 
 /* ---- loading ---- */
 
-/* Return the current entry's partition tuple, storing each one only once. */
+/* Returns the current entry's partition tuple, storing each one only once. */
 static ManifestTuple *
 read_tuple(Loader *loader)
 {
@@ -247,7 +247,7 @@ create_column_bounds(Loader *loader, LakeArena *arena)
 	return bounds;
 }
 
-/* Finish the column bounds, and transfer them and arena to the contents. */
+/* Finishes the column bounds, and transfer them and arena to the contents. */
 static void
 link_columns(Loader *loader, LakeArena *arena)
 {
@@ -331,7 +331,7 @@ finish(Loader *loader)
 	link_columns(loader, loader->arena);
 }
 
-/* Load all live entries of the manifest into loader->arena. */
+/* Loads all live entries of the manifest into loader->arena. */
 static ManifestContents *
 load(Loader *loader, const ManifestFile *manifest,
 	 const LakePartitionSpec *spec)
@@ -373,7 +373,7 @@ find_column(const ManifestContents *contents, const BoundsColumn *column)
 }
 
 /*
- * Add the missing column bounds to cached contents.  Returns false if the
+ * Adds the missing column bounds to cached contents.  Returns false if the
  * file has been replaced since the contents were loaded.
  */
 static bool
@@ -420,7 +420,7 @@ typedef struct Request
 } Request;
 
 /*
- * Open the manifest and prepare to load it into arena.  If contents is not
+ * Opens the manifest and prepare to load it into arena.  If contents is not
  * NULL, load only the requested columns that it lacks.
  */
 static void
@@ -459,7 +459,7 @@ has_columns(const ManifestContents *contents, const Request *request)
 	return true;
 }
 
-/* Reread the manifest to add columns; see add_columns() for the result. */
+/* Rereads the manifest to add columns; see add_columns() for the result. */
 static bool
 extend(const Request *request, ManifestContents *contents,
 	   const LakeFileStatus *status)

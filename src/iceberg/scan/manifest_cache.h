@@ -61,7 +61,7 @@ typedef struct ManifestContents
 } ManifestContents;
 
 /*
- * Return a manifest's contents, including bounds for the given columns, from
+ * Returns a manifest's contents, including bounds for the given columns, from
  * the cache if possible.  They are valid until holder is reset.  *spec is set
  * to the manifest's partition spec.  See manifest_reader_open() for
  * spec_arena and errors; this also throws LIMIT for too many files.
@@ -76,13 +76,13 @@ extern const ManifestContents *manifest_contents_get(LakeArena *holder,
 													 const LakePartitionSpec **spec);
 
 /*
- * Borrow the bounds of a column that was passed to manifest_contents_get().
+ * Borrows the bounds of a column that was passed to manifest_contents_get().
  */
 extern const PackedBounds *manifest_contents_bounds(
 													const ManifestContents *contents,
 													const BoundsColumn *column);
 
-/* Add a manifest to window if manifest_contents_get() would have to read it. */
+/* Adds a manifest to window if manifest_contents_get() would have to read it. */
 extern void manifest_contents_prefetch(FileWindow *window, ObjectStore *store,
 									   const ManifestFile *manifest,
 									   const BoundsColumn *columns, int column_count);

@@ -111,7 +111,7 @@ facts_of(const LakeBounds *bounds)
 	return (uint8_t) facts;
 }
 
-/* Synthesize counts that imply the given facts. */
+/* Synthesizes counts that imply the given facts. */
 static void
 set_counts(LakeBounds *bounds, uint8_t facts)
 {
@@ -130,7 +130,7 @@ set_counts(LakeBounds *bounds, uint8_t facts)
 }
 
 /*
- * Return the address of a LakeValue's union.  We avoid &value->i because
+ * Returns the address of a LakeValue's union.  We avoid &value->i because
  * callers also copy the larger decimal and bytes members through it.
  */
 static void *
@@ -185,7 +185,7 @@ packed_bounds_create(LakeArena *arena, int32_t field_id, const LakeType *type)
 	return packed;
 }
 
-/* Append an element.  Each bound is read only if facts marks it as known. */
+/* Appends an element.  Each bound is read only if facts marks it as known. */
 static void
 append(PackedBounds *packed, int facts, LakeValue *lower, LakeValue *upper)
 {
@@ -227,7 +227,7 @@ packed_bounds_add(PackedBounds *packed, const LakeBounds *bounds)
 	buffer_append(&packed->counts, &counts, sizeof counts);
 }
 
-/* Update a running maximum (sign is 1) or minimum (sign is -1). */
+/* Updates a running maximum (sign is 1) or minimum (sign is -1). */
 static void
 widen(const PackedBounds *packed, LakeValue *extreme, const LakeValue *value,
 	  int sign, bool is_first)
@@ -238,7 +238,7 @@ widen(const PackedBounds *packed, LakeValue *extreme, const LakeValue *value,
 }
 
 /*
- * Append the merged bounds of files first to end - 1.  A file that contains
+ * Appends the merged bounds of files first to end - 1.  A file that contains
  * only NULLs has no bounds, but does not invalidate the block's, because no
  * comparison can match its rows.
  */
@@ -294,7 +294,7 @@ packed_bounds_finish(PackedBounds *packed)
 	buffer_trim(&packed->counts);
 }
 
-/* Clamp the count, since rounding to float can push it past INT64_MAX. */
+/* Clamps the count, since rounding to float can push it past INT64_MAX. */
 static int64_t
 unpack_count(float count)
 {
@@ -371,7 +371,7 @@ lookup_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bou
 }
 
 /*
- * Convert a comparison on an integer-valued type to the inclusive range *low
+ * Converts a comparison on an integer-valued type to the inclusive range *low
  * to *high, for the fast path.  Returns false if that is not possible.
  */
 static bool
@@ -407,7 +407,7 @@ find_range(const Predicate *leaf, int64_t *low, int64_t *high)
 	}
 }
 
-/* Return the subset of files that may have a value between low and high. */
+/* Returns the subset of files that may have a value between low and high. */
 static uint64_t
 match_range(const PackedBounds *packed, int64_t low, int64_t high,
 			size_t block, uint64_t files)

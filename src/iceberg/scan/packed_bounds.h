@@ -14,19 +14,19 @@ typedef struct PackedBounds PackedBounds;
 #define PACKED_BLOCK 64
 
 /*
- * Create an empty set of bounds in arena.  type is primitive, and is copied.
+ * Creates an empty set of bounds in arena.  type is primitive, and is copied.
  */
 extern PackedBounds *packed_bounds_create(LakeArena *arena, int32_t field_id,
 										  const LakeType *type);
 
-/* Append the bounds of the next file, copying any bytes they point to. */
+/* Appends the bounds of the next file, copying any bytes they point to. */
 extern void packed_bounds_add(PackedBounds *packed, const LakeBounds *bounds);
 
-/* Compute the per-block bounds.  Call this once, after adding all files. */
+/* Computes the per-block bounds.  Call this once, after adding all files. */
 extern void packed_bounds_finish(PackedBounds *packed);
 
 /*
- * Get the bounds of file i, which may point into packed.  The counts are
+ * Gets the bounds of file i, which may point into packed.  The counts are
  * approximate, so use them only for estimates.
  */
 extern void packed_bounds_get(const PackedBounds *packed, size_t i,
@@ -37,7 +37,7 @@ extern bool packed_bounds_is_for_column(const PackedBounds *packed, int32_t fiel
 										const LakeType *type);
 
 /*
- * Return the subset of "files", a bitmask within the given block, for which
+ * Returns the subset of "files", a bitmask within the given block, for which
  * predicate_may_match() would return true.  The predicate must be normalized.
  * Columns that are not in the array are treated as having unknown bounds.
  */

@@ -48,7 +48,7 @@ typedef struct Planner
 	const LakeField *field;		/* whose bounds are wanted, or NULL */
 	const FilePartition *wanted;	/* instead of a predicate, or NULL */
 	size_t		wanted_count;
-	LAKE_ARRAY(LakeBounds) bounds; /* LakeBounds of it for each task, in arena */
+	LAKE_ARRAY(LakeBounds) bounds;	/* of it for each task, in arena */
 	LakeBuffer	columns;		/* BoundsColumn for it and the predicate's */
 	LAKE_ARRAY(Projection) projections;
 	BytesMap	partitions;		/* key -> Partition */
@@ -59,7 +59,7 @@ typedef struct Planner
 								 * if not copied yet */
 	DeleteIndex *deletes;
 	LakeBuffer	tasks;			/* of ScanTask, in arena */
-	LAKE_ARRAY(const ManifestTuple *) task_tuples; /* for each task */
+	LAKE_ARRAY(const ManifestTuple *) task_tuples;	/* for each task */
 	ScanPlan   *plan;
 } Planner;
 
@@ -85,7 +85,7 @@ plan_collect_columns(LakeBuffer *columns, const Predicate *predicate)
 }
 
 /*
- * Project the predicate onto spec, caching the result.  NULL if there is
+ * Projects the predicate onto spec, caching the result.  NULL if there is
  * none.
  */
 static const Predicate *
@@ -108,12 +108,13 @@ project(Planner *planner, const LakePartitionSpec *spec)
 	return projection.predicate;
 }
 
-/* Return a predicate that accepts the values of one field in the partitions of spec. */
+/* Returns a predicate that accepts the values of one field in the partitions of spec. */
 static Predicate *
 select_values(LakeArena *arena, const LakePartitionSpec *spec, int index,
 			  const FilePartition *partitions, size_t count)
 {
-	const LakeField field = {.id = spec->fields[index].field_id, .type = spec->fields[index].result_type};
+	const LakeField field = {.id = spec->fields[index].field_id,
+	.type = spec->fields[index].result_type};
 	Predicate **terms = lake_alloc_array(arena, 2, sizeof *terms);
 	LakeValue  *values = lake_alloc_array(arena, count, sizeof *values);
 	int			value_count = 0;
@@ -134,17 +135,19 @@ select_values(LakeArena *arena, const LakePartitionSpec *spec, int index,
 	}
 	terms[0] = value_count == 0 ? predicate_constant(arena, false) :
 		predicate_leaf(arena, PREDICATE_IN, &field, values, value_count);
-	terms[1] = has_null ? predicate_leaf(arena, PREDICATE_IS_NULL, &field, NULL, 0) : predicate_constant(arena, false);
+	terms[1] = has_null ? predicate_leaf(arena, PREDICATE_IS_NULL, &field, NULL, 0) :
+		predicate_constant(arena, false);
 	return predicate_combine(arena, PREDICATE_OR, terms, 2);
 }
 
 /*
- * Restrict each spec to those of the partitions that belong to it.  A file can also be
+ * Restricts each spec to those of the partitions that belong to it.  A file can also be
  * listed under another spec than before.  If keeps_others is set, a spec is therefore
  * restricted only if all of the partitions belong to it.
  */
 static void
-project_partitions(Planner *planner, const FilePartition *partitions, size_t count, bool keeps_others)
+project_partitions(Planner *planner, const FilePartition *partitions, size_t count,
+				   bool keeps_others)
 {
 	LakeArena  *arena = planner->scratch;
 
@@ -169,12 +172,13 @@ project_partitions(Planner *planner, const FilePartition *partitions, size_t cou
 		for (int j = 0; own > 0 && j < spec->field_count; j++)
 			terms[j + 1] = select_values(arena, spec, j, partitions, count);
 		projection.predicate =
-			predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND, terms, own > 0 ? spec->field_count + 1 : 1));
+			predicate_normalize(arena,
+								predicate_combine(arena, PREDICATE_AND, terms, own > 0 ? spec->field_count + 1 : 1));
 		lake_array_append(&planner->projections, projection);
 	}
 }
 
-/* Return the index of the partition field with this ID and type, or -1. */
+/* Returns the index of the partition field with this ID and type, or -1. */
 static int
 find_field(const LakePartitionSpec *spec, int32_t field_id,
 		   const LakeType *type)
@@ -263,7 +267,7 @@ manifests_with_partitions(LakeArena *arena, const LakeTable *table, const Manife
 /* ---- partitions ---- */
 
 /*
- * Copy a tuple out of a manifest that the plan will not keep pinned.  Only
+ * Copies a tuple out of a manifest that the plan will not keep pinned.  Only
  * the values must outlive planning.
  */
 static const ManifestTuple *
@@ -281,7 +285,7 @@ copy_tuple(Planner *planner, const ManifestTuple *tuple)
 }
 
 /*
- * Return the copy of a tuple of the current manifest, creating it if needed.
+ * Returns the copy of a tuple of the current manifest, creating it if needed.
  */
 static const ManifestTuple *
 planned_tuple(Planner *planner, const ManifestTuple *tuple)
@@ -308,7 +312,7 @@ plan_tuple_bounds(void *arg, int32_t field_id, const LakeType *type,
 }
 
 /*
- * Find or create a Partition.  These are needed only to match delete files.
+ * Finds or creates a Partition.  These are needed only to match delete files.
  */
 static Partition *
 find_partition(Planner *planner, const LakePartitionSpec *spec,
@@ -360,7 +364,7 @@ files_without_rows(const ManifestDataFile *files, uint64_t among)
 }
 
 /*
- * Prune data files by partition and then by bounds, counting both in the
+ * Prunes data files by partition and then by bounds, counting both in the
  * plan.
  */
 static void
@@ -409,7 +413,7 @@ prune_files(Planner *planner, const ManifestContents *contents,
 	}
 }
 
-/* Add a task, borrowing the file's path and tuple if is_shared. */
+/* Adds a task, borrowing the file's path and tuple if is_shared. */
 static void
 add_task(Planner *planner, const ManifestDataFile *file, bool is_shared)
 {
@@ -447,7 +451,7 @@ copy_bytes(LakeArena *arena, LakeBytes bytes)
 	return bytes;
 }
 
-/* Record the bounds of planner->field in a file of a manifest. */
+/* Records the bounds of planner->field in a file of a manifest. */
 static void
 add_bounds(Planner *planner, const ManifestContents *contents, size_t file)
 {
@@ -504,7 +508,8 @@ plan_data_files(Planner *planner, const ManifestContents *contents)
 		{
 			add_task(planner, &files[__builtin_ctzll(left)], is_shared);
 			if (planner->field != NULL)
-				add_bounds(planner, contents, block * PACKED_BLOCK + (size_t) __builtin_ctzll(left));
+				add_bounds(planner, contents,
+						   block * PACKED_BLOCK + (size_t) __builtin_ctzll(left));
 		}
 	}
 	if (is_shared)
@@ -556,7 +561,7 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 		lake_arena_reset(planner->manifest_arena);
 }
 
-/* Return a window over the manifests that plan_manifests() will read. */
+/* Returns a window over the manifests that plan_manifests() will read. */
 static FileWindow *
 prefetch_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 				   bool has_deletes)
@@ -577,7 +582,7 @@ prefetch_manifests(Planner *planner, const ManifestFile *manifests, size_t count
 	return window;
 }
 
-/* Process either the data manifests or the delete manifests of a list. */
+/* Processes either the data manifests or the delete manifests of a list. */
 static void
 plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 			   bool has_deletes)
@@ -605,7 +610,7 @@ plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
 
 /* ---- the plan ---- */
 
-/* Attach delete files to the tasks and compute the plan's totals. */
+/* Attaches delete files to the tasks and computes the plan's totals. */
 static void
 finish_tasks(Planner *planner)
 {
@@ -642,7 +647,7 @@ finish_tasks(Planner *planner)
 	}
 }
 
-/* Plan a scan of count manifests.  The caller has set the planner's inputs and zeroed the rest. */
+/* Plans a scan of count manifests.  The caller has set the planner's inputs and zeroed the rest. */
 static const ScanPlan *
 plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 {
@@ -712,7 +717,8 @@ iceberg_plan_with_bounds(LakeArena *arena, const LakeTable *table, ObjectStore *
 						 const LakeSnapshot *snapshot, const Predicate *predicate,
 						 const LakeField *field, const LakeBounds **bounds)
 {
-	Planner		planner = {.arena = arena, .table = table, .store = store, .predicate = predicate, .field = field};
+	Planner		planner = {.arena = arena, .table = table, .store = store, .predicate = predicate,
+	.field = field};
 	const ScanPlan *plan = plan_snapshot(&planner, snapshot);
 
 	if (field != NULL)
@@ -724,7 +730,8 @@ const ScanPlan *
 iceberg_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 						const LakeSnapshot *snapshot, const FilePartition *partitions, size_t count)
 {
-	Planner		planner = {.arena = arena, .table = table, .store = store, .wanted = partitions, .wanted_count = count};
+	Planner		planner = {.arena = arena, .table = table, .store = store, .wanted = partitions,
+	.wanted_count = count};
 
 	return plan_snapshot(&planner, snapshot);
 }

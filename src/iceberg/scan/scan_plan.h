@@ -38,7 +38,7 @@ extern const ScanPlan *plan_manifest_files(LakeArena *arena,
 										   size_t count,
 										   const Predicate *predicate);
 
-/* Append a BoundsColumn for each column in predicate, omitting duplicates. */
+/* Appends a BoundsColumn for each column in predicate, omitting duplicates. */
 extern void plan_collect_columns(LakeBuffer *columns,
 								 const Predicate *predicate);
 
@@ -61,11 +61,12 @@ extern const ScanPlan *iceberg_plan_partitions(LakeArena *arena, const LakeTable
 											   const FilePartition *partitions, size_t count);
 
 /*
- * Return a flag for each of count manifests, in arena.  It is false if the manifest's
+ * Returns a flag for each of count manifests, in arena.  It is false if the manifest's
  * spec or summaries show that it lists no file in any of the partitions.
  */
 extern const bool *manifests_with_partitions(LakeArena *arena, const LakeTable *table,
 											 const ManifestFile *manifests, size_t count,
-											 const FilePartition *partitions, size_t partition_count);
+											 const FilePartition *partitions,
+											 size_t partition_count);
 
 #endif							/* LAKE_SCAN_PLAN_H */

@@ -194,7 +194,8 @@ find_followed(LakeArena *arena, const TableUpdates *updates)
 			return -1;
 		if (list[i].action == UPDATE_ADD_SNAPSHOT)
 			added = list[i].json;
-		else if (list[i].action == UPDATE_SET_SNAPSHOT_REF && strcmp(list[i].ref->name, "main") == 0)
+		else if (list[i].action == UPDATE_SET_SNAPSHOT_REF &&
+				 strcmp(list[i].ref->name, "main") == 0)
 		{
 			if (current != -1)
 				return -1;
@@ -337,7 +338,8 @@ has_lasting_successor(const TableState *state, int64_t id)
 
 	while (next > 0 && log[next - 1].snapshot_id != id)
 		next--;
-	if (parent == NULL || next == 0 || next == count || log[next - 1].timestamp_ms != parent->timestamp_ms)
+	if (parent == NULL || next == 0 || next == count ||
+		log[next - 1].timestamp_ms != parent->timestamp_ms)
 		return false;
 	child = snapshot_index_find(state->snapshots, log[next].snapshot_id);
 	return child != NULL && child->has_parent && child->parent_id == id;
@@ -358,7 +360,8 @@ iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 		return EVIDENCE_APPLIED;
 	if (facts_hold(&state, json_get(json, "before")))
 		return EVIDENCE_APPLICABLE;
-	if (json_find(json, "follows") != NULL && has_lasting_successor(&state, json_get_int64(json, "follows")))
+	if (json_find(json, "follows") != NULL &&
+		has_lasting_successor(&state, json_get_int64(json, "follows")))
 		return EVIDENCE_REFUTED;
 	return is_slot_taken(&state, json_find(json, "slot")) ? EVIDENCE_REFUTED : EVIDENCE_CONFLICTS;
 }
@@ -369,7 +372,8 @@ match_manifests(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				int64_t number, int64_t id)
 {
 	size_t		count;
-	const ManifestFile *manifests = manifest_list_read(arena, store, table->current_snapshot, &count);
+	const ManifestFile *manifests = manifest_list_read(arena, store, table->current_snapshot,
+													   &count);
 
 	for (size_t i = 0; i < count; i++)
 	{

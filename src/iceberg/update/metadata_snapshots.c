@@ -24,7 +24,7 @@ typedef struct SnapshotEditor
 	LakeArena  *arena;
 	SplicedObject *metadata;
 	SplicedObject *refs;		/* NULL until open_refs() is called */
-	LAKE_ARRAY(LakeJson *) added; /* new snapshots */
+	LAKE_ARRAY(LakeJson *) added;		/* new snapshots */
 	LakeBuffer	removed;		/* of int64_t: snapshot ids */
 	int64_t		base_main_id;	/* main before the updates; -1 if none */
 	const TableUpdate *main;	/* the last update of main, or NULL */

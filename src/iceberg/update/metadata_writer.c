@@ -114,7 +114,7 @@ upgrade_table(SplicedObject *metadata, int64_t format_version)
 		advance(metadata, "next-row-id", 0);
 }
 
-/* Format version 1 repeats the current schema and partition spec. */
+/* Formats version 1 repeats the current schema and partition spec. */
 static void
 set_v1_member(SplicedObject *metadata, const char *name, LakeJson *value)
 {

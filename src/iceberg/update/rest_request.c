@@ -38,7 +38,7 @@ static const ActionNames action_names[] = {
 
 static void
 add_property_keys(LakeJson *object, const char *key, const KeyValue *properties,
-				 int count)
+				  int count)
 {
 	LakeJson   *array = json_add_array(object, key);
 
@@ -130,7 +130,7 @@ push_update(LakeJson *array, const TableUpdate *update)
 }
 
 /*
- * Make the server reject the commit unless a snapshot exists, by tagging it and
+ * Makes the server reject the commit unless a snapshot exists, by tagging it and
  * removing the tag again.  Otherwise a request that is delayed could add files
  * that were deleted after the snapshot expired.
  */
@@ -147,7 +147,7 @@ push_snapshot_check(LakeArena *arena, LakeJson *array, int64_t snapshot_id)
 }
 
 /*
- * Return true if list[at] moves a ref to an existing snapshot, and a later
+ * Returns true if list[at] moves a ref to an existing snapshot, and a later
  * update moves it again.  A server would record that state in the snapshot log,
  * although no reader could see it.  For a snapshot that was just added, the
  * server omits the log entry itself.  A later snapshot may be built on the one

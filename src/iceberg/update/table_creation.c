@@ -24,7 +24,7 @@
  */
 static const struct
 {
-	KeyValue	pair;		/* key and value */
+	KeyValue	pair;			/* key and value */
 	int			min_version;	/* first format version that supports it */
 }			defaults[] = {
 

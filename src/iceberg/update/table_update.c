@@ -307,8 +307,8 @@ void
 updates_change_properties(TableUpdates *updates, const KeyValue *pairs, int count)
 {
 	LakeArena  *arena = updates->arena;
-	KeyValue *removed = lake_alloc_array(arena, (size_t) count, sizeof *removed);
-	KeyValue *kept = lake_alloc_array(arena, (size_t) count, sizeof *kept);
+	KeyValue   *removed = lake_alloc_array(arena, (size_t) count, sizeof *removed);
+	KeyValue   *kept = lake_alloc_array(arena, (size_t) count, sizeof *kept);
 	TableUpdate removal = {.action = UPDATE_REMOVE_PROPERTIES, .properties = removed};
 	TableUpdate setting = {.action = UPDATE_SET_PROPERTIES, .properties = kept};
 

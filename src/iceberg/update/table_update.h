@@ -73,7 +73,7 @@ typedef struct TableUpdate
 		LakeJson   *json;		/* as it appears in table metadata */
 		const SnapshotRef *ref;
 		const int64_t *ids;
-		const KeyValue *properties;	/* without values, if they are removed */
+		const KeyValue *properties; /* without values, if they are removed */
 	};
 	int64_t		timestamp_ms;	/* commit time; set by updates_list() */
 } TableUpdate;

@@ -9,17 +9,17 @@
 
 #include "base/property_map.h"
 
-/* Return an environment variable, or fallback if it is unset or empty. */
+/* Returns an environment variable, or fallback if it is unset or empty. */
 extern const char *aws_getenv(const char *name, const char *fallback);
 
-/* Return the contents of a token file without surrounding white space. */
+/* Returns the contents of a token file without surrounding white space. */
 extern const char *aws_read_token(LakeArena *arena, const char *path);
 
-/* Return the settings of a profile, which are empty if it does not exist. */
+/* Returns the settings of a profile, which are empty if it does not exist. */
 extern const Properties *aws_profile_load(LakeArena *arena, const char *name);
 
 /*
- * Add the settings of a profile in text to settings, ignoring malformed lines.
+ * Adds the settings of a profile in text to settings, ignoring malformed lines.
  * is_config selects the section names of the config file, "[profile name]",
  * rather than those of the credentials file.  text is overwritten.
  */

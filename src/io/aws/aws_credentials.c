@@ -88,7 +88,7 @@ from_web_identity(LakeArena *arena, const StsClient *sts, const StsRole *role,
 	return true;
 }
 
-/* Resolve the setting credential_source, which may be NULL. */
+/* Resolves the setting credential_source, which may be NULL. */
 static bool
 from_named_source(LakeArena *arena, const StsClient *sts, const char *name,
 				  AwsCredentials *keys)
@@ -160,7 +160,7 @@ from_profile(LakeArena *arena, const StsClient *sts, const char *name, int depth
 }
 
 /*
- * Return credentials, valid as long as arena, from the first source that is
+ * Returns credentials, valid as long as arena, from the first source that is
  * configured: environment variables, web identity, profile, container, EC2
  * instance.  If profile is not NULL, use only that profile.  Throws AUTH if
  * there is no source, and UNSUPPORTED for credential_process and SSO.
@@ -250,7 +250,7 @@ read_keys(LakeArena *arena, const Properties *properties, const char *prefix,
 	return false;
 }
 
-/* Configure the credentials that all services share. */
+/* Configures the credentials that all services share. */
 static void
 read_client_settings(LakeArena *arena, const Properties *properties,
 					 AwsCredentialProvider *provider)
@@ -299,7 +299,7 @@ aws_credentials_identity(const AwsCredentialProvider *provider)
 
 /* ---- the cache ---- */
 
-/* Return the provider's entry, replacing the least recently used if needed. */
+/* Returns the provider's entry, replacing the least recently used if needed. */
 static CacheEntry *
 cache_entry(const AwsCredentialProvider *provider)
 {
@@ -331,7 +331,8 @@ cache_store(CacheEntry *entry, AwsCredentials keys)
 	keys.access_key_id = memcpy(strings, keys.access_key_id, id_size);
 	keys.secret_access_key = memcpy(strings + id_size, keys.secret_access_key, secret_size);
 	if (keys.session_token != NULL)
-		keys.session_token = memcpy(strings + id_size + secret_size, keys.session_token, token_size);
+		keys.session_token = memcpy(strings + id_size + secret_size, keys.session_token,
+									token_size);
 	if (keys.expires_ms == 0)
 		keys.expires_ms = http_now_ms() + DEFAULT_LIFETIME_MS;
 	free(entry->strings);
@@ -339,7 +340,7 @@ cache_store(CacheEntry *entry, AwsCredentials keys)
 	entry->keys = keys;
 }
 
-/* Fetch new credentials for the provider in arg, and cache them. */
+/* Fetches new credentials for the provider in arg, and cache them. */
 static void
 refresh(LakeArena *arena, void *arg)
 {

@@ -11,7 +11,7 @@
 typedef struct AwsCredentialProvider AwsCredentialProvider;
 
 /*
- * Create a provider in arena, without making a request.  It copies what it
+ * Creates a provider in arena, without making a request.  It copies what it
  * needs from properties.  http, which may be NULL, is for sources that fetch
  * their credentials; what it points to must outlive the provider.
  *
@@ -31,20 +31,20 @@ extern AwsCredentialProvider *aws_credentials_create(LakeArena *arena,
 													 const HttpOptions *http);
 
 /*
- * Return the current credentials, copied into arena.  Call this for each
+ * Returns the current credentials, copied into arena.  Call this for each
  * attempt, and allow for it to make requests and throw.
  */
 extern AwsCredentials aws_credentials_get(AwsCredentialProvider *provider,
 										  LakeArena *arena);
 
 /*
- * Report that a service rejected the credentials as expired.  Returns true if
+ * Reports that a service rejected the credentials as expired.  Returns true if
  * the provider can obtain others, so that a retry is worthwhile.
  */
 extern bool aws_credentials_invalidate(AwsCredentialProvider *provider);
 
 /*
- * Return a string, owned by the provider, that is equal only for providers with
+ * Returns a string, owned by the provider, that is equal only for providers with
  * the same access.  It reveals no secret, and is meant for cache keys.
  */
 extern const char *aws_credentials_identity(const AwsCredentialProvider *provider);

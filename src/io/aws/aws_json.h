@@ -35,7 +35,7 @@ typedef struct AwsJsonResponse
 } AwsJsonResponse;
 
 /*
- * Create a client in arena from client.region, NAME.endpoint, http.* and the
+ * Creates a client in arena from client.region, NAME.endpoint, http.* and the
  * credentials, without making a request.  The arguments must outlive it.
  * Throws INVALID without a region, and AUTH without credentials.
  */
@@ -43,14 +43,14 @@ extern AwsJsonClient *aws_json_client(LakeArena *arena, const AwsJsonService *se
 									  const Properties *properties, IoCounters *counters);
 
 /*
- * Send a request, retrying after throttling and expired credentials, and return
+ * Sends a request, retrying after throttling and expired credentials, and returns
  * the response in arena.  Failed requests are returned too.
  */
 extern AwsJsonResponse aws_json_send(AwsJsonClient *client, LakeArena *arena,
 									 AwsJsonRequest request);
 
 /*
- * Interpret a response.  secret, which may be NULL, is kept out of the detail.
+ * Interprets a response.  secret, which may be NULL, is kept out of the detail.
  * Throws CORRUPT if a successful response is neither empty nor a JSON object.
  */
 extern AwsJsonResponse aws_json_parse(LakeArena *arena, const HttpResponse *http,
@@ -59,7 +59,7 @@ extern AwsJsonResponse aws_json_parse(LakeArena *arena, const HttpResponse *http
 /* Is the error code one of codes, which are separated by spaces? */
 extern bool aws_json_error_is(const AwsJsonResponse *response, const char *codes);
 
-/* Return the result, or throw AUTH or another error of http_throw(). */
+/* Returns the result, or throws AUTH or another error of http_throw(). */
 extern LakeJson *aws_json_result(const AwsJsonResponse *response);
 
 #endif							/* LAKE_AWS_JSON_H */

@@ -10,15 +10,15 @@
 #include "io/aws/aws_service.h"
 #include "io/http/http_message.h"
 
-/* Ask the ECS or EKS agent.  Returns false if the environment names none. */
+/* Asks the ECS or EKS agent.  Returns false if the environment names none. */
 extern bool aws_container_credentials(LakeArena *arena, const HttpOptions *http,
 									  AwsCredentials *keys);
 
-/* Ask IMDSv2.  Returns false if it is disabled, unreachable or has no role. */
+/* Asks IMDSv2.  Returns false if it is disabled, unreachable or has no role. */
 extern bool aws_instance_credentials(LakeArena *arena, const HttpOptions *http,
 									 AwsCredentials *keys);
 
-/* Parse the credentials that either service returns. */
+/* Parses the credentials that either service returns. */
 extern AwsCredentials aws_metadata_parse(LakeArena *arena, LakeBytes body);
 
 #endif							/* LAKE_AWS_METADATA_H */

@@ -15,14 +15,14 @@ typedef struct AwsCredentials
 } AwsCredentials;
 
 /*
- * Return the public URL of a service, such as "glue", in arena.  Throws INVALID
+ * Returns the public URL of a service, such as "glue", in arena.  Throws INVALID
  * unless region has the form of an AWS region.
  */
 extern const char *aws_default_endpoint(LakeArena *arena, const char *service,
 										const char *region);
 
 /*
- * Return "code: message" in arena as one short line of ASCII, or NULL without a
+ * Returns "code: message" in arena as one short line of ASCII, or NULL without a
  * code.  Services can echo a request, so the message is omitted if it contains
  * secret.  Any of the strings may be NULL.
  */
@@ -30,12 +30,12 @@ extern const char *aws_error_detail(LakeArena *arena, const char *code,
 									const char *message, const char *secret);
 
 /*
- * Parse a small JSON object into arena, or return NULL.  This is for error
+ * Parses a small JSON object into arena, or returns NULL.  This is for error
  * responses, which need not be JSON, and for text that no message may quote.
  */
 extern LakeJson *aws_try_parse_object(LakeArena *arena, LakeBytes text);
 
-/* Return a string member of such an object, or NULL.  Never throws. */
+/* Returns a string member of such an object, or NULL.  Never throws. */
 extern const char *aws_optional_string(LakeJson *object, const char *key);
 
 #endif							/* LAKE_AWS_SERVICE_H */

@@ -61,7 +61,7 @@ throw_failure(LakeArena *arena, const HttpResponse *response, const char *secret
 	http_throw(response, detail, "could not assume AWS role");
 }
 
-/* Authenticate either with source or, if that is anonymous, with token. */
+/* Authenticates either with source or, if that is anonymous, with token. */
 static AwsCredentials
 assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
 			AwsCredentials source, const char *token)

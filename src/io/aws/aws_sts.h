@@ -24,15 +24,15 @@ typedef struct StsRole
 	const char *external_id;	/* or NULL */
 } StsRole;
 
-/* Call AssumeRole, signed with the credentials of source. */
+/* Calls AssumeRole, signed with the credentials of source. */
 extern AwsCredentials sts_assume_role(LakeArena *arena, const StsClient *sts,
 									  const StsRole *role, AwsCredentials source);
 
-/* Call AssumeRoleWithWebIdentity with an OpenID Connect token. */
+/* Calls AssumeRoleWithWebIdentity with an OpenID Connect token. */
 extern AwsCredentials sts_assume_web_role(LakeArena *arena, const StsClient *sts,
 										  const StsRole *role, const char *token);
 
-/* Parse the successful response to one of those actions. */
+/* Parses the successful response to one of those actions. */
 extern AwsCredentials sts_parse_response(LakeArena *arena, const char *action,
 										 LakeBytes body);
 

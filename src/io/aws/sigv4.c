@@ -190,6 +190,7 @@ sigv4_sign(LakeArena *arena, HttpRequest *request, const AwsCredentials *credent
 	signature = compute_signature(arena, credentials->secret_access_key, date, scope,
 								  buffer_cstring(&canonical));
 	http_header_set(arena, headers, "Authorization",
-					lake_printf(arena, ALGORITHM " Credential=%s/%s, SignedHeaders=%s, Signature=%s",
+					lake_printf(arena,
+								ALGORITHM " Credential=%s/%s, SignedHeaders=%s, Signature=%s",
 								credentials->access_key_id, scope, names, signature));
 }

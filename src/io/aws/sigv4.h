@@ -11,7 +11,7 @@
 #define SIGV4_UNSIGNED_PAYLOAD	"UNSIGNED-PAYLOAD"
 
 /*
- * Sign a request, normally from its authorize callback, by setting the headers
+ * Signs a request, normally from its authorize callback, by setting the headers
  * Host, x-amz-date, x-amz-security-token and Authorization in arena.  Does
  * nothing for anonymous credentials.  now_ms is Unix time.  Throws INVALID for
  * a malformed URL.

@@ -27,7 +27,7 @@ typedef struct AzureRoot
 
 /* ---- address ---- */
 
-/* Consume a name and the separator after it. */
+/* Consumes a name and the separator after it. */
 static const char *
 take_name(LakeArena *arena, const char *root, const char **rest, const char *allowed,
 		  const char *separator)
@@ -101,7 +101,8 @@ static const char *
 find_account_sas(LakeArena *arena, const Properties *properties, const AzureRoot *root)
 {
 	const char *key = lake_printf(arena, "adls.sas-token.%s", root->account);
-	const char *sas = properties_get(properties, lake_printf(arena, "%s.dfs.%s", key, root->domain));
+	const char *sas = properties_get(properties,
+									 lake_printf(arena, "%s.dfs.%s", key, root->domain));
 
 	if (sas == NULL)
 		sas = properties_get(properties, lake_printf(arena, "%s.blob.%s", key, root->domain));
@@ -129,7 +130,7 @@ principal_grant(LakeArena *arena, const Properties *properties, const HttpOption
 	return grant;
 }
 
-/* Read credentials that do not name their account.  Return false if none apply. */
+/* Reads credentials that do not name their account.  Returns false if none apply. */
 static bool
 read_credentials(AzureContainer *container, const Properties *properties,
 				 const HttpOptions *http)

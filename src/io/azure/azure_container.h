@@ -24,20 +24,20 @@ typedef struct AzureContainer
 
 /* Operations of RemoteDialect. */
 
-/* Resolve the URL and credentials of the container at root, in arena. */
+/* Resolves the URL and credentials of the container at root, in arena. */
 extern RemoteBucket *azure_container_open(LakeArena *arena, const char *root,
 										  const Properties *properties,
 										  const HttpOptions *http);
 
 /*
- * Add the API version, the date and any credentials to a request.  This may
+ * Adds the API version, the date and any credentials to a request.  This may
  * fetch a token for a service principal.
  */
 extern void azure_container_authorize(RemoteBucket *remote, LakeArena *arena,
 									  HttpRequest *request);
 
 /*
- * Discard a service principal's cached token.  Returns false for other
+ * Discards a service principal's cached token.  Returns false for other
  * credentials, which cannot be renewed.
  */
 extern bool azure_container_invalidate(RemoteBucket *remote);

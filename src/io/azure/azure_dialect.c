@@ -103,14 +103,14 @@ blob_request(const AzureContainer *container, LakeArena *arena, const char *meth
 	};
 }
 
-/* Get Blob */
+/* Gets Blob */
 static HttpRequest
 azure_get(RemoteBucket *remote, LakeArena *arena, const char *key)
 {
 	return blob_request(remote, arena, "GET", key);
 }
 
-/* Put Blob */
+/* Puts Blob */
 static HttpRequest
 azure_put(RemoteBucket *remote, LakeArena *arena, const char *key, LakeBytes bytes,
 		  bool if_absent)
@@ -124,7 +124,7 @@ azure_put(RemoteBucket *remote, LakeArena *arena, const char *key, LakeBytes byt
 	return request;
 }
 
-/* Delete Blob */
+/* Deletes Blob */
 static HttpRequest
 azure_remove(RemoteBucket *remote, LakeArena *arena, const char *key)
 {
@@ -203,7 +203,7 @@ block_id(LakeArena *arena, int number)
 	return digest_to_base64(arena, text_as_bytes(lake_printf(arena, "%06d", number)));
 }
 
-/* Put Block.  There is no abort; uncommitted blocks expire after a week. */
+/* Puts Block.  There is no abort; uncommitted blocks expire after a week. */
 static HttpRequest
 azure_put_part(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *upload,
 			   const RemotePart *part)
@@ -216,7 +216,7 @@ azure_put_part(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *uploa
 	return request;
 }
 
-/* Put Block List.  "Latest" also finds committed blocks, so a retry succeeds. */
+/* Puts Block List.  "Latest" also finds committed blocks, so a retry succeeds. */
 static HttpRequest
 azure_complete_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *upload,
 					  const char *const *tags, int count)

@@ -98,7 +98,7 @@ now_ms(void)
 	return (uint64_t) now.tv_sec * 1000 + (uint64_t) now.tv_nsec / 1000000;
 }
 
-/* Read the directory of a key's set.  Returns false if that is impossible. */
+/* Reads the directory of a key's set.  Returns false if that is impossible. */
 static bool
 look_up(const BlockCache *cache, const BlockKey *key, Lookup *lookup)
 {

@@ -28,23 +28,23 @@ typedef struct BlockCache
 } BlockCache;
 
 /*
- * Open or create the file, and shrink it to at most limit bytes.  Call this
+ * Opens or creates the file, and shrink it to at most limit bytes.  Call this
  * again to apply a new limit, or to notice that the file was deleted.  Returns
  * false if the cache cannot be used, or if the limit is too small for it.
  */
 extern bool block_cache_open(BlockCache *cache, const char *path, uint64_t limit);
 
-/* Release the descriptor.  Lookups miss until the cache is opened again. */
+/* Releases the descriptor.  Lookups miss until the cache is opened again. */
 extern void block_cache_close(BlockCache *cache);
 
 /* Is a block listed?  Reading it can still fail. */
 extern bool block_cache_has(BlockCache *cache, const BlockKey *key);
 
-/* Read and verify a block of len bytes.  After a miss, dst holds no useful data. */
+/* Reads and verifies a block of len bytes.  After a miss, dst holds no useful data. */
 extern bool block_cache_read(BlockCache *cache, const BlockKey *key, void *dst,
 							 size_t len);
 
-/* Store a block of at most CACHE_BLOCK_BYTES, evicting another if necessary. */
+/* Stores a block of at most CACHE_BLOCK_BYTES, evicting another if necessary. */
 extern void block_cache_write(BlockCache *cache, const BlockKey *key,
 							  const void *data, size_t len);
 

@@ -61,7 +61,7 @@ range_end(const ReadRange *range)
 	return range->offset + range->len;
 }
 
-/* Copy the bytes that two overlapping ranges have in common. */
+/* Copies the bytes that two overlapping ranges have in common. */
 static void
 copy_overlap(const ReadRange *to, const ReadRange *from)
 {
@@ -72,7 +72,7 @@ copy_overlap(const ReadRange *to, const ReadRange *from)
 		   (char *) from->dst + (start - from->offset), (size_t) (end - start));
 }
 
-/* Return the start of a range's first missing block, or an offset past the range. */
+/* Returns the start of a range's first missing block, or an offset past the range. */
 static uint64_t
 first_missing(const ReadRange *range)
 {
@@ -113,7 +113,7 @@ read_blocks(const ReadRange *range)
 	return start;
 }
 
-/* Allocate a read of the source, from start through the range's last block. */
+/* Allocates a read of the source, from start through the range's last block. */
 static ReadRange
 plan_fetch(LakeArena *arena, const ReadRange *range, uint64_t start)
 {
@@ -124,7 +124,7 @@ plan_fetch(LakeArena *arena, const ReadRange *range, uint64_t start)
 	return (ReadRange) {file->source, start, len, lake_alloc_raw(arena, len)};
 }
 
-/* Cache the fetched blocks, copy them to the range, and free them. */
+/* Caches the fetched blocks, copies them to the range, and frees them. */
 static void
 finish_fetch(LakeArena *arena, const ReadRange *range, const ReadRange *fetch)
 {

@@ -8,7 +8,7 @@
 #include "io/cache/block_cache.h"
 
 /*
- * Return a handle in arena that reads source through cache; both are borrowed.
+ * Returns a handle in arena that reads source through cache; both are borrowed.
  * Blocks are shared only among files with the same path, size and cache_scope.
  * Returns source itself if its backend has no scope or no read_start.
  */

@@ -104,7 +104,7 @@ gcs_bucket_invalidate(RemoteBucket *remote)
 
 /* ---- HMAC keys ---- */
 
-/* Start from empty properties, so that no AWS credentials go to Google. */
+/* Starts from empty properties, so that no AWS credentials go to Google. */
 static RemoteBucket *
 hmac_open(LakeArena *arena, const char *root, const Properties *properties,
 		  const HttpOptions *http)

@@ -22,23 +22,23 @@ typedef struct GcsBucket
 
 /* Operations of RemoteDialect. */
 
-/* Return the S3-compatible dialect if an HMAC key is to be used, else NULL. */
+/* Returns the S3-compatible dialect if an HMAC key is to be used, else NULL. */
 extern const RemoteDialect *gcs_substitute(const Properties *properties);
 
-/* Resolve the URLs and credentials of the bucket at root, in arena. */
+/* Resolves the URLs and credentials of the bucket at root, in arena. */
 extern RemoteBucket *gcs_bucket_open(LakeArena *arena, const char *root,
 									 const Properties *properties,
 									 const HttpOptions *http);
 
 /*
- * Add the billing project and bearer token, if any, to a request.  This may
+ * Adds the billing project and bearer token, if any, to a request.  This may
  * fetch a token for a service account.
  */
 extern void gcs_bucket_authorize(RemoteBucket *remote, LakeArena *arena,
 								 HttpRequest *request);
 
 /*
- * Discard a service account's cached token.  Returns false for other
+ * Discards a service account's cached token.  Returns false for other
  * credentials, which cannot be renewed.
  */
 extern bool gcs_bucket_invalidate(RemoteBucket *remote);

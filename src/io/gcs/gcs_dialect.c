@@ -236,7 +236,7 @@ gcs_begin_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *upl
 	return request;
 }
 
-/* Keep only the session URL's query, so that a response cannot choose a host. */
+/* Keeps only the session URL's query, so that a response cannot choose a host. */
 static const char *
 gcs_parse_upload(RemoteBucket *remote, LakeArena *arena, const HttpResponse *response)
 {

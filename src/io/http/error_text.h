@@ -8,13 +8,13 @@
 #include "runtime/runtime.h"
 
 /*
- * Return the explanation in {"error": {"message": ...}} or in an OAuth2 error
+ * Returns the explanation in {"error": {"message": ...}} or in an OAuth2 error
  * (RFC 6749, section 5.2), or NULL if body is neither.
  */
 extern const char *error_text_from_json(LakeArena *arena, LakeBytes body);
 
 /*
- * Return the start of text's first line, for use in a message.  Services can
+ * Returns the start of text's first line, for use in a message.  Services can
  * echo parts of the request, so words are omitted if they contain secret, or
  * could be other secrets or object keys, which contain partition values.  Both
  * arguments may be NULL.  Returns NULL unless text is valid UTF-8.
@@ -22,7 +22,7 @@ extern const char *error_text_from_json(LakeArena *arena, LakeBytes body);
 extern const char *error_text_sanitize(LakeArena *arena, const char *text,
 									   const char *secret);
 
-/* Overwrite each occurrence of secret, which may be NULL, with asterisks. */
+/* Overwrites each occurrence of secret, which may be NULL, with asterisks. */
 extern void error_text_mask(char *text, const char *secret);
 
 #endif							/* LAKE_ERROR_TEXT_H */

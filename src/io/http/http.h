@@ -80,7 +80,7 @@ extern bool http_run_cleanup(LakeGuardedFn fn, void *arg, StoreError *error);
 /* The timeout of http_run_cleanup(), which must be positive. */
 extern int	http_cleanup_timeout_ms;
 
-/* Report a query cancel, which may have occurred outside a wait. */
+/* Reports a query cancel, which may have occurred outside a wait. */
 extern void http_note_cancel(void);
 
 /* Was there a query cancel, with no requests but cleanups since then? */

@@ -9,23 +9,23 @@
 
 #include "runtime/runtime.h"
 
-/* Return the current date. */
+/* Returns the current date. */
 extern int64_t http_now_ms(void);
 
-/* Return microseconds from a clock that is never set back. */
+/* Returns microseconds from a clock that is never set back. */
 extern int64_t http_monotonic_us(void);
 
 /* "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110, section 5.6.7) */
 extern char *http_format_date(LakeArena *arena, int64_t ms);
 
-/* Parse an HTTP date.  Returns false if text is NULL or invalid. */
+/* Parses an HTTP date.  Returns false if text is NULL or invalid. */
 extern bool http_parse_date(const char *text, int64_t *ms);
 
-/* Format a date as in "1994-11-06T08:49:37Z". */
+/* Formats a date as in "1994-11-06T08:49:37Z". */
 extern char *http_format_iso_date(LakeArena *arena, int64_t ms);
 
 /*
- * Parse an ISO 8601 timestamp, which may have a fraction and an offset.
+ * Parses an ISO 8601 timestamp, which may have a fraction and an offset.
  * Returns false if text is NULL or invalid.
  */
 extern bool http_parse_iso_date(const char *text, int64_t *ms);

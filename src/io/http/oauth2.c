@@ -158,7 +158,7 @@ grant_digest(LakeArena *arena, const OAuth2Grant *grant)
 	return digest_sha256(arena, text_as_bytes(text));
 }
 
-/* Return a grant's entry.  A new one replaces the entry that expires first. */
+/* Returns a grant's entry.  A new one replaces the entry that expires first. */
 static CachedToken *
 cache_entry(LakeArena *arena, const OAuth2Grant *grant)
 {

@@ -36,7 +36,7 @@ typedef struct OAuth2Token
 } OAuth2Token;
 
 /*
- * Request a new token, allocated in arena.  Throws AUTH if the credentials are
+ * Requests a new token, allocated in arena.  Throws AUTH if the credentials are
  * rejected, CORRUPT for a malformed response, and the errors of http_throw().
  */
 extern OAuth2Token oauth2_fetch(LakeArena *arena, const OAuth2Grant *grant);
@@ -47,10 +47,10 @@ extern OAuth2Token oauth2_fetch(LakeArena *arena, const OAuth2Grant *grant);
  */
 extern const char *oauth2_cached_token(LakeArena *arena, const OAuth2Grant *grant);
 
-/* Remove a token that a service has rejected from the cache. */
+/* Removes a token that a service has rejected from the cache. */
 extern void oauth2_invalidate(LakeArena *arena, const OAuth2Grant *grant);
 
-/* Add a bearer token (RFC 6750) to a request, allocating in arena. */
+/* Adds a bearer token (RFC 6750) to a request, allocating in arena. */
 extern void oauth2_set_bearer(LakeArena *arena, HttpRequest *request, const char *token);
 
 #endif							/* LAKE_OAUTH2_H */

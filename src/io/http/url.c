@@ -12,7 +12,7 @@
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 #define UNRESERVED LOWER DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ-._~"
 
-/* Parse "host[:port]", which must be in lower case. */
+/* Parses "host[:port]", which must be in lower case. */
 static bool
 parse_authority(LakeArena *arena, const char *text, Url *url)
 {

@@ -23,7 +23,7 @@ typedef struct UrlParameter
 } UrlParameter;
 
 /*
- * Parse an http or https URL, or return false.  User information, fragments,
+ * Parses an http or https URL, or returns false.  User information, fragments,
  * backslashes, spaces and non-ASCII characters are rejected, so that libcurl
  * cannot disagree with the result about the host.
  */
@@ -44,10 +44,10 @@ extern char *url_encode_path(LakeArena *arena, const char *path);
 /* Like text_percent_decode(), but also decode "+" as a space. */
 extern char *url_decode_form(LakeArena *arena, const char *text);
 
-/* Append an encoded path to base, adding a slash unless base ends with one. */
+/* Appends an encoded path to base, adding a slash unless base ends with one. */
 extern char *url_join(LakeArena *arena, const char *base, const char *path);
 
-/* Encode and append a query parameter, unless value is NULL. */
+/* Encodes and appends a query parameter, unless value is NULL. */
 extern const char *url_add_query(LakeArena *arena, const char *url,
 								 const char *name, const char *value);
 
@@ -55,11 +55,11 @@ extern const char *url_add_query(LakeArena *arena, const char *url,
 extern const char *url_add_form(LakeArena *arena, const char *form,
 								const char *name, const char *value);
 
-/* Split and decode a query string or form.  A missing value becomes "". */
+/* Splits and decodes a query string or form.  A missing value becomes "". */
 extern UrlParameter *url_parse_query(LakeArena *arena, const char *query,
 									 size_t *count);
 
-/* Sort parameters bytewise by name and then value, as signatures require. */
+/* Sorts parameters bytewise by name and then value, as signatures require. */
 extern void url_sort_parameters(UrlParameter *parameters, size_t count);
 
 #endif							/* LAKE_URL_H */

@@ -22,7 +22,7 @@ typedef struct XmlElement
 } XmlElement;
 
 /*
- * Parse a document into arena and return its root.  Throws CORRUPT if it is
+ * Parses a document into arena and returns its root.  Throws CORRUPT if it is
  * malformed or has a DOCTYPE, and LIMIT beyond the limits above.  what names
  * the document in messages.
  */
@@ -32,25 +32,25 @@ extern const XmlElement *xml_tree_parse(LakeArena *arena, LakeBytes text,
 /* Likewise, but return NULL instead; error responses need not be XML. */
 extern const XmlElement *xml_tree_try_parse(LakeArena *arena, LakeBytes text);
 
-/* Return the first child with this name, or NULL. */
+/* Returns the first child with this name, or NULL. */
 extern const XmlElement *xml_child(const XmlElement *parent, const char *name);
 
-/* Return the next sibling with the same name, or NULL. */
+/* Returns the next sibling with the same name, or NULL. */
 extern const XmlElement *xml_next(const XmlElement *element);
 
-/* Return the value of an attribute, or NULL. */
+/* Returns the value of an attribute, or NULL. */
 extern const char *xml_attribute(const XmlElement *element, const char *name);
 
-/* Return the text of the first child with this name, or NULL. */
+/* Returns the text of the first child with this name, or NULL. */
 extern const char *xml_find_text(const XmlElement *parent, const char *name);
 
 /* Likewise, but throw CORRUPT if there is no such child. */
 extern const char *xml_get_text(const XmlElement *parent, const char *name);
 
-/* Return a child's value.  Throws CORRUPT unless it is an integer >= 0. */
+/* Returns a child's value.  Throws CORRUPT unless it is an integer >= 0. */
 extern int64_t xml_get_size(const XmlElement *parent, const char *name);
 
-/* Append <name>text</name> to out, escaping text. */
+/* Appends <name>text</name> to out, escaping text. */
 extern void xml_append_element(LakeBuffer *out, const char *name,
 							   const char *text);
 

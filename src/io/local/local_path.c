@@ -167,8 +167,8 @@ local_sync_directory(const char *directory, bool must_open, StoreError *error)
 }
 
 /*
- * Create a subdirectory of *fd, which another session may be doing too, and
- * replace *fd with it.  mask limits the permissions that it inherits.
+ * Creates a subdirectory of *fd, which another session may be doing too, and
+ * replaces *fd with it.  mask limits the permissions that it inherits.
  */
 static bool
 descend(int *fd, const char *path, const char *name, mode_t mask,
@@ -211,7 +211,7 @@ is_in_missing_root(const LakePathRules *rules, const char *path,
 	return false;
 }
 
-/* Extend "existing", an ancestor of path that is open as *fd, to all of path. */
+/* Extends "existing", an ancestor of path that is open as *fd, to all of path. */
 static bool
 create_directories(const ObjectStore *store, int *fd, const char *path,
 				   char *existing, StoreError *error)

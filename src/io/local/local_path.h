@@ -27,7 +27,7 @@ typedef struct LocalStore
 	ResolvedDirectory *last_directory;	/* directory of the last stat, or NULL */
 } LocalStore;
 
-/* Set error to "could not <what> <path>" for an errno, and return false. */
+/* Sets error to "could not <what> <path>" for an errno, and returns false. */
 extern bool local_fail(StoreError *error, int errnum, const char *what,
 					   const char *path);
 
@@ -35,46 +35,46 @@ extern bool local_fail(StoreError *error, int errnum, const char *what,
 extern bool local_fail_write(StoreError *error, int errnum, const char *what,
 							 const char *path);
 
-/* Throw the error of local_fail(). */
+/* Throws the error of local_fail(). */
 extern _Noreturn void local_throw_errno(int errnum, const char *what,
 										const char *path);
 
-/* Throw the error of local_fail_write(). */
+/* Throws the error of local_fail_write(). */
 extern _Noreturn void local_throw_write(int errnum, const char *what,
 										const char *path);
 
-/* Format the path in /proc that refers to a file descriptor. */
+/* Formats the path in /proc that refers to a file descriptor. */
 extern void local_proc_path(char out[PROC_PATH_SIZE], int fd);
 
 /* Is a real path below the real path of an allowed prefix? */
 extern bool local_is_allowed(LocalStore *local, const char *real);
 
-/* Get the real path of fd, opened as path, and check that it is allowed. */
+/* Gets the real path of fd, opened as path, and checks that it is allowed. */
 extern bool local_check_fd(LocalStore *local, int fd, const char *path,
 						   char real[PATH_MAX], StoreError *error);
 
-/* Copy the parent of an absolute path, failing if the path is too long. */
+/* Copies the parent of an absolute path, failing if the path is too long. */
 extern bool local_parent(const char *path, char parent[PATH_MAX],
 						 StoreError *error);
 
 /*
- * Open a directory with O_PATH, without checking that it is allowed.  On
+ * Opens a directory with O_PATH, without checking that it is allowed.  On
  * failure, returns -1 and sets errno.
  */
 extern int	local_open_path(const char *directory);
 
 /*
- * Open an allowed directory with O_PATH, optionally creating it and its
+ * Opens an allowed directory with O_PATH, optionally creating it and its
  * ancestors.  The caller must close the descriptor before anything can throw.
  */
 extern int	local_open_directory(LocalStore *local, const char *path,
 								 bool create, StoreError *error);
 
-/* Flush a directory to disk.  An unreadable one is an error if must_open. */
+/* Flushes a directory to disk.  An unreadable one is an error if must_open. */
 extern bool local_sync_directory(const char *directory, bool must_open,
 								 StoreError *error);
 
-/* Choose a random name, which engines ignore, for writing the file at path. */
+/* Chooses a random name, which engines ignore, for writing the file at path. */
 extern bool local_temporary_name(const char *path, char name[NAME_MAX + 1],
 								 StoreError *error);
 

@@ -82,7 +82,7 @@ create_handle(LakeArena *arena)
 }
 
 /*
- * Resolve path and check that its target is allowed.  Sets handle->path_fd,
+ * Resolves path and checks that its target is allowed.  Sets handle->path_fd,
  * real and *status, or returns false if the path does not exist.
  */
 static bool
@@ -106,7 +106,7 @@ resolve_path(LocalStore *local, Handle *handle,
 	return true;
 }
 
-/* Replace handle->path_fd with a readable descriptor for the same file. */
+/* Replaces handle->path_fd with a readable descriptor for the same file. */
 static void
 open_resolved(Handle *handle, int flags, const char *path)
 {
@@ -207,7 +207,7 @@ stat_resolved(LocalStore *local, LakeArena *arena, const char *path,
 }
 
 /*
- * Return the real path of the directory named by the first len bytes of path,
+ * Returns the real path of the directory named by the first len bytes of path,
  * or NULL if it is absent or not allowed.  The last result is cached.
  */
 static const char *
@@ -323,7 +323,7 @@ is_lost_and_found(DIR *dir, const char *name, const LakeListEntry *entry)
 		faccessat(dirfd(dir), name, X_OK, 0) < 0 && errno == EACCES;
 }
 
-/* Add an entry of the listed directory, or of a subdirectory if not NULL. */
+/* Adds an entry of the listed directory, or of a subdirectory if not NULL. */
 static void
 add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
 		  const char *name)
@@ -347,7 +347,7 @@ add_entry(LocalListing *listing, DIR *dir, const char *subdirectory,
 		buffer_append(&listing->pending, &entry.name, sizeof entry.name);
 }
 
-/* Add a directory's entries.  Returns false if path is not a directory. */
+/* Adds a directory's entries.  Returns false if path is not a directory. */
 static bool
 read_directory(LocalListing *listing, const char *path, const char *subdirectory)
 {

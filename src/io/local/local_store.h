@@ -9,7 +9,7 @@
 /* Operations for plain paths and the "file" scheme. */
 extern const ObjectStoreOps local_store_ops;
 
-/* Create a store in arena that serves only local files.  rules is borrowed. */
+/* Creates a store in arena that serves only local files.  rules is borrowed. */
 extern ObjectStore *local_store_create(LakeArena *arena,
 									   const LakePathRules *rules);
 

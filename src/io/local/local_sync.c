@@ -41,7 +41,7 @@ sync_files(OutputFile *const *outputs, size_t count)
 }
 
 /*
- * Flush a directory and its ancestors up to the allowed prefix, skipping the
+ * Flushes a directory and its ancestors up to the allowed prefix, skipping the
  * ancestors of "done" if that is not NULL.  Even existing directories need
  * this, since another session may have just created them.
  */
@@ -106,7 +106,7 @@ link_file(int directory_fd, const OutputFile *output, StoreError *error)
 }
 
 /*
- * Link outputs, which are sorted by directory, to their final names.  Stops
+ * Links outputs, which are sorted by directory, to their final names.  Stops
  * at the first failure, and returns the number linked.
  */
 static size_t
@@ -206,7 +206,7 @@ is_definite_failure(int error)
 	return false;
 }
 
-/* Link the temporary file to its final name, or rename it if !if_absent. */
+/* Links the temporary file to its final name, or rename it if !if_absent. */
 static PutResult
 install_temporary(const LocalPut *put, bool if_absent, StoreError *error)
 {

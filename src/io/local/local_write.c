@@ -126,7 +126,7 @@ local_create(StoreBackend *backend, LakeArena *arena, const char *path)
 	return &output->output;
 }
 
-/* Reopen the temporary file, and verify that it is the one we created. */
+/* Reopens the temporary file, and verifies that it is the one we created. */
 static void
 open_output(LocalOutput *output)
 {
@@ -158,7 +158,7 @@ local_write_all(int fd, const uint8_t *data, size_t size)
 	return true;
 }
 
-/* Write in pieces, so that a large write can be canceled. */
+/* Writes in pieces, so that a large write can be canceled. */
 static void
 write_out(LocalOutput *output, const uint8_t *data, size_t size)
 {
@@ -172,7 +172,7 @@ write_out(LocalOutput *output, const uint8_t *data, size_t size)
 	}
 }
 
-/* Open the file and write the buffer followed by data, leaving it open. */
+/* Opens the file and writes the buffer followed by data, leaving it open. */
 static void
 flush(LocalOutput *output, const void *data, size_t size)
 {
@@ -182,7 +182,7 @@ flush(LocalOutput *output, const void *data, size_t size)
 	write_out(output, data, size);
 }
 
-/* Check the result of close(), where some file systems report a full disk. */
+/* Checks the result of close(), where some file systems report a full disk. */
 static void
 close_written(LocalOutput *output)
 {

@@ -27,24 +27,24 @@ typedef struct LocalOutput
 } LocalOutput;
 
 /*
- * Create a file with the permissions of its directory, and fill status.  path
+ * Creates a file with the permissions of its directory, and fills status.  path
  * is for messages.  Returns a descriptor for writing, or -1 after setting error.
  */
 extern int	local_create_file(int directory_fd, const char *name,
 							  const char *path, struct stat *status,
 							  StoreError *error);
 
-/* Write all bytes to fd.  Returns false and sets errno on failure. */
+/* Writes all bytes to fd.  Returns false and sets errno on failure. */
 extern bool local_write_all(int fd, const uint8_t *data, size_t size);
 
 /*
- * Throw unless the directory, or its nearest existing ancestor, is writable.
+ * Throws unless the directory, or its nearest existing ancestor, is writable.
  */
 extern void local_check_writable(StoreBackend *backend, LakeArena *arena,
 								 const char *path);
 
 /*
- * Create a temporary file, and any missing directories, for writing path.
+ * Creates a temporary file, and any missing directories, for writing path.
  * The result is allocated in arena.  Throws INVALID for an empty or overlong
  * name.
  */
@@ -52,20 +52,20 @@ extern OutputFile *local_create(StoreBackend *backend, LakeArena *arena,
 								const char *path);
 
 /*
- * Append size bytes.  Small writes are buffered, so errors can be deferred.
+ * Appends size bytes.  Small writes are buffered, so errors can be deferred.
  */
 extern void local_write(OutputFile *output, const void *data, size_t size);
 
 /*
- * Write any buffered data.  The file keeps its temporary name until synced.
+ * Writes any buffered data.  The file keeps its temporary name until synced.
  */
 extern void local_finish(OutputFile *output);
 
-/* Close and delete the temporary file.  Never throws. */
+/* Closes and deletes the temporary file.  Never throws. */
 extern void local_abort(OutputFile *output);
 
 /*
- * Delete files, ignoring absent ones.  Returns the number of failures, the
+ * Deletes files, ignoring absent ones.  Returns the number of failures, the
  * last of which is described in error.  Never throws.
  */
 extern size_t local_remove(StoreBackend *backend, const char *const *paths,

@@ -22,14 +22,14 @@ typedef struct PartBuffer
 	LakeTempFile *file;			/* if not NULL, replaces data */
 } PartBuffer;
 
-/* Create an empty buffer in a new child arena of parent. */
+/* Creates an empty buffer in a new child arena of parent. */
 extern PartBuffer *part_buffer_create(LakeArena *parent);
 
-/* Append len bytes.  The total must not exceed PART_SIZE. */
+/* Appends len bytes.  The total must not exceed PART_SIZE. */
 extern void part_buffer_append(PartBuffer *buffer, const void *data, size_t len);
 
 /*
- * Stop appending, and return the contents in buffer->arena.  They no longer
+ * Stops appending, and returns the contents in buffer->arena.  They no longer
  * count towards the budget.
  */
 extern LakeBytes part_buffer_finish(PartBuffer *buffer);

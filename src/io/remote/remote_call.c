@@ -94,7 +94,7 @@ end_all_uses(void *arg)
 		end_use(LIST_FIRST(&session->uses));
 }
 
-/* Keep a session until holder is reset. */
+/* Keeps a session until holder is reset. */
 static const RemoteSession *
 use_session(RemoteSession *session, LakeArena *holder)
 {
@@ -146,7 +146,7 @@ open_session(RemoteBackend *backend, LakeArena *scratch, const Properties *prope
 	return session;
 }
 
-/* Return the session for a path, which stays valid until arena is reset. */
+/* Returns the session for a path, which stays valid until arena is reset. */
 static const RemoteSession *
 current_session(RemoteBackend *backend, LakeArena *arena, const char *path)
 {
@@ -180,7 +180,7 @@ authorize_attempt(void *arg, LakeArena *arena, HttpRequest *copy)
 		call->dialect->authorize(call->session->bucket, arena, copy);
 }
 
-/* Return true if another attempt could have different credentials. */
+/* Returns true if another attempt could have different credentials. */
 static bool
 renew_credentials(RemoteCall *call)
 {
@@ -337,7 +337,7 @@ typedef struct RecentAccess
 #define RECENT_SETS 4096
 #define RECENT_WAYS 8
 
-/* Return the entry for a hash.  A new one replaces the oldest of its set. */
+/* Returns the entry for a hash.  A new one replaces the oldest of its set. */
 static RecentAccess *
 get_recent_access(uint64_t hash)
 {

@@ -61,7 +61,7 @@ typedef struct RemoteCall
 	RemoteVerdict verdict;
 } RemoteCall;
 
-/* Return a pointer to the key within a path, which is "" for the root. */
+/* Returns a pointer to the key within a path, which is "" for the root. */
 extern const char *remote_key(const StoreBackend *backend, const char *path);
 
 /*
@@ -71,33 +71,34 @@ extern const char *remote_key(const StoreBackend *backend, const char *path);
 extern bool remote_key_is_valid(const char *key);
 
 /*
- * Prepare a call for a path, which must live as long as arena.  Resetting arena
+ * Prepares a call for a path, which must live as long as arena.  Resetting arena
  * cancels the call.  Throws the errors of the delegate and of the dialect.
  */
 extern RemoteCall *remote_call_create(StoreBackend *backend, LakeArena *arena,
 									  const char *path);
 
-/* Send a request that was built for call->session. */
+/* Sends a request that was built for call->session. */
 extern void remote_call_start(RemoteCall *call, HttpRequest request);
 
-/* Wait for the final response.  Without one, the outcome is REMOTE_FAILED. */
+/* Waits for the final response.  Without one, the outcome is REMOTE_FAILED. */
 extern RemoteOutcome remote_call_wait(RemoteCall *call);
 
-/* Describe a failed call.  action is a phrase such as "read file". */
+/* Describes a failed call.  action is a phrase such as "read file". */
 extern void remote_call_error(const RemoteCall *call, const char *action,
 							  StoreError *error);
 
-/* Wait for the final response, and throw unless it is REMOTE_OK. */
+/* Waits for the final response, and throws unless it is REMOTE_OK. */
 extern void remote_call_require(RemoteCall *call, const char *action);
 
-/* Record that a call has read or written its object; see remote_was_accessed(). */
+/* Records that a call has read or written its object; see remote_was_accessed(). */
 extern void remote_note_access(const RemoteCall *call);
 
 /*
  * Has this process accessed an object with the backend's credentials within the
  * period?  Only a limited number of objects is remembered.
  */
-extern bool remote_was_accessed(const RemoteBackend *backend, const char *path, AccessPeriod period);
+extern bool remote_was_accessed(const RemoteBackend *backend, const char *path,
+								AccessPeriod period);
 
 /* If this call succeeds, will remote_was_accessed() return true for path? */
 extern bool remote_call_proves_access(const RemoteCall *call, const char *path);

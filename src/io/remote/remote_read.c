@@ -48,7 +48,7 @@ typedef struct Fetch
 
 /* ---- single requests ---- */
 
-/* Request len bytes, or with len 0 the whole of a small object. */
+/* Requests len bytes, or with len 0 the whole of a small object. */
 static RemoteCall *
 start_get(StoreBackend *backend, LakeArena *arena, const char *path,
 		  uint64_t offset, size_t len, void *dst)
@@ -76,7 +76,7 @@ throw_wrong_range(const RemoteCall *call)
 }
 
 /*
- * Verify that the body starts at offset, and has at least len bytes or reaches
+ * Verifies that the body starts at offset, and has at least len bytes or reaches
  * the end of the object.  Returns the object's status.
  */
 static LakeFileStatus
@@ -256,7 +256,7 @@ compare_ranges(const void *left, const void *right)
 	return (a->offset > b->offset) - (a->offset < b->offset);
 }
 
-/* Plan one request for as many of the sorted ranges as is worthwhile. */
+/* Plans one request for as many of the sorted ranges as is worthwhile. */
 static Fetch *
 coalesce_ranges(LakeArena *arena, const ReadRange **sorted, int count)
 {
@@ -282,7 +282,7 @@ coalesce_ranges(LakeArena *arena, const ReadRange **sorted, int count)
 	return fetch;
 }
 
-/* Start a planned request, splitting it if it is too long. */
+/* Starts a planned request, splitting it if it is too long. */
 static void
 start_fetch(LakeArena *arena, Fetch *fetch)
 {
@@ -367,7 +367,7 @@ defers_checks(const StoreBackend *backend)
 	return backend->store != NULL && backend->store->defers_checks;
 }
 
-/* Find a started probe that makes another one for path unnecessary. */
+/* Finds a started probe that makes another one for path unnecessary. */
 static RemoteCall **
 find_probe(StoreBackend *backend, const char *path)
 {
@@ -426,7 +426,8 @@ remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path, Acc
 	if (remote_was_accessed(remote, path, period))
 		return true;
 	finish_probe(find_probe(backend, path));
-	return remote_was_accessed(remote, path, period) || remote_fetch_head(backend, arena, path, 1, &head);
+	return remote_was_accessed(remote, path, period) ||
+		remote_fetch_head(backend, arena, path, 1, &head);
 }
 
 /* The file may be absent, since writers delete metadata that they have superseded. */

@@ -14,7 +14,7 @@ typedef struct ObjectHead
 } ObjectHead;
 
 /*
- * Fetch an object's status and up to len (at least 1) of its first bytes into
+ * Fetches an object's status and up to len (at least 1) of its first bytes into
  * arena.  Returns false if it is absent.  This is used instead of a HEAD
  * request, whose errors have no body to explain them.
  */
@@ -22,7 +22,7 @@ extern bool remote_fetch_head(StoreBackend *backend, LakeArena *arena,
 							  const char *path, size_t len, ObjectHead *head);
 
 /*
- * Create a file in arena, which must own head->bytes.  Reads within those bytes
+ * Creates a file in arena, which must own head->bytes.  Reads within those bytes
  * need no request.  Of the status, only the size is required.
  */
 extern InputFile *remote_input_create(LakeArena *arena, const char *path,
@@ -30,24 +30,24 @@ extern InputFile *remote_input_create(LakeArena *arena, const char *path,
 
 /* Operations of ObjectStoreOps. */
 
-/* Request the first bytes of an object.  Returns NULL for an invalid key. */
+/* Requests the first bytes of an object.  Returns NULL for an invalid key. */
 extern void *remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path);
 
-/* Create a file from the response, or return NULL if it is absent or empty. */
+/* Creates a file from the response, or returns NULL if it is absent or empty. */
 extern InputFile *remote_open_wait(void *opening, LakeArena *arena);
 
-/* Read one range into its destination, and wait for it. */
+/* Reads one range into its destination, and waits for it. */
 extern void remote_read(const ReadRange *range);
 
 /*
- * Start reading ranges, combining nearby ones into one request.  Returns a
+ * Starts reading ranges, combining nearby ones into one request.  Returns a
  * batch in arena; the ranges and their buffers must stay valid while it is in
  * use.
  */
 extern void *remote_read_start(StoreBackend *backend, LakeArena *arena,
 							   const ReadRange *ranges, int count);
 
-/* Wait until the batch's range at index has been read, or throw its error. */
+/* Waits until the batch's range at index has been read, or throws its error. */
 extern void remote_read_wait(void *batch, int index);
 
 /*
@@ -57,7 +57,7 @@ extern void remote_read_wait(void *batch, int index);
 extern bool remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path,
 							  AccessPeriod period);
 
-/* Start the request that remote_revalidate() would make. */
+/* Starts the request that remote_revalidate() would make. */
 extern void remote_revalidate_ahead(StoreBackend *backend, const char *path);
 
 /* Implements ObjectStoreOps.check_deferred. */

@@ -96,7 +96,7 @@ remote_stat(StoreBackend *backend, LakeArena *arena, const char *path,
 /* ---- listing ---- */
 
 /*
- * Copy an entry into arena, with a name relative to the listed directory.
+ * Copies an entry into arena, with a name relative to the listed directory.
  * Listings decide what is deleted, so a key outside the request is an error.
  */
 static LakeListEntry

@@ -14,7 +14,7 @@
 extern const ObjectStoreOps remote_store_ops;
 
 /*
- * Set a function that identifies the host's current statement, for the whole
+ * Sets a function that identifies the host's current statement, for the whole
  * process.  It must not throw.  A request proves access to a file only within the
  * statement that sent it.
  */

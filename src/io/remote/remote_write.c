@@ -52,7 +52,7 @@ typedef struct RemoteOutput
 
 	RemoteUpload upload;
 	int			part_count;
-	LAKE_ARRAY(const char *) tags; /* by part number */
+	LAKE_ARRAY(const char *) tags;		/* by part number */
 
 	/* What there may be to delete. */
 	bool		has_upload;
@@ -84,7 +84,7 @@ copy_optional(LakeArena *arena, const char *text)
 	return text == NULL ? NULL : lake_strdup(arena, text);
 }
 
-/* Copy the settings of a call into a backend without store or delegate. */
+/* Copies the settings of a call into a backend without store or delegate. */
 static RemoteBackend *
 detach_backend(LakeArena *arena, const RemoteCall *call)
 {
@@ -136,7 +136,7 @@ send_payload(Payload *payload)
 	payload->call = call;
 }
 
-/* Wait for a request that may create the object, and throw if it fails. */
+/* Waits for a request that may create the object, and throws if it fails. */
 static void
 await_write(RemoteOutput *output, RemoteCall *call)
 {
@@ -152,7 +152,7 @@ await_write(RemoteOutput *output, RemoteCall *call)
 		output->base.is_preempted = true;
 }
 
-/* Wait until the service has a payload, and free it. */
+/* Waits until the service has a payload, and frees it. */
 static void
 await_payload(Payload *payload)
 {
@@ -198,7 +198,7 @@ dequeue_payload(void *arg)
 	TAILQ_REMOVE(&queue, (Payload *) arg, link);
 }
 
-/* Turn an output's buffer into a payload. */
+/* Turns an output's buffer into a payload. */
 static Payload *
 enqueue_buffer(RemoteOutput *output, int number, bool is_last)
 {
@@ -228,7 +228,7 @@ send_all(const UncommittedFiles *owner)
 	}
 }
 
-/* Send and await a set's payloads until the queue is within its limits. */
+/* Sends and await a set's payloads until the queue is within its limits. */
 static void
 limit_queue(const UncommittedFiles *owner)
 {
@@ -444,7 +444,7 @@ typedef struct Discard
 	size_t		count;
 } Discard;
 
-/* Cancel an output's requests.  Returns true if it has anything to delete. */
+/* Cancels an output's requests.  Returns true if it has anything to delete. */
 static bool
 cancel_output(RemoteOutput *output)
 {
@@ -456,7 +456,7 @@ cancel_output(RemoteOutput *output)
 }
 
 /*
- * Let the service finish storing the files that it has received, since a
+ * Lets the service finish storing the files that it has received, since a
  * deletion could overtake them.  After a query cancel, returning promptly is
  * more important; orphan removal finds such a file later.
  */

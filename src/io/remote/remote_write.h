@@ -7,7 +7,7 @@
 #include "io/remote/remote_read.h"
 
 /*
- * Prepare to read a path that the store's transaction may have written.  If it
+ * Prepares to read a path that the store's transaction may have written.  If it
  * is a small file that is still in memory, copy it into arena as *head and
  * return true.  Otherwise, ensure that its upload is complete.
  */
@@ -16,27 +16,27 @@ extern bool remote_find_unsent(StoreBackend *backend, LakeArena *arena,
 
 /* Operations of ObjectStoreOps. */
 
-/* Begin writing a new object at path. */
+/* Begins writing a new object at path. */
 extern OutputFile *remote_create(StoreBackend *backend, LakeArena *arena,
 								 const char *path);
 
-/* Append a copy of data.  A full part is uploaded once more data follows it. */
+/* Appends a copy of data.  A full part is uploaded once more data follows it. */
 extern void remote_write(OutputFile *file, const void *data, size_t size);
 
 /*
- * End a file.  A multipart upload is completed now; a smaller file is queued,
+ * Ends a file.  A multipart upload is completed now; a smaller file is queued,
  * and may not be stored until remote_sync().
  */
 extern void remote_finish(OutputFile *file);
 
-/* Send the queued uploads, and wait until the given files are stored. */
+/* Sends the queued uploads, and waits until the given files are stored. */
 extern void remote_sync(StoreBackend *backend, OutputFile **files, size_t count);
 
-/* Cancel a file's upload and try to delete what was sent.  Does not throw. */
+/* Cancels a file's upload and tries to delete what was sent.  Does not throw. */
 extern void remote_abort(OutputFile *file);
 
 /*
- * Cancel the files' uploads and delete what was sent.  Returns false instead
+ * Cancels the files' uploads and deletes what was sent.  Returns false instead
  * of throwing if the deletion fails.
  */
 extern bool remote_discard(StoreBackend *backend, OutputFile **files, size_t count);

@@ -28,16 +28,16 @@ typedef struct S3Bucket
 
 /* Operations of RemoteDialect. */
 
-/* Open the bucket at root, in arena.  Throws INVALID for bad settings. */
+/* Opens the bucket at root, in arena.  Throws INVALID for bad settings. */
 extern RemoteBucket *s3_bucket_open(LakeArena *arena, const char *root,
 									const Properties *properties,
 									const HttpOptions *http);
 
-/* Sign a request with SigV4, first obtaining credentials if necessary. */
+/* Signs a request with SigV4, first obtaining credentials if necessary. */
 extern void s3_bucket_authorize(RemoteBucket *remote, LakeArena *arena,
 								HttpRequest *request);
 
-/* Discard cached credentials.  Returns false if they cannot be renewed. */
+/* Discards cached credentials.  Returns false if they cannot be renewed. */
 extern bool s3_bucket_invalidate(RemoteBucket *remote);
 
 /* Does text have the form of a region name?  It may be NULL. */

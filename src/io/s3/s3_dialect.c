@@ -29,7 +29,8 @@ static const struct
 	{"NoSuchKey", REMOTE_ABSENT, NULL},
 	/* MinIO cannot have keys with repeated slashes. */
 	{"XMinioInvalidObjectName", REMOTE_ABSENT, NULL},
-	{"NoSuchBucket", REMOTE_FAILED, "Create the bucket, or check the server's options endpoint and path_style."},
+	{"NoSuchBucket", REMOTE_FAILED,
+	"Create the bucket, or check the server's options endpoint and path_style."},
 	{"PreconditionFailed", REMOTE_EXISTS, NULL},
 	{"BadDigest", REMOTE_RETRY, NULL},
 	{"ConditionalRequestConflict", REMOTE_RETRY, NULL},
@@ -40,7 +41,8 @@ static const struct
 	{"ServiceUnavailable", REMOTE_RETRY, NULL},
 	{"SlowDown", REMOTE_RETRY, NULL},
 	{"XAmzContentSHA256Mismatch", REMOTE_RETRY, NULL},
-	{"AccessDenied", REMOTE_FORBIDDEN, "Check the credentials and their permissions on the bucket."},
+	{"AccessDenied", REMOTE_FORBIDDEN,
+	"Check the credentials and their permissions on the bucket."},
 	{"ExpiredToken", REMOTE_DENIED, "The session token has expired."},
 	{"InvalidAccessKeyId", REMOTE_DENIED, KEYS_HINT},
 	{"InvalidToken", REMOTE_DENIED, KEYS_HINT},
@@ -72,7 +74,7 @@ describe_clock_skew(LakeArena *arena, const HttpResponse *response)
 	return verdict;
 }
 
-/* Return the bucket's region if the request failed for naming another one. */
+/* Returns the bucket's region if the request failed for naming another one. */
 static const char *
 expected_region(const S3Bucket *bucket, const HttpResponse *response,
 				const XmlElement *error, const char *code)

@@ -36,10 +36,10 @@ typedef enum ParquetEncoding
 	PARQUET_ENCODING_BYTE_STREAM_SPLIT = 9
 } ParquetEncoding;
 
-/* Return an encoding's name as a static string, or NULL if it is unknown. */
+/* Returns an encoding's name as a static string, or NULL if it is unknown. */
 extern const char *parquet_encoding_name(int32_t encoding);
 
-/* Wrap len bytes at data in a LakeBytes, without copying them. */
+/* Wraps len bytes at data in a LakeBytes, without copying them. */
 static inline LakeBytes
 encoding_bytes(const uint8_t *data, size_t len)
 {
@@ -51,7 +51,7 @@ encoding_bytes(const uint8_t *data, size_t len)
 }
 
 /*
- * Throw CORRUPT for truncated input; missing is the number of values that
+ * Throws CORRUPT for truncated input; missing is the number of values that
  * were still expected.
  */
 extern _Noreturn void encoding_throw_short(ParquetEncoding encoding,

@@ -65,7 +65,7 @@ delta_init(DeltaDecoder *decoder, LakeBytes data)
 }
 
 /*
- * Start the next miniblock, reading a block header if needed.  All its values
+ * Starts the next miniblock, reading a block header if needed.  All its values
  * must be present, but trailing padding may be missing.
  */
 static void
@@ -165,7 +165,7 @@ read_step(DeltaDecoder *decoder, void *out, size_t count, Target target)
 }
 
 /*
- * Check that count values remain.  If the first of them is the value stored
+ * Checks that count values remain.  If the first of them is the value stored
  * in the header, consume it and return true.
  */
 static bool
@@ -182,7 +182,7 @@ take_first(DeltaDecoder *decoder, uint64_t count)
 }
 
 /*
- * Return the size of the next batch, at most count and STEP, starting a new
+ * Returns the size of the next batch, at most count and STEP, starting a new
  * miniblock if the current one is exhausted.
  */
 static size_t
@@ -195,7 +195,7 @@ next_step(DeltaDecoder *decoder, uint64_t count)
 	return count < STEP ? (size_t) count : STEP;
 }
 
-/* Advance the position in the current miniblock by count values. */
+/* Advances the position in the current miniblock by count values. */
 static void
 pass(DeltaDecoder *decoder, uint32_t count)
 {
@@ -307,7 +307,7 @@ const ValueDecoderOps delta_i64_ops = {init_integers, read_i64, skip_integers};
 
 /* ---- DELTA_LENGTH_BYTE_ARRAY ---- */
 
-/* Start decoder on the integers in data and return the bytes after them. */
+/* Starts decoder on the integers in data and returns the bytes after them. */
 static LakeBytes
 init_sequence(DeltaDecoder *decoder, LakeBytes data)
 {
@@ -397,7 +397,7 @@ init_affixes(ValueDecoder *decoder, LakeBytes data)
 	buffer_init(&decoder->scratch, decoder->arena);
 }
 
-/* Decode and validate the lengths of count (at most CHUNK) values. */
+/* Decodes and validates the lengths of count (at most CHUNK) values. */
 static void
 read_affixes(ValueDecoder *decoder, Affixes *affixes, uint32_t count)
 {
@@ -430,7 +430,7 @@ read_affixes(ValueDecoder *decoder, Affixes *affixes, uint32_t count)
 }
 
 /*
- * Allocate memory for reconstructed values, subject to a per-page limit.
+ * Allocates memory for reconstructed values, subject to a per-page limit.
  * Shared prefixes allow the output to grow quadratically with the input.
  */
 static uint8_t *
@@ -445,7 +445,7 @@ alloc_values(ValueDecoder *decoder, size_t size)
 }
 
 /*
- * Copy a short string in 16-byte blocks.  This can read and write up to 15
+ * Copies a short string in 16-byte blocks.  This can read and write up to 15
  * extra bytes, which is safe because all buffers have PARQUET_PAGE_SLACK and
  * the destination is filled in ascending order.
  */
@@ -471,7 +471,7 @@ needs_copy(int32_t prefix, int32_t suffix, size_t previous_len)
 	return prefix != 0 && (suffix != 0 || (size_t) prefix != previous_len);
 }
 
-/* Return the number of bytes needed to reconstruct a batch of values. */
+/* Returns the number of bytes needed to reconstruct a batch of values. */
 static size_t
 measure_copies(const ValueDecoder *decoder, const Affixes *affixes,
 			   uint32_t count)
@@ -544,7 +544,7 @@ read_strings(ValueDecoder *decoder, void *out, uint32_t count)
 }
 
 /*
- * Reconstruct a skipped value in the scratch buffer, since the next value may
+ * Reconstructs a skipped value in the scratch buffer, since the next value may
  * use it as a prefix.
  */
 static void

@@ -8,22 +8,22 @@
 #include "parquet/encoding/decoder_state.h"
 
 /*
- * Parse the DELTA_BINARY_PACKED header at the start of data.  Empty data is
+ * Parses the DELTA_BINARY_PACKED header at the start of data.  Empty data is
  * accepted as a sequence of no values.
  */
 extern void delta_init(DeltaDecoder *decoder, LakeBytes data);
 
-/* Decode the next count values as 64-bit integers. */
+/* Decodes the next count values as 64-bit integers. */
 extern void delta_read_i64(DeltaDecoder *decoder, int64_t *out, size_t count);
 
-/* Decode the next count values, keeping the low 32 bits of each. */
+/* Decodes the next count values, keeping the low 32 bits of each. */
 extern void delta_read_i32(DeltaDecoder *decoder, int32_t *out, size_t count);
 
-/* Skip count values, still accumulating their deltas. */
+/* Skips count values, still accumulating their deltas. */
 extern void delta_skip(DeltaDecoder *decoder, uint64_t count);
 
 /*
- * Return a pointer just past the last block, without advancing the decoder.
+ * Returns a pointer just past the last block, without advancing the decoder.
  * Call this before reading any values.
  */
 extern const uint8_t *delta_find_end(const DeltaDecoder *decoder);

@@ -28,7 +28,7 @@ codes_init(CodeDecoder *decoder, LakeBytes data, uint32_t dict_count)
 }
 
 /*
- * Return true if all codes are less than dict_count.  An invalid code sets
+ * Returns true if all codes are less than dict_count.  An invalid code sets
  * the top bit of either (dict_count - 1 - code) or the code itself.  Working
  * in blocks of eight lets compilers vectorize the loop at -O2.
  */

@@ -22,7 +22,7 @@ init_cursor(ValueDecoder *decoder, LakeBytes data)
 	cursor_init(&decoder->cursor, data.data, data.len, "PLAIN data");
 }
 
-/* Consume count fixed-width values and return a pointer to the first. */
+/* Consumes count fixed-width values and returns a pointer to the first. */
 static const uint8_t *
 take_fixed(ValueDecoder *decoder, uint64_t count)
 {
@@ -65,7 +65,7 @@ read_flba(ValueDecoder *decoder, void *out, uint32_t count)
 const ValueDecoderOps plain_flba_ops = {init_cursor, read_flba, skip_fixed};
 
 /*
- * Return the length-prefixed value at pos; throw CORRUPT if it overruns end.
+ * Returns the length-prefixed value at pos; throws CORRUPT if it overruns end.
  */
 static inline LakeBytes
 bytes_at(const uint8_t *pos, const uint8_t *end)
@@ -116,7 +116,7 @@ const ValueDecoderOps plain_bytes_ops = {init_cursor, read_bytes, skip_bytes};
 
 /* ---- booleans ---- */
 
-/* Skip count bits, leaving the cursor at the byte containing the next bit. */
+/* Skips count bits, leaving the cursor at the byte containing the next bit. */
 static void
 skip_bits(ValueDecoder *decoder, uint64_t count)
 {

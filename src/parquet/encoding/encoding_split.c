@@ -30,7 +30,7 @@ init_split(ValueDecoder *decoder, LakeBytes data)
 	decoder->stride = data.len / decoder->width;
 }
 
-/* Consume count values and return the address of the first in stream 0. */
+/* Consumes count values and returns the address of the first in stream 0. */
 static const uint8_t *
 take_split(ValueDecoder *decoder, uint64_t count)
 {
@@ -48,7 +48,7 @@ skip_split(ValueDecoder *decoder, uint64_t count)
 	take_split(decoder, count);
 }
 
-/* Reassemble the values in the range [from, count), one byte at a time. */
+/* Reassembles the values in the range [from, count), one byte at a time. */
 static void
 join_bytes(const uint8_t *streams, size_t stride, size_t width, uint8_t *out,
 		   size_t from, size_t count)

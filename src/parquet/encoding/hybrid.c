@@ -28,7 +28,7 @@ hybrid_init(HybridDecoder *decoder, LakeBytes data, int width)
 		decoder->run_left = UINT64_MAX;
 }
 
-/* Start a bit-packed run of groups * 8 values, or fewer if the input ends. */
+/* Starts a bit-packed run of groups * 8 values, or fewer if the input ends. */
 static void
 begin_packed(HybridDecoder *decoder, uint64_t groups)
 {
@@ -64,7 +64,7 @@ begin_repeated(HybridDecoder *decoder, ByteCursor *cursor, uint64_t count)
 }
 
 /*
- * Start a new run if the current one is exhausted.  Returns the number of
+ * Starts a new run if the current one is exhausted.  Returns the number of
  * values left in the run, or 0 at the end of the input.
  */
 static uint64_t
@@ -89,7 +89,7 @@ begin_run(HybridDecoder *decoder)
 }
 
 /*
- * Return how many of the next count values are available in a single run.
+ * Returns how many of the next count values are available in a single run.
  * Throws CORRUPT at the end of the input.
  */
 static size_t
@@ -102,7 +102,7 @@ next_run(HybridDecoder *decoder, uint64_t count)
 	return (size_t) (left < count ? left : count);
 }
 
-/* Consume count values of the current run. */
+/* Consumes count values of the current run. */
 static void
 advance(HybridDecoder *decoder, uint64_t count)
 {
@@ -132,7 +132,7 @@ fill(uint32_t *out, uint32_t value, size_t count)
 }
 
 /*
- * Unpack count values without consuming them.  The current bit-packed run
+ * Unpacks count values without consuming them.  The current bit-packed run
  * must have that many left.
  */
 static void

@@ -21,29 +21,29 @@ typedef struct HybridDecoder
 } HybridDecoder;
 
 /*
- * Start decoding values of width bits (0..32); data has no length prefix.
+ * Starts decoding values of width bits (0..32); data has no length prefix.
  * With width 0, the decoder returns any number of zeros and ignores data,
  * since some writers emit no bytes.  A truncated bit-packed run yields the
  * complete values it contains.
  */
 extern void hybrid_init(HybridDecoder *decoder, LakeBytes data, int width);
 
-/* Decode the next count values into out. */
+/* Decodes the next count values into out. */
 extern void hybrid_read(HybridDecoder *decoder, uint32_t *out, size_t count);
 
 /*
- * Decode the next count values of a 1-bit stream into one byte (0 or 1) each.
+ * Decodes the next count values of a 1-bit stream into one byte (0 or 1) each.
  * flip is 1 to invert the results, otherwise 0.
  */
 extern void hybrid_read_bools(HybridDecoder *decoder, uint8_t flip,
 							  uint8_t *out, size_t count);
 
-/* Skip count values without unpacking them. */
+/* Skips count values without unpacking them. */
 extern void hybrid_skip(HybridDecoder *decoder, uint64_t count);
 
 /*
  * If the next value is in an RLE run, store it in *value and return the
- * remaining length of the run.  Return 0 in a bit-packed run or at the end of
+ * remaining length of the run.  Returns 0 in a bit-packed run or at the end of
  * the input.  No values are consumed.
  */
 extern uint64_t hybrid_peek_run(HybridDecoder *decoder, uint32_t *value);

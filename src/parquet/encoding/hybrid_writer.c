@@ -106,7 +106,7 @@ hybrid_write_run(LakeBuffer *out, uint32_t value, uint64_t count, int width)
 }
 
 /*
- * Append a bit-packed run. A partial group is padded with zeros, which is
+ * Appends a bit-packed run. A partial group is padded with zeros, which is
  * valid only at the end of the data.
  */
 static void
@@ -142,7 +142,7 @@ is_run(const uint32_t *group)
 	return difference == 0;
 }
 
-/* Measure a run whose first eight values are known to be equal. */
+/* Measures a run whose first eight values are known to be equal. */
 static size_t
 run_length(const uint32_t *values, size_t count)
 {

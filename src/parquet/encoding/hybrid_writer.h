@@ -8,13 +8,13 @@
 #include "base/bytes.h"
 
 /*
- * Append count values in the RLE/bit-packing hybrid encoding (Encodings.md),
+ * Appends count values in the RLE/bit-packing hybrid encoding (Encodings.md),
  * without a length prefix. Each value must fit in width bits, 0 to 32.
  */
 extern void hybrid_write(LakeBuffer *out, const uint32_t *values, size_t count,
 						 int width);
 
-/* Append one RLE run: count repetitions of a value of width bits. */
+/* Appends one RLE run: count repetitions of a value of width bits. */
 extern void hybrid_write_run(LakeBuffer *out, uint32_t value, uint64_t count,
 							 int width);
 

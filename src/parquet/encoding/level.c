@@ -62,7 +62,7 @@ throw_too_high(const LevelDecoder *decoder, const uint32_t *levels,
 			   max, (unsigned) decoder->max_level);
 }
 
-/* Consume count BIT_PACKED levels and return the bit offset of the first. */
+/* Consumes count BIT_PACKED levels and returns the bit offset of the first. */
 static uint64_t
 advance_legacy(LevelDecoder *decoder, uint64_t count)
 {
@@ -92,7 +92,7 @@ read_legacy(LevelDecoder *decoder, uint32_t *out, size_t count)
 }
 
 /*
- * Decode and validate count levels into an array of CHUNK entries.  The
+ * Decodes and validates count levels into an array of CHUNK entries.  The
  * result is zero-padded to a multiple of eight so that the check can be
  * vectorized.
  */
@@ -146,7 +146,7 @@ levels_read(LevelDecoder *decoder, uint16_t *out, size_t count)
 	}
 }
 
-/* Build a NULL map from multi-bit or BIT_PACKED levels. */
+/* Builds a NULL map from multi-bit or BIT_PACKED levels. */
 static void
 read_wide_nulls(LevelDecoder *decoder, uint8_t *nulls, size_t count)
 {

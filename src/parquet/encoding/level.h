@@ -21,14 +21,14 @@ typedef struct LevelDecoder
 } LevelDecoder;
 
 /*
- * Start decoding the levels of a v2 data page (RLE, no length prefix).  If
+ * Starts decoding the levels of a v2 data page (RLE, no length prefix).  If
  * max_level is 0, all levels are 0 and data is ignored.
  */
 extern void levels_init(LevelDecoder *decoder, LakeBytes data,
 						uint16_t max_level);
 
 /*
- * Start decoding the count levels of a v1 data page, and advance the page
+ * Starts decoding the count levels of a v1 data page, and advances the page
  * cursor past them.  Throws CORRUPT unless encoding is RLE (with a 4-byte
  * length prefix) or BIT_PACKED.  If max_level is 0, no levels are stored, so
  * encoding is ignored and the cursor does not move.
@@ -37,17 +37,17 @@ extern void levels_init_v1(LevelDecoder *decoder, ByteCursor *page,
 						   int32_t encoding, uint16_t max_level,
 						   uint32_t count);
 
-/* Decode count levels into out. Throws CORRUPT if one exceeds max_level. */
+/* Decodes count levels into out. Throws CORRUPT if one exceeds max_level. */
 extern void levels_read(LevelDecoder *decoder, uint16_t *out, size_t count);
 
 /*
- * Decode count definition levels into a NULL map: 1 where the level is below
+ * Decodes count definition levels into a NULL map: 1 where the level is below
  * max_level, otherwise 0.  Returns the number of non-NULL values.
  */
 extern size_t levels_read_nulls(LevelDecoder *decoder, uint8_t *nulls,
 								size_t count);
 
-/* Skip count levels and return how many of them equal max_level. */
+/* Skips count levels and returns how many of them equal max_level. */
 extern uint64_t levels_skip(LevelDecoder *decoder, uint64_t count);
 
 /*
@@ -57,7 +57,7 @@ extern uint64_t levels_skip(LevelDecoder *decoder, uint64_t count);
 extern uint64_t levels_peek_run(LevelDecoder *decoder, uint16_t *level);
 
 /*
- * Return true if the next count levels lie in one RLE run of max_level, which
+ * Returns true if the next count levels lie in one RLE run of max_level, which
  * proves that no value is NULL.  A false result proves nothing.  No levels
  * are consumed.
  */

@@ -109,7 +109,7 @@ value_decoder_init(ValueDecoder *decoder, LakeArena *arena, int32_t encoding,
 	decoder->ops->init(decoder, data);
 }
 
-/* Deduct count from the remaining values; throw CORRUPT if too few remain. */
+/* Deducts count from the remaining values; throws CORRUPT if too few remain. */
 static void
 take_values(ValueDecoder *decoder, uint64_t count)
 {

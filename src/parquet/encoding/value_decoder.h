@@ -8,7 +8,7 @@
 #include "parquet/format/parquet.h"
 
 /*
- * Start decoding data, the values section of a page.  value_count is an upper
+ * Starts decoding data, the values section of a page.  value_count is an upper
  * bound and may include NULLs.  type_length is the size in bytes of a
  * FIXED_LEN_BYTE_ARRAY.  arena holds any reconstructed byte arrays.
  *
@@ -21,7 +21,7 @@ extern void value_decoder_init(ValueDecoder *decoder, LakeArena *arena,
 							   uint64_t value_count);
 
 /*
- * Decode the next count values into out, leaving no slots for NULLs.  The
+ * Decodes the next count values into out, leaving no slots for NULLs.  The
  * element type is uint8_t (0 or 1) for BOOLEAN; int32_t, int64_t, float or
  * double for numbers; and LakeBytes for byte arrays and INT96.
  *
@@ -32,7 +32,7 @@ extern void value_decoder_init(ValueDecoder *decoder, LakeArena *arena,
 extern void value_decoder_read(ValueDecoder *decoder, void *out,
 							   uint32_t count);
 
-/* Skip the next count non-NULL values. */
+/* Skips the next count non-NULL values. */
 extern void value_decoder_skip(ValueDecoder *decoder, uint64_t count);
 
 #endif							/* LAKE_VALUE_DECODER_H */

@@ -29,7 +29,7 @@ throw_decimal(const ParquetField *field)
 }
 
 /*
- * Convert big-endian two's complement decimals to int64, with a fast path for
+ * Converts big-endian two's complement decimals to int64, with a fast path for
  * lengths of 1 to 8 bytes.
  */
 static void
@@ -68,7 +68,7 @@ convert_to_i128(const ParquetField *field, const LakeBytes *raw,
 	}
 }
 
-/* Convert a little-endian IEEE 754 binary16 value to float. */
+/* Converts a little-endian IEEE 754 binary16 value to float. */
 static float
 half_to_float(const uint8_t *data)
 {

@@ -24,18 +24,18 @@ typedef struct DecodedValues
 } DecodedValues;
 
 /*
- * Convert count byte arrays of a DECIMAL or FLOAT16 field into the caller's
+ * Converts count byte arrays of a DECIMAL or FLOAT16 field into the caller's
  * array out, in the field's layout.  Throws CORRUPT if a decimal does not fit
  * that layout.
  */
 extern void values_convert(const ParquetField *field, const LakeBytes *raw,
 						   void *out, uint32_t count);
 
-/* Return true if the field's decoded values need values_convert(). */
+/* Returns true if the field's decoded values need values_convert(). */
 extern bool values_need_conversion(const ParquetField *field);
 
 /*
- * Expand values in place to leave gaps for NULLs.  slots has count slots of
+ * Expands values in place to leave gaps for NULLs.  slots has count slots of
  * width bytes (1, 4, 8 or 16), of which the first "dense" hold values.  These
  * move to the slots where nulls[i] is 0; the other slots are zeroed.
  */
@@ -43,7 +43,7 @@ extern void values_spread(void *slots, size_t width, const uint8_t *nulls,
 						  uint32_t count, uint32_t dense);
 
 /*
- * Store the dictionary values for count validated codes in out.  Byte arrays
+ * Stores the dictionary values for count validated codes in out.  Byte arrays
  * still point into the dictionary.  An empty dictionary yields zeros.
  */
 extern void values_look_up(const LakeDictionary *dict, const uint32_t *codes,

@@ -29,7 +29,7 @@ typedef struct ParquetNode
 	int			leaf_count;
 } ParquetNode;
 
-/* Return the node of a field, which must belong to a ParquetFile. */
+/* Returns the node of a field, which must belong to a ParquetFile. */
 static inline const ParquetNode *
 parquet_node(const ParquetField *field)
 {

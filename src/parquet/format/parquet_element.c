@@ -120,7 +120,7 @@ read_time_unit(ByteCursor *cursor, const ThriftField *parent,
 	}
 }
 
-/* Read a logical type's parameters, such as precision or time unit. */
+/* Reads a logical type's parameters, such as precision or time unit. */
 static void
 read_logical_parameters(ByteCursor *cursor, const ThriftField *parent,
 						SchemaElement *element)
@@ -163,7 +163,7 @@ read_logical_parameters(ByteCursor *cursor, const ThriftField *parent,
 	}
 }
 
-/* Read a LogicalType union, ignoring unrecognized annotations. */
+/* Reads a LogicalType union, ignoring unrecognized annotations. */
 static void
 read_logical(ByteCursor *cursor, const ThriftField *parent,
 			 SchemaElement *element)
@@ -185,7 +185,7 @@ read_logical(ByteCursor *cursor, const ThriftField *parent,
 }
 
 /*
- * Apply the legacy ConvertedType unless there is a LogicalType.  UNKNOWN is
+ * Applies the legacy ConvertedType unless there is a LogicalType.  UNKNOWN is
  * overridden too, because parquet-mr 1.12 writes it for INTERVAL columns.
  */
 static void

@@ -38,7 +38,7 @@ typedef struct SchemaElement
 } SchemaElement;
 
 /*
- * Parse a Thrift SchemaElement into *element, which must be zeroed.  The name
+ * Parses a Thrift SchemaElement into *element, which must be zeroed.  The name
  * is copied into arena.  Throws CORRUPT for invalid input and UNSUPPORTED for
  * an unknown physical type.
  */
@@ -46,7 +46,7 @@ extern void parquet_element_read(LakeArena *arena, ByteCursor *cursor,
 								 SchemaElement *element);
 
 /*
- * Throw CORRUPT if a primitive's logical type has invalid parameters or is
+ * Throws CORRUPT if a primitive's logical type has invalid parameters or is
  * not allowed on its physical type (LogicalTypes.md).
  */
 extern void parquet_element_check(const SchemaElement *element);

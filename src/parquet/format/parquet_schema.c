@@ -70,7 +70,7 @@ create_node(SchemaBuilder *builder, const SchemaElement *element,
 	return node;
 }
 
-/* Return the position of a node's children. */
+/* Returns the position of a node's children. */
 static TreePosition
 child_position(const ParquetNode *node, const TreePosition *place)
 {
@@ -162,7 +162,7 @@ static ParquetField *build_body(SchemaBuilder *builder, TreePosition place,
 								bool optional);
 
 /*
- * Make node a list; the next schema element is its repeated child.  list is
+ * Makes node a list; the next schema element is its repeated child.  list is
  * the LIST-annotated group, or NULL for an unannotated repeated field.
  */
 static void
@@ -199,7 +199,7 @@ build_list(SchemaBuilder *builder, ParquetNode *node,
 	node->field.child_count = 1;
 }
 
-/* Make node a map; the next schema element is its repeated key-value group. */
+/* Makes node a map; the next schema element is its repeated key-value group. */
 static void
 build_map(SchemaBuilder *builder, ParquetNode *node, TreePosition below)
 {
@@ -216,7 +216,7 @@ build_map(SchemaBuilder *builder, ParquetNode *node, TreePosition below)
 	build_children(builder, node, repeated->child_count, below);
 }
 
-/* Build a group as a list, map or struct, by its annotation and structure. */
+/* Builds a group as a list, map or struct, by its annotation and structure. */
 static void
 build_group(SchemaBuilder *builder, ParquetNode *node,
 			const SchemaElement *element, TreePosition below)
@@ -242,7 +242,7 @@ build_group(SchemaBuilder *builder, ParquetNode *node,
 	}
 }
 
-/* Build a field from the next element; the caller handles its repetition. */
+/* Builds a field from the next element; the caller handles its repetition. */
 static ParquetField *
 build_body(SchemaBuilder *builder, TreePosition place, bool optional)
 {
@@ -273,7 +273,7 @@ build_body(SchemaBuilder *builder, TreePosition place, bool optional)
 	return &node->field;
 }
 
-/* Build an unannotated repeated field as a required list. */
+/* Builds an unannotated repeated field as a required list. */
 static ParquetField *
 build_repeated(SchemaBuilder *builder, TreePosition place)
 {

@@ -10,12 +10,12 @@
 #include "parquet/format/thrift.h"
 #include "types/vector.h"
 
-/* Return the vector layout of a primitive type; see ParquetField.layout. */
+/* Returns the vector layout of a primitive type; see ParquetField.layout. */
 extern VectorLayout parquet_layout(ParquetPhysical physical, int logical,
 								   int32_t precision);
 
 /*
- * Parse the footer's schema list and set the schema members of *file,
+ * Parses the footer's schema list and sets the schema members of *file,
  * allocating in arena.  Throws CORRUPT for an invalid schema, UNSUPPORTED for
  * an unknown physical type, and LIMIT if the schema is too large or too deep.
  */

@@ -119,7 +119,7 @@ order_of(const ParquetField *field)
 		ORDER_BYTES;
 }
 
-/* Decode a bound into the field's layout; false if invalid for the type. */
+/* Decodes a bound into the field's layout; false if invalid for the type. */
 static bool
 decode_bound(const ParquetField *field, LakeBytes raw, void *out)
 {
@@ -157,7 +157,7 @@ decode_bound(const ParquetField *field, LakeBytes raw, void *out)
 }
 
 /*
- * Return true if *bound is NaN.  Also turn a zero minimum into -0.0 and a
+ * Returns true if *bound is NaN.  Also turn a zero minimum into -0.0 and a
  * zero maximum into +0.0, so that the range covers both zeros.
  */
 static bool
@@ -266,7 +266,7 @@ bounds_decode(const ParquetField *field, LakeBytes min, LakeBytes max,
 }
 
 /*
- * Select the current or the deprecated pair of bounds.  Both outputs are
+ * Selects the current or the deprecated pair of bounds.  Both outputs are
  * marked absent if neither pair is usable.
  */
 static void

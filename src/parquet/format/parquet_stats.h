@@ -8,7 +8,7 @@
 #include "parquet/format/parquet.h"
 
 /*
- * Fill *statistics from the footer (parquet.thrift, Statistics).  The bounds
+ * Fills *statistics from the footer (parquet.thrift, Statistics).  The bounds
  * are allocated in arena, but byte arrays point into the footer.  Throws
  * CORRUPT for malformed Thrift data, and INTERNAL unless field is a leaf
  * outside any list or map.
@@ -17,18 +17,18 @@ extern void parquet_statistics_get(const ParquetFile *file, LakeArena *arena,
 								   int row_group, const ParquetField *field,
 								   ParquetStatistics *statistics);
 
-/* Return true if Parquet defines a sort order for the field's type. */
+/* Returns true if Parquet defines a sort order for the field's type. */
 extern bool bounds_have_order(const ParquetField *field);
 
 /*
- * Return true if a leaf's min_value and max_value are usable: its type has a
+ * Returns true if a leaf's min_value and max_value are usable: its type has a
  * sort order and the footer declares it (parquet.thrift, ColumnOrder).
  */
 extern bool bounds_are_ordered(const ParquetFile *file,
 							   const ParquetField *field);
 
 /*
- * Decode min and max (data is NULL if absent) into the caller's two-element
+ * Decodes min and max (data is NULL if absent) into the caller's two-element
  * array values, in the field's layout.  Byte arrays are not copied.  Sets
  * nulls[i] to 1 for an absent or unusable bound.  Returns false if a bound is
  * invalid for the type or min > max.
@@ -36,12 +36,12 @@ extern bool bounds_are_ordered(const ParquetFile *file,
 extern bool bounds_decode(const ParquetField *field, LakeBytes min,
 						  LakeBytes max, void *values, uint8_t nulls[2]);
 
-/* Point *statistics at the output of bounds_decode(), without copying it. */
+/* Points *statistics at the output of bounds_decode(), without copying it. */
 extern void statistics_set_bounds(ParquetStatistics *statistics,
 								  const ParquetField *field,
 								  const void *values, const uint8_t nulls[2]);
 
-/* Return true if decoded bound *a sorts after *b in the field's order. */
+/* Returns true if decoded bound *a sorts after *b in the field's order. */
 extern bool bounds_are_inverted(const ParquetField *field, const void *a,
 								const void *b);
 

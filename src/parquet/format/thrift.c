@@ -163,7 +163,7 @@ step_varint(ByteCursor *cursor, uint64_t *value)
 static Step step_value(ByteCursor *cursor, int type, int depth);
 
 /*
- * Skip a collection element.  Unlike a boolean field, a boolean element
+ * Skips a collection element.  Unlike a boolean field, a boolean element
  * occupies a byte of its own.
  */
 static Step
@@ -292,7 +292,7 @@ step_value(ByteCursor *cursor, int type, int depth)
 	}
 }
 
-/* Throw CORRUPT unless step is STEP_OK. */
+/* Throws CORRUPT unless step is STEP_OK. */
 static void
 finish_step(const ByteCursor *cursor, Step step)
 {

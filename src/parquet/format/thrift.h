@@ -41,47 +41,47 @@ typedef struct ThriftField
  * is the header obtained from thrift_next() or thrift_list().
  */
 
-/* Read the next field header. Returns false at the end of the struct. */
+/* Reads the next field header. Returns false at the end of the struct. */
 extern bool thrift_next(ByteCursor *cursor, ThriftField *field);
 
-/* Read an integer of any Thrift width. */
+/* Reads an integer of any Thrift width. */
 extern int64_t thrift_i64(ByteCursor *cursor, const ThriftField *field);
 
-/* Read an integer of any Thrift width; its value must fit in 32 bits. */
+/* Reads an integer of any Thrift width; its value must fit in 32 bits. */
 extern int32_t thrift_i32(ByteCursor *cursor, const ThriftField *field);
 
 /*
- * Return a boolean field's value, which is stored in its header.  Not usable
+ * Returns a boolean field's value, which is stored in its header.  Not usable
  * for list elements.
  */
 extern bool thrift_bool(ByteCursor *cursor, const ThriftField *field);
 
-/* Read a string or binary value. The result points into the input. */
+/* Reads a string or binary value. The result points into the input. */
 extern LakeBytes thrift_binary(ByteCursor *cursor, const ThriftField *field);
 
-/* Check that field is a struct; the caller then reads its fields. */
+/* Checks that field is a struct; the caller then reads its fields. */
 extern void thrift_struct(ByteCursor *cursor, const ThriftField *field);
 
 /*
- * Read a list or set header and return the element count, which never exceeds
+ * Reads a list or set header and returns the element count, which never exceeds
  * the remaining bytes.  Sets *element to the header with which to read each
  * element.
  */
 extern uint32_t thrift_list(ByteCursor *cursor, const ThriftField *field,
 							ThriftField *element);
 
-/* Skip a field's value, including any nested values. */
+/* Skips a field's value, including any nested values. */
 extern void thrift_skip(ByteCursor *cursor, const ThriftField *field);
 
 /*
- * Return true if bytes starts with a complete, well-formed struct.  Never
+ * Returns true if bytes starts with a complete, well-formed struct.  Never
  * throws.  After this check, a caller can avoid errors by testing each
  * field's type before reading it.
  */
 extern bool thrift_is_struct(LakeBytes bytes);
 
 /*
- * Store the size in bytes of the struct at the cursor in *size, without
+ * Stores the size in bytes of the struct at the cursor in *size, without
  * moving the cursor.  Returns false if the struct is truncated.
  */
 extern bool thrift_measure_struct(const ByteCursor *cursor, size_t *size);

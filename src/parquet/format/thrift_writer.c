@@ -15,7 +15,7 @@ put_zigzag(LakeBuffer *out, int64_t value)
 						 (value < 0 ? UINT64_MAX : 0));
 }
 
-/* Write a field header, as a delta from the previous ID if that fits. */
+/* Writes a field header, as a delta from the previous ID if that fits. */
 static void
 put_head(ThriftOutput *output, int32_t id, int type)
 {

@@ -39,7 +39,7 @@ struct ParquetBloom
 /* ---- the header ---- */
 
 /*
- * Read one of the header's unions and return true if it holds member 1, the
+ * Reads one of the header's unions and returns true if it holds member 1, the
  * only one that each of them defines.
  */
 static bool
@@ -59,7 +59,7 @@ is_known_union(ByteCursor *cursor, const ThriftField *field)
 }
 
 /*
- * Parse the header and get the sizes of the bitset and header, both in bytes.
+ * Parses the header and get the sizes of the bitset and header, both in bytes.
  * Returns false if the filter is invalid or unsupported.
  */
 static bool
@@ -94,7 +94,7 @@ read_header(LakeBytes bytes, int64_t *bit_size, size_t *header_size)
 		(uint64_t) *bit_size <= PARQUET_MAX_BLOOM_BYTES;
 }
 
-/* Fetch up to FIRST_BYTES of a filter; false if its location is invalid. */
+/* Fetches up to FIRST_BYTES of a filter; false if its location is invalid. */
 static bool
 read_first_bytes(const ParquetFile *file, LakeArena *arena,
 				 const ParquetExtent *place, LakeBytes *bytes)
@@ -149,7 +149,7 @@ parquet_bloom_read(const ParquetFile *file, LakeArena *arena, int row_group,
 
 /* ---- probing ---- */
 
-/* Copy one block of the bitset into words, fetching it if necessary. */
+/* Copies one block of the bitset into words, fetching it if necessary. */
 static void
 read_block(ParquetBloom *bloom, uint64_t block, uint32_t *words)
 {

@@ -15,7 +15,7 @@ typedef struct ParquetBloom ParquetBloom;
 #define PARQUET_MAX_BLOOM_BYTES		((size_t) 128 << 20)
 
 /*
- * Open a leaf's bloom filter.  The result is allocated in arena and borrows
+ * Opens a leaf's bloom filter.  The result is allocated in arena and borrows
  * file, from which blocks are read on demand.  Returns NULL if the filter is
  * missing, malformed, of an unknown kind or larger than
  * PARQUET_MAX_BLOOM_BYTES.
@@ -25,7 +25,7 @@ extern ParquetBloom *parquet_bloom_read(const ParquetFile *file,
 										const ParquetField *field);
 
 /*
- * Return false if value is definitely absent from the column chunk.  value
+ * Returns false if value is definitely absent from the column chunk.  value
  * must be PLAIN-encoded for the leaf's physical type, without a length prefix
  * for byte arrays.  May read from the file.
  */

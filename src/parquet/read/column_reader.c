@@ -108,7 +108,7 @@ leaf_reserve(LeafReader *leaf, void *buffer, size_t *capacity, size_t size)
 
 /* ---- pages ---- */
 
-/* Decode count values into out, converting them to the leaf's layout. */
+/* Decodes count values into out, converting them to the leaf's layout. */
 static void
 decode_values(LeafReader *leaf, ValueDecoder *decoder, void *out,
 			  uint32_t count)
@@ -205,7 +205,7 @@ leaf_discard_index(LeafReader *leaf)
 }
 
 /*
- * Check the peeked page's offset, and its row count if known, against the
+ * Checks the peeked page's offset, and its row count if known, against the
  * offset index.
  */
 static void
@@ -262,7 +262,7 @@ leaf_skip_page(LeafReader *leaf)
 	leaf->counters->pages_skipped++;
 }
 
-/* Initialize both level decoders and advance cursor to the page's values. */
+/* Initializes both level decoders and advances cursor to the page's values. */
 static void
 start_levels(LeafReader *leaf, ByteCursor *cursor)
 {
@@ -311,7 +311,7 @@ fetch_dictionary(LeafReader *leaf)
 }
 
 /*
- * Check that a v1 page of a repeated leaf starts a row and has the row count
+ * Checks that a v1 page of a repeated leaf starts a row and has the row count
  * given by the offset index.  A v1 header has no row count, so we scan the
  * repetition levels.
  */
@@ -387,7 +387,7 @@ leaf_open(LeafReader *leaf)
 /* ---- the offset index ---- */
 
 /*
- * Load the offset index, and use it only if it agrees with the position
+ * Loads the offset index, and use it only if it agrees with the position
  * reached by reading the page headers sequentially.
  */
 static void
@@ -425,7 +425,8 @@ leaf_prefetch_row(LeafReader *leaf, LakeArena *arena, uint64_t row)
 		ranges[count++] = page_stream_predict_read(&leaf->stream, leaf->start);
 	if (index != NULL)
 		ranges[count++] = page_stream_predict_read(&leaf->stream,
-												   index->pages[offset_index_find(index, row)].offset);
+												   index->pages[offset_index_find(index,
+																				  row)].offset);
 	prefetch_start(arena, ranges, count);
 }
 
@@ -550,7 +551,7 @@ leaf_skip_values(LeafReader *leaf, uint64_t count)
 
 /* ---- flat columns ---- */
 
-/* Skip the pending rows, decompressing only a page that is partly skipped. */
+/* Skips the pending rows, decompressing only a page that is partly skipped. */
 static void
 skip_flat(LeafReader *leaf)
 {
@@ -603,7 +604,7 @@ borrow_values(LeafReader *leaf, uint32_t count)
 }
 
 /*
- * Decode count rows of the current page into leaf->decoded, starting at slot
+ * Decodes count rows of the current page into leaf->decoded, starting at slot
  * "at". Returns true if any is NULL; only then is that part of leaf->nulls
  * guaranteed to be filled in.
  */

@@ -80,7 +80,7 @@ typedef struct LeafReader
 } LeafReader;
 
 /*
- * Initialize a reader for the leaf node, allocating its buffers in arena.
+ * Initializes a reader for the leaf node, allocating its buffers in arena.
  * file, node, context and counters are borrowed.
  */
 extern void leaf_init(LeafReader *leaf, LakeArena *arena,
@@ -88,73 +88,73 @@ extern void leaf_init(LeafReader *leaf, LakeArena *arena,
 					  CodecContext *context, ParquetReaderCounters *counters);
 
 /*
- * Start on the leaf's chunk in row_group, releasing the previous pages and
+ * Starts on the leaf's chunk in row_group, releasing the previous pages and
  * dictionary.  wanted->ranges is borrowed.  Throws the errors of
  * parquet_chunk_check().
  */
 extern void leaf_begin(LeafReader *leaf, int row_group,
 					   const RowRanges *wanted);
 
-/* Count the remaining pages as skipped, if an offset index is loaded. */
+/* Counts the remaining pages as skipped, if an offset index is loaded. */
 extern void leaf_end(LeafReader *leaf);
 
 /*
- * Skip the pending rows and read count rows of an unrepeated primitive.  The
+ * Skips the pending rows and reads count rows of an unrepeated primitive.  The
  * vector belongs to leaf and is valid until the next read or leaf_begin().
  * Throws CORRUPT, UNSUPPORTED or LIMIT if a page cannot be decoded.
  */
 extern const LakeVector *leaf_read_flat(LeafReader *leaf, uint32_t count);
 
 /*
- * Begin a new batch: empty leaf->decoded and release the pages that were
+ * Begins a new batch: empty leaf->decoded and releases the pages that were
  * retained for the previous batch.
  */
 extern void leaf_start(LeafReader *leaf);
 
 /*
- * Read the header of the next nonempty data page into leaf->header, loading
+ * Reads the header of the next nonempty data page into leaf->header, loading
  * any dictionary page on the way.  That page stays "peeked" until
  * leaf_skip_page() or leaf_open() consumes it.  Throws CORRUPT if no page
  * remains.
  */
 extern void leaf_peek_page(LeafReader *leaf);
 
-/* Skip the peeked page without decompressing it. */
+/* Skips the peeked page without decompressing it. */
 extern void leaf_skip_page(LeafReader *leaf);
 
 /*
- * Load the peeked page and initialize its level and value decoders.
+ * Loads the peeked page and initializes its level and value decoders.
  * Throws CORRUPT, UNSUPPORTED or LIMIT if the page cannot be decoded.
  */
 extern void leaf_open(LeafReader *leaf);
 
-/* Return true if more values are expected after the current page. */
+/* Returns true if more values are expected after the current page. */
 extern bool leaf_has_more(const LeafReader *leaf);
 
 /*
- * Use the offset index to jump to the page containing the first row after the
+ * Uses the offset index to jump to the page containing the first row after the
  * pending ones, reducing leaf->pending accordingly.  Does not move if no
  * index is in use or that row is in the current page.
  */
 extern void leaf_seek(LeafReader *leaf);
 
 /*
- * Handle a mismatch between the offset index and the pages: discard the
- * index, or throw CORRUPT if a seek has already relied on it.
+ * Handles a mismatch between the offset index and the pages: discard the
+ * index, or throws CORRUPT if a seek has already relied on it.
  */
 extern void leaf_discard_index(LeafReader *leaf);
 
 /*
- * Decode count non-NULL values of the current page into leaf->decoded,
+ * Decodes count non-NULL values of the current page into leaf->decoded,
  * starting at slot "at".  That buffer grows as needed.
  */
 extern void leaf_take_values(LeafReader *leaf, uint32_t at, uint32_t count);
 
-/* Skip count non-NULL values of the current page, but not their levels. */
+/* Skips count non-NULL values of the current page, but not their levels. */
 extern void leaf_skip_values(LeafReader *leaf, uint64_t count);
 
 /*
- * Grow buffer in the leaf's arena to at least size bytes, preserving its
+ * Grows buffer in the leaf's arena to at least size bytes, preserving its
  * contents and updating *capacity.  Returns its possibly new address, which
  * is never NULL, even for size 0.
  */

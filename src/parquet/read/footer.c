@@ -37,7 +37,7 @@
 /* ---- column chunks and row groups ---- */
 
 /*
- * Return the file offset of a chunk's first page.  If there is no dictionary,
+ * Returns the file offset of a chunk's first page.  If there is no dictionary,
  * writers set dict_offset to either 0 or data_offset.
  */
 static int64_t
@@ -48,7 +48,7 @@ chunk_start(const ParquetChunk *chunk)
 }
 
 /*
- * Read the offset or length of an optional index or bloom filter.  Ignore
+ * Reads the offset or length of an optional index or bloom filter.  Ignore
  * non-integer values, because old writers (Dremio) used these field IDs for
  * other purposes.
  */
@@ -266,7 +266,7 @@ read_properties(LakeArena *arena, ByteCursor *cursor,
 	file->property_count = count;
 }
 
-/* Record which leaves declare TYPE_ORDER (member 1 of union ColumnOrder). */
+/* Records which leaves declare TYPE_ORDER (member 1 of union ColumnOrder). */
 static void
 read_column_orders(LakeArena *arena, ByteCursor *cursor,
 				   const ThriftField *field, ParquetFile *file)
@@ -302,7 +302,7 @@ throw_encrypted_footer(void)
 }
 
 /*
- * Parse FileMetaData.  Row groups and column orders are checked against the
+ * Parses FileMetaData.  Row groups and column orders are checked against the
  * schema, which precedes them because writers emit fields in ID order.
  */
 static void
@@ -353,7 +353,7 @@ read_file_metadata(LakeArena *arena, ByteCursor *cursor, ParquetFile *file)
 }
 
 /*
- * Check the file's row count against the sum over its row groups.  A count of
+ * Checks the file's row count against the sum over its row groups.  A count of
  * 0 is replaced by the sum, since Impala 2.8 wrote 0 for nonempty files.
  */
 static void
@@ -375,7 +375,7 @@ check_rows(ParquetFile *file)
 }
 
 /*
- * Assign each row group a file offset.  An offset that is out of order or out
+ * Assigns each row group a file offset.  An offset that is out of order or out
  * of range is replaced by the previous one, so that offsets never decrease
  * even if the footer is wrong.
  */
@@ -406,7 +406,7 @@ parquet_tail_size(const InputFile *file)
 	return (size_t) (len < file->size ? len : file->size);
 }
 
-/* Report a file that lacks the magic number, unless it is an Avro file. */
+/* Reports a file that lacks the magic number, unless it is an Avro file. */
 static void
 require_avro(InputFile *file)
 {
@@ -422,7 +422,7 @@ require_avro(InputFile *file)
 }
 
 /*
- * Return the footer's bytes, excluding the length and magic number.  If the
+ * Returns the footer's bytes, excluding the length and magic number.  If the
  * first read covers the whole footer, keep it in parquet->tail, since it
  * often includes the page indexes too.  The data is NULL for an Avro file.
  */

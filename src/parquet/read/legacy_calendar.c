@@ -32,7 +32,8 @@ is_legacy_file(const ParquetFile *file, bool is_int96)
 {
 	const char *version = find_property(file, "org.apache.spark.version");
 
-	if (find_property(file, is_int96 ? "org.apache.spark.legacyINT96" : "org.apache.spark.legacyDateTime") != NULL)
+	if (find_property(file, is_int96 ? "org.apache.spark.legacyINT96" :
+					  "org.apache.spark.legacyDateTime") != NULL)
 		return true;
 	if (version == NULL)
 		return find_property(file, "org.apache.spark.sql.parquet.row.metadata") != NULL;

@@ -49,7 +49,7 @@ read_block(LeafReader *leaf)
 }
 
 /*
- * Return the index in the level block at which the requested rows end, or the
+ * Returns the index in the level block at which the requested rows end, or the
  * block length if no end is found.  *started counts the rows begun, across
  * calls.  Sets *complete if the start of the following row was seen.
  */
@@ -78,7 +78,7 @@ find_end(const LeafReader *leaf, uint64_t rows, uint64_t *started,
 	return i;
 }
 
-/* Count the non-NULL values between the block position and end. */
+/* Counts the non-NULL values between the block position and end. */
 static uint32_t
 count_values(const LeafReader *leaf, uint32_t end)
 {
@@ -89,7 +89,7 @@ count_values(const LeafReader *leaf, uint32_t end)
 	return count;
 }
 
-/* Append the block's levels up to end, and their values, to the batch. */
+/* Appends the block's levels up to end, and their values, to the batch. */
 static void
 keep_levels(LeafReader *leaf, uint32_t end)
 {
@@ -114,7 +114,7 @@ keep_levels(LeafReader *leaf, uint32_t end)
 }
 
 /*
- * Return true if the next page is known to start a new row without opening
+ * Returns true if the next page is known to start a new row without opening
  * it, or if the chunk has ended.
  */
 static bool
@@ -128,7 +128,7 @@ is_at_row_boundary(LeafReader *leaf)
 }
 
 /*
- * Return the row count of the peeked page.  Valid only if
+ * Returns the row count of the peeked page.  Valid only if
  * is_at_row_boundary() is true, because v1 headers have no row count.
  */
 static uint64_t
@@ -145,7 +145,7 @@ peeked_rows(const LeafReader *leaf)
 }
 
 /*
- * Skip whole pages whose row counts are known, up to the given number of
+ * Skips whole pages whose row counts are known, up to the given number of
  * rows.  Returns the number of rows still to be skipped.
  */
 static uint64_t
@@ -167,7 +167,7 @@ skip_pages(LeafReader *leaf, uint64_t rows)
 }
 
 /*
- * Advance over rows, adding their levels and values to the batch if keep is
+ * Advances over rows, adding their levels and values to the batch if keep is
  * set.
  */
 static void
@@ -251,7 +251,7 @@ typedef struct Scope
 static LakeVector *build(const Scope *scope, const ParquetNode *node);
 
 /*
- * Return the node's first leaf, whose levels determine its NULLs and offsets.
+ * Returns the node's first leaf, whose levels determine its NULLs and offsets.
  */
 static LeafReader *
 first_leaf_reader(const Scope *scope, const ParquetNode *node)
@@ -260,7 +260,7 @@ first_leaf_reader(const Scope *scope, const ParquetNode *node)
 }
 
 /*
- * Move the end of a loop towards count, and check for interrupts.  Returns false
+ * Moves the end of a loop towards count, and checks for interrupts.  Returns false
  * if it is there already.  Polling for each level would slow the loop down.
  */
 static inline bool
@@ -291,7 +291,7 @@ create_vector(const Scope *scope, const ParquetNode *node)
 	return vector;
 }
 
-/* Mark as NULL the slots whose definition level is below node->defined. */
+/* Marks as NULL the slots whose definition level is below node->defined. */
 static void
 build_nulls(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
@@ -316,7 +316,7 @@ build_nulls(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 }
 
 /*
- * Fill a primitive vector.  Without NULLs it points directly into
+ * Fills a primitive vector.  Without NULLs it points directly into
  * leaf->decoded; otherwise the values are copied and spread out.
  */
 static void
@@ -353,7 +353,7 @@ build_leaf(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 }
 
 /*
- * Advance from level i to the next one that no list inside the scope repeats.
+ * Advances from level i to the next one that no list inside the scope repeats.
  */
 static uint32_t
 next_in_scope(const Scope *scope, const LeafReader *leaf, uint32_t i)
@@ -410,7 +410,7 @@ build_children(const Scope *scope, const ParquetNode *node,
 	}
 }
 
-/* Compute the index of each list's first element, plus a final end offset. */
+/* Computes the index of each list's first element, plus a final end offset. */
 static void
 build_offsets(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 {
@@ -482,7 +482,7 @@ build_struct(const Scope *scope, const ParquetNode *node, LakeVector *vector)
 	build_children(scope, node, vector);
 }
 
-/* Build a node's vector. PARQUET_MAX_NESTING limits the recursion depth. */
+/* Builds a node's vector. PARQUET_MAX_NESTING limits the recursion depth. */
 static LakeVector *
 build(const Scope *scope, const ParquetNode *node)
 {

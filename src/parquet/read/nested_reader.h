@@ -12,18 +12,18 @@
 #include "types/vector.h"
 
 /*
- * Skip the pending rows and read the given number of rows into leaf->reps,
+ * Skips the pending rows and reads the given number of rows into leaf->reps,
  * defs and decoded, setting level_count and value_count.  The results are
  * valid until the next call.  Throws page decoding errors, and LIMIT above
  * PARQUET_MAX_BATCH_LEVELS levels.
  */
 extern void leaf_read_levels(LeafReader *leaf, uint32_t rows);
 
-/* Throw CORRUPT if levels remain after the row group's last row was read. */
+/* Throws CORRUPT if levels remain after the row group's last row was read. */
 extern void leaf_check_end(const LeafReader *leaf);
 
 /*
- * Assemble the vector of a nested top-level field.  leaves holds the field's
+ * Assembles the vector of a nested top-level field.  leaves holds the field's
  * leaf readers, each of which must have just read "rows" rows with
  * leaf_read_levels().  The result is allocated in arena but can point into
  * the leaves' buffers.  Throws CORRUPT for inconsistent levels, and

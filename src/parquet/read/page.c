@@ -83,7 +83,7 @@ is_wanted(const PageStream *stream, uint32_t page)
 }
 
 /*
- * Return the first page starting at or after offset, or the page count if
+ * Returns the first page starting at or after offset, or the page count if
  * none.
  */
 static uint32_t
@@ -105,7 +105,7 @@ page_at(const OffsetIndex *index, uint64_t offset)
 }
 
 /*
- * Choose how many bytes to fetch at offset when len are required.  Read ahead
+ * Chooses how many bytes to fetch at offset when len are required.  Read ahead
  * up to read_ahead bytes in total, stopping early if the offset index shows
  * that the following pages are not wanted.
  */
@@ -190,7 +190,7 @@ page_stream_is_ahead(const PageStream *stream)
 }
 
 /*
- * Make len bytes at a file offset available in the window and return a
+ * Makes len bytes at a file offset available in the window and returns a
  * pointer to them, valid until the next call.  The range must lie within the
  * chunk.
  */
@@ -443,7 +443,7 @@ free_page_buffer(PageStream *stream, Page *page)
 }
 
 /*
- * Get a buffer for size bytes plus zeroed slack, reusing a spare if possible.
+ * Gets a buffer for size bytes plus zeroed slack, reusing a spare if possible.
  */
 static Page *
 take_page(PageStream *stream, size_t size)
@@ -471,7 +471,7 @@ take_page(PageStream *stream, size_t size)
 }
 
 /*
- * Decompress or copy the stored page into bytes.  The levels at the start of
+ * Decompresses or copies the stored page into bytes.  The levels at the start of
  * a v2 page are never compressed.
  */
 static void

@@ -75,7 +75,7 @@ typedef struct PageStream
 } PageStream;
 
 /*
- * Initialize a stream that allocates its buffers in arena.  context and
+ * Initializes a stream that allocates its buffers in arena.  context and
  * counters are borrowed.
  */
 extern void page_stream_init(PageStream *stream, LakeArena *arena,
@@ -83,7 +83,7 @@ extern void page_stream_init(PageStream *stream, LakeArena *arena,
 							 ParquetReaderCounters *counters);
 
 /*
- * Start on the chunk at bytes [start, end) of file, which is borrowed.  codec
+ * Starts on the chunk at bytes [start, end) of file, which is borrowed.  codec
  * is a CompressionCodec value from parquet.thrift.  Clears the stream's
  * offset index and wanted ranges.
  */
@@ -98,32 +98,32 @@ extern void page_stream_begin(PageStream *stream, InputFile *file,
 extern bool page_stream_plan_read(PageStream *stream, size_t max_bytes,
 								  bool is_sparse, ReadRange *range);
 
-/* Return the range, without a buffer, that reading a page at offset will fetch. */
+/* Returns the range, without a buffer, that reading a page at offset will fetch. */
 extern ReadRange page_stream_predict_read(const PageStream *stream, uint64_t offset);
 
-/* Record that the planned read has been started as range index of batch. */
+/* Records that the planned read has been started as range index of batch. */
 extern void page_stream_attach_read(PageStream *stream, ReadBatch *batch,
 									int index);
 
-/* Return true if the start of the next page is already in the window. */
+/* Returns true if the start of the next page is already in the window. */
 extern bool page_stream_is_ahead(const PageStream *stream);
 
 /*
- * Read the next page header and advance past the page.  Returns false at the
+ * Reads the next page header and advances past the page.  Returns false at the
  * end of the chunk.  Throws CORRUPT for an invalid header, and LIMIT if the
  * page exceeds PARQUET_MAX_PAGE_BYTES.
  */
 extern bool page_stream_next(PageStream *stream, PageHeader *header);
 
 /*
- * Fetch and decompress the page last returned by page_stream_next().  The
+ * Fetches and decompress the page last returned by page_stream_next().  The
  * contents are followed by PARQUET_PAGE_SLACK zero bytes and remain valid
  * until page_stream_recycle().  Throws CORRUPT for a bad checksum or
  * contents.
  */
 extern Page *page_stream_load(PageStream *stream, const PageHeader *header);
 
-/* Return a linked list of pages (possibly NULL) to the stream for reuse. */
+/* Returns a linked list of pages (possibly NULL) to the stream for reuse. */
 extern void page_stream_recycle(PageStream *stream, Page *pages);
 
 #endif							/* LAKE_PAGE_H */

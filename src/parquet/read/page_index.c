@@ -73,7 +73,7 @@ read_integer(ByteCursor *cursor, const ThriftField *field, int64_t *value)
 	return true;
 }
 
-/* Read a list header into *item; false unless there are count elements. */
+/* Reads a list header into *item; false unless there are count elements. */
 static bool
 open_list(ByteCursor *cursor, const ThriftField *field, uint32_t count,
 		  ThriftField *item)
@@ -191,7 +191,7 @@ parse_offset_index(LakeArena *arena, LakeBytes bytes, OffsetIndex *index)
 }
 
 /*
- * Check that pages are ordered and disjoint, lie within bytes [start, end),
+ * Checks that pages are ordered and disjoint, lie within bytes [start, end),
  * and have first rows that increase from 0 within the row group.
  */
 static bool
@@ -344,7 +344,7 @@ page_rows(const OffsetIndex *pages, uint32_t page)
 }
 
 /*
- * Store or infer each page's NULL count.  Returns false if the counts
+ * Stores or infer each page's NULL count.  Returns false if the counts
  * contradict the all-NULL flags or total, the footer's count (-1 if unknown).
  */
 static bool
@@ -377,7 +377,7 @@ load_null_counts(ParquetPageIndex *index, const RawColumnIndex *raw,
 		(raw->null_counts != NULL ? sum == total : sum <= total);
 }
 
-/* Return a pointer to a page's minimum (side 0) or maximum (side 1). */
+/* Returns a pointer to a page's minimum (side 0) or maximum (side 1). */
 static const void *
 bound_of(const ParquetPageIndex *index, uint32_t page, int side)
 {
@@ -418,7 +418,7 @@ follows_boundary_order(const ParquetPageIndex *index, int64_t order)
 }
 
 /*
- * Check the page bounds against the row group's.  Each page's range must lie
+ * Checks the page bounds against the row group's.  Each page's range must lie
  * within the row group's range, or merely overlap it for byte arrays.  For
  * types with exact bounds, the row group's minimum and maximum must each be
  * reached by some page.
@@ -480,7 +480,7 @@ null_pages_agree(const RawColumnIndex *raw, const ParquetStatistics *whole)
 	return has_values || !(whole->has_min || whole->has_max);
 }
 
-/* Decode all page bounds; return false if any is invalid or out of order. */
+/* Decodes all page bounds; returns false if any is invalid or out of order. */
 static bool
 decode_page_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
 {
@@ -498,7 +498,7 @@ decode_page_bounds(ParquetPageIndex *index, const RawColumnIndex *raw)
 	return follows_boundary_order(index, raw->order);
 }
 
-/* Fill index from raw; return false if any consistency check fails. */
+/* Fills index from raw; returns false if any consistency check fails. */
 static bool
 load_column_index(const ParquetFile *file, LakeArena *arena, int row_group,
 				  const RawColumnIndex *raw, ParquetPageIndex *index)

@@ -18,7 +18,7 @@ typedef struct ParquetPageIndex ParquetPageIndex;
 #define PARQUET_MAX_INDEX_BYTES		((size_t) 4 << 20)
 
 /*
- * Read a field's page index into arena.  Returns NULL if the index is
+ * Reads a field's page index into arena.  Returns NULL if the index is
  * missing, too large, malformed or inconsistent with the footer, or if field
  * is not a leaf outside any list or map.
  */
@@ -27,17 +27,17 @@ extern ParquetPageIndex *parquet_page_index_read(const ParquetFile *file,
 												 int row_group,
 												 const ParquetField *field);
 
-/* Return the number of data pages, which is at least 1. */
+/* Returns the number of data pages, which is at least 1. */
 extern int	parquet_page_index_count(const ParquetPageIndex *index);
 
 /*
- * Return a page's first row, relative to the row group.  If page equals the
+ * Returns a page's first row, relative to the row group.  If page equals the
  * page count, return the number of rows in the row group.
  */
 extern int64_t parquet_page_index_row(const ParquetPageIndex *index, int page);
 
 /*
- * Fill *statistics for one page; value_count is its number of rows.  The
+ * Fills *statistics for one page; value_count is its number of rows.  The
  * bounds point into index, and arena is unused.
  */
 extern void parquet_page_index_statistics(const ParquetPageIndex *index,
@@ -45,7 +45,7 @@ extern void parquet_page_index_statistics(const ParquetPageIndex *index,
 										  ParquetStatistics *statistics);
 
 /*
- * Read a chunk's offset index into arena (parquet.thrift, OffsetIndex).
+ * Reads a chunk's offset index into arena (parquet.thrift, OffsetIndex).
  * Returns NULL if it is missing, invalid or unreliable.  In the result,
  * offsets and rows strictly increase, and pages are disjoint and lie within
  * the chunk.
@@ -54,7 +54,7 @@ extern const OffsetIndex *offset_index_read(const ParquetFile *file,
 											LakeArena *arena, int row_group,
 											const ParquetNode *leaf);
 
-/* Return the page containing row, which is relative to the row group. */
+/* Returns the page containing row, which is relative to the row group. */
 extern uint32_t offset_index_find(const OffsetIndex *index, uint64_t row);
 
 #endif							/* LAKE_PAGE_INDEX_H */

@@ -149,7 +149,7 @@ group_rows(const ParquetReader *reader)
 }
 
 /*
- * Advance a column's position by count rows and return the column.  Throws
+ * Advances a column's position by count rows and returns the column.  Throws
  * INTERNAL if that would pass the end of the row group.
  */
 static Column *
@@ -170,7 +170,7 @@ advance(ParquetReader *reader, int index, uint64_t count)
 }
 
 /*
- * Start one batch of reads for all filter columns, or for all the others.  row is
+ * Starts one batch of reads for all filter columns, or for all the others.  row is
  * the first one needed.
  */
 static void

@@ -18,7 +18,7 @@
 typedef struct ParquetReader ParquetReader;
 
 /*
- * Create a reader in arena for the given top-level fields of file, which must
+ * Creates a reader in arena for the given top-level fields of file, which must
  * outlive it.  A primitive field within structs can be a column too, which is
  * NULL where a struct is.  Later calls identify a column by its index in columns.
  */
@@ -28,7 +28,7 @@ extern ParquetReader *parquet_reader_create(LakeArena *arena,
 											int column_count);
 
 /*
- * Declare, before the first read, that a column is used to filter rows.
+ * Declares, before the first read, that a column is used to filter rows.
  *
  * If the store can prefetch, the first read in a row group fetches columns in
  * one batch.  Filter columns form a batch of their own, so the others are not
@@ -44,7 +44,7 @@ extern void parquet_reader_mark_filter(ParquetReader *reader, int column);
 extern void parquet_reader_begin(ParquetReader *reader, int row_group);
 
 /*
- * Start a row group as parquet_reader_begin() does, declaring that only the
+ * Starts a row group as parquet_reader_begin() does, declaring that only the
  * given row ranges will be read (all rows if count is 0).  With an offset
  * index, this avoids fetching unneeded pages.  The caller must still skip the
  * rows between ranges.  The ranges must be sorted and disjoint, and are
@@ -54,13 +54,13 @@ extern void parquet_reader_begin_rows(ParquetReader *reader, int row_group,
 									  const ParquetRows *ranges, int count);
 
 /*
- * Finish the current row group, if any.  Where an offset index was loaded,
+ * Finishes the current row group, if any.  Where an offset index was loaded,
  * the remaining pages are counted as skipped.
  */
 extern void parquet_reader_end(ParquetReader *reader);
 
 /*
- * Read the next count rows of a column.  The vector belongs to the reader and
+ * Reads the next count rows of a column.  The vector belongs to the reader and
  * is valid until that column is next read or skipped, or another row group
  * begins.  Its dictionaries remain valid until another row group begins.
  *
@@ -71,17 +71,17 @@ extern const LakeVector *parquet_reader_read(ParquetReader *reader, int column,
 											 uint32_t count);
 
 /*
- * Skip count rows of a column; the work is deferred until its next read.
+ * Skips count rows of a column; the work is deferred until its next read.
  * Throws INTERNAL if fewer than count rows remain in the row group.
  */
 extern void parquet_reader_skip(ParquetReader *reader, int column,
 								uint64_t count);
 
-/* Return the number of rows a column has read or skipped in this row group. */
+/* Returns the number of rows a column has read or skipped in this row group. */
 extern uint64_t parquet_reader_position(const ParquetReader *reader,
 										int column);
 
-/* Return the reader's live counters, which cover all row groups so far. */
+/* Returns the reader's live counters, which cover all row groups so far. */
 extern const ParquetReaderCounters *parquet_reader_counters(
 															const ParquetReader *reader);
 

@@ -25,7 +25,7 @@ static const uint32_t salts[BLOCK_WORDS] = {
 	0x705495c7, 0x2df1424b, 0x9efc4947, 0x5c6bfb31
 };
 
-/* Round max down to a power of two, but return at least BLOCK_BYTES. */
+/* Rounds max down to a power of two, but returns at least BLOCK_BYTES. */
 static size_t
 power_of_two_below(size_t max)
 {
@@ -59,7 +59,7 @@ set_bits(BloomWriter *bloom, uint64_t hash)
 		block[i] |= 1u << ((uint32_t) hash * salts[i] >> 27);
 }
 
-/* Allocate a bitset of size bytes and move the collected hashes into it. */
+/* Allocates a bitset of size bytes and moves the collected hashes into it. */
 static void
 make_filter(BloomWriter *bloom, size_t size)
 {
@@ -100,7 +100,7 @@ bloom_writer_add(BloomWriter *bloom, const uint8_t *values, size_t count,
 		make_filter(bloom, bloom->max_bytes);
 }
 
-/* Estimate the probability that all bits of an absent value are set. */
+/* Estimates the probability that all bits of an absent value are set. */
 static double
 estimate_fpp(const uint32_t *words, size_t word_count)
 {
@@ -118,7 +118,7 @@ estimate_fpp(const uint32_t *words, size_t word_count)
 }
 
 /*
- * Halve the filter by merging adjacent blocks. Returns false, changing
+ * Halves the filter by merging adjacent blocks. Returns false, changing
  * nothing, if only one block is left or the result would exceed the target
  * false positive probability.
  */

@@ -21,19 +21,19 @@ typedef struct BloomWriter
 } BloomWriter;
 
 /*
- * Initialize a filter in arena with target false positive probability fpp.
+ * Initializes a filter in arena with target false positive probability fpp.
  * max_bytes is capped at PARQUET_MAX_BLOOM_BYTES and rounded down to a power
  * of two, but not below one 32-byte block.
  */
 extern void bloom_writer_init(BloomWriter *bloom, LakeArena *arena, double fpp,
 							  size_t max_bytes);
 
-/* Add count PLAIN values of width bytes each; 0 means length-prefixed. */
+/* Adds count PLAIN values of width bytes each; 0 means length-prefixed. */
 extern void bloom_writer_add(BloomWriter *bloom, const uint8_t *values,
 							 size_t count, size_t width);
 
 /*
- * Shrink the filter as far as fpp allows, and append its header and bitset
+ * Shrinks the filter as far as fpp allows, and appends its header and bitset
  * (BloomFilter.md).
  */
 extern void bloom_writer_finish(BloomWriter *bloom, LakeBuffer *out);

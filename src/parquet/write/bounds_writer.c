@@ -176,7 +176,7 @@ update_min_max(Candidate *low, Candidate *high, const uint8_t *data,
 		*high = next;
 }
 
-/* Find the bounds of byte arrays; width 0 means they are length-prefixed. */
+/* Finds the bounds of byte arrays; width 0 means they are length-prefixed. */
 static void
 find_bytes(const LakeBuffer *values, size_t count, size_t width,
 		   Bounds *bounds)
@@ -243,7 +243,7 @@ bounds_find(const ParquetField *field, ValueKind kind,
 
 /* ---- merging and checking bounds ---- */
 
-/* Replace one side of bounds with a copy of that side of "by". */
+/* Replaces one side of bounds with a copy of that side of "by". */
 static void
 copy_bound(const ParquetField *field, Bounds *bounds, const Bounds *by,
 		   int side)
@@ -307,7 +307,7 @@ is_text(const ParquetField *field)
 }
 
 /*
- * Return the length of the longest prefix of whole UTF-8 characters that fits
+ * Returns the length of the longest prefix of whole UTF-8 characters that fits
  * in BOUND_BYTES. The text must be longer than BOUND_BYTES.
  */
 static size_t
@@ -321,7 +321,7 @@ truncated_text_length(LakeBytes text)
 }
 
 /*
- * Turn a prefix into an upper bound by dropping trailing 0xff bytes and
+ * Turns a prefix into an upper bound by dropping trailing 0xff bytes and
  * incrementing the last byte left. Returns the new length, or 0 if none is
  * left.
  */
@@ -336,7 +336,7 @@ increment_bytes(uint8_t *bytes, size_t len)
 }
 
 /*
- * Increment a valid UTF-8 character of count bytes in place. Returns false,
+ * Increments a valid UTF-8 character of count bytes in place. Returns false,
  * possibly clobbering it, if it is the highest character of that length.
  */
 static bool
@@ -373,7 +373,7 @@ static const char *const first_of_length[] = {
 };
 
 /*
- * Turn a UTF-8 prefix into an upper bound by incrementing the last character
+ * Turns a UTF-8 prefix into an upper bound by incrementing the last character
  * that has a successor and dropping the rest. Returns the new length, which
  * can be len + 1, or 0 if there is no such character.
  */
@@ -400,7 +400,7 @@ increment_text(uint8_t *text, size_t len)
 	return 0;
 }
 
-/* Copy an exact bound, or omit it if it exceeds BOUND_MAX_BYTES. */
+/* Copies an exact bound, or omit it if it exceeds BOUND_MAX_BYTES. */
 static EncodedBound
 whole_bound(LakeArena *arena, LakeBytes bytes)
 {
@@ -414,7 +414,7 @@ whole_bound(LakeArena *arena, LakeBytes bytes)
 	return bound;
 }
 
-/* Encode a byte array bound, truncating it if necessary and possible. */
+/* Encodes a byte array bound, truncating it if necessary and possible. */
 static EncodedBound
 truncate_bound(const ParquetField *field, LakeArena *arena, LakeBytes bytes,
 			   int side)

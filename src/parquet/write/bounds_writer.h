@@ -28,11 +28,11 @@ typedef struct Bounds
 	LakeBuffer	store[2];
 } Bounds;
 
-/* Initialize empty bounds that will copy byte arrays into arena. */
+/* Initializes empty bounds that will copy byte arrays into arena. */
 extern void bounds_init(Bounds *bounds, LakeArena *arena);
 
 /*
- * Compute the bounds of count buffered values. Byte array bounds point into
+ * Computes the bounds of count buffered values. Byte array bounds point into
  * values. NaNs are excluded and counted in *nan_count; is_set is false if no
  * other value exists.
  */
@@ -41,13 +41,13 @@ extern void bounds_find(const ParquetField *field, ValueKind kind,
 						Bounds *bounds, uint64_t *nan_count);
 
 /*
- * Extend bounds to include "by", copying any byte arrays. bounds must have
+ * Extends bounds to include "by", copying any byte arrays. bounds must have
  * been initialized with bounds_init.
  */
 extern void bounds_widen(const ParquetField *field, Bounds *bounds,
 						 const Bounds *by);
 
-/* Throw OUT_OF_RANGE if a decimal bound exceeds the field's precision. */
+/* Throws OUT_OF_RANGE if a decimal bound exceeds the field's precision. */
 extern void bounds_check(const ParquetField *field, const Bounds *bounds);
 
 /* Longer string and binary bounds are truncated to this many bytes. */
@@ -62,7 +62,7 @@ typedef struct EncodedBound
 } EncodedBound;
 
 /*
- * Encode one side of bounds for the footer or page index (parquet.thrift,
+ * Encodes one side of bounds for the footer or page index (parquet.thrift,
  * Statistics), allocating in arena. A long value is truncated and marked
  * inexact, or omitted.
  */

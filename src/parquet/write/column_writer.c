@@ -95,7 +95,7 @@ leaf_writer_begin(LeafWriter *leaf)
 /* ---- values ---- */
 
 /*
- * Convert the current page's codes back to values. Returns false, changing
+ * Converts the current page's codes back to values. Returns false, changing
  * nothing, if an earlier page needs the dictionary anyway or the values would
  * exceed limit bytes.
  */
@@ -139,7 +139,7 @@ check_lengths(const ParquetField *field, const LakeBytes *values,
 	}
 }
 
-/* Return the cached map from an input dictionary's codes to ours. */
+/* Returns the cached map from an input dictionary's codes to ours. */
 static uint32_t *
 map_of(LeafWriter *leaf, const LakeDictionary *dict)
 {
@@ -155,7 +155,7 @@ map_of(LeafWriter *leaf, const LakeDictionary *dict)
 }
 
 /*
- * Compute our codes for a dictionary-encoded vector, hashing each distinct
+ * Computes our codes for a dictionary-encoded vector, hashing each distinct
  * value only once. Returns false if dict_add fails.
  */
 static bool
@@ -186,7 +186,7 @@ add_mapped(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 }
 
 /*
- * Append the rows' codes to the page. Returns false if dict_add fails; the
+ * Appends the rows' codes to the page. Returns false if dict_add fails; the
  * caller must then restore codes.len.
  */
 static bool
@@ -221,7 +221,7 @@ add_plain(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 }
 
 /*
- * Add non-NULL values to the current page; see values_gather for the
+ * Adds non-NULL values to the current page; see values_gather for the
  * arguments. Returns false, adding nothing, if the dictionary rejected them.
  * The leaf has then switched to PLAIN and may have started a new page, so the
  * caller must recompute how many rows fit and retry.
@@ -247,7 +247,7 @@ add_values(LeafWriter *leaf, const LakeVector *vector, const uint32_t *rows,
 	return true;
 }
 
-/* Report whether too many values were new, and schedule the next check. */
+/* Reports whether too many values were new, and schedule the next check. */
 static bool
 is_dictionary_inefficient(LeafWriter *leaf)
 {
@@ -283,7 +283,7 @@ length_of(const LakeVector *vector, uint32_t row)
 }
 
 /*
- * Count the leading rows whose PLAIN byte arrays fit in the available bytes.
+ * Counts the leading rows whose PLAIN byte arrays fit in the available bytes.
  */
 static uint32_t
 byte_rows_that_fit(const LakeVector *vector, const uint32_t *selection,
@@ -308,7 +308,7 @@ byte_rows_that_fit(const LakeVector *vector, const uint32_t *selection,
 }
 
 /*
- * Return how many of the next rows fit in the current page. Zero means that
+ * Returns how many of the next rows fit in the current page. Zero means that
  * the page must be finished first; an empty page accepts at least one row.
  */
 static uint32_t
@@ -332,7 +332,7 @@ rows_that_fit(const LeafWriter *leaf, const LakeVector *vector,
 }
 
 /*
- * Reserve space for "more" additional levels. If the definition levels were
+ * Reserves space for "more" additional levels. If the definition levels were
  * implicit so far, fill in max_def for the existing entries.
  */
 static void
@@ -364,7 +364,7 @@ reserve_levels(LeafWriter *leaf, size_t more)
 }
 
 /*
- * Return the indexes of the non-NULL rows, and their number in *present. The
+ * Returns the indexes of the non-NULL rows, and their number in *present. The
  * result is either selection, which can be NULL, or an array in the workspace.
  */
 static const uint32_t *
@@ -455,7 +455,7 @@ typedef struct LevelRun
 } LevelRun;
 
 /*
- * Measure the whole rows that fit in the current page. Zero rows means that
+ * Measures the whole rows that fit in the current page. Zero rows means that
  * the page must be finished first; an empty page accepts at least one row.
  */
 static LevelRun

@@ -10,11 +10,11 @@
 #include "parquet/write/writer_state.h"
 #include "types/vector.h"
 
-/* Reset the leaf for a new chunk, which is allocated in leaf->arena. */
+/* Resets the leaf for a new chunk, which is allocated in leaf->arena. */
 extern void leaf_writer_begin(LeafWriter *leaf);
 
 /*
- * Copy count rows of a top-level primitive column into the chunk. selection
+ * Copies count rows of a top-level primitive column into the chunk. selection
  * lists their indexes; if it is NULL, they are consecutive from "first".
  * Throws INTERNAL for a NULL in a required column or a fixed-length value of
  * the wrong size, as well as the errors of page_finish.
@@ -24,7 +24,7 @@ extern void leaf_writer_add(LeafWriter *leaf, const LakeVector *vector,
 							uint32_t count);
 
 /*
- * Copy count entries of a nested leaf, which must form whole rows, into the
+ * Copies count entries of a nested leaf, which must form whole rows, into the
  * chunk. values holds an index into vector for each entry whose definition
  * level is max_def. Throws INTERNAL for a fixed-length value of the wrong
  * size, as well as the errors of page_finish.
@@ -34,12 +34,12 @@ extern void leaf_writer_add_levels(LeafWriter *leaf, const uint16_t *reps,
 								   const LakeVector *vector,
 								   const uint32_t *values);
 
-/* Estimate the chunk's compressed size in bytes, including buffered data. */
+/* Estimates the chunk's compressed size in bytes, including buffered data. */
 extern uint64_t leaf_writer_size(const LeafWriter *leaf);
 
 /*
- * Finish the last data page and any dictionary page, leaving leaf->blocks
- * ready to write, and update the file totals. Fills in the sizes, counts and
+ * Finishes the last data page and any dictionary page, leaving leaf->blocks
+ * ready to write, and updates the file totals. Fills in the sizes, counts and
  * bounds of *chunk, allocating the bounds in arena. Throws the errors of
  * page_finish.
  */

@@ -81,7 +81,8 @@ hash_wide(LakeInt128 value)
 static inline uint32_t
 hash_integer(uint64_t value)
 {
-	return (int64_t) value == (int32_t) value ? (uint32_t) (value * MULTIPLIER >> 32) : hash_u64(value);
+	return (int64_t) value == (int32_t) value ? (uint32_t) (value * MULTIPLIER >> 32) :
+		hash_u64(value);
 }
 
 #define MAX_SHORT_KEY	16
@@ -129,7 +130,7 @@ hash_bytes(const uint8_t *data, size_t len)
 	return hash_u64(hash ^ bits_load_u64le(data + len - 8));
 }
 
-/* Hash the tag of a four-byte value, which is just the value's bits. */
+/* Hashes the tag of a four-byte value, which is just the value's bits. */
 static inline uint32_t
 spread(uint32_t tag)
 {
@@ -192,7 +193,7 @@ entry_bytes(const DictWriter *dict, uint32_t code, uint32_t *len)
 	return entry + 4;
 }
 
-/* Test for equality, avoiding a memcmp call for short strings. */
+/* Tests for equality, avoiding a memcmp call for short strings. */
 static inline __attribute__((always_inline))
 bool
 are_equal(const uint8_t *a, const uint8_t *b, size_t len)
@@ -329,7 +330,7 @@ HAS_RUNS(Bits32)
 HAS_RUNS(Bits64)
 /* *INDENT-ON* */
 
-/* Discard all but the first count entries, without updating the slots. */
+/* Discards all but the first count entries, without updating the slots. */
 static void
 roll_back(DictWriter *dict, uint32_t count)
 {

@@ -21,12 +21,12 @@ typedef struct DictWriter
 	LakeBuffer	starts;			/* KIND_BYTES: uint32_t offsets into values */
 } DictWriter;
 
-/* Initialize a dictionary in arena, to hold at most limit bytes of values. */
+/* Initializes a dictionary in arena, to hold at most limit bytes of values. */
 extern void dict_init(DictWriter *dict, LakeArena *arena,
 					  const ParquetField *field, size_t limit);
 
 /*
- * Store the codes of count gathered values in codes[], copying new values into
+ * Stores the codes of count gathered values in codes[], copying new values into
  * the dictionary. Returns false if the dictionary is full or has too many hash
  * collisions. In that case this call's additions are removed, but the hash
  * table is left stale, so dict_add must not be called again.
@@ -34,18 +34,18 @@ extern void dict_init(DictWriter *dict, LakeArena *arena,
 extern bool dict_add(DictWriter *dict, const void *values, uint32_t count,
 					 uint32_t *codes);
 
-/* Append the values of count codes, in buffered form. */
+/* Appends the values of count codes, in buffered form. */
 extern void dict_look_up(const DictWriter *dict, const uint32_t *codes,
 						 size_t count, LakeBuffer *out);
 
 /*
- * Return the number of bytes that dict_look_up would append. Counting may stop
+ * Returns the number of bytes that dict_look_up would append. Counting may stop
  * early once the result exceeds limit.
  */
 extern size_t dict_measure(const DictWriter *dict, const uint32_t *codes,
 						   size_t count, size_t limit);
 
-/* Free the hash table. Codes can still be looked up, but not added. */
+/* Frees the hash table. Codes can still be looked up, but not added. */
 extern void dict_close(DictWriter *dict);
 
 #endif							/* LAKE_DICTIONARY_WRITER_H */

@@ -42,7 +42,7 @@ write_statistics(ThriftOutput *output, const ChunkRecord *chunk)
 	thrift_end(output);
 }
 
-/* List the chunk's encodings. Levels use RLE and dictionary pages PLAIN. */
+/* Lists the chunk's encodings. Levels use RLE and dictionary pages PLAIN. */
 static void
 write_encodings(ThriftOutput *output, const ChunkRecord *chunk)
 {
@@ -71,7 +71,7 @@ write_encoding_pages(ThriftOutput *output, int type, int encoding,
 }
 
 /*
- * Write the page counts per encoding, which tell readers whether the
+ * Writes the page counts per encoding, which tell readers whether the
  * dictionary contains all of the chunk's values.
  */
 static void
@@ -115,7 +115,7 @@ write_column_metadata(ThriftOutput *output, const FooterParts *parts,
 	thrift_end(output);
 }
 
-/* Write a ColumnChunk, converting its index positions to file offsets. */
+/* Writes a ColumnChunk, converting its index positions to file offsets. */
 static void
 write_chunk(ThriftOutput *output, const FooterParts *parts,
 			const LeafWriter *leaf, const ChunkRecord *chunk)

@@ -27,7 +27,7 @@ typedef struct FooterParts
 } FooterParts;
 
 /*
- * Append FileMetaData (parquet.thrift), without the length and magic number
+ * Appends FileMetaData (parquet.thrift), without the length and magic number
  * that follow it in the file.
  */
 extern void footer_write(const FooterParts *parts, LakeBuffer *out);

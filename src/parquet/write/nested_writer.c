@@ -40,7 +40,7 @@ allocate(LakeArena *arena, Entries *entries, size_t count)
 }
 
 /*
- * Derive a node's entries from its parent's: non-NULL values advance to the
+ * Derives a node's entries from its parent's: non-NULL values advance to the
  * node's definition level, and NULLs become NO_VALUE.
  */
 static void
@@ -87,7 +87,7 @@ count_elements(const LakeVector *vector, const Entries *lists)
 	return count;
 }
 
-/* Produce one entry per element, and one per NULL or empty list. */
+/* Produces one entry per element, and one per NULL or empty list. */
 static void
 expand_lists(const WriterNode *node, const LakeVector *vector,
 			 LakeArena *arena, const Entries *lists, Entries *elements)
@@ -132,7 +132,7 @@ write_leaf(const WriterNode *node, const LakeVector *vector,
 						   entries->count, vector, entries->values);
 }
 
-/* Write a subtree. schema_check has bounded the recursion depth. */
+/* Writes a subtree. schema_check has bounded the recursion depth. */
 static void
 write_node(const WriterNode *node, const LakeVector *vector,
 		   LakeArena *arena, const Entries *outer)

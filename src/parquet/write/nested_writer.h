@@ -25,7 +25,7 @@ typedef struct WriterNode
 } WriterNode;
 
 /*
- * Add count rows of a struct, list or map column to its leaves. selection
+ * Adds count rows of a struct, list or map column to its leaves. selection
  * lists their indexes; if it is NULL, they are consecutive from "first". arena
  * is scratch memory and is reset before returning. Throws INTERNAL for a NULL
  * in a required field, LIMIT beyond INT32_MAX entries, and the errors of

@@ -41,7 +41,7 @@ has_all_bounds(const PageRecord *pages, uint32_t count)
 	return true;
 }
 
-/* Determine whether both minimums and maximums are sorted across pages. */
+/* Determines whether both minimums and maximums are sorted across pages. */
 static void
 compare_adjacent(const ParquetField *field, LakeArena *arena,
 				 const PageRecord *pages, uint32_t count, bool *ascending,
@@ -93,7 +93,7 @@ boundary_order(const ParquetField *field, LakeArena *arena,
 	return descending ? BOUNDARY_DESCENDING : BOUNDARY_UNORDERED;
 }
 
-/* Append a ColumnIndex. */
+/* Appends a ColumnIndex. */
 static void
 write_columns(LakeBuffer *out, const ParquetField *field,
 			  const PageRecord *pages, uint32_t count)
@@ -122,7 +122,7 @@ write_columns(LakeBuffer *out, const ParquetField *field,
 	thrift_end(&output);
 }
 
-/* Append an OffsetIndex for consecutive pages starting at a file offset. */
+/* Appends an OffsetIndex for consecutive pages starting at a file offset. */
 static void
 write_offsets(LakeBuffer *out, const PageRecord *pages, uint32_t count,
 			  int64_t offset)

@@ -18,8 +18,8 @@ typedef struct PageIndexWriter
 } PageIndexWriter;
 
 /*
- * Serialize the indexes of a chunk's count data pages (PageIndex.md) and
- * record their positions in *chunk. offset is the file offset of the first
+ * Serializes the indexes of a chunk's count data pages (PageIndex.md) and
+ * records their positions in *chunk. offset is the file offset of the first
  * data page. The column index is omitted if a page has values but no bounds.
  */
 extern void page_index_add(PageIndexWriter *writer, const ParquetField *field,

@@ -71,7 +71,7 @@ page_size(const LeafWriter *leaf)
 
 /* ---- encoding and compression ---- */
 
-/* Append length-prefixed levels to the page; NULL means all equal max. */
+/* Appends length-prefixed levels to the page; NULL means all equal max. */
 static void
 write_levels(LeafWriter *leaf, const uint16_t *levels, uint16_t max)
 {
@@ -101,7 +101,7 @@ write_levels(LeafWriter *leaf, const uint16_t *levels, uint16_t max)
 	memcpy(page->data + start, &len, sizeof len);
 }
 
-/* Append buffered values as PLAIN, and add them to any Bloom filter. */
+/* Appends buffered values as PLAIN, and adds them to any Bloom filter. */
 static void
 write_values(LeafWriter *leaf, const LakeBuffer *values, size_t count)
 {
@@ -155,7 +155,7 @@ write_header(LeafWriter *leaf, int type, uint32_t count, int encoding,
 }
 
 /*
- * Compress workspace->page into workspace->packed. The codec's integer mode does
+ * Compresses workspace->page into workspace->packed. The codec's integer mode does
  * not suit all integers, so an occasional page is compressed both ways, and the
  * mode with the smaller result is used until the next trial.
  */
@@ -192,7 +192,7 @@ compress_page(LeafWriter *leaf, bool has_integers)
 		packed->len = standard_size;
 }
 
-/* Compress workspace->page into a new block, which the caller must link. */
+/* Compresses workspace->page into a new block, which the caller must link. */
 static PageBlock *
 make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
 {
@@ -227,7 +227,7 @@ make_block(LeafWriter *leaf, int type, uint32_t count, int encoding)
 
 /* ---- statistics and page completion ---- */
 
-/* Return a zeroed workspace array with a flag for every dictionary code. */
+/* Returns a zeroed workspace array with a flag for every dictionary code. */
 static uint8_t *
 reserve_marks(LeafWriter *leaf)
 {
@@ -246,7 +246,7 @@ reserve_marks(LeafWriter *leaf)
 	return workspace->marks;
 }
 
-/* Store a coded page's distinct values in *values and return their number. */
+/* Stores a coded page's distinct values in *values and returns their number. */
 static size_t
 find_distinct(LeafWriter *leaf, LakeBuffer *values)
 {
@@ -305,7 +305,7 @@ count_coded_nans(const LeafWriter *leaf)
 	return nans;
 }
 
-/* Compute the page's statistics and add them to the running totals. */
+/* Computes the page's statistics and adds them to the running totals. */
 static void
 compute_statistics(LeafWriter *leaf, PageRecord *page)
 {

@@ -8,27 +8,27 @@
 
 #include "parquet/write/writer_state.h"
 
-/* Return the bit width of the current page's codes, at least 1. */
+/* Returns the bit width of the current page's codes, at least 1. */
 extern int	page_code_width(const LeafWriter *leaf);
 
-/* Return the size in bytes of the current page's codes if bit-packed. */
+/* Returns the size in bytes of the current page's codes if bit-packed. */
 extern size_t page_code_bytes(const LeafWriter *leaf);
 
-/* Return the bits needed for one entry's repetition and definition levels. */
+/* Returns the bits needed for one entry's repetition and definition levels. */
 extern size_t page_level_width(const LeafWriter *leaf);
 
-/* Estimate the uncompressed size of the current page, in bytes. */
+/* Estimates the uncompressed size of the current page, in bytes. */
 extern size_t page_size(const LeafWriter *leaf);
 
 /*
- * Encode and compress the current page, which must not be empty, append it to
- * leaf->blocks and start a new one. Throws LIMIT if the page is too large, and
+ * Encodes and compress the current page, which must not be empty, appends it to
+ * leaf->blocks and starts a new one. Throws LIMIT if the page is too large, and
  * OUT_OF_RANGE if a decimal exceeds its precision.
  */
 extern void page_finish(LeafWriter *leaf);
 
 /*
- * Prepend the dictionary page to leaf->blocks, after the last data page has
+ * Prepends the dictionary page to leaf->blocks, after the last data page has
  * been finished. Throws LIMIT if the page is too large.
  */
 extern void page_add_dictionary(LeafWriter *leaf);

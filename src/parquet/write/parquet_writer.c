@@ -138,7 +138,7 @@ build_leaf(ParquetWriter *writer, const ParquetField *field,
 	return leaf;
 }
 
-/* Build a field's subtree. schema_check has bounded the recursion depth. */
+/* Builds a field's subtree. schema_check has bounded the recursion depth. */
 static void
 build_node(ParquetWriter *writer, WriterNode *node, const ParquetField *field,
 		   const Place *above, const char *name)
@@ -371,7 +371,7 @@ parquet_writer_flush(ParquetWriter *writer)
 
 /* ---- the end of the file ---- */
 
-/* Write the page indexes, the footer, its length and the magic number. */
+/* Writes the page indexes, the footer, its length and the magic number. */
 static void
 write_footer(ParquetWriter *writer)
 {
@@ -402,7 +402,7 @@ write_footer(ParquetWriter *writer)
 	lake_output_write(writer->output, footer.data, footer.len);
 }
 
-/* Store a leaf's file-level bounds in its totals, as a two-value vector. */
+/* Stores a leaf's file-level bounds in its totals, as a two-value vector. */
 static void
 set_total_bounds(ParquetWriter *writer, LeafWriter *leaf)
 {

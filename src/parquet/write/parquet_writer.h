@@ -11,13 +11,13 @@
 #include "parquet/write/writer_options.h"
 #include "types/vector.h"
 
-/* Create a workspace in arena, which must outlive the writers that use it. */
+/* Creates a workspace in arena, which must outlive the writers that use it. */
 extern ParquetWorkspace *parquet_workspace_create(LakeArena *arena);
 
 typedef struct ParquetWriter ParquetWriter;
 
 /*
- * Create a writer in arena for count top-level fields.  The caller sets each
+ * Creates a writer in arena for count top-level fields.  The caller sets each
  * field's name, field_id, shape, optional, children, and logical and physical
  * types with their parameters.  output, fields and options are borrowed.
  * Lists and maps use the three-level layout of LogicalTypes.md.  Throws
@@ -30,7 +30,7 @@ extern ParquetWriter *parquet_writer_create(LakeArena *arena,
 											const ParquetWriterOptions *options);
 
 /*
- * Append the count rows whose indexes are in selection, or the first count
+ * Appends the count rows whose indexes are in selection, or the first count
  * rows if selection is NULL.  columns has one vector per top-level field,
  * laid out as described at ParquetField.layout.
  *
@@ -43,20 +43,20 @@ extern void parquet_writer_write(ParquetWriter *writer,
 								 const LakeVector *const *columns,
 								 const uint32_t *selection, uint32_t count);
 
-/* Estimate the file size so far in bytes, including buffered rows. */
+/* Estimates the file size so far in bytes, including buffered rows. */
 extern uint64_t parquet_writer_size(const ParquetWriter *writer);
 
 /*
- * Return the bytes of memory used by buffered rows, which a flush would
+ * Returns the bytes of memory used by buffered rows, which a flush would
  * release.  This excludes the workspace (about four pages).
  */
 extern size_t parquet_writer_held_bytes(const ParquetWriter *writer);
 
-/* Write the buffered rows as a row group and release their memory. */
+/* Writes the buffered rows as a row group and releases their memory. */
 extern void parquet_writer_flush(ParquetWriter *writer);
 
 /*
- * Write any buffered rows, the page index and the footer.  The caller must
+ * Writes any buffered rows, the page index and the footer.  The caller must
  * then finish the output.  Returns totals allocated in the writer's arena.  A
  * file with no rows has no row groups.
  */

@@ -159,7 +159,7 @@ converted_type(const ParquetField *field, ParquetLogical logical)
 	}
 }
 
-/* Write the fields of a LogicalType union member, if it has any. */
+/* Writes the fields of a LogicalType union member, if it has any. */
 static void
 write_parameters(ThriftOutput *output, const ParquetField *field,
 				 ParquetLogical logical)
@@ -189,7 +189,7 @@ write_parameters(ThriftOutput *output, const ParquetField *field,
 	}
 }
 
-/* Write a SchemaElement's type annotations and field ID. */
+/* Writes a SchemaElement's type annotations and field ID. */
 static void
 write_annotation(ThriftOutput *output, const ParquetField *field,
 				 ParquetLogical logical)
@@ -252,7 +252,7 @@ write_primitive(ThriftOutput *output, const ParquetField *field,
 	write_annotation(output, field, field->logical);
 }
 
-/* Write a field's subtree. schema_check has bounded the recursion depth. */
+/* Writes a field's subtree. schema_check has bounded the recursion depth. */
 static void
 write_field(ThriftOutput *output, const ParquetField *field, const char *name)
 {

@@ -218,7 +218,7 @@ wide_value(const ParquetField *field, const void *values, size_t at)
 	return ((const LakeInt128 *) values)[at];
 }
 
-/* Encode decimals as big-endian two's complement in type_length bytes. */
+/* Encodes decimals as big-endian two's complement in type_length bytes. */
 static void
 encode_fixed_decimals(const ParquetField *field, const void *values,
 					  size_t count, LakeBuffer *out)
@@ -241,7 +241,7 @@ encode_fixed_decimals(const ParquetField *field, const void *values,
 	out->len += count * width;
 }
 
-/* Encode decimals as length-prefixed byte arrays of minimal length. */
+/* Encodes decimals as length-prefixed byte arrays of minimal length. */
 static void
 encode_short_decimals(const ParquetField *field, const void *values,
 					  size_t count, LakeBuffer *out)
@@ -257,7 +257,7 @@ encode_short_decimals(const ParquetField *field, const void *values,
 	}
 }
 
-/* Convert to half precision, rounding to nearest even. NaN remains NaN. */
+/* Converts to half precision, rounding to nearest even. NaN remains NaN. */
 static uint16_t
 half_from_float(float value)
 {

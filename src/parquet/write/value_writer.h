@@ -24,11 +24,11 @@ typedef enum ValueKind
 	KIND_FIXED					/* fixed-length byte arrays */
 } ValueKind;
 
-/* Return how a leaf's values are buffered. Throws INTERNAL if not a leaf. */
+/* Returns how a leaf's values are buffered. Throws INTERNAL if not a leaf. */
 extern ValueKind value_kind(const ParquetField *field);
 
 /*
- * Append count buffered numbers or booleans in the PLAIN encoding of the
+ * Appends count buffered numbers or booleans in the PLAIN encoding of the
  * field's physical type (Encodings.md, "Plain"). Throws INTERNAL for
  * VECTOR_BYTES, whose buffered values are already encoded.
  */
@@ -39,14 +39,14 @@ extern void values_encode(const ParquetField *field, const void *values,
 extern bool values_are_plain(const ParquetField *field);
 
 /*
- * Return the size of a PLAIN value in bytes. For KIND_BYTES this covers only
+ * Returns the size of a PLAIN value in bytes. For KIND_BYTES this covers only
  * the length prefix; for booleans and BYTE_ARRAY decimals it is an upper
  * bound.
  */
 extern size_t value_plain_width(const ParquetField *field);
 
 /*
- * Return a dense array of count non-NULL values of a primitive vector,
+ * Returns a dense array of count non-NULL values of a primitive vector,
  * resolving its dictionary if it has one. rows lists their indexes; if it is
  * NULL, they are consecutive from "first". The result points into the vector
  * or into scratch, which is overwritten.
@@ -56,7 +56,7 @@ extern const void *values_gather(const LakeVector *vector,
 								 uint32_t count, LakeBuffer *scratch);
 
 /*
- * Append count gathered values in buffered form. Throws LIMIT if
+ * Appends count gathered values in buffered form. Throws LIMIT if
  * variable-length values total more than PARQUET_MAX_PAGE_BYTES.
  */
 extern void values_append(const ParquetField *field, ValueKind kind,

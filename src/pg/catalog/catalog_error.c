@@ -15,12 +15,12 @@ catalog_throw_missing(Catalog *catalog, TableIdent ident)
 
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_TABLE),
-			 catalog->ops->is_table_log ?
-			 errmsg("%s does not exist", name_from_lake(catalog->description)) :
-			 errmsg("lake table \"%s.%s\" does not exist in %s",
-					name_from_lake(ident.name_space), name_from_lake(ident.name),
-					name_from_lake(catalog->description)),
-			 hint == NULL ? 0 : errhint("%s", name_from_lake(hint)));
+			catalog->ops->is_table_log ?
+			errmsg("%s does not exist", name_from_lake(catalog->description)) :
+			errmsg("lake table \"%s.%s\" does not exist in %s",
+				   name_from_lake(ident.name_space), name_from_lake(ident.name),
+				   name_from_lake(catalog->description)),
+			hint == NULL ? 0 : errhint("%s", name_from_lake(hint)));
 	pg_unreachable();
 }
 
@@ -29,10 +29,10 @@ catalog_throw_duplicate(const Catalog *catalog, TableIdent ident)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_DUPLICATE_TABLE),
-			 catalog->ops->is_table_log ?
-			 errmsg("%s already exists", name_from_lake(catalog->description)) :
-			 errmsg("lake table \"%s.%s\" already exists in %s",
-					name_from_lake(ident.name_space), name_from_lake(ident.name),
-					name_from_lake(catalog->description)));
+			catalog->ops->is_table_log ?
+			errmsg("%s already exists", name_from_lake(catalog->description)) :
+			errmsg("lake table \"%s.%s\" already exists in %s",
+				   name_from_lake(ident.name_space), name_from_lake(ident.name),
+				   name_from_lake(catalog->description)));
 	pg_unreachable();
 }

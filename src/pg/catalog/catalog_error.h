@@ -6,10 +6,10 @@
 
 #include "table/catalog.h"
 
-/* Raise 42P01, with the catalog's hint.  Requires an active snapshot. */
+/* Raises 42P01, with the catalog's hint.  Requires an active snapshot. */
 extern _Noreturn void catalog_throw_missing(Catalog *catalog, TableIdent ident);
 
-/* Raise 42P07 because the name is taken. */
+/* Raises 42P07 because the name is taken. */
 extern _Noreturn void catalog_throw_duplicate(const Catalog *catalog,
 											  TableIdent ident);
 

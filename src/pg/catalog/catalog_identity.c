@@ -82,7 +82,7 @@ identify_control_file(void)
 	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &status) != 0)
 		ereport(ERROR,
 				errcode_for_file_access(),
-				 errmsg("could not stat file \"%s\": %m", path));
+				errmsg("could not stat file \"%s\": %m", path));
 	fields[0] = (int64) status.stx_ino;
 	if (status.stx_mask & STATX_BTIME)
 	{
@@ -244,7 +244,8 @@ find_mismatch(const Datum *row, const bool *nulls)
 		return "The catalog was claimed on another host, or with another path of the data directory.";
 
 	/* See the trigger void_claim. */
-	if (!nulls[IDENTITY_CLAIMED_BY] && !TransactionIdIsValid(DatumGetTransactionId(row[IDENTITY_CLAIMED_BY])))
+	if (!nulls[IDENTITY_CLAIMED_BY] &&
+		!TransactionIdIsValid(DatumGetTransactionId(row[IDENTITY_CLAIMED_BY])))
 		return "A role that cannot claim the catalog has added a row to lake.catalog_identity.";
 	return NULL;
 }
@@ -360,10 +361,10 @@ throw_copy(const char *action, const char *detail)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot %s because this database might be a copy",
-					action),
-			 errdetail_internal("%s", detail),
-			 errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser."));
+			errmsg("cannot %s because this database might be a copy",
+				   action),
+			errdetail_internal("%s", detail),
+			errhint("If the original database is no longer in use, call lake.claim_catalog() as a superuser."));
 }
 
 void

@@ -52,11 +52,11 @@ throw_changed(const Catalog *catalog, const char *name)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
-					name_from_lake(name)),
-			 errdetail("This SERIALIZABLE transaction reads the table, which is in a %s catalog and has changed since the transaction began.",
-					   catalog->ops->name),
-			 errhint("The transaction might succeed if retried."));
+			errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
+				   name_from_lake(name)),
+			errdetail("This SERIALIZABLE transaction reads the table, which is in a %s catalog and has changed since the transaction began.",
+					  catalog->ops->name),
+			errhint("The transaction might succeed if retried."));
 }
 
 void

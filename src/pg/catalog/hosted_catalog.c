@@ -67,7 +67,7 @@ static const char *const properties_columns[PROPERTIES_COLUMNS] = {
 /* ---- opening and checking a catalog table ---- */
 
 /*
- * Open and lock a table by name, or return NULL if it does not exist.  We
+ * Opens and locks a table by name, or returns NULL if it does not exist.  We
  * avoid RangeVarGetRelid(), which checks the current user's privileges on the
  * schema.
  */
@@ -103,7 +103,7 @@ throw_bad_layout(const HostedHeap *heap, int sqlstate, const char *detail)
 			 errdetail_internal("%s", detail));
 }
 
-/* Require an ordinary, permanent table. */
+/* Requires an ordinary, permanent table. */
 static void
 check_kind(const HostedHeap *heap)
 {
@@ -115,7 +115,7 @@ check_kind(const HostedHeap *heap)
 					"It is temporary or unlogged.");
 }
 
-/* Look up the named columns and check that they have a string type. */
+/* Looks up the named columns and checks that they have a string type. */
 static void
 find_columns(HostedHeap *heap, const char *const *names, int count)
 {
@@ -142,7 +142,7 @@ find_columns(HostedHeap *heap, const char *const *names, int count)
 }
 
 /*
- * Check the primary key, on which all engines rely for uniqueness.  Like the
+ * Checks the primary key, on which all engines rely for uniqueness.  Like the
  * planner, do not use an index that may lack rows visible to our snapshots
  * (indcheckxmin).
  */
@@ -173,7 +173,7 @@ find_key(HostedHeap *heap, const char *const *names)
 }
 
 /*
- * Check that the server's owner could read the whole table with SQL.  Our
+ * Checks that the server's owner could read the whole table with SQL.  Our
  * scans bypass both privileges and row-level security.
  */
 static void
@@ -211,7 +211,7 @@ check_owner(const HostedHeap *heap, const LakeServerOptions *options)
 			 errhint("%s", hint));
 }
 
-/* Open and verify a catalog table.  Returns false if it does not exist. */
+/* Opens and verifies a catalog table.  Returns false if it does not exist. */
 static bool
 heap_open_checked(HostedHeap *heap, const LakeServerOptions *options,
 				  const char *table)
@@ -280,10 +280,12 @@ hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot modify catalog table \"%s.%s\": %s",
 						heap->schema, heap->table, "it has triggers"));
-	if (!has_privs_of_role(GetUserId(), heap->rel->rd_rel->relowner) && user_code_in_table(heap->rel))
+	if (!has_privs_of_role(GetUserId(), heap->rel->rd_rel->relowner) &&
+		user_code_in_table(heap->rel))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to modify catalog table \"%s.%s\"", heap->schema, heap->table),
+				 errmsg("permission denied to modify catalog table \"%s.%s\"", heap->schema,
+				 	heap->table),
 				 errdetail("It uses a user-defined function, operator or type, whose code would run as its owner."));
 	return identity_switch(heap->rel->rd_rel->relowner);
 }
@@ -463,7 +465,7 @@ typedef struct InsertColumn
 } InsertColumn;
 
 /*
- * Build INSERT ... ON CONFLICT DO NOTHING.  SQL text would name the table, and the
+ * Builds INSERT ... ON CONFLICT DO NOTHING.  SQL text would name the table, and the
  * owner of the schema can give that name to another one in spite of our lock.
  */
 static Query *
@@ -496,7 +498,7 @@ make_insert(Relation rel, const InsertColumn *columns, int count)
 	return query;
 }
 
-/* Insert a row.  Returns false if its key exists. */
+/* Inserts a row.  Returns false if its key exists. */
 static bool
 insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 		   const InsertColumn *columns, int count)
@@ -510,7 +512,7 @@ insert_row(const HostedHeap *heap, const LakeServerOptions *options,
 	return is_new;
 }
 
-/* Insert a namespace property.  Returns false if it is already set. */
+/* Inserts a namespace property.  Returns false if it is already set. */
 static bool
 insert_property(const HostedHeap *heap, const LakeServerOptions *options,
 				const char *name_space, const char *key, const char *value)
@@ -526,7 +528,7 @@ insert_property(const HostedHeap *heap, const LakeServerOptions *options,
 }
 
 /*
- * Mark a namespace as existing, as Iceberg's JdbcCatalog does, unless it
+ * Marks a namespace as existing, as Iceberg's JdbcCatalog does, unless it
  * already has a property.
  */
 static void

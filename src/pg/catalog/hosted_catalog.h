@@ -16,7 +16,7 @@
 #include "table/catalog.h"
 
 /*
- * Read a table's row under an MVCC snapshot, so that SSI tracks the read.
+ * Reads a table's row under an MVCC snapshot, so that SSI tracks the read.
  * Returns false if there is none.  See hosted_heap_open() for errors.
  */
 extern bool hosted_catalog_find(const LakeServerOptions *options,
@@ -24,7 +24,7 @@ extern bool hosted_catalog_find(const LakeServerOptions *options,
 								Snapshot snapshot, CatalogEntry *row);
 
 /*
- * Return a CatalogEntry for each table and view of a namespace, or of all
+ * Returns a CatalogEntry for each table and view of a namespace, or of all
  * namespaces if it is NULL, sorted by namespace and name.  Uses the active
  * snapshot.  *exists is set if the namespace or one of its descendants has an
  * entry or a property.
@@ -33,14 +33,14 @@ extern List *hosted_catalog_list(const LakeServerOptions *options,
 								 const char *name_space, bool *exists);
 
 /*
- * Insert a row as the server's owner, and create its namespace if that has no
+ * Inserts a row as the server's owner, and creates its namespace if that has no
  * properties yet.  Returns false if the name is taken.
  */
 extern bool hosted_catalog_insert(const LakeServerOptions *options,
 								  const CatalogEntry *row);
 
 /*
- * Create a namespace as the server's owner, with count properties.
+ * Creates a namespace as the server's owner, with count properties.
  * Returns false if it exists, even implicitly.
  * Raises 42P01 if the catalog has no iceberg_namespace_properties.
  */
@@ -74,7 +74,7 @@ typedef struct HostedHeap
 } HostedHeap;
 
 /*
- * Open iceberg_tables in the server's catalog_schema.  Raises 42P01 if it
+ * Opens iceberg_tables in the server's catalog_schema.  Raises 42P01 if it
  * does not exist, 42501 if the server's owner cannot read all of it, and
  * 42809, 42703, 42804 or 42P16 if it has the wrong layout.  The current user
  * needs no privileges on it.
@@ -82,37 +82,37 @@ typedef struct HostedHeap
 extern void hosted_heap_open(HostedHeap *heap,
 							 const LakeServerOptions *options);
 
-/* Close the table, keeping its lock until the end of the transaction. */
+/* Closes the table, keeping its lock until the end of the transaction. */
 extern void hosted_heap_close(HostedHeap *heap);
 
-/* Raise 42501 unless the server's owner has ACL_INSERT, ACL_UPDATE or ACL_DELETE. */
+/* Raises 42501 unless the server's owner has ACL_INSERT, ACL_UPDATE or ACL_DELETE. */
 extern void hosted_heap_check_privilege(const HostedHeap *heap, const LakeServerOptions *options,
 										AclMode privilege);
 
 /*
- * Lock the table for writing, check the privilege, and switch to the table's owner
+ * Locks the table for writing, checks the privilege, and switch to the table's owner
  * until identity_restore().  Raises 0A000 if the table has triggers.
  */
 extern SavedIdentity hosted_heap_begin_write(const HostedHeap *heap,
 											 const LakeServerOptions *options, AclMode privilege);
 
 /*
- * Begin a scan of the rows whose first count key columns equal values.  The
+ * Begins a scan of the rows whose first count key columns equal values.  The
  * caller must end it with systable_endscan().
  */
 extern SysScanDesc hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 									const char *const *values, int count);
 
-/* Decode a row of iceberg_tables; a missing iceberg_type means "TABLE". */
+/* Decodes a row of iceberg_tables; a missing iceberg_type means "TABLE". */
 extern void hosted_heap_entry(const HostedHeap *heap, HeapTuple tuple,
 							  CatalogEntry *row);
 
-/* Return a column's value, or NULL if it is null or the column is missing. */
+/* Returns a column's value, or NULL if it is null or the column is missing. */
 extern const char *hosted_heap_text(const HostedHeap *heap, HeapTuple tuple,
 									int column);
 
 /*
- * Check that the row describes a readable table.  Raises 42809 for a view,
+ * Checks that the row describes a readable table.  Raises 42809 for a view,
  * 0A000 for another type, and XX001 if it has no metadata location.
  */
 extern void hosted_table_check(const LakeServerOptions *options,

@@ -72,11 +72,11 @@ check_is_plain(const HostedHeap *heap)
 	if (reason != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot modify catalog table \"%s.%s\": %s",
-						heap->schema, heap->table, reason));
+				errmsg("cannot modify catalog table \"%s.%s\": %s",
+					   heap->schema, heap->table, reason));
 }
 
-/* Return a column of the fetched row in UTF-8, or NULL if null or missing. */
+/* Returns a column of the fetched row in UTF-8, or NULL if null or missing. */
 static const char *
 slot_text(const LockedRow *row, int column)
 {
@@ -104,7 +104,7 @@ has_key(const LockedRow *row)
 }
 
 /*
- * Fetch the row that the active snapshot sees into the slot.  Visibility is
+ * Fetches the row that the active snapshot sees into the slot.  Visibility is
  * tested here because SSI would treat an MVCC scan as a read under the
  * transaction's snapshot, and report conflicts with commits that we do see.
  */
@@ -126,7 +126,7 @@ fetch_row(LockedRow *row)
 }
 
 /*
- * Lock the newest version of the row and fetch it into the slot.  Returns
+ * Locks the newest version of the row and fetches it into the slot.  Returns
  * false if the row is gone, or if nowait is set and the lock is not
  * available.
  */
@@ -161,7 +161,7 @@ lock_row(LockedRow *row, bool shared)
 	return true;
 }
 
-/* Convert a location to a Datum, enforcing the column's declared length. */
+/* Converts a location to a Datum, enforcing the column's declared length. */
 static Datum
 location_datum(const HostedHeap *heap, int column, const char *location)
 {
@@ -173,15 +173,15 @@ location_datum(const HostedHeap *heap, int column, const char *location)
 		pg_mbstrlen(text) > typmod - (int32) VARHDRSZ)
 		ereport(ERROR,
 				errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
-				 errmsg("metadata location is too long for catalog column \"%s.%s\"",
-						heap->table,
-						NameStr(TupleDescAttr(RelationGetDescr(heap->rel),
-											  heap->columns[column] - 1)->attname)),
-				 errdetail("The location is \"%s\".", text));
+				errmsg("metadata location is too long for catalog column \"%s.%s\"",
+					   heap->table,
+					   NameStr(TupleDescAttr(RelationGetDescr(heap->rel),
+											 heap->columns[column] - 1)->attname)),
+				errdetail("The location is \"%s\".", text));
 	return CStringGetTextDatum(text);
 }
 
-/* Set the locked row's current and previous metadata locations. */
+/* Sets the locked row's current and previous metadata locations. */
 static void
 update_location(LockedRow *row, const char *expected, const char *replacement)
 {
@@ -208,7 +208,7 @@ update_location(LockedRow *row, const char *expected, const char *replacement)
 		heap_freetuple(old);
 }
 
-/* Compare the locked row with the commit's base, and set *current. */
+/* Compares the locked row with the commit's base, and sets *current. */
 static CommitResult
 compare_row(const LockedRow *row, const TableCommit *commit, const char **current)
 {
@@ -220,16 +220,16 @@ compare_row(const LockedRow *row, const TableCommit *commit, const char **curren
 	if (type != NULL && strcmp(type, "TABLE") != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("lake table \"%s.%s\" has become a view",
-						name_from_lake(commit->ident.name_space),
-						name_from_lake(commit->ident.name)));
+				errmsg("lake table \"%s.%s\" has become a view",
+					   name_from_lake(commit->ident.name_space),
+					   name_from_lake(commit->ident.name)));
 	*current = slot_text(row, HOSTED_METADATA_LOCATION);
 	if (*current == NULL)
 		return CATALOG_GONE;
 	return strcmp(*current, commit->base.location) == 0 ? CATALOG_OK : CATALOG_STALE;
 }
 
-/* Open the catalog, and keep the latest snapshot active until end_row(). */
+/* Opens the catalog, and keeps the latest snapshot active until end_row(). */
 static void
 begin_row(LockedRow *row, const LakeServerOptions *options, TableIdent ident,
 		  LOCKMODE mode)
@@ -311,10 +311,10 @@ hosted_catalog_delete(const LakeServerOptions *options, TableIdent ident,
 	if (type != NULL && strcmp(type, "TABLE") != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s.%s\" is not a lake table",
-						name_from_lake(ident.name_space), name_from_lake(ident.name)),
-				 errdetail("Its iceberg_type is \"%s\".",
-						   name_from_lake(type)));
+				errmsg("\"%s.%s\" is not a lake table",
+					   name_from_lake(ident.name_space), name_from_lake(ident.name)),
+				errdetail("Its iceberg_type is \"%s\".",
+						  name_from_lake(type)));
 	*location = slot_text(&row, HOSTED_METADATA_LOCATION);
 	CatalogTupleDelete(row.heap.rel, &row.slot->tts_tid);
 

@@ -14,12 +14,12 @@
  * ends.  Results are allocated in the current memory context.
  */
 
-/* Read a table's row without locking it.  Returns false if there is none. */
+/* Reads a table's row without locking it.  Returns false if there is none. */
 extern bool hosted_catalog_latest(const LakeServerOptions *options,
 								  TableIdent ident, CatalogEntry *entry);
 
 /*
- * Lock a table's row and, if it is at commit->base, set it to
+ * Locks a table's row and, if it is at commit->base, sets it to
  * commit->metadata_file, if any.  *current receives the row's resulting
  * location, or NULL if it is gone.  Raises 42809 if the table has become a
  * view.
@@ -28,12 +28,12 @@ extern CommitResult hosted_catalog_commit(const LakeServerOptions *options,
 										  const TableCommit *commit,
 										  const char **current);
 
-/* Lock a table's row against updates; see CatalogOps.lock. */
+/* Locks a table's row against updates; see CatalogOps.lock. */
 extern bool hosted_catalog_lock(const LakeServerOptions *options,
 								TableIdent ident, bool nowait);
 
 /*
- * Delete a table's row, and set *location to its metadata location, which may
+ * Deletes a table's row, and sets *location to its metadata location, which may
  * be NULL.  Returns false if there is no row, and raises 42809 for a view.
  */
 extern bool hosted_catalog_delete(const LakeServerOptions *options,

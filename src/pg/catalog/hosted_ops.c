@@ -81,7 +81,7 @@ hosted_list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 	return exists;
 }
 
-/* Suggest a table with a similar name, or else a way to add the table. */
+/* Suggests a table with a similar name, or else a way to add the table. */
 static const char *
 hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 {
@@ -183,11 +183,12 @@ hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableId
 		return CATALOG_GONE;
 	if (!hosted_register_table(catalog, arena, to, handle.location))
 		return CATALOG_STALE;
-	if (hosted_drop_table(catalog, arena, from, NULL, &last) != CATALOG_OK || last.location == NULL ||
+	if (hosted_drop_table(catalog, arena, from, NULL, &last) != CATALOG_OK ||
+		last.location == NULL ||
 		strcmp(last.location, handle.location) != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not serialize access due to concurrent update"));
+				errmsg("could not serialize access due to concurrent update"));
 	return CATALOG_OK;
 }
 

@@ -9,7 +9,7 @@
 #include "table/catalog.h"
 
 /*
- * Create a server's hosted catalog in the current memory context.  The
+ * Creates a server's hosted catalog in the current memory context.  The
  * arguments are borrowed.  Operations use the privileges of the server's
  * owner.
  */

@@ -57,7 +57,7 @@ metadata_cache(void)
 }
 
 /*
- * Open metadata that the catalog sent inline.  A hit needs no access check,
+ * Opens metadata that the catalog sent inline.  A hit needs no access check,
  * because the caller already has the text.
  */
 static const LakeTable *

@@ -8,7 +8,7 @@
 #include "table/format.h"
 #include "table/handle.h"
 
-/* Return the cache, creating it on first use.  It lasts for the session. */
+/* Returns the cache, creating it on first use.  It lasts for the session. */
 extern struct LakeCache *metadata_cache(void);
 
 /*
@@ -18,7 +18,7 @@ extern struct LakeCache *metadata_cache(void);
 extern void metadata_cache_init(void);
 
 /*
- * Return the parsed metadata of a version, valid until holder is reset.
+ * Returns the parsed metadata of a version, valid until holder is reset.
  * Unless the handle has inline metadata, this checks that the store may read
  * the file, even on a cache hit, and throws MISSING if it is gone.
  */
@@ -27,7 +27,7 @@ extern const LakeTable *metadata_cache_open(ObjectStore *store,
 											MemoryContext holder);
 
 /*
- * Take over a version that this transaction has written and synced, so that the
+ * Takes over a version that this transaction has written and synced, so that the
  * next commit need not read and parse it.  The caller must not use it afterwards.
  */
 extern void metadata_cache_add_written(ObjectStore *store, LakeTable *table);

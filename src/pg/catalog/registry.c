@@ -70,7 +70,8 @@ locate_hudi(LakeArena *arena, ObjectStore *store, const char *location, TableHan
 }
 
 static bool
-locate_hudi_base_files(LakeArena *arena, ObjectStore *store, const char *location, TableHandle *handle)
+locate_hudi_base_files(LakeArena *arena, ObjectStore *store, const char *location,
+					   TableHandle *handle)
 {
 	return hudi_locate(arena, store, location, true, handle);
 }
@@ -136,7 +137,7 @@ registry_file_handle(const char *location)
 /* ---- object stores ---- */
 
 /*
- * Return the table directory for a metadata file: the parent of metadata/, or
+ * Returns the table directory for a metadata file: the parent of metadata/, or
  * the file's directory if that has another name.
  */
 static char *
@@ -163,7 +164,7 @@ static const StoreScheme store_schemes[] = {
 	{NULL}
 };
 
-/* Copy store_schemes, giving all entries the options of the server's user. */
+/* Copies store_schemes, giving all entries the options of the server's user. */
 static const StoreScheme *
 configure_schemes(const LakeServerOptions *server)
 {
@@ -179,7 +180,7 @@ configure_schemes(const LakeServerOptions *server)
 	return schemes;
 }
 
-/* Return a hint if no file can be below an allowed prefix, or else NULL. */
+/* Returns a hint if no file can be below an allowed prefix, or else NULL. */
 static const char *
 prefix_mistake(const char *prefix)
 {
@@ -214,9 +215,9 @@ check_allowed_locations(const char *list)
 		if (hint != NULL)
 			ereport(check_function_bodies ? ERROR : WARNING,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("invalid location \"%s\" in option \"allowed_locations\"",
-							name_from_lake(rules.allowed[i])),
-					 errhint("%s", hint));
+					errmsg("invalid location \"%s\" in option \"allowed_locations\"",
+						   name_from_lake(rules.allowed[i])),
+					errhint("%s", hint));
 	}
 }
 
@@ -258,8 +259,8 @@ check_locations(const char *server_name, const LakeServerOptions *server)
 		server->path_map == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("server \"%s\" has no allowed locations", server_name),
-				 errhint("Set its option warehouse or allowed_locations."));
+				errmsg("server \"%s\" has no allowed locations", server_name),
+				errhint("Set its option warehouse or allowed_locations."));
 }
 
 static const char *
@@ -274,8 +275,8 @@ check_file(const char *server_name, const LakeServerOptions *server)
 	if (server->warehouse == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("server \"%s\" has catalog 'file' but no warehouse",
-						server_name));
+				errmsg("server \"%s\" has catalog 'file' but no warehouse",
+					   server_name));
 }
 
 static const char *
@@ -314,10 +315,10 @@ check_rest(const char *server_name, const LakeServerOptions *server)
 	if (options_find(server->all, "uri") == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("server \"%s\" has catalog 'rest' but no uri", server_name));
+				errmsg("server \"%s\" has catalog 'rest' but no uri", server_name));
 }
 
-/* Add a line to identity for each of the named options. */
+/* Adds a line to identity for each of the named options. */
 static const char *
 append_options(const char *identity, const LakeServerOptions *server,
 			   const char *const *names, int count)
@@ -352,8 +353,8 @@ check_aws(const char *server_name, const LakeServerOptions *server)
 	if (options_find(server->all, "region") == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("server \"%s\" has catalog '%s' but no region",
-						server_name, server->catalog));
+				errmsg("server \"%s\" has catalog '%s' but no region",
+					   server_name, server->catalog));
 	check_locations(server_name, server);
 }
 
@@ -443,8 +444,8 @@ registry_validate_server(List *options)
 			if (type != chosen && options_find(options, *option) != NULL)
 				ereport(ERROR,
 						errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-						 errmsg("option \"%s\" is for servers with catalog '%s', not '%s'",
-								*option, type->name, chosen->name));
+						errmsg("option \"%s\" is for servers with catalog '%s', not '%s'",
+							   *option, type->name, chosen->name));
 		}
 	}
 }
@@ -509,7 +510,8 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 		if (type->create_catalog != NULL)
 			return type->create_catalog(lake_current_arena(), store, table->location);
 		return path_catalog_create(lake_current_arena(), store, type->format,
-								   table->read_optimized ? type->locate_read_optimized : type->locate,
+								   table->read_optimized ? type->locate_read_optimized :
+								   type->locate,
 								   table->location);
 	}
 	return find_type(server->catalog)->create(server, store);
@@ -527,7 +529,8 @@ registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident)
 {
 	for (int i = 0; i < lengthof(formats) && strchr(ident.name, '/') != NULL; i++)
 	{
-		if (formats[i].create_catalog != NULL && strcmp(formats[i].format->name, ident.name_space) == 0)
+		if (formats[i].create_catalog != NULL &&
+			strcmp(formats[i].format->name, ident.name_space) == 0)
 			return formats[i].create_catalog(lake_current_arena(), store, ident.name);
 	}
 	return registry_open_server(server_oid, store);

@@ -17,16 +17,16 @@
 #include "table/handle.h"
 
 /*
- * Reject an unknown catalog, and server options that are for another catalog.
+ * Rejects an unknown catalog, and server options that are for another catalog.
  */
 extern void registry_validate_server(List *options);
 
-/* Raise an error if the server's catalog is unsupported or lacks an option. */
+/* Raises an error if the server's catalog is unsupported or lacks an option. */
 extern void server_check_catalog(const ForeignServer *server,
 								 const LakeServerOptions *options);
 
 /*
- * Return the catalog of a foreign table, or of the server if table is NULL.
+ * Returns the catalog of a foreign table, or of the server if table is NULL.
  * Its capabilities are always valid, and store may be NULL if only those are
  * needed.  Call server_check_catalog() before using the operations of a
  * server's catalog.
@@ -39,36 +39,36 @@ extern Catalog *registry_catalog(const LakeServerOptions *server,
 extern bool registry_is_writable(const LakeTableOptions *table);
 
 /*
- * Return the catalog that has a writable table, given the result of options_ident().
+ * Returns the catalog that has a writable table, given the result of options_ident().
  * That is the server's, unless the table is addressed by path.
  */
 extern Catalog *registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident);
 
-/* Return a server's catalog, ready for use.  A NULL store means a new one. */
+/* Returns a server's catalog, ready for use.  A NULL store means a new one. */
 extern Catalog *registry_open_server(Oid server_oid, ObjectStore *store);
 
 /*
- * Return a string that identifies a catalog entry, whichever server and
+ * Returns a string that identifies a catalog entry, whichever server and
  * foreign table lead to it.  Pins, locks and pending changes are kept by this
  * key.
  */
 extern char *lake_table_key(const LakeServerOptions *server,
 							const LakeTableOptions *table);
 
-/* Return the default table format. */
+/* Returns the default table format. */
 extern const TableFormat *lake_format(void);
 
-/* Return the table format with this name, or raise 22023. */
+/* Returns the table format with this name, or raises 22023. */
 extern const TableFormat *registry_format(const char *name);
 
-/* Check that a foreign table's format exists and supports its options. */
+/* Checks that a foreign table's format exists and supports its options. */
 extern void registry_validate_table(List *options);
 
-/* Return a handle for a metadata file that no catalog has described. */
+/* Returns a handle for a metadata file that no catalog has described. */
 extern TableHandle registry_file_handle(const char *location);
 
 /*
- * Create a store with the path rules of a server and, unless NULL, of a
+ * Creates a store with the path rules of a server and, unless NULL, of a
  * table.  It has the credentials of server->user.
  */
 extern ObjectStore *lake_store_create(const LakeServerOptions *server,
@@ -82,7 +82,7 @@ extern bool registry_adds_bucket_location(const LakeServerOptions *server,
 										  const LakeTableOptions *table);
 
 /*
- * Return the configuration that a store of lake_store_create() shares with its
+ * Returns the configuration that a store of lake_store_create() shares with its
  * catalog.  If store is NULL, the result has no properties.
  */
 extern RemoteOptions *registry_remote_options(const ObjectStore *store);

@@ -25,9 +25,9 @@ purge_reject(const CleanupTable *table, const char *obstacle, const char *hint)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot purge %s", table->description),
-			 errdetail_internal("%s", obstacle),
-			 errhint("%s", hint != NULL ? hint : "Drop the table without purge."));
+			errmsg("cannot purge %s", table->description),
+			errdetail_internal("%s", obstacle),
+			errhint("%s", hint != NULL ? hint : "Drop the table without purge."));
 }
 
 typedef struct PurgeCheck
@@ -46,7 +46,8 @@ check_file(void *arg, TableFileKind kind, const char *location, int64 size)
 	lake_arena_reset(check->scratch);
 	if (cleanup_table_find(table, lake_store_canonical(table->catalog->store, check->scratch,
 													   location)) == NULL)
-		purge_reject(table, "The catalog would delete files outside the table's directories.", NULL);
+		purge_reject(table, "The catalog would delete files outside the table's directories.",
+					 NULL);
 }
 
 /* Waits for the transactions that use the table, and locks out new ones. */

@@ -135,7 +135,8 @@ deletion_queue_add(DeletionQueue *queue, TableFileKind kind, const char *locatio
 	CHECK_FOR_INTERRUPTS();
 	if (directory != NULL)
 	{
-		set_text(queue, QUEUE_PATH, lake_store_path(queue->table->catalog->store, lake_current_arena(), location));
+		set_text(queue, QUEUE_PATH,
+				 lake_store_path(queue->table->catalog->store, lake_current_arena(), location));
 		set_text(queue, QUEUE_KIND, kinds[kind]);
 		set_text(queue, QUEUE_TABLE_LOCATION, directory);
 		queue->values[QUEUE_SIZE] = Int64GetDatum(size);
@@ -209,7 +210,8 @@ decode_row(Relation rel, HeapTuple tuple)
 	file->metadata_directory = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
 	file->size = nulls[QUEUE_SIZE] ? 0 : DatumGetInt64(values[QUEUE_SIZE]);
 	file->queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
-	file->written_at = nulls[QUEUE_WRITTEN_AT] ? DT_NOBEGIN : DatumGetTimestampTz(values[QUEUE_WRITTEN_AT]);
+	file->written_at = nulls[QUEUE_WRITTEN_AT] ? DT_NOBEGIN :
+		DatumGetTimestampTz(values[QUEUE_WRITTEN_AT]);
 	file->is_redundant = !nulls[QUEUE_IS_REDUNDANT] && DatumGetBool(values[QUEUE_IS_REDUNDANT]) &&
 		!nulls[QUEUE_QUEUED_LSN];
 	file->lsn = file->is_redundant ? DatumGetLSN(values[QUEUE_QUEUED_LSN]) : InvalidXLogRecPtr;
@@ -231,7 +233,8 @@ deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
 	Relation	rel = extension_table_open("deletion_queue", AccessShareLock);
 	ScanKeyData key;
 	Oid			index = table_uuid == NULL ? InvalidOid : set_uuid_key(rel, &key, table_uuid);
-	SysScanDesc scan = systable_beginscan(rel, index, OidIsValid(index), NULL, table_uuid != NULL, &key);
+	SysScanDesc scan = systable_beginscan(rel, index, OidIsValid(index), NULL, table_uuid != NULL,
+										  &key);
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "lake queue row",
 												  ALLOCSET_SMALL_SIZES);
 	HeapTuple	row;
@@ -280,7 +283,8 @@ deletion_queue_retains(const char *table_uuid, const char *location, size_t limi
 
 	foreach(cell, table_uuid == NULL ? NIL : deletion_queue_versions(table_uuid, false, limit))
 	{
-		if (strcmp(location_name(((QueuedFile *) lfirst(cell))->path), location_name(location)) == 0)
+		if (strcmp(location_name(((QueuedFile *) lfirst(cell))->path),
+				   location_name(location)) == 0)
 			return true;
 	}
 	return false;
@@ -433,7 +437,8 @@ has_reader(DeletionHorizon *horizon, TransactionId queued_by, TimestampTz writte
 	{
 		const Reader *reader = lfirst(cell);
 
-		if (TransactionIdIsValid(reader->xmin) && TransactionIdPrecedesOrEquals(reader->xmin, queued_by) &&
+		if (TransactionIdIsValid(reader->xmin) &&
+			TransactionIdPrecedesOrEquals(reader->xmin, queued_by) &&
 			reader->from <= queued_at && reader->until >= written_at)
 			return true;
 	}

@@ -113,7 +113,8 @@ find_group(QueueRun *run, const QueuedFile *file)
 	MemoryContext caller = MemoryContextSwitchTo(run->scratch);
 	const char *key = psprintf("%s %s %s", quote_qualified_identifier(file->server, file->uuid),
 							   quote_qualified_identifier(file->ident.name_space, file->ident.name),
-							   quote_qualified_identifier(file->directory, file->metadata_directory));
+							   quote_qualified_identifier(file->directory,
+														  file->metadata_directory));
 	QueueGroup *group = bytes_map_find(&run->group_keys, text_as_bytes(key));
 
 	MemoryContextSwitchTo(caller);
@@ -151,7 +152,8 @@ add_row(QueueRun *run, const QueuedFile *file)
 	*row = (QueueRow) {file->tuple->t_self, group, path, has_metadata_name(name)};
 
 	/* Only a file catalog reuses file names, when a table is recreated. */
-	row->written_until = row->is_metadata && name[0] == 'v' ? timestamp_to_unix_ms(file->queued_at) : PG_INT64_MAX;
+	row->written_until = row->is_metadata && name[0] == 'v' ?
+		timestamp_to_unix_ms(file->queued_at) : PG_INT64_MAX;
 	if (first == NULL)
 		bytes_map_add(&run->names, text_as_bytes(name), row);
 	else
@@ -222,15 +224,18 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 	queued->metadata_directory = group->metadata_directory;
 	queued->directories = list_make1((void *) group->directory);
 	if (cleanup_table_find(queued, real_path(group, group->metadata_directory)) == NULL)
-		queued->directories = lappend(queued->directories, real_path(group, group->metadata_directory));
+		queued->directories = lappend(queued->directories,
+									  real_path(group, group->metadata_directory));
 	if ((options = other_tables_identify(queued)) == NULL && group->name.table[0] == '\0')
 		return queued;
 	queued->options = options = options != NULL ? options : &group->name;
 
 	/* Another role's path_map must not divert the caller's own credentials. */
-	if (options->path_map != NULL && access_diverting_option(server, options, server->owner) == NULL)
+	if (options->path_map != NULL &&
+		access_diverting_option(server, options, server->owner) == NULL)
 		catalog = registry_catalog(server, NULL, lake_store_create(server, options));
-	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL, &handle))
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
+								  &handle))
 		return queued;
 	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
 	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->uuid) != 0)
@@ -276,7 +281,8 @@ note_waiting(void *arg, const QueuedFile *file)
 	QueueRun   *run = arg;
 
 	for (QueueRow *row = find_name(run, file->path); row != NULL; row = row->same_name)
-		row->is_obsolete |= strcmp(row->path, file->path) == 0 && strcmp(row->group->server, file->server) == 0 &&
+		row->is_obsolete |= strcmp(row->path, file->path) == 0 &&
+			strcmp(row->group->server, file->server) == 0 &&
 			!deletion_is_due(&run->horizon, file);
 }
 
@@ -335,12 +341,14 @@ check_group(void *arg)
 	check_commits(group->table);
 	listing = ownership_check(group->table, OVERLAP_ANY_SNAPSHOT);
 	deletion_queue_visit(group->table->uuid, note_waiting, run);
-	version = group->table->version != NULL ? group->table->version : open_last_version(run, group, listing);
+	version = group->table->version != NULL ? group->table->version :
+		open_last_version(run, group, listing);
 	if (version == NULL)
 		return;
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);
 	if (table_visit_files(lake_current_arena(), group->table->catalog->store, version,
-						  group->has_contents ? VISIT_LIVE : VISIT_METADATA, note_reference, run) > 0)
+						  group->has_contents ? VISIT_LIVE : VISIT_METADATA, note_reference,
+						  run) > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_FILE),
 				errmsg("a manifest or manifest list of %s is missing", group->table->description));
@@ -368,14 +376,17 @@ check_directory(const QueueRun *run, QueueGroup *group, const char *path)
 	if (!path_is_below(directory, group->directory))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("it is outside the table's directory \"%s\"", name_from_lake(group->directory)));
-	for (directory = table_root_candidate(arena, directory); strlen(directory) > strlen(group->directory);
+				errmsg("it is outside the table's directory \"%s\"",
+					   name_from_lake(group->directory)));
+	for (directory = table_root_candidate(arena,
+										  directory); strlen(directory) > strlen(group->directory);
 		 directory = table_root_candidate(arena, location_parent(arena, directory)))
 	{
 		if (bytes_map_find(&group->checked, text_as_bytes(directory)) != NULL)
 			continue;
 		ownership_check_subdirectory(group->table, directory);
-		bytes_map_add(&group->checked, text_as_bytes(MemoryContextStrdup(run->context, directory)), group);
+		bytes_map_add(&group->checked, text_as_bytes(MemoryContextStrdup(run->context, directory)),
+					  group);
 	}
 }
 
@@ -436,8 +447,8 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 	if (run->failed++ < MAX_WARNINGS)
 		ereport(WARNING,
 				errmsg("file \"%s\" remains in lake.deletion_queue",
-						name_from_lake(row->path)),
-				 errdetail_internal("%s", problem));
+					   name_from_lake(row->path)),
+				errdetail_internal("%s", problem));
 }
 
 /* lake_try callback: deletes the files of run->batch. */
@@ -562,9 +573,9 @@ deletion_queue_process(const char *server, int64 max_files)
 	if (run.failed > MAX_WARNINGS)
 		ereport(WARNING,
 				errmsg_plural("%lld more file remains in lake.deletion_queue",
-							   "%lld more files remain in lake.deletion_queue",
-							   run.failed - MAX_WARNINGS,
-							   (long long) (run.failed - MAX_WARNINGS)));
+							  "%lld more files remain in lake.deletion_queue",
+							  run.failed - MAX_WARNINGS,
+							  (long long) (run.failed - MAX_WARNINGS)));
 	return run.counts;
 }
 

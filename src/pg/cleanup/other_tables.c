@@ -166,10 +166,12 @@ describe(const Claimant *claimant, const char *directory)
 	const char *other;
 
 	if (row->kind != DIRECTORY_READ)
-		other = psprintf("lake table \"%s.%s\" of server \"%s\"", name_from_lake(row->ident.name_space),
+		other = psprintf("lake table \"%s.%s\" of server \"%s\"",
+						 name_from_lake(row->ident.name_space),
 						 name_from_lake(row->ident.name), row->server);
 	else if (OidIsValid(claimant->relid))
-		other = psprintf("foreign table \"%s.%s\"", get_namespace_name(get_rel_namespace(claimant->relid)),
+		other = psprintf("foreign table \"%s.%s\"",
+						 get_namespace_name(get_rel_namespace(claimant->relid)),
 						 get_rel_name(claimant->relid));
 	else
 		other = psprintf("a foreign table of server \"%s\"", row->server);
@@ -225,9 +227,12 @@ other_tables_identify(const CleanupTable *table)
 			Claimant	claimant = {lfirst(cell)};
 			const DirectoryRow *row = claimant.row;
 
-			if (row->is_visible && row->kind != DIRECTORY_READ && strcmp(row->directory, lfirst(own)) == 0 &&
-				has_access(table, &claimant) && servers_share_catalog(table->server, &claimant.server) &&
-				(best.row == NULL || (!is_same_name(row->ident, best.row->ident) && !table_exists(&best))))
+			if (row->is_visible && row->kind != DIRECTORY_READ &&
+				strcmp(row->directory, lfirst(own)) == 0 &&
+				has_access(table, &claimant) &&
+				servers_share_catalog(table->server, &claimant.server) &&
+				(best.row == NULL ||
+				 (!is_same_name(row->ident, best.row->ident) && !table_exists(&best))))
 				best = claimant;
 		}
 	}

@@ -49,7 +49,8 @@ ownership_lock(OwnershipLock purpose)
 const char *
 error_text(const ErrorData *error)
 {
-	return error->detail == NULL ? error->message : psprintf("%s: %s", error->message, error->detail);
+	return error->detail == NULL ? error->message :
+		psprintf("%s: %s", error->message, error->detail);
 }
 
 /* Raises an error unless evidence is NULL.  hint may be NULL. */
@@ -221,11 +222,14 @@ find_fork(const CleanupTable *table, MetadataListing listing, int64 claimed_ms)
 	TableHandle latest;
 
 	/* Loaded after the listing, its log has any concurrent commits. */
-	if (catalog->ops->load_table(catalog, lake_current_arena(), options_ident(table->options), NULL, &latest))
+	if (catalog->ops->load_table(catalog, lake_current_arena(), options_ident(table->options), NULL,
+								 &latest))
 		head = metadata_cache_open(catalog->store, &latest, CurrentMemoryContext);
 	head = format_is_same_table(head, table->version) ? head : table->version;
-	head->format->cleanup->mark_history(lake_current_arena(), search.store, head, files, listing.count);
-	search.scratch = AllocSetContextCreate(CurrentMemoryContext, "lake fork search", ALLOCSET_SMALL_SIZES);
+	head->format->cleanup->mark_history(lake_current_arena(), search.store, head, files,
+										listing.count);
+	search.scratch = AllocSetContextCreate(CurrentMemoryContext, "lake fork search",
+										   ALLOCSET_SMALL_SIZES);
 	bytes_map_init(&search.names, lake_current_arena());
 	for (size_t i = 0; i < listing.count; i++)
 		bytes_map_add(&search.names, text_as_bytes(files[i].name), &files[i]);
@@ -245,7 +249,8 @@ find_fork(const CleanupTable *table, MetadataListing listing, int64 claimed_ms)
 	}
 	for (size_t i = listing.count; i-- > 0 && files[i].updated_ms > claimed_ms;)
 	{
-		if (!files[i].is_ancestor && is_by_other_writer(&search, &files[i]) && continues_fork(&search, &files[i]))
+		if (!files[i].is_ancestor && is_by_other_writer(&search, &files[i]) &&
+			continues_fork(&search, &files[i]))
 			return &files[i];
 	}
 	return NULL;
@@ -359,7 +364,8 @@ check_directory(const CleanupTable *table, const char *directory)
 											 table->catalog->format->cleanup->metadata_subdirectory);
 	MetadataListing listing = {0};
 
-	reject(table, ownership_describe_root(table_root_at(arena, table->catalog->store, directory, directory, NULL)),
+	reject(table, ownership_describe_root(table_root_at(arena, table->catalog->store, directory,
+														directory, NULL)),
 		   NULL);
 	if (strcmp(cleanup_table_path(table, subdirectory),
 			   cleanup_table_path(table, table->metadata_directory)) != 0)

@@ -48,8 +48,10 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 		/* An existing table may also be published in another format. */
 		if (table->version != NULL && strcmp(directory, root) == 0)
 			above = location_parent(arena, directory);
-		reject(table, ownership_describe_root(table_root_above(arena, store, above, root, metadata)));
-		reject(table, ownership_describe_root(table_root_below(arena, store, directory, root, metadata)));
+		reject(table, ownership_describe_root(table_root_above(arena, store, above, root,
+															   metadata)));
+		reject(table, ownership_describe_root(table_root_below(arena, store, directory, root,
+															   metadata)));
 	}
 }
 
@@ -68,13 +70,15 @@ placement_check_new(const CleanupTable *table, const char *location)
 								   other_formats[i].mark, other_formats[i].name));
 	}
 	placement_check(table, location, OVERLAP_OWNERS);
-	files = format_list_metadata(table->catalog->format, lake_current_arena(), table->catalog->store,
+	files = format_list_metadata(table->catalog->format, lake_current_arena(),
+								 table->catalog->store,
 								 table->metadata_directory, &count);
 	for (size_t i = 0; i < count; i++)
 	{
 		/* A file catalog handles concurrent creation of a table itself. */
 		if (!catalog_is_path_based(table->catalog) || !files[i].is_file_catalog)
-			reject(table, ownership_find_other_uuid(table->uuid == NULL ? "" : table->uuid, &files[i]));
+			reject(table, ownership_find_other_uuid(table->uuid == NULL ? "" : table->uuid,
+													&files[i]));
 	}
 }
 
@@ -117,7 +121,8 @@ static bool
 has_unrelated_file(const CleanupTable *table, const char *directory, bool allow_own)
 {
 	LakeArena  *arena = lake_current_arena();
-	bool		is_metadata = strcmp(directory, cleanup_table_path(table, table->metadata_directory)) == 0;
+	bool		is_metadata = strcmp(directory,
+									 cleanup_table_path(table, table->metadata_directory)) == 0;
 	LakeListEntry *entries;
 	size_t		count;
 
@@ -137,7 +142,8 @@ has_unrelated_file(const CleanupTable *table, const char *directory, bool allow_
 				return true;
 		}
 		else if (entry->size > 0 && !has_metadata_name(name) &&
-				 !(is_metadata && (pg_str_endswith(name, ".avro") || strcmp(name, "version-hint.text") == 0)) &&
+				 !(is_metadata &&
+				   (pg_str_endswith(name, ".avro") || strcmp(name, "version-hint.text") == 0)) &&
 				 !(allow_own && strstr(name, "lakefdw-") != NULL))
 			return true;
 	}
@@ -167,9 +173,11 @@ placement_check_empty(const CleanupTable *table, const CleanupTable *before)
 					errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
 					errmsg("directory \"%s\" for %s is not empty",
 						   name_from_lake(directory), table->description),
-					is_by_path ? errdetail("Another engine's VACUUM would delete the existing files.") :
+					is_by_path ?
+					errdetail("Another engine's VACUUM would delete the existing files.") :
 					errdetail("Orphan removal would delete the existing files."),
-					is_by_path ? errhint("Choose an empty directory. To query existing Parquet files, map them with format 'parquet'.") :
+					is_by_path ?
+					errhint("Choose an empty directory. To query existing Parquet files, map them with format 'parquet'.") :
 					errhint("Choose an empty directory. Use lake.add_files() to add existing Parquet files to the table."));
 	}
 }

@@ -104,7 +104,8 @@ set_key(ScanKey key, int column, StrategyNumber strategy, RegProcedure function,
 static List *
 scan_index(List *rows, Relation rel, const char *name, int key_count, ScanKey keys)
 {
-	Relation	index = index_open(get_relname_relid(name, RelationGetNamespace(rel)), AccessShareLock);
+	Relation	index = index_open(get_relname_relid(name, RelationGetNamespace(rel)),
+								   AccessShareLock);
 	SnapshotData snapshot = {0};
 	SysScanDesc scan;
 	HeapTuple	tuple;
@@ -306,7 +307,8 @@ cleanup_table_locate(CleanupTable *table)
 	if (!has_metadata_name(location_name(version->metadata_location)))
 		return;
 	if (strcmp(location_name(directory), version->format->cleanup->metadata_subdirectory) == 0 &&
-		strcmp(cleanup_table_path(table, parent), cleanup_table_path(table, version->location)) == 0)
+		strcmp(cleanup_table_path(table, parent),
+			   cleanup_table_path(table, version->location)) == 0)
 		cleanup_table_add(table, parent);
 	cleanup_table_add(table, directory);
 }
@@ -322,7 +324,8 @@ cleanup_table_make(const LakeServerOptions *server, const LakeTableOptions *opti
 	table->options = options;
 	table->catalog = catalog;
 	table->description = options == NULL || options->metadata_location != NULL ? "a lake table" :
-		psprintf("lake table \"%s.%s\"", name_from_lake(options->name_space), name_from_lake(options->table));
+		psprintf("lake table \"%s.%s\"", name_from_lake(options->name_space),
+				 name_from_lake(options->table));
 	if (version == NULL)
 		return table;
 	table->version = version;
@@ -454,7 +457,8 @@ add_named(CleanupTable *table, DirectoryKind kind, bool with_proof)
 		const char *path = cleanup_table_path(table, named->locations[i]);
 
 		if (kind == DIRECTORY_READ || (cleanup_table_find(table, path) == NULL &&
-									   !path_is_below(cleanup_table_path(table, table->version->metadata_location), path)))
+									   !path_is_below(cleanup_table_path(table,
+																		 table->version->metadata_location), path)))
 			add_path(table, path, kind, with_proof);
 	}
 }
@@ -535,7 +539,8 @@ record_options(void *arg)
 		(options->format == NULL || strcmp(options->format, lake_format()->name) != 0))
 		directories_add_path(cleanup_table_make(server, options, mapping->catalog, NULL),
 							 lake_store_canonical(store, lake_current_arena(),
-												  file_pattern_root(lake_current_arena(), options_path(options))),
+												  file_pattern_root(lake_current_arena(),
+																	options_path(options))),
 							 DIRECTORY_READ);
 }
 

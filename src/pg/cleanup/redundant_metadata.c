@@ -74,14 +74,16 @@ find_due_rows(Batch *batch, const LakeTable *head)
 	if (list_length(rows) < MIN_FILES)
 		return;
 	log = head->format->cleanup->metadata_log(arena, head, &length);
-	directory = location_parent(arena, lake_store_new_path(batch->relation->store, arena, head->metadata_location));
+	directory = location_parent(arena,
+								lake_store_new_path(batch->relation->store, arena, head->metadata_location));
 	horizon = deletion_horizon();
 	for (int i = 0; length > 0 && i < list_length(rows) && batch->count < MAX_FILES; i++)
 	{
 		const QueuedFile *file = batch->files[batch->count] = list_nth(rows, i);
 
 		batch->paths[batch->count] = file->path;
-		if (deletion_is_due(&horizon, file) && strcmp(location_parent(arena, file->path), directory) == 0 &&
+		if (deletion_is_due(&horizon, file) &&
+			strcmp(location_parent(arena, file->path), directory) == 0 &&
 			version_number(file->path, PG_INT64_MAX) < version_number(log[0].file, 0))
 			batch->count++;
 	}
@@ -93,7 +95,8 @@ check_other_tables(void *arg)
 {
 	Batch	   *batch = arg;
 
-	batch->is_shared = other_tables_find(cleanup_table_of(batch->relation), OVERLAP_ANY_SNAPSHOT) != NULL;
+	batch->is_shared = other_tables_find(cleanup_table_of(batch->relation),
+										 OVERLAP_ANY_SNAPSHOT) != NULL;
 }
 
 /* Deletes the batch's rows, up to the first that another session has locked. */
@@ -103,7 +106,8 @@ take_rows(Batch *batch)
 	int			taken = 0;
 
 	/* An asynchronous commit is visible before it is durable. */
-	for (; taken < batch->count && extension_table_try_delete(batch->rel, &batch->files[taken]->tuple->t_self); taken++)
+	for (; taken < batch->count &&
+		 extension_table_try_delete(batch->rel, &batch->files[taken]->tuple->t_self); taken++)
 		XLogFlush(TransactionIdGetCommitLSN(HeapTupleHeaderGetXmin(batch->files[taken]->tuple->t_data)));
 	batch->count = taken;
 }

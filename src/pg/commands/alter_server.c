@@ -161,10 +161,10 @@ check_server(Oid server_oid)
 	if (has_foreign_credentials(server_oid))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to change option \"%s\" of server \"%s\"",
-						option, server->servername),
-				 errdetail("The change could send the credentials of other roles to a different host, or use them for a different purpose."),
-				 errhint("Drop their user mappings first, or make the change as a superuser."));
+				errmsg("permission denied to change option \"%s\" of server \"%s\"",
+					   option, server->servername),
+				errdetail("The change could send the credentials of other roles to a different host, or use them for a different purpose."),
+				errhint("Drop their user mappings first, or make the change as a superuser."));
 }
 
 /* Keeps a server unchanged until a new or altered user mapping is visible. */
@@ -182,9 +182,9 @@ check_mapping(Oid mapping_oid)
 	if (option != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("option \"%s\" of server \"%s\" was changed concurrently",
-						option, server->servername),
-				 errhint("Check the server's options before you try again."));
+				errmsg("option \"%s\" of server \"%s\" was changed concurrently",
+					   option, server->servername),
+				errhint("Check the server's options before you try again."));
 }
 
 void

@@ -117,7 +117,8 @@ check_may_run_domains(Relation rel, const LakeColumn *column)
 				errdetail("Reading it evaluates domain constraints as role \"%s\".",
 						  GetUserNameFromId(GetUserId(), false)),
 				is_trusted ? errhint("Run ANALYZE as that role.") :
-				errhint("Make that role the owner of foreign table \"%s\".", RelationGetRelationName(rel)));
+				errhint("Make that role the owner of foreign table \"%s\".",
+						RelationGetRelationName(rel)));
 }
 
 /* Creates the reader, and a converter for each stored column. */
@@ -544,7 +545,8 @@ lakeAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *func,
 		selector_report_unused("ANALYZE");
 	}
 	if (lake->snapshot != NULL && lake->snapshot->total_data_files < 0)
-		lake->table->format->totals(lake_arena_of(CurrentMemoryContext), lake->table, lake->store, lake->snapshot, &files, &rows);
+		lake->table->format->totals(lake_arena_of(CurrentMemoryContext), lake->table, lake->store,
+									lake->snapshot, &files, &rows);
 	size = lake->snapshot == NULL ? 0 : lake->snapshot->total_size;
 	*func = acquire_sample;
 	*total_pages = Min(Max(size, 0) / BLCKSZ + 1, MaxBlockNumber - 1);

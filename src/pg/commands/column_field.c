@@ -248,7 +248,8 @@ column_declared_dimensions(Oid relid, const char *name)
 				ObjectIdGetDatum(relid));
 	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1, &key);
 	while (dimensions == 0 && HeapTupleIsValid(tuple = systable_getnext(scan)))
-		dimensions = column_declared_dimensions(((Form_pg_inherits) GETSTRUCT(tuple))->inhparent, name);
+		dimensions = column_declared_dimensions(((Form_pg_inherits) GETSTRUCT(tuple))->inhparent,
+												name);
 	systable_endscan(scan);
 	relation_close(catalog, AccessShareLock);
 	return dimensions;
@@ -295,7 +296,8 @@ column_lake_field(Oid relid, AttrNumber attnum, const char *path, bool with_defa
 			name_to_lake(pstrdup(NameStr(attribute->attname)));
 	field.type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
 								   attribute->atttypmod,
-								   column_declared_dimensions(relid, NameStr(attribute->attname)), path);
+								   column_declared_dimensions(relid, NameStr(attribute->attname)),
+								   path);
 	if (text_form_names_objects(attribute->atttypid))
 		ereport(NOTICE,
 				errmsg("column \"%s\" stores the names of objects instead of their OIDs", path),

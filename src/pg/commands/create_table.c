@@ -133,7 +133,7 @@ parse_creation_options(Oid relid, CreateRequest *request)
 	if (request->has_options && !request->create_if_missing)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("table creation options require \"create_if_missing\""));
+				errmsg("table creation options require \"create_if_missing\""));
 }
 
 /* ---- the lake table ---- */
@@ -207,8 +207,8 @@ default_location(Catalog *catalog, TableIdent ident)
 	if (location == NULL && !catalog_owns_metadata(catalog))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("cannot create a lake table on a server without a warehouse"),
-				 errhint("Set the server's warehouse option or the table's location option."));
+				errmsg("cannot create a lake table on a server without a warehouse"),
+				errhint("Set the server's warehouse option or the table's location option."));
 	return location;
 }
 
@@ -222,7 +222,7 @@ trim_slashes(LakeArena *arena, const char *location)
 	return lake_strndup(arena, location, len);
 }
 
-/* Set up what is needed to undo the creation until the transaction ends. */
+/* Sets up what is needed to undo the creation until the transaction ends. */
 static CreatedFile *
 begin_creation(Relation rel, const LakeTableOptions *options)
 {
@@ -474,25 +474,26 @@ check_catalog(Oid relid, const CreateRequest *request,
 	if (options->metadata_location != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("options \"create_if_missing\" and \"metadata_location\" are mutually exclusive"));
+				errmsg("options \"create_if_missing\" and \"metadata_location\" are mutually exclusive"));
 	if (!registry_is_writable(options))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("option \"create_if_missing\" cannot be used with format \"%s\"", options->format),
-				 errdetail("Tables of this format are read-only when addressed by their location."));
+				errmsg("option \"create_if_missing\" cannot be used with format \"%s\"",
+					   options->format),
+				errdetail("Tables of this format are read-only when addressed by their location."));
 	if (options->selector.kind != LAKE_SELECT_CURRENT)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("option \"create_if_missing\" cannot be combined with a time travel option"),
-				 errhint("Omit the options snapshot_id, as_of_timestamp and ref."));
+				errmsg("option \"create_if_missing\" cannot be combined with a time travel option"),
+				errhint("Omit the options snapshot_id, as_of_timestamp and ref."));
 	server_check_catalog(GetForeignServer(GetForeignServerIdByRelId(relid)),
 						 server);
 	if (request->location != NULL &&
 		catalog_is_path_based(registry_catalog(server, NULL, NULL)))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-				 errmsg("option \"location\" cannot be specified for a table in a file catalog"),
-				 errdetail("The table's namespace and name determine its location."));
+				errmsg("option \"location\" cannot be specified for a table in a file catalog"),
+				errdetail("The table's namespace and name determine its location."));
 }
 
 const RangeVar *
@@ -545,9 +546,9 @@ create_lake_table(Oid relid)
 		if (!has_columns)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_TABLE_DEFINITION),
-					 errmsg("lake table \"%s.%s\" does not exist and cannot be created without columns",
-							name_from_lake(options.name_space),
-							name_from_lake(options.table)));
+					errmsg("lake table \"%s.%s\" does not exist and cannot be created without columns",
+						   name_from_lake(options.name_space),
+						   name_from_lake(options.table)));
 		create_new_table(rel, &request, &server, &options);
 		pin_note_creation(lake_table_key(&server, &options));
 		/* Another session may have created it first. */

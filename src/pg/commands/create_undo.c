@@ -32,7 +32,7 @@ creation_xact_callback(XactEvent event, void *arg)
 	if (event == XACT_EVENT_PRE_PREPARE && !dlist_is_empty(&created_files))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot PREPARE a transaction that has created lake tables"));
+				errmsg("cannot PREPARE a transaction that has created lake tables"));
 	if (event == XACT_EVENT_ABORT)
 	{
 		dlist_foreach(iter, &created_files)

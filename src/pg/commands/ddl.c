@@ -102,14 +102,16 @@ record_directories(const TableChange *change, bool may_load)
 {
 	if (extension_is_current())
 		(void) directories_record_mapping(change->relid,
-										  check_function_bodies ? change->after.scope.table : NULL, may_load);
+										  check_function_bodies ? change->after.scope.table : NULL,
+										  may_load);
 }
 
 /* Does the command make the foreign table map another lake table? */
 static bool
 is_remapped(const TableChange *change)
 {
-	static const char *const names[] = {"namespace", "table", "metadata_location", "location", "format", "path_map"};
+	static const char *const names[] = {"namespace", "table", "metadata_location", "location",
+	"format", "path_map"};
 	bool		result = false;
 
 	for (int i = 0; i < lengthof(names); i++)
@@ -130,7 +132,8 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 {
 	bool		is_checked = create_lake_table(relid);
 	TableChange *change = ddl_read_change(relid, start);
-	List	   *constraints = is_checked || check_function_bodies ? ddl_new_constraints(change) : NIL;
+	List	   *constraints = is_checked || check_function_bodies ? ddl_new_constraints(change) :
+		NIL;
 	List	   *columns = NIL;
 	bool		imports = change->column_count == 0 && statement->tableElts == NIL &&
 		statement->inhRelations == NIL;
@@ -375,7 +378,8 @@ read_alteration(Oid relid, const Node *statement, CommandId start)
 	{
 		ColumnDefinition *before = &change->before.columns[i];
 
-		if (before->is_stored && ddl_find_subcommand(statement, AT_SetNotNull, before->key.attribute) != NULL &&
+		if (before->is_stored &&
+			ddl_find_subcommand(statement, AT_SetNotNull, before->key.attribute) != NULL &&
 			shares_schema(relid))
 			before->not_null = false;
 	}
@@ -640,7 +644,8 @@ static void
 server_created(const CreateForeignServerStmt *statement)
 {
 	SPI_connect();
-	if (SPI_execute("SELECT FROM pg_catalog.pg_event_trigger_ddl_commands()", true, 0) != SPI_OK_SELECT)
+	if (SPI_execute("SELECT FROM pg_catalog.pg_event_trigger_ddl_commands()", true,
+					0) != SPI_OK_SELECT)
 		elog(ERROR, "could not list the objects of a command");
 	if (SPI_processed > 0 && is_lake_server(get_foreign_server_oid(statement->servername, false)))
 		forget_former_server(statement->servername);
@@ -660,11 +665,13 @@ server_altered(const Node *statement)
 		forget_former_server(rename->newname);
 		extension_table_rename_server("deletion_queue", strVal(rename->object), rename->newname);
 		if (extension_is_current())
-			extension_table_rename_server("table_directories", strVal(rename->object), rename->newname);
+			extension_table_rename_server("table_directories", strVal(rename->object),
+										  rename->newname);
 		commit_intent_rename_server(strVal(rename->object), rename->newname);
 	}
 	else if (IsA(statement, AlterForeignServerStmt))
-		server = get_foreign_server_oid(((const AlterForeignServerStmt *) statement)->servername, true);
+		server = get_foreign_server_oid(((const AlterForeignServerStmt *) statement)->servername,
+										true);
 	else if (IsA(statement, AlterOwnerStmt))
 		server = get_foreign_server_oid(strVal(((const AlterOwnerStmt *) statement)->object), true);
 	if (!OidIsValid(server) || !is_lake_server(server) || !extension_is_current())
@@ -682,7 +689,8 @@ keep_restore_trigger(const AlterTableStmt *alter)
 {
 	AlterTableType type = linitial_node(AlterTableCmd, alter->cmds)->subtype;
 
-	if ((type != AT_DisableTrigAll && type != AT_EnableTrigAll) || alter->relation->schemaname == NULL ||
+	if ((type != AT_DisableTrigAll && type != AT_EnableTrigAll) ||
+		alter->relation->schemaname == NULL ||
 		strcmp(alter->relation->schemaname, "lake") != 0 ||
 		strcmp(alter->relation->relname, "deletion_queue_dump") != 0)
 		return;
@@ -711,7 +719,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 					   "lakefdw_ddl_end"));
 
 	if (IsBinaryUpgrade ||
-		(IsA(trigger->parsetree, CreateStmt) && ((CreateStmt *) trigger->parsetree)->partbound == NULL))
+		(IsA(trigger->parsetree, CreateStmt) &&
+		 ((CreateStmt *) trigger->parsetree)->partbound == NULL))
 		PG_RETURN_NULL();
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
 	if (trigger->tag == CMDTAG_DROP_FOREIGN_TABLE && ActiveSnapshotSet())

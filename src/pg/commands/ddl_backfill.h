@@ -7,7 +7,8 @@
 #include "pg/commands/ddl_definition.h"
 
 /* Returns the statement's subcommand of this type for a column, or NULL. */
-extern const AlterTableCmd *ddl_find_subcommand(const Node *statement, AlterTableType type, const char *column);
+extern const AlterTableCmd *ddl_find_subcommand(const Node *statement, AlterTableType type,
+												const char *column);
 
 /*
  * Returns the expression for a new or newly generated column's value in

@@ -364,7 +364,8 @@ ddl_check_keys(const TableChange *change, List *columns)
 	{
 		const ColumnDefinition *column = lfirst(cell);
 
-		if (ddl_retypes_column(change, column - change->after.columns) || type_is_rowtype(column->type_oid))
+		if (ddl_retypes_column(change, column - change->after.columns) ||
+			type_is_rowtype(column->type_oid))
 		{
 			layout_check_partitioning(change->relid, change->after.scope.table);
 			layout_check_sort_order(change->relid, change->after.scope.table);
@@ -510,7 +511,8 @@ ddl_new_constraints(TableChange *change)
 			constraints = lappend(constraints, lfirst(cell));
 	}
 	change->after.constraints = list_concat(change->after.constraints,
-											bound != NIL ? bound : trusted_bound(rel, TRUSTED_BOUND));
+											bound != NIL ? bound :
+											trusted_bound(rel, TRUSTED_BOUND));
 	table_close(rel, NoLock);
 	return list_concat(constraints, bound);
 }
@@ -563,7 +565,8 @@ uses_changed_column(const TableChange *change, Expr *expression, List *targets)
 		const LakeField *after = change->after.columns[i].field;
 
 		if (after != NULL &&
-			(before == NULL || before->id != after->id || get_tle_by_resno(targets, i + 1) != NULL) &&
+			(before == NULL || before->id != after->id ||
+			 get_tle_by_resno(targets, i + 1) != NULL) &&
 			(uses_all || bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, used)))
 			return true;
 	}
@@ -597,7 +600,8 @@ has_row(Relation rel, Expr *condition, Oid reader)
 
 	lock_check_snapshot(relid);
 	ddl_push_snapshot();
-	desc = CreateQueryDesc(pg_plan_query(query, sql, 0, NULL), sql, GetActiveSnapshot(), InvalidSnapshot,
+	desc = CreateQueryDesc(pg_plan_query(query, sql, 0, NULL), sql, GetActiveSnapshot(),
+						   InvalidSnapshot,
 						   None_Receiver, NULL, NULL, 0);
 	ExecutorStart(desc, 0);
 	compat_executor_run(desc);
@@ -635,7 +639,8 @@ ddl_check_constraints(const TableChange *change, List *constraints, List *target
 	ListCell   *cell;
 
 	/* A lake table that does not exist yet has no rows. */
-	if (after->error != NULL && constraints != NIL && after->error->sqlerrcode != ERRCODE_UNDEFINED_TABLE)
+	if (after->error != NULL && constraints != NIL &&
+		after->error->sqlerrcode != ERRCODE_UNDEFINED_TABLE)
 		ReThrowError(after->error);
 
 	/* The command that completes the repair of a definition will check it. */

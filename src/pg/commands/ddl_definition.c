@@ -241,7 +241,8 @@ count_relatives(Oid relid, bool are_parents)
 
 	ScanKeyInit(&key, are_parents ? Anum_pg_inherits_inhrelid : Anum_pg_inherits_inhparent,
 				BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, are_parents ? InheritsRelidSeqnoIndexId : InheritsParentIndexId,
+	scan = systable_beginscan(catalog,
+							  are_parents ? InheritsRelidSeqnoIndexId : InheritsParentIndexId,
 							  true, GetActiveSnapshot(), 1, &key);
 	while (HeapTupleIsValid(systable_getnext(scan)))
 		count++;
@@ -471,13 +472,16 @@ lock_schema_row(Oid schema)
 	HeapTuple	tuple;
 	bool		is_locked;
 
-	ScanKeyInit(&key, Anum_pg_namespace_oid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(schema));
+	ScanKeyInit(&key, Anum_pg_namespace_oid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(schema));
 	scan = systable_beginscan(catalog, NamespaceOidIndexId, true, NULL, 1, &key);
 	tuple = systable_getnext(scan);
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "could not find tuple for schema %u", schema);
-	result = table_tuple_lock(catalog, &tuple->t_self, scan->snapshot, slot, GetCurrentCommandId(false),
-							  LockTupleKeyShare, LockWaitBlock, TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS, &failure);
+	result = table_tuple_lock(catalog, &tuple->t_self, scan->snapshot, slot,
+							  GetCurrentCommandId(false),
+							  LockTupleKeyShare, LockWaitBlock,
+							  TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS, &failure);
 	is_locked = result == TM_Ok || result == TM_SelfModified;
 
 	/* The caches can lag behind a rename that has just committed. */
@@ -485,7 +489,8 @@ lock_schema_row(Oid schema)
 	{
 		const char *name = NameStr(((Form_pg_namespace) GETSTRUCT(tuple))->nspname);
 
-		is_locked = get_namespace_oid(name, true) == schema && strcmp(get_namespace_name(schema), name) == 0;
+		is_locked = get_namespace_oid(name, true) == schema &&
+			strcmp(get_namespace_name(schema), name) == 0;
 	}
 	ExecDropSingleTupleTableSlot(slot);
 	systable_endscan(scan);

@@ -34,7 +34,8 @@ ddl_notice_drop(CommandId start)
 	{
 		HeapTuple	row = SPI_tuptable->vals[i];
 		bool		is_null;
-		Oid			relid = DatumGetObjectId(SPI_getbinval(row, SPI_tuptable->tupdesc, 1, &is_null));
+		Oid			relid = DatumGetObjectId(SPI_getbinval(row, SPI_tuptable->tupdesc, 1,
+														   &is_null));
 		List	   *options = ddl_read_old_options(relid, start);
 		const char *mode = ddl_get_option(options, "schema_changes");
 
@@ -42,7 +43,8 @@ ddl_notice_drop(CommandId start)
 			ereport(NOTICE,
 					errmsg("dropping foreign table \"%s\" does not drop its lake table",
 						   SPI_getvalue(row, SPI_tuptable->tupdesc, 2)),
-					ddl_get_option(options, "table") == NULL && ddl_get_option(options, "format") != NULL ?
+					ddl_get_option(options, "table") == NULL &&
+					ddl_get_option(options, "format") != NULL ?
 					errhint("To remove the lake table, delete its directory.") :
 					errhint("Use lake.drop_table() to drop the lake table."));
 	}

@@ -154,7 +154,7 @@ list_columns(const LakeTable *table, const LakeSchema *schema, const char *table
 		else
 			ereport(NOTICE,
 					errmsg("skipping column \"%s\" of lake table \"%s\": %s",
-							column->lake_name, table_name, reason));
+						   column->lake_name, table_name, reason));
 	}
 	*count = n;
 	return columns;
@@ -313,9 +313,9 @@ try_import_table(const ImportTarget *target, const Catalog *catalog)
 	else
 		ereport(WARNING,
 				errcode(error->sqlerrcode),
-				 errmsg("skipping lake table \"%s\": %s", target->name,
-						error->message),
-				 error->hint == NULL ? 0 : errhint("%s", error->hint));
+				errmsg("skipping lake table \"%s\": %s", target->name,
+					   error->message),
+				error->hint == NULL ? 0 : errhint("%s", error->hint));
 	MemoryContextDelete(work);
 	return sql;
 }
@@ -342,8 +342,8 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		if (list_member(seen, makeString(option->defname)))
 			ereport(ERROR,
 					errcode(ERRCODE_DUPLICATE_OBJECT),
-					 errmsg("option \"%s\" provided more than once",
-							option->defname));
+					errmsg("option \"%s\" provided more than once",
+						   option->defname));
 		seen = lappend(seen, makeString(option->defname));
 		if (strcmp(option->defname, "suffix") == 0)
 			suffix = defGetString(option);
@@ -354,9 +354,9 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		else
 			ereport(ERROR,
 					errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-					 errmsg("invalid option \"%s\"", option->defname),
-					 errhint("Valid options for IMPORT FOREIGN SCHEMA are %s.",
-							 "as_of_timestamp, ref, snapshot_id, suffix"));
+					errmsg("invalid option \"%s\"", option->defname),
+					errhint("Valid options for IMPORT FOREIGN SCHEMA are %s.",
+							"as_of_timestamp, ref, snapshot_id, suffix"));
 	}
 	options_get_selector(*version, &selector);
 	if (selector.kind == LAKE_SELECT_SNAPSHOT &&
@@ -364,13 +364,13 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		 list_length(stmt->table_list) != 1))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("option \"%s\" requires LIMIT TO with exactly one table",
-						"snapshot_id"),
-				 errdetail("A snapshot id belongs to one table."));
+				errmsg("option \"%s\" requires LIMIT TO with exactly one table",
+					   "snapshot_id"),
+				errdetail("A snapshot id belongs to one table."));
 	if (strlen(suffix) >= NAMEDATALEN - 1)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("suffix \"%s\" is too long", suffix));
+				errmsg("suffix \"%s\" is too long", suffix));
 	return suffix;
 }
 
@@ -422,8 +422,8 @@ list_tables(ImportForeignSchemaStmt *stmt, Catalog *catalog, size_t *count)
 								   &tables, count))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_SCHEMA),
-				 errmsg("namespace \"%s\" does not exist in %s",
-						stmt->remote_schema, name_from_lake(catalog->description)));
+				errmsg("namespace \"%s\" does not exist in %s",
+					   stmt->remote_schema, name_from_lake(catalog->description)));
 	return tables;
 }
 
@@ -498,7 +498,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		{
 			ereport(NOTICE,
 					errmsg("skipping lake table \"%s\": its truncated name conflicts with another table",
-							target.name));
+						   target.name));
 			continue;
 		}
 		sql = try_import_table(&target, catalog);

@@ -77,8 +77,8 @@ default_literal(const LakeField *field, Oid type_oid, int32 typmod)
 	if (error != NULL)
 		ereport(WARNING,
 				errcode(error->sqlerrcode),
-				 errmsg("skipping default of column \"%s\": %s",
-						name_from_lake(field->name), error->message));
+				errmsg("skipping default of column \"%s\": %s",
+					   name_from_lake(field->name), error->message));
 	if (error != NULL || result.is_null)
 		return NULL;
 	return quote_literal_cstr(output_exactly(result.value, type_oid));

@@ -53,7 +53,8 @@ const ConnectionOption connection_options[] = {
 	{"use_server_credentials", MAPPING, "client.use-server-credentials", OPTION_AMBIENT,
 	.excludes = "access_key_id|anonymous"},
 	{"profile", MAPPING, "client.profile-name", .needs = "use_server_credentials"},
-	{"role_arn", MAPPING, "client.assume-role.arn", .needs = "access_key_id|use_server_credentials"},
+	{"role_arn", MAPPING, "client.assume-role.arn",
+	.needs = "access_key_id|use_server_credentials"},
 	{"role_session_name", MAPPING, "client.assume-role.session-name", .needs = "role_arn"},
 	{"external_id", MAPPING, "client.assume-role.external-id", .needs = "role_arn"},
 	{"sts_endpoint", SERVER, "sts.endpoint", OPTION_ENDPOINT},
@@ -141,8 +142,8 @@ require_valid(bool is_valid, const ConnectionOption *option, const char *expecte
 	if (!is_valid)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid value for option \"%s\"", option->name),
-				 errdetail("The value must be %s.", expected));
+				errmsg("invalid value for option \"%s\"", option->name),
+				errdetail("The value must be %s.", expected));
 }
 
 static bool
@@ -166,7 +167,7 @@ boolean_value(const ConnectionOption *option, const char *value)
 	return result;
 }
 
-/* Parse a JSON object.  The parser's own error could quote the text. */
+/* Parses a JSON object.  The parser's own error could quote the text. */
 static Properties *
 object_value(const ConnectionOption *option, const char *value)
 {
@@ -191,7 +192,7 @@ object_value(const ConnectionOption *option, const char *value)
 }
 
 /*
- * Add a property for each header.  Headers that are already set stay, so that
+ * Adds a property for each header.  Headers that are already set stay, so that
  * a user mapping cannot override those of the server.
  */
 static void
@@ -218,7 +219,7 @@ add_headers(Properties *properties, const ConnectionOption *option, const char *
 	}
 }
 
-/* Validate a UTF-8 value, and store it in the form that its property has. */
+/* Validates a UTF-8 value, and stores it in the form that its property has. */
 static void
 add_property(Properties *properties, const ConnectionOption *option, const char *value)
 {
@@ -320,14 +321,14 @@ check_privilege(const ConnectionOption *option, const char *value)
 	if (option->type == OPTION_ENDPOINT && !is_allowed_endpoint(value, false))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to set option \"%s\"", option->name),
-				 errdetail("The URL is not listed in \"%s\".", "lakefdw.allowed_endpoints"),
-				 errhint("A superuser can add it to that parameter, or grant SET on the parameter to allow any URL."));
+				errmsg("permission denied to set option \"%s\"", option->name),
+				errdetail("The URL is not listed in \"%s\".", "lakefdw.allowed_endpoints"),
+				errhint("A superuser can add it to that parameter, or grant SET on the parameter to allow any URL."));
 	if (option->type == OPTION_AMBIENT && boolean_value(option, value) && !superuser())
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to set option \"%s\"", option->name),
-				 errdetail("Only superusers may allow the use of the database server's own credentials."));
+				errmsg("permission denied to set option \"%s\"", option->name),
+				errdetail("Only superusers may allow the use of the database server's own credentials."));
 }
 
 /* A Boolean option that is false counts as not set. */
@@ -338,7 +339,7 @@ is_enabled(const ConnectionOption *option, DefElem *def)
 		boolean_value(option, defGetString(def));
 }
 
-/* Return the first enabled option that is one of names ("a|b|c"), or NULL. */
+/* Returns the first enabled option that is one of names ("a|b|c"), or NULL. */
 static const char *
 find_enabled(List *options, Oid object, const char *names)
 {
@@ -355,7 +356,7 @@ find_enabled(List *options, Oid object, const char *names)
 	return NULL;
 }
 
-/* Reject an option that would have no effect among the others. */
+/* Rejects an option that would have no effect among the others. */
 static void
 check_dependencies(const ConnectionOption *option, List *options)
 {
@@ -364,14 +365,14 @@ check_dependencies(const ConnectionOption *option, List *options)
 	if (conflict != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
-						option->name, conflict));
+				errmsg("options \"%s\" and \"%s\" are mutually exclusive",
+					   option->name, conflict));
 	if (option->needs != NULL &&
 		find_enabled(options, option->object, option->needs) == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("option \"%s\" requires option %s", option->name,
-						options_quote_words(option->needs, " or ")));
+				errmsg("option \"%s\" requires option %s", option->name,
+					   options_quote_words(option->needs, " or ")));
 }
 
 /* Both kinds of key have the same property, but only one of them is secret. */
@@ -384,8 +385,8 @@ check_sse_key(List *options, const char *name, List *server_options, const char 
 		(type == NULL || !options_is_word(types, type)))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("option \"%s\" requires server option \"%s\" to be %s",
-						name, "sse_type", options_quote_words(types, " or ")));
+				errmsg("option \"%s\" requires server option \"%s\" to be %s",
+					   name, "sse_type", options_quote_words(types, " or ")));
 }
 
 /* Without path-style requests, the name of a bucket selects a host. */
@@ -399,10 +400,10 @@ check_virtual_hosts(List *options)
 		!is_allowed_endpoint(endpoint, true))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to set option \"%s\"", "path_style"),
-				 errdetail("The subdomains of the endpoint are not listed in \"%s\".",
-						   "lakefdw.allowed_endpoints"),
-				 errhint("A superuser can put \"*.\" before the host in that parameter."));
+				errmsg("permission denied to set option \"%s\"", "path_style"),
+				errdetail("The subdomains of the endpoint are not listed in \"%s\".",
+						  "lakefdw.allowed_endpoints"),
+				errhint("A superuser can put \"*.\" before the host in that parameter."));
 }
 
 void
@@ -441,9 +442,9 @@ connection_options_check_catalog(List *options, Oid object, const char *catalog)
 			!options_is_word(option->catalogs, catalog))
 			ereport(ERROR,
 					errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-					 errmsg("option \"%s\" is for servers with catalog %s, not \"%s\"",
-							option->name, options_quote_words(option->catalogs, " or "),
-							catalog));
+					errmsg("option \"%s\" is for servers with catalog %s, not \"%s\"",
+						   option->name, options_quote_words(option->catalogs, " or "),
+						   catalog));
 	}
 }
 
@@ -456,7 +457,7 @@ has_user_mapping(Oid server_oid, Oid role)
 								 ObjectIdGetDatum(server_oid));
 }
 
-/* Return the options of the user mapping that applies to a role, if any. */
+/* Returns the options of the user mapping that applies to a role, if any. */
 static List *
 mapping_options(Oid server_oid, Oid role)
 {
@@ -496,9 +497,9 @@ connection_check_mapping(Oid server_oid, Oid role, const char *catalog)
 	if (is_ambient_denied(server, mapping))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("cannot use option \"%s\" with server \"%s\"",
-						connection_ambient_option(mapping), server->servername),
-				 errdetail("The database server's own credentials are used only for foreign servers that a superuser owns."));
+				errmsg("cannot use option \"%s\" with server \"%s\"",
+					   connection_ambient_option(mapping), server->servername),
+				errdetail("The database server's own credentials are used only for foreign servers that a superuser owns."));
 	connection_options_check_catalog(mapping, MAPPING, catalog);
 	check_sse_key(mapping, "sse_customer_key", server->options, "custom");
 }

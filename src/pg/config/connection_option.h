@@ -40,33 +40,33 @@ typedef struct ConnectionOption
 /* All options.  The last entry has a NULL name. */
 extern const ConnectionOption connection_options[];
 
-/* Look up an option of one kind of object; return NULL if it is unknown. */
+/* Looks up an option of one kind of object; returns NULL if it is unknown. */
 extern const ConnectionOption *connection_option_find(const char *name, Oid object);
 
 /* Does the option affect which host receives the server's requests? */
 extern bool connection_option_is_destination(const ConnectionOption *option);
 
 /*
- * Validate the connection options in a list of DefElems, and check that the
+ * Validates the connection options in a list of DefElems, and checks that the
  * current user may set them.  Errors never show the values of a user mapping.
  */
 extern void connection_options_validate(List *options, Oid object);
 
-/* Raise an error if one of the options is meant for another kind of catalog. */
+/* Raises an error if one of the options is meant for another kind of catalog. */
 extern void connection_options_check_catalog(List *options, Oid object,
 											 const char *catalog);
 
-/* Return the user mapping option that enables ambient credentials, or NULL. */
+/* Returns the user mapping option that enables ambient credentials, or NULL. */
 extern const char *connection_ambient_option(List *options);
 
 /*
- * Raise an error if the role's user mapping cannot be used with its server,
+ * Raises an error if the role's user mapping cannot be used with its server,
  * which has this kind of catalog.  The validator sees only one of the two.
  */
 extern void connection_check_mapping(Oid server_oid, Oid role, const char *catalog);
 
 /*
- * Return the properties of a server and of the role's user mapping, or else of
+ * Returns the properties of a server and of the role's user mapping, or else of
  * the PUBLIC mapping, in the current memory context.  A mapping is optional.
  * One that enables ambient credentials is ignored unless a superuser owns the
  * server.

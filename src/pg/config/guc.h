@@ -25,7 +25,7 @@ extern char *lake_as_of;		/* parsed on use; empty if not set */
 extern char *lake_branch;		/* empty means main */
 extern char *lake_wap_id;		/* empty if writes are not staged */
 
-/* Register the parameters and reserve their prefix, at library load. */
+/* Registers the parameters and reserve their prefix, at library load. */
 extern void guc_define(void);
 
 /* Is lakefdw.as_of or lakefdw.branch set? */

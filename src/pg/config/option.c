@@ -47,7 +47,7 @@ check_not_empty(const char *name, const char *value)
 	if (value[0] == '\0')
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("option \"%s\" must not be empty", name));
+				errmsg("option \"%s\" must not be empty", name));
 }
 
 void
@@ -62,7 +62,7 @@ options_check_location(const char *name, const char *value)
 		options_check_file_role(name);
 }
 
-/* Validate a comma-separated list of locations to read from. */
+/* Validates a comma-separated list of locations to read from. */
 static void
 check_location_list(const char *name, const char *value)
 {
@@ -75,7 +75,7 @@ check_location_list(const char *name, const char *value)
 		options_check_file_role(name);
 }
 
-/* Validate a mapping of path prefixes, which can also redirect reads. */
+/* Validates a mapping of path prefixes, which can also redirect reads. */
 static void
 check_path_map(const char *name, const char *value)
 {
@@ -100,10 +100,10 @@ check_field_id(const char *name, const char *value)
 		id < 0 || id > LAKE_MAX_USER_FIELD_ID)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid value for option \"%s\": \"%s\"",
-						name, value),
-				 errhint("A field id is an integer between 0 and %d.",
-						 LAKE_MAX_USER_FIELD_ID));
+				errmsg("invalid value for option \"%s\": \"%s\"",
+					   name, value),
+				errhint("A field id is an integer between 0 and %d.",
+						LAKE_MAX_USER_FIELD_ID));
 }
 
 static void
@@ -128,9 +128,9 @@ options_check_write_role(const char *kind, const char *name)
 	if (!has_privs_of_role(GetUserId(), ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to set %s \"%s\"", kind, name),
-				 errdetail("Only roles with privileges of the \"%s\" role may specify where files are written on the server.",
-						   "pg_write_server_files"));
+				errmsg("permission denied to set %s \"%s\"", kind, name),
+				errdetail("Only roles with privileges of the \"%s\" role may specify where files are written on the server.",
+						  "pg_write_server_files"));
 }
 
 /* Only a new table's location is written to.  Stores confine all others. */
@@ -168,7 +168,7 @@ properties_check(const TableFormat *format, int count, const KeyValue *pairs)
 	PG_END_TRY();
 }
 
-/* Return a jsonb string as a palloc'd UTF-8 string. */
+/* Returns a jsonb string as a palloc'd UTF-8 string. */
 static const char *
 string_of(const JsonbValue *value)
 {
@@ -188,7 +188,7 @@ properties_from_json(Datum properties, int *count)
 	if (!JB_ROOT_IS_OBJECT(json))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("properties must be a JSON object of strings"));
+				errmsg("properties must be a JSON object of strings"));
 	pairs = palloc_array(KeyValue, JB_ROOT_COUNT(json));
 	*count = 0;
 	iterator = JsonbIteratorInit((JsonbContainer *) &json->root);
@@ -197,9 +197,9 @@ properties_from_json(Datum properties, int *count)
 		if (token == WJB_VALUE && value.type != jbvString)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("value of property \"%s\" is not a string",
-							name_from_lake(pairs[*count].key)),
-					 errhint("Quote it, as in {\"commit.retry.num-retries\": \"8\"}."));
+					errmsg("value of property \"%s\" is not a string",
+						   name_from_lake(pairs[*count].key)),
+					errhint("Quote it, as in {\"commit.retry.num-retries\": \"8\"}."));
 		if (token == WJB_KEY)
 			pairs[*count].key = string_of(&value);
 		else if (token == WJB_VALUE)
@@ -248,7 +248,7 @@ static const LakeOption lake_options[] = {
 	{"lake_type", AttributeRelationId, NULL, "variant"},
 };
 
-/* Look up an option of one kind of object; return NULL if it is unknown. */
+/* Looks up an option of one kind of object; returns NULL if it is unknown. */
 static const LakeOption *
 lookup_option(const char *name, Oid catalog)
 {
@@ -294,7 +294,7 @@ near_match_consider(NearMatch *match, const char *candidate)
 	}
 }
 
-/* Report an unknown option; suggest a similar name or list the valid ones. */
+/* Reports an unknown option; suggest a similar name or list the valid ones. */
 static pg_noinline void
 throw_unknown_option(const char *name, Oid catalog)
 {
@@ -321,20 +321,20 @@ throw_unknown_option(const char *name, Oid catalog)
 	}
 	ereport(ERROR,
 			errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-			 errmsg("invalid option \"%s\"", name),
-			 connection_option_find(name, ForeignServerRelationId) != NULL ?
-			 errhint("Set this option on the server.") :
-			 connection_option_find(name, UserMappingRelationId) != NULL ?
-			 errhint("Set this option in a user mapping.") :
-			 match.best != NULL ?
-			 errhint("Perhaps you meant the option \"%s\".", match.best) :
-			 has_many ? 0 :
-			 valid.len > 0 ?
-			 errhint("Valid options in this context are: %s.", valid.data) :
-			 errhint("There are no valid options in this context."));
+			errmsg("invalid option \"%s\"", name),
+			connection_option_find(name, ForeignServerRelationId) != NULL ?
+			errhint("Set this option on the server.") :
+			connection_option_find(name, UserMappingRelationId) != NULL ?
+			errhint("Set this option in a user mapping.") :
+			match.best != NULL ?
+			errhint("Perhaps you meant the option \"%s\".", match.best) :
+			has_many ? 0 :
+			valid.len > 0 ?
+			errhint("Valid options in this context are: %s.", valid.data) :
+			errhint("There are no valid options in this context."));
 }
 
-/* Validate the name and value of a single option. */
+/* Validates the name and value of a single option. */
 static void
 check_option(const DefElem *def, Oid catalog)
 {
@@ -372,8 +372,8 @@ options_get_selector(List *options, LakeSelector *selector)
 		if (first >= 0)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
-							names[first], names[i]));
+					errmsg("options \"%s\" and \"%s\" are mutually exclusive",
+						   names[first], names[i]));
 		first = i;
 	}
 	if (first == 0)
@@ -387,7 +387,7 @@ options_get_selector(List *options, LakeSelector *selector)
 	}
 }
 
-/* Validate the combination of options of a table that is addressed by path. */
+/* Validates the combination of options of a table that is addressed by path. */
 static void
 check_path_options(List *options)
 {
@@ -400,14 +400,14 @@ check_path_options(List *options)
 		if (options_find(options, excluded[i]) != NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
-					 errmsg("options \"%s\" and \"%s\" are mutually exclusive",
-							"format", excluded[i]),
-					 errdetail("Option \"format\" is for tables that are addressed by their location."));
+					errmsg("options \"%s\" and \"%s\" are mutually exclusive",
+						   "format", excluded[i]),
+					errdetail("Option \"format\" is for tables that are addressed by their location."));
 	}
 	if (options_find(options, "location") == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("option \"format\" requires option \"location\""));
+				errmsg("option \"format\" requires option \"location\""));
 }
 
 void
@@ -432,7 +432,7 @@ options_validate(List *options, Oid catalog)
 	if (options_find(options, "read_optimized") != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("option \"read_optimized\" requires option \"format\""));
+				errmsg("option \"read_optimized\" requires option \"format\""));
 
 	/* Not an error, because dumps of version 0.4.0 can have this combination. */
 	if (options_find(options, "metadata_location") != NULL &&
@@ -447,9 +447,9 @@ options_validate(List *options, Oid catalog)
 		 options_find(options, "table") == NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				 errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"),
-				 options_find(options, "location") == NULL ? 0 :
-				 errhint("To read the files at that location, add the option \"format\"."));
+				errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"),
+				options_find(options, "location") == NULL ? 0 :
+				errhint("To read the files at that location, add the option \"format\"."));
 }
 
 void

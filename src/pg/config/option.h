@@ -65,39 +65,39 @@ options_path(const LakeTableOptions *options)
 	return options->location != NULL ? options->location : options->metadata_location;
 }
 
-/* Return the table's path or qualified name, for display. */
+/* Returns the table's path or qualified name, for display. */
 extern const char *options_table_name(const LakeTableOptions *options);
 
-/* Validate a location to read from, and the privilege to name it. */
+/* Validates a location to read from, and the privilege to name it. */
 extern void options_check_location(const char *name, const char *value);
 
 /*
- * Validate the options of an object of the given system catalog, apart from the
+ * Validates the options of an object of the given system catalog, apart from the
  * checks that registry_validate_server() makes.
  */
 extern void options_validate(List *options, Oid catalog);
 
-/* Fetch the options of a foreign server, for use by the current user. */
+/* Fetches the options of a foreign server, for use by the current user. */
 extern void options_get_server(Oid server_oid, LakeServerOptions *options);
 
-/* Fetch the options of a foreign table. */
+/* Fetches the options of a foreign table. */
 extern void options_get_table(Oid relid, LakeTableOptions *options);
 
 /*
- * Build a selector from the option snapshot_id, as_of_timestamp or ref.
+ * Builds a selector from the option snapshot_id, as_of_timestamp or ref.
  * Raises an error if more than one is set or if the value is invalid.
  */
 extern void options_get_selector(List *options, LakeSelector *selector);
 
 /*
- * Convert a jsonb object to a palloc'd array of properties,
- * and set *count to the number of pairs.  Raises an error unless the argument
+ * Converts a jsonb object to a palloc'd array of properties,
+ * and sets *count to the number of pairs.  Raises an error unless the argument
  * is an object whose values are all strings.
  */
 extern KeyValue *properties_from_json(Datum properties, int *count);
 
 /*
- * Raise 42501 unless the current user may choose a local directory for a table,
+ * Raises 42501 unless the current user may choose a local directory for a table,
  * where other tables' files might be.  kind is "option" or "property".
  */
 extern void options_check_write_role(const char *kind, const char *name);
@@ -110,14 +110,14 @@ extern void options_check_write_role(const char *kind, const char *name);
 extern void properties_check(const TableFormat *format, int count,
 							 const KeyValue *pairs);
 
-/* Fetch a column's options.  *field_id is -1 if that option is not set. */
+/* Fetches a column's options.  *field_id is -1 if that option is not set. */
 extern void options_get_column(Oid relid, AttrNumber attnum,
 							   const char **column_name, int32 *field_id);
 
-/* Extract foreign table options from a list of DefElems. */
+/* Extracts foreign table options from a list of DefElems. */
 extern void options_parse_table(List *list, LakeTableOptions *options);
 
-/* Extract column options from a list; *field_id is -1 if it is not set. */
+/* Extracts column options from a list; *field_id is -1 if it is not set. */
 extern void options_parse_column(List *list, const char **column_name,
 								 int32 *field_id);
 
@@ -129,14 +129,14 @@ typedef struct NearMatch
 	int			distance;		/* its edit distance */
 } NearMatch;
 
-/* Start a search for names similar to wanted, which is not copied. */
+/* Starts a search for names similar to wanted, which is not copied. */
 extern void near_match_init(NearMatch *match, const char *wanted);
 
-/* Remember candidate, without copying it, if it is the best match so far. */
+/* Remembers candidate, without copying it, if it is the best match so far. */
 extern void near_match_consider(NearMatch *match, const char *candidate);
 
 /*
- * Add each location of a comma-separated list to the allowed locations in
+ * Adds each location of a comma-separated list to the allowed locations in
  * rules, allocating in arena.  Throws INVALID for a malformed location.
  */
 extern void options_allow_list(LakeArena *arena, LakePathRules *rules,

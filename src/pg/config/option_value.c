@@ -67,8 +67,8 @@ options_check_word(const char *name, const char *value, const char *words)
 	if (!options_is_word(words, value))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid value for option \"%s\": \"%s\"", name, value),
-				 errhint("Valid values are %s.", options_quote_words(words, ", ")));
+				errmsg("invalid value for option \"%s\": \"%s\"", name, value),
+				errhint("Valid values are %s.", options_quote_words(words, ", ")));
 }
 
 void
@@ -77,7 +77,7 @@ options_check_file_role(const char *name)
 	if (!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to set option \"%s\"", name),
-				 errdetail("Only roles with privileges of the \"%s\" role may specify files on the server.",
-						   "pg_read_server_files"));
+				errmsg("permission denied to set option \"%s\"", name),
+				errdetail("Only roles with privileges of the \"%s\" role may specify files on the server.",
+						  "pg_read_server_files"));
 }

@@ -6,21 +6,21 @@
 
 #include "nodes/pg_list.h"
 
-/* Return an option's value in UTF-8, or NULL if no DefElem has that name. */
+/* Returns an option's value in UTF-8, or NULL if no DefElem has that name. */
 extern const char *options_find(List *options, const char *name);
 
-/* Raise 22023 unless value is one of words, which have the form "a|b|c". */
+/* Raises 22023 unless value is one of words, which have the form "a|b|c". */
 extern void options_check_word(const char *name, const char *value,
 							   const char *words);
 
 /* Is value one of words, which have the form "a|b|c" or are NULL? */
 extern bool options_is_word(const char *words, const char *value);
 
-/* Format "a|b|c" as a palloc'd list of quoted words, for a message. */
+/* Formats "a|b|c" as a palloc'd list of quoted words, for a message. */
 extern char *options_quote_words(const char *words, const char *separator);
 
 /*
- * Raise 42501 unless the current user may set an option that names a local
+ * Raises 42501 unless the current user may set an option that names a local
  * file.  As in file_fdw, that requires pg_read_server_files.
  */
 extern void options_check_file_role(const char *name);

@@ -109,7 +109,8 @@ static bool
 source_may_apply(SettingUse *use)
 {
 	return compat_setting_source(use->name) != PGC_S_DATABASE ||
-		may_apply(GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba, ObjectIdGetDatum(MyDatabaseId)), use);
+		may_apply(GetSysCacheOid1(DATABASEOID, Anum_pg_database_datdba,
+								  ObjectIdGetDatum(MyDatabaseId)), use);
 }
 
 /*

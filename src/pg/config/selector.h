@@ -8,17 +8,17 @@
 
 #include "table/format.h"
 
-/* Select the version as of a time.  Raises an error if it is infinite. */
+/* Selects the version as of a time.  Raises an error if it is infinite. */
 extern void selector_set_time(LakeSelector *selector, TimestampTz time);
 
 /*
- * Select the version as of a time given as text: a timestamptz literal,
+ * Selects the version as of a time given as text: a timestamptz literal,
  * interpreted in the session's time zone, or milliseconds since 1970.  Raises
  * an error if the time is invalid, ambiguous or out of range.
  */
 extern void selector_parse_time(LakeSelector *selector, const char *text);
 
-/* Select a snapshot by ID.  Raises an error if text is not a valid bigint. */
+/* Selects a snapshot by ID.  Raises an error if text is not a valid bigint. */
 extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
 
 /*
@@ -28,7 +28,7 @@ extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
 extern void selector_check_setting(Oid relid, const char *name,
 								   const char *value);
 
-/* Apply that check to lakefdw.branch, lakefdw.as_of and lakefdw.wap_id. */
+/* Applies that check to lakefdw.branch, lakefdw.as_of and lakefdw.wap_id. */
 extern void selector_check_settings(Oid relid);
 
 /*
@@ -41,7 +41,7 @@ extern void selector_report_unused(const char *command);
 extern bool selector_has_settings(void);
 
 /*
- * Call selector_check_settings(), then fill *selector from lakefdw.branch or
+ * Calls selector_check_settings(), then fills *selector from lakefdw.branch or
  * lakefdw.as_of.  Returns false if neither is set.  A branch name is
  * palloc'd.
  */

@@ -35,7 +35,7 @@ struct DomainCheck
 	void	   *cache;			/* cache for domain_check() */
 };
 
-/* Apply a numeric's precision and scale, provided that no digit is lost. */
+/* Applies a numeric's precision and scale, provided that no digit is lost. */
 static Datum
 coerce_numeric(const Coercion *coercion, Datum value)
 {
@@ -45,27 +45,27 @@ coerce_numeric(const Coercion *coercion, Datum value)
 	if (!DatumGetBool(DirectFunctionCall2(numeric_eq, value, coerced)))
 		ereport(ERROR,
 				errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-				 errmsg("value %s has too many fractional digits for type %s",
-						DatumGetCString(DirectFunctionCall1(numeric_out,
-															value)),
-						format_type_with_typemod(NUMERICOID,
-												 coercion->typmod)));
+				errmsg("value %s has too many fractional digits for type %s",
+					   DatumGetCString(DirectFunctionCall1(numeric_out,
+														   value)),
+					   format_type_with_typemod(NUMERICOID,
+												coercion->typmod)));
 	return coerced;
 }
 
-/* Check the precision of a time or timestamp; both count microseconds. */
+/* Checks the precision of a time or timestamp; both count microseconds. */
 static Datum
 coerce_time(const Coercion *coercion, Datum value)
 {
 	if (DatumGetInt64(value) % coercion->unit != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
-				 errmsg("value has more than %d fractional digits in the seconds field",
-						coercion->typmod));
+				errmsg("value has more than %d fractional digits in the seconds field",
+					   coercion->typmod));
 	return value;
 }
 
-/* Check the length.  Unlike a cast, this does not drop trailing spaces. */
+/* Checks the length.  Unlike a cast, this does not drop trailing spaces. */
 static Datum
 coerce_varchar(const Coercion *coercion, Datum value)
 {
@@ -76,12 +76,12 @@ coerce_varchar(const Coercion *coercion, Datum value)
 							 VARSIZE_ANY_EXHDR(string)) > limit)
 		ereport(ERROR,
 				errcode(ERRCODE_STRING_DATA_RIGHT_TRUNCATION),
-				 errmsg("value too long for type character varying(%d)",
-						limit));
+				errmsg("value too long for type character varying(%d)",
+					   limit));
 	return value;
 }
 
-/* Pad to the declared length; only trailing spaces can be truncated. */
+/* Pads to the declared length; only trailing spaces can be truncated. */
 static Datum
 coerce_bpchar(const Coercion *coercion, Datum value)
 {
@@ -91,7 +91,7 @@ coerce_bpchar(const Coercion *coercion, Datum value)
 							   BoolGetDatum(false));
 }
 
-/* Return the function that enforces typmod, or NULL if none is needed. */
+/* Returns the function that enforces typmod, or NULL if none is needed. */
 static CoerceValue
 find_coercion(const LakeType *type, Oid base, int32 typmod)
 {

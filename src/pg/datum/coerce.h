@@ -10,14 +10,14 @@
 typedef struct Coercion Coercion;
 
 /*
- * Create, in context, the coercion for reading a lake type as the given base
+ * Creates, in context, the coercion for reading a lake type as the given base
  * type and modifier.  Returns NULL if no coercion is needed.
  */
 extern Coercion *coercion_create(MemoryContext context, const LakeType *type,
 								 Oid base, int32 typmod);
 
 /*
- * Coerce count values in place, allocating new Datums in context.  Raises an
+ * Coerces count values in place, allocating new Datums in context.  Raises an
  * error if a value would have to be rounded or truncated.
  */
 extern void coercion_apply(const Coercion *coercion, Datum *values,
@@ -26,10 +26,10 @@ extern void coercion_apply(const Coercion *coercion, Datum *values,
 
 typedef struct DomainCheck DomainCheck;
 
-/* Create, in context, the state for checking a domain's constraints. */
+/* Creates, in context, the state for checking a domain's constraints. */
 extern DomainCheck *domain_check_create(MemoryContext context, Oid domain);
 
-/* Raise an error if any of count values violates a domain constraint. */
+/* Raises an error if any of count values violates a domain constraint. */
 extern void domain_check_apply(DomainCheck *check, const Datum *values,
 							   const bool *nulls, uint32 count);
 

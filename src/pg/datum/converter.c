@@ -16,7 +16,7 @@
 #include "types/vector.h"
 
 /*
- * Discard the Datums cached for the previous dictionary.  dict_id is set
+ * Discards the Datums cached for the previous dictionary.  dict_id is set
  * last, so that an error cannot leave it referring to the wrong entries.
  */
 static void
@@ -24,13 +24,14 @@ change_dictionary(ColumnConverter *converter, const LakeDictionary *dict)
 {
 	converter->dict_id = 0;
 	MemoryContextReset(converter->dict_context);
-	converter->entries = lake_alloc_array(lake_arena_of(converter->dict_context), dict->count, sizeof(Datum));
+	converter->entries = lake_alloc_array(lake_arena_of(converter->dict_context), dict->count,
+										  sizeof(Datum));
 	converter->dict_generation = word_new_generation();
 	converter->dict_id = dict->id;
 }
 
 /*
- * Convert a dictionary-encoded vector to a pass-by-reference type.  Each
+ * Converts a dictionary-encoded vector to a pass-by-reference type.  Each
  * dictionary entry is converted and coerced on first use, and then cached.
  */
 static void
@@ -60,7 +61,8 @@ converter_dictionary_rows(ColumnConverter *converter,
 		{
 			values[i] = converter->make(converter, (const char *) dict->values + code * width);
 			if (converter->coercion != NULL)
-				coercion_apply(converter->coercion, &values[i], &nulls[i], 1, converter->dict_context);
+				coercion_apply(converter->coercion, &values[i], &nulls[i], 1,
+							   converter->dict_context);
 			entries[code] = values[i];
 		}
 		values[i] = entries[code];
@@ -69,7 +71,7 @@ converter_dictionary_rows(ColumnConverter *converter,
 	MemoryContextSwitchTo(caller);
 }
 
-/* Set nulls[] for the selected rows. */
+/* Sets nulls[] for the selected rows. */
 static void
 copy_nulls(const LakeVector *vector, const uint32 *selection, uint32 count,
 		   bool *nulls)

@@ -65,7 +65,7 @@ struct ColumnConverter
 };
 
 /*
- * Mark a row as converted and charge its varlena Datum (0 for NULL) to the
+ * Marks a row as converted and charge its varlena Datum (0 for NULL) to the
  * memory budget.  Returns false if the caller should stop after this row.
  */
 static inline bool
@@ -81,7 +81,7 @@ converter_charge_row(ColumnConverter *converter, Datum value, uint32 row)
 }
 
 /*
- * Convert count selected rows to values[] and nulls[], in selection order.
+ * Converts count selected rows to values[] and nulls[], in selection order.
  *
  * Pass-by-reference Datums are allocated in context, except for dictionary
  * entries, which the converter owns until it sees another dictionary.

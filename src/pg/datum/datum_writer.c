@@ -10,6 +10,6 @@ writer_throw_null(const char *name)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_NOT_NULL_VIOLATION),
-			 errmsg("null value in required column \"%s\" of lake table",
-					name));
+			errmsg("null value in required column \"%s\" of lake table",
+				   name));
 }

@@ -35,11 +35,11 @@ struct DatumWriter
 	struct TextForm *text_form;
 };
 
-/* Report a not-null violation for the named column or field. */
+/* Reports a not-null violation for the named column or field. */
 extern _Noreturn void writer_throw_null(const char *name);
 
 /*
- * Append a Datum or NULL to out.  Raises an error if the value does not fit
+ * Appends a Datum or NULL to out.  Raises an error if the value does not fit
  * the lake type, or is NULL in a required field.
  */
 static inline void

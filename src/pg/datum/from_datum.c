@@ -59,7 +59,7 @@ struct CompositeWriter
 
 /* ---- composites ---- */
 
-/* Extract a composite Datum's attributes into the workspace. */
+/* Extracts a composite Datum's attributes into the workspace. */
 static void
 deform(const CompositeWriter *composite, Datum datum)
 {
@@ -74,7 +74,7 @@ deform(const CompositeWriter *composite, Datum datum)
 					  composite->nulls);
 }
 
-/* Append one field of the most recently deformed row. */
+/* Appends one field of the most recently deformed row. */
 static void
 put_field(const CompositeWriter *composite, int field, VectorBuilder *out)
 {
@@ -92,7 +92,7 @@ put_field(const CompositeWriter *composite, int field, VectorBuilder *out)
 					 is_null, out);
 }
 
-/* Append a composite value as a struct. */
+/* Appends a composite value as a struct. */
 static void
 write_composite(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -104,7 +104,7 @@ write_composite(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 		put_field(composite, i, vector_child(out, i));
 }
 
-/* Create the writer of a struct field; attribute is -1 if undeclared. */
+/* Creates the writer of a struct field; attribute is -1 if undeclared. */
 static DatumWriter *
 field_writer(const CompositeWriter *composite, int attribute,
 			 const LakeField *field, const char *name)
@@ -126,7 +126,7 @@ field_writer(const CompositeWriter *composite, int attribute,
 }
 
 /*
- * Match a composite type's attributes to a struct's fields by name.  Every
+ * Matches a composite type's attributes to a struct's fields by name.  Every
  * attribute must match a different field.
  */
 static CompositeWriter *
@@ -157,9 +157,9 @@ create_composite(const LakeType *type, Oid row_oid, const char *name)
 		if (attributes[field] >= 0)
 			ereport(ERROR,
 					errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					 errmsg("more than one attribute of type %s matches field \"%s\" of column \"%s\"",
-							format_type_be(row_oid),
-							name_from_lake(type->fields[field].name), name));
+					errmsg("more than one attribute of type %s matches field \"%s\" of column \"%s\"",
+						   format_type_be(row_oid),
+						   name_from_lake(type->fields[field].name), name));
 		attributes[field] = i;
 	}
 	for (int i = 0; i < type->field_count; i++)
@@ -194,7 +194,7 @@ typedef struct ArrayElements
 	int			next;
 } ArrayElements;
 
-/* Detoast an array and extract its elements. */
+/* Detoasts an array and extract its elements. */
 static void
 open_array(const ArrayWriter *writer, Datum datum, ArrayElements *elements)
 {
@@ -206,7 +206,7 @@ open_array(const ArrayWriter *writer, Datum datum, ArrayElements *elements)
 					  &elements->nulls, &elements->count);
 }
 
-/* Reject dimensions and lower bounds that the list cannot represent. */
+/* Rejects dimensions and lower bounds that the list cannot represent. */
 static void
 check_shape(const DatumWriter *writer, ArrayType *array)
 {
@@ -217,22 +217,22 @@ check_shape(const DatumWriter *writer, ArrayType *array)
 	if (dimensions != writer->array->dimensions)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot store a %d-dimensional array in column \"%s\"",
-						dimensions, writer->name),
-				 errdetail("The column's lake type requires a %d-dimensional array.",
-						   writer->array->dimensions),
-				 errhint("The dimensions are those declared when the lake column was created, such as two for integer[][]."));
+				errmsg("cannot store a %d-dimensional array in column \"%s\"",
+					   dimensions, writer->name),
+				errdetail("The column's lake type requires a %d-dimensional array.",
+						  writer->array->dimensions),
+				errhint("The dimensions are those declared when the lake column was created, such as two for integer[][]."));
 	for (int i = 0; i < dimensions; i++)
 	{
 		if (ARR_LBOUND(array)[i] != 1)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("lower bound of array in column \"%s\" must be 1, not %d",
-							writer->name, ARR_LBOUND(array)[i]));
+					errmsg("lower bound of array in column \"%s\" must be 1, not %d",
+						   writer->name, ARR_LBOUND(array)[i]));
 	}
 }
 
-/* Append the next slice of the given dimension as a list, recursively. */
+/* Appends the next slice of the given dimension as a list, recursively. */
 static void
 put_list(const ArrayWriter *writer, ArrayElements *elements, int dimension,
 		 VectorBuilder *out)
@@ -256,7 +256,7 @@ put_list(const ArrayWriter *writer, ArrayElements *elements, int dimension,
 	}
 }
 
-/* Append an array as a list. */
+/* Appends an array as a list. */
 static void
 write_array(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -270,7 +270,7 @@ write_array(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 		put_list(writer->array, &elements, 0, out);
 }
 
-/* Append an array of (key, value) composites as a map. */
+/* Appends an array of (key, value) composites as a map. */
 static void
 write_map(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -299,7 +299,7 @@ is_element_required(const LakeType *list, int dimensions)
 	return list->fields[0].required;
 }
 
-/* Set up a writer from an array type to a list or map. */
+/* Sets up a writer from an array type to a list or map. */
 static void
 datum_writer_init_array(DatumWriter *writer, Oid array_oid, int32 typmod)
 {
@@ -410,9 +410,9 @@ throw_not_writable(const LakeType *type, Oid type_oid, int32 typmod,
 
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot write column \"%s\" of type %s as lake type %s",
-					name, format_type_with_typemod(type_oid, typmod),
-					name_from_lake(lake_type_text(arena, type))));
+			errmsg("cannot write column \"%s\" of type %s as lake type %s",
+				   name, format_type_with_typemod(type_oid, typmod),
+				   name_from_lake(lake_type_text(arena, type))));
 }
 
 DatumWriter *
@@ -428,8 +428,8 @@ datum_writer_create(const LakeType *type, bool required, Oid type_oid,
 		(type->kind == LAKE_STRING || type->kind == LAKE_VARIANT || lake_type_is_nested(type)))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("column \"%s\" cannot be written in a database with encoding SQL_ASCII",
-						name));
+				errmsg("column \"%s\" cannot be written in a database with encoding SQL_ASCII",
+					   name));
 	writer->type = type;
 	writer->required = required;
 	writer->name = pstrdup(name);

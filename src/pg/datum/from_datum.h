@@ -17,7 +17,7 @@ extern const LakeType *row_writer_declared_type(const LakeType *type,
 												Oid type_oid);
 
 /*
- * Create a writer from a PostgreSQL type to a lake type, in the current
+ * Creates a writer from a PostgreSQL type to a lake type, in the current
  * memory context.  type must outlive the writer; name is copied for use in
  * messages.  Raises an error if the conversion is not supported.
  */

@@ -43,7 +43,7 @@ detoast_packed(Datum datum)
 
 /* ---- errors ---- */
 
-/* Format a lake type for a message. */
+/* Formats a lake type for a message. */
 static const char *
 type_text(const LakeType *type)
 {
@@ -57,8 +57,8 @@ writer_throw_range(const char *name, const LakeType *type, const char *value)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-			 errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
-					value, name, type_text(type)));
+			errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
+				   value, name, type_text(type)));
 }
 
 static pg_noinline void
@@ -66,8 +66,8 @@ throw_datetime(const DatumWriter *writer, const char *value)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_DATETIME_FIELD_OVERFLOW),
-			 errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
-					value, writer->name, type_text(writer->type)));
+			errmsg("value %s in column \"%s\" cannot be represented in lake type %s",
+				   value, writer->name, type_text(writer->type)));
 }
 
 static pg_noinline void
@@ -139,7 +139,7 @@ write_int_from_int8(const DatumWriter *writer, Datum datum,
 	writer_put_integer(writer->name, writer->type, DatumGetInt64(datum), out);
 }
 
-/* Accept only whole numbers in the range of int32. */
+/* Accepts only whole numbers in the range of int32. */
 static void
 write_int_from_float8(const DatumWriter *writer, Datum datum,
 					  VectorBuilder *out)
@@ -257,7 +257,7 @@ write_date(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	vector_append_i32(out, date + DAYS_1970_TO_2000);
 }
 
-/* Accept only timestamps that fall on midnight. */
+/* Accepts only timestamps that fall on midnight. */
 static void
 write_date_from_timestamp(const DatumWriter *writer, Datum datum,
 						  VectorBuilder *out)
@@ -282,7 +282,7 @@ write_time(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	vector_append_i64(out, time);
 }
 
-/* Convert to microseconds since 1970, rejecting infinity and overflow. */
+/* Converts to microseconds since 1970, rejecting infinity and overflow. */
 static inline int64
 unix_usecs(const DatumWriter *writer, Timestamp timestamp)
 {
@@ -366,7 +366,7 @@ write_string_from_bytea(const DatumWriter *writer, Datum datum,
 	write_utf8(writer, PointerGetDatum(value), out);
 }
 
-/* Strip trailing spaces, as the cast from char(n) to text does. */
+/* Strips trailing spaces, as the cast from char(n) to text does. */
 static void
 write_bpchar(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
@@ -391,10 +391,10 @@ writer_put_bytes(const char *name, const LakeType *type, LakeBytes bytes,
 	if (type->kind == LAKE_FIXED && bytes.len != (size_t) type->length)
 		ereport(ERROR,
 				errcode(bytes.len > (size_t) type->length ?
-						 ERRCODE_STRING_DATA_RIGHT_TRUNCATION :
-						 ERRCODE_STRING_DATA_LENGTH_MISMATCH),
-				 errmsg("value of %zu bytes in column \"%s\" has the wrong length for lake type %s",
-						bytes.len, name, type_text(type)));
+						ERRCODE_STRING_DATA_RIGHT_TRUNCATION :
+						ERRCODE_STRING_DATA_LENGTH_MISMATCH),
+				errmsg("value of %zu bytes in column \"%s\" has the wrong length for lake type %s",
+					   bytes.len, name, type_text(type)));
 	vector_append_bytes(out, bytes);
 }
 

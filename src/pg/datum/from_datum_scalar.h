@@ -14,31 +14,31 @@
 #include "types/type.h"
 
 /*
- * Set up a writer from the PostgreSQL base type to writer->type.  The pair
+ * Sets up a writer from the PostgreSQL base type to writer->type.  The pair
  * must satisfy typemap_is_writable().
  */
 extern void datum_writer_init_scalar(DatumWriter *writer, Oid base);
 
-/* Report that a number, given as text, does not fit the lake type. */
+/* Reports that a number, given as text, does not fit the lake type. */
 extern _Noreturn void writer_throw_range(const char *name, const LakeType *type,
 										 const char *value);
 
-/* Append a numeric as a decimal, int or long. */
+/* Appends a numeric as a decimal, int or long. */
 extern void writer_put_numeric(const char *name, const LakeType *type,
 							   Numeric numeric, VectorBuilder *out);
 
-/* Append an integer as an int or long. */
+/* Appends an integer as an int or long. */
 extern void writer_put_integer(const char *name, const LakeType *type,
 							   int64 value, VectorBuilder *out);
 
-/* Append a floating-point number as a float or double. */
+/* Appends a floating-point number as a float or double. */
 extern void writer_put_float(const char *name, const LakeType *type,
 							 double value, VectorBuilder *out);
 
-/* Append len bytes of text, converted from the database encoding to UTF-8. */
+/* Appends len bytes of text, converted from the database encoding to UTF-8. */
 extern void writer_put_text(const char *data, int len, VectorBuilder *out);
 
-/* Append a binary or fixed value, checking the length of the latter. */
+/* Appends a binary or fixed value, checking the length of the latter. */
 extern void writer_put_bytes(const char *name, const LakeType *type,
 							 LakeBytes bytes, VectorBuilder *out);
 

@@ -37,7 +37,7 @@ struct JsonWriter
 	JsonbValue *keys;			/* field names, as jsonb strings */
 };
 
-/* Report a JSON value of the wrong kind for the lake type. */
+/* Reports a JSON value of the wrong kind for the lake type. */
 static pg_noinline void
 throw_kind(const JsonWriter *writer, const JsonbValue *json)
 {
@@ -45,12 +45,12 @@ throw_kind(const JsonWriter *writer, const JsonbValue *json)
 
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("cannot convert jsonb %s in column \"%s\" to lake type %s",
-					JsonbTypeName((JsonbValue *) json), writer->name,
-					name_from_lake(lake_type_text(arena, writer->type))));
+			errmsg("cannot convert jsonb %s in column \"%s\" to lake type %s",
+				   JsonbTypeName((JsonbValue *) json), writer->name,
+				   name_from_lake(lake_type_text(arena, writer->type))));
 }
 
-/* Report a JSON string that could not be parsed as the lake type. */
+/* Reports a JSON string that could not be parsed as the lake type. */
 static pg_noinline void
 throw_text(const JsonWriter *writer, const JsonbValue *json)
 {
@@ -58,16 +58,16 @@ throw_text(const JsonWriter *writer, const JsonbValue *json)
 
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_TEXT_REPRESENTATION),
-			 errmsg("invalid value \"%s\" in column \"%s\" for lake type %s",
-					pnstrdup(json->val.string.val, json->val.string.len),
-					writer->name,
-					name_from_lake(lake_type_text(arena, writer->type))));
+			errmsg("invalid value \"%s\" in column \"%s\" for lake type %s",
+				   pnstrdup(json->val.string.val, json->val.string.len),
+				   writer->name,
+				   name_from_lake(lake_type_text(arena, writer->type))));
 }
 
 /* ---- scalars ---- */
 
 /*
- * Append a JSON number.  Floats are rounded to the nearest value, because
+ * Appends a JSON number.  Floats are rounded to the nearest value, because
  * reading produces the shortest decimal that round-trips, not the exact one.
  */
 static void
@@ -107,7 +107,7 @@ is_text(const JsonbValue *json, const char *text)
 		memcmp(json->val.string.val, text, json->val.string.len) == 0;
 }
 
-/* Append NaN or an infinity, which JSON can represent only as a string. */
+/* Appends NaN or an infinity, which JSON can represent only as a string. */
 static void
 put_special_float(const JsonWriter *writer, const JsonbValue *json,
 				  VectorBuilder *out)
@@ -147,7 +147,7 @@ put_time(const JsonWriter *writer, const JsonbValue *json,
 	vector_append_i64(out, usecs);
 }
 
-/* Append an ISO 8601 timestamp, in units of 10^-digits seconds. */
+/* Appends an ISO 8601 timestamp, in units of 10^-digits seconds. */
 static void
 put_timestamp(const JsonWriter *writer, const JsonbValue *json, int digits,
 			  bool zone, VectorBuilder *out)
@@ -172,7 +172,7 @@ put_uuid(const JsonWriter *writer, const JsonbValue *json,
 	vector_append_bytes(out, bytes);
 }
 
-/* Append a binary value given in bytea's hex format. */
+/* Appends a binary value given in bytea's hex format. */
 static void
 put_hex(const JsonWriter *writer, const JsonbValue *json, VectorBuilder *out)
 {
@@ -187,7 +187,7 @@ put_hex(const JsonWriter *writer, const JsonbValue *json, VectorBuilder *out)
 	writer_put_bytes(writer->name, writer->type, bytes, out);
 }
 
-/* Parse a JSON string according to the lake type, and append the value. */
+/* Parses a JSON string according to the lake type, and appends the value. */
 static void
 put_string(const JsonWriter *writer, const JsonbValue *json,
 		   VectorBuilder *out)
@@ -234,7 +234,7 @@ put_string(const JsonWriter *writer, const JsonbValue *json,
 static void put_value(const JsonWriter *writer, const JsonbValue *json,
 					  VectorBuilder *out);
 
-/* Append NULL, or raise an error if the field is required. */
+/* Appends NULL, or raises an error if the field is required. */
 static void
 put_null(const JsonWriter *writer, VectorBuilder *out)
 {
@@ -243,7 +243,7 @@ put_null(const JsonWriter *writer, VectorBuilder *out)
 	vector_append_null(out);
 }
 
-/* Find and report a key of the object that matches no field. */
+/* Finds and reports a key of the object that matches no field. */
 static pg_noinline void
 throw_unknown_key(const JsonWriter *writer, JsonbContainer *object)
 {
@@ -262,15 +262,15 @@ throw_unknown_key(const JsonWriter *writer, JsonbContainer *object)
 		if (!is_known)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("column \"%s\" has no field that matches jsonb key \"%s\"",
-							writer->name,
-							pnstrdup(json.val.string.val,
-									 json.val.string.len)));
+					errmsg("column \"%s\" has no field that matches jsonb key \"%s\"",
+						   writer->name,
+						   pnstrdup(json.val.string.val,
+									json.val.string.len)));
 	}
 	elog(ERROR, "duplicate key in jsonb object of column \"%s\"", writer->name);
 }
 
-/* Append the members of a struct or map entry to the children of out. */
+/* Appends the members of a struct or map entry to the children of out. */
 static void
 put_members(const JsonWriter *writer, JsonbContainer *object,
 			VectorBuilder *out)
@@ -301,7 +301,7 @@ put_members(const JsonWriter *writer, JsonbContainer *object,
 		throw_unknown_key(writer, object);
 }
 
-/* Append a JSON array as a list. */
+/* Appends a JSON array as a list. */
 static void
 put_list(const JsonWriter *writer, JsonbContainer *array, VectorBuilder *out)
 {
@@ -319,7 +319,7 @@ put_list(const JsonWriter *writer, JsonbContainer *array, VectorBuilder *out)
 	}
 }
 
-/* Append a JSON object as a map with string keys. */
+/* Appends a JSON object as a map with string keys. */
 static void
 put_object_map(const JsonWriter *writer, JsonbContainer *object,
 			   VectorBuilder *out)
@@ -338,7 +338,7 @@ put_object_map(const JsonWriter *writer, JsonbContainer *object,
 	}
 }
 
-/* Append an array of {"key", "value"} objects as a map. */
+/* Appends an array of {"key", "value"} objects as a map. */
 static void
 put_entry_map(const JsonWriter *writer, JsonbContainer *array,
 			  VectorBuilder *out)
@@ -359,7 +359,7 @@ put_entry_map(const JsonWriter *writer, JsonbContainer *array,
 	}
 }
 
-/* Append an object or array, checking that it suits the lake type. */
+/* Appends an object or array, checking that it suits the lake type. */
 static void
 put_container(const JsonWriter *writer, const JsonbValue *json,
 			  VectorBuilder *out)
@@ -393,7 +393,7 @@ put_container(const JsonWriter *writer, const JsonbValue *json,
 	}
 }
 
-/* Append a JSON value of any kind. */
+/* Appends a JSON value of any kind. */
 static void
 put_value(const JsonWriter *writer, const JsonbValue *json,
 		  VectorBuilder *out)
@@ -456,7 +456,7 @@ write_json(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 		throw_kind(writer->json, &json);
 }
 
-/* Initialize the writer of a type and, recursively, those of its fields. */
+/* Initializes the writer of a type and, recursively, those of its fields. */
 static void
 init_writer(JsonWriter *writer, const LakeType *type, bool required,
 			const char *name)

@@ -7,7 +7,7 @@
 #include "pg/datum/datum_writer.h"
 
 /*
- * Set up a writer for a jsonb column, allocating in the current memory
+ * Sets up a writer for a jsonb column, allocating in the current memory
  * context.  The writer's type, name and required fields must already be set.
  */
 extern void datum_writer_init_json(DatumWriter *writer);

@@ -29,7 +29,7 @@
 #define HEX_STEP	((Size) 1 << 20)
 #define FEW_PAIRS	1024
 
-/* Store a copy of an ASCII string. */
+/* Stores a copy of an ASCII string. */
 static void
 set_text(JsonbValue *json, const char *text)
 {
@@ -61,7 +61,7 @@ json_set_decimal(JsonbValue *json, LakeInt128 value, int scale)
 	numeric_build128(json->val.numeric, value, scale);
 }
 
-/* Store a float; text is its shortest representation that round-trips. */
+/* Stores a float; text is its shortest representation that round-trips. */
 static void
 set_float(JsonbValue *json, const char *text, double value)
 {
@@ -136,7 +136,8 @@ json_set_bytes(JsonbValue *json, LakeBytes bytes)
 	for (size_t done = 0; done < bytes.len; done += HEX_STEP)
 	{
 		lake_check_interrupts();
-		hex_encode((const char *) bytes.data + done, Min(bytes.len - done, HEX_STEP), hex + 2 + 2 * done);
+		hex_encode((const char *) bytes.data + done, Min(bytes.len - done, HEX_STEP),
+				   hex + 2 + 2 * done);
 	}
 	json->type = jbvString;
 	json->val.string.val = hex;
@@ -152,7 +153,7 @@ json_set_uuid(JsonbValue *json, const uint8 uuid[16])
 	set_text(json, text);
 }
 
-/* Format days since 1970 as YYYY-MM-DD, and return the length. */
+/* Formats days since 1970 as YYYY-MM-DD, and returns the length. */
 static int
 format_date(char *out, size_t size, int64 days)
 {
@@ -165,7 +166,7 @@ format_date(char *out, size_t size, int64 days)
 					(long long) (year < 0 ? -year : year), month, day);
 }
 
-/* Format a time of day, given in units of 10^-digits seconds. */
+/* Formats a time of day, given in units of 10^-digits seconds. */
 static void
 format_time(char *out, size_t size, int64 ticks, int digits)
 {
@@ -224,7 +225,7 @@ json_set_timestamp(JsonbValue *json, int64 ticks, int digits, bool zone)
 	set_text(json, zone ? psprintf("%s+00:00", text) : text);
 }
 
-/* Store a value of one of the types that LakeValue holds as an integer. */
+/* Stores a value of one of the types that LakeValue holds as an integer. */
 static void
 set_integer_value(JsonbValue *json, LakeTypeKind kind, int64 value)
 {

@@ -11,47 +11,47 @@
 #include "types/type.h"
 #include "types/value.h"
 
-/* Store a boolean. */
+/* Stores a boolean. */
 extern void json_set_bool(JsonbValue *json, bool value);
 
-/* Store an integer as a number. */
+/* Stores an integer as a number. */
 extern void json_set_integer(JsonbValue *json, int64 value);
 
-/* Store the number value / 10^scale, where 0 <= scale <= 38. */
+/* Stores the number value / 10^scale, where 0 <= scale <= 38. */
 extern void json_set_decimal(JsonbValue *json, LakeInt128 value, int scale);
 
-/* Store a float as a number, or as a string if it is not finite. */
+/* Stores a float as a number, or as a string if it is not finite. */
 extern void json_set_float(JsonbValue *json, float value);
 
-/* Store a double as a number, or as a string if it is not finite. */
+/* Stores a double as a number, or as a string if it is not finite. */
 extern void json_set_double(JsonbValue *json, double value);
 
 /*
- * Store UTF-8 text in the database encoding.  The result can point into text.
+ * Stores UTF-8 text in the database encoding.  The result can point into text.
  * Raises an error if the text is invalid, contains NUL or is too long.
  */
 extern void json_set_string(JsonbValue *json, LakeBytes text);
 
-/* Store bytes as a hex string.  Throws LIMIT if it is too long for jsonb. */
+/* Stores bytes as a hex string.  Throws LIMIT if it is too long for jsonb. */
 extern void json_set_bytes(JsonbValue *json, LakeBytes bytes);
 
-/* Store a UUID in its standard text form. */
+/* Stores a UUID in its standard text form. */
 extern void json_set_uuid(JsonbValue *json, const uint8 uuid[16]);
 
-/* Store a date, given in days since 1970-01-01. */
+/* Stores a date, given in days since 1970-01-01. */
 extern void json_set_date(JsonbValue *json, int64 days);
 
-/* Store microseconds since midnight.  Throws DATETIME if out of range. */
+/* Stores microseconds since midnight.  Throws DATETIME if out of range. */
 extern void json_set_time(JsonbValue *json, int64 usecs);
 
 /*
- * Store a timestamp, given in microseconds (digits = 6) or nanoseconds
+ * Stores a timestamp, given in microseconds (digits = 6) or nanoseconds
  * (digits = 9) since 1970.  If zone is true, "+00:00" is appended.
  */
 extern void json_set_timestamp(JsonbValue *json, int64 ticks, int digits,
 							   bool zone);
 
-/* Store NULL or a value of any scalar type, using the functions above. */
+/* Stores NULL or a value of any scalar type, using the functions above. */
 extern void json_set_value(JsonbValue *json, const LakeType *type,
 						   const LakeValue *value);
 

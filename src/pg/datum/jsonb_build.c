@@ -92,11 +92,13 @@ append_value(JsonbOutput *out, const JsonbValue *value)
 			return JENTRY_ISNUMERIC;
 		case jbvArray:
 			append_container(out, value,
-							 JB_FARRAY | (value->val.array.rawScalar ? JB_FSCALAR : 0) | value->val.array.nElems,
+							 JB_FARRAY | (value->val.array.rawScalar ? JB_FSCALAR :
+										  0) | value->val.array.nElems,
 							 value->val.array.nElems);
 			return JENTRY_ISCONTAINER;
 		case jbvObject:
-			append_container(out, value, JB_FOBJECT | value->val.object.nPairs, 2 * value->val.object.nPairs);
+			append_container(out, value, JB_FOBJECT | value->val.object.nPairs,
+							 2 * value->val.object.nPairs);
 			return JENTRY_ISCONTAINER;
 		default:
 			elog(ERROR, "unexpected jsonb value type %d", value->type);
@@ -107,7 +109,8 @@ append_value(JsonbOutput *out, const JsonbValue *value)
 Jsonb *
 jsonb_build(const JsonbValue *value, MemoryContext context)
 {
-	JsonbValue	wrapper = {.type = jbvArray,.val.array = {.nElems = 1, .elems = (JsonbValue *) value, .rawScalar = true}};
+	JsonbValue	wrapper = {.type = jbvArray,.val.array = {.nElems = 1,
+	.elems = (JsonbValue *) value, .rawScalar = true}};
 	const JsonbValue *root = IsAJsonbScalar(value) ? &wrapper : value;
 	JsonbOutput out = {.len = VARHDRSZ};
 

@@ -47,7 +47,7 @@ typedef struct Groups
 
 static const int power10[] = {1, 10, 100, 1000, 10000};
 
-/* Append the base-10000 digits of value to groups. */
+/* Appends the base-10000 digits of value to groups. */
 static inline void
 split64(Groups *groups, uint64 value)
 {
@@ -83,7 +83,7 @@ split_odd64(Groups *groups, uint64 value, int odd)
 	}
 }
 
-/* Write groups to dst as a short-form numeric, and return its size. */
+/* Writes groups to dst as a short-form numeric, and returns its size. */
 static inline size_t
 write_numeric(void *dst, const Groups *groups, bool negative, int scale)
 {
@@ -110,7 +110,7 @@ write_numeric(void *dst, const Groups *groups, bool negative, int scale)
 	return size;
 }
 
-/* Assert that numeric_in() produces the same bytes. */
+/* Asserts that numeric_in() produces the same bytes. */
 static void
 assert_equals_server(const void *numeric, LakeInt128 value, int scale)
 {
@@ -190,7 +190,7 @@ typedef struct NumericParts
 	const int16 *digits;
 } NumericParts;
 
-/* Decode a numeric's header.  Returns false for NaN and the infinities. */
+/* Decodes a numeric's header.  Returns false for NaN and the infinities. */
 static inline bool
 numeric_parts(const void *numeric, uint16 *header, NumericParts *parts)
 {
@@ -222,7 +222,7 @@ numeric_parts(const void *numeric, uint16 *header, NumericParts *parts)
 	return true;
 }
 
-/* Append a digit in the given base; false if value * base exceeds 10^38. */
+/* Appends a digit in the given base; false if value * base exceeds 10^38. */
 static bool
 push_digit(LakeInt128 *value, int base, int digit)
 {
@@ -233,7 +233,7 @@ push_digit(LakeInt128 *value, int base, int digit)
 }
 
 /*
- * Compute abs(numeric) * 10^scale, rounded toward zero, and set
+ * Computes abs(numeric) * 10^scale, rounded toward zero, and sets
  * *has_remainder if that is inexact.  Returns false on overflow.
  */
 static bool
@@ -308,7 +308,7 @@ numeric_display_scale(const struct varlena *numeric)
 		header & ~SIGN_MASK;
 }
 
-/* Drop the last 1 to 3 decimal places of a digit.  Constant divisors are faster. */
+/* Drops the last 1 to 3 decimal places of a digit.  Constant divisors are faster. */
 static inline uint32
 drop_places(uint32 digit, int places)
 {

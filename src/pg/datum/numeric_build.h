@@ -13,7 +13,7 @@
 #define NUMERIC_BUILD128_SIZE	32
 
 /*
- * Write value / 10^scale, where 0 <= scale <= 38, to dst as a numeric with a
+ * Writes value / 10^scale, where 0 <= scale <= 38, to dst as a numeric with a
  * four-byte varlena header.  Returns its size in bytes.
  */
 extern size_t numeric_build64(void *dst, int64 value, int scale);
@@ -22,7 +22,7 @@ extern size_t numeric_build64(void *dst, int64 value, int scale);
 extern size_t numeric_build128(void *dst, LakeInt128 value, int scale);
 
 /*
- * Set *value to floor(numeric * 10^scale) and return VALUE_EXACT or
+ * Sets *value to floor(numeric * 10^scale) and returns VALUE_EXACT or
  * VALUE_BETWEEN.  On overflow (beyond about 10^38) and for infinities, return
  * VALUE_BELOW or VALUE_ABOVE instead.  NaN counts as VALUE_ABOVE.
  */
@@ -38,7 +38,7 @@ extern bool numeric_to_scaled64(const struct varlena *numeric, int scale,
 								int64 *value);
 
 /*
- * Return the number of fractional digits that a numeric is displayed with, or -1
+ * Returns the number of fractional digits that a numeric is displayed with, or -1
  * for NaN and the infinities.  The numeric can have a short varlena header.
  */
 extern int	numeric_display_scale(const struct varlena *numeric);

@@ -147,7 +147,8 @@ add_scalar(void *arg, char *token, JsonTokenType type)
 	{
 		value.type = jbvNumeric;
 		value.val.numeric = DatumGetNumeric(DirectFunctionCall3(numeric_in, CStringGetDatum(token),
-																ObjectIdGetDatum(InvalidOid), Int32GetDatum(-1)));
+																ObjectIdGetDatum(InvalidOid),
+																	Int32GetDatum(-1)));
 	}
 	else if (type != JSON_TOKEN_NULL)
 		json_set_bool(&value, type == JSON_TOKEN_TRUE);
@@ -181,9 +182,11 @@ static Datum
 json_input(LakeBytes text, bool is_jsonb, MemoryContext context)
 {
 	JsonbInput	input = {0};
-	JsonSemAction validate = {.array_element_start = check_element, .object_field_start = check_member};
+	JsonSemAction validate = {.array_element_start = check_element,
+		.object_field_start = check_member};
 	JsonSemAction build = {
-		.semstate = &input, .object_start = begin_object, .object_end = end_container, .array_start = begin_array,
+		.semstate = &input, .object_start = begin_object, .object_end = end_container,
+			.array_start = begin_array,
 		.array_end = end_container, .object_field_start = add_key, .scalar = add_scalar
 	};
 	JsonbValue	source;
@@ -192,7 +195,8 @@ json_input(LakeBytes text, bool is_jsonb, MemoryContext context)
 
 	json_set_string(&source, text);
 	len = source.val.string.len;
-	pg_parse_json_or_ereport(compat_json_lexer(source.val.string.val, len, is_jsonb), is_jsonb ? &build : &validate);
+	pg_parse_json_or_ereport(compat_json_lexer(source.val.string.val, len, is_jsonb),
+		is_jsonb ? &build : &validate);
 	if (is_jsonb)
 		return JsonbPGetDatum(jsonb_build(&input.result, context));
 	json = lake_alloc_raw(lake_arena_of(context), VARHDRSZ + len);
@@ -343,14 +347,16 @@ format_value(TextForm *form, Datum value)
 {
 	if (form->type_oid == MONEYOID)
 		return DirectFunctionCall1(numeric_out,
-								   NumericGetDatum(int64_div_fast_to_numeric(DatumGetInt64(value), 2)));
+								   NumericGetDatum(int64_div_fast_to_numeric(DatumGetInt64(value),
+								   	2)));
 	return CStringGetDatum(OutputFunctionCall(&form->output, value));
 }
 
 static void
 write_text_form(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 {
-	char	   *string = DatumGetCString(call_with_settings(format_value, writer->text_form, datum));
+	char	   *string = DatumGetCString(call_with_settings(format_value, writer->text_form,
+		datum));
 
 	writer_put_text(string, (int) strlen(string), out);
 }
@@ -477,13 +483,15 @@ text_form_make(const ColumnConverter *converter, const void *bytes)
 {
 	TextForm   *form = converter->text_form;
 	const LakeBytes string = *(const LakeBytes *) bytes;
-	const bool	is_long_json = string.len > LONG_INPUT && (form->type_oid == JSONBOID || form->type_oid == JSONOID);
+	const bool	is_long_json = string.len > LONG_INPUT &&
+		(form->type_oid == JSONBOID || form->type_oid == JSONOID);
 	volatile	MemoryContext caller = CurrentMemoryContext;
 	volatile Datum value = 0;
 
 	MemoryContextReset(form->scratch);
 	lake_arena_expect(lake_arena_of(caller),
-					  string.len * (string.len > LONG_INPUT && !is_long_json ? LONG_INPUT_EXPANSION : INPUT_EXPANSION));
+					  string.len * (string.len > LONG_INPUT &&
+					  	!is_long_json ? LONG_INPUT_EXPANSION : INPUT_EXPANSION));
 	MemoryContextSwitchTo(form->scratch);
 	PG_TRY();
 	{

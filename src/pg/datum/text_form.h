@@ -8,13 +8,13 @@
 #include "pg/datum/datum_writer.h"
 
 /*
- * Set up the conversion of lake strings to a base type for which
+ * Sets up the conversion of lake strings to a base type for which
  * typemap_uses_text_form() holds.  State is allocated in the current memory
  * context.  A string that the type does not accept raises a data exception.
  */
 extern void converter_init_text_form(ColumnConverter *converter, Oid base, int32 typmod);
 
-/* Set up the inverse of converter_init_text_form(). */
+/* Sets up the inverse of converter_init_text_form(). */
 extern void datum_writer_init_text_form(DatumWriter *writer, Oid base);
 
 /* Do the stored values of this type contain names of database objects or roles? */

@@ -38,7 +38,7 @@ json_rows(ColumnConverter *converter, const LakeVector *vector,
 	}
 }
 
-/* Raise an error unless the lake type can be read as the column's type. */
+/* Raises an error unless the lake type can be read as the column's type. */
 static void
 check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 			   const char *column_name)
@@ -54,17 +54,17 @@ check_readable(const LakeType *type, Oid type_oid, int32 typmod,
 	if (declaration == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("column \"%s\" has lake type %s, which is not supported",
-						column_name, lake_name));
+				errmsg("column \"%s\" has lake type %s, which is not supported",
+					   column_name, lake_name));
 	ereport(ERROR,
 			errcode(ERRCODE_DATATYPE_MISMATCH),
-			 errmsg("cannot read lake type %s as %s in column \"%s\"",
-					lake_name, format_type_with_typemod(type_oid, typmod),
-					column_name),
-			 errhint("Declare the column as %s.", declaration));
+			errmsg("cannot read lake type %s as %s in column \"%s\"",
+				   lake_name, format_type_with_typemod(type_oid, typmod),
+				   column_name),
+			errhint("Declare the column as %s.", declaration));
 }
 
-/* Return the vector layout of a nested type or variant. */
+/* Returns the vector layout of a nested type or variant. */
 static VectorLayout
 nested_layout(const LakeType *type)
 {
@@ -79,7 +79,7 @@ nested_layout(const LakeType *type)
 	}
 }
 
-/* Set up the conversion of a list or map to an array type. */
+/* Sets up the conversion of a list or map to an array type. */
 static void
 converter_init_array(ColumnConverter *converter, MemoryContext context,
 					 Oid array_oid, int32 typmod)
@@ -110,7 +110,7 @@ converter_init_array(ColumnConverter *converter, MemoryContext context,
 	converter->has_resources = array->element->has_resources;
 }
 
-/* Match an attribute to a struct field by name, and create its converter. */
+/* Matches an attribute to a struct field by name, and creates its converter. */
 static void
 init_attribute(ColumnConverter *converter, MemoryContext context,
 			   Form_pg_attribute attribute, Oid row_oid)
@@ -135,7 +135,7 @@ init_attribute(ColumnConverter *converter, MemoryContext context,
 	converter->has_resources |= slot->converter->has_resources;
 }
 
-/* Set up the conversion of a struct to a composite type. */
+/* Sets up the conversion of a struct to a composite type. */
 static void
 converter_init_row(ColumnConverter *converter, MemoryContext context,
 				   Oid row_oid)
@@ -173,8 +173,8 @@ column_converter_create(MemoryContext context, const LakeType *type,
 		 lake_type_is_nested(type)))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("column \"%s\" cannot be read in a database with encoding SQL_ASCII",
-						column_name));
+				errmsg("column \"%s\" cannot be read in a database with encoding SQL_ASCII",
+					   column_name));
 
 	converter->column_name = pstrdup(column_name);
 	converter->type = type;

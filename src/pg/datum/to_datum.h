@@ -8,7 +8,7 @@
 #include "types/type.h"
 
 /*
- * Create, in context, a converter from a lake type to a PostgreSQL type.
+ * Creates, in context, a converter from a lake type to a PostgreSQL type.
  * type must outlive the converter; column_name is copied for use in messages.
  * Raises an error if the conversion is not supported.
  */

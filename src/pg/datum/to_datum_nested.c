@@ -44,14 +44,14 @@ throw_shape(const ColumnConverter *converter, const char *detail)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_ARRAY_SUBSCRIPT_ERROR),
-			 errmsg("cannot convert nested list in column \"%s\" to a multidimensional array",
-					converter->column_name),
-			 errdetail("%s", detail),
-			 errhint("Declare the column as jsonb."));
+			errmsg("cannot convert nested list in column \"%s\" to a multidimensional array",
+				   converter->column_name),
+			errdetail("%s", detail),
+			errhint("Declare the column as jsonb."));
 }
 
 /*
- * Return the length of the inner lists [first, end).  To form an array
+ * Returns the length of the inner lists [first, end).  To form an array
  * dimension, they must be non-null, nonempty and equally long.
  */
 static uint32
@@ -76,7 +76,7 @@ common_length(const ColumnConverter *converter, const LakeVector *lists,
 	return length;
 }
 
-/* Compute the array shape of one non-null row. */
+/* Computes the array shape of one non-null row. */
 static void
 find_shape(const ColumnConverter *converter, const LakeVector *vector,
 		   uint32 row, ArrayShape *shape)
@@ -97,7 +97,7 @@ find_shape(const ColumnConverter *converter, const LakeVector *vector,
 }
 
 /*
- * Return the vector that holds the array elements.  For a map, this is a
+ * Returns the vector that holds the array elements.  For a map, this is a
  * struct vector of keys and values, which is built in *entries.
  */
 static const LakeVector *
@@ -126,7 +126,7 @@ element_vector(const ColumnConverter *converter, const LakeVector *vector,
 }
 
 /*
- * Compute the shapes of the selected rows, until their elements' Datums
+ * Computes the shapes of the selected rows, until their elements' Datums
  * exhaust the memory budget.  Returns the number of rows processed.
  */
 static uint32
@@ -148,7 +148,7 @@ find_shapes(const ColumnConverter *converter, const LakeVector *vector,
 	return count;
 }
 
-/* Return the bytes that an array needs for its non-null elements. */
+/* Returns the bytes that an array needs for its non-null elements. */
 static Size
 elements_size(const ArrayConverter *array, const Datum *values, const bool *nulls,
 			  uint32 count, bool *has_nulls)
@@ -168,7 +168,7 @@ elements_size(const ArrayConverter *array, const Datum *values, const bool *null
 }
 
 /*
- * Build an array from converted elements.  construct_md_array() would neither
+ * Builds an array from converted elements.  construct_md_array() would neither
  * observe the memory budget nor check for interrupts.
  */
 static Datum
@@ -273,7 +273,7 @@ convert_array_rows(ColumnConverter *converter, const LakeVector *vector,
 /* ---- composites ---- */
 
 /*
- * Convert the attributes of the non-null rows listed in present, dividing the
+ * Converts the attributes of the non-null rows listed in present, dividing the
  * memory budget among them.  Returns the number of complete rows.
  */
 static uint32
@@ -298,7 +298,7 @@ convert_attributes(ColumnConverter *converter, const LakeVector *vector,
 	return count;
 }
 
-/* Build a composite Datum from the converted attributes at index. */
+/* Builds a composite Datum from the converted attributes at index. */
 static Datum
 make_row(const RowConverter *row, uint32 index)
 {

@@ -64,7 +64,7 @@ int4_datum(int64 value)
 	return Int32GetDatum((int32) value);
 }
 
-/* Convert days since 1970 to a date, checking the range. */
+/* Converts days since 1970 to a date, checking the range. */
 static inline Datum
 date_datum(int64 days)
 {
@@ -95,7 +95,7 @@ throw_timestamp_range(int64 value, const char *unit)
 			   (long long) value, unit);
 }
 
-/* Convert microseconds since 1970 to a timestamp, checking the range. */
+/* Converts microseconds since 1970 to a timestamp, checking the range. */
 static inline Datum
 timestamp_datum(int64 usecs)
 {
@@ -107,7 +107,7 @@ timestamp_datum(int64 usecs)
 	return TimestampGetDatum(timestamp);
 }
 
-/* Convert nanoseconds since 1970, subject to lakefdw.truncate_nanoseconds. */
+/* Converts nanoseconds since 1970, subject to lakefdw.truncate_nanoseconds. */
 static inline Datum
 timestamp_ns_datum(int64 nanos)
 {
@@ -260,7 +260,7 @@ FIXED_SIZE_ROWS(decimal64, int64, NUMERIC_BUILD64_SIZE, build_decimal64)
 FIXED_SIZE_ROWS(decimal128, LakeInt128, NUMERIC_BUILD128_SIZE, build_decimal128)
 FIXED_SIZE_ROWS(uuid, LakeBytes, UUID_LEN, build_uuid)
 
-/* Return a value's size including the varlena header, checking the limit. */
+/* Returns a value's size including the varlena header, checking the limit. */
 static inline Size
 varlena_size(LakeBytes value)
 {
@@ -284,7 +284,7 @@ build_varlena(void *dst, LakeBytes value)
 		long_copy(VARDATA(dst), value.data, value.len);
 }
 
-/* Copy byte strings to varlenas until the memory budget is exhausted. */
+/* Copies byte strings to varlenas until the memory budget is exhausted. */
 static void
 bytes_rows(ColumnConverter *converter, const LakeVector *vector,
 		   const uint32 *selection, uint32 count, MemoryContext context,
@@ -355,7 +355,7 @@ text_is_plain(LakeBytes text)
 	return true;
 }
 
-/* Validate text in steps that end between two characters. */
+/* Validates text in steps that end between two characters. */
 static pg_noinline void
 validate_text(LakeBytes text)
 {
@@ -400,7 +400,7 @@ text_rows(ColumnConverter *converter, const LakeVector *vector,
 	}
 }
 
-/* Validate one string and convert it to the database encoding. */
+/* Validates one string and converts it to the database encoding. */
 static Datum
 text_make(const ColumnConverter *converter, const void *value)
 {
@@ -418,7 +418,7 @@ text_make(const ColumnConverter *converter, const void *value)
 	return PointerGetDatum(cstring_to_text(converted));
 }
 
-/* Convert rows one at a time; used if the database encoding is not UTF-8. */
+/* Converts rows one at a time; used if the database encoding is not UTF-8. */
 static void
 generic_rows(ColumnConverter *converter, const LakeVector *vector,
 			 const uint32 *selection, uint32 count, MemoryContext context,
@@ -475,7 +475,7 @@ static const ConverterKind converter_kinds[] = {
 	{LAKE_GEOGRAPHY, BYTEAOID, VECTOR_BYTES, bytes_rows, bytes_make},
 };
 
-/* Look up the converter for a pair of types, which must exist. */
+/* Looks up the converter for a pair of types, which must exist. */
 static const ConverterKind *
 find_kind(const LakeType *type, Oid oid)
 {

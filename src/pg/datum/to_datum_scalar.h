@@ -6,11 +6,11 @@
 
 #include "pg/datum/converter.h"
 
-/* Throw ENCODING unless text is valid UTF-8 and contains no NUL. */
+/* Throws ENCODING unless text is valid UTF-8 and contains no NUL. */
 extern void text_check(LakeBytes text);
 
 /*
- * Set up the conversion of converter->type to the PostgreSQL base type.  The
+ * Sets up the conversion of converter->type to the PostgreSQL base type.  The
  * pair must satisfy typemap_is_readable().  context owns the dictionary
  * cache.
  */

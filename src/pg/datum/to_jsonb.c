@@ -31,7 +31,7 @@ struct JsonConverter
 	MemoryContext work;
 };
 
-/* Initialize the converter of a type and, recursively, of its fields. */
+/* Initializes the converter of a type and, recursively, of its fields. */
 static void
 init_converter(JsonConverter *converter, const LakeType *type)
 {
@@ -66,7 +66,7 @@ json_converter_create(MemoryContext context, const LakeType *type)
 	return converter;
 }
 
-/* Convert one scalar.  The type implies the layout, except for decimals. */
+/* Converts one scalar.  The type implies the layout, except for decimals. */
 static void
 set_scalar(const LakeType *type, VectorLayout layout, const void *value,
 		   JsonbValue *json)
@@ -133,7 +133,7 @@ static JsonbValue *push_value(const JsonConverter *converter,
 							  JsonbParseState **state,
 							  JsonbIteratorToken token);
 
-/* Add a struct as an object. */
+/* Adds a struct as an object. */
 static JsonbValue *
 push_struct(const JsonConverter *converter, const LakeVector *vector,
 			uint32 row, JsonbParseState **state)
@@ -148,7 +148,7 @@ push_struct(const JsonConverter *converter, const LakeVector *vector,
 	return jsonb_push(state, WJB_END_OBJECT, NULL);
 }
 
-/* Add a list as an array. */
+/* Adds a list as an array. */
 static JsonbValue *
 push_list(const JsonConverter *converter, const LakeVector *vector,
 		  uint32 row, JsonbParseState **state)
@@ -160,7 +160,7 @@ push_list(const JsonConverter *converter, const LakeVector *vector,
 	return jsonb_push(state, WJB_END_ARRAY, NULL);
 }
 
-/* Add a map with string keys as an object. */
+/* Adds a map with string keys as an object. */
 static JsonbValue *
 push_object_map(const JsonConverter *converter, const LakeVector *vector,
 				uint32 row, JsonbParseState **state)
@@ -182,7 +182,7 @@ push_object_map(const JsonConverter *converter, const LakeVector *vector,
 	return jsonb_push(state, WJB_END_OBJECT, NULL);
 }
 
-/* Add a map as an array of {"key", "value"} objects. */
+/* Adds a map as an array of {"key", "value"} objects. */
 static JsonbValue *
 push_entry_map(const JsonConverter *converter, const LakeVector *vector,
 			   uint32 row, JsonbParseState **state)
@@ -202,7 +202,7 @@ push_entry_map(const JsonConverter *converter, const LakeVector *vector,
 	return jsonb_push(state, WJB_END_ARRAY, NULL);
 }
 
-/* Add a variant, which the reader has already unshredded. */
+/* Adds a variant, which the reader has already unshredded. */
 static JsonbValue *
 push_variant(const LakeVector *vector, uint32 row, JsonbParseState **state,
 			 JsonbIteratorToken token)
@@ -216,7 +216,7 @@ push_variant(const LakeVector *vector, uint32 row, JsonbParseState **state,
 }
 
 /*
- * Add one row of a vector to the jsonb under construction.  token is
+ * Adds one row of a vector to the jsonb under construction.  token is
  * WJB_VALUE within an object, otherwise WJB_ELEM.
  */
 static JsonbValue *
@@ -308,6 +308,7 @@ json_text_converter_create(MemoryContext context, const LakeType *type, const ch
 	converter->layout = lake_type_layout(type);
 	converter->convert = json_text_rows;
 	converter->make = make_json_text;
-	converter->dict_context = AllocSetContextCreate(context, "lake dictionary", ALLOCSET_DEFAULT_SIZES);
+	converter->dict_context = AllocSetContextCreate(context, "lake dictionary",
+													ALLOCSET_DEFAULT_SIZES);
 	return converter;
 }

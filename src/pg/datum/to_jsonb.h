@@ -9,14 +9,14 @@
 #include "types/vector.h"
 
 /*
- * Create a converter in context.  type must be readable as jsonb, according
+ * Creates a converter in context.  type must be readable as jsonb, according
  * to typemap_is_readable(), and must outlive the converter.
  */
 extern JsonConverter *json_converter_create(MemoryContext context,
 											const LakeType *type);
 
 /*
- * Convert a non-null row to a jsonb Datum allocated in context.  Raises an
+ * Converts a non-null row to a jsonb Datum allocated in context.  Raises an
  * error for invalid values.
  */
 extern Datum json_converter_make(JsonConverter *converter,
@@ -24,7 +24,7 @@ extern Datum json_converter_make(JsonConverter *converter,
 								 MemoryContext context);
 
 /*
- * Create, in context, a converter from a primitive type to the text that the
+ * Creates, in context, a converter from a primitive type to the text that the
  * operator ->> returns for it.  type and column_name are borrowed.
  */
 extern ColumnConverter *json_text_converter_create(MemoryContext context, const LakeType *type,

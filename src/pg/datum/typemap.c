@@ -79,7 +79,7 @@ static const struct
 };
 
 /*
- * Return a scalar's default type, or InvalidOid.  Decimals are limited to the
+ * Returns a scalar's default type, or InvalidOid.  Decimals are limited to the
  * 38 digits of a 128-bit integer, although numeric could hold more.
  */
 static Oid
@@ -92,7 +92,7 @@ scalar_oid(const LakeType *type)
 	return scalar_types[type->kind].oid;
 }
 
-/* Encode the type modifier of numeric(precision, scale). */
+/* Encodes the type modifier of numeric(precision, scale). */
 static int32
 numeric_typmod(int precision, int scale)
 {
@@ -122,7 +122,7 @@ is_json(const LakeType *type)
 	return true;
 }
 
-/* Return the element type of a list that defaults to an array, or NULL. */
+/* Returns the element type of a list that defaults to an array, or NULL. */
 static const LakeType *
 array_element(const LakeType *type)
 {
@@ -137,7 +137,7 @@ array_element(const LakeType *type)
 	return element;
 }
 
-/* Format a scalar's default type, followed by suffix. */
+/* Formats a scalar's default type, followed by suffix. */
 static const char *
 scalar_declaration(LakeArena *arena, const LakeType *type, const char *suffix)
 {
@@ -379,9 +379,9 @@ throw_no_lake_type(Oid type_oid, int32 typmod, const char *column_name,
 {
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("type %s of column \"%s\" is not supported in lake tables",
-					format_type_with_typemod(type_oid, typmod), column_name),
-			 errhint("%s", hint));
+			errmsg("type %s of column \"%s\" is not supported in lake tables",
+				   format_type_with_typemod(type_oid, typmod), column_name),
+			errhint("%s", hint));
 }
 
 void
@@ -392,7 +392,7 @@ typemap_check_storable(Oid type_oid, const char *column_name)
 						   "Use text.  PostgreSQL cannot read values of this type back.");
 }
 
-/* Set a decimal's precision and scale, or make it a string if they do not fit. */
+/* Sets a decimal's precision and scale, or makes it a string if they do not fit. */
 static void
 set_decimal(LakeType *type, int32 typmod, const char *column_name)
 {
@@ -413,7 +413,7 @@ set_decimal(LakeType *type, int32 typmod, const char *column_name)
 			errhint("Use numeric(p,s), with p up to 38 and s from 0 to p."));
 }
 
-/* Build a struct's fields from the attributes of a composite type. */
+/* Builds a struct's fields from the attributes of a composite type. */
 static void
 set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 		   const char *column_name)
@@ -440,7 +440,7 @@ set_struct(LakeArena *arena, LakeType *type, Oid row_oid,
 						   "Add at least one attribute to the type.");
 }
 
-/* Return the number of array dimensions that a domain declares, or 0. */
+/* Returns the number of array dimensions that a domain declares, or 0. */
 static int
 domain_dimensions(Oid type_oid)
 {
@@ -530,8 +530,8 @@ struct_throw_no_field(const LakeType *type, const char *column_name,
 
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_COLUMN),
-			 errmsg("column \"%s\" has no field \"%s\", which type %s declares",
-					column_name, attribute, format_type_be(row_oid)),
-			 errdetail("The column's lake type is %s.",
-					   name_from_lake(lake_type_text(arena, type))));
+			errmsg("column \"%s\" has no field \"%s\", which type %s declares",
+				   column_name, attribute, format_type_be(row_oid)),
+			errdetail("The column's lake type is %s.",
+					  name_from_lake(lake_type_text(arena, type))));
 }

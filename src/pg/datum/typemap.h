@@ -11,7 +11,7 @@
 #include "types/type.h"
 
 /*
- * Return the default PostgreSQL type as written in a column definition, such
+ * Returns the default PostgreSQL type as written in a column definition, such
  * as "numeric(9,2)", "bigint[]" or "jsonb".  The string is constant or
  * allocated in arena.  Returns NULL for unknown, and for oversized decimals.
  */
@@ -37,11 +37,11 @@ extern bool typemap_is_readable(const LakeType *type, Oid type_oid,
 extern bool typemap_is_writable(const LakeType *type, Oid type_oid,
 								int32 typmod);
 
-/* Return the first column whose lake type can never be written, or NULL. */
+/* Returns the first column whose lake type can never be written, or NULL. */
 extern const LakeField *typemap_find_unwritable(const LakeSchema *schema);
 
 /*
- * Return the lake type for a column of a new table, allocated in arena.
+ * Returns the lake type for a column of a new table, allocated in arena.
  * dimensions is the declared number of array dimensions, or 0.  A type without
  * an exact counterpart becomes a string, with a notice if it is numeric.
  * Raises an error if the type cannot be stored.
@@ -56,16 +56,16 @@ extern const LakeType *typemap_lake_type(LakeArena *arena, Oid type_oid,
  */
 extern bool typemap_uses_text_form(const LakeType *type, Oid base);
 
-/* Return the OIDs of a type and of all types that it is built from. */
+/* Returns the OIDs of a type and of all types that it is built from. */
 extern List *typemap_contained_types(Oid type_oid);
 
-/* Raise an error if the type contains a pseudo-type or one that accepts no input. */
+/* Raises an error if the type contains a pseudo-type or one that accepts no input. */
 extern void typemap_check_storable(Oid type_oid, const char *column_name);
 
-/* Return a scalar's default type, or InvalidOid, and set *typmod. */
+/* Returns a scalar's default type, or InvalidOid, and sets *typmod. */
 extern Oid	typemap_scalar(const LakeType *type, int32 *typmod);
 
-/* Return the element type of a true array type, otherwise InvalidOid. */
+/* Returns the element type of a true array type, otherwise InvalidOid. */
 extern Oid	typemap_element_oid(Oid array_oid);
 
 /*
@@ -78,13 +78,13 @@ extern const LakeType *typemap_array_element(const LakeType *list,
 											 int *dimensions);
 
 /*
- * Return the index of the struct field that matches an attribute name, or -1.
+ * Returns the index of the struct field that matches an attribute name, or -1.
  * If there is no exact match, a name without uppercase letters matches
  * case-insensitively, provided that the match is unique.
  */
 extern int	struct_field_index(const LakeType *type, const char *attribute);
 
-/* Report that an attribute of type row_oid matches no field of the struct. */
+/* Reports that an attribute of type row_oid matches no field of the struct. */
 extern _Noreturn void struct_throw_no_field(const LakeType *type,
 											const char *column_name, Oid row_oid,
 											const char *attribute);

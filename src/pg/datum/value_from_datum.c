@@ -177,7 +177,7 @@ fit_decimal(const LakeType *type, LakeInt128 scaled, ValueFit fit,
 	return fit;
 }
 
-/* Convert an integer to the decimal's scale, avoiding overflow. */
+/* Converts an integer to the decimal's scale, avoiding overflow. */
 static ValueFit
 decimal_from_integer(const LakeType *type, int64 number, LakeValue *value)
 {
@@ -378,7 +378,7 @@ static const struct
 	{LAKE_BINARY, BYTEAOID, bytes_from_bytea},
 };
 
-/* Return the conversion function for a pair of types, or NULL. */
+/* Returns the conversion function for a pair of types, or NULL. */
 static FromDatum
 find_pair(const LakeType *type, Oid type_oid)
 {

@@ -28,13 +28,13 @@ typedef enum ValueFit
 extern bool value_is_comparable(const LakeType *type, Oid type_oid);
 
 /*
- * Convert a non-null Datum of type type_oid to the lake type.  *value is
+ * Converts a non-null Datum of type type_oid to the lake type.  *value is
  * valid only for VALUE_EXACT and VALUE_BETWEEN.  Bytes are copied into arena.
  */
 extern ValueFit value_from_datum(LakeArena *arena, const LakeType *type,
 								 Oid type_oid, Datum datum, LakeValue *value);
 
-/* Convert to milliseconds since 1970, as used by Iceberg and the stores. */
+/* Converts to milliseconds since 1970, as used by Iceberg and the stores. */
 static inline int64
 timestamp_to_unix_ms(TimestampTz time)
 {

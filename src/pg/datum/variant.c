@@ -26,7 +26,7 @@ typedef struct Variant
 	int			depth;
 } Variant;
 
-/* Read a little-endian two's complement integer of 1 to 16 bytes. */
+/* Reads a little-endian two's complement integer of 1 to 16 bytes. */
 static LakeInt128
 take_int(ByteCursor *cursor, uint32 size)
 {
@@ -40,7 +40,7 @@ take_int(ByteCursor *cursor, uint32 size)
 	return value;
 }
 
-/* Decode a scale byte followed by an unscaled value of size bytes. */
+/* Decodes a scale byte followed by an unscaled value of size bytes. */
 static void
 set_decimal(JsonbValue *json, ByteCursor *cursor, uint32 size)
 {
@@ -61,7 +61,7 @@ take_bytes(ByteCursor *cursor, uint32 len)
 	return bytes;
 }
 
-/* Decode the data that follows the header byte of a primitive. */
+/* Decodes the data that follows the header byte of a primitive. */
 static void
 set_primitive(JsonbValue *json, ByteCursor *cursor, PrimitiveType type)
 {
@@ -132,7 +132,7 @@ set_primitive(JsonbValue *json, ByteCursor *cursor, PrimitiveType type)
 	}
 }
 
-/* Account for size bytes of input, to detect overlapping values. */
+/* Accounts for size bytes of input, to detect overlapping values. */
 static void
 charge(Variant *variant, size_t size)
 {
@@ -142,7 +142,7 @@ charge(Variant *variant, size_t size)
 }
 
 /*
- * Add an object key.  Any number of members can refer to one long key, so apply
+ * Adds an object key.  Any number of members can refer to one long key, so apply
  * jsonb's size limit before the keys are converted and sorted.
  */
 static void
@@ -160,7 +160,7 @@ push_key(Variant *variant, uint32 id)
 
 static JsonbValue *push_value(Variant *variant, LakeBytes value, JsonbIteratorToken token);
 
-/* Decode an object or array. */
+/* Decodes an object or array. */
 static JsonbValue *
 push_container(Variant *variant, LakeBytes value)
 {
@@ -179,7 +179,7 @@ push_container(Variant *variant, LakeBytes value)
 	return jsonb_push(variant->state, container.is_object ? WJB_END_OBJECT : WJB_END_ARRAY, NULL);
 }
 
-/* Decode a primitive or a short string. */
+/* Decodes a primitive or a short string. */
 static JsonbValue *
 push_scalar(Variant *variant, ByteCursor *cursor, BasicType basic,
 			uint8 header, JsonbIteratorToken token)
@@ -196,7 +196,7 @@ push_scalar(Variant *variant, ByteCursor *cursor, BasicType basic,
 		jsonb_push(variant->state, token, json);
 }
 
-/* Decode a value and add it to the jsonb. */
+/* Decodes a value and adds it to the jsonb. */
 static JsonbValue *
 push_value(Variant *variant, LakeBytes value, JsonbIteratorToken token)
 {

@@ -9,7 +9,7 @@
 #include "runtime/runtime.h"
 
 /*
- * Decode a variant (Parquet's VariantEncoding.md) and add it to the jsonb
+ * Decodes a variant (Parquet's VariantEncoding.md) and adds it to the jsonb
  * under construction as token, which is WJB_VALUE or WJB_ELEM.  If *state is
  * NULL, the complete value is returned instead.
  *

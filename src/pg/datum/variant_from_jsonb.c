@@ -24,7 +24,7 @@ typedef struct VariantEncoder
 {
 	const char *column;
 	VariantBuilder builder;
-	LAKE_ARRAY(LakeBytes) keys; /* indexed by field ID */
+	LAKE_ARRAY(LakeBytes) keys;		/* indexed by field ID */
 	BytesMap	key_ids;		/* of uint32 */
 } VariantEncoder;
 

@@ -9,7 +9,7 @@
 #include "types/row_buffer.h"
 
 /*
- * Append a scalar or a jbvBinary container to a vector of variants, using the
+ * Appends a scalar or a jbvBinary container to a vector of variants, using the
  * current memory context as workspace.  Raises an error that names the column
  * if the value would not be read back unchanged.
  */

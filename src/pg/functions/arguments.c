@@ -59,7 +59,7 @@ inspect_check_lake_table(Oid relid)
 	relation_close(rel, NoLock);
 }
 
-/* Lock the table in the first argument, check privileges, return its OID. */
+/* Locks the table in the first argument, checks privileges, returns its OID. */
 static Oid
 checked_relation(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 {
@@ -74,7 +74,7 @@ checked_relation(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 	return relid;
 }
 
-/* Open a table whose metadata is going to be returned. */
+/* Opens a table whose metadata is going to be returned. */
 static LakeRelation *
 open_checked(Oid relid, const LakeOpen *how)
 {
@@ -99,7 +99,7 @@ inspect_open(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 	return open_checked(relid, &how);
 }
 
-/* Read the snapshot, as_of and ref arguments; false if all are NULL. */
+/* Reads the snapshot, as_of and ref arguments; false if all are NULL. */
 static bool
 get_selector(FunctionCallInfo fcinfo, int first, LakeSelector *selector)
 {

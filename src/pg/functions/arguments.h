@@ -23,13 +23,13 @@ typedef enum InspectPrivilege
 extern bool inspect_may_select(Oid relid, InspectPrivilege privilege);
 
 /*
- * Take AccessShareLock on the relation, and raise an error unless it is a
+ * Takes AccessShareLock on the relation, and raises an error unless it is a
  * lakefdw foreign table.
  */
 extern void inspect_check_lake_table(Oid relid);
 
 /*
- * Open the lake table named by the function's first argument, a regclass,
+ * Opens the lake table named by the function's first argument, a regclass,
  * using the metadata pinned for the active snapshot.  Columns are not bound,
  * and the current version is selected regardless of options and parameters.
  *
@@ -48,27 +48,27 @@ extern LakeRelation *inspect_open(FunctionCallInfo fcinfo,
 extern LakeRelation *inspect_open_version(FunctionCallInfo fcinfo,
 										  InspectPrivilege privilege, int first);
 
-/* Convert a UTF-8 string to a text Datum; see name_from_lake() for errors. */
+/* Converts a UTF-8 string to a text Datum; see name_from_lake() for errors. */
 extern Datum inspect_text(const char *text);
 
-/* Convert UTF-8 bytes to a text Datum.  Raises an error for a NUL byte. */
+/* Converts UTF-8 bytes to a text Datum.  Raises an error for a NUL byte. */
 extern Datum inspect_text_bytes(LakeBytes text);
 
-/* Build a composite Datum of the function's result type. */
+/* Builds a composite Datum of the function's result type. */
 extern Datum inspect_row(FunctionCallInfo fcinfo, Datum *values, bool *nulls);
 
-/* Return the ID of the current snapshot of main, or -1 if there is none. */
+/* Returns the ID of the current snapshot of main, or -1 if there is none. */
 extern int64 inspect_current_id(const LakeTable *table);
 
-/* Raise an error if the table has no snapshot with this ID. */
+/* Raises an error if the table has no snapshot with this ID. */
 extern void inspect_check_snapshot(const LakeRelation *relation,
 								   int64 snapshot_id);
 
-/* Convert milliseconds since 1970.  Returns false if out of range. */
+/* Converts milliseconds since 1970.  Returns false if out of range. */
 extern bool inspect_to_time(int64 milliseconds, TimestampTz *time);
 
 /*
- * Convert milliseconds since 1970 to a timestamptz Datum.  If the time is out
+ * Converts milliseconds since 1970 to a timestamptz Datum.  If the time is out
  * of range, raises an error that names the snapshot.
  */
 extern Datum inspect_snapshot_time(int64 milliseconds, int64 snapshot_id);

@@ -39,7 +39,7 @@ change_check_command(const char *function)
 }
 
 /*
- * Write privileges on a foreign table whose options select another branch or
+ * Writes privileges on a foreign table whose options select another branch or
  * an old version must not allow changes to main.  The owner, who could change
  * the options anyway, and roles with MAINTAIN are exempt.
  */
@@ -56,12 +56,12 @@ check_is_main(Oid relid)
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg("permission denied for foreign table %s",
-					get_rel_name(relid)),
-			 errdetail("The foreign table's options select a version other than branch \"main\", so only its owner can change the history."));
+			errmsg("permission denied for foreign table %s",
+				   get_rel_name(relid)),
+			errdetail("The foreign table's options select a version other than branch \"main\", so only its owner can change the history."));
 }
 
-/* Raise an error unless the current user has the required privileges. */
+/* Raises an error unless the current user has the required privileges. */
 static void
 check_privilege(Oid relid, ChangePrivilege privilege)
 {
@@ -73,15 +73,15 @@ check_privilege(Oid relid, ChangePrivilege privilege)
 						 ACLMASK_ALL) != WRITER_PRIVILEGES)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied for foreign table %s",
-						get_rel_name(relid)),
-				 errhint("Changing a table's history requires the INSERT, UPDATE, DELETE, and TRUNCATE privileges."));
+				errmsg("permission denied for foreign table %s",
+					   get_rel_name(relid)),
+				errhint("Changing a table's history requires the INSERT, UPDATE, DELETE, and TRUNCATE privileges."));
 	if (privilege == CHANGE_AS_WRITER)
 		check_is_main(relid);
 }
 
 /*
- * Reject NULL for arguments without a default.  The functions are not STRICT,
+ * Rejects NULL for arguments without a default.  The functions are not STRICT,
  * because a NULL result could be mistaken for success.
  */
 static void
@@ -150,7 +150,7 @@ change_open_ref(FunctionCallInfo fcinfo, const char *function, ChangePrivilege p
 						fcinfo->flinfo->fn_oid);
 }
 
-/* Convert to milliseconds since 1970, rounding up. */
+/* Converts to milliseconds since 1970, rounding up. */
 static int64
 to_milliseconds(TimestampTz time)
 {
@@ -168,7 +168,7 @@ change_get_time(FunctionCallInfo fcinfo, int argument, const char *name)
 	if (TIMESTAMP_NOT_FINITE(time))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"%s\" must be finite", name));
+				errmsg("argument \"%s\" must be finite", name));
 	return to_milliseconds(time);
 }
 

@@ -17,13 +17,13 @@ typedef enum ChangePrivilege
 } ChangePrivilege;
 
 /*
- * Raise an error in a read-only transaction, in parallel mode or during
+ * Raises an error in a read-only transaction, in parallel mode or during
  * recovery.  function is the name to report, such as "lake.drop_tag()".
  */
 extern void change_check_command(const char *function);
 
 /*
- * Lock the foreign table named by the first argument and return its OID.
+ * Locks the foreign table named by the first argument and returns its OID.
  * Raises an error if change_check_command() fails, a required argument is
  * NULL, the relation is not a lake table, or the user lacks the privilege.
  */
@@ -31,7 +31,7 @@ extern Oid	change_check(FunctionCallInfo fcinfo, const char *function,
 						 ChangePrivilege privilege);
 
 /*
- * Call change_check(), then open the table at the head of main with
+ * Calls change_check(), then opens the table at the head of main with
  * history_open(), ready for history_change_add() or property_change_add().
  */
 extern LakeRelation *change_open(FunctionCallInfo fcinfo, const char *function,
@@ -53,21 +53,21 @@ extern LakeRelation *change_open_ref(FunctionCallInfo fcinfo,
 									 const char *function, ChangePrivilege privilege);
 
 /*
- * Return a non-null timestamptz argument in milliseconds since 1970, rounded
+ * Returns a non-null timestamptz argument in milliseconds since 1970, rounded
  * up.  Raises an error that mentions name if the value is infinite.
  */
 extern int64 change_get_time(FunctionCallInfo fcinfo, int argument,
 							 const char *name);
 
-/* Return the current time in milliseconds since 1970, rounded up. */
+/* Returns the current time in milliseconds since 1970, rounded up. */
 extern int64 change_now(void);
 
-/* Return "namespace.table" as a palloc'd string for use in messages. */
+/* Returns "namespace.table" as a palloc'd string for use in messages. */
 extern const char *change_table_name(const LakeRelation *relation);
 
 #define CHANGE_MAX_IDS	5
 
-/* Build a result row of count <= CHANGE_MAX_IDS snapshot IDs; -1 is NULL. */
+/* Builds a result row of count <= CHANGE_MAX_IDS snapshot IDs; -1 is NULL. */
 extern Datum change_result(FunctionCallInfo fcinfo, const int64 *ids,
 						   int count);
 

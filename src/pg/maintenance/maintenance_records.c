@@ -107,8 +107,9 @@ execute(void *arg)
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	SPI_connect();
 	for (uint64 i = run_query(statement, statement->obsolete); i > 0; i--)
-		extension_table_delete(rel, (ItemPointer) DatumGetPointer(SPI_getbinval(SPI_tuptable->vals[i - 1],
-																				SPI_tuptable->tupdesc, 1, &is_null)));
+		extension_table_delete(rel,
+							   (ItemPointer) DatumGetPointer(SPI_getbinval(SPI_tuptable->vals[i - 1],
+																		   SPI_tuptable->tupdesc, 1, &is_null)));
 	if (run_query(statement, statement->new_row) > 0)
 		extension_table_insert(rel, SPI_tuptable->vals[0], 0);
 	for (uint64 i = 0, count = run_query(statement, statement->query); i < count; i++)

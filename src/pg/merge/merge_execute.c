@@ -49,7 +49,8 @@ count_changes(MergeState *merge)
 	int64		total = node->ps.state->es_processed -
 		(counts->inserted + counts->updated + counts->deleted);
 	int64		updated = Min(total, (int64) node->mt_merge_updated - merge->seen_updated);
-	int64		deleted = Min(total - updated, (int64) node->mt_merge_deleted - merge->seen_deleted);
+	int64		deleted = Min(total - updated,
+							  (int64) node->mt_merge_deleted - merge->seen_deleted);
 
 	counts->updated += updated;
 	counts->deleted += deleted;
@@ -140,7 +141,8 @@ init_result(const MergeState *merge, ResultRelInfo *result, DestReceiver *dest)
 {
 	ModifyTableState *node = merge->node;
 	const MergeTarget *target = find_target(merge->plan, result);
-	ExprState  *has_source = ExecInitQual(make_ands_implicit((Expr *) target->has_source), &node->ps);
+	ExprState  *has_source = ExecInitQual(make_ands_implicit((Expr *) target->has_source),
+										  &node->ps);
 	List	   *actions = NIL;
 	ListCell   *cell;
 
@@ -206,7 +208,8 @@ begin_merge(MergeState *merge, QueryDesc *query)
 	merge->node = node;
 	node->operation = CMD_MERGE;
 	node->mt_transition_capture =
-		MakeTransitionCaptureState(root->ri_TrigDesc, RelationGetRelid(root->ri_RelationDesc), CMD_MERGE);
+		MakeTransitionCaptureState(root->ri_TrigDesc, RelationGetRelid(root->ri_RelationDesc),
+								   CMD_MERGE);
 	ExecAssignExprContext(query->estate, &node->ps);
 	init_returning(merge, query);
 	/* Tuple routing makes the same assumption about check options. */

@@ -187,7 +187,8 @@ find_terms(Node *condition, Index target, bool use_target)
 
 	check_stack_depth();
 	if (!is_andclause(condition))
-		return rangeTableEntry_used(condition, target, 0) == use_target ? list_make1(condition) : NIL;
+		return rangeTableEntry_used(condition, target, 0) == use_target ? list_make1(condition) :
+			NIL;
 	foreach(cell, ((BoolExpr *) condition)->args)
 		terms = list_concat(terms, find_terms(lfirst(cell), target, use_target));
 	return terms;
@@ -238,7 +239,8 @@ find_constant(const Query *query, Node *expr)
 	rte = rt_fetch(var->varno, query->rtable);
 	if (rte->rtekind == RTE_VALUES && list_length(rte->values_lists) == 1)
 		return find_constant(query, list_nth(linitial(rte->values_lists), var->varattno - 1));
-	if (rte->rtekind != RTE_SUBQUERY || rte->security_barrier || rte->subquery->setOperations != NULL)
+	if (rte->rtekind != RTE_SUBQUERY || rte->security_barrier ||
+		rte->subquery->setOperations != NULL)
 		return NULL;
 	return find_constant(rte->subquery,
 						 (Node *) get_tle_by_resno(rte->subquery->targetList, var->varattno)->expr);
@@ -257,7 +259,8 @@ add_constant_terms(Query *query, const List *terms)
 	foreach(cell, terms)
 	{
 		OpExpr	   *term = lfirst(cell);
-		Node	   *value = IsA(get_rightop(term), Var) ? find_constant(query, get_rightop(term)) : NULL;
+		Node	   *value = IsA(get_rightop(term), Var) ? find_constant(query, get_rightop(term)) :
+			NULL;
 
 		if (value == NULL || !op_strict(term->opno))
 			continue;
@@ -331,7 +334,8 @@ merge_keys_extract(Query *query)
 	 * fail.
 	 */
 	guards = find_terms(*condition, target, false);
-	is_unguarded = checkExprHasSubLink((Node *) guards) || contain_volatile_functions((Node *) guards);
+	is_unguarded = checkExprHasSubLink((Node *) guards) ||
+		contain_volatile_functions((Node *) guards);
 	foreach(cell, find_key_terms(*condition, target))
 	{
 		OpExpr	   *term = lfirst(cell);
@@ -344,7 +348,8 @@ merge_keys_extract(Query *query)
 		key->opno = term->opno;
 		key->collation = term->inputcollid;
 		key->value_type = exprType(get_rightop(term));
-		key->values = make_values_query(query->rtable, get_rightop(term), is_unguarded ? NIL : guards);
+		key->values = make_values_query(query->rtable, get_rightop(term),
+										is_unguarded ? NIL : guards);
 		keys = lappend(keys, key);
 	}
 	return keys;

@@ -193,7 +193,8 @@ merge_plan(Query *query, const char *source, ParamListInfo params)
 											   NIL : list_nth(node->returningLists, i));
 
 		target->rtindex = list_nth_int(node->resultRelations, i);
-		adapt_to_partition(target, rt_fetch(target->rtindex, plan->statement->rtable)->relid, parent);
+		adapt_to_partition(target, rt_fetch(target->rtindex, plan->statement->rtable)->relid,
+						   parent);
 		plan->targets = lappend(plan->targets, target);
 	}
 	node->returningLists = NIL;

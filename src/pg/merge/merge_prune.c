@@ -141,7 +141,8 @@ static Predicate *
 translate_qual(const ModifyTableState *state, const LakeScan *scan, Expr *qual)
 {
 	const ResultRelInfo *root = state->rootResultRelInfo;
-	PushScope	scope = {lake_current_arena(), scan->relation, root->ri_RangeTableIndex, pushdown_constant};
+	PushScope	scope = {lake_current_arena(), scan->relation, root->ri_RangeTableIndex,
+	pushdown_constant};
 	List	   *quals = map_partition_varattnos(list_make1(qual), scope.varno,
 												scan->node->ss.ss_currentRelation,
 												root->ri_RelationDesc);

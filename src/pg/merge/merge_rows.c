@@ -62,7 +62,8 @@ report_row(MergeRows *rows, const RowAction *action, TupleTableSlot *new_slot)
 		rows->node->mt_merge_deleted += 1;
 	rows->estate->es_processed++;
 	if (rows->result->ri_projectReturning != NULL)
-		(void) rows->dest->receiveSlot(compat_merge_returning(rows->node, rows->result, action->state,
+		(void) rows->dest->receiveSlot(compat_merge_returning(rows->node, rows->result,
+															  action->state,
 															  rows->old_slot, new_slot,
 															  rows->join_slot),
 									   rows->dest);

@@ -25,10 +25,13 @@ static const char *const hints[SERVER_CONFLICT_KINDS] = {
 	[CONFLICT_ADDED_ROWS] = RETRY " Set lakefdw.write_lock to make writers wait.",
 	[CONFLICT_REMOVED_FILE] = RETRY " Set lakefdw.write_lock to make writers wait.",
 	[CONFLICT_DELETED_ROWS] = RETRY " Set lakefdw.write_lock to make writers wait.",
-	[SERVER_CONFLICT_SERIALIZABLE] = RETRY " In REPEATABLE READ, concurrent changes can commit if they do not overlap.",
+	[SERVER_CONFLICT_SERIALIZABLE] =
+	RETRY " In REPEATABLE READ, concurrent changes can commit if they do not overlap.",
 	[SERVER_CONFLICT_LOCKED_ROWS] = RETRY " lake.lock_table() makes other commits wait instead.",
-	[SERVER_CONFLICT_TABLE_LOCK] = RETRY " In READ COMMITTED, it would continue with the table's current version.",
-	[SERVER_CONFLICT_RETRIES] = RETRY " Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to make writers wait.",
+	[SERVER_CONFLICT_TABLE_LOCK] =
+	RETRY " In READ COMMITTED, it would continue with the table's current version.",
+	[SERVER_CONFLICT_RETRIES] =
+	RETRY " Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to make writers wait.",
 };
 
 /* Describes the transaction's operations, as in "'s INSERT, DELETE". */
@@ -139,8 +142,10 @@ static const char *
 reason_text(int kind, const char *reason)
 {
 	static const char *const redacted[SERVER_CONFLICT_KINDS] = {
-		[CONFLICT_ADDED_ROWS] = "A concurrent commit has added rows that this transaction should have seen.",
-		[CONFLICT_DELETED_ROWS] = "A concurrent commit has deleted rows that this transaction depends on.",
+		[CONFLICT_ADDED_ROWS] =
+		"A concurrent commit has added rows that this transaction should have seen.",
+		[CONFLICT_DELETED_ROWS] =
+		"A concurrent commit has deleted rows that this transaction depends on.",
 	};
 
 	if (redaction_is_active() && redacted[kind] != NULL)
@@ -159,11 +164,11 @@ conflict_throw(const LakeRelation *base, const PendingTable *table,
 	commit_stats_conflict(relation_commit_stats(base), kind);
 	ereport(ERROR,
 			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
-					name),
-			 errdetail("%s The transaction%s is based on %s. %s",
-					   reason_text(kind, reason),
-					   table == NULL ? "" : operations_text(table),
-					   base_text(base, name), head_text(base, latest)),
-			 errhint("%s", hint_text(base, table, kind)));
+			errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
+				   name),
+			errdetail("%s The transaction%s is based on %s. %s",
+					  reason_text(kind, reason),
+					  table == NULL ? "" : operations_text(table),
+					  base_text(base, name), head_text(base, latest)),
+			errhint("%s", hint_text(base, table, kind)));
 }

@@ -21,7 +21,7 @@
 #include "table/handle.h"
 
 /*
- * Choose the version to open.  Sets relation->committed only if the catalog is
+ * Chooses the version to open.  Sets relation->committed only if the catalog is
  * read under how->snapshot.
  */
 static TableHandle

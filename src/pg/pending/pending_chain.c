@@ -54,7 +54,8 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 
 	/* Other changes can only be fast-forwarded to. */
 	if (changes == NULL || changes->added_count == 0 ||
-		((changes->removed_count > 0 || changes->referenced_count > 0) && !changes->intent.replaces_partitions))
+		((changes->removed_count > 0 || changes->referenced_count > 0) &&
+		 !changes->intent.replaces_partitions))
 		return NULL;
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 		reads_all |= log->extent.is_locked;
@@ -66,7 +67,7 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
-add_entry(KeyValue   *pairs, int *count, const char *key, const char *value)
+add_entry(KeyValue *pairs, int *count, const char *key, const char *value)
 {
 	pairs[*count] = (KeyValue) {key, value};
 	*count += value != NULL;
@@ -81,18 +82,21 @@ make_summary(const ChangeSet *changes, const char *wap_id, const char *reads, in
 	*count = 0;
 	add_entry(pairs, count, "lakefdw.xid",
 			  psprintf(UINT64_FORMAT, U64FromFullTransactionId(GetTopFullTransactionId())));
-	add_entry(pairs, count, "lakefdw.user", name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
+	add_entry(pairs, count, "lakefdw.user",
+			  name_to_lake(GetUserNameFromId(GetSessionUserId(), false)));
 	if (application_name != NULL && application_name[0] != '\0')
 		add_entry(pairs, count, "lakefdw.application-name", name_to_lake(application_name));
 	if (changes == NULL)
 		return pairs;
 	add_entry(pairs, count, SUMMARY_REVERTED_ID, changes->intent.reverted_id);
 	add_entry(pairs, count, SUMMARY_REVERTED_THROUGH_ID, changes->intent.reverted_through_id);
-	add_entry(pairs, count, SUMMARY_INEXACT_REVERT, changes->intent.is_inexact_revert ? "true" : NULL);
+	add_entry(pairs, count, SUMMARY_INEXACT_REVERT,
+			  changes->intent.is_inexact_revert ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_COPIED_RECORDS, changes->copied_records);
 	add_entry(pairs, count, SUMMARY_DELETED_POSITIONS, changes->deleted_positions);
 	add_entry(pairs, count, SUMMARY_UPDATED_FIELDS, changes->updated_fields);
-	add_entry(pairs, count, "replace-partitions", changes->intent.replaces_partitions ? "true" : NULL);
+	add_entry(pairs, count, "replace-partitions",
+			  changes->intent.replaces_partitions ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_READS, reads);
 	add_entry(pairs, count, "wap.id", wap_id == NULL ? NULL : name_to_lake(wap_id));
 	return pairs;
@@ -168,7 +172,8 @@ add_commit(Chain *chain, CommitOptions *options)
  * involved, so this is not a serialization failure.
  */
 static pg_noinline void
-throw_invalid_change(const LakeRelation *relation, const HistoryChange *change, const CommitAttempt *attempt)
+throw_invalid_change(const LakeRelation *relation, const HistoryChange *change,
+					 const CommitAttempt *attempt)
 {
 	const char *hint = attempt->hint;
 
@@ -176,11 +181,11 @@ throw_invalid_change(const LakeRelation *relation, const HistoryChange *change, 
 		hint = "If the table lacks the change, run the statements that made it again, on the current version.";
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot change the history of lake table \"%s.%s\"",
-					name_from_lake(relation->options->name_space),
-					name_from_lake(relation->options->table)),
-			 errdetail("%s", redact_paths(pstrdup(name_from_lake(attempt->conflict)))),
-			 hint != NULL ? errhint("%s", hint) : 0);
+			errmsg("cannot change the history of lake table \"%s.%s\"",
+				   name_from_lake(relation->options->name_space),
+				   name_from_lake(relation->options->table)),
+			errdetail("%s", redact_paths(pstrdup(name_from_lake(attempt->conflict)))),
+			hint != NULL ? errhint("%s", hint) : 0);
 }
 
 /*

@@ -215,7 +215,8 @@ reserve_delete(PendingTable *table)
 	{
 		uint64		capacity = Max(table->delete_capacity + table->delete_capacity / 4, 64);
 
-		lake_arena_expect(lake_arena_of(table->context), (capacity - table->delete_capacity) * sizeof(RowNumber));
+		lake_arena_expect(lake_arena_of(table->context),
+						  (capacity - table->delete_capacity) * sizeof(RowNumber));
 		if (table->deletes == NULL)
 			table->deletes = MemoryContextAllocHuge(table->context,
 													capacity * sizeof(RowNumber));
@@ -245,12 +246,14 @@ consider_set(PendingTable *table, RegisteredFile *file)
 	}
 	if (file->open_set != NULL || file->listed_count < Max(word_count, MIN_LISTED_ROWS))
 		return;
-	set = lake_alloc(lake_arena_of(table->context), offsetof(DeleteSet, words) + word_count * sizeof(uint64));
+	set = lake_alloc(lake_arena_of(table->context),
+					 offsetof(DeleteSet, words) + word_count * sizeof(uint64));
 	set->file = file;
 	caller = MemoryContextSwitchTo(table->context);
 	table->delete_sets = lappend(table->delete_sets, set);
 	MemoryContextSwitchTo(caller);
-	table->deletes[table->extent.deletes++] = PENDING_DELETE_SET | (list_length(table->delete_sets) - 1);
+	table->deletes[table->extent.deletes++] =
+		PENDING_DELETE_SET | (list_length(table->delete_sets) - 1);
 	file->open_set = set;
 }
 

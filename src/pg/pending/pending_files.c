@@ -120,19 +120,23 @@ intern_deletes(PendingTable *table, const ScanTask *task)
 	SharedDelete *last = intern_delete(table, end[-1]);
 	int			common = 0;
 
-	while (common < Min(last->count, task->delete_count) && is_same_delete(last->end[-1 - common], end[-1 - common]))
+	while (common < Min(last->count, task->delete_count) &&
+		   is_same_delete(last->end[-1 - common], end[-1 - common]))
 		common++;
-	if (common < task->delete_count && (common < last->count || task->delete_count > last->capacity))
+	if (common < task->delete_count &&
+		(common < last->count || task->delete_count > last->capacity))
 	{
 		int			capacity = Max(task->delete_count, common == last->count ? 2 * common : 0);
-		const DeleteFile **array = lake_alloc_array(lake_arena_of(table->context), capacity, sizeof *array);
+		const DeleteFile **array = lake_alloc_array(lake_arena_of(table->context), capacity,
+													sizeof *array);
 
 		last->end = array + capacity;
 		last->capacity = capacity;
 		last->count = 0;
 	}
 	for (; last->count < task->delete_count; last->count++)
-		last->end[-1 - last->count] = last->count == 0 ? &last->file : &intern_delete(table, end[-1 - last->count])->file;
+		last->end[-1 - last->count] = last->count == 0 ? &last->file :
+			&intern_delete(table, end[-1 - last->count])->file;
 	return last->end - task->delete_count;
 }
 
@@ -252,7 +256,8 @@ count_file_rows(const PendingTable *table, const ScanTask *task)
 	LakeBatch	batch;
 	uint64		count = 0;
 
-	if (task->record_count >= 0 && (task->record_count <= MAX_TRUSTED_ROWS || !task->count_is_advisory))
+	if (task->record_count >= 0 &&
+		(task->record_count <= MAX_TRUSTED_ROWS || !task->count_is_advisory))
 		return task->record_count;
 	arena = lake_arena_create(lake_current_arena(), "lake row count");
 	reader = scan_reader_create(arena, table->relation, NULL, 0, NULL);
@@ -302,8 +307,8 @@ register_file(PendingTable *table, const ScanTask *task)
 	if (count >= PENDING_FIRST_ROW - table->next_first)
 		ereport(ERROR,
 				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("foreign table \"%s\" has more rows than a transaction can change",
-						table->relation->name));
+				errmsg("foreign table \"%s\" has more rows than a transaction can change",
+					   table->relation->name));
 	PENDING_GROW(table, table->registered, table->registered_count,
 				 table->registered_capacity);
 	file = MemoryContextAllocZero(table->context, sizeof *file);
@@ -411,7 +416,8 @@ static const ScanTask *
 list_tasks(const PendingTable *table, const LakeRelation *relation, int *count)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	FilePartition *partitions = lake_alloc_array(arena, table->registered_count, sizeof *partitions);
+	FilePartition *partitions = lake_alloc_array(arena, table->registered_count,
+												 sizeof *partitions);
 	size_t		partition_count = 0;
 	const ScanPlan *plan = NULL;
 	ScanTask   *tasks;

@@ -171,9 +171,9 @@ pending_check_unsealed(const PendingTable *table)
 	if (table->is_sealed)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("history of foreign table \"%s\" was changed while a statement was writing to it",
-						table->relation->name),
-				 errhint("Use a separate statement to change the history or to write to another branch."));
+				errmsg("history of foreign table \"%s\" was changed while a statement was writing to it",
+					   table->relation->name),
+				errhint("Use a separate statement to change the history or to write to another branch."));
 }
 
 /* ---- choosing the layout ---- */

@@ -47,7 +47,8 @@ begin_mark(PendingTable *table, CommandId cid)
 		table->marks[table->mark_count - 1].end = table->extent;
 	table->delete_epoch++;
 	table->marks[table->mark_count].cid = cid;
-	table->marks[table->mark_count].start_size = table->rows == NULL ? 0 : row_buffer_size(table->rows);
+	table->marks[table->mark_count].start_size = table->rows == NULL ? 0 :
+		row_buffer_size(table->rows);
 	table->marks[table->mark_count++].is_merged = false;
 }
 

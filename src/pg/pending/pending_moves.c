@@ -187,7 +187,8 @@ pending_validate_moves(const PendingTable *table)
 			CHECK_FOR_INTERRUPTS();
 			if (forward->equal != forward->from &&
 				is_still_deleted(table, forward->equal) != is_still_deleted(table, forward->from))
-				conflict_throw(table->relation, table, table->relation->table, CONFLICT_REMOVED_FILE,
+				conflict_throw(table->relation, table, table->relation->table,
+							   CONFLICT_REMOVED_FILE,
 							   "A row that this transaction deletes or updates has been compacted together with an identical row.");
 		}
 	}

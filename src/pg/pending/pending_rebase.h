@@ -43,7 +43,8 @@ extern const char *pending_write_version(const LakeRelation *base,
  * base.  If it is newer than that base, the log is rebased; a conflict raises
  * 40001.
  */
-extern TableHandle pending_resolve_version(const char *key, const CommittedVersion *pointer, CommandId curcid,
+extern TableHandle pending_resolve_version(const char *key, const CommittedVersion *pointer,
+										   CommandId curcid,
 										   UncommittedFiles **uncommitted);
 
 /* Do the log's FOR UPDATE locks still hold in head, a version after its base? */

@@ -123,10 +123,10 @@ extent_before(const PendingTable *table, CommandId curcid,
 	if (table->marks[low - 1].is_merged)
 		ereport(ERROR,
 				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("statement began too early to read foreign table \"%s\"",
-						table->relation->name),
-				 errdetail("Rows visible to the statement have been written to the same files as rows inserted by later commands."),
-				 errhint("Increase lakefdw.write_memory, or declare the function that reads the table as VOLATILE."));
+				errmsg("statement began too early to read foreign table \"%s\"",
+					   table->relation->name),
+				errdetail("Rows visible to the statement have been written to the same files as rows inserted by later commands."),
+				errhint("Increase lakefdw.write_memory, or declare the function that reads the table as VOLATILE."));
 	*extent = low == table->mark_count ? table->extent :
 		table->marks[low - 1].end;
 	return true;

@@ -285,9 +285,9 @@ pending_check_writer(const PendingTable *table)
 	if (table->writer != NULL && table->writer_failed)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_TRANSACTION_STATE),
-				 errmsg("could not write rows inserted into foreign table \"%s\"",
-						table->relation->name),
-				 errhint("Roll back the transaction, or to a savepoint that is older than these rows."));
+				errmsg("could not write rows inserted into foreign table \"%s\"",
+					   table->relation->name),
+				errhint("Roll back the transaction, or to a savepoint that is older than these rows."));
 }
 
 /*

@@ -95,10 +95,10 @@ statement_delete_row(StatementTarget *target, RowNumber number,
 	if (!statement_has_deleted(target, number))
 		ereport(ERROR,
 				errcode(ERRCODE_TRIGGERED_DATA_CHANGE_VIOLATION),
-				 operation == CMD_UPDATE ?
-				 errmsg("tuple to be updated was already modified by an operation triggered by the current command") :
-				 errmsg("tuple to be deleted was already modified by an operation triggered by the current command"),
-				 errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows."));
+				operation == CMD_UPDATE ?
+				errmsg("tuple to be updated was already modified by an operation triggered by the current command") :
+				errmsg("tuple to be deleted was already modified by an operation triggered by the current command"),
+				errhint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows."));
 	return false;
 }
 

@@ -262,7 +262,8 @@ changelog_convert_call(RangeTblEntry *rte, const FuncExpr *call,
 	relid = time_travel_relation(row_type, "lake.changes");
 	time_travel_depend(relid, call->funcid);
 	rows = make_table(call, relid, args);
-	table = time_travel_make_lateral(rows, list_make1(row_target(1, 1, InvalidAttrNumber, row_type)));
+	table = time_travel_make_lateral(rows,
+									 list_make1(row_target(1, 1, InvalidAttrNumber, row_type)));
 	rows->eref = makeAlias("rows", list_make1(makeString("row")));
 	compat_copy_reader(table, rte);
 	query->commandType = CMD_SELECT;

@@ -297,7 +297,8 @@ static void
 restrict_to_bounds(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 {
 	Index		parent = root->append_rel_array[baserel->relid]->parent_relid;
-	Node	   *bound = planner_rt_fetch(parent, root)->relkind != RELKIND_PARTITIONED_TABLE ? NULL :
+	Node	   *bound = planner_rt_fetch(parent, root)->relkind != RELKIND_PARTITIONED_TABLE ?
+		NULL :
 		(Node *) get_partition_qual_relid(relid);
 	ListCell   *cell;
 
@@ -307,7 +308,8 @@ restrict_to_bounds(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	bound = (Node *) canonicalize_qual((Expr *) eval_const_expressions(root, bound), false);
 
 	/* A lower level would keep the query's own quals from being pushed down. */
-	baserel->baserestrict_min_security = Min(baserel->baserestrict_min_security, root->qual_security_level);
+	baserel->baserestrict_min_security = Min(baserel->baserestrict_min_security,
+											 root->qual_security_level);
 	foreach(cell, make_ands_implicit((Expr *) bound))
 	{
 		RestrictInfo *info = make_simple_restrictinfo(root, lfirst(cell));

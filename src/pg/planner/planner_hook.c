@@ -104,7 +104,8 @@ convert_calls(Node *node, void *arg)
  * when they find a table that is read in another version.
  */
 PlannedStmt *
-plan_query(planner_hook_type planner, Query *query, const char *text, int options, ParamListInfo params)
+plan_query(planner_hook_type planner, Query *query, const char *text, int options,
+		   ParamListInfo params)
 {
 	Oid			view_owner = InvalidOid;
 	int			saved_exclusion = constraint_exclusion;

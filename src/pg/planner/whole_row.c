@@ -142,7 +142,8 @@ whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel, List *pushed)
 	}
 	else if (root->parse->querySource != QSRC_TABLE_REWRITE &&
 			 (has_row_triggers(root, rel->relid, root->parse->commandType) ||
-			  (root->parse->mergeActionList != NIL && has_row_triggers(root, rel->relid, CMD_DELETE))))
+			  (root->parse->mergeActionList != NIL &&
+			   has_row_triggers(root, rel->relid, CMD_DELETE))))
 		return NIL;
 	if (bms_is_member(WHOLE_ROW, used))
 		return NIL;

@@ -155,7 +155,8 @@ match_var(const LakeRelation *relation, Index varno,
 static bool
 is_exact_json_cast(LakeTypeKind kind, Oid type_oid)
 {
-	return (kind == LAKE_BOOLEAN || kind == LAKE_INT || kind == LAKE_LONG || kind == LAKE_DECIMAL) &&
+	return (kind == LAKE_BOOLEAN || kind == LAKE_INT || kind == LAKE_LONG ||
+			kind == LAKE_DECIMAL) &&
 		is_exact_type(kind, type_oid);
 }
 

@@ -39,7 +39,7 @@ analyze_condition(Oid relid, const char *argument, const char *source)
 	if (state->p_hasSubLinks)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot use subquery in argument \"%s\"", argument));
+				errmsg("cannot use subquery in argument \"%s\"", argument));
 	assign_expr_collations(state, condition);
 	error_context_stack = context.previous;
 	free_parsestate(state);
@@ -96,8 +96,8 @@ filter_text_parse(const LakeRelation *relation, const char *argument, const char
 	else if (pushdown_qual(&scope, qual, &predicate) != PUSH_DONE)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot select files by the condition in argument \"%s\"", argument),
-				 errhint("Compare columns with constant values.  To compare text by order, add COLLATE \"C\"."));
+				errmsg("cannot select files by the condition in argument \"%s\"", argument),
+				errhint("Compare columns with constant values.  To compare text by order, add COLLATE \"C\"."));
 	predicate = predicate_normalize(scope.arena, predicate);
 	FreeExecutorState(scope.value_arg);
 	return predicate;

@@ -42,7 +42,8 @@ take_attribute(Node **node, MemberPath *path)
 	TupleDesc	desc;
 	bool		exists;
 
-	if (!IsA(select, FieldSelect) || get_typtype(exprType((Node *) select->arg)) != TYPTYPE_COMPOSITE)
+	if (!IsA(select, FieldSelect) ||
+		get_typtype(exprType((Node *) select->arg)) != TYPTYPE_COMPOSITE)
 		return false;
 	desc = lookup_rowtype_tupdesc(exprType((Node *) select->arg), -1);
 	exists = select->fieldnum > 0 && select->fieldnum <= desc->natts &&
@@ -62,7 +63,8 @@ member_path_match(Node *node, Index varno, MemberPath *path)
 {
 	path->names = NIL;
 	path->is_json = take_key(&node, F_JSONB_OBJECT_FIELD_TEXT, path);
-	while (path->is_json ? take_key(&node, F_JSONB_OBJECT_FIELD, path) : take_attribute(&node, path))
+	while (path->is_json ? take_key(&node, F_JSONB_OBJECT_FIELD, path) :
+		   take_attribute(&node, path))
 		;
 	path->column = (Var *) node;
 	return path->names != NIL && IsA(node, Var) && path->column->varno == varno &&

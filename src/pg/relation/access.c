@@ -80,10 +80,10 @@ access_check_store(const LakeServerOptions *server, const ObjectStore *store)
 		!has_privs_of_role(server->owner, ROLE_PG_READ_SERVER_FILES))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("owner \"%s\" of server \"%s\" is not allowed to read files",
-						GetUserNameFromId(server->owner, false),
-						GetForeignServer(server->oid)->servername),
-				 errhint("Grant role \"%s\" to the server's owner.", "pg_read_server_files"));
+				errmsg("owner \"%s\" of server \"%s\" is not allowed to read files",
+					   GetUserNameFromId(server->owner, false),
+					   GetForeignServer(server->oid)->servername),
+				errhint("Grant role \"%s\" to the server's owner.", "pg_read_server_files"));
 	connection_check_mapping(server->oid, server->user, server->catalog);
 }
 
@@ -130,10 +130,10 @@ access_check_location(const LakeServerOptions *server, const LakeTableOptions *t
 	if (table->location != NULL && !has_privs_of_role(owner, server->owner))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("role \"%s\" is not allowed to address tables by location",
-						GetUserNameFromId(owner, false)),
-				 errdetail("Option \"format\" requires the privileges of the server's owner."),
-				 errhint("Have the server's owner create the foreign table and grant privileges on it."));
+				errmsg("role \"%s\" is not allowed to address tables by location",
+					   GetUserNameFromId(owner, false)),
+				errdetail("Option \"format\" requires the privileges of the server's owner."),
+				errhint("Have the server's owner create the foreign table and grant privileges on it."));
 }
 
 void
@@ -145,19 +145,19 @@ access_check_table(const LakeServerOptions *server, const LakeTableOptions *tabl
 	if (!access_allows_table(server, table, owner))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("role \"%s\" is not allowed to specify locations in an object store",
-						GetUserNameFromId(owner, false)),
-				 errdetail("Options \"metadata_location\" and \"path_map\" require the privileges of the server's owner."));
+				errmsg("role \"%s\" is not allowed to specify locations in an object store",
+					   GetUserNameFromId(owner, false)),
+				errdetail("Options \"metadata_location\" and \"path_map\" require the privileges of the server's owner."));
 
 	option = access_diverting_option(server, table, owner);
 	if (option != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("cannot use the user mapping of role \"%s\" with the \"%s\" of another role's foreign table",
-						GetUserNameFromId(server->user, false), option),
-				 errdetail("The table's owner could divert reads and writes to another location."),
-				 table->path_map != NULL ? errhint("Set the option on the server instead.") :
-				 errhint("Add the table's directory to the server's allowed locations."));
+				errmsg("cannot use the user mapping of role \"%s\" with the \"%s\" of another role's foreign table",
+					   GetUserNameFromId(server->user, false), option),
+				errdetail("The table's owner could divert reads and writes to another location."),
+				table->path_map != NULL ? errhint("Set the option on the server instead.") :
+				errhint("Add the table's directory to the server's allowed locations."));
 }
 
 /* The directory's own scheme is irrelevant, since path_map can change it. */
@@ -170,8 +170,8 @@ access_check_directory(const LakeServerOptions *server, const ObjectStore *store
 	else if (!has_privs_of_role(GetUserId(), server->owner))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to set %s \"%s\"", kind, name),
-				 errdetail("Only roles with privileges of the server's owner may specify where files are written."));
+				errmsg("permission denied to set %s \"%s\"", kind, name),
+				errdetail("Only roles with privileges of the server's owner may specify where files are written."));
 }
 
 void
@@ -279,8 +279,8 @@ add_route(const char *key, Oid owner, const char *digest)
 		if (route->owner != owner && !is_equal)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot access a lake table through servers with different owners in one transaction"),
-					 errdetail("The servers differ in their endpoints, path maps or kinds of storage."));
+					errmsg("cannot access a lake table through servers with different owners in one transaction"),
+					errdetail("The servers differ in their endpoints, path maps or kinds of storage."));
 	}
 	caller = switch_to_list_context();
 	route = palloc(sizeof *route);
@@ -433,8 +433,8 @@ access_check_version(const char *key, const char *access, Catalog *catalog,
 		!has_loaded_versions(entry, catalog->store, own))
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("lake table \"%s.%s\" is not the one that this transaction has already used",
-						name_from_lake(ident.name_space), name_from_lake(ident.name)),
-				 errdetail("The table was changed or replaced, or the catalog shows different tables to different user mappings."));
+				errmsg("lake table \"%s.%s\" is not the one that this transaction has already used",
+					   name_from_lake(ident.name_space), name_from_lake(ident.name)),
+				errdetail("The table was changed or replaced, or the catalog shows different tables to different user mappings."));
 	entry->uuid = MemoryContextStrdup(TopTransactionContext, uuid_of(own));
 }

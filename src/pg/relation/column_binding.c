@@ -85,11 +85,11 @@ find_folded(const LakeSchema *schema, const char *name,
 		if (found != NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_AMBIGUOUS_COLUMN),
-					 errmsg("column \"%s\" of foreign table \"%s\" matches both lake columns \"%s\" and \"%s\"",
-							name_from_lake(name), relation_name,
-							name_from_lake(found->name),
-							name_from_lake(field->name)),
-					 errhint("Set the column_name option of the column."));
+					errmsg("column \"%s\" of foreign table \"%s\" matches both lake columns \"%s\" and \"%s\"",
+						   name_from_lake(name), relation_name,
+						   name_from_lake(found->name),
+						   name_from_lake(field->name)),
+					errhint("Set the column_name option of the column."));
 		found = field;
 	}
 	return found;
@@ -174,22 +174,22 @@ throw_no_field(const ColumnScope *scope, const ColumnKey *key)
 	if (uses_id(scope, key))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_COLUMN),
-				 errmsg("column \"%s\" of foreign table \"%s\" refers to field id %d, which does not exist in the lake table",
-						key->attribute, scope->relation_name, key->field_id),
-				 errhint("The lake column may have been dropped.  Use lake.sync_schema() with drop_columns => true to update the foreign table."));
+				errmsg("column \"%s\" of foreign table \"%s\" refers to field id %d, which does not exist in the lake table",
+					   key->attribute, scope->relation_name, key->field_id),
+				errhint("The lake column may have been dropped.  Use lake.sync_schema() with drop_columns => true to update the foreign table."));
 	near_match_init(&match, lake_name(key));
 	for (int i = 0; i < scope->declared->field_count; i++)
 		near_match_consider(&match, scope->declared->fields[i].name);
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_COLUMN),
-			 errmsg("the lake table of foreign table \"%s\" has no column \"%s\"",
-					scope->relation_name, name_from_lake(match.wanted)),
-			 scope->ids != FIELD_IDS_STALE || scope->table->format->binds_by_name ? 0 :
-			 errdetail("The lake table was replaced, so columns are matched by name."),
-			 match.best == NULL ?
-			 errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table.") :
-			 errhint("Perhaps you meant the lake column \"%s\".",
-					 name_from_lake(match.best)));
+			errmsg("the lake table of foreign table \"%s\" has no column \"%s\"",
+				   scope->relation_name, name_from_lake(match.wanted)),
+			scope->ids != FIELD_IDS_STALE || scope->table->format->binds_by_name ? 0 :
+			errdetail("The lake table was replaced, so columns are matched by name."),
+			match.best == NULL ?
+			errhint("Use lake.sync_schema() with drop_columns => true to update the foreign table.") :
+			errhint("Perhaps you meant the lake column \"%s\".",
+					name_from_lake(match.best)));
 }
 
 /*

@@ -88,7 +88,7 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 	return handle;
 }
 
-/* Ask an external catalog, and pin its answer for the snapshot. */
+/* Asks an external catalog, and pin its answer for the snapshot. */
 static TableHandle
 load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 {
@@ -99,9 +99,9 @@ load_and_pin(const LakeRelation *relation, Snapshot snapshot)
 	if (IsParallelWorker())
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_TRANSACTION_STATE),
-				 errmsg("cannot read lake table \"%s\" of a %s catalog in a parallel worker",
-						name_from_lake(options_table_name(options)), relation->catalog->ops->name),
-				 errhint("Mark functions that read it PARALLEL RESTRICTED."));
+				errmsg("cannot read lake table \"%s\" of a %s catalog in a parallel worker",
+					   name_from_lake(options_table_name(options)), relation->catalog->ops->name),
+				errhint("Mark functions that read it PARALLEL RESTRICTED."));
 	handle = committed_version_load(relation, NULL);
 	if (IsolationIsSerializable())
 	{

@@ -106,7 +106,7 @@ release_snapshots(void)
 
 	dlist_foreach(iter, &kept_pins)
 	{
-		WritePin    *kept = dlist_container(WritePin, node, iter.cur);
+		WritePin   *kept = dlist_container(WritePin, node, iter.cur);
 
 		if (kept->snapshot != NULL)
 			UnregisterSnapshotFromOwner(kept->snapshot,
@@ -212,7 +212,7 @@ find_kept(const char *key)
 
 	dlist_foreach(iter, &kept_pins)
 	{
-		WritePin    *kept = dlist_container(WritePin, node, iter.cur);
+		WritePin   *kept = dlist_container(WritePin, node, iter.cur);
 
 		if (strcmp(kept->pin->key, key) == 0)
 			return kept;
@@ -232,7 +232,7 @@ keep_pin(const PinInfo *pin)
 {
 	MemoryContext context;
 	MemoryContext caller;
-	WritePin    *kept;
+	WritePin   *kept;
 
 	register_xact_callback();
 	context = AllocSetContextCreate(TopTransactionContext, "lake kept pin",
@@ -274,8 +274,8 @@ pin_replace(const PinInfo *pin)
 void
 pin_move(const PinInfo *pin)
 {
-	WritePin    *old = find_kept(pin->key);
-	WritePin    *kept = keep_pin(pin);
+	WritePin   *old = find_kept(pin->key);
+	WritePin   *kept = keep_pin(pin);
 
 	kept->snapshot = old->snapshot;
 	dlist_delete(&old->node);
@@ -285,7 +285,7 @@ pin_move(const PinInfo *pin)
 void
 pin_release(const char *key)
 {
-	WritePin    *kept = find_kept(key);
+	WritePin   *kept = find_kept(key);
 
 	if (kept == NULL)
 		return;
@@ -359,7 +359,7 @@ find_pin(const char *key, Snapshot snapshot)
 	mark = mark_snapshot(snapshot);
 	dlist_foreach(iter, &pins)
 	{
-		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
+		SnapshotPin *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (pin->first_mark <= mark && mark <= pin->last_mark &&
 			strcmp(pin->key, key) == 0)
@@ -371,7 +371,7 @@ find_pin(const char *key, Snapshot snapshot)
 const TableHandle *
 pin_find(const char *key, Snapshot snapshot)
 {
-	SnapshotPin		   *pin = find_pin(key, snapshot);
+	SnapshotPin *pin = find_pin(key, snapshot);
 
 	if (pin == NULL)
 		return NULL;
@@ -382,7 +382,7 @@ pin_find(const char *key, Snapshot snapshot)
 PinTime
 pin_time(const char *key, Snapshot snapshot)
 {
-	const SnapshotPin  *pin = find_pin(key, snapshot);
+	const SnapshotPin *pin = find_pin(key, snapshot);
 
 	return pin != NULL ? pin->time : snapshot_time(snapshot);
 }
@@ -396,7 +396,7 @@ evict_unheld_pins(void)
 
 	dlist_foreach_modify(iter, &pins)
 	{
-		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
+		SnapshotPin *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (pin->first_mark == 0 || !dlist_is_empty(&pin->holds) ||
 			++count <= MAX_UNHELD_PINS)
@@ -419,12 +419,12 @@ evict_unheld_pins(void)
 static bool
 extend_pin(const char *key, uint32 mark, const TableHandle *handle)
 {
-	SnapshotPin		   *highest = NULL;
+	SnapshotPin *highest = NULL;
 	dlist_iter	iter;
 
 	dlist_foreach(iter, &pins)
 	{
-		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
+		SnapshotPin *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (strcmp(pin->key, key) == 0 &&
 			(highest == NULL || pin->last_mark > highest->last_mark))
@@ -445,7 +445,7 @@ create_pin(const char *key, uint32 mark, const TableHandle *handle,
 		   PinTime time)
 {
 	MemoryContext caller;
-	SnapshotPin		   *pin;
+	SnapshotPin *pin;
 
 	evict_unheld_pins();
 	caller = MemoryContextSwitchTo(TopTransactionContext);
@@ -485,7 +485,7 @@ pin_confirm(const char *key, const char *location, const char *uuid)
 
 	dlist_foreach(iter, &pins)
 	{
-		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
+		SnapshotPin *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (strcmp(pin->key, key) != 0 || strcmp(pin->handle.location, location) != 0)
 			continue;
@@ -504,7 +504,7 @@ pin_note_creation(const char *key)
 
 	dlist_foreach(iter, &pins)
 	{
-		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
+		SnapshotPin *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (strcmp(pin->key, key) != 0)
 			continue;
@@ -520,7 +520,7 @@ pin_metadata(const char *key, const char *location)
 
 	dlist_foreach(iter, &pins)
 	{
-		SnapshotPin		   *pin = dlist_container(SnapshotPin, node, iter.cur);
+		SnapshotPin *pin = dlist_container(SnapshotPin, node, iter.cur);
 
 		if (pin->first_mark == 0 && strcmp(pin->key, key) == 0 &&
 			strcmp(pin->handle.location, location) == 0)
@@ -602,7 +602,7 @@ pin_show(const PinInfo *pin)
 	}
 	else
 	{
-		ListedPin   *shown = palloc0(sizeof *shown);
+		ListedPin  *shown = palloc0(sizeof *shown);
 
 		shown->pin = *pin;
 		shown->callback.func = hide_pin;
@@ -639,7 +639,7 @@ pin_list(void)
 
 	dlist_reverse_foreach(iter, &kept_pins)
 	{
-		WritePin    *kept = dlist_container(WritePin, node, iter.cur);
+		WritePin   *kept = dlist_container(WritePin, node, iter.cur);
 
 		if (find_kept(kept->pin->key) == kept)
 			list = lappend(list, copy_pin(kept->pin));

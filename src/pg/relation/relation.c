@@ -67,11 +67,11 @@ check_mapping(const ForeignServer *server, const LakeServerOptions *options,
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg("role \"%s\" is not allowed to map tables of server \"%s\"",
-					GetUserNameFromId(role, false), server->servername),
-			 options->mapping_by_usage ?
-			 errhint("Grant USAGE on the server to the role.") :
-			 errhint("Make the role a member of the server owner's role, or set the server's mapping option to 'usage'."));
+			errmsg("role \"%s\" is not allowed to map tables of server \"%s\"",
+				   GetUserNameFromId(role, false), server->servername),
+			options->mapping_by_usage ?
+			errhint("Grant USAGE on the server to the role.") :
+			errhint("Make the role a member of the server owner's role, or set the server's mapping option to 'usage'."));
 }
 
 ObjectStore *
@@ -98,11 +98,11 @@ lake_writing_store(Oid server_oid, Oid role)
 		!has_privs_of_role(server->owner, ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("owner \"%s\" of server \"%s\" is not allowed to write files",
-						GetUserNameFromId(server->owner, false),
-						server->servername),
-				 errhint("Grant role \"%s\" to the server's owner.",
-						 "pg_write_server_files"));
+				errmsg("owner \"%s\" of server \"%s\" is not allowed to write files",
+					   GetUserNameFromId(server->owner, false),
+					   server->servername),
+				errhint("Grant role \"%s\" to the server's owner.",
+						"pg_write_server_files"));
 	catalog_identity_check_write();
 	store->durable = enableFsync;
 	return store;
@@ -236,10 +236,10 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 		!pin_confirm(relation->key, handle->location, relation->table->uuid))
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
-						name_from_lake(options_table_name(relation->options))),
-				 errdetail("The table has been replaced by another table of the same name."),
-				 errhint("The transaction might succeed if retried."));
+				errmsg("could not serialize access to lake table \"%s\" due to a concurrent commit",
+					   name_from_lake(options_table_name(relation->options))),
+				errdetail("The table has been replaced by another table of the same name."),
+				errhint("The transaction might succeed if retried."));
 	access_check_version(relation->key, relation->access, catalog,
 						 options_ident(relation->options), relation->table);
 }

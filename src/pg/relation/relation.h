@@ -149,7 +149,7 @@ extern const char *lake_relation_key(Oid relid);
 extern TableHandle lake_relation_handle(const LakeRelation *relation);
 
 /*
- * Set the relation's table and storage_config to those of a version, in the
+ * Sets the relation's table and storage_config to those of a version, in the
  * current memory context.  The caller must resolve the snapshot again.
  */
 extern void lake_relation_move(LakeRelation *relation, const TableHandle *handle);

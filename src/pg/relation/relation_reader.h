@@ -37,7 +37,8 @@ extern TaskDifference *scan_difference_create(LakeArena *arena,
 /*
  * Returns the options that scan_reader_create() uses, for callers to adjust.
  */
-extern TaskReaderOptions relation_reader_options(const LakeRelation *relation, const LakeField *const *fields,
+extern TaskReaderOptions relation_reader_options(const LakeRelation *relation,
+												 const LakeField *const *fields,
 												 int count, const Predicate *predicate);
 
 #endif							/* LAKE_RELATION_READER_H */

@@ -43,7 +43,8 @@ add_not_null(List *constraints, Oid relid, AttrNumber attnum)
 
 	if (column == NULL || !compat_is_virtual_generated(column))
 		return constraints;
-	test->arg = (Expr *) makeVar(1, attnum, column->atttypid, column->atttypmod, column->attcollation, 0);
+	test->arg = (Expr *) makeVar(1, attnum, column->atttypid, column->atttypmod,
+								 column->attcollation, 0);
 	test->nulltesttype = IS_NOT_NULL;
 	test->location = -1;
 	return add_constraint(constraints, TRUSTED_NOT_NULL, NameStr(column->attname), (Expr *) test);
@@ -58,7 +59,8 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
-	ScanKeyInit(&key, Anum_pg_constraint_conrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	ScanKeyInit(&key, Anum_pg_constraint_conrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(relid));
 	scan = systable_beginscan(catalog, ConstraintRelidTypidNameIndexId, true, snapshot, 1, &key);
 	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
 	{
@@ -77,9 +79,11 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 			constraints = add_not_null(constraints, relid, not_null);
 		else
 		{
-			Datum		tree = heap_getattr(tuple, Anum_pg_constraint_conbin, RelationGetDescr(catalog), &is_null);
+			Datum		tree = heap_getattr(tuple, Anum_pg_constraint_conbin,
+											RelationGetDescr(catalog), &is_null);
 
-			constraints = add_constraint(constraints, TRUSTED_CHECK, pstrdup(NameStr(form->conname)),
+			constraints = add_constraint(constraints, TRUSTED_CHECK,
+										 pstrdup(NameStr(form->conname)),
 										 stringToNode(TextDatumGetCString(tree)));
 			((TrustedConstraint *) llast(constraints))->oid = form->oid;
 		}
@@ -126,16 +130,19 @@ trusted_violation(Relation rel, const TrustedConstraint *constraint)
 }
 
 void
-trusted_throw(Relation rel, const TrustedConstraint *constraint, const char *detail, const char *hint)
+trusted_throw(Relation rel, const TrustedConstraint *constraint, const char *detail,
+			  const char *hint)
 {
 	const char *table = RelationGetRelationName(rel);
 	const char *name = constraint->name;
 	TrustedKind kind = constraint->kind;
 
 	ereport(ERROR,
-			errcode(kind == TRUSTED_NOT_NULL ? ERRCODE_NOT_NULL_VIOLATION : ERRCODE_CHECK_VIOLATION),
+			errcode(kind == TRUSTED_NOT_NULL ? ERRCODE_NOT_NULL_VIOLATION :
+					ERRCODE_CHECK_VIOLATION),
 			kind == TRUSTED_CHECK ?
-			errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row", name, table) :
+			errmsg("check constraint \"%s\" of relation \"%s\" is violated by some row", name,
+				   table) :
 			kind == TRUSTED_NOT_NULL ?
 			errmsg("column \"%s\" of relation \"%s\" contains null values", name, table) :
 			kind == TRUSTED_BOUND ?

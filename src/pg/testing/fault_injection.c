@@ -202,8 +202,8 @@ maybe_fail_alloc(Size size)
 	if (should_fail("alloc"))
 		ereport(ERROR,
 				errcode(ERRCODE_OUT_OF_MEMORY),
-				 errmsg("out of memory"),
-				 errdetail("Failed on request of size %zu.", size));
+				errmsg("out of memory"),
+				errdetail("Failed on request of size %zu.", size));
 }
 
 void *

@@ -96,10 +96,10 @@ storage_check_metadata(const LakeRelation *relation)
 		store_throw_missing(backend, "metadata file", location);
 	ereport(WARNING,
 			errcode(ERRCODE_UNDEFINED_FILE),
-			 errmsg("metadata file \"%s\" of foreign table \"%s\" does not exist",
-					name_from_lake(location), relation->name),
-			 errdetail("If the catalog has written this file, other engines will not find the files that are written here."),
-			 errhint("Check that the server's endpoint and path_map lead to the storage that the catalog uses."));
+			errmsg("metadata file \"%s\" of foreign table \"%s\" does not exist",
+				   name_from_lake(location), relation->name),
+			errdetail("If the catalog has written this file, other engines will not find the files that are written here."),
+			errhint("Check that the server's endpoint and path_map lead to the storage that the catalog uses."));
 }
 
 /* ---- beginning a write ---- */
@@ -113,24 +113,24 @@ check_writable(const LakeRelation *relation, PendingUse use)
 	if (catalog_is_read_only(relation->catalog))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot %s foreign table \"%s\": it refers to %s instead of a table in a catalog",
-						action, relation->name, relation->catalog->description),
-				 errhint("Register the metadata file with lake.register_table, and create a foreign table for it."));
+				errmsg("cannot %s foreign table \"%s\": it refers to %s instead of a table in a catalog",
+					   action, relation->name, relation->catalog->description),
+				errhint("Register the metadata file with lake.register_table, and create a foreign table for it."));
 	if (relation->branch == NULL)
 		ereport(ERROR,
 				errcode(use == PENDING_LOCK ? ERRCODE_FEATURE_NOT_SUPPORTED :
-						 ERRCODE_READ_ONLY_SQL_TRANSACTION),
-				 errmsg("cannot %s an old version of foreign table \"%s\"",
-						action, relation->name),
-				 errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref."));
+						ERRCODE_READ_ONLY_SQL_TRANSACTION),
+				errmsg("cannot %s an old version of foreign table \"%s\"",
+					   action, relation->name),
+				errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref."));
 	if (use != PENDING_LOCK && path_rules_have_local(relation->store->rules) &&
 		!has_privs_of_role(relation->server->owner,
 						   ROLE_PG_WRITE_SERVER_FILES))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("owner \"%s\" of the foreign server is not allowed to write files",
-						GetUserNameFromId(relation->server->owner, false)),
-				 errhint("Grant the role \"%s\" to the server's owner.", "pg_write_server_files"));
+				errmsg("owner \"%s\" of the foreign server is not allowed to write files",
+					   GetUserNameFromId(relation->server->owner, false)),
+				errhint("Grant the role \"%s\" to the server's owner.", "pg_write_server_files"));
 	if (use != PENDING_LOCK)
 		catalog_identity_check_write();
 	if (use == PENDING_INSERT && relation->table->current_snapshot != NULL)
@@ -247,9 +247,9 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 	if (wap_id != NULL && !table->write->stages_for_audit)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("lakefdw.wap_id is set, but foreign table \"%s\" does not allow staged writes",
-						relation->name),
-				 errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id."));
+				errmsg("lakefdw.wap_id is set, but foreign table \"%s\" does not allow staged writes",
+					   relation->name),
+				errhint("Set the table property write.wap.enabled to true, or reset lakefdw.wap_id."));
 	if (wap_id != NULL && has_staged(table, wap_id))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -275,9 +275,9 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 			 (wap_id != NULL && strcmp(wap_id, table->wap_id) != 0))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("lakefdw.wap_id has changed since the transaction wrote to foreign table \"%s\"",
-						relation->name),
-				 errhint("Commit before you change the setting."));
+				errmsg("lakefdw.wap_id has changed since the transaction wrote to foreign table \"%s\"",
+					   relation->name),
+				errhint("Commit before you change the setting."));
 	if (strcmp(table->branch, relation->branch) == 0)
 		return table;
 	pin_table(table, relation);
@@ -305,8 +305,9 @@ check_files_writable(const PendingTable *table, PendingUse use)
 	if (use != PENDING_INSERT && write->is_append_only)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot update or delete rows of foreign table \"%s\"", table->relation->name),
-				 errdetail("The lake table is append-only."));
+				errmsg("cannot update or delete rows of foreign table \"%s\"",
+					   table->relation->name),
+				errdetail("The lake table is append-only."));
 	lake_store_check_writable(store, arena, write->data_directory);
 	if (use != PENDING_DELETE || write->delete_mode == CHANGE_COPY_ON_WRITE)
 		data_writer_check(arena, write);
@@ -365,9 +366,9 @@ check_same_access(const PendingTable *table, const LakeRelation *relation)
 	if (!pending_is_blank(table) && strcmp(table->relation->access, relation->access) != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot change foreign table \"%s\" with different credentials in one transaction",
-						relation->name),
-				 errdetail("The transaction has changed or locked the lake table using other server or user mapping options."));
+				errmsg("cannot change foreign table \"%s\" with different credentials in one transaction",
+					   relation->name),
+				errdetail("The transaction has changed or locked the lake table using other server or user mapping options."));
 }
 
 PendingTable *

@@ -128,10 +128,10 @@ throw_gone(const EntryCommit *entry)
 
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_TABLE),
-			 errmsg("lake table \"%s.%s\" was dropped, renamed or replaced by a concurrent commit",
-					name_from_lake(options->name_space),
-					name_from_lake(options->table)),
-			 errdetail("None of the transaction's changes have been committed."));
+			errmsg("lake table \"%s.%s\" was dropped, renamed or replaced by a concurrent commit",
+				   name_from_lake(options->name_space),
+				   name_from_lake(options->table)),
+			errdetail("None of the transaction's changes have been committed."));
 }
 
 static bool
@@ -165,7 +165,7 @@ entry_refresh(EntryCommit *entry)
 		throw_gone(entry);
 }
 
-/* Return whether a commit succeeded.  If not, adopt the winner as the base. */
+/* Returns whether a commit succeeded.  If not, adopt the winner as the base. */
 static bool
 accept_result(EntryCommit *entry, const TableCommit *commit, CommitResult result)
 {
@@ -179,7 +179,7 @@ accept_result(EntryCommit *entry, const TableCommit *commit, CommitResult result
 }
 
 /*
- * Lock and commit an entry of a transactional catalog; false if it is stale.
+ * Locks and commits an entry of a transactional catalog; false if it is stale.
  */
 static bool
 commit_transactional(EntryCommit *entry, TableCommit *commit)
@@ -192,7 +192,7 @@ commit_transactional(EntryCommit *entry, TableCommit *commit)
 	return accept_result(entry, commit, result);
 }
 
-/* Take the advisory lock that stands for an external catalog's entry. */
+/* Takes the advisory lock that stands for an external catalog's entry. */
 static void
 lock_external(EntryCommit *entry)
 {
@@ -258,7 +258,7 @@ find_stale(EntryCommit *entries, int count)
 	return stale;
 }
 
-/* Commit the entries of external catalogs; return a stale one, or NULL. */
+/* Commits the entries of external catalogs; returns a stale one, or NULL. */
 static EntryCommit *
 commit_external(EntryCommit *entries, int count)
 {
@@ -288,7 +288,7 @@ commit_external(EntryCommit *entries, int count)
 	return accept_result(last, &last->commit, result) ? NULL : last;
 }
 
-/* Return the first stale entry, or NULL.  An external change comes last. */
+/* Returns the first stale entry, or NULL.  An external change comes last. */
 static EntryCommit *
 commit_all(EntryCommit *entries, int count)
 {

@@ -23,28 +23,28 @@ typedef struct EntryCommit
 	instr_time	locked_at;		/* zero if the entry is not locked */
 } EntryCommit;
 
-/* Find the table's latest committed version.  Returns false if it is gone. */
+/* Finds the table's latest committed version.  Returns false if it is gone. */
 extern bool entry_latest(const LakeRelation *relation, TableHandle *latest);
 
-/* Make the latest version the entry's base.  Raises 42P01 if it is gone. */
+/* Makes the latest version the entry's base.  Raises 42P01 if it is gone. */
 extern void entry_refresh(EntryCommit *entry);
 
 /*
- * Compare two tables in locking order: transactional catalogs first, then by
+ * Compares two tables in locking order: transactional catalogs first, then by
  * key.  The arrays passed below must be sorted this way.
  */
 extern int	entry_compare(const LakeRelation *a, const LakeRelation *b);
 
 /*
- * Commit all entries, which stay locked until the transaction ends, and
- * return NULL.  If one is stale, commit none, and return that one with an
+ * Commits all entries, which stay locked until the transaction ends, and
+ * returns NULL.  If one is stale, commit none, and return that one with an
  * updated base.  Raises 42P01 if a table is gone, or 42809 if it has become a
  * view.
  */
 extern const EntryCommit *entries_commit(EntryCommit *entries, int count);
 
 /*
- * Lock the entries and update their bases.  In an external catalog, this
+ * Locks the entries and updates their bases.  In an external catalog, this
  * blocks only the sessions of this database.
  */
 extern void entries_lock(EntryCommit *entries, int count);

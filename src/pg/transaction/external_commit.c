@@ -62,7 +62,7 @@ static const char *catalog_name = NULL;
 /* A rejected attempt of the current transaction that may yet take effect, or NULL */
 static Attempt *open_attempt = NULL;
 
-/* Return why two external tables cannot share a commit, or NULL if they can. */
+/* Returns why two external tables cannot share a commit, or NULL if they can. */
 static const char *
 find_obstacle(const LakeRelation *first, const LakeRelation *second)
 {
@@ -95,15 +95,15 @@ external_commit_check_pair(const LakeRelation *first, const LakeRelation *second
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot change lake tables \"%s.%s\" and \"%s.%s\" in one transaction",
-					name_from_lake(first->options->name_space),
-					name_from_lake(first->options->table),
-					name_from_lake(second->options->name_space),
-					name_from_lake(second->options->table)),
-			 errdetail_internal("%s", obstacle),
-			 first->catalog->ops->is_table_log || second->catalog->ops->is_table_log ?
-			 errhint("Use separate transactions.") :
-			 errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table."));
+			errmsg("cannot change lake tables \"%s.%s\" and \"%s.%s\" in one transaction",
+				   name_from_lake(first->options->name_space),
+				   name_from_lake(first->options->table),
+				   name_from_lake(second->options->name_space),
+				   name_from_lake(second->options->table)),
+			errdetail_internal("%s", obstacle),
+			first->catalog->ops->is_table_log || second->catalog->ops->is_table_log ?
+			errhint("Use separate transactions.") :
+			errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table."));
 }
 
 bool
@@ -141,7 +141,7 @@ record_intents(Attempt *attempt)
 	commit_intent_record(attempt->intents, attempt->count);
 }
 
-/* Send the commit.  The catalog itself keeps the files of the first table. */
+/* Sends the commit.  The catalog itself keeps the files of the first table. */
 static void
 send_commit(Attempt *attempt)
 {
@@ -161,7 +161,7 @@ send_commit(Attempt *attempt)
 									attempt->count);
 }
 
-/* Reload the tables, and return true if all of them show the commit. */
+/* Reloads the tables, and returns true if all of them show the commit. */
 static bool
 is_applied(const Attempt *attempt)
 {
@@ -176,7 +176,7 @@ is_applied(const Attempt *attempt)
 	return true;
 }
 
-/* Wait briefly for the commit to appear; set the result if it does. */
+/* Waits briefly for the commit to appear; sets the result if it does. */
 static void
 await_outcome(Attempt *attempt)
 {
@@ -192,7 +192,7 @@ await_outcome(Attempt *attempt)
 }
 
 /*
- * Run a step and return its error, even a cancel, or NULL.  External catalogs
+ * Runs a step and returns its error, even a cancel, or NULL.  External catalogs
  * acquire no PostgreSQL resources, so this needs no subtransaction.
  */
 static ErrorData *
@@ -228,10 +228,10 @@ report_unknown_outcome(const Attempt *attempt, const ErrorData *error)
 	committed_table = NULL;		/* the warning would repeat this error */
 	ereport(ERROR,
 			errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
-			 errmsg("outcome of the commit to lake table \"%s\" is unknown: %s",
-					table_name(attempt->intents[0].ident), error->message),
-			 errdetail("The commit's files have been kept, and the rest of the transaction was rolled back."),
-			 errhint("Call lake.resolve_commits() before you retry the transaction."));
+			errmsg("outcome of the commit to lake table \"%s\" is unknown: %s",
+				   table_name(attempt->intents[0].ident), error->message),
+			errdetail("The commit's files have been kept, and the rest of the transaction was rolled back."),
+			errhint("Call lake.resolve_commits() before you retry the transaction."));
 }
 
 /* After an error of unknown effect, return only if the commit succeeded. */
@@ -270,7 +270,7 @@ reconcile_tables(Attempt *attempt)
 }
 
 /*
- * Restore what a successful commit has overwritten.  If that fails, leave the
+ * Restores what a successful commit has overwritten.  If that fails, leave the
  * commit unresolved, which prevents the deletion of the tables' files.
  */
 static void
@@ -283,12 +283,12 @@ reconcile_commit(Attempt *attempt)
 	commit_intent_keep(attempt->intents, attempt->count);
 	ereport(WARNING,
 			errcode(error->sqlerrcode),
-			 errmsg("commit to lake table \"%s\" might have overwritten a concurrent change to a branch or tag: %s",
-					committed_table, error->message),
-			 errhint("Call lake.resolve_commits() to restore it."));
+			errmsg("commit to lake table \"%s\" might have overwritten a concurrent change to a branch or tag: %s",
+				   committed_table, error->message),
+			errhint("Call lake.resolve_commits() to restore it."));
 }
 
-/* Copy an attempt, with the parts of its TableCommits that reconciliation needs. */
+/* Copies an attempt, with the parts of its TableCommits that reconciliation needs. */
 static Attempt *
 copy_attempt(const Attempt *attempt)
 {
@@ -382,7 +382,7 @@ external_commit(const ExternalChange *changes, int count)
 
 /* ---- the rest of the transaction ---- */
 
-/* Reload the tables, and set has_lost if another commit has ruled out the attempt. */
+/* Reloads the tables, and sets has_lost if another commit has ruled out the attempt. */
 static void
 check_lost(Attempt *attempt)
 {
@@ -392,7 +392,8 @@ check_lost(Attempt *attempt)
 	{
 		TableHandle current;
 		CommitOutcome outcome = commit_intent_outcome(&attempt->intents[i],
-													  attempt->changes[i].relation->catalog, &current);
+													  attempt->changes[i].relation->catalog,
+													  &current);
 
 		if (outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN)
 			return;
@@ -467,14 +468,14 @@ end_transaction(XactEvent event, void *arg)
 			if (committed_table != NULL)
 				ereport(WARNING,
 						errcode(ERRCODE_TRANSACTION_RESOLUTION_UNKNOWN),
-						 is_uncertain ?
-						 errmsg("changes to lake table \"%s\" might have been committed, but the rest of the transaction was rolled back",
-								committed_table) :
-						 errmsg("changes to lake table \"%s\" have been committed, but the rest of the transaction was rolled back",
-								committed_table),
-						 errdetail("The table is in a %s catalog, which cannot roll back a commit.",
-								   catalog_name),
-						 errhint("Find the commit in lake.external_commits, and use lake.rollback_to_snapshot() to undo it."));
+						is_uncertain ?
+						errmsg("changes to lake table \"%s\" might have been committed, but the rest of the transaction was rolled back",
+							   committed_table) :
+						errmsg("changes to lake table \"%s\" have been committed, but the rest of the transaction was rolled back",
+							   committed_table),
+						errdetail("The table is in a %s catalog, which cannot roll back a commit.",
+								  catalog_name),
+						errhint("Find the commit in lake.external_commits, and use lake.rollback_to_snapshot() to undo it."));
 			break;
 		default:
 			return;

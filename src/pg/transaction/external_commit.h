@@ -10,7 +10,7 @@
 /* Call this before any other transaction callback is registered. */
 extern void external_commit_init(void);
 
-/* Raise 0A000 if changes to the two tables cannot be committed atomically. */
+/* Raises 0A000 if changes to the two tables cannot be committed atomically. */
 extern void external_commit_check_pair(const LakeRelation *first,
 									   const LakeRelation *second);
 
@@ -26,7 +26,7 @@ typedef struct ExternalChange
 } ExternalChange;
 
 /*
- * Record count changes in lake.external_commits, then apply them atomically.
+ * Records count changes in lake.external_commits, then applies them atomically.
  * They must have passed external_commit_check_pair().  This cannot be undone,
  * so it must be our last step.  After CATALOG_OK, interrupts are held until
  * external_commit_finish().  Raises 08007 if the outcome is unknown.

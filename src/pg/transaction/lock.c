@@ -55,9 +55,9 @@ throw_unavailable(const LakeRelation *relation)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_LOCK_NOT_AVAILABLE),
-			 errmsg("could not obtain lock on lake table \"%s.%s\"",
-					name_from_lake(relation->options->name_space),
-					name_from_lake(relation->options->table)));
+			errmsg("could not obtain lock on lake table \"%s.%s\"",
+				   name_from_lake(relation->options->name_space),
+				   name_from_lake(relation->options->table)));
 }
 
 /*
@@ -90,8 +90,8 @@ take_table_lock(const LakeRelation *relation, bool nowait)
 	if (catalog_is_read_only(relation->catalog))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot lock foreign table \"%s\": it refers to %s instead of a table in a catalog",
-						relation->name, relation->catalog->description));
+				errmsg("cannot lock foreign table \"%s\": it refers to %s instead of a table in a catalog",
+					   relation->name, relation->catalog->description));
 	(void) writer_lock_share(relation->key);
 	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
 							relation_commit_stats(relation)))
@@ -118,9 +118,9 @@ latest_version(const LakeRelation *relation)
 	if (!entry_latest(relation, latest))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("lake table \"%s.%s\" no longer exists",
-						name_from_lake(relation->options->name_space),
-						name_from_lake(relation->options->table)));
+				errmsg("lake table \"%s.%s\" no longer exists",
+					   name_from_lake(relation->options->name_space),
+					   name_from_lake(relation->options->table)));
 	return latest;
 }
 
@@ -391,8 +391,8 @@ process_row_marks(const QueryDesc *query)
 		if (mark->waitPolicy == LockWaitSkip)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("SKIP LOCKED is not supported on lake tables"),
-					 errdetail("Rows of lake tables are not locked individually."));
+					errmsg("SKIP LOCKED is not supported on lake tables"),
+					errdetail("Rows of lake tables are not locked individually."));
 		if (lake_write_lock)
 			lock_entry(query, mark->rti, mark->waitPolicy == LockWaitError, PENDING_LOCK);
 	}

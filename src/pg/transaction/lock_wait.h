@@ -21,11 +21,11 @@ typedef enum LakeLockClass
 	LAKE_LOCK_MAINTENANCE = 7	/* one lake.maintain() at a time */
 } LakeLockClass;
 
-/* Return the tag of an advisory lock on the lake table with this key. */
+/* Returns the tag of an advisory lock on the lake table with this key. */
 extern LOCKTAG lock_tag(const char *key, LakeLockClass lock_class);
 
 /*
- * Take an advisory lock on the relation's lake table.  Return false if nowait
+ * Takes an advisory lock on the relation's lake table.  Returns false if nowait
  * is set and another session holds a conflicting lock.
  */
 extern bool lock_wait_advisory(const LakeRelation *relation,
@@ -34,14 +34,14 @@ extern bool lock_wait_advisory(const LakeRelation *relation,
 
 /*
  * Block other commits to the table: those of every engine in a transactional
- * catalog, otherwise those of this database.  Return false if nowait is set
+ * catalog, otherwise those of this database.  Returns false if nowait is set
  * and the lock is not available.
  */
 extern bool lock_wait_entry(const LakeRelation *relation, bool nowait,
 							CommitStats *stats);
 
 /*
- * Commit to a transactional catalog, which waits for the entry's lock.
+ * Commits to a transactional catalog, which waits for the entry's lock.
  * commit->current is allocated in the current memory context.
  */
 extern CommitResult lock_wait_commit(Catalog *catalog, TableCommit *commit,

@@ -199,7 +199,8 @@ check_picked_nulls(const LakeRelation *relation, int64 snapshot_id, const LakeFi
 		before = NULL;
 	arena = lake_arena_create(arena, "lake null check");
 	if (table_has_new_rows(arena, head->table, head->store, before,
-						   predicate_normalize(arena, predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0))))
+						   predicate_normalize(arena,
+											   predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0))))
 		ereport(ERROR,
 				errcode(ERRCODE_NOT_NULL_VIOLATION),
 				errmsg("lake column \"%s\" of foreign table \"%s\" would contain null values",
@@ -227,7 +228,8 @@ check_columns(const LakeRelation *relation, const HistoryChange *change)
 		bool		is_picked = change->kind == HISTORY_CHERRYPICK && column->attnotnull;
 		const LakeField *field;
 
-		if (column->attisdropped || compat_is_virtual_generated(column) || (!is_restored && !is_picked))
+		if (column->attisdropped || compat_is_virtual_generated(column) ||
+			(!is_restored && !is_picked))
 			continue;
 		field = find_column_field(relation, table, column);
 		if (is_picked && field != NULL && !field->required)
@@ -241,7 +243,8 @@ check_columns(const LakeRelation *relation, const HistoryChange *change)
 						   NameStr(column->attname), relation->name, (int64) change->snapshot_id),
 					errdetail("That schema would have to be restored, because the current one cannot read the snapshot's files."),
 					errhint("Roll back through a foreign table that lacks the column, and then call lake.sync_schema()."));
-		(void) column_converter_create(CurrentMemoryContext, field->type, column->atttypid, column->atttypmod,
+		(void) column_converter_create(CurrentMemoryContext, field->type, column->atttypid,
+									   column->atttypmod,
 									   NameStr(column->attname));
 	}
 	table_close(rel, NoLock);
@@ -271,7 +274,8 @@ admit_snapshot(const LakeRelation *relation, const HistoryChange *change)
 
 		if (!field->required || lake_schema_guarantees(old, field))
 			continue;
-		if (change->kind == HISTORY_CHERRYPICK && check_picked_nulls(relation, change->snapshot_id, field))
+		if (change->kind == HISTORY_CHERRYPICK &&
+			check_picked_nulls(relation, change->snapshot_id, field))
 			continue;
 		ereport(NOTICE,
 				errmsg("lake column \"%s\" is no longer required", name_from_lake(field->name)),
@@ -399,7 +403,7 @@ property_change_add(const LakeRelation *relation, int count,
 					const KeyValue *properties)
 {
 	const TableFormat *format = relation->table->format;
-	KeyValue *copy = MemoryContextAlloc(TopTransactionContext, count * sizeof *copy);
+	KeyValue   *copy = MemoryContextAlloc(TopTransactionContext, count * sizeof *copy);
 
 	catalog_check_properties(relation->catalog, count, properties);
 	format_require_writable(format);

@@ -25,19 +25,19 @@ typedef struct TableBuild
 } TableBuild;
 
 /*
- * Write the remaining rows of commit->table, and initialize the other fields
+ * Writes the remaining rows of commit->table, and initializes the other fields
  * except entry.  The caller must have zeroed them.
  */
 extern void table_build_begin(TableBuild *commit);
 
 /*
- * Build and prepare the entry's commit on its base, unless that has been done.
+ * Builds and prepare the entry's commit on its base, unless that has been done.
  * The files are not synced.  Raises 40001 on a conflict.
  */
 extern void table_build_attempt(TableBuild *commit);
 
 /*
- * Raise 40001 for a ConflictKind or ServerConflict, with reason as its
+ * Raises 40001 for a ConflictKind or ServerConflict, with reason as its
  * DETAIL.
  */
 extern _Noreturn void table_build_throw_conflict(const EntryCommit *entry, int kind,

@@ -223,11 +223,11 @@ log_commits(const Commits *commits)
 
 		ereport(DEBUG1,
 				errmsg_internal("lake table \"%s.%s\": commit of snapshot %lld is ready after attempt %d; its catalog entry has been locked for %.3f ms",
-								 name_from_lake(relation->options->name_space),
-								 name_from_lake(relation->options->table),
-								 (long long) commit->attempt.snapshot_id,
-								 commit->attempts,
-								 commit_stats_microseconds(&commit->entry->locked_at) / 1000.0));
+								name_from_lake(relation->options->name_space),
+								name_from_lake(relation->options->table),
+								(long long) commit->attempt.snapshot_id,
+								commit->attempts,
+								commit_stats_microseconds(&commit->entry->locked_at) / 1000.0));
 	}
 }
 
@@ -423,7 +423,7 @@ end_transaction(XactEvent event, void *arg)
 			if (!dlist_is_empty(&pending_tables))
 				ereport(ERROR,
 						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-						 errmsg("cannot PREPARE a transaction that has written to lake tables"));
+						errmsg("cannot PREPARE a transaction that has written to lake tables"));
 			external_reads_validate();
 			break;
 		case XACT_EVENT_ABORT:

@@ -78,7 +78,7 @@ compat_foreignscan_path(PlannerInfo *root, RelOptInfo *rel,
 #endif
 }
 
-/* Create an unsorted, unparameterized foreign join path. */
+/* Creates an unsorted, unparameterized foreign join path. */
 static inline ForeignPath *
 compat_foreign_join_path(PlannerInfo *root, RelOptInfo *rel, double rows,
 						 Cost startup_cost, Cost total_cost,
@@ -122,7 +122,7 @@ compat_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel,
 }
 
 /*
- * Return the base relations of a foreign scan.  Since PostgreSQL 16,
+ * Returns the base relations of a foreign scan.  Since PostgreSQL 16,
  * fs_relids also includes outer joins.
  */
 static inline Bitmapset *
@@ -135,7 +135,7 @@ compat_scan_relids(const ForeignScan *scan)
 #endif
 }
 
-/* Count the disabled nodes below a path, which PostgreSQL 18 keeps apart from costs. */
+/* Counts the disabled nodes below a path, which PostgreSQL 18 keeps apart from costs. */
 static inline void
 compat_add_disabled_nodes(Path *path, const Path *input)
 {
@@ -229,7 +229,7 @@ compat_set_query_user(Query *query, Oid role)
 }
 
 /*
- * Keep the planner from simplifying null tests on the relation's NOT NULL
+ * Keeps the planner from simplifying null tests on the relation's NOT NULL
  * columns, as it does in PostgreSQL 17 and later.
  */
 static inline void
@@ -260,7 +260,7 @@ compat_collation_is_c(Oid collation)
 #define COMPAT_EXTRA_ARGUMENT
 #endif
 
-/* Check the role's EXECUTE privilege on a function. */
+/* Checks the role's EXECUTE privilege on a function. */
 static inline AclResult
 compat_function_aclcheck(Oid function, Oid role)
 {
@@ -272,7 +272,7 @@ compat_function_aclcheck(Oid function, Oid role)
 }
 
 /*
- * Require SELECT privilege on columns of a relation that we added to the
+ * Requires SELECT privilege on columns of a relation that we added to the
  * query.  view_owner is the role to check, or InvalidOid for the current
  * user.  In PostgreSQL 15, the rewriter has already stored that role in the
  * range table entry, whatever its kind.
@@ -294,7 +294,7 @@ compat_require_select(Query *query, RangeTblEntry *rte, Bitmapset *columns,
 }
 
 /*
- * Copy checkAsUser to a range table entry derived from another one.  Since
+ * Copies checkAsUser to a range table entry derived from another one.  Since
  * PostgreSQL 16, that field is in RTEPermissionInfo instead.
  */
 static inline void
@@ -305,7 +305,7 @@ compat_copy_reader(RangeTblEntry *rte, const RangeTblEntry *from)
 #endif
 }
 
-/* Run the executor's permission check for one relation; error on failure. */
+/* Runs the executor's permission check for one relation; error on failure. */
 static inline void
 compat_check_permissions(const Query *query, RangeTblEntry *rte)
 {
@@ -394,7 +394,7 @@ compat_result_user(ResultRelInfo *result, EState *estate)
 #endif
 }
 
-/* Replace join alias Vars with references to the join's inputs. */
+/* Replaces join alias Vars with references to the join's inputs. */
 static inline Node *
 compat_flatten_join_alias_vars(PlannerInfo *root, Node *node)
 {
@@ -405,7 +405,7 @@ compat_flatten_join_alias_vars(PlannerInfo *root, Node *node)
 #endif
 }
 
-/* Check the role's USAGE privilege on a foreign server. */
+/* Checks the role's USAGE privilege on a foreign server. */
 static inline AclResult
 compat_server_usage_aclcheck(Oid server_oid, Oid role)
 {
@@ -417,7 +417,7 @@ compat_server_usage_aclcheck(Oid server_oid, Oid role)
 #endif
 }
 
-/* Check the role's USAGE privilege on a schema. */
+/* Checks the role's USAGE privilege on a schema. */
 static inline AclResult
 compat_namespace_usage_aclcheck(Oid namespace_oid, Oid role)
 {
@@ -429,7 +429,7 @@ compat_namespace_usage_aclcheck(Oid namespace_oid, Oid role)
 #endif
 }
 
-/* Run a started query to completion. */
+/* Runs a started query to completion. */
 static inline void
 compat_executor_run(QueryDesc *query)
 {
@@ -509,7 +509,7 @@ typedef enum MergeMatchKind
 	((node)->matched ? MERGE_WHEN_MATCHED : MERGE_WHEN_NOT_MATCHED_BY_TARGET)
 #endif
 
-/* Create the action for a WHEN clause, without its expressions. */
+/* Creates the action for a WHEN clause, without its expressions. */
 static inline MergeAction *
 compat_make_merge_action(const MergeWhenClause *clause)
 {
@@ -534,7 +534,7 @@ compat_make_merge_action(const MergeWhenClause *clause)
 #define compat_is_merge_action_call(node) false
 #endif
 
-/* Analyze the RETURNING clause of a MERGE, if it has one. */
+/* Analyzes the RETURNING clause of a MERGE, if it has one. */
 static inline void
 compat_analyze_merge_returning(ParseState *pstate, MergeStmt *statement, Query *query)
 {
@@ -570,7 +570,7 @@ compat_merge_actions(ResultRelInfo *result, MergeMatchKind kind)
 }
 
 /*
- * Prepare a result relation of an UPDATE for MERGE.  has_source tells a matched row
+ * Prepares a result relation of an UPDATE for MERGE.  has_source tells a matched row
  * from one that is not matched by source.  PostgreSQL 15 has one array of generation
  * expressions, in which an UPDATE omits those that only an INSERT needs.
  */
@@ -586,7 +586,7 @@ compat_begin_merge_result(ResultRelInfo *result, EState *estate, ExprState *has_
 }
 
 /*
- * Compute the RETURNING list for an UPDATE or DELETE action.  new is NULL for the
+ * Computes the RETURNING list for an UPDATE or DELETE action.  new is NULL for the
  * latter.
  */
 static inline TupleTableSlot *
@@ -622,7 +622,7 @@ compat_merge_condition(Query *query)
 #endif
 }
 
-/* Give a query the range table that its analysis has built. */
+/* Gives a query the range table that its analysis has built. */
 static inline void
 compat_set_range_table(Query *query, const ParseState *pstate)
 {
@@ -632,7 +632,7 @@ compat_set_range_table(Query *query, const ParseState *pstate)
 #endif
 }
 
-/* Set the range table and the derived fields of an analyzed MERGE. */
+/* Sets the range table and the derived fields of an analyzed MERGE. */
 static inline void
 compat_finish_merge(Query *query, const ParseState *pstate)
 {
@@ -657,7 +657,7 @@ compat_inserted_columns(ParseNamespaceItem *target)
 #endif
 }
 
-/* Keep the permission checks of range table entries taken from another query. */
+/* Keeps the permission checks of range table entries taken from another query. */
 static inline void
 compat_copy_permissions(Query *query, const Query *from)
 {
@@ -666,7 +666,7 @@ compat_copy_permissions(Query *query, const Query *from)
 #endif
 }
 
-/* Fire a foreign table's BEFORE ROW UPDATE triggers; false skips the row. */
+/* Fires a foreign table's BEFORE ROW UPDATE triggers; false skips the row. */
 static inline bool
 compat_before_update_triggers(ModifyTableState *node, ResultRelInfo *result,
 							  HeapTuple old, TupleTableSlot *slot)
@@ -682,7 +682,7 @@ compat_before_update_triggers(ModifyTableState *node, ResultRelInfo *result,
 #endif
 }
 
-/* Fire a foreign table's BEFORE ROW DELETE triggers; false skips the row. */
+/* Fires a foreign table's BEFORE ROW DELETE triggers; false skips the row. */
 static inline bool
 compat_before_delete_triggers(ModifyTableState *node, ResultRelInfo *result, HeapTuple old)
 {
@@ -698,7 +698,7 @@ compat_before_delete_triggers(ModifyTableState *node, ResultRelInfo *result, Hea
 }
 
 /*
- * Clear and return the outer joins that can null a Var.  PostgreSQL 15 does
+ * Clears and returns the outer joins that can null a Var.  PostgreSQL 15 does
  * not record them.
  */
 static inline Bitmapset *
@@ -714,7 +714,7 @@ compat_take_nulling_rels(Var *var)
 #endif
 }
 
-/* Set the outer joins that can null a placeholder. */
+/* Sets the outer joins that can null a placeholder. */
 static inline void
 compat_set_nulling_rels(PlaceHolderVar *placeholder, Bitmapset *joins)
 {

@@ -83,7 +83,7 @@ extension_table_open(const char *name, LOCKMODE mode)
 	if (!OidIsValid(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("table \"lake.%s\" does not exist", name));
+				errmsg("table \"lake.%s\" does not exist", name));
 
 	/*
 	 * Callers trust the table's columns and contents, but the owner of the
@@ -93,8 +93,8 @@ extension_table_open(const char *name, LOCKMODE mode)
 		get_extension_oid("lakefdw", false))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("table \"lake.%s\" is not a member of extension \"lakefdw\"",
-						name));
+				errmsg("table \"lake.%s\" is not a member of extension \"lakefdw\"",
+					   name));
 	return table_open(relid, mode);
 }
 
@@ -116,7 +116,8 @@ extension_table_insert(Relation rel, HeapTuple tuple, int options)
 			values[j] = heap_getattr(tuple, info->ii_IndexAttrNumbers[j], RelationGetDescr(rel),
 									 &nulls[j]);
 		if (info->ii_ReadyForInserts)
-			(void) index_insert(indexes->ri_IndexRelationDescs[i], values, nulls, &tuple->t_self, rel,
+			(void) index_insert(indexes->ri_IndexRelationDescs[i], values, nulls, &tuple->t_self,
+								rel,
 								info->ii_Unique ? UNIQUE_CHECK_YES : UNIQUE_CHECK_NO, false, info);
 	}
 	CatalogCloseIndexes(indexes);

@@ -93,7 +93,7 @@ may_have_children(Oid relid)
 	return result;
 }
 
-/* Append the OIDs of a relation's direct children to relids. */
+/* Appends the OIDs of a relation's direct children to relids. */
 static List *
 add_children(List *relids, Oid parent)
 {
@@ -196,7 +196,8 @@ privilege_check_execute(Oid function)
 
 	if (result != ACLCHECK_OK)
 		aclcheck_error(result,
-					   get_func_prokind(function) == PROKIND_AGGREGATE ? OBJECT_AGGREGATE : OBJECT_FUNCTION,
+					   get_func_prokind(function) == PROKIND_AGGREGATE ? OBJECT_AGGREGATE :
+					   OBJECT_FUNCTION,
 					   get_func_name(function));
 	InvokeFunctionExecuteHook(function);
 }

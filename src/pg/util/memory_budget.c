@@ -76,7 +76,7 @@ as_adjustment(const MemoryContextCallback *callback)
 }
 
 /*
- * Return an Adjustment of the context, or NULL if out of memory and flags allow
+ * Returns an Adjustment of the context, or NULL if out of memory and flags allow
  * that.  The list can be long, so only its head is reused.
  */
 static Adjustment *
@@ -101,7 +101,7 @@ is_ours(MemoryContext context)
 	return context->ident == memory_budget_ident || strncmp(context->name, "lake", 4) == 0;
 }
 
-/* Return the size of a subtree; if for_budget, only the part that counts. */
+/* Returns the size of a subtree; if for_budget, only the part that counts. */
 static Size
 measure(MemoryContext context, bool for_budget)
 {
@@ -128,7 +128,7 @@ measure(MemoryContext context, bool for_budget)
 	return total - Min(total, exempt);
 }
 
-/* Return the bytes that count against the budget of the current statement. */
+/* Returns the bytes that count against the budget of the current statement. */
 static Size
 measure_statement(void)
 {
@@ -149,7 +149,7 @@ measure_statement(void)
 	return own + lasting - inherited;
 }
 
-/* Return how much a context can grow before its exemptions are used up. */
+/* Returns how much a context can grow before its exemptions are used up. */
 static Size
 exempt_headroom(MemoryContext context)
 {
@@ -173,7 +173,7 @@ exempt_headroom(MemoryContext context)
 }
 
 /*
- * Choose the next sampling point, after a request has passed the current one.
+ * Chooses the next sampling point, after a request has passed the current one.
  * Returns the bytes that this request stands for.
  *
  * The intervals do not restart at a request, and their length varies.  Otherwise
@@ -207,7 +207,8 @@ memory_budget_admits(MemoryContext context, Size size)
 		if (InterruptHoldoffCount > 0)
 			limit += Max(limit / 4, MEASURE_BYTES);
 		until_measurement = 0;
-		if (held > limit || (size > limit - held && size - (limit - held) > exempt_headroom(context)))
+		if (held > limit || (size > limit - held &&
+			size - (limit - held) > exempt_headroom(context)))
 			return false;
 		until_measurement = Min((limit - held) / 2,
 								MEASURE_BYTES + contexts_visited * MEASURE_BYTES_PER_CONTEXT);

@@ -18,7 +18,7 @@ extern const char memory_budget_ident[];
 /* Makes tiny requests count too.  It is ORed into the size, since adding could overflow. */
 #define MEMORY_BUDGET_OVERHEAD 32
 
-/* Count a request.  Returns true if the caller must take the slow path. */
+/* Counts a request.  Returns true if the caller must take the slow path. */
 static inline bool
 memory_budget_is_due(Size size)
 {

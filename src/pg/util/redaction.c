@@ -43,7 +43,8 @@ redaction_is_active(void)
 static bool
 is_generated_name(const char *name, const char *end)
 {
-	static const char *const uuid = "%*8[0-9a-f]-%*4[0-9a-f]-%*4[0-9a-f]-%*4[0-9a-f]-%*12[0-9a-f]%n";
+	static const char *const uuid =
+	"%*8[0-9a-f]-%*4[0-9a-f]-%*4[0-9a-f]-%*4[0-9a-f]-%*12[0-9a-f]%n";
 
 	/* A directory may be named after a value of type uuid. */
 	if (memchr(name, '=', end - name) != NULL ||

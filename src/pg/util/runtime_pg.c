@@ -363,7 +363,7 @@ lake_throw(LakeErrorCode code, const char *fmt,...)
 	errno = errno_for_lake(code);
 	ereport(ERROR,
 			errcode_for_lake(code),
-			 errmsg_internal("%s", message));
+			errmsg_internal("%s", message));
 	pg_unreachable();
 }
 
@@ -384,8 +384,8 @@ lake_throw_hint(LakeErrorCode code, const char *hint, const char *fmt,...)
 	errno = errno_for_lake(code);
 	ereport(ERROR,
 			errcode_for_lake(code),
-			 errmsg_internal("%s", message),
-			 errhint("%s", sanitized));
+			errmsg_internal("%s", message),
+			errhint("%s", sanitized));
 	pg_unreachable();
 }
 
@@ -488,7 +488,7 @@ lake_wait_readable(int fd, int timeout_ms)
 	return true;
 }
 
-/* Consume an error that PostgreSQL itself raised, without allocating memory. */
+/* Consumes an error that PostgreSQL itself raised, without allocating memory. */
 static void
 catch_server_error(LakeCaughtError *error)
 {

@@ -7,7 +7,7 @@
 
 #include "runtime/runtime.h"
 
-/* Cast a memory context to an arena; they are the same object. */
+/* Casts a memory context to an arena; they are the same object. */
 static inline LakeArena *
 lake_arena_of(MemoryContext context)
 {
@@ -22,7 +22,7 @@ lake_current_arena(void)
 }
 
 /*
- * Announce that about size bytes are allocated in arena with palloc.  Throws
+ * Announces that about size bytes are allocated in arena with palloc.  Throws
  * like an allocation.  Call this if a file controls the size or the number of
  * such allocations.
  */
@@ -31,7 +31,7 @@ extern void lake_arena_expect(LakeArena *arena, size_t size);
 /* Microseconds that lake_wait_readable() may still wait, or -1 for no limit */
 extern int64 lake_wait_allowance_us;
 
-/* Return the SQLSTATE under which an error code is reported. */
+/* Returns the SQLSTATE under which an error code is reported. */
 extern int	lake_error_sqlstate(LakeErrorCode code);
 
 /*
@@ -41,13 +41,13 @@ extern int	lake_error_sqlstate(LakeErrorCode code);
 extern bool error_is_denial(const ErrorData *error);
 
 /*
- * Convert a name from the database encoding to UTF-8.  Returns the argument
+ * Converts a name from the database encoding to UTF-8.  Returns the argument
  * if no conversion is needed, otherwise a palloc'd string.
  */
 extern const char *name_to_lake(const char *name);
 
 /*
- * Convert a name from UTF-8 to the database encoding.  Returns the argument
+ * Converts a name from UTF-8 to the database encoding.  Returns the argument
  * or a palloc'd string.  Raises an error for invalid UTF-8 and for characters
  * that the encoding cannot represent.
  */

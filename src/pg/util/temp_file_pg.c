@@ -87,7 +87,7 @@ lake_temp_write(LakeTempFile *file, uint64_t offset, const void *data, size_t le
 				  WAIT_EVENT_BUFFILE_WRITE) != (ssize_t) len)
 		ereport(ERROR,
 				errcode_for_file_access(),
-				 errmsg("could not write to temporary file: %m"));
+				errmsg("could not write to temporary file: %m"));
 }
 
 void
@@ -99,7 +99,7 @@ lake_temp_read(LakeTempFile *file, uint64_t offset, void *data, size_t len)
 		FileRead(file->file, data, len, offset, WAIT_EVENT_BUFFILE_READ) != (ssize_t) len)
 		ereport(ERROR,
 				errcode_for_file_access(),
-				 errmsg("could not read from temporary file: %m"));
+				errmsg("could not read from temporary file: %m"));
 }
 
 /*
@@ -111,7 +111,8 @@ lake_temp_discard(LakeTempFile *file)
 {
 #ifdef FALLOC_FL_PUNCH_HOLE
 	/* FileSize() also reopens a descriptor that the server has closed. */
-	for (off_t end = DISCARD_BYTES; file->file > 0 && end < FileSize(file->file); end += DISCARD_BYTES)
+	for (off_t end = DISCARD_BYTES; file->file > 0 &&
+		 end < FileSize(file->file); end += DISCARD_BYTES)
 	{
 		if (fallocate(FileGetRawDesc(file->file), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
 					  end - DISCARD_BYTES, DISCARD_BYTES) != 0)

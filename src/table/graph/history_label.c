@@ -285,7 +285,8 @@ revert_text(LakeArena *arena, const HistoryDetails *details)
 
 	if (range->last_id != range->first_id)
 		text = lake_printf(arena, "%s through %lld", text, (long long) range->last_id);
-	return details->reverted_count == 1 ? text : lake_printf(arena, "%s and %zu more", text, details->reverted_count - 1);
+	return details->reverted_count == 1 ? text :
+		lake_printf(arena, "%s and %zu more", text, details->reverted_count - 1);
 }
 
 const char *
@@ -317,8 +318,10 @@ history_notes_text(LakeArena *arena, const HistoryTree *tree,
 	else if (node->parent == HISTORY_NONE && node->info->has_parent)
 		append_note(&notes, "parent expired");
 	if (details->value != NULL)
-		append_note(&notes, lake_printf(arena, "%s=%s", quote_name(arena, options->summary_key, options->is_ascii),
-										quote_text(arena, details->value, VALUE_MAX_SHOWN, options->is_ascii)));
+		append_note(&notes, lake_printf(arena, "%s=%s",
+										quote_name(arena, options->summary_key, options->is_ascii),
+										quote_text(arena, details->value, VALUE_MAX_SHOWN,
+												   options->is_ascii)));
 	return finish(&notes);
 }
 

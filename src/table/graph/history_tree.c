@@ -447,7 +447,8 @@ read_reverts(LakeArena *arena, const SnapshotInfo *info, HistoryDetails *details
 static void
 mark_reverted(const NodeMap *map, HistoryTree *tree, const HistoryNode *revert)
 {
-	for (size_t i = 0; (revert->marks & HISTORY_IS_REVERTED) == 0 && i < revert->details->reverted_count; i++)
+	for (size_t i = 0; (revert->marks & HISTORY_IS_REVERTED) == 0 &&
+		 i < revert->details->reverted_count; i++)
 	{
 		size_t		first = find_node(map, revert->details->reverted[i].first_id);
 

@@ -120,6 +120,7 @@ typedef struct HistoryTree
  */
 extern const HistoryTree *history_tree_create(LakeArena *arena,
 											  const LakeTable *table,
-											  ObjectStore *store, const HistoryGraphOptions *options);
+											  ObjectStore *store,
+											  const HistoryGraphOptions *options);
 
 #endif							/* LAKE_HISTORY_TREE_H */

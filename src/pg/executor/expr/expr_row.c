@@ -249,7 +249,8 @@ static WordColumn
 evaluate_rows(void *arg, const WordColumn *columns, uint32 count, LakeArena *value_arena)
 {
 	RowExprState *self = arg;
-	RowCall		call = {self, columns, count, (MemoryContext) value_arena, batch_attempt.bytes_left};
+	RowCall		call = {self, columns, count, (MemoryContext) value_arena,
+	batch_attempt.bytes_left};
 
 	if (self->is_running)
 		replace_state(self);

@@ -212,7 +212,8 @@ compile_natively(ExprScope *scope, Expr *expr)
 			return compile_call(scope, expr, ((FuncExpr *) expr)->args);
 		case T_BoolExpr:
 			return branch_boolean_create(((BoolExpr *) expr)->boolop,
-										 vector_expr_compile_list(scope, ((BoolExpr *) expr)->args));
+										 vector_expr_compile_list(scope,
+										 	((BoolExpr *) expr)->args));
 		case T_NullTest:
 			if (((NullTest *) expr)->argisrow)
 				return NULL;

@@ -76,7 +76,8 @@ has_constraints(Relation rel, const LakeRelation *relation)
 			return true;
 	}
 	return rel->rd_rel->relispartition ||
-		(desc->constr != NULL && (desc->constr->num_check > 0 || desc->constr->has_generated_stored));
+		(desc->constr != NULL &&
+		 (desc->constr->num_check > 0 || desc->constr->has_generated_stored));
 }
 
 /*
@@ -95,7 +96,8 @@ begin_check(Relation rel, const LakeRelation *relation, const Bitmapset *columns
 
 	check.result = makeNode(ResultRelInfo);
 	InitResultRelInfo(check.result, rel, 0, NULL, 0);
-	check.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)), &TTSOpsVirtual);
+	check.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(rel)),
+										  &TTSOpsVirtual);
 	check.slot->tts_tableOid = relation->relid;
 	check.converters = palloc0(relation->column_count * sizeof *check.converters);
 	check.generated = palloc0(relation->column_count * sizeof *check.generated);
@@ -108,10 +110,12 @@ begin_check(Relation rel, const LakeRelation *relation, const Bitmapset *columns
 			!(bms_is_member(WHOLE_ROW, columns) || bms_is_member(WHOLE_ROW + i + 1, columns)))
 			continue;
 		if (TupleDescAttr(rel->rd_att, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
-			check.generated[i] = ExecPrepareExpr((Expr *) build_column_default(rel, i + 1), check.estate);
+			check.generated[i] = ExecPrepareExpr((Expr *) build_column_default(rel, i + 1),
+												 check.estate);
 		fields[count++] = column->field;
 		check.converters[i] = column_converter_create(CurrentMemoryContext, column->field->type,
-													  column->type_oid, column->typmod, column->name);
+													  column->type_oid, column->typmod,
+													  column->name);
 	}
 	options = relation_reader_options(relation, fields, count, predicate);
 	if (mapping != NULL)
@@ -134,10 +138,12 @@ check_generated(const ConstraintCheck *check, int index)
 	context->ecxt_scantuple = slot;
 	value = ExecEvalExprSwitchContext(check->generated[index], context, &is_null);
 	if (is_null != slot->tts_isnull[index] ||
-		(!is_null && !datum_image_eq(value, slot->tts_values[index], column->attbyval, column->attlen)))
+		(!is_null && !datum_image_eq(value, slot->tts_values[index], column->attbyval,
+									 column->attlen)))
 		ereport(ERROR,
 				errcode(ERRCODE_GENERATED_ALWAYS),
-				errmsg("file does not have the values of generated column \"%s\"", NameStr(column->attname)),
+				errmsg("file does not have the values of generated column \"%s\"",
+					   NameStr(column->attname)),
 				errhint("Use INSERT ... SELECT to copy the rows and compute the column."));
 }
 
@@ -189,7 +195,8 @@ check_batch(const ConstraintCheck *check, const LakeBatch *batch)
 		for (int i = 0; i < natts; i++)
 		{
 			if (vectors[i] != NULL)
-				column_converter_convert(check->converters[i], vectors[i], &batch->selection[row], 1,
+				column_converter_convert(check->converters[i], vectors[i], &batch->selection[row],
+										 1,
 										 MaxAllocSize, GetPerTupleMemoryContext(check->estate),
 										 &slot->tts_values[i], &slot->tts_isnull[i]);
 		}
@@ -246,7 +253,8 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 	{
 		const LakeColumn *column = &bound->columns[i];
 
-		if (column->field != NULL && is_narrower(column->field->type, column->type_oid, column->typmod))
+		if (column->field != NULL &&
+			is_narrower(column->field->type, column->type_oid, column->typmod))
 			columns = bms_add_member(columns, WHOLE_ROW + i + 1);
 	}
 	check = begin_check(rel, bound, columns, NULL, mapping);
@@ -290,7 +298,8 @@ push_terms(const LakeRelation *relation, const List *terms)
 	foreach(cell, terms)
 		count += pushdown_qual(&scope, lfirst(cell), &pushed[count]) == PUSH_DONE;
 	return count == 0 ? NULL :
-		predicate_normalize(scope.arena, predicate_combine(scope.arena, PREDICATE_AND, pushed, count));
+		predicate_normalize(scope.arena,
+							predicate_combine(scope.arena, PREDICATE_AND, pushed, count));
 }
 
 static void

@@ -182,10 +182,10 @@ check_rewritable(const LakeModify *modify, const char *action)
 	if (field != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot %s foreign table \"%s\": lake column \"%s\" has type %s, which cannot be written",
-						action, modify->relation->name,
-						name_from_lake(field->name),
-						name_from_lake(lake_type_text(arena, field->type))));
+				errmsg("cannot %s foreign table \"%s\": lake column \"%s\" has type %s, which cannot be written",
+					   action, modify->relation->name,
+					   name_from_lake(field->name),
+					   name_from_lake(lake_type_text(arena, field->type))));
 }
 
 /* Creates the row updater. updated lists the assigned attribute numbers. */

@@ -11,7 +11,8 @@
  * a row-level security policy or a NOT NULL, CHECK or partition constraint.
  */
 extern void row_check_insert(ModifyTableState *state,
-							 ResultRelInfo *result, TupleTableSlot *slot, TupleTableSlot *plan_slot);
+							 ResultRelInfo *result, TupleTableSlot *slot,
+							 TupleTableSlot *plan_slot);
 
 /*
  * Raises an error if the new version of an updated row violates a policy or a

@@ -57,8 +57,8 @@ throw_reserved(const char *name)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot write to metadata column \"%s\"",
-					name));
+			errmsg("cannot write to metadata column \"%s\"",
+				   name));
 }
 
 /* ---- creation ---- */
@@ -75,9 +75,9 @@ throw_no_field(const LakeRelation *relation, const LakeColumn *column)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-			 errmsg("column \"%s\" of foreign table \"%s\" did not exist when the transaction first wrote to the lake table",
-					column->name, relation->name),
-			 errhint("The transaction might succeed if retried."));
+			errmsg("column \"%s\" of foreign table \"%s\" did not exist when the transaction first wrote to the lake table",
+				   column->name, relation->name),
+			errhint("The transaction might succeed if retried."));
 }
 
 /*
@@ -148,9 +148,9 @@ set_default(RowField *field, const LakeField *source)
 	if (field->default_value == NULL && source->required)
 		ereport(ERROR,
 				errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("required lake column \"%s\" has no value and no write default",
-						name_from_lake(source->name)),
-				 errhint("Add the column to the foreign table."));
+				errmsg("required lake column \"%s\" has no value and no write default",
+					   name_from_lake(source->name)),
+				errhint("Add the column to the foreign table."));
 }
 
 RowWriter *

@@ -177,18 +177,18 @@ append_new_value(const FlushState *run, VectorBuilder *builder, int field,
 	if (result == MERGE_AMBIGUOUS)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot update lake column \"%s\" without losing field \"%s\"",
-						name_from_lake(column->name),
-						name_from_lake(hidden->name)),
-				 errdetail("Undeclared fields cannot be kept in a list or map that changes."),
-				 errhint("Add the field to the composite type, or declare the column as jsonb."));
+				errmsg("cannot update lake column \"%s\" without losing field \"%s\"",
+					   name_from_lake(column->name),
+					   name_from_lake(hidden->name)),
+				errdetail("Undeclared fields cannot be kept in a list or map that changes."),
+				errhint("Add the field to the composite type, or declare the column as jsonb."));
 	if (result == MERGE_REQUIRED)
 		ereport(ERROR,
 				errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("null value in required field \"%s\" of lake column \"%s\"",
-						name_from_lake(hidden->name),
-						name_from_lake(column->name)),
-				 errhint("Add the field to the composite type."));
+				errmsg("null value in required field \"%s\" of lake column \"%s\"",
+					   name_from_lake(hidden->name),
+					   name_from_lake(column->name)),
+				errhint("Add the field to the composite type."));
 }
 
 /*
@@ -468,8 +468,8 @@ mark_changes(const RowUpdater *updater, TupleTableSlot *slot,
 		else if (differs)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("cannot write to column \"%s\", which a trigger has changed",
-							column->name));
+					errmsg("cannot write to column \"%s\", which a trigger has changed",
+						   column->name));
 	}
 }
 
@@ -495,7 +495,8 @@ row_updater_add(RowUpdater *updater, RowNumber number, TupleTableSlot *slot,
 	growth = row_buffer_size(batch->values) - batch->values_size;
 	batch->values_size += growth;
 	/* The per-row arrays can be twice as large as their contents. */
-	pending_account_deferred(batch->table, growth + 2 * (sizeof(QueuedRow) + updater->watched_count));
+	pending_account_deferred(batch->table,
+							 growth + 2 * (sizeof(QueuedRow) + updater->watched_count));
 }
 
 /* ---- creation ---- */
@@ -519,8 +520,8 @@ assigned_field(LakeField field, const LakeColumn *column)
 	if (field.type == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot update column \"%s\"", column->name),
-				 errdetail("Its type does not declare both the key and the value of a map."));
+				errmsg("cannot update column \"%s\"", column->name),
+				errdetail("Its type does not declare both the key and the value of a map."));
 	return field;
 }
 

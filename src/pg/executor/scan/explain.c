@@ -160,7 +160,8 @@ explain_top_n(const LakeScan *scan, ExplainState *es)
 		return;
 	context = set_deparse_context_plan(es->deparse_cxt, scan->node->ss.ps.plan, NIL);
 	ExplainPropertyText("Top-N Key",
-						psprintf("%s%s%s", deparse_expression((Node *) top->key, context, false, false),
+						psprintf("%s%s%s",
+								 deparse_expression((Node *) top->key, context, false, false),
 								 top->descending ? " DESC" : "",
 								 top->nulls_first == top->descending ? "" :
 								 top->nulls_first ? " NULLS FIRST" : " NULLS LAST"), es);
@@ -176,7 +177,8 @@ explain_runtime_filters(const LakeScan *scan, ExplainState *es)
 		return;
 	context = set_deparse_context_plan(es->deparse_cxt, scan->node->ss.ps.plan, NIL);
 	ExplainPropertyText("Runtime Filter",
-						deparse_expression((Node *) scan->runtime_columns, context, false, false), es);
+						deparse_expression((Node *) scan->runtime_columns, context, false, false),
+						es);
 }
 
 /* Shows the results of file pruning. */
@@ -229,7 +231,8 @@ explain_execution(const LakeScan *scan, ExplainState *es)
 	ExplainPropertyInteger("Rows Removed By Deletes", NULL,
 						   counters.rows_deleted, es);
 	if (scan->runtime_columns != NIL)
-		ExplainPropertyInteger("Rows Removed By Runtime Filter", NULL, counters.rows_runtime_filtered, es);
+		ExplainPropertyInteger("Rows Removed By Runtime Filter", NULL,
+							   counters.rows_runtime_filtered, es);
 	scan_cache_explain(scan, es);
 	ExplainPropertyInteger("Cache Hits", NULL, io.cache_hits, es);
 	if (scan->relation->access[0] == '\0')

@@ -450,14 +450,16 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	scan->explain_only = (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0;
 	scan->returns_aggregates = plan->scan.scanrelid == 0 &&
 		list_nth(plan->fdw_private, LAKE_PRIVATE_FEED) == NIL;
-	scan->is_exact = !scan->returns_aggregates && plan->fdw_scan_tlist != NIL && !scan_has_members(scan);
+	scan->is_exact = !scan->returns_aggregates && plan->fdw_scan_tlist != NIL &&
+		!scan_has_members(scan);
 	scan->run_rows = RUN_ROWS_FIRST;
 	scan->slot = scan->returns_aggregates ? node->ss.ss_ScanTupleSlot :
 		scan_slot_create(scan);
 	if (plan->scan.scanrelid == 0)
 		hold_relations(plan, node->ss.ps.state);
 	for (int i = 0; scan->returns_aggregates && i < list_length(plan->fdw_scan_tlist); i++)
-		privilege_check_execute(castNode(Aggref, list_nth_node(TargetEntry, plan->fdw_scan_tlist, i)->expr)->aggfnoid);
+		privilege_check_execute(castNode(Aggref,
+										 list_nth_node(TargetEntry, plan->fdw_scan_tlist, i)->expr)->aggfnoid);
 	scan_begin_relation(scan);
 	scan->attnums = list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS);
 	scan->wants_tid = list_member_int(scan->attnums,

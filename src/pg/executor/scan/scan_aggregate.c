@@ -101,7 +101,8 @@ static NullableDatum
 find_min_max(LakeScan *scan, const Aggref *aggregate, NextRows next_rows)
 {
 	NullableDatum result = {.isnull = true};
-	SortSupportData order = {.ssup_cxt = CurrentMemoryContext, .ssup_collation = aggregate->inputcollid};
+	SortSupportData order = {.ssup_cxt = CurrentMemoryContext,
+	.ssup_collation = aggregate->inputcollid};
 	ScanTopN   *top = palloc0(sizeof *top);
 	MinMaxCall	call;
 

@@ -146,7 +146,8 @@ estimate_fill(LakeScan *scan)
 		const ScanPlan *plan;
 
 		relation->store->defers_checks = true;
-		plan = relation->table->format->plan(lake_arena_of(context), relation->table, relation->store,
+		plan = relation->table->format->plan(lake_arena_of(context), relation->table,
+											 relation->store,
 											 relation->snapshot, predicate);
 		relation->store->defers_checks = false;
 		scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
@@ -306,7 +307,8 @@ copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
 {
 	const LakeVector **columns =
 		MemoryContextAlloc(cache->search_context, sizeof *columns * (scan->column_count + 1));
-	int64	   *numbers = MemoryContextAlloc(cache->search_context, sizeof *numbers * BATCH_MAX_ROWS);
+	int64	   *numbers = MemoryContextAlloc(cache->search_context,
+											 sizeof *numbers * BATCH_MAX_ROWS);
 	LakeVector	row_numbers = {.layout = VECTOR_I64, .values = numbers};
 
 	columns[scan->column_count] = &row_numbers;
@@ -400,7 +402,8 @@ fill_cache(LakeScan *scan, const Predicate *example, ScanBatchSource source)
 	if ((scan->column_count == 0 && scan->predicate == NULL) ||
 		!build_schema(scan, &cache->schema))
 		return false;
-	cache->rows = row_cache_create(lake_arena_create(lake_arena_of(scan->bind_context), "lake row cache"),
+	cache->rows = row_cache_create(lake_arena_create(lake_arena_of(scan->bind_context),
+													 "lake row cache"),
 								   &cache->schema, example, get_hash_memory_limit());
 	if (!try_copy_rows(scan, cache, source))
 		return false;
@@ -526,7 +529,8 @@ scan_cache_begin_rows(LakeScan *scan)
 uint64
 scan_cache_row_number(const LakeScan *scan, uint32 row)
 {
-	const LakeVector *numbers = task_reader_column(scan->reader, scan->cached->schema.field_count - 1);
+	const LakeVector *numbers = task_reader_column(scan->reader,
+												   scan->cached->schema.field_count - 1);
 
 	return ((const uint64 *) numbers->values)[row];
 }
@@ -542,7 +546,9 @@ scan_cache_explain(const LakeScan *scan, ExplainState *es)
 		ExplainPropertyList("Rescan Cache Key", rescans->key_names, es);
 	ExplainPropertyInteger("Rescan Cache Searches", NULL, rescans->cached_passes, es);
 	ExplainPropertyInteger("Rescan Cache Rows", NULL, rescans->counters.rows, es);
-	ExplainPropertyInteger("Rescan Cache Memory", "kB", (rescans->counters.memory_bytes + 1023) / 1024, es);
+	ExplainPropertyInteger("Rescan Cache Memory", "kB",
+						   (rescans->counters.memory_bytes + 1023) / 1024, es);
 	if (rescans->counters.disk_bytes > 0)
-		ExplainPropertyInteger("Rescan Cache Disk", "kB", (rescans->counters.disk_bytes + 1023) / 1024, es);
+		ExplainPropertyInteger("Rescan Cache Disk", "kB",
+							   (rescans->counters.disk_bytes + 1023) / 1024, es);
 }

@@ -67,7 +67,8 @@ convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 		task_reader_column_rows(input->reader, input->index, selection, count);
 
 	count = column_converter_convert(column->converter, vector, selection,
-									 count, input->budget > 0 ? input->budget : bytes_left(input->context),
+									 count, input->budget > 0 ? input->budget :
+									 bytes_left(input->context),
 									 input->context, column->values + first,
 									 column->nulls + first);
 	if (unlikely(column->extract != NULL))
@@ -311,7 +312,8 @@ scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, 
 	target.values = values;
 	target.nulls = nulls;
 	CHECK_FOR_INTERRUPTS();
-	converted = missing_ok ? try_convert(&target, &input, 0, count) : convert(&target, &input, 0, count);
+	converted = missing_ok ? try_convert(&target, &input, 0, count) :
+		convert(&target, &input, 0, count);
 	*max_bytes -= Min(*max_bytes, Max(MemoryContextMemAllocated(input.context, false), before) - before);
 	return converted == count;
 }

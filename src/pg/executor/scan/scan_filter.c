@@ -102,7 +102,8 @@ scan_filter_may_show_counts(const LakeScan *scan)
 		pull_varattnos((Node *) scan->quals[i].clause, varno, &attnums);
 	pull_varattnos((Node *) scan->runtime_columns, varno, &attnums);
 	if (scan->returns_aggregates)
-		pull_varattnos((Node *) ((ForeignScan *) scan->node->ss.ps.plan)->fdw_scan_tlist, varno, &attnums);
+		pull_varattnos((Node *) ((ForeignScan *) scan->node->ss.ps.plan)->fdw_scan_tlist, varno,
+					   &attnums);
 	if (scan->top_n != NULL && scan->top_n->is_limited && scan_top_n_column(scan) >= 0)
 		pull_varattnos((Node *) scan->top_n->key, varno, &attnums);
 	while ((member = bms_next_member(attnums, member)) >= 0)

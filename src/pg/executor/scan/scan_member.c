@@ -70,7 +70,8 @@ bind_member(const LakeScan *scan, Node *expr, ScanColumn *column)
 	}
 	column->source = source;
 	if (field != NULL && path.is_json && field->type->kind != LAKE_STRING)
-		column->converter = json_text_converter_create(CurrentMemoryContext, field->type, source->name);
+		column->converter = json_text_converter_create(CurrentMemoryContext, field->type,
+													   source->name);
 	else
 		column->converter = column_converter_create(CurrentMemoryContext, source->field->type,
 													source->type_oid, source->typmod, source->name);

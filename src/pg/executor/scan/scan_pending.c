@@ -92,9 +92,9 @@ pending_scan_check(const LakeScan *scan)
 	if (view != NULL && view->is_rolled_back)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_CURSOR_STATE),
-				 errmsg("cannot continue the scan of foreign table \"%s\"",
-						scan->relation->name),
-				 errdetail("The scan includes changes that have been rolled back."));
+				errmsg("cannot continue the scan of foreign table \"%s\"",
+					   scan->relation->name),
+				errdetail("The scan includes changes that have been rolled back."));
 }
 
 void

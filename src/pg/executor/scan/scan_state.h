@@ -88,7 +88,7 @@ typedef struct LakeScan
 	const char *title;			/* for error contexts */
 	ColumnConverter **converters;	/* by attribute index */
 	DeleteCache *deletes;		/* created on first use */
-	bool		returns_aggregates;			/* does it compute count(*), min or max? */
+	bool		returns_aggregates; /* does it compute count(*), min or max? */
 	bool		explain_only;
 	List	   *attnums;		/* attributes that the plan needs */
 	bool		is_exact;		/* does the slot have only those attributes? */

@@ -35,7 +35,8 @@ typedef void (*AddValue) (AggregateKind kind, AggregateState *state, Word value,
 static Word
 accumulate(Word host, bool is_decimal, Word value, MemoryContext context)
 {
-	Datum		datum = is_decimal && packed_is_valid(value) ? packed_to_datum(value) : (Datum) value;
+	Datum		datum = is_decimal && packed_is_valid(value) ? packed_to_datum(value) :
+		(Datum) value;
 
 	return (Word) transition_call(is_decimal ? numeric_avg_accum : int8_avg_accum, (Datum) host,
 								  datum, context);
@@ -78,7 +79,8 @@ total_as_bigint(AggregateState *state, MemoryContext context)
 {
 	if (state->host == 0)
 		return state->value;
-	return DatumGetInt64(DirectFunctionCall1(numeric_int8, total_as_numeric(state, false, context)));
+	return DatumGetInt64(DirectFunctionCall1(numeric_int8,
+											 total_as_numeric(state, false, context)));
 }
 
 /*
@@ -108,7 +110,8 @@ serialize_state(AggregateState *state, bool is_decimal, MemoryContext context)
 static Datum
 count_and_sum(AggregateState *state, MemoryContext context)
 {
-	Datum		elements[] = {Int64GetDatum(state->count), Int64GetDatum(total_as_bigint(state, context))};
+	Datum		elements[] = {Int64GetDatum(state->count),
+	Int64GetDatum(total_as_bigint(state, context))};
 
 	return PointerGetDatum(construct_array(elements, 2, INT8OID, sizeof(int64), true,
 										   TYPALIGN_DOUBLE));
@@ -170,7 +173,8 @@ add_to_extreme(AggregateKind kind, AggregateState *state, Word value, MemoryCont
 {
 	if (state->count++ > 0)
 	{
-		int			order = DatumGetInt32(DirectFunctionCall2(numeric_cmp, numeric_datum(state->value),
+		int			order = DatumGetInt32(DirectFunctionCall2(numeric_cmp,
+															  numeric_datum(state->value),
 															  numeric_datum(value)));
 
 		if (kind == AGGREGATE_DECIMAL_MAX ? order > 0 : order < 0)
@@ -197,11 +201,14 @@ static const struct
 	[AGGREGATE_COUNT] = {accumulate_count, NULL, offsetof(AggregateState, value)},
 	[AGGREGATE_INTEGER_SUM] = {accumulate_integer_sum, add_to_sum, sizeof(AggregateState)},
 	[AGGREGATE_DECIMAL_SUM] = {accumulate_decimal_sum, add_to_sum, sizeof(AggregateState)},
-	[AGGREGATE_DOUBLE_SUM] = {accumulate_double_sum, add_to_double_sum, offsetof(AggregateState, host)},
+	[AGGREGATE_DOUBLE_SUM] = {accumulate_double_sum, add_to_double_sum,
+	offsetof(AggregateState, host)},
 	[AGGREGATE_INTEGER_MIN] = {accumulate_integer_min, NULL, offsetof(AggregateState, host)},
 	[AGGREGATE_INTEGER_MAX] = {accumulate_integer_max, NULL, offsetof(AggregateState, host)},
-	[AGGREGATE_DECIMAL_MIN] = {accumulate_decimal_min, add_to_extreme, offsetof(AggregateState, host)},
-	[AGGREGATE_DECIMAL_MAX] = {accumulate_decimal_max, add_to_extreme, offsetof(AggregateState, host)},
+	[AGGREGATE_DECIMAL_MIN] = {accumulate_decimal_min, add_to_extreme,
+	offsetof(AggregateState, host)},
+	[AGGREGATE_DECIMAL_MAX] = {accumulate_decimal_max, add_to_extreme,
+	offsetof(AggregateState, host)},
 	[AGGREGATE_OTHER] = {NULL, NULL, offsetof(AggregateState, host)},
 };
 
@@ -225,7 +232,8 @@ accumulator_add(const Accumulator *accumulator, uint8 *const *groups, const Word
 
 	if (kind == AGGREGATE_OTHER)
 	{
-		transition_advance(accumulator->transition, groups, accumulator->offset, args, count, context);
+		transition_advance(accumulator->transition, groups, accumulator->offset, args, count,
+						   context);
 		return;
 	}
 	rows = word_rows_without_nulls(lake_current_arena(), args, arg_count, &count);

@@ -66,7 +66,8 @@ agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
 
 		for (uint32 i = 0; i < count; i++)
 			ids[i] = agg->first_group + rows[i];
-		return record_array_column(lake_current_arena(), groups, agg->stored_index[column], ids, count);
+		return record_array_column(lake_current_arena(), groups, agg->stored_index[column], ids,
+								   count);
 	}
 	output = &agg->outputs[column - agg->input_width];
 	if (output->results.values == NULL)
@@ -151,7 +152,8 @@ create_distinct_set(const Aggref *aggref)
 
 	set->types[0] = &word_type_plain;
 	set->types[1] = &vector_type_create_key(exprType(arg),
-											linitial_node(SortGroupClause, aggref->aggdistinct)->eqop,
+											linitial_node(SortGroupClause,
+														  aggref->aggdistinct)->eqop,
 											exprCollation(arg))->words;
 	return set;
 }
@@ -178,7 +180,8 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 	input->args = vector_expr_compile_list(agg->scope, linitial(exprs));
 	input->arg_types = palloc(sizeof *input->arg_types * list_length(input->args));
 	foreach(cell, (List *) linitial(exprs))
-		input->arg_types[foreach_current_index(cell)] = &vector_type_create(exprType(lfirst(cell)))->words;
+		input->arg_types[foreach_current_index(cell)] =
+		&vector_type_create(exprType(lfirst(cell)))->words;
 	input->filter = vector_expr_compile_list(agg->scope, lsecond(exprs));
 	if (aggref->aggdistinct != NIL)
 	{

@@ -229,7 +229,8 @@ separate_absent(VectorAgg *agg, BatchSource *source, const WordColumn *stored, I
 
 	batch->rows = word_select_rows(arena, batch->rows, present, batch->count);
 	batch->ids = word_select_rows(arena, ids, present, batch->count);
-	batch->absent_keys = word_select_all(arena, stored, agg->stored_count, absent, batch->absent_count);
+	batch->absent_keys = word_select_all(arena, stored, agg->stored_count, absent,
+										 batch->absent_count);
 	batch->absent_columns = palloc(sizeof *batch->absent_columns * agg->input_width);
 	for (int i = 0; i < agg->input_width && batch->absent_count > 0; i++)
 		batch->absent_columns[i] = agg->stored_index[i] >= 0 ?
@@ -292,7 +293,8 @@ accumulate(VectorAgg *agg, AggInput *input, const Arguments *arguments, const ui
 		add_distinct(agg, input, pairs, count);
 	}
 	else
-		accumulator_add(&input->accumulator, input->filter == NIL ? states : find_states(agg, ids, count),
+		accumulator_add(&input->accumulator,
+						input->filter == NIL ? states : find_states(agg, ids, count),
 						arguments->columns, list_length(input->args), count, agg->value_context);
 }
 
@@ -340,7 +342,8 @@ begin_pass(VectorAgg *agg)
 
 	if (agg->groups != NULL)
 		MemoryContextDelete(agg->pass_context);
-	agg->pass_context = AllocSetContextCreate(agg->run_context, "lake groups", ALLOCSET_DEFAULT_SIZES);
+	agg->pass_context = AllocSetContextCreate(agg->run_context, "lake groups",
+											  ALLOCSET_DEFAULT_SIZES);
 	lake_arena_exempt(lake_arena_of(agg->pass_context), SIZE_MAX);
 	agg->value_context = AllocSetContextCreate(agg->pass_context, "lake aggregate values",
 											   ALLOCSET_DEFAULT_SIZES);

@@ -66,7 +66,8 @@ reads_to_end(const Parent *parent, const PlanState *child)
 				(parent->is_read_to_end || child == llast(((CustomScanState *) plan)->custom_ps));
 		case T_HashJoinState:
 		case T_NestLoopState:
-			return IsA(child, HashState) || (parent->is_read_to_end && child == outerPlanState(plan));
+			return IsA(child, HashState) ||
+				(parent->is_read_to_end && child == outerPlanState(plan));
 		case T_AppendState:
 		case T_MaterialState:
 		case T_ModifyTableState:

@@ -74,7 +74,8 @@ join_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 
 /* Sets up a side.  needed has the scan tuple's attributes that are used. */
 static ExprScope *
-set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute, const Bitmapset *needed)
+set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute,
+			const Bitmapset *needed)
 {
 	const Plan *plan = list_nth(vector_node_plan(&join->node)->custom_plans, child);
 	int			width = list_length(plan->targetlist);
@@ -85,7 +86,8 @@ set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute, co
 	side->first_attribute = first_attribute;
 	side->reader.memory = &join->node.memory;
 	side->types = palloc(sizeof *side->types * (join->key_count + width));
-	side->columns = memset(palloc(sizeof *side->columns * width), -1, sizeof *side->columns * width);
+	side->columns = memset(palloc(sizeof *side->columns * width), -1,
+						   sizeof *side->columns * width);
 	foreach(cell, hash_clauses(join))
 	{
 		const OpExpr *clause = lfirst(cell);
@@ -95,7 +97,8 @@ set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute, co
 		if (vector_expr_column(expr) >= 0)
 			side->columns[vector_expr_column(expr)] = list_length(exprs);
 		side->types[list_length(exprs)] =
-			&vector_type_create_key(exprType((Node *) key), clause->opno, clause->inputcollid)->words;
+			&vector_type_create_key(exprType((Node *) key), clause->opno,
+									clause->inputcollid)->words;
 		exprs = lappend(exprs, expr);
 	}
 	for (int i = 0; i < width; i++)
@@ -119,7 +122,8 @@ set_up_filters(VectorJoin *join)
 {
 	for (int key = 0; key < join->key_count && !join->rules->keeps_probe; key++)
 	{
-		RuntimeFilter *filter = runtime_filter_create((const VectorType *) join->build.types[key], key);
+		RuntimeFilter *filter = runtime_filter_create((const VectorType *) join->build.types[key],
+													  key);
 
 		if (filter != NULL && batch_source_add_filter(join->probe.input, key, filter))
 			join->filters = lappend(join->filters, filter);
@@ -227,7 +231,8 @@ static void
 join_initialize_worker(CustomScanState *state, shm_toc *toc, void *address)
 {
 	shared_source_attach(((VectorJoin *) state)->build.shared, address);
-	shared_source_attach(((VectorJoin *) state)->probe.shared, (char *) address + shared_source_size());
+	shared_source_attach(((VectorJoin *) state)->probe.shared,
+						 (char *) address + shared_source_size());
 }
 
 /* ---- EXPLAIN ---- */

@@ -28,7 +28,8 @@ join_output_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 	{
 		rows = word_select_rows(arena, join->probe_rows, rows, count);
 		return join->probe_source->fetch(join->probe_source, join->probe.columns[column],
-										 word_select_rows(arena, join->probe.reader.rows, rows, count),
+										 word_select_rows(arena, join->probe.reader.rows, rows,
+														  count),
 										 count);
 	}
 	return record_array_column(arena, &join->table->keys.records,
@@ -89,7 +90,8 @@ apply_quals(VectorJoin *join, uint32 count, bool may_stop)
 {
 	JoinProbe  *matches = &join->matches;
 	MemoryContext caller = MemoryContextSwitchTo(join->node.memory.context);
-	uint32	   *pairs = memcpy(palloc(count * sizeof *pairs), word_all_rows(), count * sizeof *pairs);
+	uint32	   *pairs = memcpy(palloc(count * sizeof *pairs), word_all_rows(),
+							   count * sizeof *pairs);
 	uint32		passed;
 
 	batch_attempt_begin(count == 1 && matches->end_row - matches->first_row == 1, may_stop);
@@ -98,7 +100,8 @@ apply_quals(VectorJoin *join, uint32 count, bool may_stop)
 	if (batch_attempt.is_abandoned)
 	{
 		batch_memory_shorten(&join->node.memory, count);
-		join_probe_undo(matches, join->probe_rows, join->build_rows, count, join->node.memory.limit);
+		join_probe_undo(matches, join->probe_rows, join->build_rows, count,
+						join->node.memory.limit);
 		return 0;
 	}
 	for (uint32 i = 0; i < passed; i++)

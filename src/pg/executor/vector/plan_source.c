@@ -252,7 +252,8 @@ create_scan_source(ScanState *scan, bool subplans_are_stable)
 	BatchSource *input = NULL;
 	ExprScope  *scope;
 
-	if (!vector_expr_is_supported((Node *) list_make2(plan->targetlist, quals), subplans_are_stable))
+	if (!vector_expr_is_supported((Node *) list_make2(plan->targetlist, quals),
+		subplans_are_stable))
 		return NULL;
 	if (node != NULL)
 		input = &node->source;
@@ -267,7 +268,8 @@ create_scan_source(ScanState *scan, bool subplans_are_stable)
 		return NULL;
 	scope = expr_scope_create(scan, 0);
 	return projection_create(scope, input, vector_expr_compile_list(scope, quals),
-							 vector_expr_compile_list(scope, get_tlist_exprs(plan->targetlist, true)));
+							 vector_expr_compile_list(scope,
+							 	get_tlist_exprs(plan->targetlist, true)));
 }
 
 /* ---- any plan ---- */

@@ -130,7 +130,8 @@ runtime_filter_versions(const List *filters)
 static Oid
 find_operator(const RuntimeFilter *filter, const Expr *column, int strategy)
 {
-	TypeCacheEntry *left = lookup_type_cache(getBaseType(exprType((const Node *) column)), TYPECACHE_BTREE_OPFAMILY);
+	TypeCacheEntry *left = lookup_type_cache(getBaseType(exprType((const Node *) column)),
+											 TYPECACHE_BTREE_OPFAMILY);
 	TypeCacheEntry *right = lookup_type_cache(filter->type->base, TYPECACHE_BTREE_OPFAMILY);
 
 	if (!OidIsValid(left->btree_opf) || left->btree_opf != right->btree_opf)

@@ -122,7 +122,8 @@ find_mapping(const ColumnConverter *converter, const VectorType *type, WordMappi
 			return type->base == NUMERICOID;
 		case LAKE_DATE:
 			*mapping = (WordMapping) {DATETIME_MIN_JULIAN - UNIX_EPOCH_JDATE,
-									  DATE_END_JULIAN - UNIX_EPOCH_JDATE - 1, 0, -DAYS_1970_TO_2000};
+									  DATE_END_JULIAN - UNIX_EPOCH_JDATE - 1, 0,
+									  -DAYS_1970_TO_2000};
 			return type->base == DATEOID;
 		case LAKE_TIMESTAMP:
 		case LAKE_TIMESTAMPTZ:
@@ -387,7 +388,8 @@ filter_slice(ScanSource *self, bool may_stop)
 {
 	MemoryContext caller = batch_memory_begin(&self->memory);
 	uint32		length = Min(self->memory.limit, self->input_count - self->input_done);
-	uint32	   *rows = memcpy(palloc(length * sizeof *rows), word_all_rows(), length * sizeof *rows);
+	uint32	   *rows = memcpy(palloc(length * sizeof *rows), word_all_rows(),
+							  length * sizeof *rows);
 	uint32		count;
 
 	self->slice_start = self->input_done;

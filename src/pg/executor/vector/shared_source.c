@@ -200,7 +200,8 @@ write_batch(SharedSource *self, PartitionWriter *writers, const WordColumn *colu
 static void
 write_share(SharedSource *self, BatchSource *input, SpillCounters *counters)
 {
-	Share	   *share = open_share(self, pg_atomic_fetch_add_u32(&self->shared->file_count, 1), true);
+	Share	   *share = open_share(self, pg_atomic_fetch_add_u32(&self->shared->file_count, 1),
+								   true);
 	PartitionWriter writers[PARTITION_COUNT + 1];
 	BatchReader reader = {&self->memory};
 	const WordColumn *columns;
@@ -208,7 +209,8 @@ write_share(SharedSource *self, BatchSource *input, SpillCounters *counters)
 
 	for (int i = 0; i < lengthof(writers); i++)
 		writers[i] = (PartitionWriter) {share, i < PARTITION_COUNT ? i : SHARED_ALL_KEYS};
-	while ((columns = batch_reader_columns(&reader, input, false, self->column_count, NULL)) != NULL)
+	while ((columns = batch_reader_columns(&reader, input, false, self->column_count,
+										   NULL)) != NULL)
 	{
 		write_batch(self, writers, columns, reader.count);
 		rows += reader.count;
@@ -287,7 +289,8 @@ read_block(SharedSource *self)
 
 		while (self->next_entry < share->directory.len / sizeof(BlockEntry))
 		{
-			const BlockEntry *entry = (const BlockEntry *) share->directory.data + self->next_entry++;
+			const BlockEntry *entry =
+				(const BlockEntry *) share->directory.data + self->next_entry++;
 			uint8	   *block;
 
 			if (self->selection == SHARED_ALL_ROWS ? entry->partition < 0 :
@@ -316,7 +319,8 @@ load_rows(ColumnSource *source, uint32 limit, bool may_stop)
 }
 
 BatchSource *
-shared_source_create(const WordType *const *types, int column_count, int key_count, bool copies_keys)
+shared_source_create(const WordType *const *types, int column_count, int key_count,
+					 bool copies_keys)
 {
 	SharedSource *self = palloc0(sizeof *self);
 

@@ -100,7 +100,8 @@ read_initial_value(Transition *transition, HeapTuple tuple, Oid type)
 	if (is_null)
 		return;
 	getTypeInputInfo(type, &function, &io_param);
-	transition->initial_value = OidInputFunctionCall(function, TextDatumGetCString(input), io_param, -1);
+	transition->initial_value = OidInputFunctionCall(function, TextDatumGetCString(input), io_param,
+													 -1);
 	transition->has_initial_value = true;
 }
 

@@ -70,7 +70,8 @@ vector_node_begin(VectorNode *node, int eflags)
 	node->state.ss.ps.qual = ExecInitQual(vector_node_quals(node), &node->state.ss.ps);
 	foreach(cell, vector_node_plan(node)->custom_plans)
 		node->state.custom_ps = lappend(node->state.custom_ps,
-										ExecInitNode(lfirst(cell), node->state.ss.ps.state, eflags));
+										ExecInitNode(lfirst(cell), node->state.ss.ps.state,
+													 eflags));
 }
 
 void
@@ -140,7 +141,8 @@ create_row_output(VectorNode *node)
 	List	   *columns = NIL;
 
 	if (!vector_expr_is_supported((Node *) quals,
-								  boolVal(vector_node_private(node, VECTOR_PRIVATE_STABLE_SUBPLANS))))
+								  boolVal(vector_node_private(node,
+															  VECTOR_PRIVATE_STABLE_SUBPLANS))))
 	{
 		output->qual = scan->ps.qual;
 		needed = vector_node_output_columns(node);
@@ -151,7 +153,8 @@ create_row_output(VectorNode *node)
 	for (int i = -1; (i = bms_next_member(needed, i)) >= 0;)
 	{
 		output->attributes[output->column_count] = i;
-		output->types[output->column_count++] = vector_type_create(TupleDescAttr(desc, i)->atttypid);
+		output->types[output->column_count++] = vector_type_create(TupleDescAttr(desc,
+																				 i)->atttypid);
 		columns = lappend(columns, vector_expr_for_column(i));
 	}
 	output->source = projection_create(scope, &node->source,
@@ -236,7 +239,8 @@ vector_node_spill_source(HashSpill *const *spill)
 char *
 vector_node_deparse(VectorNode *node, Node *expr, List *ancestors, ExplainState *es)
 {
-	List	   *context = set_deparse_context_plan(es->deparse_cxt, node->state.ss.ps.plan, ancestors);
+	List	   *context = set_deparse_context_plan(es->deparse_cxt, node->state.ss.ps.plan,
+												   ancestors);
 
 	return deparse_expression(expr, context, compat_explain_uses_prefix(es), false);
 }
@@ -258,7 +262,8 @@ vector_node_explain(VectorNode *node, List *ancestors, ExplainState *es)
 	vector_node_explain_quals(node, "Filter", vector_node_quals(node), ancestors, es);
 	if (!es->analyze || instrument == NULL)
 		return;
-	if (instrument->nfiltered1 > 0 || (vector_node_quals(node) != NIL && es->format != EXPLAIN_FORMAT_TEXT))
+	if (instrument->nfiltered1 > 0 ||
+		(vector_node_quals(node) != NIL && es->format != EXPLAIN_FORMAT_TEXT))
 		ExplainPropertyFloat("Rows Removed by Filter", NULL,
 							 instrument->nfiltered1 / Max(instrument->nloops, 1), 0, es);
 	if (node->peak_memory == 0)

@@ -29,7 +29,7 @@ PG_FUNCTION_INFO_V1(lakefdw_record_directories);
 /* An update waits this long for the network, for each table. */
 #define UPDATE_WAIT_MS 5000
 
-/* Return the server argument; NULL means all servers that the user owns. */
+/* Returns the server argument; NULL means all servers that the user owns. */
 static const char *
 get_server_name(FunctionCallInfo fcinfo)
 {
@@ -52,7 +52,7 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 	if (max_files < 0)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"max_files\" must not be negative"));
+				errmsg("argument \"max_files\" must not be negative"));
 	counts = deletion_queue_process(server, max_files);
 	values[0] = Int64GetDatum(counts.deleted);
 	values[1] = Int64GetDatum(counts.kept);
@@ -67,8 +67,8 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 	if (!superuser())
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to claim the catalog"),
-				 errdetail("Only superusers can claim the catalog."));
+				errmsg("permission denied to claim the catalog"),
+				errdetail("Only superusers can claim the catalog."));
 	catalog_identity_claim();
 	PG_RETURN_VOID();
 }
@@ -81,12 +81,14 @@ static void
 record_entries(void *arg)
 {
 	const LakeServerOptions *server = arg;
-	Catalog    *catalog = registry_catalog(server, NULL, lake_server_store(server->oid, server->owner));
+	Catalog    *catalog = registry_catalog(server, NULL,
+										   lake_server_store(server->oid, server->owner));
 	CatalogEntry *entries;
 	size_t		count = 0;
 
 	if (catalog->ops->transactional)
-		(void) catalog->ops->list_tables(catalog, lake_current_arena(), NULL, true, &entries, &count);
+		(void) catalog->ops->list_tables(catalog, lake_current_arena(), NULL, true, &entries,
+										 &count);
 	for (size_t i = 0; i < count; i++)
 	{
 		LakeTableOptions options = {entries[i].ident.name_space, entries[i].ident.name};
@@ -108,7 +110,8 @@ record_entries(void *arg)
 static void
 drop_unapproved_row(void *queue, const QueuedFile *file)
 {
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "lake update",
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext,
+																	   "lake update",
 																	   ALLOCSET_SMALL_SIZES));
 	bool		is_approved = false;
 	ListCell   *cell;
@@ -117,8 +120,10 @@ drop_unapproved_row(void *queue, const QueuedFile *file)
 	{
 		const DirectoryRow *row = lfirst(cell);
 
-		is_approved |= row->is_visible && directory_is_owned(row) && strcmp(row->server, file->server) == 0 &&
-			strcmp(row->directory, file->directory) == 0 && path_is_below(file->path, row->directory);
+		is_approved |= row->is_visible && directory_is_owned(row) &&
+			strcmp(row->server, file->server) == 0 &&
+			strcmp(row->directory, file->directory) == 0 &&
+			path_is_below(file->path, row->directory);
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	if (!is_approved || file->metadata_directory[0] == '\0')

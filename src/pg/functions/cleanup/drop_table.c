@@ -47,31 +47,31 @@ queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 		purge->foreign_files++;
 }
 
-/* Tell the user about files that will not be deleted. */
+/* Tells the user about files that will not be deleted. */
 static void
 report_purge(const Purge *purge, bool with_contents, size_t missing)
 {
 	if (!with_contents)
 		ereport(NOTICE,
 				errmsg("data files will not be deleted because table property gc.enabled is false"),
-				 errdetail("The files might belong to other tables."));
+				errdetail("The files might belong to other tables."));
 	if (purge->foreign_files > 0)
 		ereport(NOTICE,
 				errmsg_plural("%lld file will not be deleted because it is outside the table's directories",
-							   "%lld files will not be deleted because they are outside the table's directories",
-							   purge->foreign_files,
-							   (long long) purge->foreign_files),
-				 errdetail("The files might belong to other tables."));
+							  "%lld files will not be deleted because they are outside the table's directories",
+							  purge->foreign_files,
+							  (long long) purge->foreign_files),
+				errdetail("The files might belong to other tables."));
 	if (missing > 0)
 		ereport(WARNING,
 				errmsg_plural("%lld manifest or manifest list of the table is missing",
-							   "%lld manifests or manifest lists of the table are missing",
-							   missing, (long long) missing),
-				 errdetail("Files that were referenced only by missing files will not be deleted."));
+							  "%lld manifests or manifest lists of the table are missing",
+							  missing, (long long) missing),
+				errdetail("Files that were referenced only by missing files will not be deleted."));
 }
 
 /*
- * Queue metadata files that are not in the metadata log.  They would make the
+ * Queues metadata files that are not in the metadata log.  They would make the
  * directory appear to be still in use.
  */
 static void
@@ -84,7 +84,7 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 	}
 }
 
-/* Queue the files of every version of the dropped table for deletion. */
+/* Queues the files of every version of the dropped table for deletion. */
 static void
 purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 			const TableIdent *entry, const TableHandle *last)
@@ -97,7 +97,8 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 		.name_space = entry->name_space,
 		.table = entry->name
 	};
-	CleanupTable *dropped = cleanup_table_make(catalog, &options, registry_catalog(catalog, NULL, store), table);
+	CleanupTable *dropped = cleanup_table_make(catalog, &options,
+											   registry_catalog(catalog, NULL, store), table);
 	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
 	Purge		purge = {deletion_queue_begin(dropped)};
 	size_t		missing;
@@ -111,7 +112,7 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 }
 
 /*
- * Queue the files of a table whose drop cannot be rolled back, so that an error
+ * Queues the files of a table whose drop cannot be rolled back, so that an error
  * leaves it in the catalog.  Returns the version whose files were queued.
  *
  * A catalog vends no credentials for a dropped table.  If the server has no
@@ -154,7 +155,7 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 	return table;
 }
 
-/* Remove the catalog entry, and return its final version.  expected can be NULL. */
+/* Removes the catalog entry, and returns its final version.  expected can be NULL. */
 static TableHandle
 drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
 {
@@ -165,8 +166,8 @@ drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
 	if (result == CATALOG_STALE)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("could not drop lake table \"%s.%s\" because it was replaced concurrently",
-						name_from_lake(ident.name_space), name_from_lake(ident.name)));
+				errmsg("could not drop lake table \"%s.%s\" because it was replaced concurrently",
+					   name_from_lake(ident.name_space), name_from_lake(ident.name)));
 	if (result == CATALOG_GONE)
 	{
 		/* The hint must not suggest a table that was dropped concurrently. */
@@ -196,10 +197,10 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	if (catalog->ops->drop_table == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot drop tables from catalog \"%s\" of server \"%s\"",
-						options.catalog, server->servername),
-				 !catalog_is_path_based(catalog) ? 0 :
-				 errhint("To drop a table from a file catalog, remove its directory."));
+				errmsg("cannot drop tables from catalog \"%s\" of server \"%s\"",
+					   options.catalog, server->servername),
+				!catalog_is_path_based(catalog) ? 0 :
+				errhint("To drop a table from a file catalog, remove its directory."));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table);
 	check_entry_removable(catalog, &options, table, "drop");

@@ -49,7 +49,7 @@ enum
 
 /* ---- arguments ---- */
 
-/* Copy the snapshot_ids argument, if any, into the rules. */
+/* Copies the snapshot_ids argument, if any, into the rules. */
 static void
 get_snapshot_ids(FunctionCallInfo fcinfo, ExpiryRules *rules)
 {
@@ -68,13 +68,13 @@ get_snapshot_ids(FunctionCallInfo fcinfo, ExpiryRules *rules)
 		if (nulls[i])
 			ereport(ERROR,
 					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("snapshot IDs must not be NULL"));
+					errmsg("snapshot IDs must not be NULL"));
 		ids[i] = DatumGetInt64(values[i]);
 	}
 	rules->named = ids;
 }
 
-/* Build the expiration rules from the function's arguments. */
+/* Builds the expiration rules from the function's arguments. */
 static ExpiryRules
 get_rules(FunctionCallInfo fcinfo)
 {
@@ -92,7 +92,7 @@ get_rules(FunctionCallInfo fcinfo)
 		if (rules.retain_last < 1)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("argument \"retain_last\" must be positive"));
+					errmsg("argument \"retain_last\" must be positive"));
 	}
 	get_snapshot_ids(fcinfo, &rules);
 	return rules;
@@ -100,16 +100,16 @@ get_rules(FunctionCallInfo fcinfo)
 
 /* ---- safety checks ---- */
 
-/* Raise an error if the table might share its files with another table. */
+/* Raises an error if the table might share its files with another table. */
 static void
 check_table(const LakeRelation *relation)
 {
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
-						change_table_name(relation)),
-				 errdetail("The files might belong to other tables."));
+				errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
+					   change_table_name(relation)),
+				errdetail("The files might belong to other tables."));
 	catalog_identity_check();
 	(void) ownership_check(cleanup_table_of(relation), OVERLAP_OWNERS);
 }
@@ -133,12 +133,12 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			 errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than lakefdw.min_expire_age",
-					change_table_name(relation)),
-			 errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them."));
+			errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than lakefdw.min_expire_age",
+				   change_table_name(relation)),
+			errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them."));
 }
 
-/* Choose the snapshots and refs to expire, and check that this is allowed. */
+/* Chooses the snapshots and refs to expire, and checks that this is allowed. */
 static const Expiry *
 find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
@@ -149,11 +149,11 @@ find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 	if (expiry->needed_by != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot expire snapshot " INT64_FORMAT " of lake table \"%s\"",
-						(int64) expiry->needed_id,
-						change_table_name(relation)),
-				 errdetail("The snapshot is referenced by these branches or tags: %s.",
-						   name_from_lake(expiry->needed_by)));
+				errmsg("cannot expire snapshot " INT64_FORMAT " of lake table \"%s\"",
+					   (int64) expiry->needed_id,
+					   change_table_name(relation)),
+				errdetail("The snapshot is referenced by these branches or tags: %s.",
+						  name_from_lake(expiry->needed_by)));
 	check_age(relation, rules, expiry);
 	return expiry;
 }
@@ -171,7 +171,7 @@ is_file_error(int code)
 }
 
 /*
- * Call expired_files_read() and return true if there is more to read.  An
+ * Calls expired_files_read() and returns true if there is more to read.  An
  * unreadable file causes only a warning, so that damaged snapshots can be
  * expired.
  */
@@ -196,14 +196,14 @@ read_expired_files(ExpiredFiles *files)
 		FlushErrorState();
 		ereport(WARNING,
 				errmsg("files referenced only by an expired snapshot might be left behind"),
-				 errdetail_internal("%s", error->message),
-				 errhint("Use lake.remove_orphan_files() to remove them."));
+				errdetail_internal("%s", error->message),
+				errhint("Use lake.remove_orphan_files() to remove them."));
 	}
 	PG_END_TRY();
 	return has_more;
 }
 
-/* Find the files that only the expired snapshots reference. */
+/* Finds the files that only the expired snapshots reference. */
 static ExpiredFiles *
 find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 {
@@ -225,7 +225,7 @@ find_expired_files(const LakeRelation *relation, const Expiry *expiry)
 
 /* ---- the result ---- */
 
-/* Build the result row; files is NULL if no snapshot expires. */
+/* Builds the result row; files is NULL if no snapshot expires. */
 static Datum
 make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *files)
 {
@@ -253,7 +253,7 @@ queue_file(void *queue, TableFileKind kind, const char *location, int64 size)
 }
 
 /*
- * Add the expiration to the current transaction, and queue its files.  A concurrent
+ * Adds the expiration to the current transaction, and queues its files.  A concurrent
  * commit may need some of them again, for example by cherry-picking an expired
  * snapshot.  That is noticed when the queue is processed.
  */

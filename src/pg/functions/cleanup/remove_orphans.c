@@ -57,7 +57,7 @@ PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 
 /* ---- arguments ---- */
 
-/* Return the cutoff for modification times, in milliseconds since 1970. */
+/* Returns the cutoff for modification times, in milliseconds since 1970. */
 static int64
 get_older_than(FunctionCallInfo fcinfo)
 {
@@ -70,13 +70,13 @@ get_older_than(FunctionCallInfo fcinfo)
 	if (older_than > now - DAY_MS)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"older_than\" must be at least one day in the past"),
-				 errdetail("Newer files might belong to commits that other engines have in progress."));
+				errmsg("argument \"older_than\" must be at least one day in the past"),
+				errdetail("Newer files might belong to commits that other engines have in progress."));
 	return older_than;
 }
 
 /*
- * Return the directory to search.  Only the foreign server's owner can
+ * Returns the directory to search.  Only the foreign server's owner can
  * specify one.
  */
 static const char *
@@ -92,7 +92,7 @@ get_location(FunctionCallInfo fcinfo, const LakeRelation *relation)
 
 /* ---- the table ---- */
 
-/* Open the current version; relation is the earlier result when reopening. */
+/* Opens the current version; relation is the earlier result when reopening. */
 static LakeRelation *
 open_newest(Oid relid, const LakeRelation *relation)
 {
@@ -104,32 +104,32 @@ open_newest(Oid relid, const LakeRelation *relation)
 	return lake_relation_open(relid, &how);
 }
 
-/* Raise an error if the table's orphans cannot be identified safely. */
+/* Raises an error if the table's orphans cannot be identified safely. */
 static void
 check_table(const LakeRelation *relation)
 {
 	if (relation->catalog->ops->immutable)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot identify orphan files of foreign table \"%s\" because its metadata_location is fixed",
-						relation->name));
+				errmsg("cannot identify orphan files of foreign table \"%s\" because its metadata_location is fixed",
+					   relation->name));
 	if (catalog_is_read_only(relation->catalog))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot identify orphan files of foreign table \"%s\" because it is not in a catalog",
-						relation->name));
+				errmsg("cannot identify orphan files of foreign table \"%s\" because it is not in a catalog",
+					   relation->name));
 	if (!iceberg_allows_deletion(relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot remove files of lake table \"%s\" because its property gc.enabled is false",
-						change_table_name(relation)),
-				 errdetail("The files might belong to other tables."));
+				errmsg("cannot remove files of lake table \"%s\" because its property gc.enabled is false",
+					   change_table_name(relation)),
+				errdetail("The files might belong to other tables."));
 	if (pending_operation_count(relation->key) > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("cannot identify orphan files of lake table \"%s\" because this transaction has changed or locked it",
-						change_table_name(relation)),
-				 errhint("Call the function in a separate transaction."));
+				errmsg("cannot identify orphan files of lake table \"%s\" because this transaction has changed or locked it",
+					   change_table_name(relation)),
+				errhint("Call the function in a separate transaction."));
 }
 
 /*
@@ -146,9 +146,9 @@ check_ownership(const LakeRelation *relation, const char *location)
 	if (directory == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("\"%s\" is not within a directory of lake table \"%s\"",
-						name_from_lake(location), change_table_name(relation)),
-				 errdetail("Files in that location might belong to other tables."));
+				errmsg("\"%s\" is not within a directory of lake table \"%s\"",
+					   name_from_lake(location), change_table_name(relation)),
+				errdetail("Files in that location might belong to other tables."));
 	catalog_identity_check();
 	for (; strcmp(path, directory) != 0; path = location_parent(lake_current_arena(), path))
 		ownership_check_subdirectory(table, path);
@@ -165,7 +165,7 @@ typedef enum WriterState
 } WriterState;
 
 /*
- * Return the state of the transaction that wrote a file.  Our file names
+ * Returns the state of the transaction that wrote a file.  Our file names
  * contain "lakefdw-<system identifier>-<xid>-"; see pending_make_prefix().
  */
 static WriterState
@@ -199,7 +199,7 @@ is_shared(const LakeRelation *relation)
 }
 
 /*
- * Keep the files of running transactions and the recent files of unknown
+ * Keeps the files of running transactions and the recent files of unknown
  * writers.  With always_check_age, keep all recent files.  This must be done
  * before the table is reopened.
  */
@@ -228,7 +228,7 @@ keep_queued_file(void *arg, const QueuedFile *file)
 	orphans_mark_needed(arg, file->path);
 }
 
-/* Guess the kind of a file from its name. */
+/* Guesses the kind of a file from its name. */
 static TableFileKind
 kind_of(const char *name)
 {
@@ -243,7 +243,7 @@ kind_of(const char *name)
 }
 
 /*
- * Keep the metadata files of a catalog that deletes superseded ones itself.  It does
+ * Keeps the metadata files of a catalog that deletes superseded ones itself.  It does
  * not know about those outside the table's history.
  */
 static void
@@ -263,7 +263,7 @@ keep_catalog_metadata(const OrphanSearch *search, MetadataListing listing)
 			!list_member(strays, makeString((char *) file->name));
 }
 
-/* Warn and return true if a failed transaction's commit might yet succeed. */
+/* Warns and returns true if a failed transaction's commit might yet succeed. */
 static bool
 has_pending_commit(const LakeRelation *relation)
 {
@@ -271,14 +271,14 @@ has_pending_commit(const LakeRelation *relation)
 		return false;
 	ereport(WARNING,
 			errcode(ERRCODE_OBJECT_IN_USE),
-			 errmsg("skipping lake table \"%s\" because it has an unresolved commit",
-					change_table_name(relation)),
-			 errhint("Call lake.resolve_commits() first."));
+			errmsg("skipping lake table \"%s\" because it has an unresolved commit",
+				   change_table_name(relation)),
+			errhint("Call lake.resolve_commits() first."));
 	return true;
 }
 
 /*
- * Add the orphans to the result, if there is one, and except in a dry run to the
+ * Adds the orphans to the result, if there is one, and except in a dry run to the
  * queue.  Returns their number.
  */
 static int64
@@ -325,7 +325,7 @@ check_may_see_paths(const LakeRelation *relation)
 }
 
 /*
- * Return the table's orphans, or NULL if they cannot be identified at present.
+ * Returns the table's orphans, or NULL if they cannot be identified at present.
  * Replaces *relation with the version that was searched.
  */
 static OrphanSearch *
@@ -353,8 +353,8 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 	if (!format_is_same_table(listed, (*relation)->table))
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("lake table \"%s\" was replaced while its files were being listed",
-						change_table_name(*relation)));
+				errmsg("lake table \"%s\" was replaced while its files were being listed",
+					   change_table_name(*relation)));
 	orphans_match(search, (*relation)->table);
 	deletion_queue_visit(NULL, keep_queued_file, search);
 	if (catalog_owns_metadata((*relation)->catalog))

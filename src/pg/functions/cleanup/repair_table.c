@@ -53,10 +53,10 @@ throw_unrepairable(const Repair *repair, const char *detail)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot repair lake table \"%s\"",
-					change_table_name(&repair->relation)),
-			 errdetail_internal("%s", detail),
-			 errhint("Specify another as_of, or choose a metadata file with lake.drop_table and lake.register_table."));
+			errmsg("cannot repair lake table \"%s\"",
+				   change_table_name(&repair->relation)),
+			errdetail_internal("%s", detail),
+			errhint("Specify another as_of, or choose a metadata file with lake.drop_table and lake.register_table."));
 }
 
 /* Throws 58P01 if a file of the entry's current version is gone. */
@@ -220,13 +220,13 @@ find_replacement(Repair *repair, const LakeSelector *as_of)
 		strtoll(location_name(repair->broken.location), NULL, 10))
 		ereport(WARNING,
 				errmsg("lake table \"%s\" is restored to an earlier version than the catalog had",
-						change_table_name(relation)));
+					   change_table_name(relation)));
 	if (snapshot != NULL && snapshot->id != inspect_current_id(table))
 		table = write_version(repair, table, snapshot);
 	return table;
 }
 
-/* Update the entry if files are missing; return the resulting version. */
+/* Updates the entry if files are missing; returns the resulting version. */
 static const LakeTable *
 repair_entry(Repair *repair, const LakeSelector *as_of)
 {
@@ -248,12 +248,12 @@ repair_entry(Repair *repair, const LakeSelector *as_of)
 						 relation_commit_stats(relation)) != CATALOG_OK)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				 errmsg("lake table \"%s\" was changed concurrently",
-						change_table_name(relation)));
+				errmsg("lake table \"%s\" was changed concurrently",
+					   change_table_name(relation)));
 	return table;
 }
 
-/* Look up the catalog entry without reading its metadata file. */
+/* Looks up the catalog entry without reading its metadata file. */
 static void
 open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 {
@@ -270,8 +270,8 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	if (!ops->transactional)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot repair tables in catalog \"%s\" of server \"%s\"",
-						catalog->catalog, server->servername));
+				errmsg("cannot repair tables in catalog \"%s\" of server \"%s\"",
+					   catalog->catalog, server->servername));
 	split_lake_ident(ident, &entry);
 	options->name_space = entry.name_space;
 	options->table = entry.name;
@@ -288,7 +288,7 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 						 &repair->broken))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
-				 errmsg("lake table \"%s\" does not exist", name_from_lake(ident)));
+				errmsg("lake table \"%s\" does not exist", name_from_lake(ident)));
 }
 
 Datum

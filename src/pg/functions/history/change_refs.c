@@ -31,7 +31,7 @@ kind_name(bool is_tag)
 	return is_tag ? "tag" : "branch";
 }
 
-/* Return the branch or tag name argument in UTF-8. */
+/* Returns the branch or tag name argument in UTF-8. */
 static const char *
 get_name(FunctionCallInfo fcinfo, bool is_tag)
 {
@@ -40,21 +40,21 @@ get_name(FunctionCallInfo fcinfo, bool is_tag)
 	if (name[0] == '\0')
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_NAME),
-				 errmsg("name of a %s must not be empty",
-						kind_name(is_tag)));
+				errmsg("name of a %s must not be empty",
+					   kind_name(is_tag)));
 	return name_to_lake(name);
 }
 
-/* Reject a tag where a branch is expected, and vice versa. */
+/* Rejects a tag where a branch is expected, and vice versa. */
 static void
 check_kind(const LakeRelation *relation, const SnapshotRef *ref, bool is_tag)
 {
 	if (ref->is_tag != is_tag)
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is a %s of lake table \"%s\", not a %s",
-						name_from_lake(ref->name), kind_name(ref->is_tag),
-						change_table_name(relation), kind_name(is_tag)));
+				errmsg("\"%s\" is a %s of lake table \"%s\", not a %s",
+					   name_from_lake(ref->name), kind_name(ref->is_tag),
+					   change_table_name(relation), kind_name(is_tag)));
 }
 
 static pg_noinline void
@@ -62,16 +62,16 @@ throw_no_ref(const LakeRelation *relation, const char *name, bool is_tag)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_UNDEFINED_OBJECT),
-			 errmsg("%s \"%s\" of lake table \"%s\" does not exist",
-					kind_name(is_tag), name_from_lake(name),
-					change_table_name(relation)),
-			 errhint("Use lake.refs() to list branches and tags."));
+			errmsg("%s \"%s\" of lake table \"%s\" does not exist",
+				   kind_name(is_tag), name_from_lake(name),
+				   change_table_name(relation)),
+			errhint("Use lake.refs() to list branches and tags."));
 }
 
 /* ---- creating and replacing ---- */
 
 /*
- * Return an interval argument in milliseconds, or -1 if it is NULL.  As in
+ * Returns an interval argument in milliseconds, or -1 if it is NULL.  As in
  * interval comparisons, a month counts as 30 days.
  */
 static int64
@@ -88,11 +88,11 @@ get_age_ms(FunctionCallInfo fcinfo, int argument, const char *name)
 	if (ms < 1 || ms > (double) (PG_INT64_MAX / 2))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("%s must be a positive interval", name));
+				errmsg("%s must be a positive interval", name));
 	return (int64) ms;
 }
 
-/* Build the result row; a snapshot_id of -1 becomes NULL. */
+/* Builds the result row; a snapshot_id of -1 becomes NULL. */
 static Datum
 ref_result(FunctionCallInfo fcinfo, const char *name, int64 snapshot_id)
 {
@@ -105,7 +105,7 @@ ref_result(FunctionCallInfo fcinfo, const char *name, int64 snapshot_id)
 }
 
 /*
- * Point a ref at the requested snapshot, by default the current one.  The
+ * Points a ref at the requested snapshot, by default the current one.  The
  * caller has filled in the ref's name, type and retention settings in
  * *change.
  */
@@ -128,12 +128,12 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		if (!replaces)
 			ereport(ERROR,
 					errcode(ERRCODE_DUPLICATE_OBJECT),
-					 errmsg("%s \"%s\" of lake table \"%s\" already exists",
-							kind_name(old->is_tag),
-							name_from_lake(change->ref),
-							change_table_name(relation)),
-					 errhint("Use lake.replace_%s() to move it.",
-							 kind_name(old->is_tag)));
+					errmsg("%s \"%s\" of lake table \"%s\" already exists",
+						   kind_name(old->is_tag),
+						   name_from_lake(change->ref),
+						   change_table_name(relation)),
+					errhint("Use lake.replace_%s() to move it.",
+							kind_name(old->is_tag)));
 	}
 	else if (replaces)
 		throw_no_ref(relation, change->ref, change->is_tag);
@@ -147,8 +147,8 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	if (change->snapshot_id == -1 && change->is_tag)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("lake table \"%s\" has no snapshot to tag",
-						change_table_name(relation)));
+				errmsg("lake table \"%s\" has no snapshot to tag",
+					   change_table_name(relation)));
 	result = restore_change_add(relation, change);
 	return ref_result(fcinfo, change->ref, change->snapshot_id == -1 ? -1 : result);
 }
@@ -168,7 +168,7 @@ set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 	if (!PG_ARGISNULL(4) && change.min_snapshots_to_keep < 1)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("min_snapshots_to_keep must be positive"));
+				errmsg("min_snapshots_to_keep must be positive"));
 	return set_ref(fcinfo, relation, &change, replaces,
 				   !replaces && !PG_ARGISNULL(6) && PG_GETARG_BOOL(6));
 }
@@ -216,7 +216,7 @@ lakefdw_replace_tag(PG_FUNCTION_ARGS)
 
 /* ---- dropping ---- */
 
-/* Drop a branch or tag; return false if it is missing and if_exists is set. */
+/* Drops a branch or tag; returns false if it is missing and if_exists is set. */
 static bool
 drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 {
@@ -232,8 +232,8 @@ drop_ref(FunctionCallInfo fcinfo, const char *function, bool is_tag)
 	if (!is_tag && strcmp(change.ref, "main") == 0)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("branch \"main\" of lake table \"%s\" cannot be dropped",
-						change_table_name(relation)));
+				errmsg("branch \"main\" of lake table \"%s\" cannot be dropped",
+					   change_table_name(relation)));
 	if (old == NULL)
 	{
 		if (PG_ARGISNULL(2) || !PG_GETARG_BOOL(2))

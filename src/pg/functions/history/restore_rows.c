@@ -99,7 +99,8 @@ default_target(const LakeRelation *branch, int32 field_id)
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			errmsg("cannot compute column \"%s\" of foreign table \"%s\" for the restored rows",
-				   name_from_lake(lake_schema_find_id(branch->schema, field_id)->name), branch->name),
+				   name_from_lake(lake_schema_find_id(branch->schema, field_id)->name),
+				   branch->name),
 			errhint("Use a foreign table that has a default for the column and no option \"ref\", or drop the column."));
 }
 
@@ -111,7 +112,8 @@ static void
 fill_branch(const LakeRelation *branch, const HistoryChange *change, const LakeSnapshot *source,
 			const LakeSnapshot *kept, const List *unknown, bool has_constants)
 {
-	bool		is_moved = branch->snapshot->id == source->id || change->kind == HISTORY_MOVE_BRANCH;
+	bool		is_moved = branch->snapshot->id == source->id ||
+		change->kind == HISTORY_MOVE_BRANCH;
 	List	   *targets = NIL;
 
 	/* A snapshot that was changed in place cannot be compared with itself. */
@@ -161,7 +163,8 @@ restore_generated_columns(const LakeRelation *relation, const char *name)
 	for (int i = 0; i < branch->column_count; i++)
 	{
 		const LakeColumn *column = &branch->columns[i];
-		TargetEntry *target = column->field == NULL || !get_attgenerated(branch->relid, column->attnum) ?
+		TargetEntry *target = column->field == NULL ||
+			!get_attgenerated(branch->relid, column->attnum) ?
 			NULL : default_target(branch, column->field->id);
 
 		if (target != NULL && has_stale_values(branch->relid, column))
@@ -199,7 +202,8 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	if (unvalidated != NULL)
 		LockRelationOid(relation->relid, ShareUpdateExclusiveLock);
 	rel = table_open(relation->relid, NoLock);
-	constraints = list_concat(trusted_constraints(relation->relid, NULL, NULL), trusted_bound(rel, TRUSTED_BOUND));
+	constraints = list_concat(trusted_constraints(relation->relid, NULL, NULL),
+							  trusted_bound(rel, TRUSTED_BOUND));
 	table_close(rel, NoLock);
 	if (constraints == NIL)
 		return;
@@ -210,7 +214,8 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	/* A snapshot that was changed in place cannot be compared with itself. */
 	ref = table_find_ref(lake_current_arena(), relation->table, name);
 	if (ref != NULL && ref->snapshot_id != branch->snapshot->id)
-		before = table_find_snapshot(lake_current_arena(), branch->table, branch->store, ref->snapshot_id);
+		before = table_find_snapshot(lake_current_arena(), branch->table, branch->store,
+									 ref->snapshot_id);
 	caller = identity_reduce(relation_owner(relation->relid));
 	file_constraints_check_changes(branch, before, constraints);
 	identity_restore(&caller);
@@ -237,7 +242,8 @@ add_and_fill(const LakeRelation *relation, const HistoryChange *change, bool *ha
 	unknown = find_missing_fields(pending_find(relation)->relation->table, backfills, source,
 								  &has_constants);
 	lacks_fields = unknown != NIL || has_constants;
-	if (!lacks_fields && (!backfills_regenerated(backfills) || (current != NULL && current->id == source->id)))
+	if (!lacks_fields && (!backfills_regenerated(backfills) ||
+						  (current != NULL && current->id == source->id)))
 		return result;
 	if (lacks_fields && result != source->id && source->schema == NULL)
 	{
@@ -246,7 +252,8 @@ add_and_fill(const LakeRelation *relation, const HistoryChange *change, bool *ha
 		backfill_link_snapshot(backfills, arena, result, source, &pair);
 		property_change_add(history_open(relation->relid, InvalidOid), 1, &pair);
 	}
-	nest_level = ddl_select_branch(strcmp(change->ref, "main") == 0 ? "" : name_from_lake(change->ref));
+	nest_level = ddl_select_branch(strcmp(change->ref, "main") == 0 ? "" :
+								   name_from_lake(change->ref));
 	if (lacks_fields)
 		fill_branch(open_branch(relation->relid, change->ref, unknown != NIL), change, source,
 					current, unknown, has_constants);

@@ -56,7 +56,8 @@ list_commits(const RevertPath *path, const List *indexes)
 
 	initStringInfo(&text);
 	for (int i = 0; i < Min(list_length(indexes), MAX_LISTED); i++)
-		appendStringInfo(&text, "%s%lld", i == 0 ? "" : ", ", (long long) path->commits[list_nth_int(indexes, i)].info.id);
+		appendStringInfo(&text, "%s%lld", i == 0 ? "" : ", ",
+						 (long long) path->commits[list_nth_int(indexes, i)].info.id);
 	if (list_length(indexes) > MAX_LISTED)
 		appendStringInfo(&text, " and %d more", list_length(indexes) - MAX_LISTED);
 	return text.data;
@@ -72,7 +73,8 @@ find_commit(const RevertRequest *request, const RevertPath *path, int64 id)
 	if (index < 0)
 		throw_cannot_revert(request,
 							psprintf("%s is not in the history of branch \"%s\".",
-									 request->first_id == request->last_id ? "It" : psprintf("Snapshot " INT64_FORMAT, id),
+									 request->first_id == request->last_id ? "It" :
+									 psprintf("Snapshot " INT64_FORMAT, id),
 									 name_from_lake(request->relation->branch)), NULL);
 	return index;
 }
@@ -113,7 +115,8 @@ continues_parent(const LakeTable *table, const RevertPath *path, int index)
 	if (history->committed_together == NULL || index == 0 || index == path->count)
 		return false;
 	scratch = lake_arena_create(lake_current_arena(), "lake history");
-	result = history->committed_together(scratch, table, &path->commits[index - 1].info, &path->commits[index].info);
+	result = history->committed_together(scratch, table, &path->commits[index - 1].info,
+										 &path->commits[index].info);
 	lake_arena_destroy(scratch);
 	return result;
 }
@@ -131,19 +134,23 @@ warn_if_partial(const LakeRelation *relation, const RevertPath *path)
 		others = lappend_int(others, ++whole.last);
 	if (others != NIL)
 		ereport(WARNING,
-				errmsg("reverting only part of a transaction on lake table \"%s\"", change_table_name(relation)),
+				errmsg("reverting only part of a transaction on lake table \"%s\"",
+					   change_table_name(relation)),
 				errdetail_plural("Snapshot %s was committed in the same transaction.",
 								 "Snapshots %s were committed in the same transaction.",
 								 list_length(others), list_commits(path, others)),
 				errhint("To undo all of it, use lake.revert_snapshot(%s, %lld, through => %lld) instead.",
-						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relation->relid)))),
-						(long long) path->commits[whole.first].info.id, (long long) path->commits[whole.last].info.id));
+						quote_literal_cstr(DatumGetCString(DirectFunctionCall1(regclassout,
+																			   ObjectIdGetDatum(relation->relid)))),
+						(long long) path->commits[whole.first].info.id,
+						(long long) path->commits[whole.last].info.id));
 }
 
 static const LakeSnapshot *
 find_snapshot(const LakeRelation *relation, int64 id)
 {
-	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
+	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), relation->table,
+												 relation->store, id);
 }
 
 /*
@@ -151,7 +158,8 @@ find_snapshot(const LakeRelation *relation, int64 id)
  * now has an unrelated type.  Returns NULL if there is none.
  */
 static const LakeField *
-find_replaced_field(const LakeTable *table, const LakeField *fields, int count, const LakeSchema *next)
+find_replaced_field(const LakeTable *table, const LakeField *fields, int count,
+					const LakeSchema *next)
 {
 	const HistoryOps *history = table->format->history;
 	const LakeField *found = NULL;
@@ -185,7 +193,8 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 	{
 		const SnapshotInfo *info = &path->commits[i].info;
 		bool		is_rollback = snapshot_summary_value(info, SUMMARY_RESTORED_ID) != NULL;
-		bool		removes_rows = snapshot_has_operation(info, "overwrite") || snapshot_has_operation(info, "delete");
+		bool		removes_rows = snapshot_has_operation(info, "overwrite") ||
+			snapshot_has_operation(info, "delete");
 		const LakeSnapshot *parent = is_rollback || removes_rows ?
 			find_snapshot(request->relation, path->commits[i].base_id) : NULL;
 		const LakeSchema *schema;
@@ -196,7 +205,8 @@ check_schema_changes(const RevertRequest *request, const RevertPath *path)
 		schema = find_snapshot(request->relation, info->id)->schema;
 		if (is_rollback && !lake_schema_equal(parent->schema, schema))
 			throw_cannot_revert(request, "It is a rollback that has changed the schema.", hint);
-		replaced = find_replaced_field(request->relation->table, parent->schema->fields, parent->schema->field_count, schema);
+		replaced = find_replaced_field(request->relation->table, parent->schema->fields,
+									   parent->schema->field_count, schema);
 		if (replaced != NULL)
 			throw_cannot_revert(request,
 								psprintf("The schema has been replaced, so the values of field \"%s\" cannot be restored.",
@@ -275,9 +285,11 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 							psprintf("Later commits have already brought back " INT64_FORMAT " of the rows to restore.",
 									 result->returned),
 							"Use on_conflict => 'skip' to restore only the others.");
-	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.", result->skipped,
+	changed = psprintf("Later commits have changed " INT64_FORMAT " of %s rows: %s %s.",
+					   result->skipped,
 					   request->first_id == request->last_id ? "its" : "their",
-					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots", list_commits(path, result->blockers));
+					   list_length(result->blockers) == 1 ? "snapshot" : "snapshots",
+					   list_commits(path, result->blockers));
 	if (result->may_skip_copies)
 		throw_cannot_revert(request,
 							psprintf("%s They cannot be skipped, because a later commit may only have copied some of them.",
@@ -308,7 +320,8 @@ revert(const RevertRequest *request)
 	if (result.is_refused)
 		throw_conflict(request, path, &result);
 	if (result.restored > 0)
-		history_check_new_columns(relation, path->range.first > 0 ? first->base_id : first->info.id, true);
+		history_check_new_columns(relation, path->range.first > 0 ? first->base_id : first->info.id,
+								  true);
 	if (result.removed + result.matched + result.restored > 0)
 		(void) pending_end_log(table, relation, NULL, NULL);
 	else if (result.skipped + result.returned == 0)
@@ -324,7 +337,8 @@ revert(const RevertRequest *request)
 static RevertConflictAction
 parse_action(const char *name)
 {
-	static const char *const names[] = {[REVERT_ERROR] = "error",[REVERT_SKIP] = "skip",[REVERT_MATCH] = "match"};
+	static const char *const names[] =
+	{[REVERT_ERROR] = "error",[REVERT_SKIP] = "skip",[REVERT_MATCH] = "match"};
 
 	for (int i = 0; i < lengthof(names); i++)
 	{
@@ -341,12 +355,14 @@ parse_action(const char *name)
 Datum
 lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 {
-	RevertRequest request = {.relation = change_open_branch(fcinfo, "lake.revert_snapshot()", CHANGE_AS_WRITER)};
+	RevertRequest request = {.relation = change_open_branch(fcinfo, "lake.revert_snapshot()",
+															CHANGE_AS_WRITER)};
 	RevertResult result;
 
 	request.first_id = PG_GETARG_INT64(1);
 	request.last_id = PG_ARGISNULL(2) ? request.first_id : PG_GETARG_INT64(2);
-	request.action = PG_ARGISNULL(3) ? REVERT_ERROR : parse_action(text_to_cstring(PG_GETARG_TEXT_PP(3)));
+	request.action = PG_ARGISNULL(3) ? REVERT_ERROR :
+		parse_action(text_to_cstring(PG_GETARG_TEXT_PP(3)));
 	if (lake_wap_id[0] != '\0')
 		throw_cannot_revert(&request, "A revert cannot be staged.",
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");

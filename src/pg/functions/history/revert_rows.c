@@ -149,17 +149,20 @@ withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys, boo
 
 /* Determines the rows to remove and to restore.  The list of blockers is not set. */
 static RevertResult
-plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, const LakeSnapshot *end,
+plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins,
+	const LakeSnapshot *end,
 			RevertConflictAction action)
 {
-	RevertResult result = {.removed = origins->surviving->count, .returned = origins->removed->count};
+	RevertResult result = {.removed = origins->surviving->count,
+		.returned = origins->removed->count};
 	RowSet	   *lost = row_set_create(revert->source);
 
 	revert->removals = origins->surviving;
 	revert->restorations = origins->removed;
 
 	/* Another engine may have brought the file or its rows back. */
-	row_set_move(revert->restorations, row_origins_live(revert->restorations, &revert->current), NULL);
+	row_set_move(revert->restorations, row_origins_live(revert->restorations, &revert->current),
+		NULL);
 	result.returned -= revert->restorations->count;
 	for (int i = 0; i < path->count; i++)
 	{
@@ -181,7 +184,8 @@ plan_revert(Revert *revert, const RevertPath *path, const RowOrigins *origins, c
 		result.unpaired > 0 || result.may_skip_copies;
 
 	/* A row that was chosen by value may leave another with a restored row's id. */
-	revert->keeps_ids = has_row_ids(revert, revert->restorations) && !origins->is_ambiguous && result.matched == 0;
+	revert->keeps_ids = has_row_ids(revert, revert->restorations) && !origins->is_ambiguous &&
+		result.matched == 0;
 	return result;
 }
 
@@ -262,7 +266,8 @@ restore_rows(Revert *revert, PendingTable *table)
 				columns[i] = task_reader_column(reader, i);
 				check_not_null(revert, &pending_row_schema(table)->fields[i], columns[i], &batch);
 				for (uint32 j = 0; table->write->has_limits && j < batch.selected_count; j++)
-					limits_check_value(&pending_row_schema(table)->fields[i], columns[i], batch.selection[j]);
+					limits_check_value(&pending_row_schema(table)->fields[i], columns[i],
+						batch.selection[j]);
 			}
 			unassigned.count = batch.row_count;
 			pending_write_vectors(table, columns, batch.selection, batch.selected_count);
@@ -331,7 +336,8 @@ copy_as_optional(const LakeField *fields, int count)
 
 /* The files to read are those of snapshot, of parent (which may be NULL), or newer. */
 static void
-begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot, const LakeSnapshot *parent)
+begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot,
+	const LakeSnapshot *parent)
 {
 	const LakeRelation *relation = table->relation;
 	const LakeSchema *schema = pending_row_schema(table);
@@ -359,11 +365,13 @@ begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot, 
 static const LakeSnapshot *
 find_snapshot(const PendingTable *table, int64 id)
 {
-	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), table->relation->table, table->relation->store, id);
+	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), table->relation->table,
+		table->relation->store, id);
 }
 
 RevertResult
-revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first, RevertConflictAction action)
+revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first,
+	RevertConflictAction action)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake revert",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -375,7 +383,8 @@ revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first
 	RowOrigins	origins;
 	RevertResult result;
 
-	begin_revert(&revert, table, find_snapshot(table, start->info.id), find_snapshot(table, start->base_id));
+	begin_revert(&revert, table, find_snapshot(table, start->info.id),
+		find_snapshot(table, start->base_id));
 	origins = row_origins_trace(revert.source, &revert.columns, path, first, &revert.current);
 	/* This only checks that the range's result lists none of its files twice. */
 	snapshot_files_load(&result_files, origins.written);
@@ -405,7 +414,8 @@ revert_rewrite_files(PendingTable *table, const LakeSnapshot *snapshot,
 	pending_add_read(table, PENDING_DELETE, predicate_constant(revert.arena, false));
 	for (int i = changes->file_count - changes->added_count; i < changes->file_count; i++)
 	{
-		ChangedFile current = {.task = bytes_map_find(&revert.current.tasks, row_set_key(changes->files[i].task))};
+		ChangedFile current = {.task = bytes_map_find(&revert.current.tasks,
+			row_set_key(changes->files[i].task))};
 
 		(void) pending_delete_file(table, current.task);
 		row_set_add_changed(revert.restorations, &current);

@@ -37,7 +37,8 @@ typedef struct RevertResult
  * If the revert is refused or changes no rows, the log is left unchanged.  Otherwise
  * the caller must end the log at once.
  */
-extern RevertResult revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first,
+extern RevertResult revert_rows(PendingTable *table, const RevertPath *path,
+								const ChangePlan *first,
 								RevertConflictAction action);
 
 /*

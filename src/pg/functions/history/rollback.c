@@ -38,7 +38,7 @@ current_arena(void)
 	return lake_arena_of(CurrentMemoryContext);
 }
 
-/* Return the snapshot ID of a branch or tag, or -1 if it has no snapshot. */
+/* Returns the snapshot ID of a branch or tag, or -1 if it has no snapshot. */
 static int64
 get_ref(const LakeRelation *relation, const char *name)
 {
@@ -63,7 +63,7 @@ is_ancestor(const LakeRelation *relation, int64 ancestor, int64 head)
 
 /* ---- rollback ---- */
 
-/* Point main at a snapshot; return a row of the previous and new IDs. */
+/* Points main at a snapshot; returns a row of the previous and new IDs. */
 static Datum
 move_main(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		  int64 snapshot_id)
@@ -100,15 +100,15 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 	if (!is_ancestor(relation, snapshot_id, head))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("cannot roll back lake table \"%s\" to snapshot " INT64_FORMAT ", which is not an ancestor of the current one",
-						change_table_name(relation), snapshot_id),
-				 errdetail("The current snapshot is " INT64_FORMAT ".", head),
-				 errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot."));
+				errmsg("cannot roll back lake table \"%s\" to snapshot " INT64_FORMAT ", which is not an ancestor of the current one",
+					   change_table_name(relation), snapshot_id),
+				errdetail("The current snapshot is " INT64_FORMAT ".", head),
+				errhint("Use lake.set_current_snapshot() to switch to an arbitrary snapshot."));
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
 /*
- * Return the newest ancestor of main that is older than time, or -1.  This
+ * Returns the newest ancestor of main that is older than time, or -1.  This
  * uses the snapshots' timestamps, not the snapshot log.
  */
 static int64
@@ -147,9 +147,9 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 	if (snapshot_id == -1)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),
-				 errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
-						change_table_name(relation), timestamptz_to_str(time)),
-				 errhint("Use lake.ancestors_of() to list the ancestors."));
+				errmsg("cannot roll back lake table \"%s\": none of the current snapshot's ancestors is older than %s",
+					   change_table_name(relation), timestamptz_to_str(time)),
+				errhint("Use lake.ancestors_of() to list the ancestors."));
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
@@ -164,7 +164,7 @@ lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 	if (PG_ARGISNULL(1) == PG_ARGISNULL(2))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("exactly one of snapshot_id and ref must be given"));
+				errmsg("exactly one of snapshot_id and ref must be given"));
 	if (!PG_ARGISNULL(1))
 	{
 		snapshot_id = PG_GETARG_INT64(1);
@@ -191,14 +191,17 @@ warn_if_partial(const LakeRelation *relation, int64 snapshot_id)
 	path = revert_path_read(current_arena(), relation->table, relation->store, snapshot_id);
 	parent = path->count < 2 ? NULL : &path->commits[path->count - 2].info;
 	if (parent != NULL && !is_ancestor(relation, parent->id, inspect_current_id(relation->table)) &&
-		history->committed_together(current_arena(), relation->table, parent, &path->commits[path->count - 1].info))
+		history->committed_together(current_arena(), relation->table, parent,
+									&path->commits[path->count - 1].info))
 		ereport(WARNING,
-				errmsg("cherry-picking only part of a transaction on lake table \"%s\"", change_table_name(relation)),
-				errdetail("Snapshot %lld was committed in the same transaction.", (long long) parent->id),
+				errmsg("cherry-picking only part of a transaction on lake table \"%s\"",
+					   change_table_name(relation)),
+				errdetail("Snapshot %lld was committed in the same transaction.",
+						  (long long) parent->id),
 				errhint("If that transaction replaced rows, their old versions remain."));
 }
 
-/* Apply a snapshot to main; return a row of the source and new IDs. */
+/* Applies a snapshot to main; returns a row of the source and new IDs. */
 static Datum
 cherrypick(FunctionCallInfo fcinfo, const LakeRelation *relation, int64 snapshot_id)
 {
@@ -257,11 +260,11 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 			if (snapshot_id != -1)
 				ereport(ERROR,
 						errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						 errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
-								change_table_name(relation), name_from_lake(wap_id)),
-						 errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
-								   snapshot_id, (int64) info->id),
-						 errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot()."));
+						errmsg("lake table \"%s\" has several snapshots with wap.id \"%s\"",
+							   change_table_name(relation), name_from_lake(wap_id)),
+						errdetail("Two of them are " INT64_FORMAT " and " INT64_FORMAT ".",
+								  snapshot_id, (int64) info->id),
+						errhint("Only one of them can be published. Choose it with lake.cherrypick_snapshot()."));
 			snapshot_id = info->id;
 		}
 		MemoryContextReset((MemoryContext) arena);
@@ -269,14 +272,14 @@ lakefdw_publish_changes(PG_FUNCTION_ARGS)
 	if (snapshot_id == -1)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),
-				 errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
-						change_table_name(relation), name_from_lake(wap_id)));
+				errmsg("lake table \"%s\" has no snapshot with wap.id \"%s\"",
+					   change_table_name(relation), name_from_lake(wap_id)));
 	return cherrypick(fcinfo, relation, snapshot_id);
 }
 
 /* ---- fast-forward ---- */
 
-/* Check that the branch's head, if it has one, is an ancestor of target. */
+/* Checks that the branch's head, if it has one, is an ancestor of target. */
 static void
 check_fast_forward(const LakeRelation *relation, const char *branch,
 				   int64 from, const char *to, int64 target)
@@ -286,11 +289,11 @@ check_fast_forward(const LakeRelation *relation, const char *branch,
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot fast-forward branch \"%s\" of lake table \"%s\" to \"%s\": its head is not an ancestor",
-					name_from_lake(branch), change_table_name(relation),
-					name_from_lake(to)),
-			 errdetail("The branch is at snapshot " INT64_FORMAT ", and \"%s\" is at " INT64_FORMAT ".",
-					   from, name_from_lake(to), target));
+			errmsg("cannot fast-forward branch \"%s\" of lake table \"%s\" to \"%s\": its head is not an ancestor",
+				   name_from_lake(branch), change_table_name(relation),
+				   name_from_lake(to)),
+			errdetail("The branch is at snapshot " INT64_FORMAT ", and \"%s\" is at " INT64_FORMAT ".",
+					  from, name_from_lake(to), target));
 }
 
 /* Advance a branch to the snapshot of another ref. */
@@ -315,8 +318,8 @@ lakefdw_fast_forward(PG_FUNCTION_ARGS)
 	if (old != NULL && old->is_tag)
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("\"%s\" is a tag of lake table \"%s\", not a branch",
-						name_from_lake(branch), change_table_name(relation)));
+				errmsg("\"%s\" is a tag of lake table \"%s\", not a branch",
+					   name_from_lake(branch), change_table_name(relation)));
 	check_fast_forward(relation, branch, change.seen_id, to,
 					   change.snapshot_id);
 	values[2] = Int64GetDatum(restore_change_add(relation, &change));

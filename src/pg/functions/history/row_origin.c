@@ -84,12 +84,14 @@ static const LakeSnapshot *
 find_snapshot(const Tracker *tracker, int64 id)
 {
 	const LakeRelation *relation = tracker->source->relation;
-	const LakeSnapshot *snapshot = table_find_snapshot(lake_current_arena(), relation->table, relation->store, id);
+	const LakeSnapshot *snapshot = table_find_snapshot(lake_current_arena(), relation->table,
+		relation->store, id);
 
 	if (snapshot == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("snapshot " INT64_FORMAT " of foreign table \"%s\" has expired", id, relation->name));
+				errmsg("snapshot " INT64_FORMAT " of foreign table \"%s\" has expired", id,
+					relation->name));
 	return snapshot;
 }
 
@@ -101,11 +103,14 @@ find_snapshot(const Tracker *tracker, int64 id)
  * is_complete, pairs that do not concern us may be missed.
  */
 static Copies
-find_copies(const Step *step, RowSet **sets, const LakeField **fields, int field_count, bool is_complete)
+find_copies(const Step *step, RowSet **sets, const LakeField **fields, int field_count,
+	bool is_complete)
 {
 	const RowSetSource *source = sets[ADDED]->source;
-	Copies		found = {row_set_create(source), row_set_create(source), row_set_create(source), row_set_create(source)};
-	RowGroups  *groups = row_groups_begin(sets, ROW_KINDS, is_complete ? ADDED : REMOVED_OTHER, fields, field_count);
+	Copies		found = {row_set_create(source), row_set_create(source), row_set_create(source),
+		row_set_create(source)};
+	RowGroups  *groups = row_groups_begin(sets, ROW_KINDS, is_complete ? ADDED : REMOVED_OTHER,
+		fields, field_count);
 	int64		counts[ROW_KINDS];
 
 	while (row_groups_next(groups, counts))
@@ -114,7 +119,8 @@ find_copies(const Step *step, RowSet **sets, const LakeField **fields, int field
 		int64		twin = Min(counts[REMOVED_TWIN], counts[ADDED] - other);
 		int64		own = Min(counts[REMOVED_OWN], counts[ADDED] - other - twin);
 		int64		inserted = counts[ADDED] - other - twin - own;
-		bool		has_twins = counts[REMOVED_OWN] + counts[REMOVED_TWIN] > 0 || (step->is_in_range && inserted > 0);
+		bool		has_twins = counts[REMOVED_OWN] + counts[REMOVED_TWIN] > 0 ||
+			(step->is_in_range && inserted > 0);
 
 		row_groups_take(groups, REMOVED_OWN, own, found.originals, NULL);
 		row_groups_take(groups, REMOVED_TWIN, twin, found.originals, NULL);
@@ -146,13 +152,15 @@ find_deleted(const Step *step, const CopiedRows *copied)
 {
 	RowSet	   *deleted = row_set_create(step->own->source);
 
-	for (int i = 0; copied->count != COPIED_ALL && i < step->plan->file_count - step->plan->added_count; i++)
+	for (int i = 0; copied->count != COPIED_ALL &&
+		i < step->plan->file_count - step->plan->added_count; i++)
 	{
 		const ChangedFile *file = &step->plan->files[i];
 
 		/* Only a copy-on-write commit copies rows, and it removes their files. */
 		if (file->other != NULL || copied->deleted != NULL)
-			row_set_add_positions(deleted, file->task, file->other != NULL ? NULL : copied->deleted[i]);
+			row_set_add_positions(deleted, file->task,
+				file->other != NULL ? NULL : copied->deleted[i]);
 	}
 	return deleted;
 }
@@ -176,7 +184,8 @@ static void
 follow_copies(Tracker *tracker, Step *step)
 {
 	CopiedRows	copied = step->copied;
-	bool		is_trusted = step->is_in_range || step->commit->is_reverted || step->commit->spares_range ||
+	bool		is_trusted = step->is_in_range || step->commit->is_reverted ||
+		step->commit->spares_range ||
 		copied.count == COPIED_ALL || copied.deleted != NULL;
 	bool		is_complete = step->is_in_range || (copied.count > 0 && copied.deleted == NULL);
 	const RowSet *deleted = find_deleted(step, &copied);
@@ -193,7 +202,8 @@ follow_copies(Tracker *tracker, Step *step)
 	/* An update keeps the row id, but changes the sequence number. */
 	if (step->has_ids && copied.count != 0 && needs_copies(step, sources))
 	{
-		found = find_copies(step, sources, &tracker->columns->fields[tracker->columns->count], 2, is_complete);
+		found = find_copies(step, sources, &tracker->columns->fields[tracker->columns->count], 2,
+			is_complete);
 		accept_copies(step, sources, &found);
 		if (copied.count != COPIED_ALL)
 			copied.count = Max(copied.count - found.copies->count, 0);
@@ -236,7 +246,8 @@ find_revivable(const Tracker *tracker, const PathCommit *commit)
 
 	for (int i = 0; commit->is_exact_revert && i < commit->reverted_count; i++)
 	{
-		for (int j = first_restored(tracker, commit->reverted[i]); j <= commit->reverted[i].last; j++)
+		for (int j = first_restored(tracker,
+			commit->reverted[i]); j <= commit->reverted[i].last; j++)
 		{
 			if (tracker->result.lost[j] != NULL)
 				row_set_add(rows, tracker->result.lost[j]);
@@ -295,13 +306,15 @@ resolve_twins(Tracker *tracker, Step *step)
 
 	if (step->commit->spares_range)
 	{
-		row_set_match(step->rows[REMOVED_OWN], tracker->twins, step->values, step->value_count, deleted, live);
+		row_set_match(step->rows[REMOVED_OWN], tracker->twins, step->values, step->value_count,
+			deleted, live);
 		row_set_move(step->rows[REMOVED_OWN], deleted, NULL);
 		row_set_move(tracker->twins, live, tracker->own);
 	}
 	else
 	{
-		row_set_match(step->rows[REMOVED_TWIN], tracker->own, step->values, step->value_count, deleted, live);
+		row_set_match(step->rows[REMOVED_TWIN], tracker->own, step->values, step->value_count,
+			deleted, live);
 		row_set_move(tracker->own, live, tracker->twins);
 		row_set_add(step->rows[REMOVED_OWN], live);
 	}
@@ -317,7 +330,8 @@ is_touched(const Tracker *tracker, const Step *step)
 
 		CHECK_FOR_INTERRUPTS();
 		if (file->is_added ? row_set_has_file(tracker->result.written, file->task) :
-			row_set_has_file(tracker->own, file->task) || row_set_has_file(tracker->twins, file->task))
+			row_set_has_file(tracker->own, file->task) ||
+				row_set_has_file(tracker->twins, file->task))
 			return true;
 	}
 	return false;
@@ -330,7 +344,8 @@ begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
 	const LakeRelation *relation = tracker->source->relation;
 	const RowColumns *columns = tracker->columns;
 
-	step->copied = copied_rows_find(lake_current_arena(), relation->table, relation->store, &step->commit->info, step->plan);
+	step->copied = copied_rows_find(lake_current_arena(), relation->table, relation->store,
+		&step->commit->info, step->plan);
 	step->own = row_set_create(tracker->source);
 	step->twins = row_set_create(tracker->source);
 	for (int kind = 0; kind < ROW_KINDS; kind++)
@@ -368,7 +383,8 @@ end_step(Tracker *tracker, Step *step)
 	{
 		if (step->rows[ADDED]->count > 0 &&
 			step->rows[REMOVED_OWN]->count + step->rows[REMOVED_TWIN]->count + step->rows[REMOVED_OTHER]->count > 0)
-			tracker->result.may_change_keys |= updated_fields_include_key(lake_current_arena(), &step->commit->info,
+			tracker->result.may_change_keys |= updated_fields_include_key(lake_current_arena(),
+				&step->commit->info,
 																		  tracker->source->relation->table->schema);
 		row_set_add(step->own, step->rows[ADDED]);
 		row_set_add(tracker->result.removed, step->rows[REMOVED_TWIN]);
@@ -403,18 +419,23 @@ follow_commit(Tracker *tracker, int index, const ChangePlan *plan)
 {
 	const LakeRelation *relation = tracker->source->relation;
 	const PathCommit *commit = &tracker->path->commits[index];
-	Step		step = {.index = index, .commit = commit, .is_in_range = index <= tracker->path->range.last};
+	Step		step = {.index = index, .commit = commit,
+		.is_in_range = index <= tracker->path->range.last};
 	RowSet	   *revivable = find_revivable(tracker, commit);
-	bool		is_needed = revivable->count > 0 || (step.is_in_range && !snapshot_has_operation(&commit->info, "replace"));
+	bool		is_needed = revivable->count > 0 ||
+		(step.is_in_range && !snapshot_has_operation(&commit->info, "replace"));
 	const LakeSnapshot *base;
 
 	if (!is_needed && !commit->may_readd &&
 		(tracker->own->count + tracker->twins->count == 0 ||
-		 (snapshot_has_operation(&commit->info, "append") && commit->base_id == commit->info.parent_id)))
+		 (snapshot_has_operation(&commit->info, "append") &&
+		 	commit->base_id == commit->info.parent_id)))
 		return false;
 	base = index == 0 ? NULL : find_snapshot(tracker, commit->base_id);
-	step.plan = plan != NULL ? plan : table_plan_changes(lake_current_arena(), relation->table, relation->store, base,
-														 find_snapshot(tracker, commit->info.id), NULL);
+	step.plan = plan != NULL ? plan :
+		table_plan_changes(lake_current_arena(), relation->table, relation->store, base,
+														 find_snapshot(tracker, commit->info.id),
+														 	NULL);
 	if (!is_needed && !is_touched(tracker, &step))
 		return false;
 	begin_step(tracker, &step, base);
@@ -448,7 +469,8 @@ follow_commits(Tracker *tracker, int first, int last, const ChangePlan *first_pl
 		CHECK_FOR_INTERRUPTS();
 		if (tracker->path->commits[i].is_rolled_back)
 			continue;
-		context = AllocSetContextCreate(tracker->context, "lake revert step", ALLOCSET_DEFAULT_SIZES);
+		context = AllocSetContextCreate(tracker->context, "lake revert step",
+			ALLOCSET_DEFAULT_SIZES);
 		MemoryContextSwitchTo(context);
 		is_referenced = follow_commit(tracker, i, i == first ? first_plan : NULL);
 		MemoryContextSwitchTo(tracker->context);
@@ -480,7 +502,8 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 		return;
 	files->is_complete = set == NULL || table->format->plan_partitions == NULL ||
 		(table->spec_count == 1 && table->specs[0].field_count == 0);
-	plan = files->is_complete ? table->format->plan(arena, table, files->relation->store, files->snapshot, NULL) :
+	plan = files->is_complete ?
+		table->format->plan(arena, table, files->relation->store, files->snapshot, NULL) :
 		table_plan_partitions(arena, table, files->relation->store, files->snapshot,
 							  partitions.items, partitions.count);
 	bytes_map_init(&files->tasks, arena);
@@ -514,7 +537,8 @@ row_origins_live(const RowSet *set, SnapshotFiles *head_files)
 static void
 settle_rows(Tracker *tracker, SnapshotFiles *head_files)
 {
-	row_set_move(row_origins_live(tracker->own, head_files), tracker->own, tracker->result.surviving);
+	row_set_move(row_origins_live(tracker->own, head_files), tracker->own,
+		tracker->result.surviving);
 	row_set_move(tracker->own, tracker->result.surviving, NULL);
 }
 
@@ -568,6 +592,7 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 	if (tracker.own->count > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_DATA_CORRUPTED),
-				errmsg("history of foreign table \"%s\" has an append that removes rows", source->relation->name));
+				errmsg("history of foreign table \"%s\" has an append that removes rows",
+					source->relation->name));
 	return tracker.result;
 }

@@ -53,7 +53,8 @@ typedef struct RowOrigins
  * the files that the first commit changed.  head_files is loaded as
  * needed.  The result is in the current memory context.
  */
-extern RowOrigins row_origins_trace(const RowSetSource *source, const RowColumns *columns, const RevertPath *path,
+extern RowOrigins row_origins_trace(const RowSetSource *source, const RowColumns *columns,
+									const RevertPath *path,
 									const ChangePlan *first, SnapshotFiles *head_files);
 
 /* Returns the rows of the head that are in the same files as those of a set. */

@@ -137,7 +137,8 @@ add_rows(RowSet *set, const ScanTask *task, LakeBytes key, const LakeBitmap *pos
 		file->positions = NULL;
 	else if (file->positions != NULL)
 		bitmap_union(file->positions, positions);
-	set_count(set, file, file->positions == NULL ? task->record_count : bitmap_cardinality(file->positions));
+	set_count(set, file, file->positions == NULL ? task->record_count :
+		bitmap_cardinality(file->positions));
 }
 
 void
@@ -180,22 +181,26 @@ read_positions(const RowSetSource *source, const ScanTask *task, const ScanTask 
 void
 row_set_add_changed(RowSet *set, const ChangedFile *file)
 {
-	bool		is_whole = file->other == NULL && file->task->delete_count == 0 && file->task->record_count > 0;
+	bool		is_whole = file->other == NULL && file->task->delete_count == 0 &&
+		file->task->record_count > 0;
 
-	row_set_add_positions(set, file->task, is_whole ? NULL : read_positions(set->source, file->task, file->other));
+	row_set_add_positions(set, file->task,
+		is_whole ? NULL : read_positions(set->source, file->task, file->other));
 }
 
 /* Keeps the rows of a file that are not in "which", and returns the others. */
 static LakeBitmap *
 split_file(RowSet *set, FileRows *file, const LakeBitmap *which)
 {
-	const LakeBitmap *all = file->positions != NULL ? file->positions : read_positions(set->source, file->task, NULL);
+	const LakeBitmap *all = file->positions != NULL ? file->positions :
+		read_positions(set->source, file->task, NULL);
 	LakeBitmap *moved = bitmap_create(lake_current_arena());
 	uint64_t	chunk[1024];
 	size_t		count;
 
 	file->positions = bitmap_create(set->arena);
-	for (uint64_t next = 0; (count = bitmap_list(all, next, chunk, lengthof(chunk))) > 0; next = chunk[count - 1] + 1)
+	for (uint64_t next = 0; (count = bitmap_list(all, next, chunk,
+		lengthof(chunk))) > 0; next = chunk[count - 1] + 1)
 	{
 		CHECK_FOR_INTERRUPTS();
 		for (size_t i = 0; i < count; i++)
@@ -215,7 +220,8 @@ row_set_move(RowSet *set, const RowSet *which, RowSet *target)
 		CHECK_FOR_INTERRUPTS();
 		if (file == NULL || file->count == 0 || other->count == 0)
 			continue;
-		moved = other->positions == NULL ? file->positions : split_file(set, file, other->positions);
+		moved = other->positions == NULL ? file->positions :
+			split_file(set, file, other->positions);
 		set_count(set, file, other->positions == NULL ? 0 : bitmap_cardinality(file->positions));
 		if (target != NULL)
 			add_rows(target, file->task, file->key, moved);
@@ -287,9 +293,11 @@ sort_files(RowGroups *groups, TaskReader *reader, int field_count, bloom_filter 
 }
 
 RowGroups *
-row_groups_begin(RowSet *const *sets, int count, int needed, const LakeField **fields, int field_count)
+row_groups_begin(RowSet *const *sets, int count, int needed, const LakeField **fields,
+	int field_count)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake row groups", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake row groups",
+		ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	RowGroups  *groups = palloc0(sizeof *groups);
 	size_t		capacity = 1;
@@ -313,8 +321,10 @@ row_groups_begin(RowSet *const *sets, int count, int needed, const LakeField **f
 	}
 	groups->sorter = record_sorter_create(lake_current_arena(), get_hash_memory_limit());
 	buffer_init(&groups->runs, lake_current_arena());
-	sort_files(groups, scan_reader_create(lake_current_arena(), sets[0]->source->relation, fields, field_count, NULL),
-			   field_count, rows[1] > 0 && rows[0] / 2 > rows[1] ? bloom_create(rows[1], work_mem, 0) : NULL, needed);
+	sort_files(groups, scan_reader_create(lake_current_arena(), sets[0]->source->relation, fields,
+		field_count, NULL),
+			   field_count, rows[1] > 0 && rows[0] / 2 > rows[1] ?
+			   	bloom_create(rows[1], work_mem, 0) : NULL, needed);
 	MemoryContextSwitchTo(caller);
 	return groups;
 }
@@ -343,7 +353,8 @@ row_groups_next(RowGroups *groups, int64 *counts)
 		CHECK_FOR_INTERRUPTS();
 		memcpy(&run, groups->payload.data, sizeof run);
 		counts[groups->files[run.file].set]++;
-		if (last != NULL && last->file == run.file && last->position + last->count == run.position &&
+		if (last != NULL && last->file == run.file &&
+			last->position + last->count == run.position &&
 			last->count < PG_UINT32_MAX)
 			last->count++;
 		else
@@ -379,7 +390,8 @@ row_groups_take(RowGroups *groups, int set, int64 count, RowSet *target, RowSet 
 }
 
 void
-row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields, int field_count, RowSet *found, RowSet *target)
+row_set_match(RowSet *wanted, RowSet *set, const LakeField **fields, int field_count, RowSet *found,
+	RowSet *target)
 {
 	RowGroups  *groups;
 	int64		counts[2];

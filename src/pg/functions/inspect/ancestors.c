@@ -86,7 +86,7 @@ compare_undone(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* Fill in the operations and counts, in one pass over all snapshots. */
+/* Fills in the operations and counts, in one pass over all snapshots. */
 static void
 read_summaries(const LakeRelation *relation, Undone *undone, size_t count)
 {
@@ -125,7 +125,7 @@ set_count(Datum *value, bool *is_null, int64 count)
 	*value = Int64GetDatum(count);
 }
 
-/* Add a result row of lake.preview_rollback(). */
+/* Adds a result row of lake.preview_rollback(). */
 static void
 put_undone(ReturnSetInfo *result, const Undone *undone)
 {
@@ -151,7 +151,7 @@ put_undone(ReturnSetInfo *result, const Undone *undone)
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
-/* Count the snapshots newer than target, which must be in the lineage. */
+/* Counts the snapshots newer than target, which must be in the lineage. */
 static size_t
 count_undone(const LakeTable *table, const SnapshotInfo *const *lineage,
 			 size_t count, int64 target)

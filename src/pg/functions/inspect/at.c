@@ -33,7 +33,7 @@ static const struct
 	{LAKE_SELECT_REF, TEXTOID},
 };
 
-/* Return the index of the non-null selector; exactly one is required. */
+/* Returns the index of the non-null selector; exactly one is required. */
 static int
 selector_argument(FunctionCallInfo fcinfo)
 {
@@ -51,7 +51,7 @@ selector_argument(FunctionCallInfo fcinfo)
 	return found;
 }
 
-/* Build the query, with NULL placeholders for dropped columns. */
+/* Builds the query, with NULL placeholders for dropped columns. */
 static char *
 make_query(FunctionCallInfo fcinfo, TupleDesc desc, const char *selector)
 {

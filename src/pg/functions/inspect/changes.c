@@ -28,7 +28,7 @@ PG_FUNCTION_INFO_V1(lakefdw_changes);
 PG_FUNCTION_INFO_V1(lakefdw_change_parts);
 PG_FUNCTION_INFO_V1(lakefdw_create_changelog_view);
 
-/* Return the quoted name of the schema of the function being called. */
+/* Returns the quoted name of the schema of the function being called. */
 static const char *
 function_schema(FunctionCallInfo fcinfo)
 {
@@ -46,7 +46,8 @@ qualified_name(Oid relid)
 Datum
 lakefdw_changes(PG_FUNCTION_ARGS)
 {
-	const Oid	types[] = {get_fn_expr_argtype(fcinfo->flinfo, 0), INT8OID, INT8OID, TEXTARRAYOID, BOOLOID};
+	const Oid	types[] = {get_fn_expr_argtype(fcinfo->flinfo, 0), INT8OID, INT8OID, TEXTARRAYOID,
+	BOOLOID};
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	ParamListInfo params = makeParamList(lengthof(types));
 
@@ -59,7 +60,8 @@ lakefdw_changes(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < lengthof(types); i++)
 		planned_call_set(params, fcinfo, i, types[i], i);
-	planned_call_run(psprintf("SELECT * FROM %s.changes($1, $2, $3, $4, $5)", function_schema(fcinfo)),
+	planned_call_run(psprintf("SELECT * FROM %s.changes($1, $2, $3, $4, $5)",
+							  function_schema(fcinfo)),
 					 params, result);
 	return (Datum) 0;
 }
@@ -120,7 +122,7 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 
 /* ---- views ---- */
 
-/* Format a snapshot ID argument as an SQL literal. */
+/* Formats a snapshot ID argument as an SQL literal. */
 static const char *
 snapshot_literal(FunctionCallInfo fcinfo, int argument)
 {
@@ -130,7 +132,7 @@ snapshot_literal(FunctionCallInfo fcinfo, int argument)
 					PG_GETARG_INT64(argument));
 }
 
-/* Return the view name.  As in Spark, the default is "<table>_changes". */
+/* Returns the view name.  As in Spark, the default is "<table>_changes". */
 static RangeVar *
 view_name(FunctionCallInfo fcinfo, Oid relid)
 {
@@ -159,7 +161,7 @@ drop_temporary_view(const char *name)
 		run_command(psprintf("DROP VIEW pg_temp.%s", quote_identifier(name)));
 }
 
-/* Raise an error if the table's format has no changelog.  This reads no files. */
+/* Raises an error if the table's format has no changelog.  This reads no files. */
 static void
 check_has_changelog(Oid relid)
 {

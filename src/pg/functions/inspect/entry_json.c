@@ -91,7 +91,7 @@ typedef struct Leaves
 	const char **names;			/* dotted paths, such as "a.b.element" */
 } Leaves;
 
-/* Collect the primitive fields at every depth, with their paths. */
+/* Collects the primitive fields at every depth, with their paths. */
 static void
 collect_leaves(Leaves *leaves, const LakeField *fields, int count,
 			   const char *prefix)
@@ -135,7 +135,7 @@ compare_leaves(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Build the readable_metrics object for a schema. */
+/* Builds the readable_metrics object for a schema. */
 static void
 make_readable(EntryJson *json, const LakeSchema *schema)
 {
@@ -186,7 +186,7 @@ entry_json_create(const LakeTable *table, const LakePartitionSpec *type)
 
 /* ---- partitions ---- */
 
-/* Fill in the partition object.  Fields of unknown type are null. */
+/* Fills in the partition object.  Fields of unknown type are null. */
 static void
 set_partition(EntryJson *json, const LakeValue *values)
 {
@@ -212,7 +212,7 @@ entry_json_partition(EntryJson *json, const LakeValue *values)
 /* ---- maps by field id ---- */
 
 /*
- * Compare keys in jsonb order: by length, then bytewise.  That matches the
+ * Compares keys in jsonb order: by length, then bytewise.  That matches the
  * numeric order of field IDs unless some are negative.
  */
 static int
@@ -226,7 +226,7 @@ compare_pairs(const void *a, const void *b)
 	return memcmp(x->val.string.val, y->val.string.val, x->val.string.len);
 }
 
-/* Build an object keyed by field ID, or null if the metric is absent. */
+/* Builds an object keyed by field ID, or null if the metric is absent. */
 static void
 set_metrics(JsonbValue *object, const FieldMetrics *metrics, bool is_bound)
 {
@@ -364,7 +364,7 @@ entry_json_data_file(EntryJson *json, const FileEntry *entry,
 
 /* ---- metrics by column ---- */
 
-/* Decode a column bound, or store null if it cannot be decoded. */
+/* Decodes a column bound, or stores null if it cannot be decoded. */
 static void
 set_bound(JsonbValue *json, const LakeType *type, LakeBytes bytes)
 {
@@ -380,7 +380,7 @@ set_bound(JsonbValue *json, const LakeType *type, LakeBytes bytes)
 	json_set_value(json, type, &value);
 }
 
-/* Fill in one metric of all leaves, merging the two lists by field ID. */
+/* Fills in one metric of all leaves, merging the two lists by field ID. */
 static void
 set_readable(EntryJson *json, const FieldMetrics *metrics, MetricKind kind)
 {

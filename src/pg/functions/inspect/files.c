@@ -136,7 +136,7 @@ set_bytes(EntryRow *row, int column, LakeBytes bytes)
 															(int) bytes.len)));
 }
 
-/* Set an array column; the element type is INT4OID or INT8OID. */
+/* Sets an array column; the element type is INT4OID or INT8OID. */
 static void
 set_list(EntryRow *row, int column, const IntegerList *list, Oid type)
 {
@@ -157,7 +157,7 @@ set_list(EntryRow *row, int column, const IntegerList *list, Oid type)
 											   TYPALIGN_INT)));
 }
 
-/* Fill in a row of lake.files(), lake.data_files() or lake.delete_files(). */
+/* Fills in a row of lake.files(), lake.data_files() or lake.delete_files(). */
 static void
 fill_file_row(EntryRow *row)
 {
@@ -194,7 +194,7 @@ fill_file_row(EntryRow *row)
 				   entry_json_readable_metrics(row->json, entry));
 }
 
-/* Fill in a row of lake.entries(). */
+/* Fills in a row of lake.entries(). */
 static void
 fill_entry_row(EntryRow *row)
 {
@@ -357,9 +357,11 @@ lakefdw_files_support(PG_FUNCTION_ARGS)
 		const List *functions = rel == NULL ? NIL : root->simple_rte_array[i]->functions;
 		FuncExpr   *call = (FuncExpr *) request->node;
 
-		if (list_length(functions) == 1 && linitial_node(RangeTblFunction, functions)->funcexpr == request->node)
+		if (list_length(functions) == 1 &&
+			linitial_node(RangeTblFunction, functions)->funcexpr == request->node)
 			call->args = lappend(list_truncate(list_copy(call->args), ARGUMENT_COUNT),
-								 makeConst(INT4OID, -1, InvalidOid, sizeof(int32), Int32GetDatum(used_columns(rel)), false, true));
+								 makeConst(INT4OID, -1, InvalidOid, sizeof(int32),
+										   Int32GetDatum(used_columns(rel)), false, true));
 	}
 	PG_RETURN_POINTER(NULL);
 }

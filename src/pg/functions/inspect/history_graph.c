@@ -22,7 +22,7 @@
 PG_FUNCTION_INFO_V1(lakefdw_history_graph);
 
 /*
- * Format a time in the session's time zone, with the milliseconds that lake.at
+ * Formats a time in the session's time zone, with the milliseconds that lake.at
  * needs to find the snapshot.  An out-of-range time is printed as a number of milliseconds.
  */
 static const char *
@@ -42,7 +42,8 @@ time_text(LakeArena *arena, int64_t milliseconds)
 		return lake_printf(arena, "%lld ms", (long long) milliseconds);
 	EncodeDateTime(&tm, 0, false, 0, NULL, USE_ISO_DATES, text);
 	rest = strrchr(text, ':') + 3;
-	return lake_printf(arena, "%.*s.%03d%s", (int) (rest - text), text, (int) (fraction / 1000), rest);
+	return lake_printf(arena, "%.*s.%03d%s", (int) (rest - text), text, (int) (fraction / 1000),
+					   rest);
 }
 
 /* State of put_line() */
@@ -67,7 +68,7 @@ put_line(void *arg, const char *line)
 	MemoryContextReset(lines->context);
 }
 
-/* Parse the format argument; NULL means text. */
+/* Parses the format argument; NULL means text. */
 static HistoryFormat
 get_format(FunctionCallInfo fcinfo)
 {
@@ -90,7 +91,7 @@ get_format(FunctionCallInfo fcinfo)
 			errhint("Valid formats are \"text\", \"mermaid\", and \"dot\"."));
 }
 
-/* Return the max_rows argument.  As with LIMIT, NULL means no limit. */
+/* Returns the max_rows argument.  As with LIMIT, NULL means no limit. */
 static size_t
 get_limit(FunctionCallInfo fcinfo)
 {
@@ -103,13 +104,14 @@ get_limit(FunctionCallInfo fcinfo)
 	return (size_t) PG_GETARG_INT32(2);
 }
 
-/* Return the summary_key argument in UTF-8, or NULL if lake.snapshots() would omit it. */
+/* Returns the summary_key argument in UTF-8, or NULL if lake.snapshots() would omit it. */
 static const char *
 get_summary_key(FunctionCallInfo fcinfo, const LakeRelation *relation)
 {
 	const char *key = PG_ARGISNULL(3) ? NULL : name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(3)));
 
-	return key != NULL && snapshot_summary_is_visible(key, privilege_reads_partitions(relation, GetUserId())) ?
+	return key != NULL && snapshot_summary_is_visible(key,
+													  privilege_reads_partitions(relation, GetUserId())) ?
 		key : NULL;
 }
 

@@ -38,7 +38,7 @@ set_name(JsonbValue *json, const char *name)
 }
 
 /*
- * Sort the members and make their names unique.  A duplicate gets its number
+ * Sorts the members and makes their names unique.  A duplicate gets its number
  * as a suffix, and then its position for as long as it still collides.
  */
 static void

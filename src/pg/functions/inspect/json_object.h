@@ -17,14 +17,14 @@ typedef struct JsonObject
 } JsonObject;
 
 /*
- * Initialize an object with count null members, in the current memory
+ * Initializes an object with count null members, in the current memory
  * context.  The names are in UTF-8 and must outlive the object.  If names[i]
  * is a duplicate, numbers[i] is appended to it.
  */
 extern void json_object_init(JsonObject *object, const char *const *names,
 							 const int32 *numbers, int count);
 
-/* Return the object's current contents as a palloc'd jsonb Datum. */
+/* Returns the object's current contents as a palloc'd jsonb Datum. */
 extern Datum json_object_datum(JsonObject *object);
 
 #endif							/* LAKE_JSON_OBJECT_H */

@@ -57,7 +57,7 @@ static const char *const summary_names[SUMMARY_COUNT] = {
 static const int32 summary_numbers[SUMMARY_COUNT];
 
 /*
- * Format a partition bound as Iceberg Java does: a missing bound is the
+ * Formats a partition bound as Iceberg Java does: a missing bound is the
  * string "null", and the result of an unknown transform is treated as text.
  * A bound that cannot be decoded is a JSON null.
  */
@@ -87,7 +87,7 @@ set_bound(JsonbValue *json, const PartitionField *field, LakeBytes bytes)
 	json_set_string(json, result);
 }
 
-/* Build a jsonb[] with the summary of each partition field. */
+/* Builds a jsonb[] with the summary of each partition field. */
 static Datum
 summaries_datum(const LakePartitionSpec *spec, const ManifestFile *manifest,
 				JsonObject *object)
@@ -118,20 +118,20 @@ summaries_datum(const LakePartitionSpec *spec, const ManifestFile *manifest,
 										   false, TYPALIGN_INT));
 }
 
-/* Set an integer column; a negative count is unknown and becomes NULL. */
+/* Sets an integer column; a negative count is unknown and becomes NULL. */
 static void
 set_count(Datum *values, bool *nulls, int column, int64 count)
 {
 	if (count > PG_INT32_MAX)
 		ereport(ERROR,
 				errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
-				 errmsg("file count " INT64_FORMAT " is out of range",
-						count));
+				errmsg("file count " INT64_FORMAT " is out of range",
+					   count));
 	nulls[column] = count < 0;
 	values[column] = Int32GetDatum((int32) count);
 }
 
-/* Set the file counts.  A manifest has data or delete files, never both. */
+/* Sets the file counts.  A manifest has data or delete files, never both. */
 static void
 set_counts(Datum *values, bool *nulls, const ManifestFile *manifest)
 {
@@ -148,7 +148,7 @@ set_counts(Datum *values, bool *nulls, const ManifestFile *manifest)
 }
 
 /*
- * Get the length and partition spec ID from the manifest file itself, for a
+ * Gets the length and partition spec ID from the manifest file itself, for a
  * version 1 snapshot that has only manifest paths instead of a manifest list.
  */
 static void
@@ -167,7 +167,7 @@ complete_manifest(const LakeRelation *rel, ManifestFile *manifest)
 													   manifest, &no_type, false));
 }
 
-/* Add the result row for one manifest. */
+/* Adds the result row for one manifest. */
 static void
 put_manifest(const LakeRelation *rel, ManifestFile manifest,
 			 JsonObject *summary, ReturnSetInfo *result)

@@ -33,7 +33,7 @@ typedef enum PartitionsColumn
 	PARTITIONS_COLUMN_COUNT
 } PartitionsColumn;
 
-/* Add the result row for one partition. */
+/* Adds the result row for one partition. */
 static void
 put_partition(EntryJson *json, const PartitionTotals *totals,
 			  ReturnSetInfo *result)

@@ -25,7 +25,7 @@ planned_call_set(ParamListInfo params, FunctionCallInfo fcinfo, int argument,
 	param->ptype = type;
 }
 
-/* Run a query through SPI, sending its rows to the result tuplestore. */
+/* Runs a query through SPI, sending its rows to the result tuplestore. */
 static void
 run_query(const char *sql, ParamListInfo params, ReturnSetInfo *result)
 {

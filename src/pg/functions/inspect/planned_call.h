@@ -7,12 +7,12 @@
 
 #include "nodes/execnodes.h"
 
-/* Set parameter $(index + 1) to a function argument, without copying it. */
+/* Sets parameter $(index + 1) to a function argument, without copying it. */
 extern void planned_call_set(ParamListInfo params, FunctionCallInfo fcinfo,
 							 int argument, Oid type, int index);
 
 /*
- * Run the query under the active snapshot and store its rows in result, which
+ * Runs the query under the active snapshot and stores its rows in result, which
  * must have been set up by InitMaterializedSRF().  Not reentrant.
  */
 extern void planned_call_run(const char *sql, ParamListInfo params,

@@ -74,7 +74,7 @@ is_fully_readable(const LakeBitmap *readable, const LakeField *field)
 	return privilege_has_field(readable, field->id);
 }
 
-/* Add the result row for one field; parent_id is -1 at the top level. */
+/* Adds the result row for one field; parent_id is -1 at the top level. */
 static void
 put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 		  const char *path)
@@ -105,7 +105,7 @@ put_field(const SchemaRows *rows, const LakeField *field, int32 parent_id,
 	MemoryContextReset(rows->context);
 }
 
-/* Add rows depth-first.  LAKE_MAX_TYPE_DEPTH bounds the recursion. */
+/* Adds rows depth-first.  LAKE_MAX_TYPE_DEPTH bounds the recursion. */
 static void
 put_fields(const SchemaRows *rows, const LakeField *fields, int count,
 		   int32 parent_id, const char *prefix)

@@ -44,7 +44,7 @@ typedef struct Row
 	bool		nulls[MAX_COLUMNS];
 } Row;
 
-/* Set up the function's result set and the first row. */
+/* Sets up the function's result set and the first row. */
 static void
 rows_begin(FunctionCallInfo fcinfo, Row *row)
 {
@@ -87,7 +87,7 @@ put_text(Row *row, const char *text)
 		put(row, inspect_text(text));
 }
 
-/* Add a bigint column, which is NULL if the value is negative. */
+/* Adds a bigint column, which is NULL if the value is negative. */
 static void
 put_optional(Row *row, int64 value)
 {
@@ -97,7 +97,7 @@ put_optional(Row *row, int64 value)
 		put(row, Int64GetDatum(value));
 }
 
-/* Store the completed row and free its values. */
+/* Stores the completed row and frees its values. */
 static void
 row_end(Row *row)
 {
@@ -127,7 +127,7 @@ typedef struct SummaryWriter
 	JsonbPair  *pairs;
 } SummaryWriter;
 
-/* Enlarge the arrays to hold count entries, if necessary. */
+/* Enlarges the arrays to hold count entries, if necessary. */
 static void
 reserve_pairs(SummaryWriter *writer, int count)
 {
@@ -158,7 +158,7 @@ set_string(JsonbValue *value, const char *text)
 	value->val.string.len = (int) strlen(converted);
 }
 
-/* Compare keys in jsonb order: by length, then bytewise. */
+/* Compares keys in jsonb order: by length, then bytewise. */
 static int
 compare_keys(const JsonbPair *a, const JsonbPair *b)
 {
@@ -191,7 +191,7 @@ is_sorted(const JsonbPair *pairs, int count)
 }
 
 /*
- * Sort the pairs, remember the permutation, and keep only the last of any
+ * Sorts the pairs, remember the permutation, and keeps only the last of any
  * duplicate keys.  Returns the number of remaining pairs.
  */
 static int
@@ -212,7 +212,7 @@ sort_pairs(SummaryWriter *writer, int count)
 	return kept;
 }
 
-/* Return a snapshot's summary as a jsonb object. */
+/* Returns a snapshot's summary as a jsonb object. */
 static Datum
 summary_json(SummaryWriter *writer, const SnapshotInfo *info)
 {
@@ -388,7 +388,7 @@ lakefdw_refs(PG_FUNCTION_ARGS)
 
 /* ---- metadata_log_entries ---- */
 
-/* Add the row of a metadata file; latest is its current snapshot, if any. */
+/* Adds the row of a metadata file; latest is its current snapshot, if any. */
 static void
 put_metadata_file(Row *row, const MetadataLogEntry *entry,
 				  const SnapshotLogEntry *latest,

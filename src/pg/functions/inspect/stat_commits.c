@@ -53,7 +53,7 @@ has_any_privilege(Oid relid)
 								  ACLMASK_ANY) == ACLCHECK_OK;
 }
 
-/* Return the key hashes of the lake tables that the user can see. */
+/* Returns the key hashes of the lake tables that the user can see. */
 static uint64 *
 visible_tables(int *count)
 {
@@ -95,7 +95,7 @@ contains(const uint64 *tables, int count, uint64 table)
 	return false;
 }
 
-/* Return the nonzero conflict counts as a jsonb object, keyed by kind. */
+/* Returns the nonzero conflict counts as a jsonb object, keyed by kind. */
 static Datum
 conflicts_datum(const CommitStatsRow *row)
 {
@@ -113,7 +113,7 @@ conflicts_datum(const CommitStatsRow *row)
 							   CStringGetDatum(psprintf("{%s}", json.data)));
 }
 
-/* Convert a counter of microseconds to float8 milliseconds. */
+/* Converts a counter of microseconds to float8 milliseconds. */
 static Datum
 milliseconds(const CommitStatsRow *row, CommitCounter counter)
 {

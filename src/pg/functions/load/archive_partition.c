@@ -290,7 +290,8 @@ check_dependents(Oid relid)
 				errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
 				errmsg("cannot archive partition \"%s\" because other objects depend on it",
 					   get_rel_name(relid)),
-				errdetail("The following objects cannot be transferred to a lake table: %s.", obstacles->data));
+				errdetail("The following objects cannot be transferred to a lake table: %s.",
+						  obstacles->data));
 	foreach(cell, query_strings(publications_query, relid))
 		ereport(WARNING,
 				errmsg("publication \"%s\" will no longer include partition \"%s\"",
@@ -335,11 +336,13 @@ describe_columns(Relation rel, StringInfo definitions, StringInfo copied)
 		if (column->attnotnull)
 			appendStringInfoString(definitions, " NOT NULL");
 		if (column->atthasdef)
-			expression = deparse_expression(build_column_default(rel, i + 1), context, false, false);
+			expression = deparse_expression(build_column_default(rel, i + 1), context, false,
+											false);
 		if (column->attgenerated)
 		{
 			appendStringInfo(definitions, " GENERATED ALWAYS AS (%s) %s", expression,
-							 column->attgenerated == ATTRIBUTE_GENERATED_STORED ? "STORED" : "VIRTUAL");
+							 column->attgenerated == ATTRIBUTE_GENERATED_STORED ? "STORED" :
+							 "VIRTUAL");
 			continue;
 		}
 		if (expression != NULL)
@@ -368,7 +371,8 @@ check_domain_values(Oid relid)
 			has_constraints |= DomainHasConstraints(lfirst_oid(cell));
 		if (has_constraints)
 			new_table_execute(psprintf("SELECT sum(pg_column_size(%s)) FROM %s",
-									   quote_identifier(NameStr(column->attname)), ddl_quoted_name(relid)));
+									   quote_identifier(NameStr(column->attname)),
+									   ddl_quoted_name(relid)));
 	}
 	table_close(rel, NoLock);
 }

@@ -21,7 +21,8 @@
 void
 new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions)
 {
-	CheckAttributeType(NameStr(attribute->attname), attribute->atttypid, attribute->attcollation, NIL, 0);
+	CheckAttributeType(NameStr(attribute->attname), attribute->atttypid, attribute->attcollation,
+					   NIL, 0);
 	appendStringInfo(columns, "%s%s %s", columns->len > 0 ? ", " : "",
 					 quote_identifier(NameStr(attribute->attname)),
 					 format_type_with_typemod(attribute->atttypid, attribute->atttypmod));

@@ -42,8 +42,8 @@ get_lake_server(const char *name)
 	if (!is_lake_server(server->serverid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("server \"%s\" does not use foreign-data wrapper lakefdw",
-						name));
+				errmsg("server \"%s\" does not use foreign-data wrapper lakefdw",
+					   name));
 	return server;
 }
 
@@ -70,19 +70,19 @@ check_entry_removable(const Catalog *catalog, const LakeServerOptions *server,
 	if (pending_operation_count(lake_table_key(server, &options)) > 0)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("cannot %s lake table \"%s.%s\" because this transaction has changed or locked it",
-						action, name_from_lake(table.name_space),
-						name_from_lake(table.name)),
-				 errhint("%c%s the table in a separate transaction.",
-						 pg_ascii_toupper(action[0]), action + 1));
+				errmsg("cannot %s lake table \"%s.%s\" because this transaction has changed or locked it",
+					   action, name_from_lake(table.name_space),
+					   name_from_lake(table.name)),
+				errhint("%c%s the table in a separate transaction.",
+						pg_ascii_toupper(action[0]), action + 1));
 	if (!catalog->ops->transactional && (IsTransactionBlock() || IsSubTransaction()))
 		ereport(ERROR,
 				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-				 errmsg("cannot %s lake table \"%s.%s\" inside a transaction block",
-						action, name_from_lake(table.name_space),
-						name_from_lake(table.name)),
-				 errdetail("The table is in a %s catalog, which cannot roll back the change.",
-						   catalog->ops->name));
+				errmsg("cannot %s lake table \"%s.%s\" inside a transaction block",
+					   action, name_from_lake(table.name_space),
+					   name_from_lake(table.name)),
+				errdetail("The table is in a %s catalog, which cannot roll back the change.",
+						  catalog->ops->name));
 }
 
 /* ---- lake.tables() ---- */
@@ -139,9 +139,9 @@ lakefdw_tables(PG_FUNCTION_ARGS)
 								   &entries, &count))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_SCHEMA),
-				 errmsg("namespace \"%s\" does not exist in the catalog of server \"%s\"",
-						name_space == NULL ? "" : name_from_lake(name_space),
-						server->servername));
+				errmsg("namespace \"%s\" does not exist in the catalog of server \"%s\"",
+					   name_space == NULL ? "" : name_from_lake(name_space),
+					   server->servername));
 	for (size_t i = 0; i < count; i++)
 	{
 		if (entries[i].denial == NULL)
@@ -149,7 +149,7 @@ lakefdw_tables(PG_FUNCTION_ARGS)
 		else
 			ereport(WARNING,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					 errmsg("skipping an unreadable directory: %s", entries[i].denial));
+					errmsg("skipping an unreadable directory: %s", entries[i].denial));
 	}
 	return (Datum) 0;
 }
@@ -172,9 +172,9 @@ check_file_privilege(const ObjectStore *store)
 		!has_privs_of_role(GetUserId(), ROLE_PG_READ_SERVER_FILES))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to register a table"),
-				 errdetail("Only roles with privileges of the \"%s\" role may specify files on the server.",
-						   "pg_read_server_files"));
+				errmsg("permission denied to register a table"),
+				errdetail("Only roles with privileges of the \"%s\" role may specify files on the server.",
+						  "pg_read_server_files"));
 }
 
 void
@@ -187,9 +187,9 @@ split_lake_ident(const char *ident, TableIdent *table)
 		name_space[0] == '.' || strstr(name_space, "..") != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_NAME),
-				 errmsg("invalid lake table name \"%s\"",
-						name_from_lake(ident)),
-				 errhint("Use the form namespace.table, with dots between the levels of a nested namespace."));
+				errmsg("invalid lake table name \"%s\"",
+					   name_from_lake(ident)),
+				errhint("Use the form namespace.table, with dots between the levels of a nested namespace."));
 	*dot = '\0';
 	table->name_space = name_space;
 	table->name = dot + 1;
@@ -206,7 +206,7 @@ is_same_directory(const char *a, const char *b)
 }
 
 /*
- * Warn if the table seems to be registered under another name, since the two
+ * Warns if the table seems to be registered under another name, since the two
  * entries would diverge at the first commit.  Comparing metadata directories
  * avoids opening every table in the catalog.
  */
@@ -230,9 +230,9 @@ warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
 			 strcmp(other->ident.name, table->ident.name) != 0))
 			ereport(WARNING,
 					errmsg("lake table \"%s.%s\" has its metadata in the same directory",
-							name_from_lake(other->ident.name_space),
-							name_from_lake(other->ident.name)),
-					 errdetail("If it is the same table, commits made under one name are not visible under the other, and no files can be deleted until one name is dropped."));
+						   name_from_lake(other->ident.name_space),
+						   name_from_lake(other->ident.name)),
+					errdetail("If it is the same table, commits made under one name are not visible under the other, and no files can be deleted until one name is dropped."));
 	}
 }
 
@@ -244,12 +244,13 @@ check_not_purged(void *registered, const QueuedFile *file)
 	const char *location = table->version->metadata_location;
 
 	if (strcmp(location_name(file->path), location_name(location)) != 0 ||
-		strcmp(file->path, lake_store_path(table->catalog->store, lake_current_arena(), location)) != 0)
+		strcmp(file->path, lake_store_path(table->catalog->store, lake_current_arena(),
+										   location)) != 0)
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("metadata file \"%s\" is queued for deletion", name_from_lake(location)),
-			 errhint("To keep the table, a superuser can delete its rows from lake.deletion_queue."));
+			errmsg("metadata file \"%s\" is queued for deletion", name_from_lake(location)),
+			errhint("To keep the table, a superuser can delete its rows from lake.deletion_queue."));
 }
 
 /* Error context callback: a location that may be the table's directory. */
@@ -275,7 +276,7 @@ open_metadata_file(const ForeignServer *server, const char *location)
 	return table;
 }
 
-/* Set a bigint column; a negative value is unknown and becomes NULL. */
+/* Sets a bigint column; a negative value is unknown and becomes NULL. */
 static void
 set_count(Datum *value, bool *is_null, int64 count)
 {
@@ -310,8 +311,8 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	if (catalog->ops->register_table == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot register tables in catalog \"%s\" of server \"%s\"",
-						catalog->ops->name, server->servername));
+				errmsg("cannot register tables in catalog \"%s\" of server \"%s\"",
+					   catalog->ops->name, server->servername));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table.ident);
 	table.location =
@@ -356,8 +357,8 @@ check_namespace(const char *name_space)
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INVALID_SCHEMA_NAME),
-			 errmsg("invalid namespace \"%s\"", name_from_lake(name_space)),
-			 errhint("Levels of a nested namespace are joined with dots."));
+			errmsg("invalid namespace \"%s\"", name_from_lake(name_space)),
+			errhint("Levels of a nested namespace are joined with dots."));
 }
 
 /* Create a namespace with the given properties. */
@@ -376,10 +377,10 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 	if (catalog->ops->create_namespace == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot create namespaces in catalog \"%s\" of server \"%s\"",
-						catalog->ops->name, server->servername),
-				 !catalog_is_path_based(catalog) ? 0 :
-				 errhint("In a file catalog, a namespace is a directory that is created along with its first table."));
+				errmsg("cannot create namespaces in catalog \"%s\" of server \"%s\"",
+					   catalog->ops->name, server->servername),
+				!catalog_is_path_based(catalog) ? 0 :
+				errhint("In a file catalog, a namespace is a directory that is created along with its first table."));
 	name_space = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	check_namespace(name_space);
 	properties = properties_from_json(PG_GETARG_DATUM(2), &count);
@@ -387,8 +388,8 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 										count, properties))
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_SCHEMA),
-				 errmsg("namespace \"%s\" already exists in %s",
-						name_from_lake(name_space),
-						name_from_lake(catalog->description)));
+				errmsg("namespace \"%s\" already exists in %s",
+					   name_from_lake(name_space),
+					   name_from_lake(catalog->description)));
 	PG_RETURN_VOID();
 }

@@ -10,7 +10,7 @@
 #include "table/catalog.h"
 
 /*
- * Look up a foreign server, and raise an error unless it uses lakefdw.  The
+ * Looks up a foreign server, and raises an error unless it uses lakefdw.  The
  * result is palloc'd.
  */
 extern ForeignServer *get_lake_server(const char *name);
@@ -19,13 +19,13 @@ extern ForeignServer *get_lake_server(const char *name);
 extern ForeignServer *get_own_server(const char *name);
 
 /*
- * Split a UTF-8 name such as "a.b.table" at its last dot.  *table points into
+ * Splits a UTF-8 name such as "a.b.table" at its last dot.  *table points into
  * a palloc'd copy.  Raises an error if there is no dot or a part is empty.
  */
 extern void split_lake_ident(const char *ident, TableIdent *table);
 
 /*
- * Check that this transaction can drop or rename a table; action is that verb.
+ * Checks that this transaction can drop or rename a table; action is that verb.
  * Raises 55006 if it has pending changes to the table, and 25001 if it could
  * roll back but the catalog cannot.
  */

@@ -21,7 +21,7 @@
 PG_FUNCTION_INFO_V1(lakefdw_set_properties);
 PG_FUNCTION_INFO_V1(lakefdw_unset_properties);
 
-/* Check and record the directories that the new properties name. */
+/* Checks and records the directories that the new properties name. */
 static void
 add_directories(const LakeRelation *relation, int count, const KeyValue *pairs)
 {
@@ -82,7 +82,7 @@ lakefdw_unset_properties(PG_FUNCTION_ARGS)
 		if (nulls[i])
 			ereport(ERROR,
 					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("names of table properties must not be NULL"));
+					errmsg("names of table properties must not be NULL"));
 		pairs[i].key = name_to_lake(TextDatumGetCString(keys[i]));
 	}
 	property_change_add(relation, count, pairs);

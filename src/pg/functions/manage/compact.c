@@ -65,7 +65,7 @@ get_settings(FunctionCallInfo fcinfo, int argument)
 	if (!JB_ROOT_IS_OBJECT(json))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("argument \"options\" must be a JSON object"));
+				errmsg("argument \"options\" must be a JSON object"));
 	iterator = JsonbIteratorInit(&json->root);
 	while ((token = JsonbIteratorNext(&iterator, &value, true)) != WJB_DONE)
 	{
@@ -90,22 +90,22 @@ get_sort_order(FunctionCallInfo fcinfo, const LakeRelation *relation,
 		if (order != NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					 errmsg("argument \"sort_order\" requires strategy \"sort\""));
+					errmsg("argument \"sort_order\" requires strategy \"sort\""));
 		return NULL;
 	}
 	if (pg_strcasecmp(strategy, "sort") != 0)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("unrecognized strategy \"%s\"", strategy),
-				 errhint("Valid strategies are \"binpack\" and \"sort\".  For a z-order, use \"sort\" with sort_order => 'zorder(a, b)'."));
+				errmsg("unrecognized strategy \"%s\"", strategy),
+				errhint("Valid strategies are \"binpack\" and \"sort\".  For a z-order, use \"sort\" with sort_order => 'zorder(a, b)'."));
 	if (order != NULL)
 		return lake_sort_order_parse(lake_current_arena(), write->schema, "sort_order",
 									 name_to_lake(order));
 	if (write->sort_order == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("lake table \"%s\" has no sort order", change_table_name(relation)),
-				 errhint("Specify the argument \"sort_order\"."));
+				errmsg("lake table \"%s\" has no sort order", change_table_name(relation)),
+				errhint("Specify the argument \"sort_order\"."));
 	return write->sort_order;
 }
 

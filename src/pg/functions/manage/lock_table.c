@@ -29,7 +29,7 @@ check_may_run(const char *function)
 	PreventCommandDuringRecovery(function);
 }
 
-/* Require the privileges that LOCK TABLE needs to block all writers. */
+/* Requires the privileges that LOCK TABLE needs to block all writers. */
 static void
 check_may_lock(Oid relid)
 {
@@ -70,7 +70,7 @@ lakefdw_lock_tables(PG_FUNCTION_ARGS)
 		if (nulls[i])
 			ereport(ERROR,
 					errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-					 errmsg("tables to lock must not be NULL"));
+					errmsg("tables to lock must not be NULL"));
 		check_may_lock(DatumGetObjectId(values[i]));
 		relids = lappend_oid(relids, DatumGetObjectId(values[i]));
 	}

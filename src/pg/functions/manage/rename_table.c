@@ -42,7 +42,7 @@ maps_entry(Oid relid, TableIdent ident)
 		strcmp(options.table, ident.name) == 0;
 }
 
-/* Return the sorted OIDs of the server's foreign tables that map an entry. */
+/* Returns the sorted OIDs of the server's foreign tables that map an entry. */
 static List *
 find_mappings(Oid server_oid, TableIdent ident)
 {
@@ -64,7 +64,7 @@ find_mappings(Oid server_oid, TableIdent ident)
 	return relids;
 }
 
-/* Lock the foreign tables as ALTER would, and point them at the new name. */
+/* Locks the foreign tables as ALTER would, and points them at the new name. */
 static void
 update_mappings(Oid server_oid, TableIdent from, TableIdent to)
 {
@@ -104,8 +104,8 @@ lakefdw_rename_table(PG_FUNCTION_ARGS)
 	if (catalog->ops->rename_table == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot rename tables in catalog \"%s\" of server \"%s\"",
-						catalog->ops->name, server->servername));
+				errmsg("cannot rename tables in catalog \"%s\" of server \"%s\"",
+					   catalog->ops->name, server->servername));
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))), &from);
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))), &to);
 	check_entry_removable(catalog, &options, from, "rename");

@@ -46,7 +46,7 @@ typedef struct Resolution
 	CommitOutcome outcome;
 } Resolution;
 
-/* Restore what a commit has overwritten. */
+/* Restores what a commit has overwritten. */
 static void
 reconcile_commit(const CommitIntent *intent, Catalog *catalog, const TableHandle *current)
 {
@@ -63,7 +63,7 @@ reconcile_commit(const CommitIntent *intent, Catalog *catalog, const TableHandle
 }
 
 /*
- * Return the catalog that a commit was sent to.  The table's name does not tell,
+ * Returns the catalog that a commit was sent to.  The table's name does not tell,
  * because a name in the server's catalog can look like that of a Delta table.
  */
 static Catalog *
@@ -94,7 +94,7 @@ find_outcome(void *arg)
 }
 
 /*
- * Return a commit's outcome, assuming that requests before cutoff have ended.  With
+ * Returns a commit's outcome, assuming that requests before cutoff have ended.  With
  * force, give up on what it has overwritten if that cannot be restored.
  */
 static CommitOutcome
@@ -108,11 +108,11 @@ resolve_commit(const CommitIntent *intent, TimestampTz cutoff, bool force)
 	{
 		ereport(WARNING,
 				errcode(error->sqlerrcode),
-				 errmsg("could not resolve the commit to lake table \"%s.%s\": %s",
-						name_from_lake(intent->ident.name_space),
-						name_from_lake(intent->ident.name), error->message),
-				 resolution.outcome != OUTCOME_COMMITTED ? 0 :
-				 errhint("The commit succeeded. If no branch or tag is missing, call lake.resolve_commits(force => true)."));
+				errmsg("could not resolve the commit to lake table \"%s.%s\": %s",
+					   name_from_lake(intent->ident.name_space),
+					   name_from_lake(intent->ident.name), error->message),
+				resolution.outcome != OUTCOME_COMMITTED ? 0 :
+				errhint("The commit succeeded. If no branch or tag is missing, call lake.resolve_commits(force => true)."));
 		return OUTCOME_PENDING;
 	}
 	if (resolution.outcome == OUTCOME_UNKNOWN && may_arrive)
@@ -135,7 +135,7 @@ resolve_and_describe(CommitIntent *intent)
 					name_from_lake(intent->ident.name), outcome_names[outcome]);
 }
 
-/* Add a row to the function's result. */
+/* Adds a row to the function's result. */
 static void
 put_outcome(ReturnSetInfo *result, const CommitIntent *intent, CommitOutcome outcome)
 {
@@ -151,14 +151,14 @@ put_outcome(ReturnSetInfo *result, const CommitIntent *intent, CommitOutcome out
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
-/* Return the time that lies the argument min_age in the past. */
+/* Returns the time that lies the argument min_age in the past. */
 static TimestampTz
 get_cutoff(FunctionCallInfo fcinfo)
 {
 	if (PG_ARGISNULL(1))
 		ereport(ERROR,
 				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				 errmsg("argument \"min_age\" must not be null"));
+				errmsg("argument \"min_age\" must not be null"));
 	return DatumGetTimestampTz(DirectFunctionCall2(timestamptz_mi_interval,
 												   TimestampTzGetDatum(GetCurrentTimestamp()),
 												   PG_GETARG_DATUM(1)));

@@ -197,7 +197,8 @@ add_column(const SchemaSync *sync, const LakeField *field)
 		if (sync->columns[i].field != NULL && sync->columns[i].field->id == field->id)
 			return;
 	}
-	definition = import_column_definition(sync->scope->table, field, get_rel_name(sync->relid), &name);
+	definition = import_column_definition(sync->scope->table, field, get_rel_name(sync->relid),
+										  &name);
 	if (definition == NULL)
 		return;
 	if (get_attnum(sync->relid, name) != InvalidAttrNumber)
@@ -206,7 +207,8 @@ add_column(const SchemaSync *sync, const LakeField *field)
 		return;
 	}
 	ddl_follow_lake(sync->relid, false, psprintf("ADD COLUMN %s", definition));
-	report(sync, "add", name, format_type_be(get_atttype(sync->relid, get_attnum(sync->relid, name))));
+	report(sync, "add", name, format_type_be(get_atttype(sync->relid,
+														 get_attnum(sync->relid, name))));
 }
 
 /* Locks the table against other DDL, and binds its columns. */

@@ -183,7 +183,8 @@ record_directories(const LakeRelation *relation, FileList list)
 
 	for (int i = 0; i < list.count; i++)
 	{
-		const char *directory = location_parent(arena, cleanup_table_path(table, list.files[i].location));
+		const char *directory = location_parent(arena,
+												cleanup_table_path(table, list.files[i].location));
 
 		while (strchr(location_name(directory), '=') != NULL)
 			directory = location_parent(arena, directory);
@@ -236,13 +237,15 @@ check_duplicates(const AddedFiles *added, ObjectStore *store)
 	if (duplicate != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_FILE),
-				errmsg("cannot add file \"%s\" twice", redact_paths(pstrdup(name_from_lake(duplicate)))),
+				errmsg("cannot add file \"%s\" twice",
+					   redact_paths(pstrdup(name_from_lake(duplicate)))),
 				errdetail("A file cannot be added while any snapshot of the table refers to it."));
 	duplicate = import_log_find(lake_current_arena(), store, added->table, &added->changes, &key);
 	if (duplicate != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_FILE),
-				errmsg("cannot add file \"%s\" twice", redact_paths(pstrdup(name_from_lake(duplicate)))),
+				errmsg("cannot add file \"%s\" twice",
+					   redact_paths(pstrdup(name_from_lake(duplicate)))),
 				errdetail("The file was added before, and its rows may have been copied to other files."),
 				errhint("To add it anyway, remove table property \"%s\" with lake.unset_properties().",
 						name_from_lake(key)));

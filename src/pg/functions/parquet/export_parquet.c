@@ -80,7 +80,8 @@ check_conditional_put(const Export *export)
 {
 	LakeArena  *arena = lake_current_arena();
 	ObjectStore *store = export->store;
-	const char *name = psprintf(".lakefdw-probe-" UINT64_FORMAT, pg_prng_uint64(&pg_global_prng_state));
+	const char *name = psprintf(".lakefdw-probe-" UINT64_FORMAT,
+								pg_prng_uint64(&pg_global_prng_state));
 	const char *location = location_join(arena, location_parent(arena, export->location), name);
 	LakeBytes	bytes = text_as_bytes(name);
 	OutputFile *output = lake_output_create(store, location);

@@ -63,7 +63,8 @@ void
 loose_files_check_unowned(const LakeServerOptions *server, ObjectStore *store, FileList list)
 {
 	LakeArena  *arena = lake_current_arena();
-	OwnerSearch search = {store, cleanup_table_make(server, NULL, registry_catalog(server, NULL, store), NULL)};
+	OwnerSearch search = {store,
+	cleanup_table_make(server, NULL, registry_catalog(server, NULL, store), NULL)};
 
 	bytes_map_init(&search.examined, arena);
 	for (int i = 0; i < list.count; i++)
@@ -73,8 +74,10 @@ loose_files_check_unowned(const LakeServerOptions *server, ObjectStore *store, F
 		CHECK_FOR_INTERRUPTS();
 
 		/* For a symbolic link, check both the link and its target. */
-		if (has_owner(&search, lake_store_canonical(store, arena, location_parent(arena, location))) ||
-			has_owner(&search, location_parent(arena, lake_store_canonical(store, arena, location))))
+		if (has_owner(&search, lake_store_canonical(store, arena,
+													location_parent(arena, location))) ||
+			has_owner(&search, location_parent(arena,
+											   lake_store_canonical(store, arena, location))))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("file \"%s\" is in the directory of a lake table",

@@ -75,12 +75,15 @@ create_agg_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlis
 	ListCell   *cell;
 
 	scan = vector_path_create_plan(root, path, tlist, plans,
-								   list_concat(get_tlist_exprs(input->targetlist, true), aggregates),
-								   list_copy(list_nth(path->custom_private, AGG_PATH_PLAN_PRIVATE)));
+								   list_concat(get_tlist_exprs(input->targetlist, true),
+											   aggregates),
+								   list_copy(list_nth(path->custom_private,
+													  AGG_PATH_PLAN_PRIVATE)));
 	foreach(cell, aggregates)
 		exprs = lappend(exprs, copyObject(aggregate_exprs(lfirst(cell))));
 	scan->custom_exprs =
-		list_make2(vector_path_order_quals(root, list_nth(path->custom_private, AGG_PATH_HAVING)), exprs);
+		list_make2(vector_path_order_quals(root, list_nth(path->custom_private, AGG_PATH_HAVING)),
+				   exprs);
 	return &scan->scan.plan;
 }
 
@@ -104,7 +107,8 @@ is_supported_aggregate(const Node *node)
 	if (vector_aggregate_kind(aggregate->aggfnoid) != AGGREGATE_OTHER)
 		return grouping_is_hashable(aggregate->aggdistinct);
 	return aggregate->aggdistinct == NIL && aggregate->aggtranstype != XMLOID &&
-		(aggregate->aggtranstype != INTERNALOID || get_func_rettype(aggregate->aggfnoid) == NUMERICOID);
+		(aggregate->aggtranstype != INTERNALOID ||
+		 get_func_rettype(aggregate->aggfnoid) == NUMERICOID);
 }
 
 /* Sets grouping->aggregates.  Returns false if one is not supported. */
@@ -173,7 +177,8 @@ count_groups(const Grouping *grouping, double rows)
 		if (!IsA(strip_implicit_coercions(lfirst(cell)), Var))
 			limit = rows / MIN_ROWS_PER_COMPUTED_KEY;
 	}
-	return clamp_row_est(Min(estimate_num_groups(grouping->root, grouping->keys, rows, NULL, NULL), limit));
+	return clamp_row_est(Min(estimate_num_groups(grouping->root, grouping->keys, rows, NULL, NULL),
+							 limit));
 }
 
 static Cost
@@ -214,12 +219,15 @@ create_vector_agg_path(const Grouping *grouping, Path *input)
 		input->rows * (vector_path_key_cost(grouping->keys) + vector_path_miss_cost(bytes)) +
 		groups * GROUP_COST * cpu_operator_cost;
 	if (bytes > get_hash_memory_limit())
-		startup += vector_path_spill_cost(input, input->rows * (1 - get_hash_memory_limit() / bytes));
+		startup += vector_path_spill_cost(input,
+										  input->rows * (1 - get_hash_memory_limit() / bytes));
 	path = vector_path_create(grouping->rel, grouping->target, &agg_methods, list_make1(input),
-							  clamp_row_est(groups * clauselist_selectivity(grouping->root, grouping->having,
+							  clamp_row_est(groups * clauselist_selectivity(grouping->root,
+																			grouping->having,
 																			0, JOIN_INNER, NULL)),
 							  startup,
-							  startup + vector_path_expr_cost(grouping->root, grouping->having, groups));
+							  startup + vector_path_expr_cost(grouping->root, grouping->having,
+															  groups));
 	path->custom_private = list_make3(private, grouping->aggregates, grouping->having);
 	return &path->path;
 }
@@ -258,7 +266,8 @@ add_parallel_path(const Grouping *grouping, const Grouping *partial, const RelOp
 	if (path == NULL || !path->parallel_safe)
 		return;
 	rows = path->rows * path->parallel_workers;
-	path = (Path *) create_gather_path(grouping->root, partial->rel, path, partial->target, NULL, &rows);
+	path = (Path *) create_gather_path(grouping->root, partial->rel, path, partial->target, NULL,
+									   &rows);
 	add_path(grouping->rel, (Path *)
 			 create_agg_path(grouping->root, grouping->rel, path, grouping->target, strategy, split,
 							 grouping->clauses, grouping->having, costs,
@@ -270,7 +279,8 @@ static bool
 find_keys(Grouping *grouping, List *tlist)
 {
 	grouping->keys = get_sortgrouplist_exprs(grouping->clauses, tlist);
-	return (grouping->clauses == NIL || enable_hashagg) && grouping_is_hashable(grouping->clauses) &&
+	return (grouping->clauses == NIL || enable_hashagg) &&
+		grouping_is_hashable(grouping->clauses) &&
 		!contain_volatile_functions((Node *) grouping->keys);
 }
 
@@ -296,7 +306,8 @@ add_aggregation_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output,
 	partial.target = partial.rel->reltarget;
 	partial.having = NIL;
 	if (find_aggregates(&partial))
-		add_parallel_path(&grouping, &partial, input, AGGSPLIT_FINAL_DESERIAL, &extra->agg_final_costs);
+		add_parallel_path(&grouping, &partial, input, AGGSPLIT_FINAL_DESERIAL,
+						  &extra->agg_final_costs);
 }
 
 static void
@@ -328,10 +339,12 @@ has_batches(const RelOptInfo *rel)
 }
 
 void
-vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output,
+vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
+					 RelOptInfo *output,
 					 void *extra)
 {
-	if ((stage != UPPERREL_GROUP_AGG && stage != UPPERREL_DISTINCT) || !vector_path_is_enabled(root) ||
+	if ((stage != UPPERREL_GROUP_AGG && stage != UPPERREL_DISTINCT) ||
+		!vector_path_is_enabled(root) ||
 		!has_batches(input) || !vector_path_can_read(input))
 		return;
 	if (stage == UPPERREL_GROUP_AGG)

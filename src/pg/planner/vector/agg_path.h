@@ -7,7 +7,8 @@
 #include "nodes/pathnodes.h"
 
 /* Adds paths to output.  The arguments are those of create_upper_paths_hook. */
-extern void vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, RelOptInfo *output,
+extern void vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
+								 RelOptInfo *output,
 								 void *extra);
 
 #endif							/* LAKE_AGG_PATH_H */

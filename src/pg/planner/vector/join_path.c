@@ -170,7 +170,8 @@ create_join_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tli
 								   list_make1(list_nth(path->custom_private, JOIN_PATH_TYPE)));
 	scan->custom_exprs = list_make2(plan_quals(root, path, JOIN_PATH_OTHER_QUALS, columns),
 									list_make2(plan_hash_clauses(path, columns),
-											   plan_quals(root, path, JOIN_PATH_JOIN_QUALS, columns)));
+											   plan_quals(root, path, JOIN_PATH_JOIN_QUALS,
+														  columns)));
 	return &scan->scan.plan;
 }
 
@@ -249,13 +250,15 @@ count_lookups(const JoinChoice *join, const Path *probe, double pairs)
 static Path *
 create_join_path(const JoinChoice *join, Path *probe, Path *build)
 {
-	double		share = probe->parallel_workers > 0 ? Min(probe->rows / Max(join->probe->rows, 1), 1) : 1;
+	double		share = probe->parallel_workers > 0 ?
+		Min(probe->rows / Max(join->probe->rows, 1), 1) : 1;
 	double		pairs = count_pairs(join) * share;
 	double		lookups = count_lookups(join, probe, pairs);
 	List	   *quals = list_concat_copy(join->join_quals, join->other_quals);
 	Cost		startup = vector_path_input_cost(build) + build_cost(join, build);
-	Cost		total = startup + vector_path_input_cost(probe) + lookups * lookup_cost(join, build) +
-		pairs * PAIR_COST * cpu_operator_cost + vector_path_expr_cost(join->root, quals, pairs);
+	Cost		total = startup + vector_path_input_cost(probe) + lookups * lookup_cost(join,
+																						build) +
+	pairs * PAIR_COST * cpu_operator_cost + vector_path_expr_cost(join->root, quals, pairs);
 	CustomPath *path;
 
 	startup = Min(startup + probe->startup_cost, total);
@@ -266,7 +269,8 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 							  list_make2(probe, build), clamp_row_est(join->joinrel->rows * share),
 							  startup, total);
 	path->custom_private = list_make5(makeInteger(join->type), join->hash_clauses, join->join_quals,
-									  join->other_quals, list_copy(join->joinrel->reltarget->exprs));
+									  join->other_quals,
+									  list_copy(join->joinrel->reltarget->exprs));
 	return &path->path;
 }
 
@@ -391,10 +395,12 @@ can_read_ahead(PlannerInfo *root, const RelOptInfo *rel)
 
 		if (base == NULL)
 			continue;
-		if (!vector_path_is_stable(root, (Node *) extract_actual_clauses(base->baserestrictinfo, false)) ||
+		if (!vector_path_is_stable(root,
+								   (Node *) extract_actual_clauses(base->baserestrictinfo, false)) ||
 			(rte->rtekind == RTE_CTE && !vector_path_subplans_are_stable(root)) ||
 			(rte->rtekind == RTE_SUBQUERY && rte->subquery != NULL &&
-			 (rte->subquery->rowMarks != NIL || contain_volatile_functions((Node *) rte->subquery))))
+			 (rte->subquery->rowMarks != NIL ||
+			  contain_volatile_functions((Node *) rte->subquery))))
 			return false;
 	}
 	return true;

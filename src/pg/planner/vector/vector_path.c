@@ -59,7 +59,8 @@ has_record_column(Node *node, void *arg)
 	if (node == NULL)
 		return false;
 	if (IsA(node, Var))
-		return ((Var *) node)->vartype == RECORDOID && ((Var *) node)->varattno != InvalidAttrNumber;
+		return ((Var *) node)->vartype == RECORDOID &&
+			((Var *) node)->varattno != InvalidAttrNumber;
 	return expression_tree_walker(node, has_record_column, arg);
 }
 
@@ -97,13 +98,15 @@ vector_path_is_stable(PlannerInfo *root, Node *exprs)
 static bool
 is_vector_path(const Path *path, const char *name)
 {
-	return IsA(path, CustomPath) && strcmp(((const CustomPath *) path)->methods->CustomName, name) == 0;
+	return IsA(path, CustomPath) &&
+		strcmp(((const CustomPath *) path)->methods->CustomName, name) == 0;
 }
 
 static bool
 is_lake_scan(const Path *path)
 {
-	return IsA(path, ForeignPath) && IS_SIMPLE_REL(path->parent) && plan_is_lake_rel(path->parent) &&
+	return IsA(path, ForeignPath) && IS_SIMPLE_REL(path->parent) &&
+		plan_is_lake_rel(path->parent) &&
 		!((const LakePlan *) path->parent->fdw_private)->reads_changes;
 }
 
@@ -250,7 +253,8 @@ vector_path_create_plan(PlannerInfo *root, const CustomPath *path, List *tlist, 
 	foreach(cell, columns)
 		scan->custom_scan_tlist = lappend(scan->custom_scan_tlist,
 										  makeTargetEntry(copyObject(lfirst(cell)),
-														  foreach_current_index(cell) + 1, NULL, false));
+														  foreach_current_index(cell) + 1, NULL,
+														  false));
 	return scan;
 }
 

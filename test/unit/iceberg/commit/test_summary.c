@@ -53,7 +53,7 @@ pairs_text(LakeArena *arena, SnapshotSummary *summary,
 	ManifestCounts manifests = {1, 2, 3};
 	int			count;
 	const KeyValue *pairs = summary_pairs(summary, parent, limit,
-											 &manifests, NULL, 0, &count);
+										  &manifests, NULL, 0, &count);
 	const char *text = "";
 
 	for (int i = 0; i < count; i++)
@@ -195,7 +195,7 @@ extra_properties_come_last(LakeArena *arena)
 	const KeyValue extra[] = {{"lakefdw.xid", "7"}};
 	int			count;
 	const KeyValue *pairs = summary_pairs(summary, NULL, 0, &manifests,
-											 extra, 1, &count);
+										  extra, 1, &count);
 
 	CHECK(summary_is_empty(summary));
 	CHECK_STRING(pairs[count - 1].key, "lakefdw.xid");
