@@ -10,7 +10,7 @@
 
 #include "avro/avro_program.h"
 #include "avro/avro_schema.h"
-#include "base/array.h"
+#include "runtime/array.h"
 
 typedef struct Compiler
 {

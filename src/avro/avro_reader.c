@@ -13,12 +13,12 @@
 #include "avro/avro_program.h"
 #include "avro/avro_reader.h"
 #include "avro/avro_schema.h"
-#include "base/array.h"
 #include "base/bits.h"
 #include "base/bytes.h"
 #include "codec/codec.h"
 #include "io/file.h"
 #include "io/store.h"
+#include "runtime/array.h"
 
 #define SYNC_SIZE		16
 /* normal size of the window, in bytes */

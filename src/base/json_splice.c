@@ -3,7 +3,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
@@ -11,6 +10,7 @@
 #include "base/json_splice.h"
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "runtime/array.h"
 
 static const LakeBytes absent = {NULL, 0};
 

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "catalogs/file_catalog.h"
-#include "base/array.h"
 #include "catalogs/file_versions.h"
 #include "io/backend.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/catalog.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"

@@ -7,10 +7,10 @@
  * unambiguous. A quoted name must match exactly; as in SQL, "" stands for a
  * double quote.
  */
-#include "base/array.h"
 #include "compute/field_term.h"
 #include "compute/sort_order.h"
 #include "compute/transform.h"
+#include "runtime/array.h"
 #include "types/type.h"
 
 #include <string.h>

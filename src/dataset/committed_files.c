@@ -16,13 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "dataset/committed_files.h"
 #include "io/file.h"
 #include "io/location.h"
+#include "runtime/array.h"
 
 #define SINK_LOG		"_spark_metadata"
 #define STARTED			"_started_"

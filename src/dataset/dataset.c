@@ -13,7 +13,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "compute/hive_partition.h"
@@ -23,6 +22,7 @@
 #include "dataset/schema_inference.h"
 #include "io/file.h"
 #include "parquet/read/footer.h"
+#include "runtime/array.h"
 #include "table/table_root.h"
 
 #define MAX_PARTITION_COLUMNS 64

@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
 #include "base/text.h"
@@ -21,6 +20,7 @@
 #include "dataset/footer_visit.h"
 #include "dataset/schema_inference.h"
 #include "parquet/read/footer.h"
+#include "runtime/array.h"
 #include "table/cleanup.h"
 
 #define COPY_HINT "To copy the rows instead, select them from a foreign table with format 'parquet'."

@@ -9,11 +9,11 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bits.h"
 #include "base/bytes.h"
 #include "base/text.h"
 #include "hudi/hudi_kryo.h"
+#include "runtime/array.h"
 
 #define MODEL_PACKAGE "org.apache.hudi.common.model."
 

@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/text.h"
 #include "data/read/reader_column.h"
@@ -15,6 +14,7 @@
 #include "hudi/hudi_plan.h"
 #include "hudi/hudi_slice.h"
 #include "parquet/read/footer.h"
+#include "runtime/array.h"
 #include "table/column_summary.h"
 
 /* for estimates, if no base file has a known row count */

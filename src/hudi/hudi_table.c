@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/text.h"
@@ -24,6 +23,7 @@
 #include "hudi/hudi_time.h"
 #include "io/file.h"
 #include "io/file_window.h"
+#include "runtime/array.h"
 #include "runtime/interrupts.h"
 
 #define MAX_PROPERTIES_BYTES ((size_t) 16 << 20)

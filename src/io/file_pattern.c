@@ -8,11 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/sort.h"
 #include "io/file.h"
 #include "io/file_pattern.h"
 #include "io/tree_listing.h"
+#include "runtime/array.h"
 
 #define SPECIAL_CHARACTERS "*?[\\"
 #define MAX_LEVELS 60

@@ -3,10 +3,10 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "io/file.h"
 #include "io/file_window.h"
 #include "io/prefetch.h"
+#include "runtime/array.h"
 
 #define WINDOW_FILES	128
 #define WINDOW_BYTES	((size_t) 32 << 20)

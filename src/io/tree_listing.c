@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "io/tree_listing.h"
+#include "runtime/array.h"
 
 #define MAX_PAGES 1000
 

@@ -6,10 +6,10 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "io/uncommitted_files.h"
+#include "runtime/array.h"
 
 /* Arena cleanup cannot be interrupted, so it deletes only this many files. */
 #define MAX_REMOVED_AT_END 64

@@ -10,10 +10,10 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/array.h"
 #include "base/decimal.h"
 #include "base/sort.h"
 #include "compute/predicate_bounds.h"
+#include "runtime/array.h"
 #include "table/column_summary.h"
 #include "types/type.h"
 #include "types/value.h"

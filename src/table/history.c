@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/json_scan.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "compute/predicate.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"

@@ -8,9 +8,9 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
+#include "runtime/array.h"
 #include "table/revert_path.h"
 
 #define ROLLBACK_HINT "Use lake.rollback_to_snapshot() to return to its parent."

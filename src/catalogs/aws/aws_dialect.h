@@ -4,9 +4,9 @@
 #ifndef LAKE_AWS_DIALECT_H
 #define LAKE_AWS_DIALECT_H
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "io/aws/aws_json.h"
+#include "runtime/array.h"
 #include "table/catalog.h"
 
 typedef struct AwsCatalog

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/json_writer.h"
 #include "base/random.h"
 #include "base/sort.h"
@@ -20,6 +19,7 @@
 #include "iceberg/update/rest_request.h"
 #include "io/http/http.h"
 #include "io/http/url.h"
+#include "runtime/array.h"
 #include "table/cleanup.h"
 #include "table/metadata_name.h"
 

@@ -11,7 +11,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/key_set.h"
 #include "base/text.h"
@@ -19,6 +18,7 @@
 #include "data/rewrite/rewrite_changes.h"
 #include "data/rewrite/rewrite_group.h"
 #include "data/rewrite/rewrite_validate.h"
+#include "runtime/array.h"
 #include "table/duplicate_files.h"
 
 /*

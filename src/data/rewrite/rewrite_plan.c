@@ -9,12 +9,12 @@
  */
 #include <stdlib.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
 #include "compute/partition_key.h"
 #include "data/rewrite/rewrite_plan.h"
+#include "runtime/array.h"
 #include "table/duplicate_files.h"
 #include "types/batch.h"
 

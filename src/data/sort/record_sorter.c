@@ -9,8 +9,8 @@
  * payload.  Most comparisons use only an abbreviated key, which is stored
  * with the pointer to the record to avoid a cache miss.
  */
-#include "base/array.h"
 #include "data/sort/record_sorter.h"
+#include "runtime/array.h"
 #include "runtime/temp_file.h"
 #include "types/value.h"
 

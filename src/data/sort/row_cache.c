@@ -16,13 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/sort.h"
 #include "data/sort/bucket_sorter.h"
 #include "data/sort/packed_row.h"
 #include "data/sort/row_cache.h"
+#include "runtime/array.h"
 #include "runtime/interrupts.h"
 #include "runtime/temp_file.h"
 #include "types/value.h"

@@ -7,7 +7,6 @@
  * With a sort order, the groups go to a sorter instead.  The files are then
  * written at the end, one partition after another.
  */
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/key_set.h"
 #include "base/roaring/bitmap.h"
@@ -20,6 +19,7 @@
 #include "data/write/partition_values.h"
 #include "io/store.h"
 #include "parquet/format/parquet.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"

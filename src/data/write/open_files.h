@@ -4,7 +4,6 @@
 #ifndef LAKE_OPEN_FILES_H
 #define LAKE_OPEN_FILES_H
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "compute/sort_order.h"
 #include "compute/transform.h"
@@ -12,6 +11,7 @@
 #include "parquet/format/parquet.h"
 #include "parquet/write/parquet_writer.h"
 #include "parquet/write/writer_options.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "types/value.h"
 #include "types/vector.h"

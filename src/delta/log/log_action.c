@@ -1,7 +1,6 @@
 /*
  * Parsing and formatting the actions of a Delta log.
  */
-#include "base/array.h"
 #include "base/hash.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
@@ -9,6 +8,7 @@
 #include "delta/log/log_action.h"
 #include "io/file.h"
 #include "io/location.h"
+#include "runtime/array.h"
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS "0123456789"

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "delta/log/log_listing.h"
 #include "io/file.h"
 #include "io/location.h"
+#include "runtime/array.h"
 
 #define VERSION_DIGITS 20
 #define PART_DIGITS 10

@@ -7,10 +7,10 @@
 #ifndef LAKE_LOG_REPLAY_H
 #define LAKE_LOG_REPLAY_H
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "delta/log/log_action.h"
 #include "delta/log/log_listing.h"
+#include "runtime/array.h"
 
 typedef struct LogReplay
 {

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/array.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/text.h"
@@ -16,6 +15,7 @@
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"
+#include "runtime/array.h"
 #include "table/copied_rows.h"
 
 /* ---- summaries ---- */

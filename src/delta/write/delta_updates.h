@@ -7,8 +7,8 @@
 #ifndef LAKE_DELTA_UPDATES_H
 #define LAKE_DELTA_UPDATES_H
 
-#include "base/array.h"
 #include "delta/read/delta_table.h"
+#include "runtime/array.h"
 
 /* This format's TableUpdates */
 typedef struct DeltaUpdates

@@ -7,11 +7,11 @@
 #ifndef LAKE_COMMIT_STATE_H
 #define LAKE_COMMIT_STATE_H
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "codec/codec.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_writer.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
 

@@ -14,7 +14,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
@@ -34,6 +33,7 @@
 #include "iceberg/scan/scan_plan.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/duplicate_files.h"
 #include "table/format.h"

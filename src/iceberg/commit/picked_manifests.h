@@ -4,12 +4,12 @@
 #ifndef LAKE_PICKED_MANIFESTS_H
 #define LAKE_PICKED_MANIFESTS_H
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_writer.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 
 /* The state of a cherry-pick, kept across attempts. */

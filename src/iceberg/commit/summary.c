@@ -10,7 +10,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
@@ -21,6 +20,7 @@
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/metadata/partition_path.h"
 #include "iceberg/metadata/table_history.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/history.h"
 #include "types/value.h"

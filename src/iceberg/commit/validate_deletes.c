@@ -10,7 +10,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/roaring/bitmap.h"
@@ -31,6 +30,7 @@
 #include "iceberg/scan/delete_index.h"
 #include "iceberg/scan/manifest_cache.h"
 #include "io/location.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/task.h"

@@ -10,7 +10,6 @@
 #include <strings.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/sort.h"
@@ -27,6 +26,7 @@
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/update/property_rules.h"
 #include "io/location.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/task.h"

@@ -4,7 +4,6 @@
  * Manifests are read one at a time and without column metrics, so memory use
  * depends on the number of partitions rather than files.
  */
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "compute/transform.h"
@@ -14,6 +13,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/format.h"
 
 typedef struct TotalsState

@@ -16,7 +16,6 @@
 
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/bytes_pool.h"
@@ -31,6 +30,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 

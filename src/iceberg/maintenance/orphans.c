@@ -9,7 +9,6 @@
  * path mappings and symbolic links can all name the same file. A reference
  * that does not match a listed path is resolved and compared again.
  */
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
@@ -22,6 +21,7 @@
 #include "io/location.h"
 #include "io/store.h"
 #include "io/tree_listing.h"
+#include "runtime/array.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/metadata_name.h"

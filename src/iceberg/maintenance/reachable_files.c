@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "compute/transform.h"
@@ -18,6 +17,7 @@
 #include "iceberg/metadata/table_history.h"
 #include "io/file.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 

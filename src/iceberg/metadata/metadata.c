@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -27,6 +26,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "io/file.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/format.h"
 #include "table/history.h"
 #include "table/name_mapping.h"

@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -20,6 +19,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/history.h"

@@ -14,7 +14,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
@@ -26,6 +25,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/scan/delete_index.h"
 #include "io/location.h"
+#include "runtime/array.h"
 #include "table/task.h"
 
 #include <stdlib.h>

@@ -5,10 +5,10 @@
 #ifndef LAKE_DELETE_INDEX_H
 #define LAKE_DELETE_INDEX_H
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/manifest_reader.h"
+#include "runtime/array.h"
 #include "table/task.h"
 
 typedef struct DeleteEntry DeleteEntry;

@@ -10,7 +10,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "compute/partition_key.h"
@@ -27,6 +26,7 @@
 #include "iceberg/scan/packed_bounds.h"
 #include "iceberg/scan/scan_plan.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/format.h"
 #include "table/task.h"
 #include "types/type.h"

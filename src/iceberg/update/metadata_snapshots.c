@@ -8,7 +8,6 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -17,6 +16,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/table_update.h"
+#include "runtime/array.h"
 #include "table/history.h"
 
 typedef struct SnapshotEditor

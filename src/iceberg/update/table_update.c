@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
 

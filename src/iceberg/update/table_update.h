@@ -11,11 +11,11 @@
 #ifndef LAKE_TABLE_UPDATE_H
 #define LAKE_TABLE_UPDATE_H
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/definition_part.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
 

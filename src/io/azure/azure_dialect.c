@@ -2,7 +2,6 @@
  * Requests and responses of Azure Blob Storage.  Comments name the operations
  * of the Blob service REST API.
  */
-#include "base/array.h"
 #include "base/text.h"
 #include "io/azure/azure_container.h"
 #include "io/azure/azure_dialect.h"
@@ -11,6 +10,7 @@
 #include "io/http/http_time.h"
 #include "io/http/url.h"
 #include "io/http/xml_tree.h"
+#include "runtime/array.h"
 
 static bool
 matches(const char *text, const char *expected)

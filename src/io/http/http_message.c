@@ -3,10 +3,10 @@
  */
 #include <stdlib.h>
 
-#include "base/array.h"
 #include "base/text.h"
 #include "io/http/http_message.h"
 #include "io/http/url.h"
+#include "runtime/array.h"
 
 /* Is text a valid method or header name (RFC 9110, section 5.6.2)? */
 static bool

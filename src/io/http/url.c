@@ -3,10 +3,10 @@
  */
 #include <stdlib.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/text.h"
 #include "io/http/url.h"
+#include "runtime/array.h"
 
 #define DIGITS "0123456789"
 #define LOWER "abcdefghijklmnopqrstuvwxyz"

@@ -18,11 +18,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "io/local/local_path.h"
 #include "io/local/local_read.h"
+#include "runtime/array.h"
 
 /* Maximum bytes to read between checks for interrupts. */
 #define READ_CHUNK		((size_t) 8 << 20)

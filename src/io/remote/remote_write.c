@@ -12,7 +12,6 @@
  */
 #include <sys/queue.h>
 
-#include "base/array.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "io/http/http_time.h"
@@ -21,6 +20,7 @@
 #include "io/remote/remote_remove.h"
 #include "io/remote/remote_write.h"
 #include "io/store.h"
+#include "runtime/array.h"
 
 #define MAX_PARTS			10000
 

@@ -4,7 +4,6 @@
  */
 #include <stdlib.h>
 
-#include "base/array.h"
 #include "io/http/digest.h"
 #include "io/http/error_text.h"
 #include "io/http/http_time.h"
@@ -13,6 +12,7 @@
 #include "io/remote/dialect.h"
 #include "io/s3/s3_bucket.h"
 #include "io/s3/s3_dialect.h"
+#include "runtime/array.h"
 
 #define S3_XMLNS " xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\""
 

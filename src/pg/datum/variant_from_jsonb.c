@@ -11,13 +11,13 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 
-#include "base/array.h"
 #include "base/bytes_map.h"
 #include "base/decimal.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/variant_from_jsonb.h"
 #include "pg/util/runtime_pg.h"
+#include "runtime/array.h"
 #include "types/variant_encoding.h"
 
 typedef struct VariantEncoder

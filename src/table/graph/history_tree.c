@@ -12,9 +12,9 @@
  */
 #include <string.h>
 
-#include "base/array.h"
 #include "base/sort.h"
 #include "io/store.h"
+#include "runtime/array.h"
 #include "table/format.h"
 #include "table/graph/history_tree.h"
 #include "table/history.h"

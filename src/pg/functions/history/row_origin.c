@@ -17,8 +17,8 @@
 #include "utils/memutils.h"
 
 #include "pg/functions/history/row_origin.h"
-#include "base/array.h"
 #include "pg/util/runtime_pg.h"
+#include "runtime/array.h"
 #include "table/backfill.h"
 #include "table/copied_rows.h"
 #include "table/duplicate_files.h"

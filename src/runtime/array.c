@@ -1,7 +1,7 @@
 /*
  * Growable arrays with typed elements.
  */
-#include "base/array.h"
+#include "runtime/array.h"
 
 /* Many arrays stay short, so the first allocation is limited in bytes. */
 #define FIRST_BYTES 64
