@@ -802,7 +802,7 @@ codec_applies_from_the_following_version(LakeArena *arena)
 	CHECK(!is_gzip(w, "v1.metadata.json"));
 	append(w, "a");
 	CHECK(is_gzip(w, "v2.gz.metadata.json"));
-	set_property(w, gzip[0], "none");
+	set_property(w, gzip->key, "none");
 	CHECK(is_gzip(w, "v3.gz.metadata.json"));
 	append(w, "b");
 	CHECK(!is_gzip(w, "v4.metadata.json"));

@@ -4,7 +4,7 @@
  * Lake scans and vector nodes deliver batches directly, also through Subquery
  * Scan and Append nodes.  For such a plan, we take over the duties of
  * ExecProcNode() and ExecScan(): pending rescans, instrumentation, quals and
- * projection.  Any other plan is executed as usual; see plan_source.c.
+ * projection.  Any other plan is executed as usual, and its rows are collected.
  */
 #include "postgres.h"
 
