@@ -304,10 +304,10 @@ truncated_bounds_are_not_indexed_by_path(LakeArena *arena)
 	/* Complete paths are indexed by path, truncated ones by partition. */
 	add_bounded(s, &s->none, "full", "/w/d.parquet", "/w/d.parquet");
 	CHECK_STRING(deletes_of(s, &s->none, "/w/d.parquet", 1), "full");
-	CHECK_INT(s->none.position_deletes.entries.len, 0);
+	CHECK_INT(s->none.position_deletes.entries.count, 0);
 	add_bounded(s, &s->none, "cut", "/warehouse/v1.0/ta",
 				"/warehouse/v1.0/ta");
-	CHECK_INT(s->none.position_deletes.entries.len, sizeof(DeleteEntry *));
+	CHECK_INT(s->none.position_deletes.entries.count, 1);
 }
 
 static void
