@@ -14,5 +14,5 @@ $LakeWrite::setup_sql = "
 		access_key_id '$ENV{S3_ACCESS_KEY_ID}',
 		secret_access_key '$ENV{S3_SECRET_ACCESS_KEY}')";
 $ENV{TRANSFERS_SECONDS} ||= 6;
-do '530_transfers.pl';
+do 'transfers.pl';
 die $@ if $@;

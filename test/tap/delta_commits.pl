@@ -7,5 +7,5 @@ use LakeWrite;
 use PostgreSQL::Test::Utils;
 
 our $is_delta = 1;
-do "$FindBin::RealBin/502_file_catalog.pl";
+do "$FindBin::RealBin/file_catalog.pl";
 die $@ if $@;

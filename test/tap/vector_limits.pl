@@ -1,5 +1,5 @@
 # Vector nodes answer a cancel promptly in each phase, report a full temporary disk
-# as an ordinary error, and respect the memory limit. As in 001_cancel.pl, promptness
+# as an ordinary error, and respect the memory limit. As in cancel.pl, promptness
 # is measured in CPU time, which does not depend on the load of the machine.
 use strict;
 use warnings;

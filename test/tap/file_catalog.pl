@@ -14,7 +14,7 @@ my $node = write_node('files', injection_points => 1, settings => [
 	'restart_after_crash = on', 'wal_writer_delay = 10s' ]);
 my $number = 0;
 
-# 507_delta_commits.pl runs these tests on a Delta table.
+# delta_commits.pl runs these tests on a Delta table.
 our $is_delta;
 my $table = $is_delta ? "format 'delta', location '$node->{warehouse}/files/named'" :
 	"namespace 'db', \"table\" 'named'";
