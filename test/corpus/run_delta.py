@@ -22,10 +22,10 @@ import tempfile
 import deltalake
 import psycopg2
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "support"))
+import checks
 from delta_rows import difference, quote, read_deltalake
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 CORPUS = os.environ["LAKEFDW_CORPUS"]
 
 
@@ -124,19 +124,16 @@ def main():
                    "OPTIONS (allowed_locations %s)", [CORPUS])
     names = sorted(os.path.relpath(root, CORPUS) for root, directories, _ in os.walk(CORPUS)
                    if "_delta_log" in directories and re.search("|".join(sys.argv[1:]), root))
-    passed = failed = compared = 0
+    compared = 0
     for name in names:
         for label, outcome in outcomes(cursor, name):
             wanted = decisions.get((name, label))
             compared += label == "rows" and outcome is None
-            if outcome is None if wanted is None else re.search(wanted, outcome or "", re.S):
-                passed += 1
-            else:
-                failed += 1
-                print("FAILED %s\t%s\t%s" % (name, label, " ".join(str(outcome).split())[:600]))
+            checks.check(f"{name} {label}",
+                         outcome is None if wanted is None else re.search(wanted, outcome or "", re.S),
+                         " ".join(str(outcome).split()))
     print("%d Delta tables, of which %d have the same rows in deltalake" % (len(names), compared))
-    print("%d passed, %d failed" % (passed, failed))
-    return failed > 0
+    checks.finish()
 
 
-sys.exit(main())
+main()

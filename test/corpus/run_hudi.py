@@ -18,6 +18,8 @@ import zipfile
 import pyarrow.parquet
 from hudi import HudiReadOptions, HudiTableBuilder
 
+from checks import check, finish, psql
+
 CORPUS = os.environ["LAKEFDW_CORPUS"]
 WORK = os.environ["LAKE_WORK"] + "/hudi-corpus"
 
@@ -30,19 +32,11 @@ REJECTED = {
 # The package cannot read table version 5.  This table has a single base file.
 SINGLE_FILE = {"hudi/hudi_non_part_cow"}
 
-results = []
 
-
-def check(name, ok, detail):
-    results.append(ok)
-    if not ok:
-        print("FAILED %s: %s" % (name, str(detail)[:1500]))
-
-
-def psql(sql):
-    run = subprocess.run(["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-d", "postgres"], text=True, capture_output=True,
-                         input="SET timezone = 'UTC'; SET search_path = hudi_corpus;" + sql)
-    return run.stdout.splitlines(), run.stderr if run.returncode else None
+def query(sql):
+    """Returns the lines of the result, and the error or None."""
+    status, out, err = psql("SET timezone = 'UTC'; SET search_path = hudi_corpus;" + sql)
+    return out.splitlines(), err if status else None
 
 
 def copy_tables():
@@ -94,13 +88,13 @@ def their_rows(name, directory, instant, read_optimized):
 
 
 def check_table(name, directory, read_optimized):
-    _, error = psql(f"""DROP FOREIGN TABLE IF EXISTS t; CREATE FOREIGN TABLE t () SERVER hudi_corpus
+    _, error = query(f"""DROP FOREIGN TABLE IF EXISTS t; CREATE FOREIGN TABLE t () SERVER hudi_corpus
                         OPTIONS (format 'hudi', location '{directory}', read_optimized '{read_optimized}')""")
     if error or name in REJECTED:
         check(name, name in REJECTED and REJECTED[name] in (error or ""), error)
         return
-    for instant in [None] + psql("SELECT snapshot_id FROM lake.snapshots('t')")[0]:
-        lines, error = psql(f"SELECT to_json(t) FROM {f'lake.at(NULL::t, {instant})' if instant else ''} t")
+    for instant in [None] + query("SELECT snapshot_id FROM lake.snapshots('t')")[0]:
+        lines, error = query(f"SELECT to_json(t) FROM {f'lake.at(NULL::t, {instant})' if instant else ''} t")
         ours = [json.loads(line, parse_float=decimal.Decimal) for line in lines]
         theirs = their_rows(name, directory, instant, read_optimized)
         extra = [row for row in ours if ours.count(row) != theirs.count(row)]
@@ -111,7 +105,7 @@ def check_table(name, directory, read_optimized):
 def main():
     tables = [table for table in copy_tables() if table[0] in sys.argv[1:] or not sys.argv[1:]]
     subprocess.run(["chmod", "-R", "a+rX", WORK], check=True)
-    _, error = psql(f"""CREATE SCHEMA hudi_corpus; CREATE EXTENSION IF NOT EXISTS lakefdw;
+    _, error = query(f"""CREATE SCHEMA hudi_corpus; CREATE EXTENSION IF NOT EXISTS lakefdw;
                         CREATE SERVER hudi_corpus FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '{WORK}')""")
     if error or not tables:
         sys.exit(error or "no tables")
@@ -120,8 +114,7 @@ def main():
             for read_optimized in ("false", "true") if "MERGE_ON_READ" in properties.read() else ("false",):
                 check_table(name, directory, read_optimized)
     print("%d tables" % len(tables))
-    print("%d passed, %d failed" % (results.count(True), results.count(False)))
-    sys.exit(not all(results))
+    finish()
 
 
 if __name__ == "__main__":

@@ -8,12 +8,15 @@ iceberg_decisions.json overrides expected outcomes, and maps files that are
 outside a table's location.
 """
 
+import glob
 import gzip
 import json
 import os
 import shutil
 import subprocess
 import sys
+
+from checks import check, finish, literal, psql, quoted
 
 CORPUS = os.environ["LAKEFDW_CORPUS"]
 WORK = os.environ["LAKE_WORK"]
@@ -28,32 +31,6 @@ DIGESTED = ("int", "long", "string", "date", "boolean")
 with open(os.path.join(HERE, "iceberg_decisions.json"),
           encoding="utf-8") as decisions_file:
     DECISIONS = json.load(decisions_file)
-
-passed, failed = 0, 0
-
-
-def check(name, ok, detail=""):
-    global passed, failed
-    if ok:
-        passed += 1
-    else:
-        failed += 1
-        print("FAILED %s: %s" % (name, str(detail)[:1200]))
-
-
-def psql(sql):
-    run = subprocess.run(
-        ["psql", "-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-d",
-         "postgres", "-f", "-"], input=sql, capture_output=True, text=True)
-    return run.returncode, run.stdout.split("\n"), run.stderr
-
-
-def literal(text):
-    return "'%s'" % text.replace("'", "''")
-
-
-def identifier(name):
-    return '"%s"' % name.replace('"', '""')
 
 
 def expectations():
@@ -103,7 +80,7 @@ def columns_sql(columns, types, no_digest):
     """
     parts = ["count(*)"]
     for column in columns:
-        name = identifier(column["name"])
+        name = quoted(column["name"])
         parts.append("count(*) - count(%s)" % name)
         if types[column["id"]].startswith(DIGESTED) and \
                 "sorted_digest" in column and \
@@ -122,7 +99,7 @@ def check_columns(name, table, snapshot, types, no_digest):
     _, declared, _ = psql("SELECT attname FROM pg_attribute WHERE attrelid ="
                           " '%s'::regclass AND attnum > 0;" % table)
     columns = [c for c in snapshot.get("columns", [])
-               if c["name"] in declared and c["id"] in types]
+               if c["name"] in declared.split("\n") and c["id"] in types]
     if not columns:
         return
     status, out, err = psql("SELECT %s FROM %s;" % (
@@ -130,7 +107,7 @@ def check_columns(name, table, snapshot, types, no_digest):
     if status != 0:
         check(name + " columns", False, err)
         return
-    values = out[0].split("|")
+    values = out.rstrip("\n").split("|")
     for i, column in enumerate(columns):
         nulls, digest = values[1 + 2 * i], values[2 + 2 * i]
         check("%s %s" % (name, column["name"]),
@@ -150,11 +127,11 @@ def check_snapshot(name, table, snapshot, path, path_map, decision, types):
         status, out, err = psql("SELECT count(*) FROM %s;" % table)
     if decision.get("metadata_only"):
         check(name + " rows", status == 0 and
-              out[0] == str(snapshot["rows"]), err or out)
+              out.split() == [str(snapshot["rows"])], err or out)
         return
     if status == 0:
         status, more, err = psql("SELECT count(lake_row) FROM %s lake_row;" % table)
-        out = out[:1] + more
+        out += more
     if "error" in decision:
         check(name + " is rejected", status != 0 and decision["error"] in err,
               err or "no error")
@@ -163,8 +140,8 @@ def check_snapshot(name, table, snapshot, path, path_map, decision, types):
         check(name, False, err)
         return
     # count(*) may be answered from metadata; count(lake_row) reads the files.
-    check(name + " rows", out[:2] == [str(snapshot["rows"])] * 2,
-          "%s, expected %d" % (out[:2], snapshot["rows"]))
+    check(name + " rows", out.split() == [str(snapshot["rows"])] * 2,
+          "%s, expected %d" % (out.split(), snapshot["rows"]))
     check_columns(name, table, snapshot, types,
                   decision.get("no_digest", ()))
 
@@ -181,6 +158,7 @@ def check_table(number, directory, expected):
         maps.append("%s=%s-%d" % (prefix, copy, i))
         shutil.copytree(os.path.join(CORPUS, directory, target),
                         "%s-%d" % (copy, i))
+    subprocess.run(["chmod", "-R", "a+rX", copy, *glob.glob(copy + "-*")], check=True)
     types = {f["id"]: str(f["type"]) for f in expected.get("schema", [])}
     for i, snapshot in enumerate(expected["snapshots"]):
         one = dict(decision, **decision.get("snapshots", {}).get(
@@ -191,13 +169,13 @@ def check_table(number, directory, expected):
             snapshot["rows"] = one.get("rows")
         path = set_snapshot(metadata, snapshot["snapshot_id"],
                             "%s/work-%d" % (WORK, number))
-        subprocess.run(("chmod", "-R", "a+rX", WORK), check=True)
         check_snapshot("%s@%s" % (directory, snapshot["snapshot_id"]),
                        "corpus_%d_%d" % (number, i), snapshot, path,
                        ",".join(maps), one, types)
 
 
 def main():
+    os.umask(0o022)  # the server may run as another user
     status, _, err = psql("""
         CREATE EXTENSION lakefdw;
         CREATE SERVER corpus FOREIGN DATA WRAPPER lakefdw
@@ -208,8 +186,7 @@ def main():
     for number, (directory, expected) in enumerate(expectations()):
         if not wanted or directory in wanted:
             check_table(number, directory, expected)
-    print("%d passed, %d failed" % (passed, failed))
-    sys.exit(1 if failed else 0)
+    finish()
 
 
 if __name__ == "__main__":

@@ -19,6 +19,8 @@ import os
 import subprocess
 import sys
 
+from checks import check, check_no_problem, finish
+
 CORPUS = os.environ["LAKEFDW_CORPUS"]
 PROGRAM = os.environ.get("PARQUET_DIGEST", "build/parquet_digest")
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -122,7 +124,7 @@ def check_column(column, expected, outcome):
     return None
 
 
-def check(answer, expected, outcome):
+def find_mismatch(answer, expected, outcome):
     """Returns a description of a file's mismatch, or None."""
     if answer is None:
         return "crash or timeout"
@@ -152,7 +154,6 @@ def main():
     used = set()
     items = expectations()
     found = answers([name for name, _ in items])
-    passed, failed = 0, 0
     for name, expected in items:
         outcome = None
         for pattern, decided in rules:
@@ -164,20 +165,12 @@ def main():
         if outcome is None:
             wrong = "not listed in parquet_decisions.tsv"
         else:
-            wrong = check(found[os.path.join(CORPUS, name)], expected or {},
-                          outcome)
-        if wrong is None:
-            passed += 1
-        else:
-            failed += 1
-            print("FAILED %s: %s" % (name, wrong))
+            wrong = find_mismatch(found[os.path.join(CORPUS, name)], expected or {}, outcome)
+        check_no_problem(name, wrong)
     for pattern, _ in rules:
-        if pattern not in used:
-            print("FAILED %s: the pattern matches no file" % pattern)
-            failed += 1
-    print("%d passed, %d failed" % (passed, failed))
-    return failed != 0
+        check(pattern, pattern in used, "the pattern matches no file")
+    finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

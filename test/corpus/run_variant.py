@@ -9,20 +9,16 @@ reported as corrupt.  "make check-corpus" runs this script.
 import json
 import os
 import shutil
-import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+from checks import check_no_problem, finish, psql
 
 CASES = Path(os.environ["LAKEFDW_CORPUS"], "parquet-testing/shredded_variant")
 WORK = Path(os.environ["LAKE_WORK"], "variants")
 # Readers may accept or reject these; they have two values for one field.
 AMBIGUOUS = (43, 125)
-
-
-def psql(sql):
-    return subprocess.run(["psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=verbose",
-                           "-d", "postgres"], input=sql, capture_output=True, text=True)
 
 
 def plain_parts(variant):
@@ -44,13 +40,14 @@ def find_problem(case):
         SELECT var FROM {name} ORDER BY id;
         UPDATE {name} SET id = id;
         SELECT var FROM {name} ORDER BY id;
-        SELECT file_path FROM lake.data_files('{name}') WHERE file_path NOT LIKE '%{source}';""")
+        SELECT file_path FROM lake.data_files('{name}') WHERE file_path NOT LIKE '%{source}';""",
+               "-v", "VERBOSITY=verbose")
     if "error_message" in case or case["case_number"] in AMBIGUOUS:
-        return None if "XX001: variant" in run.stderr else "not rejected: " + run.stderr
-    if run.returncode != 0:
-        return run.stderr
+        return None if "XX001: variant" in run.err else "not rejected: " + run.err
+    if run.status != 0:
+        return run.err
     files = case.get("variant_files") or [case["variant_file"]]
-    *rows, location = run.stdout.splitlines()
+    *rows, location = run.out.splitlines()
     if rows != rows[:len(files)] * 2 or [bool(r) for r in rows] != [bool(f) for f in files] * 2:
         return f"wrong rows: {rows}"
     written = Path(location.removeprefix("file:")).read_bytes()
@@ -67,20 +64,18 @@ def find_problem(case):
 def main():
     os.umask(0)
     (WORK / "in").mkdir(parents=True)
-    psql(f"""CREATE EXTENSION IF NOT EXISTS lakefdw;
+    status, _, err = psql(f"""CREATE EXTENSION IF NOT EXISTS lakefdw;
         CREATE SERVER variants FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '{WORK}')
-        """).check_returncode()
+        """)
+    if status != 0:
+        sys.exit(err)
     cases = [c for c in json.loads((CASES / "cases.json").read_text()) if "parquet_file" in c]
     listed = len(cases)
     cases = [case for case in cases if (CASES / case["parquet_file"]).exists()]
     print(f"the corpus has {len(cases)} of {listed} files")
-    failed = 0
     for case, problem in zip(cases, ThreadPoolExecutor(4).map(find_problem, cases)):
-        if problem:
-            failed += 1
-            print(f"FAILED {case['parquet_file']}: {problem}")
-    print(f"{len(cases) - failed} passed, {failed} failed")
-    return failed > 0 or not cases
+        check_no_problem(case["parquet_file"], problem)
+    finish()
 
 
-sys.exit(main())
+main()

@@ -26,11 +26,12 @@ HTML comments, which readers do not see, control the test:
 import collections
 import os
 import re
-import subprocess
 import sys
 import tempfile
 import textwrap
 from pathlib import Path
+
+from checks import check, finish, psql
 
 ELEMENT = re.compile(
     r"<!-- test: (?P<directive>\w+)(?P<argument>.*?)-->"
@@ -116,14 +117,11 @@ def write_script(block, directory, claims):
     return script
 
 
-def psql(database, *scripts):
-    run = subprocess.run(
-        ["psql", "-XqAt", "-F", ", ", "-P", "null=NULL", "-v", "ON_ERROR_STOP=1"]
-        + [f"--file={script}" for script in scripts],
-        env=dict(os.environ, PGDATABASE=database), stdin=subprocess.DEVNULL,
-        capture_output=True, encoding="utf-8")
-    if run.returncode != 0 or "WARNING:" in run.stderr:
-        raise Failure(re.sub(r"(?m)^psql:\S*/\d+/", "", run.stderr).rstrip())
+def run_scripts(database, *scripts):
+    status, _, err = psql("", "-d", database, "-F", ", ", "-P", "null=NULL",
+                          *(f"--file={script}" for script in scripts))
+    if status != 0 or "WARNING:" in err:
+        raise Failure(re.sub(r"(?m)^psql:\S*/\d+/", "", err).rstrip())
 
 
 def run_session(blocks):
@@ -131,8 +129,8 @@ def run_session(blocks):
     directory.chmod(0o777)  # the server may run as another user
     claims = []
     scripts = [write_script(block, directory, claims) for block in blocks]
-    psql("postgres", "test/docs/reset.sql")
-    psql("examples", *scripts)
+    run_scripts("postgres", "test/docs/reset.sql")
+    run_scripts("examples", *scripts)
     for where, expected, output in claims:
         actual = output.read_text("utf-8").splitlines()
         if sorted(actual) != sorted(expected):
@@ -142,18 +140,15 @@ def run_session(blocks):
 def main():
     pages = {page.stem: page
              for page in [Path("README.md"), *sorted(Path("doc").glob("*.md"))]}
-    passed = failed = 0
     for page in [pages[name] for name in sys.argv[1:] or pages]:
         try:
             for blocks in read_sessions(page):
                 run_session(blocks)
-                passed += 1
+                check(page, True)
         except Failure as failure:
-            print(f"FAILED {page}\n{textwrap.indent(str(failure), '  ')}")
-            failed += 1
-    print(f"{passed} passed, {failed} failed")
-    return 1 if failed else 0
+            check(page, False, "\n" + textwrap.indent(str(failure), "  "))
+    finish()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    main()

@@ -1,7 +1,7 @@
 """Compares lake.changes with Spark's create_changelog_view on random
 histories.
 
-    changes.py WAREHOUSE SPARK_JAR PSQL
+    changes.py WAREHOUSE SPARK_JAR
 
 Spark's procedure does not support snapshots with delete files.  For those,
 applying our changes to one version, as Spark reads it, must produce the other
@@ -12,12 +12,12 @@ import os
 import random
 import sys
 
-import rows
 import write_lake
+from checks import check, finish, literal, psql
 from histories import History
-from rows import check, literal, our_rows, psql, same, spark_rows
+from rows import our_rows, same, spark_rows
 
-WAREHOUSE, _, rows.PSQL = sys.argv[1:4]
+WAREHOUSE = sys.argv[1]
 SEED = int(os.environ.get("INTEROP_SEED", "20260301"))
 COMMITS = 12
 # name -> (format version, partitioning, whether to write delete files)
@@ -123,7 +123,7 @@ def main():
     for name, how in HISTORIES.items():
         compare_history(spark, "changes." + name, *how)
     spark.session.stop()
-    rows.close()
+    finish()
 
 
 if __name__ == "__main__":

@@ -17,7 +17,7 @@ from pathlib import Path
 import psycopg
 from dbt.cli.main import dbtRunner
 
-import rows
+from checks import check, finish
 
 POOL = {"port": sys.argv[1]}
 
@@ -35,7 +35,7 @@ def run(sql, **parameters):
 
 def expect(name, sql, *expected):
     found = run(sql)
-    rows.check(name, found == list(expected), found)
+    check(name, found == list(expected), found)
 
 
 def write_dbt_project(project):
@@ -58,7 +58,7 @@ def test_dbt(project):
     def dbt(*arguments, succeeds=True):
         result = dbtRunner().invoke(["run", "--log-level", "error" if succeeds else "none", *arguments,
                                      "--project-dir", str(project), "--profiles-dir", str(project)])
-        rows.check("dbt run", result.success == succeeds, result.exception)
+        check("dbt run", result.success == succeeds, result.exception)
         return result.result
 
     write_dbt_project(project)
@@ -74,7 +74,7 @@ def test_dbt(project):
     expect("dbt append", "SELECT id FROM marts.order_log", 1, 2, 2, 3)
     run("ALTER TABLE app_orders ADD note text DEFAULT 'x'")
     message = dbt("--select", "order_log", succeeds=False)[0].message
-    rows.check("dbt with a new column", "columns differ" in message, message)
+    check("dbt with a new column", "columns differ" in message, message)
     run("ALTER FOREIGN TABLE marts.order_log ADD note text")
     dbt("--full-refresh", "--exclude", "report")
     expect("dbt full refresh", "TABLE marts.report", "2paid", "3new", "4late")
@@ -86,8 +86,8 @@ def test_python():
     scope = {}
     for block in blocks("clients.md", "python"):
         exec(block, scope)
-    rows.check("pandas", scope["result"].equals(scope["frame"]), scope["result"])
-    rows.check("reflection", "visits" in scope["names"], scope["names"])
+    check("pandas", scope["result"].equals(scope["frame"]), scope["result"])
+    check("reflection", "visits" in scope["names"], scope["names"])
     expect("ORM", "SELECT id || city FROM visits", "2Pune", "3Lima")
     expect("a snapshot per transaction", "SELECT count(*) FROM lake.snapshots('visits')", 3)
 
@@ -101,7 +101,7 @@ def test_pgbouncer():
             pids = set(clients.map(
                 lambda i: run(f"INSERT INTO orders VALUES ({i}) RETURNING pg_backend_pid()", **POOL)[0],
                 range(1, 60)))
-    rows.check("server connections are shared", len(pids) <= 2, pids)
+    check("server connections are shared", len(pids) <= 2, pids)
     expect("pooled writes reach main", "TABLE orders", *range(60))
     expect("pooled branch", "SELECT count(*) FROM lake.at(NULL::orders, ref => 'trial')", 0)
 
@@ -128,7 +128,7 @@ def main():
     test_partitions()
     with tempfile.TemporaryDirectory() as project:
         test_dbt(Path(project))
-    rows.close()
+    finish()
 
 
 if __name__ == "__main__":

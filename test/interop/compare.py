@@ -1,6 +1,6 @@
 """Compares lakefdw's query results with those of Spark and PyIceberg.
 
-    compare.py WAREHOUSE SPARK_JAR PSQL SAMPLE_LAKE
+    compare.py WAREHOUSE SPARK_JAR SAMPLE_LAKE
 
 WAREHOUSE was just written by write_lake.py; SAMPLE_LAKE is the repository's
 copy of an earlier run, which must hold the same rows.  The server is found
@@ -16,10 +16,10 @@ import sys
 
 import rows
 import write_lake
-from rows import (canonical, check, literal, our_rows, psql, quoted, same,
-                  spark_rows)
+from checks import check, finish, literal, psql, quoted
+from rows import canonical, our_rows, same, spark_rows
 
-WAREHOUSE, JAR, rows.PSQL, SAMPLE = sys.argv[1:5]
+WAREHOUSE, JAR, SAMPLE = sys.argv[1:4]
 # Tables that lakefdw cannot read, and text that the error must contain.
 REJECTED = {"cases.orc_files": "ORC", "py.odd": "UTF-8"}
 SEED = int(os.environ.get("INTEROP_SEED", "20260301"))
@@ -259,7 +259,7 @@ def main():
     compare_versions(spark)
     compare_predicates(spark)
     spark.session.stop()
-    rows.close()
+    finish()
 
 
 if __name__ == "__main__":

@@ -18,19 +18,11 @@ import pyarrow as pa
 import pyarrow.parquet
 
 import delta_tables
-
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "support"))
+from checks import check_no_problem, finish
 from delta_rows import difference, quote, read_deltalake
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.join(sys.argv[1], "delta")
-results = []
-
-
-def check(name, problem):
-    results.append(not problem)
-    if problem:
-        print("FAILED %s: %s" % (name, str(problem)[:1000]))
 
 
 def connect():
@@ -54,7 +46,7 @@ def change(name, *statements):
     """Runs each statement, and compares the resulting table with deltalake."""
     for statement in statements:
         db.execute(statement)
-        check(statement, difference(db, name, read_deltalake(f"{ROOT}/{name}")))
+        check_no_problem(statement, difference(db, name, read_deltalake(f"{ROOT}/{name}")))
 
 
 def spark(statement, directory=None):
@@ -95,7 +87,7 @@ def write_types():
     # deltalake prunes with our statistics.
     for test in "l = 3000000000", "n = 10", "day = '2024-02-10'", "ts > '1960-01-01 00:00:00.4'", "f > 5.7":
         rows = query_deltalake("types", f"SELECT * FROM t WHERE {test}")
-        check(test, difference(db, f"(SELECT * FROM types WHERE {test})", rows))
+        check_no_problem(test, difference(db, f"(SELECT * FROM types WHERE {test})", rows))
 
 
 def write_partitions():
@@ -149,7 +141,7 @@ def write_concurrently():
     for thread in threads:
         thread.join()
     totals = value("SELECT ARRAY[count(*) - 1, sum(n) FILTER (WHERE id = 0)] FROM shared")
-    check("concurrent commits", totals != [3 * rounds] * 2 and totals)
+    check_no_problem("concurrent commits", totals != [3 * rounds] * 2 and totals)
     change("shared", "SELECT")
 
 
@@ -163,10 +155,10 @@ def check_with_spark():
     for query in queries:
         rows = read_spark(query.format(**{name: spark_name(name) for name in names}))
         ours = query.format(**dict(zip(names, names))).replace("`", '"').replace("s.x", "(s).x")
-        check("Spark: " + query, difference(db, f"({ours})", rows) if len(rows) else "no rows")
+        check_no_problem("Spark: " + query, difference(db, f"({ours})", rows) if len(rows) else "no rows")
     read_spark(f"DESCRIBE HISTORY {spark_name('types')}")
     spark(f"DELETE FROM {spark_name('vectors')} WHERE id = 50")
-    check("Spark deletes our row", value("SELECT count(*) FROM vectors WHERE id = 50"))
+    check_no_problem("Spark deletes our row", value("SELECT count(*) FROM vectors WHERE id = 50"))
 
 
 def columns_of(name, categories="ABCDNSU"):
@@ -184,16 +176,16 @@ def check_pruning(name):
         tests = [f"{operator} {literal}" for literal, in db for operator in ("=", "<>", "<", "<=", ">", ">=")]
         queries = [f"SELECT id FROM @ WHERE {column} {test} ORDER BY id" for test in tests + ["IS NULL", "IS NOT NULL"]]
         queries += [f"SELECT {function}({column}) FROM @" for function in ("min", "max") if column in columns_of(name, "DNS")]
-        check(f"{name}: pruning", [query for query in queries
-                                   if not value(f"SELECT ARRAY({query.replace('@', name)}) = ARRAY({query.replace('@', 'heap')})")])
+        check_no_problem(f"{name}: pruning", [query for query in queries
+                                              if not value(f"SELECT ARRAY({query.replace('@', name)}) = ARRAY({query.replace('@', 'heap')})")])
 
 
 def compare_engines(name, table, stage, test="true"):
     source = f"(SELECT * FROM {name} WHERE {test})"
-    check(f"{name} {stage}: some rows", not value(f"SELECT count(*) FROM {source} r"))
-    check(f"{name} {stage}: Spark", difference(db, source, read_spark(f"SELECT * FROM {spark_name(name)} WHERE {test}")))
+    check_no_problem(f"{name} {stage}: some rows", not value(f"SELECT count(*) FROM {source} r"))
+    check_no_problem(f"{name} {stage}: Spark", difference(db, source, read_spark(f"SELECT * FROM {spark_name(name)} WHERE {test}")))
     if table.deltalake_reads:
-        check(f"{name} {stage}: deltalake", difference(db, source, query_deltalake(name, f"SELECT * FROM t WHERE {test}")))
+        check_no_problem(f"{name} {stage}: deltalake", difference(db, source, query_deltalake(name, f"SELECT * FROM t WHERE {test}")))
 
 
 def exercise(name, table):
@@ -206,8 +198,8 @@ def exercise(name, table):
     db.execute("DROP TABLE IF EXISTS original; CREATE TABLE original AS TABLE heap")
 
     def check_model(stage, model):
-        check(f"{name} {stage}", value(f"SELECT ARRAY(SELECT r::text FROM {name} r ORDER BY id) <>"
-                                       f" ARRAY(SELECT r::text FROM {model} r ORDER BY id)"))
+        check_no_problem(f"{name} {stage}", value(f"SELECT ARRAY(SELECT r::text FROM {name} r ORDER BY id) <>"
+                                                  f" ARRAY(SELECT r::text FROM {model} r ORDER BY id)"))
 
     for statement in (f"INSERT INTO @ SELECT id + 100, {', '.join(columns_of(name)[1:])} FROM @",
                       "UPDATE @ SET id = id + 1000 WHERE id % 2 = 1", "DELETE FROM @ WHERE id IN (2, 1101)"):
@@ -244,7 +236,7 @@ def check_row_tracking():
     db.execute("COMMIT")
     spark(f"INSERT INTO {spark_name('tracked')} VALUES (53, NULL)")
     after = row_ids()
-    check("row ids", (len(set(after.values()) - {None}) != 16 or not before.items() <= after.items()) and after)
+    check_no_problem("row ids", (len(set(after.values()) - {None}) != 16 or not before.items() <= after.items()) and after)
 
 
 os.umask(0)
@@ -256,4 +248,4 @@ with subprocess.Popen([sys.argv[2], HERE + "/delta_spark.py"], stdin=subprocess.
     for part in (write_spark_tables, write_types, write_partitions, write_concurrently, check_with_spark,
                  write_unusual_tables, check_row_tracking):
         part()
-print("%d passed, %d failed" % (results.count(True), results.count(False)))
+finish()

@@ -1,7 +1,7 @@
 """Connects Spark and PyIceberg to the hosted catalog, using a database role
 and the settings shown in doc/other-engines.md.
 
-The database is rows.DATABASE.  The tests connect through PGHOST, and the
+The database is PGDATABASE.  The tests connect through PGHOST, and the
 engines through 127.0.0.1:PGPORT.
 """
 
@@ -10,9 +10,9 @@ import sys
 
 import psycopg2
 
-import rows
-from rows import literal, psql
+from checks import literal, psql
 
+DATABASE = os.environ["PGDATABASE"]
 PORT = os.environ["PGPORT"]
 
 
@@ -42,7 +42,7 @@ def set_up(warehouse):
 
 def connect():
     return psycopg2.connect(host=os.environ["PGHOST"], port=PORT,
-                            user="postgres", dbname=rows.DATABASE)
+                            user="postgres", dbname=DATABASE)
 
 
 class Spark:
@@ -64,7 +64,7 @@ class Spark:
             catalog: "org.apache.iceberg.spark.SparkCatalog",
             catalog + ".type": "jdbc",
             catalog + ".uri": "jdbc:postgresql://127.0.0.1:%s/%s"
-                              "?currentSchema=lake" % (PORT, rows.DATABASE),
+                              "?currentSchema=lake" % (PORT, DATABASE),
             catalog + ".jdbc.user": "engine",
             catalog + ".jdbc.password": "secret",
             catalog + ".jdbc.schema-version": "V1",
@@ -101,4 +101,4 @@ def pyiceberg_catalog(warehouse):
     return SqlCatalog(
         "lake", warehouse="file://" + warehouse, init_catalog_tables="false",
         uri="postgresql+psycopg2://engine:secret@127.0.0.1:%s/%s"
-            "?options=-csearch_path%%3Dlake" % (PORT, rows.DATABASE))
+            "?options=-csearch_path%%3Dlake" % (PORT, DATABASE))

@@ -1,6 +1,6 @@
 """Reads tables that Spark and PyIceberg commit through the hosted catalog.
 
-    hosted.py WAREHOUSE SPARK_JAR JDBC_JAR PSQL
+    hosted.py WAREHOUSE SPARK_JAR JDBC_JAR
 
 See engines.py for how the engines connect.  Histories are random, seeded by
 INTEROP_SEED.  After each commit, our rows must match the engine's, while an
@@ -16,13 +16,11 @@ import random
 import sys
 
 import engines
-import rows
 from engines import run
-from rows import (canonical, check, literal, our_rows, psql, same,
-                  spark_rows)
+from checks import check, finish, literal, psql
+from rows import canonical, our_rows, same, spark_rows
 
-WAREHOUSE, JAR, JDBC, rows.PSQL = sys.argv[1:5]
-rows.DATABASE = "hosted"
+WAREHOUSE, JAR, JDBC = sys.argv[1:4]
 SEED = int(os.environ.get("INTEROP_SEED", "20260301"))
 COMMITS = 14
 
@@ -269,7 +267,7 @@ def main():
     compare_listing(spark)
     compare_register(spark)
     spark.session.stop()
-    rows.close()
+    finish()
 
 
 if __name__ == "__main__":

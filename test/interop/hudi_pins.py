@@ -9,17 +9,11 @@ import sys
 
 import psycopg2
 
+from checks import check_equal, finish
 from hudi_spark import HudiTable, start_spark
 
 PATH = sys.argv[1] + "/hudi_pins"
 COMPACT = {"compact.inline": "true", "compact.inline.max.delta.commits": "1"}
-results = []
-
-
-def check(name, ours, theirs):
-    results.append(ours == theirs)
-    if ours != theirs:
-        print("FAILED %s: %s instead of %s" % (name, str(ours)[:300], str(theirs)[:300]))
 
 
 def connect(isolation, cache):
@@ -55,18 +49,18 @@ def main():
     latest.connection.commit()
     pins = [connect("REPEATABLE READ", "64MB"), connect("SERIALIZABLE", "0")]
     for pin in pins:
-        check("first read", our_rows(pin), first)
+        check_equal("first read", our_rows(pin), first)
     for step in (3, "id % 13"), (5, 9, "upsert", COMPACT):
         expected = write(*step)
-        check(f"READ COMMITTED after {step}", our_rows(latest), expected)
+        check_equal(f"READ COMMITTED after {step}", our_rows(latest), expected)
         for pin in pins:
-            check(f"pin after {step}", our_rows(pin), first)
+            check_equal(f"pin after {step}", our_rows(pin), first)
     expected = write(7, 1, "delete", {"clean.automatic": "true", "clean.policy": "KEEP_LATEST_FILE_VERSIONS",
                                        "clean.fileversions.retained": "1"})
-    check("READ COMMITTED after cleaning", our_rows(latest), expected)
+    check_equal("READ COMMITTED after cleaning", our_rows(latest), expected)
     for pin in pins:
-        check("pin after cleaning", our_rows(pin), "58P01")
-    print("%d passed, %d failed" % (results.count(True), results.count(False)))
+        check_equal("pin after cleaning", our_rows(pin), "58P01")
+    finish()
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """Compares the metadata functions with Spark's metadata tables.
 
-    metadata_tables.py WAREHOUSE SPARK_JAR PSQL
+    metadata_tables.py WAREHOUSE SPARK_JAR
 
 WAREHOUSE was written by write_lake.py, and compare.py has mapped it: its tables
 are in schemas named fresh.NAMESPACE.
@@ -11,7 +11,8 @@ import json
 import sys
 
 import rows
-from rows import canonical, check, key, literal, psql, quoted
+from checks import check, finish, literal, psql, quoted
+from rows import canonical, key
 
 # Functions that describe the whole table and take no snapshot argument.
 OF_TABLE = ("snapshots", "history", "refs", "metadata_log_entries")
@@ -156,7 +157,7 @@ def compare_table(spark, name, relation, frame):
 def main():
     import write_lake
 
-    warehouse, jar, rows.PSQL = sys.argv[1:4]
+    warehouse, jar = sys.argv[1:3]
     write_lake.WAREHOUSE, write_lake.JAR = warehouse, jar
     spark = write_lake.Spark()
     for space, table in rows.tables(warehouse):
@@ -171,7 +172,7 @@ def main():
     for name in NOT_COMPARED:
         check(name + " by Spark", " of cases.spec_evolution" in name)
     spark.session.stop()
-    rows.close()
+    finish()
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Tests Parquet tables, lake.export_parquet and lake.add_files against
 pyarrow, DuckDB and PyIceberg.
 
-    plain_parquet.py WAREHOUSE PSQL
+    plain_parquet.py WAREHOUSE
 """
 
 import os
@@ -11,13 +11,12 @@ import duckdb
 import pyarrow.parquet
 
 import engines
-import rows
 from engines import run
+from checks import finish
 from rows import our_rows, same
 from written import arrow_rows
 
-WAREHOUSE, rows.PSQL = sys.argv[1:3]
-rows.DATABASE = "plain_parquet"
+WAREHOUSE = sys.argv[1]
 SOURCE = """SELECT i AS id, (i % 100)::smallint AS small, (i / 4)::decimal(20,2) AS price,
     CASE WHEN i % 7 > 0 THEN repeat('é', 20) || i END AS "a note", i / 8 AS ratio,
     (timestamp '2024-01-01' + to_hours(i))::timestamp_ms AS seen, [i, NULL] AS list,
@@ -66,7 +65,7 @@ def main():
     run(f"SELECT lake.export_parquet('TABLE arrow_added', 'lake', '{path}');")
     same("export by pyarrow", arrow_rows(pyarrow.parquet.read_table(path)), arrow_rows(source))
     same("export by DuckDB", arrow_rows(duck.read_parquet(path).to_arrow_table()), arrow_rows(source))
-    rows.close()
+    finish()
 
 
 main()

@@ -14,8 +14,7 @@ import psycopg2
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-import rows
-from rows import check
+from checks import check, finish
 
 ROOT = sys.argv[1]
 REST_URI = os.environ.get("REVERTS_REST_URI")
@@ -154,4 +153,4 @@ connection.autocommit = True
 db = connection.cursor()
 db.execute("CREATE EXTENSION lakefdw")
 {"pyiceberg": with_pyiceberg, "deltalake": with_deltalake}[sys.argv[2]]()
-rows.close()
+finish()

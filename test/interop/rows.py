@@ -1,7 +1,4 @@
-"""Normalizes and compares rows from different engines, and counts the results.
-
-Callers must first set PSQL, and DATABASE if it is not "postgres".
-"""
+"""Normalizes and compares rows from different engines."""
 
 import datetime as dt
 import decimal
@@ -10,40 +7,11 @@ import json
 import os
 import re
 import struct
-import subprocess
-import sys
 import uuid
 
-PSQL = "psql"
-DATABASE = "postgres"
+from checks import check, psql
+
 EXACT = decimal.Context(prec=400)
-
-passed, failed = 0, []
-
-
-def check(name, ok, detail=""):
-    global passed
-    if ok:
-        passed += 1
-    else:
-        failed.append(name)
-        print("FAILED %s: %s" % (name, str(detail)[:2000]))
-
-
-def psql(sql):
-    run = subprocess.run(
-        [PSQL, "-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-d",
-         DATABASE, "-f", "-"],
-        input=sql, capture_output=True, text=True)
-    return run.returncode, run.stdout, run.stderr
-
-
-def quoted(name):
-    return '"%s"' % name.replace('"', '""')
-
-
-def literal(text):
-    return "'%s'" % text.replace("'", "''")
 
 
 def canonical(value):
@@ -186,9 +154,3 @@ def is_for_spark(warehouse, space, table):
     """
     return bool(glob.glob("%s/%s/%s/metadata/v*.metadata.json" % (
         warehouse, space.replace(".", "/"), table)))
-
-
-def close():
-    """Prints the totals and exits."""
-    print("%d passed, %d failed" % (passed, len(failed)))
-    sys.exit(1 if failed else 0)

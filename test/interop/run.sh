@@ -53,6 +53,13 @@ count()
 	failed=$((failed + ${line%% *}))
 }
 
+# Creates a database, in which the following scripts run.
+use_database()
+{
+	cluster_psql -q -c "CREATE DATABASE $1" -d postgres
+	export PGDATABASE=$1
+}
+
 installation_create
 # Spark and PyIceberg connect to the hosted catalog over TCP.
 port=$(python3 -c 'import socket
@@ -76,40 +83,38 @@ echo "writing a lake with Spark, PyIceberg and DuckDB"
 "$ENGINES_PYTHON" test/interop/write_lake.py "$warehouse" \
 	"$SPARK_ICEBERG_JAR" >"$log" 2>&1 || { tail -n 40 "$log"; exit 1; }
 echo "comparing rows"
-compare test/interop/compare.py "$warehouse" "$SPARK_ICEBERG_JAR" \
-	"$PG_BIN/psql" "$LAKE_DIR"
+compare test/interop/compare.py "$warehouse" "$SPARK_ICEBERG_JAR" "$LAKE_DIR"
 echo "comparing metadata tables"
-compare test/interop/metadata_tables.py "$warehouse" "$SPARK_ICEBERG_JAR" \
-	"$PG_BIN/psql"
+compare test/interop/metadata_tables.py "$warehouse" "$SPARK_ICEBERG_JAR"
 echo "comparing changes between snapshots"
-compare test/interop/changes.py "$warehouse" "$SPARK_ICEBERG_JAR" \
-	"$PG_BIN/psql"
+compare test/interop/changes.py "$warehouse" "$SPARK_ICEBERG_JAR"
 echo "committing through the hosted catalog, and comparing every version"
-cluster_psql -q -c "CREATE DATABASE hosted" -d postgres
+use_database hosted
 compare test/interop/hosted.py "$hosted" "$SPARK_ICEBERG_JAR" \
-	"$POSTGRESQL_JAR" "$PG_BIN/psql"
+	"$POSTGRESQL_JAR"
 echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
-cluster_psql -q -c "CREATE DATABASE writes" -d postgres
+use_database writes
 compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
-	"$POSTGRESQL_JAR" "$PG_BIN/psql"
+	"$POSTGRESQL_JAR"
 echo "comparing plain Parquet files"
-cluster_psql -q -c "CREATE DATABASE plain_parquet" -d postgres
-compare test/interop/plain_parquet.py "$written" "$PG_BIN/psql"
+use_database plain_parquet
+compare test/interop/plain_parquet.py "$written"
 echo "reading a Hudi table while Spark writes it"
-cluster_psql -q -c "CREATE DATABASE hudi" -d postgres
+use_database hudi
 compare test/interop/hudi_pins.py "$written"
 echo "running the recipes for dbt, pandas, SQLAlchemy and PgBouncer"
 count env -u PGPORT test/interop/clients.sh
 echo "comparing variants"
-cluster_psql -q -c "CREATE DATABASE variants" -d postgres
-compare test/interop/variants.py "$written" "$PG_BIN/psql"
+use_database variants
+compare test/interop/variants.py "$written"
 echo "writing Delta tables, and checking them with deltalake and Spark"
-cluster_psql -q -c "CREATE DATABASE delta" -d postgres
+use_database delta
 count "$DELTALAKE_PYTHON" test/interop/delta.py "$written" "$ENGINES_PYTHON"
 echo "reverting the commits of PyIceberg and deltalake"
-cluster_psql -q -c "CREATE DATABASE reverts" -c "CREATE DATABASE delta_reverts" -d postgres
-count env PGDATABASE=reverts "$ENGINES_PYTHON" test/interop/reverts.py "$written" pyiceberg
-count env PGDATABASE=delta_reverts "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
+use_database reverts
+compare test/interop/reverts.py "$written" pyiceberg
+use_database delta_reverts
+count "$DELTALAKE_PYTHON" test/interop/reverts.py "$written" deltalake
 if [ -n "${LAKEFDW_CORPUS:-}" ]; then
 	echo "comparing the Delta tables of the corpus with deltalake"
 	count "$DELTALAKE_PYTHON" test/corpus/run_delta.py

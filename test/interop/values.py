@@ -11,7 +11,7 @@ import uuid
 
 from pyiceberg import types as iceberg
 
-from rows import literal
+from checks import literal
 
 WORDS = ["", "a", "it's", "back\\slash", "\u00e9", "e\u0301", "\u20ac\U0001f600",
          "\U0010ffff" * 17, "\uffff" * 16 + "z", "\x01\x7f\"{}\t\n", " ",

@@ -1,6 +1,6 @@
 """Tests variants against DuckDB, which shreds the variants that it writes.
 
-    variants.py WAREHOUSE PSQL
+    variants.py WAREHOUSE
 """
 
 import json
@@ -11,12 +11,10 @@ from decimal import Decimal
 import duckdb
 
 import engines
-import rows
 from engines import run
-from rows import check
+from checks import check, finish
 
-WAREHOUSE, rows.PSQL = sys.argv[1:3]
-rows.DATABASE = "variants"
+WAREHOUSE = sys.argv[1]
 SOURCE = """SELECT i::int AS id, CASE i % 5 WHEN 0 THEN uuid()::variant
     WHEN 1 THEN {'day': 'never', 'other': 1.5::float}::variant
     ELSE {'day': date '2024-01-01' + i::int, 'list': [{'x': i / 4}, NULL]}::variant END AS v
@@ -75,7 +73,7 @@ def main():
         run(statement)
         files = data_files()
         check(statement, path not in str(files) and read(files) == read([path]))
-    rows.close()
+    finish()
 
 
 main()

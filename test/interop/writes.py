@@ -1,6 +1,6 @@
 """Tests tables that lakefdw writes against Spark, PyIceberg and DuckDB.
 
-    writes.py WAREHOUSE SPARK_JAR JDBC_JAR PSQL [SUBJECT ...]
+    writes.py WAREHOUSE SPARK_JAR JDBC_JAR [SUBJECT ...]
 
 INTEROP_SEED sets the random seed.
 """
@@ -9,7 +9,7 @@ import os
 import sys
 
 import engines
-import rows
+from checks import finish
 import written_deletes
 import written_evolution
 import written_files
@@ -23,8 +23,7 @@ import written_types
 import written_variants
 from written import Lake
 
-WAREHOUSE, JAR, JDBC, rows.PSQL = sys.argv[1:5]
-rows.DATABASE = "writes"
+WAREHOUSE, JAR, JDBC = sys.argv[1:4]
 SEED = int(os.environ.get("INTEROP_SEED", "20260301"))
 SUBJECTS = {
     "types": written_types.compare_types,
@@ -47,11 +46,11 @@ def main():
     os.umask(0)
     engines.set_up(WAREHOUSE)
     lake = Lake(WAREHOUSE, JAR + "," + JDBC)
-    for name in sys.argv[5:] or SUBJECTS:
+    for name in sys.argv[4:] or SUBJECTS:
         print("  " + name)
         SUBJECTS[name](lake, SEED)
     lake.spark.session.stop()
-    rows.close()
+    finish()
 
 
 if __name__ == "__main__":

@@ -11,8 +11,8 @@ import duckdb
 
 import engines
 from engines import run
-from rows import (canonical, check, our_rows, psql, quoted, same, shortest,
-                  spark_rows)
+from checks import check, psql, quoted
+from rows import canonical, our_rows, same, shortest, spark_rows
 
 # Row lineage columns, which v3 data files can have in addition to the schema.
 LINEAGE = ["_row_id", "_last_updated_sequence_number"]

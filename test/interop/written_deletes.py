@@ -7,7 +7,8 @@ import random
 
 import metadata_tables
 from engines import run
-from rows import check, our_rows, quoted, same, spark_rows
+from checks import check, quoted
+from rows import our_rows, same, spark_rows
 from written import Table
 
 MERGE_ON_READ = {"write.delete.mode": "merge-on-read",

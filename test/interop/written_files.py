@@ -10,7 +10,8 @@ import os
 import random
 
 from engines import run
-from rows import check, literal, our_rows, psql, same, spark_rows
+from checks import check, literal, psql
+from rows import our_rows, same, spark_rows
 from written import arrow_rows
 
 STATEMENTS = 9

@@ -9,7 +9,8 @@ the other's metadata.
 import random
 
 import engines
-from rows import check, our_rows, same, spark_rows
+from checks import check
+from rows import our_rows, same, spark_rows
 
 STEPS = 60
 # Snapshot summary fields that do not depend on the engine.

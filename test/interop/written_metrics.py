@@ -5,7 +5,7 @@ import random
 
 import values
 from metadata_tables import differences, plain
-from rows import check
+from checks import check
 from written_types import create, insert
 
 # Spark cannot write UUIDs.

@@ -5,7 +5,7 @@ library.
 import random
 
 import values
-from rows import check
+from checks import check
 from written import Table
 from written_types import insert
 

@@ -6,7 +6,8 @@ import contextlib
 
 import engines
 from engines import run
-from rows import check, literal, same, spark_rows
+from checks import check, literal
+from rows import same, spark_rows
 from write_races import write_row_delta
 from written import create_table
 

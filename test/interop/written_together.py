@@ -16,7 +16,7 @@ import threading
 import time
 
 import engines
-from rows import check
+from checks import check
 from written import Table
 
 ROUNDS = int(os.environ.get("INTEROP_ROUNDS", "6"))

@@ -5,7 +5,8 @@ PyIceberg supports the type.
 import json
 
 from engines import run
-from rows import canonical, literal, same
+from checks import literal
+from rows import canonical, same
 from written import create_table
 
 DOCUMENTS = [None, True, 0, -129, 70000, 2 ** 40, 10 ** 30, 1.25, "", "é" * 100, [], {}, list(range(300)),

@@ -69,7 +69,7 @@ run_remote_programs()
 		esac
 	done
 	[ ${#commands[@]} = 0 ] ||
-		PYTHONPATH=$TOP/test/servers run_programs "${commands[@]}" || return 1
+		PYTHONPATH=$PYTHONPATH:$TOP/test/servers run_programs "${commands[@]}" || return 1
 	[ -z "${CLUSTER_DIR:-}" ] ||
 		! grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
 }

@@ -1,5 +1,9 @@
 # Shell functions shared by the test scripts.  Source this file.
 
+# The Python scripts share the modules of this folder.
+PYTHONPATH=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+export PYTHONPATH
+
 as_root()
 {
 	if [ "$(id -u)" = 0 ]; then
