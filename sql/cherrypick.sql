@@ -211,7 +211,7 @@ INSERT INTO races SELECT c || '_' || p, $$SELECT lake.overwrite_partitions('@', 
   FROM (VALUES ('add_partition_field', 'id', 7), ('add_partition_field', 'id', 8), ('drop_partition_field', 'p', 7)) v (c, f, p);
 CALL race();
 
--- The rows must fit a column that has become NOT NULL, also in a fast-forward, and get the default of a new one.
+-- The rows must fit a column that has become NOT NULL, also in a fast-forward, or that is new.
 CREATE VIEW routes (route, more) AS VALUES ('_forward', ''), ('_replay', 'INSERT INTO @ VALUES (2, 1)');
 INSERT INTO races SELECT 'required_' || v || route, format('INSERT INTO @ VALUES (5, %s)', v), 'ALTER TABLE @ ALTER p SET NOT NULL;' || more
   FROM unnest('{2, "null"}'::text[]) v, routes;

@@ -18,7 +18,7 @@ CREATE FUNCTION columns(name text) RETURNS text LANGUAGE sql RETURN (
     ' by ' || (definition(name)->>'partitionColumns')
   FROM jsonb_array_elements((definition(name)->>'schemaString')::jsonb->'fields') f);
 
--- Rows from before a NOT NULL column get its default.  Nullable columns stay too.
+-- Rows from before a NOT NULL column are null.  Nullable columns stay too.
 \set location :here '/t'
 CREATE FOREIGN TABLE t (id int, v text) SERVER delta_rollback OPTIONS (format 'delta', location :'location', create_if_missing 'true');
 INSERT INTO t VALUES (1, NULL);
@@ -34,10 +34,10 @@ SELECT * FROM lake.rollback_to_snapshot('t', 1);
 INSERT INTO t VALUES (2, 'b');
 COMMIT;
 SELECT rows_of('t'), columns('t');
--- Filling the column is part of the restore.  SET NOT NULL makes it required again.
+-- Once the column is filled, SET NOT NULL makes it required again.
 BEGIN;
 SELECT FROM lake.rollback_to_snapshot('t', 2);
-SELECT summary->>'delta.operation' FROM lake.snapshots('t') WHERE snapshot_id = 5;
+UPDATE t SET currency = DEFAULT;
 ALTER TABLE t ALTER currency SET NOT NULL;
 SELECT path FROM lake.schemas('t') WHERE is_current AND required;
 ROLLBACK;
@@ -106,17 +106,6 @@ CALL map('common', 'replaced', 'a int', 'delta');
 SELECT FROM lake.rollback_to_snapshot('common', 1);
 SELECT count(*) FROM lake.sync_schema('replaced', drop_columns => true);
 SELECT rows_of('replaced');
-
--- The default of a column that a rollback has removed does not apply to a new column of that name.
-ALTER TABLE replaced OPTIONS (ADD schema_changes 'lake');
-ALTER TABLE replaced ADD d int DEFAULT 5;
-SELECT definition('replaced') || jsonb_build_object('schemaString',
-  jsonb_build_object('type', 'struct', 'fields', ARRAY[field('a', 'integer'), field('b', 'date'), field('d', 'integer')])::text) AS retyped \gset
-CALL commit_as('replaced', 5, jsonb_build_object('metaData', :'retyped'::jsonb));
-SELECT FROM lake.rollback_to_snapshot('common', 1);
-SELECT count(*) FROM lake.sync_schema('replaced', drop_columns => true);
-ALTER TABLE replaced ADD d text;
-SELECT rows_of('replaced'), rows_of('lake.at(NULL::replaced, 1)');
 
 -- The graph marks a version as reverted only while the revert is in effect.
 \set location :here '/marked'

@@ -14,7 +14,7 @@ BEGIN
 END $$;
 CREATE FUNCTION files(path text) RETURNS text[] LANGUAGE sql RETURN ARRAY(SELECT pg_ls_dir(here(path)) ORDER BY 1);
 
--- Rows from before ADD COLUMN get its default in old versions, and when they return.
+-- Rows from before ADD COLUMN are null in old versions, and when they return.
 SELECT create_delta('t', '(id int)');
 INSERT INTO t VALUES (1);
 INSERT INTO t VALUES (2);
@@ -35,9 +35,6 @@ SELECT * FROM lake.rollback_to_snapshot('t', 1);
 SELECT rows_of('t');
 ROLLBACK TO s;
 COMMIT;
-SELECT rows_of('t');
-ALTER TABLE t ADD computed int DEFAULT (random() * 0)::int + 7;
-SELECT * FROM lake.rollback_to_snapshot('t', 2);
 SELECT rows_of('t');
 
 -- A version whose files have been vacuumed cannot be restored, even after other changes.

@@ -83,15 +83,6 @@ SELECT array_agg(jsonb_build_object('add', (a -> 'add') - 'stats' || jsonb_build
 SELECT lo_from_bytea(0, convert_to(array_to_string(:'copies'::jsonb[], E'\n'), 'UTF8')) AS commit \gset
 SELECT lo_export(:commit, log_file('unknown', 3)), lo_unlink(:commit);
 SELECT outcome('SELECT count(*) FROM unknown'), outcome('UPDATE unknown SET id = 0 WHERE id = 2');
--- A restore rewrites such files, and empty ones, if a column with a default has been added since.
-CALL create_delta('filled');
-SELECT lake.export_parquet('SELECT 1 AS id WHERE false', 'delta_verify', here('empty.parquet'));
-CALL commit_as('filled', 3, added('filled', 1) #- '{add, stats}', jsonb_build_object('add', jsonb_build_object(
-  'path', here('empty.parquet'), 'size', (pg_stat_file(here('empty.parquet'))).size,
-  'partitionValues', '{"p": "3"}'::jsonb, 'stats', '{"numRecords": 0}')));
-ALTER TABLE filled ADD c int DEFAULT 5;
-SELECT lake.rollback_to_snapshot('filled', 3);
-SELECT count(*), sum(c) FROM filled;
 
 -- A vacuumed file
 CALL create_delta('vacuumed');

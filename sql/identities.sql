@@ -253,14 +253,8 @@ SELECT snapshot_id AS filled FROM lake.create_tag('grown', 'filled') \gset
 DELETE FROM grown;
 RESET ROLE;
 SELECT attack('ALTER TABLE grown ADD ' || definition, format('SELECT lake.' || action, :filled))
-FROM unnest('{n int DEFAULT fresh(), n int GENERATED ALWAYS AS (trap(k)) STORED}'::text[]) definition,
+FROM unnest('{n int DEFAULT fresh(), n int GENERATED ALWAYS AS (trap(k)) STORED, CHECK (trap(k) > 0)}'::text[]) definition,
   unnest(ARRAY[$$rollback_to_snapshot('grown', %s)$$, $$create_branch('grown', 'b', %s)$$]) action;
-
--- SET EXPRESSION exists since PostgreSQL 17.
-SELECT current_setting('server_version_num')::int < 170000 OR
-  attack($$ALTER TABLE grown ADD n int GENERATED ALWAYS AS (k) STORED; INSERT INTO grown VALUES (1);
-      SELECT lake.create_tag('grown', 'stale'); ALTER TABLE grown ALTER n SET EXPRESSION AS (trap(k) + 1)$$,
-    $$SELECT lake.set_current_snapshot('grown', ref => 'stale')$$) = 'none, ran as the tenant';
 
 SELECT lake.export_parquet('SELECT 1 AS k', 'shared', :'warehouse' || '/loose/k.parquet');
 SELECT attack('ALTER TABLE grown ' || change, format($$SELECT lake.add_files('grown', %L)$$, :'warehouse' || '/loose'))
@@ -272,22 +266,10 @@ SELECT attack($$INSERT INTO grown VALUES (1);
 -- The owner's own call keeps the search_path.
 SET ROLE regress_tenant;
 CREATE FUNCTION unqualified(int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN as_tenant($1); END';
-ALTER TABLE grown ADD n int DEFAULT unqualified(7), ADD CHECK (unqualified(k) > 0);
+ALTER TABLE grown ADD CHECK (unqualified(k) > 0);
 SELECT count(*) FROM lake.rollback_to_snapshot('grown', :filled);
 TABLE grown;
 RESET ROLE;
-
--- A computed column is written with the caller's credentials, like the rest of the rollback.
-ALTER SERVER shared OPTIONS (allowed_locations 's3://bucket/');
-CREATE USER MAPPING FOR regress_tenant SERVER shared OPTIONS (access_key_id 'tenant', secret_access_key 'secret');
-CREATE USER MAPPING FOR CURRENT_USER SERVER shared OPTIONS (access_key_id 'admin', secret_access_key 'secret');
-ALTER TABLE grown DROP n, DROP CONSTRAINT grown_k_check;
-ALTER TABLE grown ADD m int DEFAULT 8 + floor(random());
-SELECT count(*) FROM lake.rollback_to_snapshot('grown', :filled);
-TABLE grown;
-DROP USER MAPPING FOR regress_tenant SERVER shared;
-DROP USER MAPPING FOR CURRENT_USER SERVER shared;
-ALTER SERVER shared OPTIONS (DROP allowed_locations);
 
 -- ---- the tenant never gains the privileges of a table's owner ----
 CREATE TABLE allowed AS SELECT 1 AS k;
@@ -297,7 +279,6 @@ CREATE FOREIGN TABLE lent (k int CHECK (k = lookup())) SERVER shared
 INSERT INTO lent VALUES (1);
 SELECT snapshot_id AS filled FROM lake.create_tag('lent', 'filled') \gset
 DELETE FROM lent;
-ALTER TABLE lent ADD n int DEFAULT lookup();
 GRANT INSERT, UPDATE, DELETE, TRUNCATE ON lent TO regress_tenant;
 SET ROLE regress_tenant;
 CREATE TEMP VIEW allowed AS SELECT trap(1) AS k;

@@ -95,7 +95,7 @@ CALL run(ARRAY[:base, $$INSERT INTO t SELECT g, '' FROM generate_series(100, 599
 CALL run(ARRAY[:base, $$INSERT INTO t SELECT g, '' FROM generate_series(100, 599) g$$, :compact,
   'UPDATE t SET id = id WHERE id > 9 AND id % 2 = 0', 'DELETE FROM t WHERE id > 99', $$undo(1, 1, 'skip')$$,
   $$undo(1, 1, 'match')$$], '{copy,delta}');
--- Filling a new column changes no rows, even if the transaction goes on to write.
+-- Filling a new column changes no rows, even if the transaction goes on to write, unless both are one Delta version.
 CALL run(ARRAY[:base, :load, $$ALTER TABLE t ADD c int DEFAULT 7; INSERT INTO t VALUES (20, 'k')$$, 'undo(2)']);
 
 -- An erasure is named, and can be skipped or reverted.

@@ -382,6 +382,13 @@ typedef struct RewrittenManifests
 	int32_t		added;
 } RewrittenManifests;
 
+/*
+ * The table property with the id of the last new field whose values were written into the
+ * existing rows.  A transaction that began to add rows before it changed has a conflict,
+ * because its rows would be the only ones without a value.
+ */
+#define PROPERTY_LAST_FILLED "lakefdw.last-filled-field-id"
+
 /* The id of a field that is being added; its children's ids are ignored. */
 #define LAKE_NEW_FIELD	(-1)
 

@@ -158,3 +158,20 @@ format_cache_written(LakeArena *holder, ObjectStore *store, LakeTable *table)
 	lake_file_cache_written(store, holder, table->metadata_location, cache_kind,
 							table->arena, table);
 }
+
+const char *
+table_property(LakeArena *arena, const LakeTable *table, const char *key)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake properties");
+	const char *value = NULL;
+	int			count;
+	const KeyValue *pairs = table->format->properties->list(scratch, table, &count);
+
+	for (int i = 0; i < count && value == NULL; i++)
+	{
+		if (strcmp(pairs[i].key, key) == 0)
+			value = lake_strdup(arena, pairs[i].value);
+	}
+	lake_arena_destroy(scratch);
+	return value;
+}

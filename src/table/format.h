@@ -487,4 +487,7 @@ format_open_file(const TableFormat *format, LakeArena *arena,
 	return format->open(arena, store, &handle);
 }
 
+/* Returns a copy in arena of a table property's value, or NULL if it is not set. */
+extern const char *table_property(LakeArena *arena, const LakeTable *table, const char *key);
+
 #endif							/* LAKE_FORMAT_H */

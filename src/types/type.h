@@ -75,10 +75,6 @@ struct LakeField
 	LakeJson   *write_default;
 	/* Its values are directory names, which can be parsed as other types too. */
 	bool		is_untyped;
-	/* Is it an error to read a file that lacks it?  See table/backfill.h. */
-	bool		has_unknown_default;
-	/* If not NULL, limits the default to some files.  See table/backfill.h. */
-	const struct BackfillScope *default_scope;
 };
 
 typedef struct LakeSchema

@@ -101,7 +101,8 @@ class Table:
 
     def read(self, source="t"):
         rows = self.query(f"SELECT * FROM {source}")
-        if any(row[3:] != self.state.defaults for row in rows):
+        # Rows from before ADD COLUMN are null in old snapshots, and when they are restored.
+        if any(value not in (default, None) for row in rows for value, default in zip(row[3:], self.state.defaults)):
             raise Failure("wrong value in an added column", f"{source}: {rows}")
         return collections.Counter(row[:3] for row in rows)
 
@@ -331,9 +332,11 @@ class Table:
 
     def step_add_column(self, default):
         # The model cannot tell the snapshot of a table rewrite from others of its transaction.
-        require(not (default and self.saved) or self.format == "delta")
+        require(not (default and self.saved))
         self.step_alter(f"ADD c{self.number} int" + (f" DEFAULT {default}" if default else ""))
         self.state.defaults += (default,)
+        if any(row[-1] != default for row in self.query("TABLE t")):
+            raise Failure("added column is not filled", "")
         if self.format == "delta":
             self.add("rewrite", self.head.rows, self.head.applied)
 

@@ -66,13 +66,15 @@ def evolve_layout(lake, version):
 
 
 def restore_old_rows(lake):
-    """Rows from before a column was filled have its default in all engines."""
+    """Rows from before a column was filled are null in all engines."""
     table = create_table(lake, "evolved", "restored", "id int", "format_version '2'")
     table.both("INSERT INTO %s VALUES (1), (2)")
     run(f"SELECT lake.create_tag('{table.local}', 'old'); INSERT INTO {table.local} VALUES (3)")
     table.both("ALTER TABLE %s ADD a text NOT NULL DEFAULT 'old', ADD l int[] DEFAULT '{1}'")
     run(f"SELECT lake.set_current_snapshot('{table.local}', ref => 'old'), lake.drop_tag('{table.local}', 'old')")
+    run(f"ALTER TABLE {table.heap} ALTER a DROP NOT NULL; UPDATE {table.heap} SET a = NULL, l = NULL")
     table.compare("after a rollback")
+    table.both("UPDATE %s SET a = DEFAULT")
     table.hand_over_to_spark()
 
 

@@ -337,11 +337,6 @@ column_map_absent(ColumnMap *map, LakeArena *arena, const LakeField *field)
 {
 	LakeValue	value;
 
-	if (field->has_unknown_default)
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"Leave the column out of the query, or drop it before restoring these rows.",
-						"cannot read column \"%s\" in rows written before it was added with computed values",
-						field->name);
 	if (field->initial_default == NULL)
 	{
 		if (field->required)

@@ -16,7 +16,6 @@
 #include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/read/parquet_reader.h"
-#include "table/backfill.h"
 #include "table/task.h"
 #include "types/batch.h"
 #include "types/type.h"
@@ -143,22 +142,19 @@ map_partition(ColumnMap *map, LakeArena *arena, const LakeField *field, const Sc
  * file, whose decoder returns only top-level columns.
  */
 static void
-map_member(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
-		   const ScanTask *task)
+map_member(ReaderColumn *column, LakeArena *arena, const FileSchema *schema)
 {
 	ColumnMap	root;
 	const ColumnMap *member = &root;
 
 	if (!column_map_resolve(&root, arena, schema, column->root))
 	{
-		const LakeField *absent = backfill_field_in_file(arena, column->root, task);
-
-		if (absent->initial_default == NULL && !absent->has_unknown_default)
+		if (column->root->initial_default == NULL)
 		{
 			map_null(&column->map, column->field);
 			return;
 		}
-		column_map_absent(&root, arena, absent);
+		column_map_absent(&root, arena, column->root);
 	}
 	/* A struct that has its default is not mapped member by member. */
 	while (member->field->id != column->field->id && member->child_count > 0)
@@ -203,10 +199,10 @@ map_column(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 			break;
 		default:
 			if (column->root != NULL)
-				map_member(column, arena, schema, task);
+				map_member(column, arena, schema);
 			else if (!column_map_resolve(map, arena, schema, field) &&
 					 !map_partition(map, arena, field, task))
-				column_map_absent(map, arena, backfill_field_in_file(arena, field, task));
+				column_map_absent(map, arena, field);
 	}
 }
 

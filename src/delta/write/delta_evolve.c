@@ -12,7 +12,6 @@
 #include "base/text.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
-#include "table/backfill.h"
 
 #define MAX_COLUMN_ID "delta.columnMapping.maxColumnId"
 
@@ -433,14 +432,6 @@ change_schema(LakeArena *arena, const DeltaDefinition *definition, LakeSchema *s
 	result = definition_parse(arena, definition->protocol_json, change->metadata);
 	copy_ids(schema->fields + old->field_count, result->schema->logical.fields + old->field_count,
 			 schema->field_count - old->field_count);
-
-	/*
-	 * Without column mapping, a new column has the id of any earlier one of
-	 * its name.
-	 */
-	for (int i = old->field_count; i < schema->field_count; i++)
-		properties_set(result->configuration, backfill_key(arena, schema->fields[i].id), NULL);
-	change->metadata = metadata_with_properties(arena, result, 0, NULL);
 }
 
 const DefinitionChange *

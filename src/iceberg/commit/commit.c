@@ -40,7 +40,6 @@
 #include "iceberg/update/table_update.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "table/backfill.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
@@ -318,15 +317,15 @@ build_history(LakeCommit *commit)
 {
 	const HistoryChange *change = commit->options->history;
 	const LakeSchema *schema = commit->head->schema;
-	const Backfills *backfills = backfills_load(commit->scratch, commit->head);
-	uint64_t	required = 0;
+	const char *filled = iceberg_property(commit->head, PROPERTY_LAST_FILLED);
+	uint64_t	required = filled == NULL ? 0 : hash_xxh64(filled, strlen(filled), 0);
 
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		const LakeField *field = &schema->fields[i];
 
-		if (field->required || backfills_contain(backfills, field->id))
-			required ^= hash_xxh64(&field->id, sizeof field->id, field->required);
+		if (field->required)
+			required ^= hash_xxh64(&field->id, sizeof field->id, 1);
 	}
 	if (commit->attempt == 1)
 		commit->seen_required = required;

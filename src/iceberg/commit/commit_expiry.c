@@ -15,7 +15,6 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
-#include "table/backfill.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
@@ -213,22 +212,6 @@ find_expired(const LakeCommit *commit, LakeBuffer *expired)
 	}
 }
 
-/* Removes snapshots, and the properties that only they needed. */
-static void
-remove_snapshots(LakeCommit *commit, const int64_t *ids, int id_count)
-{
-	const Backfills *backfills = backfills_load(commit->scratch, commit->head);
-	const KeyValue *pairs;
-	int			count;
-
-	updates_remove_snapshots(commit->updates, commit->head, ids, id_count);
-	if (backfills == NULL)
-		return;
-	pairs = backfills_expire(backfills, iceberg_index_snapshots(commit->scratch, commit->head),
-							 ids, id_count, &count);
-	updates_change_properties(commit->updates, pairs, count);
-}
-
 const Conflict *
 expiry_update(LakeCommit *commit)
 {
@@ -245,7 +228,7 @@ expiry_update(LakeCommit *commit)
 	if (conflict != NULL)
 		return conflict;
 	if (expired.len > 0)
-		remove_snapshots(commit, (const void *) expired.data,
-						 (int) (expired.len / sizeof(int64_t)));
+		updates_remove_snapshots(commit->updates, commit->head, (const void *) expired.data,
+								 (int) (expired.len / sizeof(int64_t)));
 	return NULL;
 }

@@ -33,7 +33,6 @@
 #include "pg/relation/column_binding.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
-#include "table/backfill.h"
 
 /* Serializes a value, or returns NULL if other engines might reject it. */
 static LakeJson *
@@ -82,59 +81,6 @@ value_to_json(const LakeType *type, const LakeValue *value)
 	}
 }
 
-/* Like value_to_json(), but for a value that only we will read. */
-static LakeJson *
-private_value_to_json(const LakeType *type, const LakeValue *value)
-{
-	static const LakeType double_type = {.kind = LAKE_DOUBLE};
-	LakeArena  *arena = lake_current_arena();
-
-	switch (type->kind)
-	{
-		case LAKE_FLOAT:
-			/* The field may be widened later. */
-			return value_to_json(&double_type, value);
-		case LAKE_DECIMAL:
-			return json_new_string(arena, lake_value_text(arena, type, value));
-		case LAKE_BINARY:
-			return json_new_string(arena, lake_value_text(arena, type, value) + strlen("\\x"));
-		default:
-			return value_to_json(type, value);
-	}
-}
-
-/* Serializes a value of any type.  Clears *is_valid if some part has no JSON form. */
-static LakeJson *
-row_to_private_json(const LakeType *type, const LakeVector *vector, uint32 row, bool *is_valid)
-{
-	LakeJson   *json = NULL;
-	LakeValue	value;
-
-	if (vector_is_null(vector, row))
-		return NULL;
-	if (type->kind == LAKE_LIST)
-	{
-		json = json_new_array(lake_current_arena());
-		for (uint32 i = vector->offsets[row]; i < vector->offsets[row + 1]; i++)
-			json_push(json, row_to_private_json(type->fields[0].type, vector->children[0], i,
-												is_valid));
-	}
-	else if (type->kind == LAKE_STRUCT)
-	{
-		json = json_new_object(lake_current_arena());
-		for (int i = 0; i < type->field_count; i++)
-			json_add(json, psprintf("%d", type->fields[i].id),
-					 row_to_private_json(type->fields[i].type, vector->children[i], row, is_valid));
-	}
-	else if (value_form(type) != VALUE_NONE)
-	{
-		lake_value_from_slot(type, vector_value(vector, row), &value);
-		json = private_value_to_json(type, &value);
-	}
-	*is_valid &= json != NULL;
-	return json;
-}
-
 typedef struct DefaultRequest
 {
 	Node	   *expression;
@@ -181,22 +127,6 @@ column_evaluate_default(Node *expression, const LakeType *type)
 		return NULL;
 	lake_value_from_slot(type, vector_value(request.result, 0), &value);
 	return value_to_json(type, &value);
-}
-
-const char *
-column_backfill_value(Node *expression, const LakeType *type)
-{
-	DefaultRequest request = {expression, type};
-	bool		is_valid = true;
-	LakeJson   *json;
-
-	if (contain_var_clause(expression) || contain_volatile_functions(expression) ||
-		lake_try(evaluate_default, &request) != NULL)
-		return BACKFILL_UNKNOWN;
-	if (request.result == NULL)
-		return NULL;
-	json = row_to_private_json(type, request.result, 0, &is_valid);
-	return is_valid ? json_to_cstring(lake_current_arena(), json) : BACKFILL_UNKNOWN;
 }
 
 Node *

@@ -34,12 +34,6 @@ extern Node *column_default_expression(Oid relid, AttrNumber attnum);
  */
 extern LakeJson *column_evaluate_default(Node *expression, const LakeType *type);
 
-/*
- * Returns the palloc'd value of the backfill property (see table/backfill.h) of a
- * field that is filled with expression, or NULL if that is null in all rows.
- */
-extern const char *column_backfill_value(Node *expression, const LakeType *type);
-
 /* Returns a column's default as a write-default, or NULL unless it is constant. */
 extern LakeJson *column_write_default(Oid relid, AttrNumber attnum, const LakeType *type);
 

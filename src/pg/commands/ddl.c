@@ -50,6 +50,22 @@ PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
 /* ---- one foreign table ---- */
 
 /*
+ * Makes statements read and write a branch ("" for main), whatever the session's
+ * settings.  Returns the nest level for AtEOXact_GUC().
+ */
+static int
+select_branch(const char *branch)
+{
+	static const char *const settings[] = {"lakefdw.branch", "lakefdw.as_of", "lakefdw.wap_id"};
+	int			nest_level = NewGUCNestLevel();
+
+	for (int i = 0; i < lengthof(settings); i++)
+		(void) set_config_option(settings[i], i == 0 ? branch : "", PGC_SUSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, 0, false);
+	return nest_level;
+}
+
+/*
  * Makes the command work on the version that other sessions read: the session's
  * settings do not apply, and the snapshot includes the commits that it has
  * waited for.  Returns the argument for end_table().
@@ -57,7 +73,7 @@ PG_FUNCTION_INFO_V1(lakefdw_ddl_end);
 static int
 begin_table(void)
 {
-	int			nest_level = ddl_select_branch("");
+	int			nest_level = select_branch("");
 
 	PushCopiedSnapshot(GetTransactionSnapshot());
 	return nest_level;
@@ -298,13 +314,13 @@ alter_other_branches(const TableChange *change, List *columns, List *targets)
 		return;
 	foreach(cell, ddl_other_branches(change))
 	{
-		int			nest_level = ddl_select_branch(lfirst(cell));
+		int			nest_level = select_branch(lfirst(cell));
 		ErrorContextCallback context = {error_context_stack, branch_error_context, lfirst(cell)};
 
 		error_context_stack = &context;
 		ddl_check_casts(change, targets);
 		if (targets != NIL)
-			ddl_backfill(change->relid, copyObject(targets), InvalidOid);
+			ddl_backfill(change->relid, copyObject(targets));
 		ddl_check_types(change, columns);
 		ddl_check_constraints(change, NIL, targets);
 		error_context_stack = context.previous;
@@ -346,7 +362,7 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 		alter_other_branches(change, columns, targets);
 	}
 	if (targets != NIL)
-		ddl_backfill(relid, targets, InvalidOid);
+		ddl_backfill(relid, targets);
 	ddl_check_rows(change, columns);
 	if (evolves)
 		ddl_require_fields(change);

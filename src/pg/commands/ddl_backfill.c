@@ -16,7 +16,6 @@
 #include "parser/parse_coerce.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
@@ -129,7 +128,7 @@ disable_triggers_and_checks(ResultRelInfo *result)
 }
 
 void
-ddl_backfill(Oid relid, List *targets, Oid writer)
+ddl_backfill(Oid relid, List *targets)
 {
 	StringInfoData sql;
 	Query	   *query;
@@ -148,14 +147,13 @@ ddl_backfill(Oid relid, List *targets, Oid writer)
 	defer_generated_columns(relid, targets);
 	query->targetList = targets;
 	query->querySource = QSRC_TABLE_REWRITE;
-	compat_set_query_user(query, writer);
 
 	ddl_push_snapshot();
 	desc = CreateQueryDesc(pg_plan_query(query, sql.data, 0, NULL), sql.data,
 						   GetActiveSnapshot(), InvalidSnapshot, None_Receiver, NULL, NULL, 0);
 	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
 	disable_triggers_and_checks(castNode(ModifyTableState, desc->planstate)->resultRelInfo);
-	table = pending_find(lake_relation_open(relid, &(LakeOpen) {.user = writer, .without_columns = true}));
+	table = pending_find(lake_relation_open(relid, &(LakeOpen) {.without_columns = true}));
 	only_copies = table != NULL && pending_only_copies(table);
 	compat_executor_run(desc);
 	ExecutorFinish(desc);
@@ -164,16 +162,4 @@ ddl_backfill(Oid relid, List *targets, Oid writer)
 		pending_mark_copies(table);
 	FreeQueryDesc(desc);
 	PopActiveSnapshot();
-}
-
-int
-ddl_select_branch(const char *branch)
-{
-	static const char *const settings[] = {"lakefdw.branch", "lakefdw.as_of", "lakefdw.wap_id"};
-	int			nest_level = NewGUCNestLevel();
-
-	for (int i = 0; i < lengthof(settings); i++)
-		(void) set_config_option(settings[i], i == 0 ? branch : "", PGC_SUSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, 0, false);
-	return nest_level;
 }

@@ -20,15 +20,7 @@ extern Node *ddl_backfill_expression(const TableChange *change, int index,
 /*
  * Sets columns in all rows that the active snapshot sees.  targets is a list of
  * TargetEntry, whose resno is the attribute number and resname the column name.
- * They are evaluated as the current user, and written with the privileges and the user
- * mapping of writer, or of the current user if that is InvalidOid.
  */
-extern void ddl_backfill(Oid relid, List *targets, Oid writer);
-
-/*
- * Makes statements read and write a branch ("" for main), whatever the session's
- * settings.  Returns the nest level for AtEOXact_GUC().
- */
-extern int	ddl_select_branch(const char *branch);
+extern void ddl_backfill(Oid relid, List *targets);
 
 #endif							/* LAKE_DDL_BACKFILL_H */

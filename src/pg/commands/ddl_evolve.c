@@ -31,7 +31,6 @@
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "table/backfill.h"
 #include "table/history.h"
 
 bool
@@ -194,35 +193,23 @@ record_types(const TableChange *change)
 	PopActiveSnapshot();
 }
 
-/* Records how the targets are filled, for older snapshots. */
+/* Makes concurrent writers notice that a new column is filled; see PROPERTY_LAST_FILLED. */
 static void
-record_backfills(const TableChange *change, const List *targets)
+record_filled_field(const TableChange *change, const List *targets)
 {
-	KeyValue   *pairs = palloc_array(KeyValue, list_length(targets));
-	int			count = 0;
+	KeyValue	pair = {PROPERTY_LAST_FILLED};
 	ListCell   *cell;
 
 	foreach(cell, targets)
 	{
-		const TargetEntry *target = lfirst(cell);
-		const LakeField *field = change->after.columns[target->resno - 1].field;
+		int			index = lfirst_node(TargetEntry, cell)->resno - 1;
 
-		if (change->before.columns[target->resno - 1].is_stored)
-		{
-			pairs[count].key = BACKFILL_REGENERATED;
-			pairs[count].value = "true";
-		}
-		else
-		{
-			pairs[count].key = backfill_key(lake_current_arena(), field->id);
-			pairs[count].value = column_backfill_value((Node *) target->expr, field->type);
-		}
-		if (pairs[count].value != NULL)
-			count++;
+		if (!change->before.columns[index].is_stored)
+			pair.value = psprintf("%d", change->after.columns[index].field->id);
 	}
-	if (count == 0)
+	if (pair.value == NULL)
 		return;
-	property_change_add(begin_step(change), count, pairs);
+	property_change_add(begin_step(change), 1, &pair);
 	PopActiveSnapshot();
 }
 
@@ -288,7 +275,7 @@ ddl_evolve(TableChange *change, const Node *statement)
 		ddl_rebind(change, fields);
 	}
 	record_types(change);
-	record_backfills(change, targets);
+	record_filled_field(change, targets);
 	return targets;
 }
 

@@ -83,19 +83,7 @@ recorded_type_value(const LakeType *type, Oid type_oid, int32 typmod)
 const char *
 recorded_type_find(const LakeTable *table, int32 field_id)
 {
-	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake properties");
-	const char *key = recorded_type_key(field_id);
-	const char *value = NULL;
-	int			count;
-	const KeyValue *pairs = table->format->properties->list(arena, table, &count);
-
-	for (int i = 0; i < count && value == NULL; i++)
-	{
-		if (strcmp(pairs[i].key, key) == 0)
-			value = pstrdup(pairs[i].value);
-	}
-	lake_arena_destroy(arena);
-	return value;
+	return table_property(lake_current_arena(), table, recorded_type_key(field_id));
 }
 
 /*

@@ -15,7 +15,6 @@
 #include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/util/runtime_pg.h"
-#include "table/backfill.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "types/type.h"
@@ -76,20 +75,14 @@ can_evolve(const LakeField *old, int old_count, const LakeField *new,
 	return true;
 }
 
-/* Has a field that the schema lacks been filled in the rows that existed then? */
+/* Has ALTER filled a new field between two versions? */
 static bool
-misses_backfill(const LakeSchema *schema, const LakeTable *lake)
+has_filled_field(const LakeTable *old, const LakeTable *new)
 {
-	const Backfills *backfills = backfills_load(lake_current_arena(), lake);
+	const char *before = table_property(lake_current_arena(), old, PROPERTY_LAST_FILLED);
+	const char *after = table_property(lake_current_arena(), new, PROPERTY_LAST_FILLED);
 
-	for (int i = 0; i < lake->schema->field_count; i++)
-	{
-		int32		id = lake->schema->fields[i].id;
-
-		if (backfills_contain(backfills, id) && lake_schema_find_id(schema, id) == NULL)
-			return true;
-	}
-	return false;
+	return after != NULL && (before == NULL || strcmp(before, after) != 0);
 }
 
 /* Throws 40001 unless one log's rows fit the format version and schema. */
@@ -105,7 +98,7 @@ check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 		conflict_throw(log->relation, log, lake, CONFLICT_TABLE, conflict);
 	/* Schema ids are reused after a catalog entry is reset, so compare all. */
 	if (lake_schema_equal(schema, lake->schema) ||
-		(as_files && !misses_backfill(schema, lake) &&
+		(as_files && !has_filled_field(log->relation->table, lake) &&
 		 can_evolve(schema->fields, schema->field_count, lake->schema->fields,
 					lake->schema->field_count)))
 		return;

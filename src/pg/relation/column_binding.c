@@ -20,7 +20,6 @@
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "table/backfill.h"
 #include "table/format.h"
 #include "types/type.h"
 
@@ -486,13 +485,11 @@ bind_column(const ColumnScope *scope, Oid relid, Form_pg_attribute attribute)
 
 /*
  * Extends the schema of a fixed version with the fields that were added later, since
- * a reader looks there for the defaults of columns that only a predicate uses.  The
- * columns of backfilled fields get private copies in that schema.
+ * a reader looks there for the defaults of columns that only a predicate uses.
  */
 static void
 extend_schema(LakeRelation *relation)
 {
-	const Backfills *backfills = backfills_load(lake_current_arena(), relation->table);
 	LakeSchema *schema = palloc(sizeof *schema);
 
 	*schema = *relation->schema;
@@ -501,38 +498,16 @@ extend_schema(LakeRelation *relation)
 		schema->fields[i] = relation->schema->fields[i];
 	for (int i = 0; i < relation->column_count; i++)
 	{
-		LakeColumn *column = &relation->columns[i];
+		const LakeField *field = relation->columns[i].field;
 		int			index;
 
-		if (column->field == NULL ||
-			(column->field->initial_default == NULL &&
-			 !backfills_contain(backfills, column->field->id)))
+		if (field == NULL || field->initial_default == NULL)
 			continue;
-		index = binding_field_index(schema, column->field->id);
+		index = binding_field_index(schema, field->id);
 		if (index < 0)
 			index = schema->field_count++;
-		schema->fields[index] = *column->field;
-		(void) backfills_apply(backfills, relation->snapshot, &schema->fields[index]);
-		column->field = &schema->fields[index];
+		schema->fields[index] = *field;
 		relation->schema = schema;
-	}
-}
-
-void
-binding_compare_snapshots(LakeRelation *relation, const LakeSnapshot *before,
-						  const LakeSnapshot *after)
-{
-	const Backfills *backfills = backfills_load(lake_current_arena(), relation->table);
-
-	for (int i = 0; backfills != NULL && i < relation->column_count; i++)
-	{
-		LakeField  *field = unconstify(LakeField *, relation->columns[i].field);
-
-		if (field == NULL || !backfills_contain(backfills, field->id))
-			continue;
-		if (!backfills_apply(backfills, before, field))
-			(void) backfills_apply(backfills, after, field);
-		field->has_unknown_default = false;
 	}
 }
 

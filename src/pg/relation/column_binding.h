@@ -63,15 +63,6 @@ extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);
 
 /*
- * Adapts the columns of a fixed version to reading the files of two snapshots,
- * either of which may be NULL.  Values that were computed when a column was added
- * appear as a change from null.  The columns can be read only as long as the
- * current memory context exists, or until the next call.
- */
-extern void binding_compare_snapshots(LakeRelation *relation, const LakeSnapshot *before,
-									  const LakeSnapshot *after);
-
-/*
  * Returns the field of a struct, or the key or value of a map, for an
  * attribute of a composite type; NULL if there is none.  These are always
  * bound by name.

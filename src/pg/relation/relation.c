@@ -280,6 +280,14 @@ relation_resolve(const LakeRelation *relation, const LakeSelector *selector)
 								  relation->store, selector);
 }
 
+const LakeSchema *
+relation_snapshot_schema(const LakeRelation *relation, int64 snapshot_id)
+{
+	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
+
+	return relation_resolve(relation, &selector).schema;
+}
+
 const LakeTable *
 lake_metadata_open(Oid server_oid, const char *metadata_location, Oid role)
 {

@@ -177,6 +177,9 @@ extern bool relation_pins_by_snapshot(const LakeRelation *relation);
 extern LakeVersion relation_resolve(const LakeRelation *relation,
 									const LakeSelector *selector);
 
+/* Returns the schema that a snapshot was written with, as relation_resolve() would. */
+extern const LakeSchema *relation_snapshot_schema(const LakeRelation *relation, int64 snapshot_id);
+
 /*
  * Opens a metadata file, which must be within the server's allowed prefixes.
  * Checks privileges like lake_server_store().  The result is valid until the

@@ -24,7 +24,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
-#include "table/backfill.h"
 #include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
@@ -117,14 +116,6 @@ definition_change_add(const LakeRelation *relation, const TableEvolution *evolut
 		layout_check_sort_order(relation->relid, head);
 }
 
-static const LakeSchema *
-snapshot_schema(const LakeRelation *relation, int64 snapshot_id)
-{
-	const LakeSelector selector = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
-
-	return relation_resolve(relation, &selector).schema;
-}
-
 /* Returns the field of a column in the table's current schema, or NULL. */
 static const LakeField *
 find_column_field(const LakeRelation *relation, const LakeTable *table, Form_pg_attribute column)
@@ -145,8 +136,7 @@ find_column_field(const LakeRelation *relation, const LakeTable *table, Form_pg_
 void
 history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool enforce_not_null)
 {
-	const LakeSchema *old = snapshot_schema(relation, snapshot_id);
-	const Backfills *backfills = backfills_load(lake_current_arena(), relation->table);
+	const LakeSchema *old = relation_snapshot_schema(relation, snapshot_id);
 	Relation	rel = table_open(relation->relid, AccessShareLock);
 
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
@@ -154,14 +144,14 @@ history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool 
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
 		const LakeField *field;
 
-		if (column->attisdropped || !column->attnotnull)
+		if (column->attisdropped ||
+			(!column->attnotnull && column->attgenerated != ATTRIBUTE_GENERATED_STORED))
 			continue;
 		field = find_column_field(relation, relation->table, column);
 		if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID ||
-			field->initial_default != NULL || backfills_contain(backfills, field->id) ||
-			lake_schema_find_id(old, field->id) != NULL)
+			field->initial_default != NULL || lake_schema_find_id(old, field->id) != NULL)
 			continue;
-		if (enforce_not_null)
+		if (enforce_not_null && column->attnotnull)
 			ereport(ERROR,
 					errcode(ERRCODE_NOT_NULL_VIOLATION),
 					errmsg("column \"%s\" of foreign table \"%s\" would contain null values",
@@ -177,27 +167,20 @@ history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool 
 	table_close(rel, NoLock);
 }
 
-/*
- * Raises an error if a cherry-pick has given main a null in a field.  Returns false if the
- * rows have yet to be given the default that the field was added with.
- */
-static bool
+/* Raises an error if a cherry-pick has given main a null in a field. */
+static void
 check_picked_nulls(const LakeRelation *relation, int64 snapshot_id, const LakeField *field)
 {
 	const LakeRelation *head = pending_find(relation)->relation;
 	const LakeSnapshot *before = relation->table->current_snapshot;
-	LakeArena  *arena = lake_current_arena();
-	LakeField	copy = *field;
+	LakeArena  *arena;
 
-	if (backfills_apply(backfills_load(arena, head->table),
-						table_find_snapshot(arena, head->table, head->store, snapshot_id), &copy))
-		return false;
-	if (lake_schema_guarantees(snapshot_schema(head, snapshot_id), field))
-		return true;
+	if (lake_schema_guarantees(relation_snapshot_schema(head, snapshot_id), field))
+		return;
 	/* A snapshot that was changed in place cannot be compared with itself. */
 	if (before != NULL && before->id == head->table->current_snapshot->id)
 		before = NULL;
-	arena = lake_arena_create(arena, "lake null check");
+	arena = lake_arena_create(lake_current_arena(), "lake null check");
 	if (table_has_new_rows(arena, head->table, head->store, before,
 						   predicate_normalize(arena,
 											   predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0))))
@@ -208,7 +191,6 @@ check_picked_nulls(const LakeRelation *relation, int64 snapshot_id, const LakeFi
 				errdetail("The rows were written before the column became NOT NULL."),
 				errhint("Drop the NOT NULL constraint first, and fill the column with UPDATE afterwards."));
 	lake_arena_destroy(arena);
-	return true;
 }
 
 /*
@@ -233,7 +215,7 @@ check_columns(const LakeRelation *relation, const HistoryChange *change)
 			continue;
 		field = find_column_field(relation, table, column);
 		if (is_picked && field != NULL && !field->required)
-			(void) check_picked_nulls(relation, change->snapshot_id, field);
+			check_picked_nulls(relation, change->snapshot_id, field);
 		if (!is_restored)
 			continue;
 		if (field == NULL || !typemap_is_readable(field->type, column->atttypid, column->atttypmod))
@@ -264,7 +246,7 @@ static void
 admit_snapshot(const LakeRelation *relation, const HistoryChange *change)
 {
 	const LakeRelation *head = pending_find(relation)->relation;
-	const LakeSchema *old = snapshot_schema(head, change->snapshot_id);
+	const LakeSchema *old = relation_snapshot_schema(head, change->snapshot_id);
 	LakeSchema *schema = lake_schema_copy(lake_current_arena(), head->table->schema);
 	TableEvolution evolution = {0};
 
@@ -274,9 +256,11 @@ admit_snapshot(const LakeRelation *relation, const HistoryChange *change)
 
 		if (!field->required || lake_schema_guarantees(old, field))
 			continue;
-		if (change->kind == HISTORY_CHERRYPICK &&
-			check_picked_nulls(relation, change->snapshot_id, field))
+		if (change->kind == HISTORY_CHERRYPICK)
+		{
+			check_picked_nulls(relation, change->snapshot_id, field);
 			continue;
+		}
 		ereport(NOTICE,
 				errmsg("lake column \"%s\" is no longer required", name_from_lake(field->name)),
 				errdetail("The restored rows may contain null values."));

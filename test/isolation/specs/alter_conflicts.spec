@@ -73,5 +73,5 @@ permutation s1_branch s2_fill s1_commit
 permutation s2_delete s1_revert s2_fill s1_commit
 permutation s1_insert s2_fill s1_commit
 
-# Filling the rows of a cherry-pick does not conflict with new rows.
+# A cherry-pick of rows that lack the column does not conflict with new rows.
 permutation s2_branch s2_two s2_default s1_pick s2_insert s1_commit s1_read

@@ -187,7 +187,6 @@ begin_step(LakeScan *scan)
 	old_context = MemoryContextSwitchTo(changes->step_context);
 	before = find_snapshot(relation, part->before_id);
 	after = find_snapshot(relation, part->after_id);
-	binding_compare_snapshots(relation, before, after);
 	memset(matching, 0, sizeof *matching);
 	matching->relation = relation;
 	matching->context = changes->step_context;

@@ -2,7 +2,7 @@
  * lake.revert_snapshot(), which undoes a range of commits and keeps all later ones.
  *
  * This file checks the arguments and reports the outcome.  table/revert_path.c
- * checks the history, and executor/modify/revert_rows.c changes the rows.
+ * checks the history, and revert_rows.c changes the rows.
  */
 #include "postgres.h"
 
@@ -327,10 +327,7 @@ revert(const RevertRequest *request)
 	else if (result.skipped + result.returned == 0)
 		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
 	if (result.restored > 0)
-	{
-		restore_generated_columns(relation, relation->branch);
 		restore_check_constraints(relation, relation->branch);
-	}
 	return result;
 }
 

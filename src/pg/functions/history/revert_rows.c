@@ -26,7 +26,6 @@
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/row_counts.h"
 #include "pg/util/runtime_pg.h"
-#include "table/backfill.h"
 
 typedef struct Revert
 {
@@ -36,7 +35,6 @@ typedef struct Revert
 	const RowSetSource *source;
 	RowColumns	columns;
 	bool		keeps_ids;		/* restore _row_id? */
-	bool		allows_unknown; /* read unknown backfilled values as NULL? */
 	RowSet	   *removals;		/* rows of the current version */
 	RowSet	   *restorations;	/* rows of older versions */
 } Revert;
@@ -334,17 +332,14 @@ copy_as_optional(const LakeField *fields, int count)
 	return copies;
 }
 
-/* The files to read are those of snapshot, of parent (which may be NULL), or newer. */
 static void
-begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot,
-	const LakeSnapshot *parent)
+begin_revert(Revert *revert, PendingTable *table)
 {
 	const LakeRelation *relation = table->relation;
 	const LakeSchema *schema = pending_row_schema(table);
 
 	/* Old files may predate a required field; see check_not_null(). */
 	LakeField  *fields = copy_as_optional(schema->fields, schema->field_count);
-	const Backfills *backfills = backfills_load(lake_current_arena(), relation->table);
 
 	revert->arena = lake_current_arena();
 	revert->relation = relation;
@@ -354,19 +349,7 @@ begin_revert(Revert *revert, PendingTable *table, const LakeSnapshot *snapshot,
 	revert->columns.has_lineage = table->write->row_lineage;
 	revert->columns.fields = palloc((schema->field_count + 1) * sizeof *revert->columns.fields);
 	for (int i = 0; i < schema->field_count; i++)
-	{
-		if (!backfills_apply(backfills, parent, &fields[i]))
-			(void) backfills_apply(backfills, snapshot, &fields[i]);
-		fields[i].has_unknown_default &= !revert->allows_unknown;
 		revert->columns.fields[i] = &fields[i];
-	}
-}
-
-static const LakeSnapshot *
-find_snapshot(const PendingTable *table, int64 id)
-{
-	return id == -1 ? NULL : table_find_snapshot(lake_current_arena(), table->relation->table,
-		table->relation->store, id);
 }
 
 RevertResult
@@ -376,15 +359,15 @@ revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake revert",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	const PathCommit *start = &path->commits[path->range.first];
-	const LakeSnapshot *end = find_snapshot(table, path->commits[path->range.last].info.id);
+	const LakeSnapshot *end = table_find_snapshot(lake_current_arena(), table->relation->table,
+												  table->relation->store,
+												  path->commits[path->range.last].info.id);
 	Revert		revert = {0};
 	SnapshotFiles result_files = {table->relation, end};
 	RowOrigins	origins;
 	RevertResult result;
 
-	begin_revert(&revert, table, find_snapshot(table, start->info.id),
-		find_snapshot(table, start->base_id));
+	begin_revert(&revert, table);
 	origins = row_origins_trace(revert.source, &revert.columns, path, first, &revert.current);
 	/* This only checks that the range's result lists none of its files twice. */
 	snapshot_files_load(&result_files, origins.written);
@@ -399,29 +382,4 @@ revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first
 	}
 	MemoryContextDelete(context);
 	return result;
-}
-
-void
-revert_rewrite_files(PendingTable *table, const LakeSnapshot *snapshot,
-					 const ChangePlan *changes, bool allows_unknown)
-{
-	Revert		revert = {.allows_unknown = allows_unknown};
-	bool		only_copies = pending_only_copies(table);
-
-	begin_revert(&revert, table, snapshot, NULL);
-	snapshot_files_load(&revert.current, NULL);
-	revert.restorations = row_set_create(revert.source);
-	pending_add_read(table, PENDING_DELETE, predicate_constant(revert.arena, false));
-	for (int i = changes->file_count - changes->added_count; i < changes->file_count; i++)
-	{
-		ChangedFile current = {.task = bytes_map_find(&revert.current.tasks,
-			row_set_key(changes->files[i].task))};
-
-		(void) pending_delete_file(table, current.task);
-		row_set_add_changed(revert.restorations, &current);
-	}
-	revert.keeps_ids = has_row_ids(&revert, revert.restorations);
-	restore_rows(&revert, table);
-	if (only_copies)
-		pending_mark_copies(table);
 }

@@ -41,17 +41,4 @@ extern RevertResult revert_rows(PendingTable *table, const RevertPath *path,
 								const ChangePlan *first,
 								RevertConflictAction action);
 
-/*
- * Copies the live rows of the added files of changes to new files, which thereby
- * get the values of fields that were backfilled after snapshot.  The files must be
- * in the version of table, which has been begun with PENDING_DELETE.  An unknown
- * value is NULL if allows_unknown, and otherwise raises 0A000.  Allocates in the
- * current memory context.
- *
- * This transaction must have put the files on the branch.  Concurrent commits then
- * cannot affect their rows, so they are not conflicts of the copy.
- */
-extern void revert_rewrite_files(PendingTable *table, const LakeSnapshot *snapshot,
-								 const ChangePlan *changes, bool allows_unknown);
-
 #endif							/* LAKE_REVERT_ROWS_H */

@@ -19,7 +19,6 @@
 #include "pg/functions/history/row_origin.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
-#include "table/backfill.h"
 #include "table/copied_rows.h"
 #include "table/duplicate_files.h"
 
@@ -29,7 +28,6 @@ typedef struct Tracker
 	const RowSetSource *source;
 	const RowColumns *columns;
 	const RevertPath *path;
-	const Backfills *backfills;
 	RowSet	   *own;			/* our rows after the latest commit */
 	RowSet	   *twins;
 	bool	   *has_revived;	/* by commit: did it bring back our rows? */
@@ -337,6 +335,27 @@ is_touched(const Tracker *tracker, const Step *step)
 	return false;
 }
 
+/*
+ * Chooses the columns that a copy shares with its original.  ADD COLUMN copies all rows to
+ * fill the column, so a commit that only copies is not compared in columns that are newer
+ * than its base.  In any other commit, a value in such a column may come from an UPDATE.
+ */
+static void
+choose_values(const Tracker *tracker, Step *step, const LakeSnapshot *base)
+{
+	const RowColumns *columns = tracker->columns;
+	const LakeSchema *old = base == NULL || step->copied.count != COPIED_ALL ? NULL :
+		relation_snapshot_schema(tracker->source->relation, base->id);
+
+	step->values = palloc((columns->count + 1) * sizeof *step->values);
+	for (int i = 0; i < columns->count; i++)
+	{
+		if (old == NULL || lake_schema_find_id(old, columns->fields[i]->id) != NULL)
+			step->values[step->value_count++] = columns->fields[i];
+	}
+	step->values[step->value_count] = columns->has_lineage ? columns->fields[columns->count] : NULL;
+}
+
 /* base is the snapshot that the commit changed, or NULL. */
 static void
 begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
@@ -362,17 +381,7 @@ begin_step(Tracker *tracker, Step *step, const LakeSnapshot *base)
 	row_set_move(tracker->twins, step->rows[REMOVED_OTHER], step->rows[REMOVED_TWIN]);
 	row_set_move(step->rows[REMOVED_OTHER], step->rows[REMOVED_OWN], NULL);
 	row_set_move(step->rows[REMOVED_OTHER], step->rows[REMOVED_TWIN], NULL);
-
-	/* Do not compare columns that this commit or a later one backfills. */
-	step->values = palloc((columns->count + 1) * sizeof *step->values);
-	for (int i = 0; i < columns->count; i++)
-	{
-		LakeField	field = *columns->fields[i];
-
-		if (!backfills_apply(tracker->backfills, base, &field) || !field.has_unknown_default)
-			step->values[step->value_count++] = columns->fields[i];
-	}
-	step->values[step->value_count] = columns->has_lineage ? columns->fields[columns->count] : NULL;
+	choose_values(tracker, step, base);
 }
 
 /* Records the rows that remain unexplained as inserted and deleted. */
@@ -571,7 +580,6 @@ row_origins_trace(const RowSetSource *source, const RowColumns *columns, const R
 {
 	Tracker		tracker = {
 		.context = CurrentMemoryContext, .source = source, .columns = columns, .path = path,
-		.backfills = backfills_load(lake_current_arena(), source->relation->table),
 		.own = row_set_create(source), .twins = row_set_create(source),
 		.has_revived = palloc0(path->count * sizeof(bool)),
 		.result = {
