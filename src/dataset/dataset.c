@@ -290,6 +290,7 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	dataset->snapshot.id = strtoll(hash + 1, NULL, 10);
 	dataset->snapshot.parent_id = dataset->snapshot.total_records = -1;
 	read_file_list(arena, dataset, handle->metadata);
+	table->source_file = dataset->tasks[0].path;
 
 	inference = sample_files(arena, store, dataset);
 	dataset->schema.fields = inference.row.fields;
@@ -303,17 +304,4 @@ dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	lake_schema_index(arena, &dataset->schema);
 	lake_arena_destroy(scratch);
 	return table;
-}
-
-void
-dataset_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-					 const LakeSnapshot *snapshot)
-{
-	FileList	list = choose_sample(arena, (const Dataset *) table);
-	const char **locations = lake_alloc_array(arena, (size_t) list.count, sizeof *locations);
-
-	(void) snapshot;
-	for (int i = 0; i < list.count; i++)
-		locations[i] = list.files[i].location;
-	lake_files_check_access(store, arena, locations, (size_t) list.count);
 }

@@ -31,8 +31,4 @@ extern bool dataset_locate(LakeArena *arena, ObjectStore *store, const char *loc
  */
 extern LakeTable *dataset_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
 
-/* TableFormat.check_access: checks the files from which the schema was inferred. */
-extern void dataset_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-								 const LakeSnapshot *snapshot);
-
 #endif							/* LAKE_DATASET_H */

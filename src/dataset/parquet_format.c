@@ -157,7 +157,6 @@ const TableFormat parquet_format = {
 	.cleanup = &cleanup_read_only,
 	.properties = &property_ops,
 	.open = dataset_open,
-	.check_access = dataset_check_access,
 	.resolve = resolve,
 	.plan = plan_scan,
 	.estimate = format_estimate_nothing,

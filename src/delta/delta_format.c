@@ -76,7 +76,6 @@ const TableFormat delta_format = {
 	.cleanup = &delta_cleanup_ops,
 	.properties = &property_ops,
 	.open = delta_open,
-	.check_access = delta_check_access,
 	.resolve = delta_resolve,
 	.plan = delta_plan,
 	.plan_with_bounds = delta_plan_with_bounds,

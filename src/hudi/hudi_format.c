@@ -225,7 +225,6 @@ const TableFormat hudi_format = {
 	.cleanup = &cleanup_read_only,
 	.properties = &property_ops,
 	.open = hudi_open,
-	.check_access = hudi_check_access,
 	.resolve = resolve,
 	.plan = hudi_plan,
 	.estimate = hudi_estimate,

@@ -409,19 +409,6 @@ count_rows(const TaskMerger *merger, LakeArena *arena, ObjectStore *store)
 	return merge->position;
 }
 
-static void
-check_ahead(const TaskMerger *merger, LakeArena *arena, ObjectStore *store)
-{
-	const HudiSlice *slice = &((const SliceMerger *) merger)->slice;
-
-	if (slice->base != NULL)
-		lake_file_check_ahead(store, arena, hudi_slice_location(arena, slice, slice->base),
-			slice->base->size);
-	for (int i = 0; i < slice->log_count; i++)
-		lake_file_check_ahead(store, arena, hudi_slice_location(arena, slice, slice->logs[i]),
-			slice->logs[i]->size);
-}
-
 const TaskMerger *
 hudi_merger_create(LakeArena *arena, const HudiSlice *slice, const NameMapping *mapping)
 {
@@ -432,6 +419,6 @@ hudi_merger_create(LakeArena *arena, const HudiSlice *slice, const NameMapping *
 			"Compact the table, or set the option \"read_optimized\".",
 						"merging Hudi log files with %s is not supported",
 							slice->table->config->custom_merge);
-	*merger = (SliceMerger) {{open_parts, count_rows, check_ahead}, *slice, mapping};
+	*merger = (SliceMerger) {{open_parts, count_rows}, *slice, mapping};
 	return &merger->base;
 }

@@ -226,12 +226,10 @@ hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	lake_arena_destroy(scan.arena);
 }
 
-/* Row counts from the archive are not shown, because hudi_check_access() does not cover it. */
 static void
 list_file(const SliceScan *scan, const HudiFile *file, FileListing *listing)
 {
-	bool		has_rows = !file->is_log && file->recorded_at != HUDI_NEVER &&
-		hudi_timeline_find(scan->table->timeline, file->instant) != NULL;
+	bool		has_rows = !file->is_log && file->recorded_at != HUDI_NEVER;
 	FileEntry	entry = file_entry_create(CONTENT_DATA,
 										  hudi_slice_location(scan->arena, &scan->slice, file),
 										  has_rows ? file->rows : -1, file->size);

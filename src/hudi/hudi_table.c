@@ -476,6 +476,7 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	base->location = lake_strndup(arena, handle->location,
 								  (size_t) (strrchr(handle->location, '#') - handle->location));
 	parse_handle(arena, table, handle->metadata);
+	base->source_file = location_join(arena, base->location, ".hoodie/hoodie.properties");
 	base->format_version = table->config->version;
 	table->snapshots = lake_alloc_array(arena, (size_t) table->timeline->commit_count,
 										sizeof *table->snapshots);
@@ -492,15 +493,4 @@ hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	create_spec(table);
 	lake_arena_destroy(loader.scratch);
 	return base;
-}
-
-void
-hudi_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				  const LakeSnapshot *snapshot)
-{
-	const HudiTable *hudi = (const HudiTable *) table;
-
-	(void) snapshot;
-	lake_files_check_access(store, arena, commit_locations(arena, hudi, hudi->timeline),
-							(size_t) hudi->timeline->commit_count);
 }

@@ -50,8 +50,4 @@ extern bool hudi_locate(LakeArena *arena, ObjectStore *store, const char *locati
  */
 extern LakeTable *hudi_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
 
-/* Implements TableFormat.check_access.  Any commit can describe a snapshot's files. */
-extern void hudi_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-							  const LakeSnapshot *snapshot);
-
 #endif							/* LAKE_HUDI_TABLE_H */

@@ -18,7 +18,7 @@
 
 struct UncommittedFiles;
 
-/* The maximum number of bytes that open_start fetches */
+/* How many bytes of a file of unknown size are fetched when it is opened */
 #define LAKE_OPEN_AHEAD_SIZE ((size_t) 256 << 10)
 
 /* Implementations embed this and the two file structs as their first member. */
@@ -36,6 +36,10 @@ typedef struct StoreBackend
 	 * hits always need a stat, which then serves as the access check.
 	 */
 	const char *cache_scope;
+
+	/* The state of cache_access.c */
+	int64_t		checked_statement;
+	const char *deferred_path;
 
 	/* A static hint for errors about missing files, or NULL */
 	const char *missing_hint;
@@ -125,17 +129,6 @@ typedef struct StoreError
 	char		message[8192];
 } StoreError;
 
-/*
- * How recent an access to a file must be to authorize the use of a cache.  The host
- * may count all queries of a procedure as one statement, but each has its own store.
- */
-typedef enum AccessPeriod
-{
-	ACCESS_IN_STATEMENT,		/* during the current statement */
-	ACCESS_IN_SCAN				/* during the current statement, and after
-								 * this store connected to the bucket */
-} AccessPeriod;
-
 typedef enum PutResult
 {
 	PUT_OK,						/* stored and durable */
@@ -174,12 +167,14 @@ typedef struct ObjectStoreOps
 						 const char *path, int64_t size);
 
 	/*
-	 * Optional: start opening a file of unknown size in the background, and
-	 * return a handle or NULL.  Resetting arena cancels the request.
-	 * open_wait can be called repeatedly.  It returns the file in its own
-	 * arena, or NULL if open must decide, and throws the request's error.
+	 * Optional: start opening a file of unknown size in the background,
+	 * fetching its first len (at least 1) bytes, and return a handle or NULL.
+	 * Resetting arena cancels the request.  open_wait can be called
+	 * repeatedly.  It returns the file in its own arena, or NULL if open must
+	 * decide, and throws the request's error.
 	 */
-	void	   *(*open_start) (StoreBackend *backend, LakeArena *arena, const char *path);
+	void	   *(*open_start) (StoreBackend *backend, LakeArena *arena, const char *path,
+							   size_t len);
 	InputFile  *(*open_wait) (void *opening, LakeArena *arena);
 
 	/* Fill one range.  Ranges are never empty and lie within their file. */
@@ -198,26 +193,8 @@ typedef struct ObjectStoreOps
 	/* Optional: advance background reads, without blocking or throwing. */
 	void		(*poll) (void);
 
-	/*
-	 * Optional: can a range probably be read from a cache?  If so, this
-	 * starts the access check that the read will need.
-	 */
+	/* Optional: can a range probably be read from a cache? */
 	bool		(*is_cached) (const ReadRange *range);
-
-	/*
-	 * Optional: called before cached contents of a file are used without a
-	 * stat.  Throws if the credentials have lost access, and returns false if
-	 * the file is absent.  No request is needed if the file has been accessed
-	 * within the period.  See also ObjectStore.defers_checks.
-	 */
-	bool		(*revalidate) (StoreBackend *backend, LakeArena *arena, const char *path,
-							   AccessPeriod period);
-
-	/* Optional: announce a revalidate call, so that several can overlap. */
-	void		(*revalidate_ahead) (StoreBackend *backend, const char *path);
-
-	/* Optional: see lake_store_check_deferred(). */
-	void		(*check_deferred) (StoreBackend *backend);
 
 	/* Fill status, or return false if the file is absent. */
 	bool		(*stat) (StoreBackend *backend, LakeArena *arena,

@@ -7,12 +7,13 @@
 #include <string.h>
 
 #include "base/cache.h"
+#include "io/cache_access.h"
 #include "io/file.h"
 #include "io/prefetch.h"
 #include "io/uncommitted_files.h"
 
-/* How many requests probe_files() has in progress */
-#define CHECKS_AHEAD 64
+/* How many requests lake_files_find_missing() has in progress */
+#define PROBES_AHEAD 64
 
 typedef struct ResolvedFile
 {
@@ -86,6 +87,8 @@ find_file(ObjectStore *store, LakeArena *arena, const char *location,
 		file->backend = backend;
 		file->location = lake_strdup(arena, location);
 		file->is_immutable = !needs_stat(&resolved);
+		if (size == LAKE_SIZE_UNKNOWN && !resolved.is_uncommitted)
+			cache_access_note_read(backend, resolved.candidates.paths[i]);
 
 		/* A file of unknown size has already been requested. */
 		if (file->is_immutable && size > 0 && store->wrap_immutable != NULL)
@@ -108,15 +111,6 @@ lake_file_open_ahead(ObjectStore *store, LakeArena *arena, const char *location,
 }
 
 void
-lake_file_check_ahead(ObjectStore *store, LakeArena *arena, const char *location, int64_t size)
-{
-	InputFile  *file = lake_file_open_ahead(store, arena, location, size);
-
-	if (file != NULL && file->backend->ops->is_cached != NULL)
-		(void) file->backend->ops->is_cached(&(ReadRange) {file, file->size - 1, 1, NULL});
-}
-
-void
 lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const char *location)
 {
 	ResolvedFile resolved;
@@ -126,7 +120,8 @@ lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const char *location)
 		return;
 	resolved = resolve_file(store, arena, location);
 	if (!resolved.is_uncommitted)
-		prefetch_start_open(resolved.backend, arena, resolved.candidates.paths[0]);
+		prefetch_start_open(resolved.backend, arena, resolved.candidates.paths[0],
+							LAKE_OPEN_AHEAD_SIZE);
 }
 
 InputFile *
@@ -164,9 +159,11 @@ stat_file(const ResolvedFile *file, LakeArena *arena, LakeFileStatus *status)
 {
 	for (int i = 0; i < file->candidates.count; i++)
 	{
-		if (file->backend->ops->stat(file->backend, arena,
-									 file->candidates.paths[i], status))
-			return true;
+		if (!file->backend->ops->stat(file->backend, arena, file->candidates.paths[i], status))
+			continue;
+		if (!file->is_uncommitted)
+			cache_access_note_read(file->backend, file->candidates.paths[i]);
+		return true;
 	}
 	return false;
 }
@@ -186,6 +183,34 @@ lake_file_stat(ObjectStore *store, LakeArena *arena, const char *location,
 {
 	if (!lake_file_find_status(store, arena, location, status))
 		throw_missing(store, arena, location, what);
+}
+
+const char *
+lake_files_find_missing(ObjectStore *store, LakeArena *arena, const char *const *locations,
+						size_t count)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "lake file probes");
+	LakeArena  *probes[PROBES_AHEAD];
+	const char *missing = NULL;
+
+	for (size_t done = 0, started = 0; done < count && missing == NULL; done++)
+	{
+		lake_check_interrupts();
+		for (; started < count && started < done + PROBES_AHEAD; started++)
+		{
+			LakeArena  *probe = lake_arena_create(scratch, "lake file probe");
+			ResolvedFile file = resolve_file(store, probe, locations[started]);
+
+			probes[started % PROBES_AHEAD] = probe;
+			if (!file.is_uncommitted)
+				prefetch_start_open(file.backend, probe, file.candidates.paths[0], 1);
+		}
+		if (lake_file_find(store, probes[done % PROBES_AHEAD], locations[done]) == NULL)
+			missing = locations[done];
+		lake_arena_destroy(probes[done % PROBES_AHEAD]);
+	}
+	lake_arena_destroy(scratch);
+	return missing;
 }
 
 /* ---- caching ---- */
@@ -262,101 +287,31 @@ lake_file_cache_peek(ObjectStore *store, LakeArena *holder, const char *location
 {
 	ResolvedFile file = resolve_file(store, holder, location);
 	LakeFileStatus key;
-	void	   *value;
 
 	if (store->cache == NULL || needs_stat(&file))
 		return NULL;
 	lake_file_cache_key(store, holder, location, what, &key);
-	value = cache_find(store->cache, holder, what, key.path, key.version);
-	if (value != NULL && file.backend->ops->revalidate_ahead != NULL)
-		file.backend->ops->revalidate_ahead(file.backend, file.candidates.paths[0]);
-	return value;
+	return cache_find(store->cache, holder, what, key.path, key.version);
 }
 
-/* Throws if the credentials cannot read a remote file, and returns false if it is absent. */
-static bool
-probe_file(const ResolvedFile *file, LakeArena *arena, AccessPeriod period)
-{
-	for (int i = 0; i < file->candidates.count; i++)
-	{
-		if (file->backend->ops->revalidate(file->backend, arena, file->candidates.paths[i], period))
-			return true;
-	}
-	return false;
-}
-
-static void
-revalidate(ObjectStore *store, LakeArena *arena, const char *location, const char *what,
-		   AccessPeriod period)
+void
+lake_file_check_access(ObjectStore *store, LakeArena *arena, const char *location,
+					   const char *what)
 {
 	ResolvedFile file = resolve_file(store, arena, location);
 
-	if (!needs_stat(&file) && file.backend->ops->revalidate != NULL &&
-		!probe_file(&file, arena, period))
-		throw_missing(store, arena, location, what);
-}
-
-void
-lake_file_revalidate(ObjectStore *store, LakeArena *arena, const char *location, const char *what)
-{
-	revalidate(store, arena, location, what, ACCESS_IN_SCAN);
-}
-
-/* Probes files with overlapping requests.  If must_exist, returns the first absent one. */
-static const char *
-probe_files(ObjectStore *store, LakeArena *arena, const char *const *locations, size_t count,
-			bool must_exist)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "lake access check");
-	const char *missing = NULL;
-
-	for (size_t done = 0, started = 0; done < count && missing == NULL; done++)
+	for (int i = 0; i < file.candidates.count; i++)
 	{
-		ResolvedFile file;
-		bool		is_confirmed;
-
-		lake_check_interrupts();
-		for (; started < count && started < done + CHECKS_AHEAD; started++)
-		{
-			file = resolve_file(store, scratch, locations[started]);
-			if (!file.is_uncommitted && file.backend->ops->revalidate_ahead != NULL)
-				file.backend->ops->revalidate_ahead(file.backend, file.candidates.paths[0]);
-		}
-		file = resolve_file(store, scratch, locations[done]);
-		is_confirmed = !file.is_uncommitted && file.backend->ops->revalidate != NULL &&
-			probe_file(&file, scratch, ACCESS_IN_SCAN) && !store->defers_checks;
-		if (must_exist && !is_confirmed && lake_file_find(store, scratch, locations[done]) == NULL)
-			missing = locations[done];
-		lake_arena_reset(scratch);
+		if (cache_access_check(file.backend, file.candidates.paths[i]))
+			return;
 	}
-	lake_arena_destroy(scratch);
-	return missing;
-}
-
-void
-lake_files_check_access(ObjectStore *store, LakeArena *arena, const char *const *locations,
-						size_t count)
-{
-	(void) probe_files(store, arena, locations, count, false);
-}
-
-const char *
-lake_files_find_missing(ObjectStore *store, LakeArena *arena, const char *const *locations,
-						size_t count)
-{
-	return probe_files(store, arena, locations, count, true);
+	if (what != NULL)
+		throw_missing(store, arena, location, what);
 }
 
 void *
 lake_file_cache_lookup(ObjectStore *store, LakeArena *holder, const char *location,
 					   const char *what, LakeFileStatus *key)
-{
-	return lake_file_cache_lookup_within(store, holder, location, what, ACCESS_IN_SCAN, key);
-}
-
-void *
-lake_file_cache_lookup_within(ObjectStore *store, LakeArena *holder, const char *location,
-							  const char *what, AccessPeriod period, LakeFileStatus *key)
 {
 	void	   *value;
 
@@ -368,7 +323,7 @@ lake_file_cache_lookup_within(ObjectStore *store, LakeArena *holder, const char 
 
 	/* A key that has a version comes from a stat, which has checked access. */
 	if (value != NULL && key->version == 0)
-		revalidate(store, holder, location, what, period);
+		lake_file_check_access(store, holder, location, what);
 	store->counters.cache_hits += value != NULL;
 	return value;
 }

@@ -39,13 +39,6 @@ extern void lake_file_find_ahead(ObjectStore *store, LakeArena *arena, const cha
 extern InputFile *lake_file_open_ahead(ObjectStore *store, LakeArena *arena,
 									   const char *location, int64_t size);
 
-/*
- * Announces that a file will be read.  If its end is in the disk cache, this starts
- * the access check.  arena is for temporary memory.
- */
-extern void lake_file_check_ahead(ObjectStore *store, LakeArena *arena, const char *location,
-								  int64_t size);
-
 /* Gets a file's status, in arena.  Returns false if it does not exist. */
 extern bool lake_file_find_status(ObjectStore *store, LakeArena *arena,
 								  const char *location, LakeFileStatus *status);
@@ -101,18 +94,13 @@ extern void *lake_file_cache_peek(ObjectStore *store, LakeArena *holder,
 								  const char *location, const char *what);
 
 /*
- * Throws if the store's credentials can no longer read a file.  Call this before
- * using a value that was cached under a key without a version.
+ * Calls cache_access_check() for a file.  If that finds it absent, throws MISSING
+ * unless what is NULL.  Only values that are cached under a key without a version
+ * need this, and lake_file_cache_lookup() does it by itself.  arena is for temporary
+ * memory.
  */
-extern void lake_file_revalidate(ObjectStore *store, LakeArena *arena,
-								 const char *location, const char *what);
-
-/*
- * Throws if the store's credentials can no longer read one of count remote files.
- * The requests overlap.  Absent, uncommitted and local files are ignored.
- */
-extern void lake_files_check_access(ObjectStore *store, LakeArena *arena,
-									const char *const *locations, size_t count);
+extern void lake_file_check_access(ObjectStore *store, LakeArena *arena,
+								   const char *location, const char *what);
 
 /*
  * Returns the first of count locations whose file does not exist, or NULL.  The
@@ -130,11 +118,6 @@ extern const char *lake_files_find_missing(ObjectStore *store, LakeArena *arena,
 extern void *lake_file_cache_lookup(ObjectStore *store, LakeArena *holder,
 									const char *location, const char *what,
 									LakeFileStatus *key);
-
-/* Like lake_file_cache_lookup(), but checks access with period instead of ACCESS_IN_SCAN. */
-extern void *lake_file_cache_lookup_within(ObjectStore *store, LakeArena *holder,
-										   const char *location, const char *what,
-										   AccessPeriod period, LakeFileStatus *key);
 
 /*
  * Transfers entry, the arena of a complete value, to the store's cache and pin

@@ -157,7 +157,7 @@ prefetch_start(LakeArena *arena, const ReadRange *ranges, int count)
 }
 
 void
-prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path)
+prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path, size_t len)
 {
 	Prefetch   *prefetch;
 
@@ -165,7 +165,7 @@ prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path)
 		return;
 	prefetch = create_prefetch(arena);
 	prefetch->location = path;
-	prefetch->opening = backend->ops->open_start(backend, arena, path);
+	prefetch->opening = backend->ops->open_start(backend, arena, path, len);
 	link_prefetch(backend->store, prefetch);
 }
 

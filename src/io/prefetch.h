@@ -19,10 +19,12 @@
 extern void prefetch_start(LakeArena *arena, const ReadRange *ranges, int count);
 
 /*
- * Starts opening a file of unknown size, if its backend has open_start.  path
- * must stay valid until arena is reset, which drops the prefetch.
+ * Starts opening a file of unknown size and fetching its first len bytes, if its
+ * backend has open_start.  path must stay valid until arena is reset, which drops
+ * the prefetch.
  */
-extern void prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path);
+extern void prefetch_start_open(StoreBackend *backend, LakeArena *arena, const char *path,
+								size_t len);
 
 /* Like the backend's open, but use the result of prefetch_start_open() if any. */
 extern InputFile *prefetch_open(StoreBackend *backend, LakeArena *arena, const char *path,

@@ -125,16 +125,6 @@ lake_store_resolve(ObjectStore *store, LakeArena *arena, const char *location,
 						  candidates);
 }
 
-void
-lake_store_check_deferred(ObjectStore *store)
-{
-	for (StoreBackend *backend = store->backends; backend != NULL; backend = backend->next)
-	{
-		if (backend->ops->check_deferred != NULL)
-			backend->ops->check_deferred(backend);
-	}
-}
-
 bool
 lake_store_is_remote(ObjectStore *store, LakeArena *arena, const char *location)
 {

@@ -49,11 +49,13 @@ typedef struct ObjectStore
 	bool		durable;		/* must writes survive a system crash? */
 
 	/*
-	 * Use cached contents of remote files without checking access to each.
-	 * This is only for metadata that is not itself returned, such as what
-	 * decides which files a scan reads.  lake_store_check_deferred() must be
-	 * called before the statement returns anything.
+	 * Returns a nonzero number that identifies the host's current statement,
+	 * without throwing.  If it is NULL, caches are used without an access
+	 * check.
 	 */
+	int64_t		(*current_statement) (void);
+
+	/* Put off that check until cache_access_finish(); see cache_access.h. */
 	bool		defers_checks;
 	IoCounters	counters;
 } ObjectStore;
@@ -71,13 +73,6 @@ extern ObjectStore *object_store_create(LakeArena *arena,
 extern StoreBackend *lake_store_resolve(ObjectStore *store, LakeArena *arena,
 										const char *location,
 										PathCandidates *candidates);
-
-/*
- * Throws if the credentials have lost access to the first file that was used while
- * defers_checks was set.  It stands for the table's metadata as a whole, and is
- * checked only once.
- */
-extern void lake_store_check_deferred(ObjectStore *store);
 
 /* Is a location in an object store?  This does not check access. */
 extern bool lake_store_is_remote(ObjectStore *store, LakeArena *arena,

@@ -10,7 +10,6 @@
 #include "catalog/pg_foreign_table.h"
 #include "fmgr.h"
 
-#include "io/remote/remote_store.h"
 #include "pg/catalog/disk_cache.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
@@ -52,7 +51,6 @@ _PG_init(void)
 	injection_points_init();
 	metadata_cache_init();
 	disk_cache_init();
-	remote_store_set_statement_source(GetCurrentStatementStartTimestamp);
 	guc_define();
 	xact_init();
 	time_travel_init();

@@ -100,27 +100,11 @@ table_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	}
 }
 
-void
-table_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				   const LakeSnapshot *snapshot)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "lake access check");
-
-	if (table->inline_metadata == NULL)
-		lake_files_check_access(store, scratch, &table->metadata_location, 1);
-	if (table->format->check_access != NULL &&
-		lake_store_is_remote(store, scratch, table->location))
-		table->format->check_access(scratch, table, store, snapshot);
-	lake_arena_destroy(scratch);
-}
-
 static const LakeTable *
 find_cached(const TableFormat *format, LakeArena *holder, ObjectStore *store,
 			const char *location, LakeFileStatus *key)
 {
-	/* One statement opens a table several times, each with a new store. */
-	const LakeTable *table = lake_file_cache_lookup_within(store, holder, location, cache_kind,
-														   ACCESS_IN_STATEMENT, key);
+	const LakeTable *table = lake_file_cache_lookup(store, holder, location, cache_kind, key);
 
 	/* An entry cached under another location would report that location. */
 	return table != NULL && table->format == format &&

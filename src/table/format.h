@@ -178,15 +178,6 @@ typedef struct TableFormat
 	LakeBytes	(*metadata_text) (const LakeTable *table);
 
 	/*
-	 * Optional, for a format whose open reads files other than the handle's.
-	 * Throws unless the store can still read those that describe the
-	 * snapshot, or the table's current state if that is NULL.  See
-	 * table_check_access().
-	 */
-	void		(*check_access) (LakeArena *arena, const LakeTable *table,
-								 ObjectStore *store, const LakeSnapshot *snapshot);
-
-	/*
 	 * Resolves a selector.  The result points into table or arena.  If there
 	 * is no match, throws UNDEFINED, naming the nearest known snapshot, time
 	 * or ref.
@@ -390,6 +381,12 @@ struct LakeTable
 	LakeArena  *arena;			/* owns the table and its contents */
 	const char *metadata_location;
 	const char *inline_metadata;	/* copy of TableHandle.metadata */
+
+	/*
+	 * If opening inline metadata read other files, one of them, or else NULL.
+	 * It is what the access check reads when the table is found in a cache.
+	 */
+	const char *source_file;
 	const char *location;
 	const char *uuid;			/* may be NULL in format version 1 */
 	int			format_version;
@@ -451,13 +448,6 @@ extern const ScanPlan *table_plan_partitions(LakeArena *arena, const LakeTable *
  */
 extern void table_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 							 const LakeSnapshot *snapshot, FileListing *listing);
-
-/*
- * Throws unless the store can still read the remote files from which a cached table
- * was built.  Call this before returning their contents to a user.
- */
-extern void table_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-							   const LakeSnapshot *snapshot);
 
 /*
  * Returns the version with this metadata file if the store has it in its cache,

@@ -72,17 +72,12 @@ def measure_scans(server, proxy, q6, each):
         return (time.monotonic() - start) * 1000
 
     equal(server.run(q6 % "on_s3")[1], server.run(q6 % "on_disk")[1])
-    trusting = Server()
-    trusting.run("SET lakefdw.check_cached_files = off")
-    trusting.run(q6 % "on_s3")
-    slow, fast, warm, trusted, local = medians(lambda: wall(uncached_session(), "on_s3", LATENCY),
-                                               lambda: wall(uncached_session(), "on_s3", 0),
-                                               lambda: wall(server, "on_s3", LATENCY),
-                                               lambda: wall(trusting, "on_s3", LATENCY),
-                                               lambda: wall(server, "on_disk", LATENCY))
+    slow, fast, warm, local = medians(lambda: wall(uncached_session(), "on_s3", LATENCY),
+                                      lambda: wall(uncached_session(), "on_s3", 0),
+                                      lambda: wall(server, "on_s3", LATENCY),
+                                      lambda: wall(server, "on_disk", LATENCY))
     show("Q6 on S3, 20 ms, no cache", slow, "0 ms", fast, "<= 1.5x")
     show("Q6 on S3, 20 ms, warm cache", warm, "local", local, "<= 1.15x")
-    show("the same, one check per table", trusted, "local", local, "<= 1.15x")
     report("RssAnon peak, 16 columns on S3", peak_memory(Server(), each % "on_s3")[1], "MiB",
            "<= 256")
 

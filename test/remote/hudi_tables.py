@@ -36,13 +36,13 @@ class Hudi(harness.LakeTest):
         self.db.run("TABLE logs_only")
         self.assertLessEqual(len(self.s3.log), 4 + 2, [entry.request for entry in self.s3.log])
 
-        # No cache hides that access to a log file or an earlier commit was revoked.
-        commit = min(key for key in self.objects() if re.search(r"/cow/\.hoodie/.*\d\.commit$", key))
-        for pattern, sql in ((r"\.log\.", "TABLE event_time"),
-                             (commit.rsplit("/")[-1], "SELECT lake.snapshots('cow')")):
-            self.db.run(sql)
-            self.s3.inject("GET .*" + pattern, "status", status=403, times=None)
+        # No cache hides that access was revoked, even if the version is pinned.
+        for sql in "TABLE event_time", "SELECT lake.snapshots('cow')":
+            self.db.run(f"BEGIN ISOLATION LEVEL REPEATABLE READ; {sql}")
+            self.s3.inject("GET ", "status", status=403, times=None)
             self.assertFails(sql, "42501|28000")
+            self.s3.clear()
+            self.db.run("ROLLBACK")
 
 
 if __name__ == "__main__":

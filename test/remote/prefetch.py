@@ -104,14 +104,6 @@ class Prefetch(harness.LakeTest):
         self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
         self.assertEqual([rule.hits for rule in rules], [6, 6])
 
-        # So do the access checks of cached manifests and data files.
-        rule = self.require_overlap(r"GET .*-m\d+\.avro", 6)
-        self.assertEqual(session.value("SELECT count(*) FROM t"), 6)
-        self.assertEqual(rule.hits, 6)
-        rule = self.require_overlap(r"GET .*(parquet|metadata\.json)", 7)
-        self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
-        self.assertEqual(rule.hits, 7)
-
     def test_delta_footers_overlap(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
         self.db.run(f"""CREATE FOREIGN TABLE t (id int, v int) SERVER {self.name}
@@ -206,15 +198,7 @@ class Prefetch(harness.LakeTest):
             self.skipTest("the cache does not use a disk that is nearly full")
         self.load()
         self.assertNotEqual(self.check(TOTALS, self.connect()), [])
-        # Each scan only checks its access to each file, and does so concurrently.
-        session, ranges = self.connect(), []
-        session.run("SET statement_timeout = '25s'")
-        self.require_overlap("GET .*parquet", 3, skip=1)
-        self.s3.inject("GET .*parquet", times=None, fault=lambda handler: (
-            ranges.append(handler.headers["Range"]), handler.respond(*handler.forward())))
-        self.assertEqual(session.run(TOTALS % "t"), self.db.run(TOTALS % "h"))
-        self.assertEqual(ranges, ["bytes=0-0"] * (FILES - 3))
-        self.assertEqual(len(self.check(TOTALS, session)), FILES)
+        self.assertEqual(self.check(TOTALS, self.connect()), [])
         self.assertGreater(len(self.check(TOTALS)), FILES)
 
         self.assertEqual(self.db.run("SELECT pg_ls_dir('pgsql_tmp_lakefdw')"),

@@ -6,8 +6,6 @@ Servers: s3
 import json
 import pathlib
 import re
-import tarfile
-import tempfile
 import time
 import uuid
 
@@ -16,6 +14,12 @@ import s3_client
 from access import AccessTest, GOOD
 from rest_client import INSERT, KEYS, LOAD, SUM, WRONG_KEYS, RestTest
 from scripted_catalog import sign
+
+RESCANS = "SELECT (SELECT max(id) FROM t WHERE id = g % 5) FROM generate_series(1, 500) g"
+READS = [SUM, RESCANS, "SELECT count(*) FROM t", "SELECT min(id) FROM t", "EXPLAIN TABLE t", "ANALYZE t",
+         "SELECT lake.files('t')", "SELECT lake.schemas('t')"]
+# Credentials that are refused these requests can still list the table's files.
+READ_OBJECT = "GET (?!.*list-type)"
 
 
 class OtherOwner(AccessTest):
@@ -228,46 +232,49 @@ class Revocation(harness.LakeTest):
         self.db.run(sql)
         return [entry.request for entry in self.s3.log if re.search(pattern, entry.request)]
 
-    def check_each_file(self, pattern, queries, count):
-        """Revoke each of count files in turn, right after the session has used it."""
-        keys = [key for key in self.objects() if re.search(pattern, key)]
-        self.assertEqual(len(keys), count, keys)
-        for key in keys:
-            name = key.rsplit("/")[-1]
-            for sql in queries:
-                with self.subTest(file=name, sql=sql):
-                    self.s3.clear()
-                    self.db.run(f"ROLLBACK; BEGIN; {sql}; ROLLBACK")
-                    self.deny("GET [^?]*" + re.escape(name))
-                    self.assertFails(f"BEGIN; {sql}", "42501|28000", re.escape(name))
+    def check_refused(self, queries, pattern=""):
+        """Revoke access to the matching requests, right after each query has succeeded."""
+        for sql in queries:
+            with self.subTest(sql):
+                self.s3.clear()
+                self.db.run(f"ROLLBACK; BEGIN; {sql}; ROLLBACK")
+                self.deny(pattern)
+                self.assertFails(f"BEGIN; {sql}", "42501|28000")
         self.db.run("ROLLBACK")
         self.s3.clear()
 
-    def test_one_check_per_file(self):
-        self.warm_up()
-        self.assertEqual(len(self.requests(SUM)), 3)  # the metadata file and two data files
-        self.assertEqual(len(self.requests("SELECT v FROM t WHERE id = 3")), 2)
-        self.assertEqual(len(self.requests("SELECT v FROM t WHERE id = 4")), 1)
-        rescans = "SELECT (SELECT max(id) FROM t WHERE id = g % 5) FROM generate_series(1, 500) g"
-        self.assertEqual(len(self.requests(rescans)), 3)
-
     def test_one_check_per_table(self):
         self.warm_up()
-        self.db.run("SET lakefdw.check_cached_files = off")
-        self.assertEqual(len(self.requests(SUM)), 1)
-        self.deny("")
-        for sql in (SUM, "SELECT count(*) FROM t", "SELECT min(id) FROM t",
-                    "SELECT (SELECT max(id) FROM t WHERE id = g % 5) FROM generate_series(1, 500) g"):
-            self.assertFails(sql, "42501|28000")
-        self.assertFails("SET ROLE pg_monitor; SET lakefdw.check_cached_files = off", "42501")
+        for sql in (SUM, "SELECT v FROM t WHERE id = 3", "SELECT v FROM t WHERE id = 4",
+                    "SELECT count(*) FROM t", "SELECT lake.files('t')", "TABLE t UNION TABLE t",
+                    RESCANS, f"DO $$BEGIN FOR i IN 1..3 LOOP EXECUTE '{SUM}'; END LOOP; END$$"):
+            self.db.run(sql)
+            self.assertEqual(len(self.requests(sql)), 1, sql)
 
-    def test_workers_do_not_check_each_manifest(self):
+    def test_every_use_of_a_cache(self):
+        self.warm_up()
+        first = self.db.value("SELECT snapshot_id FROM lake.snapshots('t') WHERE parent_id IS NULL")
+        self.check_refused(READS + [
+            "SELECT lake.partitions('t')", "SELECT lake.manifests('t')", "SELECT lake.table_health('t')",
+            "SELECT lake.changes(NULL::t, NULL)", f"SELECT id FROM lake.at(NULL::t, {first})",
+            f"SELECT lake.rollback_to_snapshot('t', {first})", f"SELECT lake.revert_snapshot('t', {first})",
+            "DELETE FROM t WHERE id < 9", "UPDATE t SET v = 0 RETURNING id", "TABLE t FOR UPDATE"])
+
+    def test_partition(self):
+        self.warm_up()
+        self.db.run("CREATE TABLE parent (LIKE t); ALTER FOREIGN TABLE t INHERIT parent")
+        self.check_refused(["TABLE parent", "SELECT count(*) FROM parent", "EXPLAIN TABLE parent",
+                            "ANALYZE parent", "DELETE FROM parent"])
+        self.db.run("ALTER FOREIGN TABLE t NO INHERIT parent")
+
+    def test_parallel_worker(self):
         self.warm_up()
         self.db.run("""SELECT set_config(name, 'on', false) FROM pg_settings
                        WHERE name IN ('force_parallel_mode', 'debug_parallel_query')""")
         self.assertIn("Workers Planned: 1", str(self.db.run("EXPLAIN " + SUM)))
         self.db.run(SUM)
-        self.assertLessEqual(len(self.requests(SUM, r"-m\d+\.avro")), 1)
+        self.assertEqual(self.requests(SUM, r"\.parquet|-m\d+\.avro"), [])
+        self.check_refused([SUM])
 
     def test_revocation_affects_next_statement(self):
         self.warm_up()
@@ -288,73 +295,19 @@ class Revocation(harness.LakeTest):
         self.deny("GET .*/t-")
         self.assertFails(sql, "42501|28000")
 
-    def test_cached_footer(self):
-        self.create_table(properties='{"write.metadata.metrics.default": "none"}')
-        self.db.run("INSERT INTO t VALUES (1, 1)")
-        # Only the footer's statistics can tell that nothing matches.
-        sql = "SELECT (SELECT v FROM t WHERE id = g) FROM generate_series(2, 4) g"
-        self.db.run(f"SET lakefdw.enable_cache = off; {sql}; {sql}")
-        self.deny("GET .*/data/")
-        self.assertFails(sql, "42501|28000")
-
-    def test_one_revoked_data_file(self):
-        self.warm_up()
-        self.check_each_file(r"\.parquet$", [SUM, "SELECT min(id), max(id) FROM t", "ANALYZE t"], 2)
-
-    def test_one_revoked_delete_file(self):
-        for version, pattern in (2, r"delete.*\.parquet$"), (3, r"\.puffin$"):
-            self.create_table(f"t{version}", format_version=version,
-                              properties='{"write.delete.mode": "merge-on-read"}')
-            self.db.run(f"INSERT INTO t{version} SELECT generate_series(1, 9)")
-            self.db.run(f"DELETE FROM t{version} WHERE id = 2")
-            self.check_each_file(pattern, [f"TABLE t{version}", f"SELECT count(*) FROM t{version}"], 1)
-
-    def test_metadata_as_the_result(self):
-        self.warm_up()
-        self.check_each_file(r"-m\d+\.avro$", [
-            "SELECT count(*) FROM t", "SELECT 1 FROM t", "SELECT lake.files('t')", "SELECT lake.partitions('t')",
-            "SELECT lake.table_health('t')", "DELETE FROM t WHERE id < 9"], 2)
-        self.check_each_file(self.db.value("SELECT manifest_list FROM lake.snapshots('t') "
-                                           "ORDER BY parent_id IS NULL").rsplit("/")[-1],
-                             ["SELECT count(*) FROM t", "SELECT lake.manifests('t')"], 1)
-
-    def test_delta_log_as_the_result(self):
+    def test_delta_table(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
-        self.db.run(f"""CREATE FOREIGN TABLE d (id int) SERVER {self.name}
-            OPTIONS (format 'delta', location '{root}/d', create_if_missing 'true',
-                     properties '{{"delta.checkpointInterval": "3"}}')""")
-        for i in range(5):
-            self.db.run(f"INSERT INTO d VALUES ({i})")
-        self.check_each_file(r"0[45]\.json$|\.checkpoint\.", [
-            "SELECT count(*) FROM d", "SELECT lake.files('d')", "SELECT lake.schemas('d')"], 3)
-        self.check_each_file(r"/d/[^_]*\.parquet$", ["TABLE d"], 5)
-        rescans = "SELECT (SELECT count(*) + min(id) FROM d OFFSET g * 0) FROM generate_series(1, %d) g"
-        self.assertEqual(len(self.requests(rescans % 50, "list-type")), len(self.requests(rescans % 1, "list-type")))
-
-    def test_delta_sidecars_as_the_result(self):
-        root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}/d"
-        # Spark wrote a V2 checkpoint of this table's last version.
-        samples = pathlib.Path(__file__).resolve().parents[1] / "data" / "delta.tar.gz"
-        with tempfile.TemporaryDirectory() as directory, tarfile.open(samples) as archive:
-            archive.extractall(directory)
-            s3_client.upload(directory + "/delta/modern", root.split("/", 3)[3])
-        self.db.run(f"CREATE FOREIGN TABLE d () SERVER {self.name} OPTIONS (format 'delta', location '{root}')")
-        self.check_each_file(r"/_sidecars/|\.checkpoint\..*\.json$",
-                             ["SELECT count(*) FROM d", "SELECT lake.files('d')"], 2)
+        self.db.run(f"""CREATE FOREIGN TABLE t (id int) SERVER {self.name}
+            OPTIONS (format 'delta', location '{root}/d', create_if_missing 'true')""")
+        self.db.run("INSERT INTO t VALUES (1)")
+        self.check_refused(READS, READ_OBJECT)
 
     def test_parquet_dataset(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}/p"
         for _ in range(2):
             self.db.run(f"SELECT lake.export_parquet('SELECT 1 id', '{self.name}', '{root}/{uuid.uuid4()}')")
-        self.db.run(f"CREATE FOREIGN TABLE p () SERVER {self.name} OPTIONS (format 'parquet', location '{root}')")
-        self.check_each_file("/p/", ["TABLE p", "SELECT count(*) FROM p", "SELECT lake.schemas('p')"], 2)
-
-    def test_each_query_of_a_procedure_checks(self):
-        self.warm_up()
-        self.db.run(f"DO $$BEGIN FOR i IN 1..3 LOOP EXECUTE '{SUM}'; END LOOP; END$$")
-        self.assertEqual(len([e for e in self.s3.log if ".parquet" in e.request]), 3 * 2)
-        inspect = "DO $$BEGIN FOR i IN 1..3 LOOP PERFORM lake.snapshots('t'); END LOOP; END$$"
-        self.assertEqual(len(self.requests(inspect, "metadata.json")), 3)
+        self.db.run(f"CREATE FOREIGN TABLE t () SERVER {self.name} OPTIONS (format 'parquet', location '{root}')")
+        self.check_refused(READS, READ_OBJECT)
 
     def test_credentials_that_never_could_read_a_file(self):
         """They may read everything else, and share a session with ones that can."""
@@ -400,6 +353,14 @@ class Revocation(harness.LakeTest):
 
 
 class HostileCatalog(RestTest):
+    def test_store_refuses_what_the_catalog_allows(self):
+        self.db.run("RESET lakefdw.enable_cache")
+        for sql in SUM, "SELECT count(*) FROM t", "EXPLAIN TABLE t", "SELECT lake.files('t')", "ANALYZE t":
+            self.s3.clear()
+            self.db.run(sql)
+            self.s3.inject("", "status", times=None, status=403, code="AccessDenied")
+            self.assertFails(sql, "42501|28000")
+
     def test_vended_endpoint_needs_privilege(self):
         self.rest.extra = {"config": KEYS | {"s3.endpoint": self.s3.url}}
         self.db.run(f"CREATE ROLE {self.name}; ALTER SERVER {self.name} OWNER TO {self.name}")

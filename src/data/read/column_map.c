@@ -98,7 +98,7 @@ open_cached_parquet(LakeArena *arena, ObjectStore *store, InputFile *file,
 				  parsed);
 	}
 	else if (status.version == 0)
-		lake_file_revalidate(store, arena, path, what);
+		lake_file_check_access(store, arena, path, what);
 	return parquet_file_attach(arena, parsed, file);
 }
 

@@ -221,9 +221,7 @@ split_queue_push(SplitQueue *queue, TaskRange range, bool will_read)
 	else
 	{
 		split.arena = lake_arena_create(queue->arena, "prefetched file");
-		if (will_read && range.task->merger != NULL)
-			range.task->merger->check_ahead(range.task->merger, split.arena, queue->options.store);
-		else if (will_read)
+		if (will_read && range.task->merger == NULL)
 			split.is_remote = prefetch_task(queue, split.arena, range.task);
 	}
 	split.range = range;

@@ -68,10 +68,6 @@ typedef struct TaskMerger
 	/* Returns the number of row positions, including the deleted ones. */
 	int64_t		(*count_rows) (const struct TaskMerger *merger, LakeArena *arena,
 							   ObjectStore *store);
-
-	/* Calls lake_file_check_ahead() for each file. */
-	void		(*check_ahead) (const struct TaskMerger *merger, LakeArena *arena,
-								ObjectStore *store);
 } TaskMerger;
 
 /*

@@ -379,16 +379,3 @@ checkpoint_read(LakeArena *parent, ObjectStore *store, const char *table_locatio
 		read_file(arena, store, ((const char **) (void *) finder.locations.data)[i], &finder.base);
 	lake_arena_destroy(arena);
 }
-
-void
-checkpoint_list_sidecars(ObjectStore *store, const char *table_location,
-						 const LogCheckpoint *checkpoint, LakeBuffer *locations)
-{
-	SidecarFinder finder = {.base = {ACTION_BIT(ACTION_SIDECAR), find_sidecar},
-	.locations = *locations};
-
-	finder.directory = log_file_location(locations->arena, table_location, "_sidecars");
-	for (int i = 0; i < checkpoint->part_count; i++)
-		read_file(locations->arena, store, checkpoint->parts[i], &finder.base);
-	*locations = finder.locations;
-}

@@ -15,12 +15,4 @@
 extern void checkpoint_read(LakeArena *arena, ObjectStore *store, const char *table_location,
 							const LogCheckpoint *checkpoint, ActionVisitor *visitor);
 
-/*
- * Reads a checkpoint, and appends the location of each of its sidecars to a buffer of
- * string pointers.  The strings are allocated in the buffer's arena.  Throws like
- * checkpoint_read().
- */
-extern void checkpoint_list_sidecars(ObjectStore *store, const char *table_location,
-									 const LogCheckpoint *checkpoint, LakeBuffer *locations);
-
 #endif							/* LAKE_CHECKPOINT_READER_H */

@@ -507,39 +507,6 @@ delta_load_files(LakeArena *arena, const DeltaTable *version, ObjectStore *store
 		cache_measure(store->cache, table);
 }
 
-/*
- * Checks the files that a new session would read.  The cached version may have been
- * built from many more files, some of which log cleanup has since deleted.
- */
-void
-delta_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				   const LakeSnapshot *snapshot)
-{
-	const Properties *features = delta_table(table)->definition->protocol.reader_features;
-	int64_t		latest = delta_committed_version(delta_table(table));
-	int64_t		version = snapshot != NULL && snapshot->id < latest ? snapshot->id : latest;
-	LogListing	listing = log_list_for(arena, store, table->location, version);
-	const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, version);
-	LakeBuffer	files;
-
-	buffer_init(&files, arena);
-	if (checkpoint != NULL)
-		buffer_append(&files, checkpoint->parts, (size_t) checkpoint->part_count * sizeof(char *));
-	if (checkpoint != NULL && properties_get(features, "v2Checkpoint") != NULL)
-		checkpoint_list_sidecars(store, table->location, checkpoint, &files);
-	for (size_t i = 0; i < listing.commit_count && listing.commits[i].version <= version; i++)
-	{
-		const char *location;
-
-		if (checkpoint != NULL && listing.commits[i].version <= checkpoint->version)
-			continue;
-		location = log_commit_location(arena, table->location, listing.commits[i].version);
-		buffer_append(&files, &location, sizeof location);
-	}
-	lake_files_check_access(store, arena, (const char **) (void *) files.data,
-		files.len / sizeof(char *));
-}
-
 /* ---- earlier versions ---- */
 
 /* Returns the file that identifies a version, or NULL if it cannot be reconstructed. */

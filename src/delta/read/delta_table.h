@@ -83,10 +83,6 @@ extern LakeTable *delta_open(LakeArena *arena, ObjectStore *store, const TableHa
  */
 extern void delta_load_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store);
 
-/* Implements TableFormat.check_access. */
-extern void delta_check_access(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-							   const LakeSnapshot *snapshot);
-
 /*
  * Returns the private version, in arena, that results from a commit on base, which
  * is NULL for a new table.  Performs no I/O.

@@ -9,6 +9,7 @@
 
 #include "io/cache/cached_file.h"
 #include "base/text.h"
+#include "io/cache_access.h"
 #include "io/http/digest.h"
 #include "io/store.h"
 
@@ -150,10 +151,7 @@ cached_read(const ReadRange *range)
 
 	if (missing >= range_end(range))
 	{
-		StoreBackend *backend = file->source->backend;
-
-		if (backend->ops->revalidate != NULL &&
-			!backend->ops->revalidate(backend, file->arena, file->path, ACCESS_IN_SCAN))
+		if (!cache_access_check(file->source->backend, file->path))
 			lake_throw(LAKE_ERROR_MISSING, "file \"%s\" does not exist", file->base.location);
 		file->backend.store->counters.cache_hits++;
 		return;
@@ -166,16 +164,7 @@ cached_read(const ReadRange *range)
 static bool
 cached_is_cached(const ReadRange *range)
 {
-	const CachedFile *file = (const CachedFile *) range->file;
-	StoreBackend *backend = file->source->backend;
-
-	if (first_missing(range) < range_end(range))
-		return false;
-
-	/* The caller asks because it is going to read the range. */
-	if (backend->ops->revalidate_ahead != NULL)
-		backend->ops->revalidate_ahead(backend, file->path);
-	return true;
+	return first_missing(range) >= range_end(range);
 }
 
 static void *

@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/hash.h"
-#include "io/http/http_time.h"
 #include "io/http/url.h"
 #include "io/remote/remote_call.h"
 #include "io/store.h"
@@ -25,14 +23,6 @@ typedef struct SessionUse
 	LIST_ENTRY(SessionUse) link;
 	bool		is_linked;
 } SessionUse;
-
-int64_t		(*remote_statement_source) (void);
-
-static int64_t
-current_statement(void)
-{
-	return remote_statement_source == NULL ? 0 : remote_statement_source();
-}
 
 const char *
 remote_key(const StoreBackend *backend, const char *path)
@@ -172,8 +162,6 @@ authorize_attempt(void *arg, LakeArena *arena, HttpRequest *copy)
 
 	if (call->http != NULL)
 		call->session = current_session(call->backend, arena, call->path);
-	call->authorized_us = http_monotonic_us();
-	call->statement = current_statement();
 	call->renewals = call->backend->renewals;
 	if (delegate == NULL || delegate->sign == NULL ||
 		!delegate->sign(delegate, arena, call->path, copy))
@@ -322,71 +310,4 @@ remote_call_require(RemoteCall *call, const char *action)
 		return;
 	remote_call_error(call, action, &error);
 	store_error_throw(&error);
-}
-
-/* ---- recently accessed objects ---- */
-
-/* The latest access to an object. */
-typedef struct RecentAccess
-{
-	uint64_t	hash;			/* of the credentials and the path */
-	int64_t		accessed_us;	/* monotonic time; 0 if never */
-	int64_t		statement;
-} RecentAccess;
-
-#define RECENT_SETS 4096
-#define RECENT_WAYS 8
-
-/* Returns the entry for a hash.  A new one replaces the oldest of its set. */
-static RecentAccess *
-get_recent_access(uint64_t hash)
-{
-	static RecentAccess recent[RECENT_SETS][RECENT_WAYS];
-	RecentAccess *set = recent[hash % RECENT_SETS];
-	RecentAccess *victim = set;
-
-	for (RecentAccess *entry = set; entry < set + RECENT_WAYS; entry++)
-	{
-		if (entry->hash == hash)
-			return entry;
-		if (entry->accessed_us < victim->accessed_us)
-			victim = entry;
-	}
-	*victim = (RecentAccess) {.hash = hash};
-	return victim;
-}
-
-static RecentAccess *
-get_object_access(const RemoteBackend *backend, const char *path)
-{
-	const char *scope = backend->base.cache_scope;
-
-	return get_recent_access(hash_xxh64(path, strlen(path), hash_xxh64(scope, strlen(scope), 0)));
-}
-
-/* Count from the request, since a cursor can use the response much later. */
-void
-remote_note_access(const RemoteCall *call)
-{
-	RecentAccess *entry = get_object_access(call->backend, call->path);
-
-	if (call->authorized_us < entry->accessed_us)
-		return;
-	entry->accessed_us = call->authorized_us;
-	entry->statement = call->statement;
-}
-
-bool
-remote_was_accessed(const RemoteBackend *backend, const char *path, AccessPeriod period)
-{
-	const RecentAccess *entry = get_object_access(backend, path);
-
-	return entry->accessed_us != 0 && entry->statement == current_statement() &&
-		(period == ACCESS_IN_STATEMENT || entry->accessed_us >= backend->connected_us);
-}
-
-bool
-remote_call_proves_access(const RemoteCall *call, const char *path)
-{
-	return call->statement == current_statement() && strcmp(call->path, path) == 0;
 }

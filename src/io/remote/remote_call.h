@@ -11,8 +11,6 @@
 #include "io/remote/dialect.h"
 #include "io/remote/remote_options.h"
 
-#define MAX_PROBES 64
-
 /* A bucket, opened with one set of properties. */
 typedef struct RemoteSession
 {
@@ -31,12 +29,6 @@ typedef struct RemoteBackend
 	HttpOptions http;
 	RemoteSession *sessions;	/* newest first */
 	int			renewals;		/* how often credentials were invalidated */
-	int64_t		connected_us;	/* monotonic time */
-	const char *deferred_path;	/* the first file whose check was deferred */
-	bool		has_checked_deferred;
-	struct RemoteCall *probes[MAX_PROBES];	/* a ring; see
-											 * remote_revalidate_ahead() */
-	unsigned	probe_count;	/* how many were ever started */
 } RemoteBackend;
 
 typedef struct RemoteCall
@@ -53,8 +45,6 @@ typedef struct RemoteCall
 	HttpCall   *http;
 	int			renewals;		/* of the backend, at the latest attempt */
 	int			denials;
-	int64_t		authorized_us;	/* monotonic time of the latest attempt */
-	int64_t		statement;		/* in which that attempt began */
 
 	/* Set by remote_call_wait(). */
 	const HttpResponse *response;
@@ -89,21 +79,5 @@ extern void remote_call_error(const RemoteCall *call, const char *action,
 
 /* Waits for the final response, and throws unless it is REMOTE_OK. */
 extern void remote_call_require(RemoteCall *call, const char *action);
-
-/* Records that a call has read or written its object; see remote_was_accessed(). */
-extern void remote_note_access(const RemoteCall *call);
-
-/*
- * Has this process accessed an object with the backend's credentials within the
- * period?  Only a limited number of objects is remembered.
- */
-extern bool remote_was_accessed(const RemoteBackend *backend, const char *path,
-								AccessPeriod period);
-
-/* If this call succeeds, will remote_was_accessed() return true for path? */
-extern bool remote_call_proves_access(const RemoteCall *call, const char *path);
-
-/* See remote_store_set_statement_source(). */
-extern int64_t (*remote_statement_source) (void);
 
 #endif							/* LAKE_REMOTE_CALL_H */

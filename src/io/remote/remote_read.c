@@ -14,7 +14,6 @@
 #include "io/http/http_time.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
-#include "io/store.h"
 
 #define MAX_FETCH	((size_t) 8 << 20)
 
@@ -92,7 +91,6 @@ verify_response(RemoteCall *call, uint64_t offset, size_t len)
 	if (response->failure_kind == HTTP_TOO_LARGE)
 		throw_wrong_range(call);
 	remote_call_require(call, "read file");
-	remote_note_access(call);
 	if (!http_content_range(&response->headers, &first, &last, &size) &&
 		response->status != 200)
 		throw_wrong_range(call);
@@ -167,11 +165,11 @@ remote_input_create(LakeArena *arena, const char *path, const ObjectHead *head)
 }
 
 void *
-remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path)
+remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path, size_t len)
 {
 	if (!remote_key_is_valid(remote_key(backend, path)))
 		return NULL;
-	return start_get(backend, arena, path, 0, LAKE_OPEN_AHEAD_SIZE, NULL);
+	return start_get(backend, arena, path, 0, len, NULL);
 }
 
 InputFile *
@@ -182,7 +180,7 @@ remote_open_wait(void *opening, LakeArena *arena)
 
 	if (remote_call_wait(call) == REMOTE_ABSENT || is_empty_object(call->response))
 		return NULL;
-	head = copy_head(arena, call, LAKE_OPEN_AHEAD_SIZE);
+	head = copy_head(arena, call, 1);
 	return remote_input_create(arena, call->path, &head);
 }
 
@@ -357,89 +355,4 @@ remote_read_wait(void *batch, int index)
 		lake_arena_destroy(fetch->call->arena);
 		fetch->call = NULL;
 	}
-}
-
-/* ---- revalidation of cached files ---- */
-
-static bool
-defers_checks(const StoreBackend *backend)
-{
-	return backend->store != NULL && backend->store->defers_checks;
-}
-
-/* Finds a started probe that makes another one for path unnecessary. */
-static RemoteCall **
-find_probe(StoreBackend *backend, const char *path)
-{
-	RemoteCall **probes = ((RemoteBackend *) backend)->probes;
-
-	for (int i = 0; i < MAX_PROBES; i++)
-	{
-		if (probes[i] != NULL && remote_call_proves_access(probes[i], path))
-			return &probes[i];
-	}
-	return NULL;
-}
-
-/* Empty a slot.  A failure is ignored, because the file may never be needed. */
-static void
-finish_probe(RemoteCall **slot)
-{
-	RemoteCall *call = slot == NULL ? NULL : *slot;
-
-	if (call == NULL)
-		return;
-	*slot = NULL;
-	if (remote_call_wait(call) == REMOTE_OK)
-		remote_note_access(call);
-	lake_arena_destroy(call->arena);
-}
-
-void
-remote_revalidate_ahead(StoreBackend *backend, const char *path)
-{
-	RemoteBackend *remote = (RemoteBackend *) backend;
-	RemoteCall **slot;
-	LakeArena  *arena;
-
-	if (defers_checks(backend) || remote_was_accessed(remote, path, ACCESS_IN_SCAN) ||
-		find_probe(backend, path) != NULL)
-		return;
-	slot = &remote->probes[remote->probe_count++ % MAX_PROBES];
-	finish_probe(slot);
-	arena = lake_arena_create(remote->arena, "lake request");
-	*slot = start_get(backend, arena, lake_strdup(arena, path), 0, 1, NULL);
-}
-
-bool
-remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path, AccessPeriod period)
-{
-	RemoteBackend *remote = (RemoteBackend *) backend;
-	ObjectHead	head;
-
-	if (defers_checks(backend))
-	{
-		if (remote->deferred_path == NULL)
-			remote->deferred_path = lake_strdup(remote->arena, path);
-		return true;
-	}
-	if (remote_was_accessed(remote, path, period))
-		return true;
-	finish_probe(find_probe(backend, path));
-	return remote_was_accessed(remote, path, period) ||
-		remote_fetch_head(backend, arena, path, 1, &head);
-}
-
-/* The file may be absent, since writers delete metadata that they have superseded. */
-void
-remote_check_deferred(StoreBackend *backend)
-{
-	RemoteBackend *remote = (RemoteBackend *) backend;
-	ObjectHead	head;
-
-	if (remote->deferred_path == NULL || remote->has_checked_deferred)
-		return;
-	if (!remote_was_accessed(remote, remote->deferred_path, ACCESS_IN_STATEMENT))
-		(void) remote_fetch_head(backend, remote->arena, remote->deferred_path, 1, &head);
-	remote->has_checked_deferred = true;
 }

@@ -31,7 +31,8 @@ extern InputFile *remote_input_create(LakeArena *arena, const char *path,
 /* Operations of ObjectStoreOps. */
 
 /* Requests the first bytes of an object.  Returns NULL for an invalid key. */
-extern void *remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path);
+extern void *remote_open_start(StoreBackend *backend, LakeArena *arena, const char *path,
+							   size_t len);
 
 /* Creates a file from the response, or returns NULL if it is absent or empty. */
 extern InputFile *remote_open_wait(void *opening, LakeArena *arena);
@@ -49,18 +50,5 @@ extern void *remote_read_start(StoreBackend *backend, LakeArena *arena,
 
 /* Waits until the batch's range at index has been read, or throws its error. */
 extern void remote_read_wait(void *batch, int index);
-
-/*
- * Implements ObjectStoreOps.revalidate.  Reads one byte of the file, unless
- * it has been accessed within the period.
- */
-extern bool remote_revalidate(StoreBackend *backend, LakeArena *arena, const char *path,
-							  AccessPeriod period);
-
-/* Starts the request that remote_revalidate() would make. */
-extern void remote_revalidate_ahead(StoreBackend *backend, const char *path);
-
-/* Implements ObjectStoreOps.check_deferred. */
-extern void remote_check_deferred(StoreBackend *backend);
 
 #endif							/* LAKE_REMOTE_READ_H */

@@ -5,7 +5,6 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "io/http/digest.h"
-#include "io/http/http_time.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_read.h"
 #include "io/remote/remote_remove.h"
@@ -52,14 +51,7 @@ remote_connect(LakeArena *arena, const char *root, void *options)
 	backend->options = *(const RemoteOptions *) options;
 	backend->http = http_options_from_properties(arena, backend->options.properties, NULL);
 	backend->base.cache_scope = compute_cache_scope(arena, &backend->options);
-	backend->connected_us = http_monotonic_us();
 	return &backend->base;
-}
-
-void
-remote_store_set_statement_source(int64_t (*source) (void))
-{
-	remote_statement_source = source;
 }
 
 /* ---- opening ---- */
@@ -188,7 +180,6 @@ send_put(LakeArena *arena, void *arg)
 	outcome = remote_call_wait(call);
 	if (outcome == REMOTE_OK)
 	{
-		remote_note_access(call);
 		put->result = PUT_OK;
 		return;
 	}
@@ -282,9 +273,6 @@ const ObjectStoreOps remote_store_ops = {
 	.read_start = remote_read_start,
 	.read_wait = remote_read_wait,
 	.poll = http_poll,
-	.revalidate = remote_revalidate,
-	.revalidate_ahead = remote_revalidate_ahead,
-	.check_deferred = remote_check_deferred,
 	.stat = remote_stat,
 	.list = remote_list,
 	.create = remote_create,

@@ -13,11 +13,4 @@
 
 extern const ObjectStoreOps remote_store_ops;
 
-/*
- * Sets a function that identifies the host's current statement, for the whole
- * process.  It must not throw.  A request proves access to a file only within the
- * statement that sent it.
- */
-extern void remote_store_set_statement_source(int64_t (*source) (void));
-
 #endif							/* LAKE_REMOTE_STORE_H */

@@ -141,10 +141,7 @@ static void
 await_write(RemoteOutput *output, RemoteCall *call)
 {
 	if (remote_call_wait(call) != REMOTE_EXISTS || !output->base.is_exclusive)
-	{
 		remote_call_require(call, "write file");
-		remote_note_access(call);
-	}
 	else if (call->response->is_ambiguous)
 		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
 				   "could not determine whether file \"%s\" was written", output->base.location);

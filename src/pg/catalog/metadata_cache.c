@@ -14,7 +14,7 @@
 #include "utils/memutils.h"
 
 #include "base/cache.h"
-#include "io/store.h"
+#include "io/file.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -57,8 +57,8 @@ metadata_cache(void)
 }
 
 /*
- * Opens metadata that the catalog sent inline.  A hit needs no access check,
- * because the caller already has the text.
+ * Opens metadata that the catalog sent inline.  The caller already has the text,
+ * so a hit needs an access check only if other files went into the table.
  */
 static const LakeTable *
 open_inline(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
@@ -69,7 +69,11 @@ open_inline(ObjectStore *store, const TableHandle *handle, LakeArena *holder)
 	LakeArena  *entry;
 
 	if (table != NULL && strcmp(table->inline_metadata, handle->metadata) == 0)
+	{
+		if (table->source_file != NULL)
+			lake_file_check_access(store, holder, table->source_file, NULL);
 		return table;
+	}
 	entry = lake_arena_create(holder, "lake table");
 	table = handle->format->open(entry, store, handle);
 	cache_add(metadata_cache(), holder, kind, handle->location, 0, entry, table);

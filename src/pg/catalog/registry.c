@@ -7,6 +7,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/pg_foreign_server.h"
 #include "utils/guc.h"
 
@@ -478,6 +479,7 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 	store = object_store_create(arena, rules, configure_schemes(server));
 	io_stats_track(server->oid, &store->counters);
 	store->cache = metadata_cache();
+	store->current_statement = GetCurrentStatementStartTimestamp;
 	store->wrap_immutable = disk_cache_wrap;
 	store->writer_id = catalog_identity_writer_id();
 	return store;

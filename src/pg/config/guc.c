@@ -24,7 +24,6 @@ int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
 int			lake_metadata_deletion_delay_s = 0;
 int			lake_min_expire_age_s = 3600;
 bool		lake_auto_maintenance = true;
-bool		lake_check_cached_files = true;
 int			lake_maintenance_lock_timeout_ms = 2000;
 int			lake_maintenance_max_workers = 2;
 int			lake_maintenance_naptime_ms = 15000;
@@ -111,13 +110,6 @@ static const LakeSetting settings[] = {
 		.detail = "The branch must exist. An empty string means main. lake.at() and table options take precedence.",
 		.string_value = &lake_branch,
 		.assign_string = assign_version
-	},
-	{
-		.name = "lakefdw.check_cached_files",
-		.summary = "Makes a scan check its access to each cached data file that it reads.",
-		.detail = "If this is off, the scan checks one file of the table, and does not notice if access to others has been revoked.",
-		.bool_value = &lake_check_cached_files,
-		.superuser_only = true
 	},
 	{
 		.name = "lakefdw.commit_timeout",

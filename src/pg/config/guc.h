@@ -15,7 +15,6 @@ extern int	lake_deletion_delay_s;
 extern int	lake_metadata_deletion_delay_s;
 extern int	lake_min_expire_age_s;
 extern bool lake_auto_maintenance;
-extern bool lake_check_cached_files;
 extern int	lake_maintenance_lock_timeout_ms;
 extern int	lake_maintenance_max_workers;
 extern int	lake_maintenance_naptime_ms;

@@ -74,16 +74,6 @@ checked_relation(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 	return relid;
 }
 
-/* Opens a table whose metadata is going to be returned. */
-static LakeRelation *
-open_checked(Oid relid, const LakeOpen *how)
-{
-	LakeRelation *relation = lake_relation_open(relid, how);
-
-	table_check_access(lake_current_arena(), relation->table, relation->store, relation->snapshot);
-	return relation;
-}
-
 LakeRelation *
 inspect_open(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 {
@@ -96,7 +86,7 @@ inspect_open(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 	Oid			relid = checked_relation(fcinfo, privilege);
 
 	selector_check_settings(relid);
-	return open_checked(relid, &how);
+	return lake_relation_open(relid, &how);
 }
 
 /* Reads the snapshot, as_of and ref arguments; false if all are NULL. */
@@ -143,7 +133,7 @@ inspect_open_version(FunctionCallInfo fcinfo, InspectPrivilege privilege, int fi
 
 	if (get_selector(fcinfo, first, &selector))
 		how.selector = &selector;
-	relation = open_checked(checked_relation(fcinfo, privilege), &how);
+	relation = lake_relation_open(checked_relation(fcinfo, privilege), &how);
 	/* Paths, and even the grouping of rows into files, reveal partitions. */
 	if (privilege == INSPECT_EVERY_COLUMN &&
 		!privilege_reads_partitions(relation, GetUserId()))

@@ -26,6 +26,7 @@
 #include "utils/partcache.h"
 #include "utils/rel.h"
 
+#include "io/cache_access.h"
 #include "pg/config/guc.h"
 #include "pg/pending/open_relation.h"
 #include "pg/planner/changelog_join.h"
@@ -179,7 +180,7 @@ open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
 		options.selector = &selector;
 	plan->reads_changes = true;
 	plan->relation = lake_relation_open(relid, &options);
-	lake_store_check_deferred(plan->relation->store);
+	cache_access_finish(plan->relation->store);
 	if (known_value(root, from, &before))
 		plan->before = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
 										   plan->relation->table,

@@ -24,6 +24,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
+#include "io/cache_access.h"
 #include "io/file.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
@@ -378,7 +379,7 @@ lake_relation_bind(LakeRelation *relation, const TableHandle *handle,
 
 	/* The error for an unknown version describes the table's history. */
 	if (relation->selector.kind != LAKE_SELECT_CURRENT)
-		lake_store_check_deferred(relation->store);
+		cache_access_finish(relation->store);
 	version = relation_resolve(relation, &relation->selector);
 	relation->snapshot = version.snapshot;
 	relation->schema = version.schema;

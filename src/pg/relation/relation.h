@@ -90,8 +90,8 @@ typedef struct LakeOpen
 
 	/*
 	 * Set ObjectStore.defers_checks, so that cached metadata is used without
-	 * waiting for a request.  Unless it is the planner, the caller must clear
-	 * that flag and call lake_store_check_deferred().
+	 * waiting for a request.  Unless it is the planner, the caller must call
+	 * cache_access_finish() before it returns anything.
 	 */
 	bool		defers_checks;
 

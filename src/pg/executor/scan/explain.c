@@ -18,6 +18,7 @@
 
 #include "compute/predicate.h"
 #include "data/read/task_reader.h"
+#include "io/cache_access.h"
 #include "pg/config/option.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/executor/scan/explain.h"
@@ -257,7 +258,7 @@ bind_late(void *arg)
 	scan->explain_only = true;
 	scan_bind(scan);
 	if (scan->relation != NULL)
-		lake_store_check_deferred(scan->relation->store);
+		cache_access_finish(scan->relation->store);
 	PopActiveSnapshot();
 }
 
@@ -317,7 +318,7 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 	if (!scan->is_bound && !scan->is_postponed)
 		(void) scan_try(scan, bind_late);
 	else if (scan->relation != NULL)
-		lake_store_check_deferred(scan->relation->store);
+		cache_access_finish(scan->relation->store);
 	ExplainPropertyText("Lake Table", lake_name(scan_relid(scan)), es);
 	explain_selector(scan, es);
 	explain_version(scan, es);

@@ -19,7 +19,7 @@
 #include "data/read/read_options.h"
 #include "data/read/split_queue.h"
 #include "data/read/task_reader.h"
-#include "pg/config/guc.h"
+#include "io/cache_access.h"
 #include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/executor/scan/parallel.h"
@@ -234,13 +234,11 @@ begin_split(LakeScan *scan)
 
 	if (scan->rescans != NULL && scan_cache_prepare(scan, next_cacheable_batch))
 		return scan_cache_begin_rows(scan);
-	if (scan->relation != NULL && !lake_check_cached_files)
-		scan->relation->store->defers_checks = true;
 	has_split = next_split(scan, &split);
 
-	/* Check the metadata only now, to overlap with the first data requests. */
+	/* Check access only now, to overlap with the first data requests. */
 	if (scan->relation != NULL)
-		lake_store_check_deferred(scan->relation->store);
+		cache_access_finish(scan->relation->store);
 	if (!has_split)
 		return false;
 	rows = metadata_row_count(scan, &split);

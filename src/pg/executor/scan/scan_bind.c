@@ -20,6 +20,7 @@
 #include "utils/rel.h"
 
 #include "compute/predicate.h"
+#include "io/cache_access.h"
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
 #include "pg/executor/scan/changelog_input.h"
@@ -304,21 +305,7 @@ bind_columns(LakeScan *scan)
 	scan_member_bind(scan);
 }
 
-/*
- * Can the scan return row counts from metadata, without opening the files?  That
- * is the case for count(*), and for a DELETE of whole files.
- */
-static bool
-may_count_from_metadata(const LakeScan *scan)
-{
-	return scan->column_count == 0 && (scan->predicate == NULL || scan->wants_tid);
-}
-
-/*
- * Plans the files to read, and finds the visible pending changes.  Cached metadata
- * that only selects files is not checked file by file, which would cost a key
- * lookup one request per manifest.
- */
+/* Plans the files to read, and finds the visible pending changes. */
 static void
 bind_files(LakeScan *scan)
 {
@@ -330,14 +317,6 @@ bind_files(LakeScan *scan)
 	/* A changelog scan plans its files as each part arrives. */
 	if (scan->changes != NULL)
 		return;
-	if (!may_count_from_metadata(scan))
-		relation->store->defers_checks = true;
-	else if (!scan->has_checked_metadata)
-	{
-		/* This can take a listing, which rescans must not repeat. */
-		table_check_access(arena, relation->table, relation->store, relation->snapshot);
-		scan->has_checked_metadata = true;
-	}
 	if (scan->top_n != NULL)
 		scan->plan = scan_top_n_plan(scan);
 	else if (relation->snapshot != NULL)
@@ -345,7 +324,6 @@ bind_files(LakeScan *scan)
 												   relation->store,
 												   relation->snapshot,
 												   scan->predicate);
-	relation->store->defers_checks = false;
 	scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	pending_scan_bind(scan);
 }
@@ -510,7 +488,6 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	LakeRelation *relation;
 
 	relation = lake_relation_open(scan_relid(scan), &options);
-	relation->store->defers_checks = false;
 	pin_note_scan(relation->key);
 	scan->converters = palloc0(sizeof *scan->converters *
 							   Max(relation->column_count, 1));
@@ -518,7 +495,6 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 		psprintf("%s at snapshot " INT64_FORMAT, relation->name,
 				 relation->snapshot->id);
 	scan->relation = relation;
-	scan->has_checked_metadata = false;
 	scan->plan_bytes += relation->store->counters.bytes_read;
 	MemoryContextSwitchTo(old_context);
 }
@@ -586,7 +562,7 @@ open_default(void *arg)
 	 */
 	if (scan->need != NEED_CERTAIN &&
 		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan)))
-		lake_store_check_deferred(scan->relation->store);
+		cache_access_finish(scan->relation->store);
 }
 
 /* Does what executor startup has left until the table is open. */

@@ -145,11 +145,9 @@ estimate_fill(LakeScan *scan)
 		const Predicate *predicate = scan_translate_quals(scan, context, false, NULL);
 		const ScanPlan *plan;
 
-		relation->store->defers_checks = true;
 		plan = relation->table->format->plan(lake_arena_of(context), relation->table,
 											 relation->store,
 											 relation->snapshot, predicate);
-		relation->store->defers_checks = false;
 		scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
 		files = plan->task_count;
 		rescans->table_rows = plan->rows_planned >= 0 ? plan->rows_planned :

@@ -119,8 +119,6 @@ typedef struct LakeScan
 	List	   *filters;		/* quals to evaluate; see scan_filter.c */
 	struct ScanFilter *combined;	/* all filters as one, or NULL */
 
-	bool		has_checked_metadata;	/* of the open version; see
-										 * bind_files() */
 
 	/* See scan_cache.c */
 	ScanRescans *rescans;		/* NULL until the first rescan */
