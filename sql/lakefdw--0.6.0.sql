@@ -1164,7 +1164,8 @@ BEGIN
     FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
     WHERE a.grantee <> c.relowner AND (c.oid = 'lake.maintenance_runs_id_seq'::regclass OR c.oid IN
       (SELECT objid FROM pg_catalog.pg_depend d JOIN pg_catalog.pg_extension e ON e.oid = d.refobjid
-       WHERE d.classid = c.tableoid AND d.deptype = 'e' AND e.extname = 'lakefdw'))
+       WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.deptype = 'e'
+         AND e.extname = 'lakefdw'))
   LOOP
     EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
   END LOOP;
