@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Generate and check the isolation specs for the commit conflict matrix.
+"""The commit conflict matrix, and its test.
 
-    conflicts.py write      write the specs listed in SPECS
-    conflicts.py check      check that the specs are up to date, and that their
-                            expected output agrees with the matrix
+    conflicts.py write STRIDE           print an isolation spec
+    conflicts.py check STRIDE OUTPUT    compare the spec's output with the matrix
+
+The spec has every STRIDE-th combination of operations.
 
 Two transactions overlap.  Each row of the matrix is an operation that commits
 first, and each column is one that tries to commit second.  A cell names the
@@ -35,11 +36,12 @@ The matrix holds for READ COMMITTED and REPEATABLE READ.  In a SERIALIZABLE
 transaction, any concurrent commit to the table is a conflict.
 """
 
-import os
+import collections
+import random
 import re
 import sys
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+from checks import check_equal, finish
 
 # For each column of the matrix: the statement, format version and write mode.
 SECOND_OPERATIONS = {
@@ -96,16 +98,8 @@ add_partition_field   .   .   .  .   -  -   .  .   -  -   .  .   -  -   .  .   .
 upgrade               .   .   .  .   -  -   U  U   -  -   U  U   -  -   .  .   .  .
 """
 
-SPECS = {
-    "conflicts_append": (["ins", "tru"], "INSERT and TRUNCATE"),
-    "conflicts_rewrite": (["cow", "cow1"], "UPDATE and DELETE that rewrite files"),
-    "conflicts_delete": (["del2", "del3"], "DELETE that adds delete files"),
-    "conflicts_update": (["upd2", "upd3"], "UPDATE that adds delete files"),
-    "conflicts_files": (["fcow", "fmor"], "DELETE of all rows of a file"),
-    # The commit is built on the old snapshot and paused before the catalog
-    # update, so it has to retry.
-    "conflicts_late": (list(SECOND_OPERATIONS), "paused before the catalog update"),
-}
+# These also commit while the second transaction is paused before the catalog update.
+# It has then built its commit on the old snapshot, and has to retry.
 LATE = ["append_match", "append_other", "cow_update", "delete_file",
         "mor_delete_same", "mor_delete_row", "mor_update_row", "upsert",
         "compact", "rewrite_manifests", "expire_later", "rollback"]
@@ -157,6 +151,8 @@ SECOND_EFFECTS = {
 SESSIONS = {"rc": "READ COMMITTED", "rr": "REPEATABLE READ",
             "ser": "SERIALIZABLE"}
 
+Race = collections.namedtuple("Race", "first second setup cell is_late")
+
 
 def read_table():
     """Parse TABLE into {first: {(column, level): cell}}; level may be ""."""
@@ -176,178 +172,112 @@ def read_table():
     return table
 
 
-def comment(columns, table):
-    """Format the given columns of the matrix as a spec comment."""
-    cells = [key for key in next(iter(table.values())) if key[0] in columns]
-    lines = ["%-22s" % "" + "".join("%-9s" % (" ".join(key).strip())
-                                    for key in cells)]
-    for first, row in table.items():
-        lines.append("%-22s" % first + "".join("%-9s" % row[key]
-                                               for key in cells))
-    return "".join("#     %s\n" % line.rstrip() for line in lines)
-
-
 def setup(column, level):
     _, version, mode = SECOND_OPERATIONS[column]
     name = "v%d_%s" % (version, "mor" if mode == "merge-on-read" else "cow")
     return name if level == "" else "%s_%s" % (name, level)
 
 
-def is_late(name):
-    return name == "conflicts_late"
-
-
-def permutations(name, table):
-    """Yield (first operation, second statement, setup step, cell)."""
-    columns = SPECS[name][0]
-    for first, row in table.items():
-        if is_late(name) and first not in LATE:
-            continue
+def races(stride):
+    """Return a Race for every stride-th combination."""
+    found = []
+    for first, row in read_table().items():
         for (column, level), cell in row.items():
-            if column not in columns or cell == "-":
+            if cell == "-":
                 continue
-            if is_late(name) and level == "se":
-                continue
-            # A TRUNCATE outside a transaction block takes effect at its commit.
-            if is_late(name) and column == "tru":
-                cell = "."
-            statements = [SECOND_OPERATIONS[column][0]]
-            if column == "cow":
-                statements.append("delete")
-            for statement in statements:
-                yield first, statement, setup(column, level), cell
+            statement = SECOND_OPERATIONS[column][0]
+            for second in [statement, "delete"] if column == "cow" else [statement]:
+                race = Race(first, second, setup(column, level), cell, False)
+                found.append(race)
+                if first in LATE and level != "se":
+                    # A TRUNCATE outside a transaction block takes effect at its commit.
+                    found.append(race._replace(is_late=True, cell="." if column == "tru" else cell))
+    # A fixed stride through the matrix could miss a column altogether.
+    return random.Random(1).sample(found, len(found) // stride) if stride > 1 else found
 
 
-def header(name, table):
-    columns, what = SPECS[name]
-    rules = "Generated by conflicts.py; do not edit"
-    if is_late(name):
-        return ("# A commit is paused before the catalog update while another "
-                "one succeeds,\n# which forces a retry.\n#\n# %s.\n\n" % rules)
-    return ("# Conflicts with a concurrent commit for %s.\n"
-            "#\n# %s.  That script explains the cells:\n#\n%s#\n"
-            "# test/support/races.sql defines the tables and first commits."
-            "\n\n" % (what, rules, comment(columns, table)))
+def steps(race):
+    if race.is_late:
+        return f"{race.setup} hold late_{race.second} {race.first} release rows"
+    return (f"{race.setup} rc_{race.second} rr_{race.second} ser_{race.second} {race.first} "
+            "rc_commit rr_commit ser_commit rows")
 
 
-def second_sessions(name, rows):
-    """Return the spec text for the sessions that commit second."""
-    statements = dict.fromkeys(row[1] for row in rows)
-    out = []
-    if is_late(name):
-        out.append("session rc\n"
-                   "setup\t{ SET lakefdw.injection_point = 'before-swap'; }\n")
-        for statement in statements:
-            out.append("step rc_%s\t{ %s }\n" % (
-                statement, STATEMENTS[statement] % "t_rc"))
-        return out + ["\n"]
+def spec(races):
+    lines = []
     for session, level in SESSIONS.items():
-        out.append("session %s\n" % session)
-        for statement in statements:
-            out.append("step %s_%s\t{ BEGIN ISOLATION LEVEL %s; %s }\n" % (
-                session, statement, level,
-                STATEMENTS[statement] % ("t_" + session)))
-        out.append("step %s_commit\t{ COMMIT; }\n\n" % session)
-    return out
-
-
-def spec(name, table):
-    rows = list(permutations(name, table))
-    out = [header(name, table)] + second_sessions(name, rows)
-    out.append("session other\n")
-    for label in dict.fromkeys(row[2] for row in rows):
+        lines.append(f"session {session}")
+        lines += [f"step {session}_{name} {{ BEGIN ISOLATION LEVEL {level}; {sql % ('t_' + session)} }}"
+                  for name, sql in STATEMENTS.items()]
+        lines.append(f"step {session}_commit {{ COMMIT; }}")
+    lines += ["session late", "setup { SET lakefdw.injection_point = 'before-swap'; }"]
+    lines += [f"step late_{name} {{ {sql % 't_rc'} }}" for name, sql in STATEMENTS.items()]
+    lines.append("session other")
+    for label in sorted({race.setup for race in races}):
         version, mode, *level = label.split("_")
-        out.append("step %s\t{ CALL create_races(%s, '%s', '%s'); }\n" % (
-            label, version[1:],
-            "merge-on-read" if mode == "mor" else "copy-on-write",
+        lines.append("step %s { CALL create_races(%s, '%s', '%s'); }" % (
+            label, version[1:], "merge-on-read" if mode == "mor" else "copy-on-write",
             LEVELS[level[0]] if level else "serializable"))
-    for first in dict.fromkeys(row[0] for row in rows):
-        out.append("step %s\t{ CALL first('%s'); }\n" % (first, first))
-    order = ("permutation {2} rc_{1} rr_{1} ser_{1} {0} "
-             "rc_commit rr_commit ser_commit rows\n")
-    if is_late(name):
-        out.append("step hold\t"
-                   "{ SELECT pg_advisory_lock(hashtext('before-swap')); }\n"
-                   "step release\t{ SELECT pg_advisory_unlock_all(); }\n")
-        order = "permutation {2} hold rc_{1} {0} release rows\n"
-    out.append("step rows\t{ TABLE race_rows; }\n\n")
-    return "".join(out + [order.format(*row) for row in rows])
+    lines += [f"step {first} {{ CALL first('{first}'); }}" for first in read_table()]
+    lines += ["step hold { SELECT pg_advisory_lock(hashtext('before-swap')); }",
+              "step release { SELECT pg_advisory_unlock_all(); }",
+              "step rows { TABLE race_rows; }"]
+    return "\n".join(lines + ["permutation " + steps(race) for race in races])
 
 
-def rows_after(first, statement, cell):
+def rows_after(race, is_committed):
     """Return the expected final rows, formatted as in race_rows."""
-    rows = dict(BASE)
-    rows.update(FIRST_EFFECTS.get(first, {}))
-    if cell == ".":
-        second = SECOND_EFFECTS[statement]
-        if second is None:
-            rows = {}
-        else:
-            # Whenever an update can commit, its target row still exists.
-            rows.update(second)
+    rows = BASE | FIRST_EFFECTS.get(race.first, {})
+    if is_committed:
+        # Whenever an update can commit, its target row still exists.
+        effect = SECOND_EFFECTS[race.second]
+        rows = {} if effect is None else rows | effect
     return " ".join("%d:%d" % (i, val) for i, val in sorted(rows.items())
                     if val is not None)
 
 
-def outcomes(name, text):
-    """Parse output into [(steps, {session: error}, {session: rows})]."""
-    result = []
-    sessions, end = SESSIONS, r"%s_commit: COMMIT;"
-    if is_late(name):
-        sessions, end = ["rc"], r"%s_\w+: <... completed>"
-    for part in text.split("\nstarting permutation: ")[1:]:
-        steps, _, rest = part.partition("\n")
-        errors, rows = {}, {}
-        for session in sessions:
-            match = re.search(r"^step %s\n(ERROR: .*)?" % (end % session),
-                              rest, re.M)
-            errors[session] = match.group(1)
-            match = re.search(r"^%s *\|(.*)$" % session, rest, re.M)
-            rows[session] = match.group(1).strip()
-        result.append((steps.split(), errors, rows))
-    return result
+def expected_lines(race):
+    """Return what notable_lines() must find."""
+    lines, committed = [steps(race)], []
+    if race.is_late:
+        lines.append(f"late_{race.second} waits")
+    for session in ["rc"] if race.is_late else SESSIONS:
+        if race.cell == "." and session != "ser":
+            committed.append(session)
+        else:
+            step = f"late_{race.second}" if race.is_late else f"{session}_commit"
+            lines.append(f'{step}: ERROR:  could not serialize access to lake table '
+                         f'"db.t_{session}" due to a concurrent commit')
+    return lines + [f"{session}|{rows_after(race, session in committed)}" for session in SESSIONS]
 
 
-def check(name, table):
-    problems = []
-    path = os.path.join(HERE, "specs", name + ".spec")
-    if not os.path.exists(path) or open(path).read() != spec(name, table):
-        problems.append("%s: out of date; run conflicts.py write" % path)
-    path = os.path.join(HERE, "expected", name + ".out")
-    found = outcomes(name, open(path).read())
-    wanted = list(permutations(name, table))
-    if len(found) != len(wanted):
-        return problems + ["%s: %d permutations, not %d"
-                           % (path, len(found), len(wanted))]
-    for outcome, (first, statement, label, cell) in zip(found, wanted):
-        steps, errors, rows = outcome
-        for session, error in errors.items():
-            if session == "ser":
-                cell = "S"
-            if (error is not None) != (cell != "."):
-                problems.append("%s: %s after %s in %s, %s: %s, but the table "
-                                "says %s" % (name, statement, first, label,
-                                             session, error, cell))
-            elif error and "could not serialize access" not in error:
-                problems.append("%s: %s" % (" ".join(steps), error))
-            expected = rows_after(first, statement, cell)
-            if rows[session] != expected:
-                problems.append("%s: %s after %s in %s, %s: rows %s, not %s"
-                                % (name, statement, first, label, session,
-                                   rows[session], expected))
-    return problems
+def notable_lines(output):
+    """Return the steps, waits, messages and final rows in the output of one permutation."""
+    title, *rest = output.split("\n")
+    lines, step = [title], None
+    for line in rest:
+        if match := re.match(r"step (\w+):", line):
+            step = match[1]
+            if line.endswith("<waiting ...>"):
+                lines.append(f"{step} waits")
+        elif re.search(r"\b(ERROR|WARNING|NOTICE|FATAL):", line):
+            lines.append(f"{step}: {line}")
+        elif match := re.match(r"(rc|rr|ser) *\|(.*)", line):
+            lines.append(f"{match[1]}|{match[2].strip()}")
+    return lines
 
 
 def main():
-    table = read_table()
-    if sys.argv[1:] == ["write"]:
-        for name in SPECS:
-            with open(os.path.join(HERE, "specs", name + ".spec"), "w") as f:
-                f.write(spec(name, table))
-    elif sys.argv[1:] == ["check"]:
-        problems = [p for name in SPECS for p in check(name, table)]
-        print("\n".join(problems))
-        sys.exit(1 if problems else 0)
+    if len(sys.argv) == 3 and sys.argv[1] == "write":
+        print(spec(races(int(sys.argv[2]))))
+    elif len(sys.argv) == 4 and sys.argv[1] == "check":
+        selected = races(int(sys.argv[2]))
+        with open(sys.argv[3], encoding="utf-8") as file:
+            outputs = file.read().split("\nstarting permutation: ")[1:]
+        check_equal("number of permutations", len(outputs), len(selected))
+        for race, output in zip(selected, outputs):
+            check_equal(race, notable_lines(output), expected_lines(race))
+        finish()
     else:
         sys.exit(__doc__)
 

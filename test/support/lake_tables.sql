@@ -5,16 +5,8 @@
 -- All tables have the columns id bigint, grp text and val bigint.
 
 -- Returns the scratch directory that the server can write to.
-CREATE FUNCTION lake_work() RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-	work text;
-BEGIN
-	CREATE TEMP TABLE environment (work text);
-	COPY environment FROM PROGRAM 'printf "%s\n" "$LAKE_WORK"';
-	SELECT e.work INTO work FROM environment e;
-	DROP TABLE environment;
-	RETURN work;
-END $$;
+\getenv work LAKE_WORK
+CREATE FUNCTION lake_work() RETURNS text LANGUAGE sql RETURN :'work';
 
 CREATE FUNCTION create_lake_server() RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
@@ -27,8 +19,10 @@ CREATE FUNCTION write_metadata(metadata jsonb, name text) RETURNS text LANGUAGE 
 DECLARE
 	dir text := substr(metadata->>'location', 8) || '/metadata';
 BEGIN
-	EXECUTE format('COPY (SELECT %L) TO PROGRAM %L', metadata,
-		format('mkdir -p %1$s && cat >%1$s/%2$s.metadata.json', dir, name));
+	IF pg_stat_file(dir, missing_ok => true) IS NULL THEN
+		EXECUTE format('COPY (SELECT WHERE false) TO PROGRAM %L', 'mkdir -p ' || dir);
+	END IF;
+	EXECUTE format('COPY (SELECT %L) TO %L', metadata, format('%s/%s.metadata.json', dir, name));
 	RETURN format('file://%s/%s.metadata.json', dir, name);
 END $$;
 
