@@ -32,7 +32,7 @@ CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -Isrc -Wall -Wextra -Wshadow -
 
 SERVER_SOURCES := $(filter-out $(CORE_SOURCES) src/pg/testing/%,$(SOURCES))
 SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
-	-Wno-sign-compare -Wno-missing-field-initializers $(COMMON_CFLAGS) -fPIC
+	-Wno-sign-compare -Wno-missing-field-initializers $(COMMON_CFLAGS) -fPIC $(SERVER_CFLAGS_EXTRA)
 
 MODULE_big = lakefdw
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
@@ -49,6 +49,7 @@ SERVER_HEADER := $(wildcard $(shell $(PG_CONFIG) --includedir-server 2>/dev/null
 ifneq ($(and $(PGXS),$(SERVER_HEADER)),)
 include $(PGXS)
 install: remove-obsolete
+installcheck: check-installed
 else
 all install installcheck uninstall:
 	@echo "$(PG_CONFIG) or the server's development files are missing:" \
@@ -69,12 +70,13 @@ $(CORE_LIBRARY): $(CORE_OBJECTS)
 	rm -f $@
 	$(AR) rcs $@ $^
 
-# Changes when PG_CONFIG selects another server, which forces a rebuild.
+# Changes when PG_CONFIG selects another server or its flags change, which forces a rebuild.
+SERVER_IDENTITY = $(strip $(VERSION) $(includedir_server) $(SERVER_CFLAGS_EXTRA))
 SERVER_STAMP = $(BUILD)/server.stamp
 $(SERVER_STAMP): FORCE
 	@mkdir -p $(@D)
-	@echo '$(VERSION) $(includedir_server)' | cmp -s - $@ || \
-		echo '$(VERSION) $(includedir_server)' >$@
+	@echo '$(SERVER_IDENTITY)' | cmp -s - $@ || \
+		echo '$(SERVER_IDENTITY)' >$@
 
 $(BUILD)/server/%.o: src/%.c $(SERVER_STAMP)
 	@mkdir -p $(@D)

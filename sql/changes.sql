@@ -157,7 +157,7 @@ SELECT count(*) FROM lake.changes(NULL::expired, 3582641896243530359);
 \echo :LAST_ERROR_SQLSTATE
 
 \echo == branches, staged snapshots and a pending rollback
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/changes"';
+\! mkdir -m 777 "$LAKE_WORK/changes"
 \set here :work '/changes'
 CREATE SERVER changes FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'changes');
 CREATE FOREIGN TABLE t (id int) SERVER changes

@@ -6,7 +6,7 @@ TRUNCATE lake.deletion_queue;  -- so that rows are processed in the order of the
 CREATE SERVER bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
 CREATE SERVER other_bin FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
 CREATE TABLE bin AS SELECT :'work' || '/bin' AS dir;
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir -p "$LAKE_WORK/bin/sub" "$LAKE_WORK/outside"';
+\! mkdir -p "$LAKE_WORK/bin/sub" "$LAKE_WORK/outside"
 -- Creates files and queues them for deletion.
 CREATE FUNCTION throw_away(names text[], server name = 'bin') RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -44,7 +44,7 @@ SELECT count(*) FROM lake.deletion_queue;
 SELECT * FROM lake.process_deletions();
 \echo == files that cannot be deleted stay queued and do not block others
 SELECT throw_away('{a,b}');
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; cd "$LAKE_WORK" && touch outside/precious && ln -s ../outside bin/link && ln -s ../outside/precious bin/alias';
+\! cd "$LAKE_WORK" && touch outside/precious && ln -s ../outside bin/link && ln -s ../outside/precious bin/alias
 ALTER SERVER bin OPTIONS (SET warehouse '/nowhere', ADD allowed_locations '/nowhere/else');
 SET client_min_messages = error;
 SELECT * FROM lake.process_deletions('bin');

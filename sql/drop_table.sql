@@ -2,7 +2,7 @@
 -- files, and the privileges it requires.
 DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
 \getenv work LAKE_WORK
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/trash"';
+\! mkdir -m 777 "$LAKE_WORK/trash"
 SELECT :'work' || '/trash' AS trash \gset
 CREATE SERVER trash FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'trash', catalog_name 'trash');
 CREATE TABLE trash AS SELECT :'trash' AS dir;

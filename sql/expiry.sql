@@ -2,7 +2,7 @@
 -- Only unreferenced files may be queued for deletion.
 DELETE FROM lake.deletion_queue;  -- metadata files of earlier tests
 \getenv work LAKE_WORK
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/old"';
+\! mkdir -m 777 "$LAKE_WORK/old"
 SELECT :'work' || '/old' AS old \gset
 CREATE SERVER old FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'old', catalog_name 'old');
 CREATE TABLE old AS SELECT :'old' AS dir;

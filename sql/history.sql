@@ -2,7 +2,7 @@
 -- and transactional behavior.
 \getenv work LAKE_WORK
 SET timezone = 'UTC';
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/history"';
+\! mkdir -m 777 "$LAKE_WORK/history"
 \set here :work '/history'
 CREATE SERVER history FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'history');
 CREATE SCHEMA history;

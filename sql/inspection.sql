@@ -130,10 +130,10 @@ CREATE FOREIGN TABLE summaries (id bigint) SERVER lake OPTIONS (metadata_locatio
 SELECT snapshot_id, operation, summary FROM lake.snapshots('summaries');
 
 \echo == ref names that are not valid text
-COPY (SELECT jsonb_set(j, '{refs,NAME}', j->'refs'->'v1') FROM metadata
-  WHERE rel = 'cases.refs'::regclass) TO PROGRAM
-  'sed "s/NAME/$(printf "\\1\\377")/" > "$LAKE_WORK/refs.metadata.json"';
 SELECT :'work' || '/refs.metadata.json' AS names \gset
+COPY (SELECT jsonb_set(j, '{refs,NAME}', j->'refs'->'v1') FROM metadata
+  WHERE rel = 'cases.refs'::regclass) TO :'names';
+\! sed -i "s/NAME/$(printf "\\1\\377")/" "$LAKE_WORK/refs.metadata.json"
 CREATE FOREIGN TABLE names (id bigint) SERVER lake OPTIONS (metadata_location :'names');
 SELECT * FROM lake.refs('names');
 SELECT * FROM lake.at(NULL::names, ref => 'x');
@@ -162,8 +162,8 @@ CREATE FOREIGN TABLE properties (id bigint) SERVER lake OPTIONS (metadata_locati
 SELECT * FROM lake.properties('properties');
 SELECT count(*) FROM properties;
 COPY (SELECT jsonb_set(j, '{properties}', '{"a": "1", "c": null}') FROM metadata
-  WHERE rel = 'cases.refs'::regclass) TO PROGRAM
-  'sed "s/\"c\"/\"a\\\\u0000b\"/" > "$LAKE_WORK/properties.metadata.json"';
+  WHERE rel = 'cases.refs'::regclass) TO :'properties';
+\! sed -i "s/\"c\"/\"a\\\\u0000b\"/" "$LAKE_WORK/properties.metadata.json"
 SELECT * FROM lake.properties('properties');
 COPY (SELECT jsonb_set(j, '{properties}', '{"a": "1", "c": null}') FROM metadata
   WHERE rel = 'cases.refs'::regclass) TO :'properties';

@@ -1,6 +1,6 @@
 -- lake.maintain(), lake.table_health() and lake.maintenance_log
 \getenv work LAKE_WORK
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/upkeep"';
+\! mkdir -m 777 "$LAKE_WORK/upkeep"
 SELECT :'work' || '/upkeep' AS dir \gset
 CREATE SERVER upkeep FOREIGN DATA WRAPPER lakefdw
   OPTIONS (warehouse :'dir', catalog_name 'upkeep', mapping 'usage');
@@ -78,7 +78,7 @@ SELECT snapshots, history_bytes FROM lake.table_health('t');
 CALL make('damaged');
 CALL make('disabled', '{"lakefdw.maintenance.enabled": "false"}');
 CALL make('shared', '{"gc.enabled": "false", "history.expire.max-snapshot-age-ms": "0"}');
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; rm "$LAKE_WORK"/upkeep/n/damaged*/data/p=0/*';
+\! rm "$LAKE_WORK"/upkeep/n/damaged*/data/p=0/*
 SET ROLE regress_keeper;
 CREATE FOREIGN TABLE twin (id int) SERVER upkeep OPTIONS (namespace 'n', "table" 'shared');
 \set VERBOSITY sqlstate

@@ -1,7 +1,7 @@
 -- Write-audit-publish: lakefdw.wap_id, lake.publish_changes and
 -- lake.cherrypick_snapshot, alone and in transaction blocks.
 \getenv work LAKE_WORK
-COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir "$LAKE_WORK/publish"';
+\! mkdir -m 777 "$LAKE_WORK/publish"
 \set here :work '/publish'
 CREATE SERVER publish FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'publish');
 CREATE SCHEMA publish;

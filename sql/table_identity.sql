@@ -114,8 +114,8 @@ UPDATE twice SET b = 7 RETURNING *;
 CREATE SERVER ddl_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'warehouse');
 CREATE FOREIGN TABLE in_place (old int) SERVER ddl_files OPTIONS (namespace 'f', table 't', create_if_missing 'true');
 SELECT path FROM lake.schemas('in_place');
-COPY (SELECT WHERE false) TO PROGRAM 'cd "$LAKE_WORK/ddl/f/t/metadata" && f=v1.metadata.json &&
-  sed s/\"old\"/\"new\"/ $f >copy && touch -r $f copy && before=$(stat -c %z $f) &&
-  while cp -p copy $f && [ "$(stat -c %z $f)" = "$before" ]; do :; done';
+\setenv HERE :warehouse/f/t/metadata
+\! cd "$HERE" && f=v1.metadata.json && sed s/\"old\"/\"new\"/ $f >copy && touch -r $f copy
+\! cd "$HERE" && f=v1.metadata.json && before=$(stat -c %z $f) && while cp -p copy $f && [ "$(stat -c %z $f)" = "$before" ]; do :; done
 SELECT path FROM lake.schemas('in_place');
 DROP SERVER ddl_files CASCADE;

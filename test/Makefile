@@ -10,8 +10,8 @@ TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
 	remote services)
 
-.PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-versions interop \
-	soak bench fuzz lint indent-deps indent check-indent typedefs
+.PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-installed check-versions \
+	check-engines interop soak bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -31,13 +31,18 @@ test: test-deps
 $(SUITE_TARGETS): check-%:
 	@test/support/run_tests.sh $*
 
-installcheck: check-regress
+# What "make installcheck" runs
+check-installed:
+	@PG_CONFIG='$(PG_CONFIG)' test/support/regress.sh
 
 check-versions: test-deps
 	@test/support/versions.sh $(SUITES)
 
-interop: test-deps
+check-engines: test-deps
 	@test/interop/run.sh
+
+interop: test-deps
+	@test/interop/run.sh services
 
 bench: test-deps
 	@test/bench/run.sh $(PARTS)
@@ -73,9 +78,12 @@ typedefs: indent-deps
 TEST_CFLAGS = $(CORE_CFLAGS) -Itest/fixtures -Itest/conformance
 TEST_CORE = $(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY)
 
+UNIT_TESTS := $(patsubst test/%.c,$(BUILD)/%,$(shell find test/unit -name '*.c'))
+REMOTE_TESTS := $(patsubst test/%.c,$(BUILD)/%,$(wildcard test/remote/test_*.c))
+
 .PHONY: unit-tests fuzz-tests remote-tests
-unit-tests: $(patsubst test/%.c,$(BUILD)/%,$(shell find test/unit -name '*.c'))
-remote-tests: $(patsubst test/%.c,$(BUILD)/%,$(wildcard test/remote/test_*.c))
+unit-tests: $(UNIT_TESTS)
+remote-tests: $(REMOTE_TESTS)
 fuzz-tests: $(patsubst test/%.c,$(BUILD)/%,$(wildcard test/fuzz/fuzz_*.c))
 
 $(BUILD)/fixtures/%.o: test/fixtures/%.c
@@ -85,14 +93,17 @@ $(BUILD)/fixtures/%.o: test/fixtures/%.c
 $(BUILD)/parquet_digest: $(BUILD)/fixtures/parquet_digest.o $(TEST_CORE)
 	$(CC) $(CFLAGS_EXTRA) $^ $(CORE_LIBS) -o $@
 
-# Optimizing a test takes longer than running it.  The core stays optimized.
-$(BUILD)/unit/%: test/unit/%.c $(TEST_CORE)
-	@mkdir -p $(@D)
-	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -lssl -pthread -o $@
+# Most changes to the core relink every test, and gold does that in a third of the time.
+TEST_LDFLAGS := $(if $(shell command -v ld.gold),-fuse-ld=gold)
+TEST_PROGRAMS = $(UNIT_TESTS) $(REMOTE_TESTS)
 
-$(BUILD)/remote/%: test/remote/%.c $(TEST_CORE)
+# Optimizing a test takes longer than running it.  The core stays optimized.
+$(TEST_PROGRAMS:=.o): $(BUILD)/%.o: test/%.c
 	@mkdir -p $(@D)
-	$(CC) $(TEST_CFLAGS) -O0 $< $(TEST_CORE) $(CORE_LIBS) -lssl -pthread -o $@
+	$(CC) $(TEST_CFLAGS) -O0 -c $< -o $@
+
+$(TEST_PROGRAMS): %: %.o $(TEST_CORE)
+	$(CC) $(CFLAGS_EXTRA) $(TEST_LDFLAGS) $< $(TEST_CORE) $(CORE_LIBS) -lssl -pthread -o $@
 
 # A fuzz harness, linked with the driver that replays a corpus or with libFuzzer
 FUZZ_DRIVER = test/fuzz/driver.c

@@ -3,6 +3,8 @@
 # the same rows as they do, including for old snapshots and random filters.
 # Then we write, alone and concurrently with them, and they must read our rows.
 # Ends with "N passed, N failed".  Fails if an engine cannot be installed.
+#
+#   run.sh [suite ...]     also runs these suites of run_tests.sh
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -119,7 +121,9 @@ if [ -n "${LAKEFDW_CORPUS:-}" ]; then
 	echo "comparing the Delta tables of the corpus with deltalake"
 	count "$DELTALAKE_PYTHON" test/corpus/run_delta.py
 fi
-echo "testing object stores and remote catalogs"
-count test/support/run_tests.sh services
+if [ $# -gt 0 ]; then
+	echo "running the suites $*"
+	count test/support/run_tests.sh "$@"
+fi
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -23,6 +23,7 @@ def spark_session():
     builder = SparkSession.builder.master("local[1]").appName("write_lake")
     options = {
         "spark.jars": JAR,
+        "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC",
         "spark.ui.enabled": "false",
         "spark.sql.session.timeZone": "UTC",
         "spark.sql.shuffle.partitions": "1",

@@ -127,6 +127,23 @@ def check_tests_listed():
             report("test/isolation/schedule", 1, "does not list " + name)
 
 
+def check_regression_tests():
+    """Finds the common reasons why a test fails in a parallel group or on another server."""
+    for path in files("sql/*.sql", "sql/include/*"):
+        if re.search(r"PROGRAM\s+'[^']*\$LAKE_", read(path)):
+            report(path, 1, "relies on the server's environment; use \\! or a psql variable")
+    for group in re.findall(r"(?m)^test: (\w+ .*)", read("test/schedule")):
+        creators = {}
+        for path in files(*("sql/%s.sql" % name for name in group.split())):
+            text = read(path)
+            if found := re.search(r"process_deletions|EVENT TRIGGER|PUBLICATION|ALTER DATABASE"
+                                  r"|pg_locks|pg_ls_tmpdir|TRUNCATE lake\.", text):
+                report(path, 1, "uses %s in a parallel group" % found[0])
+            for name in re.findall(r"CREATE ((?:ROLE|SCHEMA|SERVER) \w+)", text):
+                if creators.setdefault(name, path) != path:
+                    report(path, 1, "creates %s, like %s in its group" % (name, creators[name]))
+
+
 def check_documented():
     """Options, settings and SQL functions appear in README.md or doc/."""
     readme = "\n".join(read(p) for p in files("README.md", "doc/**/*.md"))
@@ -176,7 +193,8 @@ def check_released_scripts():
 
 
 for check in (check_size_limits, check_text, check_identity_switches, check_tests_listed,
-              check_documented, check_exports, check_released_scripts):
+              check_regression_tests, check_documented, check_exports,
+              check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))
 sys.exit(1 if findings else 0)

@@ -32,22 +32,6 @@ for variable in $(compgen -e | grep '^PG[A-Z]'); do
 	unset "$variable"
 done
 
-if [ "$(id -u)" = 0 ]; then
-	CLUSTER_USER=postgres
-else
-	CLUSTER_USER=$(id -un)
-fi
-
-# Runs a command as the cluster's user.  PostgreSQL cannot run as root.
-as_server()
-{
-	if [ "$(id -u)" = 0 ]; then
-		(cd / && runuser -u "$CLUSTER_USER" -- "$@")
-	else
-		"$@"
-	fi
-}
-
 # copy_server PREFIX: the server finds its libraries and extensions relative to its
 # executable, after resolving symbolic links.  So the programs are copied, and the rest is linked.
 copy_server()
@@ -97,17 +81,22 @@ installation_destroy()
 	own_installation= shared_target=
 }
 
+# cluster_initdb DIRECTORY [SUPERUSER]
+cluster_initdb()
+{
+	as_server "$PG_BIN/initdb" -D "$1" -U "${2:-postgres}" -A trust -E UTF8 --locale=C \
+		--no-sync >"$1.log"
+}
+
 cluster_create()
 {
-	CLUSTER_DIR=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
-	chmod 755 "$CLUSTER_DIR"
+	CLUSTER_DIR=$(scratch_directory)
 	cp -r "$TOP/test/data/lake" "$CLUSTER_DIR/lake"
 	mkdir "$CLUSTER_DIR/work"
 	if [ "$(id -u)" = 0 ]; then
 		chown -R "$CLUSTER_USER" "$CLUSTER_DIR"
 	fi
-	as_server "$PG_BIN/initdb" -D "$CLUSTER_DIR/data" -U postgres -A trust \
-		-E UTF8 --locale=C --no-sync >"$CLUSTER_DIR/initdb.log"
+	cluster_initdb "$CLUSTER_DIR/data"
 	{
 		echo "listen_addresses = ''"
 		echo "unix_socket_directories = '$CLUSTER_DIR'"

@@ -2,17 +2,23 @@
 # Builds the extension, runs test suites concurrently in a private installation,
 # and ends with "N passed, N failed".  suites.sh defines the suites.
 #
-#   run_tests.sh [all | suite ...]     default: all but differential
+#   run_tests.sh [all | suite ...]     default: the quick form of most suites
 set -uo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
 . test/support/cluster.sh
 
-default=(lint unit fuzz regress docs corpus isolation tap remote)
+default=(lint unit regress docs isolation tap remote)
 case $* in
-	"") set -- "${default[@]}" ;;
-	all) set -- "${default[@]}" differential ;;
+	"") set -- "${default[@]}"; export QUICK=1 ;;
+	all) set -- "${default[@]}" fuzz corpus differential ;;
 esac
+
+# The suites create and delete a great many small files, which is cheaper in memory.
+if [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && ! findmnt -n -O noexec /dev/shm >/dev/null &&
+	[ "$(df -k --output=avail /dev/shm | tail -n 1)" -gt $((8 << 20)) ]; then
+	export LAKE_SCRATCH=/dev/shm
+fi
 
 # The lanes run concurrently, and the suites of a lane one after another.  Only
 # the core lane may run make.  The isolation and TAP suites have their own lanes

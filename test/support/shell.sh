@@ -16,6 +16,31 @@ as_root()
 	fi
 }
 
+if [ "$(id -u)" = 0 ]; then
+	CLUSTER_USER=postgres
+else
+	CLUSTER_USER=$(id -un)
+fi
+
+# Runs a command as the cluster's user.  PostgreSQL cannot run as root.
+as_server()
+{
+	if [ "$(id -u)" = 0 ]; then
+		(cd / && runuser -u "$CLUSTER_USER" -- "$@")
+	else
+		"$@"
+	fi
+}
+
+# Creates a directory that the cluster's user can enter, and prints its path.
+scratch_directory()
+{
+	local directory
+
+	directory=$(mktemp -d "${LAKE_SCRATCH:-${TMPDIR:-/tmp}}/lakefdw.XXXXXX") &&
+		chmod 755 "$directory" && echo "$directory"
+}
+
 # Runs a command up to four times, with exponential backoff.  Exit status 127
 # (command not found) is not retried.
 retry()
@@ -34,6 +59,13 @@ retry()
 
 # The last line of every test suite's output.
 TOTALS_LINE='^[0-9]+ passed, [0-9]+ failed$'
+
+# regress_counts LOG: prints the totals of pg_regress or pg_isolation_regress.
+regress_counts()
+{
+	awk '/\.\.\. ok|^ok [0-9]/ { p++ } /\.\.\. FAILED|^not ok [0-9]/ { f++ }
+		END { print p + 0 " passed, " f + 0 " failed" }' "$1"
+}
 
 # sum_totals FILE: adds up all such lines in FILE and prints the sum as one.
 sum_totals()

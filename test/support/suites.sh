@@ -5,14 +5,15 @@
 #
 # A suite is a function suite_NAME whose output ends with "N passed, N failed".
 # The output goes to build/log/NAME.log, and that line is appended to FILE.
-# TESTS="a b" restricts a suite to those tests.
+# TESTS="a b" restricts a suite to those tests.  QUICK=1 leaves out the sanitizers,
+# shortens the stress tests and samples the conflict matrix.
 set -uo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP" || exit 1
 . test/support/cluster.sh
 . test/support/remote.sh
 
-SANITIZE="-O1 -fsanitize=address,undefined -fno-sanitize-recover=undefined"
+SANITIZE="-O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=undefined"
 # This is the default only since gcc 13.
 export ASAN_OPTIONS=detect_stack_use_after_return=1:${ASAN_OPTIONS:-}
 LOG=$TOP/build/log
@@ -101,13 +102,17 @@ make_sanitized()
 
 suite_unit()
 {
-	local names tests
+	local names tests programs
 
 	names=$(select_tests unit test_) || return 1
 	mapfile -t tests <<<"$names"
-	nice make -s -j"$JOBS" BUILD=build "${tests[@]/#/build/}" &&
-		make_sanitized "${tests[@]/#/build-asan/}" &&
-		run_programs "${tests[@]/#/build-asan/}" "${tests[@]/#/build/}"
+	programs=("${tests[@]/#/build/}")
+	nice make -s -j"$JOBS" BUILD=build "${programs[@]}" || return 1
+	if [ -z "${QUICK:-}" ]; then
+		make_sanitized "${tests[@]/#/build-asan/}" || return 1
+		programs=("${tests[@]/#/build-asan/}" "${programs[@]}")
+	fi
+	run_programs "${programs[@]}"
 }
 
 suite_fuzz()
@@ -131,53 +136,11 @@ pgxs_dir()
 	dirname "$(dirname "$(dirname "$("$PG_CONFIG" --pgxs)")")"
 }
 
-# regress_counts LOG: prints the totals of pg_regress or pg_isolation_regress.
-regress_counts()
-{
-	local passed failed
-
-	passed=$(grep -cE '^(test|ok|     ) .*(\.\.\. ok|- )' "$1" || true)
-	failed=$(grep -cE '^(test|not ok|     ) .*\.\.\. FAILED|^not ok' "$1" ||
-		true)
-	echo "$passed passed, $failed failed"
-}
-
 suite_regress()
 {
-	local out status
-
 	cluster_create || return 1
-	out=$CLUSTER_DIR/regress
-	mkdir "$out"
-	cp -r sql expected test/schedule "$out"
-	# shellcheck disable=SC2086
-	[ -z "${TESTS:-}" ] || printf 'test: %s\n' init $TESTS >"$out/schedule"
-	tar -xzf test/data/delta.tar.gz -C "$LAKE_DIR" || return 1
-	tar -xzf test/data/histories.tar.gz -C "$LAKE_DIR" || return 1
-	tar -xzf test/data/avro.tar.gz -C "$LAKE_DIR" || return 1
-	tar -xzf test/data/hudi.tar.gz -C "$LAKE_DIR" || return 1
-	tar -xzf test/data/hudi5.tar.gz -C "$LAKE_DIR" || return 1
-	tar -xzf test/data/hudi_archived.tar.gz -C "$LAKE_DIR" || return 1
-	cp test/data/legacy_calendar.parquet "$LAKE_DIR/delta" || return 1
-	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out"
-	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \
-		LAKE_DIR="$LAKE_DIR" LAKE_WORK="$LAKE_WORK" \
-		"$(pgxs_dir)/src/test/regress/pg_regress" --inputdir="$out" \
-		--outputdir="$out" --bindir="$PG_BIN" --dbname=regression \
-		--schedule="$out/schedule" >"$out/run.log" 2>&1
-	status=$?
-	cat "$out/run.log"
-	if [ -f "$out/regression.diffs" ]; then
-		cat "$out/regression.diffs"
-		mkdir -p results && cp "$out"/results/*.out results/
-	fi
-	if grep -qE 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
-	then
-		grep -nE 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
-		status=1
-	fi
-	regress_counts "$out/run.log"
-	return $status
+	PG_CONFIG=$PG_CONFIG test/support/regress.sh &&
+		! grep -nE 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
 }
 
 # run_specs DATABASE GREP-ARG ...: runs the scheduled specs that grep selects.
@@ -200,26 +163,29 @@ run_specs()
 	return $status
 }
 
-# run_histories SEED COUNT: runs random histories and checks them against a
-# model.
-run_histories()
+# run_generated NAME ARG ...: if TESTS selects it, runs the spec that the script
+# test/isolation/NAME.py writes, and has the script check the output.
+run_generated()
 {
-	local spec=$CLUSTER_DIR/isolation/histories.spec status
+	local name=$1 file=$CLUSTER_DIR/isolation/$1 verdict=ok
 
-	python3 test/isolation/histories.py write "$@" >"$spec"
-	as_server env PGHOST="$PGHOST" PGPORT="$PGPORT" PGUSER="$PGUSER" \
-		LAKE_DIR="$LAKE_DIR" LAKE_WORK="$LAKE_WORK" \
-		"$(pgxs_dir)/src/test/isolation/isolationtester" dbname=races \
-		<"$spec" >"$CLUSTER_DIR/histories.out" &&
-		python3 test/isolation/histories.py check "$@" \
-			"$CLUSTER_DIR/histories.out"
+	shift
+	[[ " ${TESTS:-$name} " == *" $name "* ]] || return 0
+	python3 "test/isolation/$name.py" write "$@" >"$file.spec" &&
+		"$(pgxs_dir)/src/test/isolation/isolationtester" dbname=races <"$file.spec" >"$file.out" 2>&1 &&
+		python3 "test/isolation/$name.py" check "$@" "$file.out" ||
+		{ verdict=FAILED; mkdir -p results/isolation && cp "$file".* results/isolation/; }
+	echo "test $name ... $verdict" >>"$CLUSTER_DIR/isolation/run.log"
+	[ $verdict = ok ]
 }
 
 suite_isolation()
 {
-	local out status=0
+	local out status=0 stride=1
 
-	cluster_create || return 1
+	[ -z "${QUICK:-}" ] || stride=5
+	# JIT compilation of the queries on tiny tables would take most of the time.
+	cluster_create "jit = off" || return 1
 	cluster_psql -q -d postgres -c 'CREATE DATABASE isolation' \
 		-c 'CREATE DATABASE races' &&
 		tar -xzf test/data/races.tar.gz -C "$LAKE_DIR" &&
@@ -232,15 +198,14 @@ suite_isolation()
 	out=$CLUSTER_DIR/isolation
 	cp -r test/isolation "$out"
 	# shellcheck disable=SC2086
-	[ -z "${TESTS:-}" ] || printf 'test: %s\n' $TESTS >"$out/schedule"
+	[ -z "${TESTS:-}" ] || printf 'test: %s\n' $TESTS |
+		grep -vxE 'test: (conflicts|histories)' >"$out/schedule"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR/races"
 	# The conflicts_* specs share the tables that races.sql has set up.
 	run_specs isolation -v '^test: conflicts_' || status=1
 	run_specs races -e '^test: conflicts_' || status=1
-	python3 test/isolation/conflicts.py check || status=1
-	if [ -z "${TESTS:-}" ]; then
-		run_histories "${SEED:-2}" "${HISTORIES:-100}" || status=1
-	fi
+	run_generated conflicts $stride || status=1
+	run_generated histories "${SEED:-2}" "${HISTORIES:-$((100 / stride))}" || status=1
 	cat "$out/run.log"
 	if ls "$out"/*.diffs >/dev/null 2>&1; then
 		cat "$out"/*.diffs
@@ -272,11 +237,12 @@ suite_tap()
 	local dir status modules name names scripts=()
 
 	modules=$(tap_modules_dir) || return 1
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")
+	dir=$(scratch_directory)
 	CLUSTER_DIR=$dir
 	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
 		test/support/races.sql test/data/races.tar.gz test/remote test/servers "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
+	cluster_initdb "$dir/template" "$CLUSTER_USER" || return 1
 	read -ra names <<<"${TESTS:-*}"
 	for name in "${names[@]}"; do
 		# shellcheck disable=SC2206
@@ -285,9 +251,9 @@ suite_tap()
 	# PostgreSQL 15 reads TESTDIR; later versions, TESTDATADIR and TESTLOGDIR.
 	as_server env PATH="$PG_BIN:$PATH" TMPDIR="$dir" TESTDIR="$dir" \
 		TESTDATADIR="$dir/tmp_check" TESTLOGDIR="$dir/tmp_check/log" \
-		LAKE_DIR="$dir/lake" \
+		LAKE_DIR="$dir/lake" LAKE_INITDB_TEMPLATE="$dir/template" \
 		PG_REGRESS="$(pgxs_dir)/src/test/regress/pg_regress" \
-		prove -j 2 --timer -I "$modules" -I "$dir/tap" -I "$dir/remote" \
+		prove -j $((JOBS + 1)) --timer -I "$modules" -I "$dir/tap" -I "$dir/remote" \
 		"${scripts[@]}" >"$dir/run.log" 2>&1
 	status=$?
 	cat "$dir/run.log"

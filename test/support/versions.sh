@@ -2,7 +2,7 @@
 # Runs test suites on other major versions of PostgreSQL, which it installs
 # from conda-forge with micromamba.  Ends with "N passed, N failed".
 #
-#   [VERSIONS="16 17 18"] versions.sh [suite ...]   default: regress isolation
+#   [VERSIONS="16 17 18"] versions.sh [suite ...]   default: regress and isolation, with QUICK=1
 #
 # The servers are kept in SERVERS_DIR for the next run.  The user that runs the
 # test cluster must be able to read that directory.
@@ -39,7 +39,12 @@ install_server()
 	touch "$prefix/.complete"
 }
 
-[ $# -gt 0 ] || set -- regress isolation
+if [ $# = 0 ]; then
+	set -- regress isolation
+	export QUICK=1
+fi
+# Optimizing src/pg for each version would take longer than the tests.
+export SERVER_CFLAGS_EXTRA="-O0 -U_FORTIFY_SOURCE"
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 status=0

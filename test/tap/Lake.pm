@@ -6,12 +6,27 @@ use strict;
 use warnings;
 use Compress::Raw::Zlib;
 use Exporter 'import';
+use File::Basename;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-our @EXPORT = qw(lake_node lake_copy import_lake only_file slurp write_file varint
+our @EXPORT = qw(init_node lake_node lake_copy import_lake only_file slurp write_file varint
 	zigzag repeat_records);
+
+# Initializes a node, with the options of PostgreSQL::Test::Cluster's init.  The first
+# node of a test is a copy of a template, which takes a tenth of the time of initdb.
+# Later ones must have their own system identifier, by which lakefdw recognizes copies.
+sub init_node
+{
+	my ($node, %options) = @_;
+	local $ENV{PATH} = $ENV{PATH};
+
+	$ENV{PATH} = dirname(__FILE__) . "/bin:$ENV{PATH}" if $ENV{LAKE_INITDB_TEMPLATE};
+	$node->init(extra => [ '--encoding=UTF8', '--locale=C' ], %options);
+	delete $ENV{LAKE_INITDB_TEMPLATE};
+	return;
+}
 
 # Starts and returns a node with the given postgresql.conf settings.  Autovacuum is
 # off because its snapshots would delay the deletion of files at random times.
@@ -20,7 +35,7 @@ sub lake_node
 	my ($name, @settings) = @_;
 	my $node = PostgreSQL::Test::Cluster->new($name);
 
-	$node->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
+	init_node($node);
 	$node->append_conf('postgresql.conf', "$_\n") foreach 'autovacuum = off', @settings;
 	$node->start;
 	return $node;

@@ -34,8 +34,7 @@ sub write_node
 
 	mkdir $dir or BAIL_OUT("$dir: $!");
 	$node->{warehouse} = $dir;
-	$node->init(extra => [ '--encoding=UTF8', '--locale=C' ],
-		allows_streaming => $options{streaming} // 0);
+	init_node($node, allows_streaming => $options{streaming} // 0);
 	$node->append_conf('postgresql.conf', "$_\n")
 		foreach 'autovacuum = off', 'lakefdw.deletion_delay = 0', @{ $options{settings} // [] };
 	$node->start;

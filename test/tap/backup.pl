@@ -178,7 +178,7 @@ $standby->safe_psql('postgres', 'UPDATE pg_attribute SET attoptions = NULL WHERE
 my $bindir = sql($standby, "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 $standby->stop;
 $node = PostgreSQL::Test::Cluster->new('upgraded');
-$node->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
+init_node($node);
 $node->append_conf('postgresql.conf', 'autovacuum = off');
 chdir $temp or BAIL_OUT("chdir: $!");
 command_ok([ 'pg_upgrade', '--no-sync', '-b', $bindir, '-B', $bindir, '-d', $standby->data_dir, '-D', $node->data_dir,

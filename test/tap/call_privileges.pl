@@ -131,7 +131,7 @@ my $is_marked = q{SELECT ev_action::text ~ (':funccollid ' || oid) FROM pg_rewri
 my $bin = $node->safe_psql('postgres', "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 $node->stop;
 my $upgraded = PostgreSQL::Test::Cluster->new('upgraded');
-$upgraded->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
+init_node($upgraded);
 chdir $PostgreSQL::Test::Utils::tmp_check;
 command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $node->data_dir,
 		'-D', $upgraded->data_dir, '-s', $node->host, '-p', $node->port, '-P', $upgraded->port ],

@@ -59,7 +59,7 @@ my $bindir = sql("DROP DATABASE restored; SELECT setting FROM pg_config WHERE na
 my $old = $node;
 $old->stop;
 $node = PostgreSQL::Test::Cluster->new('upgraded');
-$node->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
+init_node($node);
 chdir $temp or BAIL_OUT("chdir: $!");
 command_ok([ 'pg_upgrade', '--no-sync', '-b', $bindir, '-B', $bindir, '-d', $old->data_dir, '-D', $node->data_dir,
 		'-s', $node->host, '-p', $old->port, '-P', $node->port ], 'pg_upgrade');

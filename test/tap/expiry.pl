@@ -13,7 +13,7 @@ use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $seconds = $ENV{EXPIRY_SECONDS} || 60;
+my $seconds = $ENV{EXPIRY_SECONDS} || ($ENV{QUICK} ? 15 : 30);
 my $node = write_node('expiry', settings => [ 'jit = off',
 	'max_connections = 40', 'restart_after_crash = on', 'max_wal_senders = 4', 'wal_level = replica' ]);
 

@@ -135,7 +135,7 @@ my $bin = $node->safe_psql('postgres', "SELECT setting FROM pg_config WHERE name
 $node->stop;
 my $old = $node;
 $node = PostgreSQL::Test::Cluster->new('upgraded');
-$node->init(extra => [ '--encoding=UTF8', '--locale=C' ]);
+init_node($node);
 chdir $PostgreSQL::Test::Utils::tmp_check;
 command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data_dir,
 		'-D', $node->data_dir, '-s', $node->host, '-p', $old->port, '-P', $node->port ],

@@ -12,7 +12,7 @@ use Test::More;
 my $dir = lake_copy();
 my $primary = PostgreSQL::Test::Cluster->new('primary');
 
-$primary->init(allows_streaming => 1, extra => [ '--encoding=UTF8', '--locale=C' ]);
+init_node($primary, allows_streaming => 1);
 # Autovacuum could cause a recovery conflict with the standby's transaction.
 $primary->append_conf('postgresql.conf', 'autovacuum = off');
 $primary->start;

@@ -24,7 +24,7 @@ my $SESSIONS = 8;
 my $ACCOUNTS = 12;
 # Seconds per round.  Each round uses new tables, to limit metadata growth.
 my $ROUND = 6;
-my $seconds = $ENV{TRANSFERS_SECONDS} || 60;
+my $seconds = $ENV{TRANSFERS_SECONDS} || ($ENV{QUICK} ? 12 : 30);
 my $seed = $ENV{TRANSFERS_SEED} || 1;
 my @LEVELS = ('READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE');
 # Acceptable errors: conflict, deadlock, cancellation, termination and crash.

@@ -1,0 +1,60 @@
+#!/usr/bin/env bash
+# Runs the regression tests on the server that PGHOST, PGPORT and PGUSER select, with
+# the extension that is installed there.  Ends with "N passed, N failed".
+#
+#   [TESTS="a b"] regress.sh
+#
+# The tests edit files that the server has written, so psql must run as the server's
+# operating system user.  Under root, that is taken to be postgres.
+set -uo pipefail
+cd "$(dirname "$0")/../.." || exit 1
+. test/support/shell.sh
+
+bindir=${LAKE_INSTALLATION:-}$("${PG_CONFIG:-pg_config}" --bindir) || exit 1
+pgxs=$("${PG_CONFIG:-pg_config}" --pgxs)
+out=$(scratch_directory) || exit 1
+trap 'chmod -R u+rwX "$out"; rm -rf "$out"' EXIT
+trap 'exit 130' INT TERM
+
+export PATH=$bindir:$PATH LAKE_DIR=$out/lake LAKE_WORK=$out/work
+export PGOPTIONS="${PGOPTIONS:-} -c lakefdw.abort_timeout=1min -c lakefdw.deletion_delay=0"
+
+copy_inputs()
+{
+	local archive
+
+	mkdir "$LAKE_WORK" && cp -r sql expected test/schedule test/data/lake "$out" || return
+	# shellcheck disable=SC2086
+	[ -z "${TESTS:-}" ] || printf 'test: %s\n' init $TESTS >"$out/schedule"
+	for archive in delta histories avro hudi hudi5 hudi_archived; do
+		tar -xzf "test/data/$archive.tar.gz" -C "$LAKE_DIR" || return
+	done
+	cp test/data/legacy_calendar.parquet "$LAKE_DIR/delta" || return
+	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out"
+}
+
+# An unsuitable server would otherwise show up as a hundred unrelated differences.
+check_server()
+{
+	local autovacuum
+
+	if ! autovacuum=$(as_server env PATH="$PATH" psql -XqAt -v ON_ERROR_STOP=1 -d postgres \
+		-c "COPY (SELECT) TO '$out/probe'" -c 'SHOW autovacuum'); then
+		echo "the tests need a superuser of a local server that runs as user $CLUSTER_USER"
+		return 1
+	fi
+	[ "$autovacuum" = off ] ||
+		echo "autovacuum is on, so tests that show plans or delete files can fail at random"
+}
+
+copy_inputs && check_server || exit 1
+as_server env PATH="$PATH" "${pgxs%/*}/../test/regress/pg_regress" --bindir="$bindir" \
+	--inputdir="$out" --outputdir="$out" --schedule="$out/schedule" \
+	--dbname=contrib_regression --encoding=UTF8 --no-locale 2>&1 | tee "$out/run.log"
+status=$?
+if [ -s "$out/regression.diffs" ]; then
+	cat "$out/regression.diffs"
+	mkdir -p results && cp "$out"/results/*.out results/
+fi
+regress_counts "$out/run.log"
+exit $status
