@@ -59,6 +59,12 @@ SELECT advice(s) FROM unnest(ARRAY['INSERT INTO format_access.hudi VALUES (1)', 
 CREATE TABLE format_access.parent (id int) PARTITION BY LIST (id);
 ALTER TABLE format_access.parent ATTACH PARTITION format_access.hudi DEFAULT;
 SELECT advice('INSERT INTO format_access.parent VALUES (1)');
+-- A read-only partition that the executor prunes does not prevent a change.
+ALTER TABLE format_access.parent DETACH PARTITION format_access.hudi;
+CREATE TABLE format_access.heap PARTITION OF format_access.parent FOR VALUES IN (-1);
+ALTER TABLE format_access.parent ATTACH PARTITION format_access.hudi DEFAULT;
+INSERT INTO format_access.parent VALUES (-1);
+DELETE FROM format_access.parent WHERE id = -sign(pg_backend_pid())::int RETURNING id;
 DROP SCHEMA format_access CASCADE;
 
 -- IMPORT skips a directory that it may not read.

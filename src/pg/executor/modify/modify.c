@@ -23,7 +23,6 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "parser/parsetree.h"
-#include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -78,9 +77,9 @@ typedef struct LakeModify
 /* ---- planning ---- */
 
 /*
- * The executor calls this before a write too, and would report only that the table
- * does not allow it.  A writer, which is recognized by its lock, is therefore let
- * through to pending_begin(), which gives the reason.
+ * The executor asks this of every target, including partitions that it goes on to prune.
+ * A read-only partition must not prevent changes to its siblings, so it is left to
+ * pending_begin(), which rejects it once a statement needs it.
  *
  * The option "ref" can name a branch or a tag; only the lake table knows which.
  */
@@ -91,7 +90,7 @@ lakeIsForeignRelUpdatable(Relation rel)
 	List	   *list;
 	LakeTableOptions options;
 
-	if (CheckRelationLockedByMe(rel, RowExclusiveLock, false))
+	if (rel->rd_rel->relispartition)
 		return all;
 
 	/* Do not parse the time, which can fail with this session's DateStyle. */
