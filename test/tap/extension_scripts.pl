@@ -105,6 +105,7 @@ like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "befor
   foreach 'TABLE t', 'INSERT INTO t VALUES (3)', 'CALL lake.maintain()', "SELECT lake.tables('lake')",
   "SELECT lake.revert_snapshot('t', 1)", "SELECT lake.cherrypick_snapshot('t', 1)",
   "SELECT lake.publish_changes('t', 'x')", "SELECT lake.history_graph('t')",
+  'ALTER SERVER lake RENAME TO pond', "ALTER FOREIGN TABLE t OPTIONS (SET \"table\" 'u')",
   'BEGIN; ALTER EXTENSION lakefdw UPDATE; TABLE t; ROLLBACK; TABLE t';
 is(error_of('used', q{
 		CREATE TABLE heap (a int NOT NULL) PARTITION BY LIST (a);

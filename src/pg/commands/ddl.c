@@ -116,10 +116,10 @@ import_defaults(const TableChange *change)
 static void
 record_directories(const TableChange *change, bool may_load)
 {
-	if (extension_is_current())
-		(void) directories_record_mapping(change->relid,
-										  check_function_bodies ? change->after.scope.table : NULL,
-										  may_load);
+	extension_check_version();
+	(void) directories_record_mapping(change->relid,
+									  check_function_bodies ? change->after.scope.table : NULL,
+									  may_load);
 }
 
 /* Does the command make the foreign table map another lake table? */
@@ -649,8 +649,7 @@ drop_needs_check(const Node *statement)
 static void
 forget_former_server(const char *name)
 {
-	if (!extension_is_current())
-		return;
+	extension_check_version();
 	extension_table_rename_server("deletion_queue", name, NULL);
 	extension_table_rename_server("table_directories", name, NULL);
 }
@@ -672,26 +671,25 @@ server_created(const CreateForeignServerStmt *statement)
 static void
 server_altered(const Node *statement)
 {
-	const RenameStmt *rename = (const RenameStmt *) statement;
-	Oid			server = InvalidOid;
+	const char *name = IsA(statement, RenameStmt) ? ((const RenameStmt *) statement)->newname :
+		IsA(statement, AlterOwnerStmt) ? strVal(((const AlterOwnerStmt *) statement)->object) :
+		((const AlterForeignServerStmt *) statement)->servername;
+	Oid			server = get_foreign_server_oid(name, true);
 	ListCell   *cell;
 
+	if (!OidIsValid(server) || !is_lake_server(server))
+		return;
+	extension_check_version();
 	if (IsA(statement, RenameStmt))
 	{
-		forget_former_server(rename->newname);
-		extension_table_rename_server("deletion_queue", strVal(rename->object), rename->newname);
-		if (extension_is_current())
-			extension_table_rename_server("table_directories", strVal(rename->object),
-										  rename->newname);
-		commit_intent_rename_server(strVal(rename->object), rename->newname);
-	}
-	else if (IsA(statement, AlterForeignServerStmt))
-		server = get_foreign_server_oid(((const AlterForeignServerStmt *) statement)->servername,
-										true);
-	else if (IsA(statement, AlterOwnerStmt))
-		server = get_foreign_server_oid(strVal(((const AlterOwnerStmt *) statement)->object), true);
-	if (!OidIsValid(server) || !is_lake_server(server) || !extension_is_current())
+		const char *old_name = strVal(((const RenameStmt *) statement)->object);
+
+		forget_former_server(name);
+		extension_table_rename_server("deletion_queue", old_name, name);
+		extension_table_rename_server("table_directories", old_name, name);
+		commit_intent_rename_server(old_name, name);
 		return;
+	}
 	foreach(cell, foreign_tables_list(server))
 		(void) directories_record_mapping(lfirst_oid(cell), NULL, false);
 }
