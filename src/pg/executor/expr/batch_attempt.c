@@ -10,56 +10,52 @@
 
 #define MAX_ATTEMPT_BYTES ((Size) 8 << 20)
 
-BatchAttempt batch_attempt;
-
-void
+BatchAttempt
 batch_attempt_begin(bool is_single_row, bool may_stop)
 {
-	batch_attempt = (BatchAttempt) {is_single_row ? SIZE_MAX : MAX_ATTEMPT_BYTES,
-									may_stop && !is_single_row};
+	return (BatchAttempt) {is_single_row ? SIZE_MAX : MAX_ATTEMPT_BYTES, may_stop &&
+						   !is_single_row};
 }
 
 void
-batch_attempt_charge(Size bytes)
+batch_attempt_charge(BatchAttempt *attempt, Size bytes)
 {
-	if (bytes > batch_attempt.bytes_left)
-		batch_attempt.is_abandoned = true;
+	if (bytes > attempt->bytes_left)
+		attempt->is_abandoned = true;
 	else
-		batch_attempt.bytes_left -= bytes;
+		attempt->bytes_left -= bytes;
 }
 
 void
-batch_attempt_charge_copy(const WordType *type, const WordColumn *column, uint32 count)
+batch_attempt_charge_copy(BatchAttempt *attempt, const WordType *type, const WordColumn *column,
+						  uint32 count)
 {
 	Size		bytes = 0;
 
-	if (batch_attempt.is_abandoned)
+	if (attempt->is_abandoned)
 		return;
 	/* Permanent words are not pointers, except to small constants. */
 	if (type->size == NULL || column->generation == GENERATION_PERMANENT)
 		return;
 	for (uint32 i = 0; i < count; i++)
 		bytes += word_is_null(column, i) ? 0 : type->size(type, column->values[i]);
-	batch_attempt_charge(bytes);
+	batch_attempt_charge(attempt, bytes);
 }
 
 void
-batch_attempt_call(void (*function) (void *arg), void *arg)
+batch_attempt_call(BatchAttempt *attempt, void (*function) (void *arg), void *arg)
 {
-	BatchAttempt attempt = batch_attempt;
-
-	if (attempt.is_abandoned)
+	if (attempt->is_abandoned)
 		return;
 
 	/*
 	 * Not all servers allow subtransactions in parallel mode.  COMMIT runs
 	 * the queries of holdable cursors and deferred triggers.
 	 */
-	if (attempt.defers_errors)
-		attempt.is_abandoned = IsInParallelMode() || lake_try_in_commit(function, arg) != NULL;
+	if (attempt->defers_errors)
+		attempt->is_abandoned = IsInParallelMode() || lake_try_in_commit(function, arg) != NULL;
 	else
 		function(arg);
-	batch_attempt = attempt;
 }
 
 /* ---- reading slices ---- */
@@ -74,14 +70,14 @@ batch_reader_begin(BatchReader *reader, BatchSource *source, bool may_stop)
 	}
 	reader->rows = word_all_rows() + reader->done;
 	reader->count = Min(reader->total - reader->done, reader->memory->limit);
-	batch_attempt_begin(reader->count == 1, may_stop);
+	reader->attempt = batch_attempt_begin(reader->count == 1, may_stop);
 	return reader->count;
 }
 
 bool
 batch_reader_end(BatchReader *reader)
 {
-	if (batch_attempt.is_abandoned)
+	if (reader->attempt.is_abandoned)
 	{
 		batch_memory_shorten(reader->memory, reader->count);
 		return false;
@@ -94,6 +90,7 @@ WordColumn *
 batch_reader_columns(BatchReader *reader, BatchSource *source, bool may_stop, int column_count,
 					 const WordType *const *types)
 {
+	BatchAttempt *attempt = &reader->attempt;
 	WordColumn *columns;
 
 	do
@@ -102,11 +99,11 @@ batch_reader_columns(BatchReader *reader, BatchSource *source, bool may_stop, in
 		uint32		count = batch_reader_begin(reader, source, may_stop);
 
 		columns = count == 0 ? NULL : palloc(sizeof *columns * column_count);
-		for (int i = 0; i < column_count && count > 0 && !batch_attempt.is_abandoned; i++)
+		for (int i = 0; i < column_count && count > 0 && !attempt->is_abandoned; i++)
 		{
-			columns[i] = source->fetch(source, i, reader->rows, count);
+			columns[i] = source->fetch(source, i, reader->rows, count, attempt);
 			if (types != NULL)
-				batch_attempt_charge_copy(types[i], &columns[i], count);
+				batch_attempt_charge_copy(attempt, types[i], &columns[i], count);
 		}
 		MemoryContextSwitchTo(caller);
 	} while (!batch_reader_end(reader));

@@ -13,7 +13,7 @@
 
 #include "pg/executor/expr/batch_source.h"
 
-typedef struct BatchAttempt
+struct BatchAttempt
 {
 	Size		bytes_left;		/* for values that words point to */
 	bool		defers_errors;	/* should an error abandon the attempt? */
@@ -24,33 +24,30 @@ typedef struct BatchAttempt
 	 * from them.
 	 */
 	bool		is_abandoned;
-} BatchAttempt;
+};
 
 /*
- * The current attempt.  It ends before its consumer advances a source.  Code that
- * can run a nested query must save and restore it.
+ * Returns a new attempt, which must end before its consumer advances a source.
+ * may_stop is as for BatchSource.next.
  */
-extern BatchAttempt batch_attempt;
-
-/* Begins an attempt.  may_stop is as for BatchSource.next. */
-extern void batch_attempt_begin(bool is_single_row, bool may_stop);
+extern BatchAttempt batch_attempt_begin(bool is_single_row, bool may_stop);
 
 /* Accounts for a value, and abandons the attempt if there is no room for it. */
-extern void batch_attempt_charge(Size bytes);
+extern void batch_attempt_charge(BatchAttempt *attempt, Size bytes);
 
 /*
  * Accounts for copying count rows of a column.  Rows can share one large value,
  * so a column that has been cheap to compute can be expensive to store.
  */
-extern void batch_attempt_charge_copy(const WordType *type, const WordColumn *column, uint32 count);
+extern void batch_attempt_charge_copy(BatchAttempt *attempt, const WordType *type,
+									  const WordColumn *column, uint32 count);
 
 /*
  * Calls function(arg), which may fail or run a query, unless the attempt has been
  * abandoned.  If errors are deferred, it runs in a subtransaction, so it must leave
- * no resources held, and its state may be invalid afterwards.  It must not use the
- * attempt.
+ * no resources held, and its state may be invalid afterwards.
  */
-extern void batch_attempt_call(void (*function) (void *arg), void *arg);
+extern void batch_attempt_call(BatchAttempt *attempt, void (*function) (void *arg), void *arg);
 
 /*
  * Reads a source in slices on which attempts succeed:
@@ -59,7 +56,7 @@ extern void batch_attempt_call(void (*function) (void *arg), void *arg);
  *		{
  *			batch_memory_begin(reader->memory);
  *			count = batch_reader_begin(reader, source, may_stop);
- *			... fetch reader->rows, without side effects ...
+ *			... fetch reader->rows in reader->attempt, without side effects ...
  *		} while (!batch_reader_end(reader));
  */
 typedef struct BatchReader
@@ -69,6 +66,7 @@ typedef struct BatchReader
 	uint32		count;			/* of the slice */
 	uint32		done;			/* rows of the source's batch before the slice */
 	uint32		total;
+	BatchAttempt attempt;		/* on the slice */
 } BatchReader;
 
 /* Begins an attempt on the next slice, and returns its length, or 0 at the end. */

@@ -81,7 +81,8 @@ column_source_next(BatchSource *source, uint32 limit, bool may_stop)
 }
 
 static WordColumn
-column_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
+column_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+					BatchAttempt *attempt)
 {
 	ColumnSource *self = (ColumnSource *) source;
 	WordColumn	batch = self->columns[column];

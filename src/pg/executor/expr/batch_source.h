@@ -12,6 +12,9 @@
 
 typedef struct BatchSource BatchSource;
 
+/* See batch_attempt.h. */
+typedef struct BatchAttempt BatchAttempt;
+
 /* See pg/executor/vector/runtime_filter.h. */
 typedef struct RuntimeFilter RuntimeFilter;
 
@@ -31,9 +34,10 @@ struct BatchSource
 	 * Returns a zero-based column of count > 0 rows of the batch, which can
 	 * be in any order and can repeat.  The result is valid until the next
 	 * batch, or until the current memory context, in which it is allocated,
-	 * is reset.  This is part of an attempt; see batch_attempt.h.
+	 * is reset.  It is arbitrary if the attempt has been abandoned.
 	 */
-	WordColumn	(*fetch) (BatchSource *source, int column, const uint32 *rows, uint32 count);
+	WordColumn	(*fetch) (BatchSource *source, int column, const uint32 *rows, uint32 count,
+						  BatchAttempt *attempt);
 
 	/*
 	 * Discards the source's own state and that of the sources below it.  The

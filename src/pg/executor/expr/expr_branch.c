@@ -24,6 +24,7 @@ typedef struct BranchExpr
 typedef struct Branching
 {
 	BatchSource *source;
+	BatchAttempt *attempt;
 	const uint32 *rows;			/* the source row at each position */
 	uint32	   *open;			/* positions without a final result */
 	uint32		open_count;
@@ -34,11 +35,12 @@ typedef struct Branching
 } Branching;
 
 static Branching
-begin_branching(BatchSource *source, const uint32 *rows, uint32 count)
+begin_branching(BatchSource *source, const uint32 *rows, uint32 count, BatchAttempt *attempt)
 {
 	check_stack_depth();
 	return (Branching) {
 		.source = source,
+		.attempt = attempt,
 		.rows = rows,
 		.open = memcpy(palloc(count * sizeof(uint32)), word_all_rows(), count * sizeof(uint32)),
 		.open_count = count,
@@ -58,7 +60,8 @@ static WordColumn
 eval_at(const Branching *state, VectorExpr *expr, const uint32 *positions, uint32 count)
 {
 	return expr->eval(expr, state->source,
-					  word_select_rows(lake_current_arena(), state->rows, positions, count), count);
+					  word_select_rows(lake_current_arena(), state->rows, positions, count), count,
+					  state->attempt);
 }
 
 /* Evaluates expr at count positions, and makes that their result. */
@@ -84,11 +87,12 @@ take_branch(Branching *state, VectorExpr *expr, const uint32 *positions, uint32 
 
 /* AND and OR continue after a NULL, since a later argument may decide. */
 static WordColumn
-eval_and_or(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_and_or(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			BatchAttempt *attempt)
 {
 	const BranchExpr *self = (BranchExpr *) expr;
 	Word		decisive = self->flag;
-	Branching	state = begin_branching(source, rows, count);
+	Branching	state = begin_branching(source, rows, count, attempt);
 
 	for (int arg = 0; arg < list_length(self->args) && state.open_count > 0; arg++)
 	{
@@ -114,18 +118,20 @@ eval_and_or(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 }
 
 static WordColumn
-eval_argument(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_argument(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			  BatchAttempt *attempt)
 {
 	VectorExpr *arg = linitial(((BranchExpr *) expr)->args);
 
 	check_stack_depth();
-	return arg->eval(arg, source, rows, count);
+	return arg->eval(arg, source, rows, count, attempt);
 }
 
 static WordColumn
-eval_not(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_not(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+		 BatchAttempt *attempt)
 {
-	WordColumn	arg = eval_argument(expr, source, rows, count);
+	WordColumn	arg = eval_argument(expr, source, rows, count, attempt);
 	Word	   *values = palloc(count * sizeof *values);
 
 	for (uint32 i = 0; i < count; i++)
@@ -134,9 +140,10 @@ eval_not(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count
 }
 
 static WordColumn
-eval_null_test(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_null_test(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			   BatchAttempt *attempt)
 {
-	WordColumn	arg = eval_argument(expr, source, rows, count);
+	WordColumn	arg = eval_argument(expr, source, rows, count, attempt);
 	bool		wants_null = ((BranchExpr *) expr)->flag;
 	Word	   *values = palloc(count * sizeof *values);
 
@@ -146,10 +153,11 @@ eval_null_test(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32
 }
 
 static WordColumn
-eval_case(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_case(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+		  BatchAttempt *attempt)
 {
 	const BranchExpr *self = (BranchExpr *) expr;
-	Branching	state = begin_branching(source, rows, count);
+	Branching	state = begin_branching(source, rows, count, attempt);
 	uint32	   *taken = palloc(count * sizeof *taken);
 
 	for (int arm = 0; arm < list_length(self->conditions) && state.open_count > 0; arm++)
@@ -173,9 +181,10 @@ eval_case(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 coun
 }
 
 static WordColumn
-eval_coalesce(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_coalesce(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			  BatchAttempt *attempt)
 {
-	Branching	state = begin_branching(source, rows, count);
+	Branching	state = begin_branching(source, rows, count, attempt);
 	ListCell   *cell;
 
 	foreach(cell, ((BranchExpr *) expr)->args)

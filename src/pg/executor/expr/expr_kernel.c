@@ -198,7 +198,8 @@ finish_rows(void *arg)
 }
 
 static WordColumn
-eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			BatchAttempt *attempt)
 {
 	KernelExpr *self = (KernelExpr *) expr;
 	WordColumn	left;
@@ -208,18 +209,19 @@ eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 	const bool *nulls;
 
 	check_stack_depth();
-	left = self->left->eval(self->left, source, rows, count);
-	right = self->right == NULL ? left : self->right->eval(self->right, source, rows, count);
+	left = self->left->eval(self->left, source, rows, count, attempt);
+	right = self->right == NULL ? left :
+		self->right->eval(self->right, source, rows, count, attempt);
 	nulls = merge_nulls(left.nulls, right.nulls, count);
 	work.left = left.values;
 	work.right = right.values;
 	work.result = (WordColumn) {values, nulls, GENERATION_PERMANENT};
-	work.max_bytes = batch_attempt.bytes_left;
+	work.max_bytes = attempt->bytes_left;
 	if (run_kernel(&work))
 	{
-		batch_attempt_call(finish_rows, &work);
-		batch_attempt_charge(work.bytes);
-		if (batch_attempt.is_abandoned)
+		batch_attempt_call(attempt, finish_rows, &work);
+		batch_attempt_charge(attempt, work.bytes);
+		if (attempt->is_abandoned)
 			return word_null_column();
 		if (work.bytes > 0)
 			work.result.generation = GENERATION_NONE;

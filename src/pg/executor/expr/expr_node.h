@@ -13,7 +13,7 @@ struct VectorExpr
 {
 	/* Computes the expression, with the conventions of BatchSource.fetch. */
 	WordColumn	(*eval) (VectorExpr *expr, BatchSource *source, const uint32 *rows,
-						 uint32 count);
+						 uint32 count, BatchAttempt *attempt);
 };
 
 /* What the expressions of one plan node share */

@@ -50,6 +50,7 @@ typedef struct RowExprState
 	WordCache  *cache;
 	bool		has_subplans;
 	List	   *params;			/* IDs of its executor parameters */
+	BatchAttempt *attempt;		/* valid while the cache calls evaluate_rows() */
 } RowExprState;
 
 /* The evaluation of the rows that are not cached */
@@ -249,17 +250,17 @@ static WordColumn
 evaluate_rows(void *arg, const WordColumn *columns, uint32 count, LakeArena *value_arena)
 {
 	RowExprState *self = arg;
-	RowCall		call = {self, columns, count, (MemoryContext) value_arena,
-	batch_attempt.bytes_left};
+	BatchAttempt *attempt = self->attempt;
+	RowCall		call = {self, columns, count, (MemoryContext) value_arena, attempt->bytes_left};
 
 	if (self->is_running)
 		replace_state(self);
 	/* There would be no way to continue after an error. */
-	if (batch_attempt.defers_errors && runs_plan(self))
-		batch_attempt.is_abandoned = true;
-	batch_attempt_call(call_evaluator, &call);
-	batch_attempt_charge(call.bytes);
-	return batch_attempt.is_abandoned ? word_null_column() : call.result;
+	if (attempt->defers_errors && runs_plan(self))
+		attempt->is_abandoned = true;
+	batch_attempt_call(attempt, call_evaluator, &call);
+	batch_attempt_charge(attempt, call.bytes);
+	return attempt->is_abandoned ? word_null_column() : call.result;
 }
 
 /* Returns the step for the current time zone, whose days must align with it. */
@@ -277,7 +278,8 @@ usable_step(const RowInput *input)
 }
 
 static WordColumn
-eval_rows(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_rows(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+		  BatchAttempt *attempt)
 {
 	RowExprState *self = (RowExprState *) expr;
 	WordColumn *columns = palloc(sizeof *columns * list_length(self->inputs));
@@ -289,7 +291,7 @@ eval_rows(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 coun
 		int64		step = usable_step(input);
 
 		columns[i] = source->fetch(source, input->attribute - self->scope->first_attribute,
-								   rows, count);
+								   rows, count, attempt);
 		if (step > 1)
 		{
 			Word	   *rounded = palloc(count * sizeof *rounded);
@@ -298,10 +300,11 @@ eval_rows(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 coun
 			columns[i].values = rounded;
 		}
 	}
-	if (batch_attempt.is_abandoned)
+	if (attempt->is_abandoned)
 		return word_null_column();
+	self->attempt = attempt;
 	result = word_cache_apply(self->cache, lake_current_arena(), columns, count);
-	if (batch_attempt.is_abandoned)
+	if (attempt->is_abandoned)
 	{
 		word_cache_clear(self->cache);
 		return word_null_column();

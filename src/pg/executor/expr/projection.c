@@ -40,7 +40,8 @@ accept_rows(Projection *self, bool may_stop)
 		count = batch_reader_begin(&self->reader, self->input, may_stop);
 		self->accepted = memcpy(palloc(count * sizeof(uint32)), self->reader.rows,
 								count * sizeof(uint32));
-		passed = vector_expr_filter(self->quals, self->input, self->accepted, count);
+		passed = vector_expr_filter(self->quals, self->input, self->accepted, count,
+									&self->reader.attempt);
 		if (batch_reader_end(&self->reader))
 		{
 			self->accepted_count = passed;
@@ -75,13 +76,15 @@ projection_next(BatchSource *source, uint32 limit, bool may_stop)
 }
 
 static WordColumn
-projection_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
+projection_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+				 BatchAttempt *attempt)
 {
 	Projection *self = (Projection *) source;
 	VectorExpr *expr = list_nth(self->exprs, column);
 
 	return expr->eval(expr, self->input,
-					  word_select_rows(lake_current_arena(), self->rows, rows, count), count);
+					  word_select_rows(lake_current_arena(), self->rows, rows, count), count,
+					  attempt);
 }
 
 static void

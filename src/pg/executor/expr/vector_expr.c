@@ -78,9 +78,10 @@ vector_expr_is_supported(Node *node, bool subplans_are_stable)
 /* ---- columns and constants ---- */
 
 static WordColumn
-eval_column(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_column(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			BatchAttempt *attempt)
 {
-	return source->fetch(source, ((ColumnExpr *) expr)->column, rows, count);
+	return source->fetch(source, ((ColumnExpr *) expr)->column, rows, count, attempt);
 }
 
 VectorExpr *
@@ -99,13 +100,15 @@ vector_expr_column(const VectorExpr *expr)
 }
 
 static WordColumn
-eval_null(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_null(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+		  BatchAttempt *attempt)
 {
 	return word_null_column();
 }
 
 static WordColumn
-eval_constant(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count)
+eval_constant(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
+			  BatchAttempt *attempt)
 {
 	ConstantExpr *constant = (ConstantExpr *) expr;
 
@@ -251,12 +254,13 @@ vector_expr_compile_list(ExprScope *scope, const List *exprs)
 }
 
 uint32
-vector_expr_filter(const List *quals, BatchSource *source, uint32 *rows, uint32 count)
+vector_expr_filter(const List *quals, BatchSource *source, uint32 *rows, uint32 count,
+				   BatchAttempt *attempt)
 {
-	for (int i = 0; i < list_length(quals) && count > 0 && !batch_attempt.is_abandoned; i++)
+	for (int i = 0; i < list_length(quals) && count > 0 && !attempt->is_abandoned; i++)
 	{
 		VectorExpr *qual = list_nth(quals, i);
-		WordColumn	result = qual->eval(qual, source, rows, count);
+		WordColumn	result = qual->eval(qual, source, rows, count, attempt);
 
 		count = word_true_rows(&result, rows, count, rows);
 	}

@@ -44,6 +44,6 @@ extern int	vector_expr_column(const VectorExpr *expr);
  * their number.  A qual sees only the rows that satisfy those before it.
  */
 extern uint32 vector_expr_filter(const List *quals, BatchSource *source, uint32 *rows,
-								 uint32 count);
+								 uint32 count, BatchAttempt *attempt);
 
 #endif							/* LAKE_VECTOR_EXPR_H */

@@ -54,7 +54,7 @@ agg_next(BatchSource *source, uint32 limit, bool may_stop)
 }
 
 static WordColumn
-agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
+agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
 {
 	VectorAgg  *agg = vector_node_of(VectorAgg, source);
 	const RecordArray *groups = &agg->groups->keys.records;

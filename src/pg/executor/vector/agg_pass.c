@@ -186,7 +186,7 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, BatchSource *source, cons
 	if (input->filter != NIL && count > 0)
 	{
 		VectorExpr *filter = linitial(input->filter);
-		WordColumn	passes = filter->eval(filter, source, rows, count);
+		WordColumn	passes = filter->eval(filter, source, rows, count, &agg->reader.attempt);
 		uint32	   *passed = palloc(count * sizeof *passed);
 
 		count = word_true_rows(&passes, word_all_rows(), count, passed);
@@ -197,10 +197,11 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, BatchSource *source, cons
 	{
 		VectorExpr *arg = list_nth(input->args, i);
 
-		columns[i] = arg->eval(arg, source, rows, count);
+		columns[i] = arg->eval(arg, source, rows, count, &agg->reader.attempt);
 		/* Each row might begin a group whose state is a copy of its value. */
 		if (agg->is_grouped && input->accumulator.kind != AGGREGATE_COUNT)
-			batch_attempt_charge_copy(input->arg_types[i], &columns[i], count);
+			batch_attempt_charge_copy(&agg->reader.attempt, input->arg_types[i], &columns[i],
+									  count);
 	}
 	return (Arguments) {positions, count, columns};
 }
@@ -209,12 +210,8 @@ fetch_arguments(VectorAgg *agg, const AggInput *input, BatchSource *source, cons
 static const uint32 *
 find_groups(VectorAgg *agg, const WordColumn *stored)
 {
-	BatchAttempt attempt = batch_attempt;	/* an operator can run a query */
-	const uint32 *ids = group_table_lookup(agg->groups, lake_current_arena(), stored,
-										   agg->reader.count, agg->value_context->mem_allocated);
-
-	batch_attempt = attempt;
-	return ids;
+	return group_table_lookup(agg->groups, lake_current_arena(), stored, agg->reader.count,
+							  agg->value_context->mem_allocated);
 }
 
 /* Moves the rows whose groups are absent from a full table out of the batch. */
@@ -235,7 +232,7 @@ separate_absent(VectorAgg *agg, BatchSource *source, const WordColumn *stored, I
 	for (int i = 0; i < agg->input_width && batch->absent_count > 0; i++)
 		batch->absent_columns[i] = agg->stored_index[i] >= 0 ?
 			batch->absent_keys[agg->stored_index[i]] :
-			source->fetch(source, i, rows, batch->absent_count);
+			source->fetch(source, i, rows, batch->absent_count, &agg->reader.attempt);
 }
 
 static void
@@ -259,14 +256,15 @@ fetch_batch(VectorAgg *agg, BatchSource *source, InputBatch *batch)
 
 	*batch = (InputBatch) {agg->reader.rows, only_group, agg->reader.count};
 	for (int i = 0; i < agg->stored_count && agg->is_grouped; i++)
-		stored[i] = source->fetch(source, agg->stored_columns[i], batch->rows, batch->count);
+		stored[i] = source->fetch(source, agg->stored_columns[i], batch->rows, batch->count,
+								  &agg->reader.attempt);
 	if (!agg->groups->is_full)
 	{
 		fetch_all_arguments(agg, source, batch);
-		if (agg->is_grouped && !batch_attempt.is_abandoned)
+		if (agg->is_grouped && !agg->reader.attempt.is_abandoned)
 			batch->ids = find_groups(agg, stored);
 	}
-	if (agg->groups->is_full && !batch_attempt.is_abandoned)
+	if (agg->groups->is_full && !agg->reader.attempt.is_abandoned)
 	{
 		separate_absent(agg, source, stored, batch);
 		fetch_all_arguments(agg, source, batch);

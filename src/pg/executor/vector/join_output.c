@@ -16,7 +16,8 @@
 #include "pg/util/runtime_pg.h"
 
 WordColumn
-join_output_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
+join_output_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+				  BatchAttempt *attempt)
 {
 	VectorJoin *join = vector_node_of(VectorJoin, source);
 	LakeArena  *arena = lake_current_arena();
@@ -30,7 +31,7 @@ join_output_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 		return join->probe_source->fetch(join->probe_source, join->probe.columns[column],
 										 word_select_rows(arena, join->probe.reader.rows, rows,
 														  count),
-										 count);
+										 count, attempt);
 	}
 	return record_array_column(arena, &join->table->keys.records,
 							   join->build.columns[column - join->build.first_attribute],
@@ -92,12 +93,13 @@ apply_quals(VectorJoin *join, uint32 count, bool may_stop)
 	MemoryContext caller = MemoryContextSwitchTo(join->node.memory.context);
 	uint32	   *pairs = memcpy(palloc(count * sizeof *pairs), word_all_rows(),
 							   count * sizeof *pairs);
-	uint32		passed;
+	BatchAttempt attempt =
+		batch_attempt_begin(count == 1 && matches->end_row - matches->first_row == 1, may_stop);
+	uint32		passed = vector_expr_filter(join->quals, &join->node.source, pairs, count,
+											&attempt);
 
-	batch_attempt_begin(count == 1 && matches->end_row - matches->first_row == 1, may_stop);
-	passed = vector_expr_filter(join->quals, &join->node.source, pairs, count);
 	MemoryContextSwitchTo(caller);
-	if (batch_attempt.is_abandoned)
+	if (attempt.is_abandoned)
 	{
 		batch_memory_shorten(&join->node.memory, count);
 		join_probe_undo(matches, join->probe_rows, join->build_rows, count,

@@ -11,6 +11,6 @@ extern uint32 join_output_next(BatchSource *source, uint32 limit, bool may_stop)
 
 /* Its "fetch" callback. */
 extern WordColumn join_output_fetch(BatchSource *source, int column, const uint32 *rows,
-									uint32 count);
+									uint32 count, BatchAttempt *attempt);
 
 #endif							/* LAKE_JOIN_OUTPUT_H */

@@ -196,12 +196,13 @@ append_next(BatchSource *source, uint32 limit, bool may_stop)
 }
 
 static WordColumn
-append_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
+append_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+			 BatchAttempt *attempt)
 {
 	AppendSource *self = (AppendSource *) source;
 	BatchSource *member = self->members[self->append->as_whichplan];
 
-	return member->fetch(member, column, rows, count);
+	return member->fetch(member, column, rows, count, attempt);
 }
 
 static void
@@ -298,12 +299,12 @@ plan_next(BatchSource *source, uint32 limit, bool may_stop)
 }
 
 static WordColumn
-plan_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
+plan_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
 {
 	BatchSource *input = ((PlanSource *) source)->input;
 
 	check_stack_depth();
-	return input->fetch(input, column, rows, count);
+	return input->fetch(input, column, rows, count, attempt);
 }
 
 static void

@@ -137,17 +137,15 @@ find_mapping(const ColumnConverter *converter, const VectorType *type, WordMappi
 
 static WordColumn
 fetch_datums(LakeScan *scan, ScanColumn *column, const VectorType *type, const uint32 *rows,
-			 uint32 count, bool missing_ok)
+			 uint32 count, bool missing_ok, BatchAttempt *attempt)
 {
 	Datum	   *values = palloc(count * sizeof *values);
 	bool	   *nulls = palloc(count);
-	BatchAttempt attempt = batch_attempt;	/* a domain can run a query */
 	WordColumn	result;
 
-	attempt.is_abandoned = !scan_column_fetch(scan, column, rows, count, missing_ok,
-											  &attempt.bytes_left, values, nulls);
-	batch_attempt = attempt;
-	if (attempt.is_abandoned)
+	attempt->is_abandoned = !scan_column_fetch(scan, column, rows, count, missing_ok,
+											   &attempt->bytes_left, values, nulls);
+	if (attempt->is_abandoned)
 		return word_null_column();
 	result = vector_type_column(type, values, nulls, count);
 	if (result.generation == GENERATION_NONE && column->extract == NULL)
@@ -163,7 +161,7 @@ fetch_datums(LakeScan *scan, ScanColumn *column, const VectorType *type, const u
  */
 static WordColumn
 scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const uint32 *rows,
-				 uint32 count, bool missing_ok)
+				 uint32 count, bool missing_ok, BatchAttempt *attempt)
 {
 	int			index = 0;
 	LakeErrorContext errctx;
@@ -172,14 +170,14 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 
 	while (index < scan->column_count && scan->columns[index].attribute != attribute)
 		index++;
-	if (index == scan->column_count || batch_attempt.is_abandoned)
+	if (index == scan->column_count || attempt->is_abandoned)
 		return word_null_column();
 	lake_context_push(&errctx, "scanning", scan->title);
 	if (!find_mapping(scan->columns[index].converter, type, &mapping) ||
 		!vector_words_load(lake_current_arena(),
 						   task_reader_column_rows(scan->reader, index, rows, count),
 						   &mapping, rows, count, &result))
-		result = fetch_datums(scan, &scan->columns[index], type, rows, count, missing_ok);
+		result = fetch_datums(scan, &scan->columns[index], type, rows, count, missing_ok, attempt);
 	lake_context_pop(&errctx);
 	return result;
 }
@@ -193,7 +191,8 @@ scan_desc(const ScanSource *self)
 }
 
 static WordColumn
-scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count)
+scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+				  BatchAttempt *attempt)
 {
 	ScanSource *self = (ScanSource *) source;
 
@@ -209,7 +208,7 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 	}
 	return scan_fetch_words(self->scan, column, self->types[column],
 							word_select_rows(lake_current_arena(), self->rows, rows, count), count,
-							self->is_filtering || batch_attempt.defers_errors);
+							self->is_filtering || attempt->defers_errors, attempt);
 }
 
 /* ---- run-time filters ---- */
@@ -303,6 +302,7 @@ apply_filters(ScanSource *self, uint32 *rows, uint32 count)
 	foreach(cell, self->filters)
 	{
 		ColumnFilter *entry = lfirst(cell);
+		BatchAttempt attempt;
 		WordColumn	keys;
 		uint32		passed;
 
@@ -311,10 +311,11 @@ apply_filters(ScanSource *self, uint32 *rows, uint32 count)
 			entry->rows_to_skip -= count;
 			continue;
 		}
-		batch_attempt_begin(false, false);
+		attempt = batch_attempt_begin(false, false);
 		keys = scan_source_fetch(&self->source, entry->attribute,
-								 rows[count - 1] == count - 1 ? word_all_rows() : rows, count);
-		if (batch_attempt.is_abandoned)
+								 rows[count - 1] == count - 1 ? word_all_rows() : rows, count,
+								 &attempt);
+		if (attempt.is_abandoned)
 			continue;
 		passed = key_filter_test(entry->filter->bits, &keys, rows, count, rows);
 		self->scan->counters.rows_runtime_filtered += count - passed;
@@ -365,11 +366,10 @@ apply_quals(ScanSource *self, uint32 *rows, uint32 count, bool may_stop)
 	self->untested = memcpy(palloc(count * sizeof *rows), rows, count * sizeof *rows);
 	if (!self->needs_row_filter && !scan->has_local)
 	{
-		uint32		passed;
+		BatchAttempt attempt = batch_attempt_begin(false, may_stop);
+		uint32		passed = vector_expr_filter(self->quals, &self->source, rows, count, &attempt);
 
-		batch_attempt_begin(false, may_stop);
-		passed = vector_expr_filter(self->quals, &self->source, rows, count);
-		if (!batch_attempt.is_abandoned)
+		if (!attempt.is_abandoned)
 		{
 			scan_filter_count_removed(scan, count - passed);
 			return passed;
