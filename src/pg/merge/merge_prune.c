@@ -141,7 +141,7 @@ static Predicate *
 translate_qual(const ModifyTableState *state, const LakeScan *scan, Expr *qual)
 {
 	const ResultRelInfo *root = state->rootResultRelInfo;
-	PushScope	scope = {lake_current_arena(), scan->relation, root->ri_RangeTableIndex,
+	PushScope	scope = {lake_current_arena(), scan->version.relation, root->ri_RangeTableIndex,
 	pushdown_constant};
 	List	   *quals = map_partition_varattnos(list_make1(qual), scope.varno,
 												scan->node->ss.ss_currentRelation,
@@ -212,7 +212,7 @@ merge_prune_target(ModifyTableState *state, const List *keys)
 			scan_find(outerPlanState(state), result->ri_RangeTableIndex);
 
 		/* The planner omits the scan if no row can match. */
-		if (scan != NULL && !scan->is_postponed)
+		if (scan != NULL && !scan->startup.is_postponed)
 			prune_scan(state, scan, states, list_length(keys));
 	}
 	MemoryContextSwitchTo(caller);

@@ -44,8 +44,8 @@ operations_text(const PendingTable *table)
 	bool		has_rows = false;
 	bool		has_truncate = false;
 	bool		is_locked = false;
-	bool		has_history = table->commits != NIL;
-	bool		is_evolved = table->is_evolved;
+	bool		has_history = table->basis.commits != NIL;
+	bool		is_evolved = table->link.is_evolved;
 	StringInfoData text;
 
 	initStringInfo(&text);
@@ -53,9 +53,9 @@ operations_text(const PendingTable *table)
 	{
 		for (int i = 0; i < table->extent.reads; i++)
 		{
-			has_update |= table->reads[i].use == PENDING_UPDATE;
-			has_merge |= table->reads[i].use == PENDING_MERGE;
-			has_delete |= table->reads[i].use == PENDING_DELETE;
+			has_update |= table->log.reads[i].use == PENDING_UPDATE;
+			has_merge |= table->log.reads[i].use == PENDING_MERGE;
+			has_delete |= table->log.reads[i].use == PENDING_DELETE;
 		}
 		has_rows |= table->extent.rows > 0 || table->extent.files > 0;
 		has_truncate |= table->extent.is_truncated;
@@ -126,7 +126,7 @@ hint_text(const LakeRelation *base, const PendingTable *table, int kind)
 	if (kind == SERVER_CONFLICT_RETRIES && base->catalog->ops->is_table_log)
 		return hints[CONFLICT_ADDED_ROWS];
 	/* No isolation level lets a history change or TRUNCATE skip a commit. */
-	if (table != NULL && (table->commits != NIL || table->extent.is_truncated) &&
+	if (table != NULL && (table->basis.commits != NIL || table->extent.is_truncated) &&
 		(kind == CONFLICT_HISTORY || kind == CONFLICT_ADDED_ROWS ||
 		 kind == SERVER_CONFLICT_SERIALIZABLE))
 		return RETRY_LOCKED;

@@ -117,8 +117,8 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 	if (changes != NULL && strcmp(table->branch, "main") != 0)
 		options->branch = table->branch;
 	options->is_staged_only = changes != NULL && table->wap_id != NULL;
-	if (table->commits != NIL)
-		options->previous = llast(table->commits);
+	if (table->basis.commits != NIL)
+		options->previous = llast(table->basis.commits);
 	MemoryContextSwitchTo(caller);
 	return options;
 }
@@ -237,17 +237,17 @@ begin_next_log(const Chain *chain, const LakeRelation *relation, size_t mark)
 
 	version.table = chain->head;
 	next = pending_create(&version, table);
-	next->commits = chain->commits;
-	next->versions = chain->versions;
-	next->is_evolved = table->is_evolved || chain->is_evolved;
-	next->chain_base = pending_base(table);
-	next->base_time = table->base_time;
-	next->file_mark = mark;
-	next->begun_cid = GetCurrentCommandId(true);
-	next->begun_level = GetCurrentTransactionNestLevel();
+	next->basis.commits = chain->commits;
+	next->basis.versions = chain->versions;
+	next->link.is_evolved = table->link.is_evolved || chain->is_evolved;
+	next->basis.committed = pending_base(table);
+	next->basis.time = table->basis.time;
+	next->link.file_mark = mark;
+	next->link.begun_cid = GetCurrentCommandId(true);
+	next->link.begun_level = GetCurrentTransactionNestLevel();
 	pin = lake_relation_pin(next->relation);
 	pin_replace(&pin);
-	table->is_sealed = true;
+	table->link.is_sealed = true;
 	replace_log(table, next);
 	return next;
 }
@@ -275,8 +275,8 @@ pending_end_log(PendingTable *table, const LakeRelation *relation,
 	pending_flush_rows(table);
 	pending_end_writer(table);
 	mark = uncommitted_mark(uncommitted);
-	chain.commits = list_copy(table->commits);
-	chain.versions = list_copy(table->versions);
+	chain.commits = list_copy(table->basis.commits);
+	chain.versions = list_copy(table->basis.versions);
 	PG_TRY();
 	{
 		if (build_commits(&chain, options))
@@ -286,13 +286,13 @@ pending_end_log(PendingTable *table, const LakeRelation *relation,
 	}
 	PG_CATCH();
 	{
-		table->superseded = NIL;
+		table->link.superseded = NIL;
 		uncommitted_discard_since(uncommitted, mark);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
 	if (next == table)
-		table->superseded = NIL;
+		table->link.superseded = NIL;
 	MemoryContextSwitchTo(caller);
 	if (attempt != NULL)
 		*attempt = chain.attempt;
@@ -305,10 +305,10 @@ pending_resume_log(PendingTable *table)
 	PendingTable *previous = table->previous;
 
 	pending_cancel_writer(table);
-	uncommitted_discard_since(table->relation->store->uncommitted, table->file_mark);
+	uncommitted_discard_since(table->relation->store->uncommitted, table->link.file_mark);
 	pin_release(table->key);
-	previous->is_sealed = false;
-	previous->superseded = NIL;
+	previous->link.is_sealed = false;
+	previous->link.superseded = NIL;
 	replace_log(table, previous);
 	return previous;
 }

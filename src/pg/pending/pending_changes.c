@@ -84,8 +84,8 @@ write_rows(ChangeBuilder *builder)
 		return;
 	data_writer_write_buffer(get_writer(builder), table->rows, first,
 							 table->extent.rows,
-							 pending_bits_to_bitmap(builder->arena, table->deleted_rows,
-													table->deleted_words));
+							 pending_bits_to_bitmap(builder->arena, table->log.deleted_rows,
+													table->log.deleted_words));
 }
 
 /* ---- files with deleted rows ---- */
@@ -139,8 +139,8 @@ rewrite_file(ChangeBuilder *builder, const RegisteredFile *file)
 static void
 supersede(ChangeBuilder *builder, const RegisteredFile *file)
 {
-	builder->table->superseded = lappend(builder->table->superseded,
-										 (void *) file->file.task.path);
+	builder->table->link.superseded = lappend(builder->table->link.superseded,
+											  (void *) file->file.task.path);
 }
 
 /* Adds a spilled file to the commit, rewriting it if it has deleted rows. */
@@ -250,9 +250,9 @@ merges_on_read(const PendingTable *table)
 
 	for (int i = 0; i < table->extent.reads; i++)
 	{
-		if (table->reads[i].use == PENDING_UPDATE)
+		if (table->log.reads[i].use == PENDING_UPDATE)
 			mode = table->write->update_mode;
-		else if (table->reads[i].use == PENDING_MERGE)
+		else if (table->log.reads[i].use == PENDING_MERGE)
 			return table->write->merge_mode == CHANGE_MERGE_ON_READ;
 	}
 	return mode == CHANGE_MERGE_ON_READ;
@@ -270,15 +270,15 @@ change_files(ChangeBuilder *builder)
 	for (int i = 0; i < table->extent.files; i++)
 	{
 		if (i < first)
-			supersede(builder, table->files[i]);
+			supersede(builder, table->log.files[i]);
 		else
-			add_spilled_file(builder, table->files[i]);
+			add_spilled_file(builder, table->log.files[i]);
 	}
 	if (table->extent.is_truncated)
 		return;
-	for (int i = 0; i < table->registered_count; i++)
+	for (int i = 0; i < table->registry.count; i++)
 	{
-		const RegisteredFile *file = table->registered[i];
+		const RegisteredFile *file = table->registry.files[i];
 		uint64		deleted;
 
 		CHECK_FOR_INTERRUPTS();
@@ -386,21 +386,21 @@ pending_describe_reads(const PendingTable *table, LakeArena *arena,
 
 	for (int i = 0; i < table->extent.reads; i++)
 	{
-		reads[i].is_merge = table->reads[i].use == PENDING_MERGE;
-		reads[i].is_update = reads[i].is_merge || table->reads[i].use == PENDING_UPDATE;
+		reads[i].is_merge = table->log.reads[i].use == PENDING_MERGE;
+		reads[i].is_update = reads[i].is_merge || table->log.reads[i].use == PENDING_UPDATE;
 		reads[i].is_rewrite = rewrites;
 		reads[i].isolation = reads[i].is_update ?
 			table->write->update_isolation : table->write->delete_isolation;
 		if (reads[i].is_merge)
 			reads[i].isolation = table->write->merge_isolation;
-		reads[i].is_truncate = table->reads[i].use == PENDING_TRUNCATE;
+		reads[i].is_truncate = table->log.reads[i].use == PENDING_TRUNCATE;
 		if (reads[i].is_truncate)
 			reads[i].isolation = CHANGE_SERIALIZABLE;
 		/* These choose their rows by other means than a filter. */
 		if (table->extent.intent.reverted_id != NULL ||
 			table->extent.intent.replaces_partitions)
 			reads[i].isolation = CHANGE_SNAPSHOT;
-		reads[i].filter = table->reads[i].filter;
+		reads[i].filter = table->log.reads[i].filter;
 	}
 	changes->read_count = table->extent.reads;
 	changes->reads = reads;
@@ -500,7 +500,7 @@ pending_changes(PendingTable *table)
 	if ((table->extent.rows > 0 || table->extent.files > 0) &&
 		changes->intent.reverted_id == NULL &&
 		(changes->removed_count > 0 || changes->referenced_count > 0 || changes->removes_all))
-		changes->updated_fields = updated_fields_encode(builder.arena, table->updated_fields);
+		changes->updated_fields = updated_fields_encode(builder.arena, table->log.updated_fields);
 	if (changes->added_count == 0 && changes->removed_count == 0 &&
 		!changes->removes_all)
 		return NULL;

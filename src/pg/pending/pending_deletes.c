@@ -140,18 +140,18 @@ undelete_file(PendingTable *table, RegisteredFile *file)
 	/* Restore the earlier deletes of individual rows. */
 	for (uint64 i = 0; i < table->extent.deletes; i++)
 	{
-		if (table->deletes[i] - file->file.first < file->file.row_count)
-			change_row(table, table->deletes[i], true);
+		if (table->log.deletes[i] - file->file.first < file->file.row_count)
+			change_row(table, table->log.deletes[i], true);
 	}
-	foreach(cell, table->delete_sets)
+	foreach(cell, table->log.delete_sets)
 	{
 		if (((const DeleteSet *) lfirst(cell))->file == file)
 			change_set(table, lfirst(cell), true);
 	}
 	/* Likewise for the rows that have been forwarded to this file. */
-	for (int i = 0; file->has_copies && i < table->registered_count; i++)
+	for (int i = 0; file->has_copies && i < table->registry.count; i++)
 	{
-		const RegisteredFile *source = table->registered[i];
+		const RegisteredFile *source = table->registry.files[i];
 
 		for (uint64 j = 0; j < source->forward_count; j++)
 		{
@@ -170,12 +170,12 @@ pending_undelete(PendingTable *table, RowNumber number)
 		undelete_file(table, pending_registered_file(table, number & ~PENDING_WHOLE_FILE));
 	else if ((number & PENDING_DELETE_SET) != 0)
 	{
-		change_set(table, llast(table->delete_sets), false);
-		pfree(llast(table->delete_sets));
-		table->delete_sets = list_delete_last(table->delete_sets);
+		change_set(table, llast(table->log.delete_sets), false);
+		pfree(llast(table->log.delete_sets));
+		table->log.delete_sets = list_delete_last(table->log.delete_sets);
 	}
 	else if (number >= PENDING_FIRST_ROW)
-		clear_bit(table->deleted_rows, number - PENDING_FIRST_ROW);
+		clear_bit(table->log.deleted_rows, number - PENDING_FIRST_ROW);
 	else
 		change_row(table, number, false);
 }
@@ -200,7 +200,7 @@ pending_forward_rows(PendingTable *table, const RowForward *forwards, uint64 cou
 		pending_registered_file(table, forwards[i].to)->has_copies = true;
 		change_row(table, forwards[i].to, true);
 	}
-	table->newest_view = NULL;
+	table->users.newest_view = NULL;
 	return true;
 }
 
@@ -211,19 +211,19 @@ pending_forward_rows(PendingTable *table, const RowForward *forwards, uint64 cou
 static void
 reserve_delete(PendingTable *table)
 {
-	if (table->extent.deletes >= table->delete_capacity)
+	if (table->extent.deletes >= table->log.delete_capacity)
 	{
-		uint64		capacity = Max(table->delete_capacity + table->delete_capacity / 4, 64);
+		uint64		capacity = Max(table->log.delete_capacity + table->log.delete_capacity / 4, 64);
 
 		lake_arena_expect(lake_arena_of(table->context),
-						  (capacity - table->delete_capacity) * sizeof(RowNumber));
-		if (table->deletes == NULL)
-			table->deletes = MemoryContextAllocHuge(table->context,
-													capacity * sizeof(RowNumber));
+						  (capacity - table->log.delete_capacity) * sizeof(RowNumber));
+		if (table->log.deletes == NULL)
+			table->log.deletes = MemoryContextAllocHuge(table->context,
+														capacity * sizeof(RowNumber));
 		else
-			table->deletes = repalloc_huge(table->deletes,
-										   capacity * sizeof(RowNumber));
-		table->delete_capacity = capacity;
+			table->log.deletes = repalloc_huge(table->log.deletes,
+											   capacity * sizeof(RowNumber));
+		table->log.delete_capacity = capacity;
 	}
 }
 
@@ -238,9 +238,9 @@ consider_set(PendingTable *table, RegisteredFile *file)
 	DeleteSet  *set;
 	MemoryContext caller;
 
-	if (file->epoch != table->delete_epoch)
+	if (file->epoch != table->log.delete_epoch)
 	{
-		file->epoch = table->delete_epoch;
+		file->epoch = table->log.delete_epoch;
 		file->listed_count = 0;
 		file->open_set = NULL;
 	}
@@ -250,10 +250,10 @@ consider_set(PendingTable *table, RegisteredFile *file)
 					 offsetof(DeleteSet, words) + word_count * sizeof(uint64));
 	set->file = file;
 	caller = MemoryContextSwitchTo(table->context);
-	table->delete_sets = lappend(table->delete_sets, set);
+	table->log.delete_sets = lappend(table->log.delete_sets, set);
 	MemoryContextSwitchTo(caller);
-	table->deletes[table->extent.deletes++] =
-		PENDING_DELETE_SET | (list_length(table->delete_sets) - 1);
+	table->log.deletes[table->extent.deletes++] =
+		PENDING_DELETE_SET | (list_length(table->log.delete_sets) - 1);
 	file->open_set = set;
 }
 
@@ -273,7 +273,7 @@ delete_file_row(PendingTable *table, RowNumber number)
 	}
 	else
 	{
-		table->deletes[table->extent.deletes++] = number;
+		table->log.deletes[table->extent.deletes++] = number;
 		file->listed_count++;
 	}
 	return true;
@@ -286,9 +286,10 @@ pending_delete_row(PendingTable *table, RowNumber number)
 	reserve_delete(table);
 	if (number < PENDING_FIRST_ROW)
 		return delete_file_row(table, number);
-	if (!set_bit(table, &table->deleted_rows, &table->deleted_words, number - PENDING_FIRST_ROW))
+	if (!set_bit(table, &table->log.deleted_rows, &table->log.deleted_words,
+				 number - PENDING_FIRST_ROW))
 		return false;
-	table->deletes[table->extent.deletes++] = number;
+	table->log.deletes[table->extent.deletes++] = number;
 	return true;
 }
 
@@ -306,7 +307,7 @@ pending_delete_positions(PendingTable *table, const ScanTask *task,
 	check_deletable(file);
 	reserve_delete(table);
 	/* This one entry makes a rollback clear all of the bits. */
-	table->deletes[table->extent.deletes++] = file->file.first | PENDING_WHOLE_FILE;
+	table->log.deletes[table->extent.deletes++] = file->file.first | PENDING_WHOLE_FILE;
 	while ((count = bitmap_list(positions, next, chunk, lengthof(chunk))) > 0)
 	{
 		CHECK_FOR_INTERRUPTS();
@@ -328,7 +329,7 @@ pending_delete_file(PendingTable *table, const ScanTask *task)
 	reserve_delete(table);
 	before = mark_file_deleted(table, file);
 	if (before < file->file.row_count)
-		table->deletes[table->extent.deletes++] =
+		table->log.deletes[table->extent.deletes++] =
 			file->file.first | PENDING_WHOLE_FILE;
 	return file->file.row_count - before;
 }

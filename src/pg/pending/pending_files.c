@@ -96,15 +96,15 @@ intern_delete(PendingTable *table, const DeleteFile *from)
 	SharedDelete *known;
 	SharedDelete *copy;
 
-	if (table->delete_files.arena == NULL)
-		bytes_map_init(&table->delete_files, arena);
-	known = bytes_map_find(&table->delete_files, text_as_bytes(from->path));
+	if (table->registry.delete_files.arena == NULL)
+		bytes_map_init(&table->registry.delete_files, arena);
+	known = bytes_map_find(&table->registry.delete_files, text_as_bytes(from->path));
 	if (known != NULL && is_same_delete(&known->file, from))
 		return known;
 	copy = lake_alloc(arena, sizeof *copy);
 	copy_delete(arena, from, &copy->file);
 	if (known == NULL && from->kind != DELETE_VECTOR)
-		bytes_map_add(&table->delete_files, text_as_bytes(copy->file.path), copy);
+		bytes_map_add(&table->registry.delete_files, text_as_bytes(copy->file.path), copy);
 	return copy;
 }
 
@@ -158,7 +158,7 @@ intern_spec(PendingTable *table, const LakePartitionSpec *from)
 	LakePartitionSpec *spec;
 	ListCell   *cell;
 
-	foreach(cell, table->specs)
+	foreach(cell, table->registry.specs)
 	{
 		spec = lfirst(cell);
 		if (spec->id == from->id && spec->field_count == from->field_count)
@@ -179,7 +179,7 @@ intern_spec(PendingTable *table, const LakePartitionSpec *from)
 		field->source_type = copy_type(field->source_type);
 		field->result_type = copy_type(field->result_type);
 	}
-	table->specs = lappend(table->specs, spec);
+	table->registry.specs = lappend(table->registry.specs, spec);
 	MemoryContextSwitchTo(caller);
 	return spec;
 }
@@ -279,7 +279,7 @@ register_file(PendingTable *table, const ScanTask *task)
 	bool		found;
 	uint64		count;
 
-	if (table->by_path == NULL)
+	if (table->registry.by_path == NULL)
 	{
 		HASHCTL		control = {
 			.keysize = sizeof(const char *),
@@ -289,11 +289,11 @@ register_file(PendingTable *table, const ScanTask *task)
 			.hcxt = table->context
 		};
 
-		table->by_path = hash_create("lake files", 64, &control,
-									 HASH_ELEM | HASH_FUNCTION |
-									 HASH_COMPARE | HASH_CONTEXT);
+		table->registry.by_path = hash_create("lake files", 64, &control,
+											  HASH_ELEM | HASH_FUNCTION |
+											  HASH_COMPARE | HASH_CONTEXT);
 	}
-	entry = hash_search(table->by_path, &task->path, HASH_FIND, NULL);
+	entry = hash_search(table->registry.by_path, &task->path, HASH_FIND, NULL);
 	if (entry != NULL)
 	{
 		/*
@@ -304,23 +304,23 @@ register_file(PendingTable *table, const ScanTask *task)
 		return entry->file;
 	}
 	count = count_file_rows(table, task);
-	if (count >= PENDING_FIRST_ROW - table->next_first)
+	if (count >= PENDING_FIRST_ROW - table->registry.next_first)
 		ereport(ERROR,
 				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				errmsg("foreign table \"%s\" has more rows than a transaction can change",
 					   table->relation->name));
-	PENDING_GROW(table, table->registered, table->registered_count,
-				 table->registered_capacity);
+	PENDING_GROW(table, table->registry.files, table->registry.count,
+				 table->registry.capacity);
 	file = MemoryContextAllocZero(table->context, sizeof *file);
 	file->file.task = copy_task(table, task);
-	file->file.first = table->next_first;
+	file->file.first = table->registry.next_first;
 	file->file.row_count = count;
-	entry = hash_search(table->by_path, &file->file.task.path, HASH_ENTER,
+	entry = hash_search(table->registry.by_path, &file->file.task.path, HASH_ENTER,
 						&found);
 	entry->file = file;
 	/* Even an empty file is identified by its first row number. */
-	table->next_first += Max(count, 1);
-	table->registered[table->registered_count++] = file;
+	table->registry.next_first += Max(count, 1);
+	table->registry.files[table->registry.count++] = file;
 	return file;
 }
 
@@ -357,10 +357,10 @@ pending_add_file(PendingTable *table, const WrittenFile *written)
 	};
 	RegisteredFile *file;
 
-	PENDING_GROW(table, table->files, table->extent.files, table->file_capacity);
+	PENDING_GROW(table, table->log.files, table->extent.files, table->log.file_capacity);
 	file = register_file(table, &task);
 	file->file.written = written;
-	table->files[table->extent.files++] = file;
+	table->log.files[table->extent.files++] = file;
 }
 
 /* ---- validating deletes against another version ---- */
@@ -382,8 +382,8 @@ has_deleted_rows(const RegisteredFile *file)
 const RegisteredFile *
 pending_find_deleted(const PendingTable *table, const char *path)
 {
-	const PathEntry *entry = table->by_path == NULL ? NULL :
-		hash_search(table->by_path, &path, HASH_FIND, NULL);
+	const PathEntry *entry = table->registry.by_path == NULL ? NULL :
+		hash_search(table->registry.by_path, &path, HASH_FIND, NULL);
 
 	return entry != NULL && has_deleted_rows(entry->file) ? entry->file : NULL;
 }
@@ -416,17 +416,17 @@ static const ScanTask *
 list_tasks(const PendingTable *table, const LakeRelation *relation, int *count)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	FilePartition *partitions = lake_alloc_array(arena, table->registered_count,
+	FilePartition *partitions = lake_alloc_array(arena, table->registry.count,
 												 sizeof *partitions);
 	size_t		partition_count = 0;
 	const ScanPlan *plan = NULL;
 	ScanTask   *tasks;
 
-	for (int i = 0; i < table->registered_count; i++)
+	for (int i = 0; i < table->registry.count; i++)
 	{
-		const ScanTask *task = &table->registered[i]->file.task;
+		const ScanTask *task = &table->registry.files[i]->file.task;
 
-		if (has_deleted_rows(table->registered[i]))
+		if (has_deleted_rows(table->registry.files[i]))
 			partitions[partition_count++] = (FilePartition) {task->spec, task->partition};
 	}
 	if (relation->snapshot != NULL)
@@ -451,9 +451,9 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 	int			count = 0;
 	List	   *result = NIL;
 
-	for (int i = 0; i < table->registered_count; i++)
+	for (int i = 0; i < table->registry.count; i++)
 	{
-		const RegisteredFile *file = table->registered[i];
+		const RegisteredFile *file = table->registry.files[i];
 		const ScanTask *old = &file->file.task;
 		ScanTask   *task;
 
@@ -473,7 +473,7 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 			conflict_throw(table->relation, table, latest, CONFLICT_ADDED_ROWS,
 						   "A concurrent commit has re-added a data file whose rows this transaction changes.");
 		if (task->delete_count > 0 &&
-			(table->has_stale_deleter || !is_same_task(old, task)) &&
+			(table->basis.has_stale_deleter || !is_same_task(old, task)) &&
 			!rows_exist(reader, arena, file, task))
 			conflict_throw(table->relation, table, latest, CONFLICT_DELETED_ROWS,
 						   psprintf("A concurrent commit has deleted or updated a row of data file \"%s\", which this transaction also deletes or updates.",
@@ -496,31 +496,31 @@ pending_refresh_tasks(PendingTable *table, List *tasks)
 void
 pending_validate_stale_deletes(PendingTable *table)
 {
-	if (!table->has_stale_deleter)
+	if (!table->basis.has_stale_deleter)
 		return;
 	pending_refresh_tasks(table, pending_validate_deletes(table, table->relation));
-	table->has_stale_deleter = table->active_deletes > 0;
+	table->basis.has_stale_deleter = table->users.active_deletes > 0;
 }
 
 RegisteredFile *
 pending_registered_file(const PendingTable *table, RowNumber number)
 {
 	int			low = 0;
-	int			high = table->registered_count;
+	int			high = table->registry.count;
 
 	while (low < high)
 	{
 		int			middle = low + (high - low) / 2;
 
-		if (table->registered[middle]->file.first <= number)
+		if (table->registry.files[middle]->file.first <= number)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	if (low == 0 || number - table->registered[low - 1]->file.first >=
-		Max(table->registered[low - 1]->file.row_count, 1))
+	if (low == 0 || number - table->registry.files[low - 1]->file.first >=
+		Max(table->registry.files[low - 1]->file.row_count, 1))
 		elog(ERROR, "row number " UINT64_FORMAT " does not belong to any file", number);
-	return table->registered[low - 1];
+	return table->registry.files[low - 1];
 }
 
 const PendingFile *

@@ -128,7 +128,7 @@ pending_check_table(const PendingTable *table, const LakeTable *lake,
 	 * Each log of a chain that changes the definition fits its own place in
 	 * the chain, provided that nobody else has changed the definition.
 	 */
-	if (table->is_evolved)
+	if (table->link.is_evolved)
 	{
 		if (!has_same_layout(pending_base(table)->table, lake) &&
 			!has_same_layout(table->relation->table, lake))
@@ -138,7 +138,7 @@ pending_check_table(const PendingTable *table, const LakeTable *lake,
 	}
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
-		if (pending_has_rows(log) || log->active_writes > 0 ||
+		if (pending_has_rows(log) || log->users.active_writes > 0 ||
 			(log->extent.is_truncated && log == table && !as_files))
 			check_layout(log, lake, as_files || log != table);
 	}
@@ -161,7 +161,7 @@ pending_check_version(PendingTable *table, const LakeRelation *relation,
 void
 pending_check_unsealed(const PendingTable *table)
 {
-	if (table->is_sealed)
+	if (table->link.is_sealed)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE),
 				errmsg("history of foreign table \"%s\" was changed while a statement was writing to it",
@@ -176,20 +176,20 @@ pending_reset_layout(PendingTable *table)
 {
 	static const Predicate no_rows = {.op = PREDICATE_FALSE};
 
-	Assert(!pending_has_rows(table) && table->active_writes == 0);
+	Assert(!pending_has_rows(table) && table->users.active_writes == 0);
 	table->write = NULL;
 	table->row_schema = NULL;
 	table->rows = NULL;
 	table->inserters = NULL;
-	table->registered_count = 0;
-	table->by_path = NULL;
-	table->specs = NIL;
+	table->registry.count = 0;
+	table->registry.by_path = NULL;
+	table->registry.specs = NIL;
 
 	/*
 	 * These statements changed nothing, and their filters have the old types.
 	 */
 	for (int i = 0; i < table->extent.reads; i++)
-		table->reads[i].filter = &no_rows;
+		table->log.reads[i].filter = &no_rows;
 }
 
 void
@@ -221,8 +221,8 @@ release_writer(void *arg)
 
 	if (hold->transaction != pending_transaction)
 		return;
-	hold->table->active_writes--;
-	hold->table->active_deletes -= hold->deletes;
+	hold->table->users.active_writes--;
+	hold->table->users.active_deletes -= hold->deletes;
 }
 
 void
@@ -236,7 +236,7 @@ pending_hold_writer(PendingTable *table, PendingUse use)
 	hold->callback.func = release_writer;
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &hold->callback);
-	table->active_writes++;
-	table->started_writes++;
-	table->active_deletes += hold->deletes;
+	table->users.active_writes++;
+	table->users.started_writes++;
+	table->users.active_deletes += hold->deletes;
 }

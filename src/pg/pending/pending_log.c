@@ -28,28 +28,28 @@ begin_level(PendingTable *table, int nest_level)
 	PendingLevel *level;
 
 	pending_end_writer(table);
-	PENDING_GROW(table, table->levels, table->level_count, table->level_capacity);
-	level = &table->levels[table->level_count++];
+	PENDING_GROW(table, table->log.levels, table->log.level_count, table->log.level_capacity);
+	level = &table->log.levels[table->log.level_count++];
 	level->nest_level = nest_level;
 	level->before = table->extent;
-	table->delete_epoch++;
-	level->mark_count = table->mark_count;
-	if (table->mark_count > 0)
-		level->last_mark = table->marks[table->mark_count - 1];
+	table->log.delete_epoch++;
+	level->mark_count = table->log.mark_count;
+	if (table->log.mark_count > 0)
+		level->last_mark = table->log.marks[table->log.mark_count - 1];
 }
 
 /* Ends the previous command's part of the log, and begins that of cid. */
 static void
 begin_mark(PendingTable *table, CommandId cid)
 {
-	PENDING_GROW(table, table->marks, table->mark_count, table->mark_capacity);
-	if (table->mark_count > 0)
-		table->marks[table->mark_count - 1].end = table->extent;
-	table->delete_epoch++;
-	table->marks[table->mark_count].cid = cid;
-	table->marks[table->mark_count].start_size = table->rows == NULL ? 0 :
+	PENDING_GROW(table, table->log.marks, table->log.mark_count, table->log.mark_capacity);
+	if (table->log.mark_count > 0)
+		table->log.marks[table->log.mark_count - 1].end = table->extent;
+	table->log.delete_epoch++;
+	table->log.marks[table->log.mark_count].cid = cid;
+	table->log.marks[table->log.mark_count].start_size = table->rows == NULL ? 0 :
 		row_buffer_size(table->rows);
-	table->marks[table->mark_count++].is_merged = false;
+	table->log.marks[table->log.mark_count++].is_merged = false;
 }
 
 /*
@@ -65,15 +65,15 @@ pending_begin_operation(PendingTable *table)
 	bool		is_deeper;
 	bool		is_new;
 
-	if (table->is_flushing)
+	if (table->log.is_flushing)
 		return;
 	pending_check_unsealed(table);
 	/* Mark the command ID as used, even if the command changes no heap. */
 	cid = GetCurrentCommandId(true);
 	nest_level = GetCurrentTransactionNestLevel();
 	is_deeper = nest_level > pending_level(table);
-	is_new = table->mark_count == 0 ||
-		table->marks[table->mark_count - 1].cid != cid;
+	is_new = table->log.mark_count == 0 ||
+		table->log.marks[table->log.mark_count - 1].cid != cid;
 	if (!is_deeper && !is_new)
 		return;
 	pending_flush_rows(table);
@@ -125,8 +125,8 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 	PendingRead *read;
 
 	pending_begin_operation(table);
-	PENDING_GROW(table, table->reads, table->extent.reads, table->read_capacity);
-	read = &table->reads[table->extent.reads];
+	PENDING_GROW(table, table->log.reads, table->extent.reads, table->log.read_capacity);
+	read = &table->log.reads[table->extent.reads];
 	read->use = use;
 	read->filter = filter == NULL ? NULL :
 		predicate_copy(lake_arena_of(table->context), filter);
@@ -136,9 +136,9 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 void
 pending_add_updated(PendingTable *table, int32 field_id)
 {
-	if (table->updated_fields == NULL)
-		table->updated_fields = bitmap_create(lake_arena_of(table->context));
-	bitmap_add(table->updated_fields, (uint32) field_id);
+	if (table->log.updated_fields == NULL)
+		table->log.updated_fields = bitmap_create(lake_arena_of(table->context));
+	bitmap_add(table->log.updated_fields, (uint32) field_id);
 }
 
 void
@@ -171,10 +171,10 @@ void
 pending_defer(PendingTable *table, void (*fn) (void *arg), void *arg)
 {
 	pending_begin_operation(table);
-	PENDING_GROW(table, table->deferred, table->extent.deferred,
-				 table->deferred_capacity);
-	table->deferred[table->extent.deferred].fn = fn;
-	table->deferred[table->extent.deferred].arg = arg;
+	PENDING_GROW(table, table->log.deferred, table->extent.deferred,
+				 table->log.deferred_capacity);
+	table->log.deferred[table->extent.deferred].fn = fn;
+	table->log.deferred[table->extent.deferred].arg = arg;
 	table->extent.deferred++;
 }
 
@@ -187,27 +187,27 @@ pending_flush_rows(PendingTable *table)
 {
 	int			nest_level = GetCurrentTransactionNestLevel();
 
-	if (table->is_flushing || table->extent.flushed == table->extent.deferred)
+	if (table->log.is_flushing || table->extent.flushed == table->extent.deferred)
 		return;
 	if (nest_level > pending_level(table))
 		begin_level(table, nest_level);
-	table->is_flushing = true;
+	table->log.is_flushing = true;
 	while (table->extent.flushed < table->extent.deferred)
 	{
-		const PendingDeferred *next = &table->deferred[table->extent.flushed];
+		const PendingDeferred *next = &table->log.deferred[table->extent.flushed];
 
 		next->fn(next->arg);
 		table->extent.flushed++;
 	}
-	table->is_flushing = false;
-	table->deferred_size = 0;
+	table->log.is_flushing = false;
+	table->log.deferred_size = 0;
 }
 
 void
 pending_account_deferred(PendingTable *table, Size bytes)
 {
-	table->deferred_size += bytes;
-	if (table->deferred_size >= MAX_DEFERRED_SIZE)
+	table->log.deferred_size += bytes;
+	if (table->log.deferred_size >= MAX_DEFERRED_SIZE)
 		pending_flush_rows(table);
 }
 
@@ -215,7 +215,7 @@ const PendingView *
 pending_view(PendingTable *table, CommandId curcid)
 {
 	pending_flush_rows(table);
-	if (table->writer != NULL && table->writer_cid < curcid)
+	if (table->spill.writer != NULL && table->spill.cid < curcid)
 		pending_end_writer(table);
 	return pending_view_acquire(table, curcid);
 }

@@ -97,7 +97,7 @@ follow_changes(LakeArena *arena, PendingTable *table, const LakeRelation *onto,
 		forwards[i].equal = forwards[rows[i].equal_row].from;
 	}
 	/* If the rebase fails, the log must not be committed on its old base. */
-	table->has_stale_deleter = true;
+	table->basis.has_stale_deleter = true;
 	return pending_forward_rows(table, forwards, count);
 }
 
@@ -142,7 +142,7 @@ pending_follow_moves(PendingTable *table, const LakeRelation *onto)
 	ListCell   *cell;
 
 	/* A running statement would go on deleting from the old files. */
-	if (table->extent.deletes == 0 || table->previous != NULL || table->active_deletes > 0 ||
+	if (table->extent.deletes == 0 || table->previous != NULL || table->users.active_deletes > 0 ||
 		base == NULL || onto->snapshot == NULL || onto->snapshot->id == base->id)
 		return false;
 	history = lake_arena_create(lake_current_arena(), "lake compactions");
@@ -176,9 +176,9 @@ is_still_deleted(const PendingTable *table, RowNumber number)
 void
 pending_validate_moves(const PendingTable *table)
 {
-	for (int i = 0; i < table->registered_count; i++)
+	for (int i = 0; i < table->registry.count; i++)
 	{
-		const RegisteredFile *file = table->registered[i];
+		const RegisteredFile *file = table->registry.files[i];
 
 		for (uint64 j = 0; j < file->forward_count; j++)
 		{

@@ -85,7 +85,7 @@ is_based_on(const PendingBase *base, const char *location)
 static PendingBase
 current_base(const PendingTable *table)
 {
-	return (PendingBase) {pending_base(table), table->relation, table->commits};
+	return (PendingBase) {pending_base(table), table->relation, table->basis.commits};
 }
 
 static _Noreturn void
@@ -104,7 +104,7 @@ find_base(const PendingTable *table, const char *location)
 
 	if (is_based_on(&current, location))
 		return current;
-	foreach(cell, table->old_bases)
+	foreach(cell, table->basis.old_bases)
 	{
 		if (is_based_on(lfirst(cell), location))
 			return *(const PendingBase *) lfirst(cell);
@@ -153,10 +153,10 @@ pending_validate_read(PendingTable *table, const LakeRelation *relation)
 	PendingBase onto = current_base(table);
 	PendingBase from = {.relation = relation};
 
-	if (!table->has_stale_deleter ||
+	if (!table->basis.has_stale_deleter ||
 		is_based_on(&onto, relation->committed.handle.location))
 		return;
-	if (table->commits != NIL)
+	if (table->basis.commits != NIL)
 		from = find_base(table, relation->committed.handle.location);
 	validate_reads(table, table->extent.reads - 1, &from, &onto);
 }
@@ -167,7 +167,7 @@ pending_validate_truncated(const PendingTable *table, int step,
 {
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
-		if (list_length(log->commits) == step && log->extent.is_truncated &&
+		if (list_length(log->basis.commits) == step && log->extent.is_truncated &&
 			log->extent.deletes > 0 &&
 			strcmp(head->metadata_location, log->relation->table->metadata_location) != 0)
 			(void) pending_validate_deletes(log, relation_with(log->relation, head));
@@ -213,10 +213,10 @@ rebuild_chain(PendingTable *table, PendingBase *onto)
 {
 	const LakeTable *head = onto->committed->table;
 	LakeCommit *commit = NULL;
-	List	   *versions = list_copy(table->versions);
+	List	   *versions = list_copy(table->basis.versions);
 	ListCell   *cell;
 
-	foreach(cell, table->commits)
+	foreach(cell, table->basis.commits)
 	{
 		CommitAttempt attempt;
 		const char *location;
@@ -261,27 +261,27 @@ move_log(PendingTable *table, TableHandle handle)
 	}
 	versions = rebuild_chain(table, &onto);
 	if (strcmp(onto.relation->branch, table->branch) != 0 &&
-		(table->rows != NULL || table->extent.operations > 0 || table->active_writes > 0))
+		(table->rows != NULL || table->extent.operations > 0 || table->users.active_writes > 0))
 		throw_conflict(table, &onto, CONFLICT_HISTORY,
 					   psprintf("The table has no branch \"%s\".", table->branch));
 	/* As at COMMIT, statements that changed nothing conflict with nothing. */
 	if (pending_has_rows(table) || table->extent.is_truncated ||
-		table->active_deletes > 0)
+		table->users.active_deletes > 0)
 		validate_reads(table, 0, from, &onto);
 	(void) pending_follow_moves(table, onto.relation);
 	tasks = pending_validate_deletes(table, onto.relation);
 
 	/* If memory runs out halfway, this flag makes the next use repair it. */
-	table->has_stale_deleter = true;
+	table->basis.has_stale_deleter = true;
 	pending_refresh_tasks(table, tasks);
-	if (table->commits != NIL)
-		table->old_bases = lappend(table->old_bases, from);
-	table->has_stale_deleter = table->active_deletes > 0;
-	table->chain_base = onto.committed;
+	if (table->basis.commits != NIL)
+		table->basis.old_bases = lappend(table->basis.old_bases, from);
+	table->basis.has_stale_deleter = table->users.active_deletes > 0;
+	table->basis.committed = onto.committed;
 	table->relation = unconstify(LakeRelation *, onto.relation);
 	table->branch = onto.relation->branch;
-	table->commits = onto.commits;
-	table->versions = versions;
+	table->basis.commits = onto.commits;
+	table->basis.versions = versions;
 }
 
 /*
@@ -310,15 +310,15 @@ rebase(PendingTable *table, const CommittedVersion *pointer)
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
-	table->base_time = pointer->time;
+	table->basis.time = pointer->time;
 
 	/*
 	 * Copies of commits refer to their originals; otherwise one base is
 	 * enough.
 	 */
-	if (table->base_context != NULL && table->commits == NIL)
-		MemoryContextDelete(table->base_context);
-	table->base_context = context;
+	if (table->basis.context != NULL && table->basis.commits == NIL)
+		MemoryContextDelete(table->basis.context);
+	table->basis.context = context;
 	pending_follow_layout(table);
 	pin = lake_relation_pin(table->relation);
 	pin_move(&pin);
@@ -327,7 +327,7 @@ rebase(PendingTable *table, const CommittedVersion *pointer)
 bool
 pending_rebase_if_moved(PendingTable *table, TableHandle handle)
 {
-	CommittedVersion version = {.handle = handle, .time = table->base_time};
+	CommittedVersion version = {.handle = handle, .time = table->basis.time};
 
 	if (table->extent.deletes == 0 ||
 		strcmp(handle.location, pending_base(table)->table->metadata_location) == 0 ||
@@ -345,7 +345,7 @@ pending_resolve_version(const char *key, const CommittedVersion *pointer, Comman
 {
 	PendingTable *table = pending_find_key(key);
 
-	if (pointer != NULL && !pin_time_precedes(&pointer->time, &table->base_time))
+	if (pointer != NULL && !pin_time_precedes(&pointer->time, &table->basis.time))
 	{
 		if (strcmp(pending_base(table)->table->metadata_location,
 				   pointer->handle.location) != 0)
@@ -353,13 +353,13 @@ pending_resolve_version(const char *key, const CommittedVersion *pointer, Comman
 		else
 			pending_validate_stale_deletes(table);
 	}
-	while (table->previous != NULL && table->begun_cid >= curcid)
+	while (table->previous != NULL && table->link.begun_cid >= curcid)
 		table = table->previous;
-	if (table->commits != NIL)
+	if (table->basis.commits != NIL)
 		*uncommitted = pending_store(table)->uncommitted;
 	if (pointer == NULL || curcid == InvalidCommandId)
 		return lake_relation_handle(table->relation);
-	if (table->commits == NIL)
+	if (table->basis.commits == NIL)
 		return pointer->handle;
 	return lake_relation_handle(find_base(table, pointer->handle.location).relation);
 }

@@ -66,7 +66,7 @@ pending_find_key(const char *key)
 const LakeRelation *
 pending_base(const PendingTable *table)
 {
-	return table->previous == NULL ? table->relation : table->chain_base;
+	return table->previous == NULL ? table->relation : table->basis.committed;
 }
 
 const PendingTable *
@@ -86,7 +86,7 @@ pending_find_visible(const LakeRelation *relation, CommandId curcid)
 		return NULL;
 	table = pending_find(relation);
 	while (table != NULL && table->previous != NULL &&
-		   table->begun_cid >= curcid)
+		   table->link.begun_cid >= curcid)
 		table = table->previous;
 	return table != NULL && strcmp(table->branch, relation->branch) == 0 ?
 		table : NULL;
@@ -95,8 +95,8 @@ pending_find_visible(const LakeRelation *relation, CommandId curcid)
 int
 pending_level(const PendingTable *table)
 {
-	return table->level_count == 0 ? 1 :
-		table->levels[table->level_count - 1].nest_level;
+	return table->log.level_count == 0 ? 1 :
+		table->log.levels[table->log.level_count - 1].nest_level;
 }
 
 /*
@@ -171,14 +171,14 @@ bool
 pending_has_rows(const PendingTable *table)
 {
 	return table->extent.rows > 0 || table->extent.deletes > 0 ||
-		table->extent.files > 0 || table->writer != NULL;
+		table->extent.files > 0 || table->spill.writer != NULL;
 }
 
 bool
 pending_is_blank(const PendingTable *table)
 {
 	return table->previous == NULL && table->extent.operations == 0 &&
-		table->active_writes == 0;
+		table->users.active_writes == 0;
 }
 
 bool
@@ -190,7 +190,7 @@ pending_changes_rows(const PendingTable *table)
 bool
 pending_has_changes(const PendingTable *table)
 {
-	return table->commits != NIL || pending_changes_rows(table);
+	return table->basis.commits != NIL || pending_changes_rows(table);
 }
 
 LakeBitmap *

@@ -201,6 +201,93 @@ typedef struct PendingBase
 	List	   *commits;		/* LakeCommit */
 } PendingBase;
 
+/* A log's place in its chain.  It is set when the log begins or ends. */
+typedef struct PendingLink
+{
+	bool		is_sealed;		/* has a later log replaced this one? */
+	bool		is_evolved;		/* does the chain change the definition? */
+	CommandId	begun_cid;		/* command that began this log */
+	int			begun_level;	/* nesting level whose rollback discards it */
+	size_t		file_mark;		/* uncommitted_mark() to roll back to */
+	List	   *superseded;		/* spilled files to discard at commit */
+} PendingLink;
+
+/* How the log's version derives from a committed one.  Each rebase replaces it. */
+typedef struct PendingBasis
+{
+	const LakeRelation *committed;	/* see pending_base() */
+	PinTime		time;			/* when that was looked up, if pinned */
+	MemoryContext context;		/* memory of the last rebase, or NULL */
+	List	   *commits;		/* LakeCommits that lead from there to the log */
+	List	   *versions;		/* their private metadata files */
+	List	   *old_bases;		/* earlier PendingBases, if there are commits */
+
+	/*
+	 * Deletes must be validated again, because a rebase failed or a statement
+	 * was still deleting from the old version.
+	 */
+	bool		has_stale_deleter;
+} PendingBasis;
+
+/* The entries of a log.  A PendingExtent says how many of them are valid. */
+typedef struct PendingLog
+{
+	int			mark_count;
+	int			mark_capacity;
+	PendingMark *marks;
+	int			level_count;
+	int			level_capacity;
+	PendingLevel *levels;
+	uint64		delete_capacity;
+	RowNumber  *deletes;
+	List	   *delete_sets;	/* DeleteSet, in the order of their entries */
+	uint64		delete_epoch;	/* advances when extent is saved or restored */
+	uint64	   *deleted_rows;	/* one bit for each deleted row of the buffer */
+	uint64		deleted_words;
+	int			file_capacity;
+	RegisteredFile **files;		/* spilled files */
+	int			read_capacity;
+	PendingRead *reads;
+	int			deferred_capacity;
+	PendingDeferred *deferred;
+	Size		deferred_size;	/* see pending_account_deferred() */
+	bool		is_flushing;	/* are deferred callbacks running? */
+	LakeBitmap *updated_fields; /* see pending_add_updated(); may be NULL */
+} PendingLog;
+
+/* The files that have row numbers.  Rolling back to a savepoint keeps them. */
+typedef struct PendingRegistry
+{
+	int			count;
+	int			capacity;
+	RegisteredFile **files;		/* sorted by first row number */
+	HTAB	   *by_path;
+	List	   *specs;			/* LakePartitionSpec of their tasks */
+	BytesMap	delete_files;	/* path -> the copy that their tasks share */
+	RowNumber	next_first;
+} PendingRegistry;
+
+/* The open data writer, from the first spilled row until its files enter the log */
+typedef struct PendingSpill
+{
+	DataWriter *writer;			/* NULL if there is none; see spill.c */
+	MemoryContext context;
+	int			level;			/* nesting level that owns it */
+	CommandId	cid;			/* last command whose rows it received */
+	bool		has_ids;		/* does it write row lineage columns? */
+	bool		has_failed;		/* if set, its level must roll back */
+} PendingSpill;
+
+/* The statements and cursors that use a log */
+typedef struct PendingUsers
+{
+	int			active_writes;	/* running statements that write */
+	int			active_deletes; /* those of them that update or delete */
+	uint64		started_writes; /* like active_writes, with finished ones */
+	dlist_head	view_holds;		/* one for each scan that uses a view */
+	struct BuiltView *newest_view;
+} PendingUsers;
+
 /*
  * One log.  A history or property change, or a write to another branch, ends
  * a log and begins the next, forming a chain.  The earlier logs have become a
@@ -212,89 +299,32 @@ struct PendingTable
 	dlist_node	node;
 	char	   *key;
 	MemoryContext context;		/* holds the log and its data */
+	PendingTable *previous;		/* NULL if relation is a committed version */
 	LakeRelation *relation;		/* the version that the log applies to */
 	const char *branch;			/* branch that the log changes */
 	const char *wap_id;			/* write-audit-publish id, or NULL */
-
-	/* ---- the chain ---- */
-	PendingTable *previous;		/* NULL if relation is a committed version */
-	bool		is_sealed;		/* has a later log replaced this one? */
-	bool		is_evolved;		/* does the chain change the definition? */
 	bool		is_checked;		/* has the catalog's check_writable passed? */
 	bool		is_storage_checked; /* has storage_check_metadata() passed? */
-	CommandId	begun_cid;		/* command that began this log */
-	int			begun_level;	/* nesting level whose rollback discards it */
-	size_t		file_mark;		/* uncommitted_mark() to roll back to */
-	List	   *commits;		/* LakeCommits from the base to relation */
-	List	   *versions;		/* their private metadata files */
-	List	   *superseded;		/* spilled files to discard at commit */
-
-	/* ---- rebasing ---- */
-	const LakeRelation *chain_base; /* see pending_base() */
-	PinTime		base_time;		/* when the base was looked up, if pinned */
-	MemoryContext base_context; /* memory of the last rebase, or NULL */
-	List	   *old_bases;		/* earlier PendingBases, if there are commits */
-	int			active_deletes; /* running UPDATEs and DELETEs */
-	bool		has_stale_deleter;	/* one was running during a rebase */
-
-	const WriteOptions *write;
-	const LakeSchema *row_schema;	/* see pending_row_schema() */
-	RowBuffer  *rows;
 	char	   *file_prefix;	/* NULL until first needed */
 	int			file_number;	/* number for the next file name */
 
-	/* the log */
-	PendingExtent extent;
-	int			mark_count;
-	int			mark_capacity;
-	PendingMark *marks;
-	int			level_count;
-	int			level_capacity;
-	PendingLevel *levels;
-	uint64		delete_capacity;
-	RowNumber  *deletes;
-	List	   *delete_sets;	/* DeleteSet, in the order of their entries */
-	uint64		delete_epoch;	/* advances when extent is saved or restored */
-	int			file_capacity;
-	RegisteredFile **files;		/* spilled files */
-	int			read_capacity;
-	PendingRead *reads;
-	int			deferred_capacity;
-	PendingDeferred *deferred;
-	Size		deferred_size;	/* see pending_account_deferred() */
-	LakeBitmap *updated_fields; /* see pending_add_updated(); may be NULL */
-
-	/* files that have row numbers */
-	int			registered_count;
-	int			registered_capacity;
-	RegisteredFile **registered;	/* sorted by first row number */
-	HTAB	   *by_path;
-	List	   *specs;			/* LakePartitionSpec of their tasks */
-	BytesMap	delete_files;	/* path -> the copy that their tasks share */
-	RowNumber	next_first;
-
-	/* one bit for each deleted row of the buffer */
-	uint64	   *deleted_rows;
-	uint64		deleted_words;
-
-	/* the open data writer, if any; see spill.c */
-	DataWriter *writer;
-	MemoryContext writer_context;
-	int			writer_level;	/* nesting level that owns it */
-	CommandId	writer_cid;		/* last command whose rows it received */
-	bool		writer_has_ids; /* does it write row lineage columns? */
-	bool		writer_failed;	/* if set, its level must roll back */
-
-	/* used by pg/transaction */
-	CommitStats *stats;			/* NULL until the commit */
-	bool		is_committed;	/* has the catalog entry been updated? */
-
+	/* The layout of the rows, until pending_reset_layout() */
+	const WriteOptions *write;
+	const LakeSchema *row_schema;	/* see pending_row_schema() */
+	RowBuffer  *rows;
 	struct Inserter *inserters; /* cached by executor/modify/inserter.c */
-	int			active_writes;	/* running statements that write */
-	uint64		started_writes; /* likewise, including finished ones */
-	bool		is_flushing;
-	dlist_head	view_holds;		/* one for each scan that uses a view */
-	struct BuiltView *newest_view;
+
+	PendingLink link;
+	PendingBasis basis;
+	PendingExtent extent;
+	PendingLog	log;
+	PendingRegistry registry;
+	PendingSpill spill;
+	PendingUsers users;
+
+	/* Set by the commit */
+	CommitStats *stats;
+	bool		is_committed;	/* has the catalog entry been updated? */
 };
 
 /* The newest log of each table, in order of first use */

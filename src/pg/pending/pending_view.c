@@ -62,13 +62,13 @@ hold_view(PendingTable *table)
 {
 	ViewHold   *hold = palloc(sizeof *hold);
 
-	hold->built = table->newest_view;
+	hold->built = table->users.newest_view;
 	hold->transaction = pending_transaction;
 	hold->callback.func = release_view;
 	hold->callback.arg = hold;
 	MemoryContextRegisterResetCallback(CurrentMemoryContext,
 									   &hold->callback);
-	dlist_push_head(&table->view_holds, &hold->node);
+	dlist_push_head(&table->users.view_holds, &hold->node);
 }
 
 void
@@ -76,7 +76,7 @@ pending_invalidate_views(PendingTable *table)
 {
 	dlist_iter	iter;
 
-	dlist_foreach(iter, &table->view_holds)
+	dlist_foreach(iter, &table->users.view_holds)
 	{
 		ViewHold   *hold = dlist_container(ViewHold, node, iter.cur);
 		const PendingExtent *seen = &hold->built->extent;
@@ -87,20 +87,20 @@ pending_invalidate_views(PendingTable *table)
 			hold->built->view.is_rolled_back = true;
 	}
 	/* Different operations could later produce an identical extent. */
-	table->newest_view = NULL;
+	table->users.newest_view = NULL;
 }
 
 int
 pending_marks_before(const PendingTable *table, CommandId curcid)
 {
 	int			low = 0;
-	int			high = table->mark_count;
+	int			high = table->log.mark_count;
 
 	while (low < high)
 	{
 		int			middle = low + (high - low) / 2;
 
-		if (table->marks[middle].cid < curcid)
+		if (table->log.marks[middle].cid < curcid)
 			low = middle + 1;
 		else
 			high = middle;
@@ -120,15 +120,15 @@ extent_before(const PendingTable *table, CommandId curcid,
 
 	if (low == 0)
 		return false;
-	if (table->marks[low - 1].is_merged)
+	if (table->log.marks[low - 1].is_merged)
 		ereport(ERROR,
 				errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				errmsg("statement began too early to read foreign table \"%s\"",
 					   table->relation->name),
 				errdetail("Rows visible to the statement have been written to the same files as rows inserted by later commands."),
 				errhint("Increase lakefdw.write_memory, or declare the function that reads the table as VOLATILE."));
-	*extent = low == table->mark_count ? table->extent :
-		table->marks[low - 1].end;
+	*extent = low == table->log.mark_count ? table->extent :
+		table->log.marks[low - 1].end;
 	return true;
 }
 
@@ -235,7 +235,7 @@ add_deletes(BuiltView *built, const PendingTable *table)
 	bytes_map_init(&built->bitmaps, lake_arena_of(built->context));
 	numbers = MemoryContextAllocHuge(CurrentMemoryContext,
 									 count * sizeof *numbers);
-	memcpy(numbers, table->deletes, count * sizeof *numbers);
+	memcpy(numbers, table->log.deletes, count * sizeof *numbers);
 	lake_sort(numbers, count, sizeof *numbers, compare_numbers);
 	for (uint64 i = 0; i < count; i++)
 	{
@@ -249,7 +249,7 @@ add_deletes(BuiltView *built, const PendingTable *table)
 		}
 		if ((number & PENDING_DELETE_SET) != 0)
 		{
-			add_set(built, table, list_nth(table->delete_sets, number & ~PENDING_DELETE_SET));
+			add_set(built, table, list_nth(table->log.delete_sets, number & ~PENDING_DELETE_SET));
 			continue;
 		}
 		if (number >= PENDING_FIRST_ROW)
@@ -296,7 +296,7 @@ build_view(PendingTable *table, const PendingExtent *extent)
 	files = MemoryContextAlloc(context,
 							   (built->view.file_count + 1) * sizeof *files);
 	for (int i = 0; i < built->view.file_count; i++)
-		files[i] = &table->files[first + i]->file;
+		files[i] = &table->log.files[first + i]->file;
 	built->view.files = files;
 	add_deletes(built, table);
 	return built;
@@ -305,11 +305,11 @@ build_view(PendingTable *table, const PendingExtent *extent)
 void
 pending_drop_view(PendingTable *table)
 {
-	if (table->newest_view == NULL)
+	if (table->users.newest_view == NULL)
 		return;
-	Assert(dlist_is_empty(&table->view_holds));
-	MemoryContextDelete(table->newest_view->context);
-	table->newest_view = NULL;
+	Assert(dlist_is_empty(&table->users.view_holds));
+	MemoryContextDelete(table->users.newest_view->context);
+	table->users.newest_view = NULL;
 }
 
 const PendingView *
@@ -320,18 +320,18 @@ pending_view_acquire(PendingTable *table, CommandId curcid)
 
 	if (!extent_before(table, curcid, &extent))
 		return NULL;
-	newest = table->newest_view;
+	newest = table->users.newest_view;
 	if (newest == NULL ||
 		memcmp(&newest->extent, &extent, sizeof extent) != 0)
 	{
 		/* If the old view may be in use, it is freed with the log instead. */
-		if (newest != NULL && dlist_is_empty(&table->view_holds))
+		if (newest != NULL && dlist_is_empty(&table->users.view_holds))
 			MemoryContextDelete(newest->context);
-		table->newest_view = NULL;
-		table->newest_view = build_view(table, &extent);
+		table->users.newest_view = NULL;
+		table->users.newest_view = build_view(table, &extent);
 	}
 	hold_view(table);
-	return &table->newest_view->view;
+	return &table->users.newest_view->view;
 }
 
 const LakeBitmap *
@@ -371,15 +371,15 @@ pending_scan_estimate(const LakeRelation *relation, PendingEstimate *estimate)
 	extent = &table->extent;
 	estimate->hides_base = extent->is_truncated;
 	estimate->added = extent->rows;
-	estimate->deleted = extent->deletes - list_length(table->delete_sets) + extent->set_rows;
+	estimate->deleted = extent->deletes - list_length(table->log.delete_sets) + extent->set_rows;
 	if (extent->is_truncated)
 		estimate->added -= extent->truncated_rows;
 	first = extent->is_truncated ? extent->truncated_files : 0;
 	for (int i = first; i < extent->files; i++)
 	{
-		estimate->added += table->files[i]->file.row_count;
+		estimate->added += table->log.files[i]->file.row_count;
 		estimate->files += 1;
-		estimate->bytes += table->files[i]->file.task.size;
+		estimate->bytes += table->log.files[i]->file.task.size;
 	}
 	return true;
 }

@@ -17,13 +17,13 @@
 static void
 roll_back(PendingTable *table, const PendingLevel *level)
 {
-	if (table->writer != NULL && table->writer_level >= level->nest_level)
+	if (table->spill.writer != NULL && table->spill.level >= level->nest_level)
 		pending_cancel_writer(table);
 	while (table->extent.deletes > level->before.deletes)
-		pending_undelete(table, table->deletes[--table->extent.deletes]);
+		pending_undelete(table, table->log.deletes[--table->extent.deletes]);
 	for (int i = level->before.files; i < table->extent.files; i++)
 		uncommitted_queue_discard(table->relation->store->uncommitted,
-								  table->files[i]->file.task.path);
+								  table->log.files[i]->file.task.path);
 	if (level->before.files < table->extent.files)
 		(void) uncommitted_flush_discards(table->relation->store->uncommitted);
 	if (table->rows != NULL)
@@ -31,41 +31,41 @@ roll_back(PendingTable *table, const PendingLevel *level)
 	if (table->extent.is_pinned && !level->before.is_pinned)
 		pin_release(table->key);
 	table->extent = level->before;
-	table->delete_epoch++;
-	table->is_flushing = false;
+	table->log.delete_epoch++;
+	table->log.is_flushing = false;
 	pending_invalidate_views(table);
-	table->mark_count = level->mark_count;
-	if (table->mark_count > 0)
-		table->marks[table->mark_count - 1] = level->last_mark;
+	table->log.mark_count = level->mark_count;
+	if (table->log.mark_count > 0)
+		table->log.marks[table->log.mark_count - 1] = level->last_mark;
 }
 
 /* Rolls back one log's levels from nest_level on, or merges them upward. */
 static void
 end_level(PendingTable *table, bool is_commit, int nest_level)
 {
-	if (is_commit && table->begun_level >= nest_level)
-		table->begun_level = nest_level - 1;
-	if (is_commit && table->writer != NULL && table->writer_level >= nest_level)
-		table->writer_level = nest_level - 1;
-	while (table->level_count > 0 &&
-		   table->levels[table->level_count - 1].nest_level >= nest_level)
+	if (is_commit && table->link.begun_level >= nest_level)
+		table->link.begun_level = nest_level - 1;
+	if (is_commit && table->spill.writer != NULL && table->spill.level >= nest_level)
+		table->spill.level = nest_level - 1;
+	while (table->log.level_count > 0 &&
+		   table->log.levels[table->log.level_count - 1].nest_level >= nest_level)
 	{
-		PendingLevel *level = &table->levels[table->level_count - 1];
+		PendingLevel *level = &table->log.levels[table->log.level_count - 1];
 
 		if (!is_commit)
 		{
-			table->level_count--;
+			table->log.level_count--;
 			roll_back(table, level);
 		}
 		else if (nest_level > 2 &&
-				 (table->level_count == 1 ||
+				 (table->log.level_count == 1 ||
 				  level[-1].nest_level < nest_level - 1))
 		{
 			level->nest_level = nest_level - 1;
 			break;
 		}
 		else
-			table->level_count--;
+			table->log.level_count--;
 	}
 }
 
@@ -79,7 +79,7 @@ pending_end_subtransaction(bool is_commit, int nest_level)
 		PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
 		while (!is_commit && table->previous != NULL &&
-			   table->begun_level >= nest_level)
+			   table->link.begun_level >= nest_level)
 			table = pending_resume_log(table);
 		for (; table != NULL; table = table->previous)
 			end_level(table, is_commit, nest_level);

@@ -92,8 +92,8 @@ buffer_limit(void)
 static CommandId
 current_cid(const PendingTable *table)
 {
-	return table->mark_count == 0 ? FirstCommandId :
-		table->marks[table->mark_count - 1].cid;
+	return table->log.mark_count == 0 ? FirstCommandId :
+		table->log.marks[table->log.mark_count - 1].cid;
 }
 
 /*
@@ -102,16 +102,16 @@ current_cid(const PendingTable *table)
 static uint64
 first_level_row(const PendingTable *table)
 {
-	return table->level_count == 0 ? 0 :
-		table->levels[table->level_count - 1].before.rows;
+	return table->log.level_count == 0 ? 0 :
+		table->log.levels[table->log.level_count - 1].before.rows;
 }
 
 /* Returns the first buffered row of the current command within that level. */
 static uint64
 first_command_row(const PendingTable *table)
 {
-	uint64		first = table->mark_count < 2 ? 0 :
-		table->marks[table->mark_count - 2].end.rows;
+	uint64		first = table->log.mark_count < 2 ? 0 :
+		table->log.marks[table->log.mark_count - 2].end.rows;
 
 	return Max(first, first_level_row(table));
 }
@@ -124,28 +124,28 @@ begin_writer(PendingTable *table)
 {
 	DataWriterOptions options;
 
-	if (table->writer != NULL)
+	if (table->spill.writer != NULL)
 		return;
-	table->writer_context = AllocSetContextCreate(table->context,
-												  "lake spill writer",
-												  ALLOCSET_DEFAULT_SIZES);
+	table->spill.context = AllocSetContextCreate(table->context,
+												 "lake spill writer",
+												 ALLOCSET_DEFAULT_SIZES);
 	pending_writer_options(table, &options);
-	table->writer_level = pending_level(table);
-	table->writer_failed = false;
-	table->writer_has_ids = options.row_ids;
-	table->writer = data_writer_create(lake_arena_of(table->writer_context),
-									   &options);
+	table->spill.level = pending_level(table);
+	table->spill.has_failed = false;
+	table->spill.has_ids = options.row_ids;
+	table->spill.writer = data_writer_create(lake_arena_of(table->spill.context),
+											 &options);
 }
 
 /* Moves buffered rows from first on to the writer, skipping deleted ones. */
 static void
 move_rows(PendingTable *table, uint64 first, const LakeBitmap *deleted)
 {
-	data_writer_write_buffer(table->writer, table->rows, first,
+	data_writer_write_buffer(table->spill.writer, table->rows, first,
 							 table->extent.rows, deleted);
 	row_buffer_truncate(table->rows, first);
 	table->extent.rows = first;
-	table->writer_cid = current_cid(table);
+	table->spill.cid = current_cid(table);
 }
 
 /*
@@ -155,8 +155,8 @@ move_rows(PendingTable *table, uint64 first, const LakeBitmap *deleted)
 void
 pending_spill(PendingTable *table)
 {
-	bool		is_streaming = table->writer != NULL &&
-		table->writer_cid == current_cid(table) &&
+	bool		is_streaming = table->spill.writer != NULL &&
+		table->spill.cid == current_cid(table) &&
 		partition_spec_is_unpartitioned(table->write->spec);
 	uint64		first;
 
@@ -170,13 +170,14 @@ pending_spill(PendingTable *table)
 	 * unless the new rows are wide enough to exceed the limit by themselves.
 	 */
 	if ((table->extent.rows - first) * 2 < table->extent.rows &&
-		row_buffer_size(table->rows) <= table->marks[table->mark_count - 1].start_size + buffer_limit())
+		row_buffer_size(table->rows) <= table->log.marks[table->log.mark_count - 1].start_size +
+		buffer_limit())
 		return;
 
 	/*
 	 * This command can see earlier rows but not its own, so use a new file.
 	 */
-	if (table->writer != NULL && table->writer_cid != current_cid(table))
+	if (table->spill.writer != NULL && table->spill.cid != current_cid(table))
 		pending_end_writer(table);
 	begin_writer(table);
 	move_rows(table, first, NULL);
@@ -187,28 +188,28 @@ pending_write_vectors(PendingTable *table, const LakeVector *const *columns,
 					  const uint32 *selection, uint32 count)
 {
 	begin_writer(table);
-	table->writer_cid = current_cid(table);
-	data_writer_write(table->writer, columns, selection, count);
+	table->spill.cid = current_cid(table);
+	data_writer_write(table->spill.writer, columns, selection, count);
 }
 
 /* Removes the deletes of buffered rows from first on, after a spill. */
 static void
 forget_deletes(PendingTable *table, uint64 first)
 {
-	uint64		kept = table->level_count == 0 ? 0 :
-		table->levels[table->level_count - 1].before.deletes;
+	uint64		kept = table->log.level_count == 0 ? 0 :
+		table->log.levels[table->log.level_count - 1].before.deletes;
 
 	for (uint64 i = kept; i < table->extent.deletes; i++)
 	{
-		RowNumber	number = table->deletes[i];
+		RowNumber	number = table->log.deletes[i];
 
 		if ((number & (PENDING_WHOLE_FILE | PENDING_DELETE_SET)) != 0 ||
 			number < PENDING_FIRST_ROW + first)
-			table->deletes[kept++] = number;
+			table->log.deletes[kept++] = number;
 	}
 	table->extent.deletes = kept;
-	for (uint64 row = first; row < table->deleted_words * 64; row++)
-		table->deleted_rows[row / 64] &= ~(UINT64CONST(1) << (row % 64));
+	for (uint64 row = first; row < table->log.deleted_words * 64; row++)
+		table->log.deleted_rows[row / 64] &= ~(UINT64CONST(1) << (row % 64));
 }
 
 /*
@@ -226,34 +227,34 @@ spill_previous(PendingTable *table)
 	LakeArena  *scratch;
 
 	if (visible > 0)
-		first = Max(first, table->marks[visible - 1].end.rows);
+		first = Max(first, table->log.marks[visible - 1].end.rows);
 	/* Rows hidden by TRUNCATE must not be written. */
 	if (table->extent.is_truncated)
 		first = Max(first, table->extent.truncated_rows);
 	if (table->extent.rows <= first ||
 		(table->extent.rows - first) * 2 < table->extent.rows)
 		return;
-	if (table->writer != NULL &&
-		(table->writer_cid < boundary ||
-		 (!table->writer_has_ids && rows_have_ids(table))))
+	if (table->spill.writer != NULL &&
+		(table->spill.cid < boundary ||
+		 (!table->spill.has_ids && rows_have_ids(table))))
 		finish_writer(table);
-	extended_cid = table->writer != NULL ? table->writer_cid : InvalidCommandId;
+	extended_cid = table->spill.writer != NULL ? table->spill.cid : InvalidCommandId;
 	begin_writer(table);
 	scratch = lake_arena_create(lake_arena_of(table->context), "lake deletes");
 	move_rows(table, first,
-			  pending_bits_to_bitmap(scratch, table->deleted_rows,
-									 table->deleted_words));
+			  pending_bits_to_bitmap(scratch, table->log.deleted_rows,
+									 table->log.deleted_words));
 	lake_arena_destroy(scratch);
 	forget_deletes(table, first);
 	pending_drop_view(table);
 	/* The last mark's end is set when the next mark begins. */
-	for (int i = visible; i < table->mark_count - 1; i++)
+	for (int i = visible; i < table->log.mark_count - 1; i++)
 	{
-		if (table->marks[i].end.rows > first ||
-			table->marks[i].cid >= extended_cid)
+		if (table->log.marks[i].end.rows > first ||
+			table->log.marks[i].cid >= extended_cid)
 		{
-			table->marks[i].is_merged = true;
-			table->marks[i].end = table->extent;
+			table->log.marks[i].is_merged = true;
+			table->log.marks[i].end = table->extent;
 		}
 	}
 }
@@ -266,23 +267,23 @@ finish_writer(PendingTable *table)
 	int			count;
 
 	/* Include the command's remaining rows, to avoid another small file. */
-	if (table->rows != NULL && table->writer_cid == current_cid(table) &&
-		table->writer_level == pending_level(table))
+	if (table->rows != NULL && table->spill.cid == current_cid(table) &&
+		table->spill.level == pending_level(table))
 		move_rows(table, first_command_row(table), NULL);
-	files = data_writer_finish(table->writer, &count);
+	files = data_writer_finish(table->spill.writer, &count);
 	/* Keep the memory context, which holds the WrittenFiles. */
-	table->writer = NULL;
+	table->spill.writer = NULL;
 	for (int i = 0; i < count; i++)
 		pending_add_file(table, files[i]);
-	for (int i = table->mark_count - 2;
-		 i >= 0 && table->marks[i].cid >= table->writer_cid; i--)
-		table->marks[i].end.files += count;
+	for (int i = table->log.mark_count - 2;
+		 i >= 0 && table->log.marks[i].cid >= table->spill.cid; i--)
+		table->log.marks[i].end.files += count;
 }
 
 void
 pending_check_writer(const PendingTable *table)
 {
-	if (table->writer != NULL && table->writer_failed)
+	if (table->spill.writer != NULL && table->spill.has_failed)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_TRANSACTION_STATE),
 				errmsg("could not write rows inserted into foreign table \"%s\"",
@@ -301,7 +302,7 @@ pending_check_writer(const PendingTable *table)
 static void
 run_for_level(PendingTable *table, void (*fn) (PendingTable *table))
 {
-	const DataWriter *before = table->writer;
+	const DataWriter *before = table->spill.writer;
 
 	pending_check_writer(table);
 	if (GetCurrentTransactionNestLevel() <= pending_level(table))
@@ -319,7 +320,7 @@ run_for_level(PendingTable *table, void (*fn) (PendingTable *table))
 		if (before == NULL)
 			pending_cancel_writer(table);
 		else
-			table->writer_failed = true;
+			table->spill.has_failed = true;
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -333,7 +334,7 @@ run_for_level(PendingTable *table, void (*fn) (PendingTable *table))
 void
 pending_spill_previous(PendingTable *table)
 {
-	if (table->rows != NULL && dlist_is_empty(&table->view_holds) &&
+	if (table->rows != NULL && dlist_is_empty(&table->users.view_holds) &&
 		row_buffer_size(table->rows) > buffer_limit())
 		run_for_level(table, spill_previous);
 }
@@ -341,7 +342,7 @@ pending_spill_previous(PendingTable *table)
 void
 pending_end_writer(PendingTable *table)
 {
-	if (table->writer != NULL)
+	if (table->spill.writer != NULL)
 		run_for_level(table, finish_writer);
 }
 
@@ -352,16 +353,16 @@ pending_end_writer(PendingTable *table)
 void
 pending_end_sort(PendingTable *table)
 {
-	if (table->writer != NULL && data_writer_has_spilled(table->writer))
+	if (table->spill.writer != NULL && data_writer_has_spilled(table->spill.writer))
 		pending_end_writer(table);
 }
 
 void
 pending_cancel_writer(PendingTable *table)
 {
-	if (table->writer == NULL)
+	if (table->spill.writer == NULL)
 		return;
-	data_writer_cancel(table->writer);
-	table->writer = NULL;
-	MemoryContextDelete(table->writer_context);
+	data_writer_cancel(table->spill.writer);
+	table->spill.writer = NULL;
+	MemoryContextDelete(table->spill.context);
 }

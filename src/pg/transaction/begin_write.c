@@ -203,7 +203,7 @@ pin_table(PendingTable *table, const LakeRelation *relation)
 	if (table->extent.is_pinned)
 		return;
 	pending_begin_operation(table);
-	table->base_time = relation->committed.handle.location != NULL ?
+	table->basis.time = relation->committed.handle.location != NULL ?
 		relation->committed.time : pin_time_now(relation->catalog);
 	pin = lake_relation_pin(relation);
 	pin_keep(&pin, GetActiveSnapshot());
@@ -214,8 +214,8 @@ pin_table(PendingTable *table, const LakeRelation *relation)
 static bool
 is_unused(const PendingTable *table)
 {
-	return table->rows == NULL && table->writer == NULL && table->active_writes == 0 &&
-		table->registered_count == 0 && table->extent.operations == 0;
+	return table->rows == NULL && table->spill.writer == NULL && table->users.active_writes == 0 &&
+		table->registry.count == 0 && table->extent.operations == 0;
 }
 
 /* Has an earlier log of the transaction become a snapshot with this id? */
@@ -268,7 +268,8 @@ log_of_branch(PendingTable *table, const LakeRelation *relation)
 	}
 	/* Locking rows does not decide whether the later writes are staged. */
 	if (is_unused(table) ||
-		(!pending_changes_rows(table) && table->extent.reads == 0 && table->active_writes == 0))
+		(!pending_changes_rows(table) && table->extent.reads == 0 &&
+		 table->users.active_writes == 0))
 		table->wap_id = wap_id == NULL ? NULL :
 			MemoryContextStrdup(table->context, wap_id);
 	else if ((wap_id == NULL) != (table->wap_id == NULL) ||

@@ -104,7 +104,7 @@ add_rewrite(PendingTable *table, const LakeRelation *relation, const RewriteOpti
 	progress_phase("writing manifests");
 	next = pending_end_log(table, relation, commit, NULL);
 	if (next != table)
-		next->file_mark = mark;
+		next->link.file_mark = mark;
 }
 
 /* Calls add_rewrite(), and leaves neither files nor memory behind if it fails. */

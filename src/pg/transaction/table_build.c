@@ -53,11 +53,11 @@ create_steps(TableBuild *commit)
 	const ChangeSet *changes = pending_changes(table);
 
 	commit->base = pending_base(table);
-	for (int i = 0; i < list_length(table->commits); i++)
-		format->commit_discard_originals(list_nth(table->commits, i));
-	commit->steps = list_copy(table->commits);
+	for (int i = 0; i < list_length(table->basis.commits); i++)
+		format->commit_discard_originals(list_nth(table->basis.commits, i));
+	commit->steps = list_copy(table->basis.commits);
 	commit->built_count = list_length(commit->steps);
-	commit->versions = list_copy(table->versions);
+	commit->versions = list_copy(table->basis.versions);
 	if (changes != NULL)
 		commit->steps =
 			lappend(commit->steps,
@@ -68,7 +68,7 @@ create_steps(TableBuild *commit)
 		ListCell   *cell;
 
 		commit->is_locked |= log->extent.is_locked;
-		foreach(cell, log->superseded)
+		foreach(cell, log->link.superseded)
 			uncommitted_discard(table->relation->store->uncommitted, lfirst(cell));
 	}
 }
@@ -102,7 +102,7 @@ follow_compactions(TableBuild *commit, const LakeTable *head)
 {
 	PendingTable *table = commit->table;
 
-	if (table->extent.deletes == 0 || table->superseded != NIL)
+	if (table->extent.deletes == 0 || table->link.superseded != NIL)
 		return;
 	/* An attempt that was reported as lost may have succeeded. */
 	if (commit->attempts > 0 &&

@@ -81,7 +81,7 @@ writer_lock_start_query(const PlannedStmt *plan)
 	{
 		const PendingTable *table = dlist_container(PendingTable, node, iter.cur);
 
-		if (table->active_deletes > 0 && !IsolationUsesXactSnapshot())
+		if (table->users.active_deletes > 0 && !IsolationUsesXactSnapshot())
 			(void) writer_lock_share(table->key);
 	}
 	if (!IsolationIsSerializable())

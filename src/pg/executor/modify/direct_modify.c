@@ -109,17 +109,17 @@ compare_paths(const void *a, const void *b)
 static const char **
 partial_match_paths(const LakeScan *scan, int *count)
 {
-	const LakeRelation *relation = scan->relation;
-	LakeArena  *arena = lake_arena_of(scan->bind_context);
+	const LakeRelation *relation = scan->version.relation;
+	LakeArena  *arena = lake_arena_of(scan->binding.context);
 	Predicate  *terms[2];
 	const ScanPlan *plan;
 	const char **paths;
 
 	*count = 0;
-	if (scan->predicate == NULL)
+	if (scan->binding.predicate == NULL)
 		return NULL;
-	terms[0] = unconstify(Predicate *, scan->predicate);
-	terms[1] = predicate_complement(arena, scan->predicate);
+	terms[0] = unconstify(Predicate *, scan->binding.predicate);
+	terms[1] = predicate_complement(arena, scan->binding.predicate);
 	plan = relation->table->format->plan(arena, relation->table, relation->store,
 										 relation->snapshot,
 										 predicate_normalize(arena,
@@ -141,19 +141,19 @@ delete_files(LakeScan *scan, StatementTarget *target)
 {
 	int			count;
 	const char **partial = partial_match_paths(scan, &count);
-	ScanPlan   *remaining = MemoryContextAlloc(scan->bind_context, sizeof *remaining);
-	ScanTask   *tasks = MemoryContextAlloc(scan->bind_context,
+	ScanPlan   *remaining = MemoryContextAlloc(scan->binding.context, sizeof *remaining);
+	ScanTask   *tasks = MemoryContextAlloc(scan->binding.context,
 										   sizeof(ScanTask) *
-										   (scan->plan->task_count + 1));
+										   (scan->binding.plan->task_count + 1));
 	List	   *deleted = NIL;
 	uint64		rows = 0;
 
-	*remaining = *scan->plan;
+	*remaining = *scan->binding.plan;
 	remaining->tasks = tasks;
 	remaining->task_count = 0;
-	for (int i = 0; i < scan->plan->task_count; i++)
+	for (int i = 0; i < scan->binding.plan->task_count; i++)
 	{
-		const ScanTask *task = &scan->plan->tasks[i];
+		const ScanTask *task = &scan->binding.plan->tasks[i];
 
 		CHECK_FOR_INTERRUPTS();
 
@@ -168,8 +168,8 @@ delete_files(LakeScan *scan, StatementTarget *target)
 		else
 			deleted = lappend(deleted, unconstify(ScanTask *, task));
 	}
-	row_counts_check(scan->relation, deleted);
-	scan->plan = remaining;
+	row_counts_check(scan->version.relation, deleted);
+	scan->binding.plan = remaining;
 	return rows;
 }
 
@@ -201,13 +201,13 @@ lakeIterateDirectModify(ForeignScanState *node)
 	StatementTarget *table;
 	uint64		rows = 0;
 
-	if (!scan->is_bound)
+	if (!scan->binding.is_bound)
 		scan_bind(scan);
-	table = statement_target(estate, pending_find(scan->relation));
-	if (scan->plan != NULL && !scan->has_local)
+	table = statement_target(estate, pending_find(scan->version.relation));
+	if (scan->binding.plan != NULL && !scan->binding.has_local)
 		rows += delete_files(scan, table);
 	rows += delete_rows(node, table);
-	pending_validate_stale_deletes(pending_find(scan->relation));
+	pending_validate_stale_deletes(pending_find(scan->version.relation));
 	if (lthird_int(target))
 		estate->es_processed += rows;
 	if (node->ss.ps.instrument != NULL)

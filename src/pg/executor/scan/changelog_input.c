@@ -49,7 +49,7 @@ scan_feed_next(LakeScan *scan)
 		feed->row = NULL;
 	else
 		slot_getallattrs(feed->row);
-	scan->selector_is_stale = true;
+	scan->selection.is_stale = true;
 	return feed->row != NULL;
 }
 
@@ -85,7 +85,7 @@ scan_feed_relation(const LakeScan *scan)
 	LakeRelation *relation = palloc(sizeof *relation);
 	ListCell   *cell;
 
-	*relation = *scan->relation;
+	*relation = *scan->version.relation;
 	relation->column_count = 0;
 	relation->columns = palloc0(sizeof(LakeColumn) *
 								(list_length(scan->attnums) + 1));
@@ -95,7 +95,7 @@ scan_feed_relation(const LakeScan *scan)
 
 		if (attnum > 0)
 			relation->columns[relation->column_count] =
-				scan->relation->columns[attnum - 1];
+				scan->version.relation->columns[attnum - 1];
 		relation->column_count++;
 	}
 	return relation;

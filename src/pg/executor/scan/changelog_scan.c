@@ -176,7 +176,7 @@ begin_step(LakeScan *scan)
 {
 	ChangelogScan *changes = scan->changes;
 	const ChangePart *part = changes->part;
-	LakeRelation *relation = scan->relation;
+	LakeRelation *relation = scan->version.relation;
 	uint64		bytes_before = relation->store->counters.bytes_read;
 	ChangeMatching *matching = &changes->matching;
 	const LakeSnapshot *before;
@@ -190,7 +190,7 @@ begin_step(LakeScan *scan)
 	memset(matching, 0, sizeof *matching);
 	matching->relation = relation;
 	matching->context = changes->step_context;
-	matching->predicate = comparable_predicate(part, scan->predicate);
+	matching->predicate = comparable_predicate(part, scan->binding.predicate);
 	changes->plan =
 		table_plan_changes(lake_arena_of(CurrentMemoryContext),
 						   relation->table, relation->store, before, after,
@@ -201,7 +201,7 @@ begin_step(LakeScan *scan)
 	for (int i = 0; i < matching->source_count; i++)
 		matching->sources[i].file = &changes->plan->files[i];
 	MemoryContextSwitchTo(old_context);
-	scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
+	scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	changes->counters.files += changes->plan->file_count;
 	changes->before_id = part->before_id;
 	changes->after_id = part->after_id;
@@ -277,7 +277,7 @@ changelog_scan_restrict(LakeScan *scan, const ScanSplit *split)
 	if (changes->difference == NULL)
 		changes->difference =
 			scan_difference_create(lake_arena_of(changes->step_context),
-								   scan->relation);
-	task_difference_apply(changes->difference, scan->reader, split->task,
+								   scan->version.relation);
+	task_difference_apply(changes->difference, scan->binding.reader, split->task,
 						  split->other);
 }

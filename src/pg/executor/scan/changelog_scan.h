@@ -39,7 +39,7 @@ extern void changelog_scan_forget(ChangelogScan *changes);
 extern bool changelog_scan_next_split(LakeScan *scan, ScanSplit *split);
 
 /*
- * Restricts scan->reader, which must have begun the split, to the rows that
+ * Restricts scan->binding.reader, which must have begun the split, to the rows that
  * are deleted in split->other.
  */
 extern void changelog_scan_restrict(LakeScan *scan, const ScanSplit *split);

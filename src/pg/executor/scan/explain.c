@@ -129,13 +129,13 @@ declared_schema(const LakeRelation *relation)
 static const char *
 pushed_filter(const LakeScan *scan, ExplainState *es)
 {
-	if (scan->relation == NULL || scan->has_unknown ||
+	if (scan->version.relation == NULL || scan->binding.has_unknown ||
 		scan->value_params != NULL || scan->runtime_quals != NIL)
 		return deparsed_quals(scan, false, es);
-	if (scan->predicate == NULL)
+	if (scan->binding.predicate == NULL)
 		return NULL;
-	return predicate_text(lake_arena_of(CurrentMemoryContext), scan->predicate,
-						  declared_schema(scan->relation));
+	return predicate_text(lake_arena_of(CurrentMemoryContext), scan->binding.predicate,
+						  declared_schema(scan->version.relation));
 }
 
 /* Shows the aggregates that the scan computes. */
@@ -157,7 +157,8 @@ explain_top_n(const LakeScan *scan, ExplainState *es)
 	const ScanTopN *top = scan->top_n;
 	List	   *context;
 
-	if (top == NULL || !top->is_limited || scan->relation == NULL || scan_top_n_column(scan) < 0)
+	if (top == NULL || !top->is_limited || scan->version.relation == NULL ||
+		scan_top_n_column(scan) < 0)
 		return;
 	context = set_deparse_context_plan(es->deparse_cxt, scan->node->ss.ps.plan, NIL);
 	ExplainPropertyText("Top-N Key",
@@ -187,7 +188,7 @@ static void
 explain_files(const LakeScan *scan, ExplainState *es)
 {
 	static const ScanPlan no_files;
-	const ScanPlan *plan = scan->plan != NULL ? scan->plan : &no_files;
+	const ScanPlan *plan = scan->binding.plan != NULL ? scan->binding.plan : &no_files;
 
 	ExplainPropertyInteger("Files Total", NULL, plan->files_total, es);
 	ExplainPropertyInteger("Files Skipped By Partition", NULL,
@@ -236,7 +237,7 @@ explain_execution(const LakeScan *scan, ExplainState *es)
 							   counters.rows_runtime_filtered, es);
 	scan_cache_explain(scan, es);
 	ExplainPropertyInteger("Cache Hits", NULL, io.cache_hits, es);
-	if (scan->relation->access[0] == '\0')
+	if (scan->version.relation->access[0] == '\0')
 		return;					/* only local files */
 	ExplainPropertyInteger("Requests", NULL, io.requests, es);
 	ExplainPropertyInteger("Retries", NULL, io.retries, es);
@@ -257,8 +258,8 @@ bind_late(void *arg)
 	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
 	scan->explain_only = true;
 	scan_bind(scan);
-	if (scan->relation != NULL)
-		cache_access_finish(scan->relation->store);
+	if (scan->version.relation != NULL)
+		cache_access_finish(scan->version.relation->store);
 	PopActiveSnapshot();
 }
 
@@ -274,12 +275,12 @@ explain_selector(const LakeScan *scan, ExplainState *es)
 	List	   *context;
 	ListCell   *cell;
 
-	if (scan->selector == NULL || IsA(scan->selector, Const) ||
+	if (scan->selection.expr == NULL || IsA(scan->selection.expr, Const) ||
 		scan->changes != NULL)
 		return;
 	context = set_deparse_context_plan(es->deparse_cxt,
 									   scan->node->ss.ps.plan, NIL);
-	foreach(cell, time_travel_arguments(scan->selector))
+	foreach(cell, time_travel_arguments(scan->selection.expr))
 		ExplainPropertyText(labels[time_travel_kind(exprType(lfirst(cell)))],
 							deparse_expression(number_params(lfirst(cell), NULL), context,
 											   list_length(es->rtable) > 1 ||
@@ -290,7 +291,7 @@ explain_selector(const LakeScan *scan, ExplainState *es)
 static void
 explain_version(const LakeScan *scan, ExplainState *es)
 {
-	const LakeRelation *relation = scan->relation;
+	const LakeRelation *relation = scan->version.relation;
 	const char *time;
 
 	if (relation == NULL || scan->changes != NULL)
@@ -305,7 +306,7 @@ explain_version(const LakeScan *scan, ExplainState *es)
 	}
 	/* explain_selector() has already shown a ref that is not a constant. */
 	if (relation->selector.kind == LAKE_SELECT_REF &&
-		(scan->selector == NULL || IsA(scan->selector, Const)))
+		(scan->selection.expr == NULL || IsA(scan->selection.expr, Const)))
 		ExplainPropertyText("Ref", name_from_lake(relation->selector.ref), es);
 }
 
@@ -315,10 +316,10 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 	LakeScan   *scan = node->fdw_state;
 	const char *filter;
 
-	if (!scan->is_bound && !scan->is_postponed)
+	if (!scan->binding.is_bound && !scan->startup.is_postponed)
 		(void) scan_try(scan, bind_late);
-	else if (scan->relation != NULL)
-		cache_access_finish(scan->relation->store);
+	else if (scan->version.relation != NULL)
+		cache_access_finish(scan->version.relation->store);
 	ExplainPropertyText("Lake Table", lake_name(scan_relid(scan)), es);
 	explain_selector(scan, es);
 	explain_version(scan, es);
@@ -332,7 +333,7 @@ lakeExplainForeignScan(ForeignScanState *node, ExplainState *es)
 		ExplainPropertyText("Local Filter", filter, es);
 	explain_top_n(scan, es);
 	explain_runtime_filters(scan, es);
-	if (scan->relation == NULL || !scan_filter_may_show_counts(scan))
+	if (scan->version.relation == NULL || !scan_filter_may_show_counts(scan))
 		return;
 	if (scan->changes != NULL)
 		explain_changes(scan, es);

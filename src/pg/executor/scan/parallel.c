@@ -72,15 +72,15 @@ mix(uint64 *checksum, const void *data, Size size)
 static uint64
 plan_checksum(const LakeScan *scan)
 {
-	const LakeSnapshot *snapshot = scan->relation->snapshot;
-	uint64		checksum = scan->column_count * 2 + (scan->predicate != NULL);
+	const LakeSnapshot *snapshot = scan->version.relation->snapshot;
+	uint64		checksum = scan->binding.column_count * 2 + (scan->binding.predicate != NULL);
 
-	mix(&checksum, &scan->split_size, sizeof scan->split_size);
+	mix(&checksum, &scan->sharing.split_size, sizeof scan->sharing.split_size);
 	if (snapshot != NULL)
 		mix(&checksum, &snapshot->id, sizeof snapshot->id);
-	for (int i = 0; scan->plan != NULL && i < scan->plan->task_count; i++)
+	for (int i = 0; scan->binding.plan != NULL && i < scan->binding.plan->task_count; i++)
 	{
-		const ScanTask *task = &scan->plan->tasks[i];
+		const ScanTask *task = &scan->binding.plan->tasks[i];
 
 		mix(&checksum, task->path, strlen(task->path));
 		mix(&checksum, &task->size, sizeof task->size);
@@ -98,14 +98,14 @@ plan_checksum(const LakeScan *scan)
 static void
 join_scan(LakeScan *scan)
 {
-	ParallelScan *parallel = scan->parallel;
+	ParallelScan *parallel = scan->sharing.shared;
 	uint64		checksum;
 	bool		is_equal;
 
-	scan->split_size = split_bytes(scan->plan == NULL ? 0 :
-								   scan->plan->bytes_planned,
-								   parallel->process_count,
-								   parallel->min_split_size);
+	scan->sharing.split_size = split_bytes(scan->binding.plan == NULL ? 0 :
+										   scan->binding.plan->bytes_planned,
+										   parallel->process_count,
+										   parallel->min_split_size);
 	checksum = plan_checksum(scan);
 	SpinLockAcquire(&parallel->mutex);
 	if (!parallel->has_checksum)
@@ -117,28 +117,30 @@ join_scan(LakeScan *scan)
 		ereport(ERROR,
 				errcode(ERRCODE_INTERNAL_ERROR),
 				errmsg("processes of a parallel scan of %s have planned different files",
-					   scan->title),
+					   scan->version.title),
 				errhint("A condition might evaluate differently in each process, or the table's files might have been modified in place."));
-	scan->next_task = is_equal || scan->plan == NULL ? 0 : scan->plan->task_count;
-	scan->task_split = 0;
-	scan->split_total = 0;
-	for (int i = 0; scan->plan != NULL && i < scan->plan->task_count; i++)
-		scan->split_total += split_count(scan->plan->tasks[i].size, scan->split_size);
-	scan->has_joined = true;
+	scan->cursor.next_task = is_equal ||
+		scan->binding.plan == NULL ? 0 : scan->binding.plan->task_count;
+	scan->sharing.task_split = 0;
+	scan->sharing.split_total = 0;
+	for (int i = 0; scan->binding.plan != NULL && i < scan->binding.plan->task_count; i++)
+		scan->sharing.split_total += split_count(scan->binding.plan->tasks[i].size,
+												 scan->sharing.split_size);
+	scan->sharing.has_joined = true;
 }
 
 /* Finds the split with this number, which must not be lower than the last one's. */
 static bool
 find_split(LakeScan *scan, uint64 number, ScanSplit *split)
 {
-	for (; scan->next_task < scan->plan->task_count; scan->next_task++)
+	for (; scan->cursor.next_task < scan->binding.plan->task_count; scan->cursor.next_task++)
 	{
-		const ScanTask *task = &scan->plan->tasks[scan->next_task];
-		int64		count = split_count(task->size, scan->split_size);
+		const ScanTask *task = &scan->binding.plan->tasks[scan->cursor.next_task];
+		int64		count = split_count(task->size, scan->sharing.split_size);
 		int64		step = Max(task->size, 0) / count;
 		int64		part;
 
-		part = number - scan->task_split;
+		part = number - scan->sharing.task_split;
 		if (part < count)
 		{
 			split->task = task;
@@ -146,7 +148,7 @@ find_split(LakeScan *scan, uint64 number, ScanSplit *split)
 			split->to = part + 1 == count ? PG_INT64_MAX : step * (part + 1);
 			return true;
 		}
-		scan->task_split += count;
+		scan->sharing.task_split += count;
 	}
 	return false;
 }
@@ -173,14 +175,14 @@ parallel_next_split(LakeScan *scan, ScanSplit *split)
 {
 	int64		whole;
 
-	if (!scan->has_joined)
+	if (!scan->sharing.has_joined)
 		join_scan(scan);
-	if (scan->plan == NULL || scan->next_task == scan->plan->task_count)
+	if (scan->binding.plan == NULL || scan->cursor.next_task == scan->binding.plan->task_count)
 		return false;
-	whole = Max(scan->split_total - scan->parallel->process_count, 0);
+	whole = Max(scan->sharing.split_total - scan->sharing.shared->process_count, 0);
 	for (;;)
 	{
-		int64		number = pg_atomic_fetch_add_u64(&scan->parallel->next_split, 1);
+		int64		number = pg_atomic_fetch_add_u64(&scan->sharing.shared->next_split, 1);
 
 		if (number < whole)
 			return find_split(scan, number, split);
@@ -194,9 +196,10 @@ parallel_next_split(LakeScan *scan, ScanSplit *split)
 int64
 parallel_claim_limit(LakeScan *scan)
 {
-	int64		claimed = pg_atomic_read_u64(&scan->parallel->next_split);
+	int64		claimed = pg_atomic_read_u64(&scan->sharing.shared->next_split);
 
-	return 2 + Max(scan->split_total - claimed, 0) / (2 * scan->parallel->process_count);
+	return 2 + Max(scan->sharing.split_total - claimed,
+				   0) / (2 * scan->sharing.shared->process_count);
 }
 
 /* ---- the leader ---- */
@@ -211,13 +214,13 @@ collect_counters(dsm_segment *segment, Datum arg)
 {
 	LakeScan   *scan = (LakeScan *) DatumGetPointer(arg);
 
-	scan_add_counters(&scan->counters, &scan->parallel->counters);
-	io_counters_add(&scan->io_before, &scan->parallel->io);
-	scan->plan_bytes += scan->parallel->plan_bytes;
+	scan_add_counters(&scan->totals.counters, &scan->sharing.shared->counters);
+	io_counters_add(&scan->totals.io_before, &scan->sharing.shared->io);
+	scan->totals.plan_bytes += scan->sharing.shared->plan_bytes;
 	if (!io_stats_are_shared())
-		io_stats_add(scan->parallel->server_oid, &scan->parallel->io);
-	scan->parallel = NULL;
-	scan->segment = NULL;
+		io_stats_add(scan->sharing.shared->server_oid, &scan->sharing.shared->io);
+	scan->sharing.shared = NULL;
+	scan->sharing.segment = NULL;
 }
 
 /*
@@ -229,8 +232,8 @@ forget_segment(void *arg)
 {
 	LakeScan   *scan = arg;
 
-	if (scan->segment != NULL)
-		cancel_on_dsm_detach(scan->segment, collect_counters, PointerGetDatum(scan));
+	if (scan->sharing.segment != NULL)
+		cancel_on_dsm_detach(scan->sharing.segment, collect_counters, PointerGetDatum(scan));
 }
 
 /* Arranges to collect the workers' counters when the segment is detached. */
@@ -244,7 +247,7 @@ watch_segment(LakeScan *scan, dsm_segment *segment)
 	callback->arg = scan;
 	MemoryContextRegisterResetCallback(scan->context, callback);
 	on_dsm_detach(segment, collect_counters, PointerGetDatum(scan));
-	scan->segment = segment;
+	scan->sharing.segment = segment;
 }
 
 /* Copies a selector into shared memory. */
@@ -267,7 +270,7 @@ put_selector(ParallelScan *parallel, const LakeSelector *selector)
 static Size
 handle_size(const LakeScan *scan)
 {
-	TableHandle handle = lake_relation_handle(scan->relation);
+	TableHandle handle = lake_relation_handle(scan->version.relation);
 
 	return handle_packed_size(&handle);
 }
@@ -276,7 +279,7 @@ handle_size(const LakeScan *scan)
 static void
 put_handle(ParallelScan *parallel, const LakeScan *scan)
 {
-	TableHandle handle = lake_relation_handle(scan->relation);
+	TableHandle handle = lake_relation_handle(scan->version.relation);
 
 	strlcpy(parallel->format, handle.format->name, sizeof parallel->format);
 	handle_pack(&handle, parallel->texts);
@@ -302,7 +305,7 @@ lakeEstimateDSMForeignScan(ForeignScanState *node, ParallelContext *context)
 	 * We have no version to pass to workers.  Do without them, as the server
 	 * does when it has no shared memory segment to spare.
 	 */
-	if (scan->is_postponed)
+	if (scan->startup.is_postponed)
 	{
 		context->nworkers = 0;
 		return 0;
@@ -310,9 +313,9 @@ lakeEstimateDSMForeignScan(ForeignScanState *node, ParallelContext *context)
 	scan_open(scan);
 	scan_selector(scan, &selector);
 	/* Remember the size, since a volatile selector may change its length. */
-	scan->ref_capacity = ref_size(&selector);
+	scan->sharing.ref_capacity = ref_size(&selector);
 	return offsetof(ParallelScan, texts) + handle_size(scan) +
-		scan->ref_capacity;
+		scan->sharing.ref_capacity;
 }
 
 void
@@ -329,17 +332,17 @@ lakeInitializeDSMForeignScan(ForeignScanState *node, ParallelContext *context,
 	memset(parallel, 0, offsetof(ParallelScan, texts));
 	pg_atomic_init_u64(&parallel->next_split, 0);
 	SpinLockInit(&parallel->mutex);
-	parallel->server_oid = scan->relation->server_oid;
+	parallel->server_oid = scan->version.relation->server_oid;
 	parallel->process_count = context->nworkers + 1;
 	parallel->min_split_size = split_min_bytes();
 	put_handle(parallel, scan);
 	scan_selector(scan, &selector);
 	parallel->ref_offset = handle_size(scan);
-	parallel->ref_capacity = scan->ref_capacity;
+	parallel->ref_capacity = scan->sharing.ref_capacity;
 	put_selector(parallel, &selector);
 	watch_segment(scan, context->seg);
-	scan->parallel = parallel;
-	scan->has_joined = false;
+	scan->sharing.shared = parallel;
+	scan->sharing.has_joined = false;
 }
 
 /*
@@ -354,13 +357,13 @@ lakeReInitializeDSMForeignScan(ForeignScanState *node,
 	ParallelScan *parallel = coordinate;
 	LakeSelector selector;
 
-	if (scan->parallel == NULL)
+	if (scan->sharing.shared == NULL)
 		return;
 	scan_selector(scan, &selector);
 	put_selector(parallel, &selector);
 	parallel->has_checksum = false;
 	pg_atomic_write_u64(&parallel->next_split, 0);
-	scan->has_joined = false;
+	scan->sharing.has_joined = false;
 }
 
 /* ---- workers ---- */
@@ -378,28 +381,28 @@ lakeInitializeWorkerForeignScan(ForeignScanState *node, shm_toc *toc,
 	if (selector->kind == LAKE_SELECT_REF)
 		selector->ref = parallel->texts + parallel->ref_offset;
 	*handle = handle_unpack(registry_format(parallel->format), parallel->texts);
-	scan->parallel = parallel;
-	scan->leader_selector = selector;
-	scan->leader_handle = handle;
-	scan->is_postponed = true;
+	scan->sharing.shared = parallel;
+	scan->startup.leader_selector = selector;
+	scan->startup.leader_handle = handle;
+	scan->startup.is_postponed = true;
 }
 
 void
 lakeShutdownForeignScan(ForeignScanState *node)
 {
 	LakeScan   *scan = node->fdw_state;
-	ParallelScan *parallel = scan->parallel;
+	ParallelScan *parallel = scan->sharing.shared;
 	TaskReaderCounters counters;
 	IoCounters	io;
 
-	if (!IsParallelWorker() || parallel == NULL || scan->has_reported)
+	if (!IsParallelWorker() || parallel == NULL || scan->sharing.has_reported)
 		return;
 	counters = scan_counters(scan);
 	io = scan_io(scan);
 	SpinLockAcquire(&parallel->mutex);
 	scan_add_counters(&parallel->counters, &counters);
 	io_counters_add(&parallel->io, &io);
-	parallel->plan_bytes += scan->plan_bytes;
+	parallel->plan_bytes += scan->totals.plan_bytes;
 	SpinLockRelease(&parallel->mutex);
-	scan->has_reported = true;
+	scan->sharing.has_reported = true;
 }

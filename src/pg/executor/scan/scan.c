@@ -60,9 +60,10 @@ static bool next_cacheable_batch(LakeScan *scan);
 static bool
 has_remote_files(const LakeScan *scan)
 {
-	return scan->changes == NULL && scan->plan != NULL && scan->plan->task_count > 0 &&
-		lake_store_is_remote(scan->relation->store, lake_arena_of(scan->row_context),
-							 scan->plan->tasks[0].path);
+	return scan->changes == NULL && scan->binding.plan != NULL &&
+		scan->binding.plan->task_count > 0 &&
+		lake_store_is_remote(scan->version.relation->store, lake_arena_of(scan->cursor.context),
+							 scan->binding.plan->tasks[0].path);
 }
 
 /* Is the scan expected to read all of its files? */
@@ -81,32 +82,32 @@ reads_all_files(const LakeScan *scan)
 static void
 create_reader(LakeScan *scan)
 {
-	LakeArena  *arena = lake_arena_of(scan->bind_context);
-	const LakeField **fields = lake_alloc_array(arena, scan->column_count + 1,
+	LakeArena  *arena = lake_arena_of(scan->binding.context);
+	const LakeField **fields = lake_alloc_array(arena, scan->binding.column_count + 1,
 												sizeof *fields);
-	bool		is_first = scan->deletes == NULL;
+	bool		is_first = scan->version.deletes == NULL;
 	TaskReaderOptions options;
 
-	for (int i = 0; i < scan->column_count; i++)
-		fields[i] = scan->columns[i].source->field;
-	options = relation_reader_options(scan->relation, fields, scan->column_count,
-									  scan->predicate);
+	for (int i = 0; i < scan->binding.column_count; i++)
+		fields[i] = scan->binding.columns[i].source->field;
+	options = relation_reader_options(scan->version.relation, fields, scan->binding.column_count,
+									  scan->binding.predicate);
 	if (is_first)
-		scan->deletes = delete_cache_create(lake_arena_of(scan->open_context),
-											&options);
-	options.deletes = scan->deletes;
+		scan->version.deletes = delete_cache_create(lake_arena_of(scan->version.context),
+													&options);
+	options.deletes = scan->version.deletes;
 	options.has_row_predicate = true;
-	options.row_predicate = scan->row_predicate;
+	options.row_predicate = scan->binding.row_predicate;
 	if (scan->top_n != NULL)
 		options.top_n = scan->top_n->read;
-	options.cache_footers = scan->plan != NULL &&
-		scan->plan->task_count <= MAX_CACHED_FOOTERS;
+	options.cache_footers = scan->binding.plan != NULL &&
+		scan->binding.plan->task_count <= MAX_CACHED_FOOTERS;
 	if (has_remote_files(scan))
-		options.queue = scan->queue = split_queue_create(arena, &options);
+		options.queue = scan->binding.queue = split_queue_create(arena, &options);
 	/* Prefetch fully only in the first pass, since rescans often end early. */
 	if (options.queue != NULL && is_first && reads_all_files(scan))
 		split_queue_expect_all(options.queue);
-	scan->reader = task_reader_create(arena, &options);
+	scan->binding.reader = task_reader_create(arena, &options);
 }
 
 /*
@@ -115,11 +116,11 @@ create_reader(LakeScan *scan)
 static bool
 claim_split(LakeScan *scan, ScanSplit *split)
 {
-	if (scan->parallel != NULL)
+	if (scan->sharing.shared != NULL)
 		return parallel_next_split(scan, split);
-	if (scan->plan == NULL || scan->next_task >= scan->plan->task_count)
+	if (scan->binding.plan == NULL || scan->cursor.next_task >= scan->binding.plan->task_count)
 		return false;
-	split->task = &scan->plan->tasks[scan->next_task++];
+	split->task = &scan->binding.plan->tasks[scan->cursor.next_task++];
 	split->from = 0;
 	split->to = PG_INT64_MAX;
 	return true;
@@ -132,19 +133,19 @@ next_planned_split(LakeScan *scan, ScanSplit *split)
 	ScanSplit	ahead = {0};
 	TaskRange	range;
 
-	if (scan->reader == NULL && scan->next_task == 0 && has_remote_files(scan))
+	if (scan->binding.reader == NULL && scan->cursor.next_task == 0 && has_remote_files(scan))
 		create_reader(scan);
-	if (scan->queue == NULL)
+	if (scan->binding.queue == NULL)
 		return claim_split(scan, split);
-	while (split_queue_has_room(scan->queue, scan->parallel == NULL ? PG_INT64_MAX :
+	while (split_queue_has_room(scan->binding.queue, scan->sharing.shared == NULL ? PG_INT64_MAX :
 								parallel_claim_limit(scan)) &&
 		   claim_split(scan, &ahead))
 	{
 		if (!scan_top_n_skips(scan, &ahead))
-			split_queue_push(scan->queue, (TaskRange) {ahead.task, ahead.from, ahead.to},
+			split_queue_push(scan->binding.queue, (TaskRange) {ahead.task, ahead.from, ahead.to},
 							 metadata_row_count(scan, &ahead) < 0);
 	}
-	if (!split_queue_pop(scan->queue, &range))
+	if (!split_queue_pop(scan->binding.queue, &range))
 		return false;
 	split->task = range.task;
 	split->from = range.from;
@@ -178,9 +179,9 @@ next_split(LakeScan *scan, ScanSplit *split)
 	do
 		is_planned = next_planned_split(scan, split);
 	while (is_planned && scan_top_n_skips(scan, split));
-	if (!is_planned && (scan->pending == NULL || !pending_scan_next_split(scan, split)))
+	if (!is_planned && (scan->binding.pending == NULL || !pending_scan_next_split(scan, split)))
 		return false;
-	if (scan->pending != NULL)
+	if (scan->binding.pending != NULL)
 		pending_scan_begin_split(scan, split);
 	return true;
 }
@@ -194,7 +195,8 @@ distrusts_count(const LakeScan *scan, const ScanTask *task)
 		return row_count_needs_check(task, 0);
 	if (scan->changes != NULL)
 		return row_count_needs_check(task, changelog_scan_counters(scan->changes)->files);
-	return row_count_needs_check(task, scan->plan == NULL ? 0 : scan->plan->task_count);
+	return row_count_needs_check(task, scan->binding.plan == NULL ? 0 :
+								 scan->binding.plan->task_count);
 }
 
 /*
@@ -208,7 +210,7 @@ metadata_row_count(const LakeScan *scan, const ScanSplit *split)
 	const ScanTask *task = split->task;
 	int64		deleted = 0;
 
-	if (scan->column_count > 0 || scan->predicate != NULL || task == NULL ||
+	if (scan->binding.column_count > 0 || scan->binding.predicate != NULL || task == NULL ||
 		task->delete_count > 0 || task->record_count < 0 ||
 		split->selected != NULL || split->other != NULL || distrusts_count(scan, task))
 		return -1;
@@ -237,36 +239,36 @@ begin_split(LakeScan *scan)
 	has_split = next_split(scan, &split);
 
 	/* Check access only now, to overlap with the first data requests. */
-	if (scan->relation != NULL)
-		cache_access_finish(scan->relation->store);
+	if (scan->version.relation != NULL)
+		cache_access_finish(scan->version.relation->store);
 	if (!has_split)
 		return false;
 	rows = metadata_row_count(scan, &split);
 	if (rows >= 0)
 	{
-		scan->row = 0;
-		scan->row_count = rows;
+		scan->cursor.row = 0;
+		scan->cursor.row_count = rows;
 		return true;
 	}
-	if (scan->reader == NULL)
+	if (scan->binding.reader == NULL)
 		create_reader(scan);
 	if (split.task == NULL)
 		pending_scan_begin_rows(scan, &split);
 	else
-		task_reader_begin_range(scan->reader, split.task, split.from, split.to);
+		task_reader_begin_range(scan->binding.reader, split.task, split.from, split.to);
 
 	/*
 	 * Row numbers come from the manifest; extra rows would alias other files.
 	 */
 	if (split.task != NULL && (scan->wants_tid || row_count_needs_check(split.task, 0)))
-		task_reader_check_count(scan->reader);
+		task_reader_check_count(scan->binding.reader);
 	if (split.deleted != NULL)
-		task_reader_delete(scan->reader, split.deleted);
+		task_reader_delete(scan->binding.reader, split.deleted);
 	if (split.selected != NULL)
-		task_reader_select(scan->reader, split.selected);
+		task_reader_select(scan->binding.reader, split.selected);
 	if (split.other != NULL)
 		changelog_scan_restrict(scan, &split);
-	scan->in_task = true;
+	scan->cursor.in_task = true;
 	return true;
 }
 
@@ -274,11 +276,11 @@ begin_split(LakeScan *scan)
 static bool
 next_cacheable_batch(LakeScan *scan)
 {
-	while (scan->in_task || begin_split(scan))
+	while (scan->cursor.in_task || begin_split(scan))
 	{
-		if (task_reader_next(scan->reader, &scan->batch))
+		if (task_reader_next(scan->binding.reader, &scan->cursor.batch))
 			return true;
-		scan->in_task = false;
+		scan->cursor.in_task = false;
 	}
 	return false;
 }
@@ -287,15 +289,16 @@ next_cacheable_batch(LakeScan *scan)
 static uint64
 row_position(const LakeScan *scan)
 {
-	uint64		row = scan->row - 1;
+	uint64		row = scan->cursor.row - 1;
 
-	if (!scan->in_task)
+	if (!scan->cursor.in_task)
 		return row;
-	if (scan->cached != NULL)
-		return scan_cache_row_number(scan, scan->batch.selection[scan->run_first + row]) -
+	if (scan->binding.cached != NULL)
+		return scan_cache_row_number(scan,
+									 scan->cursor.batch.selection[scan->cursor.run_first + row]) -
 			pending_scan_first_row(scan);
-	return scan->batch.first_position +
-		scan->batch.selection[scan->run_first + row];
+	return scan->cursor.batch.first_position +
+		scan->cursor.batch.selection[scan->cursor.run_first + row];
 }
 
 /*
@@ -305,15 +308,15 @@ row_position(const LakeScan *scan)
 static bool
 next_run(LakeScan *scan, uint32 first)
 {
-	uint32		left = scan->batch.selected_count - first;
+	uint32		left = scan->cursor.batch.selected_count - first;
 
-	scan->run_first = first;
-	scan->row = 0;
-	scan->row_count = scan->column_count == 0 ? left :
-		Min(left, scan->run_rows);
-	for (int i = 0; i < scan->column_count; i++)
-		scan->columns[i].converted = 0;
-	scan->run_rows = Min(scan->run_rows * 4, SCAN_RUN_ROWS);
+	scan->cursor.run_first = first;
+	scan->cursor.row = 0;
+	scan->cursor.row_count = scan->binding.column_count == 0 ? left :
+		Min(left, scan->cursor.run_rows);
+	for (int i = 0; i < scan->binding.column_count; i++)
+		scan->binding.columns[i].converted = 0;
+	scan->cursor.run_rows = Min(scan->cursor.run_rows * 4, SCAN_RUN_ROWS);
 	return left > 0;
 }
 
@@ -328,29 +331,29 @@ next_rows(LakeScan *scan)
 
 	if (scan->feed != NULL && scan->feed->row == NULL && !scan_feed_next(scan))
 		return false;
-	if (!scan->is_bound || scan->selector_is_stale)
+	if (!scan->binding.is_bound || scan->selection.is_stale)
 		scan_bind(scan);
-	lake_context_push(&errctx, "scanning", scan->title);
-	MemoryContextReset(scan->row_context);
-	if (!scan->in_task || !next_run(scan, scan->run_first + scan->row_count))
+	lake_context_push(&errctx, "scanning", scan->version.title);
+	MemoryContextReset(scan->cursor.context);
+	if (!scan->cursor.in_task || !next_run(scan, scan->cursor.run_first + scan->cursor.row_count))
 	{
-		scan->row = scan->row_count = 0;
-		while (scan->row_count == 0)
+		scan->cursor.row = scan->cursor.row_count = 0;
+		while (scan->cursor.row_count == 0)
 		{
 			CHECK_FOR_INTERRUPTS();
-			if (!scan->in_task)
+			if (!scan->cursor.in_task)
 			{
 				if (!begin_split(scan))
 					break;
 			}
-			else if (task_reader_next(scan->reader, &scan->batch))
+			else if (task_reader_next(scan->binding.reader, &scan->cursor.batch))
 				next_run(scan, 0);
 			else
-				scan->in_task = false;
+				scan->cursor.in_task = false;
 		}
 	}
 	lake_context_pop(&errctx);
-	return scan->row < scan->row_count;
+	return scan->cursor.row < scan->cursor.row_count;
 }
 
 /* ---- reading batches ---- */
@@ -365,11 +368,11 @@ uint64
 scan_next_batch(LakeScan *scan)
 {
 	/* Skip the remaining runs of the batch. */
-	scan->run_first = 0;
-	scan->row_count = scan->batch.selected_count;
+	scan->cursor.run_first = 0;
+	scan->cursor.row_count = scan->cursor.batch.selected_count;
 	if (!next_rows(scan))
 		return 0;
-	return scan->in_task ? scan->batch.selected_count : scan->row_count;
+	return scan->cursor.in_task ? scan->cursor.batch.selected_count : scan->cursor.row_count;
 }
 
 bool
@@ -379,12 +382,13 @@ scan_test_row(LakeScan *scan, uint64 index, bool is_first)
 	MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
 	bool		passes;
 
-	if (scan->in_task && (is_first || index >= scan->run_first + scan->row_count))
+	if (scan->cursor.in_task &&
+		(is_first || index >= scan->cursor.run_first + scan->cursor.row_count))
 	{
-		MemoryContextReset(scan->row_context);
+		MemoryContextReset(scan->cursor.context);
 		next_run(scan, index);
 	}
-	scan->row = index - scan->run_first + 1;
+	scan->cursor.row = index - scan->cursor.run_first + 1;
 	scan->slot->tts_flags &= ~TTS_FLAG_EMPTY;
 	passes = scan_filter_passes(scan);
 	ExecClearTuple(scan->slot);
@@ -397,9 +401,9 @@ scan_test_row(LakeScan *scan, uint64 index, bool is_first)
 static TupleTableSlot *
 return_aggregates(LakeScan *scan, TupleTableSlot *slot)
 {
-	if (!scan->is_done)
+	if (!scan->cursor.is_done)
 		scan_aggregate(scan, next_rows);
-	scan->is_done = true;
+	scan->cursor.is_done = true;
 	return slot;
 }
 
@@ -439,18 +443,18 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	scan->node = node;
 	scan->user = compat_scan_user(node);
 	scan->context = context;
-	scan->open_context = AllocSetContextCreate(context, "lake scan version",
-											   ALLOCSET_DEFAULT_SIZES);
-	scan->bind_context = AllocSetContextCreate(context, "lake scan files",
-											   ALLOCSET_DEFAULT_SIZES);
-	scan->row_context = AllocSetContextCreate(context, "lake scan rows",
-											  ALLOCSET_DEFAULT_SIZES);
+	scan->version.context = AllocSetContextCreate(context, "lake scan version",
+												  ALLOCSET_DEFAULT_SIZES);
+	scan->binding.context = AllocSetContextCreate(context, "lake scan files",
+												  ALLOCSET_DEFAULT_SIZES);
+	scan->cursor.context = AllocSetContextCreate(context, "lake scan rows",
+												 ALLOCSET_DEFAULT_SIZES);
 	scan->explain_only = (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0;
 	scan->returns_aggregates = plan->scan.scanrelid == 0 &&
 		list_nth(plan->fdw_private, LAKE_PRIVATE_FEED) == NIL;
 	scan->is_exact = !scan->returns_aggregates && plan->fdw_scan_tlist != NIL &&
 		!scan_has_members(scan);
-	scan->run_rows = RUN_ROWS_FIRST;
+	scan->cursor.run_rows = RUN_ROWS_FIRST;
 	scan->slot = scan->returns_aggregates ? node->ss.ss_ScanTupleSlot :
 		scan_slot_create(scan);
 	if (plan->scan.scanrelid == 0)
@@ -464,7 +468,7 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 									  SelfItemPointerAttributeNumber);
 	scan->quals = palloc0(sizeof *scan->quals *
 						  (list_length(plan->fdw_exprs) + 1));
-	for_each_from(cell, plan->fdw_exprs, scan->selector != NULL ? 1 : 0)
+	for_each_from(cell, plan->fdw_exprs, scan->selection.expr != NULL ? 1 : 0)
 	{
 		Expr	   *clause = lfirst(cell);
 
@@ -477,8 +481,8 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	node->fdw_state = scan;
 	if (scan->explain_only)
 		scan_bind(scan);
-	else if (scan->relation != NULL)
-		pending_scan_prepare(scan->relation);
+	else if (scan->version.relation != NULL)
+		pending_scan_prepare(scan->version.relation);
 	MemoryContextSwitchTo(old_context);
 }
 
@@ -489,20 +493,20 @@ lakeIterateForeignScan(ForeignScanState *node)
 	TupleTableSlot *slot = scan->slot;
 
 	ExecClearTuple(slot);
-	if (unlikely(scan->pending != NULL))
+	if (unlikely(scan->binding.pending != NULL))
 		pending_scan_check(scan);
 	if (unlikely(scan->returns_aggregates))
 		return return_aggregates(scan, slot);
 	for (;;)
 	{
-		if (unlikely(scan->row == scan->row_count) && !next_rows(scan))
+		if (unlikely(scan->cursor.row == scan->cursor.row_count) && !next_rows(scan))
 			return slot;
-		scan->row++;
+		scan->cursor.row++;
 		/* Mark the slot as nonempty; its attributes are filled on demand. */
 		slot->tts_flags &= ~TTS_FLAG_EMPTY;
 		if (unlikely(scan->wants_tid))
 			pending_scan_set_tid(scan, row_position(scan), slot);
-		if (scan->filters == NIL)
+		if (scan->binding.filters == NIL)
 			return slot;
 		if (scan_filter_passes(scan))
 		{
@@ -539,28 +543,28 @@ lakeReScanForeignScan(ForeignScanState *node)
 	/* The slot points into a run that is about to be discarded. */
 	ExecClearTuple(scan->slot);
 	scan_cache_rescan(scan);
-	if (scan->is_bound && scan->cached == NULL &&
+	if (scan->binding.is_bound && scan->binding.cached == NULL &&
 		bms_overlap(node->ss.ps.chgParam, scan->value_params))
 		scan_unbind(scan);
 	/* selector_params omits those of subplans, so any change may matter. */
-	if (scan->selector_is_deferred && node->ss.ps.chgParam != NULL)
-		scan->selector_is_stale = true;
-	scan->next_task = 0;
-	if (scan->queue != NULL)
-		split_queue_clear(scan->queue);
-	if (scan->pending != NULL)
-		pending_scan_rewind(scan->pending);
+	if (scan->selection.is_deferred && node->ss.ps.chgParam != NULL)
+		scan->selection.is_stale = true;
+	scan->cursor.next_task = 0;
+	if (scan->binding.queue != NULL)
+		split_queue_clear(scan->binding.queue);
+	if (scan->binding.pending != NULL)
+		pending_scan_rewind(scan->binding.pending);
 	if (scan->changes != NULL)
 		changelog_scan_rewind(scan->changes);
 	if (scan->feed != NULL)
 		scan_feed_rewind(scan->feed);
 	if (scan->top_n != NULL)
 		scan->top_n->is_stale = true;
-	scan->has_joined = false;
-	scan->in_task = false;
-	scan->run_rows = RUN_ROWS_FIRST;
-	scan->row = scan->row_count = 0;
-	scan->is_done = false;
+	scan->sharing.has_joined = false;
+	scan->cursor.in_task = false;
+	scan->cursor.run_rows = RUN_ROWS_FIRST;
+	scan->cursor.row = scan->cursor.row_count = 0;
+	scan->cursor.is_done = false;
 }
 
 void

@@ -30,8 +30,8 @@ count_rows(LakeScan *scan, NextRows next_rows)
 
 	while (next_rows(scan))
 	{
-		if (scan->row_count > PG_INT64_MAX ||
-			pg_add_s64_overflow(count, scan->row_count, &count))
+		if (scan->cursor.row_count > PG_INT64_MAX ||
+			pg_add_s64_overflow(count, scan->cursor.row_count, &count))
 			ereport(ERROR,
 					errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
 					errmsg("bigint out of range"));
@@ -46,7 +46,7 @@ begin_pass(LakeScan *scan, AttrNumber attnum)
 	MemoryContext caller = MemoryContextSwitchTo(scan->context);
 
 	scan_unbind(scan);
-	scan->next_task = 0;
+	scan->cursor.next_task = 0;
 	list_free(scan->attnums);
 	scan->attnums = attnum == 0 ? NIL : list_make1_int(attnum);
 	MemoryContextSwitchTo(caller);
@@ -66,8 +66,8 @@ convert_threshold(LakeScan *scan, const TopN *top, NullableDatum *result)
 	if (value == NULL || value->is_null)
 		return;
 	vector_value_to_slot(type, value, &slot);
-	lake_context_push(&errctx, "scanning", scan->title);
-	column_converter_convert(scan->columns[0].converter, &vector, &row, 1, MaxAllocSize,
+	lake_context_push(&errctx, "scanning", scan->version.title);
+	column_converter_convert(scan->binding.columns[0].converter, &vector, &row, 1, MaxAllocSize,
 							 CurrentMemoryContext, &result->value, &result->isnull);
 	lake_context_pop(&errctx);
 }
@@ -76,14 +76,14 @@ convert_threshold(LakeScan *scan, const TopN *top, NullableDatum *result)
 static void
 compare_run(LakeScan *scan, const Aggref *aggregate, SortSupport order, NullableDatum *result)
 {
-	ScanColumn *column = &scan->columns[0];
+	ScanColumn *column = &scan->binding.columns[0];
 	int16		length;
 	bool		by_value;
 
 	get_typlenbyval(aggregate->aggtype, &length, &by_value);
-	while (scan->row < scan->row_count)
+	while (scan->cursor.row < scan->cursor.row_count)
 	{
-		uint64		row = scan->row++;
+		uint64		row = scan->cursor.row++;
 
 		if (row >= column->converted)
 			scan_column_convert(scan, column);
@@ -118,7 +118,7 @@ find_min_max(LakeScan *scan, const Aggref *aggregate, NextRows next_rows)
 	/* Rows arrive only if the column's lake type has changed since planning. */
 	while (next_rows(scan))
 	{
-		if (scan->column_count > 0)
+		if (scan->binding.column_count > 0)
 			compare_run(scan, aggregate, &order, &result);
 	}
 	if (top->read.threshold != NULL)

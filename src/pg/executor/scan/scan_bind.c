@@ -122,7 +122,7 @@ translate_qual(LakeScan *scan, LakeArena *arena, Expr *clause, Predicate **predi
 	PushScope	scope = {
 		.arena = arena,
 		.relation = scan->feed != NULL ? scan_feed_relation(scan) :
-		scan->relation,
+		scan->version.relation,
 		.varno = scan->feed != NULL ? INDEX_VAR :
 		((Scan *) scan->node->ss.ps.plan)->scanrelid,
 		.value = scan_value,
@@ -146,7 +146,7 @@ conjunction(LakeArena *arena, Predicate **children, int count)
 static void
 make_local(LakeScan *scan, ScanQual *qual)
 {
-	qual->is_local = scan->has_local = true;
+	qual->is_local = scan->binding.has_local = true;
 	if (qual->local == NULL)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scan->context);
@@ -166,7 +166,7 @@ translate_runtime_quals(LakeScan *scan, bool wants_lists, Predicate **predicates
 	foreach(cell, scan->runtime_quals)
 	{
 		if (IsA(lfirst(cell), ScalarArrayOpExpr) == wants_lists &&
-			translate_qual(scan, lake_arena_of(scan->bind_context), lfirst(cell),
+			translate_qual(scan, lake_arena_of(scan->binding.context), lfirst(cell),
 						   &predicates[count]) == PUSH_DONE)
 			count++;
 	}
@@ -182,13 +182,13 @@ translate_runtime_quals(LakeScan *scan, bool wants_lists, Predicate **predicates
 static void
 bind_quals(LakeScan *scan)
 {
-	LakeArena  *arena = lake_arena_of(scan->bind_context);
+	LakeArena  *arena = lake_arena_of(scan->binding.context);
 	Predicate **children;
 	int			count = 0;
 	int			ranges;
 
-	scan->has_unknown = false;
-	scan->has_local = false;
+	scan->binding.has_unknown = false;
+	scan->binding.has_local = false;
 	children = lake_alloc_array(arena, scan->qual_count + list_length(scan->runtime_quals) + 1,
 								sizeof *children);
 	for (int i = 0; i < scan->qual_count; i++)
@@ -201,7 +201,7 @@ bind_quals(LakeScan *scan)
 		if (result == PUSH_DONE)
 			count++;
 		else if (result == PUSH_LATER)
-			scan->has_unknown = true;
+			scan->binding.has_unknown = true;
 		else
 			make_local(scan, qual);
 	}
@@ -214,10 +214,10 @@ bind_quals(LakeScan *scan)
 	 * rows.
 	 */
 	count += translate_runtime_quals(scan, true, children + count);
-	scan->predicate = scan->row_predicate = conjunction(arena, children, count);
+	scan->binding.predicate = scan->binding.row_predicate = conjunction(arena, children, count);
 	ranges = translate_runtime_quals(scan, false, children + count);
 	if (ranges > 0)
-		scan->predicate = conjunction(arena, children, count + ranges);
+		scan->binding.predicate = conjunction(arena, children, count + ranges);
 }
 
 /* Returns the attributes needed by the plan and by any fallback quals. */
@@ -231,7 +231,7 @@ returned_attnums(const LakeScan *scan)
 	ListCell   *cell;
 
 	/* A changelog join always fetches the columns of its quals. */
-	if (!scan->has_local || scan->feed != NULL)
+	if (!scan->binding.has_local || scan->feed != NULL)
 		return scan->attnums;
 	foreach(cell, scan->attnums)
 		attnums = bms_add_member(attnums, lfirst_int(cell) -
@@ -251,16 +251,16 @@ returned_attnums(const LakeScan *scan)
 static ColumnConverter *
 converter(LakeScan *scan, const LakeColumn *column)
 {
-	ColumnConverter **entry = &scan->converters[column->attnum - 1];
+	ColumnConverter **entry = &scan->version.converters[column->attnum - 1];
 
 	if (*entry == NULL)
-		*entry = column_converter_create(scan->open_context, column->field->type,
+		*entry = column_converter_create(scan->version.context, column->field->type,
 										 column->type_oid, column->typmod,
 										 column->name);
 	return *entry;
 }
 
-/* Sets up scan->columns. */
+/* Sets up scan->binding.columns. */
 static void
 bind_columns(LakeScan *scan)
 {
@@ -270,13 +270,13 @@ bind_columns(LakeScan *scan)
 	int			position = 0;
 	ListCell   *cell;
 
-	scan->column_count = 0;
-	scan->columns = palloc0(sizeof(ScanColumn) *
-							(list_length(attnums) + list_length(plan->fdw_scan_tlist) + 1));
+	scan->binding.column_count = 0;
+	scan->binding.columns = palloc0(sizeof(ScanColumn) *
+									(list_length(attnums) + list_length(plan->fdw_scan_tlist) + 1));
 	foreach(cell, attnums)
 	{
 		int			attnum = lfirst_int(cell);
-		ScanColumn *column = &scan->columns[scan->column_count];
+		ScanColumn *column = &scan->binding.columns[scan->binding.column_count];
 		const LakeColumn *source;
 
 		/* ctid is stored in the slot's tts_tid. */
@@ -288,7 +288,7 @@ bind_columns(LakeScan *scan)
 			position++;
 			continue;
 		}
-		source = &scan->relation->columns[attnum - 1];
+		source = &scan->version.relation->columns[attnum - 1];
 		column->attribute = scan->is_exact ? position++ : attnum - 1;
 		/* A column that has been dropped since planning reads as NULL. */
 		if (source->field == NULL)
@@ -300,7 +300,7 @@ bind_columns(LakeScan *scan)
 			(void) column_converter_ignore_domains(column->converter);
 		column->values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);
 		column->nulls = palloc(sizeof(bool) * SCAN_RUN_ROWS);
-		scan->column_count++;
+		scan->binding.column_count++;
 	}
 	scan_member_bind(scan);
 }
@@ -309,22 +309,22 @@ bind_columns(LakeScan *scan)
 static void
 bind_files(LakeScan *scan)
 {
-	LakeRelation *relation = scan->relation;
+	LakeRelation *relation = scan->version.relation;
 	uint64		bytes_before = relation->store->counters.bytes_read;
-	LakeArena  *arena = lake_arena_of(scan->bind_context);
+	LakeArena  *arena = lake_arena_of(scan->binding.context);
 
-	scan->plan = NULL;
+	scan->binding.plan = NULL;
 	/* A changelog scan plans its files as each part arrives. */
 	if (scan->changes != NULL)
 		return;
 	if (scan->top_n != NULL)
-		scan->plan = scan_top_n_plan(scan);
+		scan->binding.plan = scan_top_n_plan(scan);
 	else if (relation->snapshot != NULL)
-		scan->plan = relation->table->format->plan(arena, relation->table,
-												   relation->store,
-												   relation->snapshot,
-												   scan->predicate);
-	scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
+		scan->binding.plan = relation->table->format->plan(arena, relation->table,
+														   relation->store,
+														   relation->snapshot,
+														   scan->binding.predicate);
+	scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	pending_scan_bind(scan);
 }
 
@@ -344,13 +344,13 @@ tests_only(const Predicate *predicate, const LakeSchema *schema)
 void
 scan_rebind_columns(LakeScan *scan)
 {
-	MemoryContext caller = MemoryContextSwitchTo(scan->bind_context);
+	MemoryContext caller = MemoryContextSwitchTo(scan->binding.context);
 
-	scan->counters = scan_counters(scan);
-	scan->reader = NULL;
-	scan->has_local = false;
+	scan->totals.counters = scan_counters(scan);
+	scan->binding.reader = NULL;
+	scan->binding.has_local = false;
 	for (int i = 0; i < scan->qual_count; i++)
-		scan->has_local |= scan->quals[i].is_local;
+		scan->binding.has_local |= scan->quals[i].is_local;
 	bind_columns(scan);
 	scan_filter_bind(scan);
 	MemoryContextSwitchTo(caller);
@@ -406,18 +406,18 @@ scan_set_runtime_quals(LakeScan *scan, const List *quals)
 void
 scan_unbind(LakeScan *scan)
 {
-	scan->cached = NULL;
-	scan->counters = scan_counters(scan);
-	scan->reader = NULL;
-	scan->queue = NULL;
-	scan->plan = NULL;
-	scan->pending = NULL;
-	scan->columns = NULL;
-	scan->filters = NIL;
-	scan->is_bound = false;
+	scan->binding.cached = NULL;
+	scan->totals.counters = scan_counters(scan);
+	scan->binding.reader = NULL;
+	scan->binding.queue = NULL;
+	scan->binding.plan = NULL;
+	scan->binding.pending = NULL;
+	scan->binding.columns = NULL;
+	scan->binding.filters = NIL;
+	scan->binding.is_bound = false;
 	if (scan->changes != NULL)
 		changelog_scan_forget(scan->changes);
-	MemoryContextReset(scan->bind_context);
+	MemoryContextReset(scan->binding.context);
 }
 
 /* ---- opening ---- */
@@ -450,11 +450,11 @@ evaluate_selector(LakeScan *scan, LakeSelector *selector)
 	if (scan->feed != NULL)
 		value = scan_feed_part(scan->feed, &is_null);
 	else
-		value = ExecEvalExpr(scan->selector_state, econtext, &is_null);
+		value = ExecEvalExpr(scan->selection.state, econtext, &is_null);
 	if (scan->changes != NULL)
 		changelog_scan_set_part(scan->changes, value, is_null, selector);
 	else
-		time_travel_value(scan->selector, value, is_null, selector);
+		time_travel_value(scan->selection.expr, value, is_null, selector);
 	MemoryContextSwitchTo(old_context);
 }
 
@@ -469,7 +469,7 @@ is_same_selector(const LakeSelector *a, const LakeSelector *b)
 }
 
 /*
- * Opens the table in scan->open_context.  A NULL selector means the table's
+ * Opens the table in the context of scan->version.  A NULL selector means the table's
  * default version; a NULL handle means the metadata that is pinned for the
  * executor's snapshot.
  */
@@ -484,18 +484,18 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 		.user = scan->user,
 		.defers_checks = true
 	};
-	MemoryContext old_context = MemoryContextSwitchTo(scan->open_context);
+	MemoryContext old_context = MemoryContextSwitchTo(scan->version.context);
 	LakeRelation *relation;
 
 	relation = lake_relation_open(scan_relid(scan), &options);
 	pin_note_scan(relation->key);
-	scan->converters = palloc0(sizeof *scan->converters *
-							   Max(relation->column_count, 1));
-	scan->title = relation->snapshot == NULL ? relation->name :
+	scan->version.converters = palloc0(sizeof *scan->version.converters *
+									   Max(relation->column_count, 1));
+	scan->version.title = relation->snapshot == NULL ? relation->name :
 		psprintf("%s at snapshot " INT64_FORMAT, relation->name,
 				 relation->snapshot->id);
-	scan->relation = relation;
-	scan->plan_bytes += relation->store->counters.bytes_read;
+	scan->version.relation = relation;
+	scan->totals.plan_bytes += relation->store->counters.bytes_read;
 	MemoryContextSwitchTo(old_context);
 }
 
@@ -505,12 +505,12 @@ close_relation(LakeScan *scan)
 {
 	scan_unbind(scan);
 	scan->has_new_version = true;
-	scan->io_before = scan_io(scan);
-	scan->relation = NULL;
-	scan->title = NULL;
-	scan->converters = NULL;
-	scan->deletes = NULL;
-	MemoryContextReset(scan->open_context);
+	scan->totals.io_before = scan_io(scan);
+	scan->version.relation = NULL;
+	scan->version.title = NULL;
+	scan->version.converters = NULL;
+	scan->version.deletes = NULL;
+	MemoryContextReset(scan->version.context);
 }
 
 /*
@@ -522,18 +522,18 @@ apply_selector(LakeScan *scan)
 	LakeSelector selector;
 
 	if (scan->explain_only &&
-		(scan->selector_is_deferred ||
-		 has_unknown_param((Node *) scan->selector, scan)))
+		(scan->selection.is_deferred ||
+		 has_unknown_param((Node *) scan->selection.expr, scan)))
 		return;
 	evaluate_selector(scan, &selector);
-	if (scan->relation == NULL)
+	if (scan->version.relation == NULL)
 		scan_open_version(scan, &selector, NULL);
-	else if (!is_same_selector(&scan->relation->selector, &selector))
+	else if (!is_same_selector(&scan->version.relation->selector, &selector))
 	{
 		close_relation(scan);
 		scan_open_version(scan, &selector, NULL);
 	}
-	scan->selector_is_stale = false;
+	scan->selection.is_stale = false;
 }
 
 /* Does FOR UPDATE or FOR SHARE apply to the table? */
@@ -554,15 +554,15 @@ open_default(void *arg)
 	LakeScan   *scan = arg;
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 
-	scan_open_version(scan, scan->leader_selector, scan->leader_handle);
+	scan_open_version(scan, scan->startup.leader_selector, scan->startup.leader_handle);
 
 	/*
 	 * Beginning to write does not trust cached metadata, and cannot be
 	 * postponed.
 	 */
-	if (scan->need != NEED_CERTAIN &&
+	if (scan->startup.need != NEED_CERTAIN &&
 		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan)))
-		cache_access_finish(scan->relation->store);
+		cache_access_finish(scan->version.relation->store);
 }
 
 /* Does what executor startup has left until the table is open. */
@@ -571,26 +571,28 @@ finish_startup(LakeScan *scan)
 {
 	const PendingTable *visible;
 
-	scan->is_postponed = false;
+	scan->startup.is_postponed = false;
 	if (!scan->explain_only && is_locked(scan))
-		(void) pending_begin(scan->relation, PENDING_LOCK);
-	if (scan->begin_write == NULL)
+		(void) pending_begin(scan->version.relation, PENDING_LOCK);
+	if (scan->startup.begin_write == NULL)
 		return;
 
 	/*
 	 * A trigger may have changed the table's history since the statement
 	 * began.
 	 */
-	visible = pending_find_visible(scan->relation, scan->node->ss.ps.state->es_snapshot->curcid);
+	visible = pending_find_visible(scan->version.relation,
+								   scan->node->ss.ps.state->es_snapshot->curcid);
 	if (visible != NULL)
 		pending_check_unsealed(visible);
-	scan->begin_write(scan->begin_write_arg);
+	scan->startup.begin_write(scan->startup.begin_write_arg);
 }
 
 bool
 scan_try(LakeScan *scan, void (*function) (void *arg))
 {
-	if (outage_try(((ForeignScan *) scan->node->ss.ps.plan)->fs_server, scan->need, function, scan))
+	if (outage_try(((ForeignScan *) scan->node->ss.ps.plan)->fs_server, scan->startup.need,
+				   function, scan))
 		return true;
 	close_relation(scan);
 	return false;
@@ -609,32 +611,32 @@ begin_default(LakeScan *scan)
 								LAKE_PRIVATE_NEED);
 
 	if (need != NIL && !scan->explain_only)
-		scan->need = linitial_int(need);
-	scan->is_postponed = IsParallelWorker() || !scan_try(scan, open_default);
-	if (!scan->is_postponed)
+		scan->startup.need = linitial_int(need);
+	scan->startup.is_postponed = IsParallelWorker() || !scan_try(scan, open_default);
+	if (!scan->startup.is_postponed)
 		finish_startup(scan);
 }
 
 void
 scan_open(LakeScan *scan)
 {
-	if (scan->is_postponed)
+	if (scan->startup.is_postponed)
 	{
 		open_default(scan);
 		finish_startup(scan);
-		pending_scan_prepare(scan->relation);
+		pending_scan_prepare(scan->version.relation);
 	}
-	else if (scan->relation == NULL || scan->selector_is_stale)
+	else if (scan->version.relation == NULL || scan->selection.is_stale)
 		apply_selector(scan);
 }
 
 void
 scan_selector(LakeScan *scan, LakeSelector *selector)
 {
-	if (scan->selector_is_deferred)
+	if (scan->selection.is_deferred)
 		evaluate_selector(scan, selector);
 	else
-		*selector = scan->relation->selector;
+		*selector = scan->version.relation->selector;
 }
 
 void
@@ -659,20 +661,20 @@ scan_begin_relation(LakeScan *scan)
 		scan_feed_begin(scan, lsecond_oid(function), feed,
 						list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS));
 		scan->changes = changelog_scan_create(scan->context);
-		scan->selector_is_deferred = true;
+		scan->selection.is_deferred = true;
 		return;
 	}
-	scan->selector = linitial(plan->fdw_exprs);
-	if (exprType((Node *) scan->selector) == BYTEAOID)
+	scan->selection.expr = linitial(plan->fdw_exprs);
+	if (exprType((Node *) scan->selection.expr) == BYTEAOID)
 		scan->changes = changelog_scan_create(scan->context);
 	/* Subplans have slots, which the executor clears after the scan ends. */
 	MemoryContextSwitchTo(scan->node->ss.ps.state->es_query_cxt);
-	scan->selector_state = ExecInitExpr(scan->selector, &scan->node->ss.ps);
+	scan->selection.state = ExecInitExpr(scan->selection.expr, &scan->node->ss.ps);
 	MemoryContextSwitchTo(scan->context);
-	scan_collect_parameters((Node *) scan->selector, &scan->selector_params);
-	scan->selector_is_deferred = is_worker || scan->selector_params != NULL ||
-		contain_subplans((Node *) scan->selector);
-	if (!scan->selector_is_deferred)
+	scan_collect_parameters((Node *) scan->selection.expr, &scan->selection.params);
+	scan->selection.is_deferred = is_worker || scan->selection.params != NULL ||
+		contain_subplans((Node *) scan->selection.expr);
+	if (!scan->selection.is_deferred)
 		apply_selector(scan);
 }
 
@@ -684,10 +686,10 @@ scan_bind(LakeScan *scan)
 	LakeErrorContext errctx;
 
 	scan_open(scan);
-	if (scan->relation == NULL || scan->is_bound)
+	if (scan->version.relation == NULL || scan->binding.is_bound)
 		return;
-	lake_context_push(&errctx, "planning the scan of", scan->title);
-	old_context = MemoryContextSwitchTo(scan->bind_context);
+	lake_context_push(&errctx, "planning the scan of", scan->version.title);
+	old_context = MemoryContextSwitchTo(scan->binding.context);
 	bind_quals(scan);
 	bind_columns(scan);
 	scan_filter_bind(scan);
@@ -698,5 +700,5 @@ scan_bind(LakeScan *scan)
 	/* Attributes that the scan does not return remain NULL from now on. */
 	ExecClearTuple(slot);
 	memset(slot->tts_isnull, true, slot->tts_tupleDescriptor->natts);
-	scan->is_bound = true;
+	scan->binding.is_bound = true;
 }

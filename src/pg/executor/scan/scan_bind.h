@@ -37,14 +37,14 @@ extern void scan_selector(LakeScan *scan, LakeSelector *selector);
 
 /*
  * Opens the table, builds the predicate and plans the files, unless already
- * done.  Under EXPLAIN, scan->relation remains NULL if the version cannot be
+ * done.  Under EXPLAIN, scan->version.relation remains NULL if the version cannot be
  * determined without executing the plan.
  */
 extern void scan_bind(LakeScan *scan);
 
 /*
  * Sets up the columns and filters of a bound scan again, after a change of
- * ScanQual.is_local.  Sets scan->reader to NULL.
+ * ScanQual.is_local.  Sets scan->binding.reader to NULL.
  */
 extern void scan_rebind_columns(LakeScan *scan);
 

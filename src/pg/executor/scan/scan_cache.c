@@ -84,7 +84,7 @@ struct ScanRescans
 	List	   *key_names;
 };
 
-/* The cache in use; in scan->bind_context */
+/* The cache in use; in scan->binding.context */
 struct ScanCache
 {
 	RowCache   *rows;
@@ -103,8 +103,8 @@ total_work(const LakeScan *scan)
 	double		work = counters.values_decoded + counters.rows_scanned * ROW_WORK +
 		scan_bytes_read(scan) * BYTE_WORK;
 
-	if (scan->cached != NULL)
-		work += row_cache_counters(scan->cached->rows)->values_unpacked * UNPACK_VALUE_WORK;
+	if (scan->binding.cached != NULL)
+		work += row_cache_counters(scan->binding.cached->rows)->values_unpacked * UNPACK_VALUE_WORK;
 	return work;
 }
 
@@ -121,7 +121,7 @@ start_over(LakeScan *scan)
 {
 	ScanRescans *rescans = scan->rescans;
 
-	if (scan->cached != NULL)
+	if (scan->binding.cached != NULL)
 		scan_unbind(scan);
 	rescans->passes = rescans->work = rescans->weighted_work = 0;
 	rescans->fill_work = 0;
@@ -131,15 +131,15 @@ start_over(LakeScan *scan)
 static void
 estimate_fill(LakeScan *scan)
 {
-	LakeRelation *relation = scan->relation;
+	LakeRelation *relation = scan->version.relation;
 	ScanRescans *rescans = scan->rescans;
 	double		files = 0;
 	PendingEstimate pending;
 
 	rescans->table_rows = 0;
-	if (scan->plan != NULL)
+	if (scan->binding.plan != NULL)
 	{
-		MemoryContext context = AllocSetContextCreate(scan->bind_context, "lake scan estimate",
+		MemoryContext context = AllocSetContextCreate(scan->binding.context, "lake scan estimate",
 													  ALLOCSET_DEFAULT_SIZES);
 		uint64		bytes_before = relation->store->counters.bytes_read;
 		const Predicate *predicate = scan_translate_quals(scan, context, false, NULL);
@@ -148,16 +148,17 @@ estimate_fill(LakeScan *scan)
 		plan = relation->table->format->plan(lake_arena_of(context), relation->table,
 											 relation->store,
 											 relation->snapshot, predicate);
-		scan->plan_bytes += relation->store->counters.bytes_read - bytes_before;
+		scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;
 		files = plan->task_count;
 		rescans->table_rows = plan->rows_planned >= 0 ? plan->rows_planned :
 			plan->bytes_planned / 100.0;
 		MemoryContextDelete(context);
 	}
-	if (scan->pending != NULL && pending_scan_estimate(relation, &pending))
+	if (scan->binding.pending != NULL && pending_scan_estimate(relation, &pending))
 		rescans->table_rows += pending.added;
 	rescans->fill_work = FILL_START_WORK + files * FILE_OPEN_WORK + rescans->table_rows *
-		(scan->column_count + bms_num_members(rescans->changed_params) + 1) * FILL_VALUE_WORK;
+		(scan->binding.column_count + bms_num_members(rescans->changed_params) +
+		 1) * FILL_VALUE_WORK;
 }
 
 /* Accounts for a pass that has read the files. */
@@ -166,9 +167,9 @@ count_direct_pass(LakeScan *scan, double work)
 {
 	ScanRescans *rescans = scan->rescans;
 	double		rows = scan_counters(scan).rows_scanned - rescans->rows_before;
-	double		files = scan->plan == NULL ? 0 : scan->plan->files_total;
+	double		files = scan->binding.plan == NULL ? 0 : scan->binding.plan->files_total;
 
-	work += BIND_WORK + scan->next_task * FILE_OPEN_WORK + files * FILE_PRUNE_WORK;
+	work += BIND_WORK + scan->cursor.next_task * FILE_OPEN_WORK + files * FILE_PRUNE_WORK;
 	rescans->passes++;
 	rescans->work += work;
 	rescans->weighted_work += work;
@@ -187,8 +188,8 @@ count_cached_pass(LakeScan *scan, double work)
 {
 	ScanRescans *rescans = scan->rescans;
 
-	scan->cached->saved_work += rescans->work / rescans->passes - work;
-	if (scan->cached->saved_work < -rescans->fill_work)
+	scan->binding.cached->saved_work += rescans->work / rescans->passes - work;
+	if (scan->binding.cached->saved_work < -rescans->fill_work)
 	{
 		rescans->threshold *= BACKOFF_FACTOR;
 		start_over(scan);
@@ -237,23 +238,23 @@ scan_cache_rescan(LakeScan *scan)
 		return;
 	if (rescans == NULL)
 	{
-		if (!scan->is_bound)
+		if (!scan->binding.is_bound)
 			return;
 		rescans = scan->rescans = MemoryContextAllocZero(scan->context, sizeof *rescans);
 		rescans->threshold = FILL_THRESHOLD;
 	}
 	note_changed_params(scan, changed);
-	if (scan->is_bound && !rescans->is_starting && !rescans->is_disabled)
+	if (scan->binding.is_bound && !rescans->is_starting && !rescans->is_disabled)
 	{
 		double		work = Max(total_work(scan) - rescans->work_before, 0);
 
-		if (scan->cached != NULL)
+		if (scan->binding.cached != NULL)
 			count_cached_pass(scan, work);
 		else
 			count_direct_pass(scan, work);
 	}
-	if (scan->cached != NULL && bms_overlap(changed, scan->value_params))
-		scan->cached->has_predicate = false;
+	if (scan->binding.cached != NULL && bms_overlap(changed, scan->value_params))
+		scan->binding.cached->has_predicate = false;
 	rescans->is_starting = true;
 	begin_pass(scan);
 }
@@ -281,11 +282,11 @@ build_schema(const LakeScan *scan, LakeSchema *schema)
 {
 	static const LakeType long_type = {.kind = LAKE_LONG};
 
-	schema->fields = MemoryContextAlloc(scan->bind_context,
-										sizeof(LakeField) * (scan->column_count + 1));
-	for (int i = 0; i < scan->column_count; i++)
+	schema->fields = MemoryContextAlloc(scan->binding.context,
+										sizeof(LakeField) * (scan->binding.column_count + 1));
+	for (int i = 0; i < scan->binding.column_count; i++)
 	{
-		const LakeField *field = scan->columns[i].source->field;
+		const LakeField *field = scan->binding.columns[i].source->field;
 		int			other = find_field(schema->fields, i, field->id);
 
 		if (other >= 0 && schema->fields[other].type != field->type)
@@ -304,19 +305,20 @@ static void
 copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
 {
 	const LakeVector **columns =
-		MemoryContextAlloc(cache->search_context, sizeof *columns * (scan->column_count + 1));
+		MemoryContextAlloc(cache->search_context,
+					   sizeof *columns * (scan->binding.column_count + 1));
 	int64	   *numbers = MemoryContextAlloc(cache->search_context,
 											 sizeof *numbers * BATCH_MAX_ROWS);
 	LakeVector	row_numbers = {.layout = VECTOR_I64, .values = numbers};
 
-	columns[scan->column_count] = &row_numbers;
+	columns[scan->binding.column_count] = &row_numbers;
 	while (source(scan))
 	{
-		for (int i = 0; i < scan->column_count; i++)
-			columns[i] = task_reader_column(scan->reader, i);
-		for (uint32 i = 0; scan->wants_tid && i < scan->batch.row_count; i++)
-			numbers[i] = pending_scan_first_row(scan) + scan->batch.first_position + i;
-		row_cache_add(cache->rows, columns, &scan->batch);
+		for (int i = 0; i < scan->binding.column_count; i++)
+			columns[i] = task_reader_column(scan->binding.reader, i);
+		for (uint32 i = 0; scan->wants_tid && i < scan->cursor.batch.row_count; i++)
+			numbers[i] = pending_scan_first_row(scan) + scan->cursor.batch.first_position + i;
+		row_cache_add(cache->rows, columns, &scan->cursor.batch);
 	}
 	row_cache_finish(cache->rows);
 }
@@ -352,7 +354,7 @@ try_copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
 	return is_complete;
 }
 
-/* Saves what EXPLAIN ANALYZE shows, while scan->columns matches the schema. */
+/* Saves what EXPLAIN ANALYZE shows, while scan->binding.columns matches the schema. */
 static void
 describe_cache(LakeScan *scan, const RowCache *rows)
 {
@@ -360,11 +362,11 @@ describe_cache(LakeScan *scan, const RowCache *rows)
 
 	scan->rescans->counters = *row_cache_counters(rows);
 	scan->rescans->key_names = NIL;
-	for (int i = 0; i < scan->column_count; i++)
+	for (int i = 0; i < scan->binding.column_count; i++)
 	{
 		if (row_cache_is_key(rows, i))
 			scan->rescans->key_names = lappend(scan->rescans->key_names,
-											   pstrdup(scan->columns[i].source->name));
+											   pstrdup(scan->binding.columns[i].source->name));
 	}
 	MemoryContextSwitchTo(caller);
 }
@@ -374,8 +376,8 @@ static void
 rewind_unbound(LakeScan *scan)
 {
 	scan_unbind(scan);
-	scan->next_task = 0;
-	scan->in_task = false;
+	scan->cursor.next_task = 0;
+	scan->cursor.in_task = false;
 }
 
 /*
@@ -392,15 +394,15 @@ fill_cache(LakeScan *scan, const Predicate *example, ScanBatchSource source)
 	scan->omits_varying = true;
 	scan_bind(scan);
 	scan->omits_varying = false;
-	cache = MemoryContextAllocZero(scan->bind_context, sizeof *cache);
-	cache->search_context = AllocSetContextCreate(scan->bind_context, "lake cache search",
+	cache = MemoryContextAllocZero(scan->binding.context, sizeof *cache);
+	cache->search_context = AllocSetContextCreate(scan->binding.context, "lake cache search",
 												  ALLOCSET_DEFAULT_SIZES);
 
 	/* A scan that only counts rows gets them from metadata. */
-	if ((scan->column_count == 0 && scan->predicate == NULL) ||
+	if ((scan->binding.column_count == 0 && scan->binding.predicate == NULL) ||
 		!build_schema(scan, &cache->schema))
 		return false;
-	cache->rows = row_cache_create(lake_arena_create(lake_arena_of(scan->bind_context),
+	cache->rows = row_cache_create(lake_arena_create(lake_arena_of(scan->binding.context),
 													 "lake row cache"),
 								   &cache->schema, example, get_hash_memory_limit());
 	if (!try_copy_rows(scan, cache, source))
@@ -408,9 +410,9 @@ fill_cache(LakeScan *scan, const Predicate *example, ScanBatchSource source)
 	describe_cache(scan, cache->rows);
 	for (int i = 0; i < scan->qual_count; i++)
 		scan->quals[i].is_local &= !scan->quals[i].is_varying;
-	scan->queue = NULL;
+	scan->binding.queue = NULL;
 	scan_rebind_columns(scan);
-	scan->cached = cache;
+	scan->binding.cached = cache;
 	return true;
 }
 
@@ -455,31 +457,31 @@ consider_filling(LakeScan *scan, ScanBatchSource source)
 static void
 create_cache_reader(LakeScan *scan)
 {
-	const LakeSchema *schema = &scan->cached->schema;
-	LakeArena  *arena = lake_arena_of(scan->bind_context);
+	const LakeSchema *schema = &scan->binding.cached->schema;
+	LakeArena  *arena = lake_arena_of(scan->binding.context);
 	const LakeField **fields = lake_alloc_array(arena, schema->field_count + 1, sizeof *fields);
 	int			count = 0;
 	TaskReaderOptions options;
 
 	/* The columns are a subsequence of the schema. */
-	for (int i = 0, others = scan->column_count; i < schema->field_count; i++)
+	for (int i = 0, others = scan->binding.column_count; i < schema->field_count; i++)
 	{
-		if (count < scan->column_count &&
-			scan->columns[count].source->field->id == schema->fields[i].id)
+		if (count < scan->binding.column_count &&
+			scan->binding.columns[count].source->field->id == schema->fields[i].id)
 			fields[count++] = &schema->fields[i];
 		else
 			fields[others++] = &schema->fields[i];
 	}
-	options = relation_reader_options(scan->relation, fields, schema->field_count, NULL);
-	options.deletes = scan->deletes;
-	scan->reader = task_reader_create(arena, &options);
+	options = relation_reader_options(scan->version.relation, fields, schema->field_count, NULL);
+	options.deletes = scan->version.deletes;
+	scan->binding.reader = task_reader_create(arena, &options);
 }
 
 /* Starts a search with the current values of the parameters. */
 static void
 begin_search(LakeScan *scan)
 {
-	ScanCache  *cache = scan->cached;
+	ScanCache  *cache = scan->binding.cached;
 
 	if (!cache->has_predicate)
 	{
@@ -487,7 +489,7 @@ begin_search(LakeScan *scan)
 		cache->predicate = scan_translate_quals(scan, cache->search_context, true, &cache->schema);
 		cache->has_predicate = true;
 	}
-	if (scan->reader == NULL)
+	if (scan->binding.reader == NULL)
 		create_cache_reader(scan);
 	row_cache_search(cache->rows, cache->predicate);
 	scan->rescans->cached_passes++;
@@ -502,33 +504,33 @@ scan_cache_prepare(LakeScan *scan, ScanBatchSource source)
 		if (scan->has_new_version)
 			start_over(scan);
 		scan->has_new_version = false;
-		if (scan->cached == NULL)
+		if (scan->binding.cached == NULL)
 			consider_filling(scan, source);
-		if (scan->cached != NULL)
+		if (scan->binding.cached != NULL)
 			begin_search(scan);
 	}
-	return scan->cached != NULL;
+	return scan->binding.cached != NULL;
 }
 
 bool
 scan_cache_begin_rows(LakeScan *scan)
 {
-	RowBuffer  *rows = row_cache_next(scan->cached->rows);
+	RowBuffer  *rows = row_cache_next(scan->binding.cached->rows);
 
 	if (rows == NULL)
 		return false;
-	task_reader_begin_rows(scan->reader, rows, 0, row_buffer_count(rows));
-	if (scan->cached->predicate != NULL)
-		task_reader_filter_rows(scan->reader, scan->cached->predicate);
-	scan->in_task = true;
+	task_reader_begin_rows(scan->binding.reader, rows, 0, row_buffer_count(rows));
+	if (scan->binding.cached->predicate != NULL)
+		task_reader_filter_rows(scan->binding.reader, scan->binding.cached->predicate);
+	scan->cursor.in_task = true;
 	return true;
 }
 
 uint64
 scan_cache_row_number(const LakeScan *scan, uint32 row)
 {
-	const LakeVector *numbers = task_reader_column(scan->reader,
-												   scan->cached->schema.field_count - 1);
+	const LakeVector *numbers = task_reader_column(scan->binding.reader,
+												   scan->binding.cached->schema.field_count - 1);
 
 	return ((const uint64 *) numbers->values)[row];
 }

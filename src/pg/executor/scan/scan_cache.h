@@ -7,12 +7,12 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/util/compat.h"
 
-/* Advances scan->reader and scan->batch through all splits of a bound scan. */
+/* Advances scan->binding.reader and scan->cursor.batch through all splits of a bound scan. */
 typedef bool (*ScanBatchSource) (LakeScan *scan);
 
 /*
  * Accounts for the pass that has ended.  Must be called first in a rescan.  If
- * scan->cached is set afterward, the scan must not be unbound.
+ * scan->binding.cached is set afterward, the scan must not be unbound.
  */
 extern void scan_cache_rescan(LakeScan *scan);
 
@@ -24,7 +24,7 @@ extern void scan_cache_rescan(LakeScan *scan);
 extern bool scan_cache_prepare(LakeScan *scan, ScanBatchSource source);
 
 /*
- * Starts scan->reader on the next cached rows for the current parameter
+ * Starts scan->binding.reader on the next cached rows for the current parameter
  * values.  Returns false if there are no more.
  */
 extern bool scan_cache_begin_rows(LakeScan *scan);

@@ -237,7 +237,7 @@ set_placeholder(LakeScan *scan, ScanColumn *column, uint32 row)
 
 	if (form->attnotnull && !has_placeholder(column, getBaseType(form->atttypid)))
 		return false;
-	caller = MemoryContextSwitchTo(scan->row_context);
+	caller = MemoryContextSwitchTo(scan->cursor.context);
 	column->nulls[row] = !form->attnotnull;
 	column->values[row] = form->attnotnull ?
 		placeholder_value(getBaseType(form->atttypid)) : (Datum) 0;
@@ -254,25 +254,25 @@ static bool
 convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 {
 	ColumnInput input = {
-		.reader = scan->reader,
-		.index = column - scan->columns,
-		.selection = scan->batch.selection + scan->run_first,
-		.context = scan->row_context
+		.reader = scan->binding.reader,
+		.index = column - scan->binding.columns,
+		.selection = scan->cursor.batch.selection + scan->cursor.run_first,
+		.context = scan->cursor.context
 	};
-	uint32		row = scan->row - 1;
+	uint32		row = scan->cursor.row - 1;
 	uint32		done = 0;
 	bool		ends_run;
 	LakeErrorContext errctx;
 
-	lake_context_push(&errctx, "scanning", scan->title);
+	lake_context_push(&errctx, "scanning", scan->version.title);
 	if (column->converted == 0)
 		column->is_row_by_row = false;
 	else if (!column->is_row_by_row)
 	{
-		done = try_convert(column, &input, row, scan->row_count - row);
+		done = try_convert(column, &input, row, scan->cursor.row_count - row);
 		column->is_row_by_row = done == 0;
 	}
-	ends_run = done > 0 || bytes_left(scan->row_context) == 0;
+	ends_run = done > 0 || bytes_left(scan->cursor.context) == 0;
 	if (done == 0)
 		done = missing_ok ? try_convert(column, &input, row, 1) :
 			convert(column, &input, row, 1);
@@ -280,8 +280,8 @@ convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 	if (done == 0)
 		return false;
 	column->converted = row + done;
-	if (ends_run && column->converted < scan->row_count)
-		scan->row_count = scan->run_rows = column->converted;
+	if (ends_run && column->converted < scan->cursor.row_count)
+		scan->cursor.row_count = scan->cursor.run_rows = column->converted;
 	return true;
 }
 
@@ -289,7 +289,7 @@ void
 scan_column_convert(LakeScan *scan, ScanColumn *column)
 {
 	if (!convert_current(scan, column, column->is_unused) &&
-		!set_placeholder(scan, column, scan->row - 1))
+		!set_placeholder(scan, column, scan->cursor.row - 1))
 		(void) convert_current(scan, column, false);
 }
 
@@ -303,7 +303,8 @@ bool
 scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, uint32 count,
 				  bool missing_ok, Size *max_bytes, Datum *values, bool *nulls)
 {
-	ColumnInput input = {scan->reader, column - scan->columns, rows, CurrentMemoryContext,
+	ColumnInput input = {scan->binding.reader, column - scan->binding.columns, rows,
+		CurrentMemoryContext,
 	Max(*max_bytes, 1)};
 	Size		before = MemoryContextMemAllocated(input.context, false);
 	ScanColumn	target = *column;

@@ -69,9 +69,9 @@ make_filter(LakeScan *scan, Expr *clause, ExprState *state)
 	/* With fdw_scan_tlist, the plan's quals have INDEX_VAR. */
 	pull_varattnos((Node *) clause, INDEX_VAR, &attnums);
 	pull_varattnos((Node *) clause, plan->scanrelid, &attnums);
-	for (int i = 0; i < scan->column_count; i++)
+	for (int i = 0; i < scan->binding.column_count; i++)
 	{
-		ScanColumn *column = &scan->columns[i];
+		ScanColumn *column = &scan->binding.columns[i];
 
 		if (bms_is_member(0 - FirstLowInvalidHeapAttributeNumber, attnums) ||
 			bms_is_member(column->attribute + 1 -
@@ -92,7 +92,7 @@ bool
 scan_filter_may_show_counts(const LakeScan *scan)
 {
 	Index		varno = scan_varno(scan);
-	Oid			relid = scan->relation->relid;
+	Oid			relid = scan->version.relation->relid;
 	Bitmapset  *attnums = NULL;
 	int			member = -1;
 
@@ -124,13 +124,13 @@ scan_filter_bind(LakeScan *scan)
 	bool		is_counted = scan->node->ss.ps.instrument != NULL &&
 		scan_filter_may_show_counts(scan);
 
-	scan->filters = NIL;
+	scan->binding.filters = NIL;
 	for (int i = 0; i < scan->qual_count; i++)
 	{
 		if (scan->quals[i].is_local)
-			scan->filters = lappend(scan->filters,
-									make_filter(scan, scan->quals[i].clause,
-												scan->quals[i].local));
+			scan->binding.filters = lappend(scan->binding.filters,
+											make_filter(scan, scan->quals[i].clause,
+														scan->quals[i].local));
 	}
 	for (int i = 0; i < list_length(scan->plan_quals); i++)
 	{
@@ -139,21 +139,21 @@ scan_filter_bind(LakeScan *scan)
 
 		filter->security_level = levels == NIL ? 0 : list_nth_int(levels, i);
 		filter->is_counted = is_counted;
-		scan->filters = lappend(scan->filters, filter);
+		scan->binding.filters = lappend(scan->binding.filters, filter);
 	}
-	scan->combined = NULL;
-	if (scan->all_quals != NULL && !scan->has_local)
+	scan->binding.combined = NULL;
+	if (scan->all_quals != NULL && !scan->binding.has_local)
 	{
-		scan->combined = make_filter(scan, (Expr *) plan->scan.plan.qual,
-									 scan->all_quals);
-		scan->combined->is_counted = is_counted;
+		scan->binding.combined = make_filter(scan, (Expr *) plan->scan.plan.qual,
+											 scan->all_quals);
+		scan->binding.combined->is_counted = is_counted;
 	}
 }
 
 void
 scan_filter_count_removed(LakeScan *scan, uint32 count)
 {
-	if (((ScanFilter *) llast(scan->filters))->is_counted)
+	if (((ScanFilter *) llast(scan->binding.filters))->is_counted)
 		InstrCountFiltered1(scan->node, count);
 }
 
@@ -161,7 +161,7 @@ scan_filter_count_removed(LakeScan *scan, uint32 count)
 static inline bool
 fetch_converted(LakeScan *scan, const ScanFilter *filter)
 {
-	uint64		row = scan->row - 1;
+	uint64		row = scan->cursor.row - 1;
 	ListCell   *cell;
 
 	foreach(cell, filter->columns)
@@ -183,7 +183,7 @@ fetch_converted(LakeScan *scan, const ScanFilter *filter)
 static inline bool
 fetch_columns(LakeScan *scan, const ScanFilter *filter, bool missing_ok)
 {
-	uint64		row = scan->row - 1;
+	uint64		row = scan->cursor.row - 1;
 	ListCell   *cell;
 
 	foreach(cell, filter->columns)
@@ -224,7 +224,7 @@ evaluate_each(LakeScan *scan)
 	int			max_level = INT_MAX;
 	ListCell   *cell;
 
-	foreach(cell, scan->filters)
+	foreach(cell, scan->binding.filters)
 	{
 		ScanFilter *filter = lfirst(cell);
 
@@ -238,7 +238,7 @@ evaluate_each(LakeScan *scan)
 	}
 	if (likely(max_level == INT_MAX))
 		return true;
-	foreach(cell, scan->filters)
+	foreach(cell, scan->binding.filters)
 	{
 		ScanFilter *filter = lfirst(cell);
 
@@ -260,8 +260,8 @@ scan_filter_passes(LakeScan *scan)
 		scan_feed_fill(scan->feed, slot, natts);
 	/* Keep the quals from fetching attributes that they do not read. */
 	slot->tts_nvalid = natts;
-	if (scan->combined != NULL && fetch_converted(scan, scan->combined))
-		passes = evaluate(scan, scan->combined);
+	if (scan->binding.combined != NULL && fetch_converted(scan, scan->binding.combined))
+		passes = evaluate(scan, scan->binding.combined);
 	else
 		passes = evaluate_each(scan);
 	slot->tts_nvalid = 0;

@@ -13,7 +13,7 @@
 extern void scan_filter_begin(LakeScan *scan);
 
 /*
- * Sets scan->filters, in the current memory context, after the pushed quals
+ * Sets scan->binding.filters, in the current memory context, after the pushed quals
  * and the columns have been bound.
  */
 extern void scan_filter_bind(LakeScan *scan);
@@ -24,7 +24,7 @@ extern void scan_filter_bind(LakeScan *scan);
  */
 extern bool scan_filter_may_show_counts(const LakeScan *scan);
 
-/* Returns whether the current row satisfies scan->filters. */
+/* Returns whether the current row satisfies scan->binding.filters. */
 extern bool scan_filter_passes(LakeScan *scan);
 
 /* Adds to EXPLAIN's "Rows Removed by Filter", if the user may see that number. */

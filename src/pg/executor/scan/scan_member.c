@@ -51,10 +51,10 @@ bind_member(const LakeScan *scan, Node *expr, ScanColumn *column)
 	ListCell   *cell;
 
 	if (member_path_match(expr, scan_varno(scan), &path))
-		field = member_path_field(scan->relation, &path);
+		field = member_path_field(scan->version.relation, &path);
 	pull_varattnos(expr, scan_varno(scan), &attnums);
-	*source = scan->relation->columns[bms_singleton_member(attnums) +
-									  FirstLowInvalidHeapAttributeNumber - 1];
+	*source = scan->version.relation->columns[bms_singleton_member(attnums) +
+											  FirstLowInvalidHeapAttributeNumber - 1];
 	if (source->field == NULL)
 		return false;
 	if (field == NULL)
@@ -86,16 +86,16 @@ scan_member_bind(LakeScan *scan)
 
 	if (!scan_has_members(scan))
 		return;
-	for_each_from(cell, plan->fdw_scan_tlist, scan->relation->column_count)
+	for_each_from(cell, plan->fdw_scan_tlist, scan->version.relation->column_count)
 	{
-		ScanColumn *column = &scan->columns[scan->column_count];
+		ScanColumn *column = &scan->binding.columns[scan->binding.column_count];
 
 		if (!bind_member(scan, (Node *) lfirst_node(TargetEntry, cell)->expr, column))
 			continue;
 		column->attribute = foreach_current_index(cell);
 		column->values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);
 		column->nulls = palloc(sizeof(bool) * SCAN_RUN_ROWS);
-		scan->column_count++;
+		scan->binding.column_count++;
 	}
 }
 

@@ -10,7 +10,7 @@
 extern bool scan_has_members(const LakeScan *scan);
 
 /*
- * Appends the members to scan->columns, which must have room for them.
+ * Appends the members to scan->binding.columns, which must have room for them.
  * Allocates in the current memory context.
  */
 extern void scan_member_bind(LakeScan *scan);

@@ -60,18 +60,18 @@ record_read(LakeScan *scan, PendingTable *table)
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	List	   *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
 	CmdType		command = linitial_int(target);
-	bool		fully_pushed = lsecond_int(target) && !scan->has_local &&
+	bool		fully_pushed = lsecond_int(target) && !scan->binding.has_local &&
 		scan->value_params == NULL && !has_before_trigger(scan, command);
 
 	if (scan->read_recorded)
 		return;
 	if (command == CMD_MERGE)
 		pending_add_read(table, PENDING_MERGE,
-						 scan->value_params == NULL ? scan->predicate : scan->key_filter);
+						 scan->value_params == NULL ? scan->binding.predicate : scan->key_filter);
 	else
 		pending_add_read(table, command == CMD_UPDATE ? PENDING_UPDATE :
-						 PENDING_DELETE, fully_pushed ? scan->predicate : NULL);
-	pending_validate_read(table, scan->relation);
+						 PENDING_DELETE, fully_pushed ? scan->binding.predicate : NULL);
+	pending_validate_read(table, scan->version.relation);
 	scan->read_recorded = true;
 }
 
@@ -87,25 +87,25 @@ pending_scan_prepare(const LakeRelation *relation)
 void
 pending_scan_check(const LakeScan *scan)
 {
-	const PendingView *view = scan->pending->view;
+	const PendingView *view = scan->binding.pending->view;
 
 	if (view != NULL && view->is_rolled_back)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_CURSOR_STATE),
 				errmsg("cannot continue the scan of foreign table \"%s\"",
-					   scan->relation->name),
+					   scan->version.relation->name),
 				errdetail("The scan includes changes that have been rolled back."));
 }
 
 void
 pending_scan_bind(LakeScan *scan)
 {
-	LakeRelation *relation = scan->relation;
+	LakeRelation *relation = scan->version.relation;
 	PendingTable *table;
 	const PendingView *view;
 	CommandId	curcid;
 
-	scan->pending = NULL;
+	scan->binding.pending = NULL;
 	/* Pending changes are visible only at the head of a branch. */
 	if (scan->explain_only || relation->branch == NULL)
 		return;
@@ -127,17 +127,17 @@ pending_scan_bind(LakeScan *scan)
 		/* Allow the store to open the transaction's uncommitted files. */
 		relation->store->uncommitted = pending_store(table)->uncommitted;
 		if (view->hides_base)
-			scan->plan = NULL;
+			scan->binding.plan = NULL;
 	}
 	if (scan->wants_tid)
 		record_read(scan, table);
-	if (scan->wants_tid && scan->plan != NULL)
-		pending_note_duplicates(table, scan->plan);
+	if (scan->wants_tid && scan->binding.plan != NULL)
+		pending_note_duplicates(table, scan->binding.plan);
 	if (view == NULL && !scan->wants_tid)
 		return;
-	scan->pending = palloc0(sizeof *scan->pending);
-	scan->pending->table = table;
-	scan->pending->view = view;
+	scan->binding.pending = palloc0(sizeof *scan->binding.pending);
+	scan->binding.pending->table = table;
+	scan->binding.pending->view = view;
 }
 
 void
@@ -150,7 +150,7 @@ pending_scan_rewind(PendingScan *pending)
 bool
 pending_scan_next_split(LakeScan *scan, ScanSplit *split)
 {
-	PendingScan *pending = scan->pending;
+	PendingScan *pending = scan->binding.pending;
 	const PendingView *view = pending->view;
 
 	if (view == NULL)
@@ -174,7 +174,7 @@ pending_scan_next_split(LakeScan *scan, ScanSplit *split)
 void
 pending_scan_begin_split(LakeScan *scan, ScanSplit *split)
 {
-	PendingScan *pending = scan->pending;
+	PendingScan *pending = scan->binding.pending;
 
 	if (split->task == NULL)
 	{
@@ -191,21 +191,21 @@ pending_scan_begin_split(LakeScan *scan, ScanSplit *split)
 void
 pending_scan_begin_rows(LakeScan *scan, const ScanSplit *split)
 {
-	task_reader_begin_rows(scan->reader, pending_rows(scan->pending->table),
+	task_reader_begin_rows(scan->binding.reader, pending_rows(scan->binding.pending->table),
 						   split->from, split->to);
 }
 
 uint64
 pending_scan_first_row(const LakeScan *scan)
 {
-	return scan->pending->first;
+	return scan->binding.pending->first;
 }
 
 void
 pending_scan_set_tid(const LakeScan *scan, uint64 position,
 					 TupleTableSlot *slot)
 {
-	row_number_to_tid(scan->pending->first + position, &slot->tts_tid);
+	row_number_to_tid(scan->binding.pending->first + position, &slot->tts_tid);
 }
 
 /* ---- disabling parallel workers ---- */

@@ -11,7 +11,7 @@
 typedef struct PendingScan PendingScan;
 
 /*
- * Sets scan->pending, allocated in the current memory context, after the
+ * Sets scan->binding.pending, allocated in the current memory context, after the
  * files have been planned.  It is NULL if the scan sees no pending changes
  * and is not for an UPDATE or DELETE.  May raise a serialization failure.
  */
@@ -42,7 +42,7 @@ extern bool pending_scan_next_split(LakeScan *scan, ScanSplit *split);
  */
 extern void pending_scan_begin_split(LakeScan *scan, ScanSplit *split);
 
-/* Starts scan->reader on a split of buffered rows. */
+/* Starts scan->binding.reader on a split of buffered rows. */
 extern void pending_scan_begin_rows(LakeScan *scan, const ScanSplit *split);
 
 /* Returns the row number of position 0 in the last split that was begun. */

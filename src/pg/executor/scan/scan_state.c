@@ -38,9 +38,9 @@ scan_find(PlanState *node, Index varno)
 void
 scan_when_open(LakeScan *scan, void (*begin_write) (void *arg), void *arg)
 {
-	scan->begin_write = begin_write;
-	scan->begin_write_arg = arg;
-	if (!scan->is_postponed)
+	scan->startup.begin_write = begin_write;
+	scan->startup.begin_write_arg = arg;
+	if (!scan->startup.is_postponed)
 		begin_write(arg);
 }
 
@@ -88,25 +88,25 @@ scan_add_counters(TaskReaderCounters *sum, const TaskReaderCounters *add)
 TaskReaderCounters
 scan_counters(const LakeScan *scan)
 {
-	TaskReaderCounters sum = scan->counters;
+	TaskReaderCounters sum = scan->totals.counters;
 
-	if (scan->reader != NULL)
-		scan_add_counters(&sum, task_reader_counters(scan->reader));
+	if (scan->binding.reader != NULL)
+		scan_add_counters(&sum, task_reader_counters(scan->binding.reader));
 	return sum;
 }
 
 IoCounters
 scan_io(const LakeScan *scan)
 {
-	IoCounters	sum = scan->io_before;
+	IoCounters	sum = scan->totals.io_before;
 
-	if (scan->relation != NULL)
-		io_counters_add(&sum, &scan->relation->store->counters);
+	if (scan->version.relation != NULL)
+		io_counters_add(&sum, &scan->version.relation->store->counters);
 	return sum;
 }
 
 uint64
 scan_bytes_read(const LakeScan *scan)
 {
-	return scan_io(scan).bytes_read - scan->plan_bytes;
+	return scan_io(scan).bytes_read - scan->totals.plan_bytes;
 }

@@ -56,56 +56,44 @@ typedef struct ChangelogScan ChangelogScan;
 typedef struct ScanRescans ScanRescans;
 typedef struct ScanCache ScanCache;
 
-/* ForeignScanState.fdw_state */
-typedef struct LakeScan
+/* The expression that selects the version or the changelog part */
+typedef struct ScanSelection
 {
-	ForeignScanState *node;
-	MemoryContext context;		/* child of es_query_cxt */
+	Expr	   *expr;			/* NULL if the scan has none */
+	ExprState  *state;
+	Bitmapset  *params;
+	bool		is_deferred;	/* not known at executor startup */
+	bool		is_stale;		/* a rescan may have changed it */
+} ScanSelection;
 
-	/* Expression that selects the version or changelog part, or NULL */
-	Expr	   *selector;
-	ExprState  *selector_state;
-	Bitmapset  *selector_params;
-	bool		selector_is_deferred;	/* not known at executor startup */
-	bool		selector_is_stale;	/* a rescan may have changed it */
-	Oid			user;			/* role whose user mapping applies */
-	ChangelogScan *changes;		/* NULL unless the scan is for lake.changes */
-	struct ScanTopN *top_n;		/* see scan_top_n.h; NULL if order is
-								 * irrelevant */
-	struct ScanFeed *feed;		/* outer plan of a changelog join, or NULL */
-
-	/* For a scan that opens its table only when it needs a row; see outage.c */
+/* Used until the table is open, which may wait for the first row; see outage.c */
+typedef struct ScanStartup
+{
 	TableNeed	need;
 	bool		is_postponed;
 	const LakeSelector *leader_selector;	/* in a parallel worker, or NULL */
 	const TableHandle *leader_handle;
 	void		(*begin_write) (void *arg); /* called once the table is open */
 	void	   *begin_write_arg;
+} ScanStartup;
 
-	/* Set by scan_open_version(), in open_context */
-	MemoryContext open_context;
+/* The open version of the table.  It lasts until the selector chooses another. */
+typedef struct ScanVersion
+{
+	MemoryContext context;
 	LakeRelation *relation;		/* NULL until the table is opened */
 	const char *title;			/* for error contexts */
 	ColumnConverter **converters;	/* by attribute index */
 	DeleteCache *deletes;		/* created on first use */
-	bool		returns_aggregates; /* does it compute count(*), min or max? */
-	bool		explain_only;
-	List	   *attnums;		/* attributes that the plan needs */
-	bool		is_exact;		/* does the slot have only those attributes? */
-	bool		wants_tid;		/* is this an UPDATE or DELETE target? */
-	Predicate  *key_filter;		/* MERGE needs no other rows; may be NULL */
-	bool		read_recorded;	/* filter recorded for conflict detection? */
-	List	   *runtime_columns;	/* expressions that joins filter by */
-	List	   *runtime_quals;	/* implied by those joins; used if pushable */
-	int			qual_count;
-	ScanQual   *quals;
-	List	   *plan_quals;		/* ExprState of each qual that is not pushed */
-	ExprState  *all_quals;		/* plan_quals as one expression, or NULL */
-	List	   *values;			/* ScanValues, created on first use */
-	Bitmapset  *value_params;	/* executor parameters in quals */
+} ScanVersion;
 
-	/* Set by scan_bind(), in bind_context */
-	MemoryContext bind_context;
+/*
+ * The result of scan_bind().  It lasts until scan_unbind(), which a change of the
+ * version or of a qual's value requires.
+ */
+typedef struct ScanBinding
+{
+	MemoryContext context;
 	bool		is_bound;
 	bool		has_unknown;	/* a qual's value is unknown (EXPLAIN only) */
 	bool		has_local;		/* some ScanQual has is_local set */
@@ -114,20 +102,18 @@ typedef struct LakeScan
 	const ScanPlan *plan;		/* committed files to read, or NULL */
 	struct PendingScan *pending;	/* see pending_scan_bind() */
 	TaskReader *reader;			/* created on first use */
+	SplitQueue *queue;			/* claimed splits, if the files are remote */
+	ScanCache  *cached;			/* source of the rows; NULL for the files */
 	int			column_count;
 	ScanColumn *columns;
 	List	   *filters;		/* quals to evaluate; see scan_filter.c */
 	struct ScanFilter *combined;	/* all filters as one, or NULL */
+} ScanBinding;
 
-
-	/* See scan_cache.c */
-	ScanRescans *rescans;		/* NULL until the first rescan */
-	ScanCache  *cached;			/* source of the rows; NULL for the files */
-	bool		has_new_version;	/* has lake.at selected another one? */
-	bool		omits_varying;	/* binding to fill the cache? */
-
-	/* Parallel scan state; see parallel.c */
-	struct ParallelScan *parallel;	/* NULL for a serial scan */
+/* This process's part in a parallel scan; see parallel.c */
+typedef struct ScanSharing
+{
+	struct ParallelScan *shared;	/* NULL for a serial scan */
 	dsm_segment *segment;		/* segment holding it (leader only) */
 	Size		ref_capacity;	/* shared bytes reserved for a ref name */
 	bool		has_joined;		/* checksum verified since the last rescan? */
@@ -135,24 +121,71 @@ typedef struct LakeScan
 	int64		split_size;		/* target size of a split, in bytes */
 	uint64		task_split;		/* number of next_task's first split */
 	int64		split_total;	/* number of splits of all tasks */
+} ScanSharing;
 
-	/* Current position */
+/* The current position.  Each rescan returns it to the start. */
+typedef struct ScanCursor
+{
+	MemoryContext context;		/* Datums of the current run */
 	int			next_task;
-	SplitQueue *queue;			/* claimed splits, if the files are remote */
 	bool		in_task;
 	LakeBatch	batch;
 	uint32		run_first;		/* the run's first row in the selection */
 	uint32		run_rows;		/* maximum length of the next run */
-	MemoryContext row_context;	/* Datums of the current run */
 	uint64		row;			/* index of the next row in the run */
 	uint64		row_count;		/* number of rows in the run */
-	TupleTableSlot *slot;		/* holds the row at index row - 1 */
-	bool		is_done;		/* the count has been returned */
+	bool		is_done;		/* the aggregates have been returned */
+} ScanCursor;
 
-	/* Totals over all rescans, for EXPLAIN ANALYZE */
+/* Totals over all rescans, for EXPLAIN ANALYZE */
+typedef struct ScanTotals
+{
 	TaskReaderCounters counters;	/* totals of previous readers */
 	IoCounters	io_before;		/* of workers and closed versions */
 	uint64		plan_bytes;		/* bytes read from metadata and manifests */
+} ScanTotals;
+
+/* ForeignScanState.fdw_state */
+typedef struct LakeScan
+{
+	/* What the plan asks for */
+	ForeignScanState *node;
+	MemoryContext context;		/* child of es_query_cxt */
+	TupleTableSlot *slot;		/* holds the row at index cursor.row - 1 */
+	Oid			user;			/* role whose user mapping applies */
+	bool		returns_aggregates; /* does it compute count(*), min or max? */
+	bool		explain_only;
+	bool		is_exact;		/* does the slot have only attnums? */
+	bool		wants_tid;		/* is this an UPDATE or DELETE target? */
+	List	   *attnums;		/* attributes that the plan needs */
+	int			qual_count;
+	ScanQual   *quals;
+	List	   *plan_quals;		/* ExprState of each qual that is not pushed */
+	ExprState  *all_quals;		/* plan_quals as one expression, or NULL */
+	List	   *values;			/* ScanValues, created on first use */
+	Bitmapset  *value_params;	/* executor parameters in quals */
+	ChangelogScan *changes;		/* NULL unless the scan is for lake.changes */
+	struct ScanFeed *feed;		/* outer plan of a changelog join, or NULL */
+	ScanSelection selection;
+
+	/* What the nodes above have added */
+	struct ScanTopN *top_n;		/* see scan_top_n.h; may be NULL */
+	Predicate  *key_filter;		/* MERGE needs no other rows; may be NULL */
+	bool		read_recorded;	/* filter recorded for conflict detection? */
+	List	   *runtime_columns;	/* expressions that joins filter by */
+	List	   *runtime_quals;	/* implied by those joins; used if pushable */
+
+	/* See scan_cache.c */
+	ScanRescans *rescans;		/* NULL until the first rescan */
+	bool		has_new_version;	/* has lake.at selected another one? */
+	bool		omits_varying;	/* binding to fill the cache? */
+
+	ScanStartup startup;
+	ScanVersion version;
+	ScanBinding binding;
+	ScanSharing sharing;
+	ScanCursor	cursor;
+	ScanTotals	totals;
 } LakeScan;
 
 /*

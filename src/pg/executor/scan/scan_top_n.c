@@ -19,13 +19,13 @@
 int
 scan_top_n_column(const LakeScan *scan)
 {
-	const LakeField *field = column_operand_sort_field(scan->relation, scan_varno(scan),
+	const LakeField *field = column_operand_sort_field(scan->version.relation, scan_varno(scan),
 													   (Node *) scan->top_n->key,
 													   scan->top_n->collation);
 
-	for (int i = 0; i < scan->column_count; i++)
+	for (int i = 0; i < scan->binding.column_count; i++)
 	{
-		if (scan->columns[i].source->field == field)
+		if (scan->binding.columns[i].source->field == field)
 			return i;
 	}
 	return -1;
@@ -63,11 +63,11 @@ create_threshold(LakeScan *scan)
 	top->read.column = scan_top_n_column(scan);
 	if (top->read.column < 0)
 		return;
-	order.type = scan->columns[top->read.column].source->field->type;
+	order.type = scan->binding.columns[top->read.column].source->field->type;
 	top->read.threshold = top_n_create(lake_current_arena(), &order, wanted_rows(top),
 									   top->sort != NULL);
 	top->read.use = top->sort == NULL ? TOP_N_AGGREGATE :
-		scan->filters != NIL ? TOP_N_FILTER : TOP_N_UPDATE;
+		scan->binding.filters != NIL ? TOP_N_FILTER : TOP_N_UPDATE;
 }
 
 /* Returns a copy of the plan with the best files first, and sets top->files. */
@@ -98,7 +98,7 @@ const ScanPlan *
 scan_top_n_plan(LakeScan *scan)
 {
 	ScanTopN   *top = scan->top_n;
-	const LakeRelation *relation = scan->relation;
+	const LakeRelation *relation = scan->version.relation;
 	const TableFormat *format = relation->table->format;
 	const LakeBounds *bounds;
 	const ScanPlan *plan;
@@ -110,10 +110,10 @@ scan_top_n_plan(LakeScan *scan)
 		return NULL;
 	if (top->read.threshold == NULL || format->plan_with_bounds == NULL)
 		return format->plan(lake_current_arena(), relation->table, relation->store,
-							relation->snapshot, scan->predicate);
+							relation->snapshot, scan->binding.predicate);
 	plan = format->plan_with_bounds(lake_current_arena(), relation->table, relation->store,
-									relation->snapshot, scan->predicate,
-									scan->columns[top->read.column].source->field, &bounds);
+									relation->snapshot, scan->binding.predicate,
+									scan->binding.columns[top->read.column].source->field, &bounds);
 	return sort_files(top, plan, bounds);
 }
 
@@ -135,9 +135,10 @@ scan_top_n_skips(LakeScan *scan, const ScanSplit *split)
 	ScanTopN   *top = scan->top_n;
 
 	if (top == NULL || top->files == NULL ||
-		top_n_may_qualify(top->read.threshold, &top->files[split->task - scan->plan->tasks]))
+		top_n_may_qualify(top->read.threshold,
+						  &top->files[split->task - scan->binding.plan->tasks]))
 		return false;
-	scan->counters.files_skipped += split->from == 0;
+	scan->totals.counters.files_skipped += split->from == 0;
 	return true;
 }
 
@@ -145,9 +146,11 @@ void
 scan_top_n_add_row(LakeScan *scan)
 {
 	const ReadTopN *read = &scan->top_n->read;
-	const uint32 *row = &scan->batch.selection[scan->run_first + scan->row - 1];
+	const uint32 *row = &scan->cursor.batch.selection[scan->cursor.run_first + scan->cursor.row -
+													  1];
 
 	if (read->threshold != NULL && read->use == TOP_N_FILTER)
-		top_n_add_rows(read->threshold, task_reader_column_rows(scan->reader, read->column, row, 1),
+		top_n_add_rows(read->threshold,
+					   task_reader_column_rows(scan->binding.reader, read->column, row, 1),
 					   row, 1);
 }

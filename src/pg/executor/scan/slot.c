@@ -29,9 +29,9 @@ static void
 fill_attributes(TupleTableSlot *slot, int natts)
 {
 	LakeScan   *scan = ((LakeSlot *) slot)->scan;
-	ScanColumn *column = scan->columns;
-	ScanColumn *end = column + scan->column_count;
-	uint64		row = scan->row - 1;
+	ScanColumn *column = scan->binding.columns;
+	ScanColumn *end = column + scan->binding.column_count;
+	uint64		row = scan->cursor.row - 1;
 
 	natts = Min(natts, slot->tts_tupleDescriptor->natts);
 	if (scan->feed != NULL)

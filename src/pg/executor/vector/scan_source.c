@@ -168,16 +168,18 @@ scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const ui
 	WordMapping mapping;
 	WordColumn	result;
 
-	while (index < scan->column_count && scan->columns[index].attribute != attribute)
+	while (index < scan->binding.column_count &&
+		   scan->binding.columns[index].attribute != attribute)
 		index++;
-	if (index == scan->column_count || attempt->is_abandoned)
+	if (index == scan->binding.column_count || attempt->is_abandoned)
 		return word_null_column();
-	lake_context_push(&errctx, "scanning", scan->title);
-	if (!find_mapping(scan->columns[index].converter, type, &mapping) ||
+	lake_context_push(&errctx, "scanning", scan->version.title);
+	if (!find_mapping(scan->binding.columns[index].converter, type, &mapping) ||
 		!vector_words_load(lake_current_arena(),
-						   task_reader_column_rows(scan->reader, index, rows, count),
+						   task_reader_column_rows(scan->binding.reader, index, rows, count),
 						   &mapping, rows, count, &result))
-		result = fetch_datums(scan, &scan->columns[index], type, rows, count, missing_ok, attempt);
+		result = fetch_datums(scan, &scan->binding.columns[index], type, rows, count, missing_ok,
+							  attempt);
 	lake_context_pop(&errctx);
 	return result;
 }
@@ -197,7 +199,7 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 	ScanSource *self = (ScanSource *) source;
 
 	/* A join can hold a batch while its cursor is rolled back to a savepoint. */
-	if (unlikely(self->scan->pending != NULL))
+	if (unlikely(self->scan->binding.pending != NULL))
 		pending_scan_check(self->scan);
 	if (unlikely(self->types[column] == NULL))
 	{
@@ -318,7 +320,7 @@ apply_filters(ScanSource *self, uint32 *rows, uint32 count)
 		if (attempt.is_abandoned)
 			continue;
 		passed = key_filter_test(entry->filter->bits, &keys, rows, count, rows);
-		self->scan->counters.rows_runtime_filtered += count - passed;
+		self->scan->totals.counters.rows_runtime_filtered += count - passed;
 		has_sample |= count_filtered(entry, count, passed);
 		count = passed;
 	}
@@ -333,7 +335,8 @@ apply_filters(ScanSource *self, uint32 *rows, uint32 count)
 static const uint32 *
 reader_rows(const ScanSource *self, uint64 first)
 {
-	return self->scan->in_task ? self->scan->batch.selection + first : word_all_rows();
+	return self->scan->cursor.in_task ? self->scan->cursor.batch.selection + first :
+		word_all_rows();
 }
 
 /* Accepts the untested rows that satisfy the quals; only one if may_stop is set. */
@@ -361,10 +364,10 @@ apply_quals(ScanSource *self, uint32 *rows, uint32 count, bool may_stop)
 {
 	LakeScan   *scan = self->scan;
 
-	if (scan->filters == NIL || count == 0)
+	if (scan->binding.filters == NIL || count == 0)
 		return count;
 	self->untested = memcpy(palloc(count * sizeof *rows), rows, count * sizeof *rows);
-	if (!self->needs_row_filter && !scan->has_local)
+	if (!self->needs_row_filter && !scan->binding.has_local)
 	{
 		BatchAttempt attempt = batch_attempt_begin(false, may_stop);
 		uint32		passed = vector_expr_filter(self->quals, &self->source, rows, count, &attempt);
@@ -431,7 +434,7 @@ scan_source_next(BatchSource *source, uint32 limit, bool may_stop)
 	LakeScan   *scan = self->scan;
 	uint32		count;
 
-	if (unlikely(scan->pending != NULL))
+	if (unlikely(scan->binding.pending != NULL))
 		pending_scan_check(scan);
 	while (self->returned_count == self->accepted_count)
 	{
@@ -443,7 +446,7 @@ scan_source_next(BatchSource *source, uint32 limit, bool may_stop)
 		}
 		if (self->input_done == self->input_count && !next_input(self))
 			return 0;
-		if (self->filters == NIL && scan->filters == NIL)
+		if (self->filters == NIL && scan->binding.filters == NIL)
 		{
 			count = Min(limit, self->input_count - self->input_done);
 			self->rows = reader_rows(self, self->input_done);

@@ -158,13 +158,13 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	table = begin_log(relation);
 	if (by_partition)
 		layout_check_partitioning(relation->relid, relation->table);
-	earlier_writes = table->started_writes;
+	earlier_writes = table->users.started_writes;
 	result[2] = sql_text_run(sql, (Node *) insert, NULL, None_Receiver);
 	pending_check_unsealed(table);
 	if (pending_changes_rows(table))
 	{
 		if (by_partition)
-			replace_partitions(table, table->started_writes - earlier_writes);
+			replace_partitions(table, table->users.started_writes - earlier_writes);
 		table = pending_end_log(table, relation, NULL, &attempt);
 	}
 	if (attempt.changed)
