@@ -1,11 +1,23 @@
 /*
  * Executing a MERGE whose target is or contains a lake table.
  *
- * The executor refuses to start a MERGE on a foreign table.  So it starts the plan as
- * an UPDATE, whose state we then convert to that of a MERGE, as ExecInitMerge() would.
- * The server's own loop thus handles statement triggers, insertion, tuple routing and
- * the rows of heap partitions.  Only the rows of lake tables are diverted, to
- * merge_rows.c, before that loop sees them.
+ * The executor refuses to start a MERGE on a foreign table, and its code for matched rows
+ * needs a table access method.  A separate implementation would come to differ from the
+ * server's in triggers, tuple routing and concurrent updates of heap partitions.  So the
+ * plan is started as an UPDATE, whose state we convert as ExecInitMerge() would build it.
+ *
+ * Invariants:
+ *
+ * 1. The conversion happens between ExecutorStart() and ExecutorRun(), so privileges have
+ * been checked and no trigger has fired yet.
+ *
+ * 2. The server's loop never sees a join row whose target row is in a lake table.  A plan
+ * filter diverts those to merge_rows.c.
+ *
+ * 3. The server's loop handles everything else: statement triggers, insertion, tuple
+ * routing and the rows of heap partitions.
+ *
+ * 4. The plan is modified in place, so it can be executed only once.
  */
 #include "postgres.h"
 

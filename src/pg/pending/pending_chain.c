@@ -1,15 +1,24 @@
 /*
- * Chains of commits to one table, for transactions that change its history or
- * properties, or write to several of its branches.
+ * Chains of commits to one table, for transactions that change its history, properties
+ * or definition, or write to several of its branches.
  *
- * Such a change is applied immediately, on top of the transaction's earlier
- * changes.  The current log ends and is written out as a commit, the change
- * becomes another, and later commands read the resulting metadata file.
- * Other transactions cannot see it, because the catalog is not updated yet.
- * After a concurrent commit, the whole chain is validated and rebuilt (see
+ * Later commands must see such a change, but a log can describe only the rows of one
+ * branch.  Committing the change at once would survive a ROLLBACK, and show other
+ * transactions half of this one.  Instead, the current log ends and is written out as a
+ * commit, the change becomes another, and a new log begins on the resulting metadata file.
+ *
+ * Invariants:
+ *
+ * 1. The catalog is not updated before COMMIT, so the chain's versions are private.
+ *
+ * 2. A command reads the last log that began before it, so open cursors keep their version.
+ *
+ * 3. If a commit cannot be added, its files are discarded and the log remains current.
+ *
+ * 4. After a concurrent commit, the whole chain is validated and rebuilt (see
  * pending_rebase.c and pg/transaction/table_build.c).
  *
- * Rolling back a subtransaction discards its commits and their files.
+ * 5. Rolling back a subtransaction discards its commits and their files.
  */
 #include "postgres.h"
 

@@ -1,10 +1,20 @@
 /*
  * The layout of pending rows, and the check that ties them to one table.
  *
- * A log is found by the table's name in the catalog, but its rows are encoded
- * for one table UUID, format version and schema.  Any of these can change
- * while the transaction runs, so every scan, write and commit calls
- * pending_check_table() with the metadata that it is about to use.
+ * A log is found by the table's name in the catalog, but its rows are encoded for one
+ * table UUID, format version and schema.  Any of these can change while the transaction
+ * runs.  A scan would then misread the buffered rows, and a commit would add files to a
+ * table that they do not fit.
+ *
+ * Invariants:
+ *
+ * 1. Every scan, write and commit calls pending_check_table() with the metadata that it
+ * is about to use, and fails with 40001 on a mismatch.
+ *
+ * 2. Buffered rows need an equal schema.  Files need only one that can read them, unless
+ * ALTER has filled a new column since.
+ *
+ * 3. The layout changes only while the log has no rows and no running writer.
  */
 #include "postgres.h"
 

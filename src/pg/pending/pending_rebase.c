@@ -1,16 +1,27 @@
 /*
  * Rebasing pending changes onto the version that a new statement reads.
  *
- * In READ COMMITTED every statement looks up the table's current version.  If
- * that is newer than the base of the transaction's log, the log is validated
- * against the commits in between and moves to it.  Deleted rows are kept as
- * positions in data files, so the log itself needs no rewriting, and it still
- * applies to the older versions that cursors and outer statements are
- * reading.  Only the commits of a chain (pending_chain.c) have to be built
- * again.  Rows that a compaction has moved are followed by pending_moves.c.
+ * In READ COMMITTED every statement looks up the table's current version.  Applying
+ * the transaction's log to a newer version than its base could bring deleted rows
+ * back, or show two versions of an updated row, if a concurrent commit has rewritten
+ * their files.  So the log is first validated against the commits in between.
  *
- * A rebase either completes or keeps the old base.  ROLLBACK TO SAVEPOINT does
- * not undo it, because any prefix of a valid log is valid too.
+ * Invariants:
+ *
+ * 1. A statement rebases a log only if it has looked the table up no earlier than the
+ * log's base was.  An older cursor therefore cannot move the log back.
+ *
+ * 2. A rebase does not rewrite the log.  Deleted rows remain positions in data files, so
+ * the log still applies to the older versions that cursors and outer statements are
+ * reading.  pending_moves.c follows the rows that a compaction has moved.
+ *
+ * 3. The commits of a chain (pending_chain.c) are built again as copies.  The files of
+ * the originals remain until the transaction ends.
+ *
+ * 4. A rebase either completes or keeps the old base.
+ *
+ * 5. ROLLBACK TO SAVEPOINT does not undo a rebase, because any prefix of a valid log is
+ * valid too.
  */
 #include "postgres.h"
 

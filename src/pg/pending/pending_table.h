@@ -1,10 +1,27 @@
 /*
  * The current transaction's uncommitted changes to lake tables.
  *
- * A table's changes form a log of inserted and deleted rows, in command
- * order.  A scan therefore sees a prefix of the log, and rolling back a
- * subtransaction truncates it.  All foreign tables that refer to one lake
- * table share its log.  Logs are freed at the end of the transaction.
+ * Rows in data files carry no transaction or command id.  Without a substitute, an
+ * UPDATE would find its own new rows again, an open cursor would see later changes,
+ * and ROLLBACK TO could undo nothing.  A table's changes therefore form a log of
+ * inserted and deleted rows.
+ *
+ * Invariants:
+ *
+ * 1. All foreign tables that refer to one lake table share its log.
+ *
+ * 2. Entries are appended in command order, so a scan sees a prefix of the log, and
+ * rolling back a subtransaction truncates it.
+ *
+ * 3. A deleted row is a position in a file or in the row buffer.  A log that can
+ * delete is therefore pinned: it moves to another version only by a rebase, which
+ * validates those positions.
+ *
+ * 4. The rows of one log have one schema and format version, and go to one branch.
+ *
+ * 5. Only the last log of a chain accepts operations.  The others are sealed.
+ *
+ * Logs are freed at the end of the transaction.
  */
 #ifndef LAKE_PENDING_TABLE_H
 #define LAKE_PENDING_TABLE_H

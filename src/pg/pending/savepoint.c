@@ -1,5 +1,23 @@
 /*
  * Committing and rolling back the pending changes of a subtransaction.
+ *
+ * PostgreSQL undoes heap changes by marking their transaction id as aborted.  Pending
+ * lake rows have none, so those of a failed subtransaction would be committed with the
+ * rest of the transaction.
+ *
+ * Invariants:
+ *
+ * 1. Before a subtransaction first changes a log, pending_log.c finishes the open data
+ * writer and saves the log's extent in a PendingLevel.  No file therefore mixes rows
+ * that a rollback must keep with rows that it must discard.
+ *
+ * 2. A rollback first discards the logs that the subtransaction began, and then
+ * truncates the others to their saved extents.  Views of discarded rows become invalid.
+ *
+ * 3. When a subtransaction commits, its parent inherits the saved extent, unless it has
+ * an earlier one or is the top-level transaction.
+ *
+ * 4. A rollback undoes neither a rebase nor the numbering of files.
  */
 #include "postgres.h"
 

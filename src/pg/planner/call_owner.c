@@ -1,26 +1,30 @@
 /*
- * Whose privileges apply to lake.at and lake.changes in a view, rule or
- * policy.
+ * Whose privileges apply to lake.at and lake.changes in a view, rule or policy.
  *
- * Tables in a view or rule are accessed with the privileges of its owner.
- * Since PostgreSQL 16, the rewriter records that role only for relations, not
- * for functions in FROM.  Once it has merged a rule or an updatable view into
- * the user's query, the two roles' calls are indistinguishable.
+ * Tables in a view or rule are accessed with the privileges of its owner.  Since
+ * PostgreSQL 16, the rewriter records that role only for relations, not for functions in
+ * FROM.  Once it has merged a rule or an updatable view into the user's query, the two
+ * roles' calls are indistinguishable.  A guess would either deny access through the view,
+ * or lend the owner's privileges to a call that the user has written.
  *
- * So each call is marked with the OID of its rule when the rule is stored.
- * The mark is kept in FuncExpr.funccollid.  Both functions return rows, which
- * have no collation: the parser always leaves the field zero, so that SQL
- * cannot forge a mark, and neither deparsing nor dependency tracking reads
- * it.  A call without a mark gains no privileges.
+ * Invariants:
  *
- * A row-level security policy uses the role that its table is accessed as.
- * Its calls are marked with POLICY_MARK, and have the table's OID in
- * inputcollid, which neither function uses.
+ * 1. When a rule is stored, each of its calls is marked with its OID, in
+ * FuncExpr.funccollid.  The owner is looked up at planning time.
  *
- * Dumps contain no marks; they are set again when the rule is restored.  That
- * needs the library to be loaded, which an event trigger ensures. pg_upgrade
- * restores event triggers last, but its session has loaded the library to
- * validate the extension's functions.
+ * 2. SQL cannot forge a mark.  Both functions return rows, which have no collation, so the
+ * parser leaves the field zero.  Neither deparsing nor dependency tracking reads it.
+ *
+ * 3. A call without a mark gains no privileges.
+ *
+ * 4. A row-level security policy uses the role that its table is accessed as.  Its calls
+ * are marked with POLICY_MARK, and have the table's OID in inputcollid, which neither
+ * function uses.
+ *
+ * Dumps contain no marks; they are set again when the rule is restored.  A rule that was
+ * stored without the library would lack them for good, so an event trigger loads it even
+ * if it is not preloaded.  pg_upgrade restores event triggers last, but its session has
+ * loaded the library to validate the extension's functions.
  */
 #include "postgres.h"
 

@@ -1,17 +1,21 @@
 /*
  * Keeping the planner from relying on NOT NULL constraints of lake tables.
  *
- * Another engine can make a column optional at any time, and a required
- * column is null in versions from before it was added.  Nothing invalidates a
- * cached plan in either case, so no plan may depend on the constraint.  The
- * planner uses it in two ways:
+ * Another engine can make a column optional at any time, and a required column is null
+ * in versions from before it was added.  Nothing invalidates a cached plan in either
+ * case.  If the planner relied on the constraint, "WHERE column IS NULL" would miss rows.
  *
- * - From PostgreSQL 17 on, it simplifies null tests on the columns in
- * RelOptInfo.notnullattnums.  We clear that set.
+ * Invariants:
  *
- * - Constraint exclusion removes a scan whose clauses say "column IS NULL".
- * It has no hook, so we present that test as "COALESCE(column) IS NULL",
- * about which it can prove nothing, until the scan is planned.
+ * 1. A lake table, or a partitioned table whose null tests concern one, has no
+ * RelOptInfo.notnullattnums, by which PostgreSQL 17 and later simplify null tests.
+ *
+ * 2. Constraint exclusion, which has no hook, never sees "column IS NULL" for such a
+ * column.  We present that test as "COALESCE(column) IS NULL", about which it can prove
+ * nothing.
+ *
+ * 3. The mask does not change the test's result, and is removed from a lake scan's quals
+ * before they are pushed down.
  *
  * The planner uses a partitioned table's constraints before it opens any
  * partition.  It thus trusts them until something has loaded the library.

@@ -4,9 +4,18 @@
  * A lookup in a heap partition also plans and starts the scans of its lake
  * siblings, if only the executor can prune them.  An unreachable catalog would
  * fail that lookup, and an unresponsive one would hold it up until its timeout.
- * So whatever is done ahead of a table's first row may fail quietly: the planner
- * uses stored estimates, and the executor opens the table when it needs a row.
- * That attempt has the server's usual timeouts and retries, and reports any error.
+ *
+ * Invariants:
+ *
+ * 1. Only work ahead of a table's first row may fail quietly.  The planner then uses
+ * stored estimates, and the executor opens the table when it needs a row.  That
+ * attempt has the server's usual timeouts and retries, and reports any error.
+ *
+ * 2. Errors that concern the session, such as a cancel or a serialization failure,
+ * are never suppressed.
+ *
+ * 3. Once a server has been unreachable, the session makes no quiet attempt on it
+ * for up to PAUSE_MS.  A table that is certainly needed is always tried.
  */
 #include "postgres.h"
 

@@ -1,18 +1,30 @@
 /*
  * Pins, which record the metadata file that each lake table is read from.
  *
- * Everything that runs under one PostgreSQL snapshot must read the same
- * version of a lake table.  In a hosted catalog, MVCC ensures that.  For an
- * external catalog we remember the first lookup: per transaction if it uses a
- * single snapshot, and otherwise per snapshot.
+ * If each scan looked its table up again, a commit between two lookups would let a
+ * self-join, a cursor or a REPEATABLE READ transaction see two versions of one table.
+ * In a hosted catalog, MVCC prevents that.  For an external catalog we remember the
+ * first lookup.
+ *
+ * Invariants:
+ *
+ * 1. Everything that runs under one PostgreSQL snapshot reads the same version of a
+ * table.  The exception is pin_advance(), after a wait for a lock in READ COMMITTED.
+ *
+ * 2. A pin is keyed by the lake table's identity rather than by relid, so all foreign
+ * tables that map one lake table share it.
+ *
+ * 3. If the transaction uses a single snapshot, a pin lasts until it ends.  Otherwise
+ * it lasts while a portal that has used it exists, or while it is among the newest
+ * MAX_UNHELD_PINS others.
+ *
+ * 4. While pending changes depend on a version, a snapshot stays registered, which
+ * keeps cleanup from deleting that version's files.
  *
  * A snapshot cannot be identified by its address, which is reused, or by its
  * contents, which need not be unique.  Instead we store a serial number, its
  * "mark", in speculativeToken, which MVCC snapshots do not use.  Copies of a
  * snapshot inherit the mark, and a new snapshot has none.
- *
- * Pins are keyed by the lake table's identity rather than by relid, so all
- * foreign tables that map one lake table share a pin.
  */
 #include "postgres.h"
 
@@ -63,7 +75,7 @@ struct PinHold
 	MemoryContextCallback callback;
 };
 
-/* All Pins, newest first, in TopTransactionContext. */
+/* All SnapshotPins, newest first, in TopTransactionContext. */
 static dlist_head pins = DLIST_STATIC_INIT(pins);
 
 /* The latest mark assigned in this transaction. */
@@ -75,7 +87,7 @@ static uint64 lookups = 0;
 /* Transaction counter; a portal can outlive the transaction of its pins. */
 static uint64 epoch = 0;
 
-/* Transaction-level LakePins, oldest first, in TopTransactionContext. */
+/* Transaction-level PinInfos, oldest first, in TopTransactionContext. */
 static List *transaction_pins = NIL;
 
 /* Keys of the tables that a SERIALIZABLE transaction has scanned, likewise. */
@@ -95,7 +107,7 @@ typedef struct WritePin
 	Snapshot	snapshot;		/* registered with the transaction, or NULL */
 } WritePin;
 
-/* All KeptPins, newest first, under TopTransactionContext. */
+/* All WritePins, newest first, under TopTransactionContext. */
 static dlist_head kept_pins = DLIST_STATIC_INIT(kept_pins);
 
 /* Unregisters our snapshots before commit would report them as leaked. */
@@ -539,7 +551,7 @@ typedef struct ListedPin
 	MemoryContextCallback callback;
 } ListedPin;
 
-/* ShownPins of running statements and open cursors, newest first. */
+/* ListedPins of running statements and open cursors, newest first. */
 static dlist_head statement_pins = DLIST_STATIC_INIT(statement_pins);
 
 static bool

@@ -1,17 +1,28 @@
 /*
  * Table-level locks on lake tables, and SELECT FOR UPDATE or SHARE.
  *
- * The table lock lets writers that often conflict wait for each other
- * instead.  It is an advisory lock, so it appears in pg_locks and takes part
- * in deadlock detection.  It blocks only sessions of this database that also
- * request it; other writers are still detected at commit.
+ * Writers are optimistic, so those that often change the same files keep failing at
+ * COMMIT.  The table lock lets them wait for each other instead.  Waiting alone would not
+ * help: the statement's snapshot predates the commit that it has waited for.
  *
- * lake.lock_table() also locks the catalog entry, which makes commits wait:
- * those of every engine in a hosted catalog, those of this database in a file
- * catalog.
+ * Invariants:
  *
- * FOR UPDATE takes no lock unless lakefdw.write_lock is on.  Instead, the
- * transaction fails if the table changes before it commits.
+ * 1. No result depends on the table lock.  It blocks only sessions of this database that
+ * also request it, and every commit is still validated.
+ *
+ * 2. After taking the lock, we look up the latest version.  In READ COMMITTED, a statement
+ * that locks or changes rows moves on to it.  Higher levels raise 40001 if it is newer,
+ * except that REPEATABLE READ tolerates maintenance.
+ *
+ * 3. The table lock is taken before the lock on the catalog entry.  lake.lock_table()
+ * takes both, which makes commits wait: those of every engine in a hosted catalog, those
+ * of this database in a file catalog.
+ *
+ * 4. FOR UPDATE takes no lock unless lakefdw.write_lock is on.  Instead, the transaction
+ * fails if the table's rows change before it commits.
+ *
+ * The table lock is an advisory lock, so it appears in pg_locks and takes part in
+ * deadlock detection.
  */
 #include "postgres.h"
 

@@ -2,16 +2,23 @@
  * The writer lock, which keeps lake.maintain() from committing while that could
  * make a transaction of this database fail.
  *
- * Most transactions need no protection, because their deletes follow the rows
- * that a compaction moves (pending_moves.c).  That does not work for a chain of
- * commits or in the middle of a statement, and in SERIALIZABLE any commit is a
- * conflict.  Such transactions share an advisory lock, which maintenance takes
- * exclusively in order to commit.
+ * Most transactions need no protection, because their deletes follow the rows that a
+ * compaction moves (pending_moves.c).  That does not work for a chain of commits or in
+ * the middle of a statement, and in SERIALIZABLE any commit is a conflict.  Background
+ * maintenance would give such transactions serialization failures that no user caused.
  *
- * A transaction is protected only from its first use of the table.  If its
- * snapshot is older than that, and maintenance commits in between, it gets a
- * serialization failure.  Preventing that would let unrelated transactions, or a
- * steady stream of writers, postpone maintenance forever.
+ * Invariants:
+ *
+ * 1. Such a transaction shares the lock, and maintenance takes it exclusively to commit.
+ *
+ * 2. The shared lock is held until the transaction ends, even after ROLLBACK TO.
+ *
+ * 3. A transaction is protected only from its first use of the table.  If its snapshot
+ * is older than that, and maintenance commits in between, it gets a serialization
+ * failure.  Preventing that would let unrelated transactions, or a steady stream of
+ * writers, postpone maintenance forever.
+ *
+ * 4. Maintenance waits for at most lakefdw.maintenance_lock_timeout, and then gives up.
  */
 #include "postgres.h"
 

@@ -1,14 +1,30 @@
 /*
  * Committing and aborting lake changes with the PostgreSQL transaction.
  *
- * At pre-commit, we write and sync all files without holding a catalog lock,
- * and then update the catalog entries (catalog_commit.c).  If an entry has
- * changed, the commit is rebuilt on the new version and retried.  As little
- * as possible happens after the update, because the entries stay locked until
- * the transaction is durable.
+ * A catalog entry that named a file before it was durable would leave the table
+ * unreadable after a crash.  One that was updated without regard to a concurrent commit
+ * would lose that commit's rows.
  *
- * The table format decides whether a concurrent commit is a conflict, except
- * in SERIALIZABLE or after SELECT FOR UPDATE, where it always is.
+ * Invariants:
+ *
+ * 1. All files are written and synced before any catalog entry is updated
+ * (catalog_commit.c).
+ *
+ * 2. An entry is updated only if it still names the version that the commit was built
+ * on.  Otherwise the commit is rebuilt on the new version and retried.  The table format
+ * decides whether that version is a conflict, unless the transaction is SERIALIZABLE or
+ * has used SELECT FOR UPDATE; see table_build.c.
+ *
+ * 3. Tables are committed in the order of entry_compare(), so that two commits cannot
+ * deadlock, and external tables, which cannot be rolled back, come last.
+ *
+ * 4. We run before the pre-commit callbacks of other wrappers, so that a conflict aborts
+ * their work too.
+ *
+ * 5. A transaction with lake changes cannot be prepared.
+ *
+ * As little as possible happens after the update, because the entries stay locked until
+ * the transaction is durable.
  */
 #include "postgres.h"
 

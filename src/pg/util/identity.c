@@ -1,5 +1,23 @@
 /*
  * Running code as another role, and finding the role on whose behalf code runs.
+ *
+ * An administrator's command can evaluate code that a table's owner has supplied, such as
+ * a constraint or an index expression.  Run as the administrator, that code would have
+ * their privileges.  Run merely under the owner's name, it could still leave a setting or
+ * a temporary object behind that the administrator's next statement uses.
+ *
+ * Invariants:
+ *
+ * 1. No other module changes the current user or asks for the outer one; "make lint"
+ * checks that.
+ *
+ * 2. Every switch begins a security-restricted operation with a fixed search_path, and
+ * its end discards the settings that were changed.
+ *
+ * 3. identity_reduce() switches only to a role whose privileges the user already has.
+ *
+ * 4. If the role that an operation runs as cannot be determined,
+ * identity_callers_satisfy() returns false.
  */
 #include "postgres.h"
 

@@ -1,12 +1,20 @@
 /*
  * Evaluating several rows at once only where that cannot be noticed.
  *
- * A row executor holds the values of one row, and raises an error only when it
- * reaches the row that causes it.  To behave in the same way, a consumer fetches
- * columns and evaluates expressions within an attempt.  An attempt on several rows
- * is abandoned if their values are too large, or if one of them fails and might
- * never be needed.  The consumer then discards all results, and tries again with
- * fewer rows.  An attempt on a single row is never abandoned.
+ * A row executor holds the values of one row, and raises an error only when it reaches
+ * the row that causes it.  A batch could run out of memory on large values, or fail on a
+ * row that a LIMIT would never have fetched.  A consumer therefore fetches columns and
+ * evaluates expressions within an attempt, which it owns and passes down.
+ *
+ * Invariants:
+ *
+ * 1. An attempt on several rows is abandoned if their values are too large, or if one of
+ * them fails and might never be needed.
+ *
+ * 2. The consumer makes no change that it cannot undo until the attempt has succeeded.
+ * Otherwise it discards all results, and tries again with fewer rows.
+ *
+ * 3. An attempt that was begun for a single row is never abandoned, so the retries end.
  */
 #ifndef LAKE_BATCH_ATTEMPT_H
 #define LAKE_BATCH_ATTEMPT_H

@@ -1,9 +1,21 @@
 /*
- * Preparing a scan for the current parameter values.
+ * Opening a scan's table, and binding the scan to the current values of its quals.
  *
- * Opening evaluates the selector and loads that version of the table.
- * Binding then builds the predicate, sets up the columns and plans the files.
- * A rescan repeats each step only if its inputs have changed.
+ * Other engines change a table without invalidating cached plans, and a parameter can
+ * change with each rescan.  A file list, a field id or a predicate from an earlier moment
+ * would skip rows that match.  So the plan contains none of them.
+ *
+ * Invariants:
+ *
+ * 1. Opening evaluates the selector and loads that version of the table (ScanVersion).
+ * Binding then builds the predicate, sets up the columns and plans the files (ScanBinding).
+ *
+ * 2. A binding belongs to one version.  Closing the version unbinds the scan.
+ *
+ * 3. A rescan repeats each step only if its inputs have changed.
+ *
+ * 4. The executor does not recheck a pushed-down qual.  One that can no longer be
+ * translated exactly is therefore evaluated here, row by row.
  */
 #include "postgres.h"
 
