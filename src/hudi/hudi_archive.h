@@ -10,8 +10,8 @@
 /*
  * Returns the replay of the archive of the table at location, valid until holder is
  * reset.  If the store's cache has an earlier one, only new files are read.
- * An absent or incomplete archive is not an error, but invalid contents are; see
- * hudi_archive.c.
+ * An absent or incomplete archive is not an error, but invalid contents are: they
+ * throw CORRUPT, LIMIT or UNSUPPORTED.
  */
 extern const HudiReplay *hudi_archive_read(LakeArena *holder, ObjectStore *store,
 										   const char *location,

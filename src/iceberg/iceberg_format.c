@@ -13,6 +13,7 @@
 #include "iceberg/inspect/file_listing.h"
 #include "iceberg/inspect/other_writers.h"
 #include "iceberg/maintenance/expire.h"
+#include "iceberg/maintenance/expired_files.h"
 #include "iceberg/maintenance/metadata_listing.h"
 #include "iceberg/maintenance/reachable_files.h"
 #include "iceberg/manifest/manifest_list.h"
@@ -148,11 +149,27 @@ loses_history(LakeArena *arena, const TableUpdates *updates)
 	return false;
 }
 
+static StorageUsage
+storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+			  const LakeSnapshot *snapshot)
+{
+	StorageUsage usage = iceberg_storage_usage(arena, store, table);
+	size_t		manifests = 0;
+
+	if (snapshot != NULL)
+		(void) manifest_list_read(arena, store, snapshot, &manifests);
+	usage.manifests = manifests;
+	return usage;
+}
+
 static const CleanupOps cleanup_ops = {
 	.metadata_subdirectory = "metadata",
 	.directories = iceberg_directories,
 	.allows_deletion = iceberg_allows_deletion,
 	.visit_files = iceberg_visit_files,
+	.find_expired = iceberg_find_expired,
+	.visit_expired = iceberg_visit_expired,
+	.storage_usage = storage_usage,
 	.list_metadata = iceberg_list_metadata_files,
 	.mark_history = iceberg_mark_history,
 	.metadata_log = iceberg_metadata_log,

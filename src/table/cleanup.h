@@ -15,6 +15,7 @@ typedef enum TableFileKind
 {
 	TABLE_FILE_DATA,
 	TABLE_FILE_DELETES,			/* delete files and deletion vectors */
+	TABLE_FILE_EQUALITY_DELETES,	/* only from visit_expired */
 	TABLE_FILE_MANIFEST,		/* lists data or delete files */
 	TABLE_FILE_MANIFEST_LIST,
 	TABLE_FILE_METADATA,		/* describes one version of the table */
@@ -75,6 +76,57 @@ typedef struct MetadataFile
 	bool		is_ancestor;	/* set by CleanupOps.mark_history */
 } MetadataFile;
 
+#define EXPIRY_BY_PROPERTY INT64_MIN
+
+/* The caller's retention settings. Times are Unix milliseconds. */
+typedef struct ExpiryRules
+{
+	int64_t		now_ms;
+	int64_t		older_than_ms;	/* EXPIRY_BY_PROPERTY to use the table property */
+	int64_t		retain_last;	/* per branch; 0 to use the table property */
+	/* Measure age from when a snapshot was superseded, not from its commit? */
+	bool		ages_when_superseded;
+	/* ids of snapshots to expire regardless of their age */
+	int			named_count;
+	const int64_t *named;
+	/* snapshots to keep regardless of any retention setting */
+	int64_t		keep_since_ms;	/* those of this time or later; 0 for none */
+	int			kept_count;
+	const int64_t *kept;		/* ids, which need not exist */
+} ExpiryRules;
+
+/* The snapshots and refs that have expired. */
+typedef struct Expiry
+{
+	int			snapshot_count;
+	const int64_t *snapshots;	/* oldest first */
+	int64_t		newest_ms;		/* timestamp of the last one */
+	int			ref_count;
+	const char *const *refs;
+
+	/*
+	 * If retained refs point to a named snapshot, these are its id and their
+	 * quoted names, and nothing expires. Otherwise needed_by is NULL.
+	 */
+	int64_t		needed_id;
+	const char *needed_by;
+} Expiry;
+
+/*
+ * Returns read(state), which reads one file of an expired snapshot and tells whether
+ * there are more.  May catch its error and return true, so that a damaged snapshot can
+ * still expire.
+ */
+typedef bool (*DamageGuard) (bool (*read) (void *state), void *state);
+
+/* Sizes as recorded in the metadata, which has none for manifest lists. */
+typedef struct StorageUsage
+{
+	uint64_t	metadata_bytes; /* the table's JSON and current manifests */
+	uint64_t	history_bytes;	/* files that only other snapshots need */
+	uint64_t	manifests;		/* of the snapshot in question */
+} StorageUsage;
+
 /* The cleanup operations of a TableFormat. */
 typedef struct CleanupOps
 {
@@ -97,6 +149,32 @@ typedef struct CleanupOps
 	size_t		(*visit_files) (LakeArena *arena, ObjectStore *store,
 								const LakeTable *table, VisitScope scope,
 								FileVisitor visitor, void *arg);
+
+	/*
+	 * A format provides the next three operations if we can clean up its
+	 * tables.  It then also gets orphan removal and automatic maintenance.
+	 */
+
+	/*
+	 * Applies the retention rules.  The result is in arena.  Throws UNDEFINED
+	 * if a named snapshot does not exist, and INVALID for a malformed
+	 * retention property.
+	 */
+	const Expiry *(*find_expired) (LakeArena *arena, const LakeTable *table,
+								   const ExpiryRules *rules);
+
+	/*
+	 * Calls visitor for each file in the table's directories that only the
+	 * expired snapshots need, once all reading is done.  Throws if a file of
+	 * a retained snapshot is unreadable.
+	 */
+	void		(*visit_expired) (LakeArena *arena, ObjectStore *store, const LakeTable *table,
+								  const Expiry *expiry, DamageGuard guard,
+								  FileVisitor visitor, void *arg);
+
+	/* Measures the table.  snapshot may be NULL; arena is for temporary use. */
+	StorageUsage (*storage_usage) (LakeArena *arena, ObjectStore *store,
+								   const LakeTable *table, const LakeSnapshot *snapshot);
 
 	/*
 	 * The remaining operations apply to formats in which a catalog chooses
@@ -138,6 +216,13 @@ typedef struct CleanupOps
 
 /* The operations of a format whose tables own no directory and no file. */
 extern const CleanupOps cleanup_read_only;
+
+/* Can we expire snapshots, remove orphan files and maintain tables of this format? */
+static inline bool
+format_has_cleanup(const TableFormat *format)
+{
+	return format->cleanup->find_expired != NULL;
+}
 
 /* Returns all directories that the table writes to, allocated in arena. */
 extern const TableDirectories *table_directories(LakeArena *arena,

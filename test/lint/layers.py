@@ -51,7 +51,7 @@ LAYERS = """
 MAX_MODULES = 20
 
 # The rest of pg/ reaches table formats only through TableFormat.
-FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/maintenance/")
+FORMAT_AWARE = ("pg/catalog/", "pg/functions/")
 FORMATS = ("iceberg/", "delta/", "hudi/")
 
 # "delta" alone is too common a variable name to forbid, and iceberg_tables is

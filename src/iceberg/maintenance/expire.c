@@ -328,7 +328,7 @@ iceberg_find_expired(LakeArena *arena, const LakeTable *table,
 		iceberg_property_int64(table, "history.expire.min-snapshots-to-keep",
 						   0, 1);
 
-	retention.older_than_ms = rules->older_than_ms != ICEBERG_NONE ?
+	retention.older_than_ms = rules->older_than_ms != EXPIRY_BY_PROPERTY ?
 		rules->older_than_ms : cutoff_time(rules->now_ms, max_age);
 	retention.retain_last = rules->retain_last > 0 ? rules->retain_last :
 		minimum;

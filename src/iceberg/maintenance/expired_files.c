@@ -523,18 +523,30 @@ expired_files_next(const ExpiredFiles *search, size_t *position)
 static const TableFileKind expired_files_kinds[] = {
 	[EXPIRED_DATA] = TABLE_FILE_DATA,
 	[EXPIRED_POSITION_DELETES] = TABLE_FILE_DELETES,
-	[EXPIRED_EQUALITY_DELETES] = TABLE_FILE_DELETES,
+	[EXPIRED_EQUALITY_DELETES] = TABLE_FILE_EQUALITY_DELETES,
 	[EXPIRED_MANIFEST] = TABLE_FILE_MANIFEST,
 	[EXPIRED_MANIFEST_LIST] = TABLE_FILE_MANIFEST_LIST,
 	[EXPIRED_STATISTICS] = TABLE_FILE_STATISTICS
 };
 
-void
-expired_files_visit(const ExpiredFiles *search, FileVisitor visitor, void *arg)
+static bool
+read_next(void *search)
 {
+	return expired_files_read(search);
+}
+
+void
+iceberg_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+					  const Expiry *expiry, DamageGuard guard, FileVisitor visitor, void *arg)
+{
+	ExpiredFiles *search = expired_files_create(arena, store, table, expiry->snapshots,
+												expiry->snapshot_count);
 	size_t		position = 0;
 	const ExpiredFile *file;
 
+	while (guard(read_next, search))
+		lake_check_interrupts();
+	expired_files_finish(search);
 	while ((file = expired_files_next(search, &position)) != NULL)
 		visitor(arg, expired_files_kinds[file->kind], file->path, file->size);
 }

@@ -65,7 +65,9 @@ extern size_t expired_files_count(const ExpiredFiles *search, ExpiredFileKind ki
 extern const ExpiredFile *expired_files_next(const ExpiredFiles *search,
 											 size_t *position);
 
-/* Calls visitor for each file that expired_files_next() would return. */
-extern void expired_files_visit(const ExpiredFiles *search, FileVisitor visitor, void *arg);
+/* Implements CleanupOps.visit_expired with the functions above. */
+extern void iceberg_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+								  const Expiry *expiry, DamageGuard guard,
+								  FileVisitor visitor, void *arg);
 
 #endif							/* LAKE_EXPIRED_FILES_H */

@@ -17,13 +17,6 @@ extern size_t iceberg_visit_files(LakeArena *arena, ObjectStore *store,
 								  const LakeTable *table, VisitScope scope,
 								  FileVisitor visitor, void *arg);
 
-/* Sizes as recorded in the metadata, which has none for manifest lists. */
-typedef struct StorageUsage
-{
-	uint64_t	metadata_bytes; /* the table's JSON and current manifests */
-	uint64_t	history_bytes;	/* files that only other snapshots need */
-} StorageUsage;
-
 /* Reads the manifests of all snapshots.  arena is for temporary use. */
 extern StorageUsage iceberg_storage_usage(LakeArena *arena, ObjectStore *store,
 										  const LakeTable *table);

@@ -78,6 +78,7 @@ enum
 static const char *const kinds[TABLE_FILE_KINDS] = {
 	[TABLE_FILE_DATA] = "data",
 	[TABLE_FILE_DELETES] = "deletes",
+	[TABLE_FILE_EQUALITY_DELETES] = "deletes",
 	[TABLE_FILE_MANIFEST] = "manifest",
 	[TABLE_FILE_MANIFEST_LIST] = "manifest list",
 	[TABLE_FILE_METADATA] = "metadata",

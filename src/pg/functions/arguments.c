@@ -26,6 +26,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 bool
@@ -235,6 +236,13 @@ void
 require_iceberg(FunctionCallInfo fcinfo, const TableFormat *format)
 {
 	format_require(format, format == &iceberg_format,
+				   psprintf("lake.%s()", get_func_name(fcinfo->flinfo->fn_oid)));
+}
+
+void
+require_cleanup(FunctionCallInfo fcinfo, const TableFormat *format)
+{
+	format_require(format, format_has_cleanup(format),
 				   psprintf("lake.%s()", get_func_name(fcinfo->flinfo->fn_oid)));
 }
 

@@ -83,6 +83,9 @@ extern Datum inspect_file_time(int64 milliseconds, const char *file);
  */
 extern void require_iceberg(FunctionCallInfo fcinfo, const TableFormat *format);
 
+/* Likewise unless format_has_cleanup(). */
+extern void require_cleanup(FunctionCallInfo fcinfo, const TableFormat *format);
+
 /*
  * Raises 22004 if any of the first count arguments is NULL.  This is for functions
  * that are not STRICT because a NULL or empty result would look like success.

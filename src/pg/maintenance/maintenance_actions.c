@@ -15,8 +15,6 @@
 #include "postmaster/autovacuum.h"
 #include "utils/rel.h"
 
-#include "iceberg/iceberg_format.h"
-#include "iceberg/metadata/properties.h"
 #include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/functions/change_table.h"
@@ -330,7 +328,7 @@ owner_rules(const LakeRelation *relation)
 {
 	ExpiryRules rules = {
 		.now_ms = change_now(),
-		.older_than_ms = ICEBERG_NONE,
+		.older_than_ms = EXPIRY_BY_PROPERTY,
 		.ages_when_superseded = true
 	};
 
@@ -342,7 +340,8 @@ owner_rules(const LakeRelation *relation)
 static int
 count_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
-	const Expiry *expiry = iceberg_find_expired(lake_current_arena(), relation->table, rules);
+	const Expiry *expiry = relation->table->format->cleanup->find_expired(lake_current_arena(),
+relation->table, rules);
 
 	return expiry->snapshot_count + expiry->ref_count;
 }
@@ -354,7 +353,8 @@ plan_expiry(const LakeRelation *relation, bool is_automatic)
 	ExpiryRules rules = owner_rules(relation);
 	int			count;
 
-	if (!iceberg_allows_deletion(relation->table) || count_expired(relation, &rules) == 0)
+	if (!relation->table->format->cleanup->allows_deletion(relation->table) ||
+count_expired(relation, &rules) == 0)
 		return NIL;
 	keep_selected_versions(&rules, relation);
 	keep_open_transactions(&rules, relation);
@@ -404,8 +404,17 @@ maintenance_is_possible(const LakeTableOptions *options)
 bool
 maintenance_is_enabled(const LakeTable *table)
 {
-	return table->format == &iceberg_format &&
-		iceberg_property_is_true(table, "lakefdw.maintenance.enabled");
+	const KeyValue *properties = NULL;
+	int			count = 0;
+
+	if (format_has_cleanup(table->format))
+		properties = table->format->properties->list(lake_current_arena(), table, &count);
+	for (int i = 0; i < count; i++)
+	{
+		if (strcmp(properties[i].key, "lakefdw.maintenance.enabled") == 0)
+			return properties[i].value != NULL && pg_strcasecmp(properties[i].value, "true") == 0;
+	}
+	return false;
 }
 
 bool

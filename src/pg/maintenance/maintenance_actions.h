@@ -2,8 +2,8 @@
  * What maintenance can do to a table, and when each action is worthwhile.
  *
  * lake.maintain() and lake.table_health() share these rules, so that a
- * recommendation always leads to work.  Tables must be Iceberg tables, opened at
- * the head of main.
+ * recommendation always leads to work.  Tables must satisfy format_has_cleanup(),
+ * and be opened at the head of main.
  */
 #ifndef LAKE_MAINTENANCE_ACTIONS_H
 #define LAKE_MAINTENANCE_ACTIONS_H

@@ -15,7 +15,6 @@
 #include "utils/rel.h"
 #include "utils/timestamp.h"
 
-#include "iceberg/iceberg_format.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/config/guc.h"
@@ -33,6 +32,7 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/lake_objects.h"
+#include "table/cleanup.h"
 
 #define MAX_INTERVAL_MS		(SECS_PER_HOUR * INT64CONST(1000))
 
@@ -206,7 +206,7 @@ is_covered(const MaintenanceRun *run, const LakeTable *table)
 {
 	if (run->mode != MAINTAIN_NAMED)
 		return maintenance_is_enabled(table);
-	format_require(table->format, table->format == &iceberg_format, "lake.maintain()");
+	format_require(table->format, format_has_cleanup(table->format), "lake.maintain()");
 	return true;
 }
 

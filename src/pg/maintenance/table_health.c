@@ -8,13 +8,12 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "iceberg/maintenance/reachable_files.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/functions/arguments.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/runtime_pg.h"
+#include "table/cleanup.h"
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_table_health);
@@ -51,7 +50,6 @@ count_files(const LakeRelation *relation, int64 *counts)
 	const ScanPlan *plan = table->format->plan(arena, table, relation->store,
 											   relation->snapshot, NULL);
 	int64		small_size = rewrite_files_defaults(relation, REWRITE_DATA).min_bytes;
-	size_t		manifests;
 
 	counts[HEALTH_DATA_FILES] = plan->task_count;
 	for (int i = 0; i < plan->task_count; i++)
@@ -62,8 +60,6 @@ count_files(const LakeRelation *relation, int64 *counts)
 	counts[HEALTH_DELETED_ROWS] = plan->rows_deleted;
 	if (plan->has_equality_deletes)
 		counts[HEALTH_EQUALITY_DELETES] = relation->snapshot->total_equality_deletes;
-	(void) manifest_list_read(arena, relation->store, relation->snapshot, &manifests);
-	counts[HEALTH_MANIFESTS] = (int64) manifests;
 }
 
 /* Returns the names of the actions that are due, as text[]. */
@@ -106,10 +102,11 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	bool		nulls[HEALTH_COLUMNS] = {false};
 	StorageUsage usage;
 
-	require_iceberg(fcinfo, table->format);
+	require_cleanup(fcinfo, table->format);
 	if (relation->snapshot != NULL)
 		count_files(relation, counts);
-	usage = iceberg_storage_usage(arena, relation->store, table);
+	usage = table->format->cleanup->storage_usage(arena, relation->store, table, relation->snapshot);
+	counts[HEALTH_MANIFESTS] = (int64) usage.manifests;
 	counts[HEALTH_SNAPSHOTS] = (int64) table_snapshot_index(arena, table, relation->store)->count;
 	counts[HEALTH_METADATA_BYTES] = (int64) usage.metadata_bytes;
 	counts[HEALTH_HISTORY_BYTES] = (int64) usage.history_bytes;

@@ -13,11 +13,7 @@
 #include "utils/acl.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
-#include "utils/memutils.h"
 
-#include "iceberg/maintenance/expire.h"
-#include "iceberg/maintenance/expired_files.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
@@ -44,8 +40,19 @@ enum
 	ARG_DRY_RUN
 };
 
-/* The result has a count for each kind of file, then the snapshot IDs. */
-#define EXPIRE_COLUMNS	(EXPIRED_FOREIGN + 1)
+/* The result has a count for each of these, then the snapshot IDs. */
+static const TableFileKind counted_kinds[] = {
+	TABLE_FILE_DATA, TABLE_FILE_DELETES, TABLE_FILE_EQUALITY_DELETES,
+	TABLE_FILE_MANIFEST, TABLE_FILE_MANIFEST_LIST, TABLE_FILE_STATISTICS
+};
+
+typedef struct Expiration
+{
+	const LakeRelation *relation;
+	bool		is_dry_run;
+	DeletionQueue *queue;		/* NULL until the first file */
+	int64		counts[TABLE_FILE_KINDS];
+} Expiration;
 
 /* ---- arguments ---- */
 
@@ -80,7 +87,7 @@ get_rules(FunctionCallInfo fcinfo)
 {
 	ExpiryRules rules = {
 		.now_ms = change_now(),
-		.older_than_ms = ICEBERG_NONE
+		.older_than_ms = EXPIRY_BY_PROPERTY
 	};
 
 	if (!PG_ARGISNULL(ARG_OLDER_THAN))
@@ -104,7 +111,7 @@ get_rules(FunctionCallInfo fcinfo)
 static void
 check_table(const LakeRelation *relation)
 {
-	if (!iceberg_allows_deletion(relation->table))
+	if (!relation->table->format->cleanup->allows_deletion(relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot expire snapshots of lake table \"%s\" because its property gc.enabled is false",
@@ -125,7 +132,7 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 {
 	int64		limit = rules->now_ms - lake_min_expire_age_s * INT64CONST(1000);
 
-	if ((rules->older_than_ms == ICEBERG_NONE ||
+	if ((rules->older_than_ms == EXPIRY_BY_PROPERTY ||
 		 rules->older_than_ms <= limit) &&
 		(expiry->snapshot_count == 0 || expiry->newest_ms <= limit))
 		return;
@@ -142,9 +149,8 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 static const Expiry *
 find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
-	const Expiry *expiry =
-		iceberg_find_expired(lake_arena_of(CurrentMemoryContext),
-						 relation->table, rules);
+	const Expiry *expiry = relation->table->format->cleanup->find_expired(lake_current_arena(),
+relation->table, rules);
 
 	if (expiry->needed_by != NULL)
 		ereport(ERROR,
@@ -170,20 +176,17 @@ is_file_error(int code)
 		code == ERRCODE_FEATURE_NOT_SUPPORTED;
 }
 
-/*
- * Calls expired_files_read() and returns true if there is more to read.  An
- * unreadable file causes only a warning, so that damaged snapshots can be
- * expired.
- */
+/* DamageGuard: an unreadable file causes only a warning. */
 static bool
-read_expired_files(ExpiredFiles *files)
+tolerate_damage(bool (*read) (void *state), void *state)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	volatile bool has_more = true;
 
+	progress_advance(PROGRESS_FILES, 1);
 	PG_TRY();
 	{
-		has_more = expired_files_read(files);
+		has_more = read(state);
 	}
 	PG_CATCH();
 	{
@@ -203,53 +206,35 @@ read_expired_files(ExpiredFiles *files)
 	return has_more;
 }
 
-/* Finds the files that only the expired snapshots reference. */
-static ExpiredFiles *
-find_expired_files(const LakeRelation *relation, const Expiry *expiry)
+/* FileVisitor */
+static void
+queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 {
-	ExpiredFiles *files;
+	Expiration *expiration = arg;
+
+	expiration->counts[kind]++;
+	if (expiration->is_dry_run)
+		return;
+	if (expiration->queue == NULL)
+		expiration->queue = deletion_queue_begin(cleanup_table_of(expiration->relation));
+	(void) deletion_queue_add(expiration->queue, kind, location, size);
+}
+
+/* Counts and queues the files that only the expired snapshots reference. */
+static void
+queue_files(Expiration *expiration, const Expiry *expiry)
+{
+	const LakeRelation *relation = expiration->relation;
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake expired files");
 
 	progress_begin("expire_snapshots", relation->relid);
 	progress_phase("reading manifests");
-	files = expired_files_create(lake_arena_of(CurrentMemoryContext),
-								 relation->store, relation->table,
-								 expiry->snapshots,
-								 expiry->snapshot_count);
-	while (read_expired_files(files))
-		progress_advance(PROGRESS_FILES, 1);
-	progress_phase("checking references");
-	expired_files_finish(files);
+	relation->table->format->cleanup->visit_expired(arena, relation->store, relation->table, expiry,
+													tolerate_damage, queue_file, expiration);
+	if (expiration->queue != NULL)
+		deletion_queue_end(expiration->queue);
 	progress_end();
-	return files;
-}
-
-/* ---- the result ---- */
-
-/* Builds the result row; files is NULL if no snapshot expires. */
-static Datum
-make_row(FunctionCallInfo fcinfo, const Expiry *expiry, const ExpiredFiles *files)
-{
-	Datum		values[EXPIRE_COLUMNS];
-	bool		nulls[EXPIRE_COLUMNS] = {false};
-	Datum	   *ids = palloc_array(Datum, expiry->snapshot_count + 1);
-
-	for (int i = 0; i < EXPIRED_FOREIGN; i++)
-		values[i] = Int64GetDatum(files == NULL ? 0 :
-								  (int64) expired_files_count(files, i));
-	for (int i = 0; i < expiry->snapshot_count; i++)
-		ids[i] = Int64GetDatum(expiry->snapshots[i]);
-	values[EXPIRED_FOREIGN] =
-		PointerGetDatum(construct_array(ids, expiry->snapshot_count, INT8OID,
-										sizeof(int64), FLOAT8PASSBYVAL,
-										TYPALIGN_DOUBLE));
-	return inspect_row(fcinfo, values, nulls);
-}
-
-/* FileVisitor */
-static void
-queue_file(void *queue, TableFileKind kind, const char *location, int64 size)
-{
-	(void) deletion_queue_add(queue, kind, location, size);
+	lake_arena_destroy(arena);
 }
 
 /*
@@ -257,68 +242,60 @@ queue_file(void *queue, TableFileKind kind, const char *location, int64 size)
  * commit may need some of them again, for example by cherry-picking an expired
  * snapshot.  That is noticed when the queue is processed.
  */
-static void
-expire(const LakeRelation *relation, const Expiry *expiry, ExpiredFiles *files)
+static const Expiry *
+expire(Expiration *expiration, const ExpiryRules *rules)
 {
-	HistoryChange change = {
-		.kind = HISTORY_EXPIRE,
-		.expired_count = expiry->snapshot_count,
-		.expired = expiry->snapshots,
-		.dropped_count = expiry->ref_count,
-		.dropped = expiry->refs
-	};
+	const Expiry *expiry;
+	HistoryChange change = {.kind = HISTORY_EXPIRE};
 
-	(void) history_change_add(relation, &change, NULL);
-	if (files != NULL)
-	{
-		DeletionQueue *queue = deletion_queue_begin(cleanup_table_of(relation));
-
-		expired_files_visit(files, queue_file, queue);
-		deletion_queue_end(queue);
-	}
+	check_table(expiration->relation);
+	expiry = find_expired(expiration->relation, rules);
+	if (expiry->snapshot_count > 0)
+		queue_files(expiration, expiry);
+	change.expired_count = expiry->snapshot_count;
+	change.expired = expiry->snapshots;
+	change.dropped_count = expiry->ref_count;
+	change.dropped = expiry->refs;
+	if (!expiration->is_dry_run && expiry->snapshot_count + expiry->ref_count > 0)
+		(void) history_change_add(expiration->relation, &change, NULL);
+	return expiry;
 }
 
 int
 expire_snapshots(const LakeRelation *relation, const ExpiryRules *rules)
 {
-	const Expiry *expiry;
+	Expiration	expiration = {relation};
 
-	check_table(relation);
-	expiry = find_expired(relation, rules);
-	if (expiry->snapshot_count > 0)
-		expire(relation, expiry, find_expired_files(relation, expiry));
-	else if (expiry->ref_count > 0)
-		expire(relation, expiry, NULL);
-	return expiry->snapshot_count;
+	return expire(&expiration, rules)->snapshot_count;
+}
+
+static Datum
+make_row(FunctionCallInfo fcinfo, const Expiration *expiration, const Expiry *expiry)
+{
+	Datum		values[lengthof(counted_kinds) + 1];
+	bool		nulls[lengthof(values)] = {false};
+	Datum	   *ids = palloc_array(Datum, expiry->snapshot_count + 1);
+
+	for (int i = 0; i < lengthof(counted_kinds); i++)
+		values[i] = Int64GetDatum(expiration->counts[counted_kinds[i]]);
+	for (int i = 0; i < expiry->snapshot_count; i++)
+		ids[i] = Int64GetDatum(expiry->snapshots[i]);
+	values[lengthof(counted_kinds)] =
+		PointerGetDatum(construct_array(ids, expiry->snapshot_count, INT8OID,
+										sizeof(int64), FLOAT8PASSBYVAL,
+										TYPALIGN_DOUBLE));
+	return inspect_row(fcinfo, values, nulls);
 }
 
 Datum
 lakefdw_expire_snapshots(PG_FUNCTION_ARGS)
 {
-	/* The change refers to the expired snapshots until commit. */
-	MemoryContext context = AllocSetContextCreate(CurTransactionContext,
-												  "lake expiry",
-												  ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	LakeRelation *relation = change_open(fcinfo, "lake.expire_snapshots()",
-										 CHANGE_AS_OWNER);
+	Expiration	expiration = {
+		.relation = change_open(fcinfo, "lake.expire_snapshots()", CHANGE_AS_OWNER),
+		.is_dry_run = !PG_ARGISNULL(ARG_DRY_RUN) && PG_GETARG_BOOL(ARG_DRY_RUN)
+	};
 	ExpiryRules rules = get_rules(fcinfo);
-	const Expiry *expiry;
-	ExpiredFiles *files = NULL;
-	bool		dry_run = !PG_ARGISNULL(ARG_DRY_RUN) &&
-		PG_GETARG_BOOL(ARG_DRY_RUN);
-	Datum		row;
 
-	require_iceberg(fcinfo, relation->table->format);
-	check_table(relation);
-	expiry = find_expired(relation, &rules);
-	if (expiry->snapshot_count > 0)
-		files = find_expired_files(relation, expiry);
-	if (!dry_run && (expiry->snapshot_count > 0 || expiry->ref_count > 0))
-		expire(relation, expiry, files);
-	MemoryContextSwitchTo(caller);
-	row = make_row(fcinfo, expiry, files);
-	if (dry_run || files == NULL)
-		MemoryContextDelete(context);
-	return row;
+	require_cleanup(fcinfo, expiration.relation->table->format);
+	return make_row(fcinfo, &expiration, expire(&expiration, &rules));
 }

@@ -23,8 +23,6 @@
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
-#include "iceberg/maintenance/expire.h"
-#include "iceberg/maintenance/orphans.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
@@ -46,6 +44,7 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
+#include "table/orphans.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 
@@ -118,7 +117,7 @@ check_table(const LakeRelation *relation)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot identify orphan files of foreign table \"%s\" because it is not in a catalog",
 					   relation->name));
-	if (!iceberg_allows_deletion(relation->table))
+	if (!relation->table->format->cleanup->allows_deletion(relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot remove files of lake table \"%s\" because its property gc.enabled is false",
@@ -372,7 +371,7 @@ remove_own_orphans(Oid relid, bool *has_more)
 	size_t		position = 0;
 
 	*has_more = false;
-	if (!iceberg_allows_deletion(relation->table))
+	if (!relation->table->format->cleanup->allows_deletion(relation->table))
 		return 0;
 	/* Never treat the file of an unknown writer as old enough. */
 	search = find_orphans(&relation, relation->table->location, PG_INT64_MIN, false);
@@ -398,7 +397,7 @@ lakefdw_remove_orphan_files(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
 	check_may_see_paths(relation);
-	require_iceberg(fcinfo, relation->table->format);
+	require_cleanup(fcinfo, relation->table->format);
 	search = find_orphans(&relation, location, older_than,
 						  !PG_ARGISNULL(1) || is_shared(relation));
 	if (search != NULL)

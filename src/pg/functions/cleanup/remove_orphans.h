@@ -5,8 +5,8 @@
 #define LAKE_REMOVE_ORPHANS_H
 
 /*
- * Queues the orphans that finished transactions of this cluster have left in an
- * Iceberg table, and returns their number.  Sets *has_more if some cannot be
+ * Queues the orphans that finished transactions of this cluster have left in a
+ * table, and returns their number.  Sets *has_more if some cannot be
  * judged until a day has passed.  The caller must have locked the foreign table
  * and checked privileges.
  */

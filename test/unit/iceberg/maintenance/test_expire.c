@@ -106,7 +106,7 @@ check_cases(LakeArena *arena, const Case *cases, size_t count)
 	{
 		ExpiryRules rules = {
 			.now_ms = NOW,
-			.older_than_ms = cases[i].older_than == 0 ? ICEBERG_NONE :
+			.older_than_ms = cases[i].older_than == 0 ? EXPIRY_BY_PROPERTY :
 			cases[i].older_than,
 			.retain_last = cases[i].retain_last
 		};
@@ -266,7 +266,7 @@ static void
 unknown_snapshots_are_undefined(LakeArena *arena)
 {
 	static const int64_t unknown[] = {3, 42};
-	ExpiryRules rules = {.now_ms = NOW, .older_than_ms = ICEBERG_NONE,
+	ExpiryRules rules = {.now_ms = NOW, .older_than_ms = EXPIRY_BY_PROPERTY,
 		.named = unknown, .named_count = 2
 	};
 	const LakeTable *table = open_table(arena, tree, MAIN, "", 5);
@@ -318,7 +318,7 @@ properties_must_be_numbers(LakeArena *arena)
 	static const char *const keys[] = {
 		"max-snapshot-age-ms", "min-snapshots-to-keep", "max-ref-age-ms"
 	};
-	ExpiryRules rules = {.now_ms = NOW, .older_than_ms = ICEBERG_NONE};
+	ExpiryRules rules = {.now_ms = NOW, .older_than_ms = EXPIRY_BY_PROPERTY};
 
 	for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
 	{

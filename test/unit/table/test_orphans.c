@@ -2,7 +2,7 @@
  * Tests for finding orphan files, which lie in a table's directory but are
  * not referenced by its metadata.  The tables are built by real commits.
  */
-#include "iceberg/maintenance/orphans.h"
+#include "table/orphans.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "table/format.h"

@@ -9,13 +9,9 @@
  * path mappings and symbolic links can all name the same file. A reference
  * that does not match a listed path is resolved and compared again.
  */
-#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "compute/transform.h"
-#include "iceberg/maintenance/orphans.h"
-#include "iceberg/maintenance/reachable_files.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -25,6 +21,7 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
+#include "table/orphans.h"
 #include "table/table_root.h"
 
 #include <stdlib.h>
@@ -40,7 +37,7 @@ struct OrphanSearch
 	const char *root;			/* its store path, no trailing slash */
 	const char *real_root;		/* with links resolved; NULL until needed */
 	TreeListing *tree;
-	LakeBuffer	directories;	/* of const char *, to be listed */
+	LAKE_ARRAY(const char *) directories; /* to be listed */
 	LAKE_ARRAY(OrphanFile *) files;
 	BytesMap	by_path;
 };
@@ -147,7 +144,7 @@ add_entry(OrphanSearch *search, const char *directory,
 	path = lake_printf(search->arena, "%s/%s", directory, entry->name);
 	if (entry->is_directory)
 	{
-		buffer_append(&search->directories, &path, sizeof path);
+		lake_array_append(&search->directories, path);
 		return;
 	}
 	file = lake_alloc(search->arena, sizeof *file);
@@ -193,7 +190,7 @@ orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	search->store = store;
 	search->table = table;
 	search->location = lake_strdup(arena, location);
-	buffer_init(&search->directories, arena);
+	lake_array_init(&search->directories, arena);
 	lake_array_init(&search->files, arena);
 	bytes_map_init(&search->by_path, arena);
 	search->root = lake_store_new_path(store, arena, location);
@@ -201,14 +198,11 @@ orphans_list(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	if (!list_directory(search, search->root))
 		lake_throw(LAKE_ERROR_MISSING, "directory \"%s\" does not exist",
 				   search->root);
-	while (search->directories.len > 0)
+	while (search->directories.count > 0)
 	{
-		const char *directory;
+		const char *directory = search->directories.items[--search->directories.count];
 
 		lake_check_interrupts();
-		search->directories.len -= sizeof directory;
-		memcpy(&directory, search->directories.data + search->directories.len,
-			   sizeof directory);
 		/* It may have been removed concurrently. */
 		(void) list_directory(search, directory);
 	}
@@ -316,7 +310,7 @@ mark_location(void *arg, TableFileKind kind, const char *location, int64_t size)
 void
 orphans_match(OrphanSearch *search, const LakeTable *table)
 {
-	size_t		missing = iceberg_visit_files(search->arena, search->store, table,
+	size_t		missing = table_visit_files(search->arena, search->store, table,
 											  VISIT_ALL, mark_location, search);
 
 	if (missing > 0)
