@@ -228,15 +228,15 @@ CREATE VIEW orphans AS SELECT regexp_replace(substr(orphan_file_location, length
   FROM old, lake.remove_orphan_files('litter') ORDER BY 1;
 SELECT * FROM orphans;
 -- Files of other writers become orphans with age.  Our own do so as soon as
--- their transaction has ended, unless the name contains a future xid.
+-- their transaction has ended.
 CREATE PROCEDURE run(command text) LANGUAGE plpgsql AS $$
 BEGIN
   EXECUTE format('COPY (SELECT) TO PROGRAM %L', format('cat >/dev/null; cd %s/t/litter && %s', dir, command)) FROM old;
 END $$;
-CREATE FUNCTION own(xid text) RETURNS text LANGUAGE sql AS
-  $$ SELECT format('lakefdw-%s-%s-0123456789abcdef', lpad(to_hex(system_identifier), 16, '0'), xid) FROM pg_control_system() $$;
-CALL run(format('touch data/young.parquet data/%s-00000.parquet data/%s-00001.parquet metadata/snap-7-1-%1$s.avro data/.%1$s-00002.parquet.00.tmp',
-  own('3'), own('99999999')));
+CREATE FUNCTION own(writer text) RETURNS text LANGUAGE sql AS
+  $$ SELECT format('lakefdw-%s-%s-0123456789abcdef', lpad(to_hex(system_identifier), 16, '0'), writer) FROM pg_control_system() $$;
+CALL run(format('touch data/young.parquet data/%s-00000.parquet metadata/snap-7-1-%1$s.avro data/.%1$s-00002.parquet.00.tmp',
+  own('3')));
 CALL run('touch data/lakefdw-0123456789abcdef-3-0123456789abcdef-00000.parquet');
 CALL run('mkdir -p data/_part=1 _hidden inner/metadata inner/data && touch -d "4 days ago" data/old.parquet metadata/old.avro _hidden/x .x.crc '
   || 'data/_part=1/x inner/metadata/v1.metadata.json inner/data/x metadata/version-hint.text');
@@ -253,8 +253,9 @@ SELECT count(*) FROM lake.remove_orphan_files('litter', now() - interval '5 days
 SELECT count(*) FROM lake.remove_orphan_files('litter', location => (SELECT dir || '/t/litter/metadata' FROM old));
 \echo == files of a running transaction are not orphans
 BEGIN;
-SELECT pg_current_xact_id() AS xid \gset
-CALL run(format('touch -d "9 days ago" data/%s-00000.parquet', own(:'xid')));
+SELECT pid::bigint << 32 | split_part(virtualxid, '/', 2)::bigint AS writer
+  FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'virtualxid' \gset
+CALL run(format('touch -d "9 days ago" data/%s-00000.parquet', own(:'writer')));
 SELECT count(*) FROM orphans;
 COMMIT;
 SELECT count(*) FROM orphans;

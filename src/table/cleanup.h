@@ -82,7 +82,8 @@ typedef struct MetadataFile
 typedef struct ExpiryRules
 {
 	int64_t		now_ms;
-	int64_t		older_than_ms;	/* EXPIRY_BY_PROPERTY to use the table property */
+	int64_t		older_than_ms;	/* EXPIRY_BY_PROPERTY to use the table
+								 * property */
 	int64_t		retain_last;	/* per branch; 0 to use the table property */
 	/* Measure age from when a snapshot was superseded, not from its commit? */
 	bool		ages_when_superseded;

@@ -37,7 +37,7 @@ struct OrphanSearch
 	const char *root;			/* its store path, no trailing slash */
 	const char *real_root;		/* with links resolved; NULL until needed */
 	TreeListing *tree;
-	LAKE_ARRAY(const char *) directories; /* to be listed */
+	LAKE_ARRAY(const char *) directories;	/* to be listed */
 	LAKE_ARRAY(OrphanFile *) files;
 	BytesMap	by_path;
 };
@@ -311,7 +311,7 @@ void
 orphans_match(OrphanSearch *search, const LakeTable *table)
 {
 	size_t		missing = table_visit_files(search->arena, search->store, table,
-											  VISIT_ALL, mark_location, search);
+											VISIT_ALL, mark_location, search);
 
 	if (missing > 0)
 		lake_throw(LAKE_ERROR_MISSING,

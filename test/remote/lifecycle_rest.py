@@ -408,31 +408,24 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
     def test_purge_with_vended_credentials(self):
         purge = self.call("drop_table", "t", extra=", purge => true")
         self.use_vended_credentials()
-        self.db.run("SET lakefdw.deletion_delay = '1h'")
-        self.assertFails(purge, "55000", "Vended")
-        self.db.run("SET lakefdw.deletion_delay = 0")
         self.queue_one_file()
-        self.assertFails(purge, "55000", "deletion_queue")
         self.empty_queue()
         self.insert(2)
         self.create_table("u")
         self.request("u", {"action": "add-snapshot", "snapshot": self.request("t")["snapshots"][-1]})
         self.assertFails(self.call("drop_table", "u", extra=", purge => true"), "55000", "outside")
         self.db.run(self.call("drop_table", "u"))
+        self.db.run("SET lakefdw.deletion_delay = '1h'")
         self.db.run(purge)
         self.assertEqual([key for key in self.objects() if "/t/" in key], [])
 
-    def test_purge_by_catalog_waits_for_readers(self):
+    def test_purge_by_catalog_empties_queue(self):
         self.use_vended_credentials()
-        self.insert(1)
-        reader, purger = self.connect(), self.connect()
-        reader.run("BEGIN; DECLARE c CURSOR FOR SELECT id FROM t")
-        purger.run("SET lakefdw.deletion_delay = 0")
-        future = purger.start(self.call("drop_table", "t", extra=", purge => true"))
-        harness.wait_for(lambda: future.done() or self.db.value(f"SELECT pg_blocking_pids({purger.pid})"))
-        self.assertEqual(reader.run("FETCH ALL c"), [(1,)])
-        reader.run("COMMIT")
-        self.assertEqual((future.result(harness.TIMEOUT), self.data_files()), (None, []))
+        self.queue_one_file()
+        queued = "SELECT count(*) FROM lake.deletion_queue"
+        self.assertNotEqual(self.db.value(queued), 0)
+        self.db.run(self.call("drop_table", "t", extra=", purge => true"))
+        self.assertEqual(self.db.value(queued), 0)
 
     def test_recreated_with_vended_credentials(self):
         self.use_vended_credentials()

@@ -40,7 +40,8 @@ sub pause_at
 	my ($point, $table) = @_;
 
 	hold($point);
-	send_sql($keeper, "SET lakefdw.injection_point = '$point'; CALL lake.maintain('$table');");
+	send_sql($keeper, "SET client_min_messages = warning;
+		SET lakefdw.injection_point = '$point'; CALL lake.maintain('$table');");
 	wait_blocked($node, $keeper) or die "not paused at $point";
 	return;
 }
@@ -59,7 +60,7 @@ foreach my $begin ("; SELECT lake.overwrite('early', 'SELECT 0', 'id = -1')",
 }
 do_sql($writer, 'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;');
 do_sql($control, 'BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1;');
-is(do_sql($keeper, "CALL lake.maintain('early'); RESET ALL;"), '',
+like(do_sql($keeper, "CALL lake.maintain('early'); RESET ALL;"), qr/rewrite_data_files .* processed/,
 	'neither REPEATABLE READ nor an unrelated SERIALIZABLE transaction delays it');
 do_sql($control, 'COMMIT;');
 is(do_sql($writer, 'DELETE FROM early WHERE id = 3; COMMIT; SELECT sum(id) FROM early;'), -2,

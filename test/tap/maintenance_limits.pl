@@ -10,7 +10,8 @@ use Test::More;
 my $node = write_node('maintenance_limits', injection_points => 1, settings => [
 	"shared_preload_libraries = 'lakefdw_test'", 'allow_in_place_tablespaces = on',
 	'restart_after_crash = on',
-	'lakefdw.maintenance_naptime = 100ms', 'lakefdw.maintenance_max_workers = 0' ]);
+	'client_min_messages = warning', 'lakefdw.maintenance_naptime = 100ms',
+	'lakefdw.maintenance_max_workers = 0' ]);
 my $control = open_session($node);
 
 sub query { return do_sql($control, "$_[0];"); }

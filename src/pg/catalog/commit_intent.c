@@ -478,3 +478,13 @@ commit_intent_outcome(const CommitIntent *intent, Catalog *catalog,
 	return commit_outcome_find(arena, catalog->store, head, intent->base_location,
 							   intent->evidence);
 }
+
+void
+commit_intent_check_resolved(const char *table_uuid, const char *description)
+{
+	if (commit_intent_is_pending(table_uuid))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("%s has an unresolved commit", description),
+				errdetail("Call lake.resolve_commits()."));
+}

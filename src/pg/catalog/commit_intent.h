@@ -55,6 +55,9 @@ extern List *commit_intent_list_unresolved(void);
 /* May a failed transaction's request still change the table with this UUID? */
 extern bool commit_intent_is_pending(const char *table_uuid);
 
+/* Raises 55006, naming the table by description, if commit_intent_is_pending(). */
+extern void commit_intent_check_resolved(const char *table_uuid, const char *description);
+
 /* Deletes an unresolved row; false if another session is doing or did that. */
 extern bool commit_intent_delete(CommitIntent *intent);
 

@@ -378,6 +378,13 @@ compare_rows(const ListCell * a, const ListCell * b)
 	return order != 0 ? order : strcmp(left->ident.name, right->ident.name);
 }
 
+/* Returns the active snapshot, or NULL for the latest one, since maintenance has none. */
+static Snapshot
+current_snapshot(void)
+{
+	return ActiveSnapshotSet() ? GetActiveSnapshot() : NULL;
+}
+
 /* Does the namespace or one of its descendants have a property? */
 static bool
 has_property(const LakeServerOptions *options, const char *name_space)
@@ -389,7 +396,7 @@ has_property(const LakeServerOptions *options, const char *name_space)
 
 	if (!heap_open_checked(&heap, options, PROPERTIES))
 		return false;
-	scan = hosted_heap_scan(&heap, GetActiveSnapshot(), &options->catalog_name, 1);
+	scan = hosted_heap_scan(&heap, current_snapshot(), &options->catalog_name, 1);
 	while (!found && (tuple = systable_getnext(scan)) != NULL)
 		found = is_within(hosted_heap_text(&heap, tuple, PROPERTY_NAMESPACE),
 						  name_space);
@@ -409,7 +416,7 @@ hosted_catalog_list(const LakeServerOptions *options, const char *name_space,
 
 	*exists = name_space == NULL;
 	hosted_heap_open(&heap, options);
-	scan = hosted_heap_scan(&heap, GetActiveSnapshot(), &options->catalog_name, 1);
+	scan = hosted_heap_scan(&heap, current_snapshot(), &options->catalog_name, 1);
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		CatalogEntry *row = palloc0(sizeof *row);
@@ -543,7 +550,7 @@ insert_namespace(const LakeServerOptions *options, const char *name_space)
 		return;
 	values[PROPERTY_CATALOG_NAME] = options->catalog_name;
 	values[PROPERTY_NAMESPACE] = name_space;
-	scan = hosted_heap_scan(&heap, GetActiveSnapshot(), values, 2);
+	scan = hosted_heap_scan(&heap, current_snapshot(), values, 2);
 	has_properties = systable_getnext(scan) != NULL;
 	systable_endscan(scan);
 	if (!has_properties)

@@ -42,6 +42,7 @@
 #include "pg/config/option.h"
 #include "pg/stats/io_stats.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/catalog.h"
 #include "table/format.h"
 #include "table/handle.h"
@@ -571,4 +572,32 @@ lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
 	return psprintf("%s\n%s\n%s\n%s", server->catalog,
 					find_type(server->catalog)->identify(server),
 					table->name_space, table->table);
+}
+
+typedef struct MetadataRead
+{
+	ObjectStore *store;
+	TableHandle handle;
+	const LakeTable *table;
+} MetadataRead;
+
+/* lake_try callback for metadata_open_if_valid(). */
+static void
+read_metadata(void *arg)
+{
+	MetadataRead *read = arg;
+
+	read->table = metadata_cache_open(read->store, &read->handle, CurrentMemoryContext);
+}
+
+const LakeTable *
+metadata_open_if_valid(ObjectStore *store, const char *location)
+{
+	MetadataRead read = {store, registry_file_handle(location), NULL};
+	ErrorData  *error = lake_try(read_metadata, &read);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
+		error->sqlerrcode != ERRCODE_UNDEFINED_FILE)
+		ReThrowError(error);
+	return read.table;
 }

@@ -87,4 +87,7 @@ extern bool registry_adds_bucket_location(const LakeServerOptions *server,
  */
 extern RemoteOptions *registry_remote_options(const ObjectStore *store);
 
+/* Opens a metadata file.  Returns NULL if it is incomplete, corrupt or gone. */
+extern const LakeTable *metadata_open_if_valid(ObjectStore *store, const char *location);
+
 #endif							/* LAKE_REGISTRY_H */

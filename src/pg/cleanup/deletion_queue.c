@@ -46,7 +46,6 @@
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
-#include "io/location.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
@@ -154,17 +153,15 @@ void
 deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version, int64 size,
 							bool is_redundant)
 {
-	int64		age_ms = timestamp_to_unix_ms(DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT])) -
-		Max(version->timestamp_ms, 0);
+	TimestampTz now = DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT]);
+	int64		age_ms = timestamp_to_unix_ms(now) - Max(version->timestamp_ms, 0);
 
 	queue->values[QUEUE_IS_REDUNDANT] = BoolGetDatum(is_redundant);
 	queue->nulls[QUEUE_IS_REDUNDANT] = false;
 
 	/* Round down.  A time in the future comes from another engine's clock. */
+	queue->values[QUEUE_WRITTEN_AT] = TimestampTzGetDatum(now - (Max(age_ms, 0) + 1) * 1000);
 	queue->nulls[QUEUE_WRITTEN_AT] = age_ms < 0;
-	if (age_ms >= 0)
-		queue->values[QUEUE_WRITTEN_AT] =
-			TimestampTzGetDatum(DatumGetTimestampTz(queue->values[QUEUE_QUEUED_AT]) - (age_ms + 1) * 1000);
 	(void) deletion_queue_add(queue, TABLE_FILE_METADATA, version->file, size);
 	queue->nulls[QUEUE_IS_REDUNDANT] = queue->nulls[QUEUE_WRITTEN_AT] = true;
 }
@@ -192,9 +189,8 @@ get_text(const Datum *values, const bool *nulls, int column)
 	return nulls[column] ? "" : name_to_lake(TextDatumGetCString(values[column]));
 }
 
-/* The result borrows the tuple. */
-static QueuedFile *
-decode_row(Relation rel, HeapTuple tuple)
+QueuedFile *
+deletion_queue_decode(Relation rel, HeapTuple tuple)
 {
 	QueuedFile *file = palloc(sizeof *file);
 	Datum		values[QUEUE_COLUMNS];
@@ -243,7 +239,7 @@ deletion_queue_visit(const char *table_uuid, QueueVisitor visit, void *arg)
 	while ((row = systable_getnext(scan)) != NULL)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scratch);
-		const QueuedFile *file = decode_row(rel, row);
+		const QueuedFile *file = deletion_queue_decode(rel, row);
 
 		MemoryContextSwitchTo(caller);
 		CHECK_FOR_INTERRUPTS();
@@ -270,38 +266,16 @@ deletion_queue_versions(const char *table_uuid, bool is_redundant, size_t limit)
 				BoolGetDatum(is_redundant));
 	scan = systable_beginscan_ordered(rel, index, SnapshotSelf, lengthof(keys), keys);
 	while (limit-- > 0 && (row = systable_getnext_ordered(scan, direction)) != NULL)
-		rows = lappend(rows, decode_row(rel, heap_copytuple(row)));
+		rows = lappend(rows, deletion_queue_decode(rel, heap_copytuple(row)));
 	systable_endscan_ordered(scan);
 	index_close(index, AccessShareLock);
 	table_close(rel, NoLock);
 	return rows;
 }
 
-bool
-deletion_queue_retains(const char *table_uuid, const char *location, size_t limit)
-{
-	ListCell   *cell;
-
-	foreach(cell, table_uuid == NULL ? NIL : deletion_queue_versions(table_uuid, false, limit))
-	{
-		if (strcmp(location_name(((QueuedFile *) lfirst(cell))->path),
-				   location_name(location)) == 0)
-			return true;
-	}
-	return false;
-}
-
 /* ---- the horizon ---- */
 
 #define NO_STANDBY	PG_UINT64_MAX
-
-/* A process that may hold snapshots, and the period in which it has taken them */
-typedef struct Reader
-{
-	TransactionId xmin;
-	TimestampTz from;
-	TimestampTz until;
-} Reader;
 
 /* Returns the replay position of the slowest connected physical standby. */
 static XLogRecPtr
@@ -360,8 +334,7 @@ deletion_horizon(void)
 		.xid = GetOldestNonRemovableTransactionId(queue),
 		.cutoff = now - lake_deletion_delay_s * USECS_PER_SEC,
 		.redundant_cutoff = now - lake_metadata_deletion_delay_s * USECS_PER_SEC,
-		.replayed = standby_position(),
-		.context = CurrentMemoryContext
+		.replayed = standby_position()
 	};
 
 	table_close(queue, NoLock);
@@ -373,77 +346,52 @@ deletion_horizon(void)
 	return horizon;
 }
 
-static List *
-add_reader(List *readers, TransactionId xmin, TimestampTz from, TimestampTz until)
-{
-	Reader	   *reader = palloc(sizeof *reader);
-
-	*reader = (Reader) {xmin, from, until};
-	return lappend(readers, reader);
-}
-
 /*
- * Lists the readers of this database, including replication slots.  A snapshot can be
- * imported from an earlier transaction, so the start of a transaction counts only if
- * its xmin is explained by one that is still running.  Without track_activities, and
- * for standbys, the period is unlimited.
- */
-static List *
-list_readers(void)
-{
-	TransactionId running = GetLatestSnapshot()->xmin;
-	TransactionId slot_xmin;
-	List	   *readers;
-
-	ProcArrayGetReplicationSlotXmin(&slot_xmin, NULL);
-	readers = add_reader(NIL, slot_xmin, DT_NOBEGIN, DT_NOEND);
-	pgstat_clear_backend_activity_snapshot();
-	for (int i = pgstat_fetch_stat_numbackends(); i > 0; i--)
-	{
-		const LocalPgBackendStatus *local = pgstat_get_local_beentry_by_index(i);
-		const PgBackendStatus *status = &local->backendStatus;
-		TransactionId xmin = TransactionIdIsValid(local->backend_xmin) ? local->backend_xmin :
-			local->backend_xid;
-		bool		is_dated = status->st_xact_start_timestamp != 0 &&
-			(status->st_state == STATE_RUNNING || status->st_state == STATE_IDLEINTRANSACTION);
-
-		if (!TransactionIdIsValid(xmin) || status->st_backendType == B_AUTOVAC_WORKER ||
-			(OidIsValid(status->st_databaseid) && status->st_databaseid != MyDatabaseId))
-			continue;
-		readers = add_reader(readers, xmin,
-							 is_dated && !TransactionIdPrecedes(xmin, running) ?
-							 status->st_xact_start_timestamp : DT_NOBEGIN,
-							 is_dated && status->st_state == STATE_IDLEINTRANSACTION ?
-							 status->st_state_start_timestamp : DT_NOEND);
-	}
-	pgstat_clear_backend_activity_snapshot();
-	return readers;
-}
-
-/*
- * Can a snapshot see a version that was written and queued at these times?  It is
- * queued when it leaves the metadata log, so its successor had committed by then.
+ * Can the process have taken a snapshot while the file was the current version?  It was
+ * queued when it left the metadata log, so its successor had committed by then.
+ *
+ * A snapshot can be imported from an earlier transaction, so the start of a transaction
+ * counts only if its xmin is explained by one that is still running.  Without
+ * track_activities, and for standbys, any time is possible.
  */
 static bool
-has_reader(DeletionHorizon *horizon, TransactionId queued_by, TimestampTz written_at,
-		   TimestampTz queued_at)
+is_reader(const DeletionHorizon *horizon, const LocalPgBackendStatus *process,
+		  const QueuedFile *file, TransactionId queued_by)
 {
-	MemoryContext caller = MemoryContextSwitchTo(horizon->context);
-	ListCell   *cell;
+	const PgBackendStatus *status = &process->backendStatus;
+	TransactionId xmin = TransactionIdIsValid(process->backend_xmin) ? process->backend_xmin :
+		process->backend_xid;
+	bool		is_idle = status->st_state == STATE_IDLEINTRANSACTION;
 
-	if (horizon->readers == NIL)
-		horizon->readers = list_readers();
-	MemoryContextSwitchTo(caller);
-	foreach(cell, horizon->readers)
+	if (!TransactionIdIsValid(xmin) || TransactionIdFollows(xmin, queued_by) ||
+		status->st_backendType == B_AUTOVAC_WORKER ||
+		(OidIsValid(status->st_databaseid) && status->st_databaseid != MyDatabaseId))
+		return false;
+	if (status->st_xact_start_timestamp == 0 || (!is_idle && status->st_state != STATE_RUNNING))
+		return true;
+	return (TransactionIdPrecedes(xmin, horizon->running) ||
+			status->st_xact_start_timestamp <= file->queued_at) &&
+		(!is_idle || status->st_state_start_timestamp >= file->written_at);
+}
+
+/* Can a transaction or a replication slot still see the version in this file? */
+static bool
+has_reader(DeletionHorizon *horizon, const QueuedFile *file, TransactionId queued_by)
+{
+	if (!TransactionIdIsValid(horizon->running))
 	{
-		const Reader *reader = lfirst(cell);
-
-		if (TransactionIdIsValid(reader->xmin) &&
-			TransactionIdPrecedesOrEquals(reader->xmin, queued_by) &&
-			reader->from <= queued_at && reader->until >= written_at)
+		horizon->running = GetLatestSnapshot()->xmin;
+		ProcArrayGetReplicationSlotXmin(&horizon->slot_xmin, NULL);
+		pgstat_clear_backend_activity_snapshot();
+	}
+	for (int i = pgstat_fetch_stat_numbackends(); i > 0; i--)
+	{
+		if (is_reader(horizon, pgstat_get_local_beentry_by_index(i), file, queued_by))
 			return true;
 	}
-	return TransactionIdIsCurrentTransactionId(queued_by);
+	return TransactionIdIsCurrentTransactionId(queued_by) ||
+		(TransactionIdIsValid(horizon->slot_xmin) &&
+		 TransactionIdPrecedesOrEquals(horizon->slot_xmin, queued_by));
 }
 
 /*
@@ -461,5 +409,5 @@ deletion_is_due(DeletionHorizon *horizon, const QueuedFile *file)
 	if (!file->is_redundant || file->queued_at > horizon->redundant_cutoff ||
 		(file->lsn > horizon->replayed && file->lsn <= GetXLogInsertRecPtr()))
 		return false;
-	return is_old || !has_reader(horizon, xmin, file->written_at, file->queued_at);
+	return is_old || !has_reader(horizon, file, xmin);
 }

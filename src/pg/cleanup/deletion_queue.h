@@ -55,11 +55,11 @@ extern bool deletion_queue_add(DeletionQueue *queue, TableFileKind kind,
 extern void deletion_queue_add_metadata(DeletionQueue *queue, const MetadataLogEntry *version,
 										int64 size, bool is_redundant);
 
-/* Is the file among the table's last "limit" metadata files that are not redundant? */
-extern bool deletion_queue_retains(const char *table_uuid, const char *location, size_t limit);
-
 /* Closes the queue.  Its lock is held until the end of the transaction. */
 extern void deletion_queue_end(DeletionQueue *queue);
+
+/* Returns a palloc'd row that borrows the tuple. */
+extern QueuedFile *deletion_queue_decode(Relation rel, HeapTuple tuple);
 
 /*
  * Calls visit for each row of the table with this UUID, or of all tables if it is
@@ -85,8 +85,8 @@ typedef struct DeletionHorizon
 	/* Redundant metadata files are also due if they meet both of these. */
 	TimestampTz redundant_cutoff;
 	XLogRecPtr	replayed;		/* by all standbys */
-	List	   *readers;		/* NIL until needed */
-	MemoryContext context;		/* for that list */
+	TransactionId running;		/* oldest running XID; invalid until needed */
+	TransactionId slot_xmin;	/* set together with that */
 } DeletionHorizon;
 
 /* Returns the current horizon. */

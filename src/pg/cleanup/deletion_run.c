@@ -14,12 +14,14 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xloginsert.h"
 #include "catalog/pg_control.h"
+#include "common/pg_prng.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
@@ -52,14 +54,10 @@
 /* The number of remote files that are deleted at once. */
 #define BATCH_SIZE		1000
 
-/* The due rows of one recorded directory of one table.  Unknown strings are "". */
+/* The due rows of one recorded directory of one table. */
 typedef struct QueueGroup
 {
-	const char *server;
-	const char *uuid;
-	const char *location;		/* the recorded directory */
-	const char *metadata_directory;
-	LakeTableOptions name;		/* when the rows were queued */
+	const QueuedFile *first;	/* has the names that all rows share */
 	List	   *rows;
 	bool		has_contents;	/* is anything but metadata files due? */
 
@@ -121,12 +119,7 @@ find_group(QueueRun *run, const QueuedFile *file)
 	if (group != NULL)
 		return group;
 	group = palloc0(sizeof *group);
-	group->server = pstrdup(file->server);
-	group->uuid = pstrdup(file->uuid);
-	group->location = pstrdup(file->directory);
-	group->metadata_directory = pstrdup(file->metadata_directory);
-	group->name.name_space = pstrdup(file->ident.name_space);
-	group->name.table = pstrdup(file->ident.name);
+	group->first = deletion_queue_decode(run->rel, heap_copytuple(file->tuple));
 	bytes_map_add(&run->group_keys, text_as_bytes(pstrdup(key)), group);
 	run->groups = lappend(run->groups, group);
 	return group;
@@ -220,15 +213,16 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 	CleanupTable *table;
 	TableHandle handle;
 
-	queued->uuid = group->uuid[0] == '\0' ? NULL : group->uuid;
-	queued->metadata_directory = group->metadata_directory;
+	queued->uuid = group->first->uuid[0] == '\0' ? NULL : group->first->uuid;
+	queued->metadata_directory = group->first->metadata_directory;
 	queued->directories = list_make1((void *) group->directory);
-	if (cleanup_table_find(queued, real_path(group, group->metadata_directory)) == NULL)
+	if (cleanup_table_find(queued, real_path(group, group->first->metadata_directory)) == NULL)
 		queued->directories = lappend(queued->directories,
-									  real_path(group, group->metadata_directory));
-	if ((options = other_tables_identify(queued)) == NULL && group->name.table[0] == '\0')
+									  real_path(group, group->first->metadata_directory));
+	options = other_tables_identify(queued, group->first->ident);
+	if (options->table[0] == '\0')
 		return queued;
-	queued->options = options = options != NULL ? options : &group->name;
+	queued->options = options;
 
 	/* Another role's path_map must not divert the caller's own credentials. */
 	if (options->path_map != NULL &&
@@ -238,7 +232,7 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 								  &handle))
 		return queued;
 	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
-	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->uuid) != 0)
+	if (pg_strcasecmp(version->uuid == NULL ? "" : version->uuid, group->first->uuid) != 0)
 		return queued;
 	table = cleanup_table_make(server, options, catalog, version);
 
@@ -282,7 +276,7 @@ note_waiting(void *arg, const QueuedFile *file)
 
 	for (QueueRow *row = find_name(run, file->path); row != NULL; row = row->same_name)
 		row->is_obsolete |= strcmp(row->path, file->path) == 0 &&
-			strcmp(row->group->server, file->server) == 0 &&
+			strcmp(row->group->first->server, file->server) == 0 &&
 			!deletion_is_due(&run->horizon, file);
 }
 
@@ -309,17 +303,6 @@ open_last_version(const QueueRun *run, const QueueGroup *group, MetadataListing 
 	return version;
 }
 
-/* An unresolved commit may yet bring files back into use. */
-static void
-check_commits(const CleanupTable *table)
-{
-	if (commit_intent_is_pending(table->uuid))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_IN_USE),
-				errmsg("%s has an unresolved commit", table->description),
-				errdetail("Call lake.resolve_commits()."));
-}
-
 /* lake_try callback: checks privileges and ownership, and finds the obsolete rows. */
 static void
 check_group(void *arg)
@@ -330,15 +313,16 @@ check_group(void *arg)
 	const LakeTable *version;
 	MetadataListing listing;
 
-	options_get_server(get_foreign_server_oid(group->server, false), server);
+	options_get_server(get_foreign_server_oid(group->first->server, false), server);
 	group->store = lake_writing_store(server->oid, GetUserId());
-	if (group->location[0] == '\0' || group->metadata_directory[0] == '\0')
+	if (group->first->directory[0] == '\0' || group->first->metadata_directory[0] == '\0')
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("its directory is not recorded for the table"));
-	group->directory = real_path(group, group->location);
+	group->directory = real_path(group, group->first->directory);
 	group->table = find_table(group, server);
-	check_commits(group->table);
+	/* An unresolved commit may yet bring files back into use. */
+	commit_intent_check_resolved(group->table->uuid, group->table->description);
 	listing = ownership_check(group->table, OVERLAP_ANY_SNAPSHOT);
 	deletion_queue_visit(group->table->uuid, note_waiting, run);
 	version = group->table->version != NULL ? group->table->version :
@@ -355,16 +339,6 @@ check_group(void *arg)
 }
 
 /* ---- deleting ---- */
-
-void
-flush_new_wal_record(void)
-{
-	char		nothing = 0;
-
-	XLogBeginInsert();
-	XLogRegisterData(&nothing, sizeof nothing);
-	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
-}
 
 /* Raises an error unless the file is in the group's directory, and in no table inside that. */
 static void
@@ -519,10 +493,11 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 	foreach(cell, group->rows)
 	{
 		progress_advance(PROGRESS_FILES, 1);
-		if (run->counts.deleted + run->batch_count < max_files)
-			process_row(run, lfirst(cell), slot);
-		else
+		run->counts.has_more = run->counts.deleted + run->batch_count >= max_files;
+		if (run->counts.has_more)
 			run->counts.kept++;
+		else
+			process_row(run, lfirst(cell), slot);
 		MemoryContextReset(run->scratch);
 	}
 	flush_batch(run);
@@ -531,24 +506,33 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 }
 
 static void
-process_groups(QueueRun *run, int64 max_files)
+process_groups(QueueRun *run, int64 max_files, int max_ms)
 {
 	TupleTableSlot *slot = table_slot_create(run->rel, NULL);
 	TimestampTz start = GetCurrentTimestamp();
+	int			count = list_length(run->groups);
+	int			first = max_ms > 0 ? pg_prng_uint32(&pg_global_prng_state) % count : 0;
+	char		nothing = 0;
 
 	progress_total(PROGRESS_FILES, run->due);
 	ownership_lock(OWNERSHIP_DELETE);
 	run->counts.check_ms = TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
 	/* An asynchronous commit is visible before it is durable. */
-	flush_new_wal_record();
-	for (int i = 0; i < list_length(run->groups); i++)
-		process_group(run, list_nth(run->groups, i), max_files, slot);
+	XLogBeginInsert();
+	XLogRegisterData(&nothing, sizeof nothing);
+	XLogFlush(XLogInsert(RM_XLOG_ID, XLOG_NOOP));
+	for (int i = 0; i < count; i++)
+	{
+		process_group(run, list_nth(run->groups, (first + i) % count), max_files, slot);
+		if (max_ms > 0 && TimestampDifferenceExceeds(start, GetCurrentTimestamp(), max_ms))
+			max_files = 0;
+	}
 	ExecDropSingleTupleTableSlot(slot);
 	CommandCounterIncrement();
 }
 
 DeletionCounts
-deletion_queue_process(const char *server, int64 max_files)
+deletion_queue_process(const char *server, int64 max_files, int max_ms)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	QueueRun	run = {server, extension_table_open("deletion_queue", RowExclusiveLock)};
@@ -565,7 +549,7 @@ deletion_queue_process(const char *server, int64 max_files)
 	run.horizon = deletion_horizon();
 	deletion_queue_visit(NULL, read_row, &run);
 	if (run.due > 0)
-		process_groups(&run, max_files);
+		process_groups(&run, max_files, max_ms);
 	progress_end();
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(run.context);
@@ -577,72 +561,4 @@ deletion_queue_process(const char *server, int64 max_files)
 							  run.failed - MAX_WARNINGS,
 							  (long long) (run.failed - MAX_WARNINGS)));
 	return run.counts;
-}
-
-/* ---- reporting ---- */
-
-typedef struct StatusCheck
-{
-	const LakeRelation *relation;
-	DeletionStatus status;
-	DeletionHorizon horizon;	/* set with the first row */
-	bool		is_held;		/* has a file waited for longer than the
-								 * delay? */
-} StatusCheck;
-
-/* QueueVisitor */
-static void
-count_row(void *arg, const QueuedFile *file)
-{
-	StatusCheck *check = arg;
-	DeletionStatus *status = &check->status;
-
-	status->oldest = Min(status->oldest, file->queued_at);
-	status->bytes += Min(file->size, PG_INT64_MAX - status->bytes);
-	if (status->files++ == 0)
-		check->horizon = deletion_horizon();
-	if (!check->is_held && !RecoveryInProgress() && file->queued_at <= check->horizon.cutoff)
-		check->is_held = !deletion_is_due(&check->horizon, file);
-}
-
-/* lake_try callback: raises the error that would stop the deletion, or sets blocked_by. */
-static void
-check_table(void *arg)
-{
-	StatusCheck *check = arg;
-	const CleanupTable *table = cleanup_table_of(check->relation);
-	const LakeTable *version = table->version;
-	const TableDirectories *named = table_directories(lake_current_arena(), version);
-
-	if (!RecoveryInProgress())
-	{
-		catalog_identity_check();
-		check_commits(table);
-	}
-	(void) ownership_check(table, OVERLAP_READERS);
-	for (int i = 0; i < named->count; i++)
-	{
-		if (cleanup_table_find(table, cleanup_table_path(table, named->locations[i])) == NULL)
-			check->status.blocked_by = psprintf("directory \"%s\" is not recorded for the table",
-												name_from_lake(named->locations[i]));
-	}
-	if (check->is_held)
-		check->status.blocked_by = "an open transaction or a standby may still read the files";
-	if (!version->format->cleanup->allows_deletion(version))
-		check->status.blocked_by = "table property gc.enabled is false";
-}
-
-DeletionStatus
-deletion_status(const LakeRelation *relation)
-{
-	StatusCheck check = {relation, {.oldest = DT_NOEND}};
-	const ErrorData *error;
-
-	if (options_path(relation->options) != NULL)
-		return check.status;
-	if (relation->table->uuid != NULL)
-		deletion_queue_visit(relation->table->uuid, count_row, &check);
-	if ((error = lake_try(check_table, &check)) != NULL)
-		check.status.blocked_by = error_text(error);
-	return check.status;
 }

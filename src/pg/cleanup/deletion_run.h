@@ -4,10 +4,6 @@
 #ifndef LAKE_DELETION_RUN_H
 #define LAKE_DELETION_RUN_H
 
-#include "datatype/timestamp.h"
-
-#include "pg/relation/relation.h"
-
 typedef struct DeletionCounts
 {
 	int64		deleted;
@@ -15,6 +11,7 @@ typedef struct DeletionCounts
 	int64		kept;			/* still in the queue */
 	const char *problem;		/* why the first due file was kept, or NULL */
 	int64		check_ms;		/* time taken to check the due files */
+	bool		has_more;		/* did a limit leave due files? */
 } DeletionCounts;
 
 /*
@@ -22,29 +19,9 @@ typedef struct DeletionCounts
  * still need.  server names a foreign server, for which the caller must check
  * privileges; NULL selects all whose owner's privileges the current user has.
  * A file that cannot be deleted remains queued, with a warning.  Raises the
- * errors of catalog_identity_check().
+ * errors of catalog_identity_check().  If max_ms is positive, no table is begun
+ * after that time, and the first one is random, so that slow ones cannot starve the rest.
  */
-extern DeletionCounts deletion_queue_process(const char *server,
-											 int64 max_files);
-
-typedef struct DeletionStatus
-{
-	int64		files;
-	int64		bytes;			/* of the files whose size is known */
-	TimestampTz oldest;			/* valid if there are files */
-	const char *blocked_by;		/* a message, or NULL */
-} DeletionStatus;
-
-/*
- * Sums up the table's rows in the deletion queue, and makes the checks that would
- * precede their deletion.  Changes nothing.  Allocates in the current memory context.
- */
-extern DeletionStatus deletion_status(const LakeRelation *relation);
-
-/*
- * Writes and flushes an empty WAL record.  This makes all visible commits durable,
- * and keeps a crash from reusing the current transaction's ID, if it has one.
- */
-extern void flush_new_wal_record(void);
+extern DeletionCounts deletion_queue_process(const char *server, int64 max_files, int max_ms);
 
 #endif							/* LAKE_DELETION_RUN_H */

@@ -14,11 +14,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_foreign_table.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -38,27 +34,6 @@ typedef struct Claimant
 	bool		exists;
 	Oid			relid;			/* a foreign table that maps it, if looked up */
 } Claimant;
-
-List *
-foreign_tables_list(Oid server_oid)
-{
-	List	   *servers = OidIsValid(server_oid) ? list_make1_oid(server_oid) : lake_servers_list();
-	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
-	List	   *relids = NIL;
-	HeapTuple	tuple;
-
-	while ((tuple = systable_getnext(scan)) != NULL)
-	{
-		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
-
-		if (list_member_oid(servers, form->ftserver))
-			relids = lappend_oid(relids, form->ftrelid);
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return relids;
-}
 
 static bool
 is_same_name(TableIdent a, TableIdent b)
@@ -213,10 +188,10 @@ other_tables_find(const CleanupTable *table, OverlapScope scope)
 
 /* A table that has been renamed or registered again can have rows with two names. */
 const LakeTableOptions *
-other_tables_identify(const CleanupTable *table)
+other_tables_identify(const CleanupTable *table, TableIdent fallback)
 {
 	Claimant	best = {NULL};
-	LakeTableOptions *options;
+	LakeTableOptions *options = palloc0(sizeof *options);
 	ListCell   *own;
 	ListCell   *cell;
 
@@ -236,11 +211,8 @@ other_tables_identify(const CleanupTable *table)
 				best = claimant;
 		}
 	}
-	if (best.row == NULL)
-		return NULL;
-	options = palloc0(sizeof *options);
-	options->name_space = best.row->ident.name_space;
-	options->table = best.row->ident.name;
-	options->path_map = best.row->path_map;
+	options->name_space = best.row == NULL ? fallback.name_space : best.row->ident.name_space;
+	options->table = best.row == NULL ? fallback.name : best.row->ident.name;
+	options->path_map = best.row == NULL ? NULL : best.row->path_map;
 	return options;
 }

@@ -25,11 +25,9 @@ extern const char *other_tables_find(const CleanupTable *table, OverlapScope sco
 
 /*
  * Returns the name and path_map of the entry in the catalog of table->server that
- * has recorded one of table->directories, or NULL.  That entry need not exist.
+ * has recorded one of table->directories, or else fallback.  That entry need not exist.
  */
-extern const LakeTableOptions *other_tables_identify(const CleanupTable *table);
-
-/* Returns the OIDs of the foreign tables of all lakefdw servers, or of one. */
-extern List *foreign_tables_list(Oid server_oid);
+extern const LakeTableOptions *other_tables_identify(const CleanupTable *table,
+													 TableIdent fallback);
 
 #endif							/* LAKE_OTHER_TABLES_H */

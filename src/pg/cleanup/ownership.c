@@ -27,7 +27,6 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/try.h"
 #include "table/metadata_name.h"
 
 #define RETIRE_HINT "Drop or shut down the other database, then call lake.claim_catalog()."
@@ -46,13 +45,6 @@ ownership_lock(OwnershipLock purpose)
 					   purpose == OWNERSHIP_PLACE ? 1 : 2, modes[purpose]);
 }
 
-const char *
-error_text(const ErrorData *error)
-{
-	return error->detail == NULL ? error->message :
-		psprintf("%s: %s", error->message, error->detail);
-}
-
 /* Raises an error unless evidence is NULL.  hint may be NULL. */
 static void
 reject(const CleanupTable *table, const char *evidence, const char *hint)
@@ -67,34 +59,6 @@ reject(const CleanupTable *table, const char *evidence, const char *hint)
 }
 
 /* ---- forks ---- */
-
-typedef struct MetadataRead
-{
-	ObjectStore *store;
-	TableHandle handle;
-	const LakeTable *table;
-} MetadataRead;
-
-/* lake_try callback for metadata_open_if_valid(). */
-static void
-read_metadata(void *arg)
-{
-	MetadataRead *read = arg;
-
-	read->table = metadata_cache_open(read->store, &read->handle, CurrentMemoryContext);
-}
-
-const LakeTable *
-metadata_open_if_valid(ObjectStore *store, const char *location)
-{
-	MetadataRead read = {store, registry_file_handle(location), NULL};
-	ErrorData  *error = lake_try(read_metadata, &read);
-
-	if (error != NULL && error->sqlerrcode != ERRCODE_DATA_CORRUPTED &&
-		error->sqlerrcode != ERRCODE_UNDEFINED_FILE)
-		ReThrowError(error);
-	return read.table;
-}
 
 typedef struct ForkSearch
 {

@@ -34,9 +34,6 @@ extern const char *ownership_find_other_uuid(const char *uuid, const MetadataFil
 /* Returns a DETAIL about the table at root, or NULL if root is NULL. */
 extern const char *ownership_describe_root(const TableRoot *root);
 
-/* Opens a metadata file.  Returns NULL if it is incomplete, corrupt or gone. */
-extern const LakeTable *metadata_open_if_valid(ObjectStore *store, const char *location);
-
 typedef enum OwnershipLock
 {
 	OWNERSHIP_PLACE,			/* choosing a directory; one at a time */
@@ -46,8 +43,5 @@ typedef enum OwnershipLock
 
 /* Takes a database-wide lock until the end of the transaction. */
 extern void ownership_lock(OwnershipLock purpose);
-
-/* Returns an error's message and DETAIL as one string. */
-extern const char *error_text(const ErrorData *error);
 
 #endif							/* LAKE_OWNERSHIP_H */

@@ -32,7 +32,7 @@ extern void placement_check_existing(const CleanupTable *table);
 extern void placement_check_empty(const CleanupTable *table, const CleanupTable *before);
 
 /*
- * Adds the directories that count table properties (key, value, key, ...) name to
+ * Adds the directories that count table properties name to
  * table->directories.  Returns whether there were any.
  */
 extern bool placement_add_properties(CleanupTable *table, int count,

@@ -27,8 +27,6 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
-#include "commands/extension.h"
-#include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -37,9 +35,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
-#include "io/file_pattern.h"
 #include "io/location.h"
-#include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/relation/access.h"
@@ -110,6 +106,8 @@ scan_index(List *rows, Relation rel, const char *name, int key_count, ScanKey ke
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
+	/* TOAST needs an MVCC snapshot, which maintenance does not have. */
+	PushActiveSnapshot(GetCatalogSnapshot(RelationRelationId));
 	InitNonVacuumableSnapshot(snapshot, GlobalVisTestFor(rel));
 	scan = systable_beginscan_ordered(rel, index, &snapshot, key_count, keys);
 	while ((tuple = systable_getnext_ordered(scan, ForwardScanDirection)) != NULL)
@@ -124,28 +122,23 @@ scan_index(List *rows, Relation rel, const char *name, int key_count, ScanKey ke
 		rows = lappend(rows, row);
 	}
 	systable_endscan_ordered(scan);
+	PopActiveSnapshot();
 	index_close(index, AccessShareLock);
 	return rows;
 }
 
-/* Returns the visible DirectoryRows with this table name, on any server. */
+/* Returns the DirectoryRows with this table name, on any server. */
 static List *
 directory_rows_named(TableIdent ident)
 {
 	Relation	rel = extension_table_open("table_directories", AccessShareLock);
 	ScanKeyData keys[2];
 	List	   *rows;
-	ListCell   *cell;
 
 	set_key(&keys[0], COLUMN_NAMESPACE, BTEqualStrategyNumber, F_TEXTEQ, ident.name_space);
 	set_key(&keys[1], COLUMN_TABLE, BTEqualStrategyNumber, F_TEXTEQ, ident.name);
 	rows = scan_index(NIL, rel, "table_directories_name", lengthof(keys), keys);
 	table_close(rel, AccessShareLock);
-	foreach(cell, rows)
-	{
-		if (!((DirectoryRow *) lfirst(cell))->is_visible)
-			rows = foreach_delete_current(rows, cell);
-	}
 	return rows;
 }
 
@@ -245,7 +238,8 @@ own_rows(const CleanupTable *table)
 	{
 		DirectoryRow *row = lfirst(cell);
 
-		if (strcmp(row->server, server) == 0 && (row->kind == DIRECTORY_READ) == is_by_path &&
+		if (row->is_visible && strcmp(row->server, server) == 0 &&
+			(row->kind == DIRECTORY_READ) == is_by_path &&
 			strcmp(row->path_map == NULL ? "" : row->path_map, map) == 0)
 			rows = lappend(rows, row);
 	}
@@ -491,7 +485,7 @@ directories_rename(const LakeServerOptions *server, TableIdent from, const Table
 		DirectoryRow *row = lfirst(cell);
 		LakeServerOptions other;
 
-		if (row->kind == DIRECTORY_READ || !directory_server(row, &other) ||
+		if (!row->is_visible || row->kind == DIRECTORY_READ || !directory_server(row, &other) ||
 			!servers_share_catalog(server, &other) || !has_privs_of_role(GetUserId(), other.owner))
 			continue;
 		directory_row_delete(row);
@@ -502,100 +496,28 @@ directories_rename(const LakeServerOptions *server, TableIdent from, const Table
 	}
 }
 
-/* ---- foreign tables ---- */
-
-typedef struct Mapping
-{
-	Oid			relid;
-	const LakeTable *version;
-	LakeServerOptions server;
-	LakeTableOptions options;
-	Catalog    *catalog;
-} Mapping;
-
 /*
- * lake_try callback: records the path in the options, without reading it.  An
- * Iceberg table that is addressed by its location follows the newest version, so
- * it needs no file that the owner of the directory would delete.
+ * A writer can send our commits to any directory, so metadata in a borrowed one does not
+ * show that the directory is the table's.
  */
-static void
-record_options(void *arg)
+void
+directories_map(CleanupTable *table)
 {
-	Mapping    *mapping = arg;
-	LakeServerOptions *server = &mapping->server;
-	LakeTableOptions *options = &mapping->options;
-	ObjectStore *store;
-
-	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
-	if (creating_extension)
-		server->user = relation_owner(mapping->relid);
-	(void) lake_server_store(server->oid, relation_owner(mapping->relid));
-	access_check_location(server, options, relation_owner(mapping->relid));
-	access_check_table(server, options, relation_owner(mapping->relid));
-	store = lake_store_create(server, options);
-	access_check_store(server, store);
-	mapping->catalog = registry_catalog(server, options, store);
-	if (options_path(options) != NULL &&
-		(options->format == NULL || strcmp(options->format, lake_format()->name) != 0))
-		directories_add_path(cleanup_table_make(server, options, mapping->catalog, NULL),
-							 lake_store_canonical(store, lake_current_arena(),
-												  file_pattern_root(lake_current_arena(),
-																	options_path(options))),
-							 DIRECTORY_READ);
-}
-
-/* lake_try callback: records the directories that only the lake table can tell. */
-static void
-record_version(void *arg)
-{
-	Mapping    *mapping = arg;
-	Catalog    *catalog = mapping->catalog;
-	const LakeTable *version = mapping->version;
-	CleanupTable *table;
-	TableHandle handle;
+	const char *metadata = cleanup_table_path(table, table->version->metadata_location);
 	bool		is_known = false;
 	ListCell   *cell;
 
-	if (version == NULL)
-	{
-		if (!catalog->ops->load_table(catalog, lake_current_arena(),
-									  options_ident(&mapping->options), NULL, &handle))
-			return;
-		version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
-	}
-	table = cleanup_table_make(&mapping->server, &mapping->options, catalog, version);
-
-	/*
-	 * A writer can send our commits to any directory, so metadata in a
-	 * borrowed one does not show that the directory is the table's.
-	 */
 	foreach(cell, own_rows(table))
-		is_known |= path_is_below(cleanup_table_path(table, version->metadata_location),
-								  ((DirectoryRow *) lfirst(cell))->directory);
-	if (mapping->options.metadata_location != NULL)
+		is_known |= path_is_below(metadata, ((DirectoryRow *) lfirst(cell))->directory);
+	if (table->options->metadata_location != NULL)
 		add_named(table, DIRECTORY_READ, true);
 	else if (table->is_recorded && is_known)
 		add_named(table, DIRECTORY_BORROWED, true);
 	else
 	{
 		if (table->is_recorded)
-			access_check_directory(table->server, catalog->store, "option", "table");
+			access_check_directory(table->server, table->catalog->store, "option", "table");
 		cleanup_table_locate(table);
 		directories_record(table, DIRECTORY_OWNED);
 	}
-}
-
-ErrorData *
-directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
-{
-	Mapping		mapping = {relid, version};
-	bool		has_version = version != NULL || may_load;
-	ErrorData  *error = NULL;
-
-	options_get_table(relid, &mapping.options);
-	if (has_version || options_path(&mapping.options) != NULL)
-		error = lake_try(record_options, &mapping);
-	if (error == NULL && has_version && mapping.options.location == NULL)
-		error = lake_try(record_version, &mapping);
-	return error;
 }

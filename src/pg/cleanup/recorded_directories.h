@@ -89,13 +89,8 @@ extern void directories_ensure(CleanupTable *table);
 /* Adds a canonical path to a table's record, unless its server may not access it. */
 extern void directories_add_path(CleanupTable *table, const char *path, DirectoryKind kind);
 
-/*
- * Records the directories of a foreign table that has been created or altered.
- * version is its lake table, or NULL.  In that case, the table is loaded if
- * may_load is set.  Checks the privileges of its owner.  Returns any error
- * instead of raising it, since the lake table need not be readable yet.
- */
-extern ErrorData *directories_record_mapping(Oid relid, const LakeTable *version, bool may_load);
+/* Completes or replaces the record of a table that a foreign table has just mapped. */
+extern void directories_map(CleanupTable *table);
 
 /* Moves the record of a catalog entry to a new name, or deletes it if to is NULL. */
 extern void directories_rename(const LakeServerOptions *server, TableIdent from,

@@ -34,11 +34,14 @@
 #include "pg/maintenance/launcher.h"
 #include "pg/maintenance/worker.h"
 #include "pg/testing/injection_point.h"
+#include "pg/util/compat.h"
 
 /* The interval between worker starts, and between checks of their locks */
 #define TICK_MS			200
 
 #define RESTART_SECONDS	10
+
+#define LAUNCHER_NAME	"lakefdw maintenance launcher"
 
 typedef struct RunningWorker
 {
@@ -70,12 +73,26 @@ describe_process(const char *name, const char *function, int restart_seconds)
 void
 launcher_init(void)
 {
-	BackgroundWorker launcher = describe_process("lakefdw maintenance launcher",
-												 "lakefdw_launcher_main", RESTART_SECONDS);
+	BackgroundWorker launcher = describe_process(LAUNCHER_NAME, "lakefdw_launcher_main", RESTART_SECONDS);
 
 	/* pg_upgrade requires that nothing else writes to either cluster. */
 	if (process_shared_preload_libraries_in_progress && !IsBinaryUpgrade)
 		RegisterBackgroundWorker(&launcher);
+}
+
+bool
+launcher_is_running(void)
+{
+	for (int i = pgstat_fetch_stat_numbackends(); i > 0; i--)
+	{
+		const PgBackendStatus *process = compat_backend_status(i);
+		const char *type = process->st_backendType != B_BG_WORKER ? NULL :
+			GetBackgroundWorkerTypeByPid(process->st_procpid);
+
+		if (type != NULL && strcmp(type, LAUNCHER_NAME) == 0)
+			return true;
+	}
+	return false;
 }
 
 /* ---- starting workers ---- */

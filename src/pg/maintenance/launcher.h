@@ -7,6 +7,9 @@
 /* Registers the launcher if the library is being preloaded. */
 extern void launcher_init(void);
 
+/* Does pg_stat_activity show the launcher? */
+extern bool launcher_is_running(void);
+
 /* The launcher's entry point.  The argument is unused. */
 extern PGDLLEXPORT void lakefdw_launcher_main(Datum arg);
 

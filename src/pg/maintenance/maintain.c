@@ -1,5 +1,12 @@
 /*
  * The procedure lake.maintain(), and the worker's pass over a database.
+ *
+ * Each step has a time limit, but a role can have any number of tables, and an outage
+ * affects all tables of a server.  The worker therefore shares out its time.
+ *
+ * 1. The targets that have been due for the longest come first.
+ * 2. Once an owner's targets have taken OWNER_LIMIT_MS, the rest wait for the next pass.
+ * 3. So do the rest of a server's, once one of them has stalled.
  */
 #include "postgres.h"
 
@@ -7,8 +14,11 @@
 #include "executor/spi.h"
 #include "foreign/fdwapi.h"
 #include "postmaster/interrupt.h"
+#include "utils/builtins.h"
+#include "utils/hsearch.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
+#include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/config/guc.h"
@@ -22,29 +32,62 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_maintain);
 
+#define OWNER_LIMIT_MS 60000
+
+typedef struct OwnerTime
+{
+	Oid			owner;			/* hash key */
+	int64		used_us;
+} OwnerTime;
+
 /* Calls maintenance_run() in a memory context of its own. */
-static int
+static MaintenanceResult
 run_in_context(MaintenanceTarget *target, MaintenanceMode mode)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake maintenance",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	int			failure = maintenance_run(target, mode);
+	MaintenanceResult result = maintenance_run(target, mode);
 
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
-	return failure;
+	return result;
+}
+
+/* list_sort comparator */
+static int
+compare_due_times(const ListCell *a, const ListCell *b)
+{
+	const MaintenanceTarget *left = lfirst(a);
+	const MaintenanceTarget *right = lfirst(b);
+
+	if (left->poll_at != right->poll_at)
+		return left->poll_at < right->poll_at ? -1 : 1;
+	return oid_cmp(&right->relid, &left->relid);
 }
 
 void
 maintain_automatically(void)
 {
+	HASHCTL		control = {.keysize = sizeof(Oid), .entrysize = sizeof(OwnerTime)};
+	HTAB	   *owners = hash_create("lake owners", 16, &control, HASH_ELEM | HASH_BLOBS);
+	List	   *stalled_servers = NIL;
+	List	   *targets;
 	ListCell   *cell;
 
 	SPI_connect_ext(SPI_OPT_NONATOMIC);
 	SPI_commit();
-	foreach(cell, maintenance_targets())
+	targets = maintenance_targets();
+	list_sort(targets, compare_due_times);
+	foreach(cell, targets)
 	{
+		MaintenanceTarget *target = lfirst(cell);
+		TimestampTz start = GetCurrentTimestamp();
+		bool		found;
+		OwnerTime  *time = hash_search(owners, &target->owner, HASH_ENTER, &found);
+
+		if (!found)
+			time->used_us = 0;
 		if (ConfigReloadPending)
 		{
 			ConfigReloadPending = false;
@@ -52,10 +95,16 @@ maintain_automatically(void)
 		}
 		if (!lake_auto_maintenance)
 			break;
+		if (time->used_us > OWNER_LIMIT_MS * INT64CONST(1000) ||
+			list_member_oid(stalled_servers, target->server))
+			continue;
 		SetCurrentStatementStartTimestamp();
-		(void) run_in_context(lfirst(cell), MAINTAIN_AUTOMATIC);
+		if (run_in_context(target, MAINTAIN_AUTOMATIC).has_stalled)
+			stalled_servers = lappend_oid(stalled_servers, target->server);
+		time->used_us += GetCurrentTimestamp() - start;
 	}
 	SPI_finish();
+	hash_destroy(owners);
 }
 
 /* Raises an error unless the user may maintain this table. */
@@ -102,6 +151,7 @@ lakefdw_maintain(PG_FUNCTION_ARGS)
 	Oid			server = InvalidOid;
 	const char *name = NULL;
 	int			failure = 0;
+	bool		has_reported = false;
 	ListCell   *cell;
 
 	change_check_command("lake.maintain()");
@@ -117,6 +167,7 @@ lakefdw_maintain(PG_FUNCTION_ARGS)
 	foreach(cell, maintenance_targets())
 	{
 		MaintenanceTarget *target = lfirst(cell);
+		MaintenanceResult result = {0};
 
 		if (!may_maintain(target))
 			continue;
@@ -124,11 +175,15 @@ lakefdw_maintain(PG_FUNCTION_ARGS)
 		{
 			server = target->server;
 			name = target->name;
-			failure = run_in_context(target, MAINTAIN_NAMED);
+			result = run_in_context(target, MAINTAIN_NAMED);
+			failure = result.failure;
 		}
 		else if (!is_named || (!OidIsValid(target->relid) && target->server == server))
-			(void) run_in_context(target, MAINTAIN_ENABLED);
+			result = run_in_context(target, MAINTAIN_ENABLED);
+		has_reported |= result.has_reported;
 	}
+	if (!has_reported)
+		ereport(NOTICE, errmsg("no maintenance is due"));
 	if (failure != 0)
 		ereport(ERROR,
 				errcode(failure),

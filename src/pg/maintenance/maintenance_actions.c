@@ -14,6 +14,7 @@
 #include "nodes/makefuncs.h"
 #include "postmaster/autovacuum.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
@@ -29,6 +30,10 @@
 
 /* The maximum that a commit copies again after a conflict, while writers wait */
 #define MAX_REPLAN_BYTES	(INT64CONST(16) << 20)
+
+/* A task copies one file group, which must fit in the time limit of a step. */
+#define MAX_GROUP_BYTES		(INT64CONST(2) << 30)
+#define MAX_GROUP_FILES		1000
 
 /* Equality delete files can be removed only by rewriting their data files. */
 #define MAX_DELETE_FILES	100
@@ -63,6 +68,8 @@ rewrite_options(const LakeRelation *relation, RewriteKind kind)
 	RewriteOptions options = rewrite_files_defaults(relation, kind);
 
 	options.is_incremental = true;
+	options.max_group_bytes = Max(MAX_GROUP_BYTES, options.max_bytes);
+	options.max_group_files = MAX_GROUP_FILES;
 	options.delete_file_threshold = MAX_DELETE_FILES;
 	options.max_replan_bytes = MAX_REPLAN_BYTES;
 	if (kind == REWRITE_DATA)
@@ -70,11 +77,14 @@ rewrite_options(const LakeRelation *relation, RewriteKind kind)
 	return options;
 }
 
+/* Does the plan have another group in the same partition after the one at index? */
 static bool
-is_in_partition(const FileGroup *group, LakeBytes partition)
+partition_continues(const RewritePlan *plan, int index)
 {
-	return group->partition.len == partition.len &&
-		memcmp(group->partition.data, partition.data, partition.len) == 0;
+	const FileGroup *group = &plan->groups[index];
+
+	return index + 1 < plan->group_count && group[1].partition.len == group->partition.len &&
+		memcmp(group[1].partition.data, group->partition.data, group->partition.len) == 0;
 }
 
 static MaintenanceTask *
@@ -84,7 +94,7 @@ copy_task(MaintenanceTask task)
 }
 
 /*
- * Returns the tasks for each partition that has file groups.  Concurrent deletes
+ * Returns the tasks for each file group.  Concurrent deletes
  * can defeat a large group every time.  To bound the number of files even then,
  * the smallest ones are first merged in groups that a commit can copy again.
  */
@@ -95,13 +105,15 @@ plan_rewrite(const LakeRelation *relation, RewriteKind kind)
 	const RewritePlan *plan = rewrite_files_plan(relation, &options);
 	List	   *tasks = NIL;
 
-	for (int i = 0; i < plan->group_count;)
+	for (int i = 0; i < plan->group_count; i++)
 	{
-		MaintenanceTask task = {plan->groups[i].partition};
-		MaintenanceTask tiny = {task.partition, .only_tiny = true};
+		const FileGroup *group = &plan->groups[i];
+		MaintenanceTask task = {group->partition, group->bytes};
+		MaintenanceTask tiny = {group->partition, .max_files = MAX_GROUP_FILES, .only_tiny = true};
 
-		for (; i < plan->group_count && is_in_partition(&plan->groups[i], task.partition); i++)
-			task.bytes += plan->groups[i].bytes;
+		/* The last group also takes the files that arrive in the meantime. */
+		if (partition_continues(plan, i))
+			task.max_files = group->file_count;
 		if (kind == REWRITE_DATA && task.bytes > MAX_REPLAN_BYTES)
 			tasks = lappend(tasks, copy_task(tiny));
 		tasks = lappend(tasks, copy_task(task));
@@ -116,6 +128,8 @@ run_rewrite(const LakeRelation *relation, const MaintenanceTask *task, RewriteKi
 	RewriteResult result;
 
 	options.partition = task->partition;
+	if (task->max_files > 0)
+		options.max_files = task->max_files;
 	if (task->only_tiny)
 	{
 		options.max_group_bytes = MAX_REPLAN_BYTES;
@@ -219,7 +233,9 @@ run_analyze(const LakeRelation *relation, const MaintenanceTask *task)
 	VacuumStmt *statement = makeNode(VacuumStmt);
 
 	statement->rels = list_make1(makeVacuumRelation(NULL, relation->relid, NIL));
+	PushActiveSnapshot(GetTransactionSnapshot());
 	ExecVacuum(make_parsestate(NULL), statement, false);
+	PopActiveSnapshot();
 	return 1;
 }
 
@@ -341,7 +357,7 @@ static int
 count_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
 	const Expiry *expiry = relation->table->format->cleanup->find_expired(lake_current_arena(),
-relation->table, rules);
+																		  relation->table, rules);
 
 	return expiry->snapshot_count + expiry->ref_count;
 }
@@ -354,7 +370,7 @@ plan_expiry(const LakeRelation *relation, bool is_automatic)
 	int			count;
 
 	if (!relation->table->format->cleanup->allows_deletion(relation->table) ||
-count_expired(relation, &rules) == 0)
+		count_expired(relation, &rules) == 0)
 		return NIL;
 	keep_selected_versions(&rules, relation);
 	keep_open_transactions(&rules, relation);
@@ -381,11 +397,11 @@ run_expiry(const LakeRelation *relation, const MaintenanceTask *task)
 
 /* ANALYZE is planned from the snapshots, so it precedes their expiration. */
 const MaintenanceAction maintenance_actions[] = {
-	{"rewrite_data_files", true, plan_data, run_data, .adds_snapshot = true},
-	{"rewrite_position_delete_files", true, plan_deletes, run_deletes, .adds_snapshot = true},
-	{"rewrite_manifests", true, plan_manifests, run_manifests, .adds_snapshot = true},
-	{"analyze", false, plan_analyze, run_analyze},
-	{"expire_snapshots", true, plan_expiry, run_expiry},
+	{"rewrite_data_files", "file", true, plan_data, run_data, .adds_snapshot = true},
+	{"rewrite_position_delete_files", "file", true, plan_deletes, run_deletes, .adds_snapshot = true},
+	{"rewrite_manifests", "manifest", true, plan_manifests, run_manifests, .adds_snapshot = true},
+	{"analyze", "table", false, plan_analyze, run_analyze},
+	{"expire_snapshots", "snapshot", true, plan_expiry, run_expiry},
 	{NULL}
 };
 

@@ -16,12 +16,14 @@ typedef struct MaintenanceTask
 {
 	LakeBytes	partition;		/* data is NULL for the whole table */
 	int64		bytes;			/* the amount of data to copy */
+	int64		max_files;		/* 0 for all */
 	bool		only_tiny;		/* merge only the smallest files? */
 } MaintenanceTask;
 
 typedef struct MaintenanceAction
 {
 	const char *name;
+	const char *unit;			/* what run() counts, in the singular */
 	bool		commits;		/* does it change the lake table? */
 
 	/*

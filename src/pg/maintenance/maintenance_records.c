@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
 #include "access/heapam.h"
 #include "access/table.h"
 #include "catalog/pg_type.h"
@@ -13,6 +14,9 @@
 #include "miscadmin.h"
 #include "storage/lock.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "pg/maintenance/maintenance_records.h"
@@ -22,6 +26,10 @@
 
 #define MAX_LOG_ENTRIES	"10000"
 #define MAX_PARAMETERS	10
+
+/* Attribute numbers in lake.maintenance_schedule */
+#define SCHEDULE_RELID		1
+#define SCHEDULE_FAILURES	4
 
 /* The advisory locks of SQL functions have 1 or 2 in this field. */
 #define RECORDS_LOCK_SPACE 0x4c52
@@ -105,6 +113,7 @@ execute(void *arg)
 	/* Writers take turns.  A lock on the table would wait for autovacuum. */
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, RelationGetRelid(rel), 0, RECORDS_LOCK_SPACE);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	PushActiveSnapshot(GetTransactionSnapshot());
 	SPI_connect();
 	for (uint64 i = run_query(statement, statement->obsolete); i > 0; i--)
 		extension_table_delete(rel,
@@ -122,6 +131,7 @@ execute(void *arg)
 		MemoryContextSwitchTo(caller);
 	}
 	SPI_finish();
+	PopActiveSnapshot();
 	table_close(rel, NoLock);
 }
 
@@ -140,6 +150,28 @@ maintenance_targets(void)
 
 	maintenance_internal_step(execute, &statement);
 	return statement.targets;
+}
+
+bool
+maintenance_has_failed(Oid relid)
+{
+	Relation	rel = extension_table_open("maintenance_schedule", AccessShareLock);
+	bool		has_failed = false;
+	bool		is_null;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, SCHEDULE_RELID, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(rel, get_relname_relid("maintenance_schedule_pkey",
+													 RelationGetNamespace(rel)),
+							  true, NULL, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+		has_failed |= DatumGetInt32(heap_getattr(tuple, SCHEDULE_FAILURES, RelationGetDescr(rel),
+												 &is_null)) > 0;
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return has_failed;
 }
 
 void

@@ -28,6 +28,7 @@ typedef struct MaintenanceEntry
 {
 	const MaintenanceTarget *target;
 	const char *action;
+	const char *unit;			/* what "processed" counts, in the singular */
 	bool		is_automatic;
 	TimestampTz started_at;
 	int64		processed;
@@ -40,6 +41,12 @@ typedef struct MaintenanceEntry
  * in the current memory context.  Forgets the schedules of dropped ones.
  */
 extern List *maintenance_targets(void);
+
+/*
+ * Did the table's last run fail, or is it postponed or still at work?  Unlike the other
+ * functions, this one uses the current transaction.
+ */
+extern bool maintenance_has_failed(Oid relid);
 
 /* Stores a target's schedule. */
 extern void maintenance_save_schedule(const MaintenanceTarget *target);

@@ -1,8 +1,16 @@
 /*
  * Maintaining one table, or the deletion queue of one server.
  *
- * Every step runs as the target's owner.  No relation lock is held between
- * steps, so each one checks that the table still exists and has that owner.
+ * Maintenance runs unattended on tables that other roles control.  It must not lend
+ * them its privileges, and a table that fails every time must not be retried at the
+ * expense of the others.
+ *
+ * 1. Every step runs as the target's owner.  No relation lock is held between
+ *    steps, so each one checks that the table still exists and has that owner.
+ * 2. Each failure doubles the time until the next run.  The schedule of a failed run is
+ *    stored before any work begins, so this also holds if the process is killed.
+ * 3. A step that times out ends the run, and the next run waits ten times as long as
+ *    this one has taken.  It gets more time, in case the table is merely slow.
  */
 #include "postgres.h"
 
@@ -13,6 +21,7 @@
 #include "storage/lmgr.h"
 #include "utils/backend_status.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
@@ -29,7 +38,6 @@
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/lock_wait.h"
-#include "pg/transaction/metadata_change.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/lake_objects.h"
 #include "table/cleanup.h"
@@ -42,6 +50,12 @@
 
 /* After this time, the worker leaves further partitions to its next run. */
 #define ACTION_LIMIT_MS		60000
+
+/* The largest factor by which earlier failures extend the time limits */
+#define MAX_PATIENCE		4
+
+/* The pause after a timeout, as a multiple of the duration of the run */
+#define STALL_PAUSE_FACTOR	10
 
 /* Before copying this much, check that a commit is possible at present. */
 #define LARGE_TASK_BYTES	(INT64CONST(64) << 20)
@@ -64,7 +78,7 @@ typedef struct MaintenanceRun
 	bool		is_unchanged;	/* is there no need to store the schedule? */
 	bool		has_begun;		/* has begin_work() been called? */
 	bool		is_postponed;
-	int			failure;		/* SQLSTATE, or 0 */
+	MaintenanceResult result;
 	TimestampTz not_before;		/* the earliest time for a retry, or 0 */
 	bool		is_locked;		/* do we hold "lock" for the session? */
 	LOCKTAG		lock;
@@ -124,22 +138,27 @@ begin_work(MaintenanceRun *run)
 }
 
 static MaintenanceEntry
-begin_entry(const MaintenanceRun *run, const char *action)
+begin_entry(const MaintenanceRun *run, const char *action, const char *unit)
 {
-	MaintenanceEntry entry = {run->target, action, run->mode == MAINTAIN_AUTOMATIC,
-	GetCurrentTimestamp()};
+	MaintenanceEntry entry = {
+		run->target, action, unit, run->mode == MAINTAIN_AUTOMATIC, GetCurrentTimestamp()
+	};
 
 	if (entry.is_automatic)
 		pgstat_report_activity(STATE_RUNNING, psprintf("%s %s", action, run->target->name));
 	return entry;
 }
 
-/* Logs an action unless it had nothing to do, and reports its error. */
+/* Logs an action unless it had nothing to do, and reports its outcome. */
 static void
 end_entry(MaintenanceRun *run, const MaintenanceEntry *entry)
 {
 	const ErrorData *error = entry->error;
 
+	if (entry->processed > 0 && !entry->is_automatic)
+		ereport(NOTICE,
+				errmsg("%s of %s processed " INT64_FORMAT " %s%s", entry->action, run->target->name,
+					   entry->processed, entry->unit, entry->processed == 1 ? "" : "s"));
 	if (error != NULL && maintenance_is_postponed(error))
 	{
 		run->is_postponed = true;
@@ -149,7 +168,7 @@ end_entry(MaintenanceRun *run, const MaintenanceEntry *entry)
 	}
 	else if (error != NULL)
 	{
-		run->failure = error->sqlerrcode;
+		run->result.failure = error->sqlerrcode;
 		ereport(WARNING,
 				errcode(error->sqlerrcode),
 				errmsg("%s of %s failed: %s", entry->action, run->target->name,
@@ -157,24 +176,32 @@ end_entry(MaintenanceRun *run, const MaintenanceEntry *entry)
 				error->detail != NULL ? errdetail_internal("%s", error->detail) : 0,
 				error->hint != NULL ? errhint("%s", error->hint) : 0);
 	}
-	if (error != NULL || entry->processed > 0)
-		maintenance_log(entry);
+	if (error == NULL && entry->processed == 0)
+		return;
+	maintenance_log(entry);
+	run->result.has_reported = true;
 }
 
 /* Runs a step and adds its outcome to the entry.  Returns true on success. */
 static bool
 run_step(MaintenanceRun *run, MaintenanceEntry *entry, void (*step) (void *run))
 {
+	int			patience = Min(Max(run->target->failures, 0) + 1, MAX_PATIENCE);
 	const ErrorData *error;
 
 	run->processed = 0;
 	progress_throttle(entry->is_automatic ? lake_maintenance_throttle : 0);
-	error = maintenance_step(run->target->owner, step, run);
-	if (error != NULL)
-		entry->error = error;
-	else
+	error = maintenance_step(run->target->owner, run->mode == MAINTAIN_NAMED ? 0 : patience,
+							 step, run);
+	if (error == NULL)
+	{
 		entry->processed += run->processed;
-	return error == NULL;
+		return true;
+	}
+	entry->error = error;
+	run->result.has_stalled |= error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
+		error->sqlerrcode == ERRCODE_QUERY_CANCELED;
+	return false;
 }
 
 /* ---- steps ---- */
@@ -245,32 +272,35 @@ check_table(void *arg)
 		target->poll_at = Min(target->review_at, time_after(naps(MAX_POLL_NAPS)));
 		return;
 	}
+	run->lock = lock_tag(relation->key, LAKE_LOCK_MAINTENANCE);
+	run->is_locked = LockAcquire(&run->lock, ExclusiveLock, true,
+								 run->mode == MAINTAIN_AUTOMATIC) != LOCKACQUIRE_NOT_AVAIL;
+	run->is_due = run->is_locked;
+	run->is_unchanged = !run->is_locked;
+	if (!run->is_locked)
+		return;
 	relation = lake_relation_open(target->relid, &how);
 	run->is_due = is_covered(run, relation->table);
-	run->lock = lock_tag(relation->key, LAKE_LOCK_MAINTENANCE);
 	if (relation->snapshot != NULL)
 		idle_ms = timestamp_to_unix_ms(now) - Max(relation->snapshot->timestamp_ms, 0);
 	target->version = hash_version(relation->table->metadata_location);
 	target->review_at = run->is_due ? time_after(idle_ms / 2) : DT_NOEND;
 	target->poll_at = run->is_due ? now : time_after(naps(MAX_POLL_NAPS));
-	if (!run->is_due)
-		return;
-	catalog_identity_check();
-	run->is_locked = LockAcquire(&run->lock, ExclusiveLock, true,
-								 run->mode == MAINTAIN_AUTOMATIC) != LOCKACQUIRE_NOT_AVAIL;
-	run->is_due = run->is_locked;
-	run->is_unchanged = !run->is_locked;
+	if (run->is_due)
+		catalog_identity_check();
 }
 
 /* Opens the table for a step, or returns NULL if the step no longer applies. */
 static const LakeRelation *
 open_target(const MaintenanceRun *run)
 {
+	static const LakeSelector current;
+	static const LakeOpen how = {.selector = &current, .without_columns = true, .latest = true};
 	const LakeRelation *relation;
 
 	if (!lock_target(run->target))
 		return NULL;
-	relation = history_open(run->target->relid, InvalidOid);
+	relation = lake_relation_open(run->target->relid, &how);
 	if (!is_covered(run, relation->table))
 		return NULL;
 	if (run->mode != MAINTAIN_NAMED && run->action != NULL && run->action->adds_snapshot &&
@@ -318,9 +348,6 @@ run_task(void *arg)
 
 	if (relation == NULL)
 		return;
-	/* Our files are recognized by their transaction ID, even after a crash. */
-	(void) GetCurrentTransactionId();
-	flush_new_wal_record();
 	run->processed = run->action->run(relation, run->task);
 	if (!run->action->commits)
 		return;
@@ -365,7 +392,9 @@ resolve_commits(void *arg)
 			continue;
 		maintenance_check_execute("resolve_commits");
 		catalog_identity_check();
+		PushActiveSnapshot(GetTransactionSnapshot());
 		outcome = resolve_and_describe(intent);
+		PopActiveSnapshot();
 		if (outcome == NULL)
 			continue;
 		ereport(LOG, errmsg("%s", outcome));
@@ -384,7 +413,10 @@ delete_files(void *arg)
 	if (server == NULL || server->owner != run->target->owner)
 		return;
 	maintenance_check_execute("process_deletions");
-	run->deletions = deletion_queue_process(server->servername, DELETION_BATCH);
+	PushActiveSnapshot(GetTransactionSnapshot());
+	run->deletions = deletion_queue_process(server->servername, DELETION_BATCH,
+											ACTION_LIMIT_MS);
+	PopActiveSnapshot();
 	run->processed = run->deletions.deleted;
 	if (run->deletions.problem != NULL)
 		run->deletions.problem = MemoryContextStrdup(run->context, run->deletions.problem);
@@ -411,7 +443,7 @@ is_damage(const ErrorData *error)
 static void
 run_action(MaintenanceRun *run)
 {
-	MaintenanceEntry entry = begin_entry(run, run->action->name);
+	MaintenanceEntry entry = begin_entry(run, run->action->name, run->action->unit);
 	bool		proceed;
 
 	run->tasks = NIL;
@@ -438,7 +470,7 @@ static void
 run_table(MaintenanceRun *run)
 {
 	MaintenanceTarget *target = run->target;
-	MaintenanceEntry entry = begin_entry(run, "check");
+	MaintenanceEntry entry = begin_entry(run, "check", NULL);
 
 	(void) run_step(run, &entry, check_table);
 	end_entry(run, &entry);
@@ -446,7 +478,7 @@ run_table(MaintenanceRun *run)
 		return;
 	if (target->cleanup_at <= GetCurrentTimestamp())
 	{
-		entry = begin_entry(run, "remove_orphan_files");
+		entry = begin_entry(run, "remove_orphan_files", "file");
 		if (!run_step(run, &entry, queue_orphans))
 			target->cleanup_at = time_after(naps(MAX_POLL_NAPS));
 		else
@@ -455,7 +487,7 @@ run_table(MaintenanceRun *run)
 	}
 	for (run->action = maintenance_actions; run->action->name != NULL; run->action++)
 	{
-		if (!run->is_postponed || !run->action->commits)
+		if (!run->result.has_stalled && (!run->is_postponed || !run->action->commits))
 			run_action(run);
 	}
 }
@@ -464,7 +496,7 @@ run_table(MaintenanceRun *run)
 static void
 run_resolution(MaintenanceRun *run)
 {
-	MaintenanceEntry entry = begin_entry(run, "resolve_commits");
+	MaintenanceEntry entry = begin_entry(run, "resolve_commits", "commit");
 
 	if (!run_step(run, &entry, resolve_commits))
 		end_entry(run, &entry);
@@ -477,8 +509,8 @@ run_resolution(MaintenanceRun *run)
 }
 
 /*
- * Returns the time until the worker processes the queue again.  If any file is due, a
- * run reads the manifests of every table, so it should have many files to delete.
+ * Returns the time until the worker processes the queue again.  If a file is due, a run
+ * reads all manifests of its table, so it should have many files to delete.
  * Files therefore wait a tenth longer than they must, or more if the check is slow.
  * Superseded metadata files take too much space to wait that long.
  */
@@ -487,7 +519,7 @@ deletion_interval(const MaintenanceRun *run)
 {
 	int64		interval_ms = lake_deletion_delay_s * INT64CONST(100);
 
-	if (run->processed >= DELETION_BATCH)
+	if (run->deletions.has_more)
 		return 0;
 	if (run->deletions.deleted_versions > MANY_VERSIONS)
 		interval_ms = Min(interval_ms, MAX_INTERVAL_MS) / 10;
@@ -497,11 +529,11 @@ deletion_interval(const MaintenanceRun *run)
 static void
 run_server(MaintenanceRun *run)
 {
-	MaintenanceEntry entry = begin_entry(run, "process_deletions");
+	MaintenanceEntry entry = begin_entry(run, "process_deletions", "file");
 	ErrorData	kept = {.sqlerrcode = ERRCODE_OBJECT_IN_USE};
 	int64		interval_ms;
 
-	while (run_step(run, &entry, delete_files) && run->processed >= DELETION_BATCH &&
+	while (run_step(run, &entry, delete_files) && run->deletions.has_more && run->processed > 0 &&
 		   !is_out_of_time(&entry))
 		;
 	if (entry.error == NULL && run->deletions.problem != NULL)
@@ -513,7 +545,7 @@ run_server(MaintenanceRun *run)
 	end_entry(run, &entry);
 	interval_ms = deletion_interval(run);
 	run->target->poll_at = time_after(interval_ms);
-	run->is_unchanged = entry.error == NULL && run->failure == 0 && run->target->failures == 0 &&
+	run->is_unchanged = entry.error == NULL && run->result.failure == 0 && run->target->failures == 0 &&
 		interval_ms == 0;
 
 	/* Files that must be kept are no reason to repeat the check sooner. */
@@ -526,6 +558,7 @@ static void
 run_target(MaintenanceRun *run)
 {
 	MaintenanceTarget *target = run->target;
+	TimestampTz start = GetCurrentTimestamp();
 
 	if (OidIsValid(target->relid))
 		run_table(run);
@@ -536,21 +569,24 @@ run_target(MaintenanceRun *run)
 	}
 	if (run->is_unchanged)
 		return;
-	if (run->failure != 0 || run->is_postponed)
-		back_off(target, run->failure != 0 ? MAX_INTERVAL_MS : naps(MAX_POSTPONED_NAPS));
+	if (run->result.has_stalled)
+		run->not_before = time_after(STALL_PAUSE_FACTOR *
+									 TimestampDifferenceMilliseconds(start, GetCurrentTimestamp()));
+	if (run->result.failure != 0 || run->is_postponed)
+		back_off(target, run->result.failure != 0 ? MAX_INTERVAL_MS : naps(MAX_POSTPONED_NAPS));
 	else
 		target->failures = 0;
 	target->poll_at = Max(target->poll_at, run->not_before);
 	maintenance_save_schedule(target);
 }
 
-int
+MaintenanceResult
 maintenance_run(MaintenanceTarget *target, MaintenanceMode mode)
 {
 	MaintenanceRun *run;
 
 	if (mode == MAINTAIN_AUTOMATIC && GetCurrentTimestamp() < target->poll_at)
-		return 0;
+		return (MaintenanceResult) {0};
 	run = palloc0(sizeof *run);
 	run->target = target;
 	run->mode = mode;
@@ -565,5 +601,5 @@ maintenance_run(MaintenanceTarget *target, MaintenanceMode mode)
 			LockRelease(&run->lock, ExclusiveLock, true);
 	}
 	PG_END_TRY();
-	return run->failure;
+	return run->result;
 }

@@ -13,12 +13,20 @@ typedef enum MaintenanceMode
 	MAINTAIN_NAMED				/* now */
 } MaintenanceMode;
 
+typedef struct MaintenanceResult
+{
+	int			failure;		/* SQLSTATE of the last action that failed, or
+								 * 0; being postponed is not a failure */
+	bool		has_stalled;	/* did a step time out, or find no connection? */
+	bool		has_reported;	/* was there any work or error? */
+} MaintenanceResult;
+
 /*
  * Does what the target needs in a series of transactions (see
  * maintenance_step), and updates its schedule.  Errors are logged and reported
- * as warnings.  Returns the SQLSTATE of the last action that failed, or 0; being
- * postponed is not a failure.  The caller must have checked privileges.
+ * as warnings.  Unless the mode is automatic, work is reported in notices.
+ * The caller must have checked privileges.
  */
-extern int	maintenance_run(MaintenanceTarget *target, MaintenanceMode mode);
+extern MaintenanceResult maintenance_run(MaintenanceTarget *target, MaintenanceMode mode);
 
 #endif							/* LAKE_MAINTENANCE_RUN_H */

@@ -1,8 +1,17 @@
 /*
  * Running one step of maintenance as a separate transaction.
  *
- * Lake tables are written during pre-commit, so the step's role and settings stay
- * in effect until the transaction has ended.
+ * One worker serves all tables of a database, and any role may control a table's
+ * endpoints and timeouts.  A step that waited as long as those say would stop the
+ * maintenance of all other tables, and its snapshot would keep VACUUM from removing
+ * dead rows anywhere in the database.
+ *
+ * 1. A step has no snapshot unless it takes one.  The files that it reads are protected
+ *    by lakefdw.deletion_delay, and superseded metadata files by the maintenance lock.
+ * 2. A request fails if nothing is received for SILENCE_LIMIT_MS, and the step is canceled
+ *    after STEP_LIMIT_MS.  Both grow with the caller's patience.
+ * 3. Lake tables are written during pre-commit, so the step's role, settings and limits
+ *    stay in effect until the transaction has ended.
  */
 #include "postgres.h"
 
@@ -13,16 +22,22 @@
 #include "storage/latch.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
-#include "utils/snapmgr.h"
+#include "utils/timeout.h"
+#include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
 #include "pg/maintenance/maintenance_step.h"
 #include "pg/stats/progress.h"
+#include "pg/testing/injection_point.h"
 #include "pg/util/identity.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
+#define SILENCE_LIMIT_MS	10000
+#define STEP_LIMIT_MS		(5 * SECS_PER_MINUTE * 1000)
+
 /* Settings that a step must not inherit from the session */
-static const char *const fixed_settings[][2] = {
+static const KeyValue fixed_settings[] = {
 	{"transaction_isolation", "read committed"},
 	{"lakefdw.as_of", ""},
 	{"lakefdw.branch", ""},
@@ -42,6 +57,15 @@ static SavedIdentity caller;
 
 static volatile sig_atomic_t is_interruptible = false;
 static volatile sig_atomic_t is_interrupted = false;
+static volatile sig_atomic_t is_timed_out = false;
+
+static void
+cancel_step(void)
+{
+	QueryCancelPending = true;
+	InterruptPending = true;
+	SetLatch(MyLatch);
+}
 
 void
 maintenance_step_interrupt(void)
@@ -49,9 +73,32 @@ maintenance_step_interrupt(void)
 	if (!is_interruptible || is_interrupted)
 		return;
 	is_interrupted = true;
-	QueryCancelPending = true;
-	InterruptPending = true;
-	SetLatch(MyLatch);
+	cancel_step();
+}
+
+static void
+handle_timeout(void)
+{
+	is_timed_out = true;
+	cancel_step();
+}
+
+/* Starts the time limits, or ends them if patience is 0. */
+static void
+set_limits(int patience)
+{
+	static TimeoutId timeout = USER_TIMEOUT;
+	static bool is_registered = false;
+
+	if (!is_registered)
+		timeout = RegisterTimeout(USER_TIMEOUT, handle_timeout);
+	is_registered = true;
+	lake_silence_limit_ms = patience * SILENCE_LIMIT_MS;
+	if (patience == 0)
+		disable_timeout(timeout, false);
+	else
+		enable_timeout_after(timeout, injection_point_is("maintenance-short-limit") ? 1000 :
+							 patience * STEP_LIMIT_MS);
 }
 
 /* Transaction callback.  SPI_commit() starts the next transaction at once. */
@@ -82,24 +129,22 @@ restrict_transaction(Oid role)
 		RegisterXactCallback(restore_user, NULL);
 	has_callback = true;
 	for (int i = 0; i < lengthof(fixed_settings); i++)
-		set_local(fixed_settings[i][0], fixed_settings[i][1]);
+		set_local(fixed_settings[i].key, fixed_settings[i].value);
 	set_local("lock_timeout", psprintf("%d", lake_maintenance_lock_timeout_ms));
 	caller = identity_switch(role);
 }
 
-/* lake_try_all callback: calls the step's function with a snapshot. */
+/* lake_try_all callback: calls the step's function. */
 static void
 call_function(void *arg)
 {
 	const Step *step = arg;
 
 	MemoryContextSwitchTo(CurTransactionContext);
-	PushActiveSnapshot(GetTransactionSnapshot());
 	is_interruptible = true;
 	step->function(step->arg);
 	is_interruptible = false;
 	CHECK_FOR_INTERRUPTS();
-	PopActiveSnapshot();
 }
 
 /* Commits, and returns the error if the transaction was rolled back instead. */
@@ -124,13 +169,14 @@ try_commit(void)
 }
 
 ErrorData *
-maintenance_step(Oid role, void (*function) (void *arg), void *arg)
+maintenance_step(Oid role, int patience, void (*function) (void *arg), void *arg)
 {
 	Step		step = {function, arg};
 	ErrorData  *error;
 
 	restrict_transaction(role);
-	is_interrupted = false;
+	is_interrupted = is_timed_out = false;
+	set_limits(patience);
 	error = lake_try_all(call_function, &step);
 	is_interruptible = false;
 	progress_throttle(0);
@@ -144,15 +190,21 @@ maintenance_step(Oid role, void (*function) (void *arg), void *arg)
 		error = try_commit();
 	else
 		SPI_rollback();
-	if (error != NULL && error->sqlerrcode == ERRCODE_QUERY_CANCELED)
+	set_limits(0);
+	if (is_timed_out)
+		QueryCancelPending = false;
+	if (error == NULL || error->sqlerrcode != ERRCODE_QUERY_CANCELED)
+		return error;
+	if (!is_timed_out)
 		ReThrowError(error);
+	error->message = pstrdup("canceled because it exceeded its time limit");
 	return error;
 }
 
 void
 maintenance_internal_step(void (*function) (void *arg), void *arg)
 {
-	ErrorData  *error = maintenance_step(BOOTSTRAP_SUPERUSERID, function, arg);
+	ErrorData  *error = maintenance_step(BOOTSTRAP_SUPERUSERID, 0, function, arg);
 
 	if (error != NULL)
 		ReThrowError(error);

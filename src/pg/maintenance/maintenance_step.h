@@ -9,11 +9,16 @@
  * COMMITTED, and commits.  The function's memory context ends with the
  * transaction.  The caller must have a nonatomic SPI connection, and a
  * transaction without a snapshot; it has another such transaction afterward.
+ * The function has no snapshot either.
+ *
+ * patience multiplies the step's time limits, and is 0 for none.  Exceeding them
+ * results in 08006 or 57014.
  *
  * Returns NULL, or the error of the function or the commit, in the current memory
- * context.  A cancel is rethrown.
+ * context.  A user's cancel is rethrown.
  */
-extern ErrorData *maintenance_step(Oid role, void (*function) (void *arg), void *arg);
+extern ErrorData *maintenance_step(Oid role, int patience, void (*function) (void *arg),
+								   void *arg);
 
 /* Like maintenance_step(), but as a superuser, and errors are rethrown. */
 extern void maintenance_internal_step(void (*function) (void *arg), void *arg);

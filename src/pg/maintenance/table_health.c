@@ -3,16 +3,26 @@
  */
 #include "postgres.h"
 
+#include "access/xlog.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_type.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
-#include "pg/cleanup/deletion_run.h"
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/commit_intent.h"
+#include "pg/cleanup/deletion_queue.h"
+#include "pg/cleanup/ownership.h"
+#include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
+#include "pg/maintenance/launcher.h"
 #include "pg/maintenance/maintenance_actions.h"
+#include "pg/maintenance/maintenance_records.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/cleanup.h"
 #include "table/history.h"
 
@@ -37,7 +47,8 @@ enum
 	HEALTH_QUEUED_FILES,
 	HEALTH_QUEUED_BYTES,
 	HEALTH_OLDEST_QUEUED,
-	HEALTH_BLOCKED_BY,
+	HEALTH_DELETION_BLOCKED_BY,
+	HEALTH_MAINTENANCE_BLOCKED_BY,
 	HEALTH_COLUMNS
 };
 
@@ -77,18 +88,107 @@ recommend(const LakeRelation *relation)
 	return makeArrayResult(names, CurrentMemoryContext);
 }
 
+/* ---- deletion ---- */
+
+typedef struct DeletionStatus
+{
+	const LakeRelation *relation;
+	int64		files;
+	int64		bytes;			/* of the files whose size is known */
+	TimestampTz oldest;
+	DeletionHorizon horizon;	/* set with the first row */
+	bool		is_held;		/* has a file waited for longer than the
+								 * delay? */
+	const char *blocked_by;
+} DeletionStatus;
+
+/* QueueVisitor */
+static void
+count_row(void *arg, const QueuedFile *file)
+{
+	DeletionStatus *status = arg;
+
+	status->oldest = Min(status->oldest, file->queued_at);
+	status->bytes += Min(file->size, PG_INT64_MAX - status->bytes);
+	if (status->files++ == 0)
+		status->horizon = deletion_horizon();
+	if (!status->is_held && !RecoveryInProgress() && file->queued_at <= status->horizon.cutoff)
+		status->is_held = !deletion_is_due(&status->horizon, file);
+}
+
+/* lake_try callback: raises the error that would stop the deletion, or sets blocked_by. */
+static void
+check_deletion(void *arg)
+{
+	DeletionStatus *status = arg;
+	const CleanupTable *table = cleanup_table_of(status->relation);
+	const LakeTable *version = table->version;
+	const TableDirectories *named = table_directories(lake_current_arena(), version);
+
+	if (!RecoveryInProgress())
+	{
+		catalog_identity_check();
+		commit_intent_check_resolved(table->uuid, table->description);
+	}
+	(void) ownership_check(table, OVERLAP_READERS);
+	for (int i = 0; i < named->count; i++)
+	{
+		if (cleanup_table_find(table, cleanup_table_path(table, named->locations[i])) == NULL)
+			status->blocked_by = psprintf("directory \"%s\" is not recorded for the table",
+										  name_from_lake(named->locations[i]));
+	}
+	if (status->is_held)
+		status->blocked_by = "an open transaction or a standby may still read the files";
+	if (!version->format->cleanup->allows_deletion(version))
+		status->blocked_by = "table property gc.enabled is false";
+}
+
 static void
 describe_deletions(const LakeRelation *relation, Datum *values, bool *nulls)
 {
-	DeletionStatus status = deletion_status(relation);
+	DeletionStatus status = {relation, .oldest = DT_NOEND};
+	bool		is_in_catalog = options_path(relation->options) == NULL;
+	const ErrorData *error;
 
+	if (is_in_catalog && relation->table->uuid != NULL)
+		deletion_queue_visit(relation->table->uuid, count_row, &status);
+	if (is_in_catalog && (error = lake_try(check_deletion, &status)) != NULL)
+		status.blocked_by = error_text(error);
 	values[HEALTH_QUEUED_FILES] = Int64GetDatum(status.files);
 	values[HEALTH_QUEUED_BYTES] = Int64GetDatum(status.bytes);
 	values[HEALTH_OLDEST_QUEUED] = TimestampTzGetDatum(status.oldest);
 	nulls[HEALTH_OLDEST_QUEUED] = status.files == 0;
-	nulls[HEALTH_BLOCKED_BY] = status.blocked_by == NULL;
+	nulls[HEALTH_DELETION_BLOCKED_BY] = status.blocked_by == NULL;
 	if (status.blocked_by != NULL)
-		values[HEALTH_BLOCKED_BY] = CStringGetTextDatum(status.blocked_by);
+		values[HEALTH_DELETION_BLOCKED_BY] = CStringGetTextDatum(status.blocked_by);
+}
+
+/* ---- the worker ---- */
+
+/* Returns why the worker is not keeping the table in shape, or NULL. */
+static const char *
+find_obstacle(const LakeRelation *relation)
+{
+	if (!maintenance_is_possible(relation->options) ||
+		get_rel_persistence(relation->relid) == RELPERSISTENCE_TEMP)
+		return "the foreign table is temporary, or does not read the main branch in a catalog";
+	if (RecoveryInProgress())
+		return "no worker runs on a standby";
+	if (!launcher_is_running())
+		return "no worker runs, because lakefdw is not in shared_preload_libraries or max_worker_processes is too low";
+	if (lake_maintenance_max_workers == 0)
+		return "no worker runs, because lakefdw.maintenance_max_workers is 0";
+	if (!lake_auto_maintenance)
+		return "no worker runs, because lakefdw.auto_maintenance is off";
+	if (!maintenance_is_enabled(relation->table))
+		return "table property lakefdw.maintenance.enabled is not true";
+	if (!catalog_identity_allows_deletion())
+		return "the database has not claimed the catalog";
+	if (maintenance_would_diverge(relation))
+		return "compaction waits until a branch or staged snapshot is published or dropped";
+	if (maintenance_has_failed(relation->relid))
+		return "the last run is incomplete; see lake.maintenance_log";
+	return NULL;
 }
 
 Datum
@@ -101,6 +201,7 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	Datum		values[HEALTH_COLUMNS];
 	bool		nulls[HEALTH_COLUMNS] = {false};
 	StorageUsage usage;
+	const char *obstacle;
 
 	require_cleanup(fcinfo, table->format);
 	if (relation->snapshot != NULL)
@@ -119,5 +220,9 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 										  maintenance_is_enabled(table));
 	values[HEALTH_ACTIONS] = recommend(relation);
 	describe_deletions(relation, values, nulls);
+	obstacle = find_obstacle(relation);
+	nulls[HEALTH_MAINTENANCE_BLOCKED_BY] = obstacle == NULL;
+	if (obstacle != NULL)
+		values[HEALTH_MAINTENANCE_BLOCKED_BY] = CStringGetTextDatum(obstacle);
 	return inspect_row(fcinfo, values, nulls);
 }

@@ -18,6 +18,7 @@
 #include "access/xlog.h"
 #include "miscadmin.h"
 #include "port.h"
+#include "storage/proc.h"
 #include "utils/memutils.h"
 
 #include "base/roaring/bitmap.h"
@@ -29,6 +30,7 @@
 #include "pg/pending/pending_view.h"
 #include "pg/pending/spill.h"
 #include "pg/pending/statement.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "types/batch.h"
@@ -48,8 +50,7 @@ pending_make_prefix(void)
 		elog(ERROR, "could not generate a random number");
 	return psprintf("lakefdw-%016llx-%llu-%016llx",
 					(unsigned long long) GetSystemIdentifier(),
-					(unsigned long long)
-					U64FromFullTransactionId(GetTopFullTransactionId()),
+					(unsigned long long) MyProcPid << 32 | compat_local_xid(MyProc),
 					(unsigned long long) random);
 }
 

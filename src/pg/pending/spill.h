@@ -48,7 +48,8 @@ extern void pending_writer_options(PendingTable *table, DataWriterOptions *optio
 
 /*
  * Returns a unique, palloc'd prefix for the names of a group of files.
- * Assigns a transaction ID if there is none yet.
+ * It identifies the transaction by its process ID and local transaction ID.  A real
+ * transaction ID would hold back VACUUM for as long as the files are being written.
  */
 extern char *pending_make_prefix(void);
 

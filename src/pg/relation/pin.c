@@ -195,9 +195,16 @@ snapshot_time(Snapshot snapshot)
 PinTime
 pin_time_now(const Catalog *catalog)
 {
-	if (catalog->ops->transactional)
-		return snapshot_time(GetLatestSnapshot());
-	return (PinTime) {.step = ++lookups};
+	PinTime		time;
+
+	if (!catalog->ops->transactional)
+		return (PinTime) {.step = ++lookups};
+
+	/* Unless it is popped, the snapshot's xmin holds back VACUUM. */
+	PushActiveSnapshot(GetLatestSnapshot());
+	time = snapshot_time(GetActiveSnapshot());
+	PopActiveSnapshot();
+	return time;
 }
 
 /*
@@ -262,7 +269,9 @@ keep_pin(const PinInfo *pin)
 void
 pin_keep(const PinInfo *pin, Snapshot snapshot)
 {
-	if (find_kept(pin->key) != NULL)
+	WritePin   *kept = find_kept(pin->key) == NULL ? keep_pin(pin) : NULL;
+
+	if (kept == NULL || snapshot == NULL)
 		return;
 
 	/*
@@ -271,9 +280,7 @@ pin_keep(const PinInfo *pin, Snapshot snapshot)
 	 * place.
 	 */
 	PushCopiedSnapshot(snapshot);
-	keep_pin(pin)->snapshot =
-		RegisterSnapshotOnOwner(GetActiveSnapshot(),
-								TopTransactionResourceOwner);
+	kept->snapshot = RegisterSnapshotOnOwner(GetActiveSnapshot(), TopTransactionResourceOwner);
 	PopActiveSnapshot();
 }
 

@@ -64,7 +64,8 @@ extern void pin_advance(const Catalog *catalog, const char *key,
 
 /*
  * Records that pending changes depend on this version, until pin_release or
- * the end of the transaction.  snapshot stays registered to protect the files.
+ * the end of the transaction.  snapshot, unless it is NULL, stays registered to
+ * protect the files.
  */
 extern void pin_keep(const PinInfo *pin, Snapshot snapshot);
 

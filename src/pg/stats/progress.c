@@ -11,6 +11,7 @@
 #include "storage/latch.h"
 #include "utils/backend_progress.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
@@ -83,6 +84,11 @@ progress_begin(const char *operation, Oid relid)
 void
 progress_phase(const char *phase)
 {
+	/*
+	 * A long operation that has no snapshot must not hold back VACUUM with
+	 * this one.
+	 */
+	InvalidateCatalogSnapshotConditionally();
 	strlcpy(current.phase, phase, sizeof current.phase);
 	publish();
 }

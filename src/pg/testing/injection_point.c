@@ -21,13 +21,19 @@
 static char *active_point = "";
 static const char *deferred = NULL;
 
+bool
+injection_point_is(const char *name)
+{
+	return strcmp(active_point, name) == 0;
+}
+
 void
 injection_point(const char *name)
 {
 	LOCKTAG		tag;
 	int64		key;
 
-	if (strcmp(active_point, name) != 0)
+	if (!injection_point_is(name))
 		return;
 	key = DatumGetInt32(DirectFunctionCall1Coll(hashtext, C_COLLATION_OID,
 												CStringGetTextDatum(name)));

@@ -19,12 +19,16 @@ extern void injection_points_init(void);
 /* Waits for the test's advisory lock if lakefdw.injection_point is name. */
 extern void injection_point(const char *name);
 
+/* Is lakefdw.injection_point set to name? */
+extern bool injection_point_is(const char *name);
+
 /* Runs the injection point after all other pre-commit callbacks. */
 extern void injection_point_defer(const char *name);
 #else
 
 #define LAKE_LIBRARY_NAME "lakefdw"
 #define injection_point_defer(name) ((void) 0)
+#define injection_point_is(name) false
 #define injection_points_init() ((void) 0)
 #define injection_point(name) ((void) 0)
 #endif

@@ -206,7 +206,7 @@ pin_table(PendingTable *table, const LakeRelation *relation)
 	table->basis.time = relation->committed.handle.location != NULL ?
 		relation->committed.time : pin_time_now(relation->catalog);
 	pin = lake_relation_pin(relation);
-	pin_keep(&pin, GetActiveSnapshot());
+	pin_keep(&pin, ActiveSnapshotSet() ? GetActiveSnapshot() : NULL);
 	table->extent.is_pinned = true;
 }
 

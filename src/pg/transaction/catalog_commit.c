@@ -55,6 +55,21 @@ is_own_version(const LakeRelation *relation, const char *location)
 		!metadata_name_is_other_instance(name, writer_id);
 }
 
+/* Is the file among the table's last "limit" metadata files that are not redundant? */
+static bool
+is_retained(const char *table_uuid, const char *location, size_t limit)
+{
+	ListCell   *cell;
+
+	foreach(cell, table_uuid == NULL ? NIL : deletion_queue_versions(table_uuid, false, limit))
+	{
+		if (strcmp(location_name(((QueuedFile *) lfirst(cell))->path),
+				   location_name(location)) == 0)
+			return true;
+	}
+	return false;
+}
+
 /* Queues a file that drops out of the metadata log. */
 static void
 queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const MetadataLogEntry *version,
@@ -71,10 +86,10 @@ queue_dropped(DeletionQueue *queue, const LakeRelation *relation, const Metadata
 /*
  * Queues the metadata files that a prepared commit supersedes, if the table's
  * properties ask for their deletion.  The commit must have a metadata file.
+ * Reading the new metadata file would cost a request, so we predict its log.
  */
-/* Reading the new metadata file would cost a request, so we predict its log. */
 static void
-file_cleanup_queue_metadata(const LakeRelation *relation, const TableCommit *commit)
+queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commit)
 {
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *old = commit->base_table;
@@ -111,7 +126,7 @@ file_cleanup_queue_metadata(const LakeRelation *relation, const TableCommit *com
 		/* When deletion is turned on, any version may precede an expiration. */
 		if (!was_enabled)
 			deletion_queue_add_metadata(queue, &log[i], size, false);
-		else if (count - i >= limit && !deletion_queue_retains(table->uuid, log[i].file, count))
+		else if (count - i >= limit && !is_retained(table->uuid, log[i].file, count))
 			queue_dropped(queue, relation, &log[i], size);
 	}
 	if (has_backups && cleanup->loses_history(arena, commit->updates))
@@ -300,7 +315,7 @@ commit_all(EntryCommit *entries, int count)
 
 		/* A catalog that writes metadata files itself also deletes them. */
 		if (commit->metadata_file != NULL)
-			file_cleanup_queue_metadata(entries[i].table->relation, commit);
+			queue_superseded_metadata(entries[i].table->relation, commit);
 	}
 	for (; external < count && is_transactional(&entries[external]); external++)
 	{

@@ -88,7 +88,8 @@ add_rewrite(PendingTable *table, const LakeRelation *relation, const RewriteOpti
 	LakeRelation version = *table->relation;
 	TableHandle handle = lake_relation_handle(relation);
 	RewriteBase base = {.store = pending_store(table), .file_prefix = pending_make_prefix()};
-	CommitOptions *commit = pending_commit_options(table, NULL);
+	const ChangeSet *changes;
+	CommitOptions *commit;
 	PendingTable *next;
 
 	/* Hold the metadata in this context, because the changes point into it. */
@@ -98,10 +99,14 @@ add_rewrite(PendingTable *table, const LakeRelation *relation, const RewriteOpti
 	progress_phase("rewriting files");
 	progress_total(PROGRESS_FILES, plan->file_count);
 	progress_total(PROGRESS_BYTES, plan->bytes);
-	commit->changes = rewrite_run(lake_current_arena(), create_job(&base, options), plan,
-								  &base, result);
+	changes = rewrite_run(lake_current_arena(), create_job(&base, options), plan,
+						  &base, result);
 	injection_point("rewrite-written");
 	progress_phase("writing manifests");
+
+	/* This assigns a transaction ID, which holds back VACUUM. */
+	commit = pending_commit_options(table, NULL);
+	commit->changes = changes;
 	next = pending_end_log(table, relation, commit, NULL);
 	if (next != table)
 		next->link.file_mark = mark;

@@ -53,6 +53,7 @@
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
+#include "pg/transaction/lock_wait.h"
 #include "pg/transaction/table_build.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
@@ -112,6 +113,17 @@ choose_bases(Commits *commits)
 		refresh_entries(commits);
 }
 
+/* Is another session maintaining the table?  It has no snapshot to protect its version. */
+static bool
+is_being_maintained(const LakeRelation *relation)
+{
+	LOCKTAG		tag = lock_tag(relation->key, LAKE_LOCK_MAINTENANCE);
+	int			holders;
+
+	pfree(GetLockConflicts(&tag, ShareLock, &holders));
+	return holders > 0;
+}
+
 /* Builds each table's commit on its entry's base, and syncs the files. */
 static void
 build_all(Commits *commits)
@@ -124,7 +136,8 @@ build_all(Commits *commits)
 		TableCommit *commit = &commits->entries[i].commit;
 
 		/* Only the first attempt runs without a lock on the catalog entry. */
-		if (commits->stale == NULL && commit->metadata_file != NULL)
+		if (commits->stale == NULL && commit->metadata_file != NULL &&
+			!is_being_maintained(commits->tables[i].table->relation))
 			redundant_metadata_delete(commits->tables[i].table->relation,
 									  commit->base_table);
 		uncommitted_sync(store, store->uncommitted);

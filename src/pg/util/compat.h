@@ -52,6 +52,13 @@
 #include "commands/explain_state.h"
 #endif
 
+/* The local part of a process's virtual transaction ID */
+#if PG_VERSION_NUM >= 170000
+#define compat_local_xid(process) ((process)->vxid.lxid)
+#else
+#define compat_local_xid(process) ((process)->lxid)
+#endif
+
 /*
  * create_foreignscan_path() without fdw_restrictinfo (added in PostgreSQL 17)
  * and disabled_nodes (added in 18), which we do not use.

@@ -11,6 +11,7 @@
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
 #include "catalog/objectaddress.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_extension.h"
 #include "commands/extension.h"
 #include "miscadmin.h"
@@ -18,6 +19,7 @@
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "pg/util/extension_objects.h"
@@ -103,7 +105,10 @@ extension_table_insert(Relation rel, HeapTuple tuple, int options)
 {
 	CatalogIndexState indexes = CatalogOpenIndexes(rel);
 
+	/* TOAST needs a snapshot, which maintenance does not have. */
+	PushActiveSnapshot(GetCatalogSnapshot(RelationRelationId));
 	heap_insert(rel, tuple, GetCurrentCommandId(true), options | HEAP_INSERT_NO_LOGICAL, NULL);
+	PopActiveSnapshot();
 	for (int i = 0; i < indexes->ri_NumIndices; i++)
 	{
 		IndexInfo  *info = indexes->ri_IndexRelationInfo[i];

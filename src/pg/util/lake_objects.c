@@ -70,6 +70,27 @@ is_lake_server(Oid server_oid)
 	return result;
 }
 
+List *
+foreign_tables_list(Oid server_oid)
+{
+	List	   *servers = OidIsValid(server_oid) ? list_make1_oid(server_oid) : lake_servers_list();
+	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	List	   *relids = NIL;
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+
+		if (list_member_oid(servers, form->ftserver))
+			relids = lappend_oid(relids, form->ftrelid);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return relids;
+}
+
 bool
 is_lake_foreign_table(Oid relid)
 {

@@ -15,6 +15,9 @@ extern bool is_lake_server(Oid server_oid);
 /* Returns the OIDs of all lakefdw servers, regardless of privileges. */
 extern List *lake_servers_list(void);
 
+/* Returns the OIDs of the foreign tables of all lakefdw servers, or of one. */
+extern List *foreign_tables_list(Oid server_oid);
+
 /* Is the relation a foreign table of a lakefdw server? */
 extern bool is_lake_foreign_table(Oid relid);
 

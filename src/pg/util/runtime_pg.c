@@ -15,6 +15,7 @@
 #include "storage/latch.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
@@ -27,6 +28,9 @@
 
 /* How long guarded code can continue after a cancel */
 #define GUARD_GRACE_MS 50
+
+/* Guarded code can be a commit, whose outcome is unknown if we stop waiting. */
+#define GUARDED_SILENCE_FACTOR 6
 
 /* Bytes that are zeroed between two checks for interrupts */
 #define ZERO_STEP ((size_t) 8 << 20)
@@ -51,6 +55,10 @@ static TimestampTz guard_canceled_at;
 static bool budget_has_refused;
 
 int64		lake_wait_allowance_us = -1;
+int			lake_silence_limit_ms = 0;
+
+/* How long we have waited since a socket was last readable */
+static int64 silent_us;
 
 static const int sqlstates[] = {
 	[LAKE_ERROR_CORRUPT] = ERRCODE_DATA_CORRUPTED,
@@ -461,30 +469,49 @@ remote_wait_event(void)
 	return event;
 }
 
+/* Has lake_silence_limit_ms passed?  If so, the next request starts afresh. */
+static bool
+is_silent(void)
+{
+	int64		limit_us = lake_silence_limit_ms * INT64CONST(1000) *
+		(current_guard == NULL ? 1 : GUARDED_SILENCE_FACTOR);
+	bool		has_passed = limit_us > 0 && silent_us >= limit_us;
+
+	if (has_passed || limit_us == 0)
+		silent_us = 0;
+	return has_passed;
+}
+
 bool
 lake_wait_readable(int fd, int timeout_ms)
 {
 	bool		is_limited = lake_wait_allowance_us >= 0 && current_guard == NULL;
-	TimestampTz start = is_limited ? GetCurrentTimestamp() : 0;
+	bool		is_late = is_silent() || (is_limited && lake_wait_allowance_us == 0);
+	TimestampTz start = GetCurrentTimestamp();
+	int			events = 0;
+	int64		waited_us;
 
 	CHECK_FOR_INTERRUPTS();
-	if (!INTERRUPTS_CAN_BE_PROCESSED() && (QueryCancelPending || ProcDiePending))
+	if (!INTERRUPTS_CAN_BE_PROCESSED() && (QueryCancelPending || ProcDiePending || is_late))
 		return false;
-	if (is_limited && lake_wait_allowance_us == 0)
+	if (is_late)
 		lake_throw(LAKE_ERROR_CONNECTION, "the remote service did not respond in time");
 	if (is_limited)
 		timeout_ms = Min(timeout_ms, lake_wait_allowance_us / 1000 + 1);
-	if (timeout_ms > 0 &&
-		(WaitLatchOrSocket(MyLatch,
-						   WL_LATCH_SET | WL_SOCKET_READABLE | WL_TIMEOUT |
-						   WL_EXIT_ON_PM_DEATH,
-						   fd, timeout_ms, remote_wait_event()) & WL_LATCH_SET))
+	if (current_guard == NULL)
+		InvalidateCatalogSnapshotConditionally();
+	if (timeout_ms > 0)
+		events = WaitLatchOrSocket(MyLatch, WL_LATCH_SET | WL_SOCKET_READABLE | WL_TIMEOUT |
+								   WL_EXIT_ON_PM_DEATH, fd, timeout_ms, remote_wait_event());
+	if (events & WL_LATCH_SET)
 	{
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
 	}
+	waited_us = GetCurrentTimestamp() - start;
+	silent_us = (events & WL_SOCKET_READABLE) != 0 ? 0 : silent_us + waited_us;
 	if (is_limited)
-		lake_wait_allowance_us = Max(lake_wait_allowance_us - (GetCurrentTimestamp() - start), 0);
+		lake_wait_allowance_us = Max(lake_wait_allowance_us - waited_us, 0);
 	return true;
 }
 

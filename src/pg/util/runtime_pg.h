@@ -31,6 +31,9 @@ extern void lake_arena_expect(LakeArena *arena, size_t size);
 /* Microseconds that lake_wait_readable() may still wait, or -1 for no limit */
 extern int64 lake_wait_allowance_us;
 
+/* If positive, a request fails with 08006 once nothing has been received for this long. */
+extern int	lake_silence_limit_ms;
+
 /* Returns the SQLSTATE under which an error code is reported. */
 extern int	lake_error_sqlstate(LakeErrorCode code);
 

@@ -112,3 +112,10 @@ lake_try_access(void (*function) (void *arg), void *arg)
 		ReThrowError(error);
 	return error == NULL ? NULL : error->message;
 }
+
+const char *
+error_text(const ErrorData *error)
+{
+	return error->detail == NULL ? error->message :
+		psprintf("%s: %s", error->message, error->detail);
+}

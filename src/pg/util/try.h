@@ -31,4 +31,7 @@ extern ErrorData *lake_try_all(void (*function) (void *arg), void *arg);
  */
 extern const char *lake_try_access(void (*function) (void *arg), void *arg);
 
+/* Returns an error's message and DETAIL as one string. */
+extern const char *error_text(const ErrorData *error);
+
 #endif							/* LAKE_TRY_H */

@@ -13,7 +13,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
-#include "pg/cleanup/other_tables.h"
+#include "pg/commands/ddl_directories.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -53,7 +53,7 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("argument \"max_files\" must not be negative"));
-	counts = deletion_queue_process(server, max_files);
+	counts = deletion_queue_process(server, max_files, 0);
 	values[0] = Int64GetDatum(counts.deleted);
 	values[1] = Int64GetDatum(counts.kept);
 	return inspect_row(fcinfo, values, nulls);

@@ -6,6 +6,7 @@
  */
 #include "postgres.h"
 
+#include "access/table.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
@@ -15,7 +16,6 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
-#include "pg/cleanup/catalog_purge.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/config/option.h"
@@ -23,6 +23,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/relation/relation.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/cleanup.h"
@@ -109,6 +110,73 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 								queue_file, &purge);
 	deletion_queue_end(purge.queue);
 	report_purge(&purge, with_contents, missing);
+}
+
+static void
+purge_reject(const CleanupTable *table, const char *obstacle, const char *hint)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot purge %s", table->description),
+			errdetail_internal("%s", obstacle),
+			errhint("%s", hint != NULL ? hint : "Drop the table without purge."));
+}
+
+typedef struct PurgeCheck
+{
+	const CleanupTable *table;
+	LakeArena  *scratch;
+} PurgeCheck;
+
+/* FileVisitor: a catalog would also delete the files that lake.add_files has borrowed. */
+static void
+check_file(void *arg, TableFileKind kind, const char *location, int64 size)
+{
+	const PurgeCheck *check = arg;
+	const CleanupTable *table = check->table;
+
+	lake_arena_reset(check->scratch);
+	if (cleanup_table_find(table, lake_store_canonical(table->catalog->store, check->scratch,
+													   location)) == NULL)
+		purge_reject(table, "The catalog would delete files outside the table's directories.",
+					 NULL);
+}
+
+/* QueueVisitor: without credentials, the file would stay in the queue forever. */
+static void
+forget_file(void *arg, const QueuedFile *file)
+{
+	const CleanupTable *table = arg;
+	Relation	queue = extension_table_open("deletion_queue", RowExclusiveLock);
+
+	if (cleanup_table_find(table, file->path) != NULL &&
+		strcmp(file->server, GetForeignServer(table->server->oid)->servername) == 0)
+		(void) extension_table_try_delete(queue, &file->tuple->t_self);
+	table_close(queue, NoLock);
+}
+
+/* Has the catalog drop the table, and leaves the deletion of its files to the catalog. */
+static void
+catalog_purge(CleanupTable *table)
+{
+	LakeArena  *arena = lake_current_arena();
+	Catalog    *catalog = table->catalog;
+	TableIdent	ident = options_ident(table->options);
+	PurgeCheck	check = {table, lake_arena_create(arena, "lake file path")};
+	CommitResult result;
+
+	ownership_lock(OWNERSHIP_DELETE);
+	(void) ownership_check(table, OVERLAP_ANY_SNAPSHOT);
+	(void) table_visit_files(arena, catalog->store, table->version, VISIT_ALL, check_file, &check);
+	deletion_queue_visit(table->uuid, forget_file, table);
+	result = catalog->ops->purge_table(catalog, arena, ident, table->version);
+	if (result == CATALOG_STALE)
+		purge_reject(table, "It was changed or replaced concurrently.", "Stop its writers first.");
+	if (result == CATALOG_GONE)
+		catalog_throw_missing(catalog, ident);
+	ereport(NOTICE,
+			errmsg("the catalog deletes the files of %s", table->description),
+			errdetail("It does not observe lakefdw.deletion_delay."));
 }
 
 /*

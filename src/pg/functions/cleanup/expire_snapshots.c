@@ -150,7 +150,7 @@ static const Expiry *
 find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
 	const Expiry *expiry = relation->table->format->cleanup->find_expired(lake_current_arena(),
-relation->table, rules);
+																		  relation->table, rules);
 
 	if (expiry->needed_by != NULL)
 		ereport(ERROR,

@@ -3,7 +3,7 @@
  * its metadata does not reference, such as those of crashed writers.
  *
  * An unreferenced file might belong to a commit in progress.  Files written
- * by this cluster have a transaction ID in their names, so we can check
+ * by this cluster have their transaction in their names, so we can check
  * whether the writer has finished; other files must have a minimum age.  The
  * order of steps matters: list the files, check which transactions have
  * ended, and only then read the table's metadata, since those transactions
@@ -14,10 +14,10 @@
  */
 #include "postgres.h"
 
-#include "access/transam.h"
 #include "access/xlog.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "storage/proc.h"
 #include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -39,6 +39,7 @@
 #include "pg/relation/relation.h"
 #include "pg/stats/progress.h"
 #include "pg/transaction/external_commit.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/cleanup.h"
@@ -50,9 +51,6 @@ PG_FUNCTION_INFO_V1(lakefdw_remove_orphan_files);
 
 #define DAY_MS			INT64CONST(86400000)
 #define DEFAULT_AGE_MS	(3 * DAY_MS)
-
-/* Wraparound protection guarantees that older transactions have ended. */
-#define MAX_RUNNING_AGE	(UINT64CONST(1) << 31)
 
 /* ---- arguments ---- */
 
@@ -165,24 +163,22 @@ typedef enum WriterState
 
 /*
  * Returns the state of the transaction that wrote a file.  Our file names
- * contain "lakefdw-<system identifier>-<xid>-"; see pending_make_prefix().
+ * contain "lakefdw-<system identifier>-<transaction>-"; see pending_make_prefix().
  */
 static WriterState
 find_writer(const char *name)
 {
-	uint64		next = U64FromFullTransactionId(ReadNextFullTransactionId());
 	const char *mark = strstr(name, "lakefdw-");
 	unsigned long long cluster;
-	unsigned long long xid;
+	unsigned long long transaction;
+	const volatile PGPROC *process;
 
-	if (mark == NULL ||
-		sscanf(mark, "lakefdw-%16llx-%llu-", &cluster, &xid) != 2 ||
-		cluster != GetSystemIdentifier() || xid >= next)
+	if (mark == NULL || sscanf(mark, "lakefdw-%16llx-%llu-", &cluster, &transaction) != 2 ||
+		cluster != GetSystemIdentifier())
 		return WRITER_UNKNOWN;
-	if (next - xid < MAX_RUNNING_AGE &&
-		TransactionIdIsInProgress((TransactionId) xid))
-		return WRITER_RUNNING;
-	return WRITER_DONE;
+	process = BackendPidGetProc((int) (transaction >> 32));
+	return process != NULL && compat_local_xid(process) == (LocalTransactionId) transaction ?
+		WRITER_RUNNING : WRITER_DONE;
 }
 
 /*

@@ -1,0 +1,93 @@
+/*
+ * Recording the directories of a foreign table that has been created or altered.
+ *
+ * From then on, the cleanup of other tables leaves those directories alone.
+ */
+#include "postgres.h"
+
+#include "commands/extension.h"
+#include "foreign/fdwapi.h"
+
+#include "io/file_pattern.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/recorded_directories.h"
+#include "pg/commands/ddl_directories.h"
+#include "pg/relation/access.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+typedef struct Mapping
+{
+	Oid			relid;
+	const LakeTable *version;
+	LakeServerOptions server;
+	LakeTableOptions options;
+	Catalog    *catalog;
+} Mapping;
+
+/*
+ * lake_try callback: records the path in the options, without reading it.  An
+ * Iceberg table that is addressed by its location follows the newest version, so
+ * it needs no file that the owner of the directory would delete.
+ */
+static void
+record_options(void *arg)
+{
+	Mapping    *mapping = arg;
+	LakeServerOptions *server = &mapping->server;
+	LakeTableOptions *options = &mapping->options;
+	ObjectStore *store;
+
+	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
+	if (creating_extension)
+		server->user = relation_owner(mapping->relid);
+	(void) lake_server_store(server->oid, relation_owner(mapping->relid));
+	access_check_location(server, options, relation_owner(mapping->relid));
+	access_check_table(server, options, relation_owner(mapping->relid));
+	store = lake_store_create(server, options);
+	access_check_store(server, store);
+	mapping->catalog = registry_catalog(server, options, store);
+	if (options_path(options) != NULL &&
+		(options->format == NULL || strcmp(options->format, lake_format()->name) != 0))
+		directories_add_path(cleanup_table_make(server, options, mapping->catalog, NULL),
+							 lake_store_canonical(store, lake_current_arena(),
+												  file_pattern_root(lake_current_arena(),
+																	options_path(options))),
+							 DIRECTORY_READ);
+}
+
+/* lake_try callback: records the directories that only the lake table can tell. */
+static void
+record_version(void *arg)
+{
+	Mapping    *mapping = arg;
+	Catalog    *catalog = mapping->catalog;
+	const LakeTable *version = mapping->version;
+	TableHandle handle;
+
+	if (version == NULL)
+	{
+		if (!catalog->ops->load_table(catalog, lake_current_arena(),
+									  options_ident(&mapping->options), NULL, &handle))
+			return;
+		version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	}
+	directories_map(cleanup_table_make(&mapping->server, &mapping->options, catalog, version));
+}
+
+ErrorData *
+directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
+{
+	Mapping		mapping = {relid, version};
+	bool		has_version = version != NULL || may_load;
+	ErrorData  *error = NULL;
+
+	options_get_table(relid, &mapping.options);
+	if (has_version || options_path(&mapping.options) != NULL)
+		error = lake_try(record_options, &mapping);
+	if (error == NULL && has_version && mapping.options.location == NULL)
+		error = lake_try(record_version, &mapping);
+	return error;
+}
