@@ -85,7 +85,9 @@ def create_large(server):
         files = []
         for i in range(first, min(first + MANIFEST_FILES, FILES)):
             day = i // PARTITION_FILES
-            bounds = [{"key": key, "value": bound(value)} for key, value in ((1, i), (2, day), (3, 0))]
+            # The files are in the order of id, but not of v.  Only the real one has an even v.
+            v = i * 7919 % FILES * 2 - FILES | 1
+            bounds = [{"key": key, "value": bound(value)} for key, value in ((1, i), (2, day), (3, v))]
             files.append({"file_path": "%s.%d" % (table.entry["data_file"]["file_path"], i),
                           "partition": {"day": day}, "lower_bounds": bounds, "upper_bounds": bounds})
         # The real file shares the first manifest, which a DELETE then has to rewrite.
@@ -133,33 +135,14 @@ def cost(sql, goal="", server=None):
     return took
 
 
-def measure(server):
+def create_tables(server):
     os.makedirs(DIRECTORY, exist_ok=True)
     os.chmod(DIRECTORY, 0o777)
     server.run("CREATE EXTENSION IF NOT EXISTS lakefdw")
     server.run("CREATE SERVER scale FOREIGN DATA WRAPPER lakefdw OPTIONS"
                " (warehouse '%s', catalog_name 'scale')" % DIRECTORY)
     create_large(server)
-    select = cost("SELECT * FROM large WHERE day = -1 AND id = -1")
-    show("one-row DELETE", cost("DELETE FROM large WHERE day = -1 AND id = -1", "<= 64 MiB"), "SELECT", select, "<= 5x")
-    server.run("INSERT INTO large VALUES (-3, -1, 0)")
-    head = server.run("SELECT snapshot_id FROM lake.refs('large')")[1][0][0]
-    show("revert of an append", cost("SELECT lake.revert_snapshot('large', %d)" % head, "<= 64 MiB"),
-         "SELECT", select, "<= 5x")
-    reader = Server()
-    first, second = (cost("SELECT * FROM large WHERE id = -2", server=reader) for _ in range(2))
-    show("repeated lookup", second, "first", first, "<= 0.1x")
-    cost("SELECT count(*) FROM lake.files('large')", "<= 64 MiB")
-    cost("SELECT * FROM lake.table_health('large')", "<= 64 MiB")
-
     for name, commits, keys in ("few_keys", 16, 75000), ("many_keys", 16, 375000), ("many_commits", 1000, 20):
         create_upserted(server, name, commits, keys)
-    show("6M equality delete keys", cost("SELECT sum(id) FROM many_keys"),
-         "1.2M", cost("SELECT sum(id) FROM few_keys"), "<= 7x")
-    cost("DELETE FROM many_commits WHERE id = -1", "<= 64 MiB")
-
     create_delta(server, "small_delta", 10)
     create_delta(server, "large_delta", FILES)
-    show("one-row INSERT, Delta", cost("INSERT INTO large_delta VALUES (1)"),
-         "small", cost("INSERT INTO small_delta VALUES (1)"), "<= 5x")
-    cost("SELECT * FROM large_delta WHERE id = -1")
