@@ -137,5 +137,14 @@ SELECT FROM lake.rollback_to_snapshot('large', 2);
 SELECT count(*), sum(id) FROM large;
 RESET lakefdw.metadata_cache;
 
+-- A list that fits is brought up to date from the new commits, however many INSERTs did without it.
+SELECT FROM lake.set_properties('large', '{"delta.checkpointInterval": "100"}');
+SELECT put_file(log_file('large', 11), pg_read_binary_file(log_file('large', 3)));
+INSERT INTO large VALUES (0, 8);
+SELECT count(*), lake.table_size('large') = sum(file_size_in_bytes) FROM lake.files('large');
+\! mv "$HERE"/large/_delta_log/*11.json "$HERE"/saved.json
+SELECT format('INSERT INTO large VALUES (%s, 8)', i) FROM generate_series(1, 5) i \gexec
+SELECT sum(id) FROM large WHERE p = 8;
+
 DROP SCHEMA delta_verify CASCADE;
 DROP SERVER delta_verify;

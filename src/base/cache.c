@@ -11,6 +11,9 @@
  * needed less often than they are and becomes the next victim.  This is the rule
  * of LIRS (Jiang and Zhang, 2002).
  *
+ * An entry that alone exceeds the limit is destroyed when its last pin is released.
+ * Evicting others could not make room for it, so it does not count.
+ *
  * Insertion does everything that can throw before it links the entry.  An
  * error therefore leaves the cached entries unchanged and the new entry's
  * arena still owned by the caller.
@@ -38,8 +41,10 @@ struct CacheEntry
 	void	   *value;
 	size_t		bytes;			/* size of arena when last measured */
 	size_t		pin_count;
+	LakeArena  *holder;			/* see cache_holder_for(); or NULL */
 	uint64_t	used_at;		/* LakeCache.clock at the last use */
 	uint64_t	rank;			/* the same, unless linked as the oldest */
+	bool		is_oversized;	/* did it exceed the limit when measured? */
 	bool		is_replaced;	/* removed from the hash table; destroy when
 								 * the last pin is released */
 };
@@ -55,6 +60,7 @@ struct LakeCache
 {
 	LakeArena  *arena;
 	size_t		limit;
+	size_t		oversized_bytes;	/* included in statistics.bytes */
 	size_t		bucket_count;	/* a power of two */
 	CacheEntry **buckets;
 	CacheEntry *newest;
@@ -198,13 +204,28 @@ find(const LakeCache *cache, const char *kind, const char *path,
 /* ---- eviction ---- */
 
 static void
+count_bytes(LakeCache *cache, CacheEntry *entry)
+{
+	entry->is_oversized = entry->bytes > cache->limit && entry->pin_count > 0;
+	cache->statistics.bytes += entry->bytes;
+	cache->oversized_bytes += entry->is_oversized ? entry->bytes : 0;
+}
+
+static void
+uncount_bytes(LakeCache *cache, const CacheEntry *entry)
+{
+	cache->statistics.bytes -= entry->bytes;
+	cache->oversized_bytes -= entry->is_oversized ? entry->bytes : 0;
+}
+
+static void
 destroy(LakeCache *cache, CacheEntry *entry)
 {
 	unlink_lru(cache, entry);
 	if (!entry->is_replaced)
 		unlink_bucket(cache, entry);
 	cache->statistics.entries--;
-	cache->statistics.bytes -= entry->bytes;
+	uncount_bytes(cache, entry);
 	lake_arena_destroy(entry->arena);
 }
 
@@ -214,7 +235,7 @@ trim(LakeCache *cache)
 {
 	CacheEntry *entry = cache->oldest;
 
-	while (entry != NULL && cache->statistics.bytes > cache->limit)
+	while (entry != NULL && cache->statistics.bytes - cache->oversized_bytes > cache->limit)
 	{
 		CacheEntry *newer = entry->newer;
 
@@ -264,8 +285,14 @@ release(void *arg)
 	if (entry == NULL)
 		return;
 	cache = entry->cache;
+	/* This releases other pins, so do it while ours still prevents eviction. */
+	if (entry->pin_count == 1 && entry->holder != NULL)
+	{
+		lake_arena_destroy(entry->holder);
+		entry->holder = NULL;
+	}
 	entry->pin_count--;
-	if (entry->pin_count == 0 && entry->is_replaced)
+	if (entry->pin_count == 0 && (entry->is_replaced || entry->is_oversized))
 		destroy(cache, entry);
 	else
 		trim(cache);
@@ -340,26 +367,45 @@ cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
 	link_bucket(cache, entry);
 	link_added(cache, entry);
 	cache->statistics.entries++;
-	cache->statistics.bytes += entry->bytes;
 	set_pin(pin, entry);
+	count_bytes(cache, entry);
 	trim(cache);
+}
+
+/* The value was probably used recently, so this searches from the newest end. */
+static CacheEntry *
+find_value(const LakeCache *cache, const void *value)
+{
+	CacheEntry *entry = cache->newest;
+
+	while (entry != NULL && entry->value != value)
+		entry = entry->older;
+	return entry;
 }
 
 void
 cache_measure(LakeCache *cache, const void *value)
 {
-	/* The value was probably used recently, so search from the newest end. */
-	for (CacheEntry *entry = cache->newest; entry != NULL;
-		 entry = entry->older)
-	{
-		if (entry->value != value)
-			continue;
-		cache->statistics.bytes -= entry->bytes;
-		entry->bytes = lake_arena_size(entry->arena);
-		cache->statistics.bytes += entry->bytes;
-		trim(cache);
+	CacheEntry *entry = find_value(cache, value);
+
+	if (entry == NULL)
 		return;
-	}
+	uncount_bytes(cache, entry);
+	entry->bytes = lake_arena_size(entry->arena);
+	count_bytes(cache, entry);
+	trim(cache);
+}
+
+LakeArena *
+cache_holder_for(LakeCache *cache, const void *value)
+{
+	CacheEntry *entry = find_value(cache, value);
+
+	if (entry == NULL)
+		return NULL;
+	if (entry->holder == NULL)
+		entry->holder = lake_arena_create(entry->arena, "dependent cache entries");
+	return entry->holder;
 }
 
 size_t

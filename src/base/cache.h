@@ -55,6 +55,13 @@ extern void cache_add(LakeCache *cache, LakeArena *holder, const char *kind,
  */
 extern void cache_measure(LakeCache *cache, const void *value);
 
+/*
+ * Returns an arena that is destroyed when the last pin on value is released, or NULL
+ * if value is not cached.  The caller must have it pinned.  As a holder, the arena
+ * keeps a separately cached part of value for as long as value is in use.
+ */
+extern LakeArena *cache_holder_for(LakeCache *cache, const void *value);
+
 /* Returns the limit in bytes. */
 extern size_t cache_limit(const LakeCache *cache);
 

@@ -81,11 +81,10 @@ plan_scan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 static void
 estimate_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				const LakeSnapshot *snapshot, int64_t *files, int64_t *rows)
+				const LakeSnapshot *snapshot, LakeSnapshot *totals)
 {
-	(void) arena, (void) store;
-	*files = snapshot->total_data_files;
-	*rows = ((const Dataset *) table)->estimated_rows;
+	(void) arena, (void) store, (void) snapshot;
+	totals->total_records = ((const Dataset *) table)->estimated_rows;
 }
 
 /* ---- history ---- */

@@ -194,8 +194,7 @@ hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 /* Base files that no commit records are assumed to have rows of the same size as others. */
 void
 hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-			const LakeSnapshot *snapshot,
-			int64_t *files, int64_t *rows)
+			const LakeSnapshot *snapshot, LakeSnapshot *totals)
 {
 	SliceScan	scan = begin_slices(lake_arena_create(arena, "Hudi totals"), table, snapshot);
 	double		total = 0;
@@ -204,7 +203,7 @@ hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	double		log_rows = 0;
 
 	(void) store;
-	for (*files = 0; next_slice(&scan); ++*files)
+	for (totals->total_data_files = 0; next_slice(&scan); totals->total_data_files++)
 	{
 		const HudiFile *base = scan.slice.base;
 
@@ -222,7 +221,7 @@ hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		known_bytes = bytes = 1;
 	}
 	total = total * (bytes / known_bytes) + log_rows;
-	*rows = total < (double) INT64_MAX ? (int64_t) total : -1;
+	totals->total_records = total < (double) INT64_MAX ? (int64_t) total : -1;
 	lake_arena_destroy(scan.arena);
 }
 

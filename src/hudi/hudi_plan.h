@@ -20,7 +20,7 @@ extern void hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore 
 
 /* TableFormat.totals. */
 extern void hudi_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-						const LakeSnapshot *snapshot, int64_t *files, int64_t *rows);
+						const LakeSnapshot *snapshot, LakeSnapshot *totals);
 
 /* TableFormat.list_files.  Log files count as data files. */
 extern void hudi_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,

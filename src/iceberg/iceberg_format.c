@@ -80,14 +80,16 @@ iceberg_apply(LakeArena *arena, const LakeTable *base,
 
 static void
 snapshot_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-				const LakeSnapshot *snapshot, int64_t *files, int64_t *rows)
+				const LakeSnapshot *snapshot, LakeSnapshot *totals)
 {
-	IcebergTotals totals;
+	IcebergTotals listed;
 
 	(void) table;
-	iceberg_totals(arena, store, snapshot, &totals);
-	*files = totals.data_files;
-	*rows = totals.data_rows;
+	iceberg_totals(arena, store, snapshot, &listed);
+	if (totals->total_data_files < 0)
+		totals->total_data_files = listed.data_files;
+	if (totals->total_records < 0)
+		totals->total_records = listed.data_rows;
 }
 
 /* The metadata file holds the whole history, so these need no store. */

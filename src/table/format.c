@@ -81,6 +81,17 @@ table_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *sto
 	return table->format->plan_partitions(arena, table, store, snapshot, partitions, count);
 }
 
+LakeSnapshot
+table_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+			 const LakeSnapshot *snapshot)
+{
+	LakeSnapshot totals = *snapshot;
+
+	if (totals.total_records < 0 || totals.total_data_files < 0)
+		table->format->totals(arena, table, store, snapshot, &totals);
+	return totals;
+}
+
 void
 table_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				 const LakeSnapshot *snapshot, FileListing *listing)

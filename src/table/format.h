@@ -226,12 +226,12 @@ typedef struct TableFormat
 	bool		estimate_samples_files;
 
 	/*
-	 * Estimates the data files and rows, before deletes, of a snapshot whose
-	 * own totals are absent.  Sets a count to -1 if it is not cheap to find.
+	 * Sets those totals in a copy of the snapshot that it can cheaply find or
+	 * estimate.  See table_totals().
 	 */
 	void		(*totals) (LakeArena *arena, const LakeTable *table,
 						   ObjectStore *store, const LakeSnapshot *snapshot,
-						   int64_t *files, int64_t *rows);
+						   LakeSnapshot *totals);
 
 	/*
 	 * Optional.  Passes the snapshot's files to the listing, with all that is
@@ -441,6 +441,13 @@ extern const char *write_options_conflict(LakeArena *arena,
 extern const ScanPlan *table_plan_partitions(LakeArena *arena, const LakeTable *table,
 											 ObjectStore *store, const LakeSnapshot *snapshot,
 											 const FilePartition *partitions, size_t count);
+
+/*
+ * Returns a copy of a snapshot in which absent totals have been filled in where possible.
+ * The numbers of files and rows may then be estimates.  arena is for temporary memory.
+ */
+extern LakeSnapshot table_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+								 const LakeSnapshot *snapshot);
 
 /*
  * Calls TableFormat.list_files.  Without it, lists the tasks of a full scan,

@@ -14,12 +14,10 @@ static int64_t
 count_snapshot_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
 {
 	const ScanPlan *plan = table->format->plan(arena, table, store, snapshot, NULL);
-	int64_t		files;
-	int64_t		rows = plan->rows_planned - plan->rows_deleted;
 
 	if (plan->rows_planned < 0)
-		table->format->totals(arena, table, store, snapshot, &files, &rows);
-	return rows;
+		return table_totals(arena, table, store, snapshot).total_records;
+	return plan->rows_planned - plan->rows_deleted;
 }
 
 static int64_t

@@ -211,6 +211,12 @@ json_at(LakeArena *arena, Column column, uint32_t row)
 
 /* ---- Parquet files ---- */
 
+static bool
+wants(const ActionVisitor *visitor, ActionKind kind)
+{
+	return (visitor->kinds & ACTION_BIT(kind)) != 0;
+}
+
 static void
 visit_files(LakeArena *scratch, ActionKind kind, Column parent, ActionVisitor *visitor)
 {
@@ -273,26 +279,58 @@ visit_batch(LakeArena *scratch, ActionKind kind, Column column, ActionVisitor *v
 	}
 }
 
+/*
+ * Returns a mandatory member of a rare kind of action, or NULL.  Searching it is much
+ * faster than assembling the whole struct for each of a million rows.
+ */
+static const ParquetField *
+find_marker(const ParquetField *field, ActionKind kind)
+{
+	static const char *const names[ACTION_KINDS] = {
+		[ACTION_METADATA] = "schemaString",[ACTION_PROTOCOL] = "minReaderVersion",
+		[ACTION_DOMAIN] = "domain"
+	};
+
+	for (int i = 0; names[kind] != NULL && i < field->child_count; i++)
+	{
+		if (field->children[i]->shape == PARQUET_PRIMITIVE &&
+			strcmp(field->children[i]->name, names[kind]) == 0)
+			return field->children[i];
+	}
+	return NULL;
+}
+
+static bool
+is_all_null(const LakeVector *vector)
+{
+	return vector->nulls != NULL && memchr(vector->nulls, 0, vector->count) == NULL;
+}
+
 static void
 read_column(LakeArena *parent, const ParquetFile *file, const ParquetField *field, ActionKind kind,
 			ActionVisitor *visitor)
 {
 	LakeArena  *arena = lake_arena_create(parent, "Delta checkpoint column");
 	LakeArena  *scratch = lake_arena_create(arena, "Delta action");
-	ParquetReader *reader = parquet_reader_create(arena, file, &field, 1);
+	const ParquetField *columns[] = {field, find_marker(field, kind)};
+	ParquetReader *reader = parquet_reader_create(arena, file, columns, columns[1] == NULL ? 1 : 2);
 
 	if (field->shape != PARQUET_STRUCT)
 		lake_throw(LAKE_ERROR_CORRUPT, "checkpoint column \"%s\" is not a struct", field->name);
-	for (int group = 0; group < parquet_file_row_groups(file); group++)
+	for (int group = 0; group < parquet_file_row_groups(file) && wants(visitor, kind); group++)
 	{
 		parquet_reader_begin(reader, group);
-		for (int64_t left = parquet_row_group_rows(file, group); left > 0; left -= BATCH_MAX_ROWS)
+		for (int64_t left = parquet_row_group_rows(file, group); left > 0 && wants(visitor, kind);
+			 left -= BATCH_MAX_ROWS)
 		{
 			uint32_t	count = left < BATCH_MAX_ROWS ? (uint32_t) left : BATCH_MAX_ROWS;
 
 			lake_check_interrupts();
-			visit_batch(scratch, kind, (Column) {field, parquet_reader_read(reader, 0, count)},
-						visitor);
+			if (columns[1] != NULL && is_all_null(parquet_reader_read(reader, 1, count)))
+				parquet_reader_skip(reader, 0, count);
+			else
+				visit_batch(scratch, kind, (Column) {field, parquet_reader_read(reader, 0, count)},
+							visitor);
 		}
 	}
 	lake_arena_destroy(arena);
@@ -321,8 +359,7 @@ read_file(LakeArena *parent, ObjectStore *store, const char *location, ActionVis
 		{
 			for (ActionKind kind = 0; kind < ACTION_KINDS; kind++)
 			{
-				if ((visitor->kinds & ACTION_BIT(kind)) != 0 &&
-					strcmp(fields[i]->name, action_names[kind]) == 0)
+				if (wants(visitor, kind) && strcmp(fields[i]->name, action_names[kind]) == 0)
 					read_column(arena, file, fields[i], kind, visitor);
 			}
 		}
@@ -352,6 +389,7 @@ find_sidecar(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *acti
 	if (action->kind != ACTION_SIDECAR)
 	{
 		finder->next->visit(finder->next, scratch, action);
+		visitor->kinds &= finder->next->kinds | ACTION_BIT(ACTION_SIDECAR);
 		return;
 	}
 	(void) json_scan_member(action->body, "path", &path);
@@ -372,7 +410,7 @@ checkpoint_read(LakeArena *parent, ObjectStore *store, const char *table_locatio
 	buffer_init(&finder.locations, arena);
 	if ((visitor->kinds & FILE_ACTIONS) != 0)
 		finder.base.kinds |= ACTION_BIT(ACTION_SIDECAR);
-	for (int i = 0; i < checkpoint->part_count; i++)
+	for (int i = 0; i < checkpoint->part_count && finder.base.kinds != 0; i++)
 		read_file(arena, store, checkpoint->parts[i], &finder.base);
 	finder.base.kinds &= FILE_ACTIONS;
 	for (size_t i = 0; i < finder.locations.len / sizeof(char *); i++)

@@ -65,7 +65,7 @@ typedef struct DeltaAction
 /* A request for some kinds of actions.  Callers embed it in their own state. */
 typedef struct ActionVisitor
 {
-	unsigned	kinds;			/* made of ACTION_BIT() */
+	unsigned	kinds;			/* made of ACTION_BIT(); visit may clear some */
 
 	/* action and scratch are valid only during the call. */
 	void		(*visit) (struct ActionVisitor *visitor, LakeArena *scratch,

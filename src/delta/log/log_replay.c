@@ -53,6 +53,14 @@ take_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *actio
 	{
 		if (single->data == NULL)
 			*single = bytes_pool_copy(&replay->pool, action->body);
+		/* This also ends the search of a checkpoint. */
+		replay->base.kinds &= ~(ACTION_BIT(action->kind) & HEADER_ACTIONS);
+		return;
+	}
+	if (action->uri != NULL && replay->decided.count >= replay->max_keys)
+	{
+		replay->omits_files = true;
+		replay->base.kinds &= ~FILE_ACTIONS;
 		return;
 	}
 	key = reconciliation_key(replay, scratch, action);
@@ -75,7 +83,8 @@ replay_init(LogReplay *replay, LakeArena *arena, ObjectStore *store, const char 
 		{
 			wanted | FILE_ACTIONS | HEADER_ACTIONS | ACTION_BIT(ACTION_COMMIT_INFO), take_action
 		},
-			.arena = arena, .store = store, .location = table_location, .wanted = wanted
+			.arena = arena, .store = store, .location = table_location, .wanted = wanted,
+			.max_keys = SIZE_MAX
 	};
 	bytes_pool_init(&replay->pool, arena);
 	bytes_map_init(&replay->decided, arena);

@@ -24,6 +24,13 @@ typedef struct LogReplay
 	LAKE_ARRAY(DeltaAction) actions;	/* the wanted ones among those */
 	const LogCheckpoint *checkpoint;	/* what the commits build on, or NULL */
 
+	/*
+	 * The caller may set a limit on the number of keys.  Beyond it, file
+	 * actions are ignored, and omits_files is set.
+	 */
+	size_t		max_keys;
+	bool		omits_files;
+
 	/* The newest of each; data is NULL if none has been seen. */
 	LakeBytes	protocol;
 	LakeBytes	metadata;

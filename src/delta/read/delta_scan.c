@@ -1,8 +1,7 @@
 /*
  * Planning scans of Delta tables, and describing their files.
  *
- * A version has all of its files in memory, so none of this reads the log unless
- * the snapshot is an earlier one that is not cached.
+ * All of this works on a version's list of files in memory; see delta_with_files().
  */
 #include <math.h>
 #include <stdlib.h>
@@ -114,10 +113,8 @@ static const DeltaTable *
 version_of(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		   const LakeSnapshot *snapshot)
 {
-	const DeltaTable *version = delta_get_version(arena, delta_table(table), store, snapshot->id);
-
-	delta_load_files(arena, version, store);
-	return version;
+	return delta_with_files(arena, delta_get_version(arena, delta_table(table), store, snapshot->id),
+							store);
 }
 
 static ScanTask
@@ -279,7 +276,7 @@ delta_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 /* Files without statistics are assumed to have rows of the same size as the others. */
 void
 delta_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-			 const LakeSnapshot *snapshot, int64_t *files, int64_t *rows)
+			 const LakeSnapshot *snapshot, LakeSnapshot *totals)
 {
 	const DeltaTable *version = version_of(arena, table, store, snapshot);
 	double		known_rows = 0;
@@ -295,9 +292,9 @@ delta_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	}
 	estimate = known_bytes > 0 ?
 		known_rows * ((double) version->snapshot.total_size / known_bytes) : -1;
-	*files = version->file_count;
-	*rows = version->snapshot.total_records >= 0 ? version->snapshot.total_records :
-		estimate < (double) INT64_MAX ? (int64_t) estimate : -1;
+	*totals = version->snapshot;
+	if (totals->total_records < 0 && estimate < (double) INT64_MAX)
+		totals->total_records = (int64_t) estimate;
 }
 
 /* ---- listing and checking files ---- */

@@ -22,7 +22,7 @@ extern void delta_estimate(LakeArena *arena, const LakeTable *table, ObjectStore
 						   const LakeSnapshot *snapshot, const LakeField *const *fields, int count,
 						   ColumnEstimate *estimates);
 extern void delta_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-						 const LakeSnapshot *snapshot, int64_t *files, int64_t *rows);
+						 const LakeSnapshot *snapshot, LakeSnapshot *totals);
 extern void delta_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 							 const LakeSnapshot *snapshot, FileListing *listing);
 extern const ChangePlan *delta_plan_changes(LakeArena *arena, const LakeTable *table,

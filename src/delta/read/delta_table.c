@@ -1,13 +1,15 @@
 /*
  * Loading versions of a Delta table.
  *
- * A version is identified by its commit file, and cached like any table's metadata.
- * If an earlier version is in the cache, only the commits since then are read, and
- * the files that they leave alone are copied.  Each version owns all of its memory,
- * so that versions can be evicted independently.
+ * Replaying the files of a large table takes seconds, and an INSERT does not need them.
  *
- * A list of files that is too large for the cache would be read for each statement,
- * even for an INSERT.  Such a version is opened without it; see delta_load_files().
+ * 1. A version is identified by its commit file, and cached like any table's metadata.
+ *	  It never changes, and owns all of its memory, so it can be evicted by itself.
+ * 2. A version is opened with its files only if they are few.  Otherwise
+ *	  delta_with_files() loads a second DeltaTable, which is cached separately.
+ * 3. That entry can be found only through the first, whose access check covers both.
+ * 4. If an earlier version is cached, only the commits since then are read, and the
+ *	  files that they leave alone are copied.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -29,9 +31,9 @@
 
 #define RECENT_VERSIONS 4
 
-/* Typical sizes of a file in memory, and in a checkpoint */
-#define FILE_BYTES 250.0
-#define CHECKPOINT_FILE_BYTES 80.0
+/* Up to these sizes, loading the files costs less than reading the log a second time. */
+#define FEW_FILES 2000
+#define SMALL_CHECKPOINT_BYTES (256 << 10)
 
 #define TABLE_ACTIONS (ACTION_BIT(ACTION_ADD) | ACTION_BIT(ACTION_DOMAIN))
 
@@ -47,6 +49,7 @@ typedef struct TableBuilder
 	ActionVisitor base;
 	DeltaTable *table;
 	LakeArena  *scratch;		/* destroyed when the table is complete */
+	bool		needs_files;	/* even if they are many? */
 	bool		omits_files;
 	LogReplay	replay;
 	BytesPool	pool;
@@ -55,6 +58,8 @@ typedef struct TableBuilder
 	LakeBuffer	files;
 	LakeBuffer	stats;			/* of the current file */
 } TableBuilder;
+
+static const char list_kind[] = "Delta file list";
 
 /* ---- collecting files ---- */
 
@@ -208,6 +213,8 @@ begin_replay(TableBuilder *builder, ObjectStore *store)
 {
 	replay_init(&builder->replay, builder->scratch, store, builder->table->base.location,
 		TABLE_ACTIONS);
+	if (!builder->needs_files)
+		builder->replay.max_keys = FEW_FILES;
 	if (builder->table->private_commit.data != NULL)
 		replay_add_text(&builder->replay, builder->table->private_commit);
 }
@@ -216,8 +223,10 @@ static void
 begin_table(TableBuilder *builder, LakeArena *arena, const TableFormat *format,
 			const char *table_location, const char *metadata_location)
 {
+	static uint64_t last_serial;
 	DeltaTable *table = lake_alloc(arena, sizeof *table);
 
+	table->serial = ++last_serial;
 	table->base.format = format;
 	table->base.arena = arena;
 	table->base.location = lake_strdup(arena, table_location);
@@ -274,8 +283,25 @@ set_snapshot(DeltaTable *table, LakeBytes commit_info)
 		lake_throw(LAKE_ERROR_CORRUPT, "Delta log has impossibly large files");
 }
 
+static bool
+has_many_files(const TableBuilder *builder, const DeltaTable *base)
+{
+	const LogReplay *replay = &builder->replay;
+	const Properties *features = builder->table->definition->protocol.reader_features;
+
+	if (replay->omits_files)
+		return true;
+	if (base != NULL)
+		return base->files == NULL || (!builder->needs_files && base->file_count > FEW_FILES);
+
+	/* The size of a V2 checkpoint does not include its sidecars. */
+	return !builder->needs_files && replay->checkpoint != NULL &&
+		(replay->checkpoint->size > SMALL_CHECKPOINT_BYTES ||
+		 properties_get(features, "v2Checkpoint") != NULL);
+}
+
 /* Completes the table from the replayed commits and base, which they build on unless it is NULL. */
-static LakeTable *
+static void
 finish_table(TableBuilder *builder, const DeltaTable *base)
 {
 	static const DeltaFile no_files[1];
@@ -289,6 +315,7 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 	if (replay->protocol.data == NULL || replay->metadata.data == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "first Delta commit does not define the table");
 	set_definition(table, definition_parse(table->base.arena, replay->protocol, replay->metadata));
+	builder->omits_files = has_many_files(builder, base);
 	if (base != NULL && !builder->omits_files)
 		inherit_files(builder, base);
 	if (base != NULL && base->row_domain.data != NULL)
@@ -310,8 +337,6 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 	if (table->private_commit.data == NULL && !builder->omits_files)
 		checksum_verify(builder->scratch, replay->store, table->base.location, &table->snapshot,
 						replay->commit_info);
-	lake_arena_destroy(builder->scratch);
-	return &table->base;
 }
 
 LakeTable *
@@ -323,16 +348,22 @@ delta_table_apply(LakeArena *arena, const TableFormat *format, const char *table
 	begin_table(&builder, arena, format, table_location, metadata_location);
 	builder.table->snapshot.id = base == NULL ? 0 : base->snapshot.id + 1;
 	builder.table->private_commit = bytes_pool_copy(&builder.pool, commit);
-	builder.omits_files = base != NULL && base->files == NULL;
+	/* The files of a new table could not be loaded from its log later. */
+	builder.needs_files = true;
 	begin_replay(&builder, NULL);
-	return finish_table(&builder, base);
+	finish_table(&builder, base);
+	lake_arena_destroy(builder.scratch);
+	return &builder.table->base;
 }
 
 /* ---- reusing cached versions ---- */
 
-/* The result is only a hint, so it needs neither a version nor an access check. */
+/*
+ * Returns the versions that were last loaded with or without their files.  The result
+ * is only a hint, so it needs neither a version nor an access check.
+ */
 static RecentVersions *
-recent_versions(LakeArena *holder, ObjectStore *store, const char *table_location)
+recent_versions(LakeArena *holder, ObjectStore *store, const char *table_location, bool with_files)
 {
 	static const char kind[] = "recent Delta versions";
 	RecentVersions *recent = store->cache == NULL ? NULL :
@@ -340,23 +371,53 @@ recent_versions(LakeArena *holder, ObjectStore *store, const char *table_locatio
 	LakeArena  *entry;
 
 	if (recent != NULL)
-		return recent;
+		return &recent[with_files];
 	entry = lake_arena_create(holder, kind);
-	recent = lake_alloc(entry, sizeof *recent);
-	memset(recent->versions, -1, sizeof recent->versions);
+	recent = lake_alloc_array(entry, 2, sizeof *recent);
+	for (int i = 0; i < 2; i++)
+		memset(recent[i].versions, -1, sizeof recent[i].versions);
 	if (store->cache != NULL)
 		cache_add(store->cache, holder, kind, table_location, 0, entry, recent);
-	return recent;
+	return &recent[with_files];
+}
+
+static void
+remember_version(LakeArena *holder, ObjectStore *store, const DeltaTable *table, bool with_files)
+{
+	RecentVersions *recent = recent_versions(holder, store, table->base.location, with_files);
+
+	if (table->private_commit.data != NULL)
+		return;
+	recent->versions[recent->next] = table->snapshot.id;
+	recent->next = (recent->next + 1) % RECENT_VERSIONS;
+}
+
+static const char *
+list_key(LakeArena *arena, const DeltaTable *table)
+{
+	return lake_printf(arena, "%llu", (unsigned long long) table->serial);
+}
+
+/* Returns the version with its files, pinned for holder, or NULL if they are not cached. */
+static const DeltaTable *
+find_files(LakeArena *holder, ObjectStore *store, const DeltaTable *table)
+{
+	if (table == NULL || table->files != NULL)
+		return table;
+	return cache_find(store->cache, holder, list_kind, list_key(holder, table), 0);
 }
 
 /* Returns a cached version shortly before or at "version", or NULL. */
 static const DeltaTable *
-find_base(TableBuilder *builder, ObjectStore *store, const RecentVersions *recent, int64_t version)
+find_base(TableBuilder *builder, ObjectStore *store, int64_t version)
 {
 	const LakeTable *table = &builder->table->base;
+	const RecentVersions *recent = recent_versions(builder->scratch, store, table->location,
+												   builder->needs_files);
 	int64_t		best = -1;
 	const char *location;
 	LakeFileStatus status;
+	const DeltaTable *base;
 
 	for (int i = 0; i < RECENT_VERSIONS; i++)
 	{
@@ -369,19 +430,19 @@ find_base(TableBuilder *builder, ObjectStore *store, const RecentVersions *recen
 	location = log_commit_location(builder->scratch, table->location, best);
 	if (!lake_file_find_status(store, builder->scratch, location, &status))
 		return NULL;
-	return delta_table(format_find_cached(table->format, builder->scratch, store, location));
+	base = delta_table(format_find_cached(table->format, builder->scratch, store, location));
+	return builder->needs_files ? find_files(builder->scratch, store, base) : base;
 }
 
 /* Replays the log, and returns the cached version that the commits build on, or NULL. */
 static const DeltaTable *
-replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *recent,
-	bool needs_files)
+replay_log(TableBuilder *builder, ObjectStore *store)
 {
 	int64_t		version = delta_committed_version(builder->table);
-	const DeltaTable *base = find_base(builder, store, recent, version);
+	const DeltaTable *base = find_base(builder, store, version);
 
 	begin_replay(builder, store);
-	if (base != NULL && (base->files != NULL || !needs_files))
+	if (base != NULL)
 	{
 		/* Statistics are packed for one schema, so new metadata means a full load. */
 		if (replay_add_commits(&builder->replay, base->snapshot.id + 1, version) < 0 &&
@@ -392,17 +453,6 @@ replay_log(TableBuilder *builder, ObjectStore *store, const RecentVersions *rece
 	if (version >= 0)
 		replay_load(&builder->replay, version);
 	return NULL;
-}
-
-/* Would the files of a replayed log probably exceed the cache? */
-static bool
-exceeds_cache(const LogReplay *replay, const LakeCache *cache)
-{
-	double		files = (double) replay->actions.count;
-
-	if (replay->checkpoint != NULL)
-		files += replay->checkpoint->size / CHECKPOINT_FILE_BYTES;
-	return cache != NULL && files * FILE_BYTES > (double) cache_limit(cache);
 }
 
 /* Returns the version in the name of a private file, or -1 for other names. */
@@ -422,9 +472,7 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 	const char *location = location_parent(arena, location_parent(arena, handle->location));
 	TableBuilder builder;
 	DeltaTable *table;
-	RecentVersions *recent;
 	LakeFileStatus status;
-	const DeltaTable *base;
 	LakeErrorContext context;
 
 	begin_table(&builder, arena, handle->format, location, handle->location);
@@ -442,16 +490,12 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is not a Delta commit", handle->location);
 	if (table->private_commit.data == NULL)
 		checksum_prefetch(builder.scratch, store, location, table->snapshot.id);
-	recent = recent_versions(builder.scratch, store, location);
-	base = replay_log(&builder, store, recent, false);
-	builder.omits_files = (base != NULL && base->files == NULL) ||
-		exceeds_cache(&builder.replay, store->cache);
-	if (table->private_commit.data == NULL)
-	{
-		recent->versions[recent->next] = table->snapshot.id;
-		recent->next = (recent->next + 1) % RECENT_VERSIONS;
-	}
-	(void) finish_table(&builder, base);
+	builder.needs_files = store->cache == NULL;
+	finish_table(&builder, replay_log(&builder, store));
+	remember_version(builder.scratch, store, table, false);
+	if (table->files != NULL)
+		remember_version(builder.scratch, store, table, true);
+	lake_arena_destroy(builder.scratch);
 	lake_context_pop(&context);
 	return &table->base;
 }
@@ -467,44 +511,56 @@ partition_specs_match(const LakePartitionSpec *a, const LakePartitionSpec *b)
 	return a->field_count == b->field_count;
 }
 
-void
-delta_load_files(LakeArena *arena, const DeltaTable *version, ObjectStore *store)
+/* Reads a version again, with its files, into arena. */
+static DeltaTable *
+load_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
 {
-	DeltaTable *table = (DeltaTable *) version;
 	TableBuilder builder;
+	DeltaTable *loaded;
 	LakeErrorContext context;
-	const RecentVersions *recent;
 
-	if (table->files != NULL)
-		return;
-	arena = lake_arena_create(arena, "lake table");
 	begin_table(&builder, arena, table->base.format, table->base.location,
-		table->base.metadata_location);
-	builder.table->snapshot.id = table->snapshot.id;
-	builder.table->snapshot.timestamp_ms = table->snapshot.timestamp_ms;
-	builder.table->private_commit = table->private_commit;
+				table->base.metadata_location);
+	builder.needs_files = true;
+	loaded = builder.table;
+	loaded->snapshot.id = table->snapshot.id;
+	loaded->snapshot.timestamp_ms = table->snapshot.timestamp_ms;
+	if (table->private_commit.data != NULL)
+		loaded->private_commit = bytes_pool_copy(&builder.pool, table->private_commit);
 	lake_context_push(&context, "reading Delta table", table->base.location);
-	recent = recent_versions(builder.scratch, store, table->base.location);
-	(void) finish_table(&builder, replay_log(&builder, store, recent, true));
+	finish_table(&builder, replay_log(&builder, store));
 	lake_context_pop(&context);
 
 	/* The files' partition values and statistics must fit the version's definition. */
-	if (strcmp(builder.table->base.uuid, table->base.uuid) != 0 ||
-		strcmp(builder.table->definition->schema_string, table->definition->schema_string) != 0 ||
-		!partition_specs_match(&builder.table->definition->spec, &table->definition->spec))
+	if (strcmp(loaded->base.uuid, table->base.uuid) != 0 ||
+		strcmp(loaded->definition->schema_string, table->definition->schema_string) != 0 ||
+		!partition_specs_match(&loaded->definition->spec, &table->definition->spec))
 		lake_throw(LAKE_ERROR_IO, "Delta table \"%s\" was replaced while it was being read",
-			table->base.location);
+				   table->base.location);
+	remember_version(builder.scratch, store, loaded, true);
+	lake_arena_destroy(builder.scratch);
+	return loaded;
+}
 
-	/* The version may be shared, so nothing below is allowed to throw. */
-	lake_arena_adopt(table->base.arena, arena);
-	table->files = builder.table->files;
-	table->file_count = builder.table->file_count;
-	table->snapshot.total_data_files = builder.table->snapshot.total_data_files;
-	table->snapshot.total_size = builder.table->snapshot.total_size;
-	table->snapshot.total_records = builder.table->snapshot.total_records;
-	table->snapshot.total_position_deletes = builder.table->snapshot.total_position_deletes;
-	if (store->cache != NULL)
-		cache_measure(store->cache, table);
+const DeltaTable *
+delta_with_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store)
+{
+	LakeArena  *holder;
+	const DeltaTable *cached;
+	DeltaTable *loaded;
+
+	if (table->files != NULL)
+		return table;
+
+	/* A list that exceeds the cache must not be read again for each rescan. */
+	holder = cache_holder_for(store->cache, table);
+	if (holder == NULL)
+		holder = table->base.arena;
+	if ((cached = find_files(holder, store, table)) != NULL)
+		return cached;
+	loaded = load_files(lake_arena_create(arena, "lake table"), table, store);
+	cache_add(store->cache, holder, list_kind, list_key(arena, table), 0, loaded->base.arena, loaded);
+	return loaded;
 }
 
 /* ---- earlier versions ---- */

@@ -1,5 +1,5 @@
 /*
- * One version of a Delta table, with all of its live files.
+ * One version of a Delta table, and its live files.
  */
 #ifndef LAKE_DELTA_TABLE_H
 #define LAKE_DELTA_TABLE_H
@@ -52,10 +52,12 @@ typedef struct DeltaTable
 								 * committed */
 	LakeBytes	row_domain;		/* the action for DELTA_ROW_DOMAIN, if any */
 
+	uint64_t	serial;			/* identifies this struct within the process */
+
 	/*
-	 * In an order that does not depend on how the version was loaded.  Call
-	 * delta_load_files() first.  Until then, files may be NULL, and the
-	 * snapshot's totals unknown.
+	 * In an order that does not depend on how the version was loaded.  Unless
+	 * the table comes from delta_with_files(), files may be NULL, and the
+	 * snapshot's totals are then unknown.
 	 */
 	int			file_count;
 	const DeltaFile *files;
@@ -78,10 +80,11 @@ delta_committed_version(const DeltaTable *table)
 extern LakeTable *delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle);
 
 /*
- * Adds the files to a version that was opened without them.  arena is for temporary
- * memory.  Throws the errors of delta_open().
+ * Returns the same version with its files, which is valid for as long as table is.
+ * arena is for temporary memory.  Throws the errors of delta_open().
  */
-extern void delta_load_files(LakeArena *arena, const DeltaTable *table, ObjectStore *store);
+extern const DeltaTable *delta_with_files(LakeArena *arena, const DeltaTable *table,
+										  ObjectStore *store);
 
 /*
  * Returns the private version, in arena, that results from a commit on base, which

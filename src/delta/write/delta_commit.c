@@ -533,7 +533,7 @@ delta_commit_build(LakeCommit *opaque, const LakeTable *head)
 	if (options->history != NULL ||
 		(options->changes != NULL &&
 		 (options->changes->removes_all || options->changes->removed_count > 0)))
-		delta_load_files(commit->arena, delta_table(head), options->store);
+		head = &delta_with_files(commit->arena, delta_table(head), options->store)->base;
 	if (has_effect(options, delta_table(head)))
 		attempt = extend_updates(commit, delta_table(head));
 	if (attempt.conflict != NULL)

@@ -535,19 +535,16 @@ lakeAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *func,
 						BlockNumber *total_pages)
 {
 	LakeRelation *lake = open_relation(relation);
-	int64		size;
-	int64_t		files;
-	int64_t		rows;
+	int64		size = 0;
 
 	if (lake->options->selector.kind == LAKE_SELECT_CURRENT)
 	{
 		selector_check_settings(lake->relid);
 		selector_report_unused("ANALYZE");
 	}
-	if (lake->snapshot != NULL && lake->snapshot->total_data_files < 0)
-		lake->table->format->totals(lake_arena_of(CurrentMemoryContext), lake->table, lake->store,
-									lake->snapshot, &files, &rows);
-	size = lake->snapshot == NULL ? 0 : lake->snapshot->total_size;
+	if (lake->snapshot != NULL)
+		size = table_totals(lake_arena_of(CurrentMemoryContext), lake->table, lake->store,
+							lake->snapshot).total_size;
 	*func = acquire_sample;
 	*total_pages = Min(Max(size, 0) / BLCKSZ + 1, MaxBlockNumber - 1);
 	return true;

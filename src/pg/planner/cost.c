@@ -110,38 +110,22 @@ cost_plan_files(const LakeRelation *relation, const Predicate *predicate)
 static void
 estimate_table(LakePlan *plan)
 {
-	const LakeSnapshot *snapshot = plan->relation->snapshot;
-	double		rows = snapshot->total_records;
-	double		files = snapshot->total_data_files;
-	double		bytes;
+	const LakeRelation *relation = plan->relation;
+	LakeSnapshot totals = table_totals(lake_arena_of(CurrentMemoryContext), relation->table,
+									   relation->store, relation->snapshot);
+	double		rows = totals.total_records;
+	double		bytes = totals.total_size;
 
-	if (rows < 0 || files < 0)
-	{
-		const LakeTable *table = plan->relation->table;
-		int64_t		total_files;
-		int64_t		total_rows;
-
-		table->format->totals(lake_arena_of(CurrentMemoryContext), table,
-							  plan->relation->store, snapshot, &total_files,
-							  &total_rows);
-		if (files < 0)
-			files = total_files;
-		if (rows < 0)
-			rows = total_rows;
-	}
-	/* The call above can fill in the snapshot's totals. */
-	bytes = snapshot->total_size;
 	if (rows < 0)
 		rows = bytes > 0 ? bytes / BYTES_PER_UNKNOWN_ROW : UNKNOWN_ROWS;
 	if (bytes < 0)
 		bytes = rows * BYTES_PER_UNKNOWN_ROW;
-	rows -= Max(snapshot->total_position_deletes, 0);
+	rows -= Max(totals.total_position_deletes, 0);
 	plan->table_rows = Max(rows, 0);
 	plan->planned_rows = plan->table_rows;
-	plan->planned_files = Max(files, 1);
+	plan->planned_files = Max(totals.total_data_files, 1);
 	plan->planned_bytes = bytes;
-	plan->counts_rows = snapshot->total_position_deletes == 0 &&
-		snapshot->total_equality_deletes == 0;
+	plan->counts_rows = totals.total_position_deletes == 0 && totals.total_equality_deletes == 0;
 }
 
 /* Refines the estimates by pruning files with the constant quals. */

@@ -382,6 +382,37 @@ failed_lookup_leaves_no_pin(LakeArena *arena)
 	CHECK_INT(cache_statistics(cache).entries, 0);
 }
 
+static void
+oversized_entry_evicts_nothing(LakeArena *arena)
+{
+	LakeCache  *cache = create(arena);
+	LakeArena  *holder = lake_arena_create(arena, "holder");
+
+	cache_set_limit(cache, 100 * KB);
+	add_unpinned(cache, "/small", 1, KB);
+	add(cache, holder, "/huge", 1, 2, 200 * KB);
+	CHECK_INT(lookup(cache, "/huge", 1), 2);
+	lake_arena_destroy(holder);
+	CHECK_INT(lookup(cache, "/huge", 1), -1);
+	CHECK_INT(lookup(cache, "/small", 1), 1);
+}
+
+static void
+part_is_pinned_while_its_owner_is(LakeArena *arena)
+{
+	LakeCache  *cache = create(arena);
+	LakeArena  *holder = lake_arena_create(arena, "holder");
+	int		   *owner = add(cache, holder, "/owner", 1, 1, KB);
+
+	CHECK(cache_holder_for(cache, arena) == NULL);
+	add(cache, cache_holder_for(cache, owner), "/part", 1, 2, KB);
+	cache_set_limit(cache, 0);
+	CHECK_INT(lookup(cache, "/owner", 1), 1);
+	CHECK_INT(lookup(cache, "/part", 1), 2);
+	lake_arena_destroy(holder);
+	CHECK_INT(cache_statistics(cache).entries, 0);
+}
+
 static const UnitTest tests[] = {
 	UNIT(entry_is_found_by_kind_path_and_version),
 	UNIT(kinds_are_compared_by_content),
@@ -399,6 +430,8 @@ static const UnitTest tests[] = {
 	UNIT(thousand_entries_are_found),
 	UNIT(failed_add_leaves_cache_unchanged),
 	UNIT(failed_lookup_leaves_no_pin),
+	UNIT(oversized_entry_evicts_nothing),
+	UNIT(part_is_pinned_while_its_owner_is),
 };
 
 UNIT_MAIN(tests)

@@ -51,8 +51,9 @@ lakefdw_table_size(PG_FUNCTION_ARGS)
 
 	/* Unlike inspect_open(), choose the version as a query would. */
 	const LakeRelation *relation = lake_relation_open(relid, &how);
+	int64		size = relation->snapshot == NULL ? 0 :
+		table_totals(lake_current_arena(), relation->table, relation->store,
+					 relation->snapshot).total_size;
 
-	if (relation->snapshot != NULL && relation->snapshot->total_size > 0)
-		PG_RETURN_INT64(relation->snapshot->total_size);
-	PG_RETURN_INT64(sum_file_sizes(relation));
+	PG_RETURN_INT64(size > 0 ? size : sum_file_sizes(relation));
 }
