@@ -129,6 +129,19 @@ SELECT count(*) FROM (SELECT * FROM lake.files('many_files') UNION ALL SELECT * 
 SELECT sum(n) FROM generate_series(1, 3) i
   LEFT JOIN (SELECT coalesce(record_count, 0) AS n, spec_id FROM lake.files('many_files')) f ON i = spec_id + 1;
 SELECT sum(n) FROM lake.files('many_files') f, LATERAL generate_series(1, f.record_count) n;
+-- Rows are not stored, however wide they are.
+SELECT count(readable_metrics), count(lower_bounds) FROM lake.files('many_files');
+SELECT i, (SELECT count(*) FROM (SELECT FROM lake.files('many_files') WHERE (partition ->> 'id')::int > i LIMIT 50) f)
+  FROM generate_series(0, 80, 40) i;
+SELECT r, (SELECT count(*) FROM lake.files(r)) FROM unnest('{many_files, many_files}'::regclass[]) r;
+BEGIN;
+DECLARE files SCROLL CURSOR FOR SELECT record_count FROM lake.files('many_files');
+SAVEPOINT s;
+FETCH 2 FROM files;
+ROLLBACK TO s;
+MOVE ALL IN files;
+FETCH PRIOR FROM files;
+COMMIT;
 \set VERBOSITY sqlstate
 SELECT count(f) FROM lake.files('many_files') f;
 \set VERBOSITY default

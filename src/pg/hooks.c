@@ -24,6 +24,7 @@
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/sort_link.h"
 #include "pg/executor/vector/full_consumption.h"
+#include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
@@ -54,6 +55,7 @@ static shmem_startup_hook_type next_shmem_startup;
 static object_access_hook_type next_object_access;
 static get_relation_info_hook_type next_relation_info;
 static get_relation_stats_hook_type next_relation_stats;
+static set_rel_pathlist_hook_type next_relation_paths;
 static set_join_pathlist_hook_type next_join_paths;
 static create_upper_paths_hook_type next_upper_paths;
 static emit_log_hook_type next_emit_log;
@@ -103,6 +105,15 @@ lake_column_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	if (next_relation_stats != NULL && next_relation_stats(root, rte, attnum, vardata))
 		return true;
 	return lake_relation_stats(root, rte, attnum, vardata);
+}
+
+static void
+lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEntry *rte)
+{
+	if (rte->rtekind == RTE_FUNCTION)
+		files_scan_add_path(rel, rte);
+	if (next_relation_paths != NULL)
+		next_relation_paths(root, rel, index, rte);
 }
 
 static void
@@ -225,6 +236,7 @@ hooks_install(void)
 	INSTALL_HOOK(planner_hook, lake_planner, next_planner, standard_planner);
 	INSTALL_HOOK(get_relation_info_hook, lake_relation_info, next_relation_info, NULL);
 	INSTALL_HOOK(get_relation_stats_hook, lake_column_stats, next_relation_stats, NULL);
+	INSTALL_HOOK(set_rel_pathlist_hook, lake_relation_paths, next_relation_paths, NULL);
 	INSTALL_HOOK(set_join_pathlist_hook, lake_join_paths, next_join_paths, NULL);
 	INSTALL_HOOK(create_upper_paths_hook, lake_upper_paths, next_upper_paths, NULL);
 	INSTALL_HOOK(emit_log_hook, lake_emit_log, next_emit_log, NULL);

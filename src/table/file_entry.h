@@ -96,6 +96,12 @@ typedef struct FileListing
 	bool		wants_removed;	/* entries with STATUS_DELETED, if recorded */
 
 	/*
+	 * The format's state, initially NULL.  If it is not NULL after a call,
+	 * more files follow, and the call must be repeated with the same arena.
+	 */
+	void	   *position;
+
+	/*
 	 * Receives a file.  partition has a value for each field of type, which
 	 * is the same in all calls.  The entry and the values are valid only
 	 * during the call.

@@ -87,7 +87,9 @@ run(LakeArena *arena, LakeBytes input)
 	put_log(memory, input);
 	table = open_table(arena, store);
 	plan_columns(arena, store, table);
-	table_list_files(arena, table, store, table->current_snapshot, &listing);
+	do
+		table_list_files(arena, table, store, table->current_snapshot, &listing);
+	while (listing.position != NULL);
 	(void) snapshot_index_build(arena, table_snapshots(arena, table, store));
 	(void) delta_format.write_options(arena, table);
 	if (input.len % CHECKPOINT_EVERY != 0)

@@ -328,27 +328,40 @@ fill_metric(LakeArena *arena, const LakeSchema *schema, const DeltaFile *file, M
 	*metrics = (FieldMetrics) {count, count == 0 ? NULL : fields};
 }
 
+/* FileListing.position */
+typedef struct FilePosition
+{
+	const DeltaTable *version;
+	int			next;
+	LakeArena  *scratch;
+} FilePosition;
+
 void
 delta_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				 const LakeSnapshot *snapshot, FileListing *listing)
 {
 	static const MetricKind kinds[] = {METRIC_NULL_COUNT, METRIC_LOWER_BOUND, METRIC_UPPER_BOUND};
-	const DeltaTable *version = version_of(arena, table, store, snapshot);
-	LakeArena  *scratch = lake_arena_create(arena, "Delta file");
+	FilePosition *at = listing->position;
+	FieldMetrics metrics[METRIC_COUNT] = {0};
+	const DeltaFile *file;
+	ScanTask	task;
 
-	for (int i = 0; i < version->file_count; i++)
+	if (at == NULL)
 	{
-		ScanTask	task = make_task(version, &version->files[i]);
-		FieldMetrics metrics[METRIC_COUNT] = {0};
-
-		lake_check_interrupts();
-		for (size_t j = 0; listing->wants_data && j < sizeof kinds / sizeof *kinds; j++)
-			fill_metric(scratch, version->base.schema, &version->files[i], kinds[j],
-						&metrics[kinds[j]]);
-		file_listing_add_task(listing, &task, metrics);
-		lake_arena_reset(scratch);
+		at = lake_alloc(arena, sizeof *at);
+		at->version = version_of(arena, table, store, snapshot);
+		at->scratch = lake_arena_create(arena, "Delta file");
 	}
-	lake_arena_destroy(scratch);
+	listing->position = at->next < at->version->file_count ? at : NULL;
+	if (listing->position == NULL)
+		return;
+	lake_check_interrupts();
+	file = &at->version->files[at->next++];
+	task = make_task(at->version, file);
+	for (size_t i = 0; listing->wants_data && i < sizeof kinds / sizeof *kinds; i++)
+		fill_metric(at->scratch, at->version->base.schema, file, kinds[i], &metrics[kinds[i]]);
+	file_listing_add_task(listing, &task, metrics);
+	lake_arena_reset(at->scratch);
 }
 
 static void

@@ -4,20 +4,15 @@
  * These correspond to Iceberg's metadata tables of the same names, and return
  * one row per file of a snapshot.  Only lake.entries() needs manifests.
  *
- * A function scan stores all rows before it returns one, and the statistics of a file
- * take kilobytes.  The support function therefore tells a call which columns the
- * query uses, and the others are left NULL.
+ * The statistics of a file take kilobytes, so columns that the query does not use are
+ * left NULL; see files_scan.c.
  */
 #include "postgres.h"
 
-#include "access/sysattr.h"
+#include "access/htup_details.h"
 #include "catalog/pg_type.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
-#include "nodes/pathnodes.h"
-#include "nodes/supportnodes.h"
-#include "optimizer/optimizer.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
 
@@ -26,6 +21,7 @@
 #include "compute/transform.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/inspect/entry_json.h"
+#include "pg/functions/inspect/files_scan.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
@@ -35,10 +31,6 @@ PG_FUNCTION_INFO_V1(lakefdw_files);
 PG_FUNCTION_INFO_V1(lakefdw_data_files);
 PG_FUNCTION_INFO_V1(lakefdw_delete_files);
 PG_FUNCTION_INFO_V1(lakefdw_entries);
-PG_FUNCTION_INFO_V1(lakefdw_files_support);
-
-/* The declared arguments, which EntryRow.wanted may follow */
-#define ARGUMENT_COUNT 4
 
 /* Result columns of all functions except lake.entries() */
 typedef enum FilesColumn
@@ -93,11 +85,15 @@ typedef struct FilesCall
 {
 	FileListing listing;
 	FillRow		fill;
-	const LakeTable *table;
+	const LakeRelation *relation;
 	const LakeBitmap *readable; /* NULL if all fields are */
-	ReturnSetInfo *result;
+	TupleDesc	descriptor;
 	MemoryContext row_context;
 	EntryRow	row;
+	MemoryContext tuple_context;
+	List	   *tuples;			/* from the last call of table_list_files() */
+	int			returned;		/* how many of them */
+	bool		is_listed;		/* was that the last call? */
 } FilesCall;
 
 static bool
@@ -255,40 +251,71 @@ put_row(FileListing *listing, const FileEntry *entry, int32 spec_id,
 	MemoryContext caller;
 
 	if (row->json == NULL)
-		row->json = entry_json_create(call->table, type);
+		row->json = entry_json_create(call->relation->table, type);
 	caller = MemoryContextSwitchTo(call->row_context);
 	row->entry = call->readable == NULL ? entry : filter_metrics(entry, call->readable);
 	row->spec_id = spec_id;
 	row->partition = partition;
 	memset(row->nulls, true, sizeof row->nulls);
 	call->fill(row);
-	tuplestore_putvalues(call->result->setResult, call->result->setDesc, row->values, row->nulls);
+	MemoryContextSwitchTo(call->tuple_context);
+	call->tuples = lappend(call->tuples, heap_form_tuple(call->descriptor, row->values, row->nulls));
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(call->row_context);
 }
 
-/* Common implementation of the four SQL functions. */
+static FilesCall *
+begin_call(FunctionCallInfo fcinfo, FillRow fill, FileListing listing)
+{
+	FilesCall  *call = palloc0(sizeof *call);
+	LakeRelation *rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
+
+	if (listing.wants_removed)
+		require_iceberg(fcinfo, rel->table->format);
+	if (get_call_result_type(fcinfo, NULL, &call->descriptor) != TYPEFUNC_COMPOSITE)
+		elog(ERROR, "return type must be a row type");
+	call->descriptor = BlessTupleDesc(call->descriptor);
+	call->listing = listing;
+	call->listing.visit = put_row;
+	call->fill = fill;
+	call->relation = rel;
+	call->row.wanted = PG_NARGS() > FILES_ARGUMENT_COUNT ? PG_GETARG_INT32(FILES_ARGUMENT_COUNT) : -1;
+	call->readable = privilege_readable_fields(rel, GetUserId());
+	call->row_context = AllocSetContextCreate(CurrentMemoryContext, "lake file row",
+											  ALLOCSET_DEFAULT_SIZES);
+	call->tuple_context = AllocSetContextCreate(CurrentMemoryContext, "lake file rows",
+												ALLOCSET_DEFAULT_SIZES);
+	call->is_listed = rel->snapshot == NULL;
+	return call;
+}
+
+/* Common implementation of the four SQL functions, which return one row per call. */
 static Datum
 list_entries(FunctionCallInfo fcinfo, FillRow fill, FileListing listing)
 {
-	FilesCall	call = {.listing = listing, .fill = fill};
-	LakeRelation *rel;
+	FuncCallContext *context = SRF_IS_FIRSTCALL() ? SRF_FIRSTCALL_INIT() : SRF_PERCALL_SETUP();
+	MemoryContext caller = MemoryContextSwitchTo(context->multi_call_memory_ctx);
+	FilesCall  *call;
+	HeapTuple	tuple;
 
-	InitMaterializedSRF(fcinfo, 0);
-	rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
-	if (listing.wants_removed)
-		require_iceberg(fcinfo, rel->table->format);
-	if (rel->snapshot == NULL)
-		return (Datum) 0;
-	call.row.wanted = PG_NARGS() > ARGUMENT_COUNT ? PG_GETARG_INT32(ARGUMENT_COUNT) : -1;
-	call.listing.visit = put_row;
-	call.table = rel->table;
-	call.readable = privilege_readable_fields(rel, GetUserId());
-	call.result = (ReturnSetInfo *) fcinfo->resultinfo;
-	call.row_context = AllocSetContextCreate(CurrentMemoryContext, "lake file row",
-											 ALLOCSET_DEFAULT_SIZES);
-	table_list_files(lake_current_arena(), rel->table, rel->store, rel->snapshot, &call.listing);
-	return (Datum) 0;
+	if (context->user_fctx == NULL)
+		context->user_fctx = begin_call(fcinfo, fill, listing);
+	CHECK_FOR_INTERRUPTS();
+	call = context->user_fctx;
+	while (call->returned == list_length(call->tuples) && !call->is_listed)
+	{
+		MemoryContextReset(call->tuple_context);
+		call->tuples = NIL;
+		call->returned = 0;
+		table_list_files(lake_current_arena(), call->relation->table, call->relation->store,
+						 call->relation->snapshot, &call->listing);
+		call->is_listed = call->listing.position == NULL;
+	}
+	MemoryContextSwitchTo(caller);
+	if (call->returned == list_length(call->tuples))
+		SRF_RETURN_DONE(context);
+	tuple = list_nth(call->tuples, call->returned++);
+	SRF_RETURN_NEXT(context, HeapTupleGetDatum(tuple));
 }
 
 Datum
@@ -321,47 +348,4 @@ lakefdw_entries(PG_FUNCTION_ARGS)
 	const FileListing listing = {.wants_data = true, .wants_deletes = true, .wants_removed = true};
 
 	return list_entries(fcinfo, fill_entry_row, listing);
-}
-
-/* Returns EntryRow.wanted for the scan of a function. */
-static int32
-used_columns(const RelOptInfo *rel)
-{
-	Bitmapset  *used = NULL;
-	int32		wanted = 0;
-	ListCell   *cell;
-
-	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &used);
-	foreach(cell, rel->baserestrictinfo)
-		pull_varattnos((Node *) lfirst_node(RestrictInfo, cell)->clause, rel->relid, &used);
-	if (bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, used))
-		return -1;
-	for (int i = 0; i < FILES_COLUMN_COUNT; i++)
-		wanted |= bms_is_member(i + 1 - FirstLowInvalidHeapAttributeNumber, used) << i;
-	return wanted;
-}
-
-/*
- * Appends the used columns to the arguments of a call that is alone in its FROM item.
- * The planner asks for its number of rows once the target lists and quals are known.
- */
-Datum
-lakefdw_files_support(PG_FUNCTION_ARGS)
-{
-	const SupportRequestRows *request = (SupportRequestRows *) PG_GETARG_POINTER(0);
-	const PlannerInfo *root = IsA(request, SupportRequestRows) ? request->root : NULL;
-
-	for (int i = 1; root != NULL && i < root->simple_rel_array_size; i++)
-	{
-		const RelOptInfo *rel = root->simple_rel_array[i];
-		const List *functions = rel == NULL ? NIL : root->simple_rte_array[i]->functions;
-		FuncExpr   *call = (FuncExpr *) request->node;
-
-		if (list_length(functions) == 1 &&
-			linitial_node(RangeTblFunction, functions)->funcexpr == request->node)
-			call->args = lappend(list_truncate(list_copy(call->args), ARGUMENT_COUNT),
-								 makeConst(INT4OID, -1, InvalidOid, sizeof(int32),
-										   Int32GetDatum(used_columns(rel)), false, true));
-	}
-	PG_RETURN_POINTER(NULL);
 }
