@@ -39,6 +39,9 @@ typedef struct SeenFiles
 	size_t		capacity;		/* a power of two */
 } SeenFiles;
 
+typedef LAKE_ARRAY(ManifestFile)
+ManifestArray;
+
 typedef struct VisitState
 {
 	LakeArena  *arena;
@@ -46,30 +49,32 @@ typedef struct VisitState
 	const LakeTable *table;
 	bool		with_contents;
 	bool		only_live;		/* skip entries with status DELETED */
+	bool		discounts;		/* call discount() instead of visit()? */
 	FileVisitor visit;
 	void	   *arg;
 	SeenFiles	seen;
-	LAKE_ARRAY(ManifestFile) unread;	/* in an arena of its own */
+	ManifestArray unread;		/* in an arena of its own */
 	size_t		missing;
 	uint64_t	manifest_bytes; /* sizes of the files visited so far */
 	uint64_t	content_bytes;
 } VisitState;
 
-/* Inserts a hash. Returns false if it was already present. */
-static bool
-put_hash(SeenFiles *seen, LocationHash hash)
+static LocationHash
+hash_location(const void *location, size_t len)
+{
+	return (LocationHash) {hash_xxh64(location, len, 0) | 1, hash_xxh64(location, len, 1)};
+}
+
+/* Returns the slot that has the hash, or the empty one where it belongs. */
+static LocationHash *
+find_slot(const SeenFiles *seen, LocationHash hash)
 {
 	size_t		i = (hash.first >> 1) & (seen->capacity - 1);
 
-	while (seen->hashes[i].first != 0)
-	{
-		if (seen->hashes[i].first == hash.first &&
-			seen->hashes[i].second == hash.second)
-			return false;
+	while (seen->hashes[i].first != 0 &&
+		   (seen->hashes[i].first != hash.first || seen->hashes[i].second != hash.second))
 		i = (i + 1) & (seen->capacity - 1);
-	}
-	seen->hashes[i] = hash;
-	return true;
+	return &seen->hashes[i];
 }
 
 static void
@@ -84,7 +89,7 @@ grow(SeenFiles *seen, LakeArena *arena)
 	for (size_t i = 0; i < seen->capacity; i++)
 	{
 		if (seen->hashes[i].first != 0)
-			(void) put_hash(&larger, seen->hashes[i]);
+			*find_slot(&larger, seen->hashes[i]) = seen->hashes[i];
 	}
 	lake_free(arena, seen->hashes);
 	*seen = larger;
@@ -94,16 +99,15 @@ grow(SeenFiles *seen, LakeArena *arena)
 static bool
 visit(VisitState *state, TableFileKind kind, const char *location, int64_t size)
 {
-	size_t		len = strlen(location);
-	LocationHash hash = {
-		.first = hash_xxh64(location, len, 0) | 1,
-		.second = hash_xxh64(location, len, 1)
-	};
+	LocationHash hash = hash_location(location, strlen(location));
+	LocationHash *slot;
 
-	if (2 * state->seen.count >= state->seen.capacity)
+	if (state->seen.count >= state->seen.capacity / 4 * 3)
 		grow(&state->seen, state->arena);
-	if (!put_hash(&state->seen, hash))
+	slot = find_slot(&state->seen, hash);
+	if (slot->first != 0)
 		return false;
+	*slot = hash;
 	state->seen.count++;
 	if (state->visit != NULL)
 		state->visit(state->arg, kind, location, size);
@@ -122,6 +126,20 @@ check_exists(VisitState *state, LakeArena *scratch, const char *location)
 	return found;
 }
 
+/* Undoes the counting of a file, if it was visited. */
+static void
+discount(VisitState *state, const IcebergEntry *entry)
+{
+	LocationHash *slot = find_slot(&state->seen, hash_location(entry->path.data, entry->path.len));
+	uint64_t	size = entry->size > 0 ? (uint64_t) entry->size : 0;
+
+	if (slot->first == 0)
+		return;
+	state->content_bytes -= size < state->content_bytes ? size : state->content_bytes;
+	/* Emptying the slot would hide the hashes that follow it. */
+	slot->second = ~slot->second;
+}
+
 static void
 visit_contents(VisitState *state, LakeArena *scratch, const ManifestFile *manifest)
 {
@@ -136,10 +154,12 @@ visit_contents(VisitState *state, LakeArena *scratch, const ManifestFile *manife
 		lake_check_interrupts();
 		if (state->only_live && entry->status == STATUS_DELETED)
 			continue;
-		if (visit(state, entry->content == CONTENT_DATA ?
-				  TABLE_FILE_DATA : TABLE_FILE_DELETES,
-				  lake_strndup(name, (const char *) entry->path.data,
-							   entry->path.len), entry->size) && entry->size > 0)
+		if (state->discounts)
+			discount(state, entry);
+		else if (visit(state, entry->content == CONTENT_DATA ?
+					   TABLE_FILE_DATA : TABLE_FILE_DELETES,
+					   lake_strndup(name, (const char *) entry->path.data,
+									entry->path.len), entry->size) && entry->size > 0)
 			state->content_bytes += (uint64_t) entry->size;
 		lake_arena_reset(name);
 	}
@@ -287,6 +307,10 @@ iceberg_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table
 	return state.missing;
 }
 
+/*
+ * Counts the files in the manifests that only other snapshots have, and then subtracts
+ * those that are still live.  Memory thus follows the history, not the table.
+ */
 StorageUsage
 iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 {
@@ -299,14 +323,19 @@ iceberg_storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 	};
 	LakeArena  *scratch = lake_arena_create(state.arena, "lake snapshot files");
 	StorageUsage usage = {0};
+	ManifestArray current;
 
 	lake_array_init(&state.unread, lake_arena_create(state.arena, "lake unread manifests"));
 	if (table->current_snapshot != NULL)
 		visit_manifests(&state, scratch, table->current_snapshot);
-	read_manifests(&state, scratch);
+	current = state.unread;
 	usage.metadata_bytes = iceberg_table(table)->text.len + state.manifest_bytes;
-	state.manifest_bytes = state.content_bytes = 0;
+	state.manifest_bytes = 0;
 	visit_snapshots(&state, scratch);
+	state.unread = current;
+	state.discounts = true;
+	if (state.content_bytes > 0)
+		read_manifests(&state, scratch);
 	usage.history_bytes = state.manifest_bytes + state.content_bytes;
 	lake_arena_destroy(state.arena);
 	return usage;
