@@ -48,7 +48,7 @@ class Padded:
 
     def __init__(self, server, name, options=""):
         server.run(CREATE % (name, """namespace 'scale', "table" '%s', format_version '2',
-            properties '{"commit.manifest-merge.enabled": "false"}' %s""" % (name, options)))
+            properties '{"commit.manifest-merge.enabled": "false", "write.delete.mode": "copy-on-write"}' %s""" % (name, options)))
         server.run("INSERT INTO %s VALUES (-1, -1, 0), (-2, -1, 0)" % name)
         self.location = server.run("SELECT metadata_location FROM lake.iceberg_tables"
                                    " WHERE table_namespace = 'scale' AND table_name = '%s'" % name)[1][0][0]
@@ -146,3 +146,40 @@ def create_tables(server):
         create_upserted(server, name, commits, keys)
     create_delta(server, "small_delta", 10)
     create_delta(server, "large_delta", FILES)
+
+
+def measure_iceberg(server):
+    select = cost("SELECT * FROM large WHERE day = -1 AND id = -1")
+    show("one-row DELETE", cost("DELETE FROM large WHERE day = -1 AND id = -1", "<= 64 MiB"), "SELECT", select, "<= 5x")
+    server.run("INSERT INTO large VALUES (-3, -1, 0)")
+    head = server.run("SELECT snapshot_id FROM lake.refs('large')")[1][0][0]
+    show("revert of an append", cost("SELECT lake.revert_snapshot('large', %d)" % head, "<= 64 MiB"),
+         "SELECT", select, "<= 5x")
+    for name, condition in ("clustered", "id = -2"), ("unclustered", "v = 0"):
+        reader = Server()
+        first, second = (cost("SELECT * FROM large WHERE " + condition, "<= 32 MiB", reader) for _ in range(2))
+        show("repeated lookup, " + name, second, "first", first, "<= 0.1x")
+    cost("SELECT * FROM lake.table_health('large')", "<= 64 MiB")
+    reader = Server()
+    reader.run("SET work_mem = '4MB'")
+    reader.run("SET temp_file_limit = 0")
+    cost("SELECT count(*) FROM lake.files('large')", "no spill", reader)
+
+
+def measure_deletes():
+    show("6M equality delete keys", cost("SELECT sum(id) FROM many_keys"),
+         "1.2M", cost("SELECT sum(id) FROM few_keys"), "<= 7x")
+    cost("DELETE FROM many_commits WHERE id = -1", "<= 64 MiB")
+
+
+def measure_delta():
+    show("one-row INSERT, Delta", cost("INSERT INTO large_delta VALUES (1)"),
+         "small", cost("INSERT INTO small_delta VALUES (1)"), "<= 5x")
+    cost("SELECT * FROM large_delta WHERE id = -1")
+
+
+def measure(server):
+    create_tables(server)
+    measure_iceberg(server)
+    measure_deletes()
+    measure_delta()
