@@ -210,6 +210,7 @@ const TableFormat iceberg_format = {
 	.plan = iceberg_plan,
 	.plan_with_bounds = iceberg_plan_with_bounds,
 	.plan_partitions = iceberg_plan_partitions,
+	.plan_filtered = iceberg_plan_filtered,
 	.estimate = iceberg_estimate,
 	.totals = snapshot_totals,
 	.list_files = iceberg_list_files,

@@ -81,6 +81,23 @@ table_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *sto
 	return table->format->plan_partitions(arena, table, store, snapshot, partitions, count);
 }
 
+const ScanPlan *
+table_plan_filtered(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					const LakeSnapshot *snapshot, TaskFilter *filter)
+{
+	const ScanPlan *plan;
+
+	if (table->format->plan_filtered != NULL)
+		return table->format->plan_filtered(arena, table, store, snapshot, filter);
+	plan = table->format->plan(arena, table, store, snapshot, NULL);
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		lake_check_interrupts();
+		(void) filter->keeps(filter, &plan->tasks[i]);
+	}
+	return plan;
+}
+
 LakeSnapshot
 table_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			 const LakeSnapshot *snapshot)

@@ -212,6 +212,10 @@ typedef struct TableFormat
 										ObjectStore *store, const LakeSnapshot *snapshot,
 										const FilePartition *partitions, size_t count);
 
+	/* Optional; see table_plan_filtered(). */
+	const ScanPlan *(*plan_filtered) (LakeArena *arena, const LakeTable *table, ObjectStore *store,
+									  const LakeSnapshot *snapshot, TaskFilter *filter);
+
 	/*
 	 * Fills estimates[] for count top-level primitive fields from the metrics
 	 * of the snapshot's data files, ignoring deletes.  The values are
@@ -234,8 +238,8 @@ typedef struct TableFormat
 						   LakeSnapshot *totals);
 
 	/*
-	 * Optional.  Passes the snapshot's files to the listing, with all that is
-	 * recorded about them.  See table_list_files() for the default.
+	 * Optional.  Passes the snapshot's next files to the listing, with all
+	 * that is recorded about them.  See table_list_files() for the default.
 	 */
 	void		(*list_files) (LakeArena *arena, const LakeTable *table,
 							   ObjectStore *store, const LakeSnapshot *snapshot,
@@ -441,6 +445,15 @@ extern const char *write_options_conflict(LakeArena *arena,
 extern const ScanPlan *table_plan_partitions(LakeArena *arena, const LakeTable *table,
 											 ObjectStore *store, const LakeSnapshot *snapshot,
 											 const FilePartition *partitions, size_t count);
+
+/*
+ * Passes every task of a snapshot to filter, and returns a plan in arena that has at
+ * least the ones that it keeps.  The plan's totals cover all tasks.  This examines a
+ * large table without holding all of its files in memory.
+ */
+extern const ScanPlan *table_plan_filtered(LakeArena *arena, const LakeTable *table,
+										   ObjectStore *store, const LakeSnapshot *snapshot,
+										   TaskFilter *filter);
 
 /*
  * Returns a copy of a snapshot in which absent totals have been filled in where possible.

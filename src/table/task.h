@@ -90,4 +90,11 @@ typedef struct ScanPlan
 	const DeleteFile *const *live_deletes;
 } ScanPlan;
 
+/* Chooses the tasks that a plan must keep.  Callers embed it in their own state. */
+typedef struct TaskFilter
+{
+	/* The task is valid only during the call. */
+	bool		(*keeps) (struct TaskFilter *filter, const ScanTask *task);
+} TaskFilter;
+
 #endif							/* LAKE_TASK_H */

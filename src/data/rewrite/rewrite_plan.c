@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/key_set.h"
 #include "base/sort.h"
 #include "compute/partition_key.h"
 #include "data/rewrite/rewrite_plan.h"
@@ -230,6 +231,16 @@ is_candidate(const GroupPlanner *planner, const ScanTask *task)
 	return task->size < planner->options->min_bytes || needs_rewrite(planner, task);
 }
 
+/* Sets planner->key to the FileGroup.partition of a task. */
+static void
+set_key(GroupPlanner *planner, const ScanTask *task)
+{
+	planner->key.len = 0;
+	buffer_append(&planner->key, &task->spec->id, sizeof task->spec->id);
+	if (planner->options->kind != REWRITE_DATA || task->spec->id == planner->write->spec->id)
+		partition_values_key(task->spec, task->partition, &planner->key);
+}
+
 static void
 add_candidate(GroupPlanner *planner, const ScanTask *task)
 {
@@ -237,10 +248,7 @@ add_candidate(GroupPlanner *planner, const ScanTask *task)
 	LakeBuffer *key = &planner->key;
 	Candidates *candidates;
 
-	key->len = 0;
-	buffer_append(key, &task->spec->id, sizeof task->spec->id);
-	if (planner->options->kind != REWRITE_DATA || task->spec->id == planner->write->spec->id)
-		partition_values_key(task->spec, task->partition, key);
+	set_key(planner, task);
 	if (wanted.len > 0 &&
 		(wanted.len != key->len || memcmp(wanted.data, key->data, key->len) != 0))
 		return;
@@ -351,4 +359,55 @@ rewrite_plan(LakeArena *arena, const ScanPlan *scan, const WriteOptions *write,
 	plan->scan = scan;
 	plan->dangling_count = scan->live_delete_count - scan->delete_files;
 	return plan;
+}
+
+/* ---- probing ---- */
+
+/* Each file that skip_dominant_files() removes halves the total size. */
+#define MAX_DOMINANT_FILES 64
+
+typedef struct RewriteProbe
+{
+	TaskFilter	base;
+	GroupPlanner planner;
+	KeySet	   *partitions;
+	LAKE_ARRAY(int64_t) counts;	/* of the candidates in each partition */
+	bool		has_enough;		/* is some partition certain to have a group? */
+} RewriteProbe;
+
+static bool
+probe_task(TaskFilter *filter, const ScanTask *task)
+{
+	RewriteProbe *probe = (RewriteProbe *) filter;
+	GroupPlanner *planner = &probe->planner;
+	uint32_t	partition;
+
+	if (probe->has_enough)
+		return false;
+
+	/* The effect of a delete file depends on how many tasks share it. */
+	if (task->delete_count > 0)
+		return true;
+	if (!is_candidate(planner, task))
+		return false;
+	set_key(planner, task);
+	partition = key_set_add(probe->partitions, (LakeBytes) {planner->key.data, planner->key.len});
+	if (partition == probe->counts.count)
+		lake_array_append(&probe->counts, 0);
+	probe->has_enough =
+		++probe->counts.items[partition] - MAX_DOMINANT_FILES > planner->options->min_input_files;
+	return true;
+}
+
+TaskFilter *
+rewrite_probe_create(LakeArena *arena, const WriteOptions *write, const RewriteOptions *options)
+{
+	RewriteProbe *probe = lake_alloc(arena, sizeof *probe);
+
+	probe->base.keeps = probe_task;
+	probe->planner = (GroupPlanner) {.arena = arena, .write = write, .options = options};
+	buffer_init(&probe->planner.key, arena);
+	probe->partitions = key_set_create(arena);
+	lake_array_init(&probe->counts, arena);
+	return &probe->base;
 }

@@ -39,4 +39,11 @@ extern const RewritePlan *rewrite_plan(LakeArena *arena, const ScanPlan *scan,
 									   const WriteOptions *write,
 									   const RewriteOptions *options);
 
+/*
+ * Returns a filter, in arena, that keeps just enough tasks for rewrite_plan() to tell
+ * whether there is anything to rewrite.  It borrows write and options.
+ */
+extern TaskFilter *rewrite_probe_create(LakeArena *arena, const WriteOptions *write,
+										const RewriteOptions *options);
+
 #endif							/* LAKE_REWRITE_PLAN_H */

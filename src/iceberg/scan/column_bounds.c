@@ -3,8 +3,11 @@
  *
  * An estimate combines the bounds and counts of every live data file in a
  * snapshot.  The manifest list determines those files, so estimates are
- * cached under its location.
+ * cached under its location.  In a large table, each block of files counts as one
+ * file, which saves time and memory and needs only the manifests' indexes.
  */
+#include <math.h>
+
 #include "base/cache.h"
 #include "compute/predicate_bounds.h"
 #include "compute/transform.h"
@@ -42,6 +45,7 @@ typedef struct BoundsScan
 	LakeArena  *arena;			/* destroyed after the scan */
 	const LakeTable *table;
 	ObjectStore *store;
+	bool		by_block;
 	int			count;
 	BoundsColumn *columns;
 	ColumnSummary **summaries;	/* one per column */
@@ -64,6 +68,23 @@ add_column(const ManifestContents *contents, const BoundsColumn *column,
 }
 
 static void
+add_column_blocks(const ManifestContents *contents, const BoundsColumn *column,
+				  ColumnSummary *summary)
+{
+	const PackedBounds *packed = manifest_contents_bounds(contents, column);
+	LakeBounds	bounds;
+
+	for (size_t first = 0; first < contents->file_count; first += PACKED_BLOCK)
+	{
+		double		files = fmin((double) (contents->file_count - first), PACKED_BLOCK);
+		double		rows = contents->row_count * files / (double) contents->file_count;
+
+		packed_bounds_get_block(packed, first / PACKED_BLOCK, &bounds);
+		column_summary_add(summary, rows < (double) INT64_MAX ? (int64_t) rows : INT64_MAX, &bounds);
+	}
+}
+
+static void
 add_manifest(const BoundsScan *scan, const ManifestFile *manifest)
 {
 	LakeArena  *arena = lake_arena_create(scan->arena, "manifest");
@@ -72,30 +93,39 @@ add_manifest(const BoundsScan *scan, const ManifestFile *manifest)
 	LakeErrorContext context;
 
 	lake_context_push(&context, "reading manifest", manifest->path);
-	contents = manifest_contents_get(arena, arena, scan->table, scan->store,
-									 manifest, scan->columns, scan->count,
-									 &spec);
+	contents = scan->by_block ?
+		manifest_index_get(arena, scan->table, scan->store, manifest, scan->columns, scan->count) :
+		manifest_contents_get(arena, arena, scan->table, scan->store, manifest, scan->columns,
+							  scan->count, &spec);
 	for (int i = 0; i < scan->count; i++)
 	{
 		lake_check_interrupts();
-		add_column(contents, &scan->columns[i], scan->summaries[i]);
+		if (scan->by_block)
+			add_column_blocks(contents, &scan->columns[i], scan->summaries[i]);
+		else
+			add_column(contents, &scan->columns[i], scan->summaries[i]);
 	}
 	lake_context_pop(&context);
 	lake_arena_destroy(arena);
 }
 
 static void
-add_manifests(const BoundsScan *scan, const LakeSnapshot *snapshot)
+add_manifests(BoundsScan *scan, const LakeSnapshot *snapshot)
 {
 	const ManifestFile *manifests;
 	FileWindow *window;
 	size_t		count;
 
 	manifests = manifest_list_read(scan->arena, scan->store, snapshot, &count);
+	scan->by_block = manifests_exceed_cache(scan->store, manifests, count);
 	window = manifest_window_create(scan->arena, scan->store, manifests, count);
 	for (size_t i = 0; window != NULL && i < count; i++)
 	{
-		if (!manifests[i].has_deletes && manifests[i].live_files != 0)
+		if (manifests[i].has_deletes || manifests[i].live_files == 0)
+			continue;
+		if (scan->by_block)
+			manifest_index_prefetch(window, scan->store, &manifests[i], scan->columns, scan->count);
+		else
 			manifest_contents_prefetch(window, scan->store, &manifests[i],
 									   scan->columns, scan->count);
 	}

@@ -8,6 +8,11 @@
  *
  * A column's bounds are loaded when they are first requested, by reading the
  * manifest again, and are then added to the cached contents.
+ *
+ * The contents of a million files take 200 MB, so a lookup would read most manifests
+ * every time.  For such tables we also cache an index of each manifest: contents that
+ * have only the bounds.  It is a separate entry, so that the full contents of the
+ * manifests that once matched can age out of the cache while the indexes stay.
  */
 #include <string.h>
 
@@ -30,7 +35,12 @@
 #include "table/format.h"
 #include "types/type.h"
 
-static const char what[] = "manifest";
+/* A generous estimate of a data file's share of the contents */
+#define BYTES_PER_FILE 320
+
+/* The kinds of cache entries, which also name the file in messages */
+static const char contents_kind[] = "manifest";
+static const char index_kind[] = "manifest file";
 
 /* The bounds of one column, in the contents' arena or a child of it. */
 typedef struct ManifestColumn
@@ -44,6 +54,7 @@ typedef struct Loader
 	LakeArena  *arena;			/* owns the loaded data */
 	LakeArena  *scratch;		/* destroyed after loading */
 	ManifestReader *reader;
+	bool		is_index;
 	const BoundsColumn *columns;
 	int			column_count;
 	PackedBounds **column_bounds;
@@ -205,7 +216,6 @@ add_data_file(Loader *loader, const ManifestEntry *entry,
 		file.format = copy_text(loader, entry->format);
 	buffer_append(&loader->files, &file, sizeof file);
 	add_tuple_bounds(loader, tuple);
-	add_column_bounds(loader);
 }
 
 static void
@@ -259,6 +269,8 @@ link_columns(Loader *loader, LakeArena *arena)
 	for (int i = 0; i < loader->column_count; i++)
 	{
 		packed_bounds_finish(loader->column_bounds[i]);
+		if (loader->is_index)
+			packed_bounds_drop_counts(loader->column_bounds[i]);
 		columns[i].bounds = loader->column_bounds[i];
 		columns[i].next = i + 1 < loader->column_count ? &columns[i + 1] :
 			contents->columns;
@@ -285,7 +297,7 @@ create_tuple_bounds(Loader *loader)
 		const PartitionField *field = &contents->spec.fields[i];
 		PackedBounds *bounds;
 
-		if (field->result_type == NULL)
+		if (field->result_type == NULL || loader->is_index)
 			continue;
 		bounds = packed_bounds_create(loader->arena, field->field_id,
 									  field->result_type);
@@ -301,13 +313,17 @@ read_entries(Loader *loader)
 
 	while (manifest_reader_next(loader->reader, &entry))
 	{
-		const ManifestTuple *tuple = read_tuple(loader);
-
 		lake_check_interrupts();
-		if (entry.content == CONTENT_DATA)
-			add_data_file(loader, &entry, tuple);
-		else
-			add_delete_file(loader, &entry, tuple);
+		if (entry.content != CONTENT_DATA)
+		{
+			add_delete_file(loader, &entry, read_tuple(loader));
+			continue;
+		}
+		if (!loader->is_index)
+			add_data_file(loader, &entry, read_tuple(loader));
+		add_column_bounds(loader);
+		loader->contents->file_count++;
+		loader->contents->row_count += entry.record_count < 0 ? 0 : (double) entry.record_count;
 	}
 }
 
@@ -319,7 +335,6 @@ finish(Loader *loader)
 	buffer_trim(&loader->files);
 	buffer_trim(&loader->deletes);
 	contents->files = (const void *) loader->files.data;
-	contents->file_count = loader->files.len / sizeof *contents->files;
 	contents->deletes = (const void *) loader->deletes.data;
 	contents->delete_count = loader->deletes.len / sizeof *contents->deletes;
 	contents->tuple_count = loader->tuples.count;
@@ -396,7 +411,7 @@ add_columns(Loader *loader, ObjectStore *store, const ManifestFile *manifest,
 		left--;
 		add_column_bounds(loader);
 	}
-	lake_file_cache_key(store, loader->scratch, manifest->path, what, &now);
+	lake_file_cache_key(store, loader->scratch, manifest->path, contents_kind, &now);
 	if (left > 0 || now.version != status->version ||
 		strcmp(now.path, status->path) != 0)
 		return false;
@@ -407,9 +422,10 @@ add_columns(Loader *loader, ObjectStore *store, const ManifestFile *manifest,
 
 /* ---- cache lookup ---- */
 
-/* The input arguments of manifest_contents_get(), in the same order. */
+/* A kind of entry, and the input arguments of manifest_contents_get() in the same order */
 typedef struct Request
 {
+	const char *kind;
 	LakeArena  *holder;
 	LakeArena  *spec_arena;
 	const LakeTable *table;
@@ -432,6 +448,7 @@ init_loader(Loader *loader, const Request *request, LakeArena *scratch,
 											 sizeof *columns);
 
 	memset(loader, 0, sizeof *loader);
+	loader->is_index = request->kind == index_kind;
 	loader->scratch = scratch;
 	loader->arena = arena;
 	loader->contents = contents;
@@ -476,22 +493,44 @@ extend(const Request *request, ManifestContents *contents,
 	return is_done;
 }
 
-static const ManifestContents *
-load_and_cache(const Request *request, const LakeFileStatus *status,
-			   const LakePartitionSpec **spec)
+/* Reads the manifest into a new child of the holder. */
+static ManifestContents *
+read_contents(const Request *request, const LakePartitionSpec **spec)
 {
-	LakeArena  *scratch = lake_arena_create(request->holder,
-											"manifest reading");
-	LakeArena  *entry = lake_arena_create(request->holder, "manifest");
+	LakeArena  *scratch = lake_arena_create(request->holder, "manifest reading");
 	ManifestContents *contents;
 	Loader		loader;
 
-	init_loader(&loader, request, scratch, entry, NULL);
+	init_loader(&loader, request, scratch, lake_arena_create(request->holder, "manifest"), NULL);
 	*spec = manifest_reader_spec(loader.reader);
 	contents = load(&loader, request->manifest, *spec);
 	lake_arena_destroy(scratch);
-	lake_file_cache_insert(request->store, request->holder, what, status, entry,
-						   contents);
+	return contents;
+}
+
+static const ManifestContents *
+get_contents(const Request *request, const LakePartitionSpec **spec)
+{
+	ObjectStore *store = request->store;
+	LakeFileStatus status;
+	ManifestContents *contents = lake_file_cache_lookup(store, request->holder,
+														request->manifest->path, request->kind,
+														&status);
+	bool		is_current;
+
+	if (contents != NULL)
+	{
+		*spec = iceberg_find_spec(request->table, contents->spec.id);
+		is_current = is_usable(contents, request->manifest, *spec);
+		if (is_current && has_columns(contents, request))
+			return contents;
+		/* We must read the file after all, so do not count a cache hit. */
+		store->counters.cache_hits--;
+		if (is_current && extend(request, contents, &status))
+			return contents;
+	}
+	contents = read_contents(request, spec);
+	lake_file_cache_insert(store, request->holder, request->kind, &status, contents->arena, contents);
 	return contents;
 }
 
@@ -503,26 +542,63 @@ manifest_contents_get(LakeArena *holder, LakeArena *spec_arena,
 					  const LakePartitionSpec **spec)
 {
 	const Request request = {
-		holder, spec_arena, table, store, manifest, columns, column_count
+		contents_kind, holder, spec_arena, table, store, manifest, columns, column_count
 	};
-	LakeFileStatus status;
-	ManifestContents *contents = lake_file_cache_lookup(store, holder,
-														manifest->path, what,
-														&status);
-	bool		is_current;
 
-	if (contents != NULL)
+	return get_contents(&request, spec);
+}
+
+const ManifestContents *
+manifest_index_get(LakeArena *holder, const LakeTable *table, ObjectStore *store,
+				   const ManifestFile *manifest, const BoundsColumn *columns, int column_count)
+{
+	const Request request = {
+		index_kind, holder, holder, table, store, manifest, columns, column_count
+	};
+	const char *const kinds[] = {index_kind, contents_kind};
+	const LakePartitionSpec *spec;
+	LakeFileStatus status;
+
+	/*
+	 * Bounds depend on neither inherited values nor the spec.  A scan of much
+	 * of the table pins the contents, which evicts the indexes.
+	 */
+	for (int i = 0; i < 2; i++)
 	{
-		*spec = iceberg_find_spec(table, contents->spec.id);
-		is_current = is_usable(contents, manifest, *spec);
-		if (is_current && has_columns(contents, &request))
+		const ManifestContents *contents = lake_file_cache_lookup(store, holder, manifest->path,
+																  kinds[i], &status);
+
+		if (contents != NULL && has_columns(contents, &request))
 			return contents;
-		/* We must read the file after all, so do not count a cache hit. */
-		store->counters.cache_hits--;
-		if (is_current && extend(&request, contents, &status))
-			return contents;
+		store->counters.cache_hits -= contents != NULL;
 	}
-	return load_and_cache(&request, &status, spec);
+	return get_contents(&request, &spec);
+}
+
+const ManifestContents *
+manifest_contents_read(LakeArena *arena, LakeArena *spec_arena, const LakeTable *table,
+					   ObjectStore *store, const ManifestFile *manifest,
+					   const LakePartitionSpec **spec)
+{
+	const Request request = {contents_kind, arena, spec_arena, table, store, manifest, NULL, 0};
+
+	return read_contents(&request, spec);
+}
+
+bool
+manifests_exceed_cache(const ObjectStore *store, const ManifestFile *manifests, size_t count)
+{
+	double		files = 0;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		if (!manifests[i].has_deletes && manifests[i].live_files > 0)
+			files += (double) manifests[i].live_files;
+	}
+
+	/* Without a cache that can hold the indexes, they would only add work. */
+	return store->cache != NULL && cache_limit(store->cache) > 0 &&
+		files * BYTES_PER_FILE > (double) cache_limit(store->cache);
 }
 
 const PackedBounds *
@@ -532,18 +608,32 @@ manifest_contents_bounds(const ManifestContents *contents,
 	return find_column(contents, column)->bounds;
 }
 
+static bool
+is_cached(ObjectStore *store, const char *kind, const ManifestFile *manifest,
+		  const BoundsColumn *columns, int column_count)
+{
+	const Request request = {.columns = columns, .column_count = column_count};
+	LakeArena  *holder = lake_arena_create(store->arena, "manifest lookup");
+	const ManifestContents *contents = lake_file_cache_peek(store, holder, manifest->path, kind);
+	bool		result = contents != NULL && has_columns(contents, &request);
+
+	lake_arena_destroy(holder);
+	return result;
+}
+
 void
 manifest_contents_prefetch(FileWindow *window, ObjectStore *store,
 						   const ManifestFile *manifest,
 						   const BoundsColumn *columns, int column_count)
 {
-	const Request request = {.columns = columns, .column_count = column_count};
-	LakeArena  *holder = lake_arena_create(store->arena, "manifest lookup");
-	const ManifestContents *contents = lake_file_cache_peek(store, holder,
-															manifest->path, what);
-	bool		is_cached = contents != NULL && has_columns(contents, &request);
-
-	lake_arena_destroy(holder);
-	if (!is_cached)
+	if (!is_cached(store, contents_kind, manifest, columns, column_count))
 		file_window_add(window, manifest->path, manifest->length);
+}
+
+void
+manifest_index_prefetch(FileWindow *window, ObjectStore *store, const ManifestFile *manifest,
+						const BoundsColumn *columns, int column_count)
+{
+	if (!is_cached(store, index_kind, manifest, columns, column_count))
+		manifest_contents_prefetch(window, store, manifest, columns, column_count);
 }

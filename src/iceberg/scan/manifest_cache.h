@@ -50,7 +50,8 @@ typedef struct ManifestContents
 	ManifestFile listed;		/* list entry that supplied inherited values */
 	LakePartitionSpec spec;		/* copy, for validating cache hits */
 	size_t		file_count;
-	const ManifestDataFile *files;
+	const ManifestDataFile *files;	/* may be NULL; see manifest_index_get() */
+	double		row_count;		/* sum of their known record counts */
 	size_t		delete_count;	/* number of delete files */
 	const ManifestDeleteFile *deletes;
 	size_t		tuple_count;
@@ -76,6 +77,25 @@ extern const ManifestContents *manifest_contents_get(LakeArena *holder,
 													 const LakePartitionSpec **spec);
 
 /*
+ * Like manifest_contents_get(), but the result may lack the data files and their
+ * partitions, and then has only their number and bounds, which do not support
+ * packed_bounds_get().  That takes 17 bytes per file and integer column.
+ */
+extern const ManifestContents *manifest_index_get(LakeArena *holder, const LakeTable *table,
+												  ObjectStore *store, const ManifestFile *manifest,
+												  const BoundsColumn *columns, int column_count);
+
+/* Like manifest_contents_get() without columns, but bypasses the cache. */
+extern const ManifestContents *manifest_contents_read(LakeArena *arena, LakeArena *spec_arena,
+													  const LakeTable *table, ObjectStore *store,
+													  const ManifestFile *manifest,
+													  const LakePartitionSpec **spec);
+
+/* Might the contents of those of count manifests that list data files exceed the cache? */
+extern bool manifests_exceed_cache(const ObjectStore *store, const ManifestFile *manifests,
+								   size_t count);
+
+/*
  * Borrows the bounds of a column that was passed to manifest_contents_get().
  */
 extern const PackedBounds *manifest_contents_bounds(
@@ -86,5 +106,10 @@ extern const PackedBounds *manifest_contents_bounds(
 extern void manifest_contents_prefetch(FileWindow *window, ObjectStore *store,
 									   const ManifestFile *manifest,
 									   const BoundsColumn *columns, int column_count);
+
+/* Likewise for manifest_index_get(). */
+extern void manifest_index_prefetch(FileWindow *window, ObjectStore *store,
+									const ManifestFile *manifest,
+									const BoundsColumn *columns, int column_count);
 
 #endif							/* LAKE_MANIFEST_CACHE_H */

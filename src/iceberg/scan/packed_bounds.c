@@ -44,7 +44,8 @@ struct PackedBounds
 	LakeBuffer	facts;			/* uint8_t masks of BoundsFact */
 	LakeBuffer	lower;			/* value_size bytes of a LakeValue each */
 	LakeBuffer	upper;
-	LakeBuffer	counts;			/* one PackedCounts per file */
+	LakeBuffer	counts;			/* one PackedCounts per file, unless dropped */
+	LakeBuffer	block_counts;	/* their sums for each block */
 };
 
 /* Counts for estimates, stored as floats to save memory; -1 if unknown. */
@@ -182,6 +183,7 @@ packed_bounds_create(LakeArena *arena, int32_t field_id, const LakeType *type)
 	buffer_init(&packed->lower, arena);
 	buffer_init(&packed->upper, arena);
 	buffer_init(&packed->counts, arena);
+	buffer_init(&packed->block_counts, arena);
 	return packed;
 }
 
@@ -278,20 +280,42 @@ append_block(PackedBounds *packed, size_t first, size_t end)
 	append(packed, facts, &merged.lower, &merged.upper);
 }
 
+static void
+append_block_counts(PackedBounds *packed, size_t first, size_t end)
+{
+	const PackedCounts *counts = (const void *) packed->counts.data;
+	PackedCounts sum = {0, 0};
+
+	for (size_t i = first; i < end; i++)
+	{
+		sum.values = sum.values < 0 || counts[i].values < 0 ? -1 : sum.values + counts[i].values;
+		sum.nulls = sum.nulls < 0 || counts[i].nulls < 0 ? -1 : sum.nulls + counts[i].nulls;
+	}
+	buffer_append(&packed->block_counts, &sum, sizeof sum);
+}
+
 void
 packed_bounds_finish(PackedBounds *packed)
 {
 	packed->count = packed->facts.len;
 	for (size_t first = 0; first < packed->count; first += PACKED_BLOCK)
 	{
-		size_t		end = first + PACKED_BLOCK;
+		size_t		end = first + PACKED_BLOCK < packed->count ? first + PACKED_BLOCK : packed->count;
 
-		append_block(packed, first, end < packed->count ? end : packed->count);
+		append_block(packed, first, end);
+		append_block_counts(packed, first, end);
 	}
 	buffer_trim(&packed->facts);
 	buffer_trim(&packed->lower);
 	buffer_trim(&packed->upper);
 	buffer_trim(&packed->counts);
+}
+
+void
+packed_bounds_drop_counts(PackedBounds *packed)
+{
+	lake_free(packed->counts.arena, packed->counts.data);
+	buffer_init(&packed->counts, packed->counts.arena);
 }
 
 /* Clamps the count, since rounding to float can push it past INT64_MAX. */
@@ -301,19 +325,33 @@ unpack_count(float count)
 	return count >= (float) INT64_MAX ? INT64_MAX : (int64_t) count;
 }
 
-void
-packed_bounds_get(const PackedBounds *packed, size_t i, LakeBounds *bounds)
+static void
+get_with_counts(const PackedBounds *packed, size_t i, const PackedCounts *counts, LakeBounds *bounds)
 {
 	uint8_t		facts = packed->facts.data[i];
-	PackedCounts counts;
 
 	get_bounds(packed, i, bounds);
-	memcpy(&counts, packed->counts.data + i * sizeof counts, sizeof counts);
-	bounds->value_count = unpack_count(counts.values);
-	bounds->null_count = unpack_count(counts.nulls);
+	bounds->value_count = unpack_count(counts->values);
+	bounds->null_count = unpack_count(counts->nulls);
 	bounds->nan_count = (facts & FACT_NO_NAN) != 0 ? 0 : -1;
 	if ((facts & FACT_ALL_NAN) != 0)
 		bounds->nan_count = bounds->value_count - bounds->null_count;
+}
+
+void
+packed_bounds_get(const PackedBounds *packed, size_t i, LakeBounds *bounds)
+{
+	const PackedCounts *counts = (const void *) packed->counts.data;
+
+	get_with_counts(packed, i, &counts[i], bounds);
+}
+
+void
+packed_bounds_get_block(const PackedBounds *packed, size_t block, LakeBounds *bounds)
+{
+	const PackedCounts *counts = (const void *) packed->block_counts.data;
+
+	get_with_counts(packed, packed->count + block, &counts[block], bounds);
 }
 
 void

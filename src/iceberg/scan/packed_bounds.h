@@ -32,6 +32,12 @@ extern void packed_bounds_finish(PackedBounds *packed);
 extern void packed_bounds_get(const PackedBounds *packed, size_t i,
 							  LakeBounds *bounds);
 
+/* Like packed_bounds_get(), for all files of a block together. */
+extern void packed_bounds_get_block(const PackedBounds *packed, size_t block, LakeBounds *bounds);
+
+/* Frees the memory of finished bounds that only packed_bounds_get() needs. */
+extern void packed_bounds_drop_counts(PackedBounds *packed);
+
 /* Were these bounds created for this field ID and type? */
 extern bool packed_bounds_is_for_column(const PackedBounds *packed, int32_t field_id,
 										const LakeType *type);

@@ -7,6 +7,9 @@
  * scan task.  If there are any, we index the delete manifests and attach the
  * applicable delete files to each task.  Delete files are pruned by
  * evaluating the predicate once per partition.
+ *
+ * If the remaining manifests would exceed the cache, we first drop those in which
+ * no file's bounds match, using their much smaller indexes (manifest_cache.c).
  */
 #include <string.h>
 
@@ -48,6 +51,8 @@ typedef struct Planner
 	const LakeField *field;		/* whose bounds are wanted, or NULL */
 	const FilePartition *wanted;	/* instead of a predicate, or NULL */
 	size_t		wanted_count;
+	TaskFilter *filter;			/* instead of a predicate, or NULL */
+	bool		bypasses_cache;
 	LAKE_ARRAY(LakeBounds) bounds;	/* of it for each task, in arena */
 	LakeBuffer	columns;		/* BoundsColumn for it and the predicate's */
 	LAKE_ARRAY(Projection) projections;
@@ -363,6 +368,28 @@ files_without_rows(const ManifestDataFile *files, uint64_t among)
 	return empty;
 }
 
+/* Returns the bounds of each of planner->columns, in arena. */
+static const PackedBounds **
+find_bounds(const Planner *planner, LakeArena *arena, const ManifestContents *contents)
+{
+	const BoundsColumn *columns = (const void *) planner->columns.data;
+	size_t		count = planner->columns.len / sizeof *columns;
+	const PackedBounds **bounds = lake_alloc_array(arena, count, sizeof *bounds);
+
+	for (size_t i = 0; i < count; i++)
+		bounds[i] = manifest_contents_bounds(contents, &columns[i]);
+	return bounds;
+}
+
+/* Returns the set of all files in the block that starts with file number "first". */
+static uint64_t
+block_files(const ManifestContents *contents, size_t first)
+{
+	size_t		left = contents->file_count - first;
+
+	return left < PACKED_BLOCK ? (UINT64_C(1) << left) - 1 : UINT64_MAX;
+}
+
 /*
  * Prunes data files by partition and then by bounds, counting both in the
  * plan.
@@ -371,27 +398,18 @@ static void
 prune_files(Planner *planner, const ManifestContents *contents,
 			Survivors *survivors)
 {
-	const BoundsColumn *columns = (const void *) planner->columns.data;
-	int			column_count =
-		(int) (planner->columns.len / sizeof *columns);
-	const PackedBounds **bounds = lake_alloc_array(planner->manifest_arena,
-												   (size_t) column_count,
-												   sizeof *bounds);
+	int			column_count = (int) (planner->columns.len / sizeof(BoundsColumn));
+	const PackedBounds **bounds = find_bounds(planner, planner->manifest_arena, contents);
 	const Predicate *projected = project(planner, planner->spec);
 	ScanPlan   *plan = planner->plan;
 
-	for (int i = 0; i < column_count; i++)
-		bounds[i] = manifest_contents_bounds(contents, &columns[i]);
 	for (size_t first = 0; first < contents->file_count; first += PACKED_BLOCK)
 	{
 		size_t		block = first / PACKED_BLOCK;
-		size_t		left = contents->file_count - first;
-		uint64_t	files = UINT64_MAX;
+		uint64_t	files = block_files(contents, first);
 		int			counts[3];
 
 		lake_check_interrupts();
-		if (left < PACKED_BLOCK)
-			files = (UINT64_C(1) << left) - 1;
 		counts[0] = __builtin_popcountll(files);
 		if (projected != NULL)
 			files = packed_bounds_match(projected, contents->tuple_bounds,
@@ -413,13 +431,16 @@ prune_files(Planner *planner, const ManifestContents *contents,
 	}
 }
 
-/* Adds a task, borrowing the file's path and tuple if is_shared. */
-static void
-add_task(Planner *planner, const ManifestDataFile *file, bool is_shared)
+/* Returns a task without deletes, which borrows the file's path and tuple. */
+static inline ScanTask
+make_task(const Planner *planner, const ManifestDataFile *file)
 {
-	const ManifestTuple *tuple = is_shared ? file->tuple :
-		planned_tuple(planner, file->tuple);
-	ScanTask	task;
+	ScanTask	task = {
+		.path = file->path, .record_count = file->record_count, .size = file->size,
+		.spec = planner->spec, .partition = file->tuple->values,
+		.sequence_number = file->sequence_number, .first_row_id = file->first_row_id,
+		.snapshot_id = file->snapshot_id == -1 ? 0 : file->snapshot_id
+	};
 
 	if (planner->tasks.len / sizeof task == ICEBERG_MAX_PLANNED_FILES)
 		lake_throw(LAKE_ERROR_LIMIT,
@@ -429,18 +450,61 @@ add_task(Planner *planner, const ManifestDataFile *file, bool is_shared)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "data file \"%s\" has the format %s, which is not "
 				   "supported", file->path, file->format);
-	memset(&task, 0, sizeof task);
-	task.path = is_shared ? file->path :
-		lake_strdup(planner->arena, file->path);
-	task.record_count = file->record_count;
-	task.size = file->size;
-	task.spec = planner->spec;
+	return task;
+}
+
+/* Adds a task, borrowing the file's path and tuple if is_shared. */
+static void
+add_task(Planner *planner, const ManifestDataFile *file, bool is_shared)
+{
+	const ManifestTuple *tuple = is_shared ? file->tuple : planned_tuple(planner, file->tuple);
+	ScanTask	task = make_task(planner, file);
+
+	if (!is_shared)
+		task.path = lake_strdup(planner->arena, file->path);
 	task.partition = tuple->values;
-	task.sequence_number = file->sequence_number;
-	task.first_row_id = file->first_row_id;
-	task.snapshot_id = file->snapshot_id == -1 ? 0 : file->snapshot_id;
 	buffer_append(&planner->tasks, &task, sizeof task);
 	lake_array_append(&planner->task_tuples, tuple);
+}
+
+/* Attaches delete files to a task, unless tuple is NULL, and adds it to the plan's totals. */
+static inline void
+finish_task(Planner *planner, ScanTask *task, const ManifestTuple *tuple)
+{
+	ScanPlan   *plan = planner->plan;
+
+	lake_check_interrupts();
+	if (tuple != NULL)
+		delete_index_attach(planner->deletes, task, find_partition(planner, task->spec, tuple), plan);
+
+	/* delete_index_attach() has already thrown if the number was needed. */
+	if (task->sequence_number < 0)
+		task->sequence_number = 0;
+	if (__builtin_add_overflow(plan->bytes_planned, task->size, &plan->bytes_planned))
+		plan->bytes_planned = INT64_MAX;
+	if (task->record_count < 0 || plan->rows_planned < 0 ||
+		__builtin_add_overflow(plan->rows_planned, task->record_count, &plan->rows_planned))
+		plan->rows_planned = -1;
+}
+
+/* Adds the finished tasks that planner->filter keeps.  The deletes must have been indexed. */
+static void
+filter_data_files(Planner *planner, const ManifestContents *contents)
+{
+	bool		has_deletes = !delete_index_is_empty(planner->deletes);
+
+	planner->plan->files_total += (int64_t) contents->file_count;
+	for (size_t i = 0; i < contents->file_count; i++)
+	{
+		ScanTask	task = make_task(planner, &contents->files[i]);
+
+		finish_task(planner, &task, has_deletes ? contents->files[i].tuple : NULL);
+		if (!planner->filter->keeps(planner->filter, &task))
+			continue;
+		task.path = lake_strdup(planner->arena, task.path);
+		task.partition = partition_values_copy(planner->arena, task.spec, task.partition);
+		buffer_append(&planner->tasks, &task, sizeof task);
+	}
 }
 
 static LakeBytes
@@ -548,62 +612,128 @@ plan_manifest(Planner *planner, const ManifestFile *manifest)
 	if (planner->manifest_arena == NULL)
 		planner->manifest_arena = lake_arena_create(planner->scratch,
 													"manifest planning");
-	contents = manifest_contents_get(planner->manifest_arena, planner->arena,
-									 planner->table, planner->store, manifest,
-									 columns,
-									 manifest->has_deletes ? 0 : column_count,
-									 &planner->spec);
+	if (planner->bypasses_cache)
+		contents = manifest_contents_read(planner->manifest_arena, planner->arena, planner->table,
+										  planner->store, manifest, &planner->spec);
+	else
+		contents = manifest_contents_get(planner->manifest_arena, planner->arena, planner->table,
+										 planner->store, manifest, columns,
+										 manifest->has_deletes ? 0 : column_count, &planner->spec);
 	plan_deletes(planner, contents);
-	if (contents->file_count > 0)
+	if (planner->filter != NULL)
+		filter_data_files(planner, contents);
+	else if (contents->file_count > 0)
 		plan_data_files(planner, contents);
 	lake_context_pop(&context);
 	if (planner->manifest_arena != NULL)
 		lake_arena_reset(planner->manifest_arena);
 }
 
-/* Returns a window over the manifests that plan_manifests() will read. */
-static FileWindow *
-prefetch_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
-				   bool has_deletes)
+/* Returns copies of the manifests of one kind whose summaries may match, and updates *count. */
+static ManifestFile *
+select_manifests(Planner *planner, const ManifestFile *manifests, size_t *count, bool has_deletes)
 {
-	FileWindow *window = manifest_window_create(planner->scratch, planner->store,
-												manifests, count);
-	const BoundsColumn *columns = (const void *) planner->columns.data;
-	int			column_count = has_deletes ? 0 : (int) (planner->columns.len / sizeof *columns);
+	LAKE_ARRAY(ManifestFile) selected;
 
-	for (size_t i = 0; window != NULL && i < count; i++)
-	{
-		lake_check_interrupts();
-		if (manifests[i].has_deletes == has_deletes && manifests[i].live_files != 0 &&
-			manifest_may_match(planner, &manifests[i]))
-			manifest_contents_prefetch(window, planner->store, &manifests[i], columns,
-									   column_count);
-	}
-	return window;
-}
-
-/* Processes either the data manifests or the delete manifests of a list. */
-static void
-plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count,
-			   bool has_deletes)
-{
-	FileWindow *window = prefetch_manifests(planner, manifests, count, has_deletes);
-
-	for (size_t i = 0; i < count; i++)
+	lake_array_init(&selected, planner->scratch);
+	for (size_t i = 0; i < *count; i++)
 	{
 		const ManifestFile *manifest = &manifests[i];
 
 		lake_check_interrupts();
 		if (manifest->has_deletes != has_deletes || manifest->live_files == 0)
 			continue;
-		file_window_advance(window, manifest->path);
 		if (manifest_may_match(planner, manifest))
-			plan_manifest(planner, manifest);
+			lake_array_append(&selected, *manifest);
 		else if (!has_deletes && manifest->live_files > 0)
 		{
 			planner->plan->files_total += manifest->live_files;
 			planner->plan->files_skipped_by_partition += manifest->live_files;
 		}
+	}
+	*count = selected.count;
+	return selected.items;
+}
+
+/* ---- pruning with indexes ---- */
+
+static bool
+index_may_match(Planner *planner, LakeArena *arena, const ManifestFile *manifest)
+{
+	const BoundsColumn *columns = (const void *) planner->columns.data;
+	int			column_count = (int) (planner->columns.len / sizeof *columns);
+	const ManifestContents *index = manifest_index_get(arena, planner->table, planner->store,
+													   manifest, columns, column_count);
+	const PackedBounds **bounds = find_bounds(planner, arena, index);
+
+	if (index->delete_count > 0)
+		return true;
+	for (size_t first = 0; first < index->file_count; first += PACKED_BLOCK)
+	{
+		lake_check_interrupts();
+		if (packed_bounds_match(planner->predicate, bounds, column_count, first / PACKED_BLOCK,
+								block_files(index, first)) != 0)
+			return true;
+	}
+	planner->plan->files_total += (int64_t) index->file_count;
+	planner->plan->files_skipped_by_bounds += (int64_t) index->file_count;
+	return false;
+}
+
+/* Removes the manifests that their indexes rule out from an array.  Returns the new count. */
+static size_t
+prune_by_index(Planner *planner, ManifestFile *manifests, size_t count)
+{
+	LakeArena  *arena = lake_arena_create(planner->scratch, "manifest index");
+	FileWindow *window = manifest_window_create(planner->scratch, planner->store, manifests, count);
+	size_t		kept = 0;
+
+	for (size_t i = 0; window != NULL && i < count; i++)
+		manifest_index_prefetch(window, planner->store, &manifests[i],
+								(const void *) planner->columns.data,
+								(int) (planner->columns.len / sizeof(BoundsColumn)));
+	for (size_t i = 0; i < count; i++)
+	{
+		LakeErrorContext context;
+
+		file_window_advance(window, manifests[i].path);
+		lake_context_push(&context, "reading manifest", manifests[i].path);
+		if (index_may_match(planner, arena, &manifests[i]))
+			manifests[kept++] = manifests[i];
+		lake_context_pop(&context);
+		lake_arena_reset(arena);
+	}
+	file_window_destroy(window);
+	return kept;
+}
+
+/* Processes either the data manifests or the delete manifests of a list. */
+static void
+plan_manifests(Planner *planner, const ManifestFile *manifests, size_t count, bool has_deletes)
+{
+	const BoundsColumn *columns = (const void *) planner->columns.data;
+	int			column_count = has_deletes ? 0 : (int) (planner->columns.len / sizeof *columns);
+	ManifestFile *selected = select_manifests(planner, manifests, &count, has_deletes);
+	bool		is_large = manifests_exceed_cache(planner->store, selected, count);
+	FileWindow *window;
+
+	if (is_large && planner->predicate != NULL)
+		count = prune_by_index(planner, selected, count);
+	planner->bypasses_cache = is_large && planner->filter != NULL;
+	window = manifest_window_create(planner->scratch, planner->store, selected, count);
+	for (size_t i = 0; window != NULL && i < count; i++)
+	{
+		lake_check_interrupts();
+		if (planner->bypasses_cache)
+			file_window_add(window, selected[i].path, selected[i].length);
+		else
+			manifest_contents_prefetch(window, planner->store, &selected[i], columns, column_count);
+	}
+	for (size_t i = 0; i < count; i++)
+	{
+		lake_check_interrupts();
+		file_window_advance(window, selected[i].path);
+		plan_manifest(planner, &selected[i]);
 	}
 	file_window_destroy(window);
 }
@@ -622,29 +752,8 @@ finish_tasks(Planner *planner)
 	plan->live_deletes = delete_index_files(planner->deletes, &plan->live_delete_count);
 	plan->tasks = tasks;
 	plan->task_count = (int) (planner->tasks.len / sizeof *tasks);
-	for (int i = 0; i < plan->task_count; i++)
-	{
-		ScanTask   *task = &tasks[i];
-
-		lake_check_interrupts();
-		if (has_deletes)
-			delete_index_attach(planner->deletes, task,
-								find_partition(planner, task->spec, tuples[i]),
-								plan);
-
-		/*
-		 * delete_index_attach() has already thrown if the number was needed.
-		 */
-		if (task->sequence_number < 0)
-			task->sequence_number = 0;
-		if (__builtin_add_overflow(plan->bytes_planned, task->size,
-								   &plan->bytes_planned))
-			plan->bytes_planned = INT64_MAX;
-		if (task->record_count < 0 || plan->rows_planned < 0 ||
-			__builtin_add_overflow(plan->rows_planned, task->record_count,
-								   &plan->rows_planned))
-			plan->rows_planned = -1;
-	}
+	for (size_t i = 0; i < planner->task_tuples.count; i++)
+		finish_task(planner, &tasks[i], has_deletes ? tuples[i] : NULL);
 }
 
 /* Plans a scan of count manifests.  The caller has set the planner's inputs and zeroed the rest. */
@@ -671,8 +780,10 @@ plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 							 predicate_leaf(scratch, PREDICATE_NOT_NULL, planner->field, NULL, 0));
 	if (planner->wanted != NULL)
 		project_partitions(planner, planner->wanted, planner->wanted_count, true);
+	if (planner->filter != NULL)
+		plan_manifests(planner, manifests, count, true);
 	plan_manifests(planner, manifests, count, false);
-	if (planner->tasks.len > 0 || planner->predicate == NULL)
+	if (planner->filter == NULL && (planner->tasks.len > 0 || planner->predicate == NULL))
 		plan_manifests(planner, manifests, count, true);
 	finish_tasks(planner);
 	lake_arena_destroy(scratch);
@@ -732,6 +843,15 @@ iceberg_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *s
 {
 	Planner		planner = {.arena = arena, .table = table, .store = store, .wanted = partitions,
 	.wanted_count = count};
+
+	return plan_snapshot(&planner, snapshot);
+}
+
+const ScanPlan *
+iceberg_plan_filtered(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+					  const LakeSnapshot *snapshot, TaskFilter *filter)
+{
+	Planner		planner = {.arena = arena, .table = table, .store = store, .filter = filter};
 
 	return plan_snapshot(&planner, snapshot);
 }

@@ -69,4 +69,9 @@ extern const bool *manifests_with_partitions(LakeArena *arena, const LakeTable *
 											 const FilePartition *partitions,
 											 size_t partition_count);
 
+/* Implements TableFormat.plan_filtered. */
+extern const ScanPlan *iceberg_plan_filtered(LakeArena *arena, const LakeTable *table,
+											 ObjectStore *store, const LakeSnapshot *snapshot,
+											 TaskFilter *filter);
+
 #endif							/* LAKE_SCAN_PLAN_H */

@@ -405,6 +405,18 @@ const MaintenanceAction maintenance_actions[] = {
 	{NULL}
 };
 
+bool
+maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation)
+{
+	RewriteOptions options;
+
+	if (action->plan != plan_data && action->plan != plan_deletes)
+		return action->plan(relation, false) != NIL;
+	options = rewrite_options(relation,
+							  action->plan == plan_data ? REWRITE_DATA : REWRITE_POSITION_DELETES);
+	return rewrite_files_has_work(relation, &options);
+}
+
 /* ---- eligibility ---- */
 
 bool

@@ -46,6 +46,9 @@ typedef struct MaintenanceAction
 /* The actions in the order in which they run, ending with a NULL name */
 extern const MaintenanceAction maintenance_actions[];
 
+/* Would the action's plan() find work for lake.maintain()?  This needs less memory. */
+extern bool maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation);
+
 /* Does the foreign table read the main branch of a table in a catalog? */
 extern bool maintenance_is_possible(const LakeTableOptions *options);
 

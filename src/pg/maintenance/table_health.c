@@ -52,19 +52,34 @@ enum
 	HEALTH_COLUMNS
 };
 
+typedef struct SmallFiles
+{
+	TaskFilter	filter;
+	int64		limit;			/* bytes */
+	int64		count;
+} SmallFiles;
+
+static bool
+count_if_small(TaskFilter *filter, const ScanTask *task)
+{
+	SmallFiles *small = (SmallFiles *) filter;
+
+	small->count += task->size < small->limit;
+	return false;
+}
+
 /* Sets the counts that describe the current snapshot; -1 means unknown. */
 static void
 count_files(const LakeRelation *relation, int64 *counts)
 {
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *table = relation->table;
-	const ScanPlan *plan = table->format->plan(arena, table, relation->store,
-											   relation->snapshot, NULL);
-	int64		small_size = rewrite_files_defaults(relation, REWRITE_DATA).min_bytes;
+	SmallFiles	small = {{count_if_small}, rewrite_files_defaults(relation, REWRITE_DATA).min_bytes};
+	const ScanPlan *plan = table_plan_filtered(arena, table, relation->store, relation->snapshot,
+											   &small.filter);
 
-	counts[HEALTH_DATA_FILES] = plan->task_count;
-	for (int i = 0; i < plan->task_count; i++)
-		counts[HEALTH_SMALL_FILES] += plan->tasks[i].size < small_size;
+	counts[HEALTH_DATA_FILES] = plan->files_total;
+	counts[HEALTH_SMALL_FILES] = small.count;
 	counts[HEALTH_DATA_BYTES] = plan->bytes_planned;
 	counts[HEALTH_TOTAL_ROWS] = plan->rows_planned;
 	counts[HEALTH_DELETE_FILES] = plan->delete_files;
@@ -81,7 +96,7 @@ recommend(const LakeRelation *relation)
 
 	for (const MaintenanceAction *action = maintenance_actions; action->name != NULL; action++)
 	{
-		if (maintenance_is_possible(relation->options) && action->plan(relation, false) != NIL)
+		if (maintenance_is_possible(relation->options) && maintenance_is_due(action, relation))
 			accumArrayResult(names, CStringGetTextDatum(action->name), false, TEXTOID,
 							 CurrentMemoryContext);
 	}

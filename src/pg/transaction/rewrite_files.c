@@ -47,6 +47,21 @@ rewrite_files_plan(const LakeRelation *relation, const RewriteOptions *options)
 	return rewrite_plan(lake_current_arena(), scan, write, options);
 }
 
+bool
+rewrite_files_has_work(const LakeRelation *relation, const RewriteOptions *options)
+{
+	const LakeTable *lake = relation->table;
+	const WriteOptions *write = rewrite_files_write_options(relation);
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake rewrite probe");
+	const ScanPlan *scan = table_plan_filtered(arena, lake, relation->store, lake->current_snapshot,
+											   rewrite_probe_create(arena, write, options));
+	const RewritePlan *plan = rewrite_plan(arena, scan, write, options);
+	bool		has_work = plan->group_count > 0 || plan->dangling_count > 0;
+
+	lake_arena_destroy(arena);
+	return has_work;
+}
+
 static void
 report_progress(int64_t files, int64_t bytes, int64_t rows)
 {

@@ -23,6 +23,9 @@ extern RewriteOptions rewrite_files_defaults(const LakeRelation *relation, Rewri
 extern const RewritePlan *rewrite_files_plan(const LakeRelation *relation,
 											 const RewriteOptions *options);
 
+/* Would that plan have any work?  options must have no filter. */
+extern bool rewrite_files_has_work(const LakeRelation *relation, const RewriteOptions *options);
+
 /*
  * Rewrites files of a table opened with history_open(), as a snapshot of main
  * that commits or rolls back with the (sub)transaction.  Takes no lock.  The

@@ -53,7 +53,7 @@ lakefdw_table_size(PG_FUNCTION_ARGS)
 	const LakeRelation *relation = lake_relation_open(relid, &how);
 	int64		size = relation->snapshot == NULL ? 0 :
 		table_totals(lake_current_arena(), relation->table, relation->store,
-					 relation->snapshot).total_size;
+				 relation->snapshot).total_size;
 
 	PG_RETURN_INT64(size > 0 ? size : sum_file_sizes(relation));
 }

@@ -783,6 +783,130 @@ tasks_survive_eviction(LakeArena *arena)
 	}
 }
 
+/* ---- tables that exceed the cache ---- */
+
+static bool
+keeps_all(TaskFilter *filter, const ScanTask *task)
+{
+	(void) filter, (void) task;
+	return true;
+}
+
+static bool
+keeps_none(TaskFilter *filter, const ScanTask *task)
+{
+	return !keeps_all(filter, task);
+}
+
+/* An index attributes all of its pruning to bounds, so the counters may differ. */
+static const char *
+tasks_of(LakeArena *arena, const char *text)
+{
+	return is_plan(text) ? lake_strndup(arena, text, (size_t) (strstr(text, "total ") - text)) : text;
+}
+
+static void
+indexes_do_not_change_the_tasks(LakeArena *arena)
+{
+	for (int i = 0; i < 200; i++)
+	{
+		LakeArena  *inner = lake_arena_create(arena, "case");
+		FixtureManifest manifests[MANIFESTS_MAX];
+		int			count = random_manifests(inner, manifests);
+		Table		t;
+
+		for (int j = 0; j < count; j++)
+			manifests[j].live_files = 1000000;
+		t = make_table(inner, manifests, count);
+		cache_set_limit(t.cache, 1 << 20);
+		for (int j = 0; j < 5; j++)
+		{
+			const Predicate *predicate = random_predicate(inner, t.table);
+
+			CHECK_STRING(tasks_of(inner, plan_text(inner, t.memory, t.table, predicate, t.cache)),
+						 tasks_of(inner, plan_text(inner, t.memory, t.table, predicate, NULL)));
+		}
+		lake_arena_destroy(inner);
+	}
+}
+
+/* Each of 8,000 files has one even value of column a.  They are spread over 4 manifests. */
+static Table
+make_large_table(LakeArena *arena)
+{
+	FixtureManifest manifests[4];
+	Table		t;
+
+	for (int i = 0; i < 4; i++)
+	{
+		FixtureEntry *entries = lake_alloc_array(arena, 2000, sizeof *entries);
+
+		manifests[i] = three_files(arena);
+		manifests[i].entries = entries;
+		manifests[i].live_files = manifests[i].entry_count = 2000;
+		for (int j = 0; j < 2000; j++)
+		{
+			int			value = (i * 2000 + j) * 7919 % 8000 * 2;
+
+			entries[j] = (FixtureEntry) {FIXTURE_DATA(lake_printf(arena, "/lake/%d", value))};
+			entries[j].column = 1;
+			entries[j].lower = entries[j].upper = fixture_int_bound(arena, value);
+		}
+	}
+	t = make_table(arena, manifests, 4);
+	cache_set_limit(t.cache, 500000);
+	return t;
+}
+
+static void
+lookup_reads_only_matching_manifests(LakeArena *arena)
+{
+	Table		t = make_large_table(arena);
+	int			opened;
+
+	CHECK(strstr(plan(arena, &t, "a", 4001), "total 8000 partition 0 bounds 8000 ") != NULL);
+	opened = t.memory->opened;
+	CHECK(strstr(plan(arena, &t, "a", 9001), "bounds 8000 ") != NULL);
+	CHECK_INT(t.memory->opened, opened);
+	CHECK(strstr(plan(arena, &t, "a", 9000), "/lake/9000 ") != NULL);
+	CHECK_INT(t.memory->opened, opened + 1);
+}
+
+static void
+estimate_shares_the_indexes(LakeArena *arena)
+{
+	Table		t = make_large_table(arena);
+	const LakeField *field = lake_schema_find_name(t.table->schema, "a");
+	ColumnEstimate estimate;
+	int			opened;
+
+	t.memory->store.cache = t.cache;
+	iceberg_format.estimate(arena, t.table, &t.memory->store, t.table->current_snapshot, &field, 1,
+							&estimate);
+	CHECK(estimate.distinct > 8000 && estimate.distinct <= 16000);
+	opened = t.memory->opened;
+	plan(arena, &t, "a", 1);
+	CHECK_INT(t.memory->opened, opened);
+}
+
+static void
+filtered_plan_counts_all_and_caches_nothing(LakeArena *arena)
+{
+	Table		t = make_large_table(arena);
+	ObjectStore *store = &t.memory->store;
+	const LakeSnapshot *snapshot = t.table->current_snapshot;
+	const char *whole = plan_text(arena, t.memory, t.table, NULL, NULL);
+	const ScanPlan *filtered;
+
+	store->cache = t.cache;
+	filtered = table_plan_filtered(arena, t.table, store, snapshot, &(TaskFilter) {keeps_all});
+	CHECK_STRING(describe(arena, filtered), whole);
+	filtered = table_plan_filtered(arena, t.table, store, snapshot, &(TaskFilter) {keeps_none});
+	CHECK_STRING(describe(arena, filtered), strstr(whole, "total "));
+	/* That is the manifest list. */
+	CHECK_INT(cache_statistics(t.cache).entries, 1);
+}
+
 static const UnitTest tests[] = {
 	UNIT(plans_are_the_same_with_and_without_cache),
 	UNIT(second_plan_reads_nothing),
@@ -797,6 +921,10 @@ static const UnitTest tests[] = {
 	UNIT(failed_bounds_load_leaves_cache_intact),
 	UNIT(changed_file_count_invalidates_manifest),
 	UNIT(tasks_survive_eviction),
+	UNIT(indexes_do_not_change_the_tasks),
+	UNIT(lookup_reads_only_matching_manifests),
+	UNIT(estimate_shares_the_indexes),
+	UNIT(filtered_plan_counts_all_and_caches_nothing),
 };
 
 UNIT_MAIN(tests)
