@@ -82,10 +82,11 @@ my $root = $location =~ s{^file://|/metadata/.*}{}gr;
 new_database('used', qq{
 	CREATE EXTENSION lakefdw VERSION '0.5.0';
 	$server
-	SET check_function_bodies = off;
+	ALTER EVENT TRIGGER lakefdw_ddl_end DISABLE;
 	CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (namespace 'n', table 't');
 	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 't', '$location');
 	CREATE FOREIGN TABLE plain (id int) SERVER lake OPTIONS (format 'parquet', location '$warehouse/plain');
+	ALTER EVENT TRIGGER lakefdw_ddl_end ENABLE ALWAYS;
 	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 'unmapped', '$warehouse/u/metadata/00000-a.metadata.json');
 	INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
 	SELECT 'lake', unnest('{$root/queued,$warehouse/outside}'::text[]), 'data', '$root', '$root/metadata';
