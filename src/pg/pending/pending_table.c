@@ -69,14 +69,6 @@ pending_base(const PendingTable *table)
 	return table->previous == NULL ? table->relation : table->basis.committed;
 }
 
-const PendingTable *
-pending_first(const PendingTable *table)
-{
-	while (table->previous != NULL)
-		table = table->previous;
-	return table;
-}
-
 PendingTable *
 pending_find_visible(const LakeRelation *relation, CommandId curcid)
 {

@@ -358,9 +358,6 @@ extern PendingTable *pending_find_key(const char *key);
  */
 extern const LakeRelation *pending_base(const PendingTable *table);
 
-/* Returns the first log of the chain. */
-extern const PendingTable *pending_first(const PendingTable *table);
-
 /*
  * Enlarges an array in the log's memory context to hold count + 1 elements.
  */
