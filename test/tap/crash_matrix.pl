@@ -161,10 +161,15 @@ my %ends = (
 		$_->{output} = result_of($_) foreach @_;
 	});
 
+my $half = 0;
 foreach my $point ('before-put', 'after-put', 'before-swap', 'after-swap',
 	'before-commit-record', 'after-commit-record')
 {
-	foreach my $end ('cancel', 'terminate', 'kill -9', 'kill -9 of the postmaster')
+	my @ends = ('cancel', 'terminate', 'kill -9', 'kill -9 of the postmaster');
+
+	# The quick form tries one orderly end and one crash at each point.
+	$half = 1 - $half;
+	foreach my $end ($ENV{QUICK} ? @ends[ $half, $half + 2 ] : @ends)
 	{
 		my $name = "$end, $point";
 		my %files = map { $_ => scalar all_files($node, $_) } @tables;
