@@ -14,12 +14,6 @@ case $* in
 	all) set -- "${default[@]}" fuzz corpus differential ;;
 esac
 
-# The suites create and delete a great many small files, which is cheaper in memory.
-if [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && ! findmnt -n -O noexec /dev/shm >/dev/null &&
-	[ "$(df -k --output=avail /dev/shm | tail -n 1)" -gt $((8 << 20)) ]; then
-	export LAKE_SCRATCH=/dev/shm
-fi
-
 # The lanes run concurrently, and the suites of a lane one after another.  Only
 # the core lane may run make.  The isolation and TAP suites have their own lanes
 # because they spend much of their time waiting.

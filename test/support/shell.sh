@@ -37,7 +37,7 @@ scratch_directory()
 {
 	local directory
 
-	directory=$(mktemp -d "${LAKE_SCRATCH:-${TMPDIR:-/tmp}}/lakefdw.XXXXXX") &&
+	directory=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX") &&
 		chmod 755 "$directory" && echo "$directory"
 }
 
