@@ -53,7 +53,7 @@ BEGIN
 END $$;
 SELECT name, outcome(name) FROM tables ORDER BY 1;
 
--- Row counts are shown only for the files of active commits.
+-- The files of archived commits have row counts too.
 SELECT bool_or(record_count IS NULL) FROM lake.files('replaced8') WHERE file_path LIKE '%.parquet';
 
 -- Deleting a data file is an error if the table needs it.  Before version 8, lake.files also lists rolled-back logs.
