@@ -161,13 +161,14 @@ my %ends = (
 		$_->{output} = result_of($_) foreach @_;
 	});
 
-my $half = 0;
+my $half = 1;
 foreach my $point ('before-put', 'after-put', 'before-swap', 'after-swap',
 	'before-commit-record', 'after-commit-record')
 {
 	my @ends = ('cancel', 'terminate', 'kill -9', 'kill -9 of the postmaster');
 
-	# The quick form tries one orderly end and one crash at each point.
+	# The quick form tries one orderly end and one crash at each point.  The first
+	# point gets "kill -9", which leaves the temporary files that are checked below.
 	$half = 1 - $half;
 	foreach my $end ($ENV{QUICK} ? @ends[ $half, $half + 2 ] : @ends)
 	{
