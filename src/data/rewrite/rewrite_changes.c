@@ -2,12 +2,14 @@
  * Running a compaction, and describing it as a ChangeSet that adapts to
  * concurrent commits.
  *
- * Each commit attempt derives the changes from the rewritten groups and from the
- * live files of the snapshot that it builds on.  A group that is no longer
- * valid is rewritten from its remaining inputs, or else left out.  A compaction
- * therefore never conflicts with changes to rows.
+ * A compaction that committed its output unchanged would bring back the rows that were
+ * deleted while it ran.  One that failed instead would never finish on a busy table.
  *
- * The changes remove each delete file that no remaining data file needs.
+ * 1. Each commit attempt derives the changes from the rewritten groups and from the live
+ *    files of the snapshot that it builds on.
+ * 2. A group that is no longer valid is rewritten from its remaining inputs, or else left
+ *    out.  A compaction therefore never conflicts with changes to rows.
+ * 3. The changes remove each delete file that no remaining data file needs.
  */
 #include <string.h>
 

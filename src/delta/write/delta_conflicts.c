@@ -1,11 +1,14 @@
 /*
  * Checking a transaction's changes against concurrent Delta commits.
  *
- * These are the rules of Delta's other writers.  A change of the protocol or metadata
- * conflicts with everything.  A commit that removes files conflicts with one that has
- * removed the same files, and a commit that has read rows conflicts with one that has
- * added rows that it might have read.  At the isolation level WriteSerializable, the
- * last rule does not apply to rows from a blind append.
+ * The log accepts any commit under the next version number.  Without these checks, two
+ * writers that rewrite the same file would both add its rows.  The rules are those of
+ * Delta's other writers:
+ *
+ * 1. A change of the protocol or metadata conflicts with everything.
+ * 2. A commit that removes files conflicts with one that has removed the same files.
+ * 3. A commit that has read rows conflicts with one that has added rows that it might have
+ *    read.  At the isolation level WriteSerializable, blind appends are exempt.
  */
 #include <stdlib.h>
 

@@ -1,6 +1,9 @@
 /*
  * Cherry-picking: applying the changes of a snapshot to the main branch.
  *
+ * Applying a snapshot twice, or on top of changes that its statements did not see, would
+ * duplicate rows or bring deleted ones back.
+ *
  * The snapshot may have been staged for an audit, written to another branch,
  * or rolled back. If it is a child of main's head, main can be fast-forwarded
  * to it. Otherwise we replay it, by creating a new snapshot that adds the

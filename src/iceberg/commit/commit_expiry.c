@@ -1,10 +1,10 @@
 /*
  * Committing the expiration of snapshots and refs.
  *
- * The caller has determined which files only the expired snapshots reference,
- * and deletes them after the commit. On a retry it is therefore not enough
- * that no ref points to an expired snapshot. If another writer has built on
- * or cherry-picked one, its files are needed again, and we report a conflict.
+ * The caller has determined which files only the expired snapshots reference, and has
+ * queued them for deletion.  If another writer has since built on one of those snapshots
+ * or cherry-picked it, its files are needed again.  On a retry it is therefore not enough
+ * that no ref points to an expired snapshot, and we report a conflict in those cases too.
  */
 #include <string.h>
 

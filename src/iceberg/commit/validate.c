@@ -2,10 +2,14 @@
  * Detecting conflicts with snapshots committed since our statements read the
  * table.
  *
- * Added and removed data files are found in the manifests of each intervening
- * snapshot. Checking only the head would not work, because a compaction may
- * have replaced those files, and its output contains no new rows. New deletes
- * are handled by validate_deletes.c.
+ * A commit is rebuilt on whichever version is current.  Without these checks, a DELETE
+ * could miss rows that were inserted meanwhile, and a rewrite of a file that another
+ * writer has removed would bring its rows back.
+ *
+ * 1. Added and removed data files are found in the manifests of each intervening
+ *    snapshot.  Checking only the head would not work, because a compaction may have
+ *    replaced those files, and its output contains no new rows.
+ * 2. New deletes are handled by validate_deletes.c.
  */
 #include <string.h>
 

@@ -2,11 +2,13 @@
  * Detecting conflicts with concurrently added deletes, that is, delete files
  * in the head whose sequence number is higher than the base's.
  *
- * Copy-on-write conflicts if a row was deleted from a file that it rewrites,
- * because that delete would not apply to the new file. Merge-on-read
- * conflicts if both commits delete the same row, or if equality deletes have
- * removed a row that matches its filter. With serializable isolation, the
- * latter applies to all kinds of deletes for an UPDATE.
+ * A delete applies only to the files that existed when it was committed.  If we copied
+ * or updated a row that another writer has deleted meanwhile, it would reappear.
+ *
+ * 1. Copy-on-write conflicts if a row was deleted from a file that it rewrites.
+ * 2. Merge-on-read conflicts if both commits delete the same row, or if equality deletes
+ *    have removed a row that matches its filter.  With serializable isolation, the
+ *    latter applies to all kinds of deletes for an UPDATE.
  */
 #include <string.h>
 

@@ -1,6 +1,9 @@
 /*
  * The limit on the memory that a process derives from files.
  *
+ * A small hostile file can expand to gigabytes, and the OOM killer would then restart
+ * the whole server.
+ *
  * Memory contexts are freed in bulk and without our knowledge, so there is no
  * running total.  Allocations only count the bytes that they request.  When
  * these could have used up the headroom, we walk the tree of memory contexts
