@@ -125,7 +125,7 @@ check_named_table(Oid relid)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot maintain foreign table \"%s\"", get_rel_name(relid)),
-				errdetail("Only Iceberg tables in a catalog can be maintained."));
+				errdetail("Only tables in a catalog can be maintained."));
 	if (!maintenance_is_possible(&options))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -137,6 +137,17 @@ check_writable(const LakeRelation *relation, PendingUse use)
 		catalog_identity_check_restore();
 }
 
+void
+pending_reject_read_only(Oid relid)
+{
+	static const LakeOpen how = {.without_columns = true};
+	const LakeRelation *relation = lake_relation_create(relid, &how);
+
+	/* A table that is not loaded has no branch, which is the last of the reasons. */
+	format_require_writable(relation->catalog->format);
+	check_writable(relation, PENDING_UPDATE);
+}
+
 /* The options point into the metadata, which the log's context must hold. */
 static void
 load_write_options(PendingTable *table)

@@ -20,4 +20,10 @@
  */
 extern PendingTable *pending_begin(const LakeRelation *relation, PendingUse use);
 
+/*
+ * Raises the error of pending_begin() for a foreign table that its options make
+ * read-only, without reading the lake table.
+ */
+extern void pending_reject_read_only(Oid relid);
+
 #endif							/* LAKE_BEGIN_WRITE_H */

@@ -12,6 +12,7 @@
 
 #include "access/htup_details.h"
 #include "access/sysattr.h"
+#include "access/table.h"
 #include "catalog/pg_trigger.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
@@ -143,8 +144,13 @@ List *
 lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 					  Index result_relation, int subplan_index)
 {
-	system_columns_check_plan(plan,
-							  planner_rt_fetch(result_relation, root)->relid);
+	Relation	rel = table_open(planner_rt_fetch(result_relation, root)->relid, NoLock);
+
+	/* The executor would say only that the table does not allow the change. */
+	if (lakeIsForeignRelUpdatable(rel) == 0)
+		pending_reject_read_only(RelationGetRelid(rel));
+	system_columns_check_plan(plan, RelationGetRelid(rel));
+	table_close(rel, NoLock);
 	return plan->operation == CMD_UPDATE ?
 		updated_columns(root, result_relation) : NIL;
 }
