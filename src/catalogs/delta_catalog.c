@@ -65,20 +65,20 @@ prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 													   commit->base_table, commit->updates);
 }
 
-/* Creates the commit file.  Returns false if another writer has taken its version. */
-static bool
-publish(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
+/* Creates the commit file. */
+static CommitResult
+publish(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
+	const char *location = log_commit_location(arena, updates->location, updates->version);
 	LakeBytes	contents = delta_encode(arena, commit->base_table, commit->updates).contents;
+	CommitResult result;
 
 	lake_store_check_conditional_put(store, arena, commit->metadata_file, contents);
-	if (!metadata_file_publish(arena, store, commit->base.location,
-							   log_commit_location(arena, updates->location, updates->version),
-							   contents))
-		return false;
-	uncommitted_discard(store->uncommitted, commit->metadata_file);
-	return true;
+	result = metadata_file_publish(arena, store, commit, location, contents);
+	if (result == CATALOG_OK)
+		uncommitted_discard(store->uncommitted, commit->metadata_file);
+	return result;
 }
 
 /*
@@ -87,35 +87,35 @@ publish(LakeArena *arena, ObjectStore *store, const TableCommit *commit)
  * it, and no reader will ever replay our file.  Only a checkpoint of the base or of our
  * own version rules that out.  Otherwise it cannot be told from a delay after the put.
  */
-static void
-check_missing_base(LakeArena *arena, ObjectStore *store, const DeltaUpdates *updates)
+static CommitResult
+check_missing_base(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 {
+	const DeltaUpdates *updates = delta_updates(commit->updates);
 	const char *location = log_commit_location(arena, updates->location, updates->version);
 	LogListing	listing = log_list_all(arena, store, updates->location);
 	const LogCheckpoint *checkpoint = log_find_checkpoint(&listing, updates->version);
 
 	if (checkpoint != NULL && checkpoint->version >= updates->version - 1)
-		return;
+		return CATALOG_OK;
 
 	/*
 	 * No version is read from the file, but it would pass for proof of
 	 * success.
 	 */
 	lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
-	lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
-					"Check whether the table has the change before you retry the transaction.",
-					"could not determine whether \"%s\" was committed, because the table was dropped or the log has been cleaned up beyond it",
+	return catalog_report_unknown(commit,
+"could not determine whether \"%s\" was committed, because the table was dropped or the log has been cleaned up beyond it",
 					location);
 }
 
 /*
- * Throws if the table was dropped or recreated during the put.  identity is that of the
+ * Checks that the table was not dropped or recreated during the put.  identity is that of the
  * base file before the put.  In a recreated table, our commit file would add data files
  * that no longer exist, so we delete it.  If it already has a successor, however, it must
  * stay, or the log would have a gap.
  */
-static void
-check_base(LakeArena *arena, ObjectStore *store, const TableCommit *commit, uint64_t identity)
+static CommitResult
+check_base(LakeArena *arena, ObjectStore *store, TableCommit *commit, uint64_t identity)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	const char *location = log_commit_location(arena, updates->location, updates->version);
@@ -124,21 +124,19 @@ check_base(LakeArena *arena, ObjectStore *store, const TableCommit *commit, uint
 	const LakeTable *table;
 
 	if (!lake_file_find_status(store, arena, commit->base.location, &status))
-	{
-		check_missing_base(arena, store, updates);
-		return;
-	}
+		return check_missing_base(arena, store, commit);
 	if (status.identity == identity || !delta_locate(arena, store, updates->location, &head))
-		return;
+		return CATALOG_OK;
 	table = head.format->open(arena, store, &commit->base);
 	if (format_is_same_table(commit->base_table, table))
-		return;
+		return CATALOG_OK;
 	if (strcmp(head.location, location) == 0 &&
 		delta_search_log(arena, head.format->open(arena, store, &head), store,
 						 delta_commit_evidence(arena, commit->updates)) == EVIDENCE_APPLIED)
 		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
-	lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-			   "table was dropped and recreated while \"%s\" was being committed", location);
+	return catalog_report_unknown(commit,
+								  "table was dropped and recreated while \"%s\" was being committed",
+								  location);
 }
 
 static void
@@ -177,6 +175,7 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const DeltaUpdates *updates = delta_updates(commit->updates);
 	LakeFileStatus base = {0};
+	CommitResult result;
 
 	if (updates != NULL)
 		(void) lake_file_find_status(catalog->store, arena, commit->base.location, &base);
@@ -195,9 +194,11 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	if (updates == NULL)
 		return CATALOG_OK;
 	commit->current.location = commit->current.token = NULL;
-	if (!publish(arena, catalog->store, commit))
-		return CATALOG_STALE;
-	check_base(arena, catalog->store, commit, base.identity);
+	result = publish(arena, catalog->store, commit);
+	if (result == CATALOG_OK)
+		result = check_base(arena, catalog->store, commit, base.identity);
+	if (result != CATALOG_OK)
+		return result;
 	commit->current.location = log_commit_location(arena, updates->location, updates->version);
 	checkpoint_if_due(catalog->store, commit);
 	return CATALOG_OK;
@@ -215,19 +216,20 @@ default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 static bool
 create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
-	return publish(arena, catalog->store, commit);
+	return metadata_file_is_created(commit, publish(arena, catalog->store, commit));
 }
 
 /*
  * Version 0 must stay.  Another writer can commit version 1 at any moment, even
  * just after we have looked for it, and its log would then be unreadable.
  */
-static void
+static bool
 undo_create(Catalog *catalog, const TableCommit *commit)
 {
 	(void) commit;
 	lake_log(LAKE_LOG_WARNING, "new Delta table \"%s\" was not removed, because other writers might be using it",
 			 ((DeltaCatalog *) catalog)->location);
+	return false;
 }
 
 static const CatalogOps delta_ops = {

@@ -186,10 +186,11 @@ file_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	static const FileVersion none;
 	FileVersion version;
+	CommitResult result = file_catalog_commit(arena, catalog->store,
+											  table_directory(arena, commit->metadata_file),
+											  &none, commit, &version);
 
-	if (file_catalog_commit(arena, catalog->store,
-							table_directory(arena, commit->metadata_file), &none,
-							commit, &version) != CATALOG_OK)
+	if (!metadata_file_is_created(commit, result))
 		return false;
 
 	/* Resolve the path now, because undo_create must not throw. */
@@ -197,10 +198,11 @@ file_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	return true;
 }
 
-static void
+static bool
 file_undo_create(Catalog *catalog, const TableCommit *commit)
 {
 	(void) lake_store_try_remove(catalog->store, commit->state);
+	return true;
 }
 
 static const CatalogOps file_ops = {

@@ -25,6 +25,7 @@
 #include "io/uncommitted_files.h"
 #include "table/catalog.h"
 #include "table/cleanup.h"
+#include "table/commit_outcome.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
 
@@ -34,28 +35,13 @@
 /* On a table that is busier than this allows for, other writers correct the hint. */
 #define MAX_HINT_WRITES		3
 
-static const char *
-base_name(const char *location)
-{
-	const char *slash = strrchr(location, '/');
-
-	return slash == NULL ? location : slash + 1;
-}
-
-static const char *
-directory_of(LakeArena *arena, const char *location)
-{
-	return lake_strndup(arena, location,
-						(size_t) (base_name(location) - location - 1));
-}
-
 /* Returns the N of a file named v<N>.  Throws UNSUPPORTED for other names. */
 static int64_t
 version_number(const char *location)
 {
 	MetadataName name;
 
-	if (!metadata_name_parse(base_name(location), &name) ||
+	if (!metadata_name_parse(location_name(location), &name) ||
 		!name.is_versioned)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Register the metadata file in a hosted catalog with lake.register_table, and create a foreign table for it.",
@@ -99,13 +85,13 @@ check_location(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 	/* A transaction's version may have been superseded and deleted. */
 	if (!lake_file_find_status(store, arena, version, &status))
 	{
-		const char *newest = metadata_refresh_newest(arena, store, directory_of(arena, version));
+		const char *newest = metadata_refresh_newest(arena, store, location_parent(arena, version));
 
 		if (newest != NULL)
 			version = newest;
 		lake_file_stat(store, arena, version, "metadata file", &status);
 	}
-	recorded = location_join(arena, directory, base_name(version));
+	recorded = location_join(arena, directory, location_name(version));
 	if (lake_file_find(store, arena, recorded) != NULL)
 	{
 		lake_file_stat(store, arena, recorded, "metadata file", &recorded_status);
@@ -163,7 +149,7 @@ seems_newest(LakeArena *arena, ObjectStore *store, const FileVersion *version)
 	LakeFileStatus status;
 
 	return version->location != NULL &&
-		metadata_find_version(arena, store, directory_of(arena, version->location),
+		metadata_find_version(arena, store, location_parent(arena, version->location),
 							  version_number(version->location) + 1) == NULL &&
 		lake_file_find_status(store, arena, version->location, &status) &&
 		status.identity == version->file;
@@ -213,14 +199,14 @@ open_if_exists(LakeArena *arena, ObjectStore *store, const char *location)
 static bool
 has_rival(LakeArena *arena, ObjectStore *store, const char *location)
 {
-	const char *directory = directory_of(arena, location);
+	const char *directory = location_parent(arena, location);
 
 	for (int i = 0; i < METADATA_SUFFIX_COUNT; i++)
 	{
 		const char *other = lake_printf(arena, "v%lld%s", (long long) version_number(location),
 										metadata_suffixes[i]);
 
-		if (strcmp(other, base_name(location)) != 0 &&
+		if (strcmp(other, location_name(location)) != 0 &&
 			lake_file_find(store, arena,
 						   location_join(arena, directory, other)) != NULL)
 			return true;
@@ -229,35 +215,36 @@ has_rival(LakeArena *arena, ObjectStore *store, const char *location)
 }
 
 /*
- * Is the version that we have just created the newest one, or an ancestor of it?
- * It is not if the name was free only because the table had long passed that version
- * and deleted its file (write.metadata.delete-after-commit.enabled).
+ * Returns CATALOG_OK if the version that we have just created is the newest one, or an
+ * ancestor of it.  It is stale if the name was free only because the table had long passed
+ * that version and deleted its file (write.metadata.delete-after-commit.enabled).
  *
  * If another engine has used the same number with another suffix, we delete our file,
  * because that engine does not detect the collision.  A third writer may already be
  * building on our version, however, so we report an unknown outcome.  If a later
  * version already exists, its ancestry decides instead.
  */
-static bool
-is_committed(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
-			 const char *location, const char *newest)
+static CommitResult
+check_ancestry(LakeArena *arena, ObjectStore *store, TableCommit *commit,
+			   const char *location, const char *newest)
 {
+	const LakeTable *base = commit->base_table;
 	MetadataName name;
 	const LakeTable *head;
+	CommitOutcome outcome;
 
 	if (newest == NULL)
-		return false;
-	if (metadata_name_parse(base_name(newest), &name) &&
+		return CATALOG_STALE;
+	if (metadata_name_parse(location_name(newest), &name) &&
 		name.number == version_number(location) && has_rival(arena, store, location))
 	{
 		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
-		lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
-						"Check whether the table has the change before you retry the transaction.",
-						"could not determine whether \"%s\" was committed, because another writer created the same version with different compression",
-						location);
+		return catalog_report_unknown(commit,
+									  "could not determine whether \"%s\" was committed, because another writer created the same version with different compression",
+									  location);
 	}
-	if (strcmp(base_name(newest), base_name(location)) == 0)
-		return true;
+	if (strcmp(location_name(newest), location_name(location)) == 0)
+		return CATALOG_OK;
 
 	/*
 	 * The newest version may have been superseded and deleted since the
@@ -265,15 +252,25 @@ is_committed(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
 	 */
 	while ((head = open_if_exists(arena, store, newest)) == NULL)
 	{
-		const char *later = metadata_refresh_newest(arena, store, directory_of(arena, location));
+		const char *later = metadata_refresh_newest(arena, store, location_parent(arena, location));
 
 		if (later == NULL || strcmp(later, newest) == 0)
-			lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-					   "could not determine whether \"%s\" was committed, because \"%s\" has been deleted",
-					   location, newest);
+			return catalog_report_unknown(commit,
+										  "could not determine whether \"%s\" was committed, because \"%s\" has been deleted",
+										  location, newest);
 		newest = later;
 	}
-	return metadata_file_is_ancestor(arena, store, commit, location, head);
+	if (!format_is_same_table(head, base != NULL ? base :
+							  format_open_file(head->format, arena, store, commit->metadata_file)))
+		return CATALOG_STALE;
+	outcome = base == NULL ? OUTCOME_COMMITTED :
+		commit_outcome_find(arena, store, head, base->metadata_location, location,
+							head->format->commit_evidence(arena, commit->updates));
+	if (outcome == OUTCOME_UNKNOWN)
+		return catalog_report_unknown(commit,
+									  "could not determine whether \"%s\" was committed, because too many other commits have followed",
+									  location);
+	return outcome == OUTCOME_COMMITTED ? CATALOG_OK : CATALOG_STALE;
 }
 
 static LakeBytes
@@ -303,7 +300,7 @@ static bool
 is_table_dropped(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
 				 const LakeTable *base, const char *location)
 {
-	const char *directory = directory_of(arena, location);
+	const char *directory = location_parent(arena, location);
 	const char *newest;
 	LakeFileStatus status;
 
@@ -313,26 +310,23 @@ is_table_dropped(LakeArena *arena, ObjectStore *store, const FileVersion *expect
 	if (is_other_table(arena, store, metadata_find_version(arena, store, directory, 1), base))
 		return true;
 	newest = metadata_refresh_newest(arena, store, directory);
-	return newest != NULL && strcmp(base_name(newest), base_name(location)) == 0;
+	return newest != NULL && strcmp(location_name(newest), location_name(location)) == 0;
 }
 
 /*
- * Throws if the table was dropped during our put.  Our version must not remain, as it would
- * revive the table or damage a new one, but the file of that name may be the new table's.
+ * Deletes our version of a table that was dropped during the put.  It would revive the
+ * table or damage a new one, but the file of that name may by now be the new table's.
  */
-static void
-check_not_dropped(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
-				  const LakeTable *base, const char *location)
+static CommitResult
+withdraw_version(LakeArena *arena, ObjectStore *store, TableCommit *commit, const char *location)
 {
-	const LakeTable *created;
+	const LakeTable *created = open_if_exists(arena, store, location);
 
-	if (expected->location == NULL || !is_table_dropped(arena, store, expected, base, location))
-		return;
-	created = open_if_exists(arena, store, location);
-	if (created != NULL && format_is_same_table(base, created))
+	if (created != NULL && format_is_same_table(commit->base_table, created))
 		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
-	lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-			   "table was dropped or recreated while \"%s\" was being committed", location);
+	return catalog_report_unknown(commit,
+								  "table was dropped or recreated while \"%s\" was being committed",
+								  location);
 }
 
 /* Other engines need the hint.  Failure is harmless, as they search forward from an old one. */
@@ -357,7 +351,7 @@ write_hint(LakeArena *arena, ObjectStore *store, const char *version)
 static void
 write_checked_hint(LakeArena *arena, ObjectStore *store, const char *version)
 {
-	const char *directory = directory_of(arena, version);
+	const char *directory = location_parent(arena, version);
 
 	for (int i = 0; i < MAX_HINT_WRITES; i++)
 	{
@@ -365,7 +359,7 @@ write_checked_hint(LakeArena *arena, ObjectStore *store, const char *version)
 
 		write_hint(arena, store, version);
 		newest = metadata_refresh_newest(arena, store, directory);
-		if (newest == NULL || base_name(newest)[0] != 'v' ||
+		if (newest == NULL || location_name(newest)[0] != 'v' ||
 			version_number(newest) - version_number(version) <= MIN_KEPT_VERSIONS)
 			break;
 		version = newest;
@@ -400,57 +394,61 @@ transcode(LakeArena *arena, ObjectStore *store, const char *location, bool compr
 	return (LakeBytes) {packed.data, packed.len};
 }
 
-/*
- * Creates the next version and returns its location, or NULL after a lost race.
- */
-static const char *
+/* Creates the next version, and sets *created to its location. */
+static CommitResult
 create_version(LakeArena *arena, ObjectStore *store, const FileVersion *expected,
-			   const TableCommit *commit)
+			   TableCommit *commit, const char **created)
 {
 	const char *next = commit->metadata_file;
 	int64_t		number = expected->location == NULL ? 1 :
 		version_number(expected->location) + 1;
-	const char *directory = directory_of(arena, next);
+	const char *directory = location_parent(arena, next);
 	bool		gzip = is_successor_compressed(commit->base_table);
 	const char *name = lake_printf(arena, "v%lld%s", (long long) number,
 								   metadata_suffixes[gzip]);
 	const char *location = location_join(arena, directory, name);
 	LakeBytes	bytes = read_file(arena, store, next);
 	const char *newest;
+	CommitResult result;
 
+	*created = location;
 	lake_store_check_conditional_put(store, arena, next, bytes);
 	if (gzip != name_has_suffix(next, metadata_suffixes[1]))
 		bytes = transcode(arena, store, next, gzip);
 	remove_checksum(arena, store, directory, name);
-	if (!metadata_file_publish(arena, store, expected->location, location, bytes))
-		return NULL;
-	check_not_dropped(arena, store, expected, commit->base_table, location);
+	result = metadata_file_publish(arena, store, commit, location, bytes);
+	if (result != CATALOG_OK)
+		return result;
+	if (expected->location != NULL &&
+		is_table_dropped(arena, store, expected, commit->base_table, location))
+		return withdraw_version(arena, store, commit, location);
 	newest = metadata_refresh_newest(arena, store, directory);
-	if (!is_committed(arena, store, commit, location, newest))
+	result = check_ancestry(arena, store, commit, location, newest);
+	if (result == CATALOG_STALE)
 	{
 		/* If this fails, the version remains, so its files must be kept too. */
 		lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
-		uncommitted_release(store->uncommitted);
-		return NULL;
+		commit->report.may_be_applied = false;
 	}
 
 	/*
 	 * The hint must not go back.  A new table gets none, because rolling back
 	 * its creation would leave the hint behind.
 	 */
-	if (expected->location == NULL || strcmp(base_name(newest), name) != 0)
-		return location;
+	if (result != CATALOG_OK || expected->location == NULL ||
+		strcmp(location_name(newest), name) != 0)
+		return result;
 	if (iceberg_format.cleanup->deletes_old_metadata(commit->base_table))
 		write_checked_hint(arena, store, location);
 	else
 		write_hint(arena, store, location);
-	return location;
+	return CATALOG_OK;
 }
 
 CommitResult
 file_catalog_commit(LakeArena *arena, ObjectStore *store,
 					const char *table_location, const FileVersion *expected,
-					const TableCommit *commit, FileVersion *current)
+					TableCommit *commit, FileVersion *current)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "file catalog commit");
 	CommitResult result = compare_version(arena, store, table_location, expected,
@@ -459,13 +457,10 @@ file_catalog_commit(LakeArena *arena, ObjectStore *store,
 
 	if (result == CATALOG_OK && commit->metadata_file != NULL)
 	{
-		location = create_version(scratch, store, expected, commit);
-		if (location == NULL)
-		{
+		result = create_version(scratch, store, expected, commit, &location);
+		if (result == CATALOG_STALE)
 			(void) file_catalog_newest(arena, store, table_location, current);
-			result = CATALOG_STALE;
-		}
-		else
+		else if (result == CATALOG_OK)
 		{
 			current->location = lake_strdup(arena, location);
 			uncommitted_discard(store->uncommitted, commit->metadata_file);

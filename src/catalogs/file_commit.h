@@ -42,13 +42,12 @@ extern void file_catalog_check_commit(LakeArena *arena, ObjectStore *store,
  * have been synced.  *current receives the committed version, or else the newest
  * one, in arena.
  *
- * After an error, uncommitted_is_kept() tells whether the commit may have
- * succeeded.
+ * Otherwise this behaves like CatalogOps.commit.
  */
 extern CommitResult file_catalog_commit(LakeArena *arena, ObjectStore *store,
 										const char *table_location,
 										const FileVersion *expected,
-										const TableCommit *commit,
+										TableCommit *commit,
 										FileVersion *current);
 
 #endif							/* LAKE_FILE_COMMIT_H */

@@ -11,7 +11,6 @@
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "table/changes.h"
-#include "table/cleanup.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
 
@@ -102,97 +101,45 @@ metadata_file_write_hidden(LakeArena *arena, ObjectStore *store,
 	return location;
 }
 
-/* Is the file at location this version of the table, or in its metadata log? */
-static bool
-is_in_history(LakeArena *arena, const LakeTable *head, const char *location)
-{
-	const char *name = location_name(location);
-	size_t		count;
-	const MetadataLogEntry *log = head->format->cleanup->metadata_log(arena, head, &count);
-
-	lake_check_interrupts();
-	for (size_t i = 0; i < count; i++)
-	{
-		if (strcmp(location_name(log[i].file), name) == 0)
-			return true;
-	}
-	return strcmp(location_name(head->metadata_location), name) == 0;
-}
-
-/* Is head a version of the table that the commit changes or creates? */
-static bool
-is_same_table(LakeArena *arena, ObjectStore *store, const LakeTable *head,
-			  const TableCommit *commit)
-{
-	const LakeTable *own = commit->base_table != NULL ? commit->base_table :
-		format_open_file(head->format, arena, store, commit->metadata_file);
-
-	return format_is_same_table(own, head);
-}
-
-bool
-metadata_file_is_committed(LakeArena *arena, ObjectStore *store, const TableFormat *format,
-						   const TableCommit *commit, const char *location,
-						   const char *current)
-{
-	return strcmp(location_name(current), location_name(location)) == 0 ||
-		metadata_file_is_ancestor(arena, store, commit, location,
-								  format_open_file(format, arena, store, current));
-}
-
-bool
-metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store, const TableCommit *commit,
-						  const char *location, const LakeTable *head)
-{
-	const TableFormat *format = head->format;
-	EvidenceMatch match;
-
-	if (!is_same_table(arena, store, head, commit))
-		return false;
-	if (commit->base_table == NULL || is_in_history(arena, head, location))
-		return true;
-	if (is_in_history(arena, head, commit->base_table->metadata_location))
-		return false;
-
-	/* So many commits have followed that the log no longer reaches ours. */
-	match = format->match_evidence(arena, head, format->commit_evidence(arena, commit->updates));
-	if (match != EVIDENCE_APPLIED && match != EVIDENCE_REFUTED)
-		lake_throw_hint(LAKE_ERROR_UNKNOWN_OUTCOME,
-						"Check whether the table has the change before you retry the transaction.",
-						"could not determine whether \"%s\" was committed, because too many other commits have followed",
-						location);
-	return match == EVIDENCE_APPLIED;
-}
-
 /*
- * If a proxy sends our request twice, the second copy can be rejected although the
- * first has created the file.  Old versions are deleted in order, so if the file is
- * missing while its predecessor exists, it was never created.
+ * If a proxy sends our request twice, the second copy can be refused although the first
+ * has created the file.  Our callers have more to do once it exists, so we compare its
+ * contents instead of leaving that case to the host.
  */
-bool
-metadata_file_publish(LakeArena *arena, ObjectStore *store, const char *previous,
+CommitResult
+metadata_file_publish(LakeArena *arena, ObjectStore *store, TableCommit *commit,
 					  const char *location, LakeBytes contents)
 {
-	StoreError	error;
-	PutResult	result = uncommitted_commit(store, arena, location, contents, &error);
-	LakeFileStatus status;
-	InputFile  *existing;
+	CommitReport *report = &commit->report;
+	PutResult	result;
 
-	if (result == PUT_OK || lake_store_maps_to_local(store, arena, location))
-		return result == PUT_OK;
-	uncommitted_keep(store->uncommitted);
-	existing = lake_file_find(store, arena, location);
-	if (existing != NULL && existing->size == contents.len &&
-		memcmp(lake_file_read_all(existing, arena, SIZE_MAX).data,
-			   contents.data, contents.len) == 0)
-		return true;
-	if (existing == NULL &&
-		(result == PUT_EXISTS ||
-		 (previous != NULL && !lake_file_find_status(store, arena, previous, &status))))
-		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-				   "could not determine who created \"%s\", because it has been deleted", location);
-	uncommitted_release(store->uncommitted);
-	if (result == PUT_REJECTED)
-		store_error_throw(&error);
-	return false;
+	report->may_be_applied = true;
+	result = lake_store_put_if_absent(store, arena, location, contents, &report->error);
+	if (result == PUT_OK || result == PUT_UNKNOWN)
+		return result == PUT_OK ? CATALOG_OK : CATALOG_UNKNOWN;
+	if (result != PUT_FAILED && !lake_store_maps_to_local(store, arena, location))
+	{
+		InputFile  *existing = lake_file_find(store, arena, location);
+
+		if (existing != NULL && existing->size == contents.len &&
+			memcmp(lake_file_read_all(existing, arena, SIZE_MAX).data,
+				   contents.data, contents.len) == 0)
+			return CATALOG_OK;
+		if (existing == NULL && result == PUT_EXISTS)
+			return catalog_report_unknown(commit,
+										  "could not determine who created \"%s\", because it has been deleted",
+										  location);
+	}
+	report->may_be_applied = false;
+	if (result == PUT_FAILED)
+		store_error_throw(&report->error);
+	return result == PUT_EXISTS ? CATALOG_STALE : CATALOG_REJECTED;
+}
+
+bool
+metadata_file_is_created(const TableCommit *commit, CommitResult result)
+{
+	if (result == CATALOG_REJECTED || result == CATALOG_UNKNOWN)
+		store_error_throw(&commit->report.error);
+	return result == CATALOG_OK;
 }

@@ -36,28 +36,15 @@ extern const char *metadata_file_write_hidden(LakeArena *arena, ObjectStore *sto
 											  const TableUpdates *updates);
 
 /*
- * Determines whether a commit that has tried to publish the metadata file at
- * location is part of the table, whose current metadata file is "current".  The
- * attempt must be over, so that it cannot take effect later.  arena is used for
- * temporary memory.  Throws UNKNOWN_OUTCOME if the table no longer tells, and the
+ * Commits by creating the file at location with a conditional put, and fills in the
+ * commit's report.  Returns CATALOG_STALE if another writer has created it.  Throws the
  * store's errors.
  */
-extern bool metadata_file_is_committed(LakeArena *arena, ObjectStore *store,
-									   const TableFormat *format, const TableCommit *commit,
-									   const char *location, const char *current);
+extern CommitResult metadata_file_publish(LakeArena *arena, ObjectStore *store,
+										  TableCommit *commit, const char *location,
+										  LakeBytes contents);
 
-/* Like metadata_file_is_committed(), for a current version that is already open. */
-extern bool metadata_file_is_ancestor(LakeArena *arena, ObjectStore *store,
-									  const TableCommit *commit,
-									  const char *location, const LakeTable *head);
-
-/*
- * Commits by creating a version's file, as uncommitted_commit() does.  previous is the
- * file of the version before it, or NULL for a new table.  Returns false if another
- * writer has created it.  Throws UNKNOWN_OUTCOME if that may have been us, and the
- * store's errors.
- */
-extern bool metadata_file_publish(LakeArena *arena, ObjectStore *store, const char *previous,
-								  const char *location, LakeBytes contents);
+/* Converts the result of a commit without a base to that of CatalogOps.create_table. */
+extern bool metadata_file_is_created(const TableCommit *commit, CommitResult result);
 
 #endif							/* LAKE_METADATA_FILE_H */

@@ -393,6 +393,17 @@ lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 							 &error) == PUT_OK;
 }
 
+PutResult
+lake_store_put_if_absent(ObjectStore *store, LakeArena *arena, const char *location,
+						 LakeBytes bytes, StoreError *error)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+
+	store->counters.bytes_written += bytes.len;
+	return backend->ops->put(backend, candidates.paths[0], bytes, true, error);
+}
+
 bool
 lake_store_has_old(ObjectStore *store, LakeArena *arena, const char *path,
 				   int64_t written_until)

@@ -166,7 +166,15 @@ extern bool lake_store_try_overwrite(ObjectStore *store, LakeArena *arena,
 									 const char *location, LakeBytes bytes);
 
 /*
- * Throws UNSUPPORTED if the service would let uncommitted_commit() overwrite a
+ * Creates a file atomically and durably, unless it exists.  Sets *error for any result but
+ * PUT_OK and PUT_EXISTS.  Throws the errors of lake_store_resolve().
+ */
+extern PutResult lake_store_put_if_absent(ObjectStore *store, LakeArena *arena,
+										  const char *location, LakeBytes bytes,
+										  StoreError *error);
+
+/*
+ * Throws UNSUPPORTED if the service would let lake_store_put_if_absent() overwrite a
  * file.  location is a synced file of the caller's that contains bytes; the test
  * may write it again.  Also throws the errors of writing.
  */

@@ -44,8 +44,7 @@ struct UncommittedFiles
 	LakeArena  *failed;			/* arena to reuse after a failed creation */
 	TrackedFile *discarded;		/* list for uncommitted_flush_discards() */
 	int			removals_left;	/* during arena cleanup */
-	bool		is_kept;		/* a commit may reference the synced files */
-	bool		is_retained;	/* see uncommitted_retain() */
+	FilesState	state;
 };
 
 static TrackedFile *
@@ -289,53 +288,11 @@ uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 	lake_arena_destroy(scratch);
 }
 
-PutResult
-uncommitted_commit(ObjectStore *store, LakeArena *arena, const char *location,
-				   LakeBytes bytes, StoreError *error)
-{
-	PathCandidates candidates;
-	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
-	PutResult	result;
-
-	/* If the put is interrupted, its outcome is unknown. */
-	uncommitted_keep(store->uncommitted);
-	result = backend->ops->put(backend, candidates.paths[0], bytes, true, error);
-	store->counters.bytes_written += bytes.len;
-	if (result == PUT_EXISTS || result == PUT_FAILED)
-		uncommitted_release(store->uncommitted);
-	if (result == PUT_FAILED || result == PUT_UNKNOWN)
-		store_error_throw(error);
-	return result;
-}
-
 void
-uncommitted_keep(UncommittedFiles *set)
+uncommitted_set_state(UncommittedFiles *set, FilesState state)
 {
-	set->is_kept = true;
-}
-
-void
-uncommitted_release(UncommittedFiles *set)
-{
-	set->is_kept = false;
-}
-
-bool
-uncommitted_is_kept(const UncommittedFiles *set)
-{
-	return set->is_kept;
-}
-
-void
-uncommitted_retain(UncommittedFiles *set)
-{
-	set->is_retained = true;
-}
-
-bool
-uncommitted_is_retained(const UncommittedFiles *set)
-{
-	return set->is_retained;
+	if (set->state != FILES_PERMANENT)
+		set->state = state;
 }
 
 /* ---- deleting ---- */
@@ -346,7 +303,8 @@ discard_file(TrackedFile *file)
 {
 	StoreError	error;
 
-	if (file == NULL || file->output == NULL || (file->is_synced && file->set->is_retained))
+	if (file == NULL || file->output == NULL ||
+		(file->is_synced && file->set->state == FILES_PERMANENT))
 		return;
 	if (file->ops->discard != NULL)
 	{
@@ -437,7 +395,7 @@ uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
 	size_t		count = 0;
 	size_t		left;
 
-	if (set->is_kept || set->is_retained)
+	if (set->state != FILES_DISPOSABLE)
 		return 0;
 	left = discard_in_batches(set);
 	for (size_t i = file_count(set); i-- > 0;)

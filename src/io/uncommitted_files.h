@@ -10,6 +10,15 @@
 
 #include "io/store.h"
 
+/* May the synced files of a set be deleted? */
+typedef enum FilesState
+{
+	FILES_DISPOSABLE,			/* yes, because no commit refers to them */
+	FILES_IN_DOUBT,				/* not by an abort, because a commit that has
+								 * been sent may refer to them */
+	FILES_PERMANENT				/* never; a commit refers to them or may yet */
+} FilesState;
+
 /*
  * Creates an empty set.  Resetting arena deletes a limited number of the files
  * that were not synced, and leaves the rest to orphan removal.
@@ -64,42 +73,16 @@ extern size_t uncommitted_mark(const UncommittedFiles *set);
 extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
 
 /*
- * After an abort, delete at most limit synced files, unless the set is kept or
- * retained.  Never throws, and returns how many unneeded files remain.  The newest
+ * After an abort, deletes at most limit synced files, if the set is disposable.
+ * Never throws, and returns how many unneeded files remain.  The newest
  * are deleted first: they are metadata files, whose names do not tell orphan
  * removal which transaction wrote them.  A backend with a discard operation
  * deletes all of its files, whether synced or not.
  */
 extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
-/*
- * Commits the synced files of store->uncommitted by creating the file that references
- * them, with a conditional put.  Returns PUT_OK, PUT_EXISTS, or PUT_REJECTED after
- * setting *error, and throws for other failures.  The set is released after
- * PUT_EXISTS, or if the file was certainly not created.  Otherwise it is kept.
- */
-extern PutResult uncommitted_commit(ObjectStore *store, LakeArena *arena,
-									const char *location, LakeBytes bytes, StoreError *error);
-
-/* Keeps the synced files after an abort, because a commit may reference them. */
-extern void uncommitted_keep(UncommittedFiles *set);
-
-/* Undoes uncommitted_keep() once the commit is known to have failed. */
-extern void uncommitted_release(UncommittedFiles *set);
-
-/* May a commit reference the set's files? */
-extern bool uncommitted_is_kept(const UncommittedFiles *set);
-
-/*
- * Never delete a synced file of the set from now on, whatever later attempts do.
- * Call this if a commit has met a conflict or a transient error although it could
- * still be applied.  The cause can be a copy of the same request, sent by a proxy,
- * that the server is still processing.
- */
-extern void uncommitted_retain(UncommittedFiles *set);
-
-/* Has uncommitted_retain() been called? */
-extern bool uncommitted_is_retained(const UncommittedFiles *set);
+/* Changes the state of the set, unless it is already FILES_PERMANENT. */
+extern void uncommitted_set_state(UncommittedFiles *set, FilesState state);
 
 /* Returns the path that opens a finished file of the set, or NULL. */
 extern const char *uncommitted_path(const UncommittedFiles *set,

@@ -1,6 +1,9 @@
 /*
  * Wrappers for the optional operations of a catalog.
  */
+#include <stdarg.h>
+#include <stdio.h>
+
 #include "io/uncommitted_files.h"
 #include "table/catalog.h"
 #include "table/handle.h"
@@ -23,6 +26,20 @@ catalog_prepare(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	commit->new_table = NULL;
 	if (commit->updates != NULL && catalog->ops->prepare != NULL)
 		catalog->ops->prepare(catalog, arena, commit);
+}
+
+CommitResult
+catalog_report_unknown(TableCommit *commit, const char *fmt,...)
+{
+	StoreError *error = &commit->report.error;
+	va_list		args;
+
+	error->code = LAKE_ERROR_UNKNOWN_OUTCOME;
+	error->hint = "Check whether the table has the change before you retry the transaction.";
+	va_start(args, fmt);
+	vsnprintf(error->message, sizeof error->message, fmt, args);
+	va_end(args);
+	return CATALOG_UNKNOWN;
 }
 
 void

@@ -56,10 +56,34 @@ typedef const char *(*AccessGuard) (void (*function) (void *arg), void *arg);
 
 typedef enum CommitResult
 {
-	CATALOG_OK,					/* the base was still the current version */
+	CATALOG_OK,					/* applied; the base was still current */
 	CATALOG_STALE,				/* another writer committed first */
-	CATALOG_GONE				/* the table was dropped, renamed or replaced */
+	CATALOG_GONE,				/* the table was dropped, renamed or replaced */
+
+	/* Only commit() returns these, and explains them in its CommitReport. */
+	CATALOG_REJECTED,			/* a server has refused the request */
+	CATALOG_UNKNOWN				/* it may have been applied, or may yet be */
 } CommitResult;
+
+/* What a catalog that is not transactional knows about its latest request */
+typedef struct CommitReport
+{
+	/*
+	 * Set before the change can take effect, and cleared if it certainly has
+	 * not.  While it is set, an error or a cancel means CATALOG_UNKNOWN.
+	 */
+	bool		may_be_applied;
+
+	/* the unique metadata file that the request names, or NULL */
+	const char *metadata_file;
+
+	StoreError	error;			/* for CATALOG_REJECTED and CATALOG_UNKNOWN */
+
+	/* for CATALOG_REJECTED */
+	bool		is_conflict;	/* the server blames a concurrent change */
+	bool		may_be_conflict;	/* likewise, if the table has changed */
+	bool		had_transient_error;	/* such as throttling */
+} CommitReport;
 
 /* A change to one catalog entry.  Zero it once, and reuse it for retries. */
 typedef struct TableCommit
@@ -79,6 +103,7 @@ typedef struct TableCommit
 	bool		exclusive;		/* lock as a writer even if only verifying */
 	bool		is_preliminary; /* will a commit with updates follow this
 								 * verification, and repeat it? */
+	struct TableCommit *next;	/* see can_commit_tables; otherwise NULL */
 
 	/* set by the catalog */
 	const char *metadata_file;	/* written by prepare(), or NULL */
@@ -87,6 +112,7 @@ typedef struct TableCommit
 	void	   *state;			/* private to the catalog */
 	TableHandle current;		/* the entry after CATALOG_OK or
 								 * CATALOG_STALE; a remote catalog may omit it */
+	CommitReport report;		/* of the first table, if there are several */
 } TableCommit;
 
 typedef struct CatalogOps
@@ -175,27 +201,20 @@ typedef struct CatalogOps
 	/*
 	 * Apply the prepared change if the entry is still at commit->base.
 	 *
-	 * A catalog that is not transactional must mark the store's uncommitted
-	 * files as kept (see uncommitted_keep) before the change can take effect,
-	 * and release them once it certainly has not.  An error while they are
-	 * kept means that the outcome is unknown, and no file is deleted.  The
-	 * host then reloads the table to learn the outcome.
-	 *
-	 * A rejection alone is no proof of failure, because a proxy may have sent
-	 * the request twice.  The catalog must check the table first.
+	 * The catalog only reports the answer that it got.  It neither repeats a
+	 * request that may have been executed, nor decides which files are kept;
+	 * see pg/transaction/external_commit.c.  CATALOG_STALE and CATALOG_GONE
+	 * promise that the change will never be applied, so they are wrong for a
+	 * refusal that may be that of a proxy's second copy.
 	 */
 	CommitResult (*commit) (Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);
 
 	/*
-	 * Optional: apply the updates of several tables, or of none.  The rules
-	 * of commit() apply; keeping the files of catalog->store stands for
-	 * keeping those of all tables.  "current" need not be set.  Call it only
-	 * if can_commit_tables(), which may ask the server, returns true.
+	 * Optional: can commit() apply a list of changes atomically?  They are
+	 * linked by "next", and all have updates.  This may ask the server.
 	 */
 	bool		(*can_commit_tables) (Catalog *catalog, LakeArena *arena);
-	CommitResult (*commit_tables) (Catalog *catalog, LakeArena *arena,
-								   TableCommit *const *commits, int count);
 
 	/*
 	 * Optional, for a catalog that can apply a commit to a version newer than
@@ -230,10 +249,11 @@ typedef struct CatalogOps
 								 TableCommit *commit);
 
 	/*
-	 * Undo a successful create_table, as far as possible, while the host
-	 * aborts.  Never throws.  Transactional catalogs do not need it.
+	 * Undo a successful create_table while the host aborts.  Return false if
+	 * the entry may remain and still need commit->metadata_file.  Never
+	 * throws.  Transactional catalogs do not need it.
 	 */
-	void		(*undo_create) (Catalog *catalog, const TableCommit *commit);
+	bool		(*undo_create) (Catalog *catalog, const TableCommit *commit);
 
 	/*
 	 * Add an entry for an existing metadata file; false if the name is taken.
@@ -242,24 +262,17 @@ typedef struct CatalogOps
 								   TableIdent ident, const char *location);
 
 	/*
-	 * Remove an entry but not its files; return CATALOG_GONE if there is
-	 * none. *last receives its final version, whose location is NULL for a
-	 * damaged entry.  Return CATALOG_STALE if another table has taken the
-	 * name, either during the call or since the caller loaded expected.
-	 * expected can be NULL, and always is for a transactional catalog.  A
-	 * concurrent drop can count as success, even if the name has been reused,
-	 * because it looks the same as a repeated request.
+	 * Remove an entry; return CATALOG_GONE if there is none.  *last receives
+	 * its final version, whose location is NULL for a damaged entry.  Return
+	 * CATALOG_STALE if another table has taken the name since the caller
+	 * loaded expected, which can be NULL, and always is for a transactional
+	 * catalog.
+	 *
+	 * With purge, the catalog's server deletes every file that the table
+	 * refers to.  expected must then still be the current version.
 	 */
 	CommitResult (*drop_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
-								const LakeTable *expected, TableHandle *last);
-
-	/*
-	 * Optional: remove an entry, and have the catalog's server delete every
-	 * file that the table refers to.  Return CATALOG_GONE if there is no such
-	 * table, or CATALOG_STALE if expected is not its current version.
-	 */
-	CommitResult (*purge_table) (Catalog *catalog, LakeArena *arena, TableIdent ident,
-								 const LakeTable *expected);
+								const LakeTable *expected, bool purge, TableHandle *last);
 
 	/*
 	 * Rename an entry, leaving its files in place.  Return CATALOG_GONE if it
@@ -342,6 +355,10 @@ extern bool catalog_refresh(Catalog *catalog, LakeArena *arena,
  */
 extern void catalog_prepare(Catalog *catalog, LakeArena *arena,
 							TableCommit *commit);
+
+/* Puts a message in the commit's report, and returns CATALOG_UNKNOWN. */
+extern CommitResult catalog_report_unknown(TableCommit *commit, const char *fmt,...)
+			__attribute__((format(printf, 2, 3)));
 
 /*
  * Throws UNSUPPORTED if the catalog forbids one of count table properties.  Keys with a NULL value are not

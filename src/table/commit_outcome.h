@@ -1,5 +1,5 @@
 /*
- * Determining the outcome of a commit whose response was lost.
+ * Determining the outcome of a commit from the table's history.
  */
 #ifndef LAKE_COMMIT_OUTCOME_H
 #define LAKE_COMMIT_OUTCOME_H
@@ -18,12 +18,14 @@ typedef enum CommitOutcome
 /*
  * Searches head, and the versions between it and the metadata file
  * base_location, for the commit that evidence describes (see
- * TableFormat.commit_evidence).  The caller must check that head is still the
- * same table.  arena is used for temporary memory.  Throws the store's errors.
+ * TableFormat.commit_evidence).  own_file is NULL, or the metadata file that the commit
+ * has tried to put in the place of its base; no other commit may have used that name.
+ *
+ * The caller must check that head is still the same table.  arena is used for temporary
+ * memory.  Throws the store's errors.
  */
 extern CommitOutcome commit_outcome_find(LakeArena *arena, ObjectStore *store,
-										 const LakeTable *head,
-										 const char *base_location,
-										 const char *evidence);
+										 const LakeTable *head, const char *base_location,
+										 const char *own_file, const char *evidence);
 
 #endif							/* LAKE_COMMIT_OUTCOME_H */

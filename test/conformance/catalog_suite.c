@@ -165,10 +165,21 @@ prepare_append(const Suite *s, Writer *w, const char *key)
 	prepare_and_sync(s, w);
 }
 
+/* No request is repeated here, so a rejection needs no search of the history. */
 static CommitResult
 commit(const Suite *s, Writer *w)
 {
-	return s->ops->commit(w->catalog, s->arena, &w->commit);
+	const CommitReport *report = &w->commit.report;
+	CommitResult result = s->ops->commit(w->catalog, s->arena, &w->commit);
+
+	if (result == CATALOG_STALE || result == CATALOG_GONE)
+		EXPECT(!report->may_be_applied);
+	if (result != CATALOG_REJECTED)
+		return result;
+	EXPECT(report->is_conflict || report->may_be_conflict);
+	if (!s->ops->load_table(w->catalog, s->arena, s->ident, NULL, &w->commit.current))
+		return CATALOG_GONE;
+	return CATALOG_STALE;
 }
 
 static void
@@ -213,7 +224,7 @@ change_is_visible_only_after_commit(const Suite *s)
 	EXPECT(is_current(s, w.commit.base.location));
 	EXPECT(commit(s, &w) == CATALOG_OK);
 	EXPECT(has_property(s, "a") && is_current(s, w.commit.current.location));
-	EXPECT(uncommitted_is_kept(w.catalog->store->uncommitted) != s->ops->transactional);
+	EXPECT(w.commit.report.may_be_applied != s->ops->transactional);
 
 	/* An old handle opens the old version until it is refreshed. */
 	EXPECT(open_version(s, w.commit.base)->current_snapshot == NULL);
@@ -234,7 +245,6 @@ stale_commit_can_be_retried(const Suite *s)
 	append(s, "winner");
 	EXPECT(commit(s, &w) == CATALOG_STALE);
 	EXPECT(!has_property(s, "lost") && is_current(s, w.commit.current.location));
-	EXPECT(!uncommitted_is_kept(w.catalog->store->uncommitted));
 	w.commit.base = w.commit.current;
 	prepare_append(s, &w, "retry");
 	EXPECT(commit(s, &w) == CATALOG_OK);
@@ -254,40 +264,6 @@ empty_commit_verifies_the_base(const Suite *s)
 	EXPECT(commit(s, &w) == CATALOG_STALE);
 }
 
-typedef struct GuardedCommit
-{
-	const Suite *suite;
-	Writer	   *writer;
-	CommitResult result;
-} GuardedCommit;
-
-static void
-run_commit(LakeArena *arena, void *arg)
-{
-	GuardedCommit *call = arg;
-
-	(void) arena;
-	call->result = commit(call->suite, call->writer);
-}
-
-/*
- * Commit to a table that is gone.  A catalog that learns this only from a rejected
- * request cannot rule out that an earlier copy of the request was applied.
- */
-static CommitResult
-commit_to_removed(const Suite *s, Writer *w)
-{
-	GuardedCommit call = {s, w, CATALOG_GONE};
-	LakeCaughtError error;
-
-	if (!catalog_owns_metadata(w->catalog))
-		return commit(s, w);
-	EXPECT(!lake_run_guarded(run_commit, &call, &error) &&
-		   error.code == LAKE_ERROR_UNKNOWN_OUTCOME &&
-		   uncommitted_is_kept(w->catalog->store->uncommitted));
-	return call.result;
-}
-
 static void
 commit_to_a_removed_table_fails(const Suite *s)
 {
@@ -297,16 +273,16 @@ commit_to_a_removed_table_fails(const Suite *s)
 
 	prepare_append(s, &w, "a");
 	if (s->ops->undo_create != NULL)
-		s->ops->undo_create(creator.catalog, &creator.commit);
+		EXPECT(s->ops->undo_create(creator.catalog, &creator.commit));
 	else
-		EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, &last) == CATALOG_OK);
-	EXPECT(commit_to_removed(s, &w) == CATALOG_GONE && !exists(s, s->ident));
+		EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, false, &last) == CATALOG_OK);
+	EXPECT(commit(s, &w) == CATALOG_GONE && !exists(s, s->ident));
 	last = w.commit.base;
 	EXPECT(!catalog_refresh(w.catalog, s->arena, s->ident, &last));
 
 	/* A new table of the same name must not receive the change. */
 	create_table(s, s->ident);
-	EXPECT(commit_to_removed(s, &w) != CATALOG_OK && !has_property(s, "a"));
+	EXPECT(commit(s, &w) != CATALOG_OK && !has_property(s, "a"));
 }
 
 static void
@@ -340,8 +316,8 @@ dropped_table_can_be_registered(const Suite *s)
 
 	create_table(s, s->ident);
 	append(s, "a");
-	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, &last) == CATALOG_OK);
-	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, &none) == CATALOG_GONE);
+	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, false, &last) == CATALOG_OK);
+	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, false, &none) == CATALOG_GONE);
 	EXPECT(s->ops->register_table(s->reader, s->arena, s->ident, last.location));
 	EXPECT(!s->ops->register_table(s->reader, s->arena, s->ident, last.location));
 	EXPECT(has_property(s, "a"));

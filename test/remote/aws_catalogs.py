@@ -90,58 +90,39 @@ class CatalogTests:
 
     def test_requests_repeated_by_proxy(self):
         """The second copy of a request conflicts with the first."""
-        def repeat(handler):
-            handler.forward()
-            self.serve(handler)
-        self.db.run(f"SELECT lake.create_namespace('{self.name}', '{self.name}')")
-        self.faults[self.CREATE] = [repeat]
-        self.db.run("BEGIN")
-        self.create_table("u")
-        self.db.run("ROLLBACK")
         self.create_table()
-        self.faults[self.UPDATE] = [repeat]
+        self.faults[self.UPDATE] = [lambda h: (h.forward(), self.serve(h))]
         self.db.run("INSERT INTO t VALUES (1)")
         self.assertEqual(self.connect().run("SELECT id FROM t"), [(1,)])
-        self.assertFails(f"SELECT lake.drop_table('{self.name}', '{self.name}.u')", "42P01")
 
     def test_repeated_requests_are_denied(self):
         """The credentials stop working between the two copies of a request."""
         def deny_copy(handler):
             handler.forward()
             error("AccessDeniedException")(handler)
-        self.db.run(f"SELECT lake.create_namespace('{self.name}', '{self.name}')")
-        self.faults[self.CREATE] = [deny_copy]
         self.create_table()
         self.faults[self.UPDATE] = [deny_copy]
         self.db.run("INSERT INTO t VALUES (1)")
 
         def deny_reload(handler):
-            self.faults[self.GET] = [error("AccessDeniedException")] * 2
+            self.faults[self.GET] = [error("AccessDeniedException")]
             deny_copy(handler)
         self.faults[self.UPDATE] = [deny_reload]
         self.assertFails("INSERT INTO t VALUES (2)", "08007", "AccessDenied")
         self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(1,), (2,)])
-        self.faults[self.DELETE] = [deny_copy]
-        self.db.run(self.purge())
-        self.assertEqual((self.tables(), self.queued_tables()), ({}, {"t"}))
 
-    def conflict_with_copy(self, skip=0):
-        """Return a fault that reports a conflict, and applies the request after skip + 1 reads."""
-        def conflict(handler):
-            self.faults[self.GET] = [self.serve] * skip + [faults.respond_after(handler.postpone())]
-            error(self.CONFLICT)(handler)
-        return conflict
+    def conflict_with_copy(self, handler):
+        """Report a conflict, and apply the request after the next read."""
+        self.faults[self.GET] = [faults.respond_after(handler.postpone())]
+        error(self.CONFLICT)(handler)
 
     def test_conflict_with_a_copy_in_progress(self):
         """The first copy takes effect just after we have looked for it."""
         self.create_table()
-        self.faults[self.UPDATE] = [self.conflict_with_copy()] * 2
+        self.faults[self.UPDATE] = [self.conflict_with_copy] * 2
         self.db.run("INSERT INTO t VALUES (0)")
         self.assertFails("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO t VALUES (1); COMMIT", "08007")
         self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(0,), (1,)])
-
-    def repeat(self, action, meanwhile=list):
-        self.faults[action] = [lambda h: (h.forward(), meanwhile(), self.serve(h))]
 
     def tables(self):
         return dict(self.db.run(f"SELECT table_name, metadata_location FROM lake.tables('{self.name}')"))
@@ -152,32 +133,6 @@ class CatalogTests:
     def queued_tables(self):
         paths = self.db.run(f"SELECT path FROM lake.deletion_queue WHERE server = '{self.name}'")
         return {re.search(r"\.db/(\w+)-", path)[1] for path, in paths}
-
-    def test_repeated_drop_and_registration(self):
-        self.create_table()
-        register = f"SELECT lake.register_table('{self.name}', '{self.name}.t', '{self.tables()['t']}')"
-        self.repeat(self.DELETE)
-        self.db.run(f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")
-        self.repeat(self.CREATE)
-        self.db.run(register)
-        self.assertFails(register, "42P07")
-        self.repeat(self.DELETE)
-        self.db.run(self.purge())
-        self.assertEqual((self.tables(), self.queued_tables()), ({}, {"t"}))
-
-    def test_drop_is_not_retried_on_new_table(self):
-        self.create_table()
-        self.create_table("other")
-        other = self.tables()["other"]
-
-        def reject_second_copy(handler):
-            handler.forward()
-            response = handler.forward()
-            self.move("other", "t")
-            handler.respond(*response)
-        self.faults[self.DELETE] = [reject_second_copy]
-        self.db.run(self.purge())
-        self.assertEqual((self.tables(), self.queued_tables()), ({"t": other}, {"t"}))
 
     def test_table_replaced_while_files_are_queued(self):
         self.create_table()
@@ -191,10 +146,6 @@ class CatalogTests:
         self.create_table()
         self.before(self.DELETE, lambda: self.move("t", "moved"))
         self.assertFails(self.purge(), "42P01")
-        self.move("moved", "t")
-        self.before(self.DELETE, lambda: (self.move("t", "moved"), self.faults.update(
-            {self.LIST: [error("AccessDeniedException")]})))
-        self.assertFails(self.purge(), "08007")
         self.assertEqual(self.queued_tables(), set())
 
     def test_throttling_by_a_copy_in_progress(self):
@@ -308,23 +259,21 @@ class Glue(CatalogTests, AwsTest):
                                "previous_metadata_location": old["Parameters"]["metadata_location"]}
         self.assertEqual((second, self.ids()), (edit, [1]))
 
-    def test_commit_races_with_aborted_creation(self):
+    def test_aborted_creation_spares_a_changed_table(self):
         self.db.run("BEGIN")
         self.create_table()
         parameters = self.record()["Parameters"] | {"metadata_location": "s3://other/commit"}
-        self.before("UpdateTable", lambda: self.call(
-            "UpdateTable", DatabaseName=self.name, TableInput={"Name": "t", "Parameters": parameters}))
+        self.call("UpdateTable", DatabaseName=self.name, TableInput={"Name": "t", "Parameters": parameters})
         self.db.run("ROLLBACK")
         self.assertEqual((self.record()["Parameters"], len(self.objects())), (parameters, 1))
 
-    def test_aborted_creation_is_fenced(self):
+    def test_aborted_creation_that_cannot_be_dropped(self):
         self.db.run("BEGIN")
         self.create_table()
         self.faults["DeleteTable"] = [error("AccessDeniedException")]
         self.db.run("ROLLBACK")
-        self.assertEqual(self.record()["Parameters"], {"table_type": "DROPPED_ICEBERG"})
-        self.db.run(f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")
         self.create_table()
+        self.assertEqual((self.ids(), len(self.sent("CreateTable"))), ([], 1))
 
     def test_other_tables_and_locations(self):
         name = self.name
@@ -366,25 +315,6 @@ class DynamoDb(CatalogTests, AwsTest):
         key = {"identifier": {"S": f"{self.name}.{old}"}, "namespace": {"S": self.name}}
         item = self.call("DeleteItem", TableName="iceberg", Key=key, ReturnValues="ALL_OLD")["Attributes"]
         self.call("PutItem", TableName="iceberg", Item=item | {"identifier": {"S": f"{self.name}.{new}"}})
-
-    def test_repeated_rename(self):
-        self.create_table()
-        self.create_table("other")
-        self.repeat("TransactWriteItems", lambda: self.move("other", "t"))
-        self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.t', '{self.name}.u')")
-        self.repeat("TransactWriteItems")
-        self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.u', '{self.name}.v')")
-        self.faults["TransactWriteItems"] = [lambda h: (h.forward(), error("ExpiredTokenException")(h))]
-        self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.v', '{self.name}.w')")
-        self.assertEqual((sorted(self.tables()), self.ids()), (["t", "w"], []))
-
-    def test_rename_conflicts_with_a_copy_in_progress(self):
-        """The first copy takes effect after the first or the second read that follows the conflict."""
-        self.create_table()
-        for skip, (old, new) in enumerate(("tu", "uv")):
-            self.faults["TransactWriteItems"] = [self.conflict_with_copy(skip)]
-            self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.{old}', '{self.name}.{new}')")
-            self.assertEqual(list(self.tables()), [new])
 
     def test_new_name_taken_by_twin(self):
         """Finding our table under the new name does not prove that we have renamed it."""

@@ -381,6 +381,19 @@ class UnknownOutcomes(Rejections):
         self.assertIsNone(pending.result())
         self.assertEqual(self.rows("t"), [(0, 0), (1, 1), (2, 2)])
 
+    def test_termination_while_waiting_for_the_response(self):
+        """A FATAL error aborts the transaction without giving us a chance to look."""
+        self.proxies[-1].inject(self.COMMIT, "hang", applied=True)
+        session = self.connect()
+        pending = session.start("INSERT INTO t VALUES (1, 1)")
+        harness.wait_for(self.proxies[-1].stalled.is_set)
+        self.db.run(f"SELECT pg_terminate_backend({session.pid}, {harness.TIMEOUT * 1000})")
+        self.assertIsNotNone(pending.result())
+        self.clear()
+        self.assertEqual(self.rows("t"), [(0, 0), (1, 1)])
+        self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),
+                         [("committed",)])
+
     def run_elsewhere(self, sql):
         """Act as another engine, which shares no locks with this database."""
         self.db.run(f"CREATE DATABASE {self.name}")

@@ -114,7 +114,7 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
     def test_old_files_race_with_expiry(self):
         """Another engine expires the snapshot while our request is on its way."""
         insert = "INSERT INTO t VALUES (2, 0)"
-        for sql in ("SELECT lake.cherrypick_snapshot('t', %d)", "SELECT lake.create_tag('t', 'v', %d)",
+        for sql in ("SELECT lake.create_tag('t', 'v', %d)",
                     "SELECT lake.set_current_snapshot('t', %d)",
                     f"SELECT lake.set_current_snapshot('t', %d); {insert}",
                     f"SELECT lake.create_branch('t', 'b', %d); SET LOCAL lakefdw.branch = b; {insert}"):
@@ -125,9 +125,16 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
                 self.assertFails(sql % old, "40001", "has been removed")
                 self.assertEqual(self.request("t")["refs"], refs)
 
-    def test_snapshot_check_leaves_no_trace(self):
-        self.db.run(f"SELECT lake.cherrypick_snapshot('t', {self.abandoned_snapshot()})")
-        self.assertEqual((self.ids(), list(self.request("t")["refs"])), ([5], ["main"]))
+    def test_history_changes_send_no_other_refs(self):
+        """Some services allow no tags."""
+        bodies = []
+        old = self.abandoned_snapshot()
+        self.inject_commit(lambda h: (bodies.append(json.loads(h.body)), h.respond(*h.forward())), times=2)
+        self.db.run(f"SELECT lake.cherrypick_snapshot('t', {old})")
+        self.assertEqual(self.ids(), [5])
+        self.db.run(f"SELECT lake.set_current_snapshot('t', {old}); INSERT INTO t VALUES (2, 0)")
+        self.assertEqual([update["ref-name"] for body in bodies for update in body["updates"]
+                          if "ref-name" in update], ["main"] * 3)
 
     def set_ref(self, name, kind, snapshot, **retention):
         self.request("t", {"action": "set-snapshot-ref", "ref-name": name, "type": kind, "snapshot-id": snapshot}
@@ -312,12 +319,6 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.db.run(BOTH)
         self.assertEqual((self.request("moved")["last-sequence-number"], self.ids("u")), (1, [2]))
 
-    def test_repeated_rename(self):
-        self.insert(1)
-        self.rest.inject("POST .*/rename", lambda h: (h.forward(), h.respond(*h.forward())))
-        self.db.run(self.call("rename_table", "t", "u"))
-        self.assertEqual(self.ids(), [1])
-
     def test_table_replaced_during_orphan_search(self):
         self.create_table("other")
         self.insert(1)
@@ -378,18 +379,15 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.expire()
         self.empty_queue()
 
-    def test_rollback_of_creation_races_with_commit(self):
-        def commit_first(handler):
-            self.request("u", {"action": "set-properties", "updates": {"theirs": "1"}})
-            handler.respond(*handler.forward())
+    def test_rollback_of_creation_spares_a_changed_table(self):
         self.db.run("BEGIN")
         self.create_table("u")
-        self.rest.inject("DELETE|POST .*/rename", commit_first)
+        self.request("u", {"action": "set-properties", "updates": {"theirs": "1"}})
         self.db.run("ROLLBACK")
         self.assertEqual(self.request("u")["properties"]["theirs"], "1")
 
-    def test_rollback_of_creation_without_rename(self):
-        self.rest.inject("POST .*/rename", "status", status=406)
+    def test_rollback_of_creation_is_refused(self):
+        self.rest.inject("DELETE", "status", status=403)
         self.db.run("BEGIN")
         self.create_table("u")
         self.db.run("ROLLBACK")

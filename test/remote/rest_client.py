@@ -188,7 +188,7 @@ class Names(RestTest):
         self.db.run(f"SELECT lake.rename_table('{self.name}', '{self.name}.t', 'other.u')")
         self.assertEqual(list(self.rest.tables), [(("other",), "u")])
         drop = f"SELECT lake.drop_table('{self.name}', 'other.u')"
-        self.rest.inject("POST .*/rename", "reset")
+        self.rest.inject("DELETE", "reset")
         self.assertFails(drop, "08007")
         self.db.run(drop)
         self.assertEqual(self.rest.tables, {})

@@ -1,4 +1,4 @@
-"""Dropping and registering tables in a REST catalog, with races and repeated requests.
+"""Dropping and registering tables in a REST catalog, with races and lost responses.
 
 Servers: s3 rest
 """
@@ -12,12 +12,6 @@ from lifecycle_rest import RestSupport
 from lifecycle_s3 import Entries
 
 RENAME = "POST .*/rename"
-LOAD_ALIAS = "GET .*/dropped_"
-
-
-def repeat(meanwhile=list):
-    """Return a fault that sends a request twice, and answers with the second response."""
-    return lambda handler: (handler.forward(), meanwhile(), handler.respond(*handler.forward()))
 
 
 def before(action):
@@ -61,69 +55,58 @@ class Drops(RestSupport, harness.LakeTest):
         self.rename("t", "moved")
         self.reuse_name()
 
-    def assertDropped(self, other="other"):
-        self.assertEqual(self.tables(), {other: self.original["other"]})
-
-    def assertReplacementSurvives(self, sql, sqlstate="40001"):
-        self.assertFails(sql, sqlstate, "replaced")
-        self.assertEqual(self.tables(), {"moved": self.original["t"], "t": self.original["other"]})
-        self.assertEqual((self.data_files(), self.queued()), (["other", "t"], 0))
-
-    def test_repeated_purge_spares_new_table(self):
-        self.use_vended_credentials()
-        self.rest.inject("DELETE", repeat(self.reuse_name))
-        self.db.run(self.purge)
-        self.assertDropped(other="t")
-        self.assertEqual(self.data_files(), ["other"])
-
-    def test_repeated_requests(self):
-        self.rest.inject(RENAME, repeat(self.reuse_name))
-        self.rest.inject("DELETE", repeat())
-        self.db.run(self.purge)
-        self.assertDropped(other="t")
-        self.assertGreater(self.queued(), 0)
-
-    def test_repeated_requests_are_denied(self):
-        for status in 401, 403:
-            self.rest.clear()
-            self.rest.inject(RENAME, "status", status=status, applied=True)
-            self.db.run(self.call("rename_table", "t", "u"))
-            self.db.run(self.call("rename_table", "u", "t"))
-        self.rest.inject("DELETE", "status", status=403, applied=True)
-        self.db.run(self.purge)
-        self.assertDropped()
-        self.assertGreater(self.queued(), 0)
-
-    def test_error_with_status_200(self):
-        for pattern, sql in ("DELETE", self.purge), (RENAME, self.call("rename_table", "t", "u")):
-            self.rest.inject(pattern, "status", status=200)
-            self.assertFails(sql, "08006|08007", "200")
-            self.assertEqual((self.tables(), self.queued()), (self.original, 0))
-
-    def test_lost_responses(self):
-        self.rest.inject(f"DELETE|{RENAME}", "reset", times=2, applied=True)
-        self.db.run(self.drop)
-        self.assertDropped()
-
-    def test_replaced_before_drop(self):
-        self.rest.inject(f"DELETE|{RENAME}", before(self.replace))
-        self.assertReplacementSurvives(self.drop)
-
-    def test_replaced_before_purge_by_catalog(self):
-        self.use_vended_credentials()
-        self.rest.inject(f"DELETE|{RENAME}", before(self.replace))
-        self.assertReplacementSurvives(self.purge, "55000")
-
-    def test_replaced_while_files_are_queued(self):
-        self.db = self.connect()
-        self.s3.inject("GET .*avro", before(self.replace))
-        self.assertReplacementSurvives(self.purge)
+    def assertDropped(self):
+        self.assertEqual(self.tables(), {"other": self.original["other"]})
 
     def commit(self):
         self.request("t", {"action": "set-properties", "updates": {"theirs": "1"}})
 
-    def test_commit_before_purge(self):
-        self.rest.inject(f"DELETE|{RENAME}", before(self.commit))
+    def while_files_are_read(self, action):
+        self.db = self.connect()
+        self.db.run("SET lakefdw.deletion_delay = 0")
+        self.s3.inject("GET .*avro", before(action))
+
+    def changes(self):
+        return [entry.request.split("/")[-1] for entry in self.rest.log if not entry.request.startswith("GET")]
+
+    def test_drop_is_one_request(self):
+        self.rest.clear()
+        self.db.run(self.drop)
+        self.assertEqual(self.changes(), ["t?purgeRequested=false"])
+        self.assertDropped()
+
+    def test_purge_by_catalog_is_one_request(self):
+        self.rest.clear()
+        self.use_vended_credentials()
+        self.db.run(self.purge)
+        self.assertEqual((self.changes(), self.data_files()), (["t?purgeRequested=true"], ["other"]))
+
+    def test_refusal_is_reported(self):
+        self.rest.inject("DELETE", "status", status=403,
+                         body='{"error": {"type": "ForbiddenException", "message": "ask the owner"}}')
+        self.assertFails(self.purge, "28000", "ask the owner")
+        self.assertEqual((self.tables(), self.queued()), (self.original, 0))
+
+    def test_error_with_status_200(self):
+        for pattern, sql in ("DELETE", self.purge), (RENAME, self.call("rename_table", "t", "u")):
+            self.rest.inject(pattern, "status", status=200)
+            self.assertFails(sql, "08007", "200")
+            self.assertEqual((self.tables(), self.queued()), (self.original, 0))
+
+    def test_lost_response_to_drop(self):
+        rule = self.rest.inject("DELETE", "reset", times=None, applied=True)
+        self.assertFails(self.purge, "08007")
+        self.assertEqual((rule.hits, self.queued()), (1, 0))
+        self.assertDropped()
+
+    def test_replaced_while_files_are_queued(self):
+        self.while_files_are_read(self.replace)
+        self.assertFails(self.purge, "40001", "replaced")
+        self.assertEqual(self.tables(), {"moved": self.original["t"], "t": self.original["other"]})
+        self.assertEqual((self.data_files(), self.queued()), (["other", "t"], 0))
+
+    def test_commit_while_files_are_queued(self):
+        self.while_files_are_read(self.commit)
         self.db.run(self.purge)
         queued = self.db.run(f"SELECT DISTINCT path FROM lake.deletion_queue WHERE server = '{self.name}'")
         self.assertEqual(sorted(path.split("/", 3)[3] for path, in queued),
@@ -131,125 +114,29 @@ class Drops(RestSupport, harness.LakeTest):
 
     def test_commit_before_purge_by_catalog(self):
         self.use_vended_credentials()
-        self.rest.inject(f"DELETE|{RENAME}", before(self.commit))
+        self.while_files_are_read(self.commit)
         self.assertFails(self.purge, "55000", "concurrently")
         self.assertEqual(self.tables(), self.original)
 
-    def test_purge_by_catalog_needs_rename(self):
-        self.use_vended_credentials()
-        for pattern, sqlstate in (RENAME, "0A000"), ("DELETE", "28000"):
-            self.rest.inject(pattern, "status", status=403)
-            self.assertFails(self.purge, sqlstate)
-            self.assertEqual(self.tables(), self.original)
-
-    def test_failure_restores_name(self):
-        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
-        for pattern, status, sqlstate in ("DELETE", 403, "28000"), ("DELETE", 503, "58030"), \
-                                         (LOAD_ALIAS, 503, "58030"), (RENAME, 429, "58030"):
-            self.rest.clear()
-            self.rest.inject(pattern, "status", times=None, status=status, after=LOAD_ALIAS)
-            self.assertFails(self.purge, sqlstate)
-            self.assertEqual((self.tables(), self.queued()), (self.original, 0))
-
-    def assertAliasIsReported(self):
-        error = self.db.error(self.drop)
-        alias, = self.tables().keys() - {"t", "other"}
-        self.assertRegex(f"{error.pgcode} {error}", f'08007 .*renamed to "{self.name}.{alias}"')
-
-    def test_error_reports_temporary_name(self):
-        self.rest.inject("DELETE", lambda h: (self.reuse_name(), h.fault_status(403)))
-        self.assertAliasIsReported()
-
-    def fail_renewal_after_rename(self, times):
-        """A proxy repeats the rename, and the token expires between the two copies."""
-        self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (credential 'id:test-secret')")
-        self.rest.inject(RENAME, "status", status=401, applied=True)
-        self.rest.inject("POST /v1/oauth", "status", status=401, after=RENAME, times=times)
-
-    def test_failed_renewal_restores_name(self):
-        self.fail_renewal_after_rename(times=1)
-        self.assertFails(self.drop, "28000")
-        self.assertEqual(self.tables(), self.original)
-
-    def test_failed_renewals_report_temporary_name(self):
-        self.fail_renewal_after_rename(times=None)
-        self.assertAliasIsReported()
-
-    def test_privileges_revoked_after_rename(self):
-        self.rest.inject(RENAME, "status", status=403, applied=True)
-        self.rest.inject("", "status", status=403, after=RENAME, times=None)
-        self.assertAliasIsReported()
-
-    def test_late_rename_moves_new_table(self):
-        copies = []
-        self.rest.inject(RENAME, lambda h: (copies.append(h.postpone()), h.respond(*h.forward())))
-        self.db.run(self.drop)
-        self.reuse_name()
-        copies[0]()
-        alias = self.db.value(f"SELECT table_name FROM lake.tables('{self.name}', '{self.name}')")
-        self.assertRegex(alias, "^dropped_")
-        self.db.run(self.call("rename_table", alias, "t"))
-        self.assertDropped(other="t")
-
-    def test_privileges_by_name(self):
-        """Renaming t is allowed, but no request for the new name is."""
-        self.rest.inject("(GET|DELETE) .*/dropped_", "status", status=403, times=None)
-        self.rest.inject(RENAME, "status", status=403, skip=1, times=None)
-        self.db.run(self.drop)
-        self.assertDropped()
-        self.db.run("BEGIN")
-        self.create_table("u")
-        self.db.run("ROLLBACK")
-        self.assertIn("could not remove new table", self.db.connection.notices[-1])
-        self.assertCountEqual(self.tables(), ["other", "u"])
-
-    def test_temporary_failure_is_no_refusal(self):
-        self.rest.inject(LOAD_ALIAS, "status", status=503, times=None)
-        self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
-        self.assertFails(self.drop, "58030")
-        self.assertEqual(self.tables(), self.original)
+    def test_renamed_before_drop(self):
+        self.rest.inject("DELETE", before(lambda: self.rename("t", "moved")))
+        self.assertFails(self.purge, "42P01")
+        self.assertEqual(self.queued(), 0)
 
     def test_cancel(self):
         self.rest.inject("DELETE", "hang")
         future = self.db.start(self.drop)
         self.assertTrue(self.rest.stalled.wait(harness.TIMEOUT))
         self.db.connection.cancel()
-        self.assertRegex(str(future.result(harness.TIMEOUT)), "renamed to .*dropped_")
-        self.assertEqual(self.db.value("SELECT 1"), 1)
+        self.assertEqual((future.result(harness.TIMEOUT).pgcode, self.tables()), ("57014", self.original))
 
-    def test_catalog_refuses_temporary_name(self):
-        location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}') "
-                                 "WHERE table_name = 't'")
-        refusals = [(RENAME, status) for status in (400, 403, 404, 405, 406, 500, 501)]
-        for pattern, status in refusals + [(LOAD_ALIAS, 403), ("DELETE .*/dropped_", 403)]:
-            self.rest.clear()
-            self.rest.inject(pattern, "status", times=None, status=status, after=LOAD_ALIAS)
-            self.db.run(self.drop)
-            self.assertDropped()
-            self.db.run(self.call("register_table", "t", extra=f", '{location}'"))
-
-    def test_replaced_without_rename(self):
-        self.rest.inject(RENAME, lambda h: (self.replace(), h.fault_status(403)))
-        self.assertReplacementSurvives(self.purge)
-
-    def test_renamed_before_drop_without_rename(self):
-        """The response is the same as that to a repeated request."""
-        self.rest.inject(RENAME, "status", status=403)
-        self.rest.inject("DELETE", before(lambda: self.rename("t", "moved")))
-        self.assertFails(self.purge, "08007", "dropped or renamed")
-        self.assertEqual(self.queued(), 0)
-
-    def test_repeated_registration(self):
+    def test_lost_response_to_registration(self):
         location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}') "
                                  "WHERE table_name = 't'")
         register = self.call("register_table", "t", extra=f", '{location}'")
-        for fault in repeat(), lambda h: h.fault_reset(applied=True):
-            self.db.run(self.drop)
-            self.rest.inject("POST .*/register", fault)
-            self.db.run(register)
-        self.assertFails(register, "42P07")
         self.db.run(self.drop)
-        self.rest.inject("POST .*/register", before(self.reuse_name))
+        self.rest.inject("POST .*/register", "reset", applied=True)
+        self.db.run(register)
         self.assertFails(register, "42P07")
 
     def test_lost_response_to_rename(self):

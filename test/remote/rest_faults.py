@@ -128,6 +128,21 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
         self.db.run("SELECT lake.create_branch('t', 'b')")
         self.lose_race("SET lakefdw.branch = b; INSERT INTO t VALUES (2, 2)")
 
+    def test_denial_during_other_commits_is_no_conflict(self):
+        self.rest.inject(self.COMMIT, lambda h: (self.run_elsewhere("INSERT INTO t VALUES (2, 2)"),
+                                                 h.fault_status(403)))
+        self.assertFails("INSERT INTO t VALUES (1, 1)", "28000")
+        self.assertEqual((self.rows("t"), self.resolve()), ([(0, 0), (2, 2)], []))
+
+    def test_denied_retry_does_not_rule_out_the_first_copy(self):
+        delayed = []
+        self.rest.inject(self.COMMIT, lambda h: (delayed.append(h.postpone()),
+                                                 h.fault_status(409, "CommitFailedException")))
+        self.rest.inject(self.COMMIT, "status", status=403)
+        self.assertFails("INSERT INTO t VALUES (1, 1)", "08007", "403")
+        delayed[0]()
+        self.assertEqual((self.rows("t"), self.resolve()), ([(0, 0), (1, 1)], ["committed"]))
+
     def test_denial_after_a_renewal_is_final(self):
         self.db.run(f"ALTER USER MAPPING FOR PUBLIC SERVER {self.name} OPTIONS (credential 'id:test-secret')")
         before = self.objects()

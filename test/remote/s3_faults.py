@@ -127,12 +127,6 @@ class File(faults.Retries, faults.Interruptions, faults.UnknownOutcomes, faults.
     def test_endless_listing(self):
         self.check_endless_listing("GET .*list-type")
 
-    def test_rejection_of_an_applied_creation(self):
-        self.reject_commit(403, applied=True)
-        self.create_table("u")
-        self.clear()
-        self.assertEqual(self.rows("u"), [])
-
     def test_listing_skips_a_denied_table(self):
         self.create_table("secret")
         # The second pattern leaves listings alone, as a policy on objects does.

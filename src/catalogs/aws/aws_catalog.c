@@ -4,10 +4,7 @@
  * Every change reads the table's record, checks it, and writes on the condition
  * that its version is unchanged.  Versions are not kept in table handles,
  * because Glue restarts them when a table is recreated.
- *
- * We never repeat a write that may have been executed, but a proxy might.  We then
- * see only the error for the second copy, so an error alone does not allow us to
- * delete a commit's files.
+ * We never repeat a write that may have been executed.
  */
 #include <stdlib.h>
 
@@ -19,8 +16,6 @@
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
 #include "io/http/http.h"
-#include "io/uncommitted_files.h"
-#include "table/commit_outcome.h"
 
 #define MAX_WRITE_ATTEMPTS	5
 #define RELOAD_TIMEOUT_MS	10000
@@ -110,62 +105,11 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 
 /* ---- writing ---- */
 
-/*
- * Reloads the table to learn the outcome of a write that has failed.  A table that
- * is gone may have been renamed after the commit, and would then still need the
- * commit's files, so that throws UNKNOWN_OUTCOME.
- */
-static CommitOutcome
-find_outcome(AwsCatalog *catalog, LakeArena *arena, const TableCommit *commit)
-{
-	ObjectStore *store = catalog->base.store;
-	const TableFormat *format = catalog->base.format;
-	AwsTable	table;
-	bool		exists = catalog->dialect->get_table(catalog, arena, commit->ident, &table) &&
-		table.location != NULL;
-
-	if (exists &&
-		metadata_file_is_committed(arena, store, format, commit, commit->metadata_file,
-								   table.location))
-		return OUTCOME_COMMITTED;
-	if (commit->base_table == NULL)
-		return exists ? OUTCOME_FAILED : OUTCOME_PENDING;
-	if (!exists ||
-		!format_is_same_table(commit->base_table,
-							  format_open_file(format, arena, store, table.location)))
-		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-				   "table \"%s.%s\" was dropped, renamed or replaced during the commit",
-				   commit->ident.name_space, commit->ident.name);
-	return points_to(&table, commit->base.location) ? OUTCOME_PENDING : OUTCOME_FAILED;
-}
-
-/*
- * Sends a write.  If it publishes the metadata file of a commit, keep the store's
- * uncommitted files unless it has certainly failed.  Otherwise commit is NULL.
- */
 static AwsJsonResponse
-send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
-		   const TableCommit *commit)
+send_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request)
 {
-	UncommittedFiles *files = catalog->base.store->uncommitted;
-	AwsJsonResponse response;
-	CommitOutcome outcome;
-
 	request.at_most_once = true;
-	if (commit != NULL)
-		uncommitted_keep(files);
-	response = aws_catalog_send(catalog, arena, request);
-	if (commit == NULL || response.result != NULL || response.is_ambiguous)
-		return response;
-	outcome = response.http->was_sent ? find_outcome(catalog, arena, commit) : OUTCOME_FAILED;
-	if (outcome == OUTCOME_COMMITTED)
-		return (AwsJsonResponse) {.result = json_new_object(arena)};
-	if (outcome == OUTCOME_PENDING &&
-		(aws_json_error_is(&response, catalog->dialect->conflict_errors) ||
-		 response.http->had_transient_error))
-		uncommitted_retain(files);
-	uncommitted_release(files);
-	return response;
+	return aws_catalog_send(catalog, arena, request);
 }
 
 /* Returns true after success and false after a conflict, or else throw. */
@@ -185,10 +129,9 @@ check_write(const AwsCatalog *catalog, const AwsJsonResponse *response)
 }
 
 static bool
-try_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request,
-		  const TableCommit *commit)
+try_write(AwsCatalog *catalog, LakeArena *arena, AwsJsonRequest request)
 {
-	AwsJsonResponse response = send_write(catalog, arena, request, commit);
+	AwsJsonResponse response = send_write(catalog, arena, request);
 
 	return check_write(catalog, &response);
 }
@@ -208,33 +151,42 @@ check_attempt(const AwsCatalog *catalog, const AwsTable *table, int attempt)
 }
 
 /*
- * The version also changes with fields such as the description.  The metadata
- * file is then still valid, so we try again with it.  If the outcome is unknown,
- * we throw while the files are kept, and the host reloads the table.
+ * The version also changes with fields such as the description.  That is a conflict too,
+ * after which the host finds the base unchanged and sends the same metadata file again.
  */
 static CommitResult
 commit_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 {
 	AwsCatalog *catalog = (AwsCatalog *) base;
+	CommitReport *report = &commit->report;
 	AwsTable	table;
+	AwsJsonRequest request;
+	AwsJsonResponse response;
 
-	for (int attempt = 0; get_table(catalog, arena, commit->ident, &table); attempt++)
+	if (!get_table(catalog, arena, commit->ident, &table))
+		return CATALOG_GONE;
+	commit->current = make_handle(table.location);
+	if (!points_to(&table, commit->base.location))
+		return CATALOG_STALE;
+	if (commit->metadata_file == NULL)
+		return CATALOG_OK;
+	check_attempt(catalog, &table, 0);
+	request = catalog->dialect->update_table(catalog, arena, &table, commit);
+	report->metadata_file = commit->metadata_file;
+	report->may_be_applied = true;
+	response = send_write(catalog, arena, request);
+	if (response.result != NULL)
 	{
-		commit->current = make_handle(table.location);
-		if (!points_to(&table, commit->base.location))
-			return CATALOG_STALE;
-		if (commit->metadata_file == NULL)
-			return CATALOG_OK;
-		check_attempt(catalog, &table, attempt);
-		if (try_write(catalog, arena,
-					  catalog->dialect->update_table(catalog, arena, &table, commit),
-					  commit))
-		{
-			commit->current = make_handle(commit->metadata_file);
-			return CATALOG_OK;
-		}
+		commit->current = make_handle(commit->metadata_file);
+		return CATALOG_OK;
 	}
-	return CATALOG_GONE;
+	report->may_be_applied = response.http->was_sent;
+	aws_json_describe(&response, &report->error);
+	if (!response.http->was_sent)
+		store_error_throw(&report->error);
+	report->is_conflict = aws_json_error_is(&response, catalog->dialect->conflict_errors);
+	report->had_transient_error = response.http->had_transient_error;
+	return response.is_ambiguous ? CATALOG_UNKNOWN : CATALOG_REJECTED;
 }
 
 /* ---- creating and dropping ---- */
@@ -273,8 +225,7 @@ create_namespace(Catalog *base, LakeArena *arena, const char *name_space, int co
 
 	return !has_namespace(catalog, arena, name_space) &&
 		try_write(catalog, arena,
-				  catalog->dialect->create_namespace(catalog, arena, name_space, count, properties),
-				  NULL);
+				  catalog->dialect->create_namespace(catalog, arena, name_space, count, properties));
 }
 
 /* A record that we have asked the service to create */
@@ -283,7 +234,7 @@ typedef struct Creation
 	AwsCatalog *catalog;
 	TableIdent	ident;
 	const char *location;
-	bool		is_confirmed;
+	bool		exists;			/* is it known to exist? */
 } Creation;
 
 static void
@@ -292,75 +243,41 @@ confirm_creation(LakeArena *arena, void *arg)
 	Creation   *creation = arg;
 	AwsTable	table;
 
-	creation->is_confirmed = get_table(creation->catalog, arena, creation->ident, &table) &&
+	creation->exists = get_table(creation->catalog, arena, creation->ident, &table) &&
 		points_to(&table, creation->location);
-}
-
-static bool
-add_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location,
-		  const TableCommit *commit)
-{
-	AwsCatalog *catalog = (AwsCatalog *) base;
-	Creation	creation = {catalog, ident, location, false};
-	AwsJsonRequest request = catalog->dialect->create_table(catalog, arena, ident, location);
-	AwsJsonResponse response;
-
-	(void) create_namespace(base, arena, ident.name_space, 0, NULL);
-	response = send_write(catalog, arena, request, commit);
-	if (response.is_ambiguous)
-		(void) http_run_guarded(confirm_creation, &creation, RELOAD_TIMEOUT_MS, NULL);
-	return creation.is_confirmed || check_write(catalog, &response);
 }
 
 static bool
 create_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 {
-	if (!add_table(base, arena, commit->ident, commit->metadata_file, commit))
+	AwsCatalog *catalog = (AwsCatalog *) base;
+	Creation	creation = {catalog, commit->ident, commit->metadata_file, false};
+	AwsJsonRequest request = catalog->dialect->create_table(catalog, arena, commit->ident,
+															commit->metadata_file);
+	AwsJsonResponse response;
+
+	(void) create_namespace(base, arena, commit->ident.name_space, 0, NULL);
+	commit->report.may_be_applied = true;
+	response = send_write(catalog, arena, request);
+	commit->report.may_be_applied = response.result != NULL || response.is_ambiguous;
+	if (response.is_ambiguous)
+		(void) http_run_guarded(confirm_creation, &creation, RELOAD_TIMEOUT_MS, NULL);
+	if (!creation.exists && !check_write(catalog, &response))
 		return false;
 	commit->current = make_handle(commit->metadata_file);
 	return true;
 }
 
-/*
- * Checks first that the name is free.  If we then get a conflict with a record that has
- * our location, a proxy has repeated our request.
- */
 static bool
 register_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location)
 {
-	AwsCatalog *catalog = (AwsCatalog *) base;
-	AwsTable	table;
-
-	if (catalog->dialect->get_table(catalog, arena, ident, &table))
-		return false;
-	return add_table(base, arena, ident, location, NULL) ||
-		(catalog->dialect->get_table(catalog, arena, ident, &table) && points_to(&table, location));
+	return create_table(base, arena, &(TableCommit) {.ident = ident, .metadata_file = location});
 }
 
-/* Ensures that deleting the record loses no commit; false if it has changed. */
-static bool
-fence_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table)
-{
-	AwsJsonResponse response;
-	AwsTable	current;
-
-	if (catalog->dialect->fence_table == NULL)
-		return true;
-	response = send_write(catalog, arena, catalog->dialect->fence_table(catalog, arena, table),
-						  NULL);
-
-	/* The response may have been lost, or the request repeated. */
-	if (response.result == NULL && get_table(catalog, arena, table->ident, &current) &&
-		current.location == NULL)
-		return true;
-	return check_write(catalog, &response);
-}
-
-/* Once the record is gone, the host may delete the first metadata file. */
 static void
 drop_if_unchanged(LakeArena *arena, void *arg)
 {
-	const Creation *creation = arg;
+	Creation   *creation = arg;
 	AwsCatalog *catalog = creation->catalog;
 	AwsTable	table;
 
@@ -368,12 +285,11 @@ drop_if_unchanged(LakeArena *arena, void *arg)
 		!points_to(&table, creation->location))
 		return;
 	check_attempt(catalog, &table, 0);
-	if (fence_table(catalog, arena, &table) &&
-		try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table), NULL))
-		uncommitted_release(catalog->base.store->uncommitted);
+	creation->exists =
+		!try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table));
 }
 
-static void
+static bool
 undo_create(Catalog *base, const TableCommit *commit)
 {
 	Creation	creation = {(AwsCatalog *) base, commit->ident, commit->metadata_file, true};
@@ -381,6 +297,7 @@ undo_create(Catalog *base, const TableCommit *commit)
 	if (!http_run_cleanup(drop_if_unchanged, &creation, NULL))
 		lake_log(LAKE_LOG_WARNING, "could not remove new table \"%s.%s\" from %s",
 				 commit->ident.name_space, commit->ident.name, base->description);
+	return !creation.exists;
 }
 
 /* Does a record belong to the same table as the metadata file at location? */
@@ -398,7 +315,7 @@ is_same_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *table, cons
 }
 
 /*
- * Reads a record again after a rejection.  Returns CATALOG_GONE if no table has its
+ * Reads a record again after a conflict.  Returns CATALOG_GONE if no table has its
  * name, and CATALOG_STALE if another table has it.
  */
 static CommitResult
@@ -415,90 +332,28 @@ reload_table(AwsCatalog *catalog, LakeArena *arena, AwsTable *table)
 	return CATALOG_OK;
 }
 
-/*
- * Returns true if a write has succeeded, and throws unless it was rejected.  A rejection
- * may be that of a proxy's second copy, so the caller must then reload the record.
- */
-static bool
-is_accepted(const AwsCatalog *catalog, const AwsJsonResponse *response)
-{
-	return (response->result != NULL || response->is_ambiguous || !response->http->was_sent) &&
-		check_write(catalog, response);
-}
-
-/* A search for a table that may have been renamed */
-typedef struct TableSearch
-{
-	AwsCatalog *catalog;
-	const AwsTable *table;
-	bool		is_found;
-} TableSearch;
-
-static void
-search_other_names(LakeArena *arena, void *arg)
-{
-	TableSearch *search = arg;
-	const AwsTable *table = search->table;
-	const char *directory = location_parent(arena, table->location);
-	size_t		count;
-	CatalogEntry *entries;
-
-	(void) list_tables(&search->catalog->base, arena, NULL, true, &entries, &count);
-
-	for (const CatalogEntry *entry = entries; count > 0; entry++, count--)
-	{
-		if (entry->location != NULL && path_is_below(entry->location, directory) &&
-			(strcmp(entry->ident.name_space, table->ident.name_space) != 0 ||
-			 strcmp(entry->ident.name, table->ident.name) != 0))
-			search->is_found = true;
-	}
-}
-
-/*
- * Was a table dropped, given that its record is gone although our deletion was rejected?
- * Either a proxy has repeated the request, or another engine has dropped or renamed the
- * table.  After a rename we must not report success, or its files might be purged.
- */
-static bool
-is_dropped(AwsCatalog *catalog, const AwsTable *table)
-{
-	TableSearch search = {catalog, table, false};
-	StoreError	error;
-
-	if (table->location != NULL && !http_run_guarded(search_other_names, &search, 0, &error))
-		lake_throw(LAKE_ERROR_UNKNOWN_OUTCOME,
-				   "could not determine whether table \"%s.%s\" was dropped or renamed: %s",
-				   table->ident.name_space, table->ident.name, error.message);
-	return !search.is_found;
-}
-
 static CommitResult
 drop_table(Catalog *base, LakeArena *arena, TableIdent ident, const LakeTable *expected,
-		   TableHandle *last)
+		   bool purge, TableHandle *last)
 {
 	AwsCatalog *catalog = (AwsCatalog *) base;
+	CommitResult result = CATALOG_OK;
 	AwsTable	table;
 
+	(void) purge;
 	if (!get_table(catalog, arena, ident, &table))
 		return CATALOG_GONE;
 	if (expected != NULL && !is_same_table(catalog, arena, &table, expected->metadata_location))
 		return CATALOG_STALE;
-	for (int attempt = 0;; attempt++)
+	for (int attempt = 0; result == CATALOG_OK; attempt++)
 	{
-		AwsJsonResponse response;
-		CommitResult reloaded;
-
 		check_attempt(catalog, &table, attempt);
 		*last = make_handle(table.location);
-		response = send_write(catalog, arena,
-							  catalog->dialect->delete_table(catalog, arena, &table), NULL);
-		if (is_accepted(catalog, &response))
-			return CATALOG_OK;
-		reloaded = reload_table(catalog, arena, &table);
-		if (reloaded != CATALOG_OK)
-			return is_dropped(catalog, &table) ? CATALOG_OK : reloaded;
-		(void) check_write(catalog, &response);
+		if (try_write(catalog, arena, catalog->dialect->delete_table(catalog, arena, &table)))
+			break;
+		result = reload_table(catalog, arena, &table);
 	}
+	return result;
 }
 
 static CommitResult
@@ -507,33 +362,17 @@ rename_table(Catalog *base, LakeArena *arena, TableIdent from, TableIdent to)
 	AwsCatalog *catalog = (AwsCatalog *) base;
 	AwsTable	table;
 	AwsTable	other;
-	bool		is_taken;
 
 	if (!get_table(catalog, arena, from, &table))
 		return CATALOG_GONE;
-	is_taken = catalog->dialect->get_table(catalog, arena, to, &other);
-	for (int attempt = 0; !is_taken; attempt++)
+	for (int attempt = 0; !catalog->dialect->get_table(catalog, arena, to, &other); attempt++)
 	{
-		AwsJsonResponse response;
-
 		check_attempt(catalog, &table, attempt);
 		(void) create_namespace(base, arena, to.name_space, 0, NULL);
-		response = send_write(catalog, arena,
-							  catalog->dialect->rename_table(catalog, arena, &table, to), NULL);
-		if (is_accepted(catalog, &response))
+		if (try_write(catalog, arena, catalog->dialect->rename_table(catalog, arena, &table, to)))
 			return CATALOG_OK;
-
-		/*
-		 * Another copy of our request can take effect at any time.  Read the
-		 * new name first: if that copy has taken it, the old one is gone.
-		 */
-		is_taken = catalog->dialect->get_table(catalog, arena, to, &other);
 		if (reload_table(catalog, arena, &table) != CATALOG_OK)
-		{
-			table.ident = to;
-			return reload_table(catalog, arena, &table) == CATALOG_OK ? CATALOG_OK : CATALOG_GONE;
-		}
-		(void) check_write(catalog, &response);
+			return CATALOG_GONE;
 	}
 	return CATALOG_STALE;
 }

@@ -84,13 +84,6 @@ typedef struct AwsCatalogDialect
 	AwsJsonRequest (*delete_table) (AwsCatalog *catalog, LakeArena *arena,
 									const AwsTable *old);
 
-	/*
-	 * Conditionally remove the record's location, so that nobody can commit
-	 * to it.  NULL if delete_table is itself conditional.
-	 */
-	AwsJsonRequest (*fence_table) (AwsCatalog *catalog, LakeArena *arena,
-								   const AwsTable *old);
-
 	/* NULL if the service cannot rename atomically */
 	AwsJsonRequest (*rename_table) (AwsCatalog *catalog, LakeArena *arena,
 									const AwsTable *old, TableIdent to);

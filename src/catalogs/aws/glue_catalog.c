@@ -18,9 +18,6 @@
 #define NOT_FOUND "EntityNotFoundException"
 #define MAX_DESCRIPTION 2048
 
-/* The table_type of a record that is about to be deleted */
-#define FENCED_TYPE "DROPPED_ICEBERG"
-
 /* ---- Glue columns, with Hive's type names ---- */
 
 /*
@@ -228,8 +225,7 @@ parse_table(LakeJson *json)
 	LakeJson   *storage = json_find(json, "StorageDescriptor");
 	const char *type = aws_optional_string(parameters, "table_type");
 	AwsTable	table = {
-		.is_iceberg = type != NULL &&
-		(text_equal_ignore_case(type, "iceberg") || strcmp(type, FENCED_TYPE) == 0),
+		.is_iceberg = type != NULL && text_equal_ignore_case(type, "iceberg"),
 		.version = json_find_string(json, "VersionId"),
 		.json = json
 	};
@@ -412,21 +408,6 @@ update_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old,
 	return request;
 }
 
-/* Changes the type too, or other engines could create a table in the record. */
-static AwsJsonRequest
-fence_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old)
-{
-	AwsJsonRequest request = new_request(catalog, arena, "UpdateTable", old->ident.name_space,
-										 NULL);
-	LakeJson   *input = json_add_object(request.body, "TableInput");
-
-	json_add_string(request.body, "VersionId", old->version);
-	json_add_string(input, "Name", old->ident.name);
-	json_add_string(input, "TableType", "EXTERNAL_TABLE");
-	json_add_string(json_add_object(input, "Parameters"), "table_type", FENCED_TYPE);
-	return request;
-}
-
 static AwsJsonRequest
 delete_table(AwsCatalog *catalog, LakeArena *arena, const AwsTable *old)
 {
@@ -445,6 +426,5 @@ const AwsCatalogDialect glue_dialect = {
 	.create_namespace = create_namespace,
 	.create_table = create_table,
 	.update_table = update_table,
-	.fence_table = fence_table,
 	.delete_table = delete_table
 };

@@ -14,8 +14,8 @@
 #include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_entry.h"
 #include "catalogs/rest/rest_reconcile.h"
-#include "catalogs/rest/rest_verify.h"
 #include "iceberg/iceberg_format.h"
+#include "iceberg/update/commit_evidence.h"
 #include "iceberg/update/rest_request.h"
 #include "io/http/http.h"
 #include "io/http/url.h"
@@ -239,7 +239,7 @@ list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 static CommitResult
 commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
-	return rest_commit(access_of(catalog), arena, &commit, 1);
+	return rest_commit(access_of(catalog), arena, commit);
 }
 
 /* The endpoint is among those assumed of a server that lists none. */
@@ -251,12 +251,6 @@ can_commit_tables(Catalog *catalog, LakeArena *arena)
 	(void) arena;
 	return config->endpoints == NULL ||
 		rest_config_lists(config, "POST /v1/{prefix}/transactions/commit");
-}
-
-static CommitResult
-commit_tables(Catalog *catalog, LakeArena *arena, TableCommit *const *commits, int count)
-{
-	return rest_commit(access_of(catalog), arena, commits, count);
 }
 
 static void
@@ -347,15 +341,14 @@ drop_if_unchanged(LakeArena *arena, void *arg)
 	if (!load_table(catalog, arena, ident, NULL, &handle) ||
 		strcmp(handle.location, creation->commit->current.location) != 0)
 		return;
-	creation->is_dropped = rest_drop(access_of(catalog)->client, arena, ident, REST_DROP_UNUSED,
-									 &handle) == CATALOG_OK;
+	creation->is_dropped = rest_drop(access_of(catalog)->client, arena, ident, false);
 	if (creation->is_dropped && has_metadata_name(location_name(handle.location)) &&
 		lake_store_allows(store, arena, lake_store_canonical(store, arena, handle.location)) &&
 		handle.format->cleanup->allows_deletion(handle.format->open(arena, store, &handle)))
 		(void) lake_store_try_remove(store, lake_store_new_path(store, arena, handle.location));
 }
 
-static void
+static bool
 undo_create(Catalog *catalog, const TableCommit *commit)
 {
 	Creation	creation = {.catalog = catalog, .commit = commit};
@@ -364,6 +357,7 @@ undo_create(Catalog *catalog, const TableCommit *commit)
 	if (!http_run_cleanup(drop_if_unchanged, &creation, &error))
 		lake_log(LAKE_LOG_WARNING, "could not remove new table \"%s.%s\" from %s: %s",
 				 commit->ident.name_space, commit->ident.name, catalog->description, error.message);
+	return creation.is_dropped;
 }
 
 /* Proposes a sibling of root if directory has more than own_files entries. */
@@ -489,11 +483,11 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 		store_error_throw(&error);
 	if (creation.is_dropped && !post_table(catalog, arena, commit, creation.location))
 		return false;
-	ignored = rest_find_ignored(arena, commit->updates, NULL,
+	ignored = iceberg_find_ignored(arena, commit->updates, NULL,
 								catalog->format->open(arena, catalog->store, &commit->current));
 	if (ignored != NULL)
 	{
-		catalog->ops->undo_create(catalog, commit);
+		(void) undo_create(catalog, commit);
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "REST catalog ignored the %s of table \"%s\"",
 				   ignored, name);
 	}
@@ -507,35 +501,23 @@ register_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const char 
 	return rest_register(access_of(catalog)->client, arena, ident, location);
 }
 
-static TableHandle
-handle_of(const LakeTable *table)
-{
-	TableHandle handle = {
-		.format = table->format,
-		.location = table->metadata_location,
-		.metadata = table->inline_metadata
-	};
-
-	return handle;
-}
-
+/*
+ * The table can still change between the two requests, because a drop has no conditions.
+ * Without expected, its metadata is not parsed, so that unsupported tables can be dropped.
+ */
 static CommitResult
 drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable *expected,
-		   TableHandle *last)
+		   bool purge, TableHandle *last)
 {
-	if (expected != NULL)
-		*last = handle_of(expected);
-	else if (!load_table(catalog, arena, ident, NULL, last))
+	if (!load_table(catalog, arena, ident, NULL, last))
 		return CATALOG_GONE;
-	return rest_drop(access_of(catalog)->client, arena, ident, REST_DROP_ENTRY, last);
-}
+	if (expected != NULL && strcmp(last->location, expected->metadata_location) != 0 &&
+		(purge || !format_is_same_table(expected, last->format->open(arena, catalog->store, last))))
+		return CATALOG_STALE;
 
-static CommitResult
-purge_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable *expected)
-{
-	TableHandle handle = handle_of(expected);
-
-	return rest_drop(access_of(catalog)->client, arena, ident, REST_DROP_PURGE, &handle);
+	/* Vended credentials end with the table. */
+	last->storage_config = NULL;
+	return rest_drop(access_of(catalog)->client, arena, ident, purge) ? CATALOG_OK : CATALOG_GONE;
 }
 
 static CommitResult
@@ -559,14 +541,12 @@ static const CatalogOps rest_ops = {
 	.list_tables = list_tables,
 	.commit = commit_table,
 	.can_commit_tables = can_commit_tables,
-	.commit_tables = commit_tables,
 	.reconcile = reconcile,
 	.default_location = default_location,
 	.create_table = create_table,
 	.undo_create = undo_create,
 	.register_table = register_table,
 	.drop_table = drop_table,
-	.purge_table = purge_table,
 	.rename_table = rename_table,
 	.create_namespace = create_namespace
 };

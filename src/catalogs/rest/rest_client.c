@@ -118,9 +118,9 @@ error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
 	return detail;
 }
 
-static void
-describe_error(RestClient *client, LakeArena *arena, const HttpResponse *response,
-			   const char *action, const char *name, StoreError *error)
+void
+rest_describe_error(RestClient *client, LakeArena *arena, const HttpResponse *response,
+					const char *action, const char *name, StoreError *error)
 {
 	http_error_set(error, response, error_detail(client, arena, response),
 				   "could not %s \"%s\"", action, name);
@@ -137,7 +137,7 @@ rest_check(RestClient *client, LakeArena *arena, const HttpResponse *response,
 
 	if (http_succeeded(response))
 		return;
-	describe_error(client, arena, response, action, name, &error);
+	rest_describe_error(client, arena, response, action, name, &error);
 	store_error_throw(&error);
 }
 
@@ -359,7 +359,7 @@ fetch_config(RestClient *client)
 	{
 		StoreError	error;
 
-		describe_error(client, scratch, response, "connect to REST catalog", uri, &error);
+		rest_describe_error(client, scratch, response, "connect to REST catalog", uri, &error);
 		if (response->status == 400 || response->status == 404)
 			error.hint = "Check the server's options uri and warehouse.  The URI must end before \"/v1\".";
 		store_error_throw(&error);

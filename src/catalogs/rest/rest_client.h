@@ -63,6 +63,11 @@ extern void rest_check(RestClient *client, LakeArena *arena,
 					   const HttpResponse *response, const char *action,
 					   const char *name);
 
+/* Fills *error with what rest_check() would throw for a failed request. */
+extern void rest_describe_error(RestClient *client, LakeArena *arena,
+								const HttpResponse *response, const char *action,
+								const char *name, StoreError *error);
+
 /*
  * Like rest_check(), for a request that changes the catalog.  Throws
  * UNKNOWN_OUTCOME if the request may have been executed.

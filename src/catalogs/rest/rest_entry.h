@@ -1,22 +1,13 @@
 /*
  * Registering, renaming and dropping the tables of an Iceberg REST catalog.
  *
- * A proxy can delay or repeat these requests, and the protocol has no conditions
- * for them.  Results are allocated in arena.
+ * Results are allocated in arena.  The functions that change the catalog throw
+ * UNKNOWN_OUTCOME if they cannot tell whether they have.
  */
 #ifndef LAKE_REST_ENTRY_H
 #define LAKE_REST_ENTRY_H
 
 #include "catalogs/rest/rest_client.h"
-
-typedef enum RestDropMode
-{
-	REST_DROP_ENTRY,			/* drop any version of the table */
-	REST_DROP_UNUSED,			/* drop only the expected version, and throw
-								 * if the table cannot be renamed */
-	REST_DROP_PURGE				/* likewise, and have the server delete its
-								 * files */
-} RestDropMode;
 
 /*
  * Returns the location of a table's metadata file.  Returns NULL if the table does
@@ -36,12 +27,9 @@ extern CommitResult rest_rename(RestClient *client, LakeArena *arena, const Tabl
 								TableIdent from, TableIdent to);
 
 /*
- * Drops the table that has been loaded as *table, and replaces *table with its final
- * version.  Returns CATALOG_GONE if no table has the name, and CATALOG_STALE if
- * another table has it or mode does not allow dropping the current version.  Throws
- * UNKNOWN_OUTCOME if the table may have been dropped, or left under a temporary name.
+ * Drops whichever table has the name, and with purge has the server delete its files.
+ * Returns false if there is none.
  */
-extern CommitResult rest_drop(RestClient *client, LakeArena *arena, TableIdent ident,
-							  RestDropMode mode, TableHandle *table);
+extern bool rest_drop(RestClient *client, LakeArena *arena, TableIdent ident, bool purge);
 
 #endif							/* LAKE_REST_ENTRY_H */

@@ -12,8 +12,8 @@
  */
 #include <string.h>
 
+#include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_reconcile.h"
-#include "catalogs/rest/rest_verify.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"

@@ -389,7 +389,6 @@ replay_snapshot(LakeCommit *commit, const PickHistory *history)
 	if (conflict != NULL || commit->manifest_list == NULL)
 		return conflict;
 	updates_move_branch(commit->updates, commit->head, "main", commit->snapshot_id);
-	updates_check_snapshot(commit->updates, picked->id);
 	commit->result_id = commit->snapshot_id;
 	return NULL;
 }

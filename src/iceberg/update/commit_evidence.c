@@ -115,10 +115,11 @@ add_effects(FactList *facts, const TableUpdate *update)
 
 /*
  * Returns the facts that hold after a commit.  The last update of a subject
- * counts.  A new snapshot has a random ID, so it is proof by itself.
+ * counts.  A new snapshot has a random ID, so it is proof by itself, and is the
+ * only fact unless all are wanted.
  */
 static LakeJson *
-list_effects(LakeArena *arena, const TableUpdates *updates)
+list_effects(LakeArena *arena, const TableUpdates *updates, bool all)
 {
 	size_t		count;
 	const TableUpdate *list = updates_list(arena, updates, &count);
@@ -135,7 +136,7 @@ list_effects(LakeArena *arena, const TableUpdates *updates)
 			continue;
 		}
 		id = id_text(arena, json_get_int64(list[count].json, "snapshot-id"));
-		if (add_fact(&facts, "snapshot", id, "exists"))
+		if (add_fact(&facts, "snapshot", id, "exists") && !all)
 		{
 			facts_init(&facts, arena);
 			add_fact(&facts, "snapshot", id, "exists");
@@ -208,6 +209,44 @@ find_followed(LakeArena *arena, const TableUpdates *updates)
 	return json_get_int64(added, "parent-snapshot-id");
 }
 
+/* Returns the facts that a catalog checks, apart from the table's UUID. */
+static LakeJson *
+list_conditions(LakeArena *arena, const TableUpdates *updates)
+{
+	static const char *const counters[] = {
+		[ASSERT_CURRENT_SCHEMA_ID] = "current-schema-id",
+		[ASSERT_LAST_FIELD_ID] = "last-column-id",
+		[ASSERT_DEFAULT_SPEC_ID] = "default-spec-id",
+		[ASSERT_LAST_PARTITION_ID] = "last-partition-id",
+		[ASSERT_DEFAULT_SORT_ORDER_ID] = "default-sort-order-id"
+	};
+	size_t		count;
+	const TableRequirement *required = updates_requirements(arena, updates, &count);
+	const TableUpdate *list;
+	FactList	facts;
+
+	facts_init(&facts, arena);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (required[i].kind == ASSERT_REF_SNAPSHOT_ID)
+			add_fact(&facts, "head", required[i].name, id_text(arena, required[i].id));
+		else if (required[i].kind != ASSERT_CREATE && required[i].kind != ASSERT_TABLE_UUID)
+			add_fact(&facts, "counter", counters[required[i].kind], id_text(arena, required[i].id));
+	}
+
+	/* Servers check the sequence number only if the snapshot has a parent. */
+	list = updates_list(arena, updates, &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		if (list[i].action == UPDATE_ADD_SNAPSHOT &&
+			json_find(list[i].json, "parent-snapshot-id") != NULL &&
+			json_find(list[i].json, "sequence-number") != NULL)
+			add_fact(&facts, "used-sequence",
+					 id_text(arena, json_get_int64(list[i].json, "sequence-number")), "");
+	}
+	return facts.json;
+}
+
 const char *
 iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 {
@@ -215,24 +254,15 @@ iceberg_commit_evidence(LakeArena *arena, const TableUpdates *updates)
 	size_t		count;
 	const TableRequirement *list = updates_requirements(arena, updates, &count);
 	int64_t		followed = find_followed(arena, updates);
-	FactList	before;
 
-	facts_init(&before, arena);
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; followed != -1 && i < count; i++)
 	{
-		if (list[i].kind == ASSERT_REF_SNAPSHOT_ID)
-		{
-			add_fact(&before, "head", list[i].name, id_text(arena, list[i].id));
-			if (followed != -1 && list[i].id == followed && strcmp(list[i].name, "main") == 0)
-				json_add_int(evidence, "follows", followed);
-		}
-		else if (list[i].kind == ASSERT_LAST_FIELD_ID)
-			add_fact(&before, "counter", "last-column-id", id_text(arena, list[i].id));
-		else if (list[i].kind == ASSERT_LAST_PARTITION_ID)
-			add_fact(&before, "counter", "last-partition-id", id_text(arena, list[i].id));
+		if (list[i].kind == ASSERT_REF_SNAPSHOT_ID && list[i].id == followed &&
+			strcmp(list[i].name, "main") == 0)
+			json_add_int(evidence, "follows", followed);
 	}
-	json_add(evidence, "before", before.json);
-	json_add(evidence, "after", list_effects(arena, updates));
+	json_add(evidence, "before", list_conditions(arena, updates));
+	json_add(evidence, "after", list_effects(arena, updates, false));
 	json_add(evidence, "slot", list_slots(arena, updates));
 	if (removes_snapshots(arena, updates))
 		json_add_bool(evidence, "expires", true);
@@ -258,6 +288,15 @@ typedef struct TableState
 	size_t		ref_count;
 } TableState;
 
+static TableState
+table_state(LakeArena *arena, const LakeTable *table)
+{
+	TableState	state = {arena, table, iceberg_index_snapshots(arena, table), NULL, 0};
+
+	state.refs = iceberg_refs(arena, table, &state.ref_count);
+	return state;
+}
+
 static const char *
 subject_state(const TableState *state, const char *kind, const char *name)
 {
@@ -266,10 +305,20 @@ subject_state(const TableState *state, const char *kind, const char *name)
 	if (strcmp(kind, "snapshot") == 0)
 		return snapshot_index_find(state->snapshots,
 								   strtoll(name, NULL, 10)) != NULL ? "exists" : "";
+	if (strcmp(kind, "used-sequence") == 0)
+		return state->table->format_version > 1 &&
+			strtoll(name, NULL, 10) <= iceberg_table(state->table)->last_sequence_number ?
+			"exists" : "";
 	if (strcmp(kind, "property") == 0)
-		return property_state(state->arena, iceberg_property(state->table, name));
+	{
+		const char *value = properties_get_if_valid(state->table, name);
+
+		return properties_have_value(state->table, name, value) ?
+			property_state(state->arena, value) : "invalid";
+	}
 	if (strcmp(kind, "counter") == 0)
-		return id_text(state->arena, metadata_integer(state->table, name));
+		return id_text(state->arena, strcmp(name, "current-schema-id") == 0 ?
+					   state->table->schema->id : metadata_integer(state->table, name));
 	for (DefinitionPart part = 0; part < PART_COUNT; part++)
 	{
 		if (strcmp(kind, part_keys[part].list) == 0)
@@ -352,10 +401,8 @@ iceberg_match_evidence(LakeArena *arena, const LakeTable *table,
 	LakeBytes	text = text_as_bytes(evidence);
 	LakeJson   *json = json_parse(arena, text, "commit evidence");
 	LakeJson   *after = json_get(json, "after");
-	TableState	state = {.arena = arena, .table = table};
+	TableState	state = table_state(arena, table);
 
-	state.snapshots = iceberg_index_snapshots(arena, table);
-	state.refs = iceberg_refs(arena, table, &state.ref_count);
 	if (json_array_count(after, "commit evidence") > 0 && facts_hold(&state, after))
 		return EVIDENCE_APPLIED;
 	if (facts_hold(&state, json_get(json, "before")))
@@ -405,4 +452,55 @@ iceberg_search_manifests(LakeArena *arena, const LakeTable *table, ObjectStore *
 			match = match_manifests(arena, table, store, number, id);
 	}
 	return match;
+}
+
+/* ---- ignored updates ---- */
+
+static const char *
+describe_effect(LakeArena *arena, const char *kind, const char *name, const char *state)
+{
+	if (strcmp(kind, "snapshot") == 0)
+		return lake_printf(arena, "%s snapshot %s", state[0] != '\0' ? "new" : "removal of", name);
+	if (strcmp(kind, "counter") == 0)
+		return lake_printf(arena, "format version %s", state);
+	if (strcmp(kind, "ref") == 0)
+		return lake_printf(arena, "change to reference \"%s\"", name);
+	if (strcmp(kind, "property") == 0)
+		return lake_printf(arena, "change to property \"%s\"", name);
+	return lake_printf(arena, "change to the %s", kind);
+}
+
+/*
+ * We cannot demand exactly the state that we asked for, because of later commits.  An
+ * update counts as ignored if something that should have changed has its old value.
+ */
+const char *
+iceberg_find_ignored(LakeArena *arena, const TableUpdates *updates, const LakeTable *base,
+					 const LakeTable *result)
+{
+	LakeJson   *facts = list_effects(arena, updates, true);
+	TableState	after = table_state(arena, result);
+	TableState	before = base == NULL ? after : table_state(arena, base);
+	bool		has_moved = strcmp(subject_state(&before, "head", "main"),
+								   subject_state(&after, "head", "main")) != 0;
+
+	for (size_t i = json_array_count(facts, "commit evidence"); i-- > 0;)
+	{
+		const char *kind = json_get_string(json_array_at(facts, i), "kind");
+		const char *name = json_get_string(json_array_at(facts, i), "name");
+		const char *wanted = json_get_string(json_array_at(facts, i), "state");
+		const char *found;
+
+		/*
+		 * A server assigns the IDs of a new table, and may edit its
+		 * properties.  Nessie shows only the newest snapshot of main.
+		 */
+		if (base == NULL ? strcmp(kind, "counter") != 0 :
+			has_moved && strcmp(wanted, "exists") == 0)
+			continue;
+		found = subject_state(&after, kind, name);
+		if (strcmp(found, wanted) != 0 && strcmp(found, subject_state(&before, kind, name)) == 0)
+			return describe_effect(arena, kind, name, wanted);
+	}
+	return NULL;
 }

@@ -19,6 +19,15 @@ extern EvidenceMatch iceberg_match_evidence(LakeArena *arena,
 extern EvidenceMatch iceberg_search_manifests(LakeArena *arena, const LakeTable *table,
 											  ObjectStore *store, const char *evidence);
 
+/*
+ * Describes an update that a catalog has acknowledged but not applied, as in: change to
+ * reference "main".  Returns NULL if there is none.  base is the version that the updates
+ * were built on, or NULL for a new table.  result may include later commits.  Allocates
+ * in arena.
+ */
+extern const char *iceberg_find_ignored(LakeArena *arena, const TableUpdates *updates,
+										const LakeTable *base, const LakeTable *result);
+
 /* Does the commit that the evidence describes remove snapshots? */
 extern bool iceberg_evidence_expires(LakeArena *arena, const char *evidence);
 

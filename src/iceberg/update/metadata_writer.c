@@ -182,8 +182,6 @@ apply_update(MetadataEditor *editor, const TableUpdate *update)
 		case UPDATE_REMOVE_PROPERTIES:
 			update_properties(editor, update);
 			break;
-		case UPDATE_CHECK_SNAPSHOT:
-			break;				/* the updates were built on this very base */
 		case UPDATE_REMOVE_SNAPSHOTS:
 			editor->removes_snapshots = true;
 			break;

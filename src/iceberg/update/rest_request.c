@@ -7,7 +7,6 @@
 
 #include "base/json.h"
 #include "base/json_writer.h"
-#include "base/random.h"
 #include "iceberg/update/rest_request.h"
 #include "iceberg/update/table_update.h"
 #include "table/changes.h"
@@ -124,52 +123,7 @@ push_update(LakeJson *array, const TableUpdate *update)
 		case UPDATE_REMOVE_PROPERTIES:
 			add_property_keys(json, key, update->properties, update->count);
 			break;
-		case UPDATE_CHECK_SNAPSHOT:
-			lake_throw(LAKE_ERROR_INTERNAL, "a snapshot check is not a single update");
 	}
-}
-
-/*
- * Makes the server reject the commit unless a snapshot exists, by tagging it and
- * removing the tag again.  Otherwise a request that is delayed could add files
- * that were deleted after the snapshot expired.
- */
-static void
-push_snapshot_check(LakeArena *arena, LakeJson *array, int64_t snapshot_id)
-{
-	SnapshotRef tag = {NULL, true, snapshot_id, -1, -1, -1};
-	char		uuid[37];
-
-	random_uuid(uuid);
-	tag.name = lake_printf(arena, "lakefdw-check-%s", uuid);
-	push_update(array, &(TableUpdate) {.action = UPDATE_SET_SNAPSHOT_REF, .ref = &tag});
-	push_update(array, &(TableUpdate) {.action = UPDATE_REMOVE_SNAPSHOT_REF, .text = tag.name});
-}
-
-/*
- * Returns true if list[at] moves a ref to an existing snapshot, and a later
- * update moves it again.  A server would record that state in the snapshot log,
- * although no reader could see it.  For a snapshot that was just added, the
- * server omits the log entry itself.  A later snapshot may be built on the one
- * that the ref passes through, so that one must still be checked.
- */
-static bool
-is_superseded(const TableUpdate *list, size_t count, size_t at)
-{
-	if (list[at].action != UPDATE_SET_SNAPSHOT_REF ||
-		(at > 0 && list[at - 1].action == UPDATE_ADD_SNAPSHOT))
-		return false;
-	for (size_t i = at + 1; i < count; i++)
-	{
-		/* The effect of a removal depends on the refs at that point. */
-		if (list[i].action == UPDATE_REMOVE_SNAPSHOTS ||
-			list[i].action == UPDATE_REMOVE_SNAPSHOT_REF)
-			return false;
-		if (list[i].action == UPDATE_SET_SNAPSHOT_REF &&
-			strcmp(list[i].ref->name, list[at].ref->name) == 0)
-			return true;
-	}
-	return false;
 }
 
 LakeJson *
@@ -196,14 +150,7 @@ rest_commit_request(LakeArena *arena, const char *const *levels, int depth,
 	array = json_add_array(request, "updates");
 	list = updates_list(arena, updates, &count);
 	for (size_t i = 0; i < count; i++)
-	{
-		if (list[i].action == UPDATE_CHECK_SNAPSHOT)
-			push_snapshot_check(arena, array, list[i].number);
-		else if (is_superseded(list, count, i))
-			push_snapshot_check(arena, array, list[i].ref->snapshot_id);
-		else
-			push_update(array, &list[i]);
-	}
+		push_update(array, &list[i]);
 	return request;
 }
 

@@ -193,12 +193,6 @@ updates_add_snapshot(TableUpdates *updates, const LakeTable *head,
 }
 
 void
-updates_check_snapshot(TableUpdates *updates, int64_t snapshot_id)
-{
-	updates_add(updates, (TableUpdate) {.action = UPDATE_CHECK_SNAPSHOT, .number = snapshot_id});
-}
-
-void
 updates_remove_snapshots(TableUpdates *updates, const LakeTable *head,
 						 const int64_t *ids, int count)
 {

@@ -58,8 +58,7 @@ typedef enum UpdateAction
 	UPDATE_SET_SNAPSHOT_REF,	/* ref */
 	UPDATE_REMOVE_SNAPSHOT_REF, /* text */
 	UPDATE_SET_PROPERTIES,		/* count pairs of strings: key, value */
-	UPDATE_REMOVE_PROPERTIES,	/* count strings */
-	UPDATE_CHECK_SNAPSHOT		/* number; see updates_check_snapshot() */
+	UPDATE_REMOVE_PROPERTIES	/* count strings */
 } UpdateAction;
 
 typedef struct TableUpdate
@@ -141,12 +140,6 @@ extern DefinitionPart update_selected_part(const TableUpdate *update);
 /* Adds a snapshot, whose time becomes that of the commit.  No ref moves. */
 extern void updates_add_snapshot(TableUpdates *updates, const LakeTable *head,
 								 const NewSnapshot *snapshot);
-
-/*
- * Makes the commit fail if one of head's snapshots has expired by the time it is
- * applied.  This is an update, because the specification has no such requirement.
- */
-extern void updates_check_snapshot(TableUpdates *updates, int64_t snapshot_id);
 
 /* Adds a snapshot that the table had before, whose schema need not be current. */
 extern void updates_restore_snapshot(TableUpdates *updates, const LakeTable *head,

@@ -169,12 +169,25 @@ aws_json_send(AwsJsonClient *client, LakeArena *arena, AwsJsonRequest request)
 	return response;
 }
 
+void
+aws_json_describe(const AwsJsonResponse *response, StoreError *error)
+{
+	if (aws_json_error_is(response, AUTH_ERRORS))
+		store_error_set(error, LAKE_ERROR_AUTH, "%s failed: %s", response->operation,
+						response->detail);
+	else
+		http_error_set(error, response->http, response->detail, "%s failed", response->operation);
+}
+
 LakeJson *
 aws_json_result(const AwsJsonResponse *response)
 {
-	if (aws_json_error_is(response, AUTH_ERRORS))
-		lake_throw(LAKE_ERROR_AUTH, "%s failed: %s", response->operation, response->detail);
+	StoreError	error;
+
 	if (response->result == NULL)
-		http_throw(response->http, response->detail, "%s failed", response->operation);
+	{
+		aws_json_describe(response, &error);
+		store_error_throw(&error);
+	}
 	return response->result;
 }

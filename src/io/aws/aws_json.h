@@ -6,6 +6,7 @@
 #define LAKE_AWS_JSON_H
 
 #include "io/aws/aws_credentials.h"
+#include "io/backend.h"
 
 typedef struct AwsJsonService
 {
@@ -58,6 +59,9 @@ extern AwsJsonResponse aws_json_parse(LakeArena *arena, const HttpResponse *http
 
 /* Is the error code one of codes, which are separated by spaces? */
 extern bool aws_json_error_is(const AwsJsonResponse *response, const char *codes);
+
+/* Describes a failed request in *error, as aws_json_result() would throw it. */
+extern void aws_json_describe(const AwsJsonResponse *response, StoreError *error);
 
 /* Returns the result, or throws AUTH or another error of http_throw(). */
 extern LakeJson *aws_json_result(const AwsJsonResponse *response);

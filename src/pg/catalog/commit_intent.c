@@ -476,7 +476,7 @@ commit_intent_outcome(const CommitIntent *intent, Catalog *catalog,
 	if (intent->table_uuid != NULL && !is_same_uuid(head->uuid, intent->table_uuid))
 		return OUTCOME_UNKNOWN;
 	return commit_outcome_find(arena, catalog->store, head, intent->base_location,
-							   intent->evidence);
+							   intent->own_file, intent->evidence);
 }
 
 void

@@ -24,6 +24,7 @@ typedef struct CommitIntent
 	const char *evidence;		/* NULL in rows of extension version 0.4.0 */
 	int64		snapshot_id;	/* resulting snapshot, or -1 */
 	bool		is_remote;		/* can the request outlive its transaction? */
+	const char *own_file;		/* see commit_outcome_find(); not stored */
 
 	/* set by commit_intent_record() */
 	FullTransactionId xid;

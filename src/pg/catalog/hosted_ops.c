@@ -160,11 +160,11 @@ hosted_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 static CommitResult
 hosted_drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
-				  const LakeTable *expected, TableHandle *last)
+				  const LakeTable *expected, bool purge, TableHandle *last)
 {
 	const char *location;
 
-	Assert(expected == NULL);
+	Assert(expected == NULL && !purge);
 	if (!hosted_catalog_delete(server_of(catalog), ident, &location))
 		return CATALOG_GONE;
 	*last = make_handle(arena, location);
@@ -183,7 +183,7 @@ hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableId
 		return CATALOG_GONE;
 	if (!hosted_register_table(catalog, arena, to, handle.location))
 		return CATALOG_STALE;
-	if (hosted_drop_table(catalog, arena, from, NULL, &last) != CATALOG_OK ||
+	if (hosted_drop_table(catalog, arena, from, NULL, false, &last) != CATALOG_OK ||
 		last.location == NULL ||
 		strcmp(last.location, handle.location) != 0)
 		ereport(ERROR,

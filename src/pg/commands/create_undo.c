@@ -17,9 +17,12 @@ static dlist_head created_files = DLIST_STATIC_INIT(created_files);
 static void
 undo_creation(const CreatedFile *file)
 {
-	if (file->is_created && file->catalog->ops->undo_create != NULL)
-		file->catalog->ops->undo_create(file->catalog, &file->commit);
-	(void) uncommitted_remove_synced(file->store->uncommitted, 1);
+	bool		is_needed = file->commit.report.may_be_applied;
+
+	if (file->is_created && !file->catalog->ops->transactional)
+		is_needed = !file->catalog->ops->undo_create(file->catalog, &file->commit);
+	if (!is_needed)
+		(void) uncommitted_remove_synced(file->store->uncommitted, 1);
 }
 
 /* Transaction callback: undoes all table creations on abort. */

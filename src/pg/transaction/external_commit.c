@@ -1,19 +1,24 @@
 /*
  * Commits to catalogs that do not take part in PostgreSQL's transaction.
  *
- * Such a commit cannot be rolled back, so we use the last resource protocol: a
- * transaction makes at most one external commit, after every other step that
- * may fail.  A window remains until PostgreSQL's commit record is on disk;
- * lake.external_commits lists the transactions that ended within it.
+ * The answer to such a commit can be lost, and a proxy can deliver the request twice and
+ * pass on only the refusal of its second copy.  Taking either for a failure would delete
+ * files that the table refers to, and a retry would apply the change twice.  Hence:
  *
- * If the response to a remote commit is lost, we reload the table and look for
- * the change.  Its absence proves nothing, because the request may still be on
- * its way.  We therefore never send it again, but raise 08007.
- *
- * Even a rejected attempt can take effect later, if a proxy has sent it twice and
- * the first copy is still in progress.  When the catalog considers that possible,
- * it retains the files, and we leave the attempt in lake.external_commits until
- * another one replaces it or the transaction commits.
+ * 1. A catalog only reports its answer.  decide_outcome() draws the conclusion, and only
+ *    this module changes the FilesState of a transaction's files.
+ * 2. The files are in doubt, and lake.external_commits has a durable row, before the
+ *    catalog is called.  A crash or a FATAL error therefore loses neither.
+ * 3. Unless the catalog is certain, we look for the commit in the table's history.
+ * 4. Its absence proves nothing after a lost answer, because the request may still be on
+ *    its way.  We never send it again, but raise 08007.
+ * 5. Nor does it after a conflict or a transient error that the table does not explain,
+ *    because a first copy that is still in progress can cause those.  The attempt then
+ *    stays "open": we may retry, but its files are permanent, and the transaction's
+ *    failure is reported as 08007 unless another commit has ruled the attempt out.
+ * 6. The commit cannot be rolled back, so it comes after every other step that may fail
+ *    (the last resource protocol).  A window remains until PostgreSQL's commit record is
+ *    on disk; lake.external_commits lists the transactions that ended within it.
  */
 #include "postgres.h"
 
@@ -46,8 +51,9 @@ typedef struct Attempt
 	int			count;
 	const ExternalChange *changes;
 	CommitIntent *intents;
-	CommitResult result;
-	bool		has_lost;		/* set by check_lost() */
+	CommitResult result;		/* the catalog's answer */
+	CommitOutcome outcome;		/* what we have concluded so far */
+	bool		has_changed;	/* was a table found at another version? */
 } Attempt;
 
 /* Name of the first external table that we have committed, or NULL */
@@ -71,7 +77,7 @@ find_obstacle(const LakeRelation *first, const LakeRelation *second)
 	if (ops->is_table_log || second->catalog->ops->is_table_log)
 		return psprintf("A %s table commits to its own log, which cannot include another table.",
 						ops->is_table_log ? ops->name : second->catalog->ops->name);
-	if (ops == second->catalog->ops && ops->commit_tables == NULL)
+	if (ops == second->catalog->ops && ops->can_commit_tables == NULL)
 		return psprintf("Both are in %s catalogs, which cannot commit two tables at once.",
 						ops->name);
 	if (first->server_oid != second->server_oid)
@@ -141,53 +147,88 @@ record_intents(Attempt *attempt)
 	commit_intent_record(attempt->intents, attempt->count);
 }
 
-/* Sends the commit.  The catalog itself keeps the files of the first table. */
+static void
+set_files(const Attempt *attempt, FilesState state)
+{
+	for (int i = 0; i < attempt->count; i++)
+		uncommitted_set_state(attempt->changes[i].relation->store->uncommitted, state);
+}
+
+/* Sends the commit and sets the result.  Throws the error that the catalog reports. */
 static void
 send_commit(Attempt *attempt)
 {
-	Catalog    *catalog = attempt->catalog;
-	TableCommit **commits = palloc(attempt->count * sizeof *commits);
+	TableCommit *first = attempt->changes[0].commit;
 
 	for (int i = 0; i < attempt->count; i++)
 	{
-		commits[i] = attempt->changes[i].commit;
-		memset(&commits[i]->current, 0, sizeof commits[i]->current);
-		if (i > 0)
-			uncommitted_keep(attempt->changes[i].relation->store->uncommitted);
+		TableCommit *commit = attempt->changes[i].commit;
+
+		commit->next = i + 1 < attempt->count ? attempt->changes[i + 1].commit : NULL;
+		memset(&commit->current, 0, sizeof commit->current);
 	}
-	attempt->result = attempt->count == 1 ?
-		catalog->ops->commit(catalog, lake_current_arena(), commits[0]) :
-		catalog->ops->commit_tables(catalog, lake_current_arena(), commits,
-									attempt->count);
+	memset(&first->report, 0, sizeof first->report);
+	attempt->result = attempt->catalog->ops->commit(attempt->catalog, lake_current_arena(), first);
+	if (attempt->result == CATALOG_REJECTED || attempt->result == CATALOG_UNKNOWN)
+		store_error_throw(&first->report.error);
 }
 
-/* Reloads the tables, and returns true if all of them show the commit. */
-static bool
-is_applied(const Attempt *attempt)
+/* A local commit is brief, so a cancel need not leave its outcome open. */
+static void
+send_local_commit(Attempt *attempt)
 {
-	for (int i = 0; i < attempt->count; i++)
-	{
-		const ExternalChange *change = &attempt->changes[i];
-
-		if (commit_intent_outcome(&attempt->intents[i], change->relation->catalog,
-								  &change->commit->current) != OUTCOME_COMMITTED)
-			return false;
-	}
-	return true;
+	HOLD_INTERRUPTS();
+	send_commit(attempt);
+	RESUME_INTERRUPTS();
 }
 
-/* Waits briefly for the commit to appear; sets the result if it does. */
+/*
+ * Reloads the tables, and sets the outcome.  It is unknown if only some of them show the
+ * commit, because some servers apply a transaction one table at a time.
+ */
+static void
+find_outcome(Attempt *attempt)
+{
+	int			found[OUTCOME_UNKNOWN + 1] = {0};
+
+	attempt->outcome = OUTCOME_UNKNOWN;
+	for (int i = 0; i < attempt->count; i++)
+	{
+		const CommitIntent *intent = &attempt->intents[i];
+		TableHandle *current = &attempt->changes[i].commit->current;
+		CommitOutcome outcome = commit_intent_outcome(intent, attempt->changes[i].relation->catalog,
+													  current);
+
+		if (outcome == OUTCOME_UNKNOWN)
+			return;
+		found[outcome]++;
+		attempt->has_changed |= strcmp(current->location, intent->base_location) != 0;
+	}
+	if (found[OUTCOME_COMMITTED] == attempt->count)
+		attempt->outcome = OUTCOME_COMMITTED;
+	else if (found[OUTCOME_COMMITTED] == 0)
+		attempt->outcome = found[OUTCOME_FAILED] > 0 ? OUTCOME_FAILED : OUTCOME_PENDING;
+}
+
+/* Only a commit that has been refused can be shown to have failed. */
+static bool
+is_settled(const Attempt *attempt)
+{
+	return attempt->outcome == OUTCOME_COMMITTED ||
+		(attempt->outcome != OUTCOME_UNKNOWN && attempt->result == CATALOG_REJECTED);
+}
+
+/* Looks for the commit, and waits briefly if it may be about to appear. */
 static void
 await_outcome(Attempt *attempt)
 {
-	for (int i = 0; i < lengthof(reload_delays_ms) && attempt->result != CATALOG_OK; i++)
+	for (int i = 0; i < lengthof(reload_delays_ms) && !is_settled(attempt); i++)
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
 						 reload_delays_ms[i], PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 		CHECK_FOR_INTERRUPTS();
-		if (is_applied(attempt))
-			attempt->result = CATALOG_OK;
+		find_outcome(attempt);
 	}
 }
 
@@ -234,21 +275,37 @@ report_unknown_outcome(const Attempt *attempt, const ErrorData *error)
 			errhint("Call lake.resolve_commits() before you retry the transaction."));
 }
 
-/* After an error of unknown effect, return only if the commit succeeded. */
-static void
-recover_outcome(Attempt *attempt, ErrorData *error)
+/*
+ * Returns OUTCOME_COMMITTED, OUTCOME_FAILED, or OUTCOME_PENDING if the attempt stays open.
+ * Raises an error if it is none of these.  error is that of send_commit(), or NULL.
+ */
+static CommitOutcome
+decide_outcome(Attempt *attempt, ErrorData *error)
 {
-	/*
-	 * Seeing the commit is no proof of success after a failed fsync, or if
-	 * the catalog has ignored a part of it.
-	 */
-	if (!attempt->intents[0].is_remote ||
-		error->sqlerrcode == ERRCODE_FEATURE_NOT_SUPPORTED)
-		ReThrowError(error);
+	const CommitReport *report = &attempt->changes[0].commit->report;
+
+	if (error == NULL)
+		return attempt->result == CATALOG_OK ? OUTCOME_COMMITTED : OUTCOME_FAILED;
+	if (attempt->result == CATALOG_UNKNOWN)
+	{
+		if (!report->may_be_applied)
+			return OUTCOME_FAILED;
+
+		/*
+		 * Seeing the commit is no proof of success after a failed fsync, or
+		 * if the catalog has ignored a part of it.
+		 */
+		if (!attempt->intents[0].is_remote || error->sqlerrcode == ERRCODE_FEATURE_NOT_SUPPORTED)
+			ReThrowError(error);
+	}
+	attempt->intents[0].own_file = report->metadata_file;
 	if (error->sqlerrcode != ERRCODE_QUERY_CANCELED)
 		(void) run_step(await_outcome, attempt);
-	if (attempt->result != CATALOG_OK)
+	if (!is_settled(attempt))
 		report_unknown_outcome(attempt, error);
+	if (attempt->outcome == OUTCOME_PENDING && !report->is_conflict && !report->had_transient_error)
+		return OUTCOME_FAILED;
+	return attempt->outcome;
 }
 
 static void
@@ -304,52 +361,28 @@ copy_attempt(const Attempt *attempt)
 	}
 	*copy = *attempt;
 	copy->changes = changes;
+	copy->outcome = OUTCOME_PENDING;
 	return copy;
-}
-
-/* Clean up after a failed commit, treating every table's files like those of the first. */
-static void
-abandon_attempt(const Attempt *attempt)
-{
-	bool		is_open = uncommitted_is_retained(attempt->catalog->store->uncommitted);
-
-	committed_table = NULL;
-	for (int i = 1; i < attempt->count; i++)
-	{
-		UncommittedFiles *files = attempt->changes[i].relation->store->uncommitted;
-
-		if (is_open)
-			uncommitted_retain(files);
-		uncommitted_release(files);
-	}
-	if (is_open)
-		open_attempt = copy_attempt(attempt);
-	else
-		commit_intent_retract(attempt->intents, attempt->count);
-}
-
-/* A local commit is brief, so a cancel need not leave its outcome open. */
-static void
-send_local_commit(Attempt *attempt)
-{
-	HOLD_INTERRUPTS();
-	send_commit(attempt);
-	RESUME_INTERRUPTS();
 }
 
 CommitResult
 external_commit(const ExternalChange *changes, int count)
 {
 	Catalog    *catalog = changes[0].relation->catalog;
-	Attempt		attempt = {catalog, count, changes, NULL, CATALOG_STALE};
+	const CommitReport *report = &changes[0].commit->report;
+	Attempt		attempt = {catalog, count, changes, NULL, CATALOG_UNKNOWN, OUTCOME_UNKNOWN};
 	const char *name = table_name(changes[0].commit->ident);
 	bool		is_remote = external_commit_is_remote(changes[0].relation);
+	bool		was_open = open_attempt != NULL;
+	CommitOutcome outcome;
 	ErrorData  *error;
 
 	ForceSyncCommit();
 	external_reads_validate();
 	record_intents(&attempt);
-	if (open_attempt != NULL)
+
+	/* A retry makes the same change, so it also stands for the open attempt. */
+	if (was_open)
 		commit_intent_retract(open_attempt->intents, open_attempt->count);
 	open_attempt = NULL;
 	injection_point("before-name");
@@ -358,49 +391,35 @@ external_commit(const ExternalChange *changes, int count)
 	committed_table = MemoryContextStrdup(TopTransactionContext, name);
 	catalog_name = catalog->ops->name;
 	is_uncertain = true;
+	set_files(&attempt, FILES_IN_DOUBT);
 	if (is_remote)
 		commit_timer_begin_request();
 	error = run_step(is_remote ? send_commit : send_local_commit, &attempt);
-	if (error != NULL && uncommitted_is_kept(catalog->store->uncommitted))
-		recover_outcome(&attempt, error);
-	if (attempt.result == CATALOG_OK && catalog->ops->reconcile != NULL)
+	outcome = decide_outcome(&attempt, error);
+	set_files(&attempt, outcome == OUTCOME_FAILED ? FILES_DISPOSABLE : FILES_PERMANENT);
+	if (outcome == OUTCOME_COMMITTED && catalog->ops->reconcile != NULL)
 		reconcile_commit(&attempt);
 	commit_timer_end_request();
 	is_uncertain = false;
-	if (attempt.result != CATALOG_OK)
+	if (outcome == OUTCOME_COMMITTED)
 	{
-		abandon_attempt(&attempt);
-		if (error != NULL)
-			ReThrowError(error);
-		return attempt.result;
+		/* A cancel could now abort only PostgreSQL's half of the transaction. */
+		HOLD_INTERRUPTS();
+		return CATALOG_OK;
 	}
-
-	/* A cancel could now abort only PostgreSQL's half of the transaction. */
-	HOLD_INTERRUPTS();
-	return CATALOG_OK;
+	committed_table = NULL;
+	if (outcome == OUTCOME_PENDING || was_open)
+		open_attempt = copy_attempt(&attempt);
+	else
+		commit_intent_retract(attempt.intents, count);
+	if (error == NULL)
+		return attempt.result;
+	if (report->is_conflict || (report->may_be_conflict && attempt.has_changed))
+		return CATALOG_STALE;
+	ReThrowError(error);
 }
 
 /* ---- the rest of the transaction ---- */
-
-/* Reloads the tables, and sets has_lost if another commit has ruled out the attempt. */
-static void
-check_lost(Attempt *attempt)
-{
-	bool		has_lost = false;
-
-	for (int i = 0; i < attempt->count; i++)
-	{
-		TableHandle current;
-		CommitOutcome outcome = commit_intent_outcome(&attempt->intents[i],
-													  attempt->changes[i].relation->catalog,
-													  &current);
-
-		if (outcome == OUTCOME_COMMITTED || outcome == OUTCOME_UNKNOWN)
-			return;
-		has_lost |= outcome == OUTCOME_FAILED;
-	}
-	attempt->has_lost = has_lost;
-}
 
 void
 external_commit_check_failure(void)
@@ -413,8 +432,8 @@ external_commit_check_failure(void)
 	FlushErrorState();
 	commit_timer_explain(error);
 	if (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE)
-		(void) run_step(check_lost, open_attempt);
-	if (!open_attempt->has_lost)
+		(void) run_step(find_outcome, open_attempt);
+	if (open_attempt->outcome != OUTCOME_FAILED)
 		report_unknown_outcome(open_attempt, error);
 	ReThrowError(error);
 }

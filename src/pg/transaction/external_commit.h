@@ -29,7 +29,8 @@ typedef struct ExternalChange
  * Records count changes in lake.external_commits, then applies them atomically.
  * They must have passed external_commit_check_pair().  This cannot be undone,
  * so it must be our last step.  After CATALOG_OK, interrupts are held until
- * external_commit_finish().  Raises 08007 if the outcome is unknown.
+ * external_commit_finish().  Any other result is CATALOG_STALE or CATALOG_GONE.
+ * Raises 08007 if the outcome is unknown, and the catalog's error if it has refused.
  */
 extern CommitResult external_commit(const ExternalChange *changes, int count);
 

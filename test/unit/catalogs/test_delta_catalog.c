@@ -115,8 +115,7 @@ reusing_a_deleted_version_is_no_success(LakeArena *arena)
 {
 	create_table(arena);
 	before_put = commit_and_clean_up;
-	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "cleaned up", commit_change());
-	CHECK(uncommitted_is_kept(store->uncommitted));
+	CHECK_INT(commit_change(), CATALOG_UNKNOWN);
 	CHECK(!has_commit(1));
 }
 

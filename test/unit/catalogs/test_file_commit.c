@@ -33,6 +33,7 @@ typedef struct Warehouse
 	char	   *table;			/* table directory */
 	LakePathRules rules;
 	ObjectStore  *store;
+	int			format_version; /* of a new table */
 } Warehouse;
 
 static void
@@ -51,6 +52,7 @@ warehouse(LakeArena *arena)
 	Warehouse  *w = lake_alloc(arena, sizeof *w);
 
 	w->arena = arena;
+	w->format_version = 2;
 	w->directory = lake_strdup(arena, "/tmp/lake_files_XXXXXX");
 	if (mkdtemp(w->directory) == NULL)
 		abort();
@@ -129,7 +131,7 @@ create_table(const Warehouse *w, const KeyValue *properties, int count)
 	const FileVersion none = {NULL, 0};
 	LakeField	field = {.name = "id", .type = &type};
 	LakeSchema	schema = {.field_count = 1, .fields = &field};
-	TableCreation creation = {.location = w->table, .format_version = 2,
+	TableCreation creation = {.location = w->table, .format_version = w->format_version,
 		.schema = &schema, .property_count = count, .properties = properties};
 	TableCommit commit = {.updates = iceberg_format.create(w->arena, &creation)};
 	FileVersion current;
@@ -229,12 +231,8 @@ commits_advance_version_and_hint(LakeArena *arena)
 	CHECK_STRING(hint(w), "3");
 	CHECK_INT(head(w)->current_snapshot->total_data_files, 2);
 
-	/*
-	 * No temporary file remains, and cleanup must not delete committed files.
-	 */
+	/* No temporary file remains. */
 	CHECK_INT(count(w, ".*"), 0);
-	CHECK(uncommitted_is_kept(w->store->uncommitted));
-	CHECK_INT(uncommitted_remove_synced(w->store->uncommitted, 100), 0);
 	CHECK_INT(count(w, "*.json"), 3);
 }
 
@@ -261,7 +259,7 @@ existing_version_with_any_suffix_fails_commit(LakeArena *arena)
 									&current), CATALOG_STALE);
 		CHECK_STRING(current.location, metadata_path(w, names[i]));
 		CHECK_STRING(hint(w), "none");
-		CHECK(!uncommitted_is_kept(w->store->uncommitted));
+		CHECK(!commit->report.may_be_applied);
 		CHECK_INT(uncommitted_remove_synced(w->store->uncommitted, 100), 0);
 		CHECK_INT(count(w, "*.*"), 2);
 	}
@@ -304,6 +302,7 @@ static void (*after_put) (void);
 static void (*before_hint) (void);	/* runs only once */
 static const Warehouse *hook_warehouse;
 static const Warehouse *hook_writer;
+static const CommitReport *hook_report;
 
 static PutResult
 put_with_hooks(StoreBackend *backend, const char *path, LakeBytes bytes,
@@ -343,6 +342,7 @@ commit_with_hooks(const Warehouse *w, void (*before) (void), void (*after) (void
 	w = hook_writer = new_writer(w);
 	base = newest(w);
 	prepare(w, begin(w, "ours"), &base, &commit);
+	hook_report = &commit->report;
 	before_put = before;
 	after_put = after;
 	*ops = local_store_ops;
@@ -350,6 +350,14 @@ commit_with_hooks(const Warehouse *w, void (*before) (void), void (*after) (void
 	w->store->backends->ops = ops;
 	return file_catalog_commit(w->arena, w->store, w->table, &base, commit,
 							 current);
+}
+
+static void
+check_unknown(const char *reason, CommitResult result)
+{
+	CHECK_INT(result, CATALOG_UNKNOWN);
+	CHECK(hook_report->may_be_applied);
+	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, reason, store_error_throw(&hook_report->error));
 }
 
 static void
@@ -365,9 +373,8 @@ concurrent_version_with_other_suffix_keeps_files(LakeArena *arena)
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "different compression",
-				 commit_with_hooks(w, write_gzip_version, NULL, &current));
-	CHECK(uncommitted_is_kept(hook_writer->store->uncommitted));
+	check_unknown("different compression",
+				  commit_with_hooks(w, write_gzip_version, NULL, &current));
 	CHECK_STRING(newest(w).location, metadata_path(w, "v2.gz.metadata.json"));
 }
 
@@ -470,16 +477,22 @@ set_properties_and_delete_old_versions(void)
 	delete_versions(other, 1, 3);
 }
 
-/* The table would look the same if our snapshot had been rolled back and expired. */
+/*
+ * Without sequence numbers, the table would look the same if our snapshot had been rolled
+ * back and expired.
+ */
 static void
 unknown_outcome_keeps_files(LakeArena *arena)
 {
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "too many other commits",
-				 commit_with_hooks(w, set_properties_and_delete_old_versions, NULL, &current));
-	CHECK(uncommitted_is_kept(hook_writer->store->uncommitted));
+	CHECK_INT(commit_with_hooks(w, set_properties_and_delete_old_versions, NULL, &current),
+			  CATALOG_STALE);
+	w = warehouse(arena);
+	w->format_version = 1;
+	check_unknown("too many other commits",
+				  commit_with_hooks(w, set_properties_and_delete_old_versions, NULL, &current));
 	CHECK_STRING(newest(w).location, metadata_path(w, "v13.metadata.json"));
 }
 
@@ -648,14 +661,14 @@ version_is_not_left_in_recreated_table(LakeArena *arena)
 	Warehouse  *w = warehouse(arena);
 	FileVersion current;
 
-	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "recreated",
-				 commit_with_hooks(w, recreate_table, NULL, &current));
+	check_unknown("recreated",
+				  commit_with_hooks(w, recreate_table, NULL, &current));
 	CHECK_STRING(newest(w).location, metadata_path(w, "v1.metadata.json"));
 
 	/* The new table's own version 2 must survive. */
 	w = warehouse(arena);
-	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "recreated",
-				 commit_with_hooks(w, NULL, recreate_table_and_append, &current));
+	check_unknown("recreated",
+				  commit_with_hooks(w, NULL, recreate_table_and_append, &current));
 	CHECK_STRING(newest(w).location, metadata_path(w, "v2.metadata.json"));
 }
 
@@ -769,7 +782,7 @@ commit_to_recreated_or_dropped_table_fails(LakeArena *arena)
 		abort();
 	CHECK_INT(file_catalog_commit(arena, w->store, w->table, &base, next,
 								&current), CATALOG_GONE);
-	CHECK(!uncommitted_is_kept(w->store->uncommitted));
+	CHECK(!next->report.may_be_applied);
 }
 
 static void
@@ -914,7 +927,8 @@ static void
 commits_work_on_an_object_store(LakeArena *arena)
 {
 	MemoryStore *memory = memory_store_create(arena);
-	Warehouse	w = {.arena = arena, .table = "mem://b/ns/t", .store = &memory->store};
+	Warehouse	w = {.arena = arena, .table = "mem://b/ns/t", .store = &memory->store,
+	.format_version = 2};
 
 	path_rules_allow(arena, &memory->rules, "mem://b");
 	w.store->uncommitted = uncommitted_create(arena);

@@ -288,16 +288,29 @@ permissions_follow_the_directory(LakeArena *arena)
 }
 
 static void
-only_a_successful_commit_keeps_files(LakeArena *arena)
+state_decides_what_is_deleted(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
-	StoreError	error;
+	UncommittedFiles *set = s->store->uncommitted;
+	struct stat status;
 
-	CHECK_INT(uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("1"), &error), PUT_OK);
-	CHECK(uncommitted_is_kept(s->store->uncommitted));
-	s->store->uncommitted = uncommitted_create(arena);
-	CHECK_INT(uncommitted_commit(s->store, arena, at(arena, s, "v1"), bytes("2"), &error), PUT_EXISTS);
-	CHECK(!uncommitted_is_kept(s->store->uncommitted));
+	lake_store_put(s->store, at(arena, s, "a"), bytes("1"));
+	uncommitted_sync(s->store, set);
+	uncommitted_set_state(set, FILES_IN_DOUBT);
+	(void) uncommitted_remove_synced(set, 10);
+	CHECK(stat(at(arena, s, "a"), &status) == 0);
+	uncommitted_set_state(set, FILES_DISPOSABLE);
+	(void) uncommitted_remove_synced(set, 10);
+	CHECK(stat(at(arena, s, "a"), &status) != 0);
+
+	/* A retry that fails must not release the files of an earlier attempt. */
+	lake_store_put(s->store, at(arena, s, "b"), bytes("1"));
+	uncommitted_sync(s->store, set);
+	uncommitted_set_state(set, FILES_PERMANENT);
+	uncommitted_set_state(set, FILES_DISPOSABLE);
+	uncommitted_discard(set, at(arena, s, "b"));
+	(void) uncommitted_remove_synced(set, 10);
+	CHECK(stat(at(arena, s, "b"), &status) == 0);
 }
 
 static void
@@ -343,7 +356,7 @@ static const UnitTest tests[] = {
 	UNIT(writes_outside_the_lake_are_denied),
 	UNIT(links_out_of_the_lake_are_not_followed),
 	UNIT(permissions_follow_the_directory),
-	UNIT(only_a_successful_commit_keeps_files),
+	UNIT(state_decides_what_is_deleted),
 	UNIT(many_files_are_found_by_their_locations),
 	UNIT(store_without_a_set_is_read_only),
 };

@@ -163,13 +163,14 @@ catalog_purge(CleanupTable *table)
 	Catalog    *catalog = table->catalog;
 	TableIdent	ident = options_ident(table->options);
 	PurgeCheck	check = {table, lake_arena_create(arena, "lake file path")};
+	TableHandle last;
 	CommitResult result;
 
 	ownership_lock(OWNERSHIP_DELETE);
 	(void) ownership_check(table, OVERLAP_ANY_SNAPSHOT);
 	(void) table_visit_files(arena, catalog->store, table->version, VISIT_ALL, check_file, &check);
 	deletion_queue_visit(table->uuid, forget_file, table);
-	result = catalog->ops->purge_table(catalog, arena, ident, table->version);
+	result = catalog->ops->drop_table(catalog, arena, ident, table->version, true, &last);
 	if (result == CATALOG_STALE)
 		purge_reject(table, "It was changed or replaced concurrently.", "Stop its writers first.");
 	if (result == CATALOG_GONE)
@@ -211,7 +212,7 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 		purge_reject(known, "Table property gc.enabled is false.", NULL);
 	if (!lake_store_allows(store, arena, root))
 	{
-		if (catalog->ops->purge_table == NULL || !lake_store_allows(catalog->store, arena, root))
+		if (!catalog_owns_metadata(catalog) || !lake_store_allows(catalog->store, arena, root))
 			purge_reject(known, "The server's allowed_locations do not include it.",
 						 "Add the table's directory to the server's option allowed_locations, or drop the table without purge.");
 		catalog_purge(known);
@@ -229,7 +230,7 @@ drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
 {
 	TableHandle last;
 	CommitResult result = catalog->ops->drop_table(catalog, lake_current_arena(), ident,
-												   expected, &last);
+												   expected, false, &last);
 
 	if (result == CATALOG_STALE)
 		ereport(ERROR,

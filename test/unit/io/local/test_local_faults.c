@@ -420,13 +420,13 @@ links_are_removed_if_set_is_freed_first(LakeArena *arena)
 
 /* ---- conditional put ---- */
 
-static bool
+static StoreError put_error;
+
+static PutResult
 commit(const Scratch *s)
 {
-	StoreError	error;
-
-	return uncommitted_commit(s->store, s->arena, at(s, "v1"),
-							  (LakeBytes) {(const uint8_t *) "1", 1}, &error) == PUT_OK;
+	return lake_store_put_if_absent(s->store, s->arena, at(s, "v1"),
+									(LakeBytes) {(const uint8_t *) "1", 1}, &put_error);
 }
 
 static void
@@ -437,9 +437,9 @@ put_that_fails_before_linking_leaves_nothing(LakeArena *arena)
 		Scratch    *s = scratch(arena);
 
 		inject_fault(call, 1, EIO);
-		CHECK_THROWS(LAKE_ERROR_IO, "v1", commit(s));
+		CHECK_INT(commit(s), PUT_FAILED);
+		CHECK_THROWS(LAKE_ERROR_IO, "v1", store_error_throw(&put_error));
 		CHECK(strstr(call_log, "link ") == NULL);
-		CHECK(!uncommitted_is_kept(s->store->uncommitted));
 		CHECK_INT(count_files(s->lake), 0);
 	}
 }
@@ -457,55 +457,40 @@ link_with_lost_reply_counts_as_success(LakeArena *arena)
 		uncommitted_sync(s->store, s->store->uncommitted);
 		fails_afterwards = true;
 		inject_fault(CALL_LINK, 1, errors[i]);
-		CHECK(commit(s));
+		CHECK_INT(commit(s), PUT_OK);
 		CHECK(access(at(s, "v1"), F_OK) == 0);
-		CHECK(uncommitted_is_kept(s->store->uncommitted));
 	}
 }
 
 static void
-unknown_outcome_keeps_files(LakeArena *arena)
+failed_link_can_have_an_unknown_outcome(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
-	put(s, "data", "1");
-	put(s, ".next", "1");
-	uncommitted_sync(s->store, s->store->uncommitted);
 	inject_fault(CALL_LINK, 1, EIO);
-	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "v1",
-				 commit(s));
-	CHECK(uncommitted_is_kept(s->store->uncommitted));
-	CHECK_INT(uncommitted_remove_synced(s->store->uncommitted, 10), 0);
-	end_transaction(s);
-	CHECK_INT(count_files(s->lake), 2);
+	CHECK_INT(commit(s), PUT_UNKNOWN);
+	CHECK_THROWS(LAKE_ERROR_UNKNOWN_OUTCOME, "v1", store_error_throw(&put_error));
 }
 
 static void
-fsync_failure_after_commit_keeps_files(LakeArena *arena)
+fsync_failure_after_link_has_an_unknown_outcome(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
-	put(s, ".next", "1");
-	uncommitted_sync(s->store, s->store->uncommitted);
 	inject_fault(CALL_FSYNC, 2, EIO);
-	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory",
-				 commit(s));
-	CHECK(uncommitted_is_kept(s->store->uncommitted));
+	CHECK_INT(commit(s), PUT_UNKNOWN);
+	CHECK_THROWS(LAKE_ERROR_IO, "fsync directory", store_error_throw(&put_error));
 	CHECK(access(at(s, "v1"), F_OK) == 0);
 }
 
 static void
-definite_failure_allows_cleanup(LakeArena *arena)
+full_disk_is_a_definite_failure(LakeArena *arena)
 {
 	Scratch    *s = scratch(arena);
 
-	put(s, ".next", "1");
-	uncommitted_sync(s->store, s->store->uncommitted);
 	inject_fault(CALL_LINK, 1, ENOSPC);
-	CHECK_THROWS_HINT(LAKE_ERROR_IO, "v1", "Free space",
-					  commit(s));
-	CHECK(!uncommitted_is_kept(s->store->uncommitted));
-	CHECK_INT(uncommitted_remove_synced(s->store->uncommitted, 10), 0);
+	CHECK_INT(commit(s), PUT_FAILED);
+	CHECK_THROWS_HINT(LAKE_ERROR_IO, "v1", "Free space", store_error_throw(&put_error));
 	CHECK_INT(count_files(s->lake), 0);
 }
 
@@ -581,9 +566,9 @@ static const UnitTest tests[] = {
 	UNIT(put_that_fails_before_linking_leaves_nothing),
 	UNIT(links_are_removed_if_set_is_freed_first),
 	UNIT(link_with_lost_reply_counts_as_success),
-	UNIT(unknown_outcome_keeps_files),
-	UNIT(fsync_failure_after_commit_keeps_files),
-	UNIT(definite_failure_allows_cleanup),
+	UNIT(failed_link_can_have_an_unknown_outcome),
+	UNIT(fsync_failure_after_link_has_an_unknown_outcome),
+	UNIT(full_disk_is_a_definite_failure),
 	UNIT(many_open_files_need_few_descriptors),
 	UNIT(replaced_temporary_file_is_rejected),
 	UNIT(cleanup_at_transaction_end_is_limited),
