@@ -104,8 +104,8 @@ check_missing_base(LakeArena *arena, ObjectStore *store, TableCommit *commit)
 	 */
 	lake_store_remove(store, arena, lake_store_new_path(store, arena, location));
 	return catalog_report_unknown(commit,
-"could not determine whether \"%s\" was committed, because the table was dropped or the log has been cleaned up beyond it",
-					location);
+								  "could not determine whether \"%s\" was committed, because the table was dropped or the log has been cleaned up beyond it",
+								  location);
 }
 
 /*
@@ -234,7 +234,7 @@ undo_create(Catalog *catalog, const TableCommit *commit)
 
 static const CatalogOps delta_ops = {
 	.name = "Delta",
-	.is_table_log = true,
+	.capabilities = CATALOG_CAN_COMMIT | CATALOG_IS_TABLE_LOG,
 	.load_table = load_table,
 	.missing_hint = missing_hint,
 	.prepare = prepare,

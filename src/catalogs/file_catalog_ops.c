@@ -81,12 +81,6 @@ file_refresh(Catalog *catalog, LakeArena *arena, TableHandle *handle)
 							   table_directory(arena, handle->location), handle);
 }
 
-static bool
-file_is_own_metadata(const char *location)
-{
-	return location_name(location)[0] == 'v';
-}
-
 /* The argument of locate_entry() */
 typedef struct EntryLookup
 {
@@ -133,16 +127,6 @@ static void
 file_check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table)
 {
 	file_catalog_check_commit(arena, catalog->store, table);
-}
-
-static void
-file_check_property(const char *key)
-{
-	if (strcmp(key, "write.metadata.path") == 0)
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"Use a hosted catalog to keep metadata outside the table's directory.",
-						"table property \"%s\" is not supported in a file catalog",
-						key);
 }
 
 static void
@@ -207,12 +191,12 @@ file_undo_create(Catalog *catalog, const TableCommit *commit)
 
 static const CatalogOps file_ops = {
 	.name = "file",
+	.capabilities = CATALOG_CAN_COMMIT | CATALOG_DICTATES_LOCATION,
+	.forbidden_property = "write.metadata.path",
 	.load_table = file_load_table,
 	.refresh = file_refresh,
 	.list_tables = file_list_tables,
-	.is_own_metadata = file_is_own_metadata,
 	.check_writable = file_check_writable,
-	.check_property = file_check_property,
 	.prepare = file_prepare,
 	.commit = file_commit,
 	.default_location = file_default_location,

@@ -26,7 +26,7 @@ static_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
 
 static const CatalogOps static_ops = {
 	.name = "static",
-	.immutable = true,
+	.capabilities = CATALOG_NEEDS_NO_PIN,
 	.load_table = static_load_table
 };
 

@@ -3,10 +3,46 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "io/uncommitted_files.h"
 #include "table/catalog.h"
 #include "table/handle.h"
+
+void
+catalog_attach(Catalog *catalog, TableIdent ident, const TableHandle *handle)
+{
+	if (catalog->ops->attach != NULL)
+		catalog->ops->attach(catalog, ident, handle);
+}
+
+const char *
+catalog_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
+{
+	return catalog->ops->missing_hint == NULL ? NULL :
+		catalog->ops->missing_hint(catalog, arena, ident);
+}
+
+void
+catalog_check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table)
+{
+	if (catalog->ops->check_writable != NULL)
+		catalog->ops->check_writable(catalog, arena, table);
+}
+
+bool
+catalog_can_commit_tables(Catalog *catalog, LakeArena *arena)
+{
+	return catalog->ops->can_commit_tables != NULL &&
+		catalog->ops->can_commit_tables(catalog, arena);
+}
+
+const char *
+catalog_new_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
+{
+	return catalog->ops->default_location == NULL ? NULL :
+		catalog->ops->default_location(catalog, arena, ident);
+}
 
 bool
 catalog_refresh(Catalog *catalog, LakeArena *arena, TableIdent ident,
@@ -46,11 +82,14 @@ void
 catalog_check_properties(const Catalog *catalog, int count,
 						 const KeyValue *properties)
 {
-	if (catalog->ops->check_property == NULL)
-		return;
-	for (int i = 0; i < count; i++)
+	const char *key = catalog->ops->forbidden_property;
+
+	for (int i = 0; key != NULL && i < count; i++)
 	{
-		if (properties[i].value != NULL)
-			catalog->ops->check_property(properties[i].key);
+		if (properties[i].value != NULL && strcmp(properties[i].key, key) == 0)
+			lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+							"Use a hosted catalog to keep metadata outside the table's directory.",
+							"table property \"%s\" is not supported in a %s catalog",
+							key, catalog->ops->name);
 	}
 }

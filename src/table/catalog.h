@@ -7,9 +7,9 @@
  * and calls commit().  After CATALOG_STALE it builds and prepares again.
  *
  * All strings are UTF-8, and results are allocated in the arena passed in.
- * Absence and lost races are return values; other failures throw.  Only
- * load_table is mandatory.  Any other NULL operation is not supported, unless
- * it is marked as optional.
+ * Absence and lost races are return values; other failures throw.  The host
+ * decides by a catalog's capabilities, never by which operations it has.  The
+ * wrappers at the end of this file hide the optional ones.
  *
  * Every writable catalog must pass test/conformance/catalog_suite.c.
  */
@@ -115,31 +115,68 @@ typedef struct TableCommit
 	CommitReport report;		/* of the first table, if there are several */
 } TableCommit;
 
+/* What the host may ask of a catalog, and what it must do for it */
+typedef enum CatalogCapability
+{
+	/* It has commit and create_table.  Others stand for one given location. */
+	CATALOG_CAN_COMMIT = 1 << 0,
+
+	/* It has drop_table and create_namespace, and can register tables. */
+	CATALOG_CAN_MANAGE = 1 << 1,
+
+	/* It has rename_table. */
+	CATALOG_CAN_RENAME = 1 << 2,
+
+	/* drop_table accepts purge. */
+	CATALOG_CAN_PURGE = 1 << 3,
+
+	/*
+	 * The host passes its MVCC snapshot, and takes locks with "lock".
+	 * Changes roll back with its (sub)transaction, and commit() locks the
+	 * entry until that ends.  Otherwise the host pins the versions that it
+	 * reads, commits last, and calls undo_create when it aborts.
+	 */
+	CATALOG_JOINS_TRANSACTION = 1 << 4,
+
+	/* An entry never changes, so it needs neither a snapshot nor a pin. */
+	CATALOG_NEEDS_NO_PIN = 1 << 5,
+
+	/*
+	 * The host avoids needless operations, expects a request to outlive its
+	 * transaction, and does not share answers between user mappings.
+	 */
+	CATALOG_NEEDS_NETWORK = 1 << 6,
+
+	/* The host calls reconcile after each commit. */
+	CATALOG_NEEDS_RECONCILE = 1 << 7,
+
+	/*
+	 * The host leaves it to the catalog's server to place tables, and to
+	 * write and delete metadata files.  The server checks only the
+	 * requirements of a commit, and not its base.
+	 */
+	CATALOG_WRITES_METADATA = 1 << 8,
+
+	/*
+	 * A table's directory is its entry, so the host must accept no other
+	 * location.  The catalog's own metadata files are named v<N>.
+	 */
+	CATALOG_DICTATES_LOCATION = 1 << 9,
+
+	/*
+	 * The catalog is one table's own log.  Messages name that table by the
+	 * catalog's description, and it cannot be registered in another catalog.
+	 */
+	CATALOG_IS_TABLE_LOG = 1 << 10
+} CatalogCapability;
+
 typedef struct CatalogOps
 {
 	const char *name;			/* value of the server option "catalog" */
+	unsigned	capabilities;	/* CatalogCapability bits */
 
-	/*
-	 * Reads follow the host's MVCC snapshot, changes roll back with its
-	 * (sub)transaction, and commit() locks the entry until that ends.
-	 * Otherwise the host pins the versions that it reads, and commits last.
-	 */
-	bool		transactional;
-
-	/* An entry never changes, so it needs neither a snapshot nor a pin. */
-	bool		immutable;
-
-	/*
-	 * Operations are network requests.  The host avoids needless ones, and
-	 * makes none on behalf of tables in unrelated locations.
-	 */
-	bool		remote;
-
-	/*
-	 * The catalog is one table's own log.  Its description names that table,
-	 * which cannot be registered in another catalog.
-	 */
-	bool		is_table_log;
+	/* a property that would move metadata out of the catalog's sight, or NULL */
+	const char *forbidden_property;
 
 	/* ---- reading ---- */
 
@@ -176,20 +213,11 @@ typedef struct CatalogOps
 	const char *(*missing_hint) (Catalog *catalog, LakeArena *arena,
 								 TableIdent ident);
 
-	/*
-	 * Return false if another kind of catalog committed this version.  Only
-	 * path-based catalogs provide this operation.
-	 */
-	bool		(*is_own_metadata) (const char *location);
-
 	/* ---- committing ---- */
 
 	/* Optional: throw UNSUPPORTED if commits to the table would be unsafe. */
 	void		(*check_writable) (Catalog *catalog, LakeArena *arena,
 								   const LakeTable *table);
-
-	/* Optional: throw UNSUPPORTED if tables cannot have this property. */
-	void		(*check_property) (const char *key);
 
 	/*
 	 * Optional: write the new metadata to the store's uncommitted files and
@@ -217,8 +245,8 @@ typedef struct CatalogOps
 	bool		(*can_commit_tables) (Catalog *catalog, LakeArena *arena);
 
 	/*
-	 * Optional, for a catalog that can apply a commit to a version newer than
-	 * its base: restore the concurrent changes that a successful commit has
+	 * For a catalog that can apply a commit to a version newer than its base:
+	 * restore the concurrent changes that a successful commit has
 	 * overwritten.  evidence is from TableFormat.commit_evidence, and current
 	 * is any version that includes the commit.  base is NULL if its file has
 	 * been deleted.  Can be repeated after an error, and no file of the table
@@ -231,19 +259,23 @@ typedef struct CatalogOps
 	/*
 	 * Block other writers until the (sub)transaction ends.  Return false if
 	 * nowait is set and another transaction holds the lock.  A missing table
-	 * is not an error.  Provided if and only if the catalog is transactional.
+	 * is not an error.
 	 */
 	bool		(*lock) (Catalog *catalog, TableIdent ident, bool nowait);
 
 	/* ---- creating and dropping ---- */
 
-	/* Return the directory for a new table, or NULL if there is no default. */
+	/*
+	 * Optional: return the directory for a new table, or NULL if there is
+	 * none.
+	 */
 	const char *(*default_location) (Catalog *catalog, LakeArena *arena,
 									 TableIdent ident);
 
 	/*
 	 * Create a table, and its namespace if needed, from a prepared and synced
-	 * commit without a base.  Return false if the name is taken.
+	 * commit without a base.  Return false if the name is taken.  A commit
+	 * without updates registers an existing metadata_file.
 	 */
 	bool		(*create_table) (Catalog *catalog, LakeArena *arena,
 								 TableCommit *commit);
@@ -254,12 +286,6 @@ typedef struct CatalogOps
 	 * throws.  Transactional catalogs do not need it.
 	 */
 	bool		(*undo_create) (Catalog *catalog, const TableCommit *commit);
-
-	/*
-	 * Add an entry for an existing metadata file; false if the name is taken.
-	 */
-	bool		(*register_table) (Catalog *catalog, LakeArena *arena,
-								   TableIdent ident, const char *location);
 
 	/*
 	 * Remove an entry; return CATALOG_GONE if there is none.  *last receives
@@ -317,29 +343,19 @@ access_guard_call(AccessGuard guard, void (*function) (void *arg), void *arg)
 	return NULL;
 }
 
-/*
- * Is a table's directory also its catalog entry?  Then the table's name
- * determines its location.
- */
+/* Does the catalog have any of these CatalogCapability bits? */
 static inline bool
-catalog_is_path_based(const Catalog *catalog)
+catalog_has(const Catalog *catalog, unsigned capabilities)
 {
-	return catalog->ops->is_own_metadata != NULL;
+	return (catalog->ops->capabilities & capabilities) != 0;
 }
 
-/* Does the catalog merely stand for one location that the user has given? */
-static inline bool
-catalog_is_read_only(const Catalog *catalog)
-{
-	return catalog->ops->commit == NULL;
-}
-
-/* Does the catalog's server write and delete the metadata files itself? */
-static inline bool
-catalog_owns_metadata(const Catalog *catalog)
-{
-	return catalog->ops->remote && catalog->ops->prepare == NULL;
-}
+/* These call an optional operation, or else do nothing and return NULL or false. */
+extern void catalog_attach(Catalog *catalog, TableIdent ident, const TableHandle *handle);
+extern const char *catalog_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident);
+extern void catalog_check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table);
+extern bool catalog_can_commit_tables(Catalog *catalog, LakeArena *arena);
+extern const char *catalog_new_location(Catalog *catalog, LakeArena *arena, TableIdent ident);
 
 /*
  * Replaces *handle, which is any version of the table, with the latest
@@ -361,8 +377,8 @@ extern CommitResult catalog_report_unknown(TableCommit *commit, const char *fmt,
 			__attribute__((format(printf, 2, 3)));
 
 /*
- * Throws UNSUPPORTED if the catalog forbids one of count table properties.  Keys with a NULL value are not
- * checked.
+ * Throws UNSUPPORTED if the catalog forbids one of count table properties.  Keys with
+ * a NULL value are not checked.
  */
 extern void catalog_check_properties(const Catalog *catalog, int count,
 									 const KeyValue *properties);

@@ -80,7 +80,10 @@ commit_outcome_find(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 	if (strcmp(head->metadata_location, base_location) == 0)
 		return OUTCOME_PENDING;
 
-	/* Unlike its effects, a commit's file cannot be taken for that of another. */
+	/*
+	 * Unlike its effects, a commit's file cannot be taken for that of
+	 * another.
+	 */
 	if (own_file != NULL)
 	{
 		if (strcmp(location_name(head->metadata_location), location_name(own_file)) == 0 ||

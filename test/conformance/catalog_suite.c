@@ -64,7 +64,7 @@ prepare_table(const Suite *s, TableIdent ident, const char *key)
 	LakeField	field = {.name = "id", .type = &type};
 	LakeSchema	schema = {.field_count = 1, .fields = &field};
 	TableCreation creation = {
-		.location = s->ops->default_location(w.catalog, s->arena, ident),
+		.location = catalog_new_location(w.catalog, s->arena, ident),
 		.format_version = 2,
 		.schema = &schema,
 		.property_count = 1,
@@ -196,9 +196,17 @@ append(const Suite *s, const char *key)
 static void
 operations_match_capabilities(const Suite *s)
 {
-	EXPECT((s->ops->lock != NULL) == s->ops->transactional);
-	EXPECT(s->ops->undo_create != NULL || s->ops->transactional);
-	EXPECT((s->ops->is_own_metadata != NULL) == catalog_is_path_based(s->reader));
+	bool		is_transactional = catalog_has(s->reader, CATALOG_JOINS_TRANSACTION);
+	bool		can_manage = catalog_has(s->reader, CATALOG_CAN_MANAGE);
+
+	EXPECT(catalog_has(s->reader, CATALOG_CAN_COMMIT));
+	EXPECT((s->ops->lock != NULL) == is_transactional);
+	EXPECT((s->ops->undo_create == NULL) == is_transactional);
+	EXPECT((s->ops->drop_table != NULL) == can_manage);
+	EXPECT((s->ops->create_namespace != NULL) == can_manage);
+	EXPECT((s->ops->reconcile != NULL) == catalog_has(s->reader, CATALOG_NEEDS_RECONCILE));
+	EXPECT((s->ops->prepare == NULL) == catalog_has(s->reader, CATALOG_WRITES_METADATA));
+	EXPECT(s->ops->rename_table != NULL || !catalog_has(s->reader, CATALOG_CAN_RENAME));
 }
 
 static void
@@ -224,7 +232,7 @@ change_is_visible_only_after_commit(const Suite *s)
 	EXPECT(is_current(s, w.commit.base.location));
 	EXPECT(commit(s, &w) == CATALOG_OK);
 	EXPECT(has_property(s, "a") && is_current(s, w.commit.current.location));
-	EXPECT(w.commit.report.may_be_applied != s->ops->transactional);
+	EXPECT(w.commit.report.may_be_applied != catalog_has(s->reader, CATALOG_JOINS_TRANSACTION));
 
 	/* An old handle opens the old version until it is refreshed. */
 	EXPECT(open_version(s, w.commit.base)->current_snapshot == NULL);
@@ -313,13 +321,15 @@ dropped_table_can_be_registered(const Suite *s)
 {
 	TableHandle last;
 	TableHandle none;
+	TableCommit entry = {.ident = s->ident};
 
 	create_table(s, s->ident);
 	append(s, "a");
 	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, false, &last) == CATALOG_OK);
 	EXPECT(s->ops->drop_table(s->reader, s->arena, s->ident, NULL, false, &none) == CATALOG_GONE);
-	EXPECT(s->ops->register_table(s->reader, s->arena, s->ident, last.location));
-	EXPECT(!s->ops->register_table(s->reader, s->arena, s->ident, last.location));
+	entry.metadata_file = last.location;
+	EXPECT(s->ops->create_table(s->reader, s->arena, &entry));
+	EXPECT(!s->ops->create_table(s->reader, s->arena, &entry));
 	EXPECT(has_property(s, "a"));
 }
 
@@ -343,7 +353,7 @@ own_metadata_is_recognized(const Suite *s)
 
 	create_table(s, s->ident);
 	EXPECT(s->ops->load_table(s->reader, s->arena, s->ident, NULL, &handle));
-	EXPECT(is_current(s, handle.location) && s->ops->is_own_metadata(handle.location));
+	EXPECT(is_current(s, handle.location) && location_name(handle.location)[0] == 'v');
 }
 
 static void
@@ -370,11 +380,11 @@ catalog_suite_run(LakeArena *arena, CatalogFactory factory, void *arg)
 	run(&s, empty_commit_verifies_the_base);
 	run(&s, commit_to_a_removed_table_fails);
 	run(&s, listing_shows_one_namespace);
-	if (s.ops->drop_table != NULL && s.ops->register_table != NULL)
+	if (catalog_has(s.reader, CATALOG_CAN_MANAGE))
 		run(&s, dropped_table_can_be_registered);
-	if (s.ops->create_namespace != NULL)
+	if (catalog_has(s.reader, CATALOG_CAN_MANAGE))
 		run(&s, namespace_is_created_once);
-	if (catalog_is_path_based(s.reader))
+	if (catalog_has(s.reader, CATALOG_DICTATES_LOCATION))
 		run(&s, own_metadata_is_recognized);
 	return s.count;
 }

@@ -268,12 +268,6 @@ create_table(Catalog *base, LakeArena *arena, TableCommit *commit)
 	return true;
 }
 
-static bool
-register_table(Catalog *base, LakeArena *arena, TableIdent ident, const char *location)
-{
-	return create_table(base, arena, &(TableCommit) {.ident = ident, .metadata_file = location});
-}
-
 static void
 drop_if_unchanged(LakeArena *arena, void *arg)
 {
@@ -384,7 +378,8 @@ aws_catalog_create(LakeArena *arena, const AwsCatalogDialect *dialect,
 	AwsCatalog *catalog = lake_alloc(arena, sizeof *catalog);
 	const CatalogOps ops = {
 		.name = dialect->service.name,
-		.remote = true,
+		.capabilities = CATALOG_CAN_COMMIT | CATALOG_CAN_MANAGE | CATALOG_NEEDS_NETWORK |
+		(dialect->rename_table != NULL ? CATALOG_CAN_RENAME : 0),
 		.load_table = load_table,
 		.list_tables = list_tables,
 		.prepare = metadata_file_prepare,
@@ -392,9 +387,8 @@ aws_catalog_create(LakeArena *arena, const AwsCatalogDialect *dialect,
 		.default_location = default_location,
 		.create_table = create_table,
 		.undo_create = undo_create,
-		.register_table = register_table,
 		.drop_table = drop_table,
-		.rename_table = dialect->rename_table != NULL ? rename_table : NULL,
+		.rename_table = rename_table,
 		.create_namespace = create_namespace
 	};
 

@@ -303,16 +303,6 @@ ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space)
 	return response;
 }
 
-/* The server chooses the location. */
-static const char *
-default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
-{
-	(void) catalog;
-	(void) arena;
-	(void) ident;
-	return NULL;
-}
-
 /* A table that is being created */
 typedef struct Creation
 {
@@ -453,7 +443,7 @@ post_table(Catalog *catalog, LakeArena *arena, TableCommit *commit, const char *
  * directory only once the table exists, and may have to create it again.
  */
 static bool
-create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+create_new_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	TableIdent	ident = commit->ident;
 	const char *name = rest_table_name(arena, ident);
@@ -484,7 +474,7 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	if (creation.is_dropped && !post_table(catalog, arena, commit, creation.location))
 		return false;
 	ignored = iceberg_find_ignored(arena, commit->updates, NULL,
-								catalog->format->open(arena, catalog->store, &commit->current));
+								   catalog->format->open(arena, catalog->store, &commit->current));
 	if (ignored != NULL)
 	{
 		(void) undo_create(catalog, commit);
@@ -495,10 +485,12 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 }
 
 static bool
-register_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const char *location)
+create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
-	(void) ensure_namespace(catalog, arena, ident.name_space);
-	return rest_register(access_of(catalog)->client, arena, ident, location);
+	if (commit->updates != NULL)
+		return create_new_table(catalog, arena, commit);
+	(void) ensure_namespace(catalog, arena, commit->ident.name_space);
+	return rest_register(access_of(catalog)->client, arena, commit->ident, commit->metadata_file);
 }
 
 /*
@@ -535,17 +527,16 @@ rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 
 static const CatalogOps rest_ops = {
 	.name = "rest",
-	.remote = true,
+	.capabilities = CATALOG_CAN_COMMIT | CATALOG_CAN_MANAGE | CATALOG_CAN_RENAME |
+	CATALOG_CAN_PURGE | CATALOG_NEEDS_NETWORK | CATALOG_NEEDS_RECONCILE | CATALOG_WRITES_METADATA,
 	.load_table = load_table,
 	.attach = attach,
 	.list_tables = list_tables,
 	.commit = commit_table,
 	.can_commit_tables = can_commit_tables,
 	.reconcile = reconcile,
-	.default_location = default_location,
 	.create_table = create_table,
 	.undo_create = undo_create,
-	.register_table = register_table,
 	.drop_table = drop_table,
 	.rename_table = rename_table,
 	.create_namespace = create_namespace

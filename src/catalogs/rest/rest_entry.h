@@ -15,7 +15,7 @@
  */
 extern const char *rest_find_location(RestClient *client, LakeArena *arena, TableIdent ident);
 
-/* Implements CatalogOps.register_table.  The namespace must exist. */
+/* Registers a metadata file; false if the name is taken.  The namespace must exist. */
 extern bool rest_register(RestClient *client, LakeArena *arena, TableIdent ident,
 						  const char *location);
 

@@ -143,19 +143,11 @@ hosted_default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 }
 
 static bool
-hosted_register_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
-					  const char *location)
-{
-	const CatalogEntry entry = {ident, "TABLE", location};
-
-	return hosted_catalog_insert(server_of(catalog), &entry);
-}
-
-static bool
 hosted_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
-	return hosted_register_table(catalog, arena, commit->ident,
-								 commit->metadata_file);
+	const CatalogEntry entry = {commit->ident, "TABLE", commit->metadata_file};
+
+	return hosted_catalog_insert(server_of(catalog), &entry);
 }
 
 static CommitResult
@@ -181,7 +173,7 @@ hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableId
 	(void) hosted_lock(catalog, from, false);
 	if (!hosted_load_table(catalog, arena, from, NULL, &handle))
 		return CATALOG_GONE;
-	if (!hosted_register_table(catalog, arena, to, handle.location))
+	if (!hosted_catalog_insert(server_of(catalog), &(CatalogEntry) {to, "TABLE", handle.location}))
 		return CATALOG_STALE;
 	if (hosted_drop_table(catalog, arena, from, NULL, false, &last) != CATALOG_OK ||
 		last.location == NULL ||
@@ -203,7 +195,8 @@ hosted_create_namespace(Catalog *catalog, LakeArena *arena,
 
 static const CatalogOps hosted_ops = {
 	.name = "hosted",
-	.transactional = true,
+	.capabilities = CATALOG_CAN_COMMIT | CATALOG_CAN_MANAGE | CATALOG_CAN_RENAME |
+	CATALOG_JOINS_TRANSACTION,
 	.load_table = hosted_load_table,
 	.list_tables = hosted_list_tables,
 	.missing_hint = hosted_missing_hint,
@@ -212,7 +205,6 @@ static const CatalogOps hosted_ops = {
 	.lock = hosted_lock,
 	.default_location = hosted_default_location,
 	.create_table = hosted_create_table,
-	.register_table = hosted_register_table,
 	.drop_table = hosted_drop_table,
 	.rename_table = hosted_rename_table,
 	.create_namespace = hosted_create_namespace

@@ -52,7 +52,7 @@ look_up(void *arg)
 	TableHandle handle;
 	ListCell   *cell;
 
-	if (row->kind != DIRECTORY_READ && catalog->ops->transactional)
+	if (row->kind != DIRECTORY_READ && catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 	{
 		claimant->exists = catalog->ops->load_table(catalog, lake_current_arena(), row->ident,
 													NULL, &handle);
@@ -107,7 +107,7 @@ is_same_table(const CleanupTable *table, const Claimant *claimant, const char *d
 
 	if (row->kind == DIRECTORY_READ || (row->kind == DIRECTORY_BORROWED && table->version == NULL))
 		return false;
-	if (catalog_is_path_based(table->catalog) && directory_is_owned(row) &&
+	if (catalog_has(table->catalog, CATALOG_DICTATES_LOCATION) && directory_is_owned(row) &&
 		strcmp(row->directory, directory) == 0 &&
 		strcmp(claimant->server.catalog, table->server->catalog) == 0 &&
 		table->metadata_directory != NULL &&

@@ -252,7 +252,7 @@ find_other_database(const CleanupTable *table, const MetadataFile *file, int64 c
 	const char *database;
 
 	/* Any number of databases can share a remote catalog. */
-	if (table->catalog->ops->remote || file->writer_id == 0 ||
+	if (catalog_has(table->catalog, CATALOG_NEEDS_NETWORK) || file->writer_id == 0 ||
 		file->writer_id == table->catalog->store->writer_id)
 		return NULL;
 	database = catalog_identity_find_database(file->writer_id);
@@ -267,7 +267,8 @@ find_other_database(const CleanupTable *table, const MetadataFile *file, int64 c
 static const char *
 find_other_catalog(const CleanupTable *table, const MetadataFile *file)
 {
-	bool		is_other = !catalog_is_path_based(table->catalog) ? file->is_file_catalog :
+	bool		is_other = !catalog_has(table->catalog, CATALOG_DICTATES_LOCATION) ?
+		file->is_file_catalog :
 		file->is_numbered && table->version != NULL && !file->is_ancestor &&
 		metadata_open_if_valid(table->catalog->store, file->location) != NULL;
 

@@ -76,7 +76,7 @@ placement_check_new(const CleanupTable *table, const char *location)
 	for (size_t i = 0; i < count; i++)
 	{
 		/* A file catalog handles concurrent creation of a table itself. */
-		if (!catalog_is_path_based(table->catalog) || !files[i].is_file_catalog)
+		if (!catalog_has(table->catalog, CATALOG_DICTATES_LOCATION) || !files[i].is_file_catalog)
 			reject(table, ownership_find_other_uuid(table->uuid == NULL ? "" : table->uuid,
 													&files[i]));
 	}
@@ -159,7 +159,8 @@ placement_check_empty(const CleanupTable *table, const CleanupTable *before)
 	 * Files that we wrote are expected when a table returns to a former
 	 * directory, or when a catalog names the directory after the table.
 	 */
-	bool		allow_own = before != NULL || (!table->catalog->ops->transactional && !is_by_path);
+	bool		allow_own = before != NULL ||
+		(!catalog_has(table->catalog, CATALOG_JOINS_TRANSACTION) && !is_by_path);
 	ListCell   *cell;
 
 	foreach(cell, table->directories)

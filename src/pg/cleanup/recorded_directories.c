@@ -251,7 +251,7 @@ static bool
 may_access(const CleanupTable *table, const char *path)
 {
 	return lake_store_allows(table->catalog->store, lake_current_arena(), path) ||
-		(catalog_owns_metadata(table->catalog) && !location_has_scheme(path, "file"));
+		(catalog_has(table->catalog, CATALOG_WRITES_METADATA) && !location_has_scheme(path, "file"));
 }
 
 /* ---- describing a table ---- */

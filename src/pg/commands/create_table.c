@@ -201,10 +201,9 @@ add_recorded_types(TableCreation *creation, TupleDesc desc)
 static const char *
 default_location(Catalog *catalog, TableIdent ident)
 {
-	const char *location = catalog->ops->default_location == NULL ? NULL :
-		catalog->ops->default_location(catalog, lake_current_arena(), ident);
+	const char *location = catalog_new_location(catalog, lake_current_arena(), ident);
 
-	if (location == NULL && !catalog_owns_metadata(catalog))
+	if (location == NULL && !catalog_has(catalog, CATALOG_WRITES_METADATA))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("cannot create a lake table on a server without a warehouse"),
@@ -256,7 +255,8 @@ add_to_catalog(CreatedFile *file, const CreateRequest *request, const TableUpdat
 	uncommitted_sync(file->store, file->store->uncommitted);
 	file->is_created = catalog->ops->create_table(catalog, arena, &file->commit);
 	file->commit.updates = NULL;	/* they do not outlive the statement */
-	if (!file->is_created && (catalog->ops->transactional || request->must_be_new))
+	if (!file->is_created &&
+		(catalog_has(catalog, CATALOG_JOINS_TRANSACTION) || request->must_be_new))
 		catalog_throw_duplicate(catalog, file->commit.ident);
 }
 
@@ -304,9 +304,9 @@ record_placed_table(CleanupTable *table, const CreateRequest *request, const Tab
 	Catalog    *catalog = table->catalog;
 	ErrorData  *error;
 
-	if (catalog->ops->attach == NULL || commit->current.metadata == NULL)
+	if (commit->current.metadata == NULL)
 		return;
-	catalog->ops->attach(catalog, commit->ident, &commit->current);
+	catalog_attach(catalog, commit->ident, &commit->current);
 	table->version = metadata_cache_open(catalog->store, &commit->current, CurrentMemoryContext);
 	(void) locate_table(table, request, table->version->location);
 	error = lake_try(check_empty, table);
@@ -328,7 +328,7 @@ is_placed_by_catalog(const Catalog *catalog, const char *location)
 	ObjectStore *store = catalog->store;
 
 	return location == NULL ||
-		(catalog_owns_metadata(catalog) &&
+		(catalog_has(catalog, CATALOG_WRITES_METADATA) &&
 		 !lake_store_maps_to_local(store, arena, location) &&
 		 !lake_store_allows(store, arena, lake_store_canonical(store, arena, location)));
 }
@@ -489,7 +489,7 @@ check_catalog(Oid relid, const CreateRequest *request,
 	server_check_catalog(GetForeignServer(GetForeignServerIdByRelId(relid)),
 						 server);
 	if (request->location != NULL &&
-		catalog_is_path_based(registry_catalog(server, NULL, NULL)))
+		catalog_has(registry_catalog(server, NULL, NULL), CATALOG_DICTATES_LOCATION))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"location\" cannot be specified for a table in a file catalog"),
@@ -552,7 +552,7 @@ create_lake_table(Oid relid)
 		create_new_table(rel, &request, &server, &options);
 		pin_note_creation(lake_table_key(&server, &options));
 		/* Another session may have created it first. */
-		if (request.has_options && !catalog->ops->transactional)
+		if (request.has_options && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 			check_existing(rel, &request, &options);
 	}
 	table_close(rel, NoLock);

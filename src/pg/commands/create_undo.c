@@ -19,7 +19,7 @@ undo_creation(const CreatedFile *file)
 {
 	bool		is_needed = file->commit.report.may_be_applied;
 
-	if (file->is_created && !file->catalog->ops->transactional)
+	if (file->is_created && !catalog_has(file->catalog, CATALOG_JOINS_TRANSACTION))
 		is_needed = !file->catalog->ops->undo_create(file->catalog, &file->commit);
 	if (!is_needed)
 		(void) uncommitted_remove_synced(file->store->uncommitted, 1);

@@ -258,7 +258,7 @@ concerns_one_table(const ErrorData *error, const Catalog *catalog)
 	};
 
 	/* A file catalog can have directories that belong to other users. */
-	if (catalog_is_path_based(catalog) && error_is_denial(error))
+	if (catalog_has(catalog, CATALOG_DICTATES_LOCATION) && error_is_denial(error))
 		return true;
 	for (size_t i = 0; i < lengthof(codes); i++)
 	{

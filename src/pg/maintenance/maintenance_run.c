@@ -263,7 +263,7 @@ check_table(void *arg)
 	if (run->is_unchanged)
 		return;
 	relation = lake_relation_create(target->relid, &how);
-	is_local = relation->catalog->ops->transactional;
+	is_local = catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION);
 	run->is_due = run->mode != MAINTAIN_AUTOMATIC || now >= target->review_at ||
 		hash_version(committed_version_load(relation, NULL).location) != target->version;
 	if (!run->is_due)

@@ -123,7 +123,7 @@ static const char *
 hint_text(const LakeRelation *base, const PendingTable *table, int kind)
 {
 	/* Such a table has no property for the number of retries. */
-	if (kind == SERVER_CONFLICT_RETRIES && base->catalog->ops->is_table_log)
+	if (kind == SERVER_CONFLICT_RETRIES && catalog_has(base->catalog, CATALOG_IS_TABLE_LOG))
 		return hints[CONFLICT_ADDED_ROWS];
 	/* No isolation level lets a history change or TRUNCATE skip a commit. */
 	if (table != NULL && (table->basis.commits != NIL || table->extent.is_truncated) &&

@@ -36,10 +36,10 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 
 	if (how->handle != NULL)
 		return *how->handle;
-	if (catalog->ops->immutable)
+	if (catalog_has(catalog, CATALOG_NEEDS_NO_PIN))
 		return committed_version_load(relation, NULL);
 	server_check_catalog(GetForeignServer(relation->server_oid), relation->server);
-	if (how->latest && catalog->ops->transactional &&
+	if (how->latest && catalog_has(catalog, CATALOG_JOINS_TRANSACTION) &&
 		catalog->ops->load_table(catalog, lake_current_arena(),
 								 options_ident(relation->options), NULL,
 								 &found.handle))

@@ -319,10 +319,11 @@ const char *
 access_register(const char *key, const Catalog *catalog, const LakeServerOptions *server,
 				const LakeTableOptions *table)
 {
-	bool		is_remote = catalog->ops->remote || path_rules_have_remote(catalog->store->rules);
+	bool		is_remote = catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
+		path_rules_have_remote(catalog->store->rules);
 	const char *digest;
 
-	if (!catalog->ops->immutable)
+	if (!catalog_has(catalog, CATALOG_NEEDS_NO_PIN))
 		add_route(key, server->owner, is_remote ? digest_route(server, table) : "");
 	if (!is_remote)
 		return "";
@@ -418,7 +419,7 @@ access_check_version(const char *key, const char *access, Catalog *catalog,
 
 	/* Having read a committed metadata file is proof enough. */
 	if (access[0] == '\0' ||
-		(!catalog->ops->remote && catalog->store->uncommitted == NULL &&
+		(!catalog_has(catalog, CATALOG_NEEDS_NETWORK) && catalog->store->uncommitted == NULL &&
 		 version->inline_metadata == NULL))
 		return;
 	entry = get_access(key, access);

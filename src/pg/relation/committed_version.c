@@ -31,7 +31,7 @@ load_new_partition(const LakeRelation *relation, Snapshot snapshot, TableHandle 
 {
 	Catalog    *catalog = relation->catalog;
 
-	if (snapshot == NULL || !catalog->ops->transactional || IsInParallelMode() ||
+	if (snapshot == NULL || !catalog_has(catalog, CATALOG_JOINS_TRANSACTION) || IsInParallelMode() ||
 		!get_rel_relispartition(relation->relid) ||
 		!catalog->ops->load_table(catalog, lake_current_arena(),
 								  options_ident(relation->options), NULL, handle))
@@ -74,7 +74,7 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 	TableHandle handle;
 	bool		found;
 
-	if (snapshot == NULL && ActiveSnapshotSet() && catalog->ops->transactional)
+	if (snapshot == NULL && ActiveSnapshotSet() && catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 	{
 		snapshot = GetActiveSnapshot();
 		found = load_for_planning(catalog, ident, &handle);
@@ -83,7 +83,7 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 		found = catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot, &handle);
 	if (!found && !load_new_partition(relation, snapshot, &handle))
 		catalog_throw_missing(catalog, ident);
-	if (catalog->ops->remote)
+	if (catalog_has(catalog, CATALOG_NEEDS_NETWORK))
 		access_note_version(relation->key, relation->access, handle.location);
 	return handle;
 }
@@ -128,7 +128,7 @@ committed_version_find(const LakeRelation *relation, Snapshot snapshot)
 
 	if (pinned != NULL)
 		version.handle = handle_copy(lake_current_arena(), pinned);
-	else if (snapshot == NULL || relation->catalog->ops->transactional)
+	else if (snapshot == NULL || catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
 		version.handle = committed_version_load(relation, snapshot);
 	else
 		version.handle = load_and_pin(relation, snapshot);
@@ -143,7 +143,8 @@ committed_version_find_active(const LakeRelation *relation)
 	Snapshot	snapshot = GetActiveSnapshot();
 	CommittedVersion version = {0};
 
-	if (!relation->catalog->ops->transactional || pin_find(relation->key, snapshot) != NULL)
+	if (!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) ||
+		pin_find(relation->key, snapshot) != NULL)
 		return committed_version_find(relation, snapshot);
 	version.handle = committed_version_load(relation, NULL);
 	version.time = pin_time(relation->key, snapshot);

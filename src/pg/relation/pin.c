@@ -197,7 +197,7 @@ pin_time_now(const Catalog *catalog)
 {
 	PinTime		time;
 
-	if (!catalog->ops->transactional)
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 		return (PinTime) {.step = ++lookups};
 
 	/* Unless it is popped, the snapshot's xmin holds back VACUUM. */

@@ -135,8 +135,7 @@ lake_relation_key(Oid relid)
 bool
 relation_pins_by_snapshot(const LakeRelation *relation)
 {
-	return relation->catalog->ops->transactional ||
-		relation->catalog->ops->immutable;
+	return catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION | CATALOG_NEEDS_NO_PIN);
 }
 
 void
@@ -170,7 +169,7 @@ suggest_repair(void *arg)
 	const Catalog *catalog = arg;
 	const char *other = "";
 
-	if (!catalog->ops->transactional || geterrcode() != ERRCODE_UNDEFINED_FILE)
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION) || geterrcode() != ERRCODE_UNDEFINED_FILE)
 		return;
 
 	/* errhint() replaces the store's hint, and either one can be right. */
@@ -226,8 +225,7 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 		.arg = catalog
 	};
 
-	if (catalog->ops->attach != NULL)
-		catalog->ops->attach(catalog, options_ident(relation->options), handle);
+	catalog_attach(catalog, options_ident(relation->options), handle);
 	relation->storage_config = handle->storage_config == NULL ? NULL :
 		pstrdup(handle->storage_config);
 	error_context_stack = &callback;

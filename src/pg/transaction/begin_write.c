@@ -110,7 +110,7 @@ check_writable(const LakeRelation *relation, PendingUse use)
 {
 	const char *action = use == PENDING_LOCK ? "lock rows of" : "write to";
 
-	if (catalog_is_read_only(relation->catalog))
+	if (!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot %s foreign table \"%s\": it refers to %s instead of a table in a catalog",
@@ -339,11 +339,9 @@ check_catalog(PendingTable *table)
 		if (other != table && pending_has_changes(other))
 			external_commit_check_pair(other->relation, table->relation);
 	}
-	if (catalog->ops->check_writable == NULL || table->is_checked ||
-		table->previous != NULL)
+	if (table->is_checked || table->previous != NULL)
 		return;
-	catalog->ops->check_writable(catalog, lake_current_arena(),
-								 table->relation->table);
+	catalog_check_writable(catalog, lake_current_arena(), table->relation->table);
 	table->is_checked = true;
 }
 
@@ -356,7 +354,7 @@ check_storage(PendingTable *table, const LakeRelation *relation)
 {
 	const LakeRelation *base = pending_base(table);
 
-	if (!catalog_owns_metadata(base->catalog) ||
+	if (!catalog_has(base->catalog, CATALOG_WRITES_METADATA) ||
 		(base->table->current_snapshot != NULL && relation->snapshot != NULL))
 		return;
 	for (const PendingTable *log = table; log != NULL; log = log->previous)

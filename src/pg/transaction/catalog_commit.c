@@ -49,8 +49,8 @@ is_own_version(const LakeRelation *relation, const char *location)
 	const char *name = location_name(location);
 	uint64		writer_id = relation->store->writer_id;
 
-	if (catalog_is_path_based(relation->catalog))
-		return relation->catalog->ops->is_own_metadata(location);
+	if (catalog_has(relation->catalog, CATALOG_DICTATES_LOCATION))
+		return name[0] == 'v';
 	return metadata_name_writer(name) == writer_id &&
 		!metadata_name_is_other_instance(name, writer_id);
 }
@@ -94,7 +94,7 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 	LakeArena  *arena = lake_current_arena();
 	const LakeTable *old = commit->base_table;
 	const CleanupOps *cleanup = old->format->cleanup;
-	bool		has_backups = relation->catalog->ops->transactional;
+	bool		has_backups = catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION);
 	bool		was_enabled;
 	const MetadataLogEntry *log;
 	CleanupTable *table;
@@ -152,15 +152,15 @@ throw_gone(const EntryCommit *entry)
 static bool
 is_transactional(const EntryCommit *entry)
 {
-	return entry->table->relation->catalog->ops->transactional;
+	return catalog_has(entry->table->relation->catalog, CATALOG_JOINS_TRANSACTION);
 }
 
 int
 entry_compare(const LakeRelation *a, const LakeRelation *b)
 {
-	bool		a_is_first = a->catalog->ops->transactional;
+	bool		a_is_first = catalog_has(a->catalog, CATALOG_JOINS_TRANSACTION);
 
-	if (a_is_first != b->catalog->ops->transactional)
+	if (a_is_first != catalog_has(b->catalog, CATALOG_JOINS_TRANSACTION))
 		return a_is_first ? -1 : 1;
 	return strcmp(a->key, b->key);
 }
@@ -237,7 +237,7 @@ needs_verification(const EntryCommit *entry)
 
 	if (entry->commit.updates == NULL || !external_commit_is_remote(relation))
 		return true;
-	return catalog_owns_metadata(relation->catalog) &&
+	return catalog_has(relation->catalog, CATALOG_WRITES_METADATA) &&
 		(!entry->only_writes_rows || entry->has_waited);
 }
 

@@ -68,35 +68,33 @@ static const char *catalog_name = NULL;
 /* A rejected attempt of the current transaction that may yet take effect, or NULL */
 static Attempt *open_attempt = NULL;
 
-/* Returns why two external tables cannot share a commit, or NULL if they can. */
+/* Returns why two tables in external catalogs cannot share a commit, or NULL if they can. */
 static const char *
 find_obstacle(const LakeRelation *first, const LakeRelation *second)
 {
-	const CatalogOps *ops = first->catalog->ops;
-
-	if (ops->is_table_log || second->catalog->ops->is_table_log)
-		return psprintf("A %s table commits to its own log, which cannot include another table.",
-						ops->is_table_log ? ops->name : second->catalog->ops->name);
-	if (ops == second->catalog->ops && ops->can_commit_tables == NULL)
-		return psprintf("Both are in %s catalogs, which cannot commit two tables at once.",
-						ops->name);
 	if (first->server_oid != second->server_oid)
 		return "They are in the external catalogs of different servers.";
+	if (!catalog_can_commit_tables(first->catalog, lake_current_arena()))
+		return psprintf("Both are in a %s catalog that does not support multi-table commits.",
+						first->catalog->ops->name);
 	if (first->server->user != second->server->user)
 		return "They are accessed as different roles, and a commit has only one set of credentials.";
-	if (!ops->can_commit_tables(first->catalog, lake_current_arena()))
-		return "The catalog does not support multi-table commits.";
 	return NULL;
 }
 
 void
 external_commit_check_pair(const LakeRelation *first, const LakeRelation *second)
 {
+	const Catalog *log = catalog_has(first->catalog, CATALOG_IS_TABLE_LOG) ? first->catalog :
+		catalog_has(second->catalog, CATALOG_IS_TABLE_LOG) ? second->catalog : NULL;
 	const char *obstacle;
 
-	if (first->catalog->ops->transactional || second->catalog->ops->transactional)
+	if (catalog_has(first->catalog, CATALOG_JOINS_TRANSACTION) ||
+		catalog_has(second->catalog, CATALOG_JOINS_TRANSACTION))
 		return;
-	obstacle = find_obstacle(first, second);
+	obstacle = log == NULL ? find_obstacle(first, second) :
+		psprintf("A %s table commits to its own log, which cannot include another table.",
+				 log->ops->name);
 	if (obstacle == NULL)
 		return;
 	ereport(ERROR,
@@ -107,15 +105,14 @@ external_commit_check_pair(const LakeRelation *first, const LakeRelation *second
 				   name_from_lake(second->options->name_space),
 				   name_from_lake(second->options->table)),
 			errdetail_internal("%s", obstacle),
-			first->catalog->ops->is_table_log || second->catalog->ops->is_table_log ?
-			errhint("Use separate transactions.") :
+			log != NULL ? errhint("Use separate transactions.") :
 			errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table."));
 }
 
 bool
 external_commit_is_remote(const LakeRelation *relation)
 {
-	return relation->catalog->ops->remote ||
+	return catalog_has(relation->catalog, CATALOG_NEEDS_NETWORK) ||
 		!lake_store_maps_to_local(relation->store, lake_current_arena(),
 								  relation->table->metadata_location);
 }
@@ -397,7 +394,7 @@ external_commit(const ExternalChange *changes, int count)
 	error = run_step(is_remote ? send_commit : send_local_commit, &attempt);
 	outcome = decide_outcome(&attempt, error);
 	set_files(&attempt, outcome == OUTCOME_FAILED ? FILES_DISPOSABLE : FILES_PERMANENT);
-	if (outcome == OUTCOME_COMMITTED && catalog->ops->reconcile != NULL)
+	if (outcome == OUTCOME_COMMITTED && catalog_has(catalog, CATALOG_NEEDS_RECONCILE))
 		reconcile_commit(&attempt);
 	commit_timer_end_request();
 	is_uncertain = false;
@@ -449,7 +446,7 @@ close_attempt(Attempt *attempt)
 										  table_name(attempt->intents[0].ident));
 	is_uncertain = true;
 	commit_intent_delete_own();
-	if (attempt->catalog->ops->reconcile != NULL)
+	if (catalog_has(attempt->catalog, CATALOG_NEEDS_RECONCILE))
 		reconcile_commit(attempt);
 }
 

@@ -98,7 +98,7 @@ check_unchanged(const LakeRelation *relation, const TableHandle *latest)
 static void
 take_table_lock(const LakeRelation *relation, bool nowait)
 {
-	if (catalog_is_read_only(relation->catalog))
+	if (!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot lock foreign table \"%s\": it refers to %s instead of a table in a catalog",
@@ -182,7 +182,7 @@ lock_check_snapshot(Oid relid)
 	if (!IsolationUsesXactSnapshot())
 		return;
 	relation = open_at(relid, GetUserId(), GetTransactionSnapshot());
-	if (!catalog_is_read_only(relation->catalog))
+	if (catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
 		check_unchanged(relation, latest_version(relation));
 }
 
@@ -228,7 +228,7 @@ lock_open_head(Oid relid, Oid function)
 	if (!OidIsValid(function) || IsTransactionBlock())
 		return open_head(relid);
 	relation = open_latest(relid);
-	if (catalog_is_read_only(relation->catalog))
+	if (!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
 		return relation;
 	block_commits(relation, false);
 	/* Pending changes are rebased onto the version that the lock guards. */

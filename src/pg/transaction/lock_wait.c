@@ -62,7 +62,7 @@ lock_wait_entry(const LakeRelation *relation, bool nowait, CommitStats *stats)
 	Catalog    *catalog = relation->catalog;
 	volatile bool locked = false;
 
-	if (!catalog->ops->transactional)
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 		return lock_wait_advisory(relation, LAKE_LOCK_COMMIT, true, nowait, stats);
 	COUNT_WAIT(stats,
 			   locked = catalog->ops->lock(catalog,

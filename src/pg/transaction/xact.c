@@ -102,7 +102,7 @@ choose_bases(Commits *commits)
 	const TableBuild *first = &commits->tables[0];
 
 	commits->is_optimistic = commits->count == 1 &&
-		catalog_owns_metadata(first->base->catalog) &&
+		catalog_has(first->base->catalog, CATALOG_WRITES_METADATA) &&
 		first->entry->only_writes_rows &&
 		!IsolationIsSerializable() && !IsTransactionBlock() &&
 		!TimestampDifferenceExceeds(GetCurrentTransactionStartTimestamp(),
@@ -202,7 +202,7 @@ begin_retries(const Commits *commits, CommitRetry *retry)
 	for (int i = 0; i < commits->count; i++)
 	{
 		RetryPolicy policy = retry_policy(&commits->tables[i]);
-		bool		is_fixed = commits->tables[i].table->relation->catalog->ops->is_table_log;
+		bool		is_fixed = catalog_has(commits->tables[i].base->catalog, CATALOG_IS_TABLE_LOG);
 
 		if (policy.retries < retries.value)
 			retries = (RetryLimit) {policy.retries, is_fixed};
@@ -226,7 +226,7 @@ prepare_retry(Commits *commits, CommitRetry *retry, Snapshot since)
 
 	if (reason != NULL)
 		table_build_throw_conflict(commits->stale, SERVER_CONFLICT_RETRIES, reason);
-	if (!lost->base->catalog->ops->transactional &&
+	if (!catalog_has(lost->base->catalog, CATALOG_JOINS_TRANSACTION) &&
 		!(commits->is_optimistic && retry->failures == 1) &&
 		!commit_intent_follows(lost->built_on, since))
 	{

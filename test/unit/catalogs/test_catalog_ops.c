@@ -46,7 +46,7 @@ static_catalog_is_read_only(LakeArena *arena)
 
 	CHECK(catalog_refresh(catalog, arena, (TableIdent) {NULL, NULL}, &handle));
 	CHECK_STRING(handle.location, "/t/m");
-	CHECK(handle.format == &iceberg_format && catalog->ops->commit == NULL);
+	CHECK(handle.format == &iceberg_format && !catalog_has(catalog, CATALOG_CAN_COMMIT));
 }
 
 static void

@@ -86,7 +86,7 @@ record_entries(void *arg)
 	CatalogEntry *entries;
 	size_t		count = 0;
 
-	if (catalog->ops->transactional)
+	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 		(void) catalog->ops->list_tables(catalog, lake_current_arena(), NULL, true, &entries,
 										 &count);
 	for (size_t i = 0; i < count; i++)

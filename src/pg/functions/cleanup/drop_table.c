@@ -212,7 +212,8 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 		purge_reject(known, "Table property gc.enabled is false.", NULL);
 	if (!lake_store_allows(store, arena, root))
 	{
-		if (!catalog_owns_metadata(catalog) || !lake_store_allows(catalog->store, arena, root))
+		if (!catalog_has(catalog, CATALOG_CAN_PURGE) ||
+			!lake_store_allows(catalog->store, arena, root))
 			purge_reject(known, "The server's allowed_locations do not include it.",
 						 "Add the table's directory to the server's option allowed_locations, or drop the table without purge.");
 		catalog_purge(known);
@@ -263,19 +264,14 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	options_get_server(server->serverid, &options);
 	catalog = registry_open_server(server->serverid, NULL);
-	if (catalog->ops->drop_table == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot drop tables from catalog \"%s\" of server \"%s\"",
-					   options.catalog, server->servername),
-				!catalog_is_path_based(catalog) ? 0 :
-				errhint("To drop a table from a file catalog, remove its directory."));
+	catalog_require(catalog, CATALOG_CAN_MANAGE, "drop tables from", server->servername,
+					"To drop a table from a file catalog, remove its directory.");
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table);
 	check_entry_removable(catalog, &options, table, "drop");
 	if (purge)
 		catalog_identity_check();
-	if (purge && !catalog->ops->transactional)
+	if (purge && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
 	{
 		purged = purge_before_drop(server, &options, catalog, table);
 		if (purged == NULL)

@@ -105,12 +105,12 @@ open_newest(Oid relid, const LakeRelation *relation)
 static void
 check_table(const LakeRelation *relation)
 {
-	if (relation->catalog->ops->immutable)
+	if (catalog_has(relation->catalog, CATALOG_NEEDS_NO_PIN))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot identify orphan files of foreign table \"%s\" because its metadata_location is fixed",
 					   relation->name));
-	if (catalog_is_read_only(relation->catalog))
+	if (!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot identify orphan files of foreign table \"%s\" because it is not in a catalog",
@@ -189,7 +189,7 @@ find_writer(const char *name)
 static bool
 is_shared(const LakeRelation *relation)
 {
-	return !relation->catalog->ops->transactional &&
+	return !catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION) &&
 		external_commit_is_remote(relation);
 }
 
@@ -352,7 +352,7 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 					   change_table_name(*relation)));
 	orphans_match(search, (*relation)->table);
 	deletion_queue_visit(NULL, keep_queued_file, search);
-	if (catalog_owns_metadata((*relation)->catalog))
+	if (catalog_has((*relation)->catalog, CATALOG_WRITES_METADATA))
 		keep_catalog_metadata(search, listing);
 	return search;
 }

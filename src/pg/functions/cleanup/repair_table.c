@@ -18,6 +18,7 @@
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
+#include "pg/catalog/catalog_error.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
@@ -260,18 +261,13 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	LakeServerOptions *catalog = palloc(sizeof *catalog);
 	LakeTableOptions *options = palloc0(sizeof *options);
 	TableIdent	entry;
-	const CatalogOps *ops;
 
 	options_get_server(server->serverid, catalog);
 	server_check_catalog(server, catalog);
-	ops = registry_catalog(catalog, NULL, NULL)->ops;
 
 	/* Only a catalog that is restored with the database can fall behind. */
-	if (!ops->transactional)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot repair tables in catalog \"%s\" of server \"%s\"",
-					   catalog->catalog, server->servername));
+	catalog_require(registry_catalog(catalog, NULL, NULL), CATALOG_JOINS_TRANSACTION,
+					"repair tables in", server->servername, NULL);
 	split_lake_ident(ident, &entry);
 	options->name_space = entry.name_space;
 	options->table = entry.name;
@@ -284,8 +280,8 @@ open_entry(Repair *repair, const ForeignServer *server, const char *ident)
 	repair->relation.access = access_register(repair->relation.key, repair->relation.catalog,
 											  catalog, options);
 	ownership_lock(OWNERSHIP_ADOPT);
-	if (!ops->load_table(repair->relation.catalog, repair->arena, entry, NULL,
-						 &repair->broken))
+	if (!repair->relation.catalog->ops->load_table(repair->relation.catalog, repair->arena, entry,
+												   NULL, &repair->broken))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
 				errmsg("lake table \"%s\" does not exist", name_from_lake(ident)));

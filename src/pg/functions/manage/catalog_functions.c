@@ -75,7 +75,8 @@ check_entry_removable(const Catalog *catalog, const LakeServerOptions *server,
 					   name_from_lake(table.name)),
 				errhint("%c%s the table in a separate transaction.",
 						pg_ascii_toupper(action[0]), action + 1));
-	if (!catalog->ops->transactional && (IsTransactionBlock() || IsSubTransaction()))
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION) &&
+		(IsTransactionBlock() || IsSubTransaction()))
 		ereport(ERROR,
 				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				errmsg("cannot %s lake table \"%s.%s\" inside a transaction block",
@@ -308,11 +309,7 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	options_get_server(server->serverid, &options);
 	catalog = registry_open_server(server->serverid, NULL);
 	check_file_privilege(catalog->store);
-	if (catalog->ops->register_table == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot register tables in catalog \"%s\" of server \"%s\"",
-					   catalog->ops->name, server->servername));
+	catalog_require(catalog, CATALOG_CAN_MANAGE, "register tables in", server->servername, NULL);
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table.ident);
 	table.location =
@@ -326,11 +323,11 @@ lakefdw_register_table(PG_FUNCTION_ARGS)
 	cleanup_table_locate(registered);
 	placement_check_existing(registered);
 	deletion_queue_visit(metadata->uuid, check_not_purged, registered);
-	if (!catalog->ops->register_table(catalog, lake_current_arena(), table.ident,
-									  table.location))
+	if (!catalog->ops->create_table(catalog, lake_current_arena(),
+									&(TableCommit) {table.ident, .metadata_file = table.location}))
 		catalog_throw_duplicate(catalog, table.ident);
 	directories_record(registered, DIRECTORY_REGISTERED);
-	if (!catalog->ops->remote)
+	if (!catalog_has(catalog, CATALOG_NEEDS_NETWORK))
 		warn_of_other_names(catalog, &table);
 	if (snapshot != NULL)
 	{
@@ -374,13 +371,8 @@ lakefdw_create_namespace(PG_FUNCTION_ARGS)
 	change_check_command("lake.create_namespace()");
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	catalog = registry_open_server(server->serverid, NULL);
-	if (catalog->ops->create_namespace == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot create namespaces in catalog \"%s\" of server \"%s\"",
-					   catalog->ops->name, server->servername),
-				!catalog_is_path_based(catalog) ? 0 :
-				errhint("In a file catalog, a namespace is a directory that is created along with its first table."));
+	catalog_require(catalog, CATALOG_CAN_MANAGE, "create namespaces in", server->servername,
+					"In a file catalog, a namespace is a directory that is created along with its first table.");
 	name_space = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	check_namespace(name_space);
 	properties = properties_from_json(PG_GETARG_DATUM(2), &count);

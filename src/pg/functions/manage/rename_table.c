@@ -101,11 +101,7 @@ lakefdw_rename_table(PG_FUNCTION_ARGS)
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	options_get_server(server->serverid, &options);
 	catalog = registry_open_server(server->serverid, NULL);
-	if (catalog->ops->rename_table == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot rename tables in catalog \"%s\" of server \"%s\"",
-					   catalog->ops->name, server->servername));
+	catalog_require(catalog, CATALOG_CAN_RENAME, "rename tables in", server->servername, NULL);
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))), &from);
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))), &to);
 	check_entry_removable(catalog, &options, from, "rename");

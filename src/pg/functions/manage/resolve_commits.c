@@ -89,7 +89,7 @@ find_outcome(void *arg)
 		return;
 	catalog = open_catalog(server_oid, resolution->intent);
 	resolution->outcome = commit_intent_outcome(resolution->intent, catalog, &current);
-	if (resolution->outcome == OUTCOME_COMMITTED && catalog->ops->reconcile != NULL)
+	if (resolution->outcome == OUTCOME_COMMITTED && catalog_has(catalog, CATALOG_NEEDS_RECONCILE))
 		reconcile_commit(resolution->intent, catalog, &current);
 }
 
