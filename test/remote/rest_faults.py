@@ -5,6 +5,7 @@ Servers: rest
 
 import faults
 import harness
+from lifecycle_rest import RestSupport
 
 setUpModule = harness.use_private_cluster
 
@@ -129,10 +130,10 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
         self.lose_race("SET lakefdw.branch = b; INSERT INTO t VALUES (2, 2)")
 
     def test_denial_during_other_commits_is_no_conflict(self):
-        self.rest.inject(self.COMMIT, lambda h: (self.run_elsewhere("INSERT INTO t VALUES (2, 2)"),
-                                                 h.fault_status(403)))
+        change = {"action": "set-properties", "updates": {"theirs": "1"}}
+        self.rest.inject(self.COMMIT, lambda h: (RestSupport.request(self, "t", change), h.fault_status(403)))
         self.assertFails("INSERT INTO t VALUES (1, 1)", "28000")
-        self.assertEqual((self.rows("t"), self.resolve()), ([(0, 0), (2, 2)], []))
+        self.assertEqual((self.rows("t"), self.resolve()), ([(0, 0)], []))
 
     def test_denied_retry_does_not_rule_out_the_first_copy(self):
         delayed = []
