@@ -3,7 +3,7 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 parquet count project temp analyze parallel point travel changes planning
-metadata memory write history merge compaction delta remote scale analytics (all by default),
+metadata memory write commits history merge compaction delta remote scale analytics (all by default),
 and streaming.
 """
 
@@ -21,6 +21,7 @@ import duckdb
 import fastavro
 
 import analytics
+import commits
 import compaction
 import delta
 import history
@@ -35,7 +36,7 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
-                         "planning", "metadata", "memory", "write", "history",
+                         "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "compaction", "delta", "remote", "scale", "analytics"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
@@ -500,6 +501,10 @@ def bench_analytics(server, _duck):
     analytics.measure(server)
 
 
+def bench_commits(server, _duck):
+    commits.measure(server)
+
+
 def bench_delta(server, duck):
     delta.run(server, Q6)
 
@@ -532,7 +537,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"scale", "analytics"}:
+    if set(PARTS) - {"commits", "scale", "analytics"}:
         write_data()
         write_sorted()
         create_tables()

@@ -8,16 +8,12 @@ import os
 import statistics
 import subprocess
 import sys
-import threading
 import time
-
-import psycopg2
 
 from measure import (CACHE, LAKE, ROWS, Server, data_file, medians,
                      peak_memory, show)
 
 DIRECTORY = LAKE + "/written"
-WRITERS, COMMITS = 8, 40
 SMALL = 10000
 EACH_ROW = """DO $$ BEGIN FOR i IN 1..%d LOOP %s END LOOP; END $$"""
 INSERT = "INSERT INTO %s VALUES (i, 'row ' || i);"
@@ -126,61 +122,6 @@ def bench_sorted(server, duck):
     base, peak = peak_memory(fresh, load())
     line("  RssAnon, write_memory 32MB", "%.0f MiB beyond %.0f" % (peak - base, base))
     fresh.connection.close()
-
-
-def percentile(times, share):
-    return sorted(times)[min(len(times) - 1, int(len(times) * share))]
-
-
-def append(times, failures, table, count, start):
-    connection = psycopg2.connect(dbname="postgres")
-    connection.autocommit = True
-    cursor = connection.cursor()
-    start.wait()
-    for i in range(count):
-        try:
-            times.append(wall(lambda: cursor.execute(
-                "INSERT INTO %s VALUES (%d, 'one row')" % (table, i))))
-        except psycopg2.Error as error:
-            failures.append(str(error))
-    connection.close()
-
-
-def appenders(server, writers, count):
-    """Runs concurrent appends.  Returns commits per second, latencies (ms),
-    error messages, the number of retries, and the longest lock wait (ms).
-    """
-    table = create(server, "a bigint, b text")
-    times, failures = [], []
-    start = threading.Barrier(writers + 1)
-    threads = [threading.Thread(target=append, args=(
-        times, failures, table, count, start)) for _ in range(writers)]
-    for thread in threads:
-        thread.start()
-    start.wait()
-    took = wall(lambda: [thread.join() for thread in threads]) / 1000
-    rows = server.run("SELECT count(*) FROM " + table)[1][0][0]
-    if rows != writers * count - len(failures):
-        sys.exit("%d rows after %d commits" % (rows, writers * count))
-    retries, waited = server.run(
-        "SELECT rebases, lock_wait_ms_max FROM lake.stat_commits"
-        " WHERE ident LIKE '%%w.%s'" % table)[1][0]
-    return rows / took, times, failures, retries, waited
-
-
-def bench_commits(server, _):
-    """Commits one row per transaction, from one session and then from eight."""
-    one, times, failed, _, _ = appenders(server, 1, WRITERS * COMMITS)
-    if failed:
-        sys.exit(failed[0])
-    line("one-row append", "median %.1f ms (goal 15), p99 %.1f ms, %.0f commits/s" % (
-        statistics.median(times), percentile(times, 0.99), one))
-    many, times, failed, retries, waited = appenders(server, WRITERS, COMMITS)
-    line("%d appenders x %d" % (WRITERS, COMMITS),
-         "%d failed (goal 0), p99 %.0f ms (goal 2000), %.0f commits/s: %.2fx serial"
-         " (goal 0.8), %s retries, longest lock wait %.1f ms" % (
-             len(failed), percentile(times, 0.99), many, many / one, retries,
-             waited))
 
 
 def bench_small(server, _):
@@ -307,7 +248,7 @@ def measure(server, duck):
     server.run("SELECT pg_reload_conf()")
     test_fsync(server)
     duck.run("CREATE TABLE li AS SELECT * FROM '%s'" % data_file("snappy"))
-    for part in (bench_insert, bench_sorted, bench_commits, bench_small,
+    for part in (bench_insert, bench_sorted, bench_small,
                  bench_change, bench_one_row_update, bench_growth, bench_partitions):
         part(server, duck)
     server.run("ALTER SYSTEM RESET fsync")

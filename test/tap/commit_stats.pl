@@ -81,8 +81,8 @@ is(stat_of('commits', 't'), '2', '... and another one commits');
 is(resume(), '', '... the first commits too, on top of it');
 is(counters('t'), 'cluster|3|1|{}|1|t|t', '... one failed attempt and one rebase are counted');
 
-# A retry locks the catalog entry, so other writers wait and must then retry
-# too.
+# A retry locks the catalog entry, so another append waits, and builds its
+# commit only once.
 do_sql($other, "SELECT pg_advisory_lock(hashtext('before-swap'));");
 do_sql($session, "SET lakefdw.injection_point = 'before-swap';");
 send_sql($session, 'INSERT INTO u VALUES (1, 0);');
@@ -94,7 +94,7 @@ send_sql($third, "SELECT pg_advisory_lock(hashtext('before-swap'));");
 wait_blocked($node, $session, $third);
 do_sql($other, 'SELECT pg_advisory_unlock_all();');
 is(result_of($third), '', 'the third session pauses the retry')
-	if wait_until($node, "count(*) = 2 FROM pg_locks WHERE locktype = 'advisory' AND pid IN ($third->{pid}, $session->{pid})");
+	if wait_until($node, "count(*) = 2 FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 1 AND pid IN ($third->{pid}, $session->{pid})");
 wait_blocked($node, $session);
 send_sql($other, 'INSERT INTO u VALUES (3, 0);');
 ok(wait_blocked($node, $other), '... while another one waits for the catalog entry');
@@ -102,7 +102,7 @@ do_sql($third, 'SELECT pg_advisory_unlock_all();');
 is(result_of($session), '', '... the retry commits');
 is(result_of($other), '', '... and the other one after it');
 do_sql($session, "SET lakefdw.injection_point = '';");
-is(counters('u'), 'cluster|3|2|{}|2|t|t', '... two failed attempts and two rebases are counted');
+is(counters('u'), 'cluster|3|2|{}|1|t|t', '... one failed attempt and two rebases are counted');
 
 # ---- conflicts ----
 

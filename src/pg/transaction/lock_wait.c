@@ -70,6 +70,25 @@ lock_wait_entry(const LakeRelation *relation, bool nowait, CommitStats *stats)
 	return locked;
 }
 
+/* The lock on a hosted entry is a row lock, which cannot be tested without taking it. */
+void
+lock_queue_join(const LakeRelation *relation)
+{
+	LOCKTAG		tag = lock_tag(relation->key, LAKE_LOCK_QUEUE);
+
+	(void) LockAcquire(&tag, ShareLock, false, false);
+}
+
+bool
+lock_queue_is_busy(const LakeRelation *relation)
+{
+	LOCKTAG		tag = lock_tag(relation->key, LAKE_LOCK_QUEUE);
+	int			count;
+
+	(void) GetLockConflicts(&tag, ExclusiveLock, &count);
+	return count > 0;
+}
+
 CommitResult
 lock_wait_commit(Catalog *catalog, TableCommit *commit, CommitStats *stats)
 {

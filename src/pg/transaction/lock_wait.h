@@ -18,7 +18,8 @@ typedef enum LakeLockClass
 	LAKE_LOCK_TABLE = 3,		/* lake.lock_table() and lakefdw.write_lock */
 	LAKE_LOCK_COMMIT = 4,		/* stands for an external catalog's entry */
 	LAKE_LOCK_WRITER = 5,		/* see writer_lock.c */
-	LAKE_LOCK_MAINTENANCE = 7	/* one lake.maintain() at a time */
+	LAKE_LOCK_MAINTENANCE = 7,	/* one lake.maintain() at a time */
+	LAKE_LOCK_QUEUE = 8			/* see lock_queue_join() */
 } LakeLockClass;
 
 /* Returns the tag of an advisory lock on the lake table with this key. */
@@ -39,6 +40,15 @@ extern bool lock_wait_advisory(const LakeRelation *relation,
  */
 extern bool lock_wait_entry(const LakeRelation *relation, bool nowait,
 							CommitStats *stats);
+
+/*
+ * Shows other sessions that this transaction holds the table's catalog entry, or is about
+ * to wait for it.  This never blocks anyone.
+ */
+extern void lock_queue_join(const LakeRelation *relation);
+
+/* Has another open transaction called lock_queue_join() for the table? */
+extern bool lock_queue_is_busy(const LakeRelation *relation);
 
 /*
  * Commits to a transactional catalog, which waits for the entry's lock.

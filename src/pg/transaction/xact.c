@@ -24,7 +24,8 @@
  * 5. A transaction with lake changes cannot be prepared.
  *
  * As little as possible happens after the update, because the entries stay locked until
- * the transaction is durable.
+ * the transaction is durable.  An append that is certain to lose its first attempt skips
+ * it, and waits for the entry instead.
  */
 #include "postgres.h"
 
@@ -124,9 +125,12 @@ is_being_maintained(const LakeRelation *relation)
 	return holders > 0;
 }
 
-/* Builds each table's commit on its entry's base, and syncs the files. */
+/*
+ * Builds each table's commit on its entry's base, and syncs the files.  is_locked means
+ * that other sessions may be waiting for us.
+ */
 static void
-build_all(Commits *commits)
+build_all(Commits *commits, bool is_locked)
 {
 	for (int i = 0; i < commits->count; i++)
 		table_build_attempt(&commits->tables[i]);
@@ -135,8 +139,7 @@ build_all(Commits *commits)
 		ObjectStore *store = commits->tables[i].table->relation->store;
 		TableCommit *commit = &commits->entries[i].commit;
 
-		/* Only the first attempt runs without a lock on the catalog entry. */
-		if (commits->stale == NULL && commit->metadata_file != NULL &&
+		if (!is_locked && commit->metadata_file != NULL &&
 			!is_being_maintained(commits->tables[i].table->relation))
 			redundant_metadata_delete(commits->tables[i].table->relation,
 									  commit->base_table);
@@ -178,6 +181,8 @@ try_commit(Commits *commits)
 	const EntryCommit *stale;
 
 	injection_point("before-swap");
+	if (commits->count == 1)
+		lock_queue_join(commits->tables[0].base);
 	stale = entries_commit(commits->entries, commits->count);
 	if (stale != NULL)
 		record_failed_attempt(commits, stale);
@@ -260,6 +265,38 @@ log_commits(const Commits *commits)
 	}
 }
 
+/*
+ * Does the transaction only append to one table?  Other changes gain from an attempt that
+ * is lost, because a retry reuses its validation and its rewritten manifests.
+ */
+static bool
+is_single_append(const Commits *commits)
+{
+	return commits->count == 1 && commits->entries[0].only_writes_rows &&
+		commits->tables[0].table->extent.deletes == 0;
+}
+
+/*
+ * Builds an append after the commits that are ahead of it.  Building it now would write and
+ * sync metadata for a base that they are about to replace.
+ */
+static void
+build_in_turn(Commits *commits, CommitRetry *retry)
+{
+	const LakeRelation *relation = commits->tables[0].table->relation;
+
+	/* Nobody has to wait for this work. */
+	if (!is_being_maintained(relation))
+		redundant_metadata_delete(relation, commits->tables[0].base->table);
+	uncommitted_sync(relation->store, relation->store->uncommitted);
+
+	commits->entries[0].commit.base = lake_relation_handle(commits->tables[0].base);
+	begin_retries(commits, retry);
+	lock_queue_join(relation);
+	entries_lock(commits->entries, commits->count);
+	build_all(commits, true);
+}
+
 /* Commits all tables, retrying until success, a conflict or a retry limit. */
 static void
 commit_tables(Commits *commits)
@@ -267,13 +304,18 @@ commit_tables(Commits *commits)
 	Snapshot	since = RegisterSnapshot(GetLatestSnapshot());
 	CommitRetry retry;
 
-	choose_bases(commits);
-	build_all(commits);
-	begin_retries(commits, &retry);
+	if (is_single_append(commits) && lock_queue_is_busy(commits->tables[0].base))
+		build_in_turn(commits, &retry);
+	else
+	{
+		choose_bases(commits);
+		build_all(commits, false);
+		begin_retries(commits, &retry);
+	}
 	while (!try_commit(commits))
 	{
 		prepare_retry(commits, &retry, since);
-		build_all(commits);
+		build_all(commits, true);
 	}
 	UnregisterSnapshot(since);
 	end_retry();
