@@ -113,11 +113,7 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
 
     def test_old_files_race_with_expiry(self):
         """Another engine expires the snapshot while our request is on its way."""
-        insert = "INSERT INTO t VALUES (2, 0)"
-        for sql in ("SELECT lake.create_tag('t', 'v', %d)",
-                    "SELECT lake.set_current_snapshot('t', %d)",
-                    f"SELECT lake.set_current_snapshot('t', %d); {insert}",
-                    f"SELECT lake.create_branch('t', 'b', %d); SET LOCAL lakefdw.branch = b; {insert}"):
+        for sql in ("SELECT lake.create_tag('t', 'v', %d)", "SELECT lake.set_current_snapshot('t', %d)"):
             with self.subTest(sql):
                 old = self.abandoned_snapshot()
                 refs = self.request("t")["refs"]
@@ -134,7 +130,7 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertEqual(self.ids(), [5])
         self.db.run(f"SELECT lake.set_current_snapshot('t', {old}); INSERT INTO t VALUES (2, 0)")
         self.assertEqual([update["ref-name"] for body in bodies for update in body["updates"]
-                          if "ref-name" in update], ["main"] * 3)
+                          if "ref-name" in update], ["main"] * 2)
 
     def set_ref(self, name, kind, snapshot, **retention):
         self.request("t", {"action": "set-snapshot-ref", "ref-name": name, "type": kind, "snapshot-id": snapshot}

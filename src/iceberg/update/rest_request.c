@@ -126,6 +126,32 @@ push_update(LakeJson *array, const TableUpdate *update)
 	}
 }
 
+/*
+ * Returns true if list[at] moves a ref to an existing snapshot, and a later
+ * update moves it again.  A server would record that state in the snapshot log,
+ * with its own time, which is later than that of our snapshots.  Time travel would
+ * then return a state that no reader could see.  For a snapshot that was just
+ * added, the server omits the log entry itself.
+ */
+static bool
+is_superseded(const TableUpdate *list, size_t count, size_t at)
+{
+	if (list[at].action != UPDATE_SET_SNAPSHOT_REF ||
+		(at > 0 && list[at - 1].action == UPDATE_ADD_SNAPSHOT))
+		return false;
+	for (size_t i = at + 1; i < count; i++)
+	{
+		/* The effect of a removal depends on the refs at that point. */
+		if (list[i].action == UPDATE_REMOVE_SNAPSHOTS ||
+			list[i].action == UPDATE_REMOVE_SNAPSHOT_REF)
+			return false;
+		if (list[i].action == UPDATE_SET_SNAPSHOT_REF &&
+			strcmp(list[i].ref->name, list[at].ref->name) == 0)
+			return true;
+	}
+	return false;
+}
+
 LakeJson *
 rest_commit_request(LakeArena *arena, const char *const *levels, int depth,
 					const char *name, const TableUpdates *updates)
@@ -150,7 +176,10 @@ rest_commit_request(LakeArena *arena, const char *const *levels, int depth,
 	array = json_add_array(request, "updates");
 	list = updates_list(arena, updates, &count);
 	for (size_t i = 0; i < count; i++)
-		push_update(array, &list[i]);
+	{
+		if (!is_superseded(list, count, i))
+			push_update(array, &list[i]);
+	}
 	return request;
 }
 
