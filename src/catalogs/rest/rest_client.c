@@ -32,8 +32,6 @@ typedef struct RestSession
 	LakeArena  *arena;
 	int64_t		expires_us;		/* monotonic time */
 	RestConfig	config;			/* zero until fetched */
-	char	   *token;			/* from OAuth2, or NULL */
-	int64_t		renew_token_us;
 } RestSession;
 
 struct RestClient
@@ -46,6 +44,7 @@ struct RestClient
 	RestSession *session;
 	HttpOptions http;
 	AwsCredentialProvider *aws; /* NULL without SigV4 */
+	char	   *token;			/* the latest from OAuth2, to mask in messages */
 };
 
 /* The argument of one request's callbacks. */
@@ -105,7 +104,7 @@ error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
 	if (error.message == NULL && error.type == NULL)
 		return NULL;
 	detail = lake_strdup(arena, error.message != NULL ? error.message : error.type);
-	error_text_mask(detail, client->session->token);
+	error_text_mask(detail, client->token);
 	error_text_mask(detail, setting(client, "token", NULL));
 	error_text_mask(detail, client_secret(client));
 	error_text_mask(detail, url_encode(arena, client_secret(client)));
@@ -208,19 +207,6 @@ token_grant(RestClient *client, LakeArena *arena)
 	return grant;
 }
 
-static void
-fetch_token(RestClient *client, LakeArena *arena)
-{
-	RestSession *session = client->session;
-	OAuth2Grant grant = token_grant(client, arena);
-	OAuth2Token token = oauth2_fetch(arena, &grant);
-	char	   *text = lake_strdup(session->arena, token.text);
-
-	lake_free(session->arena, session->token);
-	session->token = text;
-	session->renew_token_us = token.renew_us;
-}
-
 static bool
 uses_oauth2(const RestClient *client)
 {
@@ -230,11 +216,16 @@ uses_oauth2(const RestClient *client)
 static const char *
 bearer_token(RestClient *client, LakeArena *arena)
 {
+	OAuth2Grant grant;
+	char	   *token;
+
 	if (!uses_oauth2(client))
 		return setting(client, "token", NULL);
-	if (http_monotonic_us() >= client->session->renew_token_us)
-		fetch_token(client, arena);
-	return client->session->token;
+	grant = token_grant(client, arena);
+	token = lake_strdup(client->store->arena, oauth2_cached_token(arena, &grant));
+	lake_free(client->store->arena, client->token);
+	client->token = token;
+	return token;
 }
 
 static void
@@ -274,12 +265,13 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	RestCall   *call = arg;
 	RestClient *client = call->client;
 
-	(void) arena;
 	if (call->has_renewed)
 		return false;
 	if ((response->status == 401 || response->status == 419) && uses_oauth2(client))
 	{
-		client->session->renew_token_us = 0;
+		OAuth2Grant grant = token_grant(client, arena);
+
+		oauth2_invalidate(arena, &grant);
 		call->has_renewed = true;
 	}
 	else if (response->status == 403 && client->aws != NULL)

@@ -1,10 +1,6 @@
 /*
- * Selecting AWS credentials, and caching those that have to be fetched.
- *
- * A provider lives for about one statement, so the cache belongs to the
- * process.  Its key covers everything that determines the result.
+ * Selecting AWS credentials, and fetching temporary ones.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -12,18 +8,14 @@
 #include "io/aws/aws_credentials.h"
 #include "io/aws/aws_metadata.h"
 #include "io/aws/aws_sts.h"
+#include "io/http/credential_cache.h"
 #include "io/http/digest.h"
-#include "io/http/http.h"
 #include "io/http/http_time.h"
 #include "io/http/url.h"
 
-#define CACHE_SIZE			32
-#define IDENTITY_SIZE		65	/* SHA-256 in hexadecimal, and a NUL */
-
-/* Refresh this long before expiration, but not more often than the interval. */
+/* How long before their expiration keys are refreshed, and no longer used */
 #define REFRESH_MARGIN_MS	(5 * 60 * 1000)
-#define REFRESH_INTERVAL_MS	(30 * 1000)
-#define REFRESH_TIMEOUT_MS	(5 * 1000)
+#define EXPIRY_MARGIN_MS	(5 * 1000)
 
 /* Keys without an expiration time can still be rotated in their file. */
 #define DEFAULT_LIFETIME_MS	(10 * 60 * 1000)
@@ -37,17 +29,6 @@ struct AwsCredentialProvider
 	StsClient	sts;
 	const char *identity;
 };
-
-typedef struct CacheEntry
-{
-	char		identity[IDENTITY_SIZE];
-	AwsCredentials keys;
-	char	   *strings;		/* malloc'd storage for keys */
-	int64_t		last_used_ms;
-	int64_t		last_refresh_ms;
-} CacheEntry;
-
-static CacheEntry cache[CACHE_SIZE];
 
 /* ---- the default credential chain, in the order of the AWS SDK for Java ---- */
 
@@ -297,84 +278,23 @@ aws_credentials_identity(const AwsCredentialProvider *provider)
 	return provider->identity;
 }
 
-/* ---- the cache ---- */
+/* ---- temporary credentials ---- */
 
-/* Returns the provider's entry, replacing the least recently used if needed. */
-static CacheEntry *
-cache_entry(const AwsCredentialProvider *provider)
-{
-	CacheEntry *oldest = cache;
-
-	for (CacheEntry *entry = cache; entry < cache + CACHE_SIZE; entry++)
-	{
-		if (strcmp(entry->identity, provider->identity) == 0)
-			return entry;
-		if (entry->last_used_ms < oldest->last_used_ms)
-			oldest = entry;
-	}
-	free(oldest->strings);
-	memset(oldest, 0, sizeof *oldest);
-	memcpy(oldest->identity, provider->identity, IDENTITY_SIZE);
-	return oldest;
-}
-
-static void
-cache_store(CacheEntry *entry, AwsCredentials keys)
-{
-	size_t		id_size = strlen(keys.access_key_id) + 1;
-	size_t		secret_size = strlen(keys.secret_access_key) + 1;
-	size_t		token_size = keys.session_token == NULL ? 0 : strlen(keys.session_token) + 1;
-	char	   *strings = malloc(id_size + secret_size + token_size);
-
-	if (strings == NULL)
-		lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory");
-	keys.access_key_id = memcpy(strings, keys.access_key_id, id_size);
-	keys.secret_access_key = memcpy(strings + id_size, keys.secret_access_key, secret_size);
-	if (keys.session_token != NULL)
-		keys.session_token = memcpy(strings + id_size + secret_size, keys.session_token,
-									token_size);
-	if (keys.expires_ms == 0)
-		keys.expires_ms = http_now_ms() + DEFAULT_LIFETIME_MS;
-	free(entry->strings);
-	entry->strings = strings;
-	entry->keys = keys;
-}
-
-/* Fetches new credentials for the provider in arg, and cache them. */
-static void
-refresh(LakeArena *arena, void *arg)
+/* Implements CredentialFetch for the provider in arg. */
+static Credential
+fetch_keys(LakeArena *arena, const void *arg)
 {
 	const AwsCredentialProvider *provider = arg;
-	LakeArena  *scratch = lake_arena_create(arena, "lake AWS credentials");
 	AwsCredentials keys = provider->keys;
 
 	if (provider->uses_chain)
-		keys = aws_chain_resolve(scratch, &provider->sts, provider->profile);
+		keys = aws_chain_resolve(arena, &provider->sts, provider->profile);
 	if (provider->role.arn != NULL)
-		keys = sts_assume_role(scratch, &provider->sts, &provider->role, keys);
-	cache_store(cache_entry(provider), keys);
-	lake_arena_destroy(scratch);
-}
-
-static AwsCredentials
-cached_keys(AwsCredentialProvider *provider, LakeArena *arena)
-{
-	CacheEntry *entry = cache_entry(provider);
-	int64_t		now = http_now_ms();
-	StoreError	error = {0};
-
-	entry->last_used_ms = now;
-	if (now + REFRESH_TIMEOUT_MS >= entry->keys.expires_ms)
-		refresh(arena, provider);
-	else if (now + REFRESH_MARGIN_MS >= entry->keys.expires_ms &&
-			 now >= entry->last_refresh_ms + REFRESH_INTERVAL_MS)
-	{
-		/* The old credentials still work, so a failure is not an error yet. */
-		entry->last_refresh_ms = now;
-		if (!http_run_guarded(refresh, provider, REFRESH_TIMEOUT_MS, &error))
-			lake_log(LAKE_LOG_DEBUG, "could not refresh AWS credentials: %s", error.message);
-	}
-	return entry->keys;
+		keys = sts_assume_role(arena, &provider->sts, &provider->role, keys);
+	if (keys.expires_ms == 0)
+		keys.expires_ms = http_now_ms() + DEFAULT_LIFETIME_MS;
+	return (Credential) {keys.access_key_id, keys.secret_access_key, keys.session_token,
+		keys.expires_ms - REFRESH_MARGIN_MS, keys.expires_ms - EXPIRY_MARGIN_MS};
 }
 
 static bool
@@ -386,8 +306,15 @@ is_static(const AwsCredentialProvider *provider)
 AwsCredentials
 aws_credentials_get(AwsCredentialProvider *provider, LakeArena *arena)
 {
-	AwsCredentials keys = is_static(provider) ? provider->keys : cached_keys(provider, arena);
+	AwsCredentials keys = provider->keys;
 
+	if (!is_static(provider))
+	{
+		Credential	cached = credential_cache_get(arena, provider->identity, fetch_keys, provider);
+
+		return (AwsCredentials) {cached.key_id, cached.secret, cached.token,
+			cached.expires_ms + EXPIRY_MARGIN_MS};
+	}
 	keys.access_key_id = copy_optional(arena, keys.access_key_id);
 	keys.secret_access_key = copy_optional(arena, keys.secret_access_key);
 	keys.session_token = copy_optional(arena, keys.session_token);
@@ -399,6 +326,6 @@ aws_credentials_invalidate(AwsCredentialProvider *provider)
 {
 	if (is_static(provider))
 		return false;
-	cache_entry(provider)->keys.expires_ms = 0;
+	credential_cache_invalidate(provider->identity);
 	return true;
 }

@@ -1,11 +1,11 @@
 /*
  * The OAuth2 client for REST catalogs, Azure and Google Cloud.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "io/http/credential_cache.h"
 #include "io/http/digest.h"
 #include "io/http/error_text.h"
 #include "io/http/http.h"
@@ -15,17 +15,6 @@
 
 #define MAX_LIFETIME_S		3600
 #define MAX_RESPONSE_SIZE	((size_t) 256 << 10)
-#define CACHE_SIZE			16
-
-typedef struct CachedToken
-{
-	uint8_t		grant_digest[32];
-	char	   *text;			/* from malloc */
-	int64_t		renew_us;
-} CachedToken;
-
-/* Tokens outlive stores, and cleanup callbacks need them too. */
-static CachedToken cache[CACHE_SIZE];
 
 /* ---- requests ---- */
 
@@ -101,9 +90,11 @@ throw_failure(LakeArena *arena, const OAuth2Grant *grant, const HttpResponse *re
 	store_error_throw(&error);
 }
 
-OAuth2Token
-oauth2_fetch(LakeArena *arena, const OAuth2Grant *grant)
+/* Implements CredentialFetch for the grant in arg. */
+static Credential
+fetch_token(LakeArena *arena, const void *arg)
 {
+	const OAuth2Grant *grant = arg;
 	HttpRequest request = {
 		.method = "POST",
 		.url = grant->url,
@@ -112,11 +103,12 @@ oauth2_fetch(LakeArena *arena, const OAuth2Grant *grant)
 							  client_credentials_form(arena, grant)),
 		.max_body = MAX_RESPONSE_SIZE
 	};
-	int64_t		started_us = http_monotonic_us();
+	int64_t		started_ms = http_now_ms();
 	int64_t		seconds = MAX_LIFETIME_S;
 	const HttpResponse *response;
 	const char *text;
 	LakeJson   *json;
+	int64_t		renew_ms;
 
 	http_header_set(arena, &request.headers, "Content-Type",
 					"application/x-www-form-urlencoded");
@@ -131,7 +123,8 @@ oauth2_fetch(LakeArena *arena, const OAuth2Grant *grant)
 		seconds = json_get_int64(json, "expires_in");
 	if (seconds < 0 || seconds > MAX_LIFETIME_S)
 		seconds = MAX_LIFETIME_S;
-	return (OAuth2Token) {text, started_us + seconds * 1000000 * 9 / 10};
+	renew_ms = started_ms + seconds * 1000 * 9 / 10;
+	return (Credential) {.token = text, .refresh_ms = renew_ms, .expires_ms = renew_ms};
 }
 
 void
@@ -143,9 +136,8 @@ oauth2_set_bearer(LakeArena *arena, HttpRequest *request, const char *token)
 
 /* ---- cache ---- */
 
-/* Secrets are hashed too: knowing a client ID must not unlock its token. */
-static LakeBytes
-grant_digest(LakeArena *arena, const OAuth2Grant *grant)
+static const char *
+grant_identity(LakeArena *arena, const OAuth2Grant *grant)
 {
 	const char *text = client_credentials_form(arena, grant);
 
@@ -155,45 +147,17 @@ grant_digest(LakeArena *arena, const OAuth2Grant *grant)
 	for (int i = 0; i < grant->headers.count; i++)
 		text = url_add_form(arena, text, grant->headers.items[i].name,
 							grant->headers.items[i].value);
-	return digest_sha256(arena, text_as_bytes(text));
-}
-
-/* Returns a grant's entry.  A new one replaces the entry that expires first. */
-static CachedToken *
-cache_entry(LakeArena *arena, const OAuth2Grant *grant)
-{
-	LakeBytes	digest = grant_digest(arena, grant);
-	CachedToken *victim = &cache[0];
-
-	for (int i = 0; i < CACHE_SIZE; i++)
-	{
-		if (memcmp(cache[i].grant_digest, digest.data, digest.len) == 0)
-			return &cache[i];
-		if (cache[i].renew_us < victim->renew_us)
-			victim = &cache[i];
-	}
-	memcpy(victim->grant_digest, digest.data, digest.len);
-	victim->renew_us = 0;
-	return victim;
+	return digest_to_hex(arena, digest_sha256(arena, text_as_bytes(text)));
 }
 
 const char *
 oauth2_cached_token(LakeArena *arena, const OAuth2Grant *grant)
 {
-	CachedToken *entry = cache_entry(arena, grant);
-	OAuth2Token token;
-
-	if (http_monotonic_us() < entry->renew_us)
-		return lake_strdup(arena, entry->text);
-	token = oauth2_fetch(arena, grant);
-	free(entry->text);
-	entry->text = strdup(token.text);
-	entry->renew_us = entry->text == NULL ? 0 : token.renew_us;
-	return token.text;
+	return credential_cache_get(arena, grant_identity(arena, grant), fetch_token, grant).token;
 }
 
 void
 oauth2_invalidate(LakeArena *arena, const OAuth2Grant *grant)
 {
-	cache_entry(arena, grant)->renew_us = 0;
+	credential_cache_invalidate(grant_identity(arena, grant));
 }

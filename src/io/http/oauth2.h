@@ -29,21 +29,10 @@ typedef struct OAuth2Grant
 	const char *private_key;
 } OAuth2Grant;
 
-typedef struct OAuth2Token
-{
-	const char *text;
-	int64_t		renew_us;		/* monotonic time shortly before it expires */
-} OAuth2Token;
-
 /*
- * Requests a new token, allocated in arena.  Throws AUTH if the credentials are
+ * Returns a token in arena.  One that this process obtained with an identical grant
+ * is reused until shortly before it expires.  Throws AUTH if the credentials are
  * rejected, CORRUPT for a malformed response, and the errors of http_throw().
- */
-extern OAuth2Token oauth2_fetch(LakeArena *arena, const OAuth2Grant *grant);
-
-/*
- * Like oauth2_fetch(), but reuse a token that this process obtained with an
- * identical grant, until it is due for renewal.
  */
 extern const char *oauth2_cached_token(LakeArena *arena, const OAuth2Grant *grant);
 
