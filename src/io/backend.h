@@ -16,8 +16,6 @@
 
 #define LAKE_SIZE_UNKNOWN (-1)
 
-struct UncommittedFiles;
-
 /* How many bytes of a file of unknown size are fetched when it is opened */
 #define LAKE_OPEN_AHEAD_SIZE ((size_t) 256 << 10)
 
@@ -61,6 +59,7 @@ typedef struct OutputFile
 	const char *read_path;		/* opens the file between finish and sync */
 	uint64_t	size;			/* bytes written */
 	bool		is_finished;
+	bool		is_synced;
 
 	/*
 	 * Set is_exclusive before writing to a name that is not unique.  If an
@@ -146,10 +145,10 @@ typedef enum PutResult
 typedef struct ObjectStoreOps
 {
 	/*
-	 * Must every cache hit be verified with stat?  If not, files with unique
-	 * names are assumed to be immutable.
+	 * Is this a file system?  Every cache hit then needs a stat, even if the
+	 * file has a unique name, and discard has no time limit.
 	 */
-	bool		cache_needs_stat;
+	bool		is_local;
 
 	/*
 	 * Allocate a backend and set its cache_scope, without making a request.
@@ -215,26 +214,17 @@ typedef struct ObjectStoreOps
 	void		(*finish) (OutputFile *output);
 
 	/*
-	 * Delete an output, finished or not, that has not been synced.  This also
-	 * runs as a cleanup callback of the output's arena, so it must not throw
-	 * or use the backend, which may have been freed.
+	 * Delete outputs in any state, and return how many may remain.  Never
+	 * throws.  In a cleanup callback of an output's arena, the backend may
+	 * have been freed.  It is then NULL, and the one output is not synced.
 	 */
-	void		(*abort) (OutputFile *output);
-
-	/*
-	 * Optional: delete outputs in any state, within a bounded time.  While
-	 * the backend exists, this is preferred to abort and remove.  Never
-	 * throws, and returns false if some may remain.
-	 */
-	bool		(*discard) (StoreBackend *backend, OutputFile **outputs,
-							size_t count);
-
-	/* Optional: begin to sync the finished outputs of a set, without waiting. */
-	void		(*start_sync) (const struct UncommittedFiles *set);
+	size_t		(*discard) (StoreBackend *backend, OutputFile **outputs, size_t count);
 
 	/*
 	 * Make finished outputs durable under their final names; NULL if finish
-	 * does that.  May reorder the array.  After an error they are aborted.
+	 * does that.  May reorder the array.  After an error they are discarded.
+	 * This also starts the uploads of the store's other finished outputs,
+	 * which is all that it does if count is 0.
 	 */
 	void		(*sync) (StoreBackend *backend, OutputFile **outputs,
 						 size_t count);

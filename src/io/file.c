@@ -251,7 +251,7 @@ is_unique_name(const char *name)
 static bool
 needs_stat(const ResolvedFile *file)
 {
-	return file->backend->ops->cache_needs_stat ||
+	return file->backend->ops->is_local ||
 		file->backend->cache_scope == NULL || file->is_uncommitted ||
 		!is_unique_name(location_name(file->candidates.paths[0]));
 }

@@ -14,7 +14,7 @@
 /* Arena cleanup cannot be interrupted, so it deletes only this many files. */
 #define MAX_REMOVED_AT_END 64
 
-/* Paths per call of a backend's remove operation. */
+/* Files per call of a backend's discard operation. */
 #define REMOVE_BATCH 1000
 
 typedef struct TrackedFile
@@ -24,7 +24,6 @@ typedef struct TrackedFile
 	OutputFile *output;			/* NULL if deleted or never created */
 	const char *path;
 	const ObjectStoreOps *ops;	/* the backend may be freed before the set */
-	bool		is_synced;
 	OutputFile *discarded;		/* replaces output while it awaits deletion */
 	struct TrackedFile *next_discarded;
 } TrackedFile;
@@ -78,14 +77,14 @@ find_file(const UncommittedFiles *set, const char *location)
 
 /* Cleanup callback of an output's arena, which runs before the set is freed. */
 static void
-abort_unsynced(void *arg)
+discard_unsynced(void *arg)
 {
 	TrackedFile *file = arg;
 
-	if (file->output == NULL || file->is_synced || file->set->removals_left == 0)
+	if (file->output == NULL || file->output->is_synced || file->set->removals_left == 0)
 		return;
 	file->set->removals_left--;
-	file->ops->abort(file->output);
+	(void) file->ops->discard(NULL, &file->output, 1);
 }
 
 UncommittedFiles *
@@ -118,7 +117,7 @@ track_file(UncommittedFiles *set, const char *location)
 		set->failed = lake_arena_create(set->arena, "lake output");
 	file->set = set;
 	file->arena = set->failed;
-	lake_defer(file->arena, abort_unsynced, file);
+	lake_defer(file->arena, discard_unsynced, file);
 	lake_array_append(&set->files, file);
 	if (entry == NULL)
 	{
@@ -213,7 +212,7 @@ uncommitted_path(const UncommittedFiles *set, const char *location)
 
 	if (file == NULL || !file->output->is_finished)
 		return NULL;
-	return file->is_synced ? file->path : file->output->read_path;
+	return file->output->is_synced ? file->path : file->output->read_path;
 }
 
 /* ---- committing ---- */
@@ -221,7 +220,7 @@ uncommitted_path(const UncommittedFiles *set, const char *location)
 static bool
 needs_sync(const TrackedFile *file, const StoreBackend *backend)
 {
-	return file->output != NULL && !file->is_synced &&
+	return file->output != NULL && !file->output->is_synced &&
 		file->output->backend == backend;
 }
 
@@ -249,7 +248,7 @@ sync_backend(UncommittedFiles *set, LakeArena *scratch, StoreBackend *backend)
 	for (size_t i = 0; i < file_count(set); i++)
 	{
 		if (needs_sync(file_at(set, i), backend))
-			file_at(set, i)->is_synced = true;
+			file_at(set, i)->output->is_synced = true;
 	}
 }
 
@@ -262,10 +261,11 @@ uncommitted_start_sync(UncommittedFiles *set)
 	{
 		const TrackedFile *file = file_at(set, i);
 
-		if (file->output == NULL || file->ops == started || file->ops->start_sync == NULL)
+		if (file->output == NULL || file->output->is_synced || file->ops == started ||
+			file->ops->is_local || file->ops->sync == NULL)
 			continue;
 		started = file->ops;
-		started->start_sync(set);
+		started->sync(file->output->backend, NULL, 0);
 	}
 }
 
@@ -278,7 +278,7 @@ uncommitted_sync(ObjectStore *store, UncommittedFiles *set)
 	{
 		const TrackedFile *file = file_at(set, i);
 
-		if (file->output == NULL || file->is_synced)
+		if (file->output == NULL || file->output->is_synced)
 			continue;
 
 		/* Several stores can share a set; the committing one decides. */
@@ -297,29 +297,17 @@ uncommitted_set_state(UncommittedFiles *set, FilesState state)
 
 /* ---- deleting ---- */
 
-/* Deletes a file, or queues it if its backend can discard several at once. */
+/* Queues a file for uncommitted_flush_discards(). */
 static void
 discard_file(TrackedFile *file)
 {
-	StoreError	error;
-
 	if (file == NULL || file->output == NULL ||
-		(file->is_synced && file->set->state == FILES_PERMANENT))
+		(file->output->is_synced && file->set->state == FILES_PERMANENT))
 		return;
-	if (file->ops->discard != NULL)
-	{
-		file->discarded = file->output;
-		file->output = NULL;
-		file->next_discarded = file->set->discarded;
-		file->set->discarded = file;
-		return;
-	}
-	if (file->is_synced)
-		(void) file->ops->remove(file->output->backend, &file->path, 1, &error);
-	else
-		file->ops->abort(file->output);
+	file->discarded = file->output;
 	file->output = NULL;
-	lake_arena_destroy(file->arena);
+	file->next_discarded = file->set->discarded;
+	file->set->discarded = file;
 }
 
 void
@@ -343,8 +331,7 @@ uncommitted_flush_discards(UncommittedFiles *set)
 		for (; end != NULL && end->discarded->backend == backend && count < REMOVE_BATCH;
 			 end = end->next_discarded)
 			outputs[count++] = end->discarded;
-		if (!set->discarded->ops->discard(backend, outputs, count))
-			left += count;
+		left += set->discarded->ops->discard(backend, outputs, count);
 		for (; set->discarded != end; set->discarded = set->discarded->next_discarded)
 			lake_arena_destroy(set->discarded->arena);
 	}
@@ -372,54 +359,26 @@ uncommitted_discard_since(UncommittedFiles *set, size_t mark)
 	(void) uncommitted_flush_discards(set);
 }
 
-/* Deletes the files of backends that can do so within a bounded time. */
-static size_t
-discard_in_batches(UncommittedFiles *set)
-{
-	for (size_t i = 0; i < file_count(set); i++)
-	{
-		TrackedFile *file = file_at(set, i);
-
-		if (file->output != NULL && file->ops->discard != NULL)
-			discard_file(file);
-	}
-	return uncommitted_flush_discards(set);
-}
-
 size_t
 uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
 {
-	const char *paths[REMOVE_BATCH];
-	StoreBackend *backend = NULL;
-	StoreError	error;
-	size_t		count = 0;
-	size_t		left;
+	size_t		left = 0;
 
 	if (set->state != FILES_DISPOSABLE)
 		return 0;
-	left = discard_in_batches(set);
 	for (size_t i = file_count(set); i-- > 0;)
 	{
 		TrackedFile *file = file_at(set, i);
 
-		if (file->output == NULL || !file->is_synced)
+		if (file->output == NULL || (file->ops->is_local && !file->output->is_synced))
 			continue;
-		if (limit == 0)
-		{
+		if (file->ops->is_local && limit == 0)
 			left++;
-			continue;
-		}
-		limit--;
-		if (count == REMOVE_BATCH || (count > 0 && file->output->backend != backend))
+		else
 		{
-			left += backend->ops->remove(backend, paths, count, &error);
-			count = 0;
+			limit -= file->ops->is_local;
+			discard_file(file);
 		}
-		backend = file->output->backend;
-		paths[count++] = file->path;
-		file->output = NULL;
 	}
-	if (count > 0)
-		left += backend->ops->remove(backend, paths, count, &error);
-	return left;
+	return left + uncommitted_flush_discards(set);
 }

@@ -76,8 +76,8 @@ extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
  * After an abort, deletes at most limit synced files, if the set is disposable.
  * Never throws, and returns how many unneeded files remain.  The newest
  * are deleted first: they are metadata files, whose names do not tell orphan
- * removal which transaction wrote them.  A backend with a discard operation
- * deletes all of its files, whether synced or not.
+ * removal which transaction wrote them.  Remote files are deleted within a bounded
+ * time, so all of them are, whether synced or not.
  */
 extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 

@@ -22,7 +22,7 @@ local_connect(LakeArena *arena, const char *root, void *options)
 }
 
 const ObjectStoreOps local_store_ops = {
-	.cache_needs_stat = true,
+	.is_local = true,
 	.connect = local_connect,
 	.open = local_open,
 	.read = local_read,
@@ -31,7 +31,7 @@ const ObjectStoreOps local_store_ops = {
 	.create = local_create,
 	.write = local_write,
 	.finish = local_finish,
-	.abort = local_abort,
+	.discard = local_discard,
 	.sync = local_sync,
 	.put = local_put,
 	.remove = local_remove,

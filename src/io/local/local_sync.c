@@ -155,7 +155,7 @@ local_sync(StoreBackend *backend, OutputFile **outputs, size_t count)
 	if (ok)
 		return;
 
-	/* Aborting the outputs will delete only their temporary names. */
+	/* Discarding the outputs will delete only their temporary names. */
 	for (size_t i = 0; i < linked; i++)
 		(void) unlink(((LocalOutput *) outputs[i])->path);
 	store_error_throw(&error);

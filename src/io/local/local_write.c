@@ -222,15 +222,6 @@ local_finish(OutputFile *out)
 	close_written(output);
 }
 
-void
-local_abort(OutputFile *out)
-{
-	LocalOutput *output = (LocalOutput *) out;
-
-	close_output(output);
-	(void) unlink(output->output.read_path);
-}
-
 static bool
 remove_file(LocalStore *local, const char *path, StoreError *error)
 {
@@ -260,5 +251,24 @@ local_remove(StoreBackend *backend, const char *const *paths, size_t count,
 
 	for (size_t i = 0; i < count; i++)
 		failures += !remove_file((LocalStore *) backend, paths[i], error);
+	return failures;
+}
+
+size_t
+local_discard(StoreBackend *backend, OutputFile **outputs, size_t count)
+{
+	size_t		failures = 0;
+	StoreError	error;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		LocalOutput *output = (LocalOutput *) outputs[i];
+
+		close_output(output);
+		if (outputs[i]->is_synced)
+			failures += !remove_file((LocalStore *) backend, output->path, &error);
+		else
+			(void) unlink(outputs[i]->read_path);
+	}
 	return failures;
 }

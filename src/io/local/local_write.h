@@ -61,8 +61,8 @@ extern void local_write(OutputFile *output, const void *data, size_t size);
  */
 extern void local_finish(OutputFile *output);
 
-/* Closes and deletes the temporary file.  Never throws. */
-extern void local_abort(OutputFile *output);
+/* Deletes outputs, under their temporary names unless they are synced.  Never throws. */
+extern size_t local_discard(StoreBackend *backend, OutputFile **outputs, size_t count);
 
 /*
  * Deletes files, ignoring absent ones.  Returns the number of failures, the

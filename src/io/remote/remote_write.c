@@ -58,7 +58,7 @@ typedef struct RemoteOutput
 	bool		has_upload;
 	bool		has_object;
 
-	/* For remote_abort(), a backend in arena; set before the first request. */
+	/* For delete_detached(), a backend in arena; set before the first request. */
 	RemoteBackend *detached;
 } RemoteOutput;
 
@@ -415,19 +415,10 @@ remote_finish(OutputFile *file)
 }
 
 void
-remote_start_sync(const UncommittedFiles *set)
-{
-	send_all(set);
-}
-
-void
 remote_sync(StoreBackend *backend, OutputFile **files, size_t count)
 {
-	(void) backend;
-
 	/* Include the set's other backends, which will be synced next. */
-	if (count > 0)
-		send_all(((RemoteOutput *) files[0])->owner);
+	send_all(backend->store->uncommitted);
 	for (size_t i = 0; i < count; i++)
 		await_output((RemoteOutput *) files[i]);
 }
@@ -514,28 +505,6 @@ delete_outputs(LakeArena *arena, void *arg)
 		store_error_throw(&error);
 }
 
-bool
-remote_discard(StoreBackend *backend, OutputFile **files, size_t count)
-{
-	Discard		discard = {backend, files, count};
-	int			transit_ms = http_cleanup_timeout_ms > MIN_TRANSIT_MS ?
-		http_cleanup_timeout_ms : MIN_TRANSIT_MS;
-	bool		needs_request = false;
-	bool		succeeded = true;
-
-	if (!http_was_canceled())
-		(void) http_run_guarded(await_sent_files, &discard, transit_ms, NULL);
-	for (size_t i = 0; i < count; i++)
-		needs_request |= cancel_output((RemoteOutput *) files[i]);
-	for (size_t done = 0; needs_request && done < count; done += discard.count)
-	{
-		discard.files = files + done;
-		discard.count = count - done < DISCARD_BATCH ? count - done : DISCARD_BATCH;
-		succeeded &= http_run_discard(delete_outputs, &discard);
-	}
-	return succeeded;
-}
-
 static void
 delete_detached(LakeArena *arena, void *arg)
 {
@@ -548,9 +517,28 @@ delete_detached(LakeArena *arena, void *arg)
 	delete_outputs(arena, &discard);
 }
 
-void
-remote_abort(OutputFile *file)
+size_t
+remote_discard(StoreBackend *backend, OutputFile **files, size_t count)
 {
-	if (cancel_output((RemoteOutput *) file))
-		(void) http_run_discard(delete_detached, file);
+	Discard		discard = {backend, files, count};
+	int			transit_ms = http_cleanup_timeout_ms > MIN_TRANSIT_MS ?
+		http_cleanup_timeout_ms : MIN_TRANSIT_MS;
+	bool		needs_request = false;
+	size_t		left = 0;
+
+	if (backend == NULL)
+		return cancel_output((RemoteOutput *) files[0]) &&
+			!http_run_discard(delete_detached, files[0]);
+	if (!http_was_canceled())
+		(void) http_run_guarded(await_sent_files, &discard, transit_ms, NULL);
+	for (size_t i = 0; i < count; i++)
+		needs_request |= cancel_output((RemoteOutput *) files[i]);
+	for (size_t done = 0; needs_request && done < count; done += discard.count)
+	{
+		discard.files = files + done;
+		discard.count = count - done < DISCARD_BATCH ? count - done : DISCARD_BATCH;
+		if (!http_run_discard(delete_outputs, &discard))
+			left += discard.count;
+	}
+	return left;
 }

@@ -32,16 +32,7 @@ extern void remote_finish(OutputFile *file);
 /* Sends the queued uploads, and waits until the given files are stored. */
 extern void remote_sync(StoreBackend *backend, OutputFile **files, size_t count);
 
-/* Cancels a file's upload and tries to delete what was sent.  Does not throw. */
-extern void remote_abort(OutputFile *file);
-
-/*
- * Cancels the files' uploads and deletes what was sent.  Returns false instead
- * of throwing if the deletion fails.
- */
-extern bool remote_discard(StoreBackend *backend, OutputFile **files, size_t count);
-
-/* The start_sync operation of ObjectStoreOps: sends the queued files. */
-extern void remote_start_sync(const struct UncommittedFiles *set);
+/* Cancels the files' uploads and deletes what was sent, within a bounded time. */
+extern size_t remote_discard(StoreBackend *backend, OutputFile **files, size_t count);
 
 #endif							/* LAKE_REMOTE_WRITE_H */
