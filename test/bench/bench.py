@@ -3,8 +3,8 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 parquet count project temp analyze parallel point travel changes planning
-metadata memory write commits history merge compaction delta remote scale analytics (all by default),
-and streaming.
+metadata memory write commits history merge compaction delta remote requests scale analytics
+(all by default), and streaming.
 """
 
 import json
@@ -28,6 +28,7 @@ import history
 import hudi_scans
 import merge
 import remote
+import request_counts
 import scale
 import streaming
 import write
@@ -37,7 +38,7 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
-                         "merge", "compaction", "delta", "remote", "scale", "analytics"]
+                         "merge", "compaction", "delta", "remote", "requests", "scale", "analytics"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -483,6 +484,10 @@ def bench_remote(server, _):
     remote.measure(server, Q6, EACH)
 
 
+def bench_requests(server, _):
+    request_counts.measure(server)
+
+
 def bench_streaming(server, _):
     streaming.measure(server)
 
@@ -537,7 +542,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "scale", "analytics"}:
+    if set(PARTS) - {"commits", "requests", "scale", "analytics"}:
         write_data()
         write_sorted()
         create_tables()

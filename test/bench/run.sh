@@ -45,5 +45,5 @@ cluster_create "shared_buffers = 3GB" "jit = off" \
 BENCH_LAKE=$CLUSTER_DIR/bench
 mkdir "$BENCH_LAKE"
 chmod 755 "$BENCH_LAKE"
-[[ " ${*:-remote} " != *" remote "* ]] || servers_start minio
+[[ ! " ${*:-remote} " =~ \ (remote|requests)\  ]] || servers_start minio
 PYTHONPATH=test/remote:test/servers "$ENGINES_PYTHON" test/bench/bench.py "$BENCH_DIR" "$BENCH_LAKE" "$@"

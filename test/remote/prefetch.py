@@ -104,6 +104,42 @@ class Prefetch(harness.LakeTest):
         self.assertEqual(session.value("SELECT sum(id) FROM t"), 15)
         self.assertEqual([rule.hits for rule in rules], [6, 6])
 
+    def create_partitions(self):
+        self.db.run("CREATE TABLE p (id int, v int) PARTITION BY LIST (id)")
+        for i in range(6):
+            self.create_table(f"p{i}")
+            self.db.run(f"ALTER TABLE p ATTACH PARTITION p{i} FOR VALUES IN ({i})")
+        self.db.run("INSERT INTO p SELECT i, 10 * i FROM generate_series(0, 5) i")
+        self.s3.clear()
+
+    def test_pruned_partitions_are_not_opened(self):
+        self.create_partitions()
+        session = self.connect()
+        session.run("SET my.id = 2; PREPARE q AS SELECT v FROM p WHERE id = current_setting('my.id')::int")
+        self.assertEqual(session.run("EXECUTE q"), [(20,)])
+        self.assertEqual(self.reads(r"/p[^2]-"), [])
+        self.assertNotEqual(self.reads(r"/p2-"), [])
+        self.assertEqual(session.run("SET my.id = 4; EXECUTE q"), [(40,)])
+
+    def test_partitions_are_opened_together(self):
+        self.create_partitions()
+        rules = [self.require_overlap("GET .*" + name, 5, skip=1)
+                 for name in (r"metadata\.json", "/snap-", r"-m\d+\.avro")]
+        self.assertEqual(self.connect().value("SELECT sum(v) FROM p"), 150)
+        self.assertEqual([rule.hits for rule in rules], [5] * 3)
+        self.assertEqual(len(self.reads("/metadata/")), 6 * 3)
+
+    def test_import_overlaps(self):
+        self.create_partitions()
+        self.db.run("DROP TABLE p")
+        self.s3.clear()
+        # A request that fails ahead of time is repeated.
+        self.s3.inject("GET .*/p3-", "status", status=503)
+        rule = self.require_overlap(r"GET .*/p[^3]-.*metadata\.json", 5)
+        self.connect().run(f"IMPORT FOREIGN SCHEMA {self.name} FROM SERVER {self.name} INTO {self.name}")
+        self.assertEqual((rule.hits, len(self.reads(r"metadata\.json"))), (5, 6 + 1))
+        self.assertEqual(self.db.run("TABLE p3 UNION ALL TABLE p5"), [(3, 30), (5, 50)])
+
     def test_delta_footers_overlap(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
         self.db.run(f"""CREATE FOREIGN TABLE t (id int, v int) SERVER {self.name}

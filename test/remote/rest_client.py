@@ -6,6 +6,7 @@ Servers: s3
 import json
 import os
 import re
+import threading
 import time
 
 import harness
@@ -65,6 +66,21 @@ class RestTest(harness.LakeTest):
 
     def assertSum(self, expected):
         self.assertEqual(self.db.value(SUM), expected)
+
+
+class Import(RestTest):
+    def test_tables_are_loaded_together(self):
+        for name in "uvw":
+            self.create_table(name)
+        self.db.run("DROP FOREIGN TABLE t, u, v, w")
+        barrier = threading.Barrier(4)
+        self.addCleanup(barrier.abort)
+        self.rest.clear()
+        self.rest.inject("GET .*/tables/.$", times=4, fault=lambda handler: (
+            barrier.wait(), handler.respond(*handler.forward())))
+        self.connect().run(f"IMPORT FOREIGN SCHEMA {self.name} FROM SERVER {self.name} INTO {self.name}")
+        self.assertEqual(len(self.requests("GET .*/tables/.$")), 4)
+        self.assertSum(3)
 
 
 class Conflicts(RestTest):

@@ -291,6 +291,7 @@ make_request(RestClient *client, LakeArena *arena, const char *method, const cha
 		.max_body = JSON_MAX_SIZE,
 		.accept_compression = true,
 		.at_most_once = strcmp(method, "GET") != 0,
+		.identity = strcmp(method, "GET") == 0 ? client->identity : NULL,
 		.authorize = authorize,
 		.should_retry = should_retry,
 		.arg = call

@@ -294,7 +294,7 @@ fetch_keys(LakeArena *arena, const void *arg)
 	if (keys.expires_ms == 0)
 		keys.expires_ms = http_now_ms() + DEFAULT_LIFETIME_MS;
 	return (Credential) {keys.access_key_id, keys.secret_access_key, keys.session_token,
-		keys.expires_ms - REFRESH_MARGIN_MS, keys.expires_ms - EXPIRY_MARGIN_MS};
+						 keys.expires_ms - REFRESH_MARGIN_MS, keys.expires_ms - EXPIRY_MARGIN_MS};
 }
 
 static bool
@@ -313,7 +313,7 @@ aws_credentials_get(AwsCredentialProvider *provider, LakeArena *arena)
 		Credential	cached = credential_cache_get(arena, provider->identity, fetch_keys, provider);
 
 		return (AwsCredentials) {cached.key_id, cached.secret, cached.token,
-			cached.expires_ms + EXPIRY_MARGIN_MS};
+								 cached.expires_ms + EXPIRY_MARGIN_MS};
 	}
 	keys.access_key_id = copy_optional(arena, keys.access_key_id);
 	keys.secret_access_key = copy_optional(arena, keys.secret_access_key);

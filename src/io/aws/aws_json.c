@@ -160,6 +160,8 @@ aws_json_send(AwsJsonClient *client, LakeArena *arena, AwsJsonRequest request)
 		.arg = &call
 	};
 
+	if (strncmp(request.action, "Get", 3) == 0)
+		post.identity = aws_credentials_identity(client->credentials);
 	http_header_set(arena, &post.headers, "Content-Type", service->content_type);
 	http_header_set(arena, &post.headers, "X-Amz-Target",
 					lake_printf(arena, "%s.%s", service->target, request.action));

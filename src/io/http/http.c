@@ -40,6 +40,7 @@ struct HttpCall
 };
 
 int			http_cleanup_timeout_ms = DEFAULT_CLEANUP_TIMEOUT_MS;
+HttpResponder http_responder;
 
 /* The state of http_run_guarded() and http_run_cleanup(), in monotonic time. */
 static int64_t guard_deadline_us = NEVER;
@@ -121,6 +122,10 @@ http_start(LakeArena *arena, const HttpOptions *options, const HttpRequest *requ
 	if (guard_deadline_us == NEVER)
 		is_canceled = false;
 	http_pool_init();
+	call->is_done = http_responder != NULL && request->identity != NULL &&
+		http_responder(arena, &call->options, &call->request, &call->response);
+	if (call->is_done)
+		return call;
 	lake_defer(arena, cancel_call, call);
 	start_attempt(call);
 	return call;

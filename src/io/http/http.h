@@ -46,6 +46,15 @@ extern bool http_is_sent(const HttpCall *call);
 /* Waits for the current attempt of a call whose response is not needed. */
 extern void http_wait_attempt(HttpCall *call);
 
+/*
+ * While http_responder is set, http_start() offers it each request that has an
+ * identity.  It returns true after filling *response in arena, or false to have the
+ * request sent.  See http_lookahead.c.
+ */
+typedef bool (*HttpResponder) (LakeArena *arena, const HttpOptions *options,
+							   const HttpRequest *request, HttpResponse *response);
+extern HttpResponder http_responder;
+
 /* Calls http_start() and http_wait(). */
 extern const HttpResponse *http_perform(LakeArena *arena,
 										const HttpOptions *options,

@@ -93,6 +93,13 @@ struct HttpRequest
 	bool		at_most_once;
 
 	/*
+	 * For a request without side effects, a string that is equal only for
+	 * equal credentials.  If it is not NULL, the request may be sent ahead of
+	 * time.
+	 */
+	const char *identity;
+
+	/*
 	 * Called before every attempt to add credentials to a private copy of the
 	 * request.  It may change the URL, make other requests and throw.
 	 */

@@ -252,6 +252,8 @@ remote_call_start(RemoteCall *call, HttpRequest request)
 	call->request.authorize = authorize_attempt;
 	call->request.should_retry = should_retry;
 	call->request.arg = call;
+	if (strcmp(request.method, "GET") == 0)
+		call->request.identity = call->backend->base.cache_scope;
 	call->http = http_start(call->arena, &call->backend->http, &call->request);
 }
 

@@ -58,7 +58,10 @@ typedef struct RemoteOutput
 	bool		has_upload;
 	bool		has_object;
 
-	/* For delete_detached(), a backend in arena; set before the first request. */
+	/*
+	 * For delete_detached(), a backend in arena; set before the first
+	 * request.
+	 */
 	RemoteBackend *detached;
 } RemoteOutput;
 

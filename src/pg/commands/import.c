@@ -32,6 +32,7 @@
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/lookahead.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -184,9 +185,18 @@ append_column(StringInfo sql, const ImportColumn *column)
 		appendStringInfo(sql, " DEFAULT %s", literal);
 }
 
+/* The state of one IMPORT FOREIGN SCHEMA */
+typedef struct Import
+{
+	Catalog    *catalog;
+	List	   *statements;
+	List	   *local_names;	/* of those statements */
+} Import;
+
 /* A lake table to import, and the foreign table to create for it. */
 typedef struct ImportTarget
 {
+	Import	   *import;
 	Oid			server_oid;
 	const char *server_name;
 	const char *name_space;		/* in the database's encoding */
@@ -274,23 +284,28 @@ typedef struct ImportAttempt
 	char	   *sql;			/* the resulting CREATE FOREIGN TABLE */
 } ImportAttempt;
 
+static const LakeTable *
+open_target(const ImportTarget *target, LakeVersion *version)
+{
+	LakeTableOptions *options = palloc0(sizeof *options);
+
+	options->name_space = name_to_lake(target->name_space);
+	options->table = name_to_lake(target->name);
+	options->format = target->format;
+	options->location = target->location;
+	options_get_selector(target->version, &options->selector);
+	return lake_table_open(target->server_oid, options, GetUserId(), version);
+}
+
 /* lake_try callback: opens the lake table and builds its statement. */
 static void
 import_table(void *arg)
 {
 	ImportAttempt *attempt = arg;
-	const ImportTarget *target = attempt->target;
-	LakeTableOptions options = {0};
-	const LakeTable *table;
 	LakeVersion version;
+	const LakeTable *table = open_target(attempt->target, &version);
 
-	options.name_space = name_to_lake(target->name_space);
-	options.table = name_to_lake(target->name);
-	options.format = target->format;
-	options.location = target->location;
-	options_get_selector(target->version, &options.selector);
-	table = lake_table_open(target->server_oid, &options, GetUserId(), &version);
-	attempt->sql = create_statement(table, version.schema, target);
+	attempt->sql = create_statement(table, version.schema, attempt->target);
 }
 
 /* Returns the statement, or NULL with a warning if the table is unreadable. */
@@ -458,28 +473,62 @@ is_imported(List *local_names, const char *local_name)
 	return false;
 }
 
+static void
+rehearse_target(void *arg)
+{
+	LakeVersion version;
+
+	(void) open_target(arg, &version);
+}
+
+/* Adds the statement for the ImportTarget in arg, unless its table must be skipped. */
+static void
+add_target(void *arg)
+{
+	const ImportTarget *target = arg;
+	Import	   *import = target->import;
+	char	   *sql;
+
+	CHECK_FOR_INTERRUPTS();
+	if (is_imported(import->local_names, target->local_name))
+	{
+		ereport(NOTICE,
+				errmsg("skipping lake table \"%s\": its truncated name conflicts with another table",
+					   target->name));
+		return;
+	}
+	sql = try_import_table(target, import->catalog);
+	if (sql == NULL)
+		return;
+	import->statements = lappend(import->statements, sql);
+	import->local_names = lappend(import->local_names, pstrdup(target->local_name));
+}
+
 List *
 lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 {
-	List	   *statements = NIL;
-	List	   *local_names = NIL;
 	List	   *version;
 	const char *suffix = read_options(stmt, &version);
 	Catalog    *catalog =
 		registry_open_server(server_oid, lake_server_store(server_oid, GetUserId()));
 	CatalogEntry *tables;
 	size_t		count;
+	Import		import = {catalog};
+	List	   *batch = NIL;
+	int			batch_size;
 
 	tables = list_tables(stmt, catalog, &count);
+	batch_size = catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
+		path_rules_have_remote(catalog->store->rules) ? LOOKAHEAD_TABLES : 1;
 	for (size_t i = 0; i < count; i++)
 	{
 		ImportTarget target = {
+			.import = &import,
 			.server_oid = server_oid,
 			.server_name = stmt->server_name,
 			.name_space = stmt->remote_schema,
 			.version = version
 		};
-		char	   *sql;
 
 		CHECK_FOR_INTERRUPTS();
 		if (strcmp(tables[i].type, "VIEW") == 0 ||
@@ -494,22 +543,16 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		}
 		if (!is_wanted(&target, stmt))
 			continue;
-		if (is_imported(local_names, target.local_name))
-		{
-			ereport(NOTICE,
-					errmsg("skipping lake table \"%s\": its truncated name conflicts with another table",
-						   target.name));
+		batch = lappend(batch, memcpy(palloc(sizeof target), &target, sizeof target));
+		if (list_length(batch) < batch_size)
 			continue;
-		}
-		sql = try_import_table(&target, catalog);
-		if (sql == NULL)
-			continue;
-		statements = lappend(statements, sql);
-		local_names = lappend(local_names, pstrdup(target.local_name));
+		lookahead_run(batch, rehearse_target, add_target, -1, &catalog->store->counters);
+		batch = NIL;
 	}
+	lookahead_run(batch, rehearse_target, add_target, -1, &catalog->store->counters);
 	if (suffix[0] != '\0')
-		limit_to_local_names(stmt, local_names);
-	return statements;
+		limit_to_local_names(stmt, import.local_names);
+	return import.statements;
 }
 
 /* ---- columns of an existing foreign table ---- */

@@ -347,6 +347,18 @@ estimate_from_metadata(void *arg)
 	}
 }
 
+void
+cost_read_metadata(LakeRelation *relation)
+{
+	LakePlan	plan = {.relation = relation};
+
+	if (relation->snapshot == NULL)
+		return;
+	estimate_table(&plan);
+	if (plan.planned_files <= MAX_FILES_TO_PLAN)
+		(void) cost_plan_files(relation, NULL);
+}
+
 /* Estimates a table from what ANALYZE has stored in pg_class, if anything. */
 static void
 estimate_from_catalog(const RelOptInfo *baserel, LakePlan *plan)
@@ -409,6 +421,9 @@ cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan)
 	int			workers;
 	double		splits;
 
+	/* A member without a partial path could keep its Append from having one. */
+	if (plan->is_unavailable)
+		return Min(max_parallel_workers_per_gather, 1);
 	workers = compute_parallel_worker(baserel,
 									  ceil(plan->read_bytes / BLCKSZ), -1,
 									  max_parallel_workers_per_gather);

@@ -72,4 +72,7 @@ extern double cost_parallel_divisor(int workers);
 /* Returns the cost of starting workers, which a parallel scan includes. */
 extern Cost cost_start_workers(int workers);
 
+/* Reads the metadata that cost_estimate_size() is likely to need into the caches. */
+extern void cost_read_metadata(LakeRelation *relation);
+
 #endif							/* LAKE_COST_H */

@@ -16,10 +16,12 @@
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
+#include "optimizer/plancat.h"
 #include "optimizer/planmain.h"
 #include "optimizer/restrictinfo.h"
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
+#include "partitioning/partprune.h"
 #include "rewrite/rewriteManip.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
@@ -45,6 +47,7 @@
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/system_columns.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/relation/lookahead.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
@@ -110,7 +113,45 @@ load_relation(void *arg)
 }
 
 /*
- * Opens the table for a scan without a selector.
+ * Would the executor prune this partition if it started now?  The planner cannot do
+ * that for a stable condition such as day = current_date, but it can estimate it.
+ */
+static bool
+is_probably_pruned(PlannerInfo *root, const RelOptInfo *rel)
+{
+	RelOptInfo *parent;
+
+	for (; IS_OTHER_REL(rel); rel = parent)
+	{
+		parent = find_base_rel(root, root->append_rel_array[rel->relid]->parent_relid);
+		if (parent->part_scheme != NULL && parent->baserestrictinfo != NIL)
+		{
+			RelOptInfo	copy = *parent;
+			Node	   *quals = (Node *) extract_actual_clauses(parent->baserestrictinfo, false);
+			Bitmapset  *kept;
+			int			i = -1;
+
+			copy.baserestrictinfo = (List *) estimate_expression_value(root, quals);
+			kept = prune_append_rel_partitions(&copy);
+			do
+				i = bms_next_member(kept, i);
+			while (i >= 0 && parent->part_rels[i] != rel);
+			if (i < 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+static bool
+is_remote(const LakePlan *plan)
+{
+	return plan->relation->access[0] != '\0';
+}
+
+/*
+ * Opens the table for a scan without a selector.  A remote partition that will
+ * probably not be read is not worth any request, and gets the stored estimates.
  *
  * Access to cached metadata is not checked, just as for a cached plan.  The scan
  * does that before it returns or explains anything.
@@ -123,7 +164,8 @@ open_relation(PlannerInfo *root, RelOptInfo *baserel, Oid relid, LakePlan *plan)
 	plan->need = IS_OTHER_REL(baserel) ? NEED_POSSIBLE :
 		root->parent_root != NULL ? NEED_PROBABLE : NEED_CERTAIN;
 	plan->relation = lake_relation_create(relid, &options);
-	plan->is_unavailable = !plan_try_estimate(plan, load_relation, plan->relation);
+	plan->is_unavailable = (is_remote(plan) && is_probably_pruned(root, baserel)) ||
+		!plan_try_estimate(plan, load_relation, plan->relation);
 	if (plan->is_unavailable)
 		lake_relation_bind_declared(plan->relation);
 }
@@ -320,9 +362,71 @@ restrict_to_bounds(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	}
 }
 
+/* A member of an Append that is opened ahead of its turn */
+typedef struct Sibling
+{
+	PlannerInfo *root;
+	RelOptInfo *rel;
+	Oid			relid;
+} Sibling;
+
+static void
+rehearse_sibling(void *arg)
+{
+	const Sibling *sibling = arg;
+	LakeOpen	options = {.user = sibling->rel->userid, .defers_checks = true};
+
+	cost_read_metadata(lake_relation_open(sibling->relid, &options));
+}
+
+static void
+open_sibling(void *arg)
+{
+	const Sibling *sibling = arg;
+
+	(void) plan_open(sibling->root, sibling->rel, sibling->relid);
+}
+
+/*
+ * Opens the next members of an Append that are on the same server, with overlapping
+ * requests.  In turn, a few hundred partitions would take many seconds.
+ */
+static void
+open_siblings(PlannerInfo *root, const RelOptInfo *baserel, const LakePlan *plan)
+{
+	List	   *siblings = NIL;
+
+	for (int i = baserel->relid + 1;
+		 i < root->simple_rel_array_size && list_length(siblings) < LOOKAHEAD_TABLES; i++)
+	{
+		RelOptInfo *rel = root->simple_rel_array[i];
+		RangeTblEntry *rte = root->simple_rte_array[i];
+		Sibling    *sibling;
+
+		if (rel == NULL || rel->serverid != baserel->serverid || rel->fdw_private != NULL ||
+			!bms_equal(rel->top_parent_relids, baserel->top_parent_relids) ||
+			rte->inh || rte->tablesample != NULL || IS_DUMMY_REL(rel) ||
+			relation_excluded_by_constraints(root, rel, rte))
+			continue;
+		/* This makes no request, and keeps later calls from testing it again. */
+		if (is_probably_pruned(root, rel))
+		{
+			(void) plan_open(root, rel, rte->relid);
+			continue;
+		}
+		check_permissions(root, i);
+		sibling = palloc(sizeof *sibling);
+		*sibling = (Sibling) {root, rel, rte->relid};
+		siblings = lappend(siblings, sibling);
+	}
+	lookahead_run(siblings, rehearse_sibling, open_sibling, outage_max_wait_ms(),
+				  &plan->relation->store->counters);
+}
+
 void
 lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 {
+	bool		was_open = baserel->fdw_private != NULL;
 	LakePlan   *plan = plan_open(root, baserel, relid);
 	LakeErrorContext errctx;
 
@@ -338,6 +442,9 @@ lakeGetForeignRelSize(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	member_columns_find(root, baserel);
 	cost_estimate_size(root, baserel, plan);
 	lake_context_pop(&errctx);
+	if (plan->need == NEED_POSSIBLE && !was_open && !plan->is_unavailable && is_remote(plan) &&
+		plan->relation->store->counters.requests > 0)
+		open_siblings(root, baserel, plan);
 }
 
 Path *

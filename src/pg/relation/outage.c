@@ -60,8 +60,8 @@ pause_server(Oid server)
 }
 
 /* Leaves most of statement_timeout for the statement's real work. */
-static int
-max_wait_ms(void)
+int
+outage_max_wait_ms(void)
 {
 	return StatementTimeout > 0 ? Min(StatementTimeout / 4 + 1, MAX_WAIT_MS) : MAX_WAIT_MS;
 }
@@ -84,7 +84,7 @@ outage_try(Oid server, TableNeed need, void (*function) (void *arg), void *arg)
 	}
 	if (is_paused(server))
 		return false;
-	error = lake_try_briefly(function, arg, need == NEED_POSSIBLE ? max_wait_ms() : -1);
+	error = lake_try_briefly(function, arg, need == NEED_POSSIBLE ? outage_max_wait_ms() : -1);
 	if (error == NULL)
 		return true;
 	ereport(DEBUG1, errmsg_internal("continuing without a lake table: %s", error->message));

@@ -25,4 +25,7 @@ typedef enum TableNeed
  */
 extern bool outage_try(Oid server, TableNeed need, void (*function) (void *arg), void *arg);
 
+/* Returns how long outage_try() waits for a table with NEED_POSSIBLE, in milliseconds. */
+extern int	outage_max_wait_ms(void);
+
 #endif							/* LAKE_OUTAGE_H */

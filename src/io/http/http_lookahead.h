@@ -1,0 +1,31 @@
+/*
+ * Overlapping the requests of independent tasks that each wait for every response.
+ */
+#ifndef LAKE_HTTP_LOOKAHEAD_H
+#define LAKE_HTTP_LOOKAHEAD_H
+
+#include "io/io_counters.h"
+
+/*
+ * Begins rehearsing.  Until http_lookahead_end(), responses are kept in arena, and
+ * their requests are counted in counters.  Calls cannot be nested.
+ *
+ * During a rehearsal, a request with an identity (see HttpRequest) gets the response
+ * that is kept for it.  If there is none yet, the request is sent in the background,
+ * and fails at once as if the service were unreachable.
+ */
+extern void http_lookahead_begin(LakeArena *arena, IoCounters *counters);
+
+/*
+ * Waits for the requests that were sent since the last call, and returns false if
+ * there were none.  The wait is interruptible.
+ */
+extern bool http_lookahead_wait(void);
+
+/* Stops rehearsing.  Each kept response now answers one request, and others are sent. */
+extern void http_lookahead_perform(void);
+
+/* Stops using the kept responses.  This must be called even after an error. */
+extern void http_lookahead_end(void);
+
+#endif							/* LAKE_HTTP_LOOKAHEAD_H */

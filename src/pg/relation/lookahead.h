@@ -1,0 +1,26 @@
+/*
+ * Opening several remote tables with overlapping requests.
+ */
+#ifndef LAKE_LOOKAHEAD_H
+#define LAKE_LOOKAHEAD_H
+
+#include "nodes/pg_list.h"
+
+#include "io/io_counters.h"
+
+/* How many tables callers should pass at a time */
+#define LOOKAHEAD_TABLES 32
+
+/*
+ * Calls perform() for each of tasks, in order and in the current memory context.
+ * Beforehand, rehearse() is called for each of them several times, to send their
+ * requests together; see io/http/http_lookahead.c.  It must have no effect except on
+ * caches.  Its memory is freed, and its errors are ignored as by lake_try().
+ *
+ * The rehearsals end once they have waited for max_wait_ms, unless that is negative.
+ * Their requests are counted in counters.
+ */
+extern void lookahead_run(List *tasks, void (*rehearse) (void *task), void (*perform) (void *task),
+						  int max_wait_ms, IoCounters *counters);
+
+#endif							/* LAKE_LOOKAHEAD_H */
