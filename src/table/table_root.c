@@ -101,22 +101,6 @@ table_root_candidate(LakeArena *arena, const char *directory)
 	return directory;
 }
 
-const TableRoot *
-table_root_above(LakeArena *arena, ObjectStore *store, const char *directory,
-				 const char *own_root, const char *own_metadata)
-{
-	const RootSearch search = {arena, store, own_root, own_metadata};
-	const TableRoot *root = NULL;
-
-	while (root == NULL && directory[0] != '\0' &&
-		   lake_store_allows(store, arena, directory))
-	{
-		root = root_at(&search, directory);
-		directory = location_parent(arena, directory);
-	}
-	return root;
-}
-
 static const TableRoot *
 search_below(const RootSearch *search, const char *directory, int depth)
 {

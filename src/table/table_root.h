@@ -27,20 +27,18 @@ typedef struct TableRoot
 } TableRoot;
 
 /*
- * Looks for a table rooted at or above a directory, as far up as the store's
- * rules allow.  All paths are canonical (see lake_store_canonical).  The
- * Iceberg table whose root is own_root or whose metadata is in own_metadata is
- * ignored; both may be NULL.  Returns the root in arena, or NULL if there is
- * none.  Throws DENIED and IO.
+ * Looks for a table rooted at a directory.  All paths are canonical (see
+ * lake_store_canonical).  The Iceberg table whose root is own_root or whose metadata
+ * is in own_metadata is ignored; both may be NULL.  Returns the root in arena, or
+ * NULL if there is none.  Throws DENIED and IO.
  */
-extern const TableRoot *table_root_above(LakeArena *arena, ObjectStore *store,
-										 const char *directory,
-										 const char *own_root,
-										 const char *own_metadata);
+extern const TableRoot *table_root_at(LakeArena *arena, ObjectStore *store,
+									  const char *directory, const char *own_root,
+									  const char *own_metadata);
 
 /*
  * Looks for a table rooted up to four levels below a directory, skipping
- * symbolic links and hidden or partition directories.  See table_root_above()
+ * symbolic links and hidden or partition directories.  See table_root_at()
  * for the arguments, result and errors.
  */
 extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
@@ -54,11 +52,6 @@ extern const TableRoot *table_root_below(LakeArena *arena, ObjectStore *store,
  * The result is the argument itself or is allocated in arena.
  */
 extern const char *table_root_candidate(LakeArena *arena, const char *directory);
-
-/* Like table_root_above(), but examine only the directory itself. */
-extern const TableRoot *table_root_at(LakeArena *arena, ObjectStore *store,
-									  const char *directory, const char *own_root,
-									  const char *own_metadata);
 
 /*
  * Returns a hint, in arena, on how to map a table of a format that is named as in

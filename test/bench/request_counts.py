@@ -42,8 +42,8 @@ def measure_partitions(server, proxy):
         server.run(f"CREATE FOREIGN TABLE day_{i} PARTITION OF days FOR VALUES IN ({i}) {options(f'day_{i}')}")
     server.run(f"INSERT INTO days SELECT generate_series(0, {PARTITIONS - 1})")
     report("creating another table",
-           requests(proxy, Server(), f"CREATE FOREIGN TABLE another (id int) {options('another')}"),
-           "requests", "<= 10")
+           round_trips(proxy, Server(), f"CREATE FOREIGN TABLE another (id int) {options('another')}"),
+           "round trips", "<= 15")
     report(f"stable condition, {PARTITIONS} partitions",
            requests(proxy, Server(), "SELECT sum(v) FROM days WHERE day = extract(dow FROM now())::int"),
            "requests", "<= 5")

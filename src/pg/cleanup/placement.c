@@ -14,6 +14,7 @@
 
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
+#include "pg/relation/lookahead.h"
 #include "pg/util/runtime_pg.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
@@ -30,6 +31,35 @@ reject(const CleanupTable *table, const char *evidence)
 				errhint("Choose directories that no other table uses."));
 }
 
+/* A search for another table's root, which is independent of the other searches */
+typedef struct RootProbe
+{
+	const CleanupTable *table;
+	const char *root;			/* of that table */
+	const char *metadata;
+	const char *directory;
+	bool		is_below;		/* search below directory instead of in it */
+} RootProbe;
+
+static List *
+add_probe(List *probes, RootProbe probe)
+{
+	return lappend(probes, memcpy(palloc(sizeof probe), &probe, sizeof probe));
+}
+
+static void
+run_probe(void *arg)
+{
+	const RootProbe *probe = arg;
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = probe->table->catalog->store;
+	const TableRoot *found = probe->is_below ?
+		table_root_below(arena, store, probe->directory, probe->root, probe->metadata) :
+		table_root_at(arena, store, probe->directory, probe->root, probe->metadata);
+
+	reject(probe->table, ownership_describe_root(found));
+}
+
 void
 placement_check(const CleanupTable *table, const char *location, OverlapScope scope)
 {
@@ -37,6 +67,7 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 	ObjectStore *store = table->catalog->store;
 	const char *root = cleanup_table_path(table, location);
 	const char *metadata = cleanup_table_path(table, table->metadata_directory);
+	List	   *probes = NIL;
 	ListCell   *cell;
 
 	reject(table, other_tables_find(table, scope));
@@ -48,11 +79,13 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 		/* An existing table may also be published in another format. */
 		if (table->version != NULL && strcmp(directory, root) == 0)
 			above = location_parent(arena, directory);
-		reject(table, ownership_describe_root(table_root_above(arena, store, above, root,
-															   metadata)));
-		reject(table, ownership_describe_root(table_root_below(arena, store, directory, root,
-															   metadata)));
+		for (; above[0] != '\0' && lake_store_allows(store, arena, above);
+			 above = location_parent(arena, above))
+			probes = add_probe(probes, (RootProbe) {table, root, metadata, above, false});
+		probes = add_probe(probes, (RootProbe) {table, root, metadata, directory, true});
 	}
+	lookahead_run(probes, lake_store_is_remote(store, arena, location) ? run_probe : NULL,
+				  run_probe, -1, &store->counters);
 }
 
 void

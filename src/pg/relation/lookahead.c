@@ -57,7 +57,7 @@ lookahead_run(List *tasks, void (*rehearse) (void *task), void (*perform) (void 
 		ListCell   *cell;
 
 		http_lookahead_begin(lake_arena_of(context), counters);
-		if (list_length(tasks) > 1)
+		if (rehearse != NULL && list_length(tasks) > 1)
 			(void) lake_try_briefly(rehearse_tasks, &rehearsal, max_wait_ms);
 		MemoryContextSwitchTo(caller);
 		http_lookahead_perform();

@@ -15,7 +15,8 @@
  * Calls perform() for each of tasks, in order and in the current memory context.
  * Beforehand, rehearse() is called for each of them several times, to send their
  * requests together; see io/http/http_lookahead.c.  It must have no effect except on
- * caches.  Its memory is freed, and its errors are ignored as by lake_try().
+ * caches.  Its memory is freed, and its errors are ignored as by lake_try().  It
+ * is NULL if the tasks are local.
  *
  * The rehearsals end once they have waited for max_wait_ms, unless that is negative.
  * Their requests are counted in counters.
