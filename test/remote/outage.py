@@ -126,6 +126,8 @@ class Outage(harness.LakeTest):
         session.run(f"ALTER SERVER {self.name} OPTIONS (stall_timeout '1h')")
         rule = self.s3.inject(".", "hang", times=None)
         self.assertEqual(session.value("SELECT v FROM events WHERE day = today()"), 3)
+        self.assertEqual(rule.hits, 0)
+        self.assertEqual(session.value(f"SELECT v FROM events WHERE day = {HOT}"), 3)
         requests = rule.hits
         self.assertEqual(session.value(f"SELECT v FROM events WHERE day = {HOT}"), 3)
         self.assertEqual(rule.hits, requests)
