@@ -86,6 +86,21 @@ SELECT head('r') AS deleted \gset
 ALTER TABLE r ADD c int NOT NULL DEFAULT 7;
 SELECT FROM lake.revert_snapshot('r', :deleted);
 
+-- Rows cannot return if a domain would reject their nulls, since no query could read them.
+CREATE DOMAIN required AS int NOT NULL;
+CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+CREATE FOREIGN TABLE dom (id int) :new, "table" 'dom');
+INSERT INTO dom VALUES (1), (2);
+SELECT head('dom') AS first \gset
+DELETE FROM dom WHERE id = 2;
+SELECT head('dom') AS deleted \gset
+ALTER TABLE dom ADD p positive DEFAULT 1, ADD r required DEFAULT 2;
+SELECT FROM lake.revert_snapshot('dom', :deleted);
+SELECT FROM lake.rollback_to_snapshot('dom', :first);
+ALTER TABLE dom ALTER r TYPE int;
+SELECT FROM lake.rollback_to_snapshot('dom', :first);
+SELECT * FROM dom ORDER BY 1;
+
 -- Old snapshots stay readable after computed columns are added.  Only an initial default applies to them.
 CREATE FOREIGN TABLE v (id int) :new, "table" 'v', format_version '3');
 INSERT INTO v VALUES (1), (2);

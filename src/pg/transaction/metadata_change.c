@@ -6,6 +6,9 @@
 #include "postgres.h"
 
 #include "access/table.h"
+#include "catalog/pg_type.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
@@ -22,6 +25,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/catalog.h"
@@ -133,6 +137,30 @@ find_column_field(const LakeRelation *relation, const LakeTable *table, Form_pg_
 	return binding_find_field(&scope, &key, true);
 }
 
+/* lake_try callback: checks a null against the domain whose OID arg points to. */
+static void
+check_null(void *arg)
+{
+	domain_check((Datum) 0, true, *(Oid *) arg, NULL, NULL);
+}
+
+/* A null that its domain rejects would make every query of the column fail, even UPDATE. */
+static void
+check_domain_allows_null(Relation rel, Form_pg_attribute column)
+{
+	SavedIdentity caller = identity_reduce(rel->rd_rel->relowner);
+	const ErrorData *error = lake_try(check_null, &column->atttypid);
+
+	identity_restore(&caller);
+	if (error != NULL)
+		ereport(ERROR,
+				errcode(error->sqlerrcode),
+				errmsg("column \"%s\" would be null in the restored rows: %s",
+					   NameStr(column->attname), error->message),
+				errdetail("The rows were written before the column was added."),
+				errhint("Change the column to the domain's base type first, and fill it with UPDATE afterwards."));
+}
+
 void
 history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool enforce_not_null)
 {
@@ -142,14 +170,20 @@ history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool 
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+		bool		needs_value = column->attnotnull ||
+			column->attgenerated == ATTRIBUTE_GENERATED_STORED;
+		bool		is_domain = get_typtype(column->atttypid) == TYPTYPE_DOMAIN;
 		const LakeField *field;
 
-		if (column->attisdropped ||
-			(!column->attnotnull && column->attgenerated != ATTRIBUTE_GENERATED_STORED))
+		if (column->attisdropped || (!needs_value && !is_domain))
 			continue;
 		field = find_column_field(relation, relation->table, column);
 		if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID ||
 			field->initial_default != NULL || lake_schema_find_id(old, field->id) != NULL)
+			continue;
+		if (is_domain)
+			check_domain_allows_null(rel, column);
+		if (!needs_value)
 			continue;
 		if (enforce_not_null && column->attnotnull)
 			ereport(ERROR,
