@@ -176,6 +176,8 @@ ALTER SERVER lake OPTIONS (SET path_map :'moved');
 TABLE process;
 SELECT id FROM plain ORDER BY id;
 ALTER SERVER lake OPTIONS (SET path_map :'map');
+-- A drop that can still be rolled back does not release the files.
+SELECT try('DROP FOREIGN TABLE plain; TABLE process');
 DROP FOREIGN TABLE plain;
 TABLE process;
 TABLE a;

@@ -5,9 +5,14 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_foreign_table.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/registry.h"
@@ -37,6 +42,30 @@ get_server_name(FunctionCallInfo fcinfo)
 		get_own_server(NameStr(*PG_GETARG_NAME(0)))->servername;
 }
 
+/*
+ * A foreign table that this transaction has dropped or altered no longer protects the
+ * directories that it read.  A rollback would bring it back without its files.
+ */
+static void
+check_foreign_tables_unchanged(void)
+{
+	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotAny, 0, NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetRawXmax(tuple->t_data)) &&
+			!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)))
+			ereport(ERROR,
+					errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+					errmsg("cannot delete files in a transaction that has dropped a foreign table or changed its options"),
+					errhint("Call the function in a separate transaction."));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+}
+
 /* Process the deletion queue; return the numbers of files deleted and kept. */
 Datum
 lakefdw_process_deletions(PG_FUNCTION_ARGS)
@@ -53,6 +82,8 @@ lakefdw_process_deletions(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("argument \"max_files\" must not be negative"));
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		check_foreign_tables_unchanged();
 	counts = deletion_queue_process(server, max_files, 0);
 	values[0] = Int64GetDatum(counts.deleted);
 	values[1] = Int64GetDatum(counts.kept);
