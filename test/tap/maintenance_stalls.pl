@@ -77,6 +77,34 @@ wait_until($node, "count(*) < 10 FROM lake.data_files('t')");
 is(query("SELECT count(*), min(sqlstate) FROM lake.maintenance_log WHERE name ~ 'silent'"), '1|08006',
 	'which is compacted after one timeout');
 
+# ---- functions that raise or catch a cancel ----
+
+# Creates a table whose ANALYZE runs a PL/pgSQL block.
+sub analyze_runs
+{
+	my ($name, $block) = @_;
+
+	return query("BEGIN;
+		CREATE FUNCTION $name(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN $block END';
+		CREATE FOREIGN TABLE $name (id int) SERVER lake
+			OPTIONS (namespace 'db', \"table\" '$name', create_if_missing 'true');
+		CREATE STATISTICS $name ON ($name(id)) FROM $name;
+		INSERT INTO $name SELECT generate_series(1, 1000); COMMIT");
+}
+
+query('SET client_min_messages = warning; DROP SERVER silent CASCADE');
+analyze_runs('raises', 'RAISE query_canceled;');
+wait_until($node, "count(*) > 0 FROM lake.maintenance_log WHERE name ~ 'raises' AND sqlstate = '57014'");
+pass('a cancel ends only its step');
+
+my $log_start = -s $node->logfile;
+query("ALTER SYSTEM SET lakefdw.injection_point = 'maintenance-short-limit'; SELECT pg_reload_conf()");
+analyze_runs('catches',
+	'LOOP BEGIN PERFORM pg_sleep(60); EXCEPTION WHEN query_canceled THEN END; END LOOP;');
+$node->wait_for_log(qr/FATAL: .*maintenance worker.*\n.*pg_sleep/, $log_start);
+pass('a worker that ignores its time limit exits');
+
+query('ALTER SYSTEM RESET lakefdw.injection_point');
 query('ALTER SYSTEM SET lakefdw.maintenance_max_workers = 0');
 $control->{handle}->kill_kill;
 $node->stop('fast');

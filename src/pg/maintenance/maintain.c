@@ -6,7 +6,8 @@
  *
  * 1. The targets that have been due for the longest come first.
  * 2. Once an owner's targets have taken OWNER_LIMIT_MS, the rest wait for the next pass.
- * 3. So do the rest of a server's, once one of them has stalled.
+ * 3. So do the rest of its targets on a server, once one of them has stalled.  Those of
+ *    other owners do not, because an owner can make its own tables stall.
  */
 #include "postgres.h"
 
@@ -38,6 +39,7 @@ typedef struct OwnerTime
 {
 	Oid			owner;			/* hash key */
 	int64		used_us;
+	List	   *stalled_servers;
 } OwnerTime;
 
 /* Calls maintenance_run() in a memory context of its own. */
@@ -71,7 +73,6 @@ maintain_automatically(void)
 {
 	HASHCTL		control = {.keysize = sizeof(Oid), .entrysize = sizeof(OwnerTime)};
 	HTAB	   *owners = hash_create("lake owners", 16, &control, HASH_ELEM | HASH_BLOBS);
-	List	   *stalled_servers = NIL;
 	List	   *targets;
 	ListCell   *cell;
 
@@ -87,7 +88,7 @@ maintain_automatically(void)
 		OwnerTime  *time = hash_search(owners, &target->owner, HASH_ENTER, &found);
 
 		if (!found)
-			time->used_us = 0;
+			*time = (OwnerTime) {target->owner};
 		if (ConfigReloadPending)
 		{
 			ConfigReloadPending = false;
@@ -96,11 +97,11 @@ maintain_automatically(void)
 		if (!lake_auto_maintenance)
 			break;
 		if (time->used_us > OWNER_LIMIT_MS * INT64CONST(1000) ||
-			list_member_oid(stalled_servers, target->server))
+			list_member_oid(time->stalled_servers, target->server))
 			continue;
 		SetCurrentStatementStartTimestamp();
 		if (run_in_context(target, MAINTAIN_AUTOMATIC).has_stalled)
-			stalled_servers = lappend_oid(stalled_servers, target->server);
+			time->stalled_servers = lappend_oid(time->stalled_servers, target->server);
 		time->used_us += GetCurrentTimestamp() - start;
 	}
 	SPI_finish();

@@ -12,6 +12,8 @@
  *    after STEP_LIMIT_MS.  Both grow with the caller's patience.
  * 3. Lake tables are written during pre-commit, so the step's role, settings and limits
  *    stay in effect until the transaction has ended.
+ * 4. ANALYZE runs the owner's functions, which can raise or catch a cancel.  In the worker,
+ *    a cancel therefore ends only its step, and ignoring the limit ends the process.
  */
 #include "postgres.h"
 
@@ -79,6 +81,8 @@ maintenance_step_interrupt(void)
 static void
 handle_timeout(void)
 {
+	if (is_timed_out && IsBackgroundWorker)
+		ProcDiePending = true;
 	is_timed_out = true;
 	cancel_step();
 }
@@ -89,6 +93,8 @@ set_limits(int patience)
 {
 	static TimeoutId timeout = USER_TIMEOUT;
 	static bool is_registered = false;
+	int			limit_ms = injection_point_is("maintenance-short-limit") ? 1000 :
+		patience * STEP_LIMIT_MS;
 
 	if (!is_registered)
 		timeout = RegisterTimeout(USER_TIMEOUT, handle_timeout);
@@ -97,8 +103,8 @@ set_limits(int patience)
 	if (patience == 0)
 		disable_timeout(timeout, false);
 	else
-		enable_timeout_after(timeout, injection_point_is("maintenance-short-limit") ? 1000 :
-							 patience * STEP_LIMIT_MS);
+		enable_timeout_every(timeout, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), limit_ms),
+							 limit_ms);
 }
 
 /* Transaction callback.  SPI_commit() starts the next transaction at once. */
@@ -195,9 +201,10 @@ maintenance_step(Oid role, int patience, void (*function) (void *arg), void *arg
 		QueryCancelPending = false;
 	if (error == NULL || error->sqlerrcode != ERRCODE_QUERY_CANCELED)
 		return error;
-	if (!is_timed_out)
+	if (is_timed_out)
+		error->message = pstrdup("canceled because it exceeded its time limit");
+	else if (!IsBackgroundWorker)
 		ReThrowError(error);
-	error->message = pstrdup("canceled because it exceeded its time limit");
 	return error;
 }
 

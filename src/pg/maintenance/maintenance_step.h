@@ -15,7 +15,7 @@
  * results in 08006 or 57014.
  *
  * Returns NULL, or the error of the function or the commit, in the current memory
- * context.  A user's cancel is rethrown.
+ * context.  A user's cancel is rethrown, except in the worker.
  */
 extern ErrorData *maintenance_step(Oid role, int patience, void (*function) (void *arg),
 								   void *arg);
