@@ -72,6 +72,9 @@ DELETE FROM lake.deletion_queue;
 INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
 SELECT 'bin', '/etc/' || i, 'data', dir, dir || '/metadata' FROM bin, generate_series(1, 13) i;
 SELECT * FROM lake.process_deletions();
+-- A problem that concerns the whole directory is reported once.
+UPDATE lake.deletion_queue SET table_location = '', path = 's3://bucket' || path;
+SELECT * FROM lake.process_deletions();
 DELETE FROM lake.deletion_queue;
 \echo == privileges
 SELECT throw_away('{a}'), throw_away('{b}', 'other_bin');

@@ -67,6 +67,7 @@ typedef struct QueueGroup
 	const char *directory;		/* location, with links resolved */
 	bool		is_gc_disabled;
 	const char *problem;		/* why no file may be deleted, or NULL */
+	bool		is_reported;	/* has a warning shown that problem? */
 	BytesMap	checked;		/* subdirectories that hold no other table */
 } QueueGroup;
 
@@ -95,6 +96,7 @@ typedef struct QueueRun
 	int			batch_count;
 	int64		due;
 	int64		failed;
+	int			warnings;
 	DeletionCounts counts;
 
 	/* arguments of the functions that lake_try calls */
@@ -418,11 +420,14 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 	if (run->counts.problem == NULL)
 		run->counts.problem = MemoryContextStrdup(MemoryContextGetParent(run->context), problem);
 	run->counts.kept++;
-	if (run->failed++ < MAX_WARNINGS)
-		ereport(WARNING,
-				errmsg("file \"%s\" remains in lake.deletion_queue",
-					   name_from_lake(row->path)),
-				errdetail_internal("%s", problem));
+	run->failed++;
+	if (run->warnings == MAX_WARNINGS || row->group->is_reported)
+		return;
+	run->warnings++;
+	row->group->is_reported = row->group->problem != NULL;
+	ereport(WARNING,
+			errmsg("file \"%s\" remains in lake.deletion_queue", name_from_lake(row->path)),
+			errdetail_internal("%s", problem));
 }
 
 /* lake_try callback: deletes the files of run->batch. */
@@ -554,11 +559,11 @@ deletion_queue_process(const char *server, int64 max_files, int max_ms)
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(run.context);
 	table_close(run.rel, NoLock);
-	if (run.failed > MAX_WARNINGS)
+	if (run.failed > run.warnings)
 		ereport(WARNING,
 				errmsg_plural("%lld more file remains in lake.deletion_queue",
 							  "%lld more files remain in lake.deletion_queue",
-							  run.failed - MAX_WARNINGS,
-							  (long long) (run.failed - MAX_WARNINGS)));
+							  run.failed - run.warnings,
+							  (long long) (run.failed - run.warnings)));
 	return run.counts;
 }
