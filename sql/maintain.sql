@@ -69,6 +69,17 @@ CREATE FOREIGN TABLE by_time (id int) SERVER upkeep OPTIONS (namespace 'n', "tab
 CALL lake.maintain('t');
 SELECT (SELECT count(*) FROM by_id) AS by_id, (SELECT count(*) FROM by_time) AS by_time;
 CALL lake.maintain('by_id');
+SELECT metadata_location AS file FROM lake.tables('upkeep') WHERE table_name = 't' \gset
+CREATE FOREIGN TABLE by_file (id int) SERVER upkeep OPTIONS (metadata_location :'file');
+CALL lake.maintain('by_file');
+-- A file catalog can only read the tables of another catalog.
+CREATE SERVER upkeep_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'dir');
+SELECT substring(:'file', '([^/]*)/metadata/') AS directory \gset
+CREATE FOREIGN TABLE by_name (id int) SERVER upkeep_files OPTIONS (namespace 'n', "table" :'directory');
+SELECT split_part(maintenance_blocked_by, ' "/', 1) AS blocked_by
+FROM unnest('{by_id,by_file,by_name}'::regclass[]) rel, lake.table_health(rel);
+DROP FOREIGN TABLE by_file, by_name;
+DROP SERVER upkeep_files;
 DROP FOREIGN TABLE by_id, by_time;
 CALL lake.maintain('t');
 SELECT * FROM take_log();

@@ -180,13 +180,29 @@ describe_deletions(const LakeRelation *relation, Datum *values, bool *nulls)
 
 /* ---- the worker ---- */
 
+/* lake_try callback: raises an error if the catalog accepts no commits to the table. */
+static void
+check_commits(void *arg)
+{
+	const LakeRelation *relation = arg;
+
+	catalog_check_writable(relation->catalog, lake_current_arena(), relation->table);
+}
+
 /* Returns why the worker is not keeping the table in shape, or NULL. */
 static const char *
 find_obstacle(const LakeRelation *relation)
 {
-	if (!maintenance_is_possible(relation->options) ||
-		get_rel_persistence(relation->relid) == RELPERSISTENCE_TEMP)
-		return "the foreign table is temporary, or does not read the main branch in a catalog";
+	const ErrorData *error;
+
+	if (get_rel_persistence(relation->relid) == RELPERSISTENCE_TEMP)
+		return "the foreign table is temporary";
+	if (options_path(relation->options) != NULL)
+		return "the foreign table refers to a location instead of a table in a catalog";
+	if (!maintenance_is_possible(relation->options))
+		return "the foreign table selects a version other than the head of branch \"main\"";
+	if ((error = lake_try(check_commits, unconstify(LakeRelation *, relation))) != NULL)
+		return error_text(error);
 	if (RecoveryInProgress())
 		return "no worker runs on a standby";
 	if (!launcher_is_running())
@@ -198,7 +214,7 @@ find_obstacle(const LakeRelation *relation)
 	if (!maintenance_is_enabled(relation->table))
 		return "table property lakefdw.maintenance.enabled is not true";
 	if (!catalog_identity_allows_deletion())
-		return "the database has not claimed the catalog";
+		return "the database might be a copy; see deletion_blocked_by";
 	if (maintenance_would_diverge(relation))
 		return "compaction waits until a branch or staged snapshot is published or dropped";
 	if (maintenance_has_failed(relation->relid))
