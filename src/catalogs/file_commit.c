@@ -44,7 +44,7 @@ version_number(const char *location)
 	if (!metadata_name_parse(location_name(location), &name) ||
 		!name.is_versioned)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"Register the metadata file in a hosted catalog with lake.register_table, and create a foreign table for it.",
+						"The table belongs to another catalog. To take it over, stop using that catalog, register the metadata file with lake.register_table, and create a foreign table for it.",
 						"cannot commit to a file catalog after \"%s\": concurrent commits can be detected only with file names v1, v2 and so on",
 						location);
 	return name.number;

@@ -225,7 +225,9 @@ check_not_null(const Revert *revert, const LakeField *field,
 					errcode(ERRCODE_NOT_NULL_VIOLATION),
 					errmsg("cannot restore a null value in column \"%s\" of foreign table \"%s\"",
 						   name_from_lake(field->name), revert->relation->name),
-					errdetail("Field \"%s\" is now required.", name_from_lake(found->name)));
+					errdetail("Field \"%s\" is now required.", name_from_lake(found->name)),
+					found != field ? 0 :
+					errhint("Drop the NOT NULL constraint, revert, fill the column with UPDATE, and set NOT NULL again."));
 	}
 }
 
