@@ -81,7 +81,7 @@ maintenance_step_interrupt(void)
 static void
 handle_timeout(void)
 {
-	if (is_timed_out && IsBackgroundWorker)
+	if (is_timed_out && MyBackendType == B_BG_WORKER)
 		ProcDiePending = true;
 	is_timed_out = true;
 	cancel_step();
@@ -203,7 +203,7 @@ maintenance_step(Oid role, int patience, void (*function) (void *arg), void *arg
 		return error;
 	if (is_timed_out)
 		error->message = pstrdup("canceled because it exceeded its time limit");
-	else if (!IsBackgroundWorker)
+	else if (MyBackendType != B_BG_WORKER)
 		ReThrowError(error);
 	return error;
 }
