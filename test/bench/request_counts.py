@@ -56,6 +56,36 @@ def measure_partitions(server, proxy):
            "round trips", "<= 5")
 
 
+def measure_cleanup(server, proxy):
+    """The other tables are mapped and recorded, but have no files."""
+    server.run("CREATE SCHEMA others")
+    for first, last in (0, 10), (10, 1000):
+        table = f"cleaned_{last}"
+        server.run(f"CREATE FOREIGN TABLE {table} (id int) {options(table)}")
+        for i in range(5):
+            server.run(f"INSERT INTO {table} VALUES ({i})")
+        server.run(f"TRUNCATE {table}")
+        server.run(f"""
+            INSERT INTO lake.table_directories
+                SELECT server, 'others', 't' || i, directory || '-' || i, kind
+                FROM lake.table_directories, generate_series({first}, {last - 1}) i
+                WHERE table_name = '{table}';
+            INSERT INTO lake.iceberg_tables
+                SELECT catalog_name, 'others', 't' || i, replace(metadata_location, '/metadata/', '-' || i || '/metadata/')
+                FROM lake.iceberg_tables, generate_series({first}, {last - 1}) i
+                WHERE table_name = '{table}';
+            SET check_function_bodies = off;""" + "".join(
+            f"""CREATE FOREIGN TABLE others.t{i} (id int) SERVER counted
+                OPTIONS (namespace 'others', "table" 't{i}');""" for i in range(first, last))
+            + "RESET check_function_bodies")
+        session = Server()
+        session.run("SET lakefdw.deletion_delay = 0")
+        count = requests(proxy, session, f"SELECT lake.expire_snapshots('{table}', now(), 1)")
+        count += requests(proxy, session, "SELECT lake.process_deletions('counted')")
+        assert not session.run("SELECT FROM lake.deletion_queue WHERE server = 'counted'")[1]
+        report(f"cleanup beside {last} tables", count, "requests", "the same")
+
+
 def measure(server):
     proxy = Proxy(os.environ["S3_ENDPOINT"])
     connection = harness.server_options("hosted", "counted") | {"endpoint": proxy.url}
@@ -66,3 +96,4 @@ def measure(server):
             OPTIONS ({harness.option_list(harness.s3_credentials())})""")
     measure_rollback(server, proxy)
     measure_partitions(server, proxy)
+    measure_cleanup(server, proxy)
