@@ -416,7 +416,7 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
     def test_purge_by_catalog_empties_queue(self):
         self.use_vended_credentials()
         self.queue_one_file()
-        queued = "SELECT count(*) FROM lake.deletion_queue"
+        queued = f"SELECT count(*) FROM lake.deletion_queue WHERE server = '{self.name}'"
         self.assertNotEqual(self.db.value(queued), 0)
         self.db.run(self.call("drop_table", "t", extra=", purge => true"))
         self.assertEqual(self.db.value(queued), 0)

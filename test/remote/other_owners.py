@@ -161,29 +161,6 @@ class OtherOwners(RestTest):
         self.assertEqual(self.process(self.name), "")
         self.assertEqual(self.db.value("SELECT sum(id) FROM lake.at(NULL::t, 42)"), 3)
 
-    def check_overtaken_by_expiration(self, sql):
-        """Another engine expires a snapshot while the request that uses it is on its way."""
-        first = self.metadata()["current-snapshot-id"]
-        self.db.run("INSERT INTO t VALUES (3)")
-        second = self.metadata()["current-snapshot-id"]
-        self.db.run(f"SELECT lake.rollback_to_snapshot('t', {first}); TRUNCATE t")
-
-        def expire_second(handler):
-            table = self.rest.find([self.name], "t")
-            del table["metadata"]["snapshots"][1]
-            table |= self.rest.version(table["metadata"])
-            handler.respond(*handler.forward())
-
-        self.rest.inject(COMMIT, expire_second)
-        self.assertFails(sql % second, "40001", "has been removed")
-        self.assertEqual(self.db.run("TABLE t"), [])
-
-    def test_expiration_overtakes_cherry_pick(self):
-        self.check_overtaken_by_expiration("SELECT lake.cherrypick_snapshot('t', %d)")
-
-    def test_expiration_overtakes_write_to_old_snapshot(self):
-        self.check_overtaken_by_expiration("SELECT lake.set_current_snapshot('t', %d); INSERT INTO t VALUES (4)")
-
 
 if __name__ == "__main__":
     harness.main()

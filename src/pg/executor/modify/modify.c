@@ -102,6 +102,14 @@ lakeIsForeignRelUpdatable(Relation rel)
 	return registry_is_writable(&options) ? all : 0;
 }
 
+/* The executor would say only that the table does not allow the change. */
+static void
+check_updatable(Relation rel)
+{
+	if (lakeIsForeignRelUpdatable(rel) == 0)
+		pending_reject_read_only(RelationGetRelid(rel));
+}
+
 void
 lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 							RangeTblEntry *target_rte,
@@ -109,6 +117,8 @@ lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 {
 	Var		   *var;
 
+	/* A direct DELETE does not reach lakePlanForeignModify(). */
+	check_updatable(target_relation);
 	/* Reject the user's references to ctid before adding ours. */
 	system_columns_check_target(root, target_relation);
 	var = makeVar(rtindex, SelfItemPointerAttributeNumber, TIDOID, -1,
@@ -146,9 +156,7 @@ lakePlanForeignModify(PlannerInfo *root, ModifyTable *plan,
 {
 	Relation	rel = table_open(planner_rt_fetch(result_relation, root)->relid, NoLock);
 
-	/* The executor would say only that the table does not allow the change. */
-	if (lakeIsForeignRelUpdatable(rel) == 0)
-		pending_reject_read_only(RelationGetRelid(rel));
+	check_updatable(rel);
 	system_columns_check_plan(plan, RelationGetRelid(rel));
 	table_close(rel, NoLock);
 	return plan->operation == CMD_UPDATE ?
