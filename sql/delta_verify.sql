@@ -1,4 +1,4 @@
--- Verifying a Delta log against Parquet footers and checksum files
+-- Delta logs with wrong or missing row counts, and with more files than the cache holds
 \getenv srcdir PG_ABS_SRCDIR
 \set name delta_verify
 \i :srcdir/sql/include/delta.psql
@@ -21,11 +21,10 @@ CREATE PROCEDURE miscount(name text, version int, rows bigint) LANGUAGE sql AS $
     to_jsonb(jsonb_set((added(name, 2) #>> '{add, stats}')::jsonb, '{numRecords}', to_jsonb(rows))::text)))
 $$;
 -- Returns the first value of a query, or the number of rows changed, and rolls back.
-CREATE FUNCTION outcome(statement text, max_files int DEFAULT 1000) RETURNS text LANGUAGE plpgsql AS $$
+CREATE FUNCTION outcome(statement text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   result text;
 BEGIN
-  PERFORM set_config('lakefdw.max_verified_files', max_files::text, true);
   IF statement ~ '^SELECT' THEN
     EXECUTE statement INTO result;
   ELSE
@@ -37,43 +36,14 @@ EXCEPTION WHEN raise_exception THEN RETURN SQLERRM;
 WHEN OTHERS THEN RETURN SQLSTATE;
 END $$;
 
--- A wrong count, with no limit, with limits at and below the number of files, and without verification
+-- A wrong count does not keep the rows from being read, but it would give them wrong row numbers.
 CALL create_delta('t');
 CALL miscount('t', 3, 70);
-SELECT regexp_replace(try('SELECT count(*) FROM t'), '".*"', 'FILE');
-SELECT s, outcome(s, -1), outcome(s, 2), outcome(s, 1), outcome(s, 0) FROM unnest(ARRAY[
-  'SELECT count(*) FROM t',
-  'SELECT count(*) FROM (SELECT FROM t LIMIT 50) s',
-  'SELECT sum(id) FROM t',
-  'SELECT max(id) FROM t WHERE p = 2',
-  'SELECT count(*) FROM t WHERE p = 1',
-  'SELECT count(*) FROM lake.at(NULL::t, 2)',
-  'DELETE FROM t',
-  'DELETE FROM t WHERE p = 2',
-  'DELETE FROM t WHERE random() < 2',
-  'UPDATE t SET id = 0',
-  'SELECT rows_removed FROM lake.revert_snapshot(''t'', 2)',
-  'TRUNCATE t']) s;
-BEGIN;
-SET LOCAL min_parallel_table_scan_size = 0;
-SET LOCAL parallel_setup_cost = 0;
-SET LOCAL parallel_tuple_cost = 0;
-\set VERBOSITY sqlstate
-SELECT count(*) FROM t WHERE random() < 2;
-\set VERBOSITY default
-ROLLBACK;
-CALL commit_as('t', 4, jsonb_build_object('remove', added('t', 2) -> 'add'));
-SELECT outcome(s), outcome(s, 0) FROM CAST('SELECT count(*) FROM lake.changes(NULL::t, 3, 4)' AS text) s;
-
--- A count of zero neither hides a file from a condition nor saves it from DELETE.
-CALL miscount('t', 5, 0);
-SELECT s, outcome(s, 1) FROM unnest(ARRAY[
-  'SELECT count(*) FROM t', 'SELECT count(*) FROM t WHERE id = 2', 'DELETE FROM t']) s;
-SELECT outcome('SELECT count(*) FROM t WHERE id = 2', 0);
+SELECT outcome('SELECT sum(id) FROM t'), outcome('UPDATE t SET id = 0');
 
 -- No memory is allocated for the rows of a huge count before it is verified.
-CALL miscount('t', 6, 60000000000000);
-SELECT outcome('DELETE FROM t', 1);
+CALL miscount('t', 4, 60000000000000);
+SELECT outcome('DELETE FROM t');
 
 -- A statement can change many files without statistics.  These are copies of one file.
 CALL create_delta('unknown');
@@ -83,34 +53,6 @@ SELECT array_agg(jsonb_build_object('add', (a -> 'add') - 'stats' || jsonb_build
 SELECT lo_from_bytea(0, convert_to(array_to_string(:'copies'::jsonb[], E'\n'), 'UTF8')) AS commit \gset
 SELECT lo_export(:commit, log_file('unknown', 3)), lo_unlink(:commit);
 SELECT outcome('SELECT count(*) FROM unknown'), outcome('UPDATE unknown SET id = 0 WHERE id = 2');
-
--- A vacuumed file
-CALL create_delta('vacuumed');
-\! rm -r "$HERE"/vacuumed/p=1
-SELECT s, outcome(s), outcome(s, 0) FROM unnest(ARRAY['SELECT count(*) FROM vacuumed', 'DELETE FROM vacuumed WHERE p = 1']) s;
-
--- Checksum files.  Each call commits an empty version with the given one.
-CALL create_delta('summed');
-CREATE SEQUENCE versions START 3;
-CREATE FUNCTION with_checksum(checksum text) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-  version int := nextval('versions');
-BEGIN
-  CALL commit_as('summed', version, '{"commitInfo": {"txnId": "ours"}}');
-  PERFORM put_file(replace(log_file('summed', version), '.json', '.crc'), checksum::bytea);
-  RETURN regexp_replace(try('SELECT count(*) FROM summed'), '\d+ instead of 1$', 'N instead of 1');
-END $$;
-SELECT with_checksum(format('{"numFiles": 2, "tableSizeBytes": %s, "numDeletedRecordsOpt": 0}',
-  (added('summed', 1) #> '{add, size}')::int + (added('summed', 2) #> '{add, size}')::int));
-SELECT with_checksum('{"numFiles": 3}');
-SELECT try('INSERT INTO summed VALUES (1, 1)');
-SELECT with_checksum('{"txnId": "ours", "numFiles": 2, "tableSizeBytes": 1}');
-SELECT with_checksum('{"numFiles": 2, "numDeletedRecordsOpt": 4}');
-SELECT with_checksum('{"txnId": "theirs", "numFiles": 3}');
-SELECT with_checksum('{"numFiles": 3, "tableSi');
-SELECT with_checksum('{"numFiles": null}');
-SELECT with_checksum('');
-SELECT outcome(format('SELECT count(*) FROM lake.at(NULL::summed, %s)', v)) FROM generate_series(3, 4) v;
 
 -- A list of files that exceeds the cache is read only when it is needed.
 CALL create_delta('large');

@@ -56,8 +56,6 @@ typedef struct ScanTask
 	int64_t		sequence_number;	/* data sequence number */
 	int64_t		first_row_id;	/* -1 without row lineage */
 	int64_t		snapshot_id;	/* snapshot that added the file; 0 if unknown */
-	/* Is record_count only an optional statistic, with no checksum? */
-	bool		count_is_advisory;
 	int			delete_count;
 	const DeleteFile *const *deletes;
 	/* its snapshot's mapping, which replaces the table's; usually NULL */

@@ -32,8 +32,6 @@ CORPUS = os.environ["LAKEFDW_CORPUS"]
 def check_versions(cursor, name):
     with open(os.path.join(CORPUS, name + ".expected.json"), encoding="utf-8") as file:
         versions = json.load(file).get("versions") or []
-    # The corpus has only the logs of many tables.
-    cursor.execute("SET lakefdw.max_verified_files = 0")
     for version in versions:
         cursor.execute("SELECT count(*) FROM lake.data_files('t', %s)", [version["version"]])
         if cursor.fetchone()[0] != version["live_files"]:
@@ -67,7 +65,6 @@ def read_reference(location):
 
 
 def check_rows(cursor, name):
-    cursor.execute("RESET lakefdw.max_verified_files")
     cursor.execute("SELECT sum(length(t::text)) FROM t")
     try:
         expected = read_reference(os.path.join(CORPUS, name))

@@ -1,13 +1,12 @@
 /*
  * Fuzzer for Delta logs: actions, schemas, statistics, partition values, deletion
- * vector descriptors, checkpoints and checksum files.
+ * vector descriptors and checkpoints.
  *
  * A table that opens is planned, listed and summarized.  A checkpoint that we write
  * of it must lead to the same number of files.  That takes far longer than the rest,
  * so it is done only for some input sizes.
  *
- * Input: a Parquet checkpoint if it starts with "PAR1", and otherwise a commit.  A zero
- * byte ends the commit, and the rest is its checksum file.
+ * Input: a Parquet checkpoint if it starts with "PAR1", and otherwise a commit.
  */
 #include "delta/delta_format.h"
 #include "delta/log/log_listing.h"
@@ -59,21 +58,10 @@ plan_columns(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 static void
 put_log(MemoryStore *memory, LakeBytes input)
 {
-	const uint8_t *end;
-
 	if (input.len >= 4 && memcmp(input.data, "PAR1", 4) == 0)
-	{
 		memory_store_put(memory, VERSION ".checkpoint.parquet", input);
-		return;
-	}
-	if (input.len > 0 && (end = memchr(input.data, '\0', input.len)) != NULL)
-	{
-		size_t		len = (size_t) (end - input.data);
-
-		memory_store_put(memory, VERSION ".crc", (LakeBytes) {end + 1, input.len - len - 1});
-		input.len = len;
-	}
-	memory_store_put(memory, VERSION ".json", input);
+	else
+		memory_store_put(memory, VERSION ".json", input);
 }
 
 static void

@@ -140,16 +140,13 @@ class Prefetch(harness.LakeTest):
         self.assertEqual((rule.hits, len(self.reads(r"metadata\.json"))), (5, 6 + 1))
         self.assertEqual(self.db.run("TABLE p3 UNION ALL TABLE p5"), [(3, 30), (5, 50)])
 
-    def test_delta_footers_overlap(self):
+    def test_delta_count_opens_no_data_file(self):
         root = f"{harness.server_options(self.catalog, 'tests')['warehouse']}/{self.name}"
         self.db.run(f"""CREATE FOREIGN TABLE t (id int, v int) SERVER {self.name}
             OPTIONS (format 'delta', location '{root}/d', create_if_missing 'true', partition_by 'id')""")
         self.db.run("CREATE TABLE h AS SELECT generate_series(1, 6) AS id, 1 AS v; INSERT INTO t TABLE h")
-        self.db.run("SET lakefdw.enable_cache = off; SET lakefdw.max_verified_files = 5")
+        self.db.run("SET lakefdw.enable_cache = off")
         self.assertEqual(self.check("SELECT count(*) FROM %s"), [])
-        self.db.run("RESET lakefdw.max_verified_files; SET statement_timeout = '25s'")
-        rule = self.require_overlap(r"GET .*parquet", 5, skip=1)
-        self.assertEqual((self.db.value("SELECT count(*) FROM t"), rule.hits), (6, 5))
 
     def test_cleanup_requests_overlap(self):
         self.create_table()

@@ -317,26 +317,20 @@ task_reader_positions(const TaskReader *reader)
 	return reader->deletes.positions;
 }
 
-void
-task_check_count(const ScanTask *task, int64_t rows)
+static void
+check_count(const ScanTask *task, int64_t rows)
 {
-	if (task->record_count < 0 || task->record_count == rows)
-		return;
-	if (task->count_is_advisory)
-		lake_throw_hint(LAKE_ERROR_CORRUPT,
-						"To read the table anyway, set \"lakefdw.max_verified_files\" to 0.",
-						"row count of data file \"%s\" does not match its statistics",
-						location_name(task->path));
-	lake_throw(LAKE_ERROR_CORRUPT,
-			   "row count of data file \"%s\" does not match its manifest entry",
-			   location_name(task->path));
+	if (task->record_count >= 0 && task->record_count != rows)
+		lake_throw(LAKE_ERROR_CORRUPT,
+				   "row count of data file \"%s\" does not match its manifest entry",
+				   location_name(task->path));
 }
 
 void
 task_reader_check_count(const TaskReader *reader)
 {
 	if (reader->schema != NULL && reader->schema->parquet != NULL)
-		task_check_count(reader->task, parquet_file_rows(reader->schema->parquet));
+		check_count(reader->task, parquet_file_rows(reader->schema->parquet));
 }
 
 /* ---- rows in memory ---- */
@@ -480,7 +474,7 @@ next_avro_rows(TaskReader *reader)
 	reader->range_end += avro_rows_next(reader->schema->avro);
 	if (reader->parts == NULL &&
 		(reader->range_end == reader->next_row || reader->range_end > reader->task->record_count))
-		task_check_count(reader->task, reader->range_end);
+		check_count(reader->task, reader->range_end);
 	return reader->range_end > reader->next_row;
 }
 

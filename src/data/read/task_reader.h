@@ -135,12 +135,9 @@ extern void task_reader_delete(TaskReader *reader,
  */
 extern const LakeBitmap *task_reader_positions(const TaskReader *reader);
 
-/* Throws CORRUPT if the task declares a number of rows other than its file's. */
-extern void task_check_count(const ScanTask *task, int64_t rows);
-
 /*
- * Calls task_check_count() for the file that was begun last. An Avro file is
- * checked as it is read.
+ * Throws CORRUPT if the task that was begun last declares a number of rows other
+ * than its file's.  An Avro file is checked as it is read.
  */
 extern void task_reader_check_count(const TaskReader *reader);
 

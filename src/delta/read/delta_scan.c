@@ -125,7 +125,7 @@ make_task(const DeltaTable *table, const DeltaFile *file)
 		.path = file->location, .record_count = file->record_count, .size = file->size,
 			.spec = &table->definition->spec, .partition = file->partition->values,
 			.first_row_id = -1, .name_mapping = table->base.name_mapping,
-			.count_is_advisory = true, .delete_count = file->vector != NULL,
+			.delete_count = file->vector != NULL,
 			.deletes = file->vector == NULL ? NULL : &file->vector->file
 	};
 }

@@ -21,7 +21,6 @@
 #include "base/text.h"
 #include "delta/log/checkpoint_reader.h"
 #include "delta/log/file_stats.h"
-#include "delta/log/version_checksum.h"
 #include "delta/read/delta_table.h"
 #include "io/file.h"
 #include "io/location.h"
@@ -334,9 +333,6 @@ finish_table(TableBuilder *builder, const DeltaTable *base)
 		table->files = table->file_count == 0 ? no_files :
 			(const DeltaFile *) (void *) builder->files.data;
 	set_snapshot(table, replay->commit_info);
-	if (table->private_commit.data == NULL && !builder->omits_files)
-		checksum_verify(builder->scratch, replay->store, table->base.location, &table->snapshot,
-						replay->commit_info);
 }
 
 LakeTable *
@@ -488,8 +484,6 @@ delta_open(LakeArena *arena, ObjectStore *store, const TableHandle *handle)
 							   arena, DELTA_MAX_COMMIT_BYTES);
 	if (table->snapshot.id < 0)
 		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is not a Delta commit", handle->location);
-	if (table->private_commit.data == NULL)
-		checksum_prefetch(builder.scratch, store, location, table->snapshot.id);
 	builder.needs_files = store->cache == NULL;
 	finish_table(&builder, replay_log(&builder, store));
 	remember_version(builder.scratch, store, table, false);

@@ -18,7 +18,6 @@ bool		lake_enable_vectorized = true;
 bool		lake_write_lock = false;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
-int			lake_max_verified_files = 1000;
 int			lake_parquet_sample_files = 32;
 int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
 int			lake_metadata_deletion_delay_s = 0;
@@ -174,14 +173,6 @@ static const LakeSetting settings[] = {
 		.max = MAX_KILOBYTES,
 		.flags = GUC_UNIT_KB,
 		.superuser_only = true
-	},
-	{
-		.name = "lakefdw.max_verified_files",
-		.summary = "Sets the maximum number of files that are opened only to verify the row counts in their statistics.",
-		.detail = "A statement that needs the counts of more files trusts them. -1 means no limit. With 0, queries do not even verify the files that they read.",
-		.int_value = &lake_max_verified_files,
-		.min = -1,
-		.max = INT_MAX
 	},
 	{
 		.name = "lakefdw.metadata_deletion_delay",

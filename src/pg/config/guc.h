@@ -9,7 +9,6 @@ extern bool lake_enable_vectorized;
 extern bool lake_write_lock;
 extern int	lake_write_memory_kb;
 extern int	lake_commit_timeout_ms; /* 0 disables the timeout */
-extern int	lake_max_verified_files;	/* -1 means no limit */
 extern int	lake_parquet_sample_files;
 extern int	lake_deletion_delay_s;
 extern int	lake_metadata_deletion_delay_s;

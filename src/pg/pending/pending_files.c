@@ -30,8 +30,8 @@
 #include "types/type.h"
 
 /*
- * Deleting a whole file allocates one bit per row.  An advisory row count above this
- * limit is therefore compared with the file first.
+ * Deleting a whole file allocates one bit per row.  A row count above this limit is
+ * therefore compared with the file first.
  */
 #define MAX_TRUSTED_ROWS	(INT64CONST(1) << 28)
 
@@ -256,8 +256,7 @@ count_file_rows(const PendingTable *table, const ScanTask *task)
 	LakeBatch	batch;
 	uint64		count = 0;
 
-	if (task->record_count >= 0 &&
-		(task->record_count <= MAX_TRUSTED_ROWS || !task->count_is_advisory))
+	if (task->record_count >= 0 && task->record_count <= MAX_TRUSTED_ROWS)
 		return task->record_count;
 	arena = lake_arena_create(lake_current_arena(), "lake row count");
 	reader = scan_reader_create(arena, table->relation, NULL, 0, NULL);

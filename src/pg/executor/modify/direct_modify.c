@@ -25,7 +25,6 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
-#include "pg/relation/row_counts.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
@@ -145,7 +144,6 @@ delete_files(LakeScan *scan, StatementTarget *target)
 	ScanTask   *tasks = MemoryContextAlloc(scan->binding.context,
 										   sizeof(ScanTask) *
 										   (scan->binding.plan->task_count + 1));
-	List	   *deleted = NIL;
 	uint64		rows = 0;
 
 	*remaining = *scan->binding.plan;
@@ -165,10 +163,7 @@ delete_files(LakeScan *scan, StatementTarget *target)
 								  sizeof *partial, compare_paths) != NULL) ||
 			!statement_delete_file(target, task, &rows))
 			tasks[remaining->task_count++] = *task;
-		else
-			deleted = lappend(deleted, unconstify(ScanTask *, task));
 	}
-	row_counts_check(scan->version.relation, deleted);
 	scan->binding.plan = remaining;
 	return rows;
 }

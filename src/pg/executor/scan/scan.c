@@ -36,7 +36,6 @@
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
-#include "pg/relation/row_counts.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -186,19 +185,6 @@ next_split(LakeScan *scan, ScanSplit *split)
 	return true;
 }
 
-/* Must a file be opened because the scan cannot rely on its row count? */
-static bool
-distrusts_count(const LakeScan *scan, const ScanTask *task)
-{
-	/* With a wrong count, UPDATE and DELETE would miss rows. */
-	if (scan->wants_tid)
-		return row_count_needs_check(task, 0);
-	if (scan->changes != NULL)
-		return row_count_needs_check(task, changelog_scan_counters(scan->changes)->files);
-	return row_count_needs_check(task, scan->binding.plan == NULL ? 0 :
-								 scan->binding.plan->task_count);
-}
-
 /*
  * Returns the number of rows in a split if the scan needs nothing else from
  * it and metadata provides the count; otherwise returns -1.  All rows of a
@@ -212,7 +198,7 @@ metadata_row_count(const LakeScan *scan, const ScanSplit *split)
 
 	if (scan->binding.column_count > 0 || scan->binding.predicate != NULL || task == NULL ||
 		task->delete_count > 0 || task->record_count < 0 ||
-		split->selected != NULL || split->other != NULL || distrusts_count(scan, task))
+		split->selected != NULL || split->other != NULL)
 		return -1;
 	if (split->from > 0)
 		return 0;
@@ -260,7 +246,7 @@ begin_split(LakeScan *scan)
 	/*
 	 * Row numbers come from the manifest; extra rows would alias other files.
 	 */
-	if (split.task != NULL && (scan->wants_tid || row_count_needs_check(split.task, 0)))
+	if (split.task != NULL && scan->wants_tid)
 		task_reader_check_count(scan->binding.reader);
 	if (split.deleted != NULL)
 		task_reader_delete(scan->binding.reader, split.deleted);

@@ -24,7 +24,6 @@
 #include "pg/pending/pending_log.h"
 #include "pg/pending/spill.h"
 #include "pg/relation/relation_reader.h"
-#include "pg/relation/row_counts.h"
 #include "pg/util/runtime_pg.h"
 
 typedef struct Revert
@@ -284,15 +283,8 @@ apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool i
 		psprintf("%lld", (long long) path->commits[path->range.last].info.id),
 		.is_inexact_revert = is_inexact
 	};
-	List	   *unread = NIL;
 
 	snapshot_files_load(&revert->current, revert->removals);
-	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
-	{
-		if (rows->count > 0 && rows->positions == NULL)
-			unread = lappend(unread, bytes_map_find(&revert->current.tasks, rows->key));
-	}
-	row_counts_check(revert->relation, unread);
 	pending_set_intent(table, &intent);
 	/* Any concurrent equality delete might match a row that we remove. */
 	pending_add_read(table, PENDING_DELETE, revert->removals->count > 0 ? NULL :
