@@ -51,8 +51,9 @@ partition_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *
 
 static const ScanPlan *
 plan_scan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		  const LakeSnapshot *snapshot, const Predicate *predicate)
+		  const LakeSnapshot *snapshot, PlanRequest *request)
 {
+	const Predicate *predicate = request->predicate;
 	const Dataset *dataset = (const Dataset *) table;
 	TaskBounds	lookup = {lake_arena_create(arena, "partition values"), dataset, NULL};
 	ScanPlan   *plan = lake_alloc(arena, sizeof *plan);

@@ -1,6 +1,8 @@
 /*
  * The TableFormat for Delta Lake.  README.md describes how the parts fit together.
  */
+#include <limits.h>
+
 #include "delta/delta_format.h"
 #include "delta/read/delta_cleanup.h"
 #include "delta/read/delta_history.h"
@@ -20,16 +22,8 @@ list_properties(LakeArena *arena, const LakeTable *table, int *count)
 	return configuration->items;
 }
 
-static bool
-is_path_property(const char *key)
-{
-	(void) key;
-	return false;
-}
-
 static const PropertyOps property_ops = {
 	.list = list_properties,
-	.is_path = is_path_property,
 	.check_value = delta_check_property,
 	.check_changes = delta_check_property_changes
 };
@@ -63,13 +57,6 @@ create(LakeArena *arena, const TableCreation *creation)
 	return delta_create(arena, &delta_format, creation);
 }
 
-static bool
-has_defaults(int format_version)
-{
-	(void) format_version;
-	return false;
-}
-
 const TableFormat delta_format = {
 	.name = "delta",
 	.history = &delta_history_ops,
@@ -78,11 +65,11 @@ const TableFormat delta_format = {
 	.open = delta_open,
 	.resolve = delta_resolve,
 	.plan = delta_plan,
-	.plan_with_bounds = delta_plan_with_bounds,
 	.estimate = delta_estimate,
 	.totals = delta_totals,
 	.list_files = delta_list_files,
 	.default_version = 1,
+	.field_defaults_since = INT_MAX,
 	.creation_mismatch = delta_creation_mismatch,
 	.check_truncate = check_truncate,
 	.write_options = delta_write_options,
@@ -95,7 +82,6 @@ const TableFormat delta_format = {
 	.commit_discard_originals = discard_originals,
 	.create = create,
 	.evolve = delta_evolve,
-	.has_defaults = has_defaults,
 	.encode = delta_encode,
 	.apply = delta_apply,
 	.commit_evidence = delta_commit_evidence,

@@ -83,9 +83,9 @@ add_bytes(int64_t *sum, int64_t bytes)
 
 const ScanPlan *
 hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		  const LakeSnapshot *snapshot,
-		  const Predicate *predicate)
+		  const LakeSnapshot *snapshot, PlanRequest *request)
 {
+	const Predicate *predicate = request->predicate;
 	SliceScan	scan = begin_slices(arena, table, snapshot);
 	const HudiSlice *slice = &scan.slice;
 	ScanPlan   *plan = lake_alloc(arena, sizeof *plan);

@@ -11,7 +11,7 @@
  * the errors of hudi_slice_check() and hudi_merger_create().
  */
 extern const ScanPlan *hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-								 const LakeSnapshot *snapshot, const Predicate *predicate);
+								 const LakeSnapshot *snapshot, PlanRequest *request);
 
 /* TableFormat.estimate.  Reads the footers of a few base files, which the store caches. */
 extern void hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,

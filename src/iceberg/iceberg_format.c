@@ -30,7 +30,6 @@
 #include "iceberg/update/creation_match.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/property_rules.h"
-#include "iceberg/update/schema_update.h"
 #include "iceberg/update/table_creation.h"
 #include "iceberg/update/table_evolution.h"
 #include "iceberg/update/table_update.h"
@@ -136,21 +135,6 @@ deletes_old_metadata(const LakeTable *table)
 									"write.metadata.delete-after-commit.enabled");
 }
 
-static bool
-loses_history(LakeArena *arena, const TableUpdates *updates)
-{
-	size_t		count;
-	const TableUpdate *list = updates_list(arena, updates, &count);
-
-	for (size_t i = 0; i < count; i++)
-	{
-		if (list[i].action == UPDATE_REMOVE_SNAPSHOTS ||
-			list[i].action == UPDATE_SET_CURRENT_SCHEMA)
-			return true;
-	}
-	return false;
-}
-
 static StorageUsage
 storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 			  const LakeSnapshot *snapshot)
@@ -175,9 +159,8 @@ static const CleanupOps cleanup_ops = {
 	.list_metadata = iceberg_list_metadata_files,
 	.mark_history = iceberg_mark_history,
 	.metadata_log = iceberg_metadata_log,
-	.metadata_log_limit = metadata_log_limit,
-	.deletes_old_metadata = deletes_old_metadata,
-	.loses_history = loses_history
+	.preview_updates = metadata_preview_updates,
+	.deletes_old_metadata = deletes_old_metadata
 };
 
 static const KeyValue *
@@ -194,7 +177,8 @@ list_properties(LakeArena *arena, const LakeTable *table, int *count)
 
 static const PropertyOps property_ops = {
 	.list = list_properties,
-	.is_path = iceberg_is_path_property,
+	.path_keys = iceberg_path_properties,
+	.path_key_count = ICEBERG_PATH_PROPERTIES,
 	.check_value = iceberg_check_property,
 	.check_changes = iceberg_check_property_changes
 };
@@ -208,15 +192,12 @@ const TableFormat iceberg_format = {
 	.metadata_text = metadata_text,
 	.resolve = resolve,
 	.plan = iceberg_plan,
-	.plan_with_bounds = iceberg_plan_with_bounds,
-	.plan_partitions = iceberg_plan_partitions,
-	.plan_filtered = iceberg_plan_filtered,
 	.estimate = iceberg_estimate,
 	.totals = snapshot_totals,
 	.list_files = iceberg_list_files,
 	.default_version = 2,
+	.field_defaults_since = 3,
 	.evolve = iceberg_evolve,
-	.has_defaults = iceberg_has_defaults,
 	.creation_mismatch = iceberg_creation_mismatch,
 	.check_truncate = iceberg_check_truncate,
 	.write_options = iceberg_write_options,

@@ -128,6 +128,13 @@ typedef struct StorageUsage
 	uint64_t	manifests;		/* of the snapshot in question */
 } StorageUsage;
 
+/* The effects of a commit on the table's earlier metadata files */
+typedef struct UpdatePreview
+{
+	size_t		log_limit;		/* the log's new maximum length, at least 1 */
+	bool		loses_history;	/* are snapshots or the schema replaced? */
+} UpdatePreview;
+
 /* The cleanup operations of a TableFormat. */
 typedef struct CleanupOps
 {
@@ -204,15 +211,12 @@ typedef struct CleanupOps
 											 const LakeTable *table,
 											 size_t *count);
 
-	/* Returns the log's maximum length, at least 1, after the updates. */
-	size_t		(*metadata_log_limit) (LakeArena *arena, const LakeTable *base,
-									   const TableUpdates *updates);
+	/* Tells what updates will do to base.  Throws INVALID for a bad property. */
+	UpdatePreview (*preview_updates) (LakeArena *arena, const LakeTable *base,
+									  const TableUpdates *updates);
 
 	/* Should files that leave the metadata log be deleted?  Never throws. */
 	bool		(*deletes_old_metadata) (const LakeTable *table);
-
-	/* Do the updates remove snapshots or replace the current schema? */
-	bool		(*loses_history) (LakeArena *arena, const TableUpdates *updates);
 } CleanupOps;
 
 /* The operations of a format whose tables own no directory and no file. */

@@ -60,6 +60,17 @@ property_is_reserved(const char *key)
 	return strcmp(key, "lakefdw.maintenance.enabled") == 0;
 }
 
+bool
+property_is_path(const TableFormat *format, const char *key)
+{
+	for (int i = 0; i < format->properties->path_key_count; i++)
+	{
+		if (strcmp(key, format->properties->path_keys[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
 const char *
 write_options_conflict(LakeArena *arena, const WriteOptions *options,
 					   const LakeTable *table, bool as_files)
@@ -76,21 +87,19 @@ const ScanPlan *
 table_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 					  const LakeSnapshot *snapshot, const FilePartition *partitions, size_t count)
 {
-	if (table->format->plan_partitions == NULL)
-		return table->format->plan(arena, table, store, snapshot, NULL);
-	return table->format->plan_partitions(arena, table, store, snapshot, partitions, count);
+	PlanRequest request = {.partitions = partitions, .partition_count = count};
+
+	return table->format->plan(arena, table, store, snapshot, &request);
 }
 
 const ScanPlan *
 table_plan_filtered(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 					const LakeSnapshot *snapshot, TaskFilter *filter)
 {
-	const ScanPlan *plan;
+	PlanRequest request = {.filter = filter};
+	const ScanPlan *plan = table->format->plan(arena, table, store, snapshot, &request);
 
-	if (table->format->plan_filtered != NULL)
-		return table->format->plan_filtered(arena, table, store, snapshot, filter);
-	plan = table->format->plan(arena, table, store, snapshot, NULL);
-	for (int i = 0; i < plan->task_count; i++)
+	for (int i = 0; !request.is_narrowed && i < plan->task_count; i++)
 	{
 		lake_check_interrupts();
 		(void) filter->keeps(filter, &plan->tasks[i]);
@@ -120,7 +129,7 @@ table_list_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 		table->format->list_files(arena, table, store, snapshot, listing);
 		return;
 	}
-	plan = table->format->plan(arena, table, store, snapshot, NULL);
+	plan = table_plan(arena, table, store, snapshot, NULL);
 	for (int i = 0; i < plan->task_count; i++)
 	{
 		lake_check_interrupts();

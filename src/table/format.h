@@ -124,6 +124,28 @@ typedef enum EvidenceMatch
 } EvidenceMatch;
 
 /*
+ * What to plan.  A format must honor predicate.  It may ignore the other inputs,
+ * and then leaves the outputs alone.
+ */
+typedef struct PlanRequest
+{
+	const Predicate *predicate; /* normalized, or NULL for all rows */
+	const LakeField *bounds_field;	/* a primitive field, or NULL */
+
+	/* Each of these excludes all other inputs. */
+	const FilePartition *partitions;	/* see table_plan_partitions() */
+	size_t		partition_count;
+	TaskFilter *filter;			/* see table_plan_filtered() */
+
+	/*
+	 * Output: the bounds of bounds_field for each task.  The counts in them
+	 * tell only whether none or all of the values are NULL or NaN.
+	 */
+	const LakeBounds *bounds;
+	bool		is_narrowed;	/* output: was partitions or filter applied? */
+} PlanRequest;
+
+/*
  * Operations on table properties.  A read-only format needs only "list".
  */
 typedef struct PropertyOps
@@ -132,8 +154,9 @@ typedef struct PropertyOps
 	const KeyValue *(*list) (LakeArena *arena, const LakeTable *table,
 							 int *count);
 
-	/* Does the property name a directory that the table writes to? */
-	bool		(*is_path) (const char *key);
+	/* The properties that name a directory that the table writes to */
+	const char *const *path_keys;
+	int			path_key_count;
 
 	/*
 	 * Validates a property that a user sets, without regard to a table.
@@ -187,34 +210,11 @@ typedef struct TableFormat
 
 	/*
 	 * Returns, in arena, the snapshot's data files that may contain matching
-	 * rows, with their deletes.  predicate is normalized, or NULL for all
-	 * rows.  A NULL snapshot yields an empty plan.
+	 * rows, with their deletes.  A NULL snapshot yields an empty plan.
 	 */
 	const ScanPlan *(*plan) (LakeArena *arena, const LakeTable *table,
 							 ObjectStore *store, const LakeSnapshot *snapshot,
-							 const Predicate *predicate);
-
-	/*
-	 * Like plan, but also sets *bounds to an array in arena, with the bounds
-	 * of a primitive field for each task.  The counts in them tell only
-	 * whether none or all of the values are NULL or NaN.  Optional.
-	 */
-	const ScanPlan *(*plan_with_bounds) (LakeArena *arena, const LakeTable *table,
-										 ObjectStore *store, const LakeSnapshot *snapshot,
-										 const Predicate *predicate, const LakeField *field,
-										 const LakeBounds **bounds);
-
-	/*
-	 * Like plan without a predicate, but may omit files that cannot hold rows
-	 * of any of count partitions.  Optional; see table_plan_partitions().
-	 */
-	const ScanPlan *(*plan_partitions) (LakeArena *arena, const LakeTable *table,
-										ObjectStore *store, const LakeSnapshot *snapshot,
-										const FilePartition *partitions, size_t count);
-
-	/* Optional; see table_plan_filtered(). */
-	const ScanPlan *(*plan_filtered) (LakeArena *arena, const LakeTable *table, ObjectStore *store,
-									  const LakeSnapshot *snapshot, TaskFilter *filter);
+							 PlanRequest *request);
 
 	/*
 	 * Fills estimates[] for count top-level primitive fields from the metrics
@@ -249,6 +249,9 @@ typedef struct TableFormat
 
 	/* The format version of a new table, unless the user chooses one. */
 	int			default_version;
+
+	/* The first version in which fields can have default values, or INT_MAX */
+	int			field_defaults_since;
 
 	/*
 	 * Returns the name of the first member of creation that an existing table
@@ -340,9 +343,6 @@ typedef struct TableFormat
 	const DefinitionChange *(*evolve) (LakeArena *arena, const LakeTable *table,
 									   const TableEvolution *evolution);
 
-	/* Can the fields of a table of this format version have default values? */
-	bool		(*has_defaults) (int format_version);
-
 	/*
 	 * Applies updates to base, which is NULL for a new table, and returns the
 	 * resulting metadata file in arena.  Performs no I/O.  Throws INTERNAL if
@@ -427,6 +427,9 @@ extern void format_require_writable(const TableFormat *format);
  */
 extern bool property_is_reserved(const char *key);
 
+/* Does the property name a directory that a table of this format writes to? */
+extern bool property_is_path(const TableFormat *format, const char *key);
+
 /*
  * Checks whether rows that were prepared with the given options are valid in
  * the table's present format version.  Finished files (as_files) remain valid
@@ -437,6 +440,16 @@ extern bool property_is_reserved(const char *key);
 extern const char *write_options_conflict(LakeArena *arena,
 										  const WriteOptions *options,
 										  const LakeTable *table, bool as_files);
+
+/* Calls TableFormat.plan with a normalized predicate, or NULL for all rows. */
+static inline const ScanPlan *
+table_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+		   const LakeSnapshot *snapshot, const Predicate *predicate)
+{
+	PlanRequest request = {.predicate = predicate};
+
+	return table->format->plan(arena, table, store, snapshot, &request);
+}
 
 /*
  * Plans at least those files of a snapshot that are in one of count partitions, in

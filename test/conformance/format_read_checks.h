@@ -13,7 +13,7 @@
 static int64_t
 count_snapshot_rows(LakeArena *arena, const LakeTable *table, ObjectStore *store, const LakeSnapshot *snapshot)
 {
-	const ScanPlan *plan = table->format->plan(arena, table, store, snapshot, NULL);
+	const ScanPlan *plan = table_plan(arena, table, store, snapshot, NULL);
 
 	if (plan->rows_planned < 0)
 		return table_totals(arena, table, store, snapshot).total_records;

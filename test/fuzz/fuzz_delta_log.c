@@ -50,7 +50,7 @@ plan_columns(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 		if (value_form(field->type) == VALUE_NONE)
 			continue;
 		delta_format.estimate(arena, table, store, table->current_snapshot, &field, 1, &estimate);
-		(void) delta_format.plan(arena, table, store, table->current_snapshot,
+		(void) table_plan(arena, table, store, table->current_snapshot,
 								 predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0));
 	}
 }

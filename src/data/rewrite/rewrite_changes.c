@@ -107,7 +107,7 @@ begin_changes(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job,
 			  const RewriteBase *base)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake rewrite changes");
-	const ScanPlan *live = base->table->format->plan(arena, base->table, base->store,
+	const ScanPlan *live = table_plan(arena, base->table, base->store,
 													 base->snapshot, NULL);
 
 	builder->base = base;

@@ -208,25 +208,18 @@ plan_version(LakeArena *arena, const DeltaTable *table, const Predicate *predica
 
 const ScanPlan *
 delta_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		   const LakeSnapshot *snapshot, const Predicate *predicate)
-{
-	if (snapshot == NULL)
-		return lake_alloc(arena, sizeof(ScanPlan));
-	return plan_version(arena, version_of(arena, table, store, snapshot), predicate, NULL, NULL);
-}
-
-const ScanPlan *
-delta_plan_with_bounds(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-					   const LakeSnapshot *snapshot, const Predicate *predicate,
-					   const LakeField *field, const LakeBounds **bounds)
+		   const LakeSnapshot *snapshot, PlanRequest *request)
 {
 	const ScanPlan *plan;
-	LakeBuffer	buffer;
+	LakeBuffer	bounds;
 
-	buffer_init(&buffer, arena);
-	plan = snapshot == NULL ? lake_alloc(arena, sizeof *plan) :
-		plan_version(arena, version_of(arena, table, store, snapshot), predicate, field, &buffer);
-	*bounds = (const LakeBounds *) (void *) buffer.data;
+	if (snapshot == NULL)
+		return lake_alloc(arena, sizeof *plan);
+	buffer_init(&bounds, arena);
+	plan = plan_version(arena, version_of(arena, table, store, snapshot), request->predicate,
+						request->bounds_field, &bounds);
+	if (request->bounds_field != NULL)
+		request->bounds = (const LakeBounds *) (void *) bounds.data;
 	return plan;
 }
 
@@ -235,9 +228,9 @@ delta_plan_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				   const LakeSnapshot *before, const LakeSnapshot *after,
 				   const Predicate *predicate)
 {
-	const ScanPlan *old = delta_plan(arena, table, store, before, predicate);
+	const ScanPlan *old = table_plan(arena, table, store, before, predicate);
 
-	return change_plan_compare(arena, old, delta_plan(arena, table, store, after, predicate));
+	return change_plan_compare(arena, old, table_plan(arena, table, store, after, predicate));
 }
 
 /* ---- estimates ---- */

@@ -13,11 +13,7 @@ extern bool delta_file_may_match(const DeltaDefinition *definition, const DeltaF
 
 /* These implement the TableFormat and HistoryOps members of the same names. */
 extern const ScanPlan *delta_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-								  const LakeSnapshot *snapshot, const Predicate *predicate);
-extern const ScanPlan *delta_plan_with_bounds(LakeArena *arena, const LakeTable *table,
-											  ObjectStore *store, const LakeSnapshot *snapshot,
-											  const Predicate *predicate, const LakeField *field,
-											  const LakeBounds **bounds);
+								  const LakeSnapshot *snapshot, PlanRequest *request);
 extern void delta_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 						   const LakeSnapshot *snapshot, const LakeField *const *fields, int count,
 						   ColumnEstimate *estimates);

@@ -243,7 +243,7 @@ static const ScanTask *
 find_task(const ConflictCheck *check, LakeArena *arena, const LakeSnapshot *snapshot,
 		  const Predicate *filter, const char *path)
 {
-	const ScanPlan *plan = iceberg_plan(arena, check->head, check->store, snapshot, filter);
+	const ScanPlan *plan = table_plan(arena, check->head, check->store, snapshot, filter);
 
 	lake_check_interrupts();
 	for (int i = 0; i < plan->task_count; i++)
@@ -313,7 +313,7 @@ conflict_find_deleted(const ConflictCheck *check, LakeArena *arena,
 					  const Predicate *filter, const BytesMap *suspects)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "deleted rows");
-	const ScanPlan *plan = iceberg_plan(arena, check->head, check->store,
+	const ScanPlan *plan = table_plan(arena, check->head, check->store,
 										check->commit->parent, filter);
 	const char *path = NULL;
 

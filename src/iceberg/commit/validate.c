@@ -280,7 +280,7 @@ static const Conflict *
 find_added_to_partitions(const ConflictCheck *check)
 {
 	const ChangeSet *changes = check->changes;
-	const ScanPlan *plan = check->head->format->plan(check->scratch, check->head, check->store,
+	const ScanPlan *plan = table_plan(check->scratch, check->head, check->store,
 													 check->commit->parent, NULL);
 	const PartitionOverlap *overlaps =
 		replaced_partitions_find(check->scratch, changes->added, changes->added_count, plan);

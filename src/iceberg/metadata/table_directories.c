@@ -13,15 +13,12 @@
 #include "table/cleanup.h"
 #include "table/format.h"
 
-/* Properties that set a write path, including the deprecated ones. */
-static const char *const path_properties[] = {
+const char *const iceberg_path_properties[ICEBERG_PATH_PROPERTIES] = {
 	"write.metadata.path",
 	"write.data.path",
 	"write.object-storage.path",
 	"write.folder-storage.path"
 };
-
-#define PATH_PROPERTIES (sizeof path_properties / sizeof *path_properties)
 
 const TableDirectories *
 iceberg_directories(LakeArena *arena, const LakeTable *table)
@@ -31,21 +28,10 @@ iceberg_directories(LakeArena *arena, const LakeTable *table)
 	directories->metadata = metadata_directory(arena, table);
 	directories_add(arena, directories, table->location);
 	directories_add(arena, directories, directories->metadata);
-	for (size_t i = 0; i < PATH_PROPERTIES; i++)
+	for (size_t i = 0; i < ICEBERG_PATH_PROPERTIES; i++)
 		directories_add(arena, directories,
-						iceberg_property(table, path_properties[i]));
+						iceberg_property(table, iceberg_path_properties[i]));
 	return directories;
-}
-
-bool
-iceberg_is_path_property(const char *key)
-{
-	for (size_t i = 0; i < PATH_PROPERTIES; i++)
-	{
-		if (strcmp(key, path_properties[i]) == 0)
-			return true;
-	}
-	return false;
 }
 
 const char *

@@ -25,7 +25,8 @@ extern const char *metadata_directory_for(LakeArena *arena, const char *location
 extern const TableDirectories *iceberg_directories(LakeArena *arena,
 												   const LakeTable *table);
 
-/* Is key a property that sets a write path, such as write.data.path? */
-extern bool iceberg_is_path_property(const char *key);
+/* The properties that set a write path, including the deprecated ones */
+#define ICEBERG_PATH_PROPERTIES 4
+extern const char *const iceberg_path_properties[ICEBERG_PATH_PROPERTIES];
 
 #endif							/* LAKE_TABLE_DIRECTORIES_H */

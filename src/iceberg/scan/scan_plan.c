@@ -790,22 +790,6 @@ plan_files(Planner *planner, const ManifestFile *manifests, size_t count)
 	return planner->plan;
 }
 
-static const ScanPlan *
-plan_snapshot(Planner *planner, const LakeSnapshot *snapshot)
-{
-	LakeArena  *scratch;
-	const ManifestFile *manifests;
-	size_t		count;
-
-	if (snapshot == NULL)
-		return lake_alloc(planner->arena, sizeof(ScanPlan));
-	scratch = lake_arena_create(planner->arena, "manifest list");
-	manifests = manifest_list_read(scratch, planner->store, snapshot, &count);
-	(void) plan_files(planner, manifests, count);
-	lake_arena_destroy(scratch);
-	return planner->plan;
-}
-
 const ScanPlan *
 plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 					const ManifestFile *manifests, size_t count,
@@ -818,40 +802,30 @@ plan_manifest_files(LakeArena *arena, const LakeTable *table, ObjectStore *store
 
 const ScanPlan *
 iceberg_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-			 const LakeSnapshot *snapshot, const Predicate *predicate)
+			 const LakeSnapshot *snapshot, PlanRequest *request)
 {
-	return iceberg_plan_with_bounds(arena, table, store, snapshot, predicate, NULL, NULL);
-}
+	Planner		planner = {
+		.arena = arena,
+		.table = table,
+		.store = store,
+		.predicate = request->predicate,
+		.field = request->bounds_field,
+		.wanted = request->partitions,
+		.wanted_count = request->partition_count,
+		.filter = request->filter
+	};
+	LakeArena  *scratch;
+	const ManifestFile *manifests;
+	size_t		count;
 
-const ScanPlan *
-iceberg_plan_with_bounds(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-						 const LakeSnapshot *snapshot, const Predicate *predicate,
-						 const LakeField *field, const LakeBounds **bounds)
-{
-	Planner		planner = {.arena = arena, .table = table, .store = store, .predicate = predicate,
-	.field = field};
-	const ScanPlan *plan = plan_snapshot(&planner, snapshot);
-
-	if (field != NULL)
-		*bounds = planner.bounds.items;
-	return plan;
-}
-
-const ScanPlan *
-iceberg_plan_partitions(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-						const LakeSnapshot *snapshot, const FilePartition *partitions, size_t count)
-{
-	Planner		planner = {.arena = arena, .table = table, .store = store, .wanted = partitions,
-	.wanted_count = count};
-
-	return plan_snapshot(&planner, snapshot);
-}
-
-const ScanPlan *
-iceberg_plan_filtered(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-					  const LakeSnapshot *snapshot, TaskFilter *filter)
-{
-	Planner		planner = {.arena = arena, .table = table, .store = store, .filter = filter};
-
-	return plan_snapshot(&planner, snapshot);
+	if (snapshot == NULL)
+		return lake_alloc(arena, sizeof(ScanPlan));
+	scratch = lake_arena_create(arena, "manifest list");
+	manifests = manifest_list_read(scratch, store, snapshot, &count);
+	(void) plan_files(&planner, manifests, count);
+	lake_arena_destroy(scratch);
+	if (planner.field != NULL)
+		request->bounds = planner.bounds.items;
+	request->is_narrowed = planner.wanted != NULL || planner.filter != NULL;
+	return planner.plan;
 }

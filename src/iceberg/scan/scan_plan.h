@@ -17,15 +17,11 @@
 #include "types/value.h"
 
 /*
- * Implements TableFormat.plan.  snapshot is NULL for an empty table, and
- * predicate is NULL to select all rows.  The plan is allocated in arena and
- * points to the table's specs.  Throws MISSING, CORRUPT, UNSUPPORTED or
- * LIMIT.
+ * Implements TableFormat.plan, for all inputs of the request.  The plan points to the
+ * table's specs.  Throws MISSING, CORRUPT, UNSUPPORTED or LIMIT.
  */
-extern const ScanPlan *iceberg_plan(LakeArena *arena, const LakeTable *table,
-									ObjectStore *store,
-									const LakeSnapshot *snapshot,
-									const Predicate *predicate);
+extern const ScanPlan *iceberg_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+									const LakeSnapshot *snapshot, PlanRequest *request);
 
 /*
  * Like iceberg_plan(), but for an array of count manifests, which need not
@@ -49,17 +45,6 @@ extern void plan_collect_columns(LakeBuffer *columns,
 extern bool plan_tuple_bounds(void *arg, int32_t field_id,
 							  const LakeType *type, LakeBounds *bounds);
 
-/* Implements TableFormat.plan_with_bounds.  field may be NULL. */
-extern const ScanPlan *iceberg_plan_with_bounds(LakeArena *arena, const LakeTable *table,
-												ObjectStore *store, const LakeSnapshot *snapshot,
-												const Predicate *predicate, const LakeField *field,
-												const LakeBounds **bounds);
-
-/* Implements TableFormat.plan_partitions. */
-extern const ScanPlan *iceberg_plan_partitions(LakeArena *arena, const LakeTable *table,
-											   ObjectStore *store, const LakeSnapshot *snapshot,
-											   const FilePartition *partitions, size_t count);
-
 /*
  * Returns a flag for each of count manifests, in arena.  It is false if the manifest's
  * spec or summaries show that it lists no file in any of the partitions.
@@ -68,10 +53,5 @@ extern const bool *manifests_with_partitions(LakeArena *arena, const LakeTable *
 											 const ManifestFile *manifests, size_t count,
 											 const FilePartition *partitions,
 											 size_t partition_count);
-
-/* Implements TableFormat.plan_filtered. */
-extern const ScanPlan *iceberg_plan_filtered(LakeArena *arena, const LakeTable *table,
-											 ObjectStore *store, const LakeSnapshot *snapshot,
-											 TaskFilter *filter);
 
 #endif							/* LAKE_SCAN_PLAN_H */

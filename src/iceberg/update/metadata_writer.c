@@ -212,27 +212,32 @@ previous_versions_max(const char *text)
 	return count < 1 ? 1 : (size_t) count;
 }
 
-size_t
-metadata_log_limit(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
+UpdatePreview
+metadata_preview_updates(LakeArena *arena, const LakeTable *base, const TableUpdates *updates)
 {
 	size_t		count;
 	const TableUpdate *list = updates_list(arena, updates, &count);
+	bool		is_changed = false;
+	const char *limit = NULL;
+	bool		loses_history = false;
 
-	while (count-- > 0)
+	for (const TableUpdate *update = list; update < list + count; update++)
 	{
-		const TableUpdate *update = &list[count];
+		bool		sets = update->action == UPDATE_SET_PROPERTIES;
 
-		for (int i = update->count; i-- > 0;)
+		loses_history |= update->action == UPDATE_REMOVE_SNAPSHOTS ||
+			update->action == UPDATE_SET_CURRENT_SCHEMA;
+		for (int i = 0; (sets || update->action == UPDATE_REMOVE_PROPERTIES) && i < update->count; i++)
 		{
-			if (update->action == UPDATE_SET_PROPERTIES &&
-				strcmp(update->properties[i].key, versions_key) == 0)
-				return previous_versions_max(update->properties[i].value);
-			if (update->action == UPDATE_REMOVE_PROPERTIES &&
-				strcmp(update->properties[i].key, versions_key) == 0)
-				return PREVIOUS_VERSIONS;
+			if (strcmp(update->properties[i].key, versions_key) != 0)
+				continue;
+			is_changed = true;
+			limit = sets ? update->properties[i].value : NULL;
 		}
 	}
-	return previous_versions_max(iceberg_property(base, versions_key));
+	if (!is_changed)
+		limit = iceberg_property(base, versions_key);
+	return (UpdatePreview) {previous_versions_max(limit), loses_history};
 }
 
 /* Appends base to the metadata log, dropping the oldest entries if it is full. */

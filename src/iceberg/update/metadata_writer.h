@@ -5,6 +5,7 @@
 #define LAKE_METADATA_WRITER_H
 
 #include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 /*
@@ -20,8 +21,8 @@ extern LakeBytes metadata_apply(LakeArena *arena, const LakeTable *base,
 extern EncodedMetadata metadata_encode(LakeArena *arena, const LakeTable *base,
 									   const TableUpdates *updates);
 
-/* Implements CleanupOps.metadata_log_limit.  Throws INVALID for a bad property. */
-extern size_t metadata_log_limit(LakeArena *arena, const LakeTable *base,
-								 const TableUpdates *updates);
+/* Implements CleanupOps.preview_updates. */
+extern UpdatePreview metadata_preview_updates(LakeArena *arena, const LakeTable *base,
+											  const TableUpdates *updates);
 
 #endif							/* LAKE_METADATA_WRITER_H */

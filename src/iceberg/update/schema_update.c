@@ -31,12 +31,6 @@ schema_check_format_version(int format_version)
 				   format_version);
 }
 
-bool
-iceberg_has_defaults(int format_version)
-{
-	return format_version >= NEW_TYPES_VERSION;
-}
-
 /* Numbers the new fields of one level first, then the children of each. */
 static void
 assign_ids(SchemaCheck *check, LakeField *fields, int count, int depth)

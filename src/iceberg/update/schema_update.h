@@ -10,9 +10,6 @@
 /* Throws INVALID unless we can write tables of this format version. */
 extern void schema_check_format_version(int format_version);
 
-/* Implements TableFormat.has_defaults. */
-extern bool iceberg_has_defaults(int format_version);
-
 /*
  * Numbers the LAKE_NEW_FIELDs of a schema in place, advancing *last_id, and
  * validates the result.  Allocates in arena.  Throws INVALID for an invalid

@@ -122,7 +122,7 @@ placement_add_properties(CleanupTable *table, int count, const KeyValue *propert
 
 	for (int i = 0; i < count; i++)
 	{
-		if (!table->catalog->format->properties->is_path(properties[i].key))
+		if (!property_is_path(table->catalog->format, properties[i].key))
 			continue;
 		cleanup_table_add(table, properties[i].value);
 		found = true;

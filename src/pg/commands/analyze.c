@@ -434,7 +434,7 @@ sample_table(Sample *sample, int elevel)
 	int64		rows = 0;
 	double		live;
 
-	plan = relation->table->format->plan(lake_arena_of(CurrentMemoryContext),
+	plan = table_plan(lake_arena_of(CurrentMemoryContext),
 										 relation->table, relation->store,
 										 relation->snapshot, NULL);
 	plan = footers_count_rows(lake_current_arena(), relation->store, plan);

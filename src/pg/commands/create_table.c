@@ -371,7 +371,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	CleanupTable *known = cleanup_table_make(server, options, file->catalog, NULL);
 
 	creation.schema = make_schema(arena, rel,
-								  file->catalog->format->has_defaults(creation.format_version));
+								  creation.format_version >= file->catalog->format->field_defaults_since);
 
 	/*
 	 * These need the field ids, which only a catalog's tables assign in

@@ -241,8 +241,8 @@ ddl_evolve(TableChange *change, const Node *statement)
 
 	pin_version(change->relid);
 	format_require_writable(table->format);
-	with_defaults = table->format->has_defaults(Max(table->format_version,
-													evolution.format_version));
+	with_defaults = Max(table->format_version, evolution.format_version) >=
+		table->format->field_defaults_since;
 	evolution.schema = ddl_derive_schema(change, with_defaults, fields);
 	for (int i = 0; i < change->column_count; i++)
 	{

@@ -98,7 +98,7 @@ cost_known_predicate(PushScope *scope, const List *quals,
 const ScanPlan *
 cost_plan_files(const LakeRelation *relation, const Predicate *predicate)
 {
-	return relation->table->format->plan(lake_arena_of(CurrentMemoryContext),
+	return table_plan(lake_arena_of(CurrentMemoryContext),
 										 relation->table, relation->store,
 										 relation->snapshot, predicate);
 }

@@ -181,7 +181,7 @@ access_check_properties(const LakeServerOptions *server, const ObjectStore *stor
 	format_require_writable(format);
 	for (int i = 0; i < count; i++)
 	{
-		if (format->properties->is_path(pairs[i].key))
+		if (property_is_path(format, pairs[i].key))
 			access_check_directory(server, store, "property", pairs[i].key);
 	}
 }

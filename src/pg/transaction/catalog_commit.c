@@ -101,7 +101,7 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 	DeletionQueue *queue;
 	int64		size;
 	size_t		count;
-	size_t		limit;
+	UpdatePreview preview;
 
 	if (cleanup->deletes_old_metadata == NULL)
 		return;
@@ -113,7 +113,7 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 	if (!was_enabled && !(has_backups && cleanup->deletes_old_metadata(relation->table)))
 		return;
 	log = cleanup->metadata_log(arena, old, &count);
-	limit = cleanup->metadata_log_limit(arena, old, commit->updates);
+	preview = cleanup->preview_updates(arena, old, commit->updates);
 	queue = deletion_queue_begin(table);
 
 	/*
@@ -126,10 +126,10 @@ queue_superseded_metadata(const LakeRelation *relation, const TableCommit *commi
 		/* When deletion is turned on, any version may precede an expiration. */
 		if (!was_enabled)
 			deletion_queue_add_metadata(queue, &log[i], size, false);
-		else if (count - i >= limit && !is_retained(table->uuid, log[i].file, count))
+		else if (count - i >= preview.log_limit && !is_retained(table->uuid, log[i].file, count))
 			queue_dropped(queue, relation, &log[i], size);
 	}
-	if (has_backups && cleanup->loses_history(arena, commit->updates))
+	if (has_backups && preview.loses_history)
 		deletion_queue_add_metadata(queue, &(MetadataLogEntry) {0, old->metadata_location}, size, false);
 	deletion_queue_end(queue);
 }

@@ -93,7 +93,7 @@ count_slices(MemoryStore *memory)
 	TableHandle handle = hudi_pin(memory);
 	const LakeTable *table = hudi_format.open(memory->arena, &memory->store, &handle);
 
-	return hudi_format.plan(memory->arena, table, &memory->store, table->current_snapshot, NULL)->task_count;
+	return table_plan(memory->arena, table, &memory->store, table->current_snapshot, NULL)->task_count;
 }
 
 static int

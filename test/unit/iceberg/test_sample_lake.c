@@ -122,7 +122,7 @@ check_totals(Lake *lake, const LakeTable *table)
 
 		snapshot_scan(text, &id, NULL);
 		snapshot = iceberg_find_snapshot(table->arena, table, id);
-		plan = iceberg_format.plan(table->arena, table, lake->store, snapshot,
+		plan = table_plan(table->arena, table, lake->store, snapshot,
 								   NULL);
 		iceberg_totals(table->arena, lake->store, snapshot, &totals);
 		CHECK_INT(plan->task_count, snapshot->total_data_files);
@@ -184,7 +184,7 @@ check_kept(Lake *lake, const LakeTable *table, const char *path,
 	const Predicate *predicate =
 		predicate_normalize(arena, predicate_leaf(arena, op, field, value,
 											  value == NULL ? 0 : 1));
-	const ScanPlan *plan = iceberg_format.plan(arena, table, lake->store,
+	const ScanPlan *plan = table_plan(arena, table, lake->store,
 											   table->current_snapshot,
 											   predicate);
 	bool		found = false;
@@ -250,7 +250,7 @@ check_values(Lake *lake, const LakeTable *table, const ScanTask *task,
 static void
 check_pruning(Lake *lake, const LakeTable *table)
 {
-	const ScanPlan *plan = iceberg_format.plan(table->arena, table,
+	const ScanPlan *plan = table_plan(table->arena, table,
 											   lake->store,
 											   table->current_snapshot, NULL);
 
@@ -280,7 +280,7 @@ orc_data_files_are_unsupported(LakeArena *arena)
 	const LakeTable *table = format_open_file(&iceberg_format, arena, lake->store, location);
 
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "ORC",
-				 iceberg_format.plan(arena, table, lake->store, table->current_snapshot, NULL));
+				 table_plan(arena, table, lake->store, table->current_snapshot, NULL));
 }
 
 static const UnitTest tests[] = {

@@ -119,7 +119,7 @@ partial_match_paths(const LakeScan *scan, int *count)
 		return NULL;
 	terms[0] = unconstify(Predicate *, scan->binding.predicate);
 	terms[1] = predicate_complement(arena, scan->binding.predicate);
-	plan = relation->table->format->plan(arena, relation->table, relation->store,
+	plan = table_plan(arena, relation->table, relation->store,
 										 relation->snapshot,
 										 predicate_normalize(arena,
 															 predicate_combine(arena, PREDICATE_AND, terms, 2)));

@@ -332,7 +332,7 @@ bind_files(LakeScan *scan)
 	if (scan->top_n != NULL)
 		scan->binding.plan = scan_top_n_plan(scan);
 	else if (relation->snapshot != NULL)
-		scan->binding.plan = relation->table->format->plan(arena, relation->table,
+		scan->binding.plan = table_plan(arena, relation->table,
 														   relation->store,
 														   relation->snapshot,
 														   scan->binding.predicate);

@@ -145,7 +145,7 @@ estimate_fill(LakeScan *scan)
 		const Predicate *predicate = scan_translate_quals(scan, context, false, NULL);
 		const ScanPlan *plan;
 
-		plan = relation->table->format->plan(lake_arena_of(context), relation->table,
+		plan = table_plan(lake_arena_of(context), relation->table,
 											 relation->store,
 											 relation->snapshot, predicate);
 		scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;

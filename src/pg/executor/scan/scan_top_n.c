@@ -99,8 +99,7 @@ scan_top_n_plan(LakeScan *scan)
 {
 	ScanTopN   *top = scan->top_n;
 	const LakeRelation *relation = scan->version.relation;
-	const TableFormat *format = relation->table->format;
-	const LakeBounds *bounds;
+	PlanRequest request = {.predicate = scan->binding.predicate};
 	const ScanPlan *plan;
 
 	top->read.threshold = NULL;
@@ -108,13 +107,11 @@ scan_top_n_plan(LakeScan *scan)
 	create_threshold(scan);
 	if (relation->snapshot == NULL)
 		return NULL;
-	if (top->read.threshold == NULL || format->plan_with_bounds == NULL)
-		return format->plan(lake_current_arena(), relation->table, relation->store,
-							relation->snapshot, scan->binding.predicate);
-	plan = format->plan_with_bounds(lake_current_arena(), relation->table, relation->store,
-									relation->snapshot, scan->binding.predicate,
-									scan->binding.columns[top->read.column].source->field, &bounds);
-	return sort_files(top, plan, bounds);
+	if (top->read.threshold != NULL)
+		request.bounds_field = scan->binding.columns[top->read.column].source->field;
+	plan = relation->table->format->plan(lake_current_arena(), relation->table, relation->store,
+										 relation->snapshot, &request);
+	return request.bounds == NULL ? plan : sort_files(top, plan, request.bounds);
 }
 
 void

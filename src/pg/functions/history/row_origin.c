@@ -495,6 +495,7 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 	LakeArena  *arena = lake_current_arena();
 	bool		is_lacking = set == NULL;
 	LAKE_ARRAY(FilePartition) partitions;
+	PlanRequest request = {0};
 	const ScanPlan *plan;
 
 	if (files->tasks.arena == NULL)
@@ -509,12 +510,10 @@ snapshot_files_load(SnapshotFiles *files, const RowSet *set)
 	}
 	if (!is_lacking || files->is_complete)
 		return;
-	files->is_complete = set == NULL || table->format->plan_partitions == NULL ||
-		(table->spec_count == 1 && table->specs[0].field_count == 0);
-	plan = files->is_complete ?
-		table->format->plan(arena, table, files->relation->store, files->snapshot, NULL) :
-		table_plan_partitions(arena, table, files->relation->store, files->snapshot,
-							  partitions.items, partitions.count);
+	if (set != NULL && (table->spec_count != 1 || table->specs[0].field_count > 0))
+		request = (PlanRequest) {.partitions = partitions.items, .partition_count = partitions.count};
+	plan = table->format->plan(arena, table, files->relation->store, files->snapshot, &request);
+	files->is_complete = !request.is_narrowed;
 	bytes_map_init(&files->tasks, arena);
 	for (int i = 0; i < plan->task_count; i++)
 	{

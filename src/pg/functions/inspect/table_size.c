@@ -17,7 +17,7 @@ static int64
 sum_file_sizes(const LakeRelation *relation)
 {
 	LakeArena  *arena = lake_current_arena();
-	const ScanPlan *plan = relation->table->format->plan(arena, relation->table, relation->store,
+	const ScanPlan *plan = table_plan(arena, relation->table, relation->store,
 														 relation->snapshot, NULL);
 	int64		size = plan->bytes_planned;
 	BytesMap	seen;

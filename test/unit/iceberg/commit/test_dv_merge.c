@@ -20,7 +20,7 @@ static const char *
 deleted_rows(const Lake *lake)
 {
 	const LakeTable *head = lake_head(lake);
-	const ScanPlan *plan = iceberg_format.plan(lake->arena, head, lake->store,
+	const ScanPlan *plan = table_plan(lake->arena, head, lake->store,
 											   head->current_snapshot, NULL);
 	const char *text = "";
 
@@ -54,7 +54,7 @@ static LakeChanges *
 delete_from_f(Lake *lake, const uint64_t *rows, int count)
 {
 	const LakeTable *head = lake_head(lake);
-	const ScanPlan *plan = iceberg_format.plan(lake->arena, head, lake->store,
+	const ScanPlan *plan = table_plan(lake->arena, head, lake->store,
 											   head->current_snapshot, NULL);
 	LakeChanges *changes = lake_changes(lake);
 

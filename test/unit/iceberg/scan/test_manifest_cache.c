@@ -94,7 +94,7 @@ plan_text(LakeArena *arena, MemoryStore *memory, const LakeTable *table,
 	if (lake_try_begin(&try))
 	{
 		text = describe(arena,
-						iceberg_format.plan(plan_arena, table, &memory->store,
+						table_plan(plan_arena, table, &memory->store,
 											table->current_snapshot,
 											predicate));
 		lake_try_end(&try);
@@ -759,7 +759,7 @@ tasks_survive_eviction(LakeArena *arena)
 		const Predicate *predicate =
 			fixture_predicate(arena, t.table, "p", literal == 7 ?
 						  PREDICATE_LT : PREDICATE_EQ, &value);
-		const ScanPlan *result = iceberg_format.plan(plan_arena, t.table,
+		const ScanPlan *result = table_plan(plan_arena, t.table,
 													 &t.memory->store,
 													 t.table->current_snapshot,
 													 predicate);
