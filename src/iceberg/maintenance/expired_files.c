@@ -38,11 +38,13 @@
 
 typedef struct Candidate
 {
-	ExpiredFile file;			/* what expired_files_next() returns */
+	TableFileKind kind;
+	const char *path;			/* as recorded in the metadata */
+	int64_t		size;			/* in bytes; -1 if unknown */
 	bool		is_needed;		/* referenced, or not yet examined */
 } Candidate;
 
-struct ExpiredFiles
+typedef struct ExpiredFiles
 {
 	LakeArena  *arena;
 	LakeArena  *scratch;		/* reset for each file that is read */
@@ -50,9 +52,8 @@ struct ExpiredFiles
 	const LakeTable *table;		/* the version before expiration */
 	const SnapshotIndex *snapshots;
 	bool	   *is_expired;		/* parallel to the snapshot index */
-	const TableDirectories *directories;
 
-	/* progress of expired_files_read() */
+	/* progress of read_next() */
 	size_t		next_snapshot;
 	size_t		next_manifest;
 	LAKE_ARRAY(Candidate *) manifests; /* from the expired lists */
@@ -65,10 +66,10 @@ struct ExpiredFiles
 	/* candidates for deletion: comparable path -> Candidate */
 	BytesMap	files;
 	LAKE_ARRAY(Candidate *) order;
-	size_t		counts[EXPIRED_KINDS];
+	size_t		unneeded_contents;	/* data and delete files among them */
 	BytesPool	pool;			/* storage for paths */
 	LakeBuffer	text;			/* buffer for borrow_path() */
-};
+} ExpiredFiles;
 
 /*
  * Returns the map key for path, in arena or pointing into path.  It omits the
@@ -112,7 +113,7 @@ borrow_path(ExpiredFiles *search, LakeBytes path)
  * as needed until mark_deletable() is called.
  */
 static Candidate *
-add_candidate(ExpiredFiles *search, ExpiredFileKind kind, const char *path, int64_t size)
+add_candidate(ExpiredFiles *search, TableFileKind kind, const char *path, int64_t size)
 {
 	LakeBytes	key = path_key(search->scratch, path);
 	Candidate  *candidate;
@@ -121,27 +122,31 @@ add_candidate(ExpiredFiles *search, ExpiredFileKind kind, const char *path, int6
 		bytes_map_find(&search->needed, key) != NULL)
 		return NULL;
 	candidate = lake_alloc(search->arena, sizeof *candidate);
-	candidate->file.kind =
-		directories_contain(search->scratch, search->store,
-							search->directories, path) ? kind :
-		EXPIRED_FOREIGN;
-	candidate->file.path = copy_path(search, path, &key);
-	candidate->file.size = size;
+	candidate->kind = kind;
+	candidate->path = copy_path(search, path, &key);
+	candidate->size = size;
 	candidate->is_needed = true;
 	bytes_map_add(&search->files, key, candidate);
 	lake_array_append(&search->order, candidate);
 	return candidate;
 }
 
+static bool
+is_content(const Candidate *candidate)
+{
+	return candidate->kind == TABLE_FILE_DATA || candidate->kind == TABLE_FILE_DELETES ||
+		candidate->kind == TABLE_FILE_EQUALITY_DELETES;
+}
+
 static void
 mark_deletable(ExpiredFiles *search, Candidate *candidate)
 {
 	candidate->is_needed = false;
-	search->counts[candidate->file.kind]++;
+	search->unneeded_contents += is_content(candidate);
 }
 
 static void
-add_file(ExpiredFiles *search, ExpiredFileKind kind, const char *path, int64_t size)
+add_file(ExpiredFiles *search, TableFileKind kind, const char *path, int64_t size)
 {
 	Candidate  *candidate = add_candidate(search, kind, path, size);
 
@@ -161,7 +166,7 @@ keep_file(ExpiredFiles *search, const char *path)
 	if (candidate == NULL || candidate->is_needed)
 		return;
 	candidate->is_needed = true;
-	search->counts[candidate->file.kind]--;
+	search->unneeded_contents -= is_content(candidate);
 }
 
 static bool
@@ -307,10 +312,10 @@ retain_snapshots(ExpiredFiles *search)
 static bool
 read_manifest(ExpiredFiles *search, const char *path, bool is_expired)
 {
-	static const ExpiredFileKind kinds[] = {
-		[CONTENT_DATA] = EXPIRED_DATA,
-		[CONTENT_POSITION_DELETES] = EXPIRED_POSITION_DELETES,
-		[CONTENT_EQUALITY_DELETES] = EXPIRED_EQUALITY_DELETES
+	static const TableFileKind kinds[] = {
+		[CONTENT_DATA] = TABLE_FILE_DATA,
+		[CONTENT_POSITION_DELETES] = TABLE_FILE_DELETES,
+		[CONTENT_EQUALITY_DELETES] = TABLE_FILE_EQUALITY_DELETES
 	};
 	AvroReader *avro;
 	LakeErrorContext errctx;
@@ -367,15 +372,16 @@ add_statistics(ExpiredFiles *search)
 				is_expired)
 				continue;
 			if (is_expired)
-				add_file(search, EXPIRED_STATISTICS, files[i].path, -1);
+				add_file(search, TABLE_FILE_STATISTICS, files[i].path, -1);
 			else
 				(void) retain(search, files[i].path);
 		}
 	}
 }
 
-ExpiredFiles *
-expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+/* Begins a search, and reads the manifest lists of the retained snapshots. */
+static ExpiredFiles *
+begin_search(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					 const int64_t *expired, int count)
 {
 	ExpiredFiles *search = lake_alloc(arena, sizeof *search);
@@ -391,7 +397,6 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 	buffer_init(&search->unread, arena);
 	lake_array_init(&search->order, arena);
 	buffer_init(&search->text, arena);
-	search->directories = iceberg_directories(arena, table);
 	search->snapshots = iceberg_index_snapshots(arena, table);
 	search->is_expired = lake_alloc_array(arena,
 										  search->snapshots->count + 1,
@@ -416,12 +421,12 @@ expired_files_create(LakeArena *arena, ObjectStore *store, const LakeTable *tabl
 static void
 queue_manifest(ExpiredFiles *search, const char *path)
 {
-	Candidate  *manifest = add_candidate(search, EXPIRED_MANIFEST, path, -1);
+	Candidate  *manifest = add_candidate(search, TABLE_FILE_MANIFEST, path, -1);
 
 	if (manifest == NULL)
 		return;
 	lake_array_append(&search->manifests, manifest);
-	file_window_add(search->window, manifest->file.path, LAKE_SIZE_UNKNOWN);
+	file_window_add(search->window, manifest->path, LAKE_SIZE_UNKNOWN);
 }
 
 /* Reads the next expired snapshot's list. Returns false at the end. */
@@ -439,15 +444,17 @@ read_next_list(ExpiredFiles *search)
 			file_window_advance(search->window, snapshot->manifest_list);
 		if (visit_manifests(search, search->table, snapshot, true,
 							queue_manifest))
-			add_file(search, EXPIRED_MANIFEST_LIST, snapshot->manifest_list, -1);
+			add_file(search, TABLE_FILE_MANIFEST_LIST, snapshot->manifest_list, -1);
 		return true;
 	}
 	return false;
 }
 
-bool
-expired_files_read(ExpiredFiles *search)
+/* Reads the next list or manifest of the expired snapshots.  Returns false at the end. */
+static bool
+read_next(void *arg)
 {
+	ExpiredFiles *search = arg;
 	Candidate  *const *manifests = search->manifests.items;
 	Candidate  *manifest;
 
@@ -461,23 +468,15 @@ expired_files_read(ExpiredFiles *search)
 		return false;
 	}
 	manifest = manifests[search->next_manifest++];
-	file_window_advance(search->window, manifest->file.path);
-	if (read_manifest(search, manifest->file.path, true))
+	file_window_advance(search->window, manifest->path);
+	if (read_manifest(search, manifest->path, true))
 		mark_deletable(search, manifest);
 	return true;
 }
 
-static bool
-has_content_files(const ExpiredFiles *search)
-{
-	return search->counts[EXPIRED_DATA] > 0 ||
-		search->counts[EXPIRED_POSITION_DELETES] > 0 ||
-		search->counts[EXPIRED_EQUALITY_DELETES] > 0 ||
-		search->counts[EXPIRED_FOREIGN] > 0;
-}
-
-void
-expired_files_finish(ExpiredFiles *search)
+/* Keeps the candidates that are live in a retained manifest. */
+static void
+keep_live_files(ExpiredFiles *search)
 {
 	const char *const *manifests;
 	FileWindow *window;
@@ -488,65 +487,32 @@ expired_files_finish(ExpiredFiles *search)
 	window = count < 2 ? NULL : file_window_create(search->arena, search->store, manifests[0]);
 	for (size_t i = count; i-- > 0;)
 		file_window_add(window, manifests[i], LAKE_SIZE_UNKNOWN);
-	while (count-- > 0 && has_content_files(search))
+	while (count-- > 0 && search->unneeded_contents > 0)
 	{
 		lake_check_interrupts();
 		file_window_advance(window, manifests[count]);
 		(void) read_manifest(search, manifests[count], false);
-		search->unread.len -= sizeof *manifests;
 	}
 	file_window_destroy(window);
-}
-
-size_t
-expired_files_count(const ExpiredFiles *search, ExpiredFileKind kind)
-{
-	return search->counts[kind];
-}
-
-const ExpiredFile *
-expired_files_next(const ExpiredFiles *search, size_t *position)
-{
-	Candidate  *const *candidates = search->order.items;
-
-	while (*position < search->order.count)
-	{
-		const Candidate *candidate = candidates[(*position)++];
-
-		if (!candidate->is_needed &&
-			candidate->file.kind != EXPIRED_FOREIGN)
-			return &candidate->file;
-	}
-	return NULL;
-}
-
-static const TableFileKind expired_files_kinds[] = {
-	[EXPIRED_DATA] = TABLE_FILE_DATA,
-	[EXPIRED_POSITION_DELETES] = TABLE_FILE_DELETES,
-	[EXPIRED_EQUALITY_DELETES] = TABLE_FILE_EQUALITY_DELETES,
-	[EXPIRED_MANIFEST] = TABLE_FILE_MANIFEST,
-	[EXPIRED_MANIFEST_LIST] = TABLE_FILE_MANIFEST_LIST,
-	[EXPIRED_STATISTICS] = TABLE_FILE_STATISTICS
-};
-
-static bool
-read_next(void *search)
-{
-	return expired_files_read(search);
 }
 
 void
 iceberg_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 					  const Expiry *expiry, DamageGuard guard, FileVisitor visitor, void *arg)
 {
-	ExpiredFiles *search = expired_files_create(arena, store, table, expiry->snapshots,
-												expiry->snapshot_count);
-	size_t		position = 0;
-	const ExpiredFile *file;
+	ExpiredFiles *search = begin_search(arena, store, table, expiry->snapshots,
+										expiry->snapshot_count);
+	const TableDirectories *directories = iceberg_directories(arena, table);
 
 	while (guard(read_next, search))
 		lake_check_interrupts();
-	expired_files_finish(search);
-	while ((file = expired_files_next(search, &position)) != NULL)
-		visitor(arg, expired_files_kinds[file->kind], file->path, file->size);
+	keep_live_files(search);
+	for (size_t i = 0; i < search->order.count; i++)
+	{
+		const Candidate *file = search->order.items[i];
+
+		lake_check_interrupts();
+		if (!file->is_needed && directories_contain(arena, store, directories, file->path))
+			visitor(arg, file->kind, file->path, file->size);
+	}
 }

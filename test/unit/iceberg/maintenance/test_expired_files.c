@@ -38,16 +38,44 @@ drop(Lake *lake, const char *name)
 									   path_of(lake, name)));
 }
 
-static ExpiredFiles *
+typedef struct Found
+{
+	const char *names[64];		/* of data and delete files */
+	size_t		count;
+	int			counts[TABLE_FILE_KINDS];
+} Found;
+
+static void
+note_file(void *arg, TableFileKind kind, const char *location, int64_t size)
+{
+	Found	   *found = arg;
+
+	(void) size;
+	found->counts[kind]++;
+	if (kind <= TABLE_FILE_EQUALITY_DELETES)
+		found->names[found->count++] = strrchr(location, '/') + 1;
+}
+
+/* The number of errors that guard() still expects */
+static int	expected_errors;
+
+static bool
+guard(bool (*read) (void *state), void *state)
+{
+	for (; expected_errors > 0; expected_errors--)
+		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", while (read(state)));
+	return read(state);
+}
+
+static Found *
 collect(Lake *lake, const int64_t *expired, int count)
 {
-	ExpiredFiles *files = expired_files_create(lake->arena, lake->store,
-											   lake_head(lake), expired, count);
+	Found	   *found = lake_alloc(lake->arena, sizeof *found);
+	const Expiry expiry = {.snapshot_count = count, .snapshots = expired};
 
-	while (expired_files_read(files))
-		;
-	expired_files_finish(files);
-	return files;
+	iceberg_visit_expired(lake->arena, lake->store, lake_head(lake), &expiry, guard, note_file,
+						  found);
+	return found;
 }
 
 static int
@@ -91,36 +119,22 @@ manifest_of(const Lake *lake, int64_t id)
 }
 
 /*
- * Describe the result, as in "a b | 2 0 0 2 1 0 0": the names of data and
- * delete files, then the count for each ExpiredFileKind.  Also check the
- * counts against the files returned by iteration.
+ * Describe the result, as in "a b | 2 0 0 2 1 0": the names of data and
+ * delete files, then the count for each TableFileKind but metadata files.
  */
 static const char *
-describe(const Lake *lake, const ExpiredFiles *files)
+describe(const Lake *lake, Found *found)
 {
-	const char *names[64];
-	size_t		counts[EXPIRED_KINDS] = {0};
 	const char *text = "";
-	size_t		position = 0;
-	size_t		count = 0;
-	const ExpiredFile *file;
 
-	while ((file = expired_files_next(files, &position)) != NULL)
-	{
-		counts[file->kind]++;
-		if (file->kind <= EXPIRED_EQUALITY_DELETES)
-			names[count++] = strrchr(file->path, '/') + 1;
-	}
-	qsort(names, count, sizeof *names, compare);
-	for (size_t i = 0; i < count; i++)
-		text = lake_printf(lake->arena, "%s%s ", text, names[i]);
+	qsort(found->names, found->count, sizeof *found->names, compare);
+	for (size_t i = 0; i < found->count; i++)
+		text = lake_printf(lake->arena, "%s%s ", text, found->names[i]);
 	text = lake_printf(lake->arena, "%s|", text);
-	for (int i = 0; i < EXPIRED_KINDS; i++)
+	for (int i = 0; i < TABLE_FILE_KINDS; i++)
 	{
-		CHECK_INT(expired_files_count(files, i),
-				  i == EXPIRED_FOREIGN ? expired_files_count(files, i) : counts[i]);
-		text = lake_printf(lake->arena, "%s %d", text,
-						   (int) expired_files_count(files, i));
+		if (i != TABLE_FILE_METADATA)
+			text = lake_printf(lake->arena, "%s %d", text, found->counts[i]);
 	}
 	return text;
 }
@@ -138,17 +152,17 @@ files_of_retained_snapshots_are_kept(LakeArena *arena)
 	ids[2] = drop(lake, "a");
 	ids[3] = append(lake, "c");
 	/* The first two snapshots share the manifest that lists file a. */
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 0");
 	CHECK_STRING(describe(lake, collect(lake, ids + 1, 1)),
-				 "| 0 0 0 0 1 0 0");
+				 "| 0 0 0 0 1 0");
 	/* File a is live only in those two snapshots. */
-	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "a | 1 0 0 1 2 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "a | 1 0 0 1 2 0");
 	/* The manifest that records its deletion expires with the third. */
-	CHECK_STRING(describe(lake, collect(lake, ids, 3)), "a | 1 0 0 2 3 0 0");
-	CHECK_STRING(describe(lake, collect(lake, ids, 0)), "| 0 0 0 0 0 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 3)), "a | 1 0 0 2 3 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 0)), "| 0 0 0 0 0 0");
 	/* An unknown snapshot ID is ignored. */
 	ids[0] = 42;
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 0 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 0 0");
 }
 
 /* A branch may still need a file that was removed from main. */
@@ -171,9 +185,9 @@ files_of_all_refs_are_kept(LakeArena *arena)
 						  (long long) ids[1], (long long) ids[0]));
 	drop(lake, "a");
 	append(lake, "c");
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 0");
 	CHECK_STRING(describe(lake, collect(lake, ids, 2)),
-				 "a b | 2 0 0 2 2 0 0");
+				 "a b | 2 0 0 2 2 0");
 }
 
 static void
@@ -194,12 +208,12 @@ puffin_file_is_kept_while_any_vector_is_live(LakeArena *arena)
 	ids[0] = lake_commit(lake, changes);
 	/* One of the two deletion vectors is removed with its data file. */
 	ids[1] = lake_commit(lake, lake_drop(lake_changes(lake), a));
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 1 1 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 1 1 0");
 	ids[2] = lake_commit(lake, lake_drop(lake_changes(lake), b));
 	append(lake, "c");
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 1 1 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 1 1 0");
 	CHECK_STRING(describe(lake, collect(lake, ids, 2)),
-				 "vectors | 0 1 0 3 2 0 0");
+				 "vectors | 0 1 0 3 2 0");
 }
 
 static void
@@ -216,7 +230,7 @@ delete_files_are_counted_separately(LakeArena *arena)
 												 -1, a)));
 	lake_commit(lake, lake_drop_deletes(lake_drop(lake_changes(lake), a),
 										path_of(lake, "d"), -1));
-	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "a d | 1 1 0 2 2 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "a d | 1 1 0 2 2 0");
 }
 
 /* ---- files that may still be in use ---- */
@@ -233,9 +247,9 @@ paths_are_compared_without_scheme(LakeArena *arena)
 	drop(lake, "a");
 	/* Another writer adds the same file under a different spelling. */
 	lake_append(lake, lake_data(lake, uri, 10, -1, 1, 10));
-	CHECK_STRING(describe(lake, collect(lake, &id, 1)), "| 0 0 0 1 1 0 0");
+	CHECK_STRING(describe(lake, collect(lake, &id, 1)), "| 0 0 0 1 1 0");
 	lake_commit(lake, lake_drop(lake_changes(lake), uri));
-	CHECK_STRING(describe(lake, collect(lake, &id, 1)), "| 0 0 0 1 1 0 0");
+	CHECK_STRING(describe(lake, collect(lake, &id, 1)), "| 0 0 0 1 1 0");
 	CHECK(strcmp(a, uri) != 0);
 }
 
@@ -262,7 +276,7 @@ files_outside_the_table_are_kept(LakeArena *arena)
 	lake_commit(lake, changes);
 	/* The local /fast is not part of s3://b/fast. */
 	CHECK_STRING(describe(lake, collect(lake, &id, 1)),
-				 "..e b | 2 0 0 1 1 0 5");
+				 "..e b | 2 0 0 1 1 0");
 }
 
 /* ---- missing and corrupt files ---- */
@@ -272,25 +286,18 @@ unreadable_retained_snapshot_is_an_error(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[3];
-	ExpiredFiles *files;
 	const char *list;
 
 	ids[0] = append(lake, "a");
 	ids[1] = drop(lake, "a");
 	ids[2] = append(lake, "b");
-	files = expired_files_create(arena, lake->store, lake_head(lake), ids, 1);
-	while (expired_files_read(files))
-		;
 	damage(manifest_of(lake, ids[2]), NULL);
-	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest \"",
-				 expired_files_finish(files));
+	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest \"", collect(lake, ids, 1));
 	list = list_of(lake, ids[2]);
 	damage(list, "Obj");
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "",
-				 expired_files_create(arena, lake->store, lake_head(lake), ids, 2));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "", collect(lake, ids, 2));
 	damage(list, NULL);
-	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest list",
-				 expired_files_create(arena, lake->store, lake_head(lake), ids, 2));
+	CHECK_THROWS(LAKE_ERROR_MISSING, "manifest list", collect(lake, ids, 2));
 }
 
 static void
@@ -298,7 +305,6 @@ damaged_snapshots_can_expire(LakeArena *arena)
 {
 	Lake	   *lake = lake_create(arena, 2, 0, "");
 	int64_t		ids[4];
-	ExpiredFiles *files;
 	LakeChanges *changes;
 
 	for (int i = 0; i < 4; i++)
@@ -308,22 +314,17 @@ damaged_snapshots_can_expire(LakeArena *arena)
 		lake_drop(changes, path_of(lake, lake_printf(arena, "%c", 'a' + i)));
 	lake_commit(lake, changes);
 	CHECK_STRING(describe(lake, collect(lake, ids, 4)),
-				 "a b c d | 4 0 0 4 4 0 0");
+				 "a b c d | 4 0 0 4 4 0");
 	/* Missing files are skipped. */
 	damage(manifest_of(lake, ids[0]), NULL);
 	damage(list_of(lake, ids[2]), NULL);
 	CHECK_STRING(describe(lake, collect(lake, ids, 4)),
-				 "b c d | 3 0 0 3 3 0 0");
+				 "b c d | 3 0 0 3 3 0");
 	/* Each corrupt file raises one error, after which reading can resume. */
 	damage(manifest_of(lake, ids[1]), "Obj");
 	damage(list_of(lake, ids[0]), "Obj");
-	files = expired_files_create(arena, lake->store, lake_head(lake), ids, 4);
-	for (int i = 0; i < 2; i++)
-		CHECK_THROWS(LAKE_ERROR_CORRUPT, "", while (expired_files_read(files)));
-	while (expired_files_read(files))
-		;
-	expired_files_finish(files);
-	CHECK_STRING(describe(lake, files), "c d | 2 0 0 2 2 0 0");
+	expected_errors = 2;
+	CHECK_STRING(describe(lake, collect(lake, ids, 4)), "c d | 2 0 0 2 2 0");
 }
 
 /* ---- statistics files and inline manifests ---- */
@@ -351,11 +352,11 @@ statistics_expire_with_their_snapshot(LakeArena *arena)
 						  path_of(lake, "s3"),
 						  (long long) ids[0], path_of(lake, "p1"),
 						  (long long) ids[0]));
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 2 1");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 2");
 	/* Two snapshots share one statistics file. */
 	lake_edit(lake, path_of(lake, "s2"), path_of(lake, "s1"));
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 1 1");
-	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "| 0 0 0 0 2 2 1");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 1");
+	CHECK_STRING(describe(lake, collect(lake, ids, 2)), "| 0 0 0 0 2 2");
 	lake_edit(lake, "\"statistics-path\"", "\"path\"");
 	CHECK_THROWS(LAKE_ERROR_CORRUPT, "statistics-path",
 				 collect(lake, ids, 1));
@@ -386,10 +387,10 @@ v1_inline_manifests_are_followed(LakeArena *arena)
 									list_of(lake, ids[i])),
 				  lake_printf(arena, "%s]", inlined));
 	}
-	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 0 0 0");
+	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 0 0");
 	lake_roll_back(lake, ids[0]);
 	CHECK_STRING(describe(lake, collect(lake, ids + 1, 1)),
-				 "b | 1 0 0 1 0 0 0");
+				 "b | 1 0 0 1 0 0");
 }
 
 static const UnitTest tests[] = {
