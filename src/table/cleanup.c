@@ -85,14 +85,15 @@ table_visit_files(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	return cleanup->visit_files(arena, store, table, scope, visitor, arg);
 }
 
-MetadataFile *
-format_list_metadata(const TableFormat *format, LakeArena *arena,
-					 ObjectStore *store, const char *directory, size_t *count)
+MetadataListing
+format_list_metadata(const TableFormat *format, LakeArena *arena, ObjectStore *store,
+					 const char *directory)
 {
+	MetadataListing listing = {0};
+
 	if (format->cleanup->list_metadata != NULL)
-		return format->cleanup->list_metadata(arena, store, directory, count);
-	*count = 0;
-	return lake_alloc(arena, sizeof(MetadataFile));
+		listing.files = format->cleanup->list_metadata(arena, store, directory, &listing.count);
+	return listing;
 }
 
 static const TableDirectories *

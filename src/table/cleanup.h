@@ -76,6 +76,13 @@ typedef struct MetadataFile
 	bool		is_ancestor;	/* set by CleanupOps.mark_history */
 } MetadataFile;
 
+/* The files in a table's metadata directory, oldest first */
+typedef struct MetadataListing
+{
+	MetadataFile *files;
+	size_t		count;
+} MetadataListing;
+
 #define EXPIRY_BY_PROPERTY INT64_MIN
 
 /* The caller's retention settings. Times are Unix milliseconds. */
@@ -241,13 +248,9 @@ extern size_t table_visit_files(LakeArena *arena, ObjectStore *store,
 								const LakeTable *table, VisitScope scope,
 								FileVisitor visitor, void *arg);
 
-/*
- * Returns the *count metadata files in a directory, oldest first, in arena.
- * The result is empty if the format lacks CleanupOps.list_metadata.
- */
-extern MetadataFile *format_list_metadata(const TableFormat *format,
-										  LakeArena *arena, ObjectStore *store,
-										  const char *directory, size_t *count);
+/* Calls CleanupOps.list_metadata.  The result is empty if the format lacks that. */
+extern MetadataListing format_list_metadata(const TableFormat *format, LakeArena *arena,
+											ObjectStore *store, const char *directory);
 
 /*
  * Adds a directory, unless location is NULL or the root directory.  Borrows

@@ -574,6 +574,14 @@ lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
 					table->name_space, table->table);
 }
 
+bool
+servers_share_catalog(const LakeServerOptions *a, const LakeServerOptions *b)
+{
+	return a->oid == b->oid ||
+		(strcmp(a->catalog, b->catalog) == 0 &&
+		 strcmp(find_type(a->catalog)->identify(a), find_type(b->catalog)->identify(b)) == 0);
+}
+
 typedef struct MetadataRead
 {
 	ObjectStore *store;

@@ -55,6 +55,9 @@ extern Catalog *registry_open_server(Oid server_oid, ObjectStore *store);
 extern char *lake_table_key(const LakeServerOptions *server,
 							const LakeTableOptions *table);
 
+/* Do two servers have the same catalog? */
+extern bool servers_share_catalog(const LakeServerOptions *a, const LakeServerOptions *b);
+
 /* Returns the default table format. */
 extern const TableFormat *lake_format(void);
 

@@ -22,7 +22,6 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/relscan.h"
 #include "access/stratnum.h"
 #include "access/table.h"
 #include "access/xact.h"
@@ -52,7 +51,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "table/cleanup.h"
 
 /* Zero-based column numbers of lake.deletion_queue. */
 enum

@@ -23,7 +23,6 @@
 #include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
-#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/util/runtime_pg.h"
@@ -222,16 +221,6 @@ find_fork(const CleanupTable *table, MetadataListing listing, int64 claimed_ms)
 
 /* ---- metadata files ---- */
 
-static MetadataListing
-list_metadata(const CleanupTable *table, const char *directory)
-{
-	MetadataListing listing;
-
-	listing.files = format_list_metadata(table->catalog->format, lake_current_arena(),
-										 table->catalog->store, directory, &listing.count);
-	return listing;
-}
-
 const char *
 ownership_find_other_uuid(const char *uuid, const MetadataFile *file)
 {
@@ -280,7 +269,8 @@ find_other_catalog(const CleanupTable *table, const MetadataFile *file)
 static MetadataListing
 check_metadata_files(const CleanupTable *table)
 {
-	MetadataListing listing = list_metadata(table, table->metadata_directory);
+	MetadataListing listing = format_list_metadata(table->catalog->format, lake_current_arena(),
+		table->catalog->store, table->metadata_directory);
 	int64		claimed_ms = catalog_identity_takeover_ms();
 	const MetadataFile *fork = table->version == NULL || listing.count == 0 ? NULL :
 		find_fork(table, listing, claimed_ms);
@@ -334,7 +324,8 @@ check_directory(const CleanupTable *table, const char *directory)
 		   NULL);
 	if (strcmp(cleanup_table_path(table, subdirectory),
 			   cleanup_table_path(table, table->metadata_directory)) != 0)
-		listing = list_metadata(table, subdirectory);
+		listing = format_list_metadata(table->catalog->format, arena, table->catalog->store,
+		subdirectory);
 	for (size_t i = 0; i < listing.count; i++)
 		reject(table, ownership_find_other_uuid(table->uuid, &listing.files[i]), DELETE_HINT);
 }

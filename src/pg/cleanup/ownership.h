@@ -11,13 +11,6 @@
 #include "table/cleanup.h"
 #include "table/table_root.h"
 
-/* The files in a table's metadata directory, oldest first */
-typedef struct MetadataListing
-{
-	MetadataFile *files;
-	size_t		count;
-} MetadataListing;
-
 /*
  * Throws 55000, naming the evidence, if another table in scope has recorded one of
  * the table's directories, or if these show another owner.  Also raises the errors

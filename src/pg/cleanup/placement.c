@@ -41,12 +41,6 @@ typedef struct RootProbe
 	bool		is_below;		/* search below directory instead of in it */
 } RootProbe;
 
-static List *
-add_probe(List *probes, RootProbe probe)
-{
-	return lappend(probes, memcpy(palloc(sizeof probe), &probe, sizeof probe));
-}
-
 static void
 run_probe(void *arg)
 {
@@ -81,8 +75,8 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 			above = location_parent(arena, directory);
 		for (; above[0] != '\0' && lake_store_allows(store, arena, above);
 			 above = location_parent(arena, above))
-			probes = add_probe(probes, (RootProbe) {table, root, metadata, above, false});
-		probes = add_probe(probes, (RootProbe) {table, root, metadata, directory, true});
+			probes = lappend_copy(probes, (RootProbe) {table, root, metadata, above, false});
+		probes = lappend_copy(probes, (RootProbe) {table, root, metadata, directory, true});
 	}
 	lookahead_run(probes, lake_store_is_remote(store, arena, location) ? run_probe : NULL,
 				  run_probe, -1, &store->counters);
@@ -92,8 +86,7 @@ void
 placement_check_new(const CleanupTable *table, const char *location)
 {
 	const char *root = psprintf("%s/", cleanup_table_path(table, location));
-	const MetadataFile *files;
-	size_t		count;
+	MetadataListing listing;
 
 	/* Such a component would make its parent look like a table. */
 	for (int i = 0; i < OTHER_FORMATS; i++)
@@ -103,15 +96,13 @@ placement_check_new(const CleanupTable *table, const char *location)
 								   other_formats[i].mark, other_formats[i].name));
 	}
 	placement_check(table, location, OVERLAP_OWNERS);
-	files = format_list_metadata(table->catalog->format, lake_current_arena(),
-								 table->catalog->store,
-								 table->metadata_directory, &count);
-	for (size_t i = 0; i < count; i++)
+	listing = format_list_metadata(table->catalog->format, lake_current_arena(),
+								   table->catalog->store, table->metadata_directory);
+	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)
 	{
 		/* A file catalog handles concurrent creation of a table itself. */
-		if (!catalog_has(table->catalog, CATALOG_DICTATES_LOCATION) || !files[i].is_file_catalog)
-			reject(table, ownership_find_other_uuid(table->uuid == NULL ? "" : table->uuid,
-													&files[i]));
+		if (!catalog_has(table->catalog, CATALOG_DICTATES_LOCATION) || !file->is_file_catalog)
+			reject(table, ownership_find_other_uuid(table->uuid == NULL ? "" : table->uuid, file));
 	}
 }
 

@@ -216,14 +216,6 @@ directory_server(const DirectoryRow *row, LakeServerOptions *server)
 	return true;
 }
 
-bool
-servers_share_catalog(const LakeServerOptions *a, const LakeServerOptions *b)
-{
-	const LakeTableOptions any = {.name_space = "", .table = ""};
-
-	return a->oid == b->oid || strcmp(lake_table_key(a, &any), lake_table_key(b, &any)) == 0;
-}
-
 /* Returns the rows that the table's own server has recorded for it, with the same path_map. */
 static List *
 own_rows(const CleanupTable *table)

@@ -111,7 +111,4 @@ extern TableIdent directory_ident(const LakeTableOptions *options);
 /* Fetches the options of a row's server.  Returns false if it has been dropped. */
 extern bool directory_server(const DirectoryRow *row, LakeServerOptions *server);
 
-/* Do two servers have the same catalog? */
-extern bool servers_share_catalog(const LakeServerOptions *a, const LakeServerOptions *b);
-
 #endif							/* LAKE_RECORDED_DIRECTORIES_H */

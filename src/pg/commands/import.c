@@ -543,7 +543,7 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 		}
 		if (!is_wanted(&target, stmt))
 			continue;
-		batch = lappend(batch, memcpy(palloc(sizeof target), &target, sizeof target));
+		batch = lappend_copy(batch, target);
 		if (list_length(batch) < batch_size)
 			continue;
 		lookahead_run(batch, rehearse_target, add_target, -1, &catalog->store->counters);

@@ -87,12 +87,6 @@ partition_continues(const RewritePlan *plan, int index)
 		memcmp(group[1].partition.data, group->partition.data, group->partition.len) == 0;
 }
 
-static MaintenanceTask *
-copy_task(MaintenanceTask task)
-{
-	return memcpy(palloc(sizeof task), &task, sizeof task);
-}
-
 /*
  * Returns the tasks for each file group.  Concurrent deletes
  * can defeat a large group every time.  To bound the number of files even then,
@@ -115,8 +109,8 @@ plan_rewrite(const LakeRelation *relation, RewriteKind kind)
 		if (partition_continues(plan, i))
 			task.max_files = group->file_count;
 		if (kind == REWRITE_DATA && task.bytes > MAX_REPLAN_BYTES)
-			tasks = lappend(tasks, copy_task(tiny));
-		tasks = lappend(tasks, copy_task(task));
+			tasks = lappend_copy(tasks, tiny);
+		tasks = lappend_copy(tasks, task);
 	}
 	return tasks != NIL ? tasks : whole_table_if(plan->dangling_count > 0);
 }
@@ -432,17 +426,10 @@ maintenance_is_possible(const LakeTableOptions *options)
 bool
 maintenance_is_enabled(const LakeTable *table)
 {
-	const KeyValue *properties = NULL;
-	int			count = 0;
+	const char *value = !format_has_cleanup(table->format) ? NULL :
+		table_property(lake_current_arena(), table, "lakefdw.maintenance.enabled");
 
-	if (format_has_cleanup(table->format))
-		properties = table->format->properties->list(lake_current_arena(), table, &count);
-	for (int i = 0; i < count; i++)
-	{
-		if (strcmp(properties[i].key, "lakefdw.maintenance.enabled") == 0)
-			return properties[i].value != NULL && pg_strcasecmp(properties[i].value, "true") == 0;
-	}
-	return false;
+	return value != NULL && pg_strcasecmp(value, "true") == 0;
 }
 
 bool

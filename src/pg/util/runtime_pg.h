@@ -56,4 +56,8 @@ extern const char *name_to_lake(const char *name);
  */
 extern const char *name_from_lake(const char *name);
 
+/* Appends a palloc'd copy of a struct, given as an lvalue or a compound literal, to a List. */
+#define lappend_copy(list, ...) \
+	lappend(list, memcpy(palloc(sizeof(__VA_ARGS__)), &(__VA_ARGS__), sizeof(__VA_ARGS__)))
+
 #endif							/* LAKE_RUNTIME_PG_H */

@@ -20,8 +20,6 @@ static const LakeTable table = {.format = &minimal, .format_version = 2};
 static void
 missing_operations_are_unsupported(LakeArena *arena)
 {
-	size_t		count = 1;
-
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED,
 				 "table format \"minimal\" does not support writing",
 				 format_require_writable(&minimal));
@@ -31,8 +29,7 @@ missing_operations_are_unsupported(LakeArena *arena)
 				 table_check_snapshot(arena, NULL, &table, NULL, NULL));
 	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "listing all files",
 				 table_visit_files(arena, NULL, &table, VISIT_ALL, NULL, NULL));
-	(void) format_list_metadata(&minimal, arena, NULL, "/t", &count);
-	CHECK_INT(count, 0);
+	CHECK_INT(format_list_metadata(&minimal, arena, NULL, "/t").count, 0);
 }
 
 static void
