@@ -190,7 +190,7 @@ table_property(LakeArena *arena, const LakeTable *table, const char *key)
 
 	for (int i = 0; i < count && value == NULL; i++)
 	{
-		if (strcmp(pairs[i].key, key) == 0)
+		if (pairs[i].value != NULL && strcmp(pairs[i].key, key) == 0)
 			value = lake_strdup(arena, pairs[i].value);
 	}
 	lake_arena_destroy(scratch);

@@ -10,10 +10,23 @@
 
 static const HistoryOps no_history;
 static const CleanupOps no_cleanup;
+
+static const KeyValue *
+list_properties(LakeArena *arena, const LakeTable *table, int *count)
+{
+	static const KeyValue pairs[] = {{"null", NULL}, {"set", "x"}};
+
+	(void) arena, (void) table;
+	*count = 2;
+	return pairs;
+}
+
+static const PropertyOps property_ops = {.list = list_properties};
 static const TableFormat minimal = {
 	.name = "minimal",
 	.history = &no_history,
-	.cleanup = &no_cleanup
+	.cleanup = &no_cleanup,
+	.properties = &property_ops
 };
 static const LakeTable table = {.format = &minimal, .format_version = 2};
 
@@ -32,6 +45,14 @@ missing_operations_are_unsupported(LakeArena *arena)
 	CHECK_INT(format_list_metadata(&minimal, arena, NULL, "/t").count, 0);
 }
 
+/* A metadata file can give a property the value null. */
+static void
+null_property_is_not_set(LakeArena *arena)
+{
+	CHECK(table_property(arena, &table, "null") == NULL);
+	CHECK_STRING(table_property(arena, &table, "set"), "x");
+}
+
 static void
 only_files_survive_an_upgrade(LakeArena *arena)
 {
@@ -48,6 +69,7 @@ only_files_survive_an_upgrade(LakeArena *arena)
 
 static const UnitTest tests[] = {
 	UNIT(missing_operations_are_unsupported),
+	UNIT(null_property_is_not_set),
 	UNIT(only_files_survive_an_upgrade),
 };
 
