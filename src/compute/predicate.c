@@ -52,7 +52,6 @@ create_node(LakeArena *arena, PredicateOp op)
 	Predicate  *node = lake_alloc(arena, sizeof *node);
 
 	node->op = op;
-	node->leaf_index = -1;
 	return node;
 }
 
@@ -320,28 +319,10 @@ normalize(LakeArena *arena, const Predicate *from, bool negate, int depth)
 	}
 }
 
-static int
-number_leaves(Predicate *node, int next)
-{
-	if (node->op == PREDICATE_TRUE || node->op == PREDICATE_FALSE)
-		return next;
-	if (node->op != PREDICATE_AND && node->op != PREDICATE_OR)
-	{
-		node->leaf_index = next;
-		return next + 1;
-	}
-	for (int i = 0; i < node->child_count; i++)
-		next = number_leaves(node->children[i], next);
-	return next;
-}
-
 Predicate *
 predicate_normalize(LakeArena *arena, const Predicate *predicate)
 {
-	Predicate  *result = normalize(arena, predicate, false, 0);
-
-	number_leaves(result, 0);
-	return result;
+	return normalize(arena, predicate, false, 0);
 }
 
 /* Copies the leaf types. They are primitive, so a shallow copy suffices. */

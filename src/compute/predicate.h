@@ -61,7 +61,6 @@ struct Predicate
 	LakeValue  *values;
 	CaseFolding folding;		/* the creator of a [NOT] ILIKE leaf sets it */
 	/* set by predicate_normalize */
-	int			leaf_index;		/* zero-based position among the leaves */
 	const struct LikePattern *like; /* compiled pattern of LIKE or ILIKE */
 };
 
@@ -83,7 +82,7 @@ extern Predicate *predicate_leaf(LakeArena *arena, PredicateOp op,
 /*
  * Returns a normalized copy in arena: NOT is pushed into the leaves, AND and
  * OR are flattened, constants are folded, IN lists are sorted and
- * deduplicated, LIKE patterns are compiled and leaves are numbered. Only the
+ * deduplicated, and LIKE patterns are compiled. Only the
  * types are borrowed. Throws LIMIT if the tree is too deep.  Contradictory terms
  * are kept; DELETE relies on that to find files that match only in part.
  */

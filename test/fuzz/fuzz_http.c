@@ -63,7 +63,6 @@ check_date(LakeArena *arena, const char *text)
 	if (!http_parse_date(text, &ms))
 		return;
 	require(http_parse_date(http_format_date(arena, ms), &copy) && copy == ms);
-	require(http_parse_iso_date(http_format_iso_date(arena, ms), &copy) && copy == ms);
 }
 
 int

@@ -377,10 +377,7 @@ iceberg_totals(LakeArena *arena, ObjectStore *store,
 	for (size_t i = 0; i < count; i++)
 	{
 		if (manifests[i].has_deletes)
-		{
-			totals->delete_manifests += manifests[i].live_files != 0;
 			continue;
-		}
 		add_total(&totals->data_files, manifests[i].live_files);
 		add_total(&totals->data_rows, manifests[i].live_rows);
 	}

@@ -35,7 +35,6 @@ typedef struct IcebergTotals
 {
 	int64_t		data_files;
 	int64_t		data_rows;
-	int64_t		delete_manifests;	/* those that may have live entries */
 } IcebergTotals;
 
 /*

@@ -65,15 +65,6 @@ http_parse_date(const char *text, int64_t *ms)
 	return true;
 }
 
-char *
-http_format_iso_date(LakeArena *arena, int64_t ms)
-{
-	struct tm	tm = split_date(ms);
-
-	return lake_printf(arena, "%04d-%02d-%02dT%02d:%02d:%02dZ", tm.tm_year + 1900,
-					   tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec);
-}
-
 bool
 http_parse_iso_date(const char *text, int64_t *ms)
 {

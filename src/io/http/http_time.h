@@ -21,9 +21,6 @@ extern char *http_format_date(LakeArena *arena, int64_t ms);
 /* Parses an HTTP date.  Returns false if text is NULL or invalid. */
 extern bool http_parse_date(const char *text, int64_t *ms);
 
-/* Formats a date as in "1994-11-06T08:49:37Z". */
-extern char *http_format_iso_date(LakeArena *arena, int64_t ms);
-
 /*
  * Parses an ISO 8601 timestamp, which may have a fraction and an offset.
  * Returns false if text is NULL or invalid.

@@ -252,12 +252,6 @@ xml_child(const XmlElement *parent, const char *name)
 	return parent == NULL ? NULL : find_node(parent->children, name);
 }
 
-const XmlElement *
-xml_next(const XmlElement *element)
-{
-	return element == NULL ? NULL : find_node(element->next, element->name);
-}
-
 const char *
 xml_attribute(const XmlElement *element, const char *name)
 {

@@ -35,9 +35,6 @@ extern const XmlElement *xml_tree_try_parse(LakeArena *arena, LakeBytes text);
 /* Returns the first child with this name, or NULL. */
 extern const XmlElement *xml_child(const XmlElement *parent, const char *name);
 
-/* Returns the next sibling with the same name, or NULL. */
-extern const XmlElement *xml_next(const XmlElement *element);
-
 /* Returns the value of an attribute, or NULL. */
 extern const char *xml_attribute(const XmlElement *element, const char *name);
 

@@ -192,7 +192,7 @@ simple_patterns_become_simpler_leaves(LakeArena *arena)
 }
 
 static void
-leaves_are_numbered_in_order(LakeArena *arena)
+leaves_are_counted(LakeArena *arena)
 {
 	Predicate  *tree = pair(arena, PREDICATE_AND,
 							leaf(arena, 1, PREDICATE_GT, INTEGER(0)),
@@ -202,9 +202,6 @@ leaves_are_numbered_in_order(LakeArena *arena)
 	Predicate  *result = predicate_normalize(arena, tree);
 
 	CHECK_INT(predicate_leaf_count(result), 3);
-	CHECK_INT(result->children[0]->leaf_index, 0);
-	CHECK_INT(result->children[1]->children[0]->leaf_index, 1);
-	CHECK_INT(result->children[1]->children[1]->leaf_index, 2);
 	CHECK_INT(predicate_leaf_count(predicate_constant(arena, true)), 0);
 }
 
@@ -331,7 +328,7 @@ static const UnitTest tests[] = {
 	UNIT(null_literals_never_match),
 	UNIT(columns_of_type_unknown_are_null),
 	UNIT(simple_patterns_become_simpler_leaves),
-	UNIT(leaves_are_numbered_in_order),
+	UNIT(leaves_are_counted),
 	UNIT(depth_is_limited),
 	UNIT(text_is_written_as_sql),
 	UNIT(like_follows_sql),

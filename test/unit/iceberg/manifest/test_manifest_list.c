@@ -189,7 +189,6 @@ totals_come_from_the_list_alone(LakeArena *arena)
 	iceberg_totals(arena, &memory->store, table->current_snapshot, &totals);
 	CHECK_INT(totals.data_files, 5);
 	CHECK_INT(totals.data_rows, (INT64_C(1) << 40) + 30);
-	CHECK_INT(totals.delete_manifests, 1);
 	CHECK_INT(memory->opened, opened + 1);
 }
 

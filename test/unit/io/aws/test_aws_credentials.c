@@ -55,6 +55,16 @@ set_file(LakeArena *arena, const char *variable, const char *text)
 	setenv(variable, path, true);
 }
 
+static const char *
+date_after(LakeArena *arena, int64_t seconds)
+{
+	time_t		then = (time_t) (http_now_ms() / 1000 + seconds);
+	char		text[32];
+
+	strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", gmtime(&then));
+	return lake_strdup(arena, text);
+}
+
 static ServerReply
 sts_reply(LakeArena *arena, const char *action, const char *id, int seconds)
 {
@@ -63,7 +73,7 @@ sts_reply(LakeArena *arena, const char *action, const char *id, int seconds)
 	reply.body = lake_printf(arena, "<R><%sResult><Credentials><AccessKeyId>%s</AccessKeyId>"
 							 "<SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken>"
 							 "<Expiration>%s</Expiration></Credentials></%sResult></R>", action, id,
-							 http_format_iso_date(arena, http_now_ms() + seconds * 1000), action);
+							 date_after(arena, seconds), action);
 	return reply;
 }
 

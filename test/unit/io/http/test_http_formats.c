@@ -65,7 +65,6 @@ converts_dates(LakeArena *arena)
 	int64_t		ms;
 
 	CHECK_STRING(http_format_date(arena, date), "Sun, 06 Nov 1994 08:49:37 GMT");
-	CHECK_STRING(http_format_iso_date(arena, date), "1994-11-06T08:49:37Z");
 	CHECK(http_parse_date("Sun, 06 Nov 1994 08:49:37 GMT", &ms) && ms == date);
 	CHECK(http_parse_iso_date("1994-11-06T09:49:37.1234567+01:00", &ms) && ms == date + 123);
 	CHECK(http_parse_iso_date("9999-12-31T23:59:59Z", &ms));
@@ -91,8 +90,8 @@ parses_xml(LakeArena *arena)
 	CHECK_STRING(xml_get_text(root, "X"), "");
 	CHECK_STRING(xml_attribute(xml_child(first, "K"), "e"), "1");
 	CHECK_INT(xml_get_size(first, "S"), 7);
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "integer", xml_get_size(xml_next(first), "S"));
-	CHECK_THROWS(LAKE_ERROR_CORRUPT, "missing", xml_get_text(xml_next(xml_next(first)), "S"));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "integer", xml_get_size(first->next->next, "S"));
+	CHECK_THROWS(LAKE_ERROR_CORRUPT, "missing", xml_get_text(first->next, "S"));
 	CHECK_STRING(parse(arena, "\xef\xbb\xbf<a>b</a>")->text, "b");
 	buffer_init(&out, arena);
 	xml_append_element(&out, "K", "<&]]>\r\n");
