@@ -33,6 +33,13 @@ SELECT export('out/race', $$SELECT export('out/race', 'SELECT 1 AS first')$$), p
 SELECT p, left(export(p, 'SELECT 1'), 5) FROM unnest('{../x, out/, out}'::text[]) p;
 \! ls -A "$HERE/out"
 
+-- Another engine has given a property the value null.
+CALL make('nulls', 'id int', '');
+CALL edit('nulls', '{properties, "lakefdw.maintenance.enabled"}', 'null');
+SELECT lake.export_parquet('SELECT 1 id', 'loose', here('nulls/1')) IS NULL;
+SELECT count(*) FROM lake.add_files('nulls', here('nulls/1'));
+SELECT count(*) FROM lake.table_health('nulls');
+
 -- Partitions come from the path or from the footer.  Columns match by name, and may be narrower or missing.
 CALL make('t', 'id bigint NOT NULL, v text, p text, d date', $$, partition_by 'p, month(d)', format_version '3'$$);
 SELECT lake.export_parquet($$SELECT date '2024-01-01' + g % 31 d, g id, 'v' || g v FROM generate_series(1, 10000) g$$, 'loose', here('in/p=a%2Fb/1'));

@@ -101,11 +101,12 @@ import_log_find(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 	}
 	for (int i = 0; i < count; i++)
 	{
-		LakeBytes	value = text_as_bytes(pairs[i].value);
+		LakeBytes	value;
 
 		*key = pairs[i].key;
-		if (strncmp(*key, KEY_PREFIX, strlen(KEY_PREFIX)) != 0)
+		if (pairs[i].value == NULL || strncmp(*key, KEY_PREFIX, strlen(KEY_PREFIX)) != 0)
 			continue;
+		value = text_as_bytes(pairs[i].value);
 		for (Size at = 0; at + FINGERPRINT_LENGTH <= value.len; at += FINGERPRINT_LENGTH)
 		{
 			const char *path = bytes_map_find(&paths, (LakeBytes) {value.data + at, FINGERPRINT_LENGTH});
