@@ -328,14 +328,10 @@ cache_find(LakeCache *cache, LakeArena *holder, const char *kind,
 	CacheEntry *entry = find(cache, kind, path, hash);
 
 	if (entry == NULL || entry->version != version)
-	{
-		cache->statistics.misses++;
 		return NULL;
-	}
 	set_pin(prepare_pin(holder), entry);
 	unlink_lru(cache, entry);
 	link_newest(cache, entry);
-	cache->statistics.hits++;
 	return entry->value;
 }
 

@@ -69,8 +69,6 @@ typedef struct CacheStatistics
 {
 	size_t		entries;
 	size_t		bytes;
-	uint64_t	hits;
-	uint64_t	misses;
 } CacheStatistics;
 
 /* Returns the current size and the cumulative hit and miss counts. */

@@ -131,10 +131,10 @@ typedef enum CatalogCapability
 	CATALOG_CAN_PURGE = 1 << 3,
 
 	/*
-	 * The host passes its MVCC snapshot, and takes locks with "lock".
-	 * Changes roll back with its (sub)transaction, and commit() locks the
-	 * entry until that ends.  Otherwise the host pins the versions that it
-	 * reads, commits last, and calls undo_create when it aborts.
+	 * The host passes its MVCC snapshot, and takes locks with "lock". Changes
+	 * roll back with its (sub)transaction, and commit() locks the entry until
+	 * that ends.  Otherwise the host pins the versions that it reads, commits
+	 * last, and calls undo_create when it aborts.
 	 */
 	CATALOG_JOINS_TRANSACTION = 1 << 4,
 

@@ -150,7 +150,10 @@ typedef struct PlanRequest
  */
 typedef struct PropertyOps
 {
-	/* Returns all properties; values may be NULL.  Throws CORRUPT if malformed. */
+	/*
+	 * Returns all properties; values may be NULL.  Throws CORRUPT if
+	 * malformed.
+	 */
 	const KeyValue *(*list) (LakeArena *arena, const LakeTable *table,
 							 int *count);
 

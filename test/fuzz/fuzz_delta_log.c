@@ -51,7 +51,7 @@ plan_columns(LakeArena *arena, ObjectStore *store, const LakeTable *table)
 			continue;
 		delta_format.estimate(arena, table, store, table->current_snapshot, &field, 1, &estimate);
 		(void) table_plan(arena, table, store, table->current_snapshot,
-								 predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0));
+						  predicate_leaf(arena, PREDICATE_IS_NULL, field, NULL, 0));
 	}
 }
 

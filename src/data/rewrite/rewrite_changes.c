@@ -108,7 +108,7 @@ begin_changes(RewriteBuilder *builder, LakeArena *arena, const RewriteJob *job,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "lake rewrite changes");
 	const ScanPlan *live = table_plan(arena, base->table, base->store,
-													 base->snapshot, NULL);
+									  base->snapshot, NULL);
 
 	builder->base = base;
 	builder->scratch = scratch;

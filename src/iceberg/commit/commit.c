@@ -163,7 +163,10 @@ set_manifest_codec(LakeCommit *commit, const LakeTable *head)
 	commit->codec = codec == NULL ? CODEC_DEFLATE :
 		codec_from_property(key, codec, true);
 
-	/* A DELETE waits for this.  Level 1 is twice as fast as the default, and nearly as small. */
+	/*
+	 * A DELETE waits for this.  Level 1 is twice as fast as the default, and
+	 * nearly as small.
+	 */
 	commit->level = (int32_t)
 		iceberg_property_int64(head, "write.manifest.compression-level",
 							   INT32_MIN, commit->codec == CODEC_DEFLATE ? 1 : CODEC_DEFAULT_LEVEL);

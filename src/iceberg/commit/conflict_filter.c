@@ -314,7 +314,7 @@ conflict_find_deleted(const ConflictCheck *check, LakeArena *arena,
 {
 	LakeArena  *scratch = lake_arena_create(arena, "deleted rows");
 	const ScanPlan *plan = table_plan(arena, check->head, check->store,
-										check->commit->parent, filter);
+									  check->commit->parent, filter);
 	const char *path = NULL;
 
 	for (int i = 0; i < plan->task_count && path == NULL; i++)

@@ -281,7 +281,7 @@ find_added_to_partitions(const ConflictCheck *check)
 {
 	const ChangeSet *changes = check->changes;
 	const ScanPlan *plan = table_plan(check->scratch, check->head, check->store,
-													 check->commit->parent, NULL);
+									  check->commit->parent, NULL);
 	const PartitionOverlap *overlaps =
 		replaced_partitions_find(check->scratch, changes->added, changes->added_count, plan);
 	int			remaining = 0;

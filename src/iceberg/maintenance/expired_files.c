@@ -382,7 +382,7 @@ add_statistics(ExpiredFiles *search)
 /* Begins a search, and reads the manifest lists of the retained snapshots. */
 static ExpiredFiles *
 begin_search(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-					 const int64_t *expired, int count)
+			 const int64_t *expired, int count)
 {
 	ExpiredFiles *search = lake_alloc(arena, sizeof *search);
 

@@ -23,6 +23,7 @@
 #include "base/text.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/util/runtime_pg.h"
@@ -270,7 +271,7 @@ static MetadataListing
 check_metadata_files(const CleanupTable *table)
 {
 	MetadataListing listing = format_list_metadata(table->catalog->format, lake_current_arena(),
-		table->catalog->store, table->metadata_directory);
+												   table->catalog->store, table->metadata_directory);
 	int64		claimed_ms = catalog_identity_takeover_ms();
 	const MetadataFile *fork = table->version == NULL || listing.count == 0 ? NULL :
 		find_fork(table, listing, claimed_ms);
@@ -325,7 +326,7 @@ check_directory(const CleanupTable *table, const char *directory)
 	if (strcmp(cleanup_table_path(table, subdirectory),
 			   cleanup_table_path(table, table->metadata_directory)) != 0)
 		listing = format_list_metadata(table->catalog->format, arena, table->catalog->store,
-		subdirectory);
+									   subdirectory);
 	for (size_t i = 0; i < listing.count; i++)
 		reject(table, ownership_find_other_uuid(table->uuid, &listing.files[i]), DELETE_HINT);
 }

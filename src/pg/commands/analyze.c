@@ -435,8 +435,8 @@ sample_table(Sample *sample, int elevel)
 	double		live;
 
 	plan = table_plan(lake_arena_of(CurrentMemoryContext),
-										 relation->table, relation->store,
-										 relation->snapshot, NULL);
+					  relation->table, relation->store,
+					  relation->snapshot, NULL);
 	plan = footers_count_rows(lake_current_arena(), relation->store, plan);
 	for (int i = 0; i < plan->task_count; i++)
 	{

@@ -314,7 +314,7 @@ remove_replaced_files(ChangeBuilder *builder)
 	const LakeRelation *relation = builder->table->relation;
 	LakeArena  *scratch = lake_arena_create(builder->arena, "lake overwrite");
 	const ScanPlan *plan = table_plan(scratch, relation->table, relation->store,
-														 relation->snapshot, NULL);
+									  relation->snapshot, NULL);
 	const bool *is_duplicate = duplicate_files_find(scratch, plan);
 	int			count = list_length(builder->added);
 	const WrittenFile **added = lake_alloc_array(scratch, count, sizeof *added);

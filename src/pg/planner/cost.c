@@ -99,8 +99,8 @@ const ScanPlan *
 cost_plan_files(const LakeRelation *relation, const Predicate *predicate)
 {
 	return table_plan(lake_arena_of(CurrentMemoryContext),
-										 relation->table, relation->store,
-										 relation->snapshot, predicate);
+					  relation->table, relation->store,
+					  relation->snapshot, predicate);
 }
 
 /*

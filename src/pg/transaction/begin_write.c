@@ -143,7 +143,10 @@ pending_reject_read_only(Oid relid)
 	static const LakeOpen how = {.without_columns = true};
 	const LakeRelation *relation = lake_relation_create(relid, &how);
 
-	/* A table that is not loaded has no branch, which is the last of the reasons. */
+	/*
+	 * A table that is not loaded has no branch, which is the last of the
+	 * reasons.
+	 */
 	format_require_writable(relation->catalog->format);
 	check_writable(relation, PENDING_UPDATE);
 }

@@ -42,7 +42,7 @@ rewrite_files_plan(const LakeRelation *relation, const RewriteOptions *options)
 	const LakeTable *lake = relation->table;
 	const WriteOptions *write = rewrite_files_write_options(relation);
 	const ScanPlan *scan = table_plan(lake_current_arena(), lake, relation->store,
-											  lake->current_snapshot, options->filter);
+									  lake->current_snapshot, options->filter);
 
 	return rewrite_plan(lake_current_arena(), scan, write, options);
 }

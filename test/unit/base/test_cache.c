@@ -79,20 +79,6 @@ kinds_are_compared_by_content(LakeArena *arena)
 	lake_arena_destroy(holder);
 }
 
-static void
-hits_and_misses_are_counted(LakeArena *arena)
-{
-	LakeCache  *cache = create(arena);
-
-	add_unpinned(cache, "/a", 10, 1);
-	lookup(cache, "/a", 1);
-	lookup(cache, "/a", 1);
-	lookup(cache, "/b", 1);
-	CHECK_INT(cache_statistics(cache).hits, 2);
-	CHECK_INT(cache_statistics(cache).misses, 1);
-	CHECK_INT(cache_statistics(cache).entries, 1);
-}
-
 /* Read count files, adding those that are absent.  Returns the number of hits. */
 static int
 scan(LakeCache *cache, const char *prefix, int count)
@@ -416,7 +402,6 @@ part_is_pinned_while_its_owner_is(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(entry_is_found_by_kind_path_and_version),
 	UNIT(kinds_are_compared_by_content),
-	UNIT(hits_and_misses_are_counted),
 	UNIT(repeated_scan_keeps_what_fits),
 	UNIT(least_recently_used_is_evicted_first),
 	UNIT(lower_limit_applies_immediately),

@@ -123,7 +123,7 @@ check_totals(Lake *lake, const LakeTable *table)
 		snapshot_scan(text, &id, NULL);
 		snapshot = iceberg_find_snapshot(table->arena, table, id);
 		plan = table_plan(table->arena, table, lake->store, snapshot,
-								   NULL);
+						  NULL);
 		iceberg_totals(table->arena, lake->store, snapshot, &totals);
 		CHECK_INT(plan->task_count, snapshot->total_data_files);
 		CHECK_INT(plan->rows_planned, snapshot->total_records);
@@ -185,8 +185,8 @@ check_kept(Lake *lake, const LakeTable *table, const char *path,
 		predicate_normalize(arena, predicate_leaf(arena, op, field, value,
 											  value == NULL ? 0 : 1));
 	const ScanPlan *plan = table_plan(arena, table, lake->store,
-											   table->current_snapshot,
-											   predicate);
+									  table->current_snapshot,
+									  predicate);
 	bool		found = false;
 
 	for (int i = 0; i < plan->task_count && !found; i++)
@@ -251,8 +251,8 @@ static void
 check_pruning(Lake *lake, const LakeTable *table)
 {
 	const ScanPlan *plan = table_plan(table->arena, table,
-											   lake->store,
-											   table->current_snapshot, NULL);
+									  lake->store,
+									  table->current_snapshot, NULL);
 
 	for (int i = 0; i < plan->task_count; i++)
 	{

@@ -120,9 +120,9 @@ partial_match_paths(const LakeScan *scan, int *count)
 	terms[0] = unconstify(Predicate *, scan->binding.predicate);
 	terms[1] = predicate_complement(arena, scan->binding.predicate);
 	plan = table_plan(arena, relation->table, relation->store,
-										 relation->snapshot,
-										 predicate_normalize(arena,
-															 predicate_combine(arena, PREDICATE_AND, terms, 2)));
+					  relation->snapshot,
+					  predicate_normalize(arena,
+										  predicate_combine(arena, PREDICATE_AND, terms, 2)));
 	paths = lake_alloc_array(arena, plan->task_count + 1, sizeof *paths);
 	for (int i = 0; i < plan->task_count; i++)
 		paths[i] = plan->tasks[i].path;

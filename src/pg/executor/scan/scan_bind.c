@@ -333,9 +333,9 @@ bind_files(LakeScan *scan)
 		scan->binding.plan = scan_top_n_plan(scan);
 	else if (relation->snapshot != NULL)
 		scan->binding.plan = table_plan(arena, relation->table,
-														   relation->store,
-														   relation->snapshot,
-														   scan->binding.predicate);
+										relation->store,
+										relation->snapshot,
+										scan->binding.predicate);
 	scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;
 	pending_scan_bind(scan);
 }

@@ -146,8 +146,8 @@ estimate_fill(LakeScan *scan)
 		const ScanPlan *plan;
 
 		plan = table_plan(lake_arena_of(context), relation->table,
-											 relation->store,
-											 relation->snapshot, predicate);
+						  relation->store,
+						  relation->snapshot, predicate);
 		scan->totals.plan_bytes += relation->store->counters.bytes_read - bytes_before;
 		files = plan->task_count;
 		rescans->table_rows = plan->rows_planned >= 0 ? plan->rows_planned :

@@ -18,7 +18,7 @@ sum_file_sizes(const LakeRelation *relation)
 {
 	LakeArena  *arena = lake_current_arena();
 	const ScanPlan *plan = table_plan(arena, relation->table, relation->store,
-														 relation->snapshot, NULL);
+									  relation->snapshot, NULL);
 	int64		size = plan->bytes_planned;
 	BytesMap	seen;
 

@@ -21,7 +21,7 @@ deleted_rows(const Lake *lake)
 {
 	const LakeTable *head = lake_head(lake);
 	const ScanPlan *plan = table_plan(lake->arena, head, lake->store,
-											   head->current_snapshot, NULL);
+									  head->current_snapshot, NULL);
 	const char *text = "";
 
 	for (int i = 0; i < plan->task_count; i++)
@@ -55,7 +55,7 @@ delete_from_f(Lake *lake, const uint64_t *rows, int count)
 {
 	const LakeTable *head = lake_head(lake);
 	const ScanPlan *plan = table_plan(lake->arena, head, lake->store,
-											   head->current_snapshot, NULL);
+									  head->current_snapshot, NULL);
 	LakeChanges *changes = lake_changes(lake);
 
 	for (int i = 0; i < plan->task_count; i++)

@@ -95,8 +95,8 @@ plan_text(LakeArena *arena, MemoryStore *memory, const LakeTable *table,
 	{
 		text = describe(arena,
 						table_plan(plan_arena, table, &memory->store,
-											table->current_snapshot,
-											predicate));
+								   table->current_snapshot,
+								   predicate));
 		lake_try_end(&try);
 	}
 	else
@@ -760,9 +760,9 @@ tasks_survive_eviction(LakeArena *arena)
 			fixture_predicate(arena, t.table, "p", literal == 7 ?
 						  PREDICATE_LT : PREDICATE_EQ, &value);
 		const ScanPlan *result = table_plan(plan_arena, t.table,
-													 &t.memory->store,
-													 t.table->current_snapshot,
-													 predicate);
+											&t.memory->store,
+											t.table->current_snapshot,
+											predicate);
 
 		cache_set_limit(t.cache, 0);
 		CHECK_INT(cache_statistics(t.cache).entries, literal == 7);

@@ -90,7 +90,7 @@ no_snapshot_is_an_empty_plan(LakeArena *arena)
 {
 	Case		c = make_case(arena, NULL, 0);
 	const ScanPlan *plan = table_plan(arena, c.table,
-											   &c.memory->store, NULL, NULL);
+									  &c.memory->store, NULL, NULL);
 
 	CHECK_INT(plan->task_count, 0);
 	CHECK_INT(plan->files_total, 0);

@@ -1,6 +1,8 @@
 /*
  * The sources and the cache of AWS credentials, against scripted servers.
  */
+#include <time.h>
+
 #include "http_server.h"
 #include "unit.h"
 
