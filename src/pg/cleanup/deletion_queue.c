@@ -108,8 +108,7 @@ deletion_queue_begin(CleanupTable *table)
 	queue->rel = extension_table_open("deletion_queue", RowExclusiveLock);
 	queue->table = table;
 	directories_ensure(table);
-	queue->scratch = AllocSetContextCreate(CurrentMemoryContext,
-										   "lake deletion queue",
+	queue->scratch = AllocSetContextCreate(CurrentMemoryContext, "lake deletion queue",
 										   ALLOCSET_SMALL_SIZES);
 	queue->values[QUEUE_SERVER] = DirectFunctionCall1(namein, CStringGetDatum(server));
 	set_text(queue, QUEUE_TABLE_UUID, table->uuid);

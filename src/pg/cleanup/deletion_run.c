@@ -400,8 +400,7 @@ delete_file(void *arg)
 			lake_store_remove_old(group->store, arena, row->path, row->written_until);
 	}
 	else if (group->store == NULL || !location_has_scheme(row->path, "file") ||
-			 lake_store_has_old(group->store, arena, row->path,
-								row->written_until))
+			 lake_store_has_old(group->store, arena, row->path, row->written_until))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE), errmsg_internal("%s", problem));
 }
@@ -543,10 +542,8 @@ deletion_queue_process(const char *server, int64 max_files, int max_ms)
 	QueueRun	run = {server, extension_table_open("deletion_queue", RowExclusiveLock)};
 
 	catalog_identity_check();
-	run.context = AllocSetContextCreate(caller, "lake deletions",
-										ALLOCSET_DEFAULT_SIZES);
-	run.scratch = AllocSetContextCreate(run.context, "lake deletion",
-										ALLOCSET_DEFAULT_SIZES);
+	run.context = AllocSetContextCreate(caller, "lake deletions", ALLOCSET_DEFAULT_SIZES);
+	run.scratch = AllocSetContextCreate(run.context, "lake deletion", ALLOCSET_DEFAULT_SIZES);
 	bytes_map_init(&run.group_keys, lake_arena_of(run.context));
 	bytes_map_init(&run.names, lake_arena_of(run.context));
 	MemoryContextSwitchTo(run.context);

@@ -321,8 +321,7 @@ check_directory(const CleanupTable *table, const char *directory)
 	MetadataListing listing = {0};
 
 	reject(table, ownership_describe_root(table_root_at(arena, table->catalog->store, directory,
-														directory, NULL)),
-		   NULL);
+														directory, NULL)), NULL);
 	if (strcmp(cleanup_table_path(table, subdirectory),
 			   cleanup_table_path(table, table->metadata_directory)) != 0)
 		listing = format_list_metadata(table->catalog->format, arena, table->catalog->store,
