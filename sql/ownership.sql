@@ -439,6 +439,19 @@ CALL shell('cd n/long/metadata && find . -name "0000[0-4]-*" ! -name "*-left.*" 
 SELECT blocker('long');
 TRUNCATE lake.deletion_queue;
 
+-- A new server protects the entries that its catalog already has.
+CREATE SERVER again FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog_name 'again', warehouse :'here');
+CREATE FOREIGN TABLE first_name (id int) SERVER again OPTIONS (namespace 'again', "table" 'a', create_if_missing 'true');
+SET client_min_messages = error;
+SELECT FROM lake.tables('again'), lake.register_table('again', 'again.b', metadata_location);
+DROP SERVER again CASCADE;
+CREATE SERVER again FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog_name 'again', warehouse :'here');
+SELECT lake.drop_table('again', 'again.b', purge => true);
+SELECT deleted, kept FROM lake.process_deletions('again');
+SET client_min_messages = warning;
+DELETE FROM lake.deletion_queue WHERE server = 'again';
+DROP SERVER again;
+
 -- A record does not pass to a later server of the same name.
 CALL fill('victim');
 SELECT expire('victim');

@@ -663,7 +663,10 @@ server_created(const CreateForeignServerStmt *statement)
 					0) != SPI_OK_SELECT)
 		elog(ERROR, "could not list the objects of a command");
 	if (SPI_processed > 0 && is_lake_server(get_foreign_server_oid(statement->servername, false)))
+	{
 		forget_former_server(statement->servername);
+		directories_record_entries(get_foreign_server_oid(statement->servername, false));
+	}
 	SPI_finish();
 }
 

@@ -1,5 +1,5 @@
 /*
- * Recording the directories of a foreign table that has been created or altered.
+ * Recording the directories of a foreign table or server that has been created or altered.
  *
  * From then on, the cleanup of other tables leaves those directories alone.
  */
@@ -9,6 +9,7 @@
 #include "foreign/fdwapi.h"
 
 #include "io/file_pattern.h"
+#include "io/location.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/recorded_directories.h"
@@ -90,4 +91,61 @@ directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
 	if (error == NULL && has_version && mapping.options.location == NULL)
 		error = lake_try(record_version, &mapping);
 	return error;
+}
+
+/* Has any existing server recorded a directory for this entry? */
+static bool
+is_recorded(const LakeServerOptions *server, TableIdent ident, const char *directory)
+{
+	LakeServerOptions other;
+	ListCell   *cell;
+
+	foreach(cell, directory_rows_overlapping(directory))
+	{
+		const DirectoryRow *row = lfirst(cell);
+
+		if (row->is_visible && strcmp(row->ident.name_space, ident.name_space) == 0 &&
+			strcmp(row->ident.name, ident.name) == 0 && directory_server(row, &other) &&
+			servers_share_catalog(server, &other))
+			return true;
+	}
+	return false;
+}
+
+/* lake_try callback */
+static void
+record_entries(void *arg)
+{
+	const LakeServerOptions *server = arg;
+	Catalog    *catalog = registry_catalog(server, NULL,
+										   lake_server_store(server->oid, server->owner));
+	CatalogEntry *entries;
+	size_t		count = 0;
+
+	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		(void) catalog->ops->list_tables(catalog, lake_current_arena(), NULL, true, &entries,
+										 &count);
+	for (size_t i = 0; i < count; i++)
+	{
+		LakeTableOptions options = {entries[i].ident.name_space, entries[i].ident.name};
+		CleanupTable *table = cleanup_table_make(server, &options, catalog, NULL);
+		const char *directory;
+
+		if (entries[i].location == NULL)
+			continue;
+		directory = cleanup_table_path(table,
+									   location_parent(lake_current_arena(), entries[i].location));
+		if (!is_recorded(server, entries[i].ident, directory))
+			directories_add_path(table, directory, DIRECTORY_BORROWED);
+	}
+}
+
+void
+directories_record_entries(Oid server_oid)
+{
+	LakeServerOptions server;
+
+	options_get_server(server_oid, &server);
+	server.user = server.owner;
+	(void) lake_try_briefly(record_entries, &server, RECORDING_WAIT_MS);
 }

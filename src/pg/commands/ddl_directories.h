@@ -1,10 +1,13 @@
 /*
- * Recording the directories of a foreign table that has been created or altered.
+ * Recording the directories of a foreign table or server that has been created or altered.
  */
 #ifndef LAKE_DDL_DIRECTORIES_H
 #define LAKE_DDL_DIRECTORIES_H
 
 #include "table/format.h"
+
+/* How long to wait for the network, when recording for a table or server in passing */
+#define RECORDING_WAIT_MS 5000
 
 /*
  * Records the directories of a foreign table that has been created or altered.
@@ -13,5 +16,12 @@
  * instead of raising it, since the lake table need not be readable yet.
  */
 extern ErrorData *directories_record_mapping(Oid relid, const LakeTable *version, bool may_load);
+
+/*
+ * If the server has a hosted catalog, records where its entries have their metadata,
+ * without reading them.  They may predate the server, and purging one must not delete the
+ * files of another in the same directory.  Ignores errors.
+ */
+extern void directories_record_entries(Oid server_oid);
 
 #endif							/* LAKE_DDL_DIRECTORIES_H */

@@ -15,7 +15,6 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/commands/ddl_directories.h"
@@ -30,9 +29,6 @@
 PG_FUNCTION_INFO_V1(lakefdw_process_deletions);
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
 PG_FUNCTION_INFO_V1(lakefdw_record_directories);
-
-/* An update waits this long for the network, for each table. */
-#define UPDATE_WAIT_MS 5000
 
 /* Returns the server argument; NULL means all servers that the user owns. */
 static const char *
@@ -105,35 +101,6 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 }
 
 /*
- * lake_try callback: protects the entries of a hosted catalog from other entries in
- * their directories, without reading them.
- */
-static void
-record_entries(void *arg)
-{
-	const LakeServerOptions *server = arg;
-	Catalog    *catalog = registry_catalog(server, NULL,
-										   lake_server_store(server->oid, server->owner));
-	CatalogEntry *entries;
-	size_t		count = 0;
-
-	if (catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
-		(void) catalog->ops->list_tables(catalog, lake_current_arena(), NULL, true, &entries,
-										 &count);
-	for (size_t i = 0; i < count; i++)
-	{
-		LakeTableOptions options = {entries[i].ident.name_space, entries[i].ident.name};
-		CleanupTable *table = cleanup_table_make(server, &options, catalog, NULL);
-
-		if (entries[i].location != NULL)
-			directories_add_path(table,
-								 cleanup_table_path(table, location_parent(lake_current_arena(),
-																		   entries[i].location)),
-								 DIRECTORY_BORROWED);
-	}
-}
-
-/*
  * QueueVisitor: deletes a row outside its server's recorded directories.  Version 0.5.0
  * believed any location in a metadata file.  DELETE would be published, and could stall
  * a subscriber.
@@ -191,17 +158,14 @@ lakefdw_record_directories(PG_FUNCTION_ARGS)
 	foreach(server, lake_servers_list())
 	{
 		MappingUpdate update = {.is_reachable = true};
-		LakeServerOptions options;
 
-		options_get_server(lfirst_oid(server), &options);
-		options.user = options.owner;
-		(void) lake_try_briefly(record_entries, &options, UPDATE_WAIT_MS);
-		foreach(cell, foreign_tables_list(options.oid))
+		directories_record_entries(lfirst_oid(server));
+		foreach(cell, foreign_tables_list(lfirst_oid(server)))
 		{
 			MemoryContext caller = MemoryContextSwitchTo(work);
 
 			update.relid = lfirst_oid(cell);
-			(void) lake_try_briefly(record_mapping, &update, UPDATE_WAIT_MS);
+			(void) lake_try_briefly(record_mapping, &update, RECORDING_WAIT_MS);
 			MemoryContextSwitchTo(caller);
 			MemoryContextReset(work);
 		}
