@@ -877,12 +877,14 @@ estimate_shares_the_indexes(LakeArena *arena)
 {
 	Table		t = make_large_table(arena);
 	const LakeField *field = lake_schema_find_name(t.table->schema, "a");
+	LakeArena  *holder = lake_arena_create(arena, "holder");
 	ColumnEstimate estimate;
 	int			opened;
 
 	t.memory->store.cache = t.cache;
-	iceberg_format.estimate(arena, t.table, &t.memory->store, t.table->current_snapshot, &field, 1,
+	iceberg_format.estimate(holder, t.table, &t.memory->store, t.table->current_snapshot, &field, 1,
 							&estimate);
+	lake_arena_destroy(holder);
 	CHECK(estimate.distinct > 8000 && estimate.distinct <= 16000);
 	opened = t.memory->opened;
 	plan(arena, &t, "a", 1);
@@ -896,13 +898,15 @@ filtered_plan_counts_all_and_caches_nothing(LakeArena *arena)
 	ObjectStore *store = &t.memory->store;
 	const LakeSnapshot *snapshot = t.table->current_snapshot;
 	const char *whole = plan_text(arena, t.memory, t.table, NULL, NULL);
+	LakeArena  *holder = lake_arena_create(arena, "holder");
 	const ScanPlan *filtered;
 
 	store->cache = t.cache;
-	filtered = table_plan_filtered(arena, t.table, store, snapshot, &(TaskFilter) {keeps_all});
+	filtered = table_plan_filtered(holder, t.table, store, snapshot, &(TaskFilter) {keeps_all});
 	CHECK_STRING(describe(arena, filtered), whole);
-	filtered = table_plan_filtered(arena, t.table, store, snapshot, &(TaskFilter) {keeps_none});
+	filtered = table_plan_filtered(holder, t.table, store, snapshot, &(TaskFilter) {keeps_none});
 	CHECK_STRING(describe(arena, filtered), strstr(whole, "total "));
+	lake_arena_destroy(holder);
 	/* That is the manifest list. */
 	CHECK_INT(cache_statistics(t.cache).entries, 1);
 }

@@ -89,8 +89,8 @@ static void
 no_snapshot_is_an_empty_plan(LakeArena *arena)
 {
 	Case		c = make_case(arena, NULL, 0);
-	const ScanPlan *plan = table_plan(arena, c.table,
-									  &c.memory->store, NULL, NULL);
+	const ScanPlan *plan = iceberg_format.plan(arena, c.table, &c.memory->store, NULL,
+											   &(PlanRequest) {0});
 
 	CHECK_INT(plan->task_count, 0);
 	CHECK_INT(plan->files_total, 0);
