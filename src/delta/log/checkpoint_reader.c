@@ -287,7 +287,7 @@ static const ParquetField *
 find_marker(const ParquetField *field, ActionKind kind)
 {
 	static const char *const names[ACTION_KINDS] = {
-		[ACTION_METADATA] = "schemaString",[ACTION_PROTOCOL] = "minReaderVersion",
+		[ACTION_METADATA] = "id",[ACTION_PROTOCOL] = "minReaderVersion",
 		[ACTION_DOMAIN] = "domain"
 	};
 
