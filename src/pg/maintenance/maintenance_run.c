@@ -200,7 +200,7 @@ run_step(MaintenanceRun *run, MaintenanceEntry *entry, void (*step) (void *run))
 	}
 	entry->error = error;
 	run->result.has_stalled |= error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
-		error->sqlerrcode == ERRCODE_QUERY_CANCELED;
+		maintenance_step_timed_out();
 	return false;
 }
 

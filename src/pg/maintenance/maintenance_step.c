@@ -208,6 +208,12 @@ maintenance_step(Oid role, int patience, void (*function) (void *arg), void *arg
 	return error;
 }
 
+bool
+maintenance_step_timed_out(void)
+{
+	return is_timed_out;
+}
+
 void
 maintenance_internal_step(void (*function) (void *arg), void *arg)
 {

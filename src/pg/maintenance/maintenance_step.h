@@ -20,6 +20,9 @@
 extern ErrorData *maintenance_step(Oid role, int patience, void (*function) (void *arg),
 								   void *arg);
 
+/* Has the latest step reached its time limit, rather than been canceled by a user? */
+extern bool maintenance_step_timed_out(void);
+
 /* Like maintenance_step(), but as a superuser, and errors are rethrown. */
 extern void maintenance_internal_step(void (*function) (void *arg), void *arg);
 
