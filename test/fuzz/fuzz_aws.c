@@ -110,7 +110,7 @@ load_and_drop(LakeArena *arena, void *dialect)
 	TableHandle handle;
 
 	if (catalog->ops->load_table(catalog, arena, ident, NULL, &handle))
-		catalog->ops->drop_table(catalog, arena, ident, NULL, &handle);
+		catalog->ops->drop_table(catalog, arena, ident, NULL, false, &handle);
 }
 
 /* These requests repeat parts of the record that the service returned. */
