@@ -89,8 +89,8 @@ static void
 no_snapshot_is_an_empty_plan(LakeArena *arena)
 {
 	Case		c = make_case(arena, NULL, 0);
-	const ScanPlan *plan = iceberg_format.plan(arena, c.table, &c.memory->store, NULL,
-											   &(PlanRequest) {0});
+	const ScanPlan *plan = table_plan(arena, c.table,
+									  &c.memory->store, NULL, NULL);
 
 	CHECK_INT(plan->task_count, 0);
 	CHECK_INT(plan->files_total, 0);
@@ -504,7 +504,7 @@ plan_promoted(LakeArena *arena, const char *old_type, const char *new_type,
 	memory_store_put_text(memory, FIXTURE_METADATA,
 						  lake_printf(arena, metadata, old_type, new_type,
 									  transform));
-	table = iceberg_metadata_read(arena, &memory->store, FIXTURE_METADATA);
+	table = format_open_file(&iceberg_format, arena, &memory->store, FIXTURE_METADATA);
 	return fixture_plan(memory, table,
 						fixture_predicate(arena, table, "p", op, &value));
 }
