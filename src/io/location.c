@@ -22,6 +22,8 @@ typedef struct LocationParts
 	const char *authority;		/* not NUL-terminated */
 	size_t		authority_len;
 	const char *path;			/* remainder of the location */
+	bool		is_azure;		/* see split_azure_location() */
+	bool		has_standard_authority; /* if is_azure */
 } LocationParts;
 
 static bool
@@ -29,6 +31,47 @@ is_scheme_char(char c)
 {
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
 		(c >= '0' && c <= '9') || c == '+' || c == '-' || c == '.';
+}
+
+static bool
+equals_ignore_case(const char *text, size_t len, const char *expected)
+{
+	if (len != strlen(expected))
+		return false;
+	for (size_t i = 0; i < len; i++)
+	{
+		if ((text[i] | 0x20) != (expected[i] | 0x20))
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Recognizes an Azure host.  Hadoop writes scheme://container@host/path, whereas
+ * Snowflake, DuckDB and Azure's own URLs have scheme://host/container/path.  There,
+ * "host/container" becomes the authority, so that all spellings have the same path.
+ */
+static void
+split_azure_location(LocationParts *parts)
+{
+	static const char *const schemes[] = {"abfss", "abfs", "wasbs", "wasb", "azure", "az", "https"};
+	const char *dot = memchr(parts->authority, '.', parts->authority_len);
+	bool		is_blob = dot != NULL && strncmp(dot, ".blob.", strlen(".blob.")) == 0;
+	const char *container;
+
+	if (!is_blob && (dot == NULL || strncmp(dot, ".dfs.", strlen(".dfs.")) != 0))
+		return;
+	for (size_t i = 0; i < sizeof schemes / sizeof *schemes && !parts->is_azure; i++)
+		parts->is_azure = equals_ignore_case(parts->scheme, parts->scheme_len, schemes[i]);
+	parts->has_standard_authority = !is_blob;
+	if (!parts->is_azure || memchr(parts->authority, '@', parts->authority_len) != NULL)
+		return;
+	container = parts->path + strspn(parts->path, "/");
+	if (*container == '\0')
+		return;
+	parts->path = container + strcspn(container, "/");
+	parts->authority_len = (size_t) (parts->path - parts->authority);
+	parts->has_standard_authority = false;
 }
 
 /*
@@ -54,6 +97,8 @@ split_location(const char *location, LocationParts *parts)
 	parts->authority = p + 3;
 	parts->authority_len = strcspn(parts->authority, "/");
 	parts->path = parts->authority + parts->authority_len;
+	if (parts->authority_len > 0)
+		split_azure_location(parts);
 }
 
 static bool
@@ -176,35 +221,25 @@ normalize_path(LakeArena *arena, const char *path)
 	return result;
 }
 
-static bool
-equals_ignore_case(const char *text, size_t len, const char *expected)
-{
-	if (len != strlen(expected))
-		return false;
-	for (size_t i = 0; i < len; i++)
-	{
-		if ((text[i] | 0x20) != (expected[i] | 0x20))
-			return false;
-	}
-	return true;
-}
-
-/* Hadoop's connectors have their own names for the same buckets. */
+/* Hadoop's connectors and Snowflake have their own names for the same buckets. */
 static LocationParts
 resolve_scheme_alias(LocationParts parts)
 {
 	static const char *const aliases[][2] = {
-		{"s3a", "s3"}, {"s3n", "s3"},
+		{"s3a", "s3"}, {"s3n", "s3"}, {"gcs", "gs"},
 		{"abfs", "abfss"}, {"wasb", "abfss"}, {"wasbs", "abfss"}
 	};
+	const char *standard = parts.is_azure ? "abfss" : NULL;
 
 	for (size_t i = 0; i < sizeof aliases / sizeof *aliases; i++)
 	{
 		if (equals_ignore_case(parts.scheme, parts.scheme_len, aliases[i][0]))
-		{
-			parts.scheme = aliases[i][1];
-			parts.scheme_len = strlen(parts.scheme);
-		}
+			standard = aliases[i][1];
+	}
+	if (standard != NULL)
+	{
+		parts.scheme = standard;
+		parts.scheme_len = strlen(standard);
 	}
 	return parts;
 }
@@ -229,15 +264,25 @@ location_has_scheme(const char *location, const char *scheme)
 	return has_scheme(&parts, scheme);
 }
 
-/* The hosts account.blob.domain and account.dfs.domain serve the same files. */
+/*
+ * Returns "abfss://container@account.dfs.domain" followed by path, in arena.  The
+ * host account.blob.domain serves the same files.
+ */
 static const char *
-resolve_azure_host(LakeArena *arena, const char *root)
+respell_azure(LakeArena *arena, const LocationParts *parts, const char *path)
 {
-	int			len = (int) strcspn(root, ".");
+	const char *host = parts->authority;
+	const char *host_end = host + strcspn(host, "/");
+	const char *dot = strchr(host, '.');
+	const char *domain = strchr(dot + 1, '.');
+	const char *container = parts->path;
 
-	if (strncmp(root + len, ".blob.", strlen(".blob.")) != 0)
-		return root;
-	return lake_printf(arena, "%.*s.dfs.%s", len, root, root + len + strlen(".blob."));
+	while (container > host_end && container[-1] != '/')
+		container--;
+	return lake_printf(arena, "abfss://%.*s%s%.*s.dfs%.*s%s",
+					   (int) (parts->path - container), container,
+					   container < parts->path ? "@" : "", (int) (dot - host), host,
+					   (int) (host_end - domain), domain, path);
 }
 
 /* A file system's host is often omitted or spelled in several ways. */
@@ -260,6 +305,8 @@ location_comparable(LakeArena *arena, const char *location)
 	split_location(location, &parts);
 	if (!has_bucket(&parts))
 		return path;
+	if (parts.is_azure && !parts.has_standard_authority)
+		return respell_azure(arena, &parts, path) + strlen("abfss:");
 	if (path == parts.path)
 		return parts.authority - strlen("//");
 	return lake_printf(arena, "//%.*s%s", (int) parts.authority_len, parts.authority, path);
@@ -274,13 +321,15 @@ location_root(LakeArena *arena, const char *location)
 	split_location(location, &parts);
 	if (has_scheme(&parts, "file"))
 		return "";
+	if (parts.is_azure)
+		return respell_azure(arena, &parts, "");
 	parts = resolve_scheme_alias(parts);
 	root = lake_printf(arena, "%.*s://%.*s", (int) parts.scheme_len, parts.scheme,
 					   (int) parts.authority_len,
 					   parts.authority == NULL ? "" : parts.authority);
 	for (size_t i = 0; i < parts.scheme_len; i++)
 		root[i] |= 0x20;		/* lower case, whatever the locale */
-	return has_scheme(&parts, "abfss") ? resolve_azure_host(arena, root) : root;
+	return root;
 }
 
 char *

@@ -24,14 +24,14 @@ extern const char *location_path(LakeArena *arena, const char *location);
 extern const char *location_comparable(LakeArena *arena, const char *location);
 
 /*
- * Does a location have this scheme, ignoring case?  A plain path counts as
- * "file", "s3a" and "s3n" as "s3", and "abfs", "wasb" and "wasbs" as "abfss".
+ * Does a location have this scheme, ignoring case?  A plain path counts as "file", "s3a"
+ * and "s3n" as "s3", "gcs" as "gs", and every spelling of an Azure location as "abfss".
  */
 extern bool location_has_scheme(const char *location, const char *scheme);
 
 /*
- * Returns the standard spelling of a location's scheme and authority, such as
- * "s3://bucket", in arena.  The root of local files is "".
+ * Returns the standard spelling of a location's scheme and bucket, such as "s3://bucket" or
+ * "abfss://container@account.dfs.domain", in arena.  The root of local files is "".
  */
 extern const char *location_root(LakeArena *arena, const char *location);
 

@@ -4,6 +4,8 @@
  * An Azure location contains a host name, and anybody who can write table
  * metadata chooses it.  Requests therefore go only to the configured endpoint
  * or to Azure's own domain, with credentials that were given for that account.
+ * Anybody can own an account there, and could replay a token that it receives.
+ * OneLake is a single account that Microsoft owns, so it is the default.
  */
 #include "base/bytes.h"
 #include "base/text.h"
@@ -15,14 +17,21 @@
 #define API_VERSION			"2021-12-02"
 #define PUBLIC_DOMAIN		"core.windows.net"
 #define PUBLIC_AUTHORITY	"https://login.microsoftonline.com"
-#define ACCOUNT_CHARS		"abcdefghijklmnopqrstuvwxyz0123456789"
+#define ONELAKE_DOMAIN		"fabric.microsoft.com"
+#define ONELAKE_ACCOUNT		"onelake"
+#define LABEL_CHARS			"abcdefghijklmnopqrstuvwxyz0123456789-"
 
-/* The parts of "abfss://container@account.dfs.domain". */
+/* In OneLake, a container is a workspace, whose name is less restricted. */
+#define CONTAINER_CHARS		LABEL_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZ_"
+
+/* The parts of "abfss://container@label.dfs.domain". */
 typedef struct AzureRoot
 {
 	const char *container;
-	const char *account;
+	const char *label;
 	const char *domain;
+	const char *account;		/* the label, without OneLake's region */
+	bool		is_onelake;
 } AzureRoot;
 
 /* ---- address ---- */
@@ -47,11 +56,16 @@ static AzureRoot
 parse_root(LakeArena *arena, const char *root)
 {
 	const char *rest = strstr(root, "://") + 3;
+	const char *hyphen;
 	AzureRoot	parts;
 
-	parts.container = take_name(arena, root, &rest, ACCOUNT_CHARS "-", "@");
-	parts.account = take_name(arena, root, &rest, ACCOUNT_CHARS, ".dfs.");
+	parts.container = take_name(arena, root, &rest, CONTAINER_CHARS, "@");
+	parts.label = take_name(arena, root, &rest, LABEL_CHARS, ".dfs.");
 	parts.domain = rest;
+	hyphen = strrchr(parts.label, '-');
+	parts.is_onelake = strcmp(parts.domain, ONELAKE_DOMAIN) == 0 &&
+		strcmp(hyphen != NULL ? hyphen + 1 : parts.label, ONELAKE_ACCOUNT) == 0;
+	parts.account = parts.is_onelake ? ONELAKE_ACCOUNT : parts.label;
 	return parts;
 }
 
@@ -63,11 +77,11 @@ account_url(LakeArena *arena, const Properties *properties, const AzureRoot *roo
 
 	if (endpoint == NULL)
 	{
-		if (strcmp(root->domain, PUBLIC_DOMAIN) != 0)
+		if (strcmp(root->domain, PUBLIC_DOMAIN) != 0 && !root->is_onelake)
 			lake_throw_hint(LAKE_ERROR_DENIED,
 							"Outside of Azure's public cloud, set the server's option azure_endpoint.",
 							"cannot access Azure storage in domain \"%s\"", root->domain);
-		return lake_printf(arena, "https://%s.blob." PUBLIC_DOMAIN, root->account);
+		return lake_printf(arena, "https://%s.blob.%s", root->label, root->domain);
 	}
 	(void) url_require(arena, endpoint, "Azure endpoint");
 	if (strchr(endpoint, '?') != NULL)
@@ -100,7 +114,7 @@ endpoint_has_name(LakeArena *arena, const char *endpoint, const AzureRoot *root)
 static const char *
 find_account_sas(LakeArena *arena, const Properties *properties, const AzureRoot *root)
 {
-	const char *key = lake_printf(arena, "adls.sas-token.%s", root->account);
+	const char *key = lake_printf(arena, "adls.sas-token.%s", root->label);
 	const char *sas = properties_get(properties,
 									 lake_printf(arena, "%s.dfs.%s", key, root->domain));
 
@@ -132,7 +146,7 @@ principal_grant(LakeArena *arena, const Properties *properties, const HttpOption
 
 /* Reads credentials that do not name their account.  Returns false if none apply. */
 static bool
-read_credentials(AzureContainer *container, const Properties *properties,
+read_credentials(AzureContainer *container, const AzureRoot *root, const Properties *properties,
 				 const HttpOptions *http)
 {
 	const char *account = properties_get(properties, "adls.account-name");
@@ -140,7 +154,7 @@ read_credentials(AzureContainer *container, const Properties *properties,
 	const char *token = properties_get(properties, "adls.token");
 	const char *key = properties_get(properties, "adls.account-key");
 
-	if (account == NULL || strcmp(account, container->account) != 0)
+	if (account == NULL ? !root->is_onelake : strcmp(account, root->account) != 0)
 		return false;
 	if (sas != NULL)
 		container->sas = sas;
@@ -200,7 +214,7 @@ azure_container_open(LakeArena *arena, const char *root, const Properties *prope
 	container->url = url_join(arena, endpoint, parts.container);
 	container->is_named_twice = endpoint_has_name(arena, endpoint, &parts);
 	container->sas = find_account_sas(arena, properties, &parts);
-	if (container->sas == NULL && !read_credentials(container, properties, http) &&
+	if (container->sas == NULL && !read_credentials(container, &parts, properties, http) &&
 		!properties_get_bool(properties, "client.anonymous", false))
 		lake_throw_hint(LAKE_ERROR_AUTH,
 						"Name the account in the server's option azure_account, and add its credentials to the user mapping.",

@@ -12,8 +12,8 @@
  *	adls.client-secret, with adls.client-id, adls.tenant-id and optionally
  *		adls.authority-host
  *
- * All but the first are used only for adls.account-name.  Access without
- * credentials requires client.anonymous.
+ * All but the first are used only for adls.account-name, or for OneLake if that is
+ * not set.  Access without credentials requires client.anonymous.
  */
 #ifndef LAKE_AZURE_DIALECT_H
 #define LAKE_AZURE_DIALECT_H

@@ -193,7 +193,8 @@ prefix_mistake(const char *prefix)
 		entry++;
 	if (entry->scheme == NULL)
 		return "Use an absolute path, or a URI that begins with s3://, abfss:// or gs://.";
-	if (authority != NULL && strcmp(authority, "://") == 0)
+	if (authority != NULL && (strcmp(authority, "://") == 0 ||
+							  (entry->dialect == &azure_dialect && strchr(authority, '@') == NULL)))
 		return "Name a bucket or container after the scheme.";
 	if (strchr(prefix, '*') != NULL)
 		return "Wildcards are not supported. A directory includes everything below it.";

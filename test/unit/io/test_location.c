@@ -328,7 +328,60 @@ bucket_is_part_of_a_location(LakeArena *arena)
 	CHECK_STRING(location_comparable(arena, "hdfs://a:1/t/x"), "/t/x");
 }
 
+static void
+spellings_of_a_place_are_equal(LakeArena *arena)
+{
+	static const char *const places[][10] = {
+		{"s3://b/d/f", "s3a://b/d/f", "S3N://b/d//f"},
+		{"gs://b/d/f", "gcs://b/d/f"},
+		{"abfss://c@a.dfs.core.windows.net/d/f", "abfs://c@a.dfs.core.windows.net/d/f",
+			"wasbs://c@a.blob.core.windows.net/d/f", "azure://a.blob.core.windows.net/c/d/f",
+			"az://a.blob.core.windows.net/c/d/f", "abfss://a.dfs.core.windows.net/c/d/f",
+		"https://a.dfs.core.windows.net/c/d/f", "HTTPS://a.blob.core.windows.net//c/./d/f"},
+		{"abfss://W_1@onelake.dfs.fabric.microsoft.com/d/f",
+			"https://onelake.dfs.fabric.microsoft.com/W_1/d/f",
+		"azure://onelake.blob.fabric.microsoft.com/W_1/d/f"},
+	};
+
+	for (size_t i = 0; i < sizeof places / sizeof *places; i++)
+	{
+		const char *standard = places[i][0];
+
+		for (const char *const *other = places[i]; *other != NULL; other++)
+		{
+			const char *directory = location_parent(arena, *other);
+
+			CHECK_STRING(location_normalize(arena, *other), standard);
+			CHECK_STRING(location_path(arena, *other), "/d/f");
+			CHECK_STRING(location_comparable(arena, *other), strstr(standard, "//"));
+			CHECK_STRING(resolve(arena, directory, NULL, standard), standard);
+			CHECK_STRING(resolve(arena, NULL, lake_printf(arena, "%s=/m", directory), standard),
+						 "/m/f");
+		}
+	}
+}
+
+static void
+container_in_a_path_is_a_bucket(LakeArena *arena)
+{
+	const char *allowed = "azure://a.blob.core.windows.net/c";
+
+	CHECK_STRING(resolve(arena, allowed, NULL, "https://a.dfs.core.windows.net/c/../e/f"),
+				 "abfss://c@a.dfs.core.windows.net/e/f");
+	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
+				 resolve(arena, allowed, NULL, "azure://a.blob.core.windows.net/cc/f"));
+	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
+				 resolve(arena, allowed, NULL, "https://e.dfs.x/c@a.dfs.core.windows.net/f"));
+	CHECK_THROWS(LAKE_ERROR_DENIED, "outside",
+				 resolve(arena, "https://a.dfs.core.windows.net/", NULL,
+						 "https://a.dfs.core.windows.net//c/f"));
+	CHECK_STRING(location_normalize(arena, "https://example.com/c/f"), "https://example.com/c/f");
+	CHECK_STRING(location_normalize(arena, "s3://a.blob.b/c/f"), "s3://a.blob.b/c/f");
+}
+
 static const UnitTest tests[] = {
+	UNIT(spellings_of_a_place_are_equal),
+	UNIT(container_in_a_path_is_a_bucket),
 	UNIT(bucket_is_part_of_a_location),
 	UNIT(path_drops_scheme_and_authority),
 	UNIT(path_drops_dots_and_extra_slashes),

@@ -67,6 +67,22 @@ credentials_belong_to_one_account(LakeArena *arena)
 }
 
 static void
+onelake_needs_no_options(LakeArena *arena)
+{
+	const char *root = "abfss://My_Space@onelake.dfs.fabric.microsoft.com";
+	const char *url = "https://onelake.blob.fabric.microsoft.com/My_Space/k?sig=1";
+
+	CHECK_STRING(URL(root, SAS), url);
+	CHECK_STRING(URL(root, "adls.sas-token.onelake.dfs.fabric.microsoft.com", "sig=1"), url);
+	CHECK_STRING(URL("https://westus-onelake.dfs.fabric.microsoft.com/w", SAS),
+				 "https://westus-onelake.blob.fabric.microsoft.com/w/k?sig=1");
+	CHECK_THROWS(LAKE_ERROR_AUTH, "no credentials", OPEN(root, ACCOUNT, SAS));
+	CHECK_THROWS(LAKE_ERROR_AUTH, "no credentials",
+				 OPEN("abfss://w@onelake.dfs.core.windows.net", SAS));
+	CHECK_THROWS(LAKE_ERROR_DENIED, "domain", OPEN("abfss://w@a.dfs.fabric.microsoft.com", SAS));
+}
+
+static void
 requests_cannot_be_redirected(LakeArena *arena)
 {
 	CHECK_THROWS(LAKE_ERROR_AUTH, "SAS", OPEN(ROOT, "adls.sas-token.a", "sig=1&comp=block"));
@@ -120,6 +136,7 @@ errors_are_distinguished(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(location_cannot_choose_a_host),
 	UNIT(credentials_belong_to_one_account),
+	UNIT(onelake_needs_no_options),
 	UNIT(requests_cannot_be_redirected),
 	UNIT(directories_are_not_listed_as_files),
 	UNIT(errors_are_distinguished),
