@@ -85,6 +85,14 @@ open_catalog(LakeArena *arena, const AwsCatalogDialect *dialect)
 	return aws_catalog_create(arena, dialect, object_store_create(arena, NULL, NULL), properties);
 }
 
+/* With a guard, some errors become entries. */
+static const char *
+pass_errors(void (*function) (void *arg), void *arg)
+{
+	function(arg);
+	return NULL;
+}
+
 static void
 list_tables(LakeArena *arena, void *dialect)
 {
@@ -92,6 +100,7 @@ list_tables(LakeArena *arena, void *dialect)
 	CatalogEntry *entries;
 	size_t		count;
 
+	catalog->access_guard = pass_errors;
 	catalog->ops->list_tables(catalog, arena, NULL, true, &entries, &count);
 }
 

@@ -27,22 +27,48 @@ listing_copy(AwsListing *listing, const char *text)
 	return lake_strdup(listing->entries.arena, text);
 }
 
-void
-aws_listing_add(AwsListing *listing, const AwsTable *table)
+static void
+add_entry(AwsListing *listing, CatalogEntry entry)
 {
-	CatalogEntry entry = {.type = table->is_iceberg ? "TABLE" : table->other_format};
-
-	if (!table->is_iceberg && table->directory == NULL)
-		return;
-	entry.ident.name_space = listing_copy(listing, table->ident.name_space);
-	entry.ident.name = listing_copy(listing, table->ident.name);
-	entry.location = listing_copy(listing, table->location);
-	entry.directory = listing_copy(listing, table->directory);
+	entry.ident.name_space = listing_copy(listing, entry.ident.name_space);
+	entry.ident.name = listing_copy(listing, entry.ident.name);
+	entry.location = listing_copy(listing, entry.location);
+	entry.directory = listing_copy(listing, entry.directory);
+	entry.denial = listing_copy(listing, entry.denial);
 	lake_array_append(&listing->entries, entry);
 	listing->size += sizeof entry;
 	if (listing->size > MAX_LISTING_SIZE)
 		lake_throw(LAKE_ERROR_LIMIT, "listing of %s is too large",
 				   listing->catalog->base.description);
+}
+
+void
+aws_listing_add(AwsListing *listing, const AwsTable *table)
+{
+	CatalogEntry entry = {
+		.ident = table->ident,
+		.type = table->is_iceberg ? "TABLE" : table->is_view ? "VIEW" : table->other_format,
+		.location = table->location,
+		.directory = table->directory
+	};
+
+	if (table->is_iceberg || table->is_view || table->directory != NULL)
+		add_entry(listing, entry);
+}
+
+/* Adds a denied entry, and returns true, if the response is an error to skip. */
+static bool
+skip_namespace(AwsListing *listing, LakeArena *arena, const AwsJsonResponse *response,
+			   const AwsPaging *paging)
+{
+	CatalogEntry entry = {.ident = {listing->name_space, ""}, .type = "NAMESPACE"};
+
+	if (paging->skipped_errors == NULL || !aws_json_error_is(response, paging->skipped_errors))
+		return false;
+	entry.denial = lake_printf(arena, "could not list namespace \"%s\": %s", listing->name_space,
+							   response->detail);
+	add_entry(listing, entry);
+	return true;
 }
 
 static bool
@@ -61,10 +87,14 @@ aws_listing_fetch(AwsListing *listing, LakeArena *arena, AwsJsonRequest request,
 	for (;;)
 	{
 		AwsJsonResponse response = aws_catalog_send(listing->catalog, scratch, request);
-		LakeJson   *items = json_get(aws_json_result(&response), paging->items);
-		LakeJson   *next = json_find(response.result, paging->output_token);
 		LakeJson   *previous = json_find(request.body, paging->input_token);
+		LakeJson   *items;
+		LakeJson   *next;
 
+		if (skip_namespace(listing, scratch, &response, paging))
+			break;
+		items = json_get(aws_json_result(&response), paging->items);
+		next = json_find(response.result, paging->output_token);
 		for (size_t i = 0; i < json_array_count(items, paging->items); i++)
 			paging->visit(listing, scratch, json_array_at(items, i));
 		if (is_last_page(next))

@@ -23,6 +23,7 @@ typedef struct AwsTable
 {
 	TableIdent	ident;
 	bool		is_iceberg;
+	bool		is_view;
 	const char *location;		/* metadata file; NULL if damaged */
 	const char *version;		/* changes with every update; NULL if damaged */
 	const char *other_format;	/* "Delta" or "Hudi", if directory is set */
@@ -34,7 +35,7 @@ typedef struct AwsTable
 typedef struct AwsListing
 {
 	AwsCatalog *catalog;
-	const char *name_space;		/* for use by the dialect */
+	const char *name_space;		/* the one being listed; set by the dialect */
 	LAKE_ARRAY(CatalogEntry) entries;
 	size_t		size;			/* bytes, including the strings */
 	int			pages;
@@ -49,6 +50,12 @@ typedef struct AwsPaging
 
 	/* Process an item, which is freed with arena. */
 	void		(*visit) (AwsListing *listing, LakeArena *arena, LakeJson *item);
+
+	/*
+	 * Error codes that make the namespace a denied entry instead of throwing,
+	 * or NULL
+	 */
+	const char *skipped_errors;
 } AwsPaging;
 
 /* Results are allocated in arena. */
@@ -97,7 +104,7 @@ extern AwsJsonResponse aws_catalog_send(AwsCatalog *catalog, LakeArena *arena,
 extern void aws_listing_fetch(AwsListing *listing, LakeArena *arena,
 							  AwsJsonRequest request, const AwsPaging *paging);
 
-/* Copies a table into a listing, if it has a known format.  Can throw LIMIT. */
+/* Copies a view, or a table of a known format, into a listing.  Can throw LIMIT. */
 extern void aws_listing_add(AwsListing *listing, const AwsTable *table);
 
 #endif							/* LAKE_AWS_DIALECT_H */

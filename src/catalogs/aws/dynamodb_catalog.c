@@ -145,7 +145,9 @@ visit_item(AwsListing *listing, LakeArena *arena, LakeJson *item)
 static void
 list(AwsListing *listing, LakeArena *arena, const char *name_space)
 {
-	static const AwsPaging paging = {"Items", "LastEvaluatedKey", "ExclusiveStartKey", visit_item};
+	static const AwsPaging paging = {
+		"Items", "LastEvaluatedKey", "ExclusiveStartKey", visit_item, NULL
+	};
 	AwsJsonRequest request = new_request(listing->catalog, arena, "Scan");
 
 	json_add_bool(request.body, "ConsistentRead", true);

@@ -4,6 +4,9 @@
  * A namespace is a Glue database.  A table has the parameters table_type and
  * metadata_location, and a commit is an UpdateTable with the expected VersionId.
  *
+ * People and other tools annotate the record, and UpdateTable replaces all of it.
+ * A commit therefore repeats whatever it does not itself change.
+ *
  * DeleteTable takes no VersionId.  A rename, which would have to copy and delete
  * the record, could therefore lose a concurrent commit, and is not offered.
  */
@@ -18,6 +21,12 @@
 #define NOT_FOUND "EntityNotFoundException"
 #define MAX_DESCRIPTION 2048
 
+static LakeJson *
+optional_member(LakeJson *object, const char *key)
+{
+	return json_kind(object) == JSON_OBJECT ? json_find(object, key) : NULL;
+}
+
 /* ---- Glue columns, with Hive's type names ---- */
 
 /*
@@ -25,6 +34,7 @@
  */
 
 #define MAX_COMMENT_LENGTH 255
+#define FIELD_ID "iceberg.field.id"
 
 static const char *const type_names[] = {
 	[LAKE_BOOLEAN] = "boolean",
@@ -57,6 +67,14 @@ typedef struct ColumnList
 	LakeArena  *arena;
 	LakeJson   *json;
 	BytesMap	added;			/* columns by name */
+
+	/*
+	 * The schema and the Glue columns before the commit; empty for a new
+	 * table
+	 */
+	const LakeSchema *old_schema;
+	BytesMap	old_by_id;
+	BytesMap	old_by_name;	/* those without a field ID, in lower case */
 } ColumnList;
 
 static void
@@ -91,13 +109,60 @@ column_comment(ColumnList *list, const LakeField *field)
 	return lake_strndup(list->arena, field->doc, text_prefix(line, MAX_COMMENT_LENGTH));
 }
 
+/* A renamed field has a column for each of its names.  The current one comes first. */
+static void
+index_old_columns(ColumnList *list, LakeJson *columns)
+{
+	size_t		count = json_kind(columns) == JSON_ARRAY ? json_array_count(columns, "Columns") : 0;
+
+	for (size_t i = 0; i < count; i++)
+	{
+		LakeJson   *column = json_array_at(columns, i);
+		const char *id = aws_optional_string(optional_member(column, "Parameters"), FIELD_ID);
+		const char *key = id != NULL ? id : aws_optional_string(column, "Name");
+		BytesMap   *map = id != NULL ? &list->old_by_id : &list->old_by_name;
+
+		if (key == NULL)
+			continue;
+		key = text_to_lower(list->arena, key);
+		if (bytes_map_find(map, text_as_bytes(key)) == NULL)
+			bytes_map_add(map, text_as_bytes(key), column);
+	}
+}
+
+/*
+ * Gives a column the comment and parameters that its field had in Glue.  The field's own
+ * comment takes precedence only if this commit changes it.
+ */
+static void
+annotate_column(ColumnList *list, LakeJson *column, const LakeField *field, const char *id)
+{
+	const LakeField *before = lake_schema_find_id(list->old_schema, field->id);
+	LakeJson   *old = bytes_map_find(&list->old_by_id, text_as_bytes(id));
+	Properties *parameters = properties_create(list->arena);
+	const char *comment;
+
+	if (old == NULL && before != NULL)
+		old = bytes_map_find(&list->old_by_name,
+							 text_as_bytes(text_to_lower(list->arena, before->name)));
+	comment = aws_optional_string(old, "Comment");
+	if (comment == NULL || comment[0] == '\0' ||
+		(before != NULL && strcmp(before->doc != NULL ? before->doc : "",
+								  field->doc != NULL ? field->doc : "") != 0))
+		comment = column_comment(list, field);
+	if (comment != NULL)
+		json_add_string(column, "Comment", comment);
+	properties_overlay_json(parameters, optional_member(old, "Parameters"));
+	json_add(column, "Parameters", properties_to_json(list->arena, parameters));
+}
+
 static void
 add_column(ColumnList *list, const LakeField *field, bool is_current)
 {
 	LakeJson   *column = json_push_object(list->json);
-	const char *comment = column_comment(list, field);
+	const char *id = lake_printf(list->arena, "%d", field->id);
 	const KeyValue parameters[] = {
-		{"iceberg.field.id", lake_printf(list->arena, "%d", field->id)},
+		{FIELD_ID, id},
 		{"iceberg.field.optional", field->required ? "false" : "true"},
 		{"iceberg.field.current", is_current ? "true" : "false"}
 	};
@@ -107,9 +172,8 @@ add_column(ColumnList *list, const LakeField *field, bool is_current)
 	append_type(&type, field->type);
 	json_add_string(column, "Name", field->name);
 	json_add_string(column, "Type", buffer_cstring(&type));
-	if (comment != NULL)
-		json_add_string(column, "Comment", comment);
-	json_add_strings(json_add_object(column, "Parameters"), parameters, 3);
+	annotate_column(list, column, field, id);
+	json_add_strings(json_get(column, "Parameters"), parameters, 3);
 	bytes_map_add(&list->added, text_as_bytes(field->name), column);
 }
 
@@ -125,14 +189,18 @@ add_schema(ColumnList *list, const LakeSchema *schema, bool is_current)
 
 /*
  * Returns an array of Glue Column objects in arena: the current columns, followed
- * by those of earlier schemas.
+ * by those of earlier schemas.  old_columns, which may be NULL, describe old_schema.
  */
 static LakeJson *
-glue_columns(LakeArena *arena, const LakeTable *table)
+glue_columns(LakeArena *arena, const LakeTable *table, const LakeSchema *old_schema,
+			 LakeJson *old_columns)
 {
-	ColumnList	list = {.arena = arena, .json = json_new_array(arena)};
+	ColumnList	list = {.arena = arena, .json = json_new_array(arena), .old_schema = old_schema};
 
 	bytes_map_init(&list.added, arena);
+	bytes_map_init(&list.old_by_id, arena);
+	bytes_map_init(&list.old_by_name, arena);
+	index_old_columns(&list, old_columns);
 	add_schema(&list, table->schema, true);
 	for (int i = 0; i < table->schema_count; i++)
 		add_schema(&list, table->schemas[i], false);
@@ -181,12 +249,6 @@ new_request(const AwsCatalog *catalog, LakeArena *arena, const char *action,
 
 /* ---- reading ---- */
 
-static LakeJson *
-optional_member(LakeJson *object, const char *key)
-{
-	return json_kind(object) == JSON_OBJECT ? json_find(object, key) : NULL;
-}
-
 /* Athena, Spark and Glue's crawlers each record the format in their own parameter. */
 static const char *
 find_other_format(LakeJson *parameters, LakeJson *storage)
@@ -215,7 +277,9 @@ find_directory(LakeJson *storage)
 	LakeJson   *serde = optional_member(storage, "SerdeInfo");
 	const char *path = aws_optional_string(optional_member(serde, "Parameters"), "path");
 
-	return path != NULL ? path : aws_optional_string(storage, "Location");
+	if (path == NULL)
+		path = aws_optional_string(storage, "Location");
+	return path != NULL && path[0] != '\0' ? path : NULL;
 }
 
 static AwsTable
@@ -224,15 +288,17 @@ parse_table(LakeJson *json)
 	LakeJson   *parameters = json_find(json, "Parameters");
 	LakeJson   *storage = json_find(json, "StorageDescriptor");
 	const char *type = aws_optional_string(parameters, "table_type");
+	const char *kind = aws_optional_string(json, "TableType");
 	AwsTable	table = {
 		.is_iceberg = type != NULL && text_equal_ignore_case(type, "iceberg"),
+		.is_view = kind != NULL && strcmp(kind, "VIRTUAL_VIEW") == 0,
 		.version = json_find_string(json, "VersionId"),
 		.json = json
 	};
 
 	if (table.is_iceberg)
 		table.location = json_find_string(parameters, "metadata_location");
-	else if ((table.other_format = find_other_format(parameters, storage)) != NULL)
+	else if (!table.is_view && (table.other_format = find_other_format(parameters, storage)) != NULL)
 		table.directory = find_directory(storage);
 	return table;
 }
@@ -273,33 +339,41 @@ visit_table(AwsListing *listing, LakeArena *arena, LakeJson *item)
 	aws_listing_add(listing, &table);
 }
 
-static void
-list_database(AwsListing *listing, LakeArena *arena, const char *name)
-{
-	static const AwsPaging paging = {"TableList", "NextToken", "NextToken", visit_table};
+static const AwsPaging table_paging = {"TableList", "NextToken", "NextToken", visit_table, NULL};
 
-	listing->name_space = name;
-	aws_listing_fetch(listing, arena,
-					  new_request(listing->catalog, arena, "GetTables", name, NULL), &paging);
-}
-
+/*
+ * A database can be closed to the caller, be a resource link whose target is gone, or be
+ * federated from a source that is down.  None of that concerns the other databases.
+ */
 static void
 visit_database(AwsListing *listing, LakeArena *arena, LakeJson *item)
 {
-	list_database(listing, arena, json_get_string(item, "Name"));
+	AwsJsonRequest request = new_request(listing->catalog, arena, "GetTables", NULL, NULL);
+	AwsPaging	paging = table_paging;
+
+	if (listing->catalog->base.access_guard != NULL)
+		paging.skipped_errors = "AccessDeniedException InvalidInputException "
+			"FederationSourceException FederationSourceRetryableException "
+			"GlueEncryptionException " NOT_FOUND;
+
+	/* Unlike a name from the user, this one need not be in lower case. */
+	listing->name_space = json_get_string(item, "Name");
+	json_add_string(request.body, "DatabaseName", listing->name_space);
+	aws_listing_fetch(listing, arena, request, &paging);
 }
 
 static void
 list(AwsListing *listing, LakeArena *arena, const char *name_space)
 {
-	static const AwsPaging paging = {"DatabaseList", "NextToken", "NextToken", visit_database};
+	static const AwsPaging paging = {
+		"DatabaseList", "NextToken", "NextToken", visit_database, NULL
+	};
+	const char *action = name_space != NULL ? "GetTables" : "GetDatabases";
 
-	if (name_space != NULL)
-		list_database(listing, arena, name_space);
-	else
-		aws_listing_fetch(listing, arena,
-						  new_request(listing->catalog, arena, "GetDatabases", NULL, NULL),
-						  &paging);
+	listing->name_space = name_space;
+	aws_listing_fetch(listing, arena,
+					  new_request(listing->catalog, arena, action, name_space, NULL),
+					  name_space != NULL ? &table_paging : &paging);
 }
 
 /* ---- writing ---- */
@@ -330,14 +404,16 @@ create_namespace(AwsCatalog *catalog, LakeArena *arena, const char *name_space,
 
 /* Shows the table's directory and columns in a TableInput. */
 static void
-describe_table(LakeArena *arena, LakeJson *input, const LakeTable *table)
+describe_table(LakeArena *arena, LakeJson *input, const LakeTable *table,
+			   const LakeSchema *old_schema)
 {
 	LakeJson   *storage = json_find(input, "StorageDescriptor");
 
 	if (storage == NULL)
 		storage = json_add_object(input, "StorageDescriptor");
 	json_add_string(storage, "Location", table->location);
-	json_add(storage, "Columns", glue_columns(arena, table));
+	json_add(storage, "Columns",
+			 glue_columns(arena, table, old_schema, json_find(storage, "Columns")));
 }
 
 static AwsJsonRequest
@@ -351,7 +427,8 @@ create_table(AwsCatalog *catalog, LakeArena *arena, TableIdent ident, const char
 	add_new_name(input, ident.name);
 	json_add_string(input, "TableType", "EXTERNAL_TABLE");
 	json_add_strings(json_add_object(input, "Parameters"), parameters, 2);
-	describe_table(arena, input, handle.format->open(arena, catalog->base.store, &handle));
+	describe_table(arena, input, handle.format->open(arena, catalog->base.store, &handle),
+				   &(LakeSchema) {0});
 	return request;
 }
 
@@ -363,12 +440,16 @@ describe_changes(LakeArena *arena, LakeJson *input, const TableCommit *commit)
 	const LakeTable *table = base->format->apply(arena, base, commit->updates,
 												 commit->metadata_file);
 	const char *comment = properties_get_if_valid(table, "comment");
+	const char *description = aws_optional_string(input, "Description");
 
 	if (!lake_schema_equal(base->schema, table->schema))
-		describe_table(arena, input, table);
-	if (!properties_have_value(base, "comment", comment))
-		json_add_string(input, "Description",
-						comment == NULL || strlen(comment) > MAX_DESCRIPTION ? "" : comment);
+		describe_table(arena, input, table, base->schema);
+	if (properties_have_value(base, "comment", comment))
+		return;
+	if (comment != NULL && strlen(comment) <= MAX_DESCRIPTION)
+		json_add_string(input, "Description", comment);
+	else if (description != NULL && properties_have_value(base, "comment", description))
+		json_add_string(input, "Description", "");
 }
 
 /*

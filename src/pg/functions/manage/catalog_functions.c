@@ -150,7 +150,7 @@ lakefdw_tables(PG_FUNCTION_ARGS)
 		else
 			ereport(WARNING,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					errmsg("skipping an unreadable directory: %s", entries[i].denial));
+					errmsg("skipping an unreadable part of the catalog: %s", entries[i].denial));
 	}
 	return (Datum) 0;
 }
@@ -217,6 +217,7 @@ warn_of_other_names(Catalog *catalog, const CatalogEntry *table)
 	CatalogEntry *entries;
 	size_t		count;
 
+	catalog->access_guard = lake_try_access;
 	if (!catalog->ops->list_tables(catalog, lake_current_arena(), NULL, false,
 								   &entries, &count))
 		return;
