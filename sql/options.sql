@@ -22,6 +22,9 @@ CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 's3a://l
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 's3://');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 's3:/lake');
 CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 'http://host/lake');
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 'https://a.blob.core.windows.net/');
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locations 's3a://b--use1-az4--x-s3/lake');
+CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse 's3://b--use1-az4--x-s3');
 
 -- A dump with such a location can still be restored.
 SET check_function_bodies = off;

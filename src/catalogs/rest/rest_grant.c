@@ -44,6 +44,7 @@ static const struct
 	{"s3.endpoint", SHARED | ENDPOINT},
 	{"s3.path-style-access", SHARED},
 	{"s3.checksum-enabled", SHARED},
+	{"s3.requester-pays-enabled", SHARED},
 	{"s3.sse.type", SHARED},
 	{"s3.sse.key", SHARED},
 	{"s3.region", SHARED},

@@ -93,9 +93,8 @@ endpoint_has_name(LakeArena *arena, const Properties *properties, const char *na
 }
 
 static HttpHeaders
-customer_key_headers(LakeArena *arena, const char *key)
+add_customer_key(LakeArena *arena, HttpHeaders headers, const char *key)
 {
-	HttpHeaders headers = {0};
 	LakeBytes	raw;
 
 	if (key == NULL || !digest_from_base64(arena, key, &raw) || raw.len != 32)
@@ -134,7 +133,7 @@ configure_encryption(S3Bucket *bucket)
 		http_header_set(bucket->arena, headers, SSE_HEADER "-aws-kms-key-id", key);
 	}
 	else if (strcasecmp(type, "custom") == 0)
-		*headers = bucket->access_headers = customer_key_headers(bucket->arena, key);
+		*headers = bucket->access_headers = add_customer_key(bucket->arena, bucket->headers, key);
 	else
 		lake_throw_hint(LAKE_ERROR_INVALID,
 						"Valid types are none, s3, kms, dsse-kms and custom.",
@@ -155,6 +154,9 @@ s3_bucket_open(LakeArena *arena, const char *root, const Properties *properties,
 	bucket->url = bucket_url(arena, properties, bucket->region, name);
 	bucket->is_named_twice = endpoint_has_name(arena, properties, name);
 	bucket->sends_md5 = properties_get_bool(properties, "s3.checksum-enabled", false);
+	if (properties_get_bool(properties, "s3.requester-pays-enabled", false))
+		http_header_set(arena, &bucket->headers, "x-amz-request-payer", "requester");
+	bucket->create_headers = bucket->access_headers = bucket->headers;
 	configure_encryption(bucket);
 	return bucket;
 }

@@ -18,7 +18,9 @@ typedef struct S3Bucket
 	bool		is_named_twice; /* does the endpoint seem to include the
 								 * bucket? */
 
-	/* Server-side encryption. */
+	HttpHeaders headers;		/* for every request */
+
+	/* The same, with those for server-side encryption */
 	HttpHeaders create_headers; /* for requests that create an object */
 	HttpHeaders access_headers; /* for downloads and parts */
 

@@ -9,12 +9,35 @@
 #include "io/http/http_time.h"
 #include "io/http/url.h"
 #include "io/http/xml_tree.h"
+#include "io/location.h"
 #include "io/remote/dialect.h"
 #include "io/s3/s3_bucket.h"
 #include "io/s3/s3_dialect.h"
 #include "runtime/array.h"
 
 #define S3_XMLNS " xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\""
+
+/* ---- buckets ---- */
+
+/* S3 reserves these suffixes for directory buckets and their access points. */
+void
+s3_check_bucket_type(LakeArena *arena, const char *location)
+{
+	const char *root = location_root(arena, location);
+	const char *terminated = location_join(arena, root, "");
+
+	if (location_has_scheme(location, "s3") &&
+		(strstr(terminated, "--x-s3/") != NULL || strstr(terminated, "--xa-s3/") != NULL))
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Use a general purpose bucket.",
+						"S3 Express directory bucket \"%s\" is not supported", root);
+}
+
+static RemoteBucket *
+s3_open(LakeArena *arena, const char *root, const Properties *properties, const HttpOptions *http)
+{
+	s3_check_bucket_type(arena, root);
+	return s3_bucket_open(arena, root, properties, http);
+}
 
 /* ---- error responses (S3 API Reference) ---- */
 
@@ -191,7 +214,8 @@ object_request(const S3Bucket *bucket, LakeArena *arena, const char *method,
 	return (HttpRequest)
 	{
 		.method = method,
-			.url = url_join(arena, bucket->url, url_encode_path(arena, key))
+			.url = url_join(arena, bucket->url, url_encode_path(arena, key)),
+			.headers = bucket->headers
 	};
 }
 
@@ -268,7 +292,7 @@ s3_remove_batch(RemoteBucket *remote, LakeArena *arena, const char *const *keys,
 				size_t count)
 {
 	const S3Bucket *bucket = remote;
-	HttpRequest request = {.method = "POST", .url = bucket->url};
+	HttpRequest request = {.method = "POST", .url = bucket->url, .headers = bucket->headers};
 	LakeBuffer	xml;
 
 	buffer_init(&xml, arena);
@@ -299,7 +323,7 @@ static HttpRequest
 s3_list(RemoteBucket *remote, LakeArena *arena, const ListRequest *list)
 {
 	const S3Bucket *bucket = remote;
-	HttpRequest request = {.method = "GET", .url = bucket->url};
+	HttpRequest request = {.method = "GET", .url = bucket->url, .headers = bucket->headers};
 
 	add_parameter(arena, &request, "list-type", "2");
 	add_parameter(arena, &request, "encoding-type", "url");
@@ -437,7 +461,7 @@ s3_abort_upload(RemoteBucket *remote, LakeArena *arena, const RemoteUpload *uplo
 }
 
 const RemoteDialect s3_dialect = {
-	.open = s3_bucket_open,
+	.open = s3_open,
 	.authorize = s3_bucket_authorize,
 	.invalidate = s3_bucket_invalidate,
 	.classify = s3_classify,

@@ -215,6 +215,8 @@ check_allowed_locations(const char *list)
 	{
 		const char *hint = prefix_mistake(rules.allowed[i]);
 
+		if (check_function_bodies)
+			s3_check_bucket_type(lake_current_arena(), rules.allowed[i]);
 		if (hint != NULL)
 			ereport(check_function_bodies ? ERROR : WARNING,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -435,6 +437,8 @@ registry_validate_server(List *options)
 
 		lake_context_push(&error_context, "checking option", "warehouse");
 		options_check_location("warehouse", name_from_lake(warehouse));
+		if (check_function_bodies)
+			s3_check_bucket_type(lake_current_arena(), name_to_lake(warehouse));
 		lake_context_pop(&error_context);
 	}
 	connection_options_check_catalog(options, ForeignServerRelationId, chosen->name);

@@ -66,6 +66,7 @@ const ConnectionOption connection_options[] = {
 	{"sse_type", SERVER, "s3.sse.type", OPTION_WORD, "none|s3|kms|dsse-kms|custom"},
 	{"sse_kms_key_id", SERVER, "s3.sse.key"},
 	{"sse_customer_key", MAPPING, "s3.sse.key"},
+	{"requester_pays", SERVER, "s3.requester-pays-enabled", OPTION_BOOLEAN},
 
 	/* Azure */
 	{"azure_account", SERVER, "adls.account-name", OPTION_HOST_LABEL},

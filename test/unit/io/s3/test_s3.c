@@ -107,6 +107,50 @@ names_cannot_alter_the_host(LakeArena *arena)
 }
 
 static void
+directory_buckets_are_refused(LakeArena *arena)
+{
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "S3 Express",
+				 url_of(arena, "s3://b--use1-az4--x-s3", NULL, NULL, NULL));
+	CHECK_STRING(url_of(arena, "s3://b--x-s3-c", NULL, "http://h", NULL), "http://h/b--x-s3-c//k%2B");
+}
+
+/* A remote signer bypasses the authorize operation, so the builders must add the header. */
+static void
+requester_pays_for_every_request(LakeArena *arena)
+{
+	const char *key = "k";
+	RemoteUpload upload = {.key = key, .id = "u"};
+	RemotePart	part = {.number = 1, .bytes = text_as_bytes("x")};
+	Properties *properties = properties_create(arena);
+
+	properties_set(properties, "s3.sse.type", "custom");
+	properties_set(properties, "s3.sse.key", CUSTOMER_KEY);
+	for (int pays = 0; pays <= 1; pays++)
+	{
+		RemoteBucket *bucket = s3_dialect.open(arena, "s3://b", properties, NULL);
+		HttpRequest requests[] = {
+			s3_dialect.get(bucket, arena, key),
+			s3_dialect.put(bucket, arena, key, part.bytes, true),
+			s3_dialect.list(bucket, arena, &(ListRequest) {.prefix = ""}),
+			s3_dialect.remove(bucket, arena, key),
+			s3_dialect.remove_batch(bucket, arena, &key, 1),
+			s3_dialect.begin_upload(bucket, arena, &upload),
+			s3_dialect.put_part(bucket, arena, &upload, &part),
+			s3_dialect.complete_upload(bucket, arena, &upload, &key, 1),
+			s3_dialect.abort_upload(bucket, arena, &upload)
+		};
+
+		for (size_t i = 0; i < sizeof requests / sizeof *requests; i++)
+		{
+			const char *payer = http_header_get(&requests[i].headers, "x-amz-request-payer");
+
+			CHECK_STRING(payer != NULL ? payer : "owner", pays ? "requester" : "owner");
+		}
+		properties_set(properties, "s3.requester-pays-enabled", "true");
+	}
+}
+
+static void
 bucket_is_never_treated_as_an_object(LakeArena *arena)
 {
 	Client	   *c = CLIENT(STORED);
@@ -359,6 +403,8 @@ anonymous_requests_are_not_signed(LakeArena *arena)
 static const UnitTest tests[] = {
 	UNIT(addressing_style_fits_the_bucket),
 	UNIT(names_cannot_alter_the_host),
+	UNIT(directory_buckets_are_refused),
+	UNIT(requester_pays_for_every_request),
 	UNIT(bucket_is_never_treated_as_an_object),
 	UNIT(ranges_are_verified),
 	UNIT(errors_name_their_cause),
