@@ -1,12 +1,13 @@
 /*
- * Responses of Azure and GCS.  The input serves as both headers and body.
- * Parsers may throw, but classification must not.
+ * Responses of Azure, GCS and their token services.  The input serves as both headers
+ * and body.  Parsers may throw, but classification must not.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "io/azure/azure_dialect.h"
 #include "io/gcs/gcs_dialect.h"
+#include "io/http/oauth2.h"
 #include "runtime_std.h"
 
 int			LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -53,18 +54,26 @@ check_dialect(LakeArena *arena, const RemoteDialect *dialect, const char *root,
 	}
 }
 
+static void
+parse_token(LakeArena *arena, void *body)
+{
+	oauth2_parse_token(arena, *(LakeBytes *) body, INT64_C(1700000000000));
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	LakeArena  *arena = lake_arena_create(NULL, "fuzz");
 	uint8_t    *body = calloc(size + 1, 1);
 	HttpResponse response = {.body = {body, size}};
+	LakeCaughtError error;
 
 	if (size > 0)
 		memcpy(body, data, size);
 	response.headers = http_headers_parse(arena, response.body);
 	check_dialect(arena, &azure_dialect, "abfss://c@a.dfs.core.windows.net", &response);
 	check_dialect(arena, &gcs_dialect, "gs://b", &response);
+	lake_run_guarded(parse_token, &response.body, &error);
 	lake_arena_destroy(arena);
 	free(body);
 	return 0;

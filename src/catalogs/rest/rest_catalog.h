@@ -14,6 +14,8 @@
  *
  * - uri (required), warehouse and prefix
  * - token, or else credential, oauth2-server-uri, scope, audience and resource
+ * - without those, rest.auth.type: google or azure, for a token from the credentials
+ *   of google_identity.h or azure_identity.h
  * - rest.sigv4-enabled, rest.signing-name and rest.signing-region, with the keys
  *   of aws_credentials.h after the prefix "rest."
  * - header.NAME for additional headers

@@ -12,6 +12,8 @@
 #include "catalogs/rest/rest_client.h"
 #include "io/aws/aws_credentials.h"
 #include "io/aws/sigv4.h"
+#include "io/azure/azure_identity.h"
+#include "io/gcs/google_identity.h"
 #include "io/http/digest.h"
 #include "io/http/error_text.h"
 #include "io/http/http.h"
@@ -44,6 +46,7 @@ struct RestClient
 	RestSession *session;
 	HttpOptions http;
 	AwsCredentialProvider *aws; /* NULL without SigV4 */
+	OAuth2Grant *cloud_grant;	/* NULL unless rest.auth.type applies */
 	char	   *token;			/* the latest from OAuth2, to mask in messages */
 };
 
@@ -81,6 +84,21 @@ rest_client_identity(const RestClient *client)
 	return client->identity;
 }
 
+/* Does the bearer token come from the credentials for this cloud's storage? */
+static bool
+uses_cloud(const RestClient *client, const char *cloud)
+{
+	return strcmp(setting(client, "rest.auth.type", ""), cloud) == 0 &&
+		setting(client, "token", setting(client, "credential", NULL)) == NULL;
+}
+
+/* Returns the bearer token if it is given rather than fetched, or else NULL. */
+static const char *
+fixed_token(const RestClient *client)
+{
+	return setting(client, uses_cloud(client, "google") ? "gcs.oauth2.token" : "token", NULL);
+}
+
 /* ---- errors ---- */
 
 /* The property "credential" is "id:secret", or only a secret. */
@@ -105,7 +123,7 @@ error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
 		return NULL;
 	detail = lake_strdup(arena, error.message != NULL ? error.message : error.type);
 	error_text_mask(detail, client->token);
-	error_text_mask(detail, setting(client, "token", NULL));
+	error_text_mask(detail, fixed_token(client));
 	error_text_mask(detail, client_secret(client));
 	error_text_mask(detail, url_encode(arena, client_secret(client)));
 	for (int i = 0; i < headers->count; i++)
@@ -124,7 +142,8 @@ rest_describe_error(RestClient *client, LakeArena *arena, const HttpResponse *re
 	http_error_set(error, response, error_detail(client, arena, response),
 				   "could not %s \"%s\"", action, name);
 	if (response->status == 401 || response->status == 419)
-		error->hint = client->aws != NULL ? "Check the credentials in the user mapping." :
+		error->hint = client->aws != NULL || setting(client, "rest.auth.type", NULL) != NULL ?
+			"Check the credentials in the user mapping." :
 			"Check the option token or credential in the user mapping.";
 }
 
@@ -200,6 +219,8 @@ token_grant(RestClient *client, LakeArena *arena)
 		.resource = setting(client, "resource", NULL)
 	};
 
+	if (client->cloud_grant != NULL)
+		return *client->cloud_grant;
 	if (grant.client_secret - credential > 1)
 		grant.client_id = lake_strndup(arena, credential, strcspn(credential, ":"));
 	if (is_catalog_url(client, arena, grant.url))
@@ -210,7 +231,7 @@ token_grant(RestClient *client, LakeArena *arena)
 static bool
 uses_oauth2(const RestClient *client)
 {
-	return setting(client, "credential", NULL) != NULL;
+	return setting(client, "credential", NULL) != NULL || client->cloud_grant != NULL;
 }
 
 static const char *
@@ -220,7 +241,7 @@ bearer_token(RestClient *client, LakeArena *arena)
 	char	   *token;
 
 	if (!uses_oauth2(client))
-		return setting(client, "token", NULL);
+		return fixed_token(client);
 	grant = token_grant(client, arena);
 	token = lake_strdup(client->store->arena, oauth2_cached_token(arena, &grant));
 	lake_free(client->store->arena, client->token);
@@ -319,6 +340,11 @@ open_session(RestClient *client)
 	if (properties_get_bool(client->properties, "rest.sigv4-enabled", false))
 		client->aws = aws_credentials_create(holder, client->properties, "rest.",
 											 &client->http);
+	if (uses_cloud(client, "azure"))
+		client->cloud_grant = azure_identity_grant(holder, client->properties, &client->http);
+	else if (uses_cloud(client, "google") && fixed_token(client) == NULL)
+		client->cloud_grant = google_identity_grant(holder, client->properties,
+													GOOGLE_PLATFORM_SCOPE, &client->http);
 	if (cache != NULL)
 		session = cache_find(cache, holder, kind, client->identity, 0);
 	if (session == NULL || http_monotonic_us() >= session->expires_us)

@@ -2,46 +2,14 @@
  * Reading the local AWS configuration (AWS SDKs and Tools Reference Guide,
  * "Shared config and credentials files").
  */
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
+#include <stdint.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "io/aws/aws_config.h"
+#include "io/http/ambient.h"
 
-#define MAX_FILE_SIZE	(1024 * 1024)
 #define WHITE_SPACE		" \t\r\n"
-
-const char *
-aws_getenv(const char *name, const char *fallback)
-{
-	const char *value = getenv(name);
-
-	return value == NULL || value[0] == '\0' ? fallback : value;
-}
-
-/* Nothing throws while the file is open.  A missing optional file is empty. */
-static char *
-read_file(LakeArena *arena, const char *path, bool is_optional)
-{
-	char	   *text = lake_alloc_raw(arena, MAX_FILE_SIZE + 1);
-	FILE	   *file = fopen(path, "re");
-	int			error = errno;
-	size_t		len = 0;
-
-	if (file != NULL)
-	{
-		len = fread(text, 1, MAX_FILE_SIZE, file);
-		error = ferror(file) ? errno : len == MAX_FILE_SIZE ? EFBIG : 0;
-		fclose(file);
-	}
-	if (error != 0 && !(is_optional && (error == ENOENT || error == ENOTDIR)))
-		lake_throw(LAKE_ERROR_AUTH, "could not read AWS configuration file \"%s\": %s",
-				   path, strerror(error));
-	text[len] = '\0';
-	return text;
-}
 
 static char *
 trim(char *text)
@@ -51,12 +19,6 @@ trim(char *text)
 	while (len > 0 && strchr(WHITE_SPACE, text[len - 1]) != NULL)
 		text[--len] = '\0';
 	return text + strspn(text, WHITE_SPACE);
-}
-
-const char *
-aws_read_token(LakeArena *arena, const char *path)
-{
-	return trim(read_file(arena, path, false));
 }
 
 /* A comment begins at the start of a line or after white space. */
@@ -117,7 +79,7 @@ aws_profile_parse(Properties *settings, char *text, const char *name, bool is_co
 static void
 load_file(Properties *settings, const char *path, const char *name, bool is_config)
 {
-	const char *home = aws_getenv("HOME", NULL);
+	const char *home = ambient_getenv("HOME", NULL);
 	char	   *text;
 
 	if (strncmp(path, "~/", 2) == 0)
@@ -126,7 +88,7 @@ load_file(Properties *settings, const char *path, const char *name, bool is_conf
 			return;
 		path = lake_printf(settings->arena, "%s%s", home, path + 1);
 	}
-	text = read_file(settings->arena, path, true);
+	text = ambient_read_file(settings->arena, path, true);
 	aws_profile_parse(settings, text, name, is_config);
 	lake_free(settings->arena, text);
 }
@@ -136,8 +98,8 @@ aws_profile_load(LakeArena *arena, const char *name)
 {
 	Properties *settings = properties_create(arena);
 
-	load_file(settings, aws_getenv("AWS_CONFIG_FILE", "~/.aws/config"), name, true);
-	load_file(settings, aws_getenv("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials"),
+	load_file(settings, ambient_getenv("AWS_CONFIG_FILE", "~/.aws/config"), name, true);
+	load_file(settings, ambient_getenv("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials"),
 			  name, false);
 	return settings;
 }

@@ -1,5 +1,5 @@
 /*
- * The environment variables and files that configure AWS SDKs on this machine.
+ * The profiles that configure AWS SDKs on this machine.
  *
  * These bypass the path rules of stores, so no path may come from SQL.  Results
  * are allocated in arena.  Unreadable or oversized files throw AUTH.
@@ -8,12 +8,6 @@
 #define LAKE_AWS_CONFIG_H
 
 #include "base/property_map.h"
-
-/* Returns an environment variable, or fallback if it is unset or empty. */
-extern const char *aws_getenv(const char *name, const char *fallback);
-
-/* Returns the contents of a token file without surrounding white space. */
-extern const char *aws_read_token(LakeArena *arena, const char *path);
 
 /* Returns the settings of a profile, which are empty if it does not exist. */
 extern const Properties *aws_profile_load(LakeArena *arena, const char *name);

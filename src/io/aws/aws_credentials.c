@@ -8,6 +8,7 @@
 #include "io/aws/aws_credentials.h"
 #include "io/aws/aws_metadata.h"
 #include "io/aws/aws_sts.h"
+#include "io/http/ambient.h"
 #include "io/http/credential_cache.h"
 #include "io/http/digest.h"
 #include "io/http/http_time.h"
@@ -50,9 +51,9 @@ has_keys(const AwsCredentials *keys, const char *source)
 static bool
 from_environment(AwsCredentials *keys)
 {
-	keys->access_key_id = aws_getenv("AWS_ACCESS_KEY_ID", NULL);
-	keys->secret_access_key = aws_getenv("AWS_SECRET_ACCESS_KEY", NULL);
-	keys->session_token = aws_getenv("AWS_SESSION_TOKEN", NULL);
+	keys->access_key_id = ambient_getenv("AWS_ACCESS_KEY_ID", NULL);
+	keys->secret_access_key = ambient_getenv("AWS_SECRET_ACCESS_KEY", NULL);
+	keys->session_token = ambient_getenv("AWS_SESSION_TOKEN", NULL);
 	return has_keys(keys, "environment variables");
 }
 
@@ -65,7 +66,7 @@ from_web_identity(LakeArena *arena, const StsClient *sts, const StsRole *role,
 		return false;
 	if (role->arn == NULL)
 		lake_throw(LAKE_ERROR_AUTH, "AWS web identity token requires a role ARN");
-	*keys = sts_assume_web_role(arena, sts, role, aws_read_token(arena, token_file));
+	*keys = sts_assume_web_role(arena, sts, role, ambient_read_token(arena, token_file));
 	return true;
 }
 
@@ -153,17 +154,17 @@ aws_chain_resolve(LakeArena *arena, const StsClient *sts, const char *profile)
 {
 	AwsCredentials keys = {0};
 	StsRole		role = {
-		.arn = aws_getenv("AWS_ROLE_ARN", NULL),
-		.session_name = aws_getenv("AWS_ROLE_SESSION_NAME", NULL)
+		.arn = ambient_getenv("AWS_ROLE_ARN", NULL),
+		.session_name = ambient_getenv("AWS_ROLE_SESSION_NAME", NULL)
 	};
 
 	if (profile == NULL)
 	{
 		if (from_environment(&keys) ||
 			from_web_identity(arena, sts, &role,
-							  aws_getenv("AWS_WEB_IDENTITY_TOKEN_FILE", NULL), &keys))
+							  ambient_getenv("AWS_WEB_IDENTITY_TOKEN_FILE", NULL), &keys))
 			return keys;
-		profile = aws_getenv("AWS_PROFILE", NULL);
+		profile = ambient_getenv("AWS_PROFILE", NULL);
 	}
 	if (from_profile(arena, sts, profile != NULL ? profile : "default", 0, &keys))
 		return keys;
@@ -253,9 +254,9 @@ read_client_settings(LakeArena *arena, const Properties *properties,
 	provider->uses_chain = true;
 	provider->profile = nonempty_property(client, "profile-name");
 	if (sts->endpoint == NULL)
-		sts->endpoint = copy_optional(arena, aws_getenv("AWS_ENDPOINT_URL_STS", NULL));
+		sts->endpoint = copy_optional(arena, ambient_getenv("AWS_ENDPOINT_URL_STS", NULL));
 	if (sts->region == NULL)
-		sts->region = copy_optional(arena, aws_getenv("AWS_REGION", NULL));
+		sts->region = copy_optional(arena, ambient_getenv("AWS_REGION", NULL));
 }
 
 AwsCredentialProvider *

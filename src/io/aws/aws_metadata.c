@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "io/aws/aws_config.h"
 #include "io/aws/aws_metadata.h"
+#include "io/http/ambient.h"
 #include "io/http/http.h"
 #include "io/http/http_time.h"
 #include "io/http/url.h"
@@ -33,20 +33,12 @@ aws_metadata_parse(LakeArena *arena, LakeBytes body)
 	return keys;
 }
 
-/* These services are local, so bypass proxies and give up early. */
 static const HttpResponse *
 send_request(LakeArena *arena, const HttpOptions *http, const char *method,
 			 const char *url, const char *header, const char *value)
 {
 	HttpRequest request = {.method = method, .url = url, .max_body = MAX_RESPONSE_SIZE};
-	HttpOptions options = {
-		.proxy = "",
-		.connect_timeout_ms = 1000,
-		.stall_timeout_ms = 2000,
-		.max_attempts = 3,
-		.backoff_ms = http->backoff_ms,
-		.counters = http->counters
-	};
+	HttpOptions options = ambient_http_options(http);
 
 	http_header_set(arena, &request.headers, header, value);
 	return http_perform(arena, &options, &request);
@@ -88,10 +80,10 @@ is_local_agent(const char *host)
 bool
 aws_container_credentials(LakeArena *arena, const HttpOptions *http, AwsCredentials *keys)
 {
-	const char *relative = aws_getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", NULL);
-	const char *uri = aws_getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", NULL);
-	const char *token_file = aws_getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", NULL);
-	const char *token = aws_getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN", NULL);
+	const char *relative = ambient_getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", NULL);
+	const char *uri = ambient_getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", NULL);
+	const char *token_file = ambient_getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", NULL);
+	const char *token = ambient_getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN", NULL);
 	const HttpResponse *response;
 	Url			url;
 
@@ -103,7 +95,7 @@ aws_container_credentials(LakeArena *arena, const HttpOptions *http, AwsCredenti
 	if (!url.is_https && !is_local_agent(url.host))
 		lake_throw(LAKE_ERROR_AUTH, "container credentials URI must use HTTPS or a local address");
 	if (token_file != NULL)
-		token = aws_read_token(arena, token_file);
+		token = ambient_read_token(arena, token_file);
 	response = send_request(arena, http, "GET", uri, "Authorization", token);
 	*keys = aws_metadata_parse(arena, require_body(response));
 	return true;
@@ -112,15 +104,15 @@ aws_container_credentials(LakeArena *arena, const HttpOptions *http, AwsCredenti
 bool
 aws_instance_credentials(LakeArena *arena, const HttpOptions *http, AwsCredentials *keys)
 {
-	const char *mode = aws_getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "IPv4");
-	const char *endpoint = aws_getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT",
-									  text_equal_ignore_case(mode, "IPv6") ?
-									  "http://[fd00:ec2::254]" : "http://169.254.169.254");
+	const char *mode = ambient_getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE", "IPv4");
+	const char *endpoint = ambient_getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT",
+										  text_equal_ignore_case(mode, "IPv6") ?
+										  "http://[fd00:ec2::254]" : "http://169.254.169.254");
 	const char *url = url_join(arena, endpoint, "latest/api/token");
 	const HttpResponse *response;
 	const char *token;
 
-	if (text_equal_ignore_case(aws_getenv("AWS_EC2_METADATA_DISABLED", ""), "true"))
+	if (text_equal_ignore_case(ambient_getenv("AWS_EC2_METADATA_DISABLED", ""), "true"))
 		return false;
 	response = send_request(arena, http, "PUT", url, IMDS_TOKEN_HEADER "-ttl-seconds", "300");
 	if (!http_succeeded(response))

@@ -10,13 +10,13 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "io/azure/azure_container.h"
+#include "io/azure/azure_identity.h"
 #include "io/http/digest.h"
 #include "io/http/http_time.h"
 #include "io/http/url.h"
 
 #define API_VERSION			"2021-12-02"
 #define PUBLIC_DOMAIN		"core.windows.net"
-#define PUBLIC_AUTHORITY	"https://login.microsoftonline.com"
 #define ONELAKE_DOMAIN		"fabric.microsoft.com"
 #define ONELAKE_ACCOUNT		"onelake"
 #define LABEL_CHARS			"abcdefghijklmnopqrstuvwxyz0123456789-"
@@ -123,27 +123,6 @@ find_account_sas(LakeArena *arena, const Properties *properties, const AzureRoot
 	return sas != NULL ? sas : properties_get(properties, key);
 }
 
-static OAuth2Grant *
-principal_grant(LakeArena *arena, const Properties *properties, const HttpOptions *http)
-{
-	OAuth2Grant *grant = lake_alloc(arena, sizeof *grant);
-	const char *authority = properties_get(properties, "adls.authority-host");
-	const char *tenant = properties_get(properties, "adls.tenant-id");
-
-	grant->service = "Azure Storage";
-	grant->http = http;
-	grant->client_id = properties_get(properties, "adls.client-id");
-	grant->client_secret = properties_get(properties, "adls.client-secret");
-	grant->scope = "https://storage.azure.com/.default";
-	if (grant->client_id == NULL || tenant == NULL || tenant[0] == '.' ||
-		strcmp(url_encode(arena, tenant), tenant) != 0)
-		lake_throw(LAKE_ERROR_AUTH,
-				   "Azure service principal requires a client ID and a valid tenant ID");
-	grant->url = url_join(arena, authority != NULL ? authority : PUBLIC_AUTHORITY,
-						  lake_printf(arena, "%s/oauth2/v2.0/token", tenant));
-	return grant;
-}
-
 /* Reads credentials that do not name their account.  Returns false if none apply. */
 static bool
 read_credentials(AzureContainer *container, const AzureRoot *root, const Properties *properties,
@@ -165,10 +144,11 @@ read_credentials(AzureContainer *container, const AzureRoot *root, const Propert
 		if (!digest_from_base64(container->arena, key, &container->key))
 			lake_throw(LAKE_ERROR_AUTH, "Azure account key is not valid base64");
 	}
-	else if (properties_get(properties, "adls.client-secret") != NULL)
-		container->principal = principal_grant(container->arena, properties, http);
 	else
-		return false;
+	{
+		container->principal = azure_identity_grant(container->arena, properties, http);
+		return container->principal != NULL;
+	}
 	return true;
 }
 

@@ -9,8 +9,7 @@
  *	adls.sas-token
  *	adls.token
  *	adls.account-key
- *	adls.client-secret, with adls.client-id, adls.tenant-id and optionally
- *		adls.authority-host
+ *	those of azure_identity.h
  *
  * All but the first are used only for adls.account-name, or for OneLake if that is
  * not set.  Access without credentials requires client.anonymous.

@@ -6,13 +6,12 @@
  */
 #include <string.h>
 
-#include "base/text.h"
 #include "io/gcs/gcs_bucket.h"
+#include "io/gcs/google_identity.h"
 #include "io/http/url.h"
 #include "io/s3/s3_dialect.h"
 
 #define PUBLIC_ENDPOINT		"https://storage.googleapis.com"
-#define PUBLIC_TOKEN_URL	"https://oauth2.googleapis.com/token"
 
 static const char *
 service_url(LakeArena *arena, const Properties *properties)
@@ -29,28 +28,6 @@ service_url(LakeArena *arena, const Properties *properties)
 
 /* ---- tokens ---- */
 
-/* The key's token_uri is ignored: a user mapping must not choose a host. */
-static OAuth2Grant *
-service_account_grant(LakeArena *arena, const char *key, const char *url,
-					  const HttpOptions *http)
-{
-	OAuth2Grant *grant = lake_alloc(arena, sizeof *grant);
-	Properties *members = properties_create(arena);
-
-	properties_overlay_json(members, json_parse(arena, text_as_bytes(key), "service account key"));
-	grant->service = "Google Cloud Storage";
-	grant->http = http;
-	grant->url = url != NULL ? url : PUBLIC_TOKEN_URL;
-	grant->audience = PUBLIC_TOKEN_URL;
-	grant->scope = "https://www.googleapis.com/auth/devstorage.read_write";
-	grant->client_id = properties_get(members, "client_email");
-	grant->private_key = properties_get(members, "private_key");
-	if (grant->client_id == NULL || grant->private_key == NULL)
-		lake_throw(LAKE_ERROR_AUTH,
-				   "service account key must contain \"client_email\" and \"private_key\"");
-	return grant;
-}
-
 RemoteBucket *
 gcs_bucket_open(LakeArena *arena, const char *root, const Properties *properties,
 				const HttpOptions *http)
@@ -58,8 +35,6 @@ gcs_bucket_open(LakeArena *arena, const char *root, const Properties *properties
 	GcsBucket  *bucket = lake_alloc(arena, sizeof *bucket);
 	const char *name = strstr(root, "://") + 3;
 	const char *service = service_url(arena, properties);
-	const char *key = properties_get(properties, "gcs.service-account-key");
-	const char *token_url = properties_get(properties, "gcs.oauth2.server-uri");
 
 	if (name[0] == '.' || strcmp(url_encode(arena, name), name) != 0)
 		lake_throw(LAKE_ERROR_INVALID, "invalid bucket name \"%s\"", name);
@@ -71,11 +46,11 @@ gcs_bucket_open(LakeArena *arena, const char *root, const Properties *properties
 	bucket->token = properties_get(properties, "gcs.oauth2.token");
 	if (bucket->token != NULL)
 		return bucket;
-	if (key != NULL)
-		bucket->service_account = service_account_grant(arena, key, token_url, http);
-	else if (!properties_get_bool(properties, "client.anonymous", false))
+	bucket->service_account = google_identity_grant(arena, properties, GOOGLE_STORAGE_SCOPE, http);
+	if (bucket->service_account == NULL &&
+		!properties_get_bool(properties, "client.anonymous", false))
 		lake_throw_hint(LAKE_ERROR_AUTH,
-						"Add gcs_service_account_key, gcs_token or an HMAC key to the user mapping.",
+						"Add gcs_service_account_key, gcs_token, an HMAC key or use_server_credentials to the user mapping.",
 						"no credentials are configured for Google Cloud Storage");
 	return bucket;
 }

@@ -6,7 +6,7 @@
  *
  *	gcs.hmac.access-id with gcs.hmac.secret
  *	gcs.oauth2.token
- *	gcs.service-account-key (JSON text), optionally with gcs.oauth2.server-uri
+ *	those of google_identity.h
  *
  * Access without credentials requires client.anonymous.
  */

@@ -5,7 +5,7 @@
 
 #include "base/json_writer.h"
 #include "base/text.h"
-#include "io/http/credential_cache.h"
+#include "io/http/ambient.h"
 #include "io/http/digest.h"
 #include "io/http/error_text.h"
 #include "io/http/http.h"
@@ -64,6 +64,23 @@ client_credentials_form(LakeArena *arena, const OAuth2Grant *grant)
 	return url_add_form(arena, form, "resource", grant->resource);
 }
 
+/* The assertion's file is rotated, so it is read for every request. */
+static const char *
+request_form(LakeArena *arena, const OAuth2Grant *grant)
+{
+	const char *form;
+
+	if (grant->private_key != NULL)
+		return jwt_bearer_form(arena, grant);
+	form = client_credentials_form(arena, grant);
+	if (grant->assertion_file == NULL)
+		return form;
+	form = url_add_form(arena, form, "client_assertion_type",
+						"urn:ietf:params:oauth:client-assertion-type:jwt-bearer");
+	return url_add_form(arena, form, "client_assertion",
+						ambient_read_token(arena, grant->assertion_file));
+}
+
 static _Noreturn void
 throw_failure(LakeArena *arena, const OAuth2Grant *grant, const HttpResponse *response)
 {
@@ -87,7 +104,46 @@ throw_failure(LakeArena *arena, const OAuth2Grant *grant, const HttpResponse *re
 		error.code = LAKE_ERROR_AUTH;
 	if (response->status == 404 || response->status == 405)
 		error.hint = grant->url_hint;
+	if (grant->is_metadata_service)
+		error.hint = "With use_server_credentials, the database server must run in that cloud and have an identity assigned.";
 	store_error_throw(&error);
+}
+
+/* Azure's metadata services send numbers as strings. */
+static bool
+find_seconds(LakeJson *json, const char *key, int64_t *seconds)
+{
+	JsonKind	kind = json_kind(json_find(json, key));
+
+	if (kind == JSON_INT)
+		*seconds = json_get_int64(json, key);
+	else if (kind != JSON_STRING || !text_to_int64(json_get_string(json, key), seconds))
+		return false;
+	return *seconds >= 0;
+}
+
+Credential
+oauth2_parse_token(LakeArena *arena, LakeBytes body, int64_t sent_ms)
+{
+	LakeJson   *json = json_parse(arena, body, "OAuth2 response");
+	const char *text = json_get_string(json, "access_token");
+	int64_t		lifetime = MAX_LIFETIME_S;
+	int64_t		seconds;
+	int64_t		renew_ms;
+
+	if (text[0] == '\0' || strpbrk(text, "\r\n") != NULL)
+		lake_throw(LAKE_ERROR_CORRUPT, "OAuth2 response has an invalid access token");
+	if (find_seconds(json, "expires_in", &seconds) && seconds < lifetime)
+		lifetime = seconds;
+
+	/*
+	 * Azure hands out cached tokens, and App Service gives only this Unix
+	 * time.
+	 */
+	if (find_seconds(json, "expires_on", &seconds) && seconds - sent_ms / 1000 < lifetime)
+		lifetime = seconds - sent_ms / 1000;
+	renew_ms = sent_ms + lifetime * 1000 * 9 / 10;
+	return (Credential) {.token = text, .refresh_ms = renew_ms, .expires_ms = renew_ms};
 }
 
 /* Implements CredentialFetch for the grant in arg. */
@@ -95,36 +151,33 @@ static Credential
 fetch_token(LakeArena *arena, const void *arg)
 {
 	const OAuth2Grant *grant = arg;
+	HttpOptions http = *grant->http;
 	HttpRequest request = {
-		.method = "POST",
+		.method = "GET",
 		.url = grant->url,
 		.headers = grant->headers,
-		.body = text_as_bytes(grant->private_key != NULL ? jwt_bearer_form(arena, grant) :
-							  client_credentials_form(arena, grant)),
 		.max_body = MAX_RESPONSE_SIZE
 	};
-	int64_t		started_ms = http_now_ms();
-	int64_t		seconds = MAX_LIFETIME_S;
+	int64_t		sent_ms = http_now_ms();
 	const HttpResponse *response;
-	const char *text;
-	LakeJson   *json;
-	int64_t		renew_ms;
 
-	http_header_set(arena, &request.headers, "Content-Type",
-					"application/x-www-form-urlencoded");
-	response = http_perform(arena, grant->http, &request);
+	if (grant->is_metadata_service)
+	{
+		/* The service may itself have to ask a remote one for the token. */
+		http = ambient_http_options(grant->http);
+		http.stall_timeout_ms = grant->http->stall_timeout_ms;
+	}
+	else
+	{
+		request.method = "POST";
+		request.body = text_as_bytes(request_form(arena, grant));
+		http_header_set(arena, &request.headers, "Content-Type",
+						"application/x-www-form-urlencoded");
+	}
+	response = http_perform(arena, &http, &request);
 	if (!http_succeeded(response))
 		throw_failure(arena, grant, response);
-	json = json_parse(arena, response->body, "OAuth2 response");
-	text = json_get_string(json, "access_token");
-	if (text[0] == '\0' || strpbrk(text, "\r\n") != NULL)
-		lake_throw(LAKE_ERROR_CORRUPT, "OAuth2 response has an invalid access token");
-	if (json_kind(json_find(json, "expires_in")) == JSON_INT)
-		seconds = json_get_int64(json, "expires_in");
-	if (seconds < 0 || seconds > MAX_LIFETIME_S)
-		seconds = MAX_LIFETIME_S;
-	renew_ms = started_ms + seconds * 1000 * 9 / 10;
-	return (Credential) {.token = text, .refresh_ms = renew_ms, .expires_ms = renew_ms};
+	return oauth2_parse_token(arena, response->body, sent_ms);
 }
 
 void
@@ -144,6 +197,7 @@ grant_identity(LakeArena *arena, const OAuth2Grant *grant)
 	text = url_add_form(arena, text, "url", grant->url);
 	text = url_add_form(arena, text, "proxy", grant->http->proxy);
 	text = url_add_form(arena, text, "key", grant->private_key);
+	text = url_add_form(arena, text, "assertion", grant->assertion_file);
 	for (int i = 0; i < grant->headers.count; i++)
 		text = url_add_form(arena, text, grant->headers.items[i].name,
 							grant->headers.items[i].value);

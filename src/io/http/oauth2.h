@@ -4,6 +4,7 @@
 #ifndef LAKE_OAUTH2_H
 #define LAKE_OAUTH2_H
 
+#include "io/http/credential_cache.h"
 #include "io/http/http_message.h"
 
 /* Everything that is needed to request a token. */
@@ -27,6 +28,12 @@ typedef struct OAuth2Grant
 	 * claims are client_id as the issuer, scope and audience.
 	 */
 	const char *private_key;
+
+	/* A file with a JWT that replaces client_secret (RFC 7523, section 2.2) */
+	const char *assertion_file;
+
+	/* Is url a metadata service of this machine, which answers a plain GET? */
+	bool		is_metadata_service;
 } OAuth2Grant;
 
 /*
@@ -38,6 +45,12 @@ extern const char *oauth2_cached_token(LakeArena *arena, const OAuth2Grant *gran
 
 /* Removes a token that a service has rejected from the cache. */
 extern void oauth2_invalidate(LakeArena *arena, const OAuth2Grant *grant);
+
+/*
+ * Returns the token in a successful response to a request that was sent at sent_ms, with
+ * the time to renew it.  The token belongs to arena.  Throws CORRUPT.
+ */
+extern Credential oauth2_parse_token(LakeArena *arena, LakeBytes body, int64_t sent_ms);
 
 /* Adds a bearer token (RFC 6750) to a request, allocating in arena. */
 extern void oauth2_set_bearer(LakeArena *arena, HttpRequest *request, const char *token);

@@ -42,7 +42,10 @@ const ConnectionOption connection_options[] = {
 	{"retry_delay", SERVER, "http.backoff-ms", OPTION_DURATION},
 	{"max_attempts", SERVER, "http.max-attempts", OPTION_COUNT},
 
-	/* all AWS services */
+	/*
+	 * all AWS services; anonymous and use_server_credentials apply to every
+	 * cloud
+	 */
 	{"region", SERVER, "client.region", OPTION_HOST_LABEL},
 	{"access_key_id", MAPPING, "client.access-key-id", .needs = "secret_access_key"},
 	{"secret_access_key", MAPPING, "client.secret-access-key", .needs = "access_key_id"},
@@ -63,10 +66,10 @@ const ConnectionOption connection_options[] = {
 	{"endpoint", SERVER, "s3.endpoint", OPTION_ENDPOINT},
 	{"path_style", SERVER, "s3.path-style-access", OPTION_BOOLEAN},
 	{"checksums", SERVER, "s3.checksum-enabled", OPTION_BOOLEAN},
+	{"requester_pays", SERVER, "s3.requester-pays-enabled", OPTION_BOOLEAN},
 	{"sse_type", SERVER, "s3.sse.type", OPTION_WORD, "none|s3|kms|dsse-kms|custom"},
 	{"sse_kms_key_id", SERVER, "s3.sse.key"},
 	{"sse_customer_key", MAPPING, "s3.sse.key"},
-	{"requester_pays", SERVER, "s3.requester-pays-enabled", OPTION_BOOLEAN},
 
 	/* Azure */
 	{"azure_account", SERVER, "adls.account-name", OPTION_HOST_LABEL},
@@ -76,7 +79,8 @@ const ConnectionOption connection_options[] = {
 	.excludes = "azure_sas_token|azure_client_id"},
 	{"azure_sas_token", MAPPING, "adls.sas-token", .excludes = "azure_client_id"},
 	{"azure_tenant_id", MAPPING, "adls.tenant-id", .needs = "azure_client_id"},
-	{"azure_client_id", MAPPING, "adls.client-id", .needs = "azure_client_secret"},
+	{"azure_client_id", MAPPING, "adls.client-id",
+	.needs = "azure_client_secret|use_server_credentials"},
 	{"azure_client_secret", MAPPING, "adls.client-secret", .needs = "azure_tenant_id"},
 
 	/* Google Cloud Storage */
@@ -92,6 +96,7 @@ const ConnectionOption connection_options[] = {
 	/* REST catalog */
 	{"uri", SERVER, "uri", OPTION_ENDPOINT, .catalogs = "rest"},
 	{"prefix", SERVER, "prefix", .catalogs = "rest"},
+	{"auth", SERVER, "rest.auth.type", OPTION_WORD, "google|azure", .catalogs = "rest"},
 	{"oauth2_server_uri", SERVER, "oauth2-server-uri", OPTION_ENDPOINT, .catalogs = "rest"},
 	{"scope", SERVER, "scope", .catalogs = "rest"},
 	{"audience", SERVER, "audience", .catalogs = "rest"},

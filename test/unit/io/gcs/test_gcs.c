@@ -1,8 +1,12 @@
 /*
  * The parts of the GCS dialect that an emulator does not exercise.
  */
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "base/text.h"
 #include "io/gcs/gcs_dialect.h"
+#include "io/gcs/google_identity.h"
 #include "unit.h"
 
 #define RESPONSE(code, text) (&(HttpResponse) {.status = code, .body = text_as_bytes(text)})
@@ -65,7 +69,35 @@ implausible_results_are_rejected(LakeArena *arena)
 				 gcs_dialect.parse_part(arena, &part, RESPONSE(200, "{\"size\": \"8\"}")));
 }
 
+/* Returns the grant of a database server that has this key file. */
+static OAuth2Grant *
+grant_from_file(LakeArena *arena, const char *text, const char *is_allowed)
+{
+	Properties *properties = properties_create(arena);
+	int			ends[2];
+
+	CHECK(pipe(ends) == 0 && write(ends[1], text, strlen(text)) > 0 && close(ends[1]) == 0);
+	setenv("GOOGLE_APPLICATION_CREDENTIALS", lake_printf(arena, "/dev/fd/%d", ends[0]), true);
+	properties_set(properties, "client.use-server-credentials", is_allowed);
+	return google_identity_grant(arena, properties, GOOGLE_STORAGE_SCOPE, NULL);
+}
+
+static void
+key_file_of_the_server_needs_permission(LakeArena *arena)
+{
+	const char *key = "{\"type\": \"service_account\", \"client_email\": \"me\","
+	"\"private_key\": \"k\", \"token_uri\": \"http://example.com\"}";
+
+	CHECK(grant_from_file(arena, key, "false") == NULL);
+	CHECK_STRING(grant_from_file(arena, key, "true")->client_id, "me");
+	CHECK_STRING(grant_from_file(arena, key, "true")->url, "https://oauth2.googleapis.com/token");
+	CHECK_THROWS(LAKE_ERROR_AUTH, "must contain", grant_from_file(arena, "not JSON", "true"));
+	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "external_account",
+				 grant_from_file(arena, "{\"type\": \"external_account\"}", "true"));
+}
+
 static const UnitTest tests[] = {
+	UNIT(key_file_of_the_server_needs_permission),
 	UNIT(requests_go_to_the_service),
 	UNIT(errors_are_distinguished),
 	UNIT(implausible_results_are_rejected),
