@@ -253,12 +253,31 @@ class Azure(CloudTests, harness.LakeTest):
         self.db.run(create)
         self.assertFails("INSERT INTO u VALUES (1)", "58P01", hint)
 
-    def test_wasbs_names_the_same_files(self):
-        root = f"wasbs://{CONTAINER}@{ACCOUNT}.blob.core.windows.net"
-        self.create_server(warehouse=f"{root}/aliases")
-        self.assertIn(root, self.db.value("SELECT file_path FROM lake.files('t')"))
-        self.db.run(f"ALTER SERVER {self.name} OPTIONS (SET warehouse '{self.root}/aliases')")
-        self.assertSum(3)
+    def test_other_spellings_name_the_same_files(self):
+        def age(handler):
+            status, headers, body = handler.forward()
+            handler.respond(status, headers, re.sub(rb"(<Last-Modified>[^<]*) 2\d{3} ", rb"\1 2001 ", body))
+
+        self.store.inject("GET .*comp=list", age, times=None)
+        for root in (f"wasbs://{CONTAINER}@{ACCOUNT}.blob.core.windows.net",
+                     f"azure://{ACCOUNT}.blob.core.windows.net/{CONTAINER}",
+                     f"https://{ACCOUNT}.dfs.core.windows.net/{CONTAINER}"):
+            self.create_server(warehouse=f"{root}/aliases")
+            path = self.db.value("SELECT file_path FROM lake.files('t')")
+            self.assertIn(root, path)
+            self.db.run(f"""ALTER SERVER {self.name} OPTIONS (SET warehouse '{self.root}/aliases');
+                CREATE FOREIGN TABLE p (id int) SERVER {self.name} OPTIONS (format 'parquet', location '{path}');
+                CREATE FOREIGN TABLE d (id int) SERVER {self.name}
+                    OPTIONS (format 'delta', location '{root}/aliases/{self.name}-d', create_if_missing 'true')""")
+            self.db.run("INSERT INTO d TABLE p; UPDATE d SET id = id * 10 WHERE id = 2")
+            self.assertEqual(self.db.value("SELECT sum(id) FROM d"), 21)
+            self.assertFails(f"SELECT lake.add_files('t', '{path.replace(root, self.root)}')",
+                             "55000", "in the directory of a lake table")
+            self.db.run("DROP FOREIGN TABLE p; DELETE FROM t WHERE id = 1")
+            self.assertEqual(self.db.run("SELECT lake.remove_orphan_files('t')"), [])
+            self.db.run("SELECT lake.rewrite_data_files('t', options => '{\"rewrite-all\": true}')")
+            self.assertEqual(self.db.value("SELECT deleted_data_files_count FROM lake.expire_snapshots('t', now(), 1)"), 1)
+            self.assertSum(2)
 
     def test_partition_value_with_final_dot(self):
         self.create_table("p", "v text", partition_by="v")
