@@ -27,45 +27,7 @@ directories_add(LakeArena *arena, TableDirectories *directories,
 	if (directories->count == TABLE_MAX_DIRECTORIES)
 		lake_throw(LAKE_ERROR_LIMIT, "table has more than %d directories",
 				   TABLE_MAX_DIRECTORIES);
-	directories->locations[directories->count] = location;
-	directories->paths[directories->count++] =
-		lake_strndup(arena, path, len);
-}
-
-/* Does the path have a ".." component, which could escape a directory? */
-static bool
-has_parent_reference(const char *path)
-{
-	for (const char *dots = strstr(path, "/.."); dots != NULL;
-		 dots = strstr(dots + 1, "/.."))
-	{
-		if (dots[3] == '/' || dots[3] == '\0')
-			return true;
-	}
-	return false;
-}
-
-/* Returns the scheme and bucket of a location after applying path_map. */
-static const char *
-mapped_root(LakeArena *arena, const ObjectStore *store, const char *location)
-{
-	return location_root(arena, path_rules_map(arena, store->rules, location));
-}
-
-bool
-directories_contain(LakeArena *arena, const ObjectStore *store,
-					const TableDirectories *directories, const char *location)
-{
-	LakeArena  *scratch = lake_arena_create(arena, "lake table directories");
-	const char *path = location_path(scratch, location);
-	bool		found = false;
-
-	for (int i = 0; i < directories->count && !found; i++)
-		found = path_is_below(path, directories->paths[i]) && !has_parent_reference(path) &&
-			strcmp(mapped_root(scratch, store, location),
-				   mapped_root(scratch, store, directories->locations[i])) == 0;
-	lake_arena_destroy(scratch);
-	return found;
+	directories->locations[directories->count++] = location;
 }
 
 const TableDirectories *

@@ -39,16 +39,12 @@ typedef enum VisitScope
 
 #define TABLE_MAX_DIRECTORIES 8
 
-/*
- * The directories that a table writes to.  Files elsewhere were imported in
- * place and may belong to other tables, so they are never deleted.
- */
+/* The directories that a table writes to, according to its metadata */
 typedef struct TableDirectories
 {
 	const char *metadata;		/* location of new metadata files */
 	int			count;
 	const char *locations[TABLE_MAX_DIRECTORIES];	/* as in the metadata */
-	const char *paths[TABLE_MAX_DIRECTORIES];	/* see location_path() */
 } TableDirectories;
 
 /* An earlier metadata file that a table still refers to. */
@@ -179,9 +175,9 @@ typedef struct CleanupOps
 								   const ExpiryRules *rules);
 
 	/*
-	 * Calls visitor for each file in the table's directories that only the
-	 * expired snapshots need, once all reading is done.  Throws if a file of
-	 * a retained snapshot is unreadable.
+	 * Calls visitor for each file that only the expired snapshots need,
+	 * wherever it is, once all reading is done.  Throws if a file of a
+	 * retained snapshot is unreadable.
 	 */
 	void		(*visit_expired) (LakeArena *arena, ObjectStore *store, const LakeTable *table,
 								  const Expiry *expiry, DamageGuard guard,
@@ -258,13 +254,5 @@ extern MetadataListing format_list_metadata(const TableFormat *format, LakeArena
  */
 extern void directories_add(LakeArena *arena, TableDirectories *directories,
 							const char *location);
-
-/*
- * Is a location in one of the directories?  After path_map, the scheme and
- * bucket must match too.  arena is used only for temporary memory.
- */
-extern bool directories_contain(LakeArena *arena, const ObjectStore *store,
-								const TableDirectories *directories,
-								const char *location);
 
 #endif							/* LAKE_CLEANUP_H */

@@ -26,7 +26,6 @@
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
-#include "iceberg/metadata/table_directories.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/location.h"
 #include "io/store.h"
@@ -502,7 +501,6 @@ iceberg_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 {
 	ExpiredFiles *search = begin_search(arena, store, table, expiry->snapshots,
 										expiry->snapshot_count);
-	const TableDirectories *directories = iceberg_directories(arena, table);
 
 	while (guard(read_next, search))
 		lake_check_interrupts();
@@ -512,7 +510,7 @@ iceberg_visit_expired(LakeArena *arena, ObjectStore *store, const LakeTable *tab
 		const Candidate *file = search->order.items[i];
 
 		lake_check_interrupts();
-		if (!file->is_needed && directories_contain(arena, store, directories, file->path))
+		if (!file->is_needed)
 			visitor(arg, file->kind, file->path, file->size);
 	}
 }

@@ -50,7 +50,9 @@ typedef struct Expiration
 {
 	const LakeRelation *relation;
 	bool		is_dry_run;
-	DeletionQueue *queue;		/* NULL until the first file */
+	CleanupTable *table;
+	LakeArena  *scratch;
+	DeletionQueue *queue;		/* NULL in a dry run */
 	int64		counts[TABLE_FILE_KINDS];
 } Expiration;
 
@@ -206,18 +208,22 @@ tolerate_damage(bool (*read) (void *state), void *state)
 	return has_more;
 }
 
-/* FileVisitor */
+/* FileVisitor.  Files outside the recorded directories may belong to other tables. */
 static void
 queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 {
 	Expiration *expiration = arg;
+	const CleanupTable *table = expiration->table;
 
-	expiration->counts[kind]++;
-	if (expiration->is_dry_run)
+	if (expiration->queue != NULL)
+	{
+		expiration->counts[kind] += deletion_queue_add(expiration->queue, kind, location, size);
 		return;
-	if (expiration->queue == NULL)
-		expiration->queue = deletion_queue_begin(cleanup_table_of(expiration->relation));
-	(void) deletion_queue_add(expiration->queue, kind, location, size);
+	}
+	lake_arena_reset(expiration->scratch);
+	if (cleanup_table_find(table, lake_store_canonical(table->catalog->store, expiration->scratch,
+													   location)) != NULL)
+		expiration->counts[kind]++;
 }
 
 /* Counts and queues the files that only the expired snapshots reference. */
@@ -229,6 +235,10 @@ queue_files(Expiration *expiration, const Expiry *expiry)
 
 	progress_begin("expire_snapshots", relation->relid);
 	progress_phase("reading manifests");
+	expiration->table = cleanup_table_of(relation);
+	expiration->scratch = lake_arena_create(arena, "lake file path");
+	if (!expiration->is_dry_run)
+		expiration->queue = deletion_queue_begin(expiration->table);
 	relation->table->format->cleanup->visit_expired(arena, relation->store, relation->table, expiry,
 													tolerate_damage, queue_file, expiration);
 	if (expiration->queue != NULL)

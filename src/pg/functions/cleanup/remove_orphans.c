@@ -351,7 +351,7 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 				errmsg("lake table \"%s\" was replaced while its files were being listed",
 					   change_table_name(*relation)));
 	orphans_match(search, (*relation)->table);
-	deletion_queue_visit(NULL, keep_queued_file, search);
+	deletion_queue_visit(listed->uuid, keep_queued_file, search);
 	if (catalog_has((*relation)->catalog, CATALOG_WRITES_METADATA))
 		keep_catalog_metadata(search, listing);
 	return search;

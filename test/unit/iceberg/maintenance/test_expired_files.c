@@ -253,32 +253,6 @@ paths_are_compared_without_scheme(LakeArena *arena)
 	CHECK(strcmp(a, uri) != 0);
 }
 
-static void
-files_outside_the_table_are_kept(LakeArena *arena)
-{
-	Lake	   *lake = lake_create(arena, 2, 0,
-								   "\"write.data.path\":\"s3://b/fast/\"");
-	const char *paths[] = {
-		"/elsewhere/a", "s3://b/fast/b", "/fast", "/faster/c",
-		lake_printf(arena, "%s/data/../../other/d", lake->directory),
-		lake_printf(arena, "%s/data/..", lake->directory),
-		lake_printf(arena, "%s/data/..e", lake->directory)
-	};
-	LakeChanges *changes = lake_changes(lake);
-	int64_t		id;
-
-	for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
-		lake_add(changes, lake_data(lake, paths[i], 10, -1, 1, 10));
-	id = lake_commit(lake, changes);
-	changes = lake_changes(lake);
-	for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
-		lake_drop(changes, paths[i]);
-	lake_commit(lake, changes);
-	/* The local /fast is not part of s3://b/fast. */
-	CHECK_STRING(describe(lake, collect(lake, &id, 1)),
-				 "..e b | 2 0 0 1 1 0");
-}
-
 /* ---- missing and corrupt files ---- */
 
 static void
@@ -399,7 +373,6 @@ static const UnitTest tests[] = {
 	UNIT(puffin_file_is_kept_while_any_vector_is_live),
 	UNIT(delete_files_are_counted_separately),
 	UNIT(paths_are_compared_without_scheme),
-	UNIT(files_outside_the_table_are_kept),
 	UNIT(unreadable_retained_snapshot_is_an_error),
 	UNIT(damaged_snapshots_can_expire),
 	UNIT(statistics_expire_with_their_snapshot),
