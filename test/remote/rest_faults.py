@@ -45,7 +45,7 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
 
         self.create_table("u", properties='{"commit.retry.num-retries": "1"}')
         self.rest.inject("POST .*/transactions/commit", conflict, times=None)
-        self.assertFails("INSERT INTO t VALUES (1, 1); INSERT INTO u VALUES (2, 2)", "08007")
+        self.assertFails("INSERT INTO t VALUES (1, 1); INSERT INTO u VALUES (2, 2)", "58030", "409")
         self.assertEqual(len(delayed), 2)
         delayed[0]()
         self.assertEqual(self.resolve(), ["committed"] * 2)
@@ -140,7 +140,7 @@ class Rest(faults.Retries, faults.Resources, faults.Interruptions, faults.Unknow
         self.rest.inject(self.COMMIT, lambda h: (delayed.append(h.postpone()),
                                                  h.fault_status(409, "CommitFailedException")))
         self.rest.inject(self.COMMIT, "status", status=403)
-        self.assertFails("INSERT INTO t VALUES (1, 1)", "08007", "403")
+        self.assertFails("INSERT INTO t VALUES (1, 1)", "28000", "403")
         delayed[0]()
         self.assertEqual((self.rows("t"), self.resolve()), ([(0, 0), (1, 1)], ["committed"]))
 

@@ -14,8 +14,9 @@
  *    its way.  We never send it again, but raise 08007.
  * 5. Nor does it after a conflict or a transient error that the table does not explain,
  *    because a first copy that is still in progress can cause those.  The attempt then
- *    stays "open": we may retry, but its files are permanent, and the transaction's
- *    failure is reported as 08007 unless another commit has ruled the attempt out.
+ *    stays "open": we may retry, but its files are permanent.  If the catalog refuses every
+ *    attempt and the table still lacks the commit, we report the catalog's reason.  Any other
+ *    failure is reported as 08007, unless another commit has ruled the attempt out.
  * 6. The commit cannot be rolled back, so it comes after every other step that may fail
  *    (the last resource protocol).  A window remains until PostgreSQL's commit record is
  *    on disk; lake.external_commits lists the transactions that ended within it.
@@ -54,6 +55,7 @@ typedef struct Attempt
 	CommitResult result;		/* the catalog's answer */
 	CommitOutcome outcome;		/* what we have concluded so far */
 	bool		has_changed;	/* was a table found at another version? */
+	ErrorData  *refusal;		/* the catalog's reason, if it has given one */
 } Attempt;
 
 /* Name of the first external table that we have committed, or NULL */
@@ -273,6 +275,20 @@ report_unknown_outcome(const Attempt *attempt, const ErrorData *error)
 }
 
 /*
+ * Reports a refusal that we could not confirm, as when our privileges have been revoked.
+ * The row in lake.external_commits remains, and so do the files.
+ */
+static void
+report_unconfirmed_refusal(ErrorData *error)
+{
+	committed_table = NULL;
+	error->detail = pstrdup("The table could not be examined afterwards, so the commit's files have been kept.");
+	if (error->hint == NULL)
+		error->hint = pstrdup("If a proxy may have repeated the request, call lake.resolve_commits() before you retry the transaction.");
+	ReThrowError(error);
+}
+
+/*
  * Returns OUTCOME_COMMITTED, OUTCOME_FAILED, or OUTCOME_PENDING if the attempt stays open.
  * Raises an error if it is none of these.  error is that of send_commit(), or NULL.
  */
@@ -298,6 +314,10 @@ decide_outcome(Attempt *attempt, ErrorData *error)
 	attempt->intents[0].own_file = report->metadata_file;
 	if (error->sqlerrcode != ERRCODE_QUERY_CANCELED)
 		(void) run_step(await_outcome, attempt);
+	if (attempt->result == CATALOG_REJECTED)
+		attempt->refusal = error;
+	if (!is_settled(attempt) && attempt->refusal != NULL && !report->is_conflict)
+		report_unconfirmed_refusal(error);
 	if (!is_settled(attempt))
 		report_unknown_outcome(attempt, error);
 	if (attempt->outcome == OUTCOME_PENDING && !report->is_conflict && !report->had_transient_error)
@@ -422,14 +442,21 @@ void
 external_commit_check_failure(void)
 {
 	ErrorData  *error;
+	ErrorData  *refusal;
+	bool		is_lost;
 
 	if (open_attempt == NULL)
 		return;
 	error = CopyErrorData();
 	FlushErrorState();
 	commit_timer_explain(error);
-	if (error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE)
+	is_lost = error->sqlerrcode == ERRCODE_T_R_SERIALIZATION_FAILURE;
+	if (is_lost)
 		(void) run_step(find_outcome, open_attempt);
+	refusal = open_attempt->refusal;
+	if (refusal != NULL && open_attempt->outcome == OUTCOME_PENDING && !open_attempt->has_changed &&
+		(is_lost || strcmp(error->message, refusal->message) == 0))
+		ReThrowError(refusal);
 	if (open_attempt->outcome != OUTCOME_FAILED)
 		report_unknown_outcome(open_attempt, error);
 	ReThrowError(error);
