@@ -251,7 +251,10 @@ delta_catalog_create(LakeArena *arena, ObjectStore *store, const char *location)
 
 	/* Versions and files are compared by location, however it was spelled. */
 	catalog->location = location_normalize(arena, location);
-	catalog->base = (Catalog) {&delta_ops, store, &delta_format, lake_printf(arena, "Delta table \"%s\"", catalog->location), NULL};
+	catalog->base.ops = &delta_ops;
+	catalog->base.store = store;
+	catalog->base.format = &delta_format;
+	catalog->base.description = lake_printf(arena, "Delta table \"%s\"", catalog->location);
 	return &catalog->base;
 }
 

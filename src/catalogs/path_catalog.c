@@ -46,7 +46,7 @@ path_catalog_create(LakeArena *arena, ObjectStore *store, const TableFormat *for
 {
 	PathCatalog *catalog = lake_alloc(arena, sizeof *catalog);
 
-	catalog->base = (Catalog) {&path_ops, store, format, "a location", NULL};
+	catalog->base = (Catalog) {&path_ops, store, format, .description = "a location"};
 	catalog->locate = locate;
 	catalog->location = lake_strdup(arena, location);
 	return &catalog->base;

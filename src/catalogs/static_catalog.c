@@ -36,7 +36,7 @@ static_catalog_create(LakeArena *arena, ObjectStore *store,
 {
 	StaticCatalog *catalog = lake_alloc(arena, sizeof *catalog);
 
-	catalog->base = (Catalog) {&static_ops, store, format, "a metadata file", NULL};
+	catalog->base = (Catalog) {&static_ops, store, format, .description = "a metadata file"};
 	catalog->handle = (TableHandle) {.format = format, .location = location};
 	return &catalog->base;
 }

@@ -589,6 +589,7 @@ path_rules_check(LakeArena *arena, const LakePathRules *rules,
 		add_object_candidates(arena, rules, mapped, parts.path, candidates);
 	if (candidates->count == 0)
 		lake_throw_hint(LAKE_ERROR_DENIED,
+						rules->hint != NULL ? rules->hint :
 						"Add its directory to the server's option allowed_locations, or map it with path_map.",
 						"location \"%s\" is outside the allowed directories: %s",
 						location,

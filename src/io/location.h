@@ -73,6 +73,8 @@ typedef struct LakePathRules
 	int			allowed_count;
 	/* results of location_normalize() */
 	const char **allowed;
+	const char *hint;			/* literal to show with a denial; NULL for the
+								 * default */
 } LakePathRules;
 
 /*

@@ -49,6 +49,12 @@ typedef struct ObjectStore
 	bool		durable;		/* must writes survive a system crash? */
 
 	/*
+	 * Has a catalog said that its service deletes unused files?  We may then
+	 * be unable even to list them, and leave all cleanup to the service.
+	 */
+	bool		is_managed;
+
+	/*
 	 * Returns a nonzero number that identifies the host's current statement,
 	 * without throwing.  If it is NULL, caches are used without an access
 	 * check.

@@ -30,6 +30,13 @@ catalog_check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *tabl
 		catalog->ops->check_writable(catalog, arena, table);
 }
 
+void
+catalog_check_commit(Catalog *catalog, LakeArena *arena, const PlannedCommit *plan)
+{
+	if (catalog->ops->check_commit != NULL)
+		catalog->ops->check_commit(catalog, arena, plan);
+}
+
 bool
 catalog_can_commit_tables(Catalog *catalog, LakeArena *arena)
 {

@@ -115,6 +115,16 @@ typedef struct TableCommit
 	CommitReport report;		/* of the first table, if there are several */
 } TableCommit;
 
+/* What a transaction is going to commit to a table, as far as that is known */
+typedef struct PlannedCommit
+{
+	const LakeTable *base;
+	const TableUpdates *updates;	/* those that have been built, or NULL */
+	bool		adds_snapshot;	/* will rows that are being written add
+								 * another? */
+	const char *branch;			/* of that snapshot; NULL if it is only staged */
+} PlannedCommit;
+
 /* What the host may ask of a catalog, and what it must do for it */
 typedef enum CatalogCapability
 {
@@ -218,6 +228,12 @@ typedef struct CatalogOps
 	/* Optional: throw UNSUPPORTED if commits to the table would be unsafe. */
 	void		(*check_writable) (Catalog *catalog, LakeArena *arena,
 								   const LakeTable *table);
+
+	/*
+	 * Optional: throw UNSUPPORTED if the catalog would refuse or mishandle a
+	 * commit.  The host calls this whenever a statement adds to one.
+	 */
+	void		(*check_commit) (Catalog *catalog, LakeArena *arena, const PlannedCommit *plan);
 
 	/*
 	 * Optional: write the new metadata to the store's uncommitted files and
@@ -327,6 +343,13 @@ struct Catalog
 	const char *description;	/* for messages, such as: warehouse "/lake" */
 
 	/*
+	 * NULL, or properties of new tables, ending with a NULL key.  They
+	 * replace the format's defaults, and a NULL value leaves a property
+	 * unset.
+	 */
+	const KeyValue *table_defaults;
+
+	/*
 	 * If the host sets this, list_tables may report entries as denied instead
 	 * of throwing.  They can hide any number of tables.
 	 */
@@ -354,6 +377,7 @@ catalog_has(const Catalog *catalog, unsigned capabilities)
 extern void catalog_attach(Catalog *catalog, TableIdent ident, const TableHandle *handle);
 extern const char *catalog_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident);
 extern void catalog_check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table);
+extern void catalog_check_commit(Catalog *catalog, LakeArena *arena, const PlannedCommit *plan);
 extern bool catalog_can_commit_tables(Catalog *catalog, LakeArena *arena);
 extern const char *catalog_new_location(Catalog *catalog, LakeArena *arena, TableIdent ident);
 

@@ -99,6 +99,8 @@ commit_outcome_find(LakeArena *arena, ObjectStore *store, const LakeTable *head,
 	if (match == EVIDENCE_REFUTED)
 		return OUTCOME_FAILED;
 	if_absent = match == EVIDENCE_APPLICABLE && own_file == NULL ? OUTCOME_PENDING : OUTCOME_FAILED;
+	if (log_after(arena, head, base_location, &count) == NULL)
+		head = format_open_complete(arena, store, head);
 	outcome = search_metadata_log(arena, store, head, base_location, evidence, if_absent);
 	if (outcome != OUTCOME_UNKNOWN || format->search_files == NULL)
 		return outcome;

@@ -6,6 +6,7 @@
 
 #include "io/file.h"
 #include "table/changes.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 
 static const char cache_kind[] = "metadata file";
@@ -171,6 +172,20 @@ format_open_cached(LakeArena *holder, ObjectStore *store, const TableHandle *han
 	table = handle->format->open(entry, store, handle);
 	lake_file_cache_insert(store, holder, cache_kind, &key, entry, table);
 	return table;
+}
+
+const LakeTable *
+format_open_complete(LakeArena *holder, ObjectStore *store, const LakeTable *table)
+{
+	const TableHandle handle = {.format = table->format, .location = table->metadata_location};
+	LakeFileStatus status;
+	const LakeTable *stored;
+
+	if (table->inline_metadata == NULL || table->format->cleanup->metadata_log == NULL ||
+		!lake_file_find_status(store, holder, handle.location, &status))
+		return table;
+	stored = format_open_cached(holder, store, &handle);
+	return format_is_same_table(stored, table) ? stored : table;
 }
 
 void

@@ -513,6 +513,14 @@ format_open_file(const TableFormat *format, LakeArena *arena,
 	return format->open(arena, store, &handle);
 }
 
+/*
+ * Returns a version as its metadata file has it.  A catalog that sends the metadata itself
+ * may leave out the metadata log, statistics files or snapshots.  The result is table if
+ * that came from the file, or if there is no such file; otherwise it lives as long as holder.
+ */
+extern const LakeTable *format_open_complete(LakeArena *holder, ObjectStore *store,
+											 const LakeTable *table);
+
 /* Returns a copy in arena of a table property's value, or NULL if it is not set. */
 extern const char *table_property(LakeArena *arena, const LakeTable *table, const char *key);
 

@@ -31,7 +31,6 @@ parse_config(LakeArena *arena, void *body)
 	properties_set(client, "uri", ORIGIN);
 	config = rest_parse_config(arena, *(LakeBytes *) body, client);
 	check_origin(arena, config.base_url);
-	(void) rest_config_lists(&config, "GET /v1/{prefix}/namespaces");
 }
 
 static void
@@ -61,7 +60,10 @@ static void
 parse_others(LakeArena *arena, void *body)
 {
 	(void) rest_parse_error(arena, *(LakeBytes *) body);
+	(void) rest_parse_location(arena, *(LakeBytes *) body);
+	(void) rest_parse_namespace_location(arena, *(LakeBytes *) body);
 	(void) rest_parse_namespace(arena, json_parse(arena, *(LakeBytes *) body, "input"));
+	(void) rest_parse_identifier(arena, json_parse(arena, *(LakeBytes *) body, "input"));
 }
 
 int

@@ -1,8 +1,8 @@
 /*
  * Loading tables from a REST catalog, and giving a store access to their files.
  *
- * TableHandle.storage_config carries a table's grants to other statements and
- * to parallel workers, along with the identity of the client that received them.
+ * TableHandle.storage_config carries a table's grants and settings to other statements
+ * and to parallel workers, along with the identity of the client that received them.
  */
 #include <string.h>
 
@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "catalogs/rest/rest_access.h"
 #include "catalogs/rest/rest_grant.h"
+#include "catalogs/rest/rest_route.h"
 #include "catalogs/rest/rest_signer.h"
 #include "iceberg/iceberg_format.h"
 #include "io/backend.h"
@@ -18,6 +19,9 @@
 
 #define RENEWAL_MARGIN_MS	(5 * 60 * 1000)
 #define MIN_RENEWAL_MS		1000
+
+/* AWS reserves this suffix for the buckets of S3 Tables. */
+#define TABLE_BUCKET_SUFFIX	"--table-s3"
 
 /*
  * A grant also makes its prefix an allowed location.  It is therefore never
@@ -127,12 +131,41 @@ install_grant(RestAccess *access, LakeArena *scratch, TableIdent ident, const ch
 	grant->renew_ms = renewal_time(received_ms, rest_grant_expiry(vended));
 }
 
+/*
+ * The bucket comes from the location of the metadata file, which the service controls.  A
+ * table's writers could make any other location name the bucket of another table.
+ */
 static void
-install_grants(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson *config)
+admit_table_bucket(RestAccess *access, LakeArena *arena, const char *location)
+{
+	const char *root = location_root(arena, location);
+	size_t		len = strlen(root);
+
+	if (!location_has_scheme(root, "s3") || len < sizeof TABLE_BUCKET_SUFFIX ||
+		strcmp(root + len - strlen(TABLE_BUCKET_SUFFIX), TABLE_BUCKET_SUFFIX) != 0)
+		return;
+	access->store->is_managed = true;
+	if ((rest_client_service(access->client)->traits & REST_TABLE_BUCKETS) != 0 &&
+		!lake_store_allows(access->store, arena, root))
+		lake_store_allow(access->store, root);
+}
+
+/* Gives the store what the catalog has sent with a table. */
+static void
+install_config(RestAccess *access, LakeArena *arena, TableIdent ident, const char *location,
+			   LakeJson *config)
 {
 	LakeJson   *grants = json_find(config, "grants");
 	Properties *prefixes = properties_create(arena);
+	const char *token = json_find_string(config, "token");
 
+	admit_table_bucket(access, arena, location);
+	access->store->is_managed |= json_find(config, "is-managed") != NULL;
+
+	/* Only an IMPORT loads this many tables, and it needs no tokens. */
+	if (access->tokens->count == PROPERTIES_MAX_COUNT)
+		access->tokens = properties_create(access->store->arena);
+	properties_set(access->tokens, rest_table_name(arena, ident), token);
 	properties_overlay_json(prefixes, grants);
 	for (int i = 0; i < prefixes->count; i++)
 		install_grant(access, arena, ident, prefixes->items[i].key,
@@ -140,36 +173,113 @@ install_grants(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson 
 					  json_get_int64(config, "received-ms"));
 }
 
+const char *
+rest_access_token(RestAccess *access, LakeArena *arena, TableIdent ident)
+{
+	const char *token = properties_get(access->tokens, rest_table_name(arena, ident));
+
+	return token == NULL ? NULL : lake_strdup(arena, token);
+}
+
 /* ---- loading ---- */
 
+static bool
+accepts_delegation(const RestAccess *access)
+{
+	const char *chosen = properties_get(access->properties, "rest.access-delegation");
+
+	return chosen == NULL || strcmp(chosen, "none") != 0;
+}
+
+/*
+ * Requests a table's metadata and access to its files.  The specification allows a list
+ * in the header, but Gravitino does not, so by default we name one mechanism.
+ */
+static const HttpResponse *
+get_table(RestAccess *access, LakeArena *arena, TableIdent ident)
+{
+	RestClient *client = access->client;
+	const char *route = rest_table_route(client, arena, ident);
+	HttpRequest request = rest_request(client, arena, "GET", route, NULL);
+	const char *chosen = properties_get(access->properties, "rest.access-delegation");
+	const HttpResponse *response;
+
+	if (accepts_delegation(access))
+		http_header_set(arena, &request.headers, "X-Iceberg-Access-Delegation",
+						chosen != NULL ? chosen : "vended-credentials");
+	response = rest_send(client, arena, &request);
+
+	/* Polaris rejects the header if it cannot vend credentials. */
+	if (response->status == 400 && chosen == NULL)
+		return rest_call(client, arena, "GET", route, NULL);
+	return response;
+}
+
+/* Is a setting of the table, or else of the catalog, equal to value? */
+static bool
+has_setting(RestAccess *access, const Properties *table, const char *key, const char *value)
+{
+	const char *found = properties_get(table, key);
+
+	if (found == NULL)
+		found = properties_get(rest_client_config(access->client)->storage, key);
+	return found != NULL && text_equal_ignore_case(found, value);
+}
+
+/* Catalogs use both of these to hide rows and values, which we would disclose. */
+static void
+check_readable(RestAccess *access, const RestTable *table, const Properties *settings,
+			   const char *name)
+{
+	static const char hint[] = "Use credentials to which no row filter or column mask applies.";
+
+	if (has_setting(access, settings, "scan-planning-mode", "server"))
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, hint,
+						"lake table \"%s\" requires server-side scan planning, which is not supported",
+						name);
+	if (table->is_restricted)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, hint,
+						"lake table \"%s\" has read restrictions, which are not supported", name);
+}
+
 static TableHandle
-accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes body)
+accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes body,
+			 bool is_read)
 {
 	RestTable	table = rest_parse_table(arena, body);
 	LakeJson   *config = json_new_object(arena);
+	Properties *settings = properties_create(arena);
 	TableHandle handle = {
 		.format = &iceberg_format,
 		.location = table.location,
 		.metadata = table.metadata
 	};
 
+	properties_overlay_json(settings, table.config);
+	if (is_read)
+		check_readable(access, &table, settings, rest_table_name(arena, ident));
 	json_add_string(config, "identity", rest_client_identity(access->client));
 	json_add_int(config, "received-ms", http_now_ms());
-	if (rest_accepts_delegation(access->client))
+	if (properties_get(settings, "token") != NULL)
+		json_add_string(config, "token", properties_get(settings, "token"));
+	if (has_setting(access, settings, "s3.delete-enabled", "false") &&
+		location_has_scheme(table.location, "s3"))
+		json_add_bool(config, "is-managed", true);
+	if (accepts_delegation(access))
 		json_add(config, "grants",
 				 rest_grants_build(arena, &table, rest_client_config(access->client)->storage));
-	install_grants(access, arena, ident, config);
+	install_config(access, arena, ident, table.location, config);
 	handle.storage_config = json_to_cstring(arena, config);
 	return handle;
 }
 
-bool
-rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident,
-				 TableHandle *handle)
+static bool
+load_table(RestAccess *access, LakeArena *arena, TableIdent ident, bool is_read,
+		   TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "REST request");
 	RestClient *client = access->client;
-	const HttpResponse *response = rest_get_table(client, scratch, ident);
+	const HttpResponse *response = get_table(access, scratch, ident);
 	bool		found = !rest_is_missing(scratch, response);
 
 	if (found)
@@ -177,11 +287,23 @@ rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident,
 		TableHandle loaded;
 
 		rest_check(client, scratch, response, "load table", rest_table_name(scratch, ident));
-		loaded = accept_table(access, scratch, ident, response->body);
+		loaded = accept_table(access, scratch, ident, response->body, is_read);
 		*handle = handle_copy(arena, &loaded);
 	}
 	lake_arena_destroy(scratch);
 	return found;
+}
+
+bool
+rest_access_load(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
+{
+	return load_table(access, arena, ident, true, handle);
+}
+
+bool
+rest_access_find(RestAccess *access, LakeArena *arena, TableIdent ident, TableHandle *handle)
+{
+	return load_table(access, arena, ident, false, handle);
 }
 
 void
@@ -195,7 +317,7 @@ rest_access_attach(RestAccess *access, TableIdent ident, const TableHandle *hand
 	/* If another role loaded the handle, the catalog must admit this one too. */
 	if (config != NULL &&
 		strcmp(json_get_string(config, "identity"), rest_client_identity(access->client)) == 0)
-		install_grants(access, scratch, ident, config);
+		install_config(access, scratch, ident, handle->location, config);
 	else if (!rest_access_load(access, scratch, ident, &own))
 		lake_throw(LAKE_ERROR_NO_TABLE, "lake table \"%s\" does not exist",
 				   rest_table_name(scratch, ident));
@@ -253,7 +375,7 @@ call_signer(RestAccess *access, LakeArena *arena, const Grant *grant,
 {
 	return rest_signer_call(access->client, arena,
 							rest_grant_properties(arena, grant->vended, access->properties),
-							request);
+							rest_access_token(access, arena, grant->ident), request);
 }
 
 static bool
@@ -290,6 +412,8 @@ rest_access_get(ObjectStore *store, RemoteOptions *options)
 	access->store = store;
 	access->properties = options->properties;
 	access->client = rest_client_create(store, options->properties);
+	access->tokens = properties_create(store->arena);
+	store->is_managed = (rest_client_service(access->client)->traits & REST_MANAGES_STORAGE) != 0;
 	access->delegate.identity = rest_client_identity(access->client);
 	access->delegate.properties = delegate_properties;
 	access->delegate.invalidate = delegate_invalidate;

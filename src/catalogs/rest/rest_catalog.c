@@ -3,23 +3,22 @@
  *
  * The server writes the metadata files, so there is nothing to prepare.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/json_writer.h"
 #include "base/random.h"
-#include "base/sort.h"
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_client.h"
 #include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_entry.h"
+#include "catalogs/rest/rest_listing.h"
 #include "catalogs/rest/rest_reconcile.h"
+#include "catalogs/rest/rest_route.h"
 #include "iceberg/iceberg_format.h"
 #include "iceberg/update/commit_evidence.h"
 #include "iceberg/update/rest_request.h"
 #include "io/http/http.h"
 #include "io/http/url.h"
-#include "runtime/array.h"
 #include "table/cleanup.h"
 #include "table/metadata_name.h"
 
@@ -31,173 +30,6 @@ typedef struct RestCatalog
 
 static const HttpResponse *ensure_namespace(Catalog *catalog, LakeArena *arena,
 											const char *name_space);
-
-/* ---- listing tables ---- */
-
-/* These apply to a whole listing, so that it ends whatever the server sends. */
-#define MAX_REQUESTS	20000
-#define MAX_BYTES		((size_t) 128 << 20)
-
-typedef struct Listing
-{
-	RestClient *client;
-	LakeArena  *arena;
-	int			requests;
-	size_t		bytes;
-	const char *name_space;		/* being listed; NULL for the top level */
-	LAKE_ARRAY(const char *) namespaces;
-	LAKE_ARRAY(CatalogEntry) entries;
-} Listing;
-
-/*
- * Calls visit for each element of the array "key" on all pages.  Returns false
- * if the namespace does not exist.
- */
-static bool
-read_pages(Listing *listing, const char *route, const char *key,
-		   void (*visit) (Listing *listing, LakeJson *element))
-{
-	LakeArena  *scratch = lake_arena_create(listing->arena, "REST listing");
-	const char *name = listing->name_space;
-	const char *token = NULL;
-	bool		found = true;
-
-	for (;;)
-	{
-		const HttpResponse *response =
-			rest_call(listing->client, scratch, "GET",
-				  url_add_query(scratch, route, "pageToken", token), NULL);
-		LakeJson   *page;
-		LakeJson   *array;
-		const char *next;
-
-		listing->bytes += response->body.len;
-		if (++listing->requests > MAX_REQUESTS || listing->bytes > MAX_BYTES)
-			lake_throw(LAKE_ERROR_LIMIT, "listing of REST catalog is too long");
-		found = name == NULL || !rest_is_missing(scratch, response);
-		if (!found)
-			break;
-		rest_check(listing->client, scratch, response,
-				   name != NULL ? "list namespace" : "list REST catalog",
-				   name != NULL ? name : rest_client_config(listing->client)->uri);
-		page = json_parse(scratch, response->body, "listing of REST catalog");
-		array = json_find(page, key);
-		for (size_t i = 0; array != NULL && i < json_array_count(array, key); i++)
-			visit(listing, json_array_at(array, i));
-		next = json_find_string(page, "next-page-token");
-		if (next == NULL || next[0] == '\0')
-			break;
-		if (token != NULL && strcmp(next, token) == 0)
-			lake_throw(LAKE_ERROR_LIMIT, "listing of REST catalog does not end");
-		token = lake_strdup(listing->arena, next);
-		lake_arena_reset(scratch);
-	}
-	lake_arena_destroy(scratch);
-	return found;
-}
-
-static void
-add_table(Listing *listing, LakeJson *identifier)
-{
-	CatalogEntry entry = {.ident.name_space = listing->name_space, .type = "TABLE"};
-	const char *name_space = rest_parse_namespace(listing->arena,
-												  json_get(identifier, "namespace"));
-
-	/* Some servers include the tables of nested namespaces. */
-	if (name_space == NULL || strlen(name_space) > strlen(listing->name_space))
-		return;
-	entry.ident.name = rest_parse_string(listing->arena, json_get(identifier, "name"),
-										 "table name");
-	lake_array_append(&listing->entries, entry);
-}
-
-/* Accepts only children, since some servers ignore the parameter "parent". */
-static void
-add_namespace(Listing *listing, LakeJson *levels)
-{
-	const char *name = rest_parse_namespace(listing->arena, levels);
-	const char *parent = listing->name_space;
-
-	if (name != NULL &&
-		(parent == NULL ||
-		 (strncmp(name, parent, strlen(parent)) == 0 && name[strlen(parent)] == '.')))
-		lake_array_append(&listing->namespaces, name);
-}
-
-static bool
-list_namespace(Listing *listing)
-{
-	return read_pages(listing, rest_namespace_route(listing->client, listing->arena,
-													listing->name_space, "tables"),
-					  "identifiers", add_table);
-}
-
-/* Traverses the namespaces breadth first, skipping those dropped meanwhile. */
-static void
-list_catalog(Listing *listing)
-{
-	(void) read_pages(listing, "namespaces", "namespaces", add_namespace);
-	for (size_t i = 0; i < listing->namespaces.count; i++)
-	{
-		const char *parent;
-
-		listing->name_space = listing->namespaces.items[i];
-		parent = rest_namespace_encode(listing->client, listing->arena, listing->name_space);
-		if (list_namespace(listing))
-			(void) read_pages(listing,
-							  lake_printf(listing->arena, "namespaces?parent=%s", parent),
-							  "namespaces", add_namespace);
-	}
-}
-
-static int
-compare_entries(const void *left, const void *right)
-{
-	const CatalogEntry *a = left;
-	const CatalogEntry *b = right;
-	int			order = strcmp(a->ident.name_space, b->ident.name_space);
-
-	return order != 0 ? order : strcmp(a->ident.name, b->ident.name);
-}
-
-/*
- * Like CatalogOps.list_tables, without locations.  Throws LIMIT if the listing
- * is unreasonably long.
- */
-static bool
-rest_list_tables(RestClient *client, LakeArena *arena, const char *name_space,
-				 CatalogEntry **entries, size_t *count)
-{
-	Listing		listing = {
-		.client = client,
-		.arena = arena,
-		.name_space = name_space == NULL ? NULL : lake_strdup(arena, name_space),
-		.namespaces.arena = arena,
-		.entries.arena = arena
-	};
-	CatalogEntry *all;
-	size_t		total;
-
-	*entries = NULL;
-	*count = 0;
-	if (name_space == NULL)
-		list_catalog(&listing);
-	else if (!list_namespace(&listing))
-		return false;
-	*entries = all = listing.entries.items;
-	total = listing.entries.count;
-	lake_sort(all, total, sizeof *all, compare_entries);
-
-	/* Pages can overlap if tables are created during the listing. */
-	for (size_t i = 0; i < total; i++)
-	{
-		if (i == 0 || compare_entries(&all[i], &all[*count - 1]) != 0)
-			all[(*count)++] = all[i];
-	}
-	return true;
-}
-
-/* ---- operations ---- */
 
 static RestAccess *
 access_of(Catalog *catalog)
@@ -227,10 +59,13 @@ list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 {
 	RestClient *client = access_of(catalog)->client;
 
-	if (!rest_list_tables(client, arena, name_space, entries, count))
+	if (!rest_list_tables(client, arena, name_space, catalog->access_guard != NULL, entries, count))
 		return false;
-	for (size_t i = 0; with_locations && i < *count; i++)
-		(*entries)[i].location = rest_find_location(client, arena, (*entries)[i].ident);
+	for (CatalogEntry *entry = *entries; with_locations && entry < *entries + *count; entry++)
+	{
+		if (entry->denial == NULL && strcmp(entry->type, "TABLE") == 0)
+			entry->location = rest_find_location(client, arena, entry->ident);
+	}
 	return true;
 }
 
@@ -242,15 +77,17 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	return rest_commit(access_of(catalog), arena, commit);
 }
 
-/* The endpoint is among those assumed of a server that lists none. */
+static void
+check_commit(Catalog *catalog, LakeArena *arena, const PlannedCommit *plan)
+{
+	rest_check_commit(access_of(catalog), arena, plan);
+}
+
 static bool
 can_commit_tables(Catalog *catalog, LakeArena *arena)
 {
-	const RestConfig *config = rest_client_config(access_of(catalog)->client);
-
 	(void) arena;
-	return config->endpoints == NULL ||
-		rest_config_lists(config, "POST /v1/{prefix}/transactions/commit");
+	return !rest_client_has(access_of(catalog)->client, REST_NO_TRANSACTIONS);
 }
 
 static void
@@ -274,8 +111,11 @@ create_namespace(Catalog *catalog, LakeArena *arena, const char *name_space, int
 	rest_add_namespace(arena, body, name_space);
 	json_add_strings(json_add_object(body, "properties"), properties, count);
 	if (dot != NULL)
+	{
+		rest_client_require(client, REST_NO_NESTING, "nested namespaces");
 		ensure_namespace(catalog, arena,
 						 lake_strndup(arena, name_space, (size_t) (dot - name_space)));
+	}
 	response = rest_call(client, arena, "POST", "namespaces", body);
 	if (response->status == 409)
 		return false;
@@ -298,9 +138,10 @@ ensure_namespace(Catalog *catalog, LakeArena *arena, const char *name_space)
 								 rest_namespace_encode(client, arena, name_space));
 	const HttpResponse *response = rest_call(client, arena, "GET", route, NULL);
 
-	if (rest_is_missing(arena, response))
-		(void) create_namespace(catalog, arena, name_space, 0, NULL);
-	return response;
+	if (!rest_is_missing(arena, response))
+		return response;
+	(void) create_namespace(catalog, arena, name_space, 0, NULL);
+	return rest_call(client, arena, "GET", route, NULL);
 }
 
 /* A table that is being created */
@@ -308,8 +149,8 @@ typedef struct Creation
 {
 	Catalog    *catalog;
 	const TableCommit *commit;
-	LakeArena  *arena;			/* for location */
-	const HttpResponse *name_space; /* a GetNamespaceResponse */
+	LakeArena  *arena;			/* for the locations */
+	const char *likely;			/* the directory named after it, or NULL */
 	const char *location;		/* an unused directory to propose, or NULL */
 	bool		is_placed;		/* has the directory been checked or chosen? */
 	bool		is_dropped;
@@ -325,14 +166,17 @@ drop_if_unchanged(LakeArena *arena, void *arg)
 	Creation   *creation = arg;
 	Catalog    *catalog = creation->catalog;
 	ObjectStore *store = catalog->store;
+	RestClient *client = access_of(catalog)->client;
 	TableIdent	ident = creation->commit->ident;
 	TableHandle handle;
 
-	if (!load_table(catalog, arena, ident, NULL, &handle) ||
+	if (!rest_access_find(access_of(catalog), arena, ident, &handle) ||
 		strcmp(handle.location, creation->commit->current.location) != 0)
 		return;
-	creation->is_dropped = rest_drop(access_of(catalog)->client, arena, ident, false);
-	if (creation->is_dropped && has_metadata_name(location_name(handle.location)) &&
+	creation->is_dropped = rest_drop(client, arena, ident,
+									 rest_client_has(client, REST_NEEDS_PURGE));
+	if (creation->is_dropped && !store->is_managed &&
+		has_metadata_name(location_name(handle.location)) &&
 		lake_store_allows(store, arena, lake_store_canonical(store, arena, handle.location)) &&
 		handle.format->cleanup->allows_deletion(handle.format->open(arena, store, &handle)))
 		(void) lake_store_try_remove(store, lake_store_new_path(store, arena, handle.location));
@@ -376,15 +220,28 @@ static void
 check_likely_directory(LakeArena *scratch, void *arg)
 {
 	Creation   *creation = arg;
-	LakeJson   *json = json_parse(scratch, creation->name_space->body, "namespace");
-	const char *root;
 
-	if ((json = json_find(json, "properties")) == NULL ||
-		(json = json_find(json, "location")) == NULL)
-		return;
-	root = location_join(scratch, rest_parse_string(scratch, json, "location"),
-						 creation->commit->ident.name);
-	check_directory(creation, scratch, root, root, 0);
+	check_directory(creation, scratch, creation->likely, creation->likely, 0);
+}
+
+/*
+ * Sets the directory that is named after the table, if its namespace has a location.  If
+ * the server is to get one from us, a single allowed location can stand for the warehouse.
+ */
+static void
+find_likely_directory(Creation *creation, const HttpResponse *name_space)
+{
+	LakeArena  *arena = creation->arena;
+	const LakePathRules *rules = creation->catalog->store->rules;
+	TableIdent	ident = creation->commit->ident;
+	const char *parent = !http_succeeded(name_space) ? NULL :
+		rest_parse_namespace_location(arena, name_space->body);
+
+	if (parent == NULL && rules->allowed_count == 1 &&
+		rest_client_has(access_of(creation->catalog)->client, REST_NEEDS_LOCATION))
+		parent = lake_printf(arena, "%s/%s.db", rules->allowed[0], ident.name_space);
+	if (parent != NULL && strchr(ident.name, '/') == NULL && strchr(ident.name_space, '/') == NULL)
+		creation->likely = location_join(arena, parent, ident.name);
 }
 
 /* Checks the new table's directory, and drops the table if it was in use. */
@@ -401,31 +258,56 @@ check_actual_directory(LakeArena *scratch, void *arg)
 		lake_store_maps_to_local(catalog->store, scratch, root))
 		return;
 	attach(catalog, commit->ident, &commit->current);
+	if (catalog->store->is_managed)
+		return;
 	check_directory(creation, scratch, root, directory, 1);
 	if (creation->location != NULL)
 		drop_if_unchanged(scratch, creation);
 }
 
+/* Sends a CreateTableRequest.  location, unless NULL, replaces that of the updates. */
+static const HttpResponse *
+send_creation(RestClient *client, LakeArena *arena, const TableCommit *commit, const char *location)
+{
+	LakeJson   *body = rest_create_request(arena, commit->ident.name, commit->updates, false);
+
+	if (location != NULL)
+		json_add_string(body, "location", location);
+	return rest_call(client, arena, "POST",
+					 rest_namespace_route(client, arena, commit->ident.name_space, "tables"), body);
+}
+
+static bool
+asks_for_location(LakeArena *arena, const HttpResponse *response)
+{
+	const char *message = response->status != 400 ? NULL :
+		rest_parse_error(arena, response->body).message;
+
+	return message != NULL &&
+		(strstr(message, "location") != NULL || strstr(message, "Location") != NULL);
+}
+
 /*
- * Sends a CreateTableRequest and sets commit->current; false if the name is taken.
- * If the server rejects the proposed location, the choice remains with it.
+ * Creates the table and sets commit->current; false if the name is taken.  Some servers
+ * reject any location from a client, and others insist on one.
  */
 static bool
-post_table(Catalog *catalog, LakeArena *arena, TableCommit *commit, const char *proposal)
+post_table(const Creation *creation, TableCommit *commit)
 {
+	Catalog    *catalog = creation->catalog;
+	LakeArena  *arena = creation->arena;
 	RestClient *client = access_of(catalog)->client;
 	TableIdent	ident = commit->ident;
-	LakeJson   *body = rest_create_request(arena, ident.name, commit->updates, false);
-	const HttpResponse *response;
+	bool		needs_location = rest_client_has(client, REST_NEEDS_LOCATION);
+	const char *proposal = creation->location == NULL && needs_location ? creation->likely :
+		creation->location;
+	const HttpResponse *response = send_creation(client, arena, commit, proposal);
 	RestTable	created;
 
-	if (proposal != NULL)
-		json_add_string(body, "location", proposal);
-	response = rest_call(client, arena, "POST",
-						 rest_namespace_route(client, arena, ident.name_space, "tables"), body);
-	if (proposal != NULL && !response->is_ambiguous &&
-		(response->status == 400 || response->status == 403))
-		return post_table(catalog, arena, commit, NULL);
+	if (proposal != NULL && !needs_location && (response->status == 400 || response->status == 403))
+		response = send_creation(client, arena, commit, NULL);
+	else if (proposal == NULL && creation->likely != NULL && asks_for_location(arena, response))
+		response = send_creation(client, arena, commit, creation->likely);
 	if (response->status == 409)
 		return false;
 	rest_check_change(client, arena, response, "create table", rest_table_name(arena, ident));
@@ -448,19 +330,27 @@ create_new_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	TableIdent	ident = commit->ident;
 	const char *name = rest_table_name(arena, ident);
 	Creation	creation = {.catalog = catalog, .commit = commit, .arena = arena};
+	RestClient *client = access_of(catalog)->client;
+	const HttpResponse *name_space;
 	const char *ignored;
 	StoreError	error;
 	TableHandle survivor;
 
 	/* Reject a name that could not be loaded afterwards. */
-	(void) rest_table_route(access_of(catalog)->client, arena, ident);
-	creation.is_placed = strchr(ident.name, '/') != NULL ||
-		json_find(rest_create_request(arena, ident.name, commit->updates, false),
-				  "location") != NULL;
-	creation.name_space = ensure_namespace(catalog, arena, ident.name_space);
-	if (!creation.is_placed && http_succeeded(creation.name_space))
+	(void) rest_table_route(client, arena, ident);
+	creation.is_placed = json_find(rest_create_request(arena, ident.name, commit->updates, false),
+								   "location") != NULL;
+	name_space = ensure_namespace(catalog, arena, ident.name_space);
+	if (!creation.is_placed && !catalog->store->is_managed)
+		find_likely_directory(&creation, name_space);
+	if (creation.likely != NULL)
 		(void) http_run_guarded(check_likely_directory, &creation, 0, NULL);
-	if (!post_table(catalog, arena, commit, creation.location))
+	else if (!creation.is_placed && rest_client_has(client, REST_NEEDS_LOCATION))
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Set the table's option location, or give its namespace a location.",
+						"%s requires a location for the new table \"%s\"",
+						rest_client_service(client)->title, name);
+	if (!post_table(&creation, commit))
 		return false;
 
 	/*
@@ -471,7 +361,7 @@ create_new_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 		creation.location != NULL && !creation.is_dropped &&
 		!load_table(catalog, arena, ident, NULL, &survivor))
 		store_error_throw(&error);
-	if (creation.is_dropped && !post_table(catalog, arena, commit, creation.location))
+	if (creation.is_dropped && !post_table(&creation, commit))
 		return false;
 	ignored = iceberg_find_ignored(arena, commit->updates, NULL,
 								   catalog->format->open(arena, catalog->store, &commit->current));
@@ -489,6 +379,7 @@ create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	if (commit->updates != NULL)
 		return create_new_table(catalog, arena, commit);
+	rest_client_require(access_of(catalog)->client, REST_NO_REGISTER, "registering tables");
 	(void) ensure_namespace(catalog, arena, commit->ident.name_space);
 	return rest_register(access_of(catalog)->client, arena, commit->ident, commit->metadata_file);
 }
@@ -501,7 +392,15 @@ static CommitResult
 drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable *expected,
 		   bool purge, TableHandle *last)
 {
-	if (!load_table(catalog, arena, ident, NULL, last))
+	RestClient *client = access_of(catalog)->client;
+
+	if (purge)
+		rest_client_require(client, REST_NO_PURGE, "purging tables");
+	else if (rest_client_has(client, REST_NEEDS_PURGE))
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Pass purge => true to delete the files too.",
+						"%s does not support dropping a table without its files",
+						rest_client_service(client)->title);
+	if (!rest_access_find(access_of(catalog), arena, ident, last))
 		return CATALOG_GONE;
 	if (expected != NULL && strcmp(last->location, expected->metadata_location) != 0 &&
 		(purge || !format_is_same_table(expected, last->format->open(arena, catalog->store, last))))
@@ -509,7 +408,7 @@ drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable
 
 	/* Vended credentials end with the table. */
 	last->storage_config = NULL;
-	return rest_drop(access_of(catalog)->client, arena, ident, purge) ? CATALOG_OK : CATALOG_GONE;
+	return rest_drop(client, arena, ident, purge) ? CATALOG_OK : CATALOG_GONE;
 }
 
 static CommitResult
@@ -518,8 +417,9 @@ rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableIdent to)
 	RestClient *client = access_of(catalog)->client;
 	TableHandle handle;
 
+	rest_client_require(client, REST_NO_RENAME, "renaming tables");
 	(void) rest_table_route(client, arena, to);
-	if (!load_table(catalog, arena, from, NULL, &handle))
+	if (!rest_access_find(access_of(catalog), arena, from, &handle))
 		return CATALOG_GONE;
 	(void) ensure_namespace(catalog, arena, to.name_space);
 	return rest_rename(client, arena, &handle, from, to);
@@ -532,6 +432,7 @@ static const CatalogOps rest_ops = {
 	.load_table = load_table,
 	.attach = attach,
 	.list_tables = list_tables,
+	.check_commit = check_commit,
 	.commit = commit_table,
 	.can_commit_tables = can_commit_tables,
 	.reconcile = reconcile,
@@ -557,6 +458,7 @@ rest_catalog_create(LakeArena *arena, ObjectStore *store, RemoteOptions *options
 
 	/* A backend takes its cache scope from the delegate when it connects. */
 	if (store != NULL)
-		(void) rest_access_get(store, options);
+		catalog->base.table_defaults =
+			rest_client_service(rest_access_get(store, options)->client)->table_defaults;
 	return &catalog->base;
 }

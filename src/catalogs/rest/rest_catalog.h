@@ -13,13 +13,14 @@
  * only inspects the operations.  The properties are:
  *
  * - uri (required), warehouse and prefix
+ * - rest.service, after rest_service_apply() has added its defaults
  * - token, or else credential, oauth2-server-uri, scope, audience and resource
  * - without those, rest.auth.type: google or azure, for a token from the credentials
  *   of google_identity.h or azure_identity.h
  * - rest.sigv4-enabled, rest.signing-name and rest.signing-region, with the keys
  *   of aws_credentials.h after the prefix "rest."
  * - header.NAME for additional headers
- * - rest.access-delegation: vended-credentials, remote-signing or none
+ * - rest.access-delegation: the value of the delegation header, or none
  */
 extern Catalog *rest_catalog_create(LakeArena *arena, ObjectStore *store,
 									RemoteOptions *options);

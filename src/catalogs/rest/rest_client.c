@@ -23,7 +23,9 @@
 
 #define SESSION_LIFETIME_S	3600
 #define MAX_DETAIL_LENGTH	500
-#define DELEGATION_HEADER	"X-Iceberg-Access-Delegation"
+
+/* The specification's status for an operation that the server lacks */
+#define STATUS_UNSUPPORTED	406
 
 /* A longer body of a successful response is not searched for an error. */
 #define MAX_ERROR_BODY	(32 * 1024)
@@ -40,6 +42,7 @@ struct RestClient
 {
 	ObjectStore *store;
 	const Properties *properties;
+	const RestService *service;
 	const char *identity;
 
 	/* set on first use */
@@ -48,12 +51,14 @@ struct RestClient
 	AwsCredentialProvider *aws; /* NULL without SigV4 */
 	OAuth2Grant *cloud_grant;	/* NULL unless rest.auth.type applies */
 	char	   *token;			/* the latest from OAuth2, to mask in messages */
+	char	   *table_token;	/* likewise, from rest_use_token() */
 };
 
 /* The argument of one request's callbacks. */
 typedef struct RestCall
 {
 	RestClient *client;
+	const char *table_token;	/* or NULL */
 	bool		has_renewed;
 } RestCall;
 
@@ -74,6 +79,7 @@ rest_client_create(ObjectStore *store, const Properties *properties)
 
 	client->store = store;
 	client->properties = properties;
+	client->service = rest_service_find(properties_get(properties, "rest.service"));
 	client->identity = digest_to_hex(arena, digest_sha256(arena, text_as_bytes(text)));
 	return client;
 }
@@ -97,6 +103,27 @@ static const char *
 fixed_token(const RestClient *client)
 {
 	return setting(client, uses_cloud(client, "google") ? "gcs.oauth2.token" : "token", NULL);
+}
+
+const RestService *
+rest_client_service(const RestClient *client)
+{
+	return client->service;
+}
+
+bool
+rest_client_has(RestClient *client, unsigned traits)
+{
+	return (client->service->traits & traits) != 0 ||
+		(rest_client_config(client)->traits & traits) != 0;
+}
+
+void
+rest_client_require(RestClient *client, RestTrait trait, const char *feature)
+{
+	if (rest_client_has(client, trait))
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "%s does not support %s", client->service->title,
+				   feature);
 }
 
 /* ---- errors ---- */
@@ -123,6 +150,7 @@ error_detail(RestClient *client, LakeArena *arena, const HttpResponse *response)
 		return NULL;
 	detail = lake_strdup(arena, error.message != NULL ? error.message : error.type);
 	error_text_mask(detail, client->token);
+	error_text_mask(detail, client->table_token);
 	error_text_mask(detail, fixed_token(client));
 	error_text_mask(detail, client_secret(client));
 	error_text_mask(detail, url_encode(arena, client_secret(client)));
@@ -139,8 +167,18 @@ void
 rest_describe_error(RestClient *client, LakeArena *arena, const HttpResponse *response,
 					const char *action, const char *name, StoreError *error)
 {
-	http_error_set(error, response, error_detail(client, arena, response),
-				   "could not %s \"%s\"", action, name);
+	const char *detail = error_detail(client, arena, response);
+	int			status = response->status;
+
+	if (status == STATUS_UNSUPPORTED)
+		store_error_set(error, LAKE_ERROR_UNSUPPORTED,
+						"could not %s \"%s\": the catalog does not support the request%s%s",
+						action, name, detail != NULL ? ": " : "", detail != NULL ? detail : "");
+	else
+		http_error_set(error, response, detail, "could not %s \"%s\"", action, name);
+	if (client->service->name == NULL &&
+		(status == 400 || status == STATUS_UNSUPPORTED || status == 409))
+		error->hint = "If the catalog is a well-known service, name it in the server's option service.";
 	if (response->status == 401 || response->status == 419)
 		error->hint = client->aws != NULL || setting(client, "rest.auth.type", NULL) != NULL ?
 			"Check the credentials in the user mapping." :
@@ -168,6 +206,18 @@ rest_is_missing(LakeArena *arena, const HttpResponse *response)
 		return false;
 	error = rest_parse_error(arena, response->body);
 	return error.type != NULL && strstr(error.type, "Warehouse") == NULL;
+}
+
+/* A 403 that is not the catalog's own comes from a gateway that rejects the credentials. */
+bool
+rest_is_refused(LakeArena *arena, const HttpResponse *response)
+{
+	int			status = response->status;
+
+	if (status == 403)
+		return rest_parse_error(arena, response->body).type != NULL;
+	return status / 100 == 4 && status != 401 && status != 407 && status != 408 &&
+		status != 419 && status != 429;
 }
 
 void
@@ -267,8 +317,9 @@ sign_request(RestClient *client, LakeArena *arena, HttpRequest *request)
 static void
 authorize(void *arg, LakeArena *arena, HttpRequest *request)
 {
-	RestClient *client = ((RestCall *) arg)->client;
-	const char *token = bearer_token(client, arena);
+	const RestCall *call = arg;
+	RestClient *client = call->client;
+	const char *token = call->table_token != NULL ? call->table_token : bearer_token(client, arena);
 
 	add_extra_headers(client, arena, &request->headers);
 	if (token != NULL)
@@ -286,6 +337,12 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 	RestCall   *call = arg;
 	RestClient *client = call->client;
 
+	/* A table's token expires too, and only loading the table would renew it. */
+	if (call->table_token != NULL && (response->status == 401 || response->status == 419))
+	{
+		call->table_token = NULL;
+		return true;
+	}
 	if (call->has_renewed)
 		return false;
 	if ((response->status == 401 || response->status == 419) && uses_oauth2(client))
@@ -416,22 +473,50 @@ rest_request(RestClient *client, LakeArena *arena, const char *method,
 	return request;
 }
 
+void
+rest_use_token(const HttpRequest *request, const char *token)
+{
+	RestCall   *call = request->arg;
+	RestClient *client = call->client;
+	char	   *copy;
+
+	if (token == NULL)
+		return;
+	copy = lake_strdup(client->store->arena, token);
+	lake_free(client->store->arena, client->table_token);
+	client->table_token = copy;
+	call->table_token = token;
+}
+
+/* AWS names this exception with status 200 in JSON, or with status 404 in XML. */
+static bool
+lacks_operation(const HttpResponse *response, const char *error_type)
+{
+	const char *text = response->status == 404 ? (const char *) response->body.data : error_type;
+
+	return response->status == 405 || response->status == 501 ||
+		(text != NULL && strstr(text, "UnknownOperationException") != NULL);
+}
+
 const HttpResponse *
 rest_send(RestClient *client, LakeArena *arena, const HttpRequest *request)
 {
 	const HttpResponse *response = http_perform(arena, &client->http, request);
+	const char *error_type = NULL;
 	HttpResponse *failed;
 
 	/* The responses to many changes have no body that we would have to parse. */
-	if (!http_succeeded(response) || strcmp(request->method, "GET") == 0 ||
-		response->body.len > MAX_ERROR_BODY || rest_parse_error(arena, response->body).type == NULL)
+	if (http_succeeded(response) && strcmp(request->method, "GET") != 0 &&
+		response->body.len <= MAX_ERROR_BODY)
+		error_type = rest_parse_error(arena, response->body).type;
+	if (error_type == NULL && !lacks_operation(response, NULL))
 		return response;
 	failed = lake_alloc(arena, sizeof *failed);
 	*failed = *response;
-	failed->status = 0;
+	failed->is_ambiguous = !lacks_operation(response, error_type);
+	failed->status = failed->is_ambiguous ? 0 : STATUS_UNSUPPORTED;
 	failed->failure = lake_printf(arena, "response with HTTP status %d reports an error",
 								  response->status);
-	failed->is_ambiguous = true;
 	return failed;
 }
 
@@ -442,98 +527,4 @@ rest_call(RestClient *client, LakeArena *arena, const char *method,
 	HttpRequest request = rest_request(client, arena, method, target, body);
 
 	return rest_send(client, arena, &request);
-}
-
-bool
-rest_accepts_delegation(const RestClient *client)
-{
-	return strcmp(setting(client, "rest.access-delegation", ""), "none") != 0;
-}
-
-const HttpResponse *
-rest_get_table(RestClient *client, LakeArena *arena, TableIdent ident)
-{
-	const char *route = rest_table_route(client, arena, ident);
-	HttpRequest request = rest_request(client, arena, "GET", route, NULL);
-	const char *chosen = setting(client, "rest.access-delegation", NULL);
-	const HttpResponse *response;
-
-	if (rest_accepts_delegation(client))
-		http_header_set(arena, &request.headers, DELEGATION_HEADER,
-						chosen != NULL ? chosen : "vended-credentials,remote-signing");
-	response = rest_send(client, arena, &request);
-
-	/* Polaris rejects the header if it cannot vend credentials. */
-	if (response->status == 400 && chosen == NULL)
-		return rest_call(client, arena, "GET", route, NULL);
-	return response;
-}
-
-/* ---- routes ---- */
-
-const char **
-rest_namespace_levels(LakeArena *arena, const char *name_space, int *depth)
-{
-	const char **levels = lake_alloc_array(arena, REST_MAX_NAMESPACE_DEPTH, sizeof *levels);
-	const char *rest = name_space;
-
-	*depth = 0;
-	do
-	{
-		size_t		len = strcspn(rest, ".");
-
-		if (len == 0 || *depth == REST_MAX_NAMESPACE_DEPTH)
-			lake_throw(LAKE_ERROR_INVALID, "invalid namespace \"%s\"", name_space);
-		levels[(*depth)++] = lake_strndup(arena, rest, len);
-		rest += len;
-	} while (*rest++ == '.');
-	return levels;
-}
-
-const char *
-rest_namespace_encode(RestClient *client, LakeArena *arena, const char *name_space)
-{
-	int			depth;
-	const char **levels = rest_namespace_levels(arena, name_space, &depth);
-	LakeBuffer	result = {.arena = arena};
-
-	for (int i = 0; i < depth; i++)
-		buffer_printf(&result, "%s%s", i == 0 ? "" : rest_client_config(client)->separator,
-					  url_encode(arena, levels[i]));
-	return buffer_cstring(&result);
-}
-
-const char *
-rest_namespace_route(RestClient *client, LakeArena *arena, const char *name_space,
-					 const char *resource)
-{
-	return lake_printf(arena, "namespaces/%s/%s",
-					   rest_namespace_encode(client, arena, name_space), resource);
-}
-
-const char *
-rest_table_route(RestClient *client, LakeArena *arena, TableIdent ident)
-{
-	/* A server would resolve these to another resource. */
-	if (ident.name[0] == '\0' || strcmp(ident.name, ".") == 0 || strcmp(ident.name, "..") == 0)
-		lake_throw(LAKE_ERROR_INVALID, "invalid table name \"%s\"", ident.name);
-	return url_join(arena, rest_namespace_route(client, arena, ident.name_space, "tables"),
-					url_encode(arena, ident.name));
-}
-
-const char *
-rest_table_name(LakeArena *arena, TableIdent ident)
-{
-	return lake_printf(arena, "%s.%s", ident.name_space, ident.name);
-}
-
-void
-rest_add_namespace(LakeArena *arena, LakeJson *object, const char *name_space)
-{
-	LakeJson   *array = json_add_array(object, "namespace");
-	int			depth;
-	const char **levels = rest_namespace_levels(arena, name_space, &depth);
-
-	for (int i = 0; i < depth; i++)
-		json_push_string(array, levels[i]);
 }

@@ -1,14 +1,14 @@
 /*
  * Authenticated requests to an Iceberg REST catalog.
  *
- * A route is the percent-encoded part of a URL after /v1/{prefix}/.  Results
- * are allocated in the arena passed in.  The first function that needs the
+ * Results are allocated in the arena passed in.  The first function that needs the
  * catalog's configuration fetches it, and throws if that fails.
  */
 #ifndef LAKE_REST_CLIENT_H
 #define LAKE_REST_CLIENT_H
 
 #include "catalogs/rest/rest_response.h"
+#include "catalogs/rest/rest_service.h"
 #include "io/http/http_message.h"
 #include "table/catalog.h"
 
@@ -27,9 +27,18 @@ extern const char *rest_client_identity(const RestClient *client);
 /* Returns the catalog's configuration, which belongs to the client. */
 extern const RestConfig *rest_client_config(RestClient *client);
 
+/* Returns the preset that the client's properties select. */
+extern const RestService *rest_client_service(const RestClient *client);
+
+/* Does the catalog have any of these RestTrait bits, by its preset or its configuration? */
+extern bool rest_client_has(RestClient *client, unsigned traits);
+
+/* Throws UNSUPPORTED if rest_client_has() the trait.  feature completes "does not support". */
+extern void rest_client_require(RestClient *client, RestTrait trait, const char *feature);
+
 /*
  * Builds a request, with an optional body, for rest_send().
- * target is a route, or a URL with the catalog's origin; other URLs throw
+ * target is a route (see rest_route.h), or a URL with the catalog's origin; other URLs throw
  * DENIED.  Only GET requests are repeated after an ambiguous failure.
  */
 extern HttpRequest rest_request(RestClient *client, LakeArena *arena,
@@ -37,8 +46,15 @@ extern HttpRequest rest_request(RestClient *client, LakeArena *arena,
 								LakeJson *body);
 
 /*
+ * Makes a request of rest_request() carry the bearer token that the catalog has issued for
+ * a table, in place of the user's.  Does nothing if token is NULL.
+ */
+extern void rest_use_token(const HttpRequest *request, const char *token);
+
+/*
  * Sends a request and returns the response, whatever its status.  If a change is answered
- * with a 2xx status but an error in the body, the result is an ambiguous failure.
+ * with a 2xx status but an error in the body, the result is an ambiguous failure.  However a
+ * server says that it lacks the operation, the result has status 406.
  */
 extern const HttpResponse *rest_send(RestClient *client, LakeArena *arena,
 									 const HttpRequest *request);
@@ -48,15 +64,14 @@ extern const HttpResponse *rest_call(RestClient *client, LakeArena *arena,
 									 const char *method, const char *target,
 									 LakeJson *body);
 
-/* Requests a table's metadata and access to its files. */
-extern const HttpResponse *rest_get_table(RestClient *client, LakeArena *arena,
-										  TableIdent ident);
-
-/* Is the client configured to accept vended credentials or remote signing? */
-extern bool rest_accepts_delegation(const RestClient *client);
-
 /* Does the catalog itself, rather than a proxy, report a missing object? */
 extern bool rest_is_missing(LakeArena *arena, const HttpResponse *response);
+
+/*
+ * Has the catalog refused this particular request?  That excludes outages, throttling and
+ * rejected credentials, which would make other requests fail too.
+ */
+extern bool rest_is_refused(LakeArena *arena, const HttpResponse *response);
 
 /* Unless the request succeeded, throw: could not <action> "<name>" ... */
 extern void rest_check(RestClient *client, LakeArena *arena,
@@ -75,27 +90,5 @@ extern void rest_describe_error(RestClient *client, LakeArena *arena,
 extern void rest_check_change(RestClient *client, LakeArena *arena,
 							  const HttpResponse *response, const char *action,
 							  const char *name);
-
-/* Adds the levels of a namespace to a request, as its member "namespace". */
-extern void rest_add_namespace(LakeArena *arena, LakeJson *object, const char *name_space);
-
-/* Splits a namespace at its dots.  Throws INVALID if a level is empty. */
-extern const char **rest_namespace_levels(LakeArena *arena, const char *name_space,
-										  int *depth);
-
-/* Returns a namespace as it appears in a path or query string. */
-extern const char *rest_namespace_encode(RestClient *client, LakeArena *arena,
-										 const char *name_space);
-
-/* Returns the route of a namespace's resource, such as "tables". */
-extern const char *rest_namespace_route(RestClient *client, LakeArena *arena,
-										const char *name_space, const char *resource);
-
-/* Returns the route of a table.  Throws INVALID if a URL cannot express it. */
-extern const char *rest_table_route(RestClient *client, LakeArena *arena,
-									TableIdent ident);
-
-/* Returns the qualified name of a table, for messages. */
-extern const char *rest_table_name(LakeArena *arena, TableIdent ident);
 
 #endif							/* LAKE_REST_CLIENT_H */

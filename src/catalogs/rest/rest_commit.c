@@ -8,6 +8,7 @@
 
 #include "base/json_writer.h"
 #include "catalogs/rest/rest_commit.h"
+#include "catalogs/rest/rest_route.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -17,15 +18,27 @@
 
 /* ---- updates that must not be sent ---- */
 
+static int
+count_snapshots(LakeArena *arena, const TableUpdates *updates)
+{
+	size_t		count;
+	const TableUpdate *list = updates_list(arena, updates, &count);
+	int			snapshots = 0;
+
+	for (size_t i = 0; i < count; i++)
+		snapshots += list[i].action == UPDATE_ADD_SNAPSHOT;
+	return snapshots;
+}
+
 static bool
-adds_snapshot(LakeArena *arena, const TableUpdates *updates)
+sets_tag(LakeArena *arena, const TableUpdates *updates)
 {
 	size_t		count;
 	const TableUpdate *list = updates_list(arena, updates, &count);
 
 	for (size_t i = 0; i < count; i++)
 	{
-		if (list[i].action == UPDATE_ADD_SNAPSHOT)
+		if (list[i].action == UPDATE_SET_SNAPSHOT_REF && list[i].ref->is_tag)
 			return true;
 	}
 	return false;
@@ -84,17 +97,47 @@ has_metadata_log(LakeArena *arena, const LakeTable *table)
 	return count > 0;
 }
 
-void
-rest_check_updates(LakeArena *arena, const TableUpdates *updates, const LakeTable *base)
+/*
+ * Nessie accepts these changes, but ignores some and publishes every new snapshot.  We
+ * recognize its tables even without the preset.
+ */
+static void
+check_refs(RestClient *client, LakeArena *arena, const PlannedCommit *plan)
 {
-	if (removes_snapshots(arena, updates, base) && !has_metadata_log(arena, base))
+	bool		is_nessie = properties_get_if_valid(plan->base, "nessie.catalog.content-id") != NULL;
+	const RestService *service = is_nessie ? rest_service_find("nessie") :
+		rest_client_service(client);
+
+	if ((service->traits & REST_ONLY_MAIN) != 0 &&
+		(!only_advances_main(arena, plan->updates) ||
+		 (plan->adds_snapshot && (plan->branch == NULL || strcmp(plan->branch, "main") != 0))))
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "%s does not support rollback, staged snapshots, branches or tags of a table",
+				   service->title);
+	if (sets_tag(arena, plan->updates))
+		rest_client_require(client, REST_NO_TAGS, "tags");
+}
+
+void
+rest_check_commit(RestAccess *access, LakeArena *arena, const PlannedCommit *plan)
+{
+	const RestService *service = rest_client_service(access->client);
+
+	check_refs(access->client, arena, plan);
+	if ((service->traits & REST_ONE_SNAPSHOT) != 0 &&
+		count_snapshots(arena, plan->updates) + plan->adds_snapshot > 1)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Commit the transaction's earlier changes to the table first.",
+						"%s does not support adding more than one snapshot to a table in a transaction",
+						service->title);
+
+	/* Without a log, rest_reconcile() could not tell that a ref was dropped. */
+	if (removes_snapshots(arena, plan->updates, plan->base) &&
+		!has_metadata_log(arena, plan->base) &&
+		!has_metadata_log(arena, format_open_complete(arena, access->store, plan->base)))
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"A branch or tag that is created at the same time could not be restored. Use the catalog's own maintenance.",
-						"snapshot expiration is not supported for a table whose REST catalog reports no metadata log");
-	if (properties_get_if_valid(base, "nessie.catalog.content-id") != NULL &&
-		adds_snapshot(arena, updates) && !only_advances_main(arena, updates))
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "staged snapshots, branches and tags are not supported for tables in a Nessie catalog");
+						"snapshot expiration is not supported for a table that has no metadata log");
 }
 
 /* ---- sending ---- */
@@ -125,8 +168,9 @@ should_retry(void *arg, LakeArena *arena, const HttpResponse *response)
 }
 
 static const HttpResponse *
-send_updates(RestClient *client, LakeArena *arena, TableCommit *first)
+send_updates(RestAccess *access, LakeArena *arena, TableCommit *first)
 {
+	RestClient *client = access->client;
 	Attempt		attempt = {.report = &first->report};
 	const char *route = "transactions/commit";
 	LakeJson   *body = json_new_object(arena);
@@ -138,7 +182,6 @@ send_updates(RestClient *client, LakeArena *arena, TableCommit *first)
 		int			depth;
 		const char **levels = rest_namespace_levels(arena, commit->ident.name_space, &depth);
 
-		rest_check_updates(arena, commit->updates, commit->base_table);
 		json_push(changes, rest_commit_request(arena, levels, depth, commit->ident.name,
 											   commit->updates));
 	}
@@ -148,6 +191,8 @@ send_updates(RestClient *client, LakeArena *arena, TableCommit *first)
 		body = json_array_at(changes, 0);
 	}
 	wrapped = attempt.request = rest_request(client, arena, "POST", route, body);
+	if (first->next == NULL)
+		rest_use_token(&wrapped, rest_access_token(access, arena, first->ident));
 	wrapped.authorize = authorize;
 	wrapped.should_retry = should_retry;
 	wrapped.arg = &attempt;
@@ -189,7 +234,8 @@ verify_applied(RestAccess *access, LakeArena *arena, TableCommit *first, const T
 									  ignored, name);
 
 	/* The rest of the commit may have been applied, and refer to our files. */
-	first->report.may_be_applied = first->next != NULL || adds_snapshot(arena, commit->updates);
+	first->report.may_be_applied = first->next != NULL ||
+		count_snapshots(arena, commit->updates) > 0;
 	lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 					"Some catalogs, such as Nessie, manage history themselves and do not support rollback, branches or tags on tables.",
 					"REST catalog ignored the %s of table \"%s\"", ignored, name);
@@ -236,7 +282,7 @@ rest_commit(RestAccess *access, LakeArena *arena, TableCommit *commit)
 		return strcmp(commit->current.location, commit->base.location) == 0 ?
 			CATALOG_OK : CATALOG_STALE;
 	}
-	response = send_updates(access->client, arena, commit);
+	response = send_updates(access, arena, commit);
 	if (http_succeeded(response))
 		return accept_success(access, arena, commit, response);
 	report->may_be_applied = response->was_sent;

@@ -12,12 +12,7 @@
  */
 extern CommitResult rest_commit(RestAccess *access, LakeArena *arena, TableCommit *commit);
 
-/*
- * Throws UNSUPPORTED for updates that must not even be sent.  Nessie publishes
- * every new snapshot, even one that is staged or meant for a branch.  Without a
- * metadata log, rest_reconcile() cannot restore a ref that an expiration drops.
- */
-extern void rest_check_updates(LakeArena *arena, const TableUpdates *updates,
-							   const LakeTable *base);
+/* Implements CatalogOps.check_commit. */
+extern void rest_check_commit(RestAccess *access, LakeArena *arena, const PlannedCommit *plan);
 
 #endif							/* LAKE_REST_COMMIT_H */

@@ -8,10 +8,14 @@
 
 #include "base/json_writer.h"
 #include "catalogs/rest/rest_entry.h"
+#include "catalogs/rest/rest_route.h"
 #include "io/http/http.h"
 #include "io/http/url.h"
 
-/* A 403 that is not the catalog's own comes from a gateway that rejects the credentials. */
+/*
+ * Catalogs also list tables of other formats, and tables whose metadata file is gone.  They
+ * answer for those with a refusal, or with status 500 and an error of their own.
+ */
 const char *
 rest_find_location(RestClient *client, LakeArena *arena, TableIdent ident)
 {
@@ -19,15 +23,13 @@ rest_find_location(RestClient *client, LakeArena *arena, TableIdent ident)
 	const char *route = url_add_query(scratch, rest_table_route(client, scratch, ident),
 									  "snapshots", "refs");
 	const HttpResponse *response = rest_call(client, scratch, "GET", route, NULL);
-	bool		is_forbidden = response->status == 403 &&
-		rest_parse_error(scratch, response->body).type != NULL;
 	const char *location = NULL;
 
-	if (!is_forbidden && !rest_is_missing(scratch, response))
-	{
+	if (http_succeeded(response))
+		location = rest_parse_location(arena, response->body);
+	else if (!rest_is_refused(scratch, response) &&
+			 !(response->status == 500 && rest_parse_error(scratch, response->body).type != NULL))
 		rest_check(client, scratch, response, "load table", rest_table_name(scratch, ident));
-		location = lake_strdup(arena, rest_parse_table(scratch, response->body).location);
-	}
 	lake_arena_destroy(scratch);
 	return location;
 }

@@ -11,7 +11,7 @@
 
 /*
  * Returns the location of a table's metadata file.  Returns NULL if the table does
- * not exist, or if we may not load it.
+ * not exist, or if the catalog cannot or will not load it.
  */
 extern const char *rest_find_location(RestClient *client, LakeArena *arena, TableIdent ident);
 

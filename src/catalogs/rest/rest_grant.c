@@ -142,34 +142,6 @@ credential_count(LakeJson *credentials)
 	return count;
 }
 
-/*
- * Returns the config of the longest matching storage credential, or NULL.  Its
- * prefix need not end at a slash; some catalogs send just "s3".
- */
-static LakeJson *
-find_credential(LakeArena *arena, LakeJson *credentials, const char *directory)
-{
-	const char *written = location_join(arena, directory, "");
-	const char *normal = location_join(arena, location_normalize(arena, directory), "");
-	LakeJson   *best = NULL;
-	size_t		best_len = 0;
-
-	for (size_t i = 0; i < credential_count(credentials); i++)
-	{
-		LakeJson   *credential = json_array_at(credentials, i);
-		const char *prefix = json_get_string(credential, "prefix");
-		size_t		len = strlen(prefix);
-
-		if (len >= best_len &&
-			(strncmp(written, prefix, len) == 0 || strncmp(normal, prefix, len) == 0))
-		{
-			best = json_get(credential, "config");
-			best_len = len;
-		}
-	}
-	return best;
-}
-
 static bool
 is_in_bucket(const char *location)
 {
@@ -177,6 +149,53 @@ is_in_bucket(const char *location)
 
 	return colon != NULL && strncmp(colon, "://", 3) == 0 && colon[3] != '\0' &&
 		colon[3] != '/' && !location_has_scheme(location, "file");
+}
+
+/*
+ * Returns the number of characters of a normalized directory, with a trailing slash, that
+ * the prefix of a storage credential matches, or -1.  The prefix need not end at a slash.
+ * Some catalogs send just the scheme, in any of its spellings, or "/".
+ */
+static int64_t
+match_prefix(LakeArena *arena, const char *prefix, const char *directory)
+{
+	size_t		len = strlen(prefix);
+
+	if (strspn(prefix, "/") == len)
+		return 0;
+	if (!is_in_bucket(prefix))
+	{
+		const char *bucket = lake_printf(arena, "%.*s://b", (int) strcspn(prefix, ":"), prefix);
+		const char *scheme = lake_strndup(arena, directory, strcspn(directory, ":"));
+
+		return location_has_scheme(bucket, scheme) ? 1 : -1;
+	}
+	prefix = lake_printf(arena, "%s%s", location_normalize(arena, prefix),
+						 prefix[len - 1] == '/' ? "/" : "");
+	len = strlen(prefix);
+	return strncmp(directory, prefix, len) == 0 ? (int64_t) len : -1;
+}
+
+/* Returns the config of the longest matching storage credential, or NULL. */
+static LakeJson *
+find_credential(LakeArena *arena, LakeJson *credentials, const char *directory)
+{
+	const char *normal = location_join(arena, location_normalize(arena, directory), "");
+	LakeJson   *best = NULL;
+	int64_t		best_len = 0;
+
+	for (size_t i = 0; i < credential_count(credentials); i++)
+	{
+		LakeJson   *credential = json_array_at(credentials, i);
+		int64_t		len = match_prefix(arena, json_get_string(credential, "prefix"), normal);
+
+		if (len >= best_len)
+		{
+			best = json_get(credential, "config");
+			best_len = len;
+		}
+	}
+	return best;
 }
 
 static void

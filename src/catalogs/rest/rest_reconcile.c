@@ -12,8 +12,8 @@
  */
 #include <string.h>
 
-#include "catalogs/rest/rest_commit.h"
 #include "catalogs/rest/rest_reconcile.h"
+#include "catalogs/rest/rest_route.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
@@ -181,6 +181,7 @@ try_restore(const Race *race, LakeArena *arena, const SnapshotRef *ref, bool may
 	const char *name = rest_table_name(arena, race->ident);
 	int			depth;
 	const char **levels = rest_namespace_levels(arena, race->ident.name_space, &depth);
+	HttpRequest request;
 	const HttpResponse *response;
 	const TableUpdates *updates;
 	const LakeTable *head;
@@ -194,9 +195,10 @@ try_restore(const Race *race, LakeArena *arena, const SnapshotRef *ref, bool may
 	updates = plan_ref(race, arena, head, ref);
 	if (updates == NULL)
 		return true;
-	rest_check_updates(arena, updates, head);
-	response = rest_call(client, arena, "POST", rest_table_route(client, arena, race->ident),
-						 rest_commit_request(arena, levels, depth, race->ident.name, updates));
+	request = rest_request(client, arena, "POST", rest_table_route(client, arena, race->ident),
+						   rest_commit_request(arena, levels, depth, race->ident.name, updates));
+	rest_use_token(&request, rest_access_token(race->access, arena, race->ident));
+	response = rest_send(client, arena, &request);
 	if (may_retry && (response->status == 400 || response->status == 409))
 		return false;
 	rest_check(client, arena, response, "restore reference", ref->name);
@@ -241,6 +243,9 @@ rest_reconcile(RestAccess *access, LakeArena *arena, TableIdent ident,
 		return;
 	race.arena = lake_arena_create(arena, "commit reconciliation");
 	outcome = base == NULL ? RACE_UNKNOWN : find_versions(&race, current, evidence);
+	if (outcome == RACE_UNKNOWN && base != NULL)
+		outcome = find_versions(&race, format_open_complete(race.arena, access->store, current),
+								evidence);
 	if (outcome == RACE_FOUND)
 		restore_refs(&race);
 	else if (outcome == RACE_UNKNOWN && iceberg_evidence_expires(race.arena, evidence))

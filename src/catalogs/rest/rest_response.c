@@ -6,6 +6,7 @@
 #include "base/json_scan.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_response.h"
+#include "catalogs/rest/rest_service.h"
 #include "io/http/url.h"
 
 #define MAX_PREFIX_LENGTH 2048
@@ -66,6 +67,39 @@ choose_uri(LakeArena *arena, const char *configured, const char *proposed)
 	return lake_strdup(arena, configured);
 }
 
+/* Returns the traits that follow from the absence of optional endpoints. */
+static unsigned
+parse_endpoints(LakeJson *endpoints)
+{
+	static const struct
+	{
+		const char *endpoint;
+		RestTrait	if_absent;
+	}			optional[] = {
+		{"POST /v1/{prefix}/namespaces/{namespace}/register", REST_NO_REGISTER},
+		{"POST /v1/{prefix}/tables/rename", REST_NO_RENAME},
+		{"POST /v1/{prefix}/transactions/commit", REST_NO_TRANSACTIONS},
+		{"GET /v1/{prefix}/namespaces/{namespace}/views", REST_NO_VIEWS}
+	};
+	size_t		count = endpoints == NULL ? 0 : json_array_count(endpoints, "endpoints");
+	unsigned	traits = 0;
+
+	/* A server that lists none is assumed to have all but those for views. */
+	if (count == 0)
+		return REST_NO_VIEWS;
+	for (size_t i = 0; i < sizeof optional / sizeof *optional; i++)
+	{
+		size_t		at = 0;
+
+		while (at < count && !is_text(json_string(json_array_at(endpoints, at), "endpoint"),
+									  optional[i].endpoint))
+			at++;
+		if (at == count)
+			traits |= optional[i].if_absent;
+	}
+	return traits;
+}
+
 RestConfig
 rest_parse_config(LakeArena *arena, LakeBytes body, const Properties *client)
 {
@@ -74,7 +108,7 @@ rest_parse_config(LakeArena *arena, LakeBytes body, const Properties *client)
 	const char *uri = properties_get(client, "uri");
 	const char *prefix = properties_get(client, "prefix");
 	const char *separator;
-	RestConfig	config = {.endpoints = json_find(json, "endpoints"), .storage = merged};
+	RestConfig	config = {.traits = parse_endpoints(json_find(json, "endpoints")), .storage = merged};
 
 	properties_overlay_json(merged, json_find(json, "defaults"));
 	properties_set(merged, "uri", uri);
@@ -92,20 +126,36 @@ rest_parse_config(LakeArena *arena, LakeBytes body, const Properties *client)
 		lake_throw(LAKE_ERROR_LIMIT, "namespace separator of REST catalog is too long");
 	config.separator = separator == NULL || separator[0] == '\0' ? "%1F" :
 		encode_prefix(arena, separator);
-	if (config.endpoints != NULL && json_array_count(config.endpoints, "endpoints") == 0)
-		config.endpoints = NULL;
 	return config;
 }
 
-bool
-rest_config_lists(const RestConfig *config, const char *endpoint)
+/* Does a member of ReadRestrictions ask for nothing? */
+static bool
+is_unrestricted(LakeArena *arena, LakeBytes key, LakeBytes value)
 {
-	size_t		count = config->endpoints == NULL ? 0 :
-		json_array_count(config->endpoints, "endpoints");
+	LakeJson   *json;
 
-	for (size_t i = 0; i < count; i++)
+	if (json_scan_is_null(value))
+		return true;
+	json = json_parse(arena, value, "read-restrictions");
+	if (!is_text(key, "required-row-filter"))
+		return json_kind(json) == JSON_ARRAY && json_array_count(json, "restrictions") == 0;
+	return is_text(value, "true") ||
+		(json_kind(json) == JSON_OBJECT && strcmp(json_get_string(json, "type"), "true") == 0);
+}
+
+/* A member that we do not know may be a restriction too. */
+static bool
+has_restrictions(LakeArena *arena, LakeBytes object)
+{
+	JsonScan	scan;
+	LakeBytes	key;
+	LakeBytes	value;
+
+	json_scan_begin_object(&scan, object);
+	while (json_scan_next_member(&scan, &key, &value))
 	{
-		if (is_text(json_string(json_array_at(config->endpoints, i), "endpoint"), endpoint))
+		if (!is_unrestricted(arena, key, value))
 			return true;
 	}
 	return false;
@@ -135,23 +185,67 @@ rest_parse_table(LakeArena *arena, LakeBytes body)
 			table.config = json_parse(arena, value, what);
 		else if (is_text(key, "storage-credentials"))
 			table.credentials = json_parse(arena, value, what);
+		else if (is_text(key, "read-restrictions"))
+			table.is_restricted |= has_restrictions(arena, value);
 	}
 	if (table.location == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "%s has no metadata location", what);
 	return table;
 }
 
-typedef struct ErrorParse
+/* The argument of a parser that runs in lake_run_guarded() */
+typedef struct GuardedParse
 {
-	LakeArena  *arena;
+	LakeArena  *arena;			/* for the results */
 	LakeBytes	body;
+	const char *location;
 	RestError	error;
-} ErrorParse;
+} GuardedParse;
+
+static void
+parse_location(LakeArena *scratch, void *arg)
+{
+	GuardedParse *parse = arg;
+
+	parse->location = lake_strdup(parse->arena, rest_parse_table(scratch, parse->body).location);
+}
+
+const char *
+rest_parse_location(LakeArena *arena, LakeBytes body)
+{
+	GuardedParse parse = {.arena = arena, .body = body};
+	LakeCaughtError ignored;
+
+	(void) lake_run_guarded(parse_location, &parse, &ignored);
+	return parse.location;
+}
+
+/* Unity Catalog sends "not_used", and OneLake a relative path. */
+static void
+parse_namespace_location(LakeArena *scratch, void *arg)
+{
+	GuardedParse *parse = arg;
+	LakeJson   *properties = json_get(json_parse(scratch, parse->body, "namespace"), "properties");
+	const char *location = rest_parse_string(scratch, json_get(properties, "location"), "location");
+
+	if (location[0] == '/' || strstr(location, ":/") != NULL)
+		parse->location = lake_strdup(parse->arena, location);
+}
+
+const char *
+rest_parse_namespace_location(LakeArena *arena, LakeBytes body)
+{
+	GuardedParse parse = {.arena = arena, .body = body};
+	LakeCaughtError ignored;
+
+	(void) lake_run_guarded(parse_namespace_location, &parse, &ignored);
+	return parse.location;
+}
 
 static void
 parse_error(LakeArena *scratch, void *arg)
 {
-	ErrorParse *parse = arg;
+	GuardedParse *parse = arg;
 	LakeJson   *json = json_parse(scratch, parse->body, "error");
 	LakeJson   *type = json_find(json, "error");
 
@@ -161,6 +255,8 @@ parse_error(LakeArena *scratch, void *arg)
 		json = type;
 		type = json_find(json, "type");
 	}
+	else if (json_kind(json_find(json, "Output")) == JSON_OBJECT)
+		type = json_find(json_find(json, "Output"), "__type");
 	if (type != NULL)
 		parse->error.type = rest_parse_string(parse->arena, type, "type");
 	parse->error.message = rest_parse_string(parse->arena, json_get(json, "message"),
@@ -170,34 +266,64 @@ parse_error(LakeArena *scratch, void *arg)
 RestError
 rest_parse_error(LakeArena *arena, LakeBytes body)
 {
-	ErrorParse	parse = {.arena = arena, .body = body};
+	GuardedParse parse = {.arena = arena, .body = body};
 	LakeCaughtError ignored;
 
 	(void) lake_run_guarded(parse_error, &parse, &ignored);
 	return parse.error;
 }
 
+/* Returns a JSON string if it is valid text, or else NULL.  It belongs to value. */
+static const char *
+find_text(LakeJson *value)
+{
+	LakeBytes	text;
+
+	if (json_kind(value) != JSON_STRING)
+		return NULL;
+	text = json_string(value, "name");
+	return text_is_valid(text) ? (const char *) text.data : NULL;
+}
+
 const char *
 rest_parse_namespace(LakeArena *arena, LakeJson *levels)
 {
-	size_t		depth = json_array_count(levels, "namespace");
+	size_t		depth = json_kind(levels) == JSON_ARRAY ? json_array_count(levels, "namespace") : 0;
 	char		name[MAX_NAMESPACE_LENGTH];
 	size_t		len = 0;
 
-	if (depth > REST_MAX_NAMESPACE_DEPTH)
-		lake_throw(LAKE_ERROR_LIMIT, "namespace has more than %d levels",
-				   REST_MAX_NAMESPACE_DEPTH);
+	if (depth == 0 || depth > REST_MAX_NAMESPACE_DEPTH)
+		return NULL;
 	for (size_t i = 0; i < depth; i++)
 	{
-		const char *level = rest_parse_string(arena, json_array_at(levels, i), "namespace");
+		const char *level = find_text(json_array_at(levels, i));
 
-		if (level[0] == '\0' || strchr(level, '.') != NULL)
+		if (level == NULL || level[0] == '\0' || strchr(level, '.') != NULL ||
+			strlen(level) >= sizeof name - len)
 			return NULL;
-		if (strlen(level) >= sizeof name - len)
-			lake_throw(LAKE_ERROR_LIMIT, "namespace from REST catalog is too long");
 		len = (size_t) (stpcpy(name + len, level) - name);
 		name[len++] = '.';
-		lake_free(arena, (void *) level);
 	}
-	return len == 0 ? NULL : lake_strndup(arena, name, len - 1);
+	return lake_strndup(arena, name, len - 1);
+}
+
+TableIdent
+rest_parse_identifier(LakeArena *arena, LakeJson *identifier)
+{
+	TableIdent	ident = {0};
+	const char *name;
+
+	if (json_kind(identifier) != JSON_OBJECT)
+		return ident;
+	ident.name_space = rest_parse_namespace(arena, json_find(identifier, "namespace"));
+	name = find_text(json_find(identifier, "name"));
+	if (ident.name_space != NULL && name != NULL && rest_is_valid_name(name))
+		ident.name = lake_strdup(arena, name);
+	return ident;
+}
+
+bool
+rest_is_valid_name(const char *name)
+{
+	return name[0] != '\0' && strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
 }

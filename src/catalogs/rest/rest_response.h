@@ -9,6 +9,7 @@
 #define LAKE_REST_RESPONSE_H
 
 #include "base/property_map.h"
+#include "table/catalog.h"
 
 #define REST_MAX_NAMESPACE_DEPTH 32
 
@@ -18,16 +19,13 @@ typedef struct RestConfig
 	const char *uri;			/* has the same origin as the configured one */
 	const char *base_url;		/* uri, "/v1" and the prefix */
 	const char *separator;		/* between namespace levels; percent-encoded */
-	LakeJson   *endpoints;		/* array, or NULL for the default set */
+	unsigned	traits;			/* RestTrait bits that its endpoints imply */
 	const Properties *storage;	/* defaults for the config of each table */
 } RestConfig;
 
 /* Merges a CatalogConfig with the client's properties, which include "uri". */
 extern RestConfig rest_parse_config(LakeArena *arena, LakeBytes body,
 									const Properties *client);
-
-/* Is an endpoint, such as "GET /v1/{prefix}/namespaces", explicitly listed? */
-extern bool rest_config_lists(const RestConfig *config, const char *endpoint);
 
 /* A LoadTableResult or CommitTableResponse.  Only location is required. */
 typedef struct RestTable
@@ -36,10 +34,17 @@ typedef struct RestTable
 	const char *metadata;		/* JSON text, not yet validated */
 	LakeJson   *config;
 	LakeJson   *credentials;	/* "storage-credentials" */
+	bool		is_restricted;	/* do "read-restrictions" filter or mask rows? */
 } RestTable;
 
 /* Parses a response into arena.  Throws CORRUPT if it has no location. */
 extern RestTable rest_parse_table(LakeArena *arena, LakeBytes body);
+
+/* Returns only the location of such a response, or NULL if it is malformed. */
+extern const char *rest_parse_location(LakeArena *arena, LakeBytes body);
+
+/* Returns the property "location" of a GetNamespaceResponse, or NULL if it has no valid one. */
+extern const char *rest_parse_namespace_location(LakeArena *arena, LakeBytes body);
 
 /* An IcebergErrorResponse or OAuthError.  Either member can be NULL. */
 typedef struct RestError
@@ -52,10 +57,16 @@ typedef struct RestError
 extern RestError rest_parse_error(LakeArena *arena, LakeBytes body);
 
 /*
- * Joins the levels of a Namespace with dots.  Returns NULL if a level is empty
- * or contains a dot, because a TableIdent cannot express that.
+ * Joins the levels of a Namespace with dots.  Returns NULL if it is malformed, or if a
+ * TableIdent cannot express it, as when a level contains a dot.
  */
 extern const char *rest_parse_namespace(LakeArena *arena, LakeJson *levels);
+
+/* Parses a TableIdentifier.  Likewise, its name is NULL unless we can address the table. */
+extern TableIdent rest_parse_identifier(LakeArena *arena, LakeJson *identifier);
+
+/* Can a URL express the name of a table?  A server would resolve ".." to another resource. */
+extern bool rest_is_valid_name(const char *name);
 
 /* Returns a copy of a JSON string, which must be valid UTF-8 without NULs. */
 extern const char *rest_parse_string(LakeArena *arena, LakeJson *value,

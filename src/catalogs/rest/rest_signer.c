@@ -41,7 +41,7 @@ signer_url(RestClient *client, LakeArena *arena, const Properties *grant)
 
 const HttpResponse *
 rest_signer_call(RestClient *client, LakeArena *arena, const Properties *grant,
-				 const HttpRequest *request)
+				 const char *token, const HttpRequest *request)
 {
 	LakeJson   *json = json_new_object(arena);
 	LakeJson   *members = json_add_object(json, "headers");
@@ -61,6 +61,7 @@ rest_signer_call(RestClient *client, LakeArena *arena, const Properties *grant,
 		json_add_string(json, "body", lake_strndup(arena, (const char *) request->body.data,
 												   request->body.len));
 	call = rest_request(client, arena, "POST", signer_url(client, arena, grant), json);
+	rest_use_token(&call, token);
 	call.at_most_once = false;
 	call.max_body = MAX_RESPONSE_BYTES;
 	return rest_send(client, arena, &call);

@@ -8,11 +8,12 @@
 
 /*
  * Asks the signer named in a grant's properties to sign a request, and returns
- * its response in arena.  Throws DENIED if it is not on the catalog's host.
+ * its response in arena.  token is that of the table, or NULL.  Throws DENIED if the signer
+ * is not on the catalog's host.
  */
 extern const HttpResponse *rest_signer_call(RestClient *client, LakeArena *arena,
 											const Properties *grant,
-											const HttpRequest *request);
+											const char *token, const HttpRequest *request);
 
 /*
  * Applies the body of the signer's response to request, allocating in arena.

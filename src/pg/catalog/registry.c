@@ -18,6 +18,7 @@
 #include "catalogs/file_catalog_ops.h"
 #include "catalogs/path_catalog.h"
 #include "catalogs/rest/rest_catalog.h"
+#include "catalogs/rest/rest_service.h"
 #include "catalogs/static_catalog.h"
 #include "dataset/dataset.h"
 #include "dataset/parquet_format.h"
@@ -254,6 +255,9 @@ typedef struct CatalogType
 
 	/* Is the option "warehouse" passed to the catalog, and not a location? */
 	bool		warehouse_is_name;
+
+	/* the HINT if a table's location is not allowed, or NULL for the default */
+	const char *location_hint;
 } CatalogType;
 
 /* Unless a catalog grants locations, the server must allow some. */
@@ -317,10 +321,12 @@ create_file(const LakeServerOptions *server, ObjectStore *store)
 static void
 check_rest(const char *server_name, const LakeServerOptions *server)
 {
-	if (options_find(server->all, "uri") == NULL)
+	if (connection_catalog_uri(server->all) == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				errmsg("server \"%s\" has catalog 'rest' but no uri", server_name));
+				errmsg("server \"%s\" has catalog 'rest' but no uri", server_name),
+				rest_service_find(options_find(server->all, "service"))->aws_name == NULL ? 0 :
+				errhint("Set its option region."));
 }
 
 /* Adds a line to identity for each of the named options. */
@@ -341,9 +347,11 @@ append_options(const char *identity, const LakeServerOptions *server,
 static const char *
 identify_rest(const LakeServerOptions *server)
 {
-	static const char *const names[] = {"uri", "prefix", "headers"};
+	static const char *const names[] = {"prefix", "headers"};
+	const char *uri = connection_catalog_uri(server->all);
 
-	return append_options(warehouse_of(server), server, names, lengthof(names));
+	return append_options(psprintf("%s\n%s", warehouse_of(server), uri == NULL ? "" : uri), server,
+						  names, lengthof(names));
 }
 
 static Catalog *
@@ -399,7 +407,8 @@ static const char *const hosted_options[] = {"catalog_schema", "catalog_name", N
 static const CatalogType catalog_types[] = {
 	{"hosted", hosted_options, check_locations, identify_hosted, hosted_catalog_create},
 	{"file", no_options, check_file, identify_file, create_file},
-	{"rest", no_options, check_rest, identify_rest, create_rest, true},
+	{"rest", no_options, check_rest, identify_rest, create_rest, true,
+	"Add its directory to the server's option allowed_locations. If the catalog should provide the access, check the options service and access_delegation."},
 	{"glue", no_options, check_aws, identify_aws, create_glue},
 	{"dynamodb", no_options, check_aws, identify_aws, create_dynamodb}
 };
@@ -479,6 +488,8 @@ lake_store_create(const LakeServerOptions *server, const LakeTableOptions *table
 		path_rules_allow(arena, rules, server->warehouse);
 	if (server->allowed_locations != NULL)
 		options_allow_list(arena, rules, server->allowed_locations);
+	if (table == NULL || options_path(table) == NULL)
+		rules->hint = find_type(server->catalog)->location_hint;
 	if (table != NULL && table->metadata_location != NULL)
 		path_rules_allow(arena, rules,
 						 table_directory(arena, table->metadata_location));

@@ -314,6 +314,7 @@ check_group(void *arg)
 	LakeServerOptions *server = palloc(sizeof *server);
 	const LakeTable *version;
 	MetadataListing listing;
+	ListCell   *cell;
 
 	options_get_server(get_foreign_server_oid(group->first->server, false), server);
 	group->store = lake_writing_store(server->oid, GetUserId());
@@ -323,6 +324,12 @@ check_group(void *arg)
 				errmsg("its directory is not recorded for the table"));
 	group->directory = real_path(group, group->first->directory);
 	group->table = find_table(group, server);
+	if (group->table->catalog->store->is_managed)
+	{
+		foreach(cell, group->rows)
+			((QueueRow *) lfirst(cell))->is_obsolete = true;
+		return;
+	}
 	/* An unresolved commit may yet bring files back into use. */
 	commit_intent_check_resolved(group->table->uuid, group->table->description);
 	listing = ownership_check(group->table, OVERLAP_ANY_SNAPSHOT);
@@ -331,6 +338,7 @@ check_group(void *arg)
 		open_last_version(run, group, listing);
 	if (version == NULL)
 		return;
+	version = format_open_complete(lake_current_arena(), group->table->catalog->store, version);
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);
 	if (table_visit_files(lake_current_arena(), group->table->catalog->store, version,
 						  group->has_contents ? VISIT_LIVE : VISIT_METADATA, note_reference,

@@ -189,7 +189,8 @@ find_fork(const CleanupTable *table, MetadataListing listing, int64 claimed_ms)
 	if (catalog->ops->load_table(catalog, lake_current_arena(), options_ident(table->options), NULL,
 								 &latest))
 		head = metadata_cache_open(catalog->store, &latest, CurrentMemoryContext);
-	head = format_is_same_table(head, table->version) ? head : table->version;
+	head = format_open_complete(lake_current_arena(), catalog->store,
+								format_is_same_table(head, table->version) ? head : table->version);
 	head->format->cleanup->mark_history(lake_current_arena(), search.store, head, files,
 										listing.count);
 	search.scratch = AllocSetContextCreate(CurrentMemoryContext, "lake fork search",
@@ -336,6 +337,8 @@ ownership_check(const CleanupTable *table, OverlapScope scope)
 	ListCell   *cell;
 
 	reject(table, other_tables_find(table, scope), NULL);
+	if (table->catalog->store->is_managed)
+		return (MetadataListing) {0};
 	foreach(cell, table->directories)
 		check_directory(table, lfirst(cell));
 	return check_metadata_files(table);

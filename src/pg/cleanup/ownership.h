@@ -15,6 +15,7 @@
  * Throws 55000, naming the evidence, if another table in scope has recorded one of
  * the table's directories, or if these show another owner.  Also raises the errors
  * of the store.  Unless the table has been dropped, is_ancestor is set in the result.
+ * Storage that a service manages is not examined.
  */
 extern MetadataListing ownership_check(const CleanupTable *table, OverlapScope scope);
 

@@ -49,6 +49,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+#include "runtime/array.h"
 #include "table/catalog.h"
 #include "table/changes.h"
 #include "table/format.h"
@@ -197,6 +198,27 @@ add_recorded_types(TableCreation *creation, TupleDesc desc)
 	creation->property_count = length;
 }
 
+/* Adds those of the catalog's table defaults that the definition does not override. */
+static void
+add_catalog_defaults(TableCreation *creation, const KeyValue *defaults)
+{
+	LAKE_ARRAY(KeyValue) pairs = {.arena = lake_current_arena()};
+
+	for (int i = 0; i < creation->property_count; i++)
+		lake_array_append(&pairs, creation->properties[i]);
+	for (; defaults != NULL && defaults->key != NULL; defaults++)
+	{
+		int			i = 0;
+
+		while (i < creation->property_count && strcmp(pairs.items[i].key, defaults->key) != 0)
+			i++;
+		if (i == creation->property_count)
+			lake_array_append(&pairs, *defaults);
+	}
+	creation->properties = pairs.items;
+	creation->property_count = (int) pairs.count;
+}
+
 /* Returns the location for a new table, or NULL if a server will choose it. */
 static const char *
 default_location(Catalog *catalog, TableIdent ident)
@@ -309,7 +331,7 @@ record_placed_table(CleanupTable *table, const CreateRequest *request, const Tab
 	catalog_attach(catalog, commit->ident, &commit->current);
 	table->version = metadata_cache_open(catalog->store, &commit->current, CurrentMemoryContext);
 	(void) locate_table(table, request, table->version->location);
-	error = lake_try(check_empty, table);
+	error = catalog->store->is_managed ? NULL : lake_try(check_empty, table);
 
 	/* Some services allow no listing, and therefore no orphan removal either. */
 	if (error != NULL && error->sqlerrcode == ERRCODE_INVALID_OBJECT_DEFINITION)
@@ -379,6 +401,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	 */
 	if (options->location == NULL)
 		add_recorded_types(&creation, RelationGetDescr(rel));
+	add_catalog_defaults(&creation, file->catalog->table_defaults);
 	catalog_check_properties(file->catalog, request->property_count,
 							 request->properties);
 	if (is_placed_by_catalog(file->catalog, creation.location))

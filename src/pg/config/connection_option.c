@@ -19,6 +19,7 @@
 
 #include "base/json.h"
 #include "base/text.h"
+#include "catalogs/rest/rest_service.h"
 #include "io/http/url.h"
 #include "pg/config/connection_option.h"
 #include "pg/config/guc.h"
@@ -94,6 +95,7 @@ const ConnectionOption connection_options[] = {
 	{"gcs_hmac_secret", MAPPING, "gcs.hmac.secret", .needs = "gcs_hmac_access_id"},
 
 	/* REST catalog */
+	{"service", SERVER, "rest.service", OPTION_SERVICE, .catalogs = "rest"},
 	{"uri", SERVER, "uri", OPTION_ENDPOINT, .catalogs = "rest"},
 	{"prefix", SERVER, "prefix", .catalogs = "rest"},
 	{"auth", SERVER, "rest.auth.type", OPTION_WORD, "google|azure", .catalogs = "rest"},
@@ -102,8 +104,8 @@ const ConnectionOption connection_options[] = {
 	{"audience", SERVER, "audience", .catalogs = "rest"},
 	{"resource", SERVER, "resource", .catalogs = "rest"},
 	{"sigv4", SERVER, "rest.sigv4-enabled", OPTION_BOOLEAN, .catalogs = "rest"},
-	{"signing_name", SERVER, "rest.signing-name", OPTION_HOST_LABEL, .needs = "sigv4"},
-	{"signing_region", SERVER, "rest.signing-region", OPTION_HOST_LABEL, .needs = "sigv4"},
+	{"signing_name", SERVER, "rest.signing-name", OPTION_HOST_LABEL, .needs = "sigv4|service"},
+	{"signing_region", SERVER, "rest.signing-region", OPTION_HOST_LABEL, .needs = "sigv4|service"},
 	{"access_delegation", SERVER, "rest.access-delegation", OPTION_WORD,
 	"vended-credentials|remote-signing|none", .catalogs = "rest"},
 	{"headers", SERVER, "header.", OPTION_HEADERS, .catalogs = "rest"},
@@ -136,7 +138,7 @@ bool
 connection_option_is_destination(const ConnectionOption *option)
 {
 	return option->type == OPTION_ENDPOINT || option->type == OPTION_HOST_LABEL ||
-		option->type == OPTION_FILE;
+		option->type == OPTION_SERVICE || option->type == OPTION_FILE;
 }
 
 /* ---- values ---- */
@@ -225,6 +227,17 @@ add_headers(Properties *properties, const ConnectionOption *option, const char *
 	}
 }
 
+/* Returns the names of all presets, as "a|b|c". */
+static const char *
+service_words(void)
+{
+	const char *words = rest_services[0].name;
+
+	for (const RestService *service = &rest_services[1]; service->name != NULL; service++)
+		words = psprintf("%s|%s", words, service->name);
+	return words;
+}
+
 /* Validates a UTF-8 value, and stores it in the form that its property has. */
 static void
 add_property(Properties *properties, const ConnectionOption *option, const char *value)
@@ -240,6 +253,10 @@ add_property(Properties *properties, const ConnectionOption *option, const char 
 			break;
 		case OPTION_WORD:
 			options_check_word(option->name, name_from_lake(value), option->words);
+			break;
+		case OPTION_SERVICE:
+			if (rest_service_find(value)->name == NULL)
+				options_check_word(option->name, name_from_lake(value), service_words());
 			break;
 		case OPTION_BOOLEAN:
 		case OPTION_AMBIENT:
@@ -277,6 +294,41 @@ add_property(Properties *properties, const ConnectionOption *option, const char 
 			break;
 	}
 	properties_set(properties, option->key, value);
+}
+
+static void
+add_options(Properties *properties, List *options, Oid object)
+{
+	ListCell   *cell;
+
+	foreach(cell, options)
+	{
+		DefElem    *def = lfirst_node(DefElem, cell);
+		const ConnectionOption *option = connection_option_find(def->defname, object);
+
+		if (option != NULL)
+			add_property(properties, option, name_to_lake(defGetString(def)));
+	}
+}
+
+/* Returns the properties of a server's options, with the defaults of its service. */
+static Properties *
+server_properties(List *options)
+{
+	Properties *properties = properties_create(lake_current_arena());
+
+	properties_set(properties, "warehouse", options_find(options, "warehouse"));
+	add_options(properties, options, SERVER);
+	rest_service_apply(properties);
+	return properties;
+}
+
+const char *
+connection_catalog_uri(List *options)
+{
+	const char *uri = options_find(options, "uri");
+
+	return uri != NULL ? uri : properties_get(server_properties(options), "uri");
 }
 
 /* ---- validation ---- */
@@ -412,6 +464,22 @@ check_virtual_hosts(List *options)
 				errhint("A superuser can put \"*.\" before the host in that parameter."));
 }
 
+/* A preset must not reach a host that its user could not have named. */
+static void
+check_service_uri(List *options)
+{
+	const char *uri = options_find(options, "service") == NULL ? NULL :
+		connection_catalog_uri(options);
+
+	if (uri != NULL && !is_allowed_endpoint(uri, false))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to set option \"%s\"", "service"),
+				errdetail("Its URL \"%s\" is not listed in \"%s\".", name_from_lake(uri),
+						  "lakefdw.allowed_endpoints"),
+				errhint("A superuser can add it to that parameter, or grant SET on the parameter to allow any URL."));
+}
+
 void
 connection_options_validate(List *options, Oid object)
 {
@@ -432,6 +500,7 @@ connection_options_validate(List *options, Oid object)
 	}
 	check_sse_key(options, "sse_kms_key_id", options, "kms|dsse-kms");
 	check_virtual_hosts(options);
+	check_service_uri(options);
 }
 
 void
@@ -520,30 +589,12 @@ connection_has_own_credentials(Oid server_oid, Oid role)
 
 /* ---- properties ---- */
 
-static void
-add_options(Properties *properties, List *options, Oid object)
-{
-	ListCell   *cell;
-
-	foreach(cell, options)
-	{
-		DefElem    *def = lfirst_node(DefElem, cell);
-		const ConnectionOption *option = connection_option_find(def->defname, object);
-
-		if (option != NULL)
-			add_property(properties, option, name_to_lake(defGetString(def)));
-	}
-}
-
 Properties *
 connection_properties(Oid server_oid, Oid role)
 {
 	const ForeignServer *server = GetForeignServer(server_oid);
 	List	   *mapping = mapping_options(server_oid, role);
-	Properties *properties = properties_create(lake_current_arena());
-
-	properties_set(properties, "warehouse", options_find(server->options, "warehouse"));
-	add_options(properties, server->options, SERVER);
+	Properties *properties = server_properties(server->options);
 
 	/* The owner may control what the catalog sends for its warehouse. */
 	if (properties_get(properties, "uri") != NULL && !may_use_any_endpoint(server->owner))

@@ -21,6 +21,7 @@ typedef enum ConnectionOptionType
 	OPTION_JSON,				/* a JSON object, passed on as text */
 	OPTION_HEADERS,				/* a JSON object; the key is a prefix */
 	OPTION_ENDPOINT,			/* a URL; see lakefdw.allowed_endpoints */
+	OPTION_SERVICE,				/* a preset, which can imply a URL */
 	OPTION_FILE,				/* requires pg_read_server_files */
 	OPTION_AMBIENT				/* a Boolean that only superusers can enable */
 } ConnectionOptionType;
@@ -72,6 +73,9 @@ extern void connection_check_mapping(Oid server_oid, Oid role, const char *catal
  * server.
  */
 extern Properties *connection_properties(Oid server_oid, Oid role);
+
+/* Returns the URL of a REST catalog, given its server's options, or NULL if they imply none. */
+extern const char *connection_catalog_uri(List *options);
 
 /* Does the role have a user mapping with options, other than that for PUBLIC? */
 extern bool connection_has_own_credentials(Oid server_oid, Oid role);

@@ -363,7 +363,8 @@ plan_expiry(const LakeRelation *relation, bool is_automatic)
 	ExpiryRules rules = owner_rules(relation);
 	int			count;
 
-	if (!relation->table->format->cleanup->allows_deletion(relation->table) ||
+	if (relation->store->is_managed ||
+		!relation->table->format->cleanup->allows_deletion(relation->table) ||
 		count_expired(relation, &rules) == 0)
 		return NIL;
 	keep_selected_versions(&rules, relation);

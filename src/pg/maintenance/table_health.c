@@ -156,6 +156,8 @@ check_deletion(void *arg)
 		status->blocked_by = "an open transaction or a standby may still read the files";
 	if (!version->format->cleanup->allows_deletion(version))
 		status->blocked_by = "table property gc.enabled is false";
+	if (status->relation->store->is_managed)
+		status->blocked_by = "the catalog manages the storage, and deletes files itself";
 }
 
 static void

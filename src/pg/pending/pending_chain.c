@@ -154,6 +154,7 @@ add_commit(Chain *chain, CommitOptions *options)
 {
 	const TableFormat *format = chain->head->format;
 	const LakeSchema *schema = chain->head->schema;
+	const LakeRelation *base = pending_base(chain->table);
 	LakeCommit *commit;
 	const char *location;
 
@@ -164,8 +165,9 @@ add_commit(Chain *chain, CommitOptions *options)
 	chain->attempt = format->commit_build(commit, chain->head);
 	if (!chain->attempt.changed)
 		return false;
-	location = pending_write_version(pending_base(chain->table),
-									 chain->attempt.updates);
+	catalog_check_commit(base->catalog, lake_current_arena(),
+						 &(PlannedCommit) {base->table, chain->attempt.updates});
+	location = pending_write_version(base, chain->attempt.updates);
 	chain->commits = lappend(chain->commits, commit);
 	chain->versions = lappend(chain->versions, (void *) location);
 	chain->head = lake_table_at(chain->table->relation, location);

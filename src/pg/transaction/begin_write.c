@@ -348,6 +348,22 @@ check_catalog(PendingTable *table)
 	table->is_checked = true;
 }
 
+/* Likewise for the snapshot that the log's rows will become. */
+static void
+check_snapshot(const PendingTable *table)
+{
+	const LakeRelation *base = pending_base(table);
+	List	   *commits = table->basis.commits;
+	const PlannedCommit plan = {
+		.base = base->table,
+		.updates = commits == NIL ? NULL : base->table->format->commit_updates(llast(commits)),
+		.adds_snapshot = true,
+		.branch = table->wap_id == NULL ? table->branch : NULL
+	};
+
+	catalog_check_commit(base->catalog, lake_current_arena(), &plan);
+}
+
 /*
  * A commit reads the files of its parent snapshot, and so fails if we do not use
  * the same storage as the catalog's server.  Without a parent, check that now.
@@ -418,7 +434,10 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	if (use != PENDING_HISTORY)
 		ensure_write_options(table);
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
+	{
+		check_snapshot(table);
 		check_files_writable(table, use);
+	}
 	if (use == PENDING_LOCK)
 	{
 		pending_begin_operation(table);

@@ -92,7 +92,9 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
-	const LakeTable *table = metadata_cache_open(store, last, CurrentMemoryContext);
+	const LakeTable *table = format_open_complete(arena, store,
+												  metadata_cache_open(store, last,
+																	  CurrentMemoryContext));
 	bool		with_contents = table->format->cleanup->allows_deletion(table);
 	const LakeTableOptions options = {
 		.name_space = entry->name_space,
@@ -168,7 +170,9 @@ catalog_purge(CleanupTable *table)
 
 	ownership_lock(OWNERSHIP_DELETE);
 	(void) ownership_check(table, OVERLAP_ANY_SNAPSHOT);
-	(void) table_visit_files(arena, catalog->store, table->version, VISIT_ALL, check_file, &check);
+	if (!catalog->store->is_managed)
+		(void) table_visit_files(arena, catalog->store, table->version, VISIT_ALL, check_file,
+								 &check);
 	deletion_queue_visit(table->uuid, forget_file, table);
 	result = catalog->ops->drop_table(catalog, arena, ident, table->version, true, &last);
 	if (result == CATALOG_STALE)
@@ -185,8 +189,8 @@ catalog_purge(CleanupTable *table)
  * leaves it in the catalog.  Returns the version whose files were queued.
  *
  * A catalog vends no credentials for a dropped table.  If the server has no
- * access of its own, the catalog drops and purges the table here, and the
- * result is NULL.
+ * access of its own, or if the catalog manages the storage, the catalog drops and
+ * purges the table here, and the result is NULL.
  *
  * A catalog that sets gc.enabled to false, as Nessie does, may need
  * even the metadata files for its other branches.
@@ -202,18 +206,20 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 	const char *root;
 	const LakeTable *table;
 	TableHandle handle;
+	bool		is_managed;
 
 	if (!catalog->ops->load_table(catalog, arena, ident, NULL, &handle))
 		catalog_throw_missing(catalog, ident);
 	table = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
 	known = cleanup_table_make(options, &entry, catalog, table);
 	root = cleanup_table_path(known, table->location);
-	if (!table->format->cleanup->allows_deletion(table))
+	is_managed = catalog->store->is_managed;
+	if (!is_managed && !table->format->cleanup->allows_deletion(table))
 		purge_reject(known, "Table property gc.enabled is false.", NULL);
-	if (!lake_store_allows(store, arena, root))
+	if (is_managed || !lake_store_allows(store, arena, root))
 	{
-		if (!catalog_has(catalog, CATALOG_CAN_PURGE) ||
-			!lake_store_allows(catalog->store, arena, root))
+		if (!is_managed && (!catalog_has(catalog, CATALOG_CAN_PURGE) ||
+							!lake_store_allows(catalog->store, arena, root)))
 			purge_reject(known, "The server's allowed_locations do not include it.",
 						 "Add the table's directory to the server's option allowed_locations, or drop the table without purge.");
 		catalog_purge(known);

@@ -260,7 +260,7 @@ expire(Expiration *expiration, const ExpiryRules *rules)
 
 	check_table(expiration->relation);
 	expiry = find_expired(expiration->relation, rules);
-	if (expiry->snapshot_count > 0)
+	if (expiry->snapshot_count > 0 && !expiration->relation->store->is_managed)
 		queue_files(expiration, expiry);
 	change.expired_count = expiry->snapshot_count;
 	change.expired = expiry->snapshots;

@@ -115,6 +115,12 @@ check_table(const LakeRelation *relation)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot identify orphan files of foreign table \"%s\" because it is not in a catalog",
 					   relation->name));
+	if (relation->store->is_managed)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot remove files of lake table \"%s\" because its catalog manages the storage",
+					   change_table_name(relation)),
+				errhint("Use the service's own maintenance."));
 	if (!relation->table->format->cleanup->allows_deletion(relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -350,7 +356,8 @@ find_orphans(LakeRelation **relation, const char *location, int64 older_than,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("lake table \"%s\" was replaced while its files were being listed",
 					   change_table_name(*relation)));
-	orphans_match(search, (*relation)->table);
+	orphans_match(search, format_open_complete(lake_current_arena(), (*relation)->store,
+											   (*relation)->table));
 	deletion_queue_visit(listed->uuid, keep_queued_file, search);
 	if (catalog_has((*relation)->catalog, CATALOG_WRITES_METADATA))
 		keep_catalog_metadata(search, listing);
@@ -367,7 +374,8 @@ remove_own_orphans(Oid relid, bool *has_more)
 	size_t		position = 0;
 
 	*has_more = false;
-	if (!relation->table->format->cleanup->allows_deletion(relation->table))
+	if (relation->store->is_managed ||
+		!relation->table->format->cleanup->allows_deletion(relation->table))
 		return 0;
 	/* Never treat the file of an unknown writer as old enough. */
 	search = find_orphans(&relation, relation->table->location, PG_INT64_MIN, false);
