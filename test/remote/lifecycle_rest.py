@@ -164,33 +164,30 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.assertEqual(self.resolve(), ["committed"])
         self.assertTagSurvives()
 
-    def expire_without_log(self, meanwhile):
-        """Expire snapshots, and remove the metadata log from the response."""
+    def test_response_has_no_metadata_log(self):
         def fault(handler):
-            meanwhile()
+            self.set_ref("keep", "tag", first)
             del handler.headers["Accept-Encoding"]
             status, headers, body = handler.forward()
             handler.respond(status, headers, body.replace(b'"metadata-log"', b'"unrelated-id"'))
+
+        first = self.insert(1)
+        self.db.run("TRUNCATE t")
         self.inject_commit(fault)
         self.expire()
+        self.assertTagSurvives()
 
     def test_dropped_tag_keeps_files_without_log(self):
         first = self.insert(1)
         self.db.run("TRUNCATE t")
-        self.expire_without_log(lambda: self.set_ref("keep", "tag", first))
-        self.assertKept("unresolved commit")
+        self.before_commit(lambda: (self.set_ref("keep", "tag", first), self.inject_commit("status", status=403)))
+        self.expire()
         for i in range(12):
             self.request("t", {"action": "set-properties", "updates": {"n": str(i)}})
         self.assertEqual(self.resolve("0"), ["pending"])
         self.assertKept("force => true")
         self.assertEqual(self.db.value(f"SELECT outcome FROM lake.resolve_commits('{self.name}', force => true)"),
                          "committed")
-        self.empty_queue()
-
-    def test_undisturbed_expiry_needs_no_log(self):
-        self.insert(1)
-        self.db.run("TRUNCATE t")
-        self.expire_without_log(list)
         self.empty_queue()
 
     def test_write_races_with_retention_change(self):
@@ -279,7 +276,7 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
     def test_repeated_commit_to_renamed_table(self):
         self.create_table("other")
         self.repeat_commit(lambda: self.rename("t", "moved"))
-        self.assertFails("INSERT INTO t VALUES (1, 0)", "08007")
+        self.assertFails("INSERT INTO t VALUES (1, 0)", "58P01", "files have been kept.*resolve_commits")
         self.rename("moved", "t")
         self.repeat_commit(lambda: (self.rename("t", "moved"), self.rename("other", "t")))
         self.assertFails("INSERT INTO t VALUES (2, 0)", "08007")
@@ -341,8 +338,8 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         self.create_table("u")
         self.queue_one_file()
-        self.rest.inject(f"GET .*{self.name}/tables/t", "status", status=501)
-        self.assertKept("501")
+        self.rest.inject(f"GET .*{self.name}/tables/t", "status", status=502)
+        self.assertKept("502")
         self.rest.inject(f"GET .*(namespaces$|{self.name}/tables/u)", "status", times=None, status=403)
         self.empty_queue()
 

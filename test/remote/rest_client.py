@@ -229,6 +229,73 @@ class Names(RestTest):
             self.assertFails(SUM, sqlstate)
 
 
+class Listings(RestTest):
+    def listing(self):
+        return self.db.run(f"SELECT table_name, metadata_location IS NULL FROM lake.tables('{self.name}')")
+
+    def test_malformed_entries(self):
+        odd = [None, 7, {}, {"name": "u"}, *({"namespace": [self.name], "name": n} for n in (7, "", "..", "a\0"))]
+        self.rest.inject("GET .*/tables$", "status", status=200, body=json.dumps(
+            {"identifiers": odd + [{"namespace": [self.name], "name": "t"}]}))
+        self.rest.inject("GET .*/namespaces$", "status", status=200, body=json.dumps(
+            {"namespaces": ["a", [], [7], ["a.b"], ["a"] * 40, ["a" * 5000], [self.name]]}))
+        self.assertEqual(self.listing(), [("t", False)])
+
+    def test_table_that_cannot_be_loaded(self):
+        for status, body in (400, None), (404, "<html>"), (406, None), (500, None), (200, "{}"):
+            self.rest.clear()
+            self.rest.inject("GET .*/tables/t", "status", times=None, status=status, body=body)
+            self.assertEqual(self.listing(), [("t", True)])
+        self.rest.clear()
+        self.rest.inject("GET .*/tables/t", "status", times=None, status=503)
+        self.assertFails(f"SELECT lake.tables('{self.name}')", "58030")
+
+    def test_namespace_that_cannot_be_listed(self):
+        self.rest.namespaces.insert(0, ("secret",))
+        self.rest.inject("GET .*/secret/tables", "status", times=None, status=403)
+        self.rest.inject("GET .*parent=", "status", times=None, status=400)
+        self.assertEqual(self.listing(), [("t", False)])
+        self.assertIn('namespace "secret"', self.db.connection.notices[-1])
+        self.assertFails(f"SELECT lake.tables('{self.name}', 'secret')", "28000")
+
+
+class TableSettings(RestTest):
+    def test_restrictions(self):
+        mask = {"action": "replace-with-null", "field-id": 1}
+        for extra in ({"config": {"scan-planning-mode": "server"}},
+                      {"read-restrictions": {"required-row-filter": {"type": "eq", "term": "id", "value": 1}}},
+                      {"read-restrictions": {"required-row-filter": False}},
+                      {"read-restrictions": {"required-column-projections": [mask]}},
+                      {"read-restrictions": {"required-novelty": 1}}):
+            self.rest.extra = extra
+            for sql in SUM, INSERT, "SELECT lake.files('t')":
+                self.assertFails(sql, "0A000", "scan planning|read restrictions")
+        self.assertEqual(self.db.run(f"SELECT table_name FROM lake.tables('{self.name}')"), [("t",)])
+        self.db.run(f"SELECT lake.drop_table('{self.name}', '{self.name}.t')")
+
+    def test_empty_restrictions(self):
+        for nothing in None, True, {"type": "true"}:
+            self.rest.extra = {"read-restrictions": {"required-row-filter": nothing, "required-column-projections": []}}
+            self.assertSum(3)
+
+    def test_table_overrides_planning_mode(self):
+        self.rest.config["defaults"]["scan-planning-mode"] = "server"
+        self.assertFails(SUM, "0A000", "scan planning")
+        self.rest.extra = {"config": {"scan-planning-mode": "client"}}
+        self.assertSum(3)
+
+    def test_token(self):
+        self.alter_mapping("token 'user'")
+        self.rest.tokens, self.rest.extra = ["user", "test-secret"], {"config": {"token": "test-secret"}}
+        self.db.run(INSERT)
+        self.rest.inject(COMMIT, "status", status=403, body='{"error": {"type": "F", "message": "not test-secret"}}')
+        self.assertFails(INSERT, "28000", r"not \*+")
+        self.rest.tokens = ["user"]
+        self.db.run(INSERT)
+        self.assertEqual([entry.headers["authorization"][7:] for entry in self.requests(COMMIT)],
+                         ["test-secret"] * 3 + ["user"])
+
+
 class Commits(RestTest):
     def race(self, sql):
         """Let sql take effect just before our commit arrives, and return the statuses."""
@@ -281,6 +348,14 @@ class Commits(RestTest):
             self.rest.inject(COMMIT, "status", status=status, body=body, applied=True)
             self.db.run(INSERT)
         self.assertSum(33)
+
+    def test_refusal_that_cannot_be_confirmed(self):
+        """All our privileges are revoked during the statement."""
+        before = self.objects()
+        self.rest.inject(COMMIT, "status", status=403)
+        self.rest.inject(LOAD, "status", status=403, after=COMMIT, times=None)
+        self.assertFails(INSERT, "28000", "injected.*files have been kept")
+        self.assertGreater(len(self.objects()), len(before))
 
     def test_request_lands_late(self):
         delayed = []
@@ -347,6 +422,15 @@ class Delegation(RestTest):
                            "storage-credentials": [{"prefix": prefix, "config": config}
                                                    for prefix, config in credentials.items()]}
         self.assertSum(3)
+
+    def test_spellings_of_a_prefix(self):
+        location = self.metadata()["location"]
+        for prefix in "", "/", "s3", "s3a", "s3://", "S3A" + location[2:] + "//":
+            self.rest.extra = {"storage-credentials": [{"prefix": prefix, "config": KEYS}]}
+            self.assertSum(3)
+        for prefix in "gs", location + "x", location[:-1] + "/":
+            self.rest.extra = {"storage-credentials": [{"prefix": prefix, "config": KEYS}]}
+            self.assertFails(SUM, "42501", "HINT.*service")
 
     def read_pinned(self, config, pause=0):
         """Pin the table with config, read it after KEYS became available, and count denials."""

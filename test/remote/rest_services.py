@@ -63,6 +63,7 @@ class Nessie(Common, harness.LakeTest):
         super().setUp()
         self.rest = self.proxy(os.environ["NESSIE_URI"])
         options = {"catalog": "rest", "uri": self.rest.url, "access_delegation": self.delegation,
+                   "service": None if self.delegation else "nessie",
                    "warehouse": os.environ["NESSIE_WAREHOUSE"],
                    "stall_timeout": "10min", "oauth2_server_uri": os.environ["OAUTH2_URI"]}
         self.server_sql = f"""
@@ -93,11 +94,11 @@ class Nessie(Common, harness.LakeTest):
 
     def test_unsupported_changes_fail(self):
         self.assertFails(self.insert_twice(), "42704")
-        self.assertFails("SELECT lake.create_tag('t', 'v1')", "0A000", "ignored")
+        self.assertFails("SELECT lake.create_tag('t', 'v1')", "0A000", "Nessie")
         self.db.run("""SELECT lake.set_properties('t', '{"write.wap.enabled": "true"}')""")
-        for setup in ("SET lakefdw.wap_id = w",
-                      "SELECT lake.create_branch('t', 'b'); SET lakefdw.branch = b"):
-            self.assertFails(f"{setup}; INSERT INTO t VALUES (3)", "0A000", "Nessie catalog")
+        for sql in "SET LOCAL lakefdw.wap_id = w; INSERT INTO t VALUES (3)", "SELECT lake.create_branch('t', 'b')":
+            self.assertFails(f"BEGIN; {sql}", "0A000", "Nessie")
+            self.db.run("ROLLBACK")
         self.assertEqual(self.ids(), [1, 2])
         self.assertEqual(any("sign" in entry.request for entry in self.rest.log),
                          self.delegation == "remote-signing")

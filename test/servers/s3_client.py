@@ -31,9 +31,9 @@ def authorization(method, path, query, headers):
             f"SignedHeaders={names}, Signature={digest.hex()}")
 
 
-def request(method, key="", body=b"", **parameters):
+def request(method, key="", body=b"", bucket=None, **parameters):
     """Return the response body, or raise OSError for an error status."""
-    path = urllib.parse.quote(f"/{os.environ['S3_BUCKET']}/{key}")
+    path = urllib.parse.quote(f"/{bucket or os.environ['S3_BUCKET']}/{key}")
     query = urllib.parse.urlencode(sorted(parameters.items()), quote_via=urllib.parse.quote)
     headers = {"host": urllib.parse.urlsplit(os.environ["S3_ENDPOINT"]).netloc,
                "x-amz-content-sha256": hashlib.sha256(body).hexdigest(),

@@ -18,12 +18,12 @@ PREFIX = "catalogs/a%7Cb"
 
 
 class Rejection(Exception):
-    """The arguments are a status, an error type and a message."""
+    """The arguments are a status, an error type and a message, or a status and a body."""
 
 
 def new_metadata(request, location):
     properties = request["properties"]
-    return {"format-version": int(properties.pop("format-version")), "properties": properties,
+    return {"format-version": int(properties.pop("format-version", 2)), "properties": properties,
             "table-uuid": str(uuid.uuid4()), "location": request.get("location", location),
             "last-sequence-number": 0, "last-updated-ms": int(time.time() * 1000),
             "last-column-id": len(request["schema"]["fields"]), "last-partition-id": 999,
@@ -39,8 +39,11 @@ def is_met(metadata, requirement):
             return metadata["table-uuid"] == expected
         case {"type": "assert-ref-snapshot-id", "ref": ref, "snapshot-id": expected}:
             return metadata["refs"].get(ref, {}).get("snapshot-id") == expected
-        case {"type": "assert-current-schema-id", "current-schema-id": expected}:
-            return metadata["current-schema-id"] == expected
+        case {"type": kind}:
+            key = kind.removeprefix("assert-")
+            member = {"last-assigned-field-id": "last-column-id",
+                      "last-assigned-partition-id": "last-partition-id"}.get(key, key)
+            return metadata[member] == requirement[key]
 
 
 def apply(metadata, update):
@@ -63,6 +66,11 @@ def apply(metadata, update):
         case {"action": "remove-snapshots", "snapshot-ids": ids}:
             for key in "snapshots", "snapshot-log":
                 metadata[key] = [item for item in metadata[key] if item["snapshot-id"] not in ids]
+        case {"action": "add-schema", "schema": schema}:
+            metadata["schemas"].append(schema)
+            metadata["last-column-id"] = max(field["id"] for field in schema["fields"])
+        case {"action": "set-current-schema"}:
+            metadata["current-schema-id"] = metadata["schemas"][-1]["schema-id"]
         case {"action": "set-properties", "updates": properties}:
             metadata["properties"] |= properties
         case _:
@@ -92,6 +100,8 @@ class Handler(proxy.Handler):
                 result = self.server.serve(self.command, self.path, self.headers, self.body)
             return (204, {}, b"") if result is None else (200, {}, json.dumps(result).encode())
         except Rejection as rejection:
+            if len(rejection.args) == 2:
+                return rejection.args[0], {}, rejection.args[1].encode()
             error = dict(zip(("code", "type", "message"), rejection.args))
             return error["code"], {}, json.dumps({"error": error}).encode()
 
@@ -165,8 +175,9 @@ class ScriptedCatalog(proxy.Proxy):
                 names = [{"namespace": n, "name": name} for n, name in self.tables if n == levels]
                 return page("identifiers", names, query)
             case ["POST"]:
-                table = self.version(new_metadata(body, f"{self.location}/{uuid.uuid4().hex}"))
-                return self.tables.setdefault(self.new_key(levels, body["name"]), table)
+                key = self.new_key(levels, body["name"])
+                self.tables[key] = self.version(new_metadata(body, self.new_location(*key)))
+                return self.tables[key]
             case "GET", name:
                 return self.find(levels, name) | self.extra
             case "POST", name:
@@ -195,8 +206,10 @@ class ScriptedCatalog(proxy.Proxy):
             raise Rejection(409, "AlreadyExistsException", "already exists")
         return key
 
-    @staticmethod
-    def version(metadata):
+    def new_location(self, namespace, name):
+        return f"{self.location}/{uuid.uuid4().hex}"
+
+    def version(self, metadata, previous=None):
         location = f"{metadata['location']}/metadata/00000-{uuid.uuid4()}.metadata.json"
         return {"metadata": metadata, "metadata-location": location}
 
@@ -209,4 +222,5 @@ class ScriptedCatalog(proxy.Proxy):
         for update in request["updates"]:
             if update["action"] not in self.ignored:
                 apply(metadata, update)
-        return (tuple(identifier["namespace"]), identifier["name"]), self.version(metadata)
+        return (tuple(identifier["namespace"]), identifier["name"]), self.version(
+            metadata, self.find(**identifier))
