@@ -213,7 +213,7 @@ static const CatalogOps hosted_ops = {
 Catalog *
 hosted_catalog_create(const LakeServerOptions *server, ObjectStore *store)
 {
-	HostedCatalog *catalog = palloc(sizeof *catalog);
+	HostedCatalog *catalog = palloc0(sizeof *catalog);
 
 	catalog->base.ops = &hosted_ops;
 	catalog->base.store = store;
