@@ -282,9 +282,7 @@ static void
 report_unconfirmed_refusal(ErrorData *error)
 {
 	committed_table = NULL;
-	error->detail = pstrdup("The table could not be examined afterwards, so the commit's files have been kept.");
-	if (error->hint == NULL)
-		error->hint = pstrdup("If a proxy may have repeated the request, call lake.resolve_commits() before you retry the transaction.");
+	error->detail = pstrdup("The table could not be examined afterwards. In case a proxy has repeated the request, the commit's files have been kept until lake.resolve_commits() finds its outcome.");
 	ReThrowError(error);
 }
 
