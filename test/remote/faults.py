@@ -306,7 +306,7 @@ class Rejections:
         for applied in True, False:
             self.reject_commit(401, applied)
             self.proxies[-1].inject("GET|HEAD", "status", status=401, times=None, after=self.COMMIT)
-            self.assertFails(self.change("t", "model"), "28000", "401.*resolve_commits")
+            self.assertFails(self.change("t", "model"), "28000" if self.catalog == "rest" else "08007", "401.*resolve_commits")
             self.clear()
             outcome = self.db.value(f"SELECT outcome FROM lake.resolve_commits('{self.name}', '0')")
             self.assertEqual(outcome, "committed" if applied else "failed")
@@ -333,7 +333,8 @@ class Rejections:
         for status in 429, 403:
             self.proxies[-1].inject(self.COMMIT, throttle)
             self.proxies[-1].inject(self.COMMIT, "status", status=status, times=None)
-            self.assertFails(self.change("t", "model"), "58030|28000", str(status))
+            self.assertFails(self.change("t", "model"), "58030|28000" if self.catalog == "rest" else "08007",
+                             str(status))
             self.clear()
             self.assertEqual(delayed.pop()()[0], 200)
             self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),

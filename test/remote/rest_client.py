@@ -250,6 +250,10 @@ class Listings(RestTest):
         self.rest.inject("GET .*/tables/t", "status", times=None, status=503)
         self.assertFails(f"SELECT lake.tables('{self.name}')", "58030")
 
+    def test_unsupported_parameter(self):
+        self.rest.inject("GET .*snapshots=refs", "status", status=400)
+        self.assertEqual(self.listing(), [("t", False)])
+
     def test_namespace_that_cannot_be_listed(self):
         self.rest.namespaces.insert(0, ("secret",))
         self.rest.inject("GET .*/secret/tables", "status", times=None, status=403)

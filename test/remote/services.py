@@ -142,6 +142,10 @@ class S3Tables(Scenario, Managed, SingleTable, ServiceTest):
     def test_drop_needs_purge(self):
         self.assertFails(self.call("drop_table"), "0A000", "HINT.*purge => true")
 
+    def test_create_table_as(self):
+        self.db.run(f"SELECT lake.create_table_as('u', '{self.name}', 'TABLE t', '{{\"namespace\": \"{self.name}\"}}')")
+        self.assertEqual(self.connect().value("SELECT sum(id) FROM u"), 3)
+
     def test_only_its_own_bucket_is_allowed(self):
         self.create_table("u")
         self.db.run("INSERT INTO u VALUES (3, 0)")
@@ -191,6 +195,16 @@ class Glue(Scenario, SingleTable, ServiceTest):
         self.before_commit({"action": "add-snapshot", "snapshot": theirs},
                            {"action": "set-snapshot-ref", "ref-name": "main", "type": "branch", "snapshot-id": 7})
         self.assertFails(f"SELECT lake.rollback_to_snapshot('t', {first})", "40001")
+
+    def test_response_lacks_a_staged_snapshot(self):
+        def only_referenced(table):
+            metadata = table["metadata"]
+            metadata["snapshots"] = [s for s in metadata["snapshots"] if s["snapshot-id"] == metadata["current-snapshot-id"]]
+
+        self.db.run("""SELECT lake.set_properties('t', '{"write.wap.enabled": "true"}')""")
+        self.cloud.present = only_referenced
+        self.db.run("SET lakefdw.wap_id = w; INSERT INTO t VALUES (3, 0)")
+        self.assertEqual(len(self.cloud.find([self.name], "t")["metadata"]["snapshots"]), 2)
 
     def test_statistics_file_is_no_orphan(self):
         directory = self.cloud.find([self.name], "t")["metadata"]["location"]
@@ -258,6 +272,12 @@ class Snowflake(Scenario, Managed, SingleTable, ServiceTest):
 
 class OneLake(Scenario, SingleTable, ServiceTest):
     service = hosted_services.OneLake
+
+    def test_credentials_for_the_whole_account(self):
+        self.cloud.prefix = f"https://{self.cloud.host}/"
+        self.assertEqual(self.ids(), [1, 2])
+        self.cloud.prefix = "https://other.dfs.core.windows.net/"
+        self.assertFails("TABLE t", "42501", session=self.connect())
 
 
 class BigLake(Scenario, SingleTable, ServiceTest):

@@ -282,6 +282,7 @@ class OneLake(Service):
     endpoints = ["rename"]
     storage = "AZURITE_ENDPOINT"
     host = "onelake.dfs.fabric.microsoft.com"
+    prefix = None  # of the credentials, if not the URL of the table
 
     def __init__(self):
         super().__init__()
@@ -301,7 +302,8 @@ class OneLake(Service):
                x_ms_blob_type="BlockBlob")
 
     def present(self, table):
-        table["storage-credentials"] = [{"prefix": f"https://{self.host}/{self.path(table['metadata']['location'])}",
+        prefix = self.prefix or f"https://{self.host}/{self.path(table['metadata']['location'])}"
+        table["storage-credentials"] = [{"prefix": prefix,
                                          "config": {f"adls.sas-token.{self.host}": os.environ["AZURITE_SAS"]}}]
 
 

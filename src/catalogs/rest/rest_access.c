@@ -131,35 +131,17 @@ install_grant(RestAccess *access, LakeArena *scratch, TableIdent ident, const ch
 	grant->renew_ms = renewal_time(received_ms, rest_grant_expiry(vended));
 }
 
-/*
- * The bucket comes from the location of the metadata file, which the service controls.  A
- * table's writers could make any other location name the bucket of another table.
- */
-static void
-admit_table_bucket(RestAccess *access, LakeArena *arena, const char *location)
-{
-	const char *root = location_root(arena, location);
-	size_t		len = strlen(root);
-
-	if (!location_has_scheme(root, "s3") || len < sizeof TABLE_BUCKET_SUFFIX ||
-		strcmp(root + len - strlen(TABLE_BUCKET_SUFFIX), TABLE_BUCKET_SUFFIX) != 0)
-		return;
-	access->store->is_managed = true;
-	if ((rest_client_service(access->client)->traits & REST_TABLE_BUCKETS) != 0 &&
-		!lake_store_allows(access->store, arena, root))
-		lake_store_allow(access->store, root);
-}
-
 /* Gives the store what the catalog has sent with a table. */
 static void
-install_config(RestAccess *access, LakeArena *arena, TableIdent ident, const char *location,
-			   LakeJson *config)
+install_config(RestAccess *access, LakeArena *arena, TableIdent ident, LakeJson *config)
 {
 	LakeJson   *grants = json_find(config, "grants");
 	Properties *prefixes = properties_create(arena);
 	const char *token = json_find_string(config, "token");
+	const char *bucket = json_find_string(config, "bucket");
 
-	admit_table_bucket(access, arena, location);
+	if (bucket != NULL && !lake_store_allows(access->store, arena, bucket))
+		lake_store_allow(access->store, bucket);
 	access->store->is_managed |= json_find(config, "is-managed") != NULL;
 
 	/* Only an IMPORT loads this many tables, and it needs no tokens. */
@@ -242,6 +224,27 @@ check_readable(RestAccess *access, const RestTable *table, const Properties *set
 						"lake table \"%s\" has read restrictions, which are not supported", name);
 }
 
+/*
+ * Notes in config whether the service deletes the table's files, and whether it has given
+ * the table a bucket.  bucket is that of the metadata file, whose location the service
+ * controls.  A table's writers could make any other location name another table's bucket.
+ */
+static void
+describe_storage(RestAccess *access, const char *bucket, const Properties *settings,
+				 LakeJson *config)
+{
+	size_t		len = strlen(bucket);
+	bool		is_table_bucket = len > strlen(TABLE_BUCKET_SUFFIX) &&
+		strcmp(bucket + len - strlen(TABLE_BUCKET_SUFFIX), TABLE_BUCKET_SUFFIX) == 0;
+
+	if (!location_has_scheme(bucket, "s3"))
+		return;
+	if (is_table_bucket || has_setting(access, settings, "s3.delete-enabled", "false"))
+		json_add_bool(config, "is-managed", true);
+	if (is_table_bucket && (rest_client_service(access->client)->traits & REST_TABLE_BUCKETS) != 0)
+		json_add_string(config, "bucket", bucket);
+}
+
 static TableHandle
 accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes body,
 			 bool is_read)
@@ -262,13 +265,11 @@ accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes b
 	json_add_int(config, "received-ms", http_now_ms());
 	if (properties_get(settings, "token") != NULL)
 		json_add_string(config, "token", properties_get(settings, "token"));
-	if (has_setting(access, settings, "s3.delete-enabled", "false") &&
-		location_has_scheme(table.location, "s3"))
-		json_add_bool(config, "is-managed", true);
+	describe_storage(access, location_root(arena, table.location), settings, config);
 	if (accepts_delegation(access))
 		json_add(config, "grants",
 				 rest_grants_build(arena, &table, rest_client_config(access->client)->storage));
-	install_config(access, arena, ident, table.location, config);
+	install_config(access, arena, ident, config);
 	handle.storage_config = json_to_cstring(arena, config);
 	return handle;
 }
@@ -317,7 +318,7 @@ rest_access_attach(RestAccess *access, TableIdent ident, const TableHandle *hand
 	/* If another role loaded the handle, the catalog must admit this one too. */
 	if (config != NULL &&
 		strcmp(json_get_string(config, "identity"), rest_client_identity(access->client)) == 0)
-		install_config(access, scratch, ident, handle->location, config);
+		install_config(access, scratch, ident, config);
 	else if (!rest_access_load(access, scratch, ident, &own))
 		lake_throw(LAKE_ERROR_NO_TABLE, "lake table \"%s\" does not exist",
 				   rest_table_name(scratch, ident));

@@ -226,6 +226,12 @@ verify_applied(RestAccess *access, LakeArena *arena, TableCommit *first, const T
 	const char *ignored = !format_is_same_table(commit->base_table, head) ? NULL :
 		iceberg_find_ignored(arena, commit->updates, commit->base_table, head);
 
+	/* The response may be partial, and lack a snapshot that has no ref. */
+	if (ignored != NULL)
+	{
+		head = format_open_complete(arena, access->store, head);
+		ignored = iceberg_find_ignored(arena, commit->updates, commit->base_table, head);
+	}
 	if (ignored == NULL)
 		return CATALOG_OK;
 	if (has_other_commits(arena, commit, head))

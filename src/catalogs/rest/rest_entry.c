@@ -20,11 +20,15 @@ const char *
 rest_find_location(RestClient *client, LakeArena *arena, TableIdent ident)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "REST request");
-	const char *route = url_add_query(scratch, rest_table_route(client, scratch, ident),
-									  "snapshots", "refs");
-	const HttpResponse *response = rest_call(client, scratch, "GET", route, NULL);
+	const char *route = rest_table_route(client, scratch, ident);
+	const HttpResponse *response = rest_call(client, scratch, "GET",
+											 url_add_query(scratch, route, "snapshots", "refs"),
+											 NULL);
 	const char *location = NULL;
 
+	/* The parameter only shortens the response. */
+	if (response->status == 400)
+		response = rest_call(client, scratch, "GET", route, NULL);
 	if (http_succeeded(response))
 		location = rest_parse_location(arena, response->body);
 	else if (!rest_is_refused(scratch, response) &&

@@ -152,14 +152,16 @@ is_in_bucket(const char *location)
 }
 
 /*
- * Returns the number of characters of a normalized directory, with a trailing slash, that
- * the prefix of a storage credential matches, or -1.  The prefix need not end at a slash.
+ * Returns how closely the prefix of a storage credential matches a normalized directory with
+ * a trailing slash, or -1 if it does not.  The prefix need not end at a slash.
  * Some catalogs send just the scheme, in any of its spellings, or "/".
  */
 static int64_t
 match_prefix(LakeArena *arena, const char *prefix, const char *directory)
 {
 	size_t		len = strlen(prefix);
+	const char *host = strchr(location_root(arena, directory), '@');
+	const char *normal;
 
 	if (strspn(prefix, "/") == len)
 		return 0;
@@ -170,8 +172,12 @@ match_prefix(LakeArena *arena, const char *prefix, const char *directory)
 
 		return location_has_scheme(bucket, scheme) ? 1 : -1;
 	}
-	prefix = lake_printf(arena, "%s%s", location_normalize(arena, prefix),
-						 prefix[len - 1] == '/' ? "/" : "");
+	normal = location_normalize(arena, prefix);
+
+	/* The URL of an Azure account covers every "container@host" of that account. */
+	if (host != NULL && strcmp(normal, lake_printf(arena, "abfss://%s", host + 1)) == 0)
+		return 2;
+	prefix = lake_printf(arena, "%s%s", normal, prefix[len - 1] == '/' ? "/" : "");
 	len = strlen(prefix);
 	return strncmp(directory, prefix, len) == 0 ? (int64_t) len : -1;
 }
