@@ -69,19 +69,15 @@ SELECT * FROM lake.rollback_to_snapshot('timed', 2);
 SELECT * FROM lake.revert_snapshot('timed', 2);
 DROP FOREIGN TABLE timed;
 
--- Old dates and timestamps in Spark's legacy calendar are errors, and only if they are needed.
+-- Old dates and timestamps in Spark's legacy calendar are converted; see also file_types.sql.
 SELECT create_delta('ancient', '(id int, d date, tz timestamptz, ts timestamp, a date[])');
 \! cp "$HERE"/legacy_calendar.parquet "$HERE"/ancient/0 && chmod a+r "$HERE"/ancient/0
 SELECT get_file(here('ancient/0')) AS legacy \gset
 CALL commit_as('ancient', 1, jsonb_build_object('add', jsonb_build_object('path', '0', 'size', length(:'legacy'::bytea))));
-SELECT rows_of('(SELECT id, ts FROM ancient)'), rows_of('(SELECT * FROM ancient WHERE id > 1)');
-SELECT q, attempt(format('SELECT rows_of(%L)', '(SELECT ' || q || ')')) FROM unnest(ARRAY[
-  'd FROM ancient', 'tz FROM ancient', 'a FROM ancient', 'min(d) FROM ancient', 'd FROM ancient ORDER BY d LIMIT 1',
-  $$id FROM ancient WHERE d = '1000-01-01'$$, $$id FROM ancient WHERE d < '1000-01-02'$$]) q;
+SELECT rows_of('ancient');
 -- The same goes for plain Parquet.  Iceberg's readers ignore the footer, and so do we.
 CALL map('plain', 'legacy_calendar.parquet', format => 'parquet');
-SELECT left(attempt('SELECT ' || c || ' FROM plain'), 5), left(attempt('SELECT ' || c || ' FROM plain WHERE id > 1'), 5)
-  FROM unnest('{min(d), min(tz), min(a), min(ts)}'::text[]) c;
+SELECT rows_of('plain');
 CALL make('added', 'id int, d date, tz timestamptz, ts timestamp, a date[]');
 SELECT * FROM lake.add_files('added', here('legacy_calendar.parquet'));
 SELECT min(d) FROM added;
@@ -95,7 +91,7 @@ DECLARE
 BEGIN
   CALL commit_as('ancient', version, jsonb_build_object('remove', previous),
     jsonb_build_object('add', jsonb_build_object('path', file, 'size', length(get_file(here('ancient/' || file))))));
-  RETURN left(attempt('SELECT min(d) FROM ancient'), 5) || ' ' || left(attempt('SELECT min(tz) FROM ancient'), 5);
+  RETURN rows_of('(SELECT min(d), min(tz) FROM ancient)');
 END $$;
 SELECT read_as(2, '2.4.8');
 SELECT read_as(3, '3.0.3');

@@ -68,7 +68,7 @@ SELECT write_metadata('wide', string_agg(
 FROM generate_series(1, 1602) n;
 SELECT write_metadata(E'not_utf8_$(printf "\\377")', '');
 SELECT write_metadata('broken', '{"id":1');
-SELECT write_metadata('future', '{"id":1,"name":"a","required":false,"type":"hologram"}');
+SELECT write_metadata('malformed', '{"id":1,"name":"a","required":false,"type":"decimal(0, 0)"}');
 \set lake2 :work '/lake2'
 CREATE SERVER lake2 FOREIGN DATA WRAPPER lakefdw
   OPTIONS (catalog 'file', warehouse :'lake2');
@@ -96,7 +96,7 @@ CREATE FOREIGN TABLE target.own () SERVER lake2 OPTIONS (namespace 'ns', "table"
 \d target.own
 CREATE FOREIGN TABLE IF NOT EXISTS target.own () SERVER lake2 OPTIONS (namespace 'ns', "table" 'nope');
 CREATE FOREIGN TABLE target.bad () SERVER lake2 OPTIONS (namespace 'ns', "tabel" 'kinds');
-CREATE FOREIGN TABLE target.bad () SERVER lake2 OPTIONS (namespace 'ns', "table" 'future');
+CREATE FOREIGN TABLE target.bad () SERVER lake2 OPTIONS (namespace 'ns', "table" 'malformed');
 \set file :lake '/py/types/metadata/' '00001-29aa5295-264c-44d4-bbe3-972007acc01a.metadata.json'
 CREATE FUNCTION make_static(file text) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN

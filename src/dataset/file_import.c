@@ -191,7 +191,7 @@ is_compatible(const ParquetField *source, const LakeType *type)
 
 	if (source->shape != PARQUET_PRIMITIVE)
 		return found.kind == type->kind;
-	if (source->logical == PARQUET_LOGICAL_FLOAT16 ||
+	if (type->kind == LAKE_UNSUPPORTED || source->logical == PARQUET_LOGICAL_FLOAT16 ||
 		(source->logical == PARQUET_LOGICAL_TIME && source->unit != PARQUET_MICROS) ||
 		(source->logical == PARQUET_LOGICAL_INTEGER && !source->is_signed && source->bits >= 32))
 		return false;

@@ -1,17 +1,16 @@
 /*
  * Deriving a table schema from the schemas of Parquet files.
  *
- * A type without an equivalent, such as INTERVAL, becomes binary.  The reader
- * then reports it, but only to the queries that use the column.
- *
  * Parquet format, "Logical Type Definitions".
  */
 #include <string.h>
 
 #include "base/bytes_map.h"
-#include "base/decimal.h"
 #include "base/text.h"
 #include "dataset/schema_inference.h"
+#include "parquet/format/parquet_schema.h"
+
+#define UINT64_DIGITS 20
 
 typedef struct FileMerge
 {
@@ -34,6 +33,8 @@ primitive_kind(const ParquetField *field)
 		[PARQUET_FIXED_LEN_BYTE_ARRAY] = LAKE_BINARY
 	};
 
+	if (parquet_unsupported_type(field) != NULL)
+		return LAKE_UNSUPPORTED;
 	switch (field->logical)
 	{
 		case PARQUET_LOGICAL_STRING:
@@ -51,11 +52,11 @@ primitive_kind(const ParquetField *field)
 				return field->utc ? LAKE_TIMESTAMPTZ_NS : LAKE_TIMESTAMP_NS;
 			return field->utc ? LAKE_TIMESTAMPTZ : LAKE_TIMESTAMP;
 		case PARQUET_LOGICAL_INTEGER:
-			return !field->is_signed && field->bits == 32 ? LAKE_LONG :
-				physical_kinds[field->physical];
+			if (field->is_signed || field->bits < 32)
+				return physical_kinds[field->physical];
+			return field->bits == 32 ? LAKE_LONG : LAKE_DECIMAL;
 		case PARQUET_LOGICAL_DECIMAL:
-			return field->precision >= 1 && field->precision <= DECIMAL_MAX_PRECISION &&
-				field->scale >= 0 && field->scale <= field->precision ? LAKE_DECIMAL : LAKE_BINARY;
+			return LAKE_DECIMAL;
 		case PARQUET_LOGICAL_FLOAT16:
 			return LAKE_FLOAT;
 		case PARQUET_LOGICAL_UNKNOWN:
@@ -76,7 +77,13 @@ inference_field_type(const ParquetField *field)
 		type.kind = field->logical == PARQUET_LOGICAL_VARIANT ? LAKE_VARIANT : LAKE_STRUCT;
 	else
 		type.kind = field->shape == PARQUET_LIST ? LAKE_LIST : LAKE_MAP;
-	if (type.kind == LAKE_DECIMAL)
+	type.name = parquet_unsupported_type(field);
+	if (type.kind == LAKE_DECIMAL && field->logical == PARQUET_LOGICAL_INTEGER)
+	{
+		type.precision = UINT64_DIGITS;
+		type.is_unsigned = type.reads_narrower = true;
+	}
+	else if (field->shape == PARQUET_PRIMITIVE && field->logical == PARQUET_LOGICAL_DECIMAL)
 	{
 		type.precision = field->precision;
 		type.scale = field->scale;
@@ -87,10 +94,14 @@ inference_field_type(const ParquetField *field)
 bool
 inference_type_fits(const LakeType *from, const LakeType *to)
 {
+	/* One file with an unsupported type blocks the column, not the table. */
+	if (to->kind == LAKE_UNSUPPORTED)
+		return !lake_type_is_nested(from);
 	if (from->kind == to->kind)
 		return from->scale == to->scale && from->precision <= to->precision;
 	return from->kind == LAKE_UNKNOWN ||
 		(from->kind == LAKE_INT && to->kind == LAKE_LONG) ||
+		((from->kind == LAKE_INT || from->kind == LAKE_LONG) && to->is_unsigned) ||
 		(from->kind == LAKE_FLOAT && to->kind == LAKE_DOUBLE);
 }
 

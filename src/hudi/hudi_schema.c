@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "data/avro/avro_fields.h"
 #include "hudi/hudi_schema.h"
+#include "parquet/format/parquet_schema.h"
 
 static const char *const meta_fields[] = {
 	"_hoodie_commit_time", "_hoodie_commit_seqno", HUDI_KEY_COLUMN, "_hoodie_partition_path",
@@ -50,6 +51,8 @@ primitive_kind(const ParquetField *source)
 		[PARQUET_FIXED_LEN_BYTE_ARRAY] = LAKE_BINARY
 	};
 
+	if (parquet_unsupported_type(source) != NULL)
+		return LAKE_UNSUPPORTED;
 	switch (source->logical)
 	{
 		case PARQUET_LOGICAL_STRING:
@@ -85,6 +88,7 @@ convert_field(HudiSchemas *schemas, int32_t parent, const ParquetField *source)
 	type->kind = source->shape == PARQUET_STRUCT ? LAKE_STRUCT : source->shape == PARQUET_LIST ?
 		LAKE_LIST :
 		source->shape == PARQUET_MAP ? LAKE_MAP : primitive_kind(source);
+	type->name = parquet_unsupported_type(source);
 	type->precision = source->precision;
 	type->scale = source->scale;
 	type->reads_narrower = type->reads_float_text = type->has_file_calendar = true;

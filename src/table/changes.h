@@ -261,7 +261,7 @@ struct WriteOptions
 	bool		object_partitions;	/* include partitions in such paths? */
 	const char *table_location;
 	const char *created_by;		/* writer name for file footers */
-	const char *schema_json;	/* footer key iceberg.schema */
+	KeyValue	footer_entry;	/* for data files; none if the key is NULL */
 	/* write.parquet.* and, for delete files, write.delete.parquet.* */
 	LakeCodec	codec;
 	int32_t		level;

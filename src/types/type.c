@@ -60,6 +60,11 @@ append_type(LakeBuffer *buffer, const LakeType *type)
 		case LAKE_FIXED:
 			buffer_printf(buffer, "fixed[%d]", type->length);
 			return;
+		case LAKE_UNSUPPORTED:
+			buffer_append_text(buffer, type->name);
+			if (type->precision > 0)
+				buffer_printf(buffer, "(%d,%d)", type->precision, type->scale);
+			return;
 		case LAKE_STRUCT:
 			buffer_append_text(buffer, "struct<");
 			break;
@@ -97,13 +102,19 @@ lake_type_text(LakeArena *arena, const LakeType *type)
 	return (const char *) buffer.data;
 }
 
+static bool
+texts_equal(const char *a, const char *b)
+{
+	return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
+}
+
 bool
 lake_primitive_equal(const LakeType *a, const LakeType *b)
 {
 	if (a == NULL || b == NULL)
 		return a == b;
 	return a->kind == b->kind && a->precision == b->precision &&
-		a->scale == b->scale && a->length == b->length;
+		a->scale == b->scale && a->length == b->length && texts_equal(a->name, b->name);
 }
 
 bool
@@ -111,6 +122,17 @@ lake_type_is_nested(const LakeType *type)
 {
 	return type->kind == LAKE_STRUCT || type->kind == LAKE_LIST ||
 		type->kind == LAKE_MAP;
+}
+
+bool
+lake_type_is_supported(const LakeType *type)
+{
+	for (int i = 0; i < type->field_count; i++)
+	{
+		if (!lake_type_is_supported(type->fields[i].type))
+			return false;
+	}
+	return type->kind != LAKE_UNSUPPORTED;
 }
 
 /* Counts the fields at all depths, and list them unless all is NULL. */
@@ -310,6 +332,7 @@ lake_type_layout(const LakeType *type)
 		case LAKE_INT:
 		case LAKE_DATE:
 		case LAKE_UNKNOWN:
+		case LAKE_UNSUPPORTED:
 			return VECTOR_I32;
 		case LAKE_LONG:
 		case LAKE_TIME:
@@ -344,12 +367,6 @@ lake_type_layout(const LakeType *type)
 }
 
 static bool
-texts_equal(const char *a, const char *b)
-{
-	return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
-}
-
-static bool
 defaults_equal(LakeJson *a, LakeJson *b)
 {
 	return a == b ||
@@ -369,8 +386,8 @@ fields_equal(const LakeField *a, const LakeField *b, int count)
 			!defaults_equal(a->initial_default, b->initial_default) ||
 			!defaults_equal(a->write_default, b->write_default))
 			return false;
-		if (left->kind != right->kind || left->precision != right->precision ||
-			left->scale != right->scale || left->length != right->length ||
+		if (!lake_primitive_equal(left, right) ||
+			!texts_equal(left->definition, right->definition) ||
 			left->limit != right->limit || left->is_in_millis != right->is_in_millis ||
 			!texts_equal(left->geo_parameters, right->geo_parameters) ||
 			left->field_count != right->field_count ||

@@ -30,6 +30,7 @@ typedef enum LakeTypeKind
 	LAKE_VARIANT,
 	LAKE_GEOMETRY,
 	LAKE_GEOGRAPHY,
+	LAKE_UNSUPPORTED,			/* see lake_type_is_supported() */
 	LAKE_STRUCT,				/* fields */
 	LAKE_LIST,					/* fields[0] the element */
 	LAKE_MAP					/* fields[0] key, fields[1] value */
@@ -51,6 +52,8 @@ typedef struct LakeType
 	bool		has_file_calendar;
 	/* Are timestamps declared in milliseconds?  See conversion_relabel(). */
 	bool		is_in_millis;
+	/* Is it a decimal that stands for an unsigned 64-bit integer? */
+	bool		is_unsigned;
 
 	/*
 	 * A limit that writers enforce, or 0: the bits of a LAKE_INT, or the
@@ -61,6 +64,13 @@ typedef struct LakeType
 	LakeField  *fields;
 	/* Geospatial types: "(CRS)" or "(CRS, algorithm)"; NULL for the default */
 	const char *geo_parameters;
+
+	/*
+	 * LAKE_UNSUPPORTED: its name, which a nonzero precision and the scale
+	 * follow
+	 */
+	const char *name;
+	const char *definition;		/* its JSON, if Iceberg has an object for it */
 } LakeType;
 
 struct LakeField
@@ -103,7 +113,7 @@ typedef struct LakeSchema
 
 /*
  * Returns the name of a primitive type as a static string, or NULL for decimal,
- * fixed and nested types, which have no name without their parameters.
+ * fixed, unsupported and nested types, which have no name without their parameters.
  */
 extern const char *lake_type_kind_name(LakeTypeKind kind);
 
@@ -111,13 +121,22 @@ extern const char *lake_type_kind_name(LakeTypeKind kind);
 extern const char *lake_type_text(LakeArena *arena, const LakeType *type);
 
 /*
- * Do two primitive types have the same kind, precision, scale and length?
+ * Do two primitive types have the same kind, name, precision, scale and length?
  * A NULL type equals only another NULL.
  */
 extern bool lake_primitive_equal(const LakeType *a, const LakeType *b);
 
 /* Is the type a struct, list or map? */
 extern bool lake_type_is_nested(const LakeType *type);
+
+/*
+ * Is the type free of LAKE_UNSUPPORTED at all depths?
+ *
+ * A column for which this is false must not block the rest of its table, and must not
+ * lose its values.  It keeps its definition, and new files omit it.  That is safe because
+ * the reader refuses it in any file that has it, so such a file is never rewritten.
+ */
+extern bool lake_type_is_supported(const LakeType *type);
 
 /*
  * Builds an index in arena, so that lookups by ID and by name take logarithmic

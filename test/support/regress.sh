@@ -26,7 +26,7 @@ copy_inputs()
 	mkdir "$LAKE_WORK" && cp -r sql expected test/schedule test/data/lake "$out" || return
 	# shellcheck disable=SC2086
 	[ -z "${TESTS:-}" ] || printf 'test: %s\n' init $TESTS >"$out/schedule"
-	for archive in delta histories avro hudi hudi5 hudi_archived; do
+	for archive in delta histories avro hudi hudi5 hudi_archived file_types; do
 		tar -xzf "test/data/$archive.tar.gz" -C "$LAKE_DIR" || return
 	done
 	cp test/data/legacy_calendar.parquet "$LAKE_DIR/delta" || return

@@ -80,7 +80,7 @@ typedef struct ColumnList
 static void
 append_type(LakeBuffer *out, const LakeType *type)
 {
-	buffer_append_text(out, type_names[type->kind]);
+	buffer_append_text(out, type->kind == LAKE_UNSUPPORTED ? type->name : type_names[type->kind]);
 	if (type->kind == LAKE_DECIMAL)
 		buffer_printf(out, "(%d,%d)", type->precision, type->scale);
 	if (type->kind != LAKE_STRUCT && type->kind != LAKE_LIST && type->kind != LAKE_MAP)

@@ -6,7 +6,6 @@
  */
 #include <string.h>
 
-#include "base/decimal.h"
 #include "data/avro/avro_fields.h"
 
 static const struct
@@ -61,20 +60,20 @@ static const struct
 
 static void describe(LakeArena *arena, ParquetField *field, const AvroNode *node);
 
-/* Returns the only branch of a union that is not null. */
+/* Returns the only branch of a union that is not null, or a placeholder if there are more. */
 static const AvroNode *
-unwrap_union(const ParquetField *field, const AvroNode *node)
+unwrap_union(ParquetField *field, const AvroNode *node)
 {
+	static const AvroNode placeholder = {.type = AVRO_TYPE_BYTES};
 	const AvroNode *value = node->children[0];
 
 	for (int i = 1; i < node->child_count; i++)
 	{
 		if (node->children[i]->type == AVRO_TYPE_NULL)
 			continue;
-		if (value->type != AVRO_TYPE_NULL)
-			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "Avro field \"%s\" is a union of several types, which is not supported",
-					   field->name);
+		field->is_union = value->type != AVRO_TYPE_NULL;
+		if (field->is_union)
+			return &placeholder;
 		value = node->children[i];
 	}
 	return value;
@@ -97,8 +96,7 @@ set_logical_type(ParquetField *field, const AvroNode *node)
 		return;
 	field->precision = json_get_int32(node->json, "precision");
 	json_find_int32(node->json, "scale", &field->scale);
-	if (field->precision < 1 || field->precision > DECIMAL_MAX_PRECISION ||
-		field->scale < 0 || field->scale > field->precision)
+	if (field->precision < 1 || field->scale < 0 || field->scale > field->precision)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "Avro field \"%s\" has type decimal(%d,%d), which is not supported",
 				   field->name, (int) field->precision, (int) field->scale);

@@ -10,8 +10,8 @@
 
 /*
  * Returns a struct, in arena, with one child per field of record, whose names it
- * borrows.  Throws UNSUPPORTED for a union of several types other than null, and
- * for a decimal of more than 38 digits.  Iceberg spec, Appendix A, "Avro".
+ * borrows.  Some may have a parquet_unsupported_type().  Throws UNSUPPORTED for an
+ * invalid precision or scale.  Iceberg spec, Appendix A, "Avro".
  */
 extern const ParquetField *avro_fields_describe(LakeArena *arena, const AvroNode *record);
 

@@ -9,6 +9,7 @@
 #include "base/decimal.h"
 #include "data/avro/avro_fields.h"
 #include "data/avro/avro_rows.h"
+#include "parquet/format/parquet_schema.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
 
@@ -84,6 +85,9 @@ layout_field(LakeArena *arena, const ParquetField *field)
 	};
 	LakeType   *type = lake_alloc(arena, sizeof *type);
 
+	if (parquet_unsupported_type(field) != NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "Avro field \"%s\" has a %s type that is not supported",
+				   field->name, parquet_unsupported_type(field));
 	type->kind = kinds[field->layout];
 	type->precision = field->precision;
 	type->field_count = field->child_count;

@@ -332,6 +332,15 @@ column_map_constant(ColumnMap *map, const LakeField *field,
 	map->constant = *value;
 }
 
+/* See lake_type_is_supported(). */
+static void
+check_supported(LakeArena *arena, const LakeField *field)
+{
+	if (!lake_type_is_supported(field->type))
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "column \"%s\" has lake type %s, which is not supported",
+				   field->name, lake_type_text(arena, field->type));
+}
+
 void
 column_map_absent(ColumnMap *map, LakeArena *arena, const LakeField *field)
 {
@@ -344,8 +353,10 @@ column_map_absent(ColumnMap *map, LakeArena *arena, const LakeField *field)
 					   "missing required field \"%s\" (id %d)", field->name,
 					   (int) field->id);
 		map_null(map, arena, field);
+		return;
 	}
-	else if (lake_type_is_nested(field->type))
+	check_supported(arena, field);
+	if (lake_type_is_nested(field->type))
 		*map = (ColumnMap) {.field = field, .position = -1};
 	else
 	{
@@ -455,6 +466,7 @@ column_map_resolve(ColumnMap *map, LakeArena *arena, const FileSchema *schema,
 
 	if (position < 0)
 		return false;
+	check_supported(arena, field);
 	source = schema->fields[position];
 	map_field(map, arena, schema, child_mapping(schema->mapping, source->name, source->field_id),
 			  source, field);

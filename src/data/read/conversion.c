@@ -10,6 +10,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/bits.h"
 #include "base/decimal.h"
@@ -23,6 +24,7 @@
 #define NANOS_PER_DAY	INT64_C(86400000000000)
 #define JULIAN_EPOCH	2440588 /* Julian day of 1970-01-01 */
 #define INT96_SIZE		12
+#define UINT64_DIGITS	20
 #define MAX_DIGITS		24		/* of an integer, with its sign and a NUL */
 
 /* ---- conversion functions ---- */
@@ -117,6 +119,14 @@ widen_int_decimal(const Conversion *conversion, int32_t in,
 static inline ConversionFailure
 widen_long_decimal(const Conversion *conversion, int64_t in,
 				   LakeInt128 *out)
+{
+	(void) conversion;
+	*out = in;
+	return CONVERSION_OK;
+}
+
+static inline ConversionFailure
+widen_unsigned_decimal(const Conversion *conversion, uint64_t in, LakeInt128 *out)
 {
 	(void) conversion;
 	*out = in;
@@ -321,6 +331,8 @@ CONVERT_FUNCTION(convert_float_double, float, double, widen_float)
 CONVERT_FUNCTION(convert_float_reparsed, float, double, reparse_float)
 CONVERT_FUNCTION(convert_int_decimal, int32_t, LakeInt128, widen_int_decimal)
 CONVERT_FUNCTION(convert_long_decimal, int64_t, LakeInt128, widen_long_decimal)
+CONVERT_FUNCTION(convert_uint32_decimal, uint32_t, LakeInt128, widen_unsigned_decimal)
+CONVERT_FUNCTION(convert_uint64_decimal, uint64_t, LakeInt128, widen_unsigned_decimal)
 CONVERT_FUNCTION(convert_decimal_long, LakeInt128, int64_t, narrow_decimal)
 CONVERT_FUNCTION(convert_int_double, int32_t, double, widen_int_double)
 CONVERT_FUNCTION(convert_int_float, int32_t, float, round_int_float)
@@ -606,6 +618,11 @@ find_decimal_rule(Conversion *conversion, const ParquetField *source,
 	bool		is_decimal = source->logical == PARQUET_LOGICAL_DECIMAL;
 	int64_t		digits = type->scale - (int64_t) (is_decimal ? source->scale : 0);
 
+	if (source->logical == PARQUET_LOGICAL_INTEGER && rule_detail(source) == DETAIL_UNSIGNED)
+	{
+		conversion->convert = source->bits == 32 ? convert_uint32_decimal : convert_uint64_decimal;
+		return type->scale == 0 && type->precision >= UINT64_DIGITS;
+	}
 	if (!is_decimal && !is_narrower_integer(source, type))
 		return false;
 	if (digits < 0 || digits > (type->reads_narrower ? DECIMAL_MAX_PRECISION : 0))
@@ -682,36 +699,31 @@ conversion_find(Conversion *conversion, LakeArena *arena,
 		conversion->convert == convert_unsigned_64;
 }
 
+/* Without a conversion to the type, factor is the size of a value. */
 static uint32_t
-convert_recent(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count,
-			   void *out)
+convert_calendar(Conversion *conversion, const void *in, const uint8_t *nulls, uint32_t count,
+				 void *out)
 {
-	const void *values = conversion->checks_only ? in : out;
-	uint32_t	done = conversion->checks_only ? count :
-		conversion->unchecked(conversion, in, nulls, count, out);
+	uint32_t	done;
 
-	for (uint32_t i = 0; i < done; i++)
-	{
-		int64_t		value = conversion->is_date ? ((const int32_t *) values)[i] :
-			((const int64_t *) values)[i];
-
-		if (value < conversion->first && (nulls == NULL || !nulls[i]))
-		{
-			conversion->failure = CONVERSION_LEGACY_CALENDAR;
-			return i;
-		}
-	}
+	if (conversion->to_type != NULL)
+		count = conversion->to_type(conversion, in, nulls, count, out);
+	else if (count > 0)
+		memcpy(out, in, count * (size_t) conversion->factor);
+	done = legacy_calendar_rebase(conversion->calendar, out, nulls, count);
+	if (done < count)
+		conversion->failure = CONVERSION_UNKNOWN_ZONE;
 	return done;
 }
 
 void
-conversion_reject_before(Conversion *conversion, const LakeType *type, int64_t first)
+conversion_set_calendar(Conversion *conversion, const LakeType *type, LegacyCalendar *calendar)
 {
-	conversion->unchecked = conversion->convert;
-	conversion->checks_only = conversion->convert == NULL;
-	conversion->convert = convert_recent;
-	conversion->first = first;
-	conversion->is_date = type->kind == LAKE_DATE;
+	if (conversion->convert == NULL)
+		conversion->factor = (int64_t) vector_layout_width(lake_type_layout(type));
+	conversion->calendar = calendar;
+	conversion->to_type = conversion->convert;
+	conversion->convert = convert_calendar;
 }
 
 void
@@ -729,13 +741,11 @@ conversion_throw(const Conversion *conversion, LakeArena *arena,
 						"Set lakefdw.truncate_nanoseconds to round them down to microseconds.",
 						"column \"%s\" has a value with nanoseconds, which type %s cannot represent",
 						path, wanted);
-	if (conversion->failure == CONVERSION_LEGACY_CALENDAR)
+	if (conversion->failure == CONVERSION_UNKNOWN_ZONE)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Rewrite the file with Spark, setting spark.sql.parquet.datetimeRebaseModeInWrite and spark.sql.parquet.int96RebaseModeInWrite to CORRECTED.",
-						"column \"%s\" has a %s in Spark's legacy calendar, which is not supported",
-						path,
-						conversion->is_date || source->logical == PARQUET_LOGICAL_DATE ?
-						"date before 1582-10-15" : "timestamp before 1900");
+						"column \"%s\" has a timestamp in Spark's legacy calendar that is too old to convert for time zone \"%s\"",
+						path, legacy_calendar_zone(conversion->calendar));
 	if (conversion->failure == CONVERSION_WRONG_LENGTH)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "column \"%s\" has a value of the wrong length for type %s",

@@ -5,6 +5,7 @@
 #define LAKE_CONVERSION_H
 
 #include "parquet/format/parquet.h"
+#include "parquet/read/legacy_calendar.h"
 #include "types/type.h"
 
 /* Reasons why a value cannot be converted; usable as a bit mask. */
@@ -14,7 +15,7 @@ typedef enum ConversionFailure
 	CONVERSION_OUT_OF_RANGE = 1,	/* out of range for the requested type */
 	CONVERSION_LOSES_NANOSECONDS = 2,	/* would lose sub-microsecond digits */
 	CONVERSION_WRONG_LENGTH = 4,	/* bytes of the wrong length */
-	CONVERSION_LEGACY_CALENDAR = 8	/* differs between the calendars */
+	CONVERSION_UNKNOWN_ZONE = 8 /* see legacy_calendar_rebase() */
 } ConversionFailure;
 
 typedef struct Conversion Conversion;
@@ -38,10 +39,9 @@ struct Conversion
 	int64_t		factor;			/* unit ratio, added digits or required length */
 	ConversionFailure failure;
 
-	/* for conversion_reject_before() */
-	ConvertFunction unchecked;	/* the original convert */
-	int64_t		first;
-	bool		is_date;		/* are the results 32 bits wide? */
+	/* for conversion_set_calendar() */
+	LegacyCalendar *calendar;	/* NULL for Parquet's own */
+	ConvertFunction to_type;	/* the original convert */
 };
 
 /*
@@ -62,10 +62,11 @@ extern void conversion_find(Conversion *conversion, LakeArena *arena,
 							const ParquetField *declared, const LakeType *type);
 
 /*
- * Makes a conversion to a date or timestamp type fail for results below first, which
- * is from legacy_calendar_applies().  Call this at most once.
+ * Makes a conversion to type also convert from calendar, which is borrowed.  Call this
+ * at most once.
  */
-extern void conversion_reject_before(Conversion *conversion, const LakeType *type, int64_t first);
+extern void conversion_set_calendar(Conversion *conversion, const LakeType *type,
+									LegacyCalendar *calendar);
 
 /* Throws the error that corresponds to conversion->failure. */
 extern _Noreturn void conversion_throw(const Conversion *conversion,

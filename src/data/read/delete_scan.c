@@ -57,6 +57,7 @@ delete_scan_begin(DeleteScan *scan, const LakeField *const *fields,
 		columns[i] = scan->schema->fields[map->position];
 		scan->converters[i] = vector_converter_create(scan->arena, map,
 													  scan->truncate);
+		vector_converter_set_calendar(scan->converters[i], scan->schema->parquet);
 		if (scan->schema->avro != NULL)
 			avro_rows_project(scan->schema->avro, map->position);
 	}

@@ -144,6 +144,8 @@ encode_decimal(const ParquetField *source, const LakeType *type,
 	LakeInt128	rest = value->decimal;
 	size_t		len = (size_t) source->type_length;
 
+	if (source->logical == PARQUET_LOGICAL_INTEGER && type->scale == 0)
+		return store_integer(source, rest, out);
 	if (source->logical != PARQUET_LOGICAL_DECIMAL ||
 		source->scale != type->scale)
 		return PHYSICAL_UNKNOWN;

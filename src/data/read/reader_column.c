@@ -220,7 +220,7 @@ reader_column_begin(ReaderColumn *column, LakeArena *arena,
 	}
 	column->converter = vector_converter_create(arena, &column->map,
 												truncate_nanoseconds);
-	vector_converter_check_calendar(column->converter, schema->parquet);
+	vector_converter_set_calendar(column->converter, schema->parquet);
 	if (column->is_numbered)
 		column->numbers = lake_alloc_array(arena, BATCH_MAX_ROWS,
 										   sizeof(int64_t));
@@ -283,13 +283,13 @@ reader_bounds_from_statistics(const ReaderColumn *column,
 	bounds->value_count = statistics->value_count;
 	bounds->null_count = statistics->null_count;
 	if (statistics->has_min)
-		bounds->has_lower = vector_converter_value(column->converter,
-												   &statistics->bounds, 0,
-												   &bounds->lower);
+		bounds->has_lower =
+			vector_converter_value(column->converter, &statistics->bounds, 0, &bounds->lower) &&
+			vector_converter_is_indexed(column->converter, &bounds->lower);
 	if (statistics->has_max)
-		bounds->has_upper = vector_converter_value(column->converter,
-												   &statistics->bounds, 1,
-												   &bounds->upper);
+		bounds->has_upper =
+			vector_converter_value(column->converter, &statistics->bounds, 1, &bounds->upper) &&
+			vector_converter_is_indexed(column->converter, &bounds->upper);
 }
 
 /* Uses the statistics of the whole row group, which cover any part of it. */

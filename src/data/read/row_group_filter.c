@@ -17,7 +17,6 @@
 #include "parquet/format/parquet.h"
 #include "parquet/read/bloom.h"
 #include "parquet/read/footer.h"
-#include "parquet/read/legacy_calendar.h"
 #include "parquet/read/page_index.h"
 #include "types/type.h"
 #include "types/value.h"
@@ -156,12 +155,9 @@ may_have_value(void *arg, const Predicate *leaf, const LakeValue *value)
 	const ParquetField *source = stored_source(filter, column);
 	PhysicalValue physical;
 	LakeBytes	bytes;
-	int64_t		first;
 
-	if (source == NULL)
-		return true;
-	if (legacy_calendar_applies(filter->schema->parquet, source, leaf->type, &first) &&
-		value->i < first)
+	if (source == NULL ||
+		!vector_converter_is_indexed(filter->reader_columns[column->number].converter, value))
 		return true;
 	if (!column->bloom_requested)
 	{

@@ -167,21 +167,30 @@ vector_converter_create(LakeArena *arena, const ColumnMap *map,
 }
 
 void
-vector_converter_check_calendar(VectorConverter *converter, const ParquetFile *file)
+vector_converter_set_calendar(VectorConverter *converter, const ParquetFile *file)
 {
 	const ColumnMap *map = converter->map;
-	int64_t		first;
+	LegacyCalendar *calendar = map->source == NULL ? NULL :
+		legacy_calendar_find(converter->arena, file, map->source, map->field->type);
 
-	if (map->source != NULL && legacy_calendar_applies(file, map->source, map->field->type, &first))
+	if (calendar != NULL)
 	{
-		conversion_reject_before(&converter->conversion, map->field->type, first);
+		conversion_set_calendar(&converter->conversion, map->field->type, calendar);
 		converter->is_identity = false;
 	}
 	for (int i = 0; i < converter->child_count; i++)
 	{
-		vector_converter_check_calendar(converter->children[i], file);
+		vector_converter_set_calendar(converter->children[i], file);
 		converter->is_identity &= converter->children[i]->is_identity;
 	}
+}
+
+bool
+vector_converter_is_indexed(const VectorConverter *converter, const LakeValue *value)
+{
+	const LegacyCalendar *calendar = converter->conversion.calendar;
+
+	return calendar == NULL || legacy_calendar_is_safe(calendar, value->i);
 }
 
 /*

@@ -32,10 +32,16 @@ extern VectorConverter *vector_converter_create(LakeArena *arena,
 												bool truncate_nanoseconds);
 
 /*
- * Treats the values that are wrong because file is in Spark's legacy calendar as not
- * fitting, at any depth.  They throw UNSUPPORTED.  file may be NULL.
+ * Makes the converter honor the calendar of file, at any depth.  A timestamp that cannot
+ * be converted does not fit, and throws UNSUPPORTED.  file may be NULL.
  */
-extern void vector_converter_check_calendar(VectorConverter *converter, const ParquetFile *file);
+extern void vector_converter_set_calendar(VectorConverter *converter, const ParquetFile *file);
+
+/*
+ * Do the file's statistics and bloom filters apply to a converted value?  They do not
+ * to old values in Spark's legacy calendar.
+ */
+extern bool vector_converter_is_indexed(const VectorConverter *converter, const LakeValue *value);
 
 /*
  * Converts count rows. vector holds the values of map->source, or is NULL if

@@ -60,9 +60,7 @@ static void
 set_parquet_options(OpenFiles *set)
 {
 	const WriteOptions *write = set->options.write;
-	KeyValue   *metadata = lake_alloc(set->arena, sizeof *metadata);
 
-	*metadata = (KeyValue) {"iceberg.schema", write->schema_json};
 	set->parquet = (ParquetWriterOptions)
 	{
 		.workspace = parquet_workspace_create(set->arena),
@@ -71,8 +69,8 @@ set_parquet_options(OpenFiles *set)
 			.page_bytes = write->page_bytes, .page_rows = write->page_rows,
 			.dictionary_bytes = write->dictionary_bytes,
 			.created_by = write->created_by,
-			.metadata_count = write->schema_json == NULL ? 0 : 1,
-			.metadata = metadata, .bloom_max_bytes = write->bloom_max_bytes
+			.metadata_count = write->footer_entry.key == NULL ? 0 : 1,
+			.metadata = &write->footer_entry, .bloom_max_bytes = write->bloom_max_bytes
 	};
 }
 

@@ -3,8 +3,8 @@
  *
  * Field names are escaped by Avro's rules, as in the Java implementation;
  * readers match columns by field id.  Columns and struct fields of type
- * unknown are omitted.  This module also adapts column vectors to the
- * resulting Parquet schema.
+ * unknown are omitted, and so are columns of unsupported types.  This module
+ * also adapts column vectors to the resulting Parquet schema.
  *
  * Iceberg spec, Appendix A, "Parquet".
  */
@@ -67,6 +67,13 @@ set_plain(ParquetField *out, ParquetPhysical physical, VectorLayout layout,
 	out->layout = layout;
 	out->logical = logical;
 	out->type_length = length;
+}
+
+static _Noreturn void
+throw_unwritable(LakeArena *arena, const LakeField *field)
+{
+	lake_throw(LAKE_ERROR_UNSUPPORTED, "column \"%s\" has type %s, which cannot be written",
+			   field->name, lake_type_text(arena, field->type));
 }
 
 static void
@@ -132,9 +139,7 @@ set_primitive(LakeArena *arena, ParquetField *out, const LakeField *field)
 		default:
 			break;
 	}
-	lake_throw(LAKE_ERROR_UNSUPPORTED,
-			   "column \"%s\" has type %s, which cannot be written",
-			   field->name, lake_type_text(arena, type));
+	throw_unwritable(arena, field);
 }
 
 static void build_children(LakeArena *arena, ParquetField *out,
@@ -143,7 +148,7 @@ static void build_children(LakeArena *arena, ParquetField *out,
 static bool
 is_omitted(const LakeField *field)
 {
-	return field->type->kind == LAKE_UNKNOWN;
+	return field->type->kind == LAKE_UNKNOWN || !lake_type_is_supported(field->type);
 }
 
 /* Builds a Parquet field and its children.  *leaf is the next leaf number. */
@@ -191,9 +196,17 @@ build_children(LakeArena *arena, ParquetField *out, const LakeField *field,
 	names = field_names_escape(arena, names, type->field_count);
 	for (int i = 0; i < type->field_count; i++)
 	{
-		if (!is_omitted(&type->fields[i]))
-			children[out->child_count++] =
-				build_field(arena, &type->fields[i], names[i], out, leaf);
+		const LakeField *child = &type->fields[i];
+
+		/*
+		 * Omitting a column is right only if that makes it NULL, and it
+		 * should be.
+		 */
+		if (!is_omitted(child))
+			children[out->child_count++] = build_field(arena, child, names[i], out, leaf);
+		else if (child->type->kind != LAKE_UNKNOWN &&
+				 (child->required || child->initial_default != NULL || child->write_default != NULL))
+			throw_unwritable(arena, child);
 	}
 	out->children = children;
 	/* Parquet has no empty groups, and a map needs both of its parts. */
@@ -202,9 +215,7 @@ build_children(LakeArena *arena, ParquetField *out, const LakeField *field,
 	if (field->name == NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "table has no column that can be written");
-	lake_throw(LAKE_ERROR_UNSUPPORTED,
-			   "column \"%s\" has type %s, which cannot be written",
-			   field->name, lake_type_text(arena, type));
+	throw_unwritable(arena, field);
 }
 
 const ParquetField *

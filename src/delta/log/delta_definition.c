@@ -24,7 +24,8 @@ can_read_feature(const char *name)
 	static const char *const supported[] = {
 		"columnMapping", "deletionVectors", "timestampNtz", "typeWidening", "typeWidening-preview",
 		"v2Checkpoint", "vacuumProtocolCheck", "variantShredding", "variantShredding-preview",
-		"variantType", "variantType-preview"
+		"variantType", "variantType-preview",
+		"geospatial"			/* affects only columns of its own types */
 	};
 
 	for (size_t i = 0; i < sizeof supported / sizeof *supported; i++)
@@ -164,7 +165,7 @@ find_partition_source(const LakeSchema *schema, const char *name)
 	}
 	if (field == NULL)
 		lake_throw(LAKE_ERROR_CORRUPT, "partition column \"%s\" is not in the Delta schema", name);
-	if (value_form(field->type) == VALUE_NONE)
+	if (value_form(field->type) == VALUE_NONE && field->type->kind != LAKE_UNSUPPORTED)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "type of Delta partition column \"%s\" is not supported",
 				   name);
 	return field;
@@ -173,13 +174,12 @@ find_partition_source(const LakeSchema *schema, const char *name)
 static void
 parse_partition_columns(LakeArena *arena, DeltaDefinition *definition, LakeJson *names)
 {
-	const DeltaSchema *schema = definition->schema;
+	DeltaSchema *schema = (DeltaSchema *) definition->schema;	/* just parsed */
 	size_t		count = names == NULL ? 0 : json_array_count(names, "partitionColumns");
 	BytesMap	ids;
 
 	if (count > (size_t) schema->logical.field_count)
 		lake_throw(LAKE_ERROR_CORRUPT, "Delta table has more partition columns than columns");
-	definition->spec.field_count = (int) count;
 	definition->spec.fields = lake_alloc_array(arena, count, sizeof(PartitionField));
 	definition->partition_columns = lake_alloc_array(arena, count, sizeof(int));
 	bytes_map_init(&ids, arena);
@@ -189,11 +189,19 @@ parse_partition_columns(LakeArena *arena, DeltaDefinition *definition, LakeJson 
 													  "partition column").data;
 		const LakeField *field = find_partition_source(&schema->logical, name);
 		LakeBytes	id = {(const uint8_t *) &field->id, sizeof field->id};
+		int			next = definition->spec.field_count;
 
+		/* Readers do not need its values, but writers would lose them. */
+		if (field->type->kind == LAKE_UNSUPPORTED)
+		{
+			schema->write_obstacle = lake_printf(arena, "partition column of type %s",
+												 field->type->name);
+			continue;
+		}
 		if (bytes_map_find(&ids, id) == NULL)
-			bytes_map_add(&ids, id, &definition->spec.fields[i]);
-		definition->partition_columns[i] = (int) (field - schema->logical.fields);
-		definition->spec.fields[i] = (PartitionField)
+			bytes_map_add(&ids, id, &definition->spec.fields[next]);
+		definition->partition_columns[next] = (int) (field - schema->logical.fields);
+		definition->spec.fields[definition->spec.field_count++] = (PartitionField)
 		{
 			.source_id = field->id, .field_id = field->id, .name = field->name,
 				.transform = transform_parse(arena, "identity"),

@@ -327,6 +327,13 @@ parse_member(SchemaParser *parser, LakeJson *json, int32_t parent_id, const char
 	parse_type(parser, json, logical, physical);
 }
 
+/* The schema is always written from its JSON, so messages are the only use of the name. */
+static void
+set_unsupported(SchemaParser *parser, LakeType *type, const char *name)
+{
+	*type = (LakeType) {.kind = LAKE_UNSUPPORTED, .name = lake_strdup(parser->arena, name)};
+}
+
 static void
 parse_nested(SchemaParser *parser, LakeJson *json, int32_t id, LakeType *logical,
 			 LakeType *physical)
@@ -354,7 +361,10 @@ parse_nested(SchemaParser *parser, LakeJson *json, int32_t id, LakeType *logical
 					 logical->fields + 1, physical->fields + 1);
 	}
 	else
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "Delta type \"%s\" is not supported", kind);
+	{
+		set_unsupported(parser, logical, kind);
+		*physical = *logical;
+	}
 }
 
 static void
@@ -364,7 +374,8 @@ parse_type(SchemaParser *parser, LakeJson *json, LakeField *logical, LakeField *
 	LakeType   *stored = type;
 
 	/* Spark stores a user-defined type as its underlying type. */
-	while (json_kind(json) == JSON_OBJECT && strcmp(json_get_string(json, "type"), "udt") == 0)
+	while (json_kind(json) == JSON_OBJECT && strcmp(json_get_string(json, "type"), "udt") == 0 &&
+		   json_find(json, "sqlType") != NULL)
 		json = json_get(json, "sqlType");
 	if (++parser->depth > LAKE_MAX_TYPE_DEPTH)
 		lake_throw(LAKE_ERROR_LIMIT, "schema is nested more than %d levels deep",
@@ -375,8 +386,7 @@ parse_type(SchemaParser *parser, LakeJson *json, LakeField *logical, LakeField *
 		parse_nested(parser, json, logical->id, type, stored);
 	}
 	else if (!find_primitive((const char *) json_string(json, "type").data, type))
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "type %s of Delta column \"%s\" is not supported",
-				   json_text(json), logical->name);
+		set_unsupported(parser, type, (const char *) json_string(json, "type").data);
 	parser->depth--;
 	parser->schema->has_limits |= type->limit != 0;
 	type->reads_narrower = type->has_file_calendar = true;

@@ -37,7 +37,7 @@ typedef struct DeltaSchema
 
 /*
  * Parses a schemaString into arena.  Throws CORRUPT, LIMIT, and UNSUPPORTED for
- * an unknown type or type change.
+ * an unknown type change.
  */
 extern DeltaSchema *delta_schema_parse(LakeArena *arena, const char *text, ColumnMapping mode);
 

@@ -12,6 +12,7 @@
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "delta/log/file_stats.h"
+#include "parquet/read/legacy_calendar.h"
 
 typedef enum StatisticKind
 {
@@ -23,13 +24,6 @@ typedef enum StatisticKind
 
 /* Doubles represent all integers below this exactly. */
 #define EXACT_DOUBLES INT64_C(1000000000000000)
-
-/*
- * Spark 2 stored earlier dates and times in another calendar than that of their
- * statistics.  These are 1582-10-15 and 1900-01-01.
- */
-#define FIRST_SAFE_DAY (-141427)
-#define FIRST_SAFE_MICROSECOND INT64_C(-2208988800000000)
 
 /* Until 1972, the offsets of some time zones had seconds, which Spark omits. */
 #define FIRST_WHOLE_OFFSET INT64_C(94694400000000)
@@ -67,13 +61,14 @@ widen_bound(const DeltaDefinition *definition, LakeArena *scratch, int column, b
 		case LAKE_STRING:
 			return !is_upper || widen_string(definition, scratch, type, value);
 		case LAKE_DATE:
-			return value->i >= FIRST_SAFE_DAY;
+			/* Older values may be in another calendar than their statistics. */
+			return value->i >= LEGACY_FIRST_SAFE_DAY;
 		case LAKE_TIMESTAMP:
 		case LAKE_TIMESTAMPTZ:
 			/* These are truncated or rounded to milliseconds. */
 			error = type->kind == LAKE_TIMESTAMPTZ && value->i < FIRST_WHOLE_OFFSET ? 60000000 :
 				999;
-			return value->i >= FIRST_SAFE_MICROSECOND &&
+			return value->i >= LEGACY_FIRST_SAFE_MICROSECOND &&
 				!__builtin_add_overflow(value->i, is_upper ? error : -error, &value->i);
 		case LAKE_DECIMAL:
 			/* Some writers convert them to doubles. */

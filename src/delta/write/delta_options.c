@@ -190,6 +190,14 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 			.has_limits = definition->schema->has_limits,
 			.check_partition = definition->spec.field_count > 0 ? partition_value_check : NULL
 	};
+
+	/*
+	 * Spark 3 refuses to read old dates and timestamps unless the footer
+	 * tells their calendar, so compaction could make a table unreadable for
+	 * it. This is the first version that uses only the proleptic Gregorian
+	 * one.
+	 */
+	options->footer_entry = (KeyValue) {"org.apache.spark.version", "3.1.0"};
 	set_columns(arena, definition->schema, options);
 	return options;
 }

@@ -95,6 +95,10 @@ check_supported(const LakeTable *table, const LakePartitionSpec *spec)
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
 					   "cannot write to a table that is partitioned by unknown transform \"%s\"",
 					   field->transform.text);
+		if (field->source_type != NULL && field->source_type->kind == LAKE_UNSUPPORTED)
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "cannot write to a table whose partition field \"%s\" has a source column of type %s",
+					   field->name, field->source_type->name);
 		if (field->transform.kind != TRANSFORM_VOID &&
 			(field->source_type == NULL || field->result_type == NULL ||
 			 lake_schema_find_id(table->schema, field->source_id) == NULL))
@@ -492,7 +496,7 @@ iceberg_write_options(LakeArena *arena, const LakeTable *table)
 							  true);
 	/* Parquet readers look for the word "version" and a number after it */
 	options->created_by = "lakefdw version " LAKE_VERSION;
-	options->schema_json = lake_schema_to_text(arena, table->schema);
+	options->footer_entry = (KeyValue) {"iceberg.schema", lake_schema_to_text(arena, table->schema)};
 	options->sort_order = usable_sort_order(arena, table);
 	set_parquet(table, options);
 	set_changes(table, options);

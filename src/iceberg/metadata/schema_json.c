@@ -14,6 +14,7 @@
 #include "base/json.h"
 #include "base/json_writer.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "iceberg/metadata/schema_json.h"
 #include "types/type.h"
 
@@ -77,6 +78,8 @@ type_to_json(LakeArena *arena, const LakeType *type)
 {
 	if (lake_type_is_nested(type))
 		return nested_to_json(arena, type);
+	if (type->definition != NULL)
+		return json_parse(arena, text_as_bytes(type->definition), "type");
 	if (type->kind == LAKE_DECIMAL)
 		return json_new_string(arena, lake_printf(arena, "decimal(%d, %d)",
 												  type->precision, type->scale));
@@ -205,7 +208,8 @@ parse_primitive(const char *name, LakeType *type)
 			lake_throw(LAKE_ERROR_CORRUPT, "type \"%s\" is malformed", name);
 		return;
 	}
-	lake_throw(LAKE_ERROR_UNSUPPORTED, "type \"%s\" is not supported", name);
+	type->kind = LAKE_UNSUPPORTED;
+	type->name = name;
 }
 
 /* Validates a field ID and records it for check_ids(). */
@@ -334,8 +338,11 @@ parse_nested(TypeParser *parser, LakeJson *json, LakeType *type)
 						   "value-id", "value-required");
 	}
 	else
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "nested type \"%s\" is not supported",
-				   name);
+	{
+		type->kind = LAKE_UNSUPPORTED;
+		type->name = lake_strdup(parser->arena, name);
+		type->definition = json_to_cstring(parser->arena, json);
+	}
 }
 
 static LakeType *

@@ -85,6 +85,7 @@ struct ParquetField
 	bool		utc;
 	int32_t		bits;			/* for INTEGER */
 	bool		is_signed;
+	bool		is_union;		/* stands for an Avro union of several types */
 	int			leaf;			/* column chunk index; -1 for a group */
 
 	/*

@@ -9,6 +9,7 @@
  * type leaves the values uninterpretable, and throws CORRUPT.
  */
 #include "base/bytes.h"
+#include "base/decimal.h"
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"
 #include "parquet/format/parquet_element.h"
@@ -95,6 +96,16 @@ parquet_layout(ParquetPhysical physical, int logical, int32_t precision)
 		layouts[physical] == VECTOR_BYTES)
 		return precision <= 18 ? VECTOR_I64 : VECTOR_I128;
 	return layouts[physical];
+}
+
+const char *
+parquet_unsupported_type(const ParquetField *field)
+{
+	if (field->logical == PARQUET_LOGICAL_DECIMAL && field->precision > DECIMAL_MAX_PRECISION)
+		return "decimal";
+	if (field->logical == PARQUET_LOGICAL_INTERVAL)
+		return "interval";
+	return field->is_union ? "union" : NULL;
 }
 
 static void

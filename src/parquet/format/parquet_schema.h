@@ -15,6 +15,12 @@ extern VectorLayout parquet_layout(ParquetPhysical physical, int logical,
 								   int32_t precision);
 
 /*
+ * Returns the name of a primitive field's type if no table type can hold its values,
+ * as for LakeType.name.  Otherwise returns NULL.
+ */
+extern const char *parquet_unsupported_type(const ParquetField *field);
+
+/*
  * Parses the footer's schema list and sets the schema members of *file,
  * allocating in arena.  Throws CORRUPT for an invalid schema, UNSUPPORTED for
  * an unknown physical type, and LIMIT if the schema is too large or too deep.

@@ -64,6 +64,15 @@ int4_datum(int64 value)
 	return Int32GetDatum((int32) value);
 }
 
+static inline Datum
+unsigned_as_int8_datum(LakeInt128 value)
+{
+	if (unlikely(value > PG_INT64_MAX))
+		lake_throw_hint(LAKE_ERROR_OUT_OF_RANGE, "Declare the column as numeric(20,0).",
+						"value %llu is out of range for type bigint", (unsigned long long) value);
+	return Int64GetDatum((int64) value);
+}
+
 /* Converts days since 1970 to a date, checking the range. */
 static inline Datum
 date_datum(int64 days)
@@ -166,6 +175,7 @@ BY_VALUE_ROWS(int_as_float8_rows, int32, Float8GetDatum(value))
 BY_VALUE_ROWS(long_as_int2_rows, int64, int2_datum(value))
 BY_VALUE_ROWS(long_as_int4_rows, int64, int4_datum(value))
 BY_VALUE_ROWS(long_rows, int64, Int64GetDatum(value))
+BY_VALUE_ROWS(unsigned_as_int8_rows, LakeInt128, unsigned_as_int8_datum(value))
 BY_VALUE_ROWS(float_rows, float, Float4GetDatum(value))
 BY_VALUE_ROWS(float_as_float8_rows, float, Float8GetDatum(value))
 BY_VALUE_ROWS(double_rows, double, Float8GetDatum(value))
@@ -457,6 +467,7 @@ static const ConverterKind converter_kinds[] = {
 	/* Decimals use 64 bits up to precision 18, otherwise 128 bits. */
 	{LAKE_DECIMAL, NUMERICOID, VECTOR_I64, decimal64_rows, decimal64_make},
 	{LAKE_DECIMAL, NUMERICOID, VECTOR_I128, decimal128_rows, decimal128_make},
+	{LAKE_DECIMAL, INT8OID, VECTOR_I128, unsigned_as_int8_rows, NULL},
 	{LAKE_DATE, DATEOID, VECTOR_I32, date_rows, NULL},
 	{LAKE_DATE, TIMESTAMPOID, VECTOR_I32, date_as_timestamp_rows, NULL},
 	{LAKE_TIME, TIMEOID, VECTOR_I64, time_rows, NULL},

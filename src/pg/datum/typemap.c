@@ -53,6 +53,7 @@ static const ScalarType scalar_types[] = {
 	[LAKE_VARIANT] = {JSONBOID, "jsonb"},
 	[LAKE_GEOMETRY] = {BYTEAOID, "bytea"},
 	[LAKE_GEOGRAPHY] = {BYTEAOID, "bytea"},
+	[LAKE_UNSUPPORTED] = {InvalidOid, NULL},
 	[LAKE_STRUCT] = {InvalidOid, NULL},
 	[LAKE_LIST] = {InvalidOid, NULL},
 	[LAKE_MAP] = {InvalidOid, NULL},
@@ -112,7 +113,8 @@ typemap_scalar(const LakeType *type, int32 *typmod)
 static bool
 is_json(const LakeType *type)
 {
-	if (type->kind == LAKE_DECIMAL && scalar_oid(type) == InvalidOid)
+	if (type->kind == LAKE_UNSUPPORTED ||
+		(type->kind == LAKE_DECIMAL && scalar_oid(type) == InvalidOid))
 		return false;
 	for (int i = 0; i < type->field_count; i++)
 	{
@@ -171,7 +173,12 @@ scalar_is_readable(const LakeType *type, Oid type_oid)
 
 	if (default_oid == InvalidOid)
 		return false;
-	if (default_oid == type_oid)
+
+	/*
+	 * Earlier releases imported unsigned integers as bigint.  The range is
+	 * checked.
+	 */
+	if (default_oid == type_oid || (type->is_unsigned && type_oid == INT8OID))
 		return true;
 	for (size_t i = 0; i < lengthof(conversions); i++)
 	{
@@ -241,6 +248,8 @@ typemap_is_readable(const LakeType *type, Oid type_oid, int32 typmod)
 	{
 		Oid			element = typemap_element_oid(base);
 
+		if (!lake_type_is_supported(type))
+			return false;
 		if (base == JSONBOID)
 			return is_json(type);
 		if (type->kind == LAKE_STRUCT)
@@ -257,7 +266,8 @@ typemap_is_readable(const LakeType *type, Oid type_oid, int32 typmod)
 static bool
 is_unwritable(const LakeType *type)
 {
-	if (type->kind == LAKE_GEOMETRY || type->kind == LAKE_GEOGRAPHY)
+	if (type->kind == LAKE_GEOMETRY || type->kind == LAKE_GEOGRAPHY ||
+		type->kind == LAKE_UNSUPPORTED)
 		return true;
 	for (int i = 0; i < type->field_count; i++)
 	{

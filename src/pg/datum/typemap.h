@@ -13,7 +13,8 @@
 /*
  * Returns the default PostgreSQL type as written in a column definition, such
  * as "numeric(9,2)", "bigint[]" or "jsonb".  The string is constant or
- * allocated in arena.  Returns NULL for unknown, and for oversized decimals.
+ * allocated in arena.  Returns NULL for unknown, for oversized decimals, and
+ * unless lake_type_is_supported().
  */
 extern const char *typemap_declaration(LakeArena *arena,
 									   const LakeType *type);

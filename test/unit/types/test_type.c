@@ -74,14 +74,11 @@ malformed_types_are_rejected(LakeArena *arena)
 }
 
 static void
-unrecognized_types_are_unsupported(LakeArena *arena)
+unrecognized_types_keep_their_names(LakeArena *arena)
 {
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"interval\"",
-				 type_text(arena, "\"interval\""));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"longer\"",
-				 type_text(arena, "\"longer\""));
-	CHECK_THROWS(LAKE_ERROR_UNSUPPORTED, "\"union\"",
-				 type_text(arena, "{\"type\":\"union\"}"));
+	CHECK(strcmp(type_text(arena, "\"interval\""), "interval") == 0);
+	CHECK(strcmp(type_text(arena, "\"longer\""), "longer") == 0);
+	CHECK(strcmp(type_text(arena, "{\"type\":\"union\"}"), "union") == 0);
 }
 
 static const char nested_schema[] =
@@ -243,7 +240,7 @@ static const UnitTest tests[] = {
 	UNIT(primitive_type_names_round_trip),
 	UNIT(case_and_whitespace_are_ignored),
 	UNIT(malformed_types_are_rejected),
-	UNIT(unrecognized_types_are_unsupported),
+	UNIT(unrecognized_types_keep_their_names),
 	UNIT(schemas_are_read_with_nested_types),
 	UNIT(fields_are_found_by_id_name_and_path),
 	UNIT(schema_without_id_has_id_zero),

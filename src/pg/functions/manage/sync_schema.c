@@ -134,8 +134,8 @@ static bool
 is_wider(const LakeType *old, const LakeType *new)
 {
 	return lake_type_widens(old, new) ||
-		(new->reads_narrower && !lake_type_is_nested(new) && !lake_primitive_equal(old, new) &&
-		 !lake_type_widens(new, old));
+		(new->reads_narrower && value_form(new) != VALUE_NONE &&
+		 !lake_primitive_equal(old, new) && !lake_type_widens(new, old));
 }
 
 /* Was "old" widened to "new", and is the SQL type the default one for "old"? */

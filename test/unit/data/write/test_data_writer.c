@@ -857,7 +857,7 @@ footers_have_schema_and_sanitized_names(LakeArena *arena)
 	DataWriter *writer;
 	int			count;
 
-	fixture->write.schema_json = "{\"type\":\"struct\"}";
+	fixture->write.footer_entry = (KeyValue) {"iceberg.schema", "{\"type\":\"struct\"}"};
 	random_rows_add(rows, 10);
 	writer = data_writer_create(arena, &fixture->options);
 	write_all(writer, rows);
