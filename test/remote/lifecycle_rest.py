@@ -70,6 +70,24 @@ class RestCatalog(RestSupport, Lifecycle, Entries, Outcomes, harness.LakeTest):
         self.before_commit(lambda: self.request("t", {"action": "add-schema", "schema": schema}))
         self.assertFails("ALTER TABLE t ADD ours int", "40001")
 
+    def test_concurrent_changes_of_other_parts(self):
+        """A commit has requirements only on the parts that it changes."""
+        sort = {"transform": "identity", "source-id": 2, "direction": "asc", "null-order": "nulls-last"}
+        partition = {"transform": "identity", "source-id": 3, "field-id": 1000, "name": "w"}
+        self.before_commit(lambda: self.request(
+            "t", {"action": "add-sort-order", "sort-order": {"order-id": 1, "fields": [sort]}},
+            {"action": "set-default-sort-order", "sort-order-id": -1}))
+        self.db.run("ALTER TABLE t ADD w int")
+        self.assertEqual(self.request("t")["default-sort-order-id"], 1)
+
+        # The catalog itself refuses parts that do not fit together.
+        self.before_commit(lambda: self.request(
+            "t", {"action": "add-spec", "spec": {"spec-id": 1, "fields": [partition]}},
+            {"action": "set-default-spec", "spec-id": -1}))
+        self.assertFails("ALTER TABLE t DROP w", "40001")
+        self.db.run("INSERT INTO t VALUES (1, 2, 3)")
+        self.assertEqual(self.db.run("TABLE t"), [(1, 2, 3)])
+
     def test_multi_table_outcomes(self):
         self.create_table("u")
         self.inject_commit("status", status=403)

@@ -109,9 +109,7 @@ push_update(LakeJson *array, const TableUpdate *update)
 			json_add_int(json, key, update->number);
 			break;
 		case UPDATE_REMOVE_SNAPSHOTS:
-			json = json_add_array(json, key);
-			for (int i = 0; i < update->count; i++)
-				json_push_int(json, update->ids[i]);
+			json_push_int(json_add_array(json, key), update->ids[0]);
 			break;
 		case UPDATE_SET_SNAPSHOT_REF:
 			json_add_string(json, key, update->ref->name);
@@ -124,6 +122,17 @@ push_update(LakeJson *array, const TableUpdate *update)
 			add_property_keys(json, key, update->properties, update->count);
 			break;
 	}
+}
+
+/*
+ * Removes each snapshot with an update of its own, as Iceberg's Java client does.  Servers
+ * that are built on that library before version 1.9 reject a list of several.
+ */
+static void
+push_snapshot_removals(LakeJson *array, const TableUpdate *update)
+{
+	for (int i = 0; i < update->count; i++)
+		push_update(array, &(TableUpdate) {.action = update->action, .ids = &update->ids[i]});
 }
 
 /*
@@ -177,7 +186,9 @@ rest_commit_request(LakeArena *arena, const char *const *levels, int depth,
 	list = updates_list(arena, updates, &count);
 	for (size_t i = 0; i < count; i++)
 	{
-		if (!is_superseded(list, count, i))
+		if (list[i].action == UPDATE_REMOVE_SNAPSHOTS)
+			push_snapshot_removals(array, &list[i]);
+		else if (!is_superseded(list, count, i))
 			push_update(array, &list[i]);
 	}
 	return request;

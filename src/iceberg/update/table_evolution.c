@@ -222,7 +222,6 @@ definition_change_apply(const DefinitionChange *change, LakeArena *scratch,
 
 	if (definition_hash(scratch, head) != change->base)
 		return false;
-	updates_require_definition(updates, head);
 	if (change->format_version != head->format_version)
 		updates_add(updates, upgrade);
 

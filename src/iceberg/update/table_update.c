@@ -72,12 +72,29 @@ static const UpdateAction select_actions[PART_COUNT] = {
 	UPDATE_SET_CURRENT_SCHEMA, UPDATE_SET_DEFAULT_SPEC, UPDATE_SET_DEFAULT_SORT_ORDER
 };
 
-void
-updates_require_definition(TableUpdates *updates, const LakeTable *head)
+/* Requires that a member of the table's metadata still has head's value. */
+static void
+require_member(TableUpdates *updates, const LakeTable *head, RequirementKind kind)
 {
-	for (RequirementKind kind = ASSERT_CURRENT_SCHEMA_ID;
-		 kind <= ASSERT_DEFAULT_SORT_ORDER_ID; kind++)
-		require(updates, kind, "", metadata_integer(head, required_members[kind]));
+	require(updates, kind, "", metadata_integer(head, required_members[kind]));
+}
+
+/*
+ * Adds the requirements that Iceberg's Java client sends for a change of one part.  That
+ * client states none about the other parts, so every catalog has to check by itself that
+ * they fit together, as when a column is dropped while it becomes a partition source.
+ */
+static void
+require_part(TableUpdates *updates, const LakeTable *head, DefinitionPart part, bool is_added)
+{
+	static const RequirementKind current[PART_COUNT] = {
+		ASSERT_CURRENT_SCHEMA_ID, ASSERT_DEFAULT_SPEC_ID, ASSERT_DEFAULT_SORT_ORDER_ID
+	};
+
+	if (is_added && part != PART_SORT_ORDER)
+		require_member(updates, head,
+					   part == PART_SCHEMA ? ASSERT_LAST_FIELD_ID : ASSERT_LAST_PARTITION_ID);
+	require_member(updates, head, current[part]);
 }
 
 /*
@@ -126,6 +143,7 @@ updates_set_part(TableUpdates *updates, const LakeTable *head, DefinitionPart pa
 		lake_arena_destroy(scratch);
 		if (select.number == metadata_integer(head, part_keys[part].current))
 			return false;
+		require_part(updates, head, part, select.number == LAST_ADDED);
 	}
 	if (select.number == LAST_ADDED)
 		updates_add(updates, add);

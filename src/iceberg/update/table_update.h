@@ -122,14 +122,10 @@ extern void updates_require_ref(TableUpdates *updates, const char *name,
  */
 extern void updates_add(TableUpdates *updates, TableUpdate update);
 
-/* Requires head's schema, partition spec, sort order and last assigned ids. */
-extern void updates_require_definition(TableUpdates *updates, const LakeTable *head);
-
 /*
  * Makes a schema, partition spec or sort order current, and sets its id.
  * version must be in the arena of updates.  last_id is the table's last column or
  * partition field id.  Returns false if an equivalent version is current already.
- * Call updates_require_definition() first, unless the table is new.
  */
 extern bool updates_set_part(TableUpdates *updates, const LakeTable *head,
 							 DefinitionPart part, LakeJson *version, int32_t last_id);
