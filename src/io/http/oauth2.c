@@ -171,6 +171,7 @@ fetch_token(LakeArena *arena, const void *arg)
 	{
 		request.method = "POST";
 		request.body = text_as_bytes(request_form(arena, grant));
+		http_header_set(arena, &request.headers, "Accept", "application/json");
 		http_header_set(arena, &request.headers, "Content-Type",
 						"application/x-www-form-urlencoded");
 	}
