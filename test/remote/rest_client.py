@@ -241,6 +241,11 @@ class Listings(RestTest):
             {"namespaces": ["a", [], [7], ["a.b"], ["a"] * 40, ["a" * 5000], [self.name]]}))
         self.assertEqual(self.listing(), [("t", False)])
 
+    def test_page_token_of_s3_tables(self):
+        self.rest.inject("GET .*/tables$", "status", status=200,
+                         body=json.dumps({"identifiers": [], "nextPageToken": "&0"}))
+        self.assertEqual(self.listing(), [("t", False)])
+
     def test_table_that_cannot_be_loaded(self):
         for status, body in (400, None), (404, "<html>"), (406, None), (500, None), (200, "{}"):
             self.rest.clear()

@@ -59,6 +59,13 @@ read_pages(Listing *listing, const char *route, const char *key,
 		for (size_t i = 0; array != NULL && i < json_array_count(array, key); i++)
 			visit(listing, json_array_at(array, i));
 		next = json_find_string(page, "next-page-token");
+
+		/*
+		 * S3 Tables has used this name.  Missing it would cut the listing
+		 * short.
+		 */
+		if (next == NULL)
+			next = json_find_string(page, "nextPageToken");
 		if (next == NULL || next[0] == '\0')
 			break;
 		if (token != NULL && strcmp(next, token) == 0)
