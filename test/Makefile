@@ -8,7 +8,7 @@ endif
 
 TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
-	remote services)
+	remote services flink spark4)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-installed check-versions \
 	check-engines interop soak bench fuzz lint indent-deps indent check-indent typedefs
@@ -42,7 +42,7 @@ check-engines: test-deps
 	@test/interop/run.sh
 
 interop: test-deps
-	@test/interop/run.sh services
+	@test/interop/run.sh services flink spark4
 
 bench: test-deps
 	@test/bench/run.sh $(PARTS)

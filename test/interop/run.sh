@@ -64,8 +64,7 @@ use_database()
 
 installation_create
 # Spark and PyIceberg connect to the hosted catalog over TCP.
-port=$(python3 -c 'import socket
-s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
+port=$(unused_port)
 cluster_create "listen_addresses = '127.0.0.1'" "port = $port"
 export PGPORT=$port
 warehouse=$(mktemp -d "${TMPDIR:-/tmp}/lakefdw.XXXXXX")

@@ -41,6 +41,12 @@ scratch_directory()
 		chmod 755 "$directory" && echo "$directory"
 }
 
+# Prints a TCP port of the loopback interface that is not in use.
+unused_port()
+{
+	python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'
+}
+
 # Runs a command up to four times, with exponential backoff.  Exit status 127
 # (command not found) is not retried.
 retry()

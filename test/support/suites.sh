@@ -294,6 +294,31 @@ suite_corpus()
 		test/corpus/run_hudi.sh
 }
 
+# run_with_engine PYTHON SCRIPT: runs a script whose engine uses the hosted catalog over TCP.
+run_with_engine()
+{
+	local port
+
+	port=$(unused_port)
+	cluster_create "listen_addresses = '127.0.0.1'" "port = $port" || return 1
+	chmod 777 "$LAKE_WORK"
+	PGPORT=$port PGDATABASE=postgres HADOOP_USER_NAME=lake SPARK_LOCAL_IP=127.0.0.1 TZ=UTC \
+		"$1" "$2" "$LAKE_WORK" &&
+		! grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+}
+
+suite_flink()
+{
+	. test/interop/flink.sh && run_with_engine "$ENGINES_PYTHON" test/interop/flink.py
+}
+
+# Spark 4 has a recent commons-lang of its own.
+suite_spark4()
+{
+	. test/interop/spark4.sh &&
+		COMMONS_LANG_JAR='' run_with_engine "$SPARK4_PYTHON" test/interop/spark4.py
+}
+
 suite_docs()
 {
 	# shellcheck disable=SC2086
