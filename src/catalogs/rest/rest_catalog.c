@@ -269,7 +269,7 @@ check_actual_directory(LakeArena *scratch, void *arg)
 static const HttpResponse *
 send_creation(RestClient *client, LakeArena *arena, const TableCommit *commit, const char *location)
 {
-	LakeJson   *body = rest_create_request(arena, commit->ident.name, commit->updates, false);
+	LakeJson   *body = rest_create_request(arena, commit->ident.name, commit->updates);
 
 	if (location != NULL)
 		json_add_string(body, "location", location);
@@ -338,7 +338,7 @@ create_new_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 
 	/* Reject a name that could not be loaded afterwards. */
 	(void) rest_table_route(client, arena, ident);
-	creation.is_placed = json_find(rest_create_request(arena, ident.name, commit->updates, false),
+	creation.is_placed = json_find(rest_create_request(arena, ident.name, commit->updates),
 								   "location") != NULL;
 	name_space = ensure_namespace(catalog, arena, ident.name_space);
 	if (!creation.is_placed && !catalog->store->is_managed)

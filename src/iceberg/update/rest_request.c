@@ -195,8 +195,7 @@ rest_commit_request(LakeArena *arena, const char *const *levels, int depth,
 }
 
 LakeJson *
-rest_create_request(LakeArena *arena, const char *name, const TableUpdates *updates,
-					bool stage_create)
+rest_create_request(LakeArena *arena, const char *name, const TableUpdates *updates)
 {
 	LakeJson   *request = json_new_object(arena);
 	LakeJson   *properties = json_new_object(arena);
@@ -224,7 +223,7 @@ rest_create_request(LakeArena *arena, const char *name, const TableUpdates *upda
 			json_add_string(properties, "format-version",
 							lake_printf(arena, "%d", (int) update->number));
 	}
-	json_add_bool(request, "stage-create", stage_create);
+	json_add_bool(request, "stage-create", false);
 	json_add(request, "properties", properties);
 	return request;
 }

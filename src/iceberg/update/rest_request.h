@@ -25,6 +25,6 @@ extern LakeJson *rest_commit_request(LakeArena *arena, const char *const *levels
  * if TableCreation.location was NULL, so continue from the metadata it returns.
  */
 extern LakeJson *rest_create_request(LakeArena *arena, const char *name,
-									 const TableUpdates *updates, bool stage_create);
+									 const TableUpdates *updates);
 
 #endif							/* LAKE_REST_REQUEST_H */

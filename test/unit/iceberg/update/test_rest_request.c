@@ -90,7 +90,7 @@ transaction_is_one_request(LakeArena *arena)
 							 "{'action':'set-properties','updates':{'k':'v'}}]",
 							 show(arena, json_parse(arena, added, "snapshot")), b, b, a));
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "creation",
-				 rest_create_request(arena, "t", updates, false));
+				 rest_create_request(arena, "t", updates));
 }
 
 static void
@@ -138,9 +138,9 @@ creation_has_two_forms(LakeArena *arena)
 	const TableUpdates *updates = iceberg_create(arena, &creation);
 	const LakeTable *table = iceberg_format.apply(arena, NULL, updates, "");
 
-	CHECK_STRING(show(arena, rest_create_request(arena, "t", updates, true)),
+	CHECK_STRING(show(arena, rest_create_request(arena, "t", updates)),
 				 "{'name':'t','location':'/t','schema':" SCHEMA ",'partition-spec':" SPEC
-				 ",'write-order':" ORDER ",'stage-create':true,'properties':"
+				 ",'write-order':" ORDER ",'stage-create':false,'properties':"
 				 "{'format-version':'3'," PROPERTIES "}}");
 	CHECK_STRING(request_member(arena, updates, "requirements"),
 				 "[{'type':'assert-create'}]");
@@ -159,7 +159,7 @@ creation_has_two_forms(LakeArena *arena)
 
 	creation.location = NULL;
 	updates = iceberg_create(arena, &creation);
-	CHECK(json_find(rest_create_request(arena, "t", updates, false), "location") == NULL);
+	CHECK(json_find(rest_create_request(arena, "t", updates), "location") == NULL);
 	CHECK_THROWS(LAKE_ERROR_INTERNAL, "no location", metadata_encode(arena, NULL, updates));
 }
 
