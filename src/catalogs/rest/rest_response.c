@@ -242,37 +242,6 @@ rest_parse_namespace_location(LakeArena *arena, LakeBytes body)
 	return parse.location;
 }
 
-static void
-parse_error(LakeArena *scratch, void *arg)
-{
-	GuardedParse *parse = arg;
-	LakeJson   *json = json_parse(scratch, parse->body, "error");
-	LakeJson   *type = json_find(json, "error");
-
-	/* OAuth2 and AWS do not nest the error in an object. */
-	if (json_kind(type) == JSON_OBJECT)
-	{
-		json = type;
-		type = json_find(json, "type");
-	}
-	else if (json_kind(json_find(json, "Output")) == JSON_OBJECT)
-		type = json_find(json_find(json, "Output"), "__type");
-	if (type != NULL)
-		parse->error.type = rest_parse_string(parse->arena, type, "type");
-	parse->error.message = rest_parse_string(parse->arena, json_get(json, "message"),
-											 "message");
-}
-
-RestError
-rest_parse_error(LakeArena *arena, LakeBytes body)
-{
-	GuardedParse parse = {.arena = arena, .body = body};
-	LakeCaughtError ignored;
-
-	(void) lake_run_guarded(parse_error, &parse, &ignored);
-	return parse.error;
-}
-
 /* Returns a JSON string if it is valid text, or else NULL.  It belongs to value. */
 static const char *
 find_text(LakeJson *value)
@@ -283,6 +252,49 @@ find_text(LakeJson *value)
 		return NULL;
 	text = json_string(value, "name");
 	return text_is_valid(text) ? (const char *) text.data : NULL;
+}
+
+/* Returns a copy in arena of a member, or else of the other, if it is text; or NULL. */
+static const char *
+copy_either(LakeArena *arena, LakeJson *object, const char *key, const char *other_key)
+{
+	const char *text = find_text(json_find(object, key));
+
+	if (text == NULL && other_key != NULL)
+		text = find_text(json_find(object, other_key));
+	return text == NULL ? NULL : lake_strdup(arena, text);
+}
+
+static void
+parse_error(LakeArena *scratch, void *arg)
+{
+	GuardedParse *parse = arg;
+	LakeJson   *json = json_parse(scratch, parse->body, "error");
+
+	/*
+	 * OneLake has the type in "code".  OAuth2 and AWS have forms of their
+	 * own.
+	 */
+	if (json_kind(json_find(json, "error")) == JSON_OBJECT)
+	{
+		json = json_find(json, "error");
+		parse->error.type = copy_either(parse->arena, json, "type", "code");
+	}
+	else if (json_kind(json_find(json, "Output")) == JSON_OBJECT)
+		parse->error.type = copy_either(parse->arena, json_find(json, "Output"), "__type", NULL);
+	else
+		parse->error.type = copy_either(parse->arena, json, "error", NULL);
+	parse->error.message = copy_either(parse->arena, json, "message", "Message");
+}
+
+RestError
+rest_parse_error(LakeArena *arena, LakeBytes body)
+{
+	GuardedParse parse = {.arena = arena, .body = body};
+	LakeCaughtError ignored;
+
+	(void) lake_run_guarded(parse_error, &parse, &ignored);
+	return parse.error;
 }
 
 const char *
