@@ -371,6 +371,22 @@ class Commits(RestTest):
         self.assertFails(INSERT, "28000", "injected.*files have been kept")
         self.assertGreater(len(self.objects()), len(before))
 
+    def test_conflict_without_a_winner(self):
+        """A first copy of the request may be in progress, which the user must be told."""
+        self.db.run("""SELECT lake.set_properties('t', '{"commit.retry.num-retries": "1"}')""")
+        self.rest.inject(COMMIT, "status", status=409, times=None)
+        self.assertFails(INSERT, "58030", "injected.*files have been kept.*resolve_commits")
+
+    def test_refusal_after_one_of_two_tables(self):
+        def apply_first(handler):
+            self.rest.tables |= [self.rest.changed(json.loads(handler.body)["table-changes"][0])]
+            handler.fault_status(400)
+
+        self.create_table("u")
+        self.rest.inject("POST .*/transactions", apply_first)
+        self.assertFails(f"{INSERT}; INSERT INTO u VALUES (10)", "08007", "injected")
+        self.assertEqual(self.db.value("SELECT sum(id) FROM (TABLE t UNION ALL TABLE u) AS both_tables"), 13)
+
     def test_request_lands_late(self):
         delayed = []
 

@@ -275,14 +275,14 @@ report_unknown_outcome(const Attempt *attempt, const ErrorData *error)
 }
 
 /*
- * Reports a refusal that we could not confirm, as when our privileges have been revoked.
- * The row in lake.external_commits remains, and so do the files.
+ * Reports a refusal that we could not confirm, because the table cannot be reloaded or does
+ * not explain it.  The row in lake.external_commits remains, and so do the files.
  */
 static void
 report_unconfirmed_refusal(ErrorData *error)
 {
 	committed_table = NULL;
-	error->detail = pstrdup("The table could not be examined afterwards. In case a proxy has repeated the request, the commit's files have been kept until lake.resolve_commits() finds its outcome.");
+	error->detail = pstrdup("In case a proxy has repeated the request, the commit's files have been kept until lake.resolve_commits() finds its outcome.");
 	ReThrowError(error);
 }
 
@@ -314,7 +314,10 @@ decide_outcome(Attempt *attempt, ErrorData *error)
 		(void) run_step(await_outcome, attempt);
 	if (attempt->result == CATALOG_REJECTED)
 		attempt->refusal = error;
-	if (!is_settled(attempt) && attempt->refusal != NULL && !report->is_conflict)
+
+	/* A table that has changed may have received its part of the commit. */
+	if (!is_settled(attempt) && attempt->refusal != NULL && !report->is_conflict &&
+		!attempt->has_changed)
 		report_unconfirmed_refusal(error);
 	if (!is_settled(attempt))
 		report_unknown_outcome(attempt, error);
@@ -454,7 +457,7 @@ external_commit_check_failure(void)
 	refusal = open_attempt->refusal;
 	if (refusal != NULL && open_attempt->outcome == OUTCOME_PENDING && !open_attempt->has_changed &&
 		(is_lost || strcmp(error->message, refusal->message) == 0))
-		ReThrowError(refusal);
+		report_unconfirmed_refusal(refusal);
 	if (open_attempt->outcome != OUTCOME_FAILED)
 		report_unknown_outcome(open_attempt, error);
 	ReThrowError(error);
