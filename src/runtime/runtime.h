@@ -52,6 +52,7 @@ typedef enum LakeErrorCode
 	LAKE_ERROR_AUTH,			/* 28000 credentials are missing or rejected */
 	LAKE_ERROR_FORBIDDEN,		/* 28000 valid credentials lack a permission */
 	LAKE_ERROR_CONNECTION,		/* 08006 no response from a remote service */
+	LAKE_ERROR_UNAVAILABLE,		/* 58030 a remote service is down or busy */
 	LAKE_ERROR_INTERNAL			/* XX000 bug in lakefdw */
 } LakeErrorCode;
 

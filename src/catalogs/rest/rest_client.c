@@ -183,6 +183,11 @@ rest_describe_error(RestClient *client, LakeArena *arena, const HttpResponse *re
 		error->hint = client->aws != NULL || setting(client, "rest.auth.type", NULL) != NULL ?
 			"Check the credentials in the user mapping." :
 			"Check the option token or credential in the user mapping.";
+	if (status == 403 && rest_is_refused(arena, response))
+	{
+		error->code = LAKE_ERROR_FORBIDDEN;
+		error->hint = "In the catalog, grant the privilege to the identity that the user mapping names.";
+	}
 }
 
 void

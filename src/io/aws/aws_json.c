@@ -175,8 +175,14 @@ void
 aws_json_describe(const AwsJsonResponse *response, StoreError *error)
 {
 	if (aws_json_error_is(response, AUTH_ERRORS))
-		store_error_set(error, LAKE_ERROR_AUTH, "%s failed: %s", response->operation,
-						response->detail);
+	{
+		bool		is_forbidden = aws_json_error_is(response, "AccessDeniedException");
+
+		store_error_set(error, is_forbidden ? LAKE_ERROR_FORBIDDEN : LAKE_ERROR_AUTH,
+						"%s failed: %s", response->operation, response->detail);
+		error->hint = is_forbidden ? "Allow the action in IAM, and in Lake Formation if it applies." :
+			"Check the credentials in the user mapping, and the server's option region.";
+	}
 	else
 		http_error_set(error, response->http, response->detail, "%s failed", response->operation);
 }

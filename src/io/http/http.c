@@ -445,6 +445,9 @@ error_code_of(const HttpResponse *response)
 	/* Iceberg's REST protocol uses 419 for an expired token. */
 	if (response->status == 401 || response->status == 403 || response->status == 419)
 		return LAKE_ERROR_AUTH;
+	/* Catalogs also answer 500 for a single damaged table. */
+	if (is_transient(response) && response->status != 500)
+		return LAKE_ERROR_UNAVAILABLE;
 	return response->status == 404 ? LAKE_ERROR_MISSING : LAKE_ERROR_IO;
 }
 
@@ -467,6 +470,10 @@ describe_failure(StoreError *error, const HttpResponse *response,
 		error->hint = "Redirects are not followed. Check the address of the service.";
 	else if (code == LAKE_ERROR_CONNECTION)
 		error->hint = "Check that the service is reachable, and that its URL has the right scheme, host and port.";
+	else if (code == LAKE_ERROR_UNAVAILABLE)
+		error->hint = "The service is down or overloaded. Try again later.";
+	else if (code == LAKE_ERROR_AUTH)
+		error->hint = "Check the credentials in the user mapping, and the permissions that they have.";
 }
 
 void

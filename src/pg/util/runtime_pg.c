@@ -80,6 +80,7 @@ static const int sqlstates[] = {
 	[LAKE_ERROR_AUTH] = ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION,
 	[LAKE_ERROR_FORBIDDEN] = ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION,
 	[LAKE_ERROR_CONNECTION] = ERRCODE_CONNECTION_FAILURE,
+	[LAKE_ERROR_UNAVAILABLE] = ERRCODE_IO_ERROR,
 	[LAKE_ERROR_INTERNAL] = ERRCODE_INTERNAL_ERROR,
 };
 
@@ -90,13 +91,13 @@ lake_error_sqlstate(LakeErrorCode code)
 }
 
 /*
- * FORBIDDEN and AUTH have the same SQLSTATE.  They are distinguished by
- * ErrorData.saved_errno, which ereport() takes from errno.
+ * FORBIDDEN has the same SQLSTATE as AUTH, and UNAVAILABLE the same as IO.  They are
+ * distinguished by ErrorData.saved_errno, which ereport() takes from errno.
  */
 static int
 errno_for_lake(LakeErrorCode code)
 {
-	return code == LAKE_ERROR_FORBIDDEN ? EACCES : 0;
+	return code == LAKE_ERROR_FORBIDDEN ? EACCES : code == LAKE_ERROR_UNAVAILABLE ? EHOSTDOWN : 0;
 }
 
 static int
@@ -107,12 +108,24 @@ errcode_for_lake(LakeErrorCode code)
 	return errcode(sqlstates[code]);
 }
 
+static bool
+has_code(const ErrorData *error, LakeErrorCode code)
+{
+	return error->sqlerrcode == sqlstates[code] &&
+		(errno_for_lake(code) == 0 || error->saved_errno == errno_for_lake(code));
+}
+
 bool
 error_is_denial(const ErrorData *error)
 {
-	return error->sqlerrcode == sqlstates[LAKE_ERROR_DENIED] ||
-		(error->sqlerrcode == sqlstates[LAKE_ERROR_FORBIDDEN] &&
-		 error->saved_errno == errno_for_lake(LAKE_ERROR_FORBIDDEN));
+	return has_code(error, LAKE_ERROR_DENIED) || has_code(error, LAKE_ERROR_FORBIDDEN);
+}
+
+bool
+error_concerns_server(const ErrorData *error)
+{
+	return has_code(error, LAKE_ERROR_CONNECTION) || has_code(error, LAKE_ERROR_UNAVAILABLE) ||
+		(has_code(error, LAKE_ERROR_AUTH) && !has_code(error, LAKE_ERROR_FORBIDDEN));
 }
 
 /* ---- memory ---- */

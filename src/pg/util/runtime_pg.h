@@ -43,6 +43,9 @@ extern int	lake_error_sqlstate(LakeErrorCode code);
  */
 extern bool error_is_denial(const ErrorData *error);
 
+/* Does the error report an outage or bad credentials, which affect all tables? */
+extern bool error_concerns_server(const ErrorData *error);
+
 /*
  * Converts a name from the database encoding to UTF-8.  Returns the argument
  * if no conversion is needed, otherwise a palloc'd string.
