@@ -222,6 +222,7 @@ typedef struct Listing
 	LakeArena  *arena;
 	ObjectStore *store;
 	AccessGuard guard;			/* may be NULL */
+	bool		is_sample;		/* see Catalog.lists_sample */
 	size_t		current;		/* the namespace being listed */
 	LAKE_ARRAY(CatalogEntry) tables;
 	LAKE_ARRAY(Namespace) namespaces;
@@ -273,6 +274,14 @@ add_directory(Listing *listing, const char *parent, const char *name,
 		add_namespace(listing, parent, name, location);
 }
 
+/* Each directory costs several requests, so a sample has few of them. */
+static bool
+is_complete(const Listing *listing, size_t directories)
+{
+	return listing->is_sample &&
+		(directories >= CATALOG_SAMPLE_SIZE || listing->tables.count >= CATALOG_SAMPLE_SIZE);
+}
+
 /*
  * Adds the tables and child namespaces of a namespace, or of the warehouse if
  * name is NULL.  Returns false if the directory does not exist.
@@ -282,13 +291,15 @@ list_namespace(Listing *listing, const char *name, const char *location)
 {
 	LakeListEntry *entries;
 	size_t		count;
+	size_t		probed = 0;
 
 	if (!lake_store_list(listing->store, listing->arena, location, &entries,
 						 &count))
 		return false;
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count && !is_complete(listing, probed); i++)
 	{
 		lake_check_interrupts();
+		probed += entries[i].is_directory;
 		if (entries[i].is_directory)
 			add_directory(listing, name, entries[i].name,
 						  location_join(listing->arena, location, entries[i].name));
@@ -307,10 +318,10 @@ list_current_namespace(void *arg)
 
 bool
 file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
-				  const char *name_space, AccessGuard guard, CatalogEntry **tables,
-				  size_t *count)
+				  const char *name_space, AccessGuard guard, bool is_sample,
+				  CatalogEntry **tables, size_t *count)
 {
-	Listing		listing = {.arena = arena, .store = store, .guard = guard};
+	Listing		listing = {.arena = arena, .store = store, .guard = guard, .is_sample = is_sample};
 	const char *location = warehouse;
 	bool		exists;
 
@@ -320,7 +331,8 @@ file_catalog_list(LakeArena *arena, ObjectStore *store, const char *warehouse,
 		location = find_namespace(arena, store, warehouse, name_space);
 	exists = location != NULL &&
 		list_namespace(&listing, name_space, location);
-	for (; name_space == NULL && listing.current < listing.namespaces.count; listing.current++)
+	for (; name_space == NULL && listing.current < listing.namespaces.count &&
+		 !is_complete(&listing, listing.current); listing.current++)
 	{
 		CatalogEntry entry = {.ident.name = listing.namespaces.items[listing.current].name,
 		.type = "TABLE"};

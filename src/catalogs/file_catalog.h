@@ -29,11 +29,13 @@ extern const char *file_catalog_find(LakeArena *arena, ObjectStore *store,
  * is NULL, list all namespaces, parents first.  Throws LIMIT if there are
  * more than FILE_CATALOG_MAX_DIRECTORIES of them.
  *
- * An unreadable directory is an error if guard is NULL; see Catalog.access_guard.
+ * An unreadable directory is an error if guard is NULL; see Catalog.access_guard.  For
+ * is_sample, see Catalog.lists_sample.
  */
 extern bool file_catalog_list(LakeArena *arena, ObjectStore *store,
 							  const char *warehouse, const char *name_space,
-							  AccessGuard guard, CatalogEntry **tables, size_t *count);
+							  AccessGuard guard, bool is_sample, CatalogEntry **tables,
+							  size_t *count);
 
 /*
  * Returns the conventional directory of a table: warehouse/a/b/table for the

@@ -51,6 +51,29 @@ catalog_new_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 		catalog->ops->default_location(catalog, arena, ident);
 }
 
+const char **
+catalog_list_namespaces(Catalog *catalog, LakeArena *arena, const char *parent, size_t *count)
+{
+	CatalogEntry *entries = NULL;
+	size_t		total = 0;
+	const char **names;
+
+	if (catalog->ops->list_namespaces != NULL)
+		return catalog->ops->list_namespaces(catalog, arena, parent, count);
+	if (parent == NULL)
+		(void) catalog->ops->list_tables(catalog, arena, NULL, false, &entries, &total);
+	names = lake_alloc_array(arena, total, sizeof *names);
+	for (size_t i = 0; i < total; i++)
+	{
+		TableIdent	ident = entries[i].ident;
+
+		/* A denied entry at the top level has only a name. */
+		names[i] = ident.name_space != NULL ? ident.name_space : ident.name;
+	}
+	*count = total;
+	return names;
+}
+
 bool
 catalog_refresh(Catalog *catalog, LakeArena *arena, TableIdent ident,
 				TableHandle *handle)

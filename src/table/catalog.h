@@ -219,6 +219,13 @@ typedef struct CatalogOps
 								const char *name_space, bool with_locations,
 								CatalogEntry **entries, size_t *count);
 
+	/*
+	 * Optional: return the full names of the namespaces directly below
+	 * parent, which is NULL for the top level.  Names can repeat.
+	 */
+	const char **(*list_namespaces) (Catalog *catalog, LakeArena *arena,
+									 const char *parent, size_t *count);
+
 	/* Optional: return a HINT for the error that a table does not exist. */
 	const char *(*missing_hint) (Catalog *catalog, LakeArena *arena,
 								 TableIdent ident);
@@ -354,7 +361,15 @@ struct Catalog
 	 * of throwing.  They can hide any number of tables.
 	 */
 	AccessGuard access_guard;
+
+	/*
+	 * If the host sets this, a listing stops after the first page that has
+	 * entries, or after CATALOG_SAMPLE_SIZE of them if there are no pages.
+	 */
+	bool		lists_sample;
 };
+
+#define CATALOG_SAMPLE_SIZE 16
 
 /* Call function(arg) through guard, or directly if guard is NULL. */
 static inline const char *
@@ -380,6 +395,13 @@ extern void catalog_check_writable(Catalog *catalog, LakeArena *arena, const Lak
 extern void catalog_check_commit(Catalog *catalog, LakeArena *arena, const PlannedCommit *plan);
 extern bool catalog_can_commit_tables(Catalog *catalog, LakeArena *arena);
 extern const char *catalog_new_location(Catalog *catalog, LakeArena *arena, TableIdent ident);
+
+/*
+ * Calls list_namespaces.  Without that operation, the top level consists of the
+ * namespaces of all tables.
+ */
+extern const char **catalog_list_namespaces(Catalog *catalog, LakeArena *arena,
+											const char *parent, size_t *count);
 
 /*
  * Replaces *handle, which is any version of the table, with the latest

@@ -298,6 +298,7 @@ listing_shows_one_namespace(const Suite *s)
 {
 	const char *name_space = s->ident.name_space;
 	CatalogEntry *entries;
+	const char **names;
 	size_t		count;
 	int			found = 0;
 
@@ -314,6 +315,11 @@ listing_shows_one_namespace(const Suite *s)
 	for (size_t i = 0; i < count; i++)
 		found += strcmp(entries[i].ident.name_space, name_space) == 0;
 	EXPECT(found == 2);
+	names = catalog_list_namespaces(s->reader, s->arena, NULL, &count);
+	found = 0;
+	for (size_t i = 0; i < count; i++)
+		found += strcmp(names[i], name_space) == 0;
+	EXPECT(found > 0);
 }
 
 static void

@@ -103,6 +103,20 @@ list_tables(Catalog *base, LakeArena *arena, const char *name_space,
 	return exists;
 }
 
+/* Namespaces are not nested in these services, even if their names have dots. */
+static const char **
+list_namespaces(Catalog *base, LakeArena *arena, const char *parent, size_t *count)
+{
+	AwsListing	listing = {.catalog = (AwsCatalog *) base, .wants_namespaces = true};
+
+	lake_array_init(&listing.entries, arena);
+	lake_array_init(&listing.namespaces, arena);
+	if (parent == NULL)
+		listing.catalog->dialect->list(&listing, arena, NULL);
+	*count = listing.namespaces.count;
+	return listing.namespaces.items;
+}
+
 /* ---- writing ---- */
 
 static AwsJsonResponse
@@ -382,6 +396,7 @@ aws_catalog_create(LakeArena *arena, const AwsCatalogDialect *dialect,
 		(dialect->rename_table != NULL ? CATALOG_CAN_RENAME : 0),
 		.load_table = load_table,
 		.list_tables = list_tables,
+		.list_namespaces = list_namespaces,
 		.prepare = metadata_file_prepare,
 		.commit = commit_table,
 		.default_location = default_location,

@@ -24,6 +24,9 @@ listing_copy(AwsListing *listing, const char *text)
 	if (text == NULL)
 		return NULL;
 	listing->size += strlen(text) + 1;
+	if (listing->size > MAX_LISTING_SIZE)
+		lake_throw(LAKE_ERROR_LIMIT, "listing of %s is too large",
+				   listing->catalog->base.description);
 	return lake_strdup(listing->entries.arena, text);
 }
 
@@ -37,9 +40,15 @@ add_entry(AwsListing *listing, CatalogEntry entry)
 	entry.denial = listing_copy(listing, entry.denial);
 	lake_array_append(&listing->entries, entry);
 	listing->size += sizeof entry;
-	if (listing->size > MAX_LISTING_SIZE)
-		lake_throw(LAKE_ERROR_LIMIT, "listing of %s is too large",
-				   listing->catalog->base.description);
+}
+
+void
+aws_listing_add_namespace(AwsListing *listing, const char *name)
+{
+	const char *copy = listing_copy(listing, name);
+
+	lake_array_append(&listing->namespaces, copy);
+	listing->size += sizeof copy;
 }
 
 void
@@ -97,7 +106,7 @@ aws_listing_fetch(AwsListing *listing, LakeArena *arena, AwsJsonRequest request,
 		next = json_find(response.result, paging->output_token);
 		for (size_t i = 0; i < json_array_count(items, paging->items); i++)
 			paging->visit(listing, scratch, json_array_at(items, i));
-		if (is_last_page(next))
+		if (is_last_page(next) || (listing->catalog->base.lists_sample && listing->size > 0))
 			break;
 		if (++listing->pages >= MAX_LISTING_PAGES ||
 			(previous != NULL && strcmp(json_text(previous), json_text(next)) == 0))

@@ -36,7 +36,9 @@ typedef struct AwsListing
 {
 	AwsCatalog *catalog;
 	const char *name_space;		/* the one being listed; set by the dialect */
+	bool		wants_namespaces;	/* instead of entries */
 	LAKE_ARRAY(CatalogEntry) entries;
+	LAKE_ARRAY(const char *) namespaces;
 	size_t		size;			/* bytes, including the strings */
 	int			pages;
 } AwsListing;
@@ -106,5 +108,8 @@ extern void aws_listing_fetch(AwsListing *listing, LakeArena *arena,
 
 /* Copies a view, or a table of a known format, into a listing.  Can throw LIMIT. */
 extern void aws_listing_add(AwsListing *listing, const AwsTable *table);
+
+/* Copies the name of a namespace into a listing.  Can throw LIMIT. */
+extern void aws_listing_add_namespace(AwsListing *listing, const char *name);
 
 #endif							/* LAKE_AWS_DIALECT_H */

@@ -132,10 +132,14 @@ visit_item(AwsListing *listing, LakeArena *arena, LakeJson *item)
 	AwsTable	table = parse_table(item);
 
 	(void) arena;
-	if (dot == NULL)
+	if (dot == NULL && !listing->wants_namespaces)
 		return;					/* a namespace */
-	table.ident = (TableIdent) {json_get_string(json_get(item, "namespace"), "S"), dot + 1};
-	aws_listing_add(listing, &table);
+	table.ident.name_space = json_get_string(json_get(item, "namespace"), "S");
+	table.ident.name = dot == NULL ? NULL : dot + 1;
+	if (listing->wants_namespaces)
+		aws_listing_add_namespace(listing, table.ident.name_space);
+	else
+		aws_listing_add(listing, &table);
 }
 
 /*

@@ -351,6 +351,11 @@ visit_database(AwsListing *listing, LakeArena *arena, LakeJson *item)
 	AwsJsonRequest request = new_request(listing->catalog, arena, "GetTables", NULL, NULL);
 	AwsPaging	paging = table_paging;
 
+	if (listing->wants_namespaces)
+	{
+		aws_listing_add_namespace(listing, json_get_string(item, "Name"));
+		return;
+	}
 	if (listing->catalog->base.access_guard != NULL)
 		paging.skipped_errors = "AccessDeniedException InvalidInputException "
 			"FederationSourceException FederationSourceRetryableException "

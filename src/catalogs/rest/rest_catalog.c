@@ -59,7 +59,7 @@ list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 {
 	RestClient *client = access_of(catalog)->client;
 
-	if (!rest_list_tables(client, arena, name_space, catalog->access_guard != NULL, entries, count))
+	if (!rest_list_tables(catalog, client, arena, name_space, entries, count))
 		return false;
 	for (CatalogEntry *entry = *entries; with_locations && entry < *entries + *count; entry++)
 	{
@@ -67,6 +67,12 @@ list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 			entry->location = rest_find_location(client, arena, entry->ident);
 	}
 	return true;
+}
+
+static const char **
+list_namespaces(Catalog *catalog, LakeArena *arena, const char *parent, size_t *count)
+{
+	return rest_list_namespaces(catalog, access_of(catalog)->client, arena, parent, count);
 }
 
 /* ---- committing ---- */
@@ -432,6 +438,7 @@ static const CatalogOps rest_ops = {
 	.load_table = load_table,
 	.attach = attach,
 	.list_tables = list_tables,
+	.list_namespaces = list_namespaces,
 	.check_commit = check_commit,
 	.commit = commit_table,
 	.can_commit_tables = can_commit_tables,

@@ -21,6 +21,7 @@ typedef struct Listing
 {
 	RestClient *client;
 	LakeArena  *arena;
+	bool		is_sample;		/* see Catalog.lists_sample */
 	int			requests;
 	size_t		bytes;
 	const char *name_space;		/* being listed; NULL for the top level */
@@ -66,7 +67,8 @@ read_pages(Listing *listing, const char *route, const char *key,
 		 */
 		if (next == NULL)
 			next = json_find_string(page, "nextPageToken");
-		if (next == NULL || next[0] == '\0')
+		if (next == NULL || next[0] == '\0' ||
+			(listing->is_sample && listing->entries.count + listing->namespaces.count > 0))
 			break;
 		if (token != NULL && strcmp(next, token) == 0)
 			lake_throw(LAKE_ERROR_LIMIT, "listing of REST catalog does not end");
@@ -140,31 +142,46 @@ add_denial(Listing *listing, const HttpResponse *refusal)
 	lake_array_append(&listing->entries, entry);
 }
 
+/* Adds the children of listing->name_space.  Not every catalog has nested namespaces. */
+static void
+list_children(Listing *listing)
+{
+	RestClient *client = listing->client;
+	LakeArena  *arena = listing->arena;
+	const char *parent = listing->name_space;
+	const char *route = parent == NULL ? "namespaces" :
+		lake_printf(arena, "namespaces?parent=%s", rest_namespace_encode(client, arena, parent));
+	const HttpResponse *refusal;
+
+	if (parent != NULL && rest_client_has(client, REST_NO_NESTING))
+		return;
+	refusal = read_pages(listing, route, "namespaces", add_namespace);
+	if (parent != NULL)
+		check_optional(listing, refusal);
+	else if (refusal != NULL)
+		rest_check(client, arena, refusal, "list REST catalog", rest_client_config(client)->uri);
+}
+
 /* Traverses the namespaces breadth first, skipping those dropped meanwhile. */
 static void
 list_catalog(Listing *listing, bool may_deny)
 {
 	RestClient *client = listing->client;
 	LakeArena  *arena = listing->arena;
-	const HttpResponse *refusal = read_pages(listing, "namespaces", "namespaces", add_namespace);
 
-	if (refusal != NULL)
-		rest_check(client, arena, refusal, "list REST catalog", rest_client_config(client)->uri);
+	list_children(listing);
 	for (size_t i = 0; i < listing->namespaces.count; i++)
 	{
 		const char *name = listing->name_space = listing->namespaces.items[i];
-		const char *children = lake_printf(arena, "namespaces?parent=%s",
-										   rest_namespace_encode(client, arena, name));
+		const HttpResponse *refusal = list_namespace(listing);
 
-		refusal = list_namespace(listing);
 		if (refusal != NULL && rest_is_missing(arena, refusal))
 			continue;
 		if (refusal != NULL && !(may_deny && rest_is_refused(arena, refusal)))
 			rest_check(client, arena, refusal, "list namespace", name);
 		if (refusal != NULL)
 			add_denial(listing, refusal);
-		if (!rest_client_has(client, REST_NO_NESTING))
-			check_optional(listing, read_pages(listing, children, "namespaces", add_namespace));
+		list_children(listing);
 	}
 }
 
@@ -188,12 +205,13 @@ compare_entries(const void *left, const void *right)
 }
 
 bool
-rest_list_tables(RestClient *client, LakeArena *arena, const char *name_space, bool may_deny,
-				 CatalogEntry **entries, size_t *count)
+rest_list_tables(const Catalog *catalog, RestClient *client, LakeArena *arena,
+				 const char *name_space, CatalogEntry **entries, size_t *count)
 {
 	Listing		listing = {
 		.client = client,
 		.arena = arena,
+		.is_sample = catalog->lists_sample,
 		.name_space = name_space == NULL ? NULL : lake_strdup(arena, name_space),
 		.namespaces.arena = arena,
 		.entries.arena = arena
@@ -204,7 +222,7 @@ rest_list_tables(RestClient *client, LakeArena *arena, const char *name_space, b
 	*entries = NULL;
 	*count = 0;
 	if (name_space == NULL)
-		list_catalog(&listing, may_deny);
+		list_catalog(&listing, catalog->access_guard != NULL);
 	else
 		refusal = list_namespace(&listing);
 	if (refusal != NULL && rest_is_missing(arena, refusal))
@@ -221,4 +239,21 @@ rest_list_tables(RestClient *client, LakeArena *arena, const char *name_space, b
 			all[(*count)++] = all[i];
 	}
 	return true;
+}
+
+const char **
+rest_list_namespaces(const Catalog *catalog, RestClient *client, LakeArena *arena,
+					 const char *parent, size_t *count)
+{
+	Listing		listing = {
+		.client = client,
+		.arena = arena,
+		.is_sample = catalog->lists_sample,
+		.name_space = parent,
+		.namespaces.arena = arena
+	};
+
+	list_children(&listing);
+	*count = listing.namespaces.count;
+	return listing.namespaces.items;
 }

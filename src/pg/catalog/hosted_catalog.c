@@ -406,7 +406,7 @@ has_property(const LakeServerOptions *options, const char *name_space)
 }
 
 List *
-hosted_catalog_list(const LakeServerOptions *options, const char *name_space,
+hosted_catalog_list(const LakeServerOptions *options, const char *name_space, bool is_sample,
 					bool *exists)
 {
 	List	   *rows = NIL;
@@ -417,7 +417,8 @@ hosted_catalog_list(const LakeServerOptions *options, const char *name_space,
 	*exists = name_space == NULL;
 	hosted_heap_open(&heap, options);
 	scan = hosted_heap_scan(&heap, current_snapshot(), &options->catalog_name, 1);
-	while ((tuple = systable_getnext(scan)) != NULL)
+	while (!(is_sample && list_length(rows) == CATALOG_SAMPLE_SIZE) &&
+		   (tuple = systable_getnext(scan)) != NULL)
 	{
 		CatalogEntry *row = palloc0(sizeof *row);
 
@@ -566,7 +567,7 @@ hosted_catalog_create_namespace(const LakeServerOptions *options,
 	HostedHeap	heap;
 	bool		exists;
 
-	(void) hosted_catalog_list(options, name_space, &exists);
+	(void) hosted_catalog_list(options, name_space, false, &exists);
 	if (!heap_open_checked(&heap, options, PROPERTIES))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),

@@ -27,10 +27,10 @@ extern bool hosted_catalog_find(const LakeServerOptions *options,
  * Returns a CatalogEntry for each table and view of a namespace, or of all
  * namespaces if it is NULL, sorted by namespace and name.  Uses the active
  * snapshot.  *exists is set if the namespace or one of its descendants has an
- * entry or a property.
+ * entry or a property.  For is_sample, see Catalog.lists_sample.
  */
 extern List *hosted_catalog_list(const LakeServerOptions *options,
-								 const char *name_space, bool *exists);
+								 const char *name_space, bool is_sample, bool *exists);
 
 /*
  * Inserts a row as the server's owner, and creates its namespace if that has no

@@ -63,7 +63,8 @@ hosted_list_tables(Catalog *catalog, LakeArena *arena, const char *name_space,
 				   bool with_locations, CatalogEntry **entries, size_t *count)
 {
 	bool		exists;
-	List	   *rows = hosted_catalog_list(server_of(catalog), name_space, &exists);
+	List	   *rows = hosted_catalog_list(server_of(catalog), name_space, catalog->lists_sample,
+										   &exists);
 
 	*count = list_length(rows);
 	*entries = lake_alloc_array(arena, *count, sizeof **entries);
@@ -90,7 +91,7 @@ hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 	bool		exists;
 
 	near_match_init(&match, name_from_lake(ident.name));
-	foreach(cell, hosted_catalog_list(server_of(catalog), ident.name_space, &exists))
+	foreach(cell, hosted_catalog_list(server_of(catalog), ident.name_space, false, &exists))
 		near_match_consider(&match,
 							name_from_lake(((CatalogEntry *) lfirst(cell))->ident.name));
 	if (match.best != NULL)

@@ -247,7 +247,7 @@ listing_finds_tables_only(LakeArena *arena)
 	CatalogEntry *tables;
 	size_t		count;
 
-	CHECK(file_catalog_list(arena, &memory->store, "/lake", "ns", NULL, &tables,
+	CHECK(file_catalog_list(arena, &memory->store, "/lake", "ns", NULL, false, &tables,
 							&count));
 	CHECK_INT(count, 4);
 	CHECK_STRING(tables[0].ident.name, "a");
@@ -256,9 +256,9 @@ listing_finds_tables_only(LakeArena *arena)
 	/* Unsupported formats are listed so that the caller can report them. */
 	CHECK_STRING(tables[2].ident.name, "delta");
 	CHECK_STRING(tables[3].ident.name, "hudi");
-	CHECK(!file_catalog_list(arena, &memory->store, "/lake", "nowhere", NULL,
+	CHECK(!file_catalog_list(arena, &memory->store, "/lake", "nowhere", NULL, false,
 							 &tables, &count));
-	CHECK(file_catalog_list(arena, &memory->store, "/lake", "ns.inner", NULL,
+	CHECK(file_catalog_list(arena, &memory->store, "/lake", "ns.inner", NULL, false,
 							&tables, &count));
 	CHECK_INT(count, 1);
 }
@@ -277,7 +277,7 @@ listing_all_finds_nested_and_hive_namespaces(LakeArena *arena)
 	CatalogEntry *tables;
 	size_t		count;
 
-	CHECK(file_catalog_list(arena, &memory->store, "/lake", NULL, NULL, &tables,
+	CHECK(file_catalog_list(arena, &memory->store, "/lake", NULL, NULL, false, &tables,
 							&count));
 	CHECK_INT(count, 4);
 	for (size_t i = 0; i < 4; i++)

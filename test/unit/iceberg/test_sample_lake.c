@@ -84,7 +84,7 @@ each_table(LakeArena *arena, void (*fn) (Lake *lake, const LakeTable *table))
 		size_t		count;
 
 		if (!file_catalog_list(arena, lake->store, lake->directory,
-							   namespaces[i], NULL, &tables, &count))
+							   namespaces[i], NULL, false, &tables, &count))
 			lake_throw(LAKE_ERROR_MISSING, "no namespace %s", namespaces[i]);
 		for (size_t j = 0; j < count; j++)
 		{

@@ -188,7 +188,7 @@ rewrite_preserves_entries_of_other_engines(LakeArena *arena)
 		size_t		count;
 
 		CHECK(file_catalog_list(arena, sample.lake->store, sample.directory,
-								namespaces[i], NULL, &tables, &count));
+								namespaces[i], NULL, false, &tables, &count));
 		for (size_t j = 0; j < count; j++)
 			check_table(&sample,
 						format_open_file(&iceberg_format, arena, sample.lake->store,
