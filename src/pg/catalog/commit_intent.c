@@ -436,6 +436,22 @@ commit_intent_delete_own(void)
 }
 
 void
+commit_intent_retract_own(void)
+{
+	ListCell   *cell;
+
+	foreach(cell, commit_intent_list_unresolved())
+	{
+		CommitIntent *intent = lfirst(cell);
+
+		if (FullTransactionIdEquals(intent->xid, GetTopFullTransactionIdIfAny()))
+			commit_intent_retract(intent, 1);
+	}
+	if (has_retracted)
+		commit_intent_prune();
+}
+
+void
 commit_intent_rename_server(const char *from, const char *to)
 {
 	Relation	rel = open_intents(RowExclusiveLock);

@@ -78,6 +78,9 @@ extern void pin_move(const PinInfo *pin);
 /* Undoes the table's latest pin_keep or pin_replace. */
 extern void pin_release(const char *key);
 
+/* Removes all pins of a table, so that its next use looks it up again. */
+extern void pin_forget(const char *key);
+
 /*
  * Returns the version that pin_add() or pin_advance() recorded for the table
  * under snapshot, or NULL.  The result is valid until the next pin is added.

@@ -59,10 +59,8 @@ may_map(const ForeignServer *server, const LakeServerOptions *options,
 		has_privs_of_role(role, server->owner);
 }
 
-/* Raises an error unless the role is allowed to map the server's tables. */
-static void
-check_mapping(const ForeignServer *server, const LakeServerOptions *options,
-			  Oid role)
+void
+server_check_may_map(const ForeignServer *server, const LakeServerOptions *options, Oid role)
 {
 	if (may_map(server, options, role))
 		return;
@@ -83,7 +81,7 @@ lake_server_store(Oid server_oid, Oid role)
 	ObjectStore *store;
 
 	options_get_server(server_oid, &options);
-	check_mapping(server, &options, role);
+	server_check_may_map(server, &options, role);
 	store = lake_store_create(&options, NULL);
 	access_check_store(&options, store);
 	return store;
@@ -146,7 +144,7 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 
 	options_get_server(relation->server_oid, server);
 	access_check_location(server, relation->options, role);
-	check_mapping(foreign, server, role);
+	server_check_may_map(foreign, server, role);
 	if (OidIsValid(user))
 		server->user = user;
 	access_check_table(server, relation->options, role);

@@ -189,6 +189,10 @@ extern const LakeTable *lake_metadata_open(Oid server_oid,
 										   const char *metadata_location,
 										   Oid role);
 
+/* Raises 42501 unless the role is allowed to map the server's tables. */
+extern void server_check_may_map(const ForeignServer *server, const LakeServerOptions *options,
+								 Oid role);
+
 /*
  * Creates a store with the server's path rules in the current memory context.
  * Raises 42501 unless the role is allowed to map the server's tables, and the

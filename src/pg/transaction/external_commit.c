@@ -490,6 +490,14 @@ external_commit_finish(void)
 		external_reads_validate();	/* external_commit has not done it */
 }
 
+void
+external_commit_forget(void)
+{
+	committed_table = NULL;
+	is_uncertain = false;
+	open_attempt = NULL;
+}
+
 /*
  * Transaction callback.  It is registered first, so it runs last.  After an
  * external commit, hold interrupts while PostgreSQL commits, and warn if it
@@ -524,9 +532,7 @@ end_transaction(XactEvent event, void *arg)
 		default:
 			return;
 	}
-	committed_table = NULL;
-	is_uncertain = false;
-	open_attempt = NULL;
+	external_commit_forget();
 }
 
 void

@@ -48,6 +48,7 @@
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
+#include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/testing/injection_point.h"
@@ -77,6 +78,7 @@ typedef struct Commits
 	EntryCommit *entries;		/* in the same order */
 	const EntryCommit *stale;	/* entry that failed the last attempt */
 	bool		is_optimistic;	/* was the first refresh skipped? */
+	CommitStats *stats;			/* replaces those of the tables, or NULL */
 	MemoryContext context;
 } Commits;
 
@@ -375,7 +377,8 @@ begin_commits(Commits *commits)
 		table_build_begin(commit);
 		if (commit->steps != NIL || commit->is_locked)
 		{
-			commit->table->stats = relation_commit_stats(commit->table->relation);
+			commit->table->stats = commits->stats != NULL ? commits->stats :
+				relation_commit_stats(commit->table->relation);
 			commits->count++;
 		}
 	}
@@ -401,11 +404,11 @@ commit_error_context(void *arg)
 	errcontext("committing lake tables");
 }
 
-/* Commits the pending changes.  An error here aborts the transaction. */
+/* Commits the pending changes.  An error here aborts the transaction.  For stats, see Commits. */
 static void
-pre_commit(void)
+pre_commit(CommitStats *stats)
 {
-	Commits		commits = {0};
+	Commits		commits = {.stats = stats};
 	MemoryContext caller;
 	ErrorContextCallback context = {
 		.previous = error_context_stack,
@@ -488,7 +491,7 @@ end_transaction(XactEvent event, void *arg)
 	switch (event)
 	{
 		case XACT_EVENT_PRE_COMMIT:
-			pre_commit();
+			pre_commit(NULL);
 			break;
 		case XACT_EVENT_PRE_PREPARE:
 			if (!dlist_is_empty(&pending_tables))
@@ -520,6 +523,27 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 		pending_end_subtransaction(false, GetCurrentTransactionNestLevel());
 	else if (event == SUBXACT_EVENT_COMMIT_SUB)
 		pending_end_subtransaction(true, GetCurrentTransactionNestLevel());
+}
+
+/* Entries of the statistics are never freed, so all scratch tables share one. */
+void
+xact_commit_scratch(const LakeRelation *relation)
+{
+	pre_commit(commit_stats_of("scratch", "lakefdw_check"));
+	xact_forget_scratch(relation);
+}
+
+void
+xact_forget_scratch(const LakeRelation *relation)
+{
+	PendingTable *table = pending_find(relation);
+
+	if (table != NULL)
+		dlist_delete(&table->node);
+	pin_forget(relation->key);
+	external_reads_forget(relation->options);
+	external_commit_forget();
+	commit_intent_retract_own();
 }
 
 /* Callbacks run in reverse order of registration. */

@@ -23,8 +23,8 @@ is_session_error(int code)
 		code == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
-ErrorData *
-lake_try_all(void (*function) (void *arg), void *arg)
+static ErrorData *
+run_subtransaction(void (*function) (void *arg), void *arg, bool keeps_changes)
 {
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
@@ -35,7 +35,10 @@ lake_try_all(void (*function) (void *arg), void *arg)
 	PG_TRY();
 	{
 		function(arg);
-		ReleaseCurrentSubTransaction();
+		if (keeps_changes)
+			ReleaseCurrentSubTransaction();
+		else
+			RollbackAndReleaseCurrentSubTransaction();
 	}
 	PG_CATCH();
 	{
@@ -48,6 +51,18 @@ lake_try_all(void (*function) (void *arg), void *arg)
 	MemoryContextSwitchTo(context);
 	CurrentResourceOwner = owner;
 	return error;
+}
+
+ErrorData *
+lake_try_all(void (*function) (void *arg), void *arg)
+{
+	return run_subtransaction(function, arg, true);
+}
+
+ErrorData *
+lake_try_and_undo(void (*function) (void *arg), void *arg)
+{
+	return run_subtransaction(function, arg, false);
 }
 
 static ErrorData *

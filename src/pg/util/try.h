@@ -25,6 +25,9 @@ extern ErrorData *lake_try_briefly(void (*function) (void *arg), void *arg, int 
 /* Like lake_try(), but returns every error.  The caller must honor a cancel. */
 extern ErrorData *lake_try_all(void (*function) (void *arg), void *arg);
 
+/* Like lake_try_all(), but rolls the subtransaction back even after success. */
+extern ErrorData *lake_try_and_undo(void (*function) (void *arg), void *arg);
+
 /*
  * An AccessGuard (see table/catalog.h).  The message is in the current memory
  * context and the database's encoding.
