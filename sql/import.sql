@@ -72,9 +72,10 @@ SELECT write_metadata('malformed', '{"id":1,"name":"a","required":false,"type":"
 \set lake2 :work '/lake2'
 CREATE SERVER lake2 FOREIGN DATA WRAPPER lakefdw
   OPTIONS (catalog 'file', warehouse :'lake2');
-SET client_min_messages = error;
-IMPORT FOREIGN SCHEMA ns LIMIT TO (broken) FROM SERVER lake2 INTO target;
-RESET client_min_messages;
+-- A table that LIMIT TO names is not skipped.
+\set VERBOSITY sqlstate
+IMPORT FOREIGN SCHEMA ns LIMIT TO (broken, kinds) FROM SERVER lake2 INTO target;
+\set VERBOSITY default
 IMPORT FOREIGN SCHEMA ns EXCEPT (broken) FROM SERVER lake2 INTO target;
 \d target.kinds
 \d target.long_names
@@ -83,7 +84,7 @@ SELECT count(*) FROM pg_attribute WHERE attrelid = 'target.wide'::regclass AND a
 SELECT * FROM target.kinds;
 SELECT count(*) FROM target.long_names;
 SELECT count(*) FROM target.no_columns;
--- Tables in other formats are reported when they are skipped.
+-- The same holds for a table in another format.
 \! mkdir -p "$LAKE_WORK/lake2/ns/delta/_delta_log"
 \set VERBOSITY sqlstate
 IMPORT FOREIGN SCHEMA ns LIMIT TO (delta) FROM SERVER lake2 INTO target;

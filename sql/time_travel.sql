@@ -378,6 +378,7 @@ IMPORT FOREIGN SCHEMA shop LIMIT TO (products) FROM SERVER lake INTO travel
 SELECT attname FROM pg_attribute WHERE attrelid = 'products_first'::regclass AND attnum > 0 ORDER BY attnum;
 SET client_min_messages = notice;
 IMPORT FOREIGN SCHEMA cases LIMIT TO (refs, defaults) FROM SERVER lake INTO travel OPTIONS (ref 'v1', suffix '_v1');
+IMPORT FOREIGN SCHEMA cases LIMIT TO (refs) FROM SERVER lake INTO travel OPTIONS (ref 'v1', suffix '_v1');
 SET client_min_messages = warning;
 SELECT * FROM refs_v1;
 IMPORT FOREIGN SCHEMA shop EXCEPT (orders, events) FROM SERVER lake INTO travel OPTIONS (ref 'main', suffix '_main');

@@ -740,7 +740,8 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		 ((CreateStmt *) trigger->parsetree)->partbound == NULL))
 		PG_RETURN_NULL();
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
-	if (trigger->tag == CMDTAG_DROP_FOREIGN_TABLE && ActiveSnapshotSet())
+	if (trigger->tag == CMDTAG_DROP_FOREIGN_TABLE && ActiveSnapshotSet() &&
+		!ddl_is_following_lake())
 		ddl_notice_drop(GetActiveSnapshot()->curcid);
 
 	/* CONCURRENTLY commands end without a snapshot, but change no columns. */

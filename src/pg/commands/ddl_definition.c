@@ -524,19 +524,17 @@ ddl_quoted_name(Oid relid)
 									  get_rel_name(relid));
 }
 
-void
-ddl_follow_lake(Oid relid, bool only, const char *action)
+static void
+run_following_lake(const char *sql)
 {
 	bool		was_following = is_following_lake;
-	char	   *sql = psprintf("ALTER FOREIGN TABLE %s%s %s", only ? "ONLY " : "",
-							   ddl_quoted_name(relid), action);
 
 	SPI_connect();
 	PG_TRY();
 	{
 		is_following_lake = true;
 		if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
-			elog(ERROR, "could not alter foreign table %u", relid);
+			elog(ERROR, "could not execute \"%s\"", sql);
 	}
 	PG_FINALLY();
 	{
@@ -544,6 +542,19 @@ ddl_follow_lake(Oid relid, bool only, const char *action)
 	}
 	PG_END_TRY();
 	SPI_finish();
+}
+
+void
+ddl_follow_lake(Oid relid, bool only, const char *action)
+{
+	run_following_lake(psprintf("ALTER FOREIGN TABLE %s%s %s", only ? "ONLY " : "",
+								ddl_quoted_name(relid), action));
+}
+
+void
+ddl_follow_drop(Oid relid)
+{
+	run_following_lake(psprintf("DROP FOREIGN TABLE %s RESTRICT", ddl_quoted_name(relid)));
 }
 
 bool

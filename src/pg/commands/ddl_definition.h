@@ -123,7 +123,10 @@ extern char *ddl_quoted_name(Oid relid);
  */
 extern void ddl_follow_lake(Oid relid, bool only, const char *action);
 
-/* Is ddl_follow_lake() running? */
+/* Drops a locked foreign table, without CASCADE, because its lake table is gone. */
+extern void ddl_follow_drop(Oid relid);
+
+/* Is one of these two functions running? */
 extern bool ddl_is_following_lake(void);
 
 /*

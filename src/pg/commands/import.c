@@ -14,6 +14,7 @@
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
+#include "executor/spi.h"
 #include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -188,24 +189,13 @@ append_column(StringInfo sql, const ImportColumn *column)
 /* The state of one IMPORT FOREIGN SCHEMA */
 typedef struct Import
 {
-	Catalog    *catalog;
+	bool		is_limited;		/* has LIMIT TO named the tables? */
 	List	   *statements;
 	List	   *local_names;	/* of those statements */
 } Import;
 
-/* A lake table to import, and the foreign table to create for it. */
-typedef struct ImportTarget
-{
-	Import	   *import;
-	Oid			server_oid;
-	const char *server_name;
-	const char *name_space;		/* in the database's encoding */
-	const char *name;			/* in the database's encoding */
-	const char *local_name;
-	const char *format;			/* set if the table is addressed by path */
-	const char *location;		/* that path, in UTF-8 */
-	List	   *version;		/* time travel options, as DefElems */
-} ImportTarget;
+/* The only statement of the IMPORT that import_create() is running, or NULL */
+static char *prepared_statement = NULL;
 
 /* Builds the CREATE FOREIGN TABLE statement for one lake table. */
 static char *
@@ -256,36 +246,14 @@ create_statement(const LakeTable *table, const LakeSchema *schema,
 	return sql.data;
 }
 
-/* Is the error specific to one table, so that the import can continue? */
-static bool
-concerns_one_table(const ErrorData *error, const Catalog *catalog)
-{
-	static const LakeErrorCode codes[] = {
-		LAKE_ERROR_CORRUPT, LAKE_ERROR_UNSUPPORTED, LAKE_ERROR_IO,
-		LAKE_ERROR_MISSING, LAKE_ERROR_DENIED, LAKE_ERROR_LIMIT,
-		LAKE_ERROR_ENCODING, LAKE_ERROR_NO_TABLE, LAKE_ERROR_UNDEFINED,
-		LAKE_ERROR_INVALID
-	};
-
-	/* A file catalog can have directories that belong to other users. */
-	if (catalog_has(catalog, CATALOG_DICTATES_LOCATION) && error_is_denial(error))
-		return true;
-	for (size_t i = 0; i < lengthof(codes); i++)
-	{
-		if (lake_error_sqlstate(codes[i]) == error->sqlerrcode)
-			return true;
-	}
-	return error->sqlerrcode == ERRCODE_UNTRANSLATABLE_CHARACTER;
-}
-
 typedef struct ImportAttempt
 {
 	const ImportTarget *target;
 	char	   *sql;			/* the resulting CREATE FOREIGN TABLE */
 } ImportAttempt;
 
-static const LakeTable *
-open_target(const ImportTarget *target, LakeVersion *version)
+LakeTableOptions *
+import_options(const ImportTarget *target)
 {
 	LakeTableOptions *options = palloc0(sizeof *options);
 
@@ -294,7 +262,13 @@ open_target(const ImportTarget *target, LakeVersion *version)
 	options->format = target->format;
 	options->location = target->location;
 	options_get_selector(target->version, &options->selector);
-	return lake_table_open(target->server_oid, options, GetUserId(), version);
+	return options;
+}
+
+static const LakeTable *
+open_target(const ImportTarget *target, LakeVersion *version)
+{
+	return lake_table_open(target->server_oid, import_options(target), GetUserId(), version);
 }
 
 /* lake_try callback: opens the lake table and builds its statement. */
@@ -308,9 +282,9 @@ import_table(void *arg)
 	attempt->sql = create_statement(table, version.schema, attempt->target);
 }
 
-/* Returns the statement, or NULL with a warning if the table is unreadable. */
+/* Returns the statement, or NULL with a warning if the table is skipped. */
 static char *
-try_import_table(const ImportTarget *target, const Catalog *catalog)
+try_import_table(const ImportTarget *target)
 {
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext,
 											   "lake import",
@@ -323,7 +297,7 @@ try_import_table(const ImportTarget *target, const Catalog *catalog)
 	MemoryContextSwitchTo(caller);
 	if (error == NULL)
 		sql = pstrdup(attempt.sql);
-	else if (!concerns_one_table(error, catalog))
+	else if (target->import->is_limited || error_concerns_server(error))
 		ReThrowError(error);
 	else
 		ereport(WARNING,
@@ -333,6 +307,34 @@ try_import_table(const ImportTarget *target, const Catalog *catalog)
 				error->hint == NULL ? 0 : errhint("%s", error->hint));
 	MemoryContextDelete(work);
 	return sql;
+}
+
+/*
+ * As part of an IMPORT, the statement gets that command's privilege checks and event
+ * triggers.  On its own, it would load the table again, without overlapping requests.
+ */
+void
+import_create(const ImportTarget *target, const char *schema)
+{
+	ImportAttempt attempt = {.target = target};
+	const char *command = psprintf("IMPORT FOREIGN SCHEMA %s FROM SERVER %s INTO %s",
+								   quote_identifier(truncate_name(target->name_space)),
+								   quote_identifier(target->server_name), quote_identifier(schema));
+
+	import_table(&attempt);
+	SPI_connect();
+	PG_TRY();
+	{
+		prepared_statement = attempt.sql;
+		if (SPI_execute(command, false, 0) != SPI_OK_UTILITY)
+			elog(ERROR, "could not import lake table \"%s\"", target->name);
+	}
+	PG_FINALLY();
+	{
+		prepared_statement = NULL;
+	}
+	PG_END_TRY();
+	SPI_finish();
 }
 
 /* ---- import options ---- */
@@ -424,21 +426,19 @@ limit_to_local_names(ImportForeignSchemaStmt *stmt, List *local_names)
 
 /* ---- listing and importing tables ---- */
 
-/* Lists the remote namespace, or raises an error if it does not exist. */
-static CatalogEntry *
-list_tables(ImportForeignSchemaStmt *stmt, Catalog *catalog, size_t *count)
+CatalogEntry *
+import_list(Catalog *catalog, const char *name_space, size_t *count)
 {
 	CatalogEntry *tables;
 
-	/* A denied entry is imported like a table, which gives the warning. */
+	/* A denied entry is imported like a table, which reports the denial. */
 	catalog->access_guard = lake_try_access;
-	if (!catalog->ops->list_tables(catalog, lake_current_arena(),
-								   name_to_lake(stmt->remote_schema), false,
+	if (!catalog->ops->list_tables(catalog, lake_current_arena(), name_to_lake(name_space), false,
 								   &tables, count))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_SCHEMA),
 				errmsg("namespace \"%s\" does not exist in %s",
-					   stmt->remote_schema, name_from_lake(catalog->description)));
+					   name_space, name_from_lake(catalog->description)));
 	return tables;
 }
 
@@ -459,6 +459,28 @@ has_valid_name(const TableIdent *table)
 	return false;
 }
 
+ImportTarget *
+import_target(const ForeignServer *server, const char *name_space, const CatalogEntry *entry)
+{
+	ImportTarget *target;
+
+	if (!has_valid_name(&entry->ident))
+		return NULL;
+	target = palloc0(sizeof *target);
+	target->server_oid = server->serverid;
+	target->server_name = server->servername;
+	target->name_space = name_space;
+	target->name = name_from_lake(entry->ident.name);
+	target->local_name = truncate_name(target->name);
+	target->is_view = strcmp(entry->type, "VIEW") == 0;
+	if (entry->directory != NULL)
+	{
+		target->format = text_to_lower(lake_current_arena(), entry->type);
+		target->location = entry->directory;
+	}
+	return target;
+}
+
 /* Is the local name already in use?  Truncated names can collide. */
 static bool
 is_imported(List *local_names, const char *local_name)
@@ -473,12 +495,31 @@ is_imported(List *local_names, const char *local_name)
 	return false;
 }
 
-static void
-rehearse_target(void *arg)
+void
+import_rehearse(void *target)
 {
 	LakeVersion version;
 
-	(void) open_target(arg, &version);
+	(void) open_target(target, &version);
+}
+
+void
+import_each(Catalog *catalog, List *tasks, void (*rehearse) (void *task),
+			void (*perform) (void *task))
+{
+	int			batch_size = catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
+		path_rules_have_remote(catalog->store->rules) ? LOOKAHEAD_TABLES : 1;
+	List	   *batch = NIL;
+	ListCell   *cell;
+
+	foreach(cell, tasks)
+	{
+		batch = lappend(batch, lfirst(cell));
+		if (list_length(batch) < batch_size && lnext(tasks, cell) != NULL)
+			continue;
+		lookahead_run(batch, rehearse, perform, -1, &catalog->store->counters);
+		batch = NIL;
+	}
 }
 
 /* Adds the statement for the ImportTarget in arg, unless its table must be skipped. */
@@ -497,7 +538,7 @@ add_target(void *arg)
 					   target->name));
 		return;
 	}
-	sql = try_import_table(target, import->catalog);
+	sql = try_import_table(target);
 	if (sql == NULL)
 		return;
 	import->statements = lappend(import->statements, sql);
@@ -509,47 +550,34 @@ lakeImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server_oid)
 {
 	List	   *version;
 	const char *suffix = read_options(stmt, &version);
-	Catalog    *catalog =
-		registry_open_server(server_oid, lake_server_store(server_oid, GetUserId()));
+	const ForeignServer *server = GetForeignServer(server_oid);
+	Import		import = {.is_limited = stmt->list_type == FDW_IMPORT_SCHEMA_LIMIT_TO};
+	List	   *targets = NIL;
+	Catalog    *catalog;
 	CatalogEntry *tables;
 	size_t		count;
-	Import		import = {catalog};
-	List	   *batch = NIL;
-	int			batch_size;
 
-	tables = list_tables(stmt, catalog, &count);
-	batch_size = catalog_has(catalog, CATALOG_NEEDS_NETWORK) ||
-		path_rules_have_remote(catalog->store->rules) ? LOOKAHEAD_TABLES : 1;
+	if (prepared_statement != NULL)
+		return list_make1(prepared_statement);
+	catalog = registry_open_server(server_oid, lake_server_store(server_oid, GetUserId()));
+	tables = import_list(catalog, stmt->remote_schema, &count);
 	for (size_t i = 0; i < count; i++)
 	{
-		ImportTarget target = {
-			.import = &import,
-			.server_oid = server_oid,
-			.server_name = stmt->server_name,
-			.name_space = stmt->remote_schema,
-			.version = version
-		};
+		ImportTarget *target = import_target(server, stmt->remote_schema, &tables[i]);
 
 		CHECK_FOR_INTERRUPTS();
-		if (strcmp(tables[i].type, "VIEW") == 0 ||
-			!has_valid_name(&tables[i].ident))
+		if (target == NULL || !is_wanted(target, stmt))
 			continue;
-		target.name = name_from_lake(tables[i].ident.name);
-		target.local_name = make_local_name(target.name, suffix);
-		if (tables[i].directory != NULL)
-		{
-			target.format = text_to_lower(lake_current_arena(), tables[i].type);
-			target.location = tables[i].directory;
-		}
-		if (!is_wanted(&target, stmt))
-			continue;
-		batch = lappend_copy(batch, target);
-		if (list_length(batch) < batch_size)
-			continue;
-		lookahead_run(batch, rehearse_target, add_target, -1, &catalog->store->counters);
-		batch = NIL;
+		target->import = &import;
+		target->version = version;
+		target->local_name = make_local_name(target->name, suffix);
+		if (target->is_view)
+			ereport(NOTICE,
+					errmsg("skipping view \"%s\": %s", target->name, IMPORT_VIEW_REASON));
+		else
+			targets = lappend(targets, target);
 	}
-	lookahead_run(batch, rehearse_target, add_target, -1, &catalog->store->counters);
+	import_each(catalog, targets, import_rehearse, add_target);
 	if (suffix[0] != '\0')
 		limit_to_local_names(stmt, import.local_names);
 	return import.statements;

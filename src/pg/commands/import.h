@@ -4,9 +4,52 @@
 #ifndef LAKE_IMPORT_H
 #define LAKE_IMPORT_H
 
+#include "foreign/foreign.h"
 #include "nodes/parsenodes.h"
 
+#include "pg/config/option.h"
+#include "table/catalog.h"
 #include "table/format.h"
+
+#define IMPORT_VIEW_REASON "views of other engines cannot be read"
+
+/* A lake table to import, and the foreign table to create for it. */
+typedef struct ImportTarget
+{
+	struct Import *import;		/* private to import.c */
+	Oid			server_oid;
+	const char *server_name;
+	const char *name_space;		/* in the database's encoding */
+	const char *name;			/* in the database's encoding */
+	const char *local_name;
+	bool		is_view;
+	const char *format;			/* set if the table is addressed by path */
+	const char *location;		/* that path, in UTF-8 */
+	List	   *version;		/* time travel options, as DefElems */
+} ImportTarget;
+
+/* Lists a namespace, in the current memory context.  Raises 3F000 if it is missing. */
+extern CatalogEntry *import_list(Catalog *catalog, const char *name_space, size_t *count);
+
+/*
+ * Returns a palloc'd target for an entry of import_list(), which borrows the arguments.
+ * Returns NULL, with a warning, if the entry's name is invalid.
+ */
+extern ImportTarget *import_target(const ForeignServer *server, const char *name_space,
+								   const CatalogEntry *entry);
+
+/* Returns the palloc'd options with which a target's lake table is opened. */
+extern LakeTableOptions *import_options(const ImportTarget *target);
+
+/* Calls lookahead_run() for any number of tasks that each open a table of the catalog. */
+extern void import_each(Catalog *catalog, List *tasks, void (*rehearse) (void *task),
+						void (*perform) (void *task));
+
+/* Makes the requests that importing an ImportTarget needs. */
+extern void import_rehearse(void *target);
+
+/* Imports one table into a local schema.  Raises an error instead of skipping it. */
+extern void import_create(const ImportTarget *target, const char *schema);
 
 /*
  * Adds the lake table's columns to a new foreign table that has none.  Raises
@@ -16,8 +59,9 @@ extern void import_columns(Oid relid);
 
 /*
  * ImportForeignSchema callback.  Returns a list of palloc'd CREATE FOREIGN
- * TABLE statements, and may extend stmt's LIMIT TO list.  Unreadable tables
- * are skipped with a warning; a missing namespace is an error.
+ * TABLE statements, and may extend stmt's LIMIT TO list.  A table that cannot be
+ * loaded is skipped with a warning, unless that list names it.  An outage, bad
+ * credentials and a missing namespace are errors.
  */
 extern List *lakeImportForeignSchema(ImportForeignSchemaStmt *stmt,
 									 Oid server_oid);
