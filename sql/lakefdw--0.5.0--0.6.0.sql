@@ -147,6 +147,22 @@ CALL lake.lakefdw_replace('lake.lakefdw_old_health(regclass)', 'lake.table_healt
 DROP PROCEDURE lake.lakefdw_replace;
 
 --
+-- New functions
+--
+
+CREATE FUNCTION lake.check_server(server name, write boolean = false, namespace text = NULL)
+  RETURNS TABLE (step text, result text, detail text, remedy text)
+  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 9;
+COMMENT ON FUNCTION lake.check_server(name, boolean, text) IS
+  'tries the operations of a server''s catalog and storage, and explains failures';
+
+CREATE FUNCTION lake.sync_namespace(server name, namespace text, local_schema name = NULL)
+  RETURNS TABLE (table_name text, action text, column_name text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_sync_namespace' LANGUAGE C;
+COMMENT ON FUNCTION lake.sync_namespace(name, text, name) IS
+  'creates, alters and drops the foreign tables of a schema to follow a namespace';
+
+--
 -- Recorded directories
 --
 

@@ -157,6 +157,18 @@ CREATE FUNCTION lake.tables(server name, namespace text = NULL,
 COMMENT ON FUNCTION lake.tables(name, text) IS
   'lists the tables and views in a server''s catalog';
 
+CREATE FUNCTION lake.check_server(server name, write boolean = false, namespace text = NULL)
+  RETURNS TABLE (step text, result text, detail text, remedy text)
+  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 9;
+COMMENT ON FUNCTION lake.check_server(name, boolean, text) IS
+  'tries the operations of a server''s catalog and storage, and explains failures';
+
+CREATE FUNCTION lake.sync_namespace(server name, namespace text, local_schema name = NULL)
+  RETURNS TABLE (table_name text, action text, column_name text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_sync_namespace' LANGUAGE C;
+COMMENT ON FUNCTION lake.sync_namespace(name, text, name) IS
+  'creates, alters and drops the foreign tables of a schema to follow a namespace';
+
 CREATE FUNCTION lake.create_namespace(server name, namespace text,
     properties jsonb = '{}') RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_create_namespace'

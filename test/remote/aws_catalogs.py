@@ -33,6 +33,16 @@ class CatalogTests:
                        LANGUAGE c AS '$libdir/lakefdw_test', 'lakefdw_catalog_suite'""")
         self.assertGreaterEqual(self.db.value(f"SELECT suite('{self.name}')"), 9)
 
+    def test_check_server(self):
+        self.create_table()
+        self.db.run("INSERT INTO t VALUES (1)")
+        before = self.objects()
+        steps = self.db.run(f"SELECT * FROM lake.check_server('{self.name}', true)")
+        self.assertEqual([step[1] for step in steps], ["ok"] * 9, steps)
+        self.assertEqual(self.db.run(f"SELECT table_name FROM lake.tables('{self.name}')"), [("t",)])
+        self.assertEqual(self.objects(), before)
+        self.assertEqual(self.db.connection.notices, [])
+
     def test_life_cycle(self):
         name = self.name
         self.create_table()

@@ -105,6 +105,11 @@ class Scenario:
         self.assertEqual([notice for notice in self.db.connection.notices if "WARNING" in notice], [])
         self.assertEqual(self.catalog_refusals(), [])
 
+    def test_check_server(self):
+        steps = self.db.run(f"SELECT * FROM lake.check_server('{self.name}', true)")
+        self.assertEqual([step[1] for step in steps], ["ok"] * 9, steps)
+        self.assertEqual([name for _, name in self.cloud.tables], ["t"])
+
     def test_creation_rolls_back(self):
         self.db.run("BEGIN")
         self.create_table("u")

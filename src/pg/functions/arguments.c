@@ -273,3 +273,19 @@ arguments_require(FunctionCallInfo fcinfo, int count)
 						   argument_name(fcinfo->flinfo->fn_oid, i)));
 	}
 }
+
+void
+result_add_texts(FunctionCallInfo fcinfo, const char *const *texts)
+{
+	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
+	int			count = result->setDesc->natts;
+	Datum	   *values = palloc_array(Datum, count);
+	bool	   *nulls = palloc_array(bool, count);
+
+	for (int i = 0; i < count; i++)
+	{
+		nulls[i] = texts[i] == NULL;
+		values[i] = nulls[i] ? (Datum) 0 : CStringGetTextDatum(texts[i]);
+	}
+	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+}

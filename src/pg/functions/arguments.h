@@ -92,4 +92,10 @@ extern void require_cleanup(FunctionCallInfo fcinfo, const TableFormat *format);
  */
 extern void arguments_require(FunctionCallInfo fcinfo, int count);
 
+/*
+ * Adds a row to the result of InitMaterializedSRF(), whose columns must all be text.
+ * texts has a string in the database's encoding, or NULL, for each of them.
+ */
+extern void result_add_texts(FunctionCallInfo fcinfo, const char *const *texts);
+
 #endif							/* LAKE_ARGUMENTS_H */

@@ -21,6 +21,7 @@
 #include "pg/config/option.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/functions/cleanup/drop_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/relation/relation.h"
 #include "pg/util/extension_objects.h"
@@ -253,6 +254,31 @@ drop_entry(Catalog *catalog, TableIdent ident, const LakeTable *expected)
 	return last;
 }
 
+bool
+drop_lake_table(const ForeignServer *server, TableIdent table, bool purge)
+{
+	Catalog    *catalog = registry_open_server(server->serverid, NULL);
+	LakeServerOptions options;
+	const LakeTable *purged = NULL;
+	TableHandle last;
+
+	options_get_server(server->serverid, &options);
+	if (purge)
+		catalog_identity_check();
+	if (purge && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+	{
+		purged = purge_before_drop(server, &options, catalog, table);
+		if (purged == NULL)
+			return true;
+	}
+	last = drop_entry(catalog, table, purged);
+	if (purge && last.location != NULL &&
+		(purged == NULL || strcmp(purged->metadata_location, last.location) != 0))
+		purge_files(server, &options, &table, &last);
+	directories_rename(&options, table, NULL);
+	return false;
+}
+
 Datum
 lakefdw_drop_table(PG_FUNCTION_ARGS)
 {
@@ -260,13 +286,9 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	ForeignServer *server;
 	TableIdent	table;
 	Catalog    *catalog;
-	const LakeTable *purged = NULL;
-	TableHandle last;
-	bool		purge;
 
 	change_check_command("lake.drop_table()");
 	arguments_require(fcinfo, PG_NARGS());
-	purge = PG_GETARG_BOOL(2);
 	server = get_own_server(NameStr(*PG_GETARG_NAME(0)));
 	options_get_server(server->serverid, &options);
 	catalog = registry_open_server(server->serverid, NULL);
@@ -275,18 +297,6 @@ lakefdw_drop_table(PG_FUNCTION_ARGS)
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))),
 					 &table);
 	check_entry_removable(catalog, &options, table, "drop");
-	if (purge)
-		catalog_identity_check();
-	if (purge && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
-	{
-		purged = purge_before_drop(server, &options, catalog, table);
-		if (purged == NULL)
-			PG_RETURN_VOID();
-	}
-	last = drop_entry(catalog, table, purged);
-	if (purge && last.location != NULL &&
-		(purged == NULL || strcmp(purged->metadata_location, last.location) != 0))
-		purge_files(server, &options, &table, &last);
-	directories_rename(&options, table, NULL);
+	(void) drop_lake_table(server, table, PG_GETARG_BOOL(2));
 	PG_RETURN_VOID();
 }

@@ -88,40 +88,22 @@ check_entry_removable(const Catalog *catalog, const LakeServerOptions *server,
 
 /* ---- lake.tables() ---- */
 
-enum
-{
-	TABLES_NAMESPACE,
-	TABLES_NAME,
-	TABLES_TYPE,
-	TABLES_METADATA_LOCATION,
-	TABLES_COLUMNS
-};
-
 static void
-put_table(ReturnSetInfo *result, const CatalogEntry *table)
+put_table(FunctionCallInfo fcinfo, const CatalogEntry *table)
 {
-	const char *texts[TABLES_COLUMNS];
-	Datum		values[TABLES_COLUMNS];
-	bool		nulls[TABLES_COLUMNS];
+	const char *texts[] = {
+		table->ident.name_space, table->ident.name, table->type, table->location
+	};
 
-	texts[TABLES_NAMESPACE] = table->ident.name_space;
-	texts[TABLES_NAME] = table->ident.name;
-	texts[TABLES_TYPE] = table->type;
-	texts[TABLES_METADATA_LOCATION] = table->location;
-	for (int i = 0; i < TABLES_COLUMNS; i++)
-	{
-		nulls[i] = texts[i] == NULL;
-		values[i] = nulls[i] ? (Datum) 0 :
-			CStringGetTextDatum(name_from_lake(texts[i]));
-	}
-	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+	for (int i = 0; i < lengthof(texts); i++)
+		texts[i] = texts[i] == NULL ? NULL : name_from_lake(texts[i]);
+	result_add_texts(fcinfo, texts);
 }
 
 /* List the catalog's tables, optionally only those of one namespace. */
 Datum
 lakefdw_tables(PG_FUNCTION_ARGS)
 {
-	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	const char *name_space = PG_ARGISNULL(1) ? NULL :
 		name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	ForeignServer *server;
@@ -146,7 +128,7 @@ lakefdw_tables(PG_FUNCTION_ARGS)
 	for (size_t i = 0; i < count; i++)
 	{
 		if (entries[i].denial == NULL)
-			put_table(result, &entries[i]);
+			put_table(fcinfo, &entries[i]);
 		else
 			ereport(WARNING,
 					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),

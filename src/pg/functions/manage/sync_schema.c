@@ -9,6 +9,7 @@
 #include "catalog/objectaddress.h"
 #include "funcapi.h"
 #include "miscadmin.h"
+#include "parser/parse_coerce.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -21,11 +22,13 @@
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/functions/manage/sync_schema.h"
 #include "pg/pending/open_relation.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_sync_schema);
@@ -33,39 +36,46 @@ PG_FUNCTION_INFO_V1(lakefdw_sync_schema);
 typedef struct SchemaSync
 {
 	Oid			relid;
-	ReturnSetInfo *result;
+	bool		is_trial;		/* only find out what there is to do? */
+	bool		needs_change;
+	List	   *actions;		/* ColumnActions */
 	const ColumnScope *scope;
+	bool		is_replaced;	/* does the lake table have a new UUID? */
 	int			schema_count;
 	const LakeSchema *const *schemas;	/* current and earlier ones */
 	int			column_count;
 	ColumnDefinition *columns;	/* as bound before any change */
 } SchemaSync;
 
-/* Adds a result row; detail may be NULL. */
+/* Records an action; see ColumnAction. */
 static void
-report(const SchemaSync *sync, const char *action, const char *column, const char *detail)
+report(SchemaSync *sync, const char *action, const char *column, const char *detail)
 {
-	Datum		values[] = {
-		CStringGetTextDatum(action), CStringGetTextDatum(column),
-		detail == NULL ? (Datum) 0 : CStringGetTextDatum(detail)
-	};
-	bool		nulls[] = {false, false, detail == NULL};
+	ColumnAction row = {action, column, detail};
 
-	tuplestore_putvalues(sync->result->setResult, sync->result->setDesc, values, nulls);
+	sync->actions = lappend_copy(sync->actions, row);
 }
 
-/* Runs "verb column rest" as an action of ALTER FOREIGN TABLE. */
+/* Runs an action of ALTER FOREIGN TABLE, unless this is a trial. */
 static void
-alter_column(const SchemaSync *sync, int index, const char *verb, const char *rest)
+alter_table(SchemaSync *sync, const char *action)
 {
-	ddl_follow_lake(sync->relid, false,
-					psprintf("%s %s %s", verb,
-							 quote_identifier(get_attname(sync->relid, index + 1, false)), rest));
+	sync->needs_change = true;
+	if (!sync->is_trial)
+		ddl_follow_lake(sync->relid, false, action);
+}
+
+/* Runs "verb column rest" as such an action. */
+static void
+alter_column(SchemaSync *sync, int index, const char *verb, const char *rest)
+{
+	alter_table(sync, psprintf("%s %s %s", verb,
+							   quote_identifier(get_attname(sync->relid, index + 1, false)), rest));
 }
 
 /* Drops or reports the columns whose field no longer exists. */
 static void
-drop_columns(const SchemaSync *sync, bool is_allowed)
+drop_columns(SchemaSync *sync, bool is_allowed)
 {
 	for (int i = 0; i < sync->column_count; i++)
 	{
@@ -106,7 +116,7 @@ new_name(const SchemaSync *sync, const ColumnDefinition *column)
 
 /* Renames in two passes, because columns may have exchanged their names. */
 static void
-rename_columns(const SchemaSync *sync)
+rename_columns(SchemaSync *sync)
 {
 	for (int i = 0; i < sync->column_count; i++)
 	{
@@ -152,15 +162,32 @@ is_outgrown(const LakeType *old, const LakeType *new, Oid type_oid, int32 typmod
 		old_typmod == typmod;
 }
 
-/* Follows a field that has been widened or made optional. */
+/*
+ * Does a column need the default type of its field in a replacement table?  We no longer
+ * know whether a narrower type for numbers was the user's choice or the old table's.
+ */
+static bool
+is_outdated(const ColumnDefinition *column)
+{
+	int32		typmod;
+	Oid			type = typemap_scalar(column->field->type, &typmod);
+
+	if (typemap_declaration(lake_current_arena(), column->field->type) == NULL)
+		return false;
+	return !typemap_is_readable(column->field->type, column->type_oid, column->typmod) ||
+		(OidIsValid(type) && TypeCategory(type) == TYPCATEGORY_NUMERIC &&
+		 (type != column->type_oid || typmod != column->typmod));
+}
+
+/* Follows a field that has been widened, replaced or made optional. */
 static void
-relax_column(const SchemaSync *sync, int index)
+relax_column(SchemaSync *sync, int index)
 {
 	const ColumnDefinition *column = &sync->columns[index];
 	const LakeField *field = column->field;
 	const char *name = get_attname(sync->relid, index + 1, false);
 	bool		was_narrower = false;
-	bool		was_required = false;
+	bool		was_required = sync->is_replaced;
 
 	for (int i = 0; i < sync->schema_count; i++)
 	{
@@ -171,12 +198,12 @@ relax_column(const SchemaSync *sync, int index)
 		was_narrower |= is_outgrown(old->type, field->type, column->type_oid, column->typmod);
 		was_required |= old->required;
 	}
-	if (was_narrower)
+	if (was_narrower || (sync->is_replaced && is_outdated(column)))
 	{
 		const char *type = typemap_declaration(lake_current_arena(), field->type);
 
 		alter_column(sync, index, "ALTER COLUMN", psprintf("TYPE %s", type));
-		report(sync, "widen", name, type);
+		report(sync, was_narrower ? "widen" : "retype", name, type);
 	}
 	if (column->not_null && was_required && !field->required)
 	{
@@ -187,7 +214,7 @@ relax_column(const SchemaSync *sync, int index)
 
 /* Adds a column for a field, unless there is one. */
 static void
-add_column(const SchemaSync *sync, const LakeField *field)
+add_column(SchemaSync *sync, const LakeField *field)
 {
 	const char *definition;
 	const char *name;
@@ -206,34 +233,22 @@ add_column(const SchemaSync *sync, const LakeField *field)
 		report(sync, "skip", name, "name is in use");
 		return;
 	}
-	ddl_follow_lake(sync->relid, false, psprintf("ADD COLUMN %s", definition));
-	report(sync, "add", name, format_type_be(get_atttype(sync->relid,
-														 get_attnum(sync->relid, name))));
+	alter_table(sync, psprintf("ADD COLUMN %s", definition));
+	if (!sync->is_trial)
+		report(sync, "add", name, format_type_be(get_atttype(sync->relid,
+															 get_attnum(sync->relid, name))));
 }
 
-/* Locks the table against other DDL, and binds its columns. */
-static TableChange *
-open_table(Oid relid)
+void
+sync_lock_table(Oid relid, LOCKMODE mode)
 {
 	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
-	TableChange *change;
 
 	if (OidIsValid(owner) && !has_privs_of_role(GetUserId(), owner))
 		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(relid)),
 					   get_rel_name(relid));
-	LockRelationOid(relid, ShareUpdateExclusiveLock);
+	LockRelationOid(relid, mode);
 	inspect_check_lake_table(relid);
-	CommandCounterIncrement();
-	change = ddl_read_change(relid, GetCurrentCommandId(false));
-	PushActiveSnapshot(GetTransactionSnapshot());
-	ddl_bind(change);
-	PopActiveSnapshot();
-	if (change->after.error != NULL)
-		ReThrowError(change->after.error);
-
-	/* In an outdated version, a new column would seem to have been dropped. */
-	lock_check_snapshot(relid);
-	return change;
 }
 
 static void
@@ -251,37 +266,107 @@ load_schemas(SchemaSync *sync)
 										 &sync->schema_count);
 }
 
-Datum
-lakefdw_sync_schema(PG_FUNCTION_ARGS)
+/* Loads the lake table of a locked foreign table, and binds the columns. */
+static void
+open_table(SchemaSync *sync)
 {
-	SchemaSync	sync = {.result = (ReturnSetInfo *) fcinfo->resultinfo};
 	TableChange *change;
+
+	CommandCounterIncrement();
+	change = ddl_read_change(sync->relid, GetCurrentCommandId(false));
+	PushActiveSnapshot(GetTransactionSnapshot());
+	ddl_bind(change);
+	PopActiveSnapshot();
+	if (change->after.error != NULL)
+		ReThrowError(change->after.error);
+	sync->scope = &change->after.scope;
+	sync->columns = change->after.columns;
+	sync->column_count = change->column_count;
+	sync->is_replaced = sync->scope->ids == FIELD_IDS_STALE && sync->scope->table->uuid != NULL;
+	load_schemas(sync);
+}
+
+/* Compares the columns with the fields, and alters the table unless this is a trial. */
+static void
+follow_columns(SchemaSync *sync, bool adds, bool drops)
+{
+	if (sync->is_replaced)
+	{
+		const char *uuid = name_from_lake(sync->scope->table->uuid);
+
+		alter_table(sync, psprintf("OPTIONS (SET table_uuid %s)", quote_literal_cstr(uuid)));
+		report(sync, "rebind", NULL, "the lake table has been replaced");
+	}
+	drop_columns(sync, drops);
+	rename_columns(sync);
+	for (int i = 0; i < sync->column_count; i++)
+	{
+		if (sync->columns[i].field != NULL)
+			relax_column(sync, i);
+	}
+	for (int i = 0; adds && i < sync->scope->declared->field_count; i++)
+		add_column(sync, &sync->scope->declared->fields[i]);
+}
+
+static void
+run_trial(void *sync)
+{
+	sync_lock_table(((SchemaSync *) sync)->relid, AccessShareLock);
+	open_table(sync);
+	follow_columns(sync, true, true);
+}
+
+/* The rollback releases the lock, so that waiting for a stronger one cannot deadlock. */
+bool
+sync_columns_needed(Oid relid, List **skipped)
+{
+	SchemaSync	sync = {.relid = relid, .is_trial = true};
+	ErrorData  *error = lake_try_and_undo(run_trial, &sync);
+
+	if (error != NULL)
+		ReThrowError(error);
+	*skipped = sync.needs_change ? NIL : sync.actions;
+	return sync.needs_change;
+}
+
+List *
+sync_columns(Oid relid, bool adds, bool drops)
+{
+	SchemaSync	sync = {.relid = relid};
 	SavedIdentity caller;
 
-	change_check_command("lake.sync_schema()");
-	arguments_require(fcinfo, PG_NARGS());
-	InitMaterializedSRF(fcinfo, 0);
-	sync.relid = PG_GETARG_OID(0);
-	change = open_table(sync.relid);
-	sync.scope = &change->after.scope;
-	sync.columns = change->after.columns;
-	sync.column_count = change->column_count;
-	load_schemas(&sync);
+	sync_lock_table(relid, ShareUpdateExclusiveLock);
+	open_table(&sync);
+
+	/* In an outdated version, a new column would seem to have been dropped. */
+	lock_check_snapshot(relid);
 
 	/*
 	 * ALTER TABLE evaluates the owner's constraints.  Any caller but a
 	 * superuser is a member of that role, and keeps its own user mapping.
 	 */
-	caller = identity_reduce(superuser() ? relation_owner(sync.relid) : GetUserId());
-	drop_columns(&sync, PG_GETARG_BOOL(2));
-	rename_columns(&sync);
-	for (int i = 0; i < sync.column_count; i++)
-	{
-		if (sync.columns[i].field != NULL)
-			relax_column(&sync, i);
-	}
-	for (int i = 0; PG_GETARG_BOOL(1) && i < sync.scope->declared->field_count; i++)
-		add_column(&sync, &sync.scope->declared->fields[i]);
+	caller = identity_reduce(superuser() ? relation_owner(relid) : GetUserId());
+	follow_columns(&sync, adds, drops);
 	identity_restore(&caller);
+	return sync.actions;
+}
+
+Datum
+lakefdw_sync_schema(PG_FUNCTION_ARGS)
+{
+	List	   *actions;
+	ListCell   *cell;
+
+	change_check_command("lake.sync_schema()");
+	arguments_require(fcinfo, PG_NARGS());
+	InitMaterializedSRF(fcinfo, 0);
+	actions = sync_columns(PG_GETARG_OID(0), PG_GETARG_BOOL(1), PG_GETARG_BOOL(2));
+	foreach(cell, actions)
+	{
+		const ColumnAction *row = lfirst(cell);
+		const char *texts[] = {row->action, row->column, row->detail};
+
+		result_add_texts(fcinfo, texts);
+	}
 	return (Datum) 0;
 }

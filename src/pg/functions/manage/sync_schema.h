@@ -1,0 +1,32 @@
+/*
+ * Altering a foreign table to follow the schema of its lake table.
+ *
+ * Results are allocated in the current memory context.
+ */
+#ifndef LAKE_SYNC_SCHEMA_H
+#define LAKE_SYNC_SCHEMA_H
+
+#include "nodes/pg_list.h"
+#include "storage/lockdefs.h"
+
+/* A result row of lake.sync_schema() */
+typedef struct ColumnAction
+{
+	const char *action;
+	const char *column;			/* NULL if it concerns the whole table */
+	const char *detail;			/* may be NULL */
+} ColumnAction;
+
+/* Locks a relation.  Raises an error unless it is a lake table that the user owns. */
+extern void sync_lock_table(Oid relid, LOCKMODE mode);
+
+/* Does the work of lake.sync_schema(), and returns its ColumnActions. */
+extern List *sync_columns(Oid relid, bool adds, bool drops);
+
+/*
+ * Would sync_columns(relid, true, true) change the table?  If not, sets *skipped to
+ * what it would return.  This takes only AccessShareLock, and releases it.
+ */
+extern bool sync_columns_needed(Oid relid, List **skipped);
+
+#endif							/* LAKE_SYNC_SCHEMA_H */

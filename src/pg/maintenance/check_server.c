@@ -1,0 +1,316 @@
+/*
+ * lake.check_server(), which tries the operations of a server and explains failures.
+ *
+ * The steps call the interfaces that statements use, with the same privilege checks and
+ * user mapping.  A failure is described by the message and hint of its error, so it
+ * discloses nothing that such a statement would not.
+ *
+ * Catalogs list namespaces that one may not read and tables that cannot be loaded, and can
+ * have any number of either.  So we examine a sample, and a step passes if it works once.
+ */
+#include "postgres.h"
+
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+
+#include "io/file.h"
+#include "pg/catalog/registry.h"
+#include "pg/commands/import.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/maintenance/scratch_table.h"
+#include "pg/pending/pending_table.h"
+#include "pg/relation/committed_version.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_check_server);
+
+#define MAX_NAMESPACES	8
+#define MAX_TABLES		16
+
+typedef struct ServerCheck
+{
+	const ForeignServer *server;
+	Catalog    *catalog;		/* NULL if it could not be opened */
+	const char *requested;		/* the argument "namespace", or NULL */
+	List	   *namespaces;		/* their UTF-8 names */
+	List	   *tables;			/* ImportTargets */
+
+	/* what is being tried */
+	const char *name_space;
+	const ImportTarget *table;
+	LakeRelation relation;
+	FileListing listing;
+	const char *data_file;
+
+	StepResult	reach;
+	StepResult	authenticate;
+	StepResult	list;
+	StepResult	load;
+	StepResult	read;
+} ServerCheck;
+
+/* Keeps the first failure of a step, unless it has succeeded. */
+static void
+note_failure(StepResult *result, const ErrorData *error)
+{
+	if (result->status == STEP_SKIPPED)
+		*result = step_failure(error);
+}
+
+/* ---- listing ---- */
+
+/* lake_try callback: adds namespaces below check->name_space. */
+static void
+list_namespaces(void *arg)
+{
+	ServerCheck *check = arg;
+	size_t		count;
+	const char **names = catalog_list_namespaces(check->catalog, lake_current_arena(),
+												 check->name_space, &count);
+
+	for (size_t i = 0; i < count && list_length(check->namespaces) < MAX_NAMESPACES; i++)
+	{
+		if (i == 0 || strcmp(names[i], names[i - 1]) != 0)
+			check->namespaces = lappend(check->namespaces, (void *) names[i]);
+	}
+}
+
+/* lake_try callback: adds the tables of check->name_space. */
+static void
+list_tables(void *arg)
+{
+	ServerCheck *check = arg;
+	const char *name_space = name_from_lake(check->name_space);
+	size_t		count;
+	CatalogEntry *entries = import_list(check->catalog, name_space, &count);
+
+	/* Neighboring names tend to be alike, so spread the sample. */
+	for (size_t i = 0; i < count; i += (count + MAX_TABLES - 1) / MAX_TABLES)
+	{
+		ImportTarget *table = import_target(check->server, name_space, &entries[i]);
+
+		if (table != NULL && !table->is_view)
+			check->tables = lappend(check->tables, table);
+	}
+	check->list = (StepResult) {STEP_OK, psprintf("listed namespace \"%s\"", name_space)};
+}
+
+/* lake_try callback: makes the first request. */
+static void
+contact_catalog(void *arg)
+{
+	ServerCheck *check = arg;
+	Oid			server = check->server->serverid;
+
+	check->catalog = registry_open_server(server, lake_server_store(server, GetUserId()));
+	check->catalog->lists_sample = true;
+	check->catalog->access_guard = lake_try_access;
+	check->name_space = check->requested;
+	if (check->requested == NULL)
+		list_namespaces(check);
+	else
+	{
+		list_tables(check);
+		check->namespaces = list_make1((void *) check->requested);
+	}
+}
+
+/* The first request is three steps in one.  Returns whether it succeeded. */
+static bool
+check_contact(ServerCheck *check)
+{
+	ErrorData  *error = lake_try(contact_catalog, check);
+	bool		has_asked = check->catalog != NULL && check->catalog->store->counters.requests > 0;
+	StepResult *failed = NULL;
+
+	if (error == NULL || error->sqlerrcode == ERRCODE_UNDEFINED_SCHEMA ||
+		(has_asked && error_is_denial(error)))
+		failed = &check->list;
+	else if (error->sqlerrcode == lake_error_sqlstate(LAKE_ERROR_AUTH))
+		failed = &check->authenticate;
+	else
+		failed = &check->reach;
+	if (failed == &check->list || (failed == &check->authenticate && has_asked))
+		check->reach = (StepResult) {STEP_OK, name_from_lake(check->catalog->description)};
+	if (failed == &check->list)
+		check->authenticate = (StepResult) {STEP_OK, has_asked ? NULL : "needs no credentials"};
+	if (error != NULL)
+		*failed = step_failure(error);
+	return error == NULL;
+}
+
+/* Lists the sampled namespaces.  One without tables may be the parent of others. */
+static void
+check_listing(ServerCheck *check)
+{
+	for (int i = 0; i < list_length(check->namespaces); i++)
+	{
+		int			known = list_length(check->tables);
+		ErrorData  *error;
+
+		check->name_space = list_nth(check->namespaces, i);
+		error = lake_try(list_tables, check);
+		if (error != NULL)
+			note_failure(&check->list, error);
+		if (error != NULL && error_concerns_server(error))
+			break;
+		if (list_length(check->tables) == known && list_length(check->namespaces) < MAX_NAMESPACES)
+			(void) lake_try(list_namespaces, check);
+	}
+	if (check->namespaces == NIL)
+		check->list = (StepResult) {STEP_OK, "found no tables"};
+}
+
+/* ---- reading ---- */
+
+/* lake_try callback */
+static void
+load_table(void *arg)
+{
+	ServerCheck *check = arg;
+	LakeRelation *relation = &check->relation;
+	TableHandle handle;
+
+	*relation = (LakeRelation) {.server_oid = check->server->serverid};
+	relation->options = import_options(check->table);
+	lake_relation_connect(relation, GetUserId(), InvalidOid);
+	handle = committed_version_load(relation, NULL);
+	lake_relation_move(relation, &handle);
+	check->load = (StepResult) {STEP_OK, psprintf("loaded lake table \"%s.%s\"",
+												  check->table->name_space, check->table->name)};
+}
+
+/* FileListing.visit: keeps the first file. */
+static void
+note_file(FileListing *listing, const FileEntry *entry, int32_t spec_id,
+		  const LakePartitionSpec *type, const LakeValue *partition)
+{
+	ServerCheck *check = (ServerCheck *) ((char *) listing - offsetof(ServerCheck, listing));
+
+	if (check->data_file == NULL)
+		check->data_file = pnstrdup((const char *) entry->path.data, entry->path.len);
+}
+
+/* lake_try callback: reads from a data file of the loaded table, if it has any. */
+static void
+read_file(void *arg)
+{
+	ServerCheck *check = arg;
+	LakeArena  *arena = lake_current_arena();
+	const LakeRelation *relation = &check->relation;
+	const LakeSnapshot *snapshot = relation->table->current_snapshot;
+	char		magic[4];
+
+	check->listing = (FileListing) {.wants_data = true, .visit = note_file};
+	check->data_file = NULL;
+	if (snapshot == NULL)
+		return;
+	do
+		table_list_files(arena, relation->table, relation->store, snapshot, &check->listing);
+	while (check->data_file == NULL && check->listing.position != NULL);
+	if (check->data_file == NULL)
+		return;
+	lake_file_read(lake_file_open(relation->store, arena, check->data_file, "data file"),
+				   0, sizeof magic, magic);
+	check->read = (StepResult) {STEP_OK, psprintf("read a data file of lake table \"%s.%s\"",
+												  check->table->name_space, check->table->name)};
+}
+
+/* Loads tables until a file of one has been read. */
+static void
+check_reading(ServerCheck *check)
+{
+	int			count = list_length(check->tables);
+
+	for (int i = 0; i < count && check->read.status != STEP_OK;
+		 i += (count + MAX_TABLES - 1) / MAX_TABLES)
+	{
+		ErrorData  *error;
+
+		check->table = list_nth(check->tables, i);
+		if ((error = lake_try(load_table, check)) != NULL)
+			note_failure(&check->load, error);
+		else if ((error = lake_try(read_file, check)) != NULL)
+			note_failure(&check->read, error);
+		if (error != NULL && error_concerns_server(error))
+			break;
+	}
+	if (count == 0)
+		check->load.detail = check->read.detail = "found no tables";
+	else if (check->load.status == STEP_OK && check->read.status == STEP_SKIPPED)
+		check->read.detail = "found no table with data files";
+}
+
+/* ---- the function ---- */
+
+static void
+add_step(FunctionCallInfo fcinfo, const char *step, StepResult result)
+{
+	static const char *const names[] = {
+		[STEP_SKIPPED] = "skipped",[STEP_OK] = "ok",[STEP_FAILED] = "failed"
+	};
+	const char *texts[] = {step, names[result.status], result.detail, result.remedy};
+
+	result_add_texts(fcinfo, texts);
+}
+
+/* Returns the server, after checking that the user may do what is requested. */
+static const ForeignServer *
+get_server(const char *name, bool writes)
+{
+	ForeignServer *server = get_lake_server(name);
+	LakeServerOptions options;
+
+	options_get_server(server->serverid, &options);
+	server_check_may_map(server, &options, GetUserId());
+	if (!writes)
+		return server;
+	change_check_command("lake.check_server()");
+	if (!dlist_is_empty(&pending_tables))
+		ereport(ERROR,
+				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+				errmsg("cannot check writes in a transaction that has changed or locked lake tables"),
+				errhint("Call the function in a separate transaction."));
+
+	/* Other roles may be able to create a table, but could not drop it. */
+	return get_own_server(name);
+}
+
+Datum
+lakefdw_check_server(PG_FUNCTION_ARGS)
+{
+	ServerCheck check = {0};
+	WriteResults writes = {0};
+
+	extension_check_version();
+	arguments_require(fcinfo, 2);
+	InitMaterializedSRF(fcinfo, 0);
+	check.server = get_server(NameStr(*PG_GETARG_NAME(0)), PG_GETARG_BOOL(1));
+	if (!PG_ARGISNULL(2))
+		check.requested = name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	if (check_contact(&check) && check.requested == NULL)
+		check_listing(&check);
+	if (check.list.status == STEP_OK)
+		check_reading(&check);
+	else if (check.list.status == STEP_FAILED)
+		step_add_remedy(&check.list, "The argument \"namespace\" selects the namespace to check.");
+	add_step(fcinfo, "reach", check.reach);
+	add_step(fcinfo, "authenticate", check.authenticate);
+	add_step(fcinfo, "list", check.list);
+	add_step(fcinfo, "load", check.load);
+	add_step(fcinfo, "read", check.read);
+	if (!PG_GETARG_BOOL(1))
+		return (Datum) 0;
+	if (check.list.status == STEP_OK)
+		writes = scratch_table_check(check.server, check.namespaces);
+	add_step(fcinfo, "create", writes.create);
+	add_step(fcinfo, "commit", writes.commit);
+	add_step(fcinfo, "roll back", writes.roll_back);
+	add_step(fcinfo, "drop", writes.drop);
+	return (Datum) 0;
+}

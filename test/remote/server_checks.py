@@ -1,0 +1,196 @@
+"""lake.check_server, lake.sync_namespace and IMPORT with a catalog that refuses requests.
+
+Servers: s3
+"""
+
+import copy
+
+import harness
+from rest_client import KEYS, RestTest
+
+STEPS = ["reach", "authenticate", "list", "load", "read", "create", "commit", "roll back", "drop"]
+SCRATCH = r".*/tables/lakefdw_check_\w+"
+
+
+class CatalogTest(RestTest):
+    def add_tables(self, *names):
+        """Add entries with the metadata of t."""
+        for name in names:
+            self.rest.tables[(self.name,), name] = copy.deepcopy(self.rest.find([self.name], "t"))
+
+    def refuse(self, pattern, status, **arguments):
+        return self.rest.inject(pattern, "status", times=None, status=status, **arguments)
+
+
+class Check(CatalogTest):
+    def setUp(self):
+        super().setUp()
+        self.query = f"SELECT * FROM lake.check_server('{self.name}', true)"
+        self.original = self.objects()
+
+    def check(self, failed=(), skipped=()):
+        """Run all steps, verify their results, and return (detail, remedy) by step."""
+        rows = self.db.run(self.query)
+        self.assertEqual([row[:2] for row in rows],
+                         [(step, "failed" if step in failed else "skipped" if step in skipped else "ok")
+                          for step in STEPS], rows)
+        self.assertNotIn("test-secret", str(rows))
+        self.assertTrue(all(row[3] for row in rows if row[1] == "failed"), rows)
+        return {row[0]: row[2:] for row in rows}
+
+    def assertNothingLeft(self):
+        self.assertEqual([name for _, name in self.rest.tables if "check" in name], [])
+        self.assertEqual(self.objects(), self.original)
+        for table in "deletion_queue", "external_commits":
+            self.assertEqual(self.db.run(f"SELECT * FROM lake.{table} WHERE server = '{self.name}'"), [])
+
+    def test_commits_are_real(self):
+        self.check()
+        self.assertEqual(len(self.requests("POST " + SCRATCH)), 3)
+        self.assertNothingLeft()
+
+    def test_outage(self):
+        self.refuse("GET", 503)
+        self.check(failed=STEPS[:1], skipped=STEPS[1:])
+
+    def test_wrong_credentials(self):
+        self.rest.tokens = []
+        for option in "token 'test-secret'", "DROP token, credential 'id:test-secret'":
+            self.alter_mapping(option)
+            self.check(failed=STEPS[1:2], skipped=STEPS[2:])
+
+    def test_listing_is_denied(self):
+        self.refuse("GET .*/namespaces$", 403)
+        self.check(failed=STEPS[2:3], skipped=STEPS[3:])
+        self.query = self.query.replace("true", f"true, '{self.name}'")
+        self.check()
+
+    def test_storage_is_denied(self):
+        self.s3.inject("GET .*parquet", "status", times=1, status=403, code="AccessDenied")
+        self.check(failed=["read"])
+
+    def test_odd_namespaces_and_tables_are_passed_over(self):
+        self.rest.namespaces.insert(0, ("closed",))
+        self.add_tables("delta")
+        self.rest.inject("GET .*/namespaces$", "status", status=200,
+                         body=f'{{"namespaces": [["closed"], ["{self.name}"]]}}')
+        self.rest.inject(f"GET .*/{self.name}/tables$", "status", status=200, body='{"identifiers": [%s]}' % ",".join(
+            f'{{"namespace": ["{self.name}"], "name": "{name}"}}' for name in ("delta", "t")))
+        rules = self.refuse(".*/namespaces/closed/", 403), self.refuse("GET .*/tables/delta", 400)
+        self.check()
+        self.assertTrue(all(rule.hits for rule in rules))
+
+    def test_cost_is_independent_of_the_catalog(self):
+        self.check()
+        self.rest.clear()
+        self.check()
+        requests = len(self.rest.log)
+        self.add_tables(*(f"u{i}" for i in range(50)))
+        self.rest.namespaces += [(f"n{i}",) for i in range(50)]
+        self.rest.clear()
+        self.check()
+        self.assertEqual(len(self.rest.log), requests)
+
+    def test_creation_is_denied(self):
+        self.refuse("POST .*/tables$", 403)
+        self.check(failed=["create"], skipped=STEPS[6:])
+        self.assertNothingLeft()
+
+    def test_response_to_creation_is_lost(self):
+        self.rest.inject("POST .*/tables$", "reset", applied=True)
+        self.check(failed=["create"], skipped=["commit", "roll back"])
+        self.assertNothingLeft()
+
+    def test_commit_fails(self):
+        for fault, arguments in ("status", {"status": 403}), ("reset", {}):
+            self.rest.inject("POST " + SCRATCH, fault, skip=2, **arguments)
+            self.check(failed=["roll back"])
+            self.assertNothingLeft()
+
+    def test_drop_is_denied(self):
+        self.refuse("DELETE", 403)
+        _, remedy = self.check(failed=["drop"])["drop"]
+        [name] = [name for _, name in self.rest.tables if "check" in name]
+        self.assertIn(name, remedy)
+
+    def test_purge_is_refused_and_credentials_are_vended(self):
+        self.rest.extra = {"config": KEYS}
+        self.alter("DROP allowed_locations")
+        rule = self.refuse("DELETE .*purgeRequested=true", 403)
+        self.check()
+        self.assertEqual(rule.hits, 1)
+        self.assertNothingLeft()
+
+    def test_files_cannot_be_deleted(self):
+        self.s3.inject("DELETE|POST .*delete", "status", times=None, status=403, code="AccessDenied")
+        detail, remedy = self.check()["drop"]
+        self.assertIn("files remain", detail)
+        self.assertIn(self.rest.location, remedy)
+
+    def test_cancel(self):
+        for pattern, skip in ("POST .*/tables$", 0), ("POST " + SCRATCH, 1), ("DELETE", 0):
+            self.rest.clear()
+            self.rest.inject(pattern, "hang", skip=skip, applied=pattern != "DELETE")
+            call = self.db.start(self.query)
+            self.assertTrue(self.rest.stalled.wait(harness.TIMEOUT))
+            self.db.connection.cancel()
+            self.assertEqual(call.result().pgcode, "57014")
+            self.assertNothingLeft()
+
+
+class Sync(CatalogTest):
+    def setUp(self):
+        super().setUp()
+        self.sync = f"SELECT table_name, action FROM lake.sync_namespace('{self.name}', '{self.name}')"
+        self.importing = f"IMPORT FOREIGN SCHEMA {self.name} %s FROM SERVER {self.name} INTO {self.name}"
+
+    def test_table_that_cannot_be_loaded_is_skipped(self):
+        self.add_tables("odd", "u")
+        for status in 400, 403, 404, 500:
+            self.rest.clear()
+            self.refuse("GET .*/tables/odd", status)
+            self.assertEqual(self.db.run(self.sync), [("odd", "skip"), ("u", "import")])
+            self.db.run("DROP FOREIGN TABLE u")
+            self.assertFails(self.importing % "LIMIT TO (odd, u)", "58030|28000|42P01", "odd")
+            self.db.run(self.importing % "EXCEPT (t)")
+            self.assertIn('skipping lake table "odd"', self.db.connection.notices[-1])
+            self.db.run("DROP FOREIGN TABLE u")
+
+    def test_outage_and_wrong_credentials_are_errors(self):
+        self.add_tables("u")
+        for status, sqlstate in (503, "58030"), (429, "58030"), (401, "28000"):
+            self.rest.clear()
+            self.refuse("GET .*/tables/u", status)
+            self.assertFails(self.sync, sqlstate)
+            self.assertFails(self.importing % "EXCEPT (t)", sqlstate)
+
+    def test_hidden_table_is_not_gone(self):
+        self.rest.inject("GET .*/tables$", "status", times=None, status=200, body='{"identifiers": []}')
+        self.assertEqual(self.db.run(self.sync), [])
+        self.rest.inject("GET .*/tables/t", "status", status=403)
+        self.assertEqual(self.db.run(self.sync), [("t", "skip")])
+        self.rest.tables.clear()
+        self.assertEqual(self.db.run(self.sync), [("t", "drop table")])
+
+    def test_each_table_is_loaded_once_and_concurrently(self):
+        self.add_tables(*(f"u{i}" for i in range(70)))
+        for actions in 70, 0:
+            self.rest.clear()
+            self.assertEqual(len(self.db.run(self.sync)), actions)
+            loads = self.requests("GET .*/tables/u")
+            self.assertEqual(len(loads), 70)
+            self.assertGreater(len({load.client_port for load in loads}), 1)
+
+    def test_concurrent_calls(self):
+        self.add_tables("u")
+        other = self.connect()
+        self.db.run("BEGIN; " + self.sync)
+        call = other.start(f"CREATE TABLE actions AS {self.sync}")
+        harness.wait_for(lambda: self.db.value(f"SELECT pg_blocking_pids({other.pid})"))
+        self.db.run("COMMIT")
+        self.assertIsNone(call.result())
+        self.assertEqual(self.db.run("TABLE actions"), [])
+
+
+if __name__ == "__main__":
+    harness.main()
