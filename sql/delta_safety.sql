@@ -79,7 +79,9 @@ SELECT rows_of('ancient');
 CALL map('plain', 'legacy_calendar.parquet', format => 'parquet');
 SELECT rows_of('plain');
 CALL make('added', 'id int, d date, tz timestamptz, ts timestamp, a date[]');
-SELECT * FROM lake.add_files('added', here('legacy_calendar.parquet'));
+SELECT put_file(here('unmarked.parquet'), decode(replace(encode(:'legacy', 'escape'), 'spark.legacy', 'spark.absent'), 'escape'));
+SELECT * FROM lake.add_files('added', here('unmarked.parquet'));
+SELECT put_file(here('unmarked.parquet'), :'legacy');  -- as if another engine had added it
 SELECT min(d) FROM added;
 DROP FOREIGN TABLE plain;
 -- Without the legacy keys, the version decides.

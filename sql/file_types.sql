@@ -71,6 +71,22 @@ SELECT result('SELECT tz FROM bc');
 CALL map('martian', 'unknown_zone.parquet');
 SELECT result('SELECT ' || q) FROM unnest(ARRAY['d FROM martian', 'tz FROM martian WHERE id = 2', 'tz FROM martian',
   'min(tz) FROM martian', $$id FROM martian WHERE tz < '1500-01-01'$$]) q;
+-- Iceberg would ignore the calendar, so a file can be added only if that changes no value.
+CALL make('added', 'id int, d date, tz timestamptz, ts timestamp, a timestamptz[], s dated');
+SELECT attempt(format($$SELECT lake.add_files('added', here(%L))$$, f))
+  FROM unnest('{legacy/0.parquet, legacy/leap_day.parquet, legacy/turn_of_century.parquet, before_christ.parquet}'::text[]) f;
+SELECT put_file(here('utc.parquet'), decode(replace(encode(get_file(here('legacy/turn_of_century.parquet')), 'escape'), 'timeZone', 'noneZone'), 'escape'));
+SELECT * FROM lake.add_files('added', here('utc.parquet'));
+SELECT id, d, tz FROM added ORDER BY id;
+-- Lists have no statistics.  These files claim to be from Spark 2.
+\set location :here '/lists'
+CREATE FOREIGN TABLE lists (a timestamptz[]) SERVER file_types OPTIONS (format 'delta', location :'location', create_if_missing 'true');
+INSERT INTO lists VALUES ('{2024-01-01, NULL}');
+INSERT INTO lists VALUES ('{NULL, 1000-01-01}');
+SELECT put_file(here('list' || v), decode(replace(encode(get_file(here('lists/' || (a #>> '{add, path}'))), 'escape'), '3.1.0', '2.4.8'), 'escape'))
+  FROM generate_series(1, 2) v, actions('lists', v) a WHERE a ? 'add';
+CALL make('added_lists', 'a timestamptz[]');
+SELECT attempt(format($$SELECT lake.add_files('added_lists', here('list%s'))$$, v)) FROM generate_series(1, 2) v;
 
 -- In Parquet files, an unsupported type blocks only its column.
 CALL map('intervals', 'intervals.parquet');

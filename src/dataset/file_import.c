@@ -14,12 +14,14 @@
 #include "base/text.h"
 #include "compute/hive_partition.h"
 #include "compute/partition_key.h"
+#include "data/read/delete_scan.h"
 #include "data/read/reader_column.h"
 #include "data/write/file_metrics.h"
 #include "dataset/file_import.h"
 #include "dataset/footer_visit.h"
 #include "dataset/schema_inference.h"
 #include "parquet/read/footer.h"
+#include "parquet/read/legacy_calendar.h"
 #include "runtime/array.h"
 #include "table/cleanup.h"
 
@@ -44,6 +46,7 @@ typedef struct FileImport
 	const FileSchema *schema;
 	const char *location;
 	LAKE_ARRAY(StoredColumn) columns;
+	const LakeField *outermost; /* the table's column that is being matched */
 } FileImport;
 
 /* problem continues a sentence that begins with the column. */
@@ -181,6 +184,98 @@ set_metrics(FileImport *import, WrittenFile *file)
 	}
 }
 
+/* ---- Spark's legacy calendar ---- */
+
+typedef struct CalendarCheck
+{
+	const FileImport *import;
+	const LakeField *leaf;
+	LegacyCalendar *calendar;
+} CalendarCheck;
+
+static bool
+statistics_are_safe(const CalendarCheck *check, const ReaderColumn *column)
+{
+	const FileSchema *schema = check->import->schema;
+
+	if (parquet_node(column->map.source)->repeated > 0)
+		return false;
+	for (int i = 0; i < parquet_file_row_groups(schema->parquet); i++)
+	{
+		int64_t		rows = parquet_row_group_rows(schema->parquet, i);
+		LakeBounds	group;
+
+		lake_check_interrupts();
+		if (rows == 0)
+			continue;
+		reader_bounds_unknown(column->field->type, rows, &group);
+		(void) reader_column_bounds(column, check->import->scratch, schema, i, 0, &group);
+		if (group.null_count != rows &&
+			!(group.has_lower && legacy_calendar_is_safe(check->calendar, group.lower.i)))
+			return false;
+	}
+	return true;
+}
+
+/* Throws if the two calendars disagree about a value of the leaf, within field's vector. */
+static void
+check_values(const CalendarCheck *check, const LakeField *field, const LakeVector *vector)
+{
+	const FileImport *import = check->import;
+	size_t		width = vector_layout_width(vector->layout);
+
+	for (int i = 0; i < field->type->field_count && i < (int) vector->child_count; i++)
+		check_values(check, &field->type->fields[i], vector->children[i]);
+	for (uint32_t row = 0; field == check->leaf && row < vector->count; row++)
+	{
+		union
+		{
+			int32_t		days;
+			int64_t		micros;
+		}			value;
+
+		if (vector_is_null(vector, row))
+			continue;
+		memcpy(&value, vector_value(vector, row), width);
+		if (legacy_calendar_rebase(check->calendar, &value, NULL, 1) == 0 ||
+			memcmp(&value, vector_value(vector, row), width) != 0)
+			lake_throw_hint(LAKE_ERROR_UNSUPPORTED, COPY_HINT,
+							"cannot add file \"%s\": column \"%s\" has old values in Spark's legacy calendar",
+							import->location, import->outermost->name);
+	}
+}
+
+/* RowsFunction */
+static void
+check_batch(void *arg, const LakeVector *const *columns, uint32_t count)
+{
+	const CalendarCheck *check = arg;
+
+	(void) count;
+	check_values(check, check->import->outermost, columns[0]);
+}
+
+/*
+ * Iceberg's readers ignore the footer, and would shift old dates by up to ten days.
+ * Statistics alone would reject most files of Spark 2, because INT96 has none.  So
+ * we read the values unless the statistics exclude old ones.
+ */
+static void
+check_calendar(const FileImport *import, const ReaderColumn *column)
+{
+	LakeType	as_written = *column->field->type;
+	DeleteScan	scan = {import->scratch, true, .schema = (FileSchema *) import->schema};
+	CalendarCheck check = {.import = import, .leaf = column->field};
+
+	as_written.has_file_calendar = true;
+	check.calendar = legacy_calendar_find(import->scratch, import->schema->parquet,
+										  column->map.source, &as_written);
+	if (check.calendar == NULL || statistics_are_safe(&check, column))
+		return;
+	delete_scan_begin(&scan, &import->outermost, 1);
+	delete_scan_all(&scan, check_batch, &check);
+}
+
 /* ---- matching the schema ---- */
 
 static bool
@@ -229,6 +324,7 @@ match_field(FileImport *import, const LakeField *field, const NameMapping *level
 		column.converter = vector_converter_create(import->scratch, &column.map, false);
 		if (parquet_node(source)->repeated == 0)
 			stored.bounds = read_bounds(import, &column);
+		check_calendar(import, &column);
 	}
 	if (field->required && source->optional && stored.bounds.null_count != 0)
 		reject_field(import, field->id, "is required, but may contain null values");
@@ -295,6 +391,8 @@ match_struct(FileImport *import, const LakeType *type, const NameMapping *level,
 		lake_check_interrupts();
 		if (find_column(import, field->id) != NULL)
 			reject_field(import, field->id, "occurs more than once");
+		if (type->fields == import->write->schema->fields)
+			import->outermost = field;
 		match_field(import, field, mapped ? mapped->children : NULL, sources[i]);
 	}
 	for (int i = 0; i < type->field_count; i++)
