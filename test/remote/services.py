@@ -211,6 +211,15 @@ class Glue(Scenario, SingleTable, ServiceTest):
         self.db.run("SET lakefdw.wap_id = w; INSERT INTO t VALUES (3, 0)")
         self.assertEqual(len(self.cloud.find([self.name], "t")["metadata"]["snapshots"]), 2)
 
+    def test_only_the_response_disables_gc(self):
+        self.db.run("TRUNCATE t")
+        self.db.run("SELECT lake.expire_snapshots('t', now()); SET lakefdw.deletion_delay = 0")
+        self.cloud.present = lambda table: table["metadata"]["properties"].update({"gc.enabled": "false"})
+        queued = self.queued()
+        harness.wait_for(lambda: self.db.run(f"SELECT lake.process_deletions('{self.name}')") and (
+            self.queued() == 0 or "gc.enabled" in "".join(self.db.connection.notices)))
+        self.assertEqual(self.queued(), queued)
+
     def test_statistics_file_is_no_orphan(self):
         directory = self.cloud.find([self.name], "t")["metadata"]["location"]
         used, unused = (f"{directory}/metadata/{uuid.uuid4()}.stats" for _ in range(2))

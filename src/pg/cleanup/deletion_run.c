@@ -338,8 +338,11 @@ check_group(void *arg)
 		open_last_version(run, group, listing);
 	if (version == NULL)
 		return;
-	version = format_open_complete(lake_current_arena(), group->table->catalog->store, version);
+
+	/* A catalog can set gc.enabled in its responses without storing it. */
 	group->is_gc_disabled = !version->format->cleanup->allows_deletion(version);
+	version = format_open_complete(lake_current_arena(), group->table->catalog->store, version);
+	group->is_gc_disabled |= !version->format->cleanup->allows_deletion(version);
 	if (table_visit_files(lake_current_arena(), group->table->catalog->store, version,
 						  group->has_contents ? VISIT_LIVE : VISIT_METADATA, note_reference,
 						  run) > 0)
