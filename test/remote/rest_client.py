@@ -387,6 +387,25 @@ class Commits(RestTest):
         self.assertFails(f"{INSERT}; INSERT INTO u VALUES (10)", "08007", "injected")
         self.assertEqual(self.db.value("SELECT sum(id) FROM (TABLE t UNION ALL TABLE u) AS both_tables"), 13)
 
+    def test_refusal_of_a_second_copy(self):
+        """The first copy is applied, and then the catalog becomes unavailable."""
+        self.rest.inject(COMMIT, "status", status=400, applied=True)
+        self.rest.inject(LOAD, "status", status=403, after=COMMIT, times=None)
+        self.assertFails(INSERT, "08007", "injected")
+        self.rest.clear()
+        self.assertSum(13)
+
+    def test_refusal_after_an_attempt_that_may_yet_succeed(self):
+        def revoke(handler):
+            self.rest.inject(LOAD, "status", status=403, times=None)
+            handler.fault_status(403)
+
+        for status in 409, 429:
+            self.rest.clear()
+            self.rest.inject(COMMIT, "status", status=status)
+            self.rest.inject(COMMIT, revoke)
+            self.assertFails(INSERT, "08007", "status 403")
+
     def test_request_lands_late(self):
         delayed = []
 

@@ -17,6 +17,7 @@
  *    stays "open": we may retry, but its files are permanent.  If the catalog refuses every
  *    attempt and the table still lacks the commit, we report the catalog's reason.  Any other
  *    failure is reported as 08007, unless another commit has ruled the attempt out.
+ *    So is a refusal that a first copy could have caused, if the table cannot be reloaded.
  * 6. The commit cannot be rolled back, so it comes after every other step that may fail
  *    (the last resource protocol).  A window remains until PostgreSQL's commit record is
  *    on disk; lake.external_commits lists the transactions that ended within it.
@@ -55,6 +56,7 @@ typedef struct Attempt
 	CommitResult result;		/* the catalog's answer */
 	CommitOutcome outcome;		/* what we have concluded so far */
 	bool		has_changed;	/* was a table found at another version? */
+	bool		is_retry;		/* of an attempt that is open? */
 	ErrorData  *refusal;		/* the catalog's reason, if it has given one */
 } Attempt;
 
@@ -294,6 +296,7 @@ static CommitOutcome
 decide_outcome(Attempt *attempt, ErrorData *error)
 {
 	const CommitReport *report = &attempt->changes[0].commit->report;
+	bool		is_examined = false;
 
 	if (error == NULL)
 		return attempt->result == CATALOG_OK ? OUTCOME_COMMITTED : OUTCOME_FAILED;
@@ -311,13 +314,18 @@ decide_outcome(Attempt *attempt, ErrorData *error)
 	}
 	attempt->intents[0].own_file = report->metadata_file;
 	if (error->sqlerrcode != ERRCODE_QUERY_CANCELED)
-		(void) run_step(await_outcome, attempt);
+		is_examined = run_step(await_outcome, attempt) == NULL;
 	if (attempt->result == CATALOG_REJECTED)
 		attempt->refusal = error;
 
-	/* A table that has changed may have received its part of the commit. */
+	/*
+	 * The client would retry a plain failure, so rule out signs that a first
+	 * copy has succeeded, or that a table has received its part of the
+	 * commit.
+	 */
 	if (!is_settled(attempt) && attempt->refusal != NULL && !report->is_conflict &&
-		!attempt->has_changed)
+		!attempt->has_changed && !attempt->is_retry && !report->had_transient_error &&
+		(is_examined || !report->may_be_conflict))
 		report_unconfirmed_refusal(error);
 	if (!is_settled(attempt))
 		report_unknown_outcome(attempt, error);
@@ -403,6 +411,7 @@ external_commit(const ExternalChange *changes, int count)
 	if (was_open)
 		commit_intent_retract(open_attempt->intents, open_attempt->count);
 	open_attempt = NULL;
+	attempt.is_retry = was_open;
 	injection_point("before-name");
 
 	/* Set these first, since a FATAL error cannot be caught. */
