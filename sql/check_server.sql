@@ -92,6 +92,13 @@ DROP EVENT TRIGGER add_trigger;
 TABLE traces EXCEPT TABLE earlier;
 \! cd "$LAKE_WORK/checked" && find . -name 'lakefdw_check*'
 
+\echo == the changes of an event trigger are not committed
+CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO checked.b VALUES (100); END';
+CREATE EVENT TRIGGER audit ON ddl_command_end WHEN TAG IN ('CREATE FOREIGN TABLE') EXECUTE FUNCTION audit();
+SELECT steps('check_hosted', true) OFFSET 6;
+DROP EVENT TRIGGER audit;
+SELECT count(*) FROM b WHERE id = 100;
+
 \echo == a missing data file, and an incomplete server
 \! rm "$LAKE_WORK"/checked/hosted/n/h-*/data/*
 SELECT step, result, detail ~ '^data file .* does not exist' FROM lake.check_server('check_hosted') OFFSET 3;

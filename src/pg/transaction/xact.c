@@ -529,6 +529,16 @@ end_subtransaction(SubXactEvent event, SubTransactionId id,
 void
 xact_commit_scratch(const LakeRelation *relation)
 {
+	dlist_iter	iter;
+
+	/* A trigger's change would be committed again with each step. */
+	dlist_foreach(iter, &pending_tables)
+	{
+		if (dlist_container(PendingTable, node, iter.cur) != pending_find(relation))
+			ereport(ERROR,
+					errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+					errmsg("cannot check writes because a trigger has changed or locked another lake table"));
+	}
 	pre_commit(commit_stats_of("scratch", "lakefdw_check"));
 	xact_forget_scratch(relation);
 }

@@ -21,7 +21,7 @@ extern void xact_run_first(void);
 /*
  * Commits the pending changes to a table now, as COMMIT would, and lets the
  * transaction continue.  This gives up atomicity and isolation, so the table must be
- * one that nobody else uses, and no other table may have pending changes.  Raises the
+ * one that nobody else uses.  Raises 25001 if another table has pending changes, and the
  * errors of COMMIT.
  */
 extern void xact_commit_scratch(const LakeRelation *relation);
