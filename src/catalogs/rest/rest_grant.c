@@ -174,7 +174,7 @@ match_prefix(LakeArena *arena, const char *prefix, const char *directory)
 	}
 	normal = location_normalize(arena, prefix);
 
-	/* The URL of an Azure account covers every "container@host" of that account. */
+	/* The URL of an Azure account covers each "container@host" in it. */
 	if (host != NULL && strcmp(normal, lake_printf(arena, "abfss://%s", host + 1)) == 0)
 		return 2;
 	prefix = lake_printf(arena, "%s%s", normal, prefix[len - 1] == '/' ? "/" : "");
