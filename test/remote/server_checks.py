@@ -135,6 +135,7 @@ class Check(CatalogTest):
             self.assertTrue(self.rest.stalled.wait(harness.TIMEOUT))
             self.db.connection.cancel()
             self.assertEqual(call.result().pgcode, "57014")
+            self.assertNotIn("could not remove", str(self.db.connection.notices))
             self.assertNothingLeft()
 
 

@@ -345,6 +345,22 @@ run_steps(void *arg)
 	remove_table(scratch);
 }
 
+/* Waits no longer than an abort would.  There is no result to report leftovers in. */
+static void
+clean_up_after_cancel(void *arg)
+{
+	Scratch    *scratch = arg;
+	const StepResult *result = &scratch->results.drop;
+
+	if (scratch->relation != NULL)
+		xact_forget_scratch(scratch->relation);
+	(void) lake_try_briefly(remove_table, scratch, http_cleanup_timeout_ms);
+	if (result->remedy != NULL)
+		ereport(WARNING,
+				errmsg("could not remove %s: %s", scratch->description, result->detail),
+				errhint("%s", result->remedy));
+}
+
 WriteResults
 scratch_table_check(const ForeignServer *server, List *namespaces)
 {
@@ -357,19 +373,15 @@ scratch_table_check(const ForeignServer *server, List *namespaces)
 	scratch.ident.name = psprintf("%s_%016llx", SCRATCH_NAME, suffix);
 	scratch.namespaces = namespaces != NIL ? namespaces : list_make1(SCRATCH_NAME);
 	error = lake_try_and_undo(run_steps, &scratch);
+	if (error != NULL)
+	{
+		/* The postmaster signals a cancel twice, and the second can be late. */
+		if (scratch.description != NULL && lake_try_all(clean_up_after_cancel, &scratch) != NULL)
+			(void) lake_try_all(clean_up_after_cancel, &scratch);
+		ReThrowError(error);
+	}
 	if (scratch.relation != NULL)
 		xact_forget_scratch(scratch.relation);
-	if (error != NULL && scratch.description != NULL)
-	{
-		(void) lake_try_briefly(remove_table, &scratch, http_cleanup_timeout_ms);
-		if (scratch.results.drop.remedy != NULL)
-			ereport(WARNING,
-					errmsg("could not remove %s: %s", scratch.description,
-						   scratch.results.drop.detail),
-					errhint("%s", scratch.results.drop.remedy));
-	}
-	if (error != NULL)
-		ReThrowError(error);
 
 	/* Catalogs have no operation for dropping a namespace. */
 	if (namespaces == NIL && create->status == STEP_OK &&
