@@ -220,6 +220,14 @@ class Glue(Scenario, SingleTable, ServiceTest):
             self.queued() == 0 or "gc.enabled" in "".join(self.db.connection.notices)))
         self.assertEqual(self.queued(), queued)
 
+    def test_response_lacks_required_members(self):
+        for members in (["snapshots"], ["sort-orders"], ["last-sequence-number"], ["current-snapshot-id"],
+                        ["snapshots", "refs", "current-snapshot-id"]):
+            self.cloud.present = lambda table: [table["metadata"].pop(member, None) for member in members]
+            expected = self.ids() + [7]
+            self.db.run("INSERT INTO t VALUES (7, 0)")
+            self.assertEqual((self.ids(), expected[:2]), (expected, [1, 2]))
+
     def test_statistics_file_is_no_orphan(self):
         directory = self.cloud.find([self.name], "t")["metadata"]["location"]
         used, unused = (f"{directory}/metadata/{uuid.uuid4()}.stats" for _ in range(2))

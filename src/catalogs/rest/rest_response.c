@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/json_scan.h"
+#include "base/json_splice.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_response.h"
 #include "catalogs/rest/rest_service.h"
@@ -161,6 +162,34 @@ has_restrictions(LakeArena *arena, LakeBytes object)
 	return false;
 }
 
+/*
+ * Does table metadata have all that a query needs?  Without its snapshots, a table would
+ * even seem to be empty.  Format version 1 may lack more, but reading its file does no harm.
+ */
+static bool
+is_usable(LakeArena *arena, LakeBytes text)
+{
+	static const char *const required[] = {
+		"format-version", "table-uuid", "location", "last-updated-ms", "last-column-id", "schemas",
+		"current-schema-id", "partition-specs", "default-spec-id", "last-partition-id",
+		"sort-orders", "default-sort-order-id"
+	};
+	const SplicedObject *metadata = splice_open(arena, text);
+
+	for (size_t i = 0; i < sizeof required / sizeof *required; i++)
+	{
+		if (splice_get(metadata, required[i]).len == 0)
+			return false;
+	}
+	if (splice_get_int(metadata, "format-version", 1) > 1 &&
+		splice_get(metadata, "last-sequence-number").len == 0)
+		return false;
+	if (splice_get_int(metadata, "current-snapshot-id", -1) == -1)
+		return splice_get_int(metadata, "last-sequence-number", 0) == 0 ||
+			splice_get(metadata, "current-snapshot-id").len > 0;
+	return splice_get(metadata, "snapshots").len > strlen("[ ]");
+}
+
 /* The metadata can be large, so it is only scanned here. */
 RestTable
 rest_parse_table(LakeArena *arena, LakeBytes body)
@@ -176,7 +205,7 @@ rest_parse_table(LakeArena *arena, LakeBytes body)
 	{
 		if (json_scan_is_null(value))
 			continue;
-		if (is_text(key, "metadata"))
+		if (is_text(key, "metadata") && is_usable(arena, value))
 			table.metadata = lake_strndup(arena, (const char *) value.data, value.len);
 		else if (is_text(key, "metadata-location"))
 			table.location = rest_parse_string(arena, json_parse(arena, value, what),

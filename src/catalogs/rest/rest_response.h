@@ -31,7 +31,8 @@ extern RestConfig rest_parse_config(LakeArena *arena, LakeBytes body,
 typedef struct RestTable
 {
 	const char *location;		/* of the metadata file */
-	const char *metadata;		/* JSON text, not yet validated */
+	const char *metadata;		/* JSON text, not yet validated; NULL if the
+								 * file has to be read instead */
 	LakeJson   *config;
 	LakeJson   *credentials;	/* "storage-credentials" */
 	bool		is_restricted;	/* do "read-restrictions" filter or mask rows? */
