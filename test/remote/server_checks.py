@@ -59,6 +59,22 @@ class Check(CatalogTest):
             self.alter_mapping(option)
             self.check(failed=STEPS[1:2], skipped=STEPS[2:])
 
+    def test_wrong_warehouse_or_uri(self):
+        self.db = self.connect()
+        self.refuse("GET /v1/config", 403)
+        self.assertIn("warehouse", self.check(failed=STEPS[1:2], skipped=STEPS[2:])["authenticate"][1])
+        self.rest.clear()
+        self.refuse("GET /v1/config", 200, body="<html>Sign in</html>")
+        self.assertIn("uri", self.check(failed=STEPS[:1], skipped=STEPS[1:])["reach"][1])
+
+    def test_incomplete_options(self):
+        create = "CREATE SERVER incomplete FOREIGN DATA WRAPPER lakefdw OPTIONS (%s, warehouse 'main')"
+        self.assertFails(create % "service 'unity'", "HV00D", "for servers with catalog")
+        for service, missing in ("s3tables", "ARN"), ("glue", "region"), ("unity", "uri"):
+            self.db.run("BEGIN; " + create % f"catalog 'rest', service '{service}'")
+            self.assertIn(missing, self.db.value("SELECT remedy FROM lake.check_server('incomplete') LIMIT 1"))
+            self.db.run("ROLLBACK")
+
     def test_listing_is_denied(self):
         self.refuse("GET .*/namespaces$", 403)
         self.check(failed=STEPS[2:3], skipped=STEPS[3:])
@@ -68,6 +84,11 @@ class Check(CatalogTest):
     def test_storage_is_denied(self):
         self.s3.inject("GET .*parquet", "status", times=1, status=403, code="AccessDenied")
         self.check(failed=["read"])
+
+    def test_storage_is_unreachable(self):
+        self.alter("SET endpoint 'http://127.0.0.1:1'")
+        steps = self.check(failed=["read", "commit"], skipped=["roll back"])
+        self.assertIn("dropped the table", steps["drop"][0])
 
     def test_odd_namespaces_and_tables_are_passed_over(self):
         self.rest.namespaces.insert(0, ("closed",))

@@ -144,6 +144,12 @@ class SingleTable:
 class S3Tables(Scenario, Managed, SingleTable, ServiceTest):
     service = hosted_services.S3Tables
 
+    def test_second_table_in_a_transaction(self):
+        self.create_table("u")
+        with self.assertRaises(Exception) as caught:
+            self.db.run("INSERT INTO t VALUES (3, 0); INSERT INTO u VALUES (3, 0)")
+        self.assertEqual(caught.exception.diag.message_hint, "Use separate transactions.")
+
     def test_drop_needs_purge(self):
         self.assertFails(self.call("drop_table"), "0A000", "HINT.*purge => true")
 

@@ -425,6 +425,7 @@ open_session(RestClient *client)
 static void
 fetch_config(RestClient *client)
 {
+	const char *address_hint = "Check the server's options uri and warehouse.  The URI must end before \"/v1\".";
 	LakeArena  *scratch = lake_arena_create(client->store->arena, "REST request");
 	LakeArena  *result = lake_arena_create(scratch, "REST catalog configuration");
 	const char *uri = setting(client, "uri", "");
@@ -442,9 +443,22 @@ fetch_config(RestClient *client)
 
 		rest_describe_error(client, scratch, response, "connect to REST catalog", uri, &error);
 		if (response->status == 400 || response->status == 404)
-			error.hint = "Check the server's options uri and warehouse.  The URI must end before \"/v1\".";
+			error.hint = address_hint;
+		if (response->status == 403)
+		{
+			/*
+			 * This concerns all tables, and does not show that the
+			 * credentials are valid.
+			 */
+			error.code = LAKE_ERROR_AUTH;
+			error.hint = "Check the credentials in the user mapping, the server's option warehouse, and that the credentials may use that warehouse.";
+		}
 		store_error_throw(&error);
 	}
+	if (response->body.len > 0 && response->body.data[0] == '<')
+		lake_throw_hint(LAKE_ERROR_CORRUPT, address_hint,
+						"could not connect to REST catalog \"%s\": the response is HTML or XML, not JSON",
+						uri);
 	config = rest_parse_config(result, response->body, client->properties);
 	lake_arena_adopt(client->session->arena, result);
 	client->session->config = config;

@@ -321,12 +321,15 @@ create_file(const LakeServerOptions *server, ObjectStore *store)
 static void
 check_rest(const char *server_name, const LakeServerOptions *server)
 {
+	const RestService *service = rest_service_find(options_find(server->all, "service"));
+
 	if (connection_catalog_uri(server->all) == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("server \"%s\" has catalog 'rest' but no uri", server_name),
-				rest_service_find(options_find(server->all, "service"))->aws_name == NULL ? 0 :
-				errhint("Set its option region."));
+				(service->traits & REST_TABLE_BUCKETS) != 0 ?
+				errhint("Set its option warehouse to the ARN of the table bucket.") :
+				errhint("Set its option %s.", service->aws_name != NULL ? "region" : "uri"));
 }
 
 /* Adds a line to identity for each of the named options. */
@@ -438,6 +441,11 @@ registry_validate_server(List *options)
 	const char *warehouse = options_find(options, "warehouse");
 	const char *allowed = options_find(options, "allowed_locations");
 
+	/*
+	 * If "catalog" was forgotten, a complaint about the warehouse would
+	 * mislead.
+	 */
+	connection_options_check_catalog(options, ForeignServerRelationId, chosen->name);
 	if (allowed != NULL)
 		check_allowed_locations(allowed);
 	if (warehouse != NULL && !chosen->warehouse_is_name)
@@ -450,7 +458,6 @@ registry_validate_server(List *options)
 			s3_check_bucket_type(lake_current_arena(), name_to_lake(warehouse));
 		lake_context_pop(&error_context);
 	}
-	connection_options_check_catalog(options, ForeignServerRelationId, chosen->name);
 	for (int i = 0; i < lengthof(catalog_types); i++)
 	{
 		const CatalogType *type = &catalog_types[i];

@@ -284,7 +284,9 @@ remove_table(void *arg)
 	if ((error = try_step(remove_files, scratch)) == NULL)
 		return;
 	result->status = has_entry ? STEP_OK : STEP_FAILED;
-	result->detail = psprintf("the table's files remain: %s", error_text(error));
+	result->detail = psprintf("%s files remain: %s",
+							  has_entry ? "dropped the table, but its" : "the table's",
+							  error_text(error));
 	result->remedy = psprintf("Unless the service cleans up, delete \"%s\".",
 							  name_from_lake(scratch->relation->table->location));
 }

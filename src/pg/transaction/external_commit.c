@@ -109,7 +109,8 @@ external_commit_check_pair(const LakeRelation *first, const LakeRelation *second
 				   name_from_lake(second->options->name_space),
 				   name_from_lake(second->options->table)),
 			errdetail_internal("%s", obstacle),
-			log != NULL ? errhint("Use separate transactions.") :
+			log != NULL || first->store->is_managed || second->store->is_managed ?
+			errhint("Use separate transactions.") :
 			errhint("Use separate transactions, or register the tables in a hosted catalog with lake.register_table."));
 }
 
