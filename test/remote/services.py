@@ -153,6 +153,10 @@ class S3Tables(Scenario, Managed, SingleTable, ServiceTest):
     def test_drop_needs_purge(self):
         self.assertFails(self.call("drop_table"), "0A000", "HINT.*purge => true")
 
+    def test_purge_needs_gc(self):
+        self.db.run("""SELECT lake.set_properties('t', '{"gc.enabled": "false"}')""")
+        self.assertFails(self.call("drop_table", "purge => true"), "0A000", "gc.enabled")
+
     def test_create_table_as(self):
         self.db.run(f"SELECT lake.create_table_as('u', '{self.name}', 'TABLE t', '{{\"namespace\": \"{self.name}\"}}')")
         self.assertEqual(self.connect().value("SELECT sum(id) FROM u"), 3)
@@ -276,6 +280,7 @@ class Unity(Scenario, Managed, SingleTable, ServiceTest):
         self.create_table("u", properties='{"write.delete.mode": "merge-on-read"}')
         properties = self.cloud.find([self.name], "u")["metadata"]["properties"]
         self.assertEqual([key for key in properties if key.endswith(".mode")], ["write.delete.mode"])
+        self.assertRefusedAtOnce("INSERT INTO u VALUES (1, 0)", "DELETE FROM u", "position delete.*copy-on-write")
 
     def test_refusal_without_preset(self):
         self.db.run(f"""ALTER SERVER {self.name} OPTIONS (DROP service, scope 'all-apis',

@@ -406,6 +406,11 @@ drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident, const LakeTable
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Pass purge => true to delete the files too.",
 						"%s does not support dropping a table without its files",
 						rest_client_service(client)->title);
+	if (purge && expected != NULL && !expected->format->cleanup->allows_deletion(expected) &&
+		!rest_client_has(client, REST_DISABLES_GC))
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "The files might belong to other tables.",
+						"cannot purge lake table \"%s\" because its property gc.enabled is false",
+						rest_table_name(arena, ident));
 	if (!rest_access_find(access_of(catalog), arena, ident, last))
 		return CATALOG_GONE;
 	if (expected != NULL && strcmp(last->location, expected->metadata_location) != 0 &&

@@ -130,6 +130,10 @@ rest_check_commit(RestAccess *access, LakeArena *arena, const PlannedCommit *pla
 						"Commit the transaction's earlier changes to the table first.",
 						"%s does not support adding more than one snapshot to a table in a transaction",
 						service->title);
+	if ((service->traits & REST_NO_POSITION_DELETES) != 0 && plan->adds_position_deletes)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Set the table properties write.delete.mode, write.update.mode and write.merge.mode to copy-on-write.",
+						"%s does not support position delete files", service->title);
 
 	/* Without a log, rest_reconcile() could not tell that a ref was dropped. */
 	if (removes_snapshots(arena, plan->updates, plan->base) &&

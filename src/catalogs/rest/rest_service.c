@@ -49,7 +49,8 @@ const RestService rest_services[] = {
 	},
 	{
 		"unity", "Unity Catalog",
-		REST_MANAGES_STORAGE | REST_ONE_SNAPSHOT | REST_NO_NESTING | REST_NO_TRANSACTIONS,
+		REST_MANAGES_STORAGE | REST_DISABLES_GC | REST_ONE_SNAPSHOT | REST_NO_NESTING |
+		REST_NO_POSITION_DELETES | REST_NO_TRANSACTIONS,
 		.defaults = {{"oauth2-server-uri", "{origin}/oidc/v1/token"}, {"scope", "all-apis"}},
 		.table_defaults = unity_tables
 	},

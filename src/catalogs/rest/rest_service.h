@@ -33,14 +33,18 @@ typedef enum RestTrait
 	 */
 	REST_ONLY_MAIN = 1 << 5,
 
+	/* It sets gc.enabled to false in every table, even if no files are shared. */
+	REST_DISABLES_GC = 1 << 6,
+
 	/* These are refused, even if the service lists their endpoints. */
-	REST_NO_NESTING = 1 << 6,	/* of namespaces */
-	REST_NO_PURGE = 1 << 7,
-	REST_NO_REGISTER = 1 << 8,
-	REST_NO_RENAME = 1 << 9,
-	REST_NO_TAGS = 1 << 10,
-	REST_NO_TRANSACTIONS = 1 << 11,
-	REST_NO_VIEWS = 1 << 12
+	REST_NO_NESTING = 1 << 7,	/* of namespaces */
+	REST_NO_POSITION_DELETES = 1 << 8,
+	REST_NO_PURGE = 1 << 9,
+	REST_NO_REGISTER = 1 << 10,
+	REST_NO_RENAME = 1 << 11,
+	REST_NO_TAGS = 1 << 12,
+	REST_NO_TRANSACTIONS = 1 << 13,
+	REST_NO_VIEWS = 1 << 14
 } RestTrait;
 
 #define REST_MAX_DEFAULTS 6

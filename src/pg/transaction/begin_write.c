@@ -353,15 +353,20 @@ check_catalog(PendingTable *table)
 
 /* Likewise for the snapshot that the log's rows will become. */
 static void
-check_snapshot(const PendingTable *table)
+check_snapshot(const PendingTable *table, PendingUse use)
 {
+	const WriteOptions *write = table->write;
 	const LakeRelation *base = pending_base(table);
 	List	   *commits = table->basis.commits;
 	const PlannedCommit plan = {
 		.base = base->table,
 		.updates = commits == NIL ? NULL : base->table->format->commit_updates(llast(commits)),
 		.adds_snapshot = true,
-		.branch = table->wap_id == NULL ? table->branch : NULL
+		.branch = table->wap_id == NULL ? table->branch : NULL,
+		.adds_position_deletes = write->delete_kind == DELETE_POSITION &&
+		((use == PENDING_DELETE && write->delete_mode == CHANGE_MERGE_ON_READ) ||
+		 (use == PENDING_UPDATE && (write->update_mode == CHANGE_MERGE_ON_READ ||
+									write->merge_mode == CHANGE_MERGE_ON_READ)))
 	};
 
 	catalog_check_commit(base->catalog, lake_current_arena(), &plan);
@@ -438,7 +443,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 		ensure_write_options(table);
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 	{
-		check_snapshot(table);
+		check_snapshot(table, use);
 		check_files_writable(table, use);
 	}
 	if (use == PENDING_LOCK)
