@@ -123,7 +123,8 @@ typedef struct PlannedCommit
 	bool		adds_snapshot;	/* will rows that are being written add
 								 * another? */
 	const char *branch;			/* of that snapshot; NULL if it is only staged */
-	bool		adds_position_deletes;	/* as files of their own, not as vectors? */
+	bool		adds_position_deletes;	/* as files of their own, not as
+										 * vectors? */
 } PlannedCommit;
 
 /* What the host may ask of a catalog, and what it must do for it */

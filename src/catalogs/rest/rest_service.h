@@ -33,7 +33,10 @@ typedef enum RestTrait
 	 */
 	REST_ONLY_MAIN = 1 << 5,
 
-	/* It sets gc.enabled to false in every table, even if no files are shared. */
+	/*
+	 * It sets gc.enabled to false in every table, even if no files are
+	 * shared.
+	 */
 	REST_DISABLES_GC = 1 << 6,
 
 	/* These are refused, even if the service lists their endpoints. */

@@ -3,15 +3,41 @@
  */
 #include "postgres.h"
 
+#include <signal.h>
+
 #include "access/xact.h"
+#include "miscadmin.h"
 #include "utils/memutils.h"
 
+#include "io/http/http.h"
 #include "io/uncommitted_files.h"
 #include "pg/commands/create_undo.h"
 #include "pg/util/runtime_pg.h"
 
 /* All CreatedFiles, newest first, in TopTransactionContext. */
 static dlist_head created_files = DLIST_STATIC_INIT(created_files);
+
+/*
+ * The postmaster signals a cancel twice, to the process and to its group.  If the second
+ * signal comes late, it must not stop us from removing the entry.  That has a time limit.
+ */
+static bool
+remove_entry(const CreatedFile *file)
+{
+	sigset_t	cancel;
+	sigset_t	previous;
+	bool		is_removed;
+
+	sigemptyset(&cancel);
+	if (http_was_canceled())
+		sigaddset(&cancel, SIGINT);
+	sigprocmask(SIG_BLOCK, &cancel, &previous);
+	if (http_was_canceled())
+		QueryCancelPending = false;
+	is_removed = file->catalog->ops->undo_create(file->catalog, &file->commit);
+	sigprocmask(SIG_SETMASK, &previous, NULL);
+	return is_removed;
+}
 
 /* Undoes a table's creation during abort.  Must not throw. */
 static void
@@ -20,7 +46,7 @@ undo_creation(const CreatedFile *file)
 	bool		is_needed = file->commit.report.may_be_applied;
 
 	if (file->is_created && !catalog_has(file->catalog, CATALOG_JOINS_TRANSACTION))
-		is_needed = !file->catalog->ops->undo_create(file->catalog, &file->commit);
+		is_needed = !remove_entry(file);
 	if (!is_needed)
 		(void) uncommitted_remove_synced(file->store->uncommitted, 1);
 }
