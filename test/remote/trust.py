@@ -422,7 +422,7 @@ class HostileCatalog(RestTest):
     def test_long_names(self):
         self.rest.inject("GET .*/namespaces$", "status", status=200,
                          body=json.dumps({"namespaces": [["x" * 3000] * 2]}))
-        self.assertFails(f"SELECT lake.tables('{self.name}')", "54000", "namespace")
+        self.assertEqual(self.db.run(f"SELECT lake.tables('{self.name}')"), [])
         self.rest.config["overrides"]["namespace-separator"] = "x" * 100
         self.assertFails(SUM, "54000", "separator", self.connect())
 

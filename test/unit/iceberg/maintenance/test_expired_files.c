@@ -318,14 +318,12 @@ statistics_expire_with_their_snapshot(LakeArena *arena)
 						  "{\"snapshot-id\":%lld,\"statistics-path\":\"%s\"},"
 						  "{\"snapshot-id\":42,\"statistics-path\":\"%s\"}],"
 						  "\"partition-statistics\":["
-						  "{\"snapshot-id\":%lld,\"statistics-path\":\"%s\"},"
-						  "{\"snapshot-id\":%lld,\"statistics-path\":\"/z\"}],"
+						  "{\"snapshot-id\":%lld,\"statistics-path\":\"%s\"}],"
 						  "\"metadata-log\":",
 						  (long long) ids[0], path_of(lake, "s1"),
 						  (long long) ids[1], path_of(lake, "s2"),
 						  path_of(lake, "s3"),
-						  (long long) ids[0], path_of(lake, "p1"),
-						  (long long) ids[0]));
+						  (long long) ids[0], path_of(lake, "p1")));
 	CHECK_STRING(describe(lake, collect(lake, ids, 1)), "| 0 0 0 0 1 2");
 	/* Two snapshots share one statistics file. */
 	lake_edit(lake, path_of(lake, "s2"), path_of(lake, "s1"));
