@@ -37,6 +37,7 @@ class CatalogTests:
         self.create_table()
         self.db.run("INSERT INTO t VALUES (1)")
         before = self.objects()
+        self.db.connection.notices.clear()
         steps = self.db.run(f"SELECT * FROM lake.check_server('{self.name}', true)")
         self.assertEqual([step[1] for step in steps], ["ok"] * 9, steps)
         self.assertEqual(self.db.run(f"SELECT table_name FROM lake.tables('{self.name}')"), [("t",)])
@@ -118,7 +119,7 @@ class CatalogTests:
             self.faults[self.GET] = [error("AccessDeniedException")]
             deny_copy(handler)
         self.faults[self.UPDATE] = [deny_reload]
-        self.assertFails("INSERT INTO t VALUES (2)", "08007", "AccessDenied")
+        self.assertFails("INSERT INTO t VALUES (2)", "28000", "AccessDenied.*files have been kept")
         self.assertEqual(self.connect().run("SELECT id FROM t ORDER BY id"), [(1,), (2,)])
 
     def conflict_with_copy(self, handler):
@@ -162,7 +163,7 @@ class CatalogTests:
         self.create_table()
         self.db.run(f"ALTER SERVER {self.name} OPTIONS (max_attempts '1')")
         self.faults[self.UPDATE] = [error("ThrottlingException")]
-        self.assertFails("INSERT INTO t VALUES (1)", "08007", "Throttling")
+        self.assertFails("INSERT INTO t VALUES (1)", "58030", "Throttling.*files have been kept")
         self.call(self.UPDATE, **self.sent(self.UPDATE)[0])
         self.assertEqual(self.db.run(f"SELECT outcome FROM lake.resolve_commits('{self.name}')"),
                          [("committed",)])
