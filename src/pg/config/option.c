@@ -236,6 +236,8 @@ static const LakeOption lake_options[] = {
 	{"table_uuid", ForeignTableRelationId, NULL, NULL},
 	{"schema_changes", ForeignTableRelationId, NULL, "lake|local"},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
+	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},
+	{"enforce_key", ForeignTableRelationId, NULL, "true|false"},
 	{"partition_by", ForeignTableRelationId, check_not_empty, NULL},
 	{"sort_by", ForeignTableRelationId, check_not_empty, NULL},
 	{"location", ForeignTableRelationId, check_not_empty, NULL},
