@@ -41,50 +41,6 @@ struct KeySet
 	KeySlot    *slots;
 };
 
-/* Multiplies to 128 bits and folds the product to 64. */
-static inline uint64_t
-mix(uint64_t a, uint64_t b)
-{
-	unsigned __int128 product = (unsigned __int128) a * b;
-
-	return (uint64_t) product ^ (uint64_t) (product >> 64);
-}
-
-/*
- * Hashes a key.  Most keys are short and need only two multiplications.  The
- * seed comes from the set's address, which makes it harder to craft a file
- * whose keys collide.
- */
-static inline uint32_t
-hash_bytes(const uint8_t *data, size_t len, uint64_t seed)
-{
-	uint64_t	low;
-	uint64_t	high;
-
-	if (len > 16)
-	{
-		lake_check_long_value(len);
-		return (uint32_t) hash_xxh64(data, len, seed);
-	}
-	if (len >= 8)
-	{
-		low = bits_load_u64le(data);
-		high = bits_load_u64le(data + len - 8);
-	}
-	else if (len >= 4)
-	{
-		low = bits_load_u32le(data);
-		high = bits_load_u32le(data + len - 4);
-	}
-	else
-	{
-		low = len > 0 ? data[0] : 0;
-		high = len > 0 ? (uint64_t) data[len / 2] << 8 | data[len - 1] : 0;
-	}
-	return (uint32_t) mix(mix(low ^ seed, high ^ UINT64_C(0x9e3779b97f4a7c15)) ^
-						  len, seed ^ UINT64_C(0xd6e8feb86659fd93));
-}
-
 KeySet *
 key_set_create(LakeArena *arena)
 {
@@ -217,13 +173,13 @@ uint32_t
 key_set_add(KeySet *set, LakeBytes key)
 {
 	return add_hashed(set, key.data, key.len,
-					  hash_bytes(key.data, key.len, set->seed));
+					  key_hash(key.data, key.len, set->seed));
 }
 
 uint32_t
 key_set_find(const KeySet *set, LakeBytes key)
 {
-	uint32_t	hash = hash_bytes(key.data, key.len, set->seed);
+	uint32_t	hash = key_hash(key.data, key.len, set->seed);
 
 	/* For a free slot, 0 - 1 wraps around to KEY_SET_NONE. */
 	return find_slot(set, key.data, key.len, hash)->number - 1;
@@ -241,8 +197,8 @@ hash_rows(const KeySet *set, const KeyRows *rows, uint32_t first,
 	{
 		uint32_t	start = rows->starts[first + i];
 
-		hashes[i] = hash_bytes(rows->data + start,
-							   rows->starts[first + i + 1] - start, set->seed);
+		hashes[i] = key_hash(rows->data + start,
+							 rows->starts[first + i + 1] - start, set->seed);
 		__builtin_prefetch(&set->slots[hashes[i] & (set->slot_count - 1)]);
 	}
 }

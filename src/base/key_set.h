@@ -4,7 +4,9 @@
 #ifndef LAKE_KEY_SET_H
 #define LAKE_KEY_SET_H
 
-#include "runtime/runtime.h"
+#include "base/bits.h"
+#include "base/hash.h"
+#include "runtime/interrupts.h"
 
 /* Limits on one key set and on key columns; exceeding them throws LIMIT. */
 #define KEY_SET_MAX_KEYS		(UINT32_C(1) << 25)
@@ -57,5 +59,48 @@ extern void key_set_add_rows(KeySet *set, const KeyRows *rows,
  */
 extern void key_set_find_rows(const KeySet *set, const KeyRows *rows,
 							  uint32_t *numbers);
+
+/* Multiplies to 128 bits and folds the product to 64. */
+static inline uint64_t
+key_hash_mix(uint64_t a, uint64_t b)
+{
+	unsigned __int128 product = (unsigned __int128) a * b;
+
+	return (uint64_t) product ^ (uint64_t) (product >> 64);
+}
+
+/*
+ * Hashes a key.  Most keys are short and need only two multiplications.  A seed
+ * that comes from an address makes it harder to craft a file whose keys collide.
+ */
+static inline uint32_t
+key_hash(const uint8_t *data, size_t len, uint64_t seed)
+{
+	uint64_t	low;
+	uint64_t	high;
+
+	if (len > 16)
+	{
+		lake_check_long_value(len);
+		return (uint32_t) hash_xxh64(data, len, seed);
+	}
+	if (len >= 8)
+	{
+		low = bits_load_u64le(data);
+		high = bits_load_u64le(data + len - 8);
+	}
+	else if (len >= 4)
+	{
+		low = bits_load_u32le(data);
+		high = bits_load_u32le(data + len - 4);
+	}
+	else
+	{
+		low = len > 0 ? data[0] : 0;
+		high = len > 0 ? (uint64_t) data[len / 2] << 8 | data[len - 1] : 0;
+	}
+	low = key_hash_mix(low ^ seed, high ^ UINT64_C(0x9e3779b97f4a7c15));
+	return (uint32_t) key_hash_mix(low ^ len, seed ^ UINT64_C(0xd6e8feb86659fd93));
+}
 
 #endif							/* LAKE_KEY_SET_H */

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "compute/predicate.h"
 #include "compute/predicate_like.h"
+#include "compute/value_list.h"
 #include "types/type.h"
 #include "types/value.h"
 
@@ -87,13 +88,6 @@ predicate_leaf(LakeArena *arena, PredicateOp op, const LakeField *field,
 	return node;
 }
 
-/* qsort_r() comparator; the context argument is the LakeType. */
-static int
-compare_values(const void *a, const void *b, void *type)
-{
-	return lake_value_compare(type, a, b);
-}
-
 int
 predicate_lower_value(const Predicate *leaf, const LakeValue *value)
 {
@@ -141,23 +135,14 @@ copy_values(LakeArena *arena, Predicate *leaf, const Predicate *from)
 }
 
 /*
- * Sorts and deduplicate a [NOT] IN list. An empty list becomes a constant, and
+ * Sorts and deduplicates a [NOT] IN list. An empty list becomes a constant, and
  * a single value becomes = or <>.
  */
 static void
 normalize_list(Predicate *leaf)
 {
-	int			count = 0;
+	int			count = value_list_sort(leaf->type, leaf->values, leaf->value_count);
 
-	qsort_r(leaf->values, (size_t) leaf->value_count, sizeof(LakeValue),
-			compare_values, (void *) leaf->type);
-	for (int i = 0; i < leaf->value_count; i++)
-	{
-		if (count == 0 ||
-			lake_value_compare(leaf->type, &leaf->values[count - 1],
-							   &leaf->values[i]) != 0)
-			leaf->values[count++] = leaf->values[i];
-	}
 	leaf->value_count = count;
 	if (count == 0)
 		leaf->op = leaf->op == PREDICATE_IN ? PREDICATE_FALSE : PREDICATE_TRUE;

@@ -10,6 +10,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/key_set.h"
 #include "compute/predicate.h"
 #include "compute/predicate_like.h"
 #include "compute/predicate_term.h"
@@ -17,8 +18,15 @@
 #include "types/value.h"
 #include "types/vector.h"
 
-/* Integer IN lists that span less than this are tested with a bitmap. */
-#define MAX_SPAN	65536
+/* An integer IN list is a bitmap if that needs at most this many bits. */
+#define MAX_SPAN(count)		(65536 + 128 * (uint64_t) (count))
+
+/* The bitmap of hashes passes at most one in this many absent values. */
+#define HASH_BITS_PER_VALUE 32
+#define MIN_HASH_BITS		1024
+
+/* A collision in that bitmap costs only a lookup, so the seed can be fixed. */
+#define HASH_SEED			UINT64_C(0x2545f4914f6cdd1d)
 
 /* LIKE checks for interrupts before each string that is longer than this. */
 #define LONG_STRING	256
@@ -84,44 +92,56 @@ BYTES_FILTER(le_bytes, value_compare_bytes(value, literal) <= 0)
 BYTES_FILTER(gt_bytes, value_compare_bytes(value, literal) > 0)
 BYTES_FILTER(ge_bytes, value_compare_bytes(value, literal) >= 0)
 
-/* Define a binary search of a nonempty list. at_most(a, b) tests a <= b. */
-#define LIST_SEARCH(name, wide, at_most, equal) \
-static bool \
-name(const PredicateTerm *term, wide value) \
-{ \
-	const wide *list = term->list; \
-	uint32_t	first = 0; \
-	for (uint32_t left = term->count; left > 1;) \
-	{ \
-		uint32_t	half = left / 2; \
-		first += at_most(list[first + half], value) ? half : 0; \
-		left -= half; \
-	} \
-	return equal(list[first], value); \
+static inline bool
+has_bit(const PredicateTerm *term, uint64_t bit)
+{
+	return (term->bits[bit / 64] >> (bit % 64) & 1) != 0;
 }
 
-#define NUMBER_AT_MOST(a, b)	((a) <= (b))
-#define NUMBER_EQUAL(a, b)		((a) == (b))
-#define BYTES_AT_MOST(a, b)		(value_compare_bytes(a, b) <= 0)
+/*
+ * Most rows are not in the list.  The bitmap rejects them with a predictable
+ * branch, which a probe of the set cannot do.
+ */
+static inline __attribute__((always_inline))
+bool
+in_set(const PredicateTerm *term, const void *data, size_t len)
+{
+	return has_bit(term, key_hash(data, len, HASH_SEED) & term->span) &&
+		key_set_find(term->set, (LakeBytes) {data, len}) != KEY_SET_NONE;
+}
 
-LIST_SEARCH(in_integers, int64_t, NUMBER_AT_MOST, NUMBER_EQUAL)
-LIST_SEARCH(in_decimals, LakeInt128, NUMBER_AT_MOST, NUMBER_EQUAL)
-LIST_SEARCH(in_numbers, double, NUMBER_AT_MOST, NUMBER_EQUAL)
-LIST_SEARCH(in_bytes, LakeBytes, BYTES_AT_MOST, bytes_equal)
+static inline bool
+in_integers(const PredicateTerm *term, int64_t value)
+{
+	return in_set(term, &value, sizeof value);
+}
 
-static bool
+static inline bool
+in_decimals(const PredicateTerm *term, LakeInt128 value)
+{
+	return in_set(term, &value, sizeof value);
+}
+
+/* Adding 0.0 turns -0.0 into 0.0. */
+static inline bool
 in_doubles(const PredicateTerm *term, double value)
 {
-	return isnan(value) ? term->has_nan : in_numbers(term, value);
+	value += 0.0;
+	return isnan(value) ? term->has_nan : in_set(term, &value, sizeof value);
 }
 
-static bool
+static inline bool
+in_bytes(const PredicateTerm *term, LakeBytes value)
+{
+	return value.len <= term->max_len && in_set(term, value.data, value.len);
+}
+
+static inline bool
 in_bits(const PredicateTerm *term, int64_t value)
 {
 	uint64_t	offset = (uint64_t) value - (uint64_t) term->i;
 
-	return offset <= term->span &&
-		(term->bits[offset / 64] >> (offset % 64) & 1) != 0;
+	return offset <= term->span && has_bit(term, offset);
 }
 
 #define LIST_FILTER(name, ctype, search) \
@@ -228,72 +248,73 @@ integer_literal(const Predicate *leaf, int index)
 }
 
 static void
-init_integer_list(PredicateTerm *term, LakeArena *arena, const Predicate *leaf,
-				  VectorLayout layout)
+set_bit(PredicateTerm *term, uint64_t bit)
 {
-	int64_t    *list = lake_alloc_array(arena, term->count, sizeof *list);
-	uint64_t   *bits;
+	term->bits[bit / 64] |= (uint64_t) 1 << (bit % 64);
+}
 
-	for (uint32_t i = 0; i < term->count; i++)
-		list[i] = integer_literal(leaf, (int) i);
-	term->list = list;
-	term->i = list[0];
-	term->span = (uint64_t) list[term->count - 1] - (uint64_t) list[0];
-	if (term->span >= MAX_SPAN)
-		return;
-	bits = lake_alloc_array(arena, (size_t) term->span / 64 + 1,
-							sizeof(uint64_t));
-	for (uint32_t i = 0; i < term->count; i++)
-	{
-		uint64_t	offset = (uint64_t) list[i] - (uint64_t) list[0];
+/* Prepares a list of integers as a bitmap.  Returns false if they are too sparse. */
+static bool
+init_dense_list(PredicateTerm *term, LakeArena *arena, const Predicate *leaf)
+{
+	term->i = integer_literal(leaf, 0);
+	term->span = (uint64_t) integer_literal(leaf, leaf->value_count - 1) - (uint64_t) term->i;
+	if (term->span >= MAX_SPAN(leaf->value_count))
+		return false;
+	term->bits = lake_alloc_array(arena, (size_t) term->span / 64 + 1, sizeof *term->bits);
+	for (int i = 0; i < leaf->value_count; i++)
+		set_bit(term, (uint64_t) integer_literal(leaf, i) - (uint64_t) term->i);
+	return true;
+}
 
-		bits[offset / 64] |= (uint64_t) 1 << (offset % 64);
-	}
-	term->bits = bits;
-	term->filter = filters[layout].in_bits;
+static void
+add_member(PredicateTerm *term, const void *data, size_t len)
+{
+	set_bit(term, key_hash(data, len, HASH_SEED) & term->span);
+	(void) key_set_add(term->set, (LakeBytes) {data, len});
+	if (len > term->max_len)
+		term->max_len = len;
 }
 
 static void
 init_list(PredicateTerm *term, LakeArena *arena, const Predicate *leaf,
 		  VectorLayout layout)
 {
-	LakeInt128 *decimals;
-	double	   *numbers;
-	LakeBytes  *texts;
-
-	term->count = (uint32_t) leaf->value_count;
+	term->filter = filters[layout].in_bits;
+	if (term->filter != NULL && init_dense_list(term, arena, leaf))
+		return;
 	term->filter = filters[layout].in;
-	switch (layout)
+	term->set = key_set_create(arena);
+	term->span = MIN_HASH_BITS - 1;
+	while (term->span < (uint64_t) leaf->value_count * HASH_BITS_PER_VALUE)
+		term->span = 2 * term->span + 1;
+	term->bits = lake_alloc_array(arena, (size_t) term->span / 64 + 1, sizeof *term->bits);
+	for (int i = 0; i < leaf->value_count; i++)
 	{
-		case VECTOR_I128:
-			decimals = lake_alloc_array(arena, term->count, sizeof *decimals);
-			for (uint32_t i = 0; i < term->count; i++)
-				decimals[i] = leaf->values[i].decimal;
-			term->list = decimals;
-			break;
-		case VECTOR_F32:
-		case VECTOR_F64:
+		LakeValue	value = leaf->values[i];
 
-			/*
-			 * NaN sorts last. A normalized list has at least two distinct
-			 * values, so removing NaN cannot empty it.
-			 */
-			numbers = lake_alloc_array(arena, term->count, sizeof *numbers);
-			for (uint32_t i = 0; i < term->count; i++)
-				numbers[i] = leaf->values[i].d;
-			term->has_nan = isnan(numbers[term->count - 1]) != 0;
-			term->count -= term->has_nan;
-			term->list = numbers;
-			break;
-		case VECTOR_BYTES:
-			texts = lake_alloc_array(arena, term->count, sizeof *texts);
-			for (uint32_t i = 0; i < term->count; i++)
-				texts[i] = leaf->values[i].bytes;
-			term->list = texts;
-			break;
-		default:
-			init_integer_list(term, arena, leaf, layout);
-			break;
+		lake_poll_interrupts();
+		switch (layout)
+		{
+			case VECTOR_I128:
+				add_member(term, &value.decimal, sizeof value.decimal);
+				break;
+			case VECTOR_F32:
+			case VECTOR_F64:
+				value.d += 0.0;
+				if (isnan(value.d))
+					term->has_nan = true;
+				else
+					add_member(term, &value.d, sizeof value.d);
+				break;
+			case VECTOR_BYTES:
+				add_member(term, value.bytes.data, value.bytes.len);
+				break;
+			default:
+				value.i = integer_literal(leaf, i);
+				add_member(term, &value.i, sizeof value.i);
+				break;
+		}
 	}
 }
 

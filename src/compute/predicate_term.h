@@ -5,6 +5,7 @@
 #ifndef LAKE_PREDICATE_TERM_H
 #define LAKE_PREDICATE_TERM_H
 
+#include "base/key_set.h"
 #include "compute/predicate.h"
 #include "compute/predicate_like.h"
 #include "types/vector.h"
@@ -27,14 +28,18 @@ struct PredicateTerm
 	double		d;
 	LakeInt128	decimal;
 	LakeBytes	bytes;
-	/* IN lists: a sorted array of widened literals, excluding NaN. */
-	uint32_t	count;
-	const void *list;
+	/* IN lists: the bytes of the widened literals, excluding NaN. */
+	KeySet	   *set;
+	size_t		max_len;		/* of those */
 	bool		has_nan;
 	bool		is_negated;		/* NOT IN, NOT LIKE */
-	/* Narrow integer lists: bit n is set if the list contains i + n. */
-	const uint64_t *bits;
-	uint64_t	span;			/* highest - lowest value */
+
+	/*
+	 * With a set, bit (hash & span) is set for each member.  A dense integer
+	 * list needs no set: bit n tells whether it contains i + n.
+	 */
+	uint64_t   *bits;
+	uint64_t	span;			/* the highest bit */
 	const LikePattern *like;
 	const CaseFolding *folding; /* NULL unless the operator is ILIKE */
 };
