@@ -3,7 +3,7 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 parquet count project temp analyze parallel point travel changes planning
-metadata memory write commits history merge compaction delta remote requests scale analytics
+metadata memory write commits history merge keys compaction delta remote requests scale analytics
 (all by default), and streaming.
 """
 
@@ -26,6 +26,7 @@ import compaction
 import delta
 import history
 import hudi_scans
+import keys
 import merge
 import remote
 import request_counts
@@ -38,7 +39,8 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
-                         "merge", "compaction", "delta", "remote", "requests", "scale", "analytics"]
+                         "merge", "keys", "compaction", "delta", "remote", "requests", "scale",
+                         "analytics"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -467,6 +469,10 @@ def bench_hudi(server, _):
     hudi_scans.measure(server, Q6, EACH)
 
 
+def bench_keys(server, duck):
+    keys.measure(server)
+
+
 def bench_merge(server, duck):
     merge.measure(server)
 
@@ -542,7 +548,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "requests", "scale", "analytics"}:
+    if set(PARTS) - {"commits", "keys", "requests", "scale", "analytics"}:
         write_data()
         write_sorted()
         create_tables()
