@@ -142,7 +142,7 @@ SELECT count(*) FROM lake.changes(NULL::copy, 1);
 \echo :LAST_ERROR_SQLSTATE
 SELECT count(*) FROM lake.changes(1, 1);
 SELECT count(*) FROM lake.changes(NULL::orders, :s1) WITH ORDINALITY;
-SELECT lake.change_parts('orders', NULL, NULL, NULL, false);
+SELECT lake.change_parts('orders', NULL, NULL, NULL, false, NULL, NULL, NULL, NULL);
 SELECT lake.create_changelog_view('copy', 'x', 1);
 SELECT lake.create_changelog_view(NULL, 'x', 1);
 \echo == the first snapshot has expired

@@ -22,7 +22,7 @@ IMPORT FOREIGN SCHEMA "nested.deep" FROM SERVER lake INTO target;
 SELECT ftoptions FROM pg_foreign_table WHERE ftrelid = 'target.leaf'::regclass;
 IMPORT FOREIGN SCHEMA nested FROM SERVER lake INTO target;
 IMPORT FOREIGN SCHEMA shop LIMIT TO (nothing) FROM SERVER lake INTO target;
-IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO target OPTIONS (as_of 'x');
+IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO target OPTIONS (at 'x');
 DO $$
 BEGIN
   IMPORT FOREIGN SCHEMA no_such FROM SERVER lake INTO target;

@@ -69,65 +69,42 @@ DROP FUNCTION lake.lakefdw_load(), lake.lakefdw_load_support(internal);
 -- Functions with new arguments
 --
 
--- Gives a new function the owner and privileges of the one that it replaces,
--- and drops that one.  This fails if a view depends on it.  GRANT would record
--- the user's privileges as the extension's own, and pg_dump would omit them.
-CREATE PROCEDURE lake.lakefdw_replace(old_function regprocedure, new_function regprocedure)
+-- Moves the signature of a new function to the old one of the same name, and drops the
+-- new one.  The old function keeps its OID, and thus its privileges and the views that
+-- call it.  Their stored calls stay valid as long as arguments with defaults and result
+-- columns are only appended, which CREATE OR REPLACE does not allow.
+CREATE PROCEDURE lake.lakefdw_replace(old_function regprocedure, new_name name = NULL)
 LANGUAGE plpgsql AS $$
 DECLARE
-  class CONSTANT pg_catalog.oid = 'pg_catalog.pg_proc'::regclass;
-  db CONSTANT pg_catalog.oid =
-    (SELECT oid FROM pg_catalog.pg_database WHERE datname = current_database());
+  f pg_catalog.pg_proc;
 BEGIN
-  UPDATE pg_catalog.pg_proc SET (proowner, proacl) =
-    (SELECT proowner, proacl FROM pg_catalog.pg_proc WHERE oid = old_function)
-  WHERE oid = new_function;
-  DELETE FROM pg_catalog.pg_shdepend WHERE (dbid, classid, objid) = (db, class, new_function);
-  UPDATE pg_catalog.pg_shdepend SET objid = new_function
-  WHERE (dbid, classid, objid) = (db, class, old_function);
-  EXECUTE format('DROP FUNCTION %s', old_function);
+  SELECT p.* INTO STRICT f FROM pg_catalog.pg_proc p, pg_catalog.pg_proc o
+  WHERE o.oid = old_function AND p.oid <> o.oid
+    AND (p.pronamespace, p.proname) = (o.pronamespace, coalesce(new_name, o.proname))
+    AND EXISTS (SELECT FROM pg_catalog.pg_depend
+      WHERE (classid, objid, deptype) = (p.tableoid, p.oid, 'e'));
+  EXECUTE format('DROP FUNCTION %s', f.oid::regprocedure);
+  UPDATE pg_catalog.pg_proc
+  SET (proname, pronargs, pronargdefaults, proargtypes, proallargtypes, proargmodes,
+      proargnames, proargdefaults, proparallel) =
+    (f.proname, f.pronargs, f.pronargdefaults, f.proargtypes, f.proallargtypes, f.proargmodes,
+      f.proargnames, f.proargdefaults, f.proparallel)
+  WHERE oid = old_function;
 END
 $$;
-
-CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
-    force boolean = false,
-    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
-  AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean) IS
-  'applies the changes of a snapshot to the current state of a lake table';
-CALL lake.lakefdw_replace('lake.cherrypick_snapshot(regclass, bigint)',
-  'lake.cherrypick_snapshot(regclass, bigint, boolean)');
 
 CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
     force boolean = false,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
-  'publishes the snapshot staged with a write-audit-publish ID';
-CALL lake.lakefdw_replace('lake.publish_changes(regclass, text)',
-  'lake.publish_changes(regclass, text, boolean)');
+CALL lake.lakefdw_replace('lake.publish_changes(regclass, text)');
 
 CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
     max_rows int = 200, summary_key text = NULL) RETURNS SETOF text
   AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.history_graph(regclass, text, int, text) IS
-  'draws the snapshots, branches and tags of a lake table as a graph';
-CALL lake.lakefdw_replace('lake.history_graph(regclass, text, int)',
-  'lake.history_graph(regclass, text, int, text)');
-
-CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint,
-    through bigint = NULL, on_conflict text = 'error',
-    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
-    OUT rows_skipped bigint, OUT rows_matched bigint)
-  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
-  LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text) IS
-  'undoes a commit or a range of commits to a lake table, keeping all later ones';
-CALL lake.lakefdw_replace('lake.revert_snapshot(regclass, bigint)',
-  'lake.revert_snapshot(regclass, bigint, bigint, text)');
+CALL lake.lakefdw_replace('lake.history_graph(regclass, text, int)');
 
 ALTER FUNCTION lake.table_health(regclass) RENAME TO lakefdw_old_health;
 CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
@@ -140,9 +117,125 @@ CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
     OUT maintenance_blocked_by text)
   AS 'MODULE_PATHNAME', 'lakefdw_table_health'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.table_health(regclass) IS
-  'reports the files of a lake table and the maintenance that it needs';
-CALL lake.lakefdw_replace('lake.lakefdw_old_health(regclass)', 'lake.table_health(regclass)');
+CALL lake.lakefdw_replace('lake.lakefdw_old_health(regclass)', 'table_health');
+
+CREATE FUNCTION lake.changes(rel anyelement, from_snapshot bigint = NULL,
+    to_snapshot bigint = NULL, identifier_columns text[] = NULL,
+    net boolean = false,
+    from_as_of timestamptz = NULL, from_ref text = NULL,
+    to_as_of timestamptz = NULL, to_ref text = NULL)
+  RETURNS TABLE(_change_type text, _change_ordinal int,
+    _commit_snapshot_id bigint, "row" anyelement)
+  AS 'MODULE_PATHNAME', 'lakefdw_changes'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1000
+  SUPPORT lake.lakefdw_call_support;
+CALL lake.lakefdw_replace('lake.changes(anyelement, bigint, bigint, text[], boolean)');
+
+CREATE FUNCTION lake.change_parts(rel regclass, from_snapshot bigint, to_snapshot bigint,
+    identifier_columns text[], net boolean,
+    from_as_of timestamptz, from_ref text, to_as_of timestamptz, to_ref text,
+    OUT _change_type text, OUT _change_ordinal int,
+    OUT _commit_snapshot_id bigint, OUT part bytea)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_change_parts'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1;
+CALL lake.lakefdw_replace('lake.change_parts(regclass, bigint, bigint, text[], boolean)');
+
+CREATE FUNCTION lake.create_changelog_view(rel regclass, changelog_view text,
+    from_snapshot bigint = NULL, to_snapshot bigint = NULL,
+    from_as_of timestamptz = NULL, from_ref text = NULL,
+    to_as_of timestamptz = NULL, to_ref text = NULL,
+    OUT changelog_view text)
+  RETURNS text
+  AS 'MODULE_PATHNAME', 'lakefdw_create_changelog_view'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.create_changelog_view(regclass, text, bigint, bigint)');
+
+CREATE FUNCTION lake.ancestors_of(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    OUT snapshot_id bigint, OUT "timestamp" timestamptz)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_ancestors_of'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
+CALL lake.lakefdw_replace('lake.ancestors_of(regclass, bigint)');
+
+CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    OUT snapshot_id bigint, OUT committed_at timestamptz, OUT operation text,
+    OUT files_added bigint, OUT files_removed bigint, OUT rows_added bigint,
+    OUT rows_removed bigint)
+  RETURNS SETOF record
+  AS 'MODULE_PATHNAME', 'lakefdw_preview_rollback'
+  LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
+CALL lake.lakefdw_replace('lake.preview_rollback(regclass, bigint)');
+
+CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_rollback_to_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.rollback_to_snapshot(regclass, bigint)');
+
+CREATE FUNCTION lake.set_current_snapshot(rel regclass,
+    snapshot_id bigint = NULL, ref text = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL,
+    OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_set_current_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.set_current_snapshot(regclass, bigint, text)');
+
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
+    through bigint = NULL, on_conflict text = 'error',
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    through_as_of timestamptz = NULL, through_ref text = NULL,
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
+    OUT rows_skipped bigint, OUT rows_matched bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.revert_snapshot(regclass, bigint)');
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
+    bigint, timestamptz, text, timestamptz, text) IS
+  'undoes a commit or a range of commits to a lake table, keeping all later ones';
+
+CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
+    force boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
+  AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.cherrypick_snapshot(regclass, bigint)');
+
+CREATE FUNCTION lake.create_branch(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
+    if_not_exists boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_create_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.create_branch(regclass, text, bigint, interval, int, interval, boolean)');
+
+CREATE FUNCTION lake.replace_branch(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_replace_branch'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.replace_branch(regclass, text, bigint, interval, int, interval)');
+
+CREATE FUNCTION lake.create_tag(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    if_not_exists boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_create_tag'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.create_tag(regclass, text, bigint, interval, boolean)');
+
+CREATE FUNCTION lake.replace_tag(rel regclass, INOUT name text,
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_replace_tag'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+CALL lake.lakefdw_replace('lake.replace_tag(regclass, text, bigint, interval)');
 
 DROP PROCEDURE lake.lakefdw_replace;
 
@@ -161,6 +254,32 @@ CREATE FUNCTION lake.sync_namespace(server name, namespace text, local_schema na
   AS 'MODULE_PATHNAME', 'lakefdw_sync_namespace' LANGUAGE C;
 COMMENT ON FUNCTION lake.sync_namespace(name, text, name) IS
   'creates, alters and drops the foreign tables of a schema to follow a namespace';
+
+CREATE FUNCTION lake.lakefdw_table_summary(rel regclass, OUT rows bigint, OUT size bigint,
+    OUT partitioning text, OUT last_commit timestamptz, OUT snapshot_id bigint, OUT error text)
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE COST 1000;
+COMMENT ON FUNCTION lake.lakefdw_table_summary(regclass) IS
+  'internal: the columns of table_list that come from a table''s metadata';
+
+-- No table is opened needlessly.  DISTINCT keeps the planner from calling the function
+-- before all conditions on the catalogs have been applied.  GROUP BY () lets it remove
+-- the join from a query that uses none of the function's columns.
+CREATE VIEW lake.table_list AS
+  SELECT t.*, (m.summary).*
+  FROM (SELECT DISTINCT c.oid::regclass AS rel, n.nspname AS schema_name,
+      c.relname AS table_name, s.srvname AS server,
+      coalesce((SELECT option_value FROM pg_options_to_table(f.ftoptions)
+        WHERE option_name = 'format'), 'iceberg') AS format
+    FROM pg_catalog.pg_foreign_table f
+      JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+      JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+      JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+      JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+    WHERE w.fdwhandler = 'lake.lakefdw_handler'::regproc AND NOT pg_is_other_temp_schema(n.oid)
+      AND has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')) t
+    LEFT JOIN LATERAL (SELECT lake.lakefdw_table_summary(t.rel) GROUP BY ()) m (summary) ON true;
+COMMENT ON VIEW lake.table_list IS
+  'lake tables with their rows, size, partitioning and last commit';
 
 --
 -- Recorded directories
@@ -292,13 +411,16 @@ BEGIN
   FOR grantee IN
     SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
     FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
-    WHERE c.oid IN ('lake.deletion_queue_dump'::regclass, 'lake.table_directories'::regclass)
+    WHERE c.oid IN ('lake.deletion_queue_dump'::regclass, 'lake.table_directories'::regclass,
+        'lake.table_list'::regclass)
       AND a.grantee <> c.relowner
   LOOP
-    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump, lake.table_directories FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump, lake.table_directories, lake.table_list FROM %s',
+      grantee);
   END LOOP;
 END
 $$;
+GRANT SELECT ON lake.table_list TO PUBLIC;
 
 -- The owner of the database may insert rows in order to restore a dump.  Such a
 -- row must never count as a claim, which could enable deletion in a copy.

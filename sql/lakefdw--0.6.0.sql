@@ -350,35 +350,44 @@ CREATE FUNCTION lake.pins(OUT relation regclass, OUT catalog text, OUT ident tex
 COMMENT ON FUNCTION lake.pins() IS
   'lists the table versions that this session is reading';
 
-CREATE FUNCTION lake.changes(rel anyelement, from_snapshot bigint,
+CREATE FUNCTION lake.changes(rel anyelement, from_snapshot bigint = NULL,
     to_snapshot bigint = NULL, identifier_columns text[] = NULL,
-    net boolean = false)
+    net boolean = false,
+    from_as_of timestamptz = NULL, from_ref text = NULL,
+    to_as_of timestamptz = NULL, to_ref text = NULL)
   RETURNS TABLE(_change_type text, _change_ordinal int,
     _commit_snapshot_id bigint, "row" anyelement)
   AS 'MODULE_PATHNAME', 'lakefdw_changes'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1000
   SUPPORT lake.lakefdw_call_support;
-COMMENT ON FUNCTION lake.changes(anyelement, bigint, bigint, text[], boolean) IS
+COMMENT ON FUNCTION lake.changes(anyelement, bigint, bigint, text[], boolean,
+    timestamptz, text, timestamptz, text) IS
   'returns the rows that changed between two snapshots of a lake table';
 
 -- The planner joins this function to a scan of the table.  ROWS 1 makes the
 -- estimate for the join equal to the estimate for that scan.
-CREATE FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean,
+CREATE FUNCTION lake.change_parts(rel regclass, from_snapshot bigint, to_snapshot bigint,
+    identifier_columns text[], net boolean,
+    from_as_of timestamptz, from_ref text, to_as_of timestamptz, to_ref text,
     OUT _change_type text, OUT _change_ordinal int,
     OUT _commit_snapshot_id bigint, OUT part bytea)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_change_parts'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1;
-COMMENT ON FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean) IS
+COMMENT ON FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean,
+    timestamptz, text, timestamptz, text) IS
   'internal: lists the work for the scans of lake.changes';
 
 CREATE FUNCTION lake.create_changelog_view(rel regclass, changelog_view text,
-    from_snapshot bigint, to_snapshot bigint = NULL,
+    from_snapshot bigint = NULL, to_snapshot bigint = NULL,
+    from_as_of timestamptz = NULL, from_ref text = NULL,
+    to_as_of timestamptz = NULL, to_ref text = NULL,
     OUT changelog_view text)
   RETURNS text
   AS 'MODULE_PATHNAME', 'lakefdw_create_changelog_view'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_changelog_view(regclass, text, bigint, bigint) IS
+COMMENT ON FUNCTION lake.create_changelog_view(regclass, text, bigint, bigint,
+    timestamptz, text, timestamptz, text) IS
   'creates a view of lake.changes with the columns of the table';
 
 --
@@ -552,6 +561,32 @@ CREATE FUNCTION lake.table_size(rel regclass) RETURNS bigint
 COMMENT ON FUNCTION lake.table_size(regclass) IS
   'returns the size in bytes of the data and delete files that a table reads';
 
+CREATE FUNCTION lake.lakefdw_table_summary(rel regclass, OUT rows bigint, OUT size bigint,
+    OUT partitioning text, OUT last_commit timestamptz, OUT snapshot_id bigint, OUT error text)
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE COST 1000;
+COMMENT ON FUNCTION lake.lakefdw_table_summary(regclass) IS
+  'internal: the columns of table_list that come from a table''s metadata';
+
+-- No table is opened needlessly.  DISTINCT keeps the planner from calling the function
+-- before all conditions on the catalogs have been applied.  GROUP BY () lets it remove
+-- the join from a query that uses none of the function's columns.
+CREATE VIEW lake.table_list AS
+  SELECT t.*, (m.summary).*
+  FROM (SELECT DISTINCT c.oid::regclass AS rel, n.nspname AS schema_name,
+      c.relname AS table_name, s.srvname AS server,
+      coalesce((SELECT option_value FROM pg_options_to_table(f.ftoptions)
+        WHERE option_name = 'format'), 'iceberg') AS format
+    FROM pg_catalog.pg_foreign_table f
+      JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+      JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+      JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+      JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+    WHERE w.fdwhandler = 'lake.lakefdw_handler'::regproc AND NOT pg_is_other_temp_schema(n.oid)
+      AND has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')) t
+    LEFT JOIN LATERAL (SELECT lake.lakefdw_table_summary(t.rel) GROUP BY ()) m (summary) ON true;
+COMMENT ON VIEW lake.table_list IS
+  'lake tables with their rows, size, partitioning and last commit';
+
 CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
     max_rows int = 200, summary_key text = NULL) RETURNS SETOF text
   AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
@@ -560,32 +595,35 @@ COMMENT ON FUNCTION lake.history_graph(regclass, text, int, text) IS
   'draws the snapshots, branches and tags of a lake table as a graph';
 
 CREATE FUNCTION lake.ancestors_of(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT snapshot_id bigint, OUT "timestamp" timestamptz)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_ancestors_of'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.ancestors_of(regclass, bigint) IS
+COMMENT ON FUNCTION lake.ancestors_of(regclass, bigint, bigint, timestamptz, text) IS
   'lists a snapshot, by default the current one, and its ancestors';
 
 --
 -- Rollback, revert and publishing
 --
 
-CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint,
+CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT snapshot_id bigint, OUT committed_at timestamptz, OUT operation text,
     OUT files_added bigint, OUT files_removed bigint, OUT rows_added bigint,
     OUT rows_removed bigint)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_preview_rollback'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.preview_rollback(regclass, bigint) IS
+COMMENT ON FUNCTION lake.preview_rollback(regclass, bigint, bigint, timestamptz, text) IS
   'lists the snapshots that a rollback would undo';
 
-CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint,
+CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_rollback_to_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.rollback_to_snapshot(regclass, bigint) IS
+COMMENT ON FUNCTION lake.rollback_to_snapshot(regclass, bigint, bigint, timestamptz, text) IS
   'rolls a lake table back to an ancestor of its current snapshot';
 
 CREATE FUNCTION lake.rollback_to_timestamp(rel regclass, "timestamp" timestamptz,
@@ -597,27 +635,33 @@ COMMENT ON FUNCTION lake.rollback_to_timestamp(regclass, timestamptz) IS
 
 CREATE FUNCTION lake.set_current_snapshot(rel regclass,
     snapshot_id bigint = NULL, ref text = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL,
     OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_set_current_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text) IS
+COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text, bigint, timestamptz) IS
   'makes any snapshot, branch or tag of a lake table its current snapshot';
 
-CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint,
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
     through bigint = NULL, on_conflict text = 'error',
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    through_as_of timestamptz = NULL, through_ref text = NULL,
     OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
     OUT rows_skipped bigint, OUT rows_matched bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text) IS
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
+    bigint, timestamptz, text, timestamptz, text) IS
   'undoes a commit or a range of commits to a lake table, keeping all later ones';
 
-CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
+CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
     force boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean) IS
+COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean,
+    bigint, timestamptz, text) IS
   'applies the changes of a snapshot to the current state of a lake table';
 
 CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
@@ -635,18 +679,22 @@ COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
 CREATE FUNCTION lake.create_branch(rel regclass, INOUT name text,
     INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
     min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
-    if_not_exists boolean = false)
+    if_not_exists boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_create_branch'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_branch(regclass, text, bigint, interval, int, interval, boolean) IS
+COMMENT ON FUNCTION lake.create_branch(regclass, text, bigint, interval, int, interval, boolean,
+    bigint, timestamptz, text) IS
   'creates a branch of a lake table';
 
 CREATE FUNCTION lake.replace_branch(rel regclass, INOUT name text,
     INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
-    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL)
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_replace_branch'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.replace_branch(regclass, text, bigint, interval, int, interval) IS
+COMMENT ON FUNCTION lake.replace_branch(regclass, text, bigint, interval, int, interval,
+    bigint, timestamptz, text) IS
   'moves a branch of a lake table to any snapshot, or changes its retention';
 
 CREATE FUNCTION lake.fast_forward(rel regclass, branch text, "to" text,
@@ -665,17 +713,20 @@ COMMENT ON FUNCTION lake.drop_branch(regclass, text, boolean) IS
 
 CREATE FUNCTION lake.create_tag(rel regclass, INOUT name text,
     INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
-    if_not_exists boolean = false)
+    if_not_exists boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_create_tag'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_tag(regclass, text, bigint, interval, boolean) IS
+COMMENT ON FUNCTION lake.create_tag(regclass, text, bigint, interval, boolean,
+    bigint, timestamptz, text) IS
   'creates a tag of a lake table';
 
 CREATE FUNCTION lake.replace_tag(rel regclass, INOUT name text,
-    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL)
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_replace_tag'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.replace_tag(regclass, text, bigint, interval) IS
+COMMENT ON FUNCTION lake.replace_tag(regclass, text, bigint, interval, bigint, timestamptz, text) IS
   'moves a tag to another snapshot or changes its retention';
 
 CREATE FUNCTION lake.drop_tag(rel regclass, name text, if_exists boolean = false)
@@ -1185,7 +1236,8 @@ BEGIN
 END
 $$;
 
-GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress TO PUBLIC;
+GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
+  lake.table_list TO PUBLIC;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.

@@ -100,10 +100,11 @@ SELECT content, file_format, partition, record_count, file_size_in_bytes > 0 FRO
 SELECT s, left(attempt(format(s, 'h')), 5), left(attempt(format(s, 'ice')), 5) FROM unnest(ARRAY['INSERT INTO %s VALUES (1)',
   'UPDATE %s SET id = 1', 'DELETE FROM %s', 'TRUNCATE %s', 'SELECT FROM %s FOR UPDATE', $$SELECT FROM lake.at(NULL::%s, as_of => now())$$,
   'SELECT FROM lake.changes(NULL::%s, NULL)', 'ALTER TABLE %s RENAME v TO w', 'ALTER TABLE %s ADD nope int']) s;
-CREATE VIEW calls AS SELECT t, proname, try(format('%s lake.%s(%L::regclass%s)', CASE prokind WHEN 'p' THEN 'CALL' ELSE 'SELECT' END, proname, t,
+CREATE VIEW calls AS SELECT t, proname, try(format('%s lake.%s(%L::regclass%s%s)', CASE prokind WHEN 'p' THEN 'CALL' ELSE 'SELECT' END, proname, t,
   (SELECT string_agg(format(', %L::%s', CASE proargnames[i + 1] WHEN 'query' THEN 'SELECT 1' WHEN 'where' THEN 'true'
      ELSE coalesce('{"boolean": "f", "jsonb": "{}", "text[]": "{a}", "text": "id", "timestamp with time zone": "now"}'::jsonb ->> proargtypes[i]::regtype::text, '2') END,
-     proargtypes[i]::regtype), '' ORDER BY i) FROM generate_series(1, pronargs - pronargdefaults - 1) i))) AS result
+     proargtypes[i]::regtype), '' ORDER BY i) FROM generate_series(1, pronargs - pronargdefaults - 1) i),
+  CASE WHEN proargnames @> '{snapshot_id, snapshot}' THEN ', snapshot => 2' END)) AS result
   FROM pg_proc, unnest('{h, ice}'::text[]) t WHERE pronamespace = 'lake'::regnamespace AND proargtypes[0] = 'regclass'::regtype
   AND proname <> 'archive_partition';
 CREATE TABLE results AS TABLE calls;

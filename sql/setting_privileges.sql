@@ -23,7 +23,7 @@ CREATE FUNCTION log_row() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER
   AS 'BEGIN INSERT INTO t VALUES (NEW.id); RETURN NEW; END';
 CREATE TABLE audited (id int);
 CREATE CONSTRAINT TRIGGER log_row AFTER INSERT ON audited INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION log_row();
-GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON t, parent, on_main, v, audited TO regress_app;
+GRANT SELECT, INSERT, UPDATE, DELETE ON t, parent, on_main, v, audited TO regress_app;
 
 SET ROLE regress_app;
 CREATE MATERIALIZED VIEW m AS TABLE v;
@@ -44,7 +44,6 @@ REFRESH MATERIALIZED VIEW m;
 SELECT count(*) FROM lake.files('t');
 SELECT count(*) FROM lake.changes(NULL::t, NULL);
 SELECT count(*) FROM lake.history('t');
-SELECT lake.set_current_snapshot('t', ref => 'old');
 -- an explicit version takes precedence, and needs no privilege
 SELECT sum(id) FROM lake.at(NULL::t, ref => 'old');
 SELECT sum(id) FROM on_main;
@@ -57,12 +56,16 @@ SET LOCAL lakefdw.branch = 'old';
 FETCH c;
 COMMIT;
 
--- writing
+-- writing; TRUNCATE also gives the role all that it needs for lakefdw.as_of
+RESET ROLE;
+GRANT TRUNCATE ON t TO regress_app;
+SET ROLE regress_app;
 SET lakefdw.branch = 'old';
 INSERT INTO parent VALUES (10);
 UPDATE t SET id = 10;
 DELETE FROM t;
 TRUNCATE t;
+SELECT lake.set_current_snapshot('t', ref => 'old');
 RESET lakefdw.branch;
 SET lakefdw.wap_id = 'hidden';
 INSERT INTO audited VALUES (10);
@@ -77,6 +80,7 @@ SELECT count(*) FROM lake.snapshots('t');
 
 -- the privilege is granted for each parameter
 RESET ROLE;
+REVOKE TRUNCATE ON t FROM regress_app;
 GRANT SET ON PARAMETER lakefdw.as_of TO regress_app;
 SET ROLE regress_app;
 SET lakefdw.as_of = :'before';

@@ -94,6 +94,12 @@ new_database('used', qq{
 	VALUES ('lake', '$warehouse/forged/a', 'data', '$warehouse/forged', '$warehouse/forged/metadata');
 	INSERT INTO lake.maintenance_runs VALUES (DEFAULT, now(), '1s', 't', 't', current_user::regrole, true, 'analyze', 'done', 1);
 	CREATE VIEW recent AS SELECT rel, action FROM lake.maintenance_log;
+	CREATE VIEW stored_calls AS SELECT
+		(SELECT sum((c."row").id) FROM lake.changes(NULL::t, NULL, net => true) c) AS changes,
+		(SELECT count(*) FROM lake.ancestors_of(snapshot_id => NULL, rel => 't')) AS ancestors,
+		(SELECT count(*) > 0 FROM lake.history_graph('t')) AS graph;
+	CREATE VIEW health AS SELECT * FROM lake.table_health('t');
+	CREATE FUNCTION tag() RETURNS text LANGUAGE sql RETURN (lake.create_tag('t', 'stored')).name;
 	CREATE ROLE spark;
 	GRANT SELECT, UPDATE ON lake.iceberg_tables, lake.catalog_identity TO spark;
 	REVOKE SELECT ON lake.maintenance_log FROM PUBLIC;
@@ -106,6 +112,7 @@ like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "befor
   foreach 'TABLE t', 'INSERT INTO t VALUES (3)', 'CALL lake.maintain()', "SELECT lake.tables('lake')",
   "SELECT lake.revert_snapshot('t', 1)", "SELECT lake.cherrypick_snapshot('t', 1)",
   "SELECT lake.publish_changes('t', 'x')", "SELECT lake.history_graph('t')",
+  'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
   'ALTER SERVER lake RENAME TO pond', "ALTER FOREIGN TABLE t OPTIONS (SET \"table\" 'u')",
   'BEGIN; ALTER EXTENSION lakefdw UPDATE; TABLE t; ROLLBACK; TABLE t';
 is(error_of('used', q{
@@ -145,11 +152,10 @@ command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data
 $node->start;
 
 sql('used', q{UPDATE pg_foreign_server SET srvoptions = srvoptions || '{ignore_unreadable=*}' WHERE srvname = 'lake'});
-like(error_of('used', q{BEGIN; CREATE VIEW pick AS SELECT * FROM lake.cherrypick_snapshot('t', 1);
-		ALTER EXTENSION lakefdw UPDATE}),
-	qr/view public.pick depends on function/, 'a view on a replaced function is not dropped');
 is(sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t'),
 	6, 'a table is usable in the session that updates');
+is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
+	'stored calls of functions that have gained arguments or columns still work');
 is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), "t|analyze|$root/queued",
 	"the log, a dependent view and the queued files in recorded directories survive");
 is(sql('used', "SELECT kind, directory FROM lake.table_directories WHERE kind <> 'borrowed' OR table_name <> 't' ORDER BY 1"),
@@ -206,7 +212,7 @@ is(sql('hostile', q{
 		SELECT string_agg(relname || ' ' || privilege_type, ', ' ORDER BY relname)
 		FROM pg_class, aclexplode(relacl)
 		WHERE relnamespace = 'lake'::regnamespace AND grantee IN (0, 'mallory'::regrole)}),
-	'deletion_queue_dump SELECT, maintenance_log SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT',
+	'deletion_queue_dump SELECT, maintenance_log SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
 	'default privileges do not apply to the tables');
 
 $node->stop;

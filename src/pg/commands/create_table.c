@@ -508,7 +508,7 @@ check_catalog(Oid relid, const CreateRequest *request,
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"create_if_missing\" cannot be combined with a time travel option"),
-				errhint("Omit the options snapshot_id, as_of_timestamp and ref."));
+				errhint("Omit the options snapshot, as_of and ref."));
 	server_check_catalog(GetForeignServer(GetForeignServerIdByRelId(relid)),
 						 server);
 	if (request->location != NULL &&

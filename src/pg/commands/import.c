@@ -31,6 +31,7 @@
 #include "pg/commands/import_default.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/config/option.h"
+#include "pg/config/selector.h"
 #include "pg/datum/typemap.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/lookahead.h"
@@ -355,6 +356,7 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 	foreach(cell, stmt->options)
 	{
 		DefElem    *option = lfirst_node(DefElem, cell);
+		const char *value;
 
 		if (list_member(seen, makeString(option->defname)))
 			ereport(ERROR,
@@ -364,16 +366,14 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		seen = lappend(seen, makeString(option->defname));
 		if (strcmp(option->defname, "suffix") == 0)
 			suffix = defGetString(option);
-		else if (strcmp(option->defname, "as_of_timestamp") == 0 ||
-				 strcmp(option->defname, "ref") == 0 ||
-				 strcmp(option->defname, "snapshot_id") == 0)
+		else if (selector_find_option(list_make1(option), &value) != LAKE_SELECT_CURRENT)
 			*version = lappend(*version, option);
 		else
 			ereport(ERROR,
 					errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 					errmsg("invalid option \"%s\"", option->defname),
 					errhint("Valid options for IMPORT FOREIGN SCHEMA are %s.",
-							"as_of_timestamp, ref, snapshot_id, suffix"));
+							"as_of, ref, snapshot, suffix"));
 	}
 	options_get_selector(*version, &selector);
 	if (selector.kind == LAKE_SELECT_SNAPSHOT &&
@@ -382,7 +382,7 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("option \"%s\" requires LIMIT TO with exactly one table",
-					   "snapshot_id"),
+					   linitial_node(DefElem, *version)->defname),
 				errdetail("A snapshot id belongs to one table."));
 	if (strlen(suffix) >= NAMEDATALEN - 1)
 		ereport(ERROR,

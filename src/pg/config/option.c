@@ -230,6 +230,8 @@ static const LakeOption lake_options[] = {
 	{"table", ForeignTableRelationId, check_not_empty, NULL},
 	{"metadata_location", ForeignTableRelationId, options_check_location, NULL},
 	{"path_map", ForeignTableRelationId, check_path_map, NULL},
+	{"snapshot", ForeignTableRelationId, check_snapshot_id, NULL},
+	{"as_of", ForeignTableRelationId, check_time, NULL},
 	{"snapshot_id", ForeignTableRelationId, check_snapshot_id, NULL},
 	{"as_of_timestamp", ForeignTableRelationId, check_time, NULL},
 	{"ref", ForeignTableRelationId, check_not_empty, NULL},
@@ -361,32 +363,15 @@ check_option(const DefElem *def, Oid catalog)
 void
 options_get_selector(List *options, LakeSelector *selector)
 {
-	const char *names[] = {"snapshot_id", "as_of_timestamp", "ref"};
-	const char *values[lengthof(names)];
-	int			first = -1;
+	const char *value;
 
-	memset(selector, 0, sizeof *selector);
-	for (int i = 0; i < lengthof(names); i++)
-	{
-		values[i] = options_find(options, names[i]);
-		if (values[i] == NULL)
-			continue;
-		if (first >= 0)
-			ereport(ERROR,
-					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-					errmsg("options \"%s\" and \"%s\" are mutually exclusive",
-						   names[first], names[i]));
-		first = i;
-	}
-	if (first == 0)
-		selector_parse_snapshot(selector, values[0]);
-	else if (first == 1)
-		selector_parse_time(selector, values[1]);
-	else if (first == 2)
-	{
-		selector->kind = LAKE_SELECT_REF;
-		selector->ref = values[2];
-	}
+	*selector = (LakeSelector) {selector_find_option(options, &value)};
+	if (selector->kind == LAKE_SELECT_SNAPSHOT)
+		selector_parse_snapshot(selector, value);
+	else if (selector->kind == LAKE_SELECT_TIME)
+		selector_parse_time(selector, value);
+	else
+		selector->ref = value;
 }
 
 /* Validates the combination of options of a table that is addressed by path. */

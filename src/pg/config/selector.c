@@ -18,6 +18,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/config/guc.h"
+#include "pg/config/option_value.h"
 #include "pg/config/selector.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
@@ -85,6 +86,48 @@ selector_parse_snapshot(LakeSelector *selector, const char *text)
 		DatumGetInt64(DirectFunctionCall1(int8in, CStringGetDatum(text)));
 }
 
+LakeSelectorKind
+selector_find_option(List *options, const char **value)
+{
+	static const struct
+	{
+		const char *name;
+		LakeSelectorKind kind;
+	}			known[] = {
+		{"snapshot", LAKE_SELECT_SNAPSHOT},
+		{"snapshot_id", LAKE_SELECT_SNAPSHOT},
+		{"as_of", LAKE_SELECT_TIME},
+		{"as_of_timestamp", LAKE_SELECT_TIME},
+		{"ref", LAKE_SELECT_REF},
+	};
+	int			found = -1;
+
+	*value = NULL;
+	for (int i = 0; i < lengthof(known); i++)
+	{
+		const char *text = options_find(options, known[i].name);
+
+		if (text == NULL)
+			continue;
+		if (found >= 0)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("options \"%s\" and \"%s\" are mutually exclusive",
+						   known[found].name, known[i].name));
+		found = i;
+		*value = text;
+	}
+	return found < 0 ? LAKE_SELECT_CURRENT : known[found].kind;
+}
+
+bool
+selector_may_roll_back(Oid relid, Oid role)
+{
+	const AclMode needed = ACL_INSERT | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE;
+
+	return pg_class_aclmask(relid, role, needed, ACLMASK_ALL) == needed;
+}
+
 typedef struct SettingUse
 {
 	Oid			relid;
@@ -92,12 +135,17 @@ typedef struct SettingUse
 	Oid			denied;			/* the role that lacks the privilege, if known */
 } SettingUse;
 
+/*
+ * A role that can roll the table back can already make any view or function see its old
+ * rows.  It cannot divert what a function writes, as the other settings would.
+ */
 static bool
 may_apply(Oid role, void *arg)
 {
 	SettingUse *use = arg;
 
 	if (privilege_is_owner(use->relid, role) ||
+		(strcmp(use->name, "lakefdw.as_of") == 0 && selector_may_roll_back(use->relid, role)) ||
 		pg_parameter_aclcheck(use->name, role, ACL_SET) == ACLCHECK_OK)
 		return true;
 	use->denied = role;
@@ -133,6 +181,9 @@ selector_check_setting(Oid relid, const char *name, const char *value)
 				   name, get_rel_name(relid)),
 			!OidIsValid(use.denied) ?
 			errdetail("It does not apply to SECURITY DEFINER functions in a security-restricted operation.") :
+			strcmp(name, "lakefdw.as_of") == 0 ?
+			errdetail("Role \"%s\" may not roll the table back, and lacks the SET privilege on the parameter.",
+					  GetUserNameFromId(use.denied, false)) :
 			errdetail("Role \"%s\" neither owns the table nor has the SET privilege on the parameter.",
 					  GetUserNameFromId(use.denied, false)),
 			errhint("Reset the parameter, or have a superuser run GRANT SET ON PARAMETER %s. lake.at() and the table option \"ref\" do not need this privilege.",

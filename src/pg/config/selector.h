@@ -5,6 +5,7 @@
 #define LAKE_SELECTOR_H
 
 #include "datatype/timestamp.h"
+#include "nodes/pg_list.h"
 
 #include "table/format.h"
 
@@ -20,6 +21,19 @@ extern void selector_parse_time(LakeSelector *selector, const char *text);
 
 /* Selects a snapshot by ID.  Raises an error if text is not a valid bigint. */
 extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
+
+/*
+ * Finds the option that selects a version in a list of DefElem, and sets *value to its
+ * text in UTF-8.  Returns LAKE_SELECT_CURRENT if there is none, and raises 22023 if there
+ * are several.
+ */
+extern LakeSelectorKind selector_find_option(List *options, const char **value);
+
+/*
+ * Does the role have INSERT, UPDATE, DELETE and TRUNCATE on the foreign table?  Making
+ * another version current can have the same effect as any of these commands.
+ */
+extern bool selector_may_roll_back(Oid relid, Oid role);
 
 /*
  * Throws 42501 if the setting has a value that the outer user may not apply to

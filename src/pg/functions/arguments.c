@@ -21,6 +21,7 @@
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
 #include "pg/pending/open_relation.h"
+#include "pg/pushdown/version_args.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/extension_objects.h"
@@ -60,9 +61,8 @@ inspect_check_lake_table(Oid relid)
 	relation_close(rel, NoLock);
 }
 
-/* Locks the table in the first argument, checks privileges, returns its OID. */
-static Oid
-checked_relation(FunctionCallInfo fcinfo, InspectPrivilege privilege)
+Oid
+inspect_check_table(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 {
 	Oid			relid;
 
@@ -84,46 +84,14 @@ inspect_open(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 		.selector = &current,
 		.without_columns = true,
 	};
-	Oid			relid = checked_relation(fcinfo, privilege);
+	Oid			relid = inspect_check_table(fcinfo, privilege);
 
 	selector_check_settings(relid);
 	return lake_relation_open(relid, &how);
 }
 
-/* Reads the snapshot, as_of and ref arguments; false if all are NULL. */
-static bool
-get_selector(FunctionCallInfo fcinfo, int first, LakeSelector *selector)
-{
-	int			count = 0;
-
-	memset(selector, 0, sizeof *selector);
-	if (!PG_ARGISNULL(first))
-	{
-		selector->kind = LAKE_SELECT_SNAPSHOT;
-		selector->snapshot_id = PG_GETARG_INT64(first);
-		count++;
-	}
-	if (!PG_ARGISNULL(first + 1))
-	{
-		selector_set_time(selector, PG_GETARG_TIMESTAMPTZ(first + 1));
-		count++;
-	}
-	if (!PG_ARGISNULL(first + 2))
-	{
-		selector->kind = LAKE_SELECT_REF;
-		selector->ref =
-			name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(first + 2)));
-		count++;
-	}
-	if (count > 1)
-		ereport(ERROR,
-				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("only one of snapshot, as_of and ref can be given"));
-	return count == 1;
-}
-
 LakeRelation *
-inspect_open_version(FunctionCallInfo fcinfo, InspectPrivilege privilege, int first)
+inspect_open_version(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 {
 	LakeSelector selector;
 	LakeOpen	how = {
@@ -132,9 +100,9 @@ inspect_open_version(FunctionCallInfo fcinfo, InspectPrivilege privilege, int fi
 	};
 	LakeRelation *relation;
 
-	if (get_selector(fcinfo, first, &selector))
+	if (version_from_arguments(fcinfo, NULL, &selector))
 		how.selector = &selector;
-	relation = lake_relation_open(checked_relation(fcinfo, privilege), &how);
+	relation = lake_relation_open(inspect_check_table(fcinfo, privilege), &how);
 	/* Paths, and even the grouping of rows into files, reveal partitions. */
 	if (privilege == INSPECT_EVERY_COLUMN &&
 		!privilege_reads_partitions(relation, GetUserId()))
@@ -182,15 +150,52 @@ inspect_current_id(const LakeTable *table)
 	return table->current_snapshot == NULL ? -1 : table->current_snapshot->id;
 }
 
-void
-inspect_check_snapshot(const LakeRelation *relation, int64 snapshot_id)
+int64
+inspect_version_or(FunctionCallInfo fcinfo, const char *prefix, const LakeRelation *relation,
+				   int64 default_id)
 {
-	LakeSelector selector = {
-		.kind = LAKE_SELECT_SNAPSHOT,
-		.snapshot_id = snapshot_id
-	};
+	LakeSelector selector;
+	const LakeSnapshot *snapshot;
 
-	(void) relation_resolve(relation, &selector);
+	if (!version_from_arguments(fcinfo, prefix, &selector))
+		return default_id;
+
+	/*
+	 * history_open() turns the transaction's writes into a snapshot with the
+	 * current time.  A time must select the version that lake.at reads.
+	 */
+	if (selector.kind == LAKE_SELECT_TIME)
+	{
+		LakeOpen	how = {
+			.snapshot = GetActiveSnapshot(),
+			.selector = &selector,
+			.without_columns = true
+		};
+
+		selector.snapshot_id = lake_relation_open(relation->relid, &how)->snapshot->id;
+		selector.kind = LAKE_SELECT_SNAPSHOT;
+	}
+	snapshot = relation_resolve(relation, &selector).snapshot;
+	return snapshot == NULL ? -1 : snapshot->id;
+}
+
+int64
+inspect_version(FunctionCallInfo fcinfo, const LakeRelation *relation)
+{
+	LakeSelector selector;
+	int64		id;
+
+	if (!version_from_arguments(fcinfo, NULL, &selector))
+		ereport(ERROR,
+				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				errmsg("lake.%s requires a non-null value for snapshot, as_of, or ref",
+					   get_func_name(fcinfo->flinfo->fn_oid)));
+	id = inspect_version_or(fcinfo, NULL, relation, -1);
+	if (id == -1)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("foreign table \"%s\" has no snapshot", get_rel_name(relation->relid)));
+	return id;
 }
 
 bool

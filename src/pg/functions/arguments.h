@@ -28,6 +28,9 @@ extern bool inspect_may_select(Oid relid, InspectPrivilege privilege);
  */
 extern void inspect_check_lake_table(Oid relid);
 
+/* Calls that for the function's first argument, checks the privilege, and returns the OID. */
+extern Oid	inspect_check_table(FunctionCallInfo fcinfo, InspectPrivilege privilege);
+
 /*
  * Opens the lake table named by the function's first argument, a regclass,
  * using the metadata pinned for the active snapshot.  Columns are not bound,
@@ -40,13 +43,12 @@ extern LakeRelation *inspect_open(FunctionCallInfo fcinfo,
 								  InspectPrivilege privilege);
 
 /*
- * Like inspect_open(), but select a version with the three arguments starting
- * at index first: snapshot bigint, as_of timestamptz and ref text.  At most
- * one can be non-null.  If all are NULL, table options and parameters apply.
+ * Like inspect_open(), but selects a version with version_from_arguments().  If
+ * none is given, table options and parameters apply.
  * INSPECT_EVERY_COLUMN also requires access to all partition columns.
  */
 extern LakeRelation *inspect_open_version(FunctionCallInfo fcinfo,
-										  InspectPrivilege privilege, int first);
+										  InspectPrivilege privilege);
 
 /* Converts a UTF-8 string to a text Datum; see name_from_lake() for errors. */
 extern Datum inspect_text(const char *text);
@@ -60,9 +62,15 @@ extern Datum inspect_row(FunctionCallInfo fcinfo, Datum *values, bool *nulls);
 /* Returns the ID of the current snapshot of main, or -1 if there is none. */
 extern int64 inspect_current_id(const LakeTable *table);
 
-/* Raises an error if the table has no snapshot with this ID. */
-extern void inspect_check_snapshot(const LakeRelation *relation,
-								   int64 snapshot_id);
+/*
+ * Returns the ID of the snapshot that version_from_arguments() selects, -1 for an empty
+ * branch, or default_id if no version is given.  Raises an error if it does not exist.
+ */
+extern int64 inspect_version_or(FunctionCallInfo fcinfo, const char *prefix,
+								const LakeRelation *relation, int64 default_id);
+
+/* Likewise for a function that needs a snapshot; raises 22004 if no version is given. */
+extern int64 inspect_version(FunctionCallInfo fcinfo, const LakeRelation *relation);
 
 /* Converts milliseconds since 1970.  Returns false if out of range. */
 extern bool inspect_to_time(int64 milliseconds, TimestampTz *time);

@@ -26,9 +26,6 @@
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 
-/* Moving a branch can have the same effect as any of these commands. */
-#define WRITER_PRIVILEGES (ACL_INSERT | ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE)
-
 void
 change_check_command(const char *function)
 {
@@ -65,12 +62,12 @@ check_is_main(Oid relid)
 static void
 check_privilege(Oid relid, ChangePrivilege privilege)
 {
+	if (privilege == CHANGE_AS_EITHER)
+		privilege = compat_may_maintain(relid, GetUserId()) ? CHANGE_AS_OWNER : CHANGE_AS_WRITER;
 	if (privilege == CHANGE_AS_OWNER && !compat_may_maintain(relid, GetUserId()))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_FOREIGN_TABLE,
 					   get_rel_name(relid));
-	if (privilege == CHANGE_AS_WRITER &&
-		pg_class_aclmask(relid, GetUserId(), WRITER_PRIVILEGES,
-						 ACLMASK_ALL) != WRITER_PRIVILEGES)
+	if (privilege == CHANGE_AS_WRITER && !selector_may_roll_back(relid, GetUserId()))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied for foreign table %s",

@@ -13,7 +13,8 @@
 typedef enum ChangePrivilege
 {
 	CHANGE_AS_WRITER,			/* INSERT, UPDATE, DELETE and TRUNCATE */
-	CHANGE_AS_OWNER				/* ownership, or MAINTAIN since PostgreSQL 17 */
+	CHANGE_AS_OWNER,			/* ownership, or MAINTAIN since PostgreSQL 17 */
+	CHANGE_AS_EITHER
 } ChangePrivilege;
 
 /*

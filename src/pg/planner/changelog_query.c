@@ -32,7 +32,9 @@
 enum
 {
 	ARGUMENT_FROM = 1,
-	ARGUMENT_TO
+	ARGUMENT_TO,
+	ARGUMENT_FROM_AS_OF = 5,	/* followed by from_ref */
+	ARGUMENT_TO_AS_OF = 7		/* followed by to_ref */
 };
 
 /* Columns of lake.change_parts; lake.changes returns the first three */
@@ -96,7 +98,7 @@ static RangeTblEntry *
 make_parts(const FuncExpr *call, Oid relid, Oid user, List *args, const char *alias)
 {
 	static const Oid types[] = {REGCLASSOID, INT8OID, INT8OID, TEXTARRAYOID,
-	BOOLOID};
+	BOOLOID, TIMESTAMPTZOID, TEXTOID, TIMESTAMPTZOID, TEXTOID};
 	Oid			function = time_travel_companion(call->funcid, "change_parts",
 												 types, lengthof(types));
 	RangeTblEntry *rte = makeNode(RangeTblEntry);
@@ -158,24 +160,33 @@ depends_on_rows(Node *node, void *arg)
 }
 
 /*
- * Returns a copy of an argument for use in estimates.  One that depends on
- * other relations is replaced by a null constant, so that it does not add a
- * lateral reference to the table.
+ * Returns a selector expression for one end of the range, for use in estimates.  It
+ * omits arguments that depend on other relations, so that it does not add a lateral
+ * reference to the table.
  */
 static Expr *
-argument_for_estimate(List *args, int argument)
+selector_for_estimate(List *args, int snapshot, int as_of)
 {
-	Node	   *arg = list_nth(args, argument);
+	const int	positions[] = {snapshot, as_of, as_of + 1};
+	RowExpr    *row = makeNode(RowExpr);
 
-	if (depends_on_rows(arg, NULL))
-		return (Expr *) makeNullConst(INT8OID, -1, InvalidOid);
-	return copyObject((Expr *) arg);
+	row->row_typeid = RECORDOID;
+	row->row_format = COERCE_EXPLICIT_CALL;
+	row->location = -1;
+	for (int i = 0; i < lengthof(positions); i++)
+	{
+		Node	   *arg = list_nth(args, positions[i]);
+
+		if (!depends_on_rows(arg, NULL))
+			row->args = lappend(row->args, copyObject(arg));
+	}
+	return (Expr *) row;
 }
 
 /*
  * Builds the range table entry for the table.  As in time_travel.c, its
  * TABLESAMPLE clause holds the selector, here a part, and the function's OID.
- * These are followed by the two snapshot IDs for changelog_bounds().
+ * These are followed by the two ends of the range for changelog_bounds().
  */
 static RangeTblEntry *
 make_table(const FuncExpr *call, Oid relid, List *args)
@@ -190,8 +201,8 @@ make_table(const FuncExpr *call, Oid relid, List *args)
 							  makeConst(OIDOID, -1, InvalidOid, sizeof(Oid),
 										ObjectIdGetDatum(call->funcid), false,
 										true),
-							  argument_for_estimate(args, ARGUMENT_FROM),
-							  argument_for_estimate(args, ARGUMENT_TO));
+							  selector_for_estimate(args, ARGUMENT_FROM, ARGUMENT_FROM_AS_OF),
+							  selector_for_estimate(args, ARGUMENT_TO, ARGUMENT_TO_AS_OF));
 	rte->rtekind = RTE_RELATION;
 	rte->relid = relid;
 	rte->relkind = RELKIND_FOREIGN_TABLE;

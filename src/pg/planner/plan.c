@@ -196,37 +196,25 @@ open_version(PlannerInfo *root, Oid relid, Oid user, Expr *expr)
 	return lake_relation_open(relid, &options);
 }
 
-/* Estimates a bigint expression. Returns false if it is unknown or null. */
-static bool
-known_value(PlannerInfo *root, Expr *expr, int64 *value)
-{
-	const Const *estimate = (const Const *)
-	estimate_expression_value(root, (Node *) expr);
-
-	if (!IsA(estimate, Const) || estimate->constisnull)
-		return false;
-	*value = DatumGetInt64(estimate->constvalue);
-	return true;
-}
-
-/* Opens the table for lake.changes, using the snapshot IDs if known. */
+/* Opens the table for lake.changes, using the ends of the range if they are known. */
 static void
 open_changelog(PlannerInfo *root, Oid relid, Oid user, LakePlan *plan,
 			   Expr *from, Expr *to)
 {
-	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
+	LakeSelector selector;
 	LakeOpen	options = {.any_version = true, .user = user, .defers_checks = true};
-	int64		before;
 
-	if (known_value(root, to, &selector.snapshot_id))
+	if (time_travel_guess((Expr *) estimate_expression_value(root, (Node *) to), &selector))
 		options.selector = &selector;
 	plan->reads_changes = true;
 	plan->relation = lake_relation_open(relid, &options);
 	cache_access_finish(plan->relation->store);
-	if (known_value(root, from, &before))
-		plan->before = table_find_snapshot(lake_arena_of(CurrentMemoryContext),
-										   plan->relation->table,
-										   plan->relation->store, before);
+	if (!time_travel_guess((Expr *) estimate_expression_value(root, (Node *) from), &selector))
+		return;
+	plan->before = selector.kind != LAKE_SELECT_SNAPSHOT ?
+		relation_resolve(plan->relation, &selector).snapshot :
+		table_find_snapshot(lake_current_arena(), plan->relation->table, plan->relation->store,
+							selector.snapshot_id);
 }
 
 /*

@@ -35,6 +35,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "table/format.h"
 
@@ -121,6 +122,7 @@ time_travel_relation(Oid type, const char *function)
 	Oid			relid = get_typ_typrelid(type);
 	Relation	rel;
 
+	extension_check_version();
 	if (!SearchSysCacheExists1(TYPEOID, ObjectIdGetDatum(type)))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
@@ -138,6 +140,10 @@ time_travel_relation(Oid type, const char *function)
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				errmsg("\"%s\" is not a lake table",
 					   RelationGetRelationName(rel)),
+				rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ?
+				errdetail("It is partitioned. Each lake partition has a history of its own, and heap partitions have none.") : 0,
+				rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ?
+				errhint("Call %s for each lake partition, and combine the results with UNION ALL.", function) :
 				errhint("Write %s(NULL::table_name, ...).", function));
 	relation_close(rel, NoLock);
 	return relid;

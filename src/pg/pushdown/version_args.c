@@ -1,12 +1,15 @@
 /*
- * Interpreting the arguments of lake.at() that select a table version.
+ * Interpreting the arguments that select a table version.
  */
 #include "postgres.h"
 
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "executor/executor.h"
+#include "funcapi.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
+#include "utils/syscache.h"
 #include "utils/timestamp.h"
 #include "utils/typcache.h"
 
@@ -137,4 +140,45 @@ time_travel_guess(const Expr *guess, LakeSelector *selector)
 	return IsA(guess, Const) &&
 		read_value(guess, value->constvalue, value->constisnull,
 				   selector) == 1;
+}
+
+/* Does an argument with this name select the version that prefix stands for? */
+static bool
+is_version_argument(const char *name, const char *prefix, LakeSelectorKind kind)
+{
+	if (prefix == NULL)
+		return strcmp(name, time_travel_name(kind)) == 0 || strcmp(name, "snapshot_id") == 0;
+	return strcmp(name, prefix) == 0 ||
+		strcmp(name, psprintf("%s_%s", prefix, time_travel_name(kind))) == 0;
+}
+
+bool
+version_from_arguments(FunctionCallInfo fcinfo, const char *prefix, LakeSelector *selector)
+{
+	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(fcinfo->flinfo->fn_oid));
+	const char *given = NULL;
+	Oid		   *types;
+	char	  **names;
+	char	   *modes;
+	int			count;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for function %u", fcinfo->flinfo->fn_oid);
+	get_func_arg_info(tuple, &types, &names, &modes);
+	count = ((Form_pg_proc) GETSTRUCT(tuple))->pronargs;
+	ReleaseSysCache(tuple);
+	for (int i = 0; i < count; i++)
+	{
+		LakeSelectorKind kind = time_travel_kind(types[i]);
+
+		if (PG_ARGISNULL(i) || !is_version_argument(names[i], prefix, kind))
+			continue;
+		if (given != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("arguments \"%s\" and \"%s\" are mutually exclusive", given, names[i]));
+		given = names[i];
+		set_selector(selector, kind, PG_GETARG_DATUM(i));
+	}
+	return given != NULL;
 }

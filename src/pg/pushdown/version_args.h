@@ -1,5 +1,5 @@
 /*
- * Interpreting the arguments of lake.at() that select a table version.
+ * Interpreting the arguments that select a table version.
  *
  * A selector expression is the snapshot, as_of or ref argument.  If it is not
  * known at plan time which of them is non-null, it is a row of the
@@ -8,6 +8,7 @@
 #ifndef LAKE_VERSION_ARGS_H
 #define LAKE_VERSION_ARGS_H
 
+#include "fmgr.h"
 #include "nodes/primnodes.h"
 
 #include "table/format.h"
@@ -37,5 +38,14 @@ extern void time_travel_value(const Expr *expr, Datum value, bool is_null,
  * unless it is a constant with exactly one non-null argument.
  */
 extern bool time_travel_guess(const Expr *guess, LakeSelector *selector);
+
+/*
+ * Fills *selector from the SQL function's argument named snapshot (or snapshot_id), as_of
+ * or ref.  For one end of a range, prefix is the start of those names, as in from_as_of;
+ * otherwise it is NULL.  Returns false if all of them are null, and raises 22023 if
+ * several are not.  The function's OUT arguments must come last.
+ */
+extern bool version_from_arguments(FunctionCallInfo fcinfo, const char *prefix,
+								   LakeSelector *selector);
 
 #endif							/* LAKE_VERSION_ARGS_H */

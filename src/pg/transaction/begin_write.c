@@ -125,7 +125,7 @@ check_writable(const LakeRelation *relation, PendingUse use)
 						ERRCODE_READ_ONLY_SQL_TRANSACTION),
 				errmsg("cannot %s an old version of foreign table \"%s\"",
 					   action, relation->name),
-				errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot_id, as_of_timestamp and ref."));
+				errhint("Reset lakefdw.as_of, lakefdw.branch and the table's options snapshot, as_of and ref."));
 	if (use != PENDING_LOCK && path_rules_have_local(relation->store->rules) &&
 		!has_privs_of_role(relation->server->owner,
 						   ROLE_PG_WRITE_SERVER_FILES))

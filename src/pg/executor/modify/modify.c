@@ -31,6 +31,7 @@
 
 #include "data/write/value_limits.h"
 #include "pg/catalog/registry.h"
+#include "pg/config/selector.h"
 #include "pg/datum/typemap.h"
 #include "pg/executor/modify/inserter.h"
 #include "pg/executor/modify/modify.h"
@@ -89,6 +90,8 @@ lakeIsForeignRelUpdatable(Relation rel)
 {
 	const int	all = (1 << CMD_INSERT) | (1 << CMD_UPDATE) | (1 << CMD_DELETE);
 	List	   *list;
+	const char *version;
+	LakeSelectorKind kind;
 	LakeTableOptions options;
 
 	if (rel->rd_rel->relispartition)
@@ -96,7 +99,8 @@ lakeIsForeignRelUpdatable(Relation rel)
 
 	/* Do not parse the time, which can fail with this session's DateStyle. */
 	list = GetForeignTable(RelationGetRelid(rel))->options;
-	if (options_find(list, "snapshot_id") != NULL || options_find(list, "as_of_timestamp") != NULL)
+	kind = selector_find_option(list, &version);
+	if (kind == LAKE_SELECT_SNAPSHOT || kind == LAKE_SELECT_TIME)
 		return 0;
 	options_parse_table(list, &options);
 	return registry_is_writable(&options) ? all : 0;

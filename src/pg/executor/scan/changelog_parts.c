@@ -31,35 +31,42 @@ static const char *const kind_names[CHANGE_KINDS] = {
 
 /* ---- snapshot range ---- */
 
-/*
- * Opens the table at snapshot *to, or at its default version if to is NULL.
- */
+/* Opens the table at version "to", or at its default version if that is NULL. */
 static LakeRelation *
-open_relation(Oid relid, Oid user, const int64 *to)
+open_relation(Oid relid, Oid user, const LakeSelector *to)
 {
-	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
-
 	/*
 	 * The scan always selects the version by snapshot ID, as time travel
 	 * does.
 	 */
 	LakeOpen	options = {
 		.snapshot = GetActiveSnapshot(),
+		.selector = to,
 		.user = user,
 		.any_version = true
 	};
 
-	if (to != NULL)
-	{
-		selector.snapshot_id = *to;
-		options.selector = &selector;
-	}
 	return lake_relation_open(relid, &options);
+}
+
+/* Returns the snapshot that the changes start after, or NULL for the empty table. */
+static const LakeSnapshot *
+find_start(const LakeRelation *relation, const LakeSelector *from)
+{
+	const LakeSnapshot *start;
+	LakeErrorContext errctx;
+
+	if (from == NULL)
+		return NULL;
+	lake_context_push(&errctx, "reading the history of", relation->name);
+	start = relation_resolve(relation, from).snapshot;
+	lake_context_pop(&errctx);
+	return start;
 }
 
 /* Reports that the ancestry does not reach back to the requested start. */
 static pg_noinline void
-report_missing_ancestor(const LakeRelation *relation, const int64 *from,
+report_missing_ancestor(const LakeRelation *relation, const LakeSnapshot *from,
 						const SnapshotLineage *lineage)
 {
 	if (from == NULL)
@@ -72,36 +79,9 @@ report_missing_ancestor(const LakeRelation *relation, const int64 *from,
 	ereport(ERROR,
 			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			errmsg("snapshot " INT64_FORMAT " of %s is not an ancestor of snapshot " INT64_FORMAT,
-				   *from, relation->name, relation->snapshot->id),
+				   from->id, relation->name, relation->snapshot->id),
 			errhint("The oldest known ancestor is " INT64_FORMAT ". Use net => true to compare any two snapshots.",
 					lineage->end_id));
-}
-
-/*
- * Returns the steps from snapshot *from, or from the empty table if from is
- * NULL, to the relation's snapshot.  The result may be incomplete.
- */
-static SnapshotLineage
-find_lineage(const LakeRelation *relation, const int64 *from)
-{
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	LakeSelector selector = {LAKE_SELECT_SNAPSHOT};
-	SnapshotLineage lineage = {.is_complete = true};
-	LakeErrorContext errctx;
-
-	if (from != NULL)
-	{
-		/* If the snapshot does not exist, raise the usual error and hint. */
-		selector.snapshot_id = *from;
-		lake_context_push(&errctx, "reading the history of", relation->name);
-		relation_resolve(relation, &selector);
-		lake_context_pop(&errctx);
-	}
-	if (relation->snapshot != NULL)
-		lineage = table_lineage(arena, relation->table, relation->store,
-								from != NULL ? *from : -1,
-								relation->snapshot->id);
-	return lineage;
 }
 
 /* ---- identifier columns ---- */
@@ -227,11 +207,18 @@ List *
 changelog_list_parts(const ChangeRequest *request)
 {
 	const LakeRelation *relation = open_relation(request->relid, request->user, request->to);
-	SnapshotLineage lineage = find_lineage(relation, request->from);
+	const LakeSnapshot *from = find_start(relation, request->from);
+	int64		from_id = from != NULL ? from->id : -1;
+	SnapshotLineage lineage;
 	List	   *identifiers = request->identifiers != NULL ?
 		named_identifiers(relation, request->identifiers) :
 		schema_identifiers(relation);
 	List	   *rows = NIL;
+
+	if (relation->snapshot == NULL)
+		return NIL;
+	lineage = table_lineage(lake_current_arena(), relation->table, relation->store, from_id,
+							relation->snapshot->id);
 
 	/*
 	 * Net changes do not require one snapshot to be an ancestor of the other.
@@ -239,14 +226,14 @@ changelog_list_parts(const ChangeRequest *request)
 	if (request->net && (lineage.count > 0 || !lineage.is_complete))
 	{
 		LineageStep all = {
-			.before_id = request->from != NULL ? *request->from : -1,
+			.before_id = from_id,
 			.after_id = relation->snapshot->id
 		};
 
 		return add_parts(NIL, relation, &all, 0, identifiers);
 	}
 	if (!lineage.is_complete)
-		report_missing_ancestor(relation, request->from, &lineage);
+		report_missing_ancestor(relation, from, &lineage);
 	for (size_t i = 0; i < lineage.count; i++)
 	{
 		CHECK_FOR_INTERRUPTS();

@@ -7,12 +7,14 @@
 
 #include "nodes/pg_list.h"
 
+#include "table/format.h"
+
 typedef struct ChangeRequest
 {
 	Oid			relid;
 	Oid			user;			/* see LakeOpen */
-	const int64 *from;			/* start snapshot; NULL for an empty table */
-	const int64 *to;			/* end snapshot, or NULL for the default */
+	const LakeSelector *from;	/* start version; NULL for an empty table */
+	const LakeSelector *to;		/* end version, or NULL for the default */
 	struct ArrayType *identifiers;	/* column names, or NULL for default */
 	bool		net;			/* compare only the two end points? */
 } ChangeRequest;

@@ -137,13 +137,8 @@ set_ref(FunctionCallInfo fcinfo, const LakeRelation *relation,
 	}
 	else if (replaces)
 		throw_no_ref(relation, change->ref, change->is_tag);
-	if (!PG_ARGISNULL(2))
-	{
-		change->snapshot_id = PG_GETARG_INT64(2);
-		inspect_check_snapshot(relation, change->snapshot_id);
-	}
-	else
-		change->snapshot_id = inspect_current_id(relation->table);
+	change->snapshot_id = inspect_version_or(fcinfo, NULL, relation,
+											 inspect_current_id(relation->table));
 	if (change->snapshot_id == -1 && change->is_tag)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -173,11 +168,15 @@ set_branch(FunctionCallInfo fcinfo, const char *function, bool replaces)
 				   !replaces && !PG_ARGISNULL(6) && PG_GETARG_BOOL(6));
 }
 
-/* Common code of lake.create_tag() and lake.replace_tag(). */
+/*
+ * Common code of lake.create_tag() and lake.replace_tag().  Tags have no owners, so a
+ * writer who could replace or drop its own could also remove the protection of others'.
+ */
 static Datum
 set_tag(FunctionCallInfo fcinfo, const char *function, bool replaces)
 {
-	LakeRelation *relation = change_open_ref(fcinfo, function, CHANGE_AS_OWNER);
+	LakeRelation *relation = change_open_ref(fcinfo, function,
+											 replaces ? CHANGE_AS_OWNER : CHANGE_AS_EITHER);
 	HistoryChange change = {
 		.ref = get_name(fcinfo, true),
 		.is_tag = true,

@@ -356,15 +356,13 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 															CHANGE_AS_WRITER)};
 	RevertResult result;
 
-	request.first_id = PG_GETARG_INT64(1);
-	request.last_id = PG_ARGISNULL(2) ? request.first_id : PG_GETARG_INT64(2);
+	request.first_id = inspect_version(fcinfo, request.relation);
+	request.last_id = inspect_version_or(fcinfo, "through", request.relation, request.first_id);
 	request.action = PG_ARGISNULL(3) ? REVERT_ERROR :
 		parse_action(text_to_cstring(PG_GETARG_TEXT_PP(3)));
 	if (lake_wap_id[0] != '\0')
 		throw_cannot_revert(&request, "A revert cannot be staged.",
 							"Reset \"lakefdw.wap_id\", and use a branch instead.");
-	inspect_check_snapshot(request.relation, request.first_id);
-	inspect_check_snapshot(request.relation, request.last_id);
 	result = revert(&request);
 	return change_result(fcinfo, (int64[]) {request.first_id, result.removed, result.restored, result.skipped, result.matched}, 5);
 }

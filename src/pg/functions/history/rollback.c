@@ -93,10 +93,9 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.rollback_to_snapshot()",
 											 CHANGE_AS_WRITER);
-	int64		snapshot_id = PG_GETARG_INT64(1);
+	int64		snapshot_id = inspect_version(fcinfo, relation);
 	int64		head = inspect_current_id(relation->table);
 
-	inspect_check_snapshot(relation, snapshot_id);
 	if (!is_ancestor(relation, snapshot_id, head))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -108,8 +107,8 @@ lakefdw_rollback_to_snapshot(PG_FUNCTION_ARGS)
 }
 
 /*
- * Returns the newest ancestor of main that is older than time, or -1.  This
- * uses the snapshots' timestamps, not the snapshot log.
+ * Returns the newest ancestor of main that is older than time, or -1.  Like Spark, and
+ * unlike the argument as_of, this uses the snapshots' timestamps, not the snapshot log.
  */
 static int64
 find_before(const LakeRelation *relation, TimestampTz time)
@@ -153,27 +152,14 @@ lakefdw_rollback_to_timestamp(PG_FUNCTION_ARGS)
 	return move_main(fcinfo, relation, snapshot_id);
 }
 
-/* Point main at any snapshot, given by ID or by ref. */
+/* Points main at any snapshot. */
 Datum
 lakefdw_set_current_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.set_current_snapshot()",
 											 CHANGE_AS_WRITER);
-	int64		snapshot_id;
 
-	if (PG_ARGISNULL(1) == PG_ARGISNULL(2))
-		ereport(ERROR,
-				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("exactly one of snapshot_id and ref must be given"));
-	if (!PG_ARGISNULL(1))
-	{
-		snapshot_id = PG_GETARG_INT64(1);
-		inspect_check_snapshot(relation, snapshot_id);
-	}
-	else
-		snapshot_id = get_ref(relation,
-							  name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))));
-	return move_main(fcinfo, relation, snapshot_id);
+	return move_main(fcinfo, relation, inspect_version(fcinfo, relation));
 }
 
 /* ---- cherry-pick ---- */
@@ -226,10 +212,8 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 {
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.cherrypick_snapshot()",
 											 CHANGE_AS_WRITER);
-	int64		snapshot_id = PG_GETARG_INT64(1);
 
-	inspect_check_snapshot(relation, snapshot_id);
-	return cherrypick(fcinfo, relation, snapshot_id);
+	return cherrypick(fcinfo, relation, inspect_version(fcinfo, relation));
 }
 
 static bool

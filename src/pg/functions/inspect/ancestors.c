@@ -27,6 +27,7 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	LakeRelation *relation;
 	const SnapshotIndex *index;
 	const SnapshotInfo *const *lineage;
+	int64		head;
 	size_t		count;
 	LakeErrorContext error_context;
 
@@ -34,11 +35,8 @@ lakefdw_ancestors_of(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&error_context, "reading the history of", relation->name);
 	index = table_snapshot_index(arena, relation->table, relation->store);
-	if (!PG_ARGISNULL(1))
-		inspect_check_snapshot(relation, PG_GETARG_INT64(1));
-	lineage = snapshot_index_lineage(arena, index, PG_ARGISNULL(1) ?
-									 inspect_current_id(relation->table) :
-									 PG_GETARG_INT64(1), &count);
+	head = inspect_version_or(fcinfo, NULL, relation, inspect_current_id(relation->table));
+	lineage = snapshot_index_lineage(arena, index, head, &count);
 	for (size_t i = 0; i < count; i++)
 	{
 		Datum		values[2];
@@ -181,20 +179,19 @@ lakefdw_preview_rollback(PG_FUNCTION_ARGS)
 	const SnapshotIndex *index;
 	const SnapshotInfo *const *lineage;
 	Undone	   *undone;
+	int64		target;
 	size_t		count;
 	LakeErrorContext error_context;
 
 	relation = inspect_open(fcinfo, INSPECT_ANY_COLUMN);
-	/* An empty result for NULL would suggest that nothing would be undone. */
-	arguments_require(fcinfo, 2);
 	InitMaterializedSRF(fcinfo, 0);
 	lake_context_push(&error_context, "reading the history of", relation->name);
 	index = table_snapshot_index(arena, relation->table, relation->store);
-	inspect_check_snapshot(relation, PG_GETARG_INT64(1));
+	target = inspect_version(fcinfo, relation);
 	lineage = snapshot_index_lineage(arena, index,
 									 inspect_current_id(relation->table),
 									 &count);
-	count = count_undone(relation->table, lineage, count, PG_GETARG_INT64(1));
+	count = count_undone(relation->table, lineage, count, target);
 	undone = lake_alloc_array(arena, count + 1, sizeof *undone);
 	for (size_t i = 0; i < count; i++)
 		undone[i].info = lineage[i];

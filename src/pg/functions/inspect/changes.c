@@ -13,6 +13,7 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/timestamp.h"
 #include "utils/varlena.h"
 
 #include "pg/catalog/registry.h"
@@ -22,6 +23,8 @@
 #include "pg/functions/inspect/planned_call.h"
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/changelog_part.h"
+#include "pg/pushdown/version_args.h"
+#include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_changes);
@@ -47,7 +50,7 @@ Datum
 lakefdw_changes(PG_FUNCTION_ARGS)
 {
 	const Oid	types[] = {get_fn_expr_argtype(fcinfo->flinfo, 0), INT8OID, INT8OID, TEXTARRAYOID,
-	BOOLOID};
+	BOOLOID, TIMESTAMPTZOID, TEXTOID, TIMESTAMPTZOID, TEXTOID};
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	ParamListInfo params = makeParamList(lengthof(types));
 
@@ -60,7 +63,7 @@ lakefdw_changes(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < lengthof(types); i++)
 		planned_call_set(params, fcinfo, i, types[i], i);
-	planned_call_run(psprintf("SELECT * FROM %s.changes($1, $2, $3, $4, $5)",
+	planned_call_run(psprintf("SELECT * FROM %s.changes($1, $2, $3, $4, $5, $6, $7, $8, $9)",
 							  function_schema(fcinfo)),
 					 params, result);
 	return (Datum) 0;
@@ -86,11 +89,11 @@ Datum
 lakefdw_change_parts(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-	int64		from = PG_ARGISNULL(1) ? 0 : PG_GETARG_INT64(1);
-	int64		to = PG_ARGISNULL(2) ? 0 : PG_GETARG_INT64(2);
+	LakeSelector from;
+	LakeSelector to;
 	ChangeRequest request = {
-		.from = PG_ARGISNULL(1) ? NULL : &from,
-		.to = PG_ARGISNULL(2) ? NULL : &to,
+		.from = version_from_arguments(fcinfo, "from", &from) ? &from : NULL,
+		.to = version_from_arguments(fcinfo, "to", &to) ? &to : NULL,
 		.identifiers = PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3),
 		.net = !PG_ARGISNULL(4) && PG_GETARG_BOOL(4),
 	};
@@ -101,7 +104,7 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("lake.change_parts cannot be called"));
 	request.relid = PG_GETARG_OID(0);
-	request.user = PG_NARGS() > 5 ? PG_GETARG_OID(5) : InvalidOid;
+	request.user = PG_NARGS() > 9 ? PG_GETARG_OID(9) : InvalidOid;
 	InitMaterializedSRF(fcinfo, 0);
 	foreach(cell, changelog_list_parts(&request))
 	{
@@ -122,14 +125,23 @@ lakefdw_change_parts(PG_FUNCTION_ARGS)
 
 /* ---- views ---- */
 
-/* Formats a snapshot ID argument as an SQL literal. */
+/* Formats one end of the range as a named argument of lake.changes. */
 static const char *
-snapshot_literal(FunctionCallInfo fcinfo, int argument)
+format_version_argument(FunctionCallInfo fcinfo, const char *prefix)
 {
-	if (PG_ARGISNULL(argument))
-		return "NULL::pg_catalog.int8";
-	return psprintf("'" INT64_FORMAT "'::pg_catalog.int8",
-					PG_GETARG_INT64(argument));
+	LakeSelector selector;
+	const char *value;
+
+	if (!version_from_arguments(fcinfo, prefix, &selector))
+		return psprintf("%s_snapshot => NULL", prefix);
+	if (selector.kind == LAKE_SELECT_SNAPSHOT)
+		value = psprintf(INT64_FORMAT, (int64) selector.snapshot_id);
+	else if (selector.kind == LAKE_SELECT_TIME)
+		value = timestamptz_to_str(selector.time_us + SetEpochTimestamp());
+	else
+		value = name_from_lake(selector.ref);
+	return psprintf("%s_%s => %s", prefix, time_travel_name(selector.kind),
+					quote_literal_cstr(value));
 }
 
 /* Returns the view name.  As in Spark, the default is "<table>_changes". */
@@ -199,8 +211,8 @@ lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 						 "FROM %s.changes(NULL::%s, %s, %s) AS c",
 						 view->schemaname == NULL ? "TEMPORARY " : "", name,
 						 function_schema(fcinfo), qualified_name(relid),
-						 snapshot_literal(fcinfo, 2),
-						 snapshot_literal(fcinfo, 3)));
+						 format_version_argument(fcinfo, "from"),
+						 format_version_argument(fcinfo, "to")));
 	SPI_finish();
 	PG_RETURN_TEXT_P(cstring_to_text(name));
 }

@@ -268,7 +268,7 @@ static FilesCall *
 begin_call(FunctionCallInfo fcinfo, FillRow fill, FileListing listing)
 {
 	FilesCall  *call = palloc0(sizeof *call);
-	LakeRelation *rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
+	LakeRelation *rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN);
 
 	if (listing.wants_removed)
 		require_iceberg(fcinfo, rel->table->format);

@@ -202,7 +202,7 @@ lakefdw_manifests(PG_FUNCTION_ARGS)
 	MemoryContext row;
 
 	InitMaterializedSRF(fcinfo, 0);
-	rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN, 1);
+	rel = inspect_open_version(fcinfo, INSPECT_EVERY_COLUMN);
 	require_iceberg(fcinfo, rel->table->format);
 	if (rel->snapshot == NULL)
 		return (Datum) 0;

@@ -1,16 +1,44 @@
 /*
- * lake.table_size(), the counterpart of pg_table_size() for lake tables.
+ * lake.table_size(), the counterpart of pg_table_size() for lake tables, and the rows
+ * of the view lake.table_list.
+ *
+ * That view is used to find out what is wrong, so no table may make it fail or hang.
+ *
+ * Invariants:
+ *
+ * 1. Each table is read in a subtransaction that is rolled back, and without a pin.  No
+ * locks or metadata accumulate, and the transaction's later queries are not affected.
+ *
+ * 2. Every error but a cancel becomes the column "error" of the table's row.
+ *
+ * 3. A table's lock is not waited for, and other waits are short.  After MAX_TIMEOUTS
+ * consecutive ones have been in vain, the server's remaining tables are skipped.
  */
 #include "postgres.h"
 
+#include "foreign/fdwapi.h"
+#include "foreign/foreign.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
 #include "base/bytes_map.h"
+#include "iceberg/iceberg_format.h"
+#include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/partition_spec.h"
 #include "pg/functions/arguments.h"
 #include "pg/pending/open_relation.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_table_size);
+PG_FUNCTION_INFO_V1(lakefdw_table_summary);
+
+#define LOCK_TIMEOUT "200ms"
+#define SILENCE_LIMIT_MS 3000
+#define MAX_TIMEOUTS 3
 
 /* Adds up the data files of the relation's snapshot and their delete files. */
 static int64
@@ -43,17 +71,179 @@ sum_file_sizes(const LakeRelation *relation)
 	return size;
 }
 
+/* Returns table_totals() for the relation's version, with a total_size that is known. */
+static LakeSnapshot
+find_totals(const LakeRelation *relation)
+{
+	LakeSnapshot totals = {0};
+
+	if (relation->snapshot == NULL)
+		return totals;
+	totals = table_totals(lake_current_arena(), relation->table, relation->store,
+						  relation->snapshot);
+	if (totals.total_size <= 0)
+		totals.total_size = sum_file_sizes(relation);
+	return totals;
+}
+
 Datum
 lakefdw_table_size(PG_FUNCTION_ARGS)
 {
-	Oid			relid = inspect_open(fcinfo, INSPECT_ANY_COLUMN)->relid;
 	const LakeOpen how = {.snapshot = GetActiveSnapshot(), .without_columns = true};
+	Oid			relid = inspect_check_table(fcinfo, INSPECT_ANY_COLUMN);
 
-	/* Unlike inspect_open(), choose the version as a query would. */
-	const LakeRelation *relation = lake_relation_open(relid, &how);
-	int64		size = relation->snapshot == NULL ? 0 :
-		table_totals(lake_current_arena(), relation->table, relation->store,
-				 relation->snapshot).total_size;
+	PG_RETURN_INT64(find_totals(lake_relation_open(relid, &how)).total_size);
+}
 
-	PG_RETURN_INT64(size > 0 ? size : sum_file_sizes(relation));
+/* ---- lake.table_list ---- */
+
+enum
+{
+	SUMMARY_ROWS,
+	SUMMARY_SIZE,
+	SUMMARY_PARTITIONING,
+	SUMMARY_LAST_COMMIT,
+	SUMMARY_SNAPSHOT_ID,
+	SUMMARY_ERROR,
+	SUMMARY_COLUMNS
+};
+
+typedef struct TableSummary
+{
+	FunctionCallInfo fcinfo;
+	List	   *timeouts;		/* a server's OID for each consecutive one */
+	Oid			server;			/* set once the table is being opened */
+	Datum		values[SUMMARY_COLUMNS];
+	bool		nulls[SUMMARY_COLUMNS];
+} TableSummary;
+
+/* Returns the current partition spec as the option partition_by has it, in UTF-8. */
+static const char *
+describe_partitioning(const LakeTable *table)
+{
+	const LakePartitionSpec *spec = table->format != &iceberg_format ? table->specs :
+		iceberg_find_spec(table, iceberg_table(table)->default_spec_id);
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (int i = 0; spec != NULL && i < spec->field_count; i++)
+	{
+		const PartitionField *field = &spec->fields[i];
+		const LakeTransform *transform = &field->transform;
+		const char *path = lake_schema_path(lake_current_arena(), table->schema, field->source_id);
+		const char *column = path != NULL ? path : field->name;
+
+		if (transform->kind == TRANSFORM_VOID)
+			continue;
+		appendStringInfoString(&text, text.len == 0 ? "" : ", ");
+		if (transform->kind == TRANSFORM_IDENTITY)
+			appendStringInfoString(&text, column);
+		else if (transform->kind == TRANSFORM_BUCKET || transform->kind == TRANSFORM_TRUNCATE)
+			appendStringInfo(&text, "%s(%d, %s)",
+							 transform->kind == TRANSFORM_BUCKET ? "bucket" : "truncate",
+							 transform->parameter, column);
+		else
+			appendStringInfo(&text, "%s(%s)", transform->text, column);
+	}
+	return text.data;
+}
+
+/* Locks and opens the table, unless that would mean waiting. */
+static const LakeRelation *
+open_promptly(TableSummary *summary)
+{
+	static const LakeOpen newest = {.without_columns = true};
+	Oid			relid = DatumGetObjectId(summary->fcinfo->args[0].value);
+	Oid			server;
+	int			timeouts = 0;
+	ListCell   *cell;
+
+	if (!ConditionalLockRelationOid(relid, AccessShareLock))
+		ereport(ERROR,
+				errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				errmsg("table is locked by another transaction"));
+	server = GetForeignServerIdByRelId(inspect_check_table(summary->fcinfo, INSPECT_ANY_COLUMN));
+	foreach(cell, summary->timeouts)
+		timeouts += lfirst_oid(cell) == server;
+	if (timeouts >= MAX_TIMEOUTS)
+		ereport(ERROR,
+				errcode(ERRCODE_CONNECTION_FAILURE),
+				errmsg("skipped because server \"%s\" was unavailable for other tables",
+					   GetForeignServer(server)->servername));
+	summary->server = server;
+	(void) set_config_option("lock_timeout", LOCK_TIMEOUT, PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_LOCAL, true, 0, false);
+	return lake_relation_open(relid, &newest);
+}
+
+/* lake_try callback: fills in a TableSummary. */
+static void
+summarize(void *arg)
+{
+	TableSummary *summary = arg;
+	const LakeRelation *relation = open_promptly(summary);
+	const LakeSnapshot *snapshot = relation->snapshot;
+	const LakeSnapshot totals = find_totals(relation);
+	const char *partitioning = describe_partitioning(relation->table);
+	TimestampTz time = 0;
+
+	summary->nulls[SUMMARY_ROWS] = totals.total_records < 0;
+	summary->values[SUMMARY_ROWS] = Int64GetDatum(Max(Max(totals.total_records, 0) -
+													  Max(totals.total_position_deletes, 0), 0));
+	summary->values[SUMMARY_SIZE] = Int64GetDatum(totals.total_size);
+	summary->nulls[SUMMARY_PARTITIONING] = partitioning[0] == '\0';
+	summary->values[SUMMARY_PARTITIONING] = inspect_text(partitioning);
+	summary->nulls[SUMMARY_LAST_COMMIT] = snapshot == NULL ||
+		!inspect_to_time(snapshot->timestamp_ms, &time);
+	summary->values[SUMMARY_LAST_COMMIT] = TimestampTzGetDatum(time);
+	summary->nulls[SUMMARY_SNAPSHOT_ID] = snapshot == NULL;
+	summary->values[SUMMARY_SNAPSHOT_ID] = Int64GetDatum(totals.id);
+	summary->nulls[SUMMARY_ERROR] = true;
+}
+
+/* Updates the list of timeouts, which lasts for the query, after an attempt on a server. */
+static void
+count_timeouts(FmgrInfo *function, Oid server, const ErrorData *error)
+{
+	MemoryContext caller = MemoryContextSwitchTo(function->fn_mcxt);
+
+	if (error != NULL && (error->sqlerrcode == ERRCODE_CONNECTION_FAILURE ||
+						  error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE))
+		function->fn_extra = lappend_oid(function->fn_extra, server);
+	else
+	{
+		while (list_member_oid(function->fn_extra, server))
+			function->fn_extra = list_delete_oid(function->fn_extra, server);
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+Datum
+lakefdw_table_summary(PG_FUNCTION_ARGS)
+{
+	TableSummary summary = {fcinfo, fcinfo->flinfo->fn_extra};
+	int			outer_limit = lake_silence_limit_ms;
+	ErrorData  *error;
+
+	lake_silence_limit_ms = SILENCE_LIMIT_MS;
+	PG_TRY();
+	{
+		error = lake_try_and_undo(summarize, &summary);
+	}
+	PG_FINALLY();
+	{
+		lake_silence_limit_ms = outer_limit;
+	}
+	PG_END_TRY();
+	if (OidIsValid(summary.server))
+		count_timeouts(fcinfo->flinfo, summary.server, error);
+	if (error != NULL)
+	{
+		if (ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_OPERATOR_INTERVENTION)
+			ReThrowError(error);
+		for (int i = 0; i < SUMMARY_COLUMNS; i++)
+			summary.nulls[i] = i != SUMMARY_ERROR;
+		summary.values[SUMMARY_ERROR] = CStringGetTextDatum(error_text(error));
+	}
+	return inspect_row(fcinfo, summary.values, summary.nulls);
 }
