@@ -126,7 +126,7 @@ ALTER FOREIGN TABLE by_id OPTIONS (snapshot_id '1');
 CREATE ROLE regress_engineer;
 GRANT USAGE ON SCHEMA version_arguments TO regress_engineer;
 GRANT SELECT (id), INSERT, UPDATE, DELETE ON t TO regress_engineer;
-GRANT ALL ON parent, t_then TO regress_engineer;
+GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON parent, t_then TO regress_engineer;
 CREATE VIEW allowed AS SELECT
   outcome($$SELECT 'ok' FROM lake.rollback_to_snapshot('t', ref => 'v1')$$) AS rollback,
   outcome($$SELECT 'ok' FROM lake.create_tag('t', 'mine')$$) AS tag,
