@@ -3,6 +3,8 @@
 \getenv lake LAKE_DIR
 \set map 'file:///srv/lake=' :lake
 CREATE EXTENSION lakefdw;
+-- The server need not preload the library.
+ALTER DATABASE :"DBNAME" SET session_preload_libraries = 'lakefdw';
 CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw
   OPTIONS (catalog 'file', warehouse :'lake', path_map :'map');
 CREATE SCHEMA shop;

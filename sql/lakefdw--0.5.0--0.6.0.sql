@@ -541,6 +541,38 @@ ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
   'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
 
+CREATE FUNCTION lake.lakefdw_follow_table() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_follow_table() IS
+  'renames and drops the lake tables of managed foreign tables';
+
+-- ALTER INDEX can rename any relation.
+CREATE EVENT TRIGGER "!lakefdw_follow_rename" ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER SCHEMA')
+  EXECUTE FUNCTION lake.lakefdw_follow_table();
+ALTER EVENT TRIGGER "!lakefdw_follow_rename" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_follow_rename" IS
+  'renames the lake tables of managed foreign tables';
+
+CREATE EVENT TRIGGER "!lakefdw_follow_drop" ON sql_drop
+  EXECUTE FUNCTION lake.lakefdw_follow_table();
+ALTER EVENT TRIGGER "!lakefdw_follow_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_follow_drop" IS
+  'drops the lake tables of managed foreign tables';
+
+--
+-- CREATE TABLE ... USING iceberg
+--
+
+-- No relation has this access method, because a hook creates a foreign table instead.
+CREATE FUNCTION lake.lakefdw_table_handler(internal) RETURNS table_am_handler
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_table_handler(internal) IS
+  'rejects the uses of access method iceberg that cannot create a lake table';
+
+CREATE ACCESS METHOD iceberg TYPE TABLE HANDLER lake.lakefdw_table_handler;
+COMMENT ON ACCESS METHOD iceberg IS 'creates a lakefdw foreign table and its Iceberg table';
+
 --
 -- Existing tables
 --

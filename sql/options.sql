@@ -38,9 +38,7 @@ CREATE SERVER s FOREIGN DATA WRAPPER lakefdw
 CREATE USER MAPPING FOR CURRENT_USER SERVER s OPTIONS (password 'x');
 CREATE USER MAPPING FOR CURRENT_USER SERVER s;
 
--- A table needs either a name in the catalog or a metadata location.
-CREATE FOREIGN TABLE t (id int) SERVER s;
-CREATE FOREIGN TABLE t (id int) SERVER s OPTIONS (namespace 'shop');
+-- Invalid table and column options
 CREATE FOREIGN TABLE t (id int) SERVER s OPTIONS (namespace 'shop', "table" '');
 CREATE FOREIGN TABLE t (id int) SERVER s OPTIONS (namespace 'shop', tabel 'orders');
 CREATE FOREIGN TABLE t (id int) SERVER s OPTIONS (metadata_location 'x.metadata.json');

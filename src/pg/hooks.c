@@ -41,6 +41,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
+#include "pg/utility/table_statements.h"
 
 /* What was installed before us, or else the server's standard function */
 static planner_hook_type next_planner;
@@ -207,10 +208,12 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 					 QueryCompletion *completion)
 {
 	ErrorContextCallback watch = {error_context_stack, watch_for_cancel};
+	UtilityCall call = {statement, query, context, params, environment, completion};
 
 	error_context_stack = &watch;
-	next_process_utility(statement, query, is_read_only_tree, context, params,
-						 environment, receiver, completion);
+	if (!table_statement_run(&call))
+		next_process_utility(call.statement, query, is_read_only_tree, context, params,
+							 environment, receiver, completion);
 	/* COPY and TRUNCATE can use other wrappers without calling ExecutorEnd. */
 	xact_end_statement();
 	error_context_stack = watch.previous;

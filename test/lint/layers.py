@@ -45,6 +45,7 @@ LAYERS = """
     pg/functions/inspect | pg/functions/history | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
     pg/maintenance
+    pg/utility
     pg
 """
 

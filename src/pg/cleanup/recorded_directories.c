@@ -478,7 +478,8 @@ directories_rename(const LakeServerOptions *server, TableIdent from, const Table
 		LakeServerOptions other;
 
 		if (!row->is_visible || row->kind == DIRECTORY_READ || !directory_server(row, &other) ||
-			!servers_share_catalog(server, &other) || !has_privs_of_role(GetUserId(), other.owner))
+			!servers_share_catalog(server, &other) ||
+			(other.oid != server->oid && !has_privs_of_role(GetUserId(), other.owner)))
 			continue;
 		directory_row_delete(row);
 		if (to == NULL)

@@ -1,10 +1,11 @@
 /*
- * Protection of user mappings against changes to their server.
+ * Protection of user mappings and of other roles' lake tables against changes of options.
  *
  * A server's owner cannot read the user mappings of other roles, but could
  * have them sent to a host of its choice.  The validator sees neither the
  * server nor its old options, so the check is made in an object access hook.
- * Calling the validator has loaded the library by then.
+ * Calling the validator has loaded the library by then.  Likewise, the owner of a
+ * managed table could point it at a lake table that it may not map.
  *
  * PostgreSQL does not lock a server for these commands, so the hook does.
  */
@@ -16,18 +17,20 @@
 #include "access/table.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_foreign_server.h"
+#include "catalog/pg_foreign_table.h"
 #include "catalog/pg_user_mapping.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "pg/commands/alter_server.h"
 #include "pg/config/connection_option.h"
-#include "pg/config/option_value.h"
+#include "pg/config/option.h"
 #include "pg/util/lake_objects.h"
 
 static List *
@@ -187,9 +190,64 @@ check_mapping(Oid mapping_oid)
 				errhint("Check the server's options before you try again."));
 }
 
+static bool
+is_unnamed(const LakeTableOptions *options)
+{
+	return options_path(options) == NULL && options->table[0] == '\0';
+}
+
+/*
+ * Checks new options of a foreign table.  An event trigger would be too late, because the
+ * rest of the command can run functions that read the table.
+ */
+static void
+check_table(Oid relid)
+{
+	static const char *const identity[] = {"namespace", "table", "table_uuid"};
+	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
+	HeapTuple	tuple = new_row(catalog, ForeignTableRelidIndexId,
+								Anum_pg_foreign_table_ftrelid, relid);
+	List	   *options = options_of(catalog, tuple, Anum_pg_foreign_table_ftoptions);
+	const ForeignTable *old = GetForeignTable(relid);
+	LakeTableOptions before;
+	LakeTableOptions after;
+
+	table_close(catalog, AccessShareLock);
+	options_parse_table(old->options, &before);
+	options_parse_table(options, &after);
+	if (is_unnamed(&after) && !is_unnamed(&before))
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"));
+	if (after.is_managed && !before.is_managed)
+		server_check_may_manage(old->serverid);
+	for (int i = 0; after.is_managed && before.is_managed && i < lengthof(identity); i++)
+	{
+		if (is_changed(old->options, options, identity[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot change option \"%s\" of managed table \"%s\"",
+						   identity[i], get_rel_name(relid)),
+					errhint("Rename the table with ALTER TABLE.  To map another lake table, drop the option \"managed\"."));
+	}
+}
+
+void
+server_check_may_manage(Oid server_oid)
+{
+	if (!has_privs_of_role(GetUserId(), GetForeignServer(server_oid)->owner))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to set option \"managed\" for an existing lake table"),
+				errdetail("Only roles with privileges of the server's owner may do that."));
+}
+
 void
 alter_server_object_accessed(ObjectAccessType access, Oid class_id, Oid object_id)
 {
+	if (class_id == ForeignTableRelationId && access == OAT_POST_ALTER &&
+		is_lake_foreign_table(object_id))
+		check_table(object_id);
 	if (class_id == ForeignServerRelationId && access == OAT_POST_ALTER)
 		check_server(object_id);
 	if (class_id == UserMappingRelationId &&

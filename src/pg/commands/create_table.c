@@ -34,6 +34,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
+#include "pg/commands/alter_server.h"
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/create_undo.h"
@@ -60,6 +61,7 @@
 typedef struct CreateRequest
 {
 	Oid			relid;			/* the foreign table */
+	Oid			role;			/* must be allowed to map the server's tables */
 	bool		create_if_missing;
 	bool		must_be_new;	/* is an existing lake table an error? */
 	bool		has_options;	/* was any option below specified? */
@@ -245,12 +247,11 @@ trim_slashes(LakeArena *arena, const char *location)
 
 /* Sets up what is needed to undo the creation until the transaction ends. */
 static CreatedFile *
-begin_creation(Relation rel, const LakeTableOptions *options)
+begin_creation(Relation rel, const CreateRequest *request, const LakeTableOptions *options)
 {
 	Oid			server_oid = GetForeignServerIdByRelId(RelationGetRelid(rel));
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	CreatedFile *file = created_file_begin(lake_writing_store(server_oid,
-															  rel->rd_rel->relowner));
+	CreatedFile *file = created_file_begin(lake_writing_store(server_oid, request->role));
 
 	file->catalog = options->location == NULL ? registry_open_server(server_oid, file->store) :
 		registry_open_entry(server_oid, file->store, options_ident(options));
@@ -370,14 +371,14 @@ create_on_server(CreatedFile *file, const CreateRequest *request,
 	add_to_catalog(file, request, format->create(arena, creation));
 }
 
-/* Validates the definition and location, and creates the lake table. */
-static void
+/* Validates the definition and location, and creates the lake table.  Returns its UUID. */
+static const char *
 create_new_table(Relation rel, const CreateRequest *request,
 				 const LakeServerOptions *server,
 				 const LakeTableOptions *options)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	CreatedFile *file = begin_creation(rel, options);
+	CreatedFile *file = begin_creation(rel, request, options);
 	ObjectStore *store = file->store;
 	TableCreation creation = {
 		.location = request->location != NULL ? trim_slashes(arena, request->location) :
@@ -409,7 +410,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 		create_on_server(file, request, &creation);
 		if (file->is_created)
 			record_placed_table(known, request, &file->commit);
-		return;
+		return known->version == NULL ? NULL : known->version->uuid;
 	}
 	if (locate_table(known, request, creation.location))
 		ownership_lock(OWNERSHIP_PLACE);
@@ -428,6 +429,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	placement_check_new(known, creation.location);
 	if (file->is_created && options->location == NULL)
 		directories_record(known, DIRECTORY_OWNED);
+	return known->uuid;
 }
 
 /* Does the catalog have the table, as of the active snapshot? */
@@ -519,6 +521,46 @@ check_catalog(Oid relid, const CreateRequest *request,
 				errdetail("The table's namespace and name determine its location."));
 }
 
+/* Replaces the creation options by the defaults of the others, and parses the result. */
+static void
+store_options(const CreateRequest *request, LakeTableOptions *options)
+{
+	Oid			relid = request->relid;
+	List	   *stored = without_creation_options(GetForeignTable(relid)->options);
+
+	options_parse_table(stored, options);
+	if (options_path(options) == NULL && ddl_get_option(stored, "namespace") == NULL)
+		stored = ddl_with_option(stored, "namespace", get_namespace_name(get_rel_namespace(relid)));
+	if (options_path(options) == NULL && ddl_get_option(stored, "table") == NULL)
+		stored = ddl_with_option(stored, "table", get_rel_name(relid));
+	if (request->create_if_missing && ddl_get_option(stored, "schema_changes") == NULL)
+		stored = ddl_with_option(stored, "schema_changes", "lake");
+
+	/* A UUID of the user's choice would give access to that table. */
+	if (options->is_managed && request->create_if_missing)
+		stored = ddl_with_option(stored, "table_uuid", NULL);
+	else if (options->is_managed)
+		server_check_may_manage(GetForeignServerIdByRelId(relid));
+	ddl_store_table_options(relid, stored);
+	options_parse_table(stored, options);
+}
+
+/*
+ * Returns the role whose right to map tables counts.  The server has checked USAGE, which is
+ * enough for a managed table.  But choosing its name in the lake would let a role supply a
+ * table that the foreign tables or engines of others expect there.
+ */
+static Oid
+creating_role(Relation rel, const LakeServerOptions *server, const LakeTableOptions *options)
+{
+	bool		is_own = options->is_managed &&
+		strcmp(name_from_lake(options->table), RelationGetRelationName(rel)) == 0 &&
+		strcmp(name_from_lake(options->name_space),
+		   get_namespace_name(RelationGetNamespace(rel))) == 0;
+
+	return is_own ? server->owner : rel->rd_rel->relowner;
+}
+
 const RangeVar *
 create_table_require_new(const RangeVar *relation)
 {
@@ -537,22 +579,19 @@ create_lake_table(Oid relid)
 	Relation	rel;
 	Catalog    *catalog;
 	bool		has_columns = get_attname(relid, 1, true) != NULL;
-	List	   *stored = without_creation_options(GetForeignTable(relid)->options);
+	const char *uuid;
 
 	parse_creation_options(relid, &request);
-	if (request.create_if_missing && ddl_get_option(stored, "schema_changes") == NULL)
-		stored = ddl_with_option(stored, "schema_changes", "lake");
-	ddl_store_table_options(relid, stored);
+	store_options(&request, &options);
 	if (!request.create_if_missing)
 		return false;
 	options_get_server(GetForeignServerIdByRelId(relid), &server);
-	options_get_table(relid, &options);
 	check_catalog(relid, &request, &server, &options);
 	rel = table_open(relid, NoLock);
+	request.must_be_new |= options.is_managed;
+	request.role = creating_role(rel, &server, &options);
 	access_check_location(&server, &options, rel->rd_rel->relowner);
-	catalog = registry_catalog(&server, &options,
-							   lake_server_store(GetForeignServerIdByRelId(relid),
-												 rel->rd_rel->relowner));
+	catalog = registry_catalog(&server, &options, lake_server_store(server.oid, request.role));
 	if (request.location != NULL || options.location != NULL)
 		access_check_directory(&server, catalog->store, "option", "location");
 	access_check_properties(&server, catalog->store, catalog->format,
@@ -572,7 +611,10 @@ create_lake_table(Oid relid)
 					errmsg("lake table \"%s.%s\" does not exist and cannot be created without columns",
 						   name_from_lake(options.name_space),
 						   name_from_lake(options.table)));
-		create_new_table(rel, &request, &server, &options);
+		uuid = create_new_table(rel, &request, &server, &options);
+		if (options.is_managed)
+			ddl_store_table_options(relid, ddl_with_option(GetForeignTable(relid)->options,
+														   "table_uuid", uuid));
 		pin_note_creation(lake_table_key(&server, &options));
 		/* Another session may have created it first. */
 		if (request.has_options && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))

@@ -36,7 +36,6 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_directories.h"
 #include "pg/commands/ddl_evolve.h"
-#include "pg/commands/ddl_notice.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
@@ -291,7 +290,8 @@ report_table_rename(Oid relid, const Node *statement)
 	const char *name = ddl_get_option(GetForeignTable(relid)->options, "table");
 
 	if (IsA(statement, RenameStmt) && rename->subname == NULL && rename->relation != NULL &&
-		name != NULL && strcmp(name, rename->relation->relname) == 0 && shares_schema(relid))
+		name != NULL && strcmp(name, rename->relation->relname) == 0 && shares_schema(relid) &&
+		ddl_get_option(GetForeignTable(relid)->options, "managed") == NULL)
 		ereport(NOTICE,
 				errmsg("the lake table of foreign table \"%s\" keeps the name \"%s\"",
 					   get_rel_name(relid), name),
@@ -740,9 +740,6 @@ lakefdw_ddl_end(PG_FUNCTION_ARGS)
 		 ((CreateStmt *) trigger->parsetree)->partbound == NULL))
 		PG_RETURN_NULL();
 	is_drop = strcmp(trigger->event, "sql_drop") == 0;
-	if (trigger->tag == CMDTAG_DROP_FOREIGN_TABLE && ActiveSnapshotSet() &&
-		!ddl_is_following_lake())
-		ddl_notice_drop(GetActiveSnapshot()->curcid);
 
 	/* CONCURRENTLY commands end without a snapshot, but change no columns. */
 	if (!ActiveSnapshotSet() || (is_drop && !drop_needs_check(trigger->parsetree)))

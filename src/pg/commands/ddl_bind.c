@@ -216,7 +216,7 @@ ddl_record_binding(const TableChange *change)
 		return;
 
 	/* Add a UUID only for verified ids, and not if the command dropped it. */
-	if (after->parsed.table_uuid == NULL &&
+	if (after->parsed.table_uuid == NULL && !after->parsed.is_managed &&
 		(!has_ids || !all_verified || change->before.parsed.table_uuid != NULL))
 		return;
 	uuid = after->scope.table->uuid;

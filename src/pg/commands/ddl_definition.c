@@ -218,18 +218,6 @@ ddl_read_change(Oid relid, CommandId start)
 	return change;
 }
 
-List *
-ddl_read_old_options(Oid relid, CommandId start)
-{
-	List	   *options;
-
-	PushCopiedSnapshot(GetLatestSnapshot());
-	GetActiveSnapshot()->curcid = start;
-	options = read_table_options(relid, GetActiveSnapshot());
-	PopActiveSnapshot();
-	return options;
-}
-
 /* Counts a relation's parents, or its children, as visible to the active snapshot. */
 static int
 count_relatives(Oid relid, bool are_parents)

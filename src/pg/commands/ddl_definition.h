@@ -55,9 +55,6 @@ typedef struct TableChange
  */
 extern TableChange *ddl_read_change(Oid relid, CommandId start);
 
-/* Returns the options that a foreign table, even a dropped one, had before "start". */
-extern List *ddl_read_old_options(Oid relid, CommandId start);
-
 /*
  * Returns a list of the table's partition constraint if the command has attached the
  * table or an ancestor, or has added a partition that narrows it.  Else returns NIL.

@@ -9,10 +9,7 @@
 /* Reports that create_if_missing has found a table that has been written to. */
 extern void ddl_notice_reuse(const LakeRelation *relation);
 
-/*
- * In the sql_drop event of DROP FOREIGN TABLE, reports the lake tables that
- * remain.  start is the command's first command id.
- */
-extern void ddl_notice_drop(CommandId start);
+/* Reports that the lake table of a dropped foreign table with these options remains. */
+extern void ddl_notice_drop(const char *name, const LakeTableOptions *options);
 
 #endif							/* LAKE_DDL_NOTICE_H */

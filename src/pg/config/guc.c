@@ -28,6 +28,7 @@ int			lake_maintenance_max_workers = 2;
 int			lake_maintenance_naptime_ms = 15000;
 int			lake_maintenance_throttle = 50;
 char	   *lake_allowed_endpoints = "";
+char	   *lake_default_server = "";
 char	   *lake_as_of = "";
 char	   *lake_branch = "";
 char	   *lake_wap_id = "";
@@ -117,6 +118,12 @@ static const LakeSetting settings[] = {
 		.int_value = &lake_commit_timeout_ms,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_MS
+	},
+	{
+		.name = "lakefdw.default_server",
+		.summary = "Sets the foreign server on which CREATE TABLE creates lake tables.",
+		.detail = "An empty string means the database's only lakefdw server.",
+		.string_value = &lake_default_server
 	},
 	{
 		.name = "lakefdw.deletion_delay",

@@ -19,6 +19,7 @@ extern int	lake_maintenance_max_workers;
 extern int	lake_maintenance_naptime_ms;
 extern int	lake_maintenance_throttle;	/* percentage of the time to sleep */
 extern char *lake_allowed_endpoints;
+extern char *lake_default_server;	/* empty if not set */
 extern char *lake_as_of;		/* parsed on use; empty if not set */
 extern char *lake_branch;		/* empty means main */
 extern char *lake_wap_id;		/* empty if writes are not staged */

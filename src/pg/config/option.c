@@ -237,6 +237,7 @@ static const LakeOption lake_options[] = {
 	{"ref", ForeignTableRelationId, check_not_empty, NULL},
 	{"table_uuid", ForeignTableRelationId, NULL, NULL},
 	{"schema_changes", ForeignTableRelationId, NULL, "lake|local"},
+	{"managed", ForeignTableRelationId, NULL, "true|false"},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},
 	{"enforce_key", ForeignTableRelationId, NULL, "true|false"},
@@ -410,6 +411,12 @@ options_validate(List *options, Oid catalog)
 	if (options_find(options, "location") != NULL)
 		check_table_location(options_find(options, "location"),
 							 options_find(options, "format") == NULL);
+	if (options_find(options, "managed") != NULL &&
+		(options_find(options, "format") != NULL ||
+		 options_find(options, "metadata_location") != NULL))
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				errmsg("option \"managed\" is only for tables in a catalog"));
 	if (options_find(options, "format") != NULL)
 	{
 		check_path_options(options);
@@ -428,14 +435,12 @@ options_validate(List *options, Oid catalog)
 		ereport(WARNING,
 				errmsg("options \"namespace\" and \"table\" have no effect while \"metadata_location\" is set"));
 
-	if (catalog == ForeignTableRelationId &&
-		options_find(options, "metadata_location") == NULL &&
-		(options_find(options, "namespace") == NULL ||
-		 options_find(options, "table") == NULL))
+	if (options_find(options, "location") != NULL &&
+		options_find(options, "create_if_missing") == NULL &&
+		options_find(options, "table") == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
-				errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"),
-				options_find(options, "location") == NULL ? 0 :
+				errmsg("option \"location\" requires option \"format\" or \"create_if_missing\""),
 				errhint("To read the files at that location, add the option \"format\"."));
 }
 
@@ -494,7 +499,9 @@ void
 options_parse_table(List *list, LakeTableOptions *options)
 {
 	const char *mode = options_find(list, "schema_changes");
+	const char *managed = options_find(list, "managed");
 
+	options->is_managed = managed != NULL && strcmp(managed, "true") == 0;
 	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
 	options->table_uuid = options_find(list, "table_uuid");
 	options_get_selector(list, &options->selector);
@@ -509,6 +516,10 @@ options_parse_table(List *list, LakeTableOptions *options)
 		options->name_space = options->format;
 		options->table = options->location;
 	}
+
+	/* The default names are stored only at the end of CREATE FOREIGN TABLE. */
+	if (options->metadata_location == NULL && (options->name_space == NULL || options->table == NULL))
+		options->name_space = options->table = "";
 	options->read_optimized = options_find(list, "read_optimized") != NULL &&
 		strcmp(options_find(list, "read_optimized"), "true") == 0;
 }

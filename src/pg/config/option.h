@@ -46,6 +46,7 @@ typedef struct LakeTableOptions
 	LakeSelector selector;		/* from snapshot_id, as_of_timestamp or ref */
 	const char *table_uuid;		/* table that the field IDs refer to */
 	bool		shares_schema;	/* is "schema_changes" set to "lake"? */
+	bool		is_managed;		/* see utility/managed_table.c */
 } LakeTableOptions;
 
 /*

@@ -143,25 +143,20 @@ may_maintain(const MaintenanceTarget *target)
 		 compat_may_maintain(target->relid, GetUserId()));
 }
 
-/* Maintains one table and its server's queue, or all permitted tables. */
-Datum
-lakefdw_maintain(PG_FUNCTION_ARGS)
+/*
+ * Maintains one table and its server's queue, or all permitted tables if relid is invalid.
+ * Returns whether there was any work or error.
+ */
+static bool
+maintain_targets(Oid relid)
 {
-	bool		is_named = !PG_ARGISNULL(0);
-	Oid			relid = is_named ? PG_GETARG_OID(0) : InvalidOid;
+	bool		is_named = OidIsValid(relid);
 	Oid			server = InvalidOid;
 	const char *name = NULL;
 	int			failure = 0;
 	bool		has_reported = false;
 	ListCell   *cell;
 
-	change_check_command("lake.maintain()");
-	if (fcinfo->context == NULL || castNode(CallContext, fcinfo->context)->atomic)
-		ereport(ERROR,
-				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-				errmsg("lake.maintain() cannot run inside a transaction block or a function"));
-	if (is_named)
-		check_named_table(relid);
 	catalog_identity_check();
 	SPI_connect_ext(SPI_OPT_NONATOMIC);
 	SPI_commit();
@@ -170,26 +165,48 @@ lakefdw_maintain(PG_FUNCTION_ARGS)
 		MaintenanceTarget *target = lfirst(cell);
 		MaintenanceResult result = {0};
 
-		if (!may_maintain(target))
-			continue;
 		if (is_named && target->relid == relid)
 		{
+			/*
+			 * The owner of the database must not expire another role's
+			 * snapshots.
+			 */
 			server = target->server;
 			name = target->name;
-			result = run_in_context(target, MAINTAIN_NAMED);
+			result = run_in_context(target, may_maintain(target) ? MAINTAIN_NAMED : MAINTAIN_ENABLED);
 			failure = result.failure;
 		}
-		else if (!is_named || (!OidIsValid(target->relid) && target->server == server))
+		else if ((!is_named || (!OidIsValid(target->relid) && target->server == server)) &&
+				 may_maintain(target))
 			result = run_in_context(target, MAINTAIN_ENABLED);
 		has_reported |= result.has_reported;
 	}
-	if (!has_reported)
-		ereport(NOTICE, errmsg("no maintenance is due"));
 	if (failure != 0)
 		ereport(ERROR,
 				errcode(failure),
 				errmsg("could not complete maintenance of %s", name),
 				errhint("See lake.maintenance_log."));
 	SPI_finish();
+	return has_reported;
+}
+
+void
+maintain_for_vacuum(Oid relid)
+{
+	(void) maintain_targets(relid);
+}
+
+Datum
+lakefdw_maintain(PG_FUNCTION_ARGS)
+{
+	change_check_command("lake.maintain()");
+	if (fcinfo->context == NULL || castNode(CallContext, fcinfo->context)->atomic)
+		ereport(ERROR,
+				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+				errmsg("lake.maintain() cannot run inside a transaction block or a function"));
+	if (!PG_ARGISNULL(0))
+		check_named_table(PG_GETARG_OID(0));
+	if (!maintain_targets(PG_ARGISNULL(0) ? InvalidOid : PG_GETARG_OID(0)))
+		ereport(NOTICE, errmsg("no maintenance is due"));
 	PG_RETURN_VOID();
 }

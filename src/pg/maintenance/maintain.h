@@ -1,5 +1,5 @@
 /*
- * A maintenance pass over the database, for the background worker.
+ * Maintenance on behalf of the background worker and of VACUUM.
  */
 #ifndef LAKE_MAINTAIN_H
 #define LAKE_MAINTAIN_H
@@ -9,5 +9,11 @@
  * transaction, which must have no active snapshot, and returns in another one.
  */
 extern void maintain_automatically(void);
+
+/*
+ * Does what lake.maintain(relid) does.  For a user who could not call that, does only what the
+ * worker would.  Commits the current transaction, and returns in another one.
+ */
+extern void maintain_for_vacuum(Oid relid);
 
 #endif							/* LAKE_MAINTAIN_H */

@@ -24,6 +24,7 @@
 #include "io/uncommitted_files.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_deletes.h"
+#include "pg/pending/pending_names.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
 #include "pg/pending/savepoint.h"
@@ -92,6 +93,7 @@ pending_end_subtransaction(bool is_commit, int nest_level)
 {
 	dlist_mutable_iter iter;
 
+	pending_names_end_subtransaction(is_commit, nest_level);
 	dlist_foreach_modify(iter, &pending_tables)
 	{
 		PendingTable *table = dlist_container(PendingTable, node, iter.cur);

@@ -3,14 +3,17 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
 #include "access/parallel.h"
 #include "access/xact.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "pg/catalog/catalog_error.h"
 #include "pg/catalog/external_reads.h"
+#include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
 #include "pg/relation/access.h"
@@ -22,24 +25,46 @@
 #include "table/handle.h"
 
 /*
- * Looks up a table that the snapshot cannot see in a transactional catalog.  A query
- * uses the current partitions whatever its snapshot, so it can reach one that was
- * moved to the lake while it waited for a lock.
+ * Does the snapshot see an earlier table of this name?  A tool such as dbt replaces a table
+ * by renaming another one, while queries wait for the lock.
  */
 static bool
-load_new_partition(const LakeRelation *relation, Snapshot snapshot, TableHandle *handle)
+sees_predecessor(const LakeRelation *relation, Snapshot snapshot, const TableHandle *handle)
+{
+	HeapTuple	row;
+
+	if (!relation->options->is_managed || snapshot == NULL ||
+		!catalog_has(relation->catalog, CATALOG_JOINS_TRANSACTION))
+		return false;
+	row = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relation->relid));
+	return HeapTupleIsValid(row) &&
+		!TransactionIdPrecedes(HeapTupleHeaderGetXmin(row->t_data), snapshot->xmin) &&
+		managed_is_replaced(relation->options,
+							metadata_cache_open(relation->store, handle, CurrentMemoryContext));
+}
+
+/*
+ * Looks up a table that the snapshot cannot see in a transactional catalog.  A query
+ * uses the current names and partitions whatever its snapshot, so it can reach a table
+ * that was renamed, or moved to the lake, while it waited for a lock.
+ */
+static bool
+load_new_table(const LakeRelation *relation, Snapshot snapshot, TableHandle *handle)
 {
 	Catalog    *catalog = relation->catalog;
 
 	if (snapshot == NULL || !catalog_has(catalog, CATALOG_JOINS_TRANSACTION) || IsInParallelMode() ||
-		!get_rel_relispartition(relation->relid) ||
+		!(relation->options->is_managed || get_rel_relispartition(relation->relid)) ||
 		!catalog->ops->load_table(catalog, lake_current_arena(),
 								  options_ident(relation->options), NULL, handle))
 		return false;
 	if (IsolationUsesXactSnapshot())
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				get_rel_relispartition(relation->relid) ?
 				errmsg("could not serialize access due to concurrent creation of lake partition \"%s\"",
+					   get_rel_name(relation->relid)) :
+				errmsg("could not serialize access due to concurrent creation or renaming of lake table \"%s\"",
 					   get_rel_name(relation->relid)),
 				errhint("The transaction might succeed if retried."));
 	pin_advance(catalog, relation->key, snapshot, handle);
@@ -81,7 +106,8 @@ committed_version_load(const LakeRelation *relation, Snapshot snapshot)
 	}
 	else
 		found = catalog->ops->load_table(catalog, lake_current_arena(), ident, snapshot, &handle);
-	if (!found && !load_new_partition(relation, snapshot, &handle))
+	if ((!found || sees_predecessor(relation, snapshot, &handle)) &&
+		!load_new_table(relation, snapshot, &handle))
 		catalog_throw_missing(catalog, ident);
 	if (catalog_has(catalog, CATALOG_NEEDS_NETWORK))
 		access_note_version(relation->key, relation->access, handle.location);

@@ -315,6 +315,28 @@ pin_release(const char *key)
 	MemoryContextDelete(kept->context);
 }
 
+static const char *
+exchange_key(const char *key, const char *a, const char *b)
+{
+	return strcmp(key, a) == 0 ? b : strcmp(key, b) == 0 ? a : key;
+}
+
+void
+pin_exchange(const char *a, const char *b)
+{
+	dlist_iter	iter;
+	ListCell   *cell;
+
+	dlist_foreach(iter, &kept_pins)
+	{
+		PinInfo    *pin = dlist_container(WritePin, node, iter.cur)->pin;
+
+		pin->key = exchange_key(pin->key, a, b);
+	}
+	foreach(cell, scanned_keys)
+		lfirst(cell) = (void *) exchange_key(lfirst(cell), a, b);
+}
+
 /* ---- pins for external catalogs ---- */
 
 /* Reset callback of a portal's context: drops its reference to a pin. */

@@ -78,6 +78,12 @@ extern void pin_move(const PinInfo *pin);
 /* Undoes the table's latest pin_keep or pin_replace. */
 extern void pin_release(const char *key);
 
+/*
+ * Exchanges what pin_keep() and pin_note_scan() have recorded for two keys, which must last
+ * until the transaction ends.  Never throws.
+ */
+extern void pin_exchange(const char *a, const char *b);
+
 /* Removes all pins of a table, so that its next use looks it up again. */
 extern void pin_forget(const char *key);
 

@@ -73,6 +73,19 @@ server_check_may_map(const ForeignServer *server, const LakeServerOptions *optio
 			errhint("Make the role a member of the server owner's role, or set the server's mapping option to 'usage'."));
 }
 
+/*
+ * May a foreign table of this owner reach its lake table?  For a managed table, USAGE is
+ * enough, because its owner cannot choose which lake table that is.
+ */
+static bool
+may_reach(const ForeignServer *server, const LakeServerOptions *options,
+		  const LakeTableOptions *table, Oid owner)
+{
+	return may_map(server, options, owner) ||
+		(table->is_managed && table->table_uuid != NULL &&
+		 compat_server_usage_aclcheck(server->serverid, owner) == ACLCHECK_OK);
+}
+
 ObjectStore *
 lake_server_store(Oid server_oid, Oid role)
 {
@@ -124,9 +137,9 @@ lake_relation_key(Oid relid)
 	ReleaseSysCache(tuple);
 	server_oid = GetForeignServerIdByRelId(relid);
 	options_get_server(server_oid, &server);
-	if (!may_map(GetForeignServer(server_oid), &server, owner))
-		return NULL;
 	options_get_table(relid, &table);
+	if (!may_reach(GetForeignServer(server_oid), &server, &table, owner))
+		return NULL;
 	return lake_table_key(&server, &table);
 }
 
@@ -144,7 +157,12 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 
 	options_get_server(relation->server_oid, server);
 	access_check_location(server, relation->options, role);
-	server_check_may_map(foreign, server, role);
+	if (!may_reach(foreign, server, relation->options, role))
+	{
+		if (relation->options->is_managed)
+			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, foreign->servername);
+		server_check_may_map(foreign, server, role);
+	}
 	if (OidIsValid(user))
 		server->user = user;
 	access_check_table(server, relation->options, role);
@@ -213,6 +231,13 @@ open_metadata(const LakeRelation *relation, const TableHandle *handle)
 	return metadata_cache_open(relation->store, &source, CurrentMemoryContext);
 }
 
+bool
+managed_is_replaced(const LakeTableOptions *options, const LakeTable *table)
+{
+	return options->table_uuid != NULL &&
+		(table->uuid == NULL || pg_strcasecmp(options->table_uuid, table->uuid) != 0);
+}
+
 void
 lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 {
@@ -229,6 +254,12 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 	error_context_stack = &callback;
 	relation->table = open_metadata(relation, handle);
 	error_context_stack = callback.previous;
+	if (relation->options->is_managed && managed_is_replaced(relation->options, relation->table))
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				errmsg("lake table \"%s\" has been replaced by another table of the same name",
+					   name_from_lake(options_table_name(relation->options))),
+				errhint("To map the new table, drop the foreign table's option \"managed\"."));
 	if (relation->table->uuid != NULL &&
 		!pin_confirm(relation->key, handle->location, relation->table->uuid))
 		ereport(ERROR,

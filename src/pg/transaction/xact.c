@@ -45,6 +45,7 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/cleanup/redundant_metadata.h"
 #include "pg/config/option.h"
+#include "pg/pending/pending_names.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
@@ -491,6 +492,7 @@ end_transaction(XactEvent event, void *arg)
 	switch (event)
 	{
 		case XACT_EVENT_PRE_COMMIT:
+			pending_discard_dropped();
 			pre_commit(NULL);
 			break;
 		case XACT_EVENT_PRE_PREPARE:

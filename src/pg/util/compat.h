@@ -11,6 +11,7 @@
 
 #include "catalog/pg_class.h"
 #include "catalog/pg_constraint.h"
+#include "catalog/pg_database.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_proc.h"
@@ -435,6 +436,29 @@ compat_namespace_usage_aclcheck(Oid namespace_oid, Oid role)
 	return pg_namespace_aclcheck(namespace_oid, role, ACL_USAGE);
 #endif
 }
+
+/* Does the role have the privileges of a schema's owner, or of the current database's? */
+#if PG_VERSION_NUM >= 160000
+#define compat_owns_namespace(schema, role) object_ownercheck(NamespaceRelationId, schema, role)
+#define compat_owns_database(role) object_ownercheck(DatabaseRelationId, MyDatabaseId, role)
+#else
+#define compat_owns_namespace(schema, role) pg_namespace_ownercheck(schema, role)
+#define compat_owns_database(role) pg_database_ownercheck(MyDatabaseId, role)
+#endif
+
+/* Parts of CREATE TABLE that older versions do not have */
+#if PG_VERSION_NUM >= 160000
+#define compat_has_storage_clause(column) ((column)->storage_name != NULL)
+#else
+#define compat_has_storage_clause(column) false
+#endif
+#if PG_VERSION_NUM >= 180000
+#define compat_is_without_overlaps(constraint) ((constraint)->without_overlaps)
+#define compat_not_null_constraints(statement) ((statement)->nnconstraints)
+#else
+#define compat_is_without_overlaps(constraint) false
+#define compat_not_null_constraints(statement) NIL
+#endif
 
 /* Runs a started query to completion. */
 static inline void

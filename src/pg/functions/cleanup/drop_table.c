@@ -86,13 +86,12 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 	}
 }
 
-/* Queues the files of every version of the dropped table for deletion. */
-static void
+void
 purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 			const TableIdent *entry, const TableHandle *last)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
-	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
+	ObjectStore *store = lake_writing_store(server->serverid, server->owner);
 	const LakeTable *table = format_open_complete(arena, store,
 												  metadata_cache_open(store, last,
 																	  CurrentMemoryContext));
@@ -201,7 +200,7 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 				  Catalog *catalog, TableIdent ident)
 {
 	LakeArena  *arena = lake_current_arena();
-	ObjectStore *store = lake_writing_store(server->serverid, GetUserId());
+	ObjectStore *store = lake_writing_store(server->serverid, server->owner);
 	const LakeTableOptions entry = {.name_space = ident.name_space, .table = ident.name};
 	CleanupTable *known;
 	const char *root;

@@ -6,6 +6,7 @@
 
 #include "foreign/foreign.h"
 
+#include "pg/config/option.h"
 #include "table/catalog.h"
 
 /*
@@ -14,5 +15,12 @@
  * privileges, and that the transaction can bear a drop that may not roll back.
  */
 extern bool drop_lake_table(const ForeignServer *server, TableIdent table, bool purge);
+
+/*
+ * Queues the files of every version of a dropped table for deletion.  last is its final
+ * version.  Raises 55000 if they may have another owner, or if the database is a copy.
+ */
+extern void purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
+						const TableIdent *entry, const TableHandle *last);
 
 #endif							/* LAKE_DROP_TABLE_H */

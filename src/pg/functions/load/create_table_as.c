@@ -4,7 +4,6 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
-#include "executor/executor.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "parser/analyze.h"
@@ -13,7 +12,6 @@
 #include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
-#include "pg/commands/column_field.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
@@ -43,25 +41,14 @@ static const char *
 describe_query(const SqlText *sql, const Node *query)
 {
 	RawStmt    *raw = makeNode(RawStmt);
-	StringInfo	columns = makeStringInfo();
 	ErrorContextCallback context;
-	List	   *targets;
-	TupleDesc	desc;
+	Query	   *analyzed;
 
 	raw->stmt = copyObjectImpl(query);
 	sql_text_push_context(&context, sql->source);
-	targets = parse_analyze_fixedparams(raw, sql->source, NULL, 0, NULL)->targetList;
+	analyzed = parse_analyze_fixedparams(raw, sql->source, NULL, 0, NULL);
 	error_context_stack = context.previous;
-	desc = ExecCleanTypeFromTL(targets);
-	for (int i = 0; i < desc->natts; i++)
-	{
-		const TargetEntry *target = list_nth(targets, i);
-		const char *origin = get_attname(target->resorigtbl, target->resorigcol, true);
-
-		new_table_add_column(columns, TupleDescAttr(desc, i), origin == NULL ? 0 :
-							 column_declared_dimensions(target->resorigtbl, origin));
-	}
-	return columns->data;
+	return new_table_describe(analyzed);
 }
 
 static void

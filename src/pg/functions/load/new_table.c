@@ -8,11 +8,13 @@
 
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
+#include "executor/executor.h"
 #include "executor/spi.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/ruleutils.h"
 
+#include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
@@ -31,6 +33,23 @@ new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimens
 	if (OidIsValid(attribute->attcollation) &&
 		attribute->attcollation != get_typcollation(attribute->atttypid))
 		appendStringInfo(columns, " COLLATE %s", generate_collation_name(attribute->attcollation));
+}
+
+char *
+new_table_describe(const Query *query)
+{
+	StringInfo	columns = makeStringInfo();
+	TupleDesc	desc = ExecCleanTypeFromTL(query->targetList);
+
+	for (int i = 0; i < desc->natts; i++)
+	{
+		const TargetEntry *target = list_nth(query->targetList, i);
+		const char *origin = get_attname(target->resorigtbl, target->resorigcol, true);
+
+		new_table_add_column(columns, TupleDescAttr(desc, i), origin == NULL ? 0 :
+							 column_declared_dimensions(target->resorigtbl, origin));
+	}
+	return columns->data;
 }
 
 /* Returns a JSON string's contents, or the JSON text of any other value. */
@@ -115,9 +134,15 @@ new_table_create(const RangeVar *relation, const char *columns, const char *clau
 	}
 	PG_END_TRY();
 	relid = RangeVarGetRelid(relation, NoLock, false);
+	new_table_check(relid);
+	return relid;
+}
+
+void
+new_table_check(Oid relid)
+{
 	if (ddl_get_option(GetForeignTable(relid)->options, "create_if_missing") != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot create a lake table while the event triggers of lakefdw are disabled"));
-	return relid;
 }

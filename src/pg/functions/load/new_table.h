@@ -6,7 +6,7 @@
 
 #include "access/tupdesc.h"
 #include "lib/stringinfo.h"
-#include "nodes/primnodes.h"
+#include "nodes/parsenodes.h"
 #include "utils/jsonb.h"
 
 /*
@@ -14,6 +14,9 @@
  * dimensions is the declared number of array dimensions, or 0.
  */
 extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions);
+
+/* Returns the palloc'd column definitions of a table for an analyzed query's result. */
+extern char *new_table_describe(const Query *query);
 
 /*
  * Returns the SERVER and OPTIONS clauses for a JSON object of table options, in
@@ -27,6 +30,9 @@ extern char *new_table_clauses(const RangeVar *relation, const char *server, Jso
  * Raises 42P07 if the lake table exists.  The caller must be connected to SPI.
  */
 extern Oid	new_table_create(const RangeVar *relation, const char *columns, const char *clauses);
+
+/* Raises 55000 if CREATE FOREIGN TABLE has ignored the option create_if_missing. */
+extern void new_table_check(Oid relid);
 
 /* Runs a generated command through SPI, and returns the number of rows processed. */
 extern uint64 new_table_execute(const char *command);

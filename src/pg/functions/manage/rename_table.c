@@ -22,6 +22,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/functions/manage/rename_table.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 
@@ -86,6 +87,21 @@ update_mappings(Oid server_oid, TableIdent from, TableIdent to)
 	CommandCounterIncrement();
 }
 
+void
+rename_lake_table(Catalog *catalog, const LakeServerOptions *server, TableIdent from, TableIdent to)
+{
+	CommitResult result;
+
+	/* A remote catalog cannot roll back, so it comes last. */
+	update_mappings(server->oid, from, to);
+	directories_rename(server, from, &to);
+	result = catalog->ops->rename_table(catalog, lake_current_arena(), from, to);
+	if (result == CATALOG_GONE)
+		catalog_throw_missing(catalog, from);
+	if (result == CATALOG_STALE)
+		catalog_throw_duplicate(catalog, to);
+}
+
 Datum
 lakefdw_rename_table(PG_FUNCTION_ARGS)
 {
@@ -94,7 +110,6 @@ lakefdw_rename_table(PG_FUNCTION_ARGS)
 	Catalog    *catalog;
 	TableIdent	from;
 	TableIdent	to;
-	CommitResult result;
 
 	change_check_command("lake.rename_table()");
 	arguments_require(fcinfo, PG_NARGS());
@@ -105,14 +120,6 @@ lakefdw_rename_table(PG_FUNCTION_ARGS)
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))), &from);
 	split_lake_ident(name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(2))), &to);
 	check_entry_removable(catalog, &options, from, "rename");
-
-	/* A remote catalog cannot roll back, so it comes last. */
-	update_mappings(server->serverid, from, to);
-	directories_rename(&options, from, &to);
-	result = catalog->ops->rename_table(catalog, lake_current_arena(), from, to);
-	if (result == CATALOG_GONE)
-		catalog_throw_missing(catalog, from);
-	if (result == CATALOG_STALE)
-		catalog_throw_duplicate(catalog, to);
+	rename_lake_table(catalog, &options, from, to);
 	PG_RETURN_VOID();
 }

@@ -1,0 +1,479 @@
+/*
+ * CREATE TABLE and CREATE TABLE AS with our access method.
+ *
+ * They become CREATE FOREIGN TABLE with the options create_if_missing and managed, so its
+ * privilege checks and event triggers apply, and pg_dump sees an ordinary foreign table.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/tableam.h"
+#include "catalog/namespace.h"
+#include "commands/createas.h"
+#include "commands/defrem.h"
+#include "commands/extension.h"
+#include "executor/executor.h"
+#include "parser/parse_utilcmd.h"
+#include "parser/parser.h"
+#include "utils/json.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+
+#include "pg/catalog/registry.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/config/guc.h"
+#include "pg/functions/load/new_table.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
+#include "pg/utility/create_statement.h"
+#include "pg/utility/insert_result.h"
+#include "pg/utility/key_clause.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_table_handler);
+
+/* Has the utility hook seen a statement that could name the access method? */
+static bool is_hook_active = false;
+
+/* ---- choosing the access method ---- */
+
+/* The server calls this only if the hook has not replaced the statement. */
+Datum
+lakefdw_table_handler(PG_FUNCTION_ARGS)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("cannot use access method \"%s\" in this statement", lake_format()->name),
+			is_hook_active ? errhint("Use CREATE TABLE or CREATE TABLE AS.") :
+			errhint("CREATE TABLE and CREATE TABLE AS can use it if lakefdw is in shared_preload_libraries or session_preload_libraries."));
+	PG_RETURN_VOID();
+}
+
+static bool
+is_lake_method(const char *name)
+{
+	return strcmp(name != NULL ? name : default_table_access_method, lake_format()->name) == 0;
+}
+
+/* From PostgreSQL 17 on, a partitioned table can have an access method for its partitions. */
+static char *
+method_of(const CreateStmt *statement)
+{
+	Oid			parent = statement->accessMethod != NULL || statement->partbound == NULL ?
+		InvalidOid : RangeVarGetRelid(linitial(statement->inhRelations), NoLock, true);
+	HeapTuple	row = OidIsValid(parent) ? SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(parent)) :
+		NULL;
+
+	return row == NULL ? statement->accessMethod :
+		get_am_name(((Form_pg_class) GETSTRUCT(row))->relam);
+}
+
+static bool
+is_temporary(const RangeVar *name)
+{
+	return name->relpersistence == RELPERSISTENCE_TEMP ||
+		isAnyTempNamespace(RangeVarGetCreationNamespace(name));
+}
+
+/* default_table_access_method must not break temporary tables or the scripts of extensions. */
+static bool
+stays_heap(const char *method, const RangeVar *name)
+{
+	return method == NULL && (creating_extension || is_temporary(name));
+}
+
+/* ---- WITH (...) ---- */
+
+static char *
+choose_server(const char *name)
+{
+	List	   *servers;
+
+	if (name != NULL || lake_default_server[0] != '\0')
+		return get_lake_server(name != NULL ? name : lake_default_server)->servername;
+	servers = lake_servers_list();
+	if (servers == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("there is no server for lake tables"),
+				errhint("Create one with CREATE SERVER ... FOREIGN DATA WRAPPER lakefdw."));
+	if (list_length(servers) > 1)
+		ereport(ERROR,
+				errcode(ERRCODE_AMBIGUOUS_PARAMETER),
+				errmsg("there is more than one server for lake tables"),
+				errhint("Choose one with WITH (server = ...) or lakefdw.default_server."));
+	return GetForeignServer(linitial_oid(servers))->servername;
+}
+
+/* Raises an error unless name is a table option that makes sense for a new table. */
+static void
+check_parameter(const char *name)
+{
+	static const char *const options[] = {
+		"server", "namespace", "table", "partition_by", "sort_by", "location", "format_version",
+		"properties", "primary_key", "enforce_key"
+	};
+	static const char *const heap_prefixes[] = {
+		"autovacuum_", "fillfactor", "log_autovacuum_", "oids", "parallel_workers", "toast",
+		"user_catalog_table", "vacuum_"
+	};
+	NearMatch	match;
+
+	near_match_init(&match, name);
+	for (int i = 0; i < lengthof(options); i++)
+	{
+		if (strcmp(name, options[i]) == 0)
+			return;
+		near_match_consider(&match, options[i]);
+	}
+	for (int i = 0; i < lengthof(heap_prefixes); i++)
+	{
+		if (strncmp(name, heap_prefixes[i], strlen(heap_prefixes[i])) == 0)
+			utility_reject(psprintf("storage parameter \"%s\"", name), NULL);
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			errmsg("unrecognized parameter \"%s\"", name),
+			match.best == NULL ? 0 : errhint("Perhaps you meant the option \"%s\".", match.best));
+}
+
+/* Converts table properties, as DefElems, to the value of the option "properties". */
+static char *
+properties_json(List *properties)
+{
+	StringInfo	json = makeStringInfo();
+	ListCell   *cell;
+
+	foreach(cell, properties)
+	{
+		appendStringInfoChar(json, json->len == 0 ? '{' : ',');
+		escape_json(json, lfirst_node(DefElem, cell)->defname);
+		appendStringInfoChar(json, ':');
+		escape_json(json, strVal(lfirst_node(DefElem, cell)->arg));
+	}
+	appendStringInfoChar(json, '}');
+	return json->data;
+}
+
+/* Sets the server and options.  A name with a dot or hyphen is a table property. */
+static void
+convert_parameters(CreateForeignTableStmt *foreign, List *parameters)
+{
+	List	   *options = NIL;
+	List	   *properties = NIL;
+	ListCell   *cell;
+
+	foreach(cell, parameters)
+	{
+		DefElem    *parameter = lfirst_node(DefElem, cell);
+		const char *name = parameter->defnamespace == NULL ? parameter->defname :
+			psprintf("%s.%s", parameter->defnamespace, parameter->defname);
+		const char *value = parameter->arg == NULL ? "true" : defGetString(parameter);
+		List	  **list = strpbrk(name, ".-") != NULL && strncmp(name, "toast.", 6) != 0 ?
+			&properties : &options;
+
+		/*
+		 * These are true of a lake table, and tools such as pgbench send
+		 * them.
+		 */
+		if ((strcmp(name, "fillfactor") == 0 && strcmp(value, "100") == 0) ||
+			(strcmp(name, "oids") == 0 && !defGetBoolean(parameter)))
+			continue;
+		if (list == &options)
+			check_parameter(name);
+		if (ddl_get_option(*list, name) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					errmsg("parameter \"%s\" specified more than once", name));
+		*list = ddl_with_option(*list, name, value);
+	}
+	if (properties != NIL && ddl_get_option(options, "properties") != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("parameter \"properties\" cannot be combined with individual table properties"));
+	if (properties != NIL)
+		options = ddl_with_option(options, "properties", properties_json(properties));
+	foreign->servername = choose_server(ddl_get_option(options, "server"));
+	options = ddl_with_option(ddl_with_option(options, "server", NULL), "managed", "true");
+	foreign->options = ddl_with_option(options, "create_if_missing", "true");
+}
+
+/* ---- LIKE and PRIMARY KEY ---- */
+
+/* The parts of one CREATE FOREIGN TABLE command */
+typedef struct Creation
+{
+	CreateForeignTableStmt *statement;
+	List	   *before;			/* statements that create sequences */
+	List	   *after;			/* statements and TableLikeClauses */
+	List	   *key_commands;	/* AlterTableCmds */
+	bool		has_key;
+} Creation;
+
+static void
+add_key(Creation *creation, List *columns)
+{
+	creation->key_commands =
+		list_concat(creation->key_commands,
+					key_clause_commands(creation->statement->base.relation->relname, columns,
+										&creation->has_key));
+}
+
+/*
+ * Returns the table elements that a LIKE clause stands for.  The server expands it only for
+ * other kinds of table, so it is given one of the same name.
+ */
+static List *
+expand_like(const UtilityCall *call, Creation *creation, TableLikeClause *like)
+{
+	CreateStmt *stand_in = makeNode(CreateStmt);
+	List	  **statements = &creation->before;
+	ListCell   *cell;
+
+	stand_in->relation = creation->statement->base.relation;
+	stand_in->tableElts = list_make1(like);
+	foreach(cell, transformCreateStmt(stand_in, call->source))
+	{
+		if (lfirst(cell) == stand_in)
+			statements = &creation->after;
+		else
+			*statements = lappend(*statements, lfirst(cell));
+	}
+	if ((like->options & CREATE_TABLE_LIKE_INDEXES) && is_lake_foreign_table(like->relationOid))
+		add_key(creation, key_clause_of_table(like->relationOid));
+	return list_concat(stand_in->tableElts, compat_not_null_constraints(stand_in));
+}
+
+static void
+run_parts(const UtilityCall *call, Creation *creation, List *parts)
+{
+	ListCell   *cell;
+
+	foreach(cell, parts)
+	{
+		Node	   *part = lfirst(cell);
+
+		if (IsA(part, TableLikeClause))
+			run_parts(call, creation, expandTableLikeClause(creation->statement->base.relation,
+															(TableLikeClause *) part));
+		else if (IsA(part, IndexStmt))
+			add_key(creation, key_clause_of_index((IndexStmt *) part));
+		else
+			utility_run(call, part, PROCESS_UTILITY_SUBCOMMAND);
+	}
+}
+
+/* utility_run_command callback.  Our event trigger sees only the finished table. */
+static void
+create_foreign_table(const UtilityCall *call, void *statement)
+{
+	Creation	creation = {statement};
+	CreateStmt *base = &creation.statement->base;
+	AlterTableStmt *alter = makeNode(AlterTableStmt);
+	List	   *elements = NIL;
+	ListCell   *cell;
+
+	creation.has_key = ddl_get_option(creation.statement->options, "primary_key") != NULL;
+	foreach(cell, base->tableElts)
+	{
+		Node	   *element = lfirst(cell);
+		List	   *key = key_clause_take(element);
+
+		add_key(&creation, key);
+		if (IsA(element, TableLikeClause))
+			elements = list_concat(elements,
+								   expand_like(call, &creation, (TableLikeClause *) element));
+		else if (key == NIL || IsA(element, ColumnDef))
+			elements = lappend(elements, element);
+	}
+	base->tableElts = elements;
+	run_parts(call, &creation, creation.before);
+	utility_run(call, statement, PROCESS_UTILITY_SUBCOMMAND);
+	run_parts(call, &creation, creation.after);
+	alter->relation = base->relation;
+	alter->objtype = OBJECT_FOREIGN_TABLE;
+	alter->cmds = creation.key_commands;
+	if (alter->cmds != NIL)
+		utility_run(call, alter, PROCESS_UTILITY_SUBCOMMAND);
+}
+
+/* Does IF NOT EXISTS apply?  Also checks the privilege to create the table. */
+static bool
+is_skipped(const CreateStmt *statement)
+{
+	Oid			existing;
+
+	(void) RangeVarGetAndCheckCreationNamespace(copyObject(statement->relation), NoLock, &existing);
+	return statement->if_not_exists && OidIsValid(existing);
+}
+
+/* Runs a statement that may be modified, and returns the new table. */
+static Oid
+run_creation(const UtilityCall *call, CreateForeignTableStmt *statement)
+{
+	RangeVar   *name = statement->base.relation;
+
+	name->schemaname = get_namespace_name_or_temp(RangeVarGetCreationNamespace(name));
+	statement->base.if_not_exists = false;
+	utility_run_command(call, statement, create_foreign_table, statement);
+	return RangeVarGetRelid(name, NoLock, false);
+}
+
+bool
+create_statement_foreign(UtilityCall *call)
+{
+	const CreateForeignTableStmt *statement = (void *) call->statement->utilityStmt;
+	Oid			server = get_foreign_server_oid(statement->servername, true);
+	bool		is_extended = false;
+	ListCell   *cell;
+
+	if (!OidIsValid(server) || !is_lake_server(server))
+		return false;
+	foreach(cell, statement->base.tableElts)
+		is_extended |= IsA(lfirst(cell), TableLikeClause) ||
+		key_clause_take(copyObjectImpl(lfirst(cell))) != NIL;
+	if (!is_extended || is_skipped(&statement->base))
+		return false;
+	(void) run_creation(call, utility_edit(call));
+	return true;
+}
+
+/* ---- CREATE TABLE ---- */
+
+/* The server itself rejects UNIQUE, EXCLUDE and FOREIGN KEY on a foreign table. */
+static void
+check_clauses(const CreateStmt *statement)
+{
+	const char *clause = is_temporary(statement->relation) ? "TEMPORARY" :
+		statement->relation->relpersistence == RELPERSISTENCE_UNLOGGED ? "UNLOGGED" :
+		statement->tablespacename != NULL ? "TABLESPACE" :
+		statement->ofTypename != NULL ? "CREATE TABLE OF" : NULL;
+	ListCell   *cell;
+
+	foreach(cell, statement->tableElts)
+	{
+		const ColumnDef *column = lfirst(cell);
+
+		if (IsA(column, ColumnDef) && column->compression != NULL)
+			clause = "COMPRESSION";
+		if (IsA(column, ColumnDef) && compat_has_storage_clause(column))
+			clause = "STORAGE";
+	}
+	if (clause != NULL)
+		utility_reject(clause, "Omit the clause, or create the table with USING heap.");
+}
+
+/* Creates a managed table from a statement that may be modified. */
+static Oid
+create_managed_table(const UtilityCall *call, CreateStmt *statement)
+{
+	CreateForeignTableStmt *foreign = makeNode(CreateForeignTableStmt);
+	Oid			relid;
+
+	check_clauses(statement);
+	convert_parameters(foreign, statement->options);
+	foreign->base = *statement;
+	foreign->base.type = T_CreateForeignTableStmt;
+	foreign->base.accessMethod = NULL;
+	foreign->base.options = NIL;
+	relid = run_creation(call, foreign);
+	new_table_check(relid);
+	return relid;
+}
+
+bool
+create_statement_table(UtilityCall *call)
+{
+	const CreateStmt *statement = (CreateStmt *) call->statement->utilityStmt;
+	const char *method = method_of(statement);
+
+	is_hook_active = true;
+	if (statement->partspec != NULL || !is_lake_method(method))
+		return false;
+	if (stays_heap(method, statement->relation))
+		((CreateStmt *) utility_edit(call))->accessMethod = "heap";
+	else if (extension_is_current() && !is_skipped(statement))
+		return OidIsValid(create_managed_table(call, utility_edit(call)));
+	return false;
+}
+
+/* ---- CREATE TABLE AS ---- */
+
+/* Returns the ColumnDefs for a query's result, after applying a list of column names. */
+static List *
+result_columns(Query *query, List *names)
+{
+	RawStmt    *parsed;
+	ListCell   *cell;
+
+	if (list_length(names) > ExecCleanTargetListLength(query->targetList))
+		ereport(ERROR,
+				errcode(ERRCODE_SYNTAX_ERROR),
+				errmsg("too many column names were specified"));
+	foreach(cell, names)
+		list_nth_node(TargetEntry, query->targetList, foreach_current_index(cell))->resname =
+		strVal(lfirst(cell));
+	parsed = linitial(raw_parser(psprintf("CREATE TABLE t (%s)", new_table_describe(query)),
+								 RAW_PARSE_DEFAULT));
+	return castNode(CreateStmt, parsed->stmt)->tableElts;
+}
+
+static void
+create_from_query(const UtilityCall *call, CreateTableAsStmt *statement)
+{
+	const IntoClause *into = statement->into;
+	Query	   *query = castNode(Query, statement->query);
+	CreateStmt *create = makeNode(CreateStmt);
+	Oid			relid;
+	uint64		rows;
+
+	if (query->commandType == CMD_UTILITY)
+		utility_reject("CREATE TABLE AS EXECUTE", "Specify the query itself.");
+	create->relation = into->rel;
+	create->tableElts = result_columns(query, into->colNames);
+	create->options = into->options;
+	create->oncommit = into->onCommit;
+	create->tablespacename = into->tableSpaceName;
+	relid = create_managed_table(call, create);
+	if (into->skipData)
+		return;
+	rows = insert_query_result(call, relid, query);
+	if (call->completion != NULL)
+		SetQueryCompletion(call->completion, CMDTAG_SELECT, rows);
+}
+
+/* Returns the statement itself, or the CreateTableAsStmt that it explains, or NULL. */
+static CreateTableAsStmt *
+find_create_as(Node *statement)
+{
+	if (IsA(statement, ExplainStmt))
+		statement = castNode(Query, ((ExplainStmt *) statement)->query)->utilityStmt;
+	return statement != NULL && IsA(statement, CreateTableAsStmt) ? (void *) statement : NULL;
+}
+
+bool
+create_statement_as(UtilityCall *call)
+{
+	CreateTableAsStmt *statement = find_create_as(call->statement->utilityStmt);
+	const IntoClause *into = statement == NULL ? NULL : statement->into;
+
+	is_hook_active = true;
+	if (into == NULL || !is_lake_method(into->accessMethod))
+		return false;
+	if (stays_heap(into->accessMethod, into->rel) ||
+		(into->accessMethod == NULL && statement->objtype == OBJECT_MATVIEW))
+	{
+		find_create_as(utility_edit(call))->into->accessMethod = "heap";
+		return false;
+	}
+	if (!extension_is_current())
+		return false;
+	if (statement->objtype == OBJECT_MATVIEW)
+		utility_reject("CREATE MATERIALIZED VIEW", "Use CREATE TABLE AS.");
+	if (IsA(call->statement->utilityStmt, ExplainStmt))
+		utility_reject("EXPLAIN CREATE TABLE AS", "Explain the query itself.");
+	if (!CreateTableAsRelExists(statement))
+		create_from_query(call, utility_edit(call));
+	return true;
+}

@@ -1,0 +1,180 @@
+/*
+ * Translation of PRIMARY KEY clauses to NOT NULL and the option primary_key.
+ *
+ * PostgreSQL allows no such constraint on a foreign table, since it would need an index.
+ */
+#include "postgres.h"
+
+#include "commands/defrem.h"
+#include "foreign/foreign.h"
+#include "nodes/makefuncs.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/varlena.h"
+
+#include "pg/commands/ddl_definition.h"
+#include "pg/util/compat.h"
+#include "pg/utility/key_clause.h"
+#include "pg/utility/utility_call.h"
+
+static void
+check_constraint(const Constraint *key)
+{
+	const char *clause = key->deferrable ? "a DEFERRABLE primary key" :
+		key->including != NIL ? "INCLUDE in a primary key" :
+		key->options != NIL ? "WITH in a primary key" :
+		key->indexspace != NULL ? "USING INDEX TABLESPACE" :
+		key->indexname != NULL ? "PRIMARY KEY USING INDEX" :
+		compat_is_without_overlaps(key) ? "WITHOUT OVERLAPS" : NULL;
+
+	if (clause != NULL)
+		utility_reject(clause, NULL);
+}
+
+/* In a column definition, the grammar makes DEFERRABLE and the like separate constraints. */
+static List *
+take_from_column(ColumnDef *column)
+{
+	Constraint *key = NULL;
+	bool		follows_key = false;
+	ListCell   *cell;
+
+	foreach(cell, column->constraints)
+	{
+		Constraint *constraint = lfirst_node(Constraint, cell);
+		ConstrType	type = constraint->contype;
+
+		if (type < CONSTR_ATTR_DEFERRABLE || type > CONSTR_ATTR_IMMEDIATE)
+			follows_key = type == CONSTR_PRIMARY;
+		if (!follows_key)
+			continue;
+		key = type == CONSTR_PRIMARY ? constraint : key;
+		key->deferrable |= type == CONSTR_ATTR_DEFERRABLE || type == CONSTR_ATTR_DEFERRED;
+		check_constraint(key);
+		column->constraints = foreach_delete_current(column->constraints, cell);
+	}
+	return key == NULL ? NIL : list_make1(makeString(column->colname));
+}
+
+List *
+key_clause_take(Node *element)
+{
+	if (IsA(element, ColumnDef))
+		return take_from_column((ColumnDef *) element);
+	if (!IsA(element, Constraint) || ((Constraint *) element)->contype != CONSTR_PRIMARY)
+		return NIL;
+	check_constraint((Constraint *) element);
+	return ((Constraint *) element)->keys;
+}
+
+List *
+key_clause_of_index(const IndexStmt *index)
+{
+	List	   *columns = NIL;
+	ListCell   *cell;
+
+	if (index->excludeOpNames != NIL || (index->unique && !index->primary))
+		utility_reject(index->excludeOpNames != NIL ? "EXCLUDE" : "UNIQUE",
+					   "Add EXCLUDING INDEXES to the LIKE clause.");
+	if (!index->primary)
+	{
+		ereport(NOTICE, errmsg("skipping an index, because lake tables have none"));
+		return NIL;
+	}
+	check_constraint(&(Constraint) {.deferrable = index->deferrable});
+	foreach(cell, index->indexParams)
+		columns = lappend(columns, makeString(lfirst_node(IndexElem, cell)->name));
+	return columns;
+}
+
+List *
+key_clause_of_table(Oid relid)
+{
+	const char *option = ddl_get_option(GetForeignTable(relid)->options, "primary_key");
+	List	   *names = NIL;
+	ListCell   *cell;
+
+	if (option != NULL)
+		(void) SplitIdentifierString(pstrdup(option), ',', &names);
+	foreach(cell, names)
+		lfirst(cell) = makeString(lfirst(cell));
+	return names;
+}
+
+/* Returns a subcommand that adds the option, or drops it if value is NULL. */
+static AlterTableCmd *
+option_command(char *value)
+{
+	AlterTableCmd *command = makeNode(AlterTableCmd);
+
+	command->subtype = AT_GenericOptions;
+	command->def = (Node *)
+		list_make1(makeDefElemExtended(NULL, "primary_key",
+									   value == NULL ? NULL : (Node *) makeString(value),
+									   value == NULL ? DEFELEM_DROP : DEFELEM_ADD, -1));
+	return command;
+}
+
+List *
+key_clause_commands(const char *table, List *columns, bool *has_key)
+{
+	StringInfo	option = makeStringInfo();
+	List	   *commands = NIL;
+	ListCell   *cell;
+
+	if (columns == NIL)
+		return NIL;
+	if (*has_key)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+				errmsg("multiple primary keys for table \"%s\" are not allowed", table));
+	*has_key = true;
+	foreach(cell, columns)
+	{
+		AlterTableCmd *command = makeNode(AlterTableCmd);
+
+		command->subtype = AT_SetNotNull;
+		command->name = strVal(lfirst(cell));
+		if (list_member(commands, command))
+			ereport(ERROR,
+					errcode(ERRCODE_DUPLICATE_COLUMN),
+					errmsg("column \"%s\" appears twice in primary key constraint", command->name));
+		commands = lappend(commands, command);
+		appendStringInfo(option, "%s%s", option->len > 0 ? ", " : "",
+						 quote_identifier(command->name));
+	}
+	return lappend(commands, option_command(option->data));
+}
+
+void
+key_clause_alter(AlterTableStmt *statement, Oid relid)
+{
+	const char *table = statement->relation->relname;
+	bool		has_key = key_clause_of_table(relid) != NIL;
+	List	   *commands = NIL;
+	ListCell   *cell;
+
+	foreach(cell, statement->cmds)
+	{
+		AlterTableCmd *command = lfirst_node(AlterTableCmd, cell);
+		List	   *key = NIL;
+
+		if (command->subtype == AT_AddColumn || command->subtype == AT_AddConstraint)
+			key = key_clause_take(command->def);
+
+		/* ADD COLUMN IF NOT EXISTS skips the constraints too. */
+		if (key != NIL && command->missing_ok &&
+			get_attnum(relid, strVal(linitial(key))) != InvalidAttrNumber)
+			key = NIL;
+		if (command->subtype == AT_DropConstraint && has_key &&
+			strcmp(command->name, makeObjectName(table, NULL, "pkey")) == 0)
+		{
+			command = option_command(NULL);
+			has_key = false;
+		}
+		if (key == NIL || command->subtype == AT_AddColumn)
+			commands = lappend(commands, command);
+		commands = list_concat(commands, key_clause_commands(table, key, &has_key));
+	}
+	statement->cmds = commands;
+}

@@ -1,0 +1,433 @@
+/*
+ * Event triggers that rename and drop the lake table of a managed foreign table.
+ *
+ * CREATE TABLE sets the option "managed".  If the lake table outlived such a foreign table, its
+ * name could not be used again.  But dropping one that is merely mapped would destroy the data
+ * of others.
+ *
+ * Invariants:
+ *
+ * 1. The option is set only by the command that creates the lake table, or by a role that could
+ * call lake.drop_table().  While it is set, the options that identify the lake table cannot be
+ * changed (commands/alter_server.c).  So owning the foreign table is privilege enough.
+ *
+ * 2. A lake table with another UUID than the option table_uuid is never read, renamed or dropped.
+ *
+ * 3. DROP FOREIGN TABLE, and any command of a dump, removes only the mapping.
+ *
+ * 4. A copy of the database changes no entry of an external catalog, since that is the original's.
+ *
+ * 5. An external catalog cannot roll back, so it is changed last, and never by a command that is
+ * part of a larger transaction.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/reloptions.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_foreign_table.h"
+#include "commands/event_trigger.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "tcop/pquery.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/rls.h"
+#include "utils/snapmgr.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/registry.h"
+#include "pg/cleanup/recorded_directories.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_notice.h"
+#include "pg/functions/cleanup/drop_table.h"
+#include "pg/functions/manage/catalog_functions.h"
+#include "pg/functions/manage/rename_table.h"
+#include "pg/pending/pending_names.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_follow_table);
+
+/* A lake foreign table as it was before the command */
+typedef struct Followed
+{
+	Oid			relid;
+	const char *name;
+	const char *schema;			/* NULL if that has been dropped */
+	ForeignServer *server;
+	LakeServerOptions server_options;
+	LakeTableOptions options;
+	Catalog    *catalog;		/* this and the rest are set by open_entry() */
+	TableHandle handle;
+	const LakeTable *table;
+} Followed;
+
+/* ---- finding the tables ---- */
+
+/* Returns a copy of a relation's row as of command id start, or NULL.  The OID comes first. */
+static HeapTuple
+old_row(Relation catalog, Oid index, Oid relid, CommandId start)
+{
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	row;
+
+	PushCopiedSnapshot(GetLatestSnapshot());
+	GetActiveSnapshot()->curcid = start;
+	ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, index, true, GetActiveSnapshot(), 1, &key);
+	row = heap_copytuple(systable_getnext(scan));
+	systable_endscan(scan);
+	PopActiveSnapshot();
+	return row;
+}
+
+/* Returns NULL unless the relation was a foreign table of a lakefdw server that still exists. */
+static Followed *
+read_table(Oid relid, CommandId start)
+{
+	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
+	HeapTuple	row = old_row(catalog, ForeignTableRelidIndexId, relid, start);
+	Oid			server = row == NULL ? InvalidOid : ((Form_pg_foreign_table) GETSTRUCT(row))->ftserver;
+	bool		is_null = true;
+	Datum		options = row == NULL ? 0 :
+		heap_getattr(row, Anum_pg_foreign_table_ftoptions, RelationGetDescr(catalog), &is_null);
+	Followed   *followed;
+
+	table_close(catalog, AccessShareLock);
+	if (is_null || !is_lake_server(server))
+		return NULL;
+	followed = palloc0(sizeof *followed);
+	followed->relid = relid;
+	followed->server = GetForeignServer(server);
+	options_parse_table(untransformRelOptions(options), &followed->options);
+	catalog = table_open(RelationRelationId, AccessShareLock);
+	row = old_row(catalog, ClassOidIndexId, relid, start);
+	table_close(catalog, AccessShareLock);
+	followed->name = NameStr(((Form_pg_class) GETSTRUCT(row))->relname);
+	followed->schema = get_namespace_name(((Form_pg_class) GETSTRUCT(row))->relnamespace);
+	return followed;
+}
+
+/* Returns the Followed tables among the OIDs that a query returns. */
+static List *
+find_tables(const char *query)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	CommandId	start = GetActiveSnapshot()->curcid;
+	List	   *tables = NIL;
+
+	SPI_connect();
+	if (SPI_execute(query, true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not list the objects of a command");
+	MemoryContextSwitchTo(caller);
+	for (uint64 i = 0; i < SPI_processed; i++)
+	{
+		bool		is_null;
+		Datum		relid = SPI_getbinval(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1, &is_null);
+		Followed   *followed = read_table(DatumGetObjectId(relid), start);
+
+		if (followed != NULL)
+			tables = lappend(tables, followed);
+	}
+	SPI_finish();
+	return tables;
+}
+
+/* ---- the lake table ---- */
+
+static bool
+is_transactional(const Followed *followed)
+{
+	return catalog_has(followed->catalog, CATALOG_JOINS_TRANSACTION);
+}
+
+/* Loads the lake table.  Returns why it must be left alone, as a DETAIL, or NULL. */
+static const char *
+open_entry(Followed *followed, int capability)
+{
+	const LakeTableOptions *options = &followed->options;
+	Catalog    *catalog = registry_open_server(followed->server->serverid, NULL);
+
+	followed->catalog = catalog;
+	if (!catalog_has(catalog, capability))
+		return psprintf("A %s catalog does not support that.", catalog->ops->name);
+	if (!is_transactional(followed) && !catalog_identity_allows_deletion())
+		return "This database might be a copy.";
+	if (is_transactional(followed))
+		(void) catalog->ops->lock(catalog, options_ident(options), false);
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(options), NULL,
+								  &followed->handle))
+		return "The catalog does not have it.";
+	catalog_attach(catalog, options_ident(options), &followed->handle);
+	followed->table = metadata_cache_open(catalog->store, &followed->handle, CurrentMemoryContext);
+	if (options->table_uuid == NULL || managed_is_replaced(options, followed->table))
+		return "Its UUID is not the one in the option table_uuid.";
+
+	/* A schema-only dump has the options, but not the record. */
+	if (!is_transactional(followed) &&
+		!cleanup_table_make(&followed->server_options, options, catalog, followed->table)->is_recorded)
+		return "This database has not recorded its directory.";
+	return NULL;
+}
+
+/* Raises an error unless an external catalog's entry can be changed by this command. */
+static void
+check_external(const Followed *followed, const EventTriggerData *trigger, const char *action)
+{
+	check_entry_removable(followed->catalog, &followed->server_options,
+						  options_ident(&followed->options), action);
+	if (ActivePortal == NULL || ActivePortal->commandTag != trigger->tag)
+		ereport(ERROR,
+				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+				errmsg("cannot %s lake table \"%s\" from a function", action,
+					   name_from_lake(options_table_name(&followed->options))),
+				errdetail("The table is in a %s catalog, which cannot roll back the change.",
+						  followed->catalog->ops->name));
+}
+
+/* ---- dropping ---- */
+
+/* lake_try callback */
+static void
+queue_files(void *arg)
+{
+	const Followed *followed = arg;
+	TableIdent	ident = options_ident(&followed->options);
+
+	purge_files(followed->server, &followed->server_options, &ident, &followed->handle);
+}
+
+static void
+report_recovery(const Followed *followed)
+{
+	const LakeTableOptions *options = &followed->options;
+	const char *name = name_from_lake(options_table_name(options));
+
+	ereport(NOTICE,
+			errmsg("lake table \"%s\" can be recovered until lakefdw.deletion_delay has passed", name),
+			errhint("SELECT lake.register_table(%s, %s, %s); CREATE FOREIGN TABLE %s () SERVER %s OPTIONS (namespace %s, \"table\" %s, schema_changes 'lake', managed 'true');",
+					quote_literal_cstr(followed->server->servername), quote_literal_cstr(name),
+					quote_literal_cstr(name_from_lake(followed->handle.location)),
+					quote_qualified_identifier(followed->schema, followed->name),
+					quote_identifier(followed->server->servername),
+					quote_literal_cstr(name_from_lake(options->name_space)),
+					quote_literal_cstr(name_from_lake(options->table))));
+}
+
+/* Files that may have another owner, as in a copy of the database, do not prevent the drop. */
+static void
+drop_transactional(Followed *followed)
+{
+	TableIdent	ident = options_ident(&followed->options);
+	ErrorData  *error = lake_try(queue_files, followed);
+
+	if (error != NULL && error->sqlerrcode != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
+		ReThrowError(error);
+	(void) drop_lake_table(followed->server, ident, false);
+	pending_rename(&followed->server_options, ident, NULL);
+	if (error == NULL)
+		report_recovery(followed);
+	else
+		ereport(WARNING,
+				errmsg("the files of lake table \"%s\" will not be deleted",
+					   name_from_lake(options_table_name(&followed->options))),
+				errdetail_internal("%s", error_text(error)));
+}
+
+static void
+drop_error_context(void *name)
+{
+	errcontext("dropping the lake table of \"%s\", which DROP FOREIGN TABLE would leave alone",
+			   (const char *) name);
+}
+
+static void
+drop_entry(Followed *followed, const EventTriggerData *trigger)
+{
+	ErrorContextCallback context = {error_context_stack, drop_error_context, (void *) followed->name};
+	const char *obstacle;
+
+	error_context_stack = &context;
+	obstacle = open_entry(followed, CATALOG_CAN_MANAGE);
+	if (obstacle != NULL)
+		ereport(NOTICE,
+				errmsg("dropping table \"%s\" does not drop its lake table", followed->name),
+				errdetail_internal("%s", obstacle));
+	else if (is_transactional(followed))
+		drop_transactional(followed);
+	else
+	{
+		check_external(followed, trigger, "drop");
+		if (!drop_lake_table(followed->server, options_ident(&followed->options), true))
+			report_recovery(followed);
+	}
+	error_context_stack = context.previous;
+}
+
+/* ---- renaming ---- */
+
+/* The new entry would show a transaction snapshot the commits that it must not see. */
+static void
+check_unchanged(const Followed *followed)
+{
+	TableHandle seen;
+
+	if (IsolationUsesXactSnapshot() &&
+		(!followed->catalog->ops->load_table(followed->catalog, lake_current_arena(),
+											 options_ident(&followed->options),
+											 GetActiveSnapshot(), &seen) ||
+		 strcmp(seen.location, followed->handle.location) != 0))
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access due to concurrent update"));
+}
+
+/* Each part of the lake table's name follows the foreign table's only if they were equal. */
+static void
+rename_entry(Followed *followed, const EventTriggerData *trigger)
+{
+	const RenameStmt *rename = (const RenameStmt *) trigger->parsetree;
+	const char *old_schema = trigger->tag == CMDTAG_ALTER_SCHEMA ? rename->subname : followed->schema;
+	TableIdent	from;
+	TableIdent	to;
+	const char *obstacle;
+
+	/* ALTER SCHEMA has not locked the table, which may have changed or gone. */
+	LockRelationOid(followed->relid, AccessExclusiveLock);
+	if (!is_lake_foreign_table(followed->relid))
+		return;
+	options_get_table(followed->relid, &followed->options);
+	from = to = options_ident(&followed->options);
+	if (strcmp(name_from_lake(from.name_space), old_schema) == 0)
+		to.name_space = name_to_lake(get_namespace_name(get_rel_namespace(followed->relid)));
+	if (strcmp(name_from_lake(from.name), followed->name) == 0)
+		to.name = name_to_lake(get_rel_name(followed->relid));
+	if (strcmp(from.name_space, to.name_space) == 0 && strcmp(from.name, to.name) == 0)
+		return;
+	obstacle = open_entry(followed, CATALOG_CAN_RENAME);
+	if (obstacle != NULL)
+	{
+		ereport(NOTICE,
+				errmsg("renaming table \"%s\" does not rename its lake table", followed->name),
+				errdetail_internal("%s", obstacle));
+		return;
+	}
+	if (is_transactional(followed))
+		check_unchanged(followed);
+	else
+		check_external(followed, trigger, "rename");
+	rename_lake_table(followed->catalog, &followed->server_options, from, to);
+	pending_rename(&followed->server_options, from, &to);
+}
+
+/* ---- the event triggers ---- */
+
+/* Calls action for each managed table, beginning with those in transactional catalogs. */
+static void
+follow(List *tables, const EventTriggerData *trigger,
+	   void (*action) (Followed *followed, const EventTriggerData *trigger))
+{
+	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake DDL",
+											   ALLOCSET_DEFAULT_SIZES);
+	List	   *first = NIL;
+	List	   *last = NIL;
+	ListCell   *cell;
+
+	foreach(cell, tables)
+	{
+		Followed   *followed = lfirst(cell);
+
+		if (!followed->options.is_managed)
+			continue;
+		options_get_server(followed->server->serverid, &followed->server_options);
+		followed->catalog = registry_catalog(&followed->server_options, NULL, NULL);
+		if (is_transactional(followed))
+			first = lappend(first, followed);
+		else
+			last = lappend(last, followed);
+	}
+	foreach(cell, list_concat(first, last))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(work);
+
+		ddl_push_snapshot();
+		action(lfirst(cell), trigger);
+		PopActiveSnapshot();
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(work);
+	}
+	CommandCounterIncrement();
+}
+
+#define DROPPED_TABLES \
+	"SELECT objid FROM pg_catalog.pg_event_trigger_dropped_objects() " \
+	"WHERE pg_catalog.texteq(object_type, 'foreign table')"
+
+static void
+tables_dropped(const EventTriggerData *trigger)
+{
+	/* Every dump turns off these two settings. */
+	bool		keeps_all = trigger->tag == CMDTAG_DROP_FOREIGN_TABLE ||
+		(!check_function_bodies && !row_security);
+	ListCell   *cell;
+
+	if (!keeps_all)
+		follow(find_tables(DROPPED_TABLES), trigger, drop_entry);
+	if (trigger->tag != CMDTAG_DROP_FOREIGN_TABLE && trigger->tag != CMDTAG_DROP_TABLE)
+		return;
+	foreach(cell, find_tables(DROPPED_TABLES " AND original"))
+	{
+		const Followed *followed = lfirst(cell);
+
+		if (keeps_all || !followed->options.is_managed)
+			ddl_notice_drop(followed->name, &followed->options);
+	}
+}
+
+/* Returns the tables that RENAME TO or SET SCHEMA has given a new name. */
+static List *
+find_renamed(const Node *statement)
+{
+	const RenameStmt *rename = (const RenameStmt *) statement;
+
+	if (IsA(statement, RenameStmt) && rename->renameType == OBJECT_SCHEMA)
+		return find_tables(psprintf("SELECT oid FROM pg_catalog.pg_class WHERE pg_catalog.chareq(relkind, 'f') AND pg_catalog.oideq(relnamespace, '%u') ORDER BY 1",
+									get_namespace_oid(rename->newname, false)));
+	if (IsA(statement, AlterObjectSchemaStmt) ||
+		(IsA(statement, RenameStmt) && rename->subname == NULL))
+		return find_tables("SELECT objid FROM pg_catalog.pg_event_trigger_ddl_commands()");
+	return NIL;
+}
+
+Datum
+lakefdw_follow_table(PG_FUNCTION_ARGS)
+{
+	const EventTriggerData *trigger = (EventTriggerData *) fcinfo->context;
+
+	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
+		ereport(ERROR,
+				errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
+				errmsg("function \"%s\" was not called by an event trigger",
+					   "lakefdw_follow_table"));
+
+	/* CONCURRENTLY commands end without a snapshot, but concern no table. */
+	if (IsBinaryUpgrade || !ActiveSnapshotSet() || ddl_is_following_lake())
+		PG_RETURN_NULL();
+	if (strcmp(trigger->event, "sql_drop") == 0)
+		tables_dropped(trigger);
+	else
+		follow(find_renamed(trigger->parsetree), trigger, rename_entry);
+	PG_RETURN_NULL();
+}

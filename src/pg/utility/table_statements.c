@@ -1,0 +1,355 @@
+/*
+ * The utility statements that PostgreSQL accepts for a table but not for a foreign table.
+ *
+ * A statement that names no lake table reaches the server unchanged.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/catalog.h"
+#include "catalog/dependency.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "catalog/pg_database.h"
+#include "catalog/pg_inherits.h"
+#include "commands/copy.h"
+#include "commands/defrem.h"
+#include "commands/tablecmds.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "pg/maintenance/maintain.h"
+#include "pg/maintenance/maintenance_actions.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+#include "pg/utility/create_statement.h"
+#include "pg/utility/key_clause.h"
+#include "pg/utility/table_statements.h"
+
+/* ---- DROP TABLE ---- */
+
+/* Does DROP TABLE apply to the relation?  The server decides about its own catalogs. */
+static bool
+is_droppable(Oid relid)
+{
+	char		kind = get_rel_relkind(relid);
+
+	return is_lake_foreign_table(relid) ||
+		((kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE) &&
+		 !IsCatalogRelationOid(relid));
+}
+
+/* RangeVarGetRelidCallback.  Queries lock a parent before its partitions, so we do too. */
+static void
+check_drop(const RangeVar *name, Oid relid, Oid previous, void *arg)
+{
+	if (get_rel_relkind(relid) == '\0')
+		return;
+	if (!privilege_is_owner(relid, GetUserId()) &&
+		!compat_owns_namespace(get_rel_namespace(relid), GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name->relname);
+	if (get_rel_relispartition(relid))
+		LockRelationOid(get_partition_parent(relid, true), AccessExclusiveLock);
+}
+
+/*
+ * utility_run_command callback.  All tables are dropped together, since they may depend on each
+ * other.  The server reports the names that are missing or of the wrong kind.
+ */
+static void
+drop_tables(const UtilityCall *call, void *arg)
+{
+	const DropStmt *statement = arg;
+	ObjectAddresses *tables = new_object_addresses();
+	DropStmt	rest = *statement;
+	ListCell   *cell;
+
+	foreach(cell, statement->objects)
+	{
+		Oid			relid = RangeVarGetRelidExtended(makeRangeVarFromNameList(lfirst(cell)),
+													 AccessExclusiveLock, RVR_MISSING_OK,
+													 check_drop, NULL);
+
+		rest.objects = list_make1(lfirst(cell));
+		if (is_droppable(relid))
+			add_exact_object_address(&(ObjectAddress) {RelationRelationId, relid}, tables);
+		else
+			RemoveRelations(&rest);
+	}
+	performMultipleDeletions(tables, statement->behavior, 0);
+}
+
+static bool
+run_drop(UtilityCall *call, DropStmt *statement)
+{
+	ListCell   *cell;
+
+	if (statement->removeType != OBJECT_TABLE)
+		return false;
+	foreach(cell, statement->objects)
+	{
+		if (OidIsValid(utility_find_table(makeRangeVarFromNameList(lfirst(cell)))))
+		{
+			utility_run_command(call, statement, drop_tables, statement);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- COPY ---- */
+
+/* Returns the query that COPY TO stands for.  It omits generated columns and child tables. */
+static Node *
+copy_query(const CopyStmt *statement)
+{
+	Relation	rel = table_openrv(statement->relation, AccessShareLock);
+	SelectStmt *select = makeNode(SelectStmt);
+	RangeVar   *from = makeRangeVar(get_namespace_name(RelationGetNamespace(rel)),
+									pstrdup(RelationGetRelationName(rel)), -1);
+	ListCell   *cell;
+
+	from->inh = false;
+	select->fromClause = list_make1(from);
+	foreach(cell, CopyGetAttnums(RelationGetDescr(rel), rel, statement->attlist))
+	{
+		ColumnRef  *column = makeNode(ColumnRef);
+		ResTarget  *target = makeNode(ResTarget);
+
+		column->fields = list_make1(makeString(get_attname(RelationGetRelid(rel), lfirst_int(cell),
+														   false)));
+		column->location = target->location = -1;
+		target->val = (Node *) column;
+		select->targetList = lappend(select->targetList, target);
+	}
+	table_close(rel, NoLock);
+	return (Node *) select;
+}
+
+static void
+edit_copy(CopyStmt *statement)
+{
+	ListCell   *cell;
+
+	/* Rows in a lake table never need freezing. */
+	foreach(cell, statement->options)
+	{
+		if (statement->is_from && strcmp(lfirst_node(DefElem, cell)->defname, "freeze") == 0 &&
+			defGetBoolean(lfirst(cell)))
+			lfirst_node(DefElem, cell)->arg = (Node *) makeInteger(0);
+	}
+	if (statement->is_from)
+		return;
+	statement->query = copy_query(statement);
+	statement->relation = NULL;
+	statement->attlist = NIL;
+}
+
+/* ---- LOCK TABLE ---- */
+
+/* RangeVarGetRelidCallback.  These are the privileges that PostgreSQL 16 requires. */
+static void
+check_lock(const RangeVar *name, Oid relid, Oid previous, void *arg)
+{
+	LOCKMODE	mode = ((const LockStmt *) arg)->mode;
+	AclMode		privileges = ACL_UPDATE | ACL_DELETE | ACL_TRUNCATE |
+		(mode <= RowExclusiveLock ? ACL_INSERT : 0) | (mode == AccessShareLock ? ACL_SELECT : 0);
+
+	if (get_rel_relkind(relid) != '\0' && !compat_may_maintain(relid, GetUserId()) &&
+		pg_class_aclcheck(relid, GetUserId(), privileges) != ACLCHECK_OK)
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, name->relname);
+}
+
+static void
+lock_lake_table(const RangeVar *name, LockStmt *statement)
+{
+	Oid			relid = RangeVarGetRelidExtended(name, statement->mode,
+												 statement->nowait ? RVR_NOWAIT : 0, check_lock,
+												 statement);
+	ListCell   *cell;
+
+	foreach(cell, name->inh ? find_all_inheritors(relid, NoLock, NULL) : NIL)
+	{
+		if (!statement->nowait)
+			LockRelationOid(lfirst_oid(cell), statement->mode);
+		else if (!ConditionalLockRelationOid(lfirst_oid(cell), statement->mode))
+			ereport(ERROR,
+					errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+					errmsg("could not obtain lock on a child of relation \"%s\"", name->relname));
+	}
+}
+
+static bool
+run_lock(UtilityCall *call, LockStmt *statement)
+{
+	bool		has_lake_table = false;
+	LockStmt	single = *statement;
+	ListCell   *cell;
+
+	foreach(cell, statement->relations)
+		has_lake_table |= OidIsValid(utility_find_table(lfirst(cell)));
+	if (!has_lake_table)
+		return false;
+	RequireTransactionBlock(call->context == PROCESS_UTILITY_TOPLEVEL, "LOCK TABLE");
+	foreach(cell, statement->relations)
+	{
+		single.relations = list_make1(lfirst(cell));
+		if (OidIsValid(utility_find_table(lfirst(cell))))
+			lock_lake_table(lfirst(cell), statement);
+		else
+			utility_run(call, &single, call->context);
+	}
+	return true;
+}
+
+/* ---- VACUUM ---- */
+
+/* For any other foreign table, the server reports why it is skipped. */
+static bool
+may_vacuum(Oid relid)
+{
+	LakeTableOptions options;
+
+	if (!is_lake_foreign_table(relid) || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+		return false;
+	options_get_table(relid, &options);
+	return options_path(&options) == NULL && maintenance_is_possible(&options) &&
+		(compat_may_maintain(relid, GetUserId()) || compat_owns_database(GetUserId()));
+}
+
+/* Returns VacuumRelations for the lake tables, including partitions; *others gets the rest. */
+static List *
+split_relations(List *relations, List **others)
+{
+	List	   *lake = NIL;
+	ListCell   *cell;
+	ListCell   *member;
+
+	foreach(cell, relations)
+	{
+		VacuumRelation *named = lfirst_node(VacuumRelation, cell);
+		Oid			relid = OidIsValid(named->oid) ? InvalidOid :
+			RangeVarGetRelid(named->relation, NoLock, true);
+		bool		is_parent = get_rel_relkind(relid) == RELKIND_PARTITIONED_TABLE &&
+			named->relation->inh && has_lake_partition(relid);
+
+		if (!is_parent && !may_vacuum(relid))
+		{
+			*others = lappend(*others, named);
+			continue;
+		}
+		foreach(member, is_parent ? with_descendants(list_make1_oid(relid)) : list_make1_oid(relid))
+		{
+			List	  **list = may_vacuum(lfirst_oid(member)) ? &lake : others;
+
+			*list = lappend(*list, makeVacuumRelation(NULL, lfirst_oid(member), named->va_cols));
+		}
+	}
+	return lake;
+}
+
+/* Runs the ANALYZE part of VACUUM, if it has one, on a lake table. */
+static void
+analyze_table(const UtilityCall *call, const VacuumStmt *vacuum, VacuumRelation *table)
+{
+	VacuumStmt *analyze = makeNode(VacuumStmt);
+	bool		is_wanted = false;
+	ListCell   *cell;
+
+	analyze->rels = list_make1(table);
+	foreach(cell, vacuum->options)
+	{
+		DefElem    *option = lfirst_node(DefElem, cell);
+
+		if (strcmp(option->defname, "analyze") == 0)
+			is_wanted = defGetBoolean(option);
+		else if (strcmp(option->defname, "verbose") == 0 ||
+				 strcmp(option->defname, "skip_locked") == 0)
+			analyze->options = lappend(analyze->options, option);
+	}
+	if (!is_wanted)
+		return;
+	PushActiveSnapshot(GetTransactionSnapshot());
+	utility_run(call, analyze, PROCESS_UTILITY_QUERY);
+	PopActiveSnapshot();
+}
+
+/*
+ * The server runs first, and so checks the options and that we are not in a transaction block.
+ * Without any table it would vacuum them all, so each lake table is replaced by an OID that no
+ * relation has, which it skips in silence.
+ */
+static bool
+run_vacuum(UtilityCall *call, const VacuumStmt *original)
+{
+	VacuumStmt *statement;
+	List	   *others = NIL;
+	List	   *lake;
+	ListCell   *cell;
+
+	if (!original->is_vacuumcmd || split_relations(original->rels, &others) == NIL)
+		return false;
+	statement = utility_edit(call);
+	others = NIL;
+	lake = split_relations(statement->rels, &others);
+	foreach(cell, lake)
+		others = lappend(others, makeVacuumRelation(NULL, Template1DbOid,
+													lfirst_node(VacuumRelation, cell)->va_cols));
+	statement->rels = others;
+	utility_run(call, statement, call->context);
+	foreach(cell, lake)
+	{
+		maintain_for_vacuum(lfirst_node(VacuumRelation, cell)->oid);
+		analyze_table(call, statement, lfirst(cell));
+	}
+	return true;
+}
+
+/* ---- all statements ---- */
+
+bool
+table_statement_run(UtilityCall *call)
+{
+	void	   *statement = call->statement->utilityStmt;
+	Oid			relid;
+
+	switch (nodeTag(statement))
+	{
+		case T_CreateStmt:
+			return create_statement_table(call);
+		case T_CreateForeignTableStmt:
+			return create_statement_foreign(call);
+		case T_CreateTableAsStmt:
+		case T_ExplainStmt:
+			return create_statement_as(call);
+		case T_DropStmt:
+			return run_drop(call, statement);
+		case T_LockStmt:
+			return run_lock(call, statement);
+		case T_VacuumStmt:
+			return run_vacuum(call, statement);
+		case T_AlterTableStmt:
+			relid = utility_find_table(((AlterTableStmt *) statement)->relation);
+			if (OidIsValid(relid))
+				key_clause_alter(utility_edit(call), relid);
+			return false;
+		case T_CopyStmt:
+			if (((CopyStmt *) statement)->relation != NULL &&
+				OidIsValid(utility_find_table(((CopyStmt *) statement)->relation)))
+				edit_copy(utility_edit(call));
+			return false;
+		case T_CommentStmt:
+			if (((CommentStmt *) statement)->objtype == OBJECT_TABLE &&
+				OidIsValid(utility_find_table(makeRangeVarFromNameList((List *) ((CommentStmt *) statement)->object))))
+				((CommentStmt *) utility_edit(call))->objtype = OBJECT_FOREIGN_TABLE;
+			return false;
+		default:
+			return false;
+	}
+}

@@ -1,0 +1,15 @@
+/*
+ * The utility statements that PostgreSQL accepts for a table but not for a foreign table.
+ */
+#ifndef LAKE_TABLE_STATEMENTS_H
+#define LAKE_TABLE_STATEMENTS_H
+
+#include "pg/utility/utility_call.h"
+
+/*
+ * Called by the utility hook.  Returns true if it has run the statement.  Otherwise the server
+ * must run call->statement, which may have been replaced.
+ */
+extern bool table_statement_run(UtilityCall *call);
+
+#endif							/* LAKE_TABLE_STATEMENTS_H */

@@ -1,0 +1,83 @@
+/*
+ * Running other statements in place of a utility statement.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "commands/event_trigger.h"
+#include "miscadmin.h"
+#include "utils/snapmgr.h"
+
+#include "pg/commands/ddl_definition.h"
+#include "pg/util/lake_objects.h"
+#include "pg/utility/utility_call.h"
+
+void *
+utility_edit(UtilityCall *call)
+{
+	call->statement = copyObject(call->statement);
+	return call->statement->utilityStmt;
+}
+
+void
+utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext context)
+{
+	PlannedStmt *wrapper = makeNode(PlannedStmt);
+
+	wrapper->commandType = CMD_UTILITY;
+	wrapper->utilityStmt = statement;
+	wrapper->stmt_location = call->statement->stmt_location;
+	wrapper->stmt_len = call->statement->stmt_len;
+	ProcessUtility(wrapper, call->source, false, context, call->params, call->environment,
+				   None_Receiver, NULL);
+}
+
+/*
+ * This follows ProcessUtilitySlow().  Even within CREATE SCHEMA it is a command of its own,
+ * whose snapshot tells our event triggers where it began.
+ */
+void
+utility_run_command(const UtilityCall *call, void *statement,
+					void (*body) (const UtilityCall *call, void *arg), void *arg)
+{
+	const char *name = CreateCommandName(call->statement->utilityStmt);
+	bool		needs_cleanup;
+
+	PreventCommandIfReadOnly(name);
+	PreventCommandIfParallelMode(name);
+	ddl_push_snapshot();
+	needs_cleanup = EventTriggerBeginCompleteQuery();
+	PG_TRY();
+	{
+		EventTriggerDDLCommandStart(statement);
+		body(call, arg);
+		EventTriggerSQLDrop(statement);
+		EventTriggerDDLCommandEnd(statement);
+	}
+	PG_FINALLY();
+	{
+		if (needs_cleanup)
+			EventTriggerEndCompleteQuery();
+	}
+	PG_END_TRY();
+	PopActiveSnapshot();
+	CommandCounterIncrement();
+}
+
+Oid
+utility_find_table(const RangeVar *name)
+{
+	Oid			relid = RangeVarGetRelid(name, NoLock, true);
+
+	return OidIsValid(relid) && is_lake_foreign_table(relid) ? relid : InvalidOid;
+}
+
+void
+utility_reject(const char *clause, const char *hint)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			errmsg("%s is not supported for lake tables", clause),
+			hint == NULL ? 0 : errhint("%s", hint));
+}

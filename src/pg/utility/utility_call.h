@@ -1,0 +1,42 @@
+/*
+ * Running other statements in place of a utility statement.
+ */
+#ifndef LAKE_UTILITY_CALL_H
+#define LAKE_UTILITY_CALL_H
+
+#include "tcop/utility.h"
+
+/* Arguments of ProcessUtility().  The statement may be cached, and must not be modified. */
+typedef struct UtilityCall
+{
+	PlannedStmt *statement;
+	const char *source;
+	ProcessUtilityContext context;
+	ParamListInfo params;
+	QueryEnvironment *environment;
+	QueryCompletion *completion;	/* may be NULL */
+} UtilityCall;
+
+/* Replaces the call's statement by a copy, and returns that for modification. */
+extern void *utility_edit(UtilityCall *call);
+
+/* Runs a statement that returns no rows, through all hooks. */
+extern void utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext context);
+
+/*
+ * Calls body(call, arg) between the event triggers for statement, as one command.  body runs
+ * its parts with PROCESS_UTILITY_SUBCOMMAND.  Raises 25006 in a read-only transaction.
+ */
+extern void utility_run_command(const UtilityCall *call, void *statement,
+								void (*body) (const UtilityCall *call, void *arg), void *arg);
+
+/*
+ * Returns the lake foreign table of this name, or InvalidOid.  Takes no lock and checks no
+ * privilege on the table, so the statement must look the name up again.
+ */
+extern Oid	utility_find_table(const RangeVar *name);
+
+/* Raises 0A000 for a clause that lake tables do not support.  hint may be NULL. */
+extern _Noreturn void utility_reject(const char *clause, const char *hint);
+
+#endif							/* LAKE_UTILITY_CALL_H */
