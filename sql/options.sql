@@ -91,3 +91,16 @@ SET lakefdw.metadat_cache = 1;
 
 DROP SERVER s, hosted, rest, nowhere CASCADE;
 DROP FOREIGN TABLE t_mixed, t_named;
+-- The names of Iceberg's and PyIceberg's properties lead to our options.
+CREATE FUNCTION pg_temp.hint(property text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  hint text;
+BEGIN
+  EXECUTE format('CREATE SERVER pasted FOREIGN DATA WRAPPER lakefdw OPTIONS (%I ''x'')', property);
+EXCEPTION WHEN fdw_invalid_option_name THEN
+  GET STACKED DIAGNOSTICS hint = PG_EXCEPTION_HINT;
+  RETURN hint;
+END $$;
+SELECT property, pg_temp.hint(property) FROM unnest('{s3.endpoint, s3.access-key-id, s3.region, client.region, s3.role-arn,
+  s3.profile-name, s3.path-style-access, s3.force-virtual-addressing, s3.sse.key, adls.sas-token.account, adls.endpoint,
+  gcs.oauth2.token, oauth2-server-uri, header.X-Tenant, glue.id, spark.sql.catalog.c.s3.endpoint}'::text[]) property;

@@ -603,3 +603,46 @@ connection_properties(Oid server_oid, Oid role)
 		add_options(properties, mapping, MAPPING);
 	return properties;
 }
+
+/* Is it the option's property, one that has this as a prefix, or its name with other separators? */
+static bool
+is_spelling_of(const char *name, const ConnectionOption *option)
+{
+	size_t		length = strlen(option->key);
+	char	   *word = pstrdup(name);
+
+	for (char *c = word; (c = strpbrk(c, ".-")) != NULL;)
+		*c = '_';
+	return strcmp(word, option->name) == 0 ||
+		strcmp(psprintf("client.%s", name), option->key) == 0 ||
+		(strncmp(name, option->key, length) == 0 &&
+		 (name[length] == '\0' || name[length] == '.' || name[length - 1] == '.'));
+}
+
+/* Leading components, such as "s3." or "spark.sql.catalog.lake.", are removed one by one. */
+const ConnectionOption *
+connection_option_for_property(const char *name, Oid catalog)
+{
+	static const KeyValue synonyms[] = {
+		{"s3.force-virtual-addressing", "path_style"}, {"s3.proxy-uri", "proxy"},
+		{"s3.request-timeout", "stall_timeout"}, {"gcs.requester-pays", "gcs_user_project"},
+		{"adls.auth.shared-key.account.name", "azure_account"},
+		{"adls.auth.shared-key.account.key", "azure_account_key"},
+		{"adls.account-host", "azure_endpoint"}, {"ssl.cabundle", "ca_file"}
+	};
+	const ConnectionOption *found = NULL;
+
+	for (int i = 0; i < lengthof(synonyms); i++)
+	{
+		if (strcmp(name, synonyms[i].key) == 0)
+			name = synonyms[i].value;
+	}
+	for (const ConnectionOption *option = connection_options; option->name != NULL; option++)
+	{
+		if (is_spelling_of(name, option) && (found == NULL || option->object == catalog))
+			found = option;
+	}
+	if (found != NULL || strchr(name, '.') == NULL || strlen(name) >= NAMEDATALEN)
+		return found;
+	return connection_option_for_property(strchr(name, '.') + 1, catalog);
+}

@@ -80,4 +80,10 @@ extern const char *connection_catalog_uri(List *options);
 /* Does the role have a user mapping with options, other than that for PUBLIC? */
 extern bool connection_has_own_credentials(Oid server_oid, Oid role);
 
+/*
+ * Returns the option that corresponds to a property of Iceberg or PyIceberg, such as
+ * "s3.endpoint", or NULL.  If there are several, prefers one of the given catalog.
+ */
+extern const ConnectionOption *connection_option_for_property(const char *name, Oid catalog);
+
 #endif							/* LAKE_CONNECTION_OPTION_H */

@@ -306,6 +306,7 @@ throw_unknown_option(const char *name, Oid catalog)
 	NearMatch	match;
 	StringInfoData valid;
 	bool		has_many = false;	/* too many options to list? */
+	const ConnectionOption *meant = connection_option_for_property(name, catalog);
 
 	initStringInfo(&valid);
 	near_match_init(&match, name);
@@ -331,6 +332,10 @@ throw_unknown_option(const char *name, Oid catalog)
 			errhint("Set this option on the server.") :
 			connection_option_find(name, UserMappingRelationId) != NULL ?
 			errhint("Set this option in a user mapping.") :
+			meant != NULL && meant->object == ForeignServerRelationId ?
+			errhint("Perhaps you meant the server option \"%s\".", meant->name) :
+			meant != NULL ?
+			errhint("Perhaps you meant the user mapping option \"%s\".", meant->name) :
 			match.best != NULL ?
 			errhint("Perhaps you meant the option \"%s\".", match.best) :
 			has_many ? 0 :
