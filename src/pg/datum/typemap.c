@@ -402,17 +402,30 @@ typemap_check_storable(Oid type_oid, const char *column_name)
 						   "Use text.  PostgreSQL cannot read values of this type back.");
 }
 
+static int
+numeric_precision(int32 typmod)
+{
+	return ((typmod - VARHDRSZ) >> 16) & 0xffff;
+}
+
+int
+typemap_decimal_scale(int32 typmod)
+{
+	int			precision = numeric_precision(typmod);
+	int			scale = (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
+
+	return typmod >= 0 && precision <= DECIMAL_MAX_PRECISION && scale >= 0 && scale <= precision ?
+		scale : -1;
+}
+
 /* Sets a decimal's precision and scale, or makes it a string if they do not fit. */
 static void
 set_decimal(LakeType *type, int32 typmod, const char *column_name)
 {
-	int			precision = ((typmod - VARHDRSZ) >> 16) & 0xffff;
-	int			scale = (((typmod - VARHDRSZ) & 0x7ff) ^ 1024) - 1024;
-
-	if (typmod >= 0 && precision <= DECIMAL_MAX_PRECISION && scale >= 0 && scale <= precision)
+	if (typemap_decimal_scale(typmod) >= 0)
 	{
-		type->precision = precision;
-		type->scale = scale;
+		type->precision = numeric_precision(typmod);
+		type->scale = typemap_decimal_scale(typmod);
 		return;
 	}
 	type->kind = LAKE_STRING;

@@ -66,6 +66,9 @@ extern void typemap_check_storable(Oid type_oid, const char *column_name);
 /* Returns a scalar's default type, or InvalidOid, and sets *typmod. */
 extern Oid	typemap_scalar(const LakeType *type, int32 *typmod);
 
+/* Returns the scale of the decimal that stores a numeric of this typmod, or -1 if none does. */
+extern int	typemap_decimal_scale(int32 typmod);
+
 /* Returns the element type of a true array type, otherwise InvalidOid. */
 extern Oid	typemap_element_oid(Oid array_oid);
 

@@ -185,6 +185,17 @@ compat_is_virtual_generated(Form_pg_attribute attribute)
 #endif
 }
 
+/* Returns the expressions of an RTE_GROUP entry (PostgreSQL 18 and later), or else NIL. */
+static inline List *
+compat_group_expressions(const RangeTblEntry *rte)
+{
+#if PG_VERSION_NUM >= 180000
+	return rte->groupexprs;
+#else
+	return NIL;
+#endif
+}
+
 /* Replaces the virtual columns in an expression whose Vars have varno 1. */
 static inline Expr *
 compat_expand_virtual_columns(Expr *expression, Relation rel)

@@ -8,7 +8,6 @@
 
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
-#include "executor/executor.h"
 #include "executor/spi.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -17,6 +16,7 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/datum/result_type.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 
@@ -39,7 +39,7 @@ char *
 new_table_describe(const Query *query)
 {
 	StringInfo	columns = makeStringInfo();
-	TupleDesc	desc = ExecCleanTypeFromTL(query->targetList);
+	TupleDesc	desc = result_type_describe(query);
 
 	for (int i = 0; i < desc->natts; i++)
 	{
