@@ -33,10 +33,10 @@ SELECT * FROM lake.at(NULL::t, ref => 'first');
 
 -- Failures change nothing.
 SELECT metadata('t') AS before \gset
-ALTER TABLE t ADD fine int, ALTER cents TYPE text;
+ALTER TABLE t ADD fine int, ALTER cents TYPE date;
 \echo :LAST_ERROR_SQLSTATE
 ALTER TABLE t ALTER cents TYPE int;
-ALTER TABLE t ALTER price TYPE numeric(32,2);
+ALTER TABLE t ALTER price TYPE numeric(20,2);
 ALTER TABLE t ALTER id SET NOT NULL;
 ALTER TABLE t ADD bad int NOT NULL;
 ALTER TABLE t ADD bad int DEFAULT 1 / 0;
@@ -142,25 +142,21 @@ BEGIN
   END IF;
 END $$;
 
--- Types that are stored as strings are cast as in a heap table, or not at all.
+-- Types that are stored as strings are cast as in a heap table.
 CREATE TABLE casts (i interval, l interval[], a inet, r tstzrange, j jsonb, b box, m money);
 CREATE FOREIGN TABLE lake_casts () INHERITS (casts) :new 'casts');
 INSERT INTO casts VALUES ('1 day', '{1 hour}', '10.0.0.1', '[2020-01-01,)', '{"a":1}', '(0,0),(1,1)', 1);
 INSERT INTO lake_casts TABLE casts;
-ALTER TABLE casts ALTER b TYPE polygon;
-ALTER TABLE casts ALTER m TYPE text;
-ALTER TABLE casts ALTER a TYPE text;
-ALTER TABLE casts ALTER i TYPE text;
-ALTER TABLE casts ALTER l TYPE text[];
-ALTER TABLE casts ALTER r TYPE text;
+ALTER TABLE casts ALTER b TYPE polygon, ALTER m TYPE text, ALTER a TYPE text, ALTER i TYPE text, ALTER l TYPE text[], ALTER r TYPE text;
 ALTER TABLE casts ALTER b TYPE varchar(8);
 ALTER TABLE casts ALTER b TYPE text, ALTER j TYPE text;
-SELECT b, j FROM casts;
+SELECT b, j, a, count(*) FROM casts GROUP BY i, l, a, r, j, b, m;
 -- A string that the old type would have printed differently
 UPDATE casts SET j = '{"a":1}';
 ALTER TABLE lake_casts NO INHERIT casts;
 ALTER TABLE lake_casts ALTER j TYPE jsonb;
 ALTER TABLE lake_casts ALTER j TYPE text;
+SELECT j FROM lake_casts;
 
 -- Rows that return cannot have values for a column that was added without a default.
 CREATE FOREIGN TABLE late (id int) :new 'late');

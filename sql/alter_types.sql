@@ -12,7 +12,7 @@ SET client_min_messages = warning;
 \pset tuples_only on
 \set new 'SERVER retype OPTIONS (namespace ''n'', create_if_missing ''true'''
 
--- bpchar keeps its blanks, ignores them in comparisons, and cannot be cast if that changes them.
+-- bpchar keeps its blanks, ignores them in comparisons, and loses them in a cast.
 CREATE FOREIGN TABLE blanks (b bpchar, a bpchar[], c char(3)) :new, "table" 'blanks');
 INSERT INTO blanks VALUES ('a  ', '{"b "}', 'c');
 SELECT blanks FROM blanks WHERE b = 'a' AND b::text = 'a' AND b IN ('a ', 'z');
@@ -35,7 +35,6 @@ BEGIN
   END LOOP;
   RAISE '%', (SELECT format('lake %s, heap %s', l, h) FROM chain_lake l, chain_heap h);
 EXCEPTION WHEN raise_exception THEN RETURN SQLERRM;
-WHEN feature_not_supported THEN RETURN 'cannot change to ' || type;
 END $$;
 SELECT types, chain(changed, types), chain(unchanged, types) FROM (VALUES
   ('{text,char(4),text}'::text[], 'a ', 'a'), ('{text,char(4),varchar(9)}', 'a ', 'a'), ('{text,char(4),char(6)}', 'a ', 'a'),

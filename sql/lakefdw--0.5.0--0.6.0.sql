@@ -573,6 +573,18 @@ COMMENT ON FUNCTION lake.lakefdw_table_handler(internal) IS
 CREATE ACCESS METHOD iceberg TYPE TABLE HANDLER lake.lakefdw_table_handler;
 COMMENT ON ACCESS METHOD iceberg IS 'creates a lakefdw foreign table and its Iceberg table';
 
+CREATE FUNCTION lake.lakefdw_alter_start() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_alter_start() IS
+  'lets ALTER COLUMN TYPE with USING reach lake foreign tables';
+
+CREATE EVENT TRIGGER lakefdw_alter_start ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE')
+  EXECUTE FUNCTION lake.lakefdw_alter_start();
+ALTER EVENT TRIGGER lakefdw_alter_start ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_alter_start IS
+  'takes the USING clauses that PostgreSQL rejects for foreign tables';
+
 --
 -- Existing tables
 --

@@ -1269,6 +1269,18 @@ ALTER EVENT TRIGGER lakefdw_rule_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
   'makes lake.at and lake.changes in a view or rule use the privileges of its owner';
 
+CREATE FUNCTION lake.lakefdw_alter_start() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_alter_start() IS
+  'lets ALTER COLUMN TYPE with USING reach lake foreign tables';
+
+CREATE EVENT TRIGGER lakefdw_alter_start ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE')
+  EXECUTE FUNCTION lake.lakefdw_alter_start();
+ALTER EVENT TRIGGER lakefdw_alter_start ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_alter_start IS
+  'takes the USING clauses that PostgreSQL rejects for foreign tables';
+
 -- Event triggers fire in the order of their names.  Ours must be first, because a
 -- foreign table cannot be used until they have changed its lake table to match.
 -- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.

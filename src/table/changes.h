@@ -389,6 +389,12 @@ typedef struct RewrittenManifests
  */
 #define PROPERTY_LAST_FILLED "lakefdw.last-filled-field-id"
 
+/*
+ * The format of the key of a table property, for the id of a field that has replaced
+ * another one in a change of type.  Its value is the id of that field.
+ */
+#define PROPERTY_REPLACES "lakefdw.replaces.%d"
+
 /* The id of a field that is being added; its children's ids are ignored. */
 #define LAKE_NEW_FIELD	(-1)
 
@@ -411,6 +417,14 @@ typedef struct TableEvolution
 	const char *add_partition;	/* an expression such as "day(a)" */
 	const char *partition_name; /* its name, or NULL for the default */
 	const char *sort_by;		/* "" makes the table unsorted */
+
+	/*
+	 * Does a new field take the place of a dropped one of the same name, as
+	 * an identifier field and in the partition spec and the sort order?  The
+	 * caller must replace all files of all branches.
+	 */
+	bool		replaces_fields;
+	bool		may_edit_specs; /* false if a server applies the updates */
 
 	/* Is any concurrent commit that moves a branch a conflict? */
 	bool		depends_on_rows;

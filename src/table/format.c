@@ -1,6 +1,7 @@
 /*
  * Checks and operations that apply to every table format.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -210,4 +211,26 @@ table_property(LakeArena *arena, const LakeTable *table, const char *key)
 	}
 	lake_arena_destroy(scratch);
 	return value;
+}
+
+/* The limit on steps ends a cycle in hostile properties. */
+const LakeField *
+table_replaced_field(LakeArena *arena, const LakeTable *table, const LakeSchema *old,
+					 int32_t field_id)
+{
+	for (int steps = 0; steps < 1000; steps++)
+	{
+		const char *value = table_property(arena, table,
+										   lake_printf(arena, PROPERTY_REPLACES, field_id));
+
+		if (value == NULL)
+			break;
+		field_id = (int32_t) strtol(value, NULL, 10);
+		for (int i = 0; i < old->field_count; i++)
+		{
+			if (old->fields[i].id == field_id)
+				return &old->fields[i];
+		}
+	}
+	return NULL;
 }

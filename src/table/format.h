@@ -256,6 +256,9 @@ typedef struct TableFormat
 	/* The first version in which fields can have default values, or INT_MAX */
 	int			field_defaults_since;
 
+	/* Can evolve widen a field without a rewrite?  See lake_type_widens(). */
+	bool		promotes_types;
+
 	/*
 	 * Returns the name of the first member of creation that an existing table
 	 * does not satisfy, or NULL.  Ignores the schema and members that are
@@ -523,5 +526,12 @@ extern const LakeTable *format_open_complete(LakeArena *holder, ObjectStore *sto
 
 /* Returns a copy in arena of a table property's value, or NULL if it is not set. */
 extern const char *table_property(LakeArena *arena, const LakeTable *table, const char *key);
+
+/*
+ * Returns the field of an older schema that a change of type has replaced by the field
+ * with this id, directly or not, or NULL.  Uses arena for temporary memory.
+ */
+extern const LakeField *table_replaced_field(LakeArena *arena, const LakeTable *table,
+											 const LakeSchema *old, int32_t field_id);
 
 #endif							/* LAKE_FORMAT_H */

@@ -35,9 +35,9 @@ class Generator(transactions.Generator):
         return [f"second: CALL create_table('{table}', 2, '{server}', $${options}$$)"]
 
     def ddl(self):
-        """Columns of a Delta table cannot be renamed, dropped or given another type."""
+        """Columns of a Delta table cannot be renamed or dropped."""
         lines = super().ddl()
-        unsupported = "RENAME n ", "RENAME spare", "DROP COLUMN", " TYPE "
+        unsupported = "RENAME n ", "RENAME spare", "DROP COLUMN"
         return [] if any(words in line for words in unsupported for line in lines) else lines
 
     def metadata_change(self):

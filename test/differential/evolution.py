@@ -1,7 +1,7 @@
 """Generates transactions that alter tables between their other statements.
 
 The first letter of an added column's name determines its family of types, so
-every ALTER is one that Iceberg allows, whatever has been rolled back.
+every ALTER has a cast, whatever has been rolled back.
 """
 import transactions
 from transactions import first
@@ -31,6 +31,14 @@ class Generator(transactions.Generator):
         narrow, wide, constants = FAMILIES[letter]
         return letter + self.pick("1", "2"), narrow, wide, self.pick(*constants)
 
+    def retype(self):
+        name, narrow, wide, value = self.column()
+        target = self.pick(narrow, wide)
+        other = name[0] + str(3 - int(name[1]))
+        return f"ALTER {name} TYPE {target}" + self.pick(
+            "", f" USING {name}::{target}", f" USING {other}", f" USING {name}::text::{target}",
+            f" USING CASE WHEN b THEN {value} ELSE {name} END")
+
     def ddl(self):
         table = self.favorite
         name, narrow, wide, value = self.column()
@@ -41,7 +49,9 @@ class Generator(transactions.Generator):
         return self.guarded(*self.pick(
             [f"{alter} {add}"], *[[f"{alter} DROP IF EXISTS {name}, {add}"]] * 3,
             [f"{alter} DROP {name}"], [f"{alter} RENAME {name} TO {name[0]}{3 - int(name[1])}"],
-            [f"{alter} ALTER {name} TYPE {wide}"],
+            [f"{alter} ALTER {name} TYPE {wide}"], *[[f"{alter} {self.retype()}"]] * 2,
+            [f"{alter} {self.retype()}, {self.pick(self.retype(), add, f'DROP {name}')}"],
+            [f"{alter} ALTER {self.pick('n TYPE bigint USING m', 'm TYPE integer USING m + 1')}"],
             [f"{alter} ALTER {name} {self.pick('SET', 'DROP')} NOT NULL"],
             [f"UPDATE {table} SET {name} = {value} WHERE {name} IS NULL",
              f"{alter} ALTER {name} SET NOT NULL, ALTER {name} SET DEFAULT {value}"],

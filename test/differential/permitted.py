@@ -15,7 +15,7 @@ REASONS = {
     "row order": "both fail, but on different rows with different errors",
     "evaluation order": "a condition that fails for some rows is evaluated before "
                         "or after the others, depending on the plan",
-    "schema change": "Iceberg can only widen types, and reserves the names of partition fields",
+    "schema change": "Iceberg reserves the names of partition fields",
     "drop_table": "lake.drop_table rejects a table that the transaction has changed",
     "TABLESAMPLE": "foreign tables cannot be sampled",
     "decimal NaN": "Iceberg's decimal type has no NaN",
@@ -31,7 +31,7 @@ UNGUARDED_ERRORS = {"22003", "22012", "22P02", "23514", "P0001"}
 
 # name, SQLSTATE, pattern of the statement
 LIMITATIONS = [
-    ("schema change", "0A000", r"^ALTER TABLE \w+ (RENAME n TO swap|ALTER spare TYPE)"),
+    ("schema change", "0A000", r"^ALTER TABLE \w+ RENAME n TO swap"),
     ("drop_table", "55006", r"^CALL drop_table"),
     ("TABLESAMPLE", "0A000", r"(?i) tablesample "),
 ]

@@ -75,9 +75,8 @@ scalars_are_equal(VectorCell a, VectorCell b)
 	return size == 0 || memcmp(left, right, size) == 0;
 }
 
-/* Are the two values equal in the fields that given has? */
-static bool
-is_unchanged(VectorCell old, VectorCell given)
+bool
+vector_is_unchanged(VectorCell old, VectorCell given)
 {
 	if (is_null(old) || is_null(given))
 		return is_null(old) == is_null(given);
@@ -97,7 +96,7 @@ is_unchanged(VectorCell old, VectorCell given)
 
 		for (uint32_t j = 0; j < length_of(given); j++)
 		{
-			if (!is_unchanged(child_of(old, field, j), child_of(given, i, j)))
+			if (!vector_is_unchanged(child_of(old, field, j), child_of(given, i, j)))
 				return false;
 		}
 	}
@@ -169,7 +168,7 @@ vector_append_merged(VectorBuilder *builder, VectorCell old, VectorCell given,
 		vector_append_struct(builder);
 		return merge_children(builder, old, given, field);
 	}
-	else if (is_unchanged(old, given))
+	else if (vector_is_unchanged(old, given))
 		vector_append_copy(builder, old.vector, old.row);
 	else
 	{

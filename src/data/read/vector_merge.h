@@ -39,4 +39,7 @@ extern MergeResult vector_append_merged(VectorBuilder *builder, VectorCell old,
 										VectorCell given,
 										const LakeField **field);
 
+/* Are two values of the same type equal, bit for bit, in the fields that given has? */
+extern bool vector_is_unchanged(VectorCell old, VectorCell given);
+
 #endif							/* LAKE_VECTOR_MERGE_H */

@@ -391,6 +391,27 @@ alter_column(LakeJson *json, const LakeField *old, const LakeField *new)
 						new->doc != NULL ? new->doc : "");
 }
 
+/*
+ * Makes a column's JSON that of a new column.  The commit must replace all files, whose
+ * partition values have to remain valid until then.
+ */
+static void
+replace_column(FieldWriter *writer, const DeltaDefinition *definition, LakeJson *json,
+			   const LakeField *new)
+{
+	LakeJson   *written = json_new_array(writer->arena);
+
+	for (int i = 0; i < definition->spec.field_count; i++)
+	{
+		if (strcmp(definition->spec.fields[i].name, new->name) == 0)
+			throw_unsupported("changing the type of a partition column");
+	}
+	write_field(writer, written, new);
+	json_add(json, "type", json_get(json_array_at(written, 0), "type"));
+	json_add(json, "metadata", json_get(json_array_at(written, 0), "metadata"));
+	json_add_bool(json, "nullable", !new->required);
+}
+
 /* Returns the highest column mapping id, in case the table property understates it. */
 static int64_t
 highest_id(const LakeField *fields, int count, int64_t highest)
@@ -402,9 +423,10 @@ highest_id(const LakeField *fields, int count, int64_t highest)
 }
 
 static void
-change_schema(LakeArena *arena, const DeltaDefinition *definition, LakeSchema *schema,
+change_schema(LakeArena *arena, const DeltaDefinition *definition, const TableEvolution *evolution,
 			  DeltaEvolution *change)
 {
+	LakeSchema *schema = evolution->schema;
 	const LakeSchema *old = &definition->schema->logical;
 	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
 	LakeJson   *root = json_parse(arena, text_as_bytes(definition->schema_string), "Delta schema");
@@ -418,8 +440,15 @@ change_schema(LakeArena *arena, const DeltaDefinition *definition, LakeSchema *s
 	const DeltaDefinition *result;
 
 	for (int i = 0; i < old->field_count; i++)
-		alter_column(json_array_at(fields, (size_t) i), &old->fields[i],
-					 i < schema->field_count ? &schema->fields[i] : NULL);
+	{
+		const LakeField *new = i < schema->field_count ? &schema->fields[i] : NULL;
+
+		if (evolution->replaces_fields && new != NULL && new->id == LAKE_NEW_FIELD &&
+			strcmp(new->name, old->fields[i].name) == 0)
+			replace_column(&writer, definition, json_array_at(fields, (size_t) i), new);
+		else
+			alter_column(json_array_at(fields, (size_t) i), &old->fields[i], new);
+	}
 	for (int i = old->field_count; i < schema->field_count; i++)
 		write_field(&writer, fields, &schema->fields[i]);
 	json_add_string(metadata, "schemaString", json_to_cstring(arena, root));
@@ -430,8 +459,11 @@ change_schema(LakeArena *arena, const DeltaDefinition *definition, LakeSchema *s
 	change->metadata = to_bytes(arena, metadata);
 	change->protocol = upgrade_protocol(arena, &definition->protocol, writer.features);
 	result = definition_parse(arena, definition->protocol_json, change->metadata);
-	copy_ids(schema->fields + old->field_count, result->schema->logical.fields + old->field_count,
-			 schema->field_count - old->field_count);
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		if (schema->fields[i].id == LAKE_NEW_FIELD)
+			copy_ids(&schema->fields[i], &result->schema->logical.fields[i], 1);
+	}
 }
 
 const DefinitionChange *
@@ -449,7 +481,7 @@ delta_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *evo
 	if (evolution->sort_by != NULL || evolution->schema == NULL)
 		throw_unsupported("sort orders");
 	change->depends_on_rows = evolution->depends_on_rows;
-	change_schema(arena, definition, evolution->schema, change);
+	change_schema(arena, definition, evolution, change);
 	return (const DefinitionChange *) (const void *) change;
 }
 

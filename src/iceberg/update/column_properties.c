@@ -21,7 +21,7 @@ add_pair(LakeBuffer *pairs, const char *key, const char *value)
 	buffer_append(pairs, &pair, sizeof pair);
 }
 
-/* Renames or removes a property such as write.metadata.metrics.column.a. */
+/* Renames or removes a property such as write.metadata.metrics.column.a, unless a is replaced. */
 static void
 follow_column(LakeBuffer *pairs, LakeArena *arena, const IcebergProperty *property,
 			  const LakeSchema *old, const LakeSchema *new)
@@ -38,7 +38,7 @@ follow_column(LakeBuffer *pairs, LakeArena *arena, const IcebergProperty *proper
 	if (field == NULL)
 		return;
 	path = lake_schema_path(arena, new, field->id);
-	if (path != NULL && strcmp(path, name) == 0)
+	if (path != NULL ? strcmp(path, name) == 0 : lake_schema_find_name(new, name) != NULL)
 		return;
 	add_pair(pairs, key, NULL);
 	if (path != NULL)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "compute/field_term.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
@@ -224,6 +225,71 @@ replace_fields(SpecBuilder *builder, const char *text)
 		add_field(builder, &terms[next], NULL);
 }
 
+const LakeField *
+layout_successor(LakeArena *arena, const LakeSchema *old, const LakeSchema *schema, int32_t id)
+{
+	const char *path = lake_schema_find_id(schema, id) == NULL ?
+		lake_schema_path(arena, old, id) : NULL;
+
+	return path == NULL ? NULL : lake_schema_find_path(schema, path);
+}
+
+static void
+check_successor(LakeArena *arena, const LakeField *source, const LakeTransform *transform,
+				const char *use)
+{
+	if (lake_type_is_nested(source->type) ||
+		transform_result_type(arena, transform, source->type) == NULL)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Set the option partition_by or sort_by in the same command.",
+						"transform %s in the %s cannot be applied to column \"%s\" of type %s",
+						transform->text, use, source->name, lake_type_text(arena, source->type));
+}
+
+/* Applies the transforms of replaced fields to their successors. */
+static void
+follow_sources(SpecBuilder *builder)
+{
+	for (int i = 0; i < builder->spec.field_count; i++)
+	{
+		PartitionField *field = &builder->spec.fields[i];
+		LakeTerm	term = {.transform = field->transform};
+
+		term.source = layout_successor(builder->arena, builder->table->schema, builder->schema,
+									   field->source_id);
+		if (term.source == NULL || term.transform.kind == TRANSFORM_VOID)
+			continue;
+		check_successor(builder->arena, term.source, &term.transform, "partition spec");
+		term.path = lake_schema_path(builder->arena, builder->schema, term.source->id);
+		field->source_id = term.source->id;
+		identify_field(builder, field, &term, NULL);
+	}
+}
+
+LakeJson *
+layout_follow_sort_order(LakeArena *arena, LakeJson *order, const LakeSchema *old,
+						 const LakeSchema *schema)
+{
+	LakeJson   *copy = json_parse(arena, text_as_bytes(json_to_cstring(arena, order)), "sort order");
+	LakeJson   *fields = json_get(copy, "fields");
+	bool		is_changed = false;
+
+	for (size_t i = 0; i < json_array_count(fields, "fields"); i++)
+	{
+		LakeJson   *field = json_array_at(fields, i);
+		const LakeField *source = layout_successor(arena, old, schema,
+												   json_get_int32(field, "source-id"));
+		LakeTransform transform = transform_parse(arena, json_get_string(field, "transform"));
+
+		if (source == NULL)
+			continue;
+		check_successor(arena, source, &transform, "sort order");
+		json_add_int(field, "source-id", source->id);
+		is_changed = true;
+	}
+	return is_changed ? copy : NULL;
+}
+
 LakeJson *
 layout_build_spec(LakeArena *arena, const LakeTable *table, const LakeSchema *schema,
 				  const TableEvolution *evolution, int32_t *last_id)
@@ -243,6 +309,8 @@ layout_build_spec(LakeArena *arena, const LakeTable *table, const LakeSchema *sc
 	}
 	if (evolution->partition_by != NULL)
 		replace_fields(&builder, evolution->partition_by);
+	if (evolution->replaces_fields && !builder.is_positional)
+		follow_sources(&builder);
 	if (evolution->drop_partition != NULL)
 		remove_field(&builder, find_field(&builder, evolution->drop_partition));
 	if (evolution->add_partition != NULL)

@@ -26,4 +26,18 @@ extern LakeJson *layout_build_spec(LakeArena *arena, const LakeTable *table,
 extern LakeJson *layout_build_sort_order(LakeArena *arena, const LakeSchema *schema,
 										 const char *sort_by);
 
+/*
+ * Returns the field of schema that replaces the field of old with this id, or NULL if
+ * that is not replaced.  See TableEvolution.replaces_fields.
+ */
+extern const LakeField *layout_successor(LakeArena *arena, const LakeSchema *old,
+										 const LakeSchema *schema, int32_t id);
+
+/*
+ * Returns a copy in arena of a sort order that uses the successors of replaced fields,
+ * or NULL if it has none of those.  Throws UNSUPPORTED if one does not fit its transform.
+ */
+extern LakeJson *layout_follow_sort_order(LakeArena *arena, LakeJson *order, const LakeSchema *old,
+										  const LakeSchema *schema);
+
 #endif							/* LAKE_LAYOUT_UPDATE_H */

@@ -14,10 +14,12 @@
 #include "base/json.h"
 #include "base/json_splice.h"
 #include "base/json_writer.h"
+#include "base/text.h"
 #include "codec/codec.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/properties.h"
+#include "iceberg/metadata/schema_json.h"
 #include "iceberg/metadata/table_directories.h"
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/metadata_writer.h"
@@ -136,6 +138,39 @@ update_properties(MetadataEditor *editor, const TableUpdate *update)
 	editor->properties_changed = true;
 }
 
+/*
+ * Renames the partition fields whose source has been replaced by a column that has their
+ * name, with which Iceberg's Java library could not load the table.  Manifests refer to
+ * partition fields by id.
+ */
+static void
+free_partition_names(SplicedObject *metadata, LakeJson *schema_json)
+{
+	LakeArena  *arena = metadata->arena;
+	LakeBytes	text = splice_get(metadata, "partition-specs");
+	LakeJson   *specs = text.len == 0 ? json_new_array(arena) : json_parse(arena, text, "specs");
+	const LakeSchema *schema = lake_schema_parse(arena, schema_json);
+
+	for (size_t i = 0; i < json_array_count(specs, "partition-specs"); i++)
+	{
+		LakeJson   *fields = json_get(json_array_at(specs, i), "fields");
+
+		for (size_t j = 0; j < json_array_count(fields, "fields"); j++)
+		{
+			LakeJson   *field = json_array_at(fields, j);
+			const char *name = json_get_string(field, "name");
+			int32_t		source;
+
+			if (lake_schema_find_path(schema, name) == NULL ||
+				!json_find_int32(field, "source-id", &source) ||
+				lake_schema_find_id(schema, source) != NULL)
+				continue;
+			json_add_string(field, "name", lake_printf(arena, "%s_source_%d", name, source));
+			splice_set(metadata, "partition-specs", specs);
+		}
+	}
+}
+
 static void
 apply_update(MetadataEditor *editor, const TableUpdate *update)
 {
@@ -162,6 +197,7 @@ apply_update(MetadataEditor *editor, const TableUpdate *update)
 		case UPDATE_SET_CURRENT_SCHEMA:
 			splice_set(metadata, "current-schema-id", json_get(update->json, "schema-id"));
 			set_v1_member(metadata, "schema", update->json);
+			free_partition_names(metadata, update->json);
 			break;
 		case UPDATE_ADD_SPEC:
 			splice_append(metadata, "partition-specs", &update->json, 1);

@@ -126,7 +126,7 @@ check_identifiers(LakeArena *arena, const LakeSchema *old, const LakeSchema *new
 	for (int i = 0; i < old->identifier_count; i++)
 	{
 		const char *path = lake_schema_path(arena, old, old->identifier_ids[i]);
-		const LakeField *field = lake_schema_find_id(new, old->identifier_ids[i]);
+		const LakeField *field = lake_schema_find_id(new, new->identifier_ids[i]);
 
 		if (path != NULL && (field == NULL || !field->required))
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
@@ -137,11 +137,14 @@ check_identifiers(LakeArena *arena, const LakeSchema *old, const LakeSchema *new
 
 /*
  * Iceberg's Java library binds every spec to the current schema when it loads a
- * table, and fails if a partition field has the name of an unrelated column.
+ * table, and fails if a partition field has the name of an unrelated column.  If that
+ * column replaces the field's source, metadata_writer.c renames the partition field.
  */
 static void
-check_partition_names(const LakeTable *table, const LakeSchema *schema)
+check_partition_names(const LakeTable *table, const TableEvolution *evolution)
 {
+	const LakeSchema *schema = evolution->schema;
+
 	for (int i = 0; i < table->spec_count; i++)
 	{
 		for (int j = 0; j < table->specs[i].field_count; j++)
@@ -149,27 +152,52 @@ check_partition_names(const LakeTable *table, const LakeSchema *schema)
 			const PartitionField *field = &table->specs[i].fields[j];
 			const LakeField *old = lake_schema_find_path(table->schema, field->name);
 			const LakeField *new = lake_schema_find_path(schema, field->name);
+			bool		is_replaced = evolution->replaces_fields && old != NULL &&
+				old->id == field->source_id && lake_schema_find_id(schema, old->id) == NULL;
 
-			if (new != NULL && new->id != field->source_id &&
-				(old == NULL || old->id != new->id))
-				lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-								"Choose another name, or add the column with the option column_name.",
-								"column name \"%s\" conflicts with a current or former partition field",
-								field->name);
+			if (new == NULL || new->id == field->source_id || (old != NULL && old->id == new->id) ||
+				(is_replaced && evolution->may_edit_specs))
+				continue;
+			lake_throw_hint(LAKE_ERROR_UNSUPPORTED, is_replaced ?
+							"This catalog cannot rename the partition field.  Rename the column first." :
+							"Choose another name, or add the column with the option column_name.",
+							"column name \"%s\" conflicts with a current or former partition field",
+							field->name);
 		}
 	}
 }
 
 /* Checks a new schema against the resulting spec and sort order. */
 static void
-check_schema(LakeArena *arena, const LakeTable *table, const LakeSchema *schema,
+check_schema(LakeArena *arena, const LakeTable *table, const TableEvolution *evolution,
 			 LakeJson *const *parts)
 {
+	const LakeSchema *schema = evolution->schema;
+
 	check_identifiers(arena, table->schema, schema);
 	for (DefinitionPart part = PART_SPEC; part < PART_COUNT; part++)
 		check_sources(arena, table->schema, schema, part,
 					  parts[part] != NULL ? parts[part] : part_current(arena, table, part));
-	check_partition_names(table, schema);
+	check_partition_names(table, evolution);
+}
+
+/* Iceberg spec, "Identifier Field IDs" */
+static void
+follow_identifiers(LakeArena *arena, const LakeSchema *old, LakeSchema *schema)
+{
+	int32_t    *ids = lake_alloc_array(arena, (size_t) schema->identifier_count + 1, sizeof *ids);
+
+	for (int i = 0; i < schema->identifier_count; i++)
+	{
+		const LakeField *field = layout_successor(arena, old, schema, schema->identifier_ids[i]);
+
+		ids[i] = field == NULL ? schema->identifier_ids[i] : field->id;
+		if (field != NULL && (lake_type_is_nested(field->type) ||
+							  field->type->kind == LAKE_FLOAT || field->type->kind == LAKE_DOUBLE))
+			lake_throw(LAKE_ERROR_UNSUPPORTED, "identifier field \"%s\" cannot have type %s",
+					   field->name, lake_type_text(arena, field->type));
+	}
+	schema->identifier_ids = ids;
 }
 
 const DefinitionChange *
@@ -195,17 +223,23 @@ iceberg_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *e
 	{
 		schema_prepare(scratch, evolution->schema, change->format_version,
 					   &change->last_ids[PART_SCHEMA]);
+		if (evolution->replaces_fields)
+			follow_identifiers(arena, table->schema, evolution->schema);
 		parts[PART_SCHEMA] = lake_schema_to_json(scratch, schema);
 	}
 	if (evolution->partition_by != NULL || evolution->add_partition != NULL ||
-		evolution->drop_partition != NULL)
+		evolution->drop_partition != NULL || evolution->replaces_fields)
 		parts[PART_SPEC] = layout_build_spec(scratch, table, schema, evolution,
 											 &change->last_ids[PART_SPEC]);
 	if (sort_by != NULL)
 		parts[PART_SORT_ORDER] = layout_build_sort_order(scratch, schema,
 														 sort_by[0] == '\0' ? NULL : sort_by);
+	else if (evolution->replaces_fields && part_current(scratch, table, PART_SORT_ORDER) != NULL)
+		parts[PART_SORT_ORDER] =
+			layout_follow_sort_order(scratch, part_current(scratch, table, PART_SORT_ORDER),
+									 table->schema, schema);
 	if (evolution->schema != NULL)
-		check_schema(scratch, table, schema, parts);
+		check_schema(scratch, table, evolution, parts);
 	for (DefinitionPart part = 0; part < PART_COUNT; part++)
 		change->parts[part] = parts[part] == NULL ? NULL : json_to_cstring(arena, parts[part]);
 	lake_arena_destroy(scratch);

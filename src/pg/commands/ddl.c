@@ -304,6 +304,16 @@ branch_error_context(void *arg)
 	errcontext("applying the change to branch \"%s\"", (const char *) arg);
 }
 
+/* Writes the values of retyped and new columns in the branch that the session selects. */
+static void
+rewrite_rows(const TableChange *change, List *targets)
+{
+	if (ddl_first_converted(change) != NULL)
+		ddl_convert_rows(change);
+	if (targets != NIL)
+		ddl_backfill(change->relid, copyObject(targets));
+}
+
 /* Checks and fills the rows of the branches besides main, which share its schema. */
 static void
 alter_other_branches(const TableChange *change, List *columns, List *targets)
@@ -318,9 +328,7 @@ alter_other_branches(const TableChange *change, List *columns, List *targets)
 		ErrorContextCallback context = {error_context_stack, branch_error_context, lfirst(cell)};
 
 		error_context_stack = &context;
-		ddl_check_casts(change, targets);
-		if (targets != NIL)
-			ddl_backfill(change->relid, copyObject(targets));
+		rewrite_rows(change, targets);
 		ddl_check_types(change, columns);
 		ddl_check_constraints(change, NIL, targets);
 		error_context_stack = context.previous;
@@ -348,6 +356,7 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 		targets = ddl_evolve(change, statement);
 	else
 		reject_new_generation(change);
+	ddl_reject_using(change);
 	columns = ddl_check_change(change);
 
 	/* Altering only a composite type has not locked the table exclusively. */
@@ -358,11 +367,9 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 	if (evolves)
 	{
 		ddl_check_keys(change, columns);
-		ddl_check_casts(change, targets);
 		alter_other_branches(change, columns, targets);
 	}
-	if (targets != NIL)
-		ddl_backfill(relid, targets);
+	rewrite_rows(change, targets);
 	ddl_check_rows(change, columns);
 	if (evolves)
 		ddl_require_fields(change);
@@ -371,7 +378,7 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 	 * End the rewrite's snapshot.  If later statements shared it, a revert
 	 * would take all of the table's rows for changed.
 	 */
-	if (targets != NIL)
+	if (targets != NIL || ddl_first_converted(change) != NULL)
 	{
 		ddl_push_snapshot();
 		(void) history_open(relid, InvalidOid);
@@ -399,6 +406,7 @@ read_alteration(Oid relid, const Node *statement, CommandId start)
 			shares_schema(relid))
 			before->not_null = false;
 	}
+	ddl_find_using(change, statement);
 	return change;
 }
 

@@ -1,5 +1,5 @@
 /*
- * Writing the values of a new column into the existing rows.
+ * Writing the values of a new or retyped column into the existing rows.
  */
 #ifndef LAKE_DDL_BACKFILL_H
 #define LAKE_DDL_BACKFILL_H
@@ -22,5 +22,26 @@ extern Node *ddl_backfill_expression(const TableChange *change, int index,
  * TargetEntry, whose resno is the attribute number and resname the column name.
  */
 extern void ddl_backfill(Oid relid, List *targets);
+
+/* Returns the names of the lake table's branches besides main, as C strings. */
+extern List *ddl_other_branches(const TableChange *change);
+
+/* Returns the first column that has a conversion, or NULL. */
+extern const ColumnDefinition *ddl_first_converted(const TableChange *change);
+
+/*
+ * Before the lake table is changed, would an expression on the old row store another
+ * value in the field of the column at this index, in any branch?
+ */
+extern bool ddl_conversion_changes_values(TableChange *change, int index, Node *expression);
+
+/* Before the lake table is changed, sets change->old_version. */
+extern void ddl_keep_old_version(TableChange *change);
+
+/*
+ * After ddl_rebind, replaces the rows of the branch that the foreign table reads with
+ * those of change->old_version, to which it applies the conversions of the columns.
+ */
+extern void ddl_convert_rows(const TableChange *change);
 
 #endif							/* LAKE_DDL_BACKFILL_H */

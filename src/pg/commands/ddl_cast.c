@@ -1,150 +1,429 @@
 /*
- * Checking ALTER COLUMN TYPE on stored strings.
+ * Finding the expression that converts a column's values in ALTER COLUMN TYPE.
  *
- * After the command, the new type's input function reads the strings that the
- * old type wrote.  That does not always give the result of a cast: the interval
- * '1 day' is stored as P1D, and the text of a box is valid as another polygon.
- * Rewriting the table would not help, because old snapshots keep their strings.
+ * PostgreSQL rejects USING as soon as the command reaches a foreign table, even through
+ * a parent.  Without the clause, it only changes the catalog, and the new type would read
+ * what the old one wrote.  That is not always the result of a cast: the interval '1 day'
+ * is stored as P1D, and a cast to timestamp(0) rounds.
+ *
+ * Invariants:
+ *
+ * 1. Before the command, each USING clause is analyzed against the old row and moved to
+ * a member of the parse tree that PostgreSQL ignores.  No other state is kept.
+ *
+ * 2. The other tables of the hierarchy get their new type first, with the clause, while
+ * the lake tables are hidden.  The command itself then changes only the lake tables' type.
+ *
+ * 3. A field keeps its id only if a rewrite would store the values that it already has.
  */
 #include "postgres.h"
 
-#include "catalog/pg_proc.h"
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/indexing.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
+#include "commands/event_trigger.h"
+#include "commands/tablecmds.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
 #include "parser/parse_coerce.h"
-#include "parser/parsetree.h"
+#include "parser/parse_collate.h"
+#include "parser/parse_expr.h"
+#include "parser/parse_relation.h"
+#include "rewrite/rewriteManip.h"
+#include "tcop/utility.h"
 #include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 
+#include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_cast.h"
 #include "pg/datum/typemap.h"
-#include "pg/transaction/lock.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 
-/* Returns the base type within any domains and arrays. */
-static Oid
-innermost_type(Oid type)
+PG_FUNCTION_INFO_V1(lakefdw_alter_start);
+
+/* The members of the list that takes the place of a USING clause */
+enum
 {
-	while (OidIsValid(typemap_element_oid(getBaseType(type))))
-		type = typemap_element_oid(getBaseType(type));
-	return getBaseType(type);
+	USING_EXPRESSION,
+	USING_NAMES,				/* of the target's columns, by attribute
+								 * number */
+	USING_TABLES				/* OIDs of the lake tables that it applies to */
+};
+
+/* ---- before the command ---- */
+
+/* Returns the definition in an ALTER COLUMN TYPE subcommand that has USING, or NULL. */
+static ColumnDef *
+with_using(const AlterTableCmd *command)
+{
+	ColumnDef  *clause = (ColumnDef *) command->def;
+
+	return command->subtype == AT_AlterColumnType && clause->raw_default != NULL ? clause : NULL;
 }
 
-/* Is the innermost type bpchar without a length, which stores trailing blanks? */
-static bool
-stores_blanks(const ColumnDefinition *column)
+/* Returns the list that takes the place of a subcommand's USING clause. */
+static List *
+analyze_using(Relation rel, const AlterTableCmd *command, List *tables)
 {
-	int32		typmod = column->typmod;
-	Oid			type = getBaseTypeAndTypmod(column->type_oid, &typmod);
+	ParseState *pstate = make_parsestate(NULL);
+	ParseNamespaceItem *item = addRangeTableEntryForRelation(pstate, rel, AccessShareLock, NULL,
+															 false, true);
+	AttrNumber	attnum = get_attnum(RelationGetRelid(rel), command->name);
+	Node	   *expression;
 
-	while (OidIsValid(typemap_element_oid(type)))
-		type = getBaseTypeAndTypmod(typemap_element_oid(type), &typmod);
-	return type == BPCHAROID && typmod < 0;
+	addNSItemToQuery(pstate, item, false, true, true);
+	expression = transformExpr(pstate, copyObject(with_using(command)->raw_default),
+							   EXPR_KIND_ALTER_COL_TRANSFORM);
+	if (attnum > 0 && get_attgenerated(RelationGetRelid(rel), attnum))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_COLUMN_DEFINITION),
+				errmsg("cannot specify USING when altering type of generated column"),
+				errdetail("Column \"%s\" is a generated column.", command->name));
+	assign_expr_collations(pstate, expression);
+	return list_make3(compat_expand_virtual_columns((Expr *) expression, rel),
+					  item->p_rte->eref->colnames, tables);
 }
 
-/* Is the stored string of a type the result of casting it to text, under any settings? */
-static bool
-stores_cast_to_text(Oid type)
+/* Runs those subcommands that pass a test, without firing event triggers. */
+static void
+run_subcommands(const AlterTableStmt *statement, bool (*is_wanted) (const AlterTableCmd *))
 {
-	Oid			function;
-	bool		is_varlena;
+	AlterTableStmt *part = copyObjectImpl(statement);
+	PlannedStmt *wrapper = makeNode(PlannedStmt);
 	ListCell   *cell;
 
-	if (find_coercion_pathway(TEXTOID, type, COERCION_ASSIGNMENT, &function) == COERCION_PATH_FUNC)
-		return false;
-	foreach(cell, typemap_contained_types(type))
+	foreach(cell, part->cmds)
 	{
-		getTypeOutputInfo(lfirst_oid(cell), &function, &is_varlena);
-		if (get_typtype(lfirst_oid(cell)) == TYPTYPE_BASE &&
-			func_volatile(function) != PROVOLATILE_IMMUTABLE)
-			return false;
+		if (!is_wanted(lfirst(cell)))
+			part->cmds = foreach_delete_current(part->cmds, cell);
 	}
-	return true;
-}
-
-/* Does reading one type's string as the other preserve the value, or else fail? */
-static bool
-needs_no_cast(Oid from, Oid to)
-{
-	static const Oid pairs[][2] = {
-		{JSONOID, JSONBOID}, {CIDROID, INETOID}, {BITOID, VARBITOID}, {MACADDROID, MACADDR8OID}
-	};
-
-	if (from == to || TypeCategory(from) == TYPCATEGORY_STRING)
-		return true;
-	if (TypeCategory(to) == TYPCATEGORY_STRING)
-		return stores_cast_to_text(from);
-	for (int i = 0; i < lengthof(pairs); i++)
-	{
-		if ((pairs[i][0] == from && pairs[i][1] == to) ||
-			(pairs[i][0] == to && pairs[i][1] == from))
-			return true;
-	}
-	return type_is_enum(from) && type_is_enum(to);
-}
-
-static _Noreturn void
-throw_needs_cast(const TableChange *change, int index)
-{
-	const ColumnDefinition *after = &change->after.columns[index];
-
-	ereport(ERROR,
-			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"",
-				   after->key.attribute, change->name),
-			errdetail("Stored values of type %s cannot be converted to %s.",
-					  format_type_be(change->before.columns[index].type_oid),
-					  format_type_be(after->type_oid)),
-			errhint("Add a column of the new type, fill it with UPDATE, and drop the old one."));
-}
-
-/*
- * Does the new type show a difference that the old one hid, such as trailing blanks or
- * duplicate keys?  Another engine or an earlier type can have written such a value.
- */
-static bool
-has_other_spelling(const TableChange *change, int index)
-{
-	const ColumnDefinition *before = &change->before.columns[index];
-	const ColumnDefinition *after = &change->after.columns[index];
-	const char *name = quote_identifier(after->key.attribute);
-
-	lock_check_snapshot(change->relid);
-	return ddl_any_row(change->relid,
-					   psprintf("pg_catalog.textne(%s::%s::%s::pg_catalog.text COLLATE pg_catalog.\"C\", %s::pg_catalog.text)",
-								name, format_type_with_typemod(before->type_oid, before->typmod),
-								format_type_with_typemod(after->type_oid, after->typmod), name));
-}
-
-static void
-check_cast(const TableChange *change, int index)
-{
-	const ColumnDefinition *before = &change->before.columns[index];
-	const ColumnDefinition *after = &change->after.columns[index];
-	const LakeType *stored = after->field->type;
-	Oid			from = innermost_type(before->type_oid);
-	Oid			to = innermost_type(after->type_oid);
-	bool		to_string = TypeCategory(to) == TYPCATEGORY_STRING;
-
-	while (stored->kind == LAKE_LIST)
-		stored = stored->fields[0].type;
-	if (from == BPCHAROID && to_string &&
-		(stores_blanks(before) != stores_blanks(after) ||
-		 (to != BPCHAROID && has_other_spelling(change, index))))
-		throw_needs_cast(change, index);
-	if (!typemap_uses_text_form(stored, from))
+	if (part->cmds == NIL)
 		return;
-	if (!needs_no_cast(from, to) ||
-		(TypeCategory(from) != TYPCATEGORY_STRING && from != JSONOID && !type_is_enum(from) &&
-		 has_other_spelling(change, index)))
-		throw_needs_cast(change, index);
+	wrapper->commandType = CMD_UTILITY;
+	wrapper->utilityStmt = (Node *) part;
+	ProcessUtility(wrapper, "", false, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
+	CommandCounterIncrement();
+}
+
+/* DROP COLUMN also comes first in PostgreSQL, but USING can refer to that column. */
+static bool
+precedes_type(const AlterTableCmd *command)
+{
+	AlterTableType type = command->subtype;
+
+	return type == AT_DropConstraint || type == AT_DropNotNull || type == AT_DropIdentity ||
+		type == AT_DropExpression || (type == AT_ColumnDefault && command->def == NULL);
+}
+
+static bool
+is_type(const AlterTableCmd *command)
+{
+	return command->subtype == AT_AlterColumnType;
+}
+
+/* Deletes the rows of pg_inherits that name a table's parents, and appends them to links. */
+static List *
+unlink_parents(Relation catalog, Oid relid, List *links)
+{
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		links = lappend(links, heap_copytuple(tuple));
+		CatalogTupleDelete(catalog, &tuple->t_self);
+		CacheInvalidateRelcacheByRelid(((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
+	}
+	systable_endscan(scan);
+	return links;
+}
+
+/* Invariant 2.  Removes the subcommands that had to run beforehand. */
+static void
+retype_other_tables(AlterTableStmt *statement, List *tables)
+{
+	Relation	catalog = table_open(InheritsRelationId, RowExclusiveLock);
+	List	   *links = NIL;
+	ListCell   *cell;
+
+	run_subcommands(statement, precedes_type);
+	foreach(cell, tables)
+		links = unlink_parents(catalog, lfirst_oid(cell), links);
+	CommandCounterIncrement();
+	run_subcommands(statement, is_type);
+	foreach(cell, links)
+	{
+		HeapTuple	tuple = lfirst(cell);
+
+		CatalogTupleInsert(catalog, tuple);
+		CacheInvalidateRelcacheByRelid(((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
+	}
+	CommandCounterIncrement();
+	table_close(catalog, RowExclusiveLock);
+	foreach(cell, statement->cmds)
+	{
+		if (precedes_type(lfirst(cell)))
+			statement->cmds = foreach_delete_current(statement->cmds, cell);
+	}
+}
+
+/* Locks the tables that a command reaches, and returns the lake tables among them. */
+static List *
+find_lake_tables(Oid relid, bool recurses)
+{
+	List	   *all = recurses ? find_all_inheritors(relid, AccessExclusiveLock, NULL) :
+		list_make1_oid(relid);
+	List	   *tables = NIL;
+	ListCell   *cell;
+	ListCell   *child;
+
+	foreach(cell, all)
+	{
+		if (!is_lake_foreign_table(lfirst_oid(cell)))
+			continue;
+		tables = lappend_oid(tables, lfirst_oid(cell));
+		foreach(child, find_inheritance_children(lfirst_oid(cell), AccessExclusiveLock))
+		{
+			if (!is_lake_foreign_table(lfirst_oid(child)))
+				ereport(ERROR,
+						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot apply USING to table \"%s\", which inherits from lake table \"%s\"",
+							   get_rel_name(lfirst_oid(child)), get_rel_name(lfirst_oid(cell))),
+						errhint("Use NO INHERIT, alter both tables, and then use INHERIT."));
+		}
+	}
+	return tables;
+}
+
+/* The function of the extension's ddl_command_start event trigger for ALTER TABLE. */
+Datum
+lakefdw_alter_start(PG_FUNCTION_ARGS)
+{
+	AlterTableStmt *statement;
+	List	   *commands = NIL;
+	List	   *clauses = NIL;
+	List	   *tables;
+	Oid			relid;
+	MemoryContext caller;
+	ListCell   *cell;
+
+	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
+		ereport(ERROR,
+				errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
+				errmsg("function \"%s\" was not called by an event trigger", "lakefdw_alter_start"));
+	statement = (AlterTableStmt *) ((EventTriggerData *) fcinfo->context)->parsetree;
+	foreach(cell, IsA(statement, AlterTableStmt) ? statement->cmds : NIL)
+	{
+		if (with_using(lfirst(cell)) != NULL)
+			commands = lappend(commands, lfirst(cell));
+	}
+	relid = commands == NIL ? InvalidOid : AlterTableLookupRelation(statement, AccessExclusiveLock);
+	tables = OidIsValid(relid) ? find_lake_tables(relid, statement->relation->inh) : NIL;
+	if (tables == NIL)
+		PG_RETURN_NULL();
+
+	/*
+	 * If the name came to mean another table, that one would lose the
+	 * clauses.
+	 */
+	caller = MemoryContextSwitchTo(GetMemoryChunkContext(statement));
+	ddl_lock_name(relid);
+	statement->relation->schemaname = get_namespace_name(get_rel_namespace(relid));
+	foreach(cell, commands)
+	{
+		Relation	rel = table_open(relid, NoLock);
+
+		clauses = lappend(clauses, analyze_using(rel, lfirst(cell), list_copy(tables)));
+		table_close(rel, NoLock);
+	}
+	MemoryContextSwitchTo(caller);
+	if (!is_lake_foreign_table(relid))
+		retype_other_tables(statement, tables);
+	foreach(cell, commands)
+	{
+		ColumnDef  *clause = with_using(lfirst(cell));
+
+		clause->constraints = list_nth(clauses, foreach_current_index(cell));
+		clause->raw_default = NULL;
+	}
+	PG_RETURN_NULL();
+}
+
+/* ---- after the command ---- */
+
+/* Makes the Vars of a USING clause refer to the old columns of one of its tables. */
+static Node *
+translate_using(const TableChange *change, const List *saved)
+{
+	const List *names = list_nth(saved, USING_NAMES);
+	AttrMap    *map = make_attrmap(list_length(names));
+	bool		has_whole_row;
+	Node	   *expression;
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *column = &change->before.columns[i];
+
+		for (int j = 0; column->is_stored && j < map->maplen; j++)
+		{
+			if (strcmp(strVal(list_nth(names, j)), column->key.attribute) == 0)
+				map->attnums[j] = i + 1;
+		}
+	}
+	expression = map_variable_attnos(list_nth(saved, USING_EXPRESSION), 1, 0, map, InvalidOid,
+									 &has_whole_row);
+	if (has_whole_row)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot convert whole-row table reference"),
+				errdetail("USING expression contains a whole-row table reference."));
+	return expression;
+}
+
+static Node *
+old_value(const TableChange *change, int index)
+{
+	const ColumnDefinition *column = &change->before.columns[index];
+
+	return (Node *) makeVar(1, index + 1, column->type_oid, column->typmod, column->collation, 0);
+}
+
+/* Returns NULL if value is NULL, or if there is no such cast. */
+static Node *
+cast(Node *value, Oid type, int32 typmod, CoercionContext context)
+{
+	if (value != NULL)
+		value = coerce_to_target_type(NULL, copyObject(value), exprType(value), type, typmod,
+									  context, COERCE_IMPLICIT_CAST, -1);
+	assign_expr_collations(make_parsestate(NULL), value);
+	return value;
+}
+
+/* Is the column's USING clause absent, or just a cast to its new type? */
+static bool
+is_plain_cast(const TableChange *change, int index)
+{
+	const ColumnDefinition *column = &change->after.columns[index];
+	Node	   *old = old_value(change, index);
+
+	return column->using_clause == NULL || equal(column->using_clause, old) ||
+		equal(column->using_clause, cast(old, column->type_oid, -1, COERCION_EXPLICIT)) ||
+		equal(column->using_clause, cast(old, column->type_oid, column->typmod, COERCION_EXPLICIT));
 }
 
 void
-ddl_check_casts(const TableChange *change, List *targets)
+ddl_find_using(TableChange *change, const Node *statement)
 {
 	for (int i = 0; i < change->column_count; i++)
 	{
-		if (change->after.columns[i].field != NULL && ddl_retypes_column(change, i) &&
-			get_tle_by_resno(targets, i + 1) == NULL)
-			check_cast(change, i);
+		ColumnDefinition *column = &change->after.columns[i];
+		const AlterTableCmd *command = !column->is_stored ? NULL :
+			ddl_find_subcommand(statement, AT_AlterColumnType, column->key.attribute);
+		const List *saved = command == NULL ? NIL : castNode(ColumnDef, command->def)->constraints;
+
+		if (saved == NIL || !list_member_oid(list_nth(saved, USING_TABLES), change->relid))
+			continue;
+		column->using_clause = translate_using(change, saved);
+		if (equal(column->using_clause, old_value(change, i)))
+			column->using_clause = NULL;
 	}
+}
+
+void
+ddl_reject_using(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		if (change->after.columns[i].conversion == NULL && !is_plain_cast(change, i))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot apply USING to column \"%s\" of foreign table \"%s\"",
+						   change->after.columns[i].key.attribute, change->name),
+					errdetail("The values in the lake table would not be recomputed."),
+					change->after.parsed.shares_schema ? 0 :
+					errhint("Set the option schema_changes to 'lake' to change the lake table too."));
+	}
+}
+
+/* Does a cast call no function, as when it raises the limit of a varchar? */
+static bool
+only_relabels(Node *expression)
+{
+	Expr	   *node = expression_planner((Expr *) expression);
+
+	while (IsA(node, RelabelType) || IsA(node, CoerceToDomain))
+		node = IsA(node, RelabelType) ? ((RelabelType *) node)->arg : ((CoerceToDomain *) node)->arg;
+	return IsA(node, Var);
+}
+
+/*
+ * Invariant 3, for a cast whose lake type is a promotion of the field's.  A cast that can
+ * only succeed or fail is left to ddl_check_rows().  So are the changes that repair a
+ * column whose values the old type cannot read.
+ */
+static bool
+keeps_stored_values(TableChange *change, int index, Node *expression)
+{
+	const ColumnDefinition *before = &change->before.columns[index];
+	const LakeType *type = change->after.columns[index].field->type;
+	Oid			from = getBaseType(before->type_oid);
+	Oid			to = getBaseType(exprType(expression));
+
+	if (!typemap_is_readable(type, before->type_oid, before->typmod) ||
+		((from == JSONOID || type_is_enum(from)) && exprType(expression) == TEXTOID))
+		return true;
+	if (only_relabels(expression) && to != BPCHAROID && !typemap_uses_text_form(type, from) &&
+		!typemap_uses_text_form(type, to))
+		return true;
+	while (type->kind == LAKE_LIST)
+		type = type->fields[0].type;
+	if (type->kind == LAKE_STRING || type->kind == LAKE_TIME || type->kind == LAKE_TIMESTAMP ||
+		type->kind == LAKE_TIMESTAMPTZ)
+		return !ddl_conversion_changes_values(change, index, expression);
+	return !lake_type_is_nested(type);
+}
+
+void
+ddl_choose_conversion(TableChange *change, int index, bool is_promotable)
+{
+	ColumnDefinition *column = &change->after.columns[index];
+	Node	   *clause = column->using_clause;
+	Node	   *expression = cast(clause != NULL ? clause : old_value(change, index),
+								  column->type_oid, column->typmod, COERCION_ASSIGNMENT);
+
+	/*
+	 * Without a cast, a column can still be declared as another type that
+	 * reads its field.
+	 */
+	if (expression == NULL && clause == NULL && is_promotable)
+		return;
+	if (expression == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_DATATYPE_MISMATCH),
+				clause != NULL ?
+				errmsg("result of USING clause for column \"%s\" cannot be cast automatically to type %s",
+					   column->key.attribute, format_type_be(column->type_oid)) :
+				errmsg("column \"%s\" cannot be cast automatically to type %s",
+					   column->key.attribute, format_type_be(column->type_oid)),
+				clause != NULL ? errhint("You might need to add an explicit cast.") :
+				errhint("You might need to specify \"USING %s::%s\".",
+						quote_identifier(column->key.attribute),
+						format_type_with_typemod(column->type_oid, column->typmod)));
+	if (!is_promotable || !is_plain_cast(change, index) ||
+		!keeps_stored_values(change, index, expression))
+		column->conversion = expression;
 }

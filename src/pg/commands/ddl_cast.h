@@ -1,15 +1,23 @@
 /*
- * Checking ALTER COLUMN TYPE on stored strings.
+ * Finding the expression that converts a column's values in ALTER COLUMN TYPE.
  */
 #ifndef LAKE_DDL_CAST_H
 #define LAKE_DDL_CAST_H
 
 #include "pg/commands/ddl_definition.h"
 
+/* Sets the using_clause of the columns to which the DDL command gave one. */
+extern void ddl_find_using(TableChange *change, const Node *statement);
+
 /*
- * Raises 0A000 unless the stored values of each retyped column, read as its new
- * type, are what a cast would give.  Skips the targets of ddl_backfill().
+ * After ddl_bind, decides whether the column at this index needs new values, and
+ * if so sets its conversion.  is_promotable says whether its field can be given
+ * the new lake type without a rewrite.  May scan the column, and raises the errors
+ * of the cast, or 42804 if there is none.
  */
-extern void ddl_check_casts(const TableChange *change, List *targets);
+extern void ddl_choose_conversion(TableChange *change, int index, bool is_promotable);
+
+/* Raises 0A000 for a USING clause that is more than a cast, in a table that is not rewritten. */
+extern void ddl_reject_using(const TableChange *change);
 
 #endif							/* LAKE_DDL_CAST_H */

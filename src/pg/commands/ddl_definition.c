@@ -144,6 +144,7 @@ read_columns(TableDefinition *definition, Oid relid, int count, Snapshot snapsho
 		column->key.attribute = pstrdup(NameStr(attribute->attname));
 		column->type_oid = attribute->atttypid;
 		column->typmod = attribute->atttypmod;
+		column->collation = attribute->attcollation;
 		column->not_null = attribute->attnotnull && !bms_is_member(attribute->attnum, unvalidated);
 		if (attribute->attgenerated == ATTRIBUTE_GENERATED_STORED)
 			column->generation = read_expression(relid, attribute->attnum,
@@ -291,9 +292,7 @@ ddl_changes_row_type(const TableChange *change)
 		const ColumnDefinition *before = &change->before.columns[i];
 		const ColumnDefinition *after = &change->after.columns[i];
 
-		if (before->is_stored != after->is_stored ||
-			before->type_oid != after->type_oid ||
-			before->typmod != after->typmod ||
+		if (before->is_stored != after->is_stored || ddl_retypes_column(change, i) ||
 			(after->is_stored &&
 			 strcmp(before->key.attribute, after->key.attribute) != 0))
 			return true;
@@ -308,7 +307,8 @@ ddl_retypes_column(const TableChange *change, int index)
 	const ColumnDefinition *after = &change->after.columns[index];
 
 	return before->is_stored && after->is_stored &&
-		(before->type_oid != after->type_oid || before->typmod != after->typmod);
+		(before->type_oid != after->type_oid || before->typmod != after->typmod ||
+		 after->using_clause != NULL);
 }
 
 bool

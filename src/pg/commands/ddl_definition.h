@@ -18,12 +18,16 @@ typedef struct ColumnDefinition
 	ColumnKey	key;
 	Oid			type_oid;
 	int32		typmod;
+	Oid			collation;
 	bool		not_null;		/* false if the constraint is NOT VALID */
 	Node	   *generation;		/* expression of a generated column, or NULL */
 	Node	   *virtual_value;	/* expression of a virtual column, or NULL */
 	Node	   *default_value;	/* DEFAULT expression, or NULL */
 	const char *comment;		/* NULL if none */
 	const LakeField *field;		/* NULL if not bound */
+	/* Expressions on the row before ALTER COLUMN TYPE; see ddl_cast.h */
+	Node	   *using_clause;	/* NULL if none */
+	Node	   *conversion;		/* gives the new value; NULL unless rewritten */
 } ColumnDefinition;
 
 typedef struct TableDefinition
@@ -46,6 +50,7 @@ typedef struct TableChange
 	int			column_count;	/* length of both column arrays */
 	TableDefinition before;
 	TableDefinition after;
+	const LakeRelation *old_version;	/* what conversions read, or NULL */
 } TableChange;
 
 /*
@@ -61,10 +66,10 @@ extern TableChange *ddl_read_change(Oid relid, CommandId start);
  */
 extern List *ddl_new_bound(Relation rel, CommandId start);
 
-/* Was a column added, dropped, renamed or given another type? */
+/* Was a column added, dropped, renamed or retyped? */
 extern bool ddl_changes_row_type(const TableChange *change);
 
-/* Was the column at this index given another type or typmod? */
+/* Was the column at this index given another type or typmod, or a USING clause? */
 extern bool ddl_retypes_column(const TableChange *change, int index);
 
 /* Are two comments, either of which may be NULL, different? */

@@ -2,9 +2,9 @@
  * Applying a DDL command to the lake table of a foreign table.
  *
  * A command adds several steps to the transaction's chain of commits: the new
- * definition, in which new fields are optional; the values of new columns; and,
- * once the rows have been checked, a schema in which NOT NULL columns are
- * required.  All steps read the same version of the table.
+ * definition, in which added fields are optional; the values of new and retyped
+ * columns; and, once the rows have been checked, a schema in which NOT NULL columns
+ * are required.  All steps read the same version of the table.
  */
 #include "postgres.h"
 
@@ -12,6 +12,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
 #include "utils/builtins.h"
 #include "utils/snapmgr.h"
 
@@ -133,7 +134,7 @@ plan_values(const TableChange *change, int index, LakeField *field,
 	if (after->generation != NULL && !equal(before->generation, after->generation) &&
 		(before->is_stored || field->id == LAKE_NEW_FIELD))
 		return ddl_backfill_expression(change, index, statement);
-	if (field->id != LAKE_NEW_FIELD)
+	if (field->id != LAKE_NEW_FIELD || before->is_stored)
 	{
 		if (!before->is_stored && (after->generation != NULL || after->key.field_id < 0))
 			ereport(after->generation != NULL ? ERROR : NOTICE,
@@ -193,40 +194,51 @@ record_types(const TableChange *change)
 	PopActiveSnapshot();
 }
 
-/* Makes concurrent writers notice that a new column is filled; see PROPERTY_LAST_FILLED. */
+/* Sets PROPERTY_LAST_FILLED and PROPERTY_REPLACES for the new fields that get values. */
 static void
-record_filled_field(const TableChange *change, const List *targets)
+record_filled_fields(const TableChange *change, List *targets)
 {
-	KeyValue	pair = {PROPERTY_LAST_FILLED};
-	ListCell   *cell;
+	KeyValue   *pairs = palloc0_array(KeyValue, change->column_count + 1);
+	int			count = 1;
 
-	foreach(cell, targets)
+	for (int i = 0; i < change->column_count; i++)
 	{
-		int			index = lfirst_node(TargetEntry, cell)->resno - 1;
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
 
-		if (!change->before.columns[index].is_stored)
-			pair.value = psprintf("%d", change->after.columns[index].field->id);
+		if (after->conversion != NULL && after->field->id != before->field->id)
+			pairs[count++] = (KeyValue) {psprintf(PROPERTY_REPLACES, after->field->id), psprintf("%d", before->field->id)};
+		if (after->conversion != NULL ||
+			(!before->is_stored && get_tle_by_resno(targets, i + 1) != NULL))
+			pairs[0] = (KeyValue) {PROPERTY_LAST_FILLED, psprintf("%d", after->field->id)};
 	}
-	if (pair.value == NULL)
+	if (pairs[0].key == NULL)
 		return;
-	property_change_add(begin_step(change), 1, &pair);
+	property_change_add(begin_step(change), count, pairs);
 	PopActiveSnapshot();
 }
 
-List *
-ddl_other_branches(const TableChange *change)
+/* Checks that the rows of all branches can get new values, and tells the format. */
+static void
+prepare_rewrite(TableChange *change, List *targets, TableEvolution *evolution)
 {
-	const LakeTable *table = change->after.scope.table;
-	size_t		count;
-	const SnapshotRef *refs = table->format->history->refs(lake_current_arena(), table, &count);
-	List	   *names = NIL;
+	const ColumnDefinition *converted = ddl_first_converted(change);
 
-	for (size_t i = 0; i < count; i++)
-	{
-		if (!refs[i].is_tag && strcmp(refs[i].name, "main") != 0)
-			names = lappend(names, pstrdup(name_from_lake(refs[i].name)));
-	}
-	return names;
+	evolution->depends_on_rows = true;
+	lock_check_snapshot(change->relid);
+	if (change->after.parsed.selector.kind != LAKE_SELECT_CURRENT &&
+		ddl_other_branches(change) != NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot fill column \"%s\" of foreign table \"%s\" in all branches",
+					   converted != NULL ? converted->key.attribute :
+					   linitial_node(TargetEntry, targets)->resname, change->name),
+				errhint("Alter a foreign table that does not have the option \"ref\"."));
+	if (converted == NULL)
+		return;
+	ddl_keep_old_version(change);
+	evolution->replaces_fields = true;
+	evolution->may_edit_specs = !catalog_has(change->old_version->catalog, CATALOG_WRITES_METADATA);
 }
 
 List *
@@ -255,16 +267,8 @@ ddl_evolve(TableChange *change, const Node *statement)
 											  pstrdup(change->after.columns[i].key.attribute),
 											  false));
 	}
-	evolution.depends_on_rows = targets != NIL;
-	if (evolution.depends_on_rows)
-		lock_check_snapshot(change->relid);
-	if (evolution.depends_on_rows && change->after.parsed.selector.kind != LAKE_SELECT_CURRENT &&
-		ddl_other_branches(change) != NIL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot fill column \"%s\" of foreign table \"%s\" in all branches",
-					   linitial_node(TargetEntry, targets)->resname, change->name),
-				errhint("Alter a foreign table that does not have the option \"ref\"."));
+	if (targets != NIL || ddl_first_converted(change) != NULL)
+		prepare_rewrite(change, targets, &evolution);
 	if (ddl_comments_differ(change->before.comment, change->after.comment))
 		set_comment(change);
 	if (has_options || evolution.depends_on_rows ||
@@ -275,7 +279,7 @@ ddl_evolve(TableChange *change, const Node *statement)
 		ddl_rebind(change, fields);
 	}
 	record_types(change);
-	record_filled_field(change, targets);
+	record_filled_fields(change, targets);
 	return targets;
 }
 

@@ -15,14 +15,11 @@ extern bool ddl_should_evolve(const TableChange *change);
 /*
  * Changes the lake table's definition and binds change->after to the result.
  * statement is the DDL command.  Returns the targets for ddl_backfill(), if
- * any.  Raises 40001 if the schema has changed since the active snapshot.
+ * any, which must follow ddl_convert_rows().  Raises 40001 if the schema has changed since the active snapshot.
  */
 extern List *ddl_evolve(TableChange *change, const Node *statement);
 
 /* After ddl_check_rows, makes the fields of new NOT NULL columns required. */
 extern void ddl_require_fields(const TableChange *change);
-
-/* Returns the names of the lake table's branches besides main, as C strings. */
-extern List *ddl_other_branches(const TableChange *change);
 
 #endif							/* LAKE_DDL_EVOLVE_H */

@@ -8,10 +8,14 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "utils/lsyscache.h"
 
 #include "pg/commands/column_field.h"
+#include "pg/commands/ddl_cast.h"
 #include "pg/commands/ddl_schema.h"
+#include "pg/datum/from_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -20,7 +24,7 @@
 typedef struct StructEdit
 {
 	const TableChange *table;
-	const TableChange *change;	/* the table, or a composite type within it */
+	TableChange *change;		/* the table, or a composite type within it */
 	const char *path;			/* of the struct, or NULL for the table */
 	bool		with_defaults;
 	int			count;
@@ -79,23 +83,58 @@ promote_field(LakeField *field, const LakeType *wanted)
 	return true;
 }
 
+/*
+ * Makes a field a new one of the same name, for the values of a conversion.  Older files
+ * then have no values for it, instead of values that have another type or meaning.
+ */
+static void
+replace_field(const StructEdit *edit, int index, LakeField *field, const LakeField *wanted)
+{
+	const ColumnDefinition *before = &edit->change->before.columns[index];
+	const ColumnDefinition *after = &edit->change->after.columns[index];
+
+	if (row_writer_declared_type(field->type, before->type_oid) != field->type)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"",
+					   after->key.attribute, edit->table->name),
+				errdetail("The lake column has fields that its type does not declare, which would be lost."),
+				errhint("Add the fields to the composite type first."));
+	field->id = LAKE_NEW_FIELD;
+	if (field->type->kind != LAKE_VARIANT || getBaseType(after->type_oid) != JSONBOID)
+		field->type = wanted->type;
+	field->initial_default = NULL;
+	field->write_default = wanted->write_default;
+}
+
 /* Gives a field the lake type of its retyped column. */
 static void
 change_type(const StructEdit *edit, int index, LakeField *field)
 {
 	const char *path = column_path(edit, index);
-	const LakeType *old = field->type;
-	const LakeType *wanted = column_lake_field(edit->change->relid, index + 1, path, false).type;
+	const LakeField wanted = column_lake_field(edit->change->relid, index + 1, path,
+											   edit->with_defaults);
+	LakeField	promoted = *field;
+	bool		is_promotable = promote_field(&promoted, wanted.type) &&
+		(edit->table->after.scope.table->format->promotes_types ||
+	 strcmp(lake_type_text(lake_current_arena(), field->type),
+			lake_type_text(lake_current_arena(), promoted.type)) == 0);
 
-	if (!promote_field(field, wanted))
+	if (edit->path == NULL)
+		ddl_choose_conversion(edit->change, index, is_promotable);
+	if (edit->change->after.columns[index].conversion != NULL)
+		replace_field(edit, index, field, &wanted);
+	else if (is_promotable)
+		*field = promoted;
+	else
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"",
 					   path, edit->table->name),
 				errdetail("Lake type %s cannot be widened to %s.",
-						  name_from_lake(lake_type_text(lake_current_arena(), old)),
-						  name_from_lake(lake_type_text(lake_current_arena(), wanted))),
-				errhint("Add a column of the new type, fill it with UPDATE, and drop the old one."));
+						  name_from_lake(lake_type_text(lake_current_arena(), field->type)),
+						  name_from_lake(lake_type_text(lake_current_arena(), wanted.type))),
+				errhint("Change the column to another composite type, with USING."));
 }
 
 /* Raises an error if another field has the name of a new or renamed one. */
@@ -286,7 +325,7 @@ follow_composite(const TableChange *table, const LakeType *type, Oid type_oid,
 }
 
 LakeSchema *
-ddl_derive_schema(const TableChange *change, bool with_defaults, LakeField **fields)
+ddl_derive_schema(TableChange *change, bool with_defaults, LakeField **fields)
 {
 	const LakeSchema *old = change->after.scope.table->schema;
 	StructEdit	edit = {.table = change, .change = change, .with_defaults = with_defaults};

@@ -12,9 +12,11 @@
  * in the result, or NULL.  No field becomes required, since rows must be checked
  * first.  with_defaults says whether the table can store write-defaults.
  *
- * Raises 0A000 for an impossible change of type, and 42701 for a duplicate name.
+ * Calls ddl_choose_conversion() for each retyped column, and replaces its field if it
+ * gets one.  Raises 0A000 for an impossible change of type, and 42701 for a
+ * duplicate name.
  */
-extern LakeSchema *ddl_derive_schema(const TableChange *change, bool with_defaults,
+extern LakeSchema *ddl_derive_schema(TableChange *change, bool with_defaults,
 									 LakeField **fields);
 
 #endif							/* LAKE_DDL_SCHEMA_H */

@@ -343,6 +343,12 @@ field_to_read(const ColumnScope *scope, const LakeField *field,
 	if (version_field == field || find_reserved(field->name) == field)
 		return field;
 
+	/* A version from before a change of type has its values in another field. */
+	if (version_field == NULL &&
+		(current = table_replaced_field(lake_current_arena(), scope->table, scope->read,
+										field->id)) != NULL)
+		return current;
+
 	/* Like columns, attributes have their declared names in every version. */
 	if (version_field == NULL ||
 		(OidIsValid(binding_composite_relid(attribute->atttypid)) &&

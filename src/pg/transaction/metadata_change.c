@@ -161,12 +161,35 @@ check_domain_allows_null(Relation rel, Form_pg_attribute column)
 				errhint("Change the column to the domain's base type first, and fill it with UPDATE afterwards."));
 }
 
+/* Rows from before a change of type have no values for the field that it has added. */
+static void
+check_replaced_fields(const LakeRelation *relation, const LakeSchema *old, int64 snapshot_id)
+{
+	const LakeSchema *schema = relation->table->schema;
+
+	for (int i = 0; i < schema->field_count; i++)
+	{
+		const LakeField *field = &schema->fields[i];
+
+		if (lake_schema_find_id(old, field->id) == NULL &&
+			table_replaced_field(lake_current_arena(), relation->table, old, field->id) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot restore rows of foreign table \"%s\" from before the change of type of column \"%s\"",
+						   relation->name, name_from_lake(field->name)),
+					errdetail("Snapshot " INT64_FORMAT " has the values that were not converted yet.",
+							  snapshot_id),
+					errhint("Create a foreign table with the option snapshot_id, and copy its rows with lake.overwrite()."));
+	}
+}
+
 void
 history_check_new_columns(const LakeRelation *relation, int64 snapshot_id, bool enforce_not_null)
 {
 	const LakeSchema *old = relation_snapshot_schema(relation, snapshot_id);
 	Relation	rel = table_open(relation->relid, AccessShareLock);
 
+	check_replaced_fields(relation, old, snapshot_id);
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);

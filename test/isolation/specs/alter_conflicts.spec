@@ -23,6 +23,7 @@ step s1_insert	{ INSERT INTO t VALUES (3, 'c', 3); }
 step s1_add		{ ALTER TABLE t ADD c int; INSERT INTO t VALUES (4, 'd', 4, 4); }
 step s1_default	{ ALTER TABLE t ADD c int DEFAULT 7; }
 step s1_require	{ ALTER TABLE t ALTER val SET NOT NULL; }
+step s1_retype	{ ALTER TABLE t ALTER val TYPE text USING val + 1; }
 step s1_drop	{ ALTER TABLE t DROP d; }
 step s1_branch	{ SELECT FROM lake.create_branch('t', 'b'); }
 step s1_revert	{ SELECT FROM lake.refs('t'), lake.revert_snapshot('t', snapshot_id); }
@@ -39,6 +40,8 @@ step s2_require	{ ALTER TABLE other ALTER val SET NOT NULL; }
 step s2_dev		{ SET lakefdw.branch = b; INSERT INTO other VALUES (5); RESET lakefdw.branch; }
 step s2_two		{ SET lakefdw.branch = b; INSERT INTO other VALUES (5), (6); RESET lakefdw.branch; }
 step s2_fill	{ ALTER TABLE other ADD c int DEFAULT 7; }
+step s2_retype	{ ALTER TABLE other ALTER val TYPE text USING val + 1; }
+step s2_own	{ ALTER TABLE t ALTER val TYPE text USING val + 1; }
 step s2_snapshot	{ SELECT FROM lake.set_properties('other', jsonb_build_object('write.update.isolation-level', 'snapshot')); }
 step s2_spec	{ SELECT lake.add_partition_field('other', 'grp'); }
 step s2_default	{ ALTER TABLE t ADD d int DEFAULT 8; }
@@ -75,3 +78,11 @@ permutation s1_insert s2_fill s1_commit
 
 # A cherry-pick of rows that lack the column does not conflict with new rows.
 permutation s2_branch s2_two s2_default s1_pick s2_insert s1_commit s1_read
+
+# A rewrite for a new type loses no concurrent change, and leaves no row without a value.
+permutation s1_retype s2_insert s1_commit s1_read
+permutation s1_retype s2_delete s1_commit s1_read
+permutation s2_branch s1_retype s2_dev s1_commit
+permutation s1_insert s2_retype s1_commit
+permutation s1_rr s2_insert s1_retype s1_commit
+permutation s1_rr s2_own s1_read s1_commit
