@@ -1,6 +1,6 @@
 -- ALTER COLUMN TYPE with USING, and the casts that rewrite a lake table
 \getenv work LAKE_WORK
-\set here :work '/using'
+\set here :work '/convert'
 \setenv HERE :here
 \! mkdir -p "$HERE" && chmod a+rwX "$HERE"
 CREATE SERVER convert FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'convert', mapping 'usage');
@@ -187,7 +187,7 @@ INSERT INTO g VALUES (1);
 SELECT snapshot_id AS first, committed_at AS at FROM lake.snapshots('g') \gset
 ALTER TABLE g ADD b int NOT NULL GENERATED ALWAYS AS (a * 2) STORED;
 SELECT * FROM lake.at(NULL::g, :first);
-SELECT * FROM lake.changes(NULL::g, :first);
+SELECT "row" FROM lake.changes(NULL::g, :first);
 SET lakefdw.as_of = :'at';
 TABLE g;
 RESET lakefdw.as_of;
