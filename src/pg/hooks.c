@@ -20,6 +20,7 @@
 
 #include "io/http/http.h"
 #include "pg/commands/alter_server.h"
+#include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/sort_link.h"
@@ -134,6 +135,8 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 	if (next_upper_paths != NULL)
 		next_upper_paths(root, stage, input, output, extra);
 	vector_agg_add_paths(root, stage, input, output, extra);
+	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
+		upsert_accept_target(root);
 }
 
 /* ---- query cancels ---- */

@@ -284,6 +284,8 @@ struct WriteOptions
 	ChangeIsolation delete_isolation;
 	ChangeIsolation update_isolation;
 	ChangeIsolation merge_isolation;
+	bool		conflicts_by_row;	/* can commits change different rows of a
+									 * file? */
 	bool		stages_for_audit;	/* write.wap.enabled */
 	bool		is_append_only; /* must no rows be removed? */
 	bool		has_limits;		/* is LakeType.limit set for some field? */

@@ -408,6 +408,8 @@ set_changes(const LakeTable *table, WriteOptions *options)
 	options->delete_mode = change_mode(table, "write.delete.mode");
 	options->update_mode = change_mode(table, "write.update.mode");
 	options->merge_mode = change_mode(table, "write.merge.mode");
+	options->conflicts_by_row = options->delete_mode == CHANGE_MERGE_ON_READ &&
+		options->update_mode == CHANGE_MERGE_ON_READ && options->merge_mode == CHANGE_MERGE_ON_READ;
 	options->merge_isolation =
 		property_is(table, "write.merge.isolation-level", "snapshot") ?
 		CHANGE_SNAPSHOT : CHANGE_SERIALIZABLE;

@@ -123,9 +123,9 @@ check_sources(LakeArena *arena, const LakeSchema *old, const LakeSchema *new,
 static void
 check_identifiers(LakeArena *arena, const LakeSchema *old, const LakeSchema *new)
 {
-	for (int i = 0; i < old->identifier_count; i++)
+	for (int i = 0; i < new->identifier_count; i++)
 	{
-		const char *path = lake_schema_path(arena, old, old->identifier_ids[i]);
+		const char *path = lake_schema_path(arena, old, new->identifier_ids[i]);
 		const LakeField *field = lake_schema_find_id(new, new->identifier_ids[i]);
 
 		if (path != NULL && (field == NULL || !field->required))

@@ -46,6 +46,7 @@
 #include "pg/relation/access.h"
 #include "pg/relation/layout_check.h"
 #include "pg/relation/pin.h"
+#include "pg/relation/primary_key.h"
 #include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
@@ -172,6 +173,31 @@ make_schema(LakeArena *arena, Relation rel, bool with_defaults)
 							  NameStr(attribute->attname), with_defaults);
 	}
 	return schema;
+}
+
+/* Makes the key's columns the identifier fields, whose ids will follow the column order. */
+static void
+add_identifiers(LakeSchema *schema, Relation rel, const char *primary_key)
+{
+	ListCell   *cell;
+
+	schema->identifier_ids = palloc_array(int32, RelationGetNumberOfAttributes(rel));
+	foreach(cell, primary_key_parse(RelationGetRelid(rel), primary_key))
+	{
+		bool		is_stored = false;
+		int32		id = 0;
+
+		for (int i = 0; i < lfirst_int(cell); i++)
+		{
+			Form_pg_attribute attribute = TupleDescAttr(RelationGetDescr(rel), i);
+
+			is_stored = !attribute->attisdropped && !compat_is_virtual_generated(attribute);
+			id += is_stored;
+		}
+		primary_key_check_column(RelationGetRelid(rel), lfirst_int(cell),
+								 is_stored ? &schema->fields[id - 1] : NULL);
+		schema->identifier_ids[schema->identifier_count++] = id;
+	}
 }
 
 /* Adds the recorded types of the columns to the properties of a new table. */
@@ -395,6 +421,8 @@ create_new_table(Relation rel, const CreateRequest *request,
 
 	creation.schema = make_schema(arena, rel,
 								  creation.format_version >= file->catalog->format->field_defaults_since);
+	if (options->primary_key != NULL)
+		add_identifiers(creation.schema, rel, options->primary_key);
 
 	/*
 	 * These need the field ids, which only a catalog's tables assign in

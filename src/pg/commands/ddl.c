@@ -36,6 +36,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_directories.h"
 #include "pg/commands/ddl_evolve.h"
+#include "pg/commands/ddl_key.h"
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
@@ -168,11 +169,13 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	}
 	else if (check_function_bodies)
 		ddl_bind(change);
-	if (constraints != NIL)
+	if (constraints != NIL || (check_function_bodies && !imports &&
+							   ddl_get_option(change->after.options, "primary_key") != NULL))
 	{
 		int			nest_level = begin_table();
 
 		ddl_check_constraints(change, constraints, NIL);
+		ddl_check_primary_key(change);
 		end_table(nest_level);
 	}
 	import_defaults(change);
@@ -371,6 +374,7 @@ apply_change(TableChange *change, const Node *statement, bool is_changed)
 	}
 	rewrite_rows(change, targets);
 	ddl_check_rows(change, columns);
+	ddl_check_primary_key(change);
 	if (evolves)
 		ddl_require_fields(change);
 
@@ -426,6 +430,7 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	record_directories(change, is_remapped(change));
 	if ((!applies && constraints == NIL) || (!in_column_type && is_restore_step(change)))
 		return;
+	ddl_follow_key(change);
 	nest_level = begin_table();
 	ddl_bind(change);
 	if (applies)

@@ -23,6 +23,7 @@
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_bind.h"
 #include "pg/commands/ddl_evolve.h"
+#include "pg/commands/ddl_key.h"
 #include "pg/commands/ddl_schema.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/pending/conflict_error.h"
@@ -267,6 +268,7 @@ ddl_evolve(TableChange *change, const Node *statement)
 											  pstrdup(change->after.columns[i].key.attribute),
 											  false));
 	}
+	ddl_release_identifiers(change, evolution.schema);
 	if (targets != NIL || ddl_first_converted(change) != NULL)
 		prepare_rewrite(change, targets, &evolution);
 	if (ddl_comments_differ(change->before.comment, change->after.comment))
@@ -337,6 +339,8 @@ ddl_require_fields(const TableChange *change)
 		schema->fields[index].required = true;
 		evolution.schema = schema;
 	}
+	if (ddl_assign_identifiers(change, schema))
+		evolution.schema = schema;
 	if (evolution.schema == NULL)
 		return;
 	definition_change_add(begin_step(change), &evolution);

@@ -15,7 +15,7 @@
 
 bool		lake_truncate_nanoseconds = false;
 bool		lake_enable_vectorized = true;
-bool		lake_write_lock = false;
+int			lake_write_lock = WRITE_LOCK_KEY;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
 int			lake_parquet_sample_files = 32;
@@ -43,6 +43,8 @@ typedef struct LakeSetting
 	int		   *int_value;
 	char	  **string_value;
 	GucStringAssignHook assign_string;
+	const struct config_enum_entry *choices;	/* names for int_value, or
+												 * NULL */
 	int			min;
 	int			max;
 	int			flags;
@@ -66,6 +68,15 @@ guc_selects_version(void)
 {
 	return lake_as_of[0] != '\0' || lake_branch[0] != '\0';
 }
+
+/* The setting used to be a boolean. */
+static const struct config_enum_entry write_lock_choices[] = {
+	{"key", WRITE_LOCK_KEY}, {"table", WRITE_LOCK_TABLE}, {"off", WRITE_LOCK_OFF},
+	{"on", WRITE_LOCK_TABLE, true}, {"true", WRITE_LOCK_TABLE, true},
+	{"yes", WRITE_LOCK_TABLE, true}, {"1", WRITE_LOCK_TABLE, true},
+	{"false", WRITE_LOCK_OFF, true}, {"no", WRITE_LOCK_OFF, true}, {"0", WRITE_LOCK_OFF, true},
+	{NULL}
+};
 
 static const LakeSetting settings[] = {
 	{
@@ -220,9 +231,10 @@ static const LakeSetting settings[] = {
 	},
 	{
 		.name = "lakefdw.write_lock",
-		.summary = "Locks a lake table at the first statement of a transaction that writes to it.",
-		.detail = "This is useful for tables with frequent write conflicts. Sessions of this database wait for each other; other engines do not.",
-		.bool_value = &lake_write_lock
+		.summary = "Sets what a transaction locks before it writes to a lake table.",
+		.detail = "With key, it locks the rows of tables that have a primary key. With table, it locks every table. Sessions of this database wait for each other; other engines do not.",
+		.int_value = &lake_write_lock,
+		.choices = write_lock_choices
 	},
 	{
 		.name = "lakefdw.write_memory",
@@ -254,6 +266,11 @@ guc_define(void)
 									   s->string_value, *s->string_value,
 									   context, s->flags,
 									   NULL, s->assign_string, NULL);
+		else if (s->choices != NULL)
+			DefineCustomEnumVariable(s->name, s->summary, s->detail,
+									 s->int_value, *s->int_value, s->choices,
+									 context, s->flags,
+									 NULL, NULL, NULL);
 		else
 			DefineCustomIntVariable(s->name, s->summary, s->detail,
 									s->int_value, *s->int_value, s->min, s->max,

@@ -4,9 +4,17 @@
 #ifndef LAKE_GUC_H
 #define LAKE_GUC_H
 
+/* What a transaction locks before it writes */
+typedef enum WriteLock
+{
+	WRITE_LOCK_OFF,
+	WRITE_LOCK_KEY,				/* the rows of a table with a primary key */
+	WRITE_LOCK_TABLE
+} WriteLock;
+
 extern bool lake_truncate_nanoseconds;
 extern bool lake_enable_vectorized;
-extern bool lake_write_lock;
+extern int	lake_write_lock;	/* a WriteLock */
 extern int	lake_write_memory_kb;
 extern int	lake_commit_timeout_ms; /* 0 disables the timeout */
 extern int	lake_parquet_sample_files;

@@ -508,6 +508,9 @@ options_parse_table(List *list, LakeTableOptions *options)
 
 	options->is_managed = managed != NULL && strcmp(managed, "true") == 0;
 	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
+	options->primary_key = options_find(list, "primary_key");
+	options->enforces_key = options_find(list, "enforce_key") == NULL ||
+		strcmp(options_find(list, "enforce_key"), "true") == 0;
 	options->table_uuid = options_find(list, "table_uuid");
 	options_get_selector(list, &options->selector);
 	options->name_space = options_find(list, "namespace");

@@ -45,6 +45,8 @@ typedef struct LakeTableOptions
 	const char *path_map;
 	LakeSelector selector;		/* from snapshot_id, as_of_timestamp or ref */
 	const char *table_uuid;		/* table that the field IDs refer to */
+	const char *primary_key;	/* see primary_key_parse() */
+	bool		enforces_key;
 	bool		shares_schema;	/* is "schema_changes" set to "lake"? */
 	bool		is_managed;		/* see utility/managed_table.c */
 } LakeTableOptions;

@@ -59,7 +59,7 @@ operations_text(const PendingTable *table)
 		}
 		has_rows |= table->extent.rows > 0 || table->extent.files > 0;
 		has_truncate |= table->extent.is_truncated;
-		is_locked |= table->extent.is_locked;
+		is_locked |= table->extent.locks > 0;
 	}
 
 	/*

@@ -67,7 +67,7 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 		 !changes->intent.replaces_partitions))
 		return NULL;
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
-		reads_all |= log->extent.is_locked;
+		reads_all |= log->extent.locks > 0;
 	return reads_all ? RECORDED_ALL_ROWS :
 		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }

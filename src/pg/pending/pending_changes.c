@@ -396,9 +396,9 @@ pending_describe_reads(const PendingTable *table, LakeArena *arena,
 		reads[i].is_truncate = table->log.reads[i].use == PENDING_TRUNCATE;
 		if (reads[i].is_truncate)
 			reads[i].isolation = CHANGE_SERIALIZABLE;
-		/* These choose their rows by other means than a filter. */
+		/* The first two choose their rows by other means than a filter. */
 		if (table->extent.intent.reverted_id != NULL ||
-			table->extent.intent.replaces_partitions)
+			table->extent.intent.replaces_partitions || table->log.reads[i].ignores_inserts)
 			reads[i].isolation = CHANGE_SNAPSHOT;
 		reads[i].filter = table->log.reads[i].filter;
 	}

@@ -119,7 +119,7 @@ pending_truncate(PendingTable *table)
 	table->extent.truncated_files = table->extent.files;
 }
 
-void
+PendingRead *
 pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 {
 	PendingRead *read;
@@ -130,7 +130,19 @@ pending_add_read(PendingTable *table, PendingUse use, const Predicate *filter)
 	read->use = use;
 	read->filter = filter == NULL ? NULL :
 		predicate_copy(lake_arena_of(table->context), filter);
+	read->ignores_inserts = false;
 	table->extent.reads++;
+	return read;
+}
+
+void
+pending_add_lock(PendingTable *table, const Predicate *rows)
+{
+	pending_begin_operation(table);
+	PENDING_GROW(table, table->log.locks, table->extent.locks, table->log.lock_capacity);
+	table->log.locks[table->extent.locks] = rows == NULL ? NULL :
+		predicate_copy(lake_arena_of(table->context), rows);
+	table->extent.locks++;
 }
 
 void

@@ -25,10 +25,17 @@ extern void pending_truncate(PendingTable *table);
 
 /*
  * Records the normalized filter of a DELETE, UPDATE or TRUNCATE for conflict
- * detection.  The filter is copied; NULL matches every row.
+ * detection.  The filter is copied; NULL matches every row.  Returns the new
+ * entry, which is valid until the next one is added.
  */
-extern void pending_add_read(PendingTable *table, PendingUse use,
-							 const Predicate *filter);
+extern PendingRead *pending_add_read(PendingTable *table, PendingUse use,
+									 const Predicate *filter);
+
+/*
+ * Records SELECT FOR UPDATE or SHARE.  The transaction fails if another one changes a row
+ * that matches a normalized filter, which is copied, or anything at all if that is NULL.
+ */
+extern void pending_add_lock(PendingTable *table, const Predicate *rows);
 
 /*
  * Makes the log a revert or a partition overwrite.  intent is copied.  The log

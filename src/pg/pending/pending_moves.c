@@ -16,6 +16,7 @@
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_moves.h"
+#include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -209,4 +210,56 @@ pending_is_only_maintained(const LakeRelation *seen, const LakeTable *head)
 			table_snapshot_index(arena, seen->table, seen->store)->count;
 	lineage = table_lineage(arena, head, seen->store, seen->snapshot->id, ref->snapshot_id);
 	return lineage.is_complete && lineage.count == 0;
+}
+
+/* Does a commit remove a row that matches a normalized filter? */
+static bool
+removes_match(LakeArena *arena, const LakeRelation *head, LineageStep step, const Predicate *filter)
+{
+	const LakeSnapshot *before = table_find_snapshot(arena, head->table, head->store, step.before_id);
+	const LakeSnapshot *after = table_find_snapshot(arena, head->table, head->store, step.after_id);
+	TaskReader *reader = scan_reader_create(arena, head, NULL, 0, filter);
+	TaskDifference *difference = scan_difference_create(arena, head);
+	const ChangePlan *plan;
+	LakeBatch	batch;
+
+	if (before == NULL)
+		return true;
+	plan = table_plan_changes(arena, head->table, head->store, before, after, filter);
+	for (int i = 0; i < plan->file_count - plan->added_count; i++)
+	{
+		task_reader_begin(reader, plan->files[i].task);
+		if (plan->files[i].other != NULL)
+			task_difference_apply(difference, reader, plan->files[i].task, plan->files[i].other);
+		if (task_reader_next(reader, &batch))
+			return true;
+	}
+	return false;
+}
+
+bool
+pending_keeps_rows(const LakeRelation *seen, const LakeTable *head, const Predicate *filter)
+{
+	LakeArena  *arena = lake_current_arena();
+	const SnapshotRef *ref = table_find_ref(arena, head, seen->branch);
+	LakeRelation version = *seen;
+	SnapshotLineage lineage;
+	bool		keeps;
+
+	if (seen->snapshot == NULL)
+		return true;
+	if (ref == NULL || head->schema->id != seen->table->schema->id)
+		return false;
+	version.table = head;
+	filter = predicate_normalize(arena, filter);
+	lineage = table_lineage(arena, head, seen->store, seen->snapshot->id, ref->snapshot_id);
+	keeps = lineage.is_complete;
+	for (size_t i = 0; keeps && i < lineage.count; i++)
+	{
+		LakeArena  *scratch = lake_arena_create(arena, "lake locked rows");
+
+		keeps = !removes_match(scratch, &version, lineage.steps[i], filter);
+		lake_arena_destroy(scratch);
+	}
+	return keeps;
 }

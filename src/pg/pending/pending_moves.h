@@ -26,4 +26,11 @@ extern void pending_validate_moves(const PendingTable *table);
  */
 extern bool pending_is_only_maintained(const LakeRelation *seen, const LakeTable *head);
 
+/*
+ * Is it certain that no commit between the version "seen" and head has updated or deleted a
+ * row of that version's branch that matches filter?
+ */
+extern bool pending_keeps_rows(const LakeRelation *seen, const LakeTable *head,
+							   const Predicate *filter);
+
 #endif							/* LAKE_PENDING_MOVES_H */

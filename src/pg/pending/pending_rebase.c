@@ -50,9 +50,8 @@
 #include "table/handle.h"
 #include "table/history.h"
 
-/* Copies a relation to another version, using main if its branch is gone. */
-static LakeRelation *
-relation_at(const LakeRelation *from, TableHandle handle)
+LakeRelation *
+pending_relation_at(const LakeRelation *from, TableHandle handle)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	LakeRelation *relation = palloc(sizeof *relation);
@@ -77,14 +76,14 @@ relation_at(const LakeRelation *from, TableHandle handle)
 	return relation;
 }
 
-/* relation_at() for a version that has been opened already. */
+/* pending_relation_at() for a version that has been opened already. */
 static LakeRelation *
 relation_with(const LakeRelation *from, const LakeTable *table)
 {
 	LakeRelation version = *from;
 
 	version.table = table;
-	return relation_at(from, lake_relation_handle(&version));
+	return pending_relation_at(from, lake_relation_handle(&version));
 }
 
 static bool
@@ -188,7 +187,16 @@ pending_validate_truncated(const PendingTable *table, int step,
 bool
 pending_keeps_locks(const PendingTable *table, const LakeTable *head)
 {
-	return table->previous == NULL && pending_is_only_maintained(table->relation, head);
+	bool		locks_table = false;
+
+	if (table->previous != NULL)
+		return false;
+	for (int i = 0; i < table->extent.locks; i++)
+		locks_table |= table->log.locks[i] == NULL;
+	return locks_table ? pending_is_only_maintained(table->relation, head) :
+		pending_keeps_rows(table->relation, head,
+						   predicate_combine(lake_current_arena(), PREDICATE_OR, table->log.locks,
+											 table->extent.locks));
 }
 
 /* ---- moving the log ---- */
@@ -258,7 +266,7 @@ static void
 move_log(PendingTable *table, TableHandle handle)
 {
 	PendingBase *from = palloc(sizeof *from);
-	PendingBase onto = {.committed = relation_at(pending_base(table), handle)};
+	PendingBase onto = {.committed = pending_relation_at(pending_base(table), handle)};
 	List	   *versions;
 	List	   *tasks;
 
@@ -266,7 +274,7 @@ move_log(PendingTable *table, TableHandle handle)
 	pending_check_table(table, onto.committed->table, false);
 	for (const PendingTable *log = table; log != NULL; log = log->previous)
 	{
-		if (log->extent.is_locked && !pending_keeps_locks(table, onto.committed->table))
+		if (log->extent.locks > 0 && !pending_keeps_locks(table, onto.committed->table))
 			throw_conflict(table, &onto, SERVER_CONFLICT_LOCKED_ROWS,
 						   "The table has changed since its rows were locked by SELECT FOR UPDATE or SHARE.");
 	}
@@ -342,7 +350,7 @@ pending_rebase_if_moved(PendingTable *table, TableHandle handle)
 
 	if (table->extent.deletes == 0 ||
 		strcmp(handle.location, pending_base(table)->table->metadata_location) == 0 ||
-		!pending_follow_moves(table, relation_at(table->relation, handle)))
+		!pending_follow_moves(table, pending_relation_at(table->relation, handle)))
 		return false;
 	rebase(table, &version);
 	return true;

@@ -12,6 +12,12 @@
 #include "table/handle.h"
 
 /*
+ * Copies a relation to another version, in the current memory context.  The copy reads main
+ * if its branch is gone.
+ */
+extern LakeRelation *pending_relation_at(const LakeRelation *from, TableHandle handle);
+
+/*
  * Validates the filter that was added last, if its statement reads an older
  * version (relation) than the log has been rebased onto.  Throws 40001.
  */

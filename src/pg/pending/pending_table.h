@@ -70,7 +70,7 @@ typedef enum PendingUse
 	PENDING_UPDATE,
 	PENDING_MERGE,				/* only for reads; it begins as an UPDATE */
 	PENDING_TRUNCATE,
-	PENDING_LOCK,				/* FOR UPDATE or SHARE; base must not change */
+	PENDING_LOCK,				/* FOR UPDATE or SHARE */
 	PENDING_HISTORY				/* history or property change */
 } PendingUse;
 
@@ -103,6 +103,7 @@ typedef struct PendingView
 	uint64		row_end;
 	const LakeBitmap *deleted_rows; /* indexes in pending_rows(), or NULL */
 	int			file_count;		/* spilled files, read after committed ones */
+	int			file_end;		/* their end in the log's array */
 	const PendingFile *const *files;
 	bool		is_rolled_back; /* set when its rows or files are discarded */
 } PendingView;
@@ -127,6 +128,7 @@ typedef struct PendingExtent
 	uint64		set_rows;		/* rows in its DeleteSets */
 	int			files;			/* spilled files */
 	int			reads;
+	int			locks;			/* see pending_add_lock() */
 	int			deferred;
 	int			flushed;		/* deferred callbacks that have run */
 	int			operations;
@@ -136,7 +138,6 @@ typedef struct PendingExtent
 	uint64		truncated_rows;
 	int			truncated_files;
 	bool		is_pinned;
-	bool		is_locked;		/* must the base still be current at commit? */
 	ChangeIntent intent;		/* see pending_set_intent() */
 } PendingExtent;
 
@@ -163,6 +164,8 @@ typedef struct PendingRead
 {
 	PendingUse	use;
 	const Predicate *filter;
+	bool		ignores_inserts;	/* even if the table's isolation level
+									 * does not? */
 } PendingRead;
 
 /* A callback; see pending_defer() */
@@ -265,6 +268,8 @@ typedef struct PendingLog
 	RegisteredFile **files;		/* spilled files */
 	int			read_capacity;
 	PendingRead *reads;
+	int			lock_capacity;
+	Predicate **locks;
 	int			deferred_capacity;
 	PendingDeferred *deferred;
 	Size		deferred_size;	/* see pending_account_deferred() */
@@ -293,6 +298,8 @@ typedef struct PendingSpill
 	CommandId	cid;			/* last command whose rows it received */
 	bool		has_ids;		/* does it write row lineage columns? */
 	bool		has_failed;		/* if set, its level must roll back */
+	int			earlier_count;	/* times that it has taken earlier commands'
+								 * rows */
 } PendingSpill;
 
 /* The statements and cursors that use a log */
@@ -301,6 +308,7 @@ typedef struct PendingUsers
 	int			active_writes;	/* running statements that write */
 	int			active_deletes; /* those of them that update or delete */
 	uint64		started_writes; /* like active_writes, with finished ones */
+	bool		defers_key_check;	/* will old rows be removed afterward? */
 	dlist_head	view_holds;		/* one for each scan that uses a view */
 	struct BuiltView *newest_view;
 } PendingUsers;
@@ -338,6 +346,7 @@ struct PendingTable
 	PendingRegistry registry;
 	PendingSpill spill;
 	PendingUsers users;
+	struct PendingKeys *keys;	/* see pending_keys_note(); may be NULL */
 
 	/* Set by the commit */
 	CommitStats *stats;

@@ -292,6 +292,7 @@ build_view(PendingTable *table, const PendingExtent *extent)
 	built->view.first_row = extent->is_truncated ?
 		extent->truncated_rows : 0;
 	built->view.row_end = extent->rows;
+	built->view.file_end = extent->files;
 	built->view.file_count = extent->files - first;
 	files = MemoryContextAlloc(context,
 							   (built->view.file_count + 1) * sizeof *files);

@@ -246,6 +246,7 @@ spill_previous(PendingTable *table)
 			  pending_bits_to_bitmap(scratch, table->log.deleted_rows,
 									 table->log.deleted_words));
 	lake_arena_destroy(scratch);
+	table->spill.earlier_count++;
 	forget_deletes(table, first);
 	pending_drop_view(table);
 	/* The last mark's end is set when the next mark begins. */

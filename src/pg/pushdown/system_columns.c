@@ -150,6 +150,8 @@ system_columns_check_plan(const ModifyTable *plan, Oid relid)
 		pull_varattnos(linitial(plan->returningLists), varno, &attnums);
 	if (plan->withCheckOptionLists != NIL)
 		pull_varattnos(linitial(plan->withCheckOptionLists), varno, &attnums);
+	pull_varattnos((Node *) plan->onConflictSet, varno, &attnums);
+	pull_varattnos(plan->onConflictWhere, varno, &attnums);
 	if (attnums != NULL)
 		reject_system_columns(qualified_name(relid), attnums, false);
 }

@@ -446,10 +446,5 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 		check_snapshot(table, use);
 		check_files_writable(table, use);
 	}
-	if (use == PENDING_LOCK)
-	{
-		pending_begin_operation(table);
-		table->extent.is_locked = true;
-	}
 	return table;
 }

@@ -213,12 +213,11 @@ lock_external(EntryCommit *entry)
 {
 	const LakeRelation *relation = entry->table->relation;
 	CommitStats *stats = entry->table->stats;
+	LOCKMODE	mode = entry->may_update ? ExclusiveLock : ShareLock;
 
-	entry->has_waited = !lock_wait_advisory(relation, LAKE_LOCK_COMMIT,
-											entry->may_update, true, stats);
+	entry->has_waited = !lock_wait_advisory(relation, LAKE_LOCK_COMMIT, mode, true, stats);
 	if (entry->has_waited)
-		(void) lock_wait_advisory(relation, LAKE_LOCK_COMMIT,
-								  entry->may_update, false, stats);
+		(void) lock_wait_advisory(relation, LAKE_LOCK_COMMIT, mode, false, stats);
 	INSTR_TIME_SET_CURRENT(entry->locked_at);
 }
 

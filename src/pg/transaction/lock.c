@@ -18,8 +18,9 @@
  * takes both, which makes commits wait: those of every engine in a hosted catalog, those
  * of this database in a file catalog.
  *
- * 4. FOR UPDATE takes no lock unless lakefdw.write_lock is on.  Instead, the transaction
- * fails if the table's rows change before it commits.
+ * 4. Without a primary key (see row_lock.c), FOR UPDATE takes no lock unless
+ * lakefdw.write_lock is "table".  Instead, the transaction fails if the table's rows change
+ * before it commits.
  *
  * The table lock is an advisory lock, so it appears in pg_locks and takes part in
  * deadlock detection.
@@ -104,7 +105,7 @@ take_table_lock(const LakeRelation *relation, bool nowait)
 				errmsg("cannot lock foreign table \"%s\": it refers to %s instead of a table in a catalog",
 					   relation->name, relation->catalog->description));
 	(void) writer_lock_share(relation->key);
-	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, true, nowait,
+	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, ExclusiveLock, nowait,
 							relation_commit_stats(relation)))
 		throw_unavailable(relation);
 }
@@ -162,6 +163,26 @@ advance_to(const LakeRelation *relation, Snapshot snapshot, const TableHandle *l
 	return true;
 }
 
+bool
+lock_advance(const LakeRelation *relation, Snapshot snapshot)
+{
+	return !IsolationUsesXactSnapshot() && advance_to(relation, snapshot, latest_version(relation));
+}
+
+void
+lock_check_rows(const LakeRelation *relation, const Predicate *filter)
+{
+	const PendingTable *table = pending_find(relation);
+	const LakeTable *head;
+
+	if (!IsolationUsesXactSnapshot() || (table != NULL && table->previous != NULL))
+		return;
+	head = metadata_cache_open(relation->store, latest_version(relation), CurrentMemoryContext);
+	if (!pending_keeps_rows(relation, head, filter))
+		conflict_throw(relation, NULL, head, SERVER_CONFLICT_TABLE_LOCK,
+					   "A row has changed between the transaction's snapshot and its lock on the row.");
+}
+
 static LakeRelation *
 open_at(Oid relid, Oid user, Snapshot snapshot)
 {
@@ -186,7 +207,7 @@ lock_check_snapshot(Oid relid)
 		check_unchanged(relation, latest_version(relation));
 }
 
-/* Opens the head of main, locking it first if lakefdw.write_lock is on. */
+/* Opens the head of main, locking it first if lakefdw.write_lock is "table". */
 static LakeRelation *
 open_head(Oid relid)
 {
@@ -199,7 +220,7 @@ open_head(Oid relid)
 	LakeRelation *relation = lake_relation_open(relid, &how);
 	const TableHandle *latest;
 
-	if (lake_write_lock)
+	if (lake_write_lock == WRITE_LOCK_TABLE)
 		latest = lock_and_refresh(relation, false);
 	else if (writer_lock_share(relation->key))
 		latest = latest_version(relation);
@@ -304,7 +325,7 @@ lock_version(Snapshot snapshot, LakeRelation *relation, bool nowait,
 void
 lock_to_write(const LakeRelation *relation)
 {
-	if (lake_write_lock)
+	if (lake_write_lock == WRITE_LOCK_TABLE)
 		(void) lock_and_refresh(relation, false);
 }
 
@@ -403,8 +424,8 @@ process_row_marks(const QueryDesc *query)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("SKIP LOCKED is not supported on lake tables"),
-					errdetail("Rows of lake tables are not locked individually."));
-		if (lake_write_lock)
+					errdetail("A statement locks the rows of a lake table before it reads them."));
+		if (lake_write_lock == WRITE_LOCK_TABLE)
 			lock_entry(query, mark->rti, mark->waitPolicy == LockWaitError, PENDING_LOCK);
 	}
 }
@@ -415,7 +436,7 @@ lock_start_query(QueryDesc *query)
 	writer_lock_start_query(query->plannedstmt);
 	if (!IsParallelWorker() &&
 		(query->plannedstmt->rowMarks != NIL ||
-		 (lake_write_lock && query->plannedstmt->resultRelations != NIL)))
+		 (lake_write_lock == WRITE_LOCK_TABLE && query->plannedstmt->resultRelations != NIL)))
 	{
 		MemoryContext context = AllocSetContextCreate(CurrentMemoryContext,
 													  "lake locks",
@@ -423,7 +444,7 @@ lock_start_query(QueryDesc *query)
 		MemoryContext caller = MemoryContextSwitchTo(context);
 
 		process_row_marks(query);
-		if (lake_write_lock)
+		if (lake_write_lock == WRITE_LOCK_TABLE)
 			lock_targets(query);
 		MemoryContextSwitchTo(caller);
 		MemoryContextDelete(context);

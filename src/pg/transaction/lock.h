@@ -14,6 +14,18 @@
 extern void lock_start_query(QueryDesc *query);
 
 /*
+ * After a lock has been taken in READ COMMITTED, makes the snapshot, under which the relation
+ * was opened, read the latest version.  Returns true if that is another one.
+ */
+extern bool lock_advance(const LakeRelation *relation, Snapshot snapshot);
+
+/*
+ * Above READ COMMITTED, raises 40001 if a row that matches filter has been updated or deleted
+ * since the transaction's snapshot.
+ */
+extern void lock_check_rows(const LakeRelation *relation, const Predicate *filter);
+
+/*
  * In REPEATABLE READ and SERIALIZABLE, raises 40001 if the foreign table's
  * lake table has changed since the transaction's snapshot.
  */
@@ -28,7 +40,7 @@ extern void lock_check_snapshot(Oid relid);
 extern LakeRelation *lock_open_head(Oid relid, Oid function);
 
 /*
- * Takes the table lock if lakefdw.write_lock is on.  This is for targets that
+ * Takes the table lock if lakefdw.write_lock is "table".  This is for targets that
  * appear in no plan: those of COPY, TRUNCATE and tuple routing.
  */
 extern void lock_to_write(const LakeRelation *relation);

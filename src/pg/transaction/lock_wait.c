@@ -45,14 +45,15 @@ lock_tag(const char *key, LakeLockClass lock_class)
 
 bool
 lock_wait_advisory(const LakeRelation *relation, LakeLockClass lock_class,
-				   bool exclusive, bool nowait, CommitStats *stats)
+				   LOCKMODE mode, bool nowait, CommitStats *stats)
 {
 	volatile	LockAcquireResult result = LOCKACQUIRE_NOT_AVAIL;
 	LOCKTAG		tag = lock_tag(relation->key, lock_class);
 
-	COUNT_WAIT(stats,
-			   result = LockAcquire(&tag, exclusive ? ExclusiveLock : ShareLock,
-									false, nowait));
+	if (nowait)
+		result = LockAcquire(&tag, mode, false, true);
+	else
+		COUNT_WAIT(stats, result = LockAcquire(&tag, mode, false, false));
 	return result != LOCKACQUIRE_NOT_AVAIL;
 }
 
@@ -63,7 +64,7 @@ lock_wait_entry(const LakeRelation *relation, bool nowait, CommitStats *stats)
 	volatile bool locked = false;
 
 	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
-		return lock_wait_advisory(relation, LAKE_LOCK_COMMIT, true, nowait, stats);
+		return lock_wait_advisory(relation, LAKE_LOCK_COMMIT, ExclusiveLock, nowait, stats);
 	COUNT_WAIT(stats,
 			   locked = catalog->ops->lock(catalog,
 										   options_ident(relation->options), nowait));

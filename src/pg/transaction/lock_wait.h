@@ -19,7 +19,8 @@ typedef enum LakeLockClass
 	LAKE_LOCK_COMMIT = 4,		/* stands for an external catalog's entry */
 	LAKE_LOCK_WRITER = 5,		/* see writer_lock.c */
 	LAKE_LOCK_MAINTENANCE = 7,	/* one lake.maintain() at a time */
-	LAKE_LOCK_QUEUE = 8			/* see lock_queue_join() */
+	LAKE_LOCK_QUEUE = 8,		/* see lock_queue_join() */
+	LAKE_LOCK_UPGRADE = 9		/* see row_lock.c */
 } LakeLockClass;
 
 /* Returns the tag of an advisory lock on the lake table with this key. */
@@ -27,10 +28,10 @@ extern LOCKTAG lock_tag(const char *key, LakeLockClass lock_class);
 
 /*
  * Takes an advisory lock on the relation's lake table.  Returns false if nowait
- * is set and another session holds a conflicting lock.
+ * is set and another session holds a conflicting lock.  stats is unused with nowait.
  */
 extern bool lock_wait_advisory(const LakeRelation *relation,
-							   LakeLockClass lock_class, bool exclusive,
+							   LakeLockClass lock_class, LOCKMODE mode,
 							   bool nowait, CommitStats *stats);
 
 /*

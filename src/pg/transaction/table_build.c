@@ -14,6 +14,7 @@
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_rebase.h"
@@ -67,7 +68,7 @@ create_steps(TableBuild *commit)
 	{
 		ListCell   *cell;
 
-		commit->is_locked |= log->extent.is_locked;
+		commit->is_locked |= log->extent.locks > 0;
 		foreach(cell, log->link.superseded)
 			uncommitted_discard(table->relation->store->uncommitted, lfirst(cell));
 	}
@@ -181,6 +182,7 @@ build_on(TableBuild *commit, const LakeTable *head)
 		change->updates = build_steps(commit, commit->built_count, head, relation->table);
 	else
 		change->updates = build_steps(commit, 0, head, head);
+	pending_keys_validate(commit->table, head, change->updates);
 	change->base_table = head;
 	catalog_prepare(relation->catalog, lake_current_arena(), change);
 	if (commit->attempts++ > 0)

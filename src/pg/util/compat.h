@@ -781,4 +781,28 @@ compat_var_is_old(const Var *var)
 #define pgstat_get_local_beentry_by_index(index) pgstat_fetch_stat_local_beentry(index)
 #endif
 
+/*
+ * Prepares the state of a RETURNING list as the executor has prepared a copy of it, except
+ * that OLD is the given row unless that is NULL.
+ */
+static inline void
+compat_set_old_row(ExprState *state, const ExprState *copy, ExprContext *econtext,
+				   TupleTableSlot *old)
+{
+#if PG_VERSION_NUM >= 180000
+	const int	null_flags = EEO_FLAG_OLD_IS_NULL | EEO_FLAG_NEW_IS_NULL;
+
+	state->flags = (state->flags & ~null_flags) | (old != NULL ? 0 : copy->flags & null_flags);
+	if (old != NULL)
+		econtext->ecxt_oldtuple = old;
+#endif
+}
+
+/* Does this session hold a lock in exactly this mode? */
+#if PG_VERSION_NUM >= 170000
+#define compat_holds_lock(tag, mode) LockHeldByMe(tag, mode, false)
+#else
+#define compat_holds_lock(tag, mode) LockHeldByMe(tag, mode)
+#endif
+
 #endif							/* LAKE_COMPAT_H */

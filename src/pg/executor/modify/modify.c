@@ -34,11 +34,13 @@
 #include "pg/config/selector.h"
 #include "pg/datum/typemap.h"
 #include "pg/executor/modify/inserter.h"
+#include "pg/executor/modify/key_check.h"
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/modify/plan_filter.h"
 #include "pg/executor/modify/row_check.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/executor/modify/update_rows.h"
+#include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_files.h"
@@ -57,6 +59,7 @@
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
 #include "types/type.h"
+#include "utils/datum.h"
 
 /* Names of the row identity columns; the executor also uses "wholerow" */
 #define TID_NAME	"ctid"
@@ -73,6 +76,11 @@ typedef struct LakeModify
 	AttrNumber	tid_attribute;	/* ctid column in the subplan's output */
 	AttrNumber	row_attribute;	/* whole-row column, if any */
 	StatementTarget *target;	/* NULL if only inserting */
+	Upsert	   *upsert;			/* NULL unless ON CONFLICT has a key to use */
+	KeyCheck   *insert_check;	/* NULL unless inserted keys must be checked */
+	KeyCheck   *update_check;	/* likewise, if has_new_keys is set */
+	List	   *watched_key;	/* key columns that only a trigger can change */
+	bool		has_new_keys;
 	const List *merged;			/* the updated columns of all MERGE actions */
 } LakeModify;
 
@@ -205,9 +213,12 @@ check_rewritable(const LakeModify *modify, const char *action)
 					   name_from_lake(lake_type_text(arena, field->type))));
 }
 
-/* Creates the row updater. updated lists the assigned attribute numbers. */
+/*
+ * Creates the row updater.  updated lists the assigned attribute numbers, and "known" others
+ * whose values need not be read from the old row.
+ */
 static void
-begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
+begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated, const List *known)
 {
 	const TriggerDesc *triggers = result->ri_TrigDesc;
 	bool		has_trigger = triggers != NULL &&
@@ -225,8 +236,26 @@ begin_update(LakeModify *modify, ResultRelInfo *result, const List *updated)
 		if (column->field != NULL && (has_trigger || bms_is_member(column->attnum, attnums)))
 			pending_add_updated(modify->table, column->field->id);
 	}
+	foreach(cell, known)
+		attnums = bms_add_member(attnums, lfirst_int(cell));
 	modify->updater = row_updater_create(modify->table, modify->relation, attnums,
 										 has_trigger);
+}
+
+/* Prepares the check of the keys that an UPDATE of these attribute numbers may change. */
+static void
+begin_key_update(LakeModify *modify, const ResultRelInfo *result, const List *updated)
+{
+	const PrimaryKey *key = primary_key_of(modify->relation);
+	bool		is_assigned = key != NULL &&
+		list_length(list_difference_int(key->attnums, updated)) < list_length(key->attnums);
+
+	if (key == NULL ||
+		(!is_assigned && (result->ri_TrigDesc == NULL || !result->ri_TrigDesc->trig_update_before_row)))
+		return;
+	modify->update_check = key_check_begin(modify->relation, modify->table);
+	modify->watched_key = is_assigned ? NIL : key->attnums;
+	modify->has_new_keys = is_assigned;
 }
 
 /* A copy-on-write DELETE must be able to rewrite the surviving rows. */
@@ -316,7 +345,10 @@ begin_operation(LakeModify *modify, ModifyTableState *state, ResultRelInfo *resu
 	system_columns_check_triggers(result, state->operation == CMD_UPDATE ?
 								  TRIGGER_TYPE_UPDATE : TRIGGER_TYPE_DELETE);
 	if (state->operation == CMD_UPDATE)
-		begin_update(modify, result, fdw_private);
+	{
+		begin_update(modify, result, fdw_private, NIL);
+		begin_key_update(modify, result, fdw_private);
+	}
 	else
 		check_delete(modify);
 }
@@ -349,6 +381,7 @@ begin_target(void *arg)
 	{
 		modify->inserter = routed->inserter;
 		modify->insert_state = routed->insert_state;
+		modify->insert_check = routed->insert_check;
 	}
 	modify->target = statement_target(estate, modify->table);
 	modify->tid_attribute = junk_attribute(state, TID_NAME);
@@ -398,6 +431,33 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 		begin_target(start);
 }
 
+/* Prepares ON CONFLICT.  The cached inserter's version is too old to update rows in. */
+static void
+begin_upsert(LakeModify *modify, ModifyTableState *state, ResultRelInfo *result)
+{
+	const ModifyTable *plan = (const ModifyTable *) state->ps.plan;
+	TupleDesc	desc = RelationGetDescr(result->ri_RelationDesc);
+	LakeOpen	how = {.snapshot = state->ps.state->es_snapshot, .user = modify->relation->server->user};
+	List	   *updated = list_copy(plan->onConflictCols);
+	const PrimaryKey *key;
+
+	modify->relation = lake_relation_open(modify->relation->relid, &how);
+	key = primary_key_of(modify->relation);
+	if (plan->onConflictAction == ONCONFLICT_UPDATE)
+	{
+		for (int i = 0; i < desc->natts; i++)
+		{
+			if (TupleDescAttr(desc, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
+				updated = lappend_int(updated, i + 1);
+		}
+		modify->table = pending_begin(modify->relation, PENDING_UPDATE);
+		system_columns_check_triggers(result, TRIGGER_TYPE_UPDATE);
+		begin_update(modify, result, updated, key->attnums);
+		modify->update_check = key_check_begin(modify->relation, modify->table);
+	}
+	modify->upsert = upsert_begin(state, result, key, modify->table, modify->updater);
+}
+
 /*
  * A partition that rows are routed to may also be an UPDATE target, and then
  * already has an ri_FdwState.  COPY has no snapshot in its executor state.
@@ -427,6 +487,11 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	modify->table = inserter->table;
 	modify->inserter = inserter;
 	modify->insert_state = state;
+	if (modify->relation->options->primary_key != NULL && state->ps.plan != NULL &&
+		((ModifyTable *) state->ps.plan)->onConflictAction != ONCONFLICT_NONE)
+		begin_upsert(modify, state, result);
+	else
+		modify->insert_check = key_check_begin(modify->relation, modify->table);
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
 }
@@ -439,6 +504,7 @@ modify_begin_merge_action(const ResultRelInfo *target, ResultRelInfo *result,
 
 	*modify = *(LakeModify *) target->ri_FdwState;
 	modify->inserter = NULL;
+	modify->insert_check = NULL;
 	modify->row_attribute = InvalidAttrNumber;
 	result->ri_FdwState = modify;
 	if (action->commandType == CMD_UPDATE)
@@ -453,7 +519,8 @@ modify_begin_merge_action(const ResultRelInfo *target, ResultRelInfo *result,
 				updated = lappend_int(updated, lfirst_int(cell));
 		}
 		system_columns_check_triggers(result, TRIGGER_TYPE_UPDATE);
-		begin_update(modify, result, updated);
+		begin_update(modify, result, updated, NIL);
+		begin_key_update(modify, result, updated);
 	}
 	else
 	{
@@ -495,11 +562,35 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 
 	prefetch_source(plan_slot);
 	row_check_insert(modify->insert_state, result, slot, plan_slot);
+	if (unlikely(modify->upsert != NULL) && upsert_resolve(modify->upsert, &slot))
+		return slot;
 	row_writer_append(modify->inserter->writer, pending_next_row(modify->table),
 					  slot);
 	limits_check_last_row(modify->table->write, modify->table->rows);
 	pending_row_added(modify->table);
+	if (unlikely(modify->upsert != NULL))
+		upsert_inserted(modify->upsert);
 	return slot;
+}
+
+/* Does one of the listed columns, which are not null, differ between two rows? */
+static bool
+columns_differ(const List *attnums, TupleTableSlot *new, TupleTableSlot *old)
+{
+	ListCell   *cell;
+
+	slot_getallattrs(new);
+	slot_getallattrs(old);
+	foreach(cell, attnums)
+	{
+		int			i = lfirst_int(cell) - 1;
+		Form_pg_attribute column = TupleDescAttr(new->tts_tupleDescriptor, i);
+
+		if (old->tts_isnull[i] ||
+			!datum_image_eq(new->tts_values[i], old->tts_values[i], column->attbyval, column->attlen))
+			return true;
+	}
+	return false;
 }
 
 TupleTableSlot *
@@ -513,6 +604,8 @@ lakeExecForeignUpdate(EState *estate, ResultRelInfo *result,
 	if (!statement_delete_row(modify->target, number, CMD_UPDATE))
 		return NULL;
 	row_updater_add(modify->updater, number, slot, result->ri_oldTupleSlot);
+	if (modify->watched_key != NIL && !modify->has_new_keys)
+		modify->has_new_keys = columns_differ(modify->watched_key, slot, result->ri_oldTupleSlot);
 	return slot;
 }
 
@@ -552,8 +645,14 @@ lakeExecForeignDelete(EState *estate, ResultRelInfo *result,
 /* ---- executor shutdown ---- */
 
 static void
-release_inserter(LakeModify *modify)
+end_insert(LakeModify *modify)
 {
+	if (modify->upsert != NULL)
+		modify->has_new_keys = upsert_end(modify->upsert);
+	if (modify->insert_check != NULL)
+		key_check_finish(modify->insert_check);
+	modify->upsert = NULL;
+	modify->insert_check = NULL;
 	if (modify->inserter != NULL)
 		modify->inserter->refcount--;
 	modify->inserter = NULL;
@@ -574,7 +673,9 @@ lakeEndForeignModify(EState *estate, ResultRelInfo *result)
 	if (modify->target != NULL)
 		pending_flush_rows(modify->table);
 	pending_end_sort(modify->table);
-	release_inserter(modify);
+	end_insert(modify);
+	if (modify->update_check != NULL && modify->has_new_keys)
+		key_check_finish(modify->update_check);
 	result->ri_FdwState = NULL;
 }
 
@@ -587,7 +688,7 @@ lakeEndForeignInsert(EState *estate, ResultRelInfo *result)
 	if (modify == NULL)
 		return;
 	pending_end_sort(modify->table);
-	release_inserter(modify);
+	end_insert(modify);
 }
 
 /*

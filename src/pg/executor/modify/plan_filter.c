@@ -18,7 +18,8 @@ typedef struct PlanFilter
 	const PlanState *node;
 	ExecProcNodeMtd next_row;	/* the node's original function */
 	void		(*start) (void *arg);	/* NULL once it has been called */
-	PlanFilterFunction skip;
+	PlanFilterFunction skip;	/* NULL if replacement is set */
+	TupleTableSlot *(*replacement) (void *arg);
 	void	   *arg;
 	MemoryContextCallback callback;
 } PlanFilter;
@@ -48,6 +49,8 @@ next_filtered_row(PlanState *node)
 {
 	PlanFilter *filter = find_filter(node);
 
+	if (filter->replacement != NULL)
+		return filter->replacement(filter->arg);
 	if (filter->start != NULL)
 		filter->start(filter->arg);
 	filter->start = NULL;
@@ -78,7 +81,7 @@ plan_filter_install(PlanState *node, void (*start) (void *arg), PlanFilterFuncti
 
 	if (find_filter(node) != NULL)
 		return;
-	filter = MemoryContextAlloc(context, sizeof *filter);
+	filter = MemoryContextAllocZero(context, sizeof *filter);
 	filter->node = node;
 	filter->next_row = node->ExecProcNodeReal;
 	filter->start = start;
@@ -89,4 +92,17 @@ plan_filter_install(PlanState *node, void (*start) (void *arg), PlanFilterFuncti
 	MemoryContextRegisterResetCallback(context, &filter->callback);
 	dlist_push_head(&filters, &filter->link);
 	ExecSetExecProcNode(node, next_filtered_row);
+}
+
+ExecProcNodeMtd
+plan_filter_replace(PlanState *node, TupleTableSlot *(*replacement) (void *arg), void *arg)
+{
+	PlanFilter *filter;
+
+	plan_filter_install(node, NULL, NULL, arg);
+	filter = find_filter(node);
+	filter->replacement = replacement;
+	node->resultopsset = true;
+	node->resultopsfixed = false;
+	return filter->next_row;
 }

@@ -18,4 +18,11 @@ typedef bool (*PlanFilterFunction) (TupleTableSlot *slot, void *arg);
 extern void plan_filter_install(PlanState *node, void (*start) (void *arg),
 								PlanFilterFunction skip, void *arg);
 
+/*
+ * Makes an initialized node without a filter return the rows of replacement(arg), which may
+ * be in any kind of slot.  Returns the function that computes the node's own rows.
+ */
+extern ExecProcNodeMtd plan_filter_replace(PlanState *node,
+										   TupleTableSlot *(*replacement) (void *arg), void *arg);
+
 #endif							/* LAKE_PLAN_FILTER_H */

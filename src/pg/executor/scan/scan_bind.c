@@ -45,12 +45,14 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
+#include "pg/transaction/row_lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -577,15 +579,80 @@ open_default(void *arg)
 		cache_access_finish(scan->version.relation->store);
 }
 
+/* Returns the conjunction of the quals whose values are known before the plan runs. */
+static const Predicate *
+startup_filter(LakeScan *scan, bool *is_complete)
+{
+	List	   *clauses = ((ForeignScan *) scan->node->ss.ps.plan)->fdw_exprs;
+	Predicate **terms = palloc((list_length(clauses) + 1) * sizeof *terms);
+	int			count = 0;
+	ListCell   *cell;
+
+	foreach(cell, clauses)
+	{
+		Expr	   *clause = scan_has_members(scan) ? scan_table_expression(scan, lfirst(cell)) :
+			lfirst(cell);
+		Bitmapset  *parameters = NULL;
+
+		(void) scan_collect_parameters((Node *) clause, &parameters);
+		if (parameters == NULL &&
+			translate_qual(scan, lake_current_arena(), clause, &terms[count]) == PUSH_DONE)
+			count++;
+	}
+	*is_complete = count == list_length(clauses);
+	return conjunction(lake_current_arena(), terms, count);
+}
+
+/*
+ * Takes the row locks of an UPDATE, DELETE or locking clause, and moves the scan to the
+ * version that they guard.  Returns a filter for the locked rows, in the scan's context.
+ */
+static const Predicate *
+lock_rows(LakeScan *scan)
+{
+	EState	   *estate = scan->node->ss.ps.state;
+	MemoryContext caller = MemoryContextSwitchTo(scan->context);
+	bool		is_complete;
+	const Predicate *filter = startup_filter(scan, &is_complete);
+	List	   *target = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
+								  LAKE_PRIVATE_TARGET);
+	RowLockMode mode = {.needs_all = target == NIL || (lsecond_int(target) && is_complete)};
+
+	if (is_locked(scan))
+	{
+		const ExecRowMark *mark = ExecFindRowMark(estate, scan_varno(scan), false);
+
+		mode.is_shared = mark->strength <= LCS_FORSHARE;
+		mode.nowait = mark->waitPolicy == LockWaitError;
+	}
+	if (row_lock_matching(scan->version.relation, estate->es_snapshot, &filter, mode))
+	{
+		/* The filter borrows its types from the old version. */
+		filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
+		close_relation(scan);
+		open_default(scan);
+	}
+	if (filter == NULL)
+		filter = predicate_constant(lake_current_arena(), true);
+	MemoryContextSwitchTo(caller);
+	return filter;
+}
+
 /* Does what executor startup has left until the table is open. */
 static void
 finish_startup(LakeScan *scan)
 {
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	const Predicate *locked_rows = NULL;
 	const PendingTable *visible;
 
 	scan->startup.is_postponed = false;
+	if (row_lock_applies(scan->version.relation) && !scan->explain_only &&
+		scan->node->ss.ps.state->es_epq_active == NULL &&
+		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan)))
+		locked_rows = lock_rows(scan);
 	if (!scan->explain_only && is_locked(scan))
-		(void) pending_begin(scan->version.relation, PENDING_LOCK);
+		pending_add_lock(pending_begin(scan->version.relation, PENDING_LOCK), locked_rows);
 	if (scan->startup.begin_write == NULL)
 		return;
 

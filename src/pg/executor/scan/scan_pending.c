@@ -26,6 +26,7 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
+#include "pg/transaction/row_lock.h"
 
 struct PendingScan
 {
@@ -69,8 +70,14 @@ record_read(LakeScan *scan, PendingTable *table)
 		pending_add_read(table, PENDING_MERGE,
 						 scan->value_params == NULL ? scan->binding.predicate : scan->key_filter);
 	else
-		pending_add_read(table, command == CMD_UPDATE ? PENDING_UPDATE :
-						 PENDING_DELETE, fully_pushed ? scan->binding.predicate : NULL);
+	{
+		PendingRead *read = pending_add_read(table,
+											 command == CMD_UPDATE ? PENDING_UPDATE : PENDING_DELETE,
+											 fully_pushed ? scan->binding.predicate : NULL);
+
+		/* With row locks, concurrent inserts are ignored as in a heap table. */
+		read->ignores_inserts = row_lock_applies(scan->version.relation);
+	}
 	pending_validate_read(table, scan->version.relation);
 	scan->read_recorded = true;
 }

@@ -14,6 +14,7 @@
 #include "storage/lmgr.h"
 
 #include "pg/executor/modify/file_constraints.h"
+#include "pg/executor/modify/key_check.h"
 #include "pg/functions/history/restore_rows.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/trusted_constraint.h"
@@ -92,6 +93,9 @@ restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 	bool		has_moved;
 	int64		result = history_change_add(relation, change, &has_moved);
 
+	/* The other changes return to a state that the table has had as a whole. */
+	if (has_moved && change->kind == HISTORY_CHERRYPICK)
+		key_check_commit(relation, change->ref);
 	if (has_moved)
 		restore_check_constraints(relation, change->ref);
 	return result;

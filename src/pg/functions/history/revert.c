@@ -10,6 +10,7 @@
 #include "utils/builtins.h"
 
 #include "pg/config/guc.h"
+#include "pg/executor/modify/key_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/history/restore_rows.h"
@@ -327,7 +328,10 @@ revert(const RevertRequest *request)
 	else if (result.skipped + result.returned == 0)
 		ereport(NOTICE, errmsg("snapshot changed no rows, so there is nothing to revert"));
 	if (result.restored > 0)
+	{
+		key_check_commit(relation, relation->branch);
 		restore_check_constraints(relation, relation->branch);
+	}
 	return result;
 }
 

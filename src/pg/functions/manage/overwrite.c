@@ -11,6 +11,7 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "pg/executor/modify/key_check.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
@@ -133,6 +134,25 @@ count_deleted_files(const LakeRelation *relation, int64 snapshot_id)
 	return count == NULL ? 0 : pg_strtoint64(count);
 }
 
+/* Until the old partitions are removed, their keys would seem to be duplicates. */
+static pg_noinline int64
+run_insert(PendingTable *table, const SqlText *sql, InsertStmt *insert, bool by_partition)
+{
+	volatile int64 count = 0;
+
+	table->users.defers_key_check = by_partition;
+	PG_TRY();
+	{
+		count = sql_text_run(sql, (Node *) insert, NULL, None_Receiver);
+	}
+	PG_FINALLY();
+	{
+		table->users.defers_key_check = false;
+	}
+	PG_END_TRY();
+	return count;
+}
+
 /* Runs the statement as one snapshot, and returns the function's result. */
 static Datum
 overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool by_partition)
@@ -159,13 +179,15 @@ overwrite(FunctionCallInfo fcinfo, const SqlText *sql, InsertStmt *insert, bool 
 	if (by_partition)
 		layout_check_partitioning(relation->relid, relation->table);
 	earlier_writes = table->users.started_writes;
-	result[2] = sql_text_run(sql, (Node *) insert, NULL, None_Receiver);
+	result[2] = run_insert(table, sql, insert, by_partition);
 	pending_check_unsealed(table);
 	if (pending_changes_rows(table))
 	{
 		if (by_partition)
 			replace_partitions(table, table->users.started_writes - earlier_writes);
 		table = pending_end_log(table, relation, NULL, &attempt);
+		if (by_partition)
+			key_check_commit(relation, relation->branch);
 	}
 	if (attempt.changed)
 	{

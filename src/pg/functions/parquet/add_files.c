@@ -20,6 +20,7 @@
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/config/guc.h"
 #include "pg/executor/modify/file_constraints.h"
+#include "pg/executor/modify/key_check.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/parquet/loose_files.h"
@@ -298,5 +299,6 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 	commit->property_count = 2;
 	commit->properties = added->properties;
 	(void) pending_end_log(pending, relation, commit, NULL);
+	key_check_commit(relation, "main");
 	return change_result(fcinfo, (int64[]) {list.count, count_partitions(&added->changes)}, 2);
 }

@@ -1,0 +1,155 @@
+/*
+ * Checking that new rows have unique primary keys.
+ *
+ * Without an index, a lookup for each row would read the table as many times.  So the keys
+ * are checked together when the statement ends, like those of a deferrable constraint.  They
+ * are read back from the log, which makes one check serve INSERT, COPY, UPDATE and MERGE.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+
+#include "pg/executor/modify/key_check.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_keys.h"
+#include "pg/pending/pending_log.h"
+#include "pg/transaction/row_lock.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+struct KeyCheck
+{
+	const PrimaryKey *key;
+	PendingTable *table;
+	PendingPosition start;
+	int			earlier_spills; /* PendingSpill.earlier_count at the start */
+};
+
+static bool
+is_enforced(const LakeRelation *relation)
+{
+	return relation->options->primary_key != NULL && relation->options->enforces_key;
+}
+
+KeyCheck *
+key_check_begin(const LakeRelation *relation, PendingTable *table)
+{
+	KeyCheck   *check;
+
+	if (!is_enforced(relation) || table->users.defers_key_check)
+		return NULL;
+	check = palloc(sizeof *check);
+	check->key = primary_key_of(relation);
+	check->table = table;
+	check->start = (PendingPosition) {table->extent.files, table->extent.rows};
+	check->earlier_spills = table->spill.earlier_count;
+	return check;
+}
+
+void
+key_check_finish(const KeyCheck *check)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake key check",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	PendingTable *table = check->table;
+	const PendingView *view = pending_view(table, InvalidCommandId);
+	DuplicateSearch search = pending_key_search(table->relation, check->key->key);
+	PendingPosition start = check->start;
+	RowSources	old = {.arena = search.arena};
+	const LakeRelation *version;
+	const LakeValue *duplicate;
+
+	/* That has renumbered the buffer.  Checking some rows again does no harm. */
+	if (table->spill.earlier_count != check->earlier_spills)
+		start.rows = 0;
+	pending_own_sources(&search.added, table, view, start, true);
+	duplicate_search_begin(&search);
+	if (search.count > 0)
+	{
+		row_lock_new_keys(check->key->relation, search.list);
+
+		/*
+		 * Like a unique index, we disregard the snapshot, except that a
+		 * SERIALIZABLE transaction must rather fail with 40001.  A rebase
+		 * cannot follow a compaction while an UPDATE is running.
+		 */
+		version = pending_key_version(table, check->key->key,
+									  !IsolationIsSerializable() && table->users.active_deletes == 0);
+		search.options = pending_key_search(version, check->key->key).options;
+		view = pending_view(table, InvalidCommandId);
+		pending_committed_sources(&old, view, version, search.filter);
+		pending_own_sources(&old, table, view, start, false);
+		duplicate = duplicate_search_finish(&search, &old);
+		if (duplicate != NULL)
+			primary_key_throw(check->key, duplicate, false);
+		pending_keys_note(table, check->key, version, search.filter, false);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
+}
+
+void
+key_check_table(Oid relid)
+{
+	LakeOpen	how = {.snapshot = GetActiveSnapshot()};
+	const LakeRelation *relation = lake_relation_open(relid, &how);
+	PendingTable *table = pending_find_visible(relation, InvalidCommandId);
+	const RowSources none = {0};
+	const PrimaryKey *key = primary_key_of(relation);
+	const PendingView *view;
+	DuplicateSearch search;
+	const LakeValue *duplicate;
+
+	if (!is_enforced(relation))
+		return;
+	view = table == NULL ? NULL : pending_view(table, InvalidCommandId);
+	if (table != NULL)
+		relation->store->uncommitted = pending_store(table)->uncommitted;
+	search = pending_key_search(relation, key->key);
+	pending_committed_sources(&search.added, view, relation, NULL);
+	if (table != NULL)
+		pending_own_sources(&search.added, table, view, (PendingPosition) {0}, true);
+	duplicate_search_begin(&search);
+	duplicate = duplicate_search_finish(&search, &none);
+	if (duplicate != NULL)
+		primary_key_throw(key, duplicate, true);
+}
+
+static const LakeSnapshot *
+branch_head(const LakeRelation *version, const LakeTable *table, const char *branch)
+{
+	const SnapshotRef *ref = table_find_ref(lake_current_arena(), table, branch);
+
+	return ref == NULL ? NULL :
+		table_find_snapshot(lake_current_arena(), version->table, version->store, ref->snapshot_id);
+}
+
+void
+key_check_commit(const LakeRelation *relation, const char *branch)
+{
+	PendingTable *table = pending_find(relation);
+	TableHandle handle;
+	LakeOpen	how = {.handle = &handle, .selector = &relation->selector};
+	const LakeRelation *after;
+	const PrimaryKey *key;
+	DuplicateSearch search;
+	const LakeValue *duplicate;
+	const char *path;
+
+	if (!is_enforced(relation) || table == NULL || table->previous == NULL)
+		return;
+	handle = lake_relation_handle(table->relation);
+	how.uncommitted = pending_store(table)->uncommitted;
+	after = lake_relation_open(relation->relid, &how);
+	key = primary_key_of(after);
+	search = pending_key_search(after, key->key);
+	duplicate = duplicate_search_snapshots(&search, after->table, NULL,
+										   branch_head(after, table->previous->relation->table, branch),
+										   branch_head(after, after->table, branch), &path);
+	if (duplicate != NULL)
+		primary_key_throw(key, duplicate, false);
+	pending_keys_note(table, key, after, NULL, false);
+}

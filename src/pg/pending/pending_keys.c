@@ -1,0 +1,258 @@
+/*
+ * Finding rows by their primary key, and keeping keys unique until the commit.
+ *
+ * A statement checks its keys against one version of the table.  Key locks keep other
+ * sessions from adding them afterward, but other engines and bulk loads take no such locks.
+ *
+ * Invariants:
+ *
+ * 1. A log that has checked keys records the first version that it has checked.  If its
+ * commit is built on a later one, the rows added in between are compared with its own.
+ *
+ * 2. That comparison is by the keys themselves.  Comparing bounds, as the formats do for
+ * the filter of an UPDATE, would fail two loads that draw from the same sequence.
+ *
+ * 3. It reads the version that the commit would produce.  The rows that we have replaced
+ * are absent there, wherever a compaction has moved them.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "access/xlog.h"
+
+#include "io/uncommitted_files.h"
+#include "pg/config/guc.h"
+#include "pg/pending/conflict_error.h"
+#include "pg/pending/pending_keys.h"
+#include "pg/pending/pending_layout.h"
+#include "pg/pending/pending_log.h"
+#include "pg/pending/pending_rebase.h"
+#include "pg/pending/pending_view.h"
+#include "pg/relation/relation_reader.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+/* What a log's commit has to check.  Rolling back to a savepoint keeps it. */
+struct PendingKeys
+{
+	char	   *constraint;		/* the key's name */
+	List	   *field_ids;
+	char	   *base;			/* the first committed version checked */
+	int64		since_id;		/* its snapshot, or -1 if that is unknown */
+	const Predicate *filter;	/* matches the keys; NULL matches all */
+	bool		is_upsert;		/* would a retry not be a violation? */
+};
+
+DuplicateSearch
+pending_key_search(const LakeRelation *version, KeyFields key)
+{
+	DuplicateSearch search = {
+		.arena = lake_current_arena(),
+		.options = relation_reader_options(version, key.fields, key.count, NULL),
+		.memory = (Size) lake_write_memory_kb * 1024 / 2,
+		.added.arena = lake_current_arena()
+	};
+
+	search.options.truncate_nanoseconds = false;
+	return search;
+}
+
+const LakeRelation *
+pending_key_version(PendingTable *table, KeyFields key, bool wants_latest)
+{
+	const LakeRelation *version = table->relation;
+	CommittedVersion latest = {lake_relation_handle(pending_base(table))};
+	UncommittedFiles *unused;
+
+	/*
+	 * Deleted rows are positions, which only a rebase carries to another
+	 * version.
+	 */
+	if (!wants_latest || (table->extent.is_pinned && IsolationUsesXactSnapshot()) ||
+		!catalog_refresh(version->catalog, lake_current_arena(), options_ident(version->options),
+						 &latest.handle))
+		return version;
+	if (table->extent.is_pinned)
+	{
+		latest.time = pin_time_now(version->catalog);
+		pending_flush_rows(table);
+		(void) pending_resolve_version(table->key, &latest, InvalidCommandId, &unused);
+		return table->relation;
+	}
+	if (strcmp(latest.handle.location, version->table->metadata_location) == 0)
+		return version;
+	version = pending_relation_at(version, latest.handle);
+	pending_check_table(table, version->table, true);
+	for (int i = 0; i < key.count; i++)
+	{
+		const LakeField *field = lake_schema_find_id(version->table->schema, key.fields[i]->id);
+
+		if (field == NULL || !lake_primitive_equal(field->type, key.fields[i]->type))
+			conflict_throw(table->relation, table, version->table, SERVER_CONFLICT_COLUMNS,
+						   "A column of the primary key has changed.");
+	}
+	return version;
+}
+
+void
+pending_committed_sources(RowSources *sources, const PendingView *view,
+						  const LakeRelation *version, const Predicate *filter)
+{
+	size_t		first = sources->count;
+
+	if (version->snapshot == NULL || (view != NULL && view->hides_base))
+		return;
+	row_sources_add_plan(sources, table_plan(sources->arena, version->table, version->store,
+											 version->snapshot, filter));
+	for (size_t i = first; view != NULL && i < sources->count; i++)
+		sources->items[i].deleted = pending_view_deletes(view, sources->items[i].task->path);
+}
+
+void
+pending_own_sources(RowSources *sources, PendingTable *table, const PendingView *view,
+					PendingPosition position, bool is_after)
+{
+	RowSource	rows = {.rows = table->rows};
+	uint64		boundary;
+
+	if (view == NULL)
+		return;
+	for (int i = 0; i < view->file_count; i++)
+	{
+		const ScanTask *task = &view->files[i]->task;
+
+		if ((view->file_end - view->file_count + i >= position.files) == is_after)
+			lake_array_append(sources,
+							  (RowSource) {task, .deleted = pending_view_deletes(view, task->path)});
+	}
+	boundary = Min(Max(position.rows, view->first_row), view->row_end);
+	rows.from = is_after ? boundary : view->first_row;
+	rows.to = is_after ? view->row_end : boundary;
+	rows.deleted = view->deleted_rows;
+	if (rows.from < rows.to)
+		lake_array_append(sources, rows);
+}
+
+/* ---- the commit ---- */
+
+void
+pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation *version,
+				  const Predicate *filter, bool is_upsert)
+{
+	MemoryContext caller = MemoryContextSwitchTo(table->context);
+	struct PendingKeys *keys = table->keys;
+
+	if (keys == NULL)
+	{
+		keys = palloc0(sizeof *keys);
+		keys->constraint = primary_key_name(key->relation->relid);
+		for (int i = 0; i < key->key.count; i++)
+			keys->field_ids = lappend_int(keys->field_ids, key->key.fields[i]->id);
+		keys->base = pstrdup((table->previous != NULL ? pending_base(table) :
+							  version)->table->metadata_location);
+
+		/*
+		 * A chain's snapshots are rebuilt on top of those that we must
+		 * examine.
+		 */
+		keys->since_id = table->previous != NULL || version->snapshot == NULL ? -1 :
+			version->snapshot->id;
+		keys->filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
+		table->keys = keys;
+	}
+	else
+		keys->filter = NULL;
+	keys->is_upsert |= is_upsert;
+	MemoryContextSwitchTo(caller);
+}
+
+static const LakeSnapshot *
+branch_head(const PendingTable *log, const LakeTable *table)
+{
+	const SnapshotRef *ref = strcmp(log->branch, "main") == 0 ? NULL :
+		table_find_ref(lake_current_arena(), table, log->branch);
+
+	return ref == NULL ? table->current_snapshot :
+		table_find_snapshot(lake_current_arena(), table, log->relation->store, ref->snapshot_id);
+}
+
+/* The DETAIL omits the key, since the role that commits may not be the one that wrote it. */
+static _Noreturn void
+throw_duplicate(const PendingTable *log, const LakeTable *head, const char *path)
+{
+	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
+
+	if (log->keys->is_upsert || strstr(path, ours) == NULL)
+		conflict_throw(pending_base(log), log, head, CONFLICT_ADDED_ROWS,
+					   "A concurrent commit has added a row with a primary key that this transaction adds too.");
+	ereport(ERROR,
+			errcode(ERRCODE_UNIQUE_VIOLATION),
+			errmsg("duplicate key value violates unique constraint \"%s\"", log->keys->constraint),
+			errdetail("A concurrent transaction has committed the same key."),
+			err_generic_string(PG_DIAG_CONSTRAINT_NAME, log->keys->constraint));
+}
+
+static void
+compare_keys(const PendingTable *log, const LakeTable *head, const LakeSnapshot *since,
+			 const LakeRelation *result)
+{
+	const LakeField **fields = palloc(list_length(log->keys->field_ids) * sizeof *fields);
+	DuplicateSearch search;
+	const char *path;
+	ListCell   *cell;
+
+	foreach(cell, log->keys->field_ids)
+	{
+		fields[foreach_current_index(cell)] = lake_schema_find_id(result->schema, lfirst_int(cell));
+		/* Dropping a column drops the key. */
+		if (fields[foreach_current_index(cell)] == NULL)
+			return;
+	}
+	search = pending_key_search(result, (KeyFields) {list_length(log->keys->field_ids), fields});
+	search.ignores_repeats = true;
+	if (duplicate_search_snapshots(&search, result->table, since, branch_head(log, head),
+								   branch_head(log, result->table), &path) != NULL)
+		throw_duplicate(log, head, path);
+}
+
+/* Might others have added one of the log's keys?  Sets *since, or leaves it NULL if unknown. */
+static bool
+needs_comparison(const PendingTable *log, const LakeTable *head, const LakeSnapshot **since)
+{
+	LakeArena  *arena = lake_current_arena();
+	ObjectStore *store = log->relation->store;
+	const LakeSnapshot *latest = branch_head(log, head);
+
+	if (latest == NULL || strcmp(head->metadata_location, log->keys->base) == 0)
+		return false;
+	if (log->keys->since_id >= 0)
+		*since = table_find_snapshot(arena, head, store, log->keys->since_id);
+	return table_plan_changes(arena, head, store, *since, latest,
+							  log->write != NULL && lake_schema_equal(head->schema, log->write->schema) ?
+							  log->keys->filter : NULL)->added_count > 0;
+}
+
+void
+pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpdates *updates)
+{
+	LakeRelation result = *table->relation;
+	const char *location = NULL;
+
+	for (const PendingTable *log = table; log != NULL && updates != NULL; log = log->previous)
+	{
+		const LakeSnapshot *since = NULL;
+
+		if (log->keys == NULL || !needs_comparison(log, head, &since))
+			continue;
+		if (location == NULL)
+		{
+			result.table = head;
+			location = pending_write_version(&result, updates);
+			result.table = lake_table_at(&result, location);
+			result.schema = result.table->schema;
+		}
+		compare_keys(log, head, since, &result);
+	}
+	if (location != NULL)
+		uncommitted_discard(result.store->uncommitted, location);
+}

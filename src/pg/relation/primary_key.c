@@ -1,0 +1,198 @@
+/*
+ * The primary key of a foreign table, which its option primary_key declares.
+ *
+ * PostgreSQL allows no such constraint on a foreign table.  That suits us, because other
+ * engines can add duplicates, and the planner would trust the constraint.
+ */
+#include "postgres.h"
+
+#include "access/nbtree.h"
+#include "catalog/pg_type.h"
+#include "commands/defrem.h"
+#include "miscadmin.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
+#include "utils/varlena.h"
+
+#include "pg/datum/to_datum.h"
+#include "pg/relation/primary_key.h"
+#include "pg/relation/privilege.h"
+#include "pg/util/runtime_pg.h"
+
+List *
+primary_key_parse(Oid relid, const char *option)
+{
+	List	   *names;
+	List	   *attnums = NIL;
+	ListCell   *cell;
+
+	if (!SplitIdentifierString(pstrdup(name_from_lake(option)), ',', &names) || names == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" must be a list of column names", "primary_key"));
+	foreach(cell, names)
+	{
+		const char *name = lfirst(cell);
+		AttrNumber	attnum = get_attnum(relid, name);
+
+		if (attnum <= 0)
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_COLUMN),
+					errmsg("column \"%s\" named in key does not exist", name));
+		if (list_member_int(attnums, attnum))
+			ereport(ERROR,
+					errcode(ERRCODE_DUPLICATE_COLUMN),
+					errmsg("column \"%s\" appears twice in primary key constraint", name));
+		attnums = lappend_int(attnums, attnum);
+	}
+	return attnums;
+}
+
+/*
+ * We compare keys as they are stored, and so do other engines.  The same question decides
+ * whether a B-tree may deduplicate, but its answer disregards a fixed length or scale.
+ */
+static bool
+compares_as_stored(Form_pg_attribute column, const LakeType *stored)
+{
+	int32		typmod = column->atttypmod;
+	Oid			base = getBaseTypeAndTypmod(column->atttypid, &typmod);
+	const TypeCacheEntry *type = lookup_type_cache(base, TYPECACHE_BTREE_OPFAMILY);
+	Oid			function = get_opfamily_proc(type->btree_opf, type->btree_opintype,
+											 type->btree_opintype, BTEQUALIMAGE_PROC);
+
+	if (value_form(stored) == VALUE_NONE || value_form(stored) == VALUE_FLOAT)
+		return false;
+	if (base == BPCHAROID)
+		return typmod >= 0 && get_collation_isdeterministic(column->attcollation);
+	if (base == NUMERICOID)
+		return value_form(stored) != VALUE_BYTES;
+	return OidIsValid(function) &&
+		DatumGetBool(OidFunctionCall1Coll(function, column->attcollation,
+										  ObjectIdGetDatum(type->btree_opintype)));
+}
+
+void
+primary_key_check_column(Oid relid, AttrNumber attnum, const LakeField *field)
+{
+	HeapTuple	tuple = SearchSysCacheCopyAttNum(relid, attnum);
+	Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(tuple);
+
+	if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("column \"%s\" cannot be in a primary key because it is not stored in the lake table",
+					   NameStr(column->attname)));
+	if (!compares_as_stored(column, field->type))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("column \"%s\" of type %s cannot be in the primary key of a lake table",
+					   NameStr(column->attname),
+					   format_type_with_typemod(column->atttypid, column->atttypmod)),
+				errdetail("Values that are equal could be stored differently."),
+				errhint("Use a type such as bigint, uuid, numeric(p, s), or text with a deterministic collation."));
+	if (!column->attnotnull)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+				errmsg("column \"%s\" is in a primary key", NameStr(column->attname)),
+				errdetail("The columns of a primary key must be NOT NULL."));
+	heap_freetuple(tuple);
+}
+
+PrimaryKey *
+primary_key_of(const LakeRelation *relation)
+{
+	PrimaryKey *key;
+	const LakeField **fields;
+	ListCell   *cell;
+
+	if (relation->options->primary_key == NULL)
+		return NULL;
+	key = palloc(sizeof *key);
+	key->relation = relation;
+	key->attnums = primary_key_parse(relation->relid, relation->options->primary_key);
+	fields = palloc(list_length(key->attnums) * sizeof *fields);
+	foreach(cell, key->attnums)
+	{
+		fields[foreach_current_index(cell)] = relation->columns[lfirst_int(cell) - 1].field;
+		primary_key_check_column(relation->relid, lfirst_int(cell),
+								 fields[foreach_current_index(cell)]);
+	}
+	key->key = (KeyFields) {list_length(key->attnums), fields};
+	return key;
+}
+
+char *
+primary_key_name(Oid relid)
+{
+	return makeObjectName(get_rel_name(relid), NULL, "pkey");
+}
+
+static char *
+value_text(const LakeColumn *column, const LakeValue *value)
+{
+	LakeField	field = *column->field;
+	LakeSchema	schema = {.field_count = 1, .fields = &field};
+	RowBuffer  *row = row_buffer_create(lake_current_arena(), &schema);
+	const LakeVector *const *vectors;
+	const uint32 first = 0;
+	int32		typmod = column->typmod;
+	Oid			type = getBaseTypeAndTypmod(column->type_oid, &typmod);
+	Datum		datum;
+	Oid			output;
+	bool		unused;
+
+	vector_append_value(row_buffer_column(row, 0), field.type, value);
+	row_buffer_end_row(row);
+	(void) row_buffer_batch(row, 0, &vectors);
+	(void) column_converter_convert(column_converter_create(CurrentMemoryContext, field.type,
+															type, typmod,
+															column->name),
+									vectors[0], &first, 1, MaxAllocSize, CurrentMemoryContext,
+									&datum, &unused);
+	getTypeOutputInfo(column->type_oid, &output, &unused);
+	return OidOutputFunctionCall(output, datum);
+}
+
+/* Returns "(a, b)=(1, 2)", or NULL unless the user may read those columns. */
+static const char *
+describe_key(const PrimaryKey *key, const LakeValue *values)
+{
+	const char *names = "";
+	const char *texts = "";
+	ListCell   *cell;
+
+	foreach(cell, key->attnums)
+	{
+		const LakeColumn *column = &key->relation->columns[lfirst_int(cell) - 1];
+		const char *separator = foreach_current_index(cell) > 0 ? ", " : "";
+
+		if (!privilege_reads_column(key->relation->relid, column->attnum, GetUserId()))
+			return NULL;
+		names = psprintf("%s%s%s", names, separator, quote_identifier(column->name));
+		texts = psprintf("%s%s%s", texts, separator,
+						 value_text(column, &values[foreach_current_index(cell)]));
+	}
+	return psprintf("(%s)=(%s)", names, texts);
+}
+
+void
+primary_key_throw(const PrimaryKey *key, const LakeValue *values, bool is_existing)
+{
+	Oid			relid = key->relation->relid;
+	const char *name = primary_key_name(relid);
+	const char *description = describe_key(key, values);
+
+	ereport(ERROR,
+			errcode(ERRCODE_UNIQUE_VIOLATION),
+			is_existing ? errmsg("could not create primary key \"%s\"", name) :
+			errmsg("duplicate key value violates unique constraint \"%s\"", name),
+			description == NULL ? 0 :
+			is_existing ? errdetail("Key %s is duplicated.", description) :
+			errdetail("Key %s already exists.", description),
+			err_generic_string(PG_DIAG_SCHEMA_NAME, get_namespace_name(get_rel_namespace(relid))),
+			err_generic_string(PG_DIAG_TABLE_NAME, get_rel_name(relid)),
+			err_generic_string(PG_DIAG_CONSTRAINT_NAME, name));
+}

@@ -1,0 +1,47 @@
+/*
+ * The primary key of a foreign table, which its option primary_key declares.
+ */
+#ifndef LAKE_PRIMARY_KEY_H
+#define LAKE_PRIMARY_KEY_H
+
+#include "utils/relcache.h"
+
+#include "data/conflict/unique_keys.h"
+#include "pg/relation/relation.h"
+
+typedef struct PrimaryKey
+{
+	const LakeRelation *relation;
+	List	   *attnums;		/* in the order of the key */
+	KeyFields	key;			/* the fields of those columns */
+} PrimaryKey;
+
+/*
+ * Returns the attribute numbers of the columns in a value of the option, which is in UTF-8.
+ * Raises 42703 for an unknown column, and 22023 or 42701 for a malformed list.
+ */
+extern List *primary_key_parse(Oid relid, const char *option);
+
+/*
+ * Raises an error unless the column is NOT NULL, and two of its values are equal exactly if
+ * they are stored as equal values of the field, which is NULL for a virtual column.
+ */
+extern void primary_key_check_column(Oid relid, AttrNumber attnum, const LakeField *field);
+
+/*
+ * Returns the key of a relation that has columns, or NULL if it has none.  The result is in
+ * the current memory context, and borrows the relation.  Raises the errors above.
+ */
+extern PrimaryKey *primary_key_of(const LakeRelation *relation);
+
+/* Returns the name that a heap table's constraint would have, palloc'd. */
+extern char *primary_key_name(Oid relid);
+
+/*
+ * Raises 23505 for the given key values.  is_existing selects the message for rows that
+ * prevent the key's creation.
+ */
+extern _Noreturn void primary_key_throw(const PrimaryKey *key, const LakeValue *values,
+										bool is_existing);
+
+#endif							/* LAKE_PRIMARY_KEY_H */

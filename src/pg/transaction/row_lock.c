@@ -1,0 +1,287 @@
+/*
+ * Locking the rows of a table that has a primary key.
+ *
+ * Applications expect the second writer of a row to wait and then to see the first one's
+ * change.  A heap table locks each row as it reaches it, and rechecks its newest version.
+ * Our rows have no link to their next version, so a statement takes its locks before it
+ * starts, and then reads the table as it is.
+ *
+ * Invariants:
+ *
+ * 1. A lock names a key, since updates and compactions change a row's position.
+ *
+ * 2. A statement locks every row that matches its pushed-down quals.  If those do not spell
+ * out the keys, a scan finds them.
+ *
+ * 3. It takes the table lock instead if it has no such quals or too many rows, or if changes
+ * to different rows of a file would conflict anyway.  The holders of key locks have that
+ * lock in a weak mode.
+ *
+ * 4. INSERT locks only keys, and a bulk load nothing, so loads never wait for each other or
+ * for a bulk UPDATE.  pending_keys.c finds the duplicates that this lets through.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+
+#include "base/hash.h"
+#include "base/sort.h"
+#include "io/cache_access.h"
+#include "pg/config/guc.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/pending_keys.h"
+#include "pg/relation/relation_reader.h"
+#include "pg/transaction/key_lock.h"
+#include "pg/transaction/lock.h"
+#include "pg/transaction/lock_wait.h"
+#include "pg/transaction/row_lock.h"
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+
+/* A stream of new rows that match a filter must not keep a statement from starting. */
+#define MAX_SEARCHES	3
+
+bool
+row_lock_applies(const LakeRelation *relation)
+{
+	return relation->options->primary_key != NULL && lake_write_lock == WRITE_LOCK_KEY &&
+		relation->branch != NULL && catalog_has(relation->catalog, CATALOG_CAN_COMMIT);
+}
+
+static _Noreturn void
+throw_unavailable(const LakeRelation *relation)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+			errmsg("could not obtain lock on row in relation \"%s\"", relation->name));
+}
+
+/* ---- keys ---- */
+
+static int
+compare_hashes(const void *a, const void *b)
+{
+	uint64		left = *(const uint64 *) a;
+	uint64		right = *(const uint64 *) b;
+
+	return (left > right) - (left < right);
+}
+
+/*
+ * Locks keys in an order that all sessions share, so that two statements cannot deadlock.
+ * Returns KEY_LOCK_HELD if none of the locks is new.
+ */
+static KeyLockResult
+lock_keys(const LakeRelation *relation, const UniqueKeys *keys, RowLockMode mode)
+{
+	uint32		count = key_set_count(keys->encoded);
+	uint64		seed = hash_xxh64(relation->key, strlen(relation->key),
+								  hash_xxh64(relation->branch, strlen(relation->branch),
+											 MyDatabaseId));
+	uint64	   *hashes = palloc_array(uint64, count);
+	KeyLockResult result = KEY_LOCK_HELD;
+
+	for (uint32 i = 0; i < count; i++)
+	{
+		LakeBytes	key = key_set_get(keys->encoded, i);
+
+		hashes[i] = hash_xxh64(key.data, key.len, seed);
+	}
+	lake_sort(hashes, count, sizeof *hashes, compare_hashes);
+	for (uint32 i = 0; i < count && result != KEY_LOCK_NO_ROOM; i++)
+	{
+		KeyLockResult next = key_lock_acquire(hashes[i], !mode.is_shared, mode.nowait);
+
+		if (next == KEY_LOCK_BUSY)
+			throw_unavailable(relation);
+		if (next != KEY_LOCK_HELD)
+			result = next;
+	}
+	pfree(hashes);
+	return result;
+}
+
+void
+row_lock_new_keys(const LakeRelation *relation, const UniqueKeys *keys)
+{
+	if (row_lock_applies(relation) && keys != NULL && key_set_count(keys->encoded) <= key_lock_room())
+		(void) lock_keys(relation, keys, (RowLockMode) {0});
+}
+
+/* ---- the table ---- */
+
+/*
+ * Two transactions that hold key locks would deadlock if both waited for the table, even
+ * with no row in common.  So the second one goes on without it, while the first waits.
+ */
+static void
+lock_table(const LakeRelation *relation, RowLockMode mode)
+{
+	LOCKTAG		tag = lock_tag(relation->key, LAKE_LOCK_TABLE);
+	LOCKMODE	wanted = mode.is_shared ? ShareLock : ExclusiveLock;
+
+	if (!mode.nowait &&
+		(compat_holds_lock(&tag, RowExclusiveLock) || compat_holds_lock(&tag, RowShareLock)) &&
+		!lock_wait_advisory(relation, LAKE_LOCK_UPGRADE, ExclusiveLock, true, NULL))
+		return;
+	if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE, wanted, mode.nowait,
+							relation_commit_stats(relation)))
+		throw_unavailable(relation);
+}
+
+static bool
+conflicts_by_row(const LakeRelation *relation)
+{
+	return relation->table->format->write_options(lake_current_arena(),
+												  relation->table)->conflicts_by_row;
+}
+
+/* Like lock_keys(), but takes the table lock if it returns KEY_LOCK_NO_ROOM. */
+static KeyLockResult
+lock_keys_or_table(const LakeRelation *relation, const UniqueKeys *keys, RowLockMode mode)
+{
+	KeyLockResult result = KEY_LOCK_NO_ROOM;
+
+	if (keys != NULL && key_set_count(keys->encoded) <= KEY_LOCK_LIMIT)
+	{
+		if (!lock_wait_advisory(relation, LAKE_LOCK_TABLE,
+								mode.is_shared ? RowShareLock : RowExclusiveLock, mode.nowait,
+								relation_commit_stats(relation)))
+			throw_unavailable(relation);
+		result = lock_keys(relation, keys, mode);
+	}
+	if (result == KEY_LOCK_NO_ROOM)
+		lock_table(relation, mode);
+	return result;
+}
+
+void
+row_lock_keys(const LakeRelation *relation, const UniqueKeys *keys)
+{
+	if (row_lock_applies(relation))
+		(void) lock_keys_or_table(relation, conflicts_by_row(relation) ? keys : NULL,
+								  (RowLockMode) {0});
+}
+
+/* ---- the rows of a statement ---- */
+
+/* Returns a term of a normalized filter that lists the values of a field, or NULL. */
+static const Predicate *
+find_values(const Predicate *filter, const LakeField *field)
+{
+	const Predicate *term = NULL;
+
+	if (filter->op == PREDICATE_EQ || filter->op == PREDICATE_IN)
+		return filter->field_id == field->id ? filter : NULL;
+	for (int i = 0; filter->op == PREDICATE_AND && term == NULL && i < filter->child_count; i++)
+		term = find_values(filter->children[i], field);
+	return term;
+}
+
+/* Returns the keys that a filter spells out, or NULL if it does not or they are too many. */
+static UniqueKeys *
+named_keys(KeyFields key, const Predicate *filter)
+{
+	const Predicate **terms = palloc(key.count * sizeof *terms);
+	LakeValue  *values = palloc_array(LakeValue, key.count);
+	UniqueKeys *keys;
+	int64		count = 1;
+
+	for (int i = 0; i < key.count; i++)
+	{
+		terms[i] = find_values(filter, key.fields[i]);
+		if (terms[i] == NULL || (count *= terms[i]->value_count) > KEY_LOCK_LIMIT)
+			return NULL;
+	}
+	keys = unique_keys_create(lake_current_arena(), key);
+	for (int64 number = 0; number < count; number++)
+	{
+		int64		rest = number;
+
+		for (int i = 0; i < key.count; i++)
+		{
+			values[i] = terms[i]->values[rest % terms[i]->value_count];
+			rest /= terms[i]->value_count;
+		}
+		(void) unique_keys_add(keys, values);
+	}
+	return keys;
+}
+
+/*
+ * Returns the keys of the rows that match a filter, or NULL if they are too many.  Our
+ * pending rows need no lock, since nobody else sees them.
+ */
+static UniqueKeys *
+matching_keys(const LakeRelation *relation, KeyFields key, const Predicate *filter)
+{
+	UniqueKeys *keys = unique_keys_create(lake_current_arena(), key);
+	LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake locked keys");
+	TaskReaderOptions options = relation_reader_options(relation, key.fields, key.count, filter);
+	RowSources	sources = {.arena = arena};
+	KeyReader  *reader;
+
+	pending_committed_sources(&sources, NULL, relation, filter);
+	reader = key_reader_create(arena, &options, key.count, &sources);
+	while (keys != NULL && key_reader_next(reader))
+	{
+		(void) unique_keys_add(keys, reader->values);
+		if (unique_keys_are_full(keys) || key_set_count(keys->encoded) > KEY_LOCK_LIMIT)
+			keys = NULL;
+	}
+	lake_arena_destroy(arena);
+	return keys;
+}
+
+/* Repeats the search until it finds, in the latest version, only rows that are locked. */
+static bool
+lock_found_rows(const LakeRelation *relation, KeyFields key, Snapshot snapshot,
+				const Predicate **filter, RowLockMode mode)
+{
+	const LakeOpen how = {
+		.snapshot = snapshot, .user = relation->server->user, .without_columns = true
+	};
+	const LakeRelation *version = relation;
+	bool		has_moved = false;
+	UniqueKeys *keys = NULL;
+
+	for (int i = 0; i < MAX_SEARCHES; i++)
+	{
+		KeyLockResult result;
+
+		keys = matching_keys(version, key, *filter);
+		result = lock_keys_or_table(relation, keys, mode);
+		if (result == KEY_LOCK_NO_ROOM)
+			return lock_advance(version, snapshot) || has_moved;
+		if ((result == KEY_LOCK_HELD && has_moved) || !lock_advance(version, snapshot))
+			break;
+		has_moved = true;
+		version = lake_relation_open(relation->relid, &how);
+		if (!lake_schema_equal(version->schema, relation->schema))
+			break;
+	}
+	*filter = unique_keys_filter(keys, lake_current_arena());
+	if (mode.needs_all)
+		lock_check_rows(relation, *filter);
+	return has_moved;
+}
+
+bool
+row_lock_matching(const LakeRelation *relation, Snapshot snapshot, const Predicate **filter,
+				  RowLockMode mode)
+{
+	KeyFields	key = primary_key_of(relation)->key;
+	UniqueKeys *keys = NULL;
+
+	cache_access_finish(relation->store);
+	if (*filter != NULL && conflicts_by_row(relation))
+	{
+		keys = named_keys(key, *filter);
+		if (keys == NULL)
+			return lock_found_rows(relation, key, snapshot, filter, mode);
+	}
+	if (lock_keys_or_table(relation, keys, mode) != KEY_LOCK_NO_ROOM && mode.needs_all)
+		lock_check_rows(relation, *filter);
+	return lock_advance(relation, snapshot);
+}
