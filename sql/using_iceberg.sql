@@ -153,6 +153,10 @@ INSERT INTO like_all DEFAULT VALUES RETURNING *;
 SELECT try('INSERT INTO like_all (v) VALUES (0)');
 CREATE UNIQUE INDEX ON model (w);
 SELECT try('CREATE TABLE t (LIKE model INCLUDING ALL) USING iceberg');
+RESET client_min_messages;
+CREATE INDEX CONCURRENTLY skipped ON keyed (a, lower("B c"));
+SET client_min_messages = warning;
+SELECT to_regclass('skipped'), try('CREATE INDEX ON keyed (z)'), try('CREATE UNIQUE INDEX ON keyed (a)');
 DROP TABLE keyed, keyed_foreign, model, like_bare, like_all, like_lake, like_heap, elsewhere;
 
 --

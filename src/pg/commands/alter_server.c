@@ -223,7 +223,11 @@ check_table(Oid relid)
 		server_check_may_manage(old->serverid);
 	for (int i = 0; after.is_managed && before.is_managed && i < lengthof(identity); i++)
 	{
-		if (is_changed(old->options, options, identity[i]))
+		if (!is_changed(old->options, options, identity[i]))
+			continue;
+		if (before.table_uuid == NULL)
+			server_check_may_manage(old->serverid);
+		else
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("cannot change option \"%s\" of managed table \"%s\"",

@@ -22,6 +22,7 @@
 #include "pg/pending/pending_names.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
+#include "pg/util/runtime_pg.h"
 
 #define DROPPED_PREFIX "dropped\n"
 
@@ -102,6 +103,7 @@ pending_rename(const LakeServerOptions *server, TableIdent from, const TableIden
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	NameExchange *exchange = palloc(sizeof *exchange);
+	PendingTable *table;
 
 	exchange->callback.func = forget_exchanges;
 	MemoryContextRegisterResetCallback(TopTransactionContext, &exchange->callback);
@@ -109,6 +111,12 @@ pending_rename(const LakeServerOptions *server, TableIdent from, const TableIden
 	exchange->to = to != NULL ? make_name(server, *to) :
 		(LogName) {psprintf(DROPPED_PREFIX "%p", exchange), exchange->from.ident};
 	exchange->nest_level = GetCurrentTransactionNestLevel();
+	table = pending_find_key(exchange->from.key);
+	if (table != NULL && (table->users.active_writes > 0 || !dlist_is_empty(&table->users.view_holds)))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("cannot drop or rename lake table \"%s.%s\" because it is being used by active queries in this session",
+					   name_from_lake(from.name_space), name_from_lake(from.name)));
 	exchanges = lappend(exchanges, exchange);
 	MemoryContextSwitchTo(caller);
 	exchange_names(exchange);

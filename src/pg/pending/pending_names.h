@@ -9,6 +9,7 @@
 /*
  * Moves any changes of an entry of a transactional catalog to its new name.  If to is NULL,
  * the entry has been dropped, and they will not be committed.  Copies the arguments.
+ * Raises 55006 if a running query uses the changes.
  */
 extern void pending_rename(const LakeServerOptions *server, TableIdent from, const TableIdent *to);
 

@@ -78,7 +78,7 @@ key_clause_of_index(const IndexStmt *index)
 					   "Add EXCLUDING INDEXES to the LIKE clause.");
 	if (!index->primary)
 	{
-		ereport(NOTICE, errmsg("skipping an index, because lake tables have none"));
+		utility_notice_index();
 		return NIL;
 	}
 	check_constraint(&(Constraint) {.deferrable = index->deferrable});

@@ -103,6 +103,43 @@ run_drop(UtilityCall *call, DropStmt *statement)
 	return false;
 }
 
+/* ---- CREATE INDEX ---- */
+
+/*
+ * An index that is not unique changes no result, and tools such as pandas and Django create
+ * them unasked.  The server likewise skips the foreign partitions of a partitioned index.
+ */
+static bool
+skip_index(const IndexStmt *statement)
+{
+	LakeTableOptions options = {0};
+	Oid			relid;
+	ListCell   *cell;
+
+	/* An index that the server derives from another has no name for its table. */
+	if (statement->relation == NULL || !OidIsValid(utility_find_table(statement->relation)))
+		return false;
+	relid = RangeVarGetRelidExtended(statement->relation, AccessShareLock, 0,
+									 RangeVarCallbackOwnsRelation, NULL);
+	if (is_lake_foreign_table(relid))
+		options_get_table(relid, &options);
+	if (!options.is_managed)
+		return false;
+	if (statement->unique)
+		utility_reject("CREATE UNIQUE INDEX", "Declare a primary key instead.");
+	foreach(cell, statement->indexParams)
+	{
+		const char *column = lfirst_node(IndexElem, cell)->name;
+
+		if (column != NULL && get_attnum(relid, column) == InvalidAttrNumber)
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_COLUMN),
+					errmsg("column \"%s\" does not exist", column));
+	}
+	utility_notice_index();
+	return true;
+}
+
 /* ---- COPY ---- */
 
 /* Returns the query that COPY TO stands for.  It omits generated columns and child tables. */
@@ -330,6 +367,8 @@ table_statement_run(UtilityCall *call)
 			return create_statement_as(call);
 		case T_DropStmt:
 			return run_drop(call, statement);
+		case T_IndexStmt:
+			return skip_index(statement);
 		case T_LockStmt:
 			return run_lock(call, statement);
 		case T_VacuumStmt:

@@ -81,3 +81,11 @@ utility_reject(const char *clause, const char *hint)
 			errmsg("%s is not supported for lake tables", clause),
 			hint == NULL ? 0 : errhint("%s", hint));
 }
+
+void
+utility_notice_index(void)
+{
+	ereport(NOTICE,
+			errmsg("skipping an index, because lake tables have none"),
+			errhint("The options partition_by and sort_by let queries skip files."));
+}

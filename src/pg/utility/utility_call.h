@@ -39,4 +39,7 @@ extern Oid	utility_find_table(const RangeVar *name);
 /* Raises 0A000 for a clause that lake tables do not support.  hint may be NULL. */
 extern _Noreturn void utility_reject(const char *clause, const char *hint);
 
+/* Reports that an index is not created. */
+extern void utility_notice_index(void);
+
 #endif							/* LAKE_UTILITY_CALL_H */

@@ -9,6 +9,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_foreign_table.h"
+#include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -75,10 +76,16 @@ update_mappings(Oid server_oid, TableIdent from, TableIdent to)
 	{
 		Oid			relid = lfirst_oid(cell);
 		List	   *options;
+		Relation	rel;
 
 		LockRelationOid(relid, AccessExclusiveLock);
 		if (!maps_entry(relid, from))
 			continue;
+
+		/* A running query would go on looking for the old name. */
+		rel = table_open(relid, NoLock);
+		CheckTableNotInUse(rel, "ALTER TABLE");
+		table_close(rel, NoLock);
 		options = ddl_with_option(GetForeignTable(relid)->options, "namespace",
 								  name_from_lake(to.name_space));
 		ddl_store_table_options(relid,

@@ -1,0 +1,109 @@
+# Managed tables with pg_dump, pg_restore, pgbench, a copy of the database, and no preloading.
+use strict;
+use warnings;
+use File::Find;
+use Lake;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $dir = PostgreSQL::Test::Utils::tempdir();
+my $node = lake_node('managed', "session_preload_libraries = 'lakefdw'", 'lakefdw.deletion_delay = 0');
+my $entries = q{SELECT string_agg(table_name, ' ' ORDER BY table_name) FROM lake.iceberg_tables};
+my $rows = 'SELECT (SELECT sum(n) FROM app.parent), (SELECT sum(id) FROM app.own)';
+
+sub file_count
+{
+	my $count = 0;
+
+	find(sub { $count++ if -f }, "$dir/lake");
+	return $count;
+}
+
+# The setting precedes the extension, whose own tables must be heap tables.
+mkdir "$dir/lake";
+$node->safe_psql('postgres', q{
+	CREATE ROLE app;
+	CREATE DATABASE db;
+	ALTER DATABASE db SET default_table_access_method = iceberg;
+});
+$node->safe_psql('db', qq{
+	CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/lake');
+	GRANT USAGE ON FOREIGN SERVER lake TO app;
+	CREATE SCHEMA app AUTHORIZATION app;
+	SET ROLE app;
+	CREATE TABLE app.parent (n int) PARTITION BY LIST (n);
+	CREATE TABLE app.part PARTITION OF app.parent DEFAULT;
+	CREATE TABLE app.own (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n serial);
+	CREATE TABLE app.heap (n int UNIQUE) USING heap;
+	CREATE MATERIALIZED VIEW app.total AS SELECT 1 AS n;
+	INSERT INTO app.parent VALUES (1), (2);
+	INSERT INTO app.own DEFAULT VALUES;
+});
+
+# ---- dumps ----
+
+$node->command_ok([ 'pg_dump', '-Fc', '-f', "$dir/all", $node->connstr('db') ], 'pg_dump');
+$node->command_ok([ 'pg_dump', '--clean', '-n', 'app', '-f', "$dir/app", $node->connstr('db') ],
+	'pg_dump --clean');
+
+# DROP TABLE reaches this partition through its parent, since the dumps do not have it.
+$node->safe_psql('db', 'CREATE TABLE app.later PARTITION OF app.parent FOR VALUES IN (9)');
+$node->command_ok([ 'psql', '-Xq', '-v', 'ON_ERROR_STOP=1', '-f', "$dir/app", $node->connstr('db') ],
+	'the schema is restored over itself');
+is($node->safe_psql('db', "$entries; $rows"), "later own part\n3|1", '... and no lake table is dropped');
+is($node->safe_psql('db', 'SELECT count(*) FROM lake.deletion_queue'), 0, '... and no file is queued');
+
+$node->command_ok([ 'pg_restore', '--clean', '--exit-on-error', '-d', $node->connstr('db'), "$dir/all" ],
+	'the database is restored over itself');
+is( $node->safe_psql('db', q{
+		SELECT string_agg(relkind::text, '' ORDER BY relname) FROM pg_class
+		WHERE relname IN ('heap', 'own', 'total')}),
+	'rfm', '... with the same kinds of relations');
+is( $node->safe_psql('db', qq{
+		SELECT FROM lake.claim_catalog();
+		SET ROLE app;
+		INSERT INTO app.own DEFAULT VALUES;
+		ALTER TABLE app.own RENAME TO renamed;
+		SELECT sum(id) FROM app.renamed;
+		RESET ROLE;
+		$entries;
+		ALTER TABLE app.renamed RENAME TO own;
+	}),
+	"3\npart renamed", '... which are still managed');
+
+# ---- a copy of the database ----
+
+my $files = file_count();
+$node->safe_psql('postgres', 'CREATE DATABASE copy TEMPLATE db');
+my (undef, $out, $err) = $node->psql('copy',
+	"DROP SCHEMA app CASCADE; SELECT count(*) FROM lake.deletion_queue; $entries");
+like($err, qr/WARNING:  the files of lake table "app.own" will not be deleted/, 'a copy drops its tables');
+is($out, 0, '... and their entries, but queues no file');
+$node->safe_psql('postgres', 'DROP DATABASE copy');
+is(file_count(), $files, 'the original keeps its files');
+is($node->safe_psql('db', $rows), '3|3', '... and its rows');
+
+# ---- pgbench ----
+
+for my $round (1, 2)
+{
+	$node->command_ok([ 'pgbench', '-i', '-q', $node->connstr('db') ], "pgbench -i, round $round");
+}
+$node->command_ok([ 'pgbench', '-t', 5, $node->connstr('db') ], 'pgbench runs');
+is( $node->safe_psql('db', q{
+		SELECT count(*), sum(abalance) = (SELECT sum(delta) FROM pgbench_history),
+			(SELECT count(*) FROM pg_foreign_table WHERE ftrelid::regclass::text ~ '^pgbench')
+		FROM pgbench_accounts}),
+	'100000|t|4', '... on lake tables');
+
+# ---- without preloading ----
+
+$node->safe_psql('postgres', "ALTER DATABASE db SET session_preload_libraries = 'plpgsql'");
+(undef, undef, $err) = $node->psql('db', "\\set VERBOSITY verbose\nCREATE TABLE t (n int) USING iceberg");
+like($err, qr/0A000.*\nHINT: .*shared_preload_libraries/, 'CREATE TABLE asks for preloading');
+$node->safe_psql('db', 'ALTER TABLE app.own RENAME TO renamed');
+$node->safe_psql('db', 'DROP TABLE app.parent');
+like($node->safe_psql('db', $entries), qr/^(pgbench_\w+ ){4}renamed$/, 'lake tables still follow');
+
+done_testing();
