@@ -11,7 +11,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 	remote services flink spark4)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-installed check-versions \
-	check-engines interop soak bench fuzz lint indent-deps indent check-indent typedefs
+	check-engines check-clients interop soak bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -40,6 +40,9 @@ check-versions: test-deps
 
 check-engines: test-deps
 	@test/interop/run.sh
+
+check-clients: test-deps
+	@test/interop/clients.sh
 
 interop: test-deps
 	@test/interop/run.sh services flink spark4

@@ -18,6 +18,7 @@ import psycopg
 from dbt.cli.main import dbtRunner
 
 from checks import check, finish
+from django_migrations import test_django
 
 POOL = {"port": sys.argv[1]}
 
@@ -48,18 +49,26 @@ def write_dbt_project(project):
         "dbt_project.yml": "{name: shop, profile: shop, models: {+grants: {select: [pg_monitor]}}}",
         "profiles.yml": json.dumps({"shop": {"target": "test", "outputs": {"test": output}}}),
         "models/order_history.sql": model,
-        "models/order_log.sql": model.replace("unique_key='id',", "").replace("id, status, updated_at", "*"),
+        "models/order_log.sql": model.replace("unique_key='id',", "on_schema_change='append_new_columns',")
+                                     .replace("id, status, updated_at", "*"),
+        "models/totals.sql": """{{ config(materialized='table', meta={'iceberg': {}},
+                                          persist_docs={'relation': true}) }}
+                                SELECT count(*) AS n, sum(id) FROM {{ ref('order_history') }}""",
+        "models/by_setting.sql": """{{ config(materialized='table',
+                                        pre_hook='SET LOCAL default_table_access_method = iceberg') }}
+                                    SELECT * FROM {{ ref('totals') }}""",
+        "models/heap.sql": "{{ config(materialized='table') }} SELECT * FROM {{ ref('totals') }}",
+        "models/schema.yml": "{models: [{name: totals, description: all orders}]}",
         "models/report.sql": "SELECT id || status FROM {{ ref('order_history') }}",
     }.items():
         (project / name).write_text(text)
 
 
 def test_dbt(project):
-    def dbt(*arguments, succeeds=True):
-        result = dbtRunner().invoke(["run", "--log-level", "error" if succeeds else "none", *arguments,
+    def dbt(*arguments):
+        result = dbtRunner().invoke(["run", "--log-level", "error", *arguments,
                                      "--project-dir", str(project), "--profiles-dir", str(project)])
-        check("dbt run", result.success == succeeds, result.exception)
-        return result.result
+        check("dbt run", result.success, result.exception)
 
     write_dbt_project(project)
     run("""CREATE TABLE app_orders (id int, status text, updated_at timestamp);
@@ -72,28 +81,41 @@ def test_dbt(project):
     dbt()
     expect("dbt merge", "TABLE marts.report", "1new", "2paid", "3new")
     expect("dbt append", "SELECT id FROM marts.order_log", 1, 2, 2, 3)
-    run("ALTER TABLE app_orders ADD note text DEFAULT 'x'")
-    message = dbt("--select", "order_log", succeeds=False)[0].message
-    check("dbt with a new column", "columns differ" in message, message)
-    run("ALTER FOREIGN TABLE marts.order_log ADD note text")
-    dbt("--full-refresh", "--exclude", "report")
-    expect("dbt full refresh", "TABLE marts.report", "2paid", "3new", "4late")
-    expect("dbt after ALTER", "SELECT DISTINCT note FROM marts.order_log", "x")
-    expect("dbt history", "SELECT count(*) FROM lake.snapshots('marts.order_history')", 3)
+    expect("dbt table", "SELECT n || '/' || sum FROM marts.by_setting", "3/6")
+    expect("dbt docs", "SELECT obj_description('marts.totals'::regclass)", "all orders")
+    expect("dbt history", "SELECT count(*) FROM lake.snapshots('marts.order_history')", 2)
+    run("ALTER TABLE app_orders ADD note text DEFAULT 'x'; INSERT INTO app_orders VALUES (5, 'new', '2025-04-01')")
+    dbt("--select", "order_log")
+    expect("dbt with a new column", "SELECT id FROM marts.order_log WHERE note = 'x'", 5)
+    run("ALTER TABLE app_orders ADD extra int DEFAULT 7")
+    dbt("--full-refresh")
+    expect("dbt full refresh", "TABLE marts.report", "2paid", "3new", "4late", "5new")
+    expect("dbt full refresh with a new column", "SELECT sum(extra) FROM marts.order_log", 28)
+    entries = "SELECT table_name FROM lake.tables('lake', 'marts')"
+    expect("dbt leaves one lake table per model", entries, "by_setting", "order_history", "order_log", "totals")
+    run("DROP SCHEMA marts CASCADE")
+    dbt()
+    expect("dbt after DROP SCHEMA", "SELECT n FROM marts.heap", 4)
 
 
 def test_python():
     scope = {}
-    for block in blocks("clients.md", "python"):
+    for block in blocks("clients.md", "python")[:2]:
         exec(block, scope)
     check("pandas", scope["result"].equals(scope["frame"]), scope["result"])
-    check("reflection", "visits" in scope["names"], scope["names"])
     expect("ORM", "SELECT id || city FROM visits", "2Pune", "3Lima")
-    expect("a snapshot per transaction", "SELECT count(*) FROM lake.snapshots('visits')", 3)
+    expect("a snapshot per transaction", "SELECT count(*) FROM lake.snapshots('visits')", 2)
+    for rows in 2, 1:
+        scope["frame"].head(rows).to_sql("indexed", scope["engine"], if_exists="replace")
+    scope["frame"].to_sql("indexed", scope["engine"], if_exists="append")
+    expect("pandas with an index", "SELECT index FROM indexed", 0, 0, 1)
+    scope["frame"].tail(1).to_sql("indexed", scope["engine"], if_exists="delete_rows")
+    expect("pandas deletes rows", "SELECT index FROM indexed", 1)
+    expect("pandas leaves one lake table each", "SELECT table_name FROM lake.tables('lake')", "indexed", "visits")
 
 
 def test_pgbouncer():
-    run("SELECT lake.create_table_as('orders', 'lake', 'SELECT 0 AS id')", **POOL)
+    run("CREATE TABLE orders USING iceberg AS SELECT 0 AS id", **POOL)
     with psycopg.connect(dbname="shop", autocommit=True, **POOL) as connection:
         for statement in blocks("clients.md", "sql")[0].splitlines():
             connection.execute(statement)
@@ -126,6 +148,7 @@ def main():
     test_python()
     test_pgbouncer()
     test_partitions()
+    test_django(blocks("clients.md", "python")[2], expect)
     with tempfile.TemporaryDirectory() as project:
         test_dbt(Path(project))
     finish()

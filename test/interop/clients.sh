@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs dbt, pandas, SQLAlchemy and PgBouncer unless they are cached, and
+# Installs dbt, Django, pandas, SQLAlchemy and PgBouncer unless they are cached, and
 # tests the documented recipes with them.  Ends with "N passed, N failed".
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
@@ -8,7 +8,7 @@ cd "$TOP"
 
 # dbt restricts the versions of many libraries, so it has its own environment.
 venv=${ENGINES_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-engines}/clients
-packages=(dbt-core==1.10.23 dbt-postgres==1.9.1 pandas==3.1.2
+packages=(dbt-core==1.10.23 dbt-postgres==1.9.1 django==5.2.7 pandas==3.1.2
 	sqlalchemy==2.1.10 'psycopg[binary]==3.3.11')
 test/support/deps.sh pgbouncer python3-venv >&2
 if [ "$(cat "$venv/installed" 2>/dev/null)" != "${packages[*]}" ]; then
@@ -33,7 +33,7 @@ trap finish EXIT
 trap 'exit 130' INT TERM
 
 installation_create
-cluster_create
+cluster_create "shared_preload_libraries = 'lakefdw'"
 cluster_psql -q -c "CREATE DATABASE shop" -d postgres
 pid_file=$CLUSTER_DIR/pgbouncer.pid
 # The port only names a socket in the cluster's directory.

@@ -103,7 +103,7 @@ compare test/interop/plain_parquet.py "$written"
 echo "reading a Hudi table while Spark writes it"
 use_database hudi
 compare test/interop/hudi_pins.py "$written"
-echo "running the recipes for dbt, pandas, SQLAlchemy and PgBouncer"
+echo "running the recipes for dbt, Django, pandas, SQLAlchemy and PgBouncer"
 count env -u PGPORT test/interop/clients.sh
 echo "comparing variants"
 use_database variants

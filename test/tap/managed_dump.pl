@@ -19,15 +19,12 @@ sub file_count
 	return $count;
 }
 
-# The setting precedes the extension, whose own tables must be heap tables.
 mkdir "$dir/lake";
-$node->safe_psql('postgres', q{
-	CREATE ROLE app;
-	CREATE DATABASE db;
-	ALTER DATABASE db SET default_table_access_method = iceberg;
-});
+$node->safe_psql('postgres', 'CREATE ROLE app; CREATE DATABASE db');
 $node->safe_psql('db', qq{
 	CREATE EXTENSION lakefdw;
+	ALTER DATABASE db SET default_table_access_method = iceberg;
+	SET default_table_access_method = iceberg;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/lake');
 	GRANT USAGE ON FOREIGN SERVER lake TO app;
 	CREATE SCHEMA app AUTHORIZATION app;
@@ -54,6 +51,7 @@ $node->command_ok([ 'psql', '-Xq', '-v', 'ON_ERROR_STOP=1', '-f', "$dir/app", $n
 is($node->safe_psql('db', "$entries; $rows"), "later own part\n3|1", '... and no lake table is dropped');
 is($node->safe_psql('db', 'SELECT count(*) FROM lake.deletion_queue'), 0, '... and no file is queued');
 
+# This also runs the extension's script, whose tables must be heap tables.
 $node->command_ok([ 'pg_restore', '--clean', '--exit-on-error', '-d', $node->connstr('db'), "$dir/all" ],
 	'the database is restored over itself');
 is( $node->safe_psql('db', q{
@@ -77,9 +75,9 @@ is( $node->safe_psql('db', qq{
 my $files = file_count();
 $node->safe_psql('postgres', 'CREATE DATABASE copy TEMPLATE db');
 my (undef, $out, $err) = $node->psql('copy',
-	"DROP SCHEMA app CASCADE; SELECT count(*) FROM lake.deletion_queue; $entries");
+	"DROP SCHEMA app CASCADE; SELECT count(*), ($entries) FROM lake.deletion_queue");
 like($err, qr/WARNING:  the files of lake table "app.own" will not be deleted/, 'a copy drops its tables');
-is($out, 0, '... and their entries, but queues no file');
+is($out, '0|', '... and their entries, but queues no file');
 $node->safe_psql('postgres', 'DROP DATABASE copy');
 is(file_count(), $files, 'the original keeps its files');
 is($node->safe_psql('db', $rows), '3|3', '... and its rows');
