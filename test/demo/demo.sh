@@ -56,7 +56,8 @@ echo "building and installing lakefdw for $("$PG_CONFIG" --version)"
 make -s -j"$(nproc)" PG_CONFIG="$PG_CONFIG" all >/dev/null
 # PG_CONFIG is passed as an argument, because sudo resets the environment.
 as_root make -s PG_CONFIG="$PG_CONFIG" install >/dev/null
-cluster_create "autovacuum = on"
+# The worker would change the tables while the tour is showing them.
+cluster_create "autovacuum = on" "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off"
 lake=$LAKE_DIR
 as_server tar -xz -C "$LAKE_DIR" hudi/event_time <test/data/hudi.tar.gz
 if $s3; then

@@ -82,11 +82,11 @@ CREATE SERVER bank FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse')
 \set server bank
 \ir connect.sql
 CREATE SCHEMA bank;
-CREATE FOREIGN TABLE bank.accounts (id bigint NOT NULL, owner text, balance numeric(12,2) NOT NULL CHECK (balance >= 0))
-    SERVER bank OPTIONS (namespace 'bank', "table" 'accounts', create_if_missing 'true', format_version '3',
-        properties '{"write.update.mode": "merge-on-read"}');
-CREATE FOREIGN TABLE bank.transfers (at timestamptz NOT NULL, source bigint, target bigint, amount numeric(12,2))
-    SERVER bank OPTIONS (namespace 'bank', "table" 'transfers', create_if_missing 'true', partition_by 'day(at)');
+SET lakefdw.default_server = bank;
+CREATE TABLE bank.accounts (id bigint NOT NULL, owner text, balance numeric(12,2) NOT NULL CHECK (balance >= 0))
+    USING iceberg WITH (format_version = 3, "write.update.mode" = 'merge-on-read');
+CREATE TABLE bank.transfers (at timestamptz NOT NULL, source bigint, target bigint, amount numeric(12,2))
+    USING iceberg WITH (partition_by = 'day(at)');
 CREATE TABLE bank.audit (message text);
 INSERT INTO bank.accounts SELECT id, name, 100 FROM customers;
 \echo
@@ -120,8 +120,7 @@ COMMIT;
 SELECT id, balance FROM bank.accounts WHERE id = 3;
 \echo
 \echo '== 15. An incident: a backfill loads wrong prices, and the shop keeps writing afterwards'
-CREATE FOREIGN TABLE bank.prices (item int NOT NULL, price numeric(8,2) NOT NULL)
-    SERVER bank OPTIONS (namespace 'bank', "table" 'prices', create_if_missing 'true');
+CREATE TABLE bank.prices (item int NOT NULL, price numeric(8,2) NOT NULL) USING iceberg;
 INSERT INTO bank.prices VALUES (1, 10), (2, 20), (3, 30);
 SET application_name = 'backfill';
 INSERT INTO bank.prices VALUES (1, 1000), (2, 2000), (4, 4000);

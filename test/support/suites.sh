@@ -322,7 +322,7 @@ suite_spark4()
 suite_docs()
 {
 	# shellcheck disable=SC2086
-	cluster_create && python3 test/docs/run_examples.py ${TESTS:-}
+	cluster_create "session_preload_libraries = 'lakefdw'" && python3 test/docs/run_examples.py ${TESTS:-}
 }
 
 for suite in "$@"; do

@@ -116,7 +116,10 @@ skip_index(const IndexStmt *statement)
 	Oid			relid;
 	ListCell   *cell;
 
-	/* An index that the server derives from another has no name for its table. */
+	/*
+	 * An index that the server derives from another has no name for its
+	 * table.
+	 */
 	if (statement->relation == NULL || !OidIsValid(utility_find_table(statement->relation)))
 		return false;
 	relid = RangeVarGetRelidExtended(statement->relation, AccessShareLock, 0,
