@@ -1,4 +1,4 @@
--- lake.merge on partitioned tables and views, and with RETURNING, compared with heap tables
+-- MERGE and lake.merge on partitioned tables and views, and with RETURNING, compared with heap tables
 \getenv work LAKE_WORK
 \set here :work '/targets'
 \! mkdir -p "$LAKE_WORK/targets" && chmod a+rwX "$LAKE_WORK/targets"
@@ -33,18 +33,18 @@ INSERT INTO l SELECT id, 'a', id FROM unnest('{1, 2, 11, 12, 21, 22}'::int[]) id
 INSERT INTO h SELECT id, v, n FROM l;
 CREATE TABLE s AS SELECT k, 'w' || k AS w FROM unnest('{2, 3, 12, 13, 22, 23}'::int[]) k;
 -- Runs a statement with rel in place of @, describes its effects, and rolls back.  RETURNING has one text column.
-CREATE FUNCTION outcome(rel text, statement text, role name) RETURNS text LANGUAGE plpgsql AS $$
+CREATE FUNCTION outcome(rel text, statement text, role name, use_function bool = true) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
   result text;
   contents text;
 BEGIN
   PERFORM set_config('targets.log', '', true), set_config('role', role, true);
   statement := replace(statement, '@', rel);
-  IF statement ~ 'RETURNING' AND rel = 'l' THEN
+  IF statement ~ 'RETURNING' AND use_function THEN
     result := string_agg(r, ' ' ORDER BY r) FROM lake.merge_returning(statement) x(r text);
   ELSIF statement ~ 'RETURNING' THEN
     EXECUTE format('WITH x(r) AS (%s) SELECT string_agg(r, '' '' ORDER BY r) FROM x', statement) INTO result;
-  ELSIF rel = 'l' THEN
+  ELSIF use_function THEN
     result := inserted + updated + deleted FROM lake.merge(statement);
   ELSE
     EXECUTE statement;
@@ -57,8 +57,9 @@ EXCEPTION WHEN raise_exception THEN RETURN rtrim(SQLERRM);
 WHEN OTHERS THEN RETURN SQLSTATE;
 END $$;
 CREATE FUNCTION twin(rest text, target text = '@', role name = 'none') RETURNS text LANGUAGE sql AS $$
-  SELECT CASE WHEN l = h THEN l ELSE format('DIFFERENT: lake %s, heap %s', l, h) END
-  FROM concat('MERGE INTO ', target, ' t USING ', rest) q, outcome('l', q, role) l, outcome('h', q, role) h
+  SELECT CASE WHEN l = h AND plain = h THEN l ELSE format('DIFFERENT: lake.merge %s, plain %s, heap %s', l, plain, h) END
+  FROM concat('MERGE INTO ', target, ' t USING ', rest) q, outcome('l', q, role) l, outcome('h', q, role, false) h,
+    outcome('l', q, role, target = '@0') plain
 $$;
 \set upsert ' WHEN MATCHED THEN UPDATE SET v = w WHEN NOT MATCHED THEN INSERT VALUES (k, w)'
 
@@ -153,9 +154,9 @@ SELECT rest, result FROM (VALUES
 WHERE result !~ CASE WHEN :version < 170000 THEN '^(42601|0A000)' ELSE expected END;
 SELECT result FROM twin('s ON id = k' || :'both' || ' RETURNING concat(old, ''>'', new, old.v, new.g)') result
 WHERE result !~ CASE WHEN :version < 180000 THEN '^42' ELSE '^\(12,a,12,24\)>\(12,w12,12,24\)a24 ' END;
-SELECT result FROM (VALUES ('id', '42804'), ('(SELECT merge_action())', '0A000')) v(list, expected),
+SELECT result FROM (VALUES ('id', '42804'), ('(SELECT merge_action())', 'DELETE DELETE DELETE')) v(list, expected),
   outcome('l', 'MERGE INTO l USING s ON id = k WHEN MATCHED THEN DELETE RETURNING ' || list, 'none') result
-WHERE result <> CASE WHEN :version < 170000 THEN '42601' ELSE expected END;
+WHERE split_part(result, ':', 1) <> CASE WHEN :version < 170000 THEN '42601' ELSE expected END;
 -- PostgreSQL 18 prunes result relations at startup.
 SELECT result FROM outcome('l', $$MERGE INTO l_view t USING s ON id = k AND id > 19 + length(current_setting('search_path')) * 0
   WHEN NOT MATCHED AND k = 3 THEN INSERT VALUES (w, k) RETURNING t::text$$, 'none') result

@@ -42,6 +42,62 @@ COMMIT;
 TABLE fired ORDER BY 1, 2;
 TABLE parted ORDER BY id;
 
+-- The keys of a hash join restrict the target, of which one file is unreadable.
+\set SHOW_CONTEXT never
+CREATE FOREIGN TABLE keyed (id bigint, code varchar, n int, note text) SERVER join_server
+  OPTIONS (namespace 'modify_joins', "table" 'keyed', create_if_missing 'true', partition_by 'id');
+CREATE TABLE keyed_parent (note text, n int, code varchar, id bigint) PARTITION BY LIST (id);
+CREATE TABLE keyed_heap PARTITION OF keyed_parent FOR VALUES IN (7);
+ALTER TABLE keyed_parent ATTACH PARTITION keyed DEFAULT;
+INSERT INTO keyed_parent SELECT 'note ' || g, 0, 'c' || g, g FROM generate_series(1, 9) g, generate_series(1, 50);
+CREATE TABLE batch (k, c) AS VALUES (2, 'c2'), (3, 'c4'), (NULL, 'c5'), (7, 'c7');
+ANALYZE batch;
+SET enable_nestloop = off;
+SET enable_mergejoin = off;
+CREATE FUNCTION changed(statement text, OUT ids text) LANGUAGE plpgsql AS $$
+BEGIN
+  EXECUTE format('WITH x AS (%s RETURNING id) SELECT array_agg(DISTINCT id) FROM x', statement) INTO ids;
+  RAISE 'undo';
+EXCEPTION WHEN raise_exception THEN NULL;
+END $$;
+SELECT changed('DELETE FROM keyed WHERE NOT EXISTS (SELECT FROM batch WHERE k = id)') AS unmatched,
+  changed('DELETE FROM keyed USING batch WHERE id + 1 = k') AS not_a_column;
+SELECT format('COPY (SELECT 1) TO %L', regexp_replace(file_path, '^file:', '')) AS damage
+FROM lake.data_files('keyed') WHERE partition->>'id' = '5' \gset
+:damage;
+SELECT statement, changed(statement) FROM unnest(ARRAY[
+  'DELETE FROM keyed USING batch WHERE id = k',
+  'DELETE FROM keyed_parent WHERE id IN (SELECT k + 1 FROM batch)',
+  'UPDATE keyed SET n = k FROM batch WHERE k = id AND code = c',
+  'UPDATE keyed_parent SET n = k FROM batch WHERE code = c AND k > 0',
+  'DELETE FROM keyed USING batch WHERE id = k AND c = ''none''']) statement;
+-- EXPLAIN does not show the keys, which the user might not be allowed to read.
+SELECT line FROM public.explain_lines('UPDATE keyed SET n = 1 FROM batch WHERE id = k', 'ANALYZE, COSTS off, TIMING off') line
+WHERE line ~ 'Filter|Skipped By Partition';
+SELECT DISTINCT * FROM keyed WHERE id < 5 ORDER BY id;
+RESET enable_nestloop;
+RESET enable_mergejoin;
+
+-- The scan omits the columns that are overwritten or only copied, unless an error could show them.
+CREATE FUNCTION bytes_read(statement text) RETURNS bigint LANGUAGE sql
+  RETURN (SELECT substring(line, '\d+')::bigint FROM public.explain_lines(statement, 'ANALYZE') line WHERE line ~ 'Bytes Read');
+CREATE FOREIGN TABLE wide (id int, n int, required int NOT NULL, note text) SERVER join_server
+  OPTIONS (namespace 'modify_joins', "table" 'wide', create_if_missing 'true');
+INSERT INTO wide SELECT g, 0, g, CASE WHEN g = 1 THEN 'first' ELSE sha512(g::text::bytea)::text END FROM generate_series(1, 20000) g;
+SELECT bytes_read(statement) > 1000000 AS reads_note FROM unnest(ARRAY[
+  'UPDATE wide SET n = 1 WHERE id % 1000 = 2',
+  'UPDATE wide SET required = 1, note = ''new'' WHERE id % 1000 = 3',
+  'UPDATE wide SET n = 1 WHERE id % 1000 = 4 RETURNING note']) statement;
+SELECT count(note) AS notes, sum(n) AS n, sum(id - required) AS replaced FROM wide;
+-- A whole row can hide in a placeholder, or in a lateral reference.
+UPDATE target SET v = -1 FROM batch LEFT JOIN (SELECT id, coalesce(w::text, '') r FROM wide w) w ON w.id = k - 1
+WHERE target.id = 1 AND r || c = '(1,0,1,first)c2' RETURNING v;
+UPDATE wide w SET n = length(r) FROM wide x, LATERAL (SELECT x::text r OFFSET 0) l
+WHERE w.id = 2 AND x.id = 1 RETURNING w.n;
+UPDATE wide SET required = NULL WHERE id = 1;
+SELECT lake.merge('MERGE INTO wide USING (VALUES (1)) s (k) ON id = k WHEN MATCHED AND k = 2 THEN UPDATE SET note = k
+  WHEN MATCHED THEN UPDATE SET required = NULL');
+
 SET client_min_messages = warning;
 DROP SCHEMA modify_joins CASCADE;
 DROP SERVER join_server;

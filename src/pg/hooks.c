@@ -20,6 +20,7 @@
 
 #include "io/http/http.h"
 #include "pg/commands/alter_server.h"
+#include "pg/executor/modify/hash_join_keys.h"
 #include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/scan/scan_pending.h"
@@ -27,6 +28,8 @@
 #include "pg/executor/vector/full_consumption.h"
 #include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
+#include "pg/merge/merge_execute.h"
+#include "pg/merge/merge_plan.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
 #include "pg/planner/call_owner.h"
@@ -37,6 +40,7 @@
 #include "pg/planner/statistics.h"
 #include "pg/planner/vector/agg_path.h"
 #include "pg/planner/vector/join_path.h"
+#include "pg/planner/whole_row.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
 #include "pg/transaction/lock.h"
@@ -87,6 +91,8 @@ lake_shmem_startup(void)
 static PlannedStmt *
 lake_planner(Query *query, const char *text, int options, ParamListInfo params)
 {
+	if (query->commandType == CMD_MERGE || query->hasModifyingCTE)
+		merge_plan_prepare(query);
 	return plan_query(next_planner, query, text, options, params);
 }
 
@@ -98,6 +104,8 @@ lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
 	not_null_mask(root, relid, rel);
 	member_placeholders_add(root, relid, is_parent, rel);
 	plan_note_relation(rel);
+	if (root->parse->commandType == CMD_MERGE)
+		whole_row_add_to_merge(root, relid, rel);
 }
 
 static bool
@@ -137,6 +145,8 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 	vector_agg_add_paths(root, stage, input, output, extra);
 	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
 		upsert_accept_target(root);
+	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_MERGE)
+		merge_plan_convert_paths(root, output);
 }
 
 /* ---- query cancels ---- */
@@ -172,16 +182,24 @@ static void
 lake_executor_start(QueryDesc *query, int eflags)
 {
 	uint64		scans_before = scans_begun;
+	bool		may_merge = query->operation == CMD_MERGE || query->plannedstmt->hasModifyingCTE;
 
 	pending_scan_disable_workers(query);
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 		lock_start_query(query);
+	if (may_merge)
+		merge_before_start(query);
 	next_executor_start(query, eflags);
+	if (may_merge)
+		merge_after_start(query, eflags);
 	/* A statement that starts before the first change sees no pending rows. */
 	if (!dlist_is_empty(&pending_tables))
 		statement_register(query->estate);
 	if (scans_begun != scans_before)
+	{
 		sort_link_scans(query);
+		hash_join_keys_link(query);
+	}
 }
 
 static void

@@ -65,9 +65,17 @@ CREATE PROCEDURE restore_version(name text, label text) LANGUAGE sql AS $$
 	SELECT lake.rollback_to_snapshot(name::regclass, obj_description(label::regclass)::bigint)
 $$;
 
-CREATE FUNCTION run_merge(command text, OUT total bigint) LANGUAGE sql AS $$
-	SELECT inserted + updated + deleted FROM lake.merge(command)
-$$;
+-- Uses a plain MERGE wherever the parser accepts one.
+CREATE FUNCTION run_merge(command text, OUT total bigint) LANGUAGE plpgsql AS $$
+BEGIN
+	IF (SELECT relkind FROM pg_class
+		WHERE oid = to_regclass(substring(command, 'MERGE INTO (?:ONLY )?(\S+)'))) = 'f' THEN
+		total := inserted + updated + deleted FROM lake.merge(command);
+	ELSE
+		EXECUTE command;
+		GET DIAGNOSTICS total = ROW_COUNT;
+	END IF;
+END $$;
 
 -- The remaining procedures change no row, so they have no heap counterpart.
 

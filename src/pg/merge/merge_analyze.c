@@ -9,18 +9,14 @@
 
 #include "access/sysattr.h"
 #include "access/table.h"
-#include "catalog/pg_inherits.h"
 #include "nodes/makefuncs.h"
-#include "nodes/nodeFuncs.h"
 #include "parser/analyze.h"
 #include "parser/parse_clause.h"
-#include "parser/parse_coerce.h"
 #include "parser/parse_collate.h"
 #include "parser/parse_cte.h"
 #include "parser/parse_target.h"
 #include "parser/parsetree.h"
 #include "rewrite/rewriteHandler.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 
 #include "pg/merge/merge_analyze.h"
@@ -65,39 +61,20 @@ throw_bad_target(Relation rel, const char *detail)
 			errdetail_internal("%s", detail));
 }
 
-/* Rejects unsupported tables.  with_children is false after ONLY. */
 static void
-check_target(Relation rel, bool with_children)
+check_target(Relation rel)
 {
-	bool		is_partitioned = rel->rd_rel->relkind == RELKIND_PARTITIONED_TABLE;
+	char		kind = rel->rd_rel->relkind;
 
-	if (rel->rd_rel->relkind == RELKIND_VIEW)
+	if (kind == RELKIND_VIEW)
 		throw_bad_target(rel, COMPAT_MERGE_INTO_VIEW ?
 						 "Use a plain MERGE for a view with INSTEAD OF triggers." :
 						 "MERGE into a view requires PostgreSQL 17.");
-	if (!is_partitioned && (rel->rd_rel->relkind != RELKIND_FOREIGN_TABLE ||
-							!is_lake_foreign_table(RelationGetRelid(rel))))
-		throw_bad_target(rel, "Only lake tables and partitioned tables are supported.");
+	if (kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE &&
+		!is_lake_foreign_table(RelationGetRelid(rel)))
+		throw_bad_target(rel, "Only lake tables and local tables are supported.");
 	if (rel->rd_rules != NULL && rel->rd_rules->numLocks > 0)
 		throw_bad_target(rel, "MERGE is not supported for relations with rules.");
-	if (!is_partitioned && with_children &&
-		find_inheritance_children(RelationGetRelid(rel), NoLock) != NIL)
-		throw_bad_target(rel, "Tables with inheritance children are supported only with ONLY.");
-}
-
-/* The planner looks for an enclosing MERGE, but is given an UPDATE. */
-static bool
-reject_nested_merge_action(Node *node, void *subquery)
-{
-	if (node == NULL)
-		return false;
-	if (subquery != NULL && compat_is_merge_action_call(node))
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("merge_action() in a subquery is not supported by lake.merge_returning()"));
-	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, reject_nested_merge_action, node, 0);
-	return expression_tree_walker(node, reject_nested_merge_action, subquery);
 }
 
 /* Returns the target list of an INSERT action. */
@@ -161,7 +138,6 @@ analyze_join(ParseState *pstate, MergeStmt *statement, Query *query)
 	addNSItemToQuery(pstate, pstate->p_target_nsitem, false, true, true);
 	condition = transformWhereClause(pstate, statement->joinCondition, EXPR_KIND_JOIN_ON, "ON");
 	compat_analyze_merge_returning(pstate, statement, query);
-	(void) reject_nested_merge_action((Node *) query->returningList, NULL);
 	foreach(cell, statement->mergeWhenClauses)
 		query->mergeActionList = lappend(query->mergeActionList,
 										 analyze_action(pstate, lfirst(cell), source_names));
@@ -172,38 +148,12 @@ analyze_join(ParseState *pstate, MergeStmt *statement, Query *query)
 	assign_query_collations(pstate, query);
 }
 
-/* Assigns NULL to the columns that an INSERT omits, subject to domains unless generated. */
-static void
-add_omitted_columns(MergeAction *action, TupleDesc desc)
-{
-	for (int i = 0; i < desc->natts; i++)
-	{
-		Form_pg_attribute column = TupleDescAttr(desc, i);
-		int32		typmod = column->atttypmod;
-		Oid			base;
-		Node	   *value;
-
-		if (column->attisdropped || get_tle_by_resno(action->targetList, i + 1) != NULL)
-			continue;
-		base = getBaseTypeAndTypmod(column->atttypid, &typmod);
-		value = (Node *) makeNullConst(column->attgenerated ? column->atttypid : base, typmod,
-									   column->attcollation);
-		if (!column->attgenerated)
-			value = coerce_to_domain(value, base, typmod, column->atttypid, COERCION_IMPLICIT,
-									 COERCE_IMPLICIT_CAST, -1, false);
-		action->targetList = lappend(action->targetList,
-									 makeTargetEntry((Expr *) value, i + 1, NULL, false));
-	}
-}
-
 Query *
 merge_analyze(MergeStmt *statement, const char *source, ParamListInfo params)
 {
 	ParseState *pstate = make_parsestate(NULL);
 	Query	   *query = makeNode(Query);
-	const RangeTblEntry *target;
 	Relation	rel;
-	ListCell   *cell;
 
 	pstate->p_sourcetext = source;
 	params->parserSetup(pstate, params->parserSetupArg);
@@ -221,20 +171,14 @@ merge_analyze(MergeStmt *statement, const char *source, ParamListInfo params)
 	query->resultRelation = setTargetTable(pstate, statement->relation, statement->relation->inh,
 										   false, check_clauses(statement->mergeWhenClauses));
 	if (!COMPAT_MERGE_INTO_VIEW || pstate->p_target_relation->rd_rel->relkind != RELKIND_VIEW)
-		check_target(pstate->p_target_relation, statement->relation->inh);
+		check_target(pstate->p_target_relation);
 	analyze_join(pstate, statement, query);
 	free_parsestate(pstate);
 
 	/* The rewriter replaces a view with its table. */
 	query = linitial(QueryRewrite(query));
-	target = rt_fetch(query->resultRelation, query->rtable);
-	rel = table_open(target->relid, NoLock);
-	check_target(rel, target->inh);
-	foreach(cell, query->mergeActionList)
-	{
-		if (lfirst_node(MergeAction, cell)->commandType == CMD_INSERT)
-			add_omitted_columns(lfirst(cell), RelationGetDescr(rel));
-	}
+	rel = table_open(rt_fetch(query->resultRelation, query->rtable)->relid, NoLock);
+	check_target(rel);
 	table_close(rel, NoLock);
 	return query;
 }

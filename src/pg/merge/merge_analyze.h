@@ -10,7 +10,7 @@
 /*
  * Locks the target and returns the rewritten query, in the current memory
  * context.  source is the statement's text.  Raises 0A000 unless the target is a
- * single lake table, a partitioned table, or an updatable view of one of these.
+ * lake table, a local table, or an updatable view of one of these.
  */
 extern Query *merge_analyze(MergeStmt *statement, const char *source, ParamListInfo params);
 

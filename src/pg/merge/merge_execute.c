@@ -4,12 +4,12 @@
  * The executor refuses to start a MERGE on a foreign table, and its code for matched rows
  * needs a table access method.  A separate implementation would come to differ from the
  * server's in triggers, tuple routing and concurrent updates of heap partitions.  So the
- * plan is started as an UPDATE, whose state we convert as ExecInitMerge() would build it.
+ * node is checked as an UPDATE, until lakeBeginForeignModify() turns it into a MERGE, whose
+ * startup the server completes.
  *
  * Invariants:
  *
- * 1. The conversion happens between ExecutorStart() and ExecutorRun(), so privileges have
- * been checked and no trigger has fired yet.
+ * 1. No result relation is pruned at startup, so lakeBeginForeignModify() is always called.
  *
  * 2. The server's loop never sees a join row whose target row is in a lake table.  A plan
  * filter diverts those to merge_rows.c.
@@ -17,30 +17,37 @@
  * 3. The server's loop handles everything else: statement triggers, insertion, tuple
  * routing and the rows of heap partitions.
  *
- * 4. The plan is modified in place, so it can be executed only once.
+ * 4. A diverted row cannot be returned from within that loop.  The node therefore runs to
+ * completion before it returns the first row of RETURNING.
+ *
+ * 5. The plan may be cached, and is not modified.
  */
 #include "postgres.h"
 
-#include "access/tableam.h"
 #include "commands/trigger.h"
-#include "executor/execPartition.h"
 #include "executor/nodeModifyTable.h"
-#include "nodes/makefuncs.h"
+#include "foreign/fdwapi.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/modify/plan_filter.h"
 #include "pg/merge/merge_execute.h"
+#include "pg/merge/merge_plan.h"
 #include "pg/merge/merge_prune.h"
 #include "pg/merge/merge_rows.h"
 #include "pg/util/compat.h"
 
+/* A ModifyTableState has no room for private data, so this takes the place of its plan. */
 typedef struct MergeState
 {
-	const MergePlan *plan;
+	ModifyTable plan;			/* must be first; labeled as a MERGE, for
+								 * EXPLAIN */
 	ModifyTableState *node;
+	ExecProcNodeMtd server_loop;
 	MergeRows **lake_rows;		/* per result relation; NULL for a heap table */
+	Tuplestorestate *returned;	/* NULL without RETURNING */
+	TupleTableSlot *returned_slot;
 	MergeCounts counts;
 	/* the node's counters when counts was last brought up to date */
 	int64		seen_updated;
@@ -77,7 +84,7 @@ start_join(void *arg)
 {
 	const MergeState *merge = arg;
 
-	merge_prune_target(merge->node, merge->plan->keys);
+	merge_prune_target(merge->node);
 }
 
 /* Plan filter callback: consumes the row of the join if it has a lake row. */
@@ -102,161 +109,168 @@ divert_lake_row(TupleTableSlot *join_slot, void *arg)
 	return merge->lake_rows[index] != NULL && merge_rows_apply(merge->lake_rows[index], join_slot);
 }
 
-/* ---- converting the UPDATE ---- */
+/* ---- the node ---- */
 
-/* An INSERT action computes a row of the table that the statement names. */
-static MergeActionState *
-init_action(ModifyTableState *node, ResultRelInfo *result, MergeAction *action)
+/* Does the statement insert into the lake table that it names, without tuple routing? */
+static bool
+inserts_into_root(const ModifyTableState *node)
 {
-	static const int subcommands[] = {
-		[CMD_INSERT] = MERGE_INSERT,
-		[CMD_UPDATE] = MERGE_UPDATE,
-		[CMD_DELETE] = MERGE_DELETE,
-		[CMD_NOTHING] = 0
-	};
-	MergeActionState *state = makeNode(MergeActionState);
-	List	  **list = compat_merge_actions(result, COMPAT_MATCH_KIND(action));
-	TupleTableSlot *slot = action->commandType == CMD_UPDATE ? result->ri_newTupleSlot :
-		action->commandType != CMD_INSERT ? NULL :
-		table_slot_create(node->rootResultRelInfo->ri_RelationDesc, &node->ps.state->es_tupleTable);
+	const FdwRoutine *routine = node->rootResultRelInfo->ri_FdwRoutine;
 
-	state->mas_action = action;
-	state->mas_whenqual = ExecInitQual(make_ands_implicit((Expr *) action->qual), &node->ps);
-	if (slot != NULL)
-		state->mas_proj = ExecBuildUpdateProjection(action->targetList, true, action->updateColnos,
-													slot->tts_tupleDescriptor,
-													node->ps.ps_ExprContext, slot, &node->ps);
-	if (action->commandType == CMD_DELETE && result->ri_FdwRoutine == NULL)
-		CheckCmdReplicaIdentity(result->ri_RelationDesc, CMD_DELETE);
-	node->mt_merge_subcommands |= subcommands[action->commandType];
-	*list = lappend(*list, state);
-	return state;
+	return routine != NULL && routine->BeginForeignInsert == lakeBeginForeignInsert &&
+		(node->mt_merge_subcommands & MERGE_INSERT) != 0;
 }
 
-/* The executor may have pruned some of the plan's result relations. */
-static const MergeTarget *
-find_target(const MergePlan *plan, const ResultRelInfo *result)
-{
-	ListCell   *cell;
-
-	foreach(cell, plan->targets)
-	{
-		if (((MergeTarget *) lfirst(cell))->rtindex == result->ri_RangeTableIndex)
-			return lfirst(cell);
-	}
-	elog(ERROR, "could not find MERGE target %u", result->ri_RangeTableIndex);
-}
-
-/* Prepares one result relation.  Returns NULL unless it is a lake table. */
-static MergeRows *
-init_result(const MergeState *merge, ResultRelInfo *result, DestReceiver *dest)
+/* Ends the changes that we have begun without the server. */
+static void
+end_changes(const MergeState *merge)
 {
 	ModifyTableState *node = merge->node;
-	const MergeTarget *target = find_target(merge->plan, result);
-	ExprState  *has_source = ExecInitQual(make_ands_implicit((Expr *) target->has_source),
-										  &node->ps);
-	List	   *actions = NIL;
-	ListCell   *cell;
 
-	ExecInitMergeTupleSlots(node, result);
-	compat_begin_merge_result(result, node->ps.state, has_source);
-	foreach(cell, target->actions)
-		actions = lappend(actions, init_action(node, result, lfirst(cell)));
-	result->ri_returningList = target->returning;
-	if (target->returning != NIL)
-		result->ri_projectReturning =
-			ExecBuildProjectionInfo(target->returning, node->ps.ps_ExprContext,
-									node->ps.ps_ResultTupleSlot, &node->ps,
-									RelationGetDescr(result->ri_RelationDesc));
-	return result->ri_FdwRoutine == NULL ? NULL :
-		merge_rows_begin(node, result, actions, has_source, dest);
+	for (int i = 0; i < node->mt_nrels; i++)
+	{
+		if (merge->lake_rows[i] != NULL)
+			merge_rows_end(merge->lake_rows[i]);
+	}
+	if (inserts_into_root(node))
+		lakeEndForeignInsert(node->ps.state, node->rootResultRelInfo);
 }
 
-/*
- * Makes the query return rows.  This has to wait until the node is a MERGE, because
- * merge_action() requires that.  Tuple routing takes the list from the plan, and
- * assumes that it belongs to the first result relation that has not been pruned.
- */
+/* Replacement for the node's ExecProcNode function. */
+static TupleTableSlot *
+next_returned_row(PlanState *state)
+{
+	MergeState *merge = (MergeState *) state->plan;
+	ModifyTableState *node = merge->node;
+
+	while (!node->mt_done)
+	{
+		TupleTableSlot *slot = merge->server_loop(state);
+
+		if (!TupIsNull(slot))
+			tuplestore_puttupleslot(merge->returned, slot);
+		else
+			end_changes(merge);
+	}
+	if (merge->returned == NULL)
+		return NULL;
+	(void) tuplestore_gettupleslot(merge->returned, true, false, merge->returned_slot);
+	return merge->returned_slot;
+}
+
+/* Expression context callback that closes any temporary file when the query ends. */
 static void
-init_returning(const MergeState *merge, QueryDesc *query)
+end_returning(Datum store)
+{
+	tuplestore_end((Tuplestorestate *) DatumGetPointer(store));
+}
+
+static void
+begin_returning(MergeState *merge)
 {
 	PlanState  *state = &merge->node->ps;
-	ModifyTable *plan = (ModifyTable *) state->plan;
 
-	plan->plan.targetlist = find_target(merge->plan, merge->node->resultRelInfo)->returning;
-	if (plan->plan.targetlist == NIL)
-		return;
-	for (int i = 0; i < list_length(plan->resultRelations); i++)
-		plan->returningLists = lappend(plan->returningLists, plan->plan.targetlist);
-	ExecInitResultTupleSlotTL(state, &TTSOpsVirtual);
-	query->tupDesc = ExecGetResultType(state);
-	query->plannedstmt->hasReturning = true;
+	merge->returned = tuplestore_begin_heap(false, false, work_mem);
+	merge->returned_slot = ExecInitExtraTupleSlot(state->state, ExecGetResultType(state),
+												  &TTSOpsMinimalTuple);
+	RegisterExprContextCallback(state->ps_ExprContext, end_returning,
+								PointerGetDatum(merge->returned));
 }
 
+/* Does the part of the startup that the server has done for an UPDATE, or not at all. */
 static void
-init_insertion(ModifyTableState *node)
+begin_execution(MergeState *merge)
 {
-	Relation	rel = node->rootResultRelInfo->ri_RelationDesc;
-
-	if (rel->rd_rel->relkind != RELKIND_PARTITIONED_TABLE)
-		lakeBeginForeignInsert(node, node->rootResultRelInfo);
-	else
-	{
-		/* ExecEndModifyTable() releases both. */
-		node->mt_root_tuple_slot = table_slot_create(rel, NULL);
-		node->mt_partition_tuple_routing = ExecSetupPartitionTupleRouting(node->ps.state, rel);
-	}
-}
-
-/* Turns the ModifyTable node of a started query into that of a MERGE. */
-static void
-begin_merge(MergeState *merge, QueryDesc *query)
-{
-	MemoryContext caller = MemoryContextSwitchTo(query->estate->es_query_cxt);
-	ModifyTableState *node = castNode(ModifyTableState, query->planstate);
-	ModifyTable *plan = (ModifyTable *) node->ps.plan;
+	ModifyTableState *node = merge->node;
 	const ResultRelInfo *root = node->rootResultRelInfo;
 
-	merge->node = node;
-	node->operation = CMD_MERGE;
 	node->mt_transition_capture =
 		MakeTransitionCaptureState(root->ri_TrigDesc, RelationGetRelid(root->ri_RelationDesc),
 								   CMD_MERGE);
-	ExecAssignExprContext(query->estate, &node->ps);
-	init_returning(merge, query);
-	/* Tuple routing makes the same assumption about check options. */
-	if (plan->withCheckOptionLists != NIL)
-		linitial(plan->withCheckOptionLists) = node->resultRelInfo->ri_WithCheckOptions;
-	merge->lake_rows = palloc_array(MergeRows *, node->mt_nrels);
+	if (merge->plan.returningLists != NIL)
+		begin_returning(merge);
+	merge->lake_rows = palloc0_array(MergeRows *, node->mt_nrels);
 	for (int i = 0; i < node->mt_nrels; i++)
-		merge->lake_rows[i] = init_result(merge, &node->resultRelInfo[i], query->dest);
-	if ((node->mt_merge_subcommands & MERGE_INSERT) != 0)
-		init_insertion(node);
+	{
+		ResultRelInfo *result = &node->resultRelInfo[i];
+
+		compat_begin_merge_result(result, node->ps.state);
+		if (result->ri_FdwRoutine != NULL)
+			merge->lake_rows[i] = merge_rows_begin(node, result, merge->returned);
+		else if ((node->mt_merge_subcommands & MERGE_DELETE) != 0)
+			CheckCmdReplicaIdentity(result->ri_RelationDesc, CMD_DELETE);
+	}
+	if (inserts_into_root(node))
+		lakeBeginForeignInsert(node, node->rootResultRelInfo);
 	plan_filter_install(outerPlanState(node), start_join, divert_lake_row, merge);
+	merge->server_loop = node->ps.ExecProcNodeReal;
+	ExecSetExecProcNode(&node->ps, next_returned_row);
+}
+
+static void
+take_over(ModifyTableState *node, int eflags)
+{
+	MemoryContext caller = MemoryContextSwitchTo(node->ps.state->es_query_cxt);
+	MergeState *merge = palloc0(sizeof *merge);
+
+	merge->plan = *(ModifyTable *) node->ps.plan;
+	merge->plan.operation = CMD_MERGE;
+	merge->node = node;
+	node->ps.plan = &merge->plan.plan;
+	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		begin_execution(merge);
 	MemoryContextSwitchTo(caller);
 }
 
-MergeCounts
-merge_execute(const MergePlan *plan, const char *source, ParamListInfo params, DestReceiver *dest)
+/* ---- queries ---- */
+
+void
+merge_before_start(QueryDesc *query)
 {
-	QueryDesc  *query = CreateQueryDesc(plan->statement, source, GetActiveSnapshot(),
+	ListCell   *cell;
+
+	foreach(cell, lcons(query->plannedstmt->planTree, list_copy(query->plannedstmt->subplans)))
+	{
+		if (merge_plan_is_converted(lfirst(cell)))
+			compat_keep_result_relations(query, lfirst(cell));
+	}
+}
+
+/* A lake table receives insertions even if a constraint has excluded its own rows. */
+void
+merge_after_start(QueryDesc *query, int eflags)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_append_unique_ptr(list_copy(query->estate->es_auxmodifytables),
+										 query->planstate))
+	{
+		ModifyTableState *node = lfirst(cell);
+
+		if (IsA(node, ModifyTableState) &&
+			(merge_plan_is_converted(node->ps.plan) || inserts_into_root(node)))
+			take_over(node, eflags);
+	}
+}
+
+MergeCounts
+merge_execute(PlannedStmt *plan, const char *source, ParamListInfo params, DestReceiver *dest)
+{
+	QueryDesc  *query = CreateQueryDesc(plan, source, GetActiveSnapshot(),
 										InvalidSnapshot, dest, params, NULL, 0);
-	MergeState	merge = {plan};
+	MergeState *merge;
+	MergeCounts counts;
 
 	ExecutorStart(query, 0);
-	begin_merge(&merge, query);
+	/* The rows must be counted even if no lake table is left in the plan. */
+	if (query->planstate->ExecProcNodeReal != next_returned_row)
+		take_over(castNode(ModifyTableState, query->planstate), 0);
+	merge = (MergeState *) query->planstate->plan;
 	compat_executor_run(query);
-	count_changes(&merge);
+	count_changes(merge);
+	counts = merge->counts;
 	ExecutorFinish(query);
-	for (int i = 0; i < merge.node->mt_nrels; i++)
-	{
-		if (merge.lake_rows[i] != NULL)
-			merge_rows_end(merge.lake_rows[i]);
-	}
-
-	/* auto_explain can print the actions' subplans only as those of a MERGE. */
-	((ModifyTable *) merge.node->ps.plan)->operation = CMD_MERGE;
 	ExecutorEnd(query);
 	FreeQueryDesc(query);
-	return merge.counts;
+	return counts;
 }

@@ -1,12 +1,10 @@
 /*
- * Executing a MERGE whose target is a lake table.
+ * Executing a MERGE whose target is or contains a lake table.
  */
 #ifndef LAKE_MERGE_EXECUTE_H
 #define LAKE_MERGE_EXECUTE_H
 
-#include "tcop/dest.h"
-
-#include "pg/merge/merge_plan.h"
+#include "executor/execdesc.h"
 
 /* Numbers of rows, not counting those that a trigger has skipped */
 typedef struct MergeCounts
@@ -16,12 +14,17 @@ typedef struct MergeCounts
 	int64		deleted;
 } MergeCounts;
 
+/* Must be called before the executor starts a query that may contain a MERGE. */
+extern void merge_before_start(QueryDesc *query);
+
+/* Takes over the rows of lake tables in the MERGE statements of that query, once started. */
+extern void merge_after_start(QueryDesc *query, int eflags);
+
 /*
- * Runs a plan with the active snapshot, including its AFTER triggers.  Raises
- * 21000 if a row would be updated or deleted twice.  dest receives the rows of
- * RETURNING.
+ * Runs the plan of a MERGE with the active snapshot, including its AFTER triggers.  dest
+ * receives the rows of RETURNING.
  */
-extern MergeCounts merge_execute(const MergePlan *plan, const char *source, ParamListInfo params,
+extern MergeCounts merge_execute(PlannedStmt *plan, const char *source, ParamListInfo params,
 								 DestReceiver *dest);
 
 #endif							/* LAKE_MERGE_EXECUTE_H */

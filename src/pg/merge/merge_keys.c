@@ -8,6 +8,9 @@
  * Terms of the join condition that concern only the source often guard an
  * expression that would fail on other rows.  The planner applies such guards first,
  * and so must we.
+ *
+ * The keys become the target list of a final DO NOTHING action.  The planner translates
+ * that for each partition, and the server's executor ignores it.
  */
 #include "postgres.h"
 
@@ -21,9 +24,6 @@
 
 #include "pg/merge/merge_keys.h"
 #include "pg/util/compat.h"
-
-/* Longer than any identifier, so that it cannot clash with the user's names */
-#define SOURCE_NAME		"*the source rows of lake.merge, which are materialized for pruning*"
 
 /* ---- materializing the source ---- */
 
@@ -44,7 +44,7 @@ adjust_cte_levels(Node *node, SourceWalk *walk)
 	{
 		RangeTblEntry *rte = (RangeTblEntry *) node;
 
-		if (rte->rtekind == RTE_CTE && rte->ctelevelsup == walk->level)
+		if (rte->rtekind == RTE_CTE && rte->ctelevelsup >= walk->level)
 			rte->ctelevelsup++;
 		return false;
 	}
@@ -90,6 +90,24 @@ make_from_list(Index varno)
 	return list_make1(ref);
 }
 
+/* The planner finds WITH queries by name, so ours must differ from the user's. */
+static char *
+choose_cte_name(const List *ctes)
+{
+	char	   *name = "*MERGE source*";
+	int			i = 0;
+
+	while (i < list_length(ctes))
+	{
+		if (strcmp(list_nth_node(CommonTableExpr, ctes, i++)->ctename, name) == 0)
+		{
+			name = psprintf("%s*", name);
+			i = 0;
+		}
+	}
+	return name;
+}
+
 /* Adds source to the WITH clause, and returns a range table entry for it. */
 static RangeTblEntry *
 add_cte(Query *query, Query *source)
@@ -99,7 +117,7 @@ add_cte(Query *query, Query *source)
 	ListCell   *cell;
 
 	rte->rtekind = RTE_CTE;
-	rte->ctename = cte->ctename = SOURCE_NAME;
+	rte->ctename = cte->ctename = choose_cte_name(query->cteList);
 	rte->eref = makeAlias("source", NIL);
 	foreach(cell, source->targetList)
 	{
@@ -292,13 +310,13 @@ make_values_query(const List *rtable, Node *value, List *guards)
 	return (Node *) link;
 }
 
-List *
-merge_keys_extract(Query *query)
+void
+merge_keys_add(Query *query)
 {
 	Node	  **condition = compat_merge_condition(query);
 	Index		target = query->resultRelation;
 	bool		keeps_unmatched = false;
-	List	   *keys = NIL;
+	MergeAction *keys;
 	List	   *guards = NIL;
 	List	   *terms;
 	bool		is_unguarded;
@@ -309,12 +327,12 @@ merge_keys_extract(Query *query)
 		const MergeAction *action = lfirst(cell);
 
 		if (COMPAT_MATCH_KIND(action) == MERGE_WHEN_NOT_MATCHED_BY_SOURCE)
-			return NIL;
+			return;
 		keeps_unmatched |= action->commandType == CMD_INSERT;
 	}
 	terms = find_key_terms(*condition, target);
 	if (terms == NIL)
-		return NIL;
+		return;
 
 	/*
 	 * Source rows that fail a guard match nothing, so only an INSERT action
@@ -336,21 +354,34 @@ merge_keys_extract(Query *query)
 	guards = find_terms(*condition, target, false);
 	is_unguarded = checkExprHasSubLink((Node *) guards) ||
 		contain_volatile_functions((Node *) guards);
+	keys = makeNode(MergeAction);
+	keys->commandType = CMD_NOTHING;
+	query->mergeActionList = lappend(query->mergeActionList, keys);
 	foreach(cell, find_key_terms(*condition, target))
 	{
 		OpExpr	   *term = lfirst(cell);
-		MergeKey   *key;
+		ScalarArrayOpExpr *key;
 
 		if (is_unguarded && !IsA(strip_implicit_coercions(get_rightop(term)), Var))
 			continue;
-		key = palloc(sizeof *key);
-		key->column = linitial(term->args);
+		key = makeNode(ScalarArrayOpExpr);
 		key->opno = term->opno;
-		key->collation = term->inputcollid;
-		key->value_type = exprType(get_rightop(term));
-		key->values = make_values_query(query->rtable, get_rightop(term),
-										is_unguarded ? NIL : guards);
-		keys = lappend(keys, key);
+		key->useOr = true;
+		key->inputcollid = term->inputcollid;
+		key->args = list_make2(get_leftop(term),
+							   make_values_query(query->rtable, get_rightop(term),
+												 is_unguarded ? NIL : guards));
+		key->location = -1;
+		keys->targetList = lappend(keys->targetList,
+								   makeTargetEntry((Expr *) key, list_length(keys->targetList) + 1,
+												   NULL, false));
 	}
-	return keys;
+}
+
+List *
+merge_keys_find(const List *actions)
+{
+	const MergeAction *last = llast(actions);
+
+	return last->commandType == CMD_NOTHING ? last->targetList : NIL;
 }

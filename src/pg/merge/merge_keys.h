@@ -7,21 +7,17 @@
 
 #include "nodes/parsenodes.h"
 
-/* A term "column = value" of the ON condition, where the source supplies value */
-typedef struct MergeKey
-{
-	Expr	   *column;
-	Oid			opno;			/* takes the column as its left operand */
-	Oid			collation;
-	Oid			value_type;
-	Node	   *values;			/* a SubLink; after planning, an initplan's
-								 * Param */
-} MergeKey;
+/*
+ * Finds the terms "column = value" of the ON condition that every affected target row
+ * satisfies, where the source supplies value, and records them in the query.  If there
+ * may be any, the query is changed to materialize its source.
+ */
+extern void merge_keys_add(Query *query);
 
 /*
- * Returns the MergeKeys that every affected target row satisfies.  If there may be
- * any, the query is changed to materialize its source.
+ * Returns the keys among the planned MergeActions of a result relation, as TargetEntries
+ * for "column = ANY (array)".  The array is the Param of an initplan.
  */
-extern List *merge_keys_extract(Query *query);
+extern List *merge_keys_find(const List *actions);
 
 #endif							/* LAKE_MERGE_KEYS_H */

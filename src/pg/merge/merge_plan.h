@@ -1,36 +1,25 @@
 /*
- * Planning a MERGE whose target is a lake table.
+ * Planning a MERGE whose target is or contains a lake table.
  */
 #ifndef LAKE_MERGE_PLAN_H
 #define LAKE_MERGE_PLAN_H
 
-#include "nodes/params.h"
-#include "nodes/parsenodes.h"
+#include "nodes/pathnodes.h"
 #include "nodes/plannodes.h"
 
 /*
- * The expressions for one result relation.  As in the server's MERGE, the target
- * row is the scan tuple, and the row of the join is the inner tuple.
+ * Prepares the MERGE statements of a query for skipping data, before the query is
+ * planned.  Those without a lake table in their target are left alone.
  */
-typedef struct MergeTarget
-{
-	Index		rtindex;
-	List	   *actions;		/* MergeActions; each qual is one expression */
-	Node	   *has_source;		/* is a target row matched?  NULL if all are */
-	List	   *returning;		/* here, the join's row is the outer tuple */
-} MergeTarget;
-
-typedef struct MergePlan
-{
-	PlannedStmt *statement;		/* a ModifyTable node above the join */
-	List	   *targets;		/* a MergeTarget for each result relation */
-	List	   *keys;			/* MergeKeys */
-} MergePlan;
+extern void merge_plan_prepare(Query *query);
 
 /*
- * Plans the result of merge_analyze(), which is modified.  The plan is allocated
- * in the current memory context, and only merge_execute() can run it.
+ * Makes the final paths of a MERGE acceptable to the planner, if their result relations
+ * include lake tables.  Raises 0A000 if they also include other foreign tables.
  */
-extern MergePlan *merge_plan(Query *query, const char *source, ParamListInfo params);
+extern void merge_plan_convert_paths(PlannerInfo *root, RelOptInfo *final_rel);
+
+/* Is this a ModifyTable node that merge_plan_convert_paths() has converted? */
+extern bool merge_plan_is_converted(const Plan *plan);
 
 #endif							/* LAKE_MERGE_PLAN_H */

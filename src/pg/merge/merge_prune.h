@@ -7,9 +7,9 @@
 #include "nodes/execnodes.h"
 
 /*
- * Reads the source's values of the MergeKeys, and sets the key filter of each
+ * Reads the source's values of the join keys, and sets the key filter of each
  * target's scan.  Must be called before the join returns its first row.
  */
-extern void merge_prune_target(ModifyTableState *state, const List *keys);
+extern void merge_prune_target(ModifyTableState *node);
 
 #endif							/* LAKE_MERGE_PRUNE_H */

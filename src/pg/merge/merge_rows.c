@@ -27,14 +27,68 @@ struct MergeRows
 	ModifyTableState *node;
 	EState	   *estate;
 	ResultRelInfo *result;
-	DestReceiver *dest;
-	ExprState  *has_source;
+	Tuplestorestate *returned;
+	bool		has_actions;	/* set once the table is open */
 	List	   *actions;		/* RowActions */
 	AttrNumber	row_attribute;	/* the whole-row column of the join */
 	TupleTableSlot *join_slot;
 	TupleTableSlot *old_slot;
 	HeapTupleData old_tuple;
 };
+
+/* ---- startup ---- */
+
+static RowAction *
+begin_action(const MergeRows *rows, MergeActionState *state)
+{
+	ResultRelInfo *target = rows->result;
+	RowAction  *action = palloc(sizeof *action);
+
+	action->state = state;
+	action->command = state->mas_action->commandType;
+	action->result = makeNode(ResultRelInfo);
+	InitResultRelInfo(action->result, target->ri_RelationDesc, target->ri_RangeTableIndex,
+					  target->ri_RootResultRelInfo, 0);
+	action->result->ri_oldTupleSlot = rows->old_slot;
+	action->result->ri_WithCheckOptions = target->ri_WithCheckOptions;
+	action->result->ri_WithCheckOptionExprs = target->ri_WithCheckOptionExprs;
+	if (action->command != CMD_NOTHING)
+		modify_begin_merge_action(target, action->result, state->mas_action);
+	return action;
+}
+
+static void
+begin_actions(MergeRows *rows)
+{
+	MemoryContext caller = MemoryContextSwitchTo(rows->estate->es_query_cxt);
+	ListCell   *cell;
+
+	foreach(cell, compat_target_row_actions(rows->result))
+		rows->actions = lappend(rows->actions, begin_action(rows, lfirst(cell)));
+	rows->has_actions = true;
+	MemoryContextSwitchTo(caller);
+}
+
+MergeRows *
+merge_rows_begin(ModifyTableState *node, ResultRelInfo *result, Tuplestorestate *returned)
+{
+	MergeRows  *rows = palloc0(sizeof *rows);
+
+	rows->node = node;
+	rows->estate = node->ps.state;
+	rows->result = result;
+	rows->returned = returned;
+	rows->old_slot = ExecInitExtraTupleSlot(rows->estate, RelationGetDescr(result->ri_RelationDesc),
+											&TTSOpsHeapTuple);
+
+	/* Without a row identity, the server takes every row to be unmatched. */
+	rows->row_attribute = result->ri_RowIdAttNo;
+	result->ri_RowIdAttNo = InvalidAttrNumber;
+	/* A partition is not open if its scan has been pruned or postponed. */
+	if (result->ri_FdwState != NULL)
+		begin_actions(rows);
+	return rows;
+}
 
 /* ---- actions ---- */
 
@@ -60,13 +114,12 @@ report_row(MergeRows *rows, const RowAction *action, TupleTableSlot *new_slot)
 		rows->node->mt_merge_updated += 1;
 	else
 		rows->node->mt_merge_deleted += 1;
-	rows->estate->es_processed++;
-	if (rows->result->ri_projectReturning != NULL)
-		(void) rows->dest->receiveSlot(compat_merge_returning(rows->node, rows->result,
-															  action->state,
-															  rows->old_slot, new_slot,
-															  rows->join_slot),
-									   rows->dest);
+	if (rows->node->canSetTag)
+		rows->estate->es_processed++;
+	if (rows->returned != NULL)
+		tuplestore_puttupleslot(rows->returned,
+								compat_merge_returning(rows->node, rows->result, action->state,
+													   rows->old_slot, new_slot, rows->join_slot));
 }
 
 static void
@@ -140,7 +193,9 @@ merge_rows_apply(MergeRows *rows, TupleTableSlot *join_slot)
 	rows->join_slot = join_slot;
 	if (!load_row(rows, econtext))
 		return false;
-	kind = ExecQual(rows->has_source, econtext) ?
+	if (!rows->has_actions)
+		begin_actions(rows);
+	kind = ExecQual(compat_merge_has_source(rows->result), econtext) ?
 		MERGE_WHEN_MATCHED : MERGE_WHEN_NOT_MATCHED_BY_SOURCE;
 	foreach(cell, rows->actions)
 	{
@@ -156,55 +211,6 @@ merge_rows_apply(MergeRows *rows, TupleTableSlot *join_slot)
 		break;
 	}
 	return true;
-}
-
-/* ---- startup and shutdown ---- */
-
-static RowAction *
-begin_action(const MergeRows *rows, MergeActionState *state)
-{
-	ResultRelInfo *target = rows->result;
-	RowAction  *action = palloc(sizeof *action);
-
-	action->state = state;
-	action->command = state->mas_action->commandType;
-	action->result = makeNode(ResultRelInfo);
-	InitResultRelInfo(action->result, target->ri_RelationDesc, target->ri_RangeTableIndex,
-					  target->ri_RootResultRelInfo, 0);
-	action->result->ri_oldTupleSlot = rows->old_slot;
-	action->result->ri_WithCheckOptions = target->ri_WithCheckOptions;
-	action->result->ri_WithCheckOptionExprs = target->ri_WithCheckOptionExprs;
-	if (action->command != CMD_NOTHING)
-		modify_begin_merge_action(target, action->result, state->mas_action);
-	return action;
-}
-
-MergeRows *
-merge_rows_begin(ModifyTableState *node, ResultRelInfo *result, const List *actions,
-				 ExprState *has_source, DestReceiver *dest)
-{
-	MergeRows  *rows = palloc0(sizeof *rows);
-	ListCell   *cell;
-
-	rows->node = node;
-	rows->estate = node->ps.state;
-	rows->result = result;
-	rows->dest = dest;
-	rows->has_source = has_source;
-	rows->old_slot = ExecInitExtraTupleSlot(rows->estate, RelationGetDescr(result->ri_RelationDesc),
-											&TTSOpsHeapTuple);
-
-	/* Without a row identity, the server takes every row to be unmatched. */
-	rows->row_attribute = result->ri_RowIdAttNo;
-	result->ri_RowIdAttNo = InvalidAttrNumber;
-	foreach(cell, actions)
-	{
-		MergeActionState *state = lfirst(cell);
-
-		if (COMPAT_MATCH_KIND(state->mas_action) != MERGE_WHEN_NOT_MATCHED_BY_TARGET)
-			rows->actions = lappend(rows->actions, begin_action(rows, state));
-	}
-	return rows;
 }
 
 void

@@ -5,18 +5,17 @@
 #define LAKE_MERGE_ROWS_H
 
 #include "nodes/execnodes.h"
-#include "tcop/dest.h"
+#include "utils/tuplestore.h"
 
 typedef struct MergeRows MergeRows;
 
 /*
- * Takes over the matched rows of a result relation that is a lake table.  actions
- * are its MergeActionStates, and dest receives the rows of RETURNING.  Allocates in
- * the current memory context, which must be the query's.
+ * Takes over the matched rows of a result relation that is a lake table.  The rows of
+ * RETURNING are appended to returned.  Allocates in the current memory context, which
+ * must be the query's.
  */
 extern MergeRows *merge_rows_begin(ModifyTableState *node, ResultRelInfo *result,
-								   const List *actions, ExprState *has_source,
-								   DestReceiver *dest);
+								   Tuplestorestate *returned);
 
 /*
  * Performs the first action that applies to a row of the join, and counts it in the
@@ -25,7 +24,7 @@ extern MergeRows *merge_rows_begin(ModifyTableState *node, ResultRelInfo *result
  */
 extern bool merge_rows_apply(MergeRows *rows, TupleTableSlot *join_slot);
 
-/* Completes the updated rows.  Must be called before ExecutorEnd(). */
+/* Completes the updated rows, after the last row of the join. */
 extern void merge_rows_end(MergeRows *rows);
 
 #endif							/* LAKE_MERGE_ROWS_H */

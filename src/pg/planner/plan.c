@@ -667,8 +667,7 @@ modify_target_info(const PlannerInfo *root, const RelOptInfo *rel, const List *l
 
 	if (!is_target(root, rel))
 		return NIL;
-	return list_make2_int(root->parse->mergeActionList != NIL ? CMD_MERGE :
-						  root->parse->commandType, fully_pushed);
+	return list_make2_int(root->parse->commandType, fully_pushed);
 }
 
 /* Returns the planner state of the table under pushed-down aggregates. */
@@ -690,6 +689,8 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 	List	   *local = NIL;
 	List	   *levels = NIL;
 	List	   *attnums;
+	List	   *unused;
+	List	   *omitted;
 	ForeignScan *scan;
 	ListCell   *cell;
 
@@ -716,15 +717,16 @@ lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 		}
 	}
 	attnums = exact_attnums(root, plan, pushed, tlist);
+	unused = whole_row_unused_columns(root, rel, pushed);
+	omitted = whole_row_omitted_columns(root, rel, unused);
 	scan = make_scan(plan, tlist, local, rel->relid, pushed,
-					 attnums != NIL ? attnums : attnum_list(plan),
+					 attnums != NIL ? attnums : list_difference_int(attnum_list(plan), omitted),
 					 attnums != NIL ? copyObject(tlist) : NIL,
 					 modify_target_info(root, rel, local), outer_plan);
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_LEVELS)) = levels;
 	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_READS_ALL)) =
 		root->tuple_fraction <= 0 ? list_make1_int(true) : NIL;
-	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) =
-		whole_row_unused_columns(root, rel, pushed);
+	lfirst(list_nth_cell(scan->fdw_private, LAKE_PRIVATE_UNUSED)) = unused;
 	member_columns_find_keys(root, rel, pushed);
 	member_columns_add(plan, scan);
 	return scan;

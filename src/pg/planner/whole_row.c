@@ -5,7 +5,7 @@
  * ... RETURNING, and for any foreign table that EvalPlanQual may have to
  * recheck.  An unconvertible value in such a row must not fail the statement
  * unless something reads it.  UPDATE itself copies the unassigned columns from
- * the data file.
+ * the data file.  Most such columns are therefore not read at all.
  *
  * Sets of attribute numbers are offset as by pull_varattnos.
  */
@@ -13,6 +13,8 @@
 
 #include "access/sysattr.h"
 #include "access/table.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/appendinfo.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/plancat.h"
 #include "optimizer/prep.h"
@@ -24,6 +26,7 @@
 
 #include "pg/planner/rel_info.h"
 #include "pg/planner/whole_row.h"
+#include "pg/pushdown/system_columns.h"
 #include "pg/util/compat.h"
 
 #define MEMBER(attnum)	((attnum) - FirstLowInvalidHeapAttributeNumber)
@@ -47,7 +50,8 @@ mentions_whole_row(PlannerInfo *root, RelOptInfo *top, RelOptInfo *rel)
 			strncmp(entry->resname, "wholerow", strlen("wholerow")) != 0)
 			pull_varattnos((Node *) entry->expr, top->relid, &attnums);
 	}
-	pull_varattnos((Node *) root->parse->mergeActionList, top->relid, &attnums);
+	foreach(cell, root->placeholder_list)
+		pull_varattnos((Node *) lfirst_node(PlaceHolderInfo, cell)->ph_var, top->relid, &attnums);
 	foreach(cell, rel->baserestrictinfo)
 		pull_varattnos((Node *) lfirst_node(RestrictInfo, cell)->clause,
 					   rel->relid, &attnums);
@@ -93,7 +97,7 @@ translate(const Bitmapset *attnums, Oid parent, Oid child)
 static Bitmapset *
 columns_read_later(PlannerInfo *root, Index top, Oid relid)
 {
-	const Query *query = root->parse;
+	Query	   *query = root->parse;
 	Oid			parent = planner_rt_fetch(top, root)->relid;
 	Bitmapset  *used = NULL;
 	Bitmapset  *assigned = NULL;
@@ -101,8 +105,13 @@ columns_read_later(PlannerInfo *root, Index top, Oid relid)
 
 	pull_varattnos((Node *) query->returningList, top, &used);
 	pull_varattnos((Node *) query->withCheckOptions, top, &used);
+	if (query->commandType == CMD_MERGE)
+	{
+		pull_varattnos((Node *) query->mergeActionList, top, &used);
+		pull_varattnos(*compat_merge_condition(query), top, &used);
+	}
 	used = translate(used, parent, relid);
-	if (top != query->resultRelation || query->commandType != CMD_UPDATE)
+	if (top != query->resultRelation || query->commandType == CMD_DELETE)
 		return used;
 	used = bms_join(used, checked_columns(relid));
 
@@ -140,10 +149,11 @@ whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel, List *pushed)
 		/* EvalPlanQual evaluates these on the saved row. */
 		pull_varattnos((Node *) pushed, rel->relid, &used);
 	}
-	else if (root->parse->querySource != QSRC_TABLE_REWRITE &&
-			 (has_row_triggers(root, rel->relid, root->parse->commandType) ||
-			  (root->parse->mergeActionList != NIL &&
-			   has_row_triggers(root, rel->relid, CMD_DELETE))))
+	else if (root->parse->commandType == CMD_MERGE ?
+			 has_row_triggers(root, rel->relid, CMD_UPDATE) ||
+			 has_row_triggers(root, rel->relid, CMD_DELETE) :
+			 root->parse->querySource != QSRC_TABLE_REWRITE &&
+			 has_row_triggers(root, rel->relid, root->parse->commandType))
 		return NIL;
 	if (bms_is_member(WHOLE_ROW, used))
 		return NIL;
@@ -154,6 +164,74 @@ whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel, List *pushed)
 			unused = lappend_int(unused, attnum);
 	}
 	return unused;
+}
+
+/*
+ * Removes from omitted the columns whose old values are in the new row of an UPDATE and
+ * could be noticed there: by a NOT NULL constraint, or in the detail of an error.
+ */
+static List *
+keep_visible_columns(PlannerInfo *root, Oid relid, const List *colnos, List *omitted)
+{
+	Relation	rel = table_open(relid, NoLock);
+	Bitmapset  *constrained = checked_columns(relid);
+	Bitmapset  *assigned = NULL;
+	bool		can_fail;
+	ListCell   *cell;
+
+	for (int i = 0; i < RelationGetDescr(rel)->natts; i++)
+	{
+		if (TupleDescAttr(RelationGetDescr(rel), i)->attnotnull)
+			constrained = bms_add_member(constrained, MEMBER(i + 1));
+	}
+	table_close(rel, NoLock);
+	foreach(cell, colnos)
+		assigned = bms_add_member(assigned, MEMBER(lfirst_int(cell)));
+	assigned = translate(assigned, planner_rt_fetch(root->parse->resultRelation, root)->relid,
+						 relid);
+	can_fail = root->parse->withCheckOptions != NIL || bms_overlap(assigned, constrained);
+	foreach(cell, omitted)
+	{
+		if (!bms_is_member(MEMBER(lfirst_int(cell)), assigned) &&
+			(can_fail || bms_is_member(MEMBER(lfirst_int(cell)), constrained)))
+			omitted = foreach_delete_current(omitted, cell);
+	}
+	return omitted;
+}
+
+List *
+whole_row_omitted_columns(PlannerInfo *root, RelOptInfo *rel, const List *unused)
+{
+	Oid			relid = planner_rt_fetch(rel->relid, root)->relid;
+	List	   *omitted = list_copy(unused);
+	ListCell   *cell;
+
+	if (omitted == NIL || !bms_is_member(rel->relid, root->all_result_relids))
+		return omitted;
+	if (root->parse->commandType == CMD_UPDATE)
+		return keep_visible_columns(root, relid, root->update_colnos, omitted);
+	foreach(cell, root->parse->mergeActionList)
+	{
+		const MergeAction *action = lfirst(cell);
+
+		if (action->commandType == CMD_UPDATE)
+			omitted = keep_visible_columns(root, relid, action->updateColnos, omitted);
+	}
+	return omitted;
+}
+
+void
+whole_row_add_to_merge(PlannerInfo *root, Oid relid, RelOptInfo *rel)
+{
+	Relation	table;
+
+	if (!plan_is_lake_rel(rel) || !bms_is_member(rel->relid, root->leaf_result_relids))
+		return;
+	table = table_open(relid, NoLock);
+	system_columns_check_target(root, table);
+	table_close(table, NoLock);
+	add_row_identity_var(root, makeVar(rel->relid, InvalidAttrNumber, RECORDOID, -1, InvalidOid, 0),
+						 rel->relid, "wholerow");
 }
 
 void

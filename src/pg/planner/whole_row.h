@@ -20,6 +20,15 @@
 extern List *whole_row_unused_columns(PlannerInfo *root, RelOptInfo *rel,
 									  List *pushed);
 
+/* Returns those of the unused columns that need not even be read, and can be null. */
+extern List *whole_row_omitted_columns(PlannerInfo *root, RelOptInfo *rel, const List *unused);
+
+/*
+ * Adds the whole row of a lake table that is a MERGE's target to the row identity.  Before
+ * PostgreSQL 17, the planner does not ask the wrapper.  Called from get_relation_info_hook.
+ */
+extern void whole_row_add_to_merge(PlannerInfo *root, Oid relid, RelOptInfo *rel);
+
 /*
  * Sets the type of the whole-row reference to an UPDATE or DELETE target to
  * the table's row type.  The planner adds it with type record, and then also

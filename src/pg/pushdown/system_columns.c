@@ -129,6 +129,7 @@ system_columns_check_target(PlannerInfo *root, Relation relation)
 	pull_varattnos((Node *) query->targetList, varno, &attnums);
 	pull_varattnos((Node *) query->jointree, varno, &attnums);
 	pull_varattnos((Node *) query->returningList, varno, &attnums);
+	pull_varattnos((Node *) query->mergeActionList, varno, &attnums);
 	pull_varattnos((Node *) query->withCheckOptions, varno, &attnums);
 	pull_varattnos((Node *) planner_rt_fetch(varno, root)->securityQuals, varno,
 				   &attnums);

@@ -337,6 +337,7 @@ use_of_command(CmdType command)
 		case CMD_INSERT:
 			return PENDING_INSERT;
 		case CMD_UPDATE:
+		case CMD_MERGE:
 			return PENDING_UPDATE;
 		default:
 			return PENDING_DELETE;

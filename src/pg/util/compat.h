@@ -570,10 +570,8 @@ compat_make_merge_action(const MergeWhenClause *clause)
 /* MERGE has RETURNING and can change views since PostgreSQL 17. */
 #if PG_VERSION_NUM >= 170000
 #define COMPAT_MERGE_INTO_VIEW true
-#define compat_is_merge_action_call(node) IsA(node, MergeSupportFunc)
 #else
 #define COMPAT_MERGE_INTO_VIEW false
-#define compat_is_merge_action_call(node) false
 #endif
 
 /* Analyzes the RETURNING clause of a MERGE, if it has one. */
@@ -599,31 +597,53 @@ compat_current_merge_command(const ModifyTableState *node)
 #endif
 }
 
-/* The list of a result relation's MergeActionStates of one kind. */
-static inline List **
-compat_merge_actions(ResultRelInfo *result, MergeMatchKind kind)
+/* Returns the MergeActionStates of a result relation that have a target row. */
+static inline List *
+compat_target_row_actions(const ResultRelInfo *result)
 {
 #if PG_VERSION_NUM >= 170000
-	return &result->ri_MergeActions[kind];
+	return list_concat_copy(result->ri_MergeActions[MERGE_WHEN_MATCHED],
+							result->ri_MergeActions[MERGE_WHEN_NOT_MATCHED_BY_SOURCE]);
 #else
-	return kind == MERGE_WHEN_MATCHED ?
-		&result->ri_matchedMergeAction : &result->ri_notMatchedMergeAction;
+	return result->ri_matchedMergeAction;
+#endif
+}
+
+/* The qual that tells a matched row from one that is not matched by source, or NULL */
+#if PG_VERSION_NUM >= 170000
+#define compat_merge_has_source(result) ((result)->ri_MergeJoinCondition)
+#else
+#define compat_merge_has_source(result) NULL
+#endif
+
+/*
+ * Prepares a result relation of an UPDATE for MERGE.  PostgreSQL 15 has one array of
+ * generation expressions, in which an UPDATE omits those that only an INSERT needs.
+ */
+static inline void
+compat_begin_merge_result(ResultRelInfo *result, EState *estate)
+{
+#if PG_VERSION_NUM < 160000
+	result->ri_GeneratedExprs = NULL;
+	ExecInitStoredGenerated(result, estate, CMD_MERGE);
 #endif
 }
 
 /*
- * Prepares a result relation of an UPDATE for MERGE.  has_source tells a matched row
- * from one that is not matched by source.  PostgreSQL 15 has one array of generation
- * expressions, in which an UPDATE omits those that only an INSERT needs.
+ * Keeps PostgreSQL 18 from omitting the result relations whose scans it prunes at startup.
+ * The query gets a copy of its PlannedStmt, which may be cached.
  */
 static inline void
-compat_begin_merge_result(ResultRelInfo *result, EState *estate, ExprState *has_source)
+compat_keep_result_relations(QueryDesc *query, const ModifyTable *node)
 {
-#if PG_VERSION_NUM >= 170000
-	result->ri_MergeJoinCondition = has_source;
-#elif PG_VERSION_NUM < 160000
-	result->ri_GeneratedExprs = NULL;
-	ExecInitStoredGenerated(result, estate, CMD_MERGE);
+#if PG_VERSION_NUM >= 180000
+	PlannedStmt *copy = palloc(sizeof *copy);
+
+	*copy = *query->plannedstmt;
+	copy->unprunableRelids = bms_copy(copy->unprunableRelids);
+	foreach_int(rtindex, node->resultRelations)
+		copy->unprunableRelids = bms_add_member(copy->unprunableRelids, rtindex);
+	query->plannedstmt = copy;
 #endif
 }
 

@@ -82,6 +82,7 @@ typedef struct LakeModify
 	List	   *watched_key;	/* key columns that only a trigger can change */
 	bool		has_new_keys;
 	const List *merged;			/* the updated columns of all MERGE actions */
+	const List *scanned;		/* see row_updater_scanned_columns() */
 } LakeModify;
 
 /* ---- planning ---- */
@@ -151,11 +152,16 @@ lakeAddForeignUpdateTargets(PlannerInfo *root, Index rtindex,
 static List *
 updated_columns(PlannerInfo *root, Index result_relation)
 {
-	Bitmapset  *updated =
-		get_rel_all_updated_cols(root, find_base_rel(root, result_relation));
+	PlannerInfo update = *root;
+	Query		query = *root->parse;
+	Bitmapset  *updated;
 	List	   *attnums = NIL;
 	int			member = -1;
 
+	/* The function works for a MERGE too, but asserts that it has an UPDATE. */
+	query.commandType = CMD_UPDATE;
+	update.parse = &query;
+	updated = get_rel_all_updated_cols(&update, find_base_rel(root, result_relation));
 	while ((member = bms_next_member(updated, member)) >= 0)
 		attnums = lappend_int(attnums,
 							  member + FirstLowInvalidHeapAttributeNumber);
@@ -346,7 +352,7 @@ begin_operation(LakeModify *modify, ModifyTableState *state, ResultRelInfo *resu
 								  TRIGGER_TYPE_UPDATE : TRIGGER_TYPE_DELETE);
 	if (state->operation == CMD_UPDATE)
 	{
-		begin_update(modify, result, fdw_private, NIL);
+		begin_update(modify, result, fdw_private, modify->scanned);
 		begin_key_update(modify, result, fdw_private);
 	}
 	else
@@ -359,6 +365,7 @@ typedef struct ModifyStart
 	ModifyTableState *state;
 	ResultRelInfo *result;
 	List	   *fdw_private;
+	LakeScan   *scan;			/* of the target; may be NULL */
 } ModifyStart;
 
 /* Opens the target of an UPDATE, DELETE or MERGE.  arg is a ModifyStart. */
@@ -375,7 +382,7 @@ begin_target(void *arg)
 
 	modify = create_modify(result->ri_RelationDesc, compat_result_user(result, estate),
 						   estate->es_snapshot,
-						   state->operation == CMD_UPDATE ? PENDING_UPDATE : PENDING_DELETE);
+						   state->operation == CMD_DELETE ? PENDING_DELETE : PENDING_UPDATE);
 	/* Rows may have been moved here before a postponed scan began. */
 	if (routed != NULL)
 	{
@@ -388,8 +395,10 @@ begin_target(void *arg)
 	modify->row_attribute = junk_attribute(state, ROW_NAME);
 	if (!AttributeNumberIsValid(modify->tid_attribute))
 		elog(ERROR, "could not find junk %s column", TID_NAME);
-	/* For lake.merge(), modify_begin_merge_action() does the rest. */
-	if (((ModifyTable *) state->ps.plan)->mergeActionLists == NIL)
+	if (state->operation != CMD_DELETE)
+		modify->scanned = row_updater_scanned_columns(modify->relation, ((ModifyStart *) arg)->scan);
+	/* For a MERGE, modify_begin_merge_action() does the rest. */
+	if (state->operation != CMD_MERGE)
 		begin_operation(modify, state, result, fdw_private);
 	modify->merged = fdw_private;
 	result->ri_FdwState = modify;
@@ -404,6 +413,9 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 	ModifyStart *start;
 	LakeScan   *scan;
 
+	/* The executor has now checked the result relations; see merge_execute.c. */
+	if (is_merge)
+		state->operation = CMD_MERGE;
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
 		return;
 	if (state->operation == CMD_INSERT)
@@ -412,20 +424,20 @@ lakeBeginForeignModify(ModifyTableState *state, ResultRelInfo *result,
 		return;
 	}
 	start = MemoryContextAlloc(state->ps.state->es_query_cxt, sizeof *start);
-	*start = (ModifyStart) {state, result, fdw_private};
 	scan = scan_find(outerPlanState(state), result->ri_RangeTableIndex);
+	*start = (ModifyStart) {state, result, fdw_private, scan};
 
 	/*
 	 * Before PostgreSQL 18, a partition remains a target after its scan is
 	 * pruned.
 	 */
-	if (scan == NULL && result->ri_RootResultRelInfo != NULL && !is_merge)
+	if (scan == NULL && result->ri_RootResultRelInfo != NULL)
 		return;
 	if (!is_merge && result->ri_TrigDesc != NULL &&
 		(result->ri_TrigDesc->trig_update_before_row ||
 		 result->ri_TrigDesc->trig_delete_before_row))
 		plan_filter_install(outerPlanState(state), NULL, is_repeated_row, state);
-	if (scan != NULL && !is_merge)
+	if (scan != NULL)
 		scan_when_open(scan, begin_target, start);
 	else
 		begin_target(start);
@@ -519,7 +531,7 @@ modify_begin_merge_action(const ResultRelInfo *target, ResultRelInfo *result,
 				updated = lappend_int(updated, lfirst_int(cell));
 		}
 		system_columns_check_triggers(result, TRIGGER_TYPE_UPDATE);
-		begin_update(modify, result, updated, NIL);
+		begin_update(modify, result, updated, modify->scanned);
 		begin_key_update(modify, result, updated);
 	}
 	else

@@ -16,8 +16,8 @@ extern void modify_begin_direct_delete(Relation rel, Oid user, EState *estate);
 
 /*
  * Prepares result for the per-row callback of an UPDATE or DELETE action of
- * lake.merge() on the open result relation target.  Must be called in the query's
- * memory context, and be followed by lakeEndForeignModify().
+ * MERGE on the open result relation target.  Must be called in the query's memory
+ * context, and be followed by lakeEndForeignModify().
  */
 extern void modify_begin_merge_action(const ResultRelInfo *target, ResultRelInfo *result,
 									  const MergeAction *action);

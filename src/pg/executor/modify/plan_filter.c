@@ -58,7 +58,7 @@ next_filtered_row(PlanState *node)
 	{
 		TupleTableSlot *slot = filter->next_row(node);
 
-		if (TupIsNull(slot) || !filter->skip(slot, filter->arg))
+		if (TupIsNull(slot) || filter->skip == NULL || !filter->skip(slot, filter->arg))
 			return slot;
 		/* EXPLAIN expects MERGE to change no more rows than it has received. */
 		if (node->instrument != NULL)

@@ -13,7 +13,7 @@ typedef bool (*PlanFilterFunction) (TupleTableSlot *slot, void *arg);
  * until its executor state is freed.  Has no effect if the node already has a
  * filter.
  *
- * start, if not NULL, is called before the node computes its first row.
+ * start is called before the node computes its first row.  Either function may be NULL.
  */
 extern void plan_filter_install(PlanState *node, void (*start) (void *arg),
 								PlanFilterFunction skip, void *arg);

@@ -14,6 +14,8 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_type.h"
+#include "mb/pg_wchar.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -34,6 +36,7 @@
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
+#include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
@@ -579,6 +582,45 @@ watch_columns(RowUpdater *updater, const LakeRelation *relation,
 						&watched->by_value);
 		updater->watched_count++;
 	}
+}
+
+/* Is the column the only one for its field, and of a key type that keeps every value? */
+static bool
+is_lossless(const LakeRelation *relation, const LakeColumn *column)
+{
+	const LakeField *field = column->field;
+	Oid			type = column->type_oid;
+
+	if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID)
+		return false;
+	for (const LakeColumn *other = relation->columns;
+		 other < relation->columns + relation->column_count; other++)
+	{
+		if (other != column && other->field != NULL && other->field->id == field->id)
+			return false;
+	}
+	return (field->type->kind == LAKE_INT && type == INT4OID) ||
+		(field->type->kind == LAKE_LONG && type == INT8OID) ||
+		(field->type->kind == LAKE_UUID && type == UUIDOID) ||
+		(field->type->kind == LAKE_STRING && type == TEXTOID && GetDatabaseEncoding() == PG_UTF8);
+}
+
+List *
+row_updater_scanned_columns(const LakeRelation *relation, const LakeScan *scan)
+{
+	List	   *attnums = NIL;
+	const List *unused;
+	ListCell   *cell;
+
+	if (scan == NULL)
+		return NIL;
+	unused = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private, LAKE_PRIVATE_UNUSED);
+	foreach(cell, list_difference_int(scan->attnums, unused))
+	{
+		if (lfirst_int(cell) > 0 && is_lossless(relation, &relation->columns[lfirst_int(cell) - 1]))
+			attnums = lappend_int(attnums, lfirst_int(cell));
+	}
+	return attnums;
 }
 
 RowUpdater *

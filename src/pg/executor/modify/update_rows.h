@@ -6,6 +6,7 @@
 
 #include "executor/tuptable.h"
 
+#include "pg/executor/scan/scan_state.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 
@@ -20,6 +21,13 @@ typedef struct RowUpdater RowUpdater;
  */
 extern RowUpdater *row_updater_create(PendingTable *table, const LakeRelation *relation,
 									  const Bitmapset *assigned, bool has_trigger);
+
+/*
+ * Returns the attribute numbers of the columns that the target's scan, which may be NULL,
+ * reads anyway and converts without loss.  If they count as assigned, the updater need not
+ * decode them again.  That halves the cost of replacing rows by their key.
+ */
+extern List *row_updater_scanned_columns(const LakeRelation *relation, const LakeScan *scan);
 
 /*
  * Queues slot as the new version of the row with the given number, which the

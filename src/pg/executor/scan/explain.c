@@ -130,7 +130,7 @@ static const char *
 pushed_filter(const LakeScan *scan, ExplainState *es)
 {
 	if (scan->version.relation == NULL || scan->binding.has_unknown ||
-		scan->value_params != NULL || scan->runtime_quals != NIL)
+		scan->value_params != NULL || scan->runtime_quals != NIL || scan->key_filter != NULL)
 		return deparsed_quals(scan, false, es);
 	if (scan->binding.predicate == NULL)
 		return NULL;
@@ -232,7 +232,7 @@ explain_execution(const LakeScan *scan, ExplainState *es)
 	ExplainPropertyInteger("Bytes Read", NULL, scan_bytes_read(scan), es);
 	ExplainPropertyInteger("Rows Removed By Deletes", NULL,
 						   counters.rows_deleted, es);
-	if (scan->runtime_columns != NIL)
+	if (scan->runtime_columns != NIL && scan->key_filter == NULL)
 		ExplainPropertyInteger("Rows Removed By Runtime Filter", NULL,
 							   counters.rows_runtime_filtered, es);
 	scan_cache_explain(scan, es);

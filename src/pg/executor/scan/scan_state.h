@@ -170,7 +170,7 @@ typedef struct LakeScan
 
 	/* What the nodes above have added */
 	struct ScanTopN *top_n;		/* see scan_top_n.h; may be NULL */
-	Predicate  *key_filter;		/* MERGE needs no other rows; may be NULL */
+	Predicate  *key_filter;		/* see key_list.h; may be NULL */
 	bool		read_recorded;	/* filter recorded for conflict detection? */
 	List	   *runtime_columns;	/* expressions that joins filter by */
 	List	   *runtime_quals;	/* implied by those joins; used if pushable */

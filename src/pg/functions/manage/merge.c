@@ -6,6 +6,7 @@
 #include "access/xact.h"
 #include "executor/tstoreReceiver.h"
 #include "funcapi.h"
+#include "tcop/tcopprot.h"
 #include "utils/builtins.h"
 #include "utils/expandeddatum.h"
 #include "utils/lsyscache.h"
@@ -15,7 +16,6 @@
 #include "pg/functions/change_table.h"
 #include "pg/merge/merge_analyze.h"
 #include "pg/merge/merge_execute.h"
-#include "pg/merge/merge_plan.h"
 #include "pg/util/sql_text.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_merge);
@@ -75,7 +75,7 @@ run_merge(FunctionCallInfo fcinfo, const char *function, DestReceiver *dest)
 				errcode(ERRCODE_SYNTAX_ERROR),
 				errmsg("the statement of lake.merge_returning() must have a RETURNING clause"));
 	PushActiveSnapshot(GetTransactionSnapshot());
-	counts = merge_execute(merge_plan(query, sql.source, params), sql.source, params, dest);
+	counts = merge_execute(pg_plan_query(query, sql.source, 0, params), sql.source, params, dest);
 	PopActiveSnapshot();
 	CommandCounterIncrement();
 	error_context_stack = context.previous;
