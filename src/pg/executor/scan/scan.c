@@ -188,7 +188,8 @@ next_split(LakeScan *scan, ScanSplit *split)
 /*
  * Returns the number of rows in a split if the scan needs nothing else from
  * it and metadata provides the count; otherwise returns -1.  All rows of a
- * file are attributed to its first split.
+ * file are attributed to its first split.  UPDATE and DELETE need to know which
+ * rows remain, and must not trust the count.
  */
 static int64
 metadata_row_count(const LakeScan *scan, const ScanSplit *split)
@@ -198,17 +199,12 @@ metadata_row_count(const LakeScan *scan, const ScanSplit *split)
 
 	if (scan->binding.column_count > 0 || scan->binding.predicate != NULL || task == NULL ||
 		task->delete_count > 0 || task->record_count < 0 ||
-		split->selected != NULL || split->other != NULL)
+		split->selected != NULL || split->other != NULL || scan->wants_tid)
 		return -1;
 	if (split->from > 0)
 		return 0;
 	if (split->deleted != NULL)
-	{
-		/* UPDATE and DELETE need to know which rows remain. */
-		if (scan->wants_tid)
-			return -1;
 		deleted = bitmap_count_range(split->deleted, 0, task->record_count);
-	}
 	return task->record_count - deleted;
 }
 
@@ -277,8 +273,6 @@ row_position(const LakeScan *scan)
 {
 	uint64		row = scan->cursor.row - 1;
 
-	if (!scan->cursor.in_task)
-		return row;
 	if (scan->binding.cached != NULL)
 		return scan_cache_row_number(scan,
 									 scan->cursor.batch.selection[scan->cursor.run_first + row]) -
