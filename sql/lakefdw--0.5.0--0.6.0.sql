@@ -285,6 +285,24 @@ COMMENT ON VIEW lake.table_list IS
 -- Recorded directories
 --
 
+-- The tables of a schema-only dump, until their first commit.  The row that a dump's data
+-- adds to catalog_identity voids those with a relid.
+CREATE TABLE lake.table_placeholders (
+  catalog_name text COLLATE "C" NOT NULL,
+  table_namespace text COLLATE "C" NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  relid oid NOT NULL,
+  metadata_location text NOT NULL,
+  metadata text NOT NULL
+);
+COMMENT ON TABLE lake.table_placeholders IS
+  'internal: empty tables of the hosted catalog that have no files yet';
+CREATE INDEX table_placeholders_name
+  ON lake.table_placeholders (catalog_name, table_namespace, table_name);
+SELECT pg_extension_config_dump('lake.table_placeholders', 'WHERE false UNION ALL
+  SELECT catalog_name, table_namespace, table_name, 0::oid, metadata_location, metadata
+  FROM lake.table_placeholders WHERE relid = 0 OR (SELECT count(*) FROM lake.catalog_identity) = 1');
+
 -- Cleanup deletes files only in the directories that are recorded here.  The rows
 -- hold names instead of OIDs, so that they can be restored in any order.
 CREATE TABLE lake.table_directories (
@@ -412,10 +430,11 @@ BEGIN
     SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
     FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
     WHERE c.oid IN ('lake.deletion_queue_dump'::regclass, 'lake.table_directories'::regclass,
+      'lake.table_placeholders'::regclass,
         'lake.table_list'::regclass)
       AND a.grantee <> c.relowner
   LOOP
-    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump, lake.table_directories, lake.table_list FROM %s',
+    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump, lake.table_directories, lake.table_placeholders, lake.table_list FROM %s',
       grantee);
   END LOOP;
 END
@@ -445,6 +464,7 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
+GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
 
 -- Users who had a JDBC catalog before the extension may have dropped these tables.
 DO $$
@@ -469,7 +489,7 @@ WITH corrected AS (
       c.relowner::regrole)::aclitem
   FROM pg_catalog.pg_extension e JOIN pg_catalog.pg_class c ON c.oid = ANY (e.extconfig)
   WHERE e.extname = 'lakefdw' AND (p.classoid, p.objoid) = (c.tableoid, c.oid)
-    AND p.objsubid = 0 AND c.relname NOT IN ('deletion_queue_dump', 'table_directories')
+    AND p.objsubid = 0 AND c.relname NOT IN ('deletion_queue_dump', 'table_directories', 'table_placeholders')
   RETURNING p.classoid, p.objoid, c.relowner)
 DELETE FROM pg_catalog.pg_shdepend d USING corrected c
 WHERE (d.classid, d.objid, d.deptype) = (c.classoid, c.objoid, 'i') AND d.refobjid <> c.relowner
@@ -493,7 +513,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);

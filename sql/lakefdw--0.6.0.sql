@@ -876,6 +876,24 @@ COMMENT ON FUNCTION lake.claim_catalog() IS
   'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
 SELECT lake.claim_catalog();
 
+-- The tables of a schema-only dump, until their first commit.  The row that a dump's data
+-- adds to catalog_identity voids those with a relid.
+CREATE TABLE lake.table_placeholders (
+  catalog_name text COLLATE "C" NOT NULL,
+  table_namespace text COLLATE "C" NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  relid oid NOT NULL,
+  metadata_location text NOT NULL,
+  metadata text NOT NULL
+);
+COMMENT ON TABLE lake.table_placeholders IS
+  'internal: empty tables of the hosted catalog that have no files yet';
+CREATE INDEX table_placeholders_name
+  ON lake.table_placeholders (catalog_name, table_namespace, table_name);
+SELECT pg_extension_config_dump('lake.table_placeholders', 'WHERE false UNION ALL
+  SELECT catalog_name, table_namespace, table_name, 0::oid, metadata_location, metadata
+  FROM lake.table_placeholders WHERE relid = 0 OR (SELECT count(*) FROM lake.catalog_identity) = 1');
+
 -- Cleanup deletes files only in the directories that are recorded here.  The rows
 -- hold names instead of OIDs, so that they can be restored in any order.
 CREATE TABLE lake.table_directories (
@@ -1203,7 +1221,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1245,6 +1263,7 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
+GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
 GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
 
 --

@@ -75,7 +75,7 @@ is(sql('by_boss', 'SELECT server, count(*) FROM lake.table_directories GROUP BY 
 like(error_of('owned', 'SET ROLE boss; SELECT path FROM lake.deletion_queue'),
 	qr/permission denied/, 'the owner cannot read the paths');
 like(error_of('owned', "SET ROLE other; SELECT FROM lake.$_"), qr/permission denied/, "others cannot read $_")
-  foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue table_directories);
+  foreach qw(iceberg_tables iceberg_namespace_properties catalog_identity deletion_queue table_directories table_placeholders);
 is(sql('owned', 'SET ROLE other; SELECT count(*) FROM lake.lakefdw_dump_queue()'), 0, '... by any route');
 like(error_of('owned', q{SET ROLE boss; INSERT INTO lake.deletion_queue_dump VALUES ('{"path": "/x"}')}),
 	qr/permission denied for table deletion_queue\b/, 'the owner cannot queue a file');

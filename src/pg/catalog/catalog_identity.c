@@ -221,6 +221,7 @@ typedef struct Claim
 	const char *mismatch;		/* why it is not ours, as a DETAIL; or NULL */
 	bool		may_write;
 	int64		takeover_ms;
+	int			row_count;
 	List	   *originals;		/* Form_pg_database; see add_originals */
 } Claim;
 
@@ -351,6 +352,7 @@ read_claim(void)
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
+	claim.row_count = count;
 	if (count == 0)
 		claim.mismatch = "Table lake.catalog_identity is empty.";
 	return claim;
@@ -413,7 +415,13 @@ catalog_identity_check_restore(void)
 	if (!check_function_bodies && !row_security &&
 		read_claim().takeover_ms == 0)
 		throw_copy("write to lake tables",
-				   "A dump is being restored into a lake table that already has data.");
+				   "A dump is being restored into a lake table that has data or was restored from a dump.");
+}
+
+bool
+catalog_identity_has_dump(void)
+{
+	return read_claim().row_count != 1;
 }
 
 int64

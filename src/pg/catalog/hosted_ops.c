@@ -3,17 +3,21 @@
  *
  * hosted_catalog.c reads and inserts rows; hosted_commit.c locks, updates and
  * deletes them.  Both allocate in the current memory context, so results are
- * copied to the caller's arena here.
+ * copied to the caller's arena here.  A table without a row can have a placeholder.
  */
 #include "postgres.h"
+
+#include "utils/snapmgr.h"
 
 #include "catalogs/file_catalog.h"
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
 #include "io/store.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/hosted_ops.h"
+#include "pg/catalog/placeholder.h"
 #include "pg/config/option.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
@@ -52,7 +56,19 @@ hosted_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
 
 	if (snapshot == NULL ? !hosted_catalog_latest(server, ident, &entry) :
 		!hosted_catalog_find(server, ident, snapshot, &entry))
-		return false;
+	{
+		Placeholder placeholder;
+
+		if (placeholder_find(server, ident, snapshot, &placeholder))
+		{
+			*handle = make_handle(arena, placeholder.location);
+			handle->metadata = lake_strdup(arena, placeholder.metadata);
+			return true;
+		}
+		/* The first commit may have replaced it just now. */
+		if (snapshot != NULL || !hosted_catalog_latest(server, ident, &entry))
+			return false;
+	}
 	hosted_table_check(server, &entry);
 	*handle = make_handle(arena, entry.location);
 	return true;
@@ -105,12 +121,36 @@ hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 
 /* ---- committing ---- */
 
+/* Commits to a table that had no row.  Sets *current like hosted_catalog_commit(). */
+static CommitResult
+commit_placeholder(const LakeServerOptions *server, const TableCommit *commit, const char **current)
+{
+	Placeholder placeholder;
+
+	if (!placeholder_lock(server, commit->ident, &placeholder))
+		return hosted_catalog_commit(server, commit, current);
+	if (strcmp(placeholder.location, commit->base.location) != 0)
+		return CATALOG_STALE;
+	if (commit->metadata_file == NULL)
+		return CATALOG_OK;
+	/* The row could keep the rest of a dump from restoring the catalog. */
+	catalog_identity_check_restore();
+	placeholder_delete(&placeholder);
+	PushActiveSnapshot(GetLatestSnapshot());
+	if (hosted_catalog_insert(server, &(CatalogEntry) {commit->ident, "TABLE", commit->metadata_file}))
+		*current = commit->metadata_file;
+	PopActiveSnapshot();
+	return *current != NULL ? CATALOG_OK : CATALOG_STALE;
+}
+
 static CommitResult
 hosted_commit(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const char *current;
 	CommitResult result = hosted_catalog_commit(server_of(catalog), commit, &current);
 
+	if (result == CATALOG_GONE)
+		result = commit_placeholder(server_of(catalog), commit, &current);
 	commit->current = make_handle(arena, current);
 	return result;
 }
@@ -147,7 +187,14 @@ static bool
 hosted_create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const CatalogEntry entry = {commit->ident, "TABLE", commit->metadata_file};
+	Placeholder placeholder;
 
+	/*
+	 * The original of a restored table can be registered until that is
+	 * written.
+	 */
+	if (placeholder_lock(server_of(catalog), commit->ident, &placeholder))
+		placeholder_delete(&placeholder);
 	return hosted_catalog_insert(server_of(catalog), &entry);
 }
 
@@ -155,10 +202,14 @@ static CommitResult
 hosted_drop_table(Catalog *catalog, LakeArena *arena, TableIdent ident,
 				  const LakeTable *expected, bool purge, TableHandle *last)
 {
-	const char *location;
+	const char *location = NULL;
+	Placeholder placeholder;
+	bool		has_placeholder = placeholder_lock(server_of(catalog), ident, &placeholder);
 
 	Assert(expected == NULL && !purge);
-	if (!hosted_catalog_delete(server_of(catalog), ident, &location))
+	if (has_placeholder)
+		placeholder_delete(&placeholder);
+	if (!hosted_catalog_delete(server_of(catalog), ident, &location) && !has_placeholder)
 		return CATALOG_GONE;
 	*last = make_handle(arena, location);
 	return CATALOG_OK;
@@ -170,10 +221,22 @@ hosted_rename_table(Catalog *catalog, LakeArena *arena, TableIdent from, TableId
 {
 	TableHandle handle;
 	TableHandle last;
+	Placeholder placeholder;
 
+	if (placeholder_find(server_of(catalog), to, NULL, &placeholder))
+		return CATALOG_STALE;
+	(void) placeholder_lock(server_of(catalog), from, &placeholder);
 	(void) hosted_lock(catalog, from, false);
 	if (!hosted_load_table(catalog, arena, from, NULL, &handle))
 		return CATALOG_GONE;
+	if (handle.metadata != NULL)
+	{
+		if (hosted_load_table(catalog, arena, to, NULL, &last))
+			return CATALOG_STALE;
+		placeholder_delete(&placeholder);
+		placeholder_insert(server_of(catalog), to, &placeholder);
+		return CATALOG_OK;
+	}
 	if (!hosted_catalog_insert(server_of(catalog), &(CatalogEntry) {to, "TABLE", handle.location}))
 		return CATALOG_STALE;
 	if (hosted_drop_table(catalog, arena, from, NULL, false, &last) != CATALOG_OK ||

@@ -20,17 +20,21 @@
 #include "nodes/parsenodes.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/jsonb.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/catalog/catalog_error.h"
+#include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
@@ -144,7 +148,7 @@ parse_creation_options(Oid relid, CreateRequest *request)
 
 /* Derives a lake schema from the stored columns, without field ids. */
 static LakeSchema *
-make_schema(LakeArena *arena, Relation rel, bool with_defaults)
+make_schema(LakeArena *arena, Relation rel, bool with_defaults, bool checks_ids)
 {
 	TupleDesc	desc = RelationGetDescr(rel);
 	LakeSchema *schema = lake_alloc(arena, sizeof *schema);
@@ -162,7 +166,7 @@ make_schema(LakeArena *arena, Relation rel, bool with_defaults)
 			continue;
 		options_get_column(RelationGetRelid(rel), attribute->attnum, &name,
 						   &id);
-		if (id >= 0 && id != schema->field_count + 1)
+		if (checks_ids && id >= 0 && id != schema->field_count + 1)
 			ereport(ERROR,
 					errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					errmsg("column \"%s\" of a new lake table cannot have field id %d",
@@ -420,7 +424,8 @@ create_new_table(Relation rel, const CreateRequest *request,
 	CleanupTable *known = cleanup_table_make(server, options, file->catalog, NULL);
 
 	creation.schema = make_schema(arena, rel,
-								  creation.format_version >= file->catalog->format->field_defaults_since);
+								  creation.format_version >= file->catalog->format->field_defaults_since,
+								  true);
 	if (options->primary_key != NULL)
 		add_identifiers(creation.schema, rel, options->primary_key);
 
@@ -651,4 +656,91 @@ create_lake_table(Oid relid)
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
 	return true;
+}
+
+/* ---- tables that a dump restores; see catalog/placeholder.c ---- */
+
+/* The new UUID makes the foreign table match its columns by name, as its ids are the original's. */
+static Placeholder
+make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
+{
+	LakeArena  *arena = lake_current_arena();
+	const TableFormat *format = catalog->format;
+	Relation	rel = table_open(relid, AccessShareLock);
+	const KeyValue original = {PROPERTY_STANDS_FOR, options->table_uuid};
+	TableCreation creation = {
+		.location = default_location(catalog, options_ident(options)),
+		.format_version = format->default_version,
+		.schema = make_schema(arena, rel, false, false),
+		.property_count = options->table_uuid != NULL,
+		.properties = &original
+	};
+	EncodedMetadata file;
+
+	for (int i = 0; i < creation.schema->field_count; i++)
+	{
+		if (creation.schema->fields[i].type->kind == LAKE_VARIANT)
+			creation.format_version = 3;
+	}
+	if (options->primary_key != NULL)
+		add_identifiers(creation.schema, rel, options->primary_key);
+	add_recorded_types(&creation, RelationGetDescr(rel));
+	table_close(rel, NoLock);
+	file = format->encode(arena, NULL, format->create(arena, &creation));
+	return (Placeholder) {relid, psprintf("%s/00000-%s%s", file.directory, file.table->uuid, file.suffix),
+						  pnstrdup((const char *) file.contents.data, file.contents.len)};
+}
+
+typedef struct PlaceholderRequest
+{
+	Oid			relid;
+	PlaceholderCause cause;
+} PlaceholderRequest;
+
+/* lake_try callback.  Of several foreign tables, one that shares the schema defines it. */
+static void
+set_placeholder(void *arg)
+{
+	const PlaceholderRequest *request = arg;
+	LakeServerOptions server;
+	LakeTableOptions options;
+	Catalog    *catalog;
+	Placeholder old;
+	Placeholder new;
+	TableHandle handle;
+	bool		exists;
+	bool		is_wanted;
+
+	options_get_server(GetForeignServerIdByRelId(request->relid), &server);
+	options_get_table(request->relid, &options);
+	if (options_path(&options) != NULL || !placeholder_is_supported(&server))
+		return;
+	catalog = registry_catalog(&server, NULL, NULL);
+	if (!catalog_has(catalog, CATALOG_JOINS_TRANSACTION))
+		return;
+	server_check_may_map(GetForeignServer(server.oid), &server, GetUserId());
+	exists = placeholder_lock(&server, options_ident(&options), &old);
+	if (request->cause != PLACEHOLDER_RESTORED)
+		is_wanted = exists && old.relid == request->relid;
+	else if (exists)
+		is_wanted = options.shares_schema && OidIsValid(old.relid);
+	else
+		is_wanted = !catalog_identity_has_dump() &&
+			!catalog->ops->load_table(catalog, lake_current_arena(), options_ident(&options), NULL,
+									  &handle);
+	if (!is_wanted || (request->cause == PLACEHOLDER_SERVER_CHANGED &&
+					   (server.warehouse == NULL || path_is_below(old.location, server.warehouse))))
+		return;
+	new = make_placeholder(request->relid, catalog, &options);
+	if (exists)
+		placeholder_delete(&old);
+	placeholder_insert(&server, options_ident(&options), &new);
+}
+
+/* Every dump turns off these two settings.  An error must not disturb a full restore. */
+void
+create_placeholder(Oid relid, PlaceholderCause cause)
+{
+	if (cause != PLACEHOLDER_RESTORED || (!check_function_bodies && !row_security))
+		(void) lake_try(set_placeholder, &(PlaceholderRequest) {relid, cause});
 }

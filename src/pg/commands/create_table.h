@@ -26,4 +26,18 @@ extern bool create_lake_table(Oid relid);
  */
 extern const RangeVar *create_table_require_new(const RangeVar *relation);
 
+typedef enum PlaceholderCause
+{
+	PLACEHOLDER_RESTORED,		/* the foreign table is new */
+	PLACEHOLDER_COLUMN_CHANGED, /* by a later step of the dump */
+	PLACEHOLDER_SERVER_CHANGED
+} PlaceholderCause;
+
+/*
+ * Gives a foreign table that a dump has just created a placeholder, if its lake table is
+ * missing from the hosted catalog.  The other causes only renew a placeholder that the foreign
+ * table has defined.  Accesses no storage, and does nothing if that is not possible.
+ */
+extern void create_placeholder(Oid relid, PlaceholderCause cause);
+
 #endif							/* LAKE_CREATE_TABLE_H */

@@ -180,6 +180,8 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	}
 	import_defaults(change);
 	record_directories(change, imports && check_function_bodies);
+	if (!is_checked && !imports)
+		create_placeholder(relid, PLACEHOLDER_RESTORED);
 }
 
 /* Rejects the creation options that would have no effect in ALTER. */
@@ -257,6 +259,24 @@ is_restore_step(const TableChange *change)
 			return false;
 	}
 	return true;
+}
+
+/* Does a step of a dump change the field that would be created for a column? */
+static bool
+restores_field(const TableChange *change)
+{
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		if (before->not_null != after->not_null ||
+			ddl_sets_option(before->options, after->options, "lake_type") ||
+			(ddl_sets_option(before->options, after->options, "column_name") &&
+			 strcmp(ddl_get_option(after->options, "column_name"), after->key.attribute) != 0))
+			return true;
+	}
+	return false;
 }
 
 /*
@@ -428,7 +448,13 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 
 	/* A path in the options may have become valid with a new owner. */
 	record_directories(change, is_remapped(change));
-	if ((!applies && constraints == NIL) || (!in_column_type && is_restore_step(change)))
+	if (!in_column_type && is_restore_step(change))
+	{
+		if (restores_field(change))
+			create_placeholder(relid, PLACEHOLDER_COLUMN_CHANGED);
+		return;
+	}
+	if (!applies && constraints == NIL)
 		return;
 	ddl_follow_key(change);
 	nest_level = begin_table();
@@ -707,7 +733,10 @@ server_altered(const Node *statement)
 		return;
 	}
 	foreach(cell, foreign_tables_list(server))
+	{
+		create_placeholder(lfirst_oid(cell), PLACEHOLDER_SERVER_CHANGED);
 		(void) directories_record_mapping(lfirst_oid(cell), NULL, false);
+	}
 }
 
 /*

@@ -131,7 +131,7 @@ ddl_check_primary_key(const TableChange *change)
 			return;
 		primary_key_check_column(change->relid, lfirst_int(cell), column->field);
 		/* A conversion to another type can make two values equal. */
-		is_unchecked |= old == NULL || old->id != column->field->id;
+		is_unchecked |= old == NULL || old->id != column->field->id || column->conversion != NULL;
 	}
 	if (after->parsed.enforces_key && is_unchecked)
 	{

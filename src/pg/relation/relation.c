@@ -29,6 +29,7 @@
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
+#include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
@@ -234,8 +235,13 @@ open_metadata(const LakeRelation *relation, const TableHandle *handle)
 bool
 managed_is_replaced(const LakeTableOptions *options, const LakeTable *table)
 {
-	return options->table_uuid != NULL &&
-		(table->uuid == NULL || pg_strcasecmp(options->table_uuid, table->uuid) != 0);
+	const char *original;
+
+	if (options->table_uuid == NULL ||
+		(table->uuid != NULL && pg_strcasecmp(options->table_uuid, table->uuid) == 0))
+		return false;
+	original = table_property(lake_current_arena(), table, PROPERTY_STANDS_FOR);
+	return original == NULL || strcmp(options->table_uuid, original) != 0;
 }
 
 void

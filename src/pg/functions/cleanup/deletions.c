@@ -10,11 +10,13 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/pg_foreign_table.h"
+#include "commands/extension.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/placeholder.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/deletion_run.h"
 #include "pg/commands/ddl_directories.h"
@@ -96,6 +98,8 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied to claim the catalog"),
 				errdetail("Only superusers can claim the catalog."));
+	if (!creating_extension)
+		placeholder_delete_void();
 	catalog_identity_claim();
 	PG_RETURN_VOID();
 }
