@@ -41,6 +41,14 @@ BEGIN READ ONLY;
 :merge;
 ROLLBACK;
 
+-- The source is hashed, although materializing it hides its statistics.
+BEGIN;
+INSERT INTO cold SELECT 'many', generate_series(1, 50000) % 10;
+SET LOCAL enable_nestloop = off;
+SELECT trim(line) FROM public.explain_lines('MERGE INTO t USING generate_series(1, 2000) k ON id = k WHEN MATCHED THEN DELETE
+  WHEN NOT MATCHED THEN INSERT VALUES (k)') line WHERE line ~ 'Join';
+ROLLBACK;
+
 -- A generic plan is reused, has its partitions pruned, and is invalidated.
 BEGIN;
 SET LOCAL plan_cache_mode = force_generic_plan;

@@ -29,6 +29,7 @@
 #include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
 #include "pg/merge/merge_execute.h"
+#include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
@@ -113,6 +114,8 @@ lake_column_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 				  VariableStatData *vardata)
 {
 	if (next_relation_stats != NULL && next_relation_stats(root, rte, attnum, vardata))
+		return true;
+	if (root->parse->commandType == CMD_MERGE && merge_keys_estimate(rte, vardata))
 		return true;
 	return lake_relation_stats(root, rte, attnum, vardata);
 }

@@ -25,6 +25,8 @@
 #include "pg/merge/merge_keys.h"
 #include "pg/util/compat.h"
 
+#define SOURCE_NAME		"*MERGE source*"
+
 /* ---- materializing the source ---- */
 
 typedef struct SourceWalk
@@ -94,7 +96,7 @@ make_from_list(Index varno)
 static char *
 choose_cte_name(const List *ctes)
 {
-	char	   *name = "*MERGE source*";
+	char	   *name = SOURCE_NAME;
 	int			i = 0;
 
 	while (i < list_length(ctes))
@@ -181,6 +183,21 @@ materialize_source(Query *query, List *quals)
 		lfirst(list_nth_cell(query->rtable, i)) = copyObject(unused);
 	query->rtable = lappend(list_truncate(query->rtable, walk.target), add_cte(query, walk.source));
 	query->jointree->fromlist = make_from_list(walk.target + 1);
+}
+
+/*
+ * Without statistics, the planner expects many duplicates among the source's keys, and
+ * rather hashes the whole target.  But a target row may be changed only once.  A column
+ * that is compared with a constant need not be a key.
+ */
+bool
+merge_keys_estimate(const RangeTblEntry *rte, VariableStatData *vardata)
+{
+	if (rte->rtekind != RTE_CTE || strcmp(rte->ctename, SOURCE_NAME) != 0 ||
+		vardata->rel == NULL || vardata->rel->baserestrictinfo != NIL)
+		return false;
+	vardata->isunique = true;
+	return true;
 }
 
 /* ---- finding the keys ---- */

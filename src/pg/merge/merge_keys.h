@@ -6,6 +6,7 @@
 #define LAKE_MERGE_KEYS_H
 
 #include "nodes/parsenodes.h"
+#include "utils/selfuncs.h"
 
 /*
  * Finds the terms "column = value" of the ON condition that every affected target row
@@ -19,5 +20,8 @@ extern void merge_keys_add(Query *query);
  * for "column = ANY (array)".  The array is the Param of an initplan.
  */
 extern List *merge_keys_find(const List *actions);
+
+/* Implements get_relation_stats_hook for the columns of a materialized source. */
+extern bool merge_keys_estimate(const RangeTblEntry *rte, VariableStatData *vardata);
 
 #endif							/* LAKE_MERGE_KEYS_H */
