@@ -16,6 +16,7 @@ import delta_transactions
 import evolution
 import history
 import history_table
+import keys
 import permitted
 import plans
 import smith
@@ -26,6 +27,7 @@ import twins
 SOURCES = {"transactions": (transactions.script, 20),
            "delta": (delta_transactions.script, 5),
            "evolution": (evolution.script, 5),
+           "keys": (keys.script, 10),
            "history": (history.script, 30),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
@@ -40,6 +42,8 @@ REQUIRED = {
         "lake.merge")},
     "delta": {("compared", name): 10 for name in ("SELECT", "INSERT", "UPDATE", "DELETE", "COMMIT")},
     "evolution": {("compared", "ALTER"): 30},
+    "keys": {("compared", "ON CONFLICT"): 50, ("compared", "UPDATE"): 10, ("compared", "COMMIT"): 30,
+             ("equal errors", "23505"): 20, ("equal errors", "21000"): 3},
     "history": {
         **{("required to succeed", f"{call} in {format}"): 1
            for call in ("revert", "pick") for format in ("v2", "v3", "delta")},
@@ -149,8 +153,8 @@ def scripts():
 def summarize(source, counts):
     """Prints what a source has exercised, and returns the number of shortfalls."""
     print(f"{source}:")
-    for group, keys in itertools.groupby(sorted(counts), lambda key: key[0]):
-        print(f"  {group}: " + ", ".join(f"{key[1]} {counts[key]}" for key in keys))
+    for group, members in itertools.groupby(sorted(counts), lambda key: key[0]):
+        print(f"  {group}: " + ", ".join(f"{key[1]} {counts[key]}" for key in members))
     shortfalls = 0
     for key, least in REQUIRED.get(source, {}).items():
         if counts[key] < least * (counts["scripts", "passed"] // SOURCES[source][1]):

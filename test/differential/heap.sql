@@ -10,6 +10,12 @@ LANGUAGE sql AS $$
 	SELECT run(format('CREATE TABLE %I (LIKE %s)', name, model))
 $$;
 
+CREATE PROCEDURE create_keyed_table(name text, columns text, key text, server text, options text,
+	is_managed boolean)
+LANGUAGE sql AS $$
+	SELECT run(format('CREATE TABLE %I (%s, PRIMARY KEY (%s))', name, columns, key))
+$$;
+
 CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
 	SELECT run(format('DROP TABLE %s CASCADE', name::regclass))
 $$;

@@ -32,6 +32,18 @@ LANGUAGE sql AS $$
 	FROM pg_attribute WHERE attrelid = model AND attnum > 0
 $$;
 
+CREATE PROCEDURE create_keyed_table(name text, columns text, key text, server text, options text,
+	is_managed boolean)
+LANGUAGE sql AS $$
+	SELECT run(CASE WHEN is_managed THEN
+		format('CREATE TABLE %I (%s, PRIMARY KEY (%s)) USING iceberg WITH (server = %L, %s)',
+			name, columns, key, server, replace(options, ' ''', ' = '''))
+	ELSE
+		format('CREATE FOREIGN TABLE %I (%s) SERVER %I
+			OPTIONS (%s, create_if_missing ''true'', primary_key %L, %s)',
+			name, columns, server, table_options(name, server), key, options) END)
+$$;
+
 CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
 	SELECT run(format('DROP FOREIGN TABLE %s CASCADE', name::regclass));
 	SELECT lake.drop_table('hosted', 'test.' || name);

@@ -400,6 +400,8 @@ class Twins:
             self.counts["compared", "lake.merge"] += 1
         if not lake.tag.endswith(" 0"):
             self.counts["compared", lake.tag.split()[0]] += 1
+            if " ON CONFLICT " in sql and sql.startswith("INSERT"):
+                self.counts["compared", "ON CONFLICT"] += 1
 
 
 def run_script(script, counts):
