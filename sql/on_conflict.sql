@@ -104,6 +104,11 @@ CREATE VIEW v AS SELECT n, id FROM t WHERE n < 10 WITH CHECK OPTION;
 CREATE VIEW oc_heap.v AS SELECT n, id FROM oc_heap.t WHERE n < 10 WITH CHECK OPTION;
 SELECT twice('t', $$INSERT INTO v VALUES (3, 60) ON CONFLICT (id) DO UPDATE SET n = excluded.n RETURNING *$$);
 SELECT twice('t', $$INSERT INTO v VALUES (3, 60) ON CONFLICT (id) DO UPDATE SET n = 10$$);
+-- Recent minor releases refuse to update a row that the view hides.
+SELECT twice('t', $$INSERT INTO t VALUES (61, 50)$$);
+SELECT twice('t', $$INSERT INTO v VALUES (3, 61) ON CONFLICT (id) DO UPDATE SET n = 4$$) !~ 'DIFFERENT';
+SELECT twice('t', $$INSERT INTO v VALUES (3, 60) ON CONFLICT (id) DO UPDATE SET n = 4$$);
+SELECT twice('t', $$DELETE FROM t WHERE id = 61$$);
 CALL twins('g', 'a int, id int NOT NULL GENERATED ALWAYS AS (a % 10) STORED,
                  b int GENERATED ALWAYS AS (a * 2) STORED', 'id', ', format_version ''3''');
 SELECT twice('g', $$INSERT INTO g VALUES (1), (2)$$);

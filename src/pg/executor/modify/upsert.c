@@ -48,6 +48,9 @@
 
 #define MAX_QUEUED_ROWS	100000
 
+/* WCO_VIEW_CONFLICT_CHECK, which the headers of older minor releases lack */
+#define VIEW_CONFLICT_CHECK ((WCOKind) (WCO_RLS_MERGE_DELETE_CHECK + 1))
+
 typedef enum MatchState
 {
 	KEY_IS_FREE,
@@ -450,6 +453,8 @@ update_row(Upsert *upsert, KeyMatch *match, TupleTableSlot *proposed)
 	TupleTableSlot *new;
 	bool		is_undisturbed;
 
+	/* Not even the WHERE clause may see a row that the target view hides. */
+	ExecWithCheckOptions(VIEW_CONFLICT_CHECK, result, old, estate);
 	econtext->ecxt_scantuple = old;
 	econtext->ecxt_innertuple = proposed;
 	econtext->ecxt_outertuple = NULL;
@@ -523,7 +528,7 @@ needs_old_value(const Upsert *upsert, AttrNumber attnum)
 	Bitmapset  *used = NULL;
 
 	if (upsert->result->ri_TrigDesc != NULL || plan->returningLists != NIL ||
-		!list_member_int(plan->onConflictCols, attnum))
+		plan->withCheckOptionLists != NIL || !list_member_int(plan->onConflictCols, attnum))
 		return true;
 	pull_varattnos((Node *) list_make2(plan->onConflictSet, plan->onConflictWhere),
 				   upsert->result->ri_RangeTableIndex, &used);
