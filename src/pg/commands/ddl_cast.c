@@ -348,14 +348,17 @@ ddl_reject_using(const TableChange *change)
 {
 	for (int i = 0; i < change->column_count; i++)
 	{
-		if (change->after.columns[i].conversion == NULL && !is_plain_cast(change, i))
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot apply USING to column \"%s\" of foreign table \"%s\"",
-						   change->after.columns[i].key.attribute, change->name),
-					errdetail("The values in the lake table would not be recomputed."),
-					change->after.parsed.shares_schema ? 0 :
-					errhint("Set the option schema_changes to 'lake' to change the lake table too."));
+		if (change->after.columns[i].conversion != NULL || is_plain_cast(change, i))
+			continue;
+		if (change->after.error != NULL)
+			ReThrowError(change->after.error);
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot apply USING to column \"%s\" of foreign table \"%s\"",
+					   change->after.columns[i].key.attribute, change->name),
+				errdetail("The values in the lake table would not be recomputed."),
+				change->after.parsed.shares_schema ? 0 :
+				errhint("Set the option schema_changes to 'lake' to change the lake table too."));
 	}
 }
 
