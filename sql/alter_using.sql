@@ -91,8 +91,10 @@ ALTER TABLE years ATTACH PARTITION cold FOR VALUES FROM (0) TO (5);
 INSERT INTO events VALUES (1, '10', 1), (20, '20', 2);
 ALTER TABLE events ALTER n DROP DEFAULT, ALTER n TYPE int USING n::int * 1000 / (m * m * 10 - 9);
 ALTER TABLE ONLY events ALTER m TYPE text USING m + 1;
+\set VERBOSITY sqlstate
 ALTER TABLE cold ALTER m TYPE text USING m + 1;
 ALTER TABLE events ALTER day TYPE bigint USING day + 1;
+\set VERBOSITY terse
 ALTER TABLE events ALTER n DROP DEFAULT, ALTER n TYPE int USING n::int + m, ALTER n SET DEFAULT 7, DROP m, ADD o text DEFAULT 'o';
 INSERT INTO events (day) VALUES (2), (21);
 SELECT tableoid::regclass, *, pg_typeof(n) FROM events ORDER BY day;
@@ -139,6 +141,17 @@ SELECT FROM lake.revert_snapshot('part', (SELECT snapshot_id FROM lake.refs('par
 SELECT price FROM lake.at(NULL::part, :converted);
 SELECT id FROM lake.at(NULL::part, :converted) ORDER BY id;
 \set VERBOSITY terse
+
+-- Without a rewrite, restored rows must fit the new type.
+CREATE FOREIGN TABLE narrow (s text) :new, "table" 'narrow');
+INSERT INTO narrow VALUES ('long');
+SELECT snapshot_id AS first FROM lake.snapshots('narrow') \gset
+UPDATE narrow SET s = 'a';
+ALTER TABLE narrow ALTER s TYPE varchar(2);
+SELECT FROM lake.rollback_to_snapshot('narrow', :first);
+ALTER TABLE narrow ALTER s TYPE varchar(4);
+SELECT FROM lake.rollback_to_snapshot('narrow', :first);
+TABLE narrow;
 
 -- The partitioning and the sort order follow their columns.
 CREATE FOREIGN TABLE laid (region int, at timestamp, k text) :new, "table" 'laid', partition_by 'region, day(at)', sort_by 'k DESC');

@@ -125,6 +125,7 @@ hosted_missing_hint(Catalog *catalog, LakeArena *arena, TableIdent ident)
 static CommitResult
 commit_placeholder(const LakeServerOptions *server, const TableCommit *commit, const char **current)
 {
+	const CatalogEntry entry = {commit->ident, "TABLE", commit->metadata_file};
 	Placeholder placeholder;
 
 	if (!placeholder_lock(server, commit->ident, &placeholder))
@@ -137,7 +138,7 @@ commit_placeholder(const LakeServerOptions *server, const TableCommit *commit, c
 	catalog_identity_check_restore();
 	placeholder_delete(&placeholder);
 	PushActiveSnapshot(GetLatestSnapshot());
-	if (hosted_catalog_insert(server, &(CatalogEntry) {commit->ident, "TABLE", commit->metadata_file}))
+	if (hosted_catalog_insert(server, &entry))
 		*current = commit->metadata_file;
 	PopActiveSnapshot();
 	return *current != NULL ? CATALOG_OK : CATALOG_STALE;

@@ -675,6 +675,7 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 		.property_count = options->table_uuid != NULL,
 		.properties = &original
 	};
+	Placeholder result = {relid};
 	EncodedMetadata file;
 
 	for (int i = 0; i < creation.schema->field_count; i++)
@@ -687,8 +688,9 @@ make_placeholder(Oid relid, Catalog *catalog, const LakeTableOptions *options)
 	add_recorded_types(&creation, RelationGetDescr(rel));
 	table_close(rel, NoLock);
 	file = format->encode(arena, NULL, format->create(arena, &creation));
-	return (Placeholder) {relid, psprintf("%s/00000-%s%s", file.directory, file.table->uuid, file.suffix),
-						  pnstrdup((const char *) file.contents.data, file.contents.len)};
+	result.location = psprintf("%s/00000-%s%s", file.directory, file.table->uuid, file.suffix);
+	result.metadata = pnstrdup((const char *) file.contents.data, file.contents.len);
+	return result;
 }
 
 typedef struct PlaceholderRequest

@@ -322,9 +322,11 @@ typedef struct Conversion
 static Conversion
 conversion_begin(const OldRows *rows, const ColumnDefinition *column, Node *expression)
 {
-	return (Conversion) {ExecPrepareExpr((Expr *) expression, rows->estate),
-						 datum_writer_create(column->field->type, false, column->type_oid, column->typmod,
-											 column->key.attribute)};
+	Conversion	conversion = {ExecPrepareExpr((Expr *) expression, rows->estate)};
+
+	conversion.writer = datum_writer_create(column->field->type, false, column->type_oid,
+											column->typmod, column->key.attribute);
+	return conversion;
 }
 
 static void
@@ -348,7 +350,10 @@ static bool
 changes_branch(const TableChange *change, int index, Node *expression, const char *branch)
 {
 	const ColumnDefinition *column = &change->after.columns[index];
-	const LakeSelector selector = {branch == NULL ? LAKE_SELECT_CURRENT : LAKE_SELECT_REF, .ref = branch};
+	const LakeSelector selector = {
+		.kind = branch == NULL ? LAKE_SELECT_CURRENT : LAKE_SELECT_REF,
+		.ref = branch
+	};
 	MemoryContext caller = CurrentMemoryContext;
 	const LakeField *fields[] = {column->field};
 	LakeField	field = *column->field;
@@ -360,14 +365,14 @@ changes_branch(const TableChange *change, int index, Node *expression, const cha
 
 	while (!differs && old_rows_next(&rows))
 	{
+		VectorCell	stored = {field.type, task_reader_column(rows.reader, 0), rows.row};
 		const LakeVector *const *written;
 
 		conversion_evaluate(&conversion, &rows);
 		conversion_write(&conversion, &rows, row_buffer_column(buffer, 0));
 		row_buffer_end_row(buffer);
 		(void) row_buffer_batch(buffer, 0, &written);
-		differs = !vector_is_unchanged((VectorCell) {field.type, task_reader_column(rows.reader, 0), rows.row},
-									   (VectorCell) {field.type, written[0], 0});
+		differs = !vector_is_unchanged(stored, (VectorCell) {field.type, written[0], 0});
 		row_buffer_truncate(buffer, 0);
 	}
 	MemoryContextSwitchTo(caller);
@@ -476,10 +481,11 @@ ddl_convert_rows(const TableChange *change)
 {
 	/* This keeps a function in USING from altering or truncating the table. */
 	Relation	rel = table_open(change->relid, NoLock);
+	LakeOpen	how = {.without_columns = true};
 
 	ddl_push_snapshot();
-	convert_rows(change, lake_relation_open(change->relid,
-											&(LakeOpen) {.snapshot = GetActiveSnapshot(), .without_columns = true}));
+	how.snapshot = GetActiveSnapshot();
+	convert_rows(change, lake_relation_open(change->relid, &how));
 	PopActiveSnapshot();
 	table_close(rel, NoLock);
 }

@@ -208,7 +208,10 @@ record_filled_fields(const TableChange *change, List *targets)
 		const ColumnDefinition *after = &change->after.columns[i];
 
 		if (after->conversion != NULL && after->field->id != before->field->id)
-			pairs[count++] = (KeyValue) {psprintf(PROPERTY_REPLACES, after->field->id), psprintf("%d", before->field->id)};
+		{
+			pairs[count].key = psprintf(PROPERTY_REPLACES, after->field->id);
+			pairs[count++].value = psprintf("%d", before->field->id);
+		}
 		if (after->conversion != NULL ||
 			(!before->is_stored && get_tle_by_resno(targets, i + 1) != NULL))
 			pairs[0] = (KeyValue) {PROPERTY_LAST_FILLED, psprintf("%d", after->field->id)};
@@ -283,6 +286,26 @@ ddl_evolve(TableChange *change, const Node *statement)
 	record_types(change);
 	record_filled_fields(change, targets);
 	return targets;
+}
+
+void
+ddl_record_narrowing(const TableChange *change, List *columns)
+{
+	const KeyValue pair = {PROPERTY_NARROWED, "true"};
+	bool		is_narrowed = false;
+	ListCell   *cell;
+
+	foreach(cell, columns)
+	{
+		const ColumnDefinition *column = lfirst(cell);
+
+		is_narrowed |= column->conversion == NULL &&
+			ddl_retypes_column(change, column - change->after.columns);
+	}
+	if (!is_narrowed)
+		return;
+	property_change_add(begin_step(change), 1, &pair);
+	PopActiveSnapshot();
 }
 
 /* ---- NOT NULL ---- */

@@ -62,6 +62,23 @@ is_narrower(const LakeType *type, Oid type_oid, int32 typmod)
 		(typmod >= 0 && typmod != default_typmod);
 }
 
+/* Returns the attribute numbers of such columns, offset as by pull_varattnos(). */
+static Bitmapset *
+narrower_columns(const LakeRelation *relation)
+{
+	Bitmapset  *columns = NULL;
+
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		const LakeColumn *column = &relation->columns[i];
+
+		if (column->field != NULL &&
+			is_narrower(column->field->type, column->type_oid, column->typmod))
+			columns = bms_add_member(columns, WHOLE_ROW + i + 1);
+	}
+	return columns;
+}
+
 /* Does the table have constraints that the lake schema does not imply? */
 static bool
 has_constraints(Relation rel, const LakeRelation *relation)
@@ -243,20 +260,12 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 	Relation	rel = table_open(relation->relid, NoLock);
 	const LakeRelation *bound = lake_relation_open(relation->relid, &with_columns);
 	bool		checks_rows = has_constraints(rel, bound);
-	Bitmapset  *columns = checks_rows ? bms_make_singleton(WHOLE_ROW) : NULL;
+	Bitmapset  *columns = checks_rows ? bms_make_singleton(WHOLE_ROW) : narrower_columns(bound);
 	ConstraintCheck check;
 
 	/* An administrator who adds the files need not trust the owner's code. */
 	SavedIdentity caller = identity_reduce(rel->rd_rel->relowner);
 
-	for (int i = 0; i < bound->column_count; i++)
-	{
-		const LakeColumn *column = &bound->columns[i];
-
-		if (column->field != NULL &&
-			is_narrower(column->field->type, column->type_oid, column->typmod))
-			columns = bms_add_member(columns, WHOLE_ROW + i + 1);
-	}
 	check = begin_check(rel, bound, columns, NULL, mapping);
 	check.has_constraints = checks_rows;
 	for (int i = 0; columns != NULL && i < count; i++)
@@ -302,13 +311,18 @@ push_terms(const LakeRelation *relation, const List *terms)
 							predicate_combine(scope.arena, PREDICATE_AND, pushed, count));
 }
 
+/* If constraint is NULL, checks that the values fit the types of the columns. */
 static void
 check_changes(Relation rel, ChangeSearch search, const TrustedConstraint *constraint)
 {
-	List	   *terms = make_ands_implicit(expression_planner(trusted_violation(rel, constraint)));
+	List	   *terms = constraint == NULL ? NIL :
+		make_ands_implicit(expression_planner(trusted_violation(rel, constraint)));
 	TaskDifference *difference = scan_difference_create(lake_current_arena(), search.relation);
-	Bitmapset  *columns = NULL;
+	Bitmapset  *columns = constraint == NULL ? narrower_columns(search.relation) : NULL;
 	ConstraintCheck check;
+
+	if (constraint == NULL && columns == NULL)
+		return;
 
 	/*
 	 * Damage to the snapshot that is being replaced must not prevent a

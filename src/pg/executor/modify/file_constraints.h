@@ -19,6 +19,7 @@ extern void file_constraints_check(const LakeRelation *relation, const NameMappi
  * Raises an error unless the rows that the relation's snapshot has, and "before" lacks,
  * satisfy a list of TrustedConstraints.  "before" is NULL for an empty table.  The
  * relation must have columns.  Files whose statistics rule out a violation are not read.
+ * A NULL in the list stands for the limits of the columns' types.
  */
 extern void file_constraints_check_changes(const LakeRelation *relation, const LakeSnapshot *before,
 										   const List *constraints);

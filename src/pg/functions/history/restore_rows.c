@@ -71,6 +71,8 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	constraints = list_concat(trusted_constraints(relation->relid, NULL, NULL),
 							  trusted_bound(rel, TRUSTED_BOUND));
 	table_close(rel, NoLock);
+	if (table_property(lake_current_arena(), relation->table, PROPERTY_NARROWED) != NULL)
+		constraints = lappend(constraints, NULL);
 	if (constraints == NIL)
 		return;
 	branch = open_branch(relation->relid, name);
