@@ -288,5 +288,6 @@ TABLE entries;
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'managed';
 DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'managed';
 DELETE FROM lake.deletion_queue WHERE server = 'managed';
+DELETE FROM lake.maintenance_log;
 DROP SCHEMA m, m_tools CASCADE;
 DROP ROLE regress_app, regress_other;

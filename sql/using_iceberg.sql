@@ -176,6 +176,10 @@ SELECT columns('copied');
 SELECT * FROM copied ORDER BY x;
 SELECT (SELECT count(*) FROM empty), (SELECT count(*) FROM heap), * FROM moved ORDER BY a;
 
+CREATE TABLE computed USING iceberg AS SELECT sum(x::bigint), sum(x * 1.25::numeric(3, 2)) AS part FROM copied;
+SELECT *, columns('computed') FROM computed;
+DROP TABLE computed;
+
 -- Variables, cached statements, and a new table that hides the one that it is filled from
 CREATE SCHEMA front;
 SET search_path = front, public;

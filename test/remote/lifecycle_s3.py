@@ -225,6 +225,28 @@ class Entries:
         tables = self.db.run(f"SELECT * FROM lake.tables('{self.name}', '{self.name}')")
         self.assertEqual([row[1] for row in tables], ["taken", "u"])
 
+    def test_managed_table(self):
+        def tables():
+            return [row[1] for row in self.db.run(f"SELECT * FROM lake.tables('{self.name}', '{self.name}')")]
+
+        self.db.run("SET lakefdw.deletion_delay = '1h'")
+        self.db.run(f"CREATE TABLE u USING iceberg WITH (server = {self.name}) AS SELECT 1 AS id")
+        self.assertFails(f"CREATE TABLE x (id int) USING iceberg WITH (server = {self.name}, table = t)", "42P07")
+        for statement in "DROP TABLE u", "ALTER TABLE u RENAME TO v":
+            self.assertFails(f"{statement}; SELECT 1 / 0", "22012" if self.catalog == "hosted" else "25001")
+            self.assertFails(f"DO 'BEGIN {statement}; PERFORM 1 / 0; END'", "22012" if self.catalog == "hosted" else "25001")
+        self.db.run("ALTER TABLE u RENAME TO v")
+        self.assertEqual((tables(), self.ids("v")), (["t", "v"], [1]))
+        self.db.run("DROP TABLE t, v")
+        self.assertEqual(tables(), ["t"])
+        self.db.run(self.db.connection.notices[-2].split("HINT:")[1])
+        self.db.run("SET lakefdw.deletion_delay = 0")
+        self.empty_queue()
+        self.assertEqual(self.ids("v"), [1])
+        self.db.run("DROP TABLE v")
+        self.empty_queue()
+        self.assertEqual((tables(), self.data_files()), (["t"], []))
+
     def test_drop_register_purge(self):
         self.insert(1)
         location = self.db.value(f"SELECT metadata_location FROM lake.tables('{self.name}', '{self.name}')")

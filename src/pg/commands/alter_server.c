@@ -213,8 +213,8 @@ check_table(Oid relid)
 	LakeTableOptions after;
 
 	table_close(catalog, AccessShareLock);
-	options_parse_table(old->options, &before);
-	options_parse_table(options, &after);
+	options_parse_identity(old->options, &before);
+	options_parse_identity(options, &after);
 	if (is_unnamed(&after) && !is_unnamed(&before))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),

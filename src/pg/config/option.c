@@ -503,6 +503,13 @@ options_get_table(Oid relid, LakeTableOptions *options)
 void
 options_parse_table(List *list, LakeTableOptions *options)
 {
+	options_parse_identity(list, options);
+	options_get_selector(list, &options->selector);
+}
+
+void
+options_parse_identity(List *list, LakeTableOptions *options)
+{
 	const char *mode = options_find(list, "schema_changes");
 	const char *managed = options_find(list, "managed");
 
@@ -512,7 +519,7 @@ options_parse_table(List *list, LakeTableOptions *options)
 	options->enforces_key = options_find(list, "enforce_key") == NULL ||
 		strcmp(options_find(list, "enforce_key"), "true") == 0;
 	options->table_uuid = options_find(list, "table_uuid");
-	options_get_selector(list, &options->selector);
+	options->selector = (LakeSelector) {LAKE_SELECT_CURRENT};
 	options->name_space = options_find(list, "namespace");
 	options->table = options_find(list, "table");
 	options->metadata_location = options_find(list, "metadata_location");

@@ -120,6 +120,12 @@ extern void options_get_column(Oid relid, AttrNumber attnum,
 /* Extracts foreign table options from a list of DefElems. */
 extern void options_parse_table(List *list, LakeTableOptions *options);
 
+/*
+ * The same, but leaves out the selector.  Unlike that function, this raises no error for a time
+ * that is invalid under the current DateStyle.
+ */
+extern void options_parse_identity(List *list, LakeTableOptions *options);
+
 /* Extracts column options from a list; *field_id is -1 if it is not set. */
 extern void options_parse_column(List *list, const char **column_name,
 								 int32 *field_id);

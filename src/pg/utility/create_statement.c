@@ -22,13 +22,13 @@
 #include "pg/catalog/registry.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/guc.h"
+#include "pg/functions/load/insert_result.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/utility/create_statement.h"
-#include "pg/utility/insert_result.h"
 #include "pg/utility/key_clause.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_table_handler);
@@ -438,7 +438,7 @@ create_from_query(const UtilityCall *call, CreateTableAsStmt *statement)
 	relid = create_managed_table(call, create);
 	if (into->skipData)
 		return;
-	rows = insert_query_result(call, relid, query);
+	rows = insert_query_result(&(SqlText) {call->source}, relid, query, call->params);
 	if (call->completion != NULL)
 		SetQueryCompletion(call->completion, CMDTAG_SELECT, rows);
 }

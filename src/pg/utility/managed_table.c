@@ -111,7 +111,7 @@ read_table(Oid relid, CommandId start)
 	followed = palloc0(sizeof *followed);
 	followed->relid = relid;
 	followed->server = GetForeignServer(server);
-	options_parse_table(untransformRelOptions(options), &followed->options);
+	options_parse_identity(untransformRelOptions(options), &followed->options);
 	catalog = table_open(RelationRelationId, AccessShareLock);
 	row = old_row(catalog, ClassOidIndexId, relid, start);
 	table_close(catalog, AccessShareLock);
@@ -308,7 +308,7 @@ rename_entry(Followed *followed, const EventTriggerData *trigger)
 	LockRelationOid(followed->relid, AccessExclusiveLock);
 	if (!is_lake_foreign_table(followed->relid))
 		return;
-	options_get_table(followed->relid, &followed->options);
+	options_parse_identity(GetForeignTable(followed->relid)->options, &followed->options);
 	from = to = options_ident(&followed->options);
 	if (strcmp(name_from_lake(from.name_space), old_schema) == 0)
 		to.name_space = name_to_lake(get_namespace_name(get_rel_namespace(followed->relid)));

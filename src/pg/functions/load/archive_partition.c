@@ -395,7 +395,7 @@ replace_partition(Oid relid, const char *server, Jsonb *options)
 										get_rel_name(relid), -1);
 	const char *name = ddl_quoted_name(relid);
 	const char *owner = quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false));
-	const char *clauses = new_table_clauses(relation, server, options);
+	const char *clauses = new_table_clauses(server, options);
 	List	   *comments = query_strings(comments_query, relid);
 	List	   *completion = query_strings(completion_query, relid);
 	StringInfo	definitions = makeStringInfo();

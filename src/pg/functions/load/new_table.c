@@ -66,7 +66,7 @@ option_text(const char *name, JsonbValue *value)
 }
 
 char *
-new_table_clauses(const RangeVar *relation, const char *server, Jsonb *options)
+new_table_clauses(const char *server, Jsonb *options)
 {
 	List	   *list = NIL;
 	JsonbIterator *iterator = JsonbIteratorInit(&options->root);
@@ -78,10 +78,6 @@ new_table_clauses(const RangeVar *relation, const char *server, Jsonb *options)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("argument \"options\" must be a JSON object"));
-	/* A table with a format is addressed by its location instead of by name. */
-	if (getKeyJsonValueFromContainer(&options->root, "format", strlen("format"), NULL) == NULL)
-		list = ddl_with_option(ddl_with_option(NIL, "namespace", relation->schemaname),
-							   "table", relation->relname);
 	while (JsonbIteratorNext(&iterator, &value, true) == WJB_KEY)
 	{
 		const char *name = pnstrdup(value.val.string.val, value.val.string.len);

@@ -20,10 +20,9 @@ extern char *new_table_describe(const Query *query);
 
 /*
  * Returns the SERVER and OPTIONS clauses for a JSON object of table options, in
- * the current memory context.  The lake table is named after relation unless the
- * options say otherwise.  Raises an error for a bad server or a malformed object.
+ * the current memory context.  Raises an error for a bad server or a malformed object.
  */
-extern char *new_table_clauses(const RangeVar *relation, const char *server, Jsonb *options);
+extern char *new_table_clauses(const char *server, Jsonb *options);
 
 /*
  * Creates the schema-qualified relation as the current user, and returns its OID.

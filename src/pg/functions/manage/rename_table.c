@@ -37,7 +37,7 @@ maps_entry(Oid relid, TableIdent ident)
 
 	if (!SearchSysCacheExists1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)))
 		return false;
-	options_get_table(relid, &options);
+	options_parse_identity(GetForeignTable(relid)->options, &options);
 	return options.metadata_location == NULL &&
 		options.name_space != NULL && options.table != NULL &&
 		strcmp(options.name_space, ident.name_space) == 0 &&

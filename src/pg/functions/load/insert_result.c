@@ -1,7 +1,8 @@
 /*
- * Filling the table of CREATE TABLE AS.
+ * Filling the table of CREATE TABLE AS or lake.create_table_as().
  *
- * The query was analyzed before the table existed, so the INSERT is built around it by hand.
+ * The new table could hide one that the query refers to.  So the query is analyzed first, and
+ * the INSERT is built around it by hand.
  */
 #include "postgres.h"
 
@@ -12,9 +13,8 @@
 #include "parser/parse_relation.h"
 #include "utils/rel.h"
 
+#include "pg/functions/load/insert_result.h"
 #include "pg/util/compat.h"
-#include "pg/util/sql_text.h"
-#include "pg/utility/insert_result.h"
 
 /* Adjusts references to a WITH list that has moved one level up.  depth counts subqueries. */
 static bool
@@ -39,7 +39,7 @@ follow_with_list(Node *node, void *arg)
 }
 
 uint64
-insert_query_result(const UtilityCall *call, Oid relid, Query *query)
+insert_query_result(const SqlText *sql, Oid relid, Query *query, ParamListInfo params)
 {
 	ParseState *pstate = make_parsestate(NULL);
 	Relation	rel = table_open(relid, RowExclusiveLock);
@@ -76,5 +76,5 @@ insert_query_result(const UtilityCall *call, Oid relid, Query *query)
 									 makeTargetEntry((Expr *) value, i + 1, NULL, false));
 	}
 	table_close(rel, NoLock);
-	return sql_text_run(&(SqlText) {call->source}, (Node *) insert, call->params, None_Receiver);
+	return sql_text_run(sql, (Node *) insert, params, None_Receiver);
 }
