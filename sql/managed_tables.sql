@@ -132,7 +132,7 @@ BEGIN
         'CREATE TABLE t%1$s AS SELECT %3$s AS n', 'CREATE TABLE t%1$s AS TABLE t%2$s',
         'INSERT INTO t%1$s VALUES (%3$s), (%3$s + 1)', 'UPDATE t%1$s SET n = n + 1 WHERE n %% 2 = 0',
         'DELETE FROM t%1$s WHERE n %% 3 = 0', 'ALTER TABLE t%1$s RENAME TO t%2$s', 'ALTER TABLE t%2$s RENAME TO t%1$s',
-        'DROP TABLE t%1$s', 'ALTER TABLE t%1$s ADD c%3$s int', 'CREATE TABLE t%1$s (n int)', 'TRUNCATE t%1$s'])[c % 11 + 1],
+        'DROP TABLE t%1$s', 'ALTER TABLE t%1$s ADD c%3$s int', 'CREATE TABLE t%1$s (n int PRIMARY KEY)', 'TRUNCATE t%1$s'])[c % 11 + 1],
         c / 11 % 3, c / 33 % 3, c));
     END IF;
     log := concat_ws(' ', log, state(), E'\n');
@@ -288,6 +288,6 @@ TABLE entries;
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'managed';
 DELETE FROM lake.iceberg_namespace_properties WHERE catalog_name = 'managed';
 DELETE FROM lake.deletion_queue WHERE server = 'managed';
-DELETE FROM lake.maintenance_log;
+DELETE FROM lake.maintenance_runs;
 DROP SCHEMA m, m_tools CASCADE;
 DROP ROLE regress_app, regress_other;

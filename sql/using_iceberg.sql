@@ -232,6 +232,15 @@ INSERT INTO d.parent VALUES (1);
 INSERT INTO d.plain DEFAULT VALUES;
 SELECT *, options('d.part') FROM d.part, d.view;
 RESET default_table_access_method;
+-- From PostgreSQL 17 on, partitions also inherit their parent's access method.
+DO $$
+BEGIN
+  IF current_setting('server_version_num')::int >= 170000 THEN
+    CREATE TABLE d.lake_parent (a int) PARTITION BY LIST (a) USING iceberg;
+    CREATE TABLE d.inherited PARTITION OF d.lake_parent DEFAULT;
+    ASSERT options('d.inherited') ~ 'managed=true';
+  END IF;
+END $$;
 
 --
 -- COPY, COMMENT, LOCK, GRANT and VACUUM
