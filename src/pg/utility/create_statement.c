@@ -240,8 +240,9 @@ expand_like(const UtilityCall *call, Creation *creation, TableLikeClause *like)
 		else
 			*statements = lappend(*statements, lfirst(cell));
 	}
-	if ((like->options & CREATE_TABLE_LIKE_INDEXES) && is_lake_foreign_table(like->relationOid))
-		add_key(creation, key_clause_of_table(like->relationOid));
+	if (like->options & CREATE_TABLE_LIKE_INDEXES)
+		add_key(creation, key_clause_of_like(like->relationOid));
+	like->options &= ~CREATE_TABLE_LIKE_INDEXES;
 	return list_concat(stand_in->tableElts, compat_not_null_constraints(stand_in));
 }
 
@@ -257,8 +258,6 @@ run_parts(const UtilityCall *call, Creation *creation, List *parts)
 		if (IsA(part, TableLikeClause))
 			run_parts(call, creation, expandTableLikeClause(creation->statement->base.relation,
 															(TableLikeClause *) part));
-		else if (IsA(part, IndexStmt))
-			add_key(creation, key_clause_of_index((IndexStmt *) part));
 		else
 			utility_run(call, part, PROCESS_UTILITY_SUBCOMMAND);
 	}

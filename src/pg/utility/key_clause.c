@@ -5,15 +5,19 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/relation.h"
 #include "commands/defrem.h"
 #include "foreign/foreign.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/varlena.h"
 
 #include "pg/commands/ddl_definition.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/utility/key_clause.h"
 #include "pg/utility/utility_call.h"
 
@@ -67,28 +71,9 @@ key_clause_take(Node *element)
 	return ((Constraint *) element)->keys;
 }
 
-List *
-key_clause_of_index(const IndexStmt *index)
-{
-	List	   *columns = NIL;
-	ListCell   *cell;
-
-	if (index->excludeOpNames != NIL || (index->unique && !index->primary))
-		utility_reject(index->excludeOpNames != NIL ? "EXCLUDE" : "UNIQUE",
-					   "Add EXCLUDING INDEXES to the LIKE clause.");
-	if (!index->primary)
-	{
-		utility_notice_index();
-		return NIL;
-	}
-	check_constraint(&(Constraint) {.deferrable = index->deferrable});
-	foreach(cell, index->indexParams)
-		columns = lappend(columns, makeString(lfirst_node(IndexElem, cell)->name));
-	return columns;
-}
-
-List *
-key_clause_of_table(Oid relid)
+/* Returns the column names in a lake foreign table's option primary_key, or NIL. */
+static List *
+key_of_table(Oid relid)
 {
 	const char *option = ddl_get_option(GetForeignTable(relid)->options, "primary_key");
 	List	   *names = NIL;
@@ -99,6 +84,42 @@ key_clause_of_table(Oid relid)
 	foreach(cell, names)
 		lfirst(cell) = makeString(lfirst(cell));
 	return names;
+}
+
+/* Returns the columns of an index if it is the primary key, or else NIL. */
+static List *
+key_of_index(const FormData_pg_index *index)
+{
+	List	   *columns = NIL;
+
+	if (index->indisexclusion || (index->indisunique && !index->indisprimary))
+		utility_reject(index->indisexclusion ? "EXCLUDE" : "UNIQUE",
+					   "Add EXCLUDING INDEXES to the LIKE clause.");
+	if (!index->indisprimary)
+		utility_notice_index();
+	check_constraint(&(Constraint) {.deferrable = !index->indimmediate});
+	for (int i = 0; index->indisprimary && i < index->indnkeyatts; i++)
+		columns = lappend(columns,
+						  makeString(get_attname(index->indrelid, index->indkey.values[i], false)));
+	return columns;
+}
+
+List *
+key_clause_of_like(Oid relid)
+{
+	Relation	rel = relation_open(relid, NoLock);
+	List	   *columns = is_lake_foreign_table(relid) ? key_of_table(relid) : NIL;
+	ListCell   *cell;
+
+	foreach(cell, RelationGetIndexList(rel))
+	{
+		Relation	index = index_open(lfirst_oid(cell), AccessShareLock);
+
+		columns = list_concat(columns, key_of_index(index->rd_index));
+		index_close(index, AccessShareLock);
+	}
+	relation_close(rel, NoLock);
+	return columns;
 }
 
 /* Returns a subcommand that adds the option, or drops it if value is NULL. */
@@ -150,7 +171,7 @@ void
 key_clause_alter(AlterTableStmt *statement, Oid relid)
 {
 	const char *table = statement->relation->relname;
-	bool		has_key = key_clause_of_table(relid) != NIL;
+	bool		has_key = key_of_table(relid) != NIL;
 	List	   *commands = NIL;
 	ListCell   *cell;
 

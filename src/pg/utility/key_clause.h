@@ -15,11 +15,8 @@
  */
 extern List *key_clause_take(Node *element);
 
-/* Returns the key's column names if an index of LIKE is a primary key, or else NIL. */
-extern List *key_clause_of_index(const IndexStmt *index);
-
-/* Returns the column names in a lake foreign table's option primary_key, or NIL. */
-extern List *key_clause_of_table(Oid relid);
+/* Returns the key that LIKE ... INCLUDING INDEXES copies from a locked relation, or NIL. */
+extern List *key_clause_of_like(Oid relid);
 
 /*
  * Returns the AlterTableCmds that give a table this key, or NIL if columns is.  *has_key says
