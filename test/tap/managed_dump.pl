@@ -1,4 +1,4 @@
-# Managed tables with pg_dump, pg_restore, pgbench, a copy of the database, and no preloading.
+# Managed tables with pg_dump, pg_restore, pg_upgrade, pgbench, a copy of the database, and no preloading.
 use strict;
 use warnings;
 use File::Find;
@@ -94,6 +94,21 @@ is( $node->safe_psql('db', q{
 			(SELECT count(*) FROM pg_foreign_table WHERE ftrelid::regclass::text ~ '^pgbench')
 		FROM pgbench_accounts}),
 	'100000|t|4', '... on lake tables');
+
+# ---- pg_upgrade ----
+
+my $bindir = $node->safe_psql('db', "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
+my $old = $node;
+$old->stop;
+$node = PostgreSQL::Test::Cluster->new('upgraded');
+init_node($node);
+$node->append_conf('postgresql.conf', "session_preload_libraries = 'lakefdw'\n");
+chdir $dir or BAIL_OUT("chdir: $!");
+command_ok([ 'pg_upgrade', '--no-sync', '-b', $bindir, '-B', $bindir, '-d', $old->data_dir, '-D', $node->data_dir,
+		'-s', $node->host, '-p', $old->port, '-P', $node->port ], 'pg_upgrade');
+chdir '/';
+$node->start;
+is($node->safe_psql('db', "SET ROLE app; $rows"), '3|3', '... keeps the tables and their owner');
 
 # ---- without preloading ----
 
