@@ -132,7 +132,7 @@ LakeBytes
 avro_file_to_json(LakeArena *arena, InputFile *file, const char *const *names, const char *what,
 				  size_t limit)
 {
-	AvroReader *reader = avro_reader_open(arena, file, what);
+	AvroReader *reader = avro_reader_open(arena, file, what, NULL);
 	LakeBytes	block;
 	uint64_t	count = 0;
 

@@ -20,6 +20,8 @@
 #include "io/store.h"
 #include "runtime/array.h"
 
+#define MAX_CACHED_SCHEMA	65536	/* bytes */
+
 #define SYNC_SIZE		16
 /* normal size of the window, in bytes */
 #define WINDOW_SIZE		((size_t) 4 << 20)
@@ -204,8 +206,29 @@ avro_reader_header(const AvroReader *reader, const char *key,
 	return false;
 }
 
+/* Small files of one writer share their schema, which takes longer to parse than their rows. */
+static LakeJson *
+parse_schema(LakeArena *arena, LakeCache *cache, LakeBytes text)
+{
+	static const char kind[] = "Avro schema";
+	const char *key;
+	LakeArena  *entry;
+	LakeJson   *json;
+
+	if (cache == NULL || text.len > MAX_CACHED_SCHEMA || memchr(text.data, '\0', text.len) != NULL)
+		return json_parse(arena, text, kind);
+	key = lake_strndup(arena, (const char *) text.data, text.len);
+	json = cache_find(cache, arena, kind, key, 0);
+	if (json != NULL)
+		return json;
+	entry = lake_arena_create(arena, "lake Avro schema");
+	json = json_parse(entry, text, kind);
+	cache_add(cache, arena, kind, key, 0, entry, json);
+	return json;
+}
+
 AvroReader *
-avro_reader_open(LakeArena *arena, InputFile *file, const char *what)
+avro_reader_open(LakeArena *arena, InputFile *file, const char *what, LakeCache *cache)
 {
 	AvroReader *reader = lake_alloc(arena, sizeof *reader);
 	LakeErrorContext error_context;
@@ -227,7 +250,7 @@ avro_reader_open(LakeArena *arena, InputFile *file, const char *what)
 		reader->codec = codec_from_avro_name(value);
 	if (!avro_reader_header(reader, "avro.schema", &value))
 		throw_corrupt(reader, "has no schema");
-	reader->top = avro_schema_parse(arena, value);
+	reader->top = avro_schema_from_json(arena, parse_schema(arena, cache, value));
 	lake_context_pop(&error_context);
 	return reader;
 }

@@ -7,6 +7,7 @@
 #define LAKE_AVRO_READER_H
 
 #include "avro/avro.h"
+#include "base/cache.h"
 #include "io/store.h"
 
 typedef struct AvroReader AvroReader;
@@ -14,13 +15,13 @@ typedef struct AvroReader AvroReader;
 /*
  * Creates a reader in arena and reads the file's header and schema. "what"
  * describes the file in error messages, for example "manifest". Both file and
- * what must outlive the reader.
+ * what must outlive the reader.  The parsed schema is kept in cache, unless that is NULL.
  *
  * Throws CORRUPT or LIMIT for an invalid or oversized header, and UNSUPPORTED
  * if the schema is recursive or its top-level type is not a record.
  */
 extern AvroReader *avro_reader_open(LakeArena *arena, InputFile *file,
-									const char *what);
+									const char *what, LakeCache *cache);
 
 /* An entry of a name mapping. A NULL name terminates an array of entries. */
 typedef struct AvroFieldName

@@ -350,12 +350,18 @@ parse_type(SchemaParser *parser, LakeJson *json, const char *name_space)
 AvroNode *
 avro_schema_parse(LakeArena *arena, LakeBytes text)
 {
+	return avro_schema_from_json(arena, json_parse(arena, text, "Avro schema"));
+}
+
+AvroNode *
+avro_schema_from_json(LakeArena *arena, LakeJson *json)
+{
 	SchemaParser parser = {.arena = arena};
 	AvroNode   *top;
 
 	bytes_map_init(&parser.by_name, arena);
 	bytes_map_init(&parser.by_json, arena);
-	top = parse_type(&parser, json_parse(arena, text, "Avro schema"), "");
+	top = parse_type(&parser, json, "");
 	if (top->type != AVRO_TYPE_RECORD)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "Avro files with top-level type %s are not supported",

@@ -72,6 +72,9 @@ struct AvroNode
  */
 extern AvroNode *avro_schema_parse(LakeArena *arena, LakeBytes text);
 
+/* Likewise for a parsed schema, which the tree borrows and does not change. */
+extern AvroNode *avro_schema_from_json(LakeArena *arena, LakeJson *json);
+
 /* Returns the record's field with the given ID, or NULL. */
 extern AvroNode *avro_find_field(const AvroNode *record, int32_t field_id);
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/json_scan.h"
+#include "base/key_set.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "compute/predicate.h"
@@ -390,8 +391,7 @@ table_timeline(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 typedef struct Ancestor
 {
 	int64_t		id;
-	int64_t		parent_id;
-	bool		has_parent;
+	int64_t		parent_id;		/* -1 if there is none */
 	bool		is_rewrite;
 } Ancestor;
 
@@ -404,72 +404,91 @@ compare_ids(const void *a, const void *b)
 	return (left > right) - (left < right);
 }
 
-/* Returns the parent links of at least the descendants of "from", sorted by id. */
-static const Ancestor *
-read_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t from,
-			   size_t *count)
+/* Looks up snapshots by id.  Unless the iterator can seek, they are all read in advance. */
+typedef struct AncestorFinder
 {
-	SnapshotIterator *iterator = table_snapshots(arena, table, store);
-	LakeArena  *scratch = lake_arena_create(arena, "snapshot");
+	SnapshotIterator *iterator;
+	LakeArena  *scratch;
+	LAKE_ARRAY(Ancestor) sorted;
+} AncestorFinder;
+
+static bool
+read_ancestor(AncestorFinder *finder, Ancestor *ancestor)
+{
 	const SnapshotInfo *info;
-	LAKE_ARRAY(Ancestor) snapshots;
 
-	if (from != -1 && iterator->skip_to != NULL)
-		iterator->skip_to(iterator, from);
-	lake_array_init(&snapshots, arena);
-	while ((info = snapshot_iterator_next(iterator, scratch)) != NULL)
-	{
-		Ancestor	snapshot = {
-			.id = info->id,
-			.parent_id = info->parent_id,
-			.has_parent = info->has_parent,
-			.is_rewrite = snapshot_has_operation(info, "replace")
-		};
+	lake_arena_reset(finder->scratch);
+	info = snapshot_iterator_next(finder->iterator, finder->scratch);
+	if (info != NULL)
+		*ancestor = (Ancestor) {info->id, info->has_parent ? info->parent_id : -1,
+	snapshot_has_operation(info, "replace")};
+	return info != NULL;
+}
 
-		lake_array_append(&snapshots, snapshot);
-		lake_arena_reset(scratch);
-	}
-	*count = snapshots.count;
-	lake_sort(snapshots.items, *count, sizeof(Ancestor), compare_ids);
-	return snapshots.items;
+/* The finder will know at least the descendants of "from". */
+static AncestorFinder
+begin_finder(LakeArena *arena, const LakeTable *table, ObjectStore *store, int64_t from)
+{
+	AncestorFinder finder = {
+		table_snapshots(arena, table, store), lake_arena_create(arena, "snapshot"), {.arena = arena}
+	};
+	Ancestor	ancestor;
+
+	if (from != -1 && finder.iterator->skip_to != NULL)
+		finder.iterator->skip_to(finder.iterator, from);
+	while (finder.iterator->seek == NULL && read_ancestor(&finder, &ancestor))
+		lake_array_append(&finder.sorted, ancestor);
+	lake_sort(finder.sorted.items, finder.sorted.count, sizeof ancestor, compare_ids);
+	return finder;
+}
+
+static bool
+find_ancestor(AncestorFinder *finder, int64_t id, Ancestor *ancestor)
+{
+	const Ancestor *found;
+
+	if (finder->iterator->seek != NULL)
+		return finder->iterator->seek(finder->iterator, id) && read_ancestor(finder, ancestor);
+	ancestor->id = id;
+	found = finder->sorted.count == 0 ? NULL :
+		bsearch(ancestor, finder->sorted.items, finder->sorted.count, sizeof *found, compare_ids);
+	if (found != NULL)
+		*ancestor = *found;
+	return found != NULL;
 }
 
 SnapshotLineage
 table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			  int64_t from, int64_t to)
 {
-	SnapshotLineage lineage = {.is_complete = true, .end_id = to};
-	size_t		count;
-	const Ancestor *snapshots = read_snapshots(arena, table, store, from, &count);
-	LineageStep *steps = lake_alloc_array(arena, count + 1, sizeof *steps);
-	size_t		first = count;
-	int64_t		id = to;
+	SnapshotLineage lineage = {.is_complete = true,.end_id = to};
+	AncestorFinder finder = begin_finder(arena, table, store, from);
+	KeySet	   *visited = key_set_create(arena);
+	LAKE_ARRAY(Ancestor) path = {.arena = arena};
+	LineageStep *steps;
+	LineageStep *rewrites;
+	Ancestor	ancestor;
 
-	/* Taking more steps than there are snapshots indicates a cycle. */
-	for (size_t passed = 0; id != from; passed++)
+	for (int64_t id = to; id != from; id = ancestor.parent_id)
 	{
-		Ancestor	wanted = {.id = id};
-		const Ancestor *found = count == 0 || passed == count ? NULL :
-			bsearch(&wanted, snapshots, count, sizeof wanted, compare_ids);
-
-		lineage.is_complete = found != NULL;
-		if (found == NULL)
+		/* Reaching a snapshot twice means that the parents form a cycle. */
+		lineage.is_complete = id != -1 && find_ancestor(&finder, id, &ancestor) &&
+			key_set_add(visited, (LakeBytes) {(const uint8_t *) &id, sizeof id}) == path.count;
+		if (!lineage.is_complete)
 			break;
 		lineage.end_id = id;
-		id = found->has_parent ? found->parent_id : -1;
-		if (!found->is_rewrite)
-			steps[--first] = (LineageStep)
-		{
-			id, found->id
-		};
-		if (id == -1 && from != -1)
-		{
-			lineage.is_complete = false;
-			break;
-		}
+		lake_array_append(&path, ancestor);
 	}
-	lineage.count = count - first;
-	lineage.steps = steps + first;
+	lineage.steps = steps = lake_alloc_array(arena, path.count + 1, sizeof *steps);
+	lineage.rewrites = rewrites = lake_alloc_array(arena, path.count + 1, sizeof *steps);
+	while (path.count > 0)
+	{
+		LineageStep *step;
+
+		ancestor = path.items[--path.count];
+		step = ancestor.is_rewrite ? &rewrites[lineage.rewrite_count++] : &steps[lineage.count++];
+		*step = (LineageStep) {ancestor.parent_id, ancestor.id};
+	}
 	return lineage;
 }
 

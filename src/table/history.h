@@ -66,6 +66,9 @@ typedef struct SnapshotIterator
 
 	/* Optional: omit snapshots that are known not to descend from this one. */
 	void		(*skip_to) (struct SnapshotIterator *iterator, int64_t id);
+
+	/* Optional: make this snapshot the next one, or return false if there is none. */
+	bool		(*seek) (struct SnapshotIterator *iterator, int64_t id);
 } SnapshotIterator;
 
 /* All snapshots of a table, without operations and summaries. */
@@ -108,6 +111,8 @@ typedef struct SnapshotLineage
 	int64_t		end_id;			/* if not, the oldest known ancestor */
 	size_t		count;
 	const LineageStep *steps;	/* oldest first, without "replace" commits */
+	size_t		rewrite_count;
+	const LineageStep *rewrites;	/* the "replace" commits, oldest first */
 } SnapshotLineage;
 
 /* A data file whose live rows differ between two snapshots. */

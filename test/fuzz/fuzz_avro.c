@@ -117,7 +117,7 @@ count_records(const uint8_t *data, size_t size, bool projection)
 	if (lake_try_begin(&try))
 	{
 		InputFile  *file = lake_file_from_memory(arena, "input", bytes);
-		AvroReader *reader = avro_reader_open(arena, file, "manifest");
+		AvroReader *reader = avro_reader_open(arena, file, "manifest", NULL);
 		const AvroSlot *slots;
 		int			slot_count;
 

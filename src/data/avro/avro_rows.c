@@ -62,7 +62,7 @@ next_file_block(void *arg, LakeBytes *data, uint64_t *count)
 AvroRows *
 avro_rows_open(LakeArena *arena, InputFile *file, const char *what)
 {
-	AvroReader *reader = avro_reader_open(arena, file, what);
+	AvroReader *reader = avro_reader_open(arena, file, what, NULL);
 
 	return avro_rows_create(arena, avro_reader_schema(reader), next_file_block, reader);
 }

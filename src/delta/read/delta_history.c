@@ -534,7 +534,7 @@ list_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store, boo
 {
 	VersionIterator *iterator = lake_alloc(arena, sizeof *iterator);
 
-	iterator->base = (SnapshotIterator) {next_snapshot, skip_to};
+	iterator->base = (SnapshotIterator) {.next = next_snapshot, .skip_to = skip_to};
 	iterator->timeline = read_timeline(arena, delta_table(table), store);
 	iterator->with_summaries = with_summaries;
 	return &iterator->base;

@@ -15,7 +15,6 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
-#include "base/json_scan.h"
 #include "base/text.h"
 #include "compute/transform.h"
 #include "data/write/replaced_partitions.h"
@@ -30,6 +29,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/scan_plan.h"
+#include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "types/type.h"
@@ -45,31 +45,6 @@ has_operation(const LakeSnapshot *snapshot, const char *operation)
 		strcmp(snapshot->operation, operation) == 0;
 }
 
-/* Fills check->snapshots with those of positive depth, in one pass. */
-static void
-parse_snapshots(ConflictCheck *check, const SnapshotIndex *index,
-				const int *depths)
-{
-	JsonScan	scan;
-	LakeBytes	text;
-
-	json_scan_begin(&scan, iceberg_table(check->head)->snapshots);
-	while (json_scan_next(&scan, &text))
-	{
-		const SnapshotInfo *info;
-		int64_t		id;
-		int			depth;
-
-		lake_check_interrupts();
-		snapshot_scan(text, &id, NULL);
-		info = snapshot_index_find(index, id);
-		depth = depths[info - index->snapshots];
-		if (depth > 0)
-			check->snapshots[check->snapshot_count - depth] =
-				&snapshot_parse(check->scratch, text, id)->snapshot;
-	}
-}
-
 /*
  * Collects the snapshots between the base and the head of the branch, except
  * those of this transaction. Returns false if the base is not a known
@@ -78,30 +53,28 @@ parse_snapshots(ConflictCheck *check, const SnapshotIndex *index,
 static bool
 collect_snapshots(ConflictCheck *check)
 {
-	const SnapshotIndex *index =
-		iceberg_index_snapshots(check->scratch, check->head);
+	LakeArena  *arena = lake_arena_create(check->scratch, "snapshot");
+	LAKE_ARRAY(int64_t) ids = {.arena = check->scratch};
 	int64_t		id = check->commit->parent->id;
 
-	/* 1 for the newest snapshot, and so on; -1 for ours; 0 if unvisited */
-	int		   *depths = lake_alloc_array(check->scratch, index->count,
-										  sizeof *depths);
-
-	while (id != check->base.snapshot_id)
+	for (size_t passed = 0; id != check->base.snapshot_id; passed++)
 	{
-		const SnapshotInfo *info = id == -1 ? NULL :
-			snapshot_index_find(index, id);
+		LakeBytes	text = snapshot_find_text(check->head, id);
+		const SnapshotInfo *info;
 
-		/* Reaching a snapshot twice means that the parents form a cycle. */
-		if (info == NULL || depths[info - index->snapshots] != 0)
+		/* Taking more steps than there are snapshots indicates a cycle. */
+		if (id == -1 || text.len == 0 || passed == iceberg_table(check->head)->snapshot_count)
 			return false;
-		depths[info - index->snapshots] =
-			commit_has_seen(check->commit, id) ? -1 : ++check->snapshot_count;
+		if (!commit_has_seen(check->commit, id))
+			lake_array_append(&ids, id);
+		info = snapshot_info_read(arena, text);
 		id = info->has_parent ? info->parent_id : -1;
+		lake_arena_reset(arena);
 	}
-	check->snapshots = lake_alloc_array(check->scratch,
-										(size_t) check->snapshot_count,
-										sizeof *check->snapshots);
-	parse_snapshots(check, index, depths);
+	check->snapshots = lake_alloc_array(check->scratch, ids.count, sizeof *check->snapshots);
+	while (ids.count > 0)
+		check->snapshots[check->snapshot_count++] =
+			iceberg_find_snapshot(check->scratch, check->head, ids.items[--ids.count]);
 	return true;
 }
 

@@ -88,9 +88,9 @@ static const struct
 };
 
 static AvroReader *
-open_file(LakeArena *arena, InputFile *file, AvroFileKind kind)
+open_file(LakeArena *arena, ObjectStore *store, InputFile *file, AvroFileKind kind)
 {
-	AvroReader *reader = avro_reader_open(arena, file, file_kinds[kind].what);
+	AvroReader *reader = avro_reader_open(arena, file, file_kinds[kind].what, store->cache);
 
 	avro_reader_map_names(reader, file_kinds[kind].names);
 	return reader;
@@ -100,7 +100,7 @@ AvroReader *
 avro_field_open(LakeArena *arena, ObjectStore *store, const char *path,
 				int64_t size, AvroFileKind kind)
 {
-	return open_file(arena, lake_file_open_sized(store, arena, path, size,
+	return open_file(arena, store, lake_file_open_sized(store, arena, path, size,
 												 file_kinds[kind].what), kind);
 }
 
@@ -110,7 +110,7 @@ avro_field_find(LakeArena *arena, ObjectStore *store, const char *path,
 {
 	InputFile  *file = lake_file_find(store, arena, path);
 
-	return file == NULL ? NULL : open_file(arena, file, kind);
+	return file == NULL ? NULL : open_file(arena, store, file, kind);
 }
 
 bool

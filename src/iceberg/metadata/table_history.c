@@ -17,6 +17,7 @@
 #include "base/json_token.h"
 #include "base/sort.h"
 #include "iceberg/metadata/iceberg_table.h"
+#include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/store.h"
 #include "runtime/array.h"
@@ -27,6 +28,7 @@
 typedef struct SnapshotScan
 {
 	SnapshotIterator iterator;
+	const LakeTable *table;
 	JsonScan	scan;
 	bool		is_empty;
 	bool		with_summaries;
@@ -197,6 +199,19 @@ next_snapshot(SnapshotIterator *iterator, LakeArena *arena, SnapshotInfo *info)
 	return true;
 }
 
+static bool
+seek_snapshot(SnapshotIterator *iterator, int64_t id)
+{
+	SnapshotScan *state = (SnapshotScan *) iterator;
+	LakeBytes	text = snapshot_find_text(state->table, id);
+
+	if (text.len == 0)
+		return false;
+	state->scan.pos = text.data;
+	state->scan.first = true;
+	return true;
+}
+
 SnapshotIterator *
 iceberg_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 				  bool with_summaries)
@@ -206,6 +221,8 @@ iceberg_snapshots(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 	(void) store;
 	state->iterator.next = next_snapshot;
+	state->iterator.seek = seek_snapshot;
+	state->table = table;
 	state->with_summaries = with_summaries;
 	state->is_empty = snapshots.len == 0;
 	if (!state->is_empty)

@@ -102,57 +102,27 @@ follow_changes(LakeArena *arena, PendingTable *table, const LakeRelation *onto,
 	return pending_forward_rows(table, forwards, count);
 }
 
-/*
- * Returns the "replace" snapshots after base_id, oldest first, or NIL if the
- * history since then is incomplete.
- */
-static List *
-list_compactions(LakeArena *arena, const LakeRelation *onto, int64 base_id)
-{
-	const SnapshotInfo *const *ancestors;
-	SnapshotLineage others;
-	List	   *result = NIL;
-	size_t		count;
-
-	/* Avoid reading the history after a single ordinary commit. */
-	if (onto->snapshot->parent_id == base_id && onto->snapshot->operation != NULL &&
-		strcmp(onto->snapshot->operation, "replace") != 0)
-		return NIL;
-	others = table_lineage(arena, onto->table, onto->store, base_id, onto->snapshot->id);
-	if (!others.is_complete)
-		return NIL;
-	ancestors = snapshot_index_lineage(arena, table_snapshot_index(arena, onto->table, onto->store),
-									   onto->snapshot->id, &count);
-	for (size_t i = 0; i < count && ancestors[i]->id != base_id; i++)
-	{
-		if (others.count > 0 && others.steps[others.count - 1].after_id == ancestors[i]->id)
-			others.count--;
-		else
-			result = lcons((void *) table_find_snapshot(arena, onto->table, onto->store,
-														ancestors[i]->id), result);
-	}
-	return result;
-}
-
 bool
 pending_follow_moves(PendingTable *table, const LakeRelation *onto)
 {
 	const LakeSnapshot *base = table->relation->snapshot;
 	bool		has_moved = false;
 	LakeArena  *history;
-	ListCell   *cell;
+	SnapshotLineage lineage;
 
 	/* A running statement would go on deleting from the old files. */
 	if (table->extent.deletes == 0 || table->previous != NULL || table->users.active_deletes > 0 ||
 		base == NULL || onto->snapshot == NULL || onto->snapshot->id == base->id)
 		return false;
 	history = lake_arena_create(lake_current_arena(), "lake compactions");
-	foreach(cell, list_compactions(history, onto, base->id))
+	lineage = table_lineage(history, onto->table, onto->store, base->id, onto->snapshot->id);
+	for (size_t i = 0; lineage.is_complete && i < lineage.rewrite_count; i++)
 	{
-		const LakeSnapshot *after = lfirst(cell);
 		LakeArena  *arena = lake_arena_create(lake_current_arena(), "lake moved rows");
 		const LakeSnapshot *before = table_find_snapshot(arena, onto->table, onto->store,
-														 after->parent_id);
+														 lineage.rewrites[i].before_id);
+		const LakeSnapshot *after = table_find_snapshot(arena, onto->table, onto->store,
+														lineage.rewrites[i].after_id);
 
 		if (before != NULL)
 			has_moved |= follow_changes(arena, table, onto,

@@ -24,7 +24,7 @@
  * 5. A transaction with lake changes cannot be prepared.
  *
  * As little as possible happens after the update, because the entries stay locked until
- * the transaction is durable.  An append that is certain to lose its first attempt skips
+ * the transaction is durable.  A small change that is certain to lose its first attempt skips
  * it, and waits for the entry instead.
  */
 #include "postgres.h"
@@ -70,6 +70,10 @@
 
 /* A version that was loaded within this time is assumed to be still current */
 #define RECENT_MS		1000
+
+/* The limits of a commit that waits its turn; each table takes an entry of the lock table. */
+#define MAX_QUEUED_TABLES	8
+#define MAX_QUEUED_DELETES	100
 
 /* The tables that a transaction commits */
 typedef struct Commits
@@ -177,6 +181,13 @@ record_failed_attempt(Commits *commits, const EntryCommit *stale)
 	commit_stats_add(retried, COMMIT_CAS_LOSSES, 1);
 }
 
+static void
+join_queues(const Commits *commits)
+{
+	for (int i = 0; i < commits->count && commits->count <= MAX_QUEUED_TABLES; i++)
+		lock_queue_join(commits->tables[i].base);
+}
+
 /* Tries to commit all entries.  Returns false if one was stale. */
 static bool
 try_commit(Commits *commits)
@@ -184,8 +195,7 @@ try_commit(Commits *commits)
 	const EntryCommit *stale;
 
 	injection_point("before-swap");
-	if (commits->count == 1)
-		lock_queue_join(commits->tables[0].base);
+	join_queues(commits);
 	stale = entries_commit(commits->entries, commits->count);
 	if (stale != NULL)
 		record_failed_attempt(commits, stale);
@@ -269,33 +279,45 @@ log_commits(const Commits *commits)
 }
 
 /*
- * Does the transaction only append to one table?  Other changes gain from an attempt that
- * is lost, because a retry reuses its validation and its rewritten manifests.
+ * Are other commits ahead of a small change?  A large one gains from an attempt that is
+ * lost, because a retry reuses its validation and its rewritten manifests.
  */
 static bool
-is_single_append(const Commits *commits)
+should_wait_turn(const Commits *commits)
 {
-	return commits->count == 1 && commits->entries[0].only_writes_rows &&
-		commits->tables[0].table->extent.deletes == 0;
+	bool		is_busy = false;
+
+	for (int i = 0; i < commits->count; i++)
+	{
+		const PendingTable *table = commits->tables[i].table;
+
+		if (commits->count > MAX_QUEUED_TABLES || commits->tables[i].built_count > 0 ||
+			table->extent.is_truncated || table->extent.deletes > MAX_QUEUED_DELETES)
+			return false;
+		is_busy = is_busy || lock_queue_is_busy(commits->tables[i].base);
+	}
+	return is_busy;
 }
 
 /*
- * Builds an append after the commits that are ahead of it.  Building it now would write and
- * sync metadata for a base that they are about to replace.
+ * Builds the commits after those that are ahead of them.  Building them now would write and
+ * sync metadata for bases that the others are about to replace.
  */
 static void
 build_in_turn(Commits *commits, CommitRetry *retry)
 {
-	const LakeRelation *relation = commits->tables[0].table->relation;
+	for (int i = 0; i < commits->count; i++)
+	{
+		const LakeRelation *relation = commits->tables[i].table->relation;
 
-	/* Nobody has to wait for this work. */
-	if (!is_being_maintained(relation))
-		redundant_metadata_delete(relation, commits->tables[0].base->table);
-	uncommitted_sync(relation->store, relation->store->uncommitted);
-
-	commits->entries[0].commit.base = lake_relation_handle(commits->tables[0].base);
+		/* Nobody has to wait for this work. */
+		if (commits->tables[i].steps != NIL && !is_being_maintained(relation))
+			redundant_metadata_delete(relation, commits->tables[i].base->table);
+		uncommitted_sync(relation->store, relation->store->uncommitted);
+		commits->entries[i].commit.base = lake_relation_handle(commits->tables[i].base);
+	}
 	begin_retries(commits, retry);
-	lock_queue_join(relation);
+	join_queues(commits);
 	entries_lock(commits->entries, commits->count);
 	build_all(commits, true);
 }
@@ -307,7 +329,7 @@ commit_tables(Commits *commits)
 	Snapshot	since = RegisterSnapshot(GetLatestSnapshot());
 	CommitRetry retry;
 
-	if (is_single_append(commits) && lock_queue_is_busy(commits->tables[0].base))
+	if (should_wait_turn(commits))
 		build_in_turn(commits, &retry);
 	else
 	{

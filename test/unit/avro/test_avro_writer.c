@@ -36,7 +36,7 @@ begin(LakeArena *arena, MemoryOutput *output, LakeCodec codec)
 static AvroReader *
 reopen(LakeArena *arena, MemoryOutput *output)
 {
-	return avro_reader_open(arena, memory_output_open(output, arena), "test");
+	return avro_reader_open(arena, memory_output_open(output, arena), "test", NULL);
 }
 
 /* Write a record derived from i; padding controls its size. */
