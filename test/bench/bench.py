@@ -3,8 +3,8 @@
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
 Parts: q6 parquet count project temp analyze parallel point travel changes planning
-metadata memory write commits history merge keys compaction delta remote requests scale analytics
-(all by default), and streaming.
+metadata memory write commits history merge keys primary_keys compaction delta remote requests scale
+analytics (all by default), streaming and tpcb.
 """
 
 import json
@@ -28,6 +28,7 @@ import history
 import hudi_scans
 import keys
 import merge
+import primary_keys
 import remote
 import request_counts
 import scale
@@ -39,8 +40,8 @@ from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
 PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
-                         "merge", "keys", "compaction", "delta", "remote", "requests", "scale",
-                         "analytics"]
+                         "merge", "keys", "primary_keys", "compaction", "delta", "remote",
+                         "requests", "scale", "analytics"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -473,6 +474,14 @@ def bench_keys(server, duck):
     keys.measure(server)
 
 
+def bench_primary_keys(server, duck):
+    primary_keys.measure(server)
+
+
+def bench_tpcb(server, duck):
+    primary_keys.measure_tpcb(server)
+
+
 def bench_merge(server, duck):
     merge.measure(server)
 
@@ -548,7 +557,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "keys", "requests", "scale", "analytics"}:
+    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics"}:
         write_data()
         write_sorted()
         create_tables()
