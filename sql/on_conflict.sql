@@ -99,6 +99,11 @@ SELECT twice('t', $$DELETE FROM t WHERE id = 1$$);
 SELECT twice('t', $$INSERT INTO t VALUES (1, 1), (60, 1) ON CONFLICT (id) DO UPDATE SET n = t.n + 5 RETURNING *$$);
 COMMIT;
 
+\echo == RETURNING OLD, where it exists
+SELECT twice('t', 'INSERT INTO t VALUES (1), (70), (60) ON CONFLICT (id) DO UPDATE SET n = 6 RETURNING *' ||
+                  CASE WHEN current_setting('server_version_num')::int >= 180000
+                       THEN ', old.n AS before, old IS NULL AS added, new.n AS after' ELSE '' END) LIKE '(1,6,%';
+
 \echo == views, and generated columns
 CREATE VIEW v AS SELECT n, id FROM t WHERE n < 10 WITH CHECK OPTION;
 CREATE VIEW oc_heap.v AS SELECT n, id FROM oc_heap.t WHERE n < 10 WITH CHECK OPTION;

@@ -22,16 +22,16 @@
 
 /* Hints by conflict kind; RETRY is the default. */
 static const char *const hints[SERVER_CONFLICT_KINDS] = {
-	[CONFLICT_ADDED_ROWS] = RETRY " Set lakefdw.write_lock to make writers wait.",
-	[CONFLICT_REMOVED_FILE] = RETRY " Set lakefdw.write_lock to make writers wait.",
-	[CONFLICT_DELETED_ROWS] = RETRY " Set lakefdw.write_lock to make writers wait.",
+	[CONFLICT_ADDED_ROWS] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
+	[CONFLICT_REMOVED_FILE] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
+	[CONFLICT_DELETED_ROWS] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
 	[SERVER_CONFLICT_SERIALIZABLE] =
 	RETRY " In REPEATABLE READ, concurrent changes can commit if they do not overlap.",
 	[SERVER_CONFLICT_LOCKED_ROWS] = RETRY " lake.lock_table() makes other commits wait instead.",
 	[SERVER_CONFLICT_TABLE_LOCK] =
 	RETRY " In READ COMMITTED, it would continue with the table's current version.",
 	[SERVER_CONFLICT_RETRIES] =
-	RETRY " Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to make writers wait.",
+	RETRY " Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to \"table\" to make writers wait.",
 };
 
 /* Describes the transaction's operations, as in "'s INSERT, DELETE". */

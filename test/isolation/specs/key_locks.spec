@@ -32,6 +32,7 @@ step s1_begin { BEGIN; }
 step s1_commit { COMMIT; }
 step s1_delete { DELETE FROM t WHERE id = 1; }
 step s1_heap { SET search_path = heap; }
+step s1_huge { INSERT INTO t SELECT generate_series(420011, 11, -2); }
 step s1_ins0 { INSERT INTO t VALUES (0, 0); }
 step s1_ins4 { INSERT INTO t VALUES (4, 0); }
 step s1_join { UPDATE t SET n = n + 1 FROM (VALUES (3), (9)) v (id) WHERE t.id = v.id; }
@@ -187,6 +188,10 @@ permutation s1_begin s2_begin s1_up1 s2_up2 s1_join s2_join2 s2_commit s1_commit
 
 # A load takes no locks, and finds a duplicate at COMMIT
 permutation s1_begin s1_odd s2_ins11 s1_commit s2_show
+
+# The same, with more keys than a list holds
+permutation s1_begin s1_huge s2_ins11 s1_commit s2_show
+permutation s1_begin s1_huge s2_even s1_commit s2_show
 
 # REPEATABLE READ waits, and then fails
 permutation s1_begin s1_up1 s2_rr s2_up1 s1_commit s2_commit s2_show

@@ -300,7 +300,7 @@ throw_conflict(const RevertRequest *request, const RevertPath *path, const Rever
 		throw_cannot_revert(request,
 							psprintf("%s They cannot be skipped, because no row id or key shows which of the rows to restore are their old versions.",
 									 changed),
-							"An Iceberg table's key can be declared now, as its identifier fields, unless the commit may have updated it. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
+							"An Iceberg table's primary key can be declared now, unless the commit may have updated it. Otherwise use lake.overwrite() with a query on lake.at(), which discards later changes to those rows and brings back deleted ones unless the query excludes them.");
 	throw_cannot_revert(request, changed,
 						"Use on_conflict => 'skip' to leave those rows alone, or 'match' to also remove rows that are still equal. Reverting the later commits first would bring back all rows that they deleted.");
 }
