@@ -421,7 +421,7 @@ read_ancestor(AncestorFinder *finder, Ancestor *ancestor)
 	info = snapshot_iterator_next(finder->iterator, finder->scratch);
 	if (info != NULL)
 		*ancestor = (Ancestor) {info->id, info->has_parent ? info->parent_id : -1,
-	snapshot_has_operation(info, "replace")};
+								snapshot_has_operation(info, "replace")};
 	return info != NULL;
 }
 
@@ -461,7 +461,7 @@ SnapshotLineage
 table_lineage(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 			  int64_t from, int64_t to)
 {
-	SnapshotLineage lineage = {.is_complete = true,.end_id = to};
+	SnapshotLineage lineage = {.is_complete = true, .end_id = to};
 	AncestorFinder finder = begin_finder(arena, table, store, from);
 	KeySet	   *visited = key_set_create(arena);
 	LAKE_ARRAY(Ancestor) path = {.arena = arena};

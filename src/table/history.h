@@ -67,7 +67,10 @@ typedef struct SnapshotIterator
 	/* Optional: omit snapshots that are known not to descend from this one. */
 	void		(*skip_to) (struct SnapshotIterator *iterator, int64_t id);
 
-	/* Optional: make this snapshot the next one, or return false if there is none. */
+	/*
+	 * Optional: make this snapshot the next one, or return false if there is
+	 * none.
+	 */
 	bool		(*seek) (struct SnapshotIterator *iterator, int64_t id);
 } SnapshotIterator;
 

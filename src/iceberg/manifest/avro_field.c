@@ -101,7 +101,7 @@ avro_field_open(LakeArena *arena, ObjectStore *store, const char *path,
 				int64_t size, AvroFileKind kind)
 {
 	return open_file(arena, store, lake_file_open_sized(store, arena, path, size,
-												 file_kinds[kind].what), kind);
+														file_kinds[kind].what), kind);
 }
 
 AvroReader *
