@@ -24,6 +24,9 @@
 #include "iceberg_fixture.h"
 #include "unit.h"
 
+/* The cache also holds the Avro schemas of the manifest list and of the manifests. */
+#define SCHEMAS 2
+
 #define ENTRIES_MAX		140
 #define MANIFESTS_MAX	4
 
@@ -492,7 +495,7 @@ second_plan_reads_nothing(LakeArena *arena)
 	plan(arena, &t, NULL, 0);
 	CHECK_INT(t.memory->opened, opened + 2);
 	CHECK_INT(t.memory->store.counters.cache_hits, 4);
-	CHECK_INT(cache_statistics(t.cache).entries, 2);
+	CHECK_INT(cache_statistics(t.cache).entries, SCHEMAS + 2);
 }
 
 static void
@@ -516,7 +519,7 @@ column_bounds_are_loaded_once_on_demand(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, "a", 2), "bounds 1 ") != NULL);
 	CHECK_INT(t.memory->opened, opened + 4);
 	CHECK(cache_statistics(t.cache).bytes > bytes);
-	CHECK_INT(cache_statistics(t.cache).entries, 2);
+	CHECK_INT(cache_statistics(t.cache).entries, SCHEMAS + 2);
 }
 
 /* With a limit of zero, every plan rereads the files and nothing is cached. */
@@ -598,7 +601,7 @@ changed_list_entry_invalidates_manifest(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, NULL, 0), "is data in a delete manifest") != NULL);
 	replace_list(arena, &t, &manifest);
 	CHECK(strstr(plan(arena, &t, NULL, 0), "seq 3 id -1") != NULL);
-	CHECK_INT(cache_statistics(t.cache).entries, 2);
+	CHECK_INT(cache_statistics(t.cache).entries, SCHEMAS + 2);
 }
 
 /* Bounds cached as int must not be used after promotion to long. */
@@ -622,7 +625,7 @@ promoted_column_has_bounds_of_its_new_type(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, "a", INT64_C(5) << 32),
 				 "bounds 2 ") != NULL);
 	CHECK(strstr(plan(arena, &t, "a", 6), "bounds 1 ") != NULL);
-	CHECK_INT(cache_statistics(t.cache).entries, 2);
+	CHECK_INT(cache_statistics(t.cache).entries, SCHEMAS + 2);
 }
 
 /*
@@ -678,7 +681,7 @@ check_broken(LakeArena *arena, const FixtureEntry *broken, const char *message)
 	{
 		CHECK(strstr(plan(arena, &t, "a", 2), message) != NULL);
 		/* Only the manifest list is cached. */
-		CHECK_INT(cache_statistics(t.cache).entries, 1);
+		CHECK_INT(cache_statistics(t.cache).entries, SCHEMAS + 1);
 	}
 }
 
@@ -710,7 +713,7 @@ failed_bounds_load_leaves_cache_intact(LakeArena *arena)
 	CHECK(strstr(plan(arena, &t, "a", 2), "bounds 1 ") != NULL);
 	t.memory->contents[1] = intact;
 	CHECK(strstr(plan(arena, &t, "p", 2), "bounds 1 ") != NULL);
-	CHECK_INT(cache_statistics(t.cache).entries, 2);
+	CHECK_INT(cache_statistics(t.cache).entries, SCHEMAS + 2);
 }
 
 /*
@@ -908,7 +911,7 @@ filtered_plan_counts_all_and_caches_nothing(LakeArena *arena)
 	CHECK_STRING(describe(arena, filtered), strstr(whole, "total "));
 	lake_arena_destroy(holder);
 	/* That is the manifest list. */
-	CHECK_INT(cache_statistics(t.cache).entries, 1);
+	CHECK_INT(cache_statistics(t.cache).entries, SCHEMAS + 1);
 }
 
 static const UnitTest tests[] = {
