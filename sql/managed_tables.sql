@@ -246,6 +246,7 @@ SELECT try(replace(s, 'UUID', :'uuid')) FROM unnest(ARRAY[
   $$ALTER TABLE own RENAME TO taken$$,
   $$CREATE FOREIGN TABLE t (n int) SERVER managed OPTIONS (table 'secret'); TABLE t$$,
   $$CREATE FOREIGN TABLE t (n int) SERVER managed OPTIONS (table 'secret', managed 'true', table_uuid 'UUID')$$,
+  $$ALTER TABLE own RENAME TO mine; CREATE FOREIGN TABLE own (n int PRIMARY KEY CHECK (n > peek())) SERVER managed OPTIONS (table 'secret', managed 'true', table_uuid 'UUID')$$,
   $$SET LOCAL check_function_bodies = off; CREATE FOREIGN TABLE taken (n int) SERVER managed OPTIONS (managed 'true')$$,
   $$CREATE FOREIGN TABLE taken (n int) SERVER managed OPTIONS (create_if_missing 'true')$$,
   $$CREATE TABLE taken (n int)$$,

@@ -20,6 +20,7 @@
 #include "utils/syscache.h"
 
 #include "pg/catalog/registry.h"
+#include "pg/commands/alter_server.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/guc.h"
 #include "pg/functions/load/insert_result.h"
@@ -325,10 +326,20 @@ create_statement_foreign(UtilityCall *call)
 	const CreateForeignTableStmt *statement = (void *) call->statement->utilityStmt;
 	Oid			server = get_foreign_server_oid(statement->servername, true);
 	bool		is_extended = false;
+	LakeTableOptions options;
 	ListCell   *cell;
 
 	if (!OidIsValid(server) || !is_lake_server(server))
 		return false;
+
+	/*
+	 * These options give access to the lake table with that UUID.  Our event
+	 * trigger checks them too late for the subcommands that we add, which can
+	 * run the functions in a CHECK constraint.
+	 */
+	options_parse_identity(statement->options, &options);
+	if (options.is_managed && options.table_uuid != NULL)
+		server_check_may_manage(server);
 	foreach(cell, statement->base.tableElts)
 		is_extended |= IsA(lfirst(cell), TableLikeClause) ||
 		key_clause_take(copyObjectImpl(lfirst(cell))) != NIL;
