@@ -6,8 +6,9 @@
  *
  * Invariants:
  *
- * 1. A log that has checked keys records the first version that it has checked.  If its
- * commit is built on a later one, the rows added in between are compared with its own.
+ * 1. A log that checks keys records its base at the first check.  If its commit is built on
+ * a later version, the rows added in between are compared with its own.  Recording the version
+ * that was checked would not do, since the next statement may have to check an older one.
  *
  * 2. That comparison is by the keys themselves.  Comparing bounds, as the formats do for
  * the filter of an UPDATE, would fail two loads that draw from the same sequence.
@@ -37,7 +38,7 @@ struct PendingKeys
 {
 	char	   *constraint;		/* the key's name */
 	List	   *field_ids;
-	char	   *base;			/* the first committed version checked */
+	char	   *base;			/* no check has read an older version */
 	int64		since_id;		/* its snapshot, or -1 if that is unknown */
 	const Predicate *filter;	/* matches the keys; NULL matches all */
 	bool		is_upsert;		/* would a retry not be a violation? */
@@ -136,9 +137,10 @@ pending_own_sources(RowSources *sources, PendingTable *table, const PendingView 
 /* ---- the commit ---- */
 
 void
-pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation *version,
-				  const Predicate *filter, bool is_upsert)
+pending_keys_note(PendingTable *table, const PrimaryKey *key, const Predicate *filter,
+				  bool is_upsert)
 {
+	const LakeRelation *base = pending_base(table);
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
 	struct PendingKeys *keys = table->keys;
 
@@ -148,15 +150,13 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation
 		keys->constraint = primary_key_name(key->relation->relid);
 		for (int i = 0; i < key->key.count; i++)
 			keys->field_ids = lappend_int(keys->field_ids, key->key.fields[i]->id);
-		keys->base = pstrdup((table->previous != NULL ? pending_base(table) :
-							  version)->table->metadata_location);
+		keys->base = pstrdup(base->table->metadata_location);
 
 		/*
 		 * A chain's snapshots are rebuilt on top of those that we must
 		 * examine.
 		 */
-		keys->since_id = table->previous != NULL || version->snapshot == NULL ? -1 :
-			version->snapshot->id;
+		keys->since_id = table->previous != NULL || base->snapshot == NULL ? -1 : base->snapshot->id;
 		keys->filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
 		table->keys = keys;
 	}
