@@ -234,7 +234,11 @@ matching_keys(const LakeRelation *relation, KeyFields key, const Predicate *filt
 	return keys;
 }
 
-/* Repeats the search until it finds, in the latest version, only rows that are locked. */
+/*
+ * Repeats the search until it finds, in the latest version, only rows that are locked.  If it
+ * gives up, the statement can see other rows too.  *filter then stays as it is, so that the
+ * commit fails if one of those has changed.
+ */
 static bool
 lock_found_rows(const LakeRelation *relation, KeyFields key, Snapshot snapshot,
 				const Predicate **filter, RowLockMode mode)
@@ -244,24 +248,24 @@ lock_found_rows(const LakeRelation *relation, KeyFields key, Snapshot snapshot,
 	};
 	const LakeRelation *version = relation;
 	bool		has_moved = false;
-	UniqueKeys *keys = NULL;
 
 	for (int i = 0; i < MAX_SEARCHES; i++)
 	{
-		KeyLockResult result;
+		UniqueKeys *keys = matching_keys(version, key, *filter);
+		KeyLockResult result = lock_keys_or_table(relation, keys, mode);
 
-		keys = matching_keys(version, key, *filter);
-		result = lock_keys_or_table(relation, keys, mode);
 		if (result == KEY_LOCK_NO_ROOM)
 			return lock_advance(version, snapshot) || has_moved;
 		if ((result == KEY_LOCK_HELD && has_moved) || !lock_advance(version, snapshot))
+		{
+			*filter = unique_keys_filter(keys, lake_current_arena());
 			break;
+		}
 		has_moved = true;
 		version = lake_relation_open(relation->relid, &how);
 		if (!lake_schema_equal(version->schema, relation->schema))
 			break;
 	}
-	*filter = unique_keys_filter(keys, lake_current_arena());
 	if (mode.needs_all)
 		lock_check_rows(relation, *filter);
 	return has_moved;

@@ -35,8 +35,10 @@ step s1_heap { SET search_path = heap; }
 step s1_huge { INSERT INTO t SELECT generate_series(420011, 11, -2); }
 step s1_ins0 { INSERT INTO t VALUES (0, 0); }
 step s1_ins4 { INSERT INTO t VALUES (4, 0); }
+step s1_ins5 { INSERT INTO t VALUES (5, 0); }
 step s1_join { UPDATE t SET n = n + 1 FROM (VALUES (3), (9)) v (id) WHERE t.id = v.id; }
 step s1_lock { SELECT n FROM t WHERE id = 1 FOR UPDATE; }
+step s1_lock5 { SELECT n FROM t WHERE id = 5 FOR UPDATE; }
 step s1_many { INSERT INTO t SELECT generate_series(11, 2001, 2) ON CONFLICT (id) DO UPDATE SET n = 0; }
 step s1_odd { INSERT INTO t SELECT generate_series(11, 50001, 2); }
 step s1_range { UPDATE t SET n = n + 1 WHERE id <= 2; }
@@ -65,6 +67,7 @@ step s2_ins1 { INSERT INTO t VALUES (1, 5); }
 step s2_ins11 { INSERT INTO t VALUES (11, 0); }
 step s2_ins4 { INSERT INTO t VALUES (4, 0); }
 step s2_join2 { UPDATE t SET n = n + 1 FROM (VALUES (2), (9)) v (id) WHERE t.id = v.id; }
+step s2_lock_all { SELECT id FROM t WHERE n >= 0 ORDER BY id FOR UPDATE; }
 step s2_nowait { SELECT n FROM t WHERE id = 1 FOR UPDATE NOWAIT; }
 step s2_off { SET lakefdw.write_lock = off; }
 step s2_others { INSERT INTO t SELECT generate_series(10, 2000, 2) ON CONFLICT (id) DO UPDATE SET n = 0; }
@@ -80,7 +83,15 @@ step s2_up1 { UPDATE t SET n = n + 1 WHERE id = 1; }
 step s2_up2 { UPDATE t SET n = n + 1 WHERE id = 2; }
 step s2_up3 { UPDATE t SET n = n + 1 WHERE id = 3; }
 step s2_up_if { UPDATE t SET n = n + 1 WHERE id = 1 AND n = 0; }
+step s2_up6 { UPDATE t SET n = 1 WHERE id = 6; }
 step s2_upsert { INSERT INTO t VALUES (1, 1), (4, 1) ON CONFLICT (id) DO UPDATE SET n = t.n + 1; }
+
+session s3
+step s3_commit { COMMIT; }
+step s3_ins4 { INSERT INTO t VALUES (4, 0); }
+step s3_ins6 { INSERT INTO t VALUES (6, 0); }
+step s3_lock4 { BEGIN; SELECT n FROM t WHERE id = 4 FOR UPDATE; }
+step s3_up6 { UPDATE t SET n = n + 100 WHERE id = 6; }
 
 # The same row
 permutation s1_heap s2_heap s1_begin s2_begin s1_up1 s2_up1 s1_commit s2_commit s2_show
@@ -174,6 +185,10 @@ permutation s1_begin s1_save s1_up1 s2_up1 s1_undo s1_commit s2_show
 permutation s1_heap s2_heap s2_rr s2_read s1_ins4 s2_ins4 s2_commit s2_show
 permutation s2_rr s2_read s1_ins4 s2_ins4 s2_commit s2_show
 
+# It also does after a statement that has checked a later version than its snapshot
+permutation s1_heap s2_heap s2_rr s2_read s1_ins4 s2_ins0 s2_skip s2_commit s2_show
+permutation s2_rr s2_read s1_ins4 s2_ins0 s2_skip s2_commit s2_show
+
 # A deadlock
 permutation s1_heap s2_heap s1_begin s2_begin s1_up1 s2_up2 s1_up2(s2_up1) s2_up1(*) s2_commit s1_commit s2_show
 permutation s1_begin s2_begin s1_up1 s2_up2 s1_up2(s2_up1) s2_up1(*) s2_commit s1_commit s2_show
@@ -205,3 +220,6 @@ permutation s2_off s1_begin s1_lock s2_up2 s1_commit s2_show
 
 # Compactions move locked and updated rows
 permutation s1_begin s1_lock s1_up2 s2_compact s1_upsert s2_compact s2_ins0 s1_commit s2_show
+
+# New rows arrive during each wait, so FOR UPDATE returns one that it has not locked
+permutation s1_begin s1_lock s2_begin s2_lock_all s3_ins4 s3_lock4 s1_commit s1_ins5 s1_begin s1_lock5 s3_commit s3_ins6 s1_commit s3_up6 s2_up6 s2_commit s2_show
