@@ -99,6 +99,12 @@ ALTER TABLE events ALTER n DROP DEFAULT, ALTER n TYPE int USING n::int + m, ALTE
 INSERT INTO events (day) VALUES (2), (21);
 SELECT tableoid::regclass, *, pg_typeof(n) FROM events ORDER BY day;
 SELECT conrelid::regclass, pg_get_constraintdef(oid), conislocal FROM pg_constraint WHERE conname = 'events_n_check' ORDER BY 1;
+CREATE FUNCTION overlap(n int) RETURNS int LANGUAGE plpgsql AS $$
+BEGIN
+  CREATE TABLE IF NOT EXISTS twin_of_cold PARTITION OF years FOR VALUES FROM (0) TO (5);
+  RETURN n;
+END $$;
+ALTER TABLE events ALTER n TYPE bigint USING overlap(n);
 CREATE TABLE base (a int);
 CREATE FOREIGN TABLE child (b int) INHERITS (base) :new, "table" 'child');
 INSERT INTO base VALUES (1);

@@ -13,6 +13,7 @@
  *
  * 2. The other tables of the hierarchy get their new type first, with the clause, while
  * the lake tables are hidden.  The command itself then changes only the lake tables' type.
+ * Meanwhile no DDL may run, since PostgreSQL would check it against the wrong hierarchy.
  *
  * 3. A field keeps its id only if a rewrite would store the values that it already has.
  */
@@ -60,7 +61,21 @@ enum
 	USING_TABLES				/* OIDs of the lake tables that it applies to */
 };
 
+/* Are the lake tables of a hierarchy hidden? */
+static bool is_hiding = false;
+
 /* ---- before the command ---- */
+
+void
+ddl_check_not_hiding(Node *statement, ProcessUtilityContext context)
+{
+	if (is_hiding && context != PROCESS_UTILITY_SUBCOMMAND &&
+		GetCommandLogLevel(statement) == LOGSTMT_DDL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot execute %s while changing a column's type in the parent of a lake table",
+					   CreateCommandName(statement)));
+}
 
 /* Returns the definition in an ALTER COLUMN TYPE subcommand that has USING, or NULL. */
 static ColumnDef *
@@ -157,14 +172,23 @@ static void
 retype_other_tables(AlterTableStmt *statement, List *tables)
 {
 	Relation	catalog = table_open(InheritsRelationId, RowExclusiveLock);
-	List	   *links = NIL;
+	List	   *volatile links = NIL;
 	ListCell   *cell;
 
 	run_subcommands(statement, precedes_type);
 	foreach(cell, tables)
 		links = unlink_parents(catalog, lfirst_oid(cell), links);
 	CommandCounterIncrement();
-	run_subcommands(statement, is_type);
+	is_hiding = true;
+	PG_TRY();
+	{
+		run_subcommands(statement, is_type);
+	}
+	PG_FINALLY();
+	{
+		is_hiding = false;
+	}
+	PG_END_TRY();
 	foreach(cell, links)
 	{
 		HeapTuple	tuple = lfirst(cell);

@@ -4,7 +4,12 @@
 #ifndef LAKE_DDL_CAST_H
 #define LAKE_DDL_CAST_H
 
+#include "tcop/utility.h"
+
 #include "pg/commands/ddl_definition.h"
+
+/* Raises 0A000 for DDL that a function runs while the heap tables of a hierarchy are retyped. */
+extern void ddl_check_not_hiding(Node *statement, ProcessUtilityContext context);
 
 /* Sets the using_clause of the columns to which the DDL command gave one. */
 extern void ddl_find_using(TableChange *change, const Node *statement);

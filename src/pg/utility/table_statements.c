@@ -24,6 +24,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "pg/commands/ddl_cast.h"
 #include "pg/maintenance/maintain.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/util/compat.h"
@@ -359,6 +360,7 @@ table_statement_run(UtilityCall *call)
 	void	   *statement = call->statement->utilityStmt;
 	Oid			relid;
 
+	ddl_check_not_hiding(statement, call->context);
 	switch (nodeTag(statement))
 	{
 		case T_CreateStmt:
