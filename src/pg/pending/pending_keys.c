@@ -40,6 +40,8 @@ struct PendingKeys
 	List	   *field_ids;
 	char	   *base;			/* no check has read an older version */
 	int64		since_id;		/* its snapshot, or -1 if that is unknown */
+	int64		checked_id;		/* the last other snapshot checked, or
+								 * since_id */
 	const Predicate *filter;	/* matches the keys; NULL matches all */
 	bool		is_upsert;		/* would a retry not be a violation? */
 };
@@ -137,8 +139,8 @@ pending_own_sources(RowSources *sources, PendingTable *table, const PendingView 
 /* ---- the commit ---- */
 
 void
-pending_keys_note(PendingTable *table, const PrimaryKey *key, const Predicate *filter,
-				  bool is_upsert)
+pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation *version,
+				  const Predicate *filter, bool is_upsert)
 {
 	const LakeRelation *base = pending_base(table);
 	MemoryContext caller = MemoryContextSwitchTo(table->context);
@@ -157,11 +159,14 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const Predicate *f
 		 * examine.
 		 */
 		keys->since_id = table->previous != NULL || base->snapshot == NULL ? -1 : base->snapshot->id;
+		keys->checked_id = keys->since_id;
 		keys->filter = filter == NULL ? NULL : predicate_copy(lake_current_arena(), filter);
 		table->keys = keys;
 	}
 	else
 		keys->filter = NULL;
+	if (table->previous == NULL && version->snapshot != NULL && version->snapshot->id != keys->since_id)
+		keys->checked_id = version->snapshot->id;
 	keys->is_upsert |= is_upsert;
 	MemoryContextSwitchTo(caller);
 }
@@ -225,7 +230,11 @@ needs_comparison(const PendingTable *log, const LakeTable *head, const LakeSnaps
 
 	if (latest == NULL || strcmp(head->metadata_location, log->keys->base) == 0)
 		return false;
-	if (log->keys->since_id >= 0)
+
+	/* A rollback can restore a row of the base that a check has not seen. */
+	if (log->keys->since_id >= 0 &&
+		(log->keys->checked_id == log->keys->since_id ||
+		 table_lineage(arena, head, store, log->keys->checked_id, latest->id).is_complete))
 		*since = table_find_snapshot(arena, head, store, log->keys->since_id);
 	return table_plan_changes(arena, head, store, *since, latest,
 							  log->write != NULL && lake_schema_equal(head->schema, log->write->schema) ?

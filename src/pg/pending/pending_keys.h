@@ -42,12 +42,12 @@ extern void pending_own_sources(RowSources *sources, PendingTable *table, const 
 								PendingPosition position, bool is_after);
 
 /*
- * Records that a statement has found its keys, which match filter, to be unique in the log's base
- * or a later version.  The commit then checks the rows that others have added since that base.
- * A NULL filter matches all.
+ * Records that a statement has found its keys, which match filter, to be unique in a version,
+ * which is the log's base or a later one.  The commit then checks the rows that others have
+ * added.  A NULL filter matches all.
  */
-extern void pending_keys_note(PendingTable *table, const PrimaryKey *key, const Predicate *filter,
-							  bool is_upsert);
+extern void pending_keys_note(PendingTable *table, const PrimaryKey *key,
+							  const LakeRelation *version, const Predicate *filter, bool is_upsert);
 
 /*
  * Raises 23505 or 40001 if applying updates to head, the latest committed version, would

@@ -42,8 +42,10 @@ step s1_lock5 { SELECT n FROM t WHERE id = 5 FOR UPDATE; }
 step s1_many { INSERT INTO t SELECT generate_series(11, 2001, 2) ON CONFLICT (id) DO UPDATE SET n = 0; }
 step s1_odd { INSERT INTO t SELECT generate_series(11, 50001, 2); }
 step s1_range { UPDATE t SET n = n + 1 WHERE id <= 2; }
+step s1_rollback { SELECT count(*) FROM lake.rollback_to_snapshot('t', ref => 'old'); }
 step s1_save { SAVEPOINT s; }
 step s1_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
+step s1_tag { SELECT count(*) FROM lake.create_tag('t', 'old'); }
 step s1_u1 { UPDATE u SET n = 1 WHERE id = 1; }
 step s1_u_ins4 { INSERT INTO u VALUES (4, 0); }
 step s1_undo { ROLLBACK TO s; }
@@ -223,3 +225,6 @@ permutation s1_begin s1_lock s1_up2 s2_compact s1_upsert s2_compact s2_ins0 s1_c
 
 # New rows arrive during each wait, so FOR UPDATE returns one that it has not locked
 permutation s1_begin s1_lock s2_begin s2_lock_all s3_ins4 s3_lock4 s1_commit s1_ins5 s1_begin s1_lock5 s3_commit s3_ins6 s1_commit s3_up6 s2_up6 s2_commit s2_show
+
+# A rollback restores a key that was free when it was inserted
+permutation s1_tag s2_begin s2_ins0 s1_delete s2_ins1 s1_rollback s2_commit s2_show

@@ -85,7 +85,7 @@ key_check_finish(const KeyCheck *check)
 		duplicate = duplicate_search_finish(&search, &old);
 		if (duplicate != NULL)
 			primary_key_throw(check->key, duplicate, false);
-		pending_keys_note(table, check->key, search.filter, false);
+		pending_keys_note(table, check->key, version, search.filter, false);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
@@ -151,5 +151,5 @@ key_check_commit(const LakeRelation *relation, const char *branch)
 										   branch_head(after, after->table, branch), &path);
 	if (duplicate != NULL)
 		primary_key_throw(key, duplicate, false);
-	pending_keys_note(table, key, NULL, false);
+	pending_keys_note(table, key, after, NULL, false);
 }

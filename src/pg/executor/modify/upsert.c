@@ -345,7 +345,7 @@ try_window(Upsert *upsert, TupleTableSlot *slot, size_t length)
 	version = pending_key_version(table, upsert->key->key, !IsolationUsesXactSnapshot());
 	if (!match_rows(upsert, version, filter))
 		return false;
-	pending_keys_note(table, upsert->key, filter, true);
+	pending_keys_note(table, upsert->key, version, filter, true);
 	if (upsert->updater != NULL)
 	{
 		pending_hold_writer(table, PENDING_UPDATE);
