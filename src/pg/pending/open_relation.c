@@ -20,6 +20,17 @@
 #include "table/format.h"
 #include "table/handle.h"
 
+/* Returns false unless the catalog is transactional and has the table as of now. */
+static bool
+load_latest(const LakeRelation *relation, TableHandle *handle)
+{
+	Catalog    *catalog = relation->catalog;
+
+	return catalog_has(catalog, CATALOG_JOINS_TRANSACTION) &&
+		catalog->ops->load_table(catalog, lake_current_arena(), options_ident(relation->options),
+								 NULL, handle);
+}
+
 /*
  * Chooses the version to open.  Sets relation->committed only if the catalog is
  * read under how->snapshot.
@@ -39,16 +50,21 @@ find_metadata(LakeRelation *relation, const LakeOpen *how)
 	if (catalog_has(catalog, CATALOG_NEEDS_NO_PIN))
 		return committed_version_load(relation, NULL);
 	server_check_catalog(GetForeignServer(relation->server_oid), relation->server);
-	if (how->latest && catalog_has(catalog, CATALOG_JOINS_TRANSACTION) &&
-		catalog->ops->load_table(catalog, lake_current_arena(),
-								 options_ident(relation->options), NULL,
-								 &found.handle))
+	if (how->latest && load_latest(relation, &found.handle))
 		return found.handle;
 	if (pin_is_kept(key) &&
 		(IsolationUsesXactSnapshot() ||
 		 (how->snapshot == NULL && !ActiveSnapshotSet())))
 		return pending_resolve_version(key, NULL, curcid, &store->uncommitted);
-	found = committed_version_find(relation, how->snapshot);
+
+	/*
+	 * A statement is planned under a snapshot from before it waited for its
+	 * locks, which lacks the columns of an ALTER TABLE that it waited for. In
+	 * READ COMMITTED, it then runs under a new snapshot.
+	 */
+	if (!how->is_planning || IsolationUsesXactSnapshot() || IsInParallelMode() ||
+		!load_latest(relation, &found.handle))
+		found = committed_version_find(relation, how->snapshot);
 	if (how->snapshot != NULL)
 		relation->committed = found;
 	if (!pin_is_kept(key))

@@ -107,9 +107,9 @@ is_target(const PlannerInfo *root, const RelOptInfo *rel)
 static void
 load_relation(void *arg)
 {
-	static const LakeOpen newest;
+	static const LakeOpen how = {.is_planning = true};
 
-	lake_relation_load(arg, &newest);
+	lake_relation_load(arg, &how);
 }
 
 /*
@@ -178,7 +178,7 @@ static LakeRelation *
 open_version(PlannerInfo *root, Oid relid, Oid user, Expr *expr)
 {
 	LakeSelector selector = {LAKE_SELECT_CURRENT};
-	LakeOpen	options = {.user = user, .defers_checks = true};
+	LakeOpen	options = {.user = user, .defers_checks = true, .is_planning = true};
 
 	/* An invalid constant is an error, but an invalid estimate is not. */
 	if (IsA(expr, Const))

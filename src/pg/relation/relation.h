@@ -98,6 +98,9 @@ typedef struct LakeOpen
 	/* Read a transactional catalog as of now, ignoring snapshots and pins. */
 	bool		latest;
 
+	/* The version is only used to plan a query, which will open its own. */
+	bool		is_planning;
+
 	/* The files that handle needs, if that version is not committed yet. */
 	UncommittedFiles *uncommitted;
 

@@ -44,6 +44,9 @@ step s2_retype	{ ALTER TABLE other ALTER val TYPE text USING val + 1; }
 step s2_own	{ ALTER TABLE t ALTER val TYPE text USING val + 1; }
 step s2_snapshot	{ SELECT FROM lake.set_properties('other', jsonb_build_object('write.update.isolation-level', 'snapshot')); }
 step s2_spec	{ SELECT lake.add_partition_field('other', 'grp'); }
+step s2_read	{ TABLE t ORDER BY 1; }
+step s2_update	{ UPDATE t SET val = val || '!' RETURNING *; }
+step s2_block	{ DO $$ BEGIN LOCK t; PERFORM FROM t FOR UPDATE; DELETE FROM t WHERE id = 1; END $$; }
 step s2_default	{ ALTER TABLE t ADD d int DEFAULT 8; }
 
 # Rows do not conflict with a new optional column, at commit or in a rebase.
@@ -61,6 +64,11 @@ permutation s1_rr s2_add s1_add s1_commit
 
 # ALTER sees the commit that it has waited for.
 permutation s1_add s2_default s1_commit s1_read
+
+# In READ COMMITTED, so does a query.
+permutation s1_add s2_read s1_commit
+permutation s1_retype s2_update s1_commit
+permutation s1_add s2_block s1_commit s1_read
 
 # An older snapshot can neither drop nor show the new column.
 permutation s1_rr s2_default s1_drop s1_commit
