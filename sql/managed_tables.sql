@@ -177,6 +177,7 @@ SELECT *, rows('model') FROM entries;
 --
 -- Recovery, and the deletion of files
 --
+ALTER TABLE model ADD PRIMARY KEY (n);
 SET lakefdw.deletion_delay = '1h';
 SELECT metadata_location AS location FROM lake.iceberg_tables WHERE catalog_name = 'managed' \gset
 SELECT count(*) AS queued FROM lake.deletion_queue WHERE server = 'managed' \gset
@@ -189,7 +190,7 @@ SELECT *, (SELECT count(*) - :queued FROM lake.deletion_queue WHERE server = 'ma
 RESET lakefdw.deletion_delay;
 SELECT 1 FROM lake.process_deletions('managed');
 INSERT INTO model VALUES (3);
-SELECT rows('model');
+SELECT try('INSERT INTO model VALUES (2)'), rows('model');
 
 -- After the delay, no file of any of these tables remains.
 DROP TABLE model;

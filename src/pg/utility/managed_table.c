@@ -214,16 +214,19 @@ report_recovery(const Followed *followed)
 {
 	const LakeTableOptions *options = &followed->options;
 	const char *name = name_from_lake(options_table_name(options));
+	const char *key = options->primary_key == NULL ? "" :
+		psprintf(", primary_key %s%s", quote_literal_cstr(options->primary_key),
+			 options->enforces_key ? "" : ", enforce_key 'false'");
 
 	ereport(NOTICE,
 			errmsg("lake table \"%s\" can be recovered until lakefdw.deletion_delay has passed", name),
-			errhint("SELECT lake.register_table(%s, %s, %s); CREATE FOREIGN TABLE %s () SERVER %s OPTIONS (namespace %s, \"table\" %s, schema_changes 'lake', managed 'true');",
+			errhint("SELECT lake.register_table(%s, %s, %s); CREATE FOREIGN TABLE %s () SERVER %s OPTIONS (namespace %s, \"table\" %s, schema_changes 'lake', managed 'true'%s);",
 					quote_literal_cstr(followed->server->servername), quote_literal_cstr(name),
 					quote_literal_cstr(name_from_lake(followed->handle.location)),
 					quote_qualified_identifier(followed->schema, followed->name),
 					quote_identifier(followed->server->servername),
 					quote_literal_cstr(name_from_lake(options->name_space)),
-					quote_literal_cstr(name_from_lake(options->table))));
+					quote_literal_cstr(name_from_lake(options->table)), key));
 }
 
 /* Files that may have another owner, as in a copy of the database, do not prevent the drop. */
