@@ -78,6 +78,7 @@ SELECT lake.drop_table('one', 'public.plain');
 
 -- Clauses that a lake table cannot honor
 CREATE TABLE heap (a int PRIMARY KEY);
+CREATE TABLE keyed_parent (a int PRIMARY KEY) PARTITION BY LIST (a);
 CREATE TYPE pair AS (a int, b int);
 SELECT try('CREATE ' || s) FROM unnest(ARRAY[
   'TABLE t (a int UNIQUE) USING iceberg',
@@ -93,6 +94,7 @@ SELECT try('CREATE ' || s) FROM unnest(ARRAY[
   'TABLE t (a text COMPRESSION pglz) USING iceberg',
   'TABLE t (a int) USING iceberg TABLESPACE pg_default',
   'TABLE t OF pair USING iceberg',
+  'TABLE t PARTITION OF keyed_parent DEFAULT USING iceberg',
   'UNLOGGED TABLE t (a int) USING iceberg',
   'TEMP TABLE t (a int) USING iceberg',
   'TABLE pg_temp.t USING iceberg AS SELECT 1',
@@ -109,6 +111,7 @@ SELECT try('CREATE ' || s) FROM unnest(ARRAY[
   'TABLE t (a int, PRIMARY KEY (b)) USING iceberg',
   'TABLE events (a int) USING iceberg']) s;
 SELECT try('ALTER TABLE heap SET ACCESS METHOD iceberg');
+SELECT try('ALTER TABLE events SET (sort_by = id)'), try('ALTER TABLE events RESET (gc.enabled)');
 BEGIN READ ONLY;
 SELECT try('CREATE TABLE t (a int) USING iceberg'), try('DROP TABLE events');
 ROLLBACK;
@@ -178,6 +181,10 @@ SELECT (SELECT count(*) FROM empty), (SELECT count(*) FROM heap), * FROM moved O
 
 CREATE TABLE computed USING iceberg AS SELECT sum(x::bigint), sum(x * 1.25::numeric(3, 2)) AS part FROM copied;
 SELECT *, columns('computed') FROM computed;
+DROP TABLE computed;
+-- A placeholder does not fix the scale of later values.
+CREATE TABLE computed USING iceberg AS SELECT NULL::numeric AS a, 0::numeric AS b, 0.0 AS c, 1.25 AS d;
+UPDATE computed SET a = 0.125, b = 0.125, c = 0.125, d = 0.125 RETURNING *;
 DROP TABLE computed;
 
 -- Variables, cached statements, and a new table that hides the one that it is filled from

@@ -242,6 +242,26 @@ expression_scale(Node *node, List *queries)
 	return Min(scale, UNKNOWN_SCALE);
 }
 
+/*
+ * Is the expression just NULL or zero?  Such a column is usually filled later, and a scale
+ * that was derived from the constant would round those values in silence.
+ */
+static bool
+is_placeholder(Node *node)
+{
+	const Const *constant;
+
+	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcformat == COERCE_EXPLICIT_CAST &&
+		IsA(linitial(((FuncExpr *) node)->args), Const))
+		node = eval_const_expressions(NULL, node);
+	if (!IsA(node, Const))
+		return false;
+	constant = (Const *) node;
+	return constant->constisnull ||
+		DatumGetBool(DirectFunctionCall2(numeric_eq, constant->constvalue,
+										 NumericGetDatum(int64_to_numeric(0))));
+}
+
 TupleDesc
 result_type_describe(const Query *query)
 {
@@ -252,7 +272,8 @@ result_type_describe(const Query *query)
 		Form_pg_attribute column = TupleDescAttr(desc, i);
 		LakeType	decimal = {.kind = LAKE_DECIMAL, .precision = DECIMAL_MAX_PRECISION};
 
-		if (column->atttypid != NUMERICOID || column->atttypmod >= 0)
+		if (column->atttypid != NUMERICOID || column->atttypmod >= 0 ||
+			is_placeholder((Node *) get_tle_by_resno(query->targetList, i + 1)->expr))
 			continue;
 		decimal.scale = column_scale(query, i + 1, NIL);
 		if (decimal.scale < UNKNOWN_SCALE)

@@ -7,16 +7,19 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/relation.h"
 #include "access/tableam.h"
 #include "catalog/namespace.h"
 #include "commands/createas.h"
 #include "commands/defrem.h"
 #include "commands/extension.h"
+#include "commands/tablecmds.h"
 #include "executor/executor.h"
 #include "parser/parse_utilcmd.h"
 #include "parser/parser.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/syscache.h"
 
 #include "pg/catalog/registry.h"
@@ -374,6 +377,21 @@ check_clauses(const CreateStmt *statement)
 		utility_reject(clause, "Omit the clause, or create the table with USING heap.");
 }
 
+/* The server would speak of foreign partitions and indexes, which the user has not asked for. */
+static void
+check_parent(const RangeVar *name)
+{
+	Relation	parent = relation_open(RangeVarGetRelidExtended(name, AccessExclusiveLock, 0,
+																RangeVarCallbackOwnsRelation, NULL),
+									   NoLock);
+
+	if (parent->rd_rel->relkind == RELKIND_PARTITIONED_TABLE &&
+		RelationGetIndexAttrBitmap(parent, INDEX_ATTR_BITMAP_KEY) != NULL)
+		utility_reject("PARTITION OF a table with a primary key or unique constraint",
+					   "Declare a primary key on each partition instead, or use one lake table with partition_by.");
+	relation_close(parent, NoLock);
+}
+
 /* Creates a managed table from a statement that may be modified. */
 static Oid
 create_managed_table(const UtilityCall *call, CreateStmt *statement)
@@ -382,6 +400,8 @@ create_managed_table(const UtilityCall *call, CreateStmt *statement)
 	Oid			relid;
 
 	check_clauses(statement);
+	if (statement->partbound != NULL)
+		check_parent(linitial(statement->inhRelations));
 	convert_parameters(foreign, statement->options);
 	foreign->base = *statement;
 	foreign->base.type = T_CreateForeignTableStmt;

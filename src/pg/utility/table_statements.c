@@ -104,6 +104,25 @@ run_drop(UtilityCall *call, DropStmt *statement)
 	return false;
 }
 
+/* ---- ALTER TABLE ---- */
+
+/* CREATE TABLE accepts WITH (...), so its users expect SET (...) too. */
+static void
+edit_alter(AlterTableStmt *statement, Oid relid)
+{
+	ListCell   *cell;
+
+	foreach(cell, statement->cmds)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, cell)->subtype;
+
+		if (type == AT_SetRelOptions || type == AT_ResetRelOptions)
+			utility_reject(type == AT_SetRelOptions ? "SET (...)" : "RESET (...)",
+						   "Use ALTER TABLE ... OPTIONS (...) for options, and lake.set_properties() or lake.unset_properties() for table properties.");
+	}
+	key_clause_alter(statement, relid);
+}
+
 /* ---- CREATE INDEX ---- */
 
 /*
@@ -381,7 +400,7 @@ table_statement_run(UtilityCall *call)
 		case T_AlterTableStmt:
 			relid = utility_find_table(((AlterTableStmt *) statement)->relation);
 			if (OidIsValid(relid))
-				key_clause_alter(utility_edit(call), relid);
+				edit_alter(utility_edit(call), relid);
 			return false;
 		case T_CopyStmt:
 			if (((CopyStmt *) statement)->relation != NULL &&
