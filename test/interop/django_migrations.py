@@ -78,6 +78,8 @@ def test_django(configuration, expect):
         expect(f"Django, {name}: rows", "SELECT concat_ws(' ', id, total, code + 1, note, price, slug, stock) FROM events",
                "1 1 2 7 1.500 none 3", "2 2 23 empty 1.500 none 3", "3 1099511627776 334 empty none 3")
         expect(f"Django, {name}: lake tables", tables, "django_migrations", "events")
+        check(f"Django, {name}: annotate()",
+              [row.copies for row in event.objects.annotate(copies=models.Count("code"))] == [1, 1, 1])
         check(f"Django, {name}: CHECK", refuses(IntegrityError, lambda: event.objects.create(total=0, code=0)))
         unique = migration(99, [m.AlterUniqueTogether("event", {("total", "code")})])
         check(f"Django, {name}: UNIQUE",
