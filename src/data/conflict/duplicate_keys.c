@@ -26,12 +26,20 @@
 #define MARKED_ONCE			1
 #define MARKED_TWICE		2
 
-/* The least or greatest value of a field so far */
+/* A copy of one value of a field */
 typedef struct KeyBound
 {
 	LakeValue	value;
 	LakeBuffer	bytes;
 } KeyBound;
+
+/* What the new rows have had in one field so far */
+typedef struct FieldRange
+{
+	KeyBound	least;
+	KeyBound	greatest;
+	KeyBound	last;			/* kept only while the keys ascend */
+} FieldRange;
 
 /* A pass over the rows of some sources */
 typedef struct KeyPass
@@ -93,78 +101,93 @@ set_bound(KeyBound *bound, const LakeType *type, const LakeValue *value)
 	bound->value.bytes.data = bound->bytes.data;
 }
 
-/*
- * Extends bounds, which has the least and the greatest value of each field, by a key that
- * is not the first.  While the keys ascend, "last" has the previous one.
- */
+/* Returns the ranges of the first key, in the pass's arena. */
+static FieldRange *
+begin_ranges(const KeyPass *pass)
+{
+	KeyFields	key = pass->reader->key;
+	FieldRange *ranges = lake_alloc_array(pass->arena, (size_t) key.count, sizeof *ranges);
+
+	for (int i = 0; i < key.count; i++)
+	{
+		KeyBound   *bounds[] = {&ranges[i].least, &ranges[i].greatest, &ranges[i].last};
+
+		for (size_t j = 0; j < sizeof bounds / sizeof *bounds; j++)
+		{
+			buffer_init(&bounds[j]->bytes, pass->arena);
+			set_bound(bounds[j], key.fields[i]->type, &pass->reader->values[i]);
+		}
+	}
+	return ranges;
+}
+
+/* While the keys ascend, the greatest value of their first field is also its last one. */
 static void
-extend_bounds(DuplicateSearch *search, KeyBound *bounds, KeyBound *last, const LakeValue *values)
+extend_ranges(DuplicateSearch *search, FieldRange *ranges, const LakeValue *values)
 {
 	int			order = 0;
 
 	for (int i = 0; i < search->options.column_count; i++)
 	{
 		const LakeType *type = search->options.columns[i]->type;
-		int			to_upper = lake_value_compare(type, &values[i], &bounds[2 * i + 1].value);
+		FieldRange *range = &ranges[i];
+		int			to_greatest = lake_value_compare(type, &values[i], &range->greatest.value);
 
-		if (to_upper > 0)
-			set_bound(&bounds[2 * i + 1], type, &values[i]);
-		else if (lake_value_compare(type, &values[i], &bounds[2 * i].value) < 0)
-			set_bound(&bounds[2 * i], type, &values[i]);
+		if (to_greatest > 0)
+			set_bound(&range->greatest, type, &values[i]);
+		else if (lake_value_compare(type, &values[i], &range->least.value) < 0)
+			set_bound(&range->least, type, &values[i]);
 		if (i == 0)
-			order = to_upper;
+			order = to_greatest;
 		else if (search->is_ascending)
 		{
 			if (order == 0)
-				order = lake_value_compare(type, &values[i], &last[i].value);
-			set_bound(&last[i], type, &values[i]);
+				order = lake_value_compare(type, &values[i], &range->last.value);
+			set_bound(&range->last, type, &values[i]);
 		}
 	}
 	search->is_ascending &= order > 0;
 }
 
 static const Predicate *
-range_filter(const DuplicateSearch *search, const KeyBound *bounds)
+range_filter(const DuplicateSearch *search, const FieldRange *ranges)
 {
-	int			count = 2 * search->options.column_count;
-	Predicate **terms = lake_alloc_array(search->arena, (size_t) count, sizeof *terms);
+	LakeArena  *arena = search->arena;
+	KeyFields	key = fields_of(search);
+	Predicate **terms = lake_alloc_array(arena, 2 * (size_t) key.count, sizeof *terms);
 
-	for (int i = 0; i < count; i++)
-		terms[i] = predicate_leaf(search->arena, i % 2 == 0 ? PREDICATE_GE : PREDICATE_LE,
-								  search->options.columns[i / 2], &bounds[i].value, 1);
-	return predicate_normalize(search->arena,
-							   predicate_combine(search->arena, PREDICATE_AND, terms, count));
+	for (int i = 0; i < key.count; i++)
+	{
+		const LakeField *field = key.fields[i];
+
+		terms[2 * i] = predicate_leaf(arena, PREDICATE_GE, field, &ranges[i].least.value, 1);
+		terms[2 * i + 1] = predicate_leaf(arena, PREDICATE_LE, field, &ranges[i].greatest.value, 1);
+	}
+	return predicate_normalize(arena, predicate_combine(arena, PREDICATE_AND, terms, 2 * key.count));
 }
 
 void
 duplicate_search_begin(DuplicateSearch *search)
 {
-	int			width = search->options.column_count;
 	KeyPass		pass = begin_pass(search, &search->added);
-	KeyBound   *bounds = lake_alloc_array(pass.arena, 3 * (size_t) width, sizeof *bounds);
-	KeyBound   *last = bounds + 2 * width;
 	const LakeValue *values = pass.reader->values;
+	FieldRange *ranges = NULL;
 
 	search->list = unique_keys_create(search->arena, fields_of(search));
 	search->is_ascending = true;
 	while (key_reader_next(pass.reader))
 	{
-		if (search->count++ > 0)
-			extend_bounds(search, bounds, last, values);
-		for (int i = 0; search->count == 1 && i < 3 * width; i++)
-		{
-			int			field = i < 2 * width ? i / 2 : i - 2 * width;
-
-			buffer_init(&bounds[i].bytes, pass.arena);
-			set_bound(&bounds[i], search->options.columns[field]->type, &values[field]);
-		}
+		if (search->count++ == 0)
+			ranges = begin_ranges(&pass);
+		else
+			extend_ranges(search, ranges, values);
 		if (search->list != NULL && unique_keys_are_full(search->list))
 			search->list = NULL;
 		if (search->list != NULL && !unique_keys_add(search->list, values))
 			search->has_repeats = true;
 	}
 	search->filter = search->list != NULL ? unique_keys_filter(search->list, search->arena) :
-		range_filter(search, bounds);
+		range_filter(search, ranges);
 	lake_arena_destroy(pass.arena);
 }
 
@@ -216,7 +239,9 @@ typedef struct KeyMarks
 static uint64_t
 position_of(const KeyMarks *marks, LakeBytes key)
 {
-	return (uint64_t) (((unsigned __int128) hash_xxh64(key.data, key.len, 0) * marks->positions) >> 64);
+	unsigned __int128 hash = hash_xxh64(key.data, key.len, 0);
+
+	return (uint64_t) (hash * marks->positions >> 64);
 }
 
 static int
@@ -295,7 +320,9 @@ find_by_sorting(const DuplicateSearch *search, const RowSources *old, const RowS
 
 	lake_arena_exempt(arena, SIZE_MAX);
 	size = size < search->memory / 2 ? size : search->memory / 2;
-	marks = (KeyMarks) {lake_alloc(arena, size), size * 4, record_sorter_create(arena, search->memory / 2)};
+	marks.bytes = lake_alloc(arena, size);
+	marks.positions = size * 4;
+	marks.sorter = record_sorter_create(arena, search->memory / 2);
 	mark_new_rows(search, &marks);
 	sort_marked_rows(search, &marks, old);
 	sort_marked_rows(search, &marks, &search->added);
