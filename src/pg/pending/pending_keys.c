@@ -171,14 +171,14 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation
 	MemoryContextSwitchTo(caller);
 }
 
-static const LakeSnapshot *
-branch_head(const PendingTable *log, const LakeTable *table)
+const LakeSnapshot *
+pending_branch_head(const LakeTable *table, ObjectStore *store, const char *branch)
 {
-	const SnapshotRef *ref = strcmp(log->branch, "main") == 0 ? NULL :
-		table_find_ref(lake_current_arena(), table, log->branch);
+	const SnapshotRef *ref = strcmp(branch, "main") == 0 ? NULL :
+		table_find_ref(lake_current_arena(), table, branch);
 
 	return ref == NULL ? table->current_snapshot :
-		table_find_snapshot(lake_current_arena(), table, log->relation->store, ref->snapshot_id);
+		table_find_snapshot(lake_current_arena(), table, store, ref->snapshot_id);
 }
 
 /* The DETAIL omits the key, since the role that commits may not be the one that wrote it. */
@@ -215,8 +215,10 @@ compare_keys(const PendingTable *log, const LakeTable *head, const LakeSnapshot 
 	}
 	search = pending_key_search(result, (KeyFields) {list_length(log->keys->field_ids), fields});
 	search.ignores_repeats = true;
-	if (duplicate_search_snapshots(&search, result->table, since, branch_head(log, head),
-								   branch_head(log, result->table), &path) != NULL)
+	if (duplicate_search_snapshots(&search, result->table, since,
+								   pending_branch_head(head, log->relation->store, log->branch),
+								   pending_branch_head(result->table, result->store, log->branch),
+								   &path) != NULL)
 		throw_duplicate(log, head, path);
 }
 
@@ -226,7 +228,7 @@ needs_comparison(const PendingTable *log, const LakeTable *head, const LakeSnaps
 {
 	LakeArena  *arena = lake_current_arena();
 	ObjectStore *store = log->relation->store;
-	const LakeSnapshot *latest = branch_head(log, head);
+	const LakeSnapshot *latest = pending_branch_head(head, store, log->branch);
 
 	if (latest == NULL || strcmp(head->metadata_location, log->keys->base) == 0)
 		return false;

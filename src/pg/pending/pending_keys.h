@@ -41,6 +41,10 @@ extern void pending_committed_sources(RowSources *sources, const PendingView *vi
 extern void pending_own_sources(RowSources *sources, PendingTable *table, const PendingView *view,
 								PendingPosition position, bool is_after);
 
+/* Returns the head of a branch, or that of main if it has yet to be created.  NULL if empty. */
+extern const LakeSnapshot *pending_branch_head(const LakeTable *table, ObjectStore *store,
+											   const char *branch);
+
 /*
  * Records that a statement has found its keys, which match filter, to be unique in a version,
  * which is the log's base or a later one.  The commit then checks the rows that others have

@@ -16,6 +16,7 @@
 #include "utils/varlena.h"
 
 #include "pg/commands/ddl_definition.h"
+#include "pg/relation/primary_key.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/utility/key_clause.h"
@@ -156,10 +157,6 @@ key_clause_commands(const char *table, List *columns, bool *has_key)
 
 		command->subtype = AT_SetNotNull;
 		command->name = strVal(lfirst(cell));
-		if (list_member(commands, command))
-			ereport(ERROR,
-					errcode(ERRCODE_DUPLICATE_COLUMN),
-					errmsg("column \"%s\" appears twice in primary key constraint", command->name));
 		commands = lappend(commands, command);
 		appendStringInfo(option, "%s%s", option->len > 0 ? ", " : "",
 						 quote_identifier(command->name));
@@ -188,7 +185,7 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 			get_attnum(relid, strVal(linitial(key))) != InvalidAttrNumber)
 			key = NIL;
 		if (command->subtype == AT_DropConstraint && has_key &&
-			strcmp(command->name, makeObjectName(table, NULL, "pkey")) == 0)
+			strcmp(command->name, primary_key_name(relid)) == 0)
 		{
 			command = option_command(NULL);
 			has_key = false;

@@ -1,8 +1,8 @@
 /*
  * Translation of PRIMARY KEY clauses to NOT NULL and the option primary_key.
  *
- * These functions raise 0A000 for a key that lake tables do not support, 42P16 for a second
- * one, and 42701 if a column appears twice.
+ * These functions raise 0A000 for a key that lake tables do not support, and 42P16 for a
+ * second one.
  */
 #ifndef LAKE_KEY_CLAUSE_H
 #define LAKE_KEY_CLAUSE_H

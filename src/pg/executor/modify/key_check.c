@@ -103,8 +103,6 @@ key_check_table(Oid relid)
 	DuplicateSearch search;
 	const LakeValue *duplicate;
 
-	if (!is_enforced(relation))
-		return;
 	view = table == NULL ? NULL : pending_view(table, InvalidCommandId);
 	if (table != NULL)
 		relation->store->uncommitted = pending_store(table)->uncommitted;
@@ -118,15 +116,6 @@ key_check_table(Oid relid)
 		primary_key_throw(key, duplicate, true);
 }
 
-static const LakeSnapshot *
-branch_head(const LakeRelation *version, const LakeTable *table, const char *branch)
-{
-	const SnapshotRef *ref = table_find_ref(lake_current_arena(), table, branch);
-
-	return ref == NULL ? NULL :
-		table_find_snapshot(lake_current_arena(), version->table, version->store, ref->snapshot_id);
-}
-
 void
 key_check_commit(const LakeRelation *relation, const char *branch)
 {
@@ -134,6 +123,7 @@ key_check_commit(const LakeRelation *relation, const char *branch)
 	TableHandle handle;
 	LakeOpen	how = {.handle = &handle, .selector = &relation->selector};
 	const LakeRelation *after;
+	const LakeSnapshot *before;
 	const PrimaryKey *key;
 	DuplicateSearch search;
 	const LakeValue *duplicate;
@@ -146,9 +136,10 @@ key_check_commit(const LakeRelation *relation, const char *branch)
 	after = lake_relation_open(relation->relid, &how);
 	key = primary_key_of(after);
 	search = pending_key_search(after, key->key);
-	duplicate = duplicate_search_snapshots(&search, after->table, NULL,
-										   branch_head(after, table->previous->relation->table, branch),
-										   branch_head(after, after->table, branch), &path);
+	before = pending_branch_head(table->previous->relation->table, after->store, branch);
+	duplicate = duplicate_search_snapshots(&search, after->table, NULL, before,
+										   pending_branch_head(after->table, after->store, branch),
+										   &path);
 	if (duplicate != NULL)
 		primary_key_throw(key, duplicate, false);
 	pending_keys_note(table, key, after, NULL, false);

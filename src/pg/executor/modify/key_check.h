@@ -1,7 +1,7 @@
 /*
  * Checking that new rows have unique primary keys.
  *
- * The checks raise 23505.  They do nothing unless the foreign table has a key that is enforced.
+ * The checks raise 23505.  Those of new rows do nothing unless the table enforces a key.
  */
 #ifndef LAKE_KEY_CHECK_H
 #define LAKE_KEY_CHECK_H
@@ -21,7 +21,7 @@ extern KeyCheck *key_check_begin(const LakeRelation *relation, PendingTable *tab
 /* Locks and checks the keys of the rows added since then.  Also raises 40001 and 40P01. */
 extern void key_check_finish(const KeyCheck *check);
 
-/* Checks all rows of a locked foreign table as the active snapshot sees them. */
+/* Checks all rows that the active snapshot sees in a locked foreign table, which has a key. */
 extern void key_check_table(Oid relid);
 
 /*
