@@ -25,6 +25,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "data/conflict/unique_keys.h"
 #include "data/read/vector_merge.h"
 #include "data/write/value_limits.h"
 #include "pg/commands/column_field.h"
@@ -206,12 +207,7 @@ typedef struct OldRows
 	ColumnConverter **converters;	/* by attribute; NULL if it is not used */
 	int			field_count;	/* the caller's fields, which the reader has
 								 * first */
-	TaskReader *reader;
-	const ScanPlan *plan;
-	size_t		next_task;
-	LakeBatch	batch;
-	uint32		next_row;		/* index in the batch's selection */
-	uint32		row;			/* the current row's index in the vectors */
+	KeyReader  *reader;			/* has no key, and so returns every row */
 } OldRows;
 
 const ColumnDefinition *
@@ -247,6 +243,8 @@ old_rows_begin(const TableChange *change, const LakeSelector *selector, const La
 	const LakeRelation *old = change->old_version;
 	OldRows		rows = {.estate = CreateExecutorState(), .field_count = count};
 	TupleDesc	desc;
+	TaskReaderOptions options;
+	RowSources *sources;
 	Bitmapset  *used = NULL;
 
 	MemoryContextSwitchTo(rows.estate->es_query_cxt);
@@ -271,9 +269,13 @@ old_rows_begin(const TableChange *change, const LakeSelector *selector, const La
 	rows.slot = MakeSingleTupleTableSlot(desc, &TTSOpsVirtual);
 	rows.slot->tts_tableOid = change->relid;
 	GetPerTupleExprContext(rows.estate)->ecxt_scantuple = rows.slot;
-	rows.reader = scan_rewriter_create(lake_current_arena(), old, fields, count);
-	rows.plan = table_plan(lake_current_arena(), old->table, old->store,
-						   relation_resolve(old, selector).snapshot, NULL);
+	options = relation_reader_options(old, fields, count, NULL);
+	options.truncate_nanoseconds = false;
+	sources = palloc(sizeof *sources);
+	lake_array_init(sources, lake_current_arena());
+	row_sources_add_plan(sources, table_plan(lake_current_arena(), old->table, old->store,
+											 relation_resolve(old, selector).snapshot, NULL));
+	rows.reader = key_reader_create(lake_current_arena(), &options, 0, sources);
 	return rows;
 }
 
@@ -284,25 +286,17 @@ old_rows_next(OldRows *rows)
 	TupleTableSlot *slot = rows->slot;
 
 	CHECK_FOR_INTERRUPTS();
-	while (rows->next_row == rows->batch.selected_count)
-	{
-		rows->next_row = 0;
-		if (rows->next_task > 0 && task_reader_next(rows->reader, &rows->batch))
-			continue;
-		if (rows->next_task == rows->plan->task_count)
-			return false;
-		task_reader_begin(rows->reader, &rows->plan->tasks[rows->next_task++]);
-		rows->batch.selected_count = 0;
-	}
-	rows->row = rows->batch.selection[rows->next_row++];
+	if (!key_reader_next(rows->reader))
+		return false;
 	ResetPerTupleExprContext(rows->estate);
 	ExecClearTuple(slot);
 	for (int i = 0, column = rows->field_count; i < slot->tts_tupleDescriptor->natts; i++)
 	{
 		slot->tts_isnull[i] = true;
 		if (rows->converters[i] != NULL)
-			column_converter_convert(rows->converters[i], task_reader_column(rows->reader, column++),
-									 &rows->row, 1, MaxAllocSize,
+			column_converter_convert(rows->converters[i],
+									 task_reader_column(rows->reader->reader, column++),
+									 &rows->reader->row, 1, MaxAllocSize,
 									 GetPerTupleMemoryContext(rows->estate),
 									 &slot->tts_values[i], &slot->tts_isnull[i]);
 	}
@@ -365,7 +359,9 @@ changes_branch(const TableChange *change, int index, Node *expression, const cha
 
 	while (!differs && old_rows_next(&rows))
 	{
-		VectorCell	stored = {field.type, task_reader_column(rows.reader, 0), rows.row};
+		VectorCell	stored = {
+			field.type, task_reader_column(rows.reader->reader, 0), rows.reader->row
+		};
 		const LakeVector *const *written;
 
 		conversion_evaluate(&conversion, &rows);
@@ -423,7 +419,8 @@ write_row(const TableChange *change, PendingTable *table, const OldRows *rows,
 		else if (schema->fields[i].id == LAKE_FIELD_SEQUENCE)
 			vector_append_null(builder);
 		else
-			vector_append_copy(builder, task_reader_column(rows->reader, column++), rows->row);
+			vector_append_copy(builder, task_reader_column(rows->reader->reader, column++),
+							   rows->reader->row);
 	}
 	row_buffer_end_row(out);
 	limits_check_last_row(table->write, out);
@@ -464,7 +461,7 @@ convert_rows(const TableChange *change, const LakeRelation *relation)
 		if (columns[i] != NULL)
 			conversions[i] = conversion_begin(&rows, columns[i], columns[i]->conversion);
 	}
-	if (rows.plan->task_count > 0)
+	if (rows.reader->sources->count > 0)
 	{
 		pending_add_read(table, PENDING_UPDATE, NULL);
 		pending_truncate(table);
