@@ -65,7 +65,8 @@ SELECT old, new, twin('c ' || old, format('(%L), (NULL)', value), 'ALTER c TYPE 
   ('timestamp', '2020-01-01 10:00', 'timestamptz USING c AT TIME ZONE ''+02'''),
   ('int[]', '{1,NULL}', 'bigint[] USING c::bigint[]'), ('int[]', '{1,NULL}', 'text[]'), ('int', '7', 'int[] USING ARRAY[c]'),
   ('pair', '(1,x)', 'jsonb USING to_jsonb(c)'), ('int', '7', 'pair USING (c, ''x'')'), ('int', '7', 'uuid USING NULL'),
-  ('int', '7', 'int USING (SELECT 1)'), ('int', '7', 'int USING sum(c)'), ('int', '7', 'int USING missing')
+  ('int', '7', 'int USING (SELECT 1)'), ('int', '7', 'int USING sum(c)'), ('int', '7', 'int USING missing'),
+  ('int', '7', 'boolean USING ctid IS NULL')
 ) v (old, value, new);
 
 -- Several subcommands, constraints, defaults, identity and generated columns

@@ -404,16 +404,21 @@ catalog_identity_check_write(void)
 		throw_copy("write to lake tables", claim.mismatch);
 }
 
+/* Every dump turns off these two settings. */
+bool
+session_restores_dump(void)
+{
+	return !check_function_bodies && !row_security;
+}
+
 /*
  * A dump can load a table's rows before those of lake.catalog_identity, while
- * the database still looks like a new one.  Every dump turns off these two
- * settings.
+ * the database still looks like a new one.
  */
 void
 catalog_identity_check_restore(void)
 {
-	if (!check_function_bodies && !row_security &&
-		read_claim().takeover_ms == 0)
+	if (session_restores_dump() && read_claim().takeover_ms == 0)
 		throw_copy("write to lake tables",
 				   "A dump is being restored into a lake table that has data or was restored from a dump.");
 }

@@ -24,6 +24,9 @@ extern bool catalog_identity_allows_deletion(void);
  */
 extern void catalog_identity_check_write(void);
 
+/* Does the session appear to be running the output of pg_dump? */
+extern bool session_restores_dump(void);
+
 /*
  * Throws 55000 if the session is restoring a dump and lake.claim_catalog() has
  * never been called.  Call this before inserting into a table that has data.

@@ -13,7 +13,6 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/reloptions.h"
 #include "access/table.h"
 #include "catalog/objectaccess.h"
 #include "catalog/pg_foreign_server.h"
@@ -23,62 +22,41 @@
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
-#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "pg/commands/alter_server.h"
+#include "pg/commands/ddl_definition.h"
 #include "pg/config/connection_option.h"
 #include "pg/config/option.h"
 #include "pg/util/lake_objects.h"
 
-static List *
-options_of(Relation catalog, HeapTuple tuple, AttrNumber column)
-{
-	bool		is_null;
-	Datum		options = heap_getattr(tuple, column, RelationGetDescr(catalog), &is_null);
-
-	return is_null ? NIL : untransformRelOptions(options);
-}
-
 /* Returns a copy of the catalog row that the current command has stored. */
 static HeapTuple
-new_row(Relation catalog, Oid index, AttrNumber oid_column, Oid oid)
+new_row(Oid catalog, Oid index, Oid oid)
 {
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
+	HeapTuple	tuple = ddl_catalog_row(catalog, index, oid, SnapshotSelf);
 
-	ScanKeyInit(&key, oid_column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(oid));
-	scan = systable_beginscan(catalog, index, true, SnapshotSelf, 1, &key);
-	tuple = heap_copytuple(systable_getnext(scan));
 	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "could not find tuple %u in %s", oid, RelationGetRelationName(catalog));
-	systable_endscan(scan);
+		elog(ERROR, "could not find tuple %u in %s", oid, get_rel_name(catalog));
 	return tuple;
 }
 
 static List *
 new_options(Oid server_oid)
 {
-	Relation	catalog = table_open(ForeignServerRelationId, AccessShareLock);
-	HeapTuple	tuple = new_row(catalog, ForeignServerOidIndexId,
-								Anum_pg_foreign_server_oid, server_oid);
-	List	   *options = options_of(catalog, tuple, Anum_pg_foreign_server_srvoptions);
+	HeapTuple	tuple = new_row(ForeignServerRelationId, ForeignServerOidIndexId, server_oid);
 
-	table_close(catalog, AccessShareLock);
-	return options;
+	return ddl_row_options(FOREIGNSERVEROID, tuple, Anum_pg_foreign_server_srvoptions);
 }
 
 static Oid
 server_of_mapping(Oid mapping_oid)
 {
-	Relation	catalog = table_open(UserMappingRelationId, AccessShareLock);
-	HeapTuple	tuple = new_row(catalog, UserMappingOidIndexId,
-								Anum_pg_user_mapping_oid, mapping_oid);
+	HeapTuple	tuple = new_row(UserMappingRelationId, UserMappingOidIndexId, mapping_oid);
 
-	table_close(catalog, AccessShareLock);
 	return ((Form_pg_user_mapping) GETSTRUCT(tuple))->umserver;
 }
 
@@ -137,7 +115,7 @@ has_foreign_credentials(Oid server_oid)
 
 		if (mapping->umserver != server_oid)
 			continue;
-		options = options_of(catalog, tuple, Anum_pg_user_mapping_umoptions);
+		options = ddl_row_options(USERMAPPINGOID, tuple, Anum_pg_user_mapping_umoptions);
 		found = connection_ambient_option(options) != NULL ||
 			(options != NIL && OidIsValid(mapping->umuser) &&
 			 !has_privs_of_role(GetUserId(), mapping->umuser));
@@ -204,15 +182,11 @@ static void
 check_table(Oid relid)
 {
 	static const char *const identity[] = {"namespace", "table", "table_uuid"};
-	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
-	HeapTuple	tuple = new_row(catalog, ForeignTableRelidIndexId,
-								Anum_pg_foreign_table_ftrelid, relid);
-	List	   *options = options_of(catalog, tuple, Anum_pg_foreign_table_ftoptions);
+	List	   *options = ddl_table_options(relid, SnapshotSelf);
 	const ForeignTable *old = GetForeignTable(relid);
 	LakeTableOptions before;
 	LakeTableOptions after;
 
-	table_close(catalog, AccessShareLock);
 	options_parse_identity(old->options, &before);
 	options_parse_identity(options, &after);
 	if (is_unnamed(&after) && !is_unnamed(&before))

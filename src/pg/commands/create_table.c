@@ -20,12 +20,10 @@
 #include "nodes/parsenodes.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/jsonb.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
-#include "utils/rls.h"
 #include "utils/snapmgr.h"
 
 #include "io/location.h"
@@ -739,10 +737,10 @@ set_placeholder(void *arg)
 	placeholder_insert(&server, options_ident(&options), &new);
 }
 
-/* Every dump turns off these two settings.  An error must not disturb a full restore. */
+/* An error must not disturb a full restore. */
 void
 create_placeholder(Oid relid, PlaceholderCause cause)
 {
-	if (cause != PLACEHOLDER_RESTORED || (!check_function_bodies && !row_security))
+	if (cause != PLACEHOLDER_RESTORED || session_restores_dump())
 		(void) lake_try(set_placeholder, &(PlaceholderRequest) {relid, cause});
 }

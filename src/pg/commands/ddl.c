@@ -311,10 +311,11 @@ report_table_rename(Oid relid, const Node *statement)
 {
 	const RenameStmt *rename = (const RenameStmt *) statement;
 	const char *name = ddl_get_option(GetForeignTable(relid)->options, "table");
+	const char *managed = ddl_get_option(GetForeignTable(relid)->options, "managed");
 
 	if (IsA(statement, RenameStmt) && rename->subname == NULL && rename->relation != NULL &&
 		name != NULL && strcmp(name, rename->relation->relname) == 0 && shares_schema(relid) &&
-		ddl_get_option(GetForeignTable(relid)->options, "managed") == NULL)
+		(managed == NULL || strcmp(managed, "true") != 0))
 		ereport(NOTICE,
 				errmsg("the lake table of foreign table \"%s\" keeps the name \"%s\"",
 					   get_rel_name(relid), name),
@@ -767,16 +768,10 @@ keep_restore_trigger(const AlterTableStmt *alter)
 Datum
 lakefdw_ddl_end(PG_FUNCTION_ARGS)
 {
-	EventTriggerData *trigger = (EventTriggerData *) fcinfo->context;
+	EventTriggerData *trigger = ddl_event_data(fcinfo);
 	CommandId	start;
 	bool		is_drop;
 	ListCell   *cell;
-
-	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
-		ereport(ERROR,
-				errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
-				errmsg("function \"%s\" was not called by an event trigger",
-					   "lakefdw_ddl_end"));
 
 	if (IsBinaryUpgrade ||
 		(IsA(trigger->parsetree, CreateStmt) &&

@@ -47,6 +47,7 @@
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_cast.h"
 #include "pg/datum/typemap.h"
+#include "pg/pushdown/system_columns.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
@@ -237,7 +238,7 @@ find_lake_tables(Oid relid, bool recurses)
 Datum
 lakefdw_alter_start(PG_FUNCTION_ARGS)
 {
-	AlterTableStmt *statement;
+	AlterTableStmt *statement = (AlterTableStmt *) ddl_event_data(fcinfo)->parsetree;
 	List	   *commands = NIL;
 	List	   *clauses = NIL;
 	List	   *tables;
@@ -245,11 +246,6 @@ lakefdw_alter_start(PG_FUNCTION_ARGS)
 	MemoryContext caller;
 	ListCell   *cell;
 
-	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
-		ereport(ERROR,
-				errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
-				errmsg("function \"%s\" was not called by an event trigger", "lakefdw_alter_start"));
-	statement = (AlterTableStmt *) ((EventTriggerData *) fcinfo->context)->parsetree;
 	foreach(cell, IsA(statement, AlterTableStmt) ? statement->cmds : NIL)
 	{
 		if (with_using(lfirst(cell)) != NULL)
@@ -315,6 +311,7 @@ translate_using(const TableChange *change, const List *saved)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert whole-row table reference"),
 				errdetail("USING expression contains a whole-row table reference."));
+	system_columns_check_expression(change->name, expression);
 	return expression;
 }
 

@@ -42,37 +42,50 @@
 
 static bool is_following_lake = false;
 
-/* Returns the options column of a catalog tuple as a list of DefElems. */
-static List *
-tuple_options(Relation catalog, HeapTuple tuple, int attnum)
+EventTriggerData *
+ddl_event_data(FunctionCallInfo fcinfo)
 {
-	bool		is_null;
-	Datum		array = heap_getattr(tuple, attnum, RelationGetDescr(catalog),
-									 &is_null);
-
-	return is_null ? NIL : untransformRelOptions(array);
+	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
+		ereport(ERROR,
+				errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
+				errmsg("function \"%s\" was not called by an event trigger",
+					   get_func_name(fcinfo->flinfo->fn_oid)));
+	return (EventTriggerData *) fcinfo->context;
 }
 
-/* Returns the foreign table options visible to snapshot, or NIL. */
-static List *
-read_table_options(Oid relid, Snapshot snapshot)
+HeapTuple
+ddl_catalog_row(Oid catalog_oid, Oid index, Oid oid, Snapshot snapshot)
 {
-	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
-	List	   *options = NIL;
+	Relation	catalog = table_open(catalog_oid, AccessShareLock);
 	ScanKeyData key;
 	SysScanDesc scan;
 	HeapTuple	tuple;
 
-	ScanKeyInit(&key, Anum_pg_foreign_table_ftrelid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, ForeignTableRelidIndexId, true,
-							  snapshot, 1, &key);
-	tuple = systable_getnext(scan);
-	if (HeapTupleIsValid(tuple))
-		options = tuple_options(catalog, tuple, Anum_pg_foreign_table_ftoptions);
+	ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(oid));
+	scan = systable_beginscan(catalog, index, true, snapshot, 1, &key);
+	tuple = heap_copytuple(systable_getnext(scan));
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
-	return options;
+	return tuple;
+}
+
+List *
+ddl_row_options(int cache_id, HeapTuple tuple, AttrNumber attnum)
+{
+	bool		is_null;
+	Datum		array = SysCacheGetAttr(cache_id, tuple, attnum, &is_null);
+
+	return is_null ? NIL : untransformRelOptions(array);
+}
+
+List *
+ddl_table_options(Oid relid, Snapshot snapshot)
+{
+	HeapTuple	tuple = ddl_catalog_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
+										snapshot);
+
+	return tuple == NULL ? NIL :
+		ddl_row_options(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions);
 }
 
 /*
@@ -139,8 +152,7 @@ read_columns(TableDefinition *definition, Oid relid, int count, Snapshot snapsho
 			continue;
 		}
 		column->is_stored = true;
-		column->options = tuple_options(catalog, tuple,
-										Anum_pg_attribute_attfdwoptions);
+		column->options = ddl_row_options(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions);
 		column->key.attribute = pstrdup(NameStr(attribute->attname));
 		column->type_oid = attribute->atttypid;
 		column->typmod = attribute->atttypmod;
@@ -208,11 +220,11 @@ ddl_read_change(Oid relid, CommandId start)
 	/* The snapshot is a private copy, so its command id may be changed. */
 	PushCopiedSnapshot(GetLatestSnapshot());
 	snapshot = GetActiveSnapshot();
-	change->after.options = read_table_options(relid, snapshot);
+	change->after.options = ddl_table_options(relid, snapshot);
 	read_columns(&change->after, relid, change->column_count, snapshot);
 	read_comments(&change->after, relid, change->column_count, snapshot);
 	snapshot->curcid = start;
-	change->before.options = read_table_options(relid, snapshot);
+	change->before.options = ddl_table_options(relid, snapshot);
 	read_columns(&change->before, relid, change->column_count, snapshot);
 	read_comments(&change->before, relid, change->column_count, snapshot);
 	PopActiveSnapshot();
@@ -409,14 +421,13 @@ ddl_with_option(List *options, const char *name, const char *value)
 
 /* Updates the options column of a catalog tuple, if they have changed. */
 static void
-store_options(Oid relid, Oid catalog_oid, HeapTuple tuple, int attnum,
-			  List *options)
+store_options(Oid relid, Oid catalog_oid, int cache_id, HeapTuple tuple, int attnum, List *options)
 {
 	Relation	catalog = table_open(catalog_oid, RowExclusiveLock);
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for foreign table %u", relid);
-	if (!equal(tuple_options(catalog, tuple, attnum), options))
+	if (!equal(ddl_row_options(cache_id, tuple, attnum), options))
 	{
 		Datum		array = transformGenericOptions(catalog_oid, (Datum) 0,
 													options, InvalidOid);
@@ -434,7 +445,7 @@ store_options(Oid relid, Oid catalog_oid, HeapTuple tuple, int attnum,
 void
 ddl_store_table_options(Oid relid, List *options)
 {
-	store_options(relid, ForeignTableRelationId,
+	store_options(relid, ForeignTableRelationId, FOREIGNTABLEREL,
 				  SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)),
 				  Anum_pg_foreign_table_ftoptions, options);
 }
@@ -442,7 +453,7 @@ ddl_store_table_options(Oid relid, List *options)
 void
 ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
 {
-	store_options(relid, AttributeRelationId,
+	store_options(relid, AttributeRelationId, ATTNUM,
 				  SearchSysCacheCopyAttNum(relid, attnum),
 				  Anum_pg_attribute_attfdwoptions, options);
 }

@@ -4,6 +4,8 @@
 #ifndef LAKE_DDL_DEFINITION_H
 #define LAKE_DDL_DEFINITION_H
 
+#include "commands/event_trigger.h"
+#include "fmgr.h"
 #include "utils/relcache.h"
 
 #include "pg/config/option.h"
@@ -52,6 +54,21 @@ typedef struct TableChange
 	TableDefinition after;
 	const LakeRelation *old_version;	/* what conversions read, or NULL */
 } TableChange;
+
+/* Returns the argument of an event trigger function.  Raises 39P03 for any other call. */
+extern EventTriggerData *ddl_event_data(FunctionCallInfo fcinfo);
+
+/*
+ * Returns a palloc'd copy of the row of a system catalog whose first column is oid, or NULL if
+ * the snapshot sees none.  index is the catalog's index on that column.
+ */
+extern HeapTuple ddl_catalog_row(Oid catalog_oid, Oid index, Oid oid, Snapshot snapshot);
+
+/* Returns the options in a row of the catalog that a system cache is for, as DefElems. */
+extern List *ddl_row_options(int cache_id, HeapTuple tuple, AttrNumber attnum);
+
+/* Returns the options of a foreign table as the snapshot sees them, or NIL. */
+extern List *ddl_table_options(Oid relid, Snapshot snapshot);
 
 /*
  * Reads a relation's definition as it was before command id "start" and as it

@@ -15,7 +15,8 @@ extern bool ddl_should_evolve(const TableChange *change);
 /*
  * Changes the lake table's definition and binds change->after to the result.
  * statement is the DDL command.  Returns the targets for ddl_backfill(), if
- * any, which must follow ddl_convert_rows().  Raises 40001 if the schema has changed since the active snapshot.
+ * any, which must follow ddl_convert_rows().  Raises 40001 if the schema has changed
+ * since the active snapshot.
  */
 extern List *ddl_evolve(TableChange *change, const Node *statement);
 

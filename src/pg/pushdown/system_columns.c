@@ -158,6 +158,15 @@ system_columns_check_plan(const ModifyTable *plan, Oid relid)
 }
 
 void
+system_columns_check_expression(const char *name, Node *expression)
+{
+	Bitmapset  *attnums = NULL;
+
+	pull_varattnos(expression, 1, &attnums);
+	reject_system_columns(name, attnums, false);
+}
+
+void
 system_columns_check_triggers(const ResultRelInfo *result, int event)
 {
 	const TriggerDesc *triggers = result->ri_TrigDesc;

@@ -26,6 +26,9 @@ extern void system_columns_check_target(PlannerInfo *root, Relation relation);
  */
 extern void system_columns_check_plan(const ModifyTable *plan, Oid relid);
 
+/* Checks an expression on one row of the named table, whose Vars have varno 1. */
+extern void system_columns_check_expression(const char *name, Node *expression);
+
 /* Checks the WHEN conditions of triggers.  event is a TRIGGER_TYPE bit. */
 extern void system_columns_check_triggers(const ResultRelInfo *result,
 										  int event);

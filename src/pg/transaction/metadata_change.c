@@ -179,7 +179,7 @@ check_replaced_fields(const LakeRelation *relation, const LakeSchema *old, int64
 						   relation->name, name_from_lake(field->name)),
 					errdetail("Snapshot " INT64_FORMAT " has the values that were not converted yet.",
 							  snapshot_id),
-					errhint("Create a foreign table with the option snapshot_id, and copy its rows with lake.overwrite()."));
+					errhint("Create a foreign table with the option snapshot, and copy its rows with lake.overwrite()."));
 	}
 }
 

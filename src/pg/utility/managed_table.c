@@ -22,12 +22,10 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/reloptions.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/event_trigger.h"
 #include "executor/spi.h"
@@ -35,13 +33,10 @@
 #include "storage/lmgr.h"
 #include "tcop/pquery.h"
 #include "utils/builtins.h"
-#include "utils/fmgroids.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/rel.h"
-#include "utils/rls.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
@@ -75,52 +70,28 @@ typedef struct Followed
 
 /* ---- finding the tables ---- */
 
-/* Returns a copy of a relation's row as of command id start, or NULL.  The OID comes first. */
-static HeapTuple
-old_row(Relation catalog, Oid index, Oid relid, CommandId start)
-{
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	row;
-
-	PushCopiedSnapshot(GetLatestSnapshot());
-	GetActiveSnapshot()->curcid = start;
-	ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, index, true, GetActiveSnapshot(), 1, &key);
-	row = heap_copytuple(systable_getnext(scan));
-	systable_endscan(scan);
-	PopActiveSnapshot();
-	return row;
-}
-
-/* Returns NULL unless the relation was a foreign table of a lakefdw server that still exists. */
+/* Returns NULL unless the snapshot sees a foreign table of a lakefdw server that still exists. */
 static Followed *
-read_table(Oid relid, CommandId start)
+read_table(Oid relid, Snapshot snapshot)
 {
-	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
-	HeapTuple	row = old_row(catalog, ForeignTableRelidIndexId, relid, start);
-	Oid			server = row == NULL ? InvalidOid : ((Form_pg_foreign_table) GETSTRUCT(row))->ftserver;
-	bool		is_null = true;
-	Datum		options = row == NULL ? 0 :
-		heap_getattr(row, Anum_pg_foreign_table_ftoptions, RelationGetDescr(catalog), &is_null);
+	HeapTuple	row = ddl_catalog_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
+									  snapshot);
 	Followed   *followed;
 
-	table_close(catalog, AccessShareLock);
-	if (is_null || !is_lake_server(server))
+	if (row == NULL || !is_lake_server(((Form_pg_foreign_table) GETSTRUCT(row))->ftserver))
 		return NULL;
 	followed = palloc0(sizeof *followed);
 	followed->relid = relid;
-	followed->server = GetForeignServer(server);
-	options_parse_identity(untransformRelOptions(options), &followed->options);
-	catalog = table_open(RelationRelationId, AccessShareLock);
-	row = old_row(catalog, ClassOidIndexId, relid, start);
-	table_close(catalog, AccessShareLock);
+	followed->server = GetForeignServer(((Form_pg_foreign_table) GETSTRUCT(row))->ftserver);
+	options_parse_identity(ddl_row_options(FOREIGNTABLEREL, row, Anum_pg_foreign_table_ftoptions),
+						   &followed->options);
+	row = ddl_catalog_row(RelationRelationId, ClassOidIndexId, relid, snapshot);
 	followed->name = NameStr(((Form_pg_class) GETSTRUCT(row))->relname);
 	followed->schema = get_namespace_name(((Form_pg_class) GETSTRUCT(row))->relnamespace);
 	return followed;
 }
 
-/* Returns the Followed tables among the OIDs that a query returns. */
+/* Returns the tables among the OIDs that a query returns, as they were before the command. */
 static List *
 find_tables(const char *query)
 {
@@ -132,15 +103,18 @@ find_tables(const char *query)
 	if (SPI_execute(query, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "could not list the objects of a command");
 	MemoryContextSwitchTo(caller);
+	PushCopiedSnapshot(GetLatestSnapshot());
+	GetActiveSnapshot()->curcid = start;
 	for (uint64 i = 0; i < SPI_processed; i++)
 	{
 		bool		is_null;
 		Datum		relid = SPI_getbinval(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1, &is_null);
-		Followed   *followed = read_table(DatumGetObjectId(relid), start);
+		Followed   *followed = read_table(DatumGetObjectId(relid), GetActiveSnapshot());
 
 		if (followed != NULL)
 			tables = lappend(tables, followed);
 	}
+	PopActiveSnapshot();
 	SPI_finish();
 	return tables;
 }
@@ -371,6 +345,7 @@ follow(List *tables, const EventTriggerData *trigger,
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(work);
 	}
+	MemoryContextDelete(work);
 	CommandCounterIncrement();
 }
 
@@ -381,9 +356,7 @@ follow(List *tables, const EventTriggerData *trigger,
 static void
 tables_dropped(const EventTriggerData *trigger)
 {
-	/* Every dump turns off these two settings. */
-	bool		keeps_all = trigger->tag == CMDTAG_DROP_FOREIGN_TABLE ||
-		(!check_function_bodies && !row_security);
+	bool		keeps_all = trigger->tag == CMDTAG_DROP_FOREIGN_TABLE || session_restores_dump();
 	ListCell   *cell;
 
 	if (!keeps_all)
@@ -417,13 +390,7 @@ find_renamed(const Node *statement)
 Datum
 lakefdw_follow_table(PG_FUNCTION_ARGS)
 {
-	const EventTriggerData *trigger = (EventTriggerData *) fcinfo->context;
-
-	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
-		ereport(ERROR,
-				errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
-				errmsg("function \"%s\" was not called by an event trigger",
-					   "lakefdw_follow_table"));
+	const EventTriggerData *trigger = ddl_event_data(fcinfo);
 
 	/* CONCURRENTLY commands end without a snapshot, but concern no table. */
 	if (IsBinaryUpgrade || !ActiveSnapshotSet() || ddl_is_following_lake())

@@ -373,6 +373,13 @@ run_vacuum(UtilityCall *call, const VacuumStmt *original)
 
 /* ---- all statements ---- */
 
+static bool
+comments_on_lake_table(const CommentStmt *statement)
+{
+	return statement->objtype == OBJECT_TABLE &&
+		OidIsValid(utility_find_table(makeRangeVarFromNameList((List *) statement->object)));
+}
+
 bool
 table_statement_run(UtilityCall *call)
 {
@@ -408,8 +415,7 @@ table_statement_run(UtilityCall *call)
 				edit_copy(utility_edit(call));
 			return false;
 		case T_CommentStmt:
-			if (((CommentStmt *) statement)->objtype == OBJECT_TABLE &&
-				OidIsValid(utility_find_table(makeRangeVarFromNameList((List *) ((CommentStmt *) statement)->object))))
+			if (comments_on_lake_table(statement))
 				((CommentStmt *) utility_edit(call))->objtype = OBJECT_FOREIGN_TABLE;
 			return false;
 		default:
