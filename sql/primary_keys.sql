@@ -212,3 +212,10 @@ INSERT INTO d VALUES (1, 0), (2, 0);
 INSERT INTO d VALUES (2, 0);
 INSERT INTO d VALUES (2, 1), (3, 1) ON CONFLICT (id) DO UPDATE SET n = excluded.n;
 SELECT * FROM d ORDER BY id FOR UPDATE;
+DELETE FROM d WHERE id = 1;
+SELECT snapshot_id AS deletion FROM lake.refs('d') \gset
+-- Both changes become the same version.
+BEGIN;
+INSERT INTO d VALUES (1, 2);
+SELECT count(*) FROM lake.revert_snapshot('d', :deletion);
+ROLLBACK;

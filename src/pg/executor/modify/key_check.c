@@ -124,6 +124,7 @@ key_check_commit(const LakeRelation *relation, const char *branch)
 	LakeOpen	how = {.handle = &handle, .selector = &relation->selector};
 	const LakeRelation *after;
 	const LakeSnapshot *before;
+	const LakeSnapshot *head;
 	const PrimaryKey *key;
 	DuplicateSearch search;
 	const LakeValue *duplicate;
@@ -137,9 +138,12 @@ key_check_commit(const LakeRelation *relation, const char *branch)
 	key = primary_key_of(after);
 	search = pending_key_search(after, key->key);
 	before = pending_branch_head(table->previous->relation->table, after->store, branch);
-	duplicate = duplicate_search_snapshots(&search, after->table, NULL, before,
-										   pending_branch_head(after->table, after->store, branch),
-										   &path);
+	head = pending_branch_head(after->table, after->store, branch);
+
+	/* Delta Lake puts all commits of a transaction into one version. */
+	if (before != NULL && head != NULL && before->id == head->id)
+		before = pending_branch_head(pending_base(table)->table, after->store, branch);
+	duplicate = duplicate_search_snapshots(&search, after->table, NULL, before, head, &path);
 	if (duplicate != NULL)
 		primary_key_throw(key, duplicate, false);
 	pending_keys_note(table, key, after, NULL, false);
