@@ -238,6 +238,15 @@ SELECT stored(query) FROM unnest(ARRAY[
   'WITH RECURSIVE w AS (SELECT 1.5 AS a UNION ALL SELECT a * a FROM w WHERE a < 3) TABLE w',
   'SELECT n * p * n * n FROM sales']) query;
 
+-- No digit is lost in silence, and a constant does not fix the scale of later values.
+SET client_min_messages = notice;
+SELECT stored(query) FROM unnest(ARRAY[
+  'SELECT 1.0 / 3e20 a, 1e-12 * 1e-12 b',
+  'SELECT r::numeric(12,12) * 1e-12 a, r * r b, k / 1e18 c, k::numeric / 1000000000000000000 d, p / k * 1.195 e, round(p / 3, 2) f FROM sales WHERE k = 2',
+  'WITH w AS (SELECT 0.0 a, NULL::numeric b, 0::numeric c, -1.5 d UNION SELECT 1, 1, 1, 1) SELECT * FROM (TABLE w) s',
+  'SELECT sum(v) a, max(CASE WHEN v > 2 THEN 0.5 ELSE 0 END) b FROM (VALUES (1.5), (2.25)) t (v)']) query;
+SET client_min_messages = warning;
+
 DROP SCHEMA convert CASCADE;
 DELETE FROM lake.deletion_queue WHERE server = 'convert';
 DELETE FROM lake.iceberg_tables WHERE catalog_name = 'convert';

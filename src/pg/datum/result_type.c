@@ -16,7 +16,6 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
-#include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
@@ -34,10 +33,17 @@
 /* PostgreSQL computes at least as many significant digits of a quotient. */
 #define QUOTIENT_SCALE	16
 
-/* A product is rounded beyond this, which leaves room for any bigint before the point. */
+/* This leaves room for any bigint before the point. */
 #define PRODUCT_SCALE	18
 
-static int	expression_scale(Node *node, List *queries);
+/* What the search for a column's scale has come across */
+typedef struct Derivation
+{
+	bool		is_computed;	/* from more than untyped constants? */
+	bool		is_rounded;		/* is a quotient involved? */
+} Derivation;
+
+static int	expression_scale(Node *node, List *queries, Derivation *found);
 
 static bool
 is_listed(const char *name, const char *list)
@@ -46,14 +52,14 @@ is_listed(const char *name, const char *list)
 }
 
 static int
-highest_scale(List *expressions, List *queries)
+highest_scale(List *expressions, List *queries, Derivation *found)
 {
 	int			highest = 0;
 	ListCell   *cell;
 
 	foreach(cell, expressions)
 	{
-		int			scale = expression_scale(lfirst(cell), queries);
+		int			scale = expression_scale(lfirst(cell), queries, found);
 
 		highest = Max(highest, scale);
 	}
@@ -67,13 +73,57 @@ constant_argument(Node *node)
 	return IsA(node, Const) && !((Const *) node)->constisnull ? (Const *) node : NULL;
 }
 
+/* Returns the digits of a constant or declared numeric, or else too many for a product. */
+static int
+known_precision(Node *node)
+{
+	const Const *constant = constant_argument(strip_implicit_coercions(node));
+	int32		typmod = exprTypmod(node);
+	Oid			output;
+	bool		unused;
+	char	   *text;
+
+	if (constant == NULL)
+		return typmod < 0 ? UNKNOWN_SCALE : (typmod - VARHDRSZ) >> 16;
+	getTypeOutputInfo(constant->consttype, &output, &unused);
+	text = OidOutputFunctionCall(output, constant->constvalue);
+	return strlen(text) - (text[0] == '-') - (strchr(text, '.') != NULL);
+}
+
+/* A product is exact or no decimal at all, unless the column is rounded anyway. */
+static int
+product_scale(List *args, List *queries, Derivation *found)
+{
+	int			left = expression_scale(linitial(args), queries, found);
+	int			right = expression_scale(lsecond(args), queries, found);
+
+	if (found->is_rounded)
+		return Min(left + right, Max(PRODUCT_SCALE, Max(left, right)));
+	return left + right <= Max(PRODUCT_SCALE, Max(left, right)) ||
+		known_precision(linitial(args)) + known_precision(lsecond(args)) <= DECIMAL_MAX_PRECISION ?
+		left + right : UNKNOWN_SCALE;
+}
+
+/* No scale fits all quotients.  This one keeps all digits if the divisor is a constant 10^n. */
+static int
+quotient_scale(List *args, List *queries, Derivation *found)
+{
+	int			scale = highest_scale(args, queries, found);
+
+	found->is_rounded = true;
+	if (list_length(args) == 2 && constant_argument(strip_implicit_coercions(lsecond(args))) != NULL)
+		scale += known_precision(lsecond(args)) - expression_scale(lsecond(args), queries, found);
+	return Max(scale, QUOTIENT_SCALE);
+}
+
 /* Handles operators, aggregates and window functions too. */
 static int
-call_scale(Oid function, List *args, List *queries)
+call_scale(Oid function, List *args, List *queries, Derivation *found)
 {
 	const char *name = function < FirstNormalObjectId ? get_func_name(function) : "";
 	const Const *constant;
 
+	found->is_computed |= strncmp(name, "numeric", strlen("numeric")) != 0;
 	if (is_listed(name, " round trunc ") && list_length(args) == 2 &&
 		(constant = constant_argument(lsecond(args))) != NULL)
 		return Max(DatumGetInt32(constant->constvalue), 0);
@@ -88,30 +138,21 @@ call_scale(Oid function, List *args, List *queries)
 			UNKNOWN_SCALE;
 	}
 	if (strcmp(name, "numeric_mul") == 0)
-	{
-		int			left = expression_scale(linitial(args), queries);
-		int			right = expression_scale(lsecond(args), queries);
-
-		return Min(left + right, Max(PRODUCT_SCALE, Max(left, right)));
-	}
+		return product_scale(args, queries, found);
 	if (is_listed(name, " numeric_div avg stddev stddev_pop stddev_samp variance var_pop var_samp "))
-	{
-		int			scale = highest_scale(args, queries);
-
-		return Max(scale, QUOTIENT_SCALE);
-	}
+		return quotient_scale(args, queries, found);
 	if (is_listed(name, " numeric numeric_add numeric_sub numeric_mod numeric_uminus numeric_uplus"
 				  " numeric_abs abs mod sum min max any_value mode percentile_disc lag lead"
 				  " first_value last_value nth_value "))
-		return highest_scale(args, queries);
+		return highest_scale(args, queries, found);
 	return UNKNOWN_SCALE;
 }
 
-static int	column_scale(const Query *query, AttrNumber attnum, List *outer);
+static int	column_scale(const Query *query, AttrNumber attnum, List *outer, Derivation *found);
 
 /* node is a SetOperationStmt or one of its leaves. */
 static int
-set_operation_scale(Node *node, AttrNumber attnum, List *queries)
+set_operation_scale(Node *node, AttrNumber attnum, List *queries, Derivation *found)
 {
 	const Query *query = linitial(queries);
 	int			left;
@@ -120,26 +161,26 @@ set_operation_scale(Node *node, AttrNumber attnum, List *queries)
 	check_stack_depth();
 	if (IsA(node, RangeTblRef))
 		return column_scale(rt_fetch(((RangeTblRef *) node)->rtindex, query->rtable)->subquery,
-							attnum, queries);
-	left = set_operation_scale(castNode(SetOperationStmt, node)->larg, attnum, queries);
-	right = set_operation_scale(castNode(SetOperationStmt, node)->rarg, attnum, queries);
+							attnum, queries, found);
+	left = set_operation_scale(castNode(SetOperationStmt, node)->larg, attnum, queries, found);
+	right = set_operation_scale(castNode(SetOperationStmt, node)->rarg, attnum, queries, found);
 	return Max(left, right);
 }
 
 /* outer lists the queries around this one. */
 static int
-column_scale(const Query *query, AttrNumber attnum, List *outer)
+column_scale(const Query *query, AttrNumber attnum, List *outer, Derivation *found)
 {
 	List	   *queries = lcons(unconstify(Query *, query), list_copy(outer));
 	List	   *targets = query->commandType == CMD_SELECT ? query->targetList : query->returningList;
 
 	if (query->setOperations != NULL)
-		return set_operation_scale(query->setOperations, attnum, queries);
-	return expression_scale((Node *) get_tle_by_resno(targets, attnum), queries);
+		return set_operation_scale(query->setOperations, attnum, queries, found);
+	return expression_scale((Node *) get_tle_by_resno(targets, attnum), queries, found);
 }
 
 static int
-variable_scale(const Var *var, List *inner)
+variable_scale(const Var *var, List *inner, Derivation *found)
 {
 	List	   *queries = list_copy_tail(inner, var->varlevelsup);
 	RangeTblEntry *rte = rt_fetch(var->varno, linitial_node(Query, queries)->rtable);
@@ -147,14 +188,14 @@ variable_scale(const Var *var, List *inner)
 	ListCell   *cell;
 
 	if (rte->rtekind == RTE_SUBQUERY)
-		return column_scale(rte->subquery, var->varattno, queries);
+		return column_scale(rte->subquery, var->varattno, queries, found);
 	if (rte->rtekind == RTE_RELATION && rte->relkind == RELKIND_VIEW)
 	{
 		Relation	view = relation_open(rte->relid, AccessShareLock);
 		Query	   *query = copyObject(get_view_query(view));
 
 		relation_close(view, NoLock);
-		return column_scale(query, var->varattno, NIL);
+		return column_scale(query, var->varattno, NIL, found);
 	}
 
 	/* Each round of a recursive query could raise the scale. */
@@ -166,7 +207,7 @@ variable_scale(const Var *var, List *inner)
 			const CommonTableExpr *cte = lfirst(cell);
 
 			if (strcmp(cte->ctename, rte->ctename) == 0)
-				return column_scale(castNode(Query, cte->ctequery), var->varattno, queries);
+				return column_scale(castNode(Query, cte->ctequery), var->varattno, queries, found);
 		}
 	}
 	if (rte->rtekind == RTE_JOIN || compat_group_expressions(rte) != NIL)
@@ -174,12 +215,12 @@ variable_scale(const Var *var, List *inner)
 									 compat_group_expressions(rte), var->varattno - 1));
 	foreach(cell, rte->values_lists)
 		values = lappend(values, list_nth(lfirst(cell), var->varattno - 1));
-	return values == NIL ? UNKNOWN_SCALE : highest_scale(values, queries);
+	return values == NIL ? UNKNOWN_SCALE : highest_scale(values, queries, found);
 }
 
 /* Returns the scale of a numeric expression whose type does not tell. */
 static int
-derived_scale(Node *node, List *queries)
+derived_scale(Node *node, List *queries, Derivation *found)
 {
 	switch (nodeTag(node))
 	{
@@ -191,28 +232,29 @@ derived_scale(Node *node, List *queries)
 				return UNKNOWN_SCALE;
 			return DatumGetInt32(DirectFunctionCall1(numeric_scale, ((Const *) node)->constvalue));
 		case T_Var:
-			return variable_scale((Var *) node, queries);
+			return variable_scale((Var *) node, queries, found);
 		case T_FuncExpr:
-			return call_scale(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args, queries);
+			return call_scale(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args, queries, found);
 		case T_OpExpr:
-			return call_scale(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args, queries);
+			return call_scale(get_opcode(((OpExpr *) node)->opno), ((OpExpr *) node)->args, queries, found);
 		case T_Aggref:
-			return call_scale(((Aggref *) node)->aggfnoid, ((Aggref *) node)->args, queries);
+			return call_scale(((Aggref *) node)->aggfnoid, ((Aggref *) node)->args, queries, found);
 		case T_WindowFunc:
-			return call_scale(((WindowFunc *) node)->winfnoid, ((WindowFunc *) node)->args, queries);
+			return call_scale(((WindowFunc *) node)->winfnoid, ((WindowFunc *) node)->args, queries, found);
 		case T_CaseExpr:
+			found->is_computed = true;
 			return highest_scale(lappend(list_copy(((CaseExpr *) node)->args),
-										 ((CaseExpr *) node)->defresult), queries);
+										 ((CaseExpr *) node)->defresult), queries, found);
 		case T_CoalesceExpr:
-			return highest_scale(((CoalesceExpr *) node)->args, queries);
+			return highest_scale(((CoalesceExpr *) node)->args, queries, found);
 		case T_MinMaxExpr:
-			return highest_scale(((MinMaxExpr *) node)->args, queries);
+			return highest_scale(((MinMaxExpr *) node)->args, queries, found);
 		case T_NullIfExpr:
-			return expression_scale(linitial(((NullIfExpr *) node)->args), queries);
+			return expression_scale(linitial(((NullIfExpr *) node)->args), queries, found);
 		case T_RelabelType:
-			return expression_scale((Node *) ((RelabelType *) node)->arg, queries);
+			return expression_scale((Node *) ((RelabelType *) node)->arg, queries, found);
 		case T_SubLink:
-			return column_scale(castNode(Query, ((SubLink *) node)->subselect), 1, queries);
+			return column_scale(castNode(Query, ((SubLink *) node)->subselect), 1, queries, found);
 		default:
 			return UNKNOWN_SCALE;
 	}
@@ -220,7 +262,7 @@ derived_scale(Node *node, List *queries)
 
 /* Returns the digits after the point that the values of an expression need. */
 static int
-expression_scale(Node *node, List *queries)
+expression_scale(Node *node, List *queries, Derivation *found)
 {
 	int32		typmod;
 	Oid			type;
@@ -234,32 +276,13 @@ expression_scale(Node *node, List *queries)
 		node = (Node *) ((CaseWhen *) node)->result;
 	typmod = exprTypmod(node);
 	type = getBaseTypeAndTypmod(exprType(node), &typmod);
+	found->is_computed |= typmod >= 0 || (type != NUMERICOID && !IsA(node, Const));
 	if (type != NUMERICOID)
 		return type == INT2OID || type == INT4OID || type == INT8OID ? 0 : UNKNOWN_SCALE;
 	if (typmod >= 0)
 		return typemap_decimal_scale(typmod) < 0 ? UNKNOWN_SCALE : typemap_decimal_scale(typmod);
-	scale = derived_scale(node, queries);
+	scale = derived_scale(node, queries, found);
 	return Min(scale, UNKNOWN_SCALE);
-}
-
-/*
- * Is the expression just NULL or zero?  Such a column is usually filled later, and a scale
- * that was derived from the constant would round those values in silence.
- */
-static bool
-is_placeholder(Node *node)
-{
-	const Const *constant;
-
-	if (IsA(node, FuncExpr) && ((FuncExpr *) node)->funcformat == COERCE_EXPLICIT_CAST &&
-		IsA(linitial(((FuncExpr *) node)->args), Const))
-		node = eval_const_expressions(NULL, node);
-	if (!IsA(node, Const))
-		return false;
-	constant = (Const *) node;
-	return constant->constisnull ||
-		DatumGetBool(DirectFunctionCall2(numeric_eq, constant->constvalue,
-										 NumericGetDatum(int64_to_numeric(0))));
 }
 
 TupleDesc
@@ -271,13 +294,21 @@ result_type_describe(const Query *query)
 	{
 		Form_pg_attribute column = TupleDescAttr(desc, i);
 		LakeType	decimal = {.kind = LAKE_DECIMAL, .precision = DECIMAL_MAX_PRECISION};
+		Derivation	found = {0};
 
-		if (column->atttypid != NUMERICOID || column->atttypmod >= 0 ||
-			is_placeholder((Node *) get_tle_by_resno(query->targetList, i + 1)->expr))
+		if (column->atttypid != NUMERICOID || column->atttypmod >= 0)
 			continue;
-		decimal.scale = column_scale(query, i + 1, NIL);
-		if (decimal.scale < UNKNOWN_SCALE)
-			(void) typemap_scalar(&decimal, &column->atttypmod);
+		decimal.scale = column_scale(query, i + 1, NIL, &found);
+
+		/* A constant's scale would round the values that replace it later. */
+		if (decimal.scale >= UNKNOWN_SCALE || !found.is_computed)
+			continue;
+		(void) typemap_scalar(&decimal, &column->atttypmod);
+		if (found.is_rounded)
+			ereport(NOTICE,
+					errmsg("column \"%s\" is rounded to %d digits after the decimal point",
+						   NameStr(column->attname), decimal.scale),
+					errhint("Use round() or a cast to numeric(p, s) to choose the scale."));
 	}
 	return desc;
 }
