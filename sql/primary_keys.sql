@@ -204,6 +204,30 @@ RESET ROLE;
 DROP OWNED BY regress_pk_writer;
 DROP ROLE regress_pk_writer;
 
+\echo == rows that a subquery selects are locked after the statement has started
+CALL twins('late', 'id int NOT NULL, n int', 'id');
+CREATE FUNCTION touch(key int) RETURNS int LANGUAGE plpgsql AS $$
+BEGIN
+    UPDATE late SET n = n + 10 WHERE id = key;
+    INSERT INTO late SELECT max(id) + 1, 0 FROM late;
+    RETURN key;
+END $$;
+SELECT twice('late', 'INSERT INTO late SELECT generate_series(1, 9), 0');
+SELECT twice('late', command) FROM unnest(ARRAY[
+    'UPDATE late SET n = n + 1 WHERE id = (SELECT max(id) FROM late) RETURNING *',
+    'DELETE FROM late WHERE id = (SELECT min(id) FROM late)',
+    'DELETE FROM late WHERE id = (SELECT 1 WHERE false)',
+    'UPDATE late SET n = 1 WHERE id = (SELECT 2) AND (SELECT false)',
+    'UPDATE late SET id = 3 WHERE id = (SELECT 2)',
+    'UPDATE late SET n = n + 1 WHERE id = (SELECT touch(2) + 1) RETURNING *',
+    'DELETE FROM late WHERE id > (SELECT touch(2) + 6)',
+    'UPDATE late SET n = n + 1 WHERE id = (SELECT id FROM late ORDER BY id LIMIT 1 FOR UPDATE) RETURNING *',
+    'WITH w AS (DELETE FROM late WHERE id = 4 RETURNING id) UPDATE late SET n = 5 WHERE id = (SELECT id + 1 FROM w)']) command;
+SELECT twice('late', 'UPDATE late SET n = n + 1 WHERE id = (SELECT touch(2) + 1) RETURNING *');
+SELECT twice('late', 'DELETE FROM late WHERE id >= (SELECT touch(2) + 5)');
+SELECT left(twice('late', 'UPDATE late SET n = n + 1 WHERE id = (SELECT touch(2))'), 70);
+SELECT left(twice('late', 'DELETE FROM late WHERE id = (SELECT touch(2))'), 70);
+
 \echo == a Delta table
 \set path :here '/delta'
 CREATE FOREIGN TABLE d (id int NOT NULL, n int) SERVER pk

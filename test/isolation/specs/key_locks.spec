@@ -45,6 +45,7 @@ step s1_range { UPDATE t SET n = n + 1 WHERE id <= 2; }
 step s1_rollback { SELECT count(*) FROM lake.rollback_to_snapshot('t', ref => 'old'); }
 step s1_save { SAVEPOINT s; }
 step s1_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
+step s1_sub1 { UPDATE t SET n = n + 1 WHERE id = (SELECT min(id) FROM t); }
 step s1_tag { SELECT count(*) FROM lake.create_tag('t', 'old'); }
 step s1_u1 { UPDATE u SET n = 1 WHERE id = 1; }
 step s1_u_ins4 { INSERT INTO u VALUES (4, 0); }
@@ -79,6 +80,9 @@ step s2_rr { BEGIN ISOLATION LEVEL REPEATABLE READ; }
 step s2_share { SELECT n FROM t WHERE id = 1 FOR SHARE; }
 step s2_show { SELECT string_agg(id || ':' || n, ' ' ORDER BY id) AS rows, count(*) FROM t; }
 step s2_skip { INSERT INTO t VALUES (4, 7) ON CONFLICT DO NOTHING; }
+step s2_sub1 { UPDATE t SET n = n + 1 WHERE id = (SELECT min(id) FROM t); }
+step s2_sub2 { UPDATE t SET n = n + 1 WHERE id = (SELECT 2); }
+step s2_sub_del { DELETE FROM t WHERE id >= (SELECT max(id) FROM u); }
 step s2_u2 { UPDATE u SET n = 1 WHERE id = 2; }
 step s2_u_ins5 { INSERT INTO u VALUES (5, 0); }
 step s2_up1 { UPDATE t SET n = n + 1 WHERE id = 1; }
@@ -190,6 +194,14 @@ permutation s2_rr s2_read s1_ins4 s2_ins4 s2_commit s2_show
 # It also does after a statement that has checked a later version than its snapshot
 permutation s1_heap s2_heap s2_rr s2_read s1_ins4 s2_ins0 s2_skip s2_commit s2_show
 permutation s2_rr s2_read s1_ins4 s2_ins0 s2_skip s2_commit s2_show
+
+# Keys that a subquery selects
+permutation s1_heap s2_heap s1_begin s2_begin s1_sub1 s2_sub2 s2_sub_del s1_commit s2_commit s2_show
+permutation s1_begin s2_begin s1_sub1 s2_sub2 s2_sub_del s1_commit s2_commit s2_show
+permutation s1_heap s2_heap s1_begin s2_begin s1_sub1 s2_sub2 s2_sub1 s1_commit s2_commit s2_show
+permutation s1_begin s2_begin s1_sub1 s2_sub2 s2_sub1 s1_commit s2_commit s2_show
+permutation s1_heap s2_heap s1_begin s2_rr s1_sub1 s2_sub2 s2_sub_del s1_commit s2_commit s2_show
+permutation s1_begin s2_rr s1_sub1 s2_sub2 s2_sub_del s1_commit s2_commit s2_show
 
 # A deadlock
 permutation s1_heap s2_heap s1_begin s2_begin s1_up1 s2_up2 s1_up2(s2_up1) s2_up1(*) s2_commit s1_commit s2_show

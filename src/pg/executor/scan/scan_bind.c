@@ -579,7 +579,35 @@ open_default(void *arg)
 		cache_access_finish(scan->version.relation->store);
 }
 
-/* Returns the conjunction of the quals whose values are known before the plan runs. */
+/*
+ * Returns the results of uncorrelated subqueries that select the rows of an UPDATE or DELETE.
+ * They have no value during executor startup, so the row locks wait for the first fetch.  A
+ * statement with a join or a second target does not wait, since it may have begun to use the
+ * table by then.
+ */
+static Bitmapset *
+awaited_parameters(const LakeScan *scan)
+{
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	const PlannedStmt *statement = scan->node->ss.ps.state->es_plannedstmt;
+	List	   *target = list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET);
+	Bitmapset  *used = NULL;
+	Bitmapset  *results = NULL;
+	ListCell   *cell;
+	ListCell   *id;
+
+	if (target == NIL || !lsecond_int(target) || list_length(statement->resultRelations) != 1)
+		return NULL;
+	foreach(cell, statement->planTree->initPlan)
+	{
+		foreach(id, lfirst_node(SubPlan, cell)->setParam)
+			results = bms_add_member(results, lfirst_int(id));
+	}
+	(void) scan_collect_parameters((Node *) plan->fdw_exprs, &used);
+	return bms_intersect(used, results);
+}
+
+/* Returns the conjunction of the quals whose values are known before the scan runs. */
 static const Predicate *
 startup_filter(LakeScan *scan, bool *is_complete)
 {
@@ -595,7 +623,7 @@ startup_filter(LakeScan *scan, bool *is_complete)
 		Bitmapset  *parameters = NULL;
 
 		(void) scan_collect_parameters((Node *) clause, &parameters);
-		if (parameters == NULL &&
+		if (bms_is_subset(parameters, awaited_parameters(scan)) &&
 			translate_qual(scan, lake_current_arena(), clause, &terms[count]) == PUSH_DONE)
 			count++;
 	}
@@ -638,18 +666,25 @@ lock_rows(LakeScan *scan)
 	return filter;
 }
 
+static bool
+takes_row_locks(const LakeScan *scan)
+{
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+
+	return row_lock_applies(scan->version.relation) && !scan->explain_only &&
+		scan->node->ss.ps.state->es_epq_active == NULL &&
+		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan));
+}
+
 /* Does what executor startup has left until the table is open. */
 static void
 finish_startup(LakeScan *scan)
 {
-	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
 	const Predicate *locked_rows = NULL;
 	const PendingTable *visible;
 
 	scan->startup.is_postponed = false;
-	if (row_lock_applies(scan->version.relation) && !scan->explain_only &&
-		scan->node->ss.ps.state->es_epq_active == NULL &&
-		(list_nth(plan->fdw_private, LAKE_PRIVATE_TARGET) != NIL || is_locked(scan)))
+	if (takes_row_locks(scan))
 		locked_rows = lock_rows(scan);
 	if (!scan->explain_only && is_locked(scan))
 		pending_add_lock(pending_begin(scan->version.relation, PENDING_LOCK), locked_rows);
@@ -692,6 +727,12 @@ begin_default(LakeScan *scan)
 	if (need != NIL && !scan->explain_only)
 		scan->startup.need = linitial_int(need);
 	scan->startup.is_postponed = IsParallelWorker() || !scan_try(scan, open_default);
+	if (!scan->startup.is_postponed && takes_row_locks(scan) &&
+		!bms_is_empty(awaited_parameters(scan)))
+	{
+		close_relation(scan);
+		scan->startup.is_postponed = true;
+	}
 	if (!scan->startup.is_postponed)
 		finish_startup(scan);
 }
