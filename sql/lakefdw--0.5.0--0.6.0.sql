@@ -599,11 +599,11 @@ COMMENT ON FUNCTION lake.lakefdw_alter_start() IS
   'lets ALTER COLUMN TYPE with USING reach lake foreign tables';
 
 CREATE EVENT TRIGGER lakefdw_alter_start ON ddl_command_start
-  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE')
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'DROP TABLE')
   EXECUTE FUNCTION lake.lakefdw_alter_start();
 ALTER EVENT TRIGGER lakefdw_alter_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_alter_start IS
-  'takes the USING clauses that PostgreSQL rejects for foreign tables';
+  'takes the USING clauses that PostgreSQL rejects for foreign tables, and reports commands that need preloading';
 
 --
 -- Existing tables

@@ -31,7 +31,7 @@ $node->safe_psql('db', qq{
 	SET ROLE app;
 	CREATE TABLE app.parent (n int) PARTITION BY LIST (n);
 	CREATE TABLE app.part PARTITION OF app.parent DEFAULT;
-	CREATE TABLE app.own (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n serial);
+	CREATE TABLE app.own (id int GENERATED ALWAYS AS IDENTITY CONSTRAINT mine PRIMARY KEY, n serial);
 	CREATE TABLE app.heap (n int UNIQUE) USING heap;
 	CREATE MATERIALIZED VIEW app.total AS SELECT 1 AS n;
 	INSERT INTO app.parent VALUES (1), (2);
@@ -115,6 +115,13 @@ is($node->safe_psql('db', "SET ROLE app; $rows"), '3|3', '... keeps the tables a
 $node->safe_psql('postgres', "ALTER DATABASE db SET session_preload_libraries = 'plpgsql'");
 (undef, undef, $err) = $node->psql('db', "\\set VERBOSITY verbose\nCREATE TABLE t (n int) USING iceberg");
 like($err, qr/0A000.*\nHINT: .*shared_preload_libraries/, 'CREATE TABLE asks for preloading');
+# The key's name has survived the dumps and the upgrade.
+for my $command ('DROP TABLE app.own', 'ALTER TABLE app.own DROP CONSTRAINT IF EXISTS mine',
+	'ALTER TABLE app.own RENAME CONSTRAINT mine TO yours', 'ALTER TABLE app.part ADD PRIMARY KEY (n)')
+{
+	(undef, undef, $err) = $node->psql('db', "\\set VERBOSITY verbose\n$command");
+	like($err, qr/0A000.*\nHINT: .*shared_preload_libraries/, "so does $command");
+}
 $node->safe_psql('db', 'ALTER TABLE app.own RENAME TO renamed');
 $node->safe_psql('db', 'DROP TABLE app.parent');
 like($node->safe_psql('db', $entries), qr/^(pgbench_\w+ ){4}renamed$/, 'lake tables still follow');

@@ -15,6 +15,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "catalog/objectaccess.h"
+#include "catalog/pg_class.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_user_mapping.h"
@@ -193,6 +194,8 @@ check_table(Oid relid)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"));
+	if (after.is_managed)
+		table_check_may_manage(relid);
 	if (after.is_managed && !before.is_managed)
 		server_check_may_manage(old->serverid);
 	for (int i = 0; after.is_managed && before.is_managed && i < lengthof(identity); i++)
@@ -208,6 +211,16 @@ check_table(Oid relid)
 						   identity[i], get_rel_name(relid)),
 					errhint("Rename the table with ALTER TABLE.  To map another lake table, drop the option \"managed\"."));
 	}
+}
+
+void
+table_check_may_manage(Oid relid)
+{
+	if (get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("option \"managed\" is not supported for temporary tables"),
+				errdetail("The lake table would not be dropped at the end of the session."));
 }
 
 void

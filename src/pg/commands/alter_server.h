@@ -15,4 +15,7 @@ extern void alter_server_object_accessed(ObjectAccessType access, Oid class_id, 
 /* Raises 42501 unless the user may make an existing lake table of the server managed. */
 extern void server_check_may_manage(Oid server_oid);
 
+/* Raises 0A000 for a temporary foreign table, which cannot have the option "managed". */
+extern void table_check_may_manage(Oid relid);
+
 #endif							/* LAKE_ALTER_SERVER_H */

@@ -567,6 +567,9 @@ store_options(const CreateRequest *request, LakeTableOptions *options)
 	if (request->create_if_missing && ddl_get_option(stored, "schema_changes") == NULL)
 		stored = ddl_with_option(stored, "schema_changes", "lake");
 
+	if (options->is_managed)
+		table_check_may_manage(relid);
+
 	/* A UUID of the user's choice would give access to that table. */
 	if (options->is_managed && request->create_if_missing)
 		stored = ddl_with_option(stored, "table_uuid", NULL);

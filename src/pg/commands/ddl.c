@@ -178,6 +178,7 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 		ddl_check_primary_key(change);
 		end_table(nest_level);
 	}
+	(void) ddl_store_key_name(relid);
 	import_defaults(change);
 	record_directories(change, imports && check_function_bodies);
 	if (!is_checked && !imports)
@@ -459,6 +460,7 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	if (!applies && constraints == NIL)
 		return;
 	ddl_follow_key(change);
+	change->after.options = ddl_store_key_name(relid);
 	nest_level = begin_table();
 	ddl_bind(change);
 	if (applies)

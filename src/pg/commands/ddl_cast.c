@@ -51,8 +51,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
-PG_FUNCTION_INFO_V1(lakefdw_alter_start);
-
 /* The members of the list that takes the place of a USING clause */
 enum
 {
@@ -234,11 +232,9 @@ find_lake_tables(Oid relid, bool recurses)
 	return tables;
 }
 
-/* The function of the extension's ddl_command_start event trigger for ALTER TABLE. */
-Datum
-lakefdw_alter_start(PG_FUNCTION_ARGS)
+void
+ddl_take_using(AlterTableStmt *statement)
 {
-	AlterTableStmt *statement = (AlterTableStmt *) ddl_event_data(fcinfo)->parsetree;
 	List	   *commands = NIL;
 	List	   *clauses = NIL;
 	List	   *tables;
@@ -246,7 +242,7 @@ lakefdw_alter_start(PG_FUNCTION_ARGS)
 	MemoryContext caller;
 	ListCell   *cell;
 
-	foreach(cell, IsA(statement, AlterTableStmt) ? statement->cmds : NIL)
+	foreach(cell, statement->cmds)
 	{
 		if (with_using(lfirst(cell)) != NULL)
 			commands = lappend(commands, lfirst(cell));
@@ -254,7 +250,7 @@ lakefdw_alter_start(PG_FUNCTION_ARGS)
 	relid = commands == NIL ? InvalidOid : AlterTableLookupRelation(statement, AccessExclusiveLock);
 	tables = OidIsValid(relid) ? find_lake_tables(relid, statement->relation->inh) : NIL;
 	if (tables == NIL)
-		PG_RETURN_NULL();
+		return;
 
 	/*
 	 * If the name came to mean another table, that one would lose the
@@ -280,7 +276,6 @@ lakefdw_alter_start(PG_FUNCTION_ARGS)
 		clause->constraints = list_nth(clauses, foreach_current_index(cell));
 		clause->raw_default = NULL;
 	}
-	PG_RETURN_NULL();
 }
 
 /* ---- after the command ---- */

@@ -8,6 +8,9 @@
 
 #include "pg/commands/ddl_definition.h"
 
+/* Takes the USING clauses for lake tables out of a command that is about to start. */
+extern void ddl_take_using(AlterTableStmt *statement);
+
 /* Raises 0A000 for DDL that a function runs while the heap tables of a hierarchy are retyped. */
 extern void ddl_check_not_hiding(Node *statement, ProcessUtilityContext context);
 

@@ -6,8 +6,11 @@
  */
 #include "postgres.h"
 
+#include "catalog/pg_constraint.h"
+#include "foreign/foreign.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
@@ -79,6 +82,23 @@ ddl_follow_key(TableChange *change)
 	ddl_store_table_options(change->relid, change->after.options);
 }
 
+List *
+ddl_store_key_name(Oid relid)
+{
+	List	   *options = GetForeignTable(relid)->options;
+	const char *name = ddl_get_option(options, "primary_key") == NULL ? NULL :
+		primary_key_name(relid);
+
+	if (name != NULL && OidIsValid(get_relation_constraint_oid(relid, name, true)))
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_OBJECT),
+				errmsg("constraint \"%s\" for relation \"%s\" already exists", name,
+					   get_rel_name(relid)));
+	options = ddl_with_option(options, "primary_key_name", name);
+	ddl_store_table_options(relid, options);
+	return options;
+}
+
 void
 ddl_release_identifiers(const TableChange *change, LakeSchema *schema)
 {
@@ -130,6 +150,11 @@ ddl_check_primary_key(const TableChange *change)
 		if (column->is_stored && column->field == NULL)
 			return;
 		primary_key_check_column(change->relid, lfirst_int(cell), column->field);
+		if (!column->not_null)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot create primary key on column \"%s\"", column->key.attribute),
+					errdetail("Its not-null constraint is marked NOT VALID."));
 		/* A conversion to another type can make two values equal. */
 		is_unchecked |= old == NULL || old->id != column->field->id || column->conversion != NULL;
 	}

@@ -12,6 +12,12 @@
  */
 extern void ddl_follow_key(TableChange *change);
 
+/*
+ * Stores the name of a new key, so that it outlasts the table's name, and forgets that of a
+ * dropped key.  Returns the table's options.  Raises 42710 if a constraint has the same name.
+ */
+extern List *ddl_store_key_name(Oid relid);
+
 /* Removes the identifier fields of a derived schema if the command changes the key. */
 extern void ddl_release_identifiers(const TableChange *change, LakeSchema *schema);
 

@@ -240,6 +240,7 @@ static const LakeOption lake_options[] = {
 	{"managed", ForeignTableRelationId, NULL, "true|false"},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},
+	{"primary_key_name", ForeignTableRelationId, check_not_empty, NULL},
 	{"enforce_key", ForeignTableRelationId, NULL, "true|false"},
 	{"partition_by", ForeignTableRelationId, check_not_empty, NULL},
 	{"sort_by", ForeignTableRelationId, check_not_empty, NULL},

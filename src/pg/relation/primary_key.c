@@ -9,6 +9,7 @@
 #include "access/nbtree.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -127,7 +128,10 @@ primary_key_of(const LakeRelation *relation)
 char *
 primary_key_name(Oid relid)
 {
-	return makeObjectName(get_rel_name(relid), NULL, "pkey");
+	const char *name = options_find(GetForeignTable(relid)->options, "primary_key_name");
+
+	return name != NULL ? pstrdup(name_from_lake(name)) :
+		makeObjectName(get_rel_name(relid), NULL, "pkey");
 }
 
 static char *

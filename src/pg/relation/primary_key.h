@@ -34,7 +34,7 @@ extern void primary_key_check_column(Oid relid, AttrNumber attnum, const LakeFie
  */
 extern PrimaryKey *primary_key_of(const LakeRelation *relation);
 
-/* Returns the name that a heap table's constraint would have, palloc'd. */
+/* Returns the key's name, or else the default that a heap table would choose, palloc'd. */
 extern char *primary_key_name(Oid relid);
 
 /*

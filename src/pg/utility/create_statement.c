@@ -216,11 +216,11 @@ typedef struct Creation
 } Creation;
 
 static void
-add_key(Creation *creation, List *columns)
+add_key(Creation *creation, const Constraint *key)
 {
 	creation->key_commands =
 		list_concat(creation->key_commands,
-					key_clause_commands(creation->statement->base.relation->relname, columns,
+					key_clause_commands(creation->statement->base.relation->relname, key,
 										&creation->has_key));
 }
 
@@ -245,7 +245,7 @@ expand_like(const UtilityCall *call, Creation *creation, TableLikeClause *like)
 			*statements = lappend(*statements, lfirst(cell));
 	}
 	if (like->options & CREATE_TABLE_LIKE_INDEXES)
-		add_key(creation, key_clause_of_like(like->relationOid));
+		add_key(creation, &(Constraint) {.keys = key_clause_of_like(like->relationOid)});
 	like->options &= ~CREATE_TABLE_LIKE_INDEXES;
 	return list_concat(stand_in->tableElts, compat_not_null_constraints(stand_in));
 }
@@ -281,13 +281,13 @@ create_foreign_table(const UtilityCall *call, void *statement)
 	foreach(cell, base->tableElts)
 	{
 		Node	   *element = lfirst(cell);
-		List	   *key = key_clause_take(element);
+		Constraint *key = key_clause_take(element);
 
 		add_key(&creation, key);
 		if (IsA(element, TableLikeClause))
 			elements = list_concat(elements,
 								   expand_like(call, &creation, (TableLikeClause *) element));
-		else if (key == NIL || IsA(element, ColumnDef))
+		else if (key == NULL || IsA(element, ColumnDef))
 			elements = lappend(elements, element);
 	}
 	base->tableElts = elements;
@@ -345,7 +345,7 @@ create_statement_foreign(UtilityCall *call)
 		server_check_may_manage(server);
 	foreach(cell, statement->base.tableElts)
 		is_extended |= IsA(lfirst(cell), TableLikeClause) ||
-		key_clause_take(copyObjectImpl(lfirst(cell))) != NIL;
+		key_clause_take(copyObjectImpl(lfirst(cell))) != NULL;
 	if (!is_extended || is_skipped(&statement->base))
 		return false;
 	(void) run_creation(call, utility_edit(call));

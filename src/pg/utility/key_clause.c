@@ -37,7 +37,7 @@ check_constraint(const Constraint *key)
 }
 
 /* In a column definition, the grammar makes DEFERRABLE and the like separate constraints. */
-static List *
+static Constraint *
 take_from_column(ColumnDef *column)
 {
 	Constraint *key = NULL;
@@ -58,18 +58,20 @@ take_from_column(ColumnDef *column)
 		check_constraint(key);
 		column->constraints = foreach_delete_current(column->constraints, cell);
 	}
-	return key == NULL ? NIL : list_make1(makeString(column->colname));
+	if (key != NULL)
+		key->keys = list_make1(makeString(column->colname));
+	return key;
 }
 
-List *
+Constraint *
 key_clause_take(Node *element)
 {
 	if (IsA(element, ColumnDef))
 		return take_from_column((ColumnDef *) element);
 	if (!IsA(element, Constraint) || ((Constraint *) element)->contype != CONSTR_PRIMARY)
-		return NIL;
+		return NULL;
 	check_constraint((Constraint *) element);
-	return ((Constraint *) element)->keys;
+	return (Constraint *) element;
 }
 
 /* Returns the column names in a lake foreign table's option primary_key, or NIL. */
@@ -123,35 +125,34 @@ key_clause_of_like(Oid relid)
 	return columns;
 }
 
-/* Returns a subcommand that adds the option, or drops it if value is NULL. */
+/* Returns a subcommand that changes an option.  value is NULL for DEFELEM_DROP. */
 static AlterTableCmd *
-option_command(char *value)
+option_command(DefElemAction action, char *name, char *value)
 {
 	AlterTableCmd *command = makeNode(AlterTableCmd);
 
 	command->subtype = AT_GenericOptions;
 	command->def = (Node *)
-		list_make1(makeDefElemExtended(NULL, "primary_key",
-									   value == NULL ? NULL : (Node *) makeString(value),
-									   value == NULL ? DEFELEM_DROP : DEFELEM_ADD, -1));
+		list_make1(makeDefElemExtended(NULL, name, value == NULL ? NULL : (Node *) makeString(value),
+									   action, -1));
 	return command;
 }
 
 List *
-key_clause_commands(const char *table, List *columns, bool *has_key)
+key_clause_commands(const char *table, const Constraint *key, bool *has_key)
 {
 	StringInfo	option = makeStringInfo();
 	List	   *commands = NIL;
 	ListCell   *cell;
 
-	if (columns == NIL)
+	if (key == NULL || key->keys == NIL)
 		return NIL;
 	if (*has_key)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_TABLE_DEFINITION),
 				errmsg("multiple primary keys for table \"%s\" are not allowed", table));
 	*has_key = true;
-	foreach(cell, columns)
+	foreach(cell, key->keys)
 	{
 		AlterTableCmd *command = makeNode(AlterTableCmd);
 
@@ -161,7 +162,9 @@ key_clause_commands(const char *table, List *columns, bool *has_key)
 		appendStringInfo(option, "%s%s", option->len > 0 ? ", " : "",
 						 quote_identifier(command->name));
 	}
-	return lappend(commands, option_command(option->data));
+	if (key->conname != NULL)
+		commands = lappend(commands, option_command(DEFELEM_ADD, "primary_key_name", key->conname));
+	return lappend(commands, option_command(DEFELEM_ADD, "primary_key", option->data));
 }
 
 void
@@ -175,24 +178,42 @@ key_clause_alter(AlterTableStmt *statement, Oid relid)
 	foreach(cell, statement->cmds)
 	{
 		AlterTableCmd *command = lfirst_node(AlterTableCmd, cell);
-		List	   *key = NIL;
+		Constraint *key = NULL;
 
 		if (command->subtype == AT_AddColumn || command->subtype == AT_AddConstraint)
 			key = key_clause_take(command->def);
 
 		/* ADD COLUMN IF NOT EXISTS skips the constraints too. */
-		if (key != NIL && command->missing_ok &&
-			get_attnum(relid, strVal(linitial(key))) != InvalidAttrNumber)
-			key = NIL;
+		if (key != NULL && command->missing_ok &&
+			get_attnum(relid, strVal(linitial(key->keys))) != InvalidAttrNumber)
+			key = NULL;
 		if (command->subtype == AT_DropConstraint && has_key &&
 			strcmp(command->name, primary_key_name(relid)) == 0)
 		{
-			command = option_command(NULL);
+			commands = lappend(commands, option_command(DEFELEM_DROP, "primary_key_name", NULL));
+			command = option_command(DEFELEM_DROP, "primary_key", NULL);
 			has_key = false;
 		}
-		if (key == NIL || command->subtype == AT_AddColumn)
+		if (key == NULL || command->subtype == AT_AddColumn)
 			commands = lappend(commands, command);
 		commands = list_concat(commands, key_clause_commands(table, key, &has_key));
 	}
 	statement->cmds = commands;
+}
+
+AlterTableStmt *
+key_clause_rename(const RenameStmt *rename)
+{
+	Oid			relid = rename->renameType != OBJECT_TABCONSTRAINT ? InvalidOid :
+		utility_find_table(rename->relation);
+	AlterTableStmt *alter;
+
+	if (!OidIsValid(relid) || key_of_table(relid) == NIL ||
+		strcmp(rename->subname, primary_key_name(relid)) != 0)
+		return NULL;
+	alter = makeNode(AlterTableStmt);
+	alter->relation = copyObject(rename->relation);
+	alter->objtype = OBJECT_TABLE;
+	alter->cmds = list_make1(option_command(DEFELEM_SET, "primary_key_name", rename->newname));
+	return alter;
 }

@@ -10,21 +10,24 @@
 #include "nodes/parsenodes.h"
 
 /*
- * If a ColumnDef has a primary key, removes it.  Returns the key's column names as Strings, or
- * else NIL.  element can also be a table constraint, which the caller must remove.
+ * If a ColumnDef has a primary key, removes it.  Returns the key as a table constraint, or else
+ * NULL.  element can also be a table constraint, which the caller must remove.
  */
-extern List *key_clause_take(Node *element);
+extern Constraint *key_clause_take(Node *element);
 
 /* Returns the key that LIKE ... INCLUDING INDEXES copies from a locked relation, or NIL. */
 extern List *key_clause_of_like(Oid relid);
 
 /*
- * Returns the AlterTableCmds that give a table this key, or NIL if columns is.  *has_key says
- * whether it has one, and is updated.
+ * Returns the AlterTableCmds that give a table this key, or NIL if it is NULL or has no
+ * columns.  *has_key says whether it has one, and is updated.
  */
-extern List *key_clause_commands(const char *table, List *columns, bool *has_key);
+extern List *key_clause_commands(const char *table, const Constraint *key, bool *has_key);
 
 /* Translates the subcommands of ALTER TABLE that add or drop a lake foreign table's key. */
 extern void key_clause_alter(AlterTableStmt *statement, Oid relid);
+
+/* Returns the statement that replaces RENAME CONSTRAINT of such a key, or else NULL. */
+extern AlterTableStmt *key_clause_rename(const RenameStmt *rename);
 
 #endif							/* LAKE_KEY_CLAUSE_H */

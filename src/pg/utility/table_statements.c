@@ -18,6 +18,8 @@
 #include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_utilcmd.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
@@ -32,6 +34,11 @@
 #include "pg/utility/create_statement.h"
 #include "pg/utility/key_clause.h"
 #include "pg/utility/table_statements.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_alter_start);
+
+/* This is false during a statement that has loaded the library. */
+static bool has_hook_run = false;
 
 /* ---- DROP TABLE ---- */
 
@@ -87,19 +94,14 @@ drop_tables(const UtilityCall *call, void *arg)
 }
 
 static bool
-run_drop(UtilityCall *call, DropStmt *statement)
+drops_lake_table(const DropStmt *statement)
 {
 	ListCell   *cell;
 
-	if (statement->removeType != OBJECT_TABLE)
-		return false;
-	foreach(cell, statement->objects)
+	foreach(cell, statement->removeType == OBJECT_TABLE ? statement->objects : NIL)
 	{
 		if (OidIsValid(utility_find_table(makeRangeVarFromNameList(lfirst(cell)))))
-		{
-			utility_run_command(call, statement, drop_tables, statement);
 			return true;
-		}
 	}
 	return false;
 }
@@ -125,12 +127,22 @@ edit_alter(AlterTableStmt *statement, Oid relid)
 
 /* ---- CREATE INDEX ---- */
 
+static void
+check_immutable(Node *expression)
+{
+	if (expression != NULL &&
+		contain_mutable_functions((Node *) expression_planner((Expr *) expression)))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
+				errmsg("functions in an index must be marked IMMUTABLE"));
+}
+
 /*
  * An index that is not unique changes no result, and tools such as pandas and Django create
  * them unasked.  The server likewise skips the foreign partitions of a partitioned index.
  */
 static bool
-skip_index(const IndexStmt *statement)
+skip_index(const UtilityCall *call, const IndexStmt *statement)
 {
 	LakeTableOptions options = {0};
 	Oid			relid;
@@ -148,12 +160,16 @@ skip_index(const IndexStmt *statement)
 		options_get_table(relid, &options);
 	if (!options.is_managed)
 		return false;
+	PreventCommandIfReadOnly("CREATE INDEX");
 	if (statement->unique)
 		utility_reject("CREATE UNIQUE INDEX", "Declare a primary key instead.");
-	foreach(cell, statement->indexParams)
+	statement = transformIndexStmt(relid, copyObjectImpl(statement), call->source);
+	check_immutable(statement->whereClause);
+	foreach(cell, list_concat(statement->indexParams, statement->indexIncludingParams))
 	{
 		const char *column = lfirst_node(IndexElem, cell)->name;
 
+		check_immutable(lfirst_node(IndexElem, cell)->expr);
 		if (column != NULL && get_attnum(relid, column) == InvalidAttrNumber)
 			ereport(ERROR,
 					errcode(ERRCODE_UNDEFINED_COLUMN),
@@ -386,6 +402,7 @@ table_statement_run(UtilityCall *call)
 	void	   *statement = call->statement->utilityStmt;
 	Oid			relid;
 
+	has_hook_run = true;
 	ddl_check_not_hiding(statement, call->context);
 	switch (nodeTag(statement))
 	{
@@ -397,9 +414,20 @@ table_statement_run(UtilityCall *call)
 		case T_ExplainStmt:
 			return create_statement_as(call);
 		case T_DropStmt:
-			return run_drop(call, statement);
+			if (!drops_lake_table(statement))
+				return false;
+			utility_run_command(call, statement, drop_tables, statement);
+			return true;
+		case T_RenameStmt:
+			statement = key_clause_rename(statement);
+			if (statement != NULL)
+			{
+				(void) utility_edit(call);
+				call->statement->utilityStmt = statement;
+			}
+			return false;
 		case T_IndexStmt:
-			return skip_index(statement);
+			return skip_index(call, statement);
 		case T_LockStmt:
 			return run_lock(call, statement);
 		case T_VacuumStmt:
@@ -421,4 +449,43 @@ table_statement_run(UtilityCall *call)
 		default:
 			return false;
 	}
+}
+
+/* Would the hook have replaced this DROP TABLE or ALTER TABLE? */
+static bool
+needs_hook(void *statement)
+{
+	AlterTableStmt *edited;
+	Oid			relid;
+
+	if (IsA(statement, DropStmt))
+		return drops_lake_table(statement);
+	if (!IsA(statement, AlterTableStmt))
+		return IsA(statement, RenameStmt) && key_clause_rename(statement) != NULL;
+	edited = copyObjectImpl(statement);
+	relid = utility_find_table(edited->relation);
+	if (OidIsValid(relid))
+		edit_alter(edited, relid);
+	return !equal(edited, statement);
+}
+
+/*
+ * The function of the ddl_command_start event trigger for ALTER TABLE and DROP TABLE.  Without
+ * the hook, the server would give misleading errors, and DROP CONSTRAINT IF EXISTS would succeed
+ * but leave the key.
+ */
+Datum
+lakefdw_alter_start(PG_FUNCTION_ARGS)
+{
+	const EventTriggerData *trigger = ddl_event_data(fcinfo);
+
+	if (!has_hook_run && needs_hook(trigger->parsetree))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot run this %s command on a lake table before lakefdw is loaded",
+					   GetCommandTagName(trigger->tag)),
+				errhint("Add lakefdw to shared_preload_libraries or session_preload_libraries."));
+	if (IsA(trigger->parsetree, AlterTableStmt))
+		ddl_take_using((AlterTableStmt *) trigger->parsetree);
+	PG_RETURN_NULL();
 }
