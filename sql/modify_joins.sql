@@ -62,7 +62,9 @@ EXCEPTION WHEN raise_exception THEN NULL;
 END $$;
 SELECT changed('DELETE FROM keyed WHERE NOT EXISTS (SELECT FROM batch WHERE k = id)') AS unmatched,
   changed('DELETE FROM keyed USING batch WHERE id + 1 = k') AS not_a_column;
-SELECT format('COPY (SELECT 1) TO %L', regexp_replace(file_path, '^file:', '')) AS damage
+-- This test also runs on S3, where the file stays intact.
+SELECT CASE WHEN file_path ~ '^s3' THEN 'DO $$BEGIN END$$'
+  ELSE format('COPY (SELECT 1) TO %L', regexp_replace(file_path, '^file:', '')) END AS damage
 FROM lake.data_files('keyed') WHERE partition->>'id' = '5' \gset
 :damage;
 SELECT statement, changed(statement) FROM unnest(ARRAY[

@@ -62,7 +62,7 @@ sub check_conflict
 }
 
 my $file = qr/"[^"]*\.parquet"/;
-my $wait = qr/ Set lakefdw\.write_lock to make writers wait\./;
+my $wait = qr/ Set lakefdw\.write_lock to "table" to make writers wait\./;
 
 next_table(properties => \%cow);
 check_conflict('rows that may match',
