@@ -1204,6 +1204,51 @@ COMMENT ON VIEW lake.stat_progress IS
   'progress of long operations on lake tables in this database';
 
 --
+-- Mirrors
+--
+
+-- Rows are only added and deleted.  A mirror's state is their sum.
+CREATE TABLE lake.mirror_state (
+  mirror name NOT NULL,
+  refresh bigint,
+  refreshed_at timestamptz,
+  changes bigint NOT NULL,
+  stale text
+) WITH (autovacuum_vacuum_scale_factor = 0);
+COMMENT ON TABLE lake.mirror_state IS
+  'internal: the last refresh of each mirror, and the rows that it must copy again';
+CREATE INDEX mirror_state_mirror ON lake.mirror_state (mirror);
+SELECT pg_extension_config_dump('lake.mirror_state', '');
+
+CREATE FUNCTION lake.lakefdw_mirror_change() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_mirror_change() IS
+  'internal: queues a change of a mirrored table';
+
+CREATE FUNCTION lake.lakefdw_mirror_link() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_mirror_link() IS
+  'internal: marks the triggers that link the queue of a mirror to its tables';
+
+CREATE FUNCTION lake.mirror(source regclass, server name = NULL, options jsonb = '{}',
+    name text = NULL) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.mirror(regclass, name, jsonb, text) IS
+  'creates a lake table that follows the changes of a table';
+
+CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_drop_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
+  'stops mirroring a table, and keeps the lake table';
+
+CREATE PROCEDURE lake.refresh_mirrors()
+  AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
+COMMENT ON PROCEDURE lake.refresh_mirrors() IS
+  'applies the queued changes of mirrored tables to their lake tables';
+
+--
 -- Logical replication
 --
 
@@ -1221,7 +1266,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1263,7 +1308,7 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
-GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
+GRANT SELECT ON lake.table_placeholders, lake.mirror_state TO pg_database_owner;
 GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
 
 --

@@ -23,6 +23,7 @@
 #include "pg/executor/modify/hash_join_keys.h"
 #include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_mirror.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/sort_link.h"
 #include "pg/executor/vector/full_consumption.h"
@@ -185,9 +186,10 @@ static void
 lake_executor_start(QueryDesc *query, int eflags)
 {
 	uint64		scans_before = scans_begun;
+	uint64		bypassed_before = scans_bypassed;
 	bool		may_merge = query->operation == CMD_MERGE || query->plannedstmt->hasModifyingCTE;
 
-	pending_scan_disable_workers(query);
+	pending_scan_disable_workers(query, false);
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 		lock_start_query(query);
 	if (may_merge)
@@ -200,6 +202,7 @@ lake_executor_start(QueryDesc *query, int eflags)
 		statement_register(query->estate);
 	if (scans_begun != scans_before)
 	{
+		pending_scan_disable_workers(query, scans_bypassed != bypassed_before);
 		sort_link_scans(query);
 		hash_join_keys_link(query);
 	}

@@ -23,6 +23,7 @@
 #include "pg/executor/modify/modify.h"
 #include "pg/executor/scan/explain.h"
 #include "pg/executor/scan/parallel.h"
+#include "pg/executor/scan/queue_scan.h"
 #include "pg/executor/scan/scan.h"
 #include "pg/executor/vector/agg_node.h"
 #include "pg/executor/vector/join_node.h"
@@ -56,6 +57,7 @@ _PG_init(void)
 	time_travel_init();
 	agg_node_init();
 	join_node_init();
+	queue_scan_init();
 	inserter_init();
 	launcher_init();
 	hooks_install();

@@ -36,6 +36,7 @@ LAYERS = """
     pg/datum
     pg/catalog
     pg/relation
+    pg/mirror
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
     pg/executor/scan pg/executor/modify pg/executor/expr pg/executor/vector | pg/planner pg/planner/vector
@@ -44,6 +45,7 @@ LAYERS = """
     pg/functions
     pg/functions/inspect | pg/functions/history | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
+    pg/functions/mirror
     pg/maintenance
     pg/utility
     pg

@@ -96,6 +96,7 @@ task_columns_init(TaskColumns *set, LakeArena *arena, LakeArena *task_arena,
 {
 	int			leaves = options->predicate == NULL ? 0 :
 		predicate_leaf_count(options->predicate);
+	int			keys = options->hidden == NULL ? 0 : options->hidden->field_count;
 
 	set->arena = arena;
 	set->task_arena = task_arena;
@@ -103,11 +104,16 @@ task_columns_init(TaskColumns *set, LakeArena *arena, LakeArena *task_arena,
 	set->fixed_count = options->column_count;
 	set->fixed = lake_alloc_array(arena,
 								  (size_t) options->column_count +
-								  (size_t) leaves, sizeof(LakeField *));
+								  (size_t) leaves + (size_t) keys, sizeof(LakeField *));
 	for (int i = 0; i < options->column_count; i++)
 		set->fixed[i] = options->columns[i];
 	if (options->predicate != NULL)
 		add_predicate_columns(set, options->predicate);
+	for (int i = 0; i < keys; i++)
+	{
+		if (!has_fixed(set, options->hidden->fields[i]->id))
+			set->fixed[set->fixed_count++] = options->hidden->fields[i];
+	}
 	set->roots = lake_alloc_array(arena, (size_t) set->fixed_count, sizeof(LakeField *));
 	for (int i = 0; i < set->fixed_count; i++)
 		set->roots[i] = find_root(options, set->fixed[i]);

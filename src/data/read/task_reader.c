@@ -85,6 +85,7 @@ struct TaskReader
 	uint32_t	selection[BATCH_MAX_ROWS];
 	bool		has_mask;		/* is mask valid for this batch? */
 	uint8_t		mask[BATCH_MAX_ROWS];	/* 1 = deleted */
+	LakeVector *hidden_parts;	/* the columns of options.hidden */
 };
 
 static const LakeVector *load_for_predicate(void *arg, int32_t field_id);
@@ -635,6 +636,31 @@ apply_deletes(TaskReader *reader)
 	return left;
 }
 
+/* Removes the rows with hidden keys from a selection, and returns the number left. */
+static uint32_t
+drop_hidden_rows(TaskReader *reader, const uint32_t *selection, uint32_t count)
+{
+	const HiddenKeys *hidden = reader->options.hidden;
+	uint8_t		is_hidden[BATCH_MAX_ROWS] = {0};
+	uint32_t	left = 0;
+
+	if (reader->hidden_parts == NULL)
+		reader->hidden_parts = lake_alloc_array(reader->columns.arena, (size_t) hidden->field_count,
+												sizeof(LakeVector));
+	for (int i = 0; i < hidden->field_count; i++)
+		reader->hidden_parts[i] = *load_for_predicate(reader, hidden->fields[i]->id);
+	key_probe_mark(hidden->probe, reader->hidden_parts, reader->batch_rows, is_hidden);
+	for (uint32_t i = 0; i < count; i++)
+	{
+		uint32_t	row = selection[i];
+
+		reader->selection[left] = row;
+		left += is_hidden[row] == 0;
+	}
+	reader->counters.rows_deleted += count - left;
+	return left;
+}
+
 /* Applies deletes, predicate and threshold. Returns the number of rows left. */
 static uint32_t
 select_rows(TaskReader *reader, const uint32_t **selection)
@@ -668,6 +694,11 @@ select_rows(TaskReader *reader, const uint32_t **selection)
 	{
 		memmove(reader->selection, *selection, count * sizeof(uint32_t));
 		count = predicate_evaluate(reader->rows_filter, reader->selection, count);
+		*selection = reader->selection;
+	}
+	if (reader->options.hidden != NULL && count > 0)
+	{
+		count = drop_hidden_rows(reader, *selection, count);
 		*selection = reader->selection;
 	}
 	if (reader->options.top_n.threshold != NULL && count > 0)

@@ -238,6 +238,7 @@ static const LakeOption lake_options[] = {
 	{"table_uuid", ForeignTableRelationId, NULL, NULL},
 	{"schema_changes", ForeignTableRelationId, NULL, "lake|local"},
 	{"managed", ForeignTableRelationId, NULL, "true|false"},
+	{"mirror", ForeignTableRelationId, check_not_empty},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},
 	{"primary_key_name", ForeignTableRelationId, check_not_empty, NULL},
@@ -514,6 +515,7 @@ options_parse_identity(List *list, LakeTableOptions *options)
 	const char *mode = options_find(list, "schema_changes");
 	const char *managed = options_find(list, "managed");
 
+	options->mirror = options_find(list, "mirror");
 	options->is_managed = managed != NULL && strcmp(managed, "true") == 0;
 	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
 	options->primary_key = options_find(list, "primary_key");

@@ -49,6 +49,7 @@ typedef struct LakeTableOptions
 	bool		enforces_key;
 	bool		shares_schema;	/* is "schema_changes" set to "lake"? */
 	bool		is_managed;		/* see utility/managed_table.c */
+	const char *mirror;			/* Mirror.name, in the database's encoding */
 } LakeTableOptions;
 
 /*

@@ -32,6 +32,7 @@
 #include "data/conflict/recorded_reads.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
+#include "pg/mirror/mirror_state.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
@@ -72,7 +73,7 @@ describe_reads(const PendingTable *table, const ChangeSet *changes)
 		recorded_reads_encode(lake_current_arena(), changes, is_main ? 512 : RECORDED_MAX_SIZE);
 }
 
-#define MAX_SUMMARY_ENTRIES 13
+#define MAX_SUMMARY_ENTRIES 14
 
 /* Appends a key and value to an array of *count pairs, unless the value is NULL. */
 static void
@@ -84,7 +85,7 @@ add_entry(KeyValue *pairs, int *count, const char *key, const char *value)
 
 /* Returns our snapshot summary entries, as *count pairs of key and value. */
 static const KeyValue *
-make_summary(const ChangeSet *changes, const char *wap_id, const char *reads, int *count)
+make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 {
 	KeyValue   *pairs = palloc_array(KeyValue, MAX_SUMMARY_ENTRIES);
 
@@ -106,8 +107,10 @@ make_summary(const ChangeSet *changes, const char *wap_id, const char *reads, in
 	add_entry(pairs, count, SUMMARY_UPDATED_FIELDS, changes->updated_fields);
 	add_entry(pairs, count, "replace-partitions",
 			  changes->intent.replaces_partitions ? "true" : NULL);
-	add_entry(pairs, count, SUMMARY_READS, reads);
-	add_entry(pairs, count, "wap.id", wap_id == NULL ? NULL : name_to_lake(wap_id));
+	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));
+	add_entry(pairs, count, "wap.id", table->wap_id == NULL ? NULL : name_to_lake(table->wap_id));
+	add_entry(pairs, count, SUMMARY_MIRROR_REFRESH,
+			  table->mirror_refresh == 0 ? NULL : psprintf(INT64_FORMAT, table->mirror_refresh));
 	return pairs;
 }
 
@@ -119,8 +122,7 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 
 	options->store = table->relation->store;
 	options->changes = changes;
-	options->summary = make_summary(changes, table->wap_id, describe_reads(table, changes),
-									&options->summary_count);
+	options->summary = make_summary(table, changes, &options->summary_count);
 	options->file_prefix = pending_make_prefix();
 	options->table_uuid = table->relation->table->uuid;
 	if (changes != NULL && strcmp(table->branch, "main") != 0)

@@ -328,6 +328,7 @@ struct PendingTable
 	LakeRelation *relation;		/* the version that the log applies to */
 	const char *branch;			/* branch that the log changes */
 	const char *wap_id;			/* write-audit-publish id, or NULL */
+	int64		mirror_refresh; /* see SUMMARY_MIRROR_REFRESH; 0 if none */
 	bool		is_checked;		/* has the catalog's check_writable passed? */
 	bool		is_storage_checked; /* has storage_check_metadata() passed? */
 	char	   *file_prefix;	/* NULL until first needed */

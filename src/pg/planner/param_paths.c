@@ -25,6 +25,7 @@
 #include "utils/selfuncs.h"
 
 #include "pg/planner/cost.h"
+#include "pg/planner/mirror_path.h"
 #include "pg/planner/param_paths.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/quals.h"
@@ -402,7 +403,7 @@ add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 	path = compat_foreignscan_path(root, baserel, NULL, info->ppi_rows,
 								   startup, total, NIL, outer, NULL, NIL);
 	plan_set_parallel_safety(path, baserel->fdw_private);
-	add_path(baserel, &path->path);
+	add_path(baserel, mirror_path_complete(root, &path->path));
 }
 
 void

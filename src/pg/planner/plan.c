@@ -36,6 +36,7 @@
 #include "pg/planner/composite_key.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/member_columns.h"
+#include "pg/planner/mirror_path.h"
 #include "pg/planner/not_null.h"
 #include "pg/planner/param_paths.h"
 #include "pg/planner/plan.h"
@@ -164,6 +165,7 @@ open_relation(PlannerInfo *root, RelOptInfo *baserel, Oid relid, LakePlan *plan)
 	plan->need = IS_OTHER_REL(baserel) ? NEED_POSSIBLE :
 		root->parent_root != NULL ? NEED_PROBABLE : NEED_CERTAIN;
 	plan->relation = lake_relation_create(relid, &options);
+	mirror_path_prepare(root, baserel, plan);
 	plan->is_unavailable = (is_remote(plan) && is_probably_pruned(root, baserel)) ||
 		!plan_try_estimate(plan, load_relation, plan->relation);
 	if (plan->is_unavailable)
@@ -450,7 +452,7 @@ plan_partial_path(PlannerInfo *root, RelOptInfo *baserel, int workers)
 								   NIL, NULL, NULL, NIL);
 	path->path.parallel_aware = true;
 	path->path.parallel_workers = workers;
-	return &path->path;
+	return mirror_path_complete(root, &path->path);
 }
 
 /* Adds a partial path if the scan is large enough to use workers. */
@@ -476,7 +478,7 @@ lakeGetForeignPaths(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 								   startup, total, NIL,
 								   baserel->lateral_relids, NULL, NIL);
 	plan_set_parallel_safety(path, baserel->fdw_private);
-	add_path(baserel, &path->path);
+	add_path(baserel, mirror_path_complete(root, &path->path));
 	add_parallel_path(root, baserel);
 	param_paths_add(root, baserel);
 	composite_keys_estimate(root, baserel);
@@ -540,7 +542,7 @@ add_aggregate_path(PlannerInfo *root, RelOptInfo *input_rel,
 	ForeignPath *path;
 
 	if (!query->hasAggs || query->groupClause != NIL ||
-		query->groupingSets != NIL || query->havingQual != NULL ||
+		query->groupingSets != NIL || query->havingQual != NULL || plan->mirror != NULL ||
 		input_rel->reloptkind != RELOPT_BASEREL ||
 		input_rel->baserestrictinfo != NIL ||
 		input_rel->lateral_relids != NULL ||
@@ -650,6 +652,8 @@ make_scan(const LakePlan *plan, List *tlist, List *local, Index relid,
 	items = plan_private(attnums, function, target, NIL);
 	if (plan->need != NEED_CERTAIN)
 		lfirst(list_nth_cell(items, LAKE_PRIVATE_NEED)) = list_make1_int(plan->need);
+	if (plan->mirror != NULL)
+		lfirst(list_nth_cell(items, LAKE_PRIVATE_MIRROR)) = list_make1_int(plan->mirror_param);
 	return make_foreignscan(tlist, local, relid, exprs, items, scan_tlist,
 							copyObject(pushed), outer_plan);
 }

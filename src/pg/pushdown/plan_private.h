@@ -53,8 +53,23 @@ typedef enum LakePrivate
 
 	/* Integer list with the scan's TableNeed, or NIL for NEED_CERTAIN. */
 	LAKE_PRIVATE_NEED,
+
+	/*
+	 * For a mirror, an integer list with the executor parameter in which the
+	 * scan passes itself to its queue scan.  NIL for other scans.
+	 */
+	LAKE_PRIVATE_MIRROR,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
+
+#define QUEUE_SCAN_NAME "Mirror Queue"
+
+/* Indexes of the items in the custom_private of a queue scan */
+typedef enum QueuePrivate
+{
+	QUEUE_PRIVATE_PARAM,		/* Integer; see LAKE_PRIVATE_MIRROR */
+	QUEUE_PRIVATE_ATTNUMS		/* integer list of the attributes to return */
+} QueuePrivate;
 
 /* Builds fdw_private from its first four members; the others are NIL. */
 extern List *plan_private(List *attnums, List *selector, List *target,

@@ -19,6 +19,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
@@ -415,6 +416,8 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 
 	format_require_writable(relation->table->format);
 	check_writable(relation, use);
+	if (use != PENDING_HISTORY)
+		mirror_check_change(relation);
 	if (use == PENDING_HISTORY || IsolationIsSerializable())
 		(void) writer_lock_share(relation->key);
 	table = pending_find(relation);
@@ -436,6 +439,8 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	}
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		table = log_of_branch(table, relation);
+	if (mirror_writer_of(relation->relid) != NULL)
+		table->mirror_refresh = mirror_writer_of(relation->relid)->number;
 	xact_run_first();
 	if (use != PENDING_INSERT)
 		pin_table(table, relation);

@@ -15,6 +15,7 @@
 #include "data/conflict/recorded_reads.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
@@ -403,6 +404,10 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 	int64	   *expired;
 	const char **dropped;
 	CommitAttempt attempt;
+
+	if (change->kind == HISTORY_CHERRYPICK ||
+		(change->ref != NULL && strcmp(change->ref, "main") == 0 && change->snapshot_id != change->seen_id))
+		mirror_check_change(relation);
 
 	/*
 	 * The commit may be rebuilt from the change until the transaction ends.

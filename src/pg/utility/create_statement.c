@@ -89,27 +89,6 @@ stays_heap(const char *method, const RangeVar *name)
 
 /* ---- WITH (...) ---- */
 
-static char *
-choose_server(const char *name)
-{
-	List	   *servers;
-
-	if (name != NULL || lake_default_server[0] != '\0')
-		return get_lake_server(name != NULL ? name : lake_default_server)->servername;
-	servers = lake_servers_list();
-	if (servers == NIL)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_OBJECT),
-				errmsg("there is no server for lake tables"),
-				errhint("Create one with CREATE SERVER ... FOREIGN DATA WRAPPER lakefdw."));
-	if (list_length(servers) > 1)
-		ereport(ERROR,
-				errcode(ERRCODE_AMBIGUOUS_PARAMETER),
-				errmsg("there is more than one server for lake tables"),
-				errhint("Choose one with WITH (server = ...) or lakefdw.default_server."));
-	return GetForeignServer(linitial_oid(servers))->servername;
-}
-
 /* Raises an error unless name is a table option that makes sense for a new table. */
 static void
 check_parameter(const char *name)
@@ -198,7 +177,7 @@ convert_parameters(CreateForeignTableStmt *foreign, List *parameters)
 				errmsg("parameter \"properties\" cannot be combined with individual table properties"));
 	if (properties != NIL)
 		options = ddl_with_option(options, "properties", properties_json(properties));
-	foreign->servername = choose_server(ddl_get_option(options, "server"));
+	foreign->servername = new_table_server(ddl_get_option(options, "server"));
 	options = ddl_with_option(ddl_with_option(options, "server", NULL), "managed", "true");
 	foreign->options = ddl_with_option(options, "create_if_missing", "true");
 }

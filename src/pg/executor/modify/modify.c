@@ -42,6 +42,7 @@
 #include "pg/executor/modify/update_rows.h"
 #include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan_state.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
@@ -76,6 +77,7 @@ typedef struct LakeModify
 	AttrNumber	tid_attribute;	/* ctid column in the subplan's output */
 	AttrNumber	row_attribute;	/* whole-row column, if any */
 	StatementTarget *target;	/* NULL if only inserting */
+	MirrorWriter *refresh;		/* NULL unless inserting into a mirror */
 	Upsert	   *upsert;			/* NULL unless ON CONFLICT has a key to use */
 	KeyCheck   *insert_check;	/* NULL unless inserted keys must be checked */
 	KeyCheck   *update_check;	/* likewise, if has_new_keys is set */
@@ -498,6 +500,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	modify->relation = inserter->relation;
 	modify->table = inserter->table;
 	modify->inserter = inserter;
+	modify->refresh = mirror_writer_of(inserter->relid);
 	modify->insert_state = state;
 	if (modify->relation->options->primary_key != NULL && state->ps.plan != NULL &&
 		((ModifyTable *) state->ps.plan)->onConflictAction != ONCONFLICT_NONE)
@@ -566,6 +569,37 @@ prefetch_source(const TupleTableSlot *source)
 		__builtin_prefetch((void *) (ahead + i * line_size));
 }
 
+static inline void
+append_row(LakeModify *modify, TupleTableSlot *slot)
+{
+	row_writer_append(modify->inserter->writer, pending_next_row(modify->table), slot);
+	limits_check_last_row(modify->table->write, modify->table->rows);
+}
+
+/* One value that the lake table cannot hold must not stop a mirror.  Returns false for its row. */
+static pg_noinline bool
+append_mirrored_row(LakeModify *modify, TupleTableSlot *slot)
+{
+	MemoryContext context = CurrentMemoryContext;
+	volatile bool is_added = true;
+
+	slot_getallattrs(slot);
+	PG_TRY();
+	{
+		append_row(modify, slot);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		mirror_writer_reject(modify->refresh, slot);
+		row_buffer_cancel_row(modify->table->rows);
+		row_buffer_truncate(modify->table->rows, modify->table->extent.rows);
+		is_added = false;
+	}
+	PG_END_TRY();
+	return is_added;
+}
+
 TupleTableSlot *
 lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
@@ -576,9 +610,10 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 	row_check_insert(modify->insert_state, result, slot, plan_slot);
 	if (unlikely(modify->upsert != NULL) && upsert_resolve(modify->upsert, &slot))
 		return slot;
-	row_writer_append(modify->inserter->writer, pending_next_row(modify->table),
-					  slot);
-	limits_check_last_row(modify->table->write, modify->table->rows);
+	if (likely(modify->refresh == NULL))
+		append_row(modify, slot);
+	else if (!append_mirrored_row(modify, slot))
+		return NULL;
 	pending_row_added(modify->table);
 	if (unlikely(modify->upsert != NULL))
 		upsert_inserted(modify->upsert);

@@ -29,6 +29,7 @@
 #include "pg/executor/scan/scan_cache.h"
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_member.h"
+#include "pg/executor/scan/scan_mirror.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
@@ -97,6 +98,8 @@ create_reader(LakeScan *scan)
 	options.deletes = scan->version.deletes;
 	options.has_row_predicate = true;
 	options.row_predicate = scan->binding.row_predicate;
+	if (scan->mirror != NULL)
+		options.hidden = scan->mirror->hidden;
 	if (scan->top_n != NULL)
 		options.top_n = scan->top_n->read;
 	options.cache_footers = scan->binding.plan != NULL &&
@@ -199,7 +202,8 @@ metadata_row_count(const LakeScan *scan, const ScanSplit *split)
 
 	if (scan->binding.column_count > 0 || scan->binding.predicate != NULL || task == NULL ||
 		task->delete_count > 0 || task->record_count < 0 ||
-		split->selected != NULL || split->other != NULL || scan->wants_tid)
+		split->selected != NULL || split->other != NULL || scan->wants_tid ||
+		(scan->mirror != NULL && scan->mirror->hidden != NULL))
 		return -1;
 	if (split->from > 0)
 		return 0;
@@ -310,6 +314,8 @@ next_rows(LakeScan *scan)
 	LakeErrorContext errctx;
 
 	if (scan->feed != NULL && scan->feed->row == NULL && !scan_feed_next(scan))
+		return false;
+	if (scan_is_bypassed(scan))
 		return false;
 	if (!scan->binding.is_bound || scan->selection.is_stale)
 		scan_bind(scan);
@@ -442,7 +448,10 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	for (int i = 0; scan->returns_aggregates && i < list_length(plan->fdw_scan_tlist); i++)
 		privilege_check_execute(castNode(Aggref,
 										 list_nth_node(TargetEntry, plan->fdw_scan_tlist, i)->expr)->aggfnoid);
-	scan_begin_relation(scan);
+	if (list_nth(plan->fdw_private, LAKE_PRIVATE_MIRROR) != NIL)
+		scan_mirror_begin(scan);
+	else
+		scan_begin_relation(scan);
 	scan->attnums = list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS);
 	scan->wants_tid = list_member_int(scan->attnums,
 									  SelfItemPointerAttributeNumber);
@@ -459,7 +468,7 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	}
 	scan_filter_begin(scan);
 	node->fdw_state = scan;
-	if (scan->explain_only)
+	if (scan->explain_only && !scan->startup.is_postponed)
 		scan_bind(scan);
 	else if (scan->version.relation != NULL)
 		pending_scan_prepare(scan->version.relation);

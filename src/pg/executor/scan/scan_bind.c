@@ -726,7 +726,8 @@ begin_default(LakeScan *scan)
 
 	if (need != NIL && !scan->explain_only)
 		scan->startup.need = linitial_int(need);
-	scan->startup.is_postponed = IsParallelWorker() || !scan_try(scan, open_default);
+	scan->startup.is_postponed = scan->startup.is_postponed || IsParallelWorker() ||
+		!scan_try(scan, open_default);
 	if (!scan->startup.is_postponed && takes_row_locks(scan) &&
 		!bms_is_empty(awaited_parameters(scan)))
 	{

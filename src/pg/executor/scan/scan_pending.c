@@ -223,9 +223,9 @@ pending_scan_set_tid(const LakeScan *scan, uint64 position,
  * runs its subplan in the leader.
  */
 void
-pending_scan_disable_workers(QueryDesc *query)
+pending_scan_disable_workers(QueryDesc *query, bool always)
 {
-	if (pending_scan_is_serial() && query->plannedstmt->parallelModeNeeded)
+	if (query->plannedstmt->parallelModeNeeded && (always || pending_scan_is_serial()))
 	{
 		PlannedStmt *serial = palloc(sizeof *serial);
 

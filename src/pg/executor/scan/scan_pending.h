@@ -56,6 +56,6 @@ extern void pending_scan_set_tid(const LakeScan *scan, uint64 position,
  * Disables the parallel workers of a query that is about to start, if the
  * transaction has changed a lake table.  Workers cannot see pending changes.
  */
-extern void pending_scan_disable_workers(QueryDesc *query);
+extern void pending_scan_disable_workers(QueryDesc *query, bool always);
 
 #endif							/* LAKE_SCAN_PENDING_H */

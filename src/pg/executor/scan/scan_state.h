@@ -166,6 +166,7 @@ typedef struct LakeScan
 	Bitmapset  *value_params;	/* executor parameters in quals */
 	ChangelogScan *changes;		/* NULL unless the scan is for lake.changes */
 	struct ScanFeed *feed;		/* outer plan of a changelog join, or NULL */
+	struct ScanMirror *mirror;	/* NULL unless the table is a mirror */
 	ScanSelection selection;
 
 	/* What the nodes above have added */

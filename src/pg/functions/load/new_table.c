@@ -16,9 +16,11 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/create_table.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/config/guc.h"
 #include "pg/datum/result_type.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/util/lake_objects.h"
 
 void
 new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions)
@@ -63,6 +65,27 @@ option_text(const char *name, JsonbValue *value)
 	if (value->type == jbvString)
 		return pnstrdup(value->val.string.val, value->val.string.len);
 	return JsonbToCString(NULL, &JsonbValueToJsonb(value)->root, 0);
+}
+
+char *
+new_table_server(const char *name)
+{
+	List	   *servers;
+
+	if (name != NULL || lake_default_server[0] != '\0')
+		return get_lake_server(name != NULL ? name : lake_default_server)->servername;
+	servers = lake_servers_list();
+	if (servers == NIL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("there is no server for lake tables"),
+				errhint("Create one with CREATE SERVER ... FOREIGN DATA WRAPPER lakefdw."));
+	if (list_length(servers) > 1)
+		ereport(ERROR,
+				errcode(ERRCODE_AMBIGUOUS_PARAMETER),
+				errmsg("there is more than one server for lake tables"),
+				errhint("Choose one with WITH (server = ...) or lakefdw.default_server."));
+	return GetForeignServer(linitial_oid(servers))->servername;
 }
 
 char *

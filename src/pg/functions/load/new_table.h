@@ -19,6 +19,12 @@ extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute
 extern char *new_table_describe(const Query *query);
 
 /*
+ * Returns the name of the server for a new table: name unless it is NULL, else
+ * lakefdw.default_server, else the only one.  Raises an error if that chooses no lake server.
+ */
+extern char *new_table_server(const char *name);
+
+/*
  * Returns the SERVER and OPTIONS clauses for a JSON object of table options, in
  * the current memory context.  Raises an error for a bad server or a malformed object.
  */

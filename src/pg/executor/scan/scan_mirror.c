@@ -1,0 +1,277 @@
+/*
+ * The lake's half of a scan of a mirror.
+ *
+ * If the lake and the source each supplied the rows that they found current, a row could appear
+ * twice or not at all.  So one decision, under the query's snapshot, divides the rows.
+ *
+ * 1. Normally this scan hides the rows whose keys are queued, and queue_scan.c reads those
+ * from the source.
+ *
+ * 2. If the queue may not list every difference, or the matching version of the lake table
+ * cannot be read, this scan is bypassed and the source supplies all rows.
+ *
+ * 3. Some reasons for that do not follow from the snapshot, so a parallel worker could decide
+ * differently.  A leader that bypasses a scan uses no workers, and a worker never does.
+ */
+#include "postgres.h"
+
+#include "access/parallel.h"
+#include "access/table.h"
+#include "access/tableam.h"
+#include "executor/executor.h"
+#include "miscadmin.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "data/read/delete_keys.h"
+#include "pg/config/selector.h"
+#include "pg/datum/from_datum.h"
+#include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_mirror.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_state.h"
+#include "pg/pushdown/plan_private.h"
+#include "pg/util/runtime_pg.h"
+
+/* With more keys than this, their lookups would take longer than reading the source. */
+#define MAX_KEY_BYTES	((uint64) 64 << 20)
+
+uint64		scans_bypassed = 0;
+
+/* ---- the queued keys ---- */
+
+typedef struct KeyLoader
+{
+	int			count;
+	AttrNumber *attnums;		/* in the queue */
+	DatumWriter **writers;
+	RowBuffer  *rows;
+	DeleteKeys *keys;
+	int64		loaded;
+} KeyLoader;
+
+static void
+flush_keys(KeyLoader *loader)
+{
+	LakeVector *parts = palloc(loader->count * sizeof *parts);
+	const LakeVector *const *columns;
+	uint32		count;
+
+	row_buffer_cancel_row(loader->rows);
+	if (row_buffer_count(loader->rows) == 0)
+		return;
+	count = row_buffer_batch(loader->rows, 0, &columns);
+	for (int i = 0; i < loader->count; i++)
+		parts[i] = *columns[i];
+	delete_keys_add(loader->keys, 0, parts, count);
+	loader->loaded += count;
+	row_buffer_reuse(loader->rows);
+}
+
+/* A key that the lake table cannot hold matches none of its rows. */
+static void
+add_key(KeyLoader *loader, TupleTableSlot *entry)
+{
+	MemoryContext context = CurrentMemoryContext;
+
+	slot_getallattrs(entry);
+	PG_TRY();
+	{
+		VectorBuilder *out = row_buffer_columns(loader->rows);
+
+		for (int i = 0; i < loader->count; i++)
+			datum_writer_put(loader->writers[i], entry->tts_values[loader->attnums[i] - 1],
+							 entry->tts_isnull[loader->attnums[i] - 1], &out[i]);
+		row_buffer_end_row(loader->rows);
+	}
+	PG_CATCH();
+	{
+		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
+			PG_RE_THROW();
+		MemoryContextSwitchTo(context);
+		FlushErrorState();
+		row_buffer_cancel_row(loader->rows);
+	}
+	PG_END_TRY();
+}
+
+/* Prepares to convert the queue's columns as a refresh would, and sets hidden->fields. */
+static KeyLoader
+begin_keys(const LakeRelation *relation, Relation queue, HiddenKeys *hidden)
+{
+	List	   *names = mirror_columns(RelationGetRelid(queue));
+	KeyLoader	loader = {list_length(names)};
+	LakeSchema *schema = palloc0(sizeof *schema);
+	LakeField  *copies = palloc(loader.count * sizeof *copies);
+	const LakeField **fields = palloc(loader.count * sizeof *fields);
+
+	loader.attnums = palloc(loader.count * sizeof *loader.attnums);
+	loader.writers = palloc(loader.count * sizeof *loader.writers);
+	for (int i = 0; i < loader.count; i++)
+	{
+		const char *name = strVal(list_nth(names, i));
+		AttrNumber	attnum = get_attnum(relation->relid, name);
+		const LakeColumn *column = attnum > 0 ? &relation->columns[attnum - 1] : NULL;
+
+		loader.attnums[i] = get_attnum(RelationGetRelid(queue), name);
+		if (column == NULL || column->field == NULL || lake_type_is_nested(column->field->type) ||
+			column->type_oid != get_atttype(RelationGetRelid(queue), loader.attnums[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("column \"%s\" of mirror \"%s\" does not match its queue",
+						   name, relation->name));
+		fields[i] = column->field;
+		copies[i] = *column->field;
+		loader.writers[i] = datum_writer_create(column->field->type, false, column->type_oid,
+												column->typmod, name);
+	}
+	schema->field_count = hidden->field_count = loader.count;
+	schema->fields = copies;
+	hidden->fields = fields;
+	loader.rows = row_buffer_create(lake_current_arena(), schema);
+	loader.keys = delete_keys_create(lake_current_arena(), loader.count);
+	return loader;
+}
+
+/* Sets scan->mirror->hidden.  Returns false if may_stop is set and there are too many keys. */
+static bool
+load_keys(LakeScan *scan, bool may_stop)
+{
+	static const uint8 applies = true;
+	Relation	queue = table_open(scan->mirror->mirror->queue, AccessShareLock);
+	TableScanDesc entries = table_beginscan(queue, scan->node->ss.ps.state->es_snapshot, 0, NULL);
+	TupleTableSlot *entry = table_slot_create(queue, NULL);
+	HiddenKeys *hidden = palloc(sizeof *hidden);
+	KeyLoader	loader = begin_keys(scan->version.relation, queue, hidden);
+	MemoryContext caller = MemoryContextSwitchTo(scan->cursor.context);
+	bool		fits = true;
+
+	while (fits && table_scan_getnextslot(entries, ForwardScanDirection, entry))
+	{
+		add_key(&loader, entry);
+		if (row_buffer_count(loader.rows) < BATCH_MAX_ROWS)
+			continue;
+		flush_keys(&loader);
+		MemoryContextReset(scan->cursor.context);
+		fits = !may_stop || delete_keys_size(loader.keys) <= MAX_KEY_BYTES;
+	}
+	flush_keys(&loader);
+	MemoryContextSwitchTo(caller);
+	ExecDropSingleTupleTableSlot(entry);
+	table_endscan(entries);
+	table_close(queue, NoLock);
+	hidden->probe = key_probe_create(lake_current_arena(), loader.keys, &applies);
+	scan->mirror->key_count = loader.loaded;
+	if (loader.loaded > 0)
+		scan->mirror->hidden = hidden;
+	return fits;
+}
+
+/* ---- the decision ---- */
+
+/* Does the queue, as the query sees it, list every difference between source and lake? */
+static bool
+queue_is_complete(const Mirror *mirror, Snapshot snapshot)
+{
+	MirrorState state = mirror_state_read(mirror->name, snapshot);
+
+	return state.stale == NIL && mirror_is_tracking(mirror) && !mirror_queue_lags(mirror) &&
+		state.changes == mirror_state_read(mirror->name, NULL).changes;
+}
+
+/* Moves the scan to the version that the queue applies to.  Returns false if there is none. */
+static bool
+choose_version(LakeScan *scan, bool follows_leader)
+{
+	const char *name = scan->mirror->mirror->name;
+	MirrorState state = mirror_state_read(name, scan->node->ss.ps.state->es_snapshot);
+	MirrorVersion version = mirror_find_version(scan->version.relation, &state);
+
+	/* A later refresh could have expired too, after a compaction. */
+	if (!version.is_found ||
+		(version.is_assumed && !follows_leader && !relation_pins_by_snapshot(scan->version.relation) &&
+		 mirror_state_read(name, NULL).refresh != state.refresh))
+		return false;
+	scan->version.relation->snapshot = version.snapshot;
+	return true;
+}
+
+/* Is the scan part of the plan that a parallel worker has received from its leader? */
+static bool
+follows_leader(const LakeScan *scan)
+{
+	return IsParallelWorker() && scan->node->ss.ps.state->es_query_dsa != NULL;
+}
+
+static SourceRows
+divide_rows(LakeScan *scan)
+{
+	const Mirror *mirror = scan->mirror->mirror;
+	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
+	bool		is_worker = follows_leader(scan);
+
+	if (IsParallelWorker())
+	{
+		if (!is_worker && !queue_is_complete(mirror, snapshot))
+			return SOURCE_ALL_ROWS;
+		scan_open(scan);
+	}
+	if (scan->startup.is_postponed || !choose_version(scan, is_worker))
+	{
+		if (is_worker)
+			elog(ERROR, "parallel worker cannot read mirror \"%s\"", mirror->name);
+		return SOURCE_ALL_ROWS;
+	}
+	if (scan->explain_only)
+		return SOURCE_QUEUED_ROWS;
+	if (mirror_queue_count(mirror, snapshot, 1) == 0)
+		return SOURCE_NO_ROWS;
+	return !mirror->has_key || load_keys(scan, !is_worker) ? SOURCE_QUEUED_ROWS : SOURCE_ALL_ROWS;
+}
+
+static void
+set_decision(LakeScan *scan, SourceRows rows)
+{
+	scan->mirror->is_decided = true;
+	scan->mirror->source_rows = rows;
+	scans_bypassed += rows == SOURCE_ALL_ROWS;
+}
+
+SourceRows
+scan_mirror_decide(LakeScan *scan)
+{
+	if (!scan->mirror->is_decided)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(scan->context);
+
+		set_decision(scan, divide_rows(scan));
+		MemoryContextSwitchTo(caller);
+	}
+	return scan->mirror->source_rows;
+}
+
+void
+scan_mirror_begin(LakeScan *scan)
+{
+	EState	   *estate = scan->node->ss.ps.state;
+	List	   *param = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
+								 LAKE_PRIVATE_MIRROR);
+	Oid			relid = scan_relid(scan);
+	LakeTableOptions options;
+	LakeSelector selector;
+
+	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
+	scan->mirror = palloc0(sizeof *scan->mirror);
+	if (selector_of_settings(relid, &selector))
+		set_decision(scan, SOURCE_NO_ROWS);
+	else
+	{
+		options_get_table(relid, &options);
+		scan->mirror->mirror = mirror_of_target(relid, options.mirror);
+		scan->startup.is_postponed = !IsParallelWorker() &&
+			!queue_is_complete(scan->mirror->mirror, estate->es_snapshot);
+	}
+	scan_begin_relation(scan);
+	if (!IsParallelWorker())
+		(void) scan_mirror_decide(scan);
+}

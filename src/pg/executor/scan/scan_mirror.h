@@ -1,0 +1,50 @@
+/*
+ * The lake's half of a scan of a mirror.  queue_scan.h is the other half.
+ */
+#ifndef LAKE_SCAN_MIRROR_H
+#define LAKE_SCAN_MIRROR_H
+
+#include "pg/executor/scan/scan_state.h"
+#include "pg/mirror/mirror.h"
+
+/* Which rows of the source complete those that a scan returns from the lake? */
+typedef enum SourceRows
+{
+	SOURCE_NO_ROWS,				/* the queue is empty, or an old version is
+								 * read */
+	SOURCE_QUEUED_ROWS,
+	SOURCE_ALL_ROWS				/* the scan returns nothing */
+} SourceRows;
+
+typedef struct ScanMirror
+{
+	const Mirror *mirror;		/* NULL if an old version is read */
+	bool		is_decided;
+	SourceRows	source_rows;
+	const HiddenKeys *hidden;	/* the queued keys, or NULL */
+	int64		key_count;
+} ScanMirror;
+
+/*
+ * Replaces scan_begin_relation() for a plan that has LAKE_PRIVATE_MIRROR.  Sets scan->mirror, and
+ * opens the lake table unless it is not needed.
+ */
+extern void scan_mirror_begin(LakeScan *scan);
+
+/*
+ * Decides how the rows are divided, unless that has been done, and returns the source's share.
+ * May open the lake table, and move the scan to an older snapshot.
+ */
+extern SourceRows scan_mirror_decide(LakeScan *scan);
+
+/* Does the scan return no rows, because its mirror's source supplies them all? */
+static inline bool
+scan_is_bypassed(LakeScan *scan)
+{
+	return scan->mirror != NULL && scan_mirror_decide(scan) == SOURCE_ALL_ROWS;
+}
+
+/* The number of such scans so far.  A query that has one must use no workers. */
+extern uint64 scans_bypassed;
+
+#endif							/* LAKE_SCAN_MIRROR_H */

@@ -1,0 +1,204 @@
+/*
+ * lake.mirror() and lake.drop_mirror().
+ */
+#include "postgres.h"
+
+#include "access/relation.h"
+#include "catalog/catalog.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_inherits.h"
+#include "commands/defrem.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/fmgrprotos.h"
+#include "utils/json.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/varlena.h"
+
+#include "pg/config/option.h"
+#include "pg/functions/arguments.h"
+#include "pg/functions/change_table.h"
+#include "pg/functions/load/new_table.h"
+#include "pg/functions/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_state.h"
+#include "pg/util/lake_objects.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_mirror);
+PG_FUNCTION_INFO_V1(lakefdw_drop_mirror);
+
+static void
+lock_own_table(Oid relid, LOCKMODE mode)
+{
+	for (int attempt = 0; attempt < 2; attempt++)
+	{
+		if (get_rel_name(relid) == NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_UNDEFINED_TABLE),
+					errmsg("relation with OID %u does not exist", relid));
+		if (!privilege_is_owner(relid, GetUserId()))
+			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(relid));
+		LockRelationOid(relid, mode);
+	}
+}
+
+/* Returns the mirror whose source is this very table, or NULL. */
+static Mirror *
+own_mirror(Oid source)
+{
+	Relation	rel = relation_open(source, NoLock);
+	List	   *mirrors = mirrors_of_source(rel);
+	ListCell   *cell;
+
+	relation_close(rel, NoLock);
+	foreach(cell, mirrors)
+	{
+		if (((Mirror *) lfirst(cell))->source == source)
+			return lfirst(cell);
+	}
+	return NULL;
+}
+
+/* Returns why some changes of a table or partition could not be queued, or NULL. */
+static const char *
+find_obstacle(Oid relid)
+{
+	char		kind = get_rel_relkind(relid);
+
+	if ((kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE) ||
+		IsCatalogRelationOid(relid) || get_rel_namespace(relid) == get_namespace_oid("lake", false))
+		return _("\"%s\" is not an ordinary or partitioned table.");
+	if (get_rel_persistence(relid) != RELPERSISTENCE_PERMANENT)
+		return _("\"%s\" is temporary or unlogged, so a crash would empty it unnoticed.");
+	if (kind == RELKIND_RELATION && find_inheritance_children(relid, NoLock) != NIL)
+		return _("\"%s\" has inheritance children.");
+	return NULL;
+}
+
+static void
+check_source(Oid source)
+{
+	const Mirror *existing = own_mirror(source);
+	ListCell   *cell;
+
+	if (existing != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_OBJECT),
+				errmsg("table \"%s\" already has a mirror", get_rel_name(source)));
+	foreach(cell, find_all_inheritors(source, ShareRowExclusiveLock, NULL))
+	{
+		const char *obstacle = find_obstacle(lfirst_oid(cell));
+
+		if (obstacle != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot mirror \"%s\"", get_rel_name(source)),
+					errdetail_internal(obstacle, get_rel_name(lfirst_oid(cell))));
+	}
+}
+
+/* Returns the qualified name of the foreign table.  By default it is in the source's schema. */
+static RangeVar *
+target_name(Oid source, text * name)
+{
+	RangeVar   *relation = name != NULL ? makeRangeVarFromNameList(textToQualifiedNameList(name)) :
+		makeRangeVar(NULL, makeObjectName(get_rel_name(source), NULL, "lake"), -1);
+
+	if (relation->schemaname == NULL)
+		relation->schemaname = get_namespace_name(get_rel_namespace(source));
+	return relation;
+}
+
+/* Returns the user's options with those of a mirror added. */
+static Jsonb *
+target_options(Datum options, const char *queue)
+{
+	static const char *const reserved[] = {
+		"mirror", "managed", "primary_key", "schema_changes", "format"
+	};
+	StringInfo	ours = makeStringInfo();
+
+	for (int i = 0; i < lengthof(reserved); i++)
+	{
+		if (DatumGetBool(DirectFunctionCall2(jsonb_exists, options, CStringGetTextDatum(reserved[i]))))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("option \"%s\" cannot be set for a mirror", reserved[i]));
+	}
+	appendStringInfoString(ours, "{\"managed\": true, \"mirror\": ");
+	escape_json(ours, queue);
+	appendStringInfoChar(ours, '}');
+	return DatumGetJsonbP(DirectFunctionCall2(jsonb_concat, options,
+											  DirectFunctionCall1(jsonb_in, CStringGetDatum(ours->data))));
+}
+
+/* Start mirroring a table, and return the foreign table.  The first refresh copies the rows. */
+Datum
+lakefdw_mirror(PG_FUNCTION_ARGS)
+{
+	Oid			source;
+	const char *name;
+	const char *server;
+	Oid			target;
+
+	change_check_command("lake.mirror()");
+	arguments_require(fcinfo, 1);
+	if (PG_ARGISNULL(2))
+		ereport(ERROR,
+				errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
+				errmsg("argument \"%s\" must not be null", "options"));
+	source = PG_GETARG_OID(0);
+	server = new_table_server(PG_ARGISNULL(1) ? NULL : NameStr(*PG_GETARG_NAME(1)));
+	lock_own_table(source, ShareRowExclusiveLock);
+	check_source(source);
+	SPI_connect();
+	name = mirror_choose_name(source);
+	target = new_table_create(target_name(source, PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3)),
+							  mirror_describe_columns(source, mirror_columns(source)),
+							  new_table_clauses(server, target_options(PG_GETARG_DATUM(2), name)));
+	if (relation_owner(source) != GetUserId())
+		new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", mirror_quoted_name(target),
+								   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
+	mirror_create_queue(name, source, target, mirror_choose_key(source));
+	mirror_state_replace(name, NULL, NULL);
+	mirror_create_triggers(mirror_find(name));
+	SPI_finish();
+	PG_RETURN_OID(target);
+}
+
+/* Returns what is left of the mirror that a locked table is the source or the target of. */
+static Mirror *
+mirror_to_drop(Oid relid)
+{
+	const char *name = !is_lake_foreign_table(relid) ? NULL :
+		options_find(GetForeignTable(relid)->options, "mirror");
+	Mirror	   *mirror = name != NULL ? mirror_find(name) : own_mirror(relid);
+
+	if (name != NULL && (mirror == NULL || mirror->target != relid))
+	{
+		mirror = palloc0(sizeof *mirror);
+		mirror->target = relid;
+	}
+	if (mirror == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("\"%s\" is not a mirror and has none", get_rel_name(relid)));
+	return mirror;
+}
+
+/* Stop mirroring.  The foreign table remains, with the rows of the last refresh. */
+Datum
+lakefdw_drop_mirror(PG_FUNCTION_ARGS)
+{
+	change_check_command("lake.drop_mirror()");
+	arguments_require(fcinfo, 1);
+	lock_own_table(PG_GETARG_OID(0), AccessShareLock);
+	SPI_connect();
+	mirror_drop_objects(mirror_to_drop(PG_GETARG_OID(0)));
+	SPI_finish();
+	PG_RETURN_VOID();
+}

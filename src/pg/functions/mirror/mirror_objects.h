@@ -1,0 +1,35 @@
+/*
+ * Creating and dropping the queue and the triggers of a mirror.
+ *
+ * The caller must be connected to SPI, and must have checked privileges.
+ */
+#ifndef LAKE_MIRROR_OBJECTS_H
+#define LAKE_MIRROR_OBJECTS_H
+
+#include "pg/mirror/mirror.h"
+
+/*
+ * Returns the names (Strings) of the columns that identify the rows of a locked table, or NIL if
+ * it has no suitable primary key or replica identity index.
+ */
+extern List *mirror_choose_key(Oid source);
+
+/*
+ * Returns the definitions of the listed columns of a locked table, as the queue and the foreign
+ * table declare them: without constraints, defaults or domains.
+ */
+extern char *mirror_describe_columns(Oid source, const List *columns);
+
+/* Returns an unused name for the queue of a table. */
+extern char *mirror_choose_name(Oid source);
+
+/* Creates an empty queue with its links.  key is NIL for a queue of whole rows. */
+extern void mirror_create_queue(const char *name, Oid source, Oid target, const List *key);
+
+/* Creates the triggers that are missing from a source and its partitions, and enables them. */
+extern void mirror_create_triggers(const Mirror *mirror);
+
+/* Drops what is left of the triggers, the queue, the state and the option "mirror". */
+extern void mirror_drop_objects(const Mirror *mirror);
+
+#endif							/* LAKE_MIRROR_OBJECTS_H */

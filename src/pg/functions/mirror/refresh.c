@@ -1,0 +1,232 @@
+/*
+ * Applying a mirror's queue to its lake table.
+ *
+ * An entry that was removed without being applied would hide a change forever.
+ *
+ * 1. One snapshot decides which entries are applied, which rows are copied, and which entries
+ * are removed.  All of that commits together with the lake table.
+ *
+ * 2. A refresh starts from the version that the previous one has left (mirror_state.c).  It
+ * rolls back any later change of the rows, or copies everything if it cannot.
+ *
+ * 3. A row that the lake table cannot hold is queued again, and its old version is deleted.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_inherits.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+
+#include "pg/functions/mirror/refresh.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/testing/injection_point.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/identity.h"
+
+/* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
+#define MIN_ENTRIES_FOR_COPY 100000
+
+static const KeyValue refresh_settings[] = {
+	{"lakefdw.as_of", ""},
+	{"lakefdw.branch", ""},
+	{"lakefdw.wap_id", ""},
+	{"row_security", "off"},
+};
+
+typedef struct Refresh
+{
+	const Mirror *mirror;
+	Snapshot	snapshot;
+	MirrorState state;
+	int64		entries;
+	MirrorWriter writer;
+	RefreshResult result;
+} Refresh;
+
+/* Readers lock the tables in the same order. */
+Mirror *
+refresh_lock(const char *name)
+{
+	Mirror	   *mirror = mirror_find(name);
+
+	if (mirror == NULL)
+		return NULL;
+	mirror_check(mirror);
+	LockDatabaseObject(RelationRelationId, mirror->queue, 0, ExclusiveLock);
+	LockRelationOid(mirror->target, RowExclusiveLock);
+	LockRelationOid(mirror->source, AccessShareLock);
+	(void) find_all_inheritors(mirror->source, AccessShareLock, NULL);
+	mirror = mirror_find(name);
+	mirror_check(mirror);
+	if (!mirror_is_tracking(mirror))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
+					   mirror_trigger_name(name, false), get_rel_name(mirror->source)));
+	return mirror;
+}
+
+static void
+set_setting(const char *name, const char *value)
+{
+	(void) set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
+							 false);
+}
+
+/* Runs a command under the refresh's snapshot, and returns the number of rows. */
+static uint64
+execute(const Refresh *refresh, const char *sql)
+{
+	SPIPlanPtr	plan = SPI_prepare(sql, 0, NULL);
+
+	if (plan == NULL ||
+		SPI_execute_snapshot(plan, NULL, NULL, refresh->snapshot, InvalidSnapshot, false, true, 0) < 0)
+		elog(ERROR, "could not execute \"%s\"", sql);
+	SPI_freeplan(plan);
+	return SPI_processed;
+}
+
+/* Returns the lake table to the version that the state describes, or marks all of it as stale. */
+static void
+restore_version(Refresh *refresh)
+{
+	LakeRelation *relation = history_open(refresh->mirror->target, InvalidOid);
+	MirrorVersion version = mirror_find_version(relation, &refresh->state);
+	int64		head = relation->snapshot == NULL ? -1 : relation->snapshot->id;
+	int64		wanted = version.snapshot == NULL ? -1 : version.snapshot->id;
+
+	refresh->writer.number = version.last_refresh + 1;
+	if (!version.is_found || (wanted == -1 && head != -1) ||
+		(refresh->mirror->has_key && version.snapshot != NULL &&
+		 refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4)))
+		refresh->state.stale = list_make1(MIRROR_ALL_ROWS);
+	else if (wanted != head)
+	{
+		HistoryChange change = {
+			.kind = HISTORY_MOVE_BRANCH, .ref = "main", .snapshot_id = wanted, .seen_id = head
+		};
+
+		(void) history_change_add(relation, &change, NULL);
+	}
+}
+
+/* Returns the condition for the rows that are copied again, or NULL if there are none. */
+static const char *
+stale_condition(const MirrorState *state)
+{
+	const char *result = NULL;
+	ListCell   *cell;
+
+	foreach(cell, state->stale)
+	{
+		if (strcmp(lfirst(cell), MIRROR_ALL_ROWS) == 0)
+			return MIRROR_ALL_ROWS;
+		result = psprintf("%s%s(%s)", result == NULL ? "" : result, result == NULL ? "" : " OR ",
+						  (const char *) lfirst(cell));
+	}
+	return result;
+}
+
+/* The statistics of a queue are never right, and only a hash join is safe without them. */
+static void
+delete_queued_rows(Refresh *refresh)
+{
+	const Mirror *mirror = refresh->mirror;
+	int			nest_level = NewGUCNestLevel();
+
+	set_setting("enable_nestloop", "off");
+	set_setting("enable_mergejoin", "off");
+	refresh->result.deleted_rows +=
+		execute(refresh, psprintf("DELETE FROM ONLY %s t WHERE EXISTS (SELECT FROM ONLY %s q WHERE %s)",
+								  mirror_quoted_name(mirror->target),
+								  mirror_quoted_name(mirror->queue),
+								  mirror_same_key_sql(mirror, "t", "q")));
+	AtEOXact_GUC(true, nest_level);
+}
+
+/* One statement inserts all rows, because a second would see those that the first has requeued. */
+static void
+replace_rows(Refresh *refresh)
+{
+	const Mirror *mirror = refresh->mirror;
+	const char *target = mirror_quoted_name(mirror->target);
+	const char *stale = stale_condition(&refresh->state);
+	List	   *columns = mirror_columns(mirror->target);
+	bool		applies_queue = refresh->entries > 0 &&
+		(stale == NULL || strcmp(stale, MIRROR_ALL_ROWS) != 0);
+	StringInfo	rows = makeStringInfo();
+
+	if (stale != NULL)
+	{
+		refresh->result.deleted_rows +=
+			execute(refresh, psprintf("DELETE FROM ONLY %s WHERE %s", target, stale));
+		appendStringInfo(rows, "%s WHERE %s", mirror_source_rows_sql(mirror, columns), stale);
+	}
+	if (applies_queue && mirror->has_key)
+		delete_queued_rows(refresh);
+	if (applies_queue)
+		appendStringInfo(rows, "%sSELECT * FROM (%s) r WHERE (%s) IS NOT TRUE",
+						 stale != NULL ? " UNION ALL " : "", mirror_queued_rows_sql(mirror, columns),
+						 stale != NULL ? stale : "false");
+	if (rows->len > 0)
+		refresh->result.inserted_rows =
+			execute(refresh, psprintf("INSERT INTO %s (%s) %s", target,
+									  mirror_column_list_sql(columns), rows->data));
+}
+
+static void
+run_refresh(void *arg)
+{
+	Refresh    *refresh = arg;
+	const Mirror *mirror = refresh->mirror;
+
+	refresh->state = mirror_state_read(mirror->name, refresh->snapshot);
+	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
+	restore_version(refresh);
+	if (refresh->entries == 0 && refresh->state.stale == NIL)
+		return;
+	injection_point("mirror-refresh");
+	replace_rows(refresh);
+	mirror_queue_clear(mirror, refresh->snapshot);
+	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
+		refresh->state.refresh = refresh->writer.number;
+	refresh->state.is_copied = true;
+	refresh->state.refreshed_at = GetCurrentTimestamp();
+	mirror_state_replace(mirror->name, refresh->snapshot, &refresh->state);
+	CommandCounterIncrement();
+}
+
+RefreshResult
+refresh_mirror(const Mirror *mirror, Snapshot snapshot)
+{
+	Refresh		refresh = {
+		.mirror = mirror,
+		.writer = {.mirror = mirror, .context = CurrentMemoryContext}
+	};
+	SavedIdentity caller = identity_switch(mirror->owner);
+	Oid			user;
+	int			security_context;
+
+	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
+	GetUserIdAndSecContext(&user, &security_context);
+	SetUserIdAndSecContext(user, security_context | SECURITY_NOFORCE_RLS);
+	for (int i = 0; i < lengthof(refresh_settings); i++)
+		set_setting(refresh_settings[i].key, refresh_settings[i].value);
+	PushCopiedSnapshot(snapshot);
+	refresh.snapshot = GetActiveSnapshot();
+	mirror_writer_run(&refresh.writer, run_refresh, &refresh);
+	PopActiveSnapshot();
+	identity_restore(&caller);
+	refresh.result.rejected_rows = refresh.writer.rejected_rows;
+	refresh.result.rejection = refresh.writer.rejection;
+	return refresh.result;
+}

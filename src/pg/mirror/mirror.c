@@ -1,0 +1,321 @@
+/*
+ * The objects that make up a mirror, and the links between them.
+ *
+ * A definition in a table of ours would be missing from a schema-only dump, and would go
+ * stale when a table is renamed.  So it consists of schema objects, which PostgreSQL maintains.
+ *
+ * 1. The source's triggers and the foreign table's option "mirror" name the queue.  Any role
+ * can create such a trigger or option, so they prove nothing.
+ *
+ * 2. Two constraint triggers on the queue, which never fire, name the source and the foreign
+ * table.  Only the queue's owner can create them, and it must own the other two tables.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/relation.h"
+#include "access/table.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_proc.h"
+#include "catalog/pg_trigger.h"
+#include "commands/trigger.h"
+#include "foreign/foreign.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
+
+#include "pg/config/option.h"
+#include "pg/mirror/mirror.h"
+#include "pg/util/lake_objects.h"
+
+/* ---- links ---- */
+
+/* Returns the OID of a trigger function in schema lake, or InvalidOid. */
+static Oid
+trigger_function(const char *name)
+{
+	return GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum(name),
+						   PointerGetDatum(buildoidvector(NULL, 0)),
+						   ObjectIdGetDatum(get_namespace_oid("lake", true)));
+}
+
+static void
+read_links(Mirror *mirror, const TriggerDesc *triggers)
+{
+	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
+	{
+		const Trigger *link = &triggers->triggers[i];
+		bool		is_keyed = strcmp(link->tgname, MIRROR_LINK_KEYS) == 0;
+
+		if (is_keyed || strcmp(link->tgname, MIRROR_LINK_ROWS) == 0)
+		{
+			mirror->source = link->tgconstrrelid;
+			mirror->has_key = is_keyed;
+		}
+		else if (strcmp(link->tgname, MIRROR_LINK_TARGET) == 0)
+			mirror->target = link->tgconstrrelid;
+	}
+}
+
+Mirror *
+mirror_find(const char *name)
+{
+	Oid			relid = get_relname_relid(name, get_namespace_oid("lake", true));
+	Relation	queue = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
+	Mirror	   *mirror = NULL;
+
+	if (queue == NULL)
+		return NULL;
+	if (queue->rd_rel->relkind == RELKIND_RELATION)
+	{
+		mirror = palloc(sizeof *mirror);
+		*mirror = (Mirror) {.name = pstrdup(name), .queue = relid, .owner = queue->rd_rel->relowner};
+		read_links(mirror, queue->trigdesc);
+	}
+	relation_close(queue, NoLock);
+	return mirror;
+}
+
+static _Noreturn void
+throw_incomplete(const char *name, const char *detail)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("mirror \"%s\" is incomplete", name),
+			errdetail_internal("%s", detail),
+			errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
+}
+
+void
+mirror_check(const Mirror *mirror)
+{
+	const char *name = get_rel_name(mirror->target);
+	const char *option = !is_lake_foreign_table(mirror->target) ? NULL :
+		options_find(GetForeignTable(mirror->target)->options, "mirror");
+
+	if (option == NULL || strcmp(option, mirror->name) != 0)
+		throw_incomplete(mirror->name, _("Its queue has no foreign table."));
+	if (!OidIsValid(relation_owner(mirror->source)))
+		throw_incomplete(name, _("It has no source."));
+	if (relation_owner(mirror->source) != mirror->owner ||
+		relation_owner(mirror->target) != mirror->owner)
+		throw_incomplete(name, _("Its source, queue and foreign table have different owners."));
+}
+
+Mirror *
+mirror_of_target(Oid relid, const char *name)
+{
+	Mirror	   *mirror = mirror_find(name);
+
+	if (mirror == NULL || mirror->target != relid)
+		throw_incomplete(get_rel_name(relid), _("It has no queue."));
+	if (OidIsValid(mirror->source))
+		LockRelationOid(mirror->source, AccessShareLock);
+	mirror_check(mirror);
+	return mirror;
+}
+
+List *
+mirrors_of_source(Relation rel)
+{
+	const TriggerDesc *triggers = rel->trigdesc;
+	List	   *names = NIL;
+	List	   *mirrors = NIL;
+	ListCell   *cell;
+
+	/* Taking a lock can rebuild the descriptor. */
+	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
+	{
+		const Trigger *trigger = &triggers->triggers[i];
+
+		if (trigger->tgnargs == 1 && TRIGGER_FOR_ROW(trigger->tgtype) &&
+			strcmp(trigger->tgname, mirror_trigger_name(trigger->tgargs[0], false)) == 0)
+			names = lappend(names, pstrdup(trigger->tgargs[0]));
+	}
+	foreach(cell, names)
+	{
+		Mirror	   *mirror = mirror_find(lfirst(cell));
+
+		if (mirror != NULL &&
+			(mirror->source == RelationGetRelid(rel) ||
+			 (rel->rd_rel->relispartition &&
+			  list_member_oid(get_partition_ancestors(RelationGetRelid(rel)), mirror->source))))
+			mirrors = lappend(mirrors, mirror);
+	}
+	return mirrors;
+}
+
+/* Returns the table that a trigger is on, or InvalidOid. */
+static Oid
+table_of_trigger(Oid trigger)
+{
+	Relation	rel = table_open(TriggerRelationId, AccessShareLock);
+	HeapTuple	tuple = get_catalog_object_by_oid(rel, Anum_pg_trigger_oid, trigger);
+
+	table_close(rel, AccessShareLock);
+	return HeapTupleIsValid(tuple) ? ((Form_pg_trigger) GETSTRUCT(tuple))->tgrelid : InvalidOid;
+}
+
+static int
+compare_names(const ListCell *a, const ListCell *b)
+{
+	return strcmp(lfirst(a), lfirst(b));
+}
+
+List *
+mirror_names(void)
+{
+	Relation	rel = table_open(DependRelationId, AccessShareLock);
+	List	   *queues = NIL;
+	List	   *names = NIL;
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+	ListCell   *cell;
+
+	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(ProcedureRelationId));
+	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(trigger_function("lakefdw_mirror_link")));
+	scan = systable_beginscan(rel, DependReferenceIndexId, true, NULL, lengthof(keys), keys);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_depend dependency = (Form_pg_depend) GETSTRUCT(tuple);
+
+		if (dependency->classid == TriggerRelationId)
+			queues = lappend_oid(queues, table_of_trigger(dependency->objid));
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	list_sort(queues, list_oid_cmp);
+	list_deduplicate_oid(queues);
+	foreach(cell, queues)
+	{
+		char	   *name = get_rel_name(lfirst_oid(cell));
+
+		if (name != NULL && get_rel_namespace(lfirst_oid(cell)) == get_namespace_oid("lake", true))
+			names = lappend(names, name);
+	}
+	list_sort(names, compare_names);
+	return names;
+}
+
+char *
+mirror_trigger_name(const char *name, bool is_truncate)
+{
+	return psprintf(is_truncate ? "lakefdw_%s_truncate" : "lakefdw_%s", name);
+}
+
+bool
+mirror_is_tracking(const Mirror *mirror)
+{
+	Relation	source = table_open(mirror->source, NoLock);
+	const char *name = mirror_trigger_name(mirror->name, false);
+	bool		result = false;
+
+	for (int i = 0; source->trigdesc != NULL && i < source->trigdesc->numtriggers; i++)
+	{
+		const Trigger *trigger = &source->trigdesc->triggers[i];
+
+		result |= strcmp(trigger->tgname, name) == 0 && trigger->tgenabled == TRIGGER_FIRES_ALWAYS;
+	}
+	table_close(source, NoLock);
+	return result;
+}
+
+/* ---- generated SQL ---- */
+
+List *
+mirror_columns(Oid relid)
+{
+	Relation	rel = table_open(relid, NoLock);
+	List	   *names = NIL;
+
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (!column->attisdropped && strcmp(NameStr(column->attname), MIRROR_TIME_COLUMN) != 0)
+			names = lappend(names, makeString(pstrdup(NameStr(column->attname))));
+	}
+	table_close(rel, NoLock);
+	return names;
+}
+
+char *
+mirror_quoted_name(Oid relid)
+{
+	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
+									  get_rel_name(relid));
+}
+
+char *
+mirror_column_list_sql(const List *columns)
+{
+	StringInfo	sql = makeStringInfo();
+	ListCell   *cell;
+
+	foreach(cell, columns)
+		appendStringInfo(sql, "%s%s", sql->len > 0 ? ", " : "", quote_identifier(strVal(lfirst(cell))));
+	return sql->data;
+}
+
+/* The operators are qualified, because those of an extension's type are not in pg_catalog. */
+char *
+mirror_same_key_sql(const Mirror *mirror, const char *left, const char *right)
+{
+	StringInfo	sql = makeStringInfo();
+	ListCell   *cell;
+
+	foreach(cell, mirror_columns(mirror->queue))
+	{
+		const char *name = strVal(lfirst(cell));
+		const char *a = quote_qualified_identifier(left, name);
+		const char *b = quote_qualified_identifier(right, name);
+		Oid			type = get_atttype(mirror->queue, get_attnum(mirror->queue, name));
+		HeapTuple	column = SearchSysCacheCopyAttName(mirror->source, name);
+
+		appendStringInfoString(sql, sql->len > 0 ? " AND (" : "(");
+		generate_operator_clause(sql, a, type, lookup_type_cache(type, TYPECACHE_EQ_OPR)->eq_opr,
+								 b, type);
+		if (HeapTupleIsValid(column) && !((Form_pg_attribute) GETSTRUCT(column))->attnotnull)
+			appendStringInfo(sql, " OR %s IS NULL AND %s IS NULL", a, b);
+		appendStringInfoChar(sql, ')');
+	}
+	return sql->data;
+}
+
+/* Changes of a plain table's inheritance children are not queued. */
+char *
+mirror_source_rows_sql(const Mirror *mirror, const List *columns)
+{
+	return psprintf("SELECT %s FROM %s%s s", mirror_column_list_sql(columns),
+					get_rel_relkind(mirror->source) == RELKIND_RELATION ? "ONLY " : "",
+					mirror_quoted_name(mirror->source));
+}
+
+/*
+ * The statistics of a queue are never right, and a join that was planned for one row could take
+ * quadratic time.  OFFSET forces one index lookup for each key, in the order of the keys.
+ */
+char *
+mirror_queued_rows_sql(const Mirror *mirror, const List *columns)
+{
+	const char *queue = mirror_quoted_name(mirror->queue);
+	const char *key = mirror_column_list_sql(mirror_columns(mirror->queue));
+
+	if (!mirror->has_key)
+		return psprintf("SELECT %s FROM ONLY %s s", mirror_column_list_sql(columns), queue);
+	return psprintf("SELECT s.* FROM (SELECT DISTINCT %s FROM ONLY %s ORDER BY %s) q,"
+					" LATERAL (%s WHERE %s OFFSET 0) s",
+					key, queue, key, mirror_source_rows_sql(mirror, columns),
+					mirror_same_key_sql(mirror, "s", "q"));
+}

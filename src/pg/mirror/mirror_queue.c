@@ -1,0 +1,331 @@
+/*
+ * Adding changes of a mirror's source to its queue, and removing them.
+ *
+ * The trigger runs in the application's transactions, so it must be cheap and must not fail.
+ *
+ * 1. It never touches the lake, waits for no row, and runs no code of any role.
+ *
+ * 2. If it cannot queue a change, it records that the mirror must be copied again.
+ *
+ * 3. Entries are not decoded, so a publication of all tables does not stall on the queue.
+ */
+#include "postgres.h"
+
+#include "access/heapam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/pg_am.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_type.h"
+#include "commands/trigger.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "utils/datum.h"
+#include "utils/hsearch.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/rel.h"
+#include "utils/timestamp.h"
+
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_state.h"
+#include "pg/util/extension_objects.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_mirror_change);
+PG_FUNCTION_INFO_V1(lakefdw_mirror_link);
+
+/* What a row trigger has looked up.  PostgreSQL would keep fn_extra for one statement only. */
+typedef struct Capture
+{
+	Oid			trigger;		/* hash key */
+	Oid			relid;
+	bool		is_valid;
+	Oid			queue;			/* InvalidOid unless the trigger is a mirror's */
+	bool		has_key;
+	AttrNumber *attnums;		/* see map_columns(); in CacheMemoryContext */
+
+	/* The subtransaction that has last marked the mirror as stale, and when */
+	TransactionId marked_by;
+	uint64		marked_generation;
+} Capture;
+
+static HTAB * captures = NULL;
+static uint64 invalidations = 0;
+
+/* ---- entries ---- */
+
+/*
+ * Returns the number that each column of the queue has in desc, or 0 if it has no counterpart.
+ * Returns NULL if the columns do not fit, which the queue's owner can arrange.
+ */
+static AttrNumber *
+map_columns(Relation queue, TupleDesc desc)
+{
+	TupleDesc	queued = RelationGetDescr(queue);
+	AttrNumber *attnums = palloc0((queued->natts + 1) * sizeof *attnums);
+
+	if (queue->rd_rel->relam != HEAP_TABLE_AM_OID || queued->natts == 0 ||
+		TupleDescAttr(queued, 0)->atttypid != TIMESTAMPTZOID)
+		return NULL;
+	for (int i = 1; i < queued->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(queued, i);
+
+		if (column->attisdropped)
+			continue;
+		attnums[i] = SPI_fnumber(desc, NameStr(column->attname));
+		if (attnums[i] <= 0 ||
+			getBaseType(TupleDescAttr(desc, attnums[i] - 1)->atttypid) != column->atttypid)
+			return NULL;
+	}
+	return attnums;
+}
+
+static void
+insert_entry(Relation queue, const AttrNumber *attnums, TupleTableSlot *row)
+{
+	TupleDesc	desc = RelationGetDescr(queue);
+	Datum	   *values = palloc(desc->natts * sizeof *values);
+	bool	   *nulls = palloc(desc->natts);
+
+	values[0] = TimestampTzGetDatum(GetCurrentStatementStartTimestamp());
+	nulls[0] = false;
+	for (int i = 1; i < desc->natts; i++)
+	{
+		nulls[i] = true;
+		values[i] = attnums[i] == 0 ? 0 : slot_getattr(row, attnums[i], &nulls[i]);
+	}
+	heap_insert(queue, heap_form_tuple(desc, values, nulls), GetCurrentCommandId(true),
+				HEAP_INSERT_NO_LOGICAL, NULL);
+}
+
+void
+mirror_queue_add(const Mirror *mirror, TupleTableSlot *row)
+{
+	Relation	queue = table_open(mirror->queue, RowExclusiveLock);
+	const AttrNumber *attnums = map_columns(queue, row->tts_tupleDescriptor);
+
+	if (attnums == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("queue \"%s\" does not have the columns of its source", mirror->name));
+	insert_entry(queue, attnums, row);
+	table_close(queue, NoLock);
+}
+
+int64
+mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit)
+{
+	Relation	queue = table_open(mirror->queue, AccessShareLock);
+	TableScanDesc scan = table_beginscan(queue, snapshot, 0, NULL);
+	int64		count = 0;
+
+	while (count < limit && heap_getnext(scan, ForwardScanDirection) != NULL)
+		count++;
+	table_endscan(scan);
+	table_close(queue, NoLock);
+	return count;
+}
+
+void
+mirror_queue_clear(const Mirror *mirror, Snapshot snapshot)
+{
+	Relation	queue = table_open(mirror->queue, RowExclusiveLock);
+	TableScanDesc scan = table_beginscan(queue, snapshot, 0, NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = heap_getnext(scan, ForwardScanDirection)) != NULL)
+		extension_table_delete(queue, &tuple->t_self);
+	table_endscan(scan);
+	table_close(queue, NoLock);
+}
+
+bool
+mirror_queue_lags(const Mirror *mirror)
+{
+	ListCell   *cell;
+
+	if (!TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		return false;
+	foreach(cell, find_all_inheritors(mirror->source, NoLock, NULL))
+	{
+		if (AfterTriggerPendingOnRel(lfirst_oid(cell)))
+			return true;
+	}
+	return false;
+}
+
+/* ---- the triggers ---- */
+
+/* Relcache invalidation callback.  A missing queue could be the table that has changed. */
+static void
+invalidate_captures(Datum arg, Oid relid)
+{
+	HASH_SEQ_STATUS all;
+	Capture    *capture;
+
+	invalidations++;
+	hash_seq_init(&all, captures);
+	while ((capture = hash_seq_search(&all)) != NULL)
+	{
+		if (!OidIsValid(relid) || relid == capture->relid || relid == capture->queue ||
+			!OidIsValid(capture->queue))
+			capture->is_valid = false;
+	}
+}
+
+/* Returns the mirror that a trigger names, or NULL unless the table belongs to its source. */
+static const Mirror *
+find_mirror(const TriggerData *data)
+{
+	ListCell   *cell;
+
+	foreach(cell, mirrors_of_source(data->tg_relation))
+	{
+		const Mirror *mirror = lfirst(cell);
+
+		if (strcmp(mirror->name, data->tg_trigger->tgargs[0]) == 0)
+			return mirror;
+	}
+	return NULL;
+}
+
+static void
+fill_capture(Capture *capture, const TriggerData *data)
+{
+	const Mirror *mirror = find_mirror(data);
+	Relation	queue;
+	const AttrNumber *attnums;
+
+	if (capture->attnums != NULL)
+		pfree(capture->attnums);
+	*capture = (Capture) {capture->trigger, RelationGetRelid(data->tg_relation)};
+	if (mirror == NULL)
+		return;
+	queue = table_open(mirror->queue, RowExclusiveLock);
+	attnums = map_columns(queue, RelationGetDescr(data->tg_relation));
+	if (attnums != NULL)
+	{
+		Size		size = RelationGetNumberOfAttributes(queue) * sizeof *attnums;
+
+		capture->attnums = memcpy(MemoryContextAlloc(CacheMemoryContext, size), attnums, size);
+	}
+	capture->queue = mirror->queue;
+	capture->has_key = mirror->has_key;
+	table_close(queue, NoLock);
+}
+
+/* Returns the trigger's entry, and sets *queue to its open queue or NULL. */
+static Capture *
+open_capture(const TriggerData *data, Relation *queue)
+{
+	Capture    *capture;
+	bool		found;
+
+	if (captures == NULL)
+	{
+		HASHCTL		control = {.keysize = sizeof(Oid), .entrysize = sizeof(Capture)};
+
+		captures = hash_create("mirror triggers", 16, &control, HASH_ELEM | HASH_BLOBS);
+		CacheRegisterRelcacheCallback(invalidate_captures, 0);
+	}
+	capture = hash_search(captures, &data->tg_trigger->tgoid, HASH_ENTER, &found);
+	if (!found)
+		*capture = (Capture) {data->tg_trigger->tgoid};
+	for (;;)
+	{
+		uint64		before = invalidations;
+
+		if (!capture->is_valid)
+		{
+			fill_capture(capture, data);
+			capture->is_valid = before == invalidations;
+		}
+		*queue = OidIsValid(capture->queue) ? try_table_open(capture->queue, RowExclusiveLock) : NULL;
+		if (capture->is_valid)
+			return capture;
+		if (*queue != NULL)
+			table_close(*queue, NoLock);
+	}
+}
+
+/* Keys that are equal can be stored differently, so this compares their images. */
+static bool
+changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, TupleTableSlot *new)
+{
+	for (int i = 1; i < desc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(desc, i);
+		bool		was_null = true;
+		bool		is_null = true;
+		Datum		before = attnums[i] == 0 ? 0 : slot_getattr(old, attnums[i], &was_null);
+		Datum		after = attnums[i] == 0 ? 0 : slot_getattr(new, attnums[i], &is_null);
+
+		if (was_null != is_null ||
+			(!is_null && !datum_image_eq(before, after, column->attbyval, column->attlen)))
+			return true;
+	}
+	return false;
+}
+
+static void
+mark_stale_once(Capture *capture, const char *name)
+{
+	if (capture->marked_by == GetCurrentTransactionId() &&
+		capture->marked_generation == mirror_state_generation)
+		return;
+	mirror_state_mark_stale(name, MIRROR_ALL_ROWS, false);
+	capture->marked_by = GetCurrentTransactionId();
+	capture->marked_generation = mirror_state_generation;
+}
+
+static void
+capture_row(const TriggerData *data)
+{
+	Relation	queue;
+	Capture    *capture = open_capture(data, &queue);
+
+	if (queue == NULL)
+		return;
+	if (capture->attnums == NULL || (!capture->has_key && !TRIGGER_FIRED_BY_INSERT(data->tg_event)))
+		mark_stale_once(capture, data->tg_trigger->tgargs[0]);
+	else
+	{
+		insert_entry(queue, capture->attnums, data->tg_trigslot);
+		if (TRIGGER_FIRED_BY_UPDATE(data->tg_event) &&
+			changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
+						data->tg_newslot))
+			insert_entry(queue, capture->attnums, data->tg_newslot);
+	}
+	table_close(queue, NoLock);
+}
+
+/* The function of a source's triggers.  Their argument is the name of the queue. */
+Datum
+lakefdw_mirror_change(PG_FUNCTION_ARGS)
+{
+	const TriggerData *data = (TriggerData *) fcinfo->context;
+
+	if (!CALLED_AS_TRIGGER(fcinfo) || data->tg_trigger->tgnargs != 1 ||
+		!(TRIGGER_FIRED_BY_TRUNCATE(data->tg_event) ||
+		  (TRIGGER_FIRED_FOR_ROW(data->tg_event) && TRIGGER_FIRED_AFTER(data->tg_event))))
+		ereport(ERROR,
+				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
+				errmsg("function \"%s\" was not called by a trigger of a mirror",
+					   "lakefdw_mirror_change"));
+	if (!TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
+		capture_row(data);
+	else if (find_mirror(data) != NULL)
+		mirror_state_mark_stale(data->tg_trigger->tgargs[0], MIRROR_ALL_ROWS, true);
+	PG_RETURN_POINTER(NULL);
+}
+
+/* The function of a queue's links.  They fire only if a user changes the queue. */
+Datum
+lakefdw_mirror_link(PG_FUNCTION_ARGS)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_WRONG_OBJECT_TYPE),
+			errmsg("cannot change the queue of a mirror"));
+}

@@ -1,0 +1,188 @@
+/*
+ * What a mirror's lake table is known to contain, as recorded in lake.mirror_state.
+ *
+ * The queue lists what has changed since one version of the lake table, and would give wrong
+ * results with any other.  But an external catalog knows nothing of PostgreSQL's snapshots, a
+ * crash or a restore can undo the local half of a refresh, and other engines can write.
+ *
+ * 1. Each refresh that writes to the lake has a number, which it stores both here and in the
+ * summary of its lake snapshots.  Readers and refreshes start from the version that matches.
+ *
+ * 2. Rows are never updated.  Other commands only add some, so they never wait for a refresh or
+ * for each other.  A refresh folds the rows that it sees into one.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/rel.h"
+#include "utils/timestamp.h"
+
+#include "base/key_set.h"
+#include "pg/mirror/mirror_state.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+/* The columns of lake.mirror_state, counting from 0 */
+enum
+{
+	STATE_MIRROR,
+	STATE_REFRESH,
+	STATE_REFRESHED_AT,
+	STATE_CHANGES,
+	STATE_STALE,
+	STATE_COLUMNS
+};
+
+uint64		mirror_state_generation = 0;
+
+static Datum
+name_datum(const char *name)
+{
+	return DirectFunctionCall1(namein, CStringGetDatum(name));
+}
+
+static SysScanDesc
+begin_scan(Relation rel, const char *name, Snapshot snapshot)
+{
+	ScanKeyData key;
+
+	ScanKeyInit(&key, STATE_MIRROR + 1, BTEqualStrategyNumber, F_NAMEEQ, name_datum(name));
+	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true, snapshot, 1, &key);
+}
+
+/* Busy writers of a table without a key add the same condition many times. */
+static void
+add_condition(MirrorState *state, const char *condition)
+{
+	ListCell   *cell;
+
+	foreach(cell, state->stale)
+	{
+		if (strcmp(lfirst(cell), condition) == 0)
+			return;
+	}
+	state->stale = lappend(state->stale, pstrdup(condition));
+}
+
+MirrorState
+mirror_state_read(const char *name, Snapshot snapshot)
+{
+	Relation	rel = extension_table_open("mirror_state", AccessShareLock);
+	SysScanDesc scan = begin_scan(rel, name, snapshot);
+	MirrorState state = {0};
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Datum		values[STATE_COLUMNS];
+		bool		nulls[STATE_COLUMNS];
+
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		state.changes += DatumGetInt64(values[STATE_CHANGES]);
+		if (!nulls[STATE_STALE])
+			add_condition(&state, TextDatumGetCString(values[STATE_STALE]));
+		if (nulls[STATE_REFRESH])
+			continue;
+		/* A data-only restore adds the row of another database. */
+		if (state.is_copied)
+			add_condition(&state, MIRROR_ALL_ROWS);
+		state.is_copied = true;
+		state.refresh = Max(state.refresh, DatumGetInt64(values[STATE_REFRESH]));
+		state.refreshed_at = DatumGetTimestampTz(values[STATE_REFRESHED_AT]);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	if (!state.is_copied)
+		add_condition(&state, MIRROR_ALL_ROWS);
+	return state;
+}
+
+static void
+insert_row(Relation rel, const char *name, const MirrorState *state, const char *condition)
+{
+	Datum		values[STATE_COLUMNS] = {
+		[STATE_MIRROR] = name_datum(name),
+		[STATE_REFRESH] = Int64GetDatum(state->refresh),
+		[STATE_REFRESHED_AT] = TimestampTzGetDatum(state->refreshed_at),
+		[STATE_CHANGES] = Int64GetDatum(state->changes),
+		[STATE_STALE] = condition == NULL ? 0 : CStringGetTextDatum(condition)
+	};
+	bool		nulls[STATE_COLUMNS] = {
+		[STATE_REFRESH] = !state->is_copied,
+		[STATE_REFRESHED_AT] = !state->is_copied,
+		[STATE_STALE] = condition == NULL
+	};
+
+	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+}
+
+void
+mirror_state_replace(const char *name, Snapshot snapshot, const MirrorState *state)
+{
+	Relation	rel = extension_table_open("mirror_state", RowExclusiveLock);
+	SysScanDesc scan = begin_scan(rel, name, snapshot);
+	HeapTuple	tuple;
+
+	mirror_state_generation++;
+	while ((tuple = systable_getnext(scan)) != NULL)
+		extension_table_delete(rel, &tuple->t_self);
+	systable_endscan(scan);
+	if (state != NULL)
+		insert_row(rel, name, state, NULL);
+	table_close(rel, NoLock);
+}
+
+void
+mirror_state_mark_stale(const char *name, const char *condition, bool ignores_snapshots)
+{
+	Relation	rel = extension_table_open("mirror_state", RowExclusiveLock);
+
+	insert_row(rel, name, &(MirrorState) {.changes = ignores_snapshots}, condition);
+	table_close(rel, NoLock);
+}
+
+/* ---- the matching version ---- */
+
+MirrorVersion
+mirror_find_version(const LakeRelation *relation, const MirrorState *state)
+{
+	LakeArena  *arena = lake_current_arena();
+	SnapshotIterator *iterator = table_snapshots(arena, relation->table, relation->store);
+	KeySet	   *visited = key_set_create(arena);
+	MirrorVersion version = {.last_refresh = state->refresh};
+	int64		id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
+	int64		candidate = id;
+	bool		reaches_start = id == -1;
+
+	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)
+	{
+		const SnapshotInfo *info = snapshot_iterator_next(iterator, arena);
+		int64		number = 0;
+		bool		is_refresh = snapshot_summary_id(info, SUMMARY_MIRROR_REFRESH, &number);
+
+		/* Hostile metadata can make the parents form a cycle. */
+		if (key_set_add(visited, (LakeBytes) {(const uint8 *) &id, sizeof id}) != i ||
+			(is_refresh && number < state->refresh))
+			return version;
+		version.is_found = is_refresh && number == state->refresh;
+		if (version.is_found)
+			break;
+		version.last_refresh = Max(version.last_refresh, Min(number, PG_INT64_MAX / 2));
+		reaches_start = snapshot_is_first(info);
+		id = info->has_parent ? info->parent_id : -1;
+		if (!snapshot_has_operation(info, "replace"))
+			candidate = id;
+	}
+	if (candidate != -1)
+		version.snapshot = table_find_snapshot(arena, relation->table, relation->store, candidate);
+	if (version.is_found)
+		return version;
+	version.is_assumed = !reaches_start;
+	version.is_found = reaches_start ? state->refresh == 0 : version.snapshot != NULL;
+	return version;
+}

@@ -1,0 +1,37 @@
+/*
+ * Restricting changes of a mirror's lake table to its refresh.
+ */
+#ifndef LAKE_MIRROR_WRITER_H
+#define LAKE_MIRROR_WRITER_H
+
+#include "executor/tuptable.h"
+
+#include "pg/mirror/mirror.h"
+#include "pg/relation/relation.h"
+
+/* A refresh in progress.  To its statements, the foreign table is an ordinary lake table. */
+typedef struct MirrorWriter
+{
+	const Mirror *mirror;
+	int64		number;			/* see SUMMARY_MIRROR_REFRESH */
+	int64		rejected_rows;	/* rows that the lake table cannot hold */
+	ErrorData  *rejection;		/* the error for the first of them, or NULL */
+	MemoryContext context;		/* for rejection */
+} MirrorWriter;
+
+/* Calls function(arg) with the writer in effect. */
+extern void mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg), void *arg);
+
+/* Returns the writer in effect for a foreign table, or NULL. */
+extern MirrorWriter *mirror_writer_of(Oid relid);
+
+/* Raises 55000 if the relation is a mirror, unless its refresh is running. */
+extern void mirror_check_change(const LakeRelation *relation);
+
+/*
+ * Call this in a PG_CATCH block, after a row could not be converted.  If the error concerns
+ * a value, queues the row again.  Otherwise rethrows the error.
+ */
+extern void mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row);
+
+#endif							/* LAKE_MIRROR_WRITER_H */

@@ -1,0 +1,128 @@
+/*
+ * Paths that read a mirror: its lake table, followed by the source's queued rows.
+ *
+ * Both are scans of the same relation, under an Append.  Unlike a UNION ALL, this keeps the
+ * table's statistics, and vector nodes, run-time filters and top-N scans already see through it.
+ * The lake scan passes itself to the other in an executor parameter.
+ */
+#include "postgres.h"
+
+#include "access/sysattr.h"
+#include "access/table.h"
+#include "nodes/extensible.h"
+#include "optimizer/cost.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/paramassign.h"
+#include "optimizer/pathnode.h"
+#include "optimizer/plancat.h"
+#include "optimizer/restrictinfo.h"
+#include "storage/bufmgr.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "pg/mirror/mirror_writer.h"
+#include "pg/planner/mirror_path.h"
+#include "pg/pushdown/plan_private.h"
+
+/* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */
+#define LOOKUP_COST 20
+
+void
+mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
+{
+	const LakeTableOptions *options = plan->relation->options;
+	Relation	queue;
+	BlockNumber pages;
+	double		visible_fraction;
+
+	if (options->mirror == NULL || options->selector.kind != LAKE_SELECT_CURRENT ||
+		bms_is_member(rel->relid, root->all_result_relids) ||
+		mirror_writer_of(plan->relation->relid) != NULL)
+		return;
+	plan->mirror = mirror_of_target(plan->relation->relid, options->mirror);
+	plan->mirror_param = assign_special_exec_param(root);
+
+	/* The source can stand in for a lake table that cannot be opened. */
+	plan->need = NEED_PROBABLE;
+	queue = table_open(plan->mirror->queue, NoLock);
+	estimate_rel_size(queue, NULL, &pages, &plan->queued_rows, &visible_fraction);
+	if (RelationGetNumberOfBlocks(queue) == 0)
+		plan->queued_rows = 0;
+	table_close(queue, NoLock);
+}
+
+/* Returns the columns that the expressions need, as an integer list. */
+static List *
+needed_columns(const RelOptInfo *rel, Node *exprs)
+{
+	const LakeRelation *relation = ((const LakePlan *) rel->fdw_private)->relation;
+	Bitmapset  *used = NULL;
+	List	   *attnums = NIL;
+
+	pull_varattnos(exprs, rel->relid, &used);
+	for (int i = 1; i <= relation->column_count; i++)
+	{
+		if (OidIsValid(get_atttype(relation->relid, i)) &&
+			(bms_is_member(i - FirstLowInvalidHeapAttributeNumber, used) ||
+			 bms_is_member(InvalidAttrNumber - FirstLowInvalidHeapAttributeNumber, used)))
+			attnums = lappend_int(attnums, i);
+	}
+	return attnums;
+}
+
+static Plan *
+create_queue_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist,
+				  List *clauses, List *children)
+{
+	CustomScan *scan = makeNode(CustomScan);
+	List	   *quals = extract_actual_clauses(clauses, false);
+
+	scan->methods = GetCustomScanMethods(QUEUE_SCAN_NAME, false);
+	scan->flags = path->flags;
+	scan->scan.scanrelid = rel->relid;
+	scan->scan.plan.targetlist = tlist;
+	scan->scan.plan.qual = quals;
+	scan->custom_private =
+		list_make2(makeInteger(((const LakePlan *) rel->fdw_private)->mirror_param),
+				   needed_columns(rel, (Node *) list_make2(path->path.pathtarget->exprs, quals)));
+	return &scan->scan.plan;
+}
+
+static Path *
+create_queue_path(const Path *lake)
+{
+	static const CustomPathMethods methods = {QUEUE_SCAN_NAME, create_queue_plan};
+	RelOptInfo *rel = lake->parent;
+	const LakePlan *plan = rel->fdw_private;
+	CustomPath *path = makeNode(CustomPath);
+	Cost		per_row = cpu_tuple_cost + rel->baserestrictcost.per_tuple;
+
+	/* Rescans replay the rows that the first scan has looked up. */
+	if (lake->param_info == NULL && plan->mirror->has_key)
+		per_row += LOOKUP_COST * cpu_tuple_cost;
+	path->methods = &methods;
+	path->flags = CUSTOMPATH_SUPPORT_PROJECTION;
+	path->path.pathtype = T_CustomScan;
+	path->path.parent = rel;
+	path->path.pathtarget = rel->reltarget;
+	path->path.param_info = lake->param_info;
+	path->path.parallel_safe = rel->consider_parallel;
+	path->path.rows = Min(plan->queued_rows * lake->rows / Max(rel->tuples, 1), lake->rows);
+	path->path.total_cost = plan->queued_rows * per_row;
+	return &path->path;
+}
+
+Path *
+mirror_path_complete(PlannerInfo *root, Path *lake)
+{
+	RelOptInfo *rel = lake->parent;
+	List	   *serial;
+
+	if (((const LakePlan *) rel->fdw_private)->mirror == NULL)
+		return lake;
+	serial = list_make1(create_queue_path(lake));
+	return (Path *) create_append_path(root, rel, lake->parallel_aware ? serial : lcons(lake, serial),
+									   lake->parallel_aware ? list_make1(lake) : NIL, NIL,
+									   PATH_REQ_OUTER(lake), lake->parallel_workers,
+									   lake->parallel_aware, lake->rows);
+}
