@@ -55,6 +55,16 @@ identity_reduce(Oid role)
 }
 
 void
+identity_unforce_row_security(void)
+{
+	Oid			user;
+	int			security_context;
+
+	GetUserIdAndSecContext(&user, &security_context);
+	SetUserIdAndSecContext(user, security_context | SECURITY_NOFORCE_RLS);
+}
+
+void
 identity_restore(const SavedIdentity *saved)
 {
 	if (!OidIsValid(saved->user))

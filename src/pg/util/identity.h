@@ -28,6 +28,9 @@ extern SavedIdentity identity_switch(Oid role);
  */
 extern SavedIdentity identity_reduce(Oid role);
 
+/* Until identity_restore(), FORCE ROW LEVEL SECURITY does not apply to the role's own tables. */
+extern void identity_unforce_row_security(void);
+
 /* Ends the operation, and discards the settings that were changed during it. */
 extern void identity_restore(const SavedIdentity *saved);
 

@@ -213,12 +213,9 @@ refresh_mirror(const Mirror *mirror, Snapshot snapshot)
 		.writer = {.mirror = mirror, .context = CurrentMemoryContext}
 	};
 	SavedIdentity caller = identity_switch(mirror->owner);
-	Oid			user;
-	int			security_context;
 
 	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
-	GetUserIdAndSecContext(&user, &security_context);
-	SetUserIdAndSecContext(user, security_context | SECURITY_NOFORCE_RLS);
+	identity_unforce_row_security();
 	for (int i = 0; i < lengthof(refresh_settings); i++)
 		set_setting(refresh_settings[i].key, refresh_settings[i].value);
 	PushCopiedSnapshot(snapshot);
