@@ -413,10 +413,33 @@ CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
 COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
   'stops mirroring a table, and keeps the lake table';
 
-CREATE PROCEDURE lake.refresh_mirrors()
+CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
-COMMENT ON PROCEDURE lake.refresh_mirrors() IS
+COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
   'applies the queued changes of mirrored tables to their lake tables';
+
+CREATE TABLE lake.mirror_trouble (
+  queue oid NOT NULL,
+  failures integer NOT NULL,
+  is_slow boolean NOT NULL,
+  rejected_rows bigint NOT NULL,
+  retry_at timestamptz NOT NULL,
+  message text
+);
+COMMENT ON TABLE lake.mirror_trouble IS
+  'internal: the mirrors whose last refresh failed, took long or rejected rows';
+-- Messages can contain values that row-level security hides from pg_read_all_data.
+ALTER TABLE lake.mirror_trouble ENABLE ROW LEVEL SECURITY;
+
+CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
+    OUT queued_rows bigint, OUT lag interval, OUT last_error text) RETURNS SETOF record
+  AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
+COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
+  'internal: returns the rows of the view mirrors';
+
+CREATE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
+COMMENT ON VIEW lake.mirrors IS
+  'mirrored tables with their state, lag and last error';
 
 --
 -- Dumps by the owner of the database
@@ -475,16 +498,16 @@ BEGIN
     SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
     FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
     WHERE c.oid IN ('lake.deletion_queue_dump'::regclass, 'lake.table_directories'::regclass,
-      'lake.table_placeholders'::regclass,
-        'lake.table_list'::regclass)
+      'lake.table_placeholders'::regclass, 'lake.table_list'::regclass,
+      'lake.mirror_state'::regclass, 'lake.mirror_trouble'::regclass, 'lake.mirrors'::regclass)
       AND a.grantee <> c.relowner
   LOOP
-    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump, lake.table_directories, lake.table_placeholders, lake.table_list, lake.mirror_state FROM %s',
+    EXECUTE format('REVOKE ALL ON lake.deletion_queue_dump, lake.table_directories, lake.table_placeholders, lake.table_list, lake.mirror_state, lake.mirror_trouble, lake.mirrors FROM %s',
       grantee);
   END LOOP;
 END
 $$;
-GRANT SELECT ON lake.table_list TO PUBLIC;
+GRANT SELECT ON lake.table_list, lake.mirrors TO PUBLIC;
 
 -- The owner of the database may insert rows in order to restore a dump.  Such a
 -- row must never count as a claim, which could enable deletion in a copy.
@@ -558,7 +581,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,mirror_trouble,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);

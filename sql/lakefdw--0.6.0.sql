@@ -1243,10 +1243,33 @@ CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
 COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
   'stops mirroring a table, and keeps the lake table';
 
-CREATE PROCEDURE lake.refresh_mirrors()
+CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
-COMMENT ON PROCEDURE lake.refresh_mirrors() IS
+COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
   'applies the queued changes of mirrored tables to their lake tables';
+
+CREATE TABLE lake.mirror_trouble (
+  queue oid NOT NULL,
+  failures integer NOT NULL,
+  is_slow boolean NOT NULL,
+  rejected_rows bigint NOT NULL,
+  retry_at timestamptz NOT NULL,
+  message text
+);
+COMMENT ON TABLE lake.mirror_trouble IS
+  'internal: the mirrors whose last refresh failed, took long or rejected rows';
+-- Messages can contain values that row-level security hides from pg_read_all_data.
+ALTER TABLE lake.mirror_trouble ENABLE ROW LEVEL SECURITY;
+
+CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
+    OUT queued_rows bigint, OUT lag interval, OUT last_error text) RETURNS SETOF record
+  AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
+COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
+  'internal: returns the rows of the view mirrors';
+
+CREATE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
+COMMENT ON VIEW lake.mirrors IS
+  'mirrored tables with their state, lag and last error';
 
 --
 -- Logical replication
@@ -1266,7 +1289,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,mirror_trouble,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1300,7 +1323,7 @@ END
 $$;
 
 GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
-  lake.table_list TO PUBLIC;
+  lake.table_list, lake.mirrors TO PUBLIC;
 
 -- For pg_dump by the owner of the database.  Its restore must also add the row
 -- that identifies the result as a copy.

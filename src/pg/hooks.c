@@ -34,6 +34,7 @@
 #include "pg/merge/merge_plan.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
+#include "pg/mirror/mirror_schedule.h"
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/member_placeholders.h"
@@ -77,6 +78,7 @@ lake_shmem_request(void)
 		next_shmem_request();
 	commit_stats_request_memory();
 	io_stats_request_memory();
+	mirror_schedule_request_memory();
 }
 
 static void
@@ -86,6 +88,7 @@ lake_shmem_startup(void)
 		next_shmem_startup();
 	commit_stats_attach_memory();
 	io_stats_attach_memory();
+	mirror_schedule_attach_memory();
 }
 
 /* ---- planner ---- */

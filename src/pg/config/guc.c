@@ -27,6 +27,7 @@ int			lake_maintenance_lock_timeout_ms = 2000;
 int			lake_maintenance_max_workers = 2;
 int			lake_maintenance_naptime_ms = 15000;
 int			lake_maintenance_throttle = 50;
+int			lake_mirror_interval_ms = 10000;
 char	   *lake_allowed_endpoints = "";
 char	   *lake_default_server = "";
 char	   *lake_as_of = "";
@@ -208,6 +209,15 @@ static const LakeSetting settings[] = {
 		.int_value = &lake_min_expire_age_s,
 		.max = INT_MAX,
 		.flags = GUC_UNIT_S,
+		.superuser_only = true
+	},
+	{
+		.name = "lakefdw.mirror_interval",
+		.summary = "Sets the time between refreshes of mirrors by the background worker.",
+		.detail = "Zero turns them off.",
+		.int_value = &lake_mirror_interval_ms,
+		.max = SECS_PER_DAY * 1000,
+		.flags = GUC_UNIT_MS,
 		.superuser_only = true
 	},
 	{

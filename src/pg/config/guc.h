@@ -26,6 +26,7 @@ extern int	lake_maintenance_lock_timeout_ms;
 extern int	lake_maintenance_max_workers;
 extern int	lake_maintenance_naptime_ms;
 extern int	lake_maintenance_throttle;	/* percentage of the time to sleep */
+extern int	lake_mirror_interval_ms;	/* 0 if no worker refreshes mirrors */
 extern char *lake_allowed_endpoints;
 extern char *lake_default_server;	/* empty if not set */
 extern char *lake_as_of;		/* parsed on use; empty if not set */

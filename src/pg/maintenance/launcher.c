@@ -2,7 +2,8 @@
  * The background process that starts a maintenance worker for each database.
  *
  * As in autovacuum, a worker makes one pass over its database and exits, so an
- * idle database has no connection and occupies no worker slot.
+ * idle database has no connection and occupies no worker slot.  Mirrors have
+ * workers of their own, so that they never wait for a compaction.
  *
  * PostgreSQL cancels an autovacuum worker that blocks a command, but does not do
  * that for extensions.  The launcher therefore watches the lock table while
@@ -16,6 +17,7 @@
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
+#include "access/xlog.h"
 #include "catalog/pg_database.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
@@ -33,6 +35,7 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/maintenance/worker.h"
+#include "pg/mirror/mirror_schedule.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
 
@@ -43,8 +46,17 @@
 
 #define LAUNCHER_NAME	"lakefdw maintenance launcher"
 
+/* lakefdw.maintenance_max_workers applies to each kind. */
+typedef enum WorkerKind
+{
+	WORKER_MAINTENANCE,
+	WORKER_MIRRORS,
+	WORKER_SLOW_MIRRORS
+} WorkerKind;
+
 typedef struct RunningWorker
 {
+	WorkerKind	kind;
 	Oid			database;
 	BackgroundWorkerHandle *handle;
 	pid_t		pid;			/* 0 until it has started */
@@ -80,7 +92,7 @@ launcher_init(void)
 		RegisterBackgroundWorker(&launcher);
 }
 
-bool
+static bool
 launcher_is_running(void)
 {
 	for (int i = pgstat_fetch_stat_numbackends(); i > 0; i--)
@@ -95,24 +107,39 @@ launcher_is_running(void)
 	return false;
 }
 
+const char *
+launcher_find_obstacle(void)
+{
+	if (RecoveryInProgress())
+		return "no worker runs on a standby";
+	if (!launcher_is_running())
+		return "no worker runs, because lakefdw is not in shared_preload_libraries or max_worker_processes is too low";
+	if (lake_maintenance_max_workers == 0)
+		return "no worker runs, because lakefdw.maintenance_max_workers is 0";
+	return NULL;
+}
+
 /* ---- starting workers ---- */
 
-static bool
-has_worker(Oid database)
+/* Counts the workers of a kind in a database, or in all if that is InvalidOid. */
+static int
+count_workers(WorkerKind kind, Oid database)
 {
+	int			count = 0;
 	ListCell   *cell;
 
 	foreach(cell, workers)
 	{
-		if (((RunningWorker *) lfirst(cell))->database == database)
-			return true;
+		const RunningWorker *worker = lfirst(cell);
+
+		count += worker->kind == kind && (!OidIsValid(database) || worker->database == database);
 	}
-	return false;
+	return count;
 }
 
-/* Lists the databases that accept connections and have no worker. */
+/* Calls a function, in TopMemoryContext, for each database that accepts connections. */
 static void
-begin_round(void)
+for_each_database(void (*function) (Oid database))
 {
 	Relation	rel;
 	TableScanDesc scan;
@@ -128,9 +155,8 @@ begin_round(void)
 		MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 
 		/* A connection limit of -2 marks a partly dropped database. */
-		if (form->datallowconn && !form->datistemplate && form->datconnlimit >= -1 &&
-			!has_worker(form->oid))
-			databases = lappend_oid(databases, form->oid);
+		if (form->datallowconn && !form->datistemplate && form->datconnlimit >= -1)
+			function(form->oid);
 		MemoryContextSwitchTo(caller);
 	}
 	table_endscan(scan);
@@ -139,33 +165,87 @@ begin_round(void)
 	MemoryContextSwitchTo(TopMemoryContext);
 }
 
-/* Starts a worker for the next database, if a slot is free. */
 static void
-start_worker(void)
+add_to_round(Oid database)
+{
+	if (count_workers(WORKER_MAINTENANCE, database) == 0)
+		databases = lappend_oid(databases, database);
+}
+
+static void
+look_for_mirrors(Oid database)
+{
+	mirror_schedule_add((MirrorVisit) {database, .due_at = GetCurrentTimestamp()}, true);
+}
+
+/* Starts a worker.  Returns false if no slot is free. */
+static bool
+start_worker(BackgroundWorker *process, WorkerKind kind, Oid database)
 {
 	static bool has_warned = false;
-	BackgroundWorker process = describe_process("lakefdw maintenance worker",
-												"lakefdw_worker_main", BGW_NEVER_RESTART);
 	BackgroundWorkerHandle *handle;
 	RunningWorker *worker;
 
-	process.bgw_main_arg = ObjectIdGetDatum(linitial_oid(databases));
-	if (!RegisterDynamicBackgroundWorker(&process, &handle))
+	process->bgw_main_arg = ObjectIdGetDatum(database);
+	if (!RegisterDynamicBackgroundWorker(process, &handle))
 	{
 		if (!has_warned)
 			ereport(WARNING,
 					errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-					errmsg("could not start a lakefdw maintenance worker"),
+					errmsg("could not start a %s", process->bgw_name),
 					errhint("You might need to increase max_worker_processes."));
 		has_warned = true;
-		return;
+		return false;
 	}
 	has_warned = false;
-	worker = palloc0(sizeof *worker);
-	worker->database = linitial_oid(databases);
-	worker->handle = handle;
+	worker = palloc(sizeof *worker);
+	*worker = (RunningWorker) {kind, database, handle};
 	workers = lappend(workers, worker);
-	databases = list_delete_first(databases);
+	return true;
+}
+
+/* Starts a worker for the next database of the round, if possible. */
+static void
+start_maintenance(void)
+{
+	BackgroundWorker process = describe_process("lakefdw maintenance worker",
+												"lakefdw_worker_main", BGW_NEVER_RESTART);
+
+	if (count_workers(WORKER_MAINTENANCE, InvalidOid) < lake_maintenance_max_workers &&
+		start_worker(&process, WORKER_MAINTENANCE, linitial_oid(databases)))
+		databases = list_delete_first(databases);
+}
+
+static WorkerKind
+kind_of(const MirrorVisit *visit)
+{
+	return visit->is_slow ? WORKER_SLOW_MIRRORS : WORKER_MIRRORS;
+}
+
+static bool
+can_start(const MirrorVisit *visit)
+{
+	return count_workers(kind_of(visit), visit->database) == 0 &&
+		count_workers(kind_of(visit), InvalidOid) < lake_maintenance_max_workers;
+}
+
+/* Starts the mirror workers that are due.  Returns when the next one is. */
+static TimestampTz
+start_refreshes(void)
+{
+	BackgroundWorker process = describe_process("lakefdw mirror worker",
+												"lakefdw_mirror_worker_main", BGW_NEVER_RESTART);
+	MirrorVisit visit;
+
+	while (OidIsValid((visit = mirror_schedule_take(can_start)).database))
+	{
+		memcpy(process.bgw_extra, &visit, sizeof visit);
+		if (start_worker(&process, kind_of(&visit), visit.database))
+			continue;
+		visit.due_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), TICK_MS);
+		mirror_schedule_add(visit, true);
+	}
+	return visit.due_at;
 }
 
 /* Updates the workers' process IDs, and forgets those that have exited. */
@@ -263,16 +343,22 @@ lakefdw_launcher_main(Datum arg)
 	BackgroundWorkerUnblockSignals();
 	BackgroundWorkerInitializeConnection(NULL, NULL, 0);
 	before_shmem_exit(stop_workers, 0);
+	for_each_database(look_for_mirrors);
 	for (;;)
 	{
 		TimestampTz now = GetCurrentTimestamp();
+		TimestampTz next_refresh;
 		long		timeout;
 
 		CHECK_FOR_INTERRUPTS();
 		if (ConfigReloadPending)
 		{
+			int			interval_ms = lake_mirror_interval_ms;
+
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
+			if (lake_mirror_interval_ms != interval_ms)
+				for_each_database(look_for_mirrors);
 		}
 		poll_workers();
 		if (workers != NIL)
@@ -282,12 +368,15 @@ lakefdw_launcher_main(Datum arg)
 		{
 			round_start = now;
 			if (lake_maintenance_max_workers > 0)
-				begin_round();
+				for_each_database(add_to_round);
 		}
-		if (databases != NIL && list_length(workers) < lake_maintenance_max_workers)
-			start_worker();
+		next_refresh = start_refreshes();
+		if (databases != NIL)
+			start_maintenance();
 		if (workers != NIL || databases != NIL || timeout <= 0)
 			timeout = TICK_MS;
+		if (next_refresh < TimestampTzPlusMilliseconds(now, timeout))
+			timeout = TimestampDifferenceMilliseconds(now, next_refresh);
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
 						 timeout, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);

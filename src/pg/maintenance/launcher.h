@@ -7,8 +7,8 @@
 /* Registers the launcher if the library is being preloaded. */
 extern void launcher_init(void);
 
-/* Does pg_stat_activity show the launcher? */
-extern bool launcher_is_running(void);
+/* Returns why the launcher starts no workers, or NULL. */
+extern const char *launcher_find_obstacle(void);
 
 /* The launcher's entry point.  The argument is unused. */
 extern PGDLLEXPORT void lakefdw_launcher_main(Datum arg);

@@ -1,36 +1,511 @@
 /*
- * The procedure lake.refresh_mirrors().
+ * The procedure lake.refresh_mirrors(), and a worker's pass over the mirrors of a database.
+ *
+ * A join of two mirrors in another engine would be wrong if they showed different instants.
+ * But in one transaction, a mirror that fails or takes an hour would stop all others.
+ *
+ * 1. The mirrors of transactional catalogs form a group, which is refreshed in one transaction.
+ *    Its snapshot is taken after all locks, because TRUNCATE and some DDL ignore snapshots.
+ * 2. If a member fails, the group starts again without it.  If the commit fails, which has no
+ *    obvious culprit, each member is tried alone.
+ * 3. A mirror is slow while it needs a long copy, and after a refresh that failed or took long.
+ *    It is then left to a second worker, which gives it a transaction of its own.
+ * 4. Each failure doubles the time until the next attempt, and extends its time limit.
+ * 5. The worker neither writes anything for an idle mirror, nor opens its lake table.
  */
 #include "postgres.h"
 
+#include "access/table.h"
+#include "access/tableam.h"
+#include "commands/vacuum.h"
 #include "executor/spi.h"
+#include "foreign/fdwapi.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "storage/bufmgr.h"
+#include "storage/lmgr.h"
+#include "storage/proc.h"
 #include "utils/acl.h"
+#include "utils/fmgrprotos.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
+#include "pg/catalog/registry.h"
+#include "pg/config/guc.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/mirror/refresh.h"
+#include "pg/maintenance/maintenance_records.h"
 #include "pg/maintenance/maintenance_step.h"
+#include "pg/maintenance/refresh_mirrors.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_status.h"
+#include "pg/stats/progress.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_refresh_mirrors);
 
-/* Refreshes one mirror, given its name. */
-static void
-refresh_one(void *arg)
-{
-	Mirror	   *mirror = mirror_find(arg);
+/* A refresh that takes longer makes its mirror slow. */
+#define SLOW_MS				30000
 
-	if (mirror == NULL || !has_privs_of_role(GetUserId(), mirror->owner) ||
-		(mirror = refresh_lock(arg)) == NULL)
-		return;
-	SPI_connect();
-	(void) refresh_mirror(mirror, GetTransactionSnapshot());
-	SPI_finish();
+/* The longest wait after a failure, in refresh intervals */
+#define MAX_RETRY_INTERVALS	30
+
+/* A copy gets the time limit of one more step for each such amount, up to three weeks. */
+#define BYTES_PER_PATIENCE	(INT64CONST(256) << 20)
+#define MAX_PATIENCE		6000
+
+#define MAX_MESSAGE_BYTES	2000
+
+/* The sizes, in pages, at which a queue is vacuumed, and truncated if it is quiet or busy */
+#define VACUUM_PAGES		8
+#define QUIET_TRUNCATE_PAGES 128
+#define BUSY_TRUNCATE_PAGES	2048
+
+/* What a pass knows about one mirror */
+typedef struct MirrorJob
+{
+	const Mirror *mirror;		/* as it was when the pass began; not locked */
+	const MirrorStatus *status; /* likewise */
+	const char *title;			/* the foreign table's name, for messages */
+	bool		is_transactional;	/* does its catalog join our transactions? */
+	bool		is_refreshed;	/* has a step done any work for it? */
+	const char *rejection;		/* that step's message about rows, or NULL */
+	ErrorData  *error;			/* why the pass has given up on it, or NULL */
+} MirrorJob;
+
+typedef struct MirrorPass
+{
+	MirrorVisit *visit;			/* NULL unless this is a worker */
+	Oid			only;			/* a source or mirror, or InvalidOid for all */
+	int			lock_timeout_ms;	/* the caller's */
+	MemoryContext context;		/* outlives the steps */
+	List	   *jobs;
+
+	/* arguments and results of steps */
+	List	   *group;
+	MirrorJob  *current;		/* the member being worked on, or NULL */
+	MirrorTrouble trouble;
+} MirrorPass;
+
+static TimestampTz
+time_after(int64 milliseconds)
+{
+	return TimestampTzPlusMilliseconds(GetCurrentTimestamp(), milliseconds);
 }
 
+static bool
+is_slow(const MirrorStatus *status)
+{
+	return status->copy_bytes > MIRROR_LONG_COPY_BYTES || status->trouble.failures > 0 ||
+		status->trouble.is_slow;
+}
+
+/* Correcting a rejected row adds an entry to the queue. */
+static bool
+has_work(const MirrorStatus *status)
+{
+	return status->state.stale != NIL || status->trouble.failures > 0 ||
+		status->queued_rows != status->trouble.rejected_rows ||
+		(status->trouble.retry_at != 0 && status->trouble.retry_at <= GetCurrentTimestamp());
+}
+
+/* ---- steps ---- */
+
+static void
+examine_catalog(void *arg)
+{
+	MirrorJob  *job = arg;
+	LakeServerOptions server;
+
+	options_get_server(GetForeignServerIdByRelId(job->mirror->target), &server);
+	job->is_transactional = catalog_has(registry_catalog(&server, NULL, NULL),
+										CATALOG_JOINS_TRANSACTION);
+}
+
+static void
+find_jobs(void *arg)
+{
+	MirrorPass *pass = arg;
+	ListCell   *cell;
+
+	PushActiveSnapshot(GetTransactionSnapshot());
+	MemoryContextSwitchTo(pass->context);
+	foreach(cell, mirror_names())
+	{
+		const MirrorStatus *status = mirror_status_read(lfirst(cell), GetActiveSnapshot(), false);
+		MirrorJob  *job;
+
+		if (status == NULL ||
+			(OidIsValid(pass->only) ?
+			 status->mirror.source != pass->only && status->mirror.target != pass->only :
+			 !has_privs_of_role(GetUserId(), status->mirror.owner)))
+			continue;
+		if (!has_privs_of_role(GetUserId(), status->mirror.owner))
+			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(pass->only));
+		job = palloc(sizeof *job);
+		*job = (MirrorJob) {&status->mirror, status, get_rel_name(status->mirror.target)};
+		if (job->title == NULL)
+			job->title = status->mirror.name;
+		/* If this fails, so does the refresh. */
+		(void) lake_try(examine_catalog, job);
+		pass->jobs = lappend(pass->jobs, job);
+	}
+	PopActiveSnapshot();
+}
+
+static void
+set_current(MirrorPass *pass, MirrorJob *job)
+{
+	pass->current = job;
+	if (pass->visit == NULL)
+		return;
+	pass->visit->culprit = job == NULL ? InvalidOid : job->mirror->queue;
+	if (job != NULL)
+		pgstat_report_activity(STATE_RUNNING, psprintf("refresh_mirrors %s", job->title));
+}
+
+static char *
+describe_error(const ErrorData *error)
+{
+	const char *text = error_text(error);
+
+	return pnstrdup(text, pg_mbcliplen(text, strlen(text), MAX_MESSAGE_BYTES));
+}
+
+/* Refreshes pass->current, whose locked mirror is passed. */
+static void
+refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
+{
+	const MirrorStatus *status = mirror_status_read(mirror->name, snapshot, false);
+	TimestampTz start = GetCurrentTimestamp();
+	MirrorJob  *job = pass->current;
+	MirrorTrouble trouble = {0};
+	RefreshResult result;
+	long		elapsed_ms;
+
+	if (pass->visit != NULL && !has_work(status))
+		return;
+	progress_begin("refresh_mirrors", mirror->target);
+	progress_phase(status->state.stale != NIL ? "copying rows" : "applying changes");
+	if (status->copy_rows > 0)
+		progress_total(PROGRESS_ROWS, (int64) status->copy_rows);
+	result = refresh_mirror(mirror, snapshot);
+	elapsed_ms = TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
+	trouble.rejected_rows = result.rejected_rows;
+	if (result.rejected_rows > 0)
+	{
+		trouble.message = psprintf(ngettext("%lld row cannot be stored: %s",
+											"%lld rows cannot be stored, the first because: %s",
+											result.rejected_rows),
+								   (long long) result.rejected_rows,
+								   describe_error(result.rejection));
+		trouble.retry_at = time_after(SECS_PER_HOUR * INT64CONST(1000));
+	}
+	trouble.is_slow = elapsed_ms > SLOW_MS || status->copy_bytes > MIRROR_LONG_COPY_BYTES;
+	if (trouble.is_slow)
+		trouble.retry_at = time_after(2 * elapsed_ms);
+	/* After a single copy, the mirror can join the group at once. */
+	trouble.is_slow &= status->state.stale == NIL;
+	mirror_trouble_write(mirror->queue, &trouble);
+	job->is_refreshed = true;
+	job->rejection = trouble.message == NULL ? NULL :
+		MemoryContextStrdup(pass->context, trouble.message);
+}
+
+static void
+refresh_group(void *arg)
+{
+	MirrorPass *pass = arg;
+	List	   *mirrors = NIL;
+	Snapshot	snapshot;
+	ListCell   *cell;
+
+	/*
+	 * A user's call must not fail just because the worker is busy with the
+	 * mirror.
+	 */
+	if (pass->visit == NULL)
+		(void) set_config_option("lock_timeout", psprintf("%d", pass->lock_timeout_ms), PGC_USERSET,
+								 PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
+	foreach(cell, pass->group)
+	{
+		Mirror	   *mirror;
+
+		set_current(pass, lfirst(cell));
+		pass->current->is_refreshed = false;
+		mirror = refresh_lock(pass->current->mirror->name);
+		mirrors = lappend(mirrors, mirror != NULL && has_privs_of_role(GetUserId(), mirror->owner) ?
+						  mirror : NULL);
+	}
+	snapshot = RegisterSnapshot(GetTransactionSnapshot());
+	SPI_connect();
+	foreach(cell, mirrors)
+	{
+		set_current(pass, list_nth(pass->group, foreach_current_index(cell)));
+		if (lfirst(cell) != NULL)
+			refresh_member(pass, lfirst(cell), snapshot);
+	}
+	SPI_finish();
+	UnregisterSnapshot(snapshot);
+	progress_phase("committing");
+	if (list_length(pass->group) > 1)
+		set_current(pass, NULL);
+}
+
+static void
+write_trouble(void *arg)
+{
+	const MirrorPass *pass = arg;
+
+	mirror_trouble_write(pass->current->mirror->queue, &pass->trouble);
+}
+
+/*
+ * Every scan of a mirror reads the whole queue, and autovacuum comes too seldom.  Truncation
+ * locks out writers for a moment, and conflicts with queries on a standby, so it must be rare.
+ */
+static void
+vacuum_queue(void *arg)
+{
+	const MirrorJob *job = arg;
+	VacuumParams params = {
+		.options = VACOPT_VACUUM,
+		.freeze_min_age = -1,
+		.freeze_table_age = -1,
+		.multixact_freeze_min_age = -1,
+		.multixact_freeze_table_age = -1,
+		.log_min_duration = -1,
+		.index_cleanup = VACOPTVALUE_AUTO,
+		.nworkers = -1
+	};
+	Relation	queue;
+	BlockNumber pages;
+
+	if (!ConditionalLockRelationOid(job->mirror->queue, ShareUpdateExclusiveLock) ||
+		relation_owner(job->mirror->queue) != job->mirror->owner)
+		return;
+	queue = table_open(job->mirror->queue, NoLock);
+	pages = RelationGetNumberOfBlocks(queue);
+	PushActiveSnapshot(GetTransactionSnapshot());
+	params.truncate = pages >= BUSY_TRUNCATE_PAGES ||
+		(pages >= QUIET_TRUNCATE_PAGES && mirror_queue_count(job->mirror, GetActiveSnapshot(), 1) == 0) ?
+		VACOPTVALUE_ENABLED : VACOPTVALUE_DISABLED;
+	progress_end();
+	if (pages >= VACUUM_PAGES)
+		table_relation_vacuum(queue, &params, NULL);
+	PopActiveSnapshot();
+	table_close(queue, NoLock);
+}
+
+/* ---- passes ---- */
+
+/* Records that an attempt has failed, and when to try again. */
+static void
+record_failure(MirrorPass *pass, MirrorJob *job, const char *message, int64 min_wait_ms)
+{
+	int			failures = Min(job->status->trouble.failures, 20);
+	int64		wait_ms = Min((1 << failures) - 1, MAX_RETRY_INTERVALS) * (int64) lake_mirror_interval_ms;
+
+	pass->current = job;
+	pass->trouble = (MirrorTrouble)
+	{
+		.failures = failures + 1, .retry_at = time_after(Max(wait_ms, min_wait_ms)), .message = message
+	};
+	maintenance_internal_step(write_trouble, pass);
+}
+
+/* The worker logs a problem only when it appears or changes. */
+static void
+report(const MirrorPass *pass, const MirrorJob *job, int level, const char *message)
+{
+	const char *previous = job->status->trouble.message;
+
+	if (pass->visit == NULL || previous == NULL || strcmp(previous, message) != 0)
+		ereport(level, errmsg("could not fully refresh mirror \"%s\": %s", job->title, message));
+}
+
+/* Tries to refresh mirrors in one transaction.  Sets pass->current to the culprit, if known. */
+static ErrorData *
+try_group(MirrorPass *pass, List *group)
+{
+	const MirrorJob *first = linitial(group);
+	Oid			role = first->mirror->owner;
+	int64		patience = (1 + first->status->copy_bytes / BYTES_PER_PATIENCE) *
+		(1 + first->status->trouble.failures);
+	ListCell   *cell;
+
+	/* Each refresh switches to its own mirror's owner. */
+	foreach(cell, group)
+	{
+		if (((MirrorJob *) lfirst(cell))->mirror->owner != role)
+			role = GetUserId();
+	}
+	pass->group = group;
+	return maintenance_step(role, pass->visit == NULL ? 0 : (int) Min(patience, MAX_PATIENCE),
+							refresh_group, pass);
+}
+
+/* Refreshes as many of the mirrors as possible in one transaction, and records the failures. */
+static void
+run_group(MirrorPass *pass, List *group)
+{
+	bool		may_repeat = list_length(group) > 1;
+
+	while (group != NIL)
+	{
+		TimestampTz start = GetCurrentTimestamp();
+		ErrorData  *error = try_group(pass, group);
+		MirrorJob  *culprit = pass->current;
+		ListCell   *cell;
+
+		set_current(pass, NULL);
+		if (error == NULL)
+			return;
+
+		/*
+		 * Most lock conflicts are brief, and say nothing about the current
+		 * member.
+		 */
+		if (may_repeat && maintenance_is_postponed(error))
+			may_repeat = false;
+		else if (culprit == NULL)
+		{
+			foreach(cell, group)
+				run_group(pass, list_make1(lfirst(cell)));
+			return;
+		}
+		else
+		{
+			culprit->error = error;
+			record_failure(pass, culprit, describe_error(error), !maintenance_step_timed_out() ? 0 :
+						   2 * TimestampDifferenceMilliseconds(start, GetCurrentTimestamp()));
+			group = list_delete_ptr(group, culprit);
+		}
+	}
+}
+
+/* Does what follows the refresh of a mirror, which may have been idle or have failed. */
+static void
+finish_job(MirrorPass *pass, MirrorJob *job)
+{
+	if (job->error != NULL || !job->is_refreshed)
+		return;
+	if (job->rejection != NULL)
+		report(pass, job, pass->visit == NULL ? NOTICE : WARNING, job->rejection);
+	(void) maintenance_step(job->mirror->owner, 1, vacuum_queue, job);
+}
+
+/* Refreshes the group, if any of its members has work, and then the other mirrors. */
+static void
+run_jobs(MirrorPass *pass, const List *jobs)
+{
+	List	   *group = NIL;
+	bool		is_due = pass->visit == NULL;
+	ListCell   *cell;
+
+	foreach(cell, jobs)
+	{
+		MirrorJob  *job = lfirst(cell);
+
+		if (job->is_transactional)
+			group = lappend(group, job);
+		is_due |= job->is_transactional && has_work(job->status);
+	}
+	if (is_due)
+		run_group(pass, group);
+	foreach(cell, jobs)
+	{
+		MirrorJob  *job = lfirst(cell);
+
+		if (!job->is_transactional && (pass->visit == NULL || has_work(job->status)))
+			run_group(pass, list_make1(job));
+		finish_job(pass, job);
+	}
+}
+
+static void
+begin_pass(MirrorPass *pass)
+{
+	ErrorData  *error;
+
+	SPI_connect_ext(SPI_OPT_NONATOMIC);
+	pass->context = CurrentMemoryContext;
+	pass->lock_timeout_ms = LockTimeout;
+	SPI_commit();
+	error = maintenance_step(GetUserId(), 0, find_jobs, pass);
+	if (error != NULL)
+		ReThrowError(error);
+}
+
+/* list_sort comparator */
+static int
+compare_retry_times(const ListCell *a, const ListCell *b)
+{
+	return timestamp_cmp_internal(((const MirrorJob *) lfirst(a))->status->trouble.retry_at,
+								  ((const MirrorJob *) lfirst(b))->status->trouble.retry_at);
+}
+
+bool
+refresh_automatically(MirrorVisit *visit)
+{
+	MirrorPass	pass = {visit};
+	Oid			culprit = visit->culprit;
+	List	   *quick = NIL;
+	List	   *slow = NIL;
+	bool		has_mirrors;
+	ListCell   *cell;
+
+	visit->culprit = InvalidOid;
+	begin_pass(&pass);
+	foreach(cell, pass.jobs)
+	{
+		MirrorJob  *job = lfirst(cell);
+
+		if (job->mirror->queue == culprit)
+			record_failure(&pass, job, "the worker was terminated", 0);
+		else if (!is_slow(job->status))
+			quick = lappend(quick, job);
+		else if (job->status->trouble.retry_at <= GetCurrentTimestamp() ||
+				 (job->status->trouble.failures == 0 && job->status->trouble.rejected_rows > 0 &&
+				  has_work(job->status)))
+			slow = lappend(slow, job);
+	}
+	list_sort(slow, compare_retry_times);
+	if (visit->is_slow)
+	{
+		foreach(cell, slow)
+			run_jobs(&pass, list_make1(lfirst(cell)));
+	}
+	else
+	{
+		if (slow != NIL)
+			mirror_schedule_add((MirrorVisit) {MyDatabaseId, true, GetCurrentTimestamp()}, false);
+		run_jobs(&pass, quick);
+	}
+	foreach(cell, pass.jobs)
+	{
+		const MirrorJob *job = lfirst(cell);
+
+		if (job->error != NULL)
+			report(&pass, job, maintenance_is_postponed(job->error) ? LOG : WARNING,
+				   describe_error(job->error));
+	}
+	has_mirrors = pass.jobs != NIL;
+	SPI_finish();
+	return has_mirrors;
+}
+
+/* Refresh the caller's mirrors, or one of them.  The first failure is raised at the end. */
 Datum
 lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 {
+	MirrorPass	pass = {.only = PG_ARGISNULL(0) ? InvalidOid : PG_GETARG_OID(0)};
+	ErrorData  *error = NULL;
+	List	   *jobs = NIL;
 	ListCell   *cell;
 
 	change_check_command("lake.refresh_mirrors()");
@@ -38,15 +513,36 @@ lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				errmsg("lake.refresh_mirrors() cannot run inside a transaction block or a function"));
-	SPI_connect_ext(SPI_OPT_NONATOMIC);
-	SPI_commit();
-	foreach(cell, mirror_names())
-	{
-		ErrorData  *error = maintenance_step(GetUserId(), 0, refresh_one, lfirst(cell));
+	begin_pass(&pass);
+	if (!PG_ARGISNULL(0) && (pass.jobs == NIL || !OidIsValid(pass.only)))
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_OBJECT),
+				errmsg("\"%s\" is not a mirror and has none",
+					   DatumGetCString(DirectFunctionCall1(regclassout, PG_GETARG_DATUM(0)))));
 
-		if (error != NULL)
-			ReThrowError(error);
+	/* A long copy catches up alone, and then joins the group's instant. */
+	foreach(cell, pass.jobs)
+	{
+		MirrorJob  *job = lfirst(cell);
+
+		if (job->is_transactional && job->status->copy_bytes > MIRROR_LONG_COPY_BYTES &&
+			list_length(pass.jobs) > 1)
+			run_group(&pass, list_make1(job));
+		if (job->error == NULL)
+			jobs = lappend(jobs, job);
 	}
+	run_jobs(&pass, jobs);
+	foreach(cell, pass.jobs)
+	{
+		const MirrorJob *job = lfirst(cell);
+
+		if (error == NULL)
+			error = job->error;
+		else if (job->error != NULL)
+			report(&pass, job, WARNING, describe_error(job->error));
+	}
+	if (error != NULL)
+		ReThrowError(error);
 	SPI_finish();
 	PG_RETURN_VOID();
 }

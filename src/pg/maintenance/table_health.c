@@ -205,12 +205,8 @@ find_obstacle(const LakeRelation *relation)
 		return "the foreign table selects a version other than the head of branch \"main\"";
 	if ((error = lake_try(check_commits, unconstify(LakeRelation *, relation))) != NULL)
 		return error_text(error);
-	if (RecoveryInProgress())
-		return "no worker runs on a standby";
-	if (!launcher_is_running())
-		return "no worker runs, because lakefdw is not in shared_preload_libraries or max_worker_processes is too low";
-	if (lake_maintenance_max_workers == 0)
-		return "no worker runs, because lakefdw.maintenance_max_workers is 0";
+	if (launcher_find_obstacle() != NULL)
+		return launcher_find_obstacle();
 	if (!lake_auto_maintenance)
 		return "no worker runs, because lakefdw.auto_maintenance is off";
 	if (!maintenance_is_enabled(relation->table))

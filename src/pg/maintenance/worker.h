@@ -1,5 +1,5 @@
 /*
- * The background process that makes one maintenance pass over a database.
+ * The background processes that make one pass over the tables or the mirrors of a database.
  */
 #ifndef LAKE_WORKER_H
 #define LAKE_WORKER_H
@@ -9,5 +9,8 @@
 
 /* The worker's entry point.  The argument is the database's OID. */
 extern PGDLLEXPORT void lakefdw_worker_main(Datum database);
+
+/* Likewise for a mirror worker, which finds its MirrorVisit in bgw_extra. */
+extern PGDLLEXPORT void lakefdw_mirror_worker_main(Datum database);
 
 #endif							/* LAKE_WORKER_H */

@@ -29,6 +29,7 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/rls.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
@@ -47,22 +48,60 @@ trigger_function(const char *name)
 						   ObjectIdGetDatum(get_namespace_oid("lake", true)));
 }
 
+/* Takes note of a trigger on the queue, whose FROM clause names relid. */
+static void
+add_link(Mirror *mirror, const char *trigger, Oid relid)
+{
+	bool		is_keyed = strcmp(trigger, MIRROR_LINK_KEYS) == 0;
+
+	if (is_keyed || strcmp(trigger, MIRROR_LINK_ROWS) == 0)
+	{
+		mirror->source = relid;
+		mirror->has_key = is_keyed;
+	}
+	else if (strcmp(trigger, MIRROR_LINK_TARGET) == 0)
+		mirror->target = relid;
+}
+
 static void
 read_links(Mirror *mirror, const TriggerDesc *triggers)
 {
 	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
-	{
-		const Trigger *link = &triggers->triggers[i];
-		bool		is_keyed = strcmp(link->tgname, MIRROR_LINK_KEYS) == 0;
+		add_link(mirror, triggers->triggers[i].tgname, triggers->triggers[i].tgconstrrelid);
+}
 
-		if (is_keyed || strcmp(link->tgname, MIRROR_LINK_ROWS) == 0)
-		{
-			mirror->source = link->tgconstrrelid;
-			mirror->has_key = is_keyed;
-		}
-		else if (strcmp(link->tgname, MIRROR_LINK_TARGET) == 0)
-			mirror->target = link->tgconstrrelid;
+Mirror *
+mirror_peek(const char *name)
+{
+	Oid			relid = get_relname_relid(name, get_namespace_oid("lake", true));
+	Mirror	   *mirror;
+	Relation	rel;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	if (get_rel_relkind(relid) != RELKIND_RELATION)
+		return NULL;
+	mirror = palloc(sizeof *mirror);
+	*mirror = (Mirror) {.name = pstrdup(name), .queue = relid, .owner = relation_owner(relid)};
+	rel = table_open(TriggerRelationId, AccessShareLock);
+	ScanKeyInit(&key, Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(rel, TriggerRelidNameIndexId, true, NULL, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_trigger link = (Form_pg_trigger) GETSTRUCT(tuple);
+
+		add_link(mirror, NameStr(link->tgname), link->tgconstrrelid);
 	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return mirror;
+}
+
+bool
+mirror_hides_rows(const Mirror *mirror, Oid role)
+{
+	return check_enable_rls(mirror->source, role, true) == RLS_ENABLED;
 }
 
 Mirror *

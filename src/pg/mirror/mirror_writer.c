@@ -3,6 +3,8 @@
  */
 #include "postgres.h"
 
+#include "executor/spi.h"
+
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_writer.h"
 
@@ -41,6 +43,25 @@ mirror_check_change(const LakeRelation *relation)
 				errhint("Change its source instead.  lake.at() can read the rows that the source used to have."));
 }
 
+/* Returns a sentence that identifies a row of the foreign table. */
+static char *
+describe_key(const Mirror *mirror, TupleTableSlot *row)
+{
+	const List *columns = mirror_columns(mirror->queue);
+	StringInfo	values = makeStringInfo();
+	ListCell   *cell;
+
+	foreach(cell, columns)
+	{
+		TupleDesc	desc = row->tts_tupleDescriptor;
+		const char *value = SPI_getvalue(ExecCopySlotHeapTuple(row), desc,
+										 SPI_fnumber(desc, strVal(lfirst(cell))));
+
+		appendStringInfo(values, "%s%s", values->len > 0 ? ", " : "", value == NULL ? "null" : value);
+	}
+	return psprintf(_("The row has the key (%s)=(%s)."), mirror_column_list_sql(columns), values->data);
+}
+
 void
 mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row)
 {
@@ -53,7 +74,9 @@ mirror_writer_reject(MirrorWriter *writer, TupleTableSlot *row)
 	caller = MemoryContextSwitchTo(writer->context);
 	if (writer->rejected_rows++ == 0)
 		writer->rejection = CopyErrorData();
-	MemoryContextSwitchTo(caller);
 	FlushErrorState();
+	if (writer->rejected_rows == 1 && writer->mirror->has_key)
+		writer->rejection->detail = describe_key(writer->mirror, row);
+	MemoryContextSwitchTo(caller);
 	mirror_queue_add(writer->mirror, row);
 }

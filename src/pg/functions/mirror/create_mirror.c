@@ -25,6 +25,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_schedule.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/lake_objects.h"
 
@@ -166,6 +167,7 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	mirror_create_queue(name, source, target, mirror_choose_key(source));
 	mirror_state_replace(name, NULL, NULL);
 	mirror_create_triggers(mirror_find(name));
+	mirror_schedule_add_at_commit();
 	SPI_finish();
 	PG_RETURN_OID(target);
 }

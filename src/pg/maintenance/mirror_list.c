@@ -1,0 +1,115 @@
+/*
+ * The view lake.mirrors.
+ */
+#include "postgres.h"
+
+#include "access/xlog.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+
+#include "pg/config/guc.h"
+#include "pg/maintenance/launcher.h"
+#include "pg/mirror/mirror_status.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_mirror_list);
+
+enum
+{
+	LIST_SOURCE,
+	LIST_MIRROR,
+	LIST_STATE,
+	LIST_QUEUED_ROWS,
+	LIST_LAG,
+	LIST_LAST_ERROR,
+	LIST_COLUMNS
+};
+
+/* Returns why no worker refreshes mirrors, or NULL.  A standby relies on its primary's. */
+static const char *
+find_obstacle(void)
+{
+	const char *obstacle = launcher_find_obstacle();
+
+	if (RecoveryInProgress())
+		return NULL;
+	return obstacle != NULL || lake_mirror_interval_ms > 0 ? obstacle :
+		"no worker runs, because lakefdw.mirror_interval is 0";
+}
+
+static void
+check_mirror(void *mirror)
+{
+	mirror_check(mirror);
+}
+
+/* Returns the age of the oldest change that may be missing from the lake, or NULL if unknown. */
+static NullableDatum
+lag_of(const MirrorStatus *status)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	TimestampTz since = Min(status->oldest_entry, now);
+
+	if (!status->state.is_copied || status->queued_rows < 0)
+		return (NullableDatum) {.isnull = true};
+	if (status->state.stale != NIL)
+		since = Min(since, status->state.refreshed_at);
+	return (NullableDatum)
+	{
+		DirectFunctionCall2(timestamp_mi, TimestampTzGetDatum(now), TimestampTzGetDatum(since))
+	};
+}
+
+static void
+add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
+{
+	const ErrorData *damage = lake_try(check_mirror, &status->mirror);
+	const char *error = damage != NULL ? error_text(damage) : status->trouble.message;
+	const char *state = damage != NULL || status->trouble.failures > 0 ? "failing" :
+		obstacle != NULL ? "stopped" : status->state.stale != NIL ? "copying" : "active";
+	NullableDatum lag = lag_of(status);
+	Datum		values[LIST_COLUMNS] = {
+		[LIST_SOURCE] = ObjectIdGetDatum(status->mirror.source),
+		[LIST_MIRROR] = ObjectIdGetDatum(status->mirror.target),
+		[LIST_STATE] = CStringGetTextDatum(state),
+		[LIST_QUEUED_ROWS] = Int64GetDatum(status->queued_rows),
+		[LIST_LAG] = lag.value
+	};
+	bool		nulls[LIST_COLUMNS] = {
+		[LIST_SOURCE] = !OidIsValid(status->mirror.source),
+		[LIST_MIRROR] = !OidIsValid(status->mirror.target),
+		[LIST_QUEUED_ROWS] = status->queued_rows < 0,
+		[LIST_LAG] = lag.isnull
+	};
+
+	/* An error can contain any value of the source. */
+	if (error == NULL || !has_privs_of_role(GetUserId(), status->mirror.owner) ||
+		mirror_hides_rows(&status->mirror, GetUserId()))
+		error = obstacle;
+	nulls[LIST_LAST_ERROR] = error == NULL;
+	values[LIST_LAST_ERROR] = error == NULL ? 0 : CStringGetTextDatum(error);
+	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
+}
+
+Datum
+lakefdw_mirror_list(PG_FUNCTION_ARGS)
+{
+	const char *obstacle = find_obstacle();
+	ListCell   *cell;
+
+	extension_check_version();
+	InitMaterializedSRF(fcinfo, 0);
+	foreach(cell, mirror_names())
+	{
+		MirrorStatus *status = mirror_status_read(lfirst(cell), GetActiveSnapshot(), true);
+
+		if (status != NULL)
+			add_row((ReturnSetInfo *) fcinfo->resultinfo, status, obstacle);
+	}
+	return (Datum) 0;
+}

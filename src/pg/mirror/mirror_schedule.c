@@ -1,0 +1,116 @@
+/*
+ * The databases whose mirrors are due for a worker, in shared memory.
+ *
+ * The launcher cannot look into a database, and starting a worker for each of them at every
+ * refresh interval would be wasteful.  So a worker that finds mirrors asks for its next visit.
+ * lake.mirror() asks for the first one.  A request that is lost, as after a restore, is made
+ * again by the maintenance worker.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "miscadmin.h"
+#include "storage/latch.h"
+#include "storage/lwlock.h"
+#include "storage/shmem.h"
+#include "utils/timestamp.h"
+
+#include "pg/mirror/mirror_schedule.h"
+
+#define MAX_VISITS		4096
+
+#define TRANCHE_NAME	"lakefdw mirror schedule"
+
+typedef struct MirrorSchedule
+{
+	LWLock	   *lock;
+	Latch	   *launcher;		/* NULL until it has started */
+	int			count;
+	MirrorVisit visits[MAX_VISITS];
+} MirrorSchedule;
+
+static MirrorSchedule *schedule = NULL;
+static bool adds_at_commit = false;
+
+void
+mirror_schedule_request_memory(void)
+{
+	RequestAddinShmemSpace(sizeof *schedule);
+	RequestNamedLWLockTranche(TRANCHE_NAME, 1);
+}
+
+void
+mirror_schedule_attach_memory(void)
+{
+	bool		found;
+
+	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
+	schedule = ShmemInitStruct(TRANCHE_NAME, sizeof *schedule, &found);
+	if (!found)
+		*schedule = (MirrorSchedule) {&GetNamedLWLockTranche(TRANCHE_NAME)->lock};
+	LWLockRelease(AddinShmemInitLock);
+}
+
+void
+mirror_schedule_add(MirrorVisit visit, bool replaces)
+{
+	int			i = 0;
+
+	if (schedule == NULL)
+		return;
+	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
+	while (i < schedule->count && (schedule->visits[i].database != visit.database ||
+								   schedule->visits[i].is_slow != visit.is_slow))
+		i++;
+	if (i < schedule->count ? replaces : i < MAX_VISITS)
+	{
+		schedule->visits[i] = visit;
+		schedule->count = Max(schedule->count, i + 1);
+		if (schedule->launcher != NULL)
+			SetLatch(schedule->launcher);
+	}
+	LWLockRelease(schedule->lock);
+}
+
+static void
+end_transaction(XactEvent event, void *arg)
+{
+	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT)
+		return;
+	if (adds_at_commit && event == XACT_EVENT_COMMIT)
+		mirror_schedule_add((MirrorVisit) {MyDatabaseId, .due_at = GetCurrentTimestamp()}, false);
+	adds_at_commit = false;
+}
+
+void
+mirror_schedule_add_at_commit(void)
+{
+	static bool has_callback = false;
+
+	if (!has_callback)
+		RegisterXactCallback(end_transaction, NULL);
+	has_callback = adds_at_commit = true;
+}
+
+MirrorVisit
+mirror_schedule_take(bool (*can_start) (const MirrorVisit *visit))
+{
+	MirrorVisit result = {.due_at = DT_NOEND};
+	MirrorVisit *first = &result;
+
+	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
+	schedule->launcher = MyLatch;
+	for (int i = 0; i < schedule->count; i++)
+	{
+		if (schedule->visits[i].due_at < first->due_at && can_start(&schedule->visits[i]))
+			first = &schedule->visits[i];
+	}
+	result.due_at = first->due_at;
+	if (result.due_at <= GetCurrentTimestamp())
+	{
+		result = *first;
+		*first = schedule->visits[--schedule->count];
+	}
+	LWLockRelease(schedule->lock);
+	return result;
+}
