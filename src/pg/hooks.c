@@ -20,6 +20,7 @@
 
 #include "io/http/http.h"
 #include "pg/commands/alter_server.h"
+#include "pg/config/guc.h"
 #include "pg/executor/modify/hash_join_keys.h"
 #include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan.h"
@@ -40,6 +41,7 @@
 #include "pg/planner/member_placeholders.h"
 #include "pg/planner/not_null.h"
 #include "pg/planner/planner_hook.h"
+#include "pg/planner/source_path.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/vector/agg_path.h"
 #include "pg/planner/vector/join_path.h"
@@ -129,6 +131,8 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 {
 	if (rte->rtekind == RTE_FUNCTION)
 		files_scan_add_path(rel, rte);
+	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)
+		source_paths_add(root, rel, rte);
 	if (next_relation_paths != NULL)
 		next_relation_paths(root, rel, index, rte);
 }

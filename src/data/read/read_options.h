@@ -34,14 +34,6 @@ typedef struct ReadTopN
 	TopNUse		use;
 } ReadTopN;
 
-/* Rows to leave out, like those of an equality delete that applies to every file */
-typedef struct HiddenKeys
-{
-	int			field_count;
-	const LakeField *const *fields; /* top-level and primitive */
-	struct KeyProbe *probe;		/* see delete_keys.h */
-} HiddenKeys;
-
 typedef struct TaskReaderOptions
 {
 	ObjectStore *store;
@@ -64,7 +56,7 @@ typedef struct TaskReaderOptions
 	 */
 	bool		has_row_predicate;
 	const Predicate *row_predicate;
-	const HiddenKeys *hidden;	/* NULL = none */
+	const struct HiddenKeys *hidden;	/* NULL = none */
 	ReadTopN	top_n;
 	const NameMapping *name_mapping;	/* NULL = none */
 	bool		truncate_nanoseconds;	/* round INT96 instead of throwing */

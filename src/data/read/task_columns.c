@@ -10,6 +10,7 @@
 #include "data/read/equality_deletes.h"
 #include "data/read/read_options.h"
 #include "data/read/reader_column.h"
+#include "data/read/hidden_keys.h"
 #include "data/read/task_columns.h"
 #include "parquet/format/parquet.h"
 #include "parquet/read/parquet_reader.h"

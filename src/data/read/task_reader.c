@@ -20,6 +20,7 @@
 #include "data/read/deletes.h"
 #include "data/read/equality_deletes.h"
 #include "data/read/read_options.h"
+#include "data/read/hidden_keys.h"
 #include "data/read/reader_column.h"
 #include "data/read/reader_top_n.h"
 #include "data/read/row_group_filter.h"
@@ -44,6 +45,8 @@ struct TaskReader
 	DeleteCache *cache;
 	PredicateEvaluator *evaluator;	/* NULL: no predicate */
 	RowGroupFilter *filter;		/* NULL: no predicate */
+	RowGroupFilter *hidden_filter;	/* for HiddenKeys.range, or NULL */
+	LakeVector *hidden_parts;	/* the columns of options.hidden */
 	TaskColumns columns;
 
 	/* State for the current task. */
@@ -76,6 +79,7 @@ struct TaskReader
 	int64_t		next_row;		/* relative to the row group */
 	int64_t		range_end;
 	bool		group_is_read;	/* already counted in row_groups_read */
+	bool		may_hide;		/* can a row have a hidden key? */
 
 	/* State for the current batch. */
 	int64_t		batch_start;	/* relative to the row group */
@@ -85,7 +89,6 @@ struct TaskReader
 	uint32_t	selection[BATCH_MAX_ROWS];
 	bool		has_mask;		/* is mask valid for this batch? */
 	uint8_t		mask[BATCH_MAX_ROWS];	/* 1 = deleted */
-	LakeVector *hidden_parts;	/* the columns of options.hidden */
 };
 
 static const LakeVector *load_for_predicate(void *arg, int32_t field_id);
@@ -109,6 +112,9 @@ task_reader_create(LakeArena *arena, const TaskReaderOptions *options)
 	if (options->predicate != NULL)
 		reader->filter = row_group_filter_create(arena, options->predicate,
 												 reader->columns.fixed);
+	if (options->hidden != NULL && options->hidden->range != NULL)
+		reader->hidden_filter = row_group_filter_create(arena, options->hidden->range,
+														reader->columns.fixed);
 	for (uint32_t i = 0; i < BATCH_MAX_ROWS; i++)
 		reader->identity[i] = i;
 	return reader;
@@ -146,6 +152,7 @@ end_task(TaskReader *reader)
 	reader->more_deletes = NULL;
 	reader->wanted = NULL;
 	reader->rows_filter = NULL;
+	reader->may_hide = reader->options.hidden != NULL;
 	if (reader->parts_arena != NULL)
 		lake_arena_destroy(reader->parts_arena);
 	reader->parts_arena = NULL;
@@ -355,8 +362,10 @@ task_reader_begin_rows(TaskReader *reader, RowBuffer *rows, uint64_t from,
 void
 task_reader_filter_rows(TaskReader *reader, const Predicate *predicate)
 {
-	reader->rows_filter = predicate_evaluator_create(reader->task_arena, predicate,
-													 load_for_predicate, reader);
+	reader->may_hide = false;
+	if (predicate != NULL)
+		reader->rows_filter = predicate_evaluator_create(reader->task_arena, predicate,
+														 load_for_predicate, reader);
 }
 
 /* Loads the next batch from the row buffer. Returns false at the end. */
@@ -414,6 +423,11 @@ begin_row_group(TaskReader *reader, int64_t rows)
 {
 	reader->next_row = 0;
 	reader->range_end = reader->range_count == 0 ? rows : 0;
+	if (reader->hidden_filter != NULL && reader->parts == NULL)
+	{
+		row_group_filter_begin(reader->hidden_filter, reader->schema, reader->columns.items);
+		reader->may_hide = row_group_filter_may_match(reader->hidden_filter, reader->row_group);
+	}
 	if (reader->parquet != NULL)
 		parquet_reader_begin_rows(reader->parquet, reader->row_group,
 								  reader->ranges, reader->range_count);
@@ -641,22 +655,15 @@ static uint32_t
 drop_hidden_rows(TaskReader *reader, const uint32_t *selection, uint32_t count)
 {
 	const HiddenKeys *hidden = reader->options.hidden;
-	uint8_t		is_hidden[BATCH_MAX_ROWS] = {0};
-	uint32_t	left = 0;
+	uint32_t	left;
 
 	if (reader->hidden_parts == NULL)
 		reader->hidden_parts = lake_alloc_array(reader->columns.arena, (size_t) hidden->field_count,
 												sizeof(LakeVector));
 	for (int i = 0; i < hidden->field_count; i++)
 		reader->hidden_parts[i] = *load_for_predicate(reader, hidden->fields[i]->id);
-	key_probe_mark(hidden->probe, reader->hidden_parts, reader->batch_rows, is_hidden);
-	for (uint32_t i = 0; i < count; i++)
-	{
-		uint32_t	row = selection[i];
-
-		reader->selection[left] = row;
-		left += is_hidden[row] == 0;
-	}
+	memmove(reader->selection, selection, count * sizeof(uint32_t));
+	left = hidden_keys_drop(hidden, reader->hidden_parts, reader->selection, count);
 	reader->counters.rows_deleted += count - left;
 	return left;
 }
@@ -696,7 +703,7 @@ select_rows(TaskReader *reader, const uint32_t **selection)
 		count = predicate_evaluate(reader->rows_filter, reader->selection, count);
 		*selection = reader->selection;
 	}
-	if (reader->options.hidden != NULL && count > 0)
+	if (reader->may_hide && count > 0)
 	{
 		count = drop_hidden_rows(reader, *selection, count);
 		*selection = reader->selection;

@@ -108,7 +108,8 @@ extern void task_reader_begin_rows(TaskReader *reader, RowBuffer *rows,
 
 /*
  * Restricts the rows begun by task_reader_begin_rows() to those that match a
- * normalized predicate, which is borrowed. It may test only options.columns.
+ * normalized predicate, which is borrowed and may be NULL. It may test only
+ * options.columns. The rows come from a reader, so options.hidden does not apply.
  */
 extern void task_reader_filter_rows(TaskReader *reader,
 									const Predicate *predicate);

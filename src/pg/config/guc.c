@@ -15,6 +15,7 @@
 
 bool		lake_truncate_nanoseconds = false;
 bool		lake_enable_vectorized = true;
+bool		lake_use_mirrors = false;
 int			lake_write_lock = WRITE_LOCK_KEY;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
@@ -43,6 +44,7 @@ typedef struct LakeSetting
 	bool	   *bool_value;		/* exactly one of the three is set */
 	int		   *int_value;
 	char	  **string_value;
+	GucBoolAssignHook assign_bool;
 	GucStringAssignHook assign_string;
 	const struct config_enum_entry *choices;	/* names for int_value, or
 												 * NULL */
@@ -61,6 +63,13 @@ static void
 assign_version(const char *value, void *extra)
 {
 	if (value[0] != '\0' && !guc_selects_version())
+		ResetPlanCache();
+}
+
+static void
+assign_use_mirrors(bool value, void *extra)
+{
+	if (value != lake_use_mirrors)
 		ResetPlanCache();
 }
 
@@ -234,6 +243,13 @@ static const LakeSetting settings[] = {
 		.bool_value = &lake_truncate_nanoseconds
 	},
 	{
+		.name = "lakefdw.use_mirrors",
+		.summary = "Lets queries on a mirrored table read its mirror when that is cheaper.",
+		.bool_value = &lake_use_mirrors,
+		.assign_bool = assign_use_mirrors,
+		.flags = GUC_EXPLAIN
+	},
+	{
 		.name = "lakefdw.wap_id",
 		.summary = "Sets the write-audit-publish ID under which writes to lake tables are staged.",
 		.detail = "This applies to tables whose property write.wap.enabled is true. Staged changes become visible when lake.publish_changes() is called.",
@@ -270,7 +286,7 @@ guc_define(void)
 			DefineCustomBoolVariable(s->name, s->summary, s->detail,
 									 s->bool_value, *s->bool_value,
 									 context, s->flags,
-									 NULL, NULL, NULL);
+									 NULL, s->assign_bool, NULL);
 		else if (s->string_value != NULL)
 			DefineCustomStringVariable(s->name, s->summary, s->detail,
 									   s->string_value, *s->string_value,

@@ -14,6 +14,7 @@ typedef enum WriteLock
 
 extern bool lake_truncate_nanoseconds;
 extern bool lake_enable_vectorized;
+extern bool lake_use_mirrors;
 extern int	lake_write_lock;	/* a WriteLock */
 extern int	lake_write_memory_kb;
 extern int	lake_commit_timeout_ms; /* 0 disables the timeout */

@@ -25,7 +25,10 @@
 #include "pg/pushdown/plan_private.h"
 
 /* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */
-#define LOOKUP_COST 20
+#define LOOKUP_COST 60
+
+/* The cost of decoding a lake row's key and testing it, as a multiple of cpu_operator_cost */
+#define PROBE_COST 0.8
 
 void
 mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
@@ -46,8 +49,8 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 	plan->need = NEED_PROBABLE;
 	queue = table_open(plan->mirror->queue, NoLock);
 	estimate_rel_size(queue, NULL, &pages, &plan->queued_rows, &visible_fraction);
-	if (RelationGetNumberOfBlocks(queue) == 0)
-		plan->queued_rows = 0;
+	/* That estimate assumes at least ten pages before the first VACUUM. */
+	plan->queued_rows *= RelationGetNumberOfBlocks(queue) / Max(pages, 1.0);
 	table_close(queue, NoLock);
 }
 
@@ -109,6 +112,9 @@ create_queue_path(const Path *lake)
 	path->path.parallel_safe = rel->consider_parallel;
 	path->path.rows = Min(plan->queued_rows * lake->rows / Max(rel->tuples, 1), lake->rows);
 	path->path.total_cost = plan->queued_rows * per_row;
+	if (plan->queued_rows > 0 && plan->mirror->has_key)
+		path->path.total_cost += PROBE_COST * cpu_operator_cost *
+			plan->planned_rows * Min(lake->rows / rel->rows, 1);
 	return &path->path;
 }
 
@@ -117,12 +123,22 @@ mirror_path_complete(PlannerInfo *root, Path *lake)
 {
 	RelOptInfo *rel = lake->parent;
 	List	   *serial;
+	Cost		cost;
+	AppendPath *path;
 
 	if (((const LakePlan *) rel->fdw_private)->mirror == NULL)
 		return lake;
 	serial = list_make1(create_queue_path(lake));
-	return (Path *) create_append_path(root, rel, lake->parallel_aware ? serial : lcons(lake, serial),
-									   lake->parallel_aware ? list_make1(lake) : NIL, NIL,
-									   PATH_REQ_OUTER(lake), lake->parallel_workers,
-									   lake->parallel_aware, lake->rows);
+	cost = lake->total_cost + ((Path *) linitial(serial))->total_cost;
+	path = create_append_path(root, rel, lake->parallel_aware ? serial : lcons(lake, serial),
+							  lake->parallel_aware ? list_make1(lake) : NIL, NIL,
+							  PATH_REQ_OUTER(lake), lake->parallel_workers, lake->parallel_aware,
+							  lake->rows);
+
+	/*
+	 * With the Append's own cost for each row, the scan of a narrow source
+	 * would displace this path before a vector node could read it in batches.
+	 */
+	path->path.total_cost = cost;
+	return &path->path;
 }

@@ -320,6 +320,24 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	return plan;
 }
 
+LakePlan *
+plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
+{
+	static const LakeSelector current = {LAKE_SELECT_CURRENT};
+	LakeOpen	options = {
+		.selector = &current, .user = baserel->userid, .defers_checks = true, .is_planning = true
+	};
+	LakePlan   *plan = palloc0(sizeof *plan);
+
+	plan->hides_values = must_hide_values(root, relid);
+	plan->relation = lake_relation_open(relid, &options);
+	plan->replaces_source = true;
+	mirror_path_prepare(root, baserel, plan);
+	plan->need = NEED_CERTAIN;
+	baserel->fdw_private = plan;
+	return plan;
+}
+
 /*
  * Only the current rows of a partition are known to be within its bounds.  In another
  * version, a query on the parent would see the rest unless the partition was pruned, so
@@ -653,7 +671,8 @@ make_scan(const LakePlan *plan, List *tlist, List *local, Index relid,
 	if (plan->need != NEED_CERTAIN)
 		lfirst(list_nth_cell(items, LAKE_PRIVATE_NEED)) = list_make1_int(plan->need);
 	if (plan->mirror != NULL)
-		lfirst(list_nth_cell(items, LAKE_PRIVATE_MIRROR)) = list_make1_int(plan->mirror_param);
+		lfirst(list_nth_cell(items, LAKE_PRIVATE_MIRROR)) =
+			list_make2_int(plan->mirror_param, plan->replaces_source);
 	return make_foreignscan(tlist, local, relid, exprs, items, scan_tlist,
 							copyObject(pushed), outer_plan);
 }

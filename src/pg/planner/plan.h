@@ -38,6 +38,12 @@ extern ForeignScan *lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel,
 extern struct LakePlan *plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid);
 
 /*
+ * Like plan_open(), for a mirror that is read in place of its source.  Ignores the settings that
+ * select a version, checks no privileges, and tolerates no outage.
+ */
+extern struct LakePlan *plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid);
+
+/*
  * Returns a parallel scan of a lake table with this many workers, however small
  * the table is, or NULL if it cannot be scanned in parallel.
  */

@@ -32,6 +32,7 @@ typedef struct LakePlan
 	const struct Mirror *mirror;	/* NULL unless its current rows are read */
 	int			mirror_param;	/* see LAKE_PRIVATE_MIRROR */
 	double		queued_rows;
+	bool		replaces_source;	/* see source_path.c */
 	/* Estimates, set by cost.c */
 	double		table_rows;		/* rows in the table */
 	double		planned_rows;	/* rows in the files left after pruning */

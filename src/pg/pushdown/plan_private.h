@@ -56,7 +56,8 @@ typedef enum LakePrivate
 
 	/*
 	 * For a mirror, an integer list with the executor parameter in which the
-	 * scan passes itself to its queue scan.  NIL for other scans.
+	 * scan passes itself to its queue scan, and whether the query names the
+	 * source instead.  NIL for other scans.
 	 */
 	LAKE_PRIVATE_MIRROR,
 	LAKE_PRIVATE_LENGTH

@@ -7,11 +7,16 @@
  * The rows come from a query of its own, which is planned at the first row.  A child plan would
  * have to be planned for both decisions and for every partition, although the queue is often
  * empty.  Like the query of a view, that query has the owner's privileges but runs as the reader.
+ *
+ * A nested loop or a correlated subquery must not read all those rows for each of its own.  If
+ * the source supplies every row, the query gets the parameters and can use an index.  Otherwise
+ * its rows are cached, and found by the hash of the columns that are compared with parameters.
  */
 #include "postgres.h"
 
 #include "access/sysattr.h"
 #include "commands/explain.h"
+#include "common/hashfn.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/extensible.h"
@@ -24,36 +29,79 @@
 #include "rewrite/rewriteManip.h"
 #include "tcop/tcopprot.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
-#include "utils/tuplestore.h"
 
+#include "base/sort.h"
+#include "pg/config/guc.h"
 #include "pg/executor/scan/queue_scan.h"
+#include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_mirror.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/runtime_pg.h"
+#include "runtime/array.h"
+
+/* A qual of the form "column = expression on parameters" */
+typedef struct CacheKey
+{
+	ExprState  *sides[2];		/* in that order */
+	FmgrInfo	hash[2];
+	Oid			collation;
+} CacheKey;
+
+typedef struct CachedRow
+{
+	uint32		hash;
+	MinimalTuple tuple;
+} CachedRow;
 
 typedef struct QueueScan
 {
 	CustomScanState state;
 	List	   *attnums;		/* the columns that are returned */
-	bool		is_started;
+	LakeScan   *lake;			/* see lake_half() */
+	bool		is_started;		/* has the current pass begun? */
+	bool		is_rescanned;	/* has there been an earlier one? */
 	bool		is_done;		/* has the query returned its last row? */
-	QueryDesc  *query;			/* NULL if there is none */
+	const char *sql;
+	PlannedStmt *plan;			/* NULL if the source supplies no rows */
+	List	   *arguments;		/* an ExprState for each of its parameters */
+	bool		is_correlated;	/* can their values change? */
+	QueryDesc  *query;
+	MemoryContext query_context;
 
-	/* After a rescan, the rows that the query has returned so far */
-	Tuplestorestate *store;
-	TupleTableSlot *stored_row;
+	/* The cache, which the first rescan tries to fill */
+	bool		is_too_large;
+	List	   *keys;			/* CacheKeys */
+	TupleTableSlot *cached_row; /* NULL unless the cache is in use */
+	LAKE_ARRAY(CachedRow) rows;		/* sorted by hash */
+	size_t		next_row;
+	uint32		wanted_hash;
 } QueueScan;
 
+/* The result is kept, because EvalPlanQual overwrites parameters with those of the main plan. */
 static LakeScan *
-lake_half(const QueueScan *self)
+lake_half(QueueScan *self)
 {
 	const CustomScan *plan = (CustomScan *) self->state.ss.ps.plan;
 	int			param = intVal(list_nth(plan->custom_private, QUEUE_PRIVATE_PARAM));
+	Datum		value = self->state.ss.ps.state->es_param_exec_vals[param].value;
 
-	return (LakeScan *) DatumGetPointer(self->state.ss.ps.state->es_param_exec_vals[param].value);
+	if (self->lake == NULL)
+		self->lake = (LakeScan *) DatumGetPointer(value);
+	return self->lake;
+}
+
+static bool
+has_executor_parameter(Node *node)
+{
+	Bitmapset  *parameters = NULL;
+
+	(void) scan_collect_parameters(node, &parameters);
+	return parameters != NULL;
 }
 
 /* ---- the query ---- */
@@ -61,6 +109,7 @@ lake_half(const QueueScan *self)
 /* For converting a qual to the columns of the table that a query reads */
 typedef struct QualMapping
 {
+	QueueScan  *scan;
 	Oid			from;
 	Oid			to;
 	bool		has_failed;
@@ -74,7 +123,17 @@ map_qual(Node *node, void *arg)
 
 	if (node == NULL)
 		return NULL;
-	mapping->has_failed |= IsA(node, Param) && ((Param *) node)->paramkind != PARAM_EXTERN;
+	if (IsA(node, Param))
+	{
+		QueueScan  *self = mapping->scan;
+		Param	   *param = (Param *) copyObject(node);
+
+		self->arguments = lappend(self->arguments, ExecInitExpr((Expr *) node, &self->state.ss.ps));
+		self->is_correlated |= param->paramkind == PARAM_EXEC;
+		param->paramkind = PARAM_EXTERN;
+		param->paramid = list_length(self->arguments);
+		return (Node *) param;
+	}
 	if (!IsA(node, Var))
 		return expression_tree_mutator(node, map_qual, arg);
 	var = (Var *) node;
@@ -90,18 +149,20 @@ map_qual(Node *node, void *arg)
  * not reveal the rows that a security barrier would have removed.
  */
 static void
-add_quals(const QueueScan *self, Query *query)
+add_quals(QueueScan *self, Query *query, SourceRows rows)
 {
 	ListCell   *cell;
 
 	foreach(cell, self->state.ss.ps.plan->qual)
 	{
 		QualMapping mapping = {
-			RelationGetRelid(self->state.ss.ss_currentRelation), rt_fetch(1, query->rtable)->relid
+			self, RelationGetRelid(self->state.ss.ss_currentRelation),
+			rt_fetch(1, query->rtable)->relid
 		};
 		Node	   *qual = lfirst(cell);
 
-		if (contain_subplans(qual) || contain_volatile_functions(qual) || contain_leaked_vars(qual))
+		if (contain_subplans(qual) || contain_volatile_functions(qual) ||
+			contain_leaked_vars(qual) || (rows != SOURCE_ALL_ROWS && has_executor_parameter(qual)))
 			continue;
 		qual = map_qual(qual, &mapping);
 		if (!mapping.has_failed)
@@ -147,30 +208,36 @@ check_types(const QueueScan *self, TupleDesc result)
 }
 
 static void
-start_query(QueueScan *self, const Mirror *mirror, SourceRows rows)
+prepare_query(QueueScan *self, const Mirror *mirror, SourceRows rows)
 {
-	EState	   *estate = self->state.ss.ps.state;
 	Oid			relid = RelationGetRelid(self->state.ss.ss_currentRelation);
+	bool		uses_mirrors = lake_use_mirrors;
 	List	   *columns = NIL;
-	const char *sql;
 	Query	   *query;
 	RangeTblEntry *first;
 	ListCell   *cell;
 
 	foreach(cell, self->attnums)
 		columns = lappend(columns, makeString(get_attname(relid, lfirst_int(cell), false)));
-	sql = rows == SOURCE_ALL_ROWS ? mirror_source_rows_sql(mirror, columns) :
+	self->sql = rows == SOURCE_ALL_ROWS ? mirror_source_rows_sql(mirror, columns) :
 		mirror_queued_rows_sql(mirror, columns);
-	PushActiveSnapshot(estate->es_snapshot);
-	query = analyze_as_owner(mirror, sql);
+	query = analyze_as_owner(mirror, self->sql);
 	first = linitial(query->rtable);
-	add_quals(self, first->rtekind == RTE_SUBQUERY ? first->subquery : query);
-	self->query = CreateQueryDesc(pg_plan_query(query, sql, 0, estate->es_param_list_info), sql,
-								  estate->es_snapshot, InvalidSnapshot, None_Receiver,
-								  estate->es_param_list_info, NULL, 0);
-	ExecutorStart(self->query, EXEC_FLAG_SKIP_TRIGGERS);
-	PopActiveSnapshot();
-	check_types(self, self->query->tupDesc);
+	add_quals(self, first->rtekind == RTE_SUBQUERY ? first->subquery : query, rows);
+
+	/* Changing the setting properly would discard every cached plan. */
+	PG_TRY();
+	{
+		lake_use_mirrors = false;
+		self->plan = pg_plan_query(query, self->sql, 0, NULL);
+	}
+	PG_FINALLY();
+	{
+		lake_use_mirrors = uses_mirrors;
+	}
+	PG_END_TRY();
+	self->query_context = AllocSetContextCreate(CurrentMemoryContext, "mirror queue query",
+												ALLOCSET_SMALL_SIZES);
 }
 
 static void
@@ -182,71 +249,56 @@ end_query(QueueScan *self)
 	ExecutorEnd(self->query);
 	FreeQueryDesc(self->query);
 	self->query = NULL;
+	MemoryContextReset(self->query_context);
+}
+
+/* Runs the query from its start, with the current values of its parameters. */
+static void
+start_query(QueueScan *self)
+{
+	ExprContext *econtext = self->state.ss.ps.ps_ExprContext;
+	MemoryContext caller = MemoryContextSwitchTo(self->query_context);
+	ParamListInfo params;
+
+	end_query(self);
+	params = makeParamList(list_length(self->arguments));
+	for (int i = 0; i < params->numParams; i++)
+	{
+		ExprState  *argument = list_nth(self->arguments, i);
+		ParamExternData *param = &params->params[i];
+
+		*param = (ParamExternData) {.ptype = exprType((Node *) argument->expr)};
+		param->value = ExecEvalExpr(argument, econtext, &param->isnull);
+	}
+	self->query = CreateQueryDesc(self->plan, self->sql, GetActiveSnapshot(), InvalidSnapshot,
+								  None_Receiver, params, NULL, 0);
+	ExecutorStart(self->query, EXEC_FLAG_SKIP_TRIGGERS);
+	check_types(self, self->query->tupDesc);
+	self->is_done = false;
+	MemoryContextSwitchTo(caller);
 }
 
 /* Returns the query's next row, or NULL. */
 static TupleTableSlot *
 query_next(QueueScan *self)
 {
-	MemoryContext caller = MemoryContextSwitchTo(self->state.ss.ps.state->es_query_cxt);
-	TupleTableSlot *row = NULL;
+	MemoryContext caller;
+	TupleTableSlot *row;
 
-	if (!self->is_started)
-	{
-		LakeScan   *lake = lake_half(self);
-		SourceRows	rows = scan_mirror_decide(lake);
-
-		if (rows != SOURCE_NO_ROWS)
-			start_query(self, lake->mirror->mirror, rows);
-		self->is_started = true;
-	}
-	if (self->query != NULL && !self->is_done)
-	{
-		MemoryContextSwitchTo(self->query->estate->es_query_cxt);
-		row = ExecProcNode(self->query->planstate);
-	}
+	if (self->query == NULL || self->is_done)
+		return NULL;
+	caller = MemoryContextSwitchTo(self->query->estate->es_query_cxt);
+	row = ExecProcNode(self->query->planstate);
 	MemoryContextSwitchTo(caller);
 	self->is_done = TupIsNull(row);
 	return self->is_done ? NULL : row;
 }
 
-/* Likewise, but a rescan replays the rows that the query has already returned. */
+/* Stores a row of the query, or none, in the scan slot. */
 static TupleTableSlot *
-next_source_row(QueueScan *self)
+store_row(QueueScan *self, TupleTableSlot *row)
 {
-	TupleTableSlot *row;
-
-	if (self->store == NULL)
-		return query_next(self);
-	if (self->stored_row != NULL && !tuplestore_ateof(self->store) &&
-		tuplestore_gettupleslot(self->store, true, false, self->stored_row))
-		return self->stored_row;
-	row = query_next(self);
-	if (row == NULL)
-		return NULL;
-	if (self->stored_row == NULL)
-	{
-		EState	   *estate = self->state.ss.ps.state;
-		MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
-
-		self->stored_row = ExecInitExtraTupleSlot(estate, CreateTupleDescCopy(self->query->tupDesc),
-												  &TTSOpsMinimalTuple);
-		/* At its end, the store does not return the rows that are added. */
-		(void) tuplestore_gettupleslot(self->store, true, false, self->stored_row);
-		MemoryContextSwitchTo(caller);
-	}
-	tuplestore_puttupleslot(self->store, row);
-	return row;
-}
-
-/* ---- callbacks ---- */
-
-static TupleTableSlot *
-queue_next(ScanState *node)
-{
-	QueueScan  *self = (QueueScan *) node;
-	TupleTableSlot *slot = ExecClearTuple(node->ss_ScanTupleSlot);
-	TupleTableSlot *row = next_source_row(self);
+	TupleTableSlot *slot = ExecClearTuple(self->state.ss.ss_ScanTupleSlot);
 	ListCell   *cell;
 
 	if (row == NULL)
@@ -258,8 +310,165 @@ queue_next(ScanState *node)
 		slot->tts_values[lfirst_int(cell) - 1] = row->tts_values[foreach_current_index(cell)];
 		slot->tts_isnull[lfirst_int(cell) - 1] = row->tts_isnull[foreach_current_index(cell)];
 	}
-	slot->tts_tableOid = RelationGetRelid(node->ss_currentRelation);
+	slot->tts_tableOid = RelationGetRelid(self->state.ss.ss_currentRelation);
 	return ExecStoreVirtualTuple(slot);
+}
+
+/* ---- the cache ---- */
+
+/* Adds a key if the qual has a column on the given side, and parameters on the other. */
+static void
+add_key(QueueScan *self, const OpExpr *qual, int side)
+{
+	Node	   *column = list_nth(qual->args, side);
+	Node	   *value = list_nth(qual->args, 1 - side);
+	CacheKey   *key = palloc(sizeof *key);
+	Oid			functions[2];
+
+	if (!IsA(strip_implicit_coercions(column), Var) || contain_leaked_vars(column) ||
+		contain_var_clause(value) || !has_executor_parameter(value) ||
+		contain_subplans(value) || contain_volatile_functions(value) || !op_strict(qual->opno) ||
+		!op_hashjoinable(qual->opno, exprType(linitial(qual->args))) ||
+		!get_op_hash_functions(qual->opno, &functions[0], &functions[1]))
+		return;
+	for (int i = 0; i < 2; i++)
+	{
+		key->sides[i] = ExecInitExpr(list_nth(qual->args, i ^ side), &self->state.ss.ps);
+		fmgr_info(functions[i ^ side], &key->hash[i]);
+	}
+	key->collation = qual->inputcollid;
+	self->keys = lappend(self->keys, key);
+}
+
+/* Hashes the keys of the row in the scan slot (side 0), or the values that are wanted (side 1). */
+static uint32
+hash_keys(QueueScan *self, int side)
+{
+	ExprContext *econtext = self->state.ss.ps.ps_ExprContext;
+	MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
+	uint32		hash = 0;
+	ListCell   *cell;
+
+	econtext->ecxt_scantuple = self->state.ss.ss_ScanTupleSlot;
+	foreach(cell, self->keys)
+	{
+		CacheKey   *key = lfirst(cell);
+		bool		is_null;
+		Datum		value = ExecEvalExpr(key->sides[side], econtext, &is_null);
+
+		value = is_null ? 0 : FunctionCall1Coll(&key->hash[side], key->collation, value);
+		hash = hash_combine(hash, DatumGetUInt32(value));
+	}
+	MemoryContextSwitchTo(caller);
+	ResetExprContext(econtext);
+	return hash;
+}
+
+static int
+compare_rows(const void *a, const void *b)
+{
+	uint32		left = ((const CachedRow *) a)->hash;
+	uint32		right = ((const CachedRow *) b)->hash;
+
+	return (left > right) - (left < right);
+}
+
+/* Reads all rows of a query that has just started, unless they exceed hash memory. */
+static void
+fill_cache(QueueScan *self)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "mirror queue rows",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller;
+	TupleTableSlot *row;
+	ListCell   *cell;
+
+	foreach(cell, self->state.ss.ps.plan->qual)
+	{
+		if (!is_opclause(lfirst(cell)) || get_rightop(lfirst(cell)) == NULL)
+			continue;
+		add_key(self, lfirst(cell), 0);
+		add_key(self, lfirst(cell), 1);
+	}
+	caller = MemoryContextSwitchTo(context);
+	lake_array_init(&self->rows, lake_current_arena());
+	while (!self->is_too_large && (row = query_next(self)) != NULL)
+	{
+		MinimalTuple copy = ExecCopySlotMinimalTuple(row);
+
+		(void) store_row(self, row);
+		lake_array_append(&self->rows, (CachedRow) {hash_keys(self, 0), copy});
+		self->is_too_large = context->mem_allocated > get_hash_memory_limit();
+	}
+	MemoryContextSwitchTo(caller);
+	if (self->is_too_large)
+	{
+		MemoryContextDelete(context);
+		start_query(self);
+		return;
+	}
+	lake_sort(self->rows.items, self->rows.count, sizeof(CachedRow), compare_rows);
+	self->cached_row = ExecInitExtraTupleSlot(self->state.ss.ps.state,
+											  CreateTupleDescCopy(self->query->tupDesc),
+											  &TTSOpsMinimalTuple);
+}
+
+/* Moves to the first row that can match the current parameters. */
+static void
+search_cache(QueueScan *self)
+{
+	size_t		end = self->rows.count;
+
+	self->wanted_hash = end == 0 ? 0 : hash_keys(self, 1);
+	for (self->next_row = 0; self->next_row < end;)
+	{
+		size_t		middle = (self->next_row + end) / 2;
+
+		if (self->rows.items[middle].hash < self->wanted_hash)
+			self->next_row = middle + 1;
+		else
+			end = middle;
+	}
+}
+
+/* ---- callbacks ---- */
+
+static void
+begin_pass(QueueScan *self)
+{
+	MemoryContext caller = MemoryContextSwitchTo(self->state.ss.ps.state->es_query_cxt);
+	SourceRows	rows = scan_mirror_decide(lake_half(self));
+
+	if (rows != SOURCE_NO_ROWS && self->cached_row == NULL)
+	{
+		PushActiveSnapshot(self->state.ss.ps.state->es_snapshot);
+		if (self->plan == NULL)
+			prepare_query(self, self->lake->mirror->mirror, rows);
+		start_query(self);
+		if (self->is_rescanned && !self->is_correlated && !self->is_too_large)
+			fill_cache(self);
+		PopActiveSnapshot();
+	}
+	if (self->cached_row != NULL)
+		search_cache(self);
+	self->is_started = true;
+	MemoryContextSwitchTo(caller);
+}
+
+static TupleTableSlot *
+queue_next(ScanState *node)
+{
+	QueueScan  *self = (QueueScan *) node;
+
+	if (!self->is_started)
+		begin_pass(self);
+	if (self->cached_row == NULL)
+		return store_row(self, query_next(self));
+	if (self->next_row == self->rows.count ||
+		self->rows.items[self->next_row].hash != self->wanted_hash)
+		return store_row(self, NULL);
+	return store_row(self, ExecStoreMinimalTuple(self->rows.items[self->next_row++].tuple,
+												 self->cached_row, false));
 }
 
 static bool
@@ -279,26 +488,17 @@ queue_begin(CustomScanState *node, EState *estate, int eflags)
 {
 	((QueueScan *) node)->attnums = list_nth(((CustomScan *) node->ss.ps.plan)->custom_private,
 											 QUEUE_PRIVATE_ATTNUMS);
+	(void) lake_half((QueueScan *) node);
 }
 
-/* The query has no executor parameters, so its rows are the same for every rescan. */
 static void
 queue_rescan(CustomScanState *node)
 {
 	QueueScan  *self = (QueueScan *) node;
 
 	ExecScanReScan(&node->ss);
-	if (self->store != NULL)
-		tuplestore_rescan(self->store);
-	else if (self->query != NULL)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
-
-		self->store = tuplestore_begin_heap(false, false, work_mem);
-		self->is_done = false;
-		ExecutorRewind(self->query);
-		MemoryContextSwitchTo(caller);
-	}
+	self->is_rescanned |= self->is_started;
+	self->is_started = false;
 }
 
 static void
@@ -307,8 +507,6 @@ queue_end(CustomScanState *node)
 	QueueScan  *self = (QueueScan *) node;
 
 	ExecClearTuple(node->ss.ss_ScanTupleSlot);
-	if (self->store != NULL)
-		tuplestore_end(self->store);
 	end_query(self);
 }
 

@@ -520,8 +520,7 @@ scan_cache_begin_rows(LakeScan *scan)
 	if (rows == NULL)
 		return false;
 	task_reader_begin_rows(scan->binding.reader, rows, 0, row_buffer_count(rows));
-	if (scan->binding.cached->predicate != NULL)
-		task_reader_filter_rows(scan->binding.reader, scan->binding.cached->predicate);
+	task_reader_filter_rows(scan->binding.reader, scan->binding.cached->predicate);
 	scan->cursor.in_task = true;
 	return true;
 }

@@ -23,7 +23,8 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "data/read/delete_keys.h"
+#include "data/read/hidden_keys.h"
+#include "io/cache_access.h"
 #include "pg/config/selector.h"
 #include "pg/datum/from_datum.h"
 #include "pg/executor/scan/scan_bind.h"
@@ -46,7 +47,7 @@ typedef struct KeyLoader
 	AttrNumber *attnums;		/* in the queue */
 	DatumWriter **writers;
 	RowBuffer  *rows;
-	DeleteKeys *keys;
+	HiddenKeys *keys;
 	int64		loaded;
 } KeyLoader;
 
@@ -63,7 +64,7 @@ flush_keys(KeyLoader *loader)
 	count = row_buffer_batch(loader->rows, 0, &columns);
 	for (int i = 0; i < loader->count; i++)
 		parts[i] = *columns[i];
-	delete_keys_add(loader->keys, 0, parts, count);
+	hidden_keys_add(loader->keys, parts, count);
 	loader->loaded += count;
 	row_buffer_reuse(loader->rows);
 }
@@ -95,9 +96,9 @@ add_key(KeyLoader *loader, TupleTableSlot *entry)
 	PG_END_TRY();
 }
 
-/* Prepares to convert the queue's columns as a refresh would, and sets hidden->fields. */
+/* Prepares to convert the queue's columns as a refresh would. */
 static KeyLoader
-begin_keys(const LakeRelation *relation, Relation queue, HiddenKeys *hidden)
+begin_keys(const LakeRelation *relation, Relation queue)
 {
 	List	   *names = mirror_columns(RelationGetRelid(queue));
 	KeyLoader	loader = {list_length(names)};
@@ -125,11 +126,10 @@ begin_keys(const LakeRelation *relation, Relation queue, HiddenKeys *hidden)
 		loader.writers[i] = datum_writer_create(column->field->type, false, column->type_oid,
 												column->typmod, name);
 	}
-	schema->field_count = hidden->field_count = loader.count;
+	schema->field_count = loader.count;
 	schema->fields = copies;
-	hidden->fields = fields;
 	loader.rows = row_buffer_create(lake_current_arena(), schema);
-	loader.keys = delete_keys_create(lake_current_arena(), loader.count);
+	loader.keys = hidden_keys_create(lake_current_arena(), fields, loader.count);
 	return loader;
 }
 
@@ -137,12 +137,10 @@ begin_keys(const LakeRelation *relation, Relation queue, HiddenKeys *hidden)
 static bool
 load_keys(LakeScan *scan, bool may_stop)
 {
-	static const uint8 applies = true;
 	Relation	queue = table_open(scan->mirror->mirror->queue, AccessShareLock);
 	TableScanDesc entries = table_beginscan(queue, scan->node->ss.ps.state->es_snapshot, 0, NULL);
 	TupleTableSlot *entry = table_slot_create(queue, NULL);
-	HiddenKeys *hidden = palloc(sizeof *hidden);
-	KeyLoader	loader = begin_keys(scan->version.relation, queue, hidden);
+	KeyLoader	loader = begin_keys(scan->version.relation, queue);
 	MemoryContext caller = MemoryContextSwitchTo(scan->cursor.context);
 	bool		fits = true;
 
@@ -153,17 +151,17 @@ load_keys(LakeScan *scan, bool may_stop)
 			continue;
 		flush_keys(&loader);
 		MemoryContextReset(scan->cursor.context);
-		fits = !may_stop || delete_keys_size(loader.keys) <= MAX_KEY_BYTES;
+		fits = !may_stop || hidden_keys_size(loader.keys) <= MAX_KEY_BYTES;
 	}
 	flush_keys(&loader);
 	MemoryContextSwitchTo(caller);
 	ExecDropSingleTupleTableSlot(entry);
 	table_endscan(entries);
 	table_close(queue, NoLock);
-	hidden->probe = key_probe_create(lake_current_arena(), loader.keys, &applies);
+	hidden_keys_finish(loader.keys);
 	scan->mirror->key_count = loader.loaded;
 	if (loader.loaded > 0)
-		scan->mirror->hidden = hidden;
+		scan->mirror->hidden = loader.keys;
 	return fits;
 }
 
@@ -250,19 +248,43 @@ scan_mirror_decide(LakeScan *scan)
 	return scan->mirror->source_rows;
 }
 
+static void
+check_store(void *arg)
+{
+	cache_access_finish(((LakeScan *) arg)->version.relation->store);
+}
+
+/*
+ * Opens a mirror in place of its source, which the query has named.  The source cannot take over
+ * once rows have been returned, so cached metadata must not hide an outage.
+ */
+static void
+begin_for_source(LakeScan *scan)
+{
+	static const LakeSelector current = {LAKE_SELECT_CURRENT};
+
+	scan->user = scan->mirror->mirror->owner;
+	scan->startup.need = NEED_POSSIBLE;
+	scan->startup.leader_selector = &current;
+	scan_begin_relation(scan);
+	if (!scan->startup.is_postponed && !scan_try(scan, check_store))
+		scan->startup.is_postponed = true;
+}
+
 void
 scan_mirror_begin(LakeScan *scan)
 {
 	EState	   *estate = scan->node->ss.ps.state;
 	List	   *param = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
 								 LAKE_PRIVATE_MIRROR);
+	bool		replaces_source = lsecond_int(param);
 	Oid			relid = scan_relid(scan);
 	LakeTableOptions options;
 	LakeSelector selector;
 
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
 	scan->mirror = palloc0(sizeof *scan->mirror);
-	if (selector_of_settings(relid, &selector))
+	if (!replaces_source && selector_of_settings(relid, &selector))
 		set_decision(scan, SOURCE_NO_ROWS);
 	else
 	{
@@ -271,7 +293,10 @@ scan_mirror_begin(LakeScan *scan)
 		scan->startup.is_postponed = !IsParallelWorker() &&
 			!queue_is_complete(scan->mirror->mirror, estate->es_snapshot);
 	}
-	scan_begin_relation(scan);
+	if (replaces_source)
+		begin_for_source(scan);
+	else
+		scan_begin_relation(scan);
 	if (!IsParallelWorker())
 		(void) scan_mirror_decide(scan);
 }

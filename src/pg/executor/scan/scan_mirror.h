@@ -21,7 +21,7 @@ typedef struct ScanMirror
 	const Mirror *mirror;		/* NULL if an old version is read */
 	bool		is_decided;
 	SourceRows	source_rows;
-	const HiddenKeys *hidden;	/* the queued keys, or NULL */
+	const struct HiddenKeys *hidden;	/* the queued keys, or NULL */
 	int64		key_count;
 } ScanMirror;
 

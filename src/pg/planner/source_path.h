@@ -1,0 +1,12 @@
+/*
+ * Paths that read a mirror in place of its source.
+ */
+#ifndef LAKE_SOURCE_PATH_H
+#define LAKE_SOURCE_PATH_H
+
+#include "nodes/pathnodes.h"
+
+/* Adds such paths to a table that has a usable mirror.  Its own paths must exist already. */
+extern void source_paths_add(PlannerInfo *root, RelOptInfo *rel, const RangeTblEntry *rte);
+
+#endif							/* LAKE_SOURCE_PATH_H */
