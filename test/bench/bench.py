@@ -4,7 +4,7 @@
 
 Parts: q6 parquet count project temp analyze parallel point travel changes planning
 metadata memory write commits history merge keys primary_keys compaction delta remote requests scale
-analytics (all by default), streaming and tpcb.
+analytics mirrors (all by default), streaming and tpcb.
 """
 
 import json
@@ -28,6 +28,7 @@ import history
 import hudi_scans
 import keys
 import merge
+import mirrors
 import primary_keys
 import remote
 import request_counts
@@ -41,7 +42,7 @@ PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "count", "project", "temp", "a
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
-                         "requests", "scale", "analytics"]
+                         "requests", "scale", "analytics", "mirrors"]
 HERE = os.path.dirname(os.path.abspath(__file__))
 GROUP = 120000
 FILES = {"snappy": "li", "zstd": "li", "clustered": "lic"}
@@ -478,6 +479,10 @@ def bench_primary_keys(server, duck):
     primary_keys.measure(server)
 
 
+def bench_mirrors(server, duck):
+    mirrors.measure()
+
+
 def bench_tpcb(server, duck):
     primary_keys.measure_tpcb(server)
 
@@ -557,7 +562,7 @@ def main():
     machine()
     server, duck = Server(), Duck()
     # Those parts have their own data.
-    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics"}:
+    if set(PARTS) - {"commits", "keys", "primary_keys", "tpcb", "requests", "scale", "analytics", "mirrors"}:
         write_data()
         write_sorted()
         create_tables()

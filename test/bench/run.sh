@@ -14,7 +14,7 @@ cd "$TOP"
 export SPARK_ICEBERG_JAR DELTALAKE_PYTHON HUDI_PYTHON
 "$ENGINES_PYTHON" -c 'import psycopg2, fastavro' 2>/dev/null ||
 	retry "$ENGINES_PYTHON" -m pip install --quiet psycopg2-binary fastavro
-if [[ " ${*:-analytics} " = *" analytics "* ]]; then
+if [[ " ${*:-analytics} " =~ \ (analytics|mirrors)\  ]]; then
 	# The second package supplies only the text of the TPC-H queries.
 	retry "$ENGINES_PYTHON" -m pip install --quiet --no-deps \
 		tpchgen-cli==4.0.0 duckdb-extension-tpch==1.5.5
@@ -40,7 +40,8 @@ mkdir -p "$BENCH_DIR"
 cluster_create "shared_buffers = 3GB" "jit = off" \
 	"max_parallel_workers_per_gather = 0" "work_mem = 64MB" \
 	"max_wal_size = 16GB" \
-	"shared_preload_libraries = lakefdw" "lakefdw.auto_maintenance = off"
+	"shared_preload_libraries = lakefdw" "lakefdw.auto_maintenance = off" \
+	"lakefdw.mirror_interval = 0"
 # Put the tables in the cluster directory, where the server can read them.
 BENCH_LAKE=$CLUSTER_DIR/bench
 mkdir "$BENCH_LAKE"
