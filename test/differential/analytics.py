@@ -13,9 +13,11 @@ SCRIPT_QUERIES = 750
 # Enough for several batches, and for hash tables that exceed 64kB.
 LARGE_ROWS = 5000
 
-# "local" and "large_local" are heap tables in both databases.
+# "local" and "large_local" are heap tables in both databases.  So is "source", whose mirror
+# has queued changes.
 SMALL_TABLES = ["plain", "changed", "split"] * 4 + [
-    "parent", "parent", "filed", "filed", "local", "local", "empty", "barrier", "combined"]
+    "parent", "parent", "filed", "filed", "local", "local", "empty", "barrier", "combined",
+    "source", "source", "source_lake", "source_lake"]
 LARGE_TABLES = ["large", "large", "large", "large_local"]
 # Columns in which few rows have the same value, by kind.
 SELECTIVE = {"int": ["id", "k"], "text": ["name"], "uuid": ["u"]}
@@ -24,6 +26,7 @@ PLANNER_SETTINGS = [
     ["enable_hashagg = off"], ["enable_material = off"],
     ["enable_partitionwise_aggregate = on", "enable_partitionwise_join = on"],
     ["join_collapse_limit = 1"], ["TimeZone = 'America/New_York'"]]
+USE_MIRRORS = ["lakefdw.use_mirrors = on", "seq_page_cost = 1e7", "random_page_cost = 1e7"]
 LITTLE_MEMORY = ["work_mem = '64kB'", "hash_mem_multiplier = 1"]
 NESTED_LOOPS = ["enable_hashjoin = off", "enable_mergejoin = off", "enable_material = off",
                 "enable_memoize = off"]
@@ -290,6 +293,8 @@ class Generator(Expressions):
             settings += LITTLE_MEMORY
         if parallel and self.chance(0.25 if self.large else 0.02):
             settings += plans.PARALLEL + [f"parallel_leader_participation = {self.pick('on', 'off')}"]
+        if not self.large and self.chance(0.4):
+            settings += USE_MIRRORS
         if self.chance(0.1):
             settings.append(plans.VERBOSE)
         return [f"SET LOCAL {setting}" for setting in settings]
@@ -334,6 +339,9 @@ class Generator(Expressions):
             self.create("filed", 20000, server="file"), self.insert("filed", 0, 10), self.insert("filed", 5, 20),
             self.create("empty", 20000),
             "CREATE TABLE local (LIKE fact, PRIMARY KEY (id))", self.insert("local", 0, 20),
+            "CREATE TABLE source (LIKE fact, PRIMARY KEY (id))", self.insert("source", 0, 20),
+            "CALL create_mirror('source')", self.insert("source", 21, 24), "DELETE FROM source WHERE id % 7 = 1",
+            "UPDATE source SET i4 = i8, s = v, id = id + 30 * (id % 2) WHERE id % 5 = 2",
             "CREATE VIEW barrier WITH (security_barrier) AS SELECT * FROM plain WHERE i2 <> 0",
             "CREATE VIEW combined AS TABLE changed UNION ALL SELECT * FROM local WHERE id < 8",
             "CREATE TABLE parent (LIKE fact) PARTITION BY RANGE (id)",

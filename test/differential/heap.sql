@@ -20,6 +20,10 @@ CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
 	SELECT run(format('DROP TABLE %s CASCADE', name::regclass))
 $$;
 
+CREATE PROCEDURE create_mirror(name text) LANGUAGE sql AS $$
+	SELECT run(format('CREATE VIEW %I AS TABLE %I', name || '_lake', name))
+$$;
+
 CREATE PROCEDURE create_alias(name text, server text) LANGUAGE sql AS $$
 	SELECT run(format('CREATE VIEW %I AS TABLE %I', name || '_alias', name))
 $$;

@@ -44,6 +44,14 @@ LANGUAGE sql AS $$
 			name, columns, server, table_options(name, server), key, options) END)
 $$;
 
+-- Creates the mirror <name>_lake and copies the rows.
+CREATE PROCEDURE create_mirror(name text) LANGUAGE plpgsql AS $$
+BEGIN
+	PERFORM lake.mirror(name::regclass, 'hosted');
+	COMMIT;
+	CALL lake.refresh_mirrors();
+END $$;
+
 CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
 	SELECT run(format('DROP FOREIGN TABLE %s CASCADE', name::regclass));
 	SELECT lake.drop_table('hosted', 'test.' || name);
