@@ -6,11 +6,11 @@
 
 #include "compute/predicate.h"
 #include "data/read/column_map.h"
+#include "data/read/delete_keys.h"
 #include "data/read/deletes.h"
 #include "data/read/equality_deletes.h"
 #include "data/read/read_options.h"
 #include "data/read/reader_column.h"
-#include "data/read/hidden_keys.h"
 #include "data/read/task_columns.h"
 #include "parquet/format/parquet.h"
 #include "parquet/read/parquet_reader.h"

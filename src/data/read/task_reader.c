@@ -20,7 +20,6 @@
 #include "data/read/deletes.h"
 #include "data/read/equality_deletes.h"
 #include "data/read/read_options.h"
-#include "data/read/hidden_keys.h"
 #include "data/read/reader_column.h"
 #include "data/read/reader_top_n.h"
 #include "data/read/row_group_filter.h"

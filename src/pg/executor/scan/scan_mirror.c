@@ -23,7 +23,7 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 
-#include "data/read/hidden_keys.h"
+#include "data/read/delete_keys.h"
 #include "io/cache_access.h"
 #include "pg/config/selector.h"
 #include "pg/datum/from_datum.h"
