@@ -400,6 +400,33 @@ CREATE FUNCTION lake.lakefdw_mirror_link() RETURNS trigger
 COMMENT ON FUNCTION lake.lakefdw_mirror_link() IS
   'internal: marks the triggers that link the queue of a mirror to its tables';
 
+CREATE FUNCTION lake.lakefdw_follow_source() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_follow_source() IS
+  'internal: makes mirrors follow DDL on their sources';
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_start" ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_start" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
+  'locks mirrors before their sources, and notes the partitions that leave them';
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
+    'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
+    'CREATE SCHEMA')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
+  'makes mirrors follow CREATE and ALTER commands';
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_drop" ON sql_drop
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_drop" IS
+  'makes mirrors follow DROP commands';
+
 CREATE FUNCTION lake.mirror(source regclass, server name = NULL, options jsonb = '{}',
     name text = NULL) RETURNS regclass
   AS 'MODULE_PATHNAME', 'lakefdw_mirror'

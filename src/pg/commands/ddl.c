@@ -14,6 +14,7 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_depend.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "commands/event_trigger.h"
 #include "executor/spi.h"
@@ -40,6 +41,7 @@
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
+#include "pg/mirror/mirror.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -437,6 +439,31 @@ read_alteration(Oid relid, const Node *statement, CommandId start)
 	return change;
 }
 
+/* Rejects a definition that would keep a mirror from following its source. */
+static void
+check_mirror(const TableChange *change, const List *constraints)
+{
+	bool		differs = ddl_changes_row_type(change) || constraints != NIL ||
+		has_superclass(change->relid);
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		differs |= before->not_null != after->not_null || before->collation != after->collation ||
+			!equal(before->options, after->options) ||
+			!equal(before->default_value, after->default_value) ||
+			!equal(before->virtual_value, after->virtual_value);
+	}
+	if (differs)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot change the columns, constraints or parents of mirror \"%s\"",
+					   change->name),
+				errhint("Change its source instead."));
+}
+
 /* in_column_type is true if a composite type that the table uses has changed. */
 static void
 table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_type)
@@ -447,16 +474,24 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 		(ddl_changes_annotations(change) && shares_schema(relid));
 	List	   *constraints = ddl_new_constraints(change);
 	List	   *targets = NIL;
+	bool		is_mirror = ddl_get_option(change->before.options, "mirror") != NULL;
 	int			nest_level;
 
 	/* A path in the options may have become valid with a new owner. */
 	record_directories(change, is_remapped(change));
+
+	/* What comes from the source or its types is left to the next refresh. */
+	if (is_mirror && (ddl_is_following_lake() || in_column_type || IsA(statement, DropStmt) ||
+					  IsA(statement, DropOwnedStmt)))
+		return;
 	if (!in_column_type && is_restore_step(change))
 	{
 		if (restores_field(change))
 			create_placeholder(relid, PLACEHOLDER_COLUMN_CHANGED);
 		return;
 	}
+	if (is_mirror)
+		check_mirror(change, constraints);
 	if (!applies && constraints == NIL)
 		return;
 	ddl_follow_key(change);
@@ -531,7 +566,7 @@ add_checked_users(List *relids, const TableChange *change)
 		if (retypes_column(change) || owner == relation_owner(change->relid) ||
 			is_member_of_role_nosuper(GetUserId(), owner))
 			relids = list_append_unique_oid(relids, relid);
-		else if (is_lake_foreign_table(relid))
+		else if (is_lake_foreign_table(relid) && mirror_option(relid) == NULL)
 			ereport(WARNING,
 					errmsg("foreign table \"%s\" may no longer match its lake table",
 						   get_rel_name(relid)),
@@ -601,7 +636,7 @@ domain_altered(const AlterDomainStmt *statement, CommandId start)
 		Oid			relid = lfirst_oid(cell);
 		int			nest_level;
 
-		if (!is_lake_foreign_table(relid))
+		if (!is_lake_foreign_table(relid) || mirror_option(relid) != NULL)
 			continue;
 		LockRelationOid(relid, ShareLock);
 		nest_level = begin_table();

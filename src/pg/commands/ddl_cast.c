@@ -378,9 +378,8 @@ ddl_reject_using(const TableChange *change)
 	}
 }
 
-/* Does a cast call no function, as when it raises the limit of a varchar? */
-static bool
-only_relabels(Node *expression)
+bool
+ddl_only_relabels(Node *expression)
 {
 	Expr	   *node = expression_planner((Expr *) expression);
 
@@ -405,7 +404,7 @@ keeps_stored_values(TableChange *change, int index, Node *expression)
 	if (!typemap_is_readable(type, before->type_oid, before->typmod) ||
 		((from == JSONOID || type_is_enum(from)) && exprType(expression) == TEXTOID))
 		return true;
-	if (only_relabels(expression) && to != BPCHAROID && !typemap_uses_text_form(type, from) &&
+	if (ddl_only_relabels(expression) && to != BPCHAROID && !typemap_uses_text_form(type, from) &&
 		!typemap_uses_text_form(type, to))
 		return true;
 	while (type->kind == LAKE_LIST)

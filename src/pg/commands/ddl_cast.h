@@ -25,6 +25,9 @@ extern void ddl_find_using(TableChange *change, const Node *statement);
  */
 extern void ddl_choose_conversion(TableChange *change, int index, bool is_promotable);
 
+/* Does a cast call no function, as when it raises the limit of a varchar? */
+extern bool ddl_only_relabels(Node *expression);
+
 /* Raises 0A000 for a USING clause that is more than a cast, in a table that is not rewritten. */
 extern void ddl_reject_using(const TableChange *change);
 

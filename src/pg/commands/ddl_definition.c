@@ -146,6 +146,10 @@ read_columns(TableDefinition *definition, Oid relid, int count, Snapshot snapsho
 		if (attribute->attnum <= 0 || attribute->attnum > count || attribute->attisdropped)
 			continue;
 		column = &columns[attribute->attnum - 1];
+		column->key.attribute = pstrdup(NameStr(attribute->attname));
+		column->type_oid = attribute->atttypid;
+		column->typmod = attribute->atttypmod;
+		column->collation = attribute->attcollation;
 		if (compat_is_virtual_generated(attribute))
 		{
 			column->virtual_value = read_expression(relid, attribute->attnum, snapshot);
@@ -153,10 +157,6 @@ read_columns(TableDefinition *definition, Oid relid, int count, Snapshot snapsho
 		}
 		column->is_stored = true;
 		column->options = ddl_row_options(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions);
-		column->key.attribute = pstrdup(NameStr(attribute->attname));
-		column->type_oid = attribute->atttypid;
-		column->typmod = attribute->atttypmod;
-		column->collation = attribute->attcollation;
 		column->not_null = attribute->attnotnull && !bms_is_member(attribute->attnum, unvalidated);
 		if (attribute->attgenerated == ATTRIBUTE_GENERATED_STORED)
 			column->generation = read_expression(relid, attribute->attnum,
@@ -523,8 +523,8 @@ ddl_quoted_name(Oid relid)
 									  get_rel_name(relid));
 }
 
-static void
-run_following_lake(const char *sql)
+void
+ddl_run_following(const char *sql)
 {
 	bool		was_following = is_following_lake;
 
@@ -546,14 +546,14 @@ run_following_lake(const char *sql)
 void
 ddl_follow_lake(Oid relid, bool only, const char *action)
 {
-	run_following_lake(psprintf("ALTER FOREIGN TABLE %s%s %s", only ? "ONLY " : "",
-								ddl_quoted_name(relid), action));
+	ddl_run_following(psprintf("ALTER FOREIGN TABLE %s%s %s", only ? "ONLY " : "",
+							   ddl_quoted_name(relid), action));
 }
 
 void
 ddl_follow_drop(Oid relid)
 {
-	run_following_lake(psprintf("DROP FOREIGN TABLE %s RESTRICT", ddl_quoted_name(relid)));
+	ddl_run_following(psprintf("DROP FOREIGN TABLE %s RESTRICT", ddl_quoted_name(relid)));
 }
 
 bool

@@ -55,9 +55,8 @@ copy_type(const LakeType *type)
 	return copy;
 }
 
-/* Widens a field to the wanted type.  Returns false if that is impossible. */
-static bool
-promote_field(LakeField *field, const LakeType *wanted)
+bool
+ddl_promote_field(LakeField *field, const LakeType *wanted)
 {
 	const LakeType *old = field->type;
 	LakeType   *type;
@@ -77,7 +76,7 @@ promote_field(LakeField *field, const LakeType *wanted)
 	for (int i = 0; i < type->field_count; i++)
 	{
 		if (strcmp(type->fields[i].name, wanted->fields[i].name) != 0 ||
-			!promote_field(&type->fields[i], wanted->fields[i].type))
+			!ddl_promote_field(&type->fields[i], wanted->fields[i].type))
 			return false;
 	}
 	return true;
@@ -115,7 +114,7 @@ change_type(const StructEdit *edit, int index, LakeField *field)
 	const LakeField wanted = column_lake_field(edit->change->relid, index + 1, path,
 											   edit->with_defaults);
 	LakeField	promoted = *field;
-	bool		is_promotable = promote_field(&promoted, wanted.type) &&
+	bool		is_promotable = ddl_promote_field(&promoted, wanted.type) &&
 		(edit->table->after.scope.table->format->promotes_types ||
 	 strcmp(lake_type_text(lake_current_arena(), field->type),
 			lake_type_text(lake_current_arena(), promoted.type)) == 0);

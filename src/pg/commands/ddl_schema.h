@@ -19,4 +19,7 @@
 extern LakeSchema *ddl_derive_schema(TableChange *change, bool with_defaults,
 									 LakeField **fields);
 
+/* Widens a field to the wanted type.  Returns false, and spoils it, if that is impossible. */
+extern bool ddl_promote_field(LakeField *field, const LakeType *wanted);
+
 #endif							/* LAKE_DDL_SCHEMA_H */

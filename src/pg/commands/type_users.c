@@ -19,6 +19,7 @@
 #include "utils/syscache.h"
 
 #include "pg/commands/type_users.h"
+#include "pg/mirror/mirror.h"
 #include "pg/util/lake_objects.h"
 
 List *
@@ -55,7 +56,8 @@ add_type_users(List *relids, Oid type_oid)
 /*
  * Files store labels, so after a rename their rows would become unreadable, or
  * change meaning if the label is reused.  The table of any role prevents the
- * rename, just as it prevents changing the type of an attribute.
+ * rename, just as it prevents changing the type of an attribute.  A mirror is
+ * copied again instead.
  */
 void
 check_enum_change(const AlterEnumStmt *statement)
@@ -70,7 +72,7 @@ check_enum_change(const AlterEnumStmt *statement)
 	{
 		Oid			relid = lfirst_oid(cell);
 
-		if (is_lake_foreign_table(relid))
+		if (is_lake_foreign_table(relid) && mirror_option(relid) == NULL)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot rename a value of type %s because foreign table \"%s\" uses it",

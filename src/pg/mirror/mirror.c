@@ -24,26 +24,28 @@
 #include "commands/trigger.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
+#include "rewrite/rewriteHandler.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/rls.h"
+#include "utils/ruleutils.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
 #include "pg/config/option.h"
 #include "pg/mirror/mirror.h"
+#include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
 /* ---- links ---- */
 
-/* Returns the OID of a trigger function in schema lake, or InvalidOid. */
-static Oid
-trigger_function(const char *name)
+Oid
+mirror_link_function(void)
 {
-	return GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum(name),
+	return GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum("lakefdw_mirror_link"),
 						   PointerGetDatum(buildoidvector(NULL, 0)),
 						   ObjectIdGetDatum(get_namespace_oid("lake", true)));
 }
@@ -104,8 +106,9 @@ mirror_hides_rows(const Mirror *mirror, Oid role)
 	return check_enable_rls(mirror->source, role, true) == RLS_ENABLED;
 }
 
-Mirror *
-mirror_find(const char *name)
+/* Locks only the queue, which is enough for a caller that has locked the source or the target. */
+static Mirror *
+read_mirror(const char *name)
 {
 	Oid			relid = get_relname_relid(name, get_namespace_oid("lake", true));
 	Relation	queue = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
@@ -123,6 +126,32 @@ mirror_find(const char *name)
 	return mirror;
 }
 
+/* DDL locks the queue last, and would deadlock with a session that had begun with it. */
+Mirror *
+mirror_find(const char *name)
+{
+	const Mirror *mirror = mirror_peek(name);
+
+	if (mirror != NULL && OidIsValid(mirror->target))
+		LockRelationOid(mirror->target, AccessShareLock);
+	return read_mirror(name);
+}
+
+const char *
+mirror_option(Oid relid)
+{
+	return is_lake_foreign_table(relid) ? options_find(GetForeignTable(relid)->options, "mirror") :
+		NULL;
+}
+
+bool
+mirror_has_target(const Mirror *mirror)
+{
+	const char *option = mirror_option(mirror->target);
+
+	return option != NULL && strcmp(option, mirror->name) == 0;
+}
+
 static _Noreturn void
 throw_incomplete(const char *name, const char *detail)
 {
@@ -137,10 +166,8 @@ void
 mirror_check(const Mirror *mirror)
 {
 	const char *name = get_rel_name(mirror->target);
-	const char *option = !is_lake_foreign_table(mirror->target) ? NULL :
-		options_find(GetForeignTable(mirror->target)->options, "mirror");
 
-	if (option == NULL || strcmp(option, mirror->name) != 0)
+	if (!mirror_has_target(mirror))
 		throw_incomplete(mirror->name, _("Its queue has no foreign table."));
 	if (!OidIsValid(relation_owner(mirror->source)))
 		throw_incomplete(name, _("It has no source."));
@@ -152,7 +179,7 @@ mirror_check(const Mirror *mirror)
 Mirror *
 mirror_of_target(Oid relid, const char *name)
 {
-	Mirror	   *mirror = mirror_find(name);
+	Mirror	   *mirror = read_mirror(name);
 
 	if (mirror == NULL || mirror->target != relid)
 		throw_incomplete(get_rel_name(relid), _("It has no queue."));
@@ -181,7 +208,7 @@ mirrors_of_source(Relation rel)
 	}
 	foreach(cell, names)
 	{
-		Mirror	   *mirror = mirror_find(lfirst(cell));
+		Mirror	   *mirror = read_mirror(lfirst(cell));
 
 		if (mirror != NULL &&
 			(mirror->source == RelationGetRelid(rel) ||
@@ -192,15 +219,70 @@ mirrors_of_source(Relation rel)
 	return mirrors;
 }
 
-/* Returns the table that a trigger is on, or InvalidOid. */
-static Oid
-table_of_trigger(Oid trigger)
+/*
+ * Returns the OIDs of the triggers that depend on an object, but stops at limit.  The snapshot
+ * may be NULL.
+ */
+static List *
+dependent_triggers(Oid class_id, Oid object_id, Snapshot snapshot, int limit)
+{
+	Relation	rel = table_open(DependRelationId, AccessShareLock);
+	List	   *triggers = NIL;
+	ScanKeyData keys[2];
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(class_id));
+	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(object_id));
+	scan = systable_beginscan(rel, DependReferenceIndexId, true, snapshot, lengthof(keys), keys);
+	while (list_length(triggers) < limit && (tuple = systable_getnext(scan)) != NULL)
+	{
+		Form_pg_depend dependency = (Form_pg_depend) GETSTRUCT(tuple);
+
+		if (dependency->classid == TriggerRelationId)
+			triggers = lappend_oid(triggers, dependency->objid);
+	}
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return triggers;
+}
+
+/* Returns the name of the queue that a trigger is on, or NULL unless the trigger is a link. */
+static char *
+queue_of_link(Oid trigger)
 {
 	Relation	rel = table_open(TriggerRelationId, AccessShareLock);
 	HeapTuple	tuple = get_catalog_object_by_oid(rel, Anum_pg_trigger_oid, trigger);
+	Form_pg_trigger link = HeapTupleIsValid(tuple) ? (Form_pg_trigger) GETSTRUCT(tuple) : NULL;
 
 	table_close(rel, AccessShareLock);
-	return HeapTupleIsValid(tuple) ? ((Form_pg_trigger) GETSTRUCT(tuple))->tgrelid : InvalidOid;
+	return link != NULL && link->tgfoid == mirror_link_function() &&
+		get_rel_namespace(link->tgrelid) == get_namespace_oid("lake", true) ?
+		get_rel_name(link->tgrelid) : NULL;
+}
+
+bool
+mirrors_exist(Snapshot snapshot)
+{
+	return dependent_triggers(ProcedureRelationId, mirror_link_function(), snapshot, 1) != NIL;
+}
+
+Mirror *
+mirror_of_source(Oid relid)
+{
+	ListCell   *cell;
+
+	foreach(cell, dependent_triggers(RelationRelationId, relid, NULL, INT_MAX))
+	{
+		const char *name = queue_of_link(lfirst_oid(cell));
+		Mirror	   *mirror = name == NULL ? NULL : mirror_peek(name);
+
+		if (mirror != NULL && mirror->source == relid)
+			return mirror;
+	}
+	return NULL;
 }
 
 static int
@@ -212,38 +294,25 @@ compare_names(const ListCell *a, const ListCell *b)
 List *
 mirror_names(void)
 {
-	Relation	rel = table_open(DependRelationId, AccessShareLock);
-	List	   *queues = NIL;
 	List	   *names = NIL;
-	ScanKeyData keys[2];
-	SysScanDesc scan;
-	HeapTuple	tuple;
+	const char *previous = "";
 	ListCell   *cell;
 
-	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(ProcedureRelationId));
-	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(trigger_function("lakefdw_mirror_link")));
-	scan = systable_beginscan(rel, DependReferenceIndexId, true, NULL, lengthof(keys), keys);
-	while ((tuple = systable_getnext(scan)) != NULL)
+	foreach(cell, dependent_triggers(ProcedureRelationId, mirror_link_function(), NULL, INT_MAX))
 	{
-		Form_pg_depend dependency = (Form_pg_depend) GETSTRUCT(tuple);
+		char	   *name = queue_of_link(lfirst_oid(cell));
 
-		if (dependency->classid == TriggerRelationId)
-			queues = lappend_oid(queues, table_of_trigger(dependency->objid));
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	list_sort(queues, list_oid_cmp);
-	list_deduplicate_oid(queues);
-	foreach(cell, queues)
-	{
-		char	   *name = get_rel_name(lfirst_oid(cell));
-
-		if (name != NULL && get_rel_namespace(lfirst_oid(cell)) == get_namespace_oid("lake", true))
+		if (name != NULL)
 			names = lappend(names, name);
 	}
 	list_sort(names, compare_names);
+	foreach(cell, names)
+	{
+		if (strcmp(lfirst(cell), previous) == 0)
+			names = foreach_delete_current(names, cell);
+		else
+			previous = lfirst(cell);
+	}
 	return names;
 }
 
@@ -275,7 +344,7 @@ mirror_is_tracking(const Mirror *mirror)
 List *
 mirror_columns(Oid relid)
 {
-	Relation	rel = table_open(relid, NoLock);
+	Relation	rel = table_open(relid, AccessShareLock);
 	List	   *names = NIL;
 
 	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
@@ -332,13 +401,36 @@ mirror_same_key_sql(const Mirror *mirror, const char *left, const char *right)
 	return sql->data;
 }
 
-/* Changes of a plain table's inheritance children are not queued. */
 char *
 mirror_source_rows_sql(const Mirror *mirror, const List *columns)
 {
-	return psprintf("SELECT %s FROM %s%s s", mirror_column_list_sql(columns),
-					get_rel_relkind(mirror->source) == RELKIND_RELATION ? "ONLY " : "",
+	return psprintf("SELECT %s FROM %s s", mirror_column_list_sql(columns),
 					mirror_quoted_name(mirror->source));
+}
+
+/* A trigger does not see the values of virtual columns, so the queue lacks those. */
+static char *
+queued_values_sql(const Mirror *mirror, const List *columns)
+{
+	Relation	source = table_open(mirror->source, NoLock);
+	StringInfo	sql = makeStringInfo();
+	ListCell   *cell;
+
+	foreach(cell, columns)
+	{
+		const char *name = strVal(lfirst(cell));
+		AttrNumber	attnum = get_attnum(mirror->source, name);
+
+		appendStringInfoString(sql, sql->len > 0 ? ", " : "");
+		if (attnum > 0 &&
+			compat_is_virtual_generated(TupleDescAttr(RelationGetDescr(source), attnum - 1)))
+			appendStringInfo(sql, "%s AS ",
+							 deparse_expression(build_column_default(source, attnum),
+												deparse_context_for("s", mirror->source), true, true));
+		appendStringInfoString(sql, quote_identifier(name));
+	}
+	table_close(source, NoLock);
+	return sql->data;
 }
 
 /*
@@ -352,7 +444,7 @@ mirror_queued_rows_sql(const Mirror *mirror, const List *columns)
 	const char *key = mirror_column_list_sql(mirror_columns(mirror->queue));
 
 	if (!mirror->has_key)
-		return psprintf("SELECT %s FROM ONLY %s s", mirror_column_list_sql(columns), queue);
+		return psprintf("SELECT %s FROM ONLY %s s", queued_values_sql(mirror, columns), queue);
 	return psprintf("SELECT s.* FROM (SELECT DISTINCT %s FROM ONLY %s ORDER BY %s) q,"
 					" LATERAL (%s WHERE %s OFFSET 0) s",
 					key, queue, key, mirror_source_rows_sql(mirror, columns),

@@ -6,6 +6,7 @@
 
 #include "nodes/pg_list.h"
 #include "utils/relcache.h"
+#include "utils/snapshot.h"
 
 /* The names of the queue's triggers, whose FROM clauses name the other two tables */
 #define MIRROR_LINK_KEYS	"keys_of"
@@ -26,11 +27,26 @@ typedef struct Mirror
 } Mirror;
 
 /*
- * Reads the links of the queue with this name, and locks the queue in ACCESS SHARE mode.
- * Returns NULL if there is no such table.  Like all Mirrors, the result is in the current
- * memory context.  It can be incomplete, as during a restore; see mirror_check().
+ * Reads the links of the queue with this name, and locks the foreign table and the queue in
+ * ACCESS SHARE mode.  Returns NULL if there is no such table.  Like all Mirrors, the result is in
+ * the current memory context.  It can be incomplete, as during a restore; see mirror_check().
  */
 extern Mirror *mirror_find(const char *name);
+
+/* Returns the mirror whose source is this very table, or NULL.  Takes no lock. */
+extern Mirror *mirror_of_source(Oid relid);
+
+/* Does a snapshot of the system catalogs show any link? */
+extern bool mirrors_exist(Snapshot snapshot);
+
+/* Returns the OID of the function of all links, or InvalidOid. */
+extern Oid	mirror_link_function(void);
+
+/* Returns the option "mirror" of a relation, or NULL if it has none. */
+extern const char *mirror_option(Oid relid);
+
+/* Does the mirror have a foreign table, and does that name the queue? */
+extern bool mirror_has_target(const Mirror *mirror);
 
 /* Likewise, but slower, and takes no lock. */
 extern Mirror *mirror_peek(const char *name);

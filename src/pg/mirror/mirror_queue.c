@@ -29,6 +29,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/extension_objects.h"
 
@@ -181,6 +182,14 @@ find_mirror(const TriggerData *data)
 {
 	ListCell   *cell;
 
+	/*
+	 * A trigger that was renamed has been replaced, and would queue each row
+	 * twice.
+	 */
+	if (strcmp(data->tg_trigger->tgname,
+			   mirror_trigger_name(data->tg_trigger->tgargs[0],
+								   TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) != 0)
+		return NULL;
 	foreach(cell, mirrors_of_source(data->tg_relation))
 	{
 		const Mirror *mirror = lfirst(cell);
@@ -306,6 +315,7 @@ Datum
 lakefdw_mirror_change(PG_FUNCTION_ARGS)
 {
 	const TriggerData *data = (TriggerData *) fcinfo->context;
+	const Mirror *mirror;
 
 	if (!CALLED_AS_TRIGGER(fcinfo) || data->tg_trigger->tgnargs != 1 ||
 		!(TRIGGER_FIRED_BY_TRUNCATE(data->tg_event) ||
@@ -316,8 +326,8 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 					   "lakefdw_mirror_change"));
 	if (!TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
 		capture_row(data);
-	else if (find_mirror(data) != NULL)
-		mirror_state_mark_stale(data->tg_trigger->tgargs[0], MIRROR_ALL_ROWS, true);
+	else if ((mirror = find_mirror(data)) != NULL)
+		mirror_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	PG_RETURN_POINTER(NULL);
 }
 

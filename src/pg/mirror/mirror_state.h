@@ -15,6 +15,9 @@
 /* The condition under which the whole lake table is stale */
 #define MIRROR_ALL_ROWS "true"
 
+/* The condition that asks for a refresh, although no row has changed */
+#define MIRROR_NO_ROWS "false"
+
 typedef struct MirrorState
 {
 	bool		is_copied;		/* has any refresh completed? */

@@ -295,6 +295,15 @@ field_in_schema(const LakeField *field, const LakeSchema *schema)
 	return copy;
 }
 
+/* typemap_lake_type() would repeat its notice about numeric in every query. */
+static const LakeType *
+declared_type(Form_pg_attribute attribute)
+{
+	return attribute->atttypid == NUMERICOID && attribute->atttypmod < 0 ? &string_type :
+		typemap_lake_type(lake_current_arena(), attribute->atttypid, attribute->atttypmod, 0,
+						  NameStr(attribute->attname));
+}
+
 /* Returns a copy of an untyped field that has the type of its column. */
 static const LakeField *
 with_declared_type(const LakeField *field, Form_pg_attribute attribute)
@@ -302,16 +311,7 @@ with_declared_type(const LakeField *field, Form_pg_attribute attribute)
 	LakeField  *copy = palloc(sizeof *copy);
 
 	*copy = *field;
-
-	/*
-	 * typemap_lake_type() would repeat its notice about numeric in every
-	 * query.
-	 */
-	if (attribute->atttypid == NUMERICOID && attribute->atttypmod < 0)
-		copy->type = &string_type;
-	else
-		copy->type = typemap_lake_type(lake_current_arena(), attribute->atttypid,
-									   attribute->atttypmod, 0, NameStr(attribute->attname));
+	copy->type = declared_type(attribute);
 	return lake_type_is_nested(copy->type) ? field : copy;
 }
 
@@ -470,15 +470,29 @@ check_concurrent_alter(const ColumnScope *scope, Form_pg_attribute attribute)
 				errhint("The transaction might succeed if retried."));
 }
 
+/* Returns a field that no file has, for a column of a mirror that awaits its next refresh. */
+static const LakeField *
+absent_field(Form_pg_attribute attribute)
+{
+	LakeField  *field = palloc0(sizeof *field);
+
+	field->id = LAKE_MAX_USER_FIELD_ID - attribute->attnum;
+	field->name = name_to_lake(pstrdup(NameStr(attribute->attname)));
+	field->type = declared_type(attribute);
+	return field;
+}
+
 /* Returns the field to read for an attribute, or raises an error. */
 static const LakeField *
-bind_column(const ColumnScope *scope, Oid relid, Form_pg_attribute attribute)
+bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attribute attribute)
 {
 	ColumnKey	key = {.attribute = NameStr(attribute->attname)};
 	const LakeField *field;
 
-	options_get_column(relid, attribute->attnum, &key.column_name,
+	options_get_column(relation->relid, attribute->attnum, &key.column_name,
 					   &key.field_id);
+	if (relation->options->mirror != NULL && key.field_id < 0 && key.column_name == NULL)
+		return absent_field(attribute);
 	field = binding_find_field(scope, &key, true);
 	if (field == NULL)
 	{
@@ -517,6 +531,19 @@ extend_schema(LakeRelation *relation)
 	}
 }
 
+bool
+binding_lacks_fields(const LakeRelation *relation)
+{
+	for (int i = 0; i < relation->column_count; i++)
+	{
+		const LakeField *field = relation->columns[i].field;
+
+		if (field != NULL && field->id == LAKE_MAX_USER_FIELD_ID - relation->columns[i].attnum)
+			return true;
+	}
+	return false;
+}
+
 void
 binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 					 TupleDesc descriptor)
@@ -539,7 +566,7 @@ binding_bind_columns(LakeRelation *relation, const ColumnScope *scope,
 		column->typmod = attribute->atttypmod;
 		column->collation = attribute->attcollation;
 		column->field = scope == NULL ? &unknown_field :
-			bind_column(scope, relation->relid, attribute);
+			bind_column(scope, relation, attribute);
 	}
 	if (scope != NULL && relation->branch == NULL)
 		extend_schema(relation);

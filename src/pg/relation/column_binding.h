@@ -62,6 +62,9 @@ extern const LakeField *binding_find_field(const ColumnScope *scope,
 extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);
 
+/* Does a mirror have a column that is null because no refresh has given it a field yet? */
+extern bool binding_lacks_fields(const LakeRelation *relation);
+
 /*
  * Returns the field of a struct, or the key or value of a map, for an
  * attribute of a composite type; NULL if there is none.  These are always

@@ -32,6 +32,7 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/pushdown/plan_private.h"
+#include "pg/relation/column_binding.h"
 #include "pg/util/runtime_pg.h"
 
 /* With more keys than this, their lookups would take longer than reading the source. */
@@ -184,6 +185,13 @@ choose_version(LakeScan *scan, bool follows_leader)
 	const char *name = scan->mirror->mirror->name;
 	MirrorState state = mirror_state_read(name, scan->node->ss.ps.state->es_snapshot);
 	MirrorVersion version = mirror_find_version(scan->version.relation, &state);
+
+	/*
+	 * A refresh adds fields without a lock, so our caches can lag behind the
+	 * snapshot.
+	 */
+	if (binding_lacks_fields(scan->version.relation))
+		return false;
 
 	/* A later refresh could have expired too, after a compaction. */
 	if (!version.is_found ||

@@ -3,10 +3,7 @@
  */
 #include "postgres.h"
 
-#include "access/relation.h"
-#include "catalog/catalog.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_inherits.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
@@ -26,6 +23,7 @@
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_schedule.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/lake_objects.h"
 
@@ -47,59 +45,22 @@ lock_own_table(Oid relid, LOCKMODE mode)
 	}
 }
 
-/* Returns the mirror whose source is this very table, or NULL. */
-static Mirror *
-own_mirror(Oid source)
-{
-	Relation	rel = relation_open(source, NoLock);
-	List	   *mirrors = mirrors_of_source(rel);
-	ListCell   *cell;
-
-	relation_close(rel, NoLock);
-	foreach(cell, mirrors)
-	{
-		if (((Mirror *) lfirst(cell))->source == source)
-			return lfirst(cell);
-	}
-	return NULL;
-}
-
-/* Returns why some changes of a table or partition could not be queued, or NULL. */
-static const char *
-find_obstacle(Oid relid)
-{
-	char		kind = get_rel_relkind(relid);
-
-	if ((kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE) ||
-		IsCatalogRelationOid(relid) || get_rel_namespace(relid) == get_namespace_oid("lake", false))
-		return _("\"%s\" is not an ordinary or partitioned table.");
-	if (get_rel_persistence(relid) != RELPERSISTENCE_PERMANENT)
-		return _("\"%s\" is temporary or unlogged, so a crash would empty it unnoticed.");
-	if (kind == RELKIND_RELATION && find_inheritance_children(relid, NoLock) != NIL)
-		return _("\"%s\" has inheritance children.");
-	return NULL;
-}
-
 static void
 check_source(Oid source)
 {
-	const Mirror *existing = own_mirror(source);
-	ListCell   *cell;
+	const char *obstacle;
 
-	if (existing != NULL)
+	if (mirror_of_source(source) != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_OBJECT),
 				errmsg("table \"%s\" already has a mirror", get_rel_name(source)));
-	foreach(cell, find_all_inheritors(source, ShareRowExclusiveLock, NULL))
-	{
-		const char *obstacle = find_obstacle(lfirst_oid(cell));
-
-		if (obstacle != NULL)
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot mirror \"%s\"", get_rel_name(source)),
-					errdetail_internal(obstacle, get_rel_name(lfirst_oid(cell))));
-	}
+	(void) mirror_source_tables(source, ShareRowExclusiveLock);
+	obstacle = mirror_find_obstacle(source);
+	if (obstacle != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot mirror \"%s\"", get_rel_name(source)),
+				errdetail_internal("%s", obstacle));
 }
 
 /* Returns the qualified name of the foreign table.  By default it is in the source's schema. */
@@ -166,7 +127,7 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 								   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
 	mirror_create_queue(name, source, target, mirror_choose_key(source));
 	mirror_state_replace(name, NULL, NULL);
-	mirror_create_triggers(mirror_find(name));
+	mirror_create_triggers(mirror_find(name), source);
 	mirror_schedule_add_at_commit();
 	SPI_finish();
 	PG_RETURN_OID(target);
@@ -176,13 +137,13 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 static Mirror *
 mirror_to_drop(Oid relid)
 {
-	const char *name = !is_lake_foreign_table(relid) ? NULL :
-		options_find(GetForeignTable(relid)->options, "mirror");
-	Mirror	   *mirror = name != NULL ? mirror_find(name) : own_mirror(relid);
+	const char *name = mirror_option(relid);
+	Mirror	   *mirror = name != NULL ? mirror_find(name) : mirror_of_source(relid);
 
 	if (name != NULL && (mirror == NULL || mirror->target != relid))
 	{
 		mirror = palloc0(sizeof *mirror);
+		mirror->name = name;
 		mirror->target = relid;
 	}
 	if (mirror == NULL)

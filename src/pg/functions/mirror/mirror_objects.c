@@ -4,15 +4,18 @@
 #include "postgres.h"
 
 #include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/nbtree.h"
 #include "access/table.h"
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_inherits.h"
+#include "catalog/pg_trigger.h"
 #include "commands/defrem.h"
 #include "commands/trigger.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -21,11 +24,15 @@
 #include "utils/typcache.h"
 
 #include "pg/commands/column_field.h"
+#include "pg/commands/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/try.h"
 
 /* The names of the triggers contain that of the queue, and must not be truncated. */
 #define MAX_NAME_PREFIX 32
@@ -58,6 +65,11 @@ mirror_choose_key(Oid source)
 			(form->indisprimary || (form->indisreplident && key == NIL));
 		List	   *names = NIL;
 
+		/*
+		 * A deferred constraint lets 1.00 be queued beside an unchanged 1.0,
+		 * which a scan would then find in both the lake and the source.
+		 */
+		is_usable = is_usable && (form->indimmediate || _bt_allequalimage(index, false));
 		for (int i = 0; is_usable && i < form->indnkeyatts; i++)
 		{
 			is_usable = is_usable_key_column(rel, index, i);
@@ -102,7 +114,7 @@ mirror_choose_name(Oid source)
 static void
 create_link(const char *queue, const char *name, Oid relid)
 {
-	new_table_execute(psprintf("CREATE CONSTRAINT TRIGGER %s AFTER UPDATE OR DELETE ON %s FROM %s"
+	ddl_run_following(psprintf("CREATE CONSTRAINT TRIGGER %s AFTER UPDATE OR DELETE ON %s FROM %s"
 							   " FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_link()",
 							   name, queue, mirror_quoted_name(relid)));
 }
@@ -120,10 +132,26 @@ revoke_all(Oid relid)
 	for (int i = -1; !is_null && i < count; i++)
 	{
 		if (i < 0 || roles[i] != relation_owner(relid))
-			new_table_execute(psprintf("REVOKE ALL ON %s FROM %s", mirror_quoted_name(relid),
+			ddl_run_following(psprintf("REVOKE ALL ON %s FROM %s", mirror_quoted_name(relid),
 									   i < 0 ? "PUBLIC" :
 									   quote_identifier(GetUserNameFromId(roles[i], false))));
 	}
+}
+
+static List *
+stored_columns(Oid source)
+{
+	List	   *names = mirror_columns(source);
+	ListCell   *cell;
+
+	foreach(cell, names)
+	{
+		HeapTuple	column = SearchSysCacheCopyAttName(source, strVal(lfirst(cell)));
+
+		if (compat_is_virtual_generated((Form_pg_attribute) GETSTRUCT(column)))
+			names = foreach_delete_current(names, cell);
+	}
+	return names;
 }
 
 /*
@@ -134,56 +162,102 @@ void
 mirror_create_queue(const char *name, Oid source, Oid target, const List *key)
 {
 	const char *queue = quote_qualified_identifier("lake", name);
-	const char *columns = mirror_describe_columns(source, key != NIL ? key : mirror_columns(source));
 	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	const char *columns = mirror_describe_columns(source, key != NIL ? key : stored_columns(source));
 
-	new_table_execute(psprintf("CREATE TABLE %s (" MIRROR_TIME_COLUMN " timestamptz, %s) USING heap"
+	ddl_run_following(psprintf("CREATE TABLE %s (" MIRROR_TIME_COLUMN " timestamptz%s%s) USING heap"
 							   " WITH (autovacuum_vacuum_scale_factor = 0, vacuum_truncate = on)",
-							   queue, columns));
+							   queue, columns[0] == '\0' ? "" : ", ", columns));
 	revoke_all(get_relname_relid(name, get_namespace_oid("lake", false)));
-	new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", queue,
+	ddl_run_following(psprintf("ALTER TABLE %s OWNER TO %s", queue,
 							   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
 	create_link(queue, key != NIL ? MIRROR_LINK_KEYS : MIRROR_LINK_ROWS, source);
 	create_link(queue, MIRROR_LINK_TARGET, target);
 	identity_restore(&caller);
 }
 
+void
+mirror_replace_queue(const Mirror *mirror, const List *key)
+{
+	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+
+	ddl_run_following(psprintf("DROP TABLE %s", mirror_quoted_name(mirror->queue)));
+	mirror_create_queue(mirror->name, mirror->source, mirror->target, key);
+	identity_restore(&caller);
+}
+
+/* ---- columns ---- */
+
+/* Whoever may drop a type or a schema can change the source, without owning these tables. */
+void
+mirror_alter(Oid relid, const char *action)
+{
+	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+
+	ddl_run_following(psprintf("ALTER TABLE %s %s", ddl_quoted_name(relid), action));
+	identity_restore(&caller);
+}
+
+/* Rewriting a queue would run the functions of any index that its owner has added. */
+void
+mirror_copy_column(Oid source, Oid relid, const char *name)
+{
+	bool		is_new = get_attnum(relid, name) == InvalidAttrNumber;
+	SavedIdentity caller = identity_switch(is_new || is_lake_foreign_table(relid) ?
+										   BOOTSTRAP_SUPERUSERID : relation_owner(relid));
+	List	   *names = list_make1(makeString(pstrdup(name)));
+	const char *definition = mirror_describe_columns(source, names);
+	const char *quoted = quote_identifier(name);
+
+	if (is_new)
+		mirror_alter(relid, psprintf("ADD %s", definition));
+	else if (strcmp(definition, mirror_describe_columns(relid, names)) != 0)
+		ddl_run_following(psprintf("ALTER TABLE %s ALTER %s TYPE%s", ddl_quoted_name(relid), quoted,
+								   definition + strlen(quoted)));
+	identity_restore(&caller);
+}
+
+/* ---- triggers ---- */
+
+/* Returns pg_trigger.tgenabled, or 0 if the table has no such trigger. */
+static char
+trigger_state(Oid relid, const char *name)
+{
+	HeapTuple	row = ddl_catalog_row(TriggerRelationId, TriggerOidIndexId,
+									  get_trigger_oid(relid, name, true), NULL);
+
+	return row == NULL ? 0 : ((Form_pg_trigger) GETSTRUCT(row))->tgenabled;
+}
+
 static void
 create_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 {
 	const char *name = mirror_trigger_name(mirror->name, is_truncate);
-	const char *table = mirror_quoted_name(relid);
+	char		state = trigger_state(relid, name);
 
-	if (!OidIsValid(get_trigger_oid(relid, name, true)))
-		new_table_execute(psprintf("CREATE TRIGGER %s %s ON %s FOR EACH %s"
+	if (state == TRIGGER_FIRES_ALWAYS || (state == 0 && !is_truncate && relid != mirror->source))
+		return;
+	if (state == 0)
+		ddl_run_following(psprintf("CREATE TRIGGER %s %s ON %s FOR EACH %s"
 								   " EXECUTE FUNCTION lake.lakefdw_mirror_change(%s)",
 								   quote_identifier(name),
 								   is_truncate ? "BEFORE TRUNCATE" : "AFTER INSERT OR UPDATE OR DELETE",
-								   table, is_truncate ? "STATEMENT" : "ROW",
+								   ddl_quoted_name(relid), is_truncate ? "STATEMENT" : "ROW",
 								   quote_literal_cstr(mirror->name)));
 	/* Logical replication applies changes with session_replication_role set. */
-	new_table_execute(psprintf("ALTER TABLE %s ENABLE ALWAYS TRIGGER %s", table,
-							   quote_identifier(name)));
-}
-
-/* Returns the source and its partitions, which are locked. */
-static List *
-source_tables(const Mirror *mirror, LOCKMODE mode)
-{
-	return get_rel_relkind(mirror->source) != RELKIND_PARTITIONED_TABLE ?
-		list_make1_oid(mirror->source) : find_all_inheritors(mirror->source, mode, NULL);
+	mirror_alter(relid, psprintf("ENABLE ALWAYS TRIGGER %s", quote_identifier(name)));
 }
 
 /* Partitions inherit only row triggers.  They can have other owners than the source. */
 void
-mirror_create_triggers(const Mirror *mirror)
+mirror_create_triggers(const Mirror *mirror, Oid relid)
 {
 	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
 	ListCell   *cell;
 
-	create_trigger(mirror, mirror->source, false);
-	foreach(cell, source_tables(mirror, ShareRowExclusiveLock))
+	foreach(cell, mirror_source_tables(relid, AccessShareLock))
 	{
+		create_trigger(mirror, lfirst_oid(cell), false);
 		if (get_rel_relkind(lfirst_oid(cell)) == RELKIND_RELATION)
 			create_trigger(mirror, lfirst_oid(cell), true);
 	}
@@ -195,30 +269,64 @@ drop_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 {
 	const char *name = mirror_trigger_name(mirror->name, is_truncate);
 
-	if (OidIsValid(get_trigger_oid(relid, name, true)))
-		new_table_execute(psprintf("DROP TRIGGER %s ON %s", quote_identifier(name),
-								   mirror_quoted_name(relid)));
+	if (trigger_state(relid, name) != 0)
+		ddl_run_following(psprintf("DROP TRIGGER %s ON %s", quote_identifier(name),
+								   ddl_quoted_name(relid)));
+}
+
+void
+mirror_drop_triggers(const Mirror *mirror, Oid relid)
+{
+	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	List	   *tables = mirror_source_tables(relid, AccessExclusiveLock);
+	ListCell   *cell;
+
+	drop_trigger(mirror, relid, false);
+	foreach(cell, tables)
+		drop_trigger(mirror, lfirst_oid(cell), true);
+	identity_restore(&caller);
+}
+
+/* ---- all objects ---- */
+
+/* lake_try callback.  An ordinary foreign table cannot be read while a column has no field. */
+static void
+drop_new_columns(void *arg)
+{
+	Oid			target = ((const Mirror *) arg)->target;
+	ListCell   *cell;
+
+	foreach(cell, mirror_columns(target))
+	{
+		const char *name = strVal(lfirst(cell));
+
+		if (GetForeignColumnOptions(target, get_attnum(target, name)) == NIL)
+			mirror_alter(target, psprintf("DROP %s", quote_identifier(name)));
+	}
 }
 
 void
 mirror_drop_objects(const Mirror *mirror)
 {
 	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
-	ListCell   *cell;
 
-	if (OidIsValid(mirror->source))
-	{
-		drop_trigger(mirror, mirror->source, false);
-		foreach(cell, source_tables(mirror, AccessExclusiveLock))
-			drop_trigger(mirror, lfirst_oid(cell), true);
-	}
+	if (OidIsValid(mirror->target))
+		LockRelationOid(mirror->target, AccessExclusiveLock);
+	if (OidIsValid(relation_owner(mirror->source)))
+		mirror_drop_triggers(mirror, mirror->source);
 	if (OidIsValid(mirror->queue))
-	{
-		new_table_execute(psprintf("DROP TABLE %s", mirror_quoted_name(mirror->queue)));
+		ddl_run_following(psprintf("DROP TABLE %s", mirror_quoted_name(mirror->queue)));
+
+	/* Any role can give a foreign table the name of another's queue. */
+	if (mirror_peek(mirror->name) == NULL)
 		mirror_state_replace(mirror->name, NULL, NULL);
+	if (mirror_has_target(mirror))
+	{
+		(void) lake_try(drop_new_columns, unconstify(Mirror *, mirror));
+		ddl_store_table_options(mirror->target,
+								ddl_with_option(GetForeignTable(mirror->target)->options, "mirror",
+												NULL));
 	}
 	identity_restore(&caller);
-	if (OidIsValid(mirror->target))
-		new_table_execute(psprintf("ALTER TABLE %s OPTIONS (DROP mirror)",
-								   mirror_quoted_name(mirror->target)));
+	CommandCounterIncrement();
 }

@@ -26,8 +26,23 @@ extern char *mirror_choose_name(Oid source);
 /* Creates an empty queue with its links.  key is NIL for a queue of whole rows. */
 extern void mirror_create_queue(const char *name, Oid source, Oid target, const List *key);
 
-/* Creates the triggers that are missing from a source and its partitions, and enables them. */
-extern void mirror_create_triggers(const Mirror *mirror);
+/* Replaces the queue with an empty one.  All three tables must be locked exclusively. */
+extern void mirror_replace_queue(const Mirror *mirror, const List *key);
+
+/* Runs an action of ALTER TABLE as a superuser.  It must not run any role's code. */
+extern void mirror_alter(Oid relid, const char *action);
+
+/* Adds a column of the source to the foreign table or the queue, or gives it the source's type. */
+extern void mirror_copy_column(Oid source, Oid relid, const char *name);
+
+/*
+ * Creates the triggers that are missing from a table and its partitions, and enables them.  The
+ * table is the source or one of its partitions.
+ */
+extern void mirror_create_triggers(const Mirror *mirror, Oid relid);
+
+/* Drops the mirror's triggers from the source, or from a table that has been detached from it. */
+extern void mirror_drop_triggers(const Mirror *mirror, Oid relid);
 
 /* Drops what is left of the triggers, the queue, the state and the option "mirror". */
 extern void mirror_drop_objects(const Mirror *mirror);

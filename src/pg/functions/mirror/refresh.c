@@ -24,8 +24,10 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/functions/mirror/evolve.h"
 #include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/testing/injection_point.h"
@@ -57,6 +59,7 @@ Mirror *
 refresh_lock(const char *name)
 {
 	Mirror	   *mirror = mirror_find(name);
+	const char *obstacle;
 
 	if (mirror == NULL)
 		return NULL;
@@ -72,6 +75,12 @@ refresh_lock(const char *name)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
 					   mirror_trigger_name(name, false), get_rel_name(mirror->source)));
+	obstacle = mirror_find_obstacle(mirror->source);
+	if (obstacle != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot mirror \"%s\"", get_rel_name(mirror->source)),
+				errdetail_internal("%s", obstacle));
 	return mirror;
 }
 
@@ -130,6 +139,8 @@ stale_condition(const MirrorState *state)
 	{
 		if (strcmp(lfirst(cell), MIRROR_ALL_ROWS) == 0)
 			return MIRROR_ALL_ROWS;
+		if (strcmp(lfirst(cell), MIRROR_NO_ROWS) == 0)
+			continue;
 		result = psprintf("%s%s(%s)", result == NULL ? "" : result, result == NULL ? "" : " OR ",
 						  (const char *) lfirst(cell));
 	}
@@ -194,6 +205,8 @@ run_refresh(void *arg)
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL)
 		return;
+	if (mirror_evolve(mirror))
+		refresh->state.stale = list_make1(MIRROR_ALL_ROWS);
 	injection_point("mirror-refresh");
 	replace_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);

@@ -1,0 +1,273 @@
+/*
+ * Giving the lake table of a mirror the columns of its foreign table.
+ *
+ * Any number of commands can have changed the source since the last refresh, and none of them
+ * could be refused.  So this compares definitions, and finds a way around whatever ALTER FOREIGN
+ * TABLE would reject.
+ *
+ * 1. A column keeps its field if that has, or can be promoted to, the column's lake type.
+ *
+ * 2. The lake table stops being partitioned or sorted by a field that goes away, unless its
+ * replacement accepts the same transform.
+ *
+ * 3. Fields are dropped and renamed in one step, and replaced and added in a second, because
+ * TableEvolution.replaces_fields finds a replacement by its name.
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "utils/guc.h"
+#include "utils/snapmgr.h"
+
+#include "pg/commands/column_field.h"
+#include "pg/commands/ddl_bind.h"
+#include "pg/commands/ddl_schema.h"
+#include "pg/commands/recorded_type.h"
+#include "pg/functions/mirror/evolve.h"
+#include "pg/transaction/metadata_change.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+
+typedef struct Column
+{
+	AttrNumber	attnum;
+	const ColumnDefinition *definition;
+	LakeField	wanted;			/* what a new field would be */
+	int32		id;				/* of its field, or LAKE_NEW_FIELD */
+	int32		replaced_id;	/* of the field that it has given up, or 0 */
+	const LakeField *field;		/* in the schema that was built last */
+} Column;
+
+/* Opens the version that includes the earlier steps. */
+static LakeRelation *
+open_head(Oid relid)
+{
+	LakeRelation *relation;
+
+	ddl_push_snapshot();
+	relation = history_open(relid, InvalidOid);
+	PopActiveSnapshot();
+	return relation;
+}
+
+static void
+add_step(Oid relid, TableEvolution evolution)
+{
+	ddl_push_snapshot();
+	definition_change_add(history_open(relid, InvalidOid), &evolution);
+	PopActiveSnapshot();
+}
+
+/* Would Iceberg's Java library take this name for that of an unrelated partition field? */
+static bool
+is_partition_name(const LakeTable *table, const char *name, int32 id)
+{
+	for (int i = 0; i < table->spec_count; i++)
+	{
+		for (int j = 0; j < table->specs[i].field_count; j++)
+		{
+			const PartitionField *field = &table->specs[i].fields[j];
+
+			if (field->source_id != id && strcmp(field->name, name) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+/* Returns the column's name, with underscores appended if a partition field or a column has it. */
+static const char *
+choose_name(const LakeTable *table, const List *columns, const Column *column, int32 id)
+{
+	const char *name = column->wanted.name;
+	bool		is_taken = is_partition_name(table, name, id);
+	ListCell   *cell;
+
+	while (is_taken)
+	{
+		name = psprintf("%s_", name);
+		is_taken = is_partition_name(table, name, id);
+		foreach(cell, columns)
+			is_taken |= strcmp(((Column *) lfirst(cell))->wanted.name, name) == 0;
+	}
+	return name;
+}
+
+/* Returns the schema for one of the steps of invariant 3, and sets Column.field. */
+static LakeSchema *
+build_schema(const LakeRelation *relation, const List *columns, bool is_final)
+{
+	const LakeTable *table = relation->table;
+	LakeSchema *schema = palloc0(sizeof *schema);
+	ListCell   *cell;
+
+	schema->fields = palloc_array(LakeField, list_length(columns));
+	foreach(cell, columns)
+	{
+		Column	   *column = lfirst(cell);
+		const LakeField *old = lake_schema_find_id(table->schema, column->id);
+		LakeField  *field = &schema->fields[schema->field_count];
+		int32		name_owner = column->id;
+
+		if (old == NULL && !is_final)
+			continue;
+		*field = old == NULL ? column->wanted : *old;
+		if (old != NULL && is_final && !ddl_promote_field(field, column->wanted.type))
+		{
+			*field = column->wanted;
+			column->replaced_id = old->id;
+			if (catalog_has(relation->catalog, CATALOG_WRITES_METADATA) ||
+				strcmp(old->name, field->name) != 0)
+				name_owner = LAKE_NEW_FIELD;
+		}
+		field->name = choose_name(table, columns, column, name_owner);
+		column->field = field;
+		schema->field_count++;
+	}
+	return schema;
+}
+
+/* Can the transform still be applied to the field, or to its replacement? */
+static bool
+keeps_source(const LakeTable *table, const LakeSchema *schema, int32 id,
+			 const LakeTransform *transform)
+{
+	const char *path = lake_schema_path(lake_current_arena(), table->schema, id);
+	const LakeField *successor = path == NULL ? NULL : lake_schema_find_path(schema, path);
+
+	return transform->kind == TRANSFORM_VOID || lake_schema_find_id(schema, id) != NULL ||
+		(successor != NULL && successor->id == LAKE_NEW_FIELD &&
+		 !lake_type_is_nested(successor->type) &&
+		 transform_result_type(lake_current_arena(), transform, successor->type) != NULL);
+}
+
+/* Invariant 2 */
+static void
+release_sources(const LakeRelation *relation, const LakeSchema *schema)
+{
+	const LakeTable *table = relation->table;
+	const WriteOptions *layout = table->format->write_options(lake_current_arena(), table);
+	const LakeSortOrder *order = layout->sort_order;
+	bool		keeps_order = true;
+
+	for (int i = 0; i < layout->spec->field_count; i++)
+	{
+		const PartitionField *field = &layout->spec->fields[i];
+
+		if (!keeps_source(table, schema, field->source_id, &field->transform))
+			add_step(relation->relid, (TableEvolution) {.drop_partition = field->name});
+	}
+	for (int i = 0; order != NULL && i < order->field_count; i++)
+		keeps_order &= keeps_source(table, schema, order->fields[i].source_id,
+									&order->fields[i].transform);
+	if (!keeps_order)
+		add_step(relation->relid, (TableEvolution) {.sort_by = ""});
+}
+
+/* Takes a step of invariant 3.  A lake table cannot be without fields in between. */
+static void
+change_schema(Oid relid, const List *columns, bool is_final)
+{
+	const LakeRelation *relation = open_head(relid);
+	TableEvolution evolution = {
+		.schema = build_schema(relation, columns, is_final),
+		.replaces_fields = is_final,
+		.may_edit_specs = !catalog_has(relation->catalog, CATALOG_WRITES_METADATA)
+	};
+
+	if (evolution.schema->field_count == 0 ||
+		lake_schema_equal(evolution.schema, relation->table->schema))
+		return;
+	release_sources(relation, evolution.schema);
+	add_step(relid, evolution);
+}
+
+/* Stores a column's binding in its options, and its type in the table's properties. */
+static void
+record_column(const TableChange *change, const Column *column, List **properties)
+{
+	const ColumnDefinition *definition = column->definition;
+	const LakeField *field = column->field;
+	const char *old = recorded_type_find(change->after.scope.table, field->id);
+	KeyValue	type = {
+		recorded_type_key(field->id),
+		recorded_type_value(field->type, definition->type_oid, definition->typmod)
+	};
+	KeyValue	replaces = {psprintf(PROPERTY_REPLACES, field->id), psprintf("%d", column->replaced_id)};
+	List	   *options = ddl_with_option(definition->options, "column_name",
+										  name_from_lake(field->name));
+
+	ddl_store_column_options(change->relid, column->attnum,
+							 ddl_with_option(options, "field_id", psprintf("%d", field->id)));
+	if (ddl_comments_differ(old, type.value))
+		*properties = lappend_copy(*properties, type);
+	if (column->replaced_id != 0)
+		*properties = lappend_copy(*properties, replaces);
+}
+
+static void
+record_columns(const TableChange *change, const List *columns)
+{
+	List	   *properties = NIL;
+	KeyValue   *pairs = palloc_array(KeyValue, 2 * list_length(columns));
+	ListCell   *cell;
+
+	foreach(cell, columns)
+		record_column(change, lfirst(cell), &properties);
+
+	/* After a schema-only restore, the ids were those of another table. */
+	if (change->after.scope.ids != FIELD_IDS_VALID)
+		ddl_store_table_options(change->relid, ddl_with_option(change->after.options, "table_uuid",
+															   change->after.scope.table->uuid));
+	if (properties == NIL)
+		return;
+	foreach(cell, properties)
+		pairs[foreach_current_index(cell)] = *(KeyValue *) lfirst(cell);
+	ddl_push_snapshot();
+	property_change_add(history_open(change->relid, InvalidOid), list_length(properties), pairs);
+	PopActiveSnapshot();
+}
+
+bool
+mirror_evolve(const Mirror *mirror)
+{
+	TableChange *change = ddl_read_change(mirror->target, GetCurrentCommandId(false));
+	int			nest_level = NewGUCNestLevel();
+	List	   *columns = NIL;
+	bool		has_lost_values = false;
+	ListCell   *cell;
+
+	/*
+	 * Every refresh would repeat the advice, which is for those who write to
+	 * the table.
+	 */
+	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
+	ddl_bind(change);
+	if (change->after.error != NULL)
+		ReThrowError(change->after.error);
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *definition = &change->after.columns[i];
+		Column		column = {i + 1, definition, .id = LAKE_NEW_FIELD};
+
+		if (!definition->is_stored)
+			continue;
+		column.wanted = column_lake_field(mirror->target, i + 1, definition->key.attribute, false);
+		column.wanted.name = column_lake_name(definition->key.attribute);
+		if (definition->key.field_id >= 0 && definition->field != NULL)
+			column.id = definition->field->id;
+		columns = lappend_copy(columns, column);
+	}
+	change_schema(mirror->target, columns, false);
+	change_schema(mirror->target, columns, true);
+	record_columns(change, columns);
+	foreach(cell, columns)
+	{
+		const Column *column = lfirst(cell);
+
+		has_lost_values |= column->definition->key.field_id >= 0 && column->field->id != column->id;
+	}
+	AtEOXact_GUC(true, nest_level);
+	return has_lost_values;
+}

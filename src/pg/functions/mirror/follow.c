@@ -1,0 +1,554 @@
+/*
+ * The event triggers that make mirrors follow DDL on their sources.
+ *
+ * DDL changes rows without firing a trigger, and can remove the triggers themselves.  A mirror
+ * would then differ from its source forever.  But an application's migrations must work as they
+ * did without the mirror.
+ *
+ * 1. Only local objects change.  The next refresh brings the lake table up to date (evolve.c).
+ *
+ * 2. Rows that join or leave the source are marked as stale in the same transaction.
+ *
+ * 3. A trigger that is disabled or dropped is restored before the command ends.
+ *
+ * 4. If the source gets a part whose changes cannot be queued, all rows are marked as stale.
+ * They stay so, because refresh_lock() refuses such a source.
+ *
+ * 5. A command that may have to alter the foreign table locks it before the source, as readers do.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "catalog/pg_inherits.h"
+#include "catalog/pg_trigger.h"
+#include "commands/tablecmds.h"
+#include "executor/spi.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_type.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#include "pg/catalog/catalog_identity.h"
+#include "pg/commands/ddl_definition.h"
+#include "pg/commands/type_users.h"
+#include "pg/functions/mirror/follow_columns.h"
+#include "pg/functions/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/mirror_state.h"
+#include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_follow_source);
+
+typedef struct Command
+{
+	Node	   *statement;
+	CommandTag	tag;
+	bool		is_drop;		/* is the event sql_drop? */
+	Snapshot	before;			/* shows the catalogs as the command found
+								 * them */
+} Command;
+
+/* ---- finding the mirrors ---- */
+
+/* Returns the mirrors whose source is this table or one that it is a partition of. */
+static List *
+mirrors_containing(Oid relid)
+{
+	List	   *mirrors = NIL;
+
+	for (; OidIsValid(relid);
+		 relid = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid)
+	{
+		Mirror	   *mirror = mirror_of_source(relid);
+
+		if (mirror != NULL)
+			mirrors = lappend(mirrors, mirror);
+	}
+	return mirrors;
+}
+
+/* Returns the OIDs of a table's parents.  The snapshot may be NULL. */
+static List *
+parents_of(Oid relid, Snapshot snapshot)
+{
+	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
+	List	   *parents = NIL;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, snapshot, 1, &key);
+	while ((tuple = systable_getnext(scan)) != NULL)
+		parents = lappend_oid(parents, ((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return parents;
+}
+
+/* Returns the statement's first subcommand, or NULL if it is not ALTER TABLE. */
+static const AlterTableCmd *
+first_subcommand(const Node *statement)
+{
+	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
+
+	return IsA(statement, AlterTableStmt) && alter->cmds != NIL ? linitial(alter->cmds) : NULL;
+}
+
+/* Returns the clause of ATTACH PARTITION or DETACH PARTITION, or NULL. */
+static const PartitionCmd *
+partition_clause(const Node *statement)
+{
+	const AlterTableCmd *first = first_subcommand(statement);
+
+	return first != NULL && first->def != NULL && IsA(first->def, PartitionCmd) &&
+		((const AlterTableStmt *) statement)->objtype != OBJECT_INDEX ?
+		(const PartitionCmd *) first->def : NULL;
+}
+
+/* Returns the locked table that ALTER TABLE names. */
+static Oid
+altered_table(const Node *statement)
+{
+	return RangeVarGetRelid(((const AlterTableStmt *) statement)->relation, NoLock, true);
+}
+
+/* ---- before the command ---- */
+
+/* Invariant 5.  The server has not checked privileges yet. */
+static void
+lock_targets(Oid relid)
+{
+	ListCell   *cell;
+
+	if (!OidIsValid(relation_owner(relid)) || !privilege_is_owner(relid, GetUserId()))
+		return;
+	foreach(cell, with_descendants(list_make1_oid(relid)))
+	{
+		const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
+
+		if (mirror != NULL && OidIsValid(mirror->target))
+			LockRelationOid(mirror->target, AccessExclusiveLock);
+	}
+}
+
+/*
+ * Prepares for DROP or DETACH of a partition, while its rows can still be read.  Takes the locks
+ * that the command will take.
+ */
+static void
+partition_leaves(Oid relid, LOCKMODE mode)
+{
+	Oid			parent = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid;
+	List	   *tables;
+	ListCell   *mirror;
+	ListCell   *table;
+
+	if (mirrors_containing(parent) == NIL)
+		return;
+	LockRelationOid(parent, mode);
+	tables = mirror_source_tables(relid, mode);
+	if (!get_rel_relispartition(relid))
+		return;
+	foreach(mirror, mirrors_containing(parent))
+	{
+		foreach(table, tables)
+			mirror_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
+	}
+}
+
+/* Does DROP SCHEMA or DROP OWNED name a table's schema or owner, and may the user do so? */
+static bool
+drops_table(const Node *statement, Oid relid)
+{
+	Oid			owner = relation_owner(relid);
+	Oid			schema = get_rel_namespace(relid);
+	bool		is_named = false;
+	ListCell   *cell;
+
+	if (IsA(statement, DropOwnedStmt))
+	{
+		foreach(cell, ((const DropOwnedStmt *) statement)->roles)
+			is_named |= get_rolespec_oid(lfirst(cell), false) == owner;
+		return is_named && has_privs_of_role(GetUserId(), owner);
+	}
+	foreach(cell, ((const DropStmt *) statement)->objects)
+		is_named |= OidIsValid(schema) && get_namespace_oid(strVal(lfirst(cell)), true) == schema;
+	return is_named && compat_owns_namespace(schema, GetUserId());
+}
+
+static void
+before_drop_many(const Node *statement)
+{
+	ListCell   *name;
+	ListCell   *cell;
+
+	foreach(name, mirror_names())
+	{
+		const Mirror *mirror = mirror_peek(lfirst(name));
+
+		if (mirror == NULL || !OidIsValid(mirror->source))
+			continue;
+		if (drops_table(statement, mirror->source))
+		{
+			lock_targets(mirror->source);
+			continue;
+		}
+		foreach(cell, with_descendants(list_make1_oid(mirror->source)))
+		{
+			if (drops_table(statement, lfirst_oid(cell)))
+				partition_leaves(lfirst_oid(cell), AccessExclusiveLock);
+		}
+	}
+}
+
+static void
+before_drop_table(const RangeVar *name)
+{
+	Oid			previous = InvalidOid;
+	Oid			relid;
+
+	/* While we wait for the locks, the name can pass to another table. */
+	while (OidIsValid(relid = RangeVarGetRelid(name, NoLock, true)) && relid != previous &&
+		   (privilege_is_owner(relid, GetUserId()) ||
+			compat_owns_namespace(get_rel_namespace(relid), GetUserId())))
+	{
+		lock_targets(relid);
+		partition_leaves(relid, AccessExclusiveLock);
+		previous = relid;
+	}
+}
+
+static void
+before_alter(AlterTableStmt *statement)
+{
+	const PartitionCmd *clause = partition_clause((Node *) statement);
+	LOCKMODE	mode = AlterTableGetLockLevel(statement->cmds);
+	Oid			parent;
+	Oid			child;
+
+	if (clause == NULL && mode == AccessExclusiveLock)
+		lock_targets(RangeVarGetRelid(statement->relation, NoLock, true));
+	if (clause == NULL || first_subcommand((Node *) statement)->subtype != AT_DetachPartition)
+		return;
+	parent = AlterTableLookupRelation(statement, mode);
+	child = RangeVarGetRelid(clause->name, NoLock, true);
+	if (list_member_oid(parents_of(child, NULL), parent))
+		partition_leaves(child, mode);
+}
+
+static void
+before_command(const Command *command)
+{
+	Node	   *statement = command->statement;
+	ListCell   *cell;
+
+	if (IsA(statement, AlterTableStmt))
+		before_alter((AlterTableStmt *) statement);
+	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
+		lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation, NoLock, true));
+	else if (command->tag == CMDTAG_DROP_SCHEMA || command->tag == CMDTAG_DROP_OWNED)
+		before_drop_many(statement);
+	else if (command->tag == CMDTAG_DROP_TABLE)
+	{
+		foreach(cell, ((DropStmt *) statement)->objects)
+			before_drop_table(makeRangeVarFromNameList(lfirst(cell)));
+	}
+	else if (IsA(statement, CreateTrigStmt) && session_restores_dump())
+	{
+		CreateTrigStmt *create = (CreateTrigStmt *) statement;
+
+		/* Invariant 3 may have been quicker than the dump. */
+		create->replace |= strcmp(strVal(llast(create->funcname)), "lakefdw_mirror_change") == 0;
+	}
+}
+
+/* ---- after the command ---- */
+
+/* Marks all rows of the mirrors that contain one of these tables. */
+static void
+mark_all_rows(List *relids)
+{
+	ListCell   *table;
+	ListCell   *mirror;
+
+	foreach(table, relids)
+	{
+		foreach(mirror, mirrors_containing(lfirst_oid(table)))
+			mirror_state_mark_stale(((Mirror *) lfirst(mirror))->name, MIRROR_ALL_ROWS, true);
+	}
+}
+
+/* Invariants 3 and 4, for a table and its partitions */
+static void
+check_tables(Oid relid)
+{
+	ListCell   *cell;
+
+	foreach(cell, mirrors_containing(relid))
+	{
+		const Mirror *mirror = lfirst(cell);
+
+		mirror_create_triggers(mirror, relid);
+		if (mirror_find_obstacle(relid) != NULL)
+			mirror_state_mark_stale(mirror->name, MIRROR_ALL_ROWS, true);
+	}
+}
+
+/* Could the statement have broken those invariants?  A check has to lock every partition. */
+static bool
+needs_check(const Node *statement)
+{
+	ListCell   *cell;
+
+	foreach(cell, IsA(statement, AlterTableStmt) ? ((AlterTableStmt *) statement)->cmds : NIL)
+	{
+		AlterTableType type = lfirst_node(AlterTableCmd, cell)->subtype;
+
+		if (type == AT_EnableTrig || type == AT_EnableReplicaTrig || type == AT_DisableTrig ||
+			type == AT_EnableTrigAll || type == AT_DisableTrigAll || type == AT_EnableTrigUser ||
+			type == AT_DisableTrigUser || type == AT_SetUnLogged || type == AT_DropColumn)
+			return true;
+	}
+	return !IsA(statement, AlterTableStmt);
+}
+
+static void
+partition_moved(const Node *statement, const PartitionCmd *clause)
+{
+	AlterTableType type = first_subcommand(statement)->subtype;
+	Oid			child = RangeVarGetRelid(clause->name, NoLock, true);
+	ListCell   *mirrors;
+	ListCell   *table;
+
+	foreach(mirrors, OidIsValid(child) ? mirrors_containing(altered_table(statement)) : NIL)
+	{
+		const Mirror *mirror = lfirst(mirrors);
+
+		if (type == AT_AttachPartition)
+		{
+			foreach(table, mirror_source_tables(child, AccessShareLock))
+				mirror_mark_partition(mirror, lfirst_oid(table), false);
+			continue;
+		}
+		mirror_drop_triggers(mirror, child);
+
+		/*
+		 * The writers that CONCURRENTLY has waited for may have queued whole
+		 * rows of the partition after a refresh had dealt with it.
+		 */
+		if (!mirror->has_key && (clause->concurrent || type == AT_DetachPartitionFinalize))
+			mirror_state_mark_stale(mirror->name, MIRROR_ALL_ROWS, true);
+	}
+	if (type == AT_AttachPartition)
+		check_tables(child);
+}
+
+/* A table that already had another owner than the source must not be taken from that role. */
+static void
+follow_owner(const Mirror *mirror, const Command *command)
+{
+	HeapTuple	row = ddl_catalog_row(RelationRelationId, ClassOidIndexId, mirror->source,
+									  command->before);
+	Oid			owner = relation_owner(mirror->source);
+	const Oid	tables[] = {mirror->target, mirror->queue};
+
+	for (int i = 0; row != NULL && i < lengthof(tables); i++)
+	{
+		if (relation_owner(tables[i]) != owner &&
+			relation_owner(tables[i]) == ((Form_pg_class) GETSTRUCT(row))->relowner)
+			mirror_alter(tables[i], psprintf("OWNER TO %s",
+											 quote_identifier(GetUserNameFromId(owner, false))));
+	}
+}
+
+/* Follows whatever the command has done to a relation and its descendants. */
+static void
+relation_changed(Oid relid, const Command *command)
+{
+	CommandId	start = command->before->curcid;
+	List	   *relids = with_descendants(list_make1_oid(relid));
+	bool		checks = needs_check(command->statement);
+
+	if (!get_rel_relispartition(relid))
+	{
+		ListCell   *cell;
+
+		foreach(cell, parents_of(relid, NULL))
+			check_tables(lfirst_oid(cell));
+	}
+	for (int i = 0; i < list_length(relids); i++)
+	{
+		Oid			table = list_nth_oid(relids, i);
+		Oid			type = get_rel_type_id(table);
+		List	   *users = OidIsValid(type) ? add_type_users(NIL, type) : NIL;
+		const Mirror *mirror = mirror_of_source(table);
+
+		if (users != NIL && ddl_changes_row_type(ddl_read_change(table, start)))
+		{
+			/* The users include typed tables, whose own columns have changed. */
+			mark_all_rows(users);
+			relids = list_concat_unique_oid(relids, users);
+		}
+		if (mirror != NULL && mirror_has_target(mirror))
+		{
+			LockRelationOid(table, AccessShareLock);
+			follow_owner(mirror, command);
+			follow_columns(mirror, command->statement, start);
+		}
+		if (checks && (mirror != NULL || table == relid))
+			check_tables(table);
+	}
+}
+
+/*
+ * Removes what is left of a mirror that has lost a link, as it does with any of its three tables.
+ * A dump drops the links first, and then everything else by itself.
+ */
+static void
+link_dropped(const FormData_pg_trigger *link, const Command *command)
+{
+	HeapTuple	row = ddl_catalog_row(RelationRelationId, ClassOidIndexId, link->tgrelid,
+									  command->before);
+	Form_pg_class queue = (Form_pg_class) GETSTRUCT(row);
+	Mirror		lost = {.name = NameStr(queue->relname)};
+	Mirror	   *mirror;
+
+	if (queue->relnamespace != get_namespace_oid("lake", false) ||
+		(command->tag == CMDTAG_DROP_TRIGGER && session_restores_dump()))
+		return;
+	mirror = mirror_peek(lost.name);
+	if (mirror == NULL)
+		mirror = &lost;
+	if (strcmp(NameStr(link->tgname), MIRROR_LINK_TARGET) == 0)
+		mirror->target = link->tgconstrrelid;
+	else
+		mirror->source = link->tgconstrrelid;
+	mirror_drop_objects(mirror);
+}
+
+/* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
+static Oid
+affected_table(const ObjectAddress *object, const Command *command)
+{
+	Snapshot	snapshot = command->is_drop ? command->before : NULL;
+	HeapTuple	row;
+
+	if (object->classId == TriggerRelationId)
+	{
+		Form_pg_trigger trigger;
+
+		row = ddl_catalog_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
+		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
+		if (trigger != NULL && command->is_drop && trigger->tgfoid == mirror_link_function())
+			link_dropped(trigger, command);
+		return trigger == NULL || strncmp(NameStr(trigger->tgname), "RI_", 3) == 0 ? InvalidOid :
+			trigger->tgrelid;
+	}
+	if (object->classId != RelationRelationId)
+		return InvalidOid;
+	row = ddl_catalog_row(IndexRelationId, IndexRelidIndexId, object->objectId, snapshot);
+	if (row != NULL)
+		return ((Form_pg_index) GETSTRUCT(row))->indrelid;
+
+	/* Other commands, such as DROP EXTENSION, drop partitions unannounced. */
+	if (command->is_drop && object->objectSubId == 0 && command->tag != CMDTAG_DROP_TABLE &&
+		command->tag != CMDTAG_DROP_SCHEMA && command->tag != CMDTAG_DROP_OWNED)
+		mark_all_rows(parents_of(object->objectId, snapshot));
+	return object->objectId;
+}
+
+static void
+objects_changed(const Command *command)
+{
+	SPITupleTable *objects;
+	List	   *relids = NIL;
+	ListCell   *cell;
+
+	if (SPI_execute(psprintf("SELECT classid, objid, objsubid FROM pg_catalog.pg_event_trigger_%s()",
+							 command->is_drop ? "dropped_objects" : "ddl_commands"),
+					true, 0) != SPI_OK_SELECT)
+		elog(ERROR, "could not list the objects of a command");
+	objects = SPI_tuptable;
+	for (uint64 i = 0; i < objects->numvals; i++)
+	{
+		Datum		values[3] = {0};
+		bool		nulls[3];
+		ObjectAddress object;
+
+		heap_deform_tuple(objects->vals[i], objects->tupdesc, values, nulls);
+		ObjectAddressSubSet(object, DatumGetObjectId(values[0]), DatumGetObjectId(values[1]),
+							DatumGetInt32(values[2]));
+		relids = lappend_oid(relids, affected_table(&object, command));
+	}
+	list_sort(relids, list_oid_cmp);
+	list_deduplicate_oid(relids);
+	foreach(cell, relids)
+	{
+		if (OidIsValid(relation_owner(lfirst_oid(cell))))
+			relation_changed(lfirst_oid(cell), command);
+	}
+}
+
+static void
+after_command(const Command *command)
+{
+	const Node *statement = command->statement;
+	const AlterEnumStmt *alter_enum = (const AlterEnumStmt *) statement;
+
+	if (partition_clause(statement) != NULL)
+		partition_moved(statement, partition_clause(statement));
+	else if (!IsA(statement, AlterEnumStmt))
+		objects_changed(command);
+	else if (alter_enum->oldVal != NULL)
+		mark_all_rows(add_type_users(NIL, typenameTypeId(NULL,
+														 makeTypeNameFromNameList(alter_enum->typeName))));
+}
+
+/* The function of the event triggers for ddl_command_start, ddl_command_end and sql_drop */
+Datum
+lakefdw_follow_source(PG_FUNCTION_ARGS)
+{
+	const EventTriggerData *trigger = ddl_event_data(fcinfo);
+	Command		command = {trigger->parsetree, trigger->tag, strcmp(trigger->event, "sql_drop") == 0};
+
+	/*
+	 * CONCURRENTLY commands end without a snapshot, in a transaction of their
+	 * own.
+	 */
+	CommandId	start = ActiveSnapshotSet() ? GetActiveSnapshot()->curcid : FirstCommandId;
+
+	/* ALTER TABLE can also drop objects, but is followed at its end. */
+	if (IsBinaryUpgrade || ddl_is_following_lake() ||
+		(command.is_drop && IsA(command.statement, AlterTableStmt)) ||
+		(IsA(command.statement, CreateStmt) && ((CreateStmt *) command.statement)->inhRelations == NIL))
+		PG_RETURN_NULL();
+	PushCopiedSnapshot(GetLatestSnapshot());
+	command.before = GetActiveSnapshot();
+	command.before->curcid = start;
+	if (mirrors_exist(command.before))
+	{
+		PushCopiedSnapshot(GetTransactionSnapshot());
+		SPI_connect();
+		if (strcmp(trigger->event, "ddl_command_start") == 0)
+			before_command(&command);
+		else
+			after_command(&command);
+		SPI_finish();
+		PopActiveSnapshot();
+	}
+	PopActiveSnapshot();
+	PG_RETURN_NULL();
+}

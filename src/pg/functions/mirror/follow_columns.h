@@ -1,0 +1,15 @@
+/*
+ * Giving the foreign table and the queue of a mirror the columns and the key of its source.
+ */
+#ifndef LAKE_FOLLOW_COLUMNS_H
+#define LAKE_FOLLOW_COLUMNS_H
+
+#include "pg/mirror/mirror.h"
+
+/*
+ * Follows what a statement has done to the locked source since command id "start".  The caller
+ * must be connected to SPI.  The queue may get another OID.
+ */
+extern void follow_columns(const Mirror *mirror, const Node *statement, CommandId start);
+
+#endif							/* LAKE_FOLLOW_COLUMNS_H */
