@@ -383,7 +383,11 @@ CREATE TABLE lake.mirror_state (
   refresh bigint,
   refreshed_at timestamptz,
   changes bigint NOT NULL,
-  stale text
+  stale text,
+  boundary timestamptz,
+  drops bigint,
+  resume_at timestamptz,
+  expired_at timestamptz
 ) WITH (autovacuum_vacuum_scale_factor = 0);
 COMMENT ON TABLE lake.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
@@ -440,6 +444,13 @@ CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
 COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
   'stops mirroring a table, and keeps the lake table';
 
+CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local interval = NULL,
+    keep_lake interval = NULL) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_set_tiering'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
+  'sets how long the rows of a mirrored table stay in the table and in the lake';
+
 CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
 COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
@@ -459,7 +470,8 @@ COMMENT ON TABLE lake.mirror_trouble IS
 ALTER TABLE lake.mirror_trouble ENABLE ROW LEVEL SECURITY;
 
 CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
-    OUT queued_rows bigint, OUT lag interval, OUT last_error text) RETURNS SETOF record
+    OUT queued_rows bigint, OUT lag interval, OUT last_error text,
+    OUT tiering_boundary timestamptz) RETURNS SETOF record
   AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
 COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
   'internal: returns the rows of the view mirrors';

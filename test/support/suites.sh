@@ -232,6 +232,20 @@ tap_modules_dir()
 	return 1
 }
 
+# add_partman DIR: unpacks Debian's pg_partman, if there is one, into the private server.
+add_partman()
+{
+	local share major
+
+	[ -n "${LAKE_INSTALLATION:-}" ] || return 0
+	share=$LAKE_INSTALLATION$("$PG_CONFIG" --sharedir)
+	major=$("$PG_CONFIG" --version | sed 's/^PostgreSQL \([0-9]*\).*/\1/')
+	[ -f "$share/extension/pg_partman.control" ] ||
+		(cd "$1" && apt-get download "postgresql-$major-partman" && dpkg-deb -x ./*partman*.deb partman &&
+			cp partman/usr/share/postgresql/"$major"/extension/* "$share/extension") >/dev/null 2>&1 ||
+		echo "pg_partman is not available, so its tests are skipped"
+}
+
 suite_tap()
 {
 	local dir status modules name names scripts=()
@@ -243,6 +257,7 @@ suite_tap()
 		test/support/races.sql test/data/races.tar.gz test/remote test/servers "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
 	cluster_initdb "$dir/template" "$CLUSTER_USER" || return 1
+	[[ ${TESTS:-tiering} != *tiering* ]] || add_partman "$dir"
 	read -ra names <<<"${TESTS:-*}"
 	for name in "${names[@]}"; do
 		# shellcheck disable=SC2206

@@ -58,6 +58,13 @@ typedef struct RewriteOptions
 	 * spec.
 	 */
 	bool		is_incremental;
+
+	/*
+	 * Any delete makes a file a candidate if its sequence number is below
+	 * this one.  A large file waits for its turn, which comes once a week.
+	 */
+	int64_t		purge_sequence;
+	int			day_of_week;	/* 0 to 6 */
 } RewriteOptions;
 
 /*

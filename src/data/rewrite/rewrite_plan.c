@@ -75,6 +75,9 @@ has_many_deletes(const GroupPlanner *planner, const ScanTask *task)
 
 	if (task->delete_count >= planner->options->delete_file_threshold)
 		return true;
+	if (task->delete_count > 0 && task->sequence_number < planner->options->purge_sequence &&
+		(task->size <= NEGLIGIBLE_BYTES || task->size % 7 == planner->options->day_of_week))
+		return true;
 	for (int i = 0; i < task->delete_count; i++)
 	{
 		const DeleteFile *file = task->deletes[i];

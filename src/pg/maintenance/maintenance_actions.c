@@ -21,6 +21,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
 #include "pg/maintenance/maintenance_actions.h"
+#include "pg/mirror/mirror_state.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/transaction/rewrite_manifests.h"
 #include "pg/util/compat.h"
@@ -62,6 +63,24 @@ class_row(Oid relid)
 
 /* ---- compaction ---- */
 
+/*
+ * An archive's files may never have enough deletes to be rewritten, and would keep an erased row
+ * for years.  So any delete suffices once the snapshot that added the file has expired.
+ */
+static int64
+purge_sequence(const LakeRelation *relation)
+{
+	const SnapshotIndex *index = table_snapshot_index(lake_current_arena(), relation->table,
+													  relation->store);
+	const SnapshotInfo *info = snapshot_index_find(index, relation->snapshot->id);
+	int64		oldest = PG_INT64_MAX;
+
+	for (; info != NULL && info->sequence_number < oldest;
+		 info = info->has_parent ? snapshot_index_find(index, info->parent_id) : NULL)
+		oldest = info->sequence_number;
+	return oldest;
+}
+
 static RewriteOptions
 rewrite_options(const LakeRelation *relation, RewriteKind kind)
 {
@@ -72,6 +91,9 @@ rewrite_options(const LakeRelation *relation, RewriteKind kind)
 	options.max_group_files = MAX_GROUP_FILES;
 	options.delete_file_threshold = MAX_DELETE_FILES;
 	options.max_replan_bytes = MAX_REPLAN_BYTES;
+	if (mirror_tiering_column(relation->relid) != NULL && relation->snapshot != NULL)
+		options.purge_sequence = purge_sequence(relation);
+	options.day_of_week = GetCurrentTimestamp() / USECS_PER_DAY % 7;
 	if (kind == REWRITE_DATA)
 		options.sort_order = rewrite_files_write_options(relation)->sort_order;
 	return options;

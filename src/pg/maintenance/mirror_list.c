@@ -27,6 +27,7 @@ enum
 	LIST_QUEUED_ROWS,
 	LIST_LAG,
 	LIST_LAST_ERROR,
+	LIST_BOUNDARY,
 	LIST_COLUMNS
 };
 
@@ -73,23 +74,26 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 	const char *state = damage != NULL || status->trouble.failures > 0 ? "failing" :
 		obstacle != NULL ? "stopped" : status->state.stale != NIL ? "copying" : "active";
 	NullableDatum lag = lag_of(status);
+	bool		sees_values = has_privs_of_role(GetUserId(), status->mirror.owner) &&
+		!mirror_hides_rows(&status->mirror, GetUserId());
 	Datum		values[LIST_COLUMNS] = {
 		[LIST_SOURCE] = ObjectIdGetDatum(status->mirror.source),
 		[LIST_MIRROR] = ObjectIdGetDatum(status->mirror.target),
 		[LIST_STATE] = CStringGetTextDatum(state),
 		[LIST_QUEUED_ROWS] = Int64GetDatum(status->queued_rows),
-		[LIST_LAG] = lag.value
+		[LIST_LAG] = lag.value,
+		[LIST_BOUNDARY] = TimestampTzGetDatum(status->state.tiering.boundary)
 	};
 	bool		nulls[LIST_COLUMNS] = {
 		[LIST_SOURCE] = !OidIsValid(status->mirror.source),
 		[LIST_MIRROR] = !OidIsValid(status->mirror.target),
 		[LIST_QUEUED_ROWS] = status->queued_rows < 0,
-		[LIST_LAG] = lag.isnull
+		[LIST_LAG] = lag.isnull,
+		[LIST_BOUNDARY] = !status->state.is_tiered || !sees_values
 	};
 
 	/* An error can contain any value of the source. */
-	if (error == NULL || !has_privs_of_role(GetUserId(), status->mirror.owner) ||
-		mirror_hides_rows(&status->mirror, GetUserId()))
+	if (error == NULL || !sees_values)
 		error = obstacle;
 	nulls[LIST_LAST_ERROR] = error == NULL;
 	values[LIST_LAST_ERROR] = error == NULL ? 0 : CStringGetTextDatum(error);

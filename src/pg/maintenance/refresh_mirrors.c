@@ -36,6 +36,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/config/guc.h"
 #include "pg/functions/change_table.h"
+#include "pg/functions/mirror/eviction.h"
 #include "pg/functions/mirror/refresh.h"
 #include "pg/maintenance/maintenance_records.h"
 #include "pg/maintenance/maintenance_step.h"
@@ -84,11 +85,13 @@ typedef struct MirrorPass
 	int			lock_timeout_ms;	/* the caller's */
 	MemoryContext context;		/* outlives the steps */
 	List	   *jobs;
+	TimestampTz tiering_end;	/* the worker then does one batch per mirror */
 
 	/* arguments and results of steps */
 	List	   *group;
 	MirrorJob  *current;		/* the member being worked on, or NULL */
 	MirrorTrouble trouble;
+	bool		has_more;		/* may tiering have another batch? */
 } MirrorPass;
 
 static TimestampTz
@@ -301,6 +304,37 @@ vacuum_queue(void *arg)
 	table_close(queue, NoLock);
 }
 
+static void
+evict_batch(void *arg)
+{
+	MirrorPass *pass = arg;
+
+	if (pass->visit == NULL)
+		(void) set_config_option("lock_timeout", psprintf("%d", pass->lock_timeout_ms), PGC_USERSET,
+								 PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
+	pass->has_more = eviction_step(pass->current->mirror->name, pass->visit != NULL);
+}
+
+/* An error of tiering does not delay refreshes.  The next one, at retry_at, clears it. */
+static void
+write_tiering_error(void *arg)
+{
+	const MirrorJob *job = arg;
+	const MirrorStatus *status;
+	MirrorTrouble trouble;
+
+	PushActiveSnapshot(GetTransactionSnapshot());
+	status = mirror_status_read(job->mirror->name, GetActiveSnapshot(), false);
+	PopActiveSnapshot();
+	if (status == NULL || status->trouble.message != NULL)
+		return;
+	trouble = status->trouble;
+	trouble.message = describe_error(job->error);
+	if (trouble.retry_at == 0)
+		trouble.retry_at = time_after(MAX_RETRY_INTERVALS * (int64) lake_mirror_interval_ms);
+	mirror_trouble_write(job->mirror->queue, &trouble);
+}
+
 /* ---- passes ---- */
 
 /* Records that an attempt has failed, and when to try again. */
@@ -388,6 +422,21 @@ run_group(MirrorPass *pass, List *group)
 	}
 }
 
+/* Runs batches of tiering until none is left or the time is up. */
+static void
+run_tiering(MirrorPass *pass, MirrorJob *job)
+{
+	if (job->error != NULL || !job->status->state.is_tiered)
+		return;
+	set_current(pass, job);
+	do
+		job->error = maintenance_step(job->mirror->owner, pass->visit == NULL ? 0 : 4, evict_batch, pass);
+	while (job->error == NULL && pass->has_more && GetCurrentTimestamp() < pass->tiering_end);
+	set_current(pass, NULL);
+	if (job->error != NULL)
+		maintenance_internal_step(write_tiering_error, job);
+}
+
 /* Does what follows the refresh of a mirror, which may have been idle or have failed. */
 static void
 finish_job(MirrorPass *pass, MirrorJob *job)
@@ -425,6 +474,8 @@ run_jobs(MirrorPass *pass, const List *jobs)
 			run_group(pass, list_make1(job));
 		finish_job(pass, job);
 	}
+	foreach(cell, jobs)
+		run_tiering(pass, lfirst(cell));
 }
 
 static void
@@ -435,6 +486,7 @@ begin_pass(MirrorPass *pass)
 	SPI_connect_ext(SPI_OPT_NONATOMIC);
 	pass->context = CurrentMemoryContext;
 	pass->lock_timeout_ms = LockTimeout;
+	pass->tiering_end = pass->visit == NULL ? DT_NOEND : time_after(lake_mirror_interval_ms);
 	SPI_commit();
 	error = maintenance_step(GetUserId(), 0, find_jobs, pass);
 	if (error != NULL)

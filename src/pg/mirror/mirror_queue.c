@@ -20,18 +20,22 @@
 #include "commands/trigger.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
+#include "storage/procarray.h"
 #include "utils/datum.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror_change);
 PG_FUNCTION_INFO_V1(lakefdw_mirror_link);
@@ -115,6 +119,38 @@ mirror_queue_add(const Mirror *mirror, TupleTableSlot *row)
 	table_close(queue, NoLock);
 }
 
+/* RowCallback; arg is the mirror. */
+static void
+queue_row(TupleTableSlot *row, void *arg)
+{
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "mirror entry",
+												  ALLOCSET_SMALL_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(scratch);
+
+	mirror_queue_add(arg, row);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(scratch);
+}
+
+void
+mirror_queue_old_rows(const Mirror *mirror, Oid relid)
+{
+	MirrorState state = mirror_state_read(mirror->name, NULL);
+	Boundary	boundary;
+
+	if (!mirror->has_key || !state.is_tiered || state.tiering.boundary == DT_NOBEGIN)
+		return;
+	boundary = boundary_of(mirror, &state);
+	PushActiveSnapshot(GetLatestSnapshot());
+	(void) boundary_query(relation_owner(relid),
+						  psprintf("SELECT %s FROM %s WHERE %s",
+								   mirror_column_list_sql(mirror_columns(mirror->queue)),
+								   mirror_quoted_name(relid),
+								   boundary_sql(&boundary, "<", boundary.value)),
+						  queue_row, unconstify(Mirror *, mirror));
+	PopActiveSnapshot();
+}
+
 int64
 mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit)
 {
@@ -127,6 +163,30 @@ mirror_queue_count(const Mirror *mirror, Snapshot snapshot, int64 limit)
 	table_endscan(scan);
 	table_close(queue, NoLock);
 	return count;
+}
+
+bool
+mirror_queue_has_span(const Mirror *mirror, const Boundary *boundary, TimeSpan span,
+					  Snapshot snapshot)
+{
+	Relation	queue = table_open(mirror->queue, AccessShareLock);
+	AttrNumber	attnum = get_attnum(mirror->queue, boundary->column);
+	TupleTableSlot *entry = table_slot_create(queue, NULL);
+	SnapshotData any;
+	TableScanDesc scan;
+	bool		result = false;
+
+	/* This brings the horizon of GlobalVisTestFor() up to date. */
+	if (snapshot == NULL)
+		(void) GetOldestNonRemovableTransactionId(queue);
+	InitNonVacuumableSnapshot(any, GlobalVisTestFor(queue));
+	scan = table_beginscan(queue, snapshot != NULL ? snapshot : &any, 0, NULL);
+	while (!result && table_scan_getnextslot(scan, ForwardScanDirection, entry))
+		result = boundary_row_is_in(boundary, entry, attnum, span);
+	ExecDropSingleTupleTableSlot(entry);
+	table_endscan(scan);
+	table_close(queue, NoLock);
+	return result;
 }
 
 void
@@ -327,7 +387,10 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	if (!TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))
 		capture_row(data);
 	else if ((mirror = find_mirror(data)) != NULL)
+	{
+		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
 		mirror_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
+	}
 	PG_RETURN_POINTER(NULL);
 }
 

@@ -9,21 +9,25 @@
  * summary of its lake snapshots.  Readers and refreshes start from the version that matches.
  *
  * 2. Rows are never updated.  Other commands only add some, so they never wait for a refresh or
- * for each other.  A refresh folds the rows that it sees into one.
+ * for each other.  A refresh folds the rows that it sees into one.  Tiering has a row of its own.
  */
 #include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/xact.h"
+#include "storage/procarray.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
 #include "base/key_set.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -35,6 +39,10 @@ enum
 	STATE_REFRESHED_AT,
 	STATE_CHANGES,
 	STATE_STALE,
+	STATE_BOUNDARY,
+	STATE_DROPS,
+	STATE_RESUME_AT,
+	STATE_EXPIRED_AT,
 	STATE_COLUMNS
 };
 
@@ -86,6 +94,15 @@ mirror_state_read(const char *name, Snapshot snapshot)
 		state.changes += DatumGetInt64(values[STATE_CHANGES]);
 		if (!nulls[STATE_STALE])
 			add_condition(&state, TextDatumGetCString(values[STATE_STALE]));
+		if (!nulls[STATE_BOUNDARY] &&
+			(!state.is_tiered || DatumGetTimestamp(values[STATE_BOUNDARY]) > state.tiering.boundary))
+		{
+			state.is_tiered = true;
+			state.tiering.boundary = DatumGetTimestamp(values[STATE_BOUNDARY]);
+			state.tiering.drops = DatumGetInt64(values[STATE_DROPS]);
+			state.tiering.resume_at = DatumGetTimestampTz(values[STATE_RESUME_AT]);
+			state.tiering.expired_at = DatumGetTimestampTz(values[STATE_EXPIRED_AT]);
+		}
 		if (nulls[STATE_REFRESH])
 			continue;
 		/* A data-only restore adds the row of another database. */
@@ -110,12 +127,21 @@ insert_row(Relation rel, const char *name, const MirrorState *state, const char 
 		[STATE_REFRESH] = Int64GetDatum(state->refresh),
 		[STATE_REFRESHED_AT] = TimestampTzGetDatum(state->refreshed_at),
 		[STATE_CHANGES] = Int64GetDatum(state->changes),
-		[STATE_STALE] = condition == NULL ? 0 : CStringGetTextDatum(condition)
+		[STATE_STALE] = condition == NULL ? 0 : CStringGetTextDatum(condition),
+		[STATE_BOUNDARY] = TimestampGetDatum(state->tiering.boundary),
+		[STATE_DROPS] = Int64GetDatum(state->tiering.drops),
+		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
+		[STATE_EXPIRED_AT] = TimestampTzGetDatum(state->tiering.expired_at)
 	};
+	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
 		[STATE_REFRESH] = !state->is_copied,
 		[STATE_REFRESHED_AT] = !state->is_copied,
-		[STATE_STALE] = condition == NULL
+		[STATE_STALE] = condition == NULL,
+		[STATE_BOUNDARY] = !is_tiering,
+		[STATE_DROPS] = !is_tiering,
+		[STATE_RESUME_AT] = !is_tiering,
+		[STATE_EXPIRED_AT] = !is_tiering
 	};
 
 	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
@@ -130,7 +156,10 @@ mirror_state_replace(const char *name, Snapshot snapshot, const MirrorState *sta
 
 	mirror_state_generation++;
 	while ((tuple = systable_getnext(scan)) != NULL)
-		extension_table_delete(rel, &tuple->t_self);
+	{
+		if (state == NULL || heap_attisnull(tuple, STATE_BOUNDARY + 1, NULL))
+			extension_table_delete(rel, &tuple->t_self);
+	}
 	systable_endscan(scan);
 	if (state != NULL)
 		insert_row(rel, name, state, NULL);
@@ -146,6 +175,51 @@ mirror_state_mark_stale(const char *name, const char *condition, bool ignores_sn
 	table_close(rel, NoLock);
 }
 
+const char *
+mirror_tiering_column(Oid target)
+{
+	return !is_lake_foreign_table(target) ? NULL :
+		options_find(GetForeignTable(target)->options, "tiering_column");
+}
+
+void
+mirror_state_set_tiering(const char *name, const TieringState *tiering)
+{
+	Relation	rel = extension_table_open("mirror_state", RowExclusiveLock);
+	SysScanDesc scan = begin_scan(rel, name, NULL);
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		if (!heap_attisnull(tuple, STATE_BOUNDARY + 1, NULL))
+			extension_table_delete(rel, &tuple->t_self);
+	}
+	systable_endscan(scan);
+	insert_row(rel, name, &(MirrorState) {.is_tiered = true, .tiering = *tiering}, NULL);
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}
+
+bool
+mirror_state_was_stale(const char *name)
+{
+	Relation	rel = extension_table_open("mirror_state", AccessShareLock);
+	SnapshotData any;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+	bool		result = false;
+
+	/* This brings the horizon of GlobalVisTestFor() up to date. */
+	(void) GetOldestNonRemovableTransactionId(rel);
+	InitNonVacuumableSnapshot(any, GlobalVisTestFor(rel));
+	scan = begin_scan(rel, name, &any);
+	while (!result && (tuple = systable_getnext(scan)) != NULL)
+		result = !heap_attisnull(tuple, STATE_STALE + 1, NULL);
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return result;
+}
+
 /* ---- the matching version ---- */
 
 MirrorVersion
@@ -158,6 +232,8 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 	int64		id = relation->snapshot == NULL ? -1 : relation->snapshot->id;
 	int64		candidate = id;
 	bool		reaches_start = id == -1;
+	bool		is_tiered = mirror_tiering_column(relation->relid) != NULL;
+	bool		has_commits = false;
 
 	for (uint32 i = 0; id != -1 && iterator->seek != NULL && iterator->seek(iterator, id); i++)
 	{
@@ -175,8 +251,19 @@ mirror_find_version(const LakeRelation *relation, const MirrorState *state)
 		version.last_refresh = Max(version.last_refresh, Min(number, PG_INT64_MAX / 2));
 		reaches_start = snapshot_is_first(info);
 		id = info->has_parent ? info->parent_id : -1;
-		if (!snapshot_has_operation(info, "replace"))
+		if (snapshot_has_operation(info, "replace"))
+			continue;
+		if (is_refresh || !is_tiered)
+		{
 			candidate = id;
+			version.is_changed = false;
+			version.omits_commits = has_commits;
+		}
+		else
+		{
+			has_commits = true;
+			version.is_changed |= snapshot_summary_value(info, SUMMARY_MIRROR_COLD) == NULL;
+		}
 	}
 	if (candidate != -1)
 		version.snapshot = table_find_snapshot(arena, relation->table, relation->store, candidate);

@@ -12,11 +12,25 @@
 /* The entry of a snapshot's summary with the number of the refresh that wrote it */
 #define SUMMARY_MIRROR_REFRESH "lakefdw.mirror-refresh"
 
+/* The entry that marks our own changes of cold rows */
+#define SUMMARY_MIRROR_COLD "lakefdw.mirror-cold-rows"
+
+/* Takes the place of a refresh's number in such a change */
+#define MIRROR_COLD_CHANGE (-1)
+
 /* The condition under which the whole lake table is stale */
 #define MIRROR_ALL_ROWS "true"
 
 /* The condition that asks for a refresh, although no row has changed */
 #define MIRROR_NO_ROWS "false"
+
+typedef struct TieringState
+{
+	Timestamp	boundary;		/* see boundary.h */
+	int64		drops;			/* partitions that have left the source so far */
+	TimestampTz resume_at;		/* the worker does no tiering before this time */
+	TimestampTz expired_at;		/* when it last applied keep_lake */
+} TieringState;
 
 typedef struct MirrorState
 {
@@ -30,6 +44,9 @@ typedef struct MirrorState
 	 * satisfy one may have changed without being queued.
 	 */
 	List	   *stale;
+
+	bool		is_tiered;
+	TieringState tiering;		/* valid if is_tiered is set */
 } MirrorState;
 
 /*
@@ -40,8 +57,8 @@ extern MirrorState mirror_state_read(const char *name, Snapshot snapshot);
 
 /*
  * Replaces the state that the snapshot sees, except for state->stale, with *state.  Conditions
- * that the snapshot does not see remain.  A NULL state removes what the snapshot sees.  The
- * caller must exclude other refreshes.
+ * that the snapshot does not see remain, and so does the state of tiering.  A NULL state removes
+ * all that the snapshot sees.  The caller must exclude other refreshes.
  */
 extern void mirror_state_replace(const char *name, Snapshot snapshot, const MirrorState *state);
 
@@ -51,6 +68,15 @@ extern void mirror_state_replace(const char *name, Snapshot snapshot, const Mirr
  */
 extern void mirror_state_mark_stale(const char *name, const char *condition,
 									bool ignores_snapshots);
+
+/* Replaces the latest state of tiering.  The caller must exclude refreshes. */
+extern void mirror_state_set_tiering(const char *name, const TieringState *tiering);
+
+/* Does any snapshot, here or on a standby with feedback, see rows that are stale? */
+extern bool mirror_state_was_stale(const char *name);
+
+/* Returns the tiering column of a foreign table, or NULL unless it is a tiered mirror. */
+extern const char *mirror_tiering_column(Oid target);
 
 /* Incremented by mirror_state_replace() */
 extern uint64 mirror_state_generation;
@@ -62,11 +88,17 @@ typedef struct MirrorVersion
 	bool		is_assumed;		/* has the refresh's own snapshot expired? */
 	const LakeSnapshot *snapshot;	/* NULL for the empty table */
 	int64		last_refresh;	/* the highest number in the state or the lake */
+
+	/* For a tiered mirror: */
+	bool		is_changed;		/* may another writer have changed hot rows? */
+	bool		omits_commits;	/* has a commit of rows followed a later
+								 * refresh? */
 } MirrorVersion;
 
 /*
  * Finds that version among the ancestors of the relation's snapshot.  It is the newest one in
- * which only compaction has followed the refresh.  Allocates in the current memory context.
+ * which only compaction has followed the refresh.  Cold rows have no other copy, so for a tiered
+ * mirror it is the newest one without a later refresh.  Allocates in the current memory context.
  */
 extern MirrorVersion mirror_find_version(const LakeRelation *relation, const MirrorState *state);
 

@@ -43,6 +43,19 @@ mirror_check_change(const LakeRelation *relation)
 				errhint("Change its source instead.  lake.at() can read the rows that the source used to have."));
 }
 
+bool
+mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row)
+{
+	TimeSpan	cold = {DT_NOBEGIN, writer->boundary.value};
+
+	if (writer->tiering_attnum == InvalidAttrNumber ||
+		!boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, cold) ||
+		boundary_row_is_in(&writer->boundary, row, writer->tiering_attnum, writer->released))
+		return false;
+	mirror_queue_add(writer->mirror, row);
+	return true;
+}
+
 /* Returns a sentence that identifies a row of the foreign table. */
 static char *
 describe_key(const Mirror *mirror, TupleTableSlot *row)

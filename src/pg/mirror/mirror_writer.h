@@ -6,6 +6,7 @@
 
 #include "executor/tuptable.h"
 
+#include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
 #include "pg/relation/relation.h"
 
@@ -17,6 +18,11 @@ typedef struct MirrorWriter
 	int64		rejected_rows;	/* rows that the lake table cannot hold */
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
 	MemoryContext context;		/* for rejection */
+
+	/* See mirror_writer_holds(); tiering_attnum is 0 if no row is held. */
+	Boundary	boundary;
+	AttrNumber	tiering_attnum; /* in the foreign table */
+	TimeSpan	released;		/* rows that this transaction will evict */
 } MirrorWriter;
 
 /* Calls function(arg) with the writer in effect. */
@@ -27,6 +33,12 @@ extern MirrorWriter *mirror_writer_of(Oid relid);
 
 /* Raises 55000 if the relation is a mirror, unless its refresh is running. */
 extern void mirror_check_change(const LakeRelation *relation);
+
+/*
+ * Queues a row again and returns true if it must not be written yet, because it has no key and
+ * is below the boundary.  The row has the foreign table's columns.
+ */
+extern bool mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row);
 
 /*
  * Call this in a PG_CATCH block, after a row could not be converted.  If the error concerns

@@ -110,7 +110,9 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));
 	add_entry(pairs, count, "wap.id", table->wap_id == NULL ? NULL : name_to_lake(table->wap_id));
 	add_entry(pairs, count, SUMMARY_MIRROR_REFRESH,
-			  table->mirror_refresh == 0 ? NULL : psprintf(INT64_FORMAT, table->mirror_refresh));
+			  table->mirror_refresh <= 0 ? NULL : psprintf(INT64_FORMAT, table->mirror_refresh));
+	add_entry(pairs, count, SUMMARY_MIRROR_COLD,
+			  table->mirror_refresh == MIRROR_COLD_CHANGE ? "true" : NULL);
 	return pairs;
 }
 

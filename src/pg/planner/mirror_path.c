@@ -38,8 +38,10 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 	BlockNumber pages;
 	double		visible_fraction;
 
+	/* A change of cold rows fails if the source's half returns a row to it. */
 	if (options->mirror == NULL || options->selector.kind != LAKE_SELECT_CURRENT ||
-		bms_is_member(rel->relid, root->all_result_relids) ||
+		(bms_is_member(rel->relid, root->all_result_relids) &&
+		 (mirror_tiering_column(plan->relation->relid) == NULL || root->parse->mergeActionList != NIL)) ||
 		mirror_writer_of(plan->relation->relid) != NULL)
 		return;
 	plan->mirror = mirror_of_target(plan->relation->relid, options->mirror);

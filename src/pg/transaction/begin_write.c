@@ -439,7 +439,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	}
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		table = log_of_branch(table, relation);
-	if (mirror_writer_of(relation->relid) != NULL)
+	if (use != PENDING_HISTORY && mirror_writer_of(relation->relid) != NULL)
 		table->mirror_refresh = mirror_writer_of(relation->relid)->number;
 	xact_run_first();
 	if (use != PENDING_INSERT)

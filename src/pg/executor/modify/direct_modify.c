@@ -54,7 +54,7 @@ find_scan(ModifyTable *plan, Index result_relation, int subplan_index)
 
 /*
  * The planner has already ruled out row triggers and check options.
- * RETURNING and local quals also need the ordinary row-by-row path.
+ * RETURNING, local quals and the rows of a mirror's source also need the ordinary row-by-row path.
  */
 bool
 lakePlanDirectModify(PlannerInfo *root, ModifyTable *plan,
@@ -64,7 +64,8 @@ lakePlanDirectModify(PlannerInfo *root, ModifyTable *plan,
 	List	   *target;
 
 	if (plan->operation != CMD_DELETE || plan->returningLists != NIL ||
-		scan == NULL || scan->scan.plan.qual != NIL)
+		scan == NULL || scan->scan.plan.qual != NIL ||
+		list_nth(scan->fdw_private, LAKE_PRIVATE_MIRROR) != NIL)
 		return false;
 	scan->operation = CMD_DELETE;
 	scan->resultRelation = result_relation;

@@ -41,6 +41,7 @@
 #include "pg/executor/modify/row_writer.h"
 #include "pg/executor/modify/update_rows.h"
 #include "pg/executor/modify/upsert.h"
+#include "pg/executor/scan/scan_mirror.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
@@ -304,6 +305,15 @@ row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
 
 	if (is_null)
 		elog(ERROR, "%s is NULL", TID_NAME);
+
+	/* Only the rows that a mirror takes from its source have no number. */
+	if (unlikely(!ItemPointerIsValid((ItemPointer) DatumGetPointer(tid))))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot change a row of mirror \"%s\" that is still in its source",
+					   modify->relation->name),
+				errhint("Change such rows in the source first, or exclude them with a condition on column \"%s\".",
+						mirror_tiering_column(modify->relation->relid)));
 	return row_number_from_tid((ItemPointer) DatumGetPointer(tid));
 }
 
@@ -372,7 +382,7 @@ typedef struct ModifyStart
 
 /* Opens the target of an UPDATE, DELETE or MERGE.  arg is a ModifyStart. */
 static void
-begin_target(void *arg)
+open_target(void *arg)
 {
 	ModifyTableState *state = ((ModifyStart *) arg)->state;
 	ResultRelInfo *result = ((ModifyStart *) arg)->result;
@@ -405,6 +415,43 @@ begin_target(void *arg)
 	modify->merged = fdw_private;
 	result->ri_FdwState = modify;
 	MemoryContextSwitchTo(caller);
+}
+
+/* A cold row with another key or time could become hot, or replace a row of the source. */
+static void
+check_cold_update(const ModifyStart *start, const ScanMirror *scan)
+{
+	const TriggerDesc *triggers = start->result->ri_TrigDesc;
+	ListCell   *cell;
+
+	foreach(cell, scan->mirror->has_key ? mirror_columns(scan->mirror->queue) :
+			list_make1(makeString(pstrdup(scan->boundary.column))))
+	{
+		if ((triggers != NULL && triggers->trig_update_before_row) ||
+			list_member_int(start->fdw_private, get_attnum(scan->mirror->target, strVal(lfirst(cell)))))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot update column \"%s\" of mirror \"%s\"",
+						   strVal(lfirst(cell)), get_rel_name(scan->mirror->target)),
+					errdetail("The key and the tiering column identify a cold row, so neither the statement nor a BEFORE trigger may assign them."));
+	}
+}
+
+/* Likewise, but permits the change if the scan returns only the cold rows of a lake table. */
+static void
+begin_target(void *arg)
+{
+	const ModifyStart *start = arg;
+	const ScanMirror *scan = start->scan == NULL ? NULL : start->scan->mirror;
+
+	if (scan == NULL || scan->cold_rows == NULL)
+	{
+		open_target(arg);
+		return;
+	}
+	if (start->state->operation == CMD_UPDATE)
+		check_cold_update(start, scan);
+	mirror_writer_run(&(MirrorWriter) {scan->mirror, MIRROR_COLD_CHANGE}, open_target, arg);
 }
 
 void
@@ -584,6 +631,8 @@ append_mirrored_row(LakeModify *modify, TupleTableSlot *slot)
 	volatile bool is_added = true;
 
 	slot_getallattrs(slot);
+	if (mirror_writer_holds(modify->refresh, slot))
+		return false;
 	PG_TRY();
 	{
 		append_row(modify, slot);

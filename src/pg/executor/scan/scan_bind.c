@@ -40,6 +40,7 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_member.h"
+#include "pg/executor/scan/scan_mirror.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
@@ -203,7 +204,7 @@ bind_quals(LakeScan *scan)
 
 	scan->binding.has_unknown = false;
 	scan->binding.has_local = false;
-	children = lake_alloc_array(arena, scan->qual_count + list_length(scan->runtime_quals) + 1,
+	children = lake_alloc_array(arena, scan->qual_count + list_length(scan->runtime_quals) + 2,
 								sizeof *children);
 	for (int i = 0; i < scan->qual_count; i++)
 	{
@@ -222,6 +223,8 @@ bind_quals(LakeScan *scan)
 	/* A parameterized scan would process the long lists again for each row. */
 	if (scan->key_filter != NULL && !scan->read_recorded)
 		children[count++] = scan->key_filter;
+	if (scan->mirror != NULL && scan->mirror->cold_rows != NULL)
+		children[count++] = scan->mirror->cold_rows;
 
 	/*
 	 * The range of a join's keys only prunes.  The join has a better test for

@@ -12,6 +12,10 @@
  *
  * 3. Some reasons for that do not follow from the snapshot, so a parallel worker could decide
  * differently.  A leader that bypasses a scan uses no workers, and a worker never does.
+ *
+ * 4. The source of a tiered mirror lacks the cold rows.  Instead of being bypassed, this scan
+ * returns the rows below the boundary whose keys are neither queued nor in the source.  So does
+ * the scan of an UPDATE or DELETE.
  */
 #include "postgres.h"
 
@@ -22,6 +26,7 @@
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 
 #include "data/read/delete_keys.h"
 #include "io/cache_access.h"
@@ -166,6 +171,47 @@ load_keys(LakeScan *scan, bool may_stop)
 	return fits;
 }
 
+/* RowCallback; arg is a KeyLoader. */
+static void
+receive_key(TupleTableSlot *row, void *arg)
+{
+	KeyLoader  *loader = arg;
+
+	add_key(loader, row);
+	if (row_buffer_count(loader->rows) < BATCH_MAX_ROWS)
+		return;
+	flush_keys(loader);
+	MemoryContextReset(CurrentMemoryContext);
+}
+
+/* Sets scan->mirror->hidden to the keys below the boundary that are queued or in the source. */
+static void
+load_old_keys(LakeScan *scan)
+{
+	const Mirror *mirror = scan->mirror->mirror;
+	List	   *key = mirror_columns(mirror->queue);
+	const char *sql = psprintf("SELECT * FROM (SELECT %s FROM ONLY %s UNION ALL %s) k WHERE %s",
+							   mirror_column_list_sql(key), mirror_quoted_name(mirror->queue),
+							   mirror_source_rows_sql(mirror, key),
+							   boundary_sql(&scan->mirror->boundary, "<", scan->mirror->boundary.value));
+	Relation	queue = table_open(mirror->queue, AccessShareLock);
+	KeyLoader	loader = begin_keys(scan->version.relation, queue);
+	MemoryContext caller = MemoryContextSwitchTo(scan->cursor.context);
+
+	table_close(queue, NoLock);
+	for (int i = 0; i < loader.count; i++)
+		loader.attnums[i] = i + 1;
+	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
+	(void) boundary_query(mirror->owner, sql, receive_key, &loader);
+	PopActiveSnapshot();
+	flush_keys(&loader);
+	MemoryContextSwitchTo(caller);
+	hidden_keys_finish(loader.keys);
+	scan->mirror->key_count = loader.loaded;
+	if (loader.loaded > 0)
+		scan->mirror->hidden = loader.keys;
+}
+
 /* ---- the decision ---- */
 
 /* Does the queue, as the query sees it, list every difference between source and lake? */
@@ -235,6 +281,78 @@ divide_rows(LakeScan *scan)
 	return !mirror->has_key || load_keys(scan, !is_worker) ? SOURCE_QUEUED_ROWS : SOURCE_ALL_ROWS;
 }
 
+static _Noreturn void
+throw_outdated(const Mirror *mirror, const char *detail)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+			errmsg("could not serialize access to mirror \"%s\"", get_rel_name(mirror->target)),
+			errdetail_internal("%s", detail),
+			errhint("The transaction might succeed if retried."));
+}
+
+/*
+ * DROP and DETACH ignore snapshots.  If the query's is older than one, the source may lack rows
+ * that its version of the lake table lacks too.
+ */
+static void
+check_drops(const LakeScan *scan, const MirrorState *state, SourceRows rows)
+{
+	const Mirror *mirror = scan->mirror->mirror;
+	MirrorState latest = mirror_state_read(mirror->name, NULL);
+	TimeSpan	dropped = {MIN_TIMESTAMP, latest.tiering.boundary};
+
+	if (latest.tiering.drops != state->tiering.drops &&
+		(rows == SOURCE_ALL_ROWS ||
+		 (mirror->has_key && mirror_queue_has_span(mirror, &scan->mirror->boundary, dropped,
+												   scan->node->ss.ps.state->es_snapshot))))
+		throw_outdated(mirror, _("A partition of its source has been dropped or detached since the snapshot was taken."));
+}
+
+/* Replaces divide_rows() for a tiered mirror, which cannot do without its lake table. */
+static SourceRows
+divide_tiered_rows(LakeScan *scan)
+{
+	ScanMirror *self = scan->mirror;
+	const Mirror *mirror = self->mirror;
+	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
+	MirrorState state = mirror_state_read(mirror->name, snapshot);
+	bool		is_target = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
+									 LAKE_PRIVATE_TARGET) != NIL;
+	LakeRelation *relation;
+	MirrorVersion version;
+	SourceRows	rows = SOURCE_ALL_ROWS;
+
+	scan_open(scan);
+	relation = scan->version.relation;
+	boundary_check(&self->boundary, relation);
+	version = mirror_find_version(relation, &state);
+	if ((!version.is_found || (version.is_assumed && !relation_pins_by_snapshot(relation))) &&
+		!follows_leader(scan) && mirror_state_read(mirror->name, NULL).refresh != state.refresh)
+		throw_outdated(mirror, _("The version of its lake table that the snapshot needs has expired."));
+	if (is_target && version.is_found && version.last_refresh != state.refresh)
+		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));
+	if (is_target && binding_lacks_fields(relation))
+		throw_outdated(mirror, _("Its lake table gets the new columns at the next refresh."));
+	if (version.is_found)
+		relation->snapshot = version.snapshot;
+	if (follows_leader(scan) ||
+		(!is_target && version.is_found && !version.is_changed && !binding_lacks_fields(relation) &&
+		 queue_is_complete(mirror, snapshot)))
+		rows = !scan->explain_only && mirror_queue_count(mirror, snapshot, 1) == 0 ?
+			SOURCE_NO_ROWS : SOURCE_QUEUED_ROWS;
+	if (rows == SOURCE_ALL_ROWS)
+		self->cold_rows = boundary_predicate(&self->boundary, relation);
+	if (scan->explain_only || rows == SOURCE_NO_ROWS)
+		return rows;
+	check_drops(scan, &state, rows);
+	if (mirror->has_key && rows == SOURCE_ALL_ROWS)
+		load_old_keys(scan);
+	else if (mirror->has_key)
+		(void) load_keys(scan, false);
+	return rows;
+}
+
 static void
 set_decision(LakeScan *scan, SourceRows rows)
 {
@@ -250,7 +368,8 @@ scan_mirror_decide(LakeScan *scan)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scan->context);
 
-		set_decision(scan, divide_rows(scan));
+		set_decision(scan, scan->mirror->boundary.column != NULL ? divide_tiered_rows(scan) :
+					 divide_rows(scan));
 		MemoryContextSwitchTo(caller);
 	}
 	return scan->mirror->source_rows;
@@ -289,6 +408,7 @@ scan_mirror_begin(LakeScan *scan)
 	Oid			relid = scan_relid(scan);
 	LakeTableOptions options;
 	LakeSelector selector;
+	MirrorState state;
 
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
 	scan->mirror = palloc0(sizeof *scan->mirror);
@@ -298,7 +418,9 @@ scan_mirror_begin(LakeScan *scan)
 	{
 		options_get_table(relid, &options);
 		scan->mirror->mirror = mirror_of_target(relid, options.mirror);
-		scan->startup.is_postponed = !IsParallelWorker() &&
+		state = mirror_state_read(options.mirror, estate->es_snapshot);
+		scan->mirror->boundary = boundary_of(scan->mirror->mirror, &state);
+		scan->startup.is_postponed = !IsParallelWorker() && scan->mirror->boundary.column == NULL &&
 			!queue_is_complete(scan->mirror->mirror, estate->es_snapshot);
 	}
 	if (replaces_source)

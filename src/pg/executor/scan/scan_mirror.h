@@ -5,6 +5,7 @@
 #define LAKE_SCAN_MIRROR_H
 
 #include "pg/executor/scan/scan_state.h"
+#include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
 
 /* Which rows of the source complete those that a scan returns from the lake? */
@@ -13,7 +14,7 @@ typedef enum SourceRows
 	SOURCE_NO_ROWS,				/* the queue is empty, or an old version is
 								 * read */
 	SOURCE_QUEUED_ROWS,
-	SOURCE_ALL_ROWS				/* the scan returns nothing */
+	SOURCE_ALL_ROWS				/* the scan returns at most the cold rows */
 } SourceRows;
 
 typedef struct ScanMirror
@@ -23,6 +24,8 @@ typedef struct ScanMirror
 	SourceRows	source_rows;
 	const struct HiddenKeys *hidden;	/* the queued keys, or NULL */
 	int64		key_count;
+	Boundary	boundary;
+	Predicate  *cold_rows;		/* if not NULL, the scan returns no others */
 } ScanMirror;
 
 /*
@@ -41,7 +44,8 @@ extern SourceRows scan_mirror_decide(LakeScan *scan);
 static inline bool
 scan_is_bypassed(LakeScan *scan)
 {
-	return scan->mirror != NULL && scan_mirror_decide(scan) == SOURCE_ALL_ROWS;
+	return scan->mirror != NULL && scan_mirror_decide(scan) == SOURCE_ALL_ROWS &&
+		scan->mirror->cold_rows == NULL;
 }
 
 /* The number of such scans so far.  A query that has one must use no workers. */

@@ -21,6 +21,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/functions/mirror/create_mirror.h"
 #include "pg/functions/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_schedule.h"
 #include "pg/mirror/mirror_source.h"
@@ -80,7 +81,8 @@ static Jsonb *
 target_options(Datum options, const char *queue)
 {
 	static const char *const reserved[] = {
-		"mirror", "managed", "primary_key", "schema_changes", "format"
+		"mirror", "managed", "primary_key", "schema_changes", "format", "tiering_column",
+		"keep_local", "keep_lake"
 	};
 	StringInfo	ours = makeStringInfo();
 
@@ -127,19 +129,23 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 								   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
 	mirror_create_queue(name, source, target, mirror_choose_key(source));
 	mirror_state_replace(name, NULL, NULL);
+	/* For mirror_state_was_stale() */
+	mirror_state_mark_stale(name, MIRROR_ALL_ROWS, false);
 	mirror_create_triggers(mirror_find(name), source);
 	mirror_schedule_add_at_commit();
 	SPI_finish();
 	PG_RETURN_OID(target);
 }
 
-/* Returns what is left of the mirror that a locked table is the source or the target of. */
-static Mirror *
-mirror_to_drop(Oid relid)
+Mirror *
+mirror_of_argument(Oid relid)
 {
-	const char *name = mirror_option(relid);
-	Mirror	   *mirror = name != NULL ? mirror_find(name) : mirror_of_source(relid);
+	const char *name;
+	Mirror	   *mirror;
 
+	lock_own_table(relid, AccessShareLock);
+	name = mirror_option(relid);
+	mirror = name != NULL ? mirror_find(name) : mirror_of_source(relid);
 	if (name != NULL && (mirror == NULL || mirror->target != relid))
 	{
 		mirror = palloc0(sizeof *mirror);
@@ -159,9 +165,8 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 {
 	change_check_command("lake.drop_mirror()");
 	arguments_require(fcinfo, 1);
-	lock_own_table(PG_GETARG_OID(0), AccessShareLock);
 	SPI_connect();
-	mirror_drop_objects(mirror_to_drop(PG_GETARG_OID(0)));
+	mirror_drop_objects(mirror_of_argument(PG_GETARG_OID(0)));
 	SPI_finish();
 	PG_RETURN_VOID();
 }

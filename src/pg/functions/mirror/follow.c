@@ -7,7 +7,8 @@
  *
  * 1. Only local objects change.  The next refresh brings the lake table up to date (evolve.c).
  *
- * 2. Rows that join or leave the source are marked as stale in the same transaction.
+ * 2. Rows that join or leave the source are marked as stale in the same transaction.  Those that
+ * leave a tiered source become cold instead.
  *
  * 3. A trigger that is disabled or dropped is restored before the command ends.
  *
@@ -41,6 +42,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/type_users.h"
+#include "pg/functions/mirror/cold_partition.h"
 #include "pg/functions/mirror/follow_columns.h"
 #include "pg/functions/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
@@ -144,6 +146,12 @@ lock_targets(Oid relid)
 	}
 }
 
+static bool
+is_tiered(const Mirror *mirror)
+{
+	return mirror != NULL && mirror_has_target(mirror) && mirror_tiering_column(mirror->target) != NULL;
+}
+
 /*
  * Prepares for DROP or DETACH of a partition, while its rows can still be read.  Takes the locks
  * that the command will take.
@@ -158,13 +166,28 @@ partition_leaves(Oid relid, LOCKMODE mode)
 
 	if (mirrors_containing(parent) == NIL)
 		return;
+	foreach(mirror, mirrors_containing(parent))
+	{
+		if (!is_tiered(lfirst(mirror)))
+			continue;
+
+		/*
+		 * The partition would leave in one transaction, and stop changing in
+		 * another.
+		 */
+		if (mode != AccessExclusiveLock)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot detach a partition of a tiered table concurrently"));
+		cold_partition_keep(lfirst(mirror), relid);
+	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
 	if (!get_rel_relispartition(relid))
 		return;
 	foreach(mirror, mirrors_containing(parent))
 	{
-		foreach(table, tables)
+		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
 			mirror_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
 	}
 }
@@ -204,6 +227,8 @@ before_drop_many(const Node *statement)
 		if (drops_table(statement, mirror->source))
 		{
 			lock_targets(mirror->source);
+			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
+				cold_partition_keep(mirror, mirror->source);
 			continue;
 		}
 		foreach(cell, with_descendants(list_make1_oid(mirror->source)))
@@ -225,7 +250,14 @@ before_drop_table(const RangeVar *name)
 		   (privilege_is_owner(relid, GetUserId()) ||
 			compat_owns_namespace(get_rel_namespace(relid), GetUserId())))
 	{
+		ListCell   *cell;
+
 		lock_targets(relid);
+		foreach(cell, with_descendants(list_make1_oid(relid)))
+		{
+			if (is_tiered(mirror_of_source(lfirst_oid(cell))))
+				cold_partition_keep(mirror_of_source(lfirst_oid(cell)), lfirst_oid(cell));
+		}
 		partition_leaves(relid, AccessExclusiveLock);
 		previous = relid;
 	}
@@ -339,6 +371,8 @@ partition_moved(const Node *statement, const PartitionCmd *clause)
 
 		if (type == AT_AttachPartition)
 		{
+			if (is_tiered(mirror))
+				cold_partition_check_attach(mirror, child);
 			foreach(table, mirror_source_tables(child, AccessShareLock))
 				mirror_mark_partition(mirror, lfirst_oid(table), false);
 			continue;
@@ -502,6 +536,20 @@ objects_changed(const Command *command)
 	}
 }
 
+/* Like mark_all_rows(), after a change of their columns' type.  Cold rows would not follow it. */
+static void
+retype_all_rows(List *relids)
+{
+	ListCell   *cell;
+
+	foreach(cell, relids)
+	{
+		if (is_tiered(mirror_of_source(lfirst_oid(cell))))
+			follow_check_no_cold_rows(mirror_of_source(lfirst_oid(cell)));
+	}
+	mark_all_rows(relids);
+}
+
 static void
 after_command(const Command *command)
 {
@@ -513,8 +561,8 @@ after_command(const Command *command)
 	else if (!IsA(statement, AlterEnumStmt))
 		objects_changed(command);
 	else if (alter_enum->oldVal != NULL)
-		mark_all_rows(add_type_users(NIL, typenameTypeId(NULL,
-														 makeTypeNameFromNameList(alter_enum->typeName))));
+		retype_all_rows(add_type_users(NIL, typenameTypeId(NULL,
+														   makeTypeNameFromNameList(alter_enum->typeName))));
 }
 
 /* The function of the event triggers for ddl_command_start, ddl_command_end and sql_drop */

@@ -27,6 +27,7 @@
 #include "pg/functions/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/util/lake_objects.h"
 
 /* ---- what has changed ---- */
 
@@ -173,12 +174,81 @@ has_right_key(const Mirror *mirror, const List *key, bool has_changed)
 		list_difference(columns, key) == NIL;
 }
 
+/* ---- cold rows ---- */
+
+static bool
+has_cold_rows(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->name, NULL);
+
+	return state.is_tiered && state.tiering.boundary != DT_NOBEGIN;
+}
+
+void
+follow_check_no_cold_rows(const Mirror *mirror)
+{
+	if (has_cold_rows(mirror))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot convert the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
+				errhint("Add a new column, and fill it in the source and in the mirror."));
+}
+
+/* Cold rows cannot be copied again, so some changes of a column are refused. */
+static void
+follow_tiering(const Mirror *mirror, const TableChange *change, int index, const Node *statement)
+{
+	const ColumnDefinition *before = &change->before.columns[index];
+	const ColumnDefinition *after = &change->after.columns[index];
+	const char *column = mirror_tiering_column(mirror->target);
+	bool		is_rewritten = changes_values(change, index, statement);
+
+	if (column != NULL && before->key.attribute != NULL && strcmp(before->key.attribute, column) == 0)
+	{
+		if (after->key.attribute == NULL || is_rewritten)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot drop or convert tiering column \"%s\" of table \"%s\"",
+						   column, get_rel_name(mirror->source)));
+		mirror_set_option(mirror->target, "tiering_column", after->key.attribute);
+	}
+	else if (is_rewritten && before->key.attribute != NULL)
+		follow_check_no_cold_rows(mirror);
+	else if (is_rewritten && has_cold_rows(mirror))
+		ereport(WARNING,
+				errmsg("column \"%s\" is null in the cold rows of mirror \"%s\"",
+					   after->key.attribute, get_rel_name(mirror->target)),
+				errhint("After the next refresh, an UPDATE of the mirror can set it."));
+}
+
+/* Below the boundary, only the old key tells which lake rows are copies of the source's. */
+static void
+check_key_change(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->name, NULL);
+	Boundary	boundary = boundary_of(mirror, &state);
+	const char *column = quote_identifier(boundary.column);
+
+	if (boundary_query(relation_owner(mirror->source),
+					   psprintf("SELECT FROM (SELECT %s FROM %s UNION ALL SELECT %s FROM ONLY %s) s"
+								" WHERE %s AND isfinite(%s) LIMIT 1",
+								column, mirror_quoted_name(mirror->source),
+								column, mirror_quoted_name(mirror->queue),
+								boundary_sql(&boundary, "<", boundary.value), column), NULL, NULL) > 0)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot change the key of table \"%s\" while it has rows below the tiering boundary",
+					   get_rel_name(mirror->source)),
+				errhint("Call lake.refresh_mirrors() to move them to the lake first."));
+}
+
 void
 follow_columns(const Mirror *mirror, const Node *statement, CommandId start)
 {
 	const TableChange *change = ddl_read_change(mirror->source, start);
 	List	   *changed = NIL;
 	bool		is_stale = false;
+	bool		needs_queue = mirror->has_key && has_cold_rows(mirror);
 	List	   *key;
 	ListCell   *cell;
 
@@ -189,6 +259,7 @@ follow_columns(const Mirror *mirror, const Node *statement, CommandId start)
 		if (!is_changed(change, i, statement))
 			continue;
 		changed = lappend_int(changed, i);
+		follow_tiering(mirror, change, i, statement);
 		is_stale |= changes_values(change, i, statement) ||
 			(old_name != NULL && is_in_condition(mirror, old_name));
 	}
@@ -197,17 +268,21 @@ follow_columns(const Mirror *mirror, const Node *statement, CommandId start)
 		int			index = lfirst_int(cell);
 
 		alter_column(mirror->target, true, change, index, statement);
-		if (!is_stale)
+		if (!is_stale || needs_queue)
 			alter_column(mirror->queue, !mirror->has_key && change->after.columns[index].is_stored,
 						 change, index, statement);
 	}
 	key = mirror_choose_key(mirror->source);
-	if (is_stale || !has_right_key(mirror, key, changed != NIL))
+	if (key != NIL && mirror_tiering_column(mirror->target) != NULL)
+		key = list_append_unique(key, makeString(pstrdup(mirror_tiering_column(mirror->target))));
+	if ((is_stale && !needs_queue) || !has_right_key(mirror, key, changed != NIL))
 	{
 		LockRelationOid(mirror->target, AccessExclusiveLock);
 		LockRelationOid(mirror->source, AccessExclusiveLock);
 		LockRelationOid(mirror->queue, AccessExclusiveLock);
 		PushActiveSnapshot(GetLatestSnapshot());
+		if (needs_queue)
+			check_key_change(mirror);
 		is_stale |= mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 		PopActiveSnapshot();
 		mirror_replace_queue(mirror, key);

@@ -306,8 +306,16 @@ drop_new_columns(void *arg)
 }
 
 void
+mirror_set_option(Oid target, const char *name, const char *value)
+{
+	ddl_store_table_options(target, ddl_with_option(GetForeignTable(target)->options, name, value));
+	CommandCounterIncrement();
+}
+
+void
 mirror_drop_objects(const Mirror *mirror)
 {
+	static const char *const options[] = {"mirror", "tiering_column", "keep_local", "keep_lake"};
 	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
 
 	if (OidIsValid(mirror->target))
@@ -323,9 +331,8 @@ mirror_drop_objects(const Mirror *mirror)
 	if (mirror_has_target(mirror))
 	{
 		(void) lake_try(drop_new_columns, unconstify(Mirror *, mirror));
-		ddl_store_table_options(mirror->target,
-								ddl_with_option(GetForeignTable(mirror->target)->options, "mirror",
-												NULL));
+		for (int i = 0; i < lengthof(options); i++)
+			mirror_set_option(mirror->target, options[i], NULL);
 	}
 	identity_restore(&caller);
 	CommandCounterIncrement();

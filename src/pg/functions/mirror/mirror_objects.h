@@ -44,7 +44,10 @@ extern void mirror_create_triggers(const Mirror *mirror, Oid relid);
 /* Drops the mirror's triggers from the source, or from a table that has been detached from it. */
 extern void mirror_drop_triggers(const Mirror *mirror, Oid relid);
 
-/* Drops what is left of the triggers, the queue, the state and the option "mirror". */
+/* Sets an option of a mirror's foreign table, or removes it if value is NULL. */
+extern void mirror_set_option(Oid target, const char *name, const char *value);
+
+/* Drops what is left of the triggers, the queue, the state and the options of a mirror. */
 extern void mirror_drop_objects(const Mirror *mirror);
 
 #endif							/* LAKE_MIRROR_OBJECTS_H */

@@ -10,6 +10,8 @@
  * rolls back any later change of the rows, or copies everything if it cannot.
  *
  * 3. A row that the lake table cannot hold is queued again, and its old version is deleted.
+ *
+ * 4. Cold rows are never stale (boundary.c).
  */
 #include "postgres.h"
 
@@ -19,6 +21,7 @@
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -49,7 +52,10 @@ typedef struct Refresh
 	const Mirror *mirror;
 	Snapshot	snapshot;
 	MirrorState state;
+	Boundary	boundary;
 	int64		entries;
+	bool		is_embedded;	/* will the transaction do more with the
+								 * mirror? */
 	MirrorWriter writer;
 	RefreshResult result;
 } Refresh;
@@ -114,11 +120,23 @@ restore_version(Refresh *refresh)
 	int64		wanted = version.snapshot == NULL ? -1 : version.snapshot->id;
 
 	refresh->writer.number = version.last_refresh + 1;
-	if (!version.is_found || (wanted == -1 && head != -1) ||
+	boundary_check(&refresh->boundary, relation);
+	if (refresh->boundary.is_lost)
+		mirror_state_set_tiering(refresh->mirror->name, &(TieringState) {DT_NOBEGIN});
+
+	/*
+	 * With a key, repeating a refresh is harmless, and keeps the changes of
+	 * cold rows.
+	 */
+	if (version.omits_commits && refresh->mirror->has_key)
+		version.is_found = false;
+	if (!version.is_found || version.is_changed || (wanted == -1 && head != -1) ||
 		(refresh->mirror->has_key && version.snapshot != NULL &&
 		 refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4)))
 		refresh->state.stale = list_make1(MIRROR_ALL_ROWS);
-	else if (wanted != head)
+	if (version.is_found && wanted == -1)
+		refresh->boundary.value = DT_NOBEGIN;
+	else if (version.is_found && wanted != head)
 	{
 		HistoryChange change = {
 			.kind = HISTORY_MOVE_BRANCH, .ref = "main", .snapshot_id = wanted, .seen_id = head
@@ -149,7 +167,7 @@ stale_condition(const MirrorState *state)
 
 /* The statistics of a queue are never right, and only a hash join is safe without them. */
 static void
-delete_queued_rows(Refresh *refresh)
+delete_keys(Refresh *refresh, const char *keys)
 {
 	const Mirror *mirror = refresh->mirror;
 	int			nest_level = NewGUCNestLevel();
@@ -157,11 +175,29 @@ delete_queued_rows(Refresh *refresh)
 	set_setting("enable_nestloop", "off");
 	set_setting("enable_mergejoin", "off");
 	refresh->result.deleted_rows +=
-		execute(refresh, psprintf("DELETE FROM ONLY %s t WHERE EXISTS (SELECT FROM ONLY %s q WHERE %s)",
-								  mirror_quoted_name(mirror->target),
-								  mirror_quoted_name(mirror->queue),
+		execute(refresh, psprintf("DELETE FROM ONLY %s t WHERE EXISTS (SELECT FROM %s q WHERE %s)",
+								  mirror_quoted_name(mirror->target), keys,
 								  mirror_same_key_sql(mirror, "t", "q")));
 	AtEOXact_GUC(true, nest_level);
+}
+
+/* Below the boundary, only the rows that the source has are replaced. */
+static void
+delete_stale_rows(Refresh *refresh, const char *stale)
+{
+	const Mirror *mirror = refresh->mirror;
+	const Boundary *boundary = &refresh->boundary;
+	const char *rows = stale;
+
+	if (boundary->value != DT_NOBEGIN)
+		rows = psprintf("(%s) AND (%s OR %s IS NULL)", stale,
+						boundary_sql(boundary, ">=", boundary->value), quote_identifier(boundary->column));
+	refresh->result.deleted_rows +=
+		execute(refresh, psprintf("DELETE FROM ONLY %s WHERE %s", mirror_quoted_name(mirror->target), rows));
+	if (boundary->value != DT_NOBEGIN && mirror->has_key)
+		delete_keys(refresh, psprintf("(%s WHERE (%s) AND %s)",
+									  mirror_source_rows_sql(mirror, mirror_columns(mirror->queue)),
+									  stale, boundary_sql(boundary, "<", boundary->value)));
 }
 
 /* One statement inserts all rows, because a second would see those that the first has requeued. */
@@ -178,12 +214,12 @@ replace_rows(Refresh *refresh)
 
 	if (stale != NULL)
 	{
-		refresh->result.deleted_rows +=
-			execute(refresh, psprintf("DELETE FROM ONLY %s WHERE %s", target, stale));
+		delete_stale_rows(refresh, stale);
 		appendStringInfo(rows, "%s WHERE %s", mirror_source_rows_sql(mirror, columns), stale);
 	}
-	if (applies_queue && mirror->has_key)
-		delete_queued_rows(refresh);
+	if (mirror->has_key &&
+		(applies_queue || (refresh->entries > 0 && refresh->boundary.value != DT_NOBEGIN)))
+		delete_keys(refresh, psprintf("ONLY %s", mirror_quoted_name(mirror->queue)));
 	if (applies_queue)
 		appendStringInfo(rows, "%sSELECT * FROM (%s) r WHERE (%s) IS NOT TRUE",
 						 stale != NULL ? " UNION ALL " : "", mirror_queued_rows_sql(mirror, columns),
@@ -202,11 +238,22 @@ run_refresh(void *arg)
 
 	refresh->state = mirror_state_read(mirror->name, refresh->snapshot);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
+	refresh->boundary = refresh->writer.boundary = boundary_of(mirror, &refresh->state);
+	if (!mirror->has_key && refresh->boundary.value != DT_NOBEGIN)
+		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 	restore_version(refresh);
 	if (refresh->entries == 0 && refresh->state.stale == NIL)
 		return;
 	if (mirror_evolve(mirror))
+	{
+		if (refresh->boundary.value != DT_NOBEGIN)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot give the cold rows of mirror \"%s\" the new type of a column",
+						   get_rel_name(mirror->target)),
+					errhint("Change the column back to its previous type."));
 		refresh->state.stale = list_make1(MIRROR_ALL_ROWS);
+	}
 	injection_point("mirror-refresh");
 	replace_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
@@ -216,13 +263,18 @@ run_refresh(void *arg)
 	refresh->state.refreshed_at = GetCurrentTimestamp();
 	mirror_state_replace(mirror->name, refresh->snapshot, &refresh->state);
 	CommandCounterIncrement();
+
+	/* The rest of the transaction must find a snapshot with this number. */
+	if (refresh->is_embedded)
+		(void) history_open(mirror->target, InvalidOid);
 }
 
-RefreshResult
-refresh_mirror(const Mirror *mirror, Snapshot snapshot)
+static RefreshResult
+refresh_as_owner(const Mirror *mirror, Snapshot snapshot, const TimeSpan *released)
 {
 	Refresh		refresh = {
 		.mirror = mirror,
+		.is_embedded = released != NULL,
 		.writer = {.mirror = mirror, .context = CurrentMemoryContext}
 	};
 	SavedIdentity caller = identity_switch(mirror->owner);
@@ -231,6 +283,8 @@ refresh_mirror(const Mirror *mirror, Snapshot snapshot)
 	identity_unforce_row_security();
 	for (int i = 0; i < lengthof(refresh_settings); i++)
 		set_setting(refresh_settings[i].key, refresh_settings[i].value);
+	if (released != NULL)
+		refresh.writer.released = *released;
 	PushCopiedSnapshot(snapshot);
 	refresh.snapshot = GetActiveSnapshot();
 	mirror_writer_run(&refresh.writer, run_refresh, &refresh);
@@ -239,4 +293,24 @@ refresh_mirror(const Mirror *mirror, Snapshot snapshot)
 	refresh.result.rejected_rows = refresh.writer.rejected_rows;
 	refresh.result.rejection = refresh.writer.rejection;
 	return refresh.result;
+}
+
+RefreshResult
+refresh_mirror(const Mirror *mirror, Snapshot snapshot)
+{
+	return refresh_as_owner(mirror, snapshot, NULL);
+}
+
+RefreshResult
+refresh_before_eviction(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
+{
+	return refresh_as_owner(mirror, snapshot, &released);
+}
+
+bool
+refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
+{
+	MirrorVersion version = mirror_find_version(history_open(mirror->target, InvalidOid), state);
+
+	return version.is_found && !version.is_changed && version.last_refresh == state->refresh;
 }

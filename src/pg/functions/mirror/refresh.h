@@ -6,6 +6,7 @@
 
 #include "utils/snapshot.h"
 
+#include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
 
 typedef struct RefreshResult
@@ -28,5 +29,15 @@ extern Mirror *refresh_lock(const char *name);
  * must be connected to SPI.  The result is in the current memory context.
  */
 extern RefreshResult refresh_mirror(const Mirror *mirror, Snapshot snapshot);
+
+/*
+ * Likewise, for a caller that goes on to remove a span of rows from the source of a tiered mirror.
+ * These are written even if they have no key.  Later commands see a complete lake snapshot.
+ */
+extern RefreshResult refresh_before_eviction(const Mirror *mirror, Snapshot snapshot,
+											 TimeSpan released);
+
+/* Does the lake table have the rows that the state describes, and no later refresh? */
+extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
 
 #endif							/* LAKE_REFRESH_H */

@@ -1,0 +1,15 @@
+/*
+ * Finding the mirror that an argument of an SQL function names.
+ */
+#ifndef LAKE_CREATE_MIRROR_H
+#define LAKE_CREATE_MIRROR_H
+
+#include "pg/mirror/mirror.h"
+
+/*
+ * Returns what is left of the mirror that a table is the source or the target of.  Raises 42501
+ * unless the current user owns the table, and 42704 if there is no mirror.
+ */
+extern Mirror *mirror_of_argument(Oid relid);
+
+#endif							/* LAKE_CREATE_MIRROR_H */

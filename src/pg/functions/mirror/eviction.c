@@ -1,0 +1,430 @@
+/*
+ * Removing old rows from the source of a tiered mirror, and from its lake table.
+ *
+ * A row that left the source before the lake had its last version would be lost.
+ *
+ * 1. One snapshot shows that a row is neither queued nor stale.  That very version of the row is
+ * then deleted.  If another transaction has changed or locked it, it stays.
+ *
+ * 2. Rows are deleted without the executor, so no trigger, rule or policy takes part.
+ *
+ * 3. Without a key, a batch removes all rows below the new boundary or none (boundary.c).
+ *
+ * 4. DROP ignores snapshots, so it waits until none would read the partition's rows.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/tableam.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_inherits.h"
+#include "commands/trigger.h"
+#include "executor/spi.h"
+#include "foreign/foreign.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/date.h"
+#include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+
+#include "pg/functions/load/new_table.h"
+#include "pg/functions/mirror/cold_partition.h"
+#include "pg/functions/mirror/eviction.h"
+#include "pg/functions/mirror/refresh.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/testing/injection_point.h"
+#include "pg/util/identity.h"
+#include "pg/util/try.h"
+
+/* The rows of one transaction.  Without a key, choosing them can take a scan of the source. */
+#define BATCH_ROWS			10000
+#define KEYLESS_BATCH_ROWS	100000
+
+/* The application's queries wait behind our request for an exclusive lock. */
+#define LOCK_TIMEOUT		"100ms"
+
+/* The worker pauses after a search for this multiple of its time, within these limits. */
+#define PAUSE_FACTOR		100
+#define MIN_PAUSE			(10 * USECS_PER_SEC)
+#define MAX_PAUSE			USECS_PER_HOUR
+
+typedef struct Eviction
+{
+	const Mirror *mirror;
+	MirrorState state;
+	Boundary	boundary;
+	bool		has_progress;
+
+	/* The rows that are about to be deleted */
+	int			count;
+	Oid			tables[BATCH_ROWS];
+	ItemPointerData tids[BATCH_ROWS];
+	Timestamp	values[BATCH_ROWS];
+} Eviction;
+
+void
+eviction_check(const Mirror *mirror)
+{
+	ListCell   *cell;
+
+	foreach(cell, find_all_inheritors(mirror->source, NoLock, NULL))
+	{
+		Relation	rel = table_open(lfirst_oid(cell), NoLock);
+		const char *obstacle = list_length(mirrors_of_source(rel)) > 1 ?
+			_("\"%s\" belongs to another mirror too.") : NULL;
+
+		for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+		{
+			if (RI_FKey_trigger_type(rel->trigdesc->triggers[i].tgfoid) == RI_TRIGGER_PK)
+				obstacle = _("A foreign key refers to \"%s\".");
+		}
+		if (obstacle != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot tier table \"%s\"", get_rel_name(mirror->source)),
+					errdetail_internal(obstacle, RelationGetRelationName(rel)));
+		table_close(rel, NoLock);
+	}
+}
+
+/* Returns the value below which rows are older than an option's interval, or DT_NOBEGIN. */
+static Timestamp
+cutoff_of(const Eviction *self, const char *option)
+{
+	const char *text = options_find(GetForeignTable(self->mirror->target)->options, option);
+	Datum		time;
+
+	if (text == NULL)
+		return DT_NOBEGIN;
+	time = DirectFunctionCall2(timestamptz_mi_interval,
+							   TimestampTzGetDatum(GetCurrentTransactionStartTimestamp()),
+							   DirectFunctionCall3(interval_in, CStringGetDatum(text),
+												   ObjectIdGetDatum(InvalidOid), Int32GetDatum(-1)));
+	if (self->boundary.type != TIMESTAMPTZOID)
+		time = DirectFunctionCall1(self->boundary.type == DATEOID ? timestamptz_date :
+								   timestamptz_timestamp, time);
+	return boundary_from_datum(&self->boundary, time);
+}
+
+/* Takes a snapshot, which the caller must pop, and reads the state under it. */
+static void
+read_state(Eviction *self)
+{
+	PushCopiedSnapshot(GetTransactionSnapshot());
+	self->state = mirror_state_read(self->mirror->name, GetActiveSnapshot());
+	self->boundary = boundary_of(self->mirror, &self->state);
+}
+
+/* Returns a query for the source's rows below a value that the lake table has too. */
+static char *
+copied_rows_sql(const Eviction *self, const char *columns, Timestamp limit)
+{
+	const Mirror *mirror = self->mirror;
+	const char *column = quote_identifier(self->boundary.column);
+	const char *all = mirror_column_list_sql(mirror_columns(mirror->queue));
+	const char *below = boundary_sql(&self->boundary, "<", limit);
+	List	   *names = list_concat(list_make2(makeString("tableoid"), makeString("ctid")),
+									mirror_columns(mirror->queue));
+	StringInfo	row = makeStringInfo();
+	ListCell   *cell;
+
+	for_each_from(cell, names, 2)
+		appendStringInfo(row, "%ss.%s", row->len > 0 ? ", " : "", quote_identifier(strVal(lfirst(cell))));
+
+	/*
+	 * Without a key, the caller has refreshed the mirror.  Only rows that the
+	 * lake cannot hold are still queued, and that depends only on their
+	 * values.  IS TRUE keeps the join from hashing the text of every row.
+	 */
+	return psprintf("SELECT %s FROM (%s WHERE %s) s WHERE NOT EXISTS (SELECT FROM"
+					" (SELECT %s FROM ONLY %s WHERE %s) q WHERE s.%s = q.%s AND %s)",
+					columns, mirror_source_rows_sql(mirror, names), below,
+					all, mirror_quoted_name(mirror->queue), below, column, column,
+					mirror->has_key ? mirror_same_key_sql(mirror, "s", "q") :
+					psprintf("(ROW(%s)::text = ROW(q.*)::text) IS TRUE", row->data));
+}
+
+/* Locks the source and a table's partitions.  The caller must end the returned GUC nest level. */
+static int
+lock_briefly(const Mirror *mirror, Oid relid, LOCKMODE mode)
+{
+	int			nest_level = NewGUCNestLevel();
+
+	(void) set_config_option("lock_timeout", LOCK_TIMEOUT, PGC_USERSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
+	LockRelationOid(mirror->source, mode);
+	LockRelationOid(relid, mode);
+	(void) find_all_inheritors(relid, mode, NULL);
+	return nest_level;
+}
+
+/* ---- rows ---- */
+
+static void
+delete_collected_rows(Eviction *self)
+{
+	Relation	rel = NULL;
+
+	injection_point("mirror-evict");
+	for (int i = 0; i < self->count; i++)
+	{
+		TM_FailureData failure;
+
+		CHECK_FOR_INTERRUPTS();
+		if (rel == NULL)
+			rel = table_open(self->tables[i], RowExclusiveLock);
+		if (table_tuple_delete(rel, &self->tids[i], GetCurrentCommandId(true), GetActiveSnapshot(),
+							   InvalidSnapshot, false, &failure, false) == TM_Ok)
+		{
+			self->has_progress = true;
+			self->state.tiering.boundary = Max(self->state.tiering.boundary,
+											   boundary_above(&self->boundary, self->values[i]));
+		}
+		else if (!self->mirror->has_key)
+			ereport(ERROR,
+					errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+					errmsg("could not obtain lock on row in relation \"%s\"",
+						   RelationGetRelationName(rel)));
+		if (i + 1 == self->count || self->tables[i + 1] != self->tables[i])
+		{
+			table_close(rel, NoLock);
+			rel = NULL;
+		}
+	}
+	self->count = 0;
+}
+
+/* RowCallback.  Rows are collected first, so that they are not locked during a long scan. */
+static void
+collect_row(TupleTableSlot *row, void *arg)
+{
+	Eviction   *self = arg;
+
+	if (self->count == BATCH_ROWS)
+		delete_collected_rows(self);
+	slot_getallattrs(row);
+	self->tables[self->count] = DatumGetObjectId(row->tts_values[0]);
+	self->tids[self->count] = *(ItemPointer) DatumGetPointer(row->tts_values[1]);
+	self->values[self->count++] = boundary_from_datum(&self->boundary, row->tts_values[2]);
+}
+
+/* Chooses a batch of rows without a key, and has those that are queued written.  Returns its end. */
+static Timestamp
+prepare_keyless_batch(Eviction *self, Timestamp limit)
+{
+	const Mirror *mirror = self->mirror;
+	const char *column = quote_identifier(self->boundary.column);
+	TimeSpan	batch = {DT_NOBEGIN, DT_NOBEGIN};
+	Timestamp	last;
+
+	if (!boundary_query_value(mirror->owner, &self->boundary,
+							  psprintf("SELECT max(%s) FROM (%s WHERE %s AND isfinite(%s) ORDER BY 1 LIMIT %d) s",
+									   column,
+									   mirror_source_rows_sql(mirror, list_make1(makeString(pstrdup(self->boundary.column)))),
+									   boundary_sql(&self->boundary, "<", limit), column,
+									   KEYLESS_BATCH_ROWS), &last))
+		return DT_NOBEGIN;
+	batch.to = boundary_above(&self->boundary, last);
+	if (self->state.stale != NIL || !refresh_is_in_lake(mirror, &self->state) ||
+		mirror_queue_has_span(mirror, &self->boundary, batch, GetActiveSnapshot()))
+	{
+		(void) refresh_before_eviction(mirror, GetActiveSnapshot(), batch);
+		UpdateActiveSnapshotCommandId();
+		self->state = mirror_state_read(mirror->name, GetActiveSnapshot());
+	}
+	return batch.to;
+}
+
+/* Deletes a batch of the source's rows below a value. */
+static void
+evict_rows(Eviction *self, Timestamp limit)
+{
+	const Mirror *mirror = self->mirror;
+	const char *sql;
+
+	if (!mirror->has_key)
+		limit = prepare_keyless_batch(self, limit);
+	if (limit == DT_NOBEGIN || self->state.stale != NIL)
+		return;
+	sql = copied_rows_sql(self, psprintf("s.tableoid, s.ctid, s.%s",
+										 quote_identifier(self->boundary.column)), limit);
+	if (mirror->has_key)
+		sql = psprintf("%s LIMIT %d", sql, BATCH_ROWS);
+	if (boundary_query(mirror->owner, sql, collect_row, self) == 0 ||
+		(mirror->has_key && !refresh_is_in_lake(mirror, &self->state)))
+		return;
+	delete_collected_rows(self);
+	if (self->has_progress)
+		mirror_state_set_tiering(mirror->name, &self->state.tiering);
+}
+
+/* ---- partitions ---- */
+
+static bool
+is_still_read(const Eviction *self, const RangePartition *partition)
+{
+	return mirror_state_was_stale(self->mirror->name) ||
+		mirror_queue_has_span(self->mirror, &self->boundary, partition->span, NULL);
+}
+
+static void
+drop_partition(Eviction *self, const RangePartition *partition)
+{
+	ObjectAddress address = {RelationRelationId, partition->relid};
+	int			nest_level;
+
+	if (is_still_read(self, partition) || !refresh_is_in_lake(self->mirror, &self->state))
+		return;
+	injection_point("mirror-drop");
+	nest_level = lock_briefly(self->mirror, partition->relid, AccessExclusiveLock);
+	if (!is_still_read(self, partition))
+	{
+		cold_partition_keep(self->mirror, partition->relid);
+		performDeletion(&address, DROP_RESTRICT, 0);
+		self->has_progress = true;
+	}
+	AtEOXact_GUC(true, nest_level);
+}
+
+/*
+ * A partition that will be dropped keeps all of its rows until then.  But one without a lower
+ * bound may be most of the table, and stale rows without a key may never give it a chance.
+ */
+static Timestamp
+row_limit(const Eviction *self, const List *partitions, Timestamp cutoff)
+{
+	ListCell   *cell;
+
+	foreach(cell, partitions)
+	{
+		TimeSpan	span = ((const RangePartition *) lfirst(cell))->span;
+
+		if (span.to <= cutoff ? self->state.stale == NIL :
+			span.to != DT_NOEND && span.from != DT_NOBEGIN)
+			return Min(span.from, cutoff);
+	}
+	return cutoff;
+}
+
+/* lake_try_all callback: removes one partition or one batch of rows from the source. */
+static void
+evict(void *arg)
+{
+	Eviction   *self = arg;
+	const Mirror *mirror = self->mirror;
+	Timestamp	cutoff = cutoff_of(self, "keep_local");
+	List	   *partitions;
+	ListCell   *cell;
+
+	AtEOXact_GUC(true, lock_briefly(mirror, mirror->source, RowExclusiveLock));
+	eviction_check(mirror);
+	read_state(self);
+	partitions = cold_partition_list(mirror, &self->boundary);
+	evict_rows(self, row_limit(self, partitions, cutoff));
+	foreach(cell, partitions)
+	{
+		const RangePartition *partition = lfirst(cell);
+
+		if (self->has_progress || partition->span.to > cutoff ||
+			(!mirror->has_key && foreach_current_index(cell) > 0))
+			break;
+		drop_partition(self, partition);
+	}
+	PopActiveSnapshot();
+}
+
+/* ---- the lake ---- */
+
+static void
+execute_command(void *arg)
+{
+	(void) new_table_execute(arg);
+}
+
+/*
+ * Deletes the cold rows that are past keep_lake, up to the first that is still in the source.
+ * Rows age continuously, so the worker lets some accumulate.
+ */
+static void
+expire_cold_rows(Eviction *self, bool is_automatic)
+{
+	const Mirror *mirror = self->mirror;
+	TimestampTz now = GetCurrentTransactionStartTimestamp();
+	Timestamp	cutoff = cutoff_of(self, "keep_lake");
+	Timestamp	limit;
+
+	read_state(self);
+	limit = Min(cutoff, self->boundary.value);
+	if (is_automatic && limit != DT_NOBEGIN)
+	{
+		if (now - self->state.tiering.expired_at < Min((now - cutoff) / PAUSE_FACTOR, MAX_PAUSE))
+			limit = DT_NOBEGIN;
+		else
+		{
+			self->state.tiering.expired_at = now;
+			mirror_state_set_tiering(mirror->name, &self->state.tiering);
+		}
+	}
+	if (limit != DT_NOBEGIN && mirror->has_key)
+		(void) boundary_query_value(mirror->owner, &self->boundary,
+									copied_rows_sql(self, psprintf("min(s.%s)", quote_identifier(self->boundary.column)),
+													limit), &limit);
+	if (limit != DT_NOBEGIN && refresh_is_in_lake(mirror, &self->state))
+		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, execute_command,
+						  psprintf("DELETE FROM ONLY %s WHERE %s", mirror_quoted_name(mirror->target),
+								   boundary_sql(&self->boundary, "<", limit)));
+	PopActiveSnapshot();
+}
+
+/* Without an index on the tiering column, every search reads the whole source. */
+static void
+pause_after(const Mirror *mirror, TimestampTz start)
+{
+	TieringState tiering = mirror_state_read(mirror->name, NULL).tiering;
+	int64		pause = Min((GetCurrentTimestamp() - start) * PAUSE_FACTOR, MAX_PAUSE);
+
+	tiering.resume_at = start + pause;
+	if (pause > MIN_PAUSE)
+		mirror_state_set_tiering(mirror->name, &tiering);
+}
+
+bool
+eviction_step(const char *name, bool is_automatic)
+{
+	MirrorState state = mirror_state_read(name, NULL);
+	const Mirror *mirror;
+	Eviction   *self;
+	SavedIdentity caller;
+	ErrorData  *error = NULL;
+	TimestampTz start;
+	bool		has_progress;
+
+	if (!state.is_tiered || !state.is_copied ||
+		(is_automatic && state.tiering.resume_at > GetCurrentTimestamp()) ||
+		(mirror = refresh_lock(name)) == NULL || mirror_tiering_column(mirror->target) == NULL)
+		return false;
+	start = GetCurrentTimestamp();
+	caller = identity_switch(mirror->owner);
+	SPI_connect();
+	self = palloc0(sizeof *self);
+	self->mirror = mirror;
+	self->boundary = boundary_of(mirror, &state);
+	if (cutoff_of(self, "keep_local") != DT_NOBEGIN)
+		error = lake_try_all(evict, self);
+	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
+		ReThrowError(error);
+	has_progress = error == NULL && self->has_progress;
+	if (!has_progress)
+		expire_cold_rows(self, is_automatic);
+	if (!has_progress && is_automatic && error == NULL)
+		pause_after(mirror, start);
+	SPI_finish();
+	identity_restore(&caller);
+	return has_progress;
+}

@@ -1,0 +1,20 @@
+/*
+ * Removing old rows from the source of a tiered mirror, and from its lake table.
+ */
+#ifndef LAKE_EVICTION_H
+#define LAKE_EVICTION_H
+
+#include "pg/mirror/mirror.h"
+
+/* Raises 0A000 if removing rows from the locked source would break a foreign key or a mirror. */
+extern void eviction_check(const Mirror *mirror);
+
+/*
+ * Does one batch of tiering for the named mirror, and returns true if there may be more to do.
+ * Call it after a refresh, as a transaction of its own in READ COMMITTED, without a snapshot.
+ * The caller must have checked privileges.  Rows and partitions that are locked are left for a
+ * later call.  If is_automatic is set, a search that was slow is not repeated soon.
+ */
+extern bool eviction_step(const char *name, bool is_automatic);
+
+#endif							/* LAKE_EVICTION_H */

@@ -1,0 +1,212 @@
+/*
+ * The boundary between the cold and the hot rows of a tiered mirror.
+ *
+ * A cold row exists only in the lake.  A refresh that took it for a row which the source has
+ * deleted would lose it, and one that copied a row twice would duplicate it.  These invariants
+ * hold under every snapshot:
+ *
+ * 1. No cold row is at or above the boundary, or has a NULL in the tiering column.  The boundary
+ * rises in the transaction that removes rows from the source, and never falls.
+ *
+ * 2. Below the boundary, a refresh deletes only the rows whose keys are queued or in the source.
+ * The key includes the tiering column.
+ *
+ * 3. Without a key, no row below the boundary is in both tables.  The source's rows there stay
+ * queued until the transaction that removes them.
+ */
+#include "postgres.h"
+
+#include "executor/spi.h"
+#include "utils/builtins.h"
+#include "utils/date.h"
+#include "utils/datetime.h"
+#include "utils/guc.h"
+#include "utils/json.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
+
+#include "pg/datum/value_from_datum.h"
+#include "pg/mirror/boundary.h"
+#include "pg/util/identity.h"
+#include "pg/util/runtime_pg.h"
+
+Boundary
+boundary_of(const Mirror *mirror, const MirrorState *state)
+{
+	Boundary	boundary = {mirror_tiering_column(mirror->target), InvalidOid, DT_NOBEGIN};
+
+	if (boundary.column == NULL && !state->is_tiered)
+		return boundary;
+	if (boundary.column != NULL)
+		boundary.type = get_atttype(mirror->queue, get_attnum(mirror->queue, boundary.column));
+	if (boundary.type != DATEOID && boundary.type != TIMESTAMPOID && boundary.type != TIMESTAMPTZOID)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("option \"%s\" of mirror \"%s\" does not match its queue",
+					   "tiering_column", get_rel_name(mirror->target)),
+				errhint("Restore the value that lake.set_tiering() has set."));
+	if (state->is_tiered)
+		boundary.value = state->tiering.boundary;
+	else
+		boundary.is_lost = !mirror_state_read(mirror->name, NULL).is_tiered;
+	return boundary;
+}
+
+void
+boundary_check(const Boundary *boundary, const LakeRelation *relation)
+{
+	if (boundary->is_lost && relation->snapshot != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("tiering boundary of mirror \"%s\" is unknown", relation->name),
+				errhint("Restore the rows of lake.mirror_state, or use lake.drop_mirror() to turn the mirror into an ordinary lake table."));
+}
+
+/* ---- values ---- */
+
+Timestamp
+boundary_from_datum(const Boundary *boundary, Datum value)
+{
+	DateADT		date = DatumGetDateADT(value);
+
+	if (boundary->type != DATEOID)
+		return DatumGetTimestamp(value);
+	if (DATE_IS_NOBEGIN(date))
+		return DT_NOBEGIN;
+	return date >= TIMESTAMP_END_JULIAN - POSTGRES_EPOCH_JDATE ? DT_NOEND : date * USECS_PER_DAY;
+}
+
+static Datum
+to_datum(const Boundary *boundary, Timestamp value)
+{
+	return boundary->type != DATEOID ? TimestampGetDatum(value) :
+		DirectFunctionCall1(timestamp_date, TimestampGetDatum(value));
+}
+
+Timestamp
+boundary_above(const Boundary *boundary, Timestamp value)
+{
+	int64		step = boundary->type == DATEOID ? USECS_PER_DAY : 1;
+
+	if (value >= END_TIMESTAMP - step)
+		return DT_NOEND;
+	return Max(value + step, MIN_TIMESTAMP);
+}
+
+bool
+boundary_row_is_in(const Boundary *boundary, TupleTableSlot *row, AttrNumber attnum, TimeSpan span)
+{
+	bool		is_null;
+	Datum		datum = slot_getattr(row, attnum, &is_null);
+	Timestamp	value = boundary_from_datum(boundary, datum);
+
+	return !is_null && value >= span.from && value < span.to;
+}
+
+/* The format of JSON depends on neither DateStyle nor TimeZone. */
+char *
+boundary_sql(const Boundary *boundary, const char *operator, Timestamp value)
+{
+	static const int utc = 0;
+
+	return psprintf("%s %s '%s'", quote_identifier(boundary->column), operator,
+					JsonEncodeDateTime(NULL, to_datum(boundary, value), boundary->type, &utc));
+}
+
+Predicate *
+boundary_predicate(const Boundary *boundary, const LakeRelation *relation)
+{
+	LakeArena  *arena = lake_current_arena();
+	AttrNumber	attnum = get_attnum(relation->relid, boundary->column);
+	const LakeField *field = attnum > 0 ? relation->columns[attnum - 1].field : NULL;
+	LakeValue	value;
+	ValueFit	fit = field == NULL ? VALUE_UNKNOWN :
+		value_from_datum(arena, field->type, boundary->type, to_datum(boundary, boundary->value),
+					 &value);
+
+	if (fit == VALUE_UNKNOWN)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("column \"%s\" of mirror \"%s\" does not match its queue",
+					   boundary->column, relation->name));
+	if (fit == VALUE_BELOW)
+		return predicate_constant(arena, false);
+	if (fit == VALUE_ABOVE)
+		return predicate_leaf(arena, PREDICATE_NOT_NULL, field, NULL, 0);
+	return predicate_leaf(arena, fit == VALUE_EXACT ? PREDICATE_LT : PREDICATE_LE, field, &value, 1);
+}
+
+/* ---- queries ---- */
+
+typedef struct RowReceiver
+{
+	DestReceiver receiver;
+	RowCallback callback;
+	void	   *arg;
+	MemoryContext context;
+	uint64		rows;
+} RowReceiver;
+
+static bool
+receive_row(TupleTableSlot *row, DestReceiver *receiver)
+{
+	RowReceiver *self = (RowReceiver *) receiver;
+	MemoryContext executor = MemoryContextSwitchTo(self->context);
+
+	self->rows++;
+	if (self->callback != NULL)
+		self->callback(row, self->arg);
+	MemoryContextSwitchTo(executor);
+	return true;
+}
+
+/*
+ * The statistics of a queue are never right, and only a hash join is safe without them.  The cost
+ * of a disabled node would enable JIT.
+ */
+uint64
+boundary_query(Oid role, const char *sql, RowCallback callback, void *arg)
+{
+	static const KeyValue settings[] = {
+		{"row_security", "off"},
+		{"constraint_exclusion", "on"},
+		{"enable_nestloop", "off"},
+		{"enable_mergejoin", "off"},
+		{"jit", "off"},
+	};
+	RowReceiver receiver = {*None_Receiver, callback, arg, CurrentMemoryContext};
+	SPIExecuteOptions options = {.read_only = true, .dest = &receiver.receiver};
+	SavedIdentity caller = identity_switch(role);
+
+	identity_unforce_row_security();
+	for (int i = 0; i < lengthof(settings); i++)
+		(void) set_config_option(settings[i].key, settings[i].value, PGC_USERSET, PGC_S_SESSION,
+								 GUC_ACTION_SAVE, true, 0, false);
+	receiver.receiver.receiveSlot = receive_row;
+	SPI_connect();
+	if (SPI_execute_plan_extended(SPI_prepare(sql, 0, NULL), &options) < 0)
+		elog(ERROR, "could not execute \"%s\"", sql);
+	SPI_finish();
+	identity_restore(&caller);
+	return receiver.rows;
+}
+
+/* RowCallback; arg is a NullableDatum.  The type is passed by value. */
+static void
+store_value(TupleTableSlot *row, void *arg)
+{
+	NullableDatum *result = arg;
+
+	result->value = slot_getattr(row, 1, &result->isnull);
+}
+
+bool
+boundary_query_value(Oid role, const Boundary *boundary, const char *sql, Timestamp *value)
+{
+	NullableDatum result = {.isnull = true};
+
+	(void) boundary_query(role, sql, store_value, &result);
+	if (!result.isnull)
+		*value = boundary_from_datum(boundary, result.value);
+	return !result.isnull;
+}

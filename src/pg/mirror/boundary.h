@@ -1,0 +1,66 @@
+/*
+ * The boundary between the cold and the hot rows of a tiered mirror.
+ *
+ * Values of the tiering column are passed as Timestamps: a date as its midnight, and a
+ * timestamptz in UTC.  Results are in the current memory context.
+ */
+#ifndef LAKE_BOUNDARY_H
+#define LAKE_BOUNDARY_H
+
+#include "executor/tuptable.h"
+
+#include "compute/predicate.h"
+#include "pg/mirror/mirror.h"
+#include "pg/mirror/mirror_state.h"
+
+typedef struct Boundary
+{
+	const char *column;			/* NULL unless the mirror is tiered */
+	Oid			type;			/* date, timestamp or timestamptz */
+	Timestamp	value;			/* DT_NOBEGIN if no row is cold */
+	bool		is_lost;		/* see boundary_check() */
+} Boundary;
+
+/* The values from "from" up to, but not including, "to" */
+typedef struct TimeSpan
+{
+	Timestamp	from;
+	Timestamp	to;
+} TimeSpan;
+
+/* Returns the boundary in a state.  Raises 55000 if the option "tiering_column" does not fit. */
+extern Boundary boundary_of(const Mirror *mirror, const MirrorState *state);
+
+/* Raises 55000 if the lake table may have cold rows, but the state does not say which. */
+extern void boundary_check(const Boundary *boundary, const LakeRelation *relation);
+
+/* Converts a non-null value of the tiering column.  A date that is too large becomes DT_NOEND. */
+extern Timestamp boundary_from_datum(const Boundary *boundary, Datum value);
+
+/* Returns the lowest boundary that a value is below. */
+extern Timestamp boundary_above(const Boundary *boundary, Timestamp value);
+
+/* Is the tiering column, which is the row's attribute attnum, within the span? */
+extern bool boundary_row_is_in(const Boundary *boundary, TupleTableSlot *row, AttrNumber attnum,
+							   TimeSpan span);
+
+/* Returns an SQL condition that compares the unqualified column with a value. */
+extern char *boundary_sql(const Boundary *boundary, const char *operator, Timestamp value);
+
+/* Returns the predicate for the lake table's rows below the boundary. */
+extern Predicate *boundary_predicate(const Boundary *boundary, const LakeRelation *relation);
+
+/* Called for each row of a query, in the memory context of boundary_query()'s caller */
+typedef void (*RowCallback) (TupleTableSlot *row, void *arg);
+
+/*
+ * Runs a generated SELECT as a role, under the active snapshot, and returns the number of rows.
+ * Row-level security does not apply to the role's own tables.  callback may be NULL.
+ */
+extern uint64 boundary_query(Oid role, const char *sql, RowCallback callback, void *arg);
+
+/* Runs such a query for one value of the tiering column.  Sets *value unless that is NULL. */
+extern bool boundary_query_value(Oid role, const Boundary *boundary, const char *sql,
+								 Timestamp *value);
+
+#endif							/* LAKE_BOUNDARY_H */

@@ -1,0 +1,72 @@
+# Eviction loses no concurrent change, and no snapshot misses a row.
+
+setup
+{
+	CREATE EXTENSION lakefdw VERSION 'test';
+	SELECT create_lake_server();
+	CREATE TABLE t (id int PRIMARY KEY, at date, n int);
+	CREATE TABLE p (id int, at date, n int, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+	CREATE TABLE old PARTITION OF p FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+	INSERT INTO t VALUES (1, '2000-01-01', 0), (2, '2000-01-02', 0);
+	CREATE TABLE keyless AS TABLE t;
+	INSERT INTO p TABLE t;
+	SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.mirror(r, 'lake');
+	SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_tiering(r, 'at');
+}
+setup { CALL lake.refresh_mirrors(); }
+setup { SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_tiering(r, 'at', '1 day'); }
+
+teardown
+{
+	DROP SERVER lake CASCADE;
+	DROP TABLE t, p, keyless;
+	DROP EXTENSION lakefdw;
+}
+
+session mover
+setup				{ RESET lakefdw.injection_point; }
+step at_rows		{ SET lakefdw.injection_point = 'mirror-evict'; }
+step at_drop		{ SET lakefdw.injection_point = 'mirror-drop'; }
+step move_t			{ CALL lake.refresh_mirrors('t'); }
+step move_p			{ CALL lake.refresh_mirrors('p'); }
+step move_keyless	{ CALL lake.refresh_mirrors('keyless'); }
+step done			{ }
+step drop_old		{ DROP TABLE old; }
+
+session writer
+step hold			{ SELECT FROM unnest(ARRAY['mirror-evict', 'mirror-drop']) p, pg_advisory_lock(hashtext(p)); }
+step release		{ SELECT FROM pg_advisory_unlock_all(); }
+step begin			{ BEGIN; }
+step write_t		{ UPDATE t SET n = 1 WHERE id = 1; }
+step write_p		{ UPDATE p SET n = 1 WHERE id = 1; }
+step write_keyless	{ UPDATE keyless SET n = 1 WHERE id = 1; }
+step add_keyless	{ INSERT INTO keyless VALUES (1, '2000-01-01', 0); }
+step lock_p			{ LOCK p IN ACCESS SHARE MODE; }
+step commit			{ COMMIT; }
+
+session reader
+step snapshot		{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT; }
+step read_t			{ SELECT (SELECT count(*) FROM t) AS hot, array_agg((id, n) ORDER BY id) FROM t_lake; }
+step read_p			{ SELECT (SELECT count(*) FROM p) AS hot, array_agg((id, n) ORDER BY id) FROM p_lake; }
+step read_keyless	{ SELECT (SELECT count(*) FROM keyless) AS hot, array_agg((id, n) ORDER BY id, n) FROM keyless_lake; }
+step finish			{ COMMIT; }
+
+# A row is changed after it has been chosen, or is locked.
+permutation hold at_rows move_t write_t release read_t move_t read_t
+permutation begin write_t move_t commit read_t move_t read_t
+permutation hold at_rows move_keyless write_keyless release read_keyless move_keyless read_keyless
+permutation hold at_rows move_keyless add_keyless release read_keyless move_keyless read_keyless
+permutation begin add_keyless move_keyless commit read_keyless move_keyless read_keyless
+
+# A partition is changed just before it is locked, or is in use.
+permutation hold at_drop move_p write_p release read_p move_p read_p
+permutation begin write_p move_p commit read_p move_p read_p
+permutation begin lock_p move_p(*) done read_p commit move_p read_p
+
+# An old snapshot postpones a drop only if it needs the partition.
+permutation write_t snapshot move_t read_t finish read_t
+permutation write_p snapshot move_p read_p finish move_p read_p
+permutation snapshot move_p read_p finish
+
+# A user's drop does not wait.
+permutation write_p snapshot drop_old read_p finish read_p
