@@ -75,6 +75,17 @@ SELECT * FROM compare('orders');
 DELETE FROM orders WHERE id IN (100, 301);
 SELECT count(*) FROM orders_lake WHERE id = 100;
 
+-- Parallel plans and rescans
+BEGIN;
+SET LOCAL parallel_setup_cost = 0;
+SET LOCAL parallel_tuple_cost = 0;
+SET LOCAL min_parallel_table_scan_size = 0;
+SELECT count(n), count(at) FROM orders_lake;
+TRUNCATE orders;
+SELECT count(n), max(at) < ago(90) FROM orders_lake;
+SELECT count((SELECT n FROM orders_lake WHERE id = g)) FROM generate_series(1, 400) g;
+ROLLBACK;
+
 -- While eviction is suspended, late rows are in both tables.
 SELECT lake.set_tiering('orders', 'at');
 INSERT INTO orders VALUES (302, ago(302), 2), (303, ago(303), 3), (304, ago(304), 4);
@@ -196,6 +207,10 @@ BEGIN;
 DROP TABLE events_2, clicks_2;
 ROLLBACK;
 DROP TABLE clicks_1;
+BEGIN;
+DECLARE c CURSOR FOR TABLE events_lake;
+DROP TABLE events_2;
+ROLLBACK;
 ALTER TABLE events DETACH PARTITION events_1 CONCURRENTLY;
 INSERT INTO events VALUES (1002, '-infinity');
 DROP TABLE events_default;

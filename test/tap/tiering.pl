@@ -1,13 +1,14 @@
-# Tiering by the worker, beside pg_partman, and after a lost commit with an external catalog.
+# Tiering by the worker, beside pg_partman, with dumps and replication, and after a lost commit with an external catalog.
 use strict;
 use warnings;
 use Lake;
+use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $dir = PostgreSQL::Test::Utils::tempdir();
 my $node = lake_node('tiering', "shared_preload_libraries = 'lakefdw'",
-	"lakefdw.mirror_interval = '200ms'");
+	"lakefdw.mirror_interval = '200ms'", 'wal_level = logical', 'max_wal_senders = 4', 'hot_standby = on');
 
 sub sql { return $node->safe_psql('postgres', shift); }
 sub counts { return sql("SELECT (SELECT count(*) FROM $_[0]), count(*), sum(id) FROM $_[0]_lake"); }
@@ -17,6 +18,10 @@ sql(qq{
 	CREATE EXTENSION lakefdw;
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/hosted');
 	CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$dir/file');
+	CREATE ROLE app;
+	GRANT USAGE ON FOREIGN SERVER lake TO app;
+	GRANT CREATE ON SCHEMA public TO app;
+	SET ROLE app;
 	CREATE TABLE big (id int PRIMARY KEY, at timestamptz);
 	INSERT INTO big SELECT g, now() - interval '1 day' * (CASE WHEN g <= 25000 THEN 100 WHEN g <= 25010 THEN 500 ELSE 0 END)
 		FROM generate_series(1, 25020) g;
@@ -27,6 +32,51 @@ ok($node->poll_query_until('postgres', 'SELECT count(*) = 25010 FROM big_lake'),
 is(sql('SELECT count(*) FROM big'), 10, 'and keep_local, in several batches');
 sql('ALTER SYSTEM SET lakefdw.mirror_interval = 0');
 $node->restart;
+
+# ---- publications, standbys and dumps ----
+
+sql(q{
+	CREATE TABLE p (id int, at date, PRIMARY KEY (id, at)) PARTITION BY RANGE (at);
+	CREATE TABLE p_old PARTITION OF p FOR VALUES FROM ('2000-01-01') TO ('2001-01-01');
+	CREATE TABLE p_default PARTITION OF p DEFAULT;
+	SELECT lake.mirror('p', 'lake');
+	CALL lake.refresh_mirrors('p');
+	SELECT lake.set_tiering('p', 'at');
+	CALL lake.refresh_mirrors('p');
+	INSERT INTO p VALUES (1, '2000-06-01'), (2, '1999-06-01'), (4, current_date);
+	CREATE PUBLICATION everything FOR ALL TABLES;
+	SELECT pg_create_logical_replication_slot('slot', 'pgoutput');
+});
+$node->backup('base');
+my $standby = PostgreSQL::Test::Cluster->new('standby');
+$standby->init_from_backup($node, 'base', has_streaming => 1);
+$standby->append_conf('postgresql.conf', 'max_standby_streaming_delay = -1');
+$standby->start;
+my $reader = $standby->background_psql('postgres', on_error_stop => 0);
+$reader->query_safe('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+sql("SELECT lake.set_tiering('p', 'at', '1 day'); CALL lake.refresh_mirrors('p')");
+is(counts('p'), '1|3|7', 'a partition is dropped, and a row is deleted');
+$standby->poll_query_until('postgres', "SELECT to_regclass('p_old') IS NULL") or die 'no replay';
+like(($reader->query("SELECT sum(id) FROM p_lake;\n\\echo :SQLSTATE"))[0], qr/^40001$/,
+	'an older snapshot on a standby does not miss the rows');
+$reader->quit;
+is($standby->safe_psql('postgres', 'SELECT sum(id) FROM p_lake'), 7, 'and a newer one has them');
+$standby->stop;
+is(sql(q{SELECT string_agg(chr(get_byte(data, 0)), '') FROM pg_logical_slot_get_binary_changes('slot',
+		NULL, NULL, 'proto_version', '1', 'publication_names', 'everything')
+	WHERE chr(get_byte(data, 0)) IN ('D', 'T')}), 'D', 'only the deleted row is published');
+
+sql(q{
+	SELECT pg_drop_replication_slot('slot');
+	DROP PUBLICATION everything;
+	INSERT INTO p VALUES (8, '1999-01-01');
+	CREATE DATABASE copy;
+});
+system_or_bail('pg_dump', '-Fc', '-f', "$dir/dump", $node->connstr('postgres'));
+system_or_bail('pg_restore', '-j2', '-d', $node->connstr('copy'), "$dir/dump");
+is($node->safe_psql('copy', 'SELECT sum(id) FROM p_lake'), 15, 'a restored mirror has its cold rows');
+is($node->safe_psql('copy', "SET client_min_messages = error; TRUNCATE p; SELECT sum(id) FROM p_lake"), 3,
+	'and knows which they are');
 
 # ---- pg_partman ----
 
@@ -83,6 +133,7 @@ $node->stop;
 system_or_bail('rm', '-r', $node->data_dir);
 system_or_bail('mv', "$dir/before", $node->data_dir);
 $node->start;
+sql('SELECT lake.claim_catalog()');
 is(counts('log'), '3|4|29', 'a scan ignores the refreshes that the database has lost');
 like(($node->psql('postgres', 'DELETE FROM log_lake WHERE id = 1'))[2], qr/could not serialize/,
 	'cold rows cannot be changed in a version that will be undone');

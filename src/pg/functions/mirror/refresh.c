@@ -27,6 +27,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/functions/mirror/evolve.h"
 #include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_queue.h"
@@ -312,5 +313,7 @@ refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
 {
 	MirrorVersion version = mirror_find_version(history_open(mirror->target, InvalidOid), state);
 
+	/* In a copy of the database, the files belong to the original, which may delete them. */
+	catalog_identity_check_write();
 	return version.is_found && !version.is_changed && version.last_refresh == state->refresh;
 }
