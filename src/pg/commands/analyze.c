@@ -34,6 +34,7 @@
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/identity.h"
@@ -522,7 +523,8 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	AtEOXact_GUC(true, guc_level);
 	lake_context_pop(&error_context);
 	MemoryContextSwitchTo(old_context);
-	count = sample->count;
+	/* pg_stats knows nothing of the row-level security of a mirror's source. */
+	count = OidIsValid(privilege_protected_source(RelationGetRelid(rel))) ? 0 : sample->count;
 	ereport(elevel,
 			errmsg("\"%s\": %d rows in sample, %.0f estimated total rows",
 				   RelationGetRelationName(rel), count, *total));

@@ -249,6 +249,23 @@ add_catalog_defaults(TableCreation *creation, const KeyValue *defaults)
 	creation->property_count = (int) pairs.count;
 }
 
+/*
+ * Every commit rewrites the list of snapshots, and five days of refreshes would make it tens of
+ * megabytes long.  A service that maintains its tables can refuse such properties.
+ */
+static void
+add_mirror_defaults(TableCreation *creation, const KeyValue *catalog_defaults)
+{
+	static const KeyValue six_hours[] = {{"history.expire.max-snapshot-age-ms", "21600000"}, {NULL}};
+
+	for (const KeyValue *pair = catalog_defaults; pair != NULL && pair->key != NULL; pair++)
+	{
+		if (strcmp(pair->key, "lakefdw.maintenance.enabled") == 0)
+			return;
+	}
+	add_catalog_defaults(creation, six_hours);
+}
+
 /* Returns the location for a new table, or NULL if a server will choose it. */
 static const char *
 default_location(Catalog *catalog, TableIdent ident)
@@ -434,6 +451,8 @@ create_new_table(Relation rel, const CreateRequest *request,
 	if (options->location == NULL)
 		add_recorded_types(&creation, RelationGetDescr(rel));
 	add_catalog_defaults(&creation, file->catalog->table_defaults);
+	if (options->mirror != NULL)
+		add_mirror_defaults(&creation, file->catalog->table_defaults);
 	catalog_check_properties(file->catalog, request->property_count,
 							 request->properties);
 	if (is_placed_by_catalog(file->catalog, creation.location))

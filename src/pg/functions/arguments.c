@@ -72,6 +72,7 @@ inspect_check_table(FunctionCallInfo fcinfo, InspectPrivilege privilege)
 	if (!inspect_may_select(relid, privilege))
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE,
 					   get_rel_name(relid));
+	privilege_check_rows(relid, GetUserId());
 	return relid;
 }
 

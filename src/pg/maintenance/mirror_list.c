@@ -14,6 +14,7 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/mirror_status.h"
+#include "pg/relation/privilege.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/try.h"
 
@@ -75,7 +76,7 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 		obstacle != NULL ? "stopped" : status->state.stale != NIL ? "copying" : "active";
 	NullableDatum lag = lag_of(status);
 	bool		sees_values = has_privs_of_role(GetUserId(), status->mirror.owner) &&
-		!mirror_hides_rows(&status->mirror, GetUserId());
+		!privilege_hides_rows(status->mirror.target, GetUserId());
 	Datum		values[LIST_COLUMNS] = {
 		[LIST_SOURCE] = ObjectIdGetDatum(status->mirror.source),
 		[LIST_MIRROR] = ObjectIdGetDatum(status->mirror.target),

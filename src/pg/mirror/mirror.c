@@ -30,7 +30,6 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/rls.h"
 #include "utils/ruleutils.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
@@ -100,12 +99,6 @@ mirror_peek(const char *name)
 	return mirror;
 }
 
-bool
-mirror_hides_rows(const Mirror *mirror, Oid role)
-{
-	return check_enable_rls(mirror->source, role, true) == RLS_ENABLED;
-}
-
 /* Locks only the queue, which is enough for a caller that has locked the source or the target. */
 static Mirror *
 read_mirror(const char *name)
@@ -169,7 +162,8 @@ mirror_check(const Mirror *mirror)
 
 	if (!mirror_has_target(mirror))
 		throw_incomplete(mirror->name, _("Its queue has no foreign table."));
-	if (!OidIsValid(relation_owner(mirror->source)))
+	if (get_rel_relkind(mirror->source) != RELKIND_RELATION &&
+		get_rel_relkind(mirror->source) != RELKIND_PARTITIONED_TABLE)
 		throw_incomplete(name, _("It has no source."));
 	if (relation_owner(mirror->source) != mirror->owner ||
 		relation_owner(mirror->target) != mirror->owner)

@@ -51,9 +51,6 @@ extern bool mirror_has_target(const Mirror *mirror);
 /* Likewise, but slower, and takes no lock. */
 extern Mirror *mirror_peek(const char *name);
 
-/* Does row-level security on the source apply to the role? */
-extern bool mirror_hides_rows(const Mirror *mirror, Oid role);
-
 /*
  * Returns the mirror of a foreign table whose option "mirror" is name, and locks its source in
  * ACCESS SHARE mode.  Raises the errors of mirror_check().

@@ -30,6 +30,7 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
+#include "pg/catalog/catalog_identity.h"
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
@@ -357,7 +358,13 @@ capture_row(const TriggerData *data)
 
 	if (queue == NULL)
 		return;
-	if (capture->attnums == NULL || (!capture->has_key && !TRIGGER_FIRED_BY_INSERT(data->tg_event)))
+
+	/*
+	 * A data-only restore also brings back the lake table that has these
+	 * rows.
+	 */
+	if (capture->attnums == NULL ||
+		(!capture->has_key && (!TRIGGER_FIRED_BY_INSERT(data->tg_event) || session_restores_dump())))
 		mark_stale_once(capture, data->tg_trigger->tgargs[0]);
 	else
 	{

@@ -15,6 +15,8 @@ typedef struct MirrorWriter
 {
 	const Mirror *mirror;
 	int64		number;			/* see SUMMARY_MIRROR_REFRESH */
+	int64		base_id;		/* the head of main when it began, or -1 */
+	int64		written_rows;	/* for progress reports */
 	int64		rejected_rows;	/* rows that the lake table cannot hold */
 	ErrorData  *rejection;		/* the error for the first of them, or NULL */
 	MemoryContext context;		/* for rejection */

@@ -329,6 +329,7 @@ struct PendingTable
 	const char *branch;			/* branch that the log changes */
 	const char *wap_id;			/* write-audit-publish id, or NULL */
 	int64		mirror_refresh; /* see SUMMARY_MIRROR_REFRESH; 0 if none */
+	int64		mirror_base;	/* see MirrorWriter.base_id */
 	bool		is_checked;		/* has the catalog's check_writable passed? */
 	bool		is_storage_checked; /* has storage_check_metadata() passed? */
 	char	   *file_prefix;	/* NULL until first needed */

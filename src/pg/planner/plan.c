@@ -316,6 +316,8 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 		plan->relation = open_version(root, relid, baserel->userid, plan->selector);
 	else
 		open_relation(root, baserel, relid, plan);
+	if (plan->relation->options->mirror != NULL)
+		privilege_check_rows(relid, baserel->userid);
 	baserel->fdw_private = plan;
 	return plan;
 }

@@ -6,7 +6,9 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_trigger.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
@@ -97,16 +99,65 @@ may_select_in_any(const List *relids, const char *column, Oid role)
 	return false;
 }
 
-bool
-privilege_reads_column(Oid relid, AttrNumber attnum, Oid role)
+/* The triggers of a mirror's queue name the mirror and its source; see mirror.c. */
+Oid
+privilege_protected_source(Oid relid)
 {
-	return pg_class_aclcheck(relid, role, ACL_SELECT) == ACLCHECK_OK ||
-		may_select_in_any(unfiltered_tables(relid, role),
-						  get_attname(relid, attnum, false), role);
+	const char *queue = get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ? NULL :
+		options_find(GetForeignTable(relid)->options, "mirror");
+	Oid			source = InvalidOid;
+	Relation	catalog;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	if (queue == NULL)
+		return InvalidOid;
+	catalog = table_open(TriggerRelationId, AccessShareLock);
+	ScanKeyInit(&key, Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(get_relname_relid(queue, get_namespace_oid("lake", true))));
+	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, NULL, 1, &key);
+	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	{
+		Oid			linked = ((Form_pg_trigger) GETSTRUCT(tuple))->tgconstrrelid;
+
+		if (check_enable_rls(linked, InvalidOid, true) != RLS_NONE)
+			source = linked;
+	}
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return source;
 }
 
 bool
-privilege_reads_table(Oid relid, Oid role)
+privilege_hides_rows(Oid relid, Oid role)
+{
+	return check_enable_rls(privilege_protected_source(relid), role, true) == RLS_ENABLED;
+}
+
+void
+privilege_check_rows(Oid relid, Oid role)
+{
+	if (privilege_hides_rows(relid, role))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied for mirror %s", get_rel_name(relid)),
+				errdetail("Row-level security applies to its source \"%s\".",
+						  get_rel_name(privilege_protected_source(relid))),
+				errhint("Query the source instead."));
+}
+
+bool
+privilege_reads_column(Oid relid, AttrNumber attnum, Oid role)
+{
+	return (pg_class_aclcheck(relid, role, ACL_SELECT) == ACLCHECK_OK ||
+			may_select_in_any(unfiltered_tables(relid, role),
+							  get_attname(relid, attnum, false), role)) &&
+		!privilege_hides_rows(relid, role);
+}
+
+static bool
+may_select_all(Oid relid, Oid role)
 {
 	Relation	rel;
 	List	   *tables;
@@ -125,6 +176,12 @@ privilege_reads_table(Oid relid, Oid role)
 	}
 	table_close(rel, NoLock);
 	return result;
+}
+
+bool
+privilege_reads_table(Oid relid, Oid role)
+{
+	return may_select_all(relid, role) && !privilege_hides_rows(relid, role);
 }
 
 /* ---- fields ---- */
@@ -261,7 +318,8 @@ may_see_errors(Oid role, void *arg)
 {
 	const LakeRelation *relation = arg;
 
-	return privilege_reads_table(relation->relid, role) &&
+	return may_select_all(relation->relid, role) &&
+		(relation->options->mirror == NULL || !privilege_hides_rows(relation->relid, role)) &&
 		privilege_reads_partitions(relation, role);
 }
 

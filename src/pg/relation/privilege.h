@@ -11,6 +11,19 @@
 #include "base/roaring/bitmap_int.h"
 #include "pg/relation/relation.h"
 
+/* If the table is a mirror whose source has row-level security, returns that, else InvalidOid. */
+extern Oid	privilege_protected_source(Oid relid);
+
+/*
+ * Does that row-level security apply to the role, or to the current user if it is InvalidOid?
+ * The role must then see nothing of the mirror.  Policies cannot be applied in its place, because
+ * they need not fit the columns of old versions, and do not cover what is derived from rows.
+ */
+extern bool privilege_hides_rows(Oid relid, Oid role);
+
+/* Raises 42501 if so. */
+extern void privilege_check_rows(Oid relid, Oid role);
+
 /*
  * Can the role read the column in every row, directly or through an ancestor
  * whose row-level security does not apply to the role?

@@ -440,7 +440,10 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		table = log_of_branch(table, relation);
 	if (use != PENDING_HISTORY && mirror_writer_of(relation->relid) != NULL)
+	{
 		table->mirror_refresh = mirror_writer_of(relation->relid)->number;
+		table->mirror_base = mirror_writer_of(relation->relid)->base_id;
+	}
 	xact_run_first();
 	if (use != PENDING_INSERT)
 		pin_table(table, relation);

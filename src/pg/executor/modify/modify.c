@@ -54,6 +54,7 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/system_columns.h"
 #include "pg/relation/relation.h"
+#include "pg/stats/progress.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/autocommit.h"
@@ -630,6 +631,8 @@ append_mirrored_row(LakeModify *modify, TupleTableSlot *slot)
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool is_added = true;
 
+	if (++modify->refresh->written_rows % BATCH_MAX_ROWS == 0)
+		progress_advance(PROGRESS_ROWS, BATCH_MAX_ROWS);
 	slot_getallattrs(slot);
 	if (mirror_writer_holds(modify->refresh, slot))
 		return false;

@@ -16,6 +16,7 @@
 #include "pg/executor/scan/changelog_parts.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/changelog_part.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -46,6 +47,7 @@ open_relation(Oid relid, Oid user, const LakeSelector *to)
 		.any_version = true
 	};
 
+	privilege_check_rows(relid, user);
 	return lake_relation_open(relid, &options);
 }
 

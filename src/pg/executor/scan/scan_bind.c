@@ -51,6 +51,7 @@
 #include "pg/pushdown/plan_private.h"
 #include "pg/pushdown/quals.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/row_lock.h"
@@ -505,6 +506,8 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	LakeRelation *relation;
 
 	relation = lake_relation_open(scan_relid(scan), &options);
+	if (relation->options->mirror != NULL && scan->mirror == NULL)
+		privilege_check_rows(relation->relid, scan->user);
 	pin_note_scan(relation->key);
 	scan->version.converters = palloc0(sizeof *scan->version.converters *
 									   Max(relation->column_count, 1));

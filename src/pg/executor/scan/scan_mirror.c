@@ -38,6 +38,7 @@
 #include "pg/mirror/mirror_state.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/privilege.h"
 #include "pg/util/runtime_pg.h"
 
 /* With more keys than this, their lookups would take longer than reading the source. */
@@ -410,6 +411,7 @@ scan_mirror_begin(LakeScan *scan)
 	LakeSelector selector;
 	MirrorState state;
 
+	privilege_check_rows(relid, scan->user);
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
 	scan->mirror = palloc0(sizeof *scan->mirror);
 	if (!replaces_source && selector_of_settings(relid, &selector))

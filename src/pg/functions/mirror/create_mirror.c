@@ -3,6 +3,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
@@ -15,6 +16,7 @@
 #include "utils/json.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
 #include "pg/config/option.h"
@@ -23,13 +25,19 @@
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/mirror/create_mirror.h"
 #include "pg/functions/mirror/mirror_objects.h"
+#include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_schedule.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_status.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror);
 PG_FUNCTION_INFO_V1(lakefdw_drop_mirror);
+
+/* lake.drop_mirror() does not apply a longer queue. */
+#define MAX_LAST_ENTRIES 1000000
 
 static void
 lock_own_table(Oid relid, LOCKMODE mode)
@@ -159,14 +167,64 @@ mirror_of_argument(Oid relid)
 	return mirror;
 }
 
-/* Stop mirroring.  The foreign table remains, with the rows of the last refresh. */
+static void
+warn_of_lag(const ErrorData *error)
+{
+	ereport(WARNING,
+			errmsg("the lake table lacks some changes of its source: %s", error_text(error)));
+}
+
+/*
+ * lake_try callback: makes the last refresh.  The source is locked, so it must be short.  It
+ * must not make COMMIT fail either, because an outage of the lake is a reason to stop mirroring.
+ */
+static void
+catch_up(void *arg)
+{
+	const Mirror *mirror = refresh_lock(((const Mirror *) arg)->name);
+	const MirrorStatus *status;
+	const char *obstacle = NULL;
+	RefreshResult result;
+
+	if (mirror == NULL)
+		return;
+	LockRelationOid(mirror->target, AccessExclusiveLock);
+	LockRelationOid(mirror->source, AccessExclusiveLock);
+	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
+	PushActiveSnapshot(GetLatestSnapshot());
+	status = mirror_status_read(mirror->name, GetActiveSnapshot(), true);
+	PopActiveSnapshot();
+	if (status->queued_rows == 0 && status->state.stale == NIL)
+		return;
+	if (status->trouble.failures > 0)
+		obstacle = _("the last refresh has failed");
+	else if (status->copy_bytes > MIRROR_LONG_COPY_BYTES || status->queued_rows > MAX_LAST_ENTRIES)
+		obstacle = _("a refresh would lock the source for too long");
+	else if (IsolationUsesXactSnapshot())
+		obstacle = _("the isolation level is not READ COMMITTED");
+	if (obstacle != NULL)
+		ereport(ERROR, errmsg_internal("%s", obstacle));
+	SPI_connect();
+	result = refresh_mirror(mirror, GetTransactionSnapshot());
+	if (result.rejection != NULL)
+		warn_of_lag(result.rejection);
+	SPI_finish();
+}
+
+/* Stop mirroring.  The foreign table remains, and is brought up to date if possible. */
 Datum
 lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 {
+	Mirror	   *mirror;
+	const ErrorData *error;
+
 	change_check_command("lake.drop_mirror()");
 	arguments_require(fcinfo, 1);
+	mirror = mirror_of_argument(PG_GETARG_OID(0));
+	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, mirror)) != NULL)
+		warn_of_lag(error);
 	SPI_connect();
-	mirror_drop_objects(mirror_of_argument(PG_GETARG_OID(0)));
+	mirror_drop_objects(mirror);
 	SPI_finish();
 	PG_RETURN_VOID();
 }

@@ -23,6 +23,7 @@
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
@@ -408,6 +409,25 @@ follow_owner(const Mirror *mirror, const Command *command)
 	}
 }
 
+/* The queue and the mirror's statistics would show the values that a policy hides. */
+static void
+follow_row_security(const Mirror *mirror, const Command *command)
+{
+	HeapTuple	old = ddl_catalog_row(RelationRelationId, ClassOidIndexId, mirror->source,
+									  command->before);
+	HeapTuple	new = ddl_catalog_row(RelationRelationId, ClassOidIndexId, mirror->source, NULL);
+	Form_pg_class before = (Form_pg_class) GETSTRUCT(old == NULL ? new : old);
+	Form_pg_class after = (Form_pg_class) GETSTRUCT(new);
+
+	if (before->relrowsecurity == after->relrowsecurity &&
+		before->relforcerowsecurity == after->relforcerowsecurity)
+		return;
+	mirror_protect_queue(mirror->source, mirror->queue);
+	LockRelationOid(mirror->target, ShareUpdateExclusiveLock);
+	if (after->relrowsecurity)
+		RemoveStatistics(mirror->target, 0);
+}
+
 /* Follows whatever the command has done to a relation and its descendants. */
 static void
 relation_changed(Oid relid, const Command *command)
@@ -440,6 +460,7 @@ relation_changed(Oid relid, const Command *command)
 		{
 			LockRelationOid(table, AccessShareLock);
 			follow_owner(mirror, command);
+			follow_row_security(mirror, command);
 			follow_columns(mirror, command->statement, start);
 		}
 		if (checks && (mirror != NULL || table == relid))

@@ -18,6 +18,7 @@
 #include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -36,6 +37,22 @@
 
 /* The names of the triggers contain that of the queue, and must not be truncated. */
 #define MAX_NAME_PREFIX 32
+
+/*
+ * Any table's owner can bring us here, so neither that role's choice of a tablespace nor an event
+ * trigger's function may benefit.  Only event triggers that are enabled ALWAYS still fire.
+ */
+static SavedIdentity
+become_superuser(void)
+{
+	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+
+	(void) set_config_option("default_tablespace", "", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+							 true, 0, false);
+	(void) set_config_option("session_replication_role", "replica", PGC_SUSET, PGC_S_SESSION,
+							 GUC_ACTION_SAVE, true, 0, false);
+	return caller;
+}
 
 /* Would a lookup by the type's own equality use the index, and is the type stored as a scalar? */
 static bool
@@ -116,7 +133,7 @@ create_link(const char *queue, const char *name, Oid relid)
 {
 	ddl_run_following(psprintf("CREATE CONSTRAINT TRIGGER %s AFTER UPDATE OR DELETE ON %s FROM %s"
 							   " FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_link()",
-							   name, queue, mirror_quoted_name(relid)));
+							   name, queue, ddl_quoted_name(relid)));
 }
 
 /* Default privileges would show the source's keys or rows to other roles. */
@@ -154,6 +171,18 @@ stored_columns(Oid source)
 	return names;
 }
 
+/* Whoever can read every table can also read the partitions of a source without its policies. */
+void
+mirror_protect_queue(Oid source, Oid queue)
+{
+	Form_pg_class row = (Form_pg_class) GETSTRUCT(SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(source)));
+
+	if (row->relkind == RELKIND_RELATION)
+		mirror_alter(queue, psprintf("%s ROW LEVEL SECURITY, %s ROW LEVEL SECURITY",
+									 row->relrowsecurity ? "ENABLE" : "DISABLE",
+									 row->relforcerowsecurity ? "FORCE" : "NO FORCE"));
+}
+
 /*
  * The queue is kept out of the source's schema, where tools would take it for one of the
  * application's tables.  Only a superuser can create it in ours.
@@ -162,7 +191,7 @@ void
 mirror_create_queue(const char *name, Oid source, Oid target, const List *key)
 {
 	const char *queue = quote_qualified_identifier("lake", name);
-	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	SavedIdentity caller = become_superuser();
 	const char *columns = mirror_describe_columns(source, key != NIL ? key : stored_columns(source));
 
 	ddl_run_following(psprintf("CREATE TABLE %s (" MIRROR_TIME_COLUMN " timestamptz%s%s) USING heap"
@@ -173,13 +202,22 @@ mirror_create_queue(const char *name, Oid source, Oid target, const List *key)
 							   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
 	create_link(queue, key != NIL ? MIRROR_LINK_KEYS : MIRROR_LINK_ROWS, source);
 	create_link(queue, MIRROR_LINK_TARGET, target);
+	mirror_protect_queue(source, get_relname_relid(name, get_namespace_oid("lake", false)));
+
+	/*
+	 * A subscriber queues the source's rows itself, and must not add the
+	 * publisher's entries.
+	 */
+	ddl_run_following(psprintf("CREATE TRIGGER discard_row BEFORE INSERT ON %s"
+							   " FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()", queue));
+	ddl_run_following(psprintf("ALTER TABLE %s ENABLE REPLICA TRIGGER discard_row", queue));
 	identity_restore(&caller);
 }
 
 void
 mirror_replace_queue(const Mirror *mirror, const List *key)
 {
-	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	SavedIdentity caller = become_superuser();
 
 	ddl_run_following(psprintf("DROP TABLE %s", mirror_quoted_name(mirror->queue)));
 	mirror_create_queue(mirror->name, mirror->source, mirror->target, key);
@@ -192,19 +230,30 @@ mirror_replace_queue(const Mirror *mirror, const List *key)
 void
 mirror_alter(Oid relid, const char *action)
 {
-	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	SavedIdentity caller = become_superuser();
 
 	ddl_run_following(psprintf("ALTER TABLE %s %s", ddl_quoted_name(relid), action));
 	identity_restore(&caller);
 }
 
-/* Rewriting a queue would run the functions of any index that its owner has added. */
+static bool
+is_bare_foreign_table(Oid relid)
+{
+	Relation	rel = table_open(relid, AccessExclusiveLock);
+	bool		is_bare = rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE && rel->rd_att->constr == NULL &&
+		!rel->rd_rel->relhassubclass && RelationGetStatExtList(rel) == NIL;
+
+	table_close(rel, NoLock);
+	return is_bare;
+}
+
+/* A change of type runs the functions of any constraint, index or child that the owner has added. */
 void
 mirror_copy_column(Oid source, Oid relid, const char *name)
 {
 	bool		is_new = get_attnum(relid, name) == InvalidAttrNumber;
-	SavedIdentity caller = identity_switch(is_new || is_lake_foreign_table(relid) ?
-										   BOOTSTRAP_SUPERUSERID : relation_owner(relid));
+	SavedIdentity caller = is_new || is_bare_foreign_table(relid) ? become_superuser() :
+		identity_switch(relation_owner(relid));
 	List	   *names = list_make1(makeString(pstrdup(name)));
 	const char *definition = mirror_describe_columns(source, names);
 	const char *quoted = quote_identifier(name);
@@ -252,7 +301,7 @@ create_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 void
 mirror_create_triggers(const Mirror *mirror, Oid relid)
 {
-	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	SavedIdentity caller = become_superuser();
 	ListCell   *cell;
 
 	foreach(cell, mirror_source_tables(relid, AccessShareLock))
@@ -277,7 +326,7 @@ drop_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
 void
 mirror_drop_triggers(const Mirror *mirror, Oid relid)
 {
-	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	SavedIdentity caller = become_superuser();
 	List	   *tables = mirror_source_tables(relid, AccessExclusiveLock);
 	ListCell   *cell;
 
@@ -316,7 +365,7 @@ void
 mirror_drop_objects(const Mirror *mirror)
 {
 	static const char *const options[] = {"mirror", "tiering_column", "keep_local", "keep_lake"};
-	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
+	SavedIdentity caller = become_superuser();
 
 	if (OidIsValid(mirror->target))
 		LockRelationOid(mirror->target, AccessExclusiveLock);

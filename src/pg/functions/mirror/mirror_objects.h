@@ -26,6 +26,9 @@ extern char *mirror_choose_name(Oid source);
 /* Creates an empty queue with its links.  key is NIL for a queue of whole rows. */
 extern void mirror_create_queue(const char *name, Oid source, Oid target, const List *key);
 
+/* Gives the queue row-level security, without policies, if and as the source has it. */
+extern void mirror_protect_queue(Oid source, Oid queue);
+
 /* Replaces the queue with an empty one.  All three tables must be locked exclusively. */
 extern void mirror_replace_queue(const Mirror *mirror, const List *key);
 

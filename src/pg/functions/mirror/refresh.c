@@ -121,6 +121,7 @@ restore_version(Refresh *refresh)
 	int64		wanted = version.snapshot == NULL ? -1 : version.snapshot->id;
 
 	refresh->writer.number = version.last_refresh + 1;
+	refresh->writer.base_id = head;
 	boundary_check(&refresh->boundary, relation);
 	if (refresh->boundary.is_lost)
 		mirror_state_set_tiering(refresh->mirror->name, &(TieringState) {DT_NOBEGIN});

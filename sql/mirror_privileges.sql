@@ -1,0 +1,185 @@
+-- Who may create, refresh and read mirrors, and what lake.mirrors shows
+\getenv work LAKE_WORK
+\set here :work '/mirror_privileges'
+CREATE SERVER mirror_privileges FOREIGN DATA WRAPPER lakefdw
+    OPTIONS (warehouse :'here', catalog_name 'mirror_privileges');
+CREATE ROLE regress_mirror_owner;
+CREATE ROLE regress_mirror_reader;
+CREATE ROLE regress_mirror_auditor IN ROLE pg_read_all_data;
+CREATE SCHEMA mirror_privileges;
+GRANT ALL ON SCHEMA mirror_privileges TO PUBLIC;
+SET search_path = mirror_privileges;
+SET client_min_messages = warning;
+
+-- Returns a query's result or its error.
+CREATE FUNCTION try(query text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    result text;
+BEGIN
+    EXECUTE query INTO result;
+    RETURN result;
+EXCEPTION WHEN OTHERS THEN
+    RETURN SQLSTATE || ' ' || SQLERRM;
+END $$;
+
+-- USAGE on the server is enough for the whole job.
+SET ROLE regress_mirror_owner;
+CREATE TABLE pay (id int PRIMARY KEY, who text, amount numeric(6,2));
+CREATE TABLE log (who text);
+INSERT INTO pay SELECT g, CASE g WHEN 1 THEN 'regress_mirror_reader' ELSE 'boss' END, g FROM generate_series(1, 4) g;
+SELECT try($$SELECT lake.mirror('pay', 'mirror_privileges')$$);
+RESET ROLE;
+GRANT USAGE ON FOREIGN SERVER mirror_privileges TO PUBLIC;
+SET ROLE regress_mirror_owner;
+SELECT lake.mirror('pay', 'mirror_privileges', '{"partition_by": "who"}'), lake.mirror('log', 'mirror_privileges');
+SELECT source, mirror, queued_rows, lag FROM lake.mirrors;
+CALL lake.refresh_mirrors('pay');
+SELECT source, queued_rows, lag = '0' AS is_current FROM lake.mirrors;
+CALL lake.refresh_mirrors();
+SELECT value FROM lake.properties('pay_lake') WHERE key ~ '^history';
+ANALYZE pay_lake;
+
+-- The mirror's own grants govern reading it, also for queued rows.  Writers need no others.
+GRANT SELECT (id) ON pay_lake TO regress_mirror_reader;
+GRANT INSERT ON pay, log TO regress_mirror_reader;
+SET ROLE regress_mirror_reader;
+INSERT INTO pay VALUES (5, 'boss', 5), (6, 'boss', 'NaN');
+INSERT INTO log VALUES ('boss');
+SELECT try(q) FROM unnest(ARRAY['SELECT sum(id) FROM pay_lake', 'SELECT sum(amount) FROM pay_lake',
+    'SELECT sum(id) FROM pay', 'TABLE log_lake', 'TABLE lake.pay_queue', 'TABLE lake.mirror_trouble',
+    $$SELECT lake.mirror('pay', 'mirror_privileges')$$, $$SELECT lake.drop_mirror('pay')$$]) q;
+CALL lake.refresh_mirrors('pay');
+CALL lake.refresh_mirrors('pg_class');
+CALL lake.refresh_mirrors();
+SELECT source, queued_rows, lag > '0' AS lags FROM lake.mirrors;
+
+-- Only the owner sees errors.  One mirror's failure does not stop another.
+SET ROLE regress_mirror_owner;
+CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS
+    $$ BEGIN RAISE 'running as %', current_user; END $$;
+CREATE TRIGGER fail BEFORE INSERT ON log_lake EXECUTE FUNCTION fail();
+RESET ROLE;
+\set VERBOSITY terse
+CALL lake.refresh_mirrors();
+\set VERBOSITY default
+SET ROLE regress_mirror_owner;
+SELECT source, state = 'failing' AS fails, queued_rows, last_error FROM lake.mirrors;
+SET ROLE regress_mirror_reader;
+SELECT source, state = 'failing' AS fails, last_error ~ 'running as|key' IS TRUE AS leaks FROM lake.mirrors;
+SET ROLE regress_mirror_owner;
+DROP TRIGGER fail ON log_lake;
+DELETE FROM pay WHERE id = 6;
+CALL lake.refresh_mirrors();
+SELECT source, state = 'failing' AS fails, queued_rows FROM lake.mirrors;
+
+-- Row-level security that is enabled later closes every way to the rows.
+GRANT SELECT ON pay, pay_lake TO regress_mirror_reader;
+CREATE VIEW by_owner AS TABLE pay_lake;
+CREATE VIEW by_invoker WITH (security_invoker) AS TABLE pay_lake;
+GRANT SELECT ON by_owner, by_invoker TO PUBLIC;
+CREATE VIEW ways WITH (security_invoker) AS SELECT query, try(query) FROM unnest(ARRAY[
+    'SELECT count(*) FROM pay',
+    'SELECT count(*) FROM pay_lake',
+    'SELECT max(id) FROM lake.at(NULL::pay_lake, ref => ''main'')',
+    'SELECT count(*) FROM lake.changes(NULL::pay_lake, NULL)',
+    'SELECT count(*) FROM lake.files(''pay_lake'')',
+    'SELECT count(*) FROM lake.partitions(''pay_lake'')',
+    'SELECT rows FROM lake.table_list WHERE table_name = ''pay_lake''',
+    'SELECT count(*) FROM pg_stats WHERE tablename = ''pay_lake''',
+    'SELECT count(*) FROM by_invoker',
+    'SELECT count(*) FROM by_owner']) query;
+GRANT SELECT ON ways TO PUBLIC;
+SET ROLE regress_mirror_reader;
+TABLE ways;
+PREPARE now AS SELECT count(*) FROM pay_lake;
+PREPARE past AS SELECT count(*) FROM lake.at(NULL::pay_lake, ref => 'main');
+SET ROLE regress_mirror_owner;
+ALTER TABLE pay ENABLE ROW LEVEL SECURITY;
+ALTER TABLE log ENABLE ROW LEVEL SECURITY;
+CREATE POLICY own ON pay USING (who = current_user);
+INSERT INTO log VALUES ('secret');
+EXECUTE now;
+EXECUTE past;
+SET ROLE regress_mirror_reader;
+TABLE ways;
+EXECUTE now;
+\set VERBOSITY terse
+EXECUTE past;
+EXPLAIN SELECT FROM pay_lake WHERE id > 3;
+SET ROLE regress_mirror_auditor;
+SELECT try('TABLE log_lake'), try('SELECT count(*) FROM lake.log_queue');
+SET ROLE regress_mirror_owner;
+ANALYZE pay_lake;
+SELECT count(*) FROM pg_stats WHERE tablename = 'pay_lake';
+
+-- FORCE applies to the owner's queries, but not to refreshes, DDL or maintenance.
+UPDATE pay SET amount = 9 WHERE id = 2;
+ALTER TABLE pay FORCE ROW LEVEL SECURITY;
+TABLE ways;
+ALTER TABLE pay ADD note text DEFAULT 'x';
+CALL lake.refresh_mirrors();
+CALL lake.maintain('pay_lake');
+ALTER TABLE pay NO FORCE ROW LEVEL SECURITY;
+SELECT count(*), sum(amount), count(note) FROM lake.at(NULL::pay_lake, ref => 'main');
+
+-- Another role's option or trigger gets no access to the source or the queue.
+SET ROLE regress_mirror_reader;
+CREATE TABLE forged (id int);
+CREATE TRIGGER lakefdw_pay_queue AFTER INSERT ON forged FOR EACH ROW
+    EXECUTE FUNCTION lake.lakefdw_mirror_change('pay_queue');
+INSERT INTO forged VALUES (1);
+CREATE TABLE thief (id int) USING iceberg WITH (server = 'mirror_privileges');
+ALTER TABLE thief OPTIONS (mirror 'pay_queue');
+SELECT try('TABLE thief') ~ '^(42501|55000)' AS refused;
+SELECT lake.drop_mirror('thief');
+SELECT source, mirror, queued_rows, lag = '0' AS is_current FROM lake.mirrors WHERE source = 'pay'::regclass;
+
+-- No function of the owner, and no event trigger, runs with a superuser's privileges.
+SET ROLE regress_mirror_owner;
+CREATE TABLE bait (id int PRIMARY KEY, v int);
+SELECT lake.mirror('bait', 'mirror_privileges');
+CREATE FUNCTION trap(bigint) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS $$
+BEGIN
+    IF current_user <> 'regress_mirror_owner' THEN RAISE WARNING 'running as another role'; END IF;
+    RETURN true;
+END $$;
+CREATE TABLE heir (CHECK (trap(id))) INHERITS (bait_lake);
+INSERT INTO heir VALUES (1, 1);
+CREATE INDEX ON heir (trap(id));
+ALTER TABLE bait ALTER id TYPE bigint, ADD w int;
+DROP TABLE heir;
+CREATE VIEW decoy AS SELECT 1 AS id;
+BEGIN;
+CREATE CONSTRAINT TRIGGER rows_of AFTER UPDATE ON lake.bait_queue FROM decoy
+    FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+SELECT id FROM bait_lake;
+ROLLBACK;
+RESET ROLE;
+CREATE FUNCTION announce() RETURNS event_trigger LANGUAGE plpgsql AS $$
+BEGIN
+    IF current_user <> 'regress_mirror_owner' THEN RAISE WARNING '% as another role', TG_TAG; END IF;
+END $$;
+CREATE EVENT TRIGGER mirror_announce ON ddl_command_end EXECUTE FUNCTION announce();
+SET ROLE regress_mirror_owner;
+SELECT lake.drop_mirror('bait');
+SELECT lake.mirror('bait', 'mirror_privileges', name => 'second');
+ALTER TABLE bait ADD x int;
+RESET ROLE;
+DROP EVENT TRIGGER mirror_announce;
+
+-- lake.drop_mirror applies the queue, or says that it cannot.
+SET ROLE regress_mirror_owner;
+INSERT INTO bait VALUES (1), (2);
+SELECT lake.drop_mirror('bait');
+SELECT count(*) FROM second;
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+DELETE FROM pay;
+SELECT lake.drop_mirror('pay');
+COMMIT;
+
+RESET ROLE;
+DEALLOCATE ALL;
+DROP SCHEMA mirror_privileges CASCADE;
+DELETE FROM lake.deletion_queue WHERE server = 'mirror_privileges';
+DROP SERVER mirror_privileges;
+DROP ROLE regress_mirror_owner, regress_mirror_reader, regress_mirror_auditor;
