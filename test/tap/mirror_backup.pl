@@ -1,0 +1,179 @@
+# Mirrors keep working after a restore, a failover and pg_upgrade, and with logical replication.
+use strict;
+use warnings;
+use Lake;
+use LakeWrite;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $node = write_node('mirror_backup', streaming => 1, settings => [
+	'wal_level = logical', "session_preload_libraries = 'lakefdw'", 'max_connections = 20' ]);
+my $temp = PostgreSQL::Test::Utils::tempdir();
+my @TABLES = qw(keyed keyless parts);
+my $next = 100;
+
+sub sql { return $node->safe_psql($_[0], $_[1]); }
+
+# Counts the rows that differ between the sources and a query on each mirror.
+sub differences
+{
+	my ($server, $database, $template) = @_;
+
+	return $server->safe_psql($database, 'SELECT ' . join(' + ', map {
+		my $mirror = sprintf $template, "${_}_lake";
+
+		"(SELECT count(*) FROM ((TABLE $_ EXCEPT ALL SELECT * FROM $mirror)
+			UNION ALL (SELECT * FROM $mirror EXCEPT ALL TABLE $_)) d)" } @TABLES));
+}
+
+sub change_sql
+{
+	$next++;
+	return "INSERT INTO keyed VALUES ($next, 0); INSERT INTO keyless VALUES ($next, 0);
+		INSERT INTO parts VALUES ($next, 0); UPDATE keyed SET v = $next WHERE id = 1;
+		DELETE FROM parts WHERE id = $next - 100;";
+}
+
+# Checks that the mirrors can be read, follow changes, and can be refreshed.
+sub check_works
+{
+	my ($name, $server, $database) = @_;
+
+	is(differences($server, $database, '%s'), 0, "$name: reads are exact");
+	$server->safe_psql($database, change_sql());
+	is(differences($server, $database, '%s'), 0, "$name: changes are queued");
+	$server->safe_psql($database, 'SELECT lake.claim_catalog(); CALL lake.refresh_mirrors()');
+	is(differences($server, $database, "lake.at(NULL::%s, ref => 'main')"), 0,
+		"$name: a refresh makes the lake tables equal");
+	return;
+}
+
+my $schema = 'CREATE TABLE keyed (id int PRIMARY KEY, v int);
+	CREATE TABLE keyless (id int, v int);
+	CREATE TABLE parts (id int PRIMARY KEY, v int) PARTITION BY RANGE (id);
+	CREATE TABLE part1 PARTITION OF parts FOR VALUES FROM (0) TO (50);
+	CREATE TABLE part2 PARTITION OF parts DEFAULT;';
+my $mirror = join '', map { "SELECT lake.mirror('$_');" } @TABLES;
+sql('postgres', "CREATE ROLE app LOGIN; ALTER DATABASE postgres OWNER TO app;
+	GRANT USAGE ON FOREIGN SERVER lake TO app; SET ROLE app; $schema"
+	  . join('', map { "INSERT INTO $_ SELECT g, g FROM generate_series(1, 60) g;" } @TABLES)
+	  . "$mirror CALL lake.refresh_mirrors();" . change_sql());
+
+# ---- dumps, each with queued changes ----
+
+my $dump = "$temp/dump";
+command_ok([ 'pg_dump', '-Fc', '-U', 'app', '-f', $dump, '-h', $node->host, '-p', $node->port, 'postgres' ],
+	'the owner of the database can dump it');
+
+sub restore
+{
+	my ($database, @options) = @_;
+
+	command_ok([ 'pg_restore', '--exit-on-error', '-d', $node->connstr($database), @options, $dump ],
+		"pg_restore @options");
+	return;
+}
+
+sql('postgres', "CREATE DATABASE $_") foreach qw(complete concurrent empty steps);
+restore('complete');
+is(sql('complete', "SELECT sum(queued_rows), count(lag) FROM lake.mirrors"), '5|3',
+	'the queues are restored, and nothing needs a copy');
+like(($node->psql('complete', 'CALL lake.refresh_mirrors()'))[2], qr/claim_catalog/,
+	'a restored database does not write before it is claimed');
+check_works('restored', $node, 'complete');
+
+# pg_restore always fails to drop the primary keys of partitions.
+my (undef, $errors) = run_command([ 'pg_restore', '--clean', '-d', $node->connstr('complete'), $dump ]);
+is_deeply([ grep { !/cannot drop inherited constraint/ } $errors =~ /ERROR: (.*)/g ], [], 'pg_restore --clean');
+check_works('restored with --clean', $node, 'complete');
+restore('concurrent', '-j3');
+check_works('restored in parallel', $node, 'concurrent');
+restore('empty', '--schema-only');
+check_works('schema only', $node, 'empty');
+restore('steps', '--schema-only');
+restore('steps', '--data-only');
+check_works('data only', $node, 'steps');
+sql('postgres', "DROP DATABASE $_") foreach qw(complete concurrent empty steps);
+
+# ---- logical replication, to a subscriber with a lake of its own ----
+
+sql('postgres', "CREATE DATABASE subscriber; CREATE DATABASE everything;
+	ALTER TABLE keyless REPLICA IDENTITY FULL;
+	CREATE PUBLICATION app FOR TABLE keyed, keyless, parts;
+	SET client_min_messages = error; CREATE PUBLICATION everything FOR ALL TABLES");
+
+sub subscribe
+{
+	my ($database, $publication) = @_;
+
+	sql('postgres', "SELECT pg_create_logical_replication_slot('$database', 'pgoutput')");
+	sql($database, "CREATE SUBSCRIPTION $database CONNECTION '" . $node->connstr('postgres') =~ s/'/''/gr
+		  . "' PUBLICATION $publication WITH (create_slot = false)");
+	$node->poll_query_until($database, "SELECT bool_and(srsubstate = 'r') FROM pg_subscription_rel") or die;
+	return;
+}
+
+sql('postgres', 'ALTER SYSTEM SET wal_retrieve_retry_interval = 1; SELECT pg_reload_conf()');
+sql('subscriber', "CREATE EXTENSION lakefdw;
+	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$temp/subscriber');
+	$schema $mirror CALL lake.refresh_mirrors()");
+subscribe('subscriber', 'app');
+is(differences($node, 'subscriber', '%s'), 0, "a subscription's initial copy is queued");
+sql('subscriber', 'CALL lake.refresh_mirrors()');
+sql('postgres', change_sql() . 'DELETE FROM keyless WHERE id = 1; TRUNCATE part1');
+$node->wait_for_catchup('subscriber');
+is(sql('subscriber', 'SELECT sum(v), count(*) FROM parts_lake'), sql('postgres', 'SELECT sum(v), count(*) FROM parts'),
+	'so are its changes');
+sql('subscriber', 'DROP SUBSCRIPTION subscriber');
+check_works('subscriber', $node, 'subscriber');
+
+# A publication of all tables includes the queues, so the subscriber needs the whole schema.
+restore('everything', '--schema-only');
+sql('everything', 'CALL lake.refresh_mirrors()');
+subscribe('everything', 'everything');
+sql('postgres', 'CALL lake.refresh_mirrors();' . change_sql());
+$node->wait_for_catchup('everything');
+is(sql('everything', 'SELECT sum(v) FROM keyed_lake'), sql('postgres', 'SELECT sum(v) FROM keyed'),
+	'refreshes do not stall a publication of all tables');
+is(differences($node, 'everything', '%s'), 0, "and the subscriber's mirrors are exact");
+sql('everything', 'DROP SUBSCRIPTION everything');
+sql('postgres', 'DROP DATABASE subscriber; DROP DATABASE everything');
+
+# ---- a standby ----
+
+$node->backup('backup');
+my $standby = PostgreSQL::Test::Cluster->new('mirror_standby');
+$standby->init_from_backup($node, 'backup', has_streaming => 1);
+$standby->start;
+foreach my $step (change_sql(), 'CALL lake.refresh_mirrors()', 'TRUNCATE part2;' . change_sql(),
+	'CALL lake.refresh_mirrors();' . change_sql())
+{
+	sql('postgres', $step);
+	$node->wait_for_catchup($standby);
+	is(differences($standby, 'postgres', '%s'), 0, 'reads on a standby are exact');
+}
+is($standby->safe_psql('postgres', 'SELECT DISTINCT state FROM lake.mirrors'), 'active', 'it shows the view');
+$node->stop;
+$standby->promote;
+check_works('promoted', $standby, 'postgres');
+
+# ---- pg_upgrade ----
+
+my $bin = $standby->safe_psql('postgres', change_sql() . "SELECT setting FROM pg_config WHERE name = 'BINDIR'");
+$standby->stop;
+my $upgraded = PostgreSQL::Test::Cluster->new('mirror_upgraded');
+init_node($upgraded);
+chdir $PostgreSQL::Test::Utils::tmp_check;
+command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $standby->data_dir,
+		'-D', $upgraded->data_dir, '-s', $upgraded->host, '-p', $standby->port, '-P', $upgraded->port ],
+	'pg_upgrade');
+$upgraded->start;
+
+# This server does not preload the library.
+like($upgraded->safe_psql('postgres', 'SELECT DISTINCT state, last_error FROM lake.mirrors'),
+	qr/^stopped\|no worker runs, because lakefdw is not in shared_preload_libraries/, 'the view says that no worker runs');
+check_works('upgraded', $upgraded, 'postgres');
+
+$upgraded->stop;
+done_testing();

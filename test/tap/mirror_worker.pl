@@ -1,0 +1,161 @@
+# The workers keep mirrors current despite DDL, outages, crashes and hostile owners.
+use strict;
+use warnings;
+use Lake;
+use LakeWrite;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+# The maintenance worker never comes, so nothing here may depend on it.
+my $node = write_node('mirror_worker', injection_points => 1, settings => [
+	"shared_preload_libraries = 'lakefdw_test'", 'restart_after_crash = on',
+	'lakefdw.maintenance_naptime = 1d', 'lakefdw.mirror_interval = 50ms',
+	'lakefdw.maintenance_lock_timeout = 100ms', 'log_statement = none' ]);
+my $control = open_session($node, 'SET client_min_messages = warning;');
+my $WORKERS = "pg_stat_activity WHERE backend_type = 'lakefdw mirror worker'";
+my $files = PostgreSQL::Test::Utils::tempdir();
+
+sub query { return do_sql($control, "$_[0];"); }
+sub stored { return query("SELECT count(*), sum(id) FROM lake.at(NULL::$_[0]_lake, ref => 'main')"); }
+sub logged { return scalar(() = slurp($node->logfile) =~ /$_[0]/g); }
+
+sub becomes
+{
+	my ($source, $condition) = @_;
+
+	return wait_until($node, "$condition FROM lake.mirrors WHERE source = '$source'::regclass");
+}
+
+sub catches_up { return becomes($_[0], "state = 'active' AND queued_rows = 0"); }
+
+# Returns once a pass has begun and ended.
+sub await_pass
+{
+	query('UPDATE clock SET id = id + 1');
+	return catches_up('clock');
+}
+
+query("CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$files');
+	CREATE TABLE clock (id int PRIMARY KEY);
+	CREATE TABLE t (id int PRIMARY KEY, at date);
+	CREATE TABLE keyed (id int PRIMARY KEY);
+	CREATE TABLE keyless (id int);
+	INSERT INTO clock VALUES (0);
+	INSERT INTO t VALUES (1); INSERT INTO keyed VALUES (1); INSERT INTO keyless VALUES (1);
+	SELECT lake.mirror('clock', 'lake'), lake.mirror('t', 'lake'),
+		lake.mirror('keyed', 'files'), lake.mirror('keyless', 'files')");
+catches_up($_) foreach qw(t keyed keyless);
+is(stored('t') . stored('keyless'), '1|11|1', 'the worker makes the first copies');
+
+# ---- idle mirrors and rejected rows ----
+
+query("INSERT INTO t VALUES (2, 'infinity'), (3, NULL)");
+ok(becomes('t', "last_error ~ 'key \\(id\\)=\\(2\\)' AND state = 'active'"), 'a rejected row is shown');
+is(stored('t'), '2|4', 'the other row arrives');
+my $versions = "SELECT xmin FROM lake.mirror_state WHERE mirror <> 'clock_queue'
+	UNION ALL SELECT xmin FROM lake.t_queue UNION ALL SELECT xmin FROM lake.mirror_trouble";
+my $before = query($versions);
+rename $files, "$files.away" or die;
+await_pass() foreach 1 .. 3;
+is(query($versions), $before, 'idle mirrors write nothing, and do not notice an outage');
+query('INSERT INTO t VALUES (4); DELETE FROM t WHERE id = 3');
+await_pass();
+is(logged('row cannot be stored'), 1, 'the rejection is logged once');
+query('UPDATE t SET at = NULL');
+ok(becomes('t', 'last_error IS NULL AND queued_rows = 0'), 'correcting the row clears the error');
+
+# ---- an unreachable lake ----
+
+is(query('INSERT INTO keyed VALUES (2)'), '', 'writes go on during an outage');
+ok(wait_until($node, 'max(failures) > 2 FROM lake.mirror_trouble'), 'the worker retries');
+is(query("SELECT state, queued_rows, lag > '0' FROM lake.mirrors WHERE source = 'keyed'::regclass"),
+	'failing|1|t', 'the view shows the failure');
+is(logged('could not fully refresh mirror "keyed_lake"'), 1, 'which is logged once');
+ok(await_pass(), 'other mirrors are refreshed');
+rename "$files.away", $files or die;
+catches_up('keyed');
+is(stored('keyed'), '2|3', 'the mirror recovers');
+
+# ---- a mirror that blocks or kills the worker ----
+
+query(q{CREATE FUNCTION stall() RETURNS trigger LANGUAGE plpgsql AS $$
+	BEGIN PERFORM set_config('lock_timeout', '0', true), pg_advisory_xact_lock(1); RETURN NULL; END $$;
+	CREATE TRIGGER stall BEFORE INSERT ON t_lake EXECUTE FUNCTION stall();
+	SELECT pg_advisory_lock(1);
+	INSERT INTO t VALUES (5)});
+my $stalled = "$WORKERS AND wait_event = 'advisory'";
+wait_until($node, "count(*) = 1 FROM $stalled");
+query("SELECT pg_terminate_backend(pid) FROM $stalled");
+becomes('t', "last_error = 'the worker was terminated'");
+wait_until($node, "count(*) = 1 FROM $stalled");
+ok(await_pass(), 'a mirror at which the worker has died no longer delays the others');
+is(query('ALTER TABLE t ADD v int; DROP TRIGGER stall ON t_lake'), '', 'the worker yields to DDL');
+catches_up('t');
+is(stored('t'), '4|12', 'and completes the refresh afterward');
+
+my $locker = open_session($node, 'BEGIN; LOCK t;');
+ok(await_pass(), 'a locked source does not stop the others');
+do_sql($locker, 'COMMIT;');
+
+# ---- vacuum ----
+
+query('INSERT INTO t SELECT generate_series(100, 30000)');
+ok(poll('the queue to shrink', sub {
+		query('UPDATE t SET v = 1 WHERE id = 1');
+		catches_up('t');
+		return query("SELECT pg_relation_size('lake.t_queue') < 100000") eq 't';
+	}), 'the queue is vacuumed and truncated');
+
+# ---- crashes around a commit to an external catalog ----
+
+query("ALTER SYSTEM SET lakefdw.mirror_interval = 0; SELECT pg_reload_conf()");
+ok(becomes('t', "state = 'stopped' AND last_error ~ 'mirror_interval is 0'"), 'the view says that no worker runs');
+wait_until($node, "count(*) = 0 FROM $WORKERS");
+my $id = 10;
+foreach my $case ([ 'keyless', 'before-name' ], [ 'keyless', 'before-commit-record' ],
+	[ 'keyed', 'before-commit-record' ])
+{
+	my ($table, $point) = @$case;
+	my $victim = open_session($node, "SET lakefdw.injection_point = '$point';");
+	my $rows = "SELECT count(*), sum(id) FROM $table";
+
+	$id++;
+	query("INSERT INTO $table VALUES ($id); SELECT pg_advisory_lock(hashtext('$point'))");
+	send_sql($victim, "CALL lake.refresh_mirrors('$table');");
+	wait_blocked($node, $victim) or die "not paused at $point";
+	is(stored($table) eq query($rows), $point ne 'before-name', "the lake's state at $point");
+	kill_backends($node, pid_of($victim));
+	$control = open_session($node, 'SET client_min_messages = warning;');
+	is(query("${rows}_lake"), query($rows), "$table is read exactly after a crash at $point");
+	query("INSERT INTO $table VALUES (-$id); CALL lake.refresh_mirrors()");
+	is(stored($table), query($rows), 'and the next refresh applies each change once');
+}
+
+# A commit that arrives during a refresh, as a delayed request would.
+my $refresher = open_session($node, "SET lakefdw.injection_point = 'before-put';");
+query(q{CREATE FOREIGN TABLE other () SERVER files OPTIONS (namespace 'public', "table" 'keyless_lake');
+	INSERT INTO keyless VALUES (100); SELECT pg_advisory_lock(hashtext('before-put'))});
+send_sql($refresher, "CALL lake.refresh_mirrors('keyless');");
+wait_blocked($node, $refresher);
+query('INSERT INTO other VALUES (100); SELECT pg_advisory_unlock_all()');
+like(result_of($refresher), qr/40001/, 'a refresh does not commit on top of other rows');
+query('ALTER SYSTEM RESET lakefdw.mirror_interval; SELECT pg_reload_conf()');
+catches_up('keyless');
+is(stored('keyless'), query('SELECT count(*), sum(id) FROM keyless'), 'and the worker removes them');
+
+# ---- databases ----
+
+query('CREATE DATABASE plain');
+$node->restart;
+$control = open_session($node);
+my $sessions = "sessions + xact_commit FROM pg_stat_database WHERE datname = 'plain'";
+ok(await_pass(), 'the launcher finds the mirrors after a restart');
+wait_until($node, "0 < $sessions");
+wait_unused($node, 'plain');
+$before = query("SELECT $sessions");
+await_pass() foreach 1 .. 3;
+is(query("SELECT $sessions"), $before, 'a database without mirrors is not visited again');
+
+$node->stop;
+done_testing();
