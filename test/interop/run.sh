@@ -97,6 +97,9 @@ echo "writing tables, and checking them with Spark, PyIceberg and DuckDB"
 use_database writes
 compare test/interop/writes.py "$written" "$SPARK_ICEBERG_JAR" \
 	"$POSTGRESQL_JAR"
+echo "refreshing mirrors, and checking them with Spark, PyIceberg and DuckDB"
+use_database mirrors
+compare test/interop/mirrors.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
 echo "comparing plain Parquet files"
 use_database plain_parquet
 compare test/interop/plain_parquet.py "$written"
