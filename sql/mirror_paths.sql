@@ -193,8 +193,12 @@ EXECUTE q ('new');
 SELECT try('SELECT sum(qty) FROM sales');
 \! mv "$LAKE_WORK/mirror_paths.away" "$LAKE_WORK/mirror_paths"
 
--- A mirror that is stale, or has been dropped
+-- A mirror that is stale or tiered, or has been dropped
 TRUNCATE visits_1;
+SELECT try('SELECT sum(shop) FROM visits');
+CALL lake.refresh_mirrors();
+SELECT try('SELECT sum(shop) FROM visits');
+SELECT FROM lake.set_tiering('visits', 'day', '1000 years');
 SELECT try('SELECT sum(shop) FROM visits');
 SELECT plan('EXECUTE q (''new'')') ~ 'Mirror Queue';
 SELECT lake.drop_mirror('sales'), lake.drop_mirror('visits');

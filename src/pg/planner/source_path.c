@@ -11,14 +11,13 @@
  *
  * 3. If the source's own paths are cheap, the mirror is not even looked up.
  *
- * 4. The estimates of rows remain those of the source.
+ * 4. The scan's estimates come from the statistics of the source.
  */
 #include "postgres.h"
 
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "foreign/fdwapi.h"
-#include "foreign/foreign.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/appendinfo.h"
 #include "optimizer/optimizer.h"
@@ -32,6 +31,7 @@
 #include "pg/datum/text_form.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/planner/composite_key.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/source_path.h"
@@ -65,13 +65,14 @@ needed_fraction(const PlannerInfo *root, const Path *path)
 
 /*
  * Estimates how often a parameterized path runs.  The joins that supply its parameters are not
- * planned yet, so this assumes that the most selective table reduces all others alike.
+ * planned yet, so this assumes that the most selective table reduces the largest one alike.
  */
 static double
 count_lookups(const PlannerInfo *root, const Path *path)
 {
 	double		outer_rows = 1;
 	double		fraction = 1;
+	double		largest = 0;
 
 	for (int i = -1; (i = bms_next_member(root->all_baserels, i)) >= 0;)
 	{
@@ -83,10 +84,11 @@ count_lookups(const PlannerInfo *root, const Path *path)
 			rows = Min(rows, other->rows * needed_fraction(root, lfirst(cell)));
 		if (bms_is_member(i, PATH_REQ_OUTER(path)))
 			outer_rows *= rows;
-		if (other != path->parent && other->tuples > 0)
+		if (other->tuples > 0)
 			fraction = Min(fraction, rows / other->tuples);
+		largest = Max(largest, other->tuples);
 	}
-	return clamp_row_est(Min(outer_rows, fraction * path->parent->rows / Max(path->rows, 1)));
+	return clamp_row_est(Min(outer_rows, fraction * largest));
 }
 
 static bool
@@ -148,19 +150,13 @@ is_plain_scan(SourceScan *scan, const RangeTblEntry *rte)
 static const Mirror *
 find_mirror(Relation table)
 {
-	ListCell   *cell;
+	const Mirror *mirror;
 
-	if (table->rd_rel->relrowsecurity ||
+	if (table->trigdesc == NULL || table->rd_rel->relrowsecurity ||
 		CheckRelationLockedByMe(table, ShareRowExclusiveLock, true))
 		return NULL;
-	foreach(cell, mirrors_of_source(table))
-	{
-		const Mirror *mirror = lfirst(cell);
-
-		if (mirror->source == RelationGetRelid(table) && mirror_writer_of(mirror->target) == NULL)
-			return mirror;
-	}
-	return NULL;
+	mirror = mirror_of_source(RelationGetRelid(table));
+	return mirror != NULL && mirror_writer_of(mirror->target) == NULL ? mirror : NULL;
 }
 
 /* ---- planning the mirror ---- */
@@ -251,7 +247,7 @@ plan_mirror(void *arg)
 	table_close(target, NoLock);
 	mirror_check(scan->mirror);
 	if (info == NULL || !mirror_is_tracking(scan->mirror) ||
-		options_find(GetForeignTable(scan->mirror->target)->options, "tiering_column") != NULL ||
+		mirror_tiering_column(scan->mirror->target) != NULL ||
 		mirror_state_read(scan->mirror->name, NULL).stale != NIL)
 		return;
 	child = add_child(scan, info);
@@ -297,6 +293,7 @@ adopt_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *child)
 	add_path(rel, adopt_path(rel, linitial(child->pathlist)));
 	if (child->partial_pathlist != NIL)
 		add_partial_path(rel, adopt_path(rel, linitial(child->partial_pathlist)));
+	composite_keys_estimate(root, rel);
 
 	/*
 	 * If a query has only one table, the planner replaces the paths of a

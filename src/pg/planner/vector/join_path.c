@@ -37,6 +37,9 @@
 /* Factor for the cost of building on a join, whose size is uncertain */
 #define JOIN_BUILD_RISK		3.0
 
+/* See create_join_path(); a fraction of the cost of forming rows */
+#define UNIQUE_DISCOUNT		0.5
+
 /* A join of two relations, with the roles of the sides chosen */
 typedef struct JoinChoice
 {
@@ -268,6 +271,17 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	path = vector_path_create(join->joinrel, join->joinrel->reltarget, &join_methods,
 							  list_make2(probe, build), clamp_row_est(join->joinrel->rows * share),
 							  startup, total);
+
+	/*
+	 * If the inner side has a unique index, PostgreSQL's hash join is charged
+	 * for almost none of its rows.  It would displace ours before an
+	 * aggregation could read batches.  A discount for other joins than the
+	 * last would distort their order.
+	 */
+	if (join->extra->inner_unique && join->build->indexlist != NIL &&
+		returns_every_pair(join->type) && join->root->parse->hasAggs &&
+		bms_is_subset(join->root->all_baserels, join->joinrel->relids))
+		path->path.total_cost -= path->path.rows * cpu_tuple_cost * UNIQUE_DISCOUNT;
 	path->custom_private = list_make5(makeInteger(join->type), join->hash_clauses, join->join_quals,
 									  join->other_quals,
 									  list_copy(join->joinrel->reltarget->exprs));
