@@ -287,6 +287,46 @@ ALTER TABLE child RENAME n TO m;
 DROP TABLE child CASCADE;
 
 --
+-- Two mirrors in an external catalog, while their lake is unreachable
+--
+\set t e1
+\set there :work '/mirror_ddl_files'
+CREATE SERVER mirror_ddl_files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse :'there');
+CREATE TABLE e1 AS SELECT 1 AS a, 2 AS b;
+CREATE TABLE e2 AS TABLE e1;
+SELECT lake.mirror('e1', 'mirror_ddl_files');
+SELECT lake.mirror('e2', 'mirror_ddl_files');
+:check
+\! mv "$LAKE_WORK/mirror_ddl_files" "$LAKE_WORK/mirror_ddl_away"
+BEGIN;
+ALTER TABLE e1 DROP a, ALTER b TYPE text, ADD c int DEFAULT 3;
+ALTER TABLE e2 RENAME a TO c;
+ALTER TABLE e2 ADD PRIMARY KEY (c);
+COMMIT;
+SELECT * FROM e1_lake, e2_lake;
+DROP TABLE e2;
+\! mv "$LAKE_WORK/mirror_ddl_away" "$LAKE_WORK/mirror_ddl_files"
+:check
+TABLE e2_lake;
+
+-- A dump that replaces the triggers, as with --clean --section=post-data
+SET check_function_bodies = off;
+SET row_security = off;
+DROP TRIGGER lakefdw_e1_queue ON e1;
+DROP TRIGGER rows_of ON lake.e1_queue;
+CREATE CONSTRAINT TRIGGER rows_of AFTER DELETE OR UPDATE ON lake.e1_queue FROM e1
+    FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_link();
+CREATE TRIGGER lakefdw_e1_queue AFTER INSERT OR DELETE OR UPDATE ON e1
+    FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change('e1_queue');
+ALTER TABLE e1 ENABLE ALWAYS TRIGGER lakefdw_e1_queue;
+RESET check_function_bodies;
+RESET row_security;
+INSERT INTO e1 VALUES ('x', 4);
+:check
+DROP SERVER mirror_ddl_files CASCADE;
+TABLE remains;
+
+--
 -- Types
 --
 \set t y

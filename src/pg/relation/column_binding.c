@@ -453,24 +453,19 @@ field_in_history(const LakeTable *table, const LakeField *field)
 
 /*
  * Table definitions are always read as of now, so a snapshot can see a column
- * without the version of the lake table that added it.  Raises 40001 if so.
+ * without the version of the lake table that added it.
  */
-static void
-check_concurrent_alter(const ColumnScope *scope, Form_pg_attribute attribute)
+static bool
+is_altered_concurrently(Form_pg_attribute attribute)
 {
 	HeapTuple	tuple = SearchSysCacheCopyAttNum(attribute->attrelid, attribute->attnum);
 	TransactionId xmin = HeapTupleHeaderGetXmin(tuple->t_data);
 
-	if (ActiveSnapshotSet() && !TransactionIdIsCurrentTransactionId(xmin) &&
-		XidInMVCCSnapshot(xmin, GetActiveSnapshot()))
-		ereport(ERROR,
-				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-				errmsg("could not serialize access to foreign table \"%s\" due to a concurrent change of column \"%s\"",
-					   scope->relation_name, NameStr(attribute->attname)),
-				errhint("The transaction might succeed if retried."));
+	return ActiveSnapshotSet() && !TransactionIdIsCurrentTransactionId(xmin) &&
+		XidInMVCCSnapshot(xmin, GetActiveSnapshot());
 }
 
-/* Returns a field that no file has, for a column of a mirror that awaits its next refresh. */
+/* Returns a field that no file has, for a column that a mirror must take from its source. */
 static const LakeField *
 absent_field(Form_pg_attribute attribute)
 {
@@ -494,11 +489,18 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 	if (relation->options->mirror != NULL && key.field_id < 0 && key.column_name == NULL)
 		return absent_field(attribute);
 	field = binding_find_field(scope, &key, true);
-	if (field == NULL)
+	if (field == NULL && is_altered_concurrently(attribute))
 	{
-		check_concurrent_alter(scope, attribute);
-		field = binding_find_field(scope, &key, false);
+		if (relation->options->mirror != NULL && relation->selector.kind == LAKE_SELECT_CURRENT)
+			return absent_field(attribute);
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not serialize access to foreign table \"%s\" due to a concurrent change of column \"%s\"",
+					   scope->relation_name, NameStr(attribute->attname)),
+				errhint("The transaction might succeed if retried."));
 	}
+	if (field == NULL)
+		field = binding_find_field(scope, &key, false);
 	field = field_to_read(scope, field, attribute);
 	return scope->in_history ? field_in_history(scope->table, field) : field;
 }

@@ -62,7 +62,7 @@ extern const LakeField *binding_find_field(const ColumnScope *scope,
 extern void binding_bind_columns(LakeRelation *relation,
 								 const ColumnScope *scope, TupleDesc descriptor);
 
-/* Does a mirror have a column that is null because no refresh has given it a field yet? */
+/* Does a mirror have a column that is null because this version has no field for it yet? */
 extern bool binding_lacks_fields(const LakeRelation *relation);
 
 /*

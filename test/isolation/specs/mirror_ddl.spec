@@ -1,0 +1,79 @@
+# DDL on the source of a mirror, against older snapshots, readers and a running refresh.
+
+setup
+{
+	CREATE EXTENSION lakefdw VERSION 'test';
+	SELECT create_lake_server();
+	CREATE TABLE t (id int PRIMARY KEY, n int) PARTITION BY RANGE (id);
+	CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (10);
+	CREATE TABLE t2 PARTITION OF t FOR VALUES FROM (10) TO (20);
+	CREATE TABLE t3 (LIKE t);
+	INSERT INTO t VALUES (1, 1), (11, 11);
+	INSERT INTO t3 VALUES (21, 21);
+	SELECT lake.mirror('t', 'lake');
+	CREATE FUNCTION contents(rel text) RETURNS text LANGUAGE plpgsql AS $$
+	DECLARE
+		result text;
+	BEGIN
+		EXECUTE format('SELECT string_agg(r::text, '' '' ORDER BY r::text) FROM %s r', rel) INTO result;
+		RETURN result;
+	END $$;
+}
+setup { CALL lake.refresh_mirrors(); }
+setup { UPDATE t SET n = 2 WHERE id = 1; }
+
+teardown
+{
+	DROP TABLE IF EXISTS t, t2, t3;
+	DROP FUNCTION contents;
+	DROP SERVER lake CASCADE;
+	DROP EXTENSION lakefdw;
+}
+
+session ddl
+step begin_ddl	{ BEGIN; }
+step add		{ ALTER TABLE t ADD m int; UPDATE t SET m = 3 WHERE id = 11; }
+step fill		{ ALTER TABLE t ADD m int DEFAULT 3; }
+step retype		{ ALTER TABLE t ALTER n TYPE text USING 'n' || n; }
+step drop_key	{ ALTER TABLE t DROP CONSTRAINT t_pkey; }
+step attach		{ ALTER TABLE t ATTACH PARTITION t3 FOR VALUES FROM (20) TO (30); }
+step detach		{ ALTER TABLE t DETACH PARTITION t2 CONCURRENTLY; }
+step drop_part	{ DROP TABLE t2; }
+step drop_all	{ DROP TABLE t; }
+step commit_ddl	{ COMMIT; }
+
+session refresher
+setup			{ SET lakefdw.injection_point = 'mirror-refresh'; }
+step refresh	{ CALL lake.refresh_mirrors(); }
+
+session reader
+step snapshot	{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1 AS started; }
+step compare	{ SELECT contents('t_lake') AS mirror, contents('t') AS source; }
+step lock_target { BEGIN; LOCK TABLE t_lake IN ACCESS SHARE MODE; }
+step commit		{ COMMIT; }
+step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }
+
+session control
+step pause		{ SELECT FROM pg_advisory_lock(hashtext('mirror-refresh')); }
+step resume		{ SELECT FROM pg_advisory_unlock(hashtext('mirror-refresh')); }
+
+# DDL ignores snapshots, and the mirror does so exactly as its source does.
+permutation snapshot add compare commit
+permutation snapshot add refresh compare commit compare
+permutation snapshot fill refresh compare commit compare
+permutation snapshot retype refresh compare commit compare
+permutation snapshot drop_key refresh compare commit compare
+permutation snapshot attach refresh compare commit compare
+permutation snapshot drop_part refresh compare commit compare
+
+# Most DDL waits for a refresh.  What the others have marked remains for the next one.
+permutation pause refresh retype resume compare refresh in_lake
+permutation pause refresh attach resume compare refresh in_lake
+permutation pause refresh detach resume compare refresh in_lake
+permutation pause refresh drop_all resume in_lake
+
+# A refresh that has waited finds the new queue.
+permutation begin_ddl drop_key fill refresh commit_ddl in_lake
+
+# A reader that has locked the mirror, but not yet its source, causes no deadlock.
+permutation lock_target retype compare commit compare
