@@ -454,6 +454,65 @@ ALTER TABLE w ADD d bigint GENERATED ALWAYS AS (a + 1) :kind;
 DROP TABLE w;
 
 --
+-- Cold rows follow too.  A twin gets the same statements, and keeps all rows.
+--
+CREATE TYPE spot AS (x int, y int);
+CREATE TABLE z (id int PRIMARY KEY, at date, a text, b int, s spot);
+INSERT INTO z SELECT g, CASE WHEN g <= 6 THEN date '2001-01-01' ELSE date '2999-01-01' END + g, g, g, (g, g)::spot
+    FROM generate_series(1, 9) g;
+CREATE TABLE twin (LIKE z INCLUDING ALL);
+INSERT INTO twin TABLE z;
+SELECT lake.mirror('z', 'mirror_ddl');
+SELECT lake.set_tiering('z', 'at', keep_local => '1 day');
+CALL lake.refresh_mirrors('z');
+SELECT lake.set_tiering('z', 'at', keep_local => NULL);
+CREATE FUNCTION tiered(VARIADIC commands text[] = '{}') RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    command text;
+BEGIN
+    FOREACH command IN ARRAY commands LOOP
+        EXECUTE format(command, 'z');
+        EXECUTE format(command, 'twin');
+    END LOOP;
+    RETURN format('%s of %s rows in the source, %s differences', (SELECT count(*) FROM z),
+        (SELECT count(*) FROM z_lake), differences('twin', 'z_lake'));
+END $$;
+\set check 'CALL lake.refresh_mirrors(''z''); SELECT tiered();'
+
+-- Old rows that are in both tables, and a hot one whose outdated copy cannot be converted
+SELECT tiered('INSERT INTO %s VALUES (10, ''2001-01-01'', 10), (11, ''2001-01-01'', 11), (12, ''2999-01-01'', ''x'')');
+:check
+SELECT tiered('UPDATE %s SET a = 12 WHERE id = 12', 'DELETE FROM %s WHERE id = 11',
+    'ALTER TABLE %s ALTER a TYPE int USING a::int + b, ALTER id TYPE text USING ''k'' || id, DROP b');
+SELECT differences('twin', 'lake.at(NULL::z_lake, ref => ''main'')');
+:check
+SELECT tiered('ALTER TABLE %s RENAME at TO day', 'ALTER TABLE %s ADD b int', 'ALTER TABLE %s ALTER a TYPE bigint',
+    'ALTER TABLE %s DROP b, ADD b text DEFAULT ''d'', ADD c int, ADD d bigint GENERATED ALWAYS AS (a * 2) STORED');
+:check
+ALTER TYPE spot RENAME ATTRIBUTE x TO w;
+ALTER TYPE spot DROP ATTRIBUTE y, ADD ATTRIBUTE y text;
+SELECT tiered();
+:check
+SELECT tiered('ALTER TABLE %1$s DROP CONSTRAINT %1$s_pkey');
+:check
+SELECT tiered('ALTER TABLE %s ALTER b TYPE int USING length(b), ALTER b DROP DEFAULT');
+:check
+SELECT tiered('ALTER TABLE %s ADD PRIMARY KEY (id)');
+:check
+SELECT tiered('ALTER TABLE %s DROP id');
+:check
+ALTER TABLE z ADD n int GENERATED ALWAYS AS IDENTITY PRIMARY KEY;
+SELECT count(DISTINCT n) FROM z_lake;
+CALL lake.refresh_mirrors('z');
+SELECT count(*), count(DISTINCT n) FROM z_lake;
+
+-- A cold value that cannot be converted
+ALTER TABLE z ALTER c TYPE int USING 1 / (a - 2);
+ALTER TABLE z ALTER day TYPE timestamp;
+SELECT count(*), sum(a) = (SELECT sum(a) FROM twin) FROM z_lake;
+DROP TABLE z_lake, z;
+
+--
 -- Random statements, of which some fail.  Only wrong results are shown.
 --
 CREATE TABLE r (id int PRIMARY KEY, c0 int, c1 text) PARTITION BY RANGE (id);

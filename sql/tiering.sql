@@ -232,19 +232,6 @@ SELECT * FROM compare('events');
 CALL lake.refresh_mirrors();
 SELECT * FROM compare('events') UNION ALL SELECT * FROM compare('clicks');
 
--- Changes of columns and keys
-ALTER TABLE events ALTER customer TYPE text;
-ALTER TABLE events DROP CONSTRAINT events_pkey;
-DELETE FROM events WHERE id = 61;
-ALTER TABLE events ALTER id TYPE bigint, ADD extra int DEFAULT 1;
-ALTER TABLE events_twin ALTER id TYPE bigint, ADD extra int DEFAULT 1;
-ALTER TABLE events RENAME at TO day;
-SELECT count(*), count(extra) FROM events_lake;
-CALL lake.refresh_mirrors('events');
-UPDATE events_lake SET extra = 1 WHERE extra IS NULL;
-SELECT * FROM compare('events');
-ALTER TABLE events RENAME day TO at;
-
 -- Random changes.  Times are unique, since a row with the same key and time replaces a cold one.
 CREATE TABLE keyed (id int PRIMARY KEY, at timestamp, customer int, note text, n bigint DEFAULT nextval('n'));
 CREATE TABLE keyless (LIKE keyed INCLUDING DEFAULTS);

@@ -42,6 +42,7 @@
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
 #include "pg/mirror/mirror.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -474,14 +475,19 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 		(ddl_changes_annotations(change) && shares_schema(relid));
 	List	   *constraints = ddl_new_constraints(change);
 	List	   *targets = NIL;
-	bool		is_mirror = ddl_get_option(change->before.options, "mirror") != NULL;
+	bool		is_mirror = ddl_get_option(change->before.options, "mirror") != NULL &&
+		mirror_writer_of(relid) == NULL;
 	int			nest_level;
 
 	/* A path in the options may have become valid with a new owner. */
 	record_directories(change, is_remapped(change));
 
-	/* What comes from the source or its types is left to the next refresh. */
-	if (is_mirror && (ddl_is_following_lake() || in_column_type || IsA(statement, DropStmt) ||
+	/*
+	 * What comes from the source or its types is left to the next refresh,
+	 * which could not change the attributes in cold rows, however.
+	 */
+	if (is_mirror && (in_column_type ? ddl_get_option(change->after.options, "tiering_column") == NULL :
+					  ddl_is_following_lake() || IsA(statement, DropStmt) ||
 					  IsA(statement, DropOwnedStmt)))
 		return;
 	if (!in_column_type && is_restore_step(change))
@@ -490,7 +496,7 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 			create_placeholder(relid, PLACEHOLDER_COLUMN_CHANGED);
 		return;
 	}
-	if (is_mirror)
+	if (is_mirror && !in_column_type)
 		check_mirror(change, constraints);
 	if (!applies && constraints == NIL)
 		return;

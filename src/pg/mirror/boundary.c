@@ -52,6 +52,14 @@ boundary_of(const Mirror *mirror, const MirrorState *state)
 	return boundary;
 }
 
+bool
+mirror_has_cold_rows(const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->name, NULL);
+
+	return state.is_tiered && state.tiering.boundary != DT_NOBEGIN;
+}
+
 void
 boundary_check(const Boundary *boundary, const LakeRelation *relation)
 {

@@ -31,6 +31,9 @@ typedef struct TimeSpan
 /* Returns the boundary in a state.  Raises 55000 if the option "tiering_column" does not fit. */
 extern Boundary boundary_of(const Mirror *mirror, const MirrorState *state);
 
+/* Has any row left the source for the lake, according to the latest state? */
+extern bool mirror_has_cold_rows(const Mirror *mirror);
+
 /* Raises 55000 if the lake table may have cold rows, but the state does not say which. */
 extern void boundary_check(const Boundary *boundary, const LakeRelation *relation);
 

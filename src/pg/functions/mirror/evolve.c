@@ -17,6 +17,7 @@
 
 #include "access/xact.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 
 #include "pg/commands/column_field.h"
@@ -24,6 +25,7 @@
 #include "pg/commands/ddl_schema.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/functions/mirror/evolve.h"
+#include "pg/mirror/boundary.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
@@ -268,6 +270,12 @@ mirror_evolve(const Mirror *mirror)
 
 		has_lost_values |= column->definition->key.field_id >= 0 && column->field->id != column->id;
 	}
+	if (has_lost_values && mirror_has_cold_rows(mirror))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot give the cold rows of mirror \"%s\" the new type of a column",
+					   get_rel_name(mirror->target)),
+				errhint("Change the column back to its previous type."));
 	AtEOXact_GUC(true, nest_level);
 	return has_lost_values;
 }

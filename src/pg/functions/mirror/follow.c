@@ -6,6 +6,7 @@
  * did without the mirror.
  *
  * 1. Only local objects change.  The next refresh brings the lake table up to date (evolve.c).
+ * Cold rows are the exception (cold_columns.c).
  *
  * 2. Rows that join or leave the source are marked as stale in the same transaction.  Those that
  * leave a tiered source become cold instead.
@@ -43,6 +44,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/type_users.h"
+#include "pg/functions/mirror/cold_columns.h"
 #include "pg/functions/mirror/cold_partition.h"
 #include "pg/functions/mirror/follow_columns.h"
 #include "pg/functions/mirror/mirror_objects.h"
@@ -130,21 +132,27 @@ altered_table(const Node *statement)
 
 /* ---- before the command ---- */
 
-/* Invariant 5.  The server has not checked privileges yet. */
-static void
+/* Invariant 5.  Returns the mirrors.  The server has not checked privileges yet. */
+static List *
 lock_targets(Oid relid)
 {
+	List	   *mirrors = NIL;
 	ListCell   *cell;
 
 	if (!OidIsValid(relation_owner(relid)) || !privilege_is_owner(relid, GetUserId()))
-		return;
+		return NIL;
 	foreach(cell, with_descendants(list_make1_oid(relid)))
 	{
 		const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
 
-		if (mirror != NULL && OidIsValid(mirror->target))
-			LockRelationOid(mirror->target, AccessExclusiveLock);
+		if (mirror == NULL || !OidIsValid(mirror->target))
+			continue;
+		LockRelationOid(mirror->target, AccessExclusiveLock);
+
+		/* The command that we have waited for may have replaced the queue. */
+		mirrors = lappend(mirrors, mirror_of_source(lfirst_oid(cell)));
 	}
+	return mirrors;
 }
 
 static bool
@@ -273,7 +281,15 @@ before_alter(AlterTableStmt *statement)
 	Oid			child;
 
 	if (clause == NULL && mode == AccessExclusiveLock)
-		lock_targets(RangeVarGetRelid(statement->relation, NoLock, true));
+	{
+		ListCell   *cell;
+
+		foreach(cell, lock_targets(RangeVarGetRelid(statement->relation, NoLock, true)))
+		{
+			if (is_tiered(lfirst(cell)))
+				cold_columns_prepare(lfirst(cell), (Node *) statement);
+		}
+	}
 	if (clause == NULL || first_subcommand((Node *) statement)->subtype != AT_DetachPartition)
 		return;
 	parent = AlterTableLookupRelation(statement, mode);

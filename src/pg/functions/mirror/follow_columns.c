@@ -20,11 +20,14 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_cast.h"
 #include "pg/datum/typemap.h"
+#include "pg/functions/mirror/cold_columns.h"
 #include "pg/functions/mirror/follow_columns.h"
 #include "pg/functions/mirror/mirror_objects.h"
+#include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/lake_objects.h"
@@ -174,120 +177,160 @@ has_right_key(const Mirror *mirror, const List *key, bool has_changed)
 		list_difference(columns, key) == NIL;
 }
 
-/* ---- cold rows ---- */
+/* ---- the whole command ---- */
 
-static bool
-has_cold_rows(const Mirror *mirror)
+/* What a command has done to the source's columns.  The lists hold indexes into the change. */
+typedef struct ColumnChanges
 {
-	MirrorState state = mirror_state_read(mirror->name, NULL);
+	List	   *changed;
+	List	   *rewritten;		/* those with new values */
+	bool		converts;		/* did any of these exist before? */
+	bool		spoils_queue;	/* are its entries useless? */
+	bool		spoils_condition;
+} ColumnChanges;
 
-	return state.is_tiered && state.tiering.boundary != DT_NOBEGIN;
+static ColumnChanges
+find_changes(const Mirror *mirror, const TableChange *change, const Node *statement)
+{
+	ColumnChanges result = {0};
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const char *old_name = change->before.columns[i].key.attribute;
+		const char *name = change->after.columns[i].key.attribute;
+
+		if (!is_changed(change, i, statement))
+			continue;
+		result.changed = lappend_int(result.changed, i);
+		result.spoils_condition |= old_name != NULL && is_in_condition(mirror, old_name);
+		result.spoils_queue |= name == NULL && mirror->has_key && has_column(mirror->queue, old_name);
+
+		/* The declared dimensions of an array determine its lake type. */
+		if (changes_values(change, i, statement) ||
+			(old_name != NULL && name != NULL &&
+			 Max(column_declared_dimensions(mirror->source, name), 1) !=
+			 Max(column_declared_dimensions(mirror->target, old_name), 1)))
+		{
+			result.rewritten = lappend_int(result.rewritten, i);
+			result.converts |= old_name != NULL;
+			result.spoils_queue = true;
+		}
+	}
+	return result;
+}
+
+/* The boundary would lose its meaning with the values of the tiering column. */
+static void
+follow_tiering_column(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns)
+{
+	const char *column = mirror_tiering_column(mirror->target);
+	ListCell   *cell;
+
+	foreach(cell, column == NULL ? NIL : columns->changed)
+	{
+		const char *old_name = change->before.columns[lfirst_int(cell)].key.attribute;
+		const char *name = change->after.columns[lfirst_int(cell)].key.attribute;
+
+		if (old_name == NULL || strcmp(old_name, column) != 0)
+			continue;
+		if (name == NULL || list_member_int(columns->rewritten, lfirst_int(cell)))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot drop or convert tiering column \"%s\" of table \"%s\"",
+						   column, get_rel_name(mirror->source)));
+		mirror_set_option(mirror->target, "tiering_column", name);
+	}
+}
+
+static void
+alter_target(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns,
+			 const Node *statement)
+{
+	bool		writes_lake = columns->rewritten != NIL && mirror_has_cold_rows(mirror);
+	ListCell   *cell;
+
+	if (writes_lake)
+		cold_columns_retype(mirror, change, columns->rewritten, statement);
+	foreach(cell, columns->changed)
+	{
+		if (writes_lake && change->before.columns[lfirst_int(cell)].key.attribute == NULL)
+			cold_columns_add(mirror, change, lfirst_int(cell), statement);
+		else
+			alter_column(mirror->target, true, change, lfirst_int(cell), statement);
+	}
+	foreach(cell, writes_lake ? columns->rewritten : NIL)
+	{
+		const ColumnDefinition *column = &change->after.columns[lfirst_int(cell)];
+
+		if (column->generation != NULL || column->virtual_value != NULL)
+			cold_columns_generate(mirror, change, lfirst_int(cell));
+	}
+}
+
+/*
+ * Locks the mirror in order to replace its queue, and marks the rows that the queue stood for.
+ * Returns the result of cold_columns_isolate().
+ */
+static bool
+give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *statement)
+{
+	bool		has_cold_rows;
+	bool		is_stale;
+
+	LockRelationOid(mirror->target, AccessExclusiveLock);
+	LockRelationOid(mirror->source, AccessExclusiveLock);
+	LockRelationOid(mirror->queue, AccessExclusiveLock);
+	has_cold_rows = mirror_has_cold_rows(mirror);
+	PushActiveSnapshot(GetLatestSnapshot());
+	is_stale = columns->rewritten != NIL || has_cold_rows ||
+		mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
+	PopActiveSnapshot();
+	mirror_state_mark_stale(mirror->name, is_stale ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+
+	/* DROP ... CASCADE has already taken a column of the key from the queue. */
+	if (columns->changed != NIL && !IsA(statement, AlterTableStmt))
+		follow_check_no_cold_rows(mirror);
+	return has_cold_rows && cold_columns_isolate(mirror, statement, columns->converts);
 }
 
 void
 follow_check_no_cold_rows(const Mirror *mirror)
 {
-	if (has_cold_rows(mirror))
+	if (mirror_has_cold_rows(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot convert the cold rows of mirror \"%s\"", get_rel_name(mirror->target)),
-				errhint("Add a new column, and fill it in the source and in the mirror."));
-}
-
-/* Cold rows cannot be copied again, so some changes of a column are refused. */
-static void
-follow_tiering(const Mirror *mirror, const TableChange *change, int index, const Node *statement)
-{
-	const ColumnDefinition *before = &change->before.columns[index];
-	const ColumnDefinition *after = &change->after.columns[index];
-	const char *column = mirror_tiering_column(mirror->target);
-	bool		is_rewritten = changes_values(change, index, statement);
-
-	if (column != NULL && before->key.attribute != NULL && strcmp(before->key.attribute, column) == 0)
-	{
-		if (after->key.attribute == NULL || is_rewritten)
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot drop or convert tiering column \"%s\" of table \"%s\"",
-						   column, get_rel_name(mirror->source)));
-		mirror_set_option(mirror->target, "tiering_column", after->key.attribute);
-	}
-	else if (is_rewritten && before->key.attribute != NULL)
-		follow_check_no_cold_rows(mirror);
-	else if (is_rewritten && has_cold_rows(mirror))
-		ereport(WARNING,
-				errmsg("column \"%s\" is null in the cold rows of mirror \"%s\"",
-					   after->key.attribute, get_rel_name(mirror->target)),
-				errhint("After the next refresh, an UPDATE of the mirror can set it."));
-}
-
-/* Below the boundary, only the old key tells which lake rows are copies of the source's. */
-static void
-check_key_change(const Mirror *mirror)
-{
-	MirrorState state = mirror_state_read(mirror->name, NULL);
-	Boundary	boundary = boundary_of(mirror, &state);
-	const char *column = quote_identifier(boundary.column);
-
-	if (boundary_query(relation_owner(mirror->source),
-					   psprintf("SELECT FROM (SELECT %s FROM %s UNION ALL SELECT %s FROM ONLY %s) s"
-								" WHERE %s AND isfinite(%s) LIMIT 1",
-								column, mirror_quoted_name(mirror->source),
-								column, mirror_quoted_name(mirror->queue),
-								boundary_sql(&boundary, "<", boundary.value), column), NULL, NULL) > 0)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change the key of table \"%s\" while it has rows below the tiering boundary",
-					   get_rel_name(mirror->source)),
-				errhint("Call lake.refresh_mirrors() to move them to the lake first."));
+				errhint("Change the type of the column with ALTER TABLE instead."));
 }
 
 void
 follow_columns(const Mirror *mirror, const Node *statement, CommandId start)
 {
 	const TableChange *change = ddl_read_change(mirror->source, start);
-	List	   *changed = NIL;
-	bool		is_stale = false;
-	bool		needs_queue = mirror->has_key && has_cold_rows(mirror);
-	List	   *key;
+	ColumnChanges columns = find_changes(mirror, change, statement);
+	List	   *key = mirror_choose_key(mirror->source);
+	bool		needs_refresh = false;
 	ListCell   *cell;
 
-	for (int i = 0; i < change->column_count; i++)
-	{
-		const char *old_name = change->before.columns[i].key.attribute;
-
-		if (!is_changed(change, i, statement))
-			continue;
-		changed = lappend_int(changed, i);
-		follow_tiering(mirror, change, i, statement);
-		is_stale |= changes_values(change, i, statement) ||
-			(old_name != NULL && is_in_condition(mirror, old_name));
-	}
-	foreach(cell, changed)
-	{
-		int			index = lfirst_int(cell);
-
-		alter_column(mirror->target, true, change, index, statement);
-		if (!is_stale || needs_queue)
-			alter_column(mirror->queue, !mirror->has_key && change->after.columns[index].is_stored,
-						 change, index, statement);
-	}
-	key = mirror_choose_key(mirror->source);
+	follow_tiering_column(mirror, change, &columns);
 	if (key != NIL && mirror_tiering_column(mirror->target) != NULL)
 		key = list_append_unique(key, makeString(pstrdup(mirror_tiering_column(mirror->target))));
-	if ((is_stale && !needs_queue) || !has_right_key(mirror, key, changed != NIL))
+	if (columns.spoils_queue)
+		needs_refresh = give_up_queue(mirror, &columns, statement);
+	alter_target(mirror, change, &columns, statement);
+	foreach(cell, columns.spoils_queue ? NIL : columns.changed)
+		alter_column(mirror->queue, !mirror->has_key && change->after.columns[lfirst_int(cell)].is_stored,
+					 change, lfirst_int(cell), statement);
+	if (!columns.spoils_queue && !has_right_key(mirror, key, columns.changed != NIL))
 	{
-		LockRelationOid(mirror->target, AccessExclusiveLock);
-		LockRelationOid(mirror->source, AccessExclusiveLock);
-		LockRelationOid(mirror->queue, AccessExclusiveLock);
-		PushActiveSnapshot(GetLatestSnapshot());
-		if (needs_queue)
-			check_key_change(mirror);
-		is_stale |= mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
-		PopActiveSnapshot();
-		mirror_replace_queue(mirror, key);
+		needs_refresh = give_up_queue(mirror, &columns, statement);
+		columns.spoils_queue = true;
 	}
-	else if (changed == NIL)
-		return;
-	mirror_state_mark_stale(mirror->name, is_stale ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+	if (columns.spoils_queue)
+		mirror_replace_queue(mirror, key);
+	if (columns.changed != NIL)
+		mirror_state_mark_stale(mirror->name,
+								columns.spoils_condition ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+	if (needs_refresh)
+		cold_columns_finish(mirror->name);
 }

@@ -12,7 +12,7 @@
  */
 extern void follow_columns(const Mirror *mirror, const Node *statement, CommandId start);
 
-/* Raises 0A000 if the mirror has cold rows.  Call this for DDL that changes stored values. */
+/* Raises 0A000 if the mirror has cold rows.  Call this for DDL that they cannot follow. */
 extern void follow_check_no_cold_rows(const Mirror *mirror);
 
 #endif							/* LAKE_FOLLOW_COLUMNS_H */

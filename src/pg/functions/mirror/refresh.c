@@ -28,6 +28,7 @@
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/commands/ddl_definition.h"
 #include "pg/functions/mirror/evolve.h"
 #include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_queue.h"
@@ -247,15 +248,7 @@ run_refresh(void *arg)
 	if (refresh->entries == 0 && refresh->state.stale == NIL)
 		return;
 	if (mirror_evolve(mirror))
-	{
-		if (refresh->boundary.value != DT_NOBEGIN)
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot give the cold rows of mirror \"%s\" the new type of a column",
-						   get_rel_name(mirror->target)),
-					errhint("Change the column back to its previous type."));
 		refresh->state.stale = list_make1(MIRROR_ALL_ROWS);
-	}
 	injection_point("mirror-refresh");
 	replace_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
@@ -268,7 +261,11 @@ run_refresh(void *arg)
 
 	/* The rest of the transaction must find a snapshot with this number. */
 	if (refresh->is_embedded)
+	{
+		ddl_push_snapshot();
 		(void) history_open(mirror->target, InvalidOid);
+		PopActiveSnapshot();
+	}
 }
 
 static RefreshResult

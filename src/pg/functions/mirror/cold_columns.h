@@ -1,0 +1,37 @@
+/*
+ * Applying changes of a tiered source's columns and key to the cold rows.
+ *
+ * The caller must be connected to SPI.  All functions but the first need cold rows.
+ * Those that write to the lake raise 55000 if it does not match the last refresh.
+ */
+#ifndef LAKE_COLD_COLUMNS_H
+#define LAKE_COLD_COLUMNS_H
+
+#include "pg/commands/ddl_definition.h"
+#include "pg/mirror/mirror.h"
+
+/* Call this before ALTER TABLE changes the source.  May lock it exclusively. */
+extern void cold_columns_prepare(const Mirror *mirror, const Node *statement);
+
+/*
+ * Call this after the statement, before the queue is replaced.  Deletes the lake's copies of the
+ * source's rows if "always" is set or only the old key identifies some, and returns whether it
+ * has.  The caller must then mark all rows as stale, and call cold_columns_finish().
+ */
+extern bool cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always);
+
+/* Retypes the listed columns (indexes into the change) as the statement did in the source. */
+extern void cold_columns_retype(const Mirror *mirror, const TableChange *change,
+								const List *indexes, const Node *statement);
+
+/* Adds the column at this index, with the default that the statement gave to the source's rows. */
+extern void cold_columns_add(const Mirror *mirror, const TableChange *change, int index,
+							 const Node *statement);
+
+/* Computes the generated column at this index, once the foreign table has all columns. */
+extern void cold_columns_generate(const Mirror *mirror, const TableChange *change, int index);
+
+/* Copies the source's rows again, so that other engines do not miss them. */
+extern void cold_columns_finish(const char *name);
+
+#endif							/* LAKE_COLD_COLUMNS_H */
