@@ -25,7 +25,6 @@ class Tiering(harness.LakeTest):
             session.run(lookup)
             self.s3.clear()
             self.assertEqual(session.run(lookup), [(True,)])
-            print(f"cache {cache}: {len(self.s3.log)} requests")
             self.assertLessEqual(len(self.s3.log), 4)
 
 

@@ -30,6 +30,14 @@ sql(qq{
 ok($node->poll_query_until('postgres', 'SELECT count(*) = 25010 FROM big_lake'),
 	'the worker applies keep_lake');
 is(sql('SELECT count(*) FROM big'), 10, 'and keep_local, in several batches');
+sql(q{
+	CREATE FOREIGN TABLE other () SERVER lake OPTIONS (namespace 'public', "table" 'big_lake');
+	DELETE FROM other WHERE id = 25020;
+	DROP FOREIGN TABLE other;
+	SELECT lake.set_tiering('big', 'at', '0');
+});
+$node->poll_query_until('postgres', 'SELECT count(*) = 0 FROM big') or die 'no eviction';
+is(sql('SELECT count(*) FROM big_lake'), 25010, 'a hot row that another writer has deleted is not lost');
 sql('ALTER SYSTEM SET lakefdw.mirror_interval = 0');
 $node->restart;
 

@@ -164,6 +164,16 @@ lock_briefly(const Mirror *mirror, Oid relid, LOCKMODE mode)
 	return nest_level;
 }
 
+/* The worker does not notice by itself that another writer has changed an idle mirror. */
+static bool
+lake_is_intact(const Eviction *self)
+{
+	if (refresh_is_in_lake(self->mirror, &self->state))
+		return true;
+	mirror_state_mark_stale(self->mirror->name, MIRROR_NO_ROWS, false);
+	return false;
+}
+
 /* ---- rows ---- */
 
 static void
@@ -257,7 +267,7 @@ evict_rows(Eviction *self, Timestamp limit)
 	if (mirror->has_key)
 		sql = psprintf("%s LIMIT %d", sql, BATCH_ROWS);
 	if (boundary_query(mirror->owner, sql, collect_row, self) == 0 ||
-		(mirror->has_key && !refresh_is_in_lake(mirror, &self->state)))
+		(mirror->has_key && !lake_is_intact(self)))
 		return;
 	delete_collected_rows(self);
 	if (self->has_progress)
@@ -279,7 +289,7 @@ drop_partition(Eviction *self, const RangePartition *partition)
 	ObjectAddress address = {RelationRelationId, partition->relid};
 	int			nest_level;
 
-	if (is_still_read(self, partition) || !refresh_is_in_lake(self->mirror, &self->state))
+	if (is_still_read(self, partition) || !lake_is_intact(self))
 		return;
 	injection_point("mirror-drop");
 	nest_level = lock_briefly(self->mirror, partition->relid, AccessExclusiveLock);
@@ -375,7 +385,7 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 		(void) boundary_query_value(mirror->owner, &self->boundary,
 									copied_rows_sql(self, psprintf("min(s.%s)", quote_identifier(self->boundary.column)),
 													limit), &limit);
-	if (limit != DT_NOBEGIN && refresh_is_in_lake(mirror, &self->state))
+	if (limit != DT_NOBEGIN)
 		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, execute_command,
 						  psprintf("DELETE FROM ONLY %s WHERE %s", mirror_quoted_name(mirror->target),
 								   boundary_sql(&self->boundary, "<", limit)));
