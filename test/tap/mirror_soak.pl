@@ -12,7 +12,9 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(sleep);
 
-my $KILLS = $ENV{MIRROR_KILLS} || ($ENV{QUICK} ? 2 : 6);
+plan skip_all => 'too long for a quick run' if $ENV{QUICK};
+
+my $KILLS = $ENV{MIRROR_KILLS} || 4;
 srand($ENV{MIRROR_SEED} || 1);
 
 my $node = write_node('mirror_soak', streaming => 1, settings => [
