@@ -168,6 +168,8 @@ DROP TRIGGER lakefdw_t_queue ON t;
 RESET session_replication_role;
 DELETE FROM t WHERE key = 4;
 :check
+CREATE OR REPLACE TRIGGER lakefdw_t_queue AFTER DELETE ON t
+    FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change('t_queue');
 ALTER TRIGGER lakefdw_t_queue ON t RENAME TO renamed;
 INSERT INTO t (key) VALUES (2);
 SELECT count(*) FROM lake.t_queue;
@@ -261,6 +263,13 @@ DROP TABLE p1;
 ALTER TABLE p2 SET UNLOGGED;
 :check
 ALTER TABLE p2 SET LOGGED;
+:check
+ALTER TABLE p DROP CONSTRAINT p_pkey;
+CREATE FOREIGN TABLE far PARTITION OF p FOR VALUES FROM ('2020-01-01') TO ('2021-01-01')
+    SERVER mirror_ddl OPTIONS (create_if_missing 'true');
+INSERT INTO far VALUES (1, '2020-01-01');
+:check
+DROP FOREIGN TABLE far;
 :check
 DROP TABLE p;
 \set t q

@@ -315,12 +315,16 @@ before_command(const Command *command)
 		foreach(cell, ((DropStmt *) statement)->objects)
 			before_drop_table(makeRangeVarFromNameList(lfirst(cell)));
 	}
-	else if (IsA(statement, CreateTrigStmt) && session_restores_dump())
+	else if (IsA(statement, CreateTrigStmt))
 	{
 		CreateTrigStmt *create = (CreateTrigStmt *) statement;
 
-		/* Invariant 3 may have been quicker than the dump. */
-		create->replace |= strcmp(strVal(llast(create->funcname)), "lakefdw_mirror_change") == 0;
+		/*
+		 * Invariant 3 may have been quicker than a dump.  Nothing else may
+		 * replace our triggers.
+		 */
+		if (strncmp(create->trigname, "lakefdw_", strlen("lakefdw_")) == 0)
+			create->replace = session_restores_dump();
 	}
 }
 
