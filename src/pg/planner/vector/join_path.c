@@ -274,14 +274,17 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 
 	/*
 	 * If the inner side has a unique index, PostgreSQL's hash join is charged
-	 * for almost none of its rows.  It would displace ours before an
-	 * aggregation could read batches.  A discount for other joins than the
+	 * for almost none of its rows and quals.  It would displace ours before
+	 * an aggregation could read batches.  A discount for other joins than the
 	 * last would distort their order.
 	 */
 	if (join->extra->inner_unique && join->build->indexlist != NIL &&
 		returns_every_pair(join->type) && join->root->parse->hasAggs &&
 		bms_is_subset(join->root->all_baserels, join->joinrel->relids))
-		path->path.total_cost -= path->path.rows * cpu_tuple_cost * UNIQUE_DISCOUNT;
+		path->path.total_cost -= path->path.rows * cpu_tuple_cost * UNIQUE_DISCOUNT +
+			vector_path_expr_cost(join->root, quals, pairs) *
+			(1 - join->extra->semifactors.outer_match_frac);
+	path->path.startup_cost = Min(path->path.startup_cost, path->path.total_cost);
 	path->custom_private = list_make5(makeInteger(join->type), join->hash_clauses, join->join_quals,
 									  join->other_quals,
 									  list_copy(join->joinrel->reltarget->exprs));
