@@ -11,6 +11,7 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_trigger.h"
+#include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/trigger.h"
 #include "mb/pg_wchar.h"
@@ -62,6 +63,9 @@ is_usable_key_column(Relation source, Relation index, int position)
 	Form_pg_attribute column = TupleDescAttr(RelationGetDescr(source), attnum - 1);
 	Oid			type = getBaseType(column->atttypid);
 
+	/* Some servers claim that equal values of this type have equal images. */
+	if (type == BPCHAROID && column->atttypmod < 0 && !index->rd_index->indimmediate)
+		return false;
 	return !type_is_array(type) && !type_is_rowtype(type) &&
 		index->rd_indcollation[position] == column->attcollation &&
 		index->rd_opfamily[position] == lookup_type_cache(type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
