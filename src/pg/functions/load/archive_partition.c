@@ -4,11 +4,15 @@
  * The rows are copied into a standalone foreign table, which gets its triggers
  * and is attached only afterwards, so no trigger fires.  Whatever restricts the
  * partition's contents or use is either carried over or reported as an error.
+ *
+ * Others can change the partition during the copy; see archive_lock.c.  The attempt
+ * is then rolled back and repeated.
  */
 #include "postgres.h"
 
 #include "access/htup_details.h"
 #include "access/table.h"
+#include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
@@ -16,19 +20,20 @@
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
+#include "commands/defrem.h"
 #include "commands/tablecmds.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "rewrite/rewriteHandler.h"
-#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/ruleutils.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 #include "utils/typcache.h"
 
@@ -37,11 +42,32 @@
 #include "pg/datum/typemap.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
+#include "pg/functions/load/archive_lock.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/pending/open_relation.h"
+#include "pg/pending/spill.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_archive_partition);
+
+#define MAX_ATTEMPTS	3
+
+/* One attempt to archive a partition */
+typedef struct Archive
+{
+	Oid			relid;
+	const char *server;
+	Jsonb	   *options;
+
+	const char *signature;		/* see signature_of() */
+	Snapshot	snapshot;		/* of the copy */
+	Oid			new_relid;
+	uint64		rows;
+	bool		runs_as_owner;
+	bool		is_outdated;	/* has the partition changed since the copy? */
+} Archive;
 
 /* ---- catalog queries; $1 is the partition ---- */
 
@@ -69,6 +95,10 @@ static const char *const obstacles_query =
 " UNION SELECT 'a subscription' FROM pg_subscription_rel"
 "  WHERE srrelid IN (SELECT pg_partition_ancestors($1))"
 " ORDER BY 1";
+
+static const char *const keys_query =
+"SELECT 1 FROM pg_index WHERE indrelid = $1 AND (indisunique OR indisexclusion)"
+" UNION ALL SELECT 1 FROM pg_constraint WHERE conrelid = $1 AND contype = 'f'";
 
 static const char *const publications_query =
 "SELECT DISTINCT pubname FROM pg_publication, pg_get_publication_tables(pubname::text) t"
@@ -214,60 +244,6 @@ override_settings(void)
 /* ---- checking the partition ---- */
 
 static void
-check_owner(Oid relid)
-{
-	const char *name = get_rel_name(relid);
-
-	if (name == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_TABLE),
-				errmsg("relation with OID %u does not exist", relid));
-	if (!privilege_is_owner(relid, GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name);
-}
-
-/* Returns the parent of a heap partition.  The user must own both. */
-static Oid
-checked_parent(Oid relid)
-{
-	Oid			parent;
-
-	check_owner(relid);
-	if (get_rel_relkind(relid) != RELKIND_RELATION || !get_rel_relispartition(relid))
-		ereport(ERROR,
-				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				errmsg("\"%s\" is not a heap partition", get_rel_name(relid)),
-				get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE ? 0 :
-				errhint("Archive its partitions one at a time."));
-	parent = get_partition_parent(relid, true);
-	check_owner(parent);
-	return parent;
-}
-
-/*
- * Takes the locks of DROP TABLE.  Weaker ones would do for the copy, but upgrading
- * them would deadlock with any writer that had begun to wait in the meantime.
- */
-static void
-lock_partition(Oid relid)
-{
-	Oid			parent;
-	Oid			default_partition;
-
-	do
-	{
-		parent = checked_parent(relid);
-		LockRelationOid(parent, AccessExclusiveLock);
-		LockRelationOid(relid, AccessExclusiveLock);
-	} while (checked_parent(relid) != parent);
-	default_partition = get_default_partition_oid(parent);
-	if (OidIsValid(default_partition))
-		LockRelationOid(default_partition, AccessExclusiveLock);
-	ddl_lock_name(parent);
-	ddl_lock_name(relid);
-}
-
-static void
 check_attached(Oid relid)
 {
 	if (PartitionHasPendingDetach(relid))
@@ -291,11 +267,8 @@ check_dependents(Oid relid)
 				errmsg("cannot archive partition \"%s\" because other objects depend on it",
 					   get_rel_name(relid)),
 				errdetail("The following objects cannot be transferred to a lake table: %s.",
-						  obstacles->data));
-	foreach(cell, query_strings(publications_query, relid))
-		ereport(WARNING,
-				errmsg("publication \"%s\" will no longer include partition \"%s\"",
-					   (char *) lfirst(cell), get_rel_name(relid)));
+						  obstacles->data),
+				query_strings(keys_query, relid) == NIL ? 0 : errhint(ARCHIVE_ALTERNATIVES));
 }
 
 /*
@@ -386,36 +359,125 @@ execute_all(const List *commands)
 		new_table_execute(lfirst(cell));
 }
 
-/* Replaces a locked and checked partition, and returns the number of its rows. */
-static uint64
-replace_partition(Oid relid, const char *server, Jsonb *options)
+/* Returns a text that changes with any DDL that the copy would not reflect. */
+static char *
+signature_of(Relation rel)
 {
-	Relation	rel = table_open(relid, NoLock);
-	RangeVar   *relation = makeRangeVar(get_namespace_name(RelationGetNamespace(rel)),
-										get_rel_name(relid), -1);
-	const char *name = ddl_quoted_name(relid);
-	const char *owner = quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false));
-	const char *clauses = new_table_clauses(server, options);
-	List	   *comments = query_strings(comments_query, relid);
-	List	   *completion = query_strings(completion_query, relid);
+	StringInfo	text = makeStringInfo();
+
+	appendStringInfo(text, "%u %u %d %u %s", rel->rd_rel->relfilenode, rel->rd_rel->relowner,
+					 rel->rd_rel->relnatts, RelationGetNamespace(rel),
+					 quote_identifier(RelationGetRelationName(rel)));
+	describe_columns(rel, text, makeStringInfo());
+	return text->data;
+}
+
+/*
+ * Checks the locked partition, and switches to its owner if necessary.  The owner may lack
+ * privileges that the caller has.  But once the owner's code has run, it may have added more
+ * to the new table.
+ */
+static SavedIdentity
+begin_step(Archive *archive, Relation rel)
+{
+	if (rel->rd_tableam != GetHeapamTableAmRoutine())
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("\"%s\" is not a heap partition", RelationGetRelationName(rel)));
+	check_attached(archive->relid);
+	check_dependents(archive->relid);
+	CheckTableNotInUse(rel, "archive");
+	archive->runs_as_owner |= rel->rd_rel->relowner != GetUserId() && runs_user_code(rel);
+	return archive->runs_as_owner ? identity_switch(rel->rd_rel->relowner) :
+		(SavedIdentity) {InvalidOid};
+}
+
+/* Creates the new table under a provisional name, since renaming the old one would lock it. */
+static void
+create_copy(Archive *archive, Relation rel, const char *definitions)
+{
+	const char *name = RelationGetRelationName(rel);
+	Oid			schema = RelationGetNamespace(rel);
+	const char *clauses = new_table_clauses(archive->server, archive->options, name);
+
+	ddl_lock_name(archive->relid);
+	archive->new_relid =
+		new_table_create(makeRangeVar(get_namespace_name(schema),
+									  ChooseRelationName(name, NULL, "archived", schema, false), -1),
+						 definitions, clauses);
+	new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", ddl_quoted_name(archive->new_relid),
+							   quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false))));
+}
+
+/* Copies the rows that the snapshot sees.  Their files are completed now, rather than at COMMIT. */
+static void
+insert_rows(Archive *archive, const char *columns)
+{
+	SPIPlanPtr	plan = SPI_prepare(psprintf("INSERT INTO %s (%s) SELECT %s FROM %s",
+											ddl_quoted_name(archive->new_relid), columns, columns,
+											ddl_quoted_name(archive->relid)), 0, NULL);
+	LakeOpen	how = {.snapshot = archive->snapshot, .without_columns = true};
+	PendingTable *table;
+
+	if (SPI_execute_snapshot(plan, NULL, NULL, archive->snapshot, InvalidSnapshot, false, true,
+							 0) != SPI_OK_INSERT)
+		elog(ERROR, "could not copy the rows of relation %u", archive->relid);
+	archive->rows = SPI_processed;
+	table = pending_find(lake_relation_open(archive->new_relid, &how));
+	if (table != NULL)
+		pending_end_writer(table);
+	check_domain_values(archive->new_relid);
+}
+
+/* Creates and fills the new table.  All locks on the old ones go to copy_locks. */
+static void
+copy_partition(Archive *archive, ResourceOwner copy_locks)
+{
+	ResourceOwner outer = CurrentResourceOwner;
 	StringInfo	definitions = makeStringInfo();
 	StringInfo	copied = makeStringInfo();
-	Oid			new_relid;
-	uint64		rows;
+	SavedIdentity caller;
+	Relation	rel;
 
-	CheckTableNotInUse(rel, "archive");
+	CurrentResourceOwner = copy_locks;
+	rel = table_open(archive->relid, NoLock);
+	caller = begin_step(archive, rel);
+	archive->signature = signature_of(rel);
 	describe_columns(rel, definitions, copied);
-	table_close(rel, NoLock);
 
-	new_table_execute(psprintf("ALTER TABLE %s RENAME TO lakefdw_archived_%u", name, relid));
-	new_relid = new_table_create(relation, definitions->data, clauses);
-	new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", name, owner));
-	execute_all(comments);
-	rows = new_table_execute(psprintf("INSERT INTO %s (%s) SELECT %s FROM %s",
-									  name, copied->data, copied->data, ddl_quoted_name(relid)));
-	check_domain_values(new_relid);
+	CurrentResourceOwner = outer;
+	create_copy(archive, rel, definitions->data);
+	CommandCounterIncrement();
+	archive->snapshot = RegisterSnapshot(GetTransactionSnapshot());
+
+	CurrentResourceOwner = copy_locks;
+	table_close(rel, NoLock);
+	insert_rows(archive, copied->data);
+	CurrentResourceOwner = outer;
+	identity_restore(&caller);
+}
+
+/* Puts the new table in the place of the locked and checked partition. */
+static void
+exchange_tables(Oid relid, Oid new_relid)
+{
+	const char *name = get_rel_name(relid);
+	List	   *comments;
+	List	   *completion;
+	ListCell   *cell;
+
+	ddl_lock_name(get_partition_parent(relid, false));
+	comments = query_strings(comments_query, relid);
+	completion = query_strings(completion_query, relid);
+	foreach(cell, query_strings(publications_query, relid))
+		ereport(WARNING,
+				errmsg("publication \"%s\" will no longer include partition \"%s\"",
+					   (char *) lfirst(cell), name));
 	copy_privileges(relid, new_relid);
 	new_table_execute(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
+	new_table_execute(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(new_relid),
+							   quote_identifier(name)));
+	execute_all(comments);
 
 	/*
 	 * The heap has enforced the constraints and bounds, so skip the scans
@@ -424,19 +486,43 @@ replace_partition(Oid relid, const char *server, Jsonb *options)
 	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, 0, false);
 	execute_all(completion);
-	return rows;
+}
+
+/* lake_try_all callback */
+static void
+attempt(void *arg)
+{
+	Archive    *archive = arg;
+	ResourceOwner copy_locks = archive_lock_for_copy(archive->relid);
+	int			nest_level = override_settings();
+	SavedIdentity caller;
+	Relation	rel;
+
+	SPI_connect();
+	copy_partition(archive, copy_locks);
+	archive_lock_for_exchange(archive->relid, copy_locks);
+	rel = table_open(archive->relid, NoLock);
+	caller = begin_step(archive, rel);
+	archive->is_outdated = strcmp(archive->signature, signature_of(rel)) != 0 ||
+		!archive_has_same_rows(rel, archive->snapshot);
+	if (archive->is_outdated)
+		ereport(ERROR,
+				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				errmsg("could not archive partition \"%s\" because it keeps changing",
+					   RelationGetRelationName(rel)),
+				errhint("Try again later, or first block its writers with LOCK TABLE on the parent."));
+	table_close(rel, NoLock);
+	UnregisterSnapshot(archive->snapshot);
+	exchange_tables(archive->relid, archive->new_relid);
+	identity_restore(&caller);
+	SPI_finish();
+	AtEOXact_GUC(true, nest_level);
 }
 
 /* Move a heap partition to the lake, and return the number of its rows. */
 Datum
 lakefdw_archive_partition(PG_FUNCTION_ARGS)
 {
-	Oid			relid;
-	int			nest_level;
-	Relation	rel;
-	SavedIdentity caller = {InvalidOid};
-	uint64		rows;
-
 	change_check_command("lake.archive_partition()");
 	arguments_require(fcinfo, PG_NARGS());
 	if (IsolationUsesXactSnapshot())
@@ -444,25 +530,16 @@ lakefdw_archive_partition(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_INVALID_TRANSACTION_STATE),
 				errmsg("lake.archive_partition() requires isolation level READ COMMITTED"),
 				errdetail("The transaction's snapshot might not include all rows of the partition."));
-	relid = PG_GETARG_OID(0);
-	lock_partition(relid);
-	check_attached(relid);
-	nest_level = override_settings();
-	SPI_connect();
-	check_dependents(relid);
-	rel = table_open(relid, NoLock);
+	archive_lock_claim(PG_GETARG_OID(0));
+	for (int number = 1;; number++)
+	{
+		Archive		archive = {PG_GETARG_OID(0), NameStr(*PG_GETARG_NAME(1)), PG_GETARG_JSONB_P(2)};
+		ErrorData  *error = lake_try_all(attempt, &archive);
 
-	/*
-	 * The owner may lack privileges that the caller has, so switch only if
-	 * necessary.
-	 */
-	if (rel->rd_rel->relowner != GetUserId() && runs_user_code(rel))
-		caller = identity_switch(rel->rd_rel->relowner);
-	table_close(rel, NoLock);
-	rows = replace_partition(relid, NameStr(*PG_GETARG_NAME(1)), PG_GETARG_JSONB_P(2));
-	if (OidIsValid(caller.user))
-		identity_restore(&caller);
-	SPI_finish();
-	AtEOXact_GUC(true, nest_level);
-	PG_RETURN_INT64(rows);
+		if (error == NULL)
+			PG_RETURN_INT64(archive.rows);
+		if (!archive.is_outdated || number == MAX_ATTEMPTS ||
+			error->sqlerrcode != ERRCODE_T_R_SERIALIZATION_FAILURE)
+			ReThrowError(error);
+	}
 }

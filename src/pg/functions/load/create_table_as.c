@@ -63,7 +63,7 @@ lakefdw_create_table_as(PG_FUNCTION_ARGS)
 	arguments_require(fcinfo, PG_NARGS());
 	SPI_connect();
 	relation = resolve_name(PG_GETARG_TEXT_PP(0));
-	clauses = new_table_clauses(NameStr(*PG_GETARG_NAME(1)), PG_GETARG_JSONB_P(3));
+	clauses = new_table_clauses(NameStr(*PG_GETARG_NAME(1)), PG_GETARG_JSONB_P(3), NULL);
 	query = analyze_query(&sql, text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	relid = new_table_create(relation, new_table_describe(query), clauses);
 	PushActiveSnapshot(GetTransactionSnapshot());

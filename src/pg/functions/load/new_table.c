@@ -8,6 +8,7 @@
 
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
+#include "commands/defrem.h"
 #include "executor/spi.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -89,7 +90,7 @@ new_table_server(const char *name)
 }
 
 char *
-new_table_clauses(const char *server, Jsonb *options)
+new_table_clauses(const char *server, Jsonb *options, const char *final_name)
 {
 	List	   *list = NIL;
 	JsonbIterator *iterator = JsonbIteratorInit(&options->root);
@@ -108,6 +109,12 @@ new_table_clauses(const char *server, Jsonb *options)
 		(void) JsonbIteratorNext(&iterator, &value, true);
 		list = ddl_with_option(list, name, option_text(name, &value));
 	}
+	if (final_name != NULL && ddl_get_option(list, "table") == NULL &&
+		(ddl_get_option(list, "location") == NULL || is_creation_option(list, "location")))
+		list = ddl_with_option(list, "table", final_name);
+	if (final_name != NULL && ddl_get_option(list, "primary_key") != NULL &&
+		ddl_get_option(list, "primary_key_name") == NULL)
+		list = ddl_with_option(list, "primary_key_name", makeObjectName(final_name, NULL, "pkey"));
 	appendStringInfo(clauses, "SERVER %s OPTIONS (create_if_missing 'true'",
 					 quote_identifier(get_lake_server(server)->servername));
 	foreach(cell, list)

@@ -27,8 +27,9 @@ extern char *new_table_server(const char *name);
 /*
  * Returns the SERVER and OPTIONS clauses for a JSON object of table options, in
  * the current memory context.  Raises an error for a bad server or a malformed object.
+ * If the table will be renamed, final_name gives the default names; otherwise it is NULL.
  */
-extern char *new_table_clauses(const char *server, Jsonb *options);
+extern char *new_table_clauses(const char *server, Jsonb *options, const char *final_name);
 
 /*
  * Creates the schema-qualified relation as the current user, and returns its OID.

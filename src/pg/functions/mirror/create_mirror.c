@@ -131,7 +131,7 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	name = mirror_choose_name(source);
 	target = new_table_create(target_name(source, PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3)),
 							  mirror_describe_columns(source, mirror_columns(source)),
-							  new_table_clauses(server, target_options(PG_GETARG_DATUM(2), name)));
+							  new_table_clauses(server, target_options(PG_GETARG_DATUM(2), name), NULL));
 	if (relation_owner(source) != GetUserId())
 		new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", mirror_quoted_name(target),
 								   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
