@@ -20,6 +20,7 @@
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
 
+#include "pg/config/guc.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
@@ -276,9 +277,10 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	 * If the inner side has a unique index, PostgreSQL's hash join is charged
 	 * for almost none of its rows and quals.  It would displace ours before
 	 * an aggregation could read batches.  A discount for other joins than the
-	 * last would distort their order.
+	 * last would distort their order.  The discount is tuned for sources that
+	 * are read through mirrors, so it depends on that setting.
 	 */
-	if (join->extra->inner_unique && join->build->indexlist != NIL &&
+	if (lake_use_mirrors && join->extra->inner_unique && join->build->indexlist != NIL &&
 		returns_every_pair(join->type) && join->root->parse->hasAggs &&
 		bms_is_subset(join->root->all_baserels, join->joinrel->relids))
 		path->path.total_cost -= path->path.rows * cpu_tuple_cost * UNIQUE_DISCOUNT +
