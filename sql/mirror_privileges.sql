@@ -122,6 +122,24 @@ CALL lake.maintain('pay_lake');
 ALTER TABLE pay NO FORCE ROW LEVEL SECURITY;
 SELECT count(*), sum(amount), count(note) FROM lake.at(NULL::pay_lake, ref => 'main');
 
+-- Nor does it apply to tiering.
+CREATE TABLE visits (id int PRIMARY KEY, at date NOT NULL, n int);
+INSERT INTO visits SELECT g, current_date - 10 * g, g FROM generate_series(1, 6) g;
+ALTER TABLE visits ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+SELECT lake.mirror('visits', 'mirror_privileges');
+SELECT lake.set_tiering('visits', 'at', '15 days', '55 days');
+CALL lake.refresh_mirrors('visits');
+ALTER TABLE visits NO FORCE ROW LEVEL SECURITY;
+SELECT array_agg(id ORDER BY id) FROM visits_lake;
+INSERT INTO visits VALUES (2, current_date - 20, 0);
+DELETE FROM visits WHERE id = 2;
+ALTER TABLE visits FORCE ROW LEVEL SECURITY;
+ALTER TABLE visits DROP CONSTRAINT visits_pkey, ADD PRIMARY KEY (n);
+ALTER TABLE visits ALTER id TYPE text;
+ALTER TABLE visits NO FORCE ROW LEVEL SECURITY;
+SELECT array_agg(id ORDER BY id) FROM visits_lake;
+SELECT lake.drop_mirror('visits');
+
 -- Another role's option or trigger gets no access to the source or the queue.
 SET ROLE regress_mirror_reader;
 CREATE TABLE forged (id int);

@@ -219,6 +219,15 @@ refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 		MemoryContextStrdup(pass->context, trouble.message);
 }
 
+/* A user's call must not fail just because the worker is busy with the mirror. */
+static void
+restore_lock_timeout(const MirrorPass *pass)
+{
+	if (pass->visit == NULL)
+		(void) set_config_option("lock_timeout", psprintf("%d", pass->lock_timeout_ms), PGC_USERSET,
+								 PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
+}
+
 static void
 refresh_group(void *arg)
 {
@@ -227,13 +236,7 @@ refresh_group(void *arg)
 	Snapshot	snapshot;
 	ListCell   *cell;
 
-	/*
-	 * A user's call must not fail just because the worker is busy with the
-	 * mirror.
-	 */
-	if (pass->visit == NULL)
-		(void) set_config_option("lock_timeout", psprintf("%d", pass->lock_timeout_ms), PGC_USERSET,
-								 PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
+	restore_lock_timeout(pass);
 	foreach(cell, pass->group)
 	{
 		Mirror	   *mirror;
@@ -309,9 +312,7 @@ evict_batch(void *arg)
 {
 	MirrorPass *pass = arg;
 
-	if (pass->visit == NULL)
-		(void) set_config_option("lock_timeout", psprintf("%d", pass->lock_timeout_ms), PGC_USERSET,
-								 PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
+	restore_lock_timeout(pass);
 	pass->has_more = eviction_step(pass->current->mirror->name, pass->visit != NULL);
 }
 

@@ -70,6 +70,18 @@ mirror_find_obstacle(Oid relid)
 		psprintf(_("\"%s\" has no columns."), get_rel_name(relid));
 }
 
+void
+mirror_check_source(Oid relid)
+{
+	const char *obstacle = mirror_find_obstacle(relid);
+
+	if (obstacle != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot mirror \"%s\"", get_rel_name(relid)),
+				errdetail_internal("%s", obstacle));
+}
+
 /* check_functions_in_node callback.  The hash function takes the OID of the parent. */
 static bool
 is_fragile_function(Oid function, void *context)

@@ -17,6 +17,9 @@ extern List *mirror_source_tables(Oid relid, LOCKMODE mode);
  */
 extern const char *mirror_find_obstacle(Oid relid);
 
+/* Raises 0A000 if there is such a reason. */
+extern void mirror_check_source(Oid relid);
+
 /*
  * Records that the rows of a locked table, which is the source or one of its partitions, are about
  * to leave the source or have just joined it, without being queued.  Does nothing if the table has

@@ -31,7 +31,7 @@ step move_t			{ CALL lake.refresh_mirrors('t'); }
 step move_p			{ CALL lake.refresh_mirrors('p'); }
 step move_keyless	{ CALL lake.refresh_mirrors('keyless'); }
 step done			{ }
-step drop_old		{ DROP TABLE old; }
+step drop_old		{ DROP TABLE IF EXISTS old; }
 
 session writer
 step hold			{ SELECT FROM unnest(ARRAY['mirror-evict', 'mirror-drop']) p, pg_advisory_lock(hashtext(p)); }
@@ -42,6 +42,9 @@ step write_p		{ UPDATE p SET n = 1 WHERE id = 1; }
 step write_keyless	{ UPDATE keyless SET n = 1 WHERE id = 1; }
 step add_keyless	{ INSERT INTO keyless VALUES (1, '2000-01-01', 0); }
 step lock_p			{ LOCK p IN ACCESS SHARE MODE; }
+step drop_first		{ DROP TABLE old; }
+step drop_mirror	{ SELECT FROM lake.drop_mirror('p'); }
+step change_key		{ ALTER TABLE p DROP CONSTRAINT p_pkey, ADD PRIMARY KEY (id, at, n); }
 step commit			{ COMMIT; }
 
 session reader
@@ -49,6 +52,7 @@ step snapshot		{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT; }
 step read_t			{ SELECT (SELECT count(*) FROM t) AS hot, array_agg((id, n) ORDER BY id) FROM t_lake; }
 step read_p			{ SELECT (SELECT count(*) FROM p) AS hot, array_agg((id, n) ORDER BY id) FROM p_lake; }
 step read_keyless	{ SELECT (SELECT count(*) FROM keyless) AS hot, array_agg((id, n) ORDER BY id, n) FROM keyless_lake; }
+step detach			{ ALTER TABLE p DETACH PARTITION old; DROP TABLE old; }
 step finish			{ COMMIT; }
 
 # A row is changed after it has been chosen, or is locked.
@@ -70,3 +74,11 @@ permutation snapshot move_p read_p finish
 
 # A user's drop does not wait.
 permutation write_p snapshot drop_old read_p finish read_p
+
+# While a drop waits, its partition, the mirror or the queue goes away.
+permutation begin drop_first drop_old commit read_p
+permutation begin drop_mirror drop_old commit read_p
+permutation begin change_key drop_old commit read_p
+
+# A refresh that waits behind DETACH does not deadlock with it.
+permutation begin lock_p detach move_p(detach) commit read_p

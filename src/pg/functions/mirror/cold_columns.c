@@ -14,8 +14,8 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/namespace.h"
 #include "commands/tablecmds.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "tcop/tcopprot.h"
 #include "tcop/utility.h"
@@ -36,15 +36,6 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/util/identity.h"
-
-/* The statistics of a queue are never right, and only a hash join is safe without them. */
-static const KeyValue delete_settings[] = {
-	{"lakefdw.as_of", ""},
-	{"lakefdw.branch", ""},
-	{"lakefdw.wap_id", ""},
-	{"enable_nestloop", "off"},
-	{"enable_mergejoin", "off"},
-};
 
 /* Calls function(arg) as a change of cold rows, once the lake table has the present columns. */
 static void
@@ -110,22 +101,20 @@ delete_hot_rows(void *arg)
 	MirrorState state = mirror_state_read(mirror->name, NULL);
 	Boundary	boundary = boundary_of(mirror, &state);
 	const char *target = mirror_quoted_name(mirror->target);
-	SavedIdentity caller = identity_switch(mirror->owner);
+	SavedIdentity caller = refresh_become_owner(mirror);
 
-	for (int i = 0; i < lengthof(delete_settings); i++)
-		(void) set_config_option(delete_settings[i].key, delete_settings[i].value, PGC_USERSET,
-								 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 	new_table_execute(psprintf("DELETE FROM ONLY %s WHERE %s OR %s IS NULL", target,
 							   boundary_sql(&boundary, ">=", boundary.value),
 							   quote_identifier(boundary.column)));
 
 	/* The transaction's snapshot may not see all entries. */
 	if (mirror->has_key)
-		SPI_execute_snapshot(SPI_prepare(psprintf("DELETE FROM ONLY %s t WHERE EXISTS"
-												  " (SELECT FROM ONLY %s q WHERE %s)",
-												  target, mirror_quoted_name(mirror->queue),
-												  mirror_same_key_sql(mirror, "t", "q")), 0, NULL),
-							 NULL, NULL, GetLatestSnapshot(), InvalidSnapshot, false, true, 0);
+	{
+		PushCopiedSnapshot(GetLatestSnapshot());
+		(void) refresh_delete_keys(mirror, psprintf("ONLY %s", mirror_quoted_name(mirror->queue)),
+								   GetActiveSnapshot());
+		PopActiveSnapshot();
+	}
 	identity_restore(&caller);
 }
 
@@ -162,7 +151,7 @@ cold_columns_finish(const char *name)
 	const Mirror *mirror = refresh_lock(name);
 
 	CommandCounterIncrement();
-	(void) refresh_before_eviction(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
+	(void) refresh_embedded(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});
 }
 
 /* ---- columns ---- */
@@ -176,15 +165,21 @@ parse_alter(const Mirror *mirror, const char *actions)
 	return castNode(AlterTableStmt, linitial_node(RawStmt, pg_parse_query(sql))->stmt);
 }
 
-/* The user's role and search_path apply, as they did to the source. */
+/* As for the source, the user's role and search_path apply, and row-level security does not. */
 static void
 run_alter(void *statement)
 {
 	PlannedStmt *wrapper = makeNode(PlannedStmt);
+	const char *path = pstrdup(namespace_search_path);
+	SavedIdentity caller = identity_switch(GetUserId());
 
+	identity_unforce_row_security();
+	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
+							 0, false);
 	wrapper->commandType = CMD_UTILITY;
 	wrapper->utilityStmt = statement;
 	ProcessUtility(wrapper, "", false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+	identity_restore(&caller);
 }
 
 static char *

@@ -15,7 +15,6 @@
 
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/pg_inherits.h"
 #include "commands/tablecmds.h"
 #include "executor/spi.h"
 #include "partitioning/partbounds.h"
@@ -32,6 +31,7 @@
 #include "pg/functions/mirror/cold_partition.h"
 #include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
@@ -184,26 +184,44 @@ write_missing_rows(Departure *self)
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access due to concurrent refresh of mirror \"%s\"",
 					   get_rel_name(mirror->target)));
-	result = refresh_before_eviction(mirror, GetActiveSnapshot(), self->span);
+	result = refresh_embedded(mirror, GetActiveSnapshot(), self->span);
 	UpdateActiveSnapshotCommandId();
 	if (result.rejected_rows > 0 && has_queued_rows(self))
 		refuse(self, _("The lake table cannot hold some of their values."),
 			   _("Update or delete those rows first."));
 }
 
-void
-cold_partition_keep(const Mirror *mirror, Oid relid)
+/* Returns the locked mirror, or NULL if the table has left it or tiering has ended meanwhile. */
+static const Mirror *
+lock_departure(const char *name, Oid relid)
 {
-	Departure	self = {refresh_lock(mirror->name), relid};
-	SavedIdentity caller = identity_switch(mirror->owner);
-	Relation	target = table_open(mirror->target, NoLock);
+	const Mirror *mirror = refresh_lock(name);
+	Relation	target;
+
+	if (mirror == NULL || mirror_tiering_column(mirror->target) == NULL)
+		return NULL;
 
 	/* A cursor on the mirror may not have begun to read the source. */
+	target = table_open(mirror->target, NoLock);
 	CheckTableNotInUse(target, "DROP");
 	table_close(target, NoLock);
 	LockRelationOid(mirror->source, AccessExclusiveLock);
-	LockRelationOid(relid, AccessExclusiveLock);
-	(void) find_all_inheritors(relid, AccessExclusiveLock, NULL);
+	if (!list_member_oid(mirror_source_tables(mirror->source, NoLock), relid))
+		return NULL;
+	(void) mirror_source_tables(relid, AccessExclusiveLock);
+	return mirror;
+}
+
+void
+cold_partition_keep(const char *name, Oid relid)
+{
+	const Mirror *mirror = lock_departure(name, relid);
+	Departure	self = {mirror, relid};
+	SavedIdentity caller;
+
+	if (mirror == NULL)
+		return;
+	caller = identity_switch(mirror->owner);
 	(void) set_config_option("datestyle", "ISO", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
 							 false);
 	SPI_connect();

@@ -22,9 +22,10 @@ extern List *cold_partition_list(const Mirror *mirror, const Boundary *boundary)
  * Makes the rows of a partition, or of the source itself, cold.  The caller must go on to drop or
  * detach it in this transaction, and must have checked privileges.  Takes the locks of a refresh
  * and an exclusive one on the source.  Refreshes the mirror if the lake lacks any of the rows.
- * Raises 55000 if they cannot all be kept exactly once.
+ * Raises 55000 if they cannot all be kept exactly once.  Does nothing unless, once it has the
+ * locks, the named mirror is tiered and contains the table.
  */
-extern void cold_partition_keep(const Mirror *mirror, Oid relid);
+extern void cold_partition_keep(const char *name, Oid relid);
 
 /* Raises 55000 if a table that has been attached to the source may duplicate cold rows. */
 extern void cold_partition_check_attach(const Mirror *mirror, Oid relid);

@@ -39,6 +39,7 @@ PG_FUNCTION_INFO_V1(lakefdw_drop_mirror);
 /* lake.drop_mirror() does not apply a longer queue. */
 #define MAX_LAST_ENTRIES 1000000
 
+/* The owner is checked both before and after waiting for the lock. */
 static void
 lock_own_table(Oid relid, LOCKMODE mode)
 {
@@ -57,19 +58,12 @@ lock_own_table(Oid relid, LOCKMODE mode)
 static void
 check_source(Oid source)
 {
-	const char *obstacle;
-
 	if (mirror_of_source(source) != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_OBJECT),
 				errmsg("table \"%s\" already has a mirror", get_rel_name(source)));
 	(void) mirror_source_tables(source, ShareRowExclusiveLock);
-	obstacle = mirror_find_obstacle(source);
-	if (obstacle != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot mirror \"%s\"", get_rel_name(source)),
-				errdetail_internal("%s", obstacle));
+	mirror_check_source(source);
 }
 
 /* Returns the qualified name of the foreign table.  By default it is in the source's schema. */
@@ -189,7 +183,6 @@ catch_up(void *arg)
 	if (mirror == NULL)
 		return;
 	LockRelationOid(mirror->target, AccessExclusiveLock);
-	LockRelationOid(mirror->source, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	PushActiveSnapshot(GetLatestSnapshot());
 	status = mirror_status_read(mirror->name, GetActiveSnapshot(), true);

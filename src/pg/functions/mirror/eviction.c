@@ -18,7 +18,6 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/dependency.h"
-#include "catalog/pg_inherits.h"
 #include "commands/trigger.h"
 #include "executor/spi.h"
 #include "foreign/foreign.h"
@@ -37,6 +36,7 @@
 #include "pg/functions/mirror/eviction.h"
 #include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/identity.h"
@@ -73,7 +73,7 @@ eviction_check(const Mirror *mirror)
 {
 	ListCell   *cell;
 
-	foreach(cell, find_all_inheritors(mirror->source, NoLock, NULL))
+	foreach(cell, mirror_source_tables(mirror->source, NoLock))
 	{
 		Relation	rel = table_open(lfirst_oid(cell), NoLock);
 		const char *obstacle = list_length(mirrors_of_source(rel)) > 1 ?
@@ -159,8 +159,7 @@ lock_briefly(const Mirror *mirror, Oid relid, LOCKMODE mode)
 	(void) set_config_option("lock_timeout", LOCK_TIMEOUT, PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, 0, false);
 	LockRelationOid(mirror->source, mode);
-	LockRelationOid(relid, mode);
-	(void) find_all_inheritors(relid, mode, NULL);
+	(void) mirror_source_tables(relid, mode);
 	return nest_level;
 }
 
@@ -244,7 +243,7 @@ prepare_keyless_batch(Eviction *self, Timestamp limit)
 	if (self->state.stale != NIL || !refresh_is_in_lake(mirror, &self->state) ||
 		mirror_queue_has_span(mirror, &self->boundary, batch, GetActiveSnapshot()))
 	{
-		(void) refresh_before_eviction(mirror, GetActiveSnapshot(), batch);
+		(void) refresh_embedded(mirror, GetActiveSnapshot(), batch);
 		UpdateActiveSnapshotCommandId();
 		self->state = mirror_state_read(mirror->name, GetActiveSnapshot());
 	}
@@ -295,7 +294,7 @@ drop_partition(Eviction *self, const RangePartition *partition)
 	nest_level = lock_briefly(self->mirror, partition->relid, AccessExclusiveLock);
 	if (!is_still_read(self, partition))
 	{
-		cold_partition_keep(self->mirror, partition->relid);
+		cold_partition_keep(self->mirror->name, partition->relid);
 		performDeletion(&address, DROP_RESTRICT, 0);
 		self->has_progress = true;
 	}
@@ -420,7 +419,7 @@ eviction_step(const char *name, bool is_automatic)
 		(mirror = refresh_lock(name)) == NULL || mirror_tiering_column(mirror->target) == NULL)
 		return false;
 	start = GetCurrentTimestamp();
-	caller = identity_switch(mirror->owner);
+	caller = refresh_become_owner(mirror);
 	SPI_connect();
 	self = palloc0(sizeof *self);
 	self->mirror = mirror;

@@ -48,6 +48,7 @@
 #include "pg/functions/mirror/cold_partition.h"
 #include "pg/functions/mirror/follow_columns.h"
 #include "pg/functions/mirror/mirror_objects.h"
+#include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/compat.h"
@@ -188,7 +189,7 @@ partition_leaves(Oid relid, LOCKMODE mode)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot detach a partition of a tiered table concurrently"));
-		cold_partition_keep(lfirst(mirror), relid);
+		cold_partition_keep(((Mirror *) lfirst(mirror))->name, relid);
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
@@ -237,7 +238,7 @@ before_drop_many(const Node *statement)
 		{
 			lock_targets(mirror->source);
 			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
-				cold_partition_keep(mirror, mirror->source);
+				cold_partition_keep(mirror->name, mirror->source);
 			continue;
 		}
 		foreach(cell, with_descendants(list_make1_oid(mirror->source)))
@@ -264,8 +265,10 @@ before_drop_table(const RangeVar *name)
 		lock_targets(relid);
 		foreach(cell, with_descendants(list_make1_oid(relid)))
 		{
-			if (is_tiered(mirror_of_source(lfirst_oid(cell))))
-				cold_partition_keep(mirror_of_source(lfirst_oid(cell)), lfirst_oid(cell));
+			const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
+
+			if (is_tiered(mirror))
+				cold_partition_keep(mirror->name, mirror->source);
 		}
 		partition_leaves(relid, AccessExclusiveLock);
 		previous = relid;
@@ -279,11 +282,10 @@ before_alter(AlterTableStmt *statement)
 	LOCKMODE	mode = AlterTableGetLockLevel(statement->cmds);
 	Oid			parent;
 	Oid			child;
+	ListCell   *cell;
 
 	if (clause == NULL && mode == AccessExclusiveLock)
 	{
-		ListCell   *cell;
-
 		foreach(cell, lock_targets(RangeVarGetRelid(statement->relation, NoLock, true)))
 		{
 			if (is_tiered(lfirst(cell)))
@@ -292,6 +294,14 @@ before_alter(AlterTableStmt *statement)
 	}
 	if (clause == NULL || first_subcommand((Node *) statement)->subtype != AT_DetachPartition)
 		return;
+
+	/* A refresh that waits for the source already has the mirror's lock. */
+	parent = RangeVarGetRelid(statement->relation, NoLock, true);
+	foreach(cell, privilege_is_owner(parent, GetUserId()) ? mirrors_containing(parent) : NIL)
+	{
+		if (is_tiered(lfirst(cell)))
+			(void) refresh_lock(((Mirror *) lfirst(cell))->name);
+	}
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);
 	if (list_member_oid(parents_of(child, NULL), parent))

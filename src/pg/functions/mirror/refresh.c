@@ -17,7 +17,6 @@
 
 #include "access/xact.h"
 #include "catalog/pg_class.h"
-#include "catalog/pg_inherits.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
@@ -42,13 +41,6 @@
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
 #define MIN_ENTRIES_FOR_COPY 100000
 
-static const KeyValue refresh_settings[] = {
-	{"lakefdw.as_of", ""},
-	{"lakefdw.branch", ""},
-	{"lakefdw.wap_id", ""},
-	{"row_security", "off"},
-};
-
 typedef struct Refresh
 {
 	const Mirror *mirror;
@@ -67,15 +59,13 @@ Mirror *
 refresh_lock(const char *name)
 {
 	Mirror	   *mirror = mirror_find(name);
-	const char *obstacle;
 
 	if (mirror == NULL)
 		return NULL;
 	mirror_check(mirror);
 	LockDatabaseObject(RelationRelationId, mirror->queue, 0, ExclusiveLock);
 	LockRelationOid(mirror->target, RowExclusiveLock);
-	LockRelationOid(mirror->source, AccessShareLock);
-	(void) find_all_inheritors(mirror->source, AccessShareLock, NULL);
+	(void) mirror_source_tables(mirror->source, AccessShareLock);
 	mirror = mirror_find(name);
 	mirror_check(mirror);
 	if (!mirror_is_tracking(mirror))
@@ -83,12 +73,7 @@ refresh_lock(const char *name)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
 					   mirror_trigger_name(name, false), get_rel_name(mirror->source)));
-	obstacle = mirror_find_obstacle(mirror->source);
-	if (obstacle != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot mirror \"%s\"", get_rel_name(mirror->source)),
-				errdetail_internal("%s", obstacle));
+	mirror_check_source(mirror->source);
 	return mirror;
 }
 
@@ -99,14 +84,28 @@ set_setting(const char *name, const char *value)
 							 false);
 }
 
-/* Runs a command under the refresh's snapshot, and returns the number of rows. */
+SavedIdentity
+refresh_become_owner(const Mirror *mirror)
+{
+	SavedIdentity caller = identity_switch(mirror->owner);
+
+	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
+	identity_unforce_row_security();
+	set_setting("row_security", "off");
+	set_setting("lakefdw.as_of", "");
+	set_setting("lakefdw.branch", "");
+	set_setting("lakefdw.wap_id", "");
+	return caller;
+}
+
+/* Runs a command under a snapshot, and returns the number of rows. */
 static uint64
-execute(const Refresh *refresh, const char *sql)
+execute(Snapshot snapshot, const char *sql)
 {
 	SPIPlanPtr	plan = SPI_prepare(sql, 0, NULL);
 
 	if (plan == NULL ||
-		SPI_execute_snapshot(plan, NULL, NULL, refresh->snapshot, InvalidSnapshot, false, true, 0) < 0)
+		SPI_execute_snapshot(plan, NULL, NULL, snapshot, InvalidSnapshot, false, true, 0) < 0)
 		elog(ERROR, "could not execute \"%s\"", sql);
 	SPI_freeplan(plan);
 	return SPI_processed;
@@ -169,19 +168,26 @@ stale_condition(const MirrorState *state)
 }
 
 /* The statistics of a queue are never right, and only a hash join is safe without them. */
-static void
-delete_keys(Refresh *refresh, const char *keys)
+uint64
+refresh_delete_keys(const Mirror *mirror, const char *keys, Snapshot snapshot)
 {
-	const Mirror *mirror = refresh->mirror;
 	int			nest_level = NewGUCNestLevel();
+	uint64		rows;
 
 	set_setting("enable_nestloop", "off");
 	set_setting("enable_mergejoin", "off");
-	refresh->result.deleted_rows +=
-		execute(refresh, psprintf("DELETE FROM ONLY %s t WHERE EXISTS (SELECT FROM %s q WHERE %s)",
-								  mirror_quoted_name(mirror->target), keys,
-								  mirror_same_key_sql(mirror, "t", "q")));
+	rows = execute(snapshot,
+				   psprintf("DELETE FROM ONLY %s t WHERE EXISTS (SELECT FROM %s q WHERE %s)",
+							mirror_quoted_name(mirror->target), keys,
+							mirror_same_key_sql(mirror, "t", "q")));
 	AtEOXact_GUC(true, nest_level);
+	return rows;
+}
+
+static void
+delete_keys(Refresh *refresh, const char *keys)
+{
+	refresh->result.deleted_rows += refresh_delete_keys(refresh->mirror, keys, refresh->snapshot);
 }
 
 /* Below the boundary, only the rows that the source has are replaced. */
@@ -196,7 +202,8 @@ delete_stale_rows(Refresh *refresh, const char *stale)
 		rows = psprintf("(%s) AND (%s OR %s IS NULL)", stale,
 						boundary_sql(boundary, ">=", boundary->value), quote_identifier(boundary->column));
 	refresh->result.deleted_rows +=
-		execute(refresh, psprintf("DELETE FROM ONLY %s WHERE %s", mirror_quoted_name(mirror->target), rows));
+		execute(refresh->snapshot,
+				psprintf("DELETE FROM ONLY %s WHERE %s", mirror_quoted_name(mirror->target), rows));
 	if (boundary->value != DT_NOBEGIN && mirror->has_key)
 		delete_keys(refresh, psprintf("(%s WHERE (%s) AND %s)",
 									  mirror_source_rows_sql(mirror, mirror_columns(mirror->queue)),
@@ -229,8 +236,8 @@ replace_rows(Refresh *refresh)
 						 stale != NULL ? stale : "false");
 	if (rows->len > 0)
 		refresh->result.inserted_rows =
-			execute(refresh, psprintf("INSERT INTO %s (%s) %s", target,
-									  mirror_column_list_sql(columns), rows->data));
+			execute(refresh->snapshot, psprintf("INSERT INTO %s (%s) %s", target,
+												mirror_column_list_sql(columns), rows->data));
 }
 
 static void
@@ -276,12 +283,8 @@ refresh_as_owner(const Mirror *mirror, Snapshot snapshot, const TimeSpan *releas
 		.is_embedded = released != NULL,
 		.writer = {.mirror = mirror, .context = CurrentMemoryContext}
 	};
-	SavedIdentity caller = identity_switch(mirror->owner);
+	SavedIdentity caller = refresh_become_owner(mirror);
 
-	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
-	identity_unforce_row_security();
-	for (int i = 0; i < lengthof(refresh_settings); i++)
-		set_setting(refresh_settings[i].key, refresh_settings[i].value);
 	if (released != NULL)
 		refresh.writer.released = *released;
 	PushCopiedSnapshot(snapshot);
@@ -301,7 +304,7 @@ refresh_mirror(const Mirror *mirror, Snapshot snapshot)
 }
 
 RefreshResult
-refresh_before_eviction(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
+refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released)
 {
 	return refresh_as_owner(mirror, snapshot, &released);
 }
@@ -311,7 +314,10 @@ refresh_is_in_lake(const Mirror *mirror, const MirrorState *state)
 {
 	MirrorVersion version = mirror_find_version(history_open(mirror->target, InvalidOid), state);
 
-	/* In a copy of the database, the files belong to the original, which may delete them. */
+	/*
+	 * In a copy of the database, the files belong to the original, which may
+	 * delete them.
+	 */
 	catalog_identity_check_write();
 	return version.is_found && !version.is_changed && version.last_refresh == state->refresh;
 }

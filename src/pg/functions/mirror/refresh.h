@@ -8,6 +8,7 @@
 
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror.h"
+#include "pg/util/identity.h"
 
 typedef struct RefreshResult
 {
@@ -24,6 +25,18 @@ typedef struct RefreshResult
 extern Mirror *refresh_lock(const char *name);
 
 /*
+ * Like identity_switch(), for statements that change the lake table.  They use its main branch,
+ * and are not subject to row-level security.
+ */
+extern SavedIdentity refresh_become_owner(const Mirror *mirror);
+
+/*
+ * Deletes the lake table's rows whose keys are in a FROM item, which is read under a snapshot, and
+ * returns their number.  Requires SPI, refresh_become_owner() and a MirrorWriter.
+ */
+extern uint64 refresh_delete_keys(const Mirror *mirror, const char *keys, Snapshot snapshot);
+
+/*
  * Makes the lake table equal to the source under a snapshot, as part of the current transaction
  * and as the mirror's owner.  The snapshot must have been taken after refresh_lock().  The caller
  * must be connected to SPI.  The result is in the current memory context.
@@ -31,11 +44,10 @@ extern Mirror *refresh_lock(const char *name);
 extern RefreshResult refresh_mirror(const Mirror *mirror, Snapshot snapshot);
 
 /*
- * Likewise, for a caller that goes on to remove a span of rows from the source of a tiered mirror.
- * These are written even if they have no key.  Later commands see a complete lake snapshot.
+ * Likewise, for a transaction that goes on to use a tiered mirror.  It must remove the rows in
+ * the span, which can be empty, from the source.  These are written even if they have no key.
  */
-extern RefreshResult refresh_before_eviction(const Mirror *mirror, Snapshot snapshot,
-											 TimeSpan released);
+extern RefreshResult refresh_embedded(const Mirror *mirror, Snapshot snapshot, TimeSpan released);
 
 /* Does the lake table have the rows that the state describes, and no later refresh? */
 extern bool refresh_is_in_lake(const Mirror *mirror, const MirrorState *state);
