@@ -44,6 +44,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/archive_lock.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/mirror/mirror.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/spill.h"
 #include "pg/util/identity.h"
@@ -253,6 +254,23 @@ check_attached(Oid relid)
 					   get_rel_name(relid)));
 }
 
+/* Changes of a foreign partition cannot be queued, so the mirror could never be refreshed. */
+static void
+check_not_mirrored(Oid relid)
+{
+	ListCell   *cell;
+
+	foreach(cell, lcons_oid(relid, get_partition_ancestors(relid)))
+	{
+		if (mirror_of_source(lfirst_oid(cell)) != NULL)
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("cannot archive partition \"%s\" because table \"%s\" has a mirror",
+						   get_rel_name(relid), get_rel_name(lfirst_oid(cell))),
+					errhint("Use lake.set_tiering() to move its old rows to the lake."));
+	}
+}
+
 static void
 check_dependents(Oid relid)
 {
@@ -385,6 +403,7 @@ begin_step(Archive *archive, Relation rel)
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				errmsg("\"%s\" is not a heap partition", RelationGetRelationName(rel)));
 	check_attached(archive->relid);
+	check_not_mirrored(archive->relid);
 	check_dependents(archive->relid);
 	CheckTableNotInUse(rel, "archive");
 	archive->runs_as_owner |= rel->rd_rel->relowner != GetUserId() && runs_user_code(rel);

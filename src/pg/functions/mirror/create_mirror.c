@@ -75,6 +75,11 @@ target_name(Oid source, text * name)
 
 	if (relation->schemaname == NULL)
 		relation->schemaname = get_namespace_name(get_rel_namespace(source));
+	if (OidIsValid(RangeVarGetRelid(relation, NoLock, true)))
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_TABLE),
+				errmsg("relation \"%s\" already exists", relation->relname),
+				errhint("Choose another name with the argument \"name\".  If a former mirror is no longer needed, remove it with DROP TABLE."));
 	return relation;
 }
 
