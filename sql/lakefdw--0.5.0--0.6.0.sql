@@ -381,7 +381,7 @@ COMMENT ON COLUMN lake.catalog_identity.predecessors IS
 CREATE TABLE lake.mirror_state (
   mirror name NOT NULL,
   refresh bigint,
-  refreshed_at timestamptz,
+  stale_since timestamptz,
   changes bigint NOT NULL,
   stale text,
   boundary timestamptz,

@@ -1211,7 +1211,7 @@ COMMENT ON VIEW lake.stat_progress IS
 CREATE TABLE lake.mirror_state (
   mirror name NOT NULL,
   refresh bigint,
-  refreshed_at timestamptz,
+  stale_since timestamptz,
   changes bigint NOT NULL,
   stale text,
   boundary timestamptz,

@@ -169,6 +169,15 @@ SELECT lake.mirror('log', 'mirror');
 SELECT lake.mirror('items_1', 'mirror', '{"primary_key": "id"}');
 SELECT lake.drop_mirror('unlogged');
 
+SELECT lake.archive_partition('items_1', 'mirror');
+SELECT lake.mirror('items_1', 'mirror', name => 'log_lake');
+
+-- The lag of a change that queues no keys counts from that change, not from the last refresh.
+CALL lake.refresh_mirrors('orders');
+SELECT clock_timestamp() AS before \gset
+TRUNCATE orders;
+SELECT lag > '0', lag <= clock_timestamp() - :'before' FROM lake.mirrors WHERE source = 'orders'::regclass;
+
 -- The foreign table remains as an ordinary one.
 SELECT lake.drop_mirror('log'), lake.drop_mirror('items_lake'), lake.drop_mirror('orders');
 INSERT INTO log_lake VALUES (3, 'c');

@@ -55,12 +55,10 @@ static NullableDatum
 lag_of(const MirrorStatus *status)
 {
 	TimestampTz now = GetCurrentTimestamp();
-	TimestampTz since = Min(status->oldest_entry, now);
+	TimestampTz since = Min(Min(status->oldest_entry, status->state.stale_since), now);
 
 	if (!status->state.is_copied || status->queued_rows < 0)
 		return (NullableDatum) {.isnull = true};
-	if (status->state.stale != NIL)
-		since = Min(since, status->state.refreshed_at);
 	return (NullableDatum)
 	{
 		DirectFunctionCall2(timestamp_mi, TimestampTzGetDatum(now), TimestampTzGetDatum(since))

@@ -36,7 +36,7 @@ enum
 {
 	STATE_MIRROR,
 	STATE_REFRESH,
-	STATE_REFRESHED_AT,
+	STATE_STALE_SINCE,
 	STATE_CHANGES,
 	STATE_STALE,
 	STATE_BOUNDARY,
@@ -82,7 +82,7 @@ mirror_state_read(const char *name, Snapshot snapshot)
 {
 	Relation	rel = extension_table_open("mirror_state", AccessShareLock);
 	SysScanDesc scan = begin_scan(rel, name, snapshot);
-	MirrorState state = {0};
+	MirrorState state = {.stale_since = DT_NOEND};
 	HeapTuple	tuple;
 
 	while ((tuple = systable_getnext(scan)) != NULL)
@@ -94,6 +94,9 @@ mirror_state_read(const char *name, Snapshot snapshot)
 		state.changes += DatumGetInt64(values[STATE_CHANGES]);
 		if (!nulls[STATE_STALE])
 			add_condition(&state, TextDatumGetCString(values[STATE_STALE]));
+		if (!nulls[STATE_STALE_SINCE])
+			state.stale_since = Min(state.stale_since,
+									DatumGetTimestampTz(values[STATE_STALE_SINCE]));
 		if (!nulls[STATE_BOUNDARY] &&
 			(!state.is_tiered || DatumGetTimestamp(values[STATE_BOUNDARY]) > state.tiering.boundary))
 		{
@@ -110,7 +113,6 @@ mirror_state_read(const char *name, Snapshot snapshot)
 			add_condition(&state, MIRROR_ALL_ROWS);
 		state.is_copied = true;
 		state.refresh = Max(state.refresh, DatumGetInt64(values[STATE_REFRESH]));
-		state.refreshed_at = DatumGetTimestampTz(values[STATE_REFRESHED_AT]);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
@@ -125,7 +127,7 @@ insert_row(Relation rel, const char *name, const MirrorState *state, const char 
 	Datum		values[STATE_COLUMNS] = {
 		[STATE_MIRROR] = name_datum(name),
 		[STATE_REFRESH] = Int64GetDatum(state->refresh),
-		[STATE_REFRESHED_AT] = TimestampTzGetDatum(state->refreshed_at),
+		[STATE_STALE_SINCE] = TimestampTzGetDatum(GetCurrentTimestamp()),
 		[STATE_CHANGES] = Int64GetDatum(state->changes),
 		[STATE_STALE] = condition == NULL ? 0 : CStringGetTextDatum(condition),
 		[STATE_BOUNDARY] = TimestampGetDatum(state->tiering.boundary),
@@ -136,7 +138,7 @@ insert_row(Relation rel, const char *name, const MirrorState *state, const char 
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
 		[STATE_REFRESH] = !state->is_copied,
-		[STATE_REFRESHED_AT] = !state->is_copied,
+		[STATE_STALE_SINCE] = condition == NULL,
 		[STATE_STALE] = condition == NULL,
 		[STATE_BOUNDARY] = !is_tiering,
 		[STATE_DROPS] = !is_tiering,

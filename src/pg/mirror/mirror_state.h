@@ -36,7 +36,6 @@ typedef struct MirrorState
 {
 	bool		is_copied;		/* has any refresh completed? */
 	int64		refresh;		/* the last one that wrote to the lake, or 0 */
-	TimestampTz refreshed_at;
 	int64		changes;		/* commands so far that ignored snapshots */
 
 	/*
@@ -44,6 +43,7 @@ typedef struct MirrorState
 	 * satisfy one may have changed without being queued.
 	 */
 	List	   *stale;
+	TimestampTz stale_since;	/* when the first was recorded, or DT_NOEND */
 
 	bool		is_tiered;
 	TieringState tiering;		/* valid if is_tiered is set */

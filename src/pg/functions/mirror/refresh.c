@@ -262,7 +262,6 @@ run_refresh(void *arg)
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
 		refresh->state.refresh = refresh->writer.number;
 	refresh->state.is_copied = true;
-	refresh->state.refreshed_at = GetCurrentTimestamp();
 	mirror_state_replace(mirror->name, refresh->snapshot, &refresh->state);
 	CommandCounterIncrement();
 
