@@ -383,7 +383,8 @@ CREATE TABLE lake.mirror_state (
   refresh bigint,
   stale_since timestamptz,
   changes bigint NOT NULL,
-  stale text,
+  -- A refresh runs this SQL, so pg_write_all_data must not be enough to store it.
+  stale text CHECK (stale IS NULL OR pg_catalog.has_table_privilege(tableoid, 'TRIGGER')),
   boundary timestamptz,
   drops bigint,
   resume_at timestamptz,

@@ -185,6 +185,11 @@ ALTER TABLE bait ADD x int;
 RESET ROLE;
 DROP EVENT TRIGGER mirror_announce;
 
+-- A refresh would run a forged condition as the mirror's owner.
+SET ROLE pg_write_all_data;
+SELECT try($$INSERT INTO lake.mirror_state (mirror, changes, stale) VALUES ('bait_queue', 0, 'trap(1)')$$);
+RESET ROLE;
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);
