@@ -28,6 +28,8 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "storage/lmgr.h"
+#include "tcop/tcopprot.h"
+#include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
@@ -524,23 +526,35 @@ ddl_quoted_name(Oid relid)
 }
 
 void
-ddl_run_following(const char *sql)
+ddl_run_following_parsed(const char *sql, Node *statement)
 {
 	bool		was_following = is_following_lake;
+	PlannedStmt *wrapper = makeNode(PlannedStmt);
 
+	wrapper->commandType = CMD_UTILITY;
+	wrapper->utilityStmt = statement;
 	SPI_connect();
+	CommandCounterIncrement();
+	PushCopiedSnapshot(GetTransactionSnapshot());
 	PG_TRY();
 	{
 		is_following_lake = true;
-		if (SPI_execute(sql, false, 0) != SPI_OK_UTILITY)
-			elog(ERROR, "could not execute \"%s\"", sql);
+		ProcessUtility(wrapper, sql, false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
 	}
 	PG_FINALLY();
 	{
 		is_following_lake = was_following;
 	}
 	PG_END_TRY();
+	PopActiveSnapshot();
+	CommandCounterIncrement();
 	SPI_finish();
+}
+
+void
+ddl_run_following(const char *sql)
+{
+	ddl_run_following_parsed(sql, linitial_node(RawStmt, pg_parse_query(sql))->stmt);
 }
 
 void

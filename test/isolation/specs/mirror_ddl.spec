@@ -8,6 +8,8 @@ setup
 	CREATE TABLE t1 PARTITION OF t FOR VALUES FROM (0) TO (10);
 	CREATE TABLE t2 PARTITION OF t FOR VALUES FROM (10) TO (20);
 	CREATE TABLE t3 (LIKE t);
+	CREATE TYPE mood AS ENUM ('ok');
+	CREATE DOMAIN trap AS int DEFAULT 1;
 	INSERT INTO t VALUES (1, 1), (11, 11);
 	INSERT INTO t3 VALUES (21, 21);
 	SELECT lake.mirror('t', 'lake');
@@ -27,6 +29,7 @@ teardown
 	DROP TABLE IF EXISTS t, t2, t3;
 	DROP FUNCTION contents;
 	DROP SERVER lake CASCADE;
+	DROP TYPE mood, trap;
 	DROP EXTENSION lakefdw;
 }
 
@@ -40,6 +43,7 @@ step attach		{ ALTER TABLE t ATTACH PARTITION t3 FOR VALUES FROM (20) TO (30); }
 step detach		{ ALTER TABLE t DETACH PARTITION t2 CONCURRENTLY; }
 step drop_part	{ DROP TABLE t2; }
 step drop_all	{ DROP TABLE t; }
+step add_mood	{ ALTER TABLE t ADD m mood; }
 step commit_ddl	{ COMMIT; }
 
 session refresher
@@ -50,6 +54,9 @@ session reader
 step snapshot	{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1 AS started; }
 step compare	{ SELECT contents('t_lake') AS mirror, contents('t') AS source; }
 step lock_target { BEGIN; LOCK TABLE t_lake IN ACCESS SHARE MODE; }
+step lock_queue	{ BEGIN; LOCK TABLE lake.t_queue IN ACCESS SHARE MODE; }
+step swap_types	{ ALTER TYPE mood RENAME TO x; ALTER TYPE trap RENAME TO mood; ALTER TYPE x RENAME TO trap; }
+step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake.t_queue'::regclass AND attname = 'm' AND t.oid = atttypid; }
 step commit		{ COMMIT; }
 step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }
 
@@ -77,3 +84,6 @@ permutation begin_ddl drop_key fill refresh commit_ddl in_lake
 
 # A reader that has locked the mirror, but not yet its source, causes no deadlock.
 permutation lock_target retype compare commit compare
+
+# The queue's new column does not become a domain, whose default the superuser would evaluate.
+permutation drop_key lock_queue add_mood swap_types commit queue_type

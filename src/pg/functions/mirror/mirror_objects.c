@@ -17,6 +17,7 @@
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "tcop/tcopprot.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -251,6 +252,26 @@ is_bare_foreign_table(Oid relid)
 	return is_bare;
 }
 
+/*
+ * Runs ADD or ALTER ... TYPE with the OID of the type that the source's column has.  Another session
+ * could give the type's name to a domain, whose default and constraints would then run as the
+ * superuser.
+ */
+static void
+alter_with_type(Oid relid, const char *action, Oid source, const char *name)
+{
+	const char *sql = psprintf("ALTER TABLE %s %s", ddl_quoted_name(relid), action);
+	Node	   *statement = linitial_node(RawStmt, pg_parse_query(sql))->stmt;
+	AlterTableCmd *command = linitial(castNode(AlterTableStmt, statement)->cmds);
+	TypeName   *type = castNode(ColumnDef, command->def)->typeName;
+	Oid			collation;
+
+	get_atttypetypmodcoll(source, get_attnum(source, name), &type->typeOid, &type->typemod, &collation);
+	type->typeOid = getBaseTypeAndTypmod(type->typeOid, &type->typemod);
+	type->names = type->typmods = NIL;
+	ddl_run_following_parsed(sql, statement);
+}
+
 /* A change of type runs the functions of any constraint, index or child that the owner has added. */
 void
 mirror_copy_column(Oid source, Oid relid, const char *name)
@@ -263,10 +284,10 @@ mirror_copy_column(Oid source, Oid relid, const char *name)
 	const char *quoted = quote_identifier(name);
 
 	if (is_new)
-		mirror_alter(relid, psprintf("ADD %s", definition));
+		alter_with_type(relid, psprintf("ADD %s", definition), source, name);
 	else if (strcmp(definition, mirror_describe_columns(relid, names)) != 0)
-		ddl_run_following(psprintf("ALTER TABLE %s ALTER %s TYPE%s", ddl_quoted_name(relid), quoted,
-								   definition + strlen(quoted)));
+		alter_with_type(relid, psprintf("ALTER %s TYPE%s", quoted, definition + strlen(quoted)),
+						source, name);
 	identity_restore(&caller);
 }
 
