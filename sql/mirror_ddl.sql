@@ -252,6 +252,45 @@ ALTER TABLE p3b SET SCHEMA mirror_ddl_2;
 DROP SCHEMA mirror_ddl_2 CASCADE;
 :check
 
+-- A cascade can reach a partition through its schema's owner, or through a partition key.
+CREATE ROLE regress_mirror_ddl;
+CREATE SCHEMA mirror_ddl_2 AUTHORIZATION regress_mirror_ddl;
+CREATE FUNCTION mirror_ddl_2.same(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1';
+CREATE TABLE q (i int, j int, day date) PARTITION BY LIST (i);
+CREATE TABLE mirror_ddl_2.q1 PARTITION OF q FOR VALUES IN (1);
+CREATE TABLE q2 PARTITION OF q FOR VALUES IN (2) PARTITION BY LIST (mirror_ddl_2.same(j));
+CREATE TABLE q2a PARTITION OF q2 DEFAULT;
+INSERT INTO q VALUES (1, 1, '2020-01-01'), (2, 2, '2021-01-01');
+SELECT lake.mirror('q', 'mirror_ddl');
+CALL lake.refresh_mirrors('q');
+BEGIN;
+DROP OWNED BY regress_mirror_ddl CASCADE;
+SELECT pending('q');
+ROLLBACK;
+SELECT lake.set_tiering('q', 'day');
+DROP OWNED BY regress_mirror_ddl CASCADE;
+DELETE FROM q2;
+DROP TABLE q2;
+DROP OWNED BY regress_mirror_ddl CASCADE;
+TRUNCATE q;
+TABLE q_lake;
+DROP TABLE q, q_lake;
+DROP ROLE regress_mirror_ddl;
+
+-- Entries are not added to a queue with an index or a NOT NULL constraint.
+CREATE TABLE x (v text);
+SELECT lake.mirror('x', 'mirror_ddl');
+CALL lake.refresh_mirrors('x');
+BEGIN;
+CREATE INDEX ON lake.x_queue (v);
+INSERT INTO x VALUES ('a');
+SELECT pending('x');
+ROLLBACK;
+ALTER TABLE lake.x_queue ALTER v SET NOT NULL;
+INSERT INTO x VALUES (NULL);
+SELECT pending('x');
+DROP TABLE x, x_lake;
+
 -- A rename spoils a pending condition.
 ALTER TABLE p ATTACH PARTITION p2 DEFAULT;
 ALTER TABLE p RENAME day TO at;

@@ -63,7 +63,8 @@ static uint64 invalidations = 0;
 
 /*
  * Returns the number that each column of the queue has in desc, or 0 if it has no counterpart.
- * Returns NULL if the columns do not fit, which the queue's owner can arrange.
+ * Returns NULL if the columns do not fit, which the queue's owner can arrange.  We maintain no
+ * index, and JIT-compiled code would read past a null in a NOT NULL column.
  */
 static AttrNumber *
 map_columns(Relation queue, TupleDesc desc)
@@ -72,6 +73,7 @@ map_columns(Relation queue, TupleDesc desc)
 	AttrNumber *attnums = palloc0((queued->natts + 1) * sizeof *attnums);
 
 	if (queue->rd_rel->relam != HEAP_TABLE_AM_OID || queued->natts == 0 ||
+		RelationGetIndexList(queue) != NIL ||
 		TupleDescAttr(queued, 0)->atttypid != TIMESTAMPTZOID)
 		return NULL;
 	for (int i = 1; i < queued->natts; i++)
@@ -81,7 +83,7 @@ map_columns(Relation queue, TupleDesc desc)
 		if (column->attisdropped)
 			continue;
 		attnums[i] = SPI_fnumber(desc, NameStr(column->attname));
-		if (attnums[i] <= 0 ||
+		if (attnums[i] <= 0 || column->attnotnull ||
 			getBaseType(TupleDescAttr(desc, attnums[i] - 1)->atttypid) != column->atttypid)
 			return NULL;
 	}
@@ -115,7 +117,8 @@ mirror_queue_add(const Mirror *mirror, TupleTableSlot *row)
 	if (attnums == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("queue \"%s\" does not have the columns of its source", mirror->name));
+				errmsg("queue \"%s\" does not have the columns of its source", mirror->name),
+				errhint("A queue cannot have indexes or NOT NULL constraints either."));
 	insert_entry(queue, attnums, row);
 	table_close(queue, NoLock);
 }

@@ -28,6 +28,7 @@
 #include "catalog/namespace.h"
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_trigger.h"
 #include "commands/tablecmds.h"
 #include "executor/spi.h"
@@ -39,7 +40,9 @@
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
@@ -64,6 +67,9 @@ typedef struct Command
 	Snapshot	before;			/* shows the catalogs as the command found
 								 * them */
 } Command;
+
+/* The partitions that the last DROP command has been prepared for, in TopMemoryContext */
+static List *leaving_tables = NIL;
 
 /* ---- finding the mirrors ---- */
 
@@ -171,6 +177,7 @@ partition_leaves(Oid relid, LOCKMODE mode)
 {
 	Oid			parent = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid;
 	List	   *tables;
+	MemoryContext caller;
 	ListCell   *mirror;
 	ListCell   *table;
 
@@ -195,6 +202,9 @@ partition_leaves(Oid relid, LOCKMODE mode)
 	tables = mirror_source_tables(relid, mode);
 	if (!get_rel_relispartition(relid))
 		return;
+	caller = MemoryContextSwitchTo(TopMemoryContext);
+	leaving_tables = list_concat(leaving_tables, tables);
+	MemoryContextSwitchTo(caller);
 	foreach(mirror, mirrors_containing(parent))
 	{
 		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
@@ -202,20 +212,33 @@ partition_leaves(Oid relid, LOCKMODE mode)
 	}
 }
 
-/* Does DROP SCHEMA or DROP OWNED name a table's schema or owner, and may the user do so? */
+/* Does DROP OWNED name a role, and may the user do so? */
+static bool
+drops_role(const DropOwnedStmt * statement, Oid role)
+{
+	bool		is_named = false;
+	ListCell   *cell;
+
+	foreach(cell, statement->roles)
+		is_named |= get_rolespec_oid(lfirst(cell), false) == role;
+	return is_named && has_privs_of_role(GetUserId(), role);
+}
+
+/* Does DROP SCHEMA or DROP OWNED drop a table or its schema, and may the user do so? */
 static bool
 drops_table(const Node *statement, Oid relid)
 {
-	Oid			owner = relation_owner(relid);
 	Oid			schema = get_rel_namespace(relid);
 	bool		is_named = false;
 	ListCell   *cell;
 
 	if (IsA(statement, DropOwnedStmt))
 	{
-		foreach(cell, ((const DropOwnedStmt *) statement)->roles)
-			is_named |= get_rolespec_oid(lfirst(cell), false) == owner;
-		return is_named && has_privs_of_role(GetUserId(), owner);
+		const		DropOwnedStmt *drop = (const DropOwnedStmt *) statement;
+
+		return drops_role(drop, relation_owner(relid)) ||
+			drops_role(drop, GetSysCacheOid1(NAMESPACEOID, Anum_pg_namespace_nspowner,
+											 ObjectIdGetDatum(schema)));
 	}
 	foreach(cell, ((const DropStmt *) statement)->objects)
 		is_named |= OidIsValid(schema) && get_namespace_oid(strVal(lfirst(cell)), true) == schema;
@@ -308,12 +331,24 @@ before_alter(AlterTableStmt *statement)
 		partition_leaves(child, mode);
 }
 
+static bool
+is_prepared_drop(const Command *command)
+{
+	return command->tag == CMDTAG_DROP_TABLE || command->tag == CMDTAG_DROP_SCHEMA ||
+		command->tag == CMDTAG_DROP_OWNED;
+}
+
 static void
 before_command(const Command *command)
 {
 	Node	   *statement = command->statement;
 	ListCell   *cell;
 
+	if (is_prepared_drop(command))
+	{
+		list_free(leaving_tables);
+		leaving_tables = NIL;
+	}
 	if (IsA(statement, AlterTableStmt))
 		before_alter((AlterTableStmt *) statement);
 	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
@@ -524,6 +559,30 @@ link_dropped(const FormData_pg_trigger *link, const Command *command)
 	mirror_drop_objects(mirror);
 }
 
+/* A cascade, as from an extension or a function in a partition key, has dropped a child of these. */
+static void
+child_vanished(List *parents)
+{
+	ListCell   *parent;
+	ListCell   *cell;
+
+	foreach(parent, parents)
+	{
+		foreach(cell, mirrors_containing(lfirst_oid(parent)))
+		{
+			const Mirror *mirror = lfirst(cell);
+
+			if (is_tiered(mirror) && get_rel_relkind(lfirst_oid(parent)) == RELKIND_PARTITIONED_TABLE)
+				ereport(ERROR,
+						errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						errmsg("cannot drop a partition of tiered table \"%s\" indirectly",
+							   get_rel_name(mirror->source)),
+						errhint("Drop or detach the partition first, so that its rows stay in the mirror."));
+		}
+	}
+	mark_all_rows(parents);
+}
+
 /* Returns the table whose mirror an object of the command can affect, or InvalidOid. */
 static Oid
 affected_table(const ObjectAddress *object, const Command *command)
@@ -547,11 +606,9 @@ affected_table(const ObjectAddress *object, const Command *command)
 	row = ddl_catalog_row(IndexRelationId, IndexRelidIndexId, object->objectId, snapshot);
 	if (row != NULL)
 		return ((Form_pg_index) GETSTRUCT(row))->indrelid;
-
-	/* Other commands, such as DROP EXTENSION, drop partitions unannounced. */
-	if (command->is_drop && object->objectSubId == 0 && command->tag != CMDTAG_DROP_TABLE &&
-		command->tag != CMDTAG_DROP_SCHEMA && command->tag != CMDTAG_DROP_OWNED)
-		mark_all_rows(parents_of(object->objectId, snapshot));
+	if (command->is_drop && object->objectSubId == 0 &&
+		!(is_prepared_drop(command) && list_member_oid(leaving_tables, object->objectId)))
+		child_vanished(parents_of(object->objectId, snapshot));
 	return object->objectId;
 }
 
