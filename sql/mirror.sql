@@ -161,6 +161,13 @@ SELECT * FROM compare('log');
 CALL lake.refresh_mirrors();
 SELECT * FROM compare('log');
 
+-- The queue and the tiering column are not the user's to change.
+\set VERBOSITY terse
+TRUNCATE lake.log_queue;
+ALTER TABLE lake.log_queue SET UNLOGGED;
+ALTER TABLE items_lake OPTIONS (ADD tiering_column 'day');
+\set VERBOSITY default
+
 -- Bad arguments
 CREATE UNLOGGED TABLE unlogged (id int);
 SELECT lake.mirror('unlogged', 'mirror');

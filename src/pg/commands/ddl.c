@@ -446,7 +446,16 @@ check_mirror(const TableChange *change, const List *constraints)
 {
 	bool		differs = ddl_changes_row_type(change) || constraints != NIL ||
 		has_superclass(change->relid);
+	const char *old_column = ddl_get_option(change->before.options, "tiering_column");
+	const char *new_column = ddl_get_option(change->after.options, "tiering_column");
 
+	/* The next copy would take cold rows for hot ones, and delete them. */
+	if ((old_column == NULL) != (new_column == NULL) ||
+		(old_column != NULL && strcmp(old_column, new_column) != 0))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot change option \"%s\" of mirror \"%s\"", "tiering_column", change->name),
+				errhint("Use lake.set_tiering()."));
 	for (int i = 0; i < change->column_count; i++)
 	{
 		const ColumnDefinition *before = &change->before.columns[i];

@@ -493,6 +493,19 @@ follow_row_security(const Mirror *mirror, const Command *command)
 		RemoveStatistics(mirror->target, 0);
 }
 
+/* A crash would empty an unlogged queue, and its changes would never reach the lake. */
+static void
+check_queue(Oid relid)
+{
+	const Mirror *mirror = get_rel_persistence(relid) != RELPERSISTENCE_UNLOGGED ? NULL :
+		mirror_peek(get_rel_name(relid));
+
+	if (mirror != NULL && mirror->queue == relid && OidIsValid(mirror->source))
+		ereport(ERROR,
+				errcode(ERRCODE_WRONG_OBJECT_TYPE),
+				errmsg("cannot change the queue of a mirror"));
+}
+
 /* Follows whatever the command has done to a relation and its descendants. */
 static void
 relation_changed(Oid relid, const Command *command)
@@ -501,6 +514,7 @@ relation_changed(Oid relid, const Command *command)
 	List	   *relids = with_descendants(list_make1_oid(relid));
 	bool		checks = needs_check(command->statement);
 
+	check_queue(relid);
 	if (!get_rel_relispartition(relid))
 	{
 		ListCell   *cell;
@@ -596,7 +610,8 @@ affected_table(const ObjectAddress *object, const Command *command)
 
 		row = ddl_catalog_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
 		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
-		if (trigger != NULL && command->is_drop && trigger->tgfoid == mirror_link_function())
+		if (trigger != NULL && command->is_drop && trigger->tgfoid == mirror_link_function() &&
+			OidIsValid(trigger->tgconstrrelid))
 			link_dropped(trigger, command);
 		return trigger == NULL || strncmp(NameStr(trigger->tgname), "RI_", 3) == 0 ? InvalidOid :
 			trigger->tgrelid;

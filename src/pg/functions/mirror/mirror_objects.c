@@ -207,6 +207,8 @@ mirror_create_queue(const char *name, Oid source, Oid target, const List *key)
 							   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
 	create_link(queue, key != NIL ? MIRROR_LINK_KEYS : MIRROR_LINK_ROWS, source);
 	create_link(queue, MIRROR_LINK_TARGET, target);
+	ddl_run_following(psprintf("CREATE TRIGGER keep_entries BEFORE TRUNCATE ON %s"
+							   " EXECUTE FUNCTION lake.lakefdw_mirror_link()", queue));
 	mirror_protect_queue(source, get_relname_relid(name, get_namespace_oid("lake", false)));
 
 	/*
