@@ -36,7 +36,8 @@ MAX_LIVE_FILES = 250
 REJECTED = "^40001 "
 # Errors after which it may or may not have committed
 INTERRUPTED = r"^(57014|57P0[123]|08007|40003|None) "
-SPARK_INTERRUPTED = "ValidationException|CommitFailedException|CommitStateUnknown|SQLException"
+# "Not an ancestor" is Spark's refusal to commit a DELETE whose starting snapshot has expired.
+SPARK_INTERRUPTED = "ValidationException|CommitFailedException|CommitStateUnknown|SQLException|is not an ancestor"
 MAINTENANCE_DELAYED = "^canceling |has an unresolved commit"
 # A SIGINT can reach the worker while it waits for the response to a commit.
 COMMIT_CANCELED = "is unknown: canceling statement due to user request"
