@@ -21,6 +21,7 @@
 #include "pg/planner/changelog_query.h"
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/rel_info.h"
+#include "pg/planner/rewrite/query_rewrite.h"
 #include "pg/planner/time_travel.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
@@ -116,6 +117,7 @@ plan_query(planner_hook_type planner, Query *query, const char *text, int option
 	{
 		is_planning = true;
 		convert_calls((Node *) query, &view_owner);
+		query_rewrite(query);
 		plan = planner(query, text, options, params);
 	}
 	PG_FINALLY();

@@ -10,6 +10,9 @@
 
 #include "nodes/primnodes.h"
 
+/* The name of every node that delivers batches starts with this. */
+#define VECTOR_NAME_PREFIX	"LakeVector"
+
 #define VECTOR_AGG_NAME		"LakeVectorAgg"
 #define VECTOR_JOIN_NAME	"LakeVectorHashJoin"
 

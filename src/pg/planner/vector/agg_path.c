@@ -246,7 +246,7 @@ add_serial_paths(const Grouping *grouping, const RelOptInfo *input)
 		Path	   *path = lfirst(cell);
 
 		if (path->param_info == NULL && (path = create_vector_agg_path(grouping, path)) != NULL)
-			add_path(grouping->rel, path);
+			vector_path_add(grouping->rel, path);
 	}
 }
 
@@ -325,19 +325,6 @@ add_distinct_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		add_parallel_path(&grouping, &grouping, input, AGGSPLIT_SIMPLE, NULL);
 }
 
-static bool
-has_batches(const RelOptInfo *rel)
-{
-	ListCell   *cell;
-
-	foreach(cell, rel->pathlist)
-	{
-		if (vector_path_has_batches(lfirst(cell)))
-			return true;
-	}
-	return rel->partial_pathlist != NIL && vector_path_has_batches(linitial(rel->partial_pathlist));
-}
-
 void
 vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 					 RelOptInfo *output,
@@ -345,7 +332,7 @@ vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *inp
 {
 	if ((stage != UPPERREL_GROUP_AGG && stage != UPPERREL_DISTINCT) ||
 		!vector_path_is_enabled(root) ||
-		!has_batches(input) || !vector_path_can_read(input))
+		!vector_rel_has_batches(input) || !vector_path_can_read(input))
 		return;
 	if (stage == UPPERREL_GROUP_AGG)
 		add_aggregation_paths(root, input, output, extra);

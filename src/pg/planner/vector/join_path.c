@@ -20,7 +20,6 @@
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
 
-#include "pg/config/guc.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
@@ -37,9 +36,6 @@
 
 /* Factor for the cost of building on a join, whose size is uncertain */
 #define JOIN_BUILD_RISK		3.0
-
-/* See create_join_path(); a fraction of the cost of forming rows */
-#define UNIQUE_DISCOUNT		0.5
 
 /* A join of two relations, with the roles of the sides chosen */
 typedef struct JoinChoice
@@ -272,21 +268,6 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	path = vector_path_create(join->joinrel, join->joinrel->reltarget, &join_methods,
 							  list_make2(probe, build), clamp_row_est(join->joinrel->rows * share),
 							  startup, total);
-
-	/*
-	 * If the inner side has a unique index, PostgreSQL's hash join is charged
-	 * for almost none of its rows and quals.  It would displace ours before
-	 * an aggregation could read batches.  A discount for other joins than the
-	 * last would distort their order.  The discount is tuned for sources that
-	 * are read through mirrors, so it depends on that setting.
-	 */
-	if (lake_use_mirrors && join->extra->inner_unique && join->build->indexlist != NIL &&
-		returns_every_pair(join->type) && join->root->parse->hasAggs &&
-		bms_is_subset(join->root->all_baserels, join->joinrel->relids))
-		path->path.total_cost -= path->path.rows * cpu_tuple_cost * UNIQUE_DISCOUNT +
-			vector_path_expr_cost(join->root, quals, pairs) *
-			(1 - join->extra->semifactors.outer_match_frac);
-	path->path.startup_cost = Min(path->path.startup_cost, path->path.total_cost);
 	path->custom_private = list_make5(makeInteger(join->type), join->hash_clauses, join->join_quals,
 									  join->other_quals,
 									  list_copy(join->joinrel->reltarget->exprs));
@@ -438,16 +419,9 @@ add_paths(JoinChoice join, VectorJoinType type, bool swaps_sides)
 	join.type = type;
 	if (!can_read_ahead(join.root, join.probe))
 		return;
-	add_path(join.joinrel, create_join_path(&join, join.probe->cheapest_total_path,
-											join.build->cheapest_total_path));
+	vector_path_add(join.joinrel, create_join_path(&join, vector_path_input(join.probe),
+												   vector_path_input(join.build)));
 	add_partial_paths(&join);
-}
-
-static bool
-has_batches(const RelOptInfo *rel)
-{
-	return vector_path_has_batches(rel->cheapest_total_path) ||
-		(rel->partial_pathlist != NIL && vector_path_has_batches(linitial(rel->partial_pathlist)));
 }
 
 /* Inner, left and full joins are offered both ways. */
@@ -460,7 +434,7 @@ vector_join_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
 	if (!enable_hashjoin || !vector_path_is_enabled(root) || joinrel->lateral_relids != NULL ||
 		outer->cheapest_total_path->param_info != NULL ||
 		inner->cheapest_total_path->param_info != NULL ||
-		(!has_batches(outer) && !has_batches(inner)) ||
+		(!vector_rel_has_batches(outer) && !vector_rel_has_batches(inner)) ||
 		!vector_path_can_read(outer) || !vector_path_can_read(inner) ||
 		!classify_clauses(&join, IS_OUTER_JOIN(type)))
 		return;

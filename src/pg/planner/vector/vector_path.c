@@ -8,6 +8,8 @@
  */
 #include "postgres.h"
 
+#include <math.h>
+
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -15,6 +17,7 @@
 #include "optimizer/clauses.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
 #include "utils/lsyscache.h"
 
 #include "pg/config/guc.h"
@@ -96,10 +99,11 @@ vector_path_is_stable(PlannerInfo *root, Node *exprs)
 /* ---- costs ---- */
 
 static bool
-is_vector_path(const Path *path, const char *name)
+is_vector_path(const Path *path)
 {
 	return IsA(path, CustomPath) &&
-		strcmp(((const CustomPath *) path)->methods->CustomName, name) == 0;
+		strncmp(((const CustomPath *) path)->methods->CustomName, VECTOR_NAME_PREFIX,
+				strlen(VECTOR_NAME_PREFIX)) == 0;
 }
 
 static bool
@@ -132,8 +136,20 @@ vector_path_has_batches(const Path *path)
 		if (vector_path_has_batches(lfirst(cell)))
 			return true;
 	}
-	return is_lake_scan(path) || is_vector_path(path, VECTOR_AGG_NAME) ||
-		is_vector_path(path, VECTOR_JOIN_NAME);
+	return is_lake_scan(path) || is_vector_path(path);
+}
+
+bool
+vector_rel_has_batches(const RelOptInfo *rel)
+{
+	ListCell   *cell;
+
+	foreach(cell, rel->pathlist)
+	{
+		if (vector_path_has_batches(lfirst(cell)))
+			return true;
+	}
+	return rel->partial_pathlist != NIL && vector_path_has_batches(linitial(rel->partial_pathlist));
 }
 
 /* Returns how much less a path costs when it is read in batches. */
@@ -168,6 +184,26 @@ Cost
 vector_path_input_cost(const Path *path)
 {
 	return path->total_cost - batch_saving(path);
+}
+
+Path *
+vector_path_input(const RelOptInfo *rel)
+{
+	Path	   *best = rel->cheapest_total_path;
+	Cost		best_cost = vector_path_input_cost(best);
+	ListCell   *cell;
+
+	foreach(cell, rel->pathlist)
+	{
+		Path	   *path = lfirst(cell);
+
+		if (path->param_info == NULL && vector_path_input_cost(path) < best_cost)
+		{
+			best = path;
+			best_cost = vector_path_input_cost(path);
+		}
+	}
+	return best;
 }
 
 Cost
@@ -236,6 +272,19 @@ vector_path_create(RelOptInfo *rel, PathTarget *target, const CustomPathMethods 
 	result->custom_paths = inputs;
 	result->methods = methods;
 	return result;
+}
+
+/*
+ * A path that is dearer by rows can still be the cheapest input of a vector node, so
+ * it must outlive its rivals.  add_path() keeps a path that returns fewer rows than
+ * they do, by however little.  Unlike a list of our own, the relation's list also gets
+ * the projections that the planner adds later.
+ */
+void
+vector_path_add(RelOptInfo *rel, Path *path)
+{
+	path->rows = nextafter(rint(path->rows), 0);
+	add_path(rel, path);
 }
 
 CustomScan *

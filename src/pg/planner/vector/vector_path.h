@@ -22,6 +22,18 @@ extern bool vector_path_can_read(const RelOptInfo *input);
 /* Does the executor read at least a part of this path in batches? */
 extern bool vector_path_has_batches(const Path *path);
 
+/* Does any path of the relation deliver batches? */
+extern bool vector_rel_has_batches(const RelOptInfo *rel);
+
+/*
+ * Returns the path of a relation that costs least when a vector node reads it.  It
+ * delivers rows if that is cheaper, and has parameters only if all paths do.
+ */
+extern Path *vector_path_input(const RelOptInfo *rel);
+
+/* Like add_path(), but keeps the path even if one that delivers rows is cheaper. */
+extern void vector_path_add(RelOptInfo *rel, Path *path);
+
 /* Can the expressions be evaluated ahead of time, and their results be cached? */
 extern bool vector_path_is_stable(PlannerInfo *root, Node *exprs);
 

@@ -1,0 +1,52 @@
+/*
+ * Rewrites of queries on lake tables into forms that can run in batches.
+ *
+ * The planner hook does not see the statement that loads the library, so no plan may
+ * depend on a rewrite for anything but its speed.
+ */
+#include "postgres.h"
+
+#include "nodes/nodeFuncs.h"
+
+#include "pg/config/guc.h"
+#include "pg/planner/rewrite/query_rewrite.h"
+#include "pg/planner/rewrite/rewrite_scope.h"
+
+/* Applies each rewrite to one query level, whose subqueries are finished. */
+static void
+rewrite_level(Query *query)
+{
+}
+
+static bool
+rewrite_levels(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, rewrite_levels, arg);
+	query_tree_walker((Query *) node, rewrite_levels, arg, QTW_IGNORE_JOINALIASES);
+	rewrite_level((Query *) node);
+	return false;
+}
+
+/* Tree walker that finds a query level to which some rewrite might apply. */
+static bool
+find_candidate(Node *node, void *arg)
+{
+	Query	   *query = (Query *) node;
+
+	if (node == NULL || !IsA(node, Query))
+		return false;
+	return query->hasSubLinks || query->hasWindowFuncs || query->hasDistinctOn ||
+		query->cteList != NIL || query->groupingSets != NIL || query->setOperations != NULL ||
+		range_table_walker(query->rtable, find_candidate, arg, QTW_IGNORE_JOINALIASES);
+}
+
+void
+query_rewrite(Query *statement)
+{
+	if (lake_enable_vectorized && find_candidate((Node *) statement, NULL) &&
+		rewrite_reads_lake((Node *) statement))
+		rewrite_levels((Node *) statement, NULL);
+}
