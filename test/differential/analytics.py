@@ -7,7 +7,7 @@ import permitted
 import plans
 import shapes
 import twins
-from expressions import COLUMNS, KINDS, RELATED, Expression, Expressions, canonical
+from expressions import CANONICAL, COLUMNS, KINDS, RELATED, Expression, Expressions, canonical
 
 SCRIPT_QUERIES = 750
 # Enough for several batches, and for hash tables that exceed 64kB.
@@ -22,10 +22,24 @@ LARGE_TABLES = ["large", "large", "large", "large_local"]
 # Columns in which few rows have the same value, by kind.
 SELECTIVE = {"int": ["id", "k"], "text": ["name"], "uuid": ["u"]}
 
+# Kinds without min and max
+UNORDERED = ("bool", "uuid", "bytea", "jsonb")
+# The kind of the elements of each kind of array
+ELEMENTS = {"texts": "text", "ints": "int"}
+
+# Frames that do not depend on the order of peers, and frames that do
+PEER_FRAMES = ["", "", "", " RANGE BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING", " RANGE CURRENT ROW",
+               " ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING"]
+ROW_FRAMES = [" ROWS UNBOUNDED PRECEDING", " ROWS 2 PRECEDING", " ROWS BETWEEN 1 PRECEDING AND 3 FOLLOWING",
+              " ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING", " ROWS BETWEEN 2 FOLLOWING AND 4 FOLLOWING",
+              " ROWS BETWEEN 1 PRECEDING AND 2 PRECEDING", " ROWS BETWEEN CURRENT ROW AND UNBOUNDED FOLLOWING",
+              " ROWS 1 PRECEDING EXCLUDE CURRENT ROW"]
+DIRECTIONS = ["", "", " DESC", " NULLS FIRST", " DESC NULLS LAST"]
+
 PLANNER_SETTINGS = [
     ["enable_hashagg = off"], ["enable_material = off"],
     ["enable_partitionwise_aggregate = on", "enable_partitionwise_join = on"],
-    ["join_collapse_limit = 1"], ["TimeZone = 'America/New_York'"]]
+    ["join_collapse_limit = 1"], ["TimeZone = 'America/New_York'"], ["TimeZone = 'Australia/Lord_Howe'"]]
 USE_MIRRORS = ["lakefdw.use_mirrors = on", "seq_page_cost = 1e7", "random_page_cost = 1e7"]
 LITTLE_MEMORY = ["work_mem = '64kB'", "hash_mem_multiplier = 1"]
 NESTED_LOOPS = ["enable_hashjoin = off", "enable_mergejoin = off", "enable_material = off",
@@ -72,14 +86,20 @@ class Generator(Expressions):
 
     def relation(self, depth, outer):
         """Returns an item of FROM and its columns.  It may refer to "outer"."""
+        if self.ctes and self.chance(0.6):
+            alias, (name, query) = self.alias(), self.pick(*self.ctes)
+            return f"{name} {alias}", output_columns(alias, query)
         if depth <= 0 or self.large or self.chance(0.8):
             return self.table()
         alias = self.alias()
-        if self.ctes and self.chance(0.7):
-            name, query = self.pick(*self.ctes)
-            return f"{name} {alias}", output_columns(alias, query)
-        lateral = outer if self.chance(0.5) else []
-        query = self.query(depth - 1, lateral)
+        lateral = outer if self.chance(0.4) else []
+        arrays = [column for column in lateral if column.kind in ELEMENTS]
+        if arrays and self.chance(0.3):
+            array, numbered = self.pick(*arrays), self.chance(0.3)
+            columns = [Expression("c0", ELEMENTS[array.kind], False, 20)] + [Expression("c1", "int", False, 9)] * numbered
+            return (f"unnest({array.sql}){' WITH ORDINALITY' * numbered} {alias}({', '.join(c.sql for c in columns)})",
+                    qualified(alias, columns))
+        query = self.special(lateral) if self.chance(0.3) else self.query(depth - 1, lateral)
         return f"{'LATERAL ' if lateral else ''}({query.sql}) {alias}", output_columns(alias, query)
 
     def equality(self, left, right, selective):
@@ -99,11 +119,24 @@ class Generator(Expressions):
         return (f"{self.expression(left, other, self.pick(0, 0, 0, 1)).sql} = "
                 f"{self.expression(right, kind, self.pick(0, 0, 0, 1)).sql}")
 
+    def inequality(self, left, right):
+        left, right = self.pick((left, right), (right, left))
+        kind = self.kind([column for column in right if column.kind in {other.kind for other in left}] or right)
+        one, two = (self.leaf(left, kind).sql for _ in range(2))
+        low, high = (self.leaf(right, self.pick(kind, kind, kind, *RELATED.get(kind, []))).sql for _ in range(2))
+        return self.pick(f"{one} {self.pick('<', '<=', '>', '>=', '<>')} {low}",
+                         f"{one} BETWEEN {low} AND {high}", f"{one} >= {low} AND {one} < {high}",
+                         f"{one} < {high} AND {two} > {low}")
+
     def join_condition(self, left, right, selective, hashable=False):
         selective = selective or self.large
-        if not selective and not hashable and self.chance(0.06):
-            return f"{self.leaf(left, 'int').sql} {self.pick('<', '>=', '<>')} {self.leaf(right, 'int').sql}"
+        if not selective and not hashable and self.chance(0.15):
+            return self.inequality(left, right)
         conditions = [self.equality(left, right, selective or self.chance(0.3))]
+        if not hashable and not self.large and self.chance(0.1):
+            conditions = [f"({conditions[0]} OR {self.equality(left, right, selective)})"]
+        if self.chance(0.06):
+            conditions.append(self.inequality(left, right))
         if self.chance(0.12):
             conditions.append(self.equality(left, right, False))
         if self.chance(0.3):
@@ -127,21 +160,31 @@ class Generator(Expressions):
         """Returns a semi-join, an anti-join or a condition with a subplan."""
         table, columns = self.subquery_tables()
         correlation = self.join_condition(scope, columns, False)
-        form = self.pick("EXISTS", "EXISTS", "NOT EXISTS", "NOT EXISTS", "IN", "NOT IN", "scalar")
+        form = self.pick("EXISTS", "EXISTS", "NOT EXISTS", "NOT EXISTS", "IN", "NOT IN", "NOT IN",
+                         "scalar", "scalar")
         if form.endswith("EXISTS") or self.large:
             return f"{'NOT ' * form.startswith('NOT')}EXISTS (SELECT FROM {table} WHERE {correlation})"
         if form == "scalar":
             value = self.aggregate(columns)
             return (f"{self.leaf(scope, value.kind).sql} {self.pick('<', '>=', '<>', '=')} "
                     f"(SELECT {value.sql} FROM {table} WHERE {correlation})")
-        kind = self.kind(scope)
+        kinds = self.some(lambda: self.kind(scope), 1, 1, 1, 2)
         where = self.pick(correlation, "true", self.expression(columns, "bool", 1).sql)
-        return (f"{self.expression(scope, kind, 1).sql} {form} "
-                f"(SELECT {self.expression(columns, kind, 1).sql} FROM {table} WHERE {where})")
+        left, right = (", ".join(self.expression(side, kind, 1).sql for kind in kinds) for side in (scope, columns))
+        return f"({left}) {form} (SELECT {right} FROM {table} WHERE {where})"
 
-    def scalar_subquery(self, scope):
+    def scalar_subquery(self, scope, may_fail=False):
+        """One that may fail must do so only for a group that an outer row asks for."""
+        if not may_fail and self.chance(0.25):
+            return Expression(f"({self.subquery_condition(scope)})", "bool")
         table, columns = self.subquery_tables()
         value = self.aggregate(columns)
+        if may_fail:
+            number = self.leaf(columns, "int").sql
+            value = Expression(self.pick(f"max(100 / {number})", f"100 / max({number})",
+                                         f"100 / (count({number}) % 3)"), "int", False, 100)
+        elif self.chance(0.3):
+            value = self.expression([value], value.kind, 1)
         return value._replace(
             sql=f"(SELECT {value.sql} FROM {table} WHERE {self.join_condition(scope, columns, False)})")
 
@@ -158,7 +201,10 @@ class Generator(Expressions):
         """Returns an aggregate call.  Its argument refers to the scope, so that
         it does not belong to an outer query.
         """
-        name = self.pick("count(*)", "count", "sum", "sum", "sum", "avg", "min", "max", "other")
+        name = self.pick("count(*)", "count", "sum", "sum", "sum", "avg", "min", "max", "other", "other")
+        floats = [column for column in scope if column.sql.endswith((".f4", ".f8"))]
+        if floats and self.chance(0.04):
+            name = "variance"
         if argument:
             name = "count" if argument.kind in ("bool", "float") else self.pick("count", "sum", "max")
         distinct = "DISTINCT " if self.chance(0.4 if name == "count" else 0.08) else ""
@@ -169,13 +215,24 @@ class Generator(Expressions):
             call, kind = self.pick(
                 ("[bool_and|bool_or](<bool>)", "bool"), ("[bit_or|bit_and](<int>)", "int"),
                 ("~[var_samp|stddev_pop](<int>)", "numeric"),
-                ("string_agg(<text=>, ',' ORDER BY <text=>)", "text"))
+                ("string_agg([|DISTINCT ]<text=>, ',' ORDER BY <text=>[| DESC])", "text"),
+                ("array_agg([|DISTINCT ]<int=> ORDER BY <int=>[| NULLS FIRST])", "ints"),
+                ("percentile_cont([0|0.5|0.75|1]) WITHIN GROUP (ORDER BY <int>[| DESC])", "float"),
+                ("[mode()|percentile_disc(0.3)] WITHIN GROUP (ORDER BY <text>[| DESC])", "text"),
+                ("[mode()|percentile_disc(0.5)] WITHIN GROUP (ORDER BY <date>)", "date"))
             result = self.expand(call, scope, kind, 1)
+            if kind == "ints":
+                return Expression(f"({result.sql}{condition})::text", "text")
             return result._replace(sql=result.sql + condition, bound=2 ** 63)
+        if name == "variance":
+            # The last digits depend on the order of the rows.
+            call = self.pick("var_samp({})", "stddev_pop({})", "stddev({})", "corr({0}, abs({0}))")
+            return Expression(f"round(({call.format(self.pick(*floats).sql)}{condition})::numeric + 1e-9, 5)",
+                              "numeric")
         argument = argument or (self.summand(scope) if name in ("sum", "avg") else self.expression(scope))
         if distinct and name in ("sum", "avg"):
             argument = canonical(argument)
-        if name in ("min", "max") and argument.kind in ("bool", "uuid", "bytea", "jsonb"):
+        if name in ("min", "max") and argument.kind in UNORDERED:
             name = "count"
         sql = f"{name}({distinct}{argument.sql}){condition}"
         if name == "count":
@@ -201,8 +258,13 @@ class Generator(Expressions):
         clauses = ""
         if keys:
             clauses = ", ".join(key.sql for key in keys)
-            rollup = self.chance(0.03) and not any(key.ambiguous for key in keys)
-            clauses = f" GROUP BY ROLLUP ({clauses})" if rollup else f" GROUP BY {clauses}"
+            if self.chance(0.2) and not any(key.ambiguous for key in keys):
+                if self.chance(0.5):
+                    values.append(Expression(f"grouping({clauses})", "int", False, 16))
+                some = ", ".join(f"({', '.join(key.sql for key in keys if self.chance(0.5))})" for _ in range(3))
+                clauses = self.pick(f"ROLLUP ({clauses})", f"ROLLUP ({clauses})", f"CUBE ({clauses})",
+                                    f"{keys[0].sql}, ROLLUP ({clauses})", f"GROUPING SETS ({clauses}, {some})")
+            clauses = f" GROUP BY {clauses}"
         results = [canonical(key) for key in keys] + values
         if not hazard and self.chance(0.2):
             clauses += f" HAVING {self.expression(results + [self.aggregate(scope)], 'bool', 0).sql}"
@@ -230,12 +292,11 @@ class Generator(Expressions):
     def order_by(self, outputs, distinct):
         """Returns a clause under which only rows that print alike are peers."""
         numbers = self.random.sample(range(len(outputs)), len(outputs))
-        keys = [f"{number + 1}{self.pick('', '', ' DESC', ' NULLS FIRST', ' DESC NULLS LAST')}"
-                for number in numbers]
+        keys = [f"{number + 1}{self.pick(*DIRECTIONS)}" for number in numbers]
         if not distinct:
             keys += [f'concat({output.sql}) COLLATE "C"' for output in outputs if output.ambiguous]
-        limit = self.pick("", " LIMIT 1", " LIMIT 5", " LIMIT 5", " LIMIT 20", " LIMIT 4 OFFSET 3")
-        return f" ORDER BY {', '.join(keys)}{limit or ' LIMIT 1500' * self.large}"
+        limit = self.pick("", " LIMIT 1", " LIMIT 5", " LIMIT 5", " LIMIT 20", " LIMIT 4 OFFSET 3", "")
+        return f" ORDER BY {', '.join(keys)}{limit or self.pick(' LIMIT 1500', ' OFFSET 3000') * self.large}"
 
     def query(self, depth, outer=(), top=False):
         """Only the top level has hazards, since all of its outputs are evaluated."""
@@ -254,8 +315,15 @@ class Generator(Expressions):
         else:
             distinct = self.chance(0.25)
             outputs = self.some(lambda: self.expression(scope, None, self.pick(0, 1, 2, 3)), 1, 2, 3, 4)
-            if depth > 0 and not self.large and self.chance(0.15):
-                outputs.append(self.scalar_subquery(scope))
+            if depth > 0 and not self.large and self.chance(0.2):
+                if top and not hazard and self.chance(0.2):
+                    hazard = self.scalar_subquery(scope, may_fail=True)
+                else:
+                    outputs.append(self.scalar_subquery(scope))
+            arrays = [column for column in scope if column.kind in ELEMENTS]
+            if arrays and not hazard and self.chance(0.05):
+                array = self.pick(*arrays)
+                outputs.append(Expression(f"unnest({array.sql})", ELEMENTS[array.kind], False, 20))
             outputs += [hazard] if hazard else []
         sql = f"SELECT {'DISTINCT ' * distinct}{select_list(outputs)}{clauses}"
         if distinct and any(output.ambiguous for output in outputs):
@@ -265,14 +333,108 @@ class Generator(Expressions):
         ordered = not hazard and self.chance(0.25)
         return Query(sql + (self.order_by(outputs, distinct) if ordered else ""), outputs, ordered)
 
+    def rows(self, outer, outputs=None):
+        """Returns a query without aggregates.  Its columns are of the kinds in "outputs"."""
+        tables, scope = self.from_clause(0, self.pick(1, 1, 1, 2))
+        conditions = self.where_clause(scope, 0, list(outer))
+        if outputs:
+            outputs = [self.expression(scope, output.kind, self.pick(0, 0, 1)) for output in outputs]
+        else:
+            outputs = [self.summand(scope)] + self.some(lambda: self.expression(scope, None, self.pick(0, 0, 1)), 1, 2, 3)
+        return Query(f"SELECT {select_list(outputs)} FROM {tables}" +
+                     (f" WHERE {' AND '.join(conditions)}" if conditions else ""), outputs, False)
+
+    def sort_keys(self, columns, total):
+        """Under a total order, only rows that print alike are peers."""
+        chosen = self.random.sample(columns, len(columns) if total else self.pick(1, min(2, len(columns))))
+        keys = [column.sql + self.pick(*DIRECTIONS) for column in chosen]
+        return keys + [f'concat({column.sql}) COLLATE "C"' for column in columns if total and column.ambiguous]
+
+    def window_call(self, columns, window, total):
+        """The first column can be summed.  Only a total order permits every function."""
+        value, number = self.pick(*columns), columns[0]
+        frame = self.pick(*PEER_FRAMES, *ROW_FRAMES * total)
+        condition = f" FILTER (WHERE {self.expression(columns, 'bool', 0).sql})" * self.chance(0.1)
+        choices = [Expression(f"{self.pick('rank', 'dense_rank')}()", "int", False, 10 ** 7),
+                   Expression(f"{self.pick('percent_rank', 'cume_dist')}()", "float", True),
+                   Expression(f"count({self.pick('*', value.sql)}){condition}", "int", False, 10 ** 7),
+                   *(Expression(f"{name}({number.sql}){condition}", number.kind.replace("int", "numeric"), True)
+                     for name in ("sum", "sum", "avg"))]
+        if value.kind not in UNORDERED:
+            choices.append(value._replace(sql=f"{self.pick('min', 'max')}({value.sql}){condition}"))
+        if total:
+            choices += [Expression(self.pick("row_number()", "row_number()", "ntile(3)"), "int", False, 10 ** 7)] * 3
+            choices += [value._replace(sql=call.format(value.sql)) for call in (
+                "lag({})", "lead({}, 2)", "lag({0}, -1, {0})", "first_value({})", "last_value({})", "nth_value({}, 2)")]
+        call = self.pick(*choices)
+        result = call._replace(sql=f"{call.sql} OVER ({window}{frame})")
+        if call.sql.startswith(("sum", "avg")) and number.kind == "int":
+            return result._replace(sql=f"({result.sql})::numeric")
+        return canonical(result) if call.sql.startswith(("min", "max")) else result
+
+    def window_query(self, outer):
+        """Equal rows could be numbered differently by two total orders, so there is at most one."""
+        rows, alias = self.rows(outer), self.alias()
+        columns, calls = output_columns(alias, rows), []
+        for total in self.pick([True], [True], [False], [True, False], [False, False]):
+            keys = self.random.sample(columns, self.pick(0, 1, 1, 1, 2))
+            window = f"PARTITION BY {', '.join(key.sql for key in keys)}" if keys else ""
+            if total or self.chance(0.6):
+                window += f" ORDER BY {', '.join(self.sort_keys(columns, total))}"
+            calls += self.some(lambda: self.window_call(columns, window, total), 1, 1, 2, 3)
+            if self.chance(0.3):
+                calls.append(Expression(f"{'row_number' if total else 'rank'}() OVER ({window})", "int", False, 10 ** 7))
+        query = Query(f"SELECT {select_list(columns + calls)} FROM ({rows.sql}) {alias}", columns + calls, False)
+        if calls[-1].kind != "int" or self.chance(0.3):
+            return query
+        alias = self.alias()
+        outputs = output_columns(alias, query)
+        condition = f"{outputs[-1].sql} {self.pick('= 1', '<= 2', '< 4', '= 2', '> 1', '<= 0')}"
+        outputs = [output for output in outputs if self.chance(0.7)] or outputs
+        return Query(f"SELECT {select_list(outputs)} FROM ({query.sql}) {alias} WHERE {condition}", outputs, False)
+
+    def distinct_on_query(self, outer):
+        rows, alias = self.rows(outer), self.alias()
+        columns = output_columns(alias, rows)
+        keys = [key.sql for key in self.random.sample(columns, self.pick(1, 1, 2))]
+        order = [key + self.pick(*DIRECTIONS) for key in keys] + self.sort_keys(columns, True)
+        return Query(f"SELECT DISTINCT ON ({', '.join(keys)}) {select_list(columns)} FROM ({rows.sql}) {alias} "
+                     f"ORDER BY {', '.join(order)}", columns, False)
+
+    def set_operation(self, outer):
+        arms = [self.rows(outer)]
+        arms += self.some(lambda: self.rows(outer, arms[0].outputs), 1, 1, 2)
+        sql = f"({arms[0].sql})"
+        for arm in arms[1:]:
+            sql += f" {self.pick('UNION', 'UNION', 'EXCEPT', 'INTERSECT')}{' ALL' * self.chance(0.3)} ({arm.sql})"
+        # The arms can differ in their scale, length and range.
+        outputs = [output._replace(ambiguous=output.kind in CANONICAL, bound=2 ** 63) for output in arms[0].outputs]
+        alias = self.alias()
+        outputs = [canonical(column) for column in output_columns(alias, Query(sql, outputs, False))]
+        return Query(f"SELECT {select_list(outputs)} FROM ({sql}) {alias}", outputs, False)
+
+    def special(self, outer=()):
+        return self.pick(self.window_query, self.window_query, self.window_query, self.distinct_on_query,
+                         self.set_operation, self.set_operation)(outer)
+
     def top_query(self):
         self.aliases, self.ctes, prefix = 0, [], ""
         if not self.large and self.chance(0.15):
             return Query(shapes.query(self.random, shapes.TEMPLATES, SMALL_TABLES), [], False)
-        if not self.large and self.chance(0.1):
-            self.ctes = [("shared", self.query(0))]
-            prefix = f"WITH shared AS {self.pick('', 'MATERIALIZED ')}({self.ctes[0][1].sql}) "
-        query = self.query(1, top=True)
+        if not self.large and self.chance(0.15):
+            for name in self.pick(["shared"], ["shared"], ["shared", "other"]):
+                query = self.special() if self.chance(0.2) else self.query(0)
+                prefix += f"{', ' if prefix else 'WITH '}{name} AS {self.pick('', '', 'MATERIALIZED ')}({query.sql}) "
+                self.ctes.append((name, query))
+        if self.chance(0.4 if self.large else 0.2):
+            query = self.special()
+            if self.chance(0.3):
+                alias = self.alias()
+                outputs = output_columns(alias, query)
+                query = Query(f"SELECT {select_list(outputs)} FROM ({query.sql}) {alias}" + self.order_by(outputs, False),
+                              outputs, True)
+        else:
+            query = self.query(1, top=True)
         if self.large and not query.ordered:
             return query._replace(sql=checksum(query.sql))
         return query._replace(sql=prefix + query.sql + f" {twins.ORDERED}" * query.ordered)
@@ -289,6 +451,8 @@ class Generator(Expressions):
             settings += plans.HASH_ONLY
         elif self.large:
             settings.append("enable_nestloop = off")
+        if self.chance(0.6) and "enable_sort = off" in settings:
+            settings.remove("enable_sort = off")
         if self.chance(0.7 if self.large else 0.1):
             settings += LITTLE_MEMORY
         if parallel and self.chance(0.25 if self.large else 0.02):
@@ -371,7 +535,7 @@ class Generator(Expressions):
         return "query: " + "".join(f"SET LOCAL {setting}; " for setting in settings) + query
 
     def queries(self, count, parallel):
-        return [self.spilling_line() if self.chance(0.01) else self.line(self.chance(0.03), parallel)
+        return [self.spilling_line() if self.chance(0.01) else self.line(self.chance(0.04), parallel)
                 for _ in range(count)]
 
 

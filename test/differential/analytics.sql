@@ -15,7 +15,8 @@ CREATE TABLE fact (
 	s text, name text COLLATE "C", v varchar(12), tag label, ch char(4),
 	icu text COLLATE "en-x-icu", ci text COLLATE ignore_case,
 	d date, ts timestamp, tz timestamptz, tm time,
-	b boolean, u uuid, bin bytea, j jsonb, e grade, absent integer);
+	b boolean, u uuid, bin bytea, j jsonb, e grade, absent integer,
+	doc text, tags text[], numbers integer[]);
 
 -- A number below "count" that depends only on the arguments, or sometimes NULL.
 CREATE FUNCTION draw(g integer, seed integer, count integer) RETURNS integer
@@ -63,7 +64,12 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
 		draw(g, seed + 30, 2) = 1, md5(draw(g, seed + 31, high / 2 + 5)::text)::uuid,
 		decode(choose(g, seed + 32, '{"", 00, 0000, 61, 6162, ff, 80ff00}'), 'hex'),
 		choose(g, seed + 33, ARRAY['null', '1', '"a"', '[1, 2]', '{"k": 1}', '{"k": "a"}'])::jsonb,
-		choose(g, seed + 34, '{low, medium, high}')::grade, NULL::integer
+		choose(g, seed + 34, '{low, medium, high}')::grade, NULL::integer,
+		choose(g, seed + 35, ARRAY['null', '"k"', '[1, {"k": 2}, "a"]', '{}', '{"k": null}',
+			'{"k": 1.50, "n": {"k": "a"}}', '{"k": 1e2, "k": "b"}', ' { "n" : [ ] , "k" : "é" } ',
+			'{"\u006b": "a\nb\u00e9"}', '{"k": {"b":1,"a":-0}, "n": true}']),
+		choose(g, seed + 36, ARRAY['{}', '{a}', '{a, NULL, ab}', '{b, b, é, ""}'])::text[],
+		choose(g, seed + 37, ARRAY['{}', '{1}', '{NULL}', '{3, 1, 2, 3}', '{-1, 17}'])::integer[]
 	FROM generate_series(low, high) g,
 		(VALUES (ARRAY['', 'a', 'A', 'a ', 'ab', 'Ab', 'aB', 'B', 'b', 'é', 'É', 'a_b', 'a%b',
 			'a\b', 'abcdefgh', 'abcdefghi', '日本語', repeat('ab', 70)])) w(words)

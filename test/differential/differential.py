@@ -55,7 +55,7 @@ REQUIRED = {
     "sqlsmith": {("compared", "SELECT"): 20, ("queries", "vectorized"): 1},
     "functions": {("lake function calls", "succeeded"): 30},
     "analytics": {
-        ("queries", "succeeded"): 650, ("queries", "returned rows"): 400, ("queries", "vectorized"): 400,
+        ("queries", "succeeded"): 650, ("queries", "returned rows"): 400, ("queries", "vectorized"): 350,
         **{("join types", name): 4 for name in plans.JOIN_TYPES},
         **{("vector inputs", name): 4 for name in plans.INPUTS},
         ("spilled", "join"): 1, ("spilled", "groups"): 1, ("run-time filters", "removed rows"): 5,

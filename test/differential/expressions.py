@@ -18,7 +18,8 @@ COLUMNS = [Expression(name, "int", False, bound) for name, bound in (
         "numeric": "n5 n12 n15 cost wide18 wide38 whole38 free", "float": "f4 f8",
         "text": "s name v tag", "char": "ch", "icu": "icu", "ci": "ci", "date": "d",
         "timestamp": "ts", "timestamptz": "tz", "time": "tm", "bool": "b", "uuid": "u",
-        "bytea": "bin", "jsonb": "j", "enum": "e"}.items() for name in names.split()]
+        "bytea": "bin", "jsonb": "j", "enum": "e",
+        "document": "doc", "texts": "tags", "ints": "numbers"}.items() for name in names.split()]
 
 WORDS = ["''", "'a'", "'A'", "'ab'", "'a '", "'b'", "'é'", "'abcdefgh'", "'name 3'"]
 # kind -> SQL type, literals
@@ -38,6 +39,14 @@ KINDS = {
     "bytea": ("bytea", ["''::bytea", r"'\x00'::bytea", "'a'::bytea", r"'\xff'::bytea"]),
     "jsonb": ("jsonb", ["'1'::jsonb", "'null'::jsonb", """'{"k": 1}'::jsonb"""]),
     "enum": ("grade", ["'low'::grade", "'high'::grade"]),
+    "document": ("text", ["""'{"k": "a"}'""", "'[1]'"]),
+    "texts": ("text[]", ["'{}'::text[]", "'{a}'::text[]", "'{b, NULL}'::text[]"]),
+    "ints": ("integer[]", ["'{}'::int[]", "'{1}'::int[]", "'{3, 2}'::int[]"]),
+    # No column is of these kinds.
+    "regex": ("text", [f"'{pattern}'" for pattern in (
+        "^a.", "b$", "", "a|ab", "(a|ab)(c|bcd)?", "^(ab)+$", "[a-c]{2,}", "[^a]", r"(\w+) (\d+)", "é",
+        "^.$", "(b*)", "a.*?b", r"\mname", "[[:upper:]]", r"(a)b\1", "^name [0-9]$", r"a\\b", "本.")]),
+    "zone": ("text", ["'UTC'", "'Asia/Kolkata'", "'America/New_York'", "'Australia/Lord_Howe'", "'EST'"]),
 }
 COMMON_KINDS = ["int"] * 7 + ["numeric"] * 6 + ["text"] * 4 + ["float", "date"] * 2 + list(KINDS)
 # Kinds that can be compared with another kind.
@@ -65,28 +74,41 @@ TEMPLATES = {
             "CASE WHEN <int=> > 0 THEN <int?> [/|%] <int=> END", "(<int> / nullif(abs(<int> % 5), 0))",
             "(<bool>)::int", "strpos(<text>, <text!>)", "octet_length(<bytea>)",
             "extract([month|day|dow] FROM <date>)::int", "immutable_mix(<int>, <text?>)",
-            "volatile_identity(<int>)"],
+            "volatile_identity(<int>)", "cardinality([<texts>|<ints>])", "(<ints>)\\[1\\]",
+            "position(<text?> IN <text>)", "char_length([<char>|<icu>])", "ascii(<text>)",
+            "extract([hour|doy|quarter|week|isodow] FROM [<timestamp>|<timestamptz>])::int"],
     "numeric": ["(<numeric> [+|-|*] <numeric?>)"] * 5 + [
         "(<numeric> [+|-|*] <int?>)", "(<numeric> * (1 - <numeric>))", "(- <numeric>)", "(<int>)::numeric",
         "(<int>)::numeric(25, 3)", "[abs|floor|sign](<numeric>)", "round(<numeric>, [0|1|-1|6])",
-        "~(<numeric> / [3|0.7])", "~CASE WHEN <numeric=> = 0 THEN 0 ELSE <numeric?> / <numeric=> END",
+        "~(<numeric> / [3|0.7])", "~(<numeric> / nullif([<numeric>|<int>], 0))",
+        "[trunc|round](<numeric>[|, 2])", "(<numeric> % [2|0.7])",
+        "~CASE WHEN <numeric=> = 0 THEN 0 ELSE <numeric?> / <numeric=> END",
         "~extract([year|epoch|hour] FROM [<timestamp>|<timestamptz>])"],
     "float": ["(<float> [+|-|*] <float?>)"] * 3 + [
         "(- <float>)", "(<float> / 3)", "[abs|floor](<float>)", "sqrt(abs(<float>))", "(<int>)::float8",
-        "(<float>)::float8", "(<float> * <int>)"],
+        "(<float>)::float8", "(<float> * <int>)", "(<numeric>)::float8", "[round|ceil](<float>)",
+        "ln(abs(<float>) + 1)", "power(<float>, 2)", "date_part(['hour'|'month'|'epoch'], <timestamptz>)"],
     "text": ["[lower|upper|md5|reverse|btrim](<text>)", "(<text> || <text?>)", "left(<text>, [1|2|-1])",
              "substring(<text> FROM [1|2|-1] FOR 3)", "concat(<text>, <int>)", "(<text>)::varchar(2)",
              "([<int>|<numeric>|<float>|<char>|<date>|<enum>|<timestamptz>])::text",
              '([<icu>|<ci>|<text>] COLLATE "C")', "(<jsonb> ->> 'k')", "stable_label(<numeric>)",
-             "to_char(<timestamptz>, 'DD HH24')"],
+             "to_char(<timestamptz>, ['DD HH24'|'YYYY-MM'])", "right(<text>, [1|3|-1|0])",
+             "substr(<text>, [0|2|-1|(<int> % 4)::int][|, 2])", "split_part(<text>, <text?>, [1|2|-1])",
+             "replace(<text>, <text?>, <text!>)", "[ltrim|rtrim|btrim](<text>, <text!>)",
+             r"regexp_replace(<text>, <regex!>, ['-'|'\1'|'(\&)'][|, 'g'|, 'i'])",
+             "substring(<text> FROM <regex!>::text)", "(regexp_match(<text>, <regex!>))\\[1\\]",
+             "((<document>)::[json|jsonb] [->> 'k'|->> 1|-> 'n' ->> 'k'|#>> '{n, k}'|#>> '{1, k}'])",
+             "((<document>)::[json|jsonb] -> 'k')::text", "(<texts>)\\[2\\]"],
     "char": ["(<text>)::char(3)"],
     "icu": ["[lower|upper](<icu>)", '(<text> COLLATE "en-x-icu")'],
     "ci": ["(<text> COLLATE ignore_case)"],
     "date": ["(<date> [+|-] (<int> % 100)::int)", "([<timestamp>|<timestamptz>])::date"],
     "timestamp": ["date_trunc(['hour'|'day'|'week'|'month'|'quarter'|'year'], <timestamp>)",
                   "(<date>)::timestamp", "([<timestamp>|<date>] + interval ['1 month'|'-90 minutes'])",
-                  "(<timestamptz> AT TIME ZONE 'Asia/Kolkata')"],
-    "timestamptz": ["date_trunc(['hour'|'day'|'month'], [<timestamptz>|<date>])",
+                  "(<timestamptz> AT TIME ZONE <zone!>)",
+                  "(<timestamptz> AT TIME ZONE CASE WHEN <bool> THEN <zone!> ELSE <zone!> END)"],
+    "timestamptz": ["date_trunc(['minute'|'hour'|'day'|'week'|'month'], [<timestamptz>|<date>])",
+                    "date_trunc(['hour'|'day'], <timestamptz>, <zone!>)", "(<timestamp> AT TIME ZONE <zone!>)",
                     "(<timestamptz> + interval '1 day')", "(<timestamp>)::timestamptz"],
     "time": ["(<timestamp>)::time"],
     "bool": COMPARISONS * 3 + [
@@ -97,12 +119,15 @@ TEMPLATES = {
         "(<int> [= ANY|<> ALL|< ANY|>= ALL] (['{}'|'{1, 4}'|'{2, NULL}'|NULL]::int\\[\\]))",
         "(<numeric> [<|>|<>] ['NaN'|'Infinity'])", "(<date> [<|>] ['infinity'|'-infinity'])",
         f"(<text> [LIKE|NOT LIKE] {PATTERN})", f"([<text>|<icu>|<char>] [LIKE|NOT LIKE|ILIKE] {PATTERN})",
-        "(<text> ~ '^a.')", "starts_with(<text>, <text?>)", "(<jsonb> ? 'k')",
+        "([<text>|<text>|<icu>] [~|~|~*|!~] <regex!>)", "(<text> = ANY (<texts>))",
+        "(<int> [= ANY|<> ALL] (<ints>))", "(<texts> [@>|&&] <texts!>)",
+        "(<timestamp> - <timestamp> [<|>=] interval ['6 hours'|'1 day'|'0'])",
+        "starts_with(<text>, <text?>)", "(<jsonb> ? 'k')",
         "((<int=> <> 0 AND 100 / <int=> > 9) IS TRUE)", "((<int=> = 0 OR 100 % <int=> = 0) IS NOT FALSE)"],
     "uuid": ["md5(<text>)::uuid"],
     "bytea": ["(<bytea> || <bytea?>)", "convert_to(<text>, 'UTF8')"],
     "jsonb": ["(<jsonb> -> 'k')", "to_jsonb(<int>)"],
-    "enum": [],
+    "enum": [], "document": [], "texts": [], "ints": [],
 }
 # Each of these fails for some values, always with the same SQLSTATE.
 HAZARDS = [
@@ -110,6 +135,7 @@ HAZARDS = [
     ("int", "[abs|-](<int>)"), ("int", "(<int> / -1)"), ("int", "(100 [/|%] <int>)"),
     ("int", "(<int>)::[smallint|integer]"), ("int", "(<int> % 100)::quantity"),
     ("int", "reject_three(<int>)"), ("int", "(<text>)::integer"),
+    ("int", "length((<text>)::jsonb ->> 'k')"), ("int", "(<float>)::integer"),
     ("numeric", "~(<numeric> / <numeric>)"), ("numeric", "(<numeric>)::numeric([3, 2|18, 4|38, 12])"),
     ("float", "(<float> * 1e308::float8)"), ("float", "(1 / <float>)")]
 
@@ -168,7 +194,7 @@ class Expressions:
 
     def expand(self, template, scope, kind, depth):
         template = re.sub(r"(?<!\\)\[(.*?)\]", lambda match: self.pick(*match[1].split("|")), template)
-        template = template.replace("\\[\\]", "[]")
+        template = template.replace("\\[", "[").replace("\\]", "]")
         other = self.kind(scope)
         aliases = {"T": kind, "X": other, "related": self.pick(other, *RELATED.get(other, []))}
         arguments, repeated = [], {}

@@ -32,7 +32,11 @@ def walk(node, ancestors=()):
 
 def vector_features(node, ancestors):
     """Yields (group, name) for what a vector node has done."""
-    name = "join" if "Join Type" in node else "groups" if "Group Key" in node else "aggregates"
+    name = kind(node).removeprefix("LakeVector").lower()
+    if "Join Type" in node:
+        name = "join"
+    elif name == "agg":
+        name = "groups" if "Group Key" in node else "aggregates"
     yield "queries", "vectorized"
     yield "vector nodes", name
     if name == "join":
@@ -42,7 +46,7 @@ def vector_features(node, ancestors):
         yield "spilled", "DISTINCT aggregates" if name == "aggregates" else name
         if name == "join":
             yield "spilled join types", node["Join Type"]
-    for child in node["Plans"]:
+    for child in node.get("Plans", []):
         if kind(child) in INPUTS:
             yield "vector inputs", kind(child)
     if any(kind(above).startswith("Gather") for above in ancestors):

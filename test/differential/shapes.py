@@ -119,6 +119,17 @@ SELECT g, (SELECT count(x.s) + count(y.u) FROM large x {join} large y ON x.id = 
     FROM generate_series(0, 2) g;
 SELECT g, EXISTS (SELECT FROM large x {join} large y USING (name) WHERE coalesce(x.id, y.id) = g * 3000 OFFSET 0)
     FROM generate_series(0, 2) g;
+WITH c AS MATERIALIZED (SELECT id, k, name, s, wide38 FROM large)
+    SELECT x.id, x.s, y.wide38 FROM c x {join} c y ON x.id = y.k;
+SELECT id, name FROM large WHERE k NOT IN (SELECT id * 2 FROM large);
+SELECT id, (SELECT sum(cost) FROM large y WHERE y.k = x.id) FROM large x WHERE id % 50 = 0;
+SELECT k, name, grouping(k, name), count(*), sum(cost), count(DISTINCT {key}) FROM large GROUP BY CUBE (k, name);
+SELECT {key}, percentile_cont(0.25) WITHIN GROUP (ORDER BY k), string_agg(name, '' ORDER BY name) FROM large GROUP BY 1;
+SELECT id, s, sum(cost) OVER (PARTITION BY b), rank() OVER (PARTITION BY b ORDER BY s, {key}), count(*) OVER ()
+    FROM large;
+SELECT name, u FROM large EXCEPT SELECT name, u FROM large WHERE id % 3 = 0;
+SELECT x.id, y.name FROM {few} x {join} large y ON y.id BETWEEN x.id * 100 AND x.id * 100 + x.k AND x.key = y.i2;
+SELECT y.id, x.id FROM large y LEFT JOIN {few} x ON x.id = y.k OR x.k = y.id;
 
 -- One key exceeds it alone.  The planner builds on that side, because it expects almost no rows.
 SELECT x.id + y.id, x.k, y.name FROM {few} x {join} {skewed} y ON {match};
