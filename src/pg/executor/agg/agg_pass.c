@@ -14,8 +14,8 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
+#include "pg/executor/agg/agg_pass.h"
 #include "pg/executor/expr/vector_expr.h"
-#include "pg/executor/vector/agg_pass.h"
 #include "pg/util/runtime_pg.h"
 
 /* What a batch contributes to an AggInput */

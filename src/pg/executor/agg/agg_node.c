@@ -12,9 +12,9 @@
 #include "nodes/nodeFuncs.h"
 #include "utils/memutils.h"
 
+#include "pg/executor/agg/agg_node.h"
+#include "pg/executor/agg/agg_pass.h"
 #include "pg/executor/expr/vector_expr.h"
-#include "pg/executor/vector/agg_node.h"
-#include "pg/executor/vector/agg_pass.h"
 #include "pg/executor/vector/plan_source.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"

@@ -18,8 +18,8 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "pg/executor/agg/transition.h"
 #include "pg/executor/expr/vector_type.h"
-#include "pg/executor/vector/transition.h"
 
 /* The meaning of AggregateState.count */
 typedef enum TransitionStatus

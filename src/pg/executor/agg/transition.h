@@ -4,6 +4,7 @@
 #ifndef LAKE_TRANSITION_H
 #define LAKE_TRANSITION_H
 
+#include "fmgr.h"
 #include "nodes/primnodes.h"
 
 #include "kernel/accumulate.h"

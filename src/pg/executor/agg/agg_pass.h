@@ -4,7 +4,7 @@
 #ifndef LAKE_AGG_PASS_H
 #define LAKE_AGG_PASS_H
 
-#include "pg/executor/vector/agg_state.h"
+#include "pg/executor/agg/agg_state.h"
 
 /*
  * Replaces agg->groups with the next set of complete groups, which may be empty.

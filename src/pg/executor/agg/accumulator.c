@@ -13,9 +13,9 @@
 #include "utils/numeric.h"
 
 #include "kernel/accumulate.h"
+#include "pg/executor/agg/accumulator.h"
+#include "pg/executor/agg/transition.h"
 #include "pg/executor/expr/vector_type.h"
-#include "pg/executor/vector/accumulator.h"
-#include "pg/executor/vector/transition.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 

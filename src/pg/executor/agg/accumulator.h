@@ -5,8 +5,8 @@
 #define LAKE_ACCUMULATOR_H
 
 #include "kernel/record_array.h"
+#include "pg/executor/agg/transition.h"
 #include "pg/executor/expr/vector_type.h"
-#include "pg/executor/vector/transition.h"
 #include "pg/pushdown/vector_plan.h"
 
 /* One state in each group's record.  sum(x) and avg(x) can share it. */

@@ -5,8 +5,8 @@
 #define LAKE_AGG_STATE_H
 
 #include "kernel/group_table.h"
+#include "pg/executor/agg/accumulator.h"
 #include "pg/executor/expr/expr_node.h"
-#include "pg/executor/vector/accumulator.h"
 #include "pg/executor/vector/vector_node.h"
 
 /* The pairs of a group number and a value that a DISTINCT aggregate has seen */
