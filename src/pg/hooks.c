@@ -45,6 +45,7 @@
 #include "pg/planner/statistics.h"
 #include "pg/planner/vector/agg_path.h"
 #include "pg/planner/vector/join_path.h"
+#include "pg/planner/vector/sets_path.h"
 #include "pg/planner/whole_row.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
@@ -154,6 +155,7 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 	if (next_upper_paths != NULL)
 		next_upper_paths(root, stage, input, output, extra);
 	vector_agg_add_paths(root, stage, input, output, extra);
+	vector_sets_add_paths(root, stage, input, output, extra);
 	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
 		upsert_accept_target(root);
 	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_MERGE)

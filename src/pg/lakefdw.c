@@ -19,6 +19,7 @@
 #include "pg/config/option.h"
 #include "pg/config/option_value.h"
 #include "pg/executor/agg/agg_node.h"
+#include "pg/executor/agg/sets_node.h"
 #include "pg/executor/modify/direct_modify.h"
 #include "pg/executor/modify/inserter.h"
 #include "pg/executor/modify/modify.h"
@@ -56,6 +57,7 @@ _PG_init(void)
 	xact_init();
 	time_travel_init();
 	agg_node_init();
+	sets_node_init();
 	join_node_init();
 	queue_scan_init();
 	inserter_init();

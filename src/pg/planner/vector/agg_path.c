@@ -284,6 +284,17 @@ find_keys(Grouping *grouping, List *tlist)
 		!contain_volatile_functions((Node *) grouping->keys);
 }
 
+Path *
+vector_agg_path(PlannerInfo *root, RelOptInfo *rel, Path *input, PathTarget *target, List *clauses)
+{
+	Grouping	grouping = {root, rel, target, NIL, clauses,.is_grouped = clauses != NIL};
+
+	if (!find_keys(&grouping, make_tlist_from_pathtarget(input->pathtarget)) ||
+		!find_aggregates(&grouping))
+		return NULL;
+	return create_vector_agg_path(&grouping, input);
+}
+
 static void
 add_aggregation_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output,
 					  const GroupPathExtraData *extra)

@@ -11,4 +11,11 @@ extern void vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, Rel
 								 RelOptInfo *output,
 								 void *extra);
 
+/*
+ * Returns a path that groups input by the SortGroupClauses, which refer to its target, and
+ * computes the given target.  Returns NULL if that is not possible.
+ */
+extern Path *vector_agg_path(PlannerInfo *root, RelOptInfo *rel, Path *input, PathTarget *target,
+							 List *clauses);
+
 #endif							/* LAKE_AGG_PATH_H */

@@ -1,0 +1,367 @@
+/*
+ * The executor nodes for grouping sets.  sets_plan.h describes their plans.
+ *
+ * Only one aggregation is active at a time, and it spills by itself.  The saved
+ * rows of all steps share work_mem, and the excess goes to temporary files.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/memutils.h"
+
+#include "kernel/record_array.h"
+#include "pg/executor/agg/sets_node.h"
+#include "pg/executor/expr/vector_expr.h"
+#include "pg/executor/expr/vector_type.h"
+#include "pg/executor/vector/plan_source.h"
+#include "pg/pushdown/sets_plan.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+
+typedef struct Step Step;
+struct Step
+{
+	List	   *plan;			/* SetsStepItems */
+	BatchSource *source;
+	int			width;
+	const WordType **types;
+	Step	   *input;			/* NULL for the first step */
+	Step	   *last_reader;	/* NULL if the rows need not be saved */
+
+	/* The saved rows */
+	MemoryContext context;
+	RecordArray rows;			/* the first ones */
+	HashSpill  *spill;			/* the others, in one partition; NULL if none */
+};
+
+typedef struct VectorSets
+{
+	VectorNode	node;
+	ColumnSource stored;		/* the attributes that are not derived */
+	int			key_count;
+	int			aggregate_count;
+	int			stored_count;
+	ExprScope  *scope;
+	List	   *derived;		/* compiled expressions for the others */
+	Step	   *steps;
+	int			step_count;
+	int			current;
+	MemoryContext run_context;	/* the parent of each step's context */
+	BatchReader reader;			/* of the current step */
+} VectorSets;
+
+typedef struct SavedRows
+{
+	VectorNode	node;
+	ColumnSource columns;
+	Step	   *step;			/* set by the grouping sets node */
+	uint32		next_record;
+	bool		reads_spill;
+} SavedRows;
+
+/* ---- saving rows ---- */
+
+static void
+save_rows(VectorSets *sets, Step *step, const WordColumn *columns, uint32 count)
+{
+	static const uint64 hashes[VECTOR_ROWS];
+	Size		used = MemoryContextMemAllocated(sets->run_context, true);
+
+	sets->node.peak_memory = Max(sets->node.peak_memory, used);
+	if (step->rows.arena == NULL)
+	{
+		record_array_init(&step->rows, lake_arena_of(step->context), step->types, step->width, 0);
+		lake_arena_exempt(step->rows.arena, SIZE_MAX);
+	}
+	if (step->spill == NULL &&
+		(used > work_mem * (Size) 1024 || step->rows.count + count > RECORD_MAX_COUNT))
+		step->spill = hash_spill_create(step->rows.arena, step->types, step->width,
+										&sets->node.spilled);
+	if (step->spill != NULL)
+		hash_spill_write(step->spill, columns, hashes, count);
+	for (uint32 i = 0; i < count && step->spill == NULL; i++)
+		record_array_add(&step->rows, columns, i);
+}
+
+static void
+free_rows(Step *step)
+{
+	record_array_discard(&step->rows);
+	MemoryContextReset(step->context);
+	step->rows = (RecordArray) {0};
+	step->spill = NULL;
+}
+
+/* ---- the rows node ---- */
+
+static uint32
+load_saved(ColumnSource *source, uint32 limit, bool may_stop)
+{
+	SavedRows  *self = (SavedRows *) ((char *) source - offsetof(SavedRows, columns));
+	Step	   *step = self->step;
+	uint32		count = Min(limit, step->rows.count - self->next_record);
+
+	if (count > 0)
+	{
+		MemoryContext caller = batch_memory_begin(&self->node.memory);
+
+		source->columns = record_array_range(lake_current_arena(), &step->rows, step->width,
+											 self->next_record, count);
+		self->next_record += count;
+		MemoryContextSwitchTo(caller);
+		return count;
+	}
+	batch_memory_release(&self->node.memory);
+	if (step->spill == NULL)
+		return 0;
+	if (!self->reads_spill)
+		hash_spill_rewind(step->spill);
+	self->reads_spill = true;
+	return hash_spill_read(step->spill, &source->columns);
+}
+
+static uint32
+rows_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	source = &vector_node_of(SavedRows, source)->columns.source;
+	return source->next(source, limit, may_stop);
+}
+
+static WordColumn
+rows_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+{
+	source = &vector_node_of(SavedRows, source)->columns.source;
+	return source->fetch(source, column, rows, count, attempt);
+}
+
+static void
+rows_begin(CustomScanState *state, EState *estate, int eflags)
+{
+	SavedRows  *self = (SavedRows *) state;
+
+	vector_node_begin(&self->node, eflags);
+	self->node.source = (BatchSource) {rows_next, rows_fetch};
+	column_source_init(&self->columns, load_saved);
+}
+
+static void
+rows_rescan(CustomScanState *state)
+{
+	SavedRows  *self = (SavedRows *) state;
+
+	self->next_record = 0;
+	self->reads_spill = false;
+	column_source_clear(&self->columns.source);
+	vector_node_rescan(&self->node);
+}
+
+static void
+end_node(CustomScanState *state)
+{
+	vector_node_end((VectorNode *) state);
+}
+
+static Node *
+rows_create(CustomScan *plan)
+{
+	static const CustomExecMethods methods = {
+		.CustomName = VECTOR_ROWS_NAME,
+		.BeginCustomScan = rows_begin,
+		.ExecCustomScan = vector_node_exec,
+		.EndCustomScan = end_node,
+		.ReScanCustomScan = rows_rescan
+	};
+
+	return vector_node_create(sizeof(SavedRows), &methods);
+}
+
+/* ---- executing the steps ---- */
+
+static void
+end_step(VectorSets *sets, Step *step)
+{
+	while (step->spill != NULL && hash_spill_next_pass(step->spill) &&
+		   hash_spill_rows(step->spill) == 0)
+		;
+	if (step->input != NULL && step->input->last_reader == step)
+		free_rows(step->input);
+	sets->current++;
+}
+
+/* Arranges count rows of a step as the attributes of the scan tuple. */
+static WordColumn *
+stored_columns(const VectorSets *sets, const Step *step, const WordColumn *columns, uint32 count)
+{
+	const List *keys = list_nth(step->plan, SETS_STEP_KEYS);
+	WordColumn *result = palloc(sizeof *result * sets->stored_count);
+	int			next = 0;
+	ListCell   *cell;
+
+	while (next < sets->key_count)
+		result[next++] = word_null_column();
+	foreach(cell, keys)
+		result[lfirst_int(cell)] = *columns++;
+	for (int i = 0; i < sets->aggregate_count; i++)
+		result[next++] = *columns++;
+	foreach(cell, (List *) list_nth(step->plan, SETS_STEP_GROUPINGS))
+	{
+		Word	   *values = palloc(count * sizeof *values);
+
+		for (uint32 i = 0; i < count; i++)
+			values[i] = lfirst_int(cell);
+		result[next++] = (WordColumn) {values, NULL, GENERATION_PERMANENT};
+	}
+	return result;
+}
+
+static uint32
+load_groups(ColumnSource *source, uint32 limit, bool may_stop)
+{
+	VectorSets *sets = (VectorSets *) ((char *) source - offsetof(VectorSets, stored));
+
+	while (sets->current < sets->step_count)
+	{
+		Step	   *step = &sets->steps[sets->current];
+		bool		is_set = boolVal(list_nth(step->plan, SETS_STEP_IS_SET));
+		WordColumn *columns = batch_reader_columns(&sets->reader, step->source, may_stop && is_set,
+												   step->width, step->types);
+		MemoryContext caller = MemoryContextSwitchTo(sets->node.memory.context);
+
+		if (columns == NULL)
+			end_step(sets, step);
+		else if (step->last_reader != NULL)
+			save_rows(sets, step, columns, sets->reader.count);
+		if (columns != NULL && is_set)
+			source->columns = stored_columns(sets, step, columns, sets->reader.count);
+		MemoryContextSwitchTo(caller);
+		if (columns != NULL && is_set)
+			return sets->reader.count;
+	}
+	return 0;
+}
+
+static uint32
+sets_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	source = &vector_node_of(VectorSets, source)->stored.source;
+	return source->next(source, limit, may_stop);
+}
+
+static WordColumn
+sets_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+{
+	VectorSets *sets = vector_node_of(VectorSets, source);
+	VectorExpr *expr;
+
+	source = &sets->stored.source;
+	if (column < sets->stored_count)
+		return source->fetch(source, column, rows, count, attempt);
+	expr = list_nth(sets->derived, column - sets->stored_count);
+	return expr->eval(expr, source, rows, count, attempt);
+}
+
+/* ---- setup ---- */
+
+static void
+set_up_step(VectorSets *sets, int index, List *plan)
+{
+	Step	   *step = &sets->steps[index];
+	PlanState  *child = list_nth(sets->node.state.custom_ps, index);
+	TupleDesc	desc = ExecGetResultType(child);
+
+	step->plan = plan;
+	step->source = plan_source_create(&sets->node, index);
+	step->width = desc->natts;
+	step->types = palloc(sizeof *step->types * step->width);
+	for (int i = 0; i < step->width; i++)
+		step->types[i] = &vector_type_create(TupleDescAttr(desc, i)->atttypid)->words;
+	step->context = AllocSetContextCreate(sets->run_context, "lake saved rows", 0,
+										  ALLOCSET_SMALL_INITSIZE, ALLOCSET_DEFAULT_MAXSIZE);
+	if (index == 0)
+		return;
+	step->input = &sets->steps[intVal(list_nth(plan, SETS_STEP_INPUT))];
+	step->input->last_reader = step;
+	((SavedRows *) linitial(castNode(CustomScanState, child)->custom_ps))->step = step->input;
+}
+
+static void
+sets_begin(CustomScanState *state, EState *estate, int eflags)
+{
+	VectorSets *sets = (VectorSets *) state;
+	const CustomScan *plan = vector_node_plan(&sets->node);
+	const List *steps = list_nth(plan->custom_private, SETS_PRIVATE_STEPS);
+	int			width = list_length(plan->custom_scan_tlist);
+
+	vector_node_begin(&sets->node, eflags);
+	sets->node.source = (BatchSource) {sets_next, sets_fetch};
+	column_source_init(&sets->stored, load_groups);
+	sets->key_count = intVal(list_nth(plan->custom_private, SETS_PRIVATE_KEY_COUNT));
+	sets->aggregate_count = intVal(list_nth(plan->custom_private, SETS_PRIVATE_AGGREGATE_COUNT));
+	sets->scope = expr_scope_create(&state->ss, 0);
+	sets->derived = vector_expr_compile_list(sets->scope, vector_node_exprs(&sets->node));
+	sets->stored_count = width - list_length(sets->derived);
+	for (int i = sets->stored_count; i < width; i++)
+		privilege_check_execute(castNode(Aggref, vector_node_attribute(&sets->node, i))->aggfnoid);
+	sets->run_context = AllocSetContextCreate(CurrentMemoryContext, "lake grouping sets",
+											  ALLOCSET_SMALL_SIZES);
+	sets->reader.memory = &sets->node.memory;
+	sets->step_count = list_length(steps);
+	sets->steps = palloc0(sizeof *sets->steps * sets->step_count);
+	for (int i = 0; i < sets->step_count; i++)
+		set_up_step(sets, i, list_nth(steps, i));
+}
+
+static void
+sets_rescan(CustomScanState *state)
+{
+	VectorSets *sets = (VectorSets *) state;
+
+	for (int i = 0; i < sets->step_count; i++)
+	{
+		free_rows(&sets->steps[i]);
+		batch_source_rewind(sets->steps[i].source);
+	}
+	sets->current = 0;
+	batch_reader_rewind(&sets->reader);
+	column_source_clear(&sets->stored.source);
+	expr_scope_rewind(sets->scope);
+	vector_node_rescan(&sets->node);
+}
+
+static void
+sets_end(CustomScanState *state)
+{
+	MemoryContextDelete(((VectorSets *) state)->run_context);
+	end_node(state);
+}
+
+static void
+sets_explain(CustomScanState *state, List *ancestors, ExplainState *es)
+{
+	vector_node_explain((VectorNode *) state, ancestors, es);
+}
+
+static Node *
+sets_create(CustomScan *plan)
+{
+	static const CustomExecMethods methods = {
+		.CustomName = VECTOR_SETS_NAME,
+		.BeginCustomScan = sets_begin,
+		.ExecCustomScan = vector_node_exec,
+		.EndCustomScan = sets_end,
+		.ReScanCustomScan = sets_rescan,
+		.ExplainCustomScan = sets_explain
+	};
+
+	return vector_node_create(sizeof(VectorSets), &methods);
+}
+
+void
+sets_node_init(void)
+{
+	static const CustomScanMethods sets_methods = {VECTOR_SETS_NAME, sets_create};
+	static const CustomScanMethods rows_methods = {VECTOR_ROWS_NAME, rows_create};
+
+	RegisterCustomScanMethods(&sets_methods);
+	RegisterCustomScanMethods(&rows_methods);
+}
