@@ -1,5 +1,5 @@
 /*
- * An implementation of Murmur3, and wrappers for libxxhash's XXH64 and
+ * An implementation of Murmur3, and wrappers for libxxhash and for
  * libdeflate's CRC-32.
  */
 #include <libdeflate.h>
@@ -51,6 +51,13 @@ uint64_t
 hash_xxh64(const void *data, size_t len, uint64_t seed)
 {
 	return XXH64(data, len, seed);
+}
+
+__attribute__((flatten))
+uint64_t
+hash_xxh3(const void *data, size_t len)
+{
+	return XXH3_64bits(data, len);
 }
 
 uint32_t

@@ -18,6 +18,9 @@ extern int32_t hash_murmur3(const void *data, size_t len, uint32_t seed);
  */
 extern uint64_t hash_xxh64(const void *data, size_t len, uint64_t seed);
 
+/* Returns the 64-bit XXH3 hash of len bytes, which is faster than XXH64 on short keys. */
+extern uint64_t hash_xxh3(const void *data, size_t len);
+
 /*
  * Updates a zlib-compatible CRC-32 with len bytes; pass 0 as crc to start.
  * Parquet pages and deletion vectors use this checksum.

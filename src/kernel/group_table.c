@@ -6,32 +6,38 @@
 /* The values of one batch may exceed the limit by this much, and by one row. */
 #define EXTRA_VALUE_BYTES ((size_t) 1 << 20)
 
+#define HASH_MASK (~UINT64_C(0) << 32)
+
+/* Returns the group of each row, and sets table->hashes. */
 static uint32_t *
 find_groups(GroupTable *table, const WordColumn *columns, uint32_t count)
 {
+	KeyTable   *keys = &table->keys;
 	uint32_t   *ids = word_alloc_rows(table->batch, count);
 
-	if (table->is_full)
-		key_table_find(&table->keys, columns, count, ids);
-	else
-		key_table_insert(&table->keys, columns, count, ids);
-	table->is_full |= table->keys.records.value_bytes > table->keys.max_value_bytes;
+	table->hashes = (uint64_t *) word_alloc(table->batch, count);
+	word_hash_rows(keys->records.types, columns, keys->key_count, count, table->hashes);
+	key_table_lookup(keys, columns, table->hashes, count, !table->is_full, ids);
+	table->is_full |= keys->records.value_bytes > keys->max_value_bytes;
 	return ids;
 }
 
-/* A CachedFunction.  An absent group stays absent, so that can be cached too. */
+/*
+ * A CachedFunction that returns half of the hash and the group number.  An absent
+ * group stays absent, so that can be cached too.
+ */
 static WordColumn
 find_groups_as_words(void *arg, const WordColumn *columns, uint32_t count,
 					 LakeArena *value_arena)
 {
 	GroupTable *table = arg;
 	const uint32_t *ids = find_groups(table, columns, count);
-	Word	   *words = word_alloc(table->batch, count);
+	uint64_t   *words = table->hashes;
 
 	(void) value_arena;
 	for (uint32_t i = 0; i < count; i++)
-		words[i] = ids[i];
-	return (WordColumn) {words, NULL, GENERATION_PERMANENT};
+		words[i] = (words[i] & HASH_MASK) | ids[i];
+	return (WordColumn) {(const Word *) words, NULL, GENERATION_PERMANENT};
 }
 
 GroupTable *
@@ -83,8 +89,19 @@ group_table_lookup(GroupTable *table, LakeArena *batch, const WordColumn *column
 	if (table->cache == NULL)
 		return find_groups(table, columns, count);
 	words = word_cache_apply(table->cache, batch, columns, count);
+	table->hashes = (uint64_t *) words.values;
 	ids = word_alloc_rows(batch, count);
 	for (uint32_t i = 0; i < count; i++)
 		ids[i] = (uint32_t) words.values[i];
 	return ids;
+}
+
+const uint64_t *
+group_table_hashes(const GroupTable *table, const uint32_t *rows, uint32_t count)
+{
+	uint64_t   *hashes = (uint64_t *) word_alloc(table->batch, count);
+
+	for (uint32_t i = 0; i < count; i++)
+		hashes[i] = table->hashes[rows[i]] & HASH_MASK;
+	return hashes;
 }

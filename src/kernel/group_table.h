@@ -18,6 +18,7 @@ typedef struct GroupTable
 	bool		is_full;
 	WordCache  *cache;			/* NULL if the keys are cheap to hash */
 	LakeArena  *batch;			/* of the current lookup */
+	uint64_t   *hashes;			/* of its rows, in their high halves */
 } GroupTable;
 
 /*
@@ -37,5 +38,9 @@ extern GroupTable *group_table_create(LakeArena *arena, const WordType *const *t
 extern const uint32_t *group_table_lookup(GroupTable *table, LakeArena *batch,
 										  const WordColumn *columns, uint32_t count,
 										  size_t other_bytes);
+
+/* Returns the hashes of count rows of the latest lookup, in its arena, for spilling them. */
+extern const uint64_t *group_table_hashes(const GroupTable *table, const uint32_t *rows,
+										  uint32_t count);
 
 #endif							/* LAKE_GROUP_TABLE_H */

@@ -8,8 +8,7 @@
 #include "kernel/word_block.h"
 #include "runtime/temp_file.h"
 
-#define PARTITION_BITS	5
-#define PARTITION_COUNT (1 << PARTITION_BITS)
+#define DEFAULT_PARTITION_BITS 5
 
 /* Less than the limit of temp_file.h, which a block can exceed */
 #define MAX_IO_BYTES	((size_t) 16 << 20)
@@ -43,7 +42,8 @@ struct Split
 	uint64_t	file_size;
 	uint64_t	rows;
 	int			current;		/* the partition being read; initially -1 */
-	Partition	partitions[PARTITION_COUNT];
+	int			bits;
+	Partition	partitions[];	/* 2^bits */
 };
 
 struct HashSpill
@@ -77,7 +77,7 @@ hash_spill_create(LakeArena *arena, const WordType *const *types, int column_cou
 /* ---- writing ---- */
 
 void
-hash_spill_split(HashSpill *spill)
+hash_spill_split_into(HashSpill *spill, int bits)
 {
 	LakeArena  *arena;
 	Split	   *split;
@@ -85,7 +85,8 @@ hash_spill_split(HashSpill *spill)
 	if (spill->writing != NULL)
 		return;
 	arena = lake_arena_create(spill->arena, "spilled partitions");
-	split = lake_alloc(arena, sizeof *split);
+	split = lake_alloc(arena, sizeof *split + (sizeof(Partition) << bits));
+	split->bits = bits;
 	split->arena = arena;
 	split->buffers = lake_arena_create(arena, "spill buffers");
 	split->parent = spill->reading;
@@ -93,6 +94,12 @@ hash_spill_split(HashSpill *spill)
 	split->counters = spill->counters;
 	split->current = -1;
 	spill->writing = split;
+}
+
+void
+hash_spill_split(HashSpill *spill)
+{
+	hash_spill_split_into(spill, DEFAULT_PARTITION_BITS);
 }
 
 /* A BlockSink for a Partition. */
@@ -125,17 +132,20 @@ void
 hash_spill_write(HashSpill *spill, const WordColumn *columns, const uint64_t *hashes,
 				 uint32_t count)
 {
+	RowPartitions rows;
 	Split	   *split;
 
 	hash_spill_split(spill);
 	split = spill->writing;
 	split->rows += count;
-	for (uint32_t i = 0; i < count; i++)
+	word_partition_rows(hashes, count, split->depth, split->bits, &rows);
+	for (int i = 0; i < 1 << split->bits; i++)
 	{
-		/* This must be independent of earlier splits and of hash table slots. */
-		Partition  *partition =
-			&split->partitions[word_mix(hashes[i], split->depth) >> (64 - PARTITION_BITS)];
+		Partition  *partition = &split->partitions[i];
+		uint32_t	length = rows.starts[i + 1] - rows.starts[i];
 
+		if (length == 0)
+			continue;
 		if (partition->writer == NULL)
 		{
 			partition->split = split;
@@ -144,8 +154,8 @@ hash_spill_write(HashSpill *spill, const WordColumn *columns, const uint64_t *ha
 													partition);
 			spill->counters->partitions++;
 		}
-		block_writer_add(partition->writer, columns, &i, 1);
-		partition->rows++;
+		block_writer_add(partition->writer, columns, rows.rows + rows.starts[i], length);
+		partition->rows += length;
 	}
 }
 
@@ -156,7 +166,7 @@ hash_spill_next_pass(HashSpill *spill)
 {
 	if (spill->writing != NULL)
 	{
-		for (int i = 0; i < PARTITION_COUNT; i++)
+		for (int i = 0; i < 1 << spill->writing->bits; i++)
 		{
 			if (spill->writing->partitions[i].writer != NULL)
 				block_writer_flush(spill->writing->partitions[i].writer);
@@ -165,7 +175,7 @@ hash_spill_next_pass(HashSpill *spill)
 		spill->reading = spill->writing;
 		spill->writing = NULL;
 	}
-	while (spill->reading != NULL && ++spill->reading->current == PARTITION_COUNT)
+	while (spill->reading != NULL && ++spill->reading->current == 1 << spill->reading->bits)
 	{
 		Split	   *finished = spill->reading;
 

@@ -31,6 +31,12 @@ extern HashSpill *hash_spill_create(LakeArena *arena, const WordType *const *typ
 extern void hash_spill_split(HashSpill *spill);
 
 /*
+ * Like hash_spill_split(), with 2^bits partitions instead of 32.  bits is from 1 to
+ * MAX_PARTITION_BITS.  Each partition has a buffer of 10 to 130 kB.
+ */
+extern void hash_spill_split_into(HashSpill *spill, int bits);
+
+/*
  * Splits the current pass, and writes count rows of the columns to the partitions
  * that their hashes select.  Throws if the file cannot be written.
  */

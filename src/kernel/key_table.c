@@ -51,7 +51,7 @@ static uint64_t *
 allocate_slots(LakeArena *arena, size_t count)
 {
 	const size_t piece = (size_t) 1 << 17;
-	uint64_t   *slots = lake_alloc_raw(arena, count * sizeof *slots);
+	uint64_t   *slots = word_alloc_large(arena, count * sizeof *slots);
 
 	for (size_t i = 0; i < count; i += piece)
 	{
@@ -85,18 +85,27 @@ key_table_reserve(KeyTable *table, uint32_t key_count)
 	bits = slot_bits_for(key_count);
 	mask = ((size_t) 1 << bits) - 1;
 	slots = allocate_slots(table->records.arena, mask + 1);
-	for (size_t i = 0; i < old_count; i++)
+	for (size_t start = 0; start < old_count; start += 1 << MIN_SLOT_BITS)
 	{
-		uint64_t	slot = table->slots[i];
-		size_t		position = slot >> (64 - bits);
+		uint64_t	used[1 << MIN_SLOT_BITS];
+		int			count = 0;
 
-		if (i % 65536 == 0)
+		if (start % 65536 == 0)
 			lake_check_interrupts();
-		if (slot == 0)
-			continue;
-		while (slots[position] != 0)
-			position = (position + 1) & mask;
-		slots[position] = slot;
+		/* A branch on whether a slot is used would be unpredictable. */
+		for (size_t i = 0; i < 1 << MIN_SLOT_BITS; i++)
+		{
+			used[count] = table->slots[start + i];
+			count += used[count] != 0;
+		}
+		for (int i = 0; i < count; i++)
+		{
+			size_t		position = used[i] >> (64 - bits);
+
+			while (slots[position] != 0)
+				position = (position + 1) & mask;
+			slots[position] = used[i];
+		}
 	}
 	replace_slots(table, slots, bits);
 }
@@ -108,72 +117,125 @@ key_table_discard(KeyTable *table)
 	record_array_discard(&table->records);
 }
 
-static bool
-keys_equal(const KeyTable *table, const uint8_t *record, const WordColumn *columns,
-		   uint32_t row)
+/* How the keys of a batch are compared */
+typedef enum Comparison
 {
+	COMPARE_ONE_WORD,
+	COMPARE_TWO_WORDS,
+	COMPARE_WORDS,
+	COMPARE_VALUES,				/* some by their type's function */
+	COMPARE_NULLABLE_VALUES
+} Comparison;
+
+static Comparison
+choose_comparison(const KeyTable *table, const WordColumn *columns)
+{
+	Comparison	comparison = table->key_count == 1 ? COMPARE_ONE_WORD :
+		table->key_count == 2 ? COMPARE_TWO_WORDS : COMPARE_WORDS;
+
+	for (int i = 0; i < table->key_count; i++)
+	{
+		if (columns[i].nulls != NULL || table->records.columns[i].has_nulls)
+			return COMPARE_NULLABLE_VALUES;
+		if (table->records.types[i]->equal != NULL)
+			comparison = COMPARE_VALUES;
+	}
+	return comparison;
+}
+
+static inline __attribute__((always_inline))
+bool
+keys_equal(const KeyTable *table, const Word *record, const WordColumn *columns, uint32_t row,
+		   Comparison comparison)
+{
+	if (comparison <= COMPARE_TWO_WORDS)
+		return record[0] == columns[0].values[row] &&
+			(comparison == COMPARE_ONE_WORD || record[1] == columns[1].values[row]);
 	for (int i = 0; i < table->key_count; i++)
 	{
 		const WordType *type = table->records.types[i];
-		Word		stored = ((const Word *) record)[i];
 		Word		value = columns[i].values[row];
-		bool		is_null = word_is_null(&columns[i], row);
 
-		if (is_null != record_is_null(&table->records, record, i))
+		if (comparison == COMPARE_NULLABLE_VALUES && word_is_null(&columns[i], row) !=
+			record_is_null(&table->records, (const uint8_t *) record, i))
 			return false;
-		if (stored != value && (type->equal == NULL || !type->equal(type, stored, value)))
+		if (record[i] != value && (comparison == COMPARE_WORDS || type->equal == NULL ||
+								   !type->equal(type, record[i], value)))
 			return false;
 	}
 	return true;
 }
 
-/* Can the keys be compared as bare words? */
+/* Can the rows be stored as bare words? */
 static bool
-has_plain_keys(const KeyTable *table, const WordColumn *columns)
+has_plain_columns(const RecordArray *records, const WordColumn *columns)
 {
-	for (int i = 0; i < table->key_count; i++)
+	for (int i = 0; i < records->column_count; i++)
 	{
-		if (table->records.types[i]->equal != NULL || columns[i].nulls != NULL ||
-			table->records.columns[i].has_nulls)
+		if (records->types[i]->size != NULL || columns[i].nulls != NULL)
 			return false;
 	}
 	return true;
 }
 
-static void
+/*
+ * Loads the slots of a batch, the records that they probably lead to, and the values of
+ * those.  A mispredicted branch would keep the cache misses from overlapping, so each
+ * step has its own loop without any.
+ *
+ * Unless this is inlined, GCC concludes that it has no effect, and removes the call.
+ */
+static inline __attribute__((always_inline))
+void
 prefetch(const KeyTable *table, const uint64_t *hashes, uint32_t count)
 {
-	const uint32_t distance = 16;
+	const uint64_t *slots = table->slots;
 	int			shift = 64 - table->slot_bits;
+	size_t		mask = ((size_t) 1 << table->slot_bits) - 1;
+	uint32_t	ids[VECTOR_ROWS];
+	uint32_t	found = 0;
 
-	for (uint32_t i = 0; i < count + distance; i++)
+	for (uint32_t i = 0; i < count; i++)
+		__builtin_prefetch(&slots[hashes[i] >> shift]);
+	for (uint32_t i = 0; i < count; i++)
 	{
-		if (i < count)
-			__builtin_prefetch(&table->slots[hashes[i] >> shift]);
-		if (i >= distance)
-		{
-			uint64_t	hash = hashes[i - distance];
-			uint64_t	slot = table->slots[hash >> shift];
+		size_t		position = hashes[i] >> shift;
+		uint64_t	slot = slots[(position + ((slots[position] ^ hashes[i]) >> 32 != 0)) & mask];
 
-			if (slot != 0 && ((slot ^ hash) & HASH_MASK) == 0)
-				__builtin_prefetch(record_at(&table->records, (uint32_t) slot - 1));
+		ids[found] = (uint32_t) slot - 1;
+		found += (slot != 0) & ((slot ^ hashes[i]) >> 32 == 0);
+	}
+	for (uint32_t i = 0; i < found; i++)
+	{
+		const uint8_t *record = record_at(&table->records, ids[i]);
+
+		__builtin_prefetch(record);
+		__builtin_prefetch(record + table->records.width - 1);
+	}
+	for (int key = 0; key < table->key_count; key++)
+	{
+		for (uint32_t i = 0; i < found && table->records.columns[key].has_pointers; i++)
+		{
+			Word		value = ((const Word *) record_at(&table->records, ids[i]))[key];
+
+			__builtin_prefetch(word_to_pointer(value));
+			__builtin_prefetch(word_to_pointer((Word) ((uint64_t) value + 64)));
 		}
 	}
 }
 
-/*
- * Looks up one batch.  plain_keys is a constant: 1 or 2 to compare that many
- * bare words, or 0 to use keys_equal().
- */
+/* Looks up one batch.  The compiler specializes this loop for each comparison. */
 static inline __attribute__((always_inline))
 void
 probe_rows(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
-		   uint32_t count, OnAbsent on_absent, uint32_t first, int plain_keys,
-		   uint32_t *ids)
+		   uint32_t count, OnAbsent on_absent, uint32_t first, Comparison comparison,
+		   uint32_t *restrict ids)
 {
+	RecordArray *records = &table->records;
 	uint64_t   *slots = table->slots;
 	int			shift = 64 - table->slot_bits;
 	size_t		mask = ((size_t) 1 << table->slot_bits) - 1;
+	bool		is_plain = on_absent == ABSENT_APPEND && has_plain_columns(records, columns);
 
 	for (uint32_t row = 0; row < count; row++)
 	{
@@ -183,24 +245,27 @@ probe_rows(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
 
 		for (; (slot = slots[position]) != 0; position = (position + 1) & mask)
 		{
-			const Word *words;
-
-			if (((slot ^ hashes[row]) & HASH_MASK) != 0)
-				continue;
-			words = (const Word *) record_at(&table->records, (uint32_t) slot - 1);
-			if (plain_keys == 0 ? keys_equal(table, (const uint8_t *) words, columns, row) :
-				words[0] == columns[0].values[row] &&
-				(plain_keys == 1 || words[1] == columns[1].values[row]))
+			if (((slot ^ hashes[row]) & HASH_MASK) == 0 &&
+				keys_equal(table, (const Word *) record_at(records, (uint32_t) slot - 1), columns,
+						   row, comparison))
 			{
 				id = (uint32_t) slot - 1;
 				break;
 			}
 		}
 		if (slot == 0 && on_absent != ABSENT_IGNORE &&
-			table->records.value_bytes <= table->max_value_bytes)
+			records->value_bytes <= table->max_value_bytes)
 		{
-			id = on_absent == ABSENT_INDEX ? first + row :
-				record_array_add(&table->records, columns, row);
+			id = on_absent == ABSENT_INDEX ? first + row : records->count;
+			if (is_plain)
+			{
+				Word	   *words = record_array_append(records);
+
+				for (int i = 0; i < records->column_count; i++)
+					words[i] = columns[i].values[row];
+			}
+			else if (on_absent == ABSENT_APPEND)
+				record_array_add(records, columns, row);
 			slots[position] = (hashes[row] & HASH_MASK) | (id + 1);
 			table->slots_used++;
 		}
@@ -209,22 +274,39 @@ probe_rows(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
 }
 
 static void
+probe_hashed(KeyTable *table, const WordColumn *columns, const uint64_t *hashes, uint32_t count,
+			 OnAbsent on_absent, uint32_t first, uint32_t *ids)
+{
+	Comparison	comparison = choose_comparison(table, columns);
+
+	key_table_reserve(table, table->slots_used + (on_absent == ABSENT_IGNORE ? 0 : count));
+	if (table->slot_bits > PREFETCH_SLOT_BITS)
+		prefetch(table, hashes, count);
+	if (comparison == COMPARE_ONE_WORD)
+		probe_rows(table, columns, hashes, count, on_absent, first, COMPARE_ONE_WORD, ids);
+	else if (comparison == COMPARE_TWO_WORDS)
+		probe_rows(table, columns, hashes, count, on_absent, first, COMPARE_TWO_WORDS, ids);
+	else if (comparison == COMPARE_WORDS)
+		probe_rows(table, columns, hashes, count, on_absent, first, COMPARE_WORDS, ids);
+	else
+		probe_rows(table, columns, hashes, count, on_absent, first, comparison, ids);
+}
+
+static void
 probe(KeyTable *table, const WordColumn *columns, uint32_t count, OnAbsent on_absent,
 	  uint32_t first, uint32_t *ids)
 {
 	uint64_t	hashes[VECTOR_ROWS];
-	int			plain_keys = has_plain_keys(table, columns) ? table->key_count : 0;
 
-	key_table_reserve(table, table->slots_used + (on_absent == ABSENT_IGNORE ? 0 : count));
 	word_hash_rows(table->records.types, columns, table->key_count, count, hashes);
-	if (table->slot_bits > PREFETCH_SLOT_BITS)
-		prefetch(table, hashes, count);
-	if (plain_keys == 1)
-		probe_rows(table, columns, hashes, count, on_absent, first, 1, ids);
-	else if (plain_keys == 2)
-		probe_rows(table, columns, hashes, count, on_absent, first, 2, ids);
-	else
-		probe_rows(table, columns, hashes, count, on_absent, first, 0, ids);
+	probe_hashed(table, columns, hashes, count, on_absent, first, ids);
+}
+
+void
+key_table_lookup(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
+				 uint32_t count, bool inserts, uint32_t *ids)
+{
+	probe_hashed(table, columns, hashes, count, inserts ? ABSENT_APPEND : ABSENT_IGNORE, 0, ids);
 }
 
 void

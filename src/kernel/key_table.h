@@ -38,6 +38,10 @@ extern void key_table_find(KeyTable *table, const WordColumn *columns, uint32_t 
 extern void key_table_insert(KeyTable *table, const WordColumn *columns, uint32_t count,
 							 uint32_t *ids);
 
+/* Inserts or only finds the rows, whose hashes come from word_hash_rows(). */
+extern void key_table_lookup(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
+							 uint32_t count, bool inserts, uint32_t *ids);
+
 /*
  * Like key_table_insert(), for rows that are already the consecutive records
  * from number "first" on.  Of records with equal keys, the first one is found.

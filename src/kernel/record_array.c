@@ -13,6 +13,10 @@
 #define LARGE_ARRAY_BYTES	((size_t) 192 << 20)
 #define SLAB_BYTES			((size_t) 32 << 20)
 
+/* A medium array grows by smaller slabs, which can still hold huge pages. */
+#define MEDIUM_ARRAY_BYTES	((size_t) 12 << 20)
+#define MEDIUM_SLAB_BYTES	((size_t) 8 << 20)
+
 static size_t
 align_size(size_t size)
 {
@@ -42,18 +46,22 @@ record_array_init(RecordArray *array, LakeArena *arena, const WordType *const *t
 static uint8_t *
 allocate(RecordArray *array, size_t size)
 {
-	if (record_array_size(array) < LARGE_ARRAY_BYTES || size > SLAB_BYTES / 16)
+	size_t		used = record_array_size(array);
+	size_t		slab_size = used < LARGE_ARRAY_BYTES ? MEDIUM_SLAB_BYTES : SLAB_BYTES;
+
+	if (used < MEDIUM_ARRAY_BYTES || size > slab_size / 16)
 		return lake_alloc_raw(array->arena, size);
 	if (size > array->slab_free_bytes)
 	{
-		void	  **slab = lake_alloc_raw(array->arena, SLAB_BYTES);
+		void	  **slab = word_alloc_large(array->arena, slab_size);
 
 		*slab = array->slab;
 		array->slab = slab;
-		array->slab_free_bytes = SLAB_BYTES - sizeof(Word);
+		array->slab_end = (uint8_t *) slab + slab_size;
+		array->slab_free_bytes = slab_size - sizeof(Word);
 	}
 	array->slab_free_bytes -= size;
-	return (uint8_t *) array->slab + (SLAB_BYTES - array->slab_free_bytes - size);
+	return array->slab_end - array->slab_free_bytes - size;
 }
 
 void
@@ -69,8 +77,8 @@ record_array_discard(RecordArray *array)
 	}
 }
 
-static void
-add_block(RecordArray *array)
+void
+record_array_grow(RecordArray *array)
 {
 	size_t		block = array->count / RECORDS_PER_BLOCK;
 
@@ -84,7 +92,8 @@ add_block(RecordArray *array)
 									 capacity * sizeof(uint8_t *));
 		array->block_capacity = capacity;
 	}
-	array->blocks[block] = allocate(array, RECORDS_PER_BLOCK * array->width);
+	array->blocks[block] = memset(allocate(array, RECORDS_PER_BLOCK * array->width), 0,
+								  RECORDS_PER_BLOCK * array->width);
 }
 
 /* Copies size bytes to an aligned address in the array. */
@@ -115,17 +124,9 @@ uint32_t
 record_array_add(RecordArray *array, const WordColumn *columns, uint32_t row)
 {
 	int			column_count = array->column_count;
-	Word	   *words;
-	uint8_t    *rest;
+	Word	   *words = record_array_append(array);
+	uint8_t    *rest = (uint8_t *) (words + column_count);
 
-	if (array->count % RECORDS_PER_BLOCK == 0)
-		add_block(array);
-	words = (Word *) record_at(array, array->count);
-	rest = (uint8_t *) (words + column_count);
-	if (array->width == (size_t) (column_count + 1) * sizeof(Word))
-		words[column_count] = 0;
-	else
-		memset(rest, 0, array->width - (size_t) column_count * sizeof(Word));
 	for (int i = 0; i < column_count; i++)
 	{
 		const WordType *type = array->types[i];
@@ -144,7 +145,7 @@ record_array_add(RecordArray *array, const WordColumn *columns, uint32_t row)
 		}
 		words[i] = value;
 	}
-	return array->count++;
+	return array->count - 1;
 }
 
 WordColumn

@@ -35,6 +35,7 @@ typedef struct RecordArray
 	uint8_t    *free_space;		/* for more values */
 	size_t		free_bytes;
 	void	   *slab;			/* the latest, which links to the one before */
+	uint8_t    *slab_end;
 	size_t		slab_free_bytes;
 } RecordArray;
 
@@ -52,6 +53,9 @@ extern void record_array_init(RecordArray *array, LakeArena *arena,
  */
 extern uint32_t record_array_add(RecordArray *array, const WordColumn *columns,
 								 uint32_t row);
+
+/* Adds a block of zeroed records, for record_array_append(). */
+extern void record_array_grow(RecordArray *array);
 
 /* Returns one column of count records, in arena.  Pointers are into the array. */
 extern WordColumn record_array_column(LakeArena *arena, const RecordArray *array,
@@ -78,6 +82,15 @@ static inline uint8_t *
 record_at(const RecordArray *array, uint32_t id)
 {
 	return array->blocks[id / RECORDS_PER_BLOCK] + (id % RECORDS_PER_BLOCK) * array->width;
+}
+
+/* Appends a record of zeros, and returns its words.  Throws LIMIT if the array is full. */
+static inline Word *
+record_array_append(RecordArray *array)
+{
+	if (array->count % RECORDS_PER_BLOCK == 0)
+		record_array_grow(array);
+	return (Word *) record_at(array, array->count++);
 }
 
 static inline void *

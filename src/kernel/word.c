@@ -1,9 +1,12 @@
 /*
  * Selecting and hashing the rows of word columns.
  */
+#include <sys/mman.h>
+
 #include "kernel/word.h"
 
 #define FREE_STEP_BYTES ((size_t) 64 << 20)
+#define HUGE_PAGE_BYTES ((size_t) 2 << 20)
 
 const WordType word_type_plain = {0};
 
@@ -49,6 +52,22 @@ uint32_t *
 word_alloc_rows(LakeArena *arena, uint32_t count)
 {
 	return lake_alloc_raw(arena, count * sizeof(uint32_t));
+}
+
+void *
+word_alloc_large(LakeArena *arena, size_t size)
+{
+	uint8_t    *data = lake_alloc_raw(arena, size);
+
+#ifdef MADV_HUGEPAGE
+	size_t		skip = -(uintptr_t) data % HUGE_PAGE_BYTES;
+
+	/* This is only advice, so a failure does not matter. */
+	if (size >= skip + HUGE_PAGE_BYTES)
+		(void) madvise(data + skip, (size - skip) / HUGE_PAGE_BYTES * HUGE_PAGE_BYTES,
+					   MADV_HUGEPAGE);
+#endif
+	return data;
 }
 
 void
@@ -174,4 +193,24 @@ word_hash_rows(const WordType *const *types, const WordColumn *columns, int key_
 			hashes[i] = word_mix(hashes[i], word_is_null(&columns[key], i) ? 0 :
 								 type->hash(type, values[i]));
 	}
+}
+
+void
+word_partition_rows(const uint64_t *hashes, uint32_t count, uint64_t seed, int bits,
+					RowPartitions *result)
+{
+	uint8_t		partitions[VECTOR_ROWS];
+	uint32_t   *starts = result->starts;
+
+	memset(starts, 0, sizeof *starts << bits);
+	for (uint32_t i = 0; i < count; i++)
+	{
+		partitions[i] = (uint8_t) (word_mix(hashes[i], seed) >> (64 - bits));
+		starts[partitions[i]]++;
+	}
+	for (int i = 1; i < 1 << bits; i++)
+		starts[i] += starts[i - 1];
+	starts[1 << bits] = count;
+	for (uint32_t i = count; i-- > 0;)
+		result->rows[--starts[partitions[i]]] = i;
 }

@@ -9,6 +9,7 @@
 #include "kernel/word_block.h"
 
 #define BLOCK_BYTES		((size_t) 32 << 10)
+#define MAX_VALUE_BYTES BLOCK_BYTES /* a block ends when it has more */
 #define MIN_BLOCK_ROWS	8
 
 /* The first two are the bytes of false and true, for use as NULL flags. */
@@ -30,6 +31,7 @@ struct BlockWriter
 	LakeArena  *arena;
 	const WordType *const *types;
 	int			column_count;
+	bool		has_pointers;	/* can any column have them? */
 	BlockSink	sink;
 	void	   *arg;
 	BlockHeader header;
@@ -65,6 +67,8 @@ block_writer_create(LakeArena *arena, const WordType *const *types, int column_c
 	writer->arena = arena;
 	writer->types = types;
 	writer->column_count = column_count;
+	for (int i = 0; i < column_count; i++)
+		writer->has_pointers |= types[i]->size != NULL;
 	writer->sink = sink;
 	writer->arg = arg;
 	writer->header.capacity = (uint32_t) capacity;
@@ -92,13 +96,17 @@ add_value(BlockWriter *writer, Word value, size_t size)
 	return (Word) offset;
 }
 
-void
-block_writer_add(BlockWriter *writer, const WordColumn *columns, const uint32_t *rows,
-				 uint32_t count)
+/*
+ * Stores the columns that can have pointers, for as many of count rows as the block has
+ * room for, and returns their number.
+ */
+static uint32_t
+add_pointers(BlockWriter *writer, const WordColumn *columns, const uint32_t *rows, uint32_t count)
 {
-	BlockHeader *header = &writer->header;
+	const BlockHeader *header = &writer->header;
+	uint32_t	i;
 
-	for (uint32_t i = 0; i < count; i++)
+	for (i = 0; i < count && writer->size <= writer->fixed_size + MAX_VALUE_BYTES; i++)
 	{
 		for (int column = 0; column < writer->column_count; column++)
 		{
@@ -107,19 +115,60 @@ block_writer_add(BlockWriter *writer, const WordColumn *columns, const uint32_t 
 			CellKind	kind = CELL_WORD;
 			size_t		size;
 
+			if (type->size == NULL)
+				continue;
 			if (word_is_null(&columns[column], rows[i]))
 				kind = CELL_NULL;
-			else if (type->size != NULL && (size = type->size(type, value)) > 0)
+			else if ((size = type->size(type, value)) > 0)
 			{
 				kind = CELL_POINTER;
 				value = add_value(writer, value, size);
 			}
-			block_words(writer->data, header, column)[header->count] = value;
-			block_kinds(writer->data, header, writer->column_count, column)[header->count] =
+			block_words(writer->data, header, column)[header->count + i] = value;
+			block_kinds(writer->data, header, writer->column_count, column)[header->count + i] =
 				(uint8_t) kind;
 		}
-		if (++header->count == header->capacity ||
-			writer->size > writer->fixed_size + 2 * BLOCK_BYTES)
+	}
+	return i;
+}
+
+static void
+add_words(BlockWriter *writer, int index, WordColumn column, const uint32_t *rows, uint32_t count)
+{
+	const BlockHeader *header = &writer->header;
+	Word	   *words = block_words(writer->data, header, index) + header->count;
+	uint8_t    *kinds = block_kinds(writer->data, header, writer->column_count, index) +
+		header->count;
+
+	for (uint32_t i = 0; i < count; i++)
+	{
+		words[i] = column.values[rows[i]];
+		kinds[i] = word_is_null(&column, rows[i]) ? CELL_NULL : CELL_WORD;
+	}
+}
+
+void
+block_writer_add(BlockWriter *writer, const WordColumn *columns, const uint32_t *rows,
+				 uint32_t count)
+{
+	BlockHeader *header = &writer->header;
+
+	while (count > 0)
+	{
+		uint32_t	room = header->capacity - header->count;
+		uint32_t	length = count < room ? count : room;
+
+		if (writer->has_pointers)
+			length = add_pointers(writer, columns, rows, length);
+		for (int i = 0; i < writer->column_count; i++)
+		{
+			if (writer->types[i]->size == NULL)
+				add_words(writer, i, columns[i], rows, length);
+		}
+		rows += length;
+		count -= length;
+		header->count += length;
+		if (length == room || writer->size > writer->fixed_size + MAX_VALUE_BYTES)
 			block_writer_flush(writer);
 	}
 }
@@ -167,7 +216,7 @@ block_writer_flush(BlockWriter *writer)
 	writer->header = (BlockHeader) {0, capacity};
 	writer->size = writer->fixed_size;
 	/* One huge value must not inflate the buffer of every partition. */
-	if (writer->allocated > writer->fixed_size + 4 * BLOCK_BYTES)
+	if (writer->allocated > writer->fixed_size + 3 * BLOCK_BYTES)
 	{
 		writer->data = lake_realloc(writer->arena, writer->data, writer->size, writer->size);
 		writer->allocated = writer->size;

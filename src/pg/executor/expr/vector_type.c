@@ -164,7 +164,7 @@ static uint64_t
 bytes_hash(const WordType *words, Word word)
 {
 	struct varlena *value = detoast(word);
-	uint64		hash = hash_xxh64(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value), 0);
+	uint64		hash = hash_xxh3(VARDATA_ANY(value), VARSIZE_ANY_EXHDR(value));
 
 	free_if_copy(value, word);
 	return hash;

@@ -187,11 +187,14 @@ write_batch(SharedSource *self, PartitionWriter *writers, const WordColumn *colu
 {
 	MemoryContext caller = MemoryContextSwitchTo(self->memory.context);
 	uint64	   *hashes = palloc(count * sizeof *hashes);
+	RowPartitions rows;
 
 	word_hash_rows(self->types, columns, self->key_count, count, hashes);
-	/* This must be independent of hash table slots, and of hash_spill.c. */
-	for (uint32 i = 0; i < count; i++)
-		write_rows(self, &writers[word_mix(hashes[i], 0) >> (64 - PARTITION_BITS)], columns, &i, 1);
+	/* hash_spill.c uses other seeds. */
+	word_partition_rows(hashes, count, 0, PARTITION_BITS, &rows);
+	for (int i = 0; i < PARTITION_COUNT; i++)
+		write_rows(self, &writers[i], columns, rows.rows + rows.starts[i],
+				   rows.starts[i + 1] - rows.starts[i]);
 	if (self->copies_keys)
 		write_rows(self, &writers[PARTITION_COUNT], columns, word_all_rows(), count);
 	MemoryContextSwitchTo(caller);
