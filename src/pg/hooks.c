@@ -44,6 +44,8 @@
 #include "pg/planner/source_path.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/vector/agg_path.h"
+#include "pg/planner/vector/cte_path.h"
+#include "pg/planner/vector/derived_stats.h"
 #include "pg/planner/vector/join_path.h"
 #include "pg/planner/vector/sets_path.h"
 #include "pg/planner/whole_row.h"
@@ -124,6 +126,8 @@ lake_column_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 		return true;
 	if (root->parse->commandType == CMD_MERGE && merge_keys_estimate(rte, vardata))
 		return true;
+	if (rte->rtekind == RTE_CTE || rte->rtekind == RTE_SUBQUERY)
+		return derived_column_stats(root, rte, attnum, vardata);
 	return lake_relation_stats(root, rte, attnum, vardata);
 }
 
@@ -132,6 +136,8 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 {
 	if (rte->rtekind == RTE_FUNCTION)
 		files_scan_add_path(rel, rte);
+	else if (rte->rtekind == RTE_CTE)
+		vector_cte_add_path(root, rel, rte);
 	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)
 		source_paths_add(root, rel, rte);
 	if (next_relation_paths != NULL)

@@ -27,6 +27,7 @@
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/queue_scan.h"
 #include "pg/executor/scan/scan.h"
+#include "pg/executor/vector/cte_node.h"
 #include "pg/executor/vector/join_node.h"
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
@@ -58,6 +59,7 @@ _PG_init(void)
 	time_travel_init();
 	agg_node_init();
 	sets_node_init();
+	cte_node_init();
 	join_node_init();
 	queue_scan_init();
 	inserter_init();

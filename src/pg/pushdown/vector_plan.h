@@ -14,6 +14,7 @@
 #define VECTOR_NAME_PREFIX	"LakeVector"
 
 #define VECTOR_AGG_NAME		"LakeVectorAgg"
+#define VECTOR_CTE_NAME		"LakeVectorCteScan"
 #define VECTOR_JOIN_NAME	"LakeVectorHashJoin"
 
 /* Indexes of the items in custom_private */

@@ -344,6 +344,17 @@ create_source(PlanState *plan, bool subplans_are_stable)
 BatchSource *
 plan_source_create(VectorNode *node, int child)
 {
-	return create_source(list_nth(node->state.custom_ps, child),
-						 boolVal(vector_node_private(node, VECTOR_PRIVATE_STABLE_SUBPLANS)));
+	return plan_source_create_for(node, list_nth(node->state.custom_ps, child));
+}
+
+BatchSource *
+plan_source_create_for(VectorNode *node, PlanState *plan)
+{
+	return create_source(plan, boolVal(vector_node_private(node, VECTOR_PRIVATE_STABLE_SUBPLANS)));
+}
+
+bool
+plan_source_reads_ahead(const BatchSource *source)
+{
+	return source->rewind != rewind_rows || !((const RowSource *) source)->can_fail;
 }

@@ -12,4 +12,10 @@
  */
 extern BatchSource *plan_source_create(VectorNode *node, int child);
 
+/* Like plan_source_create(), for any plan that the node executes. */
+extern BatchSource *plan_source_create_for(VectorNode *node, PlanState *plan);
+
+/* Returns false if the source delivers single rows to a caller that may stop. */
+extern bool plan_source_reads_ahead(const BatchSource *source);
+
 #endif							/* LAKE_PLAN_SOURCE_H */

@@ -1,0 +1,85 @@
+-- Materialized CTEs in batches, compared with heap tables
+\getenv work LAKE_WORK
+CREATE SERVER vector_cte FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'work');
+CREATE SCHEMA vector_cte;
+SET search_path = vector_cte;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/twins.psql
+\i :srcdir/sql/include/vector.psql
+CALL create_twins('', $$
+    SELECT g AS id, nullif(g % 7, 3) AS k, 2000 + g % 5 AS year, nullif(g % 90 * 0.25, 1)::numeric(12, 2) AS d,
+           (10::numeric ^ (g % 30) + g)::numeric(38, 3) AS wide, date '1999-12-01' + g % 70 AS day,
+           ('{1, 22, x, NULL, ""}'::text[])[g % 5 + 1] AS s, repeat(md5(g::text), g % 4) AS long
+    FROM generate_series(1, 3000) g$$);
+CREATE TABLE local AS SELECT g AS id, 0 AS n FROM generate_series(1, 5) g;
+ANALYZE local;
+-- Also shows how many references have used a spool.
+CREATE FUNCTION verify_spool(query text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    plan jsonb;
+BEGIN
+    EXECUTE 'EXPLAIN (ANALYZE, VERBOSE, FORMAT json) ' || replace(query, '@', 'lake') INTO plan;
+    RETURN jsonb_array_length(jsonb_path_query_array(plan,
+               'strict $.** ? (exists(@."CTE Name") && exists(@."Peak Memory Usage"))')) || ' spooled, ' || verify(query);
+END $$;
+\set all 'WITH t AS MATERIALIZED (SELECT * FROM @)'
+
+-- References with different columns, or none, in joins, subqueries and other CTEs
+SELECT verify_spool(:'all' || 'SELECT a.s, a.wide, b.long, b.d FROM t a JOIN t b ON a.id = b.id + 1');
+SELECT verify_spool(:'all' || 'SELECT count(*), (SELECT count(*) FROM t) FROM t');
+SELECT verify_spool(:'all' || 'SELECT count(*) FROM t WHERE d = (SELECT max(d) FROM t)');
+SELECT verify_spool(:'all' || ', u AS MATERIALIZED (SELECT k, sum(d) FROM t GROUP BY k) SELECT * FROM u JOIN t USING (k)');
+SELECT verify_spool(:'all' || 'SELECT sum(id) FROM (SELECT id FROM t UNION ALL SELECT k FROM t WHERE s = ''x'') u');
+SELECT verify_spool(:'all' || 'SELECT l.id, x FROM local l LEFT JOIN (SELECT k, coalesce(s, ''-'') x FROM t) a ON k = l.id');
+SELECT verify_spool(:'all' || 'SELECT count(*) FROM t WHERE random() < 2 AND now() IS NOT NULL');
+SELECT verify_spool('WITH t AS MATERIALIZED (SELECT * FROM @ WHERE id + 0 < 0) SELECT * FROM t a FULL JOIN t b USING (id)');
+SELECT verify_spool('WITH t AS MATERIALIZED (SELECT id FROM @ ORDER BY -id) SELECT id FROM t LIMIT 3');
+SELECT is_counted(:'all' || 'SELECT count(*) FROM t JOIN local USING (id)', 'Rows Removed By Runtime Filter');
+SELECT verify_spool(:'all' || 'SELECT sum(d) FROM t JOIN local USING (id)');
+
+-- Only the rows that are fetched can fail.
+\set failing 'WITH t AS MATERIALIZED (SELECT id, 100 / (id - 30) AS q FROM @)'
+SELECT verify_spool(:'failing' || '(SELECT q FROM t LIMIT 2) UNION ALL (SELECT q FROM t OFFSET 27 LIMIT 2)');
+SELECT verify(:'failing' || 'SELECT q FROM t OFFSET 27 LIMIT 3');
+SELECT verify_spool(:'failing' || 'SELECT id FROM local l WHERE EXISTS (SELECT FROM t WHERE t.id > l.id + 20)');
+
+-- Rescans, with and without a change of the CTE's parameters
+SELECT verify_spool(:'all' || 'SELECT (SELECT max(id) FROM t WHERE k < l.id) FROM local l');
+SELECT verify_spool('SELECT (WITH t AS MATERIALIZED (SELECT id, k FROM @ WHERE k < l.id)
+                             SELECT count(*) + (SELECT max(k) FROM t) FROM t a JOIN t b USING (id)) FROM local l');
+SELECT verify_spool('SELECT x.* FROM local l, LATERAL (WITH t AS MATERIALIZED (SELECT id * l.id AS v FROM @)
+                                                       SELECT v FROM t OFFSET 20 * l.id LIMIT 1) x');
+SELECT verify_spool('WITH RECURSIVE t AS MATERIALIZED (SELECT id, id / 2 AS parent FROM @),
+                     r AS (SELECT 1 AS id UNION SELECT t.id FROM r JOIN t ON parent = r.id) SELECT count(*) FROM r');
+
+-- Spilling
+SET work_mem = '64kB';
+SELECT verify_spool(:'all' || 'SELECT * FROM t UNION ALL SELECT * FROM t');
+SELECT is_counted(:'all' || 'SELECT * FROM t', 'Disk Usage');
+SELECT verify_spool('SELECT (WITH t AS MATERIALIZED (SELECT long FROM @ WHERE k < l.id)
+                             SELECT max(long) || (SELECT count(long) FROM t) FROM t) FROM local l');
+SET temp_file_limit = '64kB';
+SELECT sorted_answer(:'all' || 'SELECT count(long), count(wide) FROM t', 'lake')::text ~ '53400' AS exceeds_limit;
+RESET temp_file_limit;
+RESET work_mem;
+
+-- The spool is not used if any reference needs a CTE Scan, or rows can be rechecked.
+SELECT verify_spool(:'all' || 'SELECT a, b.s FROM t a JOIN t b USING (id)');
+SELECT verify_spool(:'all' || 'SELECT id FROM local WHERE id IN (SELECT min(k) + 1 FROM t) FOR UPDATE');
+SELECT verify_spool('WITH t AS (SELECT id, random() AS r FROM @) SELECT count(*) FROM t a JOIN t b USING (id, r)');
+SELECT verify_spool('WITH t AS MATERIALIZED (SELECT id, (k, s) AS r FROM @) SELECT r FROM t WHERE id = 1');
+SELECT verify_spool('WITH t AS MATERIALIZED (SELECT 1 / (3 - id) FROM @ LIMIT 100) SELECT * FROM t LIMIT 2');
+WITH t AS MATERIALIZED (SELECT * FROM lake) UPDATE local SET n = (SELECT count(*) FROM t WHERE k = local.id) RETURNING *;
+
+BEGIN;
+DECLARE c SCROLL CURSOR WITH HOLD FOR WITH t AS MATERIALIZED (SELECT id, s FROM lake) SELECT * FROM t;
+FETCH 2 FROM c;
+FETCH PRIOR FROM c;
+COMMIT;
+FETCH LAST FROM c;
+CLOSE c;
+
+-- Estimates come from the statistics of the tables.
+SELECT (regexp_match(properties(
+    'WITH t AS MATERIALIZED (SELECT id, year, ''a'' AS kind FROM @ UNION ALL SELECT id, year, ''b'' FROM @)
+     SELECT * FROM t WHERE year = 2001 AND kind = ''a''', '{Plan Rows}', 'COSTS'), '\d+'))[1] AS estimate;
