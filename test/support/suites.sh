@@ -302,6 +302,16 @@ suite_differential()
 	return $status
 }
 
+suite_postgres()
+{
+	: "${POSTGRES_SOURCE:?must name a source tree of PostgreSQL}"
+	test/support/deps.sh python3-psycopg2 &&
+		cluster_create "jit = off" "statement_timeout = 1min" \
+			"session_preload_libraries = 'lakefdw'" || return 1
+	/usr/bin/python3 test/differential/regression.py "$POSTGRES_SOURCE" &&
+		! grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+}
+
 suite_corpus()
 {
 	cluster_create && run_programs "python3 test/corpus/run_parquet.py" \
