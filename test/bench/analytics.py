@@ -1,17 +1,21 @@
-"""Measures TPC-H and other analytical queries, and checks them against DuckDB.
+"""Measures analytical queries, and checks them against DuckDB.
 
 Environment:
-  SCALE     the TPC-H scale factor (default 1)
-  SUITES    some of: tpch unanalyzed heap single local parallel small cancel
+  SCALE     the scale factor (default 1)
+  SUITES    some of: tpch tpcds clickbench everyday single local heap parallel small cancel,
+            or one of the first four followed by "-stock"
+  CLICKBENCH_QUERIES  the file postgresql/queries.sql of ClickBench, without which that suite is left out
   QUERIES   names of the queries to run, such as "q01 q17 top_n"
   TIMEOUT   seconds after which a query is canceled (default 60 times SCALE, at least 60)
   RESULTS   the JSON file to write (default results/analytics.json); see chart.py
 """
 
+import functools
 import json
 import math
 import os
 import pathlib
+import re
 import statistics
 import subprocess
 import sys
@@ -27,16 +31,18 @@ SCALE = os.environ.get("SCALE") or "1"
 QUERIES = os.environ.get("QUERIES", "").split()
 TIMEOUT = float(os.environ.get("TIMEOUT") or 60 * max(float(SCALE), 1))
 RESULTS = pathlib.Path(os.environ.get("RESULTS") or "results/analytics.json")
-DATABASE = "analytics"
+CLICKBENCH_QUERIES = os.environ.get("CLICKBENCH_QUERIES")
 
-# The suites that are compared with DuckDB: schema, and goal for the geometric mean
-COMPARED = {"tpch": ("analyzed", "<= 1.1x, none over 3x"),
-            "unanalyzed": ("unanalyzed", "<= 1.4x, none over 5x"),
-            "heap": ("heap", "none"),
-            "single": ("analyzed", "<= 1.0x"),
-            "local": ("analyzed", "<= 1.3x")}
-ALL_SUITES = [*COMPARED, "parallel", "small", "cancel"]
-SUITES = os.environ.get("SUITES", "").split() or ALL_SUITES
+# The suites that are compared with DuckDB: goals for the geometric mean and for each query
+GOALS = {"tpch": (0.8, 1.5), "tpcds": (0.7, 2), "clickbench": (0.75, 2), "everyday": (0.9, 3)}
+GOALS |= {f"{suite}-stock": (mean * 1.25, 4) for suite, (mean, _) in GOALS.items()}
+GOALS |= {"single": (1, 2), "local": (1, None), "heap": (None, None)}
+ALL_SUITES = [*GOALS, "parallel", "small", "cancel"]
+SUITES = os.environ.get("SUITES", "").split() or [
+    suite for suite in ALL_SUITES if CLICKBENCH_QUERIES or not suite.startswith("clickbench")]
+
+# The "-stock" suites use PostgreSQL's defaults, and tables that have not been analyzed.
+STOCK_SETTINGS = "work_mem = '4MB'", "max_parallel_workers_per_gather = 2", "jit = on"
 
 # A query is not repeated once its runs have taken this many milliseconds.
 REPEAT_MS = 5000
@@ -48,37 +54,86 @@ EXTRA_NODE_MIB = 32
 CANCEL_WORK_MEM = "16MB", "4GB"
 
 
+def dataset_of(suite):
+    """Returns the name of a suite's data, which is also that of its database."""
+    name = suite.removesuffix("-stock")
+    return name if name in ("tpcds", "clickbench", "everyday") else "tpch"
+
+
+@functools.cache
+def load(dataset):
+    """Creates the database of a dataset, and returns a connection to DuckDB with the same tables."""
+    files, warehouse = analytics_data.generate(CACHE, SCALE, dataset), pathlib.Path(LAKE, dataset)
+    analytics_data.create_lake(files, warehouse)
+    Server().run(f"CREATE DATABASE {dataset} TEMPLATE template0 LOCALE 'C.UTF-8'")
+    server, duck = Server(dataset), Duck()
+    analytics_data.create_schemas(server, warehouse, files)
+    analytics_data.create_views(duck, files)
+    if dataset == "tpch":
+        analytics_data.create_local_tables(server, duck)
+        if "heap" in SUITES:
+            analytics_data.copy_to_heap(server, "heap", [table for table in analytics_data.KEYS if table != "events"])
+    return duck
+
+
 def queries(suite):
-    if suite in ("single", "local", "small", "cancel"):
-        found = analytics_data.own_queries(suite)
-    else:
+    name = suite.removesuffix("-stock")
+    if name == "tpcds":
+        found = analytics_data.tpcds_queries(analytics_data.generate(CACHE, SCALE, name))
+    elif name == "clickbench":
+        found = analytics_data.clickbench_queries(CLICKBENCH_QUERIES, SCALE)
+    elif name in ("tpch", "heap", "parallel"):
         found = [query for query in analytics_data.tpch_queries()
                  if suite != "parallel" or query.name in ("q01", "q09")]
+    else:
+        found = analytics_data.own_queries(name)
     return [query for query in found if not QUERIES or query.name in QUERIES]
 
 
-def connect(schema, *settings):
-    server = Server(DATABASE)
-    for setting in f"search_path = {schema}", f"statement_timeout = {TIMEOUT * 1000:.0f}", *settings:
+class ParallelServer(Server):
+    """A connection whose CPU time includes that of its parallel workers, in clock ticks."""
+
+    def cpu(self):
+        def fields(pid):
+            return pathlib.Path(f"/proc/{pid}/stat").read_text("utf-8").rpartition(")")[2].split()
+
+        # The postmaster accounts for a worker only when it has reaped it.
+        time.sleep(0.05)
+        postmaster = fields(fields(self.pid)[1])
+        return super().cpu() + (int(postmaster[13]) + int(postmaster[14])) * 1000 / os.sysconf("SC_CLK_TCK")
+
+
+def connect(suite, *settings):
+    is_stock = suite.endswith("-stock")
+    server = (ParallelServer if is_stock else Server)(dataset_of(suite))
+    schema = "unanalyzed" if is_stock else "heap" if suite == "heap" else "analyzed"
+    for setting in (f"search_path = {schema}", f"statement_timeout = {TIMEOUT * 1000:.0f}",
+                    *STOCK_SETTINGS * is_stock, *settings):
         server.run(f"SET {setting}")
     return server
 
 
-def check_answer(query, ours, theirs):
+def is_same(ours, theirs):
     """Requires equal values, except where DuckDB computes with floats."""
-    def is_same(our, their):
+    def is_same_value(our, their):
         if isinstance(their, float) and our is not None:
-            return math.isclose(our, their, rel_tol=1e-9)
+            return math.isclose(our, their, rel_tol=1e-9, abs_tol=1e-12)
         return our == their
 
-    # The ORDER BY of Q11 has ties.
-    if query.name == "q11":
-        ours, theirs = sorted(ours), sorted(theirs)
-    if len(ours) != len(theirs):
-        sys.exit(f"{query.name} returned {len(ours)} rows, but {len(theirs)} in DuckDB")
-    for our, their in zip(ours, theirs):
-        if len(our) != len(their) or not all(map(is_same, our, their)):
-            sys.exit(f"{query.name} returned {our}, but {their} in DuckDB")
+    return len(ours) == len(theirs) and all(
+        len(our) == len(their) and all(map(is_same_value, our, their)) for our, their in zip(ours, theirs))
+
+
+def check_answer(query, ours, theirs):
+    if not is_same(ours, theirs):
+        sys.exit(f"{query.name} returned {str(ours)[:500]}, but {str(theirs)[:500]} in DuckDB")
+
+
+def without_ties(sql, columns):
+    """Adds all output columns to the final ORDER BY of a query."""
+    body, limit = re.fullmatch(r"(.*?)(\s+LIMIT \d+(?: OFFSET \d+)?)?[;\s]*", sql, re.S).groups("")
+    return (f"{body}{',' if 'ORDER BY' in body else ' ORDER BY'} "
+            f"{', '.join(str(number + 1) for number in range(columns))}{limit}")
 
 
 def node_memory(server, sql):
@@ -90,8 +145,8 @@ def node_memory(server, sql):
     return round(peak(server.run(f"EXPLAIN (ANALYZE, TIMING off, FORMAT json) {sql}")[1][0][0][0]["Plan"]) / 1024, 1)
 
 
-def node_memory_limit():
-    return connect("public").run("""SELECT pg_size_bytes(current_setting('work_mem')) *
+def node_memory_limit(suite):
+    return connect(suite).run("""SELECT pg_size_bytes(current_setting('work_mem')) *
         current_setting('hash_mem_multiplier')::float8 / 1024 ^ 2""")[1][0][0] + EXTRA_NODE_MIB
 
 
@@ -99,8 +154,7 @@ def compare(suite, query, duck):
     """Returns median CPU times, the memory that the query adds to a new backend,
     and that of its largest vector node.
     """
-    server = connect(COMPARED[suite][0])
-    expected = duck.run(query.duckdb_sql)[1]
+    server = connect(suite)
     ours, theirs, memory, node, timed_out = [], [], None, 0, False
     started = server.cpu()
     try:
@@ -109,10 +163,14 @@ def compare(suite, query, duck):
         node = node_memory(server, query.sql) if suite != "heap" else 0
         while len(ours) < RUNS and sum(ours) < REPEAT_MS:
             started = server.cpu()
-            took, rows = server.run(query.sql)
-            check_answer(query, rows, expected)
-            ours.append(took)
-            theirs.append(duck.run(query.duckdb_sql)[0])
+            (our_ms, rows), (their_ms, expected) = server.run(query.sql), duck.run(query.duckdb_sql)
+            ours.append(our_ms)
+            theirs.append(their_ms)
+        # Many of the standard queries leave the order of some rows open.
+        if len(rows) == len(expected) and not is_same(rows, expected):
+            rows, expected = (engine.run(without_ties(sql, len(rows[0])))[1]
+                              for engine, sql in ((server, query.sql), (duck, query.duckdb_sql)))
+        check_answer(query, rows, expected)
     except psycopg2.errors.QueryCanceled:
         ours, theirs, timed_out = [server.cpu() - started], [duck.run(query.duckdb_sql)[0]], True
     server.connection.close()
@@ -130,10 +188,11 @@ def run_compared(suite, duck):
               f"  {result['ms'] / result['duckdb_ms']:6.2f}x  {note}", flush=True)
     if ratios := [result["ms"] / result["duckdb_ms"] for result in results.values()]:
         bound = "over " if any(result["timed_out"] for result in results.values()) else ""
+        goals = ", ".join(text.format(goal) for text, goal in zip(("<= {:.2f}x", "none over {}x"), GOALS[suite]) if goal)
         print(f"{suite}: geometric mean {bound}{statistics.geometric_mean(ratios):.2f}x,"
-              f" worst {bound}{max(ratios):.2f}x  goal {COMPARED[suite][1]}", flush=True)
+              f" worst {bound}{max(ratios):.2f}x  goal {goals or 'none'}", flush=True)
     if largest := max((result["node_mib"] for result in results.values()), default=0):
-        print(f"{suite}: largest vector node {largest:.0f} MiB  goal <= {node_memory_limit():.0f} MiB", flush=True)
+        print(f"{suite}: largest vector node {largest:.0f} MiB  goal <= {node_memory_limit(suite):.0f} MiB", flush=True)
     return results
 
 
@@ -145,7 +204,7 @@ def elapsed(server, sql):
 
 def run_parallel(duck):
     """Measures elapsed time, so this needs two idle cores."""
-    serial, parallel = connect("analyzed"), connect("analyzed", "max_parallel_workers_per_gather = 1")
+    serial, parallel = connect("tpch"), connect("tpch", "max_parallel_workers_per_gather = 1")
     results = {}
     for query in queries("parallel"):
         check_answer(query, parallel.run(query.sql)[1], duck.run(query.duckdb_sql)[1])
@@ -161,10 +220,7 @@ def run_parallel(duck):
 
 def run_small(duck):
     """Measures short queries, including their planning, with and without vectorized execution."""
-    server = connect("analyzed")
-    if not server.run("SELECT 1 FROM pg_settings WHERE name = 'lakefdw.enable_vectorized'")[1]:
-        print("small: skipped, because this build has no lakefdw.enable_vectorized")
-        return {}
+    server = connect("tpch")
 
     def run(query, vectorized):
         server.run(f"SET lakefdw.enable_vectorized = {vectorized}")
@@ -193,7 +249,7 @@ def run_cancel(duck):
     for query in queries("cancel"):
         expected = duck.run(query.duckdb_sql)[1]
         for work_mem in CANCEL_WORK_MEM:
-            server = connect("analyzed", f"work_mem = '{work_mem}'", "enable_mergejoin = off", "enable_sort = off")
+            server = connect("tpch", f"work_mem = '{work_mem}'", "enable_mergejoin = off", "enable_sort = off")
             server.run(f"CREATE FUNCTION pg_temp.gap() RETURNS float8 LANGUAGE c AS '{library}', 'interrupt_gap'")
             if "LakeVector" not in str(server.run(f"EXPLAIN {query.sql}")[1]):
                 sys.exit(f"{query.name} is not vectorized")
@@ -211,18 +267,15 @@ def run_cancel(duck):
 def measure(server):
     if unknown := set(SUITES) - set(ALL_SUITES):
         sys.exit(f"unknown suites: {' '.join(unknown)}")
-    files, warehouse = analytics_data.generate(CACHE, SCALE), pathlib.Path(LAKE, "analytics")
-    analytics_data.create_lake(files, warehouse)
-    server.run(f"CREATE DATABASE {DATABASE} TEMPLATE template0 LOCALE 'C.UTF-8'")
-    analytics_data.create_schemas(Server(DATABASE), warehouse, "heap" in SUITES)
-    duck = Duck()
-    analytics_data.create_views(duck, files)
+    if not CLICKBENCH_QUERIES and any(suite.startswith("clickbench") for suite in SUITES):
+        sys.exit("the suite clickbench needs CLICKBENCH_QUERIES")
     results = {"scale": SCALE, "postgresql": server.run("SHOW server_version")[1][0][0].split()[0],
                "duckdb": duckdb.__version__, "work_mem": server.run("SHOW work_mem")[1][0][0], "suites": {}}
-    print(f"TPC-H scale factor {SCALE}")
+    print(f"scale factor {SCALE}")
     RESULTS.parent.mkdir(parents=True, exist_ok=True)
     others = {"parallel": run_parallel, "small": run_small, "cancel": run_cancel}
     for suite in SUITES:
-        results["suites"][suite] = run_compared(suite, duck) if suite in COMPARED else others[suite](duck)
+        duck = load(dataset_of(suite))
+        results["suites"][suite] = run_compared(suite, duck) if suite in GOALS else others[suite](duck)
         RESULTS.write_text(json.dumps(results, indent=1) + "\n", "utf-8")
     print(f"wrote {RESULTS}")

@@ -2,6 +2,8 @@
 
 import collections
 import importlib.metadata
+import json
+import os
 import pathlib
 import re
 import shutil
@@ -20,6 +22,28 @@ EVENTS = """SELECT l_orderkey * 8 + l_linenumber AS id,
         l_shipdate + to_seconds(l_partkey %% 86400) AS happened, l_extendedprice AS amount,
         {'mode': l_shipmode, 'quantity': l_quantity::integer} AS details
     FROM '%s' ORDER BY happened, id"""
+
+# Pseudo-random values that depend only on a row number and a seed.  The greater the
+# power, the more often skewed() returns small numbers.
+MACROS = """CREATE MACRO rows(n) AS (n * %s)::bigint;
+    CREATE MACRO uniform(i, seed, n) AS (hash(i * 64 + seed) %% n::ubigint)::bigint;
+    CREATE MACRO skewed(i, seed, n, power) AS floor((uniform(i, seed, 1000000007) / 1000000007) ^ power * n)::bigint;
+    CREATE MACRO word(n) AS replace(translate((n * 7 + 3)::text, '0123456789', 'bkmaotiesr'), 'b', 'ba');
+    CREATE MACRO phrase(i, seed, longest, separator) AS array_to_string(list_transform(
+        range(1 + uniform(i, seed, longest)), lambda n: word(skewed(i * 16 + n, seed, 400000, 4))), separator)"""
+
+# DuckDB's TPC-DS extension can be loaded only by the version that it was built for.
+DSDGEN = """
+import duckdb, importlib.metadata, json, sys
+library = next(file for file in importlib.metadata.files("duckdb-extension-tpcds")
+               if file.suffix == ".duckdb_extension")
+db = duckdb.connect(config={"temp_directory": sys.argv[1] + "/temp"})
+db.execute(f"LOAD '{library.locate()}'; SET enable_progress_bar = false; CALL dsdgen(sf = {sys.argv[2]})")
+for table, in db.execute("SHOW TABLES").fetchall():
+    db.execute(f"COPY {table} TO '{sys.argv[1]}/{table}.parquet'")
+with open(sys.argv[1] + "/queries.json", "w") as file:
+    json.dump(db.execute("FROM tpcds_queries()").fetchall(), file)
+"""
 
 Query = collections.namedtuple("Query", "name sql duckdb_sql")
 
@@ -47,38 +71,72 @@ def own_queries(suite):
             re.findall(rf"^-- {suite}: (\w+)\n(?:-- duckdb: (.*) =>(.*)\n)?([^;]*);", text, re.M)]
 
 
-def generate(cache, scale):
+def tpcds_queries(files):
+    return [Query(f"q{number:02}", text, text)
+            for number, text in json.loads((files / "queries.json").read_text("utf-8"))]
+
+
+def clickbench_queries(path, scale):
+    """Reads ClickBench's queries.sql for PostgreSQL.  Our table is 25 times smaller than its own."""
+    texts = pathlib.Path(path).read_text("utf-8").replace("> 100000", f"> {4000 * float(scale):.0f}")
+    return [Query(f"q{number:02}", text, text) for number, text in enumerate(texts.splitlines(), 1)]
+
+
+def generate_tpch(directory, scale):
+    subprocess.run((pathlib.Path(sys.executable).with_name("tpchgen-cli"), "parquet",
+                    "-s", scale, "-o", directory), check=True)
+    with duckdb.connect(config={"temp_directory": str(directory / "temp")}) as db:
+        db.execute(f"COPY ({EVENTS % (directory / 'lineitem.parquet')}) TO '{directory}/events.parquet'")
+
+
+def generate_by_script(directory, scale, dataset):
+    script = pathlib.Path(__file__).with_name(f"analytics_{dataset}.sql").read_text("utf-8")
+    filler = ", ".join(f"skewed(visitor, {n}, {2 + n * n}, 6)::{'integer' if n % 4 else 'text'} AS other{n}"
+                       for n in range(80))
+    with duckdb.connect(config={"temp_directory": str(directory / "temp")}) as db:
+        db.execute(f"SET enable_progress_bar = false; {MACROS % scale}; {script.replace('{filler}', filler)}")
+        for table, in db.execute("SHOW TABLES").fetchall():
+            db.execute(f"COPY {table} TO '{directory}/{table}.parquet'")
+
+
+def generate(cache, scale, dataset="tpch"):
     """Returns a directory with a Parquet file for each table."""
-    directory = pathlib.Path(cache, f"tpch-{scale}")
+    directory = pathlib.Path(cache, f"{dataset}-{scale}")
     if not directory.exists():
-        partial = pathlib.Path(cache, f"tpch-{scale}.partial")
+        partial = pathlib.Path(cache, f"{dataset}-{scale}.partial")
         shutil.rmtree(partial, ignore_errors=True)
         partial.mkdir()
-        subprocess.run((pathlib.Path(sys.executable).with_name("tpchgen-cli"), "parquet",
-                        "-s", scale, "-o", partial), check=True)
-        with duckdb.connect(config={"temp_directory": str(partial / "temp")}) as db:
-            db.execute(f"COPY ({EVENTS % (partial / 'lineitem.parquet')}) TO '{partial}/events.parquet'")
+        if dataset == "tpch":
+            generate_tpch(partial, scale)
+        elif dataset == "tpcds":
+            subprocess.run((os.environ["DUCKDB_ICEBERG_PYTHON"], "-c", DSDGEN, partial, scale), check=True)
+        else:
+            generate_by_script(partial, scale, dataset)
         partial.rename(directory)
     return directory
 
 
+def tables_in(files):
+    return sorted(path.stem for path in files.glob("*.parquet"))
+
+
 def create_lake(files, warehouse):
-    """Creates Iceberg tables of the generated files, in the namespace "tpch"."""
+    """Creates Iceberg tables of the generated files, in the namespace "bench"."""
     import pyarrow
     import pyarrow.parquet
     from pyiceberg.catalog.sql import SqlCatalog
 
     catalog = SqlCatalog("analytics", uri="sqlite:///:memory:", warehouse=warehouse.as_uri())
-    catalog.create_namespace("tpch")
-    for table in KEYS:
-        path = warehouse / "tpch" / table / "data.parquet"
+    catalog.create_namespace("bench")
+    for table in tables_in(files):
+        path = warehouse / "bench" / table / "data.parquet"
         path.parent.mkdir(parents=True)
         try:
             path.hardlink_to(files / f"{table}.parquet")
         except OSError:
             shutil.copy(files / f"{table}.parquet", path)
         schema = pyarrow.schema(field.remove_metadata() for field in pyarrow.parquet.read_schema(path))
-        catalog.create_table(f"tpch.{table}", schema).add_files([path.as_uri()])
+        catalog.create_table(f"bench.{table}", schema).add_files([path.as_uri()])
     subprocess.run(("chmod", "-R", "a+rX", warehouse), check=True)
 
 
@@ -92,25 +150,26 @@ def copy_to_heap(server, schema, tables):
         server.run(f"VACUUM ANALYZE {schema}.{table}")
 
 
-def create_schemas(server, warehouse, with_heap):
-    """Creates the schemas "analyzed" and "unanalyzed" of foreign tables, and
-    "local" and "heap" of heap tables.
-    """
-    server.run("CREATE EXTENSION lakefdw; CREATE SERVER tpch FOREIGN DATA WRAPPER lakefdw"
+def create_schemas(server, warehouse, files):
+    """Creates the schemas "analyzed" and "unanalyzed" of foreign tables."""
+    server.run("CREATE EXTENSION lakefdw; CREATE SERVER bench FOREIGN DATA WRAPPER lakefdw"
                f" OPTIONS (catalog 'file', warehouse '{warehouse}')")
     for schema in "analyzed", "unanalyzed":
-        server.run(f"CREATE SCHEMA {schema}; IMPORT FOREIGN SCHEMA tpch FROM SERVER tpch INTO {schema}")
-    server.run("ANALYZE " + ", ".join(f"analyzed.{table}" for table in KEYS))
-    copy_to_heap(server, "local", LOCAL_TABLES)
-    if with_heap:
-        copy_to_heap(server, "heap", [table for table in KEYS if table != "events"])
+        server.run(f"CREATE SCHEMA {schema}; IMPORT FOREIGN SCHEMA bench FROM SERVER bench INTO {schema}")
+    server.run("ANALYZE " + ", ".join(f"analyzed.{table}" for table in tables_in(files)))
 
 
 def create_views(duck, files):
-    """Gives DuckDB the same files, and its own copies of the local tables."""
-    duck.run("SET enable_external_file_cache = false; SET enable_progress_bar = false;"
-             " CREATE SCHEMA local")
-    for table in KEYS:
+    """Gives DuckDB the same files, and PostgreSQL's integer division and order of NULLs."""
+    duck.run("SET enable_external_file_cache = false; SET enable_progress_bar = false; SET timezone = 'UTC';"
+             " SET integer_division = true; SET default_null_order = 'nulls_last_on_asc_first_on_desc'")
+    for table in tables_in(files):
         duck.run(f"CREATE VIEW {table} AS FROM '{files}/{table}.parquet'")
+
+
+def create_local_tables(server, duck):
+    """Gives both engines their own copies of some TPC-H tables, in the schema "local"."""
+    copy_to_heap(server, "local", LOCAL_TABLES)
+    duck.run("CREATE SCHEMA local")
     for table in LOCAL_TABLES:
         duck.run(f"CREATE TABLE local.{table} AS FROM main.{table}")

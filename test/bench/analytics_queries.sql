@@ -113,3 +113,109 @@ SELECT max(n) FROM (SELECT sum(l_quantity) AS n FROM lineitem GROUP BY l_orderke
 
 -- cancel: distinct_values
 SELECT count(DISTINCT l_comment) FROM lineitem;
+
+-- cancel: sort
+SELECT l_orderkey, l_linenumber FROM lineitem ORDER BY l_comment, l_orderkey, l_linenumber OFFSET 6000000;
+
+-- cancel: window
+SELECT max(total) FROM (SELECT sum(l_quantity) OVER (PARTITION BY l_returnflag ORDER BY l_partkey) AS total
+	FROM lineitem) w;
+
+-- cancel: percentile
+SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY l_partkey) FROM lineitem;
+
+-- cancel: rollup
+SELECT count(*) FROM (SELECT sum(l_quantity) FROM lineitem GROUP BY ROLLUP (l_partkey, l_suppkey)) r;
+
+-- cancel: cte
+WITH items AS MATERIALIZED (SELECT l_orderkey, l_comment FROM lineitem)
+SELECT (SELECT max(l_orderkey) FROM items), (SELECT max(l_comment) FROM items);
+
+-- cancel: range_join
+SELECT count(*) FROM nation JOIN orders ON o_orderkey BETWEEN n_nationkey * 1000 AND n_nationkey * 200000;
+
+-- The suite "everyday" reads the tables of analytics_everyday.sql.
+
+-- everyday: latest_per_key
+SELECT action, count(*), sum(id) FROM (SELECT action, id,
+	row_number() OVER (PARTITION BY account ORDER BY happened DESC, id) AS place FROM clicks) c
+WHERE place = 1 GROUP BY action ORDER BY action;
+
+-- everyday: distinct_on
+SELECT count(*), sum(amount) FROM (SELECT DISTINCT ON (account) amount FROM purchases
+	ORDER BY account, amount DESC) p;
+
+-- everyday: running_total
+SELECT count(*), max(total) FROM (SELECT sum(amount) OVER (PARTITION BY account ORDER BY id) AS total
+	FROM purchases) p WHERE total > 2000;
+
+-- everyday: share_of_total
+SELECT count(*) FROM (SELECT amount, sum(amount) OVER (PARTITION BY article) AS total FROM purchases) p
+WHERE amount * 10 > total;
+
+-- everyday: sessions
+SELECT count(*) FILTER (WHERE gap > interval '30 minutes')
+FROM (SELECT happened - lag(happened) OVER (PARTITION BY account ORDER BY happened) AS gap FROM clicks) c;
+
+-- everyday: last_page
+SELECT id, account, amount FROM purchases ORDER BY amount, id OFFSET 999000;
+
+-- everyday: union
+SELECT count(*) FROM (SELECT account, article FROM clicks UNION SELECT account, article FROM purchases) u;
+
+-- everyday: except
+SELECT count(*) FROM (SELECT account FROM clicks EXCEPT SELECT account FROM purchases) e;
+
+-- everyday: cte_twice
+WITH kept AS (SELECT account, article, amount FROM purchases WHERE status <> 'returned')
+SELECT (SELECT count(DISTINCT account) FROM kept),
+	(SELECT max(total) FROM (SELECT sum(amount) AS total FROM kept GROUP BY article) a);
+
+-- everyday: rollup
+SELECT country, category, count(*), sum(amount) FROM purchases JOIN accounts USING (account)
+JOIN articles USING (article) GROUP BY ROLLUP (country, category) ORDER BY country, category;
+
+-- everyday: split_url
+SELECT split_part(url, '/', 3) AS host, count(*), max(length(url)) FROM clicks GROUP BY host ORDER BY host;
+
+-- everyday: regex
+-- duckdb: url ~ '/(ba|ko)[a-z]*/.*=4[0-9]$' => regexp_matches(url, '/(ba|ko)[a-z]*/.*=4[0-9]$')
+SELECT count(*) FROM clicks WHERE url ~ '/(ba|ko)[a-z]*/.*=4[0-9]$';
+
+-- everyday: json_text
+-- duckdb: ::jsonb =>::json
+SELECT details::jsonb ->> 'channel' AS channel, sum(amount) FROM purchases GROUP BY channel ORDER BY channel;
+
+-- everyday: unnest
+SELECT label, count(*) FROM (SELECT unnest(labels) AS label FROM clicks) l GROUP BY label ORDER BY label;
+
+-- everyday: percentiles
+SELECT action, percentile_cont(0.5) WITHIN GROUP (ORDER BY latency),
+	percentile_cont(0.99) WITHIN GROUP (ORDER BY latency)
+FROM clicks GROUP BY action ORDER BY action;
+
+-- everyday: local_days
+SELECT date_trunc('day', happened AT TIME ZONE 'Europe/Berlin') AS local_day, count(DISTINCT account) FROM clicks
+GROUP BY local_day ORDER BY local_day;
+
+-- everyday: statistics
+SELECT action, avg(latency), stddev(latency), min(latency), max(latency) FROM clicks GROUP BY action ORDER BY action;
+
+-- everyday: not_in
+SELECT count(*) FROM accounts WHERE account NOT IN (SELECT account FROM purchases WHERE status = 'delivered');
+
+-- everyday: or_join
+SELECT count(*), sum(amount) FROM accounts a JOIN purchases p ON p.account = a.account OR p.account = a.referrer
+WHERE a.account < 200;
+
+-- everyday: range_join
+SELECT country, count(*) FROM clicks JOIN networks ON address BETWEEN low AND high WHERE action = 'refund'
+GROUP BY country ORDER BY country;
+
+-- everyday: above_average
+SELECT count(*) FROM purchases p
+WHERE amount > 1.41421 * (SELECT avg(amount) FROM purchases o WHERE o.account = p.account);
+
+-- everyday: string_agg
+SELECT count(*), max(history) FROM (SELECT string_agg(status, ',' ORDER BY id) AS history FROM purchases
+	GROUP BY account) p;

@@ -105,7 +105,7 @@ def create_tpch():
     analytics_data.create_lake(files, warehouse)
     server = create_database("tpch_mirrors")
     server.run(f"CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '{warehouse}');"
-               " CREATE SCHEMA files; IMPORT FOREIGN SCHEMA tpch FROM SERVER files INTO files")
+               " CREATE SCHEMA files; IMPORT FOREIGN SCHEMA bench FROM SERVER files INTO files")
     tables = {table: key for table, key in analytics_data.KEYS.items() if table != "events"}
     for table, key in tables.items():
         server.run(f"CREATE TABLE {table} AS TABLE files.{table}; ALTER TABLE {table} ADD PRIMARY KEY ({key});"
