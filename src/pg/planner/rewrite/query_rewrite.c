@@ -11,11 +11,15 @@
 #include "pg/config/guc.h"
 #include "pg/planner/rewrite/query_rewrite.h"
 #include "pg/planner/rewrite/rewrite_scope.h"
+#include "pg/planner/rewrite/set_operation.h"
+#include "pg/planner/rewrite/shared_cte.h"
 
 /* Applies each rewrite to one query level, whose subqueries are finished. */
 static void
 rewrite_level(Query *query)
 {
+	rewrite_shared_ctes(query);
+	rewrite_set_operations(query);
 }
 
 static bool

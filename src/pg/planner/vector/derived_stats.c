@@ -9,8 +9,10 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
+#include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/pg_statistic.h"
+#include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "parser/parsetree.h"
 #include "utils/rel.h"
@@ -35,23 +37,45 @@ typedef struct Origins
 
 static bool trace_column(PlannerInfo *root, Index rtindex, AttrNumber attnum, Origins *origins);
 
+/* Returns the conditions of a table that involve no other column. */
+static List *
+own_conditions(const RelOptInfo *rel, const Var *var)
+{
+	List	   *conditions = NIL;
+	ListCell   *cell;
+
+	foreach(cell, rel->baserestrictinfo)
+	{
+		Bitmapset  *columns = NULL;
+
+		pull_varattnos((Node *) lfirst_node(RestrictInfo, cell)->clause, rel->relid, &columns);
+		if (bms_membership(columns) == BMS_SINGLETON &&
+			bms_is_member(var->varattno - FirstLowInvalidHeapAttributeNumber, columns))
+			conditions = lappend(conditions, lfirst(cell));
+	}
+	return conditions;
+}
+
 static bool
-add_table_column(PlannerInfo *root, Node *var, Origins *origins)
+add_table_column(PlannerInfo *root, Var *var, Origins *origins)
 {
 	VariableStatData data;
 	bool		is_default;
+	List	   *conditions;
 	double		distinct;
 
-	examine_variable(root, var, 0, &data);
-	distinct = get_variable_numdistinct(&data, &is_default);
+	examine_variable(root, (Node *) var, 0, &data);
+	conditions = own_conditions(data.rel, var);
+	distinct = clamp_row_est(get_variable_numdistinct(&data, &is_default) *
+							 clauselist_selectivity(root, conditions, 0, JOIN_INNER, NULL));
 	origins->distinct = Max(origins->distinct, Min(distinct, data.rel->rows));
-	if (origins->count++ == 0 && HeapTupleIsValid(data.statsTuple))
+	if (origins->count++ == 0 && conditions == NIL && HeapTupleIsValid(data.statsTuple))
 	{
 		origins->statistic = heap_copytuple(data.statsTuple);
 		origins->acl_ok = data.acl_ok;
 	}
 	ReleaseVariableStats(data);
-	return !is_default;
+	return !is_default || conditions != NIL;
 }
 
 /* Adds the origins of an expression.  Like the following, returns false if they are unknown. */
@@ -72,7 +96,7 @@ trace_expression(PlannerInfo *root, Node *expr, Origins *origins)
 		root->simple_rel_array[var->varno] == NULL)
 		return false;
 	if (planner_rt_fetch(var->varno, root)->rtekind == RTE_RELATION)
-		return add_table_column(root, expr, origins);
+		return add_table_column(root, (Var *) expr, origins);
 	return trace_column(root, var->varno, var->varattno, origins);
 }
 
