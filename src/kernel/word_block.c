@@ -224,6 +224,12 @@ block_writer_flush(BlockWriter *writer)
 }
 
 uint32_t
+block_row_count(const uint8_t *block)
+{
+	return ((const BlockHeader *) block)->count;
+}
+
+uint32_t
 block_decode(uint8_t *block, int column_count, WordColumn *columns)
 {
 	BlockHeader header;

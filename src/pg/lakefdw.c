@@ -27,6 +27,7 @@
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/queue_scan.h"
 #include "pg/executor/scan/scan.h"
+#include "pg/executor/sort/sort_node.h"
 #include "pg/executor/vector/cte_node.h"
 #include "pg/executor/vector/join_node.h"
 #include "pg/hooks.h"
@@ -61,6 +62,7 @@ _PG_init(void)
 	sets_node_init();
 	cte_node_init();
 	join_node_init();
+	sort_node_init();
 	queue_scan_init();
 	inserter_init();
 	launcher_init();

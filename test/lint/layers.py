@@ -22,7 +22,7 @@ LAYERS = """
     runtime
     base base/roaring
     types
-    codec | io io/local io/http io/cache io/aws io/remote io/s3 io/azure io/gcs | compute | kernel
+    codec | io io/local io/http io/cache io/aws io/remote io/s3 io/azure io/gcs | compute | kernel kernel/sort
     avro | parquet/format parquet/encoding parquet/read parquet/write
     table table/graph
     data/avro data/sort data/write data/read
@@ -39,7 +39,7 @@ LAYERS = """
     pg/mirror
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
-    pg/executor/scan pg/executor/modify pg/executor/expr pg/executor/vector pg/executor/agg | pg/planner/rewrite pg/planner pg/planner/vector
+    pg/executor/scan pg/executor/modify pg/executor/expr pg/executor/vector pg/executor/agg pg/executor/sort | pg/planner/rewrite pg/planner pg/planner/vector
     pg/merge
     pg/commands
     pg/functions

@@ -74,6 +74,7 @@ reads_to_end(const Parent *parent, const PlanState *child)
 		case T_ProjectSetState:
 		case T_ResultState:
 		case T_SubqueryScanState:
+		case T_UniqueState:
 			return parent->is_read_to_end;
 		default:
 			return false;

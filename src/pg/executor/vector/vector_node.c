@@ -12,6 +12,8 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "utils/ruleutils.h"
 
@@ -60,12 +62,42 @@ vector_node_cast(PlanState *state)
 	return NULL;
 }
 
+/* Expression mutator that turns window functions into ordinary calls. */
+static Node *
+remove_windows(Node *node, void *arg)
+{
+	WindowFunc *call = (WindowFunc *) node;
+
+	if (node == NULL || !IsA(node, WindowFunc))
+		return expression_tree_mutator(node, remove_windows, arg);
+	return (Node *) makeFuncExpr(call->winfnoid, call->wintype, copyObject(call->args),
+								 call->wincollid, call->inputcollid, COERCE_EXPLICIT_CALL);
+}
+
+/*
+ * EXPLAIN in PostgreSQL 18 fails on a window function outside a WindowAgg node.  Those in
+ * the scan tuple's description are needed until the planner's last step, for which there
+ * is no hook, and only for their types afterwards.  A cached plan is changed only once.
+ */
+static void
+hide_window_functions(CustomScan *plan)
+{
+	MemoryContext caller;
+
+	if (!contain_window_function((Node *) plan->custom_scan_tlist))
+		return;
+	caller = MemoryContextSwitchTo(GetMemoryChunkContext(plan));
+	plan->custom_scan_tlist = (List *) remove_windows((Node *) plan->custom_scan_tlist, NULL);
+	MemoryContextSwitchTo(caller);
+}
+
 void
 vector_node_begin(VectorNode *node, int eflags)
 {
 	ListCell   *cell;
 
 	vector_nodes_are_used = true;
+	hide_window_functions(vector_node_plan(node));
 	batch_memory_init(&node->memory);
 	node->state.ss.ps.qual = ExecInitQual(vector_node_quals(node), &node->state.ss.ps);
 	foreach(cell, vector_node_plan(node)->custom_plans)

@@ -1,0 +1,153 @@
+/*
+ * Comparing words in the order of a B-tree operator class.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/typcache.h"
+
+#include "pg/datum/numeric_build.h"
+#include "pg/executor/sort/order_key.h"
+#include "pg/pushdown/sort_plan.h"
+#include "pg/util/compat.h"
+
+static OrderKind
+order_kind(const VectorType *type, Oid operator)
+{
+	const TypeCacheEntry *entry = lookup_type_cache(type->base,
+													TYPECACHE_LT_OPR | TYPECACHE_GT_OPR);
+
+	if (type->base == TEXTOID || type->base == VARCHAROID || type->base == BPCHAROID ||
+		type->base == BYTEAOID)
+		return ORDER_STRING;
+	if (operator != entry->lt_opr && operator != entry->gt_opr)
+		return ORDER_OTHER;
+	return type->kind <= DATUM_INT64 ? ORDER_INTEGER :
+		type->kind == DATUM_DOUBLE ? ORDER_DOUBLE :
+		type->kind == DATUM_NUMERIC ? ORDER_DECIMAL :
+		type->base == FLOAT4OID ? ORDER_FLOAT : ORDER_OTHER;
+}
+
+OrderKey *
+order_keys_create(const VectorNode *node, const List *items)
+{
+	OrderKey   *keys = palloc0_array(OrderKey, list_length(items));
+
+	for (int i = 0; i < list_length(items); i++)
+	{
+		const List *item = list_nth(items, i);
+		Oid			operator = list_nth_oid(item, ORDER_KEY_OPERATOR);
+		OrderKey   *key = &keys[i];
+
+		key->column = list_nth_oid(item, ORDER_KEY_COLUMN);
+		key->type = vector_type_create(exprType((Node *) vector_node_attribute(node, key->column)));
+		key->kind = order_kind(key->type, operator);
+		key->support.ssup_cxt = CurrentMemoryContext;
+		key->support.ssup_collation = list_nth_oid(item, ORDER_KEY_COLLATION);
+		key->support.ssup_nulls_first = list_nth_oid(item, ORDER_KEY_NULLS_FIRST);
+		key->support.abbreviate = true;
+		PrepareSortSupportFromOrderingOp(operator, &key->support);
+	}
+	return keys;
+}
+
+void
+order_keys_explain(VectorNode *node, const char *label, const OrderKey *keys, int first, int count,
+				   List *ancestors, ExplainState *es)
+{
+	List	   *texts = NIL;
+
+	for (int i = first; i < first + count; i++)
+	{
+		const SortSupportData *support = &keys[i].support;
+		Node	   *expr = (Node *) vector_node_attribute(node, keys[i].column);
+		Var		   *column = makeVar(INDEX_VAR, keys[i].column + 1, exprType(expr),
+									 exprTypmod(expr), exprCollation(expr), 0);
+		char	   *text = vector_node_deparse(node, (Node *) column, ancestors, es);
+
+		if (OidIsValid(support->ssup_collation) &&
+			support->ssup_collation != get_typcollation(exprType(expr)))
+			text = psprintf("%s COLLATE %s", text,
+							quote_identifier(get_collation_name(support->ssup_collation)));
+		texts = lappend(texts, psprintf("%s%s%s", text, support->ssup_reverse ? " DESC" : "",
+										support->ssup_nulls_first == support->ssup_reverse ? "" :
+										support->ssup_nulls_first ? " NULLS FIRST" :
+										" NULLS LAST"));
+	}
+	if (texts != NIL)
+		ExplainPropertyList(label, texts, es);
+}
+
+/* Room for a packed decimal as a numeric */
+typedef struct NumericSpace
+{
+	int64		words[NUMERIC_BUILD64_SIZE / sizeof(int64)];
+} NumericSpace;
+
+static inline Datum
+key_datum(const OrderKey *key, Word word, NumericSpace *space)
+{
+	if (key->type->kind != DATUM_NUMERIC || !packed_is_valid(word))
+		return (Datum) word;
+	numeric_build64(space, packed_value(word), packed_scale(word));
+	return PointerGetDatum(space);
+}
+
+int
+order_key_compare(OrderKey *key, Word a, Word b)
+{
+	SortSupport support = &key->support;
+	NumericSpace left;
+	NumericSpace right;
+
+	if (key->kind == ORDER_INTEGER || a == b || (key->kind == ORDER_DECIMAL && packed_align(&a, &b)))
+		return (a > b) - (a < b);
+	CHECK_FOR_INTERRUPTS();
+	return (support->abbrev_converter != NULL ? support->abbrev_full_comparator :
+			support->comparator) (key_datum(key, a, &left), key_datum(key, b, &right), support);
+}
+
+Datum
+order_key_abbreviate(OrderKey *key, Word word)
+{
+	NumericSpace space;
+
+	CHECK_FOR_INTERRUPTS();
+	return key->support.abbrev_converter == NULL ? 0 :
+		key->support.abbrev_converter(key_datum(key, word, &space), &key->support);
+}
+
+bool
+order_key_is_identical(const OrderKey *key, Word a, Word b)
+{
+	Size		size;
+
+	if (a == b)
+		return true;
+	size = vector_type_size(key->type, a);
+	return size > 0 && size == vector_type_size(key->type, b) &&
+		memcmp(word_to_pointer(a), word_to_pointer(b), size) == 0;
+}
+
+int
+order_keys_compare(OrderKey *keys, int count, const WordColumn *a, uint32 i, const WordColumn *b,
+				   uint32 j)
+{
+	for (OrderKey *key = keys; key < keys + count; key++)
+	{
+		int			order = word_is_null(&b[key->column], j) - word_is_null(&a[key->column], i);
+
+		if (order != 0)
+			return key->support.ssup_nulls_first ? order : -order;
+		/* Two NULLs have identical words. */
+		order = order_key_compare(key, a[key->column].values[i], b[key->column].values[j]);
+		if (order != 0)
+			return (order < 0) != key->support.ssup_reverse ? -1 : 1;
+	}
+	return 0;
+}

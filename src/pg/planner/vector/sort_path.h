@@ -1,0 +1,31 @@
+/*
+ * Paths for vectorized sorting, ORDER BY and DISTINCT ON.
+ */
+#ifndef LAKE_SORT_PATH_H
+#define LAKE_SORT_PATH_H
+
+#include "nodes/pathnodes.h"
+
+/* Can a sort or window node pass on the columns of a path? */
+extern bool vector_sort_can_read(PlannerInfo *root, const Path *input);
+
+/*
+ * Like create_sort_path(), but returns NULL if vectorized sorting is not possible.  Each
+ * of the pathkeys must be a column of the input.  rel must be an upper relation.
+ */
+extern Path *vector_sort_path_create(PlannerInfo *root, RelOptInfo *rel, Path *input,
+									 List *pathkeys);
+
+/*
+ * Tells a path from vector_sort_path_create() that only the first "bound" rows are needed
+ * of each group that ties on group_count pathkeys.  If is_dense, rows that tie on all
+ * pathkeys count as one.  The sort may still return other rows.
+ */
+extern void vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64 bound,
+									   bool is_dense);
+
+/* Adds paths to output.  The arguments are those of create_upper_paths_hook. */
+extern void vector_sort_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
+								  RelOptInfo *output);
+
+#endif							/* LAKE_SORT_PATH_H */
