@@ -95,7 +95,6 @@ CREATE FUNCTION verify_rewrite(query text) RETURNS text LANGUAGE sql
 -- A plain scan is inlined, unless its conditions might run after others that fail.
 \set twice ' SELECT count(*) FROM t a JOIN t b USING (id) WHERE a.id < 100 AND 1 / b.k = 0'
 SELECT verify_rewrite('WITH t AS (SELECT id, k + 0 AS k FROM @ WHERE k <> 0)' || :'twice');
-SELECT verify_rewrite('WITH t AS (SELECT id, k FROM @ WHERE k > 0 UNION ALL SELECT id, year FROM @)' || :'twice');
 SELECT verify_rewrite('WITH t AS (SELECT id, k FROM @ WHERE abs(k + 1) - 1 <> 0)' || :'twice');
 SELECT verify_rewrite('WITH t AS (SELECT id, length(s) + 1 AS k FROM @)' || :'twice');
 SELECT verify_rewrite('WITH t AS (SELECT id, year AS k FROM @ LIMIT 5000)' || :'twice');
@@ -105,18 +104,20 @@ SELECT verify_rewrite('WITH t AS MATERIALIZED (SELECT id, year AS k FROM @)' || 
 \set grouped 'WITH t AS (SELECT k, year, sum(d) FROM @ GROUP BY 1, 2) '
 SELECT verify_rewrite(:'grouped' || 'SELECT * FROM t a JOIN t b USING (k) WHERE a.year = 2001 AND 2001 + 1 = b.year AND a.k < 5');
 SELECT verify_rewrite(:'grouped' || 'SELECT *, (SELECT max(sum) FROM t WHERE year > 2003) FROM t WHERE year IN (2000, 2001)');
-SELECT verify_rewrite(:'grouped' || 'SELECT * FROM t a LEFT JOIN t b ON a.k = b.k AND b.year = 2002 WHERE a.year = 2001');
+SELECT verify_rewrite(:'grouped' || 'SELECT * FROM t a LEFT JOIN t b USING (k) WHERE b.year = 2002 AND a.year = 2001');
 SELECT verify_rewrite(:'grouped' || 'SELECT * FROM t a LEFT JOIN t b ON a.k = b.k AND b.year = 2002 AND a.year = 2001');
 SELECT verify_rewrite(:'grouped' || 'SELECT * FROM t a FULL JOIN t b ON a.k = b.k AND b.year = 2002 WHERE a.year = 2001');
 SELECT verify_rewrite(:'grouped' || 'SELECT * FROM t a WHERE year = 2001 AND EXISTS (SELECT FROM t WHERE a.year = 2001 AND sum > a.sum + 20)');
 SELECT verify_rewrite(:'grouped' || 'SELECT *, (WITH t AS (SELECT 1 AS year) SELECT count(*) FROM t WHERE year = 1)
                                      FROM t a JOIN t b USING (k) WHERE a.year = 2001 AND b.year = 2001');
-SELECT verify_rewrite('WITH u AS (SELECT * FROM @), t AS (SELECT DISTINCT k, year FROM u)
+SELECT verify_rewrite('WITH t AS (SELECT k, year FROM @ UNION SELECT id % 2, year FROM @)
                        SELECT * FROM t a JOIN t b USING (k) WHERE a.year = 2001 AND b.year = 2002');
 SELECT verify_rewrite('SELECT (WITH t AS (SELECT year, count(*) FROM @ WHERE k + 0 < l.id GROUP BY 1)
                                SELECT a.count - b.count FROM t a, t b WHERE a.year = 2001 AND b.year = 2004) FROM local l');
 SELECT verify_rewrite('WITH t AS (SELECT year, rank() OVER (ORDER BY id) FROM @)
                        SELECT max(rank) FROM t WHERE year = 2001 UNION ALL SELECT max(rank) FROM t WHERE year = 2002');
+SELECT verify_rewrite('WITH t AS (SELECT extract(year FROM day) AS year, count(*) FROM @ GROUP BY 1)
+                       SELECT * FROM t a, t b WHERE a.year = 1999 AND b.year = 2001 - 2');
 -- The cast must not run before the join.
 SELECT verify_rewrite('WITH t AS (SELECT s::int AS n FROM @ a JOIN local l ON a.id = l.id * 5)
                        SELECT count(*) FROM t a, t b WHERE a.n = 1 AND b.n < 5');

@@ -32,7 +32,8 @@ typedef struct SharedCte
 	dlist_node	link;
 	PlanState  *plan;			/* of the CTE's query */
 	int			node_count;
-	List	   *columns;		/* the plan's column for each of the spool's */
+	Bitmapset  *columns;		/* of the plan that the spool has */
+	int			column_count;
 	bool		is_started;
 	BatchSource *input;			/* reads the plan */
 	const WordType **types;
@@ -54,7 +55,6 @@ typedef struct VectorCte
 	VectorNode	node;
 	CteScanState *scan;
 	SharedCte  *shared;
-	int		   *columns;		/* the spool's column for each attribute */
 	BatchSource *row_input;		/* reads the CTE Scan, if there is no spool */
 	SpoolCursor *cursor;
 	const WordColumn *block;
@@ -101,21 +101,6 @@ find_shared(PlanState *plan)
 	return shared;
 }
 
-/* Returns the spool's column for a column of the plan, adding it if necessary. */
-static int
-request_column(SharedCte *shared, int column)
-{
-	ListCell   *cell;
-
-	foreach(cell, shared->columns)
-	{
-		if (lfirst_int(cell) == column)
-			return foreach_current_index(cell);
-	}
-	shared->columns = lappend_int(shared->columns, column);
-	return list_length(shared->columns) - 1;
-}
-
 /*
  * The CTE's plan can feed either the spool or the tuplestore of the CTE Scans, so it must
  * have no readers but us.  Each scan has allocated one read pointer, and EvalPlanQual
@@ -137,7 +122,6 @@ start_shared(VectorCte *self, bool may_stop)
 {
 	SharedCte  *shared = self->shared;
 	TupleDesc	desc = ExecGetResultType(shared->plan);
-	ListCell   *cell;
 
 	shared->is_started = true;
 	if (!can_spool(self))
@@ -146,12 +130,12 @@ start_shared(VectorCte *self, bool may_stop)
 	/* A block for each row would be far larger than a tuple. */
 	if (may_stop && !plan_source_reads_ahead(shared->input))
 		return;
-	shared->types = palloc(sizeof *shared->types * list_length(shared->columns));
-	foreach(cell, shared->columns)
-		shared->types[foreach_current_index(cell)] =
-			&vector_type_create(TupleDescAttr(desc, lfirst_int(cell))->atttypid)->words;
-	shared->spool = word_spool_create(lake_current_arena(), shared->types,
-									  list_length(shared->columns), work_mem * (Size) 1024);
+	shared->types = palloc(sizeof *shared->types * desc->natts);
+	for (int i = -1; (i = bms_next_member(shared->columns, i)) >= 0;)
+		shared->types[shared->column_count++] =
+			&vector_type_create(TupleDescAttr(desc, i)->atttypid)->words;
+	shared->spool = word_spool_create(lake_current_arena(), shared->types, shared->column_count,
+									  work_mem * (Size) 1024);
 }
 
 /* Adds the plan's next batch to the spool. */
@@ -165,13 +149,14 @@ extend_spool(SharedCte *shared, bool may_stop)
 	{
 		MemoryContext caller = batch_memory_begin(&shared->memory);
 		uint32		count = batch_reader_begin(reader, shared->input, may_stop);
+		int			column = -1;
 
-		columns = palloc(sizeof *columns * list_length(shared->columns));
-		for (int i = 0; i < list_length(shared->columns) && count > 0 &&
-			 !reader->attempt.is_abandoned; i++)
+		columns = palloc(sizeof *columns * shared->column_count);
+		for (int i = 0; i < shared->column_count && count > 0 && !reader->attempt.is_abandoned; i++)
 		{
-			columns[i] = shared->input->fetch(shared->input, list_nth_int(shared->columns, i),
-											  reader->rows, count, &reader->attempt);
+			column = bms_next_member(shared->columns, column);
+			columns[i] = shared->input->fetch(shared->input, column, reader->rows, count,
+											  &reader->attempt);
 			batch_attempt_charge_copy(&reader->attempt, shared->types[i], &columns[i], count);
 		}
 		MemoryContextSwitchTo(caller);
@@ -185,6 +170,20 @@ extend_spool(SharedCte *shared, bool may_stop)
 }
 
 /* ---- batches ---- */
+
+static int
+plan_column(const VectorCte *self, int attribute)
+{
+	return castNode(Var, vector_node_attribute(&self->node, attribute))->varattno - 1;
+}
+
+static WordColumn
+select_rows(const VectorCte *self, int attribute, const uint32 *rows, uint32 count)
+{
+	int			index = bms_member_index(self->shared->columns, plan_column(self, attribute));
+
+	return word_select(lake_current_arena(), &self->block[index], rows, count);
+}
 
 static void
 start_reading(VectorCte *self, bool may_stop)
@@ -208,8 +207,7 @@ apply_filter(VectorCte *self, CteFilter *entry)
 
 	if (entry->filter->bits == NULL || count == 0 || entry->batches_to_skip-- > 0)
 		return;
-	keys = word_select(lake_current_arena(), &self->block[self->columns[entry->attribute]],
-					   self->accepted, count);
+	keys = select_rows(self, entry->attribute, self->accepted, count);
 	self->accepted_count = key_filter_test(entry->filter->bits, &keys, self->accepted, count,
 										   self->filter_buffer);
 	self->accepted = self->filter_buffer;
@@ -271,7 +269,7 @@ cte_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Bat
 
 	if (self->row_input != NULL)
 		return self->row_input->fetch(self->row_input, column, rows, count, attempt);
-	return word_select(lake_current_arena(), &self->block[self->columns[column]],
+	return select_rows(self, column,
 					   word_select_rows(lake_current_arena(), self->rows, rows, count), count);
 }
 
@@ -302,11 +300,8 @@ cte_begin(CustomScanState *state, EState *estate, int eflags)
 	state->custom_ps = NIL;
 	self->shared = find_shared(self->scan->cteplanstate);
 	self->shared->node_count++;
-	self->columns = palloc(sizeof *self->columns * list_length(columns));
 	for (int i = 0; i < list_length(columns); i++)
-		self->columns[i] =
-			request_column(self->shared,
-						   castNode(Var, vector_node_attribute(&self->node, i))->varattno - 1);
+		self->shared->columns = bms_add_member(self->shared->columns, plan_column(self, i));
 }
 
 /*

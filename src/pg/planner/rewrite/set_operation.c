@@ -74,17 +74,6 @@ find_recursion(Node *node, void *arg)
 	return expression_tree_walker(node, find_recursion, arg);
 }
 
-/* Is node an operation of this kind that compares rows as its parent does? */
-static bool
-is_compatible(const Node *node, SetOperation kind, const SetOperationStmt *parent)
-{
-	const SetOperationStmt *child = (const SetOperationStmt *) node;
-
-	return IsA(node, SetOperationStmt) && child->op == kind &&
-		equal(child->colTypes, parent->colTypes) &&
-		equal(child->colCollations, parent->colCollations);
-}
-
 /* ---- building queries ---- */
 
 static Node *
@@ -125,22 +114,15 @@ make_integer(int value)
 static List *
 take_arms(List *arms, Query *original, Node *node, const SetOperationStmt *parent, int side)
 {
+	const SetOperationStmt *child = (SetOperationStmt *) node;
 	Query	   *arm;
 
 	check_stack_depth();
-	if (is_compatible(node, SETOP_UNION, parent))
-	{
-		arms = take_arms(arms, original, ((SetOperationStmt *) node)->larg, parent, side);
-		return take_arms(arms, original, ((SetOperationStmt *) node)->rarg, parent, side);
-	}
-	/* (a EXCEPT b) EXCEPT c is a EXCEPT (b UNION c). */
-	if (parent->op == SETOP_EXCEPT && node == parent->larg && is_convertible(node) &&
-		is_compatible(node, SETOP_EXCEPT, parent))
-	{
-		parent = (SetOperationStmt *) node;
-		return take_arms(take_arms(arms, original, parent->larg, parent, 0), original, parent->rarg,
-						 parent, 1);
-	}
+	if (IsA(node, SetOperationStmt) && child->op == SETOP_UNION &&
+		equal(child->colTypes, parent->colTypes) &&
+		equal(child->colCollations, parent->colCollations))
+		return take_arms(take_arms(arms, original, child->larg, parent, side), original,
+						 child->rarg, parent, side);
 	arm = take_query(original, node);
 	if (parent->op != SETOP_UNION)
 	{

@@ -1,7 +1,7 @@
 /*
  * Rewrites of CTEs that have several references, which PostgreSQL computes in full.
  *
- * A CTE that merely scans lake tables is inlined.  Reading the files again costs little
+ * A CTE that merely scans a lake table is inlined.  Reading the files again costs little
  * more than reading a spool, and each reference can then skip files and use workers.
  *
  * Any other CTE is still computed once.  But if every reference compares a column with
@@ -111,14 +111,13 @@ add_conjuncts(List *list, Node *clause)
 
 /* ---- inlining ---- */
 
-/* Expression walker that finds a subquery, or a computation on strings or the like. */
+/* Expression walker that finds a user-defined function, or a string or the like. */
 static bool
 find_expensive(Node *node, void *arg)
 {
-	if (node == NULL || IsA(node, Const))
+	if (node == NULL)
 		return false;
-	if (IsA(node, SubLink) ||
-		(IsA(node, Var) && !get_typbyval(exprType(node)) && exprType(node) != NUMERICOID) ||
+	if ((IsA(node, Var) && !get_typbyval(exprType(node)) && exprType(node) != NUMERICOID) ||
 		(IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid >= FirstGenbkiObjectId) ||
 		(IsA(node, OpExpr) && ((OpExpr *) node)->opno >= FirstGenbkiObjectId))
 		return true;
@@ -136,101 +135,51 @@ is_single_operator(Node *clause)
 		 !contain_mutable_functions((Node *) ((OpExpr *) clause)->args));
 }
 
-/* Does a query only scan tables?  node is its FROM item, or one of its set operations. */
+/* Does a query only scan a lake table? */
 static bool
-is_cheap(const Query *query, Node *node, bool may_filter)
+is_cheap(const Query *query, bool may_filter)
 {
-	const RangeTblEntry *rte;
-	const Query *subquery;
+	const RangeTblEntry *rte = list_length(query->rtable) == 1 ? linitial(query->rtable) : NULL;
 	ListCell   *cell;
 
-	check_stack_depth();
-	if (IsA(node, SetOperationStmt))
-		return ((SetOperationStmt *) node)->op == SETOP_UNION && ((SetOperationStmt *) node)->all &&
-			is_cheap(query, ((SetOperationStmt *) node)->larg, may_filter) &&
-			is_cheap(query, ((SetOperationStmt *) node)->rarg, may_filter);
-	if (IsA(node, RangeTblRef))
-	{
-		rte = rt_fetch(((RangeTblRef *) node)->rtindex, query->rtable);
-		if (rte->rtekind == RTE_SUBQUERY)
-			return query->jointree->quals == NULL &&
-				is_cheap(query, (Node *) rte->subquery, may_filter);
-		return rte->rtekind == RTE_RELATION && rte->securityQuals == NIL &&
-			rte->tablesample == NULL && rewrite_reads_lake((Node *) rte);
-	}
-	subquery = (const Query *) node;
-	if (!IsA(node, Query) || subquery->hasAggs || subquery->hasWindowFuncs ||
-		subquery->hasTargetSRFs || subquery->groupClause != NIL || subquery->groupingSets != NIL ||
-		subquery->havingQual != NULL || subquery->distinctClause != NIL ||
-		subquery->sortClause != NIL || subquery->limitCount != NULL ||
-		subquery->limitOffset != NULL || subquery->rowMarks != NIL || subquery->cteList != NIL)
+	if (rte == NULL || rte->rtekind != RTE_RELATION || rte->securityQuals != NIL ||
+		rte->tablesample != NULL || query->hasAggs || query->hasWindowFuncs ||
+		query->hasTargetSRFs || query->hasSubLinks || query->groupClause != NIL ||
+		query->groupingSets != NIL || query->havingQual != NULL || query->distinctClause != NIL ||
+		query->sortClause != NIL || query->limitCount != NULL || query->limitOffset != NULL ||
+		query->rowMarks != NIL)
 		return false;
-	if (subquery->setOperations != NULL)
-		return is_cheap(subquery, subquery->setOperations, may_filter);
-	foreach(cell, add_conjuncts(NIL, subquery->jointree->quals))
+	foreach(cell, add_conjuncts(NIL, query->jointree->quals))
 	{
 		if (!may_filter || !is_single_operator(lfirst(cell)))
 			return false;
 	}
-	foreach(cell, subquery->targetList)
+	foreach(cell, query->targetList)
 	{
 		Node	   *expr = (Node *) lfirst_node(TargetEntry, cell)->expr;
 
 		if (as_column(expr) == NULL && find_expensive(expr, NULL))
 			return false;
 	}
-	return list_length(subquery->jointree->fromlist) == 1 &&
-		is_cheap(subquery, linitial(subquery->jointree->fromlist), may_filter);
+	return rewrite_reads_lake((Node *) rte);
 }
 
 /* ---- finding the conditions of the references ---- */
 
 /*
- * Adds the conjuncts without which the rows of a relation have no effect on a join tree.
- * Returns false if the tree does not contain the relation.
+ * Returns copies of the comparisons on a relation in WHERE, with range table index 1.  They
+ * also reject the rows that an outer join adds if the relation loses some.
  */
-static bool
-add_filters(Node *node, int rtindex, List **filters)
-{
-	ListCell   *cell;
-
-	check_stack_depth();
-	if (IsA(node, JoinExpr))
-	{
-		const JoinExpr *join = (JoinExpr *) node;
-		bool		is_left = add_filters(join->larg, rtindex, filters);
-
-		if (!is_left && !add_filters(join->rarg, rtindex, filters))
-			return false;
-		if (join->jointype == JOIN_INNER || join->jointype == (is_left ? JOIN_RIGHT : JOIN_LEFT))
-			*filters = add_conjuncts(*filters, join->quals);
-		return true;
-	}
-	if (IsA(node, RangeTblRef))
-		return ((RangeTblRef *) node)->rtindex == rtindex;
-	foreach(cell, castNode(FromExpr, node)->fromlist)
-	{
-		if (add_filters(lfirst(cell), rtindex, filters))
-		{
-			*filters = add_conjuncts(*filters, ((FromExpr *) node)->quals);
-			return true;
-		}
-	}
-	return false;
-}
-
-/* Returns copies of the comparisons on a relation, in which it has range table index 1. */
 static List *
 find_comparisons(const Query *query, int rtindex)
 {
-	List	   *filters = NIL;
 	List	   *comparisons = NIL;
 	ListCell   *cell;
 
 	/* The join condition of a MERGE can look like a WHERE clause. */
-	if (query->commandType == CMD_SELECT)
-		add_filters((Node *) query->jointree, rtindex, &filters);
-	foreach(cell, filters)
+	if (query->commandType != CMD_SELECT)
+		return NIL;
+	foreach(cell, add_conjuncts(NIL, query->jointree->quals))
 	{
 		Var		   *column = compared_column(lfirst(cell));
 
@@ -301,7 +250,7 @@ common_condition(const ReferenceSearch *search, AttrNumber attnum)
 
 /* ---- columns that cannot fail ---- */
 
-static bool is_safe_output(List *levels, Query *query, AttrNumber attnum);
+static bool is_safe_output(const Query *query, AttrNumber attnum);
 
 /* Skips the functions that take a field from a date or timestamp. */
 static Node *
@@ -323,61 +272,36 @@ strip_date_function(Node *node)
 	return node;
 }
 
-/*
- * Can an expression be evaluated for rows that its query filters out?  levels has that
- * query, and then those around it.
- */
+/* Can an expression be evaluated for the rows that its query filters out? */
 static bool
-is_safe_expression(List *levels, Node *expr)
+is_safe(const Query *query, Node *expr)
 {
 	const Var  *column = as_column(strip_date_function(expr));
 	const RangeTblEntry *rte;
-	ListCell   *cell;
 
 	check_stack_depth();
 	if (column == NULL)
 		return IsA(expr, Const);
-	rte = rt_fetch(column->varno, linitial_node(Query, levels)->rtable);
+	rte = rt_fetch(column->varno, query->rtable);
 	if (rte->rtekind == RTE_SUBQUERY)
-		return is_safe_output(levels, rte->subquery, column->varattno);
-	if (rte->rtekind == RTE_JOIN)
-		return is_safe_expression(levels, list_nth(rte->joinaliasvars, column->varattno - 1));
+		return is_safe_output(rte->subquery, column->varattno);
 	if (compat_group_expressions(rte) != NIL)
-		return is_safe_expression(levels,
-								  list_nth(compat_group_expressions(rte), column->varattno - 1));
-	if (rte->rtekind != RTE_CTE)
-		return rte->rtekind == RTE_RELATION;
-	if (rte->ctelevelsup >= list_length(levels))
-		return false;
-	levels = list_copy_tail(levels, rte->ctelevelsup);
-	foreach(cell, linitial_node(Query, levels)->cteList)
-	{
-		const CommonTableExpr *cte = lfirst(cell);
-
-		/* Stopping at shared CTEs keeps the search linear. */
-		if (strcmp(cte->ctename, rte->ctename) == 0)
-			return cte->cterefcount == 1 && !cte->cterecursive &&
-				is_safe_output(levels, (Query *) cte->ctequery, column->varattno);
-	}
-	return false;
+		return is_safe(query, list_nth(compat_group_expressions(rte), column->varattno - 1));
+	return rte->rtekind == RTE_RELATION;
 }
 
 static bool
-is_safe_output(List *levels, Query *query, AttrNumber attnum)
+is_safe_output(const Query *query, AttrNumber attnum)
 {
-	const TargetEntry *entry = get_tle_by_resno(query->targetList, attnum);
 	ListCell   *cell;
 
-	if (query->commandType != CMD_SELECT || entry == NULL)
-		return false;
-	levels = lcons(query, list_copy(levels));
 	if (query->setOperations == NULL)
-		return is_safe_expression(levels, (Node *) entry->expr);
+		return is_safe(query, (Node *) get_tle_by_resno(query->targetList, attnum)->expr);
 	foreach(cell, query->rtable)
 	{
 		const RangeTblEntry *rte = lfirst(cell);
 
-		if (rte->rtekind == RTE_SUBQUERY && !is_safe_output(levels, rte->subquery, attnum))
+		if (rte->rtekind == RTE_SUBQUERY && !is_safe_output(rte->subquery, attnum))
 			return false;
 	}
 	return true;
@@ -397,7 +321,7 @@ restrict_cte(Query *query, CommonTableExpr *cte)
 	{
 		Expr	   *condition = common_condition(&search, attnum);
 
-		if (condition != NULL && is_safe_output(list_make1(query), (Query *) cte->ctequery, attnum))
+		if (condition != NULL && is_safe_output((Query *) cte->ctequery, attnum))
 			conditions = lappend(conditions, condition);
 	}
 	if (conditions == NIL)
@@ -420,7 +344,7 @@ rewrite_shared_ctes(Query *query)
 			cte->cterecursive || ((Query *) cte->ctequery)->commandType != CMD_SELECT ||
 			contain_volatile_functions(cte->ctequery))
 			continue;
-		if (is_cheap(query, cte->ctequery, cte->cterefcount <= MAX_FILTERED_SCANS))
+		if (is_cheap((Query *) cte->ctequery, cte->cterefcount <= MAX_FILTERED_SCANS))
 			cte->ctematerialized = CTEMaterializeNever;
 		else
 			restrict_cte(query, cte);
