@@ -2,50 +2,101 @@
  * Kernels that add a column of values to the aggregate states of their groups.
  *
  * Like the kernels in arithmetic.h, they stop at a row that only the host can
- * handle.  The caller removes NULLs beforehand.
+ * handle.  The caller removes NULLs beforehand.  Every state is initially all zeros,
+ * and starts with the number of rows added.
  */
 #ifndef LAKE_ACCUMULATE_H
 #define LAKE_ACCUMULATE_H
 
 #include "kernel/word.h"
 
-/* The state of one aggregate of one group.  It is initially all zeros. */
+/* The state of the simple aggregates, which store only the members that they use */
 typedef struct AggregateState
 {
-	int64_t		count;			/* rows added */
-	Word		value;			/* their sum or extreme; undefined if none */
+	int64_t		count;
+	Word		value;			/* the sum or extreme; undefined if no rows */
 	Word		host;			/* for the rows that the host has handled */
 } AggregateState;
 
+typedef struct WideSum
+{
+	int64_t		count;
+	LakeInt128	sum;
+} WideSum;
+
+/* For the variance of integers or decimals */
+typedef struct ExactMoments
+{
+	int64_t		count;
+	int64_t		scale;			/* of sum; that of squares is twice as large */
+	LakeInt128	sum;
+	LakeInt128	squares;
+	Word		host[2];		/* what the host has moved out of those two */
+} ExactMoments;
+
 /*
- * Adds values[i] to the AggregateState at groups[i] + offset for up to count
- * rows, and returns the number of rows done.
+ * For the Youngs-Cramer algorithm, in the order of PostgreSQL's transition arrays.
+ * One argument needs only the members before sum_y.
  */
-typedef uint32_t (*Accumulate) (uint8_t *const *groups, size_t offset,
-								const Word *values, uint32_t count);
+typedef struct DoubleMoments
+{
+	int64_t		count;
+	double		sum_x;
+	double		squares_x;		/* of the deviations from the mean */
+	double		sum_y;
+	double		squares_y;
+	double		products;
+} DoubleMoments;
 
-/* Ignores values, and uses only the first member of the state. */
-extern uint32_t accumulate_count(uint8_t *const *groups, size_t offset,
-								 const Word *values, uint32_t count);
+typedef struct AccumulateRows
+{
+	uint8_t    *const *groups;	/* row i has its state at groups[i] + offset */
+	size_t		offset;
+	bool		is_one_group;	/* if so, groups has a single element */
+	const Word *values;
+	const Word *others;			/* the second argument, or the same as values */
+	uint32_t	count;
+} AccumulateRows;
 
-/* The following use the first two members.  A sum of zero bits is empty. */
-extern uint32_t accumulate_integer_sum(uint8_t *const *groups, size_t offset,
-									   const Word *values, uint32_t count);
-extern uint32_t accumulate_decimal_sum(uint8_t *const *groups, size_t offset,
-									   const Word *values, uint32_t count);
+/* Adds the rows from number "first" on, and returns the first one not done. */
+typedef uint32_t (*Accumulate) (const AccumulateRows *rows, uint32_t first);
 
-/* Stops where finite values would add up to infinity. */
-extern uint32_t accumulate_double_sum(uint8_t *const *groups, size_t offset,
-									  const Word *values, uint32_t count);
+/* These use AggregateState, and accumulate_count() only its first member. */
+extern uint32_t accumulate_count(const AccumulateRows *rows, uint32_t first);
 
-/* Of equal decimals with different scales, the last one is kept. */
-extern uint32_t accumulate_integer_min(uint8_t *const *groups, size_t offset,
-									   const Word *values, uint32_t count);
-extern uint32_t accumulate_integer_max(uint8_t *const *groups, size_t offset,
-									   const Word *values, uint32_t count);
-extern uint32_t accumulate_decimal_min(uint8_t *const *groups, size_t offset,
-									   const Word *values, uint32_t count);
-extern uint32_t accumulate_decimal_max(uint8_t *const *groups, size_t offset,
-									   const Word *values, uint32_t count);
+/* Wraps around, as PostgreSQL's sum of smallints and integers does. */
+extern uint32_t accumulate_integer_sum(const AccumulateRows *rows, uint32_t first);
+
+/* A sum of zero bits is empty. */
+extern uint32_t accumulate_decimal_sum(const AccumulateRows *rows, uint32_t first);
+
+/*
+ * Both take and keep doubles, which the second rounds to single precision.  They stop
+ * where finite values would add up to infinity.
+ */
+extern uint32_t accumulate_double_sum(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_float_sum(const AccumulateRows *rows, uint32_t first);
+
+/* Of equal values, the last one is kept.  NaN is larger than any other double. */
+extern uint32_t accumulate_integer_min(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_integer_max(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_decimal_min(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_decimal_max(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_double_min(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_double_max(const AccumulateRows *rows, uint32_t first);
+
+/* Uses WideSum. */
+extern uint32_t accumulate_wide_sum(const AccumulateRows *rows, uint32_t first);
+
+/* These use ExactMoments, and stop before an overflow or a change of scale. */
+extern uint32_t accumulate_integer_moments(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_decimal_moments(const AccumulateRows *rows, uint32_t first);
+
+/*
+ * These use DoubleMoments, and stop where finite values would lead to infinity.  As in
+ * SQL, the first argument of a regression is Y.
+ */
+extern uint32_t accumulate_double_moments(const AccumulateRows *rows, uint32_t first);
+extern uint32_t accumulate_regression(const AccumulateRows *rows, uint32_t first);
 
 #endif							/* LAKE_ACCUMULATE_H */

@@ -7,6 +7,11 @@
 
 #include "pg/pushdown/vector_plan.h"
 
+/* The labels of all variances and standard deviations of a type */
+#define MOMENTS_OF(type) \
+	F_VARIANCE_##type: case F_VAR_SAMP_##type: case F_VAR_POP_##type: \
+	case F_STDDEV_##type: case F_STDDEV_SAMP_##type: case F_STDDEV_POP_##type
+
 AggregateKind
 vector_aggregate_kind(Oid function)
 {
@@ -14,19 +19,25 @@ vector_aggregate_kind(Oid function)
 	{
 		case F_COUNT_:
 		case F_COUNT_ANY:
+		case F_REGR_COUNT:
 			return AGGREGATE_COUNT;
 		case F_SUM_INT2:
 		case F_SUM_INT4:
-		case F_SUM_INT8:
 		case F_AVG_INT2:
 		case F_AVG_INT4:
-		case F_AVG_INT8:
 			return AGGREGATE_INTEGER_SUM;
+		case F_SUM_INT8:
+		case F_AVG_INT8:
+			return AGGREGATE_WIDE_SUM;
 		case F_SUM_NUMERIC:
 		case F_AVG_NUMERIC:
 			return AGGREGATE_DECIMAL_SUM;
+		case F_SUM_FLOAT4:
+			return AGGREGATE_FLOAT_SUM;
 		case F_SUM_FLOAT8:
 			return AGGREGATE_DOUBLE_SUM;
+		case F_BOOL_AND:
+		case F_EVERY:
 		case F_MIN_INT2:
 		case F_MIN_INT4:
 		case F_MIN_INT8:
@@ -35,6 +46,7 @@ vector_aggregate_kind(Oid function)
 		case F_MIN_TIMESTAMP:
 		case F_MIN_TIMESTAMPTZ:
 			return AGGREGATE_INTEGER_MIN;
+		case F_BOOL_OR:
 		case F_MAX_INT2:
 		case F_MAX_INT4:
 		case F_MAX_INT8:
@@ -47,6 +59,35 @@ vector_aggregate_kind(Oid function)
 			return AGGREGATE_DECIMAL_MIN;
 		case F_MAX_NUMERIC:
 			return AGGREGATE_DECIMAL_MAX;
+		case F_MIN_FLOAT4:
+		case F_MIN_FLOAT8:
+			return AGGREGATE_DOUBLE_MIN;
+		case F_MAX_FLOAT4:
+		case F_MAX_FLOAT8:
+			return AGGREGATE_DOUBLE_MAX;
+		case MOMENTS_OF(INT2):
+		case MOMENTS_OF(INT4):
+		case MOMENTS_OF(INT8):
+			return AGGREGATE_INTEGER_MOMENTS;
+		case MOMENTS_OF(NUMERIC):
+			return AGGREGATE_DECIMAL_MOMENTS;
+		case F_AVG_FLOAT4:
+		case F_AVG_FLOAT8:
+		case MOMENTS_OF(FLOAT4):
+		case MOMENTS_OF(FLOAT8):
+			return AGGREGATE_DOUBLE_MOMENTS;
+		case F_CORR:
+		case F_COVAR_POP:
+		case F_COVAR_SAMP:
+		case F_REGR_AVGX:
+		case F_REGR_AVGY:
+		case F_REGR_INTERCEPT:
+		case F_REGR_R2:
+		case F_REGR_SLOPE:
+		case F_REGR_SXX:
+		case F_REGR_SXY:
+		case F_REGR_SYY:
+			return AGGREGATE_REGRESSION;
 		default:
 			return AGGREGATE_OTHER;
 	}

@@ -33,7 +33,17 @@ typedef enum VectorPrivate
 	VECTOR_PRIVATE_KEY_COLUMNS,
 
 	/* For an aggregation: OID list of the equality operator of each key */
-	VECTOR_PRIVATE_KEY_OPERATORS
+	VECTOR_PRIVATE_KEY_OPERATORS,
+
+	/* Boolean, for an aggregation: are the arguments partial states? */
+	VECTOR_PRIVATE_COMBINES,
+
+	/*
+	 * For an aggregation: if the Integer is not 0, only that many groups are
+	 * needed, which come first by the list of SortGroupClauses.
+	 */
+	VECTOR_PRIVATE_BOUND,
+	VECTOR_PRIVATE_BOUND_CLAUSES
 } VectorPrivate;
 
 /* Indexes of the lists in custom_exprs */
@@ -46,7 +56,10 @@ typedef enum VectorExprs
 	VECTOR_EXPRS_QUALS,
 
 	/* The expressions that are specific to the kind of node; see below */
-	VECTOR_EXPRS_OTHERS
+	VECTOR_EXPRS_OTHERS,
+
+	/* For an aggregation: the expression of each of the bound's clauses */
+	VECTOR_EXPRS_BOUND_KEYS
 } VectorExprs;
 
 /*
@@ -74,12 +87,20 @@ typedef enum AggregateKind
 {
 	AGGREGATE_COUNT,
 	AGGREGATE_INTEGER_SUM,		/* also avg */
+	AGGREGATE_WIDE_SUM,			/* of bigints; also avg */
 	AGGREGATE_DECIMAL_SUM,		/* also avg */
+	AGGREGATE_FLOAT_SUM,
 	AGGREGATE_DOUBLE_SUM,
-	AGGREGATE_INTEGER_MIN,		/* also of dates and times */
+	AGGREGATE_INTEGER_MIN,		/* also of Booleans, dates and times */
 	AGGREGATE_INTEGER_MAX,
 	AGGREGATE_DECIMAL_MIN,
 	AGGREGATE_DECIMAL_MAX,
+	AGGREGATE_DOUBLE_MIN,		/* also of floats */
+	AGGREGATE_DOUBLE_MAX,
+	AGGREGATE_INTEGER_MOMENTS,	/* variance and standard deviation */
+	AGGREGATE_DECIMAL_MOMENTS,
+	AGGREGATE_DOUBLE_MOMENTS,	/* also of floats; also avg */
+	AGGREGATE_REGRESSION,		/* also correlation and covariance */
 	AGGREGATE_OTHER				/* has no kernel; uses its transition function */
 } AggregateKind;
 

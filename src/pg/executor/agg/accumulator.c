@@ -1,183 +1,87 @@
 /*
  * The states of aggregate functions, and their results.
+ *
+ * The partial state of an aggregate that has a kernel is a bytea that only this file
+ * reads.  It has the bytes of the state, and then the numerics that replace its pointers.
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "catalog/pg_aggregate.h"
 #include "catalog/pg_type.h"
-#include "nodes/primnodes.h"
-#include "port/pg_bswap.h"
+#include "miscadmin.h"
 #include "utils/array.h"
 #include "utils/datum.h"
+#include "utils/float.h"
 #include "utils/fmgroids.h"
 #include "utils/fmgrprotos.h"
-#include "utils/numeric.h"
+#include "utils/lsyscache.h"
+#include "utils/syscache.h"
 
-#include "kernel/accumulate.h"
 #include "pg/executor/agg/accumulator.h"
-#include "pg/executor/agg/transition.h"
-#include "pg/executor/expr/vector_type.h"
-#include "pg/util/compat.h"
+#include "pg/executor/agg/exact_sum.h"
 #include "pg/util/runtime_pg.h"
 
-/* Adds a value that the kernel has left undone. */
-typedef void (*AddValue) (AggregateKind kind, AggregateState *state, Word value,
-						  MemoryContext context);
+#define SHORT_SIZE offsetof(AggregateState, host)
 
-/* ---- sum and avg of integers and numerics ---- */
-
-/*
- * The kernels keep a subtotal in one word.  When it would overflow, or a value
- * is too long or not finite, both go to the transition state of PostgreSQL's own
- * sum(bigint) or sum(numeric), which most groups never need.
- */
-
-/* Adds a value to PostgreSQL's state, or to a new one, and returns the state. */
-static Word
-accumulate(Word host, bool is_decimal, Word value, MemoryContext context)
+/* A copy of the state of any kernel.  One in a record has only the bytes that it needs. */
+typedef union AnyState
 {
-	Datum		datum = is_decimal && packed_is_valid(value) ? packed_to_datum(value) :
-		(Datum) value;
+	AggregateState simple;
+	WideSum		wide;
+	ExactMoments exact;
+	DoubleMoments doubles;
+} AnyState;
 
-	return (Word) transition_call(is_decimal ? numeric_avg_accum : int8_avg_accum, (Datum) host,
-								  datum, context);
+static const struct
+{
+	Accumulate	kernel;
+	Size		size;
+	int			numerics;		/* in a partial state */
+}			methods[] = {
+	[AGGREGATE_COUNT] = {accumulate_count, sizeof(int64)},
+	[AGGREGATE_INTEGER_SUM] = {accumulate_integer_sum, SHORT_SIZE},
+	[AGGREGATE_WIDE_SUM] = {accumulate_wide_sum, sizeof(WideSum)},
+	[AGGREGATE_DECIMAL_SUM] = {accumulate_decimal_sum, sizeof(AggregateState), 1},
+	[AGGREGATE_FLOAT_SUM] = {accumulate_float_sum, SHORT_SIZE},
+	[AGGREGATE_DOUBLE_SUM] = {accumulate_double_sum, SHORT_SIZE},
+	[AGGREGATE_INTEGER_MIN] = {accumulate_integer_min, SHORT_SIZE},
+	[AGGREGATE_INTEGER_MAX] = {accumulate_integer_max, SHORT_SIZE},
+	[AGGREGATE_DECIMAL_MIN] = {accumulate_decimal_min, SHORT_SIZE, 1},
+	[AGGREGATE_DECIMAL_MAX] = {accumulate_decimal_max, SHORT_SIZE, 1},
+	[AGGREGATE_DOUBLE_MIN] = {accumulate_double_min, SHORT_SIZE},
+	[AGGREGATE_DOUBLE_MAX] = {accumulate_double_max, SHORT_SIZE},
+	[AGGREGATE_INTEGER_MOMENTS] = {accumulate_integer_moments, sizeof(ExactMoments), 2},
+	[AGGREGATE_DECIMAL_MOMENTS] = {accumulate_decimal_moments, sizeof(ExactMoments), 2},
+	[AGGREGATE_DOUBLE_MOMENTS] = {accumulate_double_moments, offsetof(DoubleMoments, sum_y)},
+	[AGGREGATE_REGRESSION] = {accumulate_regression, sizeof(DoubleMoments)},
+	[AGGREGATE_OTHER] = {NULL, SHORT_SIZE},
+};
+
+void
+accumulator_init(Accumulator *accumulator, const Aggref *aggref, Size offset, bool combines)
+{
+	AggregateKind kind = vector_aggregate_kind(aggref->aggfnoid);
+
+	*accumulator = (Accumulator) {kind, offset, methods[kind].size, combines};
+	accumulator->takes_float4 = kind != AGGREGATE_COUNT && aggref->aggargtypes != NIL &&
+		getBaseType(linitial_oid(aggref->aggargtypes)) == FLOAT4OID;
+	if (kind == AGGREGATE_OTHER)
+		accumulator->transition = transition_create(aggref, combines);
 }
+
+/* ---- adding rows ---- */
 
 static void
-flush_subtotal(AggregateState *state, bool is_decimal, MemoryContext context)
+add_to_extreme(AggregateState *state, bool wants_max, Word value, MemoryContext context)
 {
-	if (state->value != 0)
-		state->host = accumulate(state->host, is_decimal, state->value, context);
-	state->value = 0;
-}
-
-/*
- * Adds a value that the kernel has left undone.  context holds the group's
- * states.
- */
-static void
-aggregate_sum_add(AggregateState *state, bool is_decimal, Word value, MemoryContext context)
-{
-	flush_subtotal(state, is_decimal, context);
-	state->host = accumulate(state->host, is_decimal, value, context);
-	state->count++;
-}
-
-/* Returns the total of a state with rows, as a numeric. */
-static Datum
-total_as_numeric(AggregateState *state, bool is_decimal, MemoryContext context)
-{
-	if (state->host == 0)
-		return is_decimal ? packed_to_datum(state->value) :
-			NumericGetDatum(int64_to_numeric(state->value));
-	flush_subtotal(state, is_decimal, context);
-	return transition_call(is_decimal ? numeric_sum : numeric_poly_sum, (Datum) state->host, 0,
-						   context);
-}
-
-static int64
-total_as_bigint(AggregateState *state, MemoryContext context)
-{
-	if (state->host == 0)
-		return state->value;
-	return DatumGetInt64(DirectFunctionCall1(numeric_int8,
-											 total_as_numeric(state, false, context)));
-}
-
-/*
- * Returns the serialized state that a Finalize Aggregate node expects.
- *
- * PostgreSQL's state has the right sum, but has counted each subtotal as one row.
- * Both serialization functions write the count first, so we replace it there.
- */
-static Datum
-serialize_state(AggregateState *state, bool is_decimal, MemoryContext context)
-{
-	uint64		count = pg_hton64(state->count);
-	Word		host = state->host;
-	Datum		result;
-
-	if (host == 0)
-		host = accumulate(0, is_decimal, state->value, CurrentMemoryContext);
-	else
-		flush_subtotal(state, is_decimal, context);
-	result = transition_call(is_decimal ? numeric_avg_serialize : int8_avg_serialize, (Datum) host,
-							 0, context);
-	memcpy(VARDATA(DatumGetPointer(result)), &count, sizeof count);
-	return result;
-}
-
-/* Returns the transition state of avg(smallint) and avg(integer). */
-static Datum
-count_and_sum(AggregateState *state, MemoryContext context)
-{
-	Datum		elements[] = {Int64GetDatum(state->count),
-	Int64GetDatum(total_as_bigint(state, context))};
-
-	return PointerGetDatum(construct_array(elements, 2, INT8OID, sizeof(int64), true,
-										   TYPALIGN_DOUBLE));
-}
-
-/*
- * Returns the result of aggref as a word of its result type, which may be
- * palloc'd.  The result is a partial state if the Aggref asks for that.
- */
-static Word
-aggregate_sum_finish(const Aggref *aggref, AggregateState *state, bool is_decimal,
-					 MemoryContext context, bool *is_null)
-{
-	bool		is_sum = aggref->aggfnoid == F_SUM_NUMERIC || aggref->aggfnoid == F_SUM_INT8;
-	Datum		total;
-
-	*is_null = state->count == 0 && aggref->aggtype != INT8ARRAYOID;
-	if (*is_null)
-		return 0;
-	if (aggref->aggtype == INT8OID)
-		return total_as_bigint(state, context);
-	if (aggref->aggtype == INT8ARRAYOID)
-		return (Word) count_and_sum(state, context);
-	if (aggref->aggtype == BYTEAOID)
-		return (Word) serialize_state(state, is_decimal, context);
-	if (is_sum && is_decimal && state->host == 0)
-		return state->value;
-	total = total_as_numeric(state, is_decimal, context);
-	if (!is_sum)
-		total = DirectFunctionCall2(numeric_div, total,
-									NumericGetDatum(int64_to_numeric(state->count)));
-	return packed_from_datum(total);
-}
-
-/* ---- accumulators ---- */
-
-static void
-add_to_sum(AggregateKind kind, AggregateState *state, Word value, MemoryContext context)
-{
-	aggregate_sum_add(state, kind == AGGREGATE_DECIMAL_SUM, value, context);
-}
-
-/* This raises PostgreSQL's overflow error. */
-static void
-add_to_double_sum(AggregateKind kind, AggregateState *state, Word value, MemoryContext context)
-{
-	state->value = (Word) DirectFunctionCall2(float8pl, (Datum) state->value, (Datum) value);
-	state->count++;
-}
-
-static Datum
-numeric_datum(Word word)
-{
-	return packed_is_valid(word) ? packed_to_datum(word) : (Datum) word;
-}
-
-static void
-add_to_extreme(AggregateKind kind, AggregateState *state, Word value, MemoryContext context)
-{
-	if (state->count++ > 0)
+	if (state->count > 0)
 	{
 		int			order = DatumGetInt32(DirectFunctionCall2(numeric_cmp,
-															  numeric_datum(state->value),
-															  numeric_datum(value)));
+															  numeric_word_to_datum(state->value),
+															  numeric_word_to_datum(value)));
 
-		if (kind == AGGREGATE_DECIMAL_MAX ? order > 0 : order < 0)
+		if (wants_max ? order > 0 : order < 0)
 			return;
 		if (!packed_is_valid(state->value))
 			pfree(word_to_pointer(state->value));
@@ -192,112 +96,311 @@ add_to_extreme(AggregateKind kind, AggregateState *state, Word value, MemoryCont
 	state->value = value;
 }
 
-static const struct
+/* Adds a value at which the kernel has stopped. */
+static void
+add_value(AggregateKind kind, void *state, Word value, MemoryContext context)
 {
-	Accumulate	kernel;
-	AddValue	add;			/* NULL if the kernel does every row */
-	Size		size;			/* of the members of AggregateState in use */
-}			methods[] = {
-	[AGGREGATE_COUNT] = {accumulate_count, NULL, offsetof(AggregateState, value)},
-	[AGGREGATE_INTEGER_SUM] = {accumulate_integer_sum, add_to_sum, sizeof(AggregateState)},
-	[AGGREGATE_DECIMAL_SUM] = {accumulate_decimal_sum, add_to_sum, sizeof(AggregateState)},
-	[AGGREGATE_DOUBLE_SUM] = {accumulate_double_sum, add_to_double_sum,
-	offsetof(AggregateState, host)},
-	[AGGREGATE_INTEGER_MIN] = {accumulate_integer_min, NULL, offsetof(AggregateState, host)},
-	[AGGREGATE_INTEGER_MAX] = {accumulate_integer_max, NULL, offsetof(AggregateState, host)},
-	[AGGREGATE_DECIMAL_MIN] = {accumulate_decimal_min, add_to_extreme,
-	offsetof(AggregateState, host)},
-	[AGGREGATE_DECIMAL_MAX] = {accumulate_decimal_max, add_to_extreme,
-	offsetof(AggregateState, host)},
-	[AGGREGATE_OTHER] = {NULL, NULL, offsetof(AggregateState, host)},
-};
+	CHECK_FOR_INTERRUPTS();
+	if (kind == AGGREGATE_DECIMAL_SUM)
+		exact_sum_add(state, value, context);
+	else if (kind == AGGREGATE_DECIMAL_MIN || kind == AGGREGATE_DECIMAL_MAX)
+		add_to_extreme(state, kind == AGGREGATE_DECIMAL_MAX, value, context);
+	else if (kind == AGGREGATE_INTEGER_MOMENTS)
+		exact_moments_add_value(state, exact_from_integer(value), context);
+	else if (kind == AGGREGATE_DECIMAL_MOMENTS)
+		exact_moments_add_value(state, value, context);
+	else
+		float_overflow_error();
+	++*(int64 *) state;
+}
 
-void
-accumulator_init(Accumulator *accumulator, const Aggref *aggref, Size offset)
+static void
+add_rows(AggregateKind kind, const AccumulateRows *rows, MemoryContext context)
 {
-	AggregateKind kind = vector_aggregate_kind(aggref->aggfnoid);
+	for (uint32 i = 0; (i = methods[kind].kernel(rows, i)) < rows->count; i++)
+		add_value(kind, rows->groups[rows->is_one_group ? 0 : i] + rows->offset, rows->values[i],
+				  context);
+}
 
-	*accumulator = (Accumulator) {kind, offset, methods[kind].size};
-	if (kind == AGGREGATE_OTHER)
-		accumulator->transition = transition_create(aggref);
+/* Returns PostgreSQL's transition array for a DoubleMoments of the given size, palloc'd. */
+static ArrayType *
+moments_to_array(const void *state, Size size)
+{
+	Datum		elements[sizeof(DoubleMoments) / sizeof(Datum)];
+
+	memcpy(elements, state, size);
+	elements[0] = Float8GetDatum(*(const int64 *) state);
+	return construct_array(elements, size / sizeof(Datum), FLOAT8OID, sizeof(float8), true,
+						   TYPALIGN_DOUBLE);
+}
+
+static void
+combine_moments(AggregateKind kind, void *state, const AnyState *part, MemoryContext context)
+{
+	Size		size = methods[kind].size;
+	Datum		sum = transition_call(kind == AGGREGATE_REGRESSION ? float8_regr_combine :
+									  float8_combine,
+									  PointerGetDatum(moments_to_array(state, size)),
+									  PointerGetDatum(moments_to_array(part, size)), context);
+
+	memcpy(state, ARR_DATA_PTR(DatumGetArrayTypeP(sum)), size);
+}
+
+static void
+add_partial_state(AggregateKind kind, uint8 *state, Datum partial, MemoryContext context)
+{
+	const char *data = VARDATA_ANY(DatumGetPointer(partial));
+	int64		count = *(int64 *) state;
+	Datum		numerics[2];
+	AnyState	part;
+
+	memcpy(&part, data, methods[kind].size);
+	data += methods[kind].size;
+	for (int i = 0; i < methods[kind].numerics; i++)
+	{
+		uint32		header;
+
+		memcpy(&header, data, sizeof header);
+		numerics[i] = PointerGetDatum(memcpy(palloc(VARSIZE(&header)), data, VARSIZE(&header)));
+		data += VARSIZE(&header);
+	}
+	if (methods[kind].numerics == 1)
+		part.simple.value = packed_from_datum(numerics[0]);
+	if (methods[kind].numerics == 2)
+		exact_moments_add((ExactMoments *) state, numerics, context);
+	else if (kind == AGGREGATE_WIDE_SUM)
+		((WideSum *) state)->sum += part.wide.sum;
+	else if (kind == AGGREGATE_DOUBLE_MOMENTS || kind == AGGREGATE_REGRESSION)
+		combine_moments(kind, state, &part, context);
+	else if (kind != AGGREGATE_COUNT)
+		add_rows(kind, &(AccumulateRows) {&state, 0, true, &part.simple.value,
+										  &part.simple.value, 1}, context);
+	*(int64 *) state = count + part.simple.count;
+}
+
+static const Word *
+widen_floats(const Word *floats, uint32 count)
+{
+	Word	   *doubles = palloc(count * sizeof *doubles);
+
+	for (uint32 i = 0; i < count; i++)
+		doubles[i] = word_from_double(DatumGetFloat4((Datum) floats[i]));
+	return doubles;
 }
 
 void
-accumulator_add(const Accumulator *accumulator, uint8 *const *groups, const WordColumn *args,
-				int arg_count, uint32 count, MemoryContext context)
+accumulator_add(const Accumulator *accumulator, uint8 *const *groups, bool is_one_group,
+				const WordColumn *args, int arg_count, uint32 count, MemoryContext context)
 {
+	LakeArena  *arena = lake_current_arena();
 	AggregateKind kind = accumulator->kind;
-	const Word *values = word_null_column().values;
-	const uint32 *rows;
+	AccumulateRows rows = {groups, accumulator->offset, is_one_group, .count = count};
+	const uint32 *present;
 
 	if (kind == AGGREGATE_OTHER)
 	{
-		transition_advance(accumulator->transition, groups, accumulator->offset, args, count,
-						   context);
+		transition_advance(accumulator->transition, &rows, args, context);
 		return;
 	}
-	rows = word_rows_without_nulls(lake_current_arena(), args, arg_count, &count);
-	if (rows != word_all_rows())
+	present = word_rows_without_nulls(arena, args, arg_count, &rows.count);
+	if (present != word_all_rows() && !is_one_group)
 	{
-		uint8	  **selected = palloc(count * sizeof *selected);
+		uint8	  **selected = palloc(rows.count * sizeof *selected);
 
-		for (uint32 i = 0; i < count; i++)
-			selected[i] = groups[rows[i]];
-		groups = selected;
+		for (uint32 i = 0; i < rows.count; i++)
+			selected[i] = groups[present[i]];
+		rows.groups = selected;
 	}
-	if (arg_count > 0)
-		values = word_select(lake_current_arena(), args, rows, count).values;
-	for (uint32 i = 0; i < count; i++)
+	if (kind != AGGREGATE_COUNT || accumulator->combines)
 	{
-		i += methods[kind].kernel(groups + i, accumulator->offset, values + i, count - i);
-		if (i < count)
-			methods[kind].add(kind, (AggregateState *) (groups[i] + accumulator->offset), values[i],
-							  context);
+		rows.values = word_select(arena, &(WordColumn) {args[0].values}, present, rows.count).values;
+		rows.others = arg_count == 1 ? rows.values :
+			word_select(arena, &args[1], present, rows.count).values;
 	}
+	if (accumulator->combines)
+	{
+		for (uint32 i = 0; i < rows.count; i++)
+			add_partial_state(kind, rows.groups[is_one_group ? 0 : i] + rows.offset,
+							  (Datum) rows.values[i], context);
+		return;
+	}
+	if (accumulator->takes_float4)
+		rows.values = rows.others = widen_floats(rows.values, rows.count);
+	add_rows(kind, &rows, context);
 }
 
-static inline Word
-finish_state(const Accumulator *accumulator, const Aggref *aggref, const VectorType *type,
-			 AggregateState *state, MemoryContext context, bool *is_null)
-{
-	Datum		value;
+/* ---- results ---- */
 
-	switch (accumulator->kind)
+/* How the results of one call of accumulator_finish() are computed */
+typedef struct Finisher
+{
+	AggregateKind kind;
+	const AggregateResult *result;
+	MemoryContext context;
+	Oid			function;		/* PostgreSQL's final function, if it matters */
+	FmgrInfo	call;			/* of that function, for DoubleMoments */
+} Finisher;
+
+static Oid
+final_function(Oid aggregate)
+{
+	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(aggregate));
+	Oid			function;
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "cache lookup failed for aggregate %u", aggregate);
+	function = ((Form_pg_aggregate) GETSTRUCT(tuple))->aggfinalfn;
+	ReleaseSysCache(tuple);
+	return function;
+}
+
+static int64
+integer_sum(const Finisher *finisher, const AggregateState *state)
+{
+	return (int64) ((uint64) state->value + (uint64) finisher->result->addend * state->count);
+}
+
+static Word
+make_partial_state(const Finisher *finisher, void *state)
+{
+	AggregateKind kind = finisher->kind;
+	Size		size = VARHDRSZ + methods[kind].size;
+	Datum		numerics[2];
+	AnyState	copy;
+	char	   *partial;
+
+	memcpy(&copy, state, methods[kind].size);
+	if (kind == AGGREGATE_INTEGER_SUM)
+		copy.simple.value = integer_sum(finisher, state);
+	else if (methods[kind].numerics == 2)
+		exact_moments_total(state, numerics);
+	else if (methods[kind].numerics == 1)
+		numerics[0] = numeric_word_to_datum(kind != AGGREGATE_DECIMAL_SUM ? copy.simple.value :
+											exact_sum_total(state, finisher->context));
+	partial = memcpy((char *) palloc(size) + VARHDRSZ, &copy, methods[kind].size);
+	partial -= VARHDRSZ;
+	for (int i = 0; i < methods[kind].numerics; i++)
 	{
-		case AGGREGATE_COUNT:
-			*is_null = false;
-			return state->count;
+		const struct varlena *numeric = PG_DETOAST_DATUM(numerics[i]);
+
+		partial = repalloc(partial, size + VARSIZE(numeric));
+		memcpy(partial + size, numeric, VARSIZE(numeric));
+		size += VARSIZE(numeric);
+	}
+	SET_VARSIZE(partial, size);
+	return word_from_pointer(partial);
+}
+
+static Word
+finish_sum(const Finisher *finisher, void *state)
+{
+	Oid			function = finisher->function;
+	Word		sum;
+
+	if (finisher->result->aggref->aggtype == INT8OID)
+		return integer_sum(finisher, state);
+	if (finisher->kind == AGGREGATE_DECIMAL_SUM)
+		sum = exact_sum_total(state, finisher->context);
+	else
+		sum = exact_from_integer(finisher->kind == AGGREGATE_WIDE_SUM ? ((WideSum *) state)->sum :
+								 integer_sum(finisher, state));
+	return function == F_NUMERIC_SUM || function == F_NUMERIC_POLY_SUM ? sum :
+		exact_average(sum, *(int64 *) state);
+}
+
+static Word
+finish_variance(Oid function, const ExactMoments *state, bool *is_null)
+{
+	bool		is_deviation = function == F_NUMERIC_STDDEV_SAMP ||
+		function == F_NUMERIC_STDDEV_POP || function == F_NUMERIC_POLY_STDDEV_SAMP ||
+		function == F_NUMERIC_POLY_STDDEV_POP;
+	bool		is_sample = function == F_NUMERIC_STDDEV_SAMP || function == F_NUMERIC_VAR_SAMP ||
+		function == F_NUMERIC_POLY_STDDEV_SAMP || function == F_NUMERIC_POLY_VAR_SAMP;
+
+	*is_null = is_sample && state->count == 1;
+	return *is_null ? 0 : exact_variance(state, is_sample, is_deviation);
+}
+
+static Word
+finish_moments(Finisher *finisher, const void *state, bool *is_null)
+{
+	LOCAL_FCINFO(call, 1);
+	Datum		result;
+
+	InitFunctionCallInfoData(*call, &finisher->call, 1, InvalidOid, NULL, NULL);
+	call->args[0].value = PointerGetDatum(moments_to_array(state, methods[finisher->kind].size));
+	call->args[0].isnull = false;
+	result = FunctionCallInvoke(call);
+	*is_null = call->isnull;
+	return *is_null ? 0 : (Word) result;
+}
+
+/* Returns the result for a kernel's state that has rows. */
+static Word
+finish_state(Finisher *finisher, void *state, bool *is_null)
+{
+	Word		value;
+
+	if (DO_AGGSPLIT_SKIPFINAL(finisher->result->aggref->aggsplit))
+		return make_partial_state(finisher, state);
+	switch (finisher->kind)
+	{
 		case AGGREGATE_INTEGER_SUM:
+		case AGGREGATE_WIDE_SUM:
 		case AGGREGATE_DECIMAL_SUM:
-			return aggregate_sum_finish(aggref, state, accumulator->kind == AGGREGATE_DECIMAL_SUM,
-										context, is_null);
-		case AGGREGATE_OTHER:
-			value = transition_finish(accumulator->transition, state, context, is_null);
-			return *is_null ? 0 : vector_type_word(type, value, NULL);
+			return finish_sum(finisher, state);
+		case AGGREGATE_INTEGER_MOMENTS:
+		case AGGREGATE_DECIMAL_MOMENTS:
+			return finish_variance(finisher->function, state, is_null);
+		case AGGREGATE_DOUBLE_MOMENTS:
+		case AGGREGATE_REGRESSION:
+			return finish_moments(finisher, state, is_null);
 		default:
-			*is_null = state->count == 0;
-			return state->value;
+			value = ((AggregateState *) state)->value;
+			return finisher->result->aggref->aggtype != FLOAT4OID ? value :
+				(Word) Float4GetDatum((float4) word_to_double(value));
 	}
 }
 
 WordColumn
-accumulator_finish(const Accumulator *accumulator, const Aggref *aggref, const VectorType *type,
-				   const RecordArray *groups, uint32 first, uint32 count, MemoryContext context)
+accumulator_finish(const Accumulator *accumulator, const AggregateResult *result,
+				   uint8 *const *groups, uint32 count, MemoryContext context)
 {
+	Finisher	finisher = {accumulator->kind, result, context};
 	Word	   *values = palloc(count * sizeof *values);
-	bool	   *nulls = palloc(count);
-	WordColumn	result = {values, NULL, GENERATION_PERMANENT};
+	bool	   *nulls;
+	WordColumn	column = {values, NULL, GENERATION_PERMANENT};
 
+	if (finisher.kind == AGGREGATE_COUNT && !DO_AGGSPLIT_SKIPFINAL(result->aggref->aggsplit))
+	{
+		for (uint32 i = 0; i < count; i++)
+			values[i] = *(const int64 *) (groups[i] + accumulator->offset);
+		return column;
+	}
+	nulls = palloc(count);
+	finisher.function = final_function(result->aggref->aggfnoid);
+	if (finisher.kind == AGGREGATE_DOUBLE_MOMENTS || finisher.kind == AGGREGATE_REGRESSION)
+		fmgr_info(finisher.function, &finisher.call);
 	for (uint32 i = 0; i < count; i++)
 	{
-		uint8	   *state = (uint8 *) record_state(groups, first + i) + accumulator->offset;
+		void	   *state = groups[i] + accumulator->offset;
 
-		values[i] = finish_state(accumulator, aggref, type, (AggregateState *) state, context,
-								 &nulls[i]);
+		if (finisher.kind == AGGREGATE_OTHER)
+		{
+			Datum		value = transition_finish(accumulator->transition, state, context,
+												  &nulls[i]);
+
+			values[i] = nulls[i] ? 0 : vector_type_word(result->type, value, NULL);
+		}
+		else
+		{
+			nulls[i] = *(int64 *) state == 0;
+			values[i] = nulls[i] ? 0 : finish_state(&finisher, state, &nulls[i]);
+		}
 		if (nulls[i])
-			result.nulls = nulls;
-		else if (vector_type_is_pointer(type, values[i]))
-			result.generation = GENERATION_NONE;
+			column.nulls = nulls;
+		else if (vector_type_is_pointer(result->type, values[i]))
+			column.generation = GENERATION_NONE;
 	}
-	return result;
+	return column;
 }

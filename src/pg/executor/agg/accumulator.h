@@ -15,26 +15,38 @@ typedef struct Accumulator
 	AggregateKind kind;
 	Size		offset;			/* in the state of a record */
 	Size		size;
+	bool		combines;		/* is its argument a partial state? */
+	bool		takes_float4;
 	Transition *transition;		/* for AGGREGATE_OTHER */
 } Accumulator;
 
+/* An aggregate that is computed from an accumulator */
+typedef struct AggregateResult
+{
+	const Aggref *aggref;
+	const VectorType *type;
+	int64		addend;			/* by which its argument exceeds the
+								 * accumulator's */
+} AggregateResult;
+
 /* Initializes the accumulator of aggref, with its state at offset. */
-extern void accumulator_init(Accumulator *accumulator, const Aggref *aggref, Size offset);
+extern void accumulator_init(Accumulator *accumulator, const Aggref *aggref, Size offset,
+							 bool combines);
 
 /*
- * Adds count rows to their groups.  groups has the state of each row's record,
- * and args has arg_count columns.  States allocate their values in context.
+ * Adds count rows to their groups.  groups has the state of each row's record, or only one
+ * if is_one_group is set.  args has arg_count columns.  States allocate their values in
+ * context.
  */
 extern void accumulator_add(const Accumulator *accumulator, uint8 *const *groups,
-							const WordColumn *args, int arg_count, uint32 count,
-							MemoryContext context);
+							bool is_one_group, const WordColumn *args, int arg_count,
+							uint32 count, MemoryContext context);
 
 /*
- * Returns the results of aggref, which has the given type, for count groups from
- * number "first" on.  They are palloc'd or belong to the states.
+ * Returns the results for count groups, given by the states of their records, or partial
+ * states if the Aggref asks for that.  They are palloc'd or belong to the states.
  */
-extern WordColumn accumulator_finish(const Accumulator *accumulator, const Aggref *aggref,
-									 const VectorType *type, const RecordArray *groups,
-									 uint32 first, uint32 count, MemoryContext context);
+extern WordColumn accumulator_finish(const Accumulator *accumulator, const AggregateResult *result,
+									 uint8 *const *groups, uint32 count, MemoryContext context);
 
 #endif							/* LAKE_ACCUMULATOR_H */

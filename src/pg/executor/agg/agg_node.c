@@ -2,23 +2,29 @@
  * The executor node for vectorized hash aggregation and DISTINCT.
  *
  * This file sets the node up and returns its groups; agg_pass.c computes them.
- * An aggregate is finalized when it is first fetched, so HAVING can discard a
- * whole batch of groups without finalizing the other aggregates.
+ * An aggregate is finalized when it is first fetched, so HAVING or a LIMIT can
+ * discard groups without finalizing their other aggregates.
  */
 #include "postgres.h"
 
+#include "access/parallel.h"
 #include "nodes/extensible.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/memutils.h"
 
+#include "pg/executor/agg/agg_input.h"
 #include "pg/executor/agg/agg_node.h"
 #include "pg/executor/agg/agg_pass.h"
+#include "pg/executor/agg/top_groups.h"
+#include "pg/executor/expr/projection.h"
 #include "pg/executor/expr/vector_expr.h"
 #include "pg/executor/vector/plan_source.h"
+#include "pg/executor/vector/shared_source.h"
 #include "pg/util/compat.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+
+#define agg_of_groups(source) ((VectorAgg *) ((char *) (source) - offsetof(VectorAgg, all_groups)))
 
 static int
 output_count(const VectorAgg *agg)
@@ -29,9 +35,9 @@ output_count(const VectorAgg *agg)
 /* ---- returning groups ---- */
 
 static uint32
-agg_next(BatchSource *source, uint32 limit, bool may_stop)
+groups_next(BatchSource *source, uint32 limit, bool may_stop)
 {
-	VectorAgg  *agg = vector_node_of(VectorAgg, source);
+	VectorAgg  *agg = agg_of_groups(source);
 
 	agg->first_group += agg->group_count;
 	agg->group_count = 0;
@@ -54,10 +60,22 @@ agg_next(BatchSource *source, uint32 limit, bool may_stop)
 }
 
 static WordColumn
-agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+finish_output(VectorAgg *agg, const AggOutput *output, const uint32 *rows, uint32 count)
 {
-	VectorAgg  *agg = vector_node_of(VectorAgg, source);
-	const RecordArray *groups = &agg->groups->keys.records;
+	const RecordArray groups = agg->groups->keys.records;
+	uint8	  **states = palloc(count * sizeof *states);
+
+	for (uint32 i = 0; i < count; i++)
+		states[i] = record_state(&groups, agg->first_group + rows[i]);
+	return accumulator_finish(&output->input->accumulator, &output->result, states, count,
+							  agg->value_context);
+}
+
+static WordColumn
+groups_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+			 BatchAttempt *attempt)
+{
+	VectorAgg  *agg = agg_of_groups(source);
 	AggOutput  *output;
 
 	if (column < agg->input_width)
@@ -66,20 +84,35 @@ agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Bat
 
 		for (uint32 i = 0; i < count; i++)
 			ids[i] = agg->first_group + rows[i];
-		return record_array_column(lake_current_arena(), groups, agg->stored_index[column], ids,
-								   count);
+		return record_array_column(lake_current_arena(), &agg->groups->keys.records,
+								   agg->stored_index[column], ids, count);
 	}
 	output = &agg->outputs[column - agg->input_width];
 	if (output->results.values == NULL)
 	{
-		MemoryContext caller = MemoryContextSwitchTo(agg->node.memory.context);
+		MemoryContext caller;
 
-		output->results = accumulator_finish(&output->input->accumulator, output->aggref,
-											 output->type, groups, agg->first_group,
-											 agg->group_count, agg->value_context);
+		if (count < agg->group_count / 4)
+			return finish_output(agg, output, rows, count);
+		caller = MemoryContextSwitchTo(agg->node.memory.context);
+		output->results = finish_output(agg, output, word_all_rows(), agg->group_count);
 		MemoryContextSwitchTo(caller);
 	}
 	return word_select(lake_current_arena(), &output->results, rows, count);
+}
+
+static uint32
+agg_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	source = vector_node_of(VectorAgg, source)->output;
+	return source->next(source, limit, may_stop);
+}
+
+static WordColumn
+agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+{
+	source = vector_node_of(VectorAgg, source)->output;
+	return source->fetch(source, column, rows, count, attempt);
 }
 
 /*
@@ -92,7 +125,8 @@ agg_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
 	VectorAgg  *agg = vector_node_of(VectorAgg, source);
 	int			index = column < agg->input_width ? agg->stored_index[column] : -1;
 
-	return index >= 0 && index < agg->key_count &&
+	return index >= 0 && index < agg->key_count && agg->shared == NULL &&
+		intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND)) == 0 &&
 		!((const VectorType *) agg->stored_types[index])->calls_operator &&
 		batch_source_add_filter(agg->input, column, filter);
 }
@@ -144,52 +178,66 @@ set_up_columns(VectorAgg *agg)
 	}
 }
 
-static DistinctSet *
-create_distinct_set(const Aggref *aggref)
+/*
+ * Only groups that satisfy HAVING count towards the bound.  Our parent tests it again,
+ * for the few that remain.
+ */
+static void
+set_up_bound(VectorAgg *agg)
 {
-	DistinctSet *set = palloc0(sizeof *set);
-	Node	   *arg = (Node *) linitial_node(TargetEntry, aggref->args)->expr;
+	const CustomScan *plan = vector_node_plan(&agg->node);
+	const List *clauses = vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND_CLAUSES);
+	int			bound = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND));
+	ExprScope  *scope;
+	List	   *quals;
+	List	   *columns = NIL;
 
-	set->types[0] = &word_type_plain;
-	set->types[1] = &vector_type_create_key(exprType(arg),
-											linitial_node(SortGroupClause,
-														  aggref->aggdistinct)->eqop,
-											exprCollation(arg))->words;
-	return set;
+	agg->output = &agg->all_groups;
+	if (clauses == NIL)
+	{
+		agg->enough_groups = bound;
+		return;
+	}
+	scope = expr_scope_create(&agg->node.state.ss, 0);
+	quals = vector_expr_compile_list(scope, vector_node_quals(&agg->node));
+	agg->top_groups = top_groups_create(scope, list_nth(plan->custom_exprs, VECTOR_EXPRS_BOUND_KEYS),
+										clauses, bound);
+	for (int i = 0; i < list_length(plan->custom_scan_tlist); i++)
+		columns = lappend(columns, vector_expr_for_column(i));
+	agg->output = projection_create(scope, &agg->all_groups, lappend(quals, agg->top_groups),
+									columns);
 }
 
-/* Returns the AggInput for an aggregate, sharing an existing one if possible. */
-static AggInput *
-find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
+/* A shared source partitions by its first columns. */
+static void
+set_up_sharing(VectorAgg *agg)
 {
-	AggregateKind kind = vector_aggregate_kind(aggref->aggfnoid);
-	AggInput   *input;
-	ListCell   *cell;
+	const WordType **types = palloc(sizeof *types * (agg->key_count + agg->input_width));
+	ExprScope  *scope = expr_scope_create(&agg->node.state.ss, 0);
+	List	   *written = NIL;
+	List	   *read = NIL;
 
-	foreach(cell, agg->inputs)
+	for (int i = 0; i < agg->key_count; i++)
 	{
-		input = lfirst(cell);
-		if (kind != AGGREGATE_OTHER && input->accumulator.kind == kind &&
-			(input->distinct != NULL) == (aggref->aggdistinct != NIL) && equal(input->exprs, exprs))
-			return input;
+		types[i] = agg->stored_types[i];
+		written = lappend(written, vector_expr_for_column(agg->stored_columns[i]));
 	}
-	input = palloc0(sizeof *input);
-	accumulator_init(&input->accumulator, aggref, agg->state_size);
-	agg->state_size += input->accumulator.size;
-	input->exprs = exprs;
-	input->args = vector_expr_compile_list(agg->scope, linitial(exprs));
-	input->arg_types = palloc(sizeof *input->arg_types * list_length(input->args));
-	foreach(cell, (List *) linitial(exprs))
-		input->arg_types[foreach_current_index(cell)] =
-		&vector_type_create(exprType(lfirst(cell)))->words;
-	input->filter = vector_expr_compile_list(agg->scope, lsecond(exprs));
-	if (aggref->aggdistinct != NIL)
+	for (int i = 0; i < agg->input_width; i++)
 	{
-		input->distinct = create_distinct_set(aggref);
-		agg->distinct_count++;
+		int			index = agg->stored_index[i];
+
+		if (index < 0 || index >= agg->key_count)
+		{
+			index = list_length(written);
+			types[index] = agg->input_types[i];
+			written = lappend(written, vector_expr_for_column(i));
+		}
+		read = lappend(read, vector_expr_for_column(index));
 	}
-	agg->inputs = lappend(agg->inputs, input);
-	return input;
+	agg->shared = shared_source_create(types, list_length(written), agg->key_count, false);
+	shared_source_set_partitions(agg->shared, AGG_SHARED_BITS);
+	agg->shared_input = projection_create(scope, agg->input, NIL, written);
+	agg->claimed = projection_create(scope, agg->shared, NIL, read);
 }
 
 static void
@@ -200,21 +248,17 @@ agg_begin(CustomScanState *state, EState *estate, int eflags)
 
 	vector_node_begin(&agg->node, eflags);
 	agg->node.source = (BatchSource) {agg_next, agg_fetch, NULL, agg_add_filter};
+	agg->all_groups = (BatchSource) {groups_next, groups_fetch};
 	agg->input = plan_source_create(&agg->node, 0);
 	agg->input_width = list_length(plan->custom_scan_tlist) - output_count(agg);
 	agg->is_grouped = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_MODE));
+	agg->combines = boolVal(vector_node_private(&agg->node, VECTOR_PRIVATE_COMBINES));
 	agg->scope = expr_scope_create(&state->ss, 0);
 	set_up_columns(agg);
-	agg->outputs = palloc0(sizeof *agg->outputs * output_count(agg));
-	for (int i = 0; i < output_count(agg); i++)
-	{
-		AggOutput  *output = &agg->outputs[i];
-
-		output->aggref = castNode(Aggref, vector_node_attribute(&agg->node, agg->input_width + i));
-		privilege_check_execute(output->aggref->aggfnoid);
-		output->input = find_input(agg, output->aggref, list_nth(vector_node_exprs(&agg->node), i));
-		output->type = vector_type_create(output->aggref->aggtype);
-	}
+	agg_input_set_up(agg, output_count(agg));
+	set_up_bound(agg);
+	if (plan->scan.plan.parallel_aware)
+		set_up_sharing(agg);
 	agg->spilled = vector_node_spill_source(&agg->spill);
 	agg->run_context = AllocSetContextCreate(CurrentMemoryContext, "lake aggregation",
 											 ALLOCSET_DEFAULT_SIZES);
@@ -235,24 +279,67 @@ agg_rescan(CustomScanState *state)
 	expr_scope_rewind(agg->scope);
 	batch_source_rewind(agg->spilled);
 	batch_source_rewind(agg->input);
+	batch_source_rewind(agg->output);
+	if (agg->top_groups != NULL)
+		top_groups_rewind(agg->top_groups);
 	vector_node_rescan(&agg->node);
+}
+
+/* The shared memory is about to be released. */
+static void
+agg_shutdown(CustomScanState *state)
+{
+	if (((VectorAgg *) state)->shared != NULL)
+		shared_source_detach(((VectorAgg *) state)->shared);
 }
 
 static void
 agg_end(CustomScanState *state)
 {
+	agg_shutdown(state);
 	MemoryContextDelete(((VectorAgg *) state)->run_context);
 	vector_node_end((VectorNode *) state);
 }
+
+/* ---- parallel query ---- */
+
+static Size
+agg_estimate_dsm(CustomScanState *state, ParallelContext *context)
+{
+	return shared_source_size();
+}
+
+static void
+agg_initialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
+{
+	shared_source_initialize(((VectorAgg *) state)->shared, context->seg, address);
+}
+
+static void
+agg_reinitialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
+{
+	shared_source_reinitialize(((VectorAgg *) state)->shared);
+}
+
+static void
+agg_initialize_worker(CustomScanState *state, shm_toc *toc, void *address)
+{
+	shared_source_attach(((VectorAgg *) state)->shared, address);
+}
+
+/* ---- EXPLAIN ---- */
 
 static void
 agg_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 {
 	VectorAgg  *agg = (VectorAgg *) state;
+	int			bound = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND));
 	List	   *keys = NIL;
 
-	if (output_count(agg) > 0 && DO_AGGSPLIT_SKIPFINAL(agg->outputs[0].aggref->aggsplit))
+	if (output_count(agg) > 0 && DO_AGGSPLIT_SKIPFINAL(agg->outputs[0].result.aggref->aggsplit))
 		ExplainPropertyText("Partial Mode", "Partial", es);
+	else if (agg->combines)
+		ExplainPropertyText("Partial Mode", "Finalize", es);
 	for (int i = 0; i < agg->key_count; i++)
 	{
 		Node	   *key = (Node *) vector_node_attribute(&agg->node, agg->stored_columns[i]);
@@ -263,6 +350,8 @@ agg_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 	}
 	if (keys != NIL)
 		ExplainPropertyList("Group Key", keys, es);
+	if (bound > 0)
+		ExplainPropertyInteger("Groups Needed", NULL, bound, es);
 	vector_node_explain(&agg->node, ancestors, es);
 }
 
@@ -275,6 +364,11 @@ agg_create(CustomScan *plan)
 		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = agg_end,
 		.ReScanCustomScan = agg_rescan,
+		.EstimateDSMCustomScan = agg_estimate_dsm,
+		.InitializeDSMCustomScan = agg_initialize_dsm,
+		.ReInitializeDSMCustomScan = agg_reinitialize_dsm,
+		.InitializeWorkerCustomScan = agg_initialize_worker,
+		.ShutdownCustomScan = agg_shutdown,
 		.ExplainCustomScan = agg_explain
 	};
 

@@ -8,23 +8,25 @@
  * The values of a DISTINCT aggregate can outgrow memory even within one group.
  * They are handled in the same way, with passes of their own that end before
  * the groups are returned.
+ *
+ * A parallel-aware node first exchanges its input with the other processes, and then
+ * aggregates the partitions that it claims.
  */
 #include "postgres.h"
 
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
+#include "pg/executor/agg/agg_input.h"
 #include "pg/executor/agg/agg_pass.h"
-#include "pg/executor/expr/vector_expr.h"
+#include "pg/executor/vector/shared_source.h"
 #include "pg/util/runtime_pg.h"
 
-/* What a batch contributes to an AggInput */
-typedef struct Arguments
-{
-	const uint32 *positions;	/* of the batch's rows that pass its filter */
-	uint32		count;
-	WordColumn *columns;
-} Arguments;
+/* Partitions with this many bytes of groups stay in the CPU cache. */
+#define PARTITION_BYTES		((Size) 1 << 20)
+
+/* A pass starts with room for as many groups as the last one, up to this number. */
+#define MAX_RESERVED_GROUPS 250000
 
 /*
  * Everything that must be fetched for a batch.  The states and the spill change
@@ -40,15 +42,21 @@ typedef struct InputBatch
 
 	/* The other rows */
 	uint32		absent_count;
-	WordColumn *absent_keys;
+	const uint64 *absent_hashes;
 	WordColumn *absent_columns; /* all input columns */
 } InputBatch;
+
+static int
+table_count(const VectorAgg *agg)
+{
+	return Max(agg->distinct_count + (agg->key_count > 0), 1);
+}
 
 /* The groups and each DISTINCT aggregate get equal shares of hash memory. */
 static Size
 memory_share(const VectorAgg *agg)
 {
-	return get_hash_memory_limit() / Max(agg->distinct_count + (agg->key_count > 0), 1);
+	return get_hash_memory_limit() / table_count(agg);
 }
 
 static void
@@ -80,20 +88,40 @@ find_states(const VectorAgg *agg, const uint32 *ids, uint32 count)
 	const RecordArray records = agg->groups->keys.records;
 	uint8	  **states = palloc(count * sizeof *states);
 
+	if (!agg->is_grouped)
+		count = 1;
 	for (uint32 i = 0; i < count; i++)
 		states[i] = record_state(&records, ids[i]);
 	return states;
 }
 
-/* Writes count rows to a spill, partitioned by the keys of a table. */
+/*
+ * Writes count rows to a spill, with enough partitions for the rest of the pass if groups
+ * keep appearing at the same rate.  Their buffers limit the number.
+ */
 static void
-spill_rows(HashSpill *spill, const GroupTable *table, const WordColumn *keys,
-		   const WordColumn *columns, uint32 count)
+spill_rows(const VectorAgg *agg, HashSpill *spill, const WordColumn *columns, const uint64 *hashes,
+		   uint32 count)
 {
-	uint64	   *hashes = palloc(count * sizeof *hashes);
+	double		bytes = memory_share(agg) * Max(agg->expected_rows / agg->rows_read - 1, 1.0);
+	int			max_bits = Max(MAX_PARTITION_BITS + 1 - table_count(agg), 5);
+	int			bits = 3;
 
-	word_hash_rows(table->keys.records.types, keys, table->keys.key_count, count, hashes);
+	while (bits < max_bits && bytes > Min(memory_share(agg) / 2, PARTITION_BYTES) << bits)
+		bits++;
+	hash_spill_split_into(spill, bits);
 	hash_spill_write(spill, columns, hashes, count);
+}
+
+static GroupTable *
+create_table(const VectorAgg *agg, MemoryContext context, const WordType *const *types,
+			 int column_count, int key_count, Size state_size, uint32 last_count)
+{
+	GroupTable *table = group_table_create(lake_arena_of(context), types, column_count, key_count,
+										   state_size, memory_share(agg));
+
+	key_table_reserve(&table->keys, Min(Min(last_count, MAX_RESERVED_GROUPS), agg->expected_rows));
+	return table;
 }
 
 /* ---- DISTINCT aggregates ---- */
@@ -107,12 +135,21 @@ free_distinct(DistinctSet *set)
 	MemoryContextReset(set->context);
 }
 
+/* Without GROUP BY, the values need no group numbers. */
+static int
+pair_width(const VectorAgg *agg)
+{
+	return agg->is_grouped ? 2 : 1;
+}
+
 static void
 reset_distinct(const VectorAgg *agg, DistinctSet *set)
 {
+	uint32		last_count = set->table != NULL ? set->table->keys.records.count : 0;
+
 	free_distinct(set);
-	set->table = group_table_create(lake_arena_of(set->context), set->types, 2, 2, 0,
-									memory_share(agg));
+	set->table = create_table(agg, set->context, set->types, pair_width(agg), pair_width(agg), 0,
+							  last_count);
 }
 
 static void
@@ -124,13 +161,13 @@ spill_distinct(VectorAgg *agg, DistinctSet *set, const WordColumn *pairs, const 
 	if (count == 0)
 		return;
 	if (set->spill == NULL)
-		set->spill = hash_spill_create(lake_arena_of(agg->pass_context), set->types, 2,
-									   &agg->node.spilled);
-	pairs = word_select_all(lake_current_arena(), pairs, 2, absent, count);
-	spill_rows(set->spill, set->table, pairs, pairs, count);
+		set->spill = hash_spill_create(lake_arena_of(agg->pass_context), set->types,
+									   pair_width(agg), &agg->node.spilled);
+	pairs = word_select_all(lake_current_arena(), pairs, pair_width(agg), absent, count);
+	spill_rows(agg, set->spill, pairs, group_table_hashes(set->table, absent, count), count);
 }
 
-/* Accumulates the pairs of a group number and a value that are new. */
+/* Accumulates the pairs of a value and a group number that are new. */
 static void
 add_distinct(VectorAgg *agg, AggInput *input, const WordColumn *pairs, uint32 count)
 {
@@ -139,15 +176,43 @@ add_distinct(VectorAgg *agg, AggInput *input, const WordColumn *pairs, uint32 co
 	uint32		first = table->keys.records.count;
 	const uint32 *ids = group_table_lookup(table, arena, pairs, count, 0);
 	uint32		added = table->keys.records.count - first;
-	const WordColumn *columns = record_array_range(arena, &table->keys.records, 2, first, added);
-	uint32	   *groups = palloc(added * sizeof *groups);
+	const WordColumn *columns = record_array_range(arena, &table->keys.records, pair_width(agg),
+												   first, added);
+	uint32	   *groups = palloc0((added + 1) * sizeof *groups);
 
-	for (uint32 i = 0; i < added; i++)
-		groups[i] = columns[0].values[i];
-	accumulator_add(&input->accumulator, find_states(agg, groups, added), &columns[1], 1, added,
-					agg->value_context);
+	for (uint32 i = 0; i < added && agg->is_grouped; i++)
+		groups[i] = columns[1].values[i];
+	if (added > 0)
+		accumulator_add(&input->accumulator, find_states(agg, groups, added), !agg->is_grouped,
+						columns, 1, added, agg->value_context);
 	if (table->is_full)
 		spill_distinct(agg, input->distinct, pairs, ids, count);
+}
+
+/*
+ * Pairs count values with their groups.  Tables are often ordered by such a value, and
+ * omitting those that repeat the row before costs much less than looking them up.
+ */
+static void
+add_values(VectorAgg *agg, AggInput *input, WordColumn values, const uint32 *ids, uint32 count)
+{
+	uint32	   *rows = palloc(count * sizeof *rows);
+	Word	   *groups = palloc(count * sizeof *groups);
+	WordColumn	pairs[] = {values, {groups, NULL, GENERATION_PERMANENT}};
+	uint32		found = 1;
+
+	rows[0] = 0;
+	groups[0] = ids[0];
+	for (uint32 i = 1; i < count; i++)
+	{
+		rows[found] = i;
+		groups[found] = ids[i];
+		found += (values.values[i] != values.values[i - 1]) | (ids[i] != ids[i - 1]) |
+			(values.nulls != NULL && values.nulls[i] != values.nulls[i - 1]);
+	}
+	if (found < count)
+		pairs[0] = word_select(lake_current_arena(), &values, rows, found);
+	add_distinct(agg, input, pairs, found);
 }
 
 static void
@@ -160,11 +225,14 @@ finish_distinct(VectorAgg *agg, AggInput *input)
 		const WordColumn *pairs;
 		uint32		count;
 
+		agg->expected_rows = hash_spill_rows(set->spill);
+		agg->rows_read = 0;
 		reset_distinct(agg, set);
 		while ((count = hash_spill_read(set->spill, &pairs)) > 0)
 		{
 			MemoryContext caller = batch_memory_begin(&agg->node.memory);
 
+			agg->rows_read += count;
 			add_distinct(agg, input, pairs, count);
 			MemoryContextSwitchTo(caller);
 		}
@@ -175,37 +243,6 @@ finish_distinct(VectorAgg *agg, AggInput *input)
 
 /* ---- accumulating ---- */
 
-/* Evaluates the filter and the arguments of an aggregate for count rows. */
-static Arguments
-fetch_arguments(VectorAgg *agg, const AggInput *input, BatchSource *source, const uint32 *rows,
-				uint32 count)
-{
-	WordColumn *columns = palloc(sizeof *columns * list_length(input->args));
-	const uint32 *positions = word_all_rows();
-
-	if (input->filter != NIL && count > 0)
-	{
-		VectorExpr *filter = linitial(input->filter);
-		WordColumn	passes = filter->eval(filter, source, rows, count, &agg->reader.attempt);
-		uint32	   *passed = palloc(count * sizeof *passed);
-
-		count = word_true_rows(&passes, word_all_rows(), count, passed);
-		positions = passed;
-		rows = word_select_rows(lake_current_arena(), rows, positions, count);
-	}
-	for (int i = 0; i < list_length(input->args) && count > 0; i++)
-	{
-		VectorExpr *arg = list_nth(input->args, i);
-
-		columns[i] = arg->eval(arg, source, rows, count, &agg->reader.attempt);
-		/* Each row might begin a group whose state is a copy of its value. */
-		if (agg->is_grouped && input->accumulator.kind != AGGREGATE_COUNT)
-			batch_attempt_charge_copy(&agg->reader.attempt, input->arg_types[i], &columns[i],
-									  count);
-	}
-	return (Arguments) {positions, count, columns};
-}
-
 /* Looks up the groups of the reader's slice, and creates them if there is room. */
 static const uint32 *
 find_groups(VectorAgg *agg, const WordColumn *stored)
@@ -214,34 +251,32 @@ find_groups(VectorAgg *agg, const WordColumn *stored)
 							  agg->value_context->mem_allocated);
 }
 
+/* Does a LIMIT without ORDER BY need no other groups than those in the table? */
+static bool
+has_enough_groups(const VectorAgg *agg)
+{
+	return agg->enough_groups > 0 && agg->groups->keys.records.count >= agg->enough_groups;
+}
+
 /* Moves the rows whose groups are absent from a full table out of the batch. */
 static void
 separate_absent(VectorAgg *agg, BatchSource *source, const WordColumn *stored, InputBatch *batch)
 {
 	LakeArena  *arena = lake_current_arena();
 	const uint32 *ids = find_groups(agg, stored);
-	const uint32 *absent = find_positions(ids, batch->count, false, &batch->absent_count);
+	const uint32 *absent = has_enough_groups(agg) ? word_all_rows() :
+		find_positions(ids, batch->count, false, &batch->absent_count);
 	const uint32 *present = find_positions(ids, batch->count, true, &batch->count);
 	const uint32 *rows = word_select_rows(arena, batch->rows, absent, batch->absent_count);
 
 	batch->rows = word_select_rows(arena, batch->rows, present, batch->count);
 	batch->ids = word_select_rows(arena, ids, present, batch->count);
-	batch->absent_keys = word_select_all(arena, stored, agg->stored_count, absent,
-										 batch->absent_count);
+	batch->absent_hashes = group_table_hashes(agg->groups, absent, batch->absent_count);
 	batch->absent_columns = palloc(sizeof *batch->absent_columns * agg->input_width);
 	for (int i = 0; i < agg->input_width && batch->absent_count > 0; i++)
 		batch->absent_columns[i] = agg->stored_index[i] >= 0 ?
-			batch->absent_keys[agg->stored_index[i]] :
+			word_select(arena, &stored[agg->stored_index[i]], absent, batch->absent_count) :
 			source->fetch(source, i, rows, batch->absent_count, &agg->reader.attempt);
-}
-
-static void
-fetch_all_arguments(VectorAgg *agg, BatchSource *source, InputBatch *batch)
-{
-	batch->arguments = palloc(sizeof *batch->arguments * list_length(agg->inputs));
-	for (int i = 0; i < list_length(agg->inputs); i++)
-		batch->arguments[i] = fetch_arguments(agg, list_nth(agg->inputs, i), source, batch->rows,
-											  batch->count);
 }
 
 /*
@@ -258,59 +293,57 @@ fetch_batch(VectorAgg *agg, BatchSource *source, InputBatch *batch)
 	for (int i = 0; i < agg->stored_count && agg->is_grouped; i++)
 		stored[i] = source->fetch(source, agg->stored_columns[i], batch->rows, batch->count,
 								  &agg->reader.attempt);
+	agg->groups->is_full |= has_enough_groups(agg);
 	if (!agg->groups->is_full)
 	{
-		fetch_all_arguments(agg, source, batch);
+		batch->arguments = agg_input_fetch(agg, source, batch->rows, batch->count,
+										   agg->is_grouped ? stored : NULL);
 		if (agg->is_grouped && !agg->reader.attempt.is_abandoned)
 			batch->ids = find_groups(agg, stored);
 	}
 	if (agg->groups->is_full && !agg->reader.attempt.is_abandoned)
 	{
 		separate_absent(agg, source, stored, batch);
-		fetch_all_arguments(agg, source, batch);
+		batch->arguments = agg_input_fetch(agg, source, batch->rows, batch->count, NULL);
 	}
-}
-
-/* Adds rows to an aggregate.  ids and states have the groups of the whole batch. */
-static void
-accumulate(VectorAgg *agg, AggInput *input, const Arguments *arguments, const uint32 *ids,
-		   uint8 **states)
-{
-	uint32		count = arguments->count;
-
-	if (count == 0)
-		return;
-	ids = word_select_rows(lake_current_arena(), ids, arguments->positions, count);
-	if (input->distinct != NULL)
-	{
-		Word	   *groups = palloc(count * sizeof *groups);
-		WordColumn	pairs[] = {{groups, NULL, GENERATION_PERMANENT}, arguments->columns[0]};
-
-		for (uint32 i = 0; i < count; i++)
-			groups[i] = ids[i];
-		add_distinct(agg, input, pairs, count);
-	}
-	else
-		accumulator_add(&input->accumulator,
-						input->filter == NIL ? states : find_states(agg, ids, count),
-						arguments->columns, list_length(input->args), count, agg->value_context);
 }
 
 static void
 apply_batch(VectorAgg *agg, const InputBatch *batch)
 {
-	uint8	  **states = find_states(agg, batch->ids, batch->count);
+	uint8	  **all_states = NULL;
 
+	agg->rows_read += batch->count + batch->absent_count;
 	if (batch->absent_count > 0)
 	{
 		if (agg->spill == NULL)
 			agg->spill = hash_spill_create(lake_arena_of(agg->run_context), agg->input_types,
 										   agg->input_width, &agg->node.spilled);
-		spill_rows(agg->spill, agg->groups, batch->absent_keys, batch->absent_columns,
+		spill_rows(agg, agg->spill, batch->absent_columns, batch->absent_hashes,
 				   batch->absent_count);
 	}
 	for (int i = 0; i < list_length(agg->inputs); i++)
-		accumulate(agg, list_nth(agg->inputs, i), &batch->arguments[i], batch->ids, states);
+	{
+		AggInput   *input = list_nth(agg->inputs, i);
+		const Arguments *arguments = &batch->arguments[i];
+		uint32		count = arguments->count;
+		const uint32 *ids = !agg->is_grouped ? batch->ids :
+			word_select_rows(lake_current_arena(), batch->ids, arguments->positions, count);
+
+		if (count == 0)
+			continue;
+		if (input->distinct != NULL)
+		{
+			add_values(agg, input, arguments->columns[0], ids, count);
+			continue;
+		}
+		if (all_states == NULL && ids == batch->ids)
+			all_states = find_states(agg, ids, batch->count);
+		accumulator_add(&input->accumulator,
+						ids == batch->ids ? all_states : find_states(agg, ids, count),
+						!agg->is_grouped, arguments->columns, input->arg_count, count,
+						agg->value_context);
+	}
 }
 
 /* Tries to aggregate the next rows.  Returns false at the end of the source. */
@@ -336,6 +369,7 @@ consume_batch(VectorAgg *agg, BatchSource *source)
 static void
 begin_pass(VectorAgg *agg)
 {
+	uint32		last_count = agg->groups != NULL ? agg->groups->keys.records.count : 0;
 	ListCell   *cell;
 
 	if (agg->groups != NULL)
@@ -345,9 +379,9 @@ begin_pass(VectorAgg *agg)
 	lake_arena_exempt(lake_arena_of(agg->pass_context), SIZE_MAX);
 	agg->value_context = AllocSetContextCreate(agg->pass_context, "lake aggregate values",
 											   ALLOCSET_DEFAULT_SIZES);
-	agg->groups = group_table_create(lake_arena_of(agg->pass_context), agg->stored_types,
-									 agg->stored_count, agg->key_count, agg->state_size,
-									 memory_share(agg));
+	agg->groups = create_table(agg, agg->pass_context, agg->stored_types, agg->stored_count,
+							   agg->key_count, agg->state_size, last_count);
+	agg->rows_read = 0;
 	/* Without GROUP BY, there is one group even if there are no rows. */
 	if (!agg->is_grouped)
 		record_array_add(&agg->groups->keys.records, NULL, 0);
@@ -365,15 +399,42 @@ begin_pass(VectorAgg *agg)
 	}
 }
 
+/* Returns the source of the next pass and sets its expected rows, or returns NULL. */
+static BatchSource *
+next_source(VectorAgg *agg)
+{
+	int			partition;
+	uint64		bytes;
+
+	while (agg->spill != NULL && hash_spill_next_pass(agg->spill))
+	{
+		if ((agg->expected_rows = hash_spill_rows(agg->spill)) > 0)
+			return agg->spilled;
+	}
+	if (agg->shared == NULL || !shared_source_is_attached(agg->shared))
+	{
+		agg->expected_rows = ((PlanState *) linitial(agg->node.state.custom_ps))->plan->plan_rows;
+		return agg->groups == NULL ? agg->input : NULL;
+	}
+	if (agg->groups == NULL)
+		agg->shared_rows = shared_source_fill(agg->shared, agg->shared_input, &bytes,
+											  &agg->node.spilled);
+	if (!shared_source_claim(agg->shared, &partition))
+		return NULL;
+	shared_source_select(agg->shared, partition);
+	agg->expected_rows = agg->shared_rows / (1 << AGG_SHARED_BITS);
+	return agg->claimed;
+}
+
 bool
 agg_next_pass(VectorAgg *agg)
 {
-	BatchSource *source = agg->groups == NULL ? agg->input : agg->spilled;
+	BatchSource *source;
 	ListCell   *cell;
 
 	if (agg->groups != NULL)
 		key_table_discard(&agg->groups->keys);
-	if (agg->groups != NULL && (agg->spill == NULL || !hash_spill_next_pass(agg->spill)))
+	if ((source = next_source(agg)) == NULL)
 		return false;
 	begin_pass(agg);
 	while (consume_batch(agg, source))

@@ -9,7 +9,10 @@
 #include "pg/executor/expr/expr_node.h"
 #include "pg/executor/vector/vector_node.h"
 
-/* The pairs of a group number and a value that a DISTINCT aggregate has seen */
+/* Partitions are small, so that their groups fit in the default hash memory. */
+#define AGG_SHARED_BITS MAX_PARTITION_BITS
+
+/* The pairs of a value and a group number that a DISTINCT aggregate has seen */
 typedef struct DistinctSet
 {
 	const WordType *types[2];
@@ -23,18 +26,26 @@ typedef struct AggInput
 {
 	Accumulator accumulator;
 	const List *exprs;			/* the plan's arguments and filter */
-	List	   *args;			/* compiled */
+	int			arg_count;
 	const WordType **arg_types;
-	List	   *filter;			/* compiled; NIL if there is none */
+
+	/* These are compiled, unless an earlier input has the same ones. */
+	List	   *args;
+	List	   *filter;			/* NIL if there is none */
+	int			same_args;		/* index of one with that filter too, or -1 */
+	int			same_filter;
+
+	/* The range of the outputs' addends, which includes 0 */
+	int64		min_addend;
+	int64		max_addend;
 	DistinctSet *distinct;		/* NULL without DISTINCT */
 } AggInput;
 
 /* An Aggref of the scan tuple */
 typedef struct AggOutput
 {
-	const Aggref *aggref;
-	const AggInput *input;
-	VectorType *type;
+	AggregateResult result;
+	AggInput   *input;
 	WordColumn	results;		/* for this batch; values is NULL until needed */
 } AggOutput;
 
@@ -45,10 +56,23 @@ typedef struct VectorAgg
 	int			input_width;
 	const WordType **input_types;
 	bool		is_grouped;
+	bool		combines;		/* are the arguments partial states? */
 	ExprScope  *scope;
 	List	   *inputs;			/* AggInputs */
 	int			distinct_count; /* those with DISTINCT */
 	AggOutput  *outputs;
+
+	/* "output" is all_groups, or else applies HAVING and top_groups to it. */
+	BatchSource all_groups;
+	BatchSource *output;
+	VectorExpr *top_groups;		/* NULL without ORDER BY and LIMIT */
+	uint32		enough_groups;	/* if any groups will do; otherwise 0 */
+
+	/* If the processes of a parallel query divide the groups among them */
+	BatchSource *shared;		/* NULL otherwise */
+	BatchSource *shared_input;	/* "input" with the keys first */
+	BatchSource *claimed;		/* "shared" in the order of "input" */
+	double		shared_rows;
 
 	/*
 	 * A group's record has the keys, and then other columns that are
@@ -63,7 +87,7 @@ typedef struct VectorAgg
 
 	/*
 	 * A run ends at a rescan.  It has one pass, plus one per spilled
-	 * partition.
+	 * or claimed partition.
 	 */
 	MemoryContext run_context;
 	HashSpill  *spill;			/* input rows of absent groups; NULL if none */
@@ -72,6 +96,8 @@ typedef struct VectorAgg
 	MemoryContext value_context;	/* for the values of states */
 	GroupTable *groups;			/* NULL before the first pass */
 	bool		is_done;
+	double		expected_rows;	/* of this pass */
+	double		rows_read;
 	BatchReader reader;			/* of input or spilled */
 
 	/* The groups of the current output batch */

@@ -15,11 +15,14 @@
 #include "parser/parse_agg.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
 #include "pg/executor/agg/transition.h"
 #include "pg/executor/expr/vector_type.h"
+
+#define SEEN_BITS 8
 
 /* The meaning of AggregateState.count */
 typedef enum TransitionStatus
@@ -38,8 +41,9 @@ struct Transition
 	bool		state_by_value;
 	Datum		initial_value;
 	bool		has_initial_value;
+	bool		ignores_repeats;	/* does a value count only once? */
 	FunctionCallInfo advance;
-	FunctionCallInfo finish;	/* final or serialization function, or NULL */
+	FunctionCallInfo finish;	/* the final function, or NULL */
 };
 
 /* Returns the call context that makes functions keep their state in context. */
@@ -106,32 +110,36 @@ read_initial_value(Transition *transition, HeapTuple tuple, Oid type)
 }
 
 Transition *
-transition_create(const Aggref *aggref)
+transition_create(const Aggref *aggref, bool combines)
 {
 	Transition *transition = palloc0(sizeof *transition);
 	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(aggref->aggfnoid));
 	Form_pg_aggregate form;
 	Oid			types[FUNC_MAX_ARGS];
 	int			count = get_aggregate_argtypes(unconstify(Aggref *, aggref), types);
+	Oid		   *arg_types = combines ? unconstify(Oid *, &aggref->aggtranstype) : types;
 	Expr	   *expr = NULL;
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for aggregate %u", aggref->aggfnoid);
 	form = (Form_pg_aggregate) GETSTRUCT(tuple);
-	transition->arg_count = count;
-	transition->arg_types = palloc(sizeof *transition->arg_types * count);
-	for (int i = 0; i < count; i++)
-		transition->arg_types[i] = vector_type_create(types[i]);
+	transition->arg_count = combines ? 1 : count;
+	transition->arg_types = palloc(sizeof *transition->arg_types * transition->arg_count);
+	for (int i = 0; i < transition->arg_count; i++)
+		transition->arg_types[i] = vector_type_create(arg_types[i]);
+	transition->ignores_repeats =
+		(aggref->aggfnoid == F_MIN_TEXT || aggref->aggfnoid == F_MAX_TEXT) &&
+		OidIsValid(aggref->inputcollid) && get_collation_isdeterministic(aggref->inputcollid);
 	get_typlenbyval(aggref->aggtranstype, &transition->state_length, &transition->state_by_value);
 	read_initial_value(transition, tuple, aggref->aggtranstype);
 
-	build_aggregate_transfn_expr(types, count, 0, aggref->aggvariadic, aggref->aggtranstype,
-								 aggref->inputcollid, form->aggtransfn, InvalidOid, &expr, NULL);
+	build_aggregate_transfn_expr(arg_types, transition->arg_count, 0, aggref->aggvariadic,
+								 aggref->aggtranstype, aggref->inputcollid,
+								 combines ? form->aggcombinefn : form->aggtransfn, InvalidOid,
+								 &expr, NULL);
 	transition->advance = prepare_call(expr, aggref->inputcollid);
 	expr = NULL;
-	if (DO_AGGSPLIT_SERIALIZE(aggref->aggsplit) && OidIsValid(form->aggserialfn))
-		build_aggregate_serialfn_expr(form->aggserialfn, &expr);
-	else if (!DO_AGGSPLIT_SKIPFINAL(aggref->aggsplit) && OidIsValid(form->aggfinalfn))
+	if (!DO_AGGSPLIT_SKIPFINAL(aggref->aggsplit) && OidIsValid(form->aggfinalfn))
 		build_aggregate_finalfn_expr(types, form->aggfinalextra ? count + 1 : 1,
 									 aggref->aggtranstype, aggref->aggtype, aggref->inputcollid,
 									 form->aggfinalfn, &expr);
@@ -191,18 +199,38 @@ set_arguments(const Transition *transition, const WordColumn *args, uint32 row)
 }
 
 void
-transition_advance(Transition *transition, uint8 *const *groups, Size offset,
-				   const WordColumn *args, uint32 count, MemoryContext context)
+transition_advance(Transition *transition, const AccumulateRows *rows, const WordColumn *args,
+				   MemoryContext context)
 {
 	FunctionCallInfo call = transition->advance;
 	bool		is_strict = call->flinfo->fn_strict;
-
-	call->context = call_context(context);
-	for (uint32 row = 0; row < count; row++)
+	bool		skips = transition->ignores_repeats && args[0].generation != GENERATION_NONE;
+	struct
 	{
-		AggregateState *state = (AggregateState *) (groups[row] + offset);
+		AggregateState *state;
+		Word		value;
+	}			seen[1 << SEEN_BITS];
+
+	if (skips)
+		memset(seen, 0, sizeof seen);
+	call->context = call_context(context);
+	for (uint32 row = 0; row < rows->count; row++)
+	{
+		AggregateState *state =
+			(AggregateState *) (rows->groups[rows->is_one_group ? 0 : row] + rows->offset);
 		Datum		value;
 
+		/* Equal strings from a dictionary have the same address. */
+		if (skips)
+		{
+			int			slot = word_mix((uintptr_t) state << 20, args[0].values[row]) >>
+				(64 - SEEN_BITS);
+
+			if (seen[slot].state == state && seen[slot].value == args[0].values[row])
+				continue;
+			seen[slot].state = state;
+			seen[slot].value = args[0].values[row];
+		}
 		CHECK_FOR_INTERRUPTS();
 		if (!set_arguments(transition, args, row) && is_strict)
 			continue;

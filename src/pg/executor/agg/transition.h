@@ -12,15 +12,18 @@
 /* The support functions of a built-in aggregate that has no kernel */
 typedef struct Transition Transition;
 
-/* Looks up the functions for aggref.  The result is palloc'd. */
-extern Transition *transition_create(const Aggref *aggref);
+/*
+ * Looks up the functions for aggref.  If "combines" is set, the argument is a partial
+ * state, whose type must not be internal.  The result is palloc'd.
+ */
+extern Transition *transition_create(const Aggref *aggref, bool combines);
 
 /*
- * Adds count rows of the arguments to the states at groups[i] + offset, of which
- * it uses the first two members.  Their values are allocated in context.
+ * Adds the arguments to the states of the rows, which have the first two members of
+ * AggregateState.  Their values are allocated in context.
  */
-extern void transition_advance(Transition *transition, uint8 *const *groups, Size offset,
-							   const WordColumn *args, uint32 count, MemoryContext context);
+extern void transition_advance(Transition *transition, const AccumulateRows *rows,
+							   const WordColumn *args, MemoryContext context);
 
 /*
  * Returns the aggregate's result, or its partial state if the Aggref asks for

@@ -63,6 +63,13 @@ extern Datum packed_to_datum(Word word);
 /* Packs a freshly computed numeric if it fits, and else returns the Datum. */
 extern Word packed_from_datum(Datum numeric);
 
+/* Converts a non-null word of type numeric.  The result may be palloc'd. */
+static inline Datum
+numeric_word_to_datum(Word word)
+{
+	return packed_is_valid(word) ? packed_to_datum(word) : (Datum) word;
+}
+
 /* Converts a non-null word.  The result may be palloc'd. */
 static inline Datum
 vector_type_datum(const VectorType *type, Word word)

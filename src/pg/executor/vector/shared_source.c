@@ -27,8 +27,7 @@
 #include "pg/util/runtime_pg.h"
 
 #define PHASE_WRITING	0
-#define PARTITION_BITS	5
-#define PARTITION_COUNT (1 << PARTITION_BITS)
+#define DEFAULT_PARTITION_BITS 5
 #define MAX_IO_BYTES	((Size) 16 << 20)
 
 typedef struct SharedRows
@@ -72,6 +71,7 @@ typedef struct SharedSource
 	int			column_count;
 	int			key_count;
 	bool		copies_keys;
+	int			bits;			/* there are 2^bits partitions */
 	SharedRows *shared;			/* NULL if no workers can be used */
 	BatchMemory memory;
 
@@ -191,12 +191,12 @@ write_batch(SharedSource *self, PartitionWriter *writers, const WordColumn *colu
 
 	word_hash_rows(self->types, columns, self->key_count, count, hashes);
 	/* hash_spill.c uses other seeds. */
-	word_partition_rows(hashes, count, 0, PARTITION_BITS, &rows);
-	for (int i = 0; i < PARTITION_COUNT; i++)
+	word_partition_rows(hashes, count, 0, self->bits, &rows);
+	for (int i = 0; i < 1 << self->bits; i++)
 		write_rows(self, &writers[i], columns, rows.rows + rows.starts[i],
 				   rows.starts[i + 1] - rows.starts[i]);
 	if (self->copies_keys)
-		write_rows(self, &writers[PARTITION_COUNT], columns, word_all_rows(), count);
+		write_rows(self, &writers[1 << self->bits], columns, word_all_rows(), count);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -205,27 +205,28 @@ write_share(SharedSource *self, BatchSource *input, SpillCounters *counters)
 {
 	Share	   *share = open_share(self, pg_atomic_fetch_add_u32(&self->shared->file_count, 1),
 								   true);
-	PartitionWriter writers[PARTITION_COUNT + 1];
+	PartitionWriter writers[(1 << MAX_PARTITION_BITS) + 1];
+	int			partitions = 1 << self->bits;
 	BatchReader reader = {&self->memory};
 	const WordColumn *columns;
 	uint64		rows = 0;
 
-	for (int i = 0; i < lengthof(writers); i++)
-		writers[i] = (PartitionWriter) {share, i < PARTITION_COUNT ? i : SHARED_ALL_KEYS};
+	for (int i = 0; i <= partitions; i++)
+		writers[i] = (PartitionWriter) {share, i < partitions ? i : SHARED_ALL_KEYS};
 	while ((columns = batch_reader_columns(&reader, input, false, self->column_count,
 										   NULL)) != NULL)
 	{
 		write_batch(self, writers, columns, reader.count);
 		rows += reader.count;
 	}
-	for (int i = 0; i < lengthof(writers); i++)
+	for (int i = 0; i <= partitions; i++)
 	{
 		if (writers[i].blocks != NULL)
 			block_writer_flush(writers[i].blocks);
-		counters->partitions += i < PARTITION_COUNT && writers[i].bytes > 0;
+		counters->partitions += i < partitions && writers[i].bytes > 0;
 	}
 	pg_atomic_fetch_add_u64(&self->shared->rows, rows);
-	pg_atomic_fetch_add_u64(&self->shared->bytes, share->size - writers[PARTITION_COUNT].bytes);
+	pg_atomic_fetch_add_u64(&self->shared->bytes, share->size - writers[partitions].bytes);
 	append_bytes(share, share->directory.data, share->directory.len);
 	append_bytes(share, &share->directory.len, sizeof share->directory.len);
 	counters->bytes += share->size;
@@ -269,7 +270,7 @@ bool
 shared_source_claim(BatchSource *source, int *partition)
 {
 	*partition = pg_atomic_fetch_add_u32(&((SharedSource *) source)->shared->next_partition, 1);
-	return *partition < PARTITION_COUNT;
+	return *partition < 1 << ((SharedSource *) source)->bits;
 }
 
 void
@@ -332,10 +333,17 @@ shared_source_create(const WordType *const *types, int column_count, int key_cou
 	self->column_count = column_count;
 	self->key_count = key_count;
 	self->copies_keys = copies_keys;
+	self->bits = DEFAULT_PARTITION_BITS;
 	self->context = AllocSetContextCreate(CurrentMemoryContext, "lake shared rows",
 										  ALLOCSET_DEFAULT_SIZES);
 	batch_memory_init(&self->memory);
 	return &self->source.source;
+}
+
+void
+shared_source_set_partitions(BatchSource *source, int bits)
+{
+	((SharedSource *) source)->bits = bits;
 }
 
 /* ---- shared memory ---- */

@@ -22,6 +22,9 @@
 extern BatchSource *shared_source_create(const WordType *const *types, int column_count,
 										 int key_count, bool copies_keys);
 
+/* Gives a new source 2^bits partitions instead of 32.  See MAX_PARTITION_BITS. */
+extern void shared_source_set_partitions(BatchSource *source, int bits);
+
 /* Is the source attached to shared memory?  If not, there are no workers. */
 extern bool shared_source_is_attached(const BatchSource *source);
 

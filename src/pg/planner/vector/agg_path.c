@@ -1,11 +1,14 @@
 /*
  * Paths for vectorized aggregation and DISTINCT.
  *
- * We add a path wherever the input delivers batches.  In a parallel plan, the
- * vector node computes partial aggregates, which PostgreSQL's own Finalize
- * Aggregate node combines.
+ * We add a path wherever the input delivers batches.  There are two parallel plans.  For
+ * few groups, each process computes partial aggregates, and a second node combines them.
+ * For many, that would do most work twice, so the processes exchange their input instead,
+ * and each computes a share of the groups.
  */
 #include "postgres.h"
+
+#include <math.h>
 
 #include "access/transam.h"
 #include "catalog/pg_aggregate.h"
@@ -13,6 +16,7 @@
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
@@ -20,6 +24,7 @@
 #include "optimizer/tlist.h"
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
+#include "utils/typcache.h"
 
 #include "kernel/accumulate.h"
 #include "pg/planner/vector/agg_path.h"
@@ -34,6 +39,12 @@
 
 #define MIN_ROWS_PER_COMPUTED_KEY 10
 
+/* With fewer groups, one process might get most of the rows. */
+#define MIN_SHARED_GROUPS	1000
+
+/* For a larger LIMIT, it does not pay to compare the groups before they are sorted. */
+#define MAX_BOUND			100000
+
 /* An aggregation, apart from its input path */
 typedef struct Grouping
 {
@@ -45,6 +56,14 @@ typedef struct Grouping
 	List	   *keys;			/* their expressions */
 	bool		is_grouped;
 	List	   *aggregates;
+	bool		combines;		/* does the input have their partial states? */
+	bool		shares_groups;	/* is the node parallel-aware? */
+	double		groups;			/* expected; 0 to estimate that from the input */
+
+	/* See VECTOR_PRIVATE_BOUND. */
+	int			bound;
+	List	   *bound_clauses;
+	List	   *bound_keys;
 } Grouping;
 
 /* Indexes of the items in CustomPath.custom_private */
@@ -52,13 +71,28 @@ typedef enum AggPathPrivate
 {
 	AGG_PATH_PLAN_PRIVATE,		/* from VECTOR_PRIVATE_MODE on */
 	AGG_PATH_AGGREGATES,
-	AGG_PATH_HAVING
+	AGG_PATH_HAVING,
+	AGG_PATH_BOUND_KEYS
 } AggPathPrivate;
+
+/* Returns an Aggref for the partial state of another.  accumulator.c has its format. */
+static Aggref *
+partial_aggregate(const Aggref *aggregate)
+{
+	Aggref	   *partial = copyObject(unconstify(Aggref *, aggregate));
+
+	mark_partial_aggref(partial, AGGSPLIT_INITIAL_SERIAL);
+	if (vector_aggregate_kind(aggregate->aggfnoid) != AGGREGATE_OTHER)
+		partial->aggtype = BYTEAOID;
+	return partial;
+}
 
 /* Returns the arguments and the filter of an aggregate, as two lists. */
 static List *
-aggregate_exprs(const Aggref *aggregate)
+aggregate_exprs(const Aggref *aggregate, bool combines)
 {
+	if (combines)
+		return list_make2(list_make1(partial_aggregate(aggregate)), NIL);
 	return list_make2(get_tlist_exprs(aggregate->args, false),
 					  aggregate->aggfilter != NULL ? list_make1(aggregate->aggfilter) : NIL);
 }
@@ -72,6 +106,7 @@ create_agg_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlis
 	const Plan *input = linitial(plans);
 	List	   *exprs = NIL;
 	CustomScan *scan;
+	bool		combines;
 	ListCell   *cell;
 
 	scan = vector_path_create_plan(root, path, tlist, plans,
@@ -79,11 +114,12 @@ create_agg_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlis
 											   aggregates),
 								   list_copy(list_nth(path->custom_private,
 													  AGG_PATH_PLAN_PRIVATE)));
+	combines = boolVal(list_nth(scan->custom_private, VECTOR_PRIVATE_COMBINES));
 	foreach(cell, aggregates)
-		exprs = lappend(exprs, copyObject(aggregate_exprs(lfirst(cell))));
+		exprs = lappend(exprs, copyObject(aggregate_exprs(lfirst(cell), combines)));
 	scan->custom_exprs =
-		list_make2(vector_path_order_quals(root, list_nth(path->custom_private, AGG_PATH_HAVING)),
-				   exprs);
+		list_make3(vector_path_order_quals(root, list_nth(path->custom_private, AGG_PATH_HAVING)),
+				   exprs, copyObject(list_nth(path->custom_private, AGG_PATH_BOUND_KEYS)));
 	return &scan->scan.plan;
 }
 
@@ -92,9 +128,9 @@ static const CustomPathMethods agg_methods = {VECTOR_AGG_NAME, create_agg_plan};
 /* ---- what is supported ---- */
 
 /*
- * The state of a built-in aggregate is small, unless it is internal and does not
- * lead to a number, as in array_agg or string_agg.  Those depend on the order of
- * their input, and would defeat the memory limit.
+ * The state of a built-in aggregate without a kernel is small, unless it is internal,
+ * as in array_agg or string_agg.  Those depend on the order of their input, and would
+ * defeat the memory limit.
  */
 static bool
 is_supported_aggregate(const Node *node)
@@ -105,10 +141,10 @@ is_supported_aggregate(const Node *node)
 		aggregate->aggkind != AGGKIND_NORMAL || aggregate->aggorder != NIL)
 		return false;
 	if (vector_aggregate_kind(aggregate->aggfnoid) != AGGREGATE_OTHER)
-		return grouping_is_hashable(aggregate->aggdistinct);
+		return (aggregate->aggdistinct == NIL || list_length(aggregate->args) == 1) &&
+			grouping_is_hashable(aggregate->aggdistinct);
 	return aggregate->aggdistinct == NIL && aggregate->aggtranstype != XMLOID &&
-		(aggregate->aggtranstype != INTERNALOID ||
-		 get_func_rettype(aggregate->aggfnoid) == NUMERICOID);
+		aggregate->aggtranstype != INTERNALOID;
 }
 
 /* Sets grouping->aggregates.  Returns false if one is not supported. */
@@ -133,6 +169,66 @@ find_aggregates(Grouping *grouping)
 	return true;
 }
 
+/* Returns the index of a clause's expression in a target, or -1. */
+static int
+find_column(const PathTarget *target, const SortGroupClause *clause)
+{
+	for (int i = 0; i < list_length(target->exprs); i++)
+	{
+		if (get_pathtarget_sortgroupref(target, i) == clause->tleSortGroupRef)
+			return i;
+	}
+	return -1;
+}
+
+/* Is a column a key whose equal values are identical, unlike 1.0 and 1.00? */
+static bool
+is_exact_key(const Grouping *grouping, const Var *column)
+{
+	ListCell   *cell;
+
+	foreach(cell, grouping->keys)
+	{
+		const SortGroupClause *clause = list_nth(grouping->clauses, foreach_current_index(cell));
+
+		if (!equal(lfirst(cell), column) ||
+			clause->eqop != lookup_type_cache(column->vartype, TYPECACHE_EQ_OPR)->eq_opr)
+			continue;
+		switch (column->vartype)
+		{
+			case INT2OID:
+			case INT4OID:
+			case INT8OID:
+			case DATEOID:
+			case TIMESTAMPOID:
+			case TIMESTAMPTZOID:
+				return true;
+			case TEXTOID:
+			case VARCHAROID:
+				return OidIsValid(column->varcollid) &&
+					get_collation_isdeterministic(column->varcollid);
+		}
+	}
+	return false;
+}
+
+/* Is a key computed from other keys, so that it cannot divide their groups? */
+static bool
+is_dependent_key(const Grouping *grouping, Node *key)
+{
+	ListCell   *cell;
+
+	if (IsA(key, Var) || contain_subplans(key) || expression_returns_set(key))
+		return false;
+	foreach(cell, pull_var_clause(key, PVC_INCLUDE_AGGREGATES | PVC_INCLUDE_WINDOWFUNCS |
+								  PVC_INCLUDE_PLACEHOLDERS))
+	{
+		if (!IsA(lfirst(cell), Var) || !is_exact_key(grouping, lfirst(cell)))
+			return false;
+	}
+	return true;
+}
+
 /* Returns the members of custom_private, or NIL if the input lacks a key. */
 static List *
 plan_private_for(const Grouping *grouping, const PathTarget *input)
@@ -144,17 +240,62 @@ plan_private_for(const Grouping *grouping, const PathTarget *input)
 	foreach(cell, grouping->clauses)
 	{
 		const SortGroupClause *clause = lfirst(cell);
-		int			column = 0;
+		int			column = find_column(input, clause);
 
-		while (column < list_length(input->exprs) &&
-			   get_pathtarget_sortgroupref(input, column) != clause->tleSortGroupRef)
-			column++;
-		if (column == list_length(input->exprs))
+		if (column < 0)
 			return NIL;
+		if (is_dependent_key(grouping, list_nth(grouping->keys, foreach_current_index(cell))))
+			continue;
 		columns = lappend_int(columns, column);
 		operators = lappend_oid(operators, clause->eqop);
 	}
-	return list_make3(makeInteger(grouping->is_grouped), columns, operators);
+	return lappend(list_make5(makeInteger(grouping->is_grouped), columns, operators,
+							  makeBoolean(grouping->combines), makeInteger(grouping->bound)),
+				   grouping->bound_clauses);
+}
+
+/* Returns the value of a LIMIT or OFFSET, or -1 if it is not a small constant. */
+static int
+limit_value(const Node *node)
+{
+	const Const *value = (const Const *) node;
+
+	if (node == NULL || !IsA(node, Const) || value->constisnull ||
+		(uint64) DatumGetInt64(value->constvalue) > MAX_BOUND)
+		return -1;
+	return DatumGetInt64(value->constvalue);
+}
+
+/* Sets the bound, if nothing but a sort is between the groups and a LIMIT. */
+static void
+find_bound(Grouping *grouping)
+{
+	const Query *query = grouping->root->parse;
+	int			count = limit_value(query->limitCount);
+	int			offset = query->limitOffset == NULL ? 0 : limit_value(query->limitOffset);
+	List	   *keys = NIL;
+	Node	   *exprs;
+	ListCell   *cell;
+
+	if (count <= 0 || offset < 0 || query->limitOption == LIMIT_OPTION_WITH_TIES ||
+		query->hasTargetSRFs || !grouping->is_grouped ||
+		(query->sortClause == NIL && grouping->having != NIL))
+		return;
+	foreach(cell, query->sortClause)
+	{
+		int			column = find_column(grouping->target, lfirst(cell));
+
+		if (column < 0)
+			return;
+		keys = lappend(keys, list_nth(grouping->target->exprs, column));
+	}
+	exprs = (Node *) list_make2(keys, grouping->having);
+	if (contain_subplans(exprs) || contain_volatile_functions(exprs) ||
+		contain_volatile_functions((Node *) grouping->target->exprs))
+		return;
+	grouping->bound = count + offset;
+	grouping->bound_clauses = query->sortClause;
+	grouping->bound_keys = keys;
 }
 
 /* ---- paths ---- */
@@ -174,7 +315,8 @@ count_groups(const Grouping *grouping, double rows)
 		return 1;
 	foreach(cell, grouping->keys)
 	{
-		if (!IsA(strip_implicit_coercions(lfirst(cell)), Var))
+		if (!IsA(strip_implicit_coercions(lfirst(cell)), Var) &&
+			!is_dependent_key(grouping, lfirst(cell)))
 			limit = rows / MIN_ROWS_PER_COMPUTED_KEY;
 	}
 	return clamp_row_est(Min(estimate_num_groups(grouping->root, grouping->keys, rows, NULL, NULL),
@@ -195,9 +337,21 @@ aggregates_cost(const Grouping *grouping, double rows)
 			KERNEL_ROW_COST;
 
 		cost += rows * factor * cpu_operator_cost +
-			vector_path_expr_cost(grouping->root, aggregate_exprs(aggregate), rows);
+			vector_path_expr_cost(grouping->root, aggregate_exprs(aggregate, grouping->combines),
+								  rows);
 	}
 	return cost;
+}
+
+/* Returns the number of groups that the node returns. */
+static double
+count_results(const Grouping *grouping, double groups)
+{
+	groups *= clauselist_selectivity(grouping->root, grouping->having, 0, JOIN_INNER, NULL);
+	/* In random order, this many groups are among the best so far. */
+	if (grouping->bound > 0 && groups > grouping->bound)
+		groups = grouping->bound * (1 + log(groups / grouping->bound));
+	return clamp_row_est(groups);
 }
 
 /* Returns a path that aggregates input, or NULL if that is not possible. */
@@ -210,25 +364,28 @@ create_vector_agg_path(const Grouping *grouping, Path *input)
 	Cost		startup;
 	CustomPath *path;
 
-	if (private == NIL || !vector_path_has_batches(input))
+	if (private == NIL || (!grouping->combines && !vector_path_has_batches(input)))
 		return NULL;
-	groups = count_groups(grouping, input->rows);
+	groups = grouping->groups > 0 ? grouping->groups : count_groups(grouping, input->rows);
+	if (grouping->bound > 0 && grouping->bound_clauses == NIL)
+		groups = Min(groups, grouping->bound);
 	bytes = groups * (vector_path_row_size(input) +
 					  sizeof(AggregateState) * list_length(grouping->aggregates));
 	startup = vector_path_input_cost(input) + aggregates_cost(grouping, input->rows) +
 		input->rows * (vector_path_key_cost(grouping->keys) + vector_path_miss_cost(bytes)) +
 		groups * GROUP_COST * cpu_operator_cost;
-	if (bytes > get_hash_memory_limit())
+	if (grouping->shares_groups)
+		startup += vector_path_spill_cost(input, input->rows);
+	else if (bytes > get_hash_memory_limit())
 		startup += vector_path_spill_cost(input,
 										  input->rows * (1 - get_hash_memory_limit() / bytes));
 	path = vector_path_create(grouping->rel, grouping->target, &agg_methods, list_make1(input),
-							  clamp_row_est(groups * clauselist_selectivity(grouping->root,
-																			grouping->having,
-																			0, JOIN_INNER, NULL)),
-							  startup,
+							  count_results(grouping, groups), startup,
 							  startup + vector_path_expr_cost(grouping->root, grouping->having,
 															  groups));
-	path->custom_private = list_make3(private, grouping->aggregates, grouping->having);
+	path->path.parallel_aware = grouping->shares_groups;
+	path->custom_private = list_make4(private, grouping->aggregates, grouping->having,
+									  grouping->bound_keys);
 	return &path->path;
 }
 
@@ -250,28 +407,71 @@ add_serial_paths(const Grouping *grouping, const RelOptInfo *input)
 	}
 }
 
-/*
- * Adds a path that applies "partial" in each process, and then combines their
- * results with an Agg node.
- */
-static void
-add_parallel_path(const Grouping *grouping, const Grouping *partial, const RelOptInfo *input,
-				  AggSplit split, const AggClauseCosts *costs)
+/* Returns a path that gathers the groups of all processes, or NULL if that is not possible. */
+static Path *
+gather_groups(const Grouping *grouping, const RelOptInfo *input, double processes)
 {
-	Path	   *path = create_vector_agg_path(partial, linitial(input->partial_pathlist));
-	AggStrategy strategy = grouping->clauses != NIL ? AGG_HASHED :
-		grouping->is_grouped ? AGG_SORTED : AGG_PLAIN;
+	Path	   *path = create_vector_agg_path(grouping, linitial(input->partial_pathlist));
 	double		rows;
 
 	if (path == NULL || !path->parallel_safe)
-		return;
-	rows = path->rows * path->parallel_workers;
-	path = (Path *) create_gather_path(grouping->root, partial->rel, path, partial->target, NULL,
+		return NULL;
+	rows = clamp_row_est(path->rows * processes);
+	return (Path *) create_gather_path(grouping->root, grouping->rel, path, grouping->target, NULL,
 									   &rows);
-	add_path(grouping->rel, (Path *)
-			 create_agg_path(grouping->root, grouping->rel, path, grouping->target, strategy, split,
-							 grouping->clauses, grouping->having, costs,
-							 count_groups(grouping, input->cheapest_total_path->rows)));
+}
+
+/* Adds both parallel paths.  "partial" is the first step of one, or NULL if there is none. */
+static void
+add_parallel_paths(const Grouping *grouping, const Grouping *partial, const RelOptInfo *input)
+{
+	const Path *share = linitial(input->partial_pathlist);
+	double		processes = Max(input->cheapest_total_path->rows / share->rows, 1);
+	Grouping	step = *grouping;
+	Path	   *path;
+
+	step.groups = count_groups(grouping, input->cheapest_total_path->rows);
+	step.combines = true;
+	if (partial != NULL && (path = gather_groups(partial, input, processes)) != NULL &&
+		(path = create_vector_agg_path(&step, path)) != NULL)
+		vector_path_add(grouping->rel, path);
+	if (step.groups < MIN_SHARED_GROUPS || (grouping->bound > 0 && grouping->bound_clauses == NIL))
+		return;
+	step.groups /= processes;
+	step.combines = false;
+	step.shares_groups = true;
+	if ((path = gather_groups(&step, input, processes)) != NULL)
+		add_path(grouping->rel, path);
+}
+
+/* Returns the aggregation that computes partial states, or NULL if we cannot combine them. */
+static Grouping *
+make_partial(const Grouping *grouping)
+{
+	Grouping   *partial = palloc(sizeof *partial);
+	RelOptInfo *rel = fetch_upper_rel(grouping->root, UPPERREL_PARTIAL_GROUP_AGG,
+									  grouping->rel->relids);
+	ListCell   *cell;
+
+	*partial = (Grouping) {grouping->root, rel, create_empty_pathtarget(), NIL, grouping->clauses,
+						   grouping->keys, grouping->is_grouped};
+	foreach(cell, rel->reltarget->exprs)
+	{
+		if (!IsA(lfirst(cell), Aggref))
+			add_column_to_pathtarget(partial->target, lfirst(cell),
+									 get_pathtarget_sortgroupref(rel->reltarget,
+																 foreach_current_index(cell)));
+	}
+	foreach(cell, grouping->aggregates)
+	{
+		if (vector_aggregate_kind(lfirst_node(Aggref, cell)->aggfnoid) == AGGREGATE_OTHER &&
+			lfirst_node(Aggref, cell)->aggtranstype == INTERNALOID)
+			return NULL;
+		partial->aggregates = lappend(partial->aggregates, partial_aggregate(lfirst(cell)));
+		add_column_to_pathtarget(partial->target, llast(partial->aggregates), 0);
+	}
+	set_pathtarget_cost_width(grouping->root, partial->target);
+	return partial;
 }
 
 /* Sets grouping->keys.  Returns false if the node cannot group by them. */
@@ -303,22 +503,17 @@ add_aggregation_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output,
 		root, output, output->reltarget, (List *) extra->havingQual, compat_group_clause(root),
 		.is_grouped = root->parse->groupClause != NIL
 	};
-	Grouping	partial;
+	bool		has_partial = (extra->flags & GROUPING_CAN_PARTIAL_AGG) != 0 &&
+		extra->partial_costs_set;
 
 	if (root->parse->groupingSets != NIL || !find_keys(&grouping, extra->targetList) ||
 		!find_aggregates(&grouping))
 		return;
+	if (root->parse->distinctClause == NIL && !root->parse->hasWindowFuncs)
+		find_bound(&grouping);
 	add_serial_paths(&grouping, input);
-	if ((extra->flags & GROUPING_CAN_PARTIAL_AGG) == 0 || !output->consider_parallel ||
-		input->partial_pathlist == NIL || !extra->partial_costs_set)
-		return;
-	partial = grouping;
-	partial.rel = fetch_upper_rel(root, UPPERREL_PARTIAL_GROUP_AGG, output->relids);
-	partial.target = partial.rel->reltarget;
-	partial.having = NIL;
-	if (find_aggregates(&partial))
-		add_parallel_path(&grouping, &partial, input, AGGSPLIT_FINAL_DESERIAL,
-						  &extra->agg_final_costs);
+	if (output->consider_parallel && input->partial_pathlist != NIL)
+		add_parallel_paths(&grouping, has_partial ? make_partial(&grouping) : NULL, input);
 }
 
 static void
@@ -328,12 +523,15 @@ add_distinct_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		root, output, input->cheapest_total_path->pathtarget, NIL, root->parse->distinctClause,
 		.is_grouped = true
 	};
+	Grouping	partial;
 
 	if (root->parse->hasDistinctOn || !find_keys(&grouping, root->parse->targetList))
 		return;
+	partial = grouping;
+	find_bound(&grouping);
 	add_serial_paths(&grouping, input);
 	if (output->consider_parallel && input->partial_pathlist != NIL)
-		add_parallel_path(&grouping, &grouping, input, AGGSPLIT_SIMPLE, NULL);
+		add_parallel_paths(&grouping, &partial, input);
 }
 
 void
