@@ -1,7 +1,9 @@
 /*
  * Kernels for arithmetic, comparisons and casts.
  */
+#include <float.h>
 #include <math.h>
+#include <stdlib.h>
 
 #include "kernel/arithmetic.h"
 #include "kernel/packed_decimal.h"
@@ -25,11 +27,69 @@ name(const Word *left, const Word *right, Word *result, uint32_t count) \
 	return count; \
 }
 
+/*
+ * A loop without an exit can be vectorized.  The most common kernels therefore run
+ * such a loop on each block of rows, and repeat the block with care if a row fails.
+ */
+#define BLOCK_ROWS 128
+
+typedef bool (*BlockKernel) (const Word *a, const Word *b, Word *result, uint32_t count);
+
+static uint32_t
+run_blocks(BlockKernel fast, Kernel careful, const Word *left, const Word *right, Word *result,
+		   uint32_t count)
+{
+	for (uint32_t first = 0; first < count; first += BLOCK_ROWS)
+	{
+		uint32_t	length = count - first < BLOCK_ROWS ? count - first : BLOCK_ROWS;
+		uint32_t	done = fast(left + first, right + first, result + first, length) ? length :
+			careful(left + first, right + first, result + first, length);
+
+		if (done < length)
+			return first + done;
+	}
+	return count;
+}
+
+/* Like DEFINE_KERNEL.  If setup is true, fast_step is tried in place of step. */
+#define DEFINE_BLOCK_KERNEL(name, step, setup, fast_step) \
+DEFINE_KERNEL(name##_rows, step) \
+WORD_SIMD static bool \
+name##_block(const Word *left, const Word *right, Word *restrict result, uint32_t count) \
+{ \
+	__attribute__((unused)) DecimalBlock block; \
+	Word		has_failed = 0; \
+\
+	if (!(setup)) \
+		return false; \
+	for (uint32_t i = 0; i < count; i++) \
+	{ \
+		Word		a = left[i]; \
+		Word		b = right[i]; \
+		Word		r; \
+\
+		(void) b; \
+		has_failed |= (fast_step) ? 0 : -1; \
+		result[i] = r; \
+	} \
+	return has_failed == 0; \
+} \
+static uint32_t \
+name(const Word *left, const Word *right, Word *result, uint32_t count) \
+{ \
+	return run_blocks(name##_block, name##_rows, left, right, result, count); \
+}
+
+/* For a step that cannot trap, and always sets r */
+#define DEFINE_SIMD_KERNEL(name, step) DEFINE_BLOCK_KERNEL(name, step, true, step)
+
 #define DEFINE_COMPARISON(name, op) \
-	DEFINE_KERNEL(integer_##name, set(&r, a op b)) \
-	DEFINE_KERNEL(double_##name, !isunordered(word_to_double(a), word_to_double(b)) && \
-				  set(&r, word_to_double(a) op word_to_double(b))) \
-	DEFINE_KERNEL(decimal_##name, packed_align(&a, &b) && set(&r, a op b))
+	DEFINE_SIMD_KERNEL(integer_##name, set(&r, a op b)) \
+	DEFINE_SIMD_KERNEL(double_##name, set(&r, word_to_double(a) op word_to_double(b)) && \
+					   !isunordered(word_to_double(a), word_to_double(b))) \
+	DEFINE_BLOCK_KERNEL(decimal_##name, packed_align(&a, &b) && set(&r, a op b), \
+						align_block(left, right, count, &block), \
+						set(&r, scale_up(a, block.left) op scale_up(b, block.right)))
 
 static inline bool
 set(Word *result, Word value)
@@ -42,7 +102,7 @@ static inline bool
 set_int32(Word *result, Word value)
 {
 	*result = value;
-	return value == (int32_t) value;
+	return ((uint64_t) value - (uint64_t) INT32_MIN) >> 32 == 0;
 }
 
 static inline bool
@@ -59,12 +119,167 @@ set_scaled(Word *result, double value, bool zero_is_exact)
 	return set_finite(result, value) && (value != 0 || zero_is_exact);
 }
 
-DEFINE_KERNEL(int32_add, set_int32(&r, a + b))
-DEFINE_KERNEL(int32_subtract, set_int32(&r, a - b))
-DEFINE_KERNEL(int32_multiply, set_int32(&r, a * b))
+static inline double
+float_value(Word word)
+{
+	int32_t		bits = (int32_t) word;
+	float		value;
+
+	memcpy(&value, &bits, sizeof value);
+	return value;
+}
+
+/*
+ * Rounds a double to a float.  For the four basic operations, that gives the same
+ * result as computing with floats.
+ */
+static inline bool
+set_float(Word *result, double value)
+{
+	float		rounded;
+	int32_t		bits;
+
+	if (!(fabs(value) <= FLT_MAX))
+		return false;
+	rounded = (float) value;
+	memcpy(&bits, &rounded, sizeof bits);
+	*result = bits;
+	return rounded != 0 || value == 0;
+}
+
+/* ---- blocks of decimals ---- */
+
+/* How to compute a block in which each operand has one scale and nothing overflows */
+typedef struct DecimalBlock
+{
+	uint32_t	left;			/* the powers of ten that align the operands */
+	uint32_t	right;
+	Word		tag;			/* of the results */
+} DecimalBlock;
+
+/*
+ * Returns the scale that count decimals share, or -1, and sets *bits to the width
+ * that holds any of their words, with its sign.  Ignores zero words, which are NULLs.
+ */
+static inline __attribute__((always_inline))
+int
+common_scale(const Word *words, uint32_t count, int *bits)
+{
+	uint64_t	any = 0;
+	uint64_t	all = UINT64_MAX;
+	uint64_t	changes = 1;
+
+	for (uint32_t i = 0; i < count; i++)
+	{
+		uint64_t	word = (uint64_t) words[i];
+
+		any |= word;
+		all &= word | -(uint64_t) (word == 0);
+		changes |= word ^ (word << 1);
+	}
+	*bits = 64 - __builtin_clzll(changes);
+	if (any == 0)
+		return 0;
+	return packed_is_valid((Word) any) && ((any ^ all) & PACKED_TAG_MASK) == 0 ?
+		packed_scale((Word) any) : -1;
+}
+
+static inline Word
+scale_up(Word word, uint32_t factor)
+{
+	return (Word) ((uint64_t) (word & ~PACKED_TAG_MASK) * factor);
+}
+
+/* Prepares a block for sums or comparisons.  A digit takes less than four bits. */
+static inline __attribute__((always_inline))
+bool
+align_block(const Word *left, const Word *right, uint32_t count, DecimalBlock *block)
+{
+	int			left_bits;
+	int			right_bits;
+	int			a = common_scale(left, count, &left_bits);
+	int			b = common_scale(right, count, &right_bits);
+	int			scale = a > b ? a : b;
+
+	if (a < 0 || b < 0 || abs(a - b) > 9 ||
+		left_bits + 4 * (scale - a) > 62 || right_bits + 4 * (scale - b) > 62)
+		return false;
+	*block = (DecimalBlock) {(uint32_t) packed_power(scale - a), (uint32_t) packed_power(scale - b),
+							 packed_make(0, scale)};
+	return true;
+}
+
+static inline __attribute__((always_inline))
+bool
+prepare_products(const Word *left, const Word *right, uint32_t count, DecimalBlock *block)
+{
+	int			left_bits;
+	int			right_bits;
+	int			a = common_scale(left, count, &left_bits);
+	int			b = common_scale(right, count, &right_bits);
+
+	if (a < 0 || b < 0 || a + b > PACKED_MAX_SCALE ||
+		left_bits + right_bits - PACKED_TAG_BITS > 63)
+		return false;
+	block->tag = packed_make(0, a + b);
+	return true;
+}
+
+/* ---- rounding decimals ---- */
+
+typedef enum Rounding
+{
+	ROUND_HALF_AWAY,
+	ROUND_TO_ZERO,
+	ROUND_DOWN,
+	ROUND_UP
+} Rounding;
+
+static inline bool
+set_rounded(Word *result, Word word, Word scale, Rounding mode)
+{
+	int64_t		value = packed_value(word);
+	int64_t		unit;
+	int64_t		rest;
+
+	if (!packed_is_valid(word) || scale < 0 || scale > PACKED_MAX_SCALE ||
+		packed_scale(word) - scale > PACKED_MAX_DIGITS)
+		return false;
+	if (scale >= packed_scale(word))
+		return packed_rescale(&word, (int) scale) && set(result, word);
+	unit = packed_power(packed_scale(word) - (int) scale);
+	rest = value % unit;
+	value /= unit;
+	if (mode == ROUND_HALF_AWAY)
+		value += (2 * rest >= unit) - (2 * rest <= -unit);
+	else
+		value += (mode == ROUND_UP && rest > 0) - (mode == ROUND_DOWN && rest < 0);
+	return set(result, packed_make(value, (int) scale));
+}
+
+/* A quotient of two exact doubles is correctly rounded, like the result of strtod(). */
+static inline bool
+set_decimal_as_double(Word *result, Word word)
+{
+	return packed_is_valid(word) && packed_scale(word) <= PACKED_MAX_DIGITS &&
+		llabs(packed_value(word)) <= INT64_C(1) << DBL_MANT_DIG &&
+		set_finite(result, (double) packed_value(word) / (double) packed_power(packed_scale(word)));
+}
+
+/* ---- kernels ---- */
+
+DEFINE_SIMD_KERNEL(int32_add, set_int32(&r, a + b))
+DEFINE_SIMD_KERNEL(int32_subtract, set_int32(&r, a - b))
+DEFINE_SIMD_KERNEL(int32_multiply, set_int32(&r, (Word) (int32_t) a * (int32_t) b))
 DEFINE_KERNEL(int32_divide, b != 0 && b != -1 && set(&r, (int32_t) a / (int32_t) b))
 DEFINE_KERNEL(int32_modulo, b != 0 && b != -1 && set(&r, (int32_t) a % (int32_t) b))
-DEFINE_KERNEL(int32_from_integer, set_int32(&r, a))
+DEFINE_SIMD_KERNEL(int32_from_integer, set_int32(&r, a))
+DEFINE_KERNEL(int32_from_double, fabs(word_to_double(a)) <= INT32_MAX &&
+			  set(&r, llrint(word_to_double(a))))
+DEFINE_KERNEL(int32_from_decimal, set_rounded(&r, a, 0, ROUND_HALF_AWAY) &&
+			  set_int32(&r, packed_value(r)))
+DEFINE_KERNEL(int32_negate, a != INT32_MIN && set(&r, (Word) -(uint64_t) a))
+DEFINE_KERNEL(int32_abs, a > INT32_MIN && set(&r, llabs(a)))
 
 DEFINE_KERNEL(int64_add, !__builtin_add_overflow(a, b, &r))
 DEFINE_KERNEL(int64_subtract, !__builtin_sub_overflow(a, b, &r))
@@ -72,20 +287,59 @@ DEFINE_KERNEL(int64_multiply, !__builtin_mul_overflow(a, b, &r))
 DEFINE_KERNEL(int64_divide, b != 0 && b != -1 && set(&r, a / b))
 DEFINE_KERNEL(int64_modulo, b != 0 && b != -1 && set(&r, a % b))
 DEFINE_KERNEL(int64_from_integer, set(&r, a))
+DEFINE_KERNEL(int64_from_double, fabs(word_to_double(a)) < 0x1p63 &&
+			  set(&r, llrint(word_to_double(a))))
+DEFINE_KERNEL(int64_from_decimal, set_rounded(&r, a, 0, ROUND_HALF_AWAY) &&
+			  set(&r, packed_value(r)))
+DEFINE_KERNEL(int64_negate, a != INT64_MIN && set(&r, -a))
+DEFINE_KERNEL(int64_abs, a != INT64_MIN && set(&r, llabs(a)))
 
-DEFINE_KERNEL(double_add, set_finite(&r, word_to_double(a) + word_to_double(b)))
-DEFINE_KERNEL(double_subtract, set_finite(&r, word_to_double(a) - word_to_double(b)))
+DEFINE_SIMD_KERNEL(double_add, set_finite(&r, word_to_double(a) + word_to_double(b)))
+DEFINE_SIMD_KERNEL(double_subtract, set_finite(&r, word_to_double(a) - word_to_double(b)))
 DEFINE_KERNEL(double_multiply, set_scaled(&r, word_to_double(a) * word_to_double(b),
 										  word_to_double(a) == 0 || word_to_double(b) == 0))
 DEFINE_KERNEL(double_divide, word_to_double(b) != 0 &&
 			  set_scaled(&r, word_to_double(a) / word_to_double(b), word_to_double(a) == 0))
 DEFINE_KERNEL(double_from_integer, set(&r, word_from_double((double) a)))
+DEFINE_KERNEL(double_from_float, set(&r, word_from_double(float_value(a))))
+DEFINE_KERNEL(double_from_decimal, set_decimal_as_double(&r, a))
+DEFINE_KERNEL(double_negate, set_finite(&r, -word_to_double(a)))
+DEFINE_KERNEL(double_abs, set_finite(&r, fabs(word_to_double(a))))
+DEFINE_KERNEL(double_round, set_finite(&r, rint(word_to_double(a))))
+DEFINE_KERNEL(double_truncate, set_finite(&r, trunc(word_to_double(a))))
+DEFINE_KERNEL(double_floor, set_finite(&r, floor(word_to_double(a))))
+DEFINE_KERNEL(double_ceiling, set_finite(&r, ceil(word_to_double(a))))
+DEFINE_KERNEL(double_sqrt, set_finite(&r, sqrt(word_to_double(a))))
+DEFINE_KERNEL(double_ln, set_finite(&r, log(word_to_double(a))))
+DEFINE_KERNEL(double_exp, set_finite(&r, exp(word_to_double(a))) && isnormal(word_to_double(r)))
+DEFINE_KERNEL(double_power, isfinite(word_to_double(a)) && isfinite(word_to_double(b)) &&
+			  set_finite(&r, pow(word_to_double(a), word_to_double(b))) &&
+			  isnormal(word_to_double(r)))
 
-DEFINE_KERNEL(decimal_add, packed_add(a, b, &r))
-DEFINE_KERNEL(decimal_subtract, packed_subtract(a, b, &r))
-DEFINE_KERNEL(decimal_multiply, packed_multiply(a, b, &r))
-DEFINE_KERNEL(decimal_from_integer, a >= -PACKED_MAX_VALUE && a <= PACKED_MAX_VALUE &&
-			  set(&r, packed_make(a, 0)))
+DEFINE_KERNEL(float_add, set_float(&r, word_to_double(a) + word_to_double(b)))
+DEFINE_KERNEL(float_subtract, set_float(&r, word_to_double(a) - word_to_double(b)))
+DEFINE_KERNEL(float_multiply, set_float(&r, word_to_double(a) * word_to_double(b)))
+DEFINE_KERNEL(float_divide, word_to_double(b) != 0 && isfinite(word_to_double(b)) &&
+			  set_float(&r, word_to_double(a) / word_to_double(b)))
+DEFINE_KERNEL(float_from_double, set_float(&r, word_to_double(a)))
+
+DEFINE_BLOCK_KERNEL(decimal_add, packed_add(a, b, &r), align_block(left, right, count, &block),
+					set(&r, (scale_up(a, block.left) + scale_up(b, block.right)) | block.tag))
+DEFINE_BLOCK_KERNEL(decimal_subtract, packed_subtract(a, b, &r),
+					align_block(left, right, count, &block),
+					set(&r, (scale_up(a, block.left) - scale_up(b, block.right)) | block.tag))
+DEFINE_BLOCK_KERNEL(decimal_multiply, packed_multiply(a, b, &r),
+					prepare_products(left, right, count, &block),
+					set(&r, (a & ~PACKED_TAG_MASK) * packed_value(b) | block.tag))
+DEFINE_SIMD_KERNEL(decimal_from_integer, set(&r, packed_make(a, 0)) &
+				   (a >= -PACKED_MAX_VALUE) & (a <= PACKED_MAX_VALUE))
+DEFINE_KERNEL(decimal_negate, packed_subtract(packed_make(0, 0), a, &r))
+DEFINE_KERNEL(decimal_abs, a < 0 ? packed_subtract(packed_make(0, 0), a, &r) :
+			  packed_is_valid(a) && set(&r, a))
+DEFINE_KERNEL(decimal_round, set_rounded(&r, a, b, ROUND_HALF_AWAY))
+DEFINE_KERNEL(decimal_truncate, set_rounded(&r, a, b, ROUND_TO_ZERO))
+DEFINE_KERNEL(decimal_floor, set_rounded(&r, a, 0, ROUND_DOWN))
+DEFINE_KERNEL(decimal_ceiling, set_rounded(&r, a, 0, ROUND_UP))
 
 DEFINE_COMPARISON(equal, ==)
 DEFINE_COMPARISON(not_equal, !=)
@@ -95,11 +349,13 @@ DEFINE_COMPARISON(greater, >)
 DEFINE_COMPARISON(greater_equal, >=)
 
 /* The columns are in the order of KernelDomain. */
-static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_DECIMAL + 1] = {
-	[KERNEL_ADD] = {int32_add, int64_add, double_add, decimal_add},
-	[KERNEL_SUBTRACT] = {int32_subtract, int64_subtract, double_subtract, decimal_subtract},
-	[KERNEL_MULTIPLY] = {int32_multiply, int64_multiply, double_multiply, decimal_multiply},
-	[KERNEL_DIVIDE] = {int32_divide, int64_divide, double_divide, NULL},
+static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_FLOAT + 1] = {
+	[KERNEL_ADD] = {int32_add, int64_add, double_add, decimal_add, float_add},
+	[KERNEL_SUBTRACT] =
+	{int32_subtract, int64_subtract, double_subtract, decimal_subtract, float_subtract},
+	[KERNEL_MULTIPLY] =
+	{int32_multiply, int64_multiply, double_multiply, decimal_multiply, float_multiply},
+	[KERNEL_DIVIDE] = {int32_divide, int64_divide, double_divide, NULL, float_divide},
 	[KERNEL_MODULO] = {int32_modulo, int64_modulo, NULL, NULL},
 	[KERNEL_EQUAL] = {integer_equal, integer_equal, double_equal, decimal_equal},
 	[KERNEL_NOT_EQUAL] =
@@ -112,6 +368,20 @@ static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_DECIMAL + 1] = {
 	{integer_greater_equal, integer_greater_equal, double_greater_equal, decimal_greater_equal},
 	[KERNEL_FROM_INTEGER] =
 	{int32_from_integer, int64_from_integer, double_from_integer, decimal_from_integer},
+	[KERNEL_FROM_FLOAT] = {NULL, NULL, double_from_float},
+	[KERNEL_FROM_DOUBLE] =
+	{int32_from_double, int64_from_double, int64_from_integer, NULL, float_from_double},
+	[KERNEL_FROM_DECIMAL] = {int32_from_decimal, int64_from_decimal, double_from_decimal},
+	[KERNEL_NEGATE] = {int32_negate, int64_negate, double_negate, decimal_negate},
+	[KERNEL_ABS] = {int32_abs, int64_abs, double_abs, decimal_abs},
+	[KERNEL_ROUND] = {NULL, NULL, double_round, decimal_round},
+	[KERNEL_TRUNCATE] = {NULL, NULL, double_truncate, decimal_truncate},
+	[KERNEL_FLOOR] = {NULL, NULL, double_floor, decimal_floor},
+	[KERNEL_CEILING] = {NULL, NULL, double_ceiling, decimal_ceiling},
+	[KERNEL_SQRT] = {NULL, NULL, double_sqrt},
+	[KERNEL_LN] = {NULL, NULL, double_ln},
+	[KERNEL_EXP] = {NULL, NULL, double_exp},
+	[KERNEL_POWER] = {NULL, NULL, double_power},
 };
 
 Kernel

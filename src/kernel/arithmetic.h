@@ -12,7 +12,8 @@
 
 /*
  * Computes result[i] from a[i] and b[i] for up to count rows, and returns the
- * number of rows done.  Casts ignore b.  Kernels know nothing about NULLs.
+ * number of rows done.  Unary operations ignore b.  result must not overlap a or b.
+ * For a NULL, which is a zero word, a kernel stops or stores an arbitrary result.
  */
 typedef uint32_t (*Kernel) (const Word *a, const Word *b, Word *result, uint32_t count);
 
@@ -22,7 +23,8 @@ typedef enum KernelDomain
 	KERNEL_INT32,
 	KERNEL_INT64,
 	KERNEL_DOUBLE,
-	KERNEL_DECIMAL
+	KERNEL_DECIMAL,
+	KERNEL_FLOAT				/* takes doubles, and returns the bits of floats */
 } KernelDomain;
 
 typedef enum KernelOp
@@ -39,6 +41,19 @@ typedef enum KernelOp
 	KERNEL_GREATER,
 	KERNEL_GREATER_EQUAL,
 	KERNEL_FROM_INTEGER,		/* cast an integer to the domain */
+	KERNEL_FROM_FLOAT,
+	KERNEL_FROM_DOUBLE,
+	KERNEL_FROM_DECIMAL,
+	KERNEL_NEGATE,
+	KERNEL_ABS,
+	KERNEL_ROUND,				/* for decimals, b is the scale */
+	KERNEL_TRUNCATE,			/* likewise */
+	KERNEL_FLOOR,
+	KERNEL_CEILING,
+	KERNEL_SQRT,
+	KERNEL_LN,
+	KERNEL_EXP,
+	KERNEL_POWER,
 	KERNEL_OP_COUNT
 } KernelOp;
 

@@ -4,7 +4,9 @@
  * The state of a record is its link: the number of the next record in its
  * chain, and a bit that tells whether the record has been matched.
  */
+#include "base/hash.h"
 #include "kernel/join_table.h"
+#include "runtime/interrupts.h"
 
 #define LINK_MATCHED		UINT32_C(0x80000000)
 
@@ -14,10 +16,82 @@
 /* An array of this many heads is cheap however few rows there are. */
 #define FREE_HEADS			8192
 
+/* Limits for SharedValues, each of which takes about 200 kB besides its values */
+#define MIN_SHARING_ROWS	64
+#define MAX_SHARED_COLUMNS	32
+#define MAX_SHARED_VALUES	2048
+#define MAX_SHARED_BYTES	((size_t) 256 << 10)
+
 static inline uint32_t *
 link_of(const JoinTable *table, uint32_t id)
 {
 	return record_state(&table->keys.records, id);
+}
+
+/* ---- loading ---- */
+
+/*
+ * Rows with equal values in a column share one copy.  Besides saving memory, that
+ * makes their words identical, so that grouping by an attribute of a dimension or
+ * computing with it hits a small cache.
+ */
+struct SharedValues
+{
+	WordType	type;			/* compares bytes */
+	const WordType *type_list;	/* points to that */
+	const WordType *column_type;
+	KeyTable	values;
+};
+
+static size_t
+shared_size(const WordType *type, Word word)
+{
+	const WordType *column_type = ((const SharedValues *) type)->column_type;
+
+	return column_type->size(column_type, word);
+}
+
+static uint64_t
+shared_hash(const WordType *type, Word word)
+{
+	size_t		size = shared_size(type, word);
+
+	return size == 0 ? (uint64_t) word : hash_xxh3(word_to_pointer(word), size);
+}
+
+static bool
+shared_equal(const WordType *type, Word a, Word b)
+{
+	size_t		size = shared_size(type, a);
+
+	return size > 0 && size == shared_size(type, b) &&
+		memcmp(word_to_pointer(a), word_to_pointer(b), size) == 0;
+}
+
+/* Replaces a column with pointers to shared copies, unless it has too many values. */
+static void
+share_values(JoinTable *table, int column, WordColumn *words, uint32_t count, LakeArena *batch)
+{
+	RecordArray *records = &table->keys.records;
+	SharedValues *shared = &table->shared[column];
+	const RecordArray *copies = &shared->values.records;
+	uint32_t	ids[VECTOR_ROWS];
+
+	if (shared->column_type == NULL)
+	{
+		shared->type = (WordType) {.size = shared_size, .hash = shared_hash, .equal = shared_equal};
+		shared->type_list = &shared->type;
+		shared->column_type = table->types[column];
+		key_table_init(&shared->values, records->arena, &shared->type_list, 1, 1, 0);
+	}
+	if (copies->count > MAX_SHARED_VALUES || copies->value_bytes > MAX_SHARED_BYTES)
+		return;
+	table->shared_bytes -= record_array_size(copies);
+	key_table_insert(&shared->values, words, count, ids);
+	table->shared_bytes += record_array_size(copies);
+	*words = record_array_column(batch, copies, 0, ids, count);
+	table->types[column] = &word_type_plain;
+	records->columns[column].has_pointers = true;
 }
 
 JoinTable *
@@ -25,16 +99,34 @@ join_table_create(LakeArena *arena, const WordType *const *types, int column_cou
 				  int key_count)
 {
 	JoinTable  *table = lake_alloc(arena, sizeof *table);
+	size_t		size = (size_t) column_count * sizeof *types;
 
-	key_table_init(&table->keys, arena, types, column_count, key_count, sizeof(uint32_t));
+	table->types = memcpy(lake_alloc_raw(arena, size), types, size);
+	table->shared = lake_alloc_array(arena, (size_t) column_count, sizeof *table->shared);
+	key_table_init(&table->keys, arena, table->types, column_count, key_count, sizeof(uint32_t));
 	return table;
 }
 
 void
-join_table_add(JoinTable *table, const WordColumn *columns, uint32_t count)
+join_table_add(JoinTable *table, LakeArena *batch, const WordColumn *columns, uint32_t count)
 {
+	RecordArray *records = &table->keys.records;
+	int			width = records->column_count;
+	WordColumn *words = word_select_all(batch, columns, width, word_all_rows(), count);
+
+	for (int i = table->keys.key_count; i < width && i < MAX_SHARED_COLUMNS; i++)
+	{
+		if (records->count + count >= MIN_SHARING_ROWS && table->types[i]->size != NULL &&
+			words[i].generation != GENERATION_PERMANENT)
+			share_values(table, i, &words[i], count, batch);
+	}
 	for (uint32_t i = 0; i < count; i++)
-		record_array_add(&table->keys.records, columns, i);
+		record_array_add(records, words, i);
+	for (int i = 0; i < width; i++)
+	{
+		if (table->shared[i].column_type != NULL)
+			table->types[i] = table->shared[i].column_type;
+	}
 }
 
 size_t
@@ -44,7 +136,8 @@ join_table_size(const JoinTable *table)
 	size_t		slots = key_table_slot_bytes(table->keys.records.count);
 	size_t		heads = count * MAX_HEADS_PER_ROW * sizeof(uint32_t);
 
-	return record_array_size(&table->keys.records) + (slots > heads ? slots : heads);
+	return record_array_size(&table->keys.records) + table->shared_bytes +
+		(slots > heads ? slots : heads);
 }
 
 void
@@ -104,7 +197,7 @@ index_by_heads(JoinTable *table)
 
 		if (id % 65536 == 0)
 			lake_check_interrupts();
-		table->has_chains |= *head != RECORD_NONE;
+		table->chain_count += *head == RECORD_NONE;
 		*link_of(table, id) = *head;
 		*head = id;
 	}
@@ -136,19 +229,43 @@ index_by_hash(JoinTable *table)
 		}
 		lake_arena_reset(batch);
 	}
-	table->has_chains = keys->slots_used < total;
+	table->chain_count = keys->slots_used;
 	lake_arena_destroy(batch);
 }
 
 void
 join_table_index(JoinTable *table)
 {
+	table->chain_count = 0;
 	if (table->heads == NULL && table->keys.slots == NULL)
 		choose_heads(table);
 	if (table->heads != NULL)
 		index_by_heads(table);
 	else
 		index_by_hash(table);
+}
+
+uint32_t *
+join_table_chains(const JoinTable *table, LakeArena *arena)
+{
+	uint32_t	count = table->keys.records.count;
+	uint32_t   *chains = word_alloc_rows(arena, count);
+
+	for (uint32_t id = 0; id < count; id++)
+	{
+		lake_poll_interrupts();
+		chains[id] = RECORD_NONE;
+	}
+	for (uint32_t head = 0; head < count; head++)
+	{
+		for (uint32_t id = head; id != RECORD_NONE && chains[id] == RECORD_NONE;
+			 id = *link_of(table, id) & ~LINK_MATCHED)
+		{
+			lake_poll_interrupts();
+			chains[id] = head;
+		}
+	}
+	return chains;
 }
 
 /* ---- probing ---- */
@@ -168,11 +285,31 @@ find_heads(const JoinTable *table, const Word *keys, uint32_t count, uint32_t *i
 	}
 }
 
-/* Starts the first round on count rows that have candidates. */
+/* Starts the first round on those of count rows that have candidates. */
 static void
-begin_rounds(JoinProbe *probe, uint32_t count)
+begin_rounds(JoinProbe *probe, const uint32_t *rows, const uint32_t *candidates, uint32_t count)
 {
-	probe->count = count;
+	uint32_t	found = 0;
+	uint32_t	any = 0;
+
+	/* Record numbers lack the highest bit of RECORD_NONE. */
+	for (uint32_t i = 0; i < count; i++)
+		any |= candidates[i];
+	if (any < RECORD_MAX_COUNT)
+	{
+		found = count;
+		memmove(probe->rows, rows, count * sizeof *rows);
+		memmove(probe->candidates, candidates, count * sizeof *candidates);
+	}
+	for (uint32_t i = found; i < count; i++)
+	{
+		uint32_t	id = candidates[i];
+
+		probe->rows[found] = rows[i];
+		probe->candidates[found] = id;
+		found += id != RECORD_NONE;
+	}
+	probe->count = found;
 	probe->position = probe->kept = 0;
 	probe->round_length = probe->once_per_probe ? 1 : VECTOR_ROWS;
 }
@@ -185,7 +322,6 @@ join_probe_begin(JoinTable *table, JoinProbe *probe, LakeArena *batch,
 	uint32_t	count = row_count;
 	const uint32_t *rows = word_rows_without_nulls(batch, keys, key_count, &count);
 	WordColumn *present = word_select_all(batch, keys, key_count, rows, count);
-	uint32_t	found = 0;
 
 	for (int i = 0; i < key_count; i++)
 		present[i].nulls = NULL;
@@ -193,34 +329,29 @@ join_probe_begin(JoinTable *table, JoinProbe *probe, LakeArena *batch,
 		find_heads(table, present[0].values, count, probe->candidates);
 	else
 		key_table_find(&table->keys, present, count, probe->candidates);
-	for (uint32_t i = 0; i < count; i++)
-	{
-		uint32_t	id = probe->candidates[i];
-
-		probe->rows[found] = rows[i];
-		probe->candidates[found] = id;
-		found += id != RECORD_NONE;
-	}
+	probe->index = NULL;
 	probe->first_row = 0;
 	probe->end_row = probe->row_count = row_count;
-	begin_rounds(probe, found);
+	begin_rounds(probe, rows, probe->candidates, count);
+}
+
+void
+join_probe_narrow(JoinProbe *probe, JoinIndex *index, const WordColumn *columns)
+{
+	probe->index = index;
+	join_index_search(index, columns, probe->rows, probe->count, probe->candidates);
+	begin_rounds(probe, probe->rows, probe->candidates, probe->count);
 }
 
 bool
 join_probe_continue(JoinProbe *probe, uint32_t length)
 {
 	uint32_t	left = probe->row_count - probe->end_row;
-	uint32_t	found = 0;
 
 	probe->first_row = probe->end_row;
 	probe->end_row += length < left ? length : left;
-	for (uint32_t row = probe->first_row; row < probe->end_row; row++)
-	{
-		probe->rows[found] = row;
-		probe->candidates[found] = probe->postponed[row];
-		found += probe->postponed[row] != RECORD_NONE;
-	}
-	begin_rounds(probe, found);
+	begin_rounds(probe, word_all_rows() + probe->first_row, probe->postponed + probe->first_row,
+				 probe->end_row - probe->first_row);
 	return left > 0;
 }
 
@@ -260,6 +391,26 @@ skip_matched(JoinTable *table, uint32_t id)
 	return result;
 }
 
+/* Stores pairs of one probe row from its index, like join_index_walk(). */
+static uint32_t
+walk_index(const JoinTable *table, const JoinProbe *probe, uint32_t row, uint32_t *next,
+		   uint32_t limit, uint32_t *rows, uint32_t *ids)
+{
+	uint32_t	found = join_index_walk(probe->index, row, next, limit, ids);
+	uint32_t	count = 0;
+
+	lake_poll_interrupts();
+	for (uint32_t i = 0; i < found; i++)
+	{
+		uint32_t	id = ids[i];
+
+		rows[count] = row;
+		ids[count] = id;
+		count += !probe->once_per_build || (*link_of(table, id) & LINK_MATCHED) == 0;
+	}
+	return count;
+}
+
 /* Continues the current round.  See join_probe_next() for the arguments. */
 static uint32_t
 continue_round(JoinTable *table, JoinProbe *probe, uint32_t limit, uint32_t *rows,
@@ -278,7 +429,9 @@ continue_round(JoinTable *table, JoinProbe *probe, uint32_t limit, uint32_t *row
 
 		if (probe->once_per_probe && probe->matched[row])
 			continue;
-		while (count < end && id != RECORD_NONE)
+		if (probe->index != NULL)
+			count += walk_index(table, probe, row, &id, end - count, rows + count, ids + count);
+		while (probe->index == NULL && count < end && id != RECORD_NONE)
 		{
 			if (probe->once_per_build && (id = skip_matched(table, id)) == RECORD_NONE)
 				break;
@@ -330,7 +483,8 @@ join_probe_next(JoinTable *table, JoinProbe *probe, uint32_t limit, uint32_t *ro
 {
 	uint32_t	count = 0;
 
-	if (!table->has_chains && !probe->once_per_probe && !probe->once_per_build)
+	if (table->chain_count == table->keys.records.count && !probe->once_per_probe &&
+		!probe->once_per_build)
 		return copy_pairs(probe, limit, rows, ids);
 	while (count == 0 && probe->count > 0)
 	{

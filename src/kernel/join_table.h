@@ -7,12 +7,18 @@
 #ifndef LAKE_JOIN_TABLE_H
 #define LAKE_JOIN_TABLE_H
 
+#include "kernel/join_index.h"
 #include "kernel/key_table.h"
+
+typedef struct SharedValues SharedValues;
 
 typedef struct JoinTable
 {
 	KeyTable	keys;			/* one record per build row */
-	bool		has_chains;		/* do any two rows have the same key? */
+	const WordType **types;		/* of the records */
+	SharedValues *shared;		/* by column */
+	size_t		shared_bytes;
+	uint32_t	chain_count;	/* of distinct keys */
 
 	/* A single key of dense integers is an index into this array instead. */
 	uint32_t   *heads;
@@ -27,6 +33,8 @@ typedef struct JoinProbe
 	bool		once_per_probe; /* skip probe rows that have matched */
 	bool		once_per_build; /* skip build rows that have matched */
 	bool		matched[VECTOR_ROWS];	/* by probe row */
+
+	const JoinIndex *index;		/* narrows the chains for this batch, or NULL */
 
 	/* The range of the batch's rows that is being matched; initially all */
 	uint32_t	first_row;
@@ -53,8 +61,9 @@ typedef struct JoinProbe
 extern JoinTable *join_table_create(LakeArena *arena, const WordType *const *types,
 									int column_count, int key_count);
 
-/* Copies count rows into the table. */
-extern void join_table_add(JoinTable *table, const WordColumn *columns, uint32_t count);
+/* Copies count rows into the table.  The arena "batch" is for temporary data. */
+extern void join_table_add(JoinTable *table, LakeArena *batch, const WordColumn *columns,
+						   uint32_t count);
 
 /* Returns the size in bytes that the table will have when it is indexed. */
 extern size_t join_table_size(const JoinTable *table);
@@ -65,12 +74,21 @@ extern void join_table_discard(JoinTable *table);
 /* Indexes the rows and marks them as unmatched.  This can be repeated. */
 extern void join_table_index(JoinTable *table);
 
+/* Returns the lowest record number in the chain of each record, in arena. */
+extern uint32_t *join_table_chains(const JoinTable *table, LakeArena *arena);
+
 /*
  * Looks up count probe rows.  keys need not outlive the call, and the arena
  * "batch" is for temporary data.  probe->matched is left as it is.
  */
 extern void join_probe_begin(JoinTable *table, JoinProbe *probe, LakeArena *batch,
 							 const WordColumn *keys, uint32_t count);
+
+/*
+ * Restricts a batch that has just begun to the candidates of an index on the table.
+ * columns has the words for the probe->count rows in probe->rows.
+ */
+extern void join_probe_narrow(JoinProbe *probe, JoinIndex *index, const WordColumn *columns);
 
 /*
  * Stores up to limit pairs of a probe row and a build record with equal keys in

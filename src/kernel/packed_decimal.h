@@ -14,6 +14,7 @@
 
 #include "kernel/word.h"
 
+#define PACKED_MAX_DIGITS	16
 #define PACKED_MAX_SCALE	38
 #define PACKED_MAX_VALUE	((INT64_C(1) << 55) - 1)
 #define PACKED_MIN_VALUE (-PACKED_MAX_VALUE - 1)
@@ -45,20 +46,28 @@ packed_make(int64_t value, int scale)
 	return (Word) ((uint64_t) value << PACKED_TAG_BITS) | (scale << 1) | 1;
 }
 
-/* Appends zeros to *word so that it has the given, larger scale. */
-static inline bool
-packed_rescale(Word *word, int scale)
+/* Returns 10^digits, for up to PACKED_MAX_DIGITS digits. */
+static inline int64_t
+packed_power(int digits)
 {
-	static const int64_t powers[] = {
+	static const int64_t powers[PACKED_MAX_DIGITS + 1] = {
 		1, 10, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000, 1000000000,
 		10000000000, 100000000000, 1000000000000, 10000000000000, 100000000000000,
 		1000000000000000, 10000000000000000
 	};
-	size_t		digits = (size_t) (scale - packed_scale(*word));
+
+	return powers[digits];
+}
+
+/* Appends zeros to *word so that it has the given, larger scale. */
+static inline bool
+packed_rescale(Word *word, int scale)
+{
+	int			digits = scale - packed_scale(*word);
 	Word		result;
 
-	if (digits >= sizeof powers / sizeof powers[0] ||
-		__builtin_mul_overflow(*word & ~PACKED_TAG_MASK, powers[digits], &result))
+	if ((unsigned) digits > PACKED_MAX_DIGITS ||
+		__builtin_mul_overflow(*word & ~PACKED_TAG_MASK, packed_power(digits), &result))
 		return false;
 	*word = result | packed_make(0, scale);
 	return true;

@@ -17,8 +17,8 @@ typedef struct WordMapping
 } WordMapping;
 
 /*
- * Maps count rows of a vector, in any order, to a column allocated in arena.
- * The layout must be I32, I64, I128 or F64, whose bits are treated as I64.
+ * Maps up to VECTOR_ROWS rows of a vector, in any order, to a column allocated in arena.
+ * The layout must be I32, I64, I128, or F32 or F64, whose bits are treated as integers.
  * Returns false if a value is outside the mapping's range.
  */
 extern bool vector_words_load(LakeArena *arena, const LakeVector *vector,

@@ -173,17 +173,24 @@ load_dictionary(LeafReader *leaf, const PageHeader *header)
 	dict->id = ++last_dictionary_id;
 	dict->layout = field->layout;
 	dict->count = header->value_count;
-	values = lake_alloc_raw(leaf->chunk_arena,
-							(size_t) dict->count *
-							vector_layout_width(dict->layout));
-	dict->values = values;
 	value_decoder_init(&decoder, leaf->chunk_arena, PARQUET_ENCODING_PLAIN,
 					   field->physical, field->type_length,
 					   encoding_bytes(leaf->dict_page->bytes,
 									  leaf->dict_page->size), dict->count);
+	if (decoder.ops == &plain_fixed_ops && decoder.width == vector_layout_width(dict->layout))
+	{
+		/* The page is an array of numbers already, and was checked to be long enough. */
+		dict->values = leaf->dict_page->bytes;
+		leaf->dict = dict;
+		return;
+	}
+	values = lake_alloc_raw(leaf->chunk_arena,
+							(size_t) dict->count *
+							vector_layout_width(dict->layout));
+	dict->values = values;
 	decode_values(leaf, &decoder, values, dict->count);
 	leaf->dict = dict;
-	/* Only byte array values point into the page. */
+	/* Byte array values point into the page. */
 	if (field->layout != VECTOR_BYTES)
 		drop_page(leaf, &leaf->dict_page);
 }

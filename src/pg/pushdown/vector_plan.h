@@ -29,8 +29,11 @@ typedef enum VectorPrivate
 	 */
 	VECTOR_PRIVATE_MODE,
 
+	/* Boolean, for a join: should it keep memory for a search index? */
+	VECTOR_PRIVATE_EXPECTS_SEARCH,
+
 	/* For an aggregation: the zero-based input column of each key */
-	VECTOR_PRIVATE_KEY_COLUMNS,
+	VECTOR_PRIVATE_KEY_COLUMNS = VECTOR_PRIVATE_MODE + 1,
 
 	/* For an aggregation: OID list of the equality operator of each key */
 	VECTOR_PRIVATE_KEY_OPERATORS,
@@ -64,8 +67,12 @@ typedef enum VectorExprs
 
 /*
  * The inputs of a join are the probe side and the build side, in that order,
- * and "left" refers to the former.  Its expressions are two lists: the hash
- * clauses, with the probe side on the left, and the other join quals.
+ * and "left" refers to the former.  Its expressions are three lists: the hash
+ * clauses, the other join quals, and the search conditions that those imply.
+ *
+ * The search conditions are either one or two inequalities, or a list of equalities
+ * for each arm of an OR, which can use IS NOT DISTINCT FROM.  Like the hash clauses,
+ * they have the probe side on the left.
  */
 typedef enum VectorJoinType
 {

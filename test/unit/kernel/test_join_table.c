@@ -119,7 +119,7 @@ check_keys(LakeArena *arena, const WordType *type, uint32_t limit, uint64_t base
 	{
 		WordColumn	keys = make_column(arena, type, numbers + first, 500);
 
-		join_table_add(join.table, &keys, 500);
+		join_table_add(join.table, arena, &keys, 500);
 	}
 	join.probe_keys = make_column(arena, type, join.probe, PROBE_ROWS);
 	check_join(arena, &join, false, true);
@@ -156,8 +156,36 @@ an_empty_table_matches_nothing(LakeArena *arena)
 	CHECK_INT(join_probe_next(table, &probe, 1, &row, &id), 0);
 }
 
+static void
+rows_share_values_unless_there_are_many(LakeArena *arena)
+{
+	const WordType *types[] = {&word_type_plain, &string_type, &string_type};
+	JoinTable  *table = join_table_create(arena, types, 3, 1);
+	int64_t    *few = random_numbers(arena, 5000, 5, true);
+	int64_t    *many = random_numbers(arena, 5000, 1000000, true);
+	Word		copies[5] = {0};
+
+	for (int first = 0; first < 5000; first += 500)
+		join_table_add(table, arena, (WordColumn[]) {make_column(arena, types[0], few + first, 500),
+													 make_column(arena, types[1], few + first, 500),
+													 make_column(arena, types[2], many + first, 500)}, 500);
+	CHECK(table->keys.records.value_bytes > 0);
+	for (uint32_t id = 0; id < 5000; id++)
+	{
+		const WordColumn *row = record_array_range(arena, &table->keys.records, 3, id, 1);
+
+		CHECK(has_value(arena, types[1], &row[1], 0, few[id]) && has_value(arena, types[2], &row[2], 0, many[id]));
+		CHECK(row[1].generation != GENERATION_PERMANENT);
+		if (few[id] == NO_VALUE)
+			continue;
+		CHECK(copies[few[id]] == 0 || copies[few[id]] == row[1].values[0]);
+		copies[few[id]] = row[1].values[0];
+	}
+}
+
 static const UnitTest tests[] = {
 	UNIT(finds_the_pairs_of_a_nested_loop),
+	UNIT(rows_share_values_unless_there_are_many),
 	UNIT(an_empty_table_matches_nothing),
 };
 

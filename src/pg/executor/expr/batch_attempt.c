@@ -4,6 +4,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "miscadmin.h"
 
 #include "pg/executor/expr/batch_attempt.h"
 #include "pg/util/try.h"
@@ -42,6 +43,28 @@ batch_attempt_charge_copy(BatchAttempt *attempt, const WordType *type, const Wor
 	batch_attempt_charge(attempt, bytes);
 }
 
+static void
+catch_data_exception(BatchAttempt *attempt, void (*function) (void *arg), void *arg)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	uint32		holdoff = InterruptHoldoffCount;
+
+	PG_TRY();
+	{
+		function(arg);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
+			PG_RE_THROW();
+		FlushErrorState();
+		InterruptHoldoffCount = holdoff;
+		attempt->is_abandoned = true;
+	}
+	PG_END_TRY();
+}
+
 void
 batch_attempt_call(BatchAttempt *attempt, void (*function) (void *arg), void *arg)
 {
@@ -52,7 +75,9 @@ batch_attempt_call(BatchAttempt *attempt, void (*function) (void *arg), void *ar
 	 * Not all servers allow subtransactions in parallel mode.  COMMIT runs
 	 * the queries of holdable cursors and deferred triggers.
 	 */
-	if (attempt->defers_errors)
+	if (attempt->defers_errors && attempt->holds_only_memory)
+		catch_data_exception(attempt, function, arg);
+	else if (attempt->defers_errors)
 		attempt->is_abandoned = IsInParallelMode() || lake_try_in_commit(function, arg) != NULL;
 	else
 		function(arg);

@@ -25,6 +25,7 @@ struct BatchAttempt
 {
 	Size		bytes_left;		/* for values that words point to */
 	bool		defers_errors;	/* should an error abandon the attempt? */
+	bool		holds_only_memory;	/* can data exceptions simply be caught? */
 
 	/*
 	 * Once this is set, columns have arbitrary words, which may point to

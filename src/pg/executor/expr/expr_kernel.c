@@ -9,9 +9,11 @@
 #include "access/transam.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "pg/datum/numeric_build.h"
 #include "pg/executor/expr/batch_attempt.h"
 #include "pg/executor/expr/expr_kernel.h"
 #include "pg/executor/expr/vector_type.h"
@@ -22,9 +24,9 @@ typedef struct KernelExpr
 	VectorExpr	expr;
 	Kernel		kernel;
 	VectorExpr *left;
-	VectorExpr *right;			/* NULL for a cast */
+	VectorExpr *right;			/* NULL if there is one argument */
 	FmgrInfo	function;
-	VectorType *arg_type;
+	VectorType *arg_types[2];
 	VectorType *result_type;
 } KernelExpr;
 
@@ -34,6 +36,7 @@ typedef struct KernelRows
 	KernelExpr *expr;
 	const Word *left;
 	const Word *right;
+	const Word *operands[2];	/* the same, with floats widened to doubles */
 	Word	   *values;
 	WordColumn	result;
 	uint32		done;
@@ -56,6 +59,41 @@ static const char *const operator_names[] = {
 	[KERNEL_GREATER_EQUAL] = ">="
 };
 
+/* Other functions that have a kernel for their result type */
+static const struct
+{
+	Oid			function;
+	KernelOp	op;
+}			functions[] = {
+	{F_INT4_INT8, KERNEL_FROM_INTEGER}, {F_FLOAT8_INT2, KERNEL_FROM_INTEGER},
+	{F_FLOAT8_INT4, KERNEL_FROM_INTEGER}, {F_FLOAT8_INT8, KERNEL_FROM_INTEGER},
+	{F_NUMERIC_INT2, KERNEL_FROM_INTEGER}, {F_NUMERIC_INT4, KERNEL_FROM_INTEGER},
+	{F_NUMERIC_INT8, KERNEL_FROM_INTEGER},
+	{F_FLOAT4_FLOAT8, KERNEL_FROM_DOUBLE}, {F_FLOAT8_FLOAT4, KERNEL_FROM_DOUBLE},
+	{F_INT4_FLOAT4, KERNEL_FROM_DOUBLE}, {F_INT4_FLOAT8, KERNEL_FROM_DOUBLE},
+	{F_INT8_FLOAT4, KERNEL_FROM_DOUBLE}, {F_INT8_FLOAT8, KERNEL_FROM_DOUBLE},
+	{F_INT4_NUMERIC, KERNEL_FROM_DECIMAL}, {F_INT8_NUMERIC, KERNEL_FROM_DECIMAL},
+	{F_FLOAT8_NUMERIC, KERNEL_FROM_DECIMAL},
+	{F_INT4UM, KERNEL_NEGATE}, {F_INT8UM, KERNEL_NEGATE},
+	{F_FLOAT8UM, KERNEL_NEGATE}, {F_NUMERIC_UMINUS, KERNEL_NEGATE},
+	{F_ABS_INT4, KERNEL_ABS}, {F_ABS_INT8, KERNEL_ABS},
+	{F_ABS_FLOAT8, KERNEL_ABS}, {F_ABS_NUMERIC, KERNEL_ABS},
+	{F_ROUND_FLOAT8, KERNEL_ROUND}, {F_ROUND_NUMERIC_INT4, KERNEL_ROUND},
+	{F_TRUNC_FLOAT8, KERNEL_TRUNCATE}, {F_TRUNC_NUMERIC_INT4, KERNEL_TRUNCATE},
+	{F_FLOOR_FLOAT8, KERNEL_FLOOR}, {F_FLOOR_NUMERIC, KERNEL_FLOOR},
+	{F_CEIL_FLOAT8, KERNEL_CEILING}, {F_CEIL_NUMERIC, KERNEL_CEILING},
+	{F_CEILING_FLOAT8, KERNEL_CEILING}, {F_CEILING_NUMERIC, KERNEL_CEILING},
+	{F_SQRT_FLOAT8, KERNEL_SQRT}, {F_LN_FLOAT8, KERNEL_LN}, {F_EXP_FLOAT8, KERNEL_EXP},
+	{F_DPOW, KERNEL_POWER}, {F_POW_FLOAT8_FLOAT8, KERNEL_POWER},
+	{F_POWER_FLOAT8_FLOAT8, KERNEL_POWER}
+};
+
+static bool
+is_float_type(Oid type)
+{
+	return type == FLOAT4OID || type == FLOAT8OID;
+}
+
 static bool
 is_integer_type(Oid type)
 {
@@ -72,6 +110,8 @@ kernel_for_type(Oid type, KernelOp op)
 			return kernel_find(KERNEL_INT32, op);
 		case INT8OID:
 			return kernel_find(KERNEL_INT64, op);
+		case FLOAT4OID:
+			return kernel_find(KERNEL_FLOAT, op);
 		case FLOAT8OID:
 			return kernel_find(KERNEL_DOUBLE, op);
 		case NUMERICOID:
@@ -79,6 +119,13 @@ kernel_for_type(Oid type, KernelOp op)
 		default:
 			return NULL;
 	}
+}
+
+/* The kernel for quotients of numerics, which have too many digits to be packed */
+static uint32
+leave_all_rows(const Word *left, const Word *right, Word *result, uint32 count)
+{
+	return 0;
 }
 
 /* The names of built-in operators have their usual meaning on these types. */
@@ -93,50 +140,52 @@ match_operator(const OpExpr *expr, KernelCall *call)
 	if (expr->opno >= FirstGenbkiObjectId || list_length(expr->args) != 2)
 		return false;
 	op_input_types(expr->opno, &left, &right);
-	if (left != right && !(is_integer_type(left) && is_integer_type(right)))
+	if (left != right && !(is_integer_type(left) && is_integer_type(right)) &&
+		!(is_float_type(left) && is_float_type(right)))
 		return false;
 	name = get_opname(expr->opno);
 	while (op < lengthof(operator_names) && strcmp(operator_names[op], name) != 0)
 		op++;
 	if (op == lengthof(operator_names))
 		return false;
-	*call = (KernelCall) {NULL, get_opcode(expr->opno), left, expr->opresulttype};
+	*call = (KernelCall) {NULL, get_opcode(expr->opno), {left, right}, expr->opresulttype};
 	if (op >= KERNEL_EQUAL)
-		call->kernel = kernel_for_type(vector_type_kind(left) <= DATUM_INT64 ? INT8OID : left, op);
-	else if (left == expr->opresulttype || is_integer_type(left))
+		call->kernel = kernel_for_type(vector_type_kind(left) <= DATUM_INT64 ? INT8OID :
+									   left == FLOAT4OID ? FLOAT8OID : left, op);
+	else if (call->function == F_NUMERIC_DIV)
+		call->kernel = leave_all_rows;
+	else if (left == expr->opresulttype || is_integer_type(left) || is_float_type(left))
 		call->kernel = kernel_for_type(expr->opresulttype, op);
 	return call->kernel != NULL;
 }
 
 static bool
-match_cast(const FuncExpr *expr, KernelCall *call)
+match_function(Oid function, const List *args, Oid result_type, KernelCall *call)
 {
-	*call = (KernelCall) {NULL, expr->funcid, INT8OID, expr->funcresulttype};
-	switch (expr->funcid)
+	*call = (KernelCall) {NULL, function, {InvalidOid}, result_type};
+	if (function == F_INT4_INT2 || function == F_INT8_INT2 || function == F_INT8_INT4)
+		return true;
+	for (int i = 0; i < lengthof(functions); i++)
 	{
-		case F_INT4_INT2:
-		case F_INT8_INT2:
-		case F_INT8_INT4:
-			return true;
-		case F_INT4_INT8:
-		case F_FLOAT8_INT2:
-		case F_FLOAT8_INT4:
-		case F_FLOAT8_INT8:
-		case F_NUMERIC_INT2:
-		case F_NUMERIC_INT4:
-		case F_NUMERIC_INT8:
-			call->kernel = kernel_for_type(expr->funcresulttype, KERNEL_FROM_INTEGER);
-			return true;
-		default:
-			return false;
+		if (functions[i].function != function)
+			continue;
+		call->kernel = kernel_for_type(result_type, functions[i].op);
+		call->arg_types[0] = exprType(linitial(args));
+		call->arg_types[1] = exprType(llast(args));
 	}
+	return call->kernel != NULL;
 }
 
 bool
 kernel_call_match(const Expr *expr, KernelCall *call)
 {
-	return IsA(expr, OpExpr) ? match_operator((const OpExpr *) expr, call) :
-		match_cast((const FuncExpr *) expr, call);
+	const OpExpr *op = (const OpExpr *) expr;
+	const FuncExpr *function = (const FuncExpr *) expr;
+
+	if (IsA(expr, FuncExpr))
+		return match_function(function->funcid, function->args, function->funcresulttype, call);
+	return match_operator(op, call) ||
+		match_function(get_opcode(op->opno), op->args, op->opresulttype, call);
 }
 
 static const bool *
@@ -152,15 +201,71 @@ merge_nulls(const bool *a, const bool *b, uint32 count)
 	return nulls;
 }
 
+/* Returns the first digit of a decimal in base 10000, and sets *weight to its exponent. */
+static int64
+leading_digit(Word word, int *weight)
+{
+	int			padding = -packed_scale(word) & 3;
+	int64		value = llabs(packed_value(word));
+
+	if (value == 0)
+		return *weight = 0;
+	*weight = -(packed_scale(word) + padding) / 4;
+	/* The padding only affects the last digit, and could overflow a long value. */
+	if (value < packed_power(4 - padding))
+		return value * packed_power(padding);
+	value /= packed_power(4 - padding);
+	for (++*weight; value >= 10000; value /= 10000)
+		++*weight;
+	return value;
+}
+
+/*
+ * Divides like numeric_div(), with the scale of its select_div_scale(), unless the
+ * divisor is zero or a value is too long.  The result may be palloc'd.
+ */
+static bool
+divide_decimals(Word a, Word b, Word *result)
+{
+	LakeInt128	value = llabs(packed_value(a));
+	int64		divisor = llabs(packed_value(b));
+	int			a_weight;
+	int			b_weight;
+	int			scale;
+	void	   *numeric;
+
+	if (!packed_is_valid(a & b) || divisor == 0)
+		return false;
+	scale = leading_digit(a, &a_weight) <= leading_digit(b, &b_weight) ? 20 : 16;
+	scale = Max(scale - 4 * (a_weight - b_weight), Max(packed_scale(a), packed_scale(b)));
+	for (int zeros = scale - packed_scale(a) + packed_scale(b); zeros > 0; zeros -= PACKED_MAX_DIGITS)
+	{
+		if (__builtin_mul_overflow(value, packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value))
+			return false;
+	}
+	if (scale > PACKED_MAX_SCALE || value >> 126 != 0)
+		return false;
+	value = (value + divisor / 2) / divisor;
+	numeric = palloc(NUMERIC_BUILD128_SIZE);
+	numeric_build128(numeric, (a < 0) != (b < 0) ? -value : value, scale);
+	*result = value > PACKED_MAX_VALUE ? word_from_pointer(numeric) :
+		packed_from_datum(PointerGetDatum(numeric));
+	return true;
+}
+
 static Word
 call_function(KernelExpr *self, Word left, Word right)
 {
-	Datum		first = vector_type_datum(self->arg_type, left);
+	Datum		first;
 	Datum		result;
+	Word		quotient;
 
+	if (self->kernel == leave_all_rows && divide_decimals(left, right, &quotient))
+		return quotient;
+	first = vector_type_datum(self->arg_types[0], left);
 	CHECK_FOR_INTERRUPTS();
 	result = self->right == NULL ? FunctionCall1(&self->function, first) :
-		FunctionCall2(&self->function, first, vector_type_datum(self->arg_type, right));
+		FunctionCall2(&self->function, first, vector_type_datum(self->arg_types[1], right));
 	return vector_type_word(self->result_type, result, NULL);
 }
 
@@ -172,8 +277,8 @@ run_kernel(KernelRows *rows)
 	{
 		uint32		i = rows->done;
 
-		rows->done += rows->expr->kernel(rows->left + i, rows->right + i, rows->values + i,
-										 rows->count - i);
+		rows->done += rows->expr->kernel(rows->operands[0] + i, rows->operands[1] + i,
+										 rows->values + i, rows->count - i);
 		if (rows->done == rows->count)
 			break;
 		if (!word_is_null(&rows->result, rows->done))
@@ -197,6 +302,18 @@ finish_rows(void *arg)
 	} while (rows->bytes <= rows->max_bytes && run_kernel(rows));
 }
 
+static const Word *
+widen_floats(const VectorType *type, const Word *words, uint32 count)
+{
+	Word	   *doubles;
+
+	if (type->base != FLOAT4OID)
+		return words;
+	doubles = palloc(count * sizeof *doubles);
+	kernel_find(KERNEL_DOUBLE, KERNEL_FROM_FLOAT) (words, words, doubles, count);
+	return doubles;
+}
+
 static WordColumn
 eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 count,
 			BatchAttempt *attempt)
@@ -215,6 +332,9 @@ eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 	nulls = merge_nulls(left.nulls, right.nulls, count);
 	work.left = left.values;
 	work.right = right.values;
+	work.operands[0] = widen_floats(self->arg_types[0], left.values, count);
+	work.operands[1] = self->right == NULL ? work.operands[0] :
+		widen_floats(self->arg_types[1], right.values, count);
 	work.result = (WordColumn) {values, nulls, GENERATION_PERMANENT};
 	work.max_bytes = attempt->bytes_left;
 	if (run_kernel(&work))
@@ -227,7 +347,7 @@ eval_kernel(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint32 co
 			work.result.generation = GENERATION_NONE;
 	}
 	for (uint32 i = 0; nulls != NULL && i < count; i++)
-		values[i] = nulls[i] ? 0 : values[i];
+		values[i] &= (Word) nulls[i] - 1;
 	return work.result;
 }
 
@@ -245,7 +365,8 @@ kernel_call_create(const KernelCall *call, const List *args)
 	self->left = linitial(args);
 	self->right = list_length(args) > 1 ? lsecond(args) : NULL;
 	fmgr_info(call->function, &self->function);
-	self->arg_type = vector_type_create(call->arg_type);
+	for (int i = 0; i < list_length(args); i++)
+		self->arg_types[i] = vector_type_create(call->arg_types[i]);
 	self->result_type = vector_type_create(call->result_type);
 	return &self->expr;
 }

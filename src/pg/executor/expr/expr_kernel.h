@@ -12,7 +12,7 @@ typedef struct KernelCall
 {
 	Kernel		kernel;			/* NULL for a cast that keeps the words */
 	Oid			function;		/* computes the rows that the kernel cannot */
-	Oid			arg_type;		/* of the first argument; the other is alike */
+	Oid			arg_types[2];
 	Oid			result_type;
 } KernelCall;
 

@@ -115,6 +115,11 @@ vector_type_column(const VectorType *type, Datum *values, const bool *nulls, uin
 	WordColumn	column = {(Word *) values, NULL, GENERATION_PERMANENT};
 	bool		needs_conversion = type->kind != DATUM_OTHER;
 
+	if (!needs_conversion && memchr(nulls, true, count) == NULL)
+	{
+		column.generation = type->by_value ? GENERATION_PERMANENT : GENERATION_NONE;
+		return column;
+	}
 	for (uint32 i = 0; i < count; i++)
 	{
 		if (nulls[i])

@@ -17,6 +17,7 @@
 #include "utils/memutils.h"
 
 #include "pg/executor/vector/join_build.h"
+#include "pg/executor/vector/join_search.h"
 #include "pg/executor/vector/runtime_filter.h"
 #include "pg/executor/vector/shared_source.h"
 #include "pg/util/runtime_pg.h"
@@ -61,6 +62,7 @@ static void
 reset_table(VectorJoin *join)
 {
 	note_memory(join);
+	join_search_reset(join);
 	if (join->table != NULL)
 		join_table_discard(join->table);
 	MemoryContextReset(join->table_context);
@@ -102,11 +104,11 @@ load_table(VectorJoin *join, BatchSource *source)
 
 		columns = next_columns(join, &join->build, source, join->rules->keeps_build, &count);
 		if (count > 0)
-			join_table_add(join->table, columns, count);
+			join_table_add(join->table, lake_current_arena(), columns, count);
 		if (count > 0 && fills_filters(join, source))
 			add_to_filters(join, columns, count);
 		MemoryContextSwitchTo(caller);
-	} while (columns != NULL && join_table_size(join->table) <= limit &&
+	} while (columns != NULL && join_table_size(join->table) + join_search_size(join) <= limit &&
 			 records->count <= RECORD_MAX_COUNT - VECTOR_ROWS);
 	return columns == NULL || (source == join->build.spilled && join->rows_to_load == 0);
 }
@@ -116,6 +118,7 @@ index_table(VectorJoin *join)
 {
 	MemoryContext caller = batch_memory_begin(&join->node.memory);
 
+	join_search_reset(join);
 	join_table_index(join->table);
 	MemoryContextSwitchTo(caller);
 	note_memory(join);

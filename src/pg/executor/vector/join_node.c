@@ -7,7 +7,10 @@
 #include "postgres.h"
 
 #include "access/parallel.h"
+#include "catalog/pg_operator.h"
+#include "catalog/pg_type.h"
 #include "nodes/extensible.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/memutils.h"
 
@@ -15,6 +18,7 @@
 #include "pg/executor/expr/vector_expr.h"
 #include "pg/executor/vector/join_node.h"
 #include "pg/executor/vector/join_output.h"
+#include "pg/executor/vector/join_search.h"
 #include "pg/executor/vector/join_state.h"
 #include "pg/executor/vector/plan_source.h"
 #include "pg/executor/vector/runtime_filter.h"
@@ -46,6 +50,25 @@ static List *
 join_quals(const VectorJoin *join)
 {
 	return lsecond(vector_node_exprs(&join->node));
+}
+
+static List *
+search_conditions(const VectorJoin *join)
+{
+	return lthird(vector_node_exprs(&join->node));
+}
+
+/* A join without hash clauses has a constant key, which makes it a nested loop. */
+static List *
+key_clauses(const VectorJoin *join)
+{
+	Expr	   *key;
+
+	if (hash_clauses(join) != NIL)
+		return hash_clauses(join);
+	key = (Expr *) makeBoolConst(false, false);
+	return list_make1(make_opclause(BooleanEqualOperator, BOOLOID, false, key, key, InvalidOid,
+									InvalidOid));
 }
 
 /*
@@ -88,7 +111,7 @@ set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute,
 	side->types = palloc(sizeof *side->types * (join->key_count + width));
 	side->columns = memset(palloc(sizeof *side->columns * width), -1,
 						   sizeof *side->columns * width);
-	foreach(cell, hash_clauses(join))
+	foreach(cell, key_clauses(join))
 	{
 		const OpExpr *clause = lfirst(cell);
 		Expr	   *key = list_nth(clause->args, child);
@@ -120,7 +143,7 @@ set_up_side(VectorJoin *join, JoinSide *side, int child, int first_attribute,
 static void
 set_up_filters(VectorJoin *join)
 {
-	for (int key = 0; key < join->key_count && !join->rules->keeps_probe; key++)
+	for (int key = 0; key < list_length(hash_clauses(join)) && !join->rules->keeps_probe; key++)
 	{
 		RuntimeFilter *filter = runtime_filter_create((const VectorType *) join->build.types[key],
 													  key);
@@ -144,7 +167,7 @@ join_begin(CustomScanState *state, EState *estate, int eflags)
 	join->rules = &join_rules[intVal(vector_node_private(&join->node, VECTOR_PRIVATE_MODE))];
 	join->matches.once_per_probe = join->rules->once_per_probe;
 	join->matches.once_per_build = join->rules->once_per_build;
-	join->key_count = list_length(hash_clauses(join));
+	join->key_count = list_length(key_clauses(join));
 	set_up_side(join, &join->probe, PROBE_CHILD, 0, needed);
 	join->build_has_params =
 		set_up_side(join, &join->build, BUILD_CHILD, probe_width, needed)->has_params;
@@ -157,6 +180,8 @@ join_begin(CustomScanState *state, EState *estate, int eflags)
 												  join->key_count, false);
 	}
 	join->scope = expr_scope_create(&state->ss, 0);
+	join->search = join_search_create(join, search_conditions(join));
+	join->build_has_params |= join->scope->has_params;
 	join->quals = vector_expr_compile_list(join->scope, join_quals(join));
 	join->table_context = AllocSetContextCreate(CurrentMemoryContext, "lake join table",
 												ALLOCSET_DEFAULT_SIZES);
@@ -238,6 +263,23 @@ join_initialize_worker(CustomScanState *state, shm_toc *toc, void *address)
 /* ---- EXPLAIN ---- */
 
 static void
+explain_search(VectorJoin *join, List *ancestors, ExplainState *es)
+{
+	List	   *conditions = search_conditions(join);
+	List	   *arms = NIL;
+	ListCell   *cell;
+
+	foreach(cell, conditions)
+	{
+		if (IsA(lfirst(cell), List))
+			arms = lappend(arms, make_ands_explicit(lfirst(cell)));
+	}
+	if (arms != NIL)
+		conditions = list_length(arms) > 1 ? list_make1(make_orclause(arms)) : arms;
+	vector_node_explain_quals(&join->node, "Search Cond", conditions, ancestors, es);
+}
+
+static void
 join_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 {
 	VectorJoin *join = (VectorJoin *) state;
@@ -245,6 +287,7 @@ join_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 
 	ExplainPropertyText("Join Type", join->rules->name, es);
 	vector_node_explain_quals(&join->node, "Hash Cond", hash_clauses(join), ancestors, es);
+	explain_search(join, ancestors, es);
 	vector_node_explain_quals(&join->node, "Join Filter", join_quals(join), ancestors, es);
 	if (es->analyze && instrument != NULL && instrument->nfiltered2 > 0)
 		ExplainPropertyFloat("Rows Removed by Join Filter", NULL,

@@ -13,6 +13,7 @@
 #include "pg/executor/expr/vector_expr.h"
 #include "pg/executor/vector/join_build.h"
 #include "pg/executor/vector/join_output.h"
+#include "pg/executor/vector/join_search.h"
 #include "pg/util/runtime_pg.h"
 
 WordColumn
@@ -27,7 +28,8 @@ join_output_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 		return word_null_column();
 	if (is_probe)
 	{
-		rows = word_select_rows(arena, join->probe_rows, rows, count);
+		if (!join->has_all_probe_rows)
+			rows = word_select_rows(arena, join->probe_rows, rows, count);
 		return join->probe_source->fetch(join->probe_source, join->probe.columns[column],
 										 word_select_rows(arena, join->probe.reader.rows, rows,
 														  count),
@@ -60,6 +62,7 @@ begin_probe_batch(VectorJoin *join, bool may_stop)
 	}
 	caller = MemoryContextSwitchTo(join->node.memory.context);
 	join_probe_begin(join->table, &join->matches, lake_current_arena(), keys, count);
+	join_search_narrow(join, may_stop);
 	MemoryContextSwitchTo(caller);
 	return true;
 }
@@ -111,6 +114,7 @@ apply_quals(VectorJoin *join, uint32 count, bool may_stop)
 		join->probe_rows[i] = join->probe_rows[pairs[i]];
 		join->build_rows[i] = join->build_rows[pairs[i]];
 	}
+	join->rejected_pairs += count - passed;
 	InstrCountFiltered2(&join->node, count - passed);
 	return passed;
 }
@@ -213,6 +217,7 @@ join_output_next(BatchSource *source, uint32 limit, bool may_stop)
 	while (count == 0 && join->step != JOIN_STEP_DONE)
 	{
 		CHECK_FOR_INTERRUPTS();
+		join->has_all_probe_rows = false;
 		if (join->step == JOIN_STEP_START || join->step == JOIN_STEP_NEXT_TABLE)
 		{
 			bool		has_table = join->step == JOIN_STEP_START ? join_build_first(join) :
@@ -224,5 +229,7 @@ join_output_next(BatchSource *source, uint32 limit, bool may_stop)
 		else
 			count = probe_table(join, limit, may_stop);
 	}
+	/* That is usual in a join on a foreign key, and saves each column some copying. */
+	join->has_all_probe_rows = memcmp(join->probe_rows, word_all_rows(), count * sizeof(uint32)) == 0;
 	return count;
 }

@@ -34,6 +34,9 @@ typedef struct JoinSide
 	BatchReader reader;			/* of any of these sources */
 } JoinSide;
 
+/* See join_search.c. */
+typedef struct JoinSearch JoinSearch;
+
 typedef enum JoinStep
 {
 	JOIN_STEP_START,
@@ -54,6 +57,7 @@ typedef struct VectorJoin
 	JoinSide	build;
 	ExprScope  *scope;
 	List	   *quals;			/* compiled join quals other than the keys */
+	JoinSearch *search;			/* NULL if none of those can be indexed */
 	List	   *filters;		/* RuntimeFilters that we provide */
 	List	   *build_filters;	/* those of other joins that narrow our table */
 	JoinStep	step;
@@ -69,6 +73,7 @@ typedef struct VectorJoin
 	uint64		rows_to_load;	/* of the partition, after this table */
 	uint8	   *partition_matches;	/* bitmap by probe row, if it has parts */
 	uint64		probe_position; /* of the probe batch in its partition */
+	uint64		rejected_pairs; /* by the quals, in this table */
 
 	/* The current batch of probe rows */
 	BatchSource *probe_source;
@@ -78,6 +83,7 @@ typedef struct VectorJoin
 	/* The current output batch.  A side without rows is all NULL. */
 	bool		has_probe_rows;
 	bool		has_build_rows;
+	bool		has_all_probe_rows; /* are probe_rows 0, 1, ...? */
 	uint32		probe_rows[VECTOR_ROWS];
 	uint32		build_rows[VECTOR_ROWS];
 } VectorJoin;

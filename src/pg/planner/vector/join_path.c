@@ -8,8 +8,11 @@
  */
 #include "postgres.h"
 
+#include <math.h>
+
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/cost.h"
@@ -19,17 +22,24 @@
 #include "optimizer/restrictinfo.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
+#include "utils/selfuncs.h"
 
 #include "pg/planner/cost.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/vector/join_path.h"
+#include "pg/planner/vector/search_conditions.h"
 #include "pg/planner/vector/vector_path.h"
 
 /* In multiples of cpu_operator_cost */
 #define BUILD_ROW_COST		1.2
 #define BUILD_COLUMN_COST	0.5
 #define PAIR_COST			0.4
+#define SEARCH_STEP_COST	0.2 /* per level of a binary search, or arm of an OR */
+#define SORT_STEP_COST		1.0
+
+/* A join with more pairs of equal keys per input row uses its search conditions. */
+#define MIN_SEARCHED_PAIRS	16
 
 /* Testing a row against a run-time filter, relative to looking it up */
 #define FILTER_COST_FRACTION 0.25
@@ -49,6 +59,8 @@ typedef struct JoinChoice
 	List	   *hash_clauses;	/* RestrictInfos, like the following */
 	List	   *join_quals;
 	List	   *other_quals;	/* applied after an outer join */
+	List	   *search_conditions;	/* see vector_plan.h */
+	bool		expects_search; /* do the keys alone leave many candidates? */
 } JoinChoice;
 
 /* Indexes of the items in CustomPath.custom_private */
@@ -58,7 +70,9 @@ typedef enum JoinPathPrivate
 	JOIN_PATH_HASH_CLAUSES,
 	JOIN_PATH_JOIN_QUALS,
 	JOIN_PATH_OTHER_QUALS,
-	JOIN_PATH_OUTPUT			/* the join's target, before any projection */
+	JOIN_PATH_OUTPUT,			/* the join's target, before any projection */
+	JOIN_PATH_SEARCH_CONDITIONS,
+	JOIN_PATH_EXPECTS_SEARCH
 } JoinPathPrivate;
 
 /* ---- columns ---- */
@@ -156,6 +170,7 @@ create_join_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tli
 {
 	const List *output = list_nth(path->custom_private, JOIN_PATH_OUTPUT);
 	List	   *columns = NIL;
+	Node	   *search = list_nth(path->custom_private, JOIN_PATH_SEARCH_CONDITIONS);
 	CustomScan *scan;
 	ListCell   *cell;
 
@@ -167,11 +182,14 @@ create_join_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tli
 		columns = lappend(columns, column != NULL ? column : lfirst(cell));
 	}
 	scan = vector_path_create_plan(root, path, tlist, plans, columns,
-								   list_make1(list_nth(path->custom_private, JOIN_PATH_TYPE)));
+								   list_make2(list_nth(path->custom_private, JOIN_PATH_TYPE),
+											  list_nth(path->custom_private,
+													   JOIN_PATH_EXPECTS_SEARCH)));
 	scan->custom_exprs = list_make2(plan_quals(root, path, JOIN_PATH_OTHER_QUALS, columns),
-									list_make2(plan_hash_clauses(path, columns),
+									list_make3(plan_hash_clauses(path, columns),
 											   plan_quals(root, path, JOIN_PATH_JOIN_QUALS,
-														  columns)));
+														  columns),
+											   replace_columns(search, columns)));
 	return &scan->scan.plan;
 }
 
@@ -185,10 +203,69 @@ returns_every_pair(VectorJoinType type)
 	return type <= VECTOR_JOIN_FULL;
 }
 
+static bool
+searches_range(const JoinChoice *join)
+{
+	return join->search_conditions != NIL && !IsA(linitial(join->search_conditions), List);
+}
+
+static Selectivity
+pair_selectivity(const JoinChoice *join, List *clauses)
+{
+	SpecialJoinInfo inner = *join->extra->sjinfo;
+
+	inner.jointype = JOIN_INNER;
+	return clauselist_selectivity(join->root, clauses, 0, JOIN_INNER, &inner);
+}
+
+/* Estimates all pairs with equal keys, whatever the type of the join. */
+static double
+count_key_pairs(const JoinChoice *join)
+{
+	return join->probe->rows * join->build->rows *
+		pair_selectivity(join, extract_actual_clauses(join->hash_clauses, false));
+}
+
+/* Estimates the pairs that a serial join finds by its search conditions. */
+static double
+count_candidates(const JoinChoice *join)
+{
+	double		fraction = 0;
+	ListCell   *cell;
+
+	if (join->type == VECTOR_JOIN_SEMI || join->type == VECTOR_JOIN_ANTI)
+		return join->probe->rows;
+
+	/*
+	 * PostgreSQL expects a range to have a ninth of all pairs.  Usually each
+	 * row is in a few ranges, and that guess would hide all other costs.
+	 */
+	if (searches_range(join))
+		return list_length(join->search_conditions) > 1 ? Max(join->probe->rows, join->build->rows) :
+			count_key_pairs(join) * DEFAULT_INEQ_SEL;
+	foreach(cell, join->search_conditions)
+		fraction += pair_selectivity(join, lfirst(cell));
+	return count_key_pairs(join) * Min(fraction, 1);
+}
+
+/* Returns the number of steps in which a row is searched for, besides its keys. */
+static double
+search_steps(const JoinChoice *join)
+{
+	if (!join->expects_search)
+		return 0;
+	return searches_range(join) ? log2(join->build->rows + 1) :
+		3 * list_length(join->search_conditions);
+}
+
 /* Estimates the pairs with equal keys that a serial join looks at. */
 static double
 count_pairs(const JoinChoice *join)
 {
+	if (join->expects_search)
+		return count_candidates(join);
+	if (join->hash_clauses == NIL)
+		return join->probe->rows * join->build->rows;
 	if (join->type == VECTOR_JOIN_SEMI || join->type == VECTOR_JOIN_ANTI)
 		return join->probe->rows;
 	if (!returns_every_pair(join->type))
@@ -220,14 +297,16 @@ table_bytes(const JoinChoice *join, const Path *build)
 static Cost
 lookup_cost(const JoinChoice *join, const Path *build)
 {
-	return key_cost(join) + vector_path_miss_cost(table_bytes(join, build));
+	return key_cost(join) + search_steps(join) * SEARCH_STEP_COST * cpu_operator_cost +
+		vector_path_miss_cost(table_bytes(join, build));
 }
 
 /* A join can be much larger than estimated, which is cheaper on the probe side. */
 static Cost
 build_cost(const JoinChoice *join, const Path *build)
 {
-	double		per_row = BUILD_ROW_COST + BUILD_COLUMN_COST * list_length(build->pathtarget->exprs);
+	double		per_row = BUILD_ROW_COST + BUILD_COLUMN_COST * list_length(build->pathtarget->exprs) +
+		SORT_STEP_COST * search_steps(join);
 
 	return join->build->rows * (IS_JOIN_REL(join->build) ? JOIN_BUILD_RISK : 1) *
 		(lookup_cost(join, build) + per_row * cpu_operator_cost);
@@ -238,7 +317,8 @@ static double
 count_lookups(const JoinChoice *join, const Path *probe, double pairs)
 {
 	if (join->type == VECTOR_JOIN_LEFT || join->type == VECTOR_JOIN_FULL ||
-		join->type == VECTOR_JOIN_ANTI || !vector_path_has_batches(probe))
+		join->type == VECTOR_JOIN_ANTI || join->hash_clauses == NIL ||
+		!vector_path_has_batches(probe))
 		return probe->rows;
 	return Min(probe->rows, pairs + probe->rows * FILTER_COST_FRACTION);
 }
@@ -262,6 +342,10 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	CustomPath *path;
 
 	startup = Min(startup + probe->startup_cost, total);
+	/* Without keys to partition by, each part of the table needs all probe rows. */
+	if (join->hash_clauses == NIL)
+		total += floor(table_bytes(join, build) / get_hash_memory_limit()) * lookups *
+			(lookup_cost(join, build) + cpu_operator_cost);
 	if (table_bytes(join, build) > get_hash_memory_limit())
 		startup = total = total + vector_path_spill_cost(build, join->build->rows) +
 			vector_path_spill_cost(probe, lookups);
@@ -271,6 +355,9 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	path->custom_private = list_make5(makeInteger(join->type), join->hash_clauses, join->join_quals,
 									  join->other_quals,
 									  list_copy(join->joinrel->reltarget->exprs));
+	path->custom_private = list_concat(path->custom_private,
+									   list_make2(join->search_conditions,
+												  makeBoolean(join->expects_search)));
 	return &path->path;
 }
 
@@ -379,7 +466,7 @@ classify_clauses(JoinChoice *join, bool is_outer_join)
 			join->join_quals = lappend(join->join_quals, info);
 		clauses = lappend(clauses, info->clause);
 	}
-	return join->hash_clauses != NIL && vector_path_is_stable(join->root, (Node *) clauses) &&
+	return vector_path_is_stable(join->root, (Node *) clauses) &&
 		has_columns(join, pull_var_clause((Node *) clauses, PVC_INCLUDE_PLACEHOLDERS)) &&
 		has_columns(join, join->joinrel->reltarget->exprs);
 }
@@ -406,6 +493,29 @@ can_read_ahead(PlannerInfo *root, const RelOptInfo *rel)
 	return true;
 }
 
+/* Sets the search conditions.  Returns false if the join should be left to PostgreSQL. */
+static bool
+choose_search(JoinChoice *join)
+{
+	join->search_conditions = search_conditions_find(join->root, join->join_quals,
+													 join->probe->relids, join->build->relids);
+	/* Unlike a chain, an index keeps leading to the records that have been matched. */
+	if ((join->type == VECTOR_JOIN_RIGHT_SEMI || join->type == VECTOR_JOIN_RIGHT_ANTI) &&
+		searches_range(join) && list_length(join->search_conditions) == 1)
+		join->search_conditions = NIL;
+	join->expects_search = join->search_conditions != NIL && count_key_pairs(join) >
+		(join->hash_clauses != NIL) * MIN_SEARCHED_PAIRS * (join->probe->rows + join->build->rows);
+	if (join->hash_clauses != NIL)
+		return true;
+
+	/*
+	 * PostgreSQL rejects such a full join, and would run a volatile inner
+	 * side more than once.
+	 */
+	return join->type != VECTOR_JOIN_FULL && can_read_ahead(join->root, join->build) &&
+		(join->search_conditions != NIL || enable_nestloop);
+}
+
 static void
 add_paths(JoinChoice join, VectorJoinType type, bool swaps_sides)
 {
@@ -417,7 +527,7 @@ add_paths(JoinChoice join, VectorJoinType type, bool swaps_sides)
 		join.build = outer;
 	}
 	join.type = type;
-	if (!can_read_ahead(join.root, join.probe))
+	if (!can_read_ahead(join.root, join.probe) || !choose_search(&join))
 		return;
 	vector_path_add(join.joinrel, create_join_path(&join, vector_path_input(join.probe),
 												   vector_path_input(join.build)));
