@@ -48,6 +48,7 @@
 #include "pg/planner/vector/derived_stats.h"
 #include "pg/planner/vector/join_path.h"
 #include "pg/planner/vector/sort_path.h"
+#include "pg/planner/vector/subplan_cache.h"
 #include "pg/planner/vector/sets_path.h"
 #include "pg/planner/whole_row.h"
 #include "pg/stats/commit_stats.h"
@@ -164,6 +165,8 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 	vector_agg_add_paths(root, stage, input, output, extra);
 	vector_sets_add_paths(root, stage, input, output, extra);
 	vector_sort_add_paths(root, stage, input, output);
+	if (stage == UPPERREL_FINAL)
+		subplan_cache_add(root, output);
 	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
 		upsert_accept_target(root);
 	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_MERGE)

@@ -20,6 +20,7 @@
 #include "executor/executor.h"
 #include "executor/nodeModifyTable.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/plannodes.h"
 #include "nodes/parsenodes.h"
 #include "optimizer/optimizer.h"
@@ -805,6 +806,34 @@ compat_var_is_old(const Var *var)
 	return var->varreturningtype == VAR_RETURNING_OLD;
 #else
 	return false;
+#endif
+}
+
+/* Notes that a column is seen above the outer join with this range table index. */
+static inline void
+compat_set_nulling_join(Var *column, Index join)
+{
+#if PG_VERSION_NUM >= 160000
+	column->varnullingrels = bms_make_singleton(join);
+#endif
+}
+
+/* Gives a query without GROUP BY a copy of the range table of another, with its privileges. */
+static inline void
+compat_copy_range_table(Query *to, const Query *from)
+{
+	to->rtable = copyObject(from->rtable);
+	to->hasRowSecurity = from->hasRowSecurity;
+#if PG_VERSION_NUM >= 160000
+	to->rteperminfos = copyObject(from->rteperminfos);
+#endif
+#if PG_VERSION_NUM >= 180000
+	foreach_node(RangeTblEntry, rte, to->rtable)
+	{
+		if (rte->rtekind == RTE_GROUP)
+			*rte = (RangeTblEntry) {.type = T_RangeTblEntry, .rtekind = RTE_RESULT,
+									.eref = makeAlias("*RESULT*", NIL)};
+	}
 #endif
 }
 

@@ -13,6 +13,7 @@
 #include "pg/planner/rewrite/rewrite_scope.h"
 #include "pg/planner/rewrite/set_operation.h"
 #include "pg/planner/rewrite/shared_cte.h"
+#include "pg/planner/rewrite/sublink.h"
 
 /* Applies each rewrite to one query level, whose subqueries are finished. */
 static void
@@ -52,5 +53,8 @@ query_rewrite(Query *statement)
 {
 	if (lake_enable_vectorized && find_candidate((Node *) statement, NULL) &&
 		rewrite_reads_lake((Node *) statement))
+	{
+		rewrite_sublinks(statement);
 		rewrite_levels((Node *) statement, NULL);
+	}
 }

@@ -1,0 +1,50 @@
+/*
+ * A query level with its ancestors, and what the rewrites of subqueries need to know
+ * about the trees in it.  All trees are as the planner hook receives them.
+ */
+#ifndef LAKE_QUERY_LEVEL_H
+#define LAKE_QUERY_LEVEL_H
+
+#include "nodes/parsenodes.h"
+
+typedef struct QueryLevel QueryLevel;
+struct QueryLevel
+{
+	Query	   *query;
+	const QueryLevel *parent;	/* NULL for the statement */
+};
+
+/* Tests a node or range table entry that belongs to the given level. */
+typedef bool (*LevelTest) (Node *node, const QueryLevel *level);
+
+/*
+ * Does a test hold for any node of a subquery or expression in a level?  This includes the
+ * CTEs that it refers to, if the planner inlines them.
+ */
+extern bool level_contains(const QueryLevel *level, Node *node, LevelTest test);
+
+/* Does a subquery read a lake table or a materialized CTE, neither of which has an index? */
+extern bool level_lacks_indexes(const QueryLevel *level, Query *subquery);
+
+/* Might the first item in FROM return its rows in an order that the user has chosen? */
+extern bool level_has_ordered_input(const QueryLevel *level);
+
+/* Does a query refer to a column of any level above it? */
+extern bool query_is_correlated(Query *query);
+
+/* Does a query call a volatile function or lock rows, at any depth? */
+extern bool query_has_side_effects(Query *query);
+
+/* Returns the value of LIMIT, or -1 if there is none or it is not constant. */
+extern int64 query_constant_limit(const Query *query);
+
+/* Adds an output column to a query, and returns it. */
+extern TargetEntry *query_add_column(Query *query, Node *expr);
+
+/* Returns a palloc'd SubLink. */
+extern Node *query_make_sublink(SubLinkType type, Node *test, Query *subquery);
+
+/* Returns the operands of nested ANDs, or NIL for no condition. */
+extern List *qual_conjuncts(Node *qual);
+
+#endif							/* LAKE_QUERY_LEVEL_H */
