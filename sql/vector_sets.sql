@@ -23,7 +23,7 @@ FROM unnest('{3000, 0}'::int[]) bound,
      unnest(ARRAY['ROLLUP (k, s)', 'CUBE (k, s)', 's, ROLLUP (k)', 'GROUPING SETS (k, s)', 'GROUPING SETS ((k, s), (s, k), (), k, (), k)',
                   'DISTINCT ROLLUP (k, s), ROLLUP (k)']) sets;
 SELECT verify_sets('SELECT b, avg(CASE WHEN id = 5 THEN ''NaN'' WHEN id = 6 THEN ''Infinity'' ELSE d END) FROM @ GROUP BY ROLLUP (b)');
-SELECT verify_sets('SELECT k, b FROM @ GROUP BY CUBE (k, b)');
+SELECT verify_sets('SELECT k, b FROM @ GROUP BY GROUPING SETS (CUBE (k, b), ())');
 SELECT verify_sets('SELECT count(*) FROM @ GROUP BY ROLLUP (b)');
 
 -- Other aggregates read the input for each set.

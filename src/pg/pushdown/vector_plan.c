@@ -1,9 +1,15 @@
 /*
- * The aggregate functions that have kernels.
+ * The aggregate functions that have kernels, and those that collect their rows.
  */
 #include "postgres.h"
 
+#include "access/transam.h"
+#include "catalog/pg_aggregate.h"
+#include "catalog/pg_type.h"
+#include "optimizer/tlist.h"
+#include "utils/array.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 
 #include "pg/pushdown/vector_plan.h"
 
@@ -91,4 +97,50 @@ vector_aggregate_kind(Oid function)
 		default:
 			return AGGREGATE_OTHER;
 	}
+}
+
+/* Is the direct argument of a percentile a constant with one or more valid fractions? */
+static bool
+has_valid_fractions(const Aggref *aggref)
+{
+	const Const *constant = linitial(aggref->aggdirectargs);
+	Datum	   *fractions;
+	bool	   *nulls = NULL;
+	int			count = 1;
+
+	if (!IsA(constant, Const) || constant->constisnull)
+		return false;
+	if (constant->consttype == FLOAT8OID)
+		fractions = unconstify(Datum *, &constant->constvalue);
+	else if (constant->consttype == FLOAT8ARRAYOID)
+		deconstruct_array(DatumGetArrayTypeP(constant->constvalue), FLOAT8OID, sizeof(float8), true,
+						  TYPALIGN_DOUBLE, &fractions, &nulls, &count);
+	else
+		return false;
+	for (int i = 0; i < count; i++)
+	{
+		if ((nulls != NULL && nulls[i]) ||
+			!(DatumGetFloat8(fractions[i]) >= 0 && DatumGetFloat8(fractions[i]) <= 1))
+			return false;
+	}
+	return count > 0;
+}
+
+CollectKind
+vector_collect_kind(const Aggref *aggref)
+{
+	if (aggref->aggfnoid >= FirstGenbkiObjectId || aggref->aggsplit != AGGSPLIT_SIMPLE ||
+		aggref->aggkind == AGGKIND_HYPOTHETICAL || !grouping_is_hashable(aggref->aggdistinct))
+		return COLLECT_NONE;
+	if (aggref->aggfnoid == F_MODE)
+		return grouping_is_hashable(aggref->aggorder) ? COLLECT_MODE : COLLECT_NONE;
+	if (aggref->aggkind == AGGKIND_ORDERED_SET)
+		return has_valid_fractions(aggref) ? COLLECT_PERCENTILE : COLLECT_NONE;
+	if (aggref->aggorder != NIL)
+		return COLLECT_TRANSITION;
+	/* The state of string_agg() and its like grows with each row. */
+	return vector_aggregate_kind(aggref->aggfnoid) == AGGREGATE_OTHER &&
+		(aggref->aggdistinct != NIL || aggref->aggtranstype == XMLOID ||
+		 (aggref->aggtranstype == INTERNALOID && aggref->aggtype != INTERVALOID)) ?
+		COLLECT_TRANSITION : COLLECT_NONE;
 }

@@ -114,4 +114,15 @@ typedef enum AggregateKind
 /* Returns the kind of state that an aggregate function needs. */
 extern AggregateKind vector_aggregate_kind(Oid function);
 
+/* How an aggregate is computed from the collected rows of a group */
+typedef enum CollectKind
+{
+	COLLECT_NONE,				/* it needs no such rows, or is not supported */
+	COLLECT_PERCENTILE,			/* with constant and valid fractions */
+	COLLECT_MODE,
+	COLLECT_TRANSITION			/* passes them to its transition function */
+} CollectKind;
+
+extern CollectKind vector_collect_kind(const Aggref *aggref);
+
 #endif							/* LAKE_VECTOR_PLAN_H */

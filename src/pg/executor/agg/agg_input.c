@@ -46,6 +46,7 @@ static AggInput *
 find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 {
 	AggregateKind kind = vector_aggregate_kind(aggref->aggfnoid);
+	bool		collects = vector_collect_kind(aggref) != COLLECT_NONE;
 	AggInput   *input = palloc0(sizeof *input);
 	ListCell   *cell;
 
@@ -60,11 +61,16 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 		if (!equal(linitial(other->exprs), linitial(exprs)))
 			continue;
 		input->same_args = foreach_current_index(cell);
-		if (kind != AGGREGATE_OTHER && other->accumulator.kind == kind &&
+		if (other->collector != NULL ? collector_can_share(other->collector, aggref) :
+			!collects && kind != AGGREGATE_OTHER && other->accumulator.kind == kind &&
 			(other->distinct != NULL) == (aggref->aggdistinct != NIL))
 			return other;
 	}
-	accumulator_init(&input->accumulator, aggref, agg->state_size, agg->combines);
+	if (collects)
+		input->collector = collector_create(aggref, &agg->state_size, &agg->node.spilled);
+	else
+		accumulator_init(&input->accumulator, aggref, agg->state_size, agg->combines);
+	agg->collector_count += collects;
 	agg->state_size += input->accumulator.size;
 	input->exprs = exprs;
 	input->arg_types = palloc(sizeof *input->arg_types * list_length(linitial(exprs)));
@@ -74,7 +80,7 @@ find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
 		input->args = vector_expr_compile_list(agg->scope, linitial(exprs));
 	if (input->same_filter < 0)
 		input->filter = vector_expr_compile_list(agg->scope, lsecond(exprs));
-	if (aggref->aggdistinct != NIL)
+	if (aggref->aggdistinct != NIL && !collects)
 	{
 		input->distinct = create_distinct_set(aggref);
 		agg->distinct_count++;
@@ -111,11 +117,13 @@ set_up_output(VectorAgg *agg, AggOutput *output, const Aggref *aggref, const Lis
 
 	privilege_check_execute(aggref->aggfnoid);
 	if (vector_aggregate_kind(aggref->aggfnoid) == AGGREGATE_INTEGER_SUM &&
-		aggref->aggdistinct == NIL &&
+		aggref->aggdistinct == NIL && aggref->aggorder == NIL &&
 		(column = match_addition(linitial((List *) linitial(exprs)), &addend)) != NULL)
 		exprs = list_make2(list_make1(column), lsecond(exprs));
 	output->result = (AggregateResult) {aggref, vector_type_create(aggref->aggtype), addend};
 	output->input = find_input(agg, aggref, exprs);
+	if (output->input->collector != NULL)
+		output->collected = collector_add_output(output->input->collector, aggref, &agg->state_size);
 	output->input->min_addend = Min(output->input->min_addend, addend);
 	output->input->max_addend = Max(output->input->max_addend, addend);
 }
@@ -217,9 +225,10 @@ agg_input_fetch(VectorAgg *agg, BatchSource *source, const uint32 *rows, uint32 
 		if (input->min_addend != input->max_addend)
 			check_addends(input, all[i].columns[0].values, all[i].count);
 		/* Each row might begin a group whose state is a copy of its value. */
-		for (int arg = 0; arg < input->arg_count && agg->is_grouped; arg++)
+		for (int arg = 0; arg < input->arg_count; arg++)
 		{
-			if (input->accumulator.kind != AGGREGATE_COUNT)
+			if (input->collector != NULL ||
+				(agg->is_grouped && input->accumulator.kind != AGGREGATE_COUNT))
 				batch_attempt_charge_copy(attempt, input->arg_types[arg], &all[i].columns[arg],
 										  all[i].count);
 		}

@@ -88,6 +88,9 @@ groups_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 								   agg->stored_index[column], ids, count);
 	}
 	output = &agg->outputs[column - agg->input_width];
+	if (output->input->collector != NULL)
+		return collector_fetch(output->input->collector, output->collected, agg->first_group, rows,
+							   count, attempt);
 	if (output->results.values == NULL)
 	{
 		MemoryContext caller;

@@ -49,10 +49,10 @@ typedef struct InputBatch
 static int
 table_count(const VectorAgg *agg)
 {
-	return Max(agg->distinct_count + (agg->key_count > 0), 1);
+	return Max(agg->distinct_count + agg->collector_count + (agg->key_count > 0), 1);
 }
 
-/* The groups and each DISTINCT aggregate get equal shares of hash memory. */
+/* The groups, each DISTINCT aggregate and each collector get equal shares of hash memory. */
 static Size
 memory_share(const VectorAgg *agg)
 {
@@ -332,6 +332,11 @@ apply_batch(VectorAgg *agg, const InputBatch *batch)
 
 		if (count == 0)
 			continue;
+		if (input->collector != NULL)
+		{
+			collector_add(input->collector, ids, arguments->columns, count);
+			continue;
+		}
 		if (input->distinct != NULL)
 		{
 			add_values(agg, input, arguments->columns[0], ids, count);
@@ -388,7 +393,11 @@ begin_pass(VectorAgg *agg)
 	foreach(cell, agg->inputs)
 	{
 		DistinctSet *set = ((AggInput *) lfirst(cell))->distinct;
+		Collector  *collector = ((AggInput *) lfirst(cell))->collector;
 
+		if (collector != NULL)
+			collector_begin(collector, &agg->groups->keys.records, agg->pass_context,
+							memory_share(agg), agg->collector_count);
 		if (set == NULL)
 			continue;
 		set->context = AllocSetContextCreate(agg->pass_context, "lake distinct values",
@@ -444,6 +453,8 @@ agg_next_pass(VectorAgg *agg)
 	{
 		if (((AggInput *) lfirst(cell))->distinct != NULL)
 			finish_distinct(agg, lfirst(cell));
+		if (((AggInput *) lfirst(cell))->collector != NULL)
+			collector_finish(((AggInput *) lfirst(cell))->collector);
 	}
 	return true;
 }

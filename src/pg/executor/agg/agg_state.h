@@ -6,6 +6,7 @@
 
 #include "kernel/group_table.h"
 #include "pg/executor/agg/accumulator.h"
+#include "pg/executor/agg/collector.h"
 #include "pg/executor/expr/expr_node.h"
 #include "pg/executor/vector/vector_node.h"
 
@@ -39,6 +40,7 @@ typedef struct AggInput
 	int64		min_addend;
 	int64		max_addend;
 	DistinctSet *distinct;		/* NULL without DISTINCT */
+	Collector  *collector;		/* if set, it replaces the accumulator and the set */
 } AggInput;
 
 /* An Aggref of the scan tuple */
@@ -47,6 +49,7 @@ typedef struct AggOutput
 	AggregateResult result;
 	AggInput   *input;
 	WordColumn	results;		/* for this batch; values is NULL until needed */
+	int			collected;		/* its index in the input's collector */
 } AggOutput;
 
 typedef struct VectorAgg
@@ -60,6 +63,7 @@ typedef struct VectorAgg
 	ExprScope  *scope;
 	List	   *inputs;			/* AggInputs */
 	int			distinct_count; /* those with DISTINCT */
+	int			collector_count;
 	AggOutput  *outputs;
 
 	/* "output" is all_groups, or else applies HAVING and top_groups to it. */

@@ -9,7 +9,7 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-#include "kernel/record_array.h"
+#include "kernel/word_spool.h"
 #include "pg/executor/agg/sets_node.h"
 #include "pg/executor/expr/vector_expr.h"
 #include "pg/executor/expr/vector_type.h"
@@ -30,8 +30,9 @@ struct Step
 
 	/* The saved rows */
 	MemoryContext context;
-	RecordArray rows;			/* the first ones */
-	HashSpill  *spill;			/* the others, in one partition; NULL if none */
+	WordSpool  *rows;			/* NULL if there are none */
+	SpoolCursor *cursor;
+	Size		memory;			/* counted in the node's saved_memory */
 };
 
 typedef struct VectorSets
@@ -47,6 +48,7 @@ typedef struct VectorSets
 	int			step_count;
 	int			current;
 	MemoryContext run_context;	/* the parent of each step's context */
+	Size		saved_memory;	/* of the finished steps */
 	BatchReader reader;			/* of the current step */
 } VectorSets;
 
@@ -55,8 +57,6 @@ typedef struct SavedRows
 	VectorNode	node;
 	ColumnSource columns;
 	Step	   *step;			/* set by the grouping sets node */
-	uint32		next_record;
-	bool		reads_spill;
 } SavedRows;
 
 /* ---- saving rows ---- */
@@ -64,32 +64,39 @@ typedef struct SavedRows
 static void
 save_rows(VectorSets *sets, Step *step, const WordColumn *columns, uint32 count)
 {
-	static const uint64 hashes[VECTOR_ROWS];
-	Size		used = MemoryContextMemAllocated(sets->run_context, true);
+	Size		limit = work_mem * (Size) 1024;
 
-	sets->node.peak_memory = Max(sets->node.peak_memory, used);
-	if (step->rows.arena == NULL)
+	if (step->rows == NULL)
 	{
-		record_array_init(&step->rows, lake_arena_of(step->context), step->types, step->width, 0);
-		lake_arena_exempt(step->rows.arena, SIZE_MAX);
+		step->rows = word_spool_create(lake_arena_of(step->context), step->types, step->width,
+									   limit - Min(sets->saved_memory, limit));
+		step->cursor = word_spool_open(step->rows);
 	}
-	if (step->spill == NULL &&
-		(used > work_mem * (Size) 1024 || step->rows.count + count > RECORD_MAX_COUNT))
-		step->spill = hash_spill_create(step->rows.arena, step->types, step->width,
-										&sets->node.spilled);
-	if (step->spill != NULL)
-		hash_spill_write(step->spill, columns, hashes, count);
-	for (uint32 i = 0; i < count && step->spill == NULL; i++)
-		record_array_add(&step->rows, columns, i);
+	word_spool_add(step->rows, columns, count);
 }
 
 static void
-free_rows(Step *step)
+finish_rows(VectorSets *sets, Step *step)
 {
-	record_array_discard(&step->rows);
+	uint64		disk;
+
+	word_spool_flush(step->rows);
+	word_spool_usage(step->rows, &step->memory, &disk);
+	sets->saved_memory += step->memory;
+	sets->node.peak_memory = Max(sets->node.peak_memory, Max(sets->saved_memory, 1));
+	sets->node.spilled.partitions += disk > 0;
+	sets->node.spilled.bytes += disk;
+}
+
+static void
+free_rows(VectorSets *sets, Step *step)
+{
+	if (step->rows != NULL)
+		word_spool_clear(step->rows);
 	MemoryContextReset(step->context);
-	step->rows = (RecordArray) {0};
-	step->spill = NULL;
+	sets->saved_memory -= step->memory;
+	step->memory = 0;
+	step->rows = NULL;
 }
 
 /* ---- the rows node ---- */
@@ -97,27 +104,9 @@ free_rows(Step *step)
 static uint32
 load_saved(ColumnSource *source, uint32 limit, bool may_stop)
 {
-	SavedRows  *self = (SavedRows *) ((char *) source - offsetof(SavedRows, columns));
-	Step	   *step = self->step;
-	uint32		count = Min(limit, step->rows.count - self->next_record);
+	const Step *step = ((SavedRows *) ((char *) source - offsetof(SavedRows, columns)))->step;
 
-	if (count > 0)
-	{
-		MemoryContext caller = batch_memory_begin(&self->node.memory);
-
-		source->columns = record_array_range(lake_current_arena(), &step->rows, step->width,
-											 self->next_record, count);
-		self->next_record += count;
-		MemoryContextSwitchTo(caller);
-		return count;
-	}
-	batch_memory_release(&self->node.memory);
-	if (step->spill == NULL)
-		return 0;
-	if (!self->reads_spill)
-		hash_spill_rewind(step->spill);
-	self->reads_spill = true;
-	return hash_spill_read(step->spill, &source->columns);
+	return step->rows == NULL ? 0 : word_spool_read(step->cursor, &source->columns);
 }
 
 static uint32
@@ -149,8 +138,6 @@ rows_rescan(CustomScanState *state)
 {
 	SavedRows  *self = (SavedRows *) state;
 
-	self->next_record = 0;
-	self->reads_spill = false;
 	column_source_clear(&self->columns.source);
 	vector_node_rescan(&self->node);
 }
@@ -180,11 +167,12 @@ rows_create(CustomScan *plan)
 static void
 end_step(VectorSets *sets, Step *step)
 {
-	while (step->spill != NULL && hash_spill_next_pass(step->spill) &&
-		   hash_spill_rows(step->spill) == 0)
-		;
+	if (step->rows != NULL)
+		finish_rows(sets, step);
 	if (step->input != NULL && step->input->last_reader == step)
-		free_rows(step->input);
+		free_rows(sets, step->input);
+	else if (step->input != NULL && step->input->rows != NULL)
+		word_spool_rewind(step->input->cursor);
 	sets->current++;
 }
 
@@ -318,7 +306,7 @@ sets_rescan(CustomScanState *state)
 
 	for (int i = 0; i < sets->step_count; i++)
 	{
-		free_rows(&sets->steps[i]);
+		free_rows(sets, &sets->steps[i]);
 		batch_source_rewind(sets->steps[i].source);
 	}
 	sets->current = 0;

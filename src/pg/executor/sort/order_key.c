@@ -33,6 +33,19 @@ order_kind(const VectorType *type, Oid operator)
 		type->base == FLOAT4OID ? ORDER_FLOAT : ORDER_OTHER;
 }
 
+void
+order_key_init(OrderKey *key, int column, Oid type, Oid operator, Oid collation, bool nulls_first)
+{
+	key->column = column;
+	key->type = vector_type_create(type);
+	key->kind = order_kind(key->type, operator);
+	key->support.ssup_cxt = CurrentMemoryContext;
+	key->support.ssup_collation = collation;
+	key->support.ssup_nulls_first = nulls_first;
+	key->support.abbreviate = true;
+	PrepareSortSupportFromOrderingOp(operator, &key->support);
+}
+
 OrderKey *
 order_keys_create(const VectorNode *node, const List *items)
 {
@@ -41,17 +54,12 @@ order_keys_create(const VectorNode *node, const List *items)
 	for (int i = 0; i < list_length(items); i++)
 	{
 		const List *item = list_nth(items, i);
-		Oid			operator = list_nth_oid(item, ORDER_KEY_OPERATOR);
-		OrderKey   *key = &keys[i];
+		int			column = list_nth_oid(item, ORDER_KEY_COLUMN);
 
-		key->column = list_nth_oid(item, ORDER_KEY_COLUMN);
-		key->type = vector_type_create(exprType((Node *) vector_node_attribute(node, key->column)));
-		key->kind = order_kind(key->type, operator);
-		key->support.ssup_cxt = CurrentMemoryContext;
-		key->support.ssup_collation = list_nth_oid(item, ORDER_KEY_COLLATION);
-		key->support.ssup_nulls_first = list_nth_oid(item, ORDER_KEY_NULLS_FIRST);
-		key->support.abbreviate = true;
-		PrepareSortSupportFromOrderingOp(operator, &key->support);
+		order_key_init(&keys[i], column, exprType((Node *) vector_node_attribute(node, column)),
+					   list_nth_oid(item, ORDER_KEY_OPERATOR),
+					   list_nth_oid(item, ORDER_KEY_COLLATION),
+					   list_nth_oid(item, ORDER_KEY_NULLS_FIRST));
 	}
 	return keys;
 }

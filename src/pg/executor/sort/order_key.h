@@ -30,6 +30,10 @@ typedef struct OrderKey
 	SortSupportData support;	/* has the direction and the place of NULLs */
 } OrderKey;
 
+/* Initializes a zeroed key for an ordering operator, in the current memory context. */
+extern void order_key_init(OrderKey *key, int column, Oid type, Oid operator, Oid collation,
+						   bool nulls_first);
+
 /* Returns a palloc'd array with the node's keys, which are described in sort_plan.h. */
 extern OrderKey *order_keys_create(const VectorNode *node, const List *items);
 

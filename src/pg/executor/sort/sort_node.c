@@ -46,6 +46,7 @@ typedef struct VectorSort
 	const WordType **types;		/* with one more, for group numbers */
 	OrderKey   *keys;
 	int			key_count;
+	Size		memory;
 	int			bound_size;		/* 0 if there is no bound */
 	bool		is_dense;
 	int			group_key_count;
@@ -65,12 +66,6 @@ typedef struct VectorSort
 	uint32		end;
 	bool		is_done;
 } VectorSort;
-
-static Size
-memory_limit(void)
-{
-	return (Size) work_mem * 1024;
-}
 
 /* Replaces the buffer with an empty one.  The arguments are for column_buffer_init(). */
 static void
@@ -180,7 +175,7 @@ begin_merge(VectorSort *sort)
 
 		/* The rows of a block can also be in the buffer, and be sorted there. */
 		Size		run_size = 3 * Max(block_store_largest(file->store), 1);
-		int			fan_in = Max(Min(Max(memory_limit(), MIN_MERGE_BYTES) / run_size,
+		int			fan_in = Max(Min(Max(sort->memory, MIN_MERGE_BYTES) / run_size,
 									 MAX_MERGED_RUNS), 2);
 
 		sort->merge = run_merge_create(sort->keys, sort->key_count, file->store, fan_in);
@@ -268,9 +263,28 @@ read_batch(VectorSort *sort)
 }
 
 static void
+spill_if_full(VectorSort *sort, Size limit)
+{
+	if (buffer_size(sort) > limit || sort->buffer.count > MEMORY_SORT_MAX_ROWS - VECTOR_ROWS)
+		spill_buffer(sort);
+}
+
+static void
+end_input(VectorSort *sort)
+{
+	if (sort->file == NULL)
+		sort_buffer(sort);
+	else
+	{
+		spill_buffer(sort);
+		begin_merge(sort);
+	}
+}
+
+static void
 read_input(VectorSort *sort)
 {
-	Size		limit = memory_limit();
+	Size		limit = sort->memory;
 
 	lake_arena_exempt(lake_arena_of(sort->context), SIZE_MAX);
 	begin_buffer(sort, sort->types, sort->width + (sort->bound_size > 0));
@@ -285,18 +299,9 @@ read_input(VectorSort *sort)
 		MemoryContextSwitchTo(caller);
 	}
 	while (read_batch(sort))
-	{
-		if (buffer_size(sort) > limit || sort->buffer.count > MEMORY_SORT_MAX_ROWS - VECTOR_ROWS)
-			spill_buffer(sort);
-	}
+		spill_if_full(sort, limit);
 	batch_memory_release(&sort->node.memory);
-	if (sort->file == NULL)
-		sort_buffer(sort);
-	else
-	{
-		spill_buffer(sort);
-		begin_merge(sort);
-	}
+	end_input(sort);
 }
 
 /* ---- returning rows ---- */
@@ -344,6 +349,38 @@ sort_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Ba
 					   word_select_rows(arena, sort->order + sort->first, rows, count), count);
 }
 
+/* ---- sorting outside a plan ---- */
+
+WordSort *
+word_sort_create(MemoryContext context, const WordType **types, int width, OrderKey *keys,
+				  int key_count, Size memory)
+{
+	VectorSort *sort = MemoryContextAlloc(context, sizeof *sort);
+
+	*sort = (VectorSort) {.width = width, .types = types, .keys = keys, .key_count = key_count};
+	sort->node.source = (BatchSource) {sort_next, sort_fetch};
+	sort->memory = memory;
+	sort->context = AllocSetContextCreate(context, "lake sort", ALLOCSET_SMALL_SIZES);
+	begin_buffer(sort, types, width);
+	return sort;
+}
+
+void
+word_sort_add(WordSort *sort, const WordColumn *columns, uint32 count)
+{
+	column_buffer_add(&sort->buffer, columns, 0, count);
+	spill_if_full(sort, sort->memory);
+}
+
+BatchSource *
+word_sort_finish(WordSort *sort, SpillCounters *spilled)
+{
+	end_input(sort);
+	spilled->partitions += sort->node.spilled.partitions;
+	spilled->bytes += sort->node.spilled.bytes;
+	return &sort->node.source;
+}
+
 /* ---- setup ---- */
 
 static void
@@ -357,6 +394,7 @@ sort_begin(CustomScanState *state, EState *estate, int eflags)
 	sort->node.source = (BatchSource) {sort_next, sort_fetch};
 	sort->input = plan_source_create(&sort->node, 0);
 	sort->reader.memory = &sort->node.memory;
+	sort->memory = (Size) work_mem * 1024;
 	sort->width = list_length(vector_node_plan(&sort->node)->custom_scan_tlist);
 	sort->types = palloc_array(const WordType *, sort->width + 1);
 	for (int i = 0; i < sort->width; i++)

@@ -93,7 +93,7 @@ aggregate_exprs(const Aggref *aggregate, bool combines)
 {
 	if (combines)
 		return list_make2(list_make1(partial_aggregate(aggregate)), NIL);
-	return list_make2(get_tlist_exprs(aggregate->args, false),
+	return list_make2(get_tlist_exprs(aggregate->args, true),
 					  aggregate->aggfilter != NULL ? list_make1(aggregate->aggfilter) : NIL);
 }
 
@@ -129,14 +129,16 @@ static const CustomPathMethods agg_methods = {VECTOR_AGG_NAME, create_agg_plan};
 
 /*
  * The state of a built-in aggregate without a kernel is small, unless it is internal,
- * as in array_agg or string_agg.  Those depend on the order of their input, and would
- * defeat the memory limit.
+ * as in array_agg or string_agg.  Those would defeat the memory limit, unless their rows
+ * are collected.
  */
 static bool
 is_supported_aggregate(const Node *node)
 {
 	const Aggref *aggregate = (const Aggref *) node;
 
+	if (IsA(node, Aggref) && vector_collect_kind(aggregate) != COLLECT_NONE)
+		return true;
 	if (!IsA(node, Aggref) || aggregate->aggfnoid >= FirstGenbkiObjectId ||
 		aggregate->aggkind != AGGKIND_NORMAL || aggregate->aggorder != NIL)
 		return false;
@@ -332,7 +334,8 @@ aggregates_cost(const Grouping *grouping, double rows)
 	foreach(cell, grouping->aggregates)
 	{
 		const Aggref *aggregate = lfirst(cell);
-		double		factor = aggregate->aggdistinct != NIL ? DISTINCT_ROW_COST :
+		double		factor = aggregate->aggdistinct != NIL ||
+			vector_collect_kind(aggregate) != COLLECT_NONE ? DISTINCT_ROW_COST :
 			vector_aggregate_kind(aggregate->aggfnoid) == AGGREGATE_OTHER ? FUNCTION_ROW_COST :
 			KERNEL_ROW_COST;
 
