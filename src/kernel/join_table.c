@@ -1,8 +1,9 @@
 /*
  * The hash table of a join, and the enumeration of its matches.
  *
- * The state of a record is its link: the number of the next record in its
- * chain, and a bit that tells whether the record has been matched.
+ * Each record has a link: the number of the next record in its chain, and a bit
+ * that tells whether the record has been matched.  The links are in an array of
+ * their own, so that following a chain does not wait for the records.
  */
 #include "base/hash.h"
 #include "kernel/join_table.h"
@@ -25,7 +26,7 @@
 static inline uint32_t *
 link_of(const JoinTable *table, uint32_t id)
 {
-	return record_state(&table->keys.records, id);
+	return &table->links[id];
 }
 
 /* ---- loading ---- */
@@ -103,7 +104,7 @@ join_table_create(LakeArena *arena, const WordType *const *types, int column_cou
 
 	table->types = memcpy(lake_alloc_raw(arena, size), types, size);
 	table->shared = lake_alloc_array(arena, (size_t) column_count, sizeof *table->shared);
-	key_table_init(&table->keys, arena, table->types, column_count, key_count, sizeof(uint32_t));
+	key_table_init(&table->keys, arena, table->types, column_count, key_count, 0);
 	return table;
 }
 
@@ -137,15 +138,17 @@ join_table_size(const JoinTable *table)
 	size_t		heads = count * MAX_HEADS_PER_ROW * sizeof(uint32_t);
 
 	return record_array_size(&table->keys.records) + table->shared_bytes +
-		(slots > heads ? slots : heads);
+		count * sizeof *table->links + (slots > heads ? slots : heads);
 }
 
 void
 join_table_discard(JoinTable *table)
 {
 	uint32_t   *heads = table->heads;
+	uint32_t   *links = table->links;
 
-	table->heads = NULL;
+	table->heads = table->links = NULL;
+	word_free_large(table->keys.records.arena, links, table->keys.records.count * sizeof *links);
 	word_free_large(table->keys.records.arena, heads, table->head_count * sizeof *heads);
 	key_table_discard(&table->keys);
 }
@@ -237,6 +240,8 @@ void
 join_table_index(JoinTable *table)
 {
 	table->chain_count = 0;
+	if (table->links == NULL)
+		table->links = word_alloc_rows(table->keys.records.arena, table->keys.records.count);
 	if (table->heads == NULL && table->keys.slots == NULL)
 		choose_heads(table);
 	if (table->heads != NULL)
@@ -416,7 +421,9 @@ static uint32_t
 continue_round(JoinTable *table, JoinProbe *probe, uint32_t limit, uint32_t *rows,
 			   uint32_t *ids)
 {
-	const JoinTable copy = *table;	/* cannot be aliased by the stores */
+	const uint32_t *links = table->links;
+	bool		once_per_build = probe->once_per_build;
+	bool		has_index = probe->index != NULL;
 	uint32_t	position = probe->position;
 	uint32_t	count = 0;
 
@@ -429,15 +436,19 @@ continue_round(JoinTable *table, JoinProbe *probe, uint32_t limit, uint32_t *row
 
 		if (probe->once_per_probe && probe->matched[row])
 			continue;
-		if (probe->index != NULL)
-			count += walk_index(table, probe, row, &id, end - count, rows + count, ids + count);
-		while (probe->index == NULL && count < end && id != RECORD_NONE)
+		if (has_index)
 		{
-			if (probe->once_per_build && (id = skip_matched(table, id)) == RECORD_NONE)
+			count += walk_index(table, probe, row, &probe->candidates[position], end - count,
+								rows + count, ids + count);
+			id = probe->candidates[position];
+		}
+		while (!has_index && count < end && id != RECORD_NONE)
+		{
+			if (once_per_build && (id = skip_matched(table, id)) == RECORD_NONE)
 				break;
 			rows[count] = row;
 			ids[count++] = id;
-			id = *link_of(&copy, id) & ~LINK_MATCHED;
+			id = links[id] & ~LINK_MATCHED;
 		}
 
 		/*

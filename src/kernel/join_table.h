@@ -18,6 +18,7 @@ typedef struct JoinTable
 	const WordType **types;		/* of the records */
 	SharedValues *shared;		/* by column */
 	size_t		shared_bytes;
+	uint32_t   *links;			/* by record */
 	uint32_t	chain_count;	/* of distinct keys */
 
 	/* A single key of dense integers is an index into this array instead. */

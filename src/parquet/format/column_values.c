@@ -112,20 +112,18 @@ values_convert(const ParquetField *field, const LakeBytes *raw, void *out,
 
 /*
  * Work backward so that no value is overwritten before it has moved.  Values
- * before the first NULL are already in place.
+ * before the first NULL are already in place.  A branch on NULL would be mispredicted.
  */
-#define SPREAD(width) \
+#define SPREAD(type) \
 	for (uint32_t i = count; dense < i;) \
 	{ \
-		i--; \
-		if (nulls[i] != 0) \
-			memset(bytes + (size_t) i * (width), 0, (width)); \
-		else \
-		{ \
-			dense--; \
-			memcpy(bytes + (size_t) i * (width), \
-				   bytes + (size_t) dense * (width), (width)); \
-		} \
+		type		value; \
+		bool		is_present = nulls[--i] == 0; \
+\
+		dense -= is_present; \
+		memcpy(&value, bytes + dense * sizeof value, sizeof value); \
+		value &= (type) -is_present; \
+		memcpy(bytes + i * sizeof value, &value, sizeof value); \
 	}
 
 void
@@ -137,16 +135,16 @@ values_spread(void *slots, size_t width, const uint8_t *nulls,
 	switch (width)
 	{
 		case 1:
-			SPREAD(1);
+			SPREAD(int8_t);
 			break;
 		case 4:
-			SPREAD(4);
+			SPREAD(int32_t);
 			break;
 		case 8:
-			SPREAD(8);
+			SPREAD(int64_t);
 			break;
 		default:
-			SPREAD(16);
+			SPREAD(LakeInt128);
 	}
 }
 
