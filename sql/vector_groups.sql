@@ -41,6 +41,7 @@ SELECT verify('SELECT count(DISTINCT nullif(part, 1)), count(DISTINCT s), stddev
 -- Keys that depend on other keys
 SELECT verify(query), properties(query, '{Group Key}') FROM unnest(ARRAY[
     'SELECT k, k + 1, upper(s), s, 1 + 1, count(*) FROM @ GROUP BY 1, 2, 3, 4, 5',
+    'SELECT k + 1, sum(k + 1) FROM @ GROUP BY k, 1, upper(s), s ORDER BY 2, 1, upper(s) LIMIT 2',
     'SELECT k, k + part, count(*) FROM @ GROUP BY 1, 2',
     'SELECT f::text, count(*) FROM @_odd GROUP BY f, 1']) query;
 

@@ -6,6 +6,9 @@
 /* The values of one batch may exceed the limit by this much, and by one row. */
 #define EXTRA_VALUE_BYTES ((size_t) 1 << 20)
 
+/* With more groups, a combination of several columns is too rare to be cached. */
+#define MAX_CACHED_GROUPS 20000
+
 #define HASH_MASK (~UINT64_C(0) << 32)
 
 /* Returns the group of each row, and sets table->hashes. */
@@ -86,7 +89,7 @@ group_table_lookup(GroupTable *table, LakeArena *batch, const WordColumn *column
 		table->keys.max_value_bytes = table->keys.records.value_bytes + EXTRA_VALUE_BYTES +
 			(size < table->limit ? table->limit - size : 0);
 	}
-	if (table->cache == NULL)
+	if (table->cache == NULL || (table->keys.key_count > 1 && group_count > MAX_CACHED_GROUPS))
 		return find_groups(table, columns, count);
 	words = word_cache_apply(table->cache, batch, columns, count);
 	table->hashes = (uint64_t *) words.values;

@@ -12,7 +12,7 @@
 #define HASH_MASK			(~UINT64_C(0) << 32)
 
 /* Smaller tables stay in the cache, where prefetching only costs time. */
-#define PREFETCH_SLOT_BITS	14
+#define PREFETCH_SLOT_BITS	16
 
 typedef enum OnAbsent
 {

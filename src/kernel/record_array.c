@@ -4,6 +4,7 @@
 #include "kernel/record_array.h"
 
 #define VALUE_BLOCK_BYTES ((size_t) 32 << 10)
+#define SHORT_VALUE_BITS	7
 
 /*
  * The C library can hold back small allocations that have been freed, and then
@@ -120,6 +121,25 @@ copy_value(RecordArray *array, Word value, size_t size)
 	return word_from_pointer(memcpy(copy, word_to_pointer(value), size));
 }
 
+/*
+ * Returns a copy of a value that fits in a word, which recent records may share.  Such
+ * values are often few, like codes or the empty string, and then stay in the cache.
+ */
+static Word
+copy_short_value(RecordArray *array, Word value, size_t size)
+{
+	uint64_t	bytes = 0;
+	const uint64_t **copy;
+
+	memcpy(&bytes, word_to_pointer(value), size);
+	if (array->short_values == NULL)
+		array->short_values = lake_alloc(array->arena, sizeof *copy << SHORT_VALUE_BITS);
+	copy = &array->short_values[word_mix(0, bytes) >> (64 - SHORT_VALUE_BITS)];
+	if (*copy == NULL || **copy != bytes)
+		*copy = word_to_pointer(copy_value(array, word_from_pointer(&bytes), sizeof bytes));
+	return word_from_pointer(*copy);
+}
+
 uint32_t
 record_array_add(RecordArray *array, const WordColumn *columns, uint32_t row)
 {
@@ -140,7 +160,8 @@ record_array_add(RecordArray *array, const WordColumn *columns, uint32_t row)
 		}
 		else if (type->size != NULL && (size = type->size(type, value)) > 0)
 		{
-			value = copy_value(array, value, size);
+			value = size <= sizeof(Word) ? copy_short_value(array, value, size) :
+				copy_value(array, value, size);
 			array->columns[i].has_pointers = true;
 		}
 		words[i] = value;

@@ -34,6 +34,7 @@ typedef struct RecordArray
 	size_t		value_bytes;	/* their total size */
 	uint8_t    *free_space;		/* for more values */
 	size_t		free_bytes;
+	const uint64_t **short_values;	/* recent copies, by their hash */
 	void	   *slab;			/* the latest, which links to the one before */
 	uint8_t    *slab_end;
 	size_t		slab_free_bytes;

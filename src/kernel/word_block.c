@@ -141,10 +141,9 @@ add_words(BlockWriter *writer, int index, WordColumn column, const uint32_t *row
 		header->count;
 
 	for (uint32_t i = 0; i < count; i++)
-	{
 		words[i] = column.values[rows[i]];
-		kinds[i] = word_is_null(&column, rows[i]) ? CELL_NULL : CELL_WORD;
-	}
+	for (uint32_t i = 0; i < count && column.nulls != NULL; i++)
+		kinds[i] = column.nulls[rows[i]] ? CELL_NULL : CELL_WORD;
 }
 
 void
@@ -215,6 +214,8 @@ block_writer_flush(BlockWriter *writer)
 	writer->sink(writer->arg, (LakeBytes) {writer->data, writer->size});
 	writer->header = (BlockHeader) {0, capacity};
 	writer->size = writer->fixed_size;
+	memset(block_kinds(writer->data, &writer->header, writer->column_count, 0), CELL_WORD,
+		   capacity * (size_t) writer->column_count);
 	/* One huge value must not inflate the buffer of every partition. */
 	if (writer->allocated > writer->fixed_size + 3 * BLOCK_BYTES)
 	{

@@ -13,6 +13,7 @@
 #include "pg/datum/numeric_build.h"
 #include "pg/executor/agg/exact_sum.h"
 #include "pg/executor/agg/transition.h"
+#include "pg/executor/expr/expr_kernel.h"
 #include "pg/executor/expr/vector_type.h"
 
 static Datum
@@ -34,6 +35,10 @@ exact_from_integer(LakeInt128 value)
 Word
 exact_average(Word sum, int64 count)
 {
+	Word		average;
+
+	if (kernel_divide_decimals(sum, exact_from_integer(count), &average))
+		return average;
 	return packed_from_datum(DirectFunctionCall2(numeric_div, numeric_word_to_datum(sum),
 												 make_numeric(count, 0)));
 }

@@ -220,12 +220,8 @@ leading_digit(Word word, int *weight)
 	return value;
 }
 
-/*
- * Divides like numeric_div(), with the scale of its select_div_scale(), unless the
- * divisor is zero or a value is too long.  The result may be palloc'd.
- */
-static bool
-divide_decimals(Word a, Word b, Word *result)
+bool
+kernel_divide_decimals(Word a, Word b, Word *result)
 {
 	LakeInt128	value = llabs(packed_value(a));
 	int64		divisor = llabs(packed_value(b));
@@ -260,7 +256,7 @@ call_function(KernelExpr *self, Word left, Word right)
 	Datum		result;
 	Word		quotient;
 
-	if (self->kernel == leave_all_rows && divide_decimals(left, right, &quotient))
+	if (self->kernel == leave_all_rows && kernel_divide_decimals(left, right, &quotient))
 		return quotient;
 	first = vector_type_datum(self->arg_types[0], left);
 	CHECK_FOR_INTERRUPTS();

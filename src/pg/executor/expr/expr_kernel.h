@@ -25,4 +25,10 @@ extern bool kernel_call_match(const Expr *expr, KernelCall *call);
  */
 extern VectorExpr *kernel_call_create(const KernelCall *call, const List *args);
 
+/*
+ * Divides like numeric_div(), with the scale of its select_div_scale(), unless the
+ * divisor is zero or a value is too long.  The result may be palloc'd.
+ */
+extern bool kernel_divide_decimals(Word a, Word b, Word *result);
+
 #endif							/* LAKE_EXPR_KERNEL_H */

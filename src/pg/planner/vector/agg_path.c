@@ -72,7 +72,8 @@ typedef enum AggPathPrivate
 	AGG_PATH_PLAN_PRIVATE,		/* from VECTOR_PRIVATE_MODE on */
 	AGG_PATH_AGGREGATES,
 	AGG_PATH_HAVING,
-	AGG_PATH_BOUND_KEYS
+	AGG_PATH_BOUND_KEYS,
+	AGG_PATH_COMPUTED_KEYS		/* see computed_keys() */
 } AggPathPrivate;
 
 /* Returns an Aggref for the partial state of another.  accumulator.c has its format. */
@@ -103,15 +104,21 @@ create_agg_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlis
 				List *plans)
 {
 	const List *aggregates = list_nth(path->custom_private, AGG_PATH_AGGREGATES);
-	const Plan *input = linitial(plans);
+	List	   *columns = get_tlist_exprs(((Plan *) linitial(plans))->targetlist, true);
 	List	   *exprs = NIL;
 	CustomScan *scan;
 	bool		combines;
 	ListCell   *cell;
 
-	scan = vector_path_create_plan(root, path, tlist, plans,
-								   list_concat(get_tlist_exprs(input->targetlist, true),
-											   aggregates),
+	/* Expressions that do not find a key among the columns compute it. */
+	foreach(cell, columns)
+	{
+		Node	   *column = lfirst(cell);
+
+		if (list_member(list_nth(path->custom_private, AGG_PATH_COMPUTED_KEYS), column))
+			lfirst(cell) = makeNullConst(exprType(column), exprTypmod(column), exprCollation(column));
+	}
+	scan = vector_path_create_plan(root, path, tlist, plans, list_concat(columns, aggregates),
 								   list_copy(list_nth(path->custom_private,
 													  AGG_PATH_PLAN_PRIVATE)));
 	combines = boolVal(list_nth(scan->custom_private, VECTOR_PRIVATE_COMBINES));
@@ -229,6 +236,24 @@ is_dependent_key(const Grouping *grouping, Node *key)
 			return false;
 	}
 	return true;
+}
+
+/*
+ * Returns the dependent keys that are computed for each group that is returned, instead
+ * of being stored.  That pays if a bound discards most groups.
+ */
+static List *
+computed_keys(const Grouping *grouping)
+{
+	List	   *keys = NIL;
+	ListCell   *cell;
+
+	foreach(cell, grouping->keys)
+	{
+		if (grouping->bound > 0 && is_dependent_key(grouping, lfirst(cell)))
+			keys = lappend(keys, lfirst(cell));
+	}
+	return keys;
 }
 
 /* Returns the members of custom_private, or NIL if the input lacks a key. */
@@ -387,8 +412,8 @@ create_vector_agg_path(const Grouping *grouping, Path *input)
 							  startup + vector_path_expr_cost(grouping->root, grouping->having,
 															  groups));
 	path->path.parallel_aware = grouping->shares_groups;
-	path->custom_private = list_make4(private, grouping->aggregates, grouping->having,
-									  grouping->bound_keys);
+	path->custom_private = list_make5(private, grouping->aggregates, grouping->having,
+									  grouping->bound_keys, computed_keys(grouping));
 	return &path->path;
 }
 
