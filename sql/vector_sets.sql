@@ -17,7 +17,8 @@ CREATE FUNCTION verify_sets(query text) RETURNS text LANGUAGE sql RETURN
 
 -- Aggregates that are combined from the finest groups, on many rows and on none
 SELECT verify_sets(format('SELECT k, s, grouping(k, s), grouping(s), count(*), count(d), sum(k), sum(big), sum(wide), sum(q), sum(k::money),
-                                  avg(k::int2), avg(id), avg(big), avg(d) FILTER (WHERE b), min(s), max(day), max(d), bool_or(b)
+                                  avg(k::int2), avg(id), avg(big), avg(d) FILTER (WHERE b), min(s), max(day), max(d), bool_or(b),
+                                  avg(q), stddev(d), var_pop(id), sum(id + 3), bit_xor(id)
                            FROM @ WHERE id + 0 < %s GROUP BY %s', bound, sets))
 FROM unnest('{3000, 0}'::int[]) bound,
      unnest(ARRAY['ROLLUP (k, s)', 'CUBE (k, s)', 's, ROLLUP (k)', 'GROUPING SETS (k, s)', 'GROUPING SETS ((k, s), (s, k), (), k, (), k)',
@@ -60,15 +61,14 @@ SELECT verify_sets(query), properties(query, '{Disk Usage}', 'ANALYZE') ~ '^Disk
     'SELECT s, id, count(DISTINCT wide) FROM @ GROUP BY ROLLUP (s, id)']) query;
 RESET work_mem;
 
--- Privileges are those on the query's own aggregates.
+-- Privileges
 CREATE ROLE regress_vector_sets;
 GRANT USAGE ON SCHEMA vector_sets TO regress_vector_sets;
 GRANT SELECT ON lake, heap TO regress_vector_sets;
 BEGIN;
-REVOKE EXECUTE ON FUNCTION avg(numeric), sum(int) FROM PUBLIC;
+REVOKE EXECUTE ON FUNCTION avg(numeric) FROM PUBLIC;
 SET ROLE regress_vector_sets;
 SELECT verify_sets('SELECT avg(d) FROM @ GROUP BY ROLLUP (b)');
-SELECT verify_sets('SELECT count(*) FROM @ GROUP BY ROLLUP (b)');
 ROLLBACK;
 DROP OWNED BY regress_vector_sets;
 DROP ROLE regress_vector_sets;

@@ -4,10 +4,8 @@
  * A grouping sets node executes its children in order, and calls each a step.  The first
  * reads the query's input.  Each of the others is an aggregation over a rows node, which
  * returns the saved output of an earlier step.  A step that computes a grouping set has
- * the set's keys as its first columns, followed by the aggregates.
- *
- * The scan tuple has all keys, the aggregates, the GROUPING() calls, and finally the
- * Aggrefs that are derived from the aggregates.  The node's expressions compute those.
+ * the set's keys as its first columns and the aggregates as its last.  Any columns between
+ * them are partial states.  The scan tuple has all keys, the aggregates and the GROUPING() calls.
  */
 #ifndef LAKE_SETS_PLAN_H
 #define LAKE_SETS_PLAN_H

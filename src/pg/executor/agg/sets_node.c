@@ -11,11 +11,9 @@
 
 #include "kernel/word_spool.h"
 #include "pg/executor/agg/sets_node.h"
-#include "pg/executor/expr/vector_expr.h"
 #include "pg/executor/expr/vector_type.h"
 #include "pg/executor/vector/plan_source.h"
 #include "pg/pushdown/sets_plan.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 
 typedef struct Step Step;
@@ -24,6 +22,7 @@ struct Step
 	List	   *plan;			/* SetsStepItems */
 	BatchSource *source;
 	int			width;
+	int			saved_width;	/* the columns that later steps need */
 	const WordType **types;
 	Step	   *input;			/* NULL for the first step */
 	Step	   *last_reader;	/* NULL if the rows need not be saved */
@@ -35,15 +34,19 @@ struct Step
 	Size		memory;			/* counted in the node's saved_memory */
 };
 
-typedef struct VectorSets
+/* The rows node, and the beginning of the grouping sets node */
+typedef struct LoadingNode
 {
 	VectorNode	node;
-	ColumnSource stored;		/* the attributes that are not derived */
+	ColumnSource columns;		/* its scan tuples */
+	const Step *saved;			/* for a rows node, the step whose rows it returns */
+} LoadingNode;
+
+typedef struct VectorSets
+{
+	LoadingNode base;
 	int			key_count;
 	int			aggregate_count;
-	int			stored_count;
-	ExprScope  *scope;
-	List	   *derived;		/* compiled expressions for the others */
 	Step	   *steps;
 	int			step_count;
 	int			current;
@@ -52,12 +55,7 @@ typedef struct VectorSets
 	BatchReader reader;			/* of the current step */
 } VectorSets;
 
-typedef struct SavedRows
-{
-	VectorNode	node;
-	ColumnSource columns;
-	Step	   *step;			/* set by the grouping sets node */
-} SavedRows;
+#define loading_node_of(source) ((LoadingNode *) ((char *) (source) - offsetof(LoadingNode, columns)))
 
 /* ---- saving rows ---- */
 
@@ -68,7 +66,7 @@ save_rows(VectorSets *sets, Step *step, const WordColumn *columns, uint32 count)
 
 	if (step->rows == NULL)
 	{
-		step->rows = word_spool_create(lake_arena_of(step->context), step->types, step->width,
+		step->rows = word_spool_create(lake_arena_of(step->context), step->types, step->saved_width,
 									   limit - Min(sets->saved_memory, limit));
 		step->cursor = word_spool_open(step->rows);
 	}
@@ -83,9 +81,9 @@ finish_rows(VectorSets *sets, Step *step)
 	word_spool_flush(step->rows);
 	word_spool_usage(step->rows, &step->memory, &disk);
 	sets->saved_memory += step->memory;
-	sets->node.peak_memory = Max(sets->node.peak_memory, Max(sets->saved_memory, 1));
-	sets->node.spilled.partitions += disk > 0;
-	sets->node.spilled.bytes += disk;
+	sets->base.node.peak_memory = Max(sets->base.node.peak_memory, Max(sets->saved_memory, 1));
+	sets->base.node.spilled.partitions += disk > 0;
+	sets->base.node.spilled.bytes += disk;
 }
 
 static void
@@ -104,42 +102,41 @@ free_rows(VectorSets *sets, Step *step)
 static uint32
 load_saved(ColumnSource *source, uint32 limit, bool may_stop)
 {
-	const Step *step = ((SavedRows *) ((char *) source - offsetof(SavedRows, columns)))->step;
+	const Step *step = loading_node_of(source)->saved;
 
 	return step->rows == NULL ? 0 : word_spool_read(step->cursor, &source->columns);
 }
 
 static uint32
-rows_next(BatchSource *source, uint32 limit, bool may_stop)
+next_loaded(BatchSource *source, uint32 limit, bool may_stop)
 {
-	source = &vector_node_of(SavedRows, source)->columns.source;
+	source = &vector_node_of(LoadingNode, source)->columns.source;
 	return source->next(source, limit, may_stop);
 }
 
 static WordColumn
-rows_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+fetch_loaded(BatchSource *source, int column, const uint32 *rows, uint32 count,
+			 BatchAttempt *attempt)
 {
-	source = &vector_node_of(SavedRows, source)->columns.source;
+	source = &vector_node_of(LoadingNode, source)->columns.source;
 	return source->fetch(source, column, rows, count, attempt);
 }
 
 static void
 rows_begin(CustomScanState *state, EState *estate, int eflags)
 {
-	SavedRows  *self = (SavedRows *) state;
+	LoadingNode *self = (LoadingNode *) state;
 
 	vector_node_begin(&self->node, eflags);
-	self->node.source = (BatchSource) {rows_next, rows_fetch};
+	self->node.source = (BatchSource) {next_loaded, fetch_loaded};
 	column_source_init(&self->columns, load_saved);
 }
 
 static void
 rows_rescan(CustomScanState *state)
 {
-	SavedRows  *self = (SavedRows *) state;
-
-	column_source_clear(&self->columns.source);
-	vector_node_rescan(&self->node);
+	column_source_clear(&((LoadingNode *) state)->columns.source);
+	vector_node_rescan((VectorNode *) state);
 }
 
 static void
@@ -159,7 +156,7 @@ rows_create(CustomScan *plan)
 		.ReScanCustomScan = rows_rescan
 	};
 
-	return vector_node_create(sizeof(SavedRows), &methods);
+	return vector_node_create(sizeof(LoadingNode), &methods);
 }
 
 /* ---- executing the steps ---- */
@@ -178,19 +175,20 @@ end_step(VectorSets *sets, Step *step)
 
 /* Arranges count rows of a step as the attributes of the scan tuple. */
 static WordColumn *
-stored_columns(const VectorSets *sets, const Step *step, const WordColumn *columns, uint32 count)
+arrange_columns(const VectorSets *sets, const Step *step, const WordColumn *columns, uint32 count)
 {
 	const List *keys = list_nth(step->plan, SETS_STEP_KEYS);
-	WordColumn *result = palloc(sizeof *result * sets->stored_count);
+	WordColumn *result = palloc(sizeof *result *
+								list_length(vector_node_plan(&sets->base.node)->custom_scan_tlist));
 	int			next = 0;
 	ListCell   *cell;
 
 	while (next < sets->key_count)
 		result[next++] = word_null_column();
 	foreach(cell, keys)
-		result[lfirst_int(cell)] = *columns++;
-	for (int i = 0; i < sets->aggregate_count; i++)
-		result[next++] = *columns++;
+		result[lfirst_int(cell)] = columns[foreach_current_index(cell)];
+	for (int i = step->width - sets->aggregate_count; i < step->width; i++)
+		result[next++] = columns[i];
 	foreach(cell, (List *) list_nth(step->plan, SETS_STEP_GROUPINGS))
 	{
 		Word	   *values = palloc(count * sizeof *values);
@@ -205,7 +203,7 @@ stored_columns(const VectorSets *sets, const Step *step, const WordColumn *colum
 static uint32
 load_groups(ColumnSource *source, uint32 limit, bool may_stop)
 {
-	VectorSets *sets = (VectorSets *) ((char *) source - offsetof(VectorSets, stored));
+	VectorSets *sets = (VectorSets *) loading_node_of(source);
 
 	while (sets->current < sets->step_count)
 	{
@@ -213,39 +211,19 @@ load_groups(ColumnSource *source, uint32 limit, bool may_stop)
 		bool		is_set = boolVal(list_nth(step->plan, SETS_STEP_IS_SET));
 		WordColumn *columns = batch_reader_columns(&sets->reader, step->source, may_stop && is_set,
 												   step->width, step->types);
-		MemoryContext caller = MemoryContextSwitchTo(sets->node.memory.context);
+		MemoryContext caller = MemoryContextSwitchTo(sets->base.node.memory.context);
 
 		if (columns == NULL)
 			end_step(sets, step);
 		else if (step->last_reader != NULL)
 			save_rows(sets, step, columns, sets->reader.count);
 		if (columns != NULL && is_set)
-			source->columns = stored_columns(sets, step, columns, sets->reader.count);
+			source->columns = arrange_columns(sets, step, columns, sets->reader.count);
 		MemoryContextSwitchTo(caller);
 		if (columns != NULL && is_set)
 			return sets->reader.count;
 	}
 	return 0;
-}
-
-static uint32
-sets_next(BatchSource *source, uint32 limit, bool may_stop)
-{
-	source = &vector_node_of(VectorSets, source)->stored.source;
-	return source->next(source, limit, may_stop);
-}
-
-static WordColumn
-sets_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
-{
-	VectorSets *sets = vector_node_of(VectorSets, source);
-	VectorExpr *expr;
-
-	source = &sets->stored.source;
-	if (column < sets->stored_count)
-		return source->fetch(source, column, rows, count, attempt);
-	expr = list_nth(sets->derived, column - sets->stored_count);
-	return expr->eval(expr, source, rows, count, attempt);
 }
 
 /* ---- setup ---- */
@@ -254,11 +232,12 @@ static void
 set_up_step(VectorSets *sets, int index, List *plan)
 {
 	Step	   *step = &sets->steps[index];
-	PlanState  *child = list_nth(sets->node.state.custom_ps, index);
+	PlanState  *child = list_nth(sets->base.node.state.custom_ps, index);
 	TupleDesc	desc = ExecGetResultType(child);
+	LoadingNode *rows;
 
 	step->plan = plan;
-	step->source = plan_source_create(&sets->node, index);
+	step->source = plan_source_create(&sets->base.node, index);
 	step->width = desc->natts;
 	step->types = palloc(sizeof *step->types * step->width);
 	for (int i = 0; i < step->width; i++)
@@ -269,30 +248,25 @@ set_up_step(VectorSets *sets, int index, List *plan)
 		return;
 	step->input = &sets->steps[intVal(list_nth(plan, SETS_STEP_INPUT))];
 	step->input->last_reader = step;
-	((SavedRows *) linitial(castNode(CustomScanState, child)->custom_ps))->step = step->input;
+	rows = linitial(castNode(CustomScanState, child)->custom_ps);
+	rows->saved = step->input;
+	step->input->saved_width = list_length(vector_node_plan(&rows->node)->custom_scan_tlist);
 }
 
 static void
 sets_begin(CustomScanState *state, EState *estate, int eflags)
 {
 	VectorSets *sets = (VectorSets *) state;
-	const CustomScan *plan = vector_node_plan(&sets->node);
+	const CustomScan *plan = vector_node_plan(&sets->base.node);
 	const List *steps = list_nth(plan->custom_private, SETS_PRIVATE_STEPS);
-	int			width = list_length(plan->custom_scan_tlist);
 
-	vector_node_begin(&sets->node, eflags);
-	sets->node.source = (BatchSource) {sets_next, sets_fetch};
-	column_source_init(&sets->stored, load_groups);
+	rows_begin(state, estate, eflags);
+	sets->base.columns.load = load_groups;
 	sets->key_count = intVal(list_nth(plan->custom_private, SETS_PRIVATE_KEY_COUNT));
 	sets->aggregate_count = intVal(list_nth(plan->custom_private, SETS_PRIVATE_AGGREGATE_COUNT));
-	sets->scope = expr_scope_create(&state->ss, 0);
-	sets->derived = vector_expr_compile_list(sets->scope, vector_node_exprs(&sets->node));
-	sets->stored_count = width - list_length(sets->derived);
-	for (int i = sets->stored_count; i < width; i++)
-		privilege_check_execute(castNode(Aggref, vector_node_attribute(&sets->node, i))->aggfnoid);
 	sets->run_context = AllocSetContextCreate(CurrentMemoryContext, "lake grouping sets",
 											  ALLOCSET_SMALL_SIZES);
-	sets->reader.memory = &sets->node.memory;
+	sets->reader.memory = &sets->base.node.memory;
 	sets->step_count = list_length(steps);
 	sets->steps = palloc0(sizeof *sets->steps * sets->step_count);
 	for (int i = 0; i < sets->step_count; i++)
@@ -311,9 +285,7 @@ sets_rescan(CustomScanState *state)
 	}
 	sets->current = 0;
 	batch_reader_rewind(&sets->reader);
-	column_source_clear(&sets->stored.source);
-	expr_scope_rewind(sets->scope);
-	vector_node_rescan(&sets->node);
+	rows_rescan(state);
 }
 
 static void

@@ -76,12 +76,12 @@ typedef enum AggPathPrivate
 	AGG_PATH_COMPUTED_KEYS		/* see computed_keys() */
 } AggPathPrivate;
 
-/* Returns an Aggref for the partial state of another.  accumulator.c has its format. */
-static Aggref *
-partial_aggregate(const Aggref *aggregate)
+Aggref *
+vector_agg_partial(const Aggref *aggregate)
 {
 	Aggref	   *partial = copyObject(unconstify(Aggref *, aggregate));
 
+	partial->aggsplit = AGGSPLIT_SIMPLE;
 	mark_partial_aggref(partial, AGGSPLIT_INITIAL_SERIAL);
 	if (vector_aggregate_kind(aggregate->aggfnoid) != AGGREGATE_OTHER)
 		partial->aggtype = BYTEAOID;
@@ -93,7 +93,7 @@ static List *
 aggregate_exprs(const Aggref *aggregate, bool combines)
 {
 	if (combines)
-		return list_make2(list_make1(partial_aggregate(aggregate)), NIL);
+		return list_make2(list_make1(vector_agg_partial(aggregate)), NIL);
 	return list_make2(get_tlist_exprs(aggregate->args, true),
 					  aggregate->aggfilter != NULL ? list_make1(aggregate->aggfilter) : NIL);
 }
@@ -495,7 +495,7 @@ make_partial(const Grouping *grouping)
 		if (vector_aggregate_kind(lfirst_node(Aggref, cell)->aggfnoid) == AGGREGATE_OTHER &&
 			lfirst_node(Aggref, cell)->aggtranstype == INTERNALOID)
 			return NULL;
-		partial->aggregates = lappend(partial->aggregates, partial_aggregate(lfirst(cell)));
+		partial->aggregates = lappend(partial->aggregates, vector_agg_partial(lfirst(cell)));
 		add_column_to_pathtarget(partial->target, llast(partial->aggregates), 0);
 	}
 	set_pathtarget_cost_width(grouping->root, partial->target);
@@ -513,10 +513,12 @@ find_keys(Grouping *grouping, List *tlist)
 }
 
 Path *
-vector_agg_path(PlannerInfo *root, RelOptInfo *rel, Path *input, PathTarget *target, List *clauses)
+vector_agg_path(PlannerInfo *root, RelOptInfo *rel, Path *input, PathTarget *target, List *clauses,
+				bool combines)
 {
 	Grouping	grouping = {root, rel, target, NIL, clauses,.is_grouped = clauses != NIL};
 
+	grouping.combines = combines;
 	if (!find_keys(&grouping, make_tlist_from_pathtarget(input->pathtarget)) ||
 		!find_aggregates(&grouping))
 		return NULL;

@@ -13,9 +13,13 @@ extern void vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, Rel
 
 /*
  * Returns a path that groups input by the SortGroupClauses, which refer to its target, and
- * computes the given target.  Returns NULL if that is not possible.
+ * computes the given target, from partial states if "combines" is set.  Returns NULL if that
+ * is not possible.
  */
 extern Path *vector_agg_path(PlannerInfo *root, RelOptInfo *rel, Path *input, PathTarget *target,
-							 List *clauses);
+							 List *clauses, bool combines);
+
+/* Returns an Aggref for the partial state of another.  accumulator.c has its format. */
+extern Aggref *vector_agg_partial(const Aggref *aggregate);
 
 #endif							/* LAKE_AGG_PATH_H */

@@ -1,25 +1,18 @@
 /*
  * Paths for ROLLUP, CUBE and GROUPING SETS.  sets_plan.h describes their plans.
  *
- * Each set gets an ordinary vector aggregation.  If every aggregate can be computed
- * from the results for smaller groups, the input is first grouped by all keys, and each
- * set then combines the groups of the smallest step that has its keys.  Otherwise all
- * sets aggregate the saved input.
+ * Each set gets an ordinary vector aggregation.  If all aggregates have partial states, the
+ * input is first grouped by all keys, and each set then combines the states of the smallest
+ * step that has its keys.  Otherwise all sets aggregate the saved input.
  */
 #include "postgres.h"
 
-#include "access/transam.h"
-#include "catalog/pg_type.h"
-#include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/tlist.h"
-#include "utils/fmgroids.h"
-#include "utils/lsyscache.h"
 
 #include "pg/planner/vector/agg_path.h"
 #include "pg/planner/vector/sets_path.h"
@@ -45,10 +38,9 @@ typedef struct GroupingSets
 	Bitmapset  *all_keys;
 	List	   *sets;			/* Bitmapsets, with the largest first */
 	List	   *groupings;		/* GroupingFuncs */
-	List	   *aggregates;		/* the Aggrefs that the steps return */
-	List	   *combiners;		/* an Aggref that combines the results of each */
-	List	   *derived;		/* the query's other Aggrefs */
-	List	   *derivations;	/* an expression for each */
+	List	   *aggregates;		/* Aggrefs */
+	List	   *saved_states;	/* their partial states, as an aggregation reads them */
+	List	   *states;			/* the same, as a step computes them */
 } GroupingSets;
 
 typedef struct Step
@@ -135,141 +127,24 @@ find_outputs(Node *node, void *arg)
 	return false;
 }
 
-/* ---- combining aggregates ---- */
-
-/* Returns a copy of an Aggref that calls another function, or NULL if the user may not. */
-static Aggref *
-replace_function(const Aggref *aggregate, Oid function, Oid type)
-{
-	Aggref	   *result = copyObject(unconstify(Aggref *, aggregate));
-
-	result->aggfnoid = function;
-	result->aggtype = type;
-	if (type == INT8OID)
-		result->aggtranstype = INT8OID;
-	return compat_function_aclcheck(function, GetUserId()) == ACLCHECK_OK ? result : NULL;
-}
-
-/* Returns the function that computes an aggregate from its results for parts of a group. */
-static Oid
-combining_function(const Aggref *aggregate)
-{
-	switch (aggregate->aggfnoid)
-	{
-		case F_COUNT_:
-		case F_COUNT_ANY:
-		case F_SUM_INT2:
-		case F_SUM_INT4:
-			/* The kernel adds any 64-bit words, and this function's result is a bigint. */
-			return F_SUM_INT4;
-		case F_SUM_INT8:
-			return F_SUM_NUMERIC;
-		case F_SUM_NUMERIC:
-		case F_SUM_FLOAT8:
-		case F_SUM_INTERVAL:
-		case F_SUM_MONEY:
-		case F_BOOL_AND:
-		case F_BOOL_OR:
-		case F_EVERY:
-			return aggregate->aggfnoid;
-		default:
-			return aggregate->aggfnoid < FirstGenbkiObjectId &&
-				(strcmp(get_func_name(aggregate->aggfnoid), "min") == 0 ||
-				 strcmp(get_func_name(aggregate->aggfnoid), "max") == 0) ?
-				aggregate->aggfnoid : InvalidOid;
-	}
-}
-
-/* Makes the steps compute an aggregate.  Returns false if its results cannot be combined. */
+/*
+ * Sets the lists of states, and returns false if there are none.  A step reads states and
+ * computes new ones, which must be unequal lest set_plan_references() confuse them.
+ */
 static bool
-add_combined(GroupingSets *query, Aggref *aggregate)
+find_states(GroupingSets *query)
 {
-	Oid			function = aggregate != NULL ? combining_function(aggregate) : InvalidOid;
-	Aggref	   *combiner;
-
-	if (!OidIsValid(function) ||
-		(combiner = replace_function(aggregate, function, aggregate->aggtype)) == NULL)
-		return false;
-	if (list_member(query->aggregates, aggregate))
-		return true;
-	combiner->args = list_make1(makeTargetEntry((Expr *) aggregate, 1, NULL, false));
-	combiner->aggargtypes = list_make1_oid(aggregate->aggtype);
-	combiner->aggfilter = NULL;
-	combiner->aggstar = false;
-	query->aggregates = lappend(query->aggregates, aggregate);
-	query->combiners = lappend(query->combiners, combiner);
-	return true;
-}
-
-static Expr *
-call_numeric(Oid function, List *args)
-{
-	return (Expr *) makeFuncExpr(function, NUMERICOID, args, InvalidOid, InvalidOid,
-								 COERCE_EXPLICIT_CALL);
-}
-
-/* Derives an average from a sum and a count, with the division that avg() itself uses. */
-static bool
-add_average(GroupingSets *query, Aggref *average, Oid sum_function)
-{
-	Aggref	   *sum = replace_function(average, sum_function, get_func_rettype(sum_function));
-	Aggref	   *count = replace_function(average, F_COUNT_ANY, INT8OID);
-	List	   *args;
-
-	if (!add_combined(query, sum) || !add_combined(query, count))
-		return false;
-	args = list_make2(sum->aggtype == INT8OID ? call_numeric(F_NUMERIC_INT8, list_make1(sum)) :
-					  (Expr *) sum, call_numeric(F_NUMERIC_INT8, list_make1(count)));
-	query->derived = lappend(query->derived, average);
-	query->derivations = lappend(query->derivations, call_numeric(F_NUMERIC_DIV, args));
-	return true;
-}
-
-/* Replaces query->aggregates with ones that can be combined.  Returns false if it cannot. */
-static bool
-make_combinable(GroupingSets *query)
-{
-	List	   *aggregates = query->aggregates;
 	ListCell   *cell;
 
-	query->aggregates = NIL;
-	foreach(cell, aggregates)
+	foreach(cell, query->aggregates)
 	{
-		Aggref	   *aggregate = lfirst(cell);
-		Oid			function = aggregate->aggfnoid;
-		Oid			sum = function == F_AVG_INT2 ? F_SUM_INT2 : function == F_AVG_INT4 ? F_SUM_INT4 :
-			function == F_AVG_INT8 ? F_SUM_INT8 : function == F_AVG_NUMERIC ? F_SUM_NUMERIC :
-			InvalidOid;
-
-		if (aggregate->aggdistinct != NIL || aggregate->aggorder != NIL ||
-			!(OidIsValid(sum) ? add_average(query, aggregate, sum) : add_combined(query, aggregate)))
+		if (vector_collect_kind(lfirst(cell)) != COLLECT_NONE)
 			return false;
+		query->saved_states = lappend(query->saved_states, vector_agg_partial(lfirst(cell)));
+		query->states = lappend(query->states, vector_agg_partial(lfirst(cell)));
+		llast_node(Aggref, query->states)->aggsplit = AGGSPLITOP_SKIPFINAL;
 	}
-	return true;
-}
-
-/* Returns the combiners of the empty set, whose group exists even if there are no rows. */
-static List *
-empty_set_combiners(const GroupingSets *query)
-{
-	List	   *exprs = list_copy(query->combiners);
-	ListCell   *cell;
-
-	foreach(cell, exprs)
-	{
-		const Aggref *aggregate = list_nth(query->aggregates, foreach_current_index(cell));
-		CoalesceExpr *count;
-
-		if (aggregate->aggfnoid != F_COUNT_ && aggregate->aggfnoid != F_COUNT_ANY)
-			continue;
-		count = makeNode(CoalesceExpr);
-		count->coalescetype = INT8OID;
-		count->args = list_make2(lfirst(cell), makeConst(INT8OID, -1, InvalidOid, sizeof(int64),
-														 Int64GetDatum(0), false, true));
-		count->location = -1;
-		lfirst(cell) = count;
-	}
-	return exprs;
+	return !query->root->hasNonPartialAggs;
 }
 
 /* ---- steps ---- */
@@ -307,7 +182,8 @@ make_target(const GroupingSets *query, const Bitmapset *keys, const List *others
 
 /* Returns a path that groups its input by a set, or NULL if that is not possible. */
 static Path *
-aggregate_set(const GroupingSets *query, Path *input, const Bitmapset *keys, const List *aggregates)
+aggregate_set(const GroupingSets *query, Path *input, const Bitmapset *keys, const List *aggregates,
+			  bool combines)
 {
 	PathTarget *target = make_target(query, keys, aggregates);
 	List	   *clauses = NIL;
@@ -315,7 +191,7 @@ aggregate_set(const GroupingSets *query, Path *input, const Bitmapset *keys, con
 
 	foreach(cell, key_positions(query, keys))
 		clauses = lappend(clauses, list_nth(query->clauses, lfirst_int(cell)));
-	return vector_agg_path(query->root, query->rel, input, target, clauses);
+	return vector_agg_path(query->root, query->rel, input, target, clauses, combines);
 }
 
 /* Returns a path that reads the saved output of another, and calls its columns "columns". */
@@ -351,10 +227,10 @@ combine_groups(const GroupingSets *query, Step *steps, Step *step)
 	}
 	step->input = input - steps;
 	step->path = read_saved_rows(query, input->path,
-								 make_target(query, input->keys, query->aggregates)->exprs,
-								 make_target(query, step->keys, query->aggregates));
+								 make_target(query, input->keys, query->saved_states)->exprs,
+								 make_target(query, step->keys, query->saved_states));
 	step->path = aggregate_set(query, step->path, step->keys,
-							   step->keys == NULL ? empty_set_combiners(query) : query->combiners);
+							   list_concat_copy(query->states, query->aggregates), true);
 }
 
 /* Returns the SetsStepItems of a step. */
@@ -382,7 +258,7 @@ add_sets_path(const GroupingSets *query, const Step *steps, int step_count)
 {
 	PlannerInfo *root = query->root;
 	List	   *columns = list_concat(list_concat_copy(query->output_keys, query->aggregates),
-									  list_concat_copy(query->groupings, query->derived));
+									  query->groupings);
 	List	   *inputs = NIL;
 	List	   *descriptions = NIL;
 	double		groups = 0;
@@ -406,7 +282,7 @@ add_sets_path(const GroupingSets *query, const Step *steps, int step_count)
 		list_make3(columns,
 				   list_make3(makeInteger(list_length(query->clauses)),
 							  makeInteger(list_length(query->aggregates)), descriptions),
-				   list_make2(vector_path_order_quals(root, query->having), query->derivations));
+				   list_make2(vector_path_order_quals(root, query->having), NIL));
 	vector_path_add(query->rel, &path->path);
 }
 
@@ -431,7 +307,7 @@ add_steps(const GroupingSets *query, Path *first, bool are_groups, bool is_set)
 		else
 			step->path = aggregate_set(query, read_saved_rows(query, first, first->pathtarget->exprs,
 															  first->pathtarget),
-									   step->keys, query->aggregates);
+									   step->keys, query->aggregates, false);
 		if (step->path == NULL)
 			return;
 	}
@@ -442,7 +318,7 @@ add_steps(const GroupingSets *query, Path *first, bool are_groups, bool is_set)
 static void
 add_parallel_steps(const GroupingSets *query, Path *input)
 {
-	Path	   *path = aggregate_set(query, input, query->all_keys, query->aggregates);
+	Path	   *path = aggregate_set(query, input, query->all_keys, query->states, false);
 	double		rows;
 
 	if (path == NULL || !path->parallel_safe)
@@ -458,7 +334,6 @@ vector_sets_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *in
 {
 	const GroupPathExtraData *data = extra;
 	GroupingSets query = {root, output};
-	GroupingSets combined;
 	Path	   *path;
 	Path	   *groups = NULL;
 	bool		has_finest;
@@ -473,15 +348,16 @@ vector_sets_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *in
 	if (path->param_info != NULL || !find_keys(&query, path->pathtarget, data->targetList) ||
 		find_outputs((Node *) list_make2(output->reltarget->exprs, query.having), &query))
 		return;
-	combined = query;
 	has_finest = bms_equal(linitial(query.sets), query.all_keys);
-	if (make_combinable(&combined))
+	if (find_states(&query))
 	{
-		groups = aggregate_set(&combined, path, query.all_keys, combined.aggregates);
+		groups = aggregate_set(&query, path, query.all_keys,
+							   list_concat_copy(query.states, has_finest ? query.aggregates : NIL),
+							   false);
 		if (groups != NULL)
-			add_steps(&combined, groups, true, has_finest);
+			add_steps(&query, groups, true, has_finest);
 		if (output->consider_parallel && input->partial_pathlist != NIL)
-			add_parallel_steps(&combined, linitial(input->partial_pathlist));
+			add_parallel_steps(&query, linitial(input->partial_pathlist));
 	}
 	/* Grouping by all keys is a waste if it merges few rows and no set needs it. */
 	if (groups == NULL || !has_finest)
