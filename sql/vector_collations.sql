@@ -18,4 +18,8 @@ CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministi
 
 SELECT verify('SELECT count(*) FROM @ GROUP BY s COLLATE loose');
 SELECT verify('SELECT count(DISTINCT s COLLATE loose), count(DISTINCT s), max(nullif(s, ''b'') || ''z'' COLLATE "und-x-icu") FROM @');
+RESET enable_sort;
+SELECT verify(format('SELECT id, rank() OVER (ORDER BY s COLLATE %s), count(*) OVER (PARTITION BY s || (id %% 3)::text COLLATE %1$s) FROM @', name))
+FROM unnest('{loose, "\"und-x-icu\""}'::text[]) name;
+SET enable_sort = off;
 SELECT verify('SELECT l.s, count(*) FROM @ a JOIN local l ON a.s = l.s COLLATE loose GROUP BY 1');

@@ -49,6 +49,7 @@
 #include "pg/planner/vector/join_path.h"
 #include "pg/planner/vector/sort_path.h"
 #include "pg/planner/vector/subplan_cache.h"
+#include "pg/planner/vector/window_path.h"
 #include "pg/planner/vector/sets_path.h"
 #include "pg/planner/whole_row.h"
 #include "pg/stats/commit_stats.h"
@@ -167,6 +168,8 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 	vector_sort_add_paths(root, stage, input, output);
 	if (stage == UPPERREL_FINAL)
 		subplan_cache_add(root, output);
+	if (stage == UPPERREL_WINDOW)
+		vector_window_add_path(root, input, output);
 	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
 		upsert_accept_target(root);
 	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_MERGE)

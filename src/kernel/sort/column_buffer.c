@@ -1,6 +1,7 @@
 /*
  * Columns of any length, which grow by batches.
  */
+#include "base/long_copy.h"
 #include "kernel/sort/column_buffer.h"
 
 #define VALUE_BLOCK_BYTES	((size_t) 32 << 10)
@@ -34,14 +35,18 @@ column_buffer_clear(ColumnBuffer *buffer)
 static void
 grow(ColumnBuffer *buffer, uint32_t needed)
 {
-	uint32_t	capacity = needed + needed / 2;
+	uint32_t	capacity = needed * 2;
 
 	for (int i = 0; i < buffer->column_count; i++)
 	{
 		WordColumn *column = &buffer->columns[i];
+		Word	   *words = word_alloc_large(buffer->arena, capacity * sizeof(Word));
 
-		column->values = lake_realloc(buffer->arena, (Word *) (uintptr_t) column->values,
-									  buffer->count * sizeof(Word), capacity * sizeof(Word));
+		if (buffer->count > 0)
+			long_copy(words, column->values, buffer->count * sizeof(Word));
+		word_free_large(buffer->arena, (Word *) (uintptr_t) column->values,
+						buffer->capacity * sizeof(Word));
+		column->values = words;
 		if (buffer->nulls[i] != NULL)
 			buffer->nulls[i] = lake_realloc(buffer->arena, buffer->nulls[i], buffer->count,
 											capacity);

@@ -187,6 +187,32 @@ compat_pathkey_operator(const PathKey *key, Oid type)
 #endif
 }
 
+/* The run conditions of a window, which were part of its clause before PostgreSQL 17 */
+static inline List *
+compat_run_conditions(const WindowAggPath *path)
+{
+#if PG_VERSION_NUM >= 170000
+	return path->runCondition;
+#else
+	return path->winclause->runCondition;
+#endif
+}
+
+/* Creates a path that computes the functions of another's window over a different input. */
+static inline WindowAggPath *
+compat_copy_windowagg_path(PlannerInfo *root, const WindowAggPath *model, Path *input,
+						   List *functions)
+{
+#if PG_VERSION_NUM >= 170000
+	return create_windowagg_path(root, model->path.parent, input, model->path.pathtarget, functions,
+								 model->runCondition, model->winclause, model->qual,
+								 model->topwindow);
+#else
+	return create_windowagg_path(root, model->path.parent, input, model->path.pathtarget, functions,
+								 model->winclause, model->qual, model->topwindow);
+#endif
+}
+
 /* Is this a virtual generated column (PostgreSQL 18 and later)? */
 static inline bool
 compat_is_virtual_generated(Form_pg_attribute attribute)

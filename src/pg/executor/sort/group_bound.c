@@ -14,6 +14,8 @@
 /* Doubles represent the integers up to 2^53, and the powers of ten up to this, exactly. */
 #define MAX_EXACT_SCALE 22
 
+#define PREFETCH_ROWS 16
+
 struct GroupBound
 {
 	const OrderKey *key;
@@ -97,6 +99,8 @@ group_bound_filter(const GroupBound *bound, const WordColumn *groups, const Word
 	{
 		uint64		score;
 
+		if (i + PREFETCH_ROWS < count && groups->values[i + PREFETCH_ROWS] != RECORD_NONE)
+			__builtin_prefetch(record_state(&records, groups->values[i + PREFETCH_ROWS]));
 		rows[found] = i;
 		found += groups->values[i] == RECORD_NONE || !find_score(bound, key, i, &score) ||
 			score >= *(uint64 *) record_state(&records, groups->values[i]);

@@ -356,8 +356,8 @@ memory_sort(OrderKey *keys, int key_count, const WordColumn *columns, uint32 *ro
 		return;
 	sorting.row_bits = radix_width(rows[count - 1]);
 	sorting.row_mask = (UINT64CONST(1) << sorting.row_bits) - 1;
-	sorting.codes = lake_alloc_raw(arena, count * sizeof(uint64));
-	items = lake_alloc_raw(arena, count * sizeof(uint64));
+	sorting.codes = word_alloc_large(arena, count * sizeof(uint64));
+	items = word_alloc_large(arena, count * sizeof(uint64));
 	for (uint32 i = 0; i < count; i++)
 	{
 		items[i] = rows[i];

@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "nodes/nodeFuncs.h"
 #include "utils/memutils.h"
 
 #include "kernel/sort/radix_sort.h"
@@ -138,9 +137,14 @@ write_buffer(VectorSort *sort, RunFile *file)
 	sort_buffer(sort);
 	for (uint32 done = 0; done < sort->order_count; done += VECTOR_ROWS)
 	{
-		CHECK_FOR_INTERRUPTS();
-		block_store_add(file->store, sort->buffer.columns, sort->order + done,
-						Min(sort->order_count - done, VECTOR_ROWS));
+		MemoryContext caller = batch_memory_begin(&sort->node.memory);
+		uint32		count = Min(sort->order_count - done, VECTOR_ROWS);
+
+		/* The cache misses of a simple loop overlap, unlike those of the writer. */
+		block_store_add(file->store,
+						word_select_all(lake_current_arena(), sort->buffer.columns, sort->width,
+										sort->order + done, count), word_all_rows(), count);
+		MemoryContextSwitchTo(caller);
 	}
 	column_buffer_clear(&sort->buffer);
 	sort->order_count = 0;
@@ -396,11 +400,7 @@ sort_begin(CustomScanState *state, EState *estate, int eflags)
 	sort->reader.memory = &sort->node.memory;
 	sort->memory = (Size) work_mem * 1024;
 	sort->width = list_length(vector_node_plan(&sort->node)->custom_scan_tlist);
-	sort->types = palloc_array(const WordType *, sort->width + 1);
-	for (int i = 0; i < sort->width; i++)
-		sort->types[i] =
-			&vector_type_create(exprType((Node *) vector_node_attribute(&sort->node, i)))->words;
-	sort->types[sort->width] = &word_type_plain;
+	sort->types = vector_node_types(&sort->node, sort->width);
 	sort->keys = order_keys_create(&sort->node, list_nth(private, SORT_PRIVATE_KEYS));
 	sort->key_count = list_length(list_nth(private, SORT_PRIVATE_KEYS));
 	sort->group_key_count = list_length(operators);

@@ -61,9 +61,12 @@ reads_to_end(const Parent *parent, const PlanState *child)
 			return parent->is_read_to_end || ((Agg *) plan->plan)->aggstrategy == AGG_PLAIN ||
 				((Agg *) plan->plan)->aggstrategy == AGG_HASHED;
 		case T_CustomScanState:
-			/* The last input of a vector node goes into its hash table. */
+			/* Most vector nodes store their last input before they return rows. */
 			return vector_node_cast(plan) != NULL &&
-				(parent->is_read_to_end || child == llast(((CustomScanState *) plan)->custom_ps));
+				(parent->is_read_to_end || (!vector_node_cast(plan)->is_streaming &&
+											child == llast(((CustomScanState *) plan)->custom_ps)));
+		case T_WindowAggState:
+			return parent->is_read_to_end && ((WindowAgg *) plan->plan)->runCondition == NIL;
 		case T_HashJoinState:
 		case T_NestLoopState:
 			return IsA(child, HashState) ||

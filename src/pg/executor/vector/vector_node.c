@@ -138,6 +138,17 @@ vector_node_end(VectorNode *node)
 		ExecEndNode(lfirst(cell));
 }
 
+const WordType **
+vector_node_types(const VectorNode *node, int count)
+{
+	const WordType **types = palloc_array(const WordType *, count + 1);
+
+	for (int i = 0; i < count; i++)
+		types[i] = &vector_type_create(exprType((Node *) vector_node_attribute(node, i)))->words;
+	types[count] = &word_type_plain;
+	return types;
+}
+
 Bitmapset *
 vector_node_references(const List *exprs)
 {

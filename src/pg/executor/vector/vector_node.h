@@ -25,6 +25,8 @@ typedef struct VectorNode
 	RowOutput  *rows;			/* if the parent reads rows; created on first
 								 * use */
 	bool		is_read_to_end; /* will that parent read every row? */
+	bool		is_streaming;	/* can it return rows before its last input
+								 * ends? */
 	BatchMemory memory;			/* for the batches of its inputs */
 
 	/* For EXPLAIN ANALYZE */
@@ -87,6 +89,12 @@ vector_node_attribute(const VectorNode *node, int attribute)
 {
 	return list_nth_node(TargetEntry, vector_node_plan(node)->custom_scan_tlist, attribute)->expr;
 }
+
+/*
+ * Returns a palloc'd array with the types of the scan tuple's first count attributes,
+ * followed by word_type_plain for a column of the node's own.
+ */
+extern const WordType **vector_node_types(const VectorNode *node, int count);
 
 /* Returns the indexes of the scan tuple's attributes that exprs refer to. */
 extern Bitmapset *vector_node_references(const List *exprs);
