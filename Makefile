@@ -62,9 +62,6 @@ endif
 
 core: $(CORE_LIBRARY)
 
-# At -O2, GCC does not vectorize a loop whose length is unknown.
-$(patsubst %,$(BUILD)/core/kernel/%.o,arithmetic join_table vector_words): CORE_CFLAGS += -O3
-
 $(BUILD)/core/%.o: src/%.c
 	@mkdir -p $(@D)
 	$(CC) $(CORE_CFLAGS) -c $< -o $@

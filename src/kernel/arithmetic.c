@@ -27,69 +27,11 @@ name(const Word *left, const Word *right, Word *result, uint32_t count) \
 	return count; \
 }
 
-/*
- * A loop without an exit can be vectorized.  The most common kernels therefore run
- * such a loop on each block of rows, and repeat the block with care if a row fails.
- */
-#define BLOCK_ROWS 128
-
-typedef bool (*BlockKernel) (const Word *a, const Word *b, Word *result, uint32_t count);
-
-static uint32_t
-run_blocks(BlockKernel fast, Kernel careful, const Word *left, const Word *right, Word *result,
-		   uint32_t count)
-{
-	for (uint32_t first = 0; first < count; first += BLOCK_ROWS)
-	{
-		uint32_t	length = count - first < BLOCK_ROWS ? count - first : BLOCK_ROWS;
-		uint32_t	done = fast(left + first, right + first, result + first, length) ? length :
-			careful(left + first, right + first, result + first, length);
-
-		if (done < length)
-			return first + done;
-	}
-	return count;
-}
-
-/* Like DEFINE_KERNEL.  If setup is true, fast_step is tried in place of step. */
-#define DEFINE_BLOCK_KERNEL(name, step, setup, fast_step) \
-DEFINE_KERNEL(name##_rows, step) \
-WORD_SIMD static bool \
-name##_block(const Word *left, const Word *right, Word *restrict result, uint32_t count) \
-{ \
-	__attribute__((unused)) DecimalBlock block; \
-	Word		has_failed = 0; \
-\
-	if (!(setup)) \
-		return false; \
-	for (uint32_t i = 0; i < count; i++) \
-	{ \
-		Word		a = left[i]; \
-		Word		b = right[i]; \
-		Word		r; \
-\
-		(void) b; \
-		has_failed |= (fast_step) ? 0 : -1; \
-		result[i] = r; \
-	} \
-	return has_failed == 0; \
-} \
-static uint32_t \
-name(const Word *left, const Word *right, Word *result, uint32_t count) \
-{ \
-	return run_blocks(name##_block, name##_rows, left, right, result, count); \
-}
-
-/* For a step that cannot trap, and always sets r */
-#define DEFINE_SIMD_KERNEL(name, step) DEFINE_BLOCK_KERNEL(name, step, true, step)
-
 #define DEFINE_COMPARISON(name, op) \
-	DEFINE_SIMD_KERNEL(integer_##name, set(&r, a op b)) \
-	DEFINE_SIMD_KERNEL(double_##name, set(&r, word_to_double(a) op word_to_double(b)) && \
-					   !isunordered(word_to_double(a), word_to_double(b))) \
-	DEFINE_BLOCK_KERNEL(decimal_##name, packed_align(&a, &b) && set(&r, a op b), \
-						align_block(left, right, count, &block), \
-						set(&r, scale_up(a, block.left) op scale_up(b, block.right)))
+	DEFINE_KERNEL(integer_##name, set(&r, a op b)) \
+	DEFINE_KERNEL(double_##name, !isunordered(word_to_double(a), word_to_double(b)) && \
+				  set(&r, word_to_double(a) op word_to_double(b))) \
+	DEFINE_KERNEL(decimal_##name, packed_align(&a, &b) && set(&r, a op b))
 
 static inline bool
 set(Word *result, Word value)
@@ -102,7 +44,7 @@ static inline bool
 set_int32(Word *result, Word value)
 {
 	*result = value;
-	return ((uint64_t) value - (uint64_t) INT32_MIN) >> 32 == 0;
+	return value == (int32_t) value;
 }
 
 static inline bool
@@ -128,104 +70,6 @@ float_value(Word word)
 	memcpy(&value, &bits, sizeof value);
 	return value;
 }
-
-/*
- * Rounds a double to a float.  For the four basic operations, that gives the same
- * result as computing with floats.
- */
-static inline bool
-set_float(Word *result, double value)
-{
-	float		rounded;
-	int32_t		bits;
-
-	if (!(fabs(value) <= FLT_MAX))
-		return false;
-	rounded = (float) value;
-	memcpy(&bits, &rounded, sizeof bits);
-	*result = bits;
-	return rounded != 0 || value == 0;
-}
-
-/* ---- blocks of decimals ---- */
-
-/* How to compute a block in which each operand has one scale and nothing overflows */
-typedef struct DecimalBlock
-{
-	uint32_t	left;			/* the powers of ten that align the operands */
-	uint32_t	right;
-	Word		tag;			/* of the results */
-} DecimalBlock;
-
-/*
- * Returns the scale that count decimals share, or -1, and sets *bits to the width
- * that holds any of their words, with its sign.  Ignores zero words, which are NULLs.
- */
-static inline __attribute__((always_inline))
-int
-common_scale(const Word *words, uint32_t count, int *bits)
-{
-	uint64_t	any = 0;
-	uint64_t	all = UINT64_MAX;
-	uint64_t	changes = 1;
-
-	for (uint32_t i = 0; i < count; i++)
-	{
-		uint64_t	word = (uint64_t) words[i];
-
-		any |= word;
-		all &= word | -(uint64_t) (word == 0);
-		changes |= word ^ (word << 1);
-	}
-	*bits = 64 - __builtin_clzll(changes);
-	if (any == 0)
-		return 0;
-	return packed_is_valid((Word) any) && ((any ^ all) & PACKED_TAG_MASK) == 0 ?
-		packed_scale((Word) any) : -1;
-}
-
-static inline Word
-scale_up(Word word, uint32_t factor)
-{
-	return (Word) ((uint64_t) (word & ~PACKED_TAG_MASK) * factor);
-}
-
-/* Prepares a block for sums or comparisons.  A digit takes less than four bits. */
-static inline __attribute__((always_inline))
-bool
-align_block(const Word *left, const Word *right, uint32_t count, DecimalBlock *block)
-{
-	int			left_bits;
-	int			right_bits;
-	int			a = common_scale(left, count, &left_bits);
-	int			b = common_scale(right, count, &right_bits);
-	int			scale = a > b ? a : b;
-
-	if (a < 0 || b < 0 || abs(a - b) > 9 ||
-		left_bits + 4 * (scale - a) > 62 || right_bits + 4 * (scale - b) > 62)
-		return false;
-	*block = (DecimalBlock) {(uint32_t) packed_power(scale - a), (uint32_t) packed_power(scale - b),
-							 packed_make(0, scale)};
-	return true;
-}
-
-static inline __attribute__((always_inline))
-bool
-prepare_products(const Word *left, const Word *right, uint32_t count, DecimalBlock *block)
-{
-	int			left_bits;
-	int			right_bits;
-	int			a = common_scale(left, count, &left_bits);
-	int			b = common_scale(right, count, &right_bits);
-
-	if (a < 0 || b < 0 || a + b > PACKED_MAX_SCALE ||
-		left_bits + right_bits - PACKED_TAG_BITS > 63)
-		return false;
-	block->tag = packed_make(0, a + b);
-	return true;
-}
-
-/* ---- rounding decimals ---- */
 
 typedef enum Rounding
 {
@@ -266,14 +110,12 @@ set_decimal_as_double(Word *result, Word word)
 		set_finite(result, (double) packed_value(word) / (double) packed_power(packed_scale(word)));
 }
 
-/* ---- kernels ---- */
-
-DEFINE_SIMD_KERNEL(int32_add, set_int32(&r, a + b))
-DEFINE_SIMD_KERNEL(int32_subtract, set_int32(&r, a - b))
-DEFINE_SIMD_KERNEL(int32_multiply, set_int32(&r, (Word) (int32_t) a * (int32_t) b))
+DEFINE_KERNEL(int32_add, set_int32(&r, a + b))
+DEFINE_KERNEL(int32_subtract, set_int32(&r, a - b))
+DEFINE_KERNEL(int32_multiply, set_int32(&r, a * b))
 DEFINE_KERNEL(int32_divide, b != 0 && b != -1 && set(&r, (int32_t) a / (int32_t) b))
 DEFINE_KERNEL(int32_modulo, b != 0 && b != -1 && set(&r, (int32_t) a % (int32_t) b))
-DEFINE_SIMD_KERNEL(int32_from_integer, set_int32(&r, a))
+DEFINE_KERNEL(int32_from_integer, set_int32(&r, a))
 DEFINE_KERNEL(int32_from_double, fabs(word_to_double(a)) <= INT32_MAX &&
 			  set(&r, llrint(word_to_double(a))))
 DEFINE_KERNEL(int32_from_decimal, set_rounded(&r, a, 0, ROUND_HALF_AWAY) &&
@@ -294,8 +136,8 @@ DEFINE_KERNEL(int64_from_decimal, set_rounded(&r, a, 0, ROUND_HALF_AWAY) &&
 DEFINE_KERNEL(int64_negate, a != INT64_MIN && set(&r, -a))
 DEFINE_KERNEL(int64_abs, a != INT64_MIN && set(&r, llabs(a)))
 
-DEFINE_SIMD_KERNEL(double_add, set_finite(&r, word_to_double(a) + word_to_double(b)))
-DEFINE_SIMD_KERNEL(double_subtract, set_finite(&r, word_to_double(a) - word_to_double(b)))
+DEFINE_KERNEL(double_add, set_finite(&r, word_to_double(a) + word_to_double(b)))
+DEFINE_KERNEL(double_subtract, set_finite(&r, word_to_double(a) - word_to_double(b)))
 DEFINE_KERNEL(double_multiply, set_scaled(&r, word_to_double(a) * word_to_double(b),
 										  word_to_double(a) == 0 || word_to_double(b) == 0))
 DEFINE_KERNEL(double_divide, word_to_double(b) != 0 &&
@@ -316,23 +158,11 @@ DEFINE_KERNEL(double_power, isfinite(word_to_double(a)) && isfinite(word_to_doub
 			  set_finite(&r, pow(word_to_double(a), word_to_double(b))) &&
 			  isnormal(word_to_double(r)))
 
-DEFINE_KERNEL(float_add, set_float(&r, word_to_double(a) + word_to_double(b)))
-DEFINE_KERNEL(float_subtract, set_float(&r, word_to_double(a) - word_to_double(b)))
-DEFINE_KERNEL(float_multiply, set_float(&r, word_to_double(a) * word_to_double(b)))
-DEFINE_KERNEL(float_divide, word_to_double(b) != 0 && isfinite(word_to_double(b)) &&
-			  set_float(&r, word_to_double(a) / word_to_double(b)))
-DEFINE_KERNEL(float_from_double, set_float(&r, word_to_double(a)))
-
-DEFINE_BLOCK_KERNEL(decimal_add, packed_add(a, b, &r), align_block(left, right, count, &block),
-					set(&r, (scale_up(a, block.left) + scale_up(b, block.right)) | block.tag))
-DEFINE_BLOCK_KERNEL(decimal_subtract, packed_subtract(a, b, &r),
-					align_block(left, right, count, &block),
-					set(&r, (scale_up(a, block.left) - scale_up(b, block.right)) | block.tag))
-DEFINE_BLOCK_KERNEL(decimal_multiply, packed_multiply(a, b, &r),
-					prepare_products(left, right, count, &block),
-					set(&r, (a & ~PACKED_TAG_MASK) * packed_value(b) | block.tag))
-DEFINE_SIMD_KERNEL(decimal_from_integer, set(&r, packed_make(a, 0)) &
-				   (a >= -PACKED_MAX_VALUE) & (a <= PACKED_MAX_VALUE))
+DEFINE_KERNEL(decimal_add, packed_add(a, b, &r))
+DEFINE_KERNEL(decimal_subtract, packed_subtract(a, b, &r))
+DEFINE_KERNEL(decimal_multiply, packed_multiply(a, b, &r))
+DEFINE_KERNEL(decimal_from_integer, a >= -PACKED_MAX_VALUE && a <= PACKED_MAX_VALUE &&
+			  set(&r, packed_make(a, 0)))
 DEFINE_KERNEL(decimal_negate, packed_subtract(packed_make(0, 0), a, &r))
 DEFINE_KERNEL(decimal_abs, a < 0 ? packed_subtract(packed_make(0, 0), a, &r) :
 			  packed_is_valid(a) && set(&r, a))
@@ -349,13 +179,11 @@ DEFINE_COMPARISON(greater, >)
 DEFINE_COMPARISON(greater_equal, >=)
 
 /* The columns are in the order of KernelDomain. */
-static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_FLOAT + 1] = {
-	[KERNEL_ADD] = {int32_add, int64_add, double_add, decimal_add, float_add},
-	[KERNEL_SUBTRACT] =
-	{int32_subtract, int64_subtract, double_subtract, decimal_subtract, float_subtract},
-	[KERNEL_MULTIPLY] =
-	{int32_multiply, int64_multiply, double_multiply, decimal_multiply, float_multiply},
-	[KERNEL_DIVIDE] = {int32_divide, int64_divide, double_divide, NULL, float_divide},
+static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_DECIMAL + 1] = {
+	[KERNEL_ADD] = {int32_add, int64_add, double_add, decimal_add},
+	[KERNEL_SUBTRACT] = {int32_subtract, int64_subtract, double_subtract, decimal_subtract},
+	[KERNEL_MULTIPLY] = {int32_multiply, int64_multiply, double_multiply, decimal_multiply},
+	[KERNEL_DIVIDE] = {int32_divide, int64_divide, double_divide, NULL},
 	[KERNEL_MODULO] = {int32_modulo, int64_modulo, NULL, NULL},
 	[KERNEL_EQUAL] = {integer_equal, integer_equal, double_equal, decimal_equal},
 	[KERNEL_NOT_EQUAL] =
@@ -369,8 +197,7 @@ static const Kernel kernels[KERNEL_OP_COUNT][KERNEL_FLOAT + 1] = {
 	[KERNEL_FROM_INTEGER] =
 	{int32_from_integer, int64_from_integer, double_from_integer, decimal_from_integer},
 	[KERNEL_FROM_FLOAT] = {NULL, NULL, double_from_float},
-	[KERNEL_FROM_DOUBLE] =
-	{int32_from_double, int64_from_double, int64_from_integer, NULL, float_from_double},
+	[KERNEL_FROM_DOUBLE] = {int32_from_double, int64_from_double, int64_from_integer},
 	[KERNEL_FROM_DECIMAL] = {int32_from_decimal, int64_from_decimal, double_from_decimal},
 	[KERNEL_NEGATE] = {int32_negate, int64_negate, double_negate, decimal_negate},
 	[KERNEL_ABS] = {int32_abs, int64_abs, double_abs, decimal_abs},

@@ -12,8 +12,7 @@
 
 /*
  * Computes result[i] from a[i] and b[i] for up to count rows, and returns the
- * number of rows done.  Unary operations ignore b.  result must not overlap a or b.
- * For a NULL, which is a zero word, a kernel stops or stores an arbitrary result.
+ * number of rows done.  Unary operations ignore b.  Kernels know nothing about NULLs.
  */
 typedef uint32_t (*Kernel) (const Word *a, const Word *b, Word *result, uint32_t count);
 
@@ -23,8 +22,7 @@ typedef enum KernelDomain
 	KERNEL_INT32,
 	KERNEL_INT64,
 	KERNEL_DOUBLE,
-	KERNEL_DECIMAL,
-	KERNEL_FLOAT				/* takes doubles, and returns the bits of floats */
+	KERNEL_DECIMAL
 } KernelDomain;
 
 typedef enum KernelOp

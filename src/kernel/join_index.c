@@ -62,13 +62,6 @@ struct JoinIndex
 	Word		row_highs[VECTOR_ROWS];
 };
 
-/* Returns count uninitialized elements. */
-static void *
-allocate(LakeArena *arena, uint64_t count, size_t size)
-{
-	return lake_alloc_raw(arena, count * size);
-}
-
 /* ---- hashes ---- */
 
 static uint32_t *
@@ -314,19 +307,19 @@ join_index_create(LakeArena *arena, JoinIndexKind kind, int column_count, const 
 	index->record_count = record_count;
 	if (kind == JOIN_INDEX_RANGE)
 	{
-		index->entries = allocate(arena, record_count, sizeof *index->entries);
-		index->lows = allocate(arena, record_count, sizeof *index->lows);
-		index->positions = allocate(arena, record_count, sizeof *index->positions);
-		index->spans = allocate(arena, record_count, sizeof *index->spans);
+		index->entries = lake_alloc_raw(arena, record_count * sizeof *index->entries);
+		index->lows = lake_alloc_raw(arena, record_count * sizeof *index->lows);
+		index->positions = lake_alloc_raw(arena, record_count * sizeof *index->positions);
+		index->spans = lake_alloc_raw(arena, record_count * sizeof *index->spans);
 		return index;
 	}
 	index->slot_count = (uint64_t) record_count * 3 + 1;
-	index->columns = allocate(arena, (uint64_t) column_count, sizeof *index->columns);
+	index->columns = lake_alloc_raw(arena, (uint64_t) column_count * sizeof *index->columns);
 	for (HashColumn *column = index->columns; column < index->columns + column_count; column++)
 	{
-		column->hashes = allocate(arena, record_count, sizeof *column->hashes);
-		column->links = allocate(arena, record_count, sizeof *column->links);
-		column->slots = allocate(arena, index->slot_count, sizeof *column->slots);
+		column->hashes = lake_alloc_raw(arena, record_count * sizeof *column->hashes);
+		column->links = lake_alloc_raw(arena, record_count * sizeof *column->links);
+		column->slots = lake_alloc_raw(arena, index->slot_count * sizeof *column->slots);
 		for (uint64_t i = 0; i < index->slot_count; i++)
 		{
 			lake_poll_interrupts();

@@ -295,18 +295,8 @@ static void
 begin_rounds(JoinProbe *probe, const uint32_t *rows, const uint32_t *candidates, uint32_t count)
 {
 	uint32_t	found = 0;
-	uint32_t	any = 0;
 
-	/* Record numbers lack the highest bit of RECORD_NONE. */
 	for (uint32_t i = 0; i < count; i++)
-		any |= candidates[i];
-	if (any < RECORD_MAX_COUNT)
-	{
-		found = count;
-		memmove(probe->rows, rows, count * sizeof *rows);
-		memmove(probe->candidates, candidates, count * sizeof *candidates);
-	}
-	for (uint32_t i = found; i < count; i++)
 	{
 		uint32_t	id = candidates[i];
 

@@ -17,7 +17,7 @@ typedef struct WordMapping
 } WordMapping;
 
 /*
- * Maps up to VECTOR_ROWS rows of a vector, in any order, to a column allocated in arena.
+ * Maps count rows of a vector, in any order, to a column allocated in arena.
  * The layout must be I32, I64, I128, or F32 or F64, whose bits are treated as integers.
  * Returns false if a value is outside the mapping's range.
  */

@@ -18,17 +18,6 @@
 typedef int64_t Word;
 
 /*
- * Marks a function whose loops the compiler can vectorize.  The baseline of x86-64
- * cannot compare 64-bit integers, so the dynamic linker may choose an AVX2 version.
- */
-#if defined(__x86_64__) && defined(__GLIBC__) && !defined(__clang__) && \
-	!defined(LAKE_PORTABLE_KERNELS)
-#define WORD_SIMD __attribute__((target_clones("avx2", "default")))
-#else
-#define WORD_SIMD
-#endif
-
-/*
  * Within one generation, identical words stand for identical values, so a
  * result can be cached by its input words.  That always holds for words that
  * are not pointers.  For pointers, it holds until their memory is reused.

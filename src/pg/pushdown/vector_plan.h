@@ -29,11 +29,8 @@ typedef enum VectorPrivate
 	 */
 	VECTOR_PRIVATE_MODE,
 
-	/* Boolean, for a join: should it keep memory for a search index? */
-	VECTOR_PRIVATE_EXPECTS_SEARCH,
-
 	/* For an aggregation: the zero-based input column of each key */
-	VECTOR_PRIVATE_KEY_COLUMNS = VECTOR_PRIVATE_MODE + 1,
+	VECTOR_PRIVATE_KEY_COLUMNS,
 
 	/* For an aggregation: OID list of the equality operator of each key */
 	VECTOR_PRIVATE_KEY_OPERATORS,

@@ -117,49 +117,6 @@ decimals_have_the_scale_of_sql(LakeArena *arena)
 	CHECK(!apply(KERNEL_DECIMAL, KERNEL_FROM_INTEGER, PACKED_MAX_VALUE + 1, 0, &r));
 }
 
-/* Returns a decimal of up to a number of bits, or rarely a NULL or another scale. */
-static Word
-random_decimal(uint32_t bits, int scale)
-{
-	int64_t		value = (int64_t) ((uint64_t) pick(1 << 28) << 36 | pick(1 << 28)) >> (64 - bits);
-
-	return pick(500) == 0 ? 0 : packed_make(value, pick(1000) == 0 ? 1 : scale);
-}
-
-static void
-blocks_of_decimals_agree_with_single_rows(LakeArena *arena)
-{
-	Word	   *a = word_alloc(arena, 200);
-	Word	   *b = word_alloc(arena, 200);
-	Word	   *result = word_alloc(arena, 200);
-
-	for (int round = 0; round < 6000; round++)
-	{
-		KernelOp	op = round % 4 == 3 ? KERNEL_LESS : (KernelOp) (round % 4);
-		uint32_t	bits[] = {pick(56) + 1, pick(56) + 1};
-		int			scales[] = {(int) pick(pick(2) ? 4 : 25), (int) pick(pick(2) ? 4 : 25)};
-		uint32_t	done;
-
-		for (int i = 0; i < 200; i++)
-		{
-			a[i] = random_decimal(bits[0], scales[0]);
-			b[i] = random_decimal(bits[1], scales[1]);
-		}
-		done = kernel_find(KERNEL_DECIMAL, op) (a, b, result, 200);
-		for (uint32_t i = 0; i <= done && i < 200; i++)
-		{
-			Word		r = 0;
-			bool		is_null = a[i] == 0 || b[i] == 0;
-			bool		fits = op == KERNEL_ADD ? packed_add(a[i], b[i], &r) :
-				op == KERNEL_SUBTRACT ? packed_subtract(a[i], b[i], &r) :
-				op == KERNEL_MULTIPLY ? packed_multiply(a[i], b[i], &r) : packed_align(&a[i], &b[i]);
-
-			CHECK(is_null || fits == (i < done));
-			CHECK(!fits || result[i] == (op == KERNEL_LESS ? a[i] < b[i] : r));
-		}
-	}
-}
-
 static void
 returns_the_first_row_that_is_not_done(LakeArena *arena)
 {
@@ -192,7 +149,6 @@ static const UnitTest tests[] = {
 	UNIT(integers_stop_at_overflow),
 	UNIT(doubles_stop_at_unusual_results),
 	UNIT(decimals_have_the_scale_of_sql),
-	UNIT(blocks_of_decimals_agree_with_single_rows),
 	UNIT(returns_the_first_row_that_is_not_done),
 	UNIT(rounds_down_except_at_the_limits),
 };

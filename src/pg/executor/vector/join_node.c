@@ -8,7 +8,6 @@
 
 #include "access/parallel.h"
 #include "catalog/pg_operator.h"
-#include "catalog/pg_type.h"
 #include "nodes/extensible.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"

@@ -31,9 +31,6 @@
 #define PAIRS_PER_RECORD	8
 #define PAIRS_PER_SEARCH	3
 
-/* An index that was not planned for may exceed hash memory by this much. */
-#define MAX_EXTRA_BYTES ((Size) 16 << 20)
-
 /* No time zone is this far from UTC. */
 #define MAX_ZONE_USECS (7 * USECS_PER_DAY)
 
@@ -54,7 +51,6 @@ struct JoinSearch
 	BatchSource source;			/* the join's columns, for the operands */
 	VectorJoin *join;
 	JoinIndexKind kind;
-	bool		is_expected;	/* by the planner */
 	List	   *columns[2];		/* by side and index column: lists of Operands */
 	bool		may_stop;
 
@@ -123,7 +119,6 @@ join_search_create(VectorJoin *join, const List *conditions)
 	self->source.fetch = fetch_column;
 	self->join = join;
 	self->kind = IsA(linitial(conditions), List) ? JOIN_INDEX_ANY_HASH : JOIN_INDEX_RANGE;
-	self->is_expected = boolVal(vector_node_private(&join->node, VECTOR_PRIVATE_EXPECTS_SEARCH));
 	for (int side = 0; side < lengthof(self->columns); side++)
 	{
 		for (int i = 0; i < list_length(conditions); i++)
@@ -229,18 +224,13 @@ compute_columns(JoinSearch *self, int side, uint32 count)
 
 /* ---- the index ---- */
 
-static Size
-index_size(const JoinSearch *self)
-{
-	return self->join->table->keys.records.count *
-		join_index_record_size(self->kind, list_length(self->columns[BUILD_OPERAND]));
-}
-
-/* Most joins that have keys never need the index, and should not spill for its sake. */
 Size
 join_search_size(const VectorJoin *join)
 {
-	return join->search != NULL && join->search->is_expected ? index_size(join->search) : 0;
+	const JoinSearch *self = join->search;
+
+	return self == NULL ? 0 : join->table->keys.records.count *
+		join_index_record_size(self->kind, list_length(self->columns[BUILD_OPERAND]));
 }
 
 void
@@ -264,9 +254,7 @@ wants_index(const JoinSearch *self)
 	uint64		records = join->table->keys.records.count;
 	uint64		pairs = join->rejected_pairs + join->matches.count * records / join->table->chain_count;
 
-	return pairs > records * PAIRS_PER_RECORD + self->probed_rows * PAIRS_PER_SEARCH &&
-		(self->is_expected ||
-		 join_table_size(join->table) + index_size(self) <= get_hash_memory_limit() + MAX_EXTRA_BYTES);
+	return pairs > records * PAIRS_PER_RECORD + self->probed_rows * PAIRS_PER_SEARCH;
 }
 
 /* Returns NULL if the words of some record cannot be computed. */
@@ -300,7 +288,7 @@ build_index(JoinSearch *self)
 	}
 	batch_memory_release(&memory);
 	join->node.peak_memory = Max(join->node.peak_memory,
-								 join_table_size(join->table) + index_size(self));
+								 join_table_size(join->table) + join_search_size(join));
 	return index;
 }
 

@@ -51,21 +51,11 @@ typedef struct ColumnFilter
 	int64		rows_to_skip;
 } ColumnFilter;
 
-/* A column that several expressions read is loaded once per batch. */
-typedef struct SourceColumn
-{
-	VectorType *type;			/* created on first use */
-	uint64		batch;			/* the last one of which all rows were loaded */
-	bool		is_repeated;	/* has that ever happened twice? */
-	uint32		count;			/* of the following; 0 if they were not kept */
-	WordColumn	words;			/* in the source's memory */
-} SourceColumn;
-
 typedef struct ScanSource
 {
 	BatchSource source;
 	LakeScan   *scan;
-	SourceColumn *columns;		/* by attribute */
+	VectorType **types;			/* by attribute; created on first use */
 	ExprScope  *scope;
 	List	   *quals;
 	bool		needs_row_filter;	/* the quals could not be compiled */
@@ -88,7 +78,6 @@ typedef struct ScanSource
 	uint32		tested_count;
 
 	const uint32 *rows;			/* the reader's row for each row of our batch */
-	uint64		batch;			/* changes whenever "rows" does */
 	bool		is_filtering;	/* are the quals being evaluated? */
 } ScanSource;
 
@@ -204,49 +193,25 @@ scan_desc(const ScanSource *self)
 	return self->scan->node->ss.ss_ScanTupleSlot->tts_tupleDescriptor;
 }
 
-static void
-keep_column(ScanSource *self, SourceColumn *entry, WordColumn words, uint32 count)
-{
-	entry->is_repeated |= entry->batch == self->batch;
-	entry->batch = self->batch;
-	entry->count = entry->is_repeated ? count : 0;
-	if (!entry->is_repeated)
-		return;
-	entry->words = words;
-	entry->words.values = memcpy(MemoryContextAlloc(self->memory.context, count * sizeof(Word)),
-								 words.values, count * sizeof(Word));
-	if (words.nulls != NULL)
-		entry->words.nulls = memcpy(MemoryContextAlloc(self->memory.context, count), words.nulls,
-									count);
-}
-
 static WordColumn
 scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 				  BatchAttempt *attempt)
 {
 	ScanSource *self = (ScanSource *) source;
-	SourceColumn *entry = &self->columns[column];
-	WordColumn	words;
 
 	/* A join can hold a batch while its cursor is rolled back to a savepoint. */
 	if (unlikely(self->scan->binding.pending != NULL))
 		pending_scan_check(self->scan);
-	if (unlikely(entry->type == NULL))
+	if (unlikely(self->types[column] == NULL))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(self->memory.parent);
 
-		entry->type = vector_type_create(TupleDescAttr(scan_desc(self), column)->atttypid);
+		self->types[column] = vector_type_create(TupleDescAttr(scan_desc(self), column)->atttypid);
 		MemoryContextSwitchTo(caller);
 	}
-	if (rows == word_all_rows() && entry->batch == self->batch && count <= entry->count)
-		return entry->words;
-	words = scan_fetch_words(self->scan, column, entry->type,
-							 word_select_rows(lake_current_arena(), self->rows, rows, count), count,
-							 self->is_filtering || attempt->defers_errors, attempt);
-	if (rows == word_all_rows() && words.generation == GENERATION_PERMANENT &&
-		!attempt->is_abandoned)
-		keep_column(self, entry, words, count);
-	return words;
+	return scan_fetch_words(self->scan, column, self->types[column],
+							word_select_rows(lake_current_arena(), self->rows, rows, count), count,
+							self->is_filtering || attempt->defers_errors, attempt);
 }
 
 /* ---- run-time filters ---- */
@@ -433,11 +398,9 @@ filter_slice(ScanSource *self, bool may_stop)
 
 	self->slice_start = self->input_done;
 	self->rows = reader_rows(self, self->slice_start);
-	self->batch++;
 	self->is_filtering = true;
 	count = apply_quals(self, rows, apply_filters(self, rows, length), may_stop);
 	self->is_filtering = false;
-	self->batch++;
 	for (uint32 i = 0; i < count; i++)
 		self->accepted[self->accepted_count + i] = self->rows[rows[i]];
 	self->accepted_count += count;
@@ -474,7 +437,6 @@ scan_source_next(BatchSource *source, uint32 limit, bool may_stop)
 
 	if (unlikely(scan->binding.pending != NULL))
 		pending_scan_check(scan);
-	self->batch++;
 	while (self->returned_count == self->accepted_count)
 	{
 		self->accepted_count = self->returned_count = 0;
@@ -529,7 +491,7 @@ scan_source_create(ForeignScanState *node)
 		scan_source_next, scan_source_fetch, scan_source_rewind, scan_source_add_filter
 	};
 	self->scan = node->fdw_state;
-	self->columns = palloc0(sizeof *self->columns * scan_desc(self)->natts);
+	self->types = palloc0(sizeof *self->types * scan_desc(self)->natts);
 	self->scope = expr_scope_create(&node->ss, 0);
 	/* A subplan must not be run through two expression states. */
 	self->needs_row_filter = !vector_expr_is_supported((Node *) quals, false);

@@ -38,9 +38,6 @@
 #define SEARCH_STEP_COST	0.2 /* per level of a binary search, or arm of an OR */
 #define SORT_STEP_COST		1.0
 
-/* A join with more pairs of equal keys per input row uses its search conditions. */
-#define MIN_SEARCHED_PAIRS	16
-
 /* Testing a row against a run-time filter, relative to looking it up */
 #define FILTER_COST_FRACTION 0.25
 
@@ -60,7 +57,6 @@ typedef struct JoinChoice
 	List	   *join_quals;
 	List	   *other_quals;	/* applied after an outer join */
 	List	   *search_conditions;	/* see vector_plan.h */
-	bool		expects_search; /* do the keys alone leave many candidates? */
 } JoinChoice;
 
 /* Indexes of the items in CustomPath.custom_private */
@@ -71,8 +67,7 @@ typedef enum JoinPathPrivate
 	JOIN_PATH_JOIN_QUALS,
 	JOIN_PATH_OTHER_QUALS,
 	JOIN_PATH_OUTPUT,			/* the join's target, before any projection */
-	JOIN_PATH_SEARCH_CONDITIONS,
-	JOIN_PATH_EXPECTS_SEARCH
+	JOIN_PATH_SEARCH_CONDITIONS
 } JoinPathPrivate;
 
 /* ---- columns ---- */
@@ -182,9 +177,7 @@ create_join_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tli
 		columns = lappend(columns, column != NULL ? column : lfirst(cell));
 	}
 	scan = vector_path_create_plan(root, path, tlist, plans, columns,
-								   list_make2(list_nth(path->custom_private, JOIN_PATH_TYPE),
-											  list_nth(path->custom_private,
-													   JOIN_PATH_EXPECTS_SEARCH)));
+								   list_make1(list_nth(path->custom_private, JOIN_PATH_TYPE)));
 	scan->custom_exprs = list_make2(plan_quals(root, path, JOIN_PATH_OTHER_QUALS, columns),
 									list_make3(plan_hash_clauses(path, columns),
 											   plan_quals(root, path, JOIN_PATH_JOIN_QUALS,
@@ -209,30 +202,17 @@ searches_range(const JoinChoice *join)
 	return join->search_conditions != NIL && !IsA(linitial(join->search_conditions), List);
 }
 
-static Selectivity
-pair_selectivity(const JoinChoice *join, List *clauses)
-{
-	SpecialJoinInfo inner = *join->extra->sjinfo;
-
-	inner.jointype = JOIN_INNER;
-	return clauselist_selectivity(join->root, clauses, 0, JOIN_INNER, &inner);
-}
-
-/* Estimates all pairs with equal keys, whatever the type of the join. */
-static double
-count_key_pairs(const JoinChoice *join)
-{
-	return join->probe->rows * join->build->rows *
-		pair_selectivity(join, extract_actual_clauses(join->hash_clauses, false));
-}
-
-/* Estimates the pairs that a serial join finds by its search conditions. */
+/* Estimates the pairs that a serial join without hash clauses looks at. */
 static double
 count_candidates(const JoinChoice *join)
 {
+	SpecialJoinInfo inner = *join->extra->sjinfo;
+	double		pairs = join->probe->rows * join->build->rows;
 	double		fraction = 0;
 	ListCell   *cell;
 
+	if (join->search_conditions == NIL)
+		return pairs;
 	if (join->type == VECTOR_JOIN_SEMI || join->type == VECTOR_JOIN_ANTI)
 		return join->probe->rows;
 
@@ -242,17 +222,18 @@ count_candidates(const JoinChoice *join)
 	 */
 	if (searches_range(join))
 		return list_length(join->search_conditions) > 1 ? Max(join->probe->rows, join->build->rows) :
-			count_key_pairs(join) * DEFAULT_INEQ_SEL;
+			pairs * DEFAULT_INEQ_SEL;
+	inner.jointype = JOIN_INNER;
 	foreach(cell, join->search_conditions)
-		fraction += pair_selectivity(join, lfirst(cell));
-	return count_key_pairs(join) * Min(fraction, 1);
+		fraction += clauselist_selectivity(join->root, lfirst(cell), 0, JOIN_INNER, &inner);
+	return pairs * Min(fraction, 1);
 }
 
-/* Returns the number of steps in which a row is searched for, besides its keys. */
+/* Returns the number of steps in which a join without hash clauses searches for a row. */
 static double
 search_steps(const JoinChoice *join)
 {
-	if (!join->expects_search)
+	if (join->hash_clauses != NIL)
 		return 0;
 	return searches_range(join) ? log2(join->build->rows + 1) :
 		3 * list_length(join->search_conditions);
@@ -262,10 +243,8 @@ search_steps(const JoinChoice *join)
 static double
 count_pairs(const JoinChoice *join)
 {
-	if (join->expects_search)
-		return count_candidates(join);
 	if (join->hash_clauses == NIL)
-		return join->probe->rows * join->build->rows;
+		return count_candidates(join);
 	if (join->type == VECTOR_JOIN_SEMI || join->type == VECTOR_JOIN_ANTI)
 		return join->probe->rows;
 	if (!returns_every_pair(join->type))
@@ -355,9 +334,7 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	path->custom_private = list_make5(makeInteger(join->type), join->hash_clauses, join->join_quals,
 									  join->other_quals,
 									  list_copy(join->joinrel->reltarget->exprs));
-	path->custom_private = list_concat(path->custom_private,
-									   list_make2(join->search_conditions,
-												  makeBoolean(join->expects_search)));
+	path->custom_private = lappend(path->custom_private, join->search_conditions);
 	return &path->path;
 }
 
@@ -499,12 +476,15 @@ choose_search(JoinChoice *join)
 {
 	join->search_conditions = search_conditions_find(join->root, join->join_quals,
 													 join->probe->relids, join->build->relids);
-	/* Unlike a chain, an index keeps leading to the records that have been matched. */
-	if ((join->type == VECTOR_JOIN_RIGHT_SEMI || join->type == VECTOR_JOIN_RIGHT_ANTI) &&
-		searches_range(join) && list_length(join->search_conditions) == 1)
+
+	/*
+	 * Besides keys, one inequality is not worth the memory of an index.  Nor
+	 * can an index skip the many build rows that have been matched.
+	 */
+	if (searches_range(join) && list_length(join->search_conditions) == 1 &&
+		(join->hash_clauses != NIL || join->type == VECTOR_JOIN_RIGHT_SEMI ||
+		 join->type == VECTOR_JOIN_RIGHT_ANTI))
 		join->search_conditions = NIL;
-	join->expects_search = join->search_conditions != NIL && count_key_pairs(join) >
-		(join->hash_clauses != NIL) * MIN_SEARCHED_PAIRS * (join->probe->rows + join->build->rows);
 	if (join->hash_clauses != NIL)
 		return true;
 

@@ -187,22 +187,11 @@ direction(const OpExpr *clause)
 	return name[0];
 }
 
-/* Rates two inequalities.  Opposite bounds on the same value form the narrowest range. */
-static int
-rate_pair(const OpExpr *a, const OpExpr *b)
-{
-	if (direction(a) == direction(b))
-		return 1;
-	return equal(linitial(a->args), linitial(b->args)) ||
-		equal(lsecond(a->args), lsecond(b->args)) ? 3 : 2;
-}
-
+/* Prefers neighboring bounds in opposite directions, as BETWEEN has. */
 static List *
 find_range(const JoinSides *sides, const List *clauses)
 {
 	List	   *bounds = NIL;
-	List	   *best = NIL;
-	int			best_rating = 0;
 	ListCell   *cell;
 
 	foreach(cell, clauses)
@@ -211,16 +200,11 @@ find_range(const JoinSides *sides, const List *clauses)
 
 		if (bound == NULL || direction(bound) == 0)
 			continue;
-		for (int i = 0; i < list_length(bounds); i++)
-		{
-			if (rate_pair(list_nth(bounds, i), bound) <= best_rating)
-				continue;
-			best = list_make2(list_nth(bounds, i), bound);
-			best_rating = rate_pair(linitial(best), bound);
-		}
+		if (bounds != NIL && direction(llast(bounds)) != direction(bound))
+			return list_make2(llast(bounds), bound);
 		bounds = lappend(bounds, bound);
 	}
-	return best != NIL ? best : bounds;
+	return list_truncate(bounds, 2);
 }
 
 List *
