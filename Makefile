@@ -25,7 +25,7 @@ CORE_SOURCES := $(filter-out src/pg/%,$(SOURCES))
 CORE_OBJECTS = $(CORE_SOURCES:src/%.c=$(BUILD)/core/%.o)
 CORE_LIBRARY = $(BUILD)/liblakecore.a
 CORE_LIBS = -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc -ldeflate -lz \
-	-lcurl -lexpat -lcrypto -lm
+	-lcurl -lexpat -lcrypto -lpcre2-8 -lm
 CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -Isrc -Wall -Wextra -Wshadow -Wconversion \
 	-Wstrict-prototypes -Wmissing-prototypes -Wvla $(COMMON_CFLAGS) \
 	-DLAKE_VERSION='"$(EXTENSION_VERSION)"' $(CFLAGS_EXTRA)

@@ -81,6 +81,45 @@ text_is_valid(LakeBytes text)
 	return true;
 }
 
+bool
+text_is_ascii(LakeBytes text)
+{
+	uint64_t	bits = 0;
+
+	if (text.len < sizeof bits)
+	{
+		for (size_t i = 0; i < text.len; i++)
+			bits |= text.data[i];
+	}
+	else
+	{
+		for (size_t i = 0; i < text.len - sizeof bits; i += sizeof bits)
+			bits |= bits_load_u64le(text.data + i);
+		bits |= bits_load_u64le(text.data + text.len - sizeof bits);
+	}
+	return (bits & 0x8080808080808080u) == 0;
+}
+
+size_t
+text_code_points(LakeBytes text)
+{
+	size_t		count = text.len;
+	size_t		i = 0;
+
+	if (text_is_ascii(text))
+		return count;
+	for (; i + 8 <= text.len; i += 8)
+	{
+		uint64_t	word = bits_load_u64le(text.data + i);
+
+		/* The product adds up a flag for each continuation byte in its highest byte. */
+		count -= ((word & ~(word << 1) & 0x8080808080808080u) >> 7) * 0x0101010101010101u >> 56;
+	}
+	for (; i < text.len; i++)
+		count -= (text.data[i] & 0xc0) == 0x80;
+	return count;
+}
+
 size_t
 text_prefix(LakeBytes text, size_t code_points)
 {

@@ -17,6 +17,12 @@
  */
 extern bool text_is_valid(LakeBytes text);
 
+/* Returns true if no byte of text is above 0x7f. */
+extern bool text_is_ascii(LakeBytes text);
+
+/* Returns the number of characters in valid UTF-8 text. */
+extern size_t text_code_points(LakeBytes text);
+
 /*
  * Returns the length in bytes of the first code_points characters of UTF-8
  * text, or text.len if it has fewer.

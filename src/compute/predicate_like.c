@@ -10,6 +10,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
+
 /* The bit in which an upper-case ASCII letter differs from a lower-case one */
 #define CASE_BIT	0x20
 
@@ -258,29 +260,10 @@ like_matches(const LikePattern *pattern, LakeBytes text)
 	return true;
 }
 
-static bool
-is_ascii(LakeBytes text)
-{
-	uint64_t	bits = 0;
-
-	if (text.len < sizeof bits)
-	{
-		for (size_t i = 0; i < text.len; i++)
-			bits |= text.data[i];
-	}
-	else
-	{
-		for (size_t i = 0; i < text.len - sizeof bits; i += sizeof bits)
-			bits |= load_word(text.data + i);
-		bits |= load_word(text.data + text.len - sizeof bits);
-	}
-	return (bits & HIGH_BITS) == 0;
-}
-
 bool
 like_matches_folded(const LikePattern *pattern, const CaseFolding *folding, LakeBytes text)
 {
-	return is_ascii(text) ? like_matches(pattern, text) :
+	return text_is_ascii(text) ? like_matches(pattern, text) :
 		folding->matches(folding->collation, pattern, text);
 }
 

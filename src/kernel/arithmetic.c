@@ -216,27 +216,3 @@ kernel_find(KernelDomain domain, KernelOp op)
 {
 	return kernels[op][domain];
 }
-
-void
-kernel_round_down(const Word *values, int64_t step, Word *result, uint32_t count)
-{
-	Word		start = 0;		/* the previous result, which often repeats */
-
-	for (uint32_t i = 0; i < count; i++)
-	{
-		Word		value = values[i];
-
-		if (value < INT64_MIN + step || value == INT64_MAX)
-		{
-			result[i] = value;
-			continue;
-		}
-		if (value < start || (uint64_t) value - (uint64_t) start >= (uint64_t) step)
-		{
-			Word		remainder = value % step;
-
-			start = value - (remainder < 0 ? remainder + step : remainder);
-		}
-		result[i] = start;
-	}
-}

@@ -58,11 +58,4 @@ typedef enum KernelOp
 /* Returns the kernel for an operation, or NULL if there is none. */
 extern Kernel kernel_find(KernelDomain domain, KernelOp op);
 
-/*
- * Rounds count integers down to a multiple of step, which must be positive.
- * Values next to the limits of int64_t, which may denote infinity, are kept.
- */
-extern void kernel_round_down(const Word *values, int64_t step, Word *result,
-							  uint32_t count);
-
 #endif							/* LAKE_ARITHMETIC_H */

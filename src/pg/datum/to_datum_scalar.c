@@ -348,21 +348,23 @@ text_is_plain(LakeBytes text)
 {
 	const uint64 ones = UINT64CONST(0x0101010101010101);
 	const uint64 highs = UINT64CONST(0x8080808080808080);
-	size_t		i = 0;
+	uint64		word;
+	uint64		flags = 0;
 
-	for (; i + sizeof(uint64) <= text.len; i += sizeof(uint64))
+	if (text.len < sizeof word)
 	{
-		uint64		word = bits_load_u64le(text.data + i);
-
-		if (((word - ones) | word) & highs)
-			return false;
+		for (size_t i = 0; i < text.len; i++)
+			flags |= (uint8) (text.data[i] - 1) | text.data[i];
+		return flags < 0x80;
 	}
-	for (; i < text.len; i++)
+	for (size_t i = 0; i < text.len - sizeof word; i += sizeof word)
 	{
-		if ((uint8) (text.data[i] - 1) >= 0x7f)
-			return false;
+		word = bits_load_u64le(text.data + i);
+		flags |= (word - ones) | word;
 	}
-	return true;
+	/* The last word overlaps, because a loop over single bytes is hard to predict. */
+	word = bits_load_u64le(text.data + text.len - sizeof word);
+	return ((flags | (word - ones) | word) & highs) == 0;
 }
 
 /* Validates text in steps that end between two characters. */

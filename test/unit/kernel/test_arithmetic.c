@@ -127,30 +127,11 @@ returns_the_first_row_that_is_not_done(LakeArena *arena)
 	CHECK(result[0] == 4 && result[1] == 3);
 }
 
-static void
-rounds_down_except_at_the_limits(LakeArena *arena)
-{
-	Word	   *values = word_alloc(arena, VECTOR_ROWS);
-	Word	   *result = word_alloc(arena, VECTOR_ROWS);
-
-	for (int i = 0; i < VECTOR_ROWS; i++)
-		values[i] = pick(4) == 0 ? integers[pick(LENGTH(integers))] : (Word) pick(300) - 150;
-	kernel_round_down(values, 60, result, VECTOR_ROWS);
-	for (int i = 0; i < VECTOR_ROWS; i++)
-	{
-		if (values[i] == INT64_MAX || values[i] <= INT64_MIN + 1)
-			CHECK_INT(result[i], values[i]);
-		else
-			CHECK(result[i] % 60 == 0 && result[i] <= values[i] && values[i] - result[i] < 60);
-	}
-}
-
 static const UnitTest tests[] = {
 	UNIT(integers_stop_at_overflow),
 	UNIT(doubles_stop_at_unusual_results),
 	UNIT(decimals_have_the_scale_of_sql),
 	UNIT(returns_the_first_row_that_is_not_done),
-	UNIT(rounds_down_except_at_the_limits),
 };
 
 UNIT_MAIN(tests)

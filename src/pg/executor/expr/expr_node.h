@@ -21,7 +21,6 @@ typedef struct ExprScope
 {
 	ScanState  *node;			/* Vars are attributes of its scan tuple */
 	int			first_attribute;	/* the index of the source's column 0 */
-	ExprContext *econtext;		/* for the row evaluator; created on demand */
 	List	   *caches;			/* the WordCaches of all expressions */
 	bool		has_params;		/* does an expression depend on parameters? */
 } ExprScope;

@@ -2,8 +2,7 @@
  * Compiles expressions for evaluation on batches.
  *
  * Columns, constants and conditional expressions are handled here and in
- * expr_branch.c, and the operators that have a kernel in expr_kernel.c.  Any
- * other subexpression goes to PostgreSQL's evaluator as a whole; see expr_row.c.
+ * expr_branch.c, arithmetic in expr_kernel.c, and everything else in expr_call.c.
  */
 #include "postgres.h"
 
@@ -16,8 +15,8 @@
 #include "kernel/word_cache.h"
 #include "pg/executor/expr/batch_attempt.h"
 #include "pg/executor/expr/expr_branch.h"
+#include "pg/executor/expr/expr_call.h"
 #include "pg/executor/expr/expr_kernel.h"
-#include "pg/executor/expr/expr_row.h"
 #include "pg/executor/expr/vector_expr.h"
 #include "pg/executor/expr/vector_type.h"
 #include "pg/util/runtime_pg.h"
@@ -194,7 +193,7 @@ compile_call(ExprScope *scope, Expr *expr, const List *args)
 	return kernel_call_create(&call, vector_expr_compile_list(scope, args));
 }
 
-/* Returns NULL if the expression must be left to the row evaluator. */
+/* Returns NULL if the expression must be left to expr_call.c. */
 static VectorExpr *
 compile_natively(ExprScope *scope, Expr *expr)
 {
@@ -236,10 +235,14 @@ VectorExpr *
 vector_expr_compile(ExprScope *scope, Expr *expr)
 {
 	VectorExpr *result;
+	Call		call;
 
 	check_stack_depth();
 	result = compile_natively(scope, expr);
-	return result != NULL ? result : row_expr_create(scope, expr);
+	if (result != NULL)
+		return result;
+	call = call_analyze(expr);
+	return call_create(scope, &call, vector_expr_compile_list(scope, call.inputs));
 }
 
 List *
