@@ -51,6 +51,7 @@
 #include "pg/planner/vector/subplan_cache.h"
 #include "pg/planner/vector/window_path.h"
 #include "pg/planner/vector/sets_path.h"
+#include "pg/planner/vector/unnest_path.h"
 #include "pg/planner/whole_row.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
@@ -155,6 +156,7 @@ lake_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOp
 		next_join_paths(root, joinrel, outer, inner, type, extra);
 	changelog_join_add_path(root, joinrel, outer, inner, type, extra);
 	vector_join_add_paths(root, joinrel, outer, inner, type, extra);
+	vector_unnest_add_paths(root, joinrel, outer, inner, type, extra);
 }
 
 static void
@@ -163,6 +165,7 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 {
 	if (next_upper_paths != NULL)
 		next_upper_paths(root, stage, input, output, extra);
+	vector_unnest_replace_paths(root, stage == UPPERREL_FINAL ? output : input);
 	vector_agg_add_paths(root, stage, input, output, extra);
 	vector_sets_add_paths(root, stage, input, output, extra);
 	vector_sort_add_paths(root, stage, input, output);

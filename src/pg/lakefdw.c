@@ -30,6 +30,7 @@
 #include "pg/executor/sort/sort_node.h"
 #include "pg/executor/vector/cte_node.h"
 #include "pg/executor/vector/join_node.h"
+#include "pg/executor/vector/unnest_node.h"
 #include "pg/executor/window/window_node.h"
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
@@ -65,6 +66,7 @@ _PG_init(void)
 	join_node_init();
 	sort_node_init();
 	window_node_init();
+	unnest_node_init();
 	queue_scan_init();
 	inserter_init();
 	launcher_init();

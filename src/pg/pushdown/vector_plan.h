@@ -16,6 +16,7 @@
 #define VECTOR_AGG_NAME		"LakeVectorAgg"
 #define VECTOR_CTE_NAME		"LakeVectorCteScan"
 #define VECTOR_JOIN_NAME	"LakeVectorHashJoin"
+#define VECTOR_UNNEST_NAME	"LakeVectorUnnest"
 
 /* Indexes of the items in custom_private */
 typedef enum VectorPrivate

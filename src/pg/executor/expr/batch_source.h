@@ -18,6 +18,14 @@ typedef struct BatchAttempt BatchAttempt;
 /* See pg/executor/vector/runtime_filter.h. */
 typedef struct RuntimeFilter RuntimeFilter;
 
+/* The elements of several arrays, which can be more than VECTOR_ROWS */
+typedef struct ElementList
+{
+	uint32		count;
+	const uint32 *rows;			/* for each, the position of its array */
+	WordColumn	elements;
+} ElementList;
+
 struct BatchSource
 {
 	/*
@@ -51,7 +59,23 @@ struct BatchSource
 	 * be NULL.
 	 */
 	bool		(*add_filter) (BatchSource *source, int column, RuntimeFilter *filter);
+
+	/*
+	 * Like fetch, but takes apart a column of arrays without building them,
+	 * and raises errors at once.  Returns false if it cannot.  May be NULL.
+	 */
+	bool		(*fetch_elements) (BatchSource *source, int column, const uint32 *rows,
+								   uint32 count, ElementList *result);
 };
+
+/* A negative column stands for a computed one. */
+static inline bool
+batch_source_fetch_elements(BatchSource *source, int column, const uint32 *rows, uint32 count,
+							ElementList *result)
+{
+	return column >= 0 && source->fetch_elements != NULL &&
+		source->fetch_elements(source, column, rows, count, result);
+}
 
 static inline void
 batch_source_rewind(BatchSource *source)

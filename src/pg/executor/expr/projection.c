@@ -87,6 +87,18 @@ projection_fetch(BatchSource *source, int column, const uint32 *rows, uint32 cou
 					  attempt);
 }
 
+static bool
+projection_fetch_elements(BatchSource *source, int column, const uint32 *rows, uint32 count,
+						  ElementList *result)
+{
+	Projection *self = (Projection *) source;
+
+	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
+	return batch_source_fetch_elements(self->input,
+									   vector_expr_column(list_nth(self->exprs, column)),
+									   rows, count, result);
+}
+
 static void
 projection_rewind(BatchSource *source)
 {
@@ -114,7 +126,8 @@ projection_create(ExprScope *scope, BatchSource *input, List *quals, List *exprs
 
 	self->source = (BatchSource)
 	{
-		projection_next, projection_fetch, projection_rewind, projection_add_filter
+		projection_next, projection_fetch, projection_rewind, projection_add_filter,
+			projection_fetch_elements
 	};
 	self->scope = scope;
 	self->input = input;

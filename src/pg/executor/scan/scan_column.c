@@ -21,6 +21,7 @@
 #include "data/read/task_reader.h"
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
+#include "pg/datum/to_datum_nested.h"
 #include "pg/datum/typemap.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_member.h"
@@ -34,6 +35,9 @@
  */
 #define RUN_BYTES ((Size) 16 << 20)
 
+/* The most list elements that are converted without their arrays */
+#define MAX_ELEMENTS 16384
+
 /* The source of the values to convert */
 typedef struct ColumnInput
 {
@@ -42,6 +46,7 @@ typedef struct ColumnInput
 	const uint32 *selection;	/* batch row for each of column->values */
 	MemoryContext context;		/* for Datums */
 	Size		budget;			/* for them; 0 for the rest of RUN_BYTES */
+	const LakeVector *vector;	/* if not NULL, replaces the reader's column */
 } ColumnInput;
 
 /* Returns how many bytes of RUN_BYTES are still available. */
@@ -63,7 +68,7 @@ convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 {
 	const uint32 *selection = input->selection + first;
 	MemoryContext caller = MemoryContextSwitchTo(input->context);
-	const LakeVector *vector =
+	const LakeVector *vector = input->vector != NULL ? input->vector :
 		task_reader_column_rows(input->reader, input->index, selection, count);
 
 	count = column_converter_convert(column->converter, vector, selection,
@@ -317,6 +322,46 @@ scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, 
 		convert(&target, &input, 0, count);
 	*max_bytes -= Min(*max_bytes, Max(MemoryContextMemAllocated(input.context, false), before) - before);
 	return converted == count;
+}
+
+int
+scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint32 *rows,
+						   uint32 count, uint32 **owners, Datum **values, bool **nulls)
+{
+	const ColumnConverter *converter = column->converter;
+	ColumnInput input = {scan->binding.reader, column - scan->binding.columns,
+	.context = CurrentMemoryContext, .budget = RUN_BYTES / 2};
+	ScanColumn	target = {0};
+	const LakeVector *lists;
+	uint32	   *elements;
+	uint64		total = 0;
+
+	if (column->extract != NULL || converter->array == NULL || converter->domain != NULL ||
+		converter->type->kind != LAKE_LIST || converter->array->dimensions != 1)
+		return -1;
+	lists = task_reader_column_rows(input.reader, input.index, rows, count);
+	for (uint32 i = 0; i < count; i++)
+		total += lists->offsets[rows[i] + 1] - lists->offsets[rows[i]];
+	if (total > MAX_ELEMENTS)
+		return -1;
+	input.vector = lists->children[0];
+	input.selection = elements = palloc(total * sizeof *elements);
+	target.converter = converter->array->element;
+	target.values = *values = palloc(total * sizeof **values);
+	target.nulls = *nulls = palloc(total);
+	*owners = palloc(total * sizeof **owners);
+	total = 0;
+	for (uint32 i = 0; i < count; i++)
+	{
+		uint32		end = vector_is_null(lists, rows[i]) ? 0 : lists->offsets[rows[i] + 1];
+
+		for (uint32 element = lists->offsets[rows[i]]; element < end; element++)
+		{
+			(*owners)[total] = i;
+			elements[total++] = element;
+		}
+	}
+	return total == 0 || try_convert(&target, &input, 0, total) == total ? (int) total : -1;
 }
 
 uint32

@@ -32,6 +32,14 @@ extern bool scan_column_fetch(LakeScan *scan, const ScanColumn *column, const ui
 							  bool *nulls);
 
 /*
+ * Converts the elements of count rows of a list column, and returns their number.  Sets
+ * three palloc'd arrays; *owners has the position in rows to which each belongs.  Returns
+ * -1 if the column must be converted to arrays instead.
+ */
+extern int	scan_column_fetch_elements(LakeScan *scan, const ScanColumn *column, const uint32 *rows,
+									   uint32 count, uint32 **owners, Datum **values, bool **nulls);
+
+/*
  * Converts the selected rows of the reader's column number index into
  * column->values and nulls, allocating in context.  Values that cannot be
  * converted become NULL.  Returns the number of rows done, which is at least

@@ -307,6 +307,13 @@ plan_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Ba
 	return input->fetch(input, column, rows, count, attempt);
 }
 
+static bool
+plan_fetch_elements(BatchSource *source, int column, const uint32 *rows, uint32 count,
+					ElementList *result)
+{
+	return batch_source_fetch_elements(((PlanSource *) source)->input, column, rows, count, result);
+}
+
 static void
 plan_rewind(BatchSource *source)
 {
@@ -338,6 +345,7 @@ create_source(PlanState *plan, bool subplans_are_stable)
 		return row_source_create(plan);
 	self = palloc(sizeof *self);
 	*self = (PlanSource) {{plan_next, plan_fetch, plan_rewind, plan_add_filter}, plan, input};
+	self->source.fetch_elements = plan_fetch_elements;
 	return &self->source;
 }
 

@@ -21,6 +21,7 @@
 #include "utils/timestamp.h"
 
 #include "kernel/vector_words.h"
+#include "pg/datum/to_datum_nested.h"
 #include "pg/executor/expr/batch_attempt.h"
 #include "pg/executor/expr/vector_expr.h"
 #include "pg/executor/expr/vector_type.h"
@@ -212,6 +213,41 @@ scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 co
 	return scan_fetch_words(self->scan, column, self->types[column],
 							word_select_rows(lake_current_arena(), self->rows, rows, count), count,
 							self->is_filtering || attempt->defers_errors, attempt);
+}
+
+static bool
+scan_source_fetch_elements(BatchSource *source, int attribute, const uint32 *rows, uint32 count,
+						   ElementList *result)
+{
+	ScanSource *self = (ScanSource *) source;
+	LakeScan   *scan = self->scan;
+	const ScanColumn *column = scan->binding.columns;
+	const ScanColumn *end = column + scan->binding.column_count;
+	const ArrayConverter *array;
+	LakeErrorContext errctx;
+	uint32	   *owners;
+	Datum	   *values;
+	bool	   *nulls;
+	int			total;
+
+	if (unlikely(scan->binding.pending != NULL))
+		pending_scan_check(scan);
+	while (column < end && column->attribute != attribute)
+		column++;
+	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
+	lake_context_push(&errctx, "scanning", scan->version.title);
+	total = column == end ? -1 :
+		scan_column_fetch_elements(scan, column, rows, count, &owners, &values, &nulls);
+	lake_context_pop(&errctx);
+	if (total < 0)
+		return false;
+	array = column->converter->array;
+	*result = (ElementList) {total, owners};
+	result->elements = vector_type_column(vector_type_create(array->element_oid), values, nulls,
+										  total);
+	if (result->elements.generation == GENERATION_NONE)
+		result->elements.generation = array->element->generation;
+	return true;
 }
 
 /* ---- run-time filters ---- */
@@ -488,7 +524,8 @@ scan_source_create(ForeignScanState *node)
 	self = palloc0(sizeof *self);
 	self->source = (BatchSource)
 	{
-		scan_source_next, scan_source_fetch, scan_source_rewind, scan_source_add_filter
+		scan_source_next, scan_source_fetch, scan_source_rewind, scan_source_add_filter,
+			scan_source_fetch_elements
 	};
 	self->scan = node->fdw_state;
 	self->types = palloc0(sizeof *self->types * scan_desc(self)->natts);
