@@ -50,12 +50,35 @@ has_only_level(Node *expr, int level)
 	return contain_vars_of_level(expr, level) && !contain_vars_of_level(expr, 1 - level);
 }
 
+/* Adds one side of an equality to GROUP BY.  A value on the other matches at most one group. */
+static TargetEntry *
+group_by_operand(Query *query, const OpExpr *clause, int side)
+{
+	SortGroupClause *group = makeNode(SortGroupClause);
+	Node	   *key = copyObject(list_nth(clause->args, side));
+	Oid			operators[2];
+	TargetEntry *entry;
+
+	if (exprCollation(key) != clause->inputcollid)
+		key = (Node *) makeRelabelType((Expr *) key, exprType(key), exprTypmod(key),
+									   clause->inputcollid, COERCE_IMPLICIT_CAST);
+	entry = query_add_column(query, key);
+	get_compatible_hash_operators(clause->opno, &operators[0], &operators[1]);
+	group->tleSortGroupRef = assignSortGroupRef(entry, query->targetList);
+	group->eqop = operators[side];
+	group->sortop = get_ordering_op_for_equality_op(group->eqop, false);
+	group->hashable = true;
+	query->groupClause = lappend(query->groupClause, group);
+	return entry;
+}
+
 /* Makes a grouping key of a conjunct of WHERE.  Returns false if it is not suitable. */
 static bool
 add_key(GroupedJoin *join, OpExpr *clause)
 {
-	SortGroupClause *group = makeNode(SortGroupClause);
 	Node	   *key;
+	Oid			left;
+	Oid			right;
 
 	if (!IsA(clause, OpExpr) || list_length(clause->args) != 2 ||
 		checkExprHasSubLink((Node *) clause) || contain_aggs_of_level((Node *) clause, 1))
@@ -69,17 +92,9 @@ add_key(GroupedJoin *join, OpExpr *clause)
 		!OidIsValid(get_commutator(clause->opno)) ||
 		exprType(key) == RECORDOID ||
 		!op_hashjoinable(clause->opno, exprType(key)) || !op_strict(clause->opno) ||
-		!get_compatible_hash_operators(clause->opno, NULL, &group->eqop))
+		!get_compatible_hash_operators(clause->opno, &left, &right))
 		return false;
-	/* A row must find at most one group, so groups are formed in the join's collation. */
-	if (exprCollation(key) != clause->inputcollid)
-		key = (Node *) makeRelabelType((Expr *) key, exprType(key), exprTypmod(key),
-									   clause->inputcollid, COERCE_IMPLICIT_CAST);
-	group->tleSortGroupRef = assignSortGroupRef(query_add_column(join->inner.query, key),
-												join->inner.query->targetList);
-	group->sortop = get_ordering_op_for_equality_op(group->eqop, false);
-	group->hashable = true;
-	join->inner.query->groupClause = lappend(join->inner.query->groupClause, group);
+	group_by_operand(join->inner.query, clause, 1);
 	IncrementVarSublevelsUp(linitial(clause->args), -1, 1);
 	join->outer_keys = lappend(join->outer_keys, linitial(clause->args));
 	join->clauses = lappend(join->clauses, clause);
@@ -263,7 +278,7 @@ move_cte_references(Node *node, void *arg)
 	return false;
 }
 
-/* Adds the condition "(inner keys) IN (SELECT outer keys FROM callers)". */
+/* Adds the condition "(inner keys) IN (SELECT DISTINCT outer keys FROM callers)". */
 static void
 restrict_keys(GroupedJoin *join, Query *callers)
 {
@@ -279,10 +294,10 @@ restrict_keys(GroupedJoin *join, Query *callers)
 		Param	   *column = makeNode(Param);
 
 		column->paramkind = PARAM_SUBLINK;
-		column->paramid = query_add_column(callers, key)->resno;
+		column->paramid = group_by_operand(callers, clause, 0)->resno;
 		column->paramtype = exprType(key);
 		column->paramtypmod = exprTypmod(key);
-		column->paramcollid = exprCollation(key);
+		column->paramcollid = clause->inputcollid;
 		column->location = -1;
 		test = make_and_qual(test, (Node *)
 							 make_opclause(get_commutator(clause->opno), BOOLOID, false,
