@@ -19,6 +19,8 @@
 #include "pg/executor/expr/vector_type.h"
 #include "pg/util/lake_objects.h"
 
+#define PREFETCH_ROWS 8
+
 typedef struct KernelExpr
 {
 	VectorExpr	expr;
@@ -263,6 +265,30 @@ call_function(KernelExpr *self, Word left, Word right)
 	return vector_type_word(self->result_type, result, NULL);
 }
 
+static inline bool
+is_wide_numeric(const VectorType *type, Word word)
+{
+	return type->kind == DATUM_NUMERIC && word != 0 && !packed_is_valid(word);
+}
+
+/*
+ * Returns the number of rows to offer to the kernel.  Wide numerics, such as averages, come
+ * in large numbers, and a kernel would try a whole block of rows again after each.
+ */
+static uint32
+count_ordinary_rows(const KernelRows *rows)
+{
+	const VectorType *type = rows->expr->arg_types[0];
+	uint32		end = rows->done;
+
+	if (end == 0 || type->kind != DATUM_NUMERIC)
+		return rows->count - end;
+	while (end < rows->count && !is_wide_numeric(type, rows->left[end]) &&
+		   !is_wide_numeric(rows->expr->arg_types[rows->expr->right != NULL], rows->right[end]))
+		end++;
+	return end - rows->done;
+}
+
 /* Advances to a row that needs the function.  Returns false at the end. */
 static bool
 run_kernel(KernelRows *rows)
@@ -272,7 +298,7 @@ run_kernel(KernelRows *rows)
 		uint32		i = rows->done;
 
 		rows->done += rows->expr->kernel(rows->operands[0] + i, rows->operands[1] + i,
-										 rows->values + i, rows->count - i);
+										 rows->values + i, count_ordinary_rows(rows));
 		if (rows->done == rows->count)
 			break;
 		if (!word_is_null(&rows->result, rows->done))
@@ -290,7 +316,12 @@ finish_rows(void *arg)
 	do
 	{
 		uint32		i = rows->done++;
+		uint32		ahead = Min(i + PREFETCH_ROWS, rows->count - 1);
+		Word		next = packed_is_valid(rows->left[ahead]) ? rows->right[ahead] : rows->left[ahead];
 
+		/* Values from a hash table are scattered. */
+		if (is_wide_numeric(rows->expr->arg_types[0], next))
+			__builtin_prefetch(word_to_pointer(next));
 		rows->values[i] = call_function(rows->expr, rows->left[i], rows->right[i]);
 		rows->bytes += vector_type_size(rows->expr->result_type, rows->values[i]);
 	} while (rows->bytes <= rows->max_bytes && run_kernel(rows));
