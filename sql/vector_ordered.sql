@@ -36,7 +36,7 @@ SELECT verify_agg(format('SELECT k, %s, sum(id) FROM @ GROUP BY k', call)) FROM 
     'string_agg(DISTINCT s, '',''), array_agg(DISTINCT f ORDER BY f DESC), array_agg(DISTINCT wide), string_agg(DISTINCT s, b::text)',
     'array_agg(DISTINCT 1), stddev(DISTINCT n), max(DISTINCT s), sum(q ORDER BY id), count(DISTINCT n ORDER BY n)',
     'array_agg(ARRAY[id, n] ORDER BY q) FILTER (WHERE k > 4), array_agg((s, id) ORDER BY wide)',
-    'json_object_agg(s, id)']) call;
+    'array_agg(CASE WHEN b THEN ARRAY[id] END)']) call;
 SELECT verify_agg('SELECT k, b, string_agg(DISTINCT s, ''''), percentile_cont(0.5) WITHIN GROUP (ORDER BY q) FROM @ GROUP BY CUBE (k, b)');
 SELECT verify_agg('SELECT k, array_agg(id ORDER BY id) FROM @ GROUP BY k HAVING percentile_disc(0.5) WITHIN GROUP (ORDER BY n) > 0');
 SELECT verify_agg('SELECT g, (SELECT (string_agg(s, '''' ORDER BY id), percentile_disc(0.5) WITHIN GROUP (ORDER BY id))::text FROM @ WHERE id < g * 3)

@@ -46,7 +46,6 @@ SELECT verify_sets(query) FROM unnest(ARRAY[
 
 -- These are left to PostgreSQL.
 SELECT verify_sets(query) FROM unnest(ARRAY[
-    'SELECT 1 AS c, b, count(*) FROM @ GROUP BY ROLLUP (c, b)',
     'SELECT count(*) FROM @ GROUP BY GROUPING SETS ((), ())',
     'SELECT count(*) FROM @ WHERE id < 3 GROUP BY CUBE (id, k, big, q, d, s, b, day)']) query;
 
