@@ -28,6 +28,7 @@
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/sort_link.h"
 #include "pg/executor/vector/full_consumption.h"
+#include "pg/executor/vector/jit_choice.h"
 #include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
 #include "pg/merge/merge_execute.h"
@@ -41,7 +42,6 @@
 #include "pg/planner/member_placeholders.h"
 #include "pg/planner/not_null.h"
 #include "pg/planner/planner_hook.h"
-#include "pg/planner/source_path.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/vector/agg_path.h"
 #include "pg/planner/vector/cte_path.h"
@@ -52,6 +52,9 @@
 #include "pg/planner/vector/window_path.h"
 #include "pg/planner/vector/sets_path.h"
 #include "pg/planner/vector/unnest_path.h"
+#include "pg/planner/vector/source_path.h"
+#include "pg/planner/vector/subquery_path.h"
+#include "pg/planner/vector/underestimate.h"
 #include "pg/planner/whole_row.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
@@ -117,7 +120,7 @@ lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
 		next_relation_info(root, relid, is_parent, rel);
 	not_null_mask(root, relid, rel);
 	member_placeholders_add(root, relid, is_parent, rel);
-	plan_note_relation(rel);
+	plan_note_relation(root, rel);
 	if (root->parse->commandType == CMD_MERGE)
 		whole_row_add_to_merge(root, relid, rel);
 }
@@ -142,6 +145,8 @@ lake_relation_paths(PlannerInfo *root, RelOptInfo *rel, Index index, RangeTblEnt
 		files_scan_add_path(rel, rte);
 	else if (rte->rtekind == RTE_CTE)
 		vector_cte_add_path(root, rel, rte);
+	else if (rte->rtekind == RTE_SUBQUERY)
+		subquery_path_add(root, rel, rte);
 	else if (lake_use_mirrors && rte->rtekind == RTE_RELATION)
 		source_paths_add(root, rel, rte);
 	if (next_relation_paths != NULL)
@@ -157,6 +162,7 @@ lake_join_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOp
 	changelog_join_add_path(root, joinrel, outer, inner, type, extra);
 	vector_join_add_paths(root, joinrel, outer, inner, type, extra);
 	vector_unnest_add_paths(root, joinrel, outer, inner, type, extra);
+	underestimate_prune_joins(root, joinrel);
 }
 
 static void
@@ -173,6 +179,8 @@ lake_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
 		subplan_cache_add(root, output);
 	if (stage == UPPERREL_WINDOW)
 		vector_window_add_path(root, input, output);
+	if (stage == UPPERREL_GROUP_AGG || stage == UPPERREL_DISTINCT)
+		underestimate_prune_groupings(root, input, output);
 	if (stage == UPPERREL_FINAL && root->parse->onConflict != NULL)
 		upsert_accept_target(root);
 	if (stage == UPPERREL_FINAL && root->parse->commandType == CMD_MERGE)
@@ -218,6 +226,9 @@ lake_executor_start(QueryDesc *query, int eflags)
 	pending_scan_disable_workers(query, false);
 	if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
 		lock_start_query(query);
+	/* The planner hook would miss the statement that loads the library. */
+	if (query->plannedstmt->jitFlags != 0)
+		jit_choice_revise(query->plannedstmt);
 	if (may_merge)
 		merge_before_start(query);
 	next_executor_start(query, eflags);

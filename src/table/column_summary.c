@@ -210,7 +210,7 @@ compare_ranges(const void *a, const void *b)
  * rows.
  */
 static double
-estimate_distinct(ColumnSummary *summary)
+estimate_distinct(ColumnSummary *summary, bool *is_guessed)
 {
 	const LakeType *type = summary->type;
 	SummaryRange *ranges = summary->ranges.items;
@@ -241,6 +241,7 @@ estimate_distinct(ColumnSummary *summary)
 		return distinct <= FEW_DISTINCT ? distinct : 0;
 	if (total_width <= summary->known_rows * 4)
 		return distinct;
+	*is_guessed = true;
 	return fmax(summary->known_rows / 10, 1);
 }
 
@@ -411,7 +412,7 @@ column_summary_finish(ColumnSummary *summary, LakeArena *arena,
 	 */
 	if (summary->unknown_rows > summary->known_rows)
 		return;
-	estimate->distinct = estimate_distinct(summary);
+	estimate->distinct = estimate_distinct(summary, &estimate->is_distinct_guessed);
 	if (!summary->has_bounds)
 		return;
 	make_quantiles(summary, arena, &estimate->quantiles);

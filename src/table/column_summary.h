@@ -18,6 +18,7 @@ typedef struct ColumnEstimate
 {
 	double		null_fraction;	/* -1 if unknown */
 	double		distinct;		/* distinct non-NULL values; 0 if unknown */
+	bool		is_distinct_guessed;	/* the bounds are too wide to tell */
 
 	/*
 	 * Ascending bounds of an equal-depth histogram, in the layout given in

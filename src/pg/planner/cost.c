@@ -69,6 +69,8 @@
 /* Row count to assume if nothing is known */
 #define UNKNOWN_ROWS 1000.0
 
+double		cost_gather_factor = 1;
+
 const Predicate *
 cost_known_predicate(PushScope *scope, const List *quals,
 					 void (*prepare) (void *arg, const RestrictInfo *qual))
@@ -441,10 +443,18 @@ cost_parallel_divisor(int workers)
 		workers;
 }
 
+void
+cost_scale_gather(double factor)
+{
+	parallel_setup_cost *= factor / cost_gather_factor;
+	cost_gather_factor = factor;
+}
+
 Cost
 cost_start_workers(int workers)
 {
-	return parallel_setup_cost * (WORKERS_START_FACTOR + WORKER_START_FACTOR * workers);
+	return parallel_setup_cost / cost_gather_factor *
+		(WORKERS_START_FACTOR + WORKER_START_FACTOR * workers);
 }
 
 /*

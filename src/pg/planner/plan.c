@@ -35,6 +35,7 @@
 #include "pg/planner/changelog_query.h"
 #include "pg/planner/composite_key.h"
 #include "pg/planner/cost.h"
+#include "pg/planner/key_overlap.h"
 #include "pg/planner/member_columns.h"
 #include "pg/planner/mirror_path.h"
 #include "pg/planner/not_null.h"
@@ -502,6 +503,7 @@ lakeGetForeignPaths(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	add_parallel_path(root, baserel);
 	param_paths_add(root, baserel);
 	composite_keys_estimate(root, baserel);
+	key_overlap_estimate(root, baserel);
 }
 
 /* Is this count(*), min or max, with no FILTER or partial aggregation? */

@@ -19,12 +19,22 @@
 #include "pg/config/guc.h"
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_query.h"
+#include "pg/planner/cost.h"
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/rewrite/query_rewrite.h"
 #include "pg/planner/time_travel.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
+
+/*
+ * Workers use CPU time to start, and repeat some of each other's work.  A vectorized query
+ * that takes less than about 0.2 s gains too little for that, so each Gather costs this
+ * many times parallel_setup_cost.  A power of two lets us restore the setting exactly.
+ */
+#define GATHER_FACTOR 16.0
+
+#define FEW_SUBPLAN_CALLS 10000
 
 /* Is plan_query() running, and will it therefore restore constraint_exclusion? */
 static bool is_planning = false;
@@ -99,6 +109,24 @@ convert_calls(Node *node, void *arg)
 							 QTW_IGNORE_JOINALIASES);
 }
 
+/* What plan_query() changes for the duration of one statement */
+typedef struct PlannerState
+{
+	bool		is_planning;
+	bool		reads_lake;
+	int			constraint_exclusion;
+	double		gather_factor;
+} PlannerState;
+
+static void
+set_state(const PlannerState *state)
+{
+	is_planning = state->is_planning;
+	plan_reads_lake = state->reads_lake;
+	constraint_exclusion = state->constraint_exclusion;
+	cost_scale_gather(state->gather_factor);
+}
+
 /*
  * CHECK constraints are verified only for the current rows, so constraint exclusion
  * could skip rows of other versions.  convert_entry() and plan_note_relation() turn it off
@@ -109,30 +137,62 @@ plan_query(planner_hook_type planner, Query *query, const char *text, int option
 		   ParamListInfo params)
 {
 	Oid			view_owner = InvalidOid;
-	int			saved_exclusion = constraint_exclusion;
-	bool		was_planning = is_planning;
-	PlannedStmt *plan;
+	PlannerState outer = {is_planning, plan_reads_lake, constraint_exclusion, cost_gather_factor};
+	PlannedStmt *volatile plan;
 
 	PG_TRY();
 	{
-		is_planning = true;
+		set_state(&(PlannerState) {true, false, constraint_exclusion, 1});
 		convert_calls((Node *) query, &view_owner);
 		query_rewrite(query);
 		plan = planner(query, text, options, params);
 	}
-	PG_FINALLY();
+	PG_CATCH();
 	{
-		is_planning = was_planning;
-		constraint_exclusion = saved_exclusion;
+		set_state(&outer);
+		PG_RE_THROW();
 	}
 	PG_END_TRY();
+	set_state(&outer);
 	return plan;
 }
 
-void
-plan_note_relation(RelOptInfo *rel)
+/*
+ * An EXISTS under OR can be run for each row or be hashed.  The planner decides that last,
+ * and until then uses the cost of the first alternative.  Scanning a lake table for each
+ * row costs so much that the rest of the plan would no longer count, so this tree walker
+ * puts the hashed alternative first.
+ */
+static bool
+prefer_hashed_subplans(Node *node, void *arg)
 {
-	if (rel->fdwroutine != NULL && is_planning && guc_selects_version() && plan_is_lake_rel(rel) &&
+	if (node != NULL && IsA(node, AlternativeSubPlan))
+	{
+		List	   *plans = ((AlternativeSubPlan *) node)->subplans;
+		SubPlan    *first = linitial(plans);
+		SubPlan    *last = llast(plans);
+
+		if (last->useHashTable && last->startup_cost < first->per_call_cost * FEW_SUBPLAN_CALLS)
+		{
+			linitial(plans) = last;
+			llast(plans) = first;
+		}
+	}
+	return expression_tree_walker(node, prefer_hashed_subplans, arg);
+}
+
+void
+plan_note_relation(PlannerInfo *root, RelOptInfo *rel)
+{
+	if (lake_enable_vectorized && root->parse->hasSubLinks && !IS_OTHER_REL(rel) &&
+		(plan_reads_lake || plan_is_lake_rel(rel)))
+		prefer_hashed_subplans((Node *) root->parse->jointree, NULL);
+	if (!is_planning || !plan_is_lake_rel(rel))
+		return;
+	plan_reads_lake = true;
+	if (lake_enable_vectorized)
+		cost_scale_gather(GATHER_FACTOR);
+	if (guc_selects_version() &&
 		(IS_OTHER_REL(rel) || constraint_exclusion == CONSTRAINT_EXCLUSION_ON))
 		constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;
 }

@@ -15,6 +15,8 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 
+bool		plan_reads_lake = false;
+
 bool
 plan_try_estimate(const LakePlan *plan, void (*function) (void *arg), void *arg)
 {

@@ -45,7 +45,15 @@ typedef struct LakePlan
 	/* Column statistics, set by statistics.c */
 	Bitmapset  *summarized;		/* attributes already considered */
 	HeapTuple  *statistics;		/* by attnum - 1; array or entry may be NULL */
+	bool		has_failed_sample;
+	bool		has_paths;		/* as of the last request for statistics */
 } LakePlan;
+
+/*
+ * Has the planner met a lake table in the current statement?  This stays false for the
+ * statement that loads the library.
+ */
+extern bool plan_reads_lake;
 
 /*
  * Calls function(arg), which reads the table's metadata to refine an estimate.

@@ -1,6 +1,6 @@
 /*
  * Column statistics for tables that have not been analyzed, derived from the
- * per-file bounds in table metadata.
+ * per-file bounds in table metadata and, for large queries, from a sample.
  *
  * get_relation_stats_hook supplies them as a synthetic pg_statistic row, so
  * that the standard estimators handle ranges, equality, LIKE, joins and GROUP
@@ -21,6 +21,7 @@
 #include "nodes/pathnodes.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
+#include "optimizer/restrictinfo.h"
 #include "parser/parsetree.h"
 #include "utils/array.h"
 #include "utils/date.h"
@@ -34,6 +35,8 @@
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
 #include "pg/planner/rel_info.h"
+#include "pg/planner/sample_rows.h"
+#include "pg/planner/sample_stats.h"
 #include "pg/planner/statistics.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
@@ -50,6 +53,12 @@
  * result fits in the metadata cache.
  */
 #define MAX_FILES_TO_SUMMARIZE 100000
+
+/* If the bounds allow this many times the distinct values of a sample, they have gaps. */
+#define SPARSE_FACTOR 4
+
+/* If the bounds leave fewer rows than this for each value, we take the column for a key. */
+#define MIN_ROWS_PER_SKEWED_VALUE 8
 
 /*
  * Declared types that preserve the sort order of a lake type. min and max are
@@ -164,21 +173,51 @@ quantile_array(const LakeColumn *column, Oid base, LakeVector *quantiles,
 						   type->typbyval, type->typalign);
 }
 
+/* The columns of a pg_statistic row */
+typedef struct StatisticRow
+{
+	Datum		values[Natts_pg_statistic];
+	bool		nulls[Natts_pg_statistic];
+	int			slot_count;
+} StatisticRow;
+
+static void
+add_slot(StatisticRow *row, const LakeColumn *column, int kind, const ArrayType *numbers,
+		 const ArrayType *values)
+{
+	TypeCacheEntry *type = lookup_type_cache(getBaseType(column->type_oid),
+											 TYPECACHE_LT_OPR | TYPECACHE_EQ_OPR);
+	int			slot = row->slot_count++;
+
+	row->values[Anum_pg_statistic_stakind1 - 1 + slot] = Int16GetDatum(kind);
+	row->values[Anum_pg_statistic_staop1 - 1 + slot] =
+		ObjectIdGetDatum(kind == STATISTIC_KIND_MCV ? type->eq_opr : type->lt_opr);
+	row->values[Anum_pg_statistic_stacoll1 - 1 + slot] = ObjectIdGetDatum(column->collation);
+	row->values[Anum_pg_statistic_stanumbers1 - 1 + slot] = PointerGetDatum(numbers);
+	row->nulls[Anum_pg_statistic_stanumbers1 - 1 + slot] = numbers == NULL;
+	row->values[Anum_pg_statistic_stavalues1 - 1 + slot] = PointerGetDatum(values);
+	row->nulls[Anum_pg_statistic_stavalues1 - 1 + slot] = values == NULL;
+}
+
+static ArrayType *
+number_array(double number)
+{
+	Datum		datum = Float4GetDatum((float4) number);
+
+	return construct_array(&datum, 1, FLOAT4OID, sizeof(float4), true, TYPALIGN_INT);
+}
+
 /*
- * Fills the first statistics slot with a histogram, or with a most common
- * value if the column has only one.  String bounds are in byte order, so
- * their histogram is usable only under a collation that behaves like "C".
+ * Adds a histogram, or a most common value if the column has only one.  String bounds
+ * are in byte order, so their histogram is usable only under a collation that behaves
+ * like "C".
  */
 static void
-set_slot(const LakeColumn *column, ColumnEstimate *estimate, Datum *values,
-		 bool *nulls)
+add_bounds(StatisticRow *row, const LakeColumn *column, ColumnEstimate *estimate)
 {
 	int			entry = find_ordered_type(column);
 	Oid			base = ordered_types[entry].type_oid;
-	TypeCacheEntry *type = lookup_type_cache(base, TYPECACHE_LT_OPR |
-											 TYPECACHE_EQ_OPR);
 	bool		is_single = estimate->quantiles.count == 1;
-	Datum		frequency;
 
 	if (estimate->quantiles.count == 0)
 		return;
@@ -188,27 +227,32 @@ set_slot(const LakeColumn *column, ColumnEstimate *estimate, Datum *values,
 		return;
 	clamp_quantiles(column->field->type, &estimate->quantiles,
 					ordered_types[entry].min, ordered_types[entry].max);
-	values[Anum_pg_statistic_stakind1 - 1] =
-		Int16GetDatum(is_single ? STATISTIC_KIND_MCV :
-					  STATISTIC_KIND_HISTOGRAM);
-	values[Anum_pg_statistic_staop1 - 1] =
-		ObjectIdGetDatum(is_single ? type->eq_opr : type->lt_opr);
-	values[Anum_pg_statistic_stacoll1 - 1] =
-		ObjectIdGetDatum(column->collation);
-	if (is_single)
-	{
-		frequency = Float4GetDatum((float4)
-								   (1 - Max(estimate->null_fraction, 0)));
-		values[Anum_pg_statistic_stanumbers1 - 1] =
-			PointerGetDatum(construct_array(&frequency, 1, FLOAT4OID,
-											sizeof(float4), true,
-											TYPALIGN_INT));
-		nulls[Anum_pg_statistic_stanumbers1 - 1] = false;
-	}
-	values[Anum_pg_statistic_stavalues1 - 1] =
-		PointerGetDatum(quantile_array(column, base, &estimate->quantiles,
-									   type));
-	nulls[Anum_pg_statistic_stavalues1 - 1] = false;
+	add_slot(row, column, is_single ? STATISTIC_KIND_MCV : STATISTIC_KIND_HISTOGRAM,
+			 is_single ? number_array(1 - Max(estimate->null_fraction, 0)) : NULL,
+			 quantile_array(column, base, &estimate->quantiles, lookup_type_cache(base, 0)));
+}
+
+/*
+ * Adds the slots of a sampled column, and completes the estimate.  Metadata describes all
+ * files, including the newest, so it prevails unless it is vague.
+ */
+static void
+add_sample(StatisticRow *row, const LakeColumn *column, ColumnEstimate *estimate,
+		   const SampleStats *sample)
+{
+	if (estimate->null_fraction < 0)
+		estimate->null_fraction = sample->null_fraction;
+	if (estimate->distinct == 0 || estimate->is_distinct_guessed ||
+		estimate->distinct > sample->distinct * SPARSE_FACTOR)
+		estimate->distinct = sample->distinct;
+	if (sample->common_values != NULL)
+		add_slot(row, column, STATISTIC_KIND_MCV, sample->common_frequencies,
+				 sample->common_values);
+	if (estimate->quantiles.count == COLUMN_SUMMARY_QUANTILES)
+		add_bounds(row, column, estimate);
+	else if (sample->histogram != NULL)
+		add_slot(row, column, STATISTIC_KIND_HISTOGRAM, NULL, sample->histogram);
+	add_slot(row, column, STATISTIC_KIND_CORRELATION, number_array(sample->correlation), NULL);
 }
 
 /* Is this the schema's only identifier field, and so presumably unique? */
@@ -222,22 +266,26 @@ is_identifier(const LakeRelation *relation, const LakeField *field)
 /*
  * Forms a pg_statistic tuple in the current memory context.  Returns NULL if nothing
  * is known, since PostgreSQL's defaults are better than what it derives from an empty
- * tuple, such as a single row for any BETWEEN.
+ * tuple, such as a single row for any BETWEEN.  sample can be NULL.
  */
 static HeapTuple
 make_statistic(const LakeRelation *relation, const LakeColumn *column,
-			   ColumnEstimate *estimate)
+			   ColumnEstimate *estimate, const SampleStats *sample)
 {
-	Datum		values[Natts_pg_statistic] = {0};
-	bool		nulls[Natts_pg_statistic] = {0};
+	StatisticRow row = {0};
+	Datum	   *values = row.values;
 	Relation	catalog;
 	HeapTuple	tuple;
 
 	for (int i = 0; i < STATISTIC_NUM_SLOTS; i++)
 	{
-		nulls[Anum_pg_statistic_stanumbers1 - 1 + i] = true;
-		nulls[Anum_pg_statistic_stavalues1 - 1 + i] = true;
+		row.nulls[Anum_pg_statistic_stanumbers1 - 1 + i] = true;
+		row.nulls[Anum_pg_statistic_stavalues1 - 1 + i] = true;
 	}
+	if (sample != NULL && sample->distinct > 0)
+		add_sample(&row, column, estimate, sample);
+	else
+		add_bounds(&row, column, estimate);
 	if (is_identifier(relation, column->field))
 		estimate->distinct = -1;
 	if (estimate->null_fraction < 0 && estimate->distinct == 0 && estimate->quantiles.count == 0)
@@ -250,9 +298,8 @@ make_statistic(const LakeRelation *relation, const LakeColumn *column,
 		Int32GetDatum(get_typavgwidth(column->type_oid, column->typmod));
 	values[Anum_pg_statistic_stadistinct - 1] =
 		Float4GetDatum((float4) estimate->distinct);
-	set_slot(column, estimate, values, nulls);
 	catalog = table_open(StatisticRelationId, AccessShareLock);
-	tuple = heap_form_tuple(RelationGetDescr(catalog), values, nulls);
+	tuple = heap_form_tuple(RelationGetDescr(catalog), values, row.nulls);
 	table_close(catalog, AccessShareLock);
 	return tuple;
 }
@@ -343,6 +390,53 @@ estimate_fields(const LakePlan *plan, const LakeField *const *fields, int count)
 }
 
 /*
+ * Would a sample add to the bounds?  They suffice for the densely numbered keys of a large
+ * table, unless the query asks for some values of a column that may be skewed.
+ */
+static bool
+needs_sample(const RelOptInfo *rel, const LakeColumn *column, const ColumnEstimate *estimate)
+{
+	const LakePlan *plan = rel->fdw_private;
+	Bitmapset  *filtered = NULL;
+
+	if (estimate->quantiles.count == 1)
+		return false;
+	if (estimate->distinct == 0 || estimate->is_distinct_guessed)
+		return true;
+	pull_varattnos((Node *) extract_actual_clauses(rel->baserestrictinfo, false), rel->relid,
+				   &filtered);
+	/* key_overlap.c needs the correlations of a filtered dimension. */
+	if (plan->table_rows <= SAMPLE_COVERED_ROWS)
+		return filtered != NULL;
+	return estimate->distinct < plan->table_rows / MIN_ROWS_PER_SKEWED_VALUE &&
+		bms_is_member(column->attnum - FirstLowInvalidHeapAttributeNumber, filtered);
+}
+
+/* Stores the statistics of count columns in the relation's LakePlan. */
+static void
+store_statistics(PlannerInfo *root, const RelOptInfo *rel, const LakeColumn **columns,
+				 ColumnEstimate *estimates, int count)
+{
+	LakePlan   *plan = rel->fdw_private;
+	const LakeColumn **sampled = palloc0_array(const LakeColumn *, count + 1);
+	const SampleStats **samples = NULL;
+	int			next = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		if (needs_sample(rel, columns[i], &estimates[i]))
+			sampled[next++] = columns[i];
+	}
+	if (next > 0 && sample_stats_can_pay(root, rel))
+		samples = sample_stats_get(plan, sampled, next);
+	next = 0;
+	for (int i = 0; i < count; i++)
+		plan->statistics[columns[i]->attnum - 1] =
+			make_statistic(plan->relation, columns[i], &estimates[i],
+						   samples != NULL && sampled[next] == columns[i] ? samples[next++] : NULL);
+}
+
+/*
  * Builds statistics for attnum.  The first call includes the other columns
  * that are likely to be needed, to save passes over the metadata.
  */
@@ -351,15 +445,15 @@ summarize(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 		  AttrNumber attnum)
 {
 	const LakeRelation *relation = plan->relation;
-	Bitmapset  *likely = plan->summarized == NULL ?
+	Bitmapset  *likely = plan->statistics == NULL ?
 		likely_attnums(root, rel) : NULL;
 	const LakeField **fields;
 	ColumnEstimate *estimates;
-	int		   *attributes;
+	const LakeColumn **columns;
 	int			count = 0;
 
 	fields = palloc(sizeof *fields * relation->column_count);
-	attributes = palloc(sizeof *attributes * relation->column_count);
+	columns = palloc(sizeof *columns * relation->column_count);
 	for (int i = 0; i < relation->column_count; i++)
 	{
 		const LakeColumn *column = &relation->columns[i];
@@ -369,7 +463,7 @@ summarize(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 							likely)) ||
 			!is_wanted(plan, column))
 			continue;
-		attributes[count] = i;
+		columns[count] = column;
 		fields[count++] = column->field;
 	}
 	plan->summarized = bms_add_member(plan->summarized, attnum);
@@ -380,13 +474,9 @@ summarize(PlannerInfo *root, const RelOptInfo *rel, LakePlan *plan,
 								   relation->column_count);
 	estimates = estimate_fields(plan, fields, count);
 	for (int i = 0; i < count; i++)
-	{
-		const LakeColumn *column = &relation->columns[attributes[i]];
-
-		if (estimates != NULL)
-			plan->statistics[attributes[i]] = make_statistic(relation, column, &estimates[i]);
-		plan->summarized = bms_add_member(plan->summarized, column->attnum);
-	}
+		plan->summarized = bms_add_member(plan->summarized, columns[i]->attnum);
+	if (estimates != NULL)
+		store_statistics(root, rel, columns, estimates, count);
 }
 
 /* ---- the hook ---- */
@@ -442,6 +532,13 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	if (plan->relation->snapshot == NULL || plan->hides_values ||
 		plan->planned_files > MAX_FILES_TO_SUMMARIZE || has_only_one_plan(root))
 		return false;
+	/* Whether a lone scan is worth a sample is known only after its quals are estimated. */
+	if (rel->pathlist != NIL && !plan->has_paths)
+	{
+		plan->has_paths = true;
+		if (sample_stats_can_pay_for_groups(root, rel))
+			plan->summarized = NULL;
+	}
 	if (!bms_is_member(attnum, plan->summarized))
 	{
 		/* Under GEQO, the current context is too short-lived. */

@@ -25,6 +25,7 @@
 #include "nodes/parsenodes.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
+#include "optimizer/paths.h"
 #include "parser/analyze.h"
 #include "parser/parse_relation.h"
 #include "parser/parse_type.h"
@@ -151,6 +152,41 @@ compat_add_disabled_nodes(Path *path, const Path *input)
 {
 #if PG_VERSION_NUM >= 180000
 	path->disabled_nodes += input->disabled_nodes;
+#endif
+}
+
+/* Returns that count.  Before PostgreSQL 18, it is part of the path's cost. */
+static inline int
+compat_disabled_nodes(const Path *path)
+{
+#if PG_VERSION_NUM >= 180000
+	return path->disabled_nodes;
+#else
+	return 0;
+#endif
+}
+
+/* Creates a Subquery Scan path without an order or parameters. */
+static inline Path *
+compat_subqueryscan_path(PlannerInfo *root, RelOptInfo *rel, Path *input)
+{
+#if PG_VERSION_NUM >= 160000
+	return (Path *) create_subqueryscan_path(root, rel, input, false, NIL, NULL);
+#else
+	return (Path *) create_subqueryscan_path(root, rel, input, NIL, NULL);
+#endif
+}
+
+/* Returns the clauses that equivalence classes imply for an inner join of two relations. */
+static inline List *
+compat_join_equalities(PlannerInfo *root, RelOptInfo *outer, RelOptInfo *inner)
+{
+	Relids		both = bms_union(outer->relids, inner->relids);
+
+#if PG_VERSION_NUM >= 160000
+	return generate_join_implied_equalities(root, both, outer->relids, inner, NULL);
+#else
+	return generate_join_implied_equalities(root, both, outer->relids, inner);
 #endif
 }
 

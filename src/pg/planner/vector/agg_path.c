@@ -1,8 +1,8 @@
 /*
  * Paths for vectorized aggregation and DISTINCT.
  *
- * We add a path wherever the input delivers batches.  There are two parallel plans.  For
- * few groups, each process computes partial aggregates, and a second node combines them.
+ * We add a path wherever the statement reads a lake table.  There are two parallel plans.
+ * For few groups, each process computes partial aggregates, and a second node combines them.
  * For many, that would do most work twice, so the processes exchange their input instead,
  * and each computes a share of the groups.
  */
@@ -392,7 +392,7 @@ create_vector_agg_path(const Grouping *grouping, Path *input)
 	Cost		startup;
 	CustomPath *path;
 
-	if (private == NIL || (!grouping->combines && !vector_path_has_batches(input)))
+	if (private == NIL || (!grouping->combines && vector_path_is_gather(input)))
 		return NULL;
 	groups = grouping->groups > 0 ? grouping->groups : count_groups(grouping, input->rows);
 	if (grouping->bound > 0 && grouping->bound_clauses == NIL)
@@ -571,7 +571,7 @@ vector_agg_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *inp
 {
 	if ((stage != UPPERREL_GROUP_AGG && stage != UPPERREL_DISTINCT) ||
 		!vector_path_is_enabled(root) ||
-		!vector_rel_has_batches(input) || !vector_path_can_read(input))
+		!vector_rel_is_eligible(input) || !vector_path_can_read(input))
 		return;
 	if (stage == UPPERREL_GROUP_AGG)
 		add_aggregation_paths(root, input, output, extra);

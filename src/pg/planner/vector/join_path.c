@@ -1,8 +1,8 @@
 /*
  * Paths for vectorized hash joins.
  *
- * PostgreSQL's join search stays in charge.  For each pair of inputs of which at
- * least one delivers batches, we add a path that competes with the others by
+ * PostgreSQL's join search stays in charge.  For each pair of inputs in a statement
+ * that reads a lake table, we add a path that competes with the others by
  * cost.  Unlike PostgreSQL before 18, we can build the hash table on either side
  * of a semi or anti join.
  */
@@ -29,6 +29,7 @@
 #include "pg/planner/rel_info.h"
 #include "pg/planner/vector/join_path.h"
 #include "pg/planner/vector/search_conditions.h"
+#include "pg/planner/vector/underestimate.h"
 #include "pg/planner/vector/vector_path.h"
 
 /* In multiples of cpu_operator_cost */
@@ -388,6 +389,8 @@ add_partial_paths(const JoinChoice *join)
 		 join->type != VECTOR_JOIN_SEMI && join->type != VECTOR_JOIN_ANTI) ||
 		(probe = partial_path(join->root, join->probe)) == NULL)
 		return;
+	if (vector_path_has_batches(probe))
+		underestimate_drop_partial_joins(join->joinrel, join->probe);
 	build = get_cheapest_parallel_safe_total_inner(join->build->pathlist);
 	if (build != NULL && (vector_path_has_batches(probe) || vector_path_has_batches(build)))
 		add_partial_path(join->joinrel, create_join_path(join, probe, build));
@@ -524,7 +527,7 @@ vector_join_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
 	if (!enable_hashjoin || !vector_path_is_enabled(root) || joinrel->lateral_relids != NULL ||
 		outer->cheapest_total_path->param_info != NULL ||
 		inner->cheapest_total_path->param_info != NULL ||
-		(!vector_rel_has_batches(outer) && !vector_rel_has_batches(inner)) ||
+		(!vector_rel_is_eligible(outer) && !vector_rel_is_eligible(inner)) ||
 		!vector_path_can_read(outer) || !vector_path_can_read(inner) ||
 		!classify_clauses(&join, IS_OUTER_JOIN(type)))
 		return;

@@ -3,7 +3,10 @@
  *
  * The cost of every path includes forming its rows, since its parent is not known
  * yet.  A vector node deducts that from the cost of an input that it reads in
- * batches.  Costs are multiples of PostgreSQL's CPU cost parameters; by default,
+ * batches.  A partial path has it deducted from the start, since add_partial_path()
+ * keeps only the cheapest, and Gather charges far more for each row anyway.
+ *
+ * Costs are multiples of PostgreSQL's CPU cost parameters; by default,
  * cpu_operator_cost corresponds to about 7 ns (see cost.c).
  */
 #include "postgres.h"
@@ -140,6 +143,14 @@ vector_path_has_batches(const Path *path)
 }
 
 bool
+vector_path_is_gather(const Path *path)
+{
+	if (IsA(path, ProjectionPath))
+		path = ((const ProjectionPath *) path)->subpath;
+	return IsA(path, GatherPath) || IsA(path, GatherMergePath);
+}
+
+bool
 vector_rel_has_batches(const RelOptInfo *rel)
 {
 	ListCell   *cell;
@@ -150,6 +161,12 @@ vector_rel_has_batches(const RelOptInfo *rel)
 			return true;
 	}
 	return rel->partial_pathlist != NIL && vector_path_has_batches(linitial(rel->partial_pathlist));
+}
+
+bool
+vector_rel_is_eligible(const RelOptInfo *rel)
+{
+	return plan_reads_lake || vector_rel_has_batches(rel);
 }
 
 /* Returns how much less a path costs when it is read in batches. */
@@ -165,6 +182,8 @@ batch_saving(const Path *path)
 	if (IsA(path, ForeignPath))
 		by_row -= path->startup_cost +
 			((const LakePlan *) path->parent->fdw_private)->read_cost * path->rows / path->parent->rows;
+	else if (IsA(path, CustomPath) && path->parallel_workers > 0)
+		return 0;
 	else if (IsA(path, CustomPath))
 	{
 		by_row = path->rows * (cpu_tuple_cost + path->pathtarget->cost.per_tuple);
@@ -262,7 +281,8 @@ vector_path_create(RelOptInfo *rel, PathTarget *target, const CustomPathMethods 
 	path->rows = rows;
 	path->startup_cost = startup + NODE_START_COST + target->cost.startup;
 	path->total_cost = Max(total, startup) + NODE_START_COST + target->cost.startup +
-		rows * (cpu_tuple_cost + target->cost.per_tuple);
+		rows * (cpu_tuple_cost + target->cost.per_tuple) *
+		(path->parallel_workers > 0 ? BATCH_FRACTION : 1);
 	foreach(cell, inputs)
 	{
 		path->parallel_safe &= ((Path *) lfirst(cell))->parallel_safe;
@@ -285,6 +305,15 @@ vector_path_add(RelOptInfo *rel, Path *path)
 {
 	path->rows = nextafter(rint(path->rows), 0);
 	add_path(rel, path);
+}
+
+void
+vector_path_add_last_partial(RelOptInfo *rel, Path *path)
+{
+	if (rel->partial_pathlist != NIL &&
+		vector_path_input_cost(path) < vector_path_input_cost(linitial(rel->partial_pathlist)))
+		rel->partial_pathlist = NIL;
+	add_partial_path(rel, path);
 }
 
 CustomScan *

@@ -22,8 +22,17 @@ extern bool vector_path_can_read(const RelOptInfo *input);
 /* Does the executor read at least a part of this path in batches? */
 extern bool vector_path_has_batches(const Path *path);
 
+/* Does the path collect the rows of workers, which had better do more of the work? */
+extern bool vector_path_is_gather(const Path *path);
+
 /* Does any path of the relation deliver batches? */
 extern bool vector_rel_has_batches(const RelOptInfo *rel);
+
+/*
+ * Is it worth offering a vector node above this relation?  In a statement that reads a
+ * lake table, the relation may also be a local table or a row-wise node.
+ */
+extern bool vector_rel_is_eligible(const RelOptInfo *rel);
 
 /*
  * Returns the path of a relation that costs least when a vector node reads it.  It
@@ -33,6 +42,9 @@ extern Path *vector_path_input(const RelOptInfo *rel);
 
 /* Like add_path(), but keeps the path even if one that delivers rows is cheaper. */
 extern void vector_path_add(RelOptInfo *rel, Path *path);
+
+/* Like add_partial_path(), but compares the costs for a vector node.  No rival may follow. */
+extern void vector_path_add_last_partial(RelOptInfo *rel, Path *path);
 
 /* Can the expressions be evaluated ahead of time, and their results be cached? */
 extern bool vector_path_is_stable(PlannerInfo *root, Node *exprs);

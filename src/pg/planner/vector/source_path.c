@@ -32,9 +32,11 @@
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/planner/composite_key.h"
+#include "pg/planner/key_overlap.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
-#include "pg/planner/source_path.h"
+#include "pg/planner/vector/source_path.h"
+#include "pg/planner/vector/vector_path.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
@@ -282,7 +284,9 @@ adopt_path(RelOptInfo *rel, Path *path)
 static void
 adopt_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *child)
 {
-	const Path *serial = linitial(child->pathlist);
+	Path	   *serial = linitial(child->pathlist);
+	bool		is_vectorized = vector_path_is_enabled(root);
+	bool		has_best_batches;
 
 	/*
 	 * Run-time pruning would take the child of a partitioned table for a
@@ -290,16 +294,25 @@ adopt_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *child)
 	 */
 	root->simple_rel_array[child->relid] = memcpy(palloc(sizeof *child), child, sizeof *child);
 	child->reloptkind = RELOPT_BASEREL;
-	add_path(rel, adopt_path(rel, linitial(child->pathlist)));
-	if (child->partial_pathlist != NIL)
+	has_best_batches = is_vectorized &&
+		vector_path_input_cost(serial) < vector_path_input_cost(linitial(rel->pathlist));
+	if (has_best_batches)
+		vector_path_add(rel, adopt_path(rel, serial));
+	else
+		add_path(rel, adopt_path(rel, serial));
+	if (child->partial_pathlist != NIL && is_vectorized)
+		vector_path_add_last_partial(rel, adopt_path(rel, linitial(child->partial_pathlist)));
+	else if (child->partial_pathlist != NIL)
 		add_partial_path(rel, adopt_path(rel, linitial(child->partial_pathlist)));
 	composite_keys_estimate(root, rel);
+	key_overlap_estimate(root, rel);
 
 	/*
 	 * If a query has only one table, the planner replaces the paths of a
 	 * partitioned one.
 	 */
-	if (linitial(rel->pathlist) == serial && bms_equal(rel->relids, root->all_baserels))
+	if ((has_best_batches || linitial(rel->pathlist) == serial) &&
+		bms_equal(rel->relids, root->all_baserels))
 		rel->nparts = Min(rel->nparts, 0);
 }
 
