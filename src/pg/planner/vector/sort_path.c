@@ -191,7 +191,7 @@ vector_sort_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *in
 					  RelOptInfo *output)
 {
 	if ((stage != UPPERREL_ORDERED && !(stage == UPPERREL_DISTINCT && root->parse->hasDistinctOn)) ||
-		!vector_path_is_enabled(root) || output->pathlist == NIL || !vector_rel_has_batches(input))
+		!vector_path_is_enabled(root) || output->pathlist == NIL || !vector_rel_is_eligible(input))
 		return;
 	if (stage == UPPERREL_ORDERED)
 		add_ordered_path(root, input, output);

@@ -421,7 +421,7 @@ vector_window_add_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	ListCell   *cell;
 
 	if (!vector_path_is_enabled(root) || output->pathlist == NIL ||
-		!IsA(linitial(output->pathlist), WindowAggPath) || !vector_rel_has_batches(input))
+		!IsA(linitial(output->pathlist), WindowAggPath) || !vector_rel_is_eligible(input))
 		return;
 	models = find_windows(linitial(output->pathlist));
 	foreach(cell, models)
