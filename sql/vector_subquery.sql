@@ -42,6 +42,10 @@ SELECT check_qual('id < (SELECT count(*) FROM @_items i WHERE i.k = o.k AND d > 
 SELECT check_value('(SELECT sum(d) FROM @_items i WHERE i.k = o.digits::numeric)');
 SELECT check_value('(SELECT count(*) FROM @_items i WHERE i.s = o.s COLLATE "C")');
 
+-- The plan of deeply nested NOT INs does not grow exponentially.
+SELECT regexp_count(properties(query, '{Node Type}'), 'Foreign Scan') < 100, check_query(query)
+FROM concat(repeat('SELECT k FROM @ WHERE k NOT IN (', 7), 'SELECT 1', repeat(')', 7)) query;
+
 -- Groups that no row asks for raise no errors, and the others do.
 SELECT check_value(format('(SELECT %s FROM @_items i WHERE i.k = o.k)', target))
 FROM unnest('{1 / sum(d), sum(100 / id), sum(f), 1 / count(*), sum(1 / k)}'::text[]) target;

@@ -171,6 +171,36 @@ is_hashable_in(const SubLink *link)
 	return true;
 }
 
+static bool
+is_sublink(Node *node, const QueryLevel *level)
+{
+	return IsA(node, SubLink);
+}
+
+static bool
+nests_two_sublinks(Node *node, const QueryLevel *level)
+{
+	return IsA(node, SubLink) && level_contains(level, ((SubLink *) node)->subselect, is_sublink);
+}
+
+static bool
+nests_three_sublinks(Node *node, const QueryLevel *level)
+{
+	return IsA(node, SubLink) &&
+		level_contains(level, ((SubLink *) node)->subselect, nests_two_sublinks);
+}
+
+/*
+ * May a link's subquery be run several times, to look for NULLs?  The copies are rewritten
+ * in turn, so without a limit on nesting, the plan would grow exponentially.
+ */
+static bool
+can_copy_subquery(const QueryLevel *level, const SubLink *link)
+{
+	return !level_contains(level, link->subselect, nests_three_sublinks) &&
+		evaluation_is_repeatable(level, (Query *) link->subselect);
+}
+
 /* Returns a condition that is true if any operand on one side of the test is NULL. */
 static Node *
 any_operand_is_null(const SubLink *link, int side)
@@ -219,8 +249,7 @@ rewrite_in(const QueryLevel *level, const SubLink *link, bool ignores_null)
 	Node	   *found;
 
 	if (!is_hashable_in(link) ||
-		!(ignores_null || (IsA(link->testexpr, OpExpr) &&
-						   evaluation_is_repeatable(level, (Query *) link->subselect))))
+		!(ignores_null || (IsA(link->testexpr, OpExpr) && can_copy_subquery(level, link))))
 		return NULL;
 	found = grouped_join_exists(level, filter_subquery(level, link, link->testexpr));
 	if (found == NULL || ignores_null)
@@ -238,7 +267,7 @@ rewrite_not_in(const QueryLevel *level, const SubLink *link)
 	Node	   *inner_null;
 	Node	   *outer_null;
 
-	if (!is_hashable_in(link) || !evaluation_is_repeatable(level, (Query *) link->subselect))
+	if (!is_hashable_in(link) || !can_copy_subquery(level, link))
 		return NULL;
 	no_match = make_notclause((Expr *) make_exists(level, link, link->testexpr));
 	if (IsA(link->testexpr, OpExpr))
