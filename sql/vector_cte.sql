@@ -86,6 +86,10 @@ SELECT (regexp_match(properties(
 SELECT (regexp_match(properties(
     'WITH t AS MATERIALIZED (SELECT id, year FROM @ WHERE year IN (2001, 2002) GROUP BY 1, 2)
      SELECT * FROM t WHERE year = 2001', '{Plan Rows}', 'COSTS'), '\d+'))[1] AS estimate;
+-- The statistics of an integer column do not describe it once it has become numeric.
+SELECT verify('WITH t AS MATERIALIZED (
+                   SELECT k FROM @ UNION ALL SELECT d FROM (SELECT d FROM @ WHERE false UNION ALL SELECT d FROM @ WHERE false) s)
+               SELECT count(*) FROM t WHERE k < 1.5');
 
 -- Shows whether the answer is right, and which conditions reach the files of a CTE.
 CREATE FUNCTION verify_rewrite(query text) RETURNS text LANGUAGE sql

@@ -32,6 +32,7 @@ typedef struct Origins
 	double		constants;
 	double		distinct;		/* the most values of any table column */
 	HeapTuple	statistic;		/* a copy of the first column's, or NULL */
+	Oid			type;			/* of that column */
 	bool		acl_ok;
 } Origins;
 
@@ -72,6 +73,7 @@ add_table_column(PlannerInfo *root, Var *var, Origins *origins)
 	if (origins->count++ == 0 && conditions == NIL && HeapTupleIsValid(data.statsTuple))
 	{
 		origins->statistic = heap_copytuple(data.statsTuple);
+		origins->type = var->vartype;
 		origins->acl_ok = data.acl_ok;
 	}
 	ReleaseVariableStats(data);
@@ -192,7 +194,8 @@ derived_column_stats(PlannerInfo *root, const RangeTblEntry *rte, AttrNumber att
 	distinct = origins.distinct + origins.constants;
 	if (rel->tuples > 0)
 		distinct = Min(distinct, rel->tuples);
-	if (origins.count > 1 || origins.statistic == NULL)
+	/* A set operation may convert the column, and operators would misread its values. */
+	if (origins.count > 1 || origins.statistic == NULL || origins.type != vardata->atttype)
 		origins.statistic = empty_statistic();
 	((Form_pg_statistic) GETSTRUCT(origins.statistic))->stadistinct = Max(distinct, 1);
 	vardata->statsTuple = origins.statistic;
