@@ -125,3 +125,7 @@ SELECT verify_rewrite('WITH t AS (SELECT extract(year FROM day) AS year, count(*
 -- The cast must not run before the join.
 SELECT verify_rewrite('WITH t AS (SELECT s::int AS n FROM @ a JOIN local l ON a.id = l.id * 5)
                        SELECT count(*) FROM t a, t b WHERE a.n = 1 AND b.n < 5');
+-- A CTE with FOR UPDATE locks all rows that it would without the conditions of its references.
+CREATE TABLE locked AS SELECT id FROM local;
+WITH t AS (SELECT * FROM locked FOR UPDATE) SELECT count(*) FROM t a, t b, lake l WHERE a.id = 1 AND b.id = 2 AND l.id = 3;
+SELECT count(*) FROM locked WHERE xmax <> 0;

@@ -24,6 +24,7 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
+#include "pg/planner/rewrite/query_level.h"
 #include "pg/planner/rewrite/rewrite_scope.h"
 #include "pg/planner/rewrite/shared_cte.h"
 #include "pg/planner/rewrite/subquery_build.h"
@@ -342,7 +343,7 @@ rewrite_shared_ctes(Query *query)
 
 		if (cte->ctematerialized != CTEMaterializeDefault || cte->cterefcount < 2 ||
 			cte->cterecursive || ((Query *) cte->ctequery)->commandType != CMD_SELECT ||
-			contain_volatile_functions(cte->ctequery))
+			query_has_side_effects((Query *) cte->ctequery))
 			continue;
 		if (is_cheap((Query *) cte->ctequery, cte->cterefcount <= MAX_FILTERED_SCANS))
 			cte->ctematerialized = CTEMaterializeNever;
