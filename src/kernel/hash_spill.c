@@ -10,9 +10,6 @@
 
 #define DEFAULT_PARTITION_BITS 5
 
-/* Less than the limit of temp_file.h, which a block can exceed */
-#define MAX_IO_BYTES	((size_t) 16 << 20)
-
 typedef struct Split Split;
 
 typedef struct BlockAddress
@@ -120,9 +117,7 @@ write_block(void *arg, LakeBytes block)
 										 capacity * sizeof(BlockAddress));
 		partition->block_capacity = capacity;
 	}
-	for (size_t done = 0; done < block.len; done += MAX_IO_BYTES)
-		lake_temp_write(split->file, split->file_size + done, block.data + done,
-						block.len - done < MAX_IO_BYTES ? block.len - done : MAX_IO_BYTES);
+	lake_temp_write(split->file, split->file_size, block.data, block.len);
 	partition->blocks[partition->block_count++] = (BlockAddress) {split->file_size, block.len};
 	split->file_size += block.len;
 	split->counters->bytes += block.len;
@@ -208,9 +203,7 @@ hash_spill_read(HashSpill *spill, const WordColumn **columns)
 		spill->block = lake_realloc(spill->arena, spill->block, 0, address.size);
 		spill->block_allocated = address.size;
 	}
-	for (size_t done = 0; done < address.size; done += MAX_IO_BYTES)
-		lake_temp_read(spill->reading->file, address.offset + done, spill->block + done,
-					   address.size - done < MAX_IO_BYTES ? address.size - done : MAX_IO_BYTES);
+	lake_temp_read(spill->reading->file, address.offset, spill->block, address.size);
 	*columns = spill->columns;
 	return block_decode(spill->block, spill->column_count, spill->columns);
 }

@@ -24,6 +24,7 @@ typedef struct BlockHeader
 {
 	uint32_t	count;
 	uint32_t	capacity;		/* the length of each column, a multiple of 8 */
+	uint64_t	size;			/* of the block; also a multiple of 8 */
 } BlockHeader;
 
 struct BlockWriter
@@ -210,9 +211,10 @@ block_writer_flush(BlockWriter *writer)
 		return;
 	if (writer->header.count < capacity / 2)
 		shrink_block(writer);
+	writer->header.size = writer->size;
 	memcpy(writer->data, &writer->header, sizeof writer->header);
 	writer->sink(writer->arg, (LakeBytes) {writer->data, writer->size});
-	writer->header = (BlockHeader) {0, capacity};
+	writer->header = (BlockHeader) {0, capacity, 0};
 	writer->size = writer->fixed_size;
 	memset(block_kinds(writer->data, &writer->header, writer->column_count, 0), CELL_WORD,
 		   capacity * (size_t) writer->column_count);
@@ -228,6 +230,12 @@ uint32_t
 block_row_count(const uint8_t *block)
 {
 	return ((const BlockHeader *) block)->count;
+}
+
+size_t
+block_size(const uint8_t *block)
+{
+	return ((const BlockHeader *) block)->size;
 }
 
 uint32_t

@@ -29,6 +29,9 @@ extern void block_writer_flush(BlockWriter *writer);
 /* Returns the number of rows in a block. */
 extern uint32_t block_row_count(const uint8_t *block);
 
+/* Returns the number of bytes in a block. */
+extern size_t block_size(const uint8_t *block);
+
 /*
  * Decodes a block in place, and returns its number of rows.  block must be
  * 8-byte aligned.  The column_count elements of columns will point into it.

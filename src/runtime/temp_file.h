@@ -14,11 +14,11 @@ typedef struct LakeTempFile LakeTempFile;
 /* Creates an empty file that is deleted when arena is reset. */
 extern LakeTempFile *lake_temp_create(LakeArena *arena);
 
-/* Writes len bytes, less than 1 GB, at an offset. */
+/* Writes len bytes at an offset. */
 extern void lake_temp_write(LakeTempFile *file, uint64_t offset,
 							const void *data, size_t len);
 
-/* Reads exactly len bytes, less than 1 GB, from an offset. */
+/* Reads exactly len bytes from an offset. */
 extern void lake_temp_read(LakeTempFile *file, uint64_t offset, void *data,
 						   size_t len);
 

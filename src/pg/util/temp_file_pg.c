@@ -19,6 +19,9 @@
 
 #define DISCARD_BYTES ((off_t) 32 << 20)
 
+/* One system call transfers less than 2 GB, and a block of rows can be larger. */
+#define MAX_IO_BYTES ((size_t) 16 << 20)
+
 struct LakeTempFile
 {
 	File		file;			/* 0 if it is not open */
@@ -83,23 +86,33 @@ lake_temp_create(LakeArena *arena)
 void
 lake_temp_write(LakeTempFile *file, uint64_t offset, const void *data, size_t len)
 {
-	if (FileWrite(file->file, unconstify(void *, data), len, offset,
-				  WAIT_EVENT_BUFFILE_WRITE) != (ssize_t) len)
-		ereport(ERROR,
-				errcode_for_file_access(),
-				errmsg("could not write to temporary file: %m"));
+	for (size_t done = 0; done < len; done += MAX_IO_BYTES)
+	{
+		int			part = Min(len - done, MAX_IO_BYTES);
+
+		if (FileWrite(file->file, (char *) unconstify(void *, data) + done, part, offset + done,
+					  WAIT_EVENT_BUFFILE_WRITE) != part)
+			ereport(ERROR,
+					errcode_for_file_access(),
+					errmsg("could not write to temporary file: %m"));
+	}
 }
 
 void
 lake_temp_read(LakeTempFile *file, uint64_t offset, void *data, size_t len)
 {
-	/* A short read does not set errno. */
-	errno = EIO;
-	if (file->file <= 0 ||
-		FileRead(file->file, data, len, offset, WAIT_EVENT_BUFFILE_READ) != (ssize_t) len)
-		ereport(ERROR,
-				errcode_for_file_access(),
-				errmsg("could not read from temporary file: %m"));
+	for (size_t done = 0; done < len; done += MAX_IO_BYTES)
+	{
+		int			part = Min(len - done, MAX_IO_BYTES);
+
+		/* A short read does not set errno. */
+		errno = EIO;
+		if (file->file <= 0 || FileRead(file->file, (char *) data + done, part, offset + done,
+										WAIT_EVENT_BUFFILE_READ) != part)
+			ereport(ERROR,
+					errcode_for_file_access(),
+					errmsg("could not read from temporary file: %m"));
+	}
 }
 
 /*

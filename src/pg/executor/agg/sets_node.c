@@ -9,7 +9,7 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-#include "kernel/word_spool.h"
+#include "kernel/block_store.h"
 #include "pg/executor/agg/sets_node.h"
 #include "pg/executor/expr/vector_type.h"
 #include "pg/executor/vector/plan_source.h"
@@ -29,9 +29,10 @@ struct Step
 
 	/* The saved rows */
 	MemoryContext context;
-	WordSpool  *rows;			/* NULL if there are none */
-	SpoolCursor *cursor;
+	BlockStore *rows;			/* NULL if there are none */
+	BlockCursor cursor;
 	Size		memory;			/* counted in the node's saved_memory */
+	uint64		disk;
 };
 
 /* The rows node, and the beginning of the grouping sets node */
@@ -39,7 +40,7 @@ typedef struct LoadingNode
 {
 	VectorNode	node;
 	ColumnSource columns;		/* its scan tuples */
-	const Step *saved;			/* for a rows node, the step whose rows it returns */
+	Step	   *saved;			/* for a rows node, the step whose rows it returns */
 } LoadingNode;
 
 typedef struct VectorSets
@@ -66,34 +67,35 @@ save_rows(VectorSets *sets, Step *step, const WordColumn *columns, uint32 count)
 
 	if (step->rows == NULL)
 	{
-		step->rows = word_spool_create(lake_arena_of(step->context), step->types, step->saved_width,
-									   limit - Min(sets->saved_memory, limit));
-		step->cursor = word_spool_open(step->rows);
+		LakeArena  *arena = lake_arena_of(step->context);
+
+		lake_arena_exempt(arena, SIZE_MAX);
+		step->rows = block_store_create(arena, step->types, step->saved_width,
+										limit - Min(sets->saved_memory, limit), &step->disk);
+		step->cursor = (BlockCursor) {0};
 	}
-	word_spool_add(step->rows, columns, count);
+	block_store_add(step->rows, columns, word_all_rows(), count);
 }
 
 static void
 finish_rows(VectorSets *sets, Step *step)
 {
-	uint64		disk;
-
-	word_spool_flush(step->rows);
-	word_spool_usage(step->rows, &step->memory, &disk);
+	block_store_flush(step->rows);
+	step->memory = block_store_peak_memory(step->rows);
 	sets->saved_memory += step->memory;
 	sets->base.node.peak_memory = Max(sets->base.node.peak_memory, Max(sets->saved_memory, 1));
-	sets->base.node.spilled.partitions += disk > 0;
-	sets->base.node.spilled.bytes += disk;
+	sets->base.node.spilled.partitions += step->disk > 0;
+	sets->base.node.spilled.bytes += step->disk;
 }
 
 static void
 free_rows(VectorSets *sets, Step *step)
 {
 	if (step->rows != NULL)
-		word_spool_clear(step->rows);
+		block_store_discard(step->rows);
 	MemoryContextReset(step->context);
 	sets->saved_memory -= step->memory;
-	step->memory = 0;
+	step->memory = step->disk = 0;
 	step->rows = NULL;
 }
 
@@ -102,9 +104,11 @@ free_rows(VectorSets *sets, Step *step)
 static uint32
 load_saved(ColumnSource *source, uint32 limit, bool may_stop)
 {
-	const Step *step = loading_node_of(source)->saved;
+	Step	   *step = loading_node_of(source)->saved;
+	uint32		count = step->rows == NULL ? 0 : block_store_next(step->rows, &step->cursor);
 
-	return step->rows == NULL ? 0 : word_spool_read(step->cursor, &source->columns);
+	source->columns = step->cursor.columns;
+	return count;
 }
 
 static uint32
@@ -168,8 +172,8 @@ end_step(VectorSets *sets, Step *step)
 		finish_rows(sets, step);
 	if (step->input != NULL && step->input->last_reader == step)
 		free_rows(sets, step->input);
-	else if (step->input != NULL && step->input->rows != NULL)
-		word_spool_rewind(step->input->cursor);
+	else if (step->input != NULL)
+		block_cursor_rewind(&step->input->cursor);
 	sets->current++;
 }
 

@@ -4,7 +4,7 @@
 #ifndef LAKE_RUN_MERGE_H
 #define LAKE_RUN_MERGE_H
 
-#include "kernel/sort/block_store.h"
+#include "kernel/block_store.h"
 #include "kernel/sort/column_buffer.h"
 #include "pg/executor/sort/order_key.h"
 

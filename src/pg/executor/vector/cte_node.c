@@ -15,7 +15,7 @@
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 
-#include "kernel/word_spool.h"
+#include "kernel/block_store.h"
 #include "pg/executor/vector/cte_node.h"
 #include "pg/executor/vector/plan_source.h"
 #include "pg/executor/vector/runtime_filter.h"
@@ -37,7 +37,8 @@ typedef struct SharedCte
 	bool		is_started;
 	BatchSource *input;			/* reads the plan */
 	const WordType **types;
-	WordSpool  *spool;			/* NULL if the nodes use their CTE Scans */
+	BlockStore *spool;			/* NULL if the nodes use their CTE Scans */
+	uint64		spilled_bytes;
 	BatchMemory memory;
 	BatchReader reader;
 	bool		is_complete;
@@ -56,8 +57,8 @@ typedef struct VectorCte
 	CteScanState *scan;
 	SharedCte  *shared;
 	BatchSource *row_input;		/* reads the CTE Scan, if there is no spool */
-	SpoolCursor *cursor;
-	const WordColumn *block;
+	bool		is_started;
+	BlockCursor cursor;
 	List	   *filters;		/* CteFilters */
 	uint64		rows_filtered;
 
@@ -122,6 +123,7 @@ start_shared(VectorCte *self, bool may_stop)
 {
 	SharedCte  *shared = self->shared;
 	TupleDesc	desc = ExecGetResultType(shared->plan);
+	LakeArena  *arena;
 
 	shared->is_started = true;
 	if (!can_spool(self))
@@ -134,8 +136,10 @@ start_shared(VectorCte *self, bool may_stop)
 	for (int i = -1; (i = bms_next_member(shared->columns, i)) >= 0;)
 		shared->types[shared->column_count++] =
 			&vector_type_create(TupleDescAttr(desc, i)->atttypid)->words;
-	shared->spool = word_spool_create(lake_current_arena(), shared->types, shared->column_count,
-									  work_mem * (Size) 1024);
+	arena = lake_arena_create(lake_current_arena(), "spooled rows");
+	lake_arena_exempt(arena, SIZE_MAX);
+	shared->spool = block_store_create(arena, shared->types, shared->column_count,
+									   work_mem * (Size) 1024, &shared->spilled_bytes);
 }
 
 /* Adds the plan's next batch to the spool. */
@@ -161,12 +165,12 @@ extend_spool(SharedCte *shared, bool may_stop)
 		}
 		MemoryContextSwitchTo(caller);
 	} while (!batch_reader_end(reader));
-	word_spool_add(shared->spool, columns, reader->count);
+	block_store_add(shared->spool, columns, word_all_rows(), reader->count);
 	shared->is_complete = reader->count == 0;
 	if (shared->is_complete)
 		batch_memory_release(&shared->memory);
 	if (shared->is_complete || may_stop)
-		word_spool_flush(shared->spool);
+		block_store_flush(shared->spool);
 }
 
 /* ---- batches ---- */
@@ -182,7 +186,7 @@ select_rows(const VectorCte *self, int attribute, const uint32 *rows, uint32 cou
 {
 	int			index = bms_member_index(self->shared->columns, plan_column(self, attribute));
 
-	return word_select(lake_current_arena(), &self->block[index], rows, count);
+	return word_select(lake_current_arena(), &self->cursor.columns[index], rows, count);
 }
 
 static void
@@ -192,9 +196,8 @@ start_reading(VectorCte *self, bool may_stop)
 
 	if (!self->shared->is_started)
 		start_shared(self, may_stop);
-	if (self->shared->spool != NULL)
-		self->cursor = word_spool_open(self->shared->spool);
-	else
+	self->is_started = true;
+	if (self->shared->spool == NULL)
 		self->row_input = plan_source_create_for(&self->node, &self->scan->ss.ps);
 	MemoryContextSwitchTo(caller);
 }
@@ -225,7 +228,7 @@ next_block(VectorCte *self, bool may_stop)
 
 	self->accepted = word_all_rows();
 	self->returned_count = 0;
-	while ((self->accepted_count = word_spool_read(self->cursor, &self->block)) == 0)
+	while ((self->accepted_count = block_store_next(self->shared->spool, &self->cursor)) == 0)
 	{
 		if (self->shared->is_complete)
 			return false;
@@ -247,7 +250,7 @@ cte_next(BatchSource *source, uint32 limit, bool may_stop)
 	VectorCte  *self = vector_node_of(VectorCte, source);
 	uint32		count;
 
-	if (self->cursor == NULL && self->row_input == NULL)
+	if (!self->is_started)
 		start_reading(self, may_stop);
 	if (self->row_input != NULL)
 		return self->row_input->next(self->row_input, limit, may_stop);
@@ -319,11 +322,10 @@ cte_rescan(CustomScanState *state)
 	self->accepted_count = self->returned_count = 0;
 	if (self->row_input != NULL)
 		batch_source_rewind(self->row_input);
-	if (self->cursor != NULL)
-		word_spool_rewind(self->cursor);
+	block_cursor_rewind(&self->cursor);
 	if (shared->spool != NULL && shared->plan->chgParam != NULL)
 	{
-		word_spool_clear(shared->spool);
+		block_store_clear(shared->spool);
 		batch_reader_rewind(&shared->reader);
 		batch_source_rewind(shared->input);
 		shared->is_complete = false;
@@ -336,7 +338,8 @@ cte_end(CustomScanState *state)
 	VectorCte  *self = (VectorCte *) state;
 
 	if (self->shared->spool != NULL)
-		word_spool_clear(self->shared->spool);
+		block_store_discard(self->shared->spool);
+	self->shared->spool = NULL;
 	ExecEndNode(&self->scan->ss.ps);
 }
 
@@ -345,17 +348,16 @@ cte_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 {
 	VectorCte  *self = (VectorCte *) state;
 	Index		rtindex = ((Scan *) self->scan->ss.ps.plan)->scanrelid;
-	size_t		memory;
-	uint64_t	disk;
+	uint64		disk = self->shared->spilled_bytes;
 
 	ExplainPropertyText("CTE Name", exec_rt_fetch(rtindex, state->ss.ps.state)->ctename, es);
 	vector_node_explain(&self->node, ancestors, es);
-	if (!es->analyze || self->cursor == NULL)
+	if (!es->analyze || !self->is_started || self->shared->spool == NULL)
 		return;
 	if (self->filters != NIL)
 		ExplainPropertyUInteger("Rows Removed By Runtime Filter", NULL, self->rows_filtered, es);
-	word_spool_usage(self->shared->spool, &memory, &disk);
-	ExplainPropertyUInteger("Peak Memory Usage", "kB", (memory + 1023) / 1024, es);
+	ExplainPropertyUInteger("Peak Memory Usage", "kB",
+							(block_store_peak_memory(self->shared->spool) + 1023) / 1024, es);
 	if (disk > 0 || es->format != EXPLAIN_FORMAT_TEXT)
 		ExplainPropertyUInteger("Disk Usage", "kB", (disk + 1023) / 1024, es);
 }

@@ -6,7 +6,7 @@
 #ifndef LAKE_WINDOW_ROWS_H
 #define LAKE_WINDOW_ROWS_H
 
-#include "kernel/sort/block_store.h"
+#include "kernel/block_store.h"
 #include "kernel/sort/column_buffer.h"
 #include "pg/executor/sort/order_key.h"
 #include "pg/pushdown/window_plan.h"

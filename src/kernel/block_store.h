@@ -1,5 +1,5 @@
 /*
- * A sequence of rows that can be read by position, from memory or a temporary file.
+ * A sequence of rows that can be read in order or by position, from memory or a temporary file.
  *
  * Rows are numbered from 0 in the order in which they are added.
  */
@@ -44,11 +44,30 @@ extern int64_t block_store_flush(BlockStore *store);
 /* Returns the size in bytes of the largest block so far. */
 extern size_t block_store_largest(const BlockStore *store);
 
-/* Frees the blocks that have only rows before a position. */
+/* Returns the most bytes that the blocks in memory have taken at once. */
+extern size_t block_store_peak_memory(const BlockStore *store);
+
+/* Allows the rows before a position to be freed. */
 extern void block_store_trim(BlockStore *store, int64_t position);
+
+/* Removes all rows.  Each cursor must be rewound before it is used again. */
+extern void block_store_clear(BlockStore *store);
 
 /* Deletes most of the file, in steps that can be interrupted.  Nothing may be read afterwards. */
 extern void block_store_discard(BlockStore *store);
+
+/*
+ * Moves a cursor to the next block of a store that is not trimmed.  Returns the number of
+ * its rows, or 0 if no more blocks are finished yet.
+ */
+extern uint32_t block_store_next(BlockStore *store, BlockCursor *cursor);
+
+/* Moves a cursor before the first block. */
+static inline void
+block_cursor_rewind(BlockCursor *cursor)
+{
+	cursor->first = cursor->end = 0;
+}
 
 /* The slow path of block_store_seek() */
 extern void block_store_load(BlockStore *store, BlockCursor *cursor, int64_t position);
