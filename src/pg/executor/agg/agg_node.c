@@ -9,7 +9,6 @@
 
 #include "access/parallel.h"
 #include "nodes/extensible.h"
-#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/memutils.h"
 
@@ -301,7 +300,7 @@ agg_end(CustomScanState *state)
 {
 	agg_shutdown(state);
 	MemoryContextDelete(((VectorAgg *) state)->run_context);
-	vector_node_end((VectorNode *) state);
+	vector_node_end(state);
 }
 
 /* ---- parallel query ---- */
@@ -344,22 +343,17 @@ agg_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 	else if (agg->combines)
 		ExplainPropertyText("Partial Mode", "Finalize", es);
 	for (int i = 0; i < agg->key_count; i++)
-	{
-		Node	   *key = (Node *) vector_node_attribute(&agg->node, agg->stored_columns[i]);
-		Var		   *column = makeVar(INDEX_VAR, agg->stored_columns[i] + 1, exprType(key),
-									 exprTypmod(key), exprCollation(key), 0);
-
-		keys = lappend(keys, vector_node_deparse(&agg->node, (Node *) column, ancestors, es));
-	}
+		keys = lappend(keys, vector_node_attribute_text(&agg->node, agg->stored_columns[i],
+														ancestors, es));
 	if (keys != NIL)
 		ExplainPropertyList("Group Key", keys, es);
 	if (bound > 0)
 		ExplainPropertyInteger("Groups Needed", NULL, bound, es);
-	vector_node_explain(&agg->node, ancestors, es);
+	vector_node_explain(state, ancestors, es);
 }
 
-static Node *
-agg_create(CustomScan *plan)
+void
+agg_node_init(void)
 {
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_AGG_NAME,
@@ -375,13 +369,5 @@ agg_create(CustomScan *plan)
 		.ExplainCustomScan = agg_explain
 	};
 
-	return vector_node_create(sizeof(VectorAgg), &methods);
-}
-
-void
-agg_node_init(void)
-{
-	static const CustomScanMethods methods = {VECTOR_AGG_NAME, agg_create};
-
-	RegisterCustomScanMethods(&methods);
+	vector_node_register(&methods, sizeof(VectorAgg));
 }

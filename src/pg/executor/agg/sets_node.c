@@ -143,26 +143,6 @@ rows_rescan(CustomScanState *state)
 	vector_node_rescan((VectorNode *) state);
 }
 
-static void
-end_node(CustomScanState *state)
-{
-	vector_node_end((VectorNode *) state);
-}
-
-static Node *
-rows_create(CustomScan *plan)
-{
-	static const CustomExecMethods methods = {
-		.CustomName = VECTOR_ROWS_NAME,
-		.BeginCustomScan = rows_begin,
-		.ExecCustomScan = vector_node_exec,
-		.EndCustomScan = end_node,
-		.ReScanCustomScan = rows_rescan
-	};
-
-	return vector_node_create(sizeof(LoadingNode), &methods);
-}
-
 /* ---- executing the steps ---- */
 
 static void
@@ -296,36 +276,28 @@ static void
 sets_end(CustomScanState *state)
 {
 	MemoryContextDelete(((VectorSets *) state)->run_context);
-	end_node(state);
-}
-
-static void
-sets_explain(CustomScanState *state, List *ancestors, ExplainState *es)
-{
-	vector_node_explain((VectorNode *) state, ancestors, es);
-}
-
-static Node *
-sets_create(CustomScan *plan)
-{
-	static const CustomExecMethods methods = {
-		.CustomName = VECTOR_SETS_NAME,
-		.BeginCustomScan = sets_begin,
-		.ExecCustomScan = vector_node_exec,
-		.EndCustomScan = sets_end,
-		.ReScanCustomScan = sets_rescan,
-		.ExplainCustomScan = sets_explain
-	};
-
-	return vector_node_create(sizeof(VectorSets), &methods);
+	vector_node_end(state);
 }
 
 void
 sets_node_init(void)
 {
-	static const CustomScanMethods sets_methods = {VECTOR_SETS_NAME, sets_create};
-	static const CustomScanMethods rows_methods = {VECTOR_ROWS_NAME, rows_create};
+	static const CustomExecMethods rows_methods = {
+		.CustomName = VECTOR_ROWS_NAME,
+		.BeginCustomScan = rows_begin,
+		.ExecCustomScan = vector_node_exec,
+		.EndCustomScan = vector_node_end,
+		.ReScanCustomScan = rows_rescan
+	};
+	static const CustomExecMethods sets_methods = {
+		.CustomName = VECTOR_SETS_NAME,
+		.BeginCustomScan = sets_begin,
+		.ExecCustomScan = vector_node_exec,
+		.EndCustomScan = sets_end,
+		.ReScanCustomScan = sets_rescan,
+		.ExplainCustomScan = vector_node_explain
+	};
 
-	RegisterCustomScanMethods(&sets_methods);
-	RegisterCustomScanMethods(&rows_methods);
+	vector_node_register(&rows_methods, sizeof(LoadingNode));
+	vector_node_register(&sets_methods, sizeof(VectorSets));
 }

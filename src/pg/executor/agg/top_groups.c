@@ -7,32 +7,20 @@
  */
 #include "postgres.h"
 
-#include "catalog/pg_type.h"
 #include "lib/binaryheap.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/datum.h"
-#include "utils/fmgroids.h"
-#include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/sortsupport.h"
 
 #include "pg/executor/agg/top_groups.h"
 #include "pg/executor/expr/batch_attempt.h"
 #include "pg/executor/expr/vector_expr.h"
-#include "pg/executor/expr/vector_type.h"
+#include "pg/executor/sort/order_key.h"
 #include "pg/util/runtime_pg.h"
 
 /* If the keys in the heap are larger than this, all further groups are accepted. */
 #define MAX_HEAP_BYTES ((Size) 8 << 20)
-
-typedef struct SortKey
-{
-	VectorExpr *expr;
-	VectorType *type;
-	SortSupportData order;
-	bool		is_decimal_order;
-} SortKey;
 
 typedef struct SortValue
 {
@@ -44,7 +32,8 @@ typedef struct TopGroups
 {
 	VectorExpr	expr;
 	ExprScope  *scope;
-	SortKey    *keys;
+	VectorExpr **exprs;			/* of the keys */
+	OrderKey   *keys;
 	int			key_count;
 	int			bound;
 	MemoryContext context;		/* for the heap and its entries */
@@ -52,12 +41,9 @@ typedef struct TopGroups
 } TopGroups;
 
 static inline int
-compare_values(SortKey *key, SortValue a, SortValue b)
+compare_values(OrderKey *key, SortValue a, SortValue b)
 {
-	if (key->is_decimal_order && packed_align(&a.word, &b.word))
-		return ((a.word > b.word) - (a.word < b.word)) * (key->order.ssup_reverse ? -1 : 1);
-	return ApplySortComparator(vector_type_datum(key->type, a.word), a.is_null,
-							   vector_type_datum(key->type, b.word), b.is_null, &key->order);
+	return order_key_apply(key, a.word, a.is_null, b.word, b.is_null);
 }
 
 static int
@@ -146,14 +132,14 @@ eval_top_groups(VectorExpr *expr, BatchSource *source, const uint32 *rows, uint3
 		self->heap = binaryheap_allocate(self->bound, compare_entries, self);
 		MemoryContextSwitchTo(caller);
 	}
-	columns[0] = self->keys[0].expr->eval(self->keys[0].expr, source, rows, count, attempt);
+	columns[0] = self->exprs[0]->eval(self->exprs[0], source, rows, count, attempt);
 	if (attempt->is_abandoned)
 		return result;
 	candidates = find_candidates(self, columns, &count);
 	columns[0] = word_select(lake_current_arena(), columns, candidates, count);
 	rows = word_select_rows(lake_current_arena(), rows, candidates, count);
 	for (int i = 1; i < self->key_count && count > 0; i++)
-		columns[i] = self->keys[i].expr->eval(self->keys[i].expr, source, rows, count, attempt);
+		columns[i] = self->exprs[i]->eval(self->exprs[i], source, rows, count, attempt);
 	if (attempt->is_abandoned)
 		return result;
 	for (uint32 row = 0; row < count; row++)
@@ -174,7 +160,8 @@ top_groups_create(ExprScope *scope, const List *keys, const List *clauses, int b
 {
 	TopGroups  *self = palloc(sizeof *self);
 
-	*self = (TopGroups) {{eval_top_groups}, scope, NULL, list_length(keys), bound};
+	*self = (TopGroups) {{eval_top_groups}, scope, NULL, NULL, list_length(keys), bound};
+	self->exprs = palloc(sizeof *self->exprs * self->key_count);
 	self->keys = palloc0(sizeof *self->keys * self->key_count);
 	self->context = AllocSetContextCreate(CurrentMemoryContext, "lake top groups",
 										  ALLOCSET_SMALL_MINSIZE, ALLOCSET_SMALL_INITSIZE,
@@ -182,18 +169,11 @@ top_groups_create(ExprScope *scope, const List *keys, const List *clauses, int b
 	for (int i = 0; i < self->key_count; i++)
 	{
 		const SortGroupClause *clause = list_nth_node(SortGroupClause, clauses, i);
-		Oid			function = get_opcode(clause->sortop);
 		Node	   *expr = list_nth(keys, i);
-		SortKey    *key = &self->keys[i];
 
-		key->expr = vector_expr_compile(scope, (Expr *) expr);
-		key->type = vector_type_create(exprType(expr));
-		key->is_decimal_order = key->type->kind == DATUM_NUMERIC &&
-			(function == F_NUMERIC_LT || function == F_NUMERIC_GT);
-		key->order.ssup_cxt = CurrentMemoryContext;
-		key->order.ssup_collation = exprCollation(expr);
-		key->order.ssup_nulls_first = clause->nulls_first;
-		PrepareSortSupportFromOrderingOp(clause->sortop, &key->order);
+		self->exprs[i] = vector_expr_compile(scope, (Expr *) expr);
+		order_key_init(&self->keys[i], i, exprType(expr), clause->sortop, exprCollation(expr),
+					   clause->nulls_first);
 	}
 	return &self->expr;
 }

@@ -5,7 +5,6 @@
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -74,9 +73,7 @@ order_keys_explain(VectorNode *node, const char *label, const OrderKey *keys, in
 	{
 		const SortSupportData *support = &keys[i].support;
 		Node	   *expr = (Node *) vector_node_attribute(node, keys[i].column);
-		Var		   *column = makeVar(INDEX_VAR, keys[i].column + 1, exprType(expr),
-									 exprTypmod(expr), exprCollation(expr), 0);
-		char	   *text = vector_node_deparse(node, (Node *) column, ancestors, es);
+		char	   *text = vector_node_attribute_text(node, keys[i].column, ancestors, es);
 
 		if (OidIsValid(support->ssup_collation) &&
 			support->ssup_collation != get_typcollation(exprType(expr)))
@@ -148,14 +145,13 @@ order_keys_compare(OrderKey *keys, int count, const WordColumn *a, uint32 i, con
 {
 	for (OrderKey *key = keys; key < keys + count; key++)
 	{
-		int			order = word_is_null(&b[key->column], j) - word_is_null(&a[key->column], i);
+		const WordColumn *left = &a[key->column];
+		const WordColumn *right = &b[key->column];
+		int			order = order_key_apply(key, left->values[i], word_is_null(left, i),
+											right->values[j], word_is_null(right, j));
 
 		if (order != 0)
-			return key->support.ssup_nulls_first ? order : -order;
-		/* Two NULLs have identical words. */
-		order = order_key_compare(key, a[key->column].values[i], b[key->column].values[j]);
-		if (order != 0)
-			return (order < 0) != key->support.ssup_reverse ? -1 : 1;
+			return order;
 	}
 	return 0;
 }

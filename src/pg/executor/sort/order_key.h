@@ -44,6 +44,18 @@ extern void order_keys_explain(VectorNode *node, const char *label, const OrderK
 /* Compares two non-null words in ascending order, whatever the key's direction. */
 extern int	order_key_compare(OrderKey *key, Word a, Word b);
 
+/* Compares two words in the key's order, like ApplySortComparator(). */
+static inline int
+order_key_apply(OrderKey *key, Word a, bool a_is_null, Word b, bool b_is_null)
+{
+	int			order;
+
+	if (a_is_null || b_is_null)
+		return key->support.ssup_nulls_first ? b_is_null - a_is_null : a_is_null - b_is_null;
+	order = order_key_compare(key, a, b);
+	return key->support.ssup_reverse ? (order < 0) - (order > 0) : order;
+}
+
 /* Returns the abbreviated key of a non-null word, or 0 if the operator class has none. */
 extern Datum order_key_abbreviate(OrderKey *key, Word word);
 

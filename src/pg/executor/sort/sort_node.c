@@ -431,7 +431,7 @@ static void
 sort_end(CustomScanState *state)
 {
 	MemoryContextDelete(((VectorSort *) state)->context);
-	vector_node_end((VectorNode *) state);
+	vector_node_end(state);
 }
 
 static void
@@ -445,11 +445,11 @@ sort_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 	if (sort->bound_size > 0 && es->analyze && state->ss.ps.instrument != NULL)
 		ExplainPropertyFloat("Rows Removed by Bound", NULL,
 							 sort->discarded / Max(state->ss.ps.instrument->nloops, 1), 0, es);
-	vector_node_explain(&sort->node, ancestors, es);
+	vector_node_explain(state, ancestors, es);
 }
 
-static Node *
-sort_create(CustomScan *plan)
+void
+sort_node_init(void)
 {
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_SORT_NAME,
@@ -460,13 +460,5 @@ sort_create(CustomScan *plan)
 		.ExplainCustomScan = sort_explain
 	};
 
-	return vector_node_create(sizeof(VectorSort), &methods);
-}
-
-void
-sort_node_init(void)
-{
-	static const CustomScanMethods methods = {VECTOR_SORT_NAME, sort_create};
-
-	RegisterCustomScanMethods(&methods);
+	vector_node_register(&methods, sizeof(VectorSort));
 }

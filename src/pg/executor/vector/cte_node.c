@@ -351,7 +351,7 @@ cte_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 	uint64		disk = self->shared->spilled_bytes;
 
 	ExplainPropertyText("CTE Name", exec_rt_fetch(rtindex, state->ss.ps.state)->ctename, es);
-	vector_node_explain(&self->node, ancestors, es);
+	vector_node_explain(state, ancestors, es);
 	if (!es->analyze || !self->is_started || self->shared->spool == NULL)
 		return;
 	if (self->filters != NIL)
@@ -362,8 +362,8 @@ cte_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 		ExplainPropertyUInteger("Disk Usage", "kB", (disk + 1023) / 1024, es);
 }
 
-static Node *
-cte_create(CustomScan *plan)
+void
+cte_node_init(void)
 {
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_CTE_NAME,
@@ -374,13 +374,5 @@ cte_create(CustomScan *plan)
 		.ExplainCustomScan = cte_explain
 	};
 
-	return vector_node_create(sizeof(VectorCte), &methods);
-}
-
-void
-cte_node_init(void)
-{
-	static const CustomScanMethods methods = {VECTOR_CTE_NAME, cte_create};
-
-	RegisterCustomScanMethods(&methods);
+	vector_node_register(&methods, sizeof(VectorCte));
 }

@@ -225,7 +225,7 @@ join_end(CustomScanState *state)
 		join_table_discard(join->table);
 	MemoryContextDelete(join->table_context);
 	MemoryContextDelete(join->spill_context);
-	vector_node_end(&join->node);
+	vector_node_end(state);
 }
 
 /* ---- parallel query ---- */
@@ -291,11 +291,11 @@ join_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 	if (es->analyze && instrument != NULL && instrument->nfiltered2 > 0)
 		ExplainPropertyFloat("Rows Removed by Join Filter", NULL,
 							 instrument->nfiltered2 / Max(instrument->nloops, 1), 0, es);
-	vector_node_explain(&join->node, ancestors, es);
+	vector_node_explain(state, ancestors, es);
 }
 
-static Node *
-join_create(CustomScan *plan)
+void
+join_node_init(void)
 {
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_JOIN_NAME,
@@ -311,13 +311,5 @@ join_create(CustomScan *plan)
 		.ExplainCustomScan = join_explain
 	};
 
-	return vector_node_create(sizeof(VectorJoin), &methods);
-}
-
-void
-join_node_init(void)
-{
-	static const CustomScanMethods methods = {VECTOR_JOIN_NAME, join_create};
-
-	RegisterCustomScanMethods(&methods);
+	vector_node_register(&methods, sizeof(VectorJoin));
 }

@@ -170,39 +170,25 @@ unnest_rescan(CustomScanState *state)
 }
 
 static void
-unnest_end(CustomScanState *state)
-{
-	vector_node_end((VectorNode *) state);
-}
-
-static void
 unnest_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 {
 	VectorNode *node = (VectorNode *) state;
 
 	vector_node_explain_quals(node, "Array", vector_node_exprs(node), ancestors, es);
-	vector_node_explain(node, ancestors, es);
-}
-
-static Node *
-unnest_create(CustomScan *plan)
-{
-	static const CustomExecMethods methods = {
-		.CustomName = VECTOR_UNNEST_NAME,
-		.BeginCustomScan = unnest_begin,
-		.ExecCustomScan = vector_node_exec,
-		.EndCustomScan = unnest_end,
-		.ReScanCustomScan = unnest_rescan,
-		.ExplainCustomScan = unnest_explain
-	};
-
-	return vector_node_create(sizeof(VectorUnnest), &methods);
+	vector_node_explain(state, ancestors, es);
 }
 
 void
 unnest_node_init(void)
 {
-	static const CustomScanMethods methods = {VECTOR_UNNEST_NAME, unnest_create};
+	static const CustomExecMethods methods = {
+		.CustomName = VECTOR_UNNEST_NAME,
+		.BeginCustomScan = unnest_begin,
+		.ExecCustomScan = vector_node_exec,
+		.EndCustomScan = vector_node_end,
+		.ReScanCustomScan = unnest_rescan,
+		.ExplainCustomScan = unnest_explain
+	};
 
-	RegisterCustomScanMethods(&methods);
+	vector_node_register(&methods, sizeof(VectorUnnest));
 }

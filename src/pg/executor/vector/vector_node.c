@@ -15,6 +15,7 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
+#include "utils/memutils.h"
 #include "utils/ruleutils.h"
 
 #include "pg/executor/expr/projection.h"
@@ -42,15 +43,33 @@ typedef struct SpillSource
 	HashSpill  *const *spill;
 } SpillSource;
 
+typedef struct RegisteredNode
+{
+	CustomScanMethods scan_methods;
+	const CustomExecMethods *methods;
+	Size		size;
+} RegisteredNode;
+
 bool		vector_nodes_are_used;
 
-Node *
-vector_node_create(Size size, const CustomExecMethods *methods)
+/* CreateCustomScanState callback */
+static Node *
+create_state(CustomScan *plan)
 {
-	CustomScanState *state = (CustomScanState *) newNode(size, T_CustomScanState);
+	const RegisteredNode *entry = (const RegisteredNode *) plan->methods;
+	CustomScanState *state = (CustomScanState *) newNode(entry->size, T_CustomScanState);
 
-	state->methods = methods;
+	state->methods = entry->methods;
 	return (Node *) state;
+}
+
+void
+vector_node_register(const CustomExecMethods *methods, Size size)
+{
+	RegisteredNode *entry = MemoryContextAlloc(TopMemoryContext, sizeof *entry);
+
+	*entry = (RegisteredNode) {{methods->CustomName, create_state}, methods, size};
+	RegisterCustomScanMethods(&entry->scan_methods);
 }
 
 VectorNode *
@@ -130,11 +149,11 @@ vector_node_rescan(VectorNode *node)
 }
 
 void
-vector_node_end(VectorNode *node)
+vector_node_end(CustomScanState *state)
 {
 	ListCell   *cell;
 
-	foreach(cell, node->state.custom_ps)
+	foreach(cell, state->custom_ps)
 		ExecEndNode(lfirst(cell));
 }
 
@@ -279,8 +298,8 @@ vector_node_spill_source(HashSpill *const *spill)
 
 /* ---- EXPLAIN ---- */
 
-char *
-vector_node_deparse(VectorNode *node, Node *expr, List *ancestors, ExplainState *es)
+static char *
+deparse(VectorNode *node, Node *expr, List *ancestors, ExplainState *es)
 {
 	List	   *context = set_deparse_context_plan(es->deparse_cxt, node->state.ss.ps.plan,
 												   ancestors);
@@ -288,19 +307,28 @@ vector_node_deparse(VectorNode *node, Node *expr, List *ancestors, ExplainState 
 	return deparse_expression(expr, context, compat_explain_uses_prefix(es), false);
 }
 
+char *
+vector_node_attribute_text(VectorNode *node, int attribute, List *ancestors, ExplainState *es)
+{
+	TargetEntry *entry = list_nth(vector_node_plan(node)->custom_scan_tlist, attribute);
+
+	return deparse(node, (Node *) makeVarFromTargetEntry(INDEX_VAR, entry), ancestors, es);
+}
+
 void
 vector_node_explain_quals(VectorNode *node, const char *label, List *quals, List *ancestors,
 						  ExplainState *es)
 {
 	if (quals != NIL)
-		ExplainPropertyText(label, vector_node_deparse(node, (Node *) make_ands_explicit(quals),
-													   ancestors, es), es);
+		ExplainPropertyText(label, deparse(node, (Node *) make_ands_explicit(quals), ancestors, es),
+							es);
 }
 
 void
-vector_node_explain(VectorNode *node, List *ancestors, ExplainState *es)
+vector_node_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 {
-	const Instrumentation *instrument = node->state.ss.ps.instrument;
+	VectorNode *node = (VectorNode *) state;
+	const Instrumentation *instrument = state->ss.ps.instrument;
 
 	vector_node_explain_quals(node, "Filter", vector_node_quals(node), ancestors, es);
 	if (!es->analyze || instrument == NULL)

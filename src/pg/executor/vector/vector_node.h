@@ -41,8 +41,11 @@ typedef struct VectorNode
 /* Has this process started any vector node? */
 extern bool vector_nodes_are_used;
 
-/* Allocates a zeroed node of size bytes, for CreateCustomScanState. */
-extern Node *vector_node_create(Size size, const CustomExecMethods *methods);
+/*
+ * Registers a kind of node under its CustomName, by which plans find it.  Its state has size
+ * bytes, which begin with a VectorNode and are initially zeros.  methods must be static.
+ */
+extern void vector_node_register(const CustomExecMethods *methods, Size size);
 
 /* Initializes the node's memory, quals and child plans, for BeginCustomScan. */
 extern void vector_node_begin(VectorNode *node, int eflags);
@@ -54,7 +57,7 @@ extern TupleTableSlot *vector_node_exec(CustomScanState *state);
 extern void vector_node_rescan(VectorNode *node);
 
 /* Ends the child plans, for EndCustomScan. */
-extern void vector_node_end(VectorNode *node);
+extern void vector_node_end(CustomScanState *state);
 
 /* Returns the plan state as a VectorNode, or NULL if it is something else. */
 extern VectorNode *vector_node_cast(PlanState *state);
@@ -102,15 +105,16 @@ extern Bitmapset *vector_node_references(const List *exprs);
 /* Returns the attributes that the node's target list and quals refer to. */
 extern Bitmapset *vector_node_output_columns(const VectorNode *node);
 
-/* Returns the palloc'd text of one of the node's expressions. */
-extern char *vector_node_deparse(VectorNode *node, Node *expr, List *ancestors, ExplainState *es);
+/* Returns the palloc'd text of the scan tuple's attribute with this index. */
+extern char *vector_node_attribute_text(VectorNode *node, int attribute, List *ancestors,
+										ExplainState *es);
 
 /* Shows a list of quals, unless it is empty. */
 extern void vector_node_explain_quals(VectorNode *node, const char *label, List *quals,
 									  List *ancestors, ExplainState *es);
 
 /* Shows the node's filter, and its memory and disk usage. */
-extern void vector_node_explain(VectorNode *node, List *ancestors, ExplainState *es);
+extern void vector_node_explain(CustomScanState *state, List *ancestors, ExplainState *es);
 
 /* Returns a palloc'd source that reads the current partition of *spill. */
 extern BatchSource *vector_node_spill_source(HashSpill *const *spill);

@@ -333,7 +333,7 @@ static void
 window_end(CustomScanState *state)
 {
 	MemoryContextDelete(((VectorWindow *) state)->context);
-	vector_node_end((VectorNode *) state);
+	vector_node_end(state);
 }
 
 static void
@@ -346,11 +346,11 @@ window_explain(CustomScanState *state, List *ancestors, ExplainState *es)
 					   es);
 	order_keys_explain(node, "Order Key", spec->keys, spec->partition_key_count,
 					   spec->key_count - spec->partition_key_count, ancestors, es);
-	vector_node_explain(node, ancestors, es);
+	vector_node_explain(state, ancestors, es);
 }
 
-static Node *
-window_create(CustomScan *plan)
+void
+window_node_init(void)
 {
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_WINDOW_NAME,
@@ -361,13 +361,5 @@ window_create(CustomScan *plan)
 		.ExplainCustomScan = window_explain
 	};
 
-	return vector_node_create(sizeof(VectorWindow), &methods);
-}
-
-void
-window_node_init(void)
-{
-	static const CustomScanMethods methods = {VECTOR_WINDOW_NAME, window_create};
-
-	RegisterCustomScanMethods(&methods);
+	vector_node_register(&methods, sizeof(VectorWindow));
 }
