@@ -1,16 +1,16 @@
 /*
- * Inspecting and building the query levels that the rewrites of subqueries work on.
+ * Inspecting the queries that are rewritten.
  */
 #include "postgres.h"
 
+#include "catalog/pg_class.h"
 #include "miscadmin.h"
-#include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 
-#include "pg/planner/rewrite/rewrite_scope.h"
 #include "pg/planner/rewrite/query_level.h"
+#include "pg/util/lake_objects.h"
 
 typedef struct Search
 {
@@ -81,6 +81,35 @@ level_contains(const QueryLevel *level, Node *node, LevelTest test)
 
 	CHECK_FOR_INTERRUPTS();
 	return search_tree(node, &search);
+}
+
+static bool
+is_lake_entry(const RangeTblEntry *rte)
+{
+	if (rte->rtekind != RTE_RELATION)
+		return false;
+	if (rte->relkind == RELKIND_PARTITIONED_TABLE)
+		return has_lake_partition(rte->relid);
+	return rte->relkind == RELKIND_FOREIGN_TABLE && is_lake_foreign_table(rte->relid);
+}
+
+static bool
+find_lake_table(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, RangeTblEntry))
+		return is_lake_entry((RangeTblEntry *) node);
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, find_lake_table, arg,
+								 QTW_EXAMINE_RTES_BEFORE | QTW_IGNORE_JOINALIASES);
+	return expression_tree_walker(node, find_lake_table, arg);
+}
+
+bool
+rewrite_reads_lake(Node *node)
+{
+	return find_lake_table(node, NULL);
 }
 
 static bool
@@ -199,27 +228,4 @@ qual_conjuncts(Node *qual)
 	foreach(cell, ((BoolExpr *) qual)->args)
 		result = list_concat(result, qual_conjuncts(lfirst(cell)));
 	return result;
-}
-
-TargetEntry *
-query_add_column(Query *query, Node *expr)
-{
-	AttrNumber	number = list_length(query->targetList) + 1;
-
-	query->targetList = lappend(query->targetList,
-								makeTargetEntry((Expr *) expr, number,
-												psprintf("column%d", number), false));
-	return llast(query->targetList);
-}
-
-Node *
-query_make_sublink(SubLinkType type, Node *test, Query *subquery)
-{
-	SubLink    *link = makeNode(SubLink);
-
-	link->subLinkType = type;
-	link->testexpr = test;
-	link->subselect = (Node *) subquery;
-	link->location = -1;
-	return (Node *) link;
 }

@@ -1,6 +1,6 @@
 /*
- * A query level with its ancestors, and what the rewrites of subqueries need to know
- * about the trees in it.  All trees are as the planner hook receives them.
+ * A query level with its ancestors, and what the rewrites need to know about the trees in it.
+ * All trees are as the planner hook receives them.
  */
 #ifndef LAKE_QUERY_LEVEL_H
 #define LAKE_QUERY_LEVEL_H
@@ -23,6 +23,12 @@ typedef bool (*LevelTest) (Node *node, const QueryLevel *level);
  */
 extern bool level_contains(const QueryLevel *level, Node *node, LevelTest test);
 
+/*
+ * Does a query or expression read a lake table, at any depth?  References to CTEs that
+ * are defined outside it do not count.  This reads the catalogs, so test it last.
+ */
+extern bool rewrite_reads_lake(Node *node);
+
 /* Does a subquery read a lake table or a materialized CTE, neither of which has an index? */
 extern bool level_lacks_indexes(const QueryLevel *level, Query *subquery);
 
@@ -37,12 +43,6 @@ extern bool query_has_side_effects(Query *query);
 
 /* Returns the value of LIMIT, or -1 if there is none or it is not constant. */
 extern int64 query_constant_limit(const Query *query);
-
-/* Adds an output column to a query, and returns it. */
-extern TargetEntry *query_add_column(Query *query, Node *expr);
-
-/* Returns a palloc'd SubLink. */
-extern Node *query_make_sublink(SubLinkType type, Node *test, Query *subquery);
 
 /* Returns the operands of nested ANDs, or NIL for no condition. */
 extern List *qual_conjuncts(Node *qual);

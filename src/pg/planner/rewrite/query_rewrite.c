@@ -9,20 +9,13 @@
 #include "nodes/nodeFuncs.h"
 
 #include "pg/config/guc.h"
+#include "pg/planner/rewrite/query_level.h"
 #include "pg/planner/rewrite/query_rewrite.h"
-#include "pg/planner/rewrite/rewrite_scope.h"
 #include "pg/planner/rewrite/set_operation.h"
 #include "pg/planner/rewrite/shared_cte.h"
 #include "pg/planner/rewrite/sublink.h"
 
-/* Applies each rewrite to one query level, whose subqueries are finished. */
-static void
-rewrite_level(Query *query)
-{
-	rewrite_shared_ctes(query);
-	rewrite_set_operations(query);
-}
-
+/* Tree walker that rewrites CTEs and set operations, from the bottom up. */
 static bool
 rewrite_levels(Node *node, void *arg)
 {
@@ -31,7 +24,8 @@ rewrite_levels(Node *node, void *arg)
 	if (!IsA(node, Query))
 		return expression_tree_walker(node, rewrite_levels, arg);
 	query_tree_walker((Query *) node, rewrite_levels, arg, QTW_IGNORE_JOINALIASES);
-	rewrite_level((Query *) node);
+	rewrite_shared_ctes((Query *) node);
+	rewrite_set_operations((Query *) node);
 	return false;
 }
 
@@ -43,8 +37,7 @@ find_candidate(Node *node, void *arg)
 
 	if (node == NULL || !IsA(node, Query))
 		return false;
-	return query->hasSubLinks || query->hasWindowFuncs || query->hasDistinctOn ||
-		query->cteList != NIL || query->groupingSets != NIL || query->setOperations != NULL ||
+	return query->hasSubLinks || query->cteList != NIL || query->setOperations != NULL ||
 		range_table_walker(query->rtable, find_candidate, arg, QTW_IGNORE_JOINALIASES);
 }
 

@@ -24,7 +24,7 @@
 #include "rewrite/rewriteManip.h"
 #include "utils/fmgroids.h"
 
-#include "pg/planner/rewrite/rewrite_scope.h"
+#include "pg/planner/rewrite/query_level.h"
 #include "pg/planner/rewrite/set_operation.h"
 #include "pg/planner/rewrite/subquery_build.h"
 
@@ -273,11 +273,7 @@ rewrite_set_operations(Query *query)
 	 * remove the rows on which it would fail.  OFFSET 0 has the same effect.
 	 */
 	if (has_except)
-	{
-		result->limitOption = LIMIT_OPTION_COUNT;
-		result->limitOffset = (Node *) makeConst(INT8OID, -1, InvalidOid, sizeof(int64),
-												 Int64GetDatum(0), false, FLOAT8PASSBYVAL);
-	}
+		subquery_add_fence(result);
 	reference = subquery_add(query, result, "*SET*");
 	query->setOperations = NULL;
 	query->jointree->fromlist = list_make1(reference);

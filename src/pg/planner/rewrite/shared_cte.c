@@ -25,7 +25,6 @@
 #include "utils/lsyscache.h"
 
 #include "pg/planner/rewrite/query_level.h"
-#include "pg/planner/rewrite/rewrite_scope.h"
 #include "pg/planner/rewrite/shared_cte.h"
 #include "pg/planner/rewrite/subquery_build.h"
 #include "pg/util/compat.h"
@@ -97,19 +96,6 @@ compared_column(Node *clause)
 	return is_constant(linitial(test->args)) ? as_column(lsecond(test->args)) : NULL;
 }
 
-static List *
-add_conjuncts(List *list, Node *clause)
-{
-	ListCell   *cell;
-
-	check_stack_depth();
-	if (!is_andclause(clause))
-		return clause != NULL ? lappend(list, clause) : list;
-	foreach(cell, ((BoolExpr *) clause)->args)
-		list = add_conjuncts(list, lfirst(cell));
-	return list;
-}
-
 /* ---- inlining ---- */
 
 /* Expression walker that finds a user-defined function, or a string or the like. */
@@ -150,7 +136,7 @@ is_cheap(const Query *query, bool may_filter)
 		query->sortClause != NIL || query->limitCount != NULL || query->limitOffset != NULL ||
 		query->rowMarks != NIL)
 		return false;
-	foreach(cell, add_conjuncts(NIL, query->jointree->quals))
+	foreach(cell, qual_conjuncts(query->jointree->quals))
 	{
 		if (!may_filter || !is_single_operator(lfirst(cell)))
 			return false;
@@ -180,7 +166,7 @@ find_comparisons(const Query *query, int rtindex)
 	/* The join condition of a MERGE can look like a WHERE clause. */
 	if (query->commandType != CMD_SELECT)
 		return NIL;
-	foreach(cell, add_conjuncts(NIL, query->jointree->quals))
+	foreach(cell, qual_conjuncts(query->jointree->quals))
 	{
 		Var		   *column = compared_column(lfirst(cell));
 

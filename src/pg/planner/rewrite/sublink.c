@@ -140,9 +140,8 @@ filter_subquery(const QueryLevel *level, const SubLink *link, Node *condition)
 	Query	   *query = (Query *) copyObject(link->subselect);
 
 	/* OFFSET 0 keeps the condition from computing a column for rows that are discarded. */
-	if (query->limitOffset == NULL && evaluation_can_fail(level, (Node *) query))
-		query->limitOffset = (Node *) makeConst(INT8OID, -1, InvalidOid, sizeof(int64),
-												Int64GetDatum(0), false, FLOAT8PASSBYVAL);
+	if (evaluation_can_fail(level, (Node *) query))
+		subquery_add_fence(query);
 	query = subquery_wrap(query, "list");
 	query->jointree->quals = move_test(condition, query);
 	return query;

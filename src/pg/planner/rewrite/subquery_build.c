@@ -1,8 +1,9 @@
 /*
- * Nesting queries in new ones.
+ * Building the queries that rewrites introduce.
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "rewrite/rewriteManip.h"
 
@@ -60,4 +61,38 @@ subquery_wrap(Query *query, const char *alias)
 														 entry->resno, entry->resname, false));
 	}
 	return result;
+}
+
+void
+subquery_add_fence(Query *query)
+{
+	if (query->limitOffset != NULL)
+		return;
+	if (query->limitCount == NULL)
+		query->limitOption = LIMIT_OPTION_COUNT;
+	query->limitOffset = (Node *) makeConst(INT8OID, -1, InvalidOid, sizeof(int64),
+											Int64GetDatum(0), false, FLOAT8PASSBYVAL);
+}
+
+TargetEntry *
+query_add_column(Query *query, Node *expr)
+{
+	AttrNumber	number = list_length(query->targetList) + 1;
+
+	query->targetList = lappend(query->targetList,
+								makeTargetEntry((Expr *) expr, number,
+												psprintf("column%d", number), false));
+	return llast(query->targetList);
+}
+
+Node *
+query_make_sublink(SubLinkType type, Node *test, Query *subquery)
+{
+	SubLink    *link = makeNode(SubLink);
+
+	link->subLinkType = type;
+	link->testexpr = test;
+	link->subselect = (Node *) subquery;
+	link->location = -1;
+	return (Node *) link;
 }

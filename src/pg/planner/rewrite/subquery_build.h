@@ -1,5 +1,5 @@
 /*
- * Nesting queries in new ones.
+ * Building the queries that rewrites introduce.
  */
 #ifndef LAKE_SUBQUERY_BUILD_H
 #define LAKE_SUBQUERY_BUILD_H
@@ -17,5 +17,14 @@ extern RangeTblRef *subquery_add(Query *query, Query *subquery, const char *alia
  * the outer references of query in place.
  */
 extern Query *subquery_wrap(Query *query, const char *alias);
+
+/* Adds OFFSET 0 unless there is an OFFSET, so that no condition is pushed into the query. */
+extern void subquery_add_fence(Query *query);
+
+/* Adds an output column to a query, and returns it. */
+extern TargetEntry *query_add_column(Query *query, Node *expr);
+
+/* Returns a palloc'd SubLink. */
+extern Node *query_make_sublink(SubLinkType type, Node *test, Query *subquery);
 
 #endif							/* LAKE_SUBQUERY_BUILD_H */

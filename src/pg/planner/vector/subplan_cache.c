@@ -14,7 +14,6 @@
 #include "utils/typcache.h"
 
 #include "pg/config/guc.h"
-#include "pg/planner/rewrite/rewrite_scope.h"
 #include "pg/planner/rewrite/query_level.h"
 #include "pg/planner/vector/subplan_cache.h"
 #include "pg/planner/vector/vector_path.h"
