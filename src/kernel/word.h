@@ -56,6 +56,16 @@ word_is_null(const WordColumn *column, uint32_t row)
 	return column->nulls != NULL && column->nulls[row];
 }
 
+/* Returns the part of a column from a row on, without copying it. */
+static inline WordColumn
+word_column_from(WordColumn column, uint32_t first)
+{
+	column.values += first;
+	if (column.nulls != NULL)
+		column.nulls += first;
+	return column;
+}
+
 static inline void *
 word_to_pointer(Word word)
 {

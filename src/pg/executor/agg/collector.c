@@ -470,8 +470,7 @@ advance_state(Collector *self, const WordColumn *columns, uint32 row)
 	uint8	   *state = (uint8 *) &self->state;
 
 	for (int i = 0; i < list_length(self->aggref->aggargtypes); i++)
-		args[i] = (WordColumn) {columns[i].values + row,
-								columns[i].nulls == NULL ? NULL : columns[i].nulls + row};
+		args[i] = word_column_from(columns[i], row);
 	transition_advance(self->transition, &(AccumulateRows) {&state, .count = 1}, args,
 					   self->group_context);
 }

@@ -85,11 +85,8 @@ column_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 
 					BatchAttempt *attempt)
 {
 	ColumnSource *self = (ColumnSource *) source;
-	WordColumn	batch = self->columns[column];
+	WordColumn	batch = word_column_from(self->columns[column], self->first);
 
-	batch.values += self->first;
-	if (batch.nulls != NULL)
-		batch.nulls += self->first;
 	return word_select(lake_current_arena(), &batch, rows, count);
 }
 

@@ -115,7 +115,7 @@ unnest_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 			 BatchAttempt *attempt)
 {
 	VectorUnnest *self = vector_node_of(VectorUnnest, source);
-	WordColumn	elements = self->list.elements;
+	WordColumn	elements = word_column_from(self->list.elements, self->first);
 
 	if (column != self->element_column)
 	{
@@ -123,9 +123,6 @@ unnest_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 		rows = word_select_rows(lake_current_arena(), self->reader.rows, rows, count);
 		return self->input->fetch(self->input, column, rows, count, attempt);
 	}
-	elements.values += self->first;
-	if (elements.nulls != NULL)
-		elements.nulls += self->first;
 	return word_select(lake_current_arena(), &elements, rows, count);
 }
 

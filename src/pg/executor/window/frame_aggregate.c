@@ -255,12 +255,7 @@ add_by_transition(FrameAggregate *self, const Chunk *chunk, uint32 first, uint32
 	AccumulateRows rows = {&state, .is_one_group = true, .count = count};
 
 	for (int i = 0; i < list_length(chunk->args); i++)
-	{
-		columns[i] = chunk->columns[i];
-		columns[i].values += first;
-		if (columns[i].nulls != NULL)
-			columns[i].nulls += first;
-	}
+		columns[i] = word_column_from(chunk->columns[i], first);
 	transition_advance(self->transition, &rows, columns, self->state_context);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(self->call_context);

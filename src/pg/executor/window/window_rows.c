@@ -239,10 +239,7 @@ stored_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
 
 	if (self->positions != NULL)
 		return gather_column(self, column, rows, count, attempt);
-	block = self->cursor->columns[column];
-	block.values += self->first - self->cursor->first;
-	if (block.nulls != NULL)
-		block.nulls += self->first - self->cursor->first;
+	block = word_column_from(self->cursor->columns[column], self->first - self->cursor->first);
 	return word_select(lake_current_arena(), &block, rows, count);
 }
 
