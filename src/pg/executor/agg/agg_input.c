@@ -108,7 +108,7 @@ match_addition(Node *expr, int64 *addend)
 	return linitial(op->args);
 }
 
-/* sum(x + c) is sum(x) + c * count(x), so it needs no state of its own. */
+/* sum(x + c) is sum(x) + c * count(x), so sums that differ only in c share one state. */
 static void
 set_up_output(VectorAgg *agg, AggOutput *output, const Aggref *aggref, const List *exprs)
 {
