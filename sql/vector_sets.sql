@@ -32,6 +32,16 @@ SELECT verify_sets(format('SELECT k, b, grouping(b, k), count(*), count(DISTINCT
                            FROM @ WHERE id + 0 < %s GROUP BY CUBE (k, b)', bound))
 FROM unnest('{3000, 0}'::int[]) bound;
 
+-- A set can make a key NULL although it is a constant, or follows from another key.
+RESET enable_sort;
+SELECT verify_sets(query) FROM unnest(ARRAY[
+    'SELECT DISTINCT k, k + 1 FROM @ GROUP BY GROUPING SETS (k, k + 1)',
+    'SELECT DISTINCT day, ''a'' FROM @ GROUP BY ROLLUP (1, 2)',
+    'SELECT DISTINCT x, y FROM (SELECT id AS x, id AS y FROM @) t GROUP BY GROUPING SETS (x, y)',
+    'SELECT x, y FROM (SELECT id AS x, id AS y FROM @) t GROUP BY GROUPING SETS (x, y) ORDER BY count(*)',
+    'SELECT id, id, rank() OVER (ORDER BY count(*)) FROM @ GROUP BY GROUPING SETS (1, 2)']) query;
+SET enable_sort = off;
+
 -- Expressions as keys, HAVING, windows, subqueries, outer joins and errors
 SELECT verify_sets(query) FROM unnest(ARRAY[
     'SELECT k + 1, k, (k + 1) * 2, upper(s), sum(k + 1) FROM @ GROUP BY k, CUBE (k + 1, upper(s))',

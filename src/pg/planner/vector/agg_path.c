@@ -554,9 +554,17 @@ add_distinct_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		.is_grouped = true
 	};
 	Grouping	partial;
+	ListCell   *cell;
 
-	if (root->parse->hasDistinctOn || !find_keys(&grouping, root->parse->targetList))
+	if (root->parse->hasDistinctOn || !vector_path_can_read_sets(root) ||
+		!find_keys(&grouping, root->parse->targetList))
 		return;
+	/* A grouping set can make an expression NULL, so it does not follow from its columns. */
+	foreach(cell, grouping.keys)
+	{
+		if (root->parse->groupingSets != NIL && is_dependent_key(&grouping, lfirst(cell)))
+			return;
+	}
 	partial = grouping;
 	find_bound(&grouping);
 	add_serial_paths(&grouping, input);

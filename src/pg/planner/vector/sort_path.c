@@ -49,7 +49,7 @@ static const CustomPathMethods sort_methods = {VECTOR_SORT_NAME, create_vector_s
 
 /*
  * A CustomScan finds its input columns by their expressions.  That confuses two calls of
- * a volatile function, and recomputes a constant that a grouping set has made NULL.
+ * a volatile function.
  */
 bool
 vector_sort_can_read(PlannerInfo *root, const Path *input)
@@ -61,10 +61,10 @@ vector_sort_can_read(PlannerInfo *root, const Path *input)
 		Node	   *expr = lfirst(cell);
 
 		if (exprType(expr) == RECORDOID || contain_volatile_functions(expr) ||
-			expression_returns_set(expr) || (root->parse->groupingSets != NIL && IsA(expr, Const)))
+			expression_returns_set(expr))
 			return false;
 	}
-	return input->param_info == NULL;
+	return input->param_info == NULL && vector_path_can_read_sets(root);
 }
 
 /* Returns the description of a key for the plan, or NIL if the input lacks it. */

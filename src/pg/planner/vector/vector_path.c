@@ -21,6 +21,7 @@
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
+#include "optimizer/tlist.h"
 #include "utils/lsyscache.h"
 
 #include "pg/config/guc.h"
@@ -74,6 +75,23 @@ bool
 vector_path_can_read(const RelOptInfo *input)
 {
 	return !has_record_column((Node *) input->reltarget->exprs, NULL);
+}
+
+bool
+vector_path_can_read_sets(const PlannerInfo *root)
+{
+	List	   *keys;
+	ListCell   *cell;
+
+	if (root->parse->groupingSets == NIL)
+		return true;
+	keys = get_sortgrouplist_exprs(root->parse->groupClause, root->processed_tlist);
+	foreach(cell, keys)
+	{
+		if (IsA(lfirst(cell), Const))
+			return false;
+	}
+	return list_length(list_union(NIL, keys)) == list_length(keys);
 }
 
 bool

@@ -19,6 +19,13 @@ extern bool vector_path_is_enabled(const PlannerInfo *root);
  */
 extern bool vector_path_can_read(const RelOptInfo *input);
 
+/*
+ * Can a vector node read the output of the level's grouping sets, if it has any?  A CustomScan
+ * finds its input columns by their expressions.  It would therefore recompute a constant key,
+ * and confuse two equal keys, although a set can make either one NULL.
+ */
+extern bool vector_path_can_read_sets(const PlannerInfo *root);
+
 /* Does the executor read at least a part of this path in batches? */
 extern bool vector_path_has_batches(const Path *path);
 
