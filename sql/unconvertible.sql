@@ -33,7 +33,10 @@ SELECT col, result('SELECT count(%I) FROM t', col), result('SELECT count(%I) FRO
   FROM unnest('{v,d,da,s,c,m,ts,a,p,j}'::name[]) col;
 SELECT sum(v) FROM allowed WHERE v > 1;
 SELECT count(*) FROM t WHERE v > 1 AND id % 5 = 0;
+-- As a join, NOT IN would discard rows only after the scan has returned them.
+SET lakefdw.enable_vectorized = off;
 SELECT sum(v) FROM t WHERE id NOT IN (SELECT 5 UNION SELECT 1) AND tableoid = 't'::regclass;
+RESET lakefdw.enable_vectorized;
 SELECT g, (SELECT sum(v) FROM t WHERE id NOT IN (SELECT 5 UNION SELECT g)) FROM generate_series(1, 2) g;
 SELECT sum((c."row").v) FROM lake.changes(NULL::t, NULL) c WHERE (c."row").id % 5 <> 0 AND _change_ordinal = 0;
 -- A condition that has to wait for its column still runs before those outside

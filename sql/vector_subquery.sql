@@ -113,6 +113,9 @@ SELECT check_query('SELECT count(*) FROM @_view WHERE 2 / d NOT IN (SELECT 2 / k
 SELECT k, (SELECT count(*) FROM lake_items i WHERE i.k = o.k) FROM guarded o;
 RESET ROLE;
 
+-- Only the correlation makes a LEFT JOIN of this, which the planner can handle.
+SELECT check_value('(SELECT count(j.id) FROM @_items i FULL JOIN @ j ON i.id < j.id WHERE i.k = o.k)');
+
 SET lakefdw.enable_vectorized = off;
 SELECT check_value('(SELECT count(*) FROM @_items i WHERE i.k = o.k)');
 RESET lakefdw.enable_vectorized;

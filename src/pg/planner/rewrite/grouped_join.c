@@ -101,6 +101,17 @@ add_key(GroupedJoin *join, OpExpr *clause)
 	return true;
 }
 
+static Expr *
+make_not_null(Expr *arg)
+{
+	NullTest   *test = makeNode(NullTest);
+
+	test->arg = arg;
+	test->nulltesttype = IS_NOT_NULL;
+	test->location = -1;
+	return (Expr *) test;
+}
+
 /* Makes a copy of the subquery that returns its distinct keys, unless that can fail. */
 static bool
 begin_join(GroupedJoin *join, const QueryLevel *level, const Query *subquery)
@@ -128,6 +139,13 @@ begin_join(GroupedJoin *join, const QueryLevel *level, const Query *subquery)
 		else if (!add_key(join, lfirst(cell)))
 			return false;
 	}
+
+	/*
+	 * The equalities rejected NULLs, which lets the planner simplify outer joins.  Without
+	 * that, it would refuse a FULL JOIN that it can neither hash nor merge.
+	 */
+	foreach(cell, query->targetList)
+		quals = lappend(quals, make_not_null(copyObject(lfirst_node(TargetEntry, cell)->expr)));
 	query->jointree->quals = (Node *) make_ands_explicit(quals);
 	return join->clauses != NIL && !query_is_correlated(query) &&
 		!evaluation_can_fail(level, (Node *) query);
@@ -148,12 +166,7 @@ joined_column(const GroupedJoin *join, TargetEntry *entry)
 static Expr *
 has_group(const GroupedJoin *join)
 {
-	NullTest   *test = makeNode(NullTest);
-
-	test->arg = joined_column(join, linitial(join->inner.query->targetList));
-	test->nulltesttype = IS_NOT_NULL;
-	test->location = -1;
-	return (Expr *) test;
+	return make_not_null(joined_column(join, linitial(join->inner.query->targetList)));
 }
 
 static void
