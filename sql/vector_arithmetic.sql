@@ -19,6 +19,8 @@ CALL create_twins('', $$
 SELECT e FROM unnest(ARRAY[
     'a + b', '1 - a', 'b - c', 'a * b', 'a * l', 'a * (1 - a) * i', 'a < b', 'b >= 0.5', 'a = i', 'CASE WHEN i > 0 THEN a ELSE 0 END + b',
     'a / nullif(b, 0)', 'b / 7', 'l / 3.0', 'c / 0.003', 'i / 10000.0', '1 / nullif(a, 0)', 'a / nullif(a, 0)', '0.000000000000000000000001 / (l + 0.5)',
+    'a < c', 'c >= b', 'a = a::numeric(38, 20)', 'a::numeric(38, 20) <> a', 'a <= a + c * 1e-12', 'b / 7 * 7 > b', 'a > c * 1e40', 'a / 3 * a',
+    $$a < (ARRAY['NaN', 'inf', '-inf']::numeric[])[id % 3 + 1]$$,
     'round(a)', 'round(b, i)', 'round(c, 3)', 'trunc(b, i)', 'floor(a)', 'ceil(b)', 'abs(a)', '-b', 'a::int', 'b::int8', 'b::float8', 'c::float8',
     'abs(i)', '-l', 'f::int', 'f::int8', 'f::float4', 'r::float8', 'r::int', 'round(f)', 'trunc(f)', 'floor(f)', 'ceil(f)', '-f', 'sqrt(abs(f))',
     'ln(abs(f) + 1)', 'exp(f / 1e6)', 'f ^ 2', 'r + r', 'r - f', 'r * r', 'f * r', 'r / (r + 1::float4)', 'r > 0.5', 'r < r * r']) e

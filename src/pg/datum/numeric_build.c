@@ -226,7 +226,8 @@ numeric_parts(const void *numeric, uint16 *header, NumericParts *parts)
 static bool
 push_digit(LakeInt128 *value, int base, int digit)
 {
-	if (*value > decimal_power10(DECIMAL_MAX_PRECISION) / base)
+	/* Most values are too small to need the slow division. */
+	if (*value >> 96 != 0 && *value > decimal_power10(DECIMAL_MAX_PRECISION) / base)
 		return false;
 	*value = *value * base + digit;
 	return true;

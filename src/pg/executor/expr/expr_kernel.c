@@ -249,15 +249,40 @@ kernel_divide_decimals(Word a, Word b, Word *result)
 	return true;
 }
 
+/* Compares a packed decimal with any numeric, which need not be built for the purpose. */
+static int
+compare_with_wide(Word packed, Word wide)
+{
+	LakeInt128	rounded;
+	ValueFit	fit = numeric_to_scaled((Numeric) PG_DETOAST_DATUM_PACKED((Datum) wide),
+										packed_scale(packed), &rounded);
+
+	if (fit == VALUE_BELOW || fit == VALUE_ABOVE)
+		return fit == VALUE_BELOW ? 1 : -1;
+	if (packed_value(packed) == rounded)
+		return fit == VALUE_EXACT ? 0 : -1;
+	return packed_value(packed) > rounded ? 1 : -1;
+}
+
 static Word
 call_function(KernelExpr *self, Word left, Word right)
 {
 	Datum		first;
 	Datum		result;
-	Word		quotient;
+	Word		word;
 
-	if (self->kernel == leave_all_rows && kernel_divide_decimals(left, right, &quotient))
-		return quotient;
+	if (self->kernel == leave_all_rows && kernel_divide_decimals(left, right, &word))
+		return word;
+	if (self->result_type->kind == DATUM_BOOL && self->arg_types[0]->kind == DATUM_NUMERIC &&
+		packed_is_valid(left ^ right))
+	{
+		Word		zero = packed_make(0, 0);
+		Word		order = packed_make(packed_is_valid(left) ? compare_with_wide(left, right) :
+										-compare_with_wide(right, left), 0);
+
+		self->kernel(&order, &zero, &word, 1);
+		return word;
+	}
 	first = vector_type_datum(self->arg_types[0], left);
 	CHECK_FOR_INTERRUPTS();
 	result = self->right == NULL ? FunctionCall1(&self->function, first) :
@@ -272,37 +297,29 @@ is_wide_numeric(const VectorType *type, Word word)
 }
 
 /*
- * Returns the number of rows to offer to the kernel.  Wide numerics, such as averages, come
- * in large numbers, and a kernel would try a whole block of rows again after each.
+ * Advances to a row that needs the function.  Returns false at the end.
+ *
+ * Such rows often come in large numbers, as averages and quotients do, and a kernel would
+ * try a whole block of rows again after each.  So it is offered only a few at first.
  */
-static uint32
-count_ordinary_rows(const KernelRows *rows)
-{
-	const VectorType *type = rows->expr->arg_types[0];
-	uint32		end = rows->done;
-
-	if (end == 0 || type->kind != DATUM_NUMERIC)
-		return rows->count - end;
-	while (end < rows->count && !is_wide_numeric(type, rows->left[end]) &&
-		   !is_wide_numeric(rows->expr->arg_types[rows->expr->right != NULL], rows->right[end]))
-		end++;
-	return end - rows->done;
-}
-
-/* Advances to a row that needs the function.  Returns false at the end. */
 static bool
 run_kernel(KernelRows *rows)
 {
-	for (; rows->done < rows->count; rows->done++)
+	uint32		limit = rows->done == 0 ? VECTOR_ROWS : 1;
+
+	while (rows->done < rows->count)
 	{
 		uint32		i = rows->done;
+		uint32		offered = Min(limit, rows->count - i);
 
 		rows->done += rows->expr->kernel(rows->operands[0] + i, rows->operands[1] + i,
-										 rows->values + i, count_ordinary_rows(rows));
-		if (rows->done == rows->count)
-			break;
-		if (!word_is_null(&rows->result, rows->done))
+										 rows->values + i, offered);
+		if (rows->done == i + offered)
+			limit *= 8;
+		else if (!word_is_null(&rows->result, rows->done))
 			return true;
+		while (rows->done < rows->count && word_is_null(&rows->result, rows->done))
+			rows->done++;
 	}
 	return false;
 }
