@@ -74,6 +74,16 @@ FROM unnest(ARRAY['SELECT k FROM @_items', 'SELECT k FROM @_items WHERE k < 3', 
 SELECT check_qual(format('(k, s) NOT IN (SELECT k, s FROM @_items WHERE %s)', qual))
 FROM unnest('{id < 3, id < 5, id < 6, false}'::text[]) qual;
 SELECT check_query('WITH c AS (SELECT k FROM @_items WHERE k < 3) SELECT count(*) FROM @ WHERE k NOT IN (TABLE c)');
+-- The same with a correlation, and ANY and ALL
+SELECT check_qual(test), check_qual(format('NOT %s', test))
+FROM unnest('{id IN, nullif(id\, 11) IN, k > ANY, k >= ALL, k <> ALL}'::text[]) operator,
+     unnest('{DISTINCT d, nullif(d\, 13)}'::text[]) target,
+     format('(%s (SELECT %s FROM @_items i WHERE i.s = o.s AND i.k = o.k AND i.id < 50))', operator, target) test;
+SELECT check_qual('(k, s) NOT IN (SELECT k, s FROM @_items i WHERE i.id = o.id)');
+SELECT check_qual('id > ALL (SELECT 100 / d FROM @_items i WHERE i.k = o.k)'),
+       check_qual('id > ALL (SELECT d FROM @_items i WHERE i.k = o.k ORDER BY id LIMIT 2)'),
+       check_qual('id > ALL (SELECT max(d) FROM @_items i WHERE i.k = o.k)');
+SELECT check_qual('id > 70 - 2 * (SELECT avg(d) FROM @_items i WHERE i.k = o.k) + 0.5');
 SELECT properties('SELECT count(*) FROM @ WHERE k NOT IN (SELECT k FROM @_items)', '{Join Type}') ~ 'Anti';
 BEGIN;
 SELECT properties('DELETE FROM @ WHERE k NOT IN (SELECT k FROM @_items WHERE k < 3)', '{Join Type}') ~ 'Anti';

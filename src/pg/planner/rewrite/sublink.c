@@ -11,6 +11,7 @@
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
+#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -133,12 +134,21 @@ move_test(Node *node, void *arg)
 	return node;
 }
 
-/* Returns a copy of an uncorrelated subquery with a condition, which is like the link's test. */
+/*
+ * Returns a copy of a subquery with a condition, which is like the link's test.  If it is
+ * correlated, is_plain_comparison() must hold.
+ */
 static Query *
 filter_subquery(const QueryLevel *level, const SubLink *link, Node *condition)
 {
 	Query	   *query = (Query *) copyObject(link->subselect);
 
+	/* The planner makes a join of an EXISTS only if the correlation is in its own WHERE. */
+	if (query_is_correlated(query))
+	{
+		query->jointree->quals = make_and_qual(query->jointree->quals, move_test(condition, query));
+		return query;
+	}
 	/* OFFSET 0 keeps the condition from computing a column for rows that are discarded. */
 	if (evaluation_can_fail(level, (Node *) query))
 		subquery_add_fence(query);
@@ -147,7 +157,23 @@ filter_subquery(const QueryLevel *level, const SubLink *link, Node *condition)
 	return query;
 }
 
-/* Is a subquery uncorrelated, and compared by hashable operators with columns of the level? */
+/* Is this ANY or ALL of a subquery that is correlated only in WHERE, where its test can go? */
+static bool
+is_plain_comparison(const QueryLevel *level, const SubLink *link)
+{
+	Query	   *query = (Query *) link->subselect;
+	Query		tables = *query;
+
+	tables.jointree = makeFromExpr(query->jointree->fromlist, NULL);
+	return (link->subLinkType == ANY_SUBLINK || link->subLinkType == ALL_SUBLINK) &&
+		query_is_correlated(query) && !query_is_correlated(&tables) &&
+		!is_grouped(query) && !query->hasWindowFuncs && !query->hasTargetSRFs &&
+		query->cteList == NIL && !checkExprHasSubLink(link->testexpr) &&
+		level_lacks_indexes(level, query) && evaluation_is_repeatable(level, query) &&
+		!evaluation_can_fail(level, (Node *) link);
+}
+
+/* Is a subquery compared by hashable operators with columns of the level? */
 static bool
 is_hashable_in(const SubLink *link)
 {
@@ -155,7 +181,7 @@ is_hashable_in(const SubLink *link)
 
 	if (link->subLinkType != ANY_SUBLINK || checkExprHasSubLink(link->testexpr) ||
 		contain_windowfuncs(link->testexpr) || contain_aggs_of_level(link->testexpr, 0) ||
-		expression_returns_set(link->testexpr) || query_is_correlated((Query *) link->subselect))
+		expression_returns_set(link->testexpr))
 		return false;
 	/* Like hashed subplans, we rely on such operators to be NULL only for NULL inputs. */
 	foreach(cell, qual_conjuncts(link->testexpr))
@@ -241,13 +267,24 @@ make_unknown(const QueryLevel *level, const SubLink *link)
 	return make_and_qual((Node *) make_orclause(nulls), make_exists(level, link, NULL));
 }
 
+static Node *
+test_is(const SubLink *link, BoolTestType type)
+{
+	BooleanTest *test = makeNode(BooleanTest);
+
+	test->arg = (Expr *) link->testexpr;
+	test->booltesttype = type;
+	test->location = -1;
+	return (Node *) test;
+}
+
 /* Returns the value of an IN after adding a join, or NULL if that is not possible. */
 static Node *
 rewrite_in(const QueryLevel *level, const SubLink *link, bool ignores_null)
 {
 	Node	   *found;
 
-	if (!is_hashable_in(link) ||
+	if (!is_hashable_in(link) || query_is_correlated((Query *) link->subselect) ||
 		!(ignores_null || (IsA(link->testexpr, OpExpr) && can_copy_subquery(level, link))))
 		return NULL;
 	found = grouped_join_exists(level, filter_subquery(level, link, link->testexpr));
@@ -261,7 +298,7 @@ rewrite_in(const QueryLevel *level, const SubLink *link, bool ignores_null)
 static Node *
 rewrite_not_in(const QueryLevel *level, const SubLink *link)
 {
-	BooleanTest *test = makeNode(BooleanTest);
+	Node	   *test = test_is(link, IS_NOT_FALSE);
 	Expr	   *no_match;
 	Node	   *inner_null;
 	Node	   *outer_null;
@@ -269,7 +306,7 @@ rewrite_not_in(const QueryLevel *level, const SubLink *link)
 	if (!is_hashable_in(link) || !can_copy_subquery(level, link))
 		return NULL;
 	no_match = make_notclause((Expr *) make_exists(level, link, link->testexpr));
-	if (IsA(link->testexpr, OpExpr))
+	if (IsA(link->testexpr, OpExpr) && !query_is_correlated((Query *) link->subselect))
 		return (Node *) make_andclause(list_make2(no_match,
 												  make_notclause((Expr *) make_unknown(level, link))));
 
@@ -277,13 +314,25 @@ rewrite_not_in(const QueryLevel *level, const SubLink *link)
 	 * With several columns, the others can still tell two rows apart.  As in a
 	 * hashed subplan, a row with a NULL is compared with all of the other side.
 	 */
-	test->arg = (Expr *) link->testexpr;
-	test->booltesttype = IS_NOT_FALSE;
-	test->location = -1;
-	inner_null = make_exists(level, link, make_and_qual(any_operand_is_null(link, 1), (Node *) test));
-	outer_null = make_and_qual(any_operand_is_null(link, 0), make_exists(level, link, (Node *) test));
+	inner_null = make_exists(level, link, make_and_qual(any_operand_is_null(link, 1), test));
+	outer_null = make_and_qual(any_operand_is_null(link, 0), make_exists(level, link, test));
 	return (Node *) make_andclause(list_make3(no_match, make_notclause((Expr *) inner_null),
 											  make_notclause((Expr *) outer_null)));
+}
+
+/* Returns a conjunct with EXISTS for "link" or "NOT link", given is_plain_comparison(). */
+static Node *
+rewrite_comparison(const QueryLevel *level, const SubLink *link, bool is_negated)
+{
+	bool		is_any = link->subLinkType == ANY_SUBLINK;
+	Node	   *result = is_negated ? rewrite_not_in(level, link) : NULL;
+
+	if (result != NULL)
+		return result;
+	if (is_any != is_negated)
+		return make_exists(level, link, is_any ? link->testexpr : test_is(link, IS_FALSE));
+	result = make_exists(level, link, test_is(link, is_any ? IS_NOT_FALSE : IS_NOT_TRUE));
+	return (Node *) make_notclause((Expr *) result);
 }
 
 /* ---- expressions ---- */
@@ -319,22 +368,43 @@ rewrite_sublink(const Place *place, SubLink *link)
 	return result != NULL ? result : (Node *) link;
 }
 
-/* Moves a constant factor into an aggregate subquery.  Averages are slow to multiply. */
-static Node *
-absorb_factor(OpExpr *product)
+/* The parser casts the literal in "2 * avg(x)" with a function. */
+static bool
+is_constant(Node *node)
 {
-	int			side = IsA(linitial(product->args), Const);
-	SubLink    *link = list_nth(product->args, side);
+	return IsA(node, Const) ||
+		(IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_NUMERIC_INT4 &&
+		 IsA(linitial(((FuncExpr *) node)->args), Const));
+}
+
+/* Moves arithmetic with constants into an aggregate subquery.  It is slow on averages. */
+static Node *
+absorb_constants(Node *node)
+{
+	OpExpr	   *op = (OpExpr *) node;
+	Oid			function = IsA(node, OpExpr) ? get_opcode(op->opno) : InvalidOid;
+	int			side;
+	SubLink    *link;
 	TargetEntry *entry;
 
-	if (!IsA(link, SubLink) || !IsA(list_nth(product->args, 1 - side), Const) ||
-		!((Query *) link->subselect)->hasAggs || !query_is_correlated((Query *) link->subselect))
-		return (Node *) product;
+	check_stack_depth();
+	if (function != F_NUMERIC_MUL && function != F_NUMERIC_ADD && function != F_NUMERIC_SUB)
+		return node;
+	side = is_constant(linitial(op->args));
+	if (!is_constant(list_nth(op->args, 1 - side)))
+		return node;
+	link = (SubLink *) absorb_constants(list_nth(op->args, side));
+	if (!IsA(link, SubLink) || !((Query *) link->subselect)->hasAggs ||
+		!query_is_correlated((Query *) link->subselect))
+		return node;
 	entry = linitial(((Query *) link->subselect)->targetList);
 	if (entry->ressortgroupref != 0)
-		return (Node *) product;
-	lfirst(list_nth_cell(product->args, side)) = entry->expr;
-	entry->expr = (Expr *) product;
+		return node;
+	link = copyObject(link);
+	op = copyObject(op);
+	entry = linitial(((Query *) link->subselect)->targetList);
+	lfirst(list_nth_cell(op->args, side)) = entry->expr;
+	entry->expr = (Expr *) op;
 	return (Node *) link;
 }
 
@@ -346,9 +416,8 @@ rewrite_expr(Node *node, void *arg)
 
 	if (node == NULL)
 		return NULL;
-	if (!below.is_grouped && IsA(node, OpExpr) &&
-		get_opcode(((OpExpr *) node)->opno) == F_NUMERIC_MUL)
-		node = absorb_factor((OpExpr *) copyObject(node));
+	if (!below.is_grouped)
+		node = absorb_constants(node);
 	if (IsA(node, SubLink))
 		return rewrite_sublink(arg, (SubLink *) node);
 	/* Direct arguments are evaluated after grouping. */
@@ -376,8 +445,11 @@ rewrite_conjunct(Rewrite *rewrite, Node *qual)
 	if (!IsA(link, SubLink) || link->subLinkType == EXPR_SUBLINK)
 		return level->query->commandType == CMD_SELECT && checkExprHasSubLink(qual) ?
 			rewrite_expr(qual, &place) : qual;
-	/* The planner itself makes joins of EXISTS, NOT EXISTS and IN. */
-	if (is_notclause(qual) && level_lacks_indexes(level->parent, level->query) &&
+	if (is_plain_comparison(level, link))
+		return rewrite_comparison(level, link, is_notclause(qual));
+	/* The planner itself makes joins of EXISTS, NOT EXISTS and an uncorrelated IN. */
+	if (is_notclause(qual) && !query_is_correlated((Query *) link->subselect) &&
+		level_lacks_indexes(level->parent, level->query) &&
 		(result = rewrite_not_in(level, link)) != NULL)
 		return result;
 	return qual;
