@@ -62,6 +62,18 @@ SELECT differences('_json', format('doc::%s %s', type, path))
 FROM unnest('{json, jsonb, json::jsonb}'::text[]) type,
      unnest(ARRAY[$$->> 'a'$$, $$->> ''$$, '->> 0', '->> -1', $$-> 'a' ->> 'b'$$, $$-> 'b' ->> 0$$, $$-> 1 ->> 'a'$$, $$#>> '{a, 0}'$$,
                   $$#> '{0}' ->> 'a'$$, $$#>> '{b, -1}'$$, $$#>> '{}'$$, $$#>> '{a, NULL}'$$]) path;
+-- A scan finds members in the stored text of jsonb, with or without a dictionary.
+CALL create_twins('_jsonb', 'SELECT id, nullif(doc, ''0'')::jsonb AS doc FROM heap_json');
+CALL create_twins('_repeated', 'SELECT a.id, b.doc FROM heap_jsonb a JOIN heap_jsonb b ON b.id = a.id % 300');
+CREATE FOREIGN TABLE lake_raw (id int, doc jsonb) SERVER vector_functions OPTIONS (namespace 'vector_functions', "table" 'lake_json');
+CREATE VIEW heap_raw AS SELECT id, doc::jsonb FROM heap_json;
+SELECT differences(suffix, $$doc ->> 'a'$$, $$concat(doc -> 'a' ->> 'b', doc ->> '', doc ->> '0')$$, $$concat(doc ->> 'b', doc)$$)
+FROM unnest('{_jsonb, _repeated, _raw}'::text[]) suffix;
+SELECT verify($$SELECT id, doc ->> 'b' FROM @_raw WHERE doc ->> 'a' <> 'true'$$);
+SELECT verify($$SELECT coalesce(b.doc ->> 'a', '?'), count(*) FROM @_jsonb a LEFT JOIN @_raw b ON b.id = a.id * 2 GROUP BY 1$$);
+SELECT verify($$SELECT g, (SELECT concat(doc ->> 'a', doc ->> 'b') FROM @_raw WHERE id = g) FROM generate_series(1, 300) g$$);
+SELECT is_counted($$SELECT g, (SELECT concat(doc ->> 'a', doc ->> 'b') FROM @_raw WHERE id = g) FROM generate_series(1, 300) g$$, 'Rescan Cache Searches');
+SELECT properties($$SELECT max(doc ->> 'a') FROM @_jsonb$$, '{Output}', 'VERBOSE');
 CALL create_twins('_damaged', $$
     SELECT id, overlay(doc PLACING pick(ARRAY['', ',', '"', '\', '0', '.', 'e', '-', '}', ']', ':', 'x', E'\n', E'\f'])
                        FROM 1 + floor(random() * length(doc))::int FOR id % 2) AS doc
@@ -72,6 +84,8 @@ CALL create_twins('_damaged', $$
 SELECT count(*) BETWEEN 100 AND 200, string_agg(d, E'\n') FILTER (WHERE d NOT LIKE 'both fail%')
 FROM generate_series(1, 214) id,
      differences('_damaged', format($$CASE id WHEN %s THEN doc::%s ->> 'a' END$$, id, (ARRAY['jsonb', 'jsonb', 'json'])[id % 3 + 1])) d;
+CREATE FOREIGN TABLE damaged (id int, doc jsonb) SERVER vector_functions OPTIONS (namespace 'vector_functions', "table" 'lake_damaged');
+SELECT id, left(sorted_answer(format($$SELECT doc ->> 'a' FROM damaged WHERE id + 0 = %s$$, id), '')::text, 7) FROM generate_series(204, 206) id;
 
 -- Timestamps around transitions, over the centuries, and at the limits
 CALL create_twins('_time', $$

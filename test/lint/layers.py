@@ -39,7 +39,7 @@ LAYERS = """
     pg/mirror
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
-    pg/executor/scan pg/executor/modify pg/executor/function pg/executor/expr pg/executor/vector pg/executor/sort pg/executor/agg pg/executor/window | pg/planner/rewrite pg/planner pg/planner/vector
+    pg/executor/function pg/executor/scan pg/executor/modify pg/executor/expr pg/executor/vector pg/executor/sort pg/executor/agg pg/executor/window | pg/planner/rewrite pg/planner pg/planner/vector
     pg/merge
     pg/commands
     pg/functions

@@ -29,8 +29,7 @@ find_members(Node *node, void *arg)
 
 	if (node == NULL)
 		return false;
-	if (member_path_match(node, rel->relid, &path) &&
-		member_path_field(plan->relation, &path) != NULL)
+	if (member_path_match(node, rel->relid, &path) && member_path_is_column(plan->relation, &path))
 	{
 		plan->members = list_append_unique(plan->members, node);
 		return false;

@@ -78,8 +78,8 @@ wrap_members(Node *node, void *arg)
 		return node;
 	}
 	if (member_path_match(node, wrapping->rel->relid, &path) &&
-		member_path_field(plan_open(wrapping->root, wrapping->rel, wrapping->relid)->relation,
-						  &path) != NULL)
+		member_path_is_column(plan_open(wrapping->root, wrapping->rel, wrapping->relid)->relation,
+							  &path))
 		return wrap_member(wrapping, node);
 	return expression_tree_mutator(node, wrap_members, arg);
 }

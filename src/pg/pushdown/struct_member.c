@@ -13,6 +13,7 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
+#include "pg/config/guc.h"
 #include "pg/pushdown/struct_member.h"
 #include "pg/relation/column_binding.h"
 #include "types/value.h"
@@ -97,4 +98,21 @@ member_path_field(const LakeRelation *relation, const MemberPath *path)
 			binding_find_member(field->type, lfirst(cell));
 	}
 	return field != NULL && value_form(field->type) != VALUE_NONE ? field : NULL;
+}
+
+bool
+member_path_is_in_text(const LakeRelation *relation, const MemberPath *path)
+{
+	const LakeField *field = path->column->varattno > relation->column_count ? NULL :
+		relation->columns[path->column->varattno - 1].field;
+
+	return field != NULL && field->type->kind == LAKE_STRING && path->column->vartype == JSONBOID &&
+		GetDatabaseEncoding() == PG_UTF8;
+}
+
+bool
+member_path_is_column(const LakeRelation *relation, const MemberPath *path)
+{
+	return member_path_field(relation, path) != NULL ||
+		(lake_enable_vectorized && member_path_is_in_text(relation, path));
 }

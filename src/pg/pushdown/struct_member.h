@@ -30,4 +30,10 @@ extern bool member_path_match(Node *node, Index varno, MemberPath *path);
  */
 extern const LakeField *member_path_field(const LakeRelation *relation, const MemberPath *path);
 
+/* Does the path start at a jsonb column that is stored as text, which is then searched? */
+extern bool member_path_is_in_text(const LakeRelation *relation, const MemberPath *path);
+
+/* Should a scan return the path as a column of its own? */
+extern bool member_path_is_column(const LakeRelation *relation, const MemberPath *path);
+
 #endif							/* LAKE_STRUCT_MEMBER_H */

@@ -250,11 +250,10 @@ is_canonical(LakeBytes value)
 	return !(is_zero && value.data[0] == '-');
 }
 
-static RowResult
-compute_field(FunctionKernel *kernel, const Word *args, Word *result)
+RowResult
+json_kernel_find(const void *detail, LakeBytes document, LakeBytes *field)
 {
-	LakeBytes	document = kernel_bytes(args[0]);
-	Parser		parser = {kernel->detail, document.data + document.len};
+	Parser		parser = {detail, document.data + document.len};
 	const uint8 *end = parse_value(&parser, skip_space(&parser, document.data), 0, 0);
 	LakeBytes	value = parser.found;
 
@@ -266,7 +265,17 @@ compute_field(FunctionKernel *kernel, const Word *args, Word *result)
 		value = token_string(lake_current_arena(), value, "field");
 	else if (parser.route->is_jsonb && !is_canonical(value))
 		return ROW_DECLINED;
-	return kernel_return_text(kernel, value.data, value.len, result);
+	*field = value;
+	return ROW_VALUE;
+}
+
+static RowResult
+compute_field(FunctionKernel *kernel, const Word *args, Word *result)
+{
+	LakeBytes	field;
+	RowResult	found = json_kernel_find(kernel->detail, kernel_bytes(args[0]), &field);
+
+	return found == ROW_VALUE ? kernel_return_text(kernel, field.data, field.len, result) : found;
 }
 
 const KernelSpec json_kernel = {"->>", compute_field, 0, KERNEL_TEXT};
@@ -356,6 +365,21 @@ match_chain(Expr *expr, JsonRoute *route)
 		is_added = operand->consttype == TEXTARRAYOID &&
 			add_path_steps(route, DatumGetArrayTypeP(operand->constvalue));
 	return is_added ? expr : NULL;
+}
+
+const void *
+json_kernel_for_keys(const List *keys)
+{
+	JsonRoute  *route = palloc0(sizeof *route);
+	ListCell   *cell;
+
+	route->is_jsonb = true;
+	foreach(cell, keys)
+	{
+		if (!add_step(route, lfirst(cell), NO_INDEX))
+			return NULL;
+	}
+	return route;
 }
 
 Expr *

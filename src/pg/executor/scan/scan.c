@@ -86,11 +86,12 @@ create_reader(LakeScan *scan)
 	const LakeField **fields = lake_alloc_array(arena, scan->binding.column_count + 1,
 												sizeof *fields);
 	bool		is_first = scan->version.deletes == NULL;
+	int			count = 0;
 	TaskReaderOptions options;
 
-	for (int i = 0; i < scan->binding.column_count; i++)
-		fields[i] = scan->binding.columns[i].source->field;
-	options = relation_reader_options(scan->version.relation, fields, scan->binding.column_count,
+	for (; count < scan->binding.column_count && scan->binding.columns[count].input == count; count++)
+		fields[count] = scan->binding.columns[count].source->field;
+	options = relation_reader_options(scan->version.relation, fields, count,
 									  scan->binding.predicate);
 	if (is_first)
 		scan->version.deletes = delete_cache_create(lake_arena_of(scan->version.context),

@@ -312,6 +312,7 @@ bind_columns(LakeScan *scan)
 		if (source->field == NULL)
 			continue;
 		column->source = source;
+		column->input = scan->binding.column_count;
 		column->converter = converter(scan, source);
 		column->is_unused = list_member_int(unused, attnum);
 		if (column->is_unused)

@@ -315,7 +315,7 @@ copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
 	while (source(scan))
 	{
 		for (int i = 0; i < scan->binding.column_count; i++)
-			columns[i] = task_reader_column(scan->binding.reader, i);
+			columns[i] = task_reader_column(scan->binding.reader, scan->binding.columns[i].input);
 		for (uint32 i = 0; scan->wants_tid && i < scan->cursor.batch.row_count; i++)
 			numbers[i] = pending_scan_first_row(scan) + scan->cursor.batch.first_position + i;
 		row_cache_add(cache->rows, columns, &scan->cursor.batch);

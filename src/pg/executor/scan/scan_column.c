@@ -70,13 +70,15 @@ convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 	MemoryContext caller = MemoryContextSwitchTo(input->context);
 	const LakeVector *vector = input->vector != NULL ? input->vector :
 		task_reader_column_rows(input->reader, input->index, selection, count);
+	Size		budget = input->budget > 0 ? input->budget : bytes_left(input->context);
 
-	count = column_converter_convert(column->converter, vector, selection,
-									 count, input->budget > 0 ? input->budget :
-									 bytes_left(input->context),
-									 input->context, column->values + first,
-									 column->nulls + first);
-	if (unlikely(column->extract != NULL))
+	if (column->json_route != NULL)
+		count = scan_member_search(column, vector, selection, first, count, budget);
+	else
+		count = column_converter_convert(column->converter, vector, selection, count, budget,
+										 input->context, column->values + first,
+										 column->nulls + first);
+	if (unlikely(column->extract != NULL) && column->json_route == NULL)
 		scan_member_extract(column, first, count);
 	MemoryContextSwitchTo(caller);
 	return count;
@@ -260,7 +262,7 @@ convert_current(LakeScan *scan, ScanColumn *column, bool missing_ok)
 {
 	ColumnInput input = {
 		.reader = scan->binding.reader,
-		.index = column - scan->binding.columns,
+		.index = column->input,
 		.selection = scan->cursor.batch.selection + scan->cursor.run_first,
 		.context = scan->cursor.context
 	};
@@ -308,7 +310,7 @@ bool
 scan_column_fetch(LakeScan *scan, const ScanColumn *column, const uint32 *rows, uint32 count,
 				  bool missing_ok, Size *max_bytes, Datum *values, bool *nulls)
 {
-	ColumnInput input = {scan->binding.reader, column - scan->binding.columns, rows,
+	ColumnInput input = {scan->binding.reader, column->input, rows,
 		CurrentMemoryContext,
 	Max(*max_bytes, 1)};
 	Size		before = MemoryContextMemAllocated(input.context, false);

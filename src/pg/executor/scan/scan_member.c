@@ -4,18 +4,29 @@
  * A member is normally read like a top-level column.  But the lake table may
  * have lost it since the query was planned, or another version may be read.  The
  * whole column is converted then, and the original expression is applied to it.
+ *
+ * A member of a jsonb column that is stored as text is found in that text, which is
+ * many times faster than building the jsonb value.
  */
 #include "postgres.h"
 
 #include "access/sysattr.h"
 #include "executor/executor.h"
+#include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/builtins.h"
 
+#include "base/text.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_jsonb.h"
+#include "pg/executor/function/json_kernel.h"
 #include "pg/executor/scan/scan_member.h"
 #include "pg/pushdown/struct_member.h"
+
+/* Results are remembered for short entries of a dictionary, during one call. */
+#define REMEMBERED_ENTRIES	256
+#define REMEMBERED_BYTES	4096
 
 bool
 scan_has_members(const LakeScan *scan)
@@ -51,7 +62,11 @@ bind_member(const LakeScan *scan, Node *expr, ScanColumn *column)
 	ListCell   *cell;
 
 	if (member_path_match(expr, scan_varno(scan), &path))
+	{
 		field = member_path_field(scan->version.relation, &path);
+		if (member_path_is_in_text(scan->version.relation, &path))
+			column->json_route = json_kernel_for_keys(path.names);
+	}
 	pull_varattnos(expr, scan_varno(scan), &attnums);
 	*source = scan->version.relation->columns[bms_singleton_member(attnums) +
 											  FirstLowInvalidHeapAttributeNumber - 1];
@@ -78,25 +93,44 @@ bind_member(const LakeScan *scan, Node *expr, ScanColumn *column)
 	return true;
 }
 
+/* Returns the reader's column for a member.  Those of one document share it. */
+static int
+find_input(const LakeScan *scan, const ScanColumn *column)
+{
+	for (int i = 0; i < scan->binding.column_count && column->json_route != NULL; i++)
+	{
+		if (scan->binding.columns[i].source->field == column->source->field)
+			return i;
+	}
+	return scan->binding.column_count;
+}
+
 void
 scan_member_bind(LakeScan *scan)
 {
 	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	List	   *sharing = NIL;
 	ListCell   *cell;
 
 	if (!scan_has_members(scan))
 		return;
 	for_each_from(cell, plan->fdw_scan_tlist, scan->version.relation->column_count)
 	{
-		ScanColumn *column = &scan->binding.columns[scan->binding.column_count];
+		ScanColumn *column = palloc0(sizeof *column);
 
 		if (!bind_member(scan, (Node *) lfirst_node(TargetEntry, cell)->expr, column))
 			continue;
 		column->attribute = foreach_current_index(cell);
+		column->input = find_input(scan, column);
 		column->values = palloc(sizeof(Datum) * SCAN_RUN_ROWS);
 		column->nulls = palloc(sizeof(bool) * SCAN_RUN_ROWS);
-		scan->binding.column_count++;
+		if (column->input < scan->binding.column_count)
+			sharing = lappend(sharing, column);
+		else
+			scan->binding.columns[scan->binding.column_count++] = *column;
 	}
+	foreach(cell, sharing)
+		scan->binding.columns[scan->binding.column_count++] = *(ScanColumn *) lfirst(cell);
 }
 
 void
@@ -110,4 +144,59 @@ scan_member_extract(ScanColumn *column, uint32 first, uint32 count)
 		context.caseValue_isNull = column->nulls[row];
 		column->values[row] = ExecEvalExpr(column->extract, &context, &column->nulls[row]);
 	}
+}
+
+/* Sets one value of a column from a row that is not NULL. */
+static void
+search_document(ScanColumn *column, uint32 index, const LakeVector *vector, uint32 row)
+{
+	LakeBytes	document = *(const LakeBytes *) vector_value(vector, row);
+	LakeBytes	field;
+	RowResult	result = ROW_DECLINED;
+
+	CHECK_FOR_INTERRUPTS();
+	if (document.len > 0 && document.len <= KERNEL_MAX_BYTES && text_is_valid(document))
+		result = json_kernel_find(column->json_route, document, &field);
+	column->nulls[index] = result == ROW_NULL;
+	if (result == ROW_VALUE)
+		column->values[index] =
+			PointerGetDatum(cstring_to_text_with_len((const char *) field.data, field.len));
+	else if (result == ROW_DECLINED)
+	{
+		column_converter_convert(column->converter, vector, &row, 1, MaxAllocSize,
+								 CurrentMemoryContext, &column->values[index], &column->nulls[index]);
+		scan_member_extract(column, index, 1);
+	}
+}
+
+uint32
+scan_member_search(ScanColumn *column, const LakeVector *vector, const uint32 *selection,
+				   uint32 first, uint32 count, Size budget)
+{
+	Size		limit = CurrentMemoryContext->mem_allocated + Min(budget, MaxAllocSize);
+	uint32		seen[REMEMBERED_ENTRIES];	/* by code, a position in selection */
+	uint32		i = 0;
+
+	memset(seen, -1, sizeof seen);
+	for (; i < count && (i == 0 || CurrentMemoryContext->mem_allocated <= limit); i++)
+	{
+		uint32		row = selection[i];
+		uint32	   *earlier;
+
+		column->values[first + i] = 0;
+		column->nulls[first + i] = true;
+		if (vector_is_null(vector, row))
+			continue;
+		earlier = vector->dict == NULL ? NULL : &seen[vector->codes[row] % REMEMBERED_ENTRIES];
+		if (earlier != NULL && *earlier < i && vector->codes[selection[*earlier]] == vector->codes[row])
+		{
+			column->values[first + i] = column->values[first + *earlier];
+			column->nulls[first + i] = column->nulls[first + *earlier];
+			continue;
+		}
+		search_document(column, first + i, vector, row);
+		if (earlier != NULL && ((const LakeBytes *) vector_value(vector, row))->len <= REMEMBERED_BYTES)
+			*earlier = i;
+	}
+	return i;
 }

@@ -11,7 +11,8 @@ extern bool scan_has_members(const LakeScan *scan);
 
 /*
  * Appends the members to scan->binding.columns, which must have room for them.
- * Allocates in the current memory context.
+ * Those that share another column's input come last.  Allocates in the current
+ * memory context.
  */
 extern void scan_member_bind(LakeScan *scan);
 
@@ -21,5 +22,13 @@ extern void scan_member_bind(LakeScan *scan);
  * memory context.
  */
 extern void scan_member_extract(ScanColumn *column, uint32 first, uint32 count);
+
+/*
+ * Computes count values of a column that has a json_route, from index first, for the selected
+ * rows of a vector.  Returns their number, which is smaller once budget bytes of the current
+ * memory context have been used.
+ */
+extern uint32 scan_member_search(ScanColumn *column, const LakeVector *vector,
+								 const uint32 *selection, uint32 first, uint32 count, Size budget);
 
 #endif							/* LAKE_SCAN_MEMBER_H */

@@ -40,8 +40,10 @@ typedef struct ScanColumn
 {
 	const LakeColumn *source;
 	int			attribute;		/* index in the slot */
+	int			input;			/* index in the reader */
 	ColumnConverter *converter;
 	ExprState  *extract;		/* applied after conversion; see scan_member.c */
+	const void *json_route;		/* for finding that member without converting */
 	uint64		converted;		/* end of the converted rows in the run */
 	Datum	   *values;			/* the run's Datums; data is in row_context */
 	bool	   *nulls;
