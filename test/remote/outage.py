@@ -107,7 +107,8 @@ class Outage(harness.LakeTest):
             INSERT INTO heap_events SELECT g, 1 FROM generate_series(1, 200) g""")
         self.break_lake()
         session = self.connect()
-        session.run("SET enable_partitionwise_aggregate = on")
+        # The heap table must get the same plan, and it would not get a vectorized one.
+        session.run("SET enable_partitionwise_aggregate = on; SET lakefdw.enable_vectorized = off")
         for sql, is_scanned in (("SELECT v FROM {}tree WHERE day = 150", False),
                                 ("SELECT v FROM {}tree WHERE day = today() LIMIT 1", False),
                                 ("SELECT v FROM {}tree WHERE day = today()", True),
