@@ -112,7 +112,10 @@ text_code_points(LakeBytes text)
 	{
 		uint64_t	word = bits_load_u64le(text.data + i);
 
-		/* The product adds up a flag for each continuation byte in its highest byte. */
+		/*
+		 * The product adds up a flag for each continuation byte in its
+		 * highest byte.
+		 */
 		count -= ((word & ~(word << 1) & 0x8080808080808080u) >> 7) * 0x0101010101010101u >> 56;
 	}
 	for (; i < text.len; i++)

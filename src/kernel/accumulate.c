@@ -109,7 +109,7 @@ accumulate_count(const AccumulateRows *arguments, uint32_t first)
 	if (rows.is_one_group)
 		*(int64_t *) (rows.groups[0] + rows.offset) += rows.count - first;
 	for (uint32_t i = first; i < rows.count && !rows.is_one_group; i++)
-		++*(int64_t *) (rows.groups[i] + rows.offset);
+		++* (int64_t *) (rows.groups[i] + rows.offset);
 	return rows.count;
 }
 

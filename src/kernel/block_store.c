@@ -33,7 +33,7 @@ struct BlockStore
 	uint64_t	file_end;
 	size_t		file_extents;	/* that have not been trimmed */
 	uint64_t   *written;
-	Extent *extents;
+	Extent	   *extents;
 	size_t		extent_count;
 	size_t		extent_capacity;
 	size_t		trimmed_count;	/* of the first extents */

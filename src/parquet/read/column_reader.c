@@ -179,7 +179,10 @@ load_dictionary(LeafReader *leaf, const PageHeader *header)
 									  leaf->dict_page->size), dict->count);
 	if (decoder.ops == &plain_fixed_ops && decoder.width == vector_layout_width(dict->layout))
 	{
-		/* The page is an array of numbers already, and was checked to be long enough. */
+		/*
+		 * The page is an array of numbers already, and was checked to be long
+		 * enough.
+		 */
 		dict->values = leaf->dict_page->bytes;
 		leaf->dict = dict;
 		return;

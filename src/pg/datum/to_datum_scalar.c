@@ -362,7 +362,11 @@ text_is_plain(LakeBytes text)
 		word = bits_load_u64le(text.data + i);
 		flags |= (word - ones) | word;
 	}
-	/* The last word overlaps, because a loop over single bytes is hard to predict. */
+
+	/*
+	 * The last word overlaps, because a loop over single bytes is hard to
+	 * predict.
+	 */
 	word = bits_load_u64le(text.data + text.len - sizeof word);
 	return ((flags | (word - ones) | word) & highs) == 0;
 }

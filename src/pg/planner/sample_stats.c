@@ -315,7 +315,11 @@ sample_stats_can_pay(PlannerInfo *root, const RelOptInfo *rel)
 	if (!is_joined && !sample_stats_can_pay_for_groups(root, rel) &&
 		(root->parent_root == NULL || (query->hasAggs && query->groupClause == NIL)))
 		return false;
-	/* The cache must not show the values of one version to a reader of another. */
+
+	/*
+	 * The cache must not show the values of one version to a reader of
+	 * another.
+	 */
 	if (plan->selector != NULL || plan->reads_changes || guc_selects_version() ||
 		plan->replaces_source || IsInParallelMode() || cache_limit(metadata_cache()) == 0 ||
 		(IS_OTHER_REL(rel) && list_length(root->append_rel_list) > MAX_APPEND_MEMBERS))

@@ -532,7 +532,11 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	if (plan->relation->snapshot == NULL || plan->hides_values ||
 		plan->planned_files > MAX_FILES_TO_SUMMARIZE || has_only_one_plan(root))
 		return false;
-	/* Whether a lone scan is worth a sample is known only after its quals are estimated. */
+
+	/*
+	 * Whether a lone scan is worth a sample is known only after its quals are
+	 * estimated.
+	 */
 	if (rel->pathlist != NIL && !plan->has_paths)
 	{
 		plan->has_paths = true;

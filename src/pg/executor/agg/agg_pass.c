@@ -120,7 +120,10 @@ create_table(const VectorAgg *agg, MemoryContext context, const WordType *const 
 	GroupTable *table = group_table_create(lake_arena_of(context), types, column_count, key_count,
 										   state_size, memory_share(agg));
 
-	/* Most lookups for a LIMIT fail, which is quickest if most slots are empty. */
+	/*
+	 * Most lookups for a LIMIT fail, which is quickest if most slots are
+	 * empty.
+	 */
 	key_table_reserve(&table->keys, agg->enough_groups > 0 ? VECTOR_ROWS :
 					  Min(Min(last_count, MAX_RESERVED_GROUPS), agg->expected_rows));
 	return table;

@@ -40,7 +40,8 @@ typedef struct AggInput
 	int64		min_addend;
 	int64		max_addend;
 	DistinctSet *distinct;		/* NULL without DISTINCT */
-	Collector  *collector;		/* if set, it replaces the accumulator and the set */
+	Collector  *collector;		/* if set, it replaces the accumulator and the
+								 * set */
 } AggInput;
 
 /* An Aggref of the scan tuple */
@@ -90,8 +91,8 @@ typedef struct VectorAgg
 	Size		state_size;
 
 	/*
-	 * A run ends at a rescan.  It has one pass, plus one per spilled
-	 * or claimed partition.
+	 * A run ends at a rescan.  It has one pass, plus one per spilled or
+	 * claimed partition.
 	 */
 	MemoryContext run_context;
 	HashSpill  *spill;			/* input rows of absent groups; NULL if none */

@@ -36,7 +36,8 @@ typedef struct GroupValues
 {
 	uint64		count;
 	uint64		capacity;
-	Word	   *codes;			/* see encode(); unused once the rows are sorted */
+	Word	   *codes;			/* see encode(); unused once the rows are
+								 * sorted */
 } GroupValues;
 
 /* The state of a group for an output */
@@ -79,7 +80,7 @@ struct Collector
 	GroupTable *counts;			/* NULL if there is no such table */
 	Word		decimal_tag;	/* of all values in the arrays; 0 at first */
 	int64		added;			/* rows */
-	WordSort  *sorter;
+	WordSort   *sorter;
 	MemoryContext results;
 	LakeTempFile *file;			/* for the results that do not fit */
 	uint64		file_size;
@@ -195,9 +196,13 @@ collector_begin(Collector *self, const RecordArray *groups, MemoryContext contex
 	self->group = RECORD_NONE;
 	self->results = AllocSetContextCreate(context, "lake collected results", ALLOCSET_DEFAULT_SIZES);
 	self->group_context = AllocSetContextCreate(context, "lake group", ALLOCSET_DEFAULT_SIZES);
-	/* The last third of the memory is for the counts, and then for the results. */
+
+	/*
+	 * The last third of the memory is for the counts, and then for the
+	 * results.
+	 */
 	self->sorter = word_sort_create(context, self->types, self->width, self->keys, self->key_count,
-									 memory / 3 * 2);
+									memory / 3 * 2);
 	if (self->merges || (self->kind == COLLECT_PERCENTILE &&
 						 (kind == ORDER_INTEGER || kind == ORDER_DOUBLE || kind == ORDER_DECIMAL)))
 		self->shortcut = AllocSetContextCreate(context, "lake collected values",

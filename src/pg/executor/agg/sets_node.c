@@ -40,7 +40,8 @@ typedef struct LoadingNode
 {
 	VectorNode	node;
 	ColumnSource columns;		/* its scan tuples */
-	Step	   *saved;			/* for a rows node, the step whose rows it returns */
+	Step	   *saved;			/* for a rows node, the step whose rows it
+								 * returns */
 } LoadingNode;
 
 typedef struct VectorSets

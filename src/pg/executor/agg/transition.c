@@ -224,7 +224,7 @@ transition_advance(Transition *transition, const AccumulateRows *rows, const Wor
 		if (skips)
 		{
 			int			slot = word_mix((uintptr_t) state << 20, args[0].values[row]) >>
-				(64 - SEEN_BITS);
+			(64 - SEEN_BITS);
 
 			if (seen[slot].state == state && seen[slot].value == args[0].values[row])
 				continue;

@@ -520,7 +520,7 @@ compute_rows(void *arg, const WordColumn *columns, uint32 count, LakeArena *valu
 	if (attempt->is_abandoned)
 		return word_null_column();
 	return (WordColumn) {work.values, memchr(work.nulls, true, count) != NULL ? work.nulls : NULL,
-		work.bytes > 0 ? GENERATION_NONE : GENERATION_PERMANENT};
+						 work.bytes > 0 ? GENERATION_NONE : GENERATION_PERMANENT};
 }
 
 static WordColumn
@@ -579,7 +579,7 @@ call_create(ExprScope *scope, const Call *call, List *inputs)
 	}
 	if (call->kernel != NULL)
 		self->kernel = (FunctionKernel) {call->kernel->variant, list_length(call->args),
-			call->collation, call->detail};
+										 call->collation, call->detail};
 	if (call->is_opaque)
 		find_params((Node *) call->expr, self);
 	self->econtext = CreateExprContext(scope->node->ps.state);

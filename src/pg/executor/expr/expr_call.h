@@ -14,7 +14,8 @@ typedef struct Call
 	List	   *args;			/* including the constants */
 	List	   *inputs;			/* the others */
 	bool		is_opaque;		/* the arguments are simply its Vars */
-	Oid			function;		/* if it is built in and can be called directly */
+	Oid			function;		/* if it is built in and can be called
+								 * directly */
 	Oid			collation;
 	const KernelSpec *kernel;	/* or NULL */
 	const void *detail;			/* for the kernel */

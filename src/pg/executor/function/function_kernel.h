@@ -38,8 +38,8 @@ typedef struct FunctionKernel FunctionKernel;
 
 typedef struct KernelSpec
 {
-	const char *function;		/* the C name of a strict function; NULL ends a
-								 * table */
+	const char *function;		/* the C name of a strict function; NULL ends
+								 * a table */
 
 	/* Computes a row whose arguments are not NULL, toasted or compressed. */
 	RowResult	(*compute) (FunctionKernel *kernel, const Word *args, Word *result);

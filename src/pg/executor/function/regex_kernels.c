@@ -46,7 +46,7 @@ typedef struct Regex
 	pcre2_code *utf8_code;		/* NULL if the translation needs ASCII */
 	pcre2_match_data *match;
 	pcre2_match_context *context;
-	const PCRE2_SIZE *positions;	/* the start and end of each group */
+	const		PCRE2_SIZE *positions;	/* the start and end of each group */
 	int			groups_set;		/* by the last match, counting the whole one */
 } Regex;
 
@@ -66,7 +66,7 @@ free_regex(void *arg)
  * optimizations are disabled, because they have caused wrong answers in several releases.
  */
 static bool
-compile(const Regex *regex, uint32 options, pcre2_code **code)
+compile(const Regex *regex, uint32 options, pcre2_code * *code)
 {
 	int			error;
 	PCRE2_SIZE	offset;
@@ -129,7 +129,7 @@ begin_subject(Regex *regex, LakeBytes subject)
 
 /* Finds the first match from a byte offset on.  Returns ROW_NULL if there is none. */
 static inline RowResult
-search(const FunctionKernel *kernel, const pcre2_code *code, LakeBytes subject, size_t offset)
+search(const FunctionKernel *kernel, const pcre2_code * code, LakeBytes subject, size_t offset)
 {
 	Regex	   *regex = kernel->state;
 	int			status;
@@ -147,7 +147,7 @@ search(const FunctionKernel *kernel, const pcre2_code *code, LakeBytes subject, 
 }
 
 static inline RowResult
-search_first(const FunctionKernel *kernel, LakeBytes subject, const pcre2_code **code)
+search_first(const FunctionKernel *kernel, LakeBytes subject, const pcre2_code * *code)
 {
 	Regex	   *regex = kernel->state;
 
@@ -161,7 +161,7 @@ search_first(const FunctionKernel *kernel, LakeBytes subject, const pcre2_code *
 static inline LakeBytes
 group_of(const Regex *regex, LakeBytes subject, int group)
 {
-	const PCRE2_SIZE *range = regex->positions + 2 * group;
+	const		PCRE2_SIZE *range = regex->positions + 2 * group;
 
 	if (group >= regex->groups_set || range[0] == PCRE2_UNSET)
 		return (LakeBytes) {NULL, 0};
@@ -171,7 +171,7 @@ group_of(const Regex *regex, LakeBytes subject, int group)
 static RowResult
 compute_test(FunctionKernel *kernel, const Word *args, Word *result)
 {
-	const pcre2_code *code;
+	const		pcre2_code *code;
 	RowResult	found = search_first(kernel, kernel_bytes(args[0]), &code);
 
 	*result = (found == ROW_VALUE) != (kernel->variant & NEGATED);
@@ -191,7 +191,7 @@ compute_substring(FunctionKernel *kernel, const Word *args, Word *result)
 {
 	const Regex *regex = kernel->state;
 	LakeBytes	subject = kernel_bytes(args[0]);
-	const pcre2_code *code;
+	const		pcre2_code *code;
 	RowResult	found = search_first(kernel, subject, &code);
 
 	return found != ROW_VALUE ? found :
@@ -205,7 +205,7 @@ compute_groups(FunctionKernel *kernel, const Word *args, Word *result)
 	int			count = Max(group_count, 1);
 	int			lower_bound = 1;
 	LakeBytes	subject = kernel_bytes(args[0]);
-	const pcre2_code *code;
+	const		pcre2_code *code;
 	RowResult	found = count > MAX_GROUPS ? ROW_DECLINED : search_first(kernel, subject, &code);
 	Datum		values[MAX_GROUPS];
 	bool		nulls[MAX_GROUPS];
@@ -254,7 +254,7 @@ compute_replace(FunctionKernel *kernel, const Word *args, Word *result)
 {
 	const Regex *regex = kernel->state;
 	LakeBytes	subject = kernel_bytes(args[0]);
-	const pcre2_code *code = NULL;
+	const		pcre2_code *code = NULL;
 	RowResult	found = search_first(kernel, subject, &code);
 	size_t		copied = 0;
 

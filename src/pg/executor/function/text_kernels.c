@@ -220,7 +220,10 @@ compute_case(FunctionKernel *kernel, const Word *args, Word *result)
 	out = kernel_alloc_text(kernel, string.len, result);
 	for (uint64 word; i + sizeof word <= string.len; i += sizeof word)
 	{
-		/* The sums carry into the high bit of each byte that reaches their bound. */
+		/*
+		 * The sums carry into the high bit of each byte that reaches their
+		 * bound.
+		 */
 		memcpy(&word, string.data + i, sizeof word);
 		word ^= (((word + from_first) ^ (word + past_last)) & each_byte * 0x80) >> 2;
 		memcpy(out + i, &word, sizeof word);

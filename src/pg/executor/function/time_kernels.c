@@ -79,14 +79,14 @@ zone_of(const FunctionKernel *kernel)
 }
 
 static inline bool
-to_local(FunctionKernel *kernel, const pg_tz *zone, int64 *time)
+to_local(FunctionKernel *kernel, const pg_tz * zone, int64 *time)
 {
 	return is_ordinary(*time) &&
 		(zone == NULL || zone_to_local(((TimeState *) kernel->state)->zones, zone, time));
 }
 
 static inline bool
-to_utc(FunctionKernel *kernel, const pg_tz *zone, int64 *time)
+to_utc(FunctionKernel *kernel, const pg_tz * zone, int64 *time)
 {
 	return is_ordinary(*time) &&
 		(zone == NULL || zone_to_utc(((TimeState *) kernel->state)->zones, zone, time));
@@ -142,8 +142,8 @@ compute_date(FunctionKernel *kernel, const Word *args, Word *result)
 static RowResult
 compute_at_zone(FunctionKernel *kernel, const Word *args, Word *result)
 {
-	const pg_tz *zone = kernel->arg_count == 1 ? session_timezone :
-		zone_cache_find(((TimeState *) kernel->state)->zones, kernel_bytes(args[0]));
+	const		pg_tz *zone = kernel->arg_count == 1 ? session_timezone :
+	zone_cache_find(((TimeState *) kernel->state)->zones, kernel_bytes(args[0]));
 
 	*result = args[kernel->arg_count - 1];
 	if (zone == NULL)
@@ -159,7 +159,7 @@ static RowResult
 compute_truncation(FunctionKernel *kernel, const Word *args, Word *result)
 {
 	TimeState  *state = kernel->state;
-	const pg_tz *zone = zone_of(kernel);
+	const		pg_tz *zone = zone_of(kernel);
 	int64		time = args[1];
 	struct pg_tm date;
 
@@ -373,7 +373,7 @@ static RowResult
 compute_addition(FunctionKernel *kernel, const Word *args, Word *result)
 {
 	const Interval *span = word_to_pointer(args[1]);
-	const pg_tz *zone = zone_of(kernel);
+	const		pg_tz *zone = zone_of(kernel);
 	int			sign = (kernel->variant & SUBTRACTS) ? -1 : 1;
 	int64		time = args[0];
 

@@ -41,10 +41,10 @@ resolve_name(const char *name)
 	return zone != NULL && pg_tz_acceptable(zone) ? zone : NULL;
 }
 
-const pg_tz *
+const		pg_tz *
 zone_cache_find(ZoneCache *cache, LakeBytes name)
 {
-	const pg_tz **entry = bytes_map_find(&cache->names, name);
+	const		pg_tz **entry = bytes_map_find(&cache->names, name);
 
 	if (unlikely(entry == NULL))
 	{
@@ -62,7 +62,7 @@ zone_cache_find(ZoneCache *cache, LakeBytes name)
 
 /* Does the server agree with this offset?  POSIX zones can be days away from UTC. */
 static bool
-has_offset(const pg_tz *zone, pg_time_t time, long offset)
+has_offset(const pg_tz * zone, pg_time_t time, long offset)
 {
 	const struct pg_tm *fields = pg_localtime(&time, zone);
 
@@ -70,7 +70,7 @@ has_offset(const pg_tz *zone, pg_time_t time, long offset)
 }
 
 void
-zone_period_load(ZonePeriod *period, const pg_tz *zone, int32 number)
+zone_period_load(ZonePeriod *period, const pg_tz * zone, int32 number)
 {
 	int64		length = INT64CONST(1) << ZONE_PERIOD_BITS;
 	pg_time_t	start = timestamptz_to_time_t(number * length - MARGIN);

@@ -16,7 +16,7 @@
 /* A zone's offsets during a period, and for two days on either side */
 typedef struct ZonePeriod
 {
-	const pg_tz *zone;
+	const		pg_tz *zone;
 	int32		number;
 	bool		is_regular;		/* is there at most one transition? */
 	int32		before;			/* seconds east of UTC */
@@ -37,10 +37,10 @@ extern ZoneCache *zone_cache_create(void);
 extern const pg_tz *zone_cache_find(ZoneCache *cache, LakeBytes name);
 
 /* Fills in an entry of the cache. */
-extern void zone_period_load(ZonePeriod *period, const pg_tz *zone, int32 number);
+extern void zone_period_load(ZonePeriod *period, const pg_tz * zone, int32 number);
 
 static inline const ZonePeriod *
-zone_cache_period(ZoneCache *cache, const pg_tz *zone, int64 time)
+zone_cache_period(ZoneCache *cache, const pg_tz * zone, int64 time)
 {
 	int32		number = time >> ZONE_PERIOD_BITS;
 	uint64		first = (uint64) (uintptr_t) zone * UINT64CONST(0x9e3779b97f4a7c15) >> 40;
@@ -53,7 +53,7 @@ zone_cache_period(ZoneCache *cache, const pg_tz *zone, int64 time)
 
 /* Converts a finite *time from UTC.  Returns false if the zone is irregular then. */
 static inline bool
-zone_to_local(ZoneCache *cache, const pg_tz *zone, int64 *time)
+zone_to_local(ZoneCache *cache, const pg_tz * zone, int64 *time)
 {
 	const ZonePeriod *period = zone_cache_period(cache, zone, *time);
 
@@ -63,7 +63,7 @@ zone_to_local(ZoneCache *cache, const pg_tz *zone, int64 *time)
 
 /* The inverse.  It also returns false for a local time that is skipped or repeated. */
 static inline bool
-zone_to_utc(ZoneCache *cache, const pg_tz *zone, int64 *time)
+zone_to_utc(ZoneCache *cache, const pg_tz * zone, int64 *time)
 {
 	const ZonePeriod *period = zone_cache_period(cache, zone, *time);
 	int64		before = *time - period->before * USECS_PER_SEC;

@@ -174,7 +174,8 @@ scan_member_search(ScanColumn *column, const LakeVector *vector, const uint32 *s
 				   uint32 first, uint32 count, Size budget)
 {
 	Size		limit = CurrentMemoryContext->mem_allocated + Min(budget, MaxAllocSize);
-	uint32		seen[REMEMBERED_ENTRIES];	/* by code, a position in selection */
+	uint32		seen[REMEMBERED_ENTRIES];	/* by code, a position in
+											 * selection */
 	uint32		i = 0;
 
 	memset(seen, -1, sizeof seen);

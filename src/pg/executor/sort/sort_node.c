@@ -140,7 +140,10 @@ write_buffer(VectorSort *sort, RunFile *file)
 		MemoryContext caller = batch_memory_begin(&sort->node.memory);
 		uint32		count = Min(sort->order_count - done, VECTOR_ROWS);
 
-		/* The cache misses of a simple loop overlap, unlike those of the writer. */
+		/*
+		 * The cache misses of a simple loop overlap, unlike those of the
+		 * writer.
+		 */
 		block_store_add(file->store,
 						word_select_all(lake_current_arena(), sort->buffer.columns, sort->width,
 										sort->order + done, count), word_all_rows(), count);
@@ -357,7 +360,7 @@ sort_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, Ba
 
 WordSort *
 word_sort_create(MemoryContext context, const WordType **types, int width, OrderKey *keys,
-				  int key_count, Size memory)
+				 int key_count, Size memory)
 {
 	VectorSort *sort = MemoryContextAlloc(context, sizeof *sort);
 

@@ -14,7 +14,7 @@ typedef struct VectorSort WordSort;
  * elements.  It and the keys are borrowed.
  */
 extern WordSort *word_sort_create(MemoryContext context, const WordType **types, int width,
-									OrderKey *keys, int key_count, Size memory);
+								  OrderKey *keys, int key_count, Size memory);
 
 /* Adds copies of count rows. */
 extern void word_sort_add(WordSort *sort, const WordColumn *columns, uint32 count);

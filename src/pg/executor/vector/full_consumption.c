@@ -61,7 +61,11 @@ reads_to_end(const Parent *parent, const PlanState *child)
 			return parent->is_read_to_end || ((Agg *) plan->plan)->aggstrategy == AGG_PLAIN ||
 				((Agg *) plan->plan)->aggstrategy == AGG_HASHED;
 		case T_CustomScanState:
-			/* Most vector nodes store their last input before they return rows. */
+
+			/*
+			 * Most vector nodes store their last input before they return
+			 * rows.
+			 */
 			return vector_node_cast(plan) != NULL &&
 				(parent->is_read_to_end || (!vector_node_cast(plan)->is_streaming &&
 											child == llast(((CustomScanState *) plan)->custom_ps)));

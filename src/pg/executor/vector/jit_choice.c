@@ -19,7 +19,8 @@
 typedef struct PlanCosts
 {
 	bool		has_vector_node;
-	Cost		by_rows;		/* of the nodes that spend their time in expressions */
+	Cost		by_rows;		/* of the nodes that spend their time in
+								 * expressions */
 } PlanCosts;
 
 static List *
@@ -62,8 +63,12 @@ add_costs(const List *plans, PlanCosts *costs)
 			own -= lfirst(part) != NULL ? ((const Plan *) lfirst(part))->total_cost : 0;
 		foreach(part, plan->initPlan)
 			own -= lfirst_node(SubPlan, part)->startup_cost +
-				lfirst_node(SubPlan, part)->per_call_cost;
-		/* The costs of joins, and of nodes with subplans, include those of rescans. */
+			lfirst_node(SubPlan, part)->per_call_cost;
+
+		/*
+		 * The costs of joins, and of nodes with subplans, include those of
+		 * rescans.
+		 */
 		if ((IsA(plan, SeqScan) || IsA(plan, Agg)) &&
 			!contain_subplans((Node *) list_make2(plan->qual, plan->targetlist)))
 			costs->by_rows += Max(own, 0);

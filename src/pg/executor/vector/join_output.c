@@ -229,7 +229,11 @@ join_output_next(BatchSource *source, uint32 limit, bool may_stop)
 		else
 			count = probe_table(join, limit, may_stop);
 	}
-	/* That is usual in a join on a foreign key, and saves each column some copying. */
+
+	/*
+	 * That is usual in a join on a foreign key, and saves each column some
+	 * copying.
+	 */
 	join->has_all_probe_rows = memcmp(join->probe_rows, word_all_rows(), count * sizeof(uint32)) == 0;
 	return count;
 }

@@ -185,7 +185,11 @@ window_next(BatchSource *source, uint32 limit, bool may_stop)
 	if (window->rows == NULL)
 		start_reading(window);
 	caller = batch_memory_begin(&window->memory);
-	/* An aggregate cannot take back rows, so an error would lose the results before it. */
+
+	/*
+	 * An aggregate cannot take back rows, so an error would lose the results
+	 * before it.
+	 */
 	count = window_rows_next(window->rows, may_stop && window->computes_arguments ? 1 :
 							 Min(limit, window->memory.limit), may_stop);
 	for (int i = 0; i < window->call_count && count > 0; i++)

@@ -214,7 +214,7 @@ partition_leaves(Oid relid, LOCKMODE mode)
 
 /* Does DROP OWNED name a role, and may the user do so? */
 static bool
-drops_role(const DropOwnedStmt * statement, Oid role)
+drops_role(const DropOwnedStmt *statement, Oid role)
 {
 	bool		is_named = false;
 	ListCell   *cell;
@@ -234,7 +234,7 @@ drops_table(const Node *statement, Oid relid)
 
 	if (IsA(statement, DropOwnedStmt))
 	{
-		const		DropOwnedStmt *drop = (const DropOwnedStmt *) statement;
+		const DropOwnedStmt *drop = (const DropOwnedStmt *) statement;
 
 		return drops_role(drop, relation_owner(relid)) ||
 			drops_role(drop, GetSysCacheOid1(NAMESPACEOID, Anum_pg_namespace_nspowner,

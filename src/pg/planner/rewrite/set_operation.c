@@ -239,7 +239,10 @@ take_query(Query *original, Node *node)
 	{
 		RangeTblEntry *rte = rt_fetch(((RangeTblRef *) node)->rtindex, original->rtable);
 
-		/* The range table stays, since a view's has entries for its privileges. */
+		/*
+		 * The range table stays, since a view's has entries for its
+		 * privileges.
+		 */
 		query = rte->subquery;
 		rte->rtekind = RTE_RESULT;
 		rte->subquery = NULL;

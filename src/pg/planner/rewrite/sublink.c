@@ -103,8 +103,8 @@ copy_callers(const Place *place)
 		return NULL;
 
 	/*
-	 * A parent need not use all columns.  A condition can also be tested on rows
-	 * that a later join discards, and their groups will be missing.
+	 * A parent need not use all columns.  A condition can also be tested on
+	 * rows that a later join discards, and their groups will be missing.
 	 */
 	if (rewrite->filtered != NULL ? rewrite->level.parent != NULL :
 		rewrite->joins >= MAX_COPIED_SUBQUERIES ||
@@ -143,13 +143,20 @@ filter_subquery(const QueryLevel *level, const SubLink *link, Node *condition)
 {
 	Query	   *query = (Query *) copyObject(link->subselect);
 
-	/* The planner makes a join of an EXISTS only if the correlation is in its own WHERE. */
+	/*
+	 * The planner makes a join of an EXISTS only if the correlation is in its
+	 * own WHERE.
+	 */
 	if (query_is_correlated(query))
 	{
 		query->jointree->quals = make_and_qual(query->jointree->quals, move_test(condition, query));
 		return query;
 	}
-	/* OFFSET 0 keeps the condition from computing a column for rows that are discarded. */
+
+	/*
+	 * OFFSET 0 keeps the condition from computing a column for rows that are
+	 * discarded.
+	 */
 	if (evaluation_can_fail(level, (Node *) query))
 		subquery_add_fence(query);
 	query = subquery_wrap(query, "list");
@@ -183,7 +190,11 @@ is_hashable_in(const SubLink *link)
 		contain_windowfuncs(link->testexpr) || contain_aggs_of_level(link->testexpr, 0) ||
 		expression_returns_set(link->testexpr))
 		return false;
-	/* Like hashed subplans, we rely on such operators to be NULL only for NULL inputs. */
+
+	/*
+	 * Like hashed subplans, we rely on such operators to be NULL only for
+	 * NULL inputs.
+	 */
 	foreach(cell, qual_conjuncts(link->testexpr))
 	{
 		const OpExpr *clause = lfirst(cell);
@@ -311,8 +322,9 @@ rewrite_not_in(const QueryLevel *level, const SubLink *link)
 												  make_notclause((Expr *) make_unknown(level, link))));
 
 	/*
-	 * With several columns, the others can still tell two rows apart.  As in a
-	 * hashed subplan, a row with a NULL is compared with all of the other side.
+	 * With several columns, the others can still tell two rows apart.  As in
+	 * a hashed subplan, a row with a NULL is compared with all of the other
+	 * side.
 	 */
 	inner_null = make_exists(level, link, make_and_qual(any_operand_is_null(link, 1), test));
 	outer_null = make_and_qual(any_operand_is_null(link, 0), make_exists(level, link, test));
@@ -447,7 +459,11 @@ rewrite_conjunct(Rewrite *rewrite, Node *qual)
 			rewrite_expr(qual, &place) : qual;
 	if (is_plain_comparison(level, link))
 		return rewrite_comparison(level, link, is_notclause(qual));
-	/* The planner itself makes joins of EXISTS, NOT EXISTS and an uncorrelated IN. */
+
+	/*
+	 * The planner itself makes joins of EXISTS, NOT EXISTS and an
+	 * uncorrelated IN.
+	 */
 	if (is_notclause(qual) && !query_is_correlated((Query *) link->subselect) &&
 		level_lacks_indexes(level->parent, level->query) &&
 		(result = rewrite_not_in(level, link)) != NULL)
@@ -496,7 +512,10 @@ rewrite_output(Rewrite *rewrite)
 	{
 		TargetEntry *entry = lfirst(cell);
 
-		/* Unless it is a sort key, a column is computed only for the rows within LIMIT. */
+		/*
+		 * Unless it is a sort key, a column is computed only for the rows
+		 * within LIMIT.
+		 */
 		if (!has_few_rows || entry->ressortgroupref != 0)
 			entry->expr = (Expr *) rewrite_expr((Node *) entry->expr, &place);
 	}
@@ -508,7 +527,10 @@ rewrite_level(Rewrite *rewrite)
 {
 	Query	   *query = rewrite->level.query;
 
-	/* After a concurrent update of a local row, a join would not look for its new key. */
+	/*
+	 * After a concurrent update of a local row, a join would not look for its
+	 * new key.
+	 */
 	if (!query->hasSubLinks || query->jointree->fromlist == NIL ||
 		(query->commandType != CMD_SELECT &&
 		 !((query->commandType == CMD_UPDATE || query->commandType == CMD_DELETE) &&

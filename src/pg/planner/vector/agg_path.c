@@ -516,7 +516,7 @@ Path *
 vector_agg_path(PlannerInfo *root, RelOptInfo *rel, Path *input, PathTarget *target, List *clauses,
 				bool combines)
 {
-	Grouping	grouping = {root, rel, target, NIL, clauses,.is_grouped = clauses != NIL};
+	Grouping	grouping = {root, rel, target, NIL, clauses, .is_grouped = clauses != NIL};
 
 	grouping.combines = combines;
 	if (!find_keys(&grouping, make_tlist_from_pathtarget(input->pathtarget)) ||
@@ -559,7 +559,11 @@ add_distinct_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 	if (root->parse->hasDistinctOn || !vector_path_can_read_sets(root) ||
 		!find_keys(&grouping, root->parse->targetList))
 		return;
-	/* A grouping set can make an expression NULL, so it does not follow from its columns. */
+
+	/*
+	 * A grouping set can make an expression NULL, so it does not follow from
+	 * its columns.
+	 */
 	foreach(cell, grouping.keys)
 	{
 		if (root->parse->groupingSets != NIL && is_dependent_key(&grouping, lfirst(cell)))

@@ -154,7 +154,11 @@ lacks_statistics(PlannerInfo *root, const RelOptInfo *rel, const RangeTblEntry *
 
 	if (subroot == NULL)
 		return rte->inh && planned_query_reads_lake(root);
-	/* PostgreSQL knows that a subquery's only key is unique, and looks into plain ones. */
+
+	/*
+	 * PostgreSQL knows that a subquery's only key is unique, and looks into
+	 * plain ones.
+	 */
 	return (rte->rtekind == RTE_CTE || subroot->parse->setOperations != NULL ||
 			list_length(subroot->parse->groupClause) > 1 ||
 			list_length(subroot->parse->distinctClause) > 1) && planned_query_reads_lake(subroot);
@@ -194,7 +198,11 @@ derived_column_stats(PlannerInfo *root, const RangeTblEntry *rte, AttrNumber att
 	distinct = origins.distinct + origins.constants;
 	if (rel->tuples > 0)
 		distinct = Min(distinct, rel->tuples);
-	/* A set operation may convert the column, and operators would misread its values. */
+
+	/*
+	 * A set operation may convert the column, and operators would misread its
+	 * values.
+	 */
 	if (origins.count > 1 || origins.statistic == NULL || origins.type != vardata->atttype)
 		origins.statistic = empty_statistic();
 	((Form_pg_statistic) GETSTRUCT(origins.statistic))->stadistinct = Max(distinct, 1);

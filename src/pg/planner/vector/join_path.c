@@ -36,7 +36,8 @@
 #define BUILD_ROW_COST		1.2
 #define BUILD_COLUMN_COST	0.5
 #define PAIR_COST			0.4
-#define SEARCH_STEP_COST	0.2 /* per level of a binary search, or arm of an OR */
+#define SEARCH_STEP_COST	0.2 /* per level of a binary search, or arm of an
+								 * OR */
 #define SORT_STEP_COST		1.0
 
 /* Testing a row against a run-time filter, relative to looking it up */
@@ -322,7 +323,11 @@ create_join_path(const JoinChoice *join, Path *probe, Path *build)
 	CustomPath *path;
 
 	startup = Min(startup + probe->startup_cost, total);
-	/* Without keys to partition by, each part of the table needs all probe rows. */
+
+	/*
+	 * Without keys to partition by, each part of the table needs all probe
+	 * rows.
+	 */
 	if (join->hash_clauses == NIL)
 		total += floor(table_bytes(join, build) / get_hash_memory_limit()) * lookups *
 			(lookup_cost(join, build) + cpu_operator_cost);

@@ -39,7 +39,8 @@ typedef struct GroupingSets
 	List	   *sets;			/* Bitmapsets, with the largest first */
 	List	   *groupings;		/* GroupingFuncs */
 	List	   *aggregates;		/* Aggrefs */
-	List	   *saved_states;	/* their partial states, as an aggregation reads them */
+	List	   *saved_states;	/* their partial states, as an aggregation
+								 * reads them */
 	List	   *states;			/* the same, as a step computes them */
 } GroupingSets;
 
@@ -359,7 +360,11 @@ vector_sets_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *in
 		if (output->consider_parallel && input->partial_pathlist != NIL)
 			add_parallel_steps(&query, linitial(input->partial_pathlist));
 	}
-	/* Grouping by all keys is a waste if it merges few rows and no set needs it. */
+
+	/*
+	 * Grouping by all keys is a waste if it merges few rows and no set needs
+	 * it.
+	 */
 	if (groups == NULL || !has_finest)
 		add_steps(&query, path, false, false);
 }

@@ -49,7 +49,10 @@ subplan_cache_add(PlannerInfo *root, RelOptInfo *final)
 	List	   *operators = NIL;
 	ListCell   *cell;
 
-	/* An index scan for min or max is an InitPlan, whose new result would empty the cache. */
+	/*
+	 * An index scan for min or max is an InitPlan, whose new result would
+	 * empty the cache.
+	 */
 	if (!lake_enable_vectorized || !enable_memoize || !is_correlated_sublink(root) ||
 		root->minmax_aggs != NIL || !statement_reads_lake(root) ||
 		query_has_side_effects(root->parse) || !vector_path_subplans_are_stable(root))
@@ -72,7 +75,11 @@ subplan_cache_add(PlannerInfo *root, RelOptInfo *final)
 		keys = lappend(keys, key);
 		operators = lappend_oid(operators, type->eq_opr);
 	}
-	/* Keys are compared by their bytes, because the subquery can tell 1.0 from 1.00. */
+
+	/*
+	 * Keys are compared by their bytes, because the subquery can tell 1.0
+	 * from 1.00.
+	 */
 	foreach(cell, final->pathlist)
 		lfirst(cell) = create_memoize_path(root, final, lfirst(cell), keys, operators,
 										   is_exists(root), true, 1);

@@ -77,7 +77,8 @@ static double
 cautious_rows(const PlannerInfo *root, Relids relids, double estimate, bool trusts_filters)
 {
 	double		largest = -1;
-	double		own = 1;		/* the fraction of the largest table that passes */
+	double		own = 1;		/* the fraction of the largest table that
+								 * passes */
 	double		other = 1;
 	double		product = 1;
 	double		rows;

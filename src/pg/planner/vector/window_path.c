@@ -150,10 +150,10 @@ static bool
 classify_function(const WindowFunc *function, WindowKind *kind, int *parameter)
 {
 	static const char *const names[] = {
-		[WINDOW_ROW_NUMBER] = "row_number", [WINDOW_RANK] = "rank",
-		[WINDOW_DENSE_RANK] = "dense_rank", [WINDOW_PERCENT_RANK] = "percent_rank",
-		[WINDOW_CUME_DIST] = "cume_dist", [WINDOW_NTILE] = "ntile", [WINDOW_LEAD] = "lead",
-		[WINDOW_NTH_VALUE] = "nth_value", [WINDOW_LAST_VALUE] = "last_value"
+		[WINDOW_ROW_NUMBER] = "row_number",[WINDOW_RANK] = "rank",
+		[WINDOW_DENSE_RANK] = "dense_rank",[WINDOW_PERCENT_RANK] = "percent_rank",
+		[WINDOW_CUME_DIST] = "cume_dist",[WINDOW_NTILE] = "ntile",[WINDOW_LEAD] = "lead",
+		[WINDOW_NTH_VALUE] = "nth_value",[WINDOW_LAST_VALUE] = "last_value"
 	};
 	const char *name = get_func_name(function->winfnoid);
 	bool		is_lag = strcmp(name, "lag") == 0;
@@ -245,7 +245,11 @@ describe_call(const Window *window, WindowFunc *function, const List *frame, con
 		return NIL;
 	if (function->winagg && (aggregate = describe_aggregate(function, kind, frame)) == NIL)
 		return NIL;
-	/* An argument must not fail for a row that a run condition would have skipped. */
+
+	/*
+	 * An argument must not fail for a row that a run condition would have
+	 * skipped.
+	 */
 	foreach(cell, call_arguments(function))
 	{
 		if (function->winagg && window->may_skip_rows && !is_column_or_constant(lfirst(cell), input))
@@ -326,7 +330,11 @@ set_bound(const Window *window, const List *private, Path *sort)
 			(kind == WINDOW_LEAD && intVal(list_nth(lfirst(cell), WINDOW_CALL_PARAMETER)) > 0))
 			return;
 	}
-	/* These functions increase, so the operator is "<" or "<=", or its commutator. */
+
+	/*
+	 * These functions increase, so the operator is "<" or "<=", or its
+	 * commutator.
+	 */
 	foreach(cell, window->conditions)
 	{
 		const List *args = lfirst_node(OpExpr, cell)->args;
