@@ -455,7 +455,7 @@ class Generator(Expressions):
             settings.remove("enable_sort = off")
         if self.chance(0.7 if self.large else 0.1):
             settings += LITTLE_MEMORY
-        if parallel and self.chance(0.25 if self.large else 0.02):
+        if parallel and self.chance(0.45 if self.large else 0.02):
             settings += plans.PARALLEL + [f"parallel_leader_participation = {self.pick('on', 'off')}"]
         if not self.large and self.chance(0.4):
             settings += USE_MIRRORS
