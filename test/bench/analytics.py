@@ -11,6 +11,7 @@ Environment:
 """
 
 import functools
+import itertools
 import json
 import math
 import os
@@ -52,6 +53,8 @@ SMALL_REPETITIONS = 30
 EXTRA_NODE_MIB = 32
 # The "cancel" suite runs each query with spilling, and entirely in memory.
 CANCEL_WORK_MEM = "16MB", "4GB"
+
+wrong_answers = []
 
 
 def dataset_of(suite):
@@ -125,8 +128,12 @@ def is_same(ours, theirs):
 
 
 def check_answer(query, ours, theirs):
+    """Reports a wrong answer.  The run continues, and fails at its end."""
     if not is_same(ours, theirs):
-        sys.exit(f"{query.name} returned {str(ours)[:500]}, but {str(theirs)[:500]} in DuckDB")
+        wrong_answers.append(query.name)
+        our, their = next(pair for pair in itertools.zip_longest(ours, theirs)
+                          if None in pair or not is_same(pair[:1], pair[1:]))
+        print(f"WRONG ANSWER: {query.name} returned {str(our)[:500]}, but {str(their)[:500]} in DuckDB", flush=True)
 
 
 def without_ties(sql, columns):
@@ -136,13 +143,10 @@ def without_ties(sql, columns):
             f"{', '.join(str(number + 1) for number in range(columns))}{limit}")
 
 
-def node_memory(server, sql):
-    """Returns the peak memory of the query's largest vector node, in MiB."""
-    def peak(node):
-        own = node.get("Peak Memory Usage", 0) if "Custom Plan Provider" in node else 0
-        return max([own, *map(peak, node.get("Plans", []))])
-
-    return round(peak(server.run(f"EXPLAIN (ANALYZE, TIMING off, FORMAT json) {sql}")[1][0][0][0]["Plan"]) / 1024, 1)
+def node_memory(node):
+    """Returns the peak memory of a plan's largest vector node, in MiB."""
+    own = node.get("Peak Memory Usage", 0) / 1024 if "Custom Plan Provider" in node else 0
+    return max([round(own, 1), *map(node_memory, node.get("Plans", []))])
 
 
 def node_memory_limit(suite):
@@ -158,9 +162,9 @@ def compare(suite, query, duck):
     ours, theirs, memory, node, timed_out = [], [], None, 0, False
     started = server.cpu()
     try:
-        before, peak = peak_memory(server, query.sql)
-        memory = round(peak - before, 1)
-        node = node_memory(server, query.sql) if suite != "heap" else 0
+        before, peak = peak_memory(server, f"EXPLAIN (ANALYZE, TIMING off, FORMAT json) {query.sql}")
+        server.cursor.scroll(0, "absolute")
+        memory, node = round(peak - before, 1), node_memory(server.cursor.fetchone()[0][0]["Plan"])
         while len(ours) < RUNS and sum(ours) < REPEAT_MS:
             started = server.cpu()
             (our_ms, rows), (their_ms, expected) = server.run(query.sql), duck.run(query.duckdb_sql)
@@ -178,10 +182,25 @@ def compare(suite, query, duck):
             "peak_mib": memory, "node_mib": node, "timed_out": timed_out}
 
 
+def divides_by_zero_in_rows(suite, query):
+    try:
+        connect(suite, "lakefdw.enable_vectorized = off").run(query.sql)
+    except psycopg2.errors.DivisionByZero:
+        return True
+    return False
+
+
 def run_compared(suite, duck):
     results = {}
     for query in queries(suite):
-        result = results[query.name] = compare(suite, query, duck)
+        try:
+            result = results[query.name] = compare(suite, query, duck)
+        except psycopg2.errors.DivisionByZero:
+            # Some TPC-DS queries do so on little data, which is no error in DuckDB.
+            if not divides_by_zero_in_rows(suite, query):
+                raise
+            print(f"{suite + ' ' + query.name:34} left out: divides by zero, also without vectorized execution")
+            continue
         note = "timed out" if result["timed_out"] else (
             f"peak {result['peak_mib']:5.0f} MiB, largest node {result['node_mib']:4.0f} MiB")
         print(f"{suite + ' ' + query.name:34} {result['ms']:9.1f} ms  DuckDB  {result['duckdb_ms']:9.1f} ms"
@@ -279,3 +298,5 @@ def measure(server):
         results["suites"][suite] = run_compared(suite, duck) if suite in GOALS else others[suite](duck)
         RESULTS.write_text(json.dumps(results, indent=1) + "\n", "utf-8")
     print(f"wrote {RESULTS}")
+    if wrong_answers:
+        sys.exit(f"wrong answers: {' '.join(wrong_answers)}")
