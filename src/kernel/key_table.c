@@ -14,6 +14,13 @@
 /* Smaller tables stay in the cache, where prefetching only costs time. */
 #define PREFETCH_SLOT_BITS	16
 
+/* The bitmap has 2 ^ BITMAP_EXTRA_BITS bits for each slot, and at most 4 MB. */
+#define BITMAP_EXTRA_BITS	3
+#define MAX_BITMAP_BITS		25
+
+/* Equal keys in adjacent rows are looked up once if their runs average this length. */
+#define MIN_RUN_LENGTH		8
+
 typedef enum OnAbsent
 {
 	ABSENT_IGNORE,
@@ -67,6 +74,8 @@ replace_slots(KeyTable *table, uint64_t *slots, int bits)
 	uint64_t   *old_slots = table->slots;
 	size_t		old_size = sizeof *slots << table->slot_bits;
 
+	lake_free(table->records.arena, table->bitmap);
+	table->bitmap = NULL;
 	table->slots = slots;
 	table->slot_bits = bits;
 	word_free_large(table->records.arena, old_slots, old_size);
@@ -224,6 +233,22 @@ prefetch(const KeyTable *table, const uint64_t *hashes, uint32_t count)
 	}
 }
 
+/* Returns a row's record number.  If there is none, *position becomes that of a free slot. */
+static inline __attribute__((always_inline))
+uint32_t
+find_slot(const KeyTable *table, const uint64_t *slots, size_t mask, size_t *position,
+		  uint64_t hash, const WordColumn *columns, uint32_t row, Comparison comparison)
+{
+	for (uint64_t slot; (slot = slots[*position]) != 0; *position = (*position + 1) & mask)
+	{
+		if (((slot ^ hash) & HASH_MASK) == 0 &&
+			keys_equal(table, (const Word *) record_at(&table->records, (uint32_t) slot - 1),
+					   columns, row, comparison))
+			return (uint32_t) slot - 1;
+	}
+	return RECORD_NONE;
+}
+
 /* Looks up one batch.  The compiler specializes this loop for each comparison. */
 static inline __attribute__((always_inline))
 void
@@ -240,20 +265,10 @@ probe_rows(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
 	for (uint32_t row = 0; row < count; row++)
 	{
 		size_t		position = hashes[row] >> shift;
-		uint32_t	id = RECORD_NONE;
-		uint64_t	slot;
+		uint32_t	id = find_slot(table, slots, mask, &position, hashes[row], columns, row,
+								   comparison);
 
-		for (; (slot = slots[position]) != 0; position = (position + 1) & mask)
-		{
-			if (((slot ^ hashes[row]) & HASH_MASK) == 0 &&
-				keys_equal(table, (const Word *) record_at(records, (uint32_t) slot - 1), columns,
-						   row, comparison))
-			{
-				id = (uint32_t) slot - 1;
-				break;
-			}
-		}
-		if (slot == 0 && on_absent != ABSENT_IGNORE &&
+		if (id == RECORD_NONE && on_absent != ABSENT_IGNORE &&
 			records->value_bytes <= table->max_value_bytes)
 		{
 			id = on_absent == ABSENT_INDEX ? first + row : records->count;
@@ -302,6 +317,90 @@ probe(KeyTable *table, const WordColumn *columns, uint32_t count, OnAbsent on_ab
 	probe_hashed(table, columns, hashes, count, on_absent, first, ids);
 }
 
+/*
+ * Looks up a single column once for each run of equal words, as a table that is loaded by
+ * day has in its date.  Returns false, having done nothing, if the runs are too short.
+ */
+static bool
+probe_runs(KeyTable *table, const WordColumn *column, uint32_t count, OnAbsent on_absent,
+		   uint32_t *ids)
+{
+	const Word *values = column->values;
+	Word		keys[VECTOR_ROWS / MIN_RUN_LENGTH];
+	uint32_t	ends[VECTOR_ROWS / MIN_RUN_LENGTH];
+	uint32_t	found[VECTOR_ROWS / MIN_RUN_LENGTH];
+	uint32_t	runs = 0;
+
+	if (column->nulls != NULL)
+		return false;
+	for (uint32_t row = 0; row < count; runs++)
+	{
+		/* Giving up early keeps the attempt cheap for keys in no order. */
+		if (runs >= count / MIN_RUN_LENGTH || runs > row / MIN_RUN_LENGTH + 4)
+			return false;
+		for (keys[runs] = values[row]; row < count && values[row] == keys[runs];)
+			row++;
+		ends[runs] = row;
+	}
+	probe(table, &(WordColumn) {keys, NULL, column->generation}, runs, on_absent, 0, found);
+	for (uint32_t run = 0, row = 0; run < runs; run++)
+	{
+		for (uint32_t end = ends[run], id = found[run]; row < end; row++)
+			ids[row] = id;
+	}
+	return true;
+}
+
+static void
+build_bitmap(KeyTable *table)
+{
+	int			bits = table->slot_bits + BITMAP_EXTRA_BITS;
+
+	if (table->bitmap == NULL)
+		table->bitmap = allocate_slots(table->records.arena, (size_t) 1 << (bits - 6));
+	for (size_t i = 0; i < (size_t) 1 << table->slot_bits; i++)
+	{
+		uint64_t	bit = table->slots[i] >> (64 - bits);
+
+		table->bitmap[bit / 64] |= (uint64_t) (table->slots[i] != 0) << bit % 64;
+	}
+	table->bitmap_keys = table->slots_used;
+}
+
+/*
+ * Whether the slot of an absent key is free cannot be predicted, so a miss costs more than
+ * a hit.  The bitmap rejects most absent keys without a branch.
+ */
+static void
+find_few(KeyTable *table, const WordColumn *columns, uint32_t count, uint32_t *ids)
+{
+	const uint64_t *bitmap = table->bitmap;
+	int			shift = 64 - table->slot_bits;
+	size_t		mask = ((size_t) 1 << table->slot_bits) - 1;
+	uint64_t	hashes[VECTOR_ROWS];
+	uint32_t	rows[VECTOR_ROWS];
+	uint32_t	left = 0;
+
+	word_hash_rows(table->records.types, columns, table->key_count, count, hashes);
+	for (uint32_t row = 0; row < count; row++)
+	{
+		uint64_t	bit = hashes[row] >> (shift - BITMAP_EXTRA_BITS);
+
+		ids[row] = RECORD_NONE;
+		rows[left] = row;
+		left += (bitmap[bit / 64] >> bit % 64) & 1;
+	}
+	for (uint32_t i = 0; i < left; i++)
+		__builtin_prefetch(&table->slots[hashes[rows[i]] >> shift]);
+	for (uint32_t i = 0; i < left; i++)
+	{
+		size_t		position = hashes[rows[i]] >> shift;
+
+		ids[rows[i]] = find_slot(table, table->slots, mask, &position, hashes[rows[i]], columns,
+								 rows[i], COMPARE_NULLABLE_VALUES);
+	}
+}
+
 void
 key_table_lookup(KeyTable *table, const WordColumn *columns, const uint64_t *hashes,
 				 uint32_t count, bool inserts, uint32_t *ids)
@@ -312,13 +411,31 @@ key_table_lookup(KeyTable *table, const WordColumn *columns, const uint64_t *has
 void
 key_table_find(KeyTable *table, const WordColumn *columns, uint32_t count, uint32_t *ids)
 {
-	probe(table, columns, count, ABSENT_IGNORE, 0, ids);
+	uint32_t	misses = 0;
+
+	if (table->key_count == 1 && probe_runs(table, columns, count, ABSENT_IGNORE, ids))
+		return;
+	/* The misses so far must have cost more than building the bitmap does. */
+	if (table->slots != NULL && table->misses >> table->slot_bits > 0 &&
+		table->slot_bits + BITMAP_EXTRA_BITS <= MAX_BITMAP_BITS)
+	{
+		if (table->bitmap == NULL || table->bitmap_keys != table->slots_used)
+			build_bitmap(table);
+		find_few(table, columns, count, ids);
+	}
+	else
+		probe(table, columns, count, ABSENT_IGNORE, 0, ids);
+	for (uint32_t row = 0; row < count; row++)
+		misses += ids[row] == RECORD_NONE;
+	table->misses = misses * 4 >= count * 3 ? table->misses + misses : 0;
 }
 
 void
 key_table_insert(KeyTable *table, const WordColumn *columns, uint32_t count, uint32_t *ids)
 {
-	probe(table, columns, count, ABSENT_APPEND, 0, ids);
+	if (table->key_count != 1 || table->records.column_count != 1 ||
+		!probe_runs(table, columns, count, ABSENT_APPEND, ids))
+		probe(table, columns, count, ABSENT_APPEND, 0, ids);
 }
 
 void

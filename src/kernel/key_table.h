@@ -20,6 +20,11 @@ typedef struct KeyTable
 	uint32_t	slots_used;
 	size_t		max_value_bytes;	/* see key_table_insert(); initially no
 									 * limit */
+
+	/* For key_table_find() */
+	uint64_t	misses;			/* in consecutive batches that found few keys */
+	uint64_t   *bitmap;			/* by the leading bits of each hash; or NULL */
+	uint32_t	bitmap_keys;	/* slots_used when it was built */
 } KeyTable;
 
 /* Initializes an empty table.  The other arguments are for record_array_init(). */

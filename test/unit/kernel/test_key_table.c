@@ -75,9 +75,42 @@ indexes_the_first_of_equal_records(LakeArena *arena)
 	CHECK(memcmp(ids, (uint32_t[]) {0, 1, 0, 3}, sizeof ids) == 0);
 }
 
+/* Keys in runs take one shortcut, and mostly absent keys another. */
+static void
+finds_runs_and_rare_keys(LakeArena *arena)
+{
+	const WordType *type = &word_type_plain;
+	int64_t		keys[VECTOR_ROWS];
+	uint32_t	ids[VECTOR_ROWS];
+	KeyTable	table;
+
+	key_table_init(&table, arena, &type, 1, 1, 0);
+	for (int64_t round = 1; round <= 40; round++)
+	{
+		int64_t		length = round % 20 + 1;
+		WordColumn	column;
+
+		/* The table has the first 10 * round multiples of 10. */
+		for (int64_t i = 0; i < 10 * length; i++)
+			keys[i] = (10 * (round - 1) + i / length) * 10;
+		column = make_column(arena, type, keys, (uint32_t) (10 * length));
+		key_table_insert(&table, &column, (uint32_t) (10 * length), ids);
+		for (int64_t i = 0; i < 10 * length; i++)
+			CHECK_INT(ids[i], keys[i] / 10);
+		for (int64_t i = 0; i < VECTOR_ROWS; i++)
+			keys[i] = 100 * (round - 1) + i / length;
+		column = make_column(arena, type, keys, VECTOR_ROWS);
+		key_table_find(&table, &column, VECTOR_ROWS, ids);
+		for (int i = 0; i < VECTOR_ROWS; i++)
+			CHECK_INT(ids[i], keys[i] % 10 == 0 && keys[i] < 100 * round ? keys[i] / 10 : RECORD_NONE);
+	}
+	CHECK(table.bitmap != NULL);
+}
+
 static const UnitTest tests[] = {
 	UNIT(numbers_keys_in_row_order),
 	UNIT(indexes_the_first_of_equal_records),
+	UNIT(finds_runs_and_rare_keys),
 };
 
 UNIT_MAIN(tests)
