@@ -26,6 +26,8 @@ FROM unnest('{f, d, wide, s, s::char(3), b, day, a, to_jsonb(a), k::int2, f::flo
 SELECT verify('SELECT DISTINCT k, s, b FROM @');
 SELECT verify('SELECT k, count(DISTINCT s), count(DISTINCT f), sum(DISTINCT d), avg(DISTINCT big) FILTER (WHERE b) FROM @ GROUP BY k');
 SELECT verify('SELECT k, sum(d) FILTER (WHERE k > 4) FROM @ GROUP BY k HAVING sum(id) % 2 = 0');
+SELECT verify('SELECT id % 700, stddev(id), stddev_pop(k), var_pop(d), stddev(d), stddev(id * 5003), stddev(d * 0.0001) FROM @ GROUP BY 1');
+SELECT verify('SELECT k, count(CASE WHEN b THEN s END), avg(CASE WHEN k > 0 THEN d / k END), count(DISTINCT CASE WHEN b THEN d END) FROM @ GROUP BY 1');
 SELECT verify('SELECT var_samp(d), stddev_pop(big), corr(q, id), avg(q), bit_xor(id), max(a), sum(k::money) FROM @');
 
 -- NaN, infinity and overflow

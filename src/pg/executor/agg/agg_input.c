@@ -108,6 +108,26 @@ match_addition(Node *expr, int64 *addend)
 	return linitial(op->args);
 }
 
+/*
+ * The kernels ignore NULLs, so sum(CASE WHEN c THEN x END) is sum(x) FILTER (WHERE c), which
+ * assembles no result.  Takes and returns the lists of an aggregate's arguments and filter.
+ */
+static const List *
+case_to_filter(const Aggref *aggref, const List *exprs)
+{
+	const List *args = linitial(exprs);
+	const CaseExpr *arg = list_length(args) == 1 ? linitial(args) : NULL;
+	const CaseWhen *arm;
+
+	if (arg == NULL || !IsA(arg, CaseExpr) || arg->arg != NULL || list_length(arg->args) != 1 ||
+		!IsA(arg->defresult, Const) || !((Const *) arg->defresult)->constisnull ||
+		lsecond(exprs) != NIL || vector_collect_kind(aggref) != COLLECT_NONE ||
+		vector_aggregate_kind(aggref->aggfnoid) == AGGREGATE_OTHER)
+		return exprs;
+	arm = linitial(arg->args);
+	return list_make2(list_make1(arm->result), list_make1(arm->expr));
+}
+
 /* sum(x + c) is sum(x) + c * count(x), so sums that differ only in c share one state. */
 static void
 set_up_output(VectorAgg *agg, AggOutput *output, const Aggref *aggref, const List *exprs)
@@ -116,6 +136,7 @@ set_up_output(VectorAgg *agg, AggOutput *output, const Aggref *aggref, const Lis
 	Node	   *column;
 
 	privilege_check_execute(aggref->aggfnoid);
+	exprs = case_to_filter(aggref, exprs);
 	if (vector_aggregate_kind(aggref->aggfnoid) == AGGREGATE_INTEGER_SUM &&
 		aggref->aggdistinct == NIL && aggref->aggorder == NIL &&
 		(column = match_addition(linitial((List *) linitial(exprs)), &addend)) != NULL)

@@ -6,6 +6,8 @@
  */
 #include "postgres.h"
 
+#include <math.h>
+
 #include "utils/datum.h"
 #include "utils/fmgrprotos.h"
 #include "utils/numeric.h"
@@ -129,14 +131,59 @@ exact_moments_total(const ExactMoments *state, Datum sums[2])
 		sums[i] = DirectFunctionCall2(numeric_add, sums[i], (Datum) state->host[i]);
 }
 
+/* Returns the integer nearest to the square root of a value between 1 and 2 ^ 126. */
+static LakeInt128
+rounded_root(LakeInt128 value)
+{
+	LakeInt128	root = (LakeInt128) sqrt((double) value);
+
+	/*
+	 * One step of Newton's method leaves the root's integer part, or one
+	 * more.
+	 */
+	root = (root + value / root) / 2;
+	while (root * root > value)
+		root--;
+	return root + (value - root * root > root);
+}
+
+/* Does the work of exact_variance() in integers, unless they are too short for it. */
+static bool
+integer_variance(const ExactMoments *state, bool is_sample, bool is_deviation, Word *result)
+{
+	LakeInt128	value;
+	int			scale;
+
+	if (state->host[0] != 0 || state->squares >> 94 != 0 || state->count >> 27 != 0 ||
+		state->scale * 2 > PACKED_MAX_DIGITS)
+		return false;
+	value = state->count * state->squares - state->sum * state->sum;
+	if (value <= 0 || value > PACKED_MAX_VALUE ||
+		!kernel_decimal_quotient(packed_make(value, state->scale * 2),
+								 packed_make(state->count * (state->count - is_sample), 0),
+								 &value, &scale))
+		return false;
+	for (int zeros = is_deviation ? scale : 0; zeros > 0; zeros -= PACKED_MAX_DIGITS)
+	{
+		if (__builtin_mul_overflow(value, packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value) ||
+			value >> 126 != 0)
+			return false;
+	}
+	*result = kernel_make_decimal(is_deviation ? rounded_root(value) : value, scale);
+	return true;
+}
+
 /* This follows numeric_stddev_internal().  Infinite values lead to NaN by themselves. */
 Word
 exact_variance(const ExactMoments *state, bool is_sample, bool is_deviation)
 {
 	Datum		sums[2];
 	Datum		result;
+	Word		word;
 	int			scale;
 
+	if (integer_variance(state, is_sample, is_deviation, &word))
+		return word;
 	exact_moments_total(state, sums);
 	result = DirectFunctionCall2(numeric_sub, multiply(make_numeric(state->count, 0), sums[1]),
 								 multiply(sums[0], sums[0]));

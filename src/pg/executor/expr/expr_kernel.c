@@ -221,31 +221,49 @@ leading_digit(Word word, int *weight)
 }
 
 bool
-kernel_divide_decimals(Word a, Word b, Word *result)
+kernel_decimal_quotient(Word a, Word b, LakeInt128 *quotient, int *scale)
 {
 	LakeInt128	value = llabs(packed_value(a));
 	int64		divisor = llabs(packed_value(b));
 	int			a_weight;
 	int			b_weight;
-	int			scale;
-	void	   *numeric;
 
 	if (!packed_is_valid(a & b) || divisor == 0)
 		return false;
-	scale = leading_digit(a, &a_weight) <= leading_digit(b, &b_weight) ? 20 : 16;
-	scale = Max(scale - 4 * (a_weight - b_weight), Max(packed_scale(a), packed_scale(b)));
-	for (int zeros = scale - packed_scale(a) + packed_scale(b); zeros > 0; zeros -= PACKED_MAX_DIGITS)
+	*scale = leading_digit(a, &a_weight) <= leading_digit(b, &b_weight) ? 20 : 16;
+	*scale = Max(*scale - 4 * (a_weight - b_weight), Max(packed_scale(a), packed_scale(b)));
+	for (int zeros = *scale - packed_scale(a) + packed_scale(b); zeros > 0;
+		 zeros -= PACKED_MAX_DIGITS)
 	{
 		if (__builtin_mul_overflow(value, packed_power(Min(zeros, PACKED_MAX_DIGITS)), &value))
 			return false;
 	}
-	if (scale > PACKED_MAX_SCALE || value >> 126 != 0)
+	if (*scale > PACKED_MAX_SCALE || value >> 126 != 0)
 		return false;
 	value = (value + divisor / 2) / divisor;
-	numeric = palloc(NUMERIC_BUILD128_SIZE);
-	numeric_build128(numeric, (a < 0) != (b < 0) ? -value : value, scale);
-	*result = value > PACKED_MAX_VALUE ? word_from_pointer(numeric) :
+	*quotient = (a < 0) != (b < 0) ? -value : value;
+	return true;
+}
+
+Word
+kernel_make_decimal(LakeInt128 value, int scale)
+{
+	void	   *numeric = palloc(NUMERIC_BUILD128_SIZE);
+
+	numeric_build128(numeric, value, scale);
+	return value > PACKED_MAX_VALUE || value < -PACKED_MAX_VALUE ? word_from_pointer(numeric) :
 		packed_from_datum(PointerGetDatum(numeric));
+}
+
+bool
+kernel_divide_decimals(Word a, Word b, Word *result)
+{
+	LakeInt128	quotient;
+	int			scale;
+
+	if (!kernel_decimal_quotient(a, b, &quotient, &scale))
+		return false;
+	*result = kernel_make_decimal(quotient, scale);
 	return true;
 }
 

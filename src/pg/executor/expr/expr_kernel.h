@@ -31,4 +31,10 @@ extern VectorExpr *kernel_call_create(const KernelCall *call, const List *args);
  */
 extern bool kernel_divide_decimals(Word a, Word b, Word *result);
 
+/* Likewise, but returns the quotient's unscaled value and its scale. */
+extern bool kernel_decimal_quotient(Word a, Word b, LakeInt128 *quotient, int *scale);
+
+/* Returns the word for value / 10 ^ scale, which may be palloc'd. */
+extern Word kernel_make_decimal(LakeInt128 value, int scale);
+
 #endif							/* LAKE_EXPR_KERNEL_H */
