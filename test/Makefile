@@ -11,7 +11,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 	postgres remote services flink spark4)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-installed check-versions \
-	check-engines check-clients interop soak soak-mirrors bench fuzz lint indent-deps indent check-indent typedefs
+	check-engines check-clients check-hudi-versions interop soak soak-mirrors bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -43,6 +43,9 @@ check-engines: test-deps
 
 check-clients: test-deps
 	@test/interop/clients.sh
+
+check-hudi-versions: test-deps
+	@test/interop/hudi_writes.sh $(VERSIONS)
 
 interop: test-deps
 	@test/interop/run.sh services flink spark4

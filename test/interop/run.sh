@@ -10,6 +10,7 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
 . test/support/cluster.sh
 . test/interop/engines.sh
+. test/interop/hudi_python.sh
 . test/support/deltalake.sh
 
 warehouse=
@@ -77,7 +78,7 @@ chmod 777 "$written"
 passed=0
 failed=0
 
-export HADOOP_USER_NAME=lake TZ=UTC
+export HADOOP_USER_NAME=lake TZ=UTC HUDI_PYTHON
 mkdir -p build/log
 log=build/log/interop-engines.log
 echo "writing a lake with Spark, PyIceberg and DuckDB"
@@ -106,6 +107,9 @@ compare test/interop/plain_parquet.py "$written"
 echo "reading a Hudi table while Spark writes it"
 use_database hudi
 compare test/interop/hudi_pins.py "$written"
+echo "writing Hudi tables, alone and beside Spark"
+use_database hudi_writes
+compare test/interop/hudi_writes.py "$written"
 echo "running the recipes for dbt, Django, pandas, SQLAlchemy and PgBouncer"
 count env -u PGPORT test/interop/clients.sh
 echo "comparing variants"
