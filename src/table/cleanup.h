@@ -163,7 +163,7 @@ typedef struct CleanupOps
 
 	/*
 	 * A format provides the next three operations if we can clean up its
-	 * tables.  It then also gets orphan removal and automatic maintenance.
+	 * tables.  With storage_usage alone, maintenance only compacts and analyzes.
 	 */
 
 	/*

@@ -9,6 +9,7 @@
 #include "delta/log/checkpoint_reader.h"
 #include "delta/read/delta_cleanup.h"
 #include "delta/read/delta_table.h"
+#include "io/backend.h"
 #include "io/location.h"
 
 typedef struct FileReporter
@@ -106,9 +107,28 @@ allows_deletion(const LakeTable *table)
 	return false;
 }
 
+/* The log does not tell which removed files VACUUM has deleted, so history_bytes is unknown. */
+static StorageUsage
+storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+			  const LakeSnapshot *snapshot)
+{
+	StorageUsage usage = {.history_bytes = UINT64_MAX};
+	LakeListEntry *entries;
+	size_t		count;
+
+	(void) snapshot;
+	if (!lake_store_list_after(store, arena, list_directories(arena, table)->metadata, NULL,
+							   &entries, &count))
+		return usage;
+	for (size_t i = 0; i < count; i++)
+		usage.metadata_bytes += entries[i].is_directory ? 0 : entries[i].size;
+	return usage;
+}
+
 const CleanupOps delta_cleanup_ops = {
 	.metadata_subdirectory = DELTA_LOG_DIRECTORY,
 	.directories = list_directories,
 	.allows_deletion = allows_deletion,
-	.visit_files = visit_files
+	.visit_files = visit_files,
+	.storage_usage = storage_usage
 };

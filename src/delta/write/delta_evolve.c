@@ -206,6 +206,14 @@ delta_check_property(LakeArena *arena, const char *key, const char *value)
 {
 	static const char prefix[] = "delta.";
 
+	if (strcmp(key, "lakefdw.maintenance.enabled") == 0)
+	{
+		if (value != NULL && !is_one_of(value, "true", "false"))
+			lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key,
+					   value);
+		return;
+	}
+
 	/* These would have no effect.  One that is already set can be removed. */
 	if (value != NULL && property_is_reserved(key))
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,

@@ -122,7 +122,7 @@ check_named_table(Oid relid)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot maintain temporary foreign table \"%s\"", get_rel_name(relid)));
-	if (options_path(&options) != NULL)
+	if (!maintenance_can_commit(&options))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot maintain foreign table \"%s\"", get_rel_name(relid)),

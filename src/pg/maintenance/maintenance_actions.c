@@ -16,6 +16,7 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "pg/catalog/registry.h"
 #include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/functions/change_table.h"
@@ -436,12 +437,31 @@ maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation
 
 /* ---- eligibility ---- */
 
+static bool
+supports_format(const TableFormat *format)
+{
+	return format->cleanup->storage_usage != NULL;
+}
+
+void
+maintenance_require_format(const TableFormat *format, const char *function)
+{
+	format_require(format, supports_format(format), function);
+}
+
+bool
+maintenance_can_commit(const LakeTableOptions *options)
+{
+	return registry_is_writable(options) &&
+		(options->location == NULL || supports_format(registry_format(options->format)));
+}
+
 bool
 maintenance_is_possible(const LakeTableOptions *options)
 {
 	const LakeSelector *selector = &options->selector;
 
-	return options_path(options) == NULL &&
+	return maintenance_can_commit(options) &&
 		(selector->kind == LAKE_SELECT_CURRENT ||
 		 (selector->kind == LAKE_SELECT_REF && strcmp(selector->ref, "main") == 0));
 }
@@ -449,7 +469,7 @@ maintenance_is_possible(const LakeTableOptions *options)
 bool
 maintenance_is_enabled(const LakeTable *table)
 {
-	const char *value = !format_has_cleanup(table->format) ? NULL :
+	const char *value = !supports_format(table->format) ? NULL :
 		table_property(lake_current_arena(), table, "lakefdw.maintenance.enabled");
 
 	return value != NULL && pg_strcasecmp(value, "true") == 0;

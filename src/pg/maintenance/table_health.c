@@ -171,6 +171,8 @@ describe_deletions(const LakeRelation *relation, Datum *values, bool *nulls)
 		deletion_queue_visit(relation->table->uuid, count_row, &status);
 	if (is_in_catalog && (error = lake_try(check_deletion, &status)) != NULL)
 		status.blocked_by = error_text(error);
+	if (!format_has_cleanup(relation->table->format))
+		status.blocked_by = "only other engines delete the files of a table in this format";
 	values[HEALTH_QUEUED_FILES] = Int64GetDatum(status.files);
 	values[HEALTH_QUEUED_BYTES] = Int64GetDatum(status.bytes);
 	values[HEALTH_OLDEST_QUEUED] = TimestampTzGetDatum(status.oldest);
@@ -199,7 +201,7 @@ find_obstacle(const LakeRelation *relation)
 
 	if (get_rel_persistence(relation->relid) == RELPERSISTENCE_TEMP)
 		return "the foreign table is temporary";
-	if (options_path(relation->options) != NULL)
+	if (!maintenance_can_commit(relation->options))
 		return "the foreign table refers to a location instead of a table in a catalog";
 	if (!maintenance_is_possible(relation->options))
 		return "the foreign table selects a version other than the head of branch \"main\"";
@@ -232,7 +234,7 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	StorageUsage usage;
 	const char *obstacle;
 
-	require_cleanup(fcinfo, table->format);
+	maintenance_require_format(table->format, "lake.table_health()");
 	if (relation->snapshot != NULL)
 		count_files(relation, counts);
 	usage = table->format->cleanup->storage_usage(arena, relation->store, table, relation->snapshot);

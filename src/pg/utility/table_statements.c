@@ -295,7 +295,7 @@ may_vacuum(Oid relid)
 	if (!is_lake_foreign_table(relid) || get_rel_persistence(relid) == RELPERSISTENCE_TEMP)
 		return false;
 	options_get_table(relid, &options);
-	return options_path(&options) == NULL && maintenance_is_possible(&options) &&
+	return maintenance_is_possible(&options) &&
 		(compat_may_maintain(relid, GetUserId()) || compat_owns_database(GetUserId()));
 }
 
