@@ -16,6 +16,12 @@
 #include "parquet/encoding/hybrid.h"
 #include "parquet/encoding/unpack.h"
 
+/*
+ * A shorter repeated run is written as if it had this many values, where the output
+ * has room.  A loop whose length varies from run to run would be mispredicted.
+ */
+#define SHORT_RUN 16
+
 void
 hybrid_init(HybridDecoder *decoder, LakeBytes data, int width)
 {
@@ -29,7 +35,7 @@ hybrid_init(HybridDecoder *decoder, LakeBytes data, int width)
 }
 
 /* Starts a bit-packed run of groups * 8 values, or fewer if the input ends. */
-static void
+static inline void
 begin_packed(HybridDecoder *decoder, uint64_t groups)
 {
 	size_t		width = (size_t) decoder->width;
@@ -38,7 +44,7 @@ begin_packed(HybridDecoder *decoder, uint64_t groups)
 	decoder->packed = true;
 	decoder->packed_group = decoder->pos;
 	decoder->packed_next = 0;
-	if (groups <= bytes / width)
+	if (groups <= bytes && groups * width <= bytes)
 	{
 		decoder->run_left = groups * 8;
 		decoder->pos += groups * width;
@@ -50,40 +56,61 @@ begin_packed(HybridDecoder *decoder, uint64_t groups)
 	}
 }
 
+/* Reads a run's header, which may be long, and its value, which may end the input. */
 static void
-begin_repeated(HybridDecoder *decoder, ByteCursor *cursor, uint64_t count)
+begin_any_run(HybridDecoder *decoder)
 {
 	size_t		size = ((size_t) decoder->width + 7) / 8;
 	uint8_t		bytes[4] = {0};
+	ByteCursor	cursor;
+	uint64_t	header;
 
-	memcpy(bytes, cursor_take(cursor, size), size);
+	cursor_init(&cursor, decoder->pos, (size_t) (decoder->end - decoder->pos), "RLE data");
+	header = cursor_varint(&cursor);
+	decoder->pos = cursor.pos;
+	if (header & 1)
+	{
+		begin_packed(decoder, header >> 1);
+		return;
+	}
+	memcpy(bytes, cursor_take(&cursor, size), size);
 	decoder->packed = false;
 	decoder->run_value = bits_load_u32le(bytes);
-	decoder->run_left = count;
-	decoder->pos = cursor->pos;
+	decoder->run_left = header >> 1;
+	decoder->pos = cursor.pos;
 }
 
 /*
  * Starts a new run if the current one is exhausted.  Returns the number of
  * values left in the run, or 0 at the end of the input.
+ *
+ * Scattered NULLs and repeated keys make runs of a few values, for which the
+ * header would cost more than the values do.  So the short header is inlined.
  */
-static uint64_t
+static inline __attribute__((always_inline))
+uint64_t
 begin_run(HybridDecoder *decoder)
 {
 	/* Tolerate empty runs. */
 	while (decoder->run_left == 0 && decoder->pos < decoder->end)
 	{
-		ByteCursor	cursor;
-		uint64_t	header;
+		const uint8_t *pos = decoder->pos;
+		int			size = (decoder->width + 7) / 8;
 
-		cursor_init(&cursor, decoder->pos,
-					(size_t) (decoder->end - decoder->pos), "RLE data");
-		header = cursor_varint(&cursor);
-		decoder->pos = cursor.pos;
-		if (header & 1)
-			begin_packed(decoder, header >> 1);
+		if (*pos >= 0x80 || decoder->end - pos <= (ptrdiff_t) sizeof(uint32_t))
+			begin_any_run(decoder);
+		else if (*pos & 1)
+		{
+			decoder->pos++;
+			begin_packed(decoder, *pos >> 1);
+		}
 		else
-			begin_repeated(decoder, &cursor, header >> 1);
+		{
+			decoder->packed = false;
+			decoder->run_value = bits_load_u32le(pos + 1) & UINT32_MAX >> (32 - 8 * size);
+			decoder->run_left = *pos >> 1;
+			decoder->pos += 1 + size;
+		}
 	}
 	return decoder->run_left;
 }
@@ -92,7 +119,8 @@ begin_run(HybridDecoder *decoder)
  * Returns how many of the next count values are available in a single run.
  * Throws CORRUPT at the end of the input.
  */
-static size_t
+static inline __attribute__((always_inline))
+size_t
 next_run(HybridDecoder *decoder, uint64_t count)
 {
 	uint64_t	left = begin_run(decoder);
@@ -103,7 +131,7 @@ next_run(HybridDecoder *decoder, uint64_t count)
 }
 
 /* Consumes count values of the current run. */
-static void
+static inline void
 advance(HybridDecoder *decoder, uint64_t count)
 {
 	if (decoder->packed)
@@ -117,16 +145,17 @@ advance(HybridDecoder *decoder, uint64_t count)
 		decoder->run_left -= count;
 }
 
-static void
-fill(uint32_t *out, uint32_t value, size_t count)
+/* Stores count copies of value in out, which has room for the given number. */
+static inline void
+fill(uint32_t *out, uint32_t value, size_t count, size_t room)
 {
-	uint32_t	block[8];
 	size_t		i = 0;
 
-	for (int k = 0; k < 8; k++)
-		block[k] = value;
-	for (; i + 8 <= count; i += 8)
-		memcpy(out + i, block, sizeof block);
+	for (; i < count && i + SHORT_RUN <= room; i += SHORT_RUN)
+	{
+		for (size_t k = 0; k < SHORT_RUN; k++)
+			out[i + k] = value;
+	}
 	for (; i < count; i++)
 		out[i] = value;
 }
@@ -165,7 +194,7 @@ hybrid_read(HybridDecoder *decoder, uint32_t *out, size_t count)
 		if (decoder->packed)
 			read_packed(decoder, out, n);
 		else
-			fill(out, decoder->run_value, n);
+			fill(out, decoder->run_value, n, count);
 		advance(decoder, n);
 		out += n;
 		count -= n;
@@ -187,6 +216,8 @@ hybrid_read_bools(HybridDecoder *decoder, uint8_t flip, uint8_t *out,
 			lake_throw(LAKE_ERROR_CORRUPT,
 					   "RLE value %u is out of range for bit width 1",
 					   decoder->run_value);
+		else if (n <= 4 * SHORT_RUN && count >= 4 * SHORT_RUN)
+			memset(out, (int) (decoder->run_value ^ flip), 4 * SHORT_RUN);
 		else
 			memset(out, (int) (decoder->run_value ^ flip), n);
 		advance(decoder, n);

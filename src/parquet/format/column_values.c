@@ -12,6 +12,10 @@
 #include "parquet/format/parquet.h"
 #include "types/vector.h"
 
+#ifdef __x86_64__
+#include <immintrin.h>
+#endif
+
 bool
 values_need_conversion(const ParquetField *field)
 {
@@ -126,12 +130,57 @@ values_convert(const ParquetField *field, const LakeBytes *raw, void *out,
 		memcpy(bytes + i * sizeof value, &value, sizeof value); \
 	}
 
+#ifdef __x86_64__
+
+/*
+ * Spreads values of 4 or 8 bytes, 32 bytes at a time from the end.  Reduces *count and
+ * *dense to what is left for SPREAD.
+ */
+__attribute__((target("avx2")))
+static void
+spread_avx2(uint8_t *bytes, size_t width, const uint8_t *nulls, uint32_t *count, uint32_t *dense)
+{
+	const uint64_t every = UINT64_C(0x0101010101010101);
+	uint32_t	step = (uint32_t) (sizeof(__m256i) / width);
+	size_t		to = *count;
+	size_t		from = *dense;
+
+	while (to >= 8 && from < to)
+	{
+		/* One byte for each 32-bit lane, which is 1 if the lane has a value */
+		__m128i		flags = _mm_loadl_epi64((const __m128i *) (nulls + to - 8));
+		uint64_t	present = every ^ (uint64_t)
+			(width == 4 ? _mm_cvtsi128_si64(flags) :
+			 _mm_extract_epi64(_mm_unpacklo_epi8(flags, flags), 1));
+
+		/* The product has the running totals of the bytes. */
+		uint64_t	totals = present * every;
+		__m256i		sources = _mm256_cvtepu8_epi32(_mm_cvtsi64_si128((int64_t) (totals - present)));
+		__m256i		factors = _mm256_cvtepu8_epi32(_mm_cvtsi64_si128((int64_t) present));
+		__m256i		lanes;
+
+		to -= step;
+		from -= (totals >> 56) * step / 8;
+		lanes = _mm256_loadu_si256((const __m256i *) (bytes + from * width));
+		lanes = _mm256_sign_epi32(_mm256_permutevar8x32_epi32(lanes, sources), factors);
+		_mm256_storeu_si256((__m256i *) (bytes + to * width), lanes);
+	}
+	*count = (uint32_t) to;
+	*dense = (uint32_t) from;
+}
+
+#endif
+
 void
 values_spread(void *slots, size_t width, const uint8_t *nulls,
 			  uint32_t count, uint32_t dense)
 {
 	uint8_t    *bytes = slots;
 
+#ifdef __x86_64__
+	if ((width == 4 || width == 8) && __builtin_cpu_supports("avx2"))
+		spread_avx2(bytes, width, nulls, &count, &dense);
+#endif
 	switch (width)
 	{
 		case 1:

@@ -37,7 +37,7 @@ extern bool values_need_conversion(const ParquetField *field);
 /*
  * Expands values in place to leave gaps for NULLs.  slots has count slots of
  * width bytes (1, 4, 8 or 16), of which the first "dense" hold values.  These
- * move to the slots where nulls[i] is 0; the other slots are zeroed.
+ * move to the slots where nulls[i] is 0; the others, where it is 1, are zeroed.
  */
 extern void values_spread(void *slots, size_t width, const uint8_t *nulls,
 						  uint32_t count, uint32_t dense);
