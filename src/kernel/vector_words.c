@@ -33,21 +33,25 @@ load_rows(VectorLayout layout, const void *values, const uint32_t *codes,
 	uint64_t	span = (uint64_t) mapping.max - (uint64_t) mapping.min;
 	uint64_t	factor = UINT64_C(1) << mapping.shift;
 	bool		is_large = false;
+	uint32_t	first = 0;
 
-	for (uint32_t i = 0; i < count; i++)
+	for (; nulls != NULL && first < count && nulls[first]; first++)
+		result[first] = 0;
+
+	/*
+	 * A branch on NULL would be mispredicted, so those rows read the first
+	 * value, and discard it.
+	 */
+	for (uint32_t i = first; i < count; i++)
 	{
-		uint64_t	value;
+		uint64_t	mask = nulls != NULL ? (uint64_t) nulls[i] - 1 : UINT64_MAX;
+		uint32_t	row = rows[first + ((i - first) & (uint32_t) mask)];
+		uint64_t	value = (uint64_t) read_value(layout, values, codes != NULL ? codes[row] : row,
+												  &is_large);
 
-		if (nulls != NULL && nulls[i])
-		{
-			result[i] = 0;
-			continue;
-		}
-		value = (uint64_t) read_value(layout, values,
-									  codes != NULL ? codes[rows[i]] : rows[i], &is_large);
 		if (value - (uint64_t) mapping.min > span)
 			return false;
-		result[i] = (Word) (value * factor + (uint64_t) mapping.addend);
+		result[i] = (Word) ((value * factor + (uint64_t) mapping.addend) & mask);
 	}
 	return !is_large;
 }
@@ -60,8 +64,10 @@ load_layout(VectorLayout layout, const LakeVector *vector, const bool *nulls,
 	const void *values = vector->dict != NULL ? vector->dict->values : vector->values;
 	const uint32_t *codes = vector->dict != NULL ? vector->codes : NULL;
 
-	if (nulls != NULL)
+	if (nulls != NULL && codes != NULL)
 		return load_rows(layout, values, codes, nulls, mapping, rows, count, result);
+	if (nulls != NULL)
+		return load_rows(layout, values, NULL, nulls, mapping, rows, count, result);
 	if (codes != NULL)
 		return load_rows(layout, values, codes, NULL, mapping, rows, count, result);
 	return load_rows(layout, values, NULL, NULL, mapping, rows, count, result);
@@ -71,15 +77,16 @@ load_layout(VectorLayout layout, const LakeVector *vector, const bool *nulls,
 static const bool *
 load_nulls(LakeArena *arena, const LakeVector *vector, const uint32_t *rows, uint32_t count)
 {
+	const uint8_t *source = vector->nulls;
 	bool	   *nulls;
 	bool		has_null = false;
 
-	if (vector->nulls == NULL)
+	if (source == NULL)
 		return NULL;
 	nulls = lake_alloc_raw(arena, count);
 	for (uint32_t i = 0; i < count; i++)
 	{
-		nulls[i] = vector->nulls[rows[i]] != 0;
+		nulls[i] = source[rows[i]] != 0;
 		has_null |= nulls[i];
 	}
 	return has_null ? nulls : NULL;
