@@ -50,6 +50,9 @@ SELECT qual, is_near('SELECT FROM sales, one WHERE ' || qual), is_near('SELECT F
 FROM unnest(ARRAY['channel = ''web''', 'channel LIKE ''shop%''', 'shop = 1', 'note = ''note 5''', 'region = ''region 2''']) qual;
 SELECT is_near('SELECT DISTINCT channel FROM sales, one'), is_near('SELECT DISTINCT note FROM sales, one'),
        is_near('SELECT DISTINCT region FROM sales, one');
+-- The sample also serves a condition that the planner derives from an OR in a join.
+SELECT properties('SELECT FROM sales, one WHERE channel = ''web'' AND x = 1 OR channel = ''shop 7'' AND x = 2',
+                  '{Plan Rows}', 'COSTS') ~ '\m(9\d|1[01]\d)\d{3}\M';
 -- Other versions do not share the statistics.
 SELECT is_near('SELECT FROM lake.at(NULL::sales, ref => ''main''), one WHERE channel = ''web''');
 -- A table that has grown is sampled again.

@@ -12,6 +12,7 @@
 
 #include "access/htup_details.h"
 #include "access/sysattr.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
@@ -372,6 +373,30 @@ estimate_from_catalog(const RelOptInfo *baserel, LakePlan *plan)
 		plan->table_rows * BYTES_PER_UNKNOWN_ROW;
 }
 
+/*
+ * The planner estimates a restriction that it derives from a join's OR before the table is
+ * opened, and so without our statistics.  It would keep using that default estimate.
+ */
+static void
+forget_selectivities(List *clauses)
+{
+	ListCell   *cell;
+
+	foreach(cell, clauses)
+	{
+		RestrictInfo *info = lfirst(cell);
+
+		if (is_andclause(info))
+			forget_selectivities(((BoolExpr *) info)->args);
+		else if (IsA(info, RestrictInfo) && !info->pseudoconstant && info->norm_selec <= 1)
+		{
+			info->norm_selec = -1;
+			if (info->orclause != NULL)
+				forget_selectivities(((BoolExpr *) info->orclause)->args);
+		}
+	}
+}
+
 void
 cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 {
@@ -386,6 +411,7 @@ cost_estimate_size(PlannerInfo *root, RelOptInfo *baserel, LakePlan *plan)
 		estimate_pending(plan);
 	baserel->tuples = plan->table_rows;
 	baserel->pages = Min(plan->planned_bytes / BLCKSZ, MaxBlockNumber - 1);
+	forget_selectivities(baserel->baserestrictinfo);
 	set_baserel_size_estimates(root, baserel);
 	if (!is_analyzed && list_length(baserel->baserestrictinfo) > 1)
 		baserel->rows = baserel->tuples * cautious_selectivity(root, baserel);
