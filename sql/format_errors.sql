@@ -113,7 +113,8 @@ SELECT create_at(path, format) FROM (VALUES ('hudi', 'delta'), ('ice', 'delta'),
 
 -- Unsupported requests fail at once, not when the view or table is read.
 CALL map('hudi', 'hudi', format => 'hudi');
-SELECT attempt($$SELECT lake.create_changelog_view('hudi', NULL, NULL)$$), lake.create_changelog_view('d', NULL, NULL);
+CALL map('no_history', 'hudi', 'id int', 'parquet');
+SELECT attempt($$SELECT lake.create_changelog_view('no_history', NULL, NULL)$$), lake.create_changelog_view('d', NULL, NULL);
 SELECT create_at('absent', format, 'id int', $$, read_optimized 'true'$$) FROM unnest('{parquet, delta, iceberg}'::text[]) format;
 -- A rollback to a vacuumed version names the likely cause.
 TRUNCATE d;

@@ -51,6 +51,33 @@ CREATE FUNCTION differences(t text, at bigint, kind text) RETURNS text LANGUAGE 
 $$;
 SELECT name, query_type, count(*), differences(name, instant, query_type) FROM expected
   GROUP BY name, instant, query_type ORDER BY name COLLATE "C", instant, query_type;
+-- The changes of each commit are the difference between the rows that Spark saw.
+CREATE FUNCTION wrong_changes(t text, before bigint, after bigint) RETURNS text LANGUAGE sql AS $$
+  SELECT result(format($q$
+    WITH ours AS (SELECT upper(_change_type), (c."row").* FROM lake.changes(NULL::%1$I, %3$s, %4$s) c),
+      seen AS (SELECT instant, r FROM expected, jsonb_populate_record(NULL::%1$I, data) r
+        WHERE (name, query_type) = (%2$L, 'snapshot')),
+      old AS (SELECT (r).* FROM seen WHERE instant = %3$s),
+      new AS (SELECT (r).* FROM seen WHERE instant = %4$s),
+      theirs AS (SELECT 'DELETE', * FROM (TABLE old EXCEPT ALL TABLE new) d
+        UNION ALL SELECT 'INSERT', * FROM (TABLE new EXCEPT ALL TABLE old) i)
+    SELECT count(*) || ' of ' || (SELECT count(*) FROM theirs)
+      FROM ((TABLE ours EXCEPT ALL TABLE theirs) UNION ALL (TABLE theirs EXCEPT ALL TABLE ours)) d$q$,
+    t || '_data', t, before, after))
+$$;
+CALL map('cow_data', 'cow', 'id int, ts bigint, part text', 'hudi');
+CALL map('event_time_data', 'event_time', 'id int, ts bigint, part text', 'hudi');
+CALL map('commit_time_data', 'commit_time', 'id int, ts bigint, part text', 'hudi');
+CALL map('logs_only_data', 'logs_only', 'id int, ts bigint, part text', 'hudi');
+SELECT name, wrong_changes(name, before, instant)
+  FROM (SELECT name, instant, lag(instant) OVER (PARTITION BY name ORDER BY instant) AS before
+    FROM expected WHERE query_type = 'snapshot' AND to_regclass(name || '_data') IS NOT NULL
+    GROUP BY name, instant) steps
+  WHERE before IS NOT NULL ORDER BY name COLLATE "C", instant;
+-- Rows that a commit only copied are not changes, unless the table shows the meta fields.
+SELECT min(instant) AS cow_first, max(instant) AS cow_last FROM expected WHERE name = 'cow' \gset
+SELECT count(*) FROM lake.changes(NULL::cow_data, :cow_first, :cow_last);
+SELECT count(*) FROM lake.changes(NULL::cow, :cow_first, :cow_last);
 SELECT count(*), sum(ts) FROM event_time;
 SELECT count(*) FROM logs_only_ro;
 SELECT result('SELECT count(*) FROM custom');

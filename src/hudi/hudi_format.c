@@ -200,7 +200,8 @@ static const HistoryOps history_ops = {
 	.find_snapshot = find_snapshot,
 	.snapshots = list_snapshots,
 	.snapshot_log = snapshot_log,
-	.refs = history_linear_refs
+	.refs = history_linear_refs,
+	.plan_changes = hudi_plan_changes
 };
 
 /* ---- properties ---- */

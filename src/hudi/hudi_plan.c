@@ -81,17 +81,16 @@ add_bytes(int64_t *sum, int64_t bytes)
 		lake_throw(LAKE_ERROR_LIMIT, "files of the Hudi table are too large");
 }
 
-const ScanPlan *
-hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
-		  const LakeSnapshot *snapshot, PlanRequest *request)
+/* Omits the slices that the snapshot "except", which may be NULL, has too. */
+static const ScanPlan *
+plan_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snapshot,
+			const Predicate *predicate, const LakeSnapshot *except)
 {
-	const Predicate *predicate = request->predicate;
 	SliceScan	scan = begin_slices(arena, table, snapshot);
 	const HudiSlice *slice = &scan.slice;
 	ScanPlan   *plan = lake_alloc(arena, sizeof *plan);
 	LAKE_ARRAY(ScanTask) tasks;
 
-	(void) store;
 	if (snapshot != NULL && scan.snapshot->has_schema_on_read)
 		lake_throw(LAKE_ERROR_UNSUPPORTED,
 				   "Hudi tables with hoodie.schema.on.read.enable are not supported");
@@ -102,6 +101,8 @@ hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 		if (predicate != NULL &&
 			!predicate_may_match(predicate, hudi_partition_bounds, &scan.partition))
+			continue;
+		if (except != NULL && hudi_slice_is_shared(arena, slice, (const HudiSnapshot *) except))
 			continue;
 		hudi_slice_check(arena, slice);
 		task = file_task(&scan, slice->base != NULL ? slice->base : slice->logs[0]);
@@ -118,6 +119,37 @@ hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 	plan->files_skipped_by_partition = plan->files_total - plan->task_count;
 	plan->rows_planned = plan->task_count == 0 ? 0 : -1;
 	plan->has_equality_deletes = plan->delete_files > 0;
+	return plan;
+}
+
+const ScanPlan *
+hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+		  const LakeSnapshot *snapshot, PlanRequest *request)
+{
+	(void) store;
+	return plan_slices(arena, table, snapshot, request->predicate, NULL);
+}
+
+const ChangePlan *
+hudi_plan_changes(LakeArena *arena, const LakeTable *table, ObjectStore *store,
+				  const LakeSnapshot *before, const LakeSnapshot *after,
+				  const Predicate *predicate)
+{
+	const ScanPlan *old = plan_slices(arena, table, before, predicate, after);
+	const ScanPlan *new = plan_slices(arena, table, after, predicate, before);
+	ChangePlan *plan = lake_alloc(arena, sizeof *plan);
+	ChangedFile *files = lake_alloc_array(arena, (size_t) (old->task_count + new->task_count),
+										  sizeof *files);
+
+	(void) store;
+	for (int i = 0; i < old->task_count; i++)
+		files[plan->file_count++] = (ChangedFile) {false, &old->tasks[i], NULL};
+	for (int i = 0; i < new->task_count; i++)
+		files[plan->file_count++] = (ChangedFile) {true, &new->tasks[i], NULL};
+	plan->files = files;
+	plan->added_count = new->task_count;
+	plan->bytes = (double) old->bytes_planned + (double) new->bytes_planned;
+	plan->rows = plan->bytes / BYTES_PER_ROW;
 	return plan;
 }
 

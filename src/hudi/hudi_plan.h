@@ -4,7 +4,7 @@
 #ifndef LAKE_HUDI_PLAN_H
 #define LAKE_HUDI_PLAN_H
 
-#include "table/format.h"
+#include "table/history.h"
 
 /*
  * TableFormat.plan.  Returns one task per file slice, pruned by partition.  Throws
@@ -12,6 +12,14 @@
  */
 extern const ScanPlan *hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								 const LakeSnapshot *snapshot, PlanRequest *request);
+
+/*
+ * HistoryOps.plan_changes.  A file group that has changed appears as the removal of its old
+ * slice and the addition of its new one.  Throws like hudi_plan(), but only for those slices.
+ */
+extern const ChangePlan *hudi_plan_changes(LakeArena *arena, const LakeTable *table,
+										   ObjectStore *store, const LakeSnapshot *before,
+										   const LakeSnapshot *after, const Predicate *predicate);
 
 /* TableFormat.estimate.  Reads the footers of a few base files, which the store caches. */
 extern void hudi_estimate(LakeArena *arena, const LakeTable *table, ObjectStore *store,

@@ -209,3 +209,49 @@ hudi_slice_find(LakeArena *arena, const HudiTable *table, const HudiSnapshot *sn
 	}
 	return slice->base != NULL || slice->log_count > 0 || is_cleaned(slice);
 }
+
+/* Did the commit at position order complete between the two snapshots? */
+static bool
+separates(int order, const HudiSnapshot *a, const HudiSnapshot *b)
+{
+	return (order <= a->commit->order) != (order <= b->commit->order);
+}
+
+/*
+ * Equal lists of files are not enough.  Before table version 8, a commit can append to a log
+ * file, and the cleaner may have deleted the files in which the slices differed.
+ */
+bool
+hudi_slice_is_shared(LakeArena *arena, const HudiSlice *slice, const HudiSnapshot *other)
+{
+	const HudiTable *table = slice->table;
+	HudiSlice	twin;
+
+	if (!hudi_slice_find(arena, table, other, slice->group, &twin) || twin.base != slice->base ||
+		twin.log_count != slice->log_count)
+		return false;
+	for (const HudiSuccessor *next = slice->group->successors; next != NULL; next = next->next)
+	{
+		if (separates(next->order, slice->snapshot, other))
+			return false;
+	}
+	for (int i = 0; i < slice->log_count; i++)
+	{
+		if (twin.logs[i] != slice->logs[i] ||
+			separates(slice->logs[i]->recorded_at, slice->snapshot, other))
+			return false;
+		for (const HudiAppend *next = slice->logs[i]->appends; next != NULL; next = next->next)
+		{
+			if (separates(next->order, slice->snapshot, other))
+				return false;
+		}
+	}
+
+	/* A commit that does not list its files may have appended to any log. */
+	for (int i = 0; slice->log_count > 0 && i < table->timeline->commit_count; i++)
+	{
+		if (separates(i, slice->snapshot, other) && !table->snapshots[i].has_metadata)
+			return false;
+	}
+	return true;
+}

@@ -36,6 +36,10 @@ extern void hudi_slice_check(LakeArena *arena, const HudiSlice *slice);
  */
 extern void hudi_slice_require_base(LakeArena *arena, const HudiSlice *slice, int64_t instant);
 
+/* Is it certain that the group has the same rows in another snapshot?  Allocates in arena. */
+extern bool hudi_slice_is_shared(LakeArena *arena, const HudiSlice *slice,
+								 const HudiSnapshot *other);
+
 /* Returns the location of one of the slice's files, in arena. */
 extern const char *hudi_slice_location(LakeArena *arena, const HudiSlice *slice,
 									   const HudiFile *file);
