@@ -22,7 +22,7 @@ DROP FOREIGN TABLE aborted;
 SELECT create_delta('t', 'id int NOT NULL, v text, p date', $$, partition_by 'p', properties '{"delta.checkpointInterval": "4"}'$$);
 SELECT a FROM actions('t', 0) a WHERE a ? 'protocol';
 SELECT create_delta('bad', c, o) FROM (VALUES ('u uuid', ''), ('"a b" int', ''), ('a int, "A" int', ''), ('a int', $$, partition_by 'a'$$),
-  ('a date, b int', $$, partition_by 'day(a)'$$), ('a int', $$, sort_by 'a'$$), ('a int', $$, properties '{"delta.enableChangeDataFeed": "true"}'$$),
+  ('a date, b int', $$, partition_by 'day(a)'$$), ('a int', $$, sort_by 'a'$$), ('a int', $$, properties '{"delta.enableRowTracking": "true"}'$$),
   ('a int', $$, properties '{"delta.appendOnly": "maybe"}'$$)) x(c, o);
 SELECT left(create_delta('t/inner', 'a int'), 5);
 
@@ -151,10 +151,9 @@ SELECT * FROM again ORDER BY i;
 
 -- Writer features that we cannot honor
 CALL map('checked', 'checked', format => 'delta');
-SELECT try('INSERT INTO checked VALUES (1)'), try($$SELECT lake.rollback_to_snapshot('checked', 0)$$);
 SELECT a FROM actions('checked', 0) a WHERE a ? 'metaData' \gset
-CALL commit_as('checked', 2, jsonb_set(:'a', '{metaData, configuration}', '{"delta.enableChangeDataFeed": "true"}'));
-SELECT try('INSERT INTO checked VALUES (1)');
+CALL commit_as('checked', 2, jsonb_set(:'a', '{metaData, configuration}', '{"delta.constraints.c": "sqrt(id) > 0"}'));
+SELECT try('INSERT INTO checked VALUES (1)'), try('DELETE FROM checked');
 CALL commit_as('checked', 3, '{"protocol": {"minReaderVersion": 1, "minWriterVersion": 7, "writerFeatures": ["icebergCompatV2"]}}');
 SELECT try('INSERT INTO checked VALUES (1)');
 \! ls "$HERE"/checked

@@ -11,6 +11,7 @@
 #include "delta/write/delta_commit.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
+#include "delta/write/delta_properties.h"
 
 static const KeyValue *
 list_properties(LakeArena *arena, const LakeTable *table, int *count)

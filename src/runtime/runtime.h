@@ -46,6 +46,7 @@ typedef enum LakeErrorCode
 	LAKE_ERROR_TOO_LONG,		/* 22001 string does not fit the target type */
 	LAKE_ERROR_DATETIME,		/* 22008 date or time out of range */
 	LAKE_ERROR_ENCODING,		/* 22021 text is not valid UTF-8 or has NUL */
+	LAKE_ERROR_CHECK,			/* 23514 row violates a constraint */
 	LAKE_ERROR_UNDEFINED,		/* 42704 unknown snapshot or ref */
 	LAKE_ERROR_NO_TABLE,		/* 42P01 no such lake table */
 	LAKE_ERROR_UNKNOWN_OUTCOME, /* 08007 commit may or may not have succeeded */

@@ -137,6 +137,10 @@ typedef struct ChangeSet
 	int			removed_count;
 	const RemovedFile *removed; /* a conflict unless all are still live */
 
+	/* Change data files, which have all of the changed rows if there are any */
+	int			feed_count;
+	const WrittenFile *const *feed;
+
 	/*
 	 * Remove every live file, including concurrently added ones (TRUNCATE).
 	 * If this is set, "removed" is empty.
@@ -226,8 +230,20 @@ typedef struct ColumnWriteOptions
 	double		bloom_fpp;
 } ColumnWriteOptions;
 
+/* The constraints that a lake table itself declares.  A format embeds this in its own state. */
+typedef struct RowCheck
+{
+	/* Throws CHECK if a row violates one.  columns follow WriteOptions.schema. */
+	void		(*check) (const struct RowCheck *check, const LakeVector *const *columns,
+						  uint32_t row);
+
+	/* If one cannot be evaluated, the message with which check throws UNSUPPORTED */
+	const char *unsupported;
+} RowCheck;
+
 struct WriteOptions
 {
+	uint64_t	write_rules;	/* see LakeTable */
 	int			format_version; /* see write_options_conflict() */
 
 	/*
@@ -244,6 +260,7 @@ struct WriteOptions
 	 * then use these ids.
 	 */
 	const LakeSchema *file_schema;
+	const NameMapping *name_mapping;	/* reads such files; for feed_directory */
 	const LakePartitionSpec *spec;	/* default partition spec */
 	/* default sort order; NULL if there is none or it cannot be evaluated */
 	const LakeSortOrder *sort_order;
@@ -257,6 +274,14 @@ struct WriteOptions
 	const char *(*locate) (LakeArena *arena, const WriteOptions *options,
 						   const LakePartitionSpec *spec,
 						   const LakeValue *partition, const char *name);
+
+	/*
+	 * If set, deletion vectors are written in Delta's file format instead of
+	 * Puffin.  Returns the location for a new file of them, in arena.
+	 */
+	const char *(*locate_vectors) (LakeArena *arena, const WriteOptions *options);
+	const char *feed_directory; /* for change data files; NULL if there are none */
+	const RowCheck *row_check;	/* for new rows, or NULL */
 	bool		object_layout;	/* write.object-storage.enabled */
 	bool		object_partitions;	/* include partitions in such paths? */
 	const char *table_location;

@@ -77,12 +77,28 @@ const char *
 write_options_conflict(LakeArena *arena, const WriteOptions *options,
 					   const LakeTable *table, bool as_files)
 {
+	if (options->write_rules != table->write_rules)
+		return "The table's constraints or features have changed since the rows were written.";
 	if (options->format_version == table->format_version ||
 		(as_files && options->format_version < table->format_version))
 		return NULL;
 	return lake_printf(arena,
 					   "Rows were written for format version %d, but the table now has version %d.",
 					   options->format_version, table->format_version);
+}
+
+WriteOptions *
+write_options_add_column(LakeArena *arena, const WriteOptions *options, const LakeField *field)
+{
+	WriteOptions *copy = lake_alloc(arena, sizeof *copy);
+	LakeField	stored = *field;
+
+	stored.id = -1;
+	*copy = *options;
+	copy->schema = lake_schema_append(arena, options->schema, field);
+	copy->file_schema = lake_schema_append(arena, options->file_schema != NULL ?
+										   options->file_schema : options->schema, &stored);
+	return copy;
 }
 
 const ScanPlan *

@@ -400,6 +400,12 @@ struct LakeTable
 	const char *location;
 	const char *uuid;			/* may be NULL in format version 1 */
 	int			format_version;
+
+	/*
+	 * A hash of the constraints and other settings that pending rows must have
+	 * been written under, besides the format version and schema; or 0.
+	 */
+	uint64_t	write_rules;
 	const LakeSchema *schema;	/* current schema */
 	int			schema_count;
 	const LakeSchema *const *schemas;
@@ -415,6 +421,10 @@ struct LakeTable
  */
 extern void format_require(const TableFormat *format, bool is_supported,
 						   const char *feature);
+
+/* Returns a copy of options, in arena, for files with one more column, whose id is not stored. */
+extern WriteOptions *write_options_add_column(LakeArena *arena, const WriteOptions *options,
+											  const LakeField *field);
 
 /* TableFormat.estimate for a format that records no column metrics. */
 extern void format_estimate_nothing(LakeArena *arena, const LakeTable *table, ObjectStore *store,

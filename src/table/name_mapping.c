@@ -171,3 +171,18 @@ name_mapping_create(LakeArena *arena, const LakeField *fields, int count)
 	name_mapping_sort(mapping);
 	return mapping;
 }
+
+NameMapping *
+name_mapping_append(LakeArena *arena, const NameMapping *mapping, const LakeField *field)
+{
+	NameMapping *copy = lake_alloc(arena, sizeof *copy);
+
+	*copy = *mapping;
+	copy->names = lake_alloc_array(arena, (size_t) ++copy->count, sizeof *copy->names);
+	for (int i = 0; i < mapping->count; i++)
+		copy->names[i] = mapping->names[i];
+	copy->names[mapping->count] =
+		(MappedName) {field->name, field->id, name_mapping_create(arena, NULL, 0), -1};
+	name_mapping_sort(copy);
+	return copy;
+}

@@ -46,6 +46,10 @@ extern const MappedName *name_mapping_match(const NameMapping *mapping, const ch
 /* Sorts one level, after filling in its names. */
 extern void name_mapping_sort(NameMapping *mapping);
 
+/* Returns a copy of one level, in arena, that also maps a primitive field. */
+extern NameMapping *name_mapping_append(LakeArena *arena, const NameMapping *mapping,
+										const LakeField *field);
+
 /* Maps the names of count fields and their descendants, borrowing the names. */
 extern NameMapping *name_mapping_create(LakeArena *arena, const LakeField *fields, int count);
 

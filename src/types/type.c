@@ -463,6 +463,18 @@ lake_schema_copy(LakeArena *arena, const LakeSchema *schema)
 	return copy;
 }
 
+LakeSchema *
+lake_schema_append(LakeArena *arena, const LakeSchema *schema, const LakeField *field)
+{
+	LakeSchema *copy = lake_alloc(arena, sizeof *copy);
+
+	*copy = *schema;
+	copy->fields = lake_alloc_array(arena, (size_t) ++copy->field_count, sizeof(LakeField));
+	for (int i = 0; i < copy->field_count; i++)
+		copy->fields[i] = i < schema->field_count ? schema->fields[i] : *field;
+	return copy;
+}
+
 bool
 lake_schema_guarantees(const LakeSchema *schema, const LakeField *field)
 {

@@ -111,6 +111,9 @@ typedef struct LakeSchema
 #define LAKE_FIELD_SEQUENCE		2147483539	/* _last_updated_sequence_number */
 #define LAKE_MAX_USER_FIELD_ID	2147483447
 
+/* Our own; it occurs in no committed file.  See pending_row_schema(). */
+#define LAKE_FIELD_ORIGIN		2147483448
+
 /*
  * Returns the name of a primitive type as a static string, or NULL for decimal,
  * fixed, unsupported and nested types, which have no name without their parameters.
@@ -187,6 +190,10 @@ extern const LakeField *lake_schema_find_path(const LakeSchema *schema,
 
 /* Copies a schema and its top-level fields to arena; the rest is shared. */
 extern LakeSchema *lake_schema_copy(LakeArena *arena, const LakeSchema *schema);
+
+/* Likewise, with one more field at the end. */
+extern LakeSchema *lake_schema_append(LakeArena *arena, const LakeSchema *schema,
+									  const LakeField *field);
 
 /* Do all rows written with schema have a value for a field of another schema? */
 extern bool lake_schema_guarantees(const LakeSchema *schema, const LakeField *field);

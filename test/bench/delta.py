@@ -1,5 +1,6 @@
 """Benchmarks of Delta tables: scans against Iceberg, and opening against deltalake."""
 
+import itertools
 import json
 import os
 import subprocess
@@ -82,6 +83,22 @@ def open_table(server):
     show("Delta count(*), cached", counted, "deltalake", theirs, "0.05")
 
 
+def delete_row(server):
+    create(server, "delta_vectors", "id bigint, v text", """, properties '{"delta.enableDeletionVectors": "true"}'""")
+    server.run("""CREATE FOREIGN TABLE iceberg_vectors (id bigint, v text) SERVER lake OPTIONS (namespace 'bench',
+                  create_if_missing 'true', format_version '3', properties '{"write.delete.mode": "merge-on-read"}')""")
+    ids = itertools.count(1, 997)
+
+    def delete(name):
+        return sum(server.run(f"DELETE FROM {name} WHERE id = {next(ids)}")[0] for _ in range(20)) / 20
+
+    for name in "delta_vectors", "iceberg_vectors":
+        server.run(f"INSERT INTO {name} SELECT g, md5(g::text) FROM generate_series(1, 1000000) g")
+    ours, theirs = medians(lambda: delete("delta_vectors"), lambda: delete("iceberg_vectors"))
+    show("Delta DELETE of one row", ours, "Iceberg", theirs, "1.5")
+
+
 def run(server, query):
+    delete_row(server)
     scan(server, query)
     open_table(server)

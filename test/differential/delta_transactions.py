@@ -16,28 +16,33 @@ class Generator(transactions.Generator):
     def __init__(self, random):
         super().__init__(random)
         self.versions = []
+        self.has_mapping = self.chance(0.5)
 
     def choose_tables(self):
         self.delta = self.pick("u", "u", "p_low")
         return {**dict.fromkeys(("t", "u", "p_low", "p_high"), "hosted"), self.delta: "delta"}, self.delta[0]
 
-    def delta_properties(self):
-        properties = {"delta.checkpointInterval": self.pick("1", "3", "10"),
-                      "delta.dataSkippingNumIndexedCols": self.pick("0", "32", "32")}
+    def delta_properties(self, fixed=()):
+        properties = {**dict(fixed),
+                      "delta.checkpointInterval": self.pick("1", "3", "10"),
+                      "delta.dataSkippingNumIndexedCols": self.pick("0", "32", "32"),
+                      "delta.enableChangeDataFeed": self.pick("true", "false"),
+                      "delta.enableDeletionVectors": self.pick("true", "true", "false")}
         return f"'{json.dumps(properties)}'"
 
     def create(self, table, server):
         if table != self.delta:
             return super().create(table, server)
-        options = f"properties {self.delta_properties()}"
+        mapping = {"delta.columnMapping.mode": self.pick("name", "id")} if self.has_mapping else {}
+        options = f"properties {self.delta_properties(mapping)}"
         if self.chance(0.5):
             options += f", partition_by '{self.pick(*PARTITIONING)}'"
         return [f"second: CALL create_table('{table}', 2, '{server}', $${options}$$)"]
 
     def ddl(self):
-        """Columns of a Delta table cannot be renamed or dropped."""
+        """Columns can be renamed or dropped only under column mapping."""
         lines = super().ddl()
-        unsupported = "RENAME n ", "RENAME spare", "DROP COLUMN"
+        unsupported = () if self.has_mapping else ("RENAME n ", "RENAME spare", "DROP COLUMN")
         return [] if any(words in line for words in unsupported for line in lines) else lines
 
     def metadata_change(self):

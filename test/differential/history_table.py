@@ -226,7 +226,9 @@ class Table:
     def step_create(self, format, mode, partitioning):
         self.format, self.state.partitioning = format, partitioning
         properties = {f"write.{command}.mode": mode for command in ("delete", "update", "merge")}
-        options = ("format 'delta', location '%s/delta/t'" if format == "delta" else
+        features = dict.fromkeys(("delta.enableDeletionVectors", "delta.enableChangeDataFeed"),
+                                 str(mode == "merge-on-read").lower())
+        options = (f"format 'delta', location '%s/delta/t', properties '{json.dumps(features)}'" if format == "delta" else
                    f"namespace 'test', \"table\" 't', format_version '{format[1]}', "
                    f"properties '{json.dumps({**properties, 'write.wap.enabled': 'true'})}'")
         options += f", partition_by '{partitioning}'" if partitioning else ""

@@ -17,6 +17,7 @@ import psycopg2
 import pyarrow as pa
 import pyarrow.parquet
 
+import delta_changes
 import delta_tables
 from checks import check_no_problem, finish
 from delta_rows import difference, quote, read_deltalake
@@ -248,4 +249,5 @@ with subprocess.Popen([sys.argv[2], HERE + "/delta_spark.py"], stdin=subprocess.
     for part in (write_spark_tables, write_types, write_partitions, write_concurrently, check_with_spark,
                  write_unusual_tables, check_row_tracking):
         part()
+    delta_changes.run(sys.modules[__name__])
 finish()

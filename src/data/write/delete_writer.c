@@ -313,6 +313,7 @@ position_deletes_write(LakeArena *arena, const DataWriterOptions *options,
 /* ---- deletion vectors ---- */
 
 #define PUFFIN_MAGIC	"PFA1"
+#define BARE_FILE_VERSION "\1"	/* Delta protocol, "Deletion Vector Format" */
 #define VECTOR_MAGIC	"\xd1\xd3\x39\x64"
 
 static void
@@ -407,6 +408,8 @@ deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
 	const WriteOptions *write = options->write;
 	WrittenFile **files = lake_alloc_array(arena, (size_t) count + 1,
 										   sizeof *files);
+	bool		is_puffin = write->locate_vectors == NULL;
+	const char *header = is_puffin ? PUFFIN_MAGIC : BARE_FILE_VERSION;
 	const char *path;
 	OutputFile *output;
 	LakeArena  *scratch;
@@ -416,10 +419,11 @@ deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
 		return (const WrittenFile *const *) files;
 	scratch = lake_arena_create(arena, "lake deletion vectors");
 	buffer_init(&bytes, scratch);
-	path = write->locate(arena, write, &no_partition, NULL,
-						 file_name(scratch, options, "-deletes.puffin"));
+	path = !is_puffin ? write->locate_vectors(arena, write) :
+		write->locate(arena, write, &no_partition, NULL,
+					  file_name(scratch, options, "-deletes.puffin"));
 	output = lake_output_create(options->store, path);
-	lake_output_write(output, PUFFIN_MAGIC, 4);
+	lake_output_write(output, header, strlen(header));
 	for (int i = 0; i < count; i++)
 	{
 		WrittenFile *file = files[i] = lake_alloc(arena, sizeof *file);
@@ -438,8 +442,11 @@ deletion_vectors_write(LakeArena *arena, const DataWriterOptions *options,
 		file->content_size = (int64_t) bytes.len;
 		lake_output_write(output, bytes.data, bytes.len);
 	}
-	format_footer(write, files, count, &bytes);
-	lake_output_write(output, bytes.data, bytes.len);
+	if (is_puffin)
+	{
+		format_footer(write, files, count, &bytes);
+		lake_output_write(output, bytes.data, bytes.len);
+	}
 	lake_output_finish(output);
 	for (int i = 0; i < count; i++)
 		files[i]->size = (int64_t) lake_output_size(output);

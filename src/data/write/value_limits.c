@@ -91,3 +91,14 @@ limits_check_last_row(const WriteOptions *write, RowBuffer *buffer)
 			check_partition_source(write, &schema->fields[i], vectors[i], row);
 	}
 }
+
+void
+constraints_check_last_row(const RowCheck *check, RowBuffer *buffer)
+{
+	uint64_t	last = row_buffer_count(buffer) - 1;
+	uint32_t	row = (uint32_t) (last % BATCH_MAX_ROWS);
+	const LakeVector *const *vectors;
+
+	(void) row_buffer_batch(buffer, last - row, &vectors);
+	check->check(check, vectors, row);
+}

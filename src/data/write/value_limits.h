@@ -19,4 +19,7 @@ extern void limits_check_value(const LakeField *column, const LakeVector *vector
  */
 extern void limits_check_last_row(const WriteOptions *write, RowBuffer *buffer);
 
+/* Applies a check to the last row of a buffer that has all of the table's columns. */
+extern void constraints_check_last_row(const RowCheck *check, RowBuffer *buffer);
+
 #endif							/* LAKE_VALUE_LIMITS_H */

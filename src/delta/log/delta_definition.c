@@ -3,8 +3,10 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/bytes_map.h"
+#include "base/hash.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/text.h"
@@ -103,11 +105,40 @@ definition_tracks_rows(const DeltaDefinition *definition)
 	return properties_get(definition->protocol.writer_features, "rowTracking") != NULL;
 }
 
+bool
+definition_enables_vectors(const DeltaDefinition *definition)
+{
+	return properties_get(definition->protocol.reader_features, "deletionVectors") != NULL &&
+		definition_is_enabled(definition, DELTA_VECTORS_PROPERTY);
+}
+
+const char *
+delta_constraint_name(const char *key)
+{
+	static const char prefix[] = "delta.constraints.";
+
+	return strncasecmp(key, prefix, strlen(prefix)) == 0 ? key + strlen(prefix) : NULL;
+}
+
+/* The hashes are added, because a checkpoint may list the properties in another order. */
+uint64_t
+definition_write_rules(const DeltaDefinition *definition)
+{
+	const Properties *constraints = definition->constraints;
+	uint64_t	rules = (uint64_t) definition->mode << 2 |
+		(definition_enables_vectors(definition) ? 2u : 0u) |
+		(definition_is_enabled(definition, DELTA_FEED_PROPERTY) ? 1u : 0u);
+
+	for (int i = 0; i < constraints->count; i++)
+		rules += hash_xxh64(constraints->items[i].key, strlen(constraints->items[i].key), 0);
+	return rules;
+}
+
 /* The property has no effect unless the protocol supports column mapping. */
 static ColumnMapping
 find_mapping_mode(const DeltaDefinition *definition)
 {
-	const char *mode = properties_get(definition->configuration, "delta.columnMapping.mode");
+	const char *mode = properties_get(definition->configuration, DELTA_MAPPING_PROPERTY);
 
 	if (mode == NULL || text_equal_ignore_case(mode, "none") ||
 		(definition->protocol.reader_version != 2 &&
@@ -257,6 +288,15 @@ definition_parse(LakeArena *arena, LakeBytes protocol, LakeBytes metadata)
 	schema = json_find_string(json, "schemaString");
 	definition->schema_string = lake_strdup(arena, schema != NULL ? schema : NO_COLUMNS);
 	definition->schema = delta_schema_parse(arena, definition->schema_string, definition->mode);
+	definition->constraints = properties_copy(arena, definition->schema->invariants);
+	for (int i = 0; i < definition->configuration->count; i++)
+	{
+		const KeyValue *item = &definition->configuration->items[i];
+
+		if (delta_constraint_name(item->key) != NULL)
+			properties_set(definition->constraints, item->value,
+						   lake_printf(scratch, "check constraint \"%s\"", delta_constraint_name(item->key)));
+	}
 	index_columns(arena, definition);
 	parse_partition_columns(arena, definition, json_find(json, "partitionColumns"));
 	lake_arena_destroy(scratch);

@@ -11,6 +11,10 @@
 #include "compute/transform.h"
 #include "delta/log/delta_schema.h"
 
+#define DELTA_FEED_PROPERTY "delta.enableChangeDataFeed"
+#define DELTA_VECTORS_PROPERTY "delta.enableDeletionVectors"
+#define DELTA_MAPPING_PROPERTY "delta.columnMapping.mode"
+
 typedef struct DeltaProtocol
 {
 	int			reader_version;
@@ -29,6 +33,7 @@ typedef struct DeltaDefinition
 	DeltaProtocol protocol;
 	const char *id;
 	Properties *configuration;
+	Properties *constraints;	/* conditions, with their names for messages */
 	ColumnMapping mode;
 	const char *schema_string;
 	const DeltaSchema *schema;	/* whose mapping omits the partition columns */
@@ -62,6 +67,15 @@ extern bool definition_has_commit_times(const DeltaDefinition *definition);
 
 /* Does the protocol ask for row ids (Delta protocol, "Row Tracking")? */
 extern bool definition_tracks_rows(const DeltaDefinition *definition);
+
+/* May writers add deletion vectors (Delta protocol, "Deletion Vectors")? */
+extern bool definition_enables_vectors(const DeltaDefinition *definition);
+
+/* Returns the name within a table property's key if it is a CHECK constraint, or else NULL. */
+extern const char *delta_constraint_name(const char *key);
+
+/* Returns LakeTable.write_rules. */
+extern uint64_t definition_write_rules(const DeltaDefinition *definition);
 
 /*
  * Parses the partitionValues of a file, which may be absent, into one value for

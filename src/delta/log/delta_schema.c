@@ -134,7 +134,6 @@ static void
 find_write_obstacle(SchemaParser *parser, LakeJson *metadata)
 {
 	static const char *const features[][2] = {
-		{"delta.invariants", "invariants"},
 		{"delta.generationExpression", "generatedColumns"},
 		{"delta.identity.start", "identityColumns"},
 		{"CURRENT_DEFAULT", "allowColumnDefaults"}
@@ -145,6 +144,39 @@ find_write_obstacle(SchemaParser *parser, LakeJson *metadata)
 		if (json_find(metadata, features[i][0]) != NULL)
 			parser->schema->write_obstacle = features[i][1];
 	}
+}
+
+typedef struct InvariantParser
+{
+	LakeJson   *json;
+	LakeArena  *arena;
+	const char *text;
+} InvariantParser;
+
+static void
+parse_invariant(LakeArena *scratch, void *arg)
+{
+	InvariantParser *invariant = arg;
+	LakeJson   *json = json_parse(scratch, json_string(invariant->json, "invariant"), "invariant");
+
+	invariant->text = lake_strdup(invariant->arena,
+								  json_get_string(json_get(json, "expression"), "expression"));
+}
+
+/* A malformed invariant must not prevent reading.  It becomes one that is not supported. */
+static void
+find_invariant(SchemaParser *parser, LakeJson *metadata, const char *name)
+{
+	InvariantParser invariant = {
+		metadata == NULL ? NULL : json_find(metadata, "delta.invariants"), parser->scratch, ""
+	};
+	LakeCaughtError error;
+
+	if (invariant.json == NULL)
+		return;
+	(void) lake_run_guarded(parse_invariant, &invariant, &error);
+	properties_set(parser->schema->invariants, invariant.text,
+				   lake_printf(parser->scratch, "the invariant of column \"%s\"", name));
 }
 
 /* ---- lengths of strings ---- */
@@ -283,6 +315,7 @@ parse_field(SchemaParser *parser, LakeJson *json, int32_t parent_id, LakeField *
 	if (parser->mode == MAPPING_NONE)
 		physical->id = unstored_id(logical->id);
 	find_write_obstacle(parser, metadata);
+	find_invariant(parser, metadata, logical->name);
 	parse_type(parser, json_get(json, "type"), logical, physical);
 	find_string_lengths(parser, metadata, logical);
 	return check_type_changes(metadata, logical->name);
@@ -427,6 +460,7 @@ delta_schema_parse(LakeArena *arena, const char *text, ColumnMapping mode)
 	LakeType	logical = {0};
 	LakeType	physical = {0};
 
+	schema->invariants = properties_create(arena);
 	parser.scratch = lake_arena_create(arena, "JSON of a Delta schema");
 	bytes_map_init(&parser.used_ids, parser.scratch);
 	parse_struct(&parser, json_parse(parser.scratch, text_as_bytes(text), "Delta schema"), 0,

@@ -7,6 +7,7 @@
 #ifndef LAKE_DELTA_SCHEMA_H
 #define LAKE_DELTA_SCHEMA_H
 
+#include "base/property_map.h"
 #include "table/name_mapping.h"
 #include "types/type.h"
 
@@ -30,6 +31,7 @@ typedef struct DeltaSchema
 	NameMapping *mapping;		/* from physical to logical fields */
 	bool	   *was_widened;	/* for each top-level field */
 	bool		has_limits;		/* any byte, short, char(n) or varchar(n)? */
+	Properties *invariants;		/* see DeltaDefinition.constraints */
 
 	/* A feature of some field that we cannot honor when writing, or NULL */
 	const char *write_obstacle;

@@ -344,12 +344,29 @@ store_u32be(uint8_t *out, uint32_t value)
 		out[i] = (uint8_t) (value >> (24 - 8 * i));
 }
 
+static const char alphabet[] = DIGITS LETTERS ".-:+=^!/*?&<>()[]{}@%$#";
+
+const char *
+vector_encode_uuid(LakeArena *arena, const uint8_t uuid[16])
+{
+	char	   *text = lake_alloc(arena, ENCODED_UUID_LENGTH + 1);
+
+	for (int i = 0; i < 4; i++)
+	{
+		uint32_t	value = 0;
+
+		for (int j = 0; j < 4; j++)
+			value = value << 8 | uuid[4 * i + j];
+		for (int j = 4; j >= 0; j--, value /= 85)
+			text[5 * i + j] = alphabet[value % 85];
+	}
+	return text;
+}
+
 /* Decodes groups of five characters into four bytes each (ZeroMQ RFC 32). */
 static void
 decode_z85(const char *text, size_t groups, uint8_t *out)
 {
-	static const char alphabet[] = DIGITS LETTERS ".-:+=^!/*?&<>()[]{}@%$#";
-
 	for (size_t i = 0; i < groups; i++)
 	{
 		uint64_t	value = 0;

@@ -107,6 +107,9 @@ extern LakeBytes logical_file_key(LakeArena *arena, const char *location, LakeBy
 extern LakeBytes action_key(LakeArena *arena, const char *table_location,
 							const DeltaAction *action);
 
+/* Returns the Z85 text, in arena, by which a descriptor refers to a file's UUID. */
+extern const char *vector_encode_uuid(LakeArena *arena, const uint8_t uuid[16]);
+
 /* Converts a deletion vector descriptor, allocating in arena.  Throws CORRUPT. */
 extern DeleteFile *vector_descriptor_parse(LakeArena *arena, const char *table_location,
 										   LakeBytes vector);

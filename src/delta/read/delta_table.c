@@ -245,6 +245,7 @@ set_definition(DeltaTable *table, const DeltaDefinition *definition)
 	table->definition = definition;
 	table->base.uuid = definition->id;
 	table->base.format_version = definition->protocol.reader_version;
+	table->base.write_rules = definition_write_rules(definition);
 	table->base.schema = table->snapshot.schema = &definition->schema->logical;
 	table->base.schemas = &table->base.schema;
 	table->base.specs = table->snapshot.spec = &definition->spec;

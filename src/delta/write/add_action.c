@@ -258,12 +258,32 @@ add_action_create(LakeArena *arena, const DeltaDefinition *definition, const cha
 	LakeArena  *scratch = lake_arena_create(arena, "Delta add action");
 	DeltaAction action = {.kind = ACTION_ADD, .size = file->size};
 
-	if (file->kind != WRITTEN_DATA)
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "writing deletion vectors to a Delta table is not supported");
 	action.uri = action_uri(arena, table_location, file->path);
 	action.partition = partition_json(arena, scratch, definition, file->partition);
 	action.stats = stats_json(arena, scratch, definition, file);
 	lake_arena_destroy(scratch);
 	return action;
+}
+
+LakeBytes
+feed_actions_create(LakeArena *arena, const DeltaDefinition *definition,
+					const char *table_location, const ChangeSet *changes)
+{
+	LakeArena  *scratch = lake_arena_create(arena, "Delta cdc action");
+	LakeBuffer	out;
+
+	buffer_init(&out, arena);
+	for (int i = 0; i < changes->feed_count; i++)
+	{
+		const WrittenFile *file = changes->feed[i];
+		LakeBytes	partition = partition_json(scratch, scratch, definition, file->partition);
+
+		buffer_printf(&out,
+					  "{\"cdc\":{\"path\":\"%s\",\"partitionValues\":%.*s,\"size\":%lld,\"dataChange\":false}}\n",
+					  action_uri(scratch, table_location, file->path), (int) partition.len,
+					  partition.data, (long long) file->size);
+		lake_arena_reset(scratch);
+	}
+	lake_arena_destroy(scratch);
+	return (LakeBytes) {out.data, out.len};
 }

@@ -24,4 +24,8 @@ extern const char *partition_value_text(LakeArena *arena, const PartitionField *
 extern DeltaAction add_action_create(LakeArena *arena, const DeltaDefinition *definition,
 									 const char *table_location, const WrittenFile *file);
 
+/* Returns the lines of a commit, in arena, for changes->feed.  Delta protocol, "Add CDC File". */
+extern LakeBytes feed_actions_create(LakeArena *arena, const DeltaDefinition *definition,
+									 const char *table_location, const ChangeSet *changes);
+
 #endif							/* LAKE_ADD_ACTION_H */

@@ -21,8 +21,10 @@
 #include "delta/write/delta_conflicts.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
+#include "delta/write/delta_properties.h"
 #include "delta/write/delta_restore.h"
 #include "delta/write/delta_updates.h"
+#include "delta/write/delta_vectors.h"
 #include "table/copied_rows.h"
 #include "table/history.h"
 
@@ -182,6 +184,13 @@ delta_commit_validate(LakeCommit *opaque, const LakeTable *head)
 /* ---- changes of files ---- */
 
 static CommitAttempt
+removed_file_conflict(LakeArena *arena, const char *path)
+{
+	return conflict(CONFLICT_REMOVED_FILE,
+					lake_printf(arena, "A concurrent commit has removed file \"%s\".", path));
+}
+
+static CommitAttempt
 remove_files(DeltaUpdates *updates, const DeltaTable *head, const ChangeSet *changes)
 {
 	LakeArena  *scratch = lake_arena_create(updates->arena, "removed Delta files");
@@ -212,10 +221,7 @@ remove_files(DeltaUpdates *updates, const DeltaTable *head, const ChangeSet *cha
 	for (int i = 0; i < changes->removed_count && result.conflict == NULL; i++)
 	{
 		if (!is_live[i])
-			result = conflict(CONFLICT_REMOVED_FILE,
-							  lake_printf(updates->arena,
-										  "A concurrent commit has removed file \"%s\".",
-										  changes->removed[i].path));
+			result = removed_file_conflict(updates->arena, changes->removed[i].path);
 	}
 	lake_arena_destroy(scratch);
 	return result;
@@ -245,7 +251,7 @@ name_operation(DeltaUpdates *updates, const ChangeSet *changes)
 		updates->operation = "OPTIMIZE";
 	else if (changes->removes_all && changes->added_count == 0)
 		updates->operation = "TRUNCATE";
-	else if (read != NULL && !overwrites && changes->removed_count > 0)
+	else if (read != NULL && !overwrites && changes->removed_count + changes->referenced_count > 0)
 		updates->operation = read->is_merge ? "MERGE" : read->is_update ? "UPDATE" : "DELETE";
 	else
 	{
@@ -256,29 +262,25 @@ name_operation(DeltaUpdates *updates, const ChangeSet *changes)
 }
 
 static CommitAttempt
-change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
+add_files(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 {
 	const ChangeSet *changes = commit->options.changes;
-	bool		removes = changes->removes_all || changes->removed_count > 0;
-	const char *reads = properties_get(updates->summary, SUMMARY_READS);
-	const char *reason = changes->condition == NULL ? NULL :
-		changes->condition->find_conflict(changes->condition, commit->arena, commit->options.store,
-									  &head->base);
+	const char *missing;
 
-	if (reason != NULL)
-		return conflict(CONFLICT_TABLE, reason);
-	if (removes && changes->rewrite == NULL)
-		delta_check_removal(head->definition);
 	for (int i = 0; i < changes->added_count; i++)
 	{
 		DeltaAction action;
 
 		lake_check_interrupts();
+		if (changes->added[i]->kind != WRITTEN_DATA && definition_enables_vectors(head->definition))
+			continue;
 
 		/* A compaction tries to carry concurrent deletes over to its output. */
 		if (changes->added[i]->kind != WRITTEN_DATA && commit->built_on != commit->read_version)
 			return conflict(CONFLICT_DELETED_ROWS,
 							"A concurrent commit has deleted rows from a file that was compacted.");
+		format_require(head->base.format, changes->added[i]->kind == WRITTEN_DATA,
+					   "writing deletion vectors without property \"" DELTA_VECTORS_PROPERTY "\"");
 		if (!has_same_fields(changes->added[i]->spec, &head->definition->spec))
 			return conflict(CONFLICT_TABLE, "The table's partitioning has changed.");
 		action = add_action_create(commit->arena, head->definition, head->base.location,
@@ -286,6 +288,39 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 		action.time_ms = updates->time_ms;
 		delta_updates_add(updates, action);
 	}
+	missing = delta_add_vectors(updates, commit->options.store, head, changes);
+	return missing == NULL ? (CommitAttempt) {0} : removed_file_conflict(commit->arena, missing);
+}
+
+static CommitAttempt
+change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
+{
+	const ChangeSet *changes = commit->options.changes;
+	bool		removes = changes->removes_all || changes->removed_count > 0 ||
+		changes->referenced_count > 0;
+	const char *reads = properties_get(updates->summary, SUMMARY_READS);
+	const char *reason = changes->condition == NULL ? NULL :
+		changes->condition->find_conflict(changes->condition, commit->arena, commit->options.store,
+									  &head->base);
+	CommitAttempt attempt;
+
+	if (reason != NULL)
+		return conflict(CONFLICT_TABLE, reason);
+	if (removes && changes->rewrite == NULL)
+		delta_check_removal(head->definition);
+	attempt = add_files(commit, updates, head);
+	if (attempt.conflict != NULL)
+		return attempt;
+
+	/*
+	 * Readers ignore the other file actions of a commit that has change data
+	 * files.  Those of one step are incomplete if another step changes rows too,
+	 * and those of several would show rows that were never committed.  Readers
+	 * then have to compare the added and removed files.
+	 */
+	if (changes->rewrite == NULL)
+		updates->feed = updates->changes_data ? (LakeBytes) {0} :
+			feed_actions_create(commit->arena, head->definition, head->base.location, changes);
 	updates->changes_data |= changes->rewrite == NULL;
 	/* The summary has the filters of one step, so they would be incomplete. */
 	if ((updates->has_read || removes) && reads != NULL && strcmp(reads, RECORDED_ALL_ROWS) != 0)
@@ -322,6 +357,8 @@ change_history(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTabl
 {
 	const HistoryChange *change = commit->options.history;
 
+	/* As in change_files(). */
+	updates->feed = (LakeBytes) {0};
 	if (change->kind == HISTORY_CHERRYPICK)
 		return delta_cherrypick(updates, commit->options.store, head, change);
 	if (commit->built_on != commit->read_version)
@@ -417,7 +454,7 @@ describe_copies(DeltaUpdates *updates, const CommitOptions *options)
 			copied = strtoll(changes->copied_records, NULL, 10);
 		updates->has_copied |= copied > 0;
 		for (int i = 0; i < changes->added_count; i++)
-			added += changes->added[i]->record_count;
+			added += changes->added[i]->kind == WRITTEN_DATA ? changes->added[i]->record_count : 0;
 		if (updates->new_records >= 0)
 			updates->new_records += added - copied;
 	}
@@ -485,9 +522,8 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 	extend_summary(updates, options);
 	if (options->property_count > 0)
 	{
-		updates->metadata = metadata_with_properties(commit->arena, head->definition,
-													 options->property_count,
-													 options->properties);
+		(void) delta_set_properties(updates, head->definition, options->property_count,
+									options->properties);
 		if (updates->operation == NULL)
 			updates->operation = "SET TBLPROPERTIES";
 	}

@@ -2,11 +2,12 @@
  * Checking a transaction's changes against concurrent Delta commits.
  *
  * The log accepts any commit under the next version number.  Without these checks, two
- * writers that rewrite the same file would both add its rows.  The rules are those of
+ * writers that change the same file would both add its rows.  The rules are those of
  * Delta's other writers:
  *
  * 1. A change of the protocol or metadata conflicts with everything.
- * 2. A commit that removes files conflicts with one that has removed the same files.
+ * 2. A commit that removes files conflicts with one that has removed the same files.  Replacing
+ *    a deletion vector counts as removing its file.
  * 3. A commit that has read rows conflicts with one that has added rows that it might have
  *    read.  At the isolation level WriteSerializable, blind appends are exempt.
  */
@@ -35,6 +36,15 @@ typedef struct ConflictFinder
 	const char *matching_file;	/* one that it adds and we might have read */
 	bool		is_blind_append;
 } ConflictFinder;
+
+static void
+note_removed(ConflictFinder *finder, const char *path)
+{
+	LakeBytes	key = text_as_bytes(location_comparable(finder->arena, path));
+
+	if (bytes_map_find(&finder->removed, key) == NULL)
+		bytes_map_add(&finder->removed, key, finder);
+}
 
 static void
 set_conflict(ConflictFinder *finder, ConflictKind kind, const char *text)
@@ -237,7 +247,7 @@ delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head
 	/* A compaction adapts to what others have done to its files. */
 	if (changes == NULL || changes->rewrite != NULL ||
 		(changes->read_count == 0 && changes->removed_count == 0 &&
-		 changes->intent.reverted_id == NULL &&
+		 changes->referenced_count == 0 && changes->intent.reverted_id == NULL &&
 		 !changes->intent.replaces_partitions))
 		return finder.found;
 	finder.changes = changes;
@@ -245,11 +255,11 @@ delta_find_conflict(LakeArena *arena, ObjectStore *store, const DeltaTable *head
 	bytes_map_init(&finder.removed, arena);
 	for (int i = 0; i < changes->removed_count; i++)
 	{
-		LakeBytes	key = text_as_bytes(location_comparable(arena, changes->removed[i].path));
-
-		if (!changes->removed[i].is_deletes && bytes_map_find(&finder.removed, key) == NULL)
-			bytes_map_add(&finder.removed, key, &finder);
+		if (!changes->removed[i].is_deletes)
+			note_removed(&finder, changes->removed[i].path);
 	}
+	for (int i = 0; i < changes->referenced_count; i++)
+		note_removed(&finder, changes->referenced[i]);
 	examine_commits(&finder, read_version);
 	return finder.found;
 }

@@ -1,5 +1,5 @@
 /*
- * Creating Delta tables, and changing their schemas and properties.
+ * Creating Delta tables, and changing their schemas.
  *
  * A new table gets the lowest protocol that its types allow, so that old readers can
  * open it.  Changes edit the JSON of the metadata, which preserves what we do not
@@ -10,8 +10,10 @@
 #include "base/json_writer.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "delta/write/delta_constraints.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
+#include "delta/write/delta_properties.h"
 
 #define MAX_COLUMN_ID "delta.columnMapping.maxColumnId"
 
@@ -39,6 +41,19 @@ typedef struct FieldWriter
 
 static LakeJson *write_type(FieldWriter *writer, const LakeType *type, const char *name);
 
+/* Throws if one of the first count fields of a struct's array has this name. */
+static void
+check_name_unused(LakeJson *fields, size_t count, const char *name)
+{
+	lake_check_interrupts();
+	for (size_t i = 0; i < count; i++)
+	{
+		if (text_equal_ignore_case(json_get_string(json_array_at(fields, i), "name"), name))
+			lake_throw(LAKE_ERROR_INVALID,
+					   "Delta column names must differ in more than case: \"%s\"", name);
+	}
+}
+
 /* Appends a field to the array of a struct. */
 static void
 write_field(FieldWriter *writer, LakeJson *fields, const LakeField *field)
@@ -47,12 +62,7 @@ write_field(FieldWriter *writer, LakeJson *fields, const LakeField *field)
 	LakeJson   *metadata;
 	char		uuid[37];
 
-	for (size_t i = 0; i < json_array_count(fields, "fields"); i++)
-	{
-		if (text_equal_ignore_case(json_get_string(json_array_at(fields, i), "name"), field->name))
-			lake_throw(LAKE_ERROR_INVALID,
-					   "Delta column names must differ in more than case: \"%s\"", field->name);
-	}
+	check_name_unused(fields, json_array_count(fields, "fields"), field->name);
 	if (!writer->has_mapping && strpbrk(field->name, " ,;{}()\n\t=") != NULL)
 		lake_throw_hint(LAKE_ERROR_INVALID,
 						"Choose another name with the column option column_name.",
@@ -122,141 +132,6 @@ copy_ids(LakeField *fields, const LakeField *parsed, int count)
 	}
 }
 
-/* ---- the protocol ---- */
-
-static void
-add_features(LakeJson *protocol, const char *key, const Properties *features)
-{
-	LakeJson   *list = json_add_array(protocol, key);
-
-	for (int i = 0; i < features->count; i++)
-		json_push_string(list, features->items[i].key);
-}
-
-/* Returns a protocol with these reader features too, or no data if it has them. */
-static LakeBytes
-upgrade_protocol(LakeArena *arena, const DeltaProtocol *old, const Properties *needed)
-{
-	static const struct
-	{
-		int			writer_version;
-		const char *name;
-	}			implied[] = {
-		{2, "appendOnly"}, {2, "invariants"}, {3, "checkConstraints"}, {4, "changeDataFeed"},
-		{4, "generatedColumns"}, {5, "columnMapping"}, {6, "identityColumns"}
-	};
-	Properties *readers = properties_copy(arena, old->reader_features);
-	Properties *writers = properties_copy(arena, old->writer_features);
-	LakeJson   *json = json_new_object(arena);
-	int			old_count = readers->count;
-
-	for (int i = 0; i < needed->count; i++)
-	{
-		if (properties_get(readers, lake_printf(arena, "%s-preview", needed->items[i].key)) == NULL)
-			properties_set(readers, needed->items[i].key, "");
-	}
-	if (readers->count == old_count)
-		return (LakeBytes) {0};
-	for (size_t i = 0; old->writer_version < 7 && i < sizeof implied / sizeof *implied; i++)
-	{
-		if (implied[i].writer_version <= old->writer_version)
-			properties_set(writers, implied[i].name, "");
-	}
-	if (old->reader_version == 2 || properties_get(writers, "columnMapping") != NULL)
-		properties_set(readers, "columnMapping", "");
-	properties_overlay(writers, readers);
-	json_add_int(json, "minReaderVersion", 3);
-	json_add_int(json, "minWriterVersion", 7);
-	add_features(json, "readerFeatures", readers);
-	add_features(json, "writerFeatures", writers);
-	return to_bytes(arena, json);
-}
-
-/* ---- properties ---- */
-
-static bool
-is_one_of(const char *value, const char *first, const char *second)
-{
-	return text_equal_ignore_case(value, first) || text_equal_ignore_case(value, second);
-}
-
-/* Other properties of Delta's own need a change of the protocol or of the files. */
-static bool
-is_valid_setting(const char *key, const char *value)
-{
-	int64_t		number;
-
-	if (strcmp(key, "delta.appendOnly") == 0)
-		return value == NULL || is_one_of(value, "true", "false");
-	if (strcmp(key, "delta.isolationLevel") == 0)
-		return value == NULL || is_one_of(value, "Serializable", "WriteSerializable");
-	if (strcmp(key, "delta.checkpointInterval") == 0 || strcmp(key, "delta.targetFileSize") == 0)
-		return value == NULL || (text_to_int64(value, &number) && number > 0);
-	if (strcmp(key, "delta.dataSkippingNumIndexedCols") == 0)
-		return value == NULL || (text_to_int64(value, &number) && number >= -1);
-	if (strcmp(key, "delta.logRetentionDuration") == 0 ||
-		strcmp(key, "delta.deletedFileRetentionDuration") == 0)
-		return value == NULL || delta_parse_interval(value) >= 0;
-	lake_throw(LAKE_ERROR_UNSUPPORTED, "changing Delta table property \"%s\" is not supported",
-			   key);
-}
-
-void
-delta_check_property(LakeArena *arena, const char *key, const char *value)
-{
-	static const char prefix[] = "delta.";
-
-	if (strcmp(key, "lakefdw.maintenance.enabled") == 0)
-	{
-		if (value != NULL && !is_one_of(value, "true", "false"))
-			lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key,
-					   value);
-		return;
-	}
-
-	/* These would have no effect.  One that is already set can be removed. */
-	if (value != NULL && property_is_reserved(key))
-		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
-						"The property applies only to Iceberg tables. Delta's own properties begin with \"delta.\".",
-						"table format \"delta\" does not support table property \"%s\"", key);
-	if (strncmp(text_to_lower(arena, key), prefix, strlen(prefix)) == 0 &&
-		!is_valid_setting(key, value))
-		lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key,
-				   value);
-}
-
-void
-delta_check_property_changes(LakeArena *arena, ObjectStore *store, const LakeTable *table,
-							 int count,
-							 const KeyValue *changes)
-{
-	const DeltaProtocol *protocol = &delta_table(table)->definition->protocol;
-
-	(void) store;
-	for (int i = 0; i < count; i++)
-	{
-		delta_check_property(arena, changes[i].key, changes[i].value);
-		if (strcmp(changes[i].key, "delta.appendOnly") == 0 && changes[i].value != NULL &&
-			(protocol->writer_version < 2 ||
-			 (protocol->writer_version == 7 &&
-			  properties_get(protocol->writer_features, "appendOnly") == NULL)))
-			throw_unsupported("adding the feature \"appendOnly\"");
-	}
-}
-
-LakeBytes
-metadata_with_properties(LakeArena *arena, const DeltaDefinition *definition, int count,
-						 const KeyValue *changes)
-{
-	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
-	Properties *configuration = properties_copy(arena, definition->configuration);
-
-	for (int i = 0; i < count; i++)
-		properties_set(configuration, changes[i].key, changes[i].value);
-	json_add(metadata, "configuration", properties_to_json(arena, configuration));
-	return to_bytes(arena, metadata);
-}
-
 /* ---- creation ---- */
 
 /* Returns the names in a comma-separated list, which may be quoted as SQL identifiers. */
@@ -300,11 +175,14 @@ delta_create(LakeArena *arena, const TableFormat *format, const TableCreation *c
 	.fields = schema->fields};
 	LakeJson   *metadata = json_new_object(arena);
 	LakeJson   *file_format = json_add_object(metadata, "format");
+	const DeltaDefinition *definition;
 	char		id[37];
 
 	if (creation->sort_by != NULL || creation->format_version != format->default_version)
 		throw_unsupported(creation->sort_by != NULL ? "option \"sort_by\"" :
 						  "option \"format_version\"");
+	for (int i = 0; i < creation->property_count; i++)
+		writer.has_mapping |= strcmp(creation->properties[i].key, DELTA_MAPPING_PROPERTY) == 0;
 	random_uuid(id);
 	json_add_string(metadata, "id", id);
 	json_add_string(file_format, "provider", "parquet");
@@ -313,17 +191,19 @@ delta_create(LakeArena *arena, const TableFormat *format, const TableCreation *c
 					json_to_cstring(arena, write_type(&writer, &row, NULL)));
 	json_add(metadata, "partitionColumns",
 			 parse_partition_by(arena, schema, creation->partition_by));
-	json_add_strings(json_add_object(metadata, "configuration"), creation->properties,
-					 creation->property_count);
+	if (writer.has_mapping)
+		json_add_string(json_add_object(metadata, "configuration"), MAX_COLUMN_ID,
+						lake_printf(arena, "%lld", (long long) writer.last_id));
 	json_add_int(metadata, "createdTime", updates->time_ms);
 	updates->operation = "CREATE TABLE";
 	updates->metadata = to_bytes(arena, metadata);
-	updates->protocol = upgrade_protocol(arena, &lowest, writer.features);
+	updates->protocol = delta_upgrade_protocol(arena, &lowest, writer.features);
 	if (updates->protocol.data == NULL)
 		updates->protocol = text_as_bytes("{\"minReaderVersion\":1,\"minWriterVersion\":2}");
-	copy_ids(schema->fields, definition_parse(arena, updates->protocol,
-											  updates->metadata)->schema->logical.fields,
-			 schema->field_count);
+	definition = delta_set_properties(updates,
+									  definition_parse(arena, updates->protocol, updates->metadata),
+									  creation->property_count, creation->properties);
+	copy_ids(schema->fields, definition->schema->logical.fields, schema->field_count);
 	return updates_of_delta(updates);
 }
 
@@ -387,12 +267,9 @@ alter_column(LakeJson *json, const LakeField *old, const LakeField *new)
 {
 	LakeJson   *metadata = json_find(json, "metadata");
 
-	if (new == NULL || new->id != old->id)
-		throw_unsupported("dropping columns");
-	if (strcmp(new->name, old->name) != 0)
-		throw_unsupported("renaming columns");
 	if (!has_same_type(old, new))
 		throw_unsupported("changing the type of a column");
+	json_add_string(json, "name", new->name);
 	json_add_bool(json, "nullable", !new->required);
 	if (new->doc != NULL || old->doc != NULL)
 		json_add_string(metadata != NULL ? metadata : json_add_object(json, "metadata"), "comment",
@@ -430,43 +307,130 @@ highest_id(const LakeField *fields, int count, int64_t highest)
 	return highest;
 }
 
+/* Throws unless the column with this index can be dropped or renamed. */
+static void
+check_name_can_go(LakeArena *arena, const DeltaDefinition *definition, const RowCheck *check,
+				  int column, bool is_dropped)
+{
+	const char *action = is_dropped ? "drop" : "rename";
+	const char *name = definition->schema->logical.fields[column].name;
+	const char *listed = properties_get(definition->configuration, "delta.dataSkippingStatsColumns");
+
+	if (definition->mode == MAPPING_NONE)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot %s a column of a Delta table without column mapping", action);
+	delta_check_unconstrained(arena, check, column, action);
+	if (listed != NULL && strstr(text_to_lower(arena, listed), text_to_lower(arena, name)) != NULL)
+		throw_unsupported("dropping or renaming a column in \"delta.dataSkippingStatsColumns\"");
+	if (is_dropped && properties_get(definition->protocol.writer_features, "clustering") != NULL)
+		throw_unsupported("dropping columns of a clustered table");
+}
+
+/* Returns the JSON of the existing columns that remain, given their old array. */
+static LakeJson *
+change_columns(FieldWriter *writer, const DeltaDefinition *definition,
+			   const TableEvolution *evolution, LakeJson *old_fields, DeltaEvolution *change)
+{
+	const LakeSchema *old = &definition->schema->logical;
+	const LakeSchema *schema = evolution->schema;
+	const RowCheck *check = delta_row_check(writer->arena, definition);
+	LakeJson   *fields = json_new_array(writer->arena);
+	bool		has_renamed = false;
+	int			kept = 0;
+
+	for (int i = 0; i < old->field_count; i++)
+	{
+		const LakeField *new = kept < schema->field_count ? &schema->fields[kept] : NULL;
+		LakeJson   *json = json_array_at(old_fields, (size_t) i);
+		bool		has_same_name = new != NULL && strcmp(new->name, old->fields[i].name) == 0;
+
+		if (evolution->replaces_fields && has_same_name && new->id == LAKE_NEW_FIELD)
+		{
+			delta_check_unconstrained(writer->arena, check, i, "change the type of");
+			replace_column(writer, definition, json, new);
+		}
+		else if (new == NULL || new->id != old->fields[i].id)
+		{
+			check_name_can_go(writer->arena, definition, check, i, true);
+			change->operation = "DROP COLUMNS";
+			continue;
+		}
+		else
+			alter_column(json, &old->fields[i], new);
+		if (!has_same_name)
+		{
+			check_name_can_go(writer->arena, definition, check, i, false);
+			change->operation = "RENAME COLUMN";
+			has_renamed = true;
+		}
+		if (has_renamed)
+			check_name_unused(fields, (size_t) kept, new->name);
+		json_push(fields, json);
+		kept++;
+	}
+	return fields;
+}
+
+/* Returns the names in schema of a version's partition columns, or NULL if one is gone. */
+static LakeJson *
+partition_names_in(LakeArena *arena, const LakeSchema *schema, const DeltaDefinition *version)
+{
+	LakeJson   *names = json_new_array(arena);
+
+	for (int i = 0; i < version->spec.field_count; i++)
+	{
+		const LakeField *field = lake_schema_find_id(schema, version->spec.fields[i].source_id);
+
+		lake_check_interrupts();
+		if (field == NULL)
+			return NULL;
+		json_push_string(names, field->name);
+	}
+	return names;
+}
+
 static void
 change_schema(LakeArena *arena, const DeltaDefinition *definition, const TableEvolution *evolution,
 			  DeltaEvolution *change)
 {
 	LakeSchema *schema = evolution->schema;
-	const LakeSchema *old = &definition->schema->logical;
 	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
 	LakeJson   *root = json_parse(arena, text_as_bytes(definition->schema_string), "Delta schema");
-	LakeJson   *fields = json_get(root, "fields");
 	FieldWriter writer = {
 		.arena = arena, .has_mapping = definition->mode != MAPPING_NONE,
 		.features = properties_create(arena),
-		.last_id = highest_id(definition->schema->physical.fields, old->field_count,
+		.last_id = highest_id(definition->schema->physical.fields,
+							  definition->schema->physical.field_count,
 							  definition_number(definition, MAX_COLUMN_ID, 0))
 	};
+	LakeJson   *fields = change_columns(&writer, definition, evolution, json_get(root, "fields"),
+										change);
+	int			kept = (int) json_array_count(fields, "fields");
+	LakeJson   *partitions = partition_names_in(arena, schema, definition);
 	const DeltaDefinition *result;
 
-	for (int i = 0; i < old->field_count; i++)
+	if (partitions == NULL)
+		throw_unsupported("dropping a partition column");
+	if (schema->field_count <= definition->spec.field_count)
+		throw_unsupported("dropping the last column that is not a partition column");
+	for (int i = kept; i < schema->field_count; i++)
 	{
-		const LakeField *new = i < schema->field_count ? &schema->fields[i] : NULL;
-
-		if (evolution->replaces_fields && new != NULL && new->id == LAKE_NEW_FIELD &&
-			strcmp(new->name, old->fields[i].name) == 0)
-			replace_column(&writer, definition, json_array_at(fields, (size_t) i), new);
-		else
-			alter_column(json_array_at(fields, (size_t) i), &old->fields[i], new);
-	}
-	for (int i = old->field_count; i < schema->field_count; i++)
+		if (schema->fields[i].id != LAKE_NEW_FIELD)
+			throw_unsupported("reordering columns");
 		write_field(&writer, fields, &schema->fields[i]);
+	}
+	json_add(root, "fields", fields);
+	json_add(metadata, "partitionColumns", partitions);
 	json_add_string(metadata, "schemaString", json_to_cstring(arena, root));
 	if (writer.has_mapping)
 		json_add_string(json_get(metadata, "configuration"), MAX_COLUMN_ID,
 						lake_printf(arena, "%lld", (long long) writer.last_id));
-	change->operation = schema->field_count > old->field_count ? "ADD COLUMNS" : "CHANGE COLUMN";
+	if (change->operation == NULL)
+		change->operation = schema->field_count > kept ? "ADD COLUMNS" : "CHANGE COLUMN";
 	change->metadata = to_bytes(arena, metadata);
-	change->protocol = upgrade_protocol(arena, &definition->protocol, writer.features);
+	change->protocol = delta_upgrade_protocol(arena, &definition->protocol, writer.features);
 	result = definition_parse(arena, definition->protocol_json, change->metadata);
+	delta_check_writable(result);
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		if (schema->fields[i].id == LAKE_NEW_FIELD)
@@ -556,26 +520,6 @@ reads_columns(LakeArena *arena, const DeltaDefinition *definition, const DeltaDe
 					 &(LakeType) {.field_count = old->field_count, .fields = old->fields}, true);
 }
 
-/* Returns the current names of an earlier version's partition columns, or NULL if one is gone. */
-static LakeJson *
-current_partition_names(LakeArena *arena, const DeltaDefinition *definition,
-						const DeltaDefinition *earlier)
-{
-	LakeJson   *names = json_new_array(arena);
-
-	for (int i = 0; i < earlier->spec.field_count; i++)
-	{
-		const LakeField *field = lake_schema_find_id(&definition->schema->logical,
-													 earlier->spec.fields[i].source_id);
-
-		lake_check_interrupts();
-		if (field == NULL)
-			return NULL;
-		json_push_string(names, field->name);
-	}
-	return names;
-}
-
 bool
 definition_reads_files_of(LakeArena *arena, const DeltaDefinition *definition,
 						  const DeltaDefinition *earlier)
@@ -596,7 +540,7 @@ metadata_for_files_of(LakeArena *arena, const DeltaDefinition *definition,
 {
 	LakeJson   *metadata = json_parse(arena, definition->metadata_json, "Delta metadata");
 	const Properties *features = earlier->protocol.reader_features;
-	LakeJson   *partitions = current_partition_names(arena, definition, earlier);
+	LakeJson   *partitions = partition_names_in(arena, &definition->schema->logical, earlier);
 
 	if (partitions != NULL && earlier->spec.field_count < definition->schema->logical.field_count &&
 		reads_columns(arena, definition, earlier))

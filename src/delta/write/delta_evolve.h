@@ -1,5 +1,5 @@
 /*
- * Creating Delta tables, and changing their schemas and properties.
+ * Creating Delta tables, and changing their schemas.
  */
 #ifndef LAKE_DELTA_EVOLVE_H
 #define LAKE_DELTA_EVOLVE_H
@@ -19,21 +19,12 @@ typedef struct DeltaEvolution
 extern const TableUpdates *delta_create(LakeArena *arena, const TableFormat *format,
 										const TableCreation *creation);
 
-/* These implement the TableFormat and PropertyOps members of the same names. */
+/* These implement the TableFormat members of the same names. */
 extern const char *delta_creation_mismatch(LakeArena *arena, ObjectStore *store,
 										   const LakeTable *table,
 										   const TableCreation *creation);
 extern const DefinitionChange *delta_evolve(LakeArena *arena, const LakeTable *table,
 											const TableEvolution *evolution);
-extern void delta_check_property(LakeArena *arena, const char *key, const char *value);
-extern void delta_check_property_changes(LakeArena *arena, ObjectStore *store,
-										 const LakeTable *table,
-										 int count, const KeyValue *changes);
-
-/* Returns a table's metaData, in arena, after count changes of its properties. */
-extern LakeBytes metadata_with_properties(LakeArena *arena, const DeltaDefinition *definition,
-										  int count,
-										  const KeyValue *changes);
 
 /*
  * Returns a table's metaData, in arena, with the partitioning of an earlier version.  It has

@@ -1,15 +1,17 @@
 /*
  * Whether and how we can write data files to a Delta table.
  *
- * UPDATE and DELETE rewrite files, which every reader supports.  Data files include
- * the partition columns; readers take those from the log.
+ * Data files include the partition columns; readers take those from the log.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/sort.h"
+#include "base/text.h"
 #include "delta/write/add_action.h"
+#include "delta/write/delta_constraints.h"
 #include "delta/write/delta_options.h"
+#include "delta/write/delta_vectors.h"
 #include "io/location.h"
 
 #define MAX_WRITER_VERSION 7
@@ -29,13 +31,13 @@ static bool
 knows_feature(const char *name)
 {
 	static const char *const known[] = {
-		"appendOnly", "checkpointProtection", "clustering", "columnMapping", "deletionVectors",
-		"domainMetadata", "inCommitTimestamp", "rowTracking", "timestampNtz", "typeWidening",
+		"appendOnly", "changeDataFeed", "checkConstraints", "checkpointProtection", "clustering",
+		"columnMapping", "deletionVectors", "domainMetadata", "inCommitTimestamp", "invariants",
+		"rowTracking", "timestampNtz", "typeWidening",
 		"typeWidening-preview", "v2Checkpoint", "vacuumProtocolCheck", "variantShredding",
 		"variantShredding-preview", "variantType", "variantType-preview",
 
-		"allowColumnDefaults", "changeDataFeed", "checkConstraints", "generatedColumns",
-		"identityColumns", "invariants"
+		"allowColumnDefaults", "generatedColumns", "identityColumns"
 	};
 
 	for (size_t i = 0; i < sizeof known / sizeof *known; i++)
@@ -49,9 +51,8 @@ knows_feature(const char *name)
 void
 delta_check_writable(const DeltaDefinition *definition)
 {
-	static const char constraint[] = "delta.constraints.";
 	const Properties *features = definition->protocol.writer_features;
-	const Properties *configuration = definition->configuration;
+	const LakeSchema *schema = &definition->schema->logical;
 
 	if (definition->protocol.writer_version > MAX_WRITER_VERSION)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Delta writer version %d is not supported",
@@ -63,12 +64,17 @@ delta_check_writable(const DeltaDefinition *definition)
 	}
 	if (definition->schema->write_obstacle != NULL)
 		throw_feature(definition->schema->write_obstacle);
-	if (definition_is_enabled(definition, "delta.enableChangeDataFeed"))
-		throw_feature("changeDataFeed");
-	for (int i = 0; i < configuration->count; i++)
+	if (!definition_is_enabled(definition, DELTA_FEED_PROPERTY))
+		return;
+	for (int i = 0; i < schema->field_count; i++)
 	{
-		if (strncmp(configuration->items[i].key, constraint, strlen(constraint)) == 0)
-			throw_feature("checkConstraints");
+		const char *name = schema->fields[i].name;
+
+		if (text_equal_ignore_case(name, "_change_type") ||
+			text_equal_ignore_case(name, "_commit_version") ||
+			text_equal_ignore_case(name, "_commit_timestamp"))
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "column name \"%s\" is reserved in a Delta table with a change data feed", name);
 	}
 }
 
@@ -150,6 +156,17 @@ set_columns(LakeArena *arena, const DeltaSchema *schema, WriteOptions *options)
 	options->columns = (const ColumnWriteOptions *) (void *) columns.data;
 }
 
+static void
+set_features(LakeArena *arena, const DeltaDefinition *definition, WriteOptions *options)
+{
+	options->row_check = delta_row_check(arena, definition);
+	options->locate_vectors = delta_locate_vectors;
+	if (definition_enables_vectors(definition))
+		options->delete_mode = options->update_mode = options->merge_mode = CHANGE_MERGE_ON_READ;
+	if (definition_is_enabled(definition, DELTA_FEED_PROPERTY))
+		options->feed_directory = location_join(arena, options->table_location, "_change_data");
+}
+
 const WriteOptions *
 delta_write_options(LakeArena *arena, const LakeTable *table)
 {
@@ -166,9 +183,11 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 	*options = (WriteOptions)
 	{
 		.format_version = table->format_version,
+			.write_rules = table->write_rules,
 			.delete_kind = DELETE_VECTOR,
 			.schema = table->schema,
 			.file_schema = &definition->schema->physical,
+			.name_mapping = table->name_mapping,
 			.spec = &definition->spec,
 			.data_directory = table->location,
 			.metadata_directory = location_join(arena, table->location, DELTA_LOG_DIRECTORY),
@@ -199,5 +218,6 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 	 */
 	options->footer_entry = (KeyValue) {"org.apache.spark.version", "3.1.0"};
 	set_columns(arena, definition->schema, options);
+	set_features(arena, definition, options);
 	return options;
 }

@@ -94,6 +94,20 @@ begin_restore(FileRestorer *restorer, LakeArena *scratch, DeltaUpdates *updates,
 	updates->changes_data = updates->has_read = true;
 }
 
+/* The rows of an earlier version are known to satisfy only its own constraints. */
+static void
+check_constraints(const DeltaTable *head, const DeltaTable *source)
+{
+	const Properties *constraints = head->definition->constraints;
+
+	for (int i = 0; i < constraints->count; i++)
+	{
+		if (properties_get(source->definition->constraints, constraints->items[i].key) == NULL)
+			lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Use lake.revert_snapshot(), which checks the rows.",
+							"cannot restore files from before %s was added", constraints->items[i].value);
+	}
+}
+
 void
 delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head, int64_t version)
 {
@@ -103,6 +117,7 @@ delta_restore(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 	LogReplay	replay;
 
 	delta_check_removal(head->definition);
+	check_constraints(head, target);
 	if (!definition_reads_files_of(scratch, head->definition, target->definition))
 		updates->metadata = metadata_for_files_of(updates->arena, head->definition,
 												  target->definition);
@@ -251,6 +266,7 @@ delta_cherrypick(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *he
 			if (restorer.is_kept[i])
 				result = refusal("The table already has files of that version.", NULL);
 		}
+		check_constraints(head, source);
 	}
 	updates->operation = "WRITE";
 	updates->parameter.key = "mode";

@@ -159,6 +159,8 @@ delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque
 		action_append(&out, &metadata);
 	if (domain.body.data != NULL)
 		action_append(&out, &domain);
+	if (updates->feed.len > 0)
+		buffer_append(&out, updates->feed.data, updates->feed.len);
 	for (size_t i = 0; i < count; i++)
 	{
 		DeltaAction action = *actions[i];

@@ -34,6 +34,7 @@ typedef struct DeltaUpdates
 	LakeBytes	protocol;		/* data is NULL if it is unchanged */
 	LakeBytes	metadata;		/* likewise */
 	LakeBytes	row_domain;		/* likewise; see DeltaTable */
+	LakeBytes	feed;			/* the lines of the cdc actions */
 	bool		tracks_rows;	/* does the table have row ids? */
 	BytesMap	files;			/* logical file key to DeltaAction */
 	LAKE_ARRAY(DeltaAction *) actions;	/* pointers to those, in order; a NULL uri

@@ -158,6 +158,7 @@ add_commit(Chain *chain, CommitOptions *options)
 {
 	const TableFormat *format = chain->head->format;
 	const LakeSchema *schema = chain->head->schema;
+	uint64		rules = chain->head->write_rules;
 	const LakeRelation *base = pending_base(chain->table);
 	LakeCommit *commit;
 	const char *location;
@@ -177,7 +178,7 @@ add_commit(Chain *chain, CommitOptions *options)
 	chain->head = lake_table_at(chain->table->relation, location);
 
 	/* In some formats, a rollback also restores the schema. */
-	chain->is_evolved |= options->definition != NULL ||
+	chain->is_evolved |= options->definition != NULL || rules != chain->head->write_rules ||
 		(options->history != NULL && !lake_schema_equal(schema, chain->head->schema));
 	return true;
 }

@@ -9,7 +9,6 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "port/pg_bitutils.h"
 
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
@@ -19,6 +18,7 @@
 #include "data/write/delete_writer.h"
 #include "data/write/replaced_partitions.h"
 #include "pg/pending/pending_changes.h"
+#include "pg/pending/pending_feed.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_moves.h"
@@ -51,16 +51,6 @@ typedef struct ChangeBuilder
 	List	   *rewritten;		/* committed RegisteredFiles that are removed */
 	int64		copied;			/* rows copied from those */
 } ChangeBuilder;
-
-static uint64
-count_bits(const uint64 *words, uint64 word_count)
-{
-	uint64		count = 0;
-
-	for (uint64 i = 0; i < word_count; i++)
-		count += pg_popcount64(words[i]);
-	return count;
-}
 
 static DataWriter *
 get_writer(ChangeBuilder *builder)
@@ -143,13 +133,13 @@ supersede(ChangeBuilder *builder, const RegisteredFile *file)
 											  (void *) file->file.task.path);
 }
 
-/* Adds a spilled file to the commit, rewriting it if it has deleted rows. */
+/* Adds a spilled file to the commit, rewriting it if it has deleted rows or origins. */
 static void
 add_spilled_file(ChangeBuilder *builder, const RegisteredFile *file)
 {
-	uint64		deleted = count_bits(file->deleted, file->word_count);
+	uint64		deleted = pending_count_deleted(file);
 
-	if (deleted == 0)
+	if (deleted == 0 && file->file.task.name_mapping == NULL)
 	{
 		builder->added = lappend(builder->added, (void *) file->file.written);
 		return;
@@ -284,10 +274,12 @@ change_files(ChangeBuilder *builder)
 		CHECK_FOR_INTERRUPTS();
 		if (file->file.written != NULL || file->forwards != NULL)
 			continue;
-		deleted = count_bits(file->deleted, file->word_count);
+		deleted = pending_count_deleted(file);
 		if (deleted == 0)
 			continue;
-		if (merges && !is_fully_deleted(file, deleted))
+		/* A deletion vector needs the file's row count in the table's metadata. */
+		if (merges && !is_fully_deleted(file, deleted) &&
+			(table->write->delete_kind != DELETE_VECTOR || file->file.task.record_count >= 0))
 			add_deletes(builder, file);
 		else
 		{
@@ -450,7 +442,7 @@ describe_copies(const ChangeBuilder *builder, ChangeSet *changes)
 		const RegisteredFile *file = list_nth(builder->rewritten, i);
 
 		files[i].path = file->file.task.path;
-		if (!is_fully_deleted(file, count_bits(file->deleted, file->word_count)))
+		if (!is_fully_deleted(file, pending_count_deleted(file)))
 			files[i].deleted = pending_bits_to_bitmap(scratch, file->deleted, file->word_count);
 	}
 	positions = copied_rows_encode(scratch, files, count);
@@ -480,6 +472,7 @@ pending_changes(PendingTable *table)
 	changes->base_sequence_number = base == NULL ? 0 : base->sequence_number;
 	changes->removes_all = table->extent.is_truncated;
 	changes->intent = table->extent.intent;
+	pending_write_feed(table, changes);
 	change_files(&builder);
 	write_rows(&builder);
 	if (builder.writer != NULL)

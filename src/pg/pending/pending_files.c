@@ -343,7 +343,7 @@ pending_note_duplicates(PendingTable *table, const ScanPlan *plan)
 }
 
 void
-pending_add_file(PendingTable *table, const WrittenFile *written)
+pending_add_file(PendingTable *table, const WrittenFile *written, const NameMapping *with_origins)
 {
 	ScanTask	task = {
 		.path = written->path,
@@ -359,14 +359,24 @@ pending_add_file(PendingTable *table, const WrittenFile *written)
 	PENDING_GROW(table, table->log.files, table->extent.files, table->log.file_capacity);
 	file = register_file(table, &task);
 	file->file.written = written;
+	file->file.task.name_mapping = with_origins;
 	table->log.files[table->extent.files++] = file;
 }
 
 /* ---- validating deletes against another version ---- */
 
-/* Is this a committed file from which the log deletes rows? */
-static bool
-has_deleted_rows(const RegisteredFile *file)
+uint64
+pending_count_deleted(const RegisteredFile *file)
+{
+	uint64		count = 0;
+
+	for (uint64 i = 0; i < file->word_count; i++)
+		count += pg_popcount64(file->deleted[i]);
+	return count;
+}
+
+bool
+pending_has_deleted_rows(const RegisteredFile *file)
 {
 	if (file->file.written != NULL || file->forwards != NULL)
 		return false;
@@ -384,7 +394,7 @@ pending_find_deleted(const PendingTable *table, const char *path)
 	const PathEntry *entry = table->registry.by_path == NULL ? NULL :
 		hash_search(table->registry.by_path, &path, HASH_FIND, NULL);
 
-	return entry != NULL && has_deleted_rows(entry->file) ? entry->file : NULL;
+	return entry != NULL && pending_has_deleted_rows(entry->file) ? entry->file : NULL;
 }
 
 /* Do the rows that the log deletes survive the task's delete files? */
@@ -425,7 +435,7 @@ list_tasks(const PendingTable *table, const LakeRelation *relation, int *count)
 	{
 		const ScanTask *task = &table->registry.files[i]->file.task;
 
-		if (has_deleted_rows(table->registry.files[i]))
+		if (pending_has_deleted_rows(table->registry.files[i]))
 			partitions[partition_count++] = (FilePartition) {task->spec, task->partition};
 	}
 	if (relation->snapshot != NULL)
@@ -457,7 +467,7 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 		ScanTask   *task;
 
 		CHECK_FOR_INTERRUPTS();
-		if (!has_deleted_rows(file))
+		if (!pending_has_deleted_rows(file))
 			continue;
 		if (tasks == NULL)
 			tasks = list_tasks(table, relation, &count);

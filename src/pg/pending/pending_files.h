@@ -53,9 +53,17 @@ extern void pending_refresh_tasks(PendingTable *table, List *tasks);
 extern void pending_validate_stale_deletes(PendingTable *table);
 
 /*
- * Registers a spilled file and appends it to the log.  written is borrowed.
+ * Registers a spilled file and appends it to the log.  written is borrowed, and so is
+ * with_origins, which is NULL unless the file has LAKE_FIELD_ORIGIN.
  */
-extern void pending_add_file(PendingTable *table, const WrittenFile *written);
+extern void pending_add_file(PendingTable *table, const WrittenFile *written,
+							 const NameMapping *with_origins);
+
+/* Returns the number of rows that the log deletes from a file. */
+extern uint64 pending_count_deleted(const RegisteredFile *file);
+
+/* Is this a committed file from which the log deletes rows? */
+extern bool pending_has_deleted_rows(const RegisteredFile *file);
 
 /*
  * Returns the file that contains a row, or NULL if the row is in

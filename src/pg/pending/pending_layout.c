@@ -120,7 +120,7 @@ check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 static bool
 has_same_layout(const LakeTable *a, const LakeTable *b)
 {
-	return a->format_version == b->format_version &&
+	return a->format_version == b->format_version && a->write_rules == b->write_rules &&
 		lake_schema_equal(a->schema, b->schema);
 }
 
@@ -143,6 +143,8 @@ pending_check_table(const PendingTable *table, const LakeTable *lake,
 		if (!has_same_layout(pending_base(table)->table, lake) &&
 			!has_same_layout(table->relation->table, lake))
 			conflict_throw(pending_base(table), table, lake, SERVER_CONFLICT_COLUMNS,
+						   pending_base(table)->table->write_rules != lake->write_rules ?
+						   "The table's constraints or features have changed." :
 						   "The table's schema or format version has changed.");
 		return;
 	}

@@ -10,6 +10,7 @@
 
 #include "base/roaring/bitmap_build.h"
 #include "compute/predicate.h"
+#include "data/write/value_limits.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
@@ -105,6 +106,8 @@ pending_next_row(PendingTable *table)
 void
 pending_row_added(PendingTable *table)
 {
+	if (unlikely(table->write->row_check != NULL))
+		constraints_check_last_row(table->write->row_check, table->rows);
 	table->extent.rows = row_buffer_count(table->rows);
 	pending_spill(table);
 }

@@ -16,7 +16,8 @@ extern RowBuffer *pending_next_row(PendingTable *table);
 
 /*
  * Adds the buffer's new row to the log, and spills rows if necessary.  Call
- * this after each row_buffer_end_row().
+ * this after each row_buffer_end_row().  Throws if the row violates a constraint
+ * of the lake table.
  */
 extern void pending_row_added(PendingTable *table);
 

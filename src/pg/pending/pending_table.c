@@ -99,25 +99,19 @@ static const LakeSchema *
 make_row_schema(PendingTable *table)
 {
 	static const LakeType type_long = {.kind = LAKE_LONG};
+	static const LakeField fields[] = {
+		{.id = LAKE_FIELD_ROW_ID, .name = "_row_id", .type = &type_long},
+		{.id = LAKE_FIELD_SEQUENCE, .name = "_last_updated_sequence_number", .type = &type_long},
+		{.id = LAKE_FIELD_ORIGIN, .name = "lakefdw origin", .type = &type_long}
+	};
 	const LakeSchema *schema = table->write->schema;
 	LakeArena  *arena = lake_arena_of(table->context);
-	int			count = schema->field_count;
-	LakeSchema *rows;
 
+	if (table->write->feed_directory != NULL)
+		return lake_schema_append(arena, schema, &fields[2]);
 	if (!table->write->row_lineage)
 		return schema;
-	rows = lake_alloc(arena, sizeof *rows);
-	*rows = *schema;
-	rows->field_count = count + 2;
-	rows->fields = lake_alloc_array(arena, count + 2, sizeof *rows->fields);
-	memcpy(rows->fields, schema->fields, count * sizeof *rows->fields);
-	rows->fields[count].id = LAKE_FIELD_ROW_ID;
-	rows->fields[count].name = "_row_id";
-	rows->fields[count].type = &type_long;
-	rows->fields[count + 1].id = LAKE_FIELD_SEQUENCE;
-	rows->fields[count + 1].name = "_last_updated_sequence_number";
-	rows->fields[count + 1].type = &type_long;
-	return rows;
+	return lake_schema_append(arena, lake_schema_append(arena, schema, &fields[0]), &fields[1]);
 }
 
 const LakeSchema *

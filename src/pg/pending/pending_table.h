@@ -296,7 +296,7 @@ typedef struct PendingSpill
 	MemoryContext context;
 	int			level;			/* nesting level that owns it */
 	CommandId	cid;			/* last command whose rows it received */
-	bool		has_ids;		/* does it write row lineage columns? */
+	bool		has_ids;		/* does it write lineage or origins? */
 	bool		has_failed;		/* if set, its level must roll back */
 	int			earlier_count;	/* times that it has taken earlier commands'
 								 * rows */
@@ -383,6 +383,9 @@ extern void *pending_grow(MemoryContext context, void *array, int count,
 /*
  * Returns the schema of buffered and rewritten rows: the table's columns,
  * followed by the row lineage columns if the table has row lineage.
+ *
+ * With a change data feed, LAKE_FIELD_ORIGIN follows instead.  It has the RowNumber of
+ * the committed row that UPDATEs have turned into this one, or NULL.
  */
 extern const LakeSchema *pending_row_schema(PendingTable *table);
 

@@ -54,10 +54,12 @@ pending_make_prefix(void)
 					(unsigned long long) random);
 }
 
-/* Might the buffer hold updated rows, which must keep their row ids? */
+/* Might the buffer hold updated rows, which must keep their row ids or origins? */
 static bool
 rows_have_ids(const PendingTable *table)
 {
+	if (table->write->feed_directory != NULL)
+		return table->log.updated_fields != NULL;
 	return table->write->row_lineage &&
 		(table->extent.deletes > 0 || table->extent.reads > 0);
 }
@@ -77,7 +79,7 @@ pending_writer_options(PendingTable *table, DataWriterOptions *options)
 	options->write = table->write;
 	options->file_prefix = table->file_prefix;
 	options->file_number = &table->file_number;
-	options->row_ids = rows_have_ids(table);
+	options->row_ids = table->write->row_lineage && rows_have_ids(table);
 	options->memory_limit = (Size) lake_write_memory_kb * 1024 / 8 * 3;
 	options->sort_order = table->write->sort_order;
 	options->sort_memory = (Size) lake_write_memory_kb * 1024 / 4;
@@ -117,6 +119,12 @@ first_command_row(const PendingTable *table)
 	return Max(first, first_level_row(table));
 }
 
+static const LakeField *
+origin_field(PendingTable *table)
+{
+	return &pending_row_schema(table)->fields[table->write->schema->field_count];
+}
+
 static void finish_writer(PendingTable *table);
 
 /* Opens the data writer, unless it is open already. */
@@ -133,7 +141,10 @@ begin_writer(PendingTable *table)
 	pending_writer_options(table, &options);
 	table->spill.level = pending_level(table);
 	table->spill.has_failed = false;
-	table->spill.has_ids = options.row_ids;
+	table->spill.has_ids = rows_have_ids(table);
+	if (table->spill.has_ids && !options.row_ids)
+		options.write = write_options_add_column(lake_arena_of(table->spill.context), table->write,
+												 origin_field(table));
 	table->spill.writer = data_writer_create(lake_arena_of(table->spill.context),
 											 &options);
 }
@@ -188,6 +199,10 @@ void
 pending_write_vectors(PendingTable *table, const LakeVector *const *columns,
 					  const uint32 *selection, uint32 count)
 {
+	const RowCheck *check = table->write->row_check;
+
+	for (uint32 i = 0; check != NULL && i < count; i++)
+		check->check(check, columns, selection[i]);
 	begin_writer(table);
 	table->spill.cid = current_cid(table);
 	data_writer_write(table->spill.writer, columns, selection, count);
@@ -266,7 +281,12 @@ static void
 finish_writer(PendingTable *table)
 {
 	const WrittenFile *const *files;
+	const NameMapping *mapping = NULL;
 	int			count;
+
+	if (table->spill.has_ids && !table->write->row_lineage)
+		mapping = name_mapping_append(lake_arena_of(table->context),
+									  table->write->name_mapping, origin_field(table));
 
 	/* Include the command's remaining rows, to avoid another small file. */
 	if (table->rows != NULL && table->spill.cid == current_cid(table) &&
@@ -276,7 +296,7 @@ finish_writer(PendingTable *table)
 	/* Keep the memory context, which holds the WrittenFiles. */
 	table->spill.writer = NULL;
 	for (int i = 0; i < count; i++)
-		pending_add_file(table, files[i]);
+		pending_add_file(table, files[i], mapping);
 	for (int i = table->log.mark_count - 2;
 		 i >= 0 && table->log.marks[i].cid >= table->spill.cid; i--)
 		table->log.marks[i].end.files += count;

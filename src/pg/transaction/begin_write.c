@@ -327,6 +327,8 @@ check_files_writable(const PendingTable *table, PendingUse use)
 				errmsg("cannot update or delete rows of foreign table \"%s\"",
 					   table->relation->name),
 				errdetail("The lake table is append-only."));
+	if (use != PENDING_DELETE && write->row_check != NULL && write->row_check->unsupported != NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "%s", write->row_check->unsupported);
 	lake_store_check_writable(store, arena, write->data_directory);
 	if (use != PENDING_DELETE || write->delete_mode == CHANGE_COPY_ON_WRITE)
 		data_writer_check(arena, write);

@@ -26,7 +26,7 @@ commit_to_log(LakeArena *arena, ObjectStore *store, const LakeTable *base, const
 int
 main(void)
 {
-	/* Deletes always rewrite files, so any boolean property will do. */
+	/* Deletes rewrite files by default, so any boolean property will do. */
 	static const FormatTarget targets[] = {
 		{&delta_format, 1, {"delta.appendOnly", "false"}, .commit = commit_to_log}
 	};

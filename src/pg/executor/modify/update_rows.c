@@ -118,6 +118,7 @@ typedef struct FlushState
 	uint64		end_value;
 	const LakeVector *const *new_values;
 	RowBuffer  *scratch;		/* new versions of buffered rows */
+	bool		is_committed;	/* is the current source a committed file? */
 } FlushState;
 
 static int
@@ -214,6 +215,8 @@ append_row(FlushState *run, RowBuffer *out, const QueuedRow *row, uint32 positio
 			append_new_value(run, builder, i, row, position);
 		else if (run->schema->fields[i].id == LAKE_FIELD_SEQUENCE)
 			vector_append_null(builder);
+		else if (run->schema->fields[i].id == LAKE_FIELD_ORIGIN && run->is_committed)
+			vector_append_i64(builder, (int64) row->number);
 		else
 			vector_append_copy(builder, run->old_values[i], position);
 	}
@@ -348,6 +351,7 @@ rewrite_batch(UpdateBatch *batch)
 												  batch->rows[row].number);
 		uint64		count = count_same_source(batch, row, file);
 
+		run.is_committed = file != NULL && file->written == NULL;
 		if (file == NULL)
 			task_reader_begin_rows(run.reader, pending_rows(batch->table),
 								   batch->rows[row].number - PENDING_FIRST_ROW,
