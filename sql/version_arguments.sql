@@ -4,7 +4,7 @@
 \i :srcdir/sql/include/delta.psql
 \! cp -a "$LAKE_DIR"/hudi/cow "$HERE/hudi" && chmod -R a+rwX "$HERE"
 \! sed -i "s/timezone=LOCAL/timezone=UTC/" "$HERE/hudi/.hoodie/hoodie.properties"
-CALL map('h', 'hudi', format => 'hudi');
+CALL map('h', 'hudi', 'id int', 'hudi');
 CALL make('t', 'id int');
 \set location :here '/d'
 CREATE FOREIGN TABLE d (id int) SERVER version_arguments
