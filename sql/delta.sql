@@ -95,7 +95,7 @@ SELECT attempt($$CALL map('none', 'none', format => 'delta')$$);
 
 -- Functions for Iceberg's metadata and for cleanup
 SELECT attempt(format('SELECT FROM lake.%s(''vectors'')', f)) FROM unnest('{entries, manifests, partitions, metadata_log_entries,
-  expire_snapshots, remove_orphan_files, rewrite_manifests, table_health}'::text[]) f;
+  rewrite_manifests, table_health}'::text[]) f;
 
 -- Paths and bounds are hidden from a role that may read only some columns.
 CREATE ROLE regress_delta;

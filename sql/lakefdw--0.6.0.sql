@@ -1454,7 +1454,10 @@ COMMENT ON EVENT TRIGGER "!lakefdw_follow_drop" IS
 CREATE FUNCTION lake.lakefdw_table_handler(internal) RETURNS table_am_handler
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lake.lakefdw_table_handler(internal) IS
-  'rejects the uses of access method iceberg that cannot create a lake table';
+  'rejects the uses of access methods iceberg and delta that cannot create a lake table';
 
 CREATE ACCESS METHOD iceberg TYPE TABLE HANDLER lake.lakefdw_table_handler;
 COMMENT ON ACCESS METHOD iceberg IS 'creates a lakefdw foreign table and its Iceberg table';
+
+CREATE ACCESS METHOD delta TYPE TABLE HANDLER lake.lakefdw_table_handler;
+COMMENT ON ACCESS METHOD delta IS 'creates a lakefdw foreign table and its Delta table';

@@ -216,17 +216,21 @@ default_location(Catalog *catalog, LakeArena *arena, TableIdent ident)
 static bool
 create_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
+	const char *location = log_commit_location(arena, ((DeltaCatalog *) catalog)->location, 0);
+
+	commit->state = lake_strdup(arena, lake_store_new_path(catalog->store, arena, location));
 	return metadata_file_is_created(commit, publish(arena, catalog->store, commit));
 }
 
 /*
- * Version 0 must stay.  Another writer can commit version 1 at any moment, even
+ * Version 0 must stay if another writer can commit version 1.  That could happen
  * just after we have looked for it, and its log would then be unreadable.
  */
 static bool
 undo_create(Catalog *catalog, const TableCommit *commit)
 {
-	(void) commit;
+	if (commit->is_private)
+		return lake_store_try_remove(catalog->store, commit->state);
 	lake_log(LAKE_LOG_WARNING, "new Delta table \"%s\" was not removed, because other writers might be using it",
 			 ((DeltaCatalog *) catalog)->location);
 	return false;

@@ -4,10 +4,10 @@
 #include <limits.h>
 
 #include "delta/delta_format.h"
-#include "delta/read/delta_cleanup.h"
 #include "delta/read/delta_history.h"
 #include "delta/read/delta_scan.h"
 #include "delta/read/delta_table.h"
+#include "delta/write/delta_cleanup.h"
 #include "delta/write/delta_commit.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"

@@ -135,6 +135,13 @@ deletes_old_metadata(const LakeTable *table)
 									"write.metadata.delete-after-commit.enabled");
 }
 
+static const Expiry *
+find_expired(LakeArena *arena, ObjectStore *store, const LakeTable *table, const ExpiryRules *rules)
+{
+	(void) store;
+	return iceberg_find_expired(arena, table, rules);
+}
+
 static StorageUsage
 storage_usage(LakeArena *arena, ObjectStore *store, const LakeTable *table,
 			  const LakeSnapshot *snapshot)
@@ -153,7 +160,7 @@ static const CleanupOps cleanup_ops = {
 	.directories = iceberg_directories,
 	.allows_deletion = iceberg_allows_deletion,
 	.visit_files = iceberg_visit_files,
-	.find_expired = iceberg_find_expired,
+	.find_expired = find_expired,
 	.visit_expired = iceberg_visit_expired,
 	.storage_usage = storage_usage,
 	.list_metadata = iceberg_list_metadata_files,

@@ -103,6 +103,7 @@ typedef struct TableCommit
 	bool		exclusive;		/* lock as a writer even if only verifying */
 	bool		is_preliminary; /* will a commit with updates follow this
 								 * verification, and repeat it? */
+	bool		is_private;		/* can no other writer know of this new table? */
 	struct TableCommit *next;	/* see can_commit_tables; otherwise NULL */
 
 	/* set by the catalog */

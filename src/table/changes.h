@@ -397,6 +397,8 @@ typedef struct HistoryChange
 	const int64_t *expired;		/* snapshot ids */
 	int			dropped_count;
 	const char *const *dropped; /* ref names, never "main" */
+	int64_t		first_kept;		/* these two are as in Expiry */
+	int64_t		first_logged;
 
 	/* For HISTORY_REWRITE_MANIFESTS, the bytes available to sort entries. */
 	size_t		sort_memory;

@@ -108,6 +108,11 @@ typedef struct Expiry
 	int			ref_count;
 	const char *const *refs;
 
+	/* For a format whose log outlives the files of its versions */
+	int64_t		first_kept;		/* oldest version whose files are retained */
+	int64_t		first_logged;	/* oldest version that stays in the log */
+	int			unlogged_count; /* versions that now leave the log */
+
 	/*
 	 * If retained refs point to a named snapshot, these are its id and their
 	 * quoted names, and nothing expires. Otherwise needed_by is NULL.
@@ -144,6 +149,9 @@ typedef struct CleanupOps
 	/* The default directory for metadata, relative to the table's location. */
 	const char *metadata_subdirectory;
 
+	/* A subdirectory that has data files although its name is hidden, or NULL */
+	const char *hidden_data_directory;
+
 	/* Returns the table's location and all other directories it writes to. */
 	const TableDirectories *(*directories) (LakeArena *arena,
 											const LakeTable *table);
@@ -163,7 +171,7 @@ typedef struct CleanupOps
 
 	/*
 	 * A format provides the next three operations if we can clean up its
-	 * tables.  With storage_usage alone, maintenance only compacts and analyzes.
+	 * tables.  It then also gets orphan removal and automatic maintenance.
 	 */
 
 	/*
@@ -171,7 +179,7 @@ typedef struct CleanupOps
 	 * if a named snapshot does not exist, and INVALID for a malformed
 	 * retention property.
 	 */
-	const Expiry *(*find_expired) (LakeArena *arena, const LakeTable *table,
+	const Expiry *(*find_expired) (LakeArena *arena, ObjectStore *store, const LakeTable *table,
 								   const ExpiryRules *rules);
 
 	/*

@@ -74,7 +74,10 @@ is_temporary(const LakeListEntry *entry)
 static bool
 is_hidden(const OrphanSearch *search, const LakeListEntry *entry)
 {
+	const char *data = search->table->format->cleanup->hidden_data_directory;
+
 	return (entry->name[0] == '.' || entry->name[0] == '_') &&
+		(data == NULL || strcmp(entry->name, data) != 0) &&
 		!is_temporary(entry) &&
 		!(entry->is_directory && is_partition(search->table, entry->name));
 }
@@ -297,10 +300,15 @@ static void
 mark_location(void *arg, TableFileKind kind, const char *location, int64_t size)
 {
 	OrphanSearch *search = arg;
+	const char *log = search->table->format->cleanup->metadata_subdirectory;
 	const char *path;
 
 	(void) size;
-	(void) kind;
+
+	/* A hidden directory was not listed, and resolving its files would take a request each. */
+	if (kind == TABLE_FILE_METADATA && log[0] == '_' &&
+		strcmp(search->location, search->table->location) == 0)
+		return;
 	lake_arena_reset(search->scratch);
 	path = lake_store_new_path(search->store, search->scratch, location);
 	if (!mark_path(search, path))

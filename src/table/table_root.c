@@ -49,7 +49,10 @@ find_format(const RootSearch *search, LakeArena *scratch, const char *directory)
 			lake_store_list_path(store, scratch, mark, &entries, &count))
 			return other_formats[i].name;
 	}
-	if (is_same_path(directory, search->own_root) ||
+	/* A table with a log may also be an Iceberg table, as after a conversion. */
+	if ((is_same_path(directory, search->own_root) &&
+		 !is_same_path(location_join(scratch, directory, other_formats[0].mark),
+					   search->own_metadata)) ||
 		is_same_path(metadata, search->own_metadata) ||
 		!lake_store_list_path(store, scratch, metadata, &entries, &count))
 		return NULL;

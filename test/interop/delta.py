@@ -240,6 +240,64 @@ def check_row_tracking():
     check_no_problem("row ids", (len(set(after.values()) - {None}) != 16 or not before.items() <= after.items()) and after)
 
 
+def check_cleanup():
+    """Each engine reads and writes a table after the VACUUM and log cleanup of the others."""
+    table, path = spark_name("cleaned"), f"{ROOT}/cleaned"
+
+    def files():
+        return {os.path.relpath(os.path.join(d, f), path) for d, _, names in os.walk(path)
+                for f in names if f[0] != "."}
+
+    def compare(stage, version):
+        ours = f"(SELECT * FROM lake.at(NULL::cleaned, {version}))"
+        check_no_problem(f"Spark {stage}",
+                         difference(db, ours, read_spark(f"SELECT * FROM {table} VERSION AS OF {version}")))
+
+    spark(f"""CREATE TABLE {table} USING delta TBLPROPERTIES (delta.enableDeletionVectors = true,
+              delta.checkpointPolicy = 'v2', delta.checkpointInterval = 2) AS SELECT id FROM range(10)""")
+    spark(f"DELETE FROM {table} WHERE id = 1")
+    spark(f"DELETE FROM {table} WHERE id = 2")
+    subprocess.run(["chmod", "-R", "a+rwX", ROOT], check=True)
+    declare("cleaned")
+    db.execute("""SET lakefdw.deletion_delay = 0; SELECT lake.set_properties('cleaned',
+                  '{"delta.logRetentionDuration": "interval 0 days"}')""")
+    by_spark = files()
+    for statement in ("INSERT INTO cleaned VALUES (20)", "SELECT lake.rewrite_data_files('cleaned', options => '{\"rewrite-all\": true}')",
+                      "INSERT INTO cleaned VALUES (21)", "INSERT INTO cleaned VALUES (22)",
+                      "SELECT lake.expire_snapshots('cleaned', now(), 2)", "SELECT lake.process_deletions('s')"):
+        db.execute(statement)
+    check_no_problem("all of Spark's files have expired", by_spark & files() - {"_delta_log/_last_checkpoint"})
+    spark("CLEAR CACHE")
+    compare("reads the oldest version", 6)
+    check_no_problem("deltalake reads after our cleanup",
+                     difference(db, "cleaned", query_deltalake("cleaned", "SELECT * FROM t")))
+
+    db.execute("TRUNCATE cleaned")
+    db.execute("SELECT lake.expire_snapshots('cleaned', now())")
+    spark(f"RESTORE {table} VERSION AS OF 7")
+    db.execute("SELECT lake.process_deletions('s')")
+    spark(f"INSERT INTO {table} VALUES (30)")
+    check_no_problem("Spark restores queued files", value("SELECT sum(id) FROM cleaned") != 135)
+    spark("SET spark.databricks.delta.retentionDurationCheck.enabled = false")
+    spark(f"VACUUM {table} RETAIN 0 HOURS")
+    db.execute("DELETE FROM cleaned WHERE id = 30")
+    db.execute("SELECT lake.expire_snapshots('cleaned', now())")
+    db.execute("SELECT lake.process_deletions('s')")
+    compare("reads after both have vacuumed", value("SELECT max(snapshot_id) FROM lake.snapshots('cleaned')"))
+
+    declare("plain", "id bigint", """, properties '{"delta.checkpointInterval": "2", "delta.logRetentionDuration": "interval 0 days"}'""")
+    for _ in range(2):
+        change("plain", "INSERT INTO plain VALUES (1), (2)", "UPDATE plain SET id = id + 1", "DELETE FROM plain WHERE id = 2",
+               "SELECT lake.expire_snapshots('plain', now())", "SELECT lake.process_deletions('s')")
+        deltalake.write_deltalake(f"{ROOT}/plain", pa.table({"id": [7]}), mode="append")
+        other = deltalake.DeltaTable(f"{ROOT}/plain")
+        other.optimize.compact()
+        other.vacuum(0, dry_run=False, enforce_retention_duration=False)
+        other.create_checkpoint()
+        other.cleanup_metadata()
+    change("plain", "SELECT lake.expire_snapshots('plain', now())", "SELECT lake.process_deletions('s')")
+
+
 os.umask(0)
 db = connect()
 db.execute("CREATE EXTENSION lakefdw; CREATE TYPE pair AS (x int, y text)")
@@ -247,7 +305,7 @@ db.execute("CREATE SERVER s FOREIGN DATA WRAPPER lakefdw OPTIONS (allowed_locati
 with subprocess.Popen([sys.argv[2], HERE + "/delta_spark.py"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                       text=True) as spark_process:
     for part in (write_spark_tables, write_types, write_partitions, write_concurrently, check_with_spark,
-                 write_unusual_tables, check_row_tracking):
+                 write_unusual_tables, check_row_tracking, check_cleanup):
         part()
     delta_changes.run(sys.modules[__name__])
 finish()

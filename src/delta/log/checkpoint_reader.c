@@ -386,7 +386,7 @@ find_sidecar(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *acti
 	LakeBytes	path = {0};
 	const char *location;
 
-	if (action->kind != ACTION_SIDECAR)
+	if (wants(finder->next, action->kind) || action->kind != ACTION_SIDECAR)
 	{
 		finder->next->visit(finder->next, scratch, action);
 		visitor->kinds &= finder->next->kinds | ACTION_BIT(ACTION_SIDECAR);

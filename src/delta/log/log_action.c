@@ -17,7 +17,7 @@
 #define ENCODED_UUID_LENGTH 20
 
 const char *const action_names[ACTION_KINDS] = {
-	"add", "remove", "metaData", "protocol", "txn", "domainMetadata", "sidecar", "commitInfo"
+	"add", "remove", "metaData", "protocol", "txn", "domainMetadata", "sidecar", "commitInfo", "cdc"
 };
 
 /* ---- parsing ---- */

@@ -24,6 +24,7 @@ typedef enum ActionKind
 	ACTION_DOMAIN,
 	ACTION_SIDECAR,
 	ACTION_COMMIT_INFO,
+	ACTION_CDC,
 	ACTION_KINDS
 } ActionKind;
 

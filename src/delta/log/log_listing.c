@@ -156,12 +156,9 @@ log_list_all(LakeArena *arena, ObjectStore *store, const char *table_location)
 	return list_from(arena, store, table_location, 0);
 }
 
-/*
- * Returns the version in _last_checkpoint, or 0.  The file is only a hint, and
- * may be half written, so it is searched rather than parsed.
- */
-static int64_t
-read_hint(LakeArena *parent, ObjectStore *store, const char *table_location)
+/* The file may be half written, so it is searched rather than parsed. */
+int64_t
+log_read_hint(LakeArena *parent, ObjectStore *store, const char *table_location)
 {
 	static const char key[] = "\"version\":";
 	LakeArena  *arena = lake_arena_create(parent, "Delta checkpoint hint");
@@ -182,7 +179,7 @@ read_hint(LakeArena *parent, ObjectStore *store, const char *table_location)
 LogListing
 log_list_for(LakeArena *arena, ObjectStore *store, const char *table_location, int64_t version)
 {
-	int64_t		hint = read_hint(arena, store, table_location);
+	int64_t		hint = log_read_hint(arena, store, table_location);
 
 	if (hint > 0 && hint <= version)
 	{

@@ -48,6 +48,9 @@ extern char *log_commit_location(LakeArena *arena, const char *table_location, i
 /* Returns the version that a file name starts with, or -1. */
 extern int64_t log_name_version(const char *name);
 
+/* Returns the version in _last_checkpoint, or 0.  arena is for temporary memory. */
+extern int64_t log_read_hint(LakeArena *arena, ObjectStore *store, const char *table_location);
+
 /* Lists the whole log, in arena.  The result is empty if there is none. */
 extern LogListing log_list_all(LakeArena *arena, ObjectStore *store, const char *table_location);
 

@@ -441,6 +441,15 @@ version_at(LakeArena *arena, const Timeline *timeline, int64_t time_us)
 	return timeline->entries[end - 1].snapshot_id;
 }
 
+int64_t
+delta_version_as_of(LakeArena *arena, const DeltaTable *table, ObjectStore *store, int64_t time_ms)
+{
+	Timeline	timeline = read_timeline(arena, table, store);
+	size_t		end = search_time(arena, &timeline, 0, timeline.count, time_ms);
+
+	return end == 0 ? -1 : timeline.entries[end - 1].snapshot_id;
+}
+
 LakeVersion
 delta_resolve(LakeArena *arena, const LakeTable *base, ObjectStore *store,
 			  const LakeSelector *selector)

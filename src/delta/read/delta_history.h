@@ -55,6 +55,10 @@ extern int64_t commit_info_reverted_through(LakeArena *arena, LakeBytes info, in
 /* Does a commitInfo describe a restore?  If so, sets *target, to -1 if it is unknown. */
 extern bool commit_info_restores(LakeBytes info, int64_t *target);
 
+/* Returns the last version in the log that is no later than a Unix time, or -1. */
+extern int64_t delta_version_as_of(LakeArena *arena, const DeltaTable *table, ObjectStore *store,
+								   int64_t time_ms);
+
 /* TableFormat.resolve */
 extern LakeVersion delta_resolve(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								 const LakeSelector *selector);

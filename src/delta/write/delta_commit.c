@@ -17,6 +17,7 @@
 #include "delta/log/log_listing.h"
 #include "delta/read/delta_history.h"
 #include "delta/write/add_action.h"
+#include "delta/write/delta_cleanup.h"
 #include "delta/write/delta_commit.h"
 #include "delta/write/delta_conflicts.h"
 #include "delta/write/delta_evolve.h"
@@ -140,7 +141,8 @@ delta_commit_create(LakeArena *arena, const CommitOptions *options)
 	commit->options = *options;
 	commit->read_version = options->previous != NULL ? commit_of(options->previous)->built_on :
 		options->changes != NULL ? options->changes->base_snapshot_id :
-		options->history != NULL ? options->history->seen_id : NOT_READ;
+		options->history != NULL && options->history->kind != HISTORY_EXPIRE ?
+		options->history->seen_id : NOT_READ;
 	return (LakeCommit *) (void *) commit;
 }
 
@@ -306,6 +308,9 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 
 	if (reason != NULL)
 		return conflict(CONFLICT_TABLE, reason);
+	if (changes->intent.reverted_id != NULL)
+		delta_check_unexpired(commit->arena, commit->options.store, head,
+							  strtoll(changes->intent.reverted_id, NULL, 10));
 	if (removes && changes->rewrite == NULL)
 		delta_check_removal(head->definition);
 	attempt = add_files(commit, updates, head);
@@ -357,6 +362,13 @@ change_history(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTabl
 {
 	const HistoryChange *change = commit->options.history;
 
+	if (change->kind == HISTORY_EXPIRE)
+	{
+		delta_expire(updates, commit->options.store, head, change);
+		return (CommitAttempt) {0};
+	}
+	delta_check_unexpired(commit->arena, commit->options.store, head, change->snapshot_id);
+
 	/* As in change_files(). */
 	updates->feed = (LakeBytes) {0};
 	if (change->kind == HISTORY_CHERRYPICK)
@@ -396,6 +408,7 @@ check_supported(const CommitOptions *options, const LakeTable *head)
 	delta_check_writable(delta_table(head)->definition);
 	format_require(head->format, options->branch == NULL && !options->is_staged_only &&
 				   (history == NULL || history->kind == HISTORY_CHERRYPICK ||
+					history->kind == HISTORY_EXPIRE ||
 					(history->kind == HISTORY_MOVE_BRANCH && strcmp(history->ref, "main") == 0)),
 				   "branches and tags");
 
@@ -416,7 +429,7 @@ has_effect(const CommitOptions *options, const DeltaTable *head)
 	if (options->property_count > 0 || options->definition != NULL)
 		return true;
 	if (options->history != NULL)
-		return options->history->kind == HISTORY_CHERRYPICK ||
+		return options->history->kind != HISTORY_MOVE_BRANCH ||
 			options->history->snapshot_id != head->snapshot.id;
 	return changes != NULL &&
 		(changes->added_count > 0 || changes->removed_count > 0 ||
@@ -486,7 +499,7 @@ extend_summary(DeltaUpdates *updates, const CommitOptions *options)
 		properties_set(updates->summary,
 					   delta_summary_key(updates->arena, SUMMARY_REVERTED_THROUGH_ID, number),
 					   changes->intent.reverted_through_id);
-	if (changes == NULL && options->history == NULL)
+	if (changes == NULL && (options->history == NULL || options->history->kind == HISTORY_EXPIRE))
 		return;
 	describe_copies(updates, options);
 

@@ -135,7 +135,8 @@ delta_check_property(LakeArena *arena, const char *key, const char *value)
 {
 	static const char prefix[] = "delta.";
 
-	if (strcmp(key, "lakefdw.maintenance.enabled") == 0)
+	if (strcmp(key, "lakefdw.maintenance.enabled") == 0 || strcmp(key, "gc.enabled") == 0 ||
+		strcmp(key, "delta.enableExpiredLogCleanup") == 0)
 	{
 		if (value != NULL && !is_one_of(value, "true", "false"))
 			lake_throw(LAKE_ERROR_INVALID, "invalid value for table property \"%s\": \"%s\"", key,

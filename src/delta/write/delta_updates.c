@@ -157,6 +157,8 @@ delta_encode(LakeArena *arena, const LakeTable *base, const TableUpdates *opaque
 		action_append(&out, &protocol);
 	if (metadata.body.data != NULL)
 		action_append(&out, &metadata);
+	if (updates->expiration != NULL)
+		buffer_append_text(&out, updates->expiration);
 	if (domain.body.data != NULL)
 		action_append(&out, &domain);
 	if (updates->feed.len > 0)

@@ -35,6 +35,7 @@ typedef struct DeltaUpdates
 	LakeBytes	metadata;		/* likewise */
 	LakeBytes	row_domain;		/* likewise; see DeltaTable */
 	LakeBytes	feed;			/* the lines of the cdc actions */
+	const char *expiration;		/* lines from delta_expire(), or NULL */
 	bool		tracks_rows;	/* does the table have row ids? */
 	BytesMap	files;			/* logical file key to DeltaAction */
 	LAKE_ARRAY(DeltaAction *) actions;	/* pointers to those, in order; a NULL uri

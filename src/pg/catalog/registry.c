@@ -45,6 +45,7 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/catalog.h"
+#include "table/cleanup.h"
 #include "table/format.h"
 #include "table/handle.h"
 
@@ -121,12 +122,27 @@ require_read_optimized(const FormatType *type)
 	format_require(type->format, type->locate_read_optimized != NULL, "option \"read_optimized\"");
 }
 
+bool
+registry_manages_by_path(const char *format)
+{
+	for (int i = 0; i < lengthof(formats); i++)
+	{
+		if (strcmp(formats[i].format->name, format) == 0)
+			return formats[i].create_catalog != NULL && format_has_cleanup(formats[i].format);
+	}
+	return false;
+}
+
 void
 registry_validate_table(List *options)
 {
 	const char *name = options_find(options, "format");
 	const FormatType *type = name == NULL ? &formats[0] : find_format(name);
 
+	if (options_find(options, "managed") != NULL && name != NULL && !registry_manages_by_path(name))
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				errmsg("option \"managed\" is only for tables in a catalog"));
 	if (options_find(options, "read_optimized") != NULL)
 		require_read_optimized(type);
 }
@@ -550,15 +566,38 @@ registry_is_writable(const LakeTableOptions *table)
 		table->metadata_location == NULL;
 }
 
-Catalog *
-registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident)
+bool
+registry_entry_is_path(TableIdent ident)
 {
 	for (int i = 0; i < lengthof(formats) && strchr(ident.name, '/') != NULL; i++)
 	{
 		if (formats[i].create_catalog != NULL &&
 			strcmp(formats[i].format->name, ident.name_space) == 0)
-			return formats[i].create_catalog(lake_current_arena(), store, ident.name);
+			return true;
 	}
+	return false;
+}
+
+LakeTableOptions *
+registry_entry_options(TableIdent ident)
+{
+	LakeTableOptions *options = palloc0(sizeof *options);
+
+	options->name_space = pstrdup(ident.name_space);
+	options->table = pstrdup(ident.name);
+	if (registry_entry_is_path(ident))
+	{
+		options->format = options->name_space;
+		options->location = options->table;
+	}
+	return options;
+}
+
+Catalog *
+registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident)
+{
+	if (registry_entry_is_path(ident))
+		return find_format(ident.name_space)->create_catalog(lake_current_arena(), store, ident.name);
 	return registry_open_server(server_oid, store);
 }
 

@@ -93,4 +93,13 @@ extern RemoteOptions *registry_remote_options(const ObjectStore *store);
 /* Opens a metadata file.  Returns NULL if it is incomplete, corrupt or gone. */
 extern const LakeTable *metadata_open_if_valid(ObjectStore *store, const char *location);
 
+/* Is this the format and location of a table that is its own catalog? */
+extern bool registry_entry_is_path(TableIdent ident);
+
+/* Returns palloc'd options that address an entry, whether it is in a catalog or not. */
+extern LakeTableOptions *registry_entry_options(TableIdent ident);
+
+/* Can we create and drop tables of this format outside a catalog?  Accepts any name. */
+extern bool registry_manages_by_path(const char *format);
+
 #endif							/* LAKE_REGISTRY_H */

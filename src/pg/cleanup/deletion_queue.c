@@ -45,6 +45,8 @@
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
+#include "io/location.h"
+#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
@@ -105,6 +107,12 @@ deletion_queue_begin(CleanupTable *table)
 	DeletionQueue *queue = palloc0(sizeof *queue);
 	const char *server = GetForeignServer(table->server->oid)->servername;
 
+	/* The queue could not find such a table again. */
+	if (table->options->location != NULL && table->options->path_map != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot delete files of a table that has both options \"location\" and \"path_map\""),
+				errhint("Set the option on the server instead."));
 	queue->rel = extension_table_open("deletion_queue", RowExclusiveLock);
 	queue->table = table;
 	directories_ensure(table);
@@ -202,6 +210,8 @@ deletion_queue_decode(Relation rel, HeapTuple tuple)
 	file->path = get_text(values, nulls, QUEUE_PATH);
 	file->directory = get_text(values, nulls, QUEUE_TABLE_LOCATION);
 	file->metadata_directory = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
+	file->is_in_log = registry_entry_is_path(file->ident) && file->metadata_directory[0] != '\0' &&
+		strstr(file->path, psprintf("/%s/", location_name(file->metadata_directory))) != NULL;
 	file->size = nulls[QUEUE_SIZE] ? 0 : DatumGetInt64(values[QUEUE_SIZE]);
 	file->queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);
 	file->written_at = nulls[QUEUE_WRITTEN_AT] ? DT_NOBEGIN :

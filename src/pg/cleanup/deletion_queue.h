@@ -25,6 +25,7 @@ typedef struct QueuedFile
 	int64		size;			/* in bytes, or 0 */
 	TimestampTz queued_at;
 	TimestampTz written_at;		/* DT_NOBEGIN if unknown */
+	bool		is_in_log;		/* of a table that is its own catalog? */
 	bool		is_redundant;	/* see redundant_metadata.c */
 	XLogRecPtr	lsn;
 } QueuedFile;

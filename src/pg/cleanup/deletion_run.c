@@ -41,6 +41,7 @@
 #include "pg/datum/value_from_datum.h"
 #include "pg/relation/access.h"
 #include "pg/stats/progress.h"
+#include "pg/testing/injection_point.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -66,6 +67,7 @@ typedef struct QueueGroup
 	ObjectStore *store;			/* for deleting */
 	const char *directory;		/* location, with links resolved */
 	bool		is_gc_disabled;
+	bool		keeps_log;		/* has a log file been skipped? */
 	const char *problem;		/* why no file may be deleted, or NULL */
 	bool		is_reported;	/* has a warning shown that problem? */
 	BytesMap	checked;		/* subdirectories that hold no other table */
@@ -77,6 +79,7 @@ typedef struct QueueRow
 	QueueGroup *group;
 	const char *path;
 	bool		is_metadata;
+	bool		is_in_log;
 	bool		is_obsolete;	/* must the file stay, but not the row? */
 	int64		written_until;	/* Unix ms; a newer file is not the queued one */
 	struct QueueRow *same_name;
@@ -144,10 +147,11 @@ add_row(QueueRun *run, const QueuedFile *file)
 	const char *name = location_name(path);
 	QueueRow   *first = find_name(run, path);
 
-	*row = (QueueRow) {file->tuple->t_self, group, path, has_metadata_name(name)};
+	*row = (QueueRow) {file->tuple->t_self, group, path, has_metadata_name(name) || file->is_in_log,
+	file->is_in_log};
 
-	/* Only a file catalog reuses file names, when a table is recreated. */
-	row->written_until = row->is_metadata && name[0] == 'v' ?
+	/* A file catalog or a log reuses file names, when a table is recreated. */
+	row->written_until = row->is_in_log || (row->is_metadata && name[0] == 'v') ?
 		timestamp_to_unix_ms(file->queued_at) : PG_INT64_MAX;
 	if (first == NULL)
 		bytes_map_add(&run->names, text_as_bytes(name), row);
@@ -247,6 +251,44 @@ find_table(const QueueGroup *group, const LakeServerOptions *server)
 	return table;
 }
 
+/* Is the file at a location among the group's rows? */
+static bool
+is_due(const QueueRun *run, const QueueGroup *group, const char *location)
+{
+	for (const QueueRow *row = find_name(run, location); row != NULL; row = row->same_name)
+	{
+		if (row->group == group && strcmp(real_path(group, row->path), real_path(group, location)) == 0)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Like find_table(), for a table that is its own catalog.  Returns NULL if it is gone or has
+ * been replaced.  It counts as dropped if its last commit is due and nothing maps it.
+ */
+static CleanupTable *
+find_table_by_path(const QueueRun *run, const QueueGroup *group, const LakeServerOptions *server)
+{
+	const LakeTableOptions *options = registry_entry_options(group->first->ident);
+	Catalog    *catalog = registry_catalog(server, options, group->store);
+	CleanupTable *table = cleanup_table_make(server, options, catalog, NULL);
+	const LakeTable *version;
+	TableHandle handle;
+
+	if (!catalog->ops->load_table(catalog, lake_current_arena(), group->first->ident, NULL, &handle))
+		return NULL;
+	table->uuid = group->first->uuid;
+	table->metadata_directory = group->first->metadata_directory;
+	table->directories = list_make1((void *) group->directory);
+	if (is_due(run, group, handle.location) && other_tables_find(table, OVERLAP_READERS) == NULL)
+		return table;
+	version = metadata_cache_open(catalog->store, &handle, CurrentMemoryContext);
+	table = cleanup_table_make(server, options, catalog, version);
+	return strcmp(version->uuid, group->first->uuid) == 0 &&
+		cleanup_table_find(table, group->directory) != NULL ? table : NULL;
+}
+
 /* FileVisitor: the rows of a file that the table refers to are obsolete. */
 static void
 note_reference(void *arg, TableFileKind kind, const char *location, int64 size)
@@ -323,8 +365,9 @@ check_group(void *arg)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("its directory is not recorded for the table"));
 	group->directory = real_path(group, group->first->directory);
-	group->table = find_table(group, server);
-	if (group->table->catalog->store->is_managed)
+	group->table = registry_entry_is_path(group->first->ident) ?
+		find_table_by_path(run, group, server) : find_table(group, server);
+	if (group->table == NULL || group->table->catalog->store->is_managed)
 	{
 		foreach(cell, group->rows)
 			((QueueRow *) lfirst(cell))->is_obsolete = true;
@@ -402,6 +445,8 @@ delete_file(void *arg)
 	/* References are found by name, which "file/" or "file/." would evade. */
 	if (problem == NULL && name[strspn(name, ".")] == '\0')
 		problem = "The path does not end in a file name.";
+	if (problem == NULL && row->is_in_log && group->keeps_log)
+		problem = "An earlier file of the log has not been deleted.";
 	if (problem == NULL && !row->is_metadata && group->is_gc_disabled)
 		problem = "Table property gc.enabled is false.";
 	if (problem == NULL)
@@ -425,10 +470,12 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 		extension_table_delete(run->rel, &row->tid);
 		run->counts.deleted++;
 		run->counts.deleted_versions += row->is_metadata;
+		injection_point(row->is_in_log ? "deleted-log-file" : "deleted-file");
 		return;
 	}
 	if (run->counts.problem == NULL)
 		run->counts.problem = MemoryContextStrdup(MemoryContextGetParent(run->context), problem);
+	row->group->keeps_log |= row->is_in_log;
 	run->counts.kept++;
 	run->failed++;
 	if (run->warnings == MAX_WARNINGS || row->group->is_reported)
@@ -474,7 +521,10 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 	if (table_tuple_lock(run->rel, &row->tid, GetActiveSnapshot(), slot,
 						 GetCurrentCommandId(true), LockTupleExclusive,
 						 LockWaitSkip, 0, &failure) != TM_Ok)
+	{
+		row->group->keeps_log |= row->is_in_log;
 		return;
+	}
 	ExecClearTuple(slot);
 	run->row = row;
 	if (row->is_obsolete && row->group->problem == NULL)
@@ -485,6 +535,21 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 		run->batch[run->batch_count++] = row;
 	if (run->batch_count == BATCH_SIZE)
 		flush_batch(run);
+}
+
+/*
+ * list_sort comparator.  A stale writer notices that its commit has taken a freed name only
+ * if all earlier files of the log are gone, so those are deleted in order.  They come last,
+ * because an interrupted run recognizes a dropped table by its last commit.
+ */
+static int
+compare_rows(const ListCell *a, const ListCell *b)
+{
+	const QueueRow *left = lfirst(a);
+	const QueueRow *right = lfirst(b);
+
+	return left->is_in_log != right->is_in_log ? left->is_in_log - right->is_in_log :
+		strcmp(left->path, right->path);
 }
 
 /* Checks a group, then deletes its files until the run has deleted max_files. */
@@ -504,6 +569,8 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 		group->problem = try_step(check_group, run);
 	run->counts.check_ms += TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
 	progress_phase("deleting files");
+	if (registry_entry_is_path(group->first->ident))
+		list_sort(group->rows, compare_rows);
 	MemoryContextSwitchTo(run->scratch);
 	foreach(cell, group->rows)
 	{

@@ -105,6 +105,10 @@ is_same_table(const CleanupTable *table, const Claimant *claimant, const char *d
 {
 	const DirectoryRow *row = claimant->row;
 
+	if (catalog_has(table->catalog, CATALOG_IS_TABLE_LOG))
+		return (table->version != NULL || row->kind != DIRECTORY_READ) &&
+			strcmp(row->directory, directory) == 0 &&
+			strcmp(row->ident.name_space, table->catalog->format->name) == 0;
 	if (row->kind == DIRECTORY_READ || (row->kind == DIRECTORY_BORROWED && table->version == NULL))
 		return false;
 	if (catalog_has(table->catalog, CATALOG_DICTATES_LOCATION) && directory_is_owned(row) &&

@@ -319,10 +319,11 @@ check_directory(const CleanupTable *table, const char *directory)
 	LakeArena  *arena = lake_current_arena();
 	const char *subdirectory = location_join(arena, directory,
 											 table->catalog->format->cleanup->metadata_subdirectory);
+	const char *log = catalog_has(table->catalog, CATALOG_IS_TABLE_LOG) ? subdirectory : NULL;
 	MetadataListing listing = {0};
 
 	reject(table, ownership_describe_root(table_root_at(arena, table->catalog->store, directory,
-														directory, NULL)), NULL);
+														directory, log)), NULL);
 	if (strcmp(cleanup_table_path(table, subdirectory),
 			   cleanup_table_path(table, table->metadata_directory)) != 0)
 		listing = format_list_metadata(table->catalog->format, arena, table->catalog->store,

@@ -317,6 +317,13 @@ cleanup_table_make(const LakeServerOptions *server, const LakeTableOptions *opti
 	table->version = version;
 	table->uuid = version->uuid;
 	table->metadata_directory = table_directories(lake_current_arena(), version)->metadata;
+
+	/* The option itself is the record, since only a privileged role can set it. */
+	if (catalog_has(catalog, CATALOG_IS_TABLE_LOG))
+	{
+		cleanup_table_add(table, version->location);
+		table->is_recorded = true;
+	}
 	if (options_path(options) != NULL)
 		return table;
 
@@ -465,6 +472,31 @@ directories_record(CleanupTable *table, DirectoryKind kind)
 		directory_row_delete(lfirst(cell));
 	insert_owned(table, kind, true);
 	add_named(table, DIRECTORY_BORROWED, true);
+}
+
+void
+directories_claim(const CleanupTable *table)
+{
+	if (!directories_are_claimed(table))
+		insert_path(table, cleanup_table_path(table, table->options->location), DIRECTORY_OWNED, true);
+}
+
+bool
+directories_are_claimed(const CleanupTable *table)
+{
+	const char *server = GetForeignServer(table->server->oid)->servername;
+	ListCell   *cell;
+
+	if (table->options->location == NULL)
+		return table->is_recorded;
+	foreach(cell, directory_rows_named(directory_ident(table->options)))
+	{
+		const DirectoryRow *row = lfirst(cell);
+
+		if (row->is_visible && directory_is_owned(row) && strcmp(row->server, server) == 0)
+			return true;
+	}
+	return false;
 }
 
 void

@@ -92,6 +92,12 @@ extern void directories_add_path(CleanupTable *table, const char *path, Director
 /* Completes or replaces the record of a table that a foreign table has just mapped. */
 extern void directories_map(CleanupTable *table);
 
+/* Records that a managed table that is addressed by its location belongs to this database. */
+extern void directories_claim(const CleanupTable *table);
+
+/* Has this database recorded the table as its own?  A schema-only dump does not. */
+extern bool directories_are_claimed(const CleanupTable *table);
+
 /* Moves the record of a catalog entry to a new name, or deletes it if to is NULL. */
 extern void directories_rename(const LakeServerOptions *server, TableIdent from,
 							   const TableIdent *to);

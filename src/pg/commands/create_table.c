@@ -26,6 +26,8 @@
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 
+#include "base/random.h"
+#include "catalogs/file_catalog.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -67,6 +69,7 @@ typedef struct CreateRequest
 	Oid			role;			/* must be allowed to map the server's tables */
 	bool		create_if_missing;
 	bool		must_be_new;	/* is an existing lake table an error? */
+	bool		is_placed;		/* did we choose the option "location"? */
 	bool		has_options;	/* was any option below specified? */
 	const char *partition_by;
 	const char *sort_by;
@@ -81,6 +84,8 @@ static const char *const creation_options[] = {
 	"create_if_missing", "partition_by", "sort_by", "location",
 	"format_version", "properties"
 };
+
+static const KeyValue maintained[] = {{"lakefdw.maintenance.enabled", "true"}, {NULL}};
 
 /* See create_table_require_new(). */
 static const RangeVar *required_new = NULL;
@@ -300,6 +305,7 @@ begin_creation(Relation rel, const CreateRequest *request, const LakeTableOption
 
 	file->catalog = options->location == NULL ? registry_open_server(server_oid, file->store) :
 		registry_open_entry(server_oid, file->store, options_ident(options));
+	file->commit.is_private = request->is_placed;
 	file->commit.ident.name_space = pstrdup(options->name_space);
 	file->commit.ident.name = pstrdup(options->table);
 	MemoryContextSwitchTo(caller);
@@ -450,6 +456,8 @@ create_new_table(Relation rel, const CreateRequest *request,
 	 */
 	if (options->location == NULL)
 		add_recorded_types(&creation, RelationGetDescr(rel));
+	else if (options->is_managed)
+		add_catalog_defaults(&creation, maintained);
 	add_catalog_defaults(&creation, file->catalog->table_defaults);
 	if (options->mirror != NULL)
 		add_mirror_defaults(&creation, file->catalog->table_defaults);
@@ -571,13 +579,48 @@ check_catalog(Oid relid, const CreateRequest *request,
 				errdetail("The table's namespace and name determine its location."));
 }
 
+/*
+ * Returns a directory for a managed table that is its own catalog.  The files of a dropped
+ * table remain for a while, so the name must be unique.
+ */
+static const char *
+choose_location(Oid relid)
+{
+	LakeArena  *arena = lake_current_arena();
+	LakeServerOptions server;
+	char		uuid[37];
+
+	options_get_server(GetForeignServerIdByRelId(relid), &server);
+	if (server.warehouse == NULL || catalog_has(registry_catalog(&server, NULL, NULL),
+												CATALOG_WRITES_METADATA))
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errmsg("cannot create a lake table on a server without a warehouse directory"),
+				errhint("Set the table's location option."));
+	random_uuid(uuid);
+	return name_from_lake(psprintf("%s-%s",
+								   catalog_default_location(arena, server.warehouse,
+															name_to_lake(get_namespace_name(get_rel_namespace(relid))),
+															name_to_lake(get_rel_name(relid))),
+								   strrchr(uuid, '-') + 1));
+}
+
 /* Replaces the creation options by the defaults of the others, and parses the result. */
 static void
-store_options(const CreateRequest *request, LakeTableOptions *options)
+store_options(CreateRequest *request, LakeTableOptions *options)
 {
 	Oid			relid = request->relid;
 	List	   *stored = without_creation_options(GetForeignTable(relid)->options);
 
+	request->is_placed = ddl_get_option(stored, "format") != NULL &&
+		ddl_get_option(stored, "location") == NULL;
+	if (request->is_placed &&
+		(!request->create_if_missing || strcmp(ddl_get_option(stored, "managed"), "true") != 0))
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
+				errmsg("option \"format\" requires option \"location\""));
+	if (request->is_placed)
+		stored = ddl_with_option(stored, "location", choose_location(relid));
 	options_parse_table(stored, options);
 	if (options_path(options) == NULL && ddl_get_option(stored, "namespace") == NULL)
 		stored = ddl_with_option(stored, "namespace", get_namespace_name(get_rel_namespace(relid)));
@@ -606,7 +649,7 @@ store_options(const CreateRequest *request, LakeTableOptions *options)
 static Oid
 creating_role(Relation rel, const LakeServerOptions *server, const LakeTableOptions *options)
 {
-	bool		is_own = options->is_managed &&
+	bool		is_own = options->is_managed && options->location == NULL &&
 		strcmp(name_from_lake(options->table), RelationGetRelationName(rel)) == 0 &&
 		strcmp(name_from_lake(options->name_space),
 		   get_namespace_name(RelationGetNamespace(rel))) == 0;
@@ -642,10 +685,10 @@ create_lake_table(Oid relid)
 	check_catalog(relid, &request, &server, &options);
 	rel = table_open(relid, NoLock);
 	request.must_be_new |= options.is_managed;
-	request.role = creating_role(rel, &server, &options);
-	access_check_location(&server, &options, rel->rd_rel->relowner);
+	request.role = request.is_placed ? server.owner : creating_role(rel, &server, &options);
+	access_check_location(&server, &options, request.role);
 	catalog = registry_catalog(&server, &options, lake_server_store(server.oid, request.role));
-	if (request.location != NULL || options.location != NULL)
+	if (request.location != NULL || (options.location != NULL && !request.is_placed))
 		access_check_directory(&server, catalog->store, "option", "location");
 	access_check_properties(&server, catalog->store, catalog->format,
 							request.property_count, request.properties);

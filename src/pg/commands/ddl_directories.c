@@ -23,6 +23,7 @@ typedef struct Mapping
 {
 	Oid			relid;
 	const LakeTable *version;
+	bool		has_version;	/* can it be loaded?  Not during a restore. */
 	LakeServerOptions server;
 	LakeTableOptions options;
 	Catalog    *catalog;
@@ -44,7 +45,8 @@ record_options(void *arg)
 	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
 	if (creating_extension)
 		server->user = relation_owner(mapping->relid);
-	(void) lake_server_store(server->oid, relation_owner(mapping->relid));
+	if (options->location == NULL || !options->is_managed || options->table_uuid == NULL)
+		(void) lake_server_store(server->oid, relation_owner(mapping->relid));
 	access_check_location(server, options, relation_owner(mapping->relid));
 	access_check_table(server, options, relation_owner(mapping->relid));
 	store = lake_store_create(server, options);
@@ -57,6 +59,8 @@ record_options(void *arg)
 												  file_pattern_root(lake_current_arena(),
 																	options_path(options))),
 							 DIRECTORY_READ);
+	if (options->is_managed && options->location != NULL && mapping->has_version)
+		directories_claim(cleanup_table_make(server, options, mapping->catalog, NULL));
 }
 
 /* lake_try callback: records the directories that only the lake table can tell. */
@@ -81,8 +85,8 @@ record_version(void *arg)
 ErrorData *
 directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
 {
-	Mapping		mapping = {relid, version};
 	bool		has_version = version != NULL || may_load;
+	Mapping		mapping = {relid, version, has_version};
 	ErrorData  *error = NULL;
 
 	options_get_table(relid, &mapping.options);

@@ -402,7 +402,12 @@ check_path_options(List *options)
 						   "format", excluded[i]),
 					errdetail("Option \"format\" is for tables that are addressed by their location."));
 	}
-	if (options_find(options, "location") == NULL)
+	if (options_find(options, "managed") != NULL && options_find(options, "path_map") != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				errmsg("options \"%s\" and \"%s\" are mutually exclusive", "managed", "path_map"));
+	if (options_find(options, "location") == NULL &&
+		(options_find(options, "managed") == NULL || options_find(options, "create_if_missing") == NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_DYNAMIC_PARAMETER_VALUE_NEEDED),
 				errmsg("option \"format\" requires option \"location\""));
@@ -422,8 +427,7 @@ options_validate(List *options, Oid catalog)
 		check_table_location(options_find(options, "location"),
 							 options_find(options, "format") == NULL);
 	if (options_find(options, "managed") != NULL &&
-		(options_find(options, "format") != NULL ||
-		 options_find(options, "metadata_location") != NULL))
+		options_find(options, "metadata_location") != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"managed\" is only for tables in a catalog"));

@@ -212,6 +212,16 @@ count_changes(const LakeRelation *relation, int64 since_ms)
 	const SnapshotInfo *info;
 	double		changes = 0;
 
+	/* Such a format reads a file for each snapshot. */
+	if (snapshots->skip_to != NULL)
+	{
+		size_t		count;
+		const SnapshotLogEntry *timeline = table_timeline(scratch, relation->table, relation->store,
+														  &count);
+		const SnapshotLogEntry *entry = timeline_entry_at(timeline, count, since_ms);
+
+		snapshots->skip_to(snapshots, entry == NULL ? 0 : entry->snapshot_id);
+	}
 	while ((info = snapshot_iterator_next(snapshots, scratch)) != NULL)
 	{
 		if (info->timestamp_ms > since_ms && !snapshot_has_operation(info, "replace"))
@@ -374,9 +384,10 @@ static int
 count_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
 	const Expiry *expiry = relation->table->format->cleanup->find_expired(lake_current_arena(),
+																		  relation->store,
 																		  relation->table, rules);
 
-	return expiry->snapshot_count + expiry->ref_count;
+	return expiry->snapshot_count + expiry->ref_count + expiry->unlogged_count;
 }
 
 /* Expiration reads every manifest list, so the worker does it in batches. */
@@ -437,23 +448,11 @@ maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation
 
 /* ---- eligibility ---- */
 
-static bool
-supports_format(const TableFormat *format)
-{
-	return format->cleanup->storage_usage != NULL;
-}
-
-void
-maintenance_require_format(const TableFormat *format, const char *function)
-{
-	format_require(format, supports_format(format), function);
-}
-
 bool
 maintenance_can_commit(const LakeTableOptions *options)
 {
-	return registry_is_writable(options) &&
-		(options->location == NULL || supports_format(registry_format(options->format)));
+	return options_path(options) == NULL ||
+		(options->location != NULL && registry_manages_by_path(options->format));
 }
 
 bool
@@ -469,7 +468,7 @@ maintenance_is_possible(const LakeTableOptions *options)
 bool
 maintenance_is_enabled(const LakeTable *table)
 {
-	const char *value = !supports_format(table->format) ? NULL :
+	const char *value = !format_has_cleanup(table->format) ? NULL :
 		table_property(lake_current_arena(), table, "lakefdw.maintenance.enabled");
 
 	return value != NULL && pg_strcasecmp(value, "true") == 0;

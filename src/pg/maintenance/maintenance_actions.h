@@ -2,8 +2,8 @@
  * What maintenance can do to a table, and when each action is worthwhile.
  *
  * lake.maintain() and lake.table_health() share these rules, so that a
- * recommendation always leads to work.  Tables must pass
- * maintenance_require_format(), and be opened at the head of main.
+ * recommendation always leads to work.  Tables must satisfy format_has_cleanup(),
+ * and be opened at the head of main.
  */
 #ifndef LAKE_MAINTENANCE_ACTIONS_H
 #define LAKE_MAINTENANCE_ACTIONS_H
@@ -48,9 +48,6 @@ extern const MaintenanceAction maintenance_actions[];
 
 /* Would the action's plan() find work for lake.maintain()?  This needs less memory. */
 extern bool maintenance_is_due(const MaintenanceAction *action, const LakeRelation *relation);
-
-/* Raises 0A000, naming the SQL function, unless tables of this format can be maintained. */
-extern void maintenance_require_format(const TableFormat *format, const char *function);
 
 /* Is the table in a catalog, or addressed by its location in a format that we can maintain? */
 extern bool maintenance_can_commit(const LakeTableOptions *options);

@@ -233,7 +233,7 @@ is_covered(const MaintenanceRun *run, const LakeTable *table)
 {
 	if (run->mode != MAINTAIN_NAMED)
 		return maintenance_is_enabled(table);
-	maintenance_require_format(table->format, "lake.maintain()");
+	format_require(table->format, format_has_cleanup(table->format), "lake.maintain()");
 	return true;
 }
 

@@ -164,15 +164,13 @@ static void
 describe_deletions(const LakeRelation *relation, Datum *values, bool *nulls)
 {
 	DeletionStatus status = {relation, .oldest = DT_NOEND};
-	bool		is_in_catalog = options_path(relation->options) == NULL;
+	bool		is_in_catalog = maintenance_can_commit(relation->options);
 	const ErrorData *error;
 
 	if (is_in_catalog && relation->table->uuid != NULL)
 		deletion_queue_visit(relation->table->uuid, count_row, &status);
 	if (is_in_catalog && (error = lake_try(check_deletion, &status)) != NULL)
 		status.blocked_by = error_text(error);
-	if (!format_has_cleanup(relation->table->format))
-		status.blocked_by = "only other engines delete the files of a table in this format";
 	values[HEALTH_QUEUED_FILES] = Int64GetDatum(status.files);
 	values[HEALTH_QUEUED_BYTES] = Int64GetDatum(status.bytes);
 	values[HEALTH_OLDEST_QUEUED] = TimestampTzGetDatum(status.oldest);
@@ -234,7 +232,7 @@ lakefdw_table_health(PG_FUNCTION_ARGS)
 	StorageUsage usage;
 	const char *obstacle;
 
-	maintenance_require_format(table->format, "lake.table_health()");
+	require_cleanup(fcinfo, table->format);
 	if (relation->snapshot != NULL)
 		count_files(relation, counts);
 	usage = table->format->cleanup->storage_usage(arena, relation->store, table, relation->snapshot);

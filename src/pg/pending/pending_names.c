@@ -93,9 +93,9 @@ exchange_names(const NameExchange *exchange)
 static LogName
 make_name(const LakeServerOptions *server, TableIdent ident)
 {
-	LakeTableOptions options = {pstrdup(ident.name_space), pstrdup(ident.name)};
+	const LakeTableOptions *options = registry_entry_options(ident);
 
-	return (LogName) {lake_table_key(server, &options), options_ident(&options)};
+	return (LogName) {lake_table_key(server, options), options_ident(options)};
 }
 
 void

@@ -48,7 +48,7 @@ lakefdw_table_handler(PG_FUNCTION_ARGS)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("cannot use access method \"%s\" in this statement", lake_format()->name),
+			errmsg("cannot use the access method of a lake table in this statement"),
 			is_hook_active ? errhint("Use CREATE TABLE or CREATE TABLE AS.") :
 			errhint("CREATE TABLE and CREATE TABLE AS can use it if lakefdw is in shared_preload_libraries or session_preload_libraries."));
 	PG_RETURN_VOID();
@@ -57,7 +57,9 @@ lakefdw_table_handler(PG_FUNCTION_ARGS)
 static bool
 is_lake_method(const char *name)
 {
-	return strcmp(name != NULL ? name : default_table_access_method, lake_format()->name) == 0;
+	if (name == NULL)
+		name = default_table_access_method;
+	return strcmp(name, lake_format()->name) == 0 || registry_manages_by_path(name);
 }
 
 /* From PostgreSQL 17 on, a partitioned table can have an access method for its partitions. */
@@ -376,12 +378,17 @@ static Oid
 create_managed_table(const UtilityCall *call, CreateStmt *statement)
 {
 	CreateForeignTableStmt *foreign = makeNode(CreateForeignTableStmt);
+	const char *method = method_of(statement);
 	Oid			relid;
 
 	check_clauses(statement);
 	if (statement->partbound != NULL)
 		check_parent(linitial(statement->inhRelations));
 	convert_parameters(foreign, statement->options);
+	if (method == NULL)
+		method = default_table_access_method;
+	if (registry_manages_by_path(method))
+		foreign->options = ddl_with_option(foreign->options, "format", method);
 	foreign->base = *statement;
 	foreign->base.type = T_CreateForeignTableStmt;
 	foreign->base.accessMethod = NULL;
@@ -441,6 +448,7 @@ create_from_query(const UtilityCall *call, CreateTableAsStmt *statement)
 		utility_reject("CREATE TABLE AS EXECUTE", "Specify the query itself.");
 	create->relation = into->rel;
 	create->tableElts = result_columns(query, into->colNames);
+	create->accessMethod = into->accessMethod;
 	create->options = into->options;
 	create->oncommit = into->onCommit;
 	create->tablespacename = into->tableSpaceName;

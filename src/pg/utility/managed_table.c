@@ -18,7 +18,8 @@
  * 4. A copy of the database changes no entry of an external catalog, since that is the original's.
  *
  * 5. An external catalog cannot roll back, so it is changed last, and never by a command that is
- * part of a larger transaction.
+ * part of a larger transaction.  A table that is addressed by its location has no name to change,
+ * and dropping it only queues its files.
  */
 #include "postgres.h"
 
@@ -132,10 +133,12 @@ static const char *
 open_entry(Followed *followed, int capability)
 {
 	const LakeTableOptions *options = &followed->options;
-	Catalog    *catalog = registry_open_server(followed->server->serverid, NULL);
+	Catalog    *catalog = registry_open_entry(followed->server->serverid,
+											  lake_store_create(&followed->server_options, NULL),
+											  options_ident(options));
 
 	followed->catalog = catalog;
-	if (!catalog_has(catalog, capability))
+	if (!catalog_has(catalog, capability | CATALOG_IS_TABLE_LOG))
 		return psprintf("A %s catalog does not support that.", catalog->ops->name);
 	if (!is_transactional(followed) && !catalog_identity_allows_deletion())
 		return "This database might be a copy.";
@@ -151,7 +154,8 @@ open_entry(Followed *followed, int capability)
 
 	/* A schema-only dump has the options, but not the record. */
 	if (!is_transactional(followed) &&
-		!cleanup_table_make(&followed->server_options, options, catalog, followed->table)->is_recorded)
+		!directories_are_claimed(cleanup_table_make(&followed->server_options, options, catalog,
+													followed->table)))
 		return "This database has not recorded its directory.";
 	return NULL;
 }
@@ -191,15 +195,19 @@ report_recovery(const Followed *followed)
 	const char *key = options->primary_key == NULL ? "" :
 		psprintf(", primary_key %s%s", quote_literal_cstr(options->primary_key),
 			 options->enforces_key ? "" : ", enforce_key 'false'");
+	const char *registration = options->location != NULL ? "" :
+		psprintf("SELECT lake.register_table(%s, %s, %s); ",
+				 quote_literal_cstr(followed->server->servername), quote_literal_cstr(name),
+				 quote_literal_cstr(name_from_lake(followed->handle.location)));
 
 	ereport(NOTICE,
 			errmsg("lake table \"%s\" can be recovered until lakefdw.deletion_delay has passed", name),
-			errhint("SELECT lake.register_table(%s, %s, %s); CREATE FOREIGN TABLE %s () SERVER %s OPTIONS (namespace %s, \"table\" %s, schema_changes 'lake', managed 'true'%s);",
-					quote_literal_cstr(followed->server->servername), quote_literal_cstr(name),
-					quote_literal_cstr(name_from_lake(followed->handle.location)),
-					quote_qualified_identifier(followed->schema, followed->name),
+			errhint("%sCREATE FOREIGN TABLE %s () SERVER %s OPTIONS (%s %s, %s %s, schema_changes 'lake', managed 'true'%s);",
+					registration, quote_qualified_identifier(followed->schema, followed->name),
 					quote_identifier(followed->server->servername),
+					options->location != NULL ? "format" : "namespace",
 					quote_literal_cstr(name_from_lake(options->name_space)),
+					options->location != NULL ? "location" : "\"table\"",
 					quote_literal_cstr(name_from_lake(options->table)), key));
 }
 
@@ -212,7 +220,10 @@ drop_transactional(Followed *followed)
 
 	if (error != NULL && error->sqlerrcode != ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE)
 		ReThrowError(error);
-	(void) drop_lake_table(followed->server, ident, false);
+	if (followed->options.location != NULL)
+		directories_rename(&followed->server_options, ident, NULL);
+	else
+		(void) drop_lake_table(followed->server, ident, false);
 	pending_rename(&followed->server_options, ident, NULL);
 	if (error == NULL)
 		report_recovery(followed);
@@ -242,7 +253,7 @@ drop_entry(Followed *followed, const EventTriggerData *trigger)
 		ereport(NOTICE,
 				errmsg("dropping table \"%s\" does not drop its lake table", followed->name),
 				errdetail_internal("%s", obstacle));
-	else if (is_transactional(followed))
+	else if (is_transactional(followed) || followed->options.location != NULL)
 		drop_transactional(followed);
 	else
 	{
@@ -286,6 +297,8 @@ rename_entry(Followed *followed, const EventTriggerData *trigger)
 	if (!is_lake_foreign_table(followed->relid))
 		return;
 	options_parse_identity(GetForeignTable(followed->relid)->options, &followed->options);
+	if (followed->options.location != NULL)
+		return;
 	from = to = options_ident(&followed->options);
 	if (strcmp(name_from_lake(from.name_space), old_schema) == 0)
 		to.name_space = name_to_lake(get_namespace_name(get_rel_namespace(followed->relid)));

@@ -96,12 +96,9 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 												  metadata_cache_open(store, last,
 																	  CurrentMemoryContext));
 	bool		with_contents = table->format->cleanup->allows_deletion(table);
-	const LakeTableOptions options = {
-		.name_space = entry->name_space,
-		.table = entry->name
-	};
-	CleanupTable *dropped = cleanup_table_make(catalog, &options,
-											   registry_catalog(catalog, NULL, store), table);
+	const LakeTableOptions *options = registry_entry_options(*entry);
+	CleanupTable *dropped = cleanup_table_make(catalog, options,
+											   registry_catalog(catalog, options, store), table);
 	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
 	Purge		purge = {deletion_queue_begin(dropped)};
 	size_t		missing;

@@ -14,6 +14,9 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 
+#include "base/bytes_map.h"
+#include "base/text.h"
+#include "io/location.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
@@ -53,6 +56,7 @@ typedef struct Expiration
 	CleanupTable *table;
 	LakeArena  *scratch;
 	DeletionQueue *queue;		/* NULL in a dry run */
+	BytesMap	queued;			/* names of log files that are already waiting */
 	int64		counts[TABLE_FILE_KINDS];
 } Expiration;
 
@@ -152,6 +156,7 @@ static const Expiry *
 find_expired(const LakeRelation *relation, const ExpiryRules *rules)
 {
 	const Expiry *expiry = relation->table->format->cleanup->find_expired(lake_current_arena(),
+																		  relation->store,
 																		  relation->table, rules);
 
 	if (expiry->needed_by != NULL)
@@ -215,6 +220,8 @@ queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 	Expiration *expiration = arg;
 	const CleanupTable *table = expiration->table;
 
+	if (bytes_map_find(&expiration->queued, text_as_bytes(location_name(location))) != NULL)
+		return;
 	if (expiration->queue != NULL)
 	{
 		expiration->counts[kind] += deletion_queue_add(expiration->queue, kind, location, size);
@@ -224,6 +231,18 @@ queue_file(void *arg, TableFileKind kind, const char *location, int64 size)
 	if (cleanup_table_find(table, lake_store_canonical(table->catalog->store, expiration->scratch,
 													   location)) != NULL)
 		expiration->counts[kind]++;
+}
+
+/* QueueVisitor.  Queuing a file again would restart its delay. */
+static void
+note_queued(void *arg, const QueuedFile *file)
+{
+	Expiration *expiration = arg;
+	const char *name = location_name(file->path);
+
+	if (file->is_in_log && cleanup_table_find(expiration->table, file->path) != NULL &&
+		bytes_map_find(&expiration->queued, text_as_bytes(name)) == NULL)
+		bytes_map_add(&expiration->queued, text_as_bytes(pstrdup(name)), expiration);
 }
 
 /* Counts and queues the files that only the expired snapshots reference. */
@@ -237,6 +256,9 @@ queue_files(Expiration *expiration, const Expiry *expiry)
 	progress_phase("reading manifests");
 	expiration->table = cleanup_table_of(relation);
 	expiration->scratch = lake_arena_create(arena, "lake file path");
+	bytes_map_init(&expiration->queued, arena);
+	if (expiry->first_logged > 0)
+		deletion_queue_visit(relation->table->uuid, note_queued, expiration);
 	if (!expiration->is_dry_run)
 		expiration->queue = deletion_queue_begin(expiration->table);
 	relation->table->format->cleanup->visit_expired(arena, relation->store, relation->table, expiry,
@@ -260,13 +282,17 @@ expire(Expiration *expiration, const ExpiryRules *rules)
 
 	check_table(expiration->relation);
 	expiry = find_expired(expiration->relation, rules);
-	if (expiry->snapshot_count > 0 && !expiration->relation->store->is_managed)
+	if (expiry->snapshot_count + expiry->unlogged_count > 0 &&
+		!expiration->relation->store->is_managed)
 		queue_files(expiration, expiry);
 	change.expired_count = expiry->snapshot_count;
 	change.expired = expiry->snapshots;
 	change.dropped_count = expiry->ref_count;
 	change.dropped = expiry->refs;
-	if (!expiration->is_dry_run && expiry->snapshot_count + expiry->ref_count > 0)
+	change.first_kept = expiry->first_kept;
+	change.first_logged = expiry->first_logged;
+	if (!expiration->is_dry_run &&
+		expiry->snapshot_count + expiry->ref_count + expiry->unlogged_count > 0)
 		(void) history_change_add(expiration->relation, &change, NULL);
 	return expiry;
 }
