@@ -35,25 +35,24 @@ struct AvroWriter
 	LakeBuffer	framed;			/* file header or complete block to write */
 };
 
-/* Appends a zigzag-encoded varint. */
-static void
-put_long(LakeBuffer *out, int64_t value)
+void
+avro_put_long(LakeBuffer *out, int64_t value)
 {
 	buffer_append_varint(out,
 						 (uint64_t) value << 1 ^ (value < 0 ? UINT64_MAX : 0));
 }
 
-static void
-put_bytes(LakeBuffer *out, const void *data, size_t len)
+void
+avro_put_bytes(LakeBuffer *out, const void *data, size_t len)
 {
-	put_long(out, (int64_t) len);
+	avro_put_long(out, (int64_t) len);
 	buffer_append(out, data, len);
 }
 
-static void
-put_text(LakeBuffer *out, const char *text)
+void
+avro_put_text(LakeBuffer *out, const char *text)
 {
-	put_bytes(out, text, strlen(text));
+	avro_put_bytes(out, text, strlen(text));
 }
 
 static void
@@ -63,17 +62,17 @@ write_header(AvroWriter *writer, const char *schema,
 	LakeBuffer *out = &writer->framed;
 
 	buffer_append(out, "Obj\x01", 4);
-	put_long(out, header_count + 2);
-	put_text(out, "avro.schema");
-	put_text(out, schema);
-	put_text(out, "avro.codec");
-	put_text(out, codec_avro_name(writer->codec));
+	avro_put_long(out, header_count + 2);
+	avro_put_text(out, "avro.schema");
+	avro_put_text(out, schema);
+	avro_put_text(out, "avro.codec");
+	avro_put_text(out, codec_avro_name(writer->codec));
 	for (int i = 0; i < header_count; i++)
 	{
-		put_text(out, header[i].key);
-		put_text(out, header[i].value);
+		avro_put_text(out, header[i].key);
+		avro_put_text(out, header[i].value);
 	}
-	put_long(out, 0);
+	avro_put_long(out, 0);
 	buffer_append(out, writer->sync, SYNC_SIZE);
 	lake_output_write(writer->output, out->data, out->len);
 }
@@ -105,7 +104,7 @@ avro_writer_create(LakeArena *arena, OutputFile *output, const char *schema,
 void
 avro_write_long(AvroWriter *writer, int64_t value)
 {
-	put_long(&writer->block, value);
+	avro_put_long(&writer->block, value);
 }
 
 void
@@ -129,7 +128,7 @@ avro_write_double(AvroWriter *writer, double value)
 void
 avro_write_bytes(AvroWriter *writer, LakeBytes value)
 {
-	put_bytes(&writer->block, value.data, value.len);
+	avro_put_bytes(&writer->block, value.data, value.len);
 }
 
 void
@@ -141,7 +140,7 @@ avro_write_fixed(AvroWriter *writer, LakeBytes value)
 void
 avro_write_branch(AvroWriter *writer, int branch)
 {
-	put_long(&writer->block, branch);
+	avro_put_long(&writer->block, branch);
 }
 
 void
@@ -149,13 +148,13 @@ avro_write_array_begin(AvroWriter *writer, size_t count)
 {
 	/* An empty array consists of just the terminating zero count. */
 	if (count > 0)
-		put_long(&writer->block, (int64_t) count);
+		avro_put_long(&writer->block, (int64_t) count);
 }
 
 void
 avro_write_array_end(AvroWriter *writer)
 {
-	put_long(&writer->block, 0);
+	avro_put_long(&writer->block, 0);
 }
 
 /* ---- blocks ---- */
@@ -171,8 +170,8 @@ write_block(AvroWriter *writer)
 	codec_compress_append(writer->context, writer->codec, writer->level,
 						  writer->block.data, writer->block.len, compressed);
 	out->len = 0;
-	put_long(out, (int64_t) writer->records);
-	put_bytes(out, compressed->data, compressed->len);
+	avro_put_long(out, (int64_t) writer->records);
+	avro_put_bytes(out, compressed->data, compressed->len);
 	buffer_append(out, writer->sync, SYNC_SIZE);
 	lake_output_write(writer->output, out->data, out->len);
 	writer->records = 0;

@@ -5,6 +5,7 @@
 #ifndef LAKE_AVRO_WRITER_H
 #define LAKE_AVRO_WRITER_H
 
+#include "base/bytes.h"
 #include "codec/codec.h"
 #include "io/store.h"
 
@@ -62,5 +63,14 @@ extern void avro_writer_end_record(AvroWriter *writer);
 
 /* Writes the last block. The caller must still finish the output. */
 extern void avro_writer_finish(AvroWriter *writer);
+
+/* Appends an int, a long or a union's branch to a datum outside any container. */
+extern void avro_put_long(LakeBuffer *out, int64_t value);
+
+/* Likewise for a bytes or string value. */
+extern void avro_put_bytes(LakeBuffer *out, const void *data, size_t len);
+
+/* Likewise for a C string. */
+extern void avro_put_text(LakeBuffer *out, const char *text);
 
 #endif							/* LAKE_AVRO_WRITER_H */

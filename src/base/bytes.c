@@ -146,3 +146,10 @@ buffer_cstring(LakeBuffer *buffer)
 	buffer->data[buffer->len] = '\0';
 	return (char *) buffer->data;
 }
+
+void
+buffer_append_big_endian(LakeBuffer *out, uint64_t value, size_t width)
+{
+	value = __builtin_bswap64(value);
+	buffer_append(out, (const uint8_t *) &value + sizeof value - width, width);
+}

@@ -129,4 +129,7 @@ extern int64_t cursor_zigzag(ByteCursor *cursor);
 /* Appends an unsigned LEB128 varint. */
 extern void buffer_append_varint(LakeBuffer *out, uint64_t value);
 
+/* Appends the lowest width (1 to 8) bytes of value, in big-endian order. */
+extern void buffer_append_big_endian(LakeBuffer *out, uint64_t value, size_t width);
+
 #endif							/* LAKE_BYTES_H */

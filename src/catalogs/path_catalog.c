@@ -14,6 +14,16 @@ typedef struct PathCatalog
 	const char *location;
 } PathCatalog;
 
+void
+path_catalog_throw_missing(Catalog *catalog, LakeArena *arena, const char *location)
+{
+	const char *hint = table_root_mismatch_hint(arena, catalog->store, location,
+												catalog->format->name);
+
+	lake_throw_hint(LAKE_ERROR_NO_TABLE, hint != NULL ? hint : "Check the option \"location\".",
+					"no table of format \"%s\" exists at \"%s\"", catalog->format->name, location);
+}
+
 static bool
 path_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snapshot,
 				TableHandle *handle)
@@ -24,14 +34,7 @@ path_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snap
 	(void) snapshot;
 	*handle = (TableHandle) {.format = catalog->format};
 	if (!path->locate(arena, catalog->store, path->location, handle))
-	{
-		const char *hint = table_root_mismatch_hint(arena, catalog->store, path->location,
-													catalog->format->name);
-
-		lake_throw_hint(LAKE_ERROR_NO_TABLE, hint != NULL ? hint : "Check the option \"location\".",
-						"no table of format \"%s\" exists at \"%s\"",
-						catalog->format->name, path->location);
-	}
+		path_catalog_throw_missing(catalog, arena, path->location);
 	return true;
 }
 

@@ -21,4 +21,8 @@ extern Catalog *path_catalog_create(LakeArena *arena, ObjectStore *store,
 									const TableFormat *format, TableLocator locate,
 									const char *location);
 
+/* Throws that error for any catalog of one table. */
+extern _Noreturn void path_catalog_throw_missing(Catalog *catalog, LakeArena *arena,
+												 const char *location);
+
 #endif							/* LAKE_PATH_CATALOG_H */

@@ -181,13 +181,27 @@ read_version(LakeArena *arena, HudiConfig *config)
 static bool
 has_key_generator(LakeArena *arena, const HudiConfig *config, const char *name)
 {
-	const char *generator = get(config, "hoodie.table.keygenerator.class",
-								get(config, "hoodie.table.keygenerator.type", ""));
+	const char *generator = config->key_generator_name;
 
 	return text_equal_ignore_case(generator, name) ||
 		text_equal_ignore_case(generator, lake_printf(arena, "%s_AVRO", name)) ||
 		strcmp(generator, lake_printf(arena, KEYGEN_PACKAGE "%sKeyGenerator", name)) == 0 ||
 		strcmp(generator, lake_printf(arena, KEYGEN_PACKAGE "%sAvroKeyGenerator", name)) == 0;
+}
+
+static void
+read_key_generator(LakeArena *arena, HudiConfig *config)
+{
+	config->key_fields = split_names(arena, get(config, "hoodie.table.recordkey.fields", ""));
+	config->key_generator_name = get(config, "hoodie.table.keygenerator.class",
+									 get(config, "hoodie.table.keygenerator.type", ""));
+	if (has_key_generator(arena, config, "Simple"))
+		config->key_generator = HUDI_KEYS_SIMPLE;
+	else if (has_key_generator(arena, config, "Complex"))
+		config->key_generator = HUDI_KEYS_COMPLEX;
+	else if (has_key_generator(arena, config, "Nonpartitioned") ||
+			 has_key_generator(arena, config, "NON_PARTITION"))
+		config->key_generator = HUDI_KEYS_UNPARTITIONED;
 }
 
 /*
@@ -199,8 +213,8 @@ static void
 read_partitioning(LakeArena *arena, HudiConfig *config)
 {
 	HudiNames	fields = split_names(arena, get(config, "hoodie.table.partition.fields", ""));
-	bool		is_plain = has_key_generator(arena, config, "Simple") ||
-		has_key_generator(arena, config, "Complex");
+	bool		is_plain = config->key_generator == HUDI_KEYS_SIMPLE ||
+		config->key_generator == HUDI_KEYS_COMPLEX;
 
 	config->is_hive_style = is_true(config, "hoodie.datasource.write.hive_style_partitioning");
 	config->is_url_encoded = is_true(config, "hoodie.datasource.write.partitionpath.urlencode");
@@ -255,11 +269,12 @@ read_merge_rule(LakeArena *arena, HudiConfig *config)
 								   EVENT_TIME_STRATEGY));
 	const char *mode = merge_mode(config, payload, strategy);
 	const char *partial = get(config, "hoodie.table.partial.update.mode", "NONE");
+	const char *ordering = get(config, "hoodie.table.ordering.fields",
+							   get(config, "hoodie.table.precombine.field", ""));
 
+	config->precombine_fields = split_names(arena, ordering);
 	if (strcmp(mode, "EVENT_TIME_ORDERING") == 0)
-		config->ordering_fields = split_names(arena, get(config, "hoodie.table.ordering.fields",
-														 get(config,
-															 "hoodie.table.precombine.field", "")));
+		config->ordering_fields = config->precombine_fields;
 	else if (strcmp(mode, "COMMIT_TIME_ORDERING") != 0)
 		config->custom_merge = lake_printf(arena, "merge mode %s (payload class %s, strategy %s)",
 										   mode,
@@ -287,7 +302,7 @@ hudi_config_parse(LakeArena *arena, const char *text)
 	require_value(config, "hoodie.bootstrap.base.path", "");
 	config->has_meta_fields = !text_equal_ignore_case(get(config, "hoodie.populate.meta.fields",
 														  ""), "false");
-	config->key_fields = split_names(arena, get(config, "hoodie.table.recordkey.fields", ""));
+	read_key_generator(arena, config);
 	read_partitioning(arena, config);
 	read_merge_rule(arena, config);
 	return config;

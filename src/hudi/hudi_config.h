@@ -12,6 +12,14 @@ typedef struct HudiNames
 	const char **names;
 } HudiNames;
 
+typedef enum HudiKeyGenerator
+{
+	HUDI_KEYS_OTHER,
+	HUDI_KEYS_SIMPLE,
+	HUDI_KEYS_COMPLEX,
+	HUDI_KEYS_UNPARTITIONED
+} HudiKeyGenerator;
+
 typedef struct HudiConfig
 {
 	Properties *properties;
@@ -22,7 +30,10 @@ typedef struct HudiConfig
 	bool		has_completion_times;	/* timeline layout 2? */
 	bool		is_merge_on_read;
 	bool		has_meta_fields;	/* do rows store _hoodie_record_key etc.? */
+	HudiKeyGenerator key_generator;
+	const char *key_generator_name; /* its class or type; can be empty */
 	HudiNames	key_fields;
+	HudiNames	precombine_fields;	/* as configured, in any merge mode */
 	HudiNames	ordering_fields;	/* none under commit-time ordering */
 	HudiNames	partition_fields;	/* none for other key generators */
 	bool	   *shows_value;	/* does a field's directory have it unchanged? */

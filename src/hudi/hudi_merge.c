@@ -255,7 +255,8 @@ add_base_record(void *arg, const HudiRecord *record)
 }
 
 static void
-read_keys(Merge *merge, const HudiKeyColumns *columns, int number)
+read_keys(Merge *merge, const HudiKeyColumns *columns, int number, HudiRecordVisitor visit,
+		  void *arg)
 {
 	LakeArena  *scratch = lake_arena_create(merge->arena, "Hudi keys");
 	Part	   *part = part_at(merge, number);
@@ -271,12 +272,11 @@ read_keys(Merge *merge, const HudiKeyColumns *columns, int number)
 
 		hudi_keys_read_deletes(scratch, columns,
 			lake_file_read_all(content, scratch, HUDI_MAX_LOG_ITEM_BYTES),
-							   add_log_record, merge);
+							   visit, arg);
 	}
 	else
 		hudi_keys_read_rows(scratch, columns, open_part(merge, scratch, part, columns->mapping),
-			part->block.is_partial,
-							part->file->is_log ? add_log_record : add_base_record, merge);
+							part->block.is_partial, visit, arg);
 	lake_context_pop(&context);
 	lake_arena_destroy(scratch);
 }
@@ -296,9 +296,9 @@ find_obsolete_rows(Merge *merge, size_t memory)
 	merge->resolver = hudi_resolver_create(scratch, memory, merge->obsolete, hudi_assembler_add,
 		merge->assembler);
 	for (int i = slice->base != NULL; i < part_count(merge); i++)
-		read_keys(merge, columns, i);
+		read_keys(merge, columns, i, add_log_record, merge);
 	if (slice->base != NULL)
-		read_keys(merge, columns, 0);
+		read_keys(merge, columns, 0, add_base_record, merge);
 	hudi_resolver_finish(merge->resolver);
 	lake_arena_destroy(scratch);
 }
@@ -410,7 +410,8 @@ count_rows(const TaskMerger *merger, LakeArena *arena, ObjectStore *store)
 }
 
 const TaskMerger *
-hudi_merger_create(LakeArena *arena, const HudiSlice *slice, const NameMapping *mapping)
+hudi_merger_create(LakeArena *arena, const HudiSlice *slice, const char *path,
+				   const NameMapping *mapping)
 {
 	SliceMerger *merger = lake_alloc(arena, sizeof *merger);
 
@@ -419,6 +420,19 @@ hudi_merger_create(LakeArena *arena, const HudiSlice *slice, const NameMapping *
 			"Compact the table, or set the option \"read_optimized\".",
 						"merging Hudi log files with %s is not supported",
 							slice->table->config->custom_merge);
-	*merger = (SliceMerger) {{open_parts, count_rows}, *slice, mapping};
+	*merger = (SliceMerger) {{open_parts, count_rows, path}, *slice, mapping};
 	return &merger->base;
+}
+
+void
+hudi_merger_read_logs(LakeArena *arena, ObjectStore *store, const TaskMerger *merger,
+					  HudiRecordVisitor visit, void *arg)
+{
+	Merge	   *merge = find_parts(arena, store, merger);
+	const HudiSlice *slice = merge->slice;
+	const HudiKeyColumns *columns = hudi_key_columns(arena, slice->table->config,
+													 slice->snapshot->schema);
+
+	for (int i = slice->base != NULL; i < part_count(merge); i++)
+		read_keys(merge, columns, i, visit, arg);
 }

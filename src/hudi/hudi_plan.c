@@ -74,6 +74,57 @@ file_task(const SliceScan *scan, const HudiFile *file)
 	};
 }
 
+/*
+ * Returns a number that changes with each commit to the slice's logs.  Before table version
+ * 8, a slice also lists logs that are not committed, and a commit can append to a log.
+ */
+static uint64_t
+log_version(const HudiSlice *slice)
+{
+	int			order = slice->snapshot->commit->order;
+	uint64_t	version = 0;
+
+	for (int i = 0; i < slice->log_count; i++)
+	{
+		uint64_t	end = 0;
+
+		for (const HudiAppend *append = slice->logs[i]->appends; append != NULL; append = append->next)
+			end = append->order <= order && append->end > end ? append->end : end;
+		version += end + (slice->logs[i]->recorded_at <= order);
+	}
+	return version;
+}
+
+/* The slice must have a file. */
+static ScanTask
+slice_task(const SliceScan *scan)
+{
+	const HudiSlice *slice = &scan->slice;
+	ScanTask	task = file_task(scan, slice->base != NULL ? slice->base : slice->logs[0]);
+	uint64_t	version = log_version(slice);
+
+	if (slice->log_count > 0)
+		task.merger = hudi_merger_create(scan->arena, slice, task.path, task.name_mapping);
+	if (version > 0)
+		task.path = lake_printf(scan->arena, "%s#%llu", task.path, (unsigned long long) version);
+	return task;
+}
+
+const HudiSliceTask *
+hudi_plan_slices(LakeArena *arena, const HudiTable *table, size_t *count)
+{
+	SliceScan	scan = begin_slices(arena, &table->base, table->base.current_snapshot);
+	LAKE_ARRAY(HudiSliceTask) slices = {.arena = arena};
+
+	while (next_slice(&scan))
+	{
+		if (scan.slice.base != NULL || scan.slice.log_count > 0)
+			lake_array_append(&slices, (HudiSliceTask) {scan.slice, slice_task(&scan)});
+	}
+	*count = slices.count;
+	return slices.items;
+}
+
 static void
 add_bytes(int64_t *sum, int64_t bytes)
 {
@@ -97,18 +148,13 @@ plan_slices(LakeArena *arena, const LakeTable *table, const LakeSnapshot *snapsh
 	lake_array_init(&tasks, arena);
 	for (; next_slice(&scan); plan->files_total++)
 	{
-		ScanTask	task;
-
 		if (predicate != NULL &&
 			!predicate_may_match(predicate, hudi_partition_bounds, &scan.partition))
 			continue;
 		if (except != NULL && hudi_slice_is_shared(arena, slice, (const HudiSnapshot *) except))
 			continue;
 		hudi_slice_check(arena, slice);
-		task = file_task(&scan, slice->base != NULL ? slice->base : slice->logs[0]);
-		if (slice->log_count > 0)
-			task.merger = hudi_merger_create(arena, slice, task.name_mapping);
-		lake_array_append(&tasks, task);
+		lake_array_append(&tasks, slice_task(&scan));
 		plan->task_count++;
 		plan->delete_files += slice->log_count;
 		add_bytes(&plan->bytes_planned, slice->base == NULL ? 0 : slice->base->size);

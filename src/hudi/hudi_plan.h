@@ -4,6 +4,7 @@
 #ifndef LAKE_HUDI_PLAN_H
 #define LAKE_HUDI_PLAN_H
 
+#include "hudi/hudi_slice.h"
 #include "table/history.h"
 
 /*
@@ -12,6 +13,20 @@
  */
 extern const ScanPlan *hudi_plan(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 								 const LakeSnapshot *snapshot, PlanRequest *request);
+
+/* A file slice, and the task that hudi_plan() returns for it */
+typedef struct HudiSliceTask
+{
+	HudiSlice	slice;
+	ScanTask	task;
+} HudiSliceTask;
+
+/*
+ * Returns the *count slices of the current snapshot, in arena.  Call hudi_slice_check() before
+ * reading one.  Throws the errors of hudi_merger_create().
+ */
+extern const HudiSliceTask *hudi_plan_slices(LakeArena *arena, const HudiTable *table,
+											 size_t *count);
 
 /*
  * HistoryOps.plan_changes.  A file group that has changed appears as the removal of its old

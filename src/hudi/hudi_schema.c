@@ -10,12 +10,10 @@
 #include "hudi/hudi_schema.h"
 #include "parquet/format/parquet_schema.h"
 
-static const char *const meta_fields[] = {
+static const char *const meta_fields[HUDI_META_COUNT] = {
 	"_hoodie_commit_time", "_hoodie_commit_seqno", HUDI_KEY_COLUMN, "_hoodie_partition_path",
 	"_hoodie_file_name"
 };
-
-#define META_FIELD_COUNT ((int) (sizeof meta_fields / sizeof meta_fields[0]))
 
 void
 hudi_schemas_init(HudiSchemas *schemas, LakeArena *arena, const HudiConfig *config)
@@ -108,7 +106,7 @@ static void
 add_column(HudiSchemas *schemas, LakeSchema *schema, const ParquetField *source)
 {
 	/* Some writers include the meta fields in the schema. */
-	for (int i = 0; i < META_FIELD_COUNT && i < schema->field_count; i++)
+	for (int i = 0; i < HUDI_META_COUNT && i < schema->field_count; i++)
 	{
 		if (strcmp(schema->fields[i].name, source->name) == 0)
 			return;
@@ -132,10 +130,13 @@ hudi_schemas_add(HudiSchemas *schemas, const char *text)
 	schema = &result->schema;
 	schema->id = (int32_t) schemas->by_text.count;
 	schema->fields = lake_alloc_array(arena,
-									  (size_t) (META_FIELD_COUNT + result->declared->child_count + partitions->count),
+									  (size_t) (HUDI_META_COUNT + result->declared->child_count + partitions->count),
 									  sizeof(LakeField));
-	for (int i = 0; schemas->config->has_meta_fields && i < META_FIELD_COUNT; i++)
+	for (int i = 0; schemas->config->has_meta_fields && i < HUDI_META_COUNT; i++)
+	{
 		add_column(schemas, schema, &(ParquetField) {.name = meta_fields[i], .logical = PARQUET_LOGICAL_STRING});
+		schema->fields[i].is_generated = true;
+	}
 	for (int i = 0; i < result->declared->child_count; i++)
 		add_column(schemas, schema, result->declared->children[i]);
 
@@ -148,6 +149,7 @@ hudi_schemas_add(HudiSchemas *schemas, const char *text)
 	lake_schema_index(arena, schema);
 	result->mapping = mapping = name_mapping_create(arena, schema->fields, schema->field_count);
 	mapping->overrides_ids = mapping->ignores_case = true;
-	bytes_map_add(&schemas->by_text, text_as_bytes(lake_strdup(arena, text)), result);
+	result->text = lake_strdup(arena, text);
+	bytes_map_add(&schemas->by_text, text_as_bytes(result->text), result);
 	return result;
 }

@@ -11,10 +11,22 @@
 
 #define HUDI_KEY_COLUMN "_hoodie_record_key"
 
+/* The positions of the meta fields, with which a schema begins if the table has them */
+enum
+{
+	HUDI_META_COMMIT_TIME,
+	HUDI_META_SEQUENCE,
+	HUDI_META_KEY,
+	HUDI_META_PARTITION,
+	HUDI_META_FILE,
+	HUDI_META_COUNT
+};
+
 typedef struct HudiSchema
 {
 	LakeSchema	schema;
 	const NameMapping *mapping;
+	const char *text;			/* in Avro's JSON */
 	const ParquetField *declared;	/* as Avro declares it */
 } HudiSchema;
 

@@ -23,10 +23,29 @@ typedef struct HudiSnapshot
 	HudiWrite	written;		/* sums over those files */
 } HudiSnapshot;
 
+typedef enum HudiLockProvider
+{
+	HUDI_LOCK_UNKNOWN,			/* the table cannot be written */
+	HUDI_LOCK_NONE,
+	HUDI_LOCK_FILESYSTEM,
+	HUDI_LOCK_STORAGE
+} HudiLockProvider;
+
+/* How a table is accessed.  Its files do not record this. */
+typedef struct HudiOptions
+{
+	bool		read_optimized; /* ignore log files? */
+	HudiLockProvider lock_provider;
+	const char *lock_path;		/* a directory without newlines, or NULL */
+	bool		has_zone;		/* is the other writers' time zone known? */
+	int			zone_offset;	/* its current seconds east of UTC */
+} HudiOptions;
+
 typedef struct HudiTable
 {
 	LakeTable	base;
 	const HudiConfig *config;
+	HudiOptions options;
 	bool		reads_logs;
 	const HudiTimeline *timeline;
 	HudiSnapshot *snapshots;	/* one for each commit of the timeline */
@@ -35,13 +54,9 @@ typedef struct HudiTable
 	LakePartitionSpec spec;		/* the columns whose values directories show */
 } HudiTable;
 
-/*
- * Like a TableLocator.  If read_optimized is set, the table will ignore log
- * files.  Throws the errors of hudi_config_parse().
- */
+/* Like a TableLocator.  The handle includes options.  Throws like hudi_config_parse(). */
 extern bool hudi_locate(LakeArena *arena, ObjectStore *store, const char *location,
-						bool read_optimized,
-						TableHandle *handle);
+						const HudiOptions *options, TableHandle *handle);
 
 /*
  * TableFormat.open for a result of hudi_locate().  Lists the table's files and

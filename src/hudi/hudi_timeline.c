@@ -44,6 +44,19 @@ hudi_instant_time(int64_t instant)
 		time / 100000 % 100 * 60000 + time % 100000;
 }
 
+int64_t
+hudi_instant_at(int64_t time_ms)
+{
+	int64_t		time = (time_ms % 86400000 + 86400000) % 86400000;
+	int64_t		year;
+	int			month;
+	int			day;
+
+	text_civil_from_days((time_ms - time) / 86400000, &year, &month, &day);
+	return (year * 10000 + month * 100 + day) * 1000000000 + time / 3600000 * 10000000 +
+		time / 60000 % 60 * 100000 + time % 60000;
+}
+
 static bool
 is_commit(const HudiAction *action)
 {

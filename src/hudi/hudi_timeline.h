@@ -50,6 +50,9 @@ extern int64_t hudi_instant_parse(const char *text, size_t len);
 /* Converts an instant to milliseconds since 1970, assuming that it is in UTC. */
 extern int64_t hudi_instant_time(int64_t instant);
 
+/* The inverse of hudi_instant_time(), for the years 1000 to 9999. */
+extern int64_t hudi_instant_at(int64_t time_ms);
+
 /*
  * Builds a timeline in arena from the listing of its directory, ignoring other
  * files.  Throws CORRUPT if two commits have the same instant.

@@ -238,6 +238,17 @@ typedef struct ObjectStoreOps
 						bool if_absent, StoreError *error);
 
 	/*
+	 * Optional: like put, but return PUT_EXISTS unless the object exists and
+	 * contains expected.  The comparison is atomic with respect to other
+	 * calls of replace.  After a retry, PUT_EXISTS can also mean that the
+	 * first attempt has succeeded.  can_replace, unless it is NULL, tells
+	 * whether the backend's service supports this.
+	 */
+	PutResult	(*replace) (StoreBackend *backend, const char *path, LakeBytes expected,
+							LakeBytes bytes, StoreError *error);
+	bool		(*can_replace) (const StoreBackend *backend);
+
+	/*
 	 * Optional: throw UNSUPPORTED if put would ignore if_absent.  path is an
 	 * existing file that contains bytes, and may be written again.
 	 */
@@ -255,12 +266,13 @@ typedef struct ObjectStoreOps
 	 * The rest is optional and meant for file systems.  real_path resolves
 	 * symbolic links without an access check, or returns NULL if the path is
 	 * absent.  A backend that has links must itself confine all operations
-	 * above to the allowed prefixes.  For the other two, see store.h.
+	 * above to the allowed prefixes.  For the others, see store.h.
 	 */
 	char	   *(*real_path) (LakeArena *arena, const char *path);
 	uint64_t	(*directory_version) (const char *path);
 	void		(*check_writable) (StoreBackend *backend, LakeArena *arena,
 								   const char *path);
+	void		(*remove_directory) (StoreBackend *backend, const char *path);
 } ObjectStoreOps;
 
 /* Fills error with a printf-formatted message and no hint.  Never throws. */

@@ -405,6 +405,37 @@ lake_store_put_if_absent(ObjectStore *store, LakeArena *arena, const char *locat
 }
 
 bool
+lake_store_can_replace(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+
+	return backend->ops->replace != NULL &&
+		(backend->ops->can_replace == NULL || backend->ops->can_replace(backend));
+}
+
+PutResult
+lake_store_replace(ObjectStore *store, LakeArena *arena, const char *location,
+				   LakeBytes expected, LakeBytes bytes, StoreError *error)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+
+	store->counters.bytes_written += bytes.len;
+	return backend->ops->replace(backend, candidates.paths[0], expected, bytes, error);
+}
+
+void
+lake_store_remove_directory(ObjectStore *store, LakeArena *arena, const char *location)
+{
+	PathCandidates candidates;
+	StoreBackend *backend = lake_store_resolve(store, arena, location, &candidates);
+
+	if (backend->ops->remove_directory != NULL)
+		backend->ops->remove_directory(backend, candidates.paths[0]);
+}
+
+bool
 lake_store_has_old(ObjectStore *store, LakeArena *arena, const char *path,
 				   int64_t written_until)
 {

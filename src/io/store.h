@@ -187,6 +187,17 @@ extern PutResult lake_store_put_if_absent(ObjectStore *store, LakeArena *arena,
 extern void lake_store_check_conditional_put(ObjectStore *store, LakeArena *arena,
 											 const char *location, LakeBytes bytes);
 
+/* Does the storage system of a location support lake_store_replace()? */
+extern bool lake_store_can_replace(ObjectStore *store, LakeArena *arena, const char *location);
+
+/* Like lake_store_put_if_absent(), for ObjectStoreOps.replace. */
+extern PutResult lake_store_replace(ObjectStore *store, LakeArena *arena, const char *location,
+									LakeBytes expected, LakeBytes bytes, StoreError *error);
+
+/* Removes a directory if it is empty.  Failures are ignored. */
+extern void lake_store_remove_directory(ObjectStore *store, LakeArena *arena,
+										const char *location);
+
 /* Deletes a file if it exists.  path_map is not applied to path again. */
 extern void lake_store_remove(ObjectStore *store, LakeArena *arena,
 							  const char *path);

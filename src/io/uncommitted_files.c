@@ -26,6 +26,8 @@ typedef struct TrackedFile
 	const ObjectStoreOps *ops;	/* the backend may be freed before the set */
 	OutputFile *discarded;		/* replaces output while it awaits deletion */
 	struct TrackedFile *next_discarded;
+	DiscardHook hook;			/* set in an entry that is not a file */
+	void	   *hook_arg;
 } TrackedFile;
 
 /* A location can be written again after its file has been discarded. */
@@ -345,6 +347,43 @@ uncommitted_discard(UncommittedFiles *set, const char *location)
 	(void) uncommitted_flush_discards(set);
 }
 
+bool
+uncommitted_keep(UncommittedFiles *set, const char *location)
+{
+	TrackedFile *file = find_file(set, location);
+
+	if (file == NULL || !file->output->is_synced)
+		return false;
+	file->output = NULL;
+	return true;
+}
+
+void *
+uncommitted_add_hook(UncommittedFiles *set, DiscardHook hook, size_t size, LakeArena **arena)
+{
+	TrackedFile *entry = lake_alloc(set->arena, sizeof *entry);
+
+	*arena = lake_arena_create(set->arena, "lake discard hook");
+	entry->hook = hook;
+	entry->hook_arg = lake_alloc(*arena, size);
+	lake_array_append(&set->files, entry);
+	return entry->hook_arg;
+}
+
+static void
+run_hooks(UncommittedFiles *set, size_t mark)
+{
+	for (size_t i = file_count(set); i-- > mark;)
+	{
+		TrackedFile *entry = file_at(set, i);
+		DiscardHook hook = entry->hook;
+
+		entry->hook = NULL;
+		if (hook != NULL)
+			hook(entry->hook_arg, set->state);
+	}
+}
+
 size_t
 uncommitted_mark(const UncommittedFiles *set)
 {
@@ -354,6 +393,7 @@ uncommitted_mark(const UncommittedFiles *set)
 void
 uncommitted_discard_since(UncommittedFiles *set, size_t mark)
 {
+	run_hooks(set, mark);
 	for (size_t i = mark; i < file_count(set); i++)
 		discard_file(file_at(set, i));
 	(void) uncommitted_flush_discards(set);
@@ -364,6 +404,7 @@ uncommitted_remove_synced(UncommittedFiles *set, size_t limit)
 {
 	size_t		left = 0;
 
+	run_hooks(set, 0);
 	if (set->state != FILES_DISPOSABLE)
 		return 0;
 	for (size_t i = file_count(set); i-- > 0;)

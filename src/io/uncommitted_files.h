@@ -81,6 +81,22 @@ extern void uncommitted_discard_since(UncommittedFiles *set, size_t mark);
  */
 extern size_t uncommitted_remove_synced(UncommittedFiles *set, size_t limit);
 
+/*
+ * Is called before files are discarded, with the state of the set.  It must not throw.  It
+ * may discard or keep files, and so order their deletion relative to other cleanup.
+ */
+typedef void (*DiscardHook) (void *arg, FilesState state);
+
+/*
+ * Has hook called once, by uncommitted_remove_synced() or by uncommitted_discard_since() for
+ * an earlier mark.  Returns its argument: size zeroed bytes in a new arena of the set.
+ */
+extern void *uncommitted_add_hook(UncommittedFiles *set, DiscardHook hook, size_t size,
+								  LakeArena **arena);
+
+/* If a file has been synced, removes it from the set without deleting it, and returns true. */
+extern bool uncommitted_keep(UncommittedFiles *set, const char *location);
+
 /* Changes the state of the set, unless it is already FILES_PERMANENT. */
 extern void uncommitted_set_state(UncommittedFiles *set, FilesState state);
 

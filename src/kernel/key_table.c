@@ -388,7 +388,7 @@ find_few(KeyTable *table, const WordColumn *columns, uint32_t count, uint32_t *i
 
 		ids[row] = RECORD_NONE;
 		rows[left] = row;
-		left += (bitmap[bit / 64] >> bit % 64) & 1;
+		left += (uint32_t) (bitmap[bit / 64] >> bit % 64) & 1;
 	}
 	for (uint32_t i = 0; i < left; i++)
 		__builtin_prefetch(&table->slots[hashes[rows[i]] >> shift]);

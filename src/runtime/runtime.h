@@ -44,6 +44,7 @@ typedef enum LakeErrorCode
 	LAKE_ERROR_INVALID,			/* 22023 invalid user-supplied argument */
 	LAKE_ERROR_OUT_OF_RANGE,	/* 22003 number does not fit the target type */
 	LAKE_ERROR_TOO_LONG,		/* 22001 string does not fit the target type */
+	LAKE_ERROR_NOT_NULL,		/* 23502 NULL where a value is required */
 	LAKE_ERROR_DATETIME,		/* 22008 date or time out of range */
 	LAKE_ERROR_ENCODING,		/* 22021 text is not valid UTF-8 or has NUL */
 	LAKE_ERROR_CHECK,			/* 23514 row violates a constraint */
@@ -54,6 +55,7 @@ typedef enum LakeErrorCode
 	LAKE_ERROR_FORBIDDEN,		/* 28000 valid credentials lack a permission */
 	LAKE_ERROR_CONNECTION,		/* 08006 no response from a remote service */
 	LAKE_ERROR_UNAVAILABLE,		/* 58030 a remote service is down or busy */
+	LAKE_ERROR_LOCKED,			/* 55P03 a lock was not released in time */
 	LAKE_ERROR_INTERNAL			/* XX000 bug in lakefdw */
 } LakeErrorCode;
 
@@ -199,6 +201,12 @@ extern void lake_check_interrupts(void);
  * returns false instead and leaves the cancel pending.
  */
 extern bool lake_wait_readable(int fd, int timeout_ms);
+
+/* Like lake_wait_readable(), but waits only for the time to pass. */
+extern bool lake_sleep(int timeout_ms);
+
+/* Returns how many milliseconds the user wants to wait for a lock, or 0 if that is not set. */
+extern int	lake_lock_timeout(void);
 
 typedef void (*LakeGuardedFn) (LakeArena *arena, void *arg);
 

@@ -352,6 +352,9 @@ struct Catalog
 	const TableFormat *format;	/* format of new tables */
 	const char *description;	/* for messages, such as: warehouse "/lake" */
 
+	/* Without CATALOG_CAN_COMMIT, how to make the table writable, or NULL */
+	const char *read_only_hint;
+
 	/*
 	 * NULL, or properties of new tables, ending with a NULL key.  They
 	 * replace the format's defaults, and a NULL value leaves a property

@@ -320,6 +320,13 @@ struct WriteOptions
 	 * table cannot record a partition value, which is not NULL.
 	 */
 	void		(*check_partition) (const PartitionField *field, const LakeValue *value);
+
+	/*
+	 * Optional.  Throws if the table cannot hold one row of a top-level
+	 * column, whose structs may lack some members.
+	 */
+	void		(*check_value) (const WriteOptions *options, const LakeField *column,
+								const LakeVector *vector, uint32_t row);
 };
 
 /* How often and for how long a commit is retried (commit.retry.*). */
@@ -516,6 +523,7 @@ typedef struct CommitOptions
 	int			property_count;
 	const KeyValue *properties;
 	const char *file_prefix;	/* manifest name prefix, unique per commit */
+	size_t		memory;			/* bytes for rewriting staged rows */
 } CommitOptions;
 
 /* Ways in which a concurrent commit can conflict with ours. */

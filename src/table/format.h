@@ -182,6 +182,7 @@ typedef struct TableFormat
 {
 	const char *name;			/* "iceberg" */
 	bool		binds_by_name;	/* are field ids valid in one version only? */
+	bool		has_record_keys;	/* can LakeTable.record_key be set? */
 	const char *read_only_hint; /* why it cannot be written, or NULL */
 
 	/* Groups of related operations; never NULL. */
@@ -335,6 +336,16 @@ typedef struct TableFormat
 	void		(*commit_discard_originals) (LakeCommit *commit);
 
 	/*
+	 * Set by a format to which the files of a ChangeSet are only staged.  Its
+	 * first commit_build rewrites and discards them, and head must then
+	 * outlive the commit.  Such a format has no chains of commits, and needs
+	 * none of the four operations that follow.
+	 *
+	 * Returns the files, in arena, with the rows whose keys the updates add.
+	 */
+	const ScanPlan *(*plan_inserted) (LakeArena *arena, const TableUpdates *updates);
+
+	/*
 	 * Returns the updates that create a table, in arena.  Throws INVALID,
 	 * naming the column or option, if the definition is invalid for the
 	 * format version or has invalid partition fields.
@@ -413,6 +424,10 @@ struct LakeTable
 	const LakePartitionSpec *specs; /* current and earlier partition specs */
 	const LakeSnapshot *current_snapshot;	/* NULL for an empty table */
 	const NameMapping *name_mapping;	/* NULL if the table has none */
+
+	/* The columns that writers must keep unique within each partition */
+	int			record_key_count;
+	const char *const *record_key;
 };
 
 /*
@@ -433,6 +448,13 @@ extern void format_estimate_nothing(LakeArena *arena, const LakeTable *table, Ob
 
 /* Are these versions of one table?  That is assumed if either has no UUID. */
 extern bool format_is_same_table(const LakeTable *a, const LakeTable *b);
+
+/* Does the format rewrite a transaction's files at commit?  See plan_inserted. */
+static inline bool
+format_stages_rows(const TableFormat *format)
+{
+	return format->plan_inserted != NULL;
+}
 
 /* Throws UNSUPPORTED if the format is read-only. */
 extern void format_require_writable(const TableFormat *format);

@@ -85,6 +85,8 @@ struct LakeField
 	LakeJson   *write_default;
 	/* Its values are directory names, which can be parsed as other types too. */
 	bool		is_untyped;
+	/* The format sets its values at commit, so statements cannot. */
+	bool		is_generated;
 };
 
 typedef struct LakeSchema

@@ -268,7 +268,8 @@ def run_cancel(duck):
     for query in queries("cancel"):
         expected = duck.run(query.duckdb_sql)[1]
         for work_mem in CANCEL_WORK_MEM:
-            server = connect("tpch", f"work_mem = '{work_mem}'", "enable_mergejoin = off", "enable_sort = off")
+            server = connect("tpch", f"work_mem = '{work_mem}'", "enable_mergejoin = off",
+                             f"enable_sort = {' ORDER BY ' in query.sql}")
             server.run(f"CREATE FUNCTION pg_temp.gap() RETURNS float8 LANGUAGE c AS '{library}', 'interrupt_gap'")
             if "LakeVector" not in str(server.run(f"EXPLAIN {query.sql}")[1]):
                 sys.exit(f"{query.name} is not vectorized")

@@ -26,6 +26,7 @@ import compaction
 import delta
 import history
 import hudi_scans
+import hudi_upsert
 import keys
 import merge
 import mirrors
@@ -38,7 +39,7 @@ import write
 from measure import (LAKE, ROWS, RUNS, Duck, Server, data_file, equal,
                      medians, peak_memory, show)
 
-PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "count", "project", "temp", "analyze",
+PARTS = sys.argv[3:] or ["q6", "parquet", "hudi", "hudi_upsert", "count", "project", "temp", "analyze",
                          "parallel", "point", "travel", "changes",
                          "planning", "metadata", "memory", "write", "commits", "history",
                          "merge", "keys", "primary_keys", "compaction", "delta", "remote",
@@ -465,6 +466,10 @@ def bench_metadata(server, _):
 
 def bench_write(server, duck):
     write.measure(server, duck)
+
+
+def bench_hudi_upsert(server, _):
+    hudi_upsert.measure(server)
 
 
 def bench_hudi(server, _):

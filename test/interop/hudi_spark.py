@@ -42,12 +42,15 @@ def hudi_version(spark):
     return tuple(map(int, re.search(r"-(\d+)\.(\d+)\.\d+\.jar", spark.conf.get("spark.driver.extraClassPath")).groups()))
 
 
-def start_spark(jar):
+def start_spark(jar, quick_start=True):
+    """quick_start turns off the optimizing compiler, which only a benchmark gains from."""
     from pyspark.sql import SparkSession
 
     options = {
         "spark.driver.extraClassPath": jar,
-        "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Duser.timezone=UTC",
+        "spark.driver.extraJavaOptions": ("-XX:TieredStopAtLevel=1 " if quick_start else "") +
+            "-XX:+UseSerialGC -Duser.timezone=UTC",
+        "spark.driver.memory": "1g" if quick_start else "3g",
         "spark.driver.host": "127.0.0.1",
         # The server runs as another user and writes to Spark's directories.
         "spark.hadoop.fs.permissions.umask-mode": "000",

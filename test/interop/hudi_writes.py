@@ -16,6 +16,8 @@ from checks import check_equal, finish, literal, psql
 from hudi_spark import hudi_jar, start_spark
 
 MODULES = [
+    "hudi_rows",
+    "hudi_metadata",
 ]
 
 

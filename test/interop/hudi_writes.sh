@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs hudi_writes.py with several versions of Hudi, one after the other.
 #
-#   hudi_writes.sh [version ...]     MODULES selects some of its modules
+#   hudi_writes.sh [version ...]     HUDI_MODULES selects some of its modules
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$TOP"
@@ -24,7 +24,7 @@ for version in ${*:-0.15.0 $HUDI_VERSION 1.1.1}; do
 	cluster_psql -q -d postgres -c "CREATE DATABASE \"hudi_$version\""
 	# shellcheck disable=SC2086
 	PGDATABASE=hudi_$version SPARK_HUDI_JAR=$ENGINES_DIR/$SPARK_HUDI_ARTIFACT-$version.jar \
-		"$ENGINES_PYTHON" test/interop/hudi_writes.py "$LAKE_WORK/$version" ${MODULES:-} \
+		"$ENGINES_PYTHON" test/interop/hudi_writes.py "$LAKE_WORK/$version" ${HUDI_MODULES:-} \
 		2>"build/log/hudi-$version.log" || { status=1; tail -n 20 "build/log/hudi-$version.log"; }
 done
 exit $status

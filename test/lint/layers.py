@@ -29,7 +29,7 @@ LAYERS = """
     data/rewrite | data/conflict | dataset
     iceberg/metadata iceberg/manifest iceberg/update iceberg/scan
     iceberg/inspect | iceberg/maintenance iceberg/commit
-    iceberg | hudi
+    iceberg | hudi hudi/write
     delta/log delta/read delta/write delta
     catalogs catalogs/aws catalogs/rest
     pg/util pg/testing pg/config | pg/stats

@@ -12,6 +12,7 @@
 #include "compute/transform.h"
 #include "data/read/column_map.h"
 #include "data/read/reader_column.h"
+#include "data/read/task_reader.h"
 #include "data/read/vector_convert.h"
 #include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
@@ -182,7 +183,7 @@ map_column(ReaderColumn *column, LakeArena *arena, const FileSchema *schema,
 	switch (field->id)
 	{
 		case LAKE_FIELD_FILE:
-			map_string(map, field, task->path);
+			map_string(map, field, task_file_path(task));
 			break;
 		case LAKE_FIELD_POS:
 			map_null(map, field);

@@ -771,7 +771,7 @@ task_reader_next(TaskReader *reader, LakeBatch *batch)
 
 	if (reader->task == NULL)
 		return false;
-	lake_context_push(&error_context, "reading data file", reader->task->path);
+	lake_context_push(&error_context, "reading data file", task_file_path(reader->task));
 	found = next_batch(reader, batch);
 	count_pages(reader);
 	lake_context_pop(&error_context);
@@ -794,7 +794,7 @@ task_reader_column_rows(TaskReader *reader, int column,
 	const LakeVector *vector;
 	LakeErrorContext error_context;
 
-	lake_context_push(&error_context, "reading data file", reader->task->path);
+	lake_context_push(&error_context, "reading data file", task_file_path(reader->task));
 	vector = load_column(reader, &reader->columns.items[column]);
 	if (reader->rows == NULL)
 		vector_converter_check(reader->columns.items[column].converter, selection,

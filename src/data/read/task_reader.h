@@ -68,7 +68,20 @@ typedef struct TaskMerger
 	/* Returns the number of row positions, including the deleted ones. */
 	int64_t		(*count_rows) (const struct TaskMerger *merger, LakeArena *arena,
 							   ObjectStore *store);
+
+	/*
+	 * The first of the files.  The task's own path is only an identifier,
+	 * which changes whenever the rows or their positions do.
+	 */
+	const char *path;
 } TaskMerger;
+
+/* Returns the path of a task's file, or of its first one, for display. */
+static inline const char *
+task_file_path(const ScanTask *task)
+{
+	return task->merger != NULL ? task->merger->path : task->path;
+}
 
 /*
  * Creates a reader in arena. The options struct is copied, but the objects it

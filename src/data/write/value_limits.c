@@ -77,7 +77,7 @@ limits_check_last_row(const WriteOptions *write, RowBuffer *buffer)
 	uint32_t	row;
 
 	partition_check_last_row(write->spec, buffer);
-	if (!write->has_limits && write->check_partition == NULL)
+	if (!write->has_limits && write->check_partition == NULL && write->check_value == NULL)
 		return;
 	schema = row_buffer_schema(buffer);
 	last = row_buffer_count(buffer) - 1;
@@ -89,6 +89,8 @@ limits_check_last_row(const WriteOptions *write, RowBuffer *buffer)
 			limits_check_value(&schema->fields[i], vectors[i], row);
 		if (write->check_partition != NULL)
 			check_partition_source(write, &schema->fields[i], vectors[i], row);
+		if (write->check_value != NULL)
+			write->check_value(write, &schema->fields[i], vectors[i], row);
 	}
 }
 

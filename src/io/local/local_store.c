@@ -34,10 +34,12 @@ const ObjectStoreOps local_store_ops = {
 	.discard = local_discard,
 	.sync = local_sync,
 	.put = local_put,
+	.replace = local_replace,
 	.remove = local_remove,
 	.real_path = local_real_path,
 	.directory_version = local_directory_version,
 	.check_writable = local_check_writable,
+	.remove_directory = local_remove_directory,
 };
 
 ObjectStore *

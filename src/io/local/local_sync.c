@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "io/local/local_path.h"
@@ -262,5 +263,55 @@ local_put(StoreBackend *backend, const char *path, LakeBytes bytes,
 	if (result == PUT_OK && store->durable &&
 		!sync_directories(store->rules, directory, NULL, error))
 		return PUT_UNKNOWN;
+	return result;
+}
+
+/* Is fd still the file with this name, and does it contain exactly these bytes? */
+static bool
+has_contents(int fd, int directory_fd, const char *name, LakeBytes bytes)
+{
+	struct stat opened;
+	struct stat named;
+	uint8_t		chunk[512];
+
+	if (fstat(fd, &opened) < 0 || fstatat(directory_fd, name, &named, AT_SYMLINK_NOFOLLOW) < 0 ||
+		opened.st_ino != named.st_ino || (uint64_t) opened.st_size != bytes.len)
+		return false;
+	for (size_t done = 0; done < bytes.len;)
+	{
+		ssize_t		len = read(fd, chunk, sizeof chunk);
+
+		if (len <= 0 || (size_t) len > bytes.len - done ||
+			memcmp(chunk, bytes.data + done, (size_t) len) != 0)
+			return false;
+		done += (size_t) len;
+	}
+	return true;
+}
+
+/* The advisory lock on the old file excludes other callers, and does not survive a crash. */
+PutResult
+local_replace(StoreBackend *backend, const char *path, LakeBytes expected, LakeBytes bytes,
+			  StoreError *error)
+{
+	char		directory[PATH_MAX];
+	PutResult	result = PUT_EXISTS;
+	int			directory_fd;
+	int			fd;
+
+	if (!local_parent(path, directory, error) ||
+		(directory_fd = local_open_directory((LocalStore *) backend, directory, false, error)) < 0)
+		return PUT_FAILED;
+	fd = openat(directory_fd, location_name(path), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0);
+	if (fd < 0 ? errno != ENOENT : flock(fd, LOCK_EX | LOCK_NB) < 0)
+	{
+		result = errno == EWOULDBLOCK ? PUT_EXISTS : PUT_FAILED;
+		local_fail_write(error, errno, "lock", path);
+	}
+	else if (fd >= 0 && has_contents(fd, directory_fd, location_name(path), expected))
+		result = local_put(backend, path, bytes, false, error);
+	if (fd >= 0)
+		close(fd);
+	close(directory_fd);
 	return result;
 }

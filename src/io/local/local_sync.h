@@ -19,4 +19,8 @@ extern void local_sync(StoreBackend *backend, OutputFile **outputs, size_t count
 extern PutResult local_put(StoreBackend *backend, const char *path,
 						   LakeBytes bytes, bool if_absent, StoreError *error);
 
+/* Implements ObjectStoreOps.replace.  Never throws. */
+extern PutResult local_replace(StoreBackend *backend, const char *path, LakeBytes expected,
+							   LakeBytes bytes, StoreError *error);
+
 #endif							/* LAKE_LOCAL_SYNC_H */

@@ -223,7 +223,7 @@ local_finish(OutputFile *out)
 }
 
 static bool
-remove_file(LocalStore *local, const char *path, StoreError *error)
+remove_entry(LocalStore *local, const char *path, int flags, StoreError *error)
 {
 	char		directory[PATH_MAX];
 	char		real[PATH_MAX];
@@ -237,7 +237,7 @@ remove_file(LocalStore *local, const char *path, StoreError *error)
 		return errno == ENOENT || local_fail(error, errno, "remove", path);
 	if (!local_check_fd(local, fd, directory, real, error))
 		ok = local_fail(error, EACCES, "remove", path);
-	else if (unlinkat(fd, location_name(path), 0) < 0 && errno != ENOENT)
+	else if (unlinkat(fd, location_name(path), flags) < 0 && errno != ENOENT)
 		ok = local_fail(error, errno, "remove", path);
 	close(fd);
 	return ok;
@@ -250,8 +250,16 @@ local_remove(StoreBackend *backend, const char *const *paths, size_t count,
 	size_t		failures = 0;
 
 	for (size_t i = 0; i < count; i++)
-		failures += !remove_file((LocalStore *) backend, paths[i], error);
+		failures += !remove_entry((LocalStore *) backend, paths[i], 0, error);
 	return failures;
+}
+
+void
+local_remove_directory(StoreBackend *backend, const char *path)
+{
+	StoreError	error;
+
+	(void) remove_entry((LocalStore *) backend, path, AT_REMOVEDIR, &error);
 }
 
 size_t
@@ -266,7 +274,7 @@ local_discard(StoreBackend *backend, OutputFile **outputs, size_t count)
 
 		close_output(output);
 		if (outputs[i]->is_synced)
-			failures += !remove_file((LocalStore *) backend, output->path, &error);
+			failures += !remove_entry((LocalStore *) backend, output->path, 0, &error);
 		else
 			(void) unlink(outputs[i]->read_path);
 	}

@@ -71,4 +71,7 @@ extern size_t local_discard(StoreBackend *backend, OutputFile **outputs, size_t 
 extern size_t local_remove(StoreBackend *backend, const char *const *paths,
 						   size_t count, StoreError *error);
 
+/* Implements ObjectStoreOps.remove_directory. */
+extern void local_remove_directory(StoreBackend *backend, const char *path);
+
 #endif							/* LAKE_LOCAL_WRITE_H */

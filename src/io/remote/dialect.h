@@ -99,6 +99,9 @@ typedef struct RemoteDialect
 	HttpRequest (*put) (RemoteBucket *bucket, LakeArena *arena, const char *key,
 						LakeBytes bytes, bool if_absent);
 
+	/* Does such a request honor the header If-Match? */
+	bool		has_if_match;
+
 	/*
 	 * List one page.  Here, request->prefix and the names of the entries are
 	 * whole keys; a directory's name keeps its final slash.

@@ -125,7 +125,9 @@ copy_head(LakeArena *arena, RemoteCall *call, size_t len)
 {
 	LakeBytes	body = call->response->body;
 	ObjectHead	head = {.status = verify_response(call, 0, len)};
+	const char *etag = http_header_get(&call->response->headers, "ETag");
 
+	head.etag = etag == NULL ? NULL : lake_strdup(arena, etag);
 	head.status.path = lake_strdup(arena, call->path);
 	head.bytes.data = memcpy(lake_alloc_raw(arena, body.len + 1), body.data, body.len);
 	head.bytes.len = body.len;

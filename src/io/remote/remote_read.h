@@ -11,6 +11,7 @@ typedef struct ObjectHead
 {
 	LakeFileStatus status;
 	LakeBytes	bytes;
+	const char *etag;			/* or NULL */
 } ObjectHead;
 
 /*

@@ -163,6 +163,8 @@ typedef struct Put
 	bool		if_absent;
 	PutResult	result;			/* valid at any point that can throw */
 	StoreError *error;
+	LakeBytes	expected;		/* for send_replacement() */
+	const char *if_match;		/* an ETag, or NULL */
 } Put;
 
 static void
@@ -170,12 +172,16 @@ send_put(LakeArena *arena, void *arg)
 {
 	Put		   *put = arg;
 	RemoteCall *call = remote_call_create(put->backend, arena, put->path);
+	HttpRequest request;
 	RemoteOutcome outcome;
 
 	if (!remote_key_is_valid(call->key))
 		lake_throw(LAKE_ERROR_INVALID, "invalid object name \"%s\"", put->path);
-	remote_call_start(call, call->dialect->put(call->session->bucket, arena, call->key,
-											   put->bytes, put->if_absent));
+	request = call->dialect->put(call->session->bucket, arena, call->key, put->bytes,
+								 put->if_absent);
+	if (put->if_match != NULL)
+		http_header_set(arena, &request.headers, "If-Match", put->if_match);
+	remote_call_start(call, request);
 	put->result = PUT_UNKNOWN;
 	outcome = remote_call_wait(call);
 	if (outcome == REMOTE_OK)
@@ -191,7 +197,8 @@ send_put(LakeArena *arena, void *arg)
 	 * A transient error can be caused by a proxy's copy that is still in
 	 * progress.
 	 */
-	if (outcome == REMOTE_EXISTS && put->if_absent)
+	if (put->if_match != NULL ? outcome == REMOTE_EXISTS || outcome == REMOTE_ABSENT :
+		outcome == REMOTE_EXISTS && put->if_absent)
 		put->result = PUT_EXISTS;
 	else if (!call->response->was_sent)
 		put->result = PUT_FAILED;
@@ -220,7 +227,7 @@ static PutResult
 remote_put(StoreBackend *backend, const char *path, LakeBytes bytes, bool if_absent,
 		   StoreError *error)
 {
-	Put			put = {backend, path, bytes, if_absent, PUT_FAILED, error};
+	Put			put = {backend, path, bytes, if_absent, PUT_FAILED, .error = error};
 
 	(void) http_run_guarded(send_put, &put, 0, error);
 	if (put.result == PUT_UNKNOWN && if_absent)
@@ -231,6 +238,41 @@ remote_put(StoreBackend *backend, const char *path, LakeBytes bytes, bool if_abs
 		error->hint = "The file may have been written nevertheless.";
 	}
 	return put.result;
+}
+
+static void
+send_replacement(LakeArena *arena, void *arg)
+{
+	Put		   *put = arg;
+	size_t		len = put->expected.len;
+	ObjectHead	head;
+
+	if (!remote_fetch_head(put->backend, arena, put->path, len + 1, &head) ||
+		head.bytes.len != len || memcmp(head.bytes.data, put->expected.data, len) != 0)
+	{
+		put->result = PUT_EXISTS;
+		return;
+	}
+	if (head.etag == NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "object \"%s\" has no ETag", put->path);
+	put->if_match = head.etag;
+	send_put(arena, put);
+}
+
+static PutResult
+remote_replace(StoreBackend *backend, const char *path, LakeBytes expected, LakeBytes bytes,
+			   StoreError *error)
+{
+	Put			put = {backend, path, bytes, false, PUT_FAILED, error, .expected = expected};
+
+	(void) http_run_guarded(send_replacement, &put, 0, error);
+	return put.result;
+}
+
+static bool
+remote_can_replace(const StoreBackend *backend)
+{
+	return backend->dialect->has_if_match;
 }
 
 /*
@@ -281,6 +323,8 @@ const ObjectStoreOps remote_store_ops = {
 	.discard = remote_discard,
 	.sync = remote_sync,
 	.put = remote_put,
+	.replace = remote_replace,
+	.can_replace = remote_can_replace,
 	.check_put = remote_check_put,
 	.remove = remote_remove,
 };

@@ -467,6 +467,7 @@ const RemoteDialect s3_dialect = {
 	.classify = s3_classify,
 	.get = s3_get,
 	.put = s3_put,
+	.has_if_match = true,
 	.list = s3_list,
 	.parse_list = s3_parse_list,
 	.remove = s3_remove,

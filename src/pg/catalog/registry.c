@@ -16,6 +16,7 @@
 #include "catalogs/delta_catalog.h"
 #include "catalogs/file_catalog.h"
 #include "catalogs/file_catalog_ops.h"
+#include "catalogs/hudi_catalog.h"
 #include "catalogs/path_catalog.h"
 #include "catalogs/rest/rest_catalog.h"
 #include "catalogs/rest/rest_service.h"
@@ -23,8 +24,7 @@
 #include "dataset/dataset.h"
 #include "dataset/parquet_format.h"
 #include "delta/delta_format.h"
-#include "hudi/hudi_format.h"
-#include "hudi/hudi_table.h"
+#include "hudi/write/hudi_format.h"
 #include "iceberg/iceberg_format.h"
 #include "io/azure/azure_dialect.h"
 #include "io/gcs/gcs_dialect.h"
@@ -55,10 +55,10 @@ typedef struct FormatType
 {
 	const TableFormat *format;
 	TableLocator locate;		/* for tables that are addressed by path */
-	TableLocator locate_read_optimized; /* NULL if it has no such option */
 
 	/* Replaces locate if such tables can also be written. */
-	Catalog    *(*create_catalog) (LakeArena *arena, ObjectStore *store, const char *location);
+	Catalog    *(*create_catalog) (ObjectStore *store, const LakeTableOptions *table);
+	bool		has_timeline;	/* takes the options of check_timeline_options() */
 } FormatType;
 
 static bool
@@ -67,24 +67,35 @@ locate_parquet(LakeArena *arena, ObjectStore *store, const char *location, Table
 	return dataset_locate(arena, store, location, lake_parquet_sample_files, handle);
 }
 
-static bool
-locate_hudi(LakeArena *arena, ObjectStore *store, const char *location, TableHandle *handle)
+static Catalog *
+create_delta_catalog(ObjectStore *store, const LakeTableOptions *table)
 {
-	return hudi_locate(arena, store, location, false, handle);
+	return delta_catalog_create(lake_current_arena(), store, table->location);
 }
 
-static bool
-locate_hudi_base_files(LakeArena *arena, ObjectStore *store, const char *location,
-					   TableHandle *handle)
+static Catalog *
+create_hudi_catalog(ObjectStore *store, const LakeTableOptions *table)
 {
-	return hudi_locate(arena, store, location, true, handle);
+	const char *provider = table->lock_provider;
+	HudiOptions options = {
+		.read_optimized = table->read_optimized,
+		.lock_provider = provider == NULL ? HUDI_LOCK_UNKNOWN :
+		strcmp(provider, "filesystem") == 0 ? HUDI_LOCK_FILESYSTEM :
+		strcmp(provider, "storage") == 0 ? HUDI_LOCK_STORAGE : HUDI_LOCK_NONE,
+		.lock_path = table->lock_path,
+		.has_zone = table->timeline_time_zone != NULL
+	};
+
+	if (options.has_zone)
+		options.zone_offset = options_zone_offset(table->timeline_time_zone);
+	return hudi_catalog_create(lake_current_arena(), store, table->location, &options);
 }
 
 /* The first one is the default. */
 static const FormatType formats[] = {
 	{&iceberg_format, file_catalog_locate},
-	{&delta_format, .create_catalog = delta_catalog_create},
-	{&hudi_format, locate_hudi, locate_hudi_base_files},
+	{&delta_format, .create_catalog = create_delta_catalog},
+	{&hudi_format, .create_catalog = create_hudi_catalog,.has_timeline = true},
 	{&parquet_format, locate_parquet}
 };
 
@@ -117,9 +128,23 @@ registry_format(const char *name)
 }
 
 static void
-require_read_optimized(const FormatType *type)
+check_timeline_options(const FormatType *type, List *options)
 {
-	format_require(type->format, type->locate_read_optimized != NULL, "option \"read_optimized\"");
+	static const char *const names[] = {
+		"read_optimized", "lock_provider", "lock_path", "timeline_time_zone"
+	};
+	const char *provider = options_find(options, "lock_provider");
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (options_find(options, names[i]) != NULL)
+			format_require(type->format, type->has_timeline, psprintf("option \"%s\"", names[i]));
+	}
+	if (options_find(options, "lock_path") != NULL &&
+		(provider == NULL || strcmp(provider, "filesystem") != 0))
+		ereport(ERROR,
+				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
+				errmsg("option \"lock_path\" requires lock_provider 'filesystem'"));
 }
 
 bool
@@ -143,8 +168,7 @@ registry_validate_table(List *options)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"managed\" is only for tables in a catalog"));
-	if (options_find(options, "read_optimized") != NULL)
-		require_read_optimized(type);
+	check_timeline_options(type, options);
 }
 
 TableHandle
@@ -548,12 +572,10 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 		const FormatType *type = find_format(table->format);
 
 		if (table->read_optimized)
-			require_read_optimized(type);
+			format_require(type->format, type->has_timeline, "option \"read_optimized\"");
 		if (type->create_catalog != NULL)
-			return type->create_catalog(lake_current_arena(), store, table->location);
-		return path_catalog_create(lake_current_arena(), store, type->format,
-								   table->read_optimized ? type->locate_read_optimized :
-								   type->locate,
+			return type->create_catalog(store, table);
+		return path_catalog_create(lake_current_arena(), store, type->format, type->locate,
 								   table->location);
 	}
 	return find_type(server->catalog)->create(server, store);
@@ -562,8 +584,14 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 bool
 registry_is_writable(const LakeTableOptions *table)
 {
-	return table->location != NULL ? find_format(table->format)->create_catalog != NULL :
-		table->metadata_location == NULL;
+	const FormatType *type;
+
+	if (table->location == NULL)
+		return table->metadata_location == NULL;
+	type = find_format(table->format);
+	if (type->has_timeline)
+		return table->lock_provider != NULL && !table->read_optimized;
+	return type->create_catalog != NULL;
 }
 
 bool
@@ -597,7 +625,7 @@ Catalog *
 registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident)
 {
 	if (registry_entry_is_path(ident))
-		return find_format(ident.name_space)->create_catalog(lake_current_arena(), store, ident.name);
+		return find_format(ident.name_space)->create_catalog(store, registry_entry_options(ident));
 	return registry_open_server(server_oid, store);
 }
 
@@ -624,7 +652,7 @@ lake_table_key(const LakeServerOptions *server, const LakeTableOptions *table)
 	 */
 	if (table->location != NULL)
 	{
-		const char *location = registry_is_writable(table) ?
+		const char *location = find_format(table->format)->create_catalog != NULL ?
 			location_normalize(lake_current_arena(), table->location) : table->location;
 
 		return psprintf("path\n%u\n%s%s\n%zu:%s%s", server->oid, table->format,

@@ -523,6 +523,7 @@ check_existing(Relation rel, const CreateRequest *request,
 	const char *option;
 
 	format_require_writable(format);
+	format_require(format, format->creation_mismatch != NULL, "creating tables");
 	option = format->creation_mismatch(arena, relation->store, relation->table,
 									   &creation);
 	if (option != NULL)
@@ -564,6 +565,9 @@ check_catalog(Oid relid, const CreateRequest *request,
 				errmsg("option \"create_if_missing\" cannot be used with format \"%s\"",
 					   options->format),
 				errdetail("Tables of this format are read-only when addressed by their location."));
+	if (options->format != NULL)
+		format_require(registry_format(options->format),
+					   registry_format(options->format)->create != NULL, "creating tables");
 	if (options->selector.kind != LAKE_SELECT_CURRENT)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),

@@ -257,6 +257,7 @@ ddl_evolve(TableChange *change, const Node *statement)
 
 	pin_version(change->relid);
 	format_require_writable(table->format);
+	format_require(table->format, table->format->evolve != NULL, "schema evolution");
 	with_defaults = Max(table->format_version, evolution.format_version) >=
 		table->format->field_defaults_since;
 	evolution.schema = ddl_derive_schema(change, with_defaults, fields);

@@ -115,6 +115,36 @@ check_snapshot_id(const char *name, const char *value)
 }
 
 static void
+check_lock_path(const char *name, const char *value)
+{
+	if (value[0] == '\0' || strchr(value, '\n') != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" must be the name of a directory", name));
+}
+
+int
+options_zone_offset(const char *name)
+{
+	pg_tz	   *zone = pg_tzset(name);
+	pg_time_t	now = timestamptz_to_time_t(GetCurrentTimestamp());
+
+	/* In a POSIX specification, such as "GMT+8", the sign is the opposite of Java's. */
+	if (zone == NULL || (strchr(name, '/') == NULL && strpbrk(name, "0123456789") != NULL))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("time zone \"%s\" not recognized", name),
+				errhint("Use a full name, such as \"Asia/Shanghai\"."));
+	return pg_localtime(&now, zone)->tm_gmtoff;
+}
+
+static void
+check_time_zone(const char *name, const char *value)
+{
+	(void) options_zone_offset(value);
+}
+
+static void
 check_time(const char *name, const char *value)
 {
 	LakeSelector selector;
@@ -153,6 +183,7 @@ properties_check(const TableFormat *format, int count, const KeyValue *pairs)
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 
 	format_require_writable(format);
+	format_require(format, format->properties->check_value != NULL, "changing properties");
 	PG_TRY();
 	{
 		for (int i = 0; i < count; i++)
@@ -251,6 +282,9 @@ static const LakeOption lake_options[] = {
 	{"location", ForeignTableRelationId, check_not_empty, NULL},
 	{"format", ForeignTableRelationId, check_not_empty, NULL},
 	{"read_optimized", ForeignTableRelationId, NULL, "true|false"},
+	{"lock_provider", ForeignTableRelationId, NULL, "filesystem|storage|none"},
+	{"lock_path", ForeignTableRelationId, check_lock_path, NULL},
+	{"timeline_time_zone", ForeignTableRelationId, check_time_zone, NULL},
 	{"format_version", ForeignTableRelationId, NULL, "1|2|3"},
 	{"properties", ForeignTableRelationId, check_properties, NULL},
 	{"column_name", AttributeRelationId, check_not_empty, NULL},
@@ -547,6 +581,9 @@ options_parse_identity(List *list, LakeTableOptions *options)
 		options->name_space = options->table = "";
 	options->read_optimized = options_find(list, "read_optimized") != NULL &&
 		strcmp(options_find(list, "read_optimized"), "true") == 0;
+	options->lock_provider = options_find(list, "lock_provider");
+	options->lock_path = options_find(list, "lock_path");
+	options->timeline_time_zone = options_find(list, "timeline_time_zone");
 }
 
 const char *

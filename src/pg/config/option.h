@@ -42,6 +42,9 @@ typedef struct LakeTableOptions
 	const char *format;			/* set if the table is addressed by path */
 	const char *location;		/* that path */
 	bool		read_optimized; /* ignore changes that are not compacted? */
+	const char *lock_provider;	/* for formats whose writers share a lock */
+	const char *lock_path;
+	const char *timeline_time_zone;
 	const char *path_map;
 	LakeSelector selector;		/* from snapshot_id, as_of_timestamp or ref */
 	const char *table_uuid;		/* table that the field IDs refer to */
@@ -151,5 +154,8 @@ extern void near_match_consider(NearMatch *match, const char *candidate);
  */
 extern void options_allow_list(LakeArena *arena, LakePathRules *rules,
 							   const char *list);
+
+/* Returns a time zone's current offset in seconds east of UTC.  Raises 22023 if it is unknown. */
+extern int	options_zone_offset(const char *name);
 
 #endif							/* LAKE_OPTION_H */

@@ -33,6 +33,7 @@
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/config/guc.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
@@ -126,6 +127,7 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 	options->changes = changes;
 	options->summary = make_summary(table, changes, &options->summary_count);
 	options->file_prefix = pending_make_prefix();
+	options->memory = (Size) lake_write_memory_kb * 1024;
 	options->table_uuid = table->relation->table->uuid;
 	if (changes != NULL && strcmp(table->branch, "main") != 0)
 		options->branch = table->branch;
@@ -278,6 +280,8 @@ pending_end_log(PendingTable *table, const LakeRelation *relation,
 	Chain		chain = {.table = table, .head = table->relation->table};
 	bool		only_copies = pending_changes_rows(table) && pending_only_copies(table);
 	size_t		mark;
+
+	format_require(chain.head->format, !format_stages_rows(chain.head->format), "this operation");
 
 	/* Ending the log counts as an operation, but not as one that writes rows. */
 	pending_begin_operation(table);

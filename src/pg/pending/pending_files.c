@@ -206,6 +206,7 @@ copy_task(PendingTable *table, const ScanTask *from)
 	task.partition = partition.values;
 	task.deletes = from->delete_count == 0 ? NULL : intern_deletes(table, from);
 	task.name_mapping = NULL;	/* changes apply to the current snapshot */
+	task.merger = NULL;
 	return task;
 }
 
@@ -252,19 +253,24 @@ count_file_rows(const PendingTable *table, const ScanTask *task)
 {
 	ScanTask	whole = *task;
 	LakeArena  *arena;
-	TaskReader *reader;
 	LakeBatch	batch;
 	uint64		count = 0;
 
 	if (task->record_count >= 0 && task->record_count <= MAX_TRUSTED_ROWS)
 		return task->record_count;
 	arena = lake_arena_create(lake_current_arena(), "lake row count");
-	reader = scan_reader_create(arena, table->relation, NULL, 0, NULL);
-	whole.delete_count = 0;
-	task_reader_begin(reader, &whole);
-	task_reader_check_count(reader);
-	while (task_reader_next(reader, &batch))
-		count += batch.row_count;
+	if (task->merger != NULL)
+		count = task->merger->count_rows(task->merger, arena, table->relation->store);
+	else
+	{
+		TaskReader *reader = scan_reader_create(arena, table->relation, NULL, 0, NULL);
+
+		whole.delete_count = 0;
+		task_reader_begin(reader, &whole);
+		task_reader_check_count(reader);
+		while (task_reader_next(reader, &batch))
+			count += batch.row_count;
+	}
 	lake_arena_destroy(arena);
 	return count;
 }
@@ -314,6 +320,8 @@ register_file(PendingTable *table, const ScanTask *task)
 	file->file.task = copy_task(table, task);
 	file->file.first = table->registry.next_first;
 	file->file.row_count = count;
+	file->file.needs_plan = task->merger != NULL ||
+		(task->name_mapping != NULL && table->relation->table->format->binds_by_name);
 	entry = hash_search(table->registry.by_path, &file->file.task.path, HASH_ENTER,
 						&found);
 	entry->file = file;
@@ -422,9 +430,8 @@ compare_tasks(const void *a, const void *b)
 
 /* Returns a version's tasks in the partitions from which the log deletes rows, sorted by path. */
 static const ScanTask *
-list_tasks(const PendingTable *table, const LakeRelation *relation, int *count)
+list_tasks(LakeArena *arena, const PendingTable *table, const LakeRelation *relation, int *count)
 {
-	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	FilePartition *partitions = lake_alloc_array(arena, table->registry.count,
 												 sizeof *partitions);
 	size_t		partition_count = 0;
@@ -449,6 +456,29 @@ list_tasks(const PendingTable *table, const LakeRelation *relation, int *count)
 	return tasks;
 }
 
+static _Noreturn void
+throw_removed(const PendingTable *table, const LakeTable *latest, const ScanTask *task)
+{
+	conflict_throw(table->relation, table, latest, CONFLICT_REMOVED_FILE,
+				   psprintf("Data file \"%s\", in which this transaction deletes or updates rows, has been removed by a concurrent commit.",
+							task->path));
+}
+
+const ScanTask *
+pending_readable_task(const PendingTable *table, const PendingFile *file, PlannedTasks *planned)
+{
+	const ScanTask *task;
+
+	if (!file->needs_plan)
+		return &file->task;
+	if (planned->tasks == NULL)
+		planned->tasks = list_tasks(planned->arena, table, table->relation, &planned->count);
+	task = bsearch(&file->task, planned->tasks, planned->count, sizeof *task, compare_tasks);
+	if (task == NULL)
+		throw_removed(table, table->relation->table, &file->task);
+	return task;
+}
+
 List *
 pending_validate_deletes(const PendingTable *table, const LakeRelation *relation)
 {
@@ -470,12 +500,10 @@ pending_validate_deletes(const PendingTable *table, const LakeRelation *relation
 		if (!pending_has_deleted_rows(file))
 			continue;
 		if (tasks == NULL)
-			tasks = list_tasks(table, relation, &count);
+			tasks = list_tasks(lake_current_arena(), table, relation, &count);
 		task = bsearch(old, tasks, count, sizeof *tasks, compare_tasks);
 		if (task == NULL)
-			conflict_throw(table->relation, table, latest, CONFLICT_REMOVED_FILE,
-						   psprintf("Data file \"%s\", in which this transaction deletes or updates rows, has been removed by a concurrent commit.",
-									old->path));
+			throw_removed(table, latest, old);
 		/* The deleted positions would also hide rows of the second entry. */
 		if ((task > tasks && compare_tasks(task - 1, old) == 0) ||
 			(task + 1 < tasks + count && compare_tasks(task + 1, old) == 0))

@@ -18,6 +18,22 @@ extern void row_number_to_tid(RowNumber number, ItemPointer tid);
 /* Decodes a ctid produced by row_number_to_tid(). */
 extern RowNumber row_number_from_tid(const ItemPointerData *tid);
 
+/* The state of pending_readable_task().  Set the arena, and zero the rest. */
+typedef struct PlannedTasks
+{
+	LakeArena  *arena;
+	const ScanTask *tasks;
+	int			count;
+} PlannedTasks;
+
+/*
+ * Returns a task for reading a file from which the log deletes rows.  The log's copy lacks the
+ * merger and the name mapping, which point into a version's metadata.  A file that needs them
+ * is therefore planned again.  Throws 40001 if the log's version no longer has it.
+ */
+extern const ScanTask *pending_readable_task(const PendingTable *table, const PendingFile *file,
+											 PlannedTasks *planned);
+
 /*
  * Registers a committed file, copying the task, and returns the number of its
  * first row.  A file keeps its number if it is registered again.  Throws

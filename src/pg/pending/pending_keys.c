@@ -14,7 +14,8 @@
  * the filter of an UPDATE, would fail two loads that draw from the same sequence.
  *
  * 3. It reads the version that the commit would produce.  The rows that we have replaced
- * are absent there, wherever a compaction has moved them.
+ * are absent there, wherever a compaction has moved them.  A format that stages its rows
+ * cannot open that version, and lists the files with new keys instead.
  */
 #include "postgres.h"
 
@@ -31,6 +32,7 @@
 #include "pg/pending/pending_view.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
+#include "table/change_plan.h"
 #include "table/history.h"
 
 /* What a log's commit has to check.  Rolling back to a savepoint keeps it. */
@@ -39,6 +41,7 @@ struct PendingKeys
 	char	   *constraint;		/* the key's name */
 	List	   *field_ids;
 	char	   *base;			/* no check has read an older version */
+	const LakeTable *base_table;	/* that version, if rows are staged */
 	int64		since_id;		/* its snapshot, or -1 if that is unknown */
 	int64		checked_id;		/* the last other snapshot checked, or
 								 * since_id */
@@ -153,6 +156,8 @@ pending_keys_note(PendingTable *table, const PrimaryKey *key, const LakeRelation
 		for (int i = 0; i < key->key.count; i++)
 			keys->field_ids = lappend_int(keys->field_ids, key->key.fields[i]->id);
 		keys->base = pstrdup(base->table->metadata_location);
+		if (format_stages_rows(base->table->format))
+			keys->base_table = lake_table_at(base, keys->base);
 
 		/*
 		 * A chain's snapshots are rebuilt on top of those that we must
@@ -181,13 +186,16 @@ pending_branch_head(const LakeTable *table, ObjectStore *store, const char *bran
 		table_find_snapshot(lake_current_arena(), table, store, ref->snapshot_id);
 }
 
-/* The DETAIL omits the key, since the role that commits may not be the one that wrote it. */
+/*
+ * path is the file with the other row, or NULL if its name does not show who wrote it.  The
+ * DETAIL omits the key, since the role that commits may not be the one that wrote it.
+ */
 static _Noreturn void
 throw_duplicate(const PendingTable *log, const LakeTable *head, const char *path)
 {
 	const char *ours = psprintf("lakefdw-%016llx-", (unsigned long long) GetSystemIdentifier());
 
-	if (log->keys->is_upsert || strstr(path, ours) == NULL)
+	if (log->keys->is_upsert || (path != NULL && strstr(path, ours) == NULL))
 		conflict_throw(pending_base(log), log, head, CONFLICT_ADDED_ROWS,
 					   "A concurrent commit has added a row with a primary key that this transaction adds too.");
 	ereport(ERROR,
@@ -197,24 +205,71 @@ throw_duplicate(const PendingTable *log, const LakeTable *head, const char *path
 			err_generic_string(PG_DIAG_CONSTRAINT_NAME, log->keys->constraint));
 }
 
-static void
-compare_keys(const PendingTable *log, const LakeTable *head, const LakeSnapshot *since,
-			 const LakeRelation *result)
+/* Sets up a search for the log's key in a version.  Returns false if that lacks the key. */
+static bool
+begin_search(DuplicateSearch *search, const PendingTable *log, const LakeRelation *version)
 {
 	const LakeField **fields = palloc(list_length(log->keys->field_ids) * sizeof *fields);
-	DuplicateSearch search;
-	const char *path;
 	ListCell   *cell;
 
 	foreach(cell, log->keys->field_ids)
 	{
-		fields[foreach_current_index(cell)] = lake_schema_find_id(result->schema, lfirst_int(cell));
+		fields[foreach_current_index(cell)] = lake_schema_find_id(version->schema, lfirst_int(cell));
 		/* Dropping a column drops the key. */
 		if (fields[foreach_current_index(cell)] == NULL)
-			return;
+			return false;
 	}
-	search = pending_key_search(result, (KeyFields) {list_length(log->keys->field_ids), fields});
-	search.ignores_repeats = true;
+	*search = pending_key_search(version, (KeyFields) {list_length(log->keys->field_ids), fields});
+	search->ignores_repeats = true;
+	return true;
+}
+
+/* Compares the keys that staged rows add with the files that head has gained since the base. */
+static void
+compare_inserted(PendingTable *log, const LakeTable *head, const TableUpdates *updates)
+{
+	LakeArena  *arena = lake_current_arena();
+	const LakeTable *base = log->keys->base_table;
+	const PendingView *view = pending_view(log, InvalidCommandId);
+	LakeRelation version = *log->relation;
+	RowSources	old = {.arena = arena};
+	DuplicateSearch search;
+	const ChangePlan *plan;
+
+	version.table = head;
+	version.schema = head->schema;
+	if (strcmp(head->metadata_location, log->keys->base) == 0 || log->extent.is_truncated ||
+		!begin_search(&search, log, &version))
+		return;
+	row_sources_add_plan(&search.added, head->format->plan_inserted(arena, updates));
+	duplicate_search_begin(&search);
+	if (search.count == 0)
+		return;
+	plan = change_plan_compare(arena,
+							   table_plan(arena, base, version.store, base->current_snapshot,
+										  search.filter),
+							   table_plan(arena, head, version.store, head->current_snapshot,
+										  search.filter));
+	for (int i = plan->file_count - plan->added_count; i < plan->file_count; i++)
+	{
+		const ScanTask *task = plan->files[i].task;
+		const LakeBitmap *deleted = view == NULL ? NULL : pending_view_deletes(view, task->path);
+
+		lake_array_append(&old, (RowSource) {task, .deleted = deleted});
+	}
+	if (duplicate_search_finish(&search, &old) != NULL)
+		throw_duplicate(log, head, NULL);
+}
+
+static void
+compare_keys(const PendingTable *log, const LakeTable *head, const LakeSnapshot *since,
+			 const LakeRelation *result)
+{
+	DuplicateSearch search;
+	const char *path;
+
+	if (!begin_search(&search, log, result))
+		return;
 	if (duplicate_search_snapshots(&search, result->table, since,
 								   pending_branch_head(head, log->relation->store, log->branch),
 								   pending_branch_head(result->table, result->store, log->branch),
@@ -249,6 +304,12 @@ pending_keys_validate(PendingTable *table, const LakeTable *head, const TableUpd
 	LakeRelation result = *table->relation;
 	const char *location = NULL;
 
+	if (format_stages_rows(head->format))
+	{
+		if (table->keys != NULL && updates != NULL)
+			compare_inserted(table, head, updates);
+		return;
+	}
 	for (const PendingTable *log = table; log != NULL && updates != NULL; log = log->previous)
 	{
 		const LakeSnapshot *since = NULL;

@@ -57,10 +57,13 @@ can_promote(const LakeType *from, const LakeType *to)
 		 (to->kind == LAKE_TIMESTAMP || to->kind == LAKE_TIMESTAMP_NS));
 }
 
-/* Are files that were written with the old fields valid under the new ones? */
+/*
+ * Are files that were written with the old fields valid under the new ones?  by_name is for
+ * formats that may give the same id to another field.
+ */
 static bool
 can_evolve(const LakeField *old, int old_count, const LakeField *new,
-		   int new_count)
+		   int new_count, bool by_name)
 {
 	for (const LakeField *to = new; to < new + new_count; to++)
 	{
@@ -77,9 +80,10 @@ can_evolve(const LakeField *old, int old_count, const LakeField *new,
 				return false;
 		}
 		else if ((to->required && !from->required) ||
+				 (by_name && strcmp(from->name, to->name) != 0) ||
 				 !can_promote(from->type, to->type) ||
 				 !can_evolve(from->type->fields, from->type->field_count,
-							 to->type->fields, to->type->field_count))
+							 to->type->fields, to->type->field_count, by_name))
 			return false;
 	}
 	return true;
@@ -110,7 +114,7 @@ check_layout(const PendingTable *log, const LakeTable *lake, bool as_files)
 	if (lake_schema_equal(schema, lake->schema) ||
 		(as_files && !has_filled_field(log->relation->table, lake) &&
 		 can_evolve(schema->fields, schema->field_count, lake->schema->fields,
-					lake->schema->field_count)))
+					lake->schema->field_count, lake->format->binds_by_name)))
 		return;
 	conflict_throw(log->relation, log, lake, SERVER_CONFLICT_COLUMNS,
 				   psprintf("Rows were written with schema %d, but the table's current schema is %d.",

@@ -110,8 +110,12 @@ pending_follow_moves(PendingTable *table, const LakeRelation *onto)
 	LakeArena  *history;
 	SnapshotLineage lineage;
 
-	/* A running statement would go on deleting from the old files. */
+	/*
+	 * A running statement would go on deleting from the old files.  Staged
+	 * files could not be written a second time.
+	 */
 	if (table->extent.deletes == 0 || table->previous != NULL || table->users.active_deletes > 0 ||
+		format_stages_rows(onto->table->format) ||
 		base == NULL || onto->snapshot == NULL || onto->snapshot->id == base->id)
 		return false;
 	history = lake_arena_create(lake_current_arena(), "lake compactions");

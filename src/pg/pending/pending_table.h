@@ -60,6 +60,7 @@ typedef struct PendingFile
 	uint64		row_count;		/* size of its range of row numbers */
 	ScanTask	task;			/* a copy, with the committed delete files */
 	const WrittenFile *written; /* NULL for a committed file */
+	bool		needs_plan;		/* see pending_readable_task() */
 } PendingFile;
 
 /* How a statement depends on the version that it reads */

@@ -3,6 +3,8 @@
  *
  * PostgreSQL allows no such constraint on a foreign table.  That suits us, because other
  * engines can add duplicates, and the planner would trust the constraint.
+ *
+ * If the lake table has a record key, that is the default.  The format rejects NULL in it.
  */
 #include "postgres.h"
 
@@ -75,8 +77,8 @@ compares_as_stored(Form_pg_attribute column, const LakeType *stored)
 										  ObjectIdGetDatum(type->btree_opintype)));
 }
 
-void
-primary_key_check_column(Oid relid, AttrNumber attnum, const LakeField *field)
+static void
+check_column(Oid relid, AttrNumber attnum, const LakeField *field, bool needs_not_null)
 {
 	HeapTuple	tuple = SearchSysCacheCopyAttNum(relid, attnum);
 	Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(tuple);
@@ -94,7 +96,7 @@ primary_key_check_column(Oid relid, AttrNumber attnum, const LakeField *field)
 					   format_type_with_typemod(column->atttypid, column->atttypmod)),
 				errdetail("Values that are equal could be stored differently."),
 				errhint("Use a type such as bigint, uuid, numeric(p, s), or text with a deterministic collation."));
-	if (!column->attnotnull)
+	if (needs_not_null && !column->attnotnull)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_TABLE_DEFINITION),
 				errmsg("column \"%s\" is in a primary key", NameStr(column->attname)),
@@ -102,24 +104,93 @@ primary_key_check_column(Oid relid, AttrNumber attnum, const LakeField *field)
 	heap_freetuple(tuple);
 }
 
+void
+primary_key_check_column(Oid relid, AttrNumber attnum, const LakeField *field)
+{
+	check_column(relid, attnum, field, true);
+}
+
+bool
+primary_key_is_required(const LakeRelation *relation)
+{
+	return relation->table != NULL && relation->table->record_key_count > 0;
+}
+
+bool
+primary_key_exists(const LakeRelation *relation)
+{
+	return relation->options->primary_key != NULL || primary_key_is_required(relation);
+}
+
+static List *
+record_key_columns(const LakeRelation *relation)
+{
+	List	   *attnums = NIL;
+
+	for (int i = 0; i < relation->table->record_key_count; i++)
+	{
+		const char *name = relation->table->record_key[i];
+		const LakeColumn *column = relation->columns;
+		const LakeColumn *end = column + relation->column_count;
+
+		while (column < end && (column->field == NULL || strcmp(column->field->name, name) != 0))
+			column++;
+		if (column == end)
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot change foreign table \"%s\" without a column for record key field \"%s\"",
+						   relation->name, name_from_lake(name)));
+		attnums = list_append_unique_int(attnums, column->attnum);
+	}
+	return attnums;
+}
+
+/* With any other column in the key, two rows of a partition could share a record key. */
+static void
+check_in_record_key(const LakeRelation *relation, const LakeColumn *column)
+{
+	const LakeTable *table = relation->table;
+
+	for (int i = 0; i < table->record_key_count; i++)
+	{
+		if (strcmp(table->record_key[i], column->field->name) == 0)
+			return;
+	}
+	for (int i = 0; i < table->specs[0].field_count; i++)
+	{
+		if (table->specs[0].fields[i].source_id == column->field->id)
+			return;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+			errmsg("column \"%s\" cannot be in the primary key of foreign table \"%s\"",
+				   column->name, relation->name),
+			errdetail("Only the lake table's record key and partition columns can."));
+}
+
 PrimaryKey *
 primary_key_of(const LakeRelation *relation)
 {
+	const char *option = relation->options->primary_key;
 	PrimaryKey *key;
 	const LakeField **fields;
 	ListCell   *cell;
 
-	if (relation->options->primary_key == NULL)
+	if (!primary_key_exists(relation))
 		return NULL;
 	key = palloc(sizeof *key);
 	key->relation = relation;
-	key->attnums = primary_key_parse(relation->relid, relation->options->primary_key);
+	key->attnums = option == NULL ? record_key_columns(relation) :
+		primary_key_parse(relation->relid, option);
 	fields = palloc(list_length(key->attnums) * sizeof *fields);
 	foreach(cell, key->attnums)
 	{
-		fields[foreach_current_index(cell)] = relation->columns[lfirst_int(cell) - 1].field;
-		primary_key_check_column(relation->relid, lfirst_int(cell),
-								 fields[foreach_current_index(cell)]);
+		const LakeColumn *column = &relation->columns[lfirst_int(cell) - 1];
+
+		fields[foreach_current_index(cell)] = column->field;
+		check_column(relation->relid, column->attnum, column->field, option != NULL);
+		if (primary_key_is_required(relation))
+			check_in_record_key(relation, column);
 	}
 	key->key = (KeyFields) {list_length(key->attnums), fields};
 	return key;

@@ -28,6 +28,12 @@ extern List *primary_key_parse(Oid relid, const char *option);
  */
 extern void primary_key_check_column(Oid relid, AttrNumber attnum, const LakeField *field);
 
+/* Does the lake table have a record key, so that a key must be enforced? */
+extern bool primary_key_is_required(const LakeRelation *relation);
+
+/* Does the relation have a key, either declared or required? */
+extern bool primary_key_exists(const LakeRelation *relation);
+
 /*
  * Returns the key of a relation that has columns, or NULL if it has none.  The result is in
  * the current memory context, and borrows the relation.  Raises the errors above.

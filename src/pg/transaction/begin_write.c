@@ -114,6 +114,11 @@ check_writable(const LakeRelation *relation, PendingUse use)
 {
 	const char *action = use == PENDING_LOCK ? "lock rows of" : "write to";
 
+	if (relation->catalog->read_only_hint != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot %s foreign table \"%s\": it is read-only", action, relation->name),
+				errhint("%s", relation->catalog->read_only_hint));
 	if (!catalog_has(relation->catalog, CATALOG_CAN_COMMIT))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

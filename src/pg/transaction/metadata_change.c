@@ -453,6 +453,7 @@ property_change_add(const LakeRelation *relation, int count,
 
 	catalog_check_properties(relation->catalog, count, properties);
 	format_require_writable(format);
+	format_require(format, format->properties->check_changes != NULL, "changing properties");
 	format->properties->check_changes(lake_arena_of(CurrentMemoryContext),
 									  relation->store, relation->table, count,
 									  properties);

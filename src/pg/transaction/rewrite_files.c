@@ -26,6 +26,7 @@ rewrite_files_write_options(const LakeRelation *relation)
 	const TableFormat *format = relation->table->format;
 
 	format_require_writable(format);
+	format_require(format, !format_stages_rows(format), "compaction");
 	return format->write_options(lake_current_arena(), relation->table);
 }
 

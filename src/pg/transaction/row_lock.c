@@ -45,7 +45,7 @@
 bool
 row_lock_applies(const LakeRelation *relation)
 {
-	return relation->options->primary_key != NULL && lake_write_lock == WRITE_LOCK_KEY &&
+	return primary_key_exists(relation) && lake_write_lock == WRITE_LOCK_KEY &&
 		relation->branch != NULL && catalog_has(relation->catalog, CATALOG_CAN_COMMIT);
 }
 

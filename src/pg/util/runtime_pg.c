@@ -13,6 +13,7 @@
 #include "miscadmin.h"
 #include "storage/fd.h"
 #include "storage/latch.h"
+#include "storage/proc.h"
 #include "utils/memutils.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
@@ -72,6 +73,7 @@ static const int sqlstates[] = {
 	[LAKE_ERROR_INVALID] = ERRCODE_INVALID_PARAMETER_VALUE,
 	[LAKE_ERROR_OUT_OF_RANGE] = ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
 	[LAKE_ERROR_TOO_LONG] = ERRCODE_STRING_DATA_RIGHT_TRUNCATION,
+	[LAKE_ERROR_NOT_NULL] = ERRCODE_NOT_NULL_VIOLATION,
 	[LAKE_ERROR_DATETIME] = ERRCODE_DATETIME_FIELD_OVERFLOW,
 	[LAKE_ERROR_ENCODING] = ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
 	[LAKE_ERROR_CHECK] = ERRCODE_CHECK_VIOLATION,
@@ -82,6 +84,7 @@ static const int sqlstates[] = {
 	[LAKE_ERROR_FORBIDDEN] = ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION,
 	[LAKE_ERROR_CONNECTION] = ERRCODE_CONNECTION_FAILURE,
 	[LAKE_ERROR_UNAVAILABLE] = ERRCODE_IO_ERROR,
+	[LAKE_ERROR_LOCKED] = ERRCODE_LOCK_NOT_AVAILABLE,
 	[LAKE_ERROR_INTERNAL] = ERRCODE_INTERNAL_ERROR,
 };
 
@@ -527,6 +530,22 @@ lake_wait_readable(int fd, int timeout_ms)
 	if (is_limited)
 		lake_wait_allowance_us = Max(lake_wait_allowance_us - waited_us, 0);
 	return true;
+}
+
+bool
+lake_sleep(int timeout_ms)
+{
+	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, timeout_ms,
+					 PG_WAIT_EXTENSION);
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+	return !QueryCancelPending && !ProcDiePending;
+}
+
+int
+lake_lock_timeout(void)
+{
+	return LockTimeout;
 }
 
 /* Consumes an error that PostgreSQL itself raised, without allocating memory. */

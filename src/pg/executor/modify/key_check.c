@@ -30,7 +30,8 @@ struct KeyCheck
 static bool
 is_enforced(const LakeRelation *relation)
 {
-	return relation->options->primary_key != NULL && relation->options->enforces_key;
+	return primary_key_is_required(relation) ||
+		(relation->options->primary_key != NULL && relation->options->enforces_key);
 }
 
 KeyCheck *

@@ -550,7 +550,7 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	modify->inserter = inserter;
 	modify->refresh = mirror_writer_of(inserter->relid);
 	modify->insert_state = state;
-	if (modify->relation->options->primary_key != NULL && state->ps.plan != NULL &&
+	if (primary_key_exists(modify->relation) && state->ps.plan != NULL &&
 		((ModifyTable *) state->ps.plan)->onConflictAction != ONCONFLICT_NONE)
 		begin_upsert(modify, state, result);
 	else

@@ -57,8 +57,8 @@ throw_reserved(const char *name)
 {
 	ereport(ERROR,
 			errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			errmsg("cannot write to metadata column \"%s\"",
-				   name));
+			errmsg("cannot write to metadata column \"%s\"", name),
+			errhint("List the other columns in the statement."));
 }
 
 /* ---- creation ---- */
@@ -66,7 +66,7 @@ throw_reserved(const char *name)
 static bool
 is_reserved(const LakeField *field)
 {
-	return field->id > LAKE_MAX_USER_FIELD_ID;
+	return field->id > LAKE_MAX_USER_FIELD_ID || field->is_generated;
 }
 
 /* Reports a column that was added after the write schema was chosen. */

@@ -119,6 +119,7 @@ typedef struct FlushState
 	const LakeVector *const *new_values;
 	RowBuffer  *scratch;		/* new versions of buffered rows */
 	bool		is_committed;	/* is the current source a committed file? */
+	PlannedTasks planned;
 } FlushState;
 
 static int
@@ -324,6 +325,7 @@ begin_flush(FlushState *run, UpdateBatch *batch)
 	run->batch = batch;
 	run->arena = lake_arena_create(lake_arena_of(batch->context),
 								   "lake update flush");
+	run->planned.arena = run->arena;
 	run->schema = row_buffer_schema(pending_rows(table));
 	count = run->schema->field_count;
 	fields = lake_alloc_array(run->arena, count + 1, sizeof *fields);
@@ -360,7 +362,7 @@ rewrite_batch(UpdateBatch *batch)
 		else
 		{
 			/* The scan has applied the delete files of the version it read. */
-			task = file->task;
+			task = *pending_readable_task(batch->table, file, &run.planned);
 			task.delete_count = 0;
 			task_reader_begin(run.reader, &task);
 		}
@@ -512,7 +514,7 @@ row_updater_add(RowUpdater *updater, RowNumber number, TupleTableSlot *slot,
 static bool
 can_change(const RowUpdater *updater, const LakeColumn *column)
 {
-	return column->field->id <= LAKE_MAX_USER_FIELD_ID &&
+	return column->field->id <= LAKE_MAX_USER_FIELD_ID && !column->field->is_generated &&
 		binding_field_index(updater->schema, column->field->id) >= 0 &&
 		typemap_is_writable(column->field->type, column->type_oid,
 							column->typmod) &&
@@ -595,7 +597,7 @@ is_lossless(const LakeRelation *relation, const LakeColumn *column)
 	const LakeField *field = column->field;
 	Oid			type = column->type_oid;
 
-	if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID)
+	if (field == NULL || field->id > LAKE_MAX_USER_FIELD_ID || field->is_generated)
 		return false;
 	for (const LakeColumn *other = relation->columns;
 		 other < relation->columns + relation->column_count; other++)

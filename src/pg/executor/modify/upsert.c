@@ -30,12 +30,14 @@
 #include "utils/memutils.h"
 #include "utils/rel.h"
 
+#include "pg/catalog/registry.h"
 #include "pg/config/guc.h"
 #include "pg/datum/to_datum.h"
 #include "pg/executor/modify/plan_filter.h"
 #include "pg/executor/modify/row_check.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/executor/modify/upsert.h"
+#include "pg/pending/open_relation.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_layout.h"
@@ -128,20 +130,35 @@ struct Upsert
 
 /* ---- planning ---- */
 
+/* Returns the attribute numbers of a table's key, or NIL.  Opens it only for a record key. */
+static List *
+target_key(Oid relid)
+{
+	static const LakeOpen how = {.is_planning = true};
+	LakeTableOptions options;
+	const PrimaryKey *key;
+
+	options_get_table(relid, &options);
+	if (options.primary_key != NULL)
+		return primary_key_parse(relid, options.primary_key);
+	if (options.format == NULL || !registry_format(options.format)->has_record_keys)
+		return NIL;
+	key = primary_key_of(lake_relation_open(relid, &how));
+	return key == NULL ? NIL : key->attnums;
+}
+
 void
 upsert_accept_target(PlannerInfo *root)
 {
 	OnConflictExpr *clause = root->parse->onConflict;
 	const RangeTblEntry *rte = planner_rt_fetch(root->parse->resultRelation, root);
 	Bitmapset  *columns = NULL;
-	const char *option;
 	List	   *attnums;
 	ListCell   *cell;
 
 	if (rte->relkind != RELKIND_FOREIGN_TABLE || !is_lake_foreign_table(rte->relid))
 		return;
-	option = options_find(GetForeignTable(rte->relid)->options, "primary_key");
-	attnums = option == NULL ? NIL : primary_key_parse(rte->relid, option);
+	attnums = target_key(rte->relid);
 	foreach(cell, clause->arbiterElems)
 	{
 		const InferenceElem *element = lfirst(cell);
@@ -379,6 +396,15 @@ find_match(Upsert *upsert, TupleTableSlot *slot)
 	const PendingExtent *now = &upsert->table->extent;
 	uint32		number = KEY_SET_NONE;
 
+	/* A record key needs no NOT NULL constraint. */
+	for (int i = 0; i < upsert->key->key.count; i++)
+	{
+		if (slot_attisnull(slot, upsert->attnums[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_NOT_NULL_VIOLATION),
+					errmsg("null value in key column \"%s\"",
+						   upsert->key->relation->columns[upsert->attnums[i] - 1].name));
+	}
 	if (window->keys != NULL && window->extent.operations == now->operations &&
 		window->extent.rows == now->rows && window->extent.files == now->files &&
 		window->extent.deletes == now->deletes && window->extent.set_rows == now->set_rows)

@@ -16,20 +16,23 @@
 #include "pg/executor/modify/file_constraints.h"
 #include "pg/executor/modify/key_check.h"
 #include "pg/functions/history/restore_rows.h"
+#include "pg/functions/history/revert_rows.h"
+#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
+#include "pg/pending/pending_keys.h"
 #include "pg/relation/trusted_constraint.h"
+#include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
-/* Turns the transaction's pending changes into a snapshot, and opens a branch. */
+/* Turns the transaction's pending changes into a snapshot, and opens a version. */
 static LakeRelation *
-open_branch(Oid relid, const char *branch)
+open_version(Oid relid, LakeSelector selector)
 {
 	const LakeRelation *head = history_open(relid, InvalidOid);
-	const LakeSelector selector = {.kind = LAKE_SELECT_REF, .ref = branch};
 	TableHandle handle = lake_relation_handle(head);
 	LakeOpen	how = {
 		.handle = &handle,
@@ -44,10 +47,10 @@ open_branch(Oid relid, const char *branch)
 
 /*
  * Other branches are exempt, so that old rows can be repaired there and then be
- * published.
+ * published.  "result" selects the version with the branch's new rows.
  */
-void
-restore_check_constraints(const LakeRelation *relation, const char *name)
+static void
+check_constraints(const LakeRelation *relation, const char *name, LakeSelector result)
 {
 	const LakeSelector *option = &relation->options->selector;
 	const char *shown = option->kind == LAKE_SELECT_CURRENT ? "main" :
@@ -75,7 +78,7 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 		constraints = lappend(constraints, NULL);
 	if (constraints == NIL)
 		return;
-	branch = open_branch(relation->relid, name);
+	branch = open_version(relation->relid, result);
 	if (branch->snapshot == NULL)
 		return;
 
@@ -89,11 +92,46 @@ restore_check_constraints(const LakeRelation *relation, const char *name)
 	identity_restore(&caller);
 }
 
+void
+restore_check_constraints(const LakeRelation *relation, const char *name)
+{
+	check_constraints(relation, name, (LakeSelector) {.kind = LAKE_SELECT_REF, .ref = name});
+}
+
+/* A format that stages its rows cannot bring old files back, so their rows are written again. */
+static void
+restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
+{
+	const LakeSelector target = {.kind = LAKE_SELECT_SNAPSHOT, .snapshot_id = snapshot_id};
+	const LakeRelation *current = open_version(relation->relid, (LakeSelector) {0});
+	const PrimaryKey *key;
+	PendingTable *table;
+
+	mirror_check_change(relation);
+	history_check_new_columns(relation, snapshot_id, true);
+	check_constraints(relation, "main", target);
+	table = pending_begin(current, PENDING_DELETE);
+	key = primary_key_of(current);
+	revert_to_snapshot(table, relation_resolve(table->relation, &target).snapshot);
+
+	/* The old rows are as unique as they were, unless a concurrent commit adds their keys. */
+	if (key != NULL)
+		pending_keys_note(table, key, table->relation, NULL, true);
+}
+
 int64
 restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 {
 	bool		has_moved;
-	int64		result = history_change_add(relation, change, &has_moved);
+	int64		result;
+
+	if (format_stages_rows(relation->table->format) && change->kind == HISTORY_MOVE_BRANCH &&
+		strcmp(change->ref, "main") == 0 && change->snapshot_id != -1)
+	{
+		restore_by_copying(relation, change->snapshot_id);
+		return change->snapshot_id;
+	}
+	result = history_change_add(relation, change, &has_moved);
 
 	/* The other changes return to a state that the table has had as a whole. */
 	if (has_moved && change->kind == HISTORY_CHERRYPICK)

@@ -232,22 +232,26 @@ check_not_null(const Revert *revert, const LakeField *field,
 
 /*
  * Copies the rows to restore, using the current schema and partition spec.  The
- * lineage columns that are not copied are NULL, so that the commit assigns them.
+ * generated columns, and the lineage columns that are not copied, are NULL, so that
+ * the commit assigns them.
  */
 static void
 restore_rows(Revert *revert, PendingTable *table)
 {
 	int			count = revert->columns.count + revert->keeps_ids;
 	int			total = pending_row_schema(table)->field_count;
+	const WriteOptions *write = table->write;
 	TaskReader *reader = scan_rewriter_create(revert->arena, revert->relation,
 											  revert->columns.fields, count);
 	const LakeVector **columns = palloc((total + 1) * sizeof *columns);
 	LakeVector	unassigned = {
 		.layout = VECTOR_I64,
 		.nulls = memset(palloc(BATCH_MAX_ROWS), 1, BATCH_MAX_ROWS),
-		.values = palloc0(BATCH_MAX_ROWS * sizeof(int64))
+		.values = palloc0(BATCH_MAX_ROWS * sizeof(LakeBytes))
 	};
+	LakeVector	ungenerated = unassigned;
 
+	ungenerated.layout = VECTOR_BYTES;
 	for (int i = count; i < total; i++)
 		columns[i] = &unassigned;
 	for (const FileRows *rows = revert->restorations->files; rows != NULL; rows = rows->next)
@@ -260,18 +264,61 @@ restore_rows(Revert *revert, PendingTable *table)
 		while (task_reader_next(reader, &batch))
 		{
 			CHECK_FOR_INTERRUPTS();
+			unassigned.count = ungenerated.count = batch.row_count;
 			for (int i = 0; i < count; i++)
 			{
-				columns[i] = task_reader_column(reader, i);
-				check_not_null(revert, &pending_row_schema(table)->fields[i], columns[i], &batch);
-				for (uint32 j = 0; table->write->has_limits && j < batch.selected_count; j++)
-					limits_check_value(&pending_row_schema(table)->fields[i], columns[i],
-						batch.selection[j]);
+				const LakeField *field = &pending_row_schema(table)->fields[i];
+
+				columns[i] = field->is_generated ? &ungenerated : task_reader_column(reader, i);
+				check_not_null(revert, field, columns[i], &batch);
+				for (uint32 j = 0; write->has_limits && j < batch.selected_count; j++)
+					limits_check_value(field, columns[i], batch.selection[j]);
+				for (uint32 j = 0; write->check_value != NULL && j < batch.selected_count; j++)
+					write->check_value(write, field, columns[i], batch.selection[j]);
 			}
-			unassigned.count = batch.row_count;
 			pending_write_vectors(table, columns, batch.selection, batch.selected_count);
 		}
 	}
+}
+
+/* Unlike pending_delete_positions(), this lets later statements read the log. */
+static void
+delete_each_row(PendingTable *table, const ScanTask *task, const LakeBitmap *positions)
+{
+	RowNumber	first = pending_register_task(table, task);
+	uint64_t	chunk[1024];
+	uint64_t	next = 0;
+	size_t		count;
+
+	while ((count = bitmap_list(positions, next, chunk, lengthof(chunk))) > 0)
+	{
+		CHECK_FOR_INTERRUPTS();
+		for (size_t i = 0; i < count; i++)
+			(void) pending_delete_row(table, first + chunk[i]);
+		next = chunk[count - 1] + 1;
+	}
+}
+
+static void
+change_rows(Revert *revert, PendingTable *table, bool ends_log)
+{
+	snapshot_files_load(&revert->current, revert->removals);
+	/* Any concurrent equality delete might match a row that we remove. */
+	pending_add_read(table, PENDING_DELETE, revert->removals->count > 0 ? NULL :
+					 predicate_constant(revert->arena, false));
+	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
+	{
+		const ScanTask *task = bytes_map_find(&revert->current.tasks, rows->key);
+
+		if (rows->count > 0 && rows->positions == NULL)
+			(void) pending_delete_file(table, task);
+		else if (rows->count > 0 && ends_log)
+			pending_delete_positions(table, task, rows->positions);
+		else if (rows->count > 0)
+			delete_each_row(table, task, rows->positions);
+	}
+	if (revert->restorations->count > 0)
+		restore_rows(revert, table);
 }
 
 static void
@@ -284,22 +331,8 @@ apply_revert(Revert *revert, PendingTable *table, const RevertPath *path, bool i
 		.is_inexact_revert = is_inexact
 	};
 
-	snapshot_files_load(&revert->current, revert->removals);
 	pending_set_intent(table, &intent);
-	/* Any concurrent equality delete might match a row that we remove. */
-	pending_add_read(table, PENDING_DELETE, revert->removals->count > 0 ? NULL :
-					 predicate_constant(revert->arena, false));
-	for (const FileRows *rows = revert->removals->files; rows != NULL; rows = rows->next)
-	{
-		const ScanTask *task = bytes_map_find(&revert->current.tasks, rows->key);
-
-		if (rows->count > 0 && rows->positions == NULL)
-			(void) pending_delete_file(table, task);
-		else if (rows->count > 0)
-			pending_delete_positions(table, task, rows->positions);
-	}
-	if (revert->restorations->count > 0)
-		restore_rows(revert, table);
+	change_rows(revert, table, true);
 }
 
 /* ---- setup ---- */
@@ -376,4 +409,43 @@ revert_rows(PendingTable *table, const RevertPath *path, const ChangePlan *first
 	}
 	MemoryContextDelete(context);
 	return result;
+}
+
+void
+revert_to_snapshot(PendingTable *table, const LakeSnapshot *target)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "lake rollback",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	const LakeRelation *relation = table->relation;
+	const ChangePlan *plan = table_plan_changes(lake_current_arena(), relation->table,
+												relation->store, target, relation->snapshot, NULL);
+	Revert		revert = {0};
+	const LakeField **compared;
+	int			count = 0;
+	RowSet	   *unchanged[2];
+
+	begin_revert(&revert, table);
+	revert.removals = row_set_create(revert.source);
+	revert.restorations = row_set_create(revert.source);
+	for (int i = 0; i < plan->file_count; i++)
+		row_set_add_changed(plan->files[i].is_added ? revert.removals : revert.restorations,
+							&plan->files[i]);
+
+	/* Rows that were only copied stay, or incremental readers would see them again. */
+	compared = palloc(revert.columns.count * sizeof *compared);
+	for (int i = 0; i < revert.columns.count; i++)
+	{
+		if (!revert.columns.fields[i]->is_generated)
+			compared[count++] = revert.columns.fields[i];
+	}
+	unchanged[0] = row_set_create(revert.source);
+	unchanged[1] = row_set_create(revert.source);
+	row_set_match(revert.restorations, revert.removals, compared, count, unchanged[0], unchanged[1]);
+	row_set_move(revert.restorations, unchanged[0], NULL);
+	row_set_move(revert.removals, unchanged[1], NULL);
+	if (revert.removals->count + revert.restorations->count > 0)
+		change_rows(&revert, table, false);
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
 }

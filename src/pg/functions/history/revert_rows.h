@@ -41,4 +41,10 @@ extern RevertResult revert_rows(PendingTable *table, const RevertPath *path,
 								const ChangePlan *first,
 								RevertConflictAction action);
 
+/*
+ * Adds the deletes and inserts that restore the rows of target to a log that holds no rows.
+ * Reads only the files in which the two snapshots differ.
+ */
+extern void revert_to_snapshot(PendingTable *table, const LakeSnapshot *target);
+
 #endif							/* LAKE_REVERT_ROWS_H */

@@ -125,6 +125,13 @@ find_before(const LakeRelation *relation, TimestampTz time)
 	{
 		const SnapshotInfo *info = &index->snapshots[i];
 
+		/* The format knows whether the answer depends on the unknown time. */
+		if (marks[i] && info->timestamp_ms == LAKE_UNKNOWN_TIME)
+		{
+			selector.time_us--;
+			return relation_resolve(relation, &selector).snapshot->id;
+		}
+
 		/* Round up, so that a fraction of a millisecond counts as later. */
 		if (marks[i] && info->timestamp_ms <
 			selector.time_us / 1000 + (selector.time_us % 1000 > 0) &&

@@ -17,6 +17,7 @@
 #include "utils/xid8.h"
 
 #include "catalogs/delta_catalog.h"
+#include "catalogs/hudi_catalog.h"
 #include "io/file.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/metadata_cache.h"
@@ -64,14 +65,15 @@ reconcile_commit(const CommitIntent *intent, Catalog *catalog, const TableHandle
 
 /*
  * Returns the catalog that a commit was sent to.  The table's name does not tell,
- * because a name in the server's catalog can look like that of a Delta table.
+ * because a name in the server's catalog can look like that of a Delta or Hudi table.
  */
 static Catalog *
 open_catalog(Oid server_oid, const CommitIntent *intent)
 {
 	ObjectStore *store = lake_server_store(server_oid, GetUserId());
 
-	return delta_catalog_is_version(intent->base_location) ?
+	return delta_catalog_is_version(intent->base_location) ||
+		hudi_catalog_is_version(intent->base_location) ?
 		registry_open_entry(server_oid, store, intent->ident) :
 		registry_open_server(server_oid, store);
 }

@@ -1,15 +1,18 @@
 /*
- * The read-only TableFormat for Apache Hudi.
+ * The TableFormat for Apache Hudi.
  *
  * The history consists of the commits of the active timeline, each the child of
  * the one that completed before it.
  */
 #include <string.h>
 
-#include "hudi/hudi_format.h"
+#include "hudi/write/hudi_format.h"
 #include "hudi/hudi_plan.h"
 #include "hudi/hudi_table.h"
 #include "hudi/hudi_time.h"
+#include "hudi/write/hudi_instant.h"
+#include "hudi/write/hudi_layout.h"
+#include "hudi/write/hudi_publish.h"
 #include "table/cleanup.h"
 #include "table/history.h"
 
@@ -218,10 +221,28 @@ list_properties(LakeArena *arena, const LakeTable *table, int *count)
 
 static const PropertyOps property_ops = {.list = list_properties};
 
+/* ---- writing ---- */
+
+/* A replace commit can remove the file groups of any table. */
+static void
+check_truncate(LakeArena *arena, ObjectStore *store, const LakeTable *table,
+			   const LakeSnapshot *snapshot)
+{
+	(void) arena, (void) store, (void) table, (void) snapshot;
+}
+
+/* Hudi has no table properties for this.  A retry reuses the instant and its files. */
+static RetryPolicy
+retry_policy(const LakeTable *table)
+{
+	(void) table;
+	return (RetryPolicy) {.retries = 100, .min_wait_ms = 10, .max_wait_ms = 1000, .total_ms = 1800000};
+}
+
 const TableFormat hudi_format = {
 	.name = "hudi",
 	.binds_by_name = true,
-	.read_only_hint = "Write to the table with another engine, such as Spark. A safe writer would have to share the lock provider of the table's other writers.",
+	.has_record_keys = true,
 	.history = &history_ops,
 	.cleanup = &cleanup_read_only,
 	.properties = &property_ops,
@@ -231,5 +252,17 @@ const TableFormat hudi_format = {
 	.estimate = hudi_estimate,
 	.estimate_samples_files = true,
 	.totals = hudi_totals,
-	.list_files = hudi_list_files
+	.list_files = hudi_list_files,
+	.check_truncate = check_truncate,
+	.write_options = hudi_write_options,
+	.retry_policy = retry_policy,
+	.commit_create = hudi_commit_create,
+	.commit_build = hudi_commit_build,
+	.commit_updates = hudi_commit_updates,
+	.commit_validate = hudi_commit_validate,
+	.commit_copy = hudi_commit_copy,
+	.plan_inserted = hudi_plan_inserted,
+	.commit_evidence = hudi_commit_evidence,
+	.match_evidence = hudi_match_evidence,
+	.search_files = hudi_search_timeline
 };

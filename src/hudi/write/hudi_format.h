@@ -1,5 +1,5 @@
 /*
- * The read-only TableFormat for Apache Hudi.
+ * The TableFormat for Apache Hudi.
  */
 #ifndef LAKE_HUDI_FORMAT_H
 #define LAKE_HUDI_FORMAT_H

@@ -1,0 +1,176 @@
+-- Changing the rows of Hudi tables.  test/interop/hudi_rows.py has Spark check such changes.
+\getenv work LAKE_WORK
+\set here :work '/hudi_write'
+\setenv HERE :here
+\! cp -r "$LAKE_DIR/hudi" "$HERE" && chmod -R a+rwX "$HERE"
+CREATE SERVER hudi_write FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'here', catalog_name 'hudi_write');
+CREATE SCHEMA hudi_write;
+SET search_path = hudi_write;
+SET test.here = :'here';
+\set SHOW_CONTEXT never
+\pset format unaligned
+\pset tuples_only on
+CREATE PROCEDURE map(name text, columns text = '', directory text = NULL) LANGUAGE plpgsql AS $$
+DECLARE
+  c record;
+BEGIN
+  EXECUTE format($q$CREATE FOREIGN TABLE %I (%s) SERVER hudi_write OPTIONS (format 'hudi', location %L, lock_provider 'none')$q$,
+    name, columns, current_setting('test.here') || '/' || coalesce(directory, name));
+  -- The Avro schemas require these columns.
+  FOR c IN SELECT attname, value FROM pg_attribute JOIN (VALUES ('note', 'new'), ('seen', '2026-01-01'), ('list', '{1}'),
+    ('point', '{"x": 1, "y": ""}'), ('_hoodie_is_deleted', 'f')) v(attname, value) USING (attname) WHERE attrelid = name::regclass
+  LOOP
+    EXECUTE format('ALTER FOREIGN TABLE %I ALTER %I SET DEFAULT %L', name, c.attname, c.value);
+  END LOOP;
+END $$;
+-- Returns the number of rows that a statement has changed, or its error.
+CREATE FUNCTION result(statement text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+  count bigint;
+BEGIN
+  EXECUTE statement;
+  GET DIAGNOSTICS count = ROW_COUNT;
+  RETURN count;
+EXCEPTION WHEN OTHERS THEN
+  RETURN SQLSTATE || ' ' || replace(SQLERRM, current_setting('test.here'), '');
+END $$;
+
+-- Random transactions give the same results as on a heap table with a primary key.
+CREATE FUNCTION random_statement() RETURNS text LANGUAGE sql AS $$
+  SELECT format((ARRAY[
+      'INSERT INTO T (id, ts, part) VALUES (%1$s, %2$s, %3$L)',
+      'INSERT INTO T (id, ts, part) SELECT i, %2$s, %3$L FROM generate_series(%1$s, %1$s + 5) i ON CONFLICT DO NOTHING',
+      'INSERT INTO T AS o (id, ts, part) VALUES (%1$s, %2$s, %3$L), (%1$s + 1, 0, %3$L) ON CONFLICT (id) DO UPDATE SET ts = o.ts + excluded.ts',
+      'UPDATE T SET ts = ts + 1, note = ''n%2$s'' WHERE id %% 5 = %1$s %% 5',
+      'UPDATE T SET ts = %2$s WHERE id = %1$s',
+      'UPDATE T SET part = %3$L WHERE id = %1$s',
+      'UPDATE T SET id = %2$s WHERE id = %1$s',
+      'DELETE FROM T WHERE id BETWEEN %1$s AND %1$s + 2',
+      'DELETE FROM T WHERE id = %1$s; INSERT INTO T (id, ts, part) VALUES (%1$s, -1, %3$L)',
+      'UPDATE T SET note = ''lost''; SELECT 1 / 0'])[1 + floor(random() * 10)],
+    floor(random() * 20), floor(random() * 20), (ARRAY['a/b', 'd/e', NULL])[1 + floor(random() * 3)])
+$$;
+CREATE PROCEDURE compare(t text, transactions int) LANGUAGE plpgsql AS $$
+DECLARE
+  statement text;
+  ours text;
+  theirs text;
+BEGIN
+  CALL map(t);
+  EXECUTE format('CREATE TABLE twin AS SELECT id, ts, part, note FROM %I', t);
+  ALTER TABLE twin ADD PRIMARY KEY (id), ALTER note SET DEFAULT 'new';
+  PERFORM setseed(0.5);
+  FOR i IN 1 .. transactions LOOP
+    FOR j IN 0 .. i % 3 LOOP
+      statement := random_statement();
+      ours := left(result(replace(statement, ' T ', format(' %I ', t))), 5);
+      theirs := left(result(replace(statement, ' T ', ' twin ')), 5);
+      ASSERT ours = theirs, format('%s: %s instead of %s', statement, ours, theirs);
+    END LOOP;
+    COMMIT;
+    ASSERT result(format('WITH ours AS (SELECT id, ts, part, note FROM %I)
+      (TABLE ours EXCEPT ALL TABLE twin) UNION ALL (TABLE twin EXCEPT ALL TABLE ours)', t)) = '0', format('transaction %s', i);
+  END LOOP;
+  DROP TABLE twin;
+END $$;
+CALL compare('cow', 30);
+CALL compare('event_time', 60);
+-- A group cannot be rewritten while its compaction is pending.
+\! rm "$HERE"/commit_time/.hoodie/*.compaction.*
+CALL compare('commit_time', 40);
+CALL compare('logs_only', 20);
+CALL compare('partial', 20);
+
+-- A merge-on-read table gets a log file, unless the ordering value would hide the change.
+CREATE VIEW formats AS SELECT string_agg(file_format, ' ' ORDER BY file_format) FROM lake.files('event_time');
+TRUNCATE event_time;
+TABLE formats;
+COPY event_time (id, ts, part) FROM STDIN;
+1	10	a
+2	10	a
+3	10	a
+\.
+UPDATE event_time SET note = 'same' WHERE id = 1;
+TABLE formats;
+UPDATE event_time SET ts = 9 WHERE id = 1;
+TABLE formats;
+DELETE FROM event_time WHERE id = 2;
+TABLE formats;
+-- Inserting a deleted key again removes it from the old base file.
+INSERT INTO event_time (id, ts, part) VALUES (2, 1, 'a');
+TABLE formats;
+SELECT lake.merge($$MERGE INTO event_time t USING (VALUES (1), (2), (4)) s(id) ON t.id = s.id
+  WHEN MATCHED AND t.id = 1 THEN DELETE WHEN MATCHED THEN UPDATE SET ts = 2
+  WHEN NOT MATCHED THEN INSERT (id, ts, part) VALUES (s.id, 4, 'x/é')$$);
+-- Only the changed rows get a new commit time.
+SELECT id, ts, _hoodie_record_key, _hoodie_partition_path, part,
+  _hoodie_commit_time::bigint = (SELECT max(snapshot_id) FROM lake.snapshots('event_time')) FROM event_time ORDER BY id;
+
+-- Values that the table cannot hold
+SELECT result('INSERT INTO event_time (id, ts, part) VALUES ' || v) FROM unnest(ARRAY[
+  '(2, 1, NULL)', '(NULL, 1, NULL)', '(NULL, 1, NULL) ON CONFLICT DO NOTHING', '(9, NULL, NULL)', $$(9, 1, '')$$]) v;
+SELECT result(s) FROM unnest(ARRAY['INSERT INTO event_time SELECT * FROM event_time',
+  $$UPDATE event_time SET _hoodie_record_key = '7'$$, 'UPDATE event_time SET id = NULL',
+  'UPDATE event_time SET _hoodie_is_deleted = true', $$UPDATE event_time SET point = '{"x": 1}'$$]) s;
+CALL map('archived');
+SELECT result(format('INSERT INTO archived (id, ts, part) VALUES (99, 1, %L)', p))
+  FROM unnest(ARRAY['..', '.hoodie', 'a/../..', '/a', 'a/b/c', 'x/y']) p;
+
+-- A declared key can include the partition, as in Hudi's default index.
+CALL map('by_part', 'id bigint NOT NULL, ts bigint NOT NULL, part text NOT NULL', 'partial');
+TRUNCATE by_part;
+ALTER FOREIGN TABLE by_part OPTIONS (primary_key 'id, part');
+SELECT result(format('INSERT INTO by_part VALUES (2, 1, %L)', p)) FROM unnest('{d/e, d/e, f/g}'::text[]) p;
+ALTER FOREIGN TABLE by_part OPTIONS (SET primary_key 'id, ts');
+CALL map('keyless', 'ts bigint', 'event_time');
+DELETE FROM keyless;
+
+-- Another session commits while a transaction is open.
+\setenv PGDATABASE :DBNAME
+SET lakefdw.write_lock = off;
+TRUNCATE commit_time;
+INSERT INTO commit_time (id, ts) VALUES (1, 1), (2, 1);
+\set VERBOSITY sqlstate
+BEGIN;
+INSERT INTO commit_time (id, ts) VALUES (3, 1);
+\! psql -Xqc 'INSERT INTO hudi_write.commit_time (id, ts) VALUES (3, 2)'
+COMMIT;
+BEGIN;
+UPDATE commit_time SET ts = 3 WHERE id = 1;
+\! psql -Xqc 'UPDATE hudi_write.commit_time SET ts = 4 WHERE id = 1'
+COMMIT;
+BEGIN;
+UPDATE commit_time SET ts = ts + 1 WHERE id = 1;
+INSERT INTO commit_time (id, ts) VALUES (4, 1);
+\! psql -Xqc 'UPDATE hudi_write.commit_time SET ts = 6 WHERE id = 3'
+UPDATE commit_time SET ts = ts + 1 WHERE id = 3;
+\! psql -Xqc 'INSERT INTO hudi_write.commit_time (id, ts) VALUES (5, 1)'
+COMMIT;
+\set VERBOSITY default
+SELECT id, ts FROM commit_time ORDER BY id;
+
+-- More rows than fit in memory
+SET lakefdw.write_memory = '1MB';
+INSERT INTO commit_time (id, ts, note) SELECT i, 1, md5(i::text) FROM generate_series(10, 20009) i;
+UPDATE commit_time SET ts = 2 WHERE id % 2 = 0 AND id >= 10;
+SELECT count(*), sum(ts), count(DISTINCT _hoodie_commit_seqno) FROM commit_time WHERE note = md5(id::text);
+RESET lakefdw.write_memory;
+
+-- Features that prevent writing
+CALL map('custom');
+CALL map('dropped');
+CALL map('unmoved');
+SELECT left(result(format('INSERT INTO %s (id, ts) VALUES (99, 1)', t)), 100) FROM unnest('{custom, dropped, unmoved}'::text[]) t;
+SELECT result(s) FROM unnest(ARRAY[$$SELECT lake.rewrite_data_files('cow')$$, $$SELECT lake.set_properties('cow', '{"a": "b"}')$$,
+  $$SELECT lake.overwrite('cow', 'SELECT * FROM cow WHERE false', 'true')$$, $$SELECT lake.expire_snapshots('cow')$$,
+  $$SELECT lake.create_branch('cow', 'b')$$, $$SELECT lake.set_sort_order('cow', 'id')$$, $$SELECT * FROM lake.table_health('cow')$$]) s;
+\! echo hoodie.table.cdc.enabled=true >> "$HERE"/cow/.hoodie/hoodie.properties
+DELETE FROM cow;
+\! echo hoodie.table.metadata.partitions=files,record_index >> "$HERE"/partial/.hoodie/hoodie.properties
+DELETE FROM partial;
+
+-- No staged file remains.
+\! find "$HERE" -path '*/.lakefdw/*'
+SET client_min_messages = warning;
+DROP SCHEMA hudi_write CASCADE;
+DROP SERVER hudi_write;

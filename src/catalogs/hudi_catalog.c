@@ -1,0 +1,140 @@
+/*
+ * The catalog of one Hudi table, which is its own timeline.
+ *
+ * Hudi has no pointer to swap.  The same effect is achieved under the table's lock, by
+ * completing our instant only if the completed actions are still those of the base.
+ */
+#include <string.h>
+
+#include "catalogs/hudi_catalog.h"
+#include "catalogs/metadata_file.h"
+#include "catalogs/path_catalog.h"
+#include "hudi/write/hudi_format.h"
+#include "hudi/write/hudi_lock.h"
+#include "hudi/write/hudi_metadata.h"
+
+typedef struct HudiCatalog
+{
+	Catalog		base;
+	const char *location;
+	HudiOptions options;
+} HudiCatalog;
+
+static bool
+refresh(Catalog *catalog, LakeArena *arena, TableHandle *handle)
+{
+	const HudiCatalog *hudi = (const HudiCatalog *) catalog;
+
+	*handle = (TableHandle) {.format = catalog->format};
+	return hudi_locate(arena, catalog->store, hudi->location, &hudi->options, handle);
+}
+
+static bool
+load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snapshot,
+		   TableHandle *handle)
+{
+	(void) ident, (void) snapshot;
+	if (!refresh(catalog, arena, handle))
+		path_catalog_throw_missing(catalog, arena, ((HudiCatalog *) catalog)->location);
+	return true;
+}
+
+static void
+check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table)
+{
+	HudiLock	lock;
+
+	hudi_lock_init(&lock, arena, catalog->store, table->location,
+				   &((HudiCatalog *) catalog)->options);
+}
+
+static CommitResult
+verify_base(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+{
+	if (!refresh(catalog, arena, &commit->current))
+		return CATALOG_GONE;
+	return strcmp(commit->current.location, commit->base.location) == 0 ? CATALOG_OK :
+		CATALOG_STALE;
+}
+
+static CommitResult
+commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
+{
+	const HudiUpdates *updates = hudi_updates(commit->updates);
+	const HudiTable *head = (const HudiTable *) commit->base_table;
+	const char *partitions;
+	const char *location;
+	CommitResult result;
+	LakeBytes	contents;
+	int64_t		completed;
+
+	if (updates == NULL)
+		return verify_base(catalog, arena, commit);
+
+	/* The host processes the cancel before it retries. */
+	if (!hudi_instant_lock(updates->instant))
+		return CATALOG_STALE;
+	result = verify_base(catalog, arena, commit);
+	if (result != CATALOG_OK)
+	{
+		hudi_instant_unlock(updates->instant, arena);
+		return result;
+	}
+	commit->current = (TableHandle) {0};
+	completed = hudi_instant_validate(updates->instant, arena, updates);
+	partitions = properties_get(head->config->properties, "hoodie.table.metadata.partitions");
+	if (partitions != NULL && partitions[0] != '\0')
+		hudi_instant_require_rollback(updates->instant);
+	hudi_metadata_commit(arena, catalog->store, head, updates, completed);
+	location = hudi_instant_prepare(updates->instant, arena, head->config, updates, completed,
+									&contents);
+	result = metadata_file_publish(arena, catalog->store, commit, location, contents);
+	if (result == CATALOG_STALE)
+		lake_throw(LAKE_ERROR_CONFLICT, "another writer has created Hudi commit \"%s\"", location);
+	if (result == CATALOG_OK)
+		hudi_instant_finish(updates->instant);
+	return result;
+}
+
+static const CatalogOps read_only_ops = {
+	.name = "path",
+	.load_table = load_table
+};
+
+static const CatalogOps hudi_ops = {
+	.name = "Hudi",
+	.capabilities = CATALOG_CAN_COMMIT | CATALOG_IS_TABLE_LOG,
+	.load_table = load_table,
+	.refresh = refresh,
+	.check_writable = check_writable,
+	.commit = commit_table
+};
+
+Catalog *
+hudi_catalog_create(LakeArena *arena, ObjectStore *store, const char *location,
+					const HudiOptions *options)
+{
+	HudiCatalog *catalog = lake_alloc(arena, sizeof *catalog);
+
+	catalog->location = lake_strdup(arena, location);
+	catalog->options = *options;
+	if (options->lock_path != NULL)
+		catalog->options.lock_path = lake_strdup(arena, options->lock_path);
+	if (options->read_optimized)
+		catalog->base.read_only_hint = "Write through a foreign table without the option read_optimized.";
+	else if (options->lock_provider == HUDI_LOCK_UNKNOWN)
+		catalog->base.read_only_hint = "Set its option lock_provider to the lock provider of the table's other writers: filesystem, storage, or none if they never write at the same time. A Hudi table does not record it, and writers without a common lock lose updates.";
+	catalog->base.ops = catalog->base.read_only_hint != NULL ? &read_only_ops : &hudi_ops;
+	catalog->base.store = store;
+	catalog->base.format = &hudi_format;
+	catalog->base.description = lake_printf(arena, "Hudi table \"%s\"", location);
+	return &catalog->base;
+}
+
+bool
+hudi_catalog_is_version(const char *location)
+{
+	const char *hash = strrchr(location, '#');
+
+	return hash != NULL && hash[1 + strspn(hash + 1, "0123456789abcdef")] == '\0';
+}

@@ -1,0 +1,319 @@
+/*
+ * The record keys and partition paths of new Hudi rows.
+ *
+ * Other writers find a record by this text, so it must be exactly what Java's toString()
+ * methods give.  That of a timestamp depends on the writer's settings, and that of a float on
+ * its version of Java.  We also refuse values whose text would be read back as another value,
+ * or would equal that of another key.  Hudi documentation, "Key Generation".
+ */
+#include <string.h>
+
+#include "base/decimal.h"
+#include "base/text.h"
+#include "hudi/write/hudi_keygen.h"
+
+#define DEFAULT_PARTITION	"__HIVE_DEFAULT_PARTITION__"
+#define NULL_KEY			"__null__"
+#define EMPTY_KEY			"__empty__"
+#define ESCAPED_CHARACTERS	"\"#%'*/:=?\\\x7f{[]^"
+
+/* With a greater scale, BigDecimal prints small numbers with an exponent. */
+#define MAX_PLAIN_SCALE		6
+
+/* 0001-01-01 and 9999-12-31, in days since 1970 */
+#define FIRST_DAY			(-719162)
+#define LAST_DAY			2932896
+
+#define MAX_SLASHES			63
+
+/* ---- the table's settings ---- */
+
+static bool
+has_known_text(const LakeType *type)
+{
+	return type->kind == LAKE_STRING || type->kind == LAKE_INT || type->kind == LAKE_LONG ||
+		type->kind == LAKE_BOOLEAN || type->kind == LAKE_DATE ||
+		(type->kind == LAKE_DECIMAL && type->scale <= MAX_PLAIN_SCALE);
+}
+
+static HudiColumns
+find_columns(LakeArena *arena, const LakeSchema *schema, const HudiNames *names, const char *role)
+{
+	HudiColumns columns = {names->count, lake_alloc_array(arena, (size_t) names->count, sizeof(int))};
+
+	for (int i = 0; i < names->count; i++)
+	{
+		const LakeField *field = lake_schema_find_name(schema, names->names[i]);
+
+		if (field == NULL || field->is_generated)
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "cannot write to a Hudi table whose %s field \"%s\" is not a top-level column",
+					   role, names->names[i]);
+		if (!has_known_text(field->type))
+			lake_throw(LAKE_ERROR_UNSUPPORTED,
+					   "cannot write to a Hudi table whose %s field \"%s\" has type %s",
+					   role, field->name, lake_type_text(arena, field->type));
+		columns.positions[i] = (int) (field - schema->fields);
+	}
+	return columns;
+}
+
+static size_t
+count_slashes(LakeBytes text)
+{
+	size_t		count = 0;
+
+	for (size_t i = 0; i < text.len; i++)
+		count += text.data[i] == '/';
+	return count;
+}
+
+/*
+ * Values such as "2026/01/02" are common.  But Hudi does not look for partitions within a
+ * partition, so a new one must be as deep as the existing ones.
+ */
+static uint64_t
+allowed_depths(const HudiTable *table)
+{
+	uint64_t	depths = 0;
+
+	for (size_t i = 0; table->config->partition_fields.count == 1 && i < table->files.count; i++)
+	{
+		const char *path = table->files.groups[i]->partition;
+		size_t		slashes = count_slashes(text_as_bytes(path));
+
+		if (slashes <= MAX_SLASHES && strstr(path, DEFAULT_PARTITION) == NULL)
+			depths |= UINT64_C(1) << slashes;
+	}
+	return depths == 0 ? 1 : depths;
+}
+
+void
+hudi_keygen_init(HudiKeygen *keygen, LakeArena *arena, const HudiTable *table)
+{
+	const HudiConfig *config = table->config;
+	const LakeSchema *schema = table->base.schema;
+
+	if (config->key_generator == HUDI_KEYS_OTHER ||
+		(config->key_generator == HUDI_KEYS_SIMPLE &&
+		 (config->key_fields.count > 1 || config->partition_fields.count != 1)))
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"The simple, complex and non-partitioned key generators are supported.",
+						"cannot write to a Hudi table with key generator \"%s\"",
+						config->key_generator_name);
+	if (config->key_fields.count == 0)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot write to a Hudi table with automatically generated record keys");
+	keygen->config = config;
+	keygen->fields = schema->fields;
+	keygen->key = find_columns(arena, schema, &config->key_fields, "record key");
+	keygen->partition = find_columns(arena, schema, &config->partition_fields, "partition");
+	keygen->names_fields = keygen->key.count > 1 ||
+		(config->key_generator == HUDI_KEYS_COMPLEX && !hudi_keygen_is_ambiguous(keygen));
+	keygen->depths = allowed_depths(table);
+}
+
+/* Hudi 0.14.1 to 1.0.2 omit the name of a single field, unlike earlier and later releases. */
+bool
+hudi_keygen_is_ambiguous(const HudiKeygen *keygen)
+{
+	return keygen->config->key_generator == HUDI_KEYS_COMPLEX && keygen->key.count == 1 &&
+		keygen->config->version < 9;
+}
+
+/* ---- checking values ---- */
+
+static bool
+equals(LakeBytes value, const char *text)
+{
+	return value_compare_bytes(value, text_as_bytes(text)) == 0;
+}
+
+/* Does text have something like ",name:" for a field of the key? */
+static bool
+has_field_separator(const HudiKeygen *keygen, LakeBytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+	{
+		for (int j = 1; text.data[i] == ',' && j < keygen->key.count; j++)
+		{
+			LakeBytes	name = text_as_bytes(keygen->fields[keygen->key.positions[j]].name);
+
+			if (text.len - i >= name.len + 2 && text.data[i + name.len + 1] == ':' &&
+				memcmp(text.data + i + 1, name.data, name.len) == 0)
+				return true;
+		}
+	}
+	return false;
+}
+
+static void
+check_date(const LakeField *column, const LakeValue *value)
+{
+	if (column->type->kind == LAKE_DATE && (value->i < FIRST_DAY || value->i > LAST_DAY))
+		lake_throw(LAKE_ERROR_DATETIME,
+				   "date in Hudi key or partition column \"%s\" must be in the years 1 to 9999",
+				   column->name);
+}
+
+static _Noreturn void
+throw_empty_key(void)
+{
+	lake_throw(LAKE_ERROR_INVALID, "record key of a Hudi table cannot be empty");
+}
+
+void
+hudi_keygen_check_key(const HudiKeygen *keygen, const LakeField *column, const LakeValue *value)
+{
+	check_date(column, value);
+	if (column->type->kind != LAKE_STRING)
+		return;
+	if (keygen->key.count == 1 && value->bytes.len == 0)
+		throw_empty_key();
+	if (keygen->key.count > 1 &&
+		(equals(value->bytes, NULL_KEY) || equals(value->bytes, EMPTY_KEY) ||
+		 has_field_separator(keygen, value->bytes)))
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"It cannot be \"" NULL_KEY "\" or \"" EMPTY_KEY "\", or contain a comma followed by a key column's name and a colon.",
+						"value of column \"%s\" would make a Hudi record key ambiguous",
+						column->name);
+}
+
+/* Could a directory be hidden, lie outside the table, or be rejected by Hadoop? */
+static bool
+is_invalid_directory(const HudiKeygen *keygen, LakeBytes text)
+{
+	size_t		slashes = count_slashes(text);
+
+	if (!keygen->config->is_hive_style && text.data[0] == '.')
+		return true;
+	if (keygen->config->is_url_encoded)
+		return false;
+	for (size_t i = 0; i < text.len; i++)
+	{
+		if (text.data[i] < ' ' || text.data[i] == '\\' ||
+			(text.data[i] == '/' &&
+			 (i == 0 || i + 1 == text.len || text.data[i + 1] == '/' || text.data[i + 1] == '.')))
+			return true;
+	}
+	return slashes > MAX_SLASHES || (keygen->depths >> slashes & 1) == 0;
+}
+
+void
+hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeField *column,
+							const LakeValue *value)
+{
+	check_date(column, value);
+	if (column->type->kind != LAKE_STRING)
+		return;
+	if (value->bytes.len == 0 || equals(value->bytes, DEFAULT_PARTITION))
+		lake_throw_hint(LAKE_ERROR_INVALID, "Use NULL instead.",
+						"value of Hudi partition column \"%s\" would be read as NULL",
+						column->name);
+	if (is_invalid_directory(keygen, value->bytes))
+		lake_throw_hint(LAKE_ERROR_INVALID,
+						"Avoid leading dots, backslashes and control characters, and use as many slashes as the existing values.",
+						"value of Hudi partition column \"%s\" is not a valid directory name",
+						column->name);
+}
+
+/* ---- generating text ---- */
+
+LakeValue
+hudi_value_at(const LakeField *column, const LakeVector *vector, uint32_t row)
+{
+	LakeValue	value = {.is_null = vector_is_null(vector, row)};
+
+	if (!value.is_null)
+		lake_value_from_slot(column->type, vector_value(vector, row), &value);
+	return value;
+}
+
+static bool
+is_blank(const LakeField *column, const LakeValue *value)
+{
+	return value->is_null || (column->type->kind == LAKE_STRING && value->bytes.len == 0);
+}
+
+static void
+append_text(LakeBuffer *out, const LakeType *type, const LakeValue *value)
+{
+	char		digits[48];
+	int64_t		year;
+	int			month;
+	int			day;
+
+	if (type->kind == LAKE_STRING)
+		buffer_append(out, value->bytes.data, value->bytes.len);
+	else if (type->kind == LAKE_BOOLEAN)
+		buffer_append_text(out, value->i != 0 ? "true" : "false");
+	else if (type->kind == LAKE_DECIMAL)
+		buffer_append(out, digits, decimal_format(value->decimal, type->scale, digits));
+	else if (type->kind == LAKE_DATE)
+	{
+		text_civil_from_days(value->i, &year, &month, &day);
+		buffer_printf(out, "%04lld-%02d-%02d", (long long) year, month, day);
+	}
+	else
+		buffer_append(out, digits, decimal_format(value->i, 0, digits));
+}
+
+void
+hudi_keygen_key(const HudiKeygen *keygen, const LakeVector *const *columns, uint32_t row,
+				LakeBuffer *out)
+{
+	bool		has_value = false;
+
+	for (int i = 0; i < keygen->key.count; i++)
+	{
+		const LakeField *column = &keygen->fields[keygen->key.positions[i]];
+		LakeValue	value = hudi_value_at(column, columns[keygen->key.positions[i]], row);
+
+		if (keygen->names_fields)
+			buffer_printf(out, "%s%s:", i > 0 ? "," : "", column->name);
+		if (is_blank(column, &value))
+			buffer_append_text(out, value.is_null ? NULL_KEY : EMPTY_KEY);
+		else
+			append_text(out, column->type, &value);
+		has_value |= !is_blank(column, &value);
+	}
+	if (!has_value)
+		throw_empty_key();
+}
+
+static void
+append_escaped(LakeBuffer *out, LakeBytes text)
+{
+	for (size_t i = 0; i < text.len; i++)
+	{
+		if (text.data[i] < ' ' || strchr(ESCAPED_CHARACTERS, text.data[i]) != NULL)
+			buffer_printf(out, "%%%02X", (unsigned) text.data[i]);
+		else
+			buffer_append_byte(out, text.data[i]);
+	}
+}
+
+void
+hudi_keygen_partition(const HudiKeygen *keygen, const LakeVector *const *columns, uint32_t row,
+					  LakeBuffer *out)
+{
+	for (int i = 0; i < keygen->partition.count; i++)
+	{
+		const LakeField *column = &keygen->fields[keygen->partition.positions[i]];
+		LakeValue	value = hudi_value_at(column, columns[keygen->partition.positions[i]], row);
+
+		if (i > 0)
+			buffer_append_byte(out, '/');
+		if (keygen->config->is_hive_style)
+		{
+			buffer_append_text(out, column->name);
+			buffer_append_byte(out, '=');
+		}
+		if (is_blank(column, &value))
+			buffer_append_text(out, DEFAULT_PARTITION);
+		else if (column->type->kind == LAKE_STRING && keygen->config->is_url_encoded)
+			append_escaped(out, value.bytes);
+		else
+			append_text(out, column->type, &value);
+	}
+}

@@ -1,0 +1,186 @@
+/*
+ * The lock that the writers of a Hudi table share.
+ *
+ * Hudi's StorageBasedLockProvider (RFC-91) keeps a lease in a JSON file, which is only ever
+ * changed by a conditional put.  For its FileSystemBasedLockProvider, the lock is held while
+ * a file exists, whatever it contains.  We write a lease to that file too, so that our other
+ * sessions can take it over after a crash.  A file without a lease belongs to another
+ * engine, and we never remove it: by default, Hudi's own locks do not expire.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/json_scan.h"
+#include "base/random.h"
+#include "base/text.h"
+#include "hudi/write/hudi_lock.h"
+#include "io/file.h"
+#include "io/http/http_time.h"
+
+/* The lowest value of hoodie.write.lock.filesystem.expire, and Hudi's default for storage */
+#define FILESYSTEM_LEASE_MS	60000
+#define STORAGE_LEASE_MS	300000
+
+/* The holder stops this long before its lease ends, and others wait this long after it. */
+#define CLOCK_MARGIN_MS		5000
+
+#define MAX_LOCK_BYTES		((size_t) 1 << 20)
+
+void
+hudi_lock_init(HudiLock *lock, LakeArena *arena, ObjectStore *store, const char *table_location,
+			   const HudiOptions *options)
+{
+	bool		is_storage = options->lock_provider == HUDI_LOCK_STORAGE;
+	const char *directory = is_storage ? ".hoodie/.locks" :
+		options->lock_path != NULL ? options->lock_path : ".hoodie";
+
+	*lock = (HudiLock) {store, options->lock_provider,
+	.lease_ms = is_storage ? STORAGE_LEASE_MS : FILESYSTEM_LEASE_MS};
+	if (lock->provider == HUDI_LOCK_UNKNOWN)
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi table \"%s\" has no lock provider",
+				   table_location);
+	if (lock->provider == HUDI_LOCK_NONE)
+		return;
+	if (directory[0] != '/' && strchr(directory, ':') == NULL)
+		directory = location_join(arena, table_location, directory);
+	lock->location = location_join(arena, directory, is_storage ? "table_lock.json" : "lock");
+	if (!lake_store_can_replace(store, arena, lock->location))
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, "Locks are supported on local disks and in S3.",
+						"storage of Hudi lock \"%s\" is not supported", lock->location);
+}
+
+int64_t
+hudi_lock_parse(LakeBytes text)
+{
+	LakeBytes	value;
+	int64_t		valid_until;
+
+	if (text.len == 0 || text.data[0] != '{' || !json_scan_member(text, "validUntil", &value) ||
+		!json_scan_int64(value, &valid_until) || !json_scan_member(text, "expired", &value))
+		return INT64_MAX;
+	return value.len == 4 && memcmp(value.data, "true", 4) == 0 ? 0 : valid_until;
+}
+
+/* Returns false if there is no lock file. */
+static bool
+read_lock(const HudiLock *lock, LakeArena *arena, LakeBytes *text)
+{
+	InputFile  *file = lake_file_find(lock->store, arena, lock->location);
+
+	if (file != NULL)
+		*text = lake_file_read_all(file, arena, MAX_LOCK_BYTES);
+	return file != NULL;
+}
+
+static bool
+has_text(const HudiLock *lock, LakeArena *arena, const char *text)
+{
+	LakeBytes	found;
+
+	return read_lock(lock, arena, &found) && found.len == strlen(text) &&
+		memcmp(found.data, text, found.len) == 0;
+}
+
+/*
+ * Replaces the lock file if it contains *old, or creates it if old is NULL.  Returns false
+ * if another writer has changed it.  Every text has a new owner, so that a delayed request
+ * cannot match a later state of the file.
+ */
+static bool
+write_lock(HudiLock *lock, LakeArena *arena, const LakeBytes *old, bool is_release)
+{
+	int64_t		valid_until = http_now_ms() + lock->lease_ms;
+	char		text[HUDI_LOCK_TEXT_SIZE];
+	char		owner[37];
+	StoreError	error;
+	PutResult	result;
+
+	random_uuid(owner);
+	snprintf(text, sizeof text, "{\"expired\":%s,\"validUntil\":%lld,\"owner\":\"lakefdw-%s\"}",
+			 is_release ? "true" : "false", (long long) valid_until, owner);
+	result = old == NULL ?
+		lake_store_put_if_absent(lock->store, arena, lock->location, text_as_bytes(text), &error) :
+		lake_store_replace(lock->store, arena, lock->location, *old, text_as_bytes(text), &error);
+
+	/* The response may have been lost, or be that to a repeated request. */
+	if (result == PUT_OK || (result != PUT_FAILED && has_text(lock, arena, text)))
+	{
+		memcpy(lock->text, text, sizeof text);
+		lock->trusted_until = is_release ? 0 : valid_until - CLOCK_MARGIN_MS;
+		return true;
+	}
+
+	/* Another writer can take the lock as soon as we have released it. */
+	if (result != PUT_EXISTS && !(is_release && result == PUT_UNKNOWN &&
+								  !has_text(lock, arena, lock->text)))
+		store_error_throw(&error);
+	return false;
+}
+
+bool
+hudi_lock_try(HudiLock *lock, LakeArena *arena)
+{
+	LakeBytes	old;
+	bool		exists;
+
+	if (lock->location == NULL)
+		return true;
+	exists = read_lock(lock, arena, &old);
+	if ((exists && hudi_lock_parse(old) >= http_now_ms() - CLOCK_MARGIN_MS) ||
+		!write_lock(lock, arena, exists ? &old : NULL, false))
+		return false;
+	lake_store_check_conditional_put(lock->store, arena, lock->location, text_as_bytes(lock->text));
+	return true;
+}
+
+/* Without a limit, the lock of a crashed engine would make us wait forever. */
+void
+hudi_lock_check_timeout(const HudiLock *lock, int64_t start_ms)
+{
+	int64_t		limit = lake_lock_timeout() > 0 ? lake_lock_timeout() : lock->lease_ms * 3 / 2;
+
+	if (http_now_ms() - start_ms >= limit)
+		lake_throw_hint(LAKE_ERROR_LOCKED,
+						"Another writer holds it. If that writer has crashed, delete the file.",
+						"could not obtain Hudi lock \"%s\"", lock->location);
+}
+
+void
+hudi_lock_renew(HudiLock *lock, LakeArena *arena)
+{
+	LakeBytes	old = text_as_bytes(lock->text);
+
+	if (lock->location == NULL)
+		return;
+	if (http_now_ms() >= lock->trusted_until)
+		lake_throw(LAKE_ERROR_CONFLICT, "lease on Hudi lock \"%s\" has expired", lock->location);
+	if (!write_lock(lock, arena, &old, false))
+		lake_throw(LAKE_ERROR_CONFLICT, "Hudi lock \"%s\" was removed or taken by another writer",
+				   lock->location);
+}
+
+void
+hudi_lock_release(HudiLock *lock, LakeArena *arena)
+{
+	LakeBytes	old = text_as_bytes(lock->text);
+	int64_t		trusted_until = lock->trusted_until;
+
+	lock->trusted_until = 0;
+	if (trusted_until == 0)
+		return;
+	if (lock->provider == HUDI_LOCK_STORAGE)
+	{
+		(void) write_lock(lock, arena, &old, true);
+		return;
+	}
+
+	/*
+	 * Deletion is not conditional.  An expired lease must be renewed first,
+	 * or we could delete the lock of a writer that is taking it over.
+	 */
+	if (http_now_ms() < trusted_until ? has_text(lock, arena, lock->text) :
+		write_lock(lock, arena, &old, false))
+		lake_store_remove(lock->store, arena,
+						  lake_store_new_path(lock->store, arena, lock->location));
+	lock->trusted_until = 0;
+}
