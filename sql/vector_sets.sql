@@ -33,9 +33,9 @@ SELECT verify_sets(format('SELECT k, b, grouping(b, k), count(*), count(DISTINCT
 FROM unnest('{3000, 0}'::int[]) bound;
 
 -- A set can make a key NULL although it is a constant, or follows from another key.
--- The plans of these queries differ between versions of PostgreSQL.
+-- The plans and answers of these queries differ between versions of PostgreSQL.
 RESET enable_sort;
-SELECT regexp_replace(verify(query), '^[^:]*: ', '') FROM unnest(ARRAY[
+SELECT verify(query) !~ 'WRONG' FROM unnest(ARRAY[
     'SELECT DISTINCT k, k + 1 FROM @ GROUP BY GROUPING SETS (k, k + 1)',
     'SELECT DISTINCT day, ''a'' FROM @ GROUP BY ROLLUP (1, 2)',
     'SELECT DISTINCT x, y FROM (SELECT id AS x, id AS y FROM @) t GROUP BY GROUPING SETS (x, y)',
