@@ -158,9 +158,54 @@ DEFINE_KERNEL(double_power, isfinite(word_to_double(a)) && isfinite(word_to_doub
 			  set_finite(&r, pow(word_to_double(a), word_to_double(b))) &&
 			  isnormal(word_to_double(r)))
 
-DEFINE_KERNEL(decimal_add, packed_add(a, b, &r))
-DEFINE_KERNEL(decimal_subtract, packed_subtract(a, b, &r))
-DEFINE_KERNEL(decimal_multiply, packed_multiply(a, b, &r))
+/*
+ * Computes the leading rows whose operands have the scales of the first row, and returns their
+ * number.  That is usually all of them, and saves inspecting the scales of each.
+ */
+static inline __attribute__((always_inline))
+uint32_t
+compute_uniform(KernelOp op, const Word *left, const Word *right, Word *result, uint32_t count)
+{
+	Word		left_tag = left[0] & PACKED_TAG_MASK;
+	Word		right_tag = right[0] & PACKED_TAG_MASK;
+	Word		left_unit = left_tag | 1 << PACKED_TAG_BITS;
+	Word		right_unit = right_tag | 1 << PACKED_TAG_BITS;
+	Word		tag;
+	uint32_t	i;
+
+	if (op == KERNEL_MULTIPLY ? !packed_multiply(left_tag, right_tag, &tag) :
+		!packed_align(&left_unit, &right_unit) || !packed_add(left_tag, right_tag, &tag))
+		return 0;
+	left_unit = packed_value(left_unit);
+	right_unit = op == KERNEL_SUBTRACT ? -packed_value(right_unit) : packed_value(right_unit);
+	for (i = 0; i < count; i++)
+	{
+		Word		a = left[i] ^ left_tag;
+		Word		b = right[i] ^ right_tag;
+
+		if (((a | b) & PACKED_TAG_MASK) != 0 ||
+			(op == KERNEL_MULTIPLY ? __builtin_mul_overflow(a, packed_value(b), &a) :
+			 __builtin_mul_overflow(a, left_unit, &a) ||
+			 __builtin_mul_overflow(b, right_unit, &b) || __builtin_add_overflow(a, b, &a)))
+			break;
+		result[i] = a | tag;
+	}
+	return i;
+}
+
+#define DEFINE_DECIMAL_KERNEL(name, op) \
+	DEFINE_KERNEL(mixed_##name, packed_##name(a, b, &r)) \
+	static uint32_t \
+	decimal_##name(const Word *left, const Word *right, Word *result, uint32_t count) \
+	{ \
+		uint32_t	done = count > 0 ? compute_uniform(op, left, right, result, count) : 0; \
+\
+		return done + mixed_##name(left + done, right + done, result + done, count - done); \
+	}
+
+DEFINE_DECIMAL_KERNEL(add, KERNEL_ADD)
+DEFINE_DECIMAL_KERNEL(subtract, KERNEL_SUBTRACT)
+DEFINE_DECIMAL_KERNEL(multiply, KERNEL_MULTIPLY)
 DEFINE_KERNEL(decimal_from_integer, a >= -PACKED_MAX_VALUE && a <= PACKED_MAX_VALUE &&
 			  set(&r, packed_make(a, 0)))
 DEFINE_KERNEL(decimal_negate, packed_subtract(packed_make(0, 0), a, &r))
