@@ -251,6 +251,7 @@ struct WriteOptions
 	 * data file's earlier deletes; a DELETE_VECTOR replaces them.
 	 */
 	DeleteKind	delete_kind;
+	bool		deletes_need_count; /* must a file without a row count be rewritten? */
 	bool		row_lineage;	/* must rewritten rows keep their row ids? */
 	const LakeSchema *schema;	/* current schema */
 

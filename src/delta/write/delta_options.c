@@ -184,7 +184,7 @@ delta_write_options(LakeArena *arena, const LakeTable *table)
 	{
 		.format_version = table->format_version,
 			.write_rules = table->write_rules,
-			.delete_kind = DELETE_VECTOR,
+			.delete_kind = DELETE_VECTOR, .deletes_need_count = true,
 			.schema = table->schema,
 			.file_schema = &definition->schema->physical,
 			.name_mapping = table->name_mapping,

@@ -277,9 +277,8 @@ change_files(ChangeBuilder *builder)
 		deleted = pending_count_deleted(file);
 		if (deleted == 0)
 			continue;
-		/* A deletion vector needs the file's row count in the table's metadata. */
 		if (merges && !is_fully_deleted(file, deleted) &&
-			(table->write->delete_kind != DELETE_VECTOR || file->file.task.record_count >= 0))
+			(!table->write->deletes_need_count || file->file.task.record_count >= 0))
 			add_deletes(builder, file);
 		else
 		{
