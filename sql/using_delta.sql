@@ -58,6 +58,27 @@ SELECT deleted FROM lake.process_deletions(:'name', 3);
 SELECT kept FROM lake.process_deletions(:'name');
 SELECT files_in(:'t'), files_in(:'u');
 
+-- So does one that is still mapped, and that mapping keeps its uncommitted rows.
+CREATE TABLE t USING delta AS SELECT 1 AS id;
+SELECT location('t') AS t \gset
+CREATE FOREIGN TABLE mapping () SERVER :name OPTIONS (format 'delta', location :'t');
+BEGIN;
+INSERT INTO mapping VALUES (2);
+DROP TABLE t;
+COMMIT;
+TABLE mapping ORDER BY 1;
+
+-- A name is neither a pattern nor a location.
+CREATE TABLE "a*" (id int) USING delta;
+SELECT deletion_blocked_by FROM lake.table_health('mapping');
+CREATE SCHEMA delta;
+CREATE TABLE delta.using_delta (id int) USING iceberg;
+ALTER TABLE delta.using_delta RENAME TO "/using_delta";
+DROP TABLE delta."/using_delta";
+SELECT count(*) FROM lake.iceberg_tables WHERE table_name = '/using_delta';
+DELETE FROM lake.deletion_queue WHERE table_name = '/using_delta';
+DROP SCHEMA delta;
+
 -- A table restored from a schema-only dump belongs to the original database.
 CREATE TABLE t USING delta AS SELECT 1 AS id;
 SELECT location('t') AS t, (SELECT option_value FROM pg_foreign_table, pg_options_to_table(ftoptions)

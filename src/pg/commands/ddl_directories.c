@@ -41,6 +41,7 @@ record_options(void *arg)
 	LakeServerOptions *server = &mapping->server;
 	LakeTableOptions *options = &mapping->options;
 	ObjectStore *store;
+	const char *path = NULL;
 
 	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
 	if (creating_extension)
@@ -52,12 +53,16 @@ record_options(void *arg)
 	store = lake_store_create(server, options);
 	access_check_store(server, store);
 	mapping->catalog = registry_catalog(server, options, store);
-	if (options_path(options) != NULL &&
-		(options->format == NULL || strcmp(options->format, lake_format()->name) != 0))
+
+	/* Taken for a pattern, a table named "a*" would stop the cleanup of its whole schema. */
+	if (catalog_has(mapping->catalog, CATALOG_IS_TABLE_LOG))
+		path = location_normalize(lake_current_arena(), options->location);
+	else if (options_path(options) != NULL &&
+			 (options->format == NULL || strcmp(options->format, lake_format()->name) != 0))
+		path = file_pattern_root(lake_current_arena(), options_path(options));
+	if (path != NULL)
 		directories_add_path(cleanup_table_make(server, options, mapping->catalog, NULL),
-							 lake_store_canonical(store, lake_current_arena(),
-												  file_pattern_root(lake_current_arena(),
-																	options_path(options))),
+							 lake_store_canonical(store, lake_current_arena(), path),
 							 DIRECTORY_READ);
 	if (options->is_managed && options->location != NULL && mapping->has_version)
 		directories_claim(cleanup_table_make(server, options, mapping->catalog, NULL));

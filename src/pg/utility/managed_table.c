@@ -42,6 +42,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
+#include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_notice.h"
@@ -133,9 +134,11 @@ static const char *
 open_entry(Followed *followed, int capability)
 {
 	const LakeTableOptions *options = &followed->options;
-	Catalog    *catalog = registry_open_entry(followed->server->serverid,
-											  lake_store_create(&followed->server_options, NULL),
-											  options_ident(options));
+	Catalog    *catalog = options->location == NULL ?
+		registry_open_server(followed->server->serverid, NULL) :
+		registry_catalog(&followed->server_options, options,
+						 lake_store_create(&followed->server_options, NULL));
+	CleanupTable *known;
 
 	followed->catalog = catalog;
 	if (!catalog_has(catalog, capability | CATALOG_IS_TABLE_LOG))
@@ -151,13 +154,17 @@ open_entry(Followed *followed, int capability)
 	followed->table = metadata_cache_open(catalog->store, &followed->handle, CurrentMemoryContext);
 	if (options->table_uuid == NULL || managed_is_replaced(options, followed->table))
 		return "Its UUID is not the one in the option table_uuid.";
+	if (is_transactional(followed))
+		return NULL;
 
 	/* A schema-only dump has the options, but not the record. */
-	if (!is_transactional(followed) &&
-		!directories_are_claimed(cleanup_table_make(&followed->server_options, options, catalog,
-													followed->table)))
+	known = cleanup_table_make(&followed->server_options, options, catalog, followed->table);
+	if (!directories_are_claimed(known))
 		return "This database has not recorded its directory.";
-	return NULL;
+
+	/* Another mapping keeps such a table alive, so its uncommitted changes must survive. */
+	known->version = NULL;
+	return options->location == NULL ? NULL : other_tables_find(known, OVERLAP_READERS);
 }
 
 /* Raises an error unless an external catalog's entry can be changed by this command. */
@@ -182,9 +189,13 @@ static void
 queue_files(void *arg)
 {
 	const Followed *followed = arg;
-	TableIdent	ident = options_ident(&followed->options);
+	const LakeTableOptions *options = &followed->options;
+	const LakeTableOptions entry = {
+		.name_space = options->name_space, .table = options->table,
+		.format = options->format, .location = options->location
+	};
 
-	purge_files(followed->server, &followed->server_options, &ident, &followed->handle);
+	purge_files(followed->server, &followed->server_options, &entry, &followed->handle);
 }
 
 static void

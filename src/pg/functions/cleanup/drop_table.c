@@ -88,7 +88,7 @@ queue_old_versions(Purge *purge, MetadataListing listing)
 
 void
 purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
-			const TableIdent *entry, const TableHandle *last)
+			const LakeTableOptions *options, const TableHandle *last)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
 	ObjectStore *store = lake_writing_store(server->serverid, server->owner);
@@ -96,7 +96,6 @@ purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
 												  metadata_cache_open(store, last,
 																	  CurrentMemoryContext));
 	bool		with_contents = table->format->cleanup->allows_deletion(table);
-	const LakeTableOptions *options = registry_entry_options(*entry);
 	CleanupTable *dropped = cleanup_table_make(catalog, options,
 											   registry_catalog(catalog, options, store), table);
 	MetadataListing listing = ownership_check(dropped, OVERLAP_OWNERS);
@@ -224,7 +223,7 @@ purge_before_drop(const ForeignServer *server, const LakeServerOptions *options,
 		return NULL;
 	}
 	handle.storage_config = NULL;
-	purge_files(server, options, &ident, &handle);
+	purge_files(server, options, &entry, &handle);
 	return table;
 }
 
@@ -254,6 +253,7 @@ bool
 drop_lake_table(const ForeignServer *server, TableIdent table, bool purge)
 {
 	Catalog    *catalog = registry_open_server(server->serverid, NULL);
+	const LakeTableOptions entry = {.name_space = table.name_space, .table = table.name};
 	LakeServerOptions options;
 	const LakeTable *purged = NULL;
 	TableHandle last;
@@ -270,7 +270,7 @@ drop_lake_table(const ForeignServer *server, TableIdent table, bool purge)
 	last = drop_entry(catalog, table, purged);
 	if (purge && last.location != NULL &&
 		(purged == NULL || strcmp(purged->metadata_location, last.location) != 0))
-		purge_files(server, &options, &table, &last);
+		purge_files(server, &options, &entry, &last);
 	directories_rename(&options, table, NULL);
 	return false;
 }

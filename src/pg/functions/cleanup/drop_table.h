@@ -21,6 +21,6 @@ extern bool drop_lake_table(const ForeignServer *server, TableIdent table, bool 
  * version.  Raises 55000 if they may have another owner, or if the database is a copy.
  */
 extern void purge_files(const ForeignServer *server, const LakeServerOptions *catalog,
-						const TableIdent *entry, const TableHandle *last);
+						const LakeTableOptions *options, const TableHandle *last);
 
 #endif							/* LAKE_DROP_TABLE_H */
