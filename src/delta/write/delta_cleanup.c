@@ -86,6 +86,15 @@ higher(int64_t a, int64_t b)
 	return a > b ? a : b;
 }
 
+/* With delta.setTransactionRetentionDuration, Spark discards an action without a time at once. */
+static const char *
+horizon_action(const DeltaUpdates *updates, const DeltaTable *head, const char *kind, int64_t version)
+{
+	return lake_printf(updates->arena, "{\"txn\":{\"appId\":%s,\"version\":%lld,\"lastUpdated\":%lld}}\n",
+					   application_id(updates->arena, head, kind), (long long) version,
+					   (long long) updates->time_ms);
+}
+
 void
 delta_expire(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 			 const HistoryChange *change)
@@ -94,12 +103,9 @@ delta_expire(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *head,
 	Horizon		old = read_horizon(arena, store, head);
 
 	updates->expiration =
-		lake_printf(arena,
-					"{\"txn\":{\"appId\":%s,\"version\":%lld}}\n{\"txn\":{\"appId\":%s,\"version\":%lld}}\n",
-					application_id(arena, head, "vacuum"),
-					(long long) higher(old.first_kept, change->first_kept),
-					application_id(arena, head, "log"),
-					(long long) higher(old.first_logged, change->first_logged));
+		lake_printf(arena, "%s%s",
+					horizon_action(updates, head, "vacuum", higher(old.first_kept, change->first_kept)),
+					horizon_action(updates, head, "log", higher(old.first_logged, change->first_logged)));
 	if (updates->operation == NULL)
 		updates->operation = EXPIRY_OPERATION;
 }
