@@ -11,7 +11,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 	postgres remote services flink spark4)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-installed check-versions \
-	check-engines check-clients check-hudi-versions interop soak soak-mirrors bench fuzz lint indent-deps indent check-indent typedefs
+	check-engines check-clients check-hudi-versions interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -55,11 +55,14 @@ bench: test-deps
 
 # "make interop" runs this test for one minute.
 SOAK_SECONDS ?= 600
-soak: test-deps soak-mirrors
+soak: test-deps soak-mirrors soak-delta
 	@SOAK_SECONDS=$(SOAK_SECONDS) TESTS=soak test/support/run_tests.sh remote
 
 soak-mirrors: test-deps
 	@MIRROR_KILLS=$(or $(MIRROR_KILLS),100) TESTS=mirror_soak test/support/run_tests.sh tap
+
+soak-delta: test-deps
+	@LAKE_DELTA_COMMITS=3000 TESTS=delta_cleanup test/support/run_tests.sh tap
 
 # Coverage-guided fuzzing: make fuzz TARGET=avro SECONDS=600
 fuzz:

@@ -42,6 +42,25 @@ class Delta(faults.FaultTest):
         self.db.run(self.change("d", "model"))
         self.assertEqual(self.rows("d"), self.rows("model"))
 
+    def test_cleanup_and_drop(self):
+        def cleaned(statement):
+            self.db.run(statement)
+            harness.wait_for(lambda: self.db.value(f"SELECT kept FROM lake.process_deletions('{self.name}')") == 0)
+            return [key for key in self.objects() if "/managed-" in key]
+
+        self.db.run(f"""LOAD 'lakefdw'; SET lakefdw.deletion_delay = 0;
+            CREATE TABLE managed (id int, v int) USING delta WITH (server = '{self.name}', "delta.checkpointInterval" = 2,
+                "delta.enableDeletionVectors" = true, "delta.enableChangeDataFeed" = true,
+                "delta.logRetentionDuration" = 'interval 0 days');
+            INSERT INTO managed VALUES (0, 0)""")
+        for _ in range(4):
+            self.db.run(self.change("managed", "model"))
+        self.db.run("SELECT lake.rewrite_data_files('managed', options => '{\"rewrite-all\": true}')")
+        # One data file, _last_checkpoint, the checkpoint of version 6, and versions 6 and 7
+        self.assertEqual(len(cleaned("SELECT lake.expire_snapshots('managed', now() + '1 min')")), 5)
+        self.assertEqual(self.rows("managed"), self.rows("model"))
+        self.assertEqual(cleaned("DROP TABLE managed"), [])
+
 
 class Commits(faults.Rejections, faults.DroppedTables, faults.FaultTest):
     COMMIT = COMMIT

@@ -88,7 +88,7 @@ foreach my $point (qw(before-swap before-name after-swap before-commit-record de
 utime 0, 0, glob "$path/deletion_vector_*";
 sql("SELECT FROM lake.remove_orphan_files('t', dry_run => false)");
 
-# LAKE_DELTA_COMMITS = 3000 makes this a soak test.
+# make soak-delta runs 3,000 commits.
 my @counts;
 foreach (1 .. ($ENV{LAKE_DELTA_COMMITS} // 90) / 30)
 {
