@@ -94,7 +94,20 @@ DELETE FROM t WHERE p = 9;
 SELECT * FROM t ORDER BY id;
 
 -- Constraints
-SELECT attempt($$SELECT lake.set_properties('t', '{"delta.constraints.c": "id > 0"}')$$);
+SELECT c, attempt(format('SELECT lake.set_properties(''t'', %L)', jsonb_build_object('delta.constraints.c', c)))
+FROM unnest(ARRAY['id > 2', 'id / 2 > 0', 'id * 2147483647 > 0', 'id % 0 = 0', 'id - 1 > -2 * id % 2']) c;
+-- The rows of this transaction and of concurrent ones count too.
+BEGIN;
+INSERT INTO t VALUES (99);
+SELECT FROM lake.set_properties('t', '{"delta.constraints.d": "id < 99"}');
+ROLLBACK;
+BEGIN;
+SELECT FROM lake.set_properties('t', '{"delta.constraints.d": "id < 99"}');
+\! psql -XAtc "INSERT INTO delta_changes.t VALUES (99)"
+\set VERBOSITY sqlstate
+COMMIT;
+\set VERBOSITY default
+DELETE FROM t WHERE id = 99;
 -- Changes the original metadata, as another engine would.
 CREATE PROCEDURE redefine(path text[], value text) LANGUAGE sql AS $$
   SELECT put_file(log_file('t', (SELECT max(substr(f, 1, 20)::int) + 1 FROM pg_ls_dir(here('t/_delta_log')) f WHERE f ~ '^[0-9]+.json')),
@@ -111,7 +124,7 @@ SELECT constrain($$v = 'a\'$$);
 SELECT constrain($$id = '1'$$);
 SELECT constrain('id > --1');
 SELECT constrain(repeat('(', 300));
-SELECT constrain('id + 1 > 0');
+SELECT constrain('abs(id) > 0');
 SELECT try('UPDATE t SET p = 1'), try('DELETE FROM t WHERE id = 2'), try('ALTER TABLE t DROP id'), try('ALTER TABLE t DROP v');
 SELECT constrain('id < 15 AND length(`V`) > 0');
 SELECT attempt(s) FROM unnest(ARRAY[$$INSERT INTO t VALUES (15, 'a')$$, 'INSERT INTO t VALUES (1)', $$UPDATE t SET v = ''$$,

@@ -30,7 +30,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	LakeTry		try;
 
 	properties_set(definition.constraints, lake_strndup(arena, (const char *) data, size), "c");
-	check = delta_row_check(arena, &definition);
+	check = delta_row_check(arena, &definition, NULL);
 	if (lake_try_begin(&try))
 	{
 		check->check(check, columns, 0);

@@ -20,6 +20,7 @@
 #include "delta/write/delta_cleanup.h"
 #include "delta/write/delta_commit.h"
 #include "delta/write/delta_conflicts.h"
+#include "delta/write/delta_constraints.h"
 #include "delta/write/delta_evolve.h"
 #include "delta/write/delta_options.h"
 #include "delta/write/delta_properties.h"
@@ -397,6 +398,23 @@ change_definition(const DeltaCommit *commit, DeltaUpdates *updates)
 	return (CommitAttempt) {0};
 }
 
+/* Returns false if a new constraint was checked against the rows of an earlier version. */
+static bool
+change_properties(const DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
+{
+	const CommitOptions *options = &commit->options;
+	const DeltaDefinition *result = delta_set_properties(updates, head->definition,
+														 options->property_count,
+														 options->properties);
+	const RowCheck *added = delta_row_check(commit->arena, result, head->definition);
+
+	if (updates->operation == NULL)
+		updates->operation = "SET TBLPROPERTIES";
+	if (added != NULL && commit->attempts == 1)
+		delta_check_rows(commit->arena, options->store, added, head);
+	return added == NULL || commit->built_on == commit->read_version;
+}
+
 static void
 check_supported(const CommitOptions *options, const LakeTable *head)
 {
@@ -533,13 +551,9 @@ extend_updates(DeltaCommit *commit, const DeltaTable *head)
 		head->snapshot.timestamp_ms < INT64_MAX)
 		updates->time_ms = head->snapshot.timestamp_ms + 1;
 	extend_summary(updates, options);
-	if (options->property_count > 0)
-	{
-		(void) delta_set_properties(updates, head->definition, options->property_count,
-									options->properties);
-		if (updates->operation == NULL)
-			updates->operation = "SET TBLPROPERTIES";
-	}
+	if (options->property_count > 0 && !change_properties(commit, updates, head))
+		return conflict(CONFLICT_HISTORY,
+						"A concurrent commit may have added rows that violate the new constraint.");
 	if (options->changes != NULL)
 		attempt = change_files(commit, updates, head);
 	else if (options->history != NULL)

@@ -7,6 +7,7 @@
 
 #include "base/decimal.h"
 #include "base/text.h"
+#include "data/read/task_reader.h"
 #include "delta/write/delta_constraints.h"
 #include "delta/write/spark_expression.h"
 
@@ -90,6 +91,25 @@ compare(const SparkExpr *expr, LakeValue left, const LakeVector *const *columns,
 }
 
 static LakeValue
+calculate(const SparkExpr *expr, LakeValue left, LakeValue right)
+{
+	int			scale = expr->op == SPARK_MULTIPLY ? 0 : expr->type.scale;
+	LakeInt128	limit = (LakeInt128) 1 << (spark_integer_bits(&expr->type) - 1);
+	LakeInt128	a;
+	LakeInt128	b;
+
+	if (right.is_null)
+		return right;
+	a = rescale(left, &expr->args[0]->type, scale);
+	b = rescale(right, &expr->args[1]->type, scale);
+	a = expr->op == SPARK_ADD ? a + b : expr->op == SPARK_SUBTRACT ? a - b :
+		expr->op == SPARK_MULTIPLY ? a * b : a % b;
+	if (expr->type.kind != LAKE_DECIMAL && (a < -limit || a >= limit))
+		lake_throw(LAKE_ERROR_OUT_OF_RANGE, "integer out of range in a constraint of the Delta table");
+	return (LakeValue) {.decimal = a};
+}
+
+static LakeValue
 evaluate(const SparkExpr *expr, const LakeVector *const *columns, uint32_t row)
 {
 	bool		deciding = expr->op == SPARK_OR;
@@ -121,8 +141,10 @@ evaluate(const SparkExpr *expr, const LakeVector *const *columns, uint32_t row)
 			return compare(expr, first, columns, row);
 		case SPARK_LIKE:
 			return truth(like_matches(expr->pattern, first.bytes));
-		default:
+		case SPARK_LENGTH:
 			return (LakeValue) {.decimal = (LakeInt128) text_code_points(first.bytes)};
+		default:
+			return calculate(expr, first, evaluate(expr->args[1], columns, row));
 	}
 }
 
@@ -159,7 +181,7 @@ check_row(const RowCheck *base, const LakeVector *const *columns, uint32_t row)
 }
 
 const RowCheck *
-delta_row_check(LakeArena *arena, const DeltaDefinition *definition)
+delta_row_check(LakeArena *arena, const DeltaDefinition *definition, const DeltaDefinition *known)
 {
 	DeltaCheck *check = lake_alloc(arena, sizeof *check);
 	const Properties *constraints = definition->constraints;
@@ -172,13 +194,15 @@ delta_row_check(LakeArena *arena, const DeltaDefinition *definition)
 		const char *problem;
 		Constraint	constraint = {constraints->items[i].value, constraints->items[i].key, NULL};
 
+		if (known != NULL && properties_get(known->constraints, constraint.text) != NULL)
+			continue;
 		constraint.condition = spark_parse(arena, check->schema, constraint.text, &problem);
 		if (problem != NULL)
 			check->base.unsupported = lake_printf(arena, "%s of the Delta table is not supported: %s",
 												  constraint.label, problem);
 		lake_array_append(&check->constraints, constraint);
 	}
-	return constraints->count == 0 ? NULL : &check->base;
+	return check->constraints.count == 0 ? NULL : &check->base;
 }
 
 /* Without a parse tree, any occurrence of the name counts.  Quoting changes a backtick. */
@@ -208,4 +232,38 @@ delta_check_unconstrained(LakeArena *arena, const RowCheck *base, int column, co
 	if (user != NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot %s column \"%s\" because %s depends on it",
 				   action, check->schema->fields[column].name, user->label);
+}
+
+void
+delta_check_rows(LakeArena *parent, ObjectStore *store, const RowCheck *base,
+				 const DeltaTable *version)
+{
+	const DeltaCheck *check = (const DeltaCheck *) base;
+	LakeArena  *arena = lake_arena_create(parent, "Delta constraint check");
+	const ScanPlan *plan = table_plan(arena, &version->base, store, &version->snapshot, NULL);
+	size_t		count = (size_t) check->schema->field_count;
+	const LakeField **fields = lake_alloc_array(arena, count, sizeof *fields);
+	const LakeVector **columns = lake_alloc_array(arena, count, sizeof *columns);
+	TaskReaderOptions options = {.store = store, .schema = check->schema, .columns = fields};
+	TaskReader *reader;
+	LakeBatch	batch;
+
+	for (int i = 0; i < check->schema->field_count; i++)
+	{
+		if (find_user(arena, check, i) != NULL)
+			fields[options.column_count++] = &check->schema->fields[i];
+	}
+	reader = task_reader_create(arena, &options);
+	for (int i = 0; i < plan->task_count; i++)
+	{
+		task_reader_begin(reader, &plan->tasks[i]);
+		while (task_reader_next(reader, &batch))
+		{
+			for (int j = 0; j < options.column_count; j++)
+				columns[fields[j] - check->schema->fields] = task_reader_column(reader, j);
+			for (uint32_t j = 0; j < batch.selected_count; j++)
+				check_row(base, columns, batch.selection[j]);
+		}
+	}
+	lake_arena_destroy(arena);
 }

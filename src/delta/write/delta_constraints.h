@@ -8,8 +8,19 @@
 
 #include "delta/read/delta_table.h"
 
-/* Returns WriteOptions.row_check, in arena, or NULL if there is nothing to check. */
-extern const RowCheck *delta_row_check(LakeArena *arena, const DeltaDefinition *definition);
+/*
+ * Returns WriteOptions.row_check, in arena, or NULL if there is nothing to check.  Unless
+ * known is NULL, the conditions that it has too are left out.
+ */
+extern const RowCheck *delta_row_check(LakeArena *arena, const DeltaDefinition *definition,
+									   const DeltaDefinition *known);
+
+/*
+ * Throws CHECK unless all rows of a version pass a result of delta_row_check() for the same
+ * schema.  Uses arena for temporary memory.
+ */
+extern void delta_check_rows(LakeArena *arena, ObjectStore *store, const RowCheck *check,
+							 const DeltaTable *version);
 
 /*
  * Throws UNSUPPORTED if a result of delta_row_check(), which may be NULL, depends on the

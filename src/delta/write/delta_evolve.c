@@ -333,7 +333,7 @@ change_columns(FieldWriter *writer, const DeltaDefinition *definition,
 {
 	const LakeSchema *old = &definition->schema->logical;
 	const LakeSchema *schema = evolution->schema;
-	const RowCheck *check = delta_row_check(writer->arena, definition);
+	const RowCheck *check = delta_row_check(writer->arena, definition, NULL);
 	LakeJson   *fields = json_new_array(writer->arena);
 	bool		has_renamed = false;
 	int			kept = 0;

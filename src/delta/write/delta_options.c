@@ -159,7 +159,7 @@ set_columns(LakeArena *arena, const DeltaSchema *schema, WriteOptions *options)
 static void
 set_features(LakeArena *arena, const DeltaDefinition *definition, WriteOptions *options)
 {
-	options->row_check = delta_row_check(arena, definition);
+	options->row_check = delta_row_check(arena, definition, NULL);
 	options->locate_vectors = delta_locate_vectors;
 	if (definition_enables_vectors(definition))
 		options->delete_mode = options->update_mode = options->merge_mode = CHANGE_MERGE_ON_READ;

@@ -9,6 +9,7 @@
 
 #include "base/json_writer.h"
 #include "base/text.h"
+#include "delta/write/delta_constraints.h"
 #include "delta/write/delta_options.h"
 #include "delta/write/delta_properties.h"
 
@@ -191,6 +192,7 @@ delta_set_properties(DeltaUpdates *updates, const DeltaDefinition *definition, i
 	Properties *configuration = properties_copy(arena, definition->configuration);
 	Properties *features = properties_create(arena);
 	const DeltaDefinition *result;
+	const RowCheck *added;
 	LakeBytes	protocol;
 
 	for (int i = 0; i < count; i++)
@@ -198,9 +200,8 @@ delta_set_properties(DeltaUpdates *updates, const DeltaDefinition *definition, i
 		const char *key = changes[i].key;
 		const char *feature = changes[i].value == NULL ? NULL : needed_feature(key, changes[i].value);
 
-		/* The existing files would have to be checked, or be given column mapping ids. */
-		if (updates->version > 0 && (strcmp(key, DELTA_MAPPING_PROPERTY) == 0 ||
-									 (feature != NULL && delta_constraint_name(key) != NULL)))
+		/* The existing columns would have to be given column mapping ids. */
+		if (updates->version > 0 && strcmp(key, DELTA_MAPPING_PROPERTY) == 0)
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
 					   "property \"%s\" can be set only when a Delta table is created", key);
 		properties_set(configuration, key, changes[i].value);
@@ -215,5 +216,8 @@ delta_set_properties(DeltaUpdates *updates, const DeltaDefinition *definition, i
 	result = definition_parse(arena, protocol.data != NULL ? protocol : definition->protocol_json,
 							  updates->metadata);
 	delta_check_writable(result);
+	added = delta_row_check(arena, result, definition);
+	if (added != NULL && added->unsupported != NULL)
+		lake_throw(LAKE_ERROR_UNSUPPORTED, "%s", added->unsupported);
 	return result;
 }

@@ -19,6 +19,7 @@ extern LakeBytes delta_upgrade_protocol(LakeArena *arena, const DeltaProtocol *o
 /*
  * Sets the metadata and protocol of the updates for count changes of properties, and returns
  * the resulting definition in their arena.  Throws UNSUPPORTED if a change cannot take effect.
+ * The caller must check the table's rows against new constraints.
  */
 extern const DeltaDefinition *delta_set_properties(DeltaUpdates *updates,
 												   const DeltaDefinition *definition, int count,

@@ -6,8 +6,8 @@
  *
  * A row that we accept must satisfy the condition in every version of Spark, whatever its
  * settings.  The subset therefore leaves out all that depends on ANSI mode, the session's time
- * zone, the parser's treatment of escapes, or a conversion that can lose digits.  That includes
- * arithmetic, because an overflow wraps around in one mode and fails in the other.
+ * zone, the parser's treatment of escapes, or a conversion that can lose digits.  An integer
+ * overflow rejects the row, as in ANSI mode.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -168,6 +168,32 @@ make_comparison(Parser *parser, unsigned outcomes, int count, SparkExpr *const *
 	if (whole + scale > DECIMAL_MAX_PRECISION)
 		refuse(parser, "comparison that needs more than 38 digits");
 	return node;
+}
+
+/* The type of a decimal result is at least as wide as Spark's, which is then exact too. */
+static SparkExpr *
+make_arithmetic(Parser *parser, SparkOp op, SparkExpr *left, SparkExpr *right)
+{
+	const LakeType *a = &left->type;
+	const LakeType *b = &right->type;
+	LakeType	type = spark_integer_bits(a) > spark_integer_bits(b) ? *a : *b;
+
+	require_type(parser, spark_is_exact(a), left);
+	require_type(parser, spark_is_exact(b), right);
+	if (a->kind == LAKE_DECIMAL || b->kind == LAKE_DECIMAL)
+	{
+		type = (LakeType) {.kind = LAKE_DECIMAL};
+		type.scale = op == SPARK_MULTIPLY ? a->scale + b->scale : larger(a->scale, b->scale);
+		type.precision = type.scale + 1 + (op == SPARK_MULTIPLY ? whole_digits(a) + whole_digits(b) :
+										   larger(whole_digits(a), whole_digits(b)));
+	}
+	if (type.precision > DECIMAL_MAX_PRECISION)
+		refuse(parser, "arithmetic that needs more than 38 digits");
+	if (op == SPARK_REMAINDER &&
+		(type.kind == LAKE_DECIMAL || right->op != SPARK_LITERAL || right->value.decimal <= 0))
+		refuse(parser, "remainder other than of an integer by a positive constant");
+	return make_node(parser, op, parser->problem == NULL ? type : integer, 2,
+					 (SparkExpr *[]) {left, right});
 }
 
 /* right is NULL for NOT. */
@@ -331,9 +357,33 @@ parse_primary(Parser *parser)
 }
 
 static SparkExpr *
+parse_product(Parser *parser)
+{
+	SparkExpr  *node = parse_primary(parser);
+	bool		multiplies;
+
+	while ((multiplies = accept(parser, "*")) || accept(parser, "%"))
+		node = make_arithmetic(parser, multiplies ? SPARK_MULTIPLY : SPARK_REMAINDER, node,
+							   parse_primary(parser));
+	return node;
+}
+
+static SparkExpr *
+parse_sum(Parser *parser)
+{
+	SparkExpr  *node = parse_product(parser);
+	bool		adds;
+
+	while ((adds = accept(parser, "+")) || accept(parser, "-"))
+		node = make_arithmetic(parser, adds ? SPARK_ADD : SPARK_SUBTRACT, node,
+							   parse_product(parser));
+	return node;
+}
+
+static SparkExpr *
 parse_comparison(Parser *parser, unsigned outcomes, SparkExpr *left)
 {
-	return make_comparison(parser, outcomes, 2, (SparkExpr *[]) {left, parse_primary(parser)});
+	return make_comparison(parser, outcomes, 2, (SparkExpr *[]) {left, parse_sum(parser)});
 }
 
 /* Parses IN, BETWEEN or LIKE, and what follows it. */
@@ -365,7 +415,7 @@ parse_test(Parser *parser, SparkExpr *left)
 	lake_array_append(&list, left);
 	do
 	{
-		lake_array_append(&list, node = parse_primary(parser));
+		lake_array_append(&list, node = parse_sum(parser));
 
 		/* Spark puts long lists in a set, in which 0.0 and -0.0 differ. */
 		require_type(parser, value_form(&left->type) != VALUE_FLOAT, left);
@@ -390,7 +440,7 @@ parse_predicate(Parser *parser)
 		{"<>", SPARK_LESS | SPARK_GREATER}, {"!=", SPARK_LESS | SPARK_GREATER},
 		{"==", SPARK_EQUAL}, {"=", SPARK_EQUAL}, {"<", SPARK_LESS}, {">", SPARK_GREATER}
 	};
-	SparkExpr  *node = parse_primary(parser);
+	SparkExpr  *node = parse_sum(parser);
 	Parser		ahead = *parser;
 	bool		tests_null = accept(parser, "is");
 	bool		is_negated = accept(parser, "not");

@@ -16,7 +16,11 @@ typedef enum SparkOp
 	SPARK_IS_NULL,
 	SPARK_COMPARE,				/* the first argument with any of the others */
 	SPARK_LIKE,
-	SPARK_LENGTH
+	SPARK_LENGTH,
+	SPARK_ADD,
+	SPARK_SUBTRACT,
+	SPARK_MULTIPLY,
+	SPARK_REMAINDER
 } SparkOp;
 
 /* The outcomes for which a comparison is true */
@@ -42,6 +46,13 @@ static inline bool
 spark_is_exact(const LakeType *type)
 {
 	return type->kind == LAKE_INT || type->kind == LAKE_LONG || type->kind == LAKE_DECIMAL;
+}
+
+/* Returns the width of an integer type. */
+static inline int
+spark_integer_bits(const LakeType *type)
+{
+	return type->kind == LAKE_LONG ? 64 : type->limit != 0 ? type->limit : 32;
 }
 
 /*
