@@ -24,6 +24,19 @@ SET lock_timeout = 200;
 :add;
 \! test -e "$HERE/.hoodie/lock" || echo released
 
+-- Foreign tables with other lock options share the table's versions.  The writer's options count.
+CREATE FOREIGN TABLE hudi_unlocked () SERVER hudi_locks OPTIONS (format 'hudi', location :'here', lock_provider 'none');
+BEGIN ISOLATION LEVEL SERIALIZABLE;
+SELECT count(*) FROM hudi_unlocked;
+UPDATE hudi_locked SET ts = ts + 1 WHERE id = 100;
+COMMIT;
+\! touch "$HERE/.hoodie/lock"
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+SELECT count(*) FROM hudi_unlocked;
+:add;
+COMMIT;
+\! rm "$HERE/.hoodie/lock"
+
 -- The storage-based lock remains, and is marked as expired.
 ALTER FOREIGN TABLE hudi_locked OPTIONS (SET lock_provider 'storage');
 :add;

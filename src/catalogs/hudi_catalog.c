@@ -26,7 +26,7 @@ refresh(Catalog *catalog, LakeArena *arena, TableHandle *handle)
 	const HudiCatalog *hudi = (const HudiCatalog *) catalog;
 
 	*handle = (TableHandle) {.format = catalog->format};
-	return hudi_locate(arena, catalog->store, hudi->location, &hudi->options, handle);
+	return hudi_locate(arena, catalog->store, hudi->location, hudi->options.read_optimized, handle);
 }
 
 static bool
@@ -125,6 +125,7 @@ hudi_catalog_create(LakeArena *arena, ObjectStore *store, const char *location,
 	else if (options->lock_provider == HUDI_LOCK_UNKNOWN)
 		catalog->base.read_only_hint = "Set its option lock_provider to the lock provider of the table's other writers: filesystem, storage, or none if they never write at the same time. A Hudi table does not record it, and writers without a common lock lose updates.";
 	catalog->base.ops = catalog->base.read_only_hint != NULL ? &read_only_ops : &hudi_ops;
+	catalog->base.writer_options = &catalog->options;
 	catalog->base.store = store;
 	catalog->base.format = &hudi_format;
 	catalog->base.description = lake_printf(arena, "Hudi table \"%s\"", location);

@@ -3,8 +3,8 @@
  *
  * No file describes a version, so the listing of the timeline takes its place.
  * It is the handle's inline metadata, and so is pinned, cached and passed to
- * parallel workers.  The text has a line with a hash of the storage and the
- * HudiOptions, a line "size name" for each action, an empty line, and the table's
+ * parallel workers.  The text has a line with the query type and a hash of the
+ * storage, a line "size name" for each action, an empty line, and the table's
  * properties.  The handle's location is the table's, followed by "#" and a hash.
  *
  * Opening a version lists the data files, possibly much later.  Files of newer
@@ -69,8 +69,8 @@ list_timeline(LakeArena *arena, ObjectStore *store, const char *location, const 
 }
 
 bool
-hudi_locate(LakeArena *arena, ObjectStore *store, const char *location,
-			const HudiOptions *options, TableHandle *handle)
+hudi_locate(LakeArena *arena, ObjectStore *store, const char *location, bool read_optimized,
+			TableHandle *handle)
 {
 	LakeArena  *scratch = lake_arena_create(arena, "Hudi timeline");
 	char	   *root = lake_strdup(scratch, location);
@@ -85,10 +85,8 @@ hudi_locate(LakeArena *arena, ObjectStore *store, const char *location,
 		return false;
 	timeline = list_timeline(scratch, store, root, hudi_config_parse(scratch, properties));
 	buffer_init(&text, arena);
-	buffer_printf(&text, "%llx %d %d %d %d %s\n",
-				  (unsigned long long) lake_store_identify(store, scratch, root),
-				  options->read_optimized, (int) options->lock_provider, options->has_zone,
-				  options->zone_offset, options->lock_path == NULL ? "" : options->lock_path);
+	buffer_printf(&text, "%d %llx\n", read_optimized,
+				  (unsigned long long) lake_store_identify(store, scratch, root));
 	for (int i = 0; i < timeline->action_count; i++)
 		buffer_printf(&text, "%lld %s\n", (long long) timeline->actions[i].file_size,
 					  timeline->actions[i].file_name);
@@ -104,15 +102,8 @@ static void
 parse_handle(LakeArena *arena, HudiTable *table, const char *text)
 {
 	LAKE_ARRAY(LakeListEntry) entries;
-	HudiOptions *options = &table->options;
-	char	   *next = strchr(text, ' ');
+	char	   *next;
 
-	options->read_optimized = strtol(next, &next, 10);
-	options->lock_provider = (HudiLockProvider) strtol(next, &next, 10);
-	options->has_zone = strtol(next, &next, 10);
-	options->zone_offset = (int) strtol(next, &next, 10);
-	if (next[1] != '\n')
-		options->lock_path = lake_strndup(arena, next + 1, strcspn(next + 1, "\n"));
 	lake_array_init(&entries, arena);
 	for (next = strchr(text, '\n'); next[1] != '\n'; next = strchr(next, '\n'))
 	{
@@ -124,7 +115,7 @@ parse_handle(LakeArena *arena, HudiTable *table, const char *text)
 	table->timeline = hudi_timeline_create(arena, entries.items,
 										   entries.count);
 	table->config = hudi_config_parse(arena, next + 2);
-	table->reads_logs = table->config->is_merge_on_read && !options->read_optimized;
+	table->reads_logs = table->config->is_merge_on_read && text[0] == '0';
 }
 
 /* ---- commits ---- */

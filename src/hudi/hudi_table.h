@@ -36,7 +36,7 @@ typedef struct HudiOptions
 {
 	bool		read_optimized; /* ignore log files? */
 	HudiLockProvider lock_provider;
-	const char *lock_path;		/* a directory without newlines, or NULL */
+	const char *lock_path;		/* a directory, or NULL */
 	bool		has_zone;		/* is the other writers' time zone known? */
 	int			zone_offset;	/* its current seconds east of UTC */
 } HudiOptions;
@@ -45,7 +45,6 @@ typedef struct HudiTable
 {
 	LakeTable	base;
 	const HudiConfig *config;
-	HudiOptions options;
 	bool		reads_logs;
 	const HudiTimeline *timeline;
 	HudiSnapshot *snapshots;	/* one for each commit of the timeline */
@@ -54,9 +53,9 @@ typedef struct HudiTable
 	LakePartitionSpec spec;		/* the columns whose values directories show */
 } HudiTable;
 
-/* Like a TableLocator.  The handle includes options.  Throws like hudi_config_parse(). */
+/* Like a TableLocator.  Throws like hudi_config_parse(). */
 extern bool hudi_locate(LakeArena *arena, ObjectStore *store, const char *location,
-						const HudiOptions *options, TableHandle *handle);
+						bool read_optimized, TableHandle *handle);
 
 /*
  * TableFormat.open for a result of hudi_locate().  Lists the table's files and

@@ -355,6 +355,9 @@ struct Catalog
 	/* Without CATALOG_CAN_COMMIT, how to make the table writable, or NULL */
 	const char *read_only_hint;
 
+	/* What the format needs for commits but tables do not record, or NULL */
+	const void *writer_options;
+
 	/*
 	 * NULL, or properties of new tables, ending with a NULL key.  They
 	 * replace the format's defaults, and a NULL value leaves a property

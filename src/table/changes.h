@@ -525,6 +525,7 @@ typedef struct CommitOptions
 	const KeyValue *properties;
 	const char *file_prefix;	/* manifest name prefix, unique per commit */
 	size_t		memory;			/* bytes for rewriting staged rows */
+	const void *writer_options; /* see Catalog */
 } CommitOptions;
 
 /* Ways in which a concurrent commit can conflict with ours. */

@@ -162,14 +162,14 @@ hudi_instant_unlock(HudiInstant *instant, LakeArena *arena)
  * whether daylight saving time has ended since, so only UTC is inferred.
  */
 static int64_t
-choose_zone_offset(const HudiTable *table)
+choose_zone_offset(const HudiTable *table, const HudiOptions *options)
 {
 	const char *zone = properties_get(table->config->properties, "hoodie.table.timeline.timezone");
 
 	if (zone != NULL && text_equal_ignore_case(zone, "UTC"))
 		return 0;
-	if (table->options.has_zone)
-		return table->options.zone_offset * INT64_C(1000);
+	if (options->has_zone)
+		return options->zone_offset * INT64_C(1000);
 	for (int i = table->timeline->commit_count - 1; i >= table->first_snapshot; i--)
 	{
 		const HudiSnapshot *snapshot = &table->snapshots[i];
@@ -349,7 +349,8 @@ request_instant(HudiInstant *instant, LakeArena *scratch)
 }
 
 HudiInstant *
-hudi_instant_begin(ObjectStore *store, const HudiTable *head, bool is_replace)
+hudi_instant_begin(ObjectStore *store, const HudiTable *head, const HudiOptions *options,
+				   bool is_replace)
 {
 	LakeArena  *arena;
 	HudiInstant *instant = uncommitted_add_hook(store->uncommitted, abandon_instant,
@@ -362,10 +363,10 @@ hudi_instant_begin(ObjectStore *store, const HudiTable *head, bool is_replace)
 	instant->action = is_replace ? "replacecommit" :
 		head->config->is_merge_on_read ? "deltacommit" : "commit";
 	instant->has_completion_times = head->config->has_completion_times;
-	instant->zone_offset_ms = choose_zone_offset(head);
+	instant->zone_offset_ms = choose_zone_offset(head, options);
 	lake_array_init(&instant->files, arena);
 	bytes_map_init(&instant->partitions, arena);
-	hudi_lock_init(&instant->lock, arena, store, instant->location, &head->options);
+	hudi_lock_init(&instant->lock, arena, store, instant->location, options);
 	instant->store = store;
 	if (!hudi_instant_lock(instant))
 		lake_throw(LAKE_ERROR_LOCKED, "wait for Hudi lock \"%s\" was canceled",

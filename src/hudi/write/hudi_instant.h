@@ -17,7 +17,8 @@
  * on the type of the table.  head may be freed afterwards.  The result belongs to
  * store->uncommitted, and store must live as long.  Throws like hudi_instant_lock().
  */
-extern HudiInstant *hudi_instant_begin(ObjectStore *store, const HudiTable *head, bool is_replace);
+extern HudiInstant *hudi_instant_begin(ObjectStore *store, const HudiTable *head,
+									   const HudiOptions *options, bool is_replace);
 
 /* Returns the instant as a number, which is also the id of its snapshot. */
 extern int64_t hudi_instant_id(const HudiInstant *instant);

@@ -126,7 +126,8 @@ publish(HudiPublication *commit, const HudiTable *head)
 		replace_all(commit->arena, head, updates);
 	if (routes.has_next || routes.targets.count > 0 || updates->replaced_count > 0)
 	{
-		updates->instant = hudi_instant_begin(options->store, head, changes->removes_all);
+		updates->instant = hudi_instant_begin(options->store, head, options->writer_options,
+											  changes->removes_all);
 		updates->schema = routes.layout->schema->text;
 		updates->file_schema = head->base.schema;
 		hudi_groups_write(commit->arena, &routes, updates);

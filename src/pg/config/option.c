@@ -114,15 +114,6 @@ check_snapshot_id(const char *name, const char *value)
 	selector_parse_snapshot(&selector, value);
 }
 
-static void
-check_lock_path(const char *name, const char *value)
-{
-	if (value[0] == '\0' || strchr(value, '\n') != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("option \"%s\" must be the name of a directory", name));
-}
-
 int
 options_zone_offset(const char *name)
 {
@@ -283,7 +274,7 @@ static const LakeOption lake_options[] = {
 	{"format", ForeignTableRelationId, check_not_empty, NULL},
 	{"read_optimized", ForeignTableRelationId, NULL, "true|false"},
 	{"lock_provider", ForeignTableRelationId, NULL, "filesystem|storage|none"},
-	{"lock_path", ForeignTableRelationId, check_lock_path, NULL},
+	{"lock_path", ForeignTableRelationId, check_not_empty, NULL},
 	{"timeline_time_zone", ForeignTableRelationId, check_time_zone, NULL},
 	{"format_version", ForeignTableRelationId, NULL, "1|2|3"},
 	{"properties", ForeignTableRelationId, check_properties, NULL},

@@ -32,8 +32,8 @@
 #include "data/conflict/recorded_reads.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "pg/mirror/mirror_state.h"
 #include "pg/config/guc.h"
+#include "pg/mirror/mirror_state.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
@@ -128,6 +128,7 @@ pending_commit_options(PendingTable *table, const ChangeSet *changes)
 	options->summary = make_summary(table, changes, &options->summary_count);
 	options->file_prefix = pending_make_prefix();
 	options->memory = (Size) lake_write_memory_kb * 1024;
+	options->writer_options = table->relation->catalog->writer_options;
 	options->table_uuid = table->relation->table->uuid;
 	if (changes != NULL && strcmp(table->branch, "main") != 0)
 		options->branch = table->branch;
