@@ -62,7 +62,6 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 {
 	const HudiUpdates *updates = hudi_updates(commit->updates);
 	const HudiTable *head = (const HudiTable *) commit->base_table;
-	const char *partitions;
 	const char *location;
 	CommitResult result;
 	LakeBytes	contents;
@@ -82,9 +81,6 @@ commit_table(Catalog *catalog, LakeArena *arena, TableCommit *commit)
 	}
 	commit->current = (TableHandle) {0};
 	completed = hudi_instant_validate(updates->instant, arena, updates);
-	partitions = properties_get(head->config->properties, "hoodie.table.metadata.partitions");
-	if (partitions != NULL && partitions[0] != '\0')
-		hudi_instant_require_rollback(updates->instant);
 	hudi_metadata_commit(arena, catalog->store, head, updates, completed);
 	location = hudi_instant_prepare(updates->instant, arena, head->config, updates, completed,
 									&contents);

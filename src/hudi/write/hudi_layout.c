@@ -85,11 +85,9 @@ check_features(LakeArena *arena, const HudiTable *table)
 		throw_feature("hoodie.schema.on.read.enable");
 	if (lake_schema_find_name(table->base.schema, "_hoodie_operation") != NULL)
 		throw_feature("the changelog column _hoodie_operation");
-	if (config->is_merge_on_read && !table->reads_logs)
-		throw_feature("the option \"read_optimized\"");
 	if (has_bucket_index(table))
 		throw_feature("a bucket index");
-	hudi_metadata_check(arena, table);
+	hudi_metadata_check(table);
 }
 
 /* ---- columns ---- */
@@ -349,7 +347,7 @@ hudi_layout_create(LakeArena *arena, const HudiTable *table)
 	layout->files.codec = CODEC_ZSTD;
 	layout->files.level = 1;
 	layout->files.check_value = NULL;
-	hudi_metadata_request_metrics(arena, table, &layout->files);
+	hudi_metadata_request_metrics(arena, &layout->files);
 	return layout;
 }
 

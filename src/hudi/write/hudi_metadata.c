@@ -82,11 +82,10 @@ find_indexes(const HudiConfig *config, bool *is_enabled)
 }
 
 void
-hudi_metadata_check(LakeArena *arena, const HudiTable *table)
+hudi_metadata_check(const HudiTable *table)
 {
 	bool		is_enabled[HUDI_INDEX_COUNT];
 
-	(void) arena;
 	find_indexes(table->config, is_enabled);
 }
 
@@ -98,11 +97,14 @@ request_members(ColumnOptionsArray *columns, const LakeField *fields, int count)
 	for (int i = 0; i < count; i++)
 	{
 		const LakeType *type = fields[i].type;
+		ColumnWriteOptions column = {
+			.field_id = fields[i].id, .metrics = METRICS_TRUNCATE, .width = BOUND_WIDTH
+		};
 
 		if (type->kind == LAKE_STRUCT)
 			request_members(columns, type->fields, type->field_count);
 		else if (value_form(type) != VALUE_NONE)
-			lake_array_append(columns, (ColumnWriteOptions) {.field_id = fields[i].id, .metrics = METRICS_TRUNCATE, .width = BOUND_WIDTH});
+			lake_array_append(columns, column);
 	}
 }
 
@@ -115,11 +117,10 @@ compare_field_ids(const void *left, const void *right)
 
 /* Another writer can add an index before we commit, so every column gets metrics. */
 void
-hudi_metadata_request_metrics(LakeArena *arena, const HudiTable *table, WriteOptions *write)
+hudi_metadata_request_metrics(LakeArena *arena, WriteOptions *write)
 {
 	ColumnOptionsArray columns;
 
-	(void) table;
 	lake_array_init(&columns, arena);
 	request_members(&columns, write->schema->fields, write->schema->field_count);
 	lake_sort(columns.items, columns.count, sizeof *columns.items, compare_field_ids);
@@ -421,6 +422,7 @@ hudi_metadata_commit(LakeArena *arena, ObjectStore *store, const HudiTable *head
 	add_index(head->config->has_completion_times &&
 			  has_later_commit(head->timeline, commit.instant) ? &late : &commit,
 			  HUDI_INDEX_PARTITION_STATS, &records[HUDI_INDEX_PARTITION_STATS]);
+	hudi_instant_require_rollback(updates->instant);
 	write_commit(&commit, completed);
 	if (late.files.count > 0)
 		write_commit(&late, completed);
