@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "avro/avro_writer.h"
 #include "base/json_writer.h"
 #include "base/random.h"
 #include "base/sort.h"
@@ -149,20 +150,6 @@ encode_json(LakeBuffer *out, const HudiUpdates *updates, bool is_replace)
 
 /* ---- Avro ---- */
 
-/* Appends a number that is not negative, such as a count or the branch of a union. */
-static void
-put_long(LakeBuffer *out, int64_t value)
-{
-	buffer_append_varint(out, (uint64_t) value << 1);
-}
-
-static void
-put_text(LakeBuffer *out, const char *text)
-{
-	put_long(out, (int64_t) strlen(text));
-	buffer_append_text(out, text);
-}
-
 static const char *
 avro_schema(LakeArena *arena, bool is_replace)
 {
@@ -194,11 +181,11 @@ put_stat(LakeBuffer *out, const HudiWrittenFile *file)
 	describe_file(out->arena, file, fields);
 	for (int i = 0; i < STAT_FIELDS; i++)
 	{
-		put_long(out, fields[i].is_set);
+		avro_put_long(out, fields[i].is_set);
 		if (fields[i].is_set && fields[i].text != NULL)
-			put_text(out, fields[i].text);
+			avro_put_text(out, fields[i].text);
 		else if (fields[i].is_set)
-			put_long(out, fields[i].number);
+			avro_put_long(out, fields[i].number);
 	}
 }
 
@@ -206,33 +193,33 @@ put_stat(LakeBuffer *out, const HudiWrittenFile *file)
 static void
 put_map(LakeBuffer *out, const Item *items)
 {
-	put_long(out, 1);			/* not null */
+	avro_put_long(out, 1);		/* not null */
 	for (const Item *item = items; item->partition != NULL; item++)
 	{
 		if (begins_partition(items, item))
 		{
-			put_long(out, 1);
-			put_text(out, item->partition);
+			avro_put_long(out, 1);
+			avro_put_text(out, item->partition);
 		}
-		put_long(out, 1);
+		avro_put_long(out, 1);
 		if (item->file == NULL)
-			put_text(out, item->file_id);
+			avro_put_text(out, item->file_id);
 		else
 			put_stat(out, item->file);
 		if (item[1].partition == NULL || begins_partition(items, item + 1))
-			put_long(out, 0);
+			avro_put_long(out, 0);
 	}
-	put_long(out, 0);
+	avro_put_long(out, 0);
 }
 
 /* Appends a map with one entry. */
 static void
 put_pair(LakeBuffer *out, const char *key, const char *value)
 {
-	put_long(out, 1);
-	put_text(out, key);
-	put_text(out, value);
-	put_long(out, 0);
+	avro_put_long(out, 1);
+	avro_put_text(out, key);
+	avro_put_text(out, value);
+	avro_put_long(out, 0);
 }
 
 static void
@@ -244,15 +231,15 @@ encode_avro(LakeBuffer *out, const HudiUpdates *updates, bool is_replace)
 
 	buffer_init(&record, arena);
 	put_map(&record, sort_items(arena, updates, true));
-	put_long(&record, 1);
+	avro_put_long(&record, 1);
 	buffer_append_byte(&record, false); /* compacted */
-	put_long(&record, 1);
+	avro_put_long(&record, 1);
 	if (has_schema(updates))
 		put_pair(&record, "schema", updates->schema);
 	else
-		put_long(&record, 0);
-	put_long(&record, 1);
-	put_text(&record, updates->operation);
+		avro_put_long(&record, 0);
+	avro_put_long(&record, 1);
+	avro_put_text(&record, updates->operation);
 	if (is_replace)
 		put_map(&record, sort_items(arena, updates, false));
 
@@ -260,9 +247,8 @@ encode_avro(LakeBuffer *out, const HudiUpdates *updates, bool is_replace)
 	buffer_append(out, "Obj\x01", 4);
 	put_pair(out, "avro.schema", avro_schema(arena, is_replace));
 	buffer_append(out, sync, sizeof sync);
-	put_long(out, 1);
-	put_long(out, (int64_t) record.len);
-	buffer_append(out, record.data, record.len);
+	avro_put_long(out, 1);
+	avro_put_bytes(out, record.data, record.len);
 	buffer_append(out, sync, sizeof sync);
 }
 
