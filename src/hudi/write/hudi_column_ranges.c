@@ -37,15 +37,12 @@ static const struct
 	[LAKE_FLOAT] = {WRAP_FLOAT, 5},
 	[LAKE_DOUBLE] = {WRAP_DOUBLE, 6},
 	[LAKE_STRING] = {WRAP_STRING, 7},
-	[LAKE_BINARY] = {WRAP_BYTES, 8},	/* followed by fixed */
+	[LAKE_BINARY] = {WRAP_BYTES, 8},
 	[LAKE_UUID] = {WRAP_BYTES, 8},
 	[LAKE_DECIMAL] = {WRAP_BYTES, 10},
 	[LAKE_DATE] = {WRAP_INT, 12},
-	[LAKE_TIME] = {WRAP_LONG, 14},	/* these three follow their milliseconds */
 	[LAKE_TIMESTAMPTZ] = {WRAP_LONG, 16},
 	[LAKE_TIMESTAMP] = {WRAP_LONG, 19},
-	[LAKE_TIMESTAMPTZ_NS] = {WRAP_LONG, 17},
-	[LAKE_TIMESTAMP_NS] = {WRAP_LONG, 20},
 	[LAKE_MAP] = {WRAP_NULL, 0}
 };
 
@@ -87,14 +84,6 @@ add_column(IndexedColumns *columns, const HudiSchema *schema, const char *name)
 	kind = field->type->kind;
 	column.wrapper = bound_types[kind].wrapper;
 	column.ordinal = bound_types[kind].ordinal;
-	column.is_in_millis = declared != NULL && declared->unit == PARQUET_MILLIS &&
-		(declared->logical == PARQUET_LOGICAL_TIME || field->type->is_in_millis);
-	column.ordinal -= column.is_in_millis;
-	if (column.is_in_millis && kind == LAKE_TIME)
-		column.wrapper = WRAP_INT;
-	if (declared != NULL && declared->physical == PARQUET_FIXED_LEN_BYTE_ARRAY &&
-		kind != LAKE_DECIMAL)
-		column.ordinal++;
 	if (!columns->has_value_types && kind == LAKE_DATE)
 		column.wrapper = WRAP_DATE;
 	if (!columns->has_value_types && kind == LAKE_DECIMAL)

@@ -32,7 +32,6 @@ typedef struct IndexedColumn
 	const LakeField *field;
 	BoundWrapper wrapper;
 	int			ordinal;		/* in Hudi's enum ValueType */
-	bool		is_in_millis;
 } IndexedColumn;
 
 typedef struct IndexedColumns

@@ -176,7 +176,7 @@ put_bound(LakeBuffer *out, const IndexedColumn *column, const LakeValue *bound)
 	else if (type->kind == LAKE_BOOLEAN)
 		buffer_append_byte(out, (uint8_t) bound->i);
 	else
-		avro_put_long(out, column->is_in_millis ? bound->i / 1000 : bound->i);
+		avro_put_long(out, bound->i);
 }
 
 /* Adds the statistics of a file or partition, whose key follows the column's hash. */

@@ -12,6 +12,7 @@
 #include "base/decimal.h"
 #include "base/text.h"
 #include "data/write/file_metrics.h"
+#include "hudi/hudi_schema.h"
 #include "hudi/write/hudi_log_writer.h"
 #include "io/uncommitted_files.h"
 
@@ -21,7 +22,6 @@
 #define CONTENT_VERSION		3
 #define HEADER_INSTANT		0
 #define HEADER_SCHEMA		2
-#define META_FIELD_COUNT	5
 
 /* The branch of a deletion's ordering value that holds an int */
 #define ORDERING_INT		2
@@ -33,7 +33,6 @@ typedef struct Encoder
 	const AvroNode *node;		/* without the enclosing union */
 	int			null_branch;	/* -1 if the union has none, or there is none */
 	int			value_branch;
-	bool		is_in_millis;
 	struct Encoder *children;
 
 	const ColumnWriteOptions *options;	/* NULL if it needs no metrics */
@@ -161,7 +160,7 @@ add_meta_fields(LakeArena *arena, const char *text, const LakeSchema *schema)
 	buffer_printf(&out, "{\"type\":\"record\",\"name\":%s,", json_text(json_get(json, "name")));
 	if (json_find(json, "namespace") != NULL)
 		buffer_printf(&out, "\"namespace\":%s,", json_text(json_get(json, "namespace")));
-	for (int i = 0; i < META_FIELD_COUNT; i++)
+	for (int i = 0; i < HUDI_META_COUNT; i++)
 		buffer_printf(&out, "%s{\"name\":\"%s\",\"type\":[\"null\",\"string\"],\"default\":null}",
 					  i == 0 ? "\"fields\":[" : ",", schema->fields[i].name);
 	for (size_t i = 0; i < json_array_count(fields, "Avro fields"); i++)
@@ -169,7 +168,7 @@ add_meta_fields(LakeArena *arena, const char *text, const LakeSchema *schema)
 		LakeJson   *field = json_array_at(fields, i);
 		const LakeField *known = lake_schema_find_name(schema, json_get_string(field, "name"));
 
-		if (known == NULL || known - schema->fields >= META_FIELD_COUNT)
+		if (known == NULL || known - schema->fields >= HUDI_META_COUNT)
 			buffer_printf(&out, ",%s", json_text(field));
 	}
 	buffer_append_text(&out, "]}");
@@ -196,18 +195,11 @@ init_encoder(HudiLogWriter *writer, Encoder *encoder, const LakeField *field, co
 {
 	static const AvroNode map_key = {.type = AVRO_TYPE_STRING};
 	const LakeType *type = field->type;
-	const char *logical;
 
 	*encoder = (Encoder) {.field = field, .node = node, .null_branch = -1, .value_branch = -1};
 	if (node->type == AVRO_TYPE_UNION)
 		unwrap_union(encoder, node);
 	node = encoder->node;
-	if (type->kind == LAKE_UNSUPPORTED || (type->kind == LAKE_MAP && node->type != AVRO_TYPE_MAP))
-		lake_throw(LAKE_ERROR_UNSUPPORTED, "cannot write field \"%s\" of type %s to a Hudi log",
-				   field->name, lake_type_text(writer->arena, type));
-	logical = node->json == NULL ? NULL : json_find_string(node->json, "logicalType");
-	encoder->is_in_millis = type->is_in_millis ||
-		(type->kind == LAKE_TIME && logical != NULL && strcmp(logical, "time-millis") == 0);
 	encoder->children = lake_alloc_array(writer->arena, (size_t) type->field_count,
 										 sizeof(Encoder));
 	for (int i = 0; i < type->field_count; i++)
@@ -288,19 +280,6 @@ measure(Encoder *encoder, const LakeValue *value)
 	}
 }
 
-static int64_t
-find_symbol(const Encoder *encoder, LakeBytes name)
-{
-	LakeJson   *symbols = json_get(encoder->node->json, "symbols");
-
-	for (size_t i = 0; i < json_array_count(symbols, "Avro symbols"); i++)
-	{
-		if (value_compare_bytes(json_string(json_array_at(symbols, i), "Avro symbol"), name) == 0)
-			return (int64_t) i;
-	}
-	throw_unfit(encoder, "a value that is not one of its symbols");
-}
-
 static void
 encode_bytes(LakeBuffer *out, const Encoder *encoder, const LakeValue *value)
 {
@@ -316,7 +295,7 @@ encode_bytes(LakeBuffer *out, const Encoder *encoder, const LakeValue *value)
 	}
 	if (node->type != AVRO_TYPE_FIXED)
 		avro_put_long(out, (int64_t) bytes.len);
-	else if (bytes.len > node->fixed_size || (bytes.len < node->fixed_size && bytes.data != digits))
+	else if (bytes.len > node->fixed_size)
 		throw_unfit(encoder, "a value of this length");
 	buffer_append(out, bytes.data, bytes.len);
 }
@@ -336,16 +315,11 @@ encode_scalar(LakeBuffer *out, Encoder *encoder, const void *slot)
 			break;
 		case AVRO_TYPE_INT:
 		case AVRO_TYPE_LONG:
-			if (encoder->is_in_millis && value.i % 1000 != 0)
-				throw_unfit(encoder, "fractions of a millisecond");
-			avro_put_long(out, encoder->is_in_millis ? value.i / 1000 : value.i);
+			avro_put_long(out, value.i);
 			break;
 		case AVRO_TYPE_FLOAT:
 		case AVRO_TYPE_DOUBLE:
 			buffer_append(out, slot, encoder->node->type == AVRO_TYPE_FLOAT ? 4 : 8);
-			break;
-		case AVRO_TYPE_ENUM:
-			avro_put_long(out, find_symbol(encoder, value.bytes));
 			break;
 		default:
 			encode_bytes(out, encoder, &value);
@@ -357,12 +331,11 @@ encode(LakeBuffer *out, Encoder *encoder, const LakeVector *vector, uint32_t row
 {
 	const LakeType *type = encoder->field->type;
 
-	if (encoder->node->type == AVRO_TYPE_NULL || vector_is_null(vector, row))
+	if (vector_is_null(vector, row))
 	{
-		if (encoder->null_branch >= 0)
-			avro_put_long(out, encoder->null_branch);
-		else if (encoder->node->type != AVRO_TYPE_NULL)
+		if (encoder->null_branch < 0)
 			throw_unfit(encoder, "NULL");
+		avro_put_long(out, encoder->null_branch);
 		return;
 	}
 	if (encoder->value_branch >= 0)

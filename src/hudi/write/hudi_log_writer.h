@@ -12,8 +12,8 @@ typedef struct HudiLogWriter HudiLogWriter;
 
 /*
  * Creates a writer in arena for a log file of the commit at instant.  avro_schema is the
- * table's schema in JSON, with or without the meta fields.  write->schema is its HudiSchema,
- * which must begin with them, and write->columns selects the metrics.  output and write are
+ * table's schema in JSON, with or without the meta fields.  write is HudiLayout.files, so the
+ * schema has none of the types that hudi_layout_create() refuses.  output and write are
  * borrowed.  The writer buffers one block of about 8 MB.  The format is the same in table
  * versions 6, 8 and 9.
  */
