@@ -26,6 +26,9 @@
 
 #define MAX_SLASHES			63
 
+/* The longest name of a directory in common file systems */
+#define MAX_NAME_BYTES		255
+
 /* ---- the table's settings ---- */
 
 static bool
@@ -179,6 +182,28 @@ hudi_keygen_check_key(const HudiKeygen *keygen, const LakeField *column, const L
 						column->name);
 }
 
+static bool
+needs_escape(uint8_t byte)
+{
+	return byte < ' ' || strchr(ESCAPED_CHARACTERS, byte) != NULL;
+}
+
+/* The file system would refuse such a name only at commit, after the instant has begun. */
+static bool
+has_long_name(const HudiConfig *config, const LakeField *column, LakeBytes text)
+{
+	size_t		len = config->is_hive_style ? strlen(column->name) + 1 : 0;
+
+	for (size_t i = 0; i < text.len && len <= MAX_NAME_BYTES; i++)
+	{
+		if (config->is_url_encoded && needs_escape(text.data[i]))
+			len += 3;
+		else
+			len = text.data[i] == '/' ? 0 : len + 1;
+	}
+	return len > MAX_NAME_BYTES;
+}
+
 /* Could a directory be hidden, lie outside the table, or be rejected by Hadoop? */
 static bool
 is_invalid_directory(const HudiKeygen *keygen, LakeBytes text)
@@ -210,6 +235,10 @@ hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeField *column,
 		lake_throw_hint(LAKE_ERROR_INVALID, "Use NULL instead.",
 						"value of Hudi partition column \"%s\" would be read as NULL",
 						column->name);
+	if (has_long_name(keygen->config, column, value->bytes))
+		lake_throw(LAKE_ERROR_TOO_LONG,
+				   "value of Hudi partition column \"%s\" is too long for a directory name",
+				   column->name);
 	if (is_invalid_directory(keygen, value->bytes))
 		lake_throw_hint(LAKE_ERROR_INVALID,
 						"Avoid leading dots, backslashes and control characters, and use as many slashes as the existing values.",
@@ -286,7 +315,7 @@ append_escaped(LakeBuffer *out, LakeBytes text)
 {
 	for (size_t i = 0; i < text.len; i++)
 	{
-		if (text.data[i] < ' ' || strchr(ESCAPED_CHARACTERS, text.data[i]) != NULL)
+		if (needs_escape(text.data[i]))
 			buffer_printf(out, "%%%02X", (unsigned) text.data[i]);
 		else
 			buffer_append_byte(out, text.data[i]);

@@ -37,7 +37,7 @@ extern bool hudi_keygen_is_ambiguous(const HudiKeygen *keygen);
 extern void hudi_keygen_check_key(const HudiKeygen *keygen, const LakeField *column,
 								  const LakeValue *value);
 
-/* Likewise for a partition path. */
+/* Likewise for a partition path.  Can also throw TOO_LONG. */
 extern void hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeField *column,
 										const LakeValue *value);
 
