@@ -13,6 +13,12 @@
 #include "hudi/write/hudi_lock.h"
 #include "hudi/write/hudi_metadata.h"
 
+#define READ_OPTIMIZED_HINT "Write through a foreign table without the option read_optimized."
+#define NO_PROVIDER_HINT \
+	"Set its option lock_provider to the lock provider of the table's other writers: " \
+	"filesystem, storage, or none if they never write at the same time. " \
+	"A Hudi table does not record it, and writers without a common lock lose updates."
+
 typedef struct HudiCatalog
 {
 	Catalog		base;
@@ -117,9 +123,9 @@ hudi_catalog_create(LakeArena *arena, ObjectStore *store, const char *location,
 	if (options->lock_path != NULL)
 		catalog->options.lock_path = lake_strdup(arena, options->lock_path);
 	if (options->read_optimized)
-		catalog->base.read_only_hint = "Write through a foreign table without the option read_optimized.";
+		catalog->base.read_only_hint = READ_OPTIMIZED_HINT;
 	else if (options->lock_provider == HUDI_LOCK_UNKNOWN)
-		catalog->base.read_only_hint = "Set its option lock_provider to the lock provider of the table's other writers: filesystem, storage, or none if they never write at the same time. A Hudi table does not record it, and writers without a common lock lose updates.";
+		catalog->base.read_only_hint = NO_PROVIDER_HINT;
 	catalog->base.ops = catalog->base.read_only_hint != NULL ? &read_only_ops : &hudi_ops;
 	catalog->base.writer_options = &catalog->options;
 	catalog->base.store = store;

@@ -267,7 +267,10 @@ prepare_batches(GroupWriter *writer)
 		if (i == HUDI_META_KEY || i >= HUDI_META_COUNT)
 			packed->fields[packed->field_count++] = schema->fields[i];
 		else
-			writer->meta[i] = (LakeVector) {.layout = VECTOR_BYTES, .count = BATCH_MAX_ROWS, .values = writer->meta_values[i]};
+		{
+			writer->meta[i] = (LakeVector) {.layout = VECTOR_BYTES, .count = BATCH_MAX_ROWS};
+			writer->meta[i].values = writer->meta_values[i];
+		}
 	}
 	set_meta_field(writer, HUDI_META_COMMIT_TIME,
 				   lake_printf(arena, "%lld", (long long) hudi_instant_id(writer->instant)));

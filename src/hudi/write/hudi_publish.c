@@ -21,6 +21,17 @@ typedef struct HudiPublication
 	const HudiUpdates *updates; /* of the latest; NULL if nothing changes */
 } HudiPublication;
 
+static const CommitAttempt truncate_conflict = {
+	.conflict_kind = CONFLICT_ADDED_ROWS,
+	.conflict = "A concurrent commit has changed the table since it was truncated."
+};
+
+static int64_t
+current_id(const LakeTable *table)
+{
+	return table->current_snapshot == NULL ? -1 : table->current_snapshot->id;
+}
+
 LakeCommit *
 hudi_commit_create(LakeArena *arena, const CommitOptions *options)
 {
@@ -50,13 +61,11 @@ CommitAttempt
 hudi_commit_validate(LakeCommit *commit, const LakeTable *head)
 {
 	const ChangeSet *changes = ((HudiPublication *) commit)->options.changes;
-	int64_t		id = head->current_snapshot == NULL ? -1 : head->current_snapshot->id;
 
 	for (int i = 0; i < changes->read_count; i++)
 	{
-		if (changes->reads[i].is_truncate && id != changes->base_snapshot_id)
-			return (CommitAttempt) {.conflict_kind = CONFLICT_ADDED_ROWS,
-			.conflict = "A concurrent commit has changed the table since it was truncated."};
+		if (changes->reads[i].is_truncate && current_id(head) != changes->base_snapshot_id)
+			return truncate_conflict;
 	}
 	return (CommitAttempt) {0};
 }
@@ -146,10 +155,8 @@ revalidate(const HudiPublication *commit, const HudiTable *head)
 {
 	if (commit->options.changes->removes_all &&
 		(head->timeline->commit_count != commit->base->timeline->commit_count ||
-		 (head->base.current_snapshot != NULL &&
-		  head->base.current_snapshot->id != commit->base->base.current_snapshot->id)))
-		return (CommitAttempt) {.conflict_kind = CONFLICT_ADDED_ROWS,
-		.conflict = "A concurrent commit has changed the table since it was truncated."};
+		 current_id(&head->base) != current_id(&commit->base->base)))
+		return truncate_conflict;
 	(void) hudi_layout_create(commit->arena, head);
 	return hudi_find_conflict(commit->arena, commit->base, head, commit->updates);
 }
@@ -188,9 +195,13 @@ hudi_plan_inserted(LakeArena *arena, const TableUpdates *opaque)
 	for (size_t i = 0; i < updates->file_count; i++)
 	{
 		const HudiWrittenFile *file = &updates->files[i];
+		const ScanTask task = {
+			.path = file->location, .record_count = file->rows, .size = file->size,
+			.spec = &unpartitioned, .first_row_id = -1
+		};
 
 		if (file->inserts > 0)
-			tasks[plan->task_count++] = (ScanTask) {.path = file->location, .record_count = file->rows, .size = file->size, .spec = &unpartitioned, .first_row_id = -1};
+			tasks[plan->task_count++] = task;
 	}
 	plan->tasks = tasks;
 	return plan;
