@@ -93,6 +93,19 @@ RESET client_min_messages;
 DROP TABLE t;
 SET client_min_messages = warning;
 
+-- Pending rows and queued files of a name in the catalog are not taken for a path's.
+\set slashed :here '/slashed'
+CREATE SCHEMA delta;
+BEGIN;
+CREATE TABLE delta."a/b" USING iceberg WITH (location = :'slashed') AS SELECT 1 AS id;
+ALTER TABLE delta."a/b" RENAME TO "a/c";
+COMMIT;
+TABLE delta."a/c";
+DROP TABLE delta."a/c";
+DROP SCHEMA delta;
+SELECT deleted > 0, kept FROM lake.process_deletions(:'name');
+SELECT files_in(:'slashed');
+
 -- USAGE on the server suffices, but not to choose a location.
 CREATE ROLE regress_using_delta;
 GRANT ALL ON SCHEMA :name TO regress_using_delta;
@@ -103,6 +116,9 @@ CREATE TABLE own USING delta AS SELECT 1 AS id;
 TABLE own;
 CREATE TABLE bad (id int) USING delta WITH (location = :'elsewhere');
 CREATE FOREIGN TABLE bad (id int) SERVER :name OPTIONS (format 'delta', location :'t', managed 'true', table_uuid :'uuid');
+SET check_function_bodies = off;
+CREATE FOREIGN TABLE bad (id int) SERVER :name OPTIONS (format 'delta', location :'t', managed 'true', table_uuid :'uuid');
+RESET check_function_bodies;
 ALTER TABLE own OPTIONS (SET location :'t');
 DROP TABLE own;
 RESET ROLE;

@@ -58,6 +58,7 @@ typedef struct FormatType
 
 	/* Replaces locate if such tables can also be written. */
 	Catalog    *(*create_catalog) (ObjectStore *store, const LakeTableOptions *table);
+	bool		(*is_version) (const char *location);	/* of such a catalog? */
 	bool		has_timeline;	/* takes the options of check_timeline_options() */
 } FormatType;
 
@@ -94,8 +95,8 @@ create_hudi_catalog(ObjectStore *store, const LakeTableOptions *table)
 /* The first one is the default. */
 static const FormatType formats[] = {
 	{&iceberg_format, file_catalog_locate},
-	{&delta_format, .create_catalog = create_delta_catalog},
-	{&hudi_format, .create_catalog = create_hudi_catalog,.has_timeline = true},
+	{&delta_format, NULL, create_delta_catalog, delta_catalog_is_version},
+	{&hudi_format, NULL, create_hudi_catalog, hudi_catalog_is_version, true},
 	{&parquet_format, locate_parquet}
 };
 
@@ -145,17 +146,6 @@ check_timeline_options(const FormatType *type, List *options)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"lock_path\" requires lock_provider 'filesystem'"));
-}
-
-bool
-registry_manages_by_path(const char *format)
-{
-	for (int i = 0; i < lengthof(formats); i++)
-	{
-		if (strcmp(formats[i].format->name, format) == 0)
-			return formats[i].create_catalog != NULL && format_has_cleanup(formats[i].format);
-	}
-	return false;
 }
 
 void
@@ -594,39 +584,60 @@ registry_is_writable(const LakeTableOptions *table)
 	return type->create_catalog != NULL;
 }
 
-bool
-registry_entry_is_path(TableIdent ident)
+/* Returns the format of this name if its tables are their own catalogs, or else NULL. */
+static const FormatType *
+find_log_format(const char *name)
 {
-	for (int i = 0; i < lengthof(formats) && strchr(ident.name, '/') != NULL; i++)
+	for (int i = 0; i < lengthof(formats); i++)
 	{
-		if (formats[i].create_catalog != NULL &&
-			strcmp(formats[i].format->name, ident.name_space) == 0)
-			return true;
+		if (formats[i].create_catalog != NULL && strcmp(formats[i].format->name, name) == 0)
+			return &formats[i];
 	}
-	return false;
+	return NULL;
+}
+
+bool
+registry_manages_by_path(const char *format)
+{
+	const FormatType *type = find_log_format(format);
+
+	return type != NULL && format_has_cleanup(type->format);
+}
+
+bool
+registry_is_path_version(TableIdent ident, const char *location)
+{
+	const FormatType *type = find_log_format(ident.name_space);
+
+	return type != NULL && type->is_version(location);
+}
+
+bool
+registry_is_path_log(TableIdent ident, const char *directory)
+{
+	return registry_manages_by_path(ident.name_space) && strchr(ident.name, '/') != NULL &&
+		strcmp(location_name(directory),
+			   registry_format(ident.name_space)->cleanup->metadata_subdirectory) == 0;
 }
 
 LakeTableOptions *
-registry_entry_options(TableIdent ident)
+registry_entry_options(TableIdent ident, bool is_path)
 {
 	LakeTableOptions *options = palloc0(sizeof *options);
 
 	options->name_space = pstrdup(ident.name_space);
 	options->table = pstrdup(ident.name);
-	if (registry_entry_is_path(ident))
-	{
-		options->format = options->name_space;
-		options->location = options->table;
-	}
+	options->format = is_path ? options->name_space : NULL;
+	options->location = is_path ? options->table : NULL;
 	return options;
 }
 
 Catalog *
-registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident)
+registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident, bool is_path)
 {
-	if (registry_entry_is_path(ident))
-		return find_format(ident.name_space)->create_catalog(store, registry_entry_options(ident));
-	return registry_open_server(server_oid, store);
+	if (!is_path)
+		return registry_open_server(server_oid, store);
+	return find_format(ident.name_space)->create_catalog(store, registry_entry_options(ident, true));
 }
 
 Catalog *

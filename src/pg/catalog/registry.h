@@ -39,10 +39,22 @@ extern Catalog *registry_catalog(const LakeServerOptions *server,
 extern bool registry_is_writable(const LakeTableOptions *table);
 
 /*
- * Returns the catalog that has a writable table, given the result of options_ident().
- * That is the server's, unless the table is addressed by path.
+ * For a table that is addressed by path, options_ident() returns the format and location.
+ * A name in a catalog can look the same, so the name alone does not tell which is meant.
  */
-extern Catalog *registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident);
+
+/* Does the version at this location belong to a table that is addressed by path? */
+extern bool registry_is_path_version(TableIdent ident, const char *location);
+
+/* Likewise for the metadata directory of a table that we can clean up. */
+extern bool registry_is_path_log(TableIdent ident, const char *directory);
+
+/* Returns palloc'd options that address a table. */
+extern LakeTableOptions *registry_entry_options(TableIdent ident, bool is_path);
+
+/* Returns the catalog that has a writable table.  That is the server's unless is_path is set. */
+extern Catalog *registry_open_entry(Oid server_oid, ObjectStore *store, TableIdent ident,
+									bool is_path);
 
 /* Returns a server's catalog, ready for use.  A NULL store means a new one. */
 extern Catalog *registry_open_server(Oid server_oid, ObjectStore *store);
@@ -92,12 +104,6 @@ extern RemoteOptions *registry_remote_options(const ObjectStore *store);
 
 /* Opens a metadata file.  Returns NULL if it is incomplete, corrupt or gone. */
 extern const LakeTable *metadata_open_if_valid(ObjectStore *store, const char *location);
-
-/* Is this the format and location of a table that is its own catalog? */
-extern bool registry_entry_is_path(TableIdent ident);
-
-/* Returns palloc'd options that address an entry, whether it is in a catalog or not. */
-extern LakeTableOptions *registry_entry_options(TableIdent ident);
 
 /* Can we create and drop tables of this format outside a catalog?  Accepts any name. */
 extern bool registry_manages_by_path(const char *format);

@@ -210,7 +210,8 @@ deletion_queue_decode(Relation rel, HeapTuple tuple)
 	file->path = get_text(values, nulls, QUEUE_PATH);
 	file->directory = get_text(values, nulls, QUEUE_TABLE_LOCATION);
 	file->metadata_directory = get_text(values, nulls, QUEUE_METADATA_DIRECTORY);
-	file->is_in_log = registry_entry_is_path(file->ident) && file->metadata_directory[0] != '\0' &&
+	file->is_by_path = registry_is_path_log(file->ident, file->metadata_directory);
+	file->is_in_log = file->is_by_path &&
 		strstr(file->path, psprintf("/%s/", location_name(file->metadata_directory))) != NULL;
 	file->size = nulls[QUEUE_SIZE] ? 0 : DatumGetInt64(values[QUEUE_SIZE]);
 	file->queued_at = DatumGetTimestampTz(values[QUEUE_QUEUED_AT]);

@@ -25,7 +25,8 @@ typedef struct QueuedFile
 	int64		size;			/* in bytes, or 0 */
 	TimestampTz queued_at;
 	TimestampTz written_at;		/* DT_NOBEGIN if unknown */
-	bool		is_in_log;		/* of a table that is its own catalog? */
+	bool		is_by_path;		/* is the table its own catalog? */
+	bool		is_in_log;		/* of such a table? */
 	bool		is_redundant;	/* see redundant_metadata.c */
 	XLogRecPtr	lsn;
 } QueuedFile;

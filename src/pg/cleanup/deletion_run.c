@@ -270,7 +270,7 @@ is_due(const QueueRun *run, const QueueGroup *group, const char *location)
 static CleanupTable *
 find_table_by_path(const QueueRun *run, const QueueGroup *group, const LakeServerOptions *server)
 {
-	const LakeTableOptions *options = registry_entry_options(group->first->ident);
+	const LakeTableOptions *options = registry_entry_options(group->first->ident, true);
 	Catalog    *catalog = registry_catalog(server, options, group->store);
 	CleanupTable *table = cleanup_table_make(server, options, catalog, NULL);
 	const LakeTable *version;
@@ -365,7 +365,7 @@ check_group(void *arg)
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("its directory is not recorded for the table"));
 	group->directory = real_path(group, group->first->directory);
-	group->table = registry_entry_is_path(group->first->ident) ?
+	group->table = group->first->is_by_path ?
 		find_table_by_path(run, group, server) : find_table(group, server);
 	if (group->table == NULL || group->table->catalog->store->is_managed)
 	{
@@ -569,7 +569,7 @@ process_group(QueueRun *run, QueueGroup *group, int64 max_files, TupleTableSlot 
 		group->problem = try_step(check_group, run);
 	run->counts.check_ms += TimestampDifferenceMilliseconds(start, GetCurrentTimestamp());
 	progress_phase("deleting files");
-	if (registry_entry_is_path(group->first->ident))
+	if (group->first->is_by_path)
 		list_sort(group->rows, compare_rows);
 	MemoryContextSwitchTo(run->scratch);
 	foreach(cell, group->rows)

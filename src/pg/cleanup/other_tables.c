@@ -107,7 +107,7 @@ is_same_table(const CleanupTable *table, const Claimant *claimant, const char *d
 
 	if (catalog_has(table->catalog, CATALOG_IS_TABLE_LOG))
 		return (table->version != NULL || row->kind != DIRECTORY_READ) &&
-			strcmp(row->directory, directory) == 0 && registry_entry_is_path(row->ident) &&
+			strcmp(row->directory, directory) == 0 && strchr(row->ident.name, '/') != NULL &&
 			strcmp(row->ident.name_space, table->catalog->format->name) == 0;
 	if (row->kind == DIRECTORY_READ || (row->kind == DIRECTORY_BORROWED && table->version == NULL))
 		return false;

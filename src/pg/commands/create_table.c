@@ -303,8 +303,8 @@ begin_creation(Relation rel, const CreateRequest *request, const LakeTableOption
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	CreatedFile *file = created_file_begin(lake_writing_store(server_oid, request->role));
 
-	file->catalog = options->location == NULL ? registry_open_server(server_oid, file->store) :
-		registry_open_entry(server_oid, file->store, options_ident(options));
+	file->catalog = registry_open_entry(server_oid, file->store, options_ident(options),
+										options->location != NULL);
 	file->commit.is_private = request->is_placed;
 	file->commit.ident.name_space = pstrdup(options->name_space);
 	file->commit.ident.name = pstrdup(options->table);
@@ -523,7 +523,6 @@ check_existing(Relation rel, const CreateRequest *request,
 	const char *option;
 
 	format_require_writable(format);
-	format_require(format, format->creation_mismatch != NULL, "creating tables");
 	option = format->creation_mismatch(arena, relation->store, relation->table,
 									   &creation);
 	if (option != NULL)
@@ -559,15 +558,12 @@ check_catalog(Oid relid, const CreateRequest *request,
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("options \"create_if_missing\" and \"metadata_location\" are mutually exclusive"));
-	if (!registry_is_writable(options))
+	if (options->format != NULL && !registry_manages_by_path(options->format))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"create_if_missing\" cannot be used with format \"%s\"",
 					   options->format),
-				errdetail("Tables of this format are read-only when addressed by their location."));
-	if (options->format != NULL)
-		format_require(registry_format(options->format),
-					   registry_format(options->format)->create != NULL, "creating tables");
+				errdetail("Tables of this format cannot be created at a location."));
 	if (options->selector.kind != LAKE_SELECT_CURRENT)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),

@@ -91,15 +91,15 @@ exchange_names(const NameExchange *exchange)
 }
 
 static LogName
-make_name(const LakeServerOptions *server, TableIdent ident)
+make_name(const LakeServerOptions *server, TableIdent ident, bool is_path)
 {
-	const LakeTableOptions *options = registry_entry_options(ident);
+	const LakeTableOptions *options = registry_entry_options(ident, is_path);
 
 	return (LogName) {lake_table_key(server, options), options_ident(options)};
 }
 
 void
-pending_rename(const LakeServerOptions *server, TableIdent from, const TableIdent *to)
+pending_rename(const LakeServerOptions *server, const LakeTableOptions *from, const TableIdent *to)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	NameExchange *exchange = palloc(sizeof *exchange);
@@ -107,8 +107,8 @@ pending_rename(const LakeServerOptions *server, TableIdent from, const TableIden
 
 	exchange->callback.func = forget_exchanges;
 	MemoryContextRegisterResetCallback(TopTransactionContext, &exchange->callback);
-	exchange->from = make_name(server, from);
-	exchange->to = to != NULL ? make_name(server, *to) :
+	exchange->from = make_name(server, options_ident(from), from->location != NULL);
+	exchange->to = to != NULL ? make_name(server, *to, false) :
 		(LogName) {psprintf(DROPPED_PREFIX "%p", exchange), exchange->from.ident};
 	exchange->nest_level = GetCurrentTransactionNestLevel();
 	table = pending_find_key(exchange->from.key);
@@ -116,7 +116,7 @@ pending_rename(const LakeServerOptions *server, TableIdent from, const TableIden
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE),
 				errmsg("cannot drop or rename lake table \"%s.%s\" because it is being used by active queries in this session",
-					   name_from_lake(from.name_space), name_from_lake(from.name)));
+					   name_from_lake(from->name_space), name_from_lake(from->table)));
 	exchanges = lappend(exchanges, exchange);
 	MemoryContextSwitchTo(caller);
 	exchange_names(exchange);

@@ -11,7 +11,8 @@
  * the entry has been dropped, and they will not be committed.  Copies the arguments.
  * Raises 55006 if a running query uses the changes.
  */
-extern void pending_rename(const LakeServerOptions *server, TableIdent from, const TableIdent *to);
+extern void pending_rename(const LakeServerOptions *server, const LakeTableOptions *from,
+						   const TableIdent *to);
 
 /* Undoes a subtransaction's calls of pending_rename(), or passes them to its parent. */
 extern void pending_names_end_subtransaction(bool is_commit, int nest_level);

@@ -235,7 +235,7 @@ drop_transactional(Followed *followed)
 		directories_rename(&followed->server_options, ident, NULL);
 	else
 		(void) drop_lake_table(followed->server, ident, false);
-	pending_rename(&followed->server_options, ident, NULL);
+	pending_rename(&followed->server_options, &followed->options, NULL);
 	if (error == NULL)
 		report_recovery(followed);
 	else
@@ -330,7 +330,7 @@ rename_entry(Followed *followed, const EventTriggerData *trigger)
 	else
 		check_external(followed, trigger, "rename");
 	rename_lake_table(followed->catalog, &followed->server_options, from, to);
-	pending_rename(&followed->server_options, from, &to);
+	pending_rename(&followed->server_options, &followed->options, &to);
 }
 
 /* ---- the event triggers ---- */

@@ -16,8 +16,6 @@
 #include "utils/timestamp.h"
 #include "utils/xid8.h"
 
-#include "catalogs/delta_catalog.h"
-#include "catalogs/hudi_catalog.h"
 #include "io/file.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/metadata_cache.h"
@@ -63,19 +61,14 @@ reconcile_commit(const CommitIntent *intent, Catalog *catalog, const TableHandle
 							intent->evidence);
 }
 
-/*
- * Returns the catalog that a commit was sent to.  The table's name does not tell,
- * because a name in the server's catalog can look like that of a Delta or Hudi table.
- */
+/* Returns the catalog that a commit was sent to. */
 static Catalog *
 open_catalog(Oid server_oid, const CommitIntent *intent)
 {
 	ObjectStore *store = lake_server_store(server_oid, GetUserId());
 
-	return delta_catalog_is_version(intent->base_location) ||
-		hudi_catalog_is_version(intent->base_location) ?
-		registry_open_entry(server_oid, store, intent->ident) :
-		registry_open_server(server_oid, store);
+	return registry_open_entry(server_oid, store, intent->ident,
+							   registry_is_path_version(intent->ident, intent->base_location));
 }
 
 /* lake_try callback: look for the commit in the table's history. */
