@@ -59,7 +59,13 @@ class Delta(faults.FaultTest):
         # One data file, _last_checkpoint, the checkpoint of version 6, and versions 6 and 7
         self.assertEqual(len(cleaned("SELECT lake.expire_snapshots('managed', now() + '1 min')")), 5)
         self.assertEqual(self.rows("managed"), self.rows("model"))
-        self.assertEqual(cleaned("DROP TABLE managed"), [])
+        # Without its log, the remaining files would not be recognized as those of a dropped table.
+        self.db.run("INSERT INTO managed VALUES (2, 2)")
+        self.db.run("DROP TABLE managed")
+        rule = self.s3.inject(r"POST .*delete|DELETE .*lakefdw-", "status", status=403, times=None)
+        harness.wait_for(lambda: self.db.run(f"SELECT lake.process_deletions('{self.name}')") and rule.hits)
+        self.clear()
+        self.assertEqual(cleaned("SELECT"), [])
 
 
 class Commits(faults.Rejections, faults.DroppedTables, faults.FaultTest):

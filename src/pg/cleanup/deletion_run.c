@@ -67,7 +67,7 @@ typedef struct QueueGroup
 	ObjectStore *store;			/* for deleting */
 	const char *directory;		/* location, with links resolved */
 	bool		is_gc_disabled;
-	bool		keeps_log;		/* has a log file been skipped? */
+	bool		keeps_log;		/* see note_skipped() */
 	const char *problem;		/* why no file may be deleted, or NULL */
 	bool		is_reported;	/* has a warning shown that problem? */
 	BytesMap	checked;		/* subdirectories that hold no other table */
@@ -446,7 +446,7 @@ delete_file(void *arg)
 	if (problem == NULL && name[strspn(name, ".")] == '\0')
 		problem = "The path does not end in a file name.";
 	if (problem == NULL && row->is_in_log && group->keeps_log)
-		problem = "An earlier file of the log has not been deleted.";
+		problem = "An earlier file of the table has not been deleted.";
 	if (problem == NULL && !row->is_metadata && group->is_gc_disabled)
 		problem = "Table property gc.enabled is false.";
 	if (problem == NULL)
@@ -459,6 +459,15 @@ delete_file(void *arg)
 			 lake_store_has_old(group->store, arena, row->path, row->written_until))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_IN_USE), errmsg_internal("%s", problem));
+}
+
+/* A log must have no gap, and that of a dropped table must outlast the other files. */
+static void
+note_skipped(const QueueRow *row)
+{
+	QueueGroup *group = row->group;
+
+	group->keeps_log |= row->is_in_log || (group->table != NULL && group->table->version == NULL);
 }
 
 /* Deletes the row of a deleted file, or warns of the problem if there is one. */
@@ -475,7 +484,7 @@ finish_row(QueueRun *run, QueueRow *row, const char *problem)
 	}
 	if (run->counts.problem == NULL)
 		run->counts.problem = MemoryContextStrdup(MemoryContextGetParent(run->context), problem);
-	row->group->keeps_log |= row->is_in_log;
+	note_skipped(row);
 	run->counts.kept++;
 	run->failed++;
 	if (run->warnings == MAX_WARNINGS || row->group->is_reported)
@@ -522,10 +531,12 @@ process_row(QueueRun *run, QueueRow *row, TupleTableSlot *slot)
 						 GetCurrentCommandId(true), LockTupleExclusive,
 						 LockWaitSkip, 0, &failure) != TM_Ok)
 	{
-		row->group->keeps_log |= row->is_in_log;
+		note_skipped(row);
 		return;
 	}
 	ExecClearTuple(slot);
+	if (row->is_in_log)
+		flush_batch(run);
 	run->row = row;
 	if (row->is_obsolete && row->group->problem == NULL)
 		extension_table_delete(run->rel, &row->tid);
