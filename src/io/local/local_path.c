@@ -274,11 +274,16 @@ local_temporary_name(const char *path, char name[NAME_MAX + 1],
 					 StoreError *error)
 {
 	unsigned long long random;
+	int			len;
 
 	if (getrandom(&random, sizeof random, 0) != (ssize_t) sizeof random)
 		return local_fail(error, errno, "choose a temporary name for", path);
-	snprintf(name, NAME_MAX + 1, ".%.200s.%016llx.tmp", location_name(path),
-			 random);
+	len = snprintf(name, NAME_MAX + 1, ".%.200s", location_name(path));
+
+	/* Hudi takes any name with ".log." or ".marker" for a file of that kind. */
+	for (char *dot = name + 1; (dot = strchr(dot, '.')) != NULL;)
+		*dot = '-';
+	snprintf(name + len, (size_t) (NAME_MAX + 1 - len), ".%016llx.tmp", random);
 	return true;
 }
 
