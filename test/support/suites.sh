@@ -189,6 +189,7 @@ suite_isolation()
 	cluster_psql -q -d postgres -c 'CREATE DATABASE isolation' \
 		-c 'CREATE DATABASE races' &&
 		tar -xzf test/data/races.tar.gz -C "$LAKE_DIR" &&
+		tar -xzf test/data/hudi.tar.gz -C "$LAKE_DIR" hudi/cow &&
 		for database in isolation races; do
 			cluster_psql -q -v ON_ERROR_STOP=1 -d $database \
 				-f test/support/lake_tables.sql || return 1
@@ -200,7 +201,7 @@ suite_isolation()
 	# shellcheck disable=SC2086
 	[ -z "${TESTS:-}" ] || printf 'test: %s\n' $TESTS |
 		grep -vxE 'test: (conflicts|histories)' >"$out/schedule"
-	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR/races"
+	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$out" "$LAKE_DIR"/{races,hudi}
 	# The conflicts_* specs share the tables that races.sql has set up.
 	run_specs isolation -v '^test: conflicts_' || status=1
 	run_specs races -e '^test: conflicts_' || status=1

@@ -21,6 +21,7 @@
 #include "hudi/hudi_time.h"
 #include "hudi/write/hudi_instant.h"
 #include "hudi/write/hudi_lock.h"
+#include "io/file.h"
 #include "io/http/http.h"
 #include "io/http/http_time.h"
 #include "io/uncommitted_files.h"
@@ -62,6 +63,7 @@ struct HudiInstant
 	const char *marker_directory;
 	LAKE_ARRAY(MarkedFile) files;
 	BytesMap	partitions;		/* those known to have a metadata file */
+	bool		is_behind;		/* could the clock yield its id again? */
 	bool		is_requested;	/* may it be on the timeline? */
 	bool		needs_rollback; /* has it left something that we cannot remove? */
 	bool		may_be_complete;
@@ -74,21 +76,30 @@ hudi_instant_id(const HudiInstant *instant)
 	return instant->id;
 }
 
-/* Creates a file, or returns false if it exists. */
-static bool
-create_file(HudiInstant *instant, LakeArena *arena, const char *location, const char *text)
+bool
+hudi_create_file(ObjectStore *store, LakeArena *arena, const char *location, LakeBytes contents)
 {
 	StoreError	error;
-	PutResult	result = lake_store_put_if_absent(instant->store, arena, location,
-												  text_as_bytes(text), &error);
+	PutResult	result = lake_store_put_if_absent(store, arena, location, contents, &error);
+	InputFile  *file;
 
-	if (result == PUT_OK || result == PUT_EXISTS)
-		return result == PUT_OK;
+	if (result == PUT_OK)
+		return true;
 
 	/* It is not the outcome of the commit that is unknown. */
 	if (result == PUT_UNKNOWN)
 		lake_throw(LAKE_ERROR_IO, "%s", error.message);
-	store_error_throw(&error);
+	if (result != PUT_EXISTS)
+		store_error_throw(&error);
+	file = contents.len == 0 ? NULL : lake_file_find(store, arena, location);
+	return file != NULL && file->size == contents.len &&
+		memcmp(lake_file_read_all(file, arena, contents.len).data, contents.data, contents.len) == 0;
+}
+
+static bool
+create_file(HudiInstant *instant, LakeArena *arena, const char *location, const char *text)
+{
+	return hudi_create_file(instant->store, arena, location, text_as_bytes(text));
 }
 
 static void
@@ -158,7 +169,8 @@ hudi_instant_unlock(HudiInstant *instant, LakeArena *arena)
 /*
  * Returns the offset from UTC of the clock that instants come from.  If ours were ahead of
  * another writer's, that writer's next files would be taken for older versions than ours.
- * Being behind does no such harm.  The timeline can reveal a zone's past offset, but not
+ * Being behind does no such harm: our times still follow all those on the timeline, and Hudi
+ * plans compactions under the lock.  The timeline can reveal a zone's past offset, but not
  * whether daylight saving time has ended since, so only UTC is inferred.
  */
 static int64_t
@@ -201,6 +213,20 @@ find_latest(const LakeListEntry *entries, size_t count, int64_t latest)
 }
 
 /*
+ * Skips a millisecond, because Hudi may compact the metadata table at the one before a
+ * pending instant, which must not be another commit's.
+ */
+static int64_t
+time_after(int64_t time)
+{
+	int64_t		next = time < LAST_INSTANT ? hudi_instant_at(hudi_instant_time(time) + 2) : time;
+
+	if (next <= time || next >= LAST_INSTANT)
+		lake_throw(LAKE_ERROR_CORRUPT, "Hudi instant %lld is not a valid time", (long long) time);
+	return next;
+}
+
+/*
  * Returns a time that follows all those of a listing of the timeline.  From version 8, a log
  * file is ignored if it completed before a compaction that lacks it, also in the metadata
  * table.  Hudi's writers rely on their clocks for that, so like them, we keep the lock until
@@ -221,10 +247,11 @@ choose_time(HudiInstant *instant, LakeArena *arena, const LakeListEntry *entries
 											   ".hoodie/metadata/.hoodie/timeline"), &count);
 		latest = find_latest(entries, count, latest);
 	}
-	if (time <= latest && latest < LAST_INSTANT)
-		time = hudi_instant_at(hudi_instant_time(latest) + 1);
-	if (time <= latest || time >= LAST_INSTANT)
-		lake_throw(LAKE_ERROR_CORRUPT, "Hudi instant %lld is not a valid time", (long long) latest);
+	if (time <= latest + 1)
+	{
+		time = time_after(latest);
+		instant->is_behind = true;
+	}
 	while (instant->has_completion_times && instant->lock.provider != HUDI_LOCK_NONE &&
 		   (left = now + CLOCK_SKEW_MS - http_now_ms()) > 0 && left <= CLOCK_SKEW_MS)
 		(void) lake_sleep((int) left);
@@ -260,7 +287,11 @@ remove_markers(HudiInstant *instant, LakeArena *arena)
 	}
 }
 
-/* Without a heartbeat, an instant that remains pending is rolled back by Hudi's next write. */
+/*
+ * Without a heartbeat, an instant that remains pending is rolled back by Hudi's next write.
+ * If a removed instant's id were used again, lake.resolve_commits() would take that commit for
+ * ours.  Its heartbeat remains to prevent this, unless the clock does.
+ */
 static void
 remove_traces(LakeArena *arena, void *arg)
 {
@@ -272,6 +303,8 @@ remove_traces(LakeArena *arena, void *arg)
 	{
 		remove_file(instant, arena, location_join(arena, instant->timeline, instant->inflight));
 		remove_file(instant, arena, location_join(arena, instant->timeline, instant->requested));
+		if (instant->is_behind)
+			return;
 	}
 	if (instant->heartbeat != NULL)
 		remove_file(instant, arena, instant->heartbeat);
@@ -321,30 +354,48 @@ abandon_instant(void *arg, FilesState state)
 
 /* ---- beginning ---- */
 
-static void
-request_instant(HudiInstant *instant, LakeArena *scratch)
+/* Creates the heartbeat and the "requested" file.  Returns false if the id has been used. */
+static bool
+claim_id(HudiInstant *instant, LakeArena *scratch, long long id)
 {
 	LakeArena  *arena = instant->arena;
-	size_t		count;
-	const LakeListEntry *entries = list_directory(instant, scratch, instant->timeline, &count);
-	long long	id = instant->id = choose_time(instant, scratch, entries, count);
+	const char *heartbeat = lake_printf(arena, "%s/.hoodie/.heartbeat/%lld", instant->location, id);
+	char		token[37];
 
+	instant->id = id;
 	instant->requested = lake_printf(arena, "%lld.%s.requested", id, instant->action);
 	instant->inflight = strcmp(instant->action, "commit") == 0 ?
 		lake_printf(arena, "%lld.inflight", id) :
 		lake_printf(arena, "%lld.%s.inflight", id, instant->action);
 	instant->marker_directory = lake_printf(arena, "%s/.hoodie/.temp/%lld", instant->location, id);
 	instant->heartbeat_ms = http_now_ms();
-	instant->heartbeat = lake_printf(arena, "%s/.hoodie/.heartbeat/%lld", instant->location, id);
-	(void) create_file(instant, scratch, instant->heartbeat, "");
 
-	/* If the request fails, the file may be that of a writer without a lock. */
-	if (!create_file(instant, scratch, location_join(scratch, instant->timeline, instant->requested), ""))
-	{
-		instant->heartbeat = NULL;
-		lake_throw(LAKE_ERROR_CONFLICT, "another writer has requested Hudi instant %lld", id);
-	}
+	/* Hudi ignores the contents, which tell a repeated request from another writer's. */
+	random_uuid(token);
+	if (!create_file(instant, scratch, heartbeat, token))
+		return false;
+	instant->heartbeat = heartbeat;
 	instant->is_requested = true;
+
+	/* Without a lock, another session can have ended this instant since our listing. */
+	if (create_file(instant, scratch, location_join(scratch, instant->timeline, instant->requested), "") ||
+		lake_file_find(instant->store, scratch,
+					   location_join(scratch, instant->timeline, instant->inflight)) == NULL)
+		return true;
+	instant->heartbeat = NULL;
+	instant->is_requested = false;
+	return false;
+}
+
+static void
+request_instant(HudiInstant *instant, LakeArena *scratch)
+{
+	size_t		count;
+	const LakeListEntry *entries = list_directory(instant, scratch, instant->timeline, &count);
+	int64_t		id = choose_time(instant, scratch, entries, count);
+
+	for (; !claim_id(instant, scratch, id); id = time_after(id))
+		lake_check_interrupts();
 	(void) create_file(instant, scratch, location_join(scratch, instant->timeline, instant->inflight), "");
 }
 

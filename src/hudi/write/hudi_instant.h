@@ -78,6 +78,14 @@ extern const char *hudi_instant_prepare(HudiInstant *instant, LakeArena *arena,
 /* Releases the lock and cleans up after the completion.  Never throws. */
 extern void hudi_instant_finish(HudiInstant *instant);
 
+/*
+ * Creates a file outside of the transaction.  Returns false if it exists, unless its contents
+ * are the same and not empty: a request that is delivered twice finds the file of the first.
+ * Throws IO after a lost response, and the other errors of the store.
+ */
+extern bool hudi_create_file(ObjectStore *store, LakeArena *arena, const char *location,
+							 LakeBytes contents);
+
 /* TableFormat.commit_evidence */
 extern const char *hudi_commit_evidence(LakeArena *arena, const TableUpdates *updates);
 

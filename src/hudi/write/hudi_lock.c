@@ -25,6 +25,7 @@
 #define CLOCK_MARGIN_MS		5000
 
 #define MAX_LOCK_BYTES		((size_t) 1 << 20)
+#define MAX_PUT_ATTEMPTS	2
 
 void
 hudi_lock_init(HudiLock *lock, LakeArena *arena, ObjectStore *store, const char *table_location,
@@ -41,6 +42,7 @@ hudi_lock_init(HudiLock *lock, LakeArena *arena, ObjectStore *store, const char 
 				   table_location);
 	if (lock->provider == HUDI_LOCK_NONE)
 		return;
+	random_uuid(lock->owner);
 	if (directory[0] != '/' && strchr(directory, ':') == NULL)
 		directory = location_join(arena, table_location, directory);
 	lock->location = location_join(arena, directory, is_storage ? "table_lock.json" : "lock");
@@ -83,7 +85,7 @@ has_text(const HudiLock *lock, LakeArena *arena, const char *text)
 
 /*
  * Replaces the lock file if it contains *old, or creates it if old is NULL.  Returns false
- * if another writer has changed it.  Every text has a new owner, so that a delayed request
+ * if another writer has changed it.  No text is written twice, so that a delayed request
  * cannot match a later state of the file.
  */
 static bool
@@ -91,30 +93,32 @@ write_lock(HudiLock *lock, LakeArena *arena, const LakeBytes *old, bool is_relea
 {
 	int64_t		valid_until = http_now_ms() + lock->lease_ms;
 	char		text[HUDI_LOCK_TEXT_SIZE];
-	char		owner[37];
+	LakeBytes	bytes;
 	StoreError	error;
-	PutResult	result;
 
-	random_uuid(owner);
-	snprintf(text, sizeof text, "{\"expired\":%s,\"validUntil\":%lld,\"owner\":\"lakefdw-%s\"}",
-			 is_release ? "true" : "false", (long long) valid_until, owner);
-	result = old == NULL ?
-		lake_store_put_if_absent(lock->store, arena, lock->location, text_as_bytes(text), &error) :
-		lake_store_replace(lock->store, arena, lock->location, *old, text_as_bytes(text), &error);
-
-	/* The response may have been lost, or be that to a repeated request. */
-	if (result == PUT_OK || (result != PUT_FAILED && has_text(lock, arena, text)))
+	snprintf(text, sizeof text, "{\"expired\":%s,\"validUntil\":%lld,\"owner\":\"lakefdw-%s-%u\"}",
+			 is_release ? "true" : "false", (long long) valid_until, lock->owner, ++lock->writes);
+	bytes = text_as_bytes(text);
+	lock->may_be_held = true;
+	for (int attempt = 1;; attempt++)
 	{
-		memcpy(lock->text, text, sizeof text);
-		lock->trusted_until = is_release ? 0 : valid_until - CLOCK_MARGIN_MS;
-		return true;
-	}
+		PutResult	result = old == NULL ?
+			lake_store_put_if_absent(lock->store, arena, lock->location, bytes, &error) :
+			lake_store_replace(lock->store, arena, lock->location, *old, bytes, &error);
 
-	/* Another writer can take the lock as soon as we have released it. */
-	if (result != PUT_EXISTS && !(is_release && result == PUT_UNKNOWN &&
-								  !has_text(lock, arena, lock->text)))
-		store_error_throw(&error);
-	return false;
+		/* The response may have been lost, or be that to a repeated request. */
+		if (result == PUT_OK || (result != PUT_FAILED && has_text(lock, arena, text)))
+			break;
+		if (result == PUT_EXISTS)
+			return false;
+		if (result != PUT_UNKNOWN)
+			store_error_throw(&error);
+		if (attempt == MAX_PUT_ATTEMPTS)
+			lake_throw(LAKE_ERROR_IO, "%s", error.message);
+	}
+	memcpy(lock->text, text, sizeof text);
+	lock->trusted_until = valid_until - CLOCK_MARGIN_MS;
+	return true;
 }
 
 bool
@@ -159,28 +163,25 @@ hudi_lock_renew(HudiLock *lock, LakeArena *arena)
 				   lock->location);
 }
 
+/* The file shows whether the lock is ours, even if a cancel has interrupted a request. */
 void
 hudi_lock_release(HudiLock *lock, LakeArena *arena)
 {
-	LakeBytes	old = text_as_bytes(lock->text);
-	int64_t		trusted_until = lock->trusted_until;
+	LakeBytes	old;
 
-	lock->trusted_until = 0;
-	if (trusted_until == 0)
-		return;
-	if (lock->provider == HUDI_LOCK_STORAGE)
+	if (lock->may_be_held && read_lock(lock, arena, &old) &&
+		memmem(old.data, old.len, lock->owner, strlen(lock->owner)) != NULL)
 	{
-		(void) write_lock(lock, arena, &old, true);
-		return;
+		/*
+		 * Deletion is not conditional.  An expired lease must be renewed
+		 * first, or we could delete the lock of a writer that takes it over.
+		 */
+		if (lock->provider == HUDI_LOCK_STORAGE)
+			(void) write_lock(lock, arena, &old, true);
+		else if (http_now_ms() < lock->trusted_until || write_lock(lock, arena, &old, false))
+			lake_store_remove(lock->store, arena,
+							  lake_store_new_path(lock->store, arena, lock->location));
 	}
-
-	/*
-	 * Deletion is not conditional.  An expired lease must be renewed first,
-	 * or we could delete the lock of a writer that is taking it over.
-	 */
-	if (http_now_ms() < trusted_until ? has_text(lock, arena, lock->text) :
-		write_lock(lock, arena, &old, false))
-		lake_store_remove(lock->store, arena,
-						  lake_store_new_path(lock->store, arena, lock->location));
+	lock->may_be_held = false;
 	lock->trusted_until = 0;
 }

@@ -7,7 +7,7 @@
 #include "hudi/hudi_table.h"
 
 /* The longest text of a lock file that we write */
-#define HUDI_LOCK_TEXT_SIZE 128
+#define HUDI_LOCK_TEXT_SIZE 160
 
 typedef struct HudiLock
 {
@@ -15,6 +15,9 @@ typedef struct HudiLock
 	HudiLockProvider provider;
 	const char *location;		/* of the lock file; NULL without a provider */
 	int64_t		lease_ms;
+	char		owner[37];		/* a UUID that is in all of our texts */
+	unsigned	writes;			/* how many texts we have tried to write */
+	bool		may_be_held;	/* have we tried since the last release? */
 	int64_t		trusted_until;	/* in ms since 1970; 0 if it is not held */
 	char		text[HUDI_LOCK_TEXT_SIZE];	/* what we last wrote to the file */
 } HudiLock;

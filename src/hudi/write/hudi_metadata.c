@@ -334,25 +334,12 @@ add_index(IndexCommit *commit, HudiIndex index, const HudiCells *records)
 	}
 }
 
-/* A request that was delivered twice finds the file of the first. */
 static void
 create_file(const IndexCommit *commit, const char *location, LakeBytes contents)
 {
-	StoreError	error;
-	PutResult	result = lake_store_put_if_absent(commit->store, commit->arena, location, contents,
-												  &error);
-	InputFile  *file;
-
-	if (result == PUT_OK)
-		return;
-	file = result == PUT_FAILED ? NULL : lake_file_find(commit->store, commit->arena, location);
-	if (file != NULL && file->size == contents.len &&
-		value_compare_bytes(lake_file_read_all(file, commit->arena, contents.len), contents) == 0)
-		return;
-	if (result == PUT_EXISTS)
+	if (!hudi_create_file(commit->store, commit->arena, location, contents) && contents.len > 0)
 		lake_throw(LAKE_ERROR_CONFLICT,
 				   "another writer has created \"%s\" without holding the table's lock", location);
-	store_error_throw(&error);
 }
 
 /*

@@ -7,11 +7,14 @@
  * lakefdw.injection_fault selects a failure: 'write ENOSPC 3' makes the third
  * and all later writes fail with ENOSPC.  'link-version EEXIST' makes every
  * attempt to commit to a Delta table lose its race, without delays between them.
+ * 'link WAIT 2 *.json' reaches the injection point "link" once the second file that
+ * matches the pattern has its name.
  */
 #include "postgres.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,6 +26,10 @@
 #include "utils/rel.h"
 
 #include "pg/testing/fault_injection.h"
+#include "pg/testing/injection_point.h"
+
+/* Takes the place of an errno value */
+#define WAIT (-1)
 
 static bool is_traced = false;
 static char *fault_text = "";
@@ -33,6 +40,7 @@ static struct
 	char		call[16];
 	int			error;			/* errno value, or 0 for no fault */
 	int			left;			/* countdown to the first failing call */
+	char		pattern[64];
 }			fault;
 
 static const struct
@@ -47,7 +55,8 @@ static const struct
 	{"EMFILE", EMFILE},
 	{"ENOMEM", ENOMEM},
 	{"ENOSPC", ENOSPC},
-	{"EROFS", EROFS}
+	{"EROFS", EROFS},
+	{"WAIT", WAIT}
 };
 
 static void
@@ -57,7 +66,8 @@ assign_fault(const char *text, void *extra)
 
 	fault.error = 0;
 	fault.left = 1;
-	if (sscanf(text, "%15s %15s %d", fault.call, error, &fault.left) < 2)
+	strcpy(fault.pattern, "*");
+	if (sscanf(text, "%15s %15s %d %63s", fault.call, error, &fault.left, fault.pattern) < 2)
 		return;
 	for (int i = 0; i < lengthof(errors); i++)
 	{
@@ -70,7 +80,7 @@ assign_fault(const char *text, void *extra)
 static bool
 should_fail(const char *call)
 {
-	if (fault.error == 0 || strcmp(fault.call, call) != 0)
+	if (fault.error <= 0 || strcmp(fault.call, call) != 0)
 		return false;
 	if (fault.left > 1)
 	{
@@ -165,6 +175,8 @@ __wrap_linkat(int from_fd, const char *from, int to_fd, const char *to,
 	{
 		trace("named", from);
 		trace("as", to);
+		if (fault.error == WAIT && fnmatch(fault.pattern, to, 0) == 0 && --fault.left == 0)
+			injection_point("link");
 	}
 	return result;
 }

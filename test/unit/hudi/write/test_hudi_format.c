@@ -7,6 +7,7 @@
 #include "format_read_checks.h"
 #include "hudi/hudi_partition.h"
 #include "hudi/hudi_slice.h"
+#include "hudi/write/hudi_lock.h"
 #include "hudi_fixture.h"
 #include "hudi_log_fixture.h"
 
@@ -273,6 +274,15 @@ properties_have_the_syntax_of_java(LakeArena *arena)
 	CHECK(hudi_instant_time(hudi_instant_parse("19700102030405", 14)) == 97445000);
 }
 
+/* The lock has no store, so the lease must be refused without a look at the file. */
+static void
+an_expired_lease_is_not_renewed(LakeArena *arena)
+{
+	HudiLock	lock = {.location = "lock", .may_be_held = true, .trusted_until = 1};
+
+	CHECK_THROWS(LAKE_ERROR_CONFLICT, "has expired", hudi_lock_renew(&lock, arena));
+}
+
 static const UnitTest tests[] = {
 	UNIT(only_committed_blocks_count),
 	UNIT(a_commit_vouches_only_for_the_blocks_that_it_appended),
@@ -285,6 +295,7 @@ static const UnitTest tests[] = {
 	UNIT(passes_the_conformance_checks),
 	UNIT(directories_can_be_ambiguous),
 	UNIT(properties_have_the_syntax_of_java),
+	UNIT(an_expired_lease_is_not_renewed),
 };
 
 UNIT_MAIN(tests)
