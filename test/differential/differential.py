@@ -16,6 +16,7 @@ import delta_transactions
 import evolution
 import history
 import history_table
+import hudi_keys
 import keys
 import permitted
 import plans
@@ -28,6 +29,7 @@ SOURCES = {"transactions": (transactions.script, 20),
            "delta": (delta_transactions.script, 5),
            "evolution": (evolution.script, 5),
            "keys": (keys.script, 10),
+           "hudi": (hudi_keys.script, 4),
            "history": (history.script, 30),
            "sqlsmith": (smith.query_script, 1),
            "functions": (smith.function_script, 1),
@@ -44,6 +46,7 @@ REQUIRED = {
     "evolution": {("compared", "ALTER"): 30},
     "keys": {("compared", "ON CONFLICT"): 50, ("compared", "UPDATE"): 10, ("compared", "COMMIT"): 30,
              ("equal errors", "23505"): 20, ("equal errors", "21000"): 3},
+    "hudi": {("compared", "ON CONFLICT"): 15, ("compared", "UPDATE"): 3, ("compared", "COMMIT"): 10},
     "history": {
         **{("required to succeed", f"{call} in {format}"): 1
            for call in ("revert", "pick") for format in ("v2", "v3", "delta")},

@@ -16,6 +16,11 @@ LANGUAGE sql AS $$
 	SELECT run(format('CREATE TABLE %I (%s, PRIMARY KEY (%s))', name, columns, key))
 $$;
 
+CREATE PROCEDURE create_hudi_table(name text, columns text, key text, properties text)
+LANGUAGE sql AS $$
+	CALL create_keyed_table(name, columns, key, NULL, NULL, false)
+$$;
+
 CREATE PROCEDURE drop_table(name text) LANGUAGE sql AS $$
 	SELECT run(format('DROP TABLE %s CASCADE', name::regclass))
 $$;
@@ -46,6 +51,14 @@ CREATE PROCEDURE restore_version(name text, label text) LANGUAGE sql
 SET session_replication_role = replica AS $$
 	SELECT run(format('DELETE FROM %I; INSERT INTO %1$I TABLE %I', name, label))
 $$;
+
+CREATE FUNCTION changes_since(model anyelement, label text, OUT item text, OUT added bigint)
+RETURNS SETOF record LANGUAGE plpgsql AS $$
+BEGIN
+	RETURN QUERY EXECUTE format('SELECT item, sum(n) FROM (SELECT x::text, 1 FROM %s x
+		UNION ALL SELECT x::text, -1 FROM %I x) c (item, n) GROUP BY 1 HAVING sum(n) <> 0',
+		pg_typeof(model), label);
+END $$;
 
 CREATE FUNCTION run_merge(command text, OUT total bigint) LANGUAGE plpgsql AS $$
 BEGIN

@@ -3,8 +3,8 @@
 CREATE EXTENSION lakefdw;
 SELECT run(format('CREATE SERVER %I FOREIGN DATA WRAPPER lakefdw
 	OPTIONS (catalog %L, warehouse %L)',
-	name, replace(name, 'delta', 'hosted'), current_setting('differential.directory') || '/' || name))
-FROM unnest('{hosted, file, delta}'::text[]) name;
+	name, CASE name WHEN 'file' THEN name ELSE 'hosted' END, current_setting('differential.directory') || '/' || name))
+FROM unnest('{hosted, file, delta, hudi}'::text[]) name;
 
 -- The tables of server "delta" are Delta tables.  spelling is a format for their location.
 CREATE FUNCTION table_options(name text, server text = 'hosted', spelling text = '%s/%s')
@@ -42,6 +42,18 @@ LANGUAGE sql AS $$
 		format('CREATE FOREIGN TABLE %I (%s) SERVER %I
 			OPTIONS (%s, create_if_missing ''true'', primary_key %L, %s)',
 			name, columns, server, table_options(name, server), key, options) END)
+$$;
+
+-- An empty Hudi table needs only its properties, which are separated by "|".
+CREATE PROCEDURE create_hudi_table(name text, columns text, key text, properties text)
+LANGUAGE sql AS $$
+	SELECT run(format($q$COPY (SELECT string_to_table(%L, '|')) TO PROGRAM
+			'mkdir -p %s/.hoodie/timeline && cat >%2$s/.hoodie/hoodie.properties';
+		CREATE FOREIGN TABLE %I (%s) SERVER hudi
+			OPTIONS (format 'hudi', location %2$L, lock_provider 'none')$q$,
+		properties, option_value || '/' || name, name, columns))
+	FROM pg_foreign_server, pg_options_to_table(srvoptions)
+	WHERE srvname = 'hudi' AND option_name = 'warehouse'
 $$;
 
 -- Creates the mirror <name>_lake and copies the rows.
@@ -83,6 +95,15 @@ $$;
 
 CREATE PROCEDURE restore_version(name text, label text) LANGUAGE sql AS $$
 	SELECT lake.rollback_to_snapshot(name::regclass, obj_description(label::regclass)::bigint)
+$$;
+
+-- Returns the number of times that each row has been added since a saved version.
+CREATE FUNCTION changes_since(model anyelement, label text, OUT item text, OUT added bigint)
+RETURNS SETOF record LANGUAGE sql AS $$
+	SELECT * FROM (
+		SELECT "row"::text, sum(CASE _change_type WHEN 'insert' THEN 1 ELSE -1 END) AS added
+		FROM lake.changes(model, obj_description(label::regclass)::bigint) GROUP BY 1) c
+	WHERE added <> 0
 $$;
 
 -- Uses a plain MERGE wherever the parser accepts one.

@@ -94,7 +94,7 @@ def administer(database, *commands):
 def create_databases():
     here = pathlib.Path(__file__).parent
     administer("postgres", "CREATE ROLE reader", "CREATE ROLE writer")
-    for catalog in "hosted", "file", "delta":
+    for catalog in "hosted", "file", "delta", "hudi":
         (WORK / catalog).mkdir()
         shutil.chown(WORK / catalog, WORK.stat().st_uid)
     for database in "heap", "lake":
