@@ -168,6 +168,8 @@ SELECT result(s) FROM unnest(ARRAY[$$SELECT lake.rewrite_data_files('cow')$$, $$
 DELETE FROM cow;
 \! echo hoodie.table.metadata.partitions=files,record_index >> "$HERE"/partial/.hoodie/hoodie.properties
 DELETE FROM partial;
+\! mkdir -p "$HERE"/logs_only/.hoodie/.bucket_index/consistent_hashing_metadata/a
+DELETE FROM logs_only;
 
 -- No staged file remains.
 \! find "$HERE" -path '*/.lakefdw/*'

@@ -19,6 +19,8 @@
 	"filesystem, storage, or none if they never write at the same time. " \
 	"A Hudi table does not record it, and writers without a common lock lose updates."
 
+#define HASHING_DIRECTORY ".hoodie/.bucket_index/consistent_hashing_metadata"
+
 typedef struct HudiCatalog
 {
 	Catalog		base;
@@ -49,7 +51,16 @@ static void
 check_writable(Catalog *catalog, LakeArena *arena, const LakeTable *table)
 {
 	HudiLock	lock;
+	LakeListEntry *entries;
+	size_t		count;
 
+	/* Unlike the simple bucket index, this one has ordinary file ids. */
+	if (((const HudiTable *) table)->config->is_merge_on_read &&
+		lake_store_list(catalog->store, arena,
+						location_join(arena, table->location, HASHING_DIRECTORY), &entries, &count) &&
+		count > 0)
+		lake_throw(LAKE_ERROR_UNSUPPORTED,
+				   "cannot write to a Hudi table with a consistent hashing bucket index");
 	hudi_lock_init(&lock, arena, catalog->store, table->location,
 				   &((HudiCatalog *) catalog)->options);
 }

@@ -141,7 +141,28 @@ def check_promotion(spark, directory):
                 [table.read().where(f"n = {n}").count() for n in (1, 3)], [1, 1])
 
 
+def check_pending_compaction(spark, directory):
+    """We commit after Spark has died while compacting the metadata table.  It then finishes that."""
+    table = HudiTable(spark, directory + "/pending", {
+        **SHARED, "datasource.write.partitionpath.field": "part", "metadata.index.column.stats.enable": "true"})
+    metadata = table.path + "/.hoodie/metadata"
+    table.write("SELECT 1 id, 1 ts, 'a' part")
+    table.write("SELECT 1 id, 2 ts, 'a' part", options={"metadata.compact.max.delta.commits": "1"})
+    plan = max(glob.glob(metadata + "/.hoodie/**/*.compaction.requested", recursive=True)).split(".compaction")[0]
+    for path in glob.glob(plan + "*.commit") + glob.glob(f"{metadata}/*/*_{os.path.basename(plan)}.hfile"):
+        os.remove(path)
+    sql(f"""CREATE FOREIGN TABLE pending (id int, ts int, part text) SERVER lake
+            OPTIONS (format 'hudi', location {literal(table.path)}, lock_provider 'none');
+        INSERT INTO pending VALUES (2, 5, 'a'), (3, 5, 'b')""")
+    check_equal("Spark finds our rows during a compaction", table.read().where("ts = 5").count(), 2)
+    table.write("SELECT 4 id, 1 ts, 'c' part")
+    check("Spark finishes the compaction", glob.glob(plan + "*.commit"))
+    check_equal("Spark finds our rows after the compaction", table.read().where("ts = 5").count(), 2)
+
+
 def run(spark, directory):
     check_table(spark, directory, "indexed_logs", {"datasource.write.table.type": "MERGE_ON_READ"})
+    if THOROUGH:
+        check_pending_compaction(spark, directory)
     if THOROUGH and hudi_version(spark) >= (1, 0):
         check_promotion(spark, directory)

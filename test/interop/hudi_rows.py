@@ -3,10 +3,11 @@
 A heap table gets the same statements, and supplies the expected rows.
 """
 
+import glob
 import json
 import os
 
-from checks import check_equal, literal, psql
+from checks import check, check_equal, literal, psql
 from hudi_spark import HudiTable, hudi_version
 
 # The SQL of Spark and of PostgreSQL for each column of row i
@@ -45,6 +46,25 @@ MORE_TABLES = {
     "unpartitioned": {**MERGE_ON_READ, "datasource.write.recordkey.field": "code"},
 }
 
+# The words that the error must contain, and the options of a table that we cannot write
+MODEL = "org.apache.hudi.common.model."
+KEYGEN = "org.apache.hudi.keygen."
+REFUSED = [
+    ("record_index", {"metadata.enable": "true", "metadata.record.index.enable": "true", "index.type": "RECORD_INDEX",
+                      "metadata.record.index.min.filegroup.count": "1", "metadata.record.index.max.filegroup.count": "1"}),
+    ("bloom_filters", {"metadata.enable": "true", "metadata.index.bloom.filter.enable": "true"}),
+    ("bucket index", {"index.type": "BUCKET", "bucket.index.num.buckets": "2"}),
+    ("consistent hashing", {**MERGE_ON_READ, "index.type": "BUCKET", "index.bucket.engine": "CONSISTENT_HASHING",
+                            "bucket.index.num.buckets": "2"}),
+    ("timestamp", {"datasource.write.keygenerator.class": KEYGEN + "TimestampBasedKeyGenerator",
+                   "datasource.write.partitionpath.field": "ts", "keygen.timebased.timestamp.type": "UNIX_TIMESTAMP",
+                   "keygen.timebased.output.dateformat": "yyyy"}),
+    ("custom", {"datasource.write.keygenerator.class": KEYGEN + "CustomKeyGenerator",
+                "datasource.write.partitionpath.field": "part:SIMPLE"}),
+    ("partial", {"datasource.write.payload.class": MODEL + "PartialUpdateAvroPayload"}),
+    ("meta.fields", {"populate.meta.fields": "false"}),
+]
+
 
 def sql(text):
     status, output, error = psql("SET client_min_messages = warning; " + text)
@@ -76,7 +96,7 @@ def create(spark, directory, name, options):
     return table
 
 
-def check(name, table):
+def check_rows(name, table):
     names = ", ".join(COLUMNS)
     sql(f"""CREATE FOREIGN TABLE {name} (id bigint, ts bigint, code text, day date, part text, price numeric(9, 2),
               wide numeric(30, 8), at timestamptz, ratio real, blob bytea, list bigint[], pair jsonb, tags jsonb)
@@ -100,6 +120,38 @@ def check(name, table):
     compare("a truncated table", name, table)
 
 
+def check_refusals(spark, directory):
+    for number, (words, options) in enumerate(REFUSED):
+        table = HudiTable(spark, f"{directory}/refused{number}", {"datasource.write.partitionpath.field": "part", **options})
+        table.write("SELECT 1 id, 1L ts, 'a' part")
+        files = glob.glob(table.path + "/**", recursive=True, include_hidden=True)
+        error = psql(f"""CREATE FOREIGN TABLE refused{number} (id int, ts bigint, part text) SERVER lake
+                OPTIONS (format 'hudi', location {literal(table.path)}, lock_provider 'none');
+            INSERT INTO refused{number} VALUES (2, 1, 'a')""", "-v", "VERBOSITY=verbose").err
+        check(f"refusing {words}", "0A000" in error and words in error.lower(), error)
+        check_equal(f"the files after refusing {words}", glob.glob(table.path + "/**", recursive=True, include_hidden=True), files)
+
+
+def check_empty_table(spark, directory):
+    """The first commit is ours, and Spark has its default settings."""
+    spark.sql(f"""CREATE TABLE empty (id int, ts bigint, small smallint, local timestamp_ntz, part string) USING hudi
+        PARTITIONED BY (part) LOCATION '{directory}/empty' TBLPROPERTIES (type 'mor', primaryKey 'id', preCombineField 'ts')""")
+    sql(f"""CREATE FOREIGN TABLE empty (id int, ts bigint, small int, local timestamp, part text) SERVER lake
+            OPTIONS (format 'hudi', location '{directory}/empty', lock_provider 'none');
+        INSERT INTO empty VALUES (1, 1, 1, '2020-01-01', 'a'), (2, 1, 2, '2020-01-02', 'b')""")
+    spark.sql("UPDATE empty SET ts = 2 WHERE id = 1")
+    sql("UPDATE empty SET ts = 3, small = 9, local = '2030-01-01' WHERE id = 1")
+    spark.sql("REFRESH TABLE empty")
+    for condition, rows in (("true", [[1, 3], [2, 1]]), ("small = 9", [[1, 3]]), ("local > timestamp_ntz '2025-01-01'", [[1, 3]])):
+        check_equal(f"empty: Spark finds {condition}",
+                    sorted(map(list, spark.sql(f"SELECT id, ts FROM empty WHERE {condition}").collect())), rows)
+    spark.sql("DROP TABLE empty")
+
+
 def run(spark, directory):
-    for name, options in {**TABLES, **(MORE_TABLES if os.environ.get("HUDI_THOROUGH") == "1" else {})}.items():
-        check(name, create(spark, directory, name, options))
+    is_thorough = os.environ.get("HUDI_THOROUGH") == "1"
+    for name, options in {**TABLES, **(MORE_TABLES if is_thorough else {})}.items():
+        check_rows(name, create(spark, directory, name, options))
+    if is_thorough:
+        check_empty_table(spark, directory)
+        check_refusals(spark, directory)
