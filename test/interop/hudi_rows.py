@@ -108,6 +108,7 @@ def check_rows(name, table):
            "UPDATE TARGET SET ts = 9 WHERE id = 20",
            "DELETE FROM TARGET WHERE id IN (2, 12)",
            f"INSERT INTO TARGET {new_rows(12, 12)}; UPDATE TARGET SET ts = 1 WHERE id = 12",
+           f"INSERT INTO TARGET {new_rows(40, 40)}", "DELETE FROM TARGET WHERE id = 40",     # an empty file group
            "UPDATE TARGET SET id = 30, code = 'k30', part = 'é' WHERE id = 3")
     compare("our changes", name, table)
 
