@@ -46,7 +46,7 @@ def connect():
 
 
 class Spark:
-    def __init__(self, warehouse, jars):
+    def __init__(self, warehouse, jars, overrides=None):
         from pyspark.sql import SparkSession
 
         catalog = "spark.sql.catalog.lake"
@@ -75,6 +75,7 @@ class Spark:
             # The server runs as another user and writes to Spark's
             # directories.
             "spark.hadoop.fs.permissions.umask-mode": "000",
+            **(overrides or {}),
         }
         builder = SparkSession.builder.master("local[1]").appName("hosted")
         for key, value in options.items():

@@ -26,6 +26,7 @@ SHARED = {
     "cleaner.policy.failed.writes": "LAZY",
     "write.lock.provider": "org.apache.hudi.client.transaction.lock.FileSystemBasedLockProvider",
     "write.lock.wait_time_ms_between_retry": "200",
+    "write.lock.client.num_retries": "1000",
     "write.lock.client.wait_time_ms_between_retry": "200",
 }
 

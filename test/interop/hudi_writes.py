@@ -3,7 +3,7 @@
     hudi_writes.py WAREHOUSE [MODULE ...]
 
 All modules share one JVM, with the bundle SPARK_HUDI_JAR.  Each has a function
-run(spark, directory), which finds the extension and the server "lake" in PGDATABASE,
+run(spark, directory), which finds the test library and the server "lake" in PGDATABASE,
 and an empty directory within the server's warehouse.  With HUDI_THOROUGH=1, they
 add the checks that take too long for CI.
 """
@@ -18,12 +18,14 @@ from hudi_spark import hudi_jar, start_spark
 MODULES = [
     "hudi_rows",
     "hudi_metadata",
+    "hudi_writers",
+    "hudi_crashes",
 ]
 
 
 def main(warehouse, *modules):
     os.umask(0)
-    status, _, error = psql(f"""CREATE EXTENSION lakefdw;
+    status, _, error = psql(f"""CREATE EXTENSION lakefdw VERSION 'test';
         CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse {literal(warehouse)})""")
     check_equal("creating the server", (status, error), (0, ""))
     spark = start_spark(hudi_jar())

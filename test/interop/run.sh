@@ -63,7 +63,7 @@ use_database()
 	export PGDATABASE=$1
 }
 
-installation_create
+installation_create install-test-library
 # Spark and PyIceberg connect to the hosted catalog over TCP.
 port=$(unused_port)
 cluster_create "listen_addresses = '127.0.0.1'" "port = $port"
@@ -110,6 +110,9 @@ compare test/interop/hudi_pins.py "$written"
 echo "writing Hudi tables, alone and beside Spark"
 use_database hudi_writes
 compare test/interop/hudi_writes.py "$written"
+echo "writing and rolling back all three formats beside Spark"
+use_database three_formats
+compare test/interop/three_formats.py "$written" "$SPARK_ICEBERG_JAR" "$POSTGRESQL_JAR"
 echo "running the recipes for dbt, Django, pandas, SQLAlchemy and PgBouncer"
 count env -u PGPORT test/interop/clients.sh
 echo "comparing variants"
