@@ -85,7 +85,7 @@ def open_table(server):
 
 def delete_row(server):
     create(server, "delta_vectors", "id bigint, v text", """, properties '{"delta.enableDeletionVectors": "true"}'""")
-    server.run("""CREATE FOREIGN TABLE iceberg_vectors (id bigint, v text) SERVER lake OPTIONS (namespace 'bench',
+    server.run("""CREATE FOREIGN TABLE iceberg_vectors (id bigint, v text) SERVER lake OPTIONS (namespace 'delta',
                   create_if_missing 'true', format_version '3', properties '{"write.delete.mode": "merge-on-read"}')""")
     ids = itertools.count(1, 997)
 

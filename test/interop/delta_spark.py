@@ -26,6 +26,8 @@ def start():
         "spark.sql.codegen.wholeStage": "false",
         "spark.sql.session.timeZone": "UTC",
         "spark.sql.shuffle.partitions": "1",
+        # VACUUM would list the table in 10,000 tasks.
+        "spark.sql.sources.parallelPartitionDiscovery.parallelism": "1",
         "spark.ui.enabled": "false",
     }.items():
         builder = builder.config(key, value)
