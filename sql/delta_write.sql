@@ -66,6 +66,7 @@ SELECT ids();
 ALTER TABLE t ADD at timestamp DEFAULT '2024-01-01';
 SELECT a FROM actions('t', version()) a WHERE a ? 'protocol';
 SELECT attempt('ALTER TABLE t ' || a) FROM unnest(ARRAY['DROP v', 'RENAME v TO w', $$OPTIONS (partition_by 'id')$$]) a;
+ALTER TABLE t DROP v;
 SELECT attempt($$SELECT lake.create_tag('t', 'x')$$), attempt($$SELECT lake.rewrite_position_delete_files('t')$$);
 CALL lake.maintain('t');
 INSERT INTO t VALUES (8, 'h');

@@ -317,8 +317,9 @@ check_name_can_go(LakeArena *arena, const DeltaDefinition *definition, const Row
 	const char *listed = properties_get(definition->configuration, "delta.dataSkippingStatsColumns");
 
 	if (definition->mode == MAPPING_NONE)
-		lake_throw(LAKE_ERROR_UNSUPPORTED,
-				   "cannot %s a column of a Delta table without column mapping", action);
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Create the table WITH (\"delta.columnMapping.mode\" = 'name').",
+						"cannot %s a column of a Delta table without column mapping", action);
 	delta_check_unconstrained(arena, check, column, action);
 	if (listed != NULL && strstr(text_to_lower(arena, listed), text_to_lower(arena, name)) != NULL)
 		throw_unsupported("dropping or renaming a column in \"delta.dataSkippingStatsColumns\"");

@@ -202,8 +202,9 @@ delta_set_properties(DeltaUpdates *updates, const DeltaDefinition *definition, i
 
 		/* The existing columns would have to be given column mapping ids. */
 		if (updates->version > 0 && strcmp(key, DELTA_MAPPING_PROPERTY) == 0)
-			lake_throw(LAKE_ERROR_UNSUPPORTED,
-					   "property \"%s\" can be set only when a Delta table is created", key);
+			lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+							"Set it in the WITH clause of CREATE TABLE.",
+							"property \"%s\" can be set only when a Delta table is created", key);
 		properties_set(configuration, key, changes[i].value);
 		if (feature != NULL)
 			properties_set(features, feature, "");
