@@ -149,6 +149,11 @@ COMMIT;
 \set VERBOSITY default
 SELECT id, ts FROM commit_time ORDER BY id;
 
+-- A commit takes only one lock.
+CALL map('locked', 'id int', 'commit_time');
+ALTER FOREIGN TABLE locked OPTIONS (SET lock_provider 'filesystem');
+SELECT result('DELETE FROM commit_time WHERE id = 1; DELETE FROM locked WHERE id = 2');
+
 -- More rows than fit in memory
 SET lakefdw.write_memory = '1MB';
 INSERT INTO commit_time (id, ts, note) SELECT i, 1, md5(i::text) FROM generate_series(10, 20009) i;

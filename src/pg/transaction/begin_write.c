@@ -184,6 +184,24 @@ ensure_write_options(PendingTable *table)
 		load_write_options(table);
 }
 
+static bool
+is_same_option(const char *a, const char *b)
+{
+	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+/* Would a commit through the relation take the same lock and use the same clock as the log's? */
+static bool
+commits_alike(const PendingTable *table, const LakeRelation *relation)
+{
+	const LakeTableOptions *a = table->relation->options;
+	const LakeTableOptions *b = relation->options;
+
+	return is_same_option(a->lock_provider, b->lock_provider) &&
+		is_same_option(a->lock_path, b->lock_path) &&
+		is_same_option(a->timeline_time_zone, b->timeline_time_zone);
+}
+
 /*
  * Moves a log that is not pinned to the version that a statement has opened.
  * Such a log holds only inserted rows, which fit any version of equal layout.
@@ -197,7 +215,8 @@ adopt_version(PendingTable *table, const LakeRelation *relation, PendingUse use)
 	if (pending_is_blank(table))
 	{
 		if (!is_moved && table->relation->relid == relation->relid &&
-			strcmp(table->relation->access, relation->access) == 0)
+			strcmp(table->relation->access, relation->access) == 0 &&
+			commits_alike(table, relation))
 			return;
 		pending_set_relation(table, relation, &relation->selector);
 		pending_reset_layout(table);
@@ -403,7 +422,8 @@ check_storage(PendingTable *table, const LakeRelation *relation)
 
 /*
  * A table's changes are committed together, with the credentials of its log.
- * Credentials that might not be allowed to write must not add to them.
+ * Credentials that might not be allowed to write must not add to them.  Nor must a
+ * foreign table whose lock the commit would not take.
  */
 static void
 check_same_access(const PendingTable *table, const LakeRelation *relation)
@@ -414,6 +434,12 @@ check_same_access(const PendingTable *table, const LakeRelation *relation)
 				errmsg("cannot change foreign table \"%s\" with different credentials in one transaction",
 					   relation->name),
 				errdetail("The transaction has changed or locked the lake table using other server or user mapping options."));
+	if (!pending_is_blank(table) && !commits_alike(table, relation))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("cannot change foreign table \"%s\" with different lock options in one transaction",
+					   relation->name),
+				errdetail("The transaction has changed or locked the lake table using another lock_provider, lock_path or timeline_time_zone."));
 }
 
 PendingTable *
