@@ -3,6 +3,7 @@
 #   make, make install   build and install the extension
 #   make deps            install the Debian packages that the build needs
 #   make deb             build a Debian package in build/
+#   make docs            build the manual as a site in build/site
 #   make demo            install dependencies, build, and run a guided tour
 #   make test            install dependencies, build, and run the tests
 #
@@ -58,7 +59,7 @@ clean:
 	rm -rf $(EXTRA_CLEAN)
 endif
 
-.PHONY: core deps deb remove-obsolete FORCE
+.PHONY: core deps deb docs remove-obsolete FORCE
 
 core: $(CORE_LIBRARY)
 
@@ -98,6 +99,10 @@ deb: all
 	rm -rf $(BUILD)/deb
 	umask 022 && $(MAKE) -s install DESTDIR='$(abspath $(BUILD))/deb/debian/tmp'
 	test/support/mkdeb.sh $(BUILD)/deb $(MAJORVERSION) $(EXTENSION_VERSION)
+
+docs:
+	@test/support/deps.sh mkdocs mkdocs-material python3-pymdownx
+	mkdocs build --strict -f test/docs/mkdocs.yml -d '$(abspath $(BUILD))/site'
 
 include test/Makefile
 

@@ -3,7 +3,7 @@
     run_examples.py [PAGE ...]      for example: README rollback
 
 The ```sql blocks of a page run in order, in one psql session and a new
-database.  Pages in doc/ continue from the examples of README.md.  /srv is
+database.  Pages in doc/ continue from the examples of doc/install.md.  /srv is
 replaced with a temporary directory.  An error or a warning fails the page.
 
 A comment on the last line of a statement is checked if it has one of these
@@ -56,8 +56,9 @@ def check_excerpt(where, shown, path):
 
 def read_sessions(page):
     """Returns a list of Blocks for each database that the page uses."""
-    readme = Path("README.md")
-    sessions = [[] if page.samefile(readme) else read_sessions(readme)[0]]
+    install = Path("doc/install.md")
+    continues = page.parent == install.parent and page != install
+    sessions = [read_sessions(install)[0] if continues else []]
     text = page.read_text("utf-8")
     directive = argument = None
     for match in ELEMENT.finditer(text):

@@ -145,8 +145,8 @@ def check_regression_tests():
 
 
 def check_documented():
-    """Options, settings and SQL functions appear in README.md or doc/."""
-    readme = "\n".join(read(p) for p in files("README.md", "doc/**/*.md"))
+    """The reference lists all options, settings and public SQL functions."""
+    reference = read("doc/options.md") + read("doc/sql-reference.md")
     function = r"(?i)^CREATE (?:OR REPLACE )?FUNCTION (?:lake\.)?(\w+)"
     sql = "\n".join(read(p) for p in files("sql/lakefdw--*.sql"))
     for path, text, pattern in (
@@ -161,13 +161,27 @@ def check_documented():
         if not found:
             report(path, 1, "no names found; update the pattern in lint.py")
         for name in sorted(set(found)):
-            if "`%s`" % name not in readme and name + "(" not in readme:
-                report("README.md", 1, "does not document %s of %s"
-                       % (name, path))
+            if not (name.startswith("lakefdw_") or "`%s`" % name in reference or
+                    name + "(" in reference):
+                report("doc", 1, "does not document %s of %s" % (name, path))
     for name in re.findall(function, sql, re.M):
         if not re.search(r"(?i)COMMENT ON FUNCTION (?:lake\.)?%s\b" % name,
                          sql):
             report("sql", 1, "no COMMENT ON FUNCTION " + name)
+
+
+def check_links():
+    """Relative links in Markdown files lead to an existing file and heading."""
+    def anchors(path):
+        return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+                for heading in re.findall(r"(?m)^#+ (.*)", read(path))}
+
+    for path in files("*.md", "doc/*.md", "src/**/*.md", "test/**/*.md"):
+        for number, line in enumerate(read(path).split("\n"), 1):
+            for name, anchor in re.findall(r"\]\(([\w./-]*)#?([\w-]*)\)", line):
+                target = os.path.join(os.path.dirname(path), name) if name else path
+                if not os.path.exists(target) or (anchor and anchor not in anchors(target)):
+                    report(path, number, "broken link to %s#%s" % (target, anchor))
 
 
 def check_exports():
@@ -193,7 +207,7 @@ def check_released_scripts():
 
 
 for check in (check_size_limits, check_text, check_identity_switches, check_tests_listed,
-              check_regression_tests, check_documented, check_exports,
+              check_regression_tests, check_documented, check_links, check_exports,
               check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))

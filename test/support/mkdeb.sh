@@ -46,7 +46,7 @@ EOF
 
 strip --strip-unneeded --remove-section=.comment "$library"
 chmod 644 "$library"
-install -D -m 644 -t "$doc/doc" "$top"/doc/*.md
+install -D -m 644 -t "$doc/doc" "$top"/doc/*.md "$top"/doc/*.svg
 install -D -m 644 -t "$doc/doc/dbt" "$top"/doc/dbt/*.sql
 install -m 644 "$top/README.md" "$doc"
 install -m 644 "$top/LICENSE" "$doc/copyright"

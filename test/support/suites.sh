@@ -347,8 +347,9 @@ suite_spark4()
 
 suite_docs()
 {
+	cluster_create "session_preload_libraries = 'lakefdw'" "lakefdw.deletion_delay = 3d" || return
 	# shellcheck disable=SC2086
-	cluster_create "session_preload_libraries = 'lakefdw'" && python3 test/docs/run_examples.py ${TESTS:-}
+	python3 test/docs/run_examples.py ${TESTS:-}
 }
 
 for suite in "$@"; do

@@ -1,4 +1,4 @@
-"""Runs the README's example of a REST catalog on S3, filling in its placeholders.
+"""Runs the manual's example of a REST catalog on S3, filling in its placeholders.
 
 Servers: s3 rest
 """
@@ -14,7 +14,7 @@ PLACEHOLDERS = {"https://catalog.example.com": "REST_URI", "https://s3.example.c
                 "my-key-id": "S3_ACCESS_KEY_ID", "my-secret": "S3_SECRET_ACCESS_KEY"}
 
 
-class Readme(LakeTest):
+class Manual(LakeTest):
     catalog = "rest"
 
     def test_import_and_roll_back(self):
@@ -23,7 +23,7 @@ class Readme(LakeTest):
         good = self.db.value("SELECT snapshot_id FROM lake.snapshots('t')")
         self.db.run("INSERT INTO t VALUES (2, 2)")
 
-        sql = re.search(r"CREATE SERVER prod[^`]*", Path("README.md").read_text())[0]
+        sql = re.search(r"CREATE SERVER prod[^`]*", Path("doc/existing-lake.md").read_text())[0]
         for placeholder, variable in PLACEHOLDERS.items():
             sql = sql.replace(placeholder, os.environ[variable])
         self.db.run(sql.replace("FOREIGN SCHEMA sales", f"FOREIGN SCHEMA {self.name}"))

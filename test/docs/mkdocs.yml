@@ -1,0 +1,53 @@
+# The configuration of "make docs".  Every page of doc/ must be listed in nav.
+site_name: lakefdw
+docs_dir: ../../doc
+site_dir: ../../build/site
+
+theme:
+  name: material
+  font: false
+  features: [navigation.sections, toc.integrate]
+
+markdown_extensions:
+  - toc: {permalink: true}
+  - pymdownx.highlight
+  - pymdownx.superfences
+
+nav:
+  - Overview: index.md
+  - install.md
+  - Guides:
+      - existing-lake.md
+      - rollback.md
+      - mirrors.md
+      - tiering.md
+      - tables.md
+      - operating.md
+  - Connecting:
+      - catalogs.md
+      - services.md
+      - object-stores.md
+      - other-engines.md
+      - clients.md
+  - Using tables:
+      - history.md
+      - changing-tables.md
+      - transactions.md
+      - analytics.md
+      - heap-differences.md
+  - Other formats:
+      - delta.md
+      - hudi.md
+      - parquet.md
+  - Administration:
+      - privileges.md
+      - backup.md
+      - troubleshooting.md
+      - guarantees.md
+      - benchmarks.md
+  - Reference:
+      - sql-reference.md
+      - options.md
+      - table-properties.md
+      - types.md
+      - features.md
