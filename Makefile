@@ -1,8 +1,9 @@
-# lakefdw: Apache Iceberg tables as PostgreSQL foreign tables
+# lakefdw: Apache Iceberg, Delta Lake and Apache Hudi tables as PostgreSQL foreign tables
 #
 #   make, make install   build and install the extension
 #   make deps            install the Debian packages that the build needs
 #   make deb             build a Debian package in build/
+#   make dist            build the source archive of the current commit in build/
 #   make docs            build the manual as a site in build/site
 #   make demo            install dependencies, build, and run a guided tour
 #   make test            install dependencies, build, and run the tests
@@ -38,7 +39,7 @@ SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter 
 MODULE_big = lakefdw
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
 SHLIB_LINK = $(CORE_LIBRARY) $(CORE_LIBS) -Wl,--version-script=src/lakefdw.map
-EXTRA_CLEAN = $(BUILD) build-asan build-fuzz results
+EXTRA_CLEAN = $(BUILD) build-arm64 build-asan build-fuzz results
 
 # Bitcode would need clang, and scans gain nothing from JIT inlining.
 override with_llvm = no
@@ -59,7 +60,7 @@ clean:
 	rm -rf $(EXTRA_CLEAN)
 endif
 
-.PHONY: core deps deb docs remove-obsolete FORCE
+.PHONY: core deps deb dist docs remove-obsolete FORCE
 
 core: $(CORE_LIBRARY)
 
@@ -98,7 +99,14 @@ deb: all
 	@test/support/deps.sh dpkg-dev
 	rm -rf $(BUILD)/deb
 	umask 022 && $(MAKE) -s install DESTDIR='$(abspath $(BUILD))/deb/debian/tmp'
-	test/support/mkdeb.sh $(BUILD)/deb $(MAJORVERSION) $(EXTENSION_VERSION)
+	test/support/mkdeb.sh $(BUILD)/deb $(firstword $(VERSION)) $(EXTENSION_VERSION)
+
+# The archive depends only on the commit, whose time all of its files get.
+DIST = lakefdw-$(EXTENSION_VERSION)
+dist:
+	@mkdir -p $(BUILD)
+	git -c tar.umask=022 archive --prefix=$(DIST)/ -o $(BUILD)/$(DIST).tar HEAD
+	gzip -9nf $(BUILD)/$(DIST).tar
 
 docs:
 	@test/support/deps.sh mkdocs mkdocs-material python3-pymdownx

@@ -8,7 +8,7 @@ endif
 
 TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
-	postgres remote services flink spark4)
+	arm64 postgres remote services flink spark4)
 
 .PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-installed check-versions \
 	check-engines check-clients check-hudi-versions interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs

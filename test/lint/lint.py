@@ -6,6 +6,7 @@ Prints one line per finding, and exits 1 if there are any.
 import collections
 import glob
 import hashlib
+import json
 import os
 import re
 import subprocess
@@ -184,6 +185,17 @@ def check_links():
                     report(path, number, "broken link to %s#%s" % (target, anchor))
 
 
+def check_versions():
+    """The version is repeated in the PGXN metadata and the changelog."""
+    version = re.search(r"default_version = '(.*)'", read("lakefdw.control"))[1]
+    meta = json.loads(read("META.json"))
+    extension = meta["provides"]["lakefdw"]
+    if {meta["version"], extension["version"]} != {version} or version not in extension["file"]:
+        report("META.json", 1, "does not describe version " + version)
+    if re.search(r"(?m)^## (\S+)", read("CHANGELOG.md"))[1] != version:
+        report("CHANGELOG.md", 1, "does not begin with version " + version)
+
+
 def check_exports():
     if not os.path.exists("lakefdw.so"):
         return
@@ -207,7 +219,8 @@ def check_released_scripts():
 
 
 for check in (check_size_limits, check_text, check_identity_switches, check_tests_listed,
-              check_regression_tests, check_documented, check_links, check_exports,
+              check_regression_tests, check_documented, check_links, check_versions,
+              check_exports,
               check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the Debian package for "make deb".  Does not need root.
 #
-#   mkdeb.sh DIR POSTGRESQL-MAJOR VERSION
+#   mkdeb.sh DIR POSTGRESQL-VERSION VERSION
 #
 # The extension must be installed in DIR/debian/tmp, where the dpkg tools expect
 # it.  The package is written to the parent of DIR.
@@ -9,7 +9,8 @@ set -euo pipefail
 umask 022
 top=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$1"
-major=$2
+server_version=$2
+major=${server_version%%.*}
 version=$3
 package=postgresql-$major-lakefdw
 maintainer="${DEBFULLNAME:-The lakefdw developers} <${DEBEMAIL:-lakefdw@example.org}>"
@@ -22,6 +23,8 @@ if [ ! -f "$library" ]; then
 	exit 1
 fi
 
+# Minor releases add functions that their headers then call, so the library may not load
+# into an older server than it was built with.
 cat >debian/control <<EOF
 Source: lakefdw
 Section: database
@@ -30,10 +33,12 @@ Maintainer: $maintainer
 
 Package: $package
 Architecture: any
-Depends: postgresql-$major, \${shlibs:Depends}
-Description: Apache Iceberg foreign-data wrapper for PostgreSQL $major
- lakefdw reads and writes Apache Iceberg tables as foreign tables, with
- transactions, time travel, branches and rollback.
+Depends: postgresql-$major (>= $server_version), \${shlibs:Depends}
+Recommends: ca-certificates
+Description: Iceberg, Delta Lake and Hudi tables for PostgreSQL $major
+ lakefdw reads and writes Apache Iceberg, Delta Lake and Apache Hudi tables as
+ foreign tables, with transactions, time travel and rollback. It also mirrors
+ local tables into the lake, and moves their old rows there.
 EOF
 
 cat >debian/changelog <<EOF

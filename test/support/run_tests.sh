@@ -21,7 +21,7 @@ declare -A lanes
 install=
 for suite in "$@"; do
 	case $suite in
-		lint | unit | fuzz) lane=core ;;
+		lint | unit | fuzz | arm64) lane=core ;;
 		isolation | tap) lane=$suite install=install-test-library ;;
 		remote | services) lane=remote install=install-test-library ;;
 		*) lane=server install=${install:-install} ;;

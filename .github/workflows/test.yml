@@ -1,0 +1,39 @@
+name: Test
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    name: PostgreSQL ${{ matrix.postgres }}, ${{ matrix.compiler }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        postgres: [15, 16, 17, 18]
+        compiler: [gcc]
+        include:
+          - {postgres: 18, compiler: clang}
+    container:
+      image: postgres:${{ matrix.postgres }}-bookworm
+      # The crash tests wait for killed processes to be reaped.
+      options: --init
+    env:
+      WERROR: 1
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y --no-install-recommends make ${{ matrix.compiler }}
+      - run: make test CC=${{ matrix.compiler }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ matrix.postgres }}-${{ matrix.compiler }}
+          path: |
+            build/log
+            results

@@ -1,0 +1,20 @@
+# PostgreSQL's official image, with lakefdw installed and preloaded:
+#
+#   docker build --build-arg PG_MAJOR=17 -t lakefdw .
+#   docker run -e POSTGRES_PASSWORD=secret -p 5432:5432 lakefdw
+
+ARG PG_MAJOR=17
+ARG DEBIAN=trixie
+
+FROM postgres:${PG_MAJOR}-${DEBIAN} AS build
+COPY . /usr/src/lakefdw
+WORKDIR /usr/src/lakefdw
+RUN apt-get update && apt-get install -y --no-install-recommends make
+RUN make deps && make -j"$(nproc)" deb
+
+FROM postgres:${PG_MAJOR}-${DEBIAN}
+COPY --from=build /usr/src/lakefdw/build/*.deb /tmp/
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates /tmp/*.deb && \
+    rm -rf /tmp/*.deb /var/lib/apt/lists/*
+# initdb copies the sample, so this also holds when the image's command is replaced.
+RUN echo "shared_preload_libraries = 'lakefdw'" >>"/usr/share/postgresql/$PG_MAJOR/postgresql.conf.sample"
