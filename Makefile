@@ -35,6 +35,9 @@ CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -Isrc -Wall -Wextra -Wshadow -
 SERVER_SOURCES := $(filter-out $(CORE_SOURCES) src/pg/testing/%,$(SOURCES))
 SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
 	-Wno-sign-compare -Wno-missing-field-initializers $(COMMON_CFLAGS) -fPIC $(SERVER_CFLAGS_EXTRA)
+# The server's flags and headers may have been configured for gcc.
+SERVER_CFLAGS += $(if $(findstring clang,$(CC)),-Wno-unknown-warning-option \
+	-Wno-ignored-optimization-argument -Wno-ignored-attributes)
 
 MODULE_big = lakefdw
 OBJS = $(SERVER_SOURCES:src/%.c=$(BUILD)/server/%.o)
