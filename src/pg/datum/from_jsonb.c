@@ -51,7 +51,7 @@ throw_kind(const JsonWriter *writer, const JsonbValue *json)
 }
 
 /* Reports a JSON string that could not be parsed as the lake type. */
-static pg_noinline void
+static _Noreturn void
 throw_text(const JsonWriter *writer, const JsonbValue *json)
 {
 	LakeArena  *arena = lake_arena_of(CurrentMemoryContext);
