@@ -61,7 +61,8 @@ REFUSED = [
                    "keygen.timebased.output.dateformat": "yyyy"}),
     ("custom", {"datasource.write.keygenerator.class": KEYGEN + "CustomKeyGenerator",
                 "datasource.write.partitionpath.field": "part:SIMPLE"}),
-    ("partial", {"datasource.write.payload.class": MODEL + "PartialUpdateAvroPayload"}),
+    # Hudi 0.15 does not record the payload class of a copy-on-write table.
+    ("partial", {**MERGE_ON_READ, "datasource.write.payload.class": MODEL + "PartialUpdateAvroPayload"}),
     ("meta.fields", {"populate.meta.fields": "false"}),
 ]
 
@@ -135,15 +136,17 @@ def check_refusals(spark, directory):
 
 def check_empty_table(spark, directory):
     """The first commit is ours, and Spark has its default settings."""
-    spark.sql(f"""CREATE TABLE empty (id int, ts bigint, small smallint, local timestamp_ntz, part string) USING hudi
+    local = "timestamp_ntz" if hudi_version(spark) >= (1, 0) else "timestamp"
+    spark.sql(f"""CREATE TABLE empty (id int, ts bigint, small smallint, local {local}, part string) USING hudi
         PARTITIONED BY (part) LOCATION '{directory}/empty' TBLPROPERTIES (type 'mor', primaryKey 'id', preCombineField 'ts')""")
-    sql(f"""CREATE FOREIGN TABLE empty (id int, ts bigint, small int, local timestamp, part text) SERVER lake
+    sql(f"""CREATE FOREIGN TABLE empty (id int, ts bigint, small int,
+            local {"timestamp" if local == "timestamp_ntz" else "timestamptz"}, part text) SERVER lake
             OPTIONS (format 'hudi', location '{directory}/empty', lock_provider 'none');
         INSERT INTO empty VALUES (1, 1, 1, '2020-01-01', 'a'), (2, 1, 2, '2020-01-02', 'b')""")
     spark.sql("UPDATE empty SET ts = 2 WHERE id = 1")
     sql("UPDATE empty SET ts = 3, small = 9, local = '2030-01-01' WHERE id = 1")
     spark.sql("REFRESH TABLE empty")
-    for condition, rows in (("true", [[1, 3], [2, 1]]), ("small = 9", [[1, 3]]), ("local > timestamp_ntz '2025-01-01'", [[1, 3]])):
+    for condition, rows in (("true", [[1, 3], [2, 1]]), ("small = 9", [[1, 3]]), (f"local > {local} '2025-01-01'", [[1, 3]])):
         check_equal(f"empty: Spark finds {condition}",
                     sorted(map(list, spark.sql(f"SELECT id, ts FROM empty WHERE {condition}").collect())), rows)
     spark.sql("DROP TABLE empty")
