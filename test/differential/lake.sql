@@ -50,8 +50,8 @@ LANGUAGE sql AS $$
 	SELECT run(format($q$COPY (SELECT string_to_table(%L, '|')) TO PROGRAM
 			'mkdir -p %s/.hoodie/timeline && cat >%2$s/.hoodie/hoodie.properties';
 		CREATE FOREIGN TABLE %I (%s) SERVER hudi
-			OPTIONS (format 'hudi', location %2$L, lock_provider 'none')$q$,
-		properties, option_value || '/' || name, name, columns))
+			OPTIONS (format 'hudi', location %2$L, lock_provider 'none', primary_key %5$L)$q$,
+		properties, option_value || '/' || name, name, columns, key))
 	FROM pg_foreign_server, pg_options_to_table(srvoptions)
 	WHERE srvname = 'hudi' AND option_name = 'warehouse'
 $$;

@@ -93,7 +93,10 @@ run(LakeArena *arena, void *arg)
 	Catalog    *catalog = hudi_catalog_create(arena, &memory->store, "/lake/t",
 											  &(HudiOptions) {.lock_provider = HUDI_LOCK_NONE});
 	ChangeSet	changes = {.base_snapshot_id = -1};
-	const CommitOptions options = {.store = &memory->store, .changes = &changes, .memory = 1 << 20};
+	const CommitOptions options = {
+		.store = &memory->store, .changes = &changes, .memory = 1 << 20,
+		.writer_options = catalog->writer_options
+	};
 	TableCommit commit = {0};
 
 	memory->store.uncommitted = uncommitted_create(arena);
