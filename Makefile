@@ -5,7 +5,8 @@
 #   make deb             build a Debian package in build/
 #   make dist            build the source archive of the current commit in build/
 #   make docs            build the manual as a site in build/site
-#   make demo            install dependencies, build, and run a guided tour
+#   make demo            install dependencies, build, and run a short demo
+#   make demo-shell      the same, and then open psql on its database
 #   make test            install dependencies, build, and run the tests
 #
 # PG_CONFIG selects the server, and WERROR=1 turns warnings into errors.  The

@@ -10,17 +10,14 @@ TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
 	arm64 postgres remote services flink spark4)
 
-.PHONY: demo demo-stop test-deps test $(SUITE_TARGETS) check-installed check-versions \
+.PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
 	check-engines check-clients check-hudi-versions interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
 
-demo-stop:
-	@test/demo/demo.sh stop
-
-# Cleaning removes the file that records where a running demo is.
-clean: demo-stop
+demo-shell: deps
+	@test/demo/demo.sh shell
 
 test-deps:
 	@test/support/deps.sh $(TEST_PACKAGES)

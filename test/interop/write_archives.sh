@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Regenerates the archives in test/data with Spark.
 #
-#   write_archives.sh races|histories|avro|hudi|hudi_archived|file_types ...  see write_<name>.py
+#   write_archives.sh races|histories|avro|hudi|hudi_archived|file_types|demo ...  see write_<name>.py
 #
 # Spark writes under /srv/lake, so that the paths in the metadata do not depend
 # on the machine.  That directory must be absent or empty.

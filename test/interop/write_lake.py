@@ -109,7 +109,7 @@ MOR = """'write.delete.mode'='merge-on-read',
 
 
 def shop(spark):
-    """Writes the tables for the guided tour."""
+    """Writes the tables for sql/tour.sql."""
     spark.run("""
         CREATE TABLE shop.orders (
             id bigint NOT NULL, customer_id int, status string,

@@ -268,7 +268,8 @@ suite_tap()
 	dir=$(scratch_directory)
 	CLUSTER_DIR=$dir
 	cp -r test/tap test/data/lake test/data/reader test/support/lake_tables.sql \
-		test/support/races.sql test/data/races.tar.gz test/remote test/servers "$dir"
+		test/support/races.sql test/data/races.tar.gz test/remote test/servers \
+		test/demo/demo.sql test/data/demo.tar.gz "$dir"
 	[ "$(id -u)" != 0 ] || chown -R "$CLUSTER_USER" "$dir"
 	cluster_initdb "$dir/template" "$CLUSTER_USER" || return 1
 	[[ ${TESTS:-tiering} != *tiering* ]] || add_partman "$dir"

@@ -1,0 +1,25 @@
+# The demo runs, repairs its bad load and stays short.
+use strict;
+use warnings;
+use File::Basename;
+use Lake;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $tests = dirname(__FILE__) . '/..';
+my $lake = PostgreSQL::Test::Utils::tempdir();
+my $node = lake_node('demo', 'shared_preload_libraries = lakefdw', 'lakefdw.maintenance_max_workers = 0');
+
+system_or_bail('tar', '-xzf', "$tests/demo.tar.gz", '-C', $lake);
+my ($status, $output, $errors) = $node->psql('postgres', slurp_file("$tests/demo.sql"),
+	extra_params => [ '-v', "lake=$lake", '-v', 'rows=20000', '-P', 'format=aligned', '-P', 'tuples_only=off' ]);
+is($status, 0, 'the demo succeeds');
+is($errors, '', '... without notices');
+cmp_ok($output =~ tr/\n//, '<=', 142, 'it leaves room for the lines of demo.sh, within 150');
+is($node->safe_psql('postgres', 'SELECT count(*), (SELECT count(*) < 5000 FROM orders) FROM orders_lake'),
+	'20001|t', 'old orders are only in the lake');
+is($node->safe_psql('postgres', 'SELECT max(amount) <= 200, count(DISTINCT day) > 360 FROM sales WHERE product <> 1'),
+	't|t', 'only the bad load is reverted');
+
+$node->stop;
+done_testing();
