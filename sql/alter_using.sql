@@ -171,7 +171,7 @@ SELECT * FROM laid WHERE region = 'r1';
 SELECT partition, record_count FROM lake.files('laid') ORDER BY 2;
 ALTER TABLE laid ALTER at TYPE text, OPTIONS (partition_by 'region');
 SELECT * FROM laid ORDER BY k;
-CREATE FOREIGN TABLE laid_before () SERVER convert OPTIONS (namespace 'n', "table" 'laid', snapshot_id :'first');
+CREATE FOREIGN TABLE laid_before () SERVER convert OPTIONS (namespace 'n', "table" 'laid', snapshot :'first');
 SELECT * FROM laid_before WHERE region = 2;
 
 -- Delta replaces the schema and the files in one version.

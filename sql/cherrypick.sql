@@ -204,11 +204,11 @@ INSERT INTO races SELECT name || k, upsert('@', 'VALUES (5)'), format('%s; INSER
   FROM unnest('{5, 7}'::int[]) k, (VALUES
     ('renamed_', 'ALTER TABLE @ RENAME id TO key; ALTER TABLE @ ALTER key TYPE bigint', 2),
     ('dropped_', 'ALTER TABLE @ DROP id', 2),
-    ('upgraded_', $$ALTER TABLE @ OPTIONS (ADD format_version '3'); SELECT lake.add_partition_field('@', 'p')$$, 1)) v (name, change, version);
+    ('upgraded_', $$ALTER TABLE @ OPTIONS (ADD format_version '3'); ALTER TABLE @ OPTIONS (partition_by 'p')$$, 1)) v (name, change, version);
 -- A partition overwrite conflicts with rows of its partitions in files of any spec.
 INSERT INTO races SELECT c || '_' || p, $$SELECT lake.overwrite_partitions('@', 'VALUES (10, 7)')$$,
-    format($$SELECT lake.%s('@', %L); INSERT INTO @ VALUES (11, %s)$$, c, f, p), 2, $$, partition_by 'p'$$
-  FROM (VALUES ('add_partition_field', 'id', 7), ('add_partition_field', 'id', 8), ('drop_partition_field', 'p', 7)) v (c, f, p);
+    format($$ALTER TABLE @ OPTIONS (partition_by %L); INSERT INTO @ VALUES (11, %s)$$, f, p), 2, $$, partition_by 'p'$$
+  FROM (VALUES ('add_partition_field', 'p, id', 7), ('add_partition_field', 'p, id', 8), ('drop_partition_field', '', 7)) v (c, f, p);
 CALL race();
 
 -- The rows must fit a column that has become NOT NULL, also in a fast-forward, or that is new.

@@ -26,9 +26,9 @@ SELECT reltuples FROM pg_class WHERE oid = 'vectors'::regclass;
 SET lakefdw.as_of = '2024-01-03 12:00';
 SELECT count(*) FROM vectors;
 RESET lakefdw.as_of;
-ALTER FOREIGN TABLE vectors OPTIONS (snapshot_id '1');
+ALTER FOREIGN TABLE vectors OPTIONS (snapshot '1');
 SELECT count(*) FROM vectors;
-ALTER FOREIGN TABLE vectors OPTIONS (DROP snapshot_id);
+ALTER FOREIGN TABLE vectors OPTIONS (DROP snapshot);
 SELECT attempt('SELECT FROM lake.at(NULL::vectors, ' || a || ')') FROM unnest(ARRAY['5', $$as_of => '2020-01-01'$$, $$ref => 'dev'$$]) a;
 
 -- Columns follow renames, and one that is dropped and added again is new.

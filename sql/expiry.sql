@@ -161,7 +161,7 @@ GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON t TO sweeper;
 SET ROLE sweeper;
 SELECT lake.expire_snapshots('t');
 RESET ROLE;
-\echo == lakefdw.min_expire_age applies to roles that do not own the server
+\echo == only the owner of the server can expire snapshots of the last hour
 GRANT ALL ON FOREIGN SERVER old TO sweeper;
 GRANT CREATE ON SCHEMA public TO sweeper;
 ALTER SERVER old OPTIONS (ADD mapping 'usage');
@@ -176,13 +176,12 @@ SELECT * FROM lake.expire_snapshots('t', now() - interval '59 minutes', dry_run 
 SELECT * FROM expire('t', now() - interval '61 minutes');
 SELECT lake.set_properties('t', '{"history.expire.max-snapshot-age-ms": "1"}');
 SELECT * FROM expire('t');
-SET lakefdw.min_expire_age = 0;
 RESET ROLE;
-SET lakefdw.min_expire_age = 0;
+GRANT :"USER" TO sweeper;
 SET ROLE sweeper;
 SELECT array_length(expired_snapshot_ids, 1) FROM lake.expire_snapshots('t');
 RESET ROLE;
-RESET lakefdw.min_expire_age;
+REVOKE :"USER" FROM sweeper;
 \echo == corrupt snapshots can be expired
 SELECT make('hurt');
 INSERT INTO hurt VALUES (1, 1);

@@ -42,15 +42,15 @@ CALL make('iceberg', 'id int');
 SELECT metadata_location AS metadata FROM lake.tables('format_errors') WHERE table_name = 'iceberg' \gset
 SELECT attempt(format('CREATE FOREIGN TABLE format_access.%I (id int) SERVER format_errors OPTIONS (%s)', name, options))
   FROM (VALUES ('delta', format($$format 'delta', location %L$$, here('d'))),
-               ('snapshot', format($$format 'delta', location %L, snapshot_id '1'$$, here('d'))),
-               ('as_of', format($$format 'delta', location %L, as_of_timestamp '2999-01-01 00:00+00'$$, here('d'))),
+               ('snapshot', format($$format 'delta', location %L, snapshot '1'$$, here('d'))),
+               ('as_of', format($$format 'delta', location %L, as_of '2999-01-01 00:00+00'$$, here('d'))),
                ('branch', $$namespace 'n', "table" 'iceberg', ref 'main'$$),
                ('metadata', format('metadata_location %L', :'metadata')),
                ('hudi', format($$format 'hudi', location %L$$, here('hudi'))),
                ('parquet', format($$format 'parquet', location %L$$, here('hudi/*/*.parquet')))) v(name, options);
 -- An option that this session cannot parse must not break the whole view.
 SET DateStyle = 'DMY';
-ALTER FOREIGN TABLE format_access.as_of OPTIONS (SET as_of_timestamp '31/01/2999 00:00+00');
+ALTER FOREIGN TABLE format_access.as_of OPTIONS (SET as_of '31/01/2999 00:00+00');
 RESET DateStyle;
 SELECT table_name, is_insertable_into, pg_relation_is_updatable(('format_access.' || table_name)::regclass, false)
   FROM information_schema.tables WHERE table_schema = 'format_access' ORDER BY 1;

@@ -164,9 +164,9 @@ SELECT count(*), count(added) FROM india;
 RESET lakefdw.as_of;
 DROP FOREIGN TABLE copied, utc, india;
 SELECT min(snapshot_id) AS first FROM lake.snapshots('event_time') \gset
-ALTER FOREIGN TABLE event_time OPTIONS (snapshot_id :'first');
+ALTER FOREIGN TABLE event_time OPTIONS (snapshot :'first');
 SELECT count(*), sum(ts) FROM event_time;
-ALTER FOREIGN TABLE event_time OPTIONS (DROP snapshot_id);
+ALTER FOREIGN TABLE event_time OPTIONS (DROP snapshot);
 SELECT result($$SELECT FROM lake.at(NULL::cow, as_of => '2001-01-01')$$);
 SELECT result($$SELECT FROM lake.at(NULL::cow, ref => 'audit')$$);
 

@@ -168,7 +168,7 @@ CALL map('unmoved');
 SELECT left(result(format('INSERT INTO %s (id, ts) VALUES (99, 1)', t)), 100) FROM unnest('{custom, dropped, unmoved}'::text[]) t;
 SELECT result(s) FROM unnest(ARRAY[$$SELECT lake.rewrite_data_files('cow')$$, $$SELECT lake.set_properties('cow', '{"a": "b"}')$$,
   $$SELECT lake.overwrite('cow', 'SELECT * FROM cow WHERE false', 'true')$$, $$SELECT lake.expire_snapshots('cow')$$,
-  $$SELECT lake.create_branch('cow', 'b')$$, $$SELECT lake.set_sort_order('cow', 'id')$$, $$SELECT * FROM lake.table_health('cow')$$]) s;
+  $$SELECT lake.create_branch('cow', 'b')$$, $$ALTER TABLE cow OPTIONS (sort_by 'id')$$, $$SELECT * FROM lake.table_health('cow')$$]) s;
 \! echo hoodie.table.cdc.enabled=true >> "$HERE"/cow/.hoodie/hoodie.properties
 DELETE FROM cow;
 \! echo hoodie.table.metadata.partitions=files,record_index >> "$HERE"/partial/.hoodie/hoodie.properties

@@ -144,7 +144,7 @@ BEGIN READ ONLY;
 INSERT INTO orders VALUES (1);
 ROLLBACK;
 \echo == old snapshots are read-only
-CREATE FOREIGN TABLE old () SERVER insert_server OPTIONS (namespace 'ins', "table" 'orders', as_of_timestamp '2026-12-30');
+CREATE FOREIGN TABLE old () SERVER insert_server OPTIONS (namespace 'ins', "table" 'orders', as_of '2026-12-30');
 INSERT INTO old VALUES (1);
 SET lakefdw.as_of = '2026-12-30';
 INSERT INTO orders VALUES (1);

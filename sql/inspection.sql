@@ -192,7 +192,7 @@ SET lakefdw.as_of = '1970-01-02';
 SELECT count(*) FROM lake.snapshots('cases.refs');
 RESET lakefdw.as_of;
 CREATE FOREIGN TABLE expired (id int) SERVER lake
-  OPTIONS (namespace 'cases', "table" 'refs', snapshot_id '1');
+  OPTIONS (namespace 'cases', "table" 'refs', snapshot '1');
 SELECT count(*) FROM lake.snapshots('expired');
 SELECT * FROM expired;
 

@@ -66,6 +66,25 @@ $$;
 DROP FUNCTION lake.lakefdw_load(), lake.lakefdw_load_support(internal);
 
 --
+-- Functions that duplicated ALTER TABLE or a view
+--
+
+DROP FUNCTION lake.add_partition_field(regclass, text, text),
+  lake.drop_partition_field(regclass, text), lake.set_sort_order(regclass, text);
+
+ALTER FUNCTION lake.stat_get_commits() RENAME TO lakefdw_stat_get_commits;
+ALTER FUNCTION lake.stat_get_io() RENAME TO lakefdw_stat_get_io;
+ALTER FUNCTION lake.stat_get_progress() RENAME TO lakefdw_stat_get_progress;
+
+-- The stored queries have the old names as aliases.
+CREATE OR REPLACE VIEW lake.stat_commits AS
+  SELECT scope, ident, commits, rebases, conflicts, cas_losses,
+    lock_wait_ms_total, lock_wait_ms_max, retry_ms, bytes_rewritten
+  FROM lake.lakefdw_stat_get_commits();
+CREATE OR REPLACE VIEW lake.stat_io AS SELECT * FROM lake.lakefdw_stat_get_io();
+CREATE OR REPLACE VIEW lake.stat_progress AS SELECT * FROM lake.lakefdw_stat_get_progress();
+
+--
 -- Functions with new arguments
 --
 
@@ -726,6 +745,15 @@ SET srvoptions = (SELECT array_agg(o) FROM unnest(srvoptions) o WHERE NOT starts
 FROM pg_catalog.pg_foreign_data_wrapper w
 WHERE w.oid = s.srvfdw AND w.fdwhandler = 'lake.lakefdw_handler'::regproc
   AND EXISTS (SELECT FROM unnest(srvoptions) o WHERE starts_with(o, 'ignore_unreadable='));
+
+-- ALTER FOREIGN TABLE would open the lake table.
+UPDATE pg_catalog.pg_foreign_table t
+SET ftoptions = ARRAY(
+  SELECT regexp_replace(regexp_replace(o, '^snapshot_id=', 'snapshot='), '^as_of_timestamp=', 'as_of=')
+  FROM unnest(ftoptions) o)
+FROM pg_catalog.pg_foreign_server s, pg_catalog.pg_foreign_data_wrapper w
+WHERE s.oid = t.ftserver AND w.oid = s.srvfdw AND w.fdwhandler = 'lake.lakefdw_handler'::regproc
+  AND EXISTS (SELECT FROM unnest(ftoptions) o WHERE o ~ '^(snapshot_id|as_of_timestamp)=');
 
 -- This also drops the queued files that are outside the recorded directories.  Version
 -- 0.5.0 queued those on the word of a metadata file.

@@ -217,22 +217,6 @@ CREATE FUNCTION lake.sync_schema(rel regclass, add_columns boolean = true,
 COMMENT ON FUNCTION lake.sync_schema(regclass, boolean, boolean) IS
   'alters a foreign table to follow the schema of its lake table';
 
-CREATE FUNCTION lake.add_partition_field(rel regclass, field text, name text = NULL)
-  RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_add_partition_field' LANGUAGE C;
-COMMENT ON FUNCTION lake.add_partition_field(regclass, text, text) IS
-  'partitions new data files by one more field';
-
-CREATE FUNCTION lake.drop_partition_field(rel regclass, field text) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_drop_partition_field' LANGUAGE C;
-COMMENT ON FUNCTION lake.drop_partition_field(regclass, text) IS
-  'stops partitioning new data files by a field';
-
-CREATE FUNCTION lake.set_sort_order(rel regclass, sort_order text) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_set_sort_order' LANGUAGE C;
-COMMENT ON FUNCTION lake.set_sort_order(regclass, text) IS
-  'sets the sort order of new data files';
-
 CREATE FUNCTION lake.set_properties(rel regclass, properties jsonb) RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_set_properties'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
@@ -1159,47 +1143,47 @@ COMMENT ON VIEW lake.maintenance_log IS
 -- Statistics
 --
 
-CREATE FUNCTION lake.stat_get_commits(OUT scope text, OUT ident text,
+CREATE FUNCTION lake.lakefdw_stat_get_commits(OUT scope text, OUT ident text,
     OUT commits bigint, OUT rebases bigint, OUT conflicts jsonb,
     OUT cas_losses bigint, OUT lock_wait_ms_total double precision,
     OUT lock_wait_ms_max double precision, OUT retry_ms double precision,
     OUT bytes_rewritten bigint) RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_commits'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.stat_get_commits() IS
+COMMENT ON FUNCTION lake.lakefdw_stat_get_commits() IS
   'returns the rows of the view stat_commits';
 
 CREATE VIEW lake.stat_commits AS
   SELECT scope, ident, commits, rebases, conflicts, cas_losses,
     lock_wait_ms_total, lock_wait_ms_max, retry_ms, bytes_rewritten
-  FROM lake.stat_get_commits();
+  FROM lake.lakefdw_stat_get_commits();
 COMMENT ON VIEW lake.stat_commits IS
   'commit, conflict, retry and lock wait statistics of lake tables';
 
-CREATE FUNCTION lake.stat_get_io(OUT scope text, OUT server text,
+CREATE FUNCTION lake.lakefdw_stat_get_io(OUT scope text, OUT server text,
     OUT requests bigint, OUT retries bigint, OUT bytes_read bigint,
     OUT bytes_written bigint, OUT bytes_received bigint, OUT bytes_sent bigint,
     OUT cache_hits bigint, OUT wait_ms double precision) RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_io'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
-COMMENT ON FUNCTION lake.stat_get_io() IS
+COMMENT ON FUNCTION lake.lakefdw_stat_get_io() IS
   'returns the rows of the view stat_io';
 
-CREATE VIEW lake.stat_io AS SELECT * FROM lake.stat_get_io();
+CREATE VIEW lake.stat_io AS SELECT * FROM lake.lakefdw_stat_get_io();
 COMMENT ON VIEW lake.stat_io IS
   'request, transfer, cache and wait statistics of foreign servers';
 
-CREATE FUNCTION lake.stat_get_progress(OUT pid integer, OUT rel regclass,
+CREATE FUNCTION lake.lakefdw_stat_get_progress(OUT pid integer, OUT rel regclass,
     OUT operation text, OUT phase text, OUT started_at timestamptz,
     OUT files_done bigint, OUT files_total bigint, OUT bytes_done bigint,
     OUT bytes_total bigint, OUT rows_done bigint, OUT rows_total bigint)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_progress'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
-COMMENT ON FUNCTION lake.stat_get_progress() IS
+COMMENT ON FUNCTION lake.lakefdw_stat_get_progress() IS
   'returns the rows of the view stat_progress';
 
-CREATE VIEW lake.stat_progress AS SELECT * FROM lake.stat_get_progress();
+CREATE VIEW lake.stat_progress AS SELECT * FROM lake.lakefdw_stat_get_progress();
 COMMENT ON VIEW lake.stat_progress IS
   'progress of long operations on lake tables in this database';
 

@@ -49,10 +49,11 @@ SELECT * FROM take_log();
 SELECT FROM lake.set_properties('t', '{"history.expire.max-snapshot-age-ms": "0"}');
 CALL lake.maintain('t');
 SELECT * FROM take_log();
-SET lakefdw.min_expire_age = 0;
-REVOKE EXECUTE ON FUNCTION lake.expire_snapshots FROM PUBLIC;
+-- Only the owner of the server can expire such young snapshots.
+GRANT :"USER" TO regress_keeper;
+REVOKE EXECUTE ON FUNCTION lake.expire_snapshots FROM PUBLIC, CURRENT_USER;
 CALL lake.maintain('t');
-GRANT EXECUTE ON FUNCTION lake.expire_snapshots TO PUBLIC;
+GRANT EXECUTE ON FUNCTION lake.expire_snapshots TO PUBLIC, CURRENT_USER;
 SET ROLE regress_visitor;
 SELECT count(*) FROM lake.maintenance_log;
 CALL lake.maintain('t');
@@ -64,8 +65,8 @@ RESET ROLE;
 \echo == versions that foreign tables select do not expire
 SELECT snapshot_id AS first FROM lake.history('t') ORDER BY made_current_at LIMIT 1 \gset
 SELECT made_current_at AS fifth FROM lake.history('t') ORDER BY 1 OFFSET 4 LIMIT 1 \gset
-CREATE FOREIGN TABLE by_id (id int) SERVER upkeep OPTIONS (namespace 'n', "table" 't', snapshot_id :'first');
-CREATE FOREIGN TABLE by_time (id int) SERVER upkeep OPTIONS (namespace 'n', "table" 't', as_of_timestamp :'fifth');
+CREATE FOREIGN TABLE by_id (id int) SERVER upkeep OPTIONS (namespace 'n', "table" 't', snapshot :'first');
+CREATE FOREIGN TABLE by_time (id int) SERVER upkeep OPTIONS (namespace 'n', "table" 't', as_of :'fifth');
 CALL lake.maintain('t');
 SELECT (SELECT count(*) FROM by_id) AS by_id, (SELECT count(*) FROM by_time) AS by_time;
 CALL lake.maintain('by_id');
@@ -84,6 +85,7 @@ DROP FOREIGN TABLE by_id, by_time;
 CALL lake.maintain('t');
 SELECT * FROM take_log();
 SELECT snapshots, history_bytes FROM lake.table_health('t');
+REVOKE :"USER" FROM regress_keeper;
 
 \echo == without an argument: enabled tables only, despite a damaged one
 CALL make('damaged');

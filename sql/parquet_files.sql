@@ -86,9 +86,7 @@ SELECT export('again/' || g, 'SELECT ' || g || ' id') FROM generate_series(1, 3)
 SELECT add('again', 'again/1'), add('again', 'again/2');
 SELECT FROM lake.rewrite_data_files('again', options => '{"rewrite-all": true}');
 INSERT INTO again VALUES (0);
-SET lakefdw.min_expire_age = 0;
 SELECT FROM lake.expire_snapshots('again', older_than => 'tomorrow', retain_last => 1);
-RESET lakefdw.min_expire_age;
 SELECT count(*), add('again', 'again/2'), add('again', 'again'), add('again', 'again/3') FROM lake.snapshots('again');
 SELECT FROM lake.unset_properties('again', ARRAY(SELECT key FROM lake.properties('again') WHERE key ~ 'added-files'));
 SELECT add('again', 'again/2');
@@ -137,7 +135,6 @@ SELECT rewritten_data_files_count FROM lake.rewrite_data_files('t', options => '
 SELECT count(*), count(p), add('t', 'in') FROM t;
 -- Added files are never deleted.
 SET client_min_messages = warning;
-SET lakefdw.min_expire_age = 0;
 SELECT count(*) FROM lake.expire_snapshots('t', now() + '1 hour');
 SELECT count(*) FROM lake.drop_table('loose', 'n.swapped', purge => true);
 SELECT count(*), count(*) FILTER (WHERE path NOT LIKE '%/loose/n/%') FROM lake.deletion_queue WHERE server = 'loose' AND kind = 'data';

@@ -81,9 +81,12 @@ COMMIT;
 SELECT peek('many');
 \! cd "$HERE" && cp b.parquet many/101
 SELECT peek('many');
-SET lakefdw.parquet_sample_files = 1000;
-SELECT peek('many') ~ '"extra":\[1\]';
-RESET lakefdw.parquet_sample_files;
+SELECT here('many') AS many \gset
+CREATE FOREIGN TABLE sampled () SERVER paths OPTIONS (format 'parquet', location :'many', sample_files '1000');
+SELECT extra FROM sampled WHERE extra IS NOT NULL;
+ALTER FOREIGN TABLE sampled OPTIONS (SET sample_files '0');
+ALTER FOREIGN TABLE sampled OPTIONS (SET format 'delta');
+DROP FOREIGN TABLE sampled;
 
 -- An Iceberg table follows its newest metadata file, and does not count as its owner.
 SELECT substring(metadata_file('a'), 'n/a-[^/]*') AS directory \gset

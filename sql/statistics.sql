@@ -146,7 +146,7 @@ SELECT reltuples FROM pg_class WHERE oid = 'eq_many'::regclass;
 \echo `:psql -c 'ANALYZE VERBOSE stats.all_deleted' :our_messages`
 SELECT snapshot_id AS first_id FROM lake.snapshots('measures') ORDER BY committed_at LIMIT 1 \gset
 CREATE FOREIGN TABLE first_version () SERVER lake
-  OPTIONS (namespace 'py', "table" 'measures', snapshot_id :'first_id');
+  OPTIONS (namespace 'py', "table" 'measures', snapshot :'first_id');
 SELECT near(1.4, 'SELECT FROM first_version WHERE id < 5000') AS before,
   near(1.4, format('SELECT FROM lake.at(NULL::measures, snapshot => %s) WHERE value < 50', :'first_id')) AS "at";
 ANALYZE first_version;

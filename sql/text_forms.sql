@@ -124,7 +124,7 @@ DELETE FROM t WHERE n >= 10 AND c <> 'a';
 CREATE TYPE wrapped AS (n inet);
 CREATE FOREIGN TABLE no (w wrapped) :new 'no', partition_by 'bucket(4, w.n)');
 CREATE FOREIGN TABLE no (e state) :new 'no', sort_by 'e');
-SELECT lake.add_partition_field('t', 'n');
+ALTER TABLE t OPTIONS (ADD partition_by 'n');
 ALTER TABLE t OPTIONS (ADD sort_by 'i');
 SELECT lake.rewrite_data_files('t', 'sort', 'i DESC');
 CREATE FOREIGN TABLE parts (n text) :new 'parts', partition_by 'n');

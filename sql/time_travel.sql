@@ -324,8 +324,8 @@ RESET lakefdw.as_of;
 
 -- table options
 CREATE FOREIGN TABLE at_tag () SERVER lake OPTIONS (namespace 'cases', "table" 'refs', ref 'v1');
-CREATE FOREIGN TABLE at_snapshot () SERVER lake OPTIONS (namespace 'shop', "table" 'products', snapshot_id :'p1');
-CREATE FOREIGN TABLE at_time () SERVER lake OPTIONS (namespace 'shop', "table" 'orders', as_of_timestamp :'t1');
+CREATE FOREIGN TABLE at_snapshot () SERVER lake OPTIONS (namespace 'shop', "table" 'products', snapshot :'p1');
+CREATE FOREIGN TABLE at_time () SERVER lake OPTIONS (namespace 'shop', "table" 'orders', as_of :'t1');
 SELECT * FROM at_tag;
 -- The columns are inferred from the snapshot's schema.
 SELECT * FROM at_snapshot ORDER BY sku;
@@ -336,14 +336,14 @@ SET lakefdw.as_of = '2020-01-01';
 SELECT count(*) FROM at_time;
 RESET lakefdw.as_of;
 ALTER FOREIGN TABLE at_time OPTIONS (ADD ref 'main');
-ALTER FOREIGN TABLE at_time OPTIONS (DROP as_of_timestamp, ADD ref 'main');
+ALTER FOREIGN TABLE at_time OPTIONS (DROP as_of, ADD ref 'main');
 SELECT count(*) FROM at_time;
 ALTER FOREIGN TABLE at_time OPTIONS (SET ref 'nothing');
 SELECT count(*) FROM lake.at(NULL::at_tag, ref => 'main');
-CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', snapshot_id '1', ref 'x');
-CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', snapshot_id 'x');
-CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', as_of_timestamp 'x');
-CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', as_of_timestamp 'infinity');
+CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', snapshot '1', ref 'x');
+CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', snapshot 'x');
+CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', as_of 'x');
+CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', as_of 'infinity');
 CREATE FOREIGN TABLE wrong (id int) SERVER lake OPTIONS (namespace 'a', "table" 'b', ref '');
 CREATE FOREIGN TABLE wrong () SERVER lake OPTIONS (namespace 'cases', "table" 'refs', ref 'nothing');
 -- a table mapped by metadata location
@@ -368,13 +368,13 @@ DELETE FROM lake.iceberg_tables WHERE table_namespace = 'travel';
 
 -- IMPORT
 IMPORT FOREIGN SCHEMA shop LIMIT TO (orders, products) FROM SERVER lake INTO travel
-    OPTIONS (as_of_timestamp :'tp', suffix '_then');
+    OPTIONS (as_of :'tp', suffix '_then');
 SELECT count(*) FROM orders_then;
 SELECT count(*) FROM products_then;
-SELECT relname, array_remove(ftoptions, 'as_of_timestamp=' || :'tp') FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
+SELECT relname, array_remove(ftoptions, 'as_of=' || :'tp') FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
     WHERE relname LIKE '%then' ORDER BY 1;
 IMPORT FOREIGN SCHEMA shop LIMIT TO (products) FROM SERVER lake INTO travel
-    OPTIONS (snapshot_id :'p1', suffix '_first');
+    OPTIONS (snapshot :'p1', suffix '_first');
 SELECT attname FROM pg_attribute WHERE attrelid = 'products_first'::regclass AND attnum > 0 ORDER BY attnum;
 SET client_min_messages = notice;
 IMPORT FOREIGN SCHEMA cases LIMIT TO (refs, defaults) FROM SERVER lake INTO travel OPTIONS (ref 'v1', suffix '_v1');
@@ -383,8 +383,8 @@ SET client_min_messages = warning;
 SELECT * FROM refs_v1;
 IMPORT FOREIGN SCHEMA shop EXCEPT (orders, events) FROM SERVER lake INTO travel OPTIONS (ref 'main', suffix '_main');
 SELECT relname FROM pg_class WHERE relnamespace = 'travel'::regnamespace AND relname LIKE '%main';
-IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (snapshot_id '1');
-IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (ref 'a', as_of_timestamp '1');
+IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (snapshot '1');
+IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (ref 'a', as_of '1');
 IMPORT FOREIGN SCHEMA shop FROM SERVER lake INTO travel OPTIONS (sufix 'a');
 
 -- Bugs that other readers have had, numbered as in test/README.md.
@@ -394,7 +394,7 @@ SELECT row_number() OVER (ORDER BY s.committed_at), (SELECT count(id) FROM lake.
     FROM lake.snapshots('deletion_vectors') s;
 -- 56: an old version can be read with its own schema
 CREATE FOREIGN TABLE own_columns () SERVER lake
-    OPTIONS (namespace 'cases', "table" 'schema_evolution', snapshot_id :'e1');
+    OPTIONS (namespace 'cases', "table" 'schema_evolution', snapshot :'e1');
 SELECT * FROM own_columns;
 -- 58: a table without snapshots
 SELECT count(*) FROM lake.at(NULL::empty, ref => 'main');

@@ -120,7 +120,7 @@ CREATE FOREIGN TABLE by_id () SERVER version_arguments OPTIONS (namespace 'n', "
 IMPORT FOREIGN SCHEMA n LIMIT TO (t) FROM SERVER version_arguments INTO version_arguments
   OPTIONS (as_of :'at2', suffix '_then');
 SELECT (SELECT count(*) FROM by_id), (SELECT count(*) FROM t_then), pg_relation_is_updatable('t_then', false);
-ALTER FOREIGN TABLE by_id OPTIONS (snapshot_id '1');
+ALTER FOREIGN TABLE by_id OPTIONS (ref 'v2');
 
 -- A role that may roll back may also create a tag and set a time, but not remove a tag.
 CREATE ROLE regress_engineer;

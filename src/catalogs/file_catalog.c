@@ -61,8 +61,9 @@ find_metadata(LakeArena *arena, ObjectStore *store, const char *table_location)
 
 bool
 file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,
-					TableHandle *handle)
+					int sample_size, TableHandle *handle)
 {
+	(void) sample_size;
 	handle->location = find_metadata(arena, store, location);
 	return handle->location != NULL;
 }

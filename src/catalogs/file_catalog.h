@@ -59,6 +59,6 @@ extern const char *file_catalog_location(LakeArena *arena, ObjectStore *store,
 
 /* The TableLocator for an Iceberg table's directory; see file_catalog_find(). */
 extern bool file_catalog_locate(LakeArena *arena, ObjectStore *store, const char *location,
-								TableHandle *handle);
+								int sample_size, TableHandle *handle);
 
 #endif							/* LAKE_FILE_CATALOG_H */

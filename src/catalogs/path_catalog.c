@@ -12,6 +12,7 @@ typedef struct PathCatalog
 	Catalog		base;
 	TableLocator locate;
 	const char *location;
+	int			sample_size;
 } PathCatalog;
 
 void
@@ -33,7 +34,7 @@ path_load_table(Catalog *catalog, LakeArena *arena, TableIdent ident, void *snap
 	(void) ident;
 	(void) snapshot;
 	*handle = (TableHandle) {.format = catalog->format};
-	if (!path->locate(arena, catalog->store, path->location, handle))
+	if (!path->locate(arena, catalog->store, path->location, path->sample_size, handle))
 		path_catalog_throw_missing(catalog, arena, path->location);
 	return true;
 }
@@ -45,12 +46,13 @@ static const CatalogOps path_ops = {
 
 Catalog *
 path_catalog_create(LakeArena *arena, ObjectStore *store, const TableFormat *format,
-					TableLocator locate, const char *location)
+					TableLocator locate, const char *location, int sample_size)
 {
 	PathCatalog *catalog = lake_alloc(arena, sizeof *catalog);
 
 	catalog->base = (Catalog) {&path_ops, store, format, .description = "a location"};
 	catalog->locate = locate;
 	catalog->location = lake_strdup(arena, location);
+	catalog->sample_size = sample_size;
 	return &catalog->base;
 }

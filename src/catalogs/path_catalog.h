@@ -8,10 +8,11 @@
 
 /*
  * Finds the current version of the table at a location.  Sets the strings of
- * the zeroed *handle, in arena, or returns false if there is no table.
+ * the zeroed *handle, in arena, or returns false if there is no table.  A format without
+ * a stored schema infers one from at most sample_size files.
  */
 typedef bool (*TableLocator) (LakeArena *arena, ObjectStore *store, const char *location,
-							  TableHandle *handle);
+							  int sample_size, TableHandle *handle);
 
 /*
  * Creates a catalog, in arena, that returns the table at location for every name,
@@ -19,7 +20,7 @@ typedef bool (*TableLocator) (LakeArena *arena, ObjectStore *store, const char *
  */
 extern Catalog *path_catalog_create(LakeArena *arena, ObjectStore *store,
 									const TableFormat *format, TableLocator locate,
-									const char *location);
+									const char *location, int sample_size);
 
 /* Throws that error for any catalog of one table. */
 extern _Noreturn void path_catalog_throw_missing(Catalog *catalog, LakeArena *arena,

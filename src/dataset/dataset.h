@@ -18,7 +18,7 @@ typedef struct Dataset
 } Dataset;
 
 /*
- * Like a TableLocator; see committed_files_list() for the location.  The schema will
+ * A TableLocator; see committed_files_list() for the location.  The schema will
  * come from at most sample_size files.  If files belong to another kind of table, it
  * warns for a glob pattern, and otherwise throws INVALID.
  */

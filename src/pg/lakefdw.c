@@ -40,6 +40,7 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/xact.h"
+#include "pg/util/extension_objects.h"
 
 PG_MODULE_MAGIC;
 
@@ -168,9 +169,19 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
-/* Version 0.5.0 refers to this symbol until the extension is updated. */
+/* ---- symbols that version 0.5.0 refers to until the extension is updated ---- */
+
 Datum
 lakefdw_load_support(PG_FUNCTION_ARGS)
 {
 	PG_RETURN_POINTER(NULL);
 }
+
+#define REMOVED_FUNCTION(name) \
+	PG_FUNCTION_INFO_V1(name); \
+	Datum name(PG_FUNCTION_ARGS) { extension_check_version(); PG_RETURN_VOID(); } \
+	extern int no_such_variable
+
+REMOVED_FUNCTION(lakefdw_add_partition_field);
+REMOVED_FUNCTION(lakefdw_drop_partition_field);
+REMOVED_FUNCTION(lakefdw_set_sort_order);

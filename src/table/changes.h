@@ -452,10 +452,8 @@ typedef struct TableEvolution
 	 * must verify that the rows satisfy a field that becomes required.
 	 */
 	LakeSchema *schema;
-	const char *partition_by;	/* replaces all partition fields */
-	const char *drop_partition; /* name or expression of a partition field */
-	const char *add_partition;	/* an expression such as "day(a)" */
-	const char *partition_name; /* its name, or NULL for the default */
+	const char *partition_by;	/* replaces all partition fields; may be "" */
+	const char *drop_partition; /* the name of a partition field */
 	const char *sort_by;		/* "" makes the table unsorted */
 
 	/*

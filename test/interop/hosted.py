@@ -177,7 +177,7 @@ def compare_versions(history):
         compare_version(history, history.name,
                         "VERSION AS OF %d" % row.snapshot_id,
                         "snapshot => %d" % row.snapshot_id,
-                        "snapshot_id '%d'" % row.snapshot_id)
+                        "snapshot '%d'" % row.snapshot_id)
     log = session.sql("SELECT made_current_at FROM %s.history"
                       % history.name).collect()
     for row in log:
@@ -188,7 +188,7 @@ def compare_versions(history):
             compare_version(history, history.name,
                             "TIMESTAMP AS OF '%s'" % text,
                             "as_of => '%s+00'" % text,
-                            "as_of_timestamp '%s+00'" % text)
+                            "as_of '%s+00'" % text)
     early = min(row.made_current_at for row in log) - dt.timedelta(seconds=1)
     status, _, err = psql("SELECT * FROM lake.at(NULL::%s, as_of => '%s+00');"
                           % (history.name, early))

@@ -22,8 +22,8 @@ SCHEMA_STEPS = [
 ]
 # These run on the lake table only.
 LAYOUT_STEPS = [
-    "SELECT lake.add_partition_field('%s', 'bucket(2, id)'), lake.set_sort_order('%s', 'v DESC')",
-    "SELECT lake.drop_partition_field('%s', 'grp'), lake.set_sort_order('%s', 'id')",
+    "ALTER TABLE %s OPTIONS (partition_by 'grp, bucket(2, id)', sort_by 'v DESC')",
+    "ALTER TABLE %s OPTIONS (partition_by 'bucket(2, id)', sort_by 'id')",
 ]
 STRING_TYPES = {"jsonb": '{"a": [1, null]}', "json": '{"b":  1}', "numeric": "1.500", "inet": "10.0.0.0/8",
                 "int4range": "[1,5)", "tsvector": "'a':1", "evolved.mood": "ok", "interval": "P1DT2H"}

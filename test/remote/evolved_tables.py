@@ -28,10 +28,10 @@ STEPS = [
     "UPDATE t SET w = 0 WHERE w IS NULL; ALTER TABLE t ALTER w SET NOT NULL",
     "ALTER TABLE t ALTER w DROP NOT NULL; INSERT INTO t VALUES (6)",
     "ALTER TABLE t ADD brief int; ALTER TABLE t DROP brief; ALTER TABLE t ADD l int[] DEFAULT '{1}'",
-    """SELECT lake.add_partition_field('t', 'bucket(2, id)'); INSERT INTO t VALUES (7);
-       SELECT lake.add_partition_field('t', 'a'), lake.set_sort_order('t', 'w DESC');
+    """ALTER TABLE t OPTIONS (partition_by 'bucket(2, id)'); INSERT INTO t VALUES (7);
+       ALTER TABLE t OPTIONS (partition_by 'bucket(2, id), a', sort_by 'w DESC');
        INSERT INTO t VALUES (8)""",
-    """SELECT lake.drop_partition_field('t', 'a'), lake.set_sort_order('t', '');
+    """ALTER TABLE t OPTIONS (partition_by 'bucket(2, id)', sort_by '');
        INSERT INTO t VALUES (9)""",
     """INSERT INTO t VALUES (10); ALTER TABLE t OPTIONS (format_version '3');
        UPDATE t SET w = 9 WHERE id = 1""",

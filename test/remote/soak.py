@@ -45,8 +45,8 @@ COMMIT_CANCELED = "is unknown: canceling statement due to user request"
 
 def setUpModule():
     harness.use_private_cluster(
-        "autovacuum = on",
-        "shared_preload_libraries = lakefdw", "lakefdw.maintenance_naptime = 1s", "lakefdw.maintenance_throttle = 0",
+        "autovacuum = on", "autovacuum_vacuum_cost_delay = 0",
+        "shared_preload_libraries = lakefdw", "lakefdw.maintenance_naptime = 1s",
         f"lakefdw.deletion_delay = {RETENTION}s", f"statement_timeout = {harness.TIMEOUT}s", tcp=True)
 
 

@@ -78,12 +78,15 @@ sql('fresh', "$server CREATE FOREIGN TABLE t (id int) SERVER lake
 		OPTIONS (namespace 'n', table 't', create_if_missing 'true');
 	INSERT INTO t VALUES (1), (2)");
 my $location = sql('fresh', 'SELECT metadata_location FROM lake.iceberg_tables');
+my $snapshot = sql('fresh', "SELECT snapshot_id FROM lake.snapshots('t')");
 my $root = $location =~ s{^file://|/metadata/.*}{}gr;
 new_database('used', qq{
 	CREATE EXTENSION lakefdw VERSION '0.5.0';
 	$server
 	ALTER EVENT TRIGGER lakefdw_ddl_end DISABLE;
 	CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (namespace 'n', table 't');
+	CREATE FOREIGN TABLE pinned (id int) SERVER lake OPTIONS (namespace 'n', table 't');
+	CREATE FOREIGN TABLE later (id int) SERVER lake OPTIONS (namespace 'n', table 't');
 	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 't', '$location');
 	CREATE FOREIGN TABLE plain (id int) SERVER lake OPTIONS (format 'parquet', location '$warehouse/plain');
 	ALTER EVENT TRIGGER lakefdw_ddl_end ENABLE ALWAYS;
@@ -112,7 +115,7 @@ like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "befor
   foreach 'TABLE t', 'INSERT INTO t VALUES (3)', 'CALL lake.maintain()', "SELECT lake.tables('lake')",
   "SELECT lake.revert_snapshot('t', 1)", "SELECT lake.cherrypick_snapshot('t', 1)",
   "SELECT lake.publish_changes('t', 'x')", "SELECT lake.history_graph('t')",
-  'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
+  "SELECT lake.set_sort_order('t', 'id')", 'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
   'ALTER SERVER lake RENAME TO pond', "ALTER FOREIGN TABLE t OPTIONS (SET \"table\" 'u')",
   'BEGIN; ALTER EXTENSION lakefdw UPDATE; TABLE t; ROLLBACK; TABLE t';
 is(error_of('used', q{
@@ -152,6 +155,8 @@ command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data
 $node->start;
 
 sql('used', q{UPDATE pg_foreign_server SET srvoptions = srvoptions || '{ignore_unreadable=*}' WHERE srvname = 'lake'});
+sql('used', q{UPDATE pg_foreign_table SET ftoptions = ftoptions || '{as_of_timestamp=2999-01-01 00:00+00}' WHERE ftrelid = 'later'::regclass;
+	UPDATE pg_foreign_table SET ftoptions = ftoptions || ('snapshot_id=' || } . $snapshot . q{) WHERE ftrelid = 'pinned'::regclass});
 is(sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t'),
 	6, 'a table is usable in the session that updates');
 is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
@@ -161,7 +166,10 @@ is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), 
 is(sql('used', "SELECT kind, directory FROM lake.table_directories WHERE kind <> 'borrowed' OR table_name <> 't' ORDER BY 1"),
 	"borrowed|$warehouse/u/metadata\nowned|$root\nread|$warehouse/plain", 'the directories of existing tables are recorded');
 is(error_of('used', "ALTER SERVER lake OPTIONS (mapping 'owner')"), '', 'an obsolete server option is removed');
-is_deeply(user_grants(), [ grep { !/lakefdw_load/ } @$grants ],
+is(sql('used', q{SELECT sum(id), (SELECT ftoptions[3] FROM pg_foreign_table WHERE ftrelid = 'later'::regclass) FROM pinned}),
+	'3|as_of=2999-01-01 00:00+00', 'the options that select a version are renamed');
+is_deeply(user_grants(),
+	[ sort map { s/stat_get_/lakefdw_stat_get_/r } grep { !/lakefdw_load|_partition_field|set_sort_order/ } @$grants ],
 	'the privileges on the remaining objects are kept, and are still dumped');
 
 # CREATE EXTENSION suggests this to users who already have a JDBC catalog.

@@ -7,7 +7,7 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $node = write_node('host', settings => [ 'wal_level = logical', 'max_wal_senders = 10',
-		'max_replication_slots = 10', 'lakefdw.min_expire_age = 0', 'wal_retrieve_retry_interval = 50ms' ]);
+		'max_replication_slots = 10', 'wal_retrieve_retry_interval = 50ms' ]);
 my $temp = PostgreSQL::Test::Utils::tempdir();
 
 sub sql { return $node->safe_psql($_[0], $_[1]); }

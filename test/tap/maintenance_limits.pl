@@ -94,7 +94,6 @@ is(query("SELECT bool_and(pause >= interval '100ms' * (2 ^ (n - 1) - 1)) FROM
 	 FROM $failures WINDOW w AS (ORDER BY id)) s"), 't', 'the interval doubles after each error');
 
 # The worker may finish a compaction before we look, so keep it supplied with files.
-configure('maintenance_throttle = 90');
 ok(poll('a sleeping worker', sub {
 	query("$fill SELECT count(*) FROM pg_stat_activity
 		WHERE backend_type = 'lakefdw maintenance worker' AND wait_event = 'VacuumDelay'") eq '1';

@@ -22,7 +22,7 @@ my $node = write_node('mirror_soak', streaming => 1, settings => [
 	'autovacuum = on', 'jit = off', 'log_statement = none', 'deadlock_timeout = 500ms',
 	'shared_buffers = 32MB', 'wal_keep_size = 1GB', 'hot_standby_feedback = on',
 	'wal_retrieve_retry_interval = 100ms', 'lakefdw.mirror_interval = 200ms',
-	'lakefdw.maintenance_naptime = 1s', 'lakefdw.maintenance_throttle = 0',
+	'lakefdw.maintenance_naptime = 1s', 'autovacuum_vacuum_cost_delay = 0',
 	"lakefdw.deletion_delay = '1d'", "lakefdw.metadata_deletion_delay = '1d'" ]);
 my $temp = PostgreSQL::Test::Utils::tempdir();
 my @logs = ($node->logfile);

@@ -120,7 +120,7 @@ check_inferred(const FileSchema *schema, const NameMapping *level, const char *n
 	const MappedName *mapped = name_mapping_find(level, name);
 
 	if (mapped == NULL)
-		lake_throw_hint(LAKE_ERROR_INVALID, "Increase lakefdw.parquet_sample_files.",
+		lake_throw_hint(LAKE_ERROR_INVALID, "Increase the table option sample_files.",
 						"file \"%s\" has field \"%s\", which the files sampled for the schema lack",
 						schema->file->location, name);
 	for (int i = 0; field->logical != PARQUET_LOGICAL_VARIANT && i < field->child_count; i++)

@@ -68,7 +68,7 @@ extern const LogCommit *log_find_commit(const LogListing *listing, int64_t versi
 extern const char *log_version_location(LakeArena *arena, const LogListing *listing,
 										const char *table_location, int64_t version);
 
-/* The TableLocator for Delta tables. */
+/* Like a TableLocator, for Delta tables. */
 extern bool delta_locate(LakeArena *arena, ObjectStore *store, const char *location,
 						 TableHandle *handle);
 

@@ -448,8 +448,7 @@ delta_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *evo
 	delta_check_writable(definition);
 	if (evolution->format_version != 0)
 		throw_unsupported("changing the format version");
-	if (evolution->partition_by != NULL || evolution->add_partition != NULL ||
-		evolution->drop_partition != NULL)
+	if (evolution->partition_by != NULL || evolution->drop_partition != NULL)
 		throw_unsupported("changing the partitioning");
 	if (evolution->sort_by != NULL || evolution->schema == NULL)
 		throw_unsupported("sort orders");

@@ -97,14 +97,13 @@ check_field(const SpecBuilder *builder, const PartitionField *field, const LakeT
  * Metadata tables combine all specs, so a name must not be used for two ids.
  */
 static void
-identify_field(SpecBuilder *builder, PartitionField *field, const LakeTerm *term,
-			   const char *name)
+identify_field(SpecBuilder *builder, PartitionField *field, const LakeTerm *term)
 {
 	int			count = builder->table == NULL ? 0 : builder->table->spec_count;
 	bool		is_taken = false;
 
-	field->name = name != NULL ? name : default_name(builder->arena, term);
-	if (name == NULL && builder->table != NULL && term->transform.parameter > 0)
+	field->name = default_name(builder->arena, term);
+	if (builder->table != NULL && term->transform.parameter > 0)
 		field->name = lake_printf(builder->arena, "%s_%d", field->name,
 								  term->transform.parameter);
 	lake_check_interrupts();
@@ -116,8 +115,7 @@ identify_field(SpecBuilder *builder, PartitionField *field, const LakeTerm *term
 		{
 			const PartitionField *old = &spec->fields[j];
 
-			if (!builder->is_positional && matches_term(old, term) &&
-				(name == NULL || strcmp(old->name, name) == 0))
+			if (!builder->is_positional && matches_term(old, term))
 			{
 				*field = *old;
 				return;
@@ -128,9 +126,6 @@ identify_field(SpecBuilder *builder, PartitionField *field, const LakeTerm *term
 	if (builder->last_id == INT32_MAX)
 		lake_throw(LAKE_ERROR_LIMIT, "table has run out of partition field ids");
 	field->field_id = ++builder->last_id;
-	if (is_taken && name != NULL)
-		lake_throw(LAKE_ERROR_INVALID, "partition field name \"%s\" has already been used",
-				   name);
 	if (is_taken)
 		field->name = lake_printf(builder->arena, "%s_%d", field->name, field->field_id);
 }
@@ -146,11 +141,11 @@ append_field(SpecBuilder *builder, PartitionField field)
 }
 
 static void
-add_field(SpecBuilder *builder, const LakeTerm *term, const char *name)
+add_field(SpecBuilder *builder, const LakeTerm *term)
 {
 	PartitionField field = {.source_id = term->source->id, .transform = term->transform};
 
-	identify_field(builder, &field, term, name);
+	identify_field(builder, &field, term);
 	check_field(builder, &field, term);
 	append_field(builder, field);
 }
@@ -167,48 +162,29 @@ remove_field(SpecBuilder *builder, int index)
 				(size_t) (--builder->spec.field_count - index) * sizeof *field);
 }
 
-static const LakeTerm *
-parse_one_term(const SpecBuilder *builder, const char *text)
-{
-	int			count;
-	const LakeTerm *term = lake_terms_parse(builder->arena, builder->schema,
-											"partition field", text, false, &count);
-
-	if (count != 1)
-		lake_throw(LAKE_ERROR_INVALID, "\"%s\" is not a single partition field", text);
-	return term;
-}
-
-/* Returns the index of the field with this name or expression. */
+/* Returns the index of the field with this name. */
 static int
-find_field(const SpecBuilder *builder, const char *text)
+find_field(const SpecBuilder *builder, const char *name)
 {
 	const LakePartitionSpec *spec = &builder->spec;
-	const LakeTerm *term;
 
 	for (int i = 0; i < spec->field_count; i++)
 	{
-		if (strcmp(spec->fields[i].name, text) == 0 &&
+		if (strcmp(spec->fields[i].name, name) == 0 &&
 			!(builder->is_positional && spec->fields[i].transform.kind == TRANSFORM_VOID))
 			return i;
 	}
-	term = parse_one_term(builder, text);
-	for (int i = 0; i < spec->field_count; i++)
-	{
-		if (matches_term(&spec->fields[i], term))
-			return i;
-	}
-	lake_throw(LAKE_ERROR_UNDEFINED, "partition field \"%s\" does not exist", text);
+	lake_throw(LAKE_ERROR_UNDEFINED, "partition field \"%s\" does not exist", name);
 }
 
 /* Keeps the fields that agree with the start of the list, and adds the rest. */
 static void
 replace_fields(SpecBuilder *builder, const char *text)
 {
-	int			count;
+	int			count = 0;
 	int			next = 0;
-	const LakeTerm *terms = lake_terms_parse(builder->arena, builder->schema,
-											 "partition_by", text, false, &count);
+	const LakeTerm *terms = builder->table != NULL && text[0] == '\0' ? NULL :
+		lake_terms_parse(builder->arena, builder->schema, "partition_by", text, false, &count);
 
 	for (int i = 0; i < builder->spec.field_count; i++)
 	{
@@ -222,7 +198,7 @@ replace_fields(SpecBuilder *builder, const char *text)
 		}
 	}
 	for (; next < count; next++)
-		add_field(builder, &terms[next], NULL);
+		add_field(builder, &terms[next]);
 }
 
 const LakeField *
@@ -262,7 +238,7 @@ follow_sources(SpecBuilder *builder)
 		check_successor(builder->arena, term.source, &term.transform, "partition spec");
 		term.path = lake_schema_path(builder->arena, builder->schema, term.source->id);
 		field->source_id = term.source->id;
-		identify_field(builder, field, &term, NULL);
+		identify_field(builder, field, &term);
 	}
 }
 
@@ -313,9 +289,6 @@ layout_build_spec(LakeArena *arena, const LakeTable *table, const LakeSchema *sc
 		follow_sources(&builder);
 	if (evolution->drop_partition != NULL)
 		remove_field(&builder, find_field(&builder, evolution->drop_partition));
-	if (evolution->add_partition != NULL)
-		add_field(&builder, parse_one_term(&builder, evolution->add_partition),
-				  evolution->partition_name);
 	json_add_int(json, "spec-id", 0);
 	json_add(json, "fields", partition_spec_to_json(arena, &builder.spec));
 	*last_id = builder.last_id;

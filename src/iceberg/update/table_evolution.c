@@ -112,8 +112,8 @@ check_sources(LakeArena *arena, const LakeSchema *old, const LakeSchema *new,
 		if (lake_schema_find_id(new, id) != NULL || lake_schema_find_id(old, id) == NULL)
 			continue;
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED, part == PART_SPEC ?
-						"Call lake.drop_partition_field() first, on format version 2 or later." :
-						"Call lake.set_sort_order() first.",
+						"Change the option partition_by first, on format version 2 or later." :
+						"Change the option sort_by first.",
 						"cannot drop column \"%s\" because the %s of the lake table uses it",
 						lake_schema_path(arena, old, id),
 						part == PART_SPEC ? "partition spec" : "sort order");
@@ -227,8 +227,8 @@ iceberg_evolve(LakeArena *arena, const LakeTable *table, const TableEvolution *e
 			follow_identifiers(arena, table->schema, evolution->schema);
 		parts[PART_SCHEMA] = lake_schema_to_json(scratch, schema);
 	}
-	if (evolution->partition_by != NULL || evolution->add_partition != NULL ||
-		evolution->drop_partition != NULL || evolution->replaces_fields)
+	if (evolution->partition_by != NULL || evolution->drop_partition != NULL ||
+		evolution->replaces_fields)
 		parts[PART_SPEC] = layout_build_spec(scratch, table, schema, evolution,
 											 &change->last_ids[PART_SPEC]);
 	if (sort_by != NULL)

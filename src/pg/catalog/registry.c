@@ -39,7 +39,6 @@
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
-#include "pg/config/guc.h"
 #include "pg/config/option.h"
 #include "pg/stats/io_stats.h"
 #include "pg/util/runtime_pg.h"
@@ -60,13 +59,8 @@ typedef struct FormatType
 	Catalog    *(*create_catalog) (ObjectStore *store, const LakeTableOptions *table);
 	bool		(*is_version) (const char *location);	/* of such a catalog? */
 	bool		has_timeline;	/* takes the options of check_timeline_options() */
+	bool		infers_schema;	/* takes the option sample_files */
 } FormatType;
-
-static bool
-locate_parquet(LakeArena *arena, ObjectStore *store, const char *location, TableHandle *handle)
-{
-	return dataset_locate(arena, store, location, lake_parquet_sample_files, handle);
-}
 
 static Catalog *
 create_delta_catalog(ObjectStore *store, const LakeTableOptions *table)
@@ -97,7 +91,7 @@ static const FormatType formats[] = {
 	{&iceberg_format, file_catalog_locate},
 	{&delta_format, NULL, create_delta_catalog, delta_catalog_is_version},
 	{&hudi_format, NULL, create_hudi_catalog, hudi_catalog_is_version, true},
-	{&parquet_format, locate_parquet}
+	{&parquet_format, dataset_locate,.infers_schema = true}
 };
 
 const TableFormat *
@@ -158,6 +152,8 @@ registry_validate_table(List *options)
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),
 				errmsg("option \"managed\" is only for tables in a catalog"));
+	if (options_find(options, "sample_files") != NULL)
+		format_require(type->format, type->infers_schema, "option \"sample_files\"");
 	check_timeline_options(type, options);
 }
 
@@ -566,7 +562,7 @@ registry_catalog(const LakeServerOptions *server, const LakeTableOptions *table,
 		if (type->create_catalog != NULL)
 			return type->create_catalog(store, table);
 		return path_catalog_create(lake_current_arena(), store, type->format, type->locate,
-								   table->location);
+								   table->location, table->sample_files);
 	}
 	return find_type(server->catalog)->create(server, store);
 }

@@ -19,15 +19,12 @@ bool		lake_use_mirrors = false;
 int			lake_write_lock = WRITE_LOCK_KEY;
 int			lake_write_memory_kb = 262144;
 int			lake_commit_timeout_ms = 0;
-int			lake_parquet_sample_files = 32;
 int			lake_deletion_delay_s = 3 * SECS_PER_DAY;
 int			lake_metadata_deletion_delay_s = 0;
-int			lake_min_expire_age_s = 3600;
 bool		lake_auto_maintenance = true;
 int			lake_maintenance_lock_timeout_ms = 2000;
 int			lake_maintenance_max_workers = 2;
 int			lake_maintenance_naptime_ms = 15000;
-int			lake_maintenance_throttle = 50;
 int			lake_mirror_interval_ms = 10000;
 char	   *lake_allowed_endpoints = "";
 char	   *lake_default_server = "";
@@ -186,13 +183,6 @@ static const LakeSetting settings[] = {
 		.server_wide = true
 	},
 	{
-		.name = "lakefdw.maintenance_throttle",
-		.summary = "Sets the percentage of its time that the maintenance worker sleeps.",
-		.int_value = &lake_maintenance_throttle,
-		.max = 99,
-		.superuser_only = true
-	},
-	{
 		.name = "lakefdw.max_file_memory",
 		.summary = "Sets the maximum memory that a statement can use for the contents of lake files, in each process.",
 		.detail = "Memory that work_mem, lakefdw.write_memory or another setting limits does not count.",
@@ -212,15 +202,6 @@ static const LakeSetting settings[] = {
 		.superuser_only = true
 	},
 	{
-		.name = "lakefdw.min_expire_age",
-		.summary = "Sets the minimum age at which a table's owner can expire its snapshots.",
-		.detail = "Newer snapshots might be in use by other engines, so expiring them requires the privileges of the foreign server's owner.",
-		.int_value = &lake_min_expire_age_s,
-		.max = INT_MAX,
-		.flags = GUC_UNIT_S,
-		.superuser_only = true
-	},
-	{
 		.name = "lakefdw.mirror_interval",
 		.summary = "Sets the time between refreshes of mirrors by the background worker.",
 		.detail = "Zero turns them off.",
@@ -228,13 +209,6 @@ static const LakeSetting settings[] = {
 		.max = SECS_PER_DAY * 1000,
 		.flags = GUC_UNIT_MS,
 		.superuser_only = true
-	},
-	{
-		.name = "lakefdw.parquet_sample_files",
-		.summary = "Sets the number of files that determine the schema of a Parquet table.",
-		.int_value = &lake_parquet_sample_files,
-		.min = 1,
-		.max = INT_MAX
 	},
 	{
 		.name = "lakefdw.truncate_nanoseconds",

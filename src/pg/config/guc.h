@@ -18,15 +18,12 @@ extern bool lake_use_mirrors;
 extern int	lake_write_lock;	/* a WriteLock */
 extern int	lake_write_memory_kb;
 extern int	lake_commit_timeout_ms; /* 0 disables the timeout */
-extern int	lake_parquet_sample_files;
 extern int	lake_deletion_delay_s;
 extern int	lake_metadata_deletion_delay_s;
-extern int	lake_min_expire_age_s;
 extern bool lake_auto_maintenance;
 extern int	lake_maintenance_lock_timeout_ms;
 extern int	lake_maintenance_max_workers;
 extern int	lake_maintenance_naptime_ms;
-extern int	lake_maintenance_throttle;	/* percentage of the time to sleep */
 extern int	lake_mirror_interval_ms;	/* 0 if no worker refreshes mirrors */
 extern char *lake_allowed_endpoints;
 extern char *lake_default_server;	/* empty if not set */

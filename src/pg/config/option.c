@@ -31,6 +31,8 @@
 #include "table/format.h"
 #include "types/type.h"
 
+#define DEFAULT_SAMPLE_FILES 32
+
 typedef void (*OptionCheck) (const char *name, const char *value);
 
 typedef struct LakeOption
@@ -104,6 +106,15 @@ check_field_id(const char *name, const char *value)
 					   name, value),
 				errhint("A field id is an integer between 0 and %d.",
 						LAKE_MAX_USER_FIELD_ID));
+}
+
+static void
+check_positive(const char *name, const char *value)
+{
+	if (pg_strtoint32(value) <= 0)
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("option \"%s\" must be greater than zero", name));
 }
 
 static void
@@ -254,8 +265,6 @@ static const LakeOption lake_options[] = {
 	{"path_map", ForeignTableRelationId, check_path_map, NULL},
 	{"snapshot", ForeignTableRelationId, check_snapshot_id, NULL},
 	{"as_of", ForeignTableRelationId, check_time, NULL},
-	{"snapshot_id", ForeignTableRelationId, check_snapshot_id, NULL},
-	{"as_of_timestamp", ForeignTableRelationId, check_time, NULL},
 	{"ref", ForeignTableRelationId, check_not_empty, NULL},
 	{"table_uuid", ForeignTableRelationId, NULL, NULL},
 	{"schema_changes", ForeignTableRelationId, NULL, "lake|local"},
@@ -268,10 +277,11 @@ static const LakeOption lake_options[] = {
 	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},
 	{"primary_key_name", ForeignTableRelationId, check_not_empty, NULL},
 	{"enforce_key", ForeignTableRelationId, NULL, "true|false"},
-	{"partition_by", ForeignTableRelationId, check_not_empty, NULL},
-	{"sort_by", ForeignTableRelationId, check_not_empty, NULL},
+	{"partition_by", ForeignTableRelationId, NULL, NULL},
+	{"sort_by", ForeignTableRelationId, NULL, NULL},
 	{"location", ForeignTableRelationId, check_not_empty, NULL},
 	{"format", ForeignTableRelationId, check_not_empty, NULL},
+	{"sample_files", ForeignTableRelationId, check_positive, NULL},
 	{"read_optimized", ForeignTableRelationId, NULL, "true|false"},
 	{"lock_provider", ForeignTableRelationId, NULL, "filesystem|storage|none"},
 	{"lock_path", ForeignTableRelationId, check_not_empty, NULL},
@@ -572,6 +582,8 @@ options_parse_identity(List *list, LakeTableOptions *options)
 		options->name_space = options->table = "";
 	options->read_optimized = options_find(list, "read_optimized") != NULL &&
 		strcmp(options_find(list, "read_optimized"), "true") == 0;
+	options->sample_files = options_find(list, "sample_files") == NULL ? DEFAULT_SAMPLE_FILES :
+		pg_strtoint32(options_find(list, "sample_files"));
 	options->lock_provider = options_find(list, "lock_provider");
 	options->lock_path = options_find(list, "lock_path");
 	options->timeline_time_zone = options_find(list, "timeline_time_zone");

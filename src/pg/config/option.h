@@ -41,12 +41,13 @@ typedef struct LakeTableOptions
 	const char *metadata_location;
 	const char *format;			/* set if the table is addressed by path */
 	const char *location;		/* that path */
+	int			sample_files;	/* files from which a schema is inferred */
 	bool		read_optimized; /* ignore changes that are not compacted? */
 	const char *lock_provider;	/* for formats whose writers share a lock */
 	const char *lock_path;
 	const char *timeline_time_zone;
 	const char *path_map;
-	LakeSelector selector;		/* from snapshot_id, as_of_timestamp or ref */
+	LakeSelector selector;		/* from snapshot, as_of or ref */
 	const char *table_uuid;		/* table that the field IDs refer to */
 	const char *primary_key;	/* see primary_key_parse() */
 	bool		enforces_key;
@@ -91,7 +92,7 @@ extern void options_get_server(Oid server_oid, LakeServerOptions *options);
 extern void options_get_table(Oid relid, LakeTableOptions *options);
 
 /*
- * Builds a selector from the option snapshot_id, as_of_timestamp or ref.
+ * Builds a selector from the option snapshot, as_of or ref.
  * Raises an error if more than one is set or if the value is invalid.
  */
 extern void options_get_selector(List *options, LakeSelector *selector);

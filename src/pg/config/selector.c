@@ -95,9 +95,7 @@ selector_find_option(List *options, const char **value)
 		LakeSelectorKind kind;
 	}			known[] = {
 		{"snapshot", LAKE_SELECT_SNAPSHOT},
-		{"snapshot_id", LAKE_SELECT_SNAPSHOT},
 		{"as_of", LAKE_SELECT_TIME},
-		{"as_of_timestamp", LAKE_SELECT_TIME},
 		{"ref", LAKE_SELECT_REF},
 	};
 	int			found = -1;

@@ -17,7 +17,6 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/registry.h"
-#include "pg/config/guc.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
@@ -376,7 +375,7 @@ owner_rules(const LakeRelation *relation)
 	};
 
 	if (!has_privs_of_role(class_row(relation->relid).relowner, relation->server->owner))
-		keep_since(&rules, rules.now_ms - lake_min_expire_age_s * INT64CONST(1000));
+		keep_since(&rules, rules.now_ms - MIN_EXPIRE_AGE_MS);
 	return rules;
 }
 

@@ -18,6 +18,7 @@
 #include "access/xact.h"
 #include "common/hashfn.h"
 #include "miscadmin.h"
+#include "postmaster/autovacuum.h"
 #include "storage/lmgr.h"
 #include "utils/backend_status.h"
 #include "utils/rel.h"
@@ -190,7 +191,7 @@ run_step(MaintenanceRun *run, MaintenanceEntry *entry, void (*step) (void *run))
 	const ErrorData *error;
 
 	run->processed = 0;
-	progress_throttle(entry->is_automatic ? lake_maintenance_throttle : 0);
+	progress_throttle(entry->is_automatic && autovacuum_vac_cost_delay != 0);
 	error = maintenance_step(run->target->owner, run->mode == MAINTAIN_NAMED ? 0 : patience,
 							 step, run);
 	if (error == NULL)

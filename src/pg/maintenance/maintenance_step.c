@@ -185,7 +185,7 @@ maintenance_step(Oid role, int patience, void (*function) (void *arg), void *arg
 	set_limits(patience);
 	error = lake_try_all(call_function, &step);
 	is_interruptible = false;
-	progress_throttle(0);
+	progress_throttle(false);
 	if (error != NULL && is_interrupted)
 	{
 		QueryCancelPending = false;

@@ -30,7 +30,7 @@ static Oid	current_relid;
 #define MIN_WORK_MS		20
 #define MAX_SLEEP_MS	5000
 
-static int	sleep_percent = 0;
+static bool is_throttled = false;
 static TimestampTz awake_since;
 
 /*
@@ -101,13 +101,13 @@ progress_total(ProgressUnit unit, int64 total)
 }
 
 void
-progress_throttle(int percent)
+progress_throttle(bool on)
 {
-	sleep_percent = percent;
+	is_throttled = on;
 	awake_since = GetCurrentTimestamp();
 }
 
-/* Sleeps in proportion to the time since the last sleep. */
+/* Sleeps for as long as the work since the last sleep has taken. */
 static void
 throttle(void)
 {
@@ -118,7 +118,7 @@ throttle(void)
 	ResetLatch(MyLatch);
 	CHECK_FOR_INTERRUPTS();
 	(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-					 Min(worked * sleep_percent / (100 - sleep_percent), MAX_SLEEP_MS),
+					 Min(worked, MAX_SLEEP_MS),
 					 WAIT_EVENT_VACUUM_DELAY);
 	awake_since = GetCurrentTimestamp();
 }
@@ -128,7 +128,7 @@ progress_advance(ProgressUnit unit, int64 amount)
 {
 	current.done[unit] += amount;
 	publish();
-	if (sleep_percent > 0)
+	if (is_throttled)
 		throttle();
 	CHECK_FOR_INTERRUPTS();
 }

@@ -48,8 +48,8 @@ extern void progress_total(ProgressUnit unit, int64 total);
  */
 extern void progress_advance(ProgressUnit unit, int64 amount);
 
-/* Makes progress_advance() sleep for this percentage of the time, below 100. */
-extern void progress_throttle(int percent);
+/* Makes progress_advance() sleep for half of the time. */
+extern void progress_throttle(bool on);
 
 /* Ends the report. */
 extern void progress_end(void);

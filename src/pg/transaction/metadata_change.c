@@ -115,7 +115,7 @@ definition_change_add(const LakeRelation *relation, const TableEvolution *evolut
 	if (evolution->schema != NULL)
 		warn_of_partition_source(head, evolution->schema);
 	head = pending_end_log(table, relation, options, NULL)->relation->table;
-	if (evolution->partition_by != NULL || evolution->add_partition != NULL)
+	if (evolution->partition_by != NULL)
 		layout_check_partitioning(relation->relid, head);
 	if (evolution->sort_by != NULL)
 		layout_check_sort_order(relation->relid, head);

@@ -43,7 +43,7 @@ step s2_fill	{ ALTER TABLE other ADD c int DEFAULT 7; }
 step s2_retype	{ ALTER TABLE other ALTER val TYPE text USING val + 1; }
 step s2_own	{ ALTER TABLE t ALTER val TYPE text USING val + 1; }
 step s2_snapshot	{ SELECT FROM lake.set_properties('other', jsonb_build_object('write.update.isolation-level', 'snapshot')); }
-step s2_spec	{ SELECT lake.add_partition_field('other', 'grp'); }
+step s2_spec	{ ALTER TABLE other OPTIONS (partition_by 'grp'); }
 step s2_read	{ TABLE t ORDER BY 1; }
 step s2_update	{ UPDATE t SET val = val || '!' RETURNING *; }
 step s2_block	{ DO $$ BEGIN LOCK t; PERFORM FROM t FOR UPDATE; DELETE FROM t WHERE id = 1; END $$; }

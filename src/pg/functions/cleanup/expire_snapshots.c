@@ -20,7 +20,6 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
-#include "pg/config/guc.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
@@ -130,13 +129,13 @@ check_table(const LakeRelation *relation)
 /*
  * Other engines and standbys without hot_standby_feedback can read snapshots
  * without our knowledge.  Only the foreign server's owner can therefore
- * expire snapshots newer than lakefdw.min_expire_age.
+ * expire recent snapshots.
  */
 static void
 check_age(const LakeRelation *relation, const ExpiryRules *rules,
 		  const Expiry *expiry)
 {
-	int64		limit = rules->now_ms - lake_min_expire_age_s * INT64CONST(1000);
+	int64		limit = rules->now_ms - MIN_EXPIRE_AGE_MS;
 
 	if ((rules->older_than_ms == EXPIRY_BY_PROPERTY ||
 		 rules->older_than_ms <= limit) &&
@@ -146,7 +145,7 @@ check_age(const LakeRelation *relation, const ExpiryRules *rules,
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than lakefdw.min_expire_age",
+			errmsg("permission denied to expire snapshots of lake table \"%s\" that are younger than one hour",
 				   change_table_name(relation)),
 			errdetail("Only the owner of the foreign server can expire recent snapshots, because other engines might be reading them."));
 }

@@ -7,6 +7,9 @@
 #include "pg/relation/relation.h"
 #include "table/cleanup.h"
 
+/* Only the owner of the foreign server can expire younger snapshots. */
+#define MIN_EXPIRE_AGE_MS INT64CONST(3600000)
+
 /*
  * Expires snapshots of a table that is open at the head of main, and returns
  * their number.  Makes the checks of the SQL function, except that of the foreign

@@ -111,7 +111,7 @@ begin_tiering(const Mirror *mirror, const char *column)
 	LakeRelation *relation = history_open(mirror->target, InvalidOid);
 	const LakeTable *table = relation->table;
 	TableEvolution evolution = {
-		.add_partition = name_to_lake(psprintf("month(%s)", quote_identifier(column)))
+		.partition_by = name_to_lake(psprintf("month(%s)", quote_identifier(column)))
 	};
 
 	if (table->format->write_options(lake_current_arena(), table)->spec->field_count == 0)
