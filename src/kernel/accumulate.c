@@ -123,9 +123,9 @@ DEFINE_SHORT(accumulate_double_sum, is_first ? keep(&r, value) : add_doubles(old
 
 DEFINE_SHORT(accumulate_float_sum, is_first ? keep(&r, value) : add_doubles(old, value, true, &r))
 
-DEFINE_SHORT(accumulate_integer_min, keep(&r, is_first | (value < old) ? value : old))
+DEFINE_SHORT(accumulate_integer_min, keep(&r, (is_first | (value < old)) ? value : old))
 
-DEFINE_SHORT(accumulate_integer_max, keep(&r, is_first | (value > old) ? value : old))
+DEFINE_SHORT(accumulate_integer_max, keep(&r, (is_first | (value > old)) ? value : old))
 
 DEFINE_SHORT(accumulate_decimal_min, choose_decimal(is_first ? value : old, value, false, &r))
 

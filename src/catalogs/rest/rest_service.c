@@ -20,7 +20,7 @@
 	{"write.metadata.delete-after-commit.enabled", NULL}, \
 	{"write.metadata.previous-versions-max", NULL}
 
-static const KeyValue managed_tables[] = {SELF_MAINTAINED, {NULL}};
+static const KeyValue managed_tables[] = {SELF_MAINTAINED, {0}};
 
 /* Databricks cannot read position delete files, and chooses the codec itself. */
 static const KeyValue unity_tables[] = {
@@ -29,7 +29,7 @@ static const KeyValue unity_tables[] = {
 	{"write.update.mode", NULL},
 	{"write.merge.mode", NULL},
 	{"write.parquet.compression-codec", NULL},
-	{NULL}
+	{0}
 };
 
 const RestService rest_services[] = {
