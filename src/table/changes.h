@@ -233,11 +233,17 @@ typedef struct ColumnWriteOptions
 /* The constraints that a lake table itself declares.  A format embeds this in its own state. */
 typedef struct RowCheck
 {
-	/* Throws CHECK if a row violates one.  columns follow WriteOptions.schema. */
+	/*
+	 * Throws CHECK if a row violates one.  columns follow
+	 * WriteOptions.schema.
+	 */
 	void		(*check) (const struct RowCheck *check, const LakeVector *const *columns,
 						  uint32_t row);
 
-	/* If one cannot be evaluated, the message with which check throws UNSUPPORTED */
+	/*
+	 * If one cannot be evaluated, the message with which check throws
+	 * UNSUPPORTED
+	 */
 	const char *unsupported;
 } RowCheck;
 
@@ -251,7 +257,8 @@ struct WriteOptions
 	 * data file's earlier deletes; a DELETE_VECTOR replaces them.
 	 */
 	DeleteKind	delete_kind;
-	bool		deletes_need_count; /* must a file without a row count be rewritten? */
+	bool		deletes_need_count; /* must a file without a row count be
+									 * rewritten? */
 	bool		row_lineage;	/* must rewritten rows keep their row ids? */
 	const LakeSchema *schema;	/* current schema */
 
@@ -261,7 +268,8 @@ struct WriteOptions
 	 * then use these ids.
 	 */
 	const LakeSchema *file_schema;
-	const NameMapping *name_mapping;	/* reads such files; for feed_directory */
+	const NameMapping *name_mapping;	/* reads such files; for
+										 * feed_directory */
 	const LakePartitionSpec *spec;	/* default partition spec */
 	/* default sort order; NULL if there is none or it cannot be evaluated */
 	const LakeSortOrder *sort_order;
@@ -281,7 +289,8 @@ struct WriteOptions
 	 * Puffin.  Returns the location for a new file of them, in arena.
 	 */
 	const char *(*locate_vectors) (LakeArena *arena, const WriteOptions *options);
-	const char *feed_directory; /* for change data files; NULL if there are none */
+	const char *feed_directory; /* for change data files; NULL if there are
+								 * none */
 	const RowCheck *row_check;	/* for new rows, or NULL */
 	bool		object_layout;	/* write.object-storage.enabled */
 	bool		object_partitions;	/* include partitions in such paths? */

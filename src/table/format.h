@@ -413,8 +413,8 @@ struct LakeTable
 	int			format_version;
 
 	/*
-	 * A hash of the constraints and other settings that pending rows must have
-	 * been written under, besides the format version and schema; or 0.
+	 * A hash of the constraints and other settings that pending rows must
+	 * have been written under, besides the format version and schema; or 0.
 	 */
 	uint64_t	write_rules;
 	const LakeSchema *schema;	/* current schema */

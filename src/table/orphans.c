@@ -305,7 +305,10 @@ mark_location(void *arg, TableFileKind kind, const char *location, int64_t size)
 
 	(void) size;
 
-	/* A hidden directory was not listed, and resolving its files would take a request each. */
+	/*
+	 * A hidden directory was not listed, and resolving its files would take a
+	 * request each.
+	 */
 	if (kind == TABLE_FILE_METADATA && log[0] == '_' &&
 		strcmp(search->location, search->table->location) == 0)
 		return;

@@ -266,7 +266,7 @@ report_action(ActionVisitor *visitor, LakeArena *scratch, const DeltaAction *act
 static void
 begin_report(FileReporter *reporter, LakeArena *arena, ObjectStore *store, const LakeTable *table)
 {
-	*reporter = (FileReporter) {.base.visit = report_action, .store = store};
+	*reporter = (FileReporter) {.base = {.visit = report_action}, .store = store};
 	reporter->table = delta_table(table);
 	reporter->listing = log_list_all(arena, store, table->location);
 	bytes_pool_init(&reporter->pool, arena);

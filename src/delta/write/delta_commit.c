@@ -320,9 +320,9 @@ change_files(DeltaCommit *commit, DeltaUpdates *updates, const DeltaTable *head)
 
 	/*
 	 * Readers ignore the other file actions of a commit that has change data
-	 * files.  Those of one step are incomplete if another step changes rows too,
-	 * and those of several would show rows that were never committed.  Readers
-	 * then have to compare the added and removed files.
+	 * files.  Those of one step are incomplete if another step changes rows
+	 * too, and those of several would show rows that were never committed.
+	 * Readers then have to compare the added and removed files.
 	 */
 	if (changes->rewrite == NULL)
 		updates->feed = updates->changes_data ? (LakeBytes) {0} :

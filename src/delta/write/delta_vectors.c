@@ -140,7 +140,10 @@ delta_add_vectors(DeltaUpdates *updates, ObjectStore *store, const DeltaTable *h
 		writer.missing++;
 	}
 
-	/* What this transaction has added comes first, because it supersedes the log. */
+	/*
+	 * What this transaction has added comes first, because it supersedes the
+	 * log.
+	 */
 	for (size_t i = 0, count = updates->actions.count; writer.missing > 0 && i < count; i++)
 	{
 		DeltaAction action = *updates->actions.items[i];

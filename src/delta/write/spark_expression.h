@@ -38,7 +38,8 @@ typedef struct SparkExpr
 	int			column;			/* SPARK_COLUMN: its index in the schema */
 	unsigned	outcomes;		/* SPARK_COMPARE */
 	const LikePattern *pattern; /* SPARK_LIKE */
-	LakeValue	value;			/* SPARK_LITERAL; integers are held as decimals */
+	LakeValue	value;			/* SPARK_LITERAL; integers are held as
+								 * decimals */
 } SparkExpr;
 
 /* Is it an integer or a decimal? */

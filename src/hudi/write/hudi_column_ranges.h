@@ -38,7 +38,7 @@ typedef struct IndexedColumns
 {
 	bool		has_new_schema; /* does Hudi 1.1 or later write the index? */
 	bool		has_value_types;	/* is it version 2 of the index? */
-				LAKE_ARRAY(IndexedColumn) list;
+	LAKE_ARRAY(IndexedColumn) list;
 } IndexedColumns;
 
 /* The statistics of a column in a file or partition. */

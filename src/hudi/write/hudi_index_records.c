@@ -135,7 +135,8 @@ static void
 begin_record(RecordBuilder *builder, int type)
 {
 	builder->value.len = 0;
-	buffer_append(&builder->value, "\0\0\0\0", 5);	/* the meta fields are NULL */
+	buffer_append(&builder->value, "\0\0\0\0", 5);	/* the meta fields are
+													 * NULL */
 	avro_put_text(&builder->value, ""); /* readers take it from the HFile */
 	avro_put_long(&builder->value, type);
 }
@@ -145,7 +146,8 @@ end_record(RecordBuilder *builder, HudiIndex index, const char *key)
 {
 	LakeBytes	value;
 
-	buffer_append(&builder->value, "\0", 2);	/* no record or secondary index */
+	buffer_append(&builder->value, "\0", 2);	/* no record or secondary
+												 * index */
 	value.len = builder->value.len;
 	value.data = memcpy(lake_alloc(builder->arena, value.len), builder->value.data, value.len);
 	lake_array_append(&builder->records[index], (HudiCell) {key, value});
@@ -236,7 +238,8 @@ add_list(RecordBuilder *builder, int type, const char *key, const LakeBuffer *en
 	avro_put_long(&builder->value, 1);
 	buffer_append(&builder->value, entries->data, entries->len);
 	avro_put_long(&builder->value, 0);
-	buffer_append(&builder->value, "\0", 2);	/* no Bloom filter or statistics */
+	buffer_append(&builder->value, "\0", 2);	/* no Bloom filter or
+												 * statistics */
 	end_record(builder, HUDI_INDEX_FILES, key);
 }
 
@@ -246,7 +249,7 @@ add_list(RecordBuilder *builder, int type, const char *key, const LakeBuffer *en
 typedef struct WrittenPartition
 {
 	const char *name;			/* "." for the table's own directory */
-				LAKE_ARRAY(const HudiWrittenFile *) files;
+	LAKE_ARRAY(const HudiWrittenFile *) files;
 	HudiSlice	newest;			/* has its newest earlier base file, if any */
 } WrittenPartition;
 
@@ -267,7 +270,10 @@ add_file_statistics(RecordBuilder *builder, const char *partition_hash,
 		const IndexedColumn *column = &builder->columns.list.items[i];
 		ColumnRange range;
 
-		/* A file without any records is never skipped, but its partition can be. */
+		/*
+		 * A file without any records is never skipped, but its partition can
+		 * be.
+		 */
 		if (!hudi_range_of_file(arena, file, column, &range))
 		{
 			if (builder->is_enabled[HUDI_INDEX_PARTITION_STATS])

@@ -17,7 +17,8 @@ typedef enum HudiIndex
 	HUDI_INDEX_COUNT
 } HudiIndex;
 
-typedef LAKE_ARRAY(HudiCell) HudiCells;
+typedef LAKE_ARRAY(HudiCell)
+HudiCells;
 
 /*
  * Fills records[index], in arena and in no particular order, for each index that is enabled.
@@ -26,7 +27,7 @@ typedef LAKE_ARRAY(HudiCell) HudiCells;
  * Throws UNSUPPORTED for an unknown version of an index.
  */
 extern const char *hudi_index_records(LakeArena *arena, ObjectStore *store, const HudiTable *head,
-							   const HudiUpdates *updates, const bool *is_enabled,
-							   HudiCells *records);
+									  const HudiUpdates *updates, const bool *is_enabled,
+									  HudiCells *records);
 
 #endif							/* LAKE_HUDI_INDEX_RECORDS_H */

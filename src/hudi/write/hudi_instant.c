@@ -65,7 +65,8 @@ struct HudiInstant
 	BytesMap	partitions;		/* those known to have a metadata file */
 	bool		is_behind;		/* could the clock yield its id again? */
 	bool		is_requested;	/* may it be on the timeline? */
-	bool		needs_rollback; /* has it left something that we cannot remove? */
+	bool		needs_rollback; /* has it left something that we cannot
+								 * remove? */
 	bool		may_be_complete;
 	bool		is_ended;
 };
@@ -370,14 +371,20 @@ claim_id(HudiInstant *instant, LakeArena *scratch, long long id)
 	instant->marker_directory = lake_printf(arena, "%s/.hoodie/.temp/%lld", instant->location, id);
 	instant->heartbeat_ms = http_now_ms();
 
-	/* Hudi ignores the contents, which tell a repeated request from another writer's. */
+	/*
+	 * Hudi ignores the contents, which tell a repeated request from another
+	 * writer's.
+	 */
 	random_uuid(token);
 	if (!create_file(instant, scratch, heartbeat, token))
 		return false;
 	instant->heartbeat = heartbeat;
 	instant->is_requested = true;
 
-	/* Without a lock, another session can have ended this instant since our listing. */
+	/*
+	 * Without a lock, another session can have ended this instant since our
+	 * listing.
+	 */
 	if (create_file(instant, scratch, location_join(scratch, instant->timeline, instant->requested), "") ||
 		lake_file_find(instant->store, scratch,
 					   location_join(scratch, instant->timeline, instant->inflight)) == NULL)
@@ -460,7 +467,10 @@ mark_file(HudiInstant *instant, HudiWrittenFile file, const char *partition, con
 		.marker = lake_printf(arena, "%s/%s.marker.%s", instant->marker_directory, path, type),
 		.location = location_join(arena, instant->location, path),
 
-		/* Before version 8, scans and compactions open the logs of pending writes. */
+		/*
+		 * Before version 8, scans and compactions open the logs of pending
+		 * writes.
+		 */
 		.is_shared = file.is_log && !instant->has_completion_times
 	};
 

@@ -332,7 +332,7 @@ HudiLayout *
 hudi_layout_create(LakeArena *arena, const HudiTable *table)
 {
 	HudiLayout *layout = lake_alloc(arena, sizeof *layout);
-	ColumnBuilder builder = {.arena = arena, .leaves.arena = arena, .rules.arena = arena};
+	ColumnBuilder builder = {.arena = arena,.leaves.arena = arena,.rules.arena = arena};
 
 	check_features(arena, table);
 	layout->table = table;

@@ -36,7 +36,7 @@ hudi_lock_init(HudiLock *lock, LakeArena *arena, ObjectStore *store, const char 
 		options->lock_path != NULL ? options->lock_path : ".hoodie";
 
 	*lock = (HudiLock) {store, options->lock_provider,
-	.lease_ms = is_storage ? STORAGE_LEASE_MS : FILESYSTEM_LEASE_MS};
+						.lease_ms = is_storage ? STORAGE_LEASE_MS : FILESYSTEM_LEASE_MS};
 	if (lock->provider == HUDI_LOCK_UNKNOWN)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "Hudi table \"%s\" has no lock provider",
 				   table_location);

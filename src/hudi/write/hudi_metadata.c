@@ -34,19 +34,21 @@ typedef struct IndexGroup
 	HudiCells	records;
 } IndexGroup;
 
-typedef LAKE_ARRAY(IndexGroup) IndexGroups;
+typedef LAKE_ARRAY(IndexGroup)
+IndexGroups;
 
 /* A delta commit to the metadata table. */
 typedef struct IndexCommit
 {
 	LakeArena  *arena;
 	ObjectStore *store;
-	const HudiConfig *config;	/* of the data table, which has the same version */
+	const HudiConfig *config;	/* of the data table, which has the same
+								 * version */
 	const char *root;
 	const char *schema;			/* of the records */
 	int64_t		instant;
-				LAKE_ARRAY(HudiWrittenFile) files;
-				LAKE_ARRAY(LakeBytes) contents;
+	LAKE_ARRAY(HudiWrittenFile) files;
+	LAKE_ARRAY(LakeBytes) contents;
 } IndexCommit;
 
 /* ---- settings ---- */
@@ -89,7 +91,8 @@ hudi_metadata_check(const HudiTable *table)
 	find_indexes(table->config, is_enabled);
 }
 
-typedef LAKE_ARRAY(ColumnWriteOptions) ColumnOptionsArray;
+typedef LAKE_ARRAY(ColumnWriteOptions)
+ColumnOptionsArray;
 
 static void
 request_members(ColumnOptionsArray *columns, const LakeField *fields, int count)

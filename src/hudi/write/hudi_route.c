@@ -48,7 +48,8 @@ typedef struct Partition
 	bool		has_inserts;	/* might it get a new key? */
 } Partition;
 
-typedef LAKE_ARRAY(Entry) Entries;
+typedef LAKE_ARRAY(Entry)
+Entries;
 
 typedef struct Router
 {
@@ -580,8 +581,8 @@ hudi_routes_sort(HudiRoutes *routes, const ChangeSet *changes)
 		.field_count = schema->field_count,
 		.columns = lake_alloc_array(arena, (size_t) schema->field_count, sizeof(LakeVector *)),
 		.sorter = record_sorter_create(arena, routes->memory / 4),
-		.key.arena = arena, .payload.arena = arena, .current.arena = arena, .ordering.arena = arena,
-		.old_rows.arena = arena, .tombstones.arena = arena
+		.key.arena = arena,.payload.arena = arena,.current.arena = arena,.ordering.arena = arena,
+		.old_rows.arena = arena,.tombstones.arena = arena
 	};
 
 	bytes_map_init(&router.partitions, arena);

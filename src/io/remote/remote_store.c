@@ -256,7 +256,10 @@ send_replacement(LakeArena *arena, void *arg)
 	if (head.etag == NULL)
 		lake_throw(LAKE_ERROR_UNSUPPORTED, "object \"%s\" has no ETag", put->path);
 
-	/* Ceph refuses a put whose If-Match has quotes, and S3 does not need them. */
+	/*
+	 * Ceph refuses a put whose If-Match has quotes, and S3 does not need
+	 * them.
+	 */
 	head.etag += head.etag[0] == '"';
 	put->if_match = lake_strndup(arena, head.etag, strcspn(head.etag, "\""));
 	send_put(arena, put);

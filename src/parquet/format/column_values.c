@@ -150,8 +150,8 @@ spread_avx2(uint8_t *bytes, size_t width, const uint8_t *nulls, uint32_t *count,
 		/* One byte for each 32-bit lane, which is 1 if the lane has a value */
 		__m128i		flags = _mm_loadl_epi64((const __m128i *) (nulls + to - 8));
 		uint64_t	present = every ^ (uint64_t)
-			(width == 4 ? _mm_cvtsi128_si64(flags) :
-			 _mm_extract_epi64(_mm_unpacklo_epi8(flags, flags), 1));
+		(width == 4 ? _mm_cvtsi128_si64(flags) :
+		 _mm_extract_epi64(_mm_unpacklo_epi8(flags, flags), 1));
 
 		/* The product has the running totals of the bytes. */
 		uint64_t	totals = present * every;

@@ -58,7 +58,8 @@ typedef struct FormatType
 	/* Replaces locate if such tables can also be written. */
 	Catalog    *(*create_catalog) (ObjectStore *store, const LakeTableOptions *table);
 	bool		(*is_version) (const char *location);	/* of such a catalog? */
-	bool		has_timeline;	/* takes the options of check_timeline_options() */
+	bool		has_timeline;	/* takes the options of
+								 * check_timeline_options() */
 	bool		infers_schema;	/* takes the option sample_files */
 } FormatType;
 
@@ -91,7 +92,7 @@ static const FormatType formats[] = {
 	{&iceberg_format, file_catalog_locate},
 	{&delta_format, NULL, create_delta_catalog, delta_catalog_is_version},
 	{&hudi_format, NULL, create_hudi_catalog, hudi_catalog_is_version, true},
-	{&parquet_format, dataset_locate,.infers_schema = true}
+	{&parquet_format, dataset_locate, .infers_schema = true}
 };
 
 const TableFormat *

@@ -148,7 +148,7 @@ add_row(QueueRun *run, const QueuedFile *file)
 	QueueRow   *first = find_name(run, path);
 
 	*row = (QueueRow) {file->tuple->t_self, group, path, has_metadata_name(name) || file->is_in_log,
-	file->is_in_log};
+					   file->is_in_log};
 
 	/* A file catalog or a log reuses file names, when a table is recreated. */
 	row->written_until = row->is_in_log || (row->is_metadata && name[0] == 'v') ?

@@ -318,7 +318,10 @@ cleanup_table_make(const LakeServerOptions *server, const LakeTableOptions *opti
 	table->uuid = version->uuid;
 	table->metadata_directory = table_directories(lake_current_arena(), version)->metadata;
 
-	/* The option itself is the record, since only a privileged role can set it. */
+	/*
+	 * The option itself is the record, since only a privileged role can set
+	 * it.
+	 */
 	if (catalog_has(catalog, CATALOG_IS_TABLE_LOG))
 	{
 		cleanup_table_add(table, version->location);

@@ -54,7 +54,10 @@ record_options(void *arg)
 	access_check_store(server, store);
 	mapping->catalog = registry_catalog(server, options, store);
 
-	/* Taken for a pattern, a table named "a*" would stop the cleanup of its whole schema. */
+	/*
+	 * Taken for a pattern, a table named "a*" would stop the cleanup of its
+	 * whole schema.
+	 */
 	if (catalog_has(mapping->catalog, CATALOG_IS_TABLE_LOG))
 		path = location_normalize(lake_current_arena(), options->location);
 	else if (options_path(options) != NULL &&

@@ -131,7 +131,10 @@ options_zone_offset(const char *name)
 	pg_tz	   *zone = pg_tzset(name);
 	pg_time_t	now = timestamptz_to_time_t(GetCurrentTimestamp());
 
-	/* In a POSIX specification, such as "GMT+8", the sign is the opposite of Java's. */
+	/*
+	 * In a POSIX specification, such as "GMT+8", the sign is the opposite of
+	 * Java's.
+	 */
 	if (zone == NULL || (strchr(name, '/') == NULL && strpbrk(name, "0123456789") != NULL))
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),

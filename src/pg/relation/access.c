@@ -127,7 +127,10 @@ void
 access_check_location(const LakeServerOptions *server, const LakeTableOptions *table,
 					  Oid owner)
 {
-	/* The owner of a managed table cannot choose its location; see alter_server.c. */
+	/*
+	 * The owner of a managed table cannot choose its location; see
+	 * alter_server.c.
+	 */
 	if (table->is_managed && table->table_uuid != NULL)
 		return;
 	if (table->location != NULL && !has_privs_of_role(owner, server->owner))

@@ -137,7 +137,7 @@ open_entry(Followed *followed, int capability)
 	Catalog    *catalog = options->location == NULL ?
 		registry_open_server(followed->server->serverid, NULL) :
 		registry_catalog(&followed->server_options, options,
-						 lake_store_create(&followed->server_options, NULL));
+					 lake_store_create(&followed->server_options, NULL));
 	CleanupTable *known;
 
 	followed->catalog = catalog;
@@ -162,7 +162,10 @@ open_entry(Followed *followed, int capability)
 	if (!directories_are_claimed(known))
 		return "This database has not recorded its directory.";
 
-	/* Another mapping keeps such a table alive, so its uncommitted changes must survive. */
+	/*
+	 * Another mapping keeps such a table alive, so its uncommitted changes
+	 * must survive.
+	 */
 	known->version = NULL;
 	return options->location == NULL ? NULL : other_tables_find(known, OVERLAP_READERS);
 }
@@ -208,8 +211,8 @@ report_recovery(const Followed *followed)
 			 options->enforces_key ? "" : ", enforce_key 'false'");
 	const char *registration = options->location != NULL ? "" :
 		psprintf("SELECT lake.register_table(%s, %s, %s); ",
-				 quote_literal_cstr(followed->server->servername), quote_literal_cstr(name),
-				 quote_literal_cstr(name_from_lake(followed->handle.location)));
+			 quote_literal_cstr(followed->server->servername), quote_literal_cstr(name),
+			 quote_literal_cstr(name_from_lake(followed->handle.location)));
 
 	ereport(NOTICE,
 			errmsg("lake table \"%s\" can be recovered until lakefdw.deletion_delay has passed", name),

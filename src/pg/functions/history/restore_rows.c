@@ -114,7 +114,10 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 	key = primary_key_of(current);
 	revert_to_snapshot(table, relation_resolve(table->relation, &target).snapshot);
 
-	/* The old rows are as unique as they were, unless a concurrent commit adds their keys. */
+	/*
+	 * The old rows are as unique as they were, unless a concurrent commit
+	 * adds their keys.
+	 */
 	if (key != NULL)
 		pending_keys_note(table, key, table->relation, NULL, true);
 }
