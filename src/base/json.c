@@ -71,6 +71,16 @@ throw_no_memory(const char *what)
 	lake_throw(LAKE_ERROR_NO_MEMORY, "out of memory while parsing %s", what);
 }
 
+static bool
+can_allocate(size_t size)
+{
+	void	   *volatile probe = malloc(size);
+	bool		succeeded = probe != NULL;
+
+	free(probe);
+	return succeeded;
+}
+
 /*
  * Charges size bytes to arena, and verifies that malloc can provide them.  When
  * malloc fails, json-c before 0.17 reports a syntax error, truncates a string
@@ -79,13 +89,9 @@ throw_no_memory(const char *what)
 static void
 reserve_memory(LakeArena *arena, size_t size, const char *what)
 {
-	void	   *volatile probe;
-
 	lake_arena_charge(arena, size);
-	probe = malloc(size);
-	if (probe == NULL)
+	if (!can_allocate(size))
 		throw_no_memory(what);
-	free(probe);
 }
 
 /*
@@ -134,7 +140,12 @@ tokenize(json_tokener *tokener, LakeBytes text, const char *what)
 		errno = 0;
 		result = json_tokener_parse_ex(tokener, (const char *) text.data + end,
 									   (int) chunk_size(text, end));
-		if (errno == ENOMEM)
+
+		/*
+		 * malloc also sets errno when it succeeds with mmap after brk has
+		 * failed.
+		 */
+		if (errno == ENOMEM && !can_allocate(estimate_memory(text)))
 		{
 			json_object_put(result);
 			throw_no_memory(what);

@@ -16,6 +16,8 @@ if [ ! -f "$sysroot/.complete" ]; then
 	# Absolute links would lead to the host's libraries.
 	as_root find "$sysroot" -type l -lname '/*' \
 		-exec sh -c 'ln -sfn "$1$(readlink "$2")" "$2"' - "$sysroot" {} \;
+	# QEMU would prefer these files to the real devices.
+	as_root rm -rf "$sysroot/dev"
 	[ -e "$sysroot/lib" ] || as_root ln -s usr/lib "$sysroot/lib"
 	as_root touch "$sysroot/.complete"
 fi
