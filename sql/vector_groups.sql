@@ -27,6 +27,9 @@ SELECT verify(format('SELECT %s FROM @_one GROUP BY k', format(:'regression', 'q
 SELECT verify(format('SELECT %s FROM @_odd GROUP BY k', format(:'regression', 'f, other')));
 SELECT verify(format('SELECT k, avg(%1$s), sum(%1$s), min(%1$s), max(%1$s), var_samp(%1$s), stddev_pop(%1$s) FROM @_odd GROUP BY k', value))
 FROM unnest('{f, f::float4, f::numeric}'::text[]) value;
+-- The squares of these values are too small or too large for a numeric.
+SELECT verify('SELECT trim_scale(variance(sign(id - 3.0) * (ARRAY[4e-500 - 1e-16383, 3e-500])[2 - id % 2]) * 1e1000),
+                      variance(9e131071 + id) FROM @_one WHERE id BETWEEN 1 AND 5');
 SELECT verify('SELECT k, bool_and(b), bool_or(b), every(k > 2), min(s), max(s), max(s) FILTER (WHERE b) FROM @ GROUP BY k');
 SELECT verify(format('SELECT %s FROM @', value))
 FROM unnest(ARRAY['avg(q * 1e200)', 'sum(r * 1e35::float4)', 'corr(q, id * 1e200)', 'regr_count(DISTINCT k, part)']) value;

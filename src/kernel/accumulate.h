@@ -31,7 +31,7 @@ typedef struct ExactMoments
 	int64_t		scale;			/* of sum; that of squares is twice as large */
 	LakeInt128	sum;
 	LakeInt128	squares;
-	Word		host[2];		/* what the host has moved out of those two */
+	Word		host;			/* what the host has moved out of those two */
 } ExactMoments;
 
 /*

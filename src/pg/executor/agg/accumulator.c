@@ -37,26 +37,32 @@ static const struct
 {
 	Accumulate	kernel;
 	Size		size;
-	int			numerics;		/* in a partial state */
+	bool		has_varlena;	/* at the end of a partial state */
 }			methods[] = {
 	[AGGREGATE_COUNT] = {accumulate_count, sizeof(int64)},
 	[AGGREGATE_INTEGER_SUM] = {accumulate_integer_sum, SHORT_SIZE},
 	[AGGREGATE_WIDE_SUM] = {accumulate_wide_sum, sizeof(WideSum)},
-	[AGGREGATE_DECIMAL_SUM] = {accumulate_decimal_sum, sizeof(AggregateState), 1},
+	[AGGREGATE_DECIMAL_SUM] = {accumulate_decimal_sum, sizeof(AggregateState), true},
 	[AGGREGATE_FLOAT_SUM] = {accumulate_float_sum, SHORT_SIZE},
 	[AGGREGATE_DOUBLE_SUM] = {accumulate_double_sum, SHORT_SIZE},
 	[AGGREGATE_INTEGER_MIN] = {accumulate_integer_min, SHORT_SIZE},
 	[AGGREGATE_INTEGER_MAX] = {accumulate_integer_max, SHORT_SIZE},
-	[AGGREGATE_DECIMAL_MIN] = {accumulate_decimal_min, SHORT_SIZE, 1},
-	[AGGREGATE_DECIMAL_MAX] = {accumulate_decimal_max, SHORT_SIZE, 1},
+	[AGGREGATE_DECIMAL_MIN] = {accumulate_decimal_min, SHORT_SIZE, true},
+	[AGGREGATE_DECIMAL_MAX] = {accumulate_decimal_max, SHORT_SIZE, true},
 	[AGGREGATE_DOUBLE_MIN] = {accumulate_double_min, SHORT_SIZE},
 	[AGGREGATE_DOUBLE_MAX] = {accumulate_double_max, SHORT_SIZE},
-	[AGGREGATE_INTEGER_MOMENTS] = {accumulate_integer_moments, sizeof(ExactMoments), 2},
-	[AGGREGATE_DECIMAL_MOMENTS] = {accumulate_decimal_moments, sizeof(ExactMoments), 2},
+	[AGGREGATE_INTEGER_MOMENTS] = {accumulate_integer_moments, sizeof(ExactMoments), true},
+	[AGGREGATE_DECIMAL_MOMENTS] = {accumulate_decimal_moments, sizeof(ExactMoments), true},
 	[AGGREGATE_DOUBLE_MOMENTS] = {accumulate_double_moments, offsetof(DoubleMoments, sum_y)},
 	[AGGREGATE_REGRESSION] = {accumulate_regression, sizeof(DoubleMoments)},
 	[AGGREGATE_OTHER] = {NULL, SHORT_SIZE},
 };
+
+static bool
+has_exact_moments(AggregateKind kind)
+{
+	return kind == AGGREGATE_INTEGER_MOMENTS || kind == AGGREGATE_DECIMAL_MOMENTS;
+}
 
 void
 accumulator_init(Accumulator *accumulator, const Aggref *aggref, Size offset, bool combines)
@@ -151,23 +157,22 @@ add_partial_state(AggregateKind kind, uint8 *state, Datum partial, MemoryContext
 {
 	const char *data = VARDATA_ANY(DatumGetPointer(partial));
 	int64		count = *(int64 *) state;
-	Datum		numerics[2];
+	Datum		varlena = 0;
 	AnyState	part;
 
 	memcpy(&part, data, methods[kind].size);
 	data += methods[kind].size;
-	for (int i = 0; i < methods[kind].numerics; i++)
+	if (methods[kind].has_varlena)
 	{
 		uint32		header;
 
 		memcpy(&header, data, sizeof header);
-		numerics[i] = PointerGetDatum(memcpy(palloc(VARSIZE(&header)), data, VARSIZE(&header)));
-		data += VARSIZE(&header);
+		varlena = PointerGetDatum(memcpy(palloc(VARSIZE(&header)), data, VARSIZE(&header)));
+		if (!has_exact_moments(kind))
+			part.simple.value = packed_from_datum(varlena);
 	}
-	if (methods[kind].numerics == 1)
-		part.simple.value = packed_from_datum(numerics[0]);
-	if (methods[kind].numerics == 2)
-		exact_moments_add((ExactMoments *) state, numerics, context);
+	if (has_exact_moments(kind))
+		exact_moments_add((ExactMoments *) state, varlena, context);
 	else if (kind == AGGREGATE_WIDE_SUM)
 		((WideSum *) state)->sum += part.wide.sum;
 	else if (kind == AGGREGATE_DOUBLE_MOMENTS || kind == AGGREGATE_REGRESSION)
@@ -265,27 +270,27 @@ make_partial_state(const Finisher *finisher, void *state)
 {
 	AggregateKind kind = finisher->kind;
 	Size		size = VARHDRSZ + methods[kind].size;
-	Datum		numerics[2];
+	Datum		varlena = 0;
 	AnyState	copy;
 	char	   *partial;
 
 	memcpy(&copy, state, methods[kind].size);
 	if (kind == AGGREGATE_INTEGER_SUM)
 		copy.simple.value = integer_sum(finisher, state);
-	else if (methods[kind].numerics == 2)
-		exact_moments_total(state, numerics);
-	else if (methods[kind].numerics == 1)
-		numerics[0] = numeric_word_to_datum(kind != AGGREGATE_DECIMAL_SUM ? copy.simple.value :
-											exact_sum_total(state, finisher->context));
+	else if (has_exact_moments(kind))
+		varlena = exact_moments_serialize(state);
+	else if (methods[kind].has_varlena)
+		varlena = numeric_word_to_datum(kind != AGGREGATE_DECIMAL_SUM ? copy.simple.value :
+										exact_sum_total(state, finisher->context));
 	partial = memcpy((char *) palloc(size) + VARHDRSZ, &copy, methods[kind].size);
 	partial -= VARHDRSZ;
-	for (int i = 0; i < methods[kind].numerics; i++)
+	if (methods[kind].has_varlena)
 	{
-		const struct varlena *numeric = PG_DETOAST_DATUM(numerics[i]);
+		const struct varlena *value = PG_DETOAST_DATUM(varlena);
 
-		partial = repalloc(partial, size + VARSIZE(numeric));
-		memcpy(partial + size, numeric, VARSIZE(numeric));
-		size += VARSIZE(numeric);
+		partial = repalloc(partial, size + VARSIZE(value));
+		memcpy(partial + size, value, VARSIZE(value));
+		size += VARSIZE(value);
 	}
 	SET_VARSIZE(partial, size);
 	return word_from_pointer(partial);

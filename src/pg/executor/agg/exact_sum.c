@@ -2,13 +2,13 @@
  * Sums, averages and variances of integers and numerics, beyond what the kernels do.
  *
  * The kernels keep subtotals in integers.  When one would overflow, or a value is too
- * long or not finite, both are added to numerics, which most groups never need.
+ * long or not finite, both are added to PostgreSQL's own state, which most groups never need.
  */
 #include "postgres.h"
 
 #include <math.h>
 
-#include "utils/datum.h"
+#include "libpq/pqformat.h"
 #include "utils/fmgrprotos.h"
 #include "utils/numeric.h"
 
@@ -75,60 +75,80 @@ exact_sum_total(AggregateState *state, MemoryContext context)
 
 /* ---- variances ---- */
 
-static Datum
-multiply(Datum a, Datum b)
-{
-	return DirectFunctionCall2(numeric_mul, a, b);
-}
-
+/*
+ * The host's part of the state is that of PostgreSQL's own variance(numeric), whose sum of
+ * squares can exceed the limits of a numeric.  Its count of rows is not maintained.
+ */
 void
-exact_moments_add(ExactMoments *state, const Datum sums[2], MemoryContext context)
+exact_moments_add(ExactMoments *state, Datum serialized, MemoryContext context)
 {
-	for (int i = 0; i < 2; i++)
-	{
-		Datum		old = (Datum) state->host[i];
-		Datum		sum = old == 0 ? sums[i] : DirectFunctionCall2(numeric_add, old, sums[i]);
-		MemoryContext caller = MemoryContextSwitchTo(context);
+	Datum		other = transition_call(numeric_deserialize, serialized, 0, CurrentMemoryContext);
 
-		state->host[i] = (Word) datumCopy(sum, false, -1);
-		MemoryContextSwitchTo(caller);
-		if (old != 0)
-			pfree(DatumGetPointer(old));
-	}
+	state->host = (Word) transition_call(numeric_combine, (Datum) state->host, other, context);
 }
 
+/* Appends a numeric as numeric_serialize() does: like numeric_send(), with a wider header. */
 static void
-get_subtotals(const ExactMoments *state, Datum sums[2])
+send_sum(StringInfo out, Datum sum)
 {
-	sums[0] = make_numeric(state->sum, state->scale);
-	sums[1] = make_numeric(state->squares, state->scale);
+	bytea	   *sent = DatumGetByteaP(DirectFunctionCall1(numeric_send, sum));
+	StringInfoData in = {VARDATA(sent), VARSIZE(sent) - VARHDRSZ};
+
+	pq_sendint32(out, pq_getmsgint(&in, 2));	/* digits */
+	pq_sendint32(out, (int16) pq_getmsgint(&in, 2));	/* weight */
+	pq_sendint32(out, pq_getmsgint(&in, 2));	/* sign */
+	pq_sendint32(out, pq_getmsgint(&in, 2));	/* scale */
+	pq_sendbytes(out, in.data + in.cursor, in.len - in.cursor);
+}
+
+/* Returns the kernel's subtotals in the format of numeric_serialize(). */
+static Datum
+serialize_subtotals(const ExactMoments *state)
+{
+	Datum		squares = make_numeric(state->squares, state->scale);
+	StringInfoData out;
+
 	if (state->scale > 0)
-		sums[1] = multiply(sums[1], make_numeric(1, state->scale));
+		squares = DirectFunctionCall2(numeric_mul, squares, make_numeric(1, state->scale));
+	pq_begintypsend(&out);
+	pq_sendint64(&out, Max(state->count, 1));
+	send_sum(&out, make_numeric(state->sum, state->scale));
+	send_sum(&out, squares);
+
+	/* The largest scale and its count, and the counts of NaN and infinities */
+	pq_sendint32(&out, 0);
+	for (int i = 0; i < 4; i++)
+		pq_sendint64(&out, 0);
+	return PointerGetDatum(pq_endtypsend(&out));
 }
 
 void
 exact_moments_add_value(ExactMoments *state, Word value, MemoryContext context)
 {
-	Datum		sums[2] = {numeric_word_to_datum(value)};
-
-	sums[1] = multiply(sums[0], sums[0]);
-	exact_moments_add(state, sums, context);
+	state->host = (Word) transition_call(numeric_accum, (Datum) state->host,
+										 numeric_word_to_datum(value), context);
 	/* The kernel can continue with empty subtotals, in the latest scale. */
 	if (packed_is_valid(value) || state->squares >> 120 != 0)
 	{
-		get_subtotals(state, sums);
-		exact_moments_add(state, sums, context);
+		exact_moments_add(state, serialize_subtotals(state), context);
 		state->sum = state->squares = 0;
 		state->scale = packed_is_valid(value) ? packed_scale(value) : state->scale;
 	}
 }
 
-void
-exact_moments_total(const ExactMoments *state, Datum sums[2])
+Datum
+exact_moments_serialize(const ExactMoments *state)
 {
-	get_subtotals(state, sums);
-	for (int i = 0; i < 2 && state->host[0] != 0; i++)
-		sums[i] = DirectFunctionCall2(numeric_add, sums[i], (Datum) state->host[i]);
+	Datum		result = serialize_subtotals(state);
+	uint64		count = pg_hton64(state->count);
+
+	if (state->host == 0)
+		return result;
+	result = transition_call(numeric_deserialize, result, 0, CurrentMemoryContext);
+	result = transition_call(numeric_combine, result, (Datum) state->host, CurrentMemoryContext);
+	result = transition_call(numeric_serialize, result, 0, CurrentMemoryContext);
+	memcpy(VARDATA(DatumGetPointer(result)), &count, sizeof count);
+	return result;
 }
 
 /* Returns the integer nearest to the square root of a value between 1 and 2 ^ 126. */
@@ -154,11 +174,14 @@ integer_variance(const ExactMoments *state, bool is_sample, bool is_deviation, W
 	LakeInt128	value;
 	int			scale;
 
-	if (state->host[0] != 0 || state->squares >> 94 != 0 || state->count >> 27 != 0 ||
+	if (state->host != 0 || state->squares >> 94 != 0 || state->count >> 27 != 0 ||
 		state->scale * 2 > PACKED_MAX_DIGITS)
 		return false;
 	value = state->count * state->squares - state->sum * state->sum;
-	if (value <= 0 || value > PACKED_MAX_VALUE ||
+	*result = packed_make(0, 0);
+	if (value == 0)
+		return true;
+	if (value > PACKED_MAX_VALUE ||
 		!kernel_decimal_quotient(packed_make(value, state->scale * 2),
 								 packed_make(state->count * (state->count - is_sample), 0),
 								 &value, &scale))
@@ -173,35 +196,18 @@ integer_variance(const ExactMoments *state, bool is_sample, bool is_deviation, W
 	return true;
 }
 
-/* This follows numeric_stddev_internal().  Infinite values lead to NaN by themselves. */
 Word
 exact_variance(const ExactMoments *state, bool is_sample, bool is_deviation)
 {
-	Datum		sums[2];
-	Datum		result;
+	Datum		total;
 	Word		word;
-	int			scale;
 
 	if (integer_variance(state, is_sample, is_deviation, &word))
 		return word;
-	exact_moments_total(state, sums);
-	result = DirectFunctionCall2(numeric_sub, multiply(make_numeric(state->count, 0), sums[1]),
-								 multiply(sums[0], sums[0]));
-	if (DatumGetBool(DirectFunctionCall2(numeric_le, result, make_numeric(0, 0))))
-		return packed_make(0, 0);
-	result = DirectFunctionCall2(numeric_div, result,
-								 make_numeric((LakeInt128) state->count *
-											  (state->count - is_sample), 0));
-	scale = numeric_display_scale((struct varlena *) DatumGetPointer(result));
-	if (!is_deviation || scale < 0)
-		return packed_from_datum(result);
-
-	/*
-	 * The root has the scale of the variance, but numeric_sqrt() may choose a
-	 * larger one.  With this many digits, rounding twice does no harm.
-	 */
-	result = DirectFunctionCall2(numeric_round, result, Int32GetDatum(2 * scale + 24));
-	return packed_from_datum(DirectFunctionCall2(numeric_round,
-												 DirectFunctionCall1(numeric_sqrt, result),
-												 Int32GetDatum(scale)));
+	total = transition_call(numeric_deserialize, exact_moments_serialize(state), 0,
+							CurrentMemoryContext);
+	return packed_from_datum(DirectFunctionCall1(is_deviation ?
+												 (is_sample ? numeric_stddev_samp : numeric_stddev_pop) :
+												 (is_sample ? numeric_var_samp : numeric_var_pop),
+												 total));
 }

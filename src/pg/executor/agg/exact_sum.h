@@ -21,14 +21,14 @@ extern void exact_sum_add(AggregateState *state, Word value, MemoryContext conte
 /* Returns the sum in such a state, as a numeric word. */
 extern Word exact_sum_total(AggregateState *state, MemoryContext context);
 
-/* Adds a sum and a sum of squares, both numerics, to a state without counting them. */
-extern void exact_moments_add(ExactMoments *state, const Datum sums[2], MemoryContext context);
+/* Adds a result of exact_moments_serialize() to a state, without counting its rows. */
+extern void exact_moments_add(ExactMoments *state, Datum serialized, MemoryContext context);
 
 /* Likewise adds one numeric word, at which a kernel has stopped. */
 extern void exact_moments_add_value(ExactMoments *state, Word value, MemoryContext context);
 
-/* Computes the sum and the sum of squares of a state, as numerics. */
-extern void exact_moments_total(const ExactMoments *state, Datum sums[2]);
+/* Returns a state as a bytea, in the format of numeric_serialize(). */
+extern Datum exact_moments_serialize(const ExactMoments *state);
 
 /* Returns the variance or its root as a numeric word.  A sample needs two rows. */
 extern Word exact_variance(const ExactMoments *state, bool is_sample, bool is_deviation);
