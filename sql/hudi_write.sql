@@ -48,7 +48,7 @@ CREATE FUNCTION random_statement() RETURNS text LANGUAGE sql AS $$
       'DELETE FROM T WHERE id BETWEEN %1$s AND %1$s + 2',
       'DELETE FROM T WHERE id = %1$s; INSERT INTO T (id, ts, part) VALUES (%1$s, -1, %3$L)',
       'UPDATE T SET note = ''lost''; SELECT 1 / 0'])[1 + floor(random() * 10)],
-    floor(random() * 20), floor(random() * 20), (ARRAY['a/b', 'd/e', NULL])[1 + floor(random() * 3)])
+    floor(random() * 20), floor(random() * 20), (ARRAY['f/b', 'd/e', NULL])[1 + floor(random() * 3)])
 $$;
 CREATE PROCEDURE compare(t text, transactions int) LANGUAGE plpgsql AS $$
 DECLARE
@@ -116,6 +116,12 @@ CALL map('archived');
 SELECT result(format('INSERT INTO archived (id, ts, part) VALUES (99, 1, %L)', p))
   FROM unnest(ARRAY['..', '.hoodie', 'a/../..', '/a', 'a/b/c', 'x/y', 'x/' || repeat('y', 256)]) p;
 
+-- A partition cannot lie within another.
+INSERT INTO event_time (id, ts, part) VALUES (9, 1, '__HIVE_DEFAULT_PARTITION__/x');
+INSERT INTO event_time (id, ts, part) VALUES (9, 1, 'a/z');
+UPDATE event_time SET part = 'x' WHERE id = 2;
+INSERT INTO event_time (id, ts, part) VALUES (8, 1, 'p'), (9, 1, 'p/q');
+
 -- A declared key can include the partition, as in Hudi's default index.
 CALL map('by_part', 'id bigint NOT NULL, ts bigint NOT NULL, part text NOT NULL', 'partial');
 TRUNCATE by_part;
@@ -146,6 +152,11 @@ INSERT INTO commit_time (id, ts) VALUES (4, 1);
 UPDATE commit_time SET ts = ts + 1 WHERE id = 3;
 \! psql -Xqc 'INSERT INTO hudi_write.commit_time (id, ts) VALUES (5, 1)'
 COMMIT;
+-- SERIALIZABLE prevents write skew between file groups.
+BEGIN ISOLATION LEVEL SERIALIZABLE;
+UPDATE commit_time SET ts = (SELECT sum(ts) FROM commit_time) WHERE id = 1;
+\! psql -Xqc 'UPDATE hudi_write.commit_time SET ts = 2 WHERE id = 5'
+COMMIT;
 \set VERBOSITY default
 SELECT id, ts FROM commit_time ORDER BY id;
 
@@ -169,6 +180,8 @@ SELECT left(result(format('INSERT INTO %s (id, ts) VALUES (99, 1)', t)), 100) FR
 SELECT result(s) FROM unnest(ARRAY[$$SELECT lake.rewrite_data_files('cow')$$, $$SELECT lake.set_properties('cow', '{"a": "b"}')$$,
   $$SELECT lake.overwrite('cow', 'SELECT * FROM cow WHERE false', 'true')$$, $$SELECT lake.expire_snapshots('cow')$$,
   $$SELECT lake.create_branch('cow', 'b')$$, $$ALTER TABLE cow OPTIONS (sort_by 'id')$$, $$SELECT * FROM lake.table_health('cow')$$]) s;
+SELECT lake.revert_snapshot('cow', 1);
+SELECT lake.cherrypick_snapshot('cow', 1);
 \! echo hoodie.table.cdc.enabled=true >> "$HERE"/cow/.hoodie/hoodie.properties
 DELETE FROM cow;
 \! echo hoodie.table.metadata.partitions=files,record_index >> "$HERE"/partial/.hoodie/hoodie.properties

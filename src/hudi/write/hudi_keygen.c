@@ -214,6 +214,11 @@ is_invalid_directory(const HudiKeygen *keygen, LakeBytes text)
 		return true;
 	if (keygen->config->is_url_encoded)
 		return false;
+
+	/* The partition of NULL can appear at any time. */
+	if (text.len > strlen(DEFAULT_PARTITION) &&
+		memcmp(text.data, DEFAULT_PARTITION "/", strlen(DEFAULT_PARTITION) + 1) == 0)
+		return true;
 	for (size_t i = 0; i < text.len; i++)
 	{
 		if (text.data[i] < ' ' || text.data[i] == '\\' ||
@@ -244,6 +249,46 @@ hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeField *column,
 						"Avoid leading dots, backslashes and control characters, and use as many slashes as the existing values.",
 						"value of Hudi partition column \"%s\" is not a valid directory name",
 						column->name);
+}
+
+static void
+add_path(BytesMap *paths, const char *path, const bool *is_new)
+{
+	if (bytes_map_find(paths, text_as_bytes(path)) == NULL)
+		bytes_map_add(paths, text_as_bytes(path), (void *) is_new);
+}
+
+/* allowed_depths() is not enough if the existing partitions differ in depth. */
+void
+hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *table, const char *const *partitions,
+						  size_t count)
+{
+	static const bool is_new[] = {false, true};
+	BytesMap	paths;
+
+	/* Replaced groups count too, because their directories remain partitions. */
+	bytes_map_init(&paths, arena);
+	for (size_t i = 0; i < table->files.count; i++)
+		add_path(&paths, table->files.groups[i]->partition, &is_new[false]);
+	for (size_t i = 0; i < count; i++)
+		add_path(&paths, partitions[i], &is_new[true]);
+	for (size_t i = 0; i < paths.capacity; i++)
+	{
+		const bool *inner_is_new = paths.entries[i].value;
+		LakeBytes	path = paths.entries[i].key;
+
+		for (size_t len = 0; inner_is_new != NULL && len < path.len; len++)
+		{
+			const bool *outer_is_new = path.data[len] != '/' ? NULL :
+				bytes_map_find(&paths, (LakeBytes) {path.data, len});
+
+			if (outer_is_new != NULL && (*outer_is_new || *inner_is_new))
+				lake_throw_hint(LAKE_ERROR_INVALID,
+								"Hudi does not look for partitions within a partition.",
+								"Hudi partition \"%s\" would lie within partition \"%.*s\"",
+								(const char *) path.data, (int) len, (const char *) path.data);
+		}
+	}
 }
 
 /* ---- generating text ---- */

@@ -42,6 +42,13 @@ extern void hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeFiel
 										const LakeValue *value);
 
 /*
+ * Throws INVALID if one of the partition paths is new to the table, and lies within or contains
+ * another of them or of the table's.  Uses arena for temporary memory.
+ */
+extern void hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *table,
+									  const char *const *partitions, size_t count);
+
+/*
  * Appends the record key of a row to out.  columns has a vector for each field of the schema,
  * but only those of the key are used.  Throws INVALID if all of them are NULL or empty.
  */

@@ -131,6 +131,7 @@ publish(HudiPublication *commit, const HudiTable *head)
 														"A concurrent commit has changed the file group of \"%s\".",
 														changed)};
 	hudi_routes_sort(&routes, changes);
+	hudi_keygen_check_nesting(routes.arena, head, routes.partitions.items, routes.partitions.count);
 	if (changes->removes_all)
 		replace_all(commit->arena, head, updates);
 	if (routes.has_next || routes.targets.count > 0 || updates->replaced_count > 0)

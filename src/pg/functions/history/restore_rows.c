@@ -122,6 +122,18 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 		pending_keys_note(table, key, table->relation, NULL, true);
 }
 
+void
+restore_require_chain(const LakeRelation *relation, const char *function)
+{
+	const TableFormat *format = relation->table->format;
+
+	if (format_stages_rows(format))
+		ereport(ERROR,
+				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				errmsg("table format \"%s\" does not support %s", format->name, function),
+				errhint("Use lake.rollback_to_snapshot() to return to an earlier version."));
+}
+
 int64
 restore_change_add(const LakeRelation *relation, const HistoryChange *change)
 {

@@ -16,4 +16,10 @@ extern int64 restore_change_add(const LakeRelation *relation, const HistoryChang
  */
 extern void restore_check_constraints(const LakeRelation *relation, const char *name);
 
+/*
+ * Raises an error that names function if the table's format cannot build a commit before the
+ * transaction ends, as reverts and cherry-picks do.
+ */
+extern void restore_require_chain(const LakeRelation *relation, const char *function);
+
 #endif							/* LAKE_RESTORE_ROWS_H */

@@ -360,6 +360,7 @@ lakefdw_revert_snapshot(PG_FUNCTION_ARGS)
 															CHANGE_AS_WRITER)};
 	RevertResult result;
 
+	restore_require_chain(request.relation, "lake.revert_snapshot()");
 	request.first_id = inspect_version(fcinfo, request.relation);
 	request.last_id = inspect_version_or(fcinfo, "through", request.relation, request.first_id);
 	request.action = PG_ARGISNULL(3) ? REVERT_ERROR :

@@ -220,6 +220,7 @@ lakefdw_cherrypick_snapshot(PG_FUNCTION_ARGS)
 	LakeRelation *relation = change_open_ref(fcinfo, "lake.cherrypick_snapshot()",
 											 CHANGE_AS_WRITER);
 
+	restore_require_chain(relation, "lake.cherrypick_snapshot()");
 	return cherrypick(fcinfo, relation, inspect_version(fcinfo, relation));
 }
 
