@@ -344,8 +344,9 @@ class Table:
 
     def step_partition(self, field):
         require(self.branch == "main" and self.state.partitioning != "changed")
-        action = "drop" if field == self.state.partitioning else "add"
-        self.execute(f"SELECT lake.{action}_partition_field('t', '{field}')")
+        old = self.state.partitioning
+        new = "" if field == old else f"{old}, {field}" if old else field
+        self.execute(f"ALTER FOREIGN TABLE t OPTIONS (partition_by '{new}')")
         self.state.partitioning = "changed"
 
     # Branches, tags and rollbacks
