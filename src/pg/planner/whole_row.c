@@ -225,7 +225,13 @@ whole_row_add_to_merge(PlannerInfo *root, Oid relid, RelOptInfo *rel)
 {
 	Relation	table;
 
-	if (!plan_is_lake_rel(rel) || !bms_is_member(rel->relid, root->leaf_result_relids))
+	/*
+	 * Some versions, such as 17.12, add the named target to
+	 * leaf_result_relids later.
+	 */
+	if (!plan_is_lake_rel(rel) ||
+		(rel->relid == root->parse->resultRelation ? planner_rt_fetch(rel->relid, root)->inh :
+		 !bms_is_member(rel->relid, root->leaf_result_relids)))
 		return;
 	table = table_open(relid, NoLock);
 	system_columns_check_target(root, table);
