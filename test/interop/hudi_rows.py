@@ -136,7 +136,7 @@ def check_refusals(spark, directory):
 
 def check_empty_table(spark, directory):
     """The first commit is ours, and Spark has its default settings."""
-    local = "timestamp_ntz" if hudi_version(spark) >= (1, 0) else "timestamp"
+    local = "timestamp_ntz" if hudi_version(spark) >= (1, 1) else "timestamp"
     spark.sql(f"""CREATE TABLE empty (id int, ts bigint, small smallint, local {local}, part string) USING hudi
         PARTITIONED BY (part) LOCATION '{directory}/empty' TBLPROPERTIES (type 'mor', primaryKey 'id', preCombineField 'ts')""")
     sql(f"""CREATE FOREIGN TABLE empty (id int, ts bigint, small int,

@@ -108,6 +108,7 @@ failed_malloc_is_not_corruption(LakeArena *arena)
 	const int	count = 1 << 20;
 	char	   *text = lake_alloc(arena, (size_t) count * 3 + 2);
 	struct rlimit old;
+	struct rlimit applied;
 
 	text[0] = '[';
 	for (int i = 0; i < count; i++)
@@ -115,7 +116,10 @@ failed_malloc_is_not_corruption(LakeArena *arena)
 	text[count * 3] = ']';
 	CHECK_INT(getrlimit(RLIMIT_AS, &old), 0);
 	CHECK_INT(setrlimit(RLIMIT_AS, &(struct rlimit) {256 << 20, old.rlim_max}), 0);
-	CHECK_THROWS(LAKE_ERROR_NO_MEMORY, "out of memory", parse(arena, text));
+	/* QEMU accepts the limit without applying it. */
+	CHECK_INT(getrlimit(RLIMIT_AS, &applied), 0);
+	if (applied.rlim_cur != old.rlim_cur)
+		CHECK_THROWS(LAKE_ERROR_NO_MEMORY, "out of memory", parse(arena, text));
 	CHECK_INT(setrlimit(RLIMIT_AS, &old), 0);
 }
 #endif
