@@ -202,6 +202,7 @@ suite_isolation()
 	cluster_psql -q -d postgres -c 'CREATE DATABASE isolation' \
 		-c 'CREATE DATABASE races' &&
 		tar -xzf test/data/races.tar.gz -C "$LAKE_DIR" &&
+		tar -xzpf test/data/hudi.tar.gz -C "$LAKE_DIR" hudi/event_time &&
 		tar -xzf test/data/hudi.tar.gz -C "$LAKE_DIR" hudi/cow &&
 		for database in isolation races; do
 			cluster_psql -q -v ON_ERROR_STOP=1 -d $database \

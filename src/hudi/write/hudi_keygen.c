@@ -260,18 +260,21 @@ add_path(BytesMap *paths, const char *path, const bool *is_new)
 
 /* allowed_depths() is not enough if the existing partitions differ in depth. */
 void
-hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *table, const char *const *partitions,
-						  size_t count)
+hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *base, const HudiTable *head,
+						  const char *const *partitions, size_t count)
 {
 	static const bool is_new[] = {false, true};
 	BytesMap	paths;
 
 	/* Replaced groups count too, because their directories remain partitions. */
 	bytes_map_init(&paths, arena);
-	for (size_t i = 0; i < table->files.count; i++)
-		add_path(&paths, table->files.groups[i]->partition, &is_new[false]);
+	for (size_t i = 0; i < base->files.count; i++)
+		add_path(&paths, base->files.groups[i]->partition, &is_new[false]);
 	for (size_t i = 0; i < count; i++)
 		add_path(&paths, partitions[i], &is_new[true]);
+	/* These come last, because head also lists the caller's pending files. */
+	for (size_t i = 0; head != base && i < head->files.count; i++)
+		add_path(&paths, head->files.groups[i]->partition, &is_new[false]);
 	for (size_t i = 0; i < paths.capacity; i++)
 	{
 		const bool *inner_is_new = paths.entries[i].value;

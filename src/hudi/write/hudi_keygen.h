@@ -42,10 +42,10 @@ extern void hudi_keygen_check_partition(const HudiKeygen *keygen, const LakeFiel
 										const LakeValue *value);
 
 /*
- * Throws INVALID if one of the partition paths is new to the table, and lies within or contains
- * another of them or of the table's.  Uses arena for temporary memory.
+ * Throws INVALID if one of the partition paths is new since base, and lies within or contains
+ * another of them or of head's.  Uses arena for temporary memory.
  */
-extern void hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *table,
+extern void hudi_keygen_check_nesting(LakeArena *arena, const HudiTable *base, const HudiTable *head,
 									  const char *const *partitions, size_t count);
 
 /*

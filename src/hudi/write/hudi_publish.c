@@ -131,7 +131,8 @@ publish(HudiPublication *commit, const HudiTable *head)
 														"A concurrent commit has changed the file group of \"%s\".",
 														changed)};
 	hudi_routes_sort(&routes, changes);
-	hudi_keygen_check_nesting(routes.arena, head, routes.partitions.items, routes.partitions.count);
+	hudi_keygen_check_nesting(routes.arena, head, head, routes.partitions.items,
+							  routes.partitions.count);
 	if (changes->removes_all)
 		replace_all(commit->arena, head, updates);
 	if (routes.has_next || routes.targets.count > 0 || updates->replaced_count > 0)
@@ -154,12 +155,19 @@ publish(HudiPublication *commit, const HudiTable *head)
 static CommitAttempt
 revalidate(const HudiPublication *commit, const HudiTable *head)
 {
+	const HudiUpdates *updates = commit->updates;
+	const char **partitions = lake_alloc_array(commit->arena, updates->file_count,
+											   sizeof *partitions);
+
 	if (commit->options.changes->removes_all &&
 		(head->timeline->commit_count != commit->base->timeline->commit_count ||
 		 current_id(&head->base) != current_id(&commit->base->base)))
 		return truncate_conflict;
 	(void) hudi_layout_create(commit->arena, head);
-	return hudi_find_conflict(commit->arena, commit->base, head, commit->updates);
+	for (size_t i = 0; i < updates->file_count; i++)
+		partitions[i] = updates->files[i].partition;
+	hudi_keygen_check_nesting(commit->arena, commit->base, head, partitions, updates->file_count);
+	return hudi_find_conflict(commit->arena, commit->base, head, updates);
 }
 
 CommitAttempt

@@ -427,7 +427,7 @@ regex_translate(LakeBytes pattern, bool ignores_case, Oid collation, RegexTransl
 		result->literal.len = 0;
 	result->has_positions &= !(self.has_greedy && self.has_lazy);
 
-	/* PCRE2's own search would apply the match limit anew at each position. */
+	/* PCRE2's own search would restart the match limit at each position. */
 	result->pattern = psprintf(starts_with_anchor && !self.has_top_branches ? "(%s)" : ".*?(%s)",
 							   piece.text);
 	return !self.is_unsupported && *self.pos == '\0';
