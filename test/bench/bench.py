@@ -2,9 +2,7 @@
 
     bench.py CACHE_DIRECTORY LAKE_DIRECTORY [part ...]
 
-Parts: q6 parquet count project temp analyze parallel point travel changes planning
-metadata memory write commits history merge keys primary_keys compaction delta remote requests scale
-analytics mirrors (all by default), streaming and tpcb.
+PARTS, below, lists the default parts.  The others are streaming and tpcb.
 """
 
 import json
@@ -16,6 +14,7 @@ import statistics
 import subprocess
 import sys
 import time
+import traceback
 
 import duckdb
 import fastavro
@@ -573,9 +572,18 @@ def main():
         create_tables()
         subprocess.run(("chmod", "-R", "a+rX", LAKE), check=True)
         set_up(server)
+    # A whole run takes an hour, so one part that fails must not cost the figures of the others.
+    failed = []
     for part in PARTS:
-        globals()["bench_" + part](server, duck)
+        print("---- %s, at %s" % (part, time.strftime("%X")), flush=True)
+        try:
+            globals()["bench_" + part](server, duck)
+        except (Exception, SystemExit):
+            traceback.print_exc()
+            failed.append(part)
     subprocess.run(("chmod", "-R", "a+rX", LAKE), check=True)
+    if failed:
+        sys.exit("failed: " + " ".join(failed))
 
 
 if __name__ == "__main__":
