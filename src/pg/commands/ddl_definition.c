@@ -583,19 +583,3 @@ ddl_push_snapshot(void)
 	PushCopiedSnapshot(GetActiveSnapshot());
 	UpdateActiveSnapshotCommandId();
 }
-
-bool
-ddl_any_row(Oid relid, const char *condition)
-{
-	bool		result;
-
-	ddl_push_snapshot();
-	SPI_connect();
-	if (SPI_execute(psprintf("SELECT FROM ONLY %s WHERE %s", ddl_quoted_name(relid), condition),
-					true, 1) != SPI_OK_SELECT)
-		elog(ERROR, "could not scan foreign table \"%s\"", get_rel_name(relid));
-	result = SPI_processed > 0;
-	SPI_finish();
-	PopActiveSnapshot();
-	return result;
-}

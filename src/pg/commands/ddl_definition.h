@@ -160,7 +160,4 @@ extern bool ddl_is_following_lake(void);
  */
 extern void ddl_push_snapshot(void);
 
-/* Does an SQL condition hold for any row of the table, after all changes so far? */
-extern bool ddl_any_row(Oid relid, const char *condition);
-
 #endif							/* LAKE_DDL_DEFINITION_H */
