@@ -1,7 +1,10 @@
 # PostgreSQL's official image, with lakefdw installed and preloaded:
 #
 #   docker build --build-arg PG_MAJOR=17 -t lakefdw .
-#   docker run -e POSTGRES_PASSWORD=secret -p 5432:5432 lakefdw
+#   docker run -e POSTGRES_PASSWORD=secret -p 5432:5432 --hostname lakefdw --shm-size 1g \
+#       -v lake:/srv/lake lakefdw
+#
+# Keep the host name fixed, or a new container takes the database for a copy; see doc/backup.md.
 
 ARG PG_MAJOR=17
 ARG DEBIAN=trixie
@@ -18,3 +21,6 @@ RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates
     rm -rf /tmp/*.deb /var/lib/apt/lists/*
 # initdb copies the sample, so this also holds when the image's command is replaced.
 RUN echo "shared_preload_libraries = 'lakefdw'" >>"/usr/share/postgresql/$PG_MAJOR/postgresql.conf.sample"
+# The warehouse of the README's quick start
+RUN install -d -o postgres -g postgres /srv/lake
+VOLUME /srv/lake

@@ -24,6 +24,7 @@ jobs:
     needs: source
     runs-on: ubuntu-latest
     strategy:
+      fail-fast: false
       matrix:
         postgres: [15, 16, 17, 18]
         debian: [bookworm, trixie]

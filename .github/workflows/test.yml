@@ -22,8 +22,8 @@ jobs:
           - {postgres: 18, compiler: clang}
     container:
       image: postgres:${{ matrix.postgres }}-bookworm
-      # The crash tests wait for killed processes to be reaped.
-      options: --init
+      # The crash tests wait for killed processes to be reaped, and several servers share /dev/shm.
+      options: --init --shm-size 1g
     env:
       WERROR: 1
     steps:
