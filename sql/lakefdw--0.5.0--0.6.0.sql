@@ -657,8 +657,10 @@ CREATE OR REPLACE VIEW lake.maintenance_log AS
 ALTER TABLE lake.maintenance_runs ALTER rel TYPE oid, ALTER run_as TYPE oid;
 CREATE OR REPLACE VIEW lake.maintenance_log WITH (security_barrier) AS
   SELECT id, started_at, duration, rel::regclass, name, run_as::regrole, automatic,
-    action, status, processed, sqlstate, message
-  FROM lake.maintenance_runs WHERE pg_has_role(run_as, 'USAGE');
+    action, status, processed, sqlstate,
+    CASE WHEN pg_has_role(run_as, 'USAGE') THEN message END AS message
+  FROM lake.maintenance_runs
+  WHERE pg_has_role(run_as, 'USAGE') OR pg_has_role('pg_read_all_stats'::name, 'USAGE');
 
 CREATE FUNCTION lake.lakefdw_files_support(internal) RETURNS internal
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;

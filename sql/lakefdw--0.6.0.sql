@@ -1134,8 +1134,10 @@ COMMENT ON TABLE lake.maintenance_runs IS
 -- Error messages can contain values that only the owner may see.
 CREATE VIEW lake.maintenance_log WITH (security_barrier) AS
   SELECT id, started_at, duration, rel::regclass, name, run_as::regrole, automatic,
-    action, status, processed, sqlstate, message
-  FROM lake.maintenance_runs WHERE pg_has_role(run_as, 'USAGE');
+    action, status, processed, sqlstate,
+    CASE WHEN pg_has_role(run_as, 'USAGE') THEN message END AS message
+  FROM lake.maintenance_runs
+  WHERE pg_has_role(run_as, 'USAGE') OR pg_has_role('pg_read_all_stats'::name, 'USAGE');
 COMMENT ON VIEW lake.maintenance_log IS
   'recent actions and errors of lake.maintain() and the maintenance worker';
 

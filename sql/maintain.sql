@@ -61,6 +61,10 @@ SELECT FROM lake.table_health('t');
 SET ROLE regress_keeper;
 SELECT run_as, automatic, message FROM lake.maintenance_log;
 RESET ROLE;
+-- A monitoring role sees that an action has failed, but not the message.
+SET ROLE pg_monitor;
+SELECT action, status, sqlstate, message FROM lake.maintenance_log WHERE name = 'upkeep.t';
+RESET ROLE;
 
 \echo == versions that foreign tables select do not expire
 SELECT snapshot_id AS first FROM lake.history('t') ORDER BY made_current_at LIMIT 1 \gset
