@@ -20,18 +20,22 @@
 
 #define RETRY_LOCKED RETRY " To make other commits wait, call lake.lock_table() first, in a READ COMMITTED transaction."
 
-/* Hints by conflict kind; RETRY is the default. */
-static const char *const hints[SERVER_CONFLICT_KINDS] = {
+/* Hints that recommend a lock, by conflict kind */
+static const char *const lock_hints[SERVER_CONFLICT_KINDS] = {
 	[CONFLICT_ADDED_ROWS] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
 	[CONFLICT_REMOVED_FILE] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
 	[CONFLICT_DELETED_ROWS] = RETRY " Set lakefdw.write_lock to \"table\" to make writers wait.",
-	[SERVER_CONFLICT_SERIALIZABLE] =
-	RETRY " In REPEATABLE READ, concurrent changes can commit if they do not overlap.",
 	[SERVER_CONFLICT_LOCKED_ROWS] = RETRY " lake.lock_table() makes other commits wait instead.",
-	[SERVER_CONFLICT_TABLE_LOCK] =
-	RETRY " In READ COMMITTED, it would continue with the table's current version.",
 	[SERVER_CONFLICT_RETRIES] =
 	RETRY " Increase the table property commit.retry.num-retries, or set lakefdw.write_lock to \"table\" to make writers wait.",
+};
+
+/* Other hints by conflict kind; RETRY is the default. */
+static const char *const hints[SERVER_CONFLICT_KINDS] = {
+	[SERVER_CONFLICT_SERIALIZABLE] =
+	RETRY " In REPEATABLE READ, concurrent changes can commit if they do not overlap.",
+	[SERVER_CONFLICT_TABLE_LOCK] =
+	RETRY " In READ COMMITTED, it would continue with the table's current version.",
 };
 
 /* Describes the transaction's operations, as in "'s INSERT, DELETE". */
@@ -119,18 +123,32 @@ head_text(const LakeRelation *base, const LakeTable *table)
 					name_from_lake(head->operation));
 }
 
+/* Returns a hint that recommends a lock, or NULL if none would help. */
 static const char *
-hint_text(const LakeRelation *base, const PendingTable *table, int kind)
+lock_hint(const LakeRelation *base, const PendingTable *table, int kind)
 {
 	/* Such a table has no property for the number of retries. */
 	if (kind == SERVER_CONFLICT_RETRIES && catalog_has(base->catalog, CATALOG_IS_TABLE_LOG))
-		return hints[CONFLICT_ADDED_ROWS];
+		return lock_hints[CONFLICT_ADDED_ROWS];
 	/* No isolation level lets a history change or TRUNCATE skip a commit. */
 	if (table != NULL && (table->basis.commits != NIL || table->extent.is_truncated) &&
 		(kind == CONFLICT_HISTORY || kind == CONFLICT_ADDED_ROWS ||
 		 kind == SERVER_CONFLICT_SERIALIZABLE))
 		return RETRY_LOCKED;
-	return hints[kind] == NULL ? RETRY : hints[kind];
+	return lock_hints[kind];
+}
+
+static const char *
+hint_text(const LakeRelation *base, const PendingTable *table, int kind)
+{
+	const char *hint = lock_hint(base, table, kind);
+
+	if (hint == NULL)
+		return hints[kind] == NULL ? RETRY : hints[kind];
+	if (catalog_has(base->catalog, CATALOG_JOINS_TRANSACTION))
+		return hint;
+	/* The transaction may have held the lock, and lost to another engine. */
+	return psprintf("%s Outside the hosted catalog, only sessions of this database wait.", hint);
 }
 
 /*
