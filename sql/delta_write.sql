@@ -25,6 +25,8 @@ SELECT create_delta('bad', c, o) FROM (VALUES ('u uuid', ''), ('"a b" int', ''),
   ('a date, b int', $$, partition_by 'day(a)'$$), ('a int', $$, sort_by 'a'$$), ('a int', $$, properties '{"delta.enableRowTracking": "true"}'$$),
   ('a int', $$, properties '{"delta.appendOnly": "maybe"}'$$)) x(c, o);
 SELECT left(create_delta('t/inner', 'a int'), 5);
+CREATE TABLE bad (a int) USING delta WITH (server = 'delta_write', delta.enableChangeDataFeed = true);
+SELECT lake.set_properties('t', '{"delta.enableRowTracking": "true"}');
 
 -- Each transaction is one version.
 INSERT INTO t VALUES (1, 'a', '2024-01-01'), (2, 'b', '2024-01-01'), (3, 'c', NULL);

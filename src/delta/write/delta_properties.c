@@ -96,6 +96,8 @@ delta_upgrade_protocol(LakeArena *arena, const DeltaProtocol *old, const Propert
 
 /* ---- properties ---- */
 
+#define UPPER_CASE "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+
 static bool
 is_one_of(const char *value, const char *first, const char *second)
 {
@@ -117,7 +119,7 @@ is_valid_setting(const char *key, const char *value)
 	/* Spark could not drop a constraint whose name is not in lower case. */
 	if (delta_constraint_name(key) != NULL)
 		return value == NULL || (*delta_constraint_name(key) != '\0' &&
-								 strpbrk(key, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == NULL);
+								 strpbrk(key, UPPER_CASE) == NULL);
 	if (strcmp(key, "delta.isolationLevel") == 0)
 		return value == NULL || is_one_of(value, "Serializable", "WriteSerializable");
 	if (strcmp(key, "delta.checkpointInterval") == 0 || strcmp(key, "delta.targetFileSize") == 0)
@@ -127,6 +129,12 @@ is_valid_setting(const char *key, const char *value)
 	if (strcmp(key, "delta.logRetentionDuration") == 0 ||
 		strcmp(key, "delta.deletedFileRetentionDuration") == 0)
 		return value == NULL || delta_parse_interval(value) >= 0;
+
+	/* All of these names have capitals, which SQL folds unless they are quoted. */
+	if (strpbrk(key, UPPER_CASE) == NULL)
+		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
+						"Property names are case-sensitive. In a WITH clause, write them in double quotes, as in \"delta.enableChangeDataFeed\".",
+						"changing Delta table property \"%s\" is not supported", key);
 	lake_throw(LAKE_ERROR_UNSUPPORTED, "changing Delta table property \"%s\" is not supported",
 			   key);
 }
