@@ -104,6 +104,12 @@ SET lakefdw.write_memory = '1MB';
 :call lake.overwrite_partitions('flat', 'SELECT generate_series(1, 100000)');
 SELECT added_rows FROM lake.overwrite('flat', 'SELECT n + 1 FROM flat', 'n > 0');
 SELECT count(*), min(n) FROM flat;
+-- Identity columns take the query's values.  Trailing columns can be left out.
+CALL make('numbered', 'id int GENERATED ALWAYS AS IDENTITY, n int, twice int GENERATED ALWAYS AS (n * 2) STORED', '');
+INSERT INTO numbered (n) VALUES (10), (20);
+SELECT added_rows FROM lake.overwrite('numbered', 'SELECT id, n + 1 FROM numbered WHERE id = 2', 'id = 2');
+SELECT added_rows FROM lake.overwrite_partitions('numbered', 'SELECT id, n + 1 FROM numbered');
+SELECT * FROM numbered ORDER BY id;
 
 SET client_min_messages = warning;
 DROP SCHEMA overwrites CASCADE;
