@@ -268,6 +268,24 @@ DROP TABLE dropped;
 RESET ROLE;
 SELECT *, rows('secret'), rows('hidden') FROM entries;
 
+-- The archived partitions of such a role are managed, whoever archives them.
+SET ROLE regress_app;
+CREATE TABLE parted (n int) PARTITION BY LIST (n);
+CREATE TABLE parted_1 PARTITION OF parted FOR VALUES IN (1) USING heap;
+CREATE TABLE parted_2 PARTITION OF parted FOR VALUES IN (2) USING heap;
+INSERT INTO parted VALUES (1), (2);
+SELECT try(format($$SELECT lake.archive_partition('parted_1', 'managed', %L)$$, o))
+FROM unnest(ARRAY['{"table": "other"}', '{"namespace": "finance"}', '{"managed": false}', '[]', '{"sort_by": "n"}']) o;
+RESET ROLE;
+SELECT lake.archive_partition('parted_2', 'managed');
+SELECT * FROM entries;
+SET ROLE regress_app;
+UPDATE parted SET n = n;
+SELECT rows('parted');
+DROP TABLE parted;
+RESET ROLE;
+SELECT * FROM entries;
+
 -- The owner needs USAGE, and can be changed.
 ALTER TABLE own OWNER TO regress_other;
 SELECT try('TABLE own');

@@ -47,13 +47,9 @@
 
 /* ---- privileges and allowed paths ---- */
 
-/*
- * Is the role allowed to map the server's tables?  By default USAGE is not
- * enough, because it would grant access to every lake table of the server.
- */
-static bool
-may_map(const ForeignServer *server, const LakeServerOptions *options,
-		Oid role)
+/* By default USAGE is not enough, because it would grant access to every lake table. */
+bool
+server_may_map(const ForeignServer *server, const LakeServerOptions *options, Oid role)
 {
 	return options->mapping_by_usage ?
 		compat_server_usage_aclcheck(server->serverid, role) == ACLCHECK_OK :
@@ -63,7 +59,7 @@ may_map(const ForeignServer *server, const LakeServerOptions *options,
 void
 server_check_may_map(const ForeignServer *server, const LakeServerOptions *options, Oid role)
 {
-	if (may_map(server, options, role))
+	if (server_may_map(server, options, role))
 		return;
 	ereport(ERROR,
 			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -82,7 +78,7 @@ static bool
 may_reach(const ForeignServer *server, const LakeServerOptions *options,
 		  const LakeTableOptions *table, Oid owner)
 {
-	return may_map(server, options, owner) ||
+	return server_may_map(server, options, owner) ||
 		(table->is_managed && table->table_uuid != NULL &&
 		 compat_server_usage_aclcheck(server->serverid, owner) == ACLCHECK_OK);
 }

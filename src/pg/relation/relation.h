@@ -195,6 +195,9 @@ extern const LakeTable *lake_metadata_open(Oid server_oid,
 										   const char *metadata_location,
 										   Oid role);
 
+/* Is the role allowed to map the server's tables? */
+extern bool server_may_map(const ForeignServer *server, const LakeServerOptions *options, Oid role);
+
 /* Raises 42501 unless the role is allowed to map the server's tables. */
 extern void server_check_may_map(const ForeignServer *server, const LakeServerOptions *options,
 								 Oid role);

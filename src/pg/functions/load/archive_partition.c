@@ -44,9 +44,11 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/archive_lock.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/functions/manage/catalog_functions.h"
 #include "pg/mirror/mirror.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/spill.h"
+#include "pg/relation/relation.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
@@ -411,13 +413,32 @@ begin_step(Archive *archive, Relation rel)
 		(SavedIdentity) {InvalidOid};
 }
 
+/*
+ * Returns the clauses for the new table.  An owner that may not map tables could not
+ * read it unless it is managed.  The lake table then gets its name from the final RENAME.
+ */
+static const char *
+copy_clauses(const Archive *archive, Relation rel)
+{
+	const ForeignServer *server = get_lake_server(archive->server);
+	LakeServerOptions server_options;
+	Datum		options;
+
+	options_get_server(server->serverid, &server_options);
+	if (server_may_map(server, &server_options, rel->rd_rel->relowner))
+		return new_table_clauses(archive->server, archive->options, RelationGetRelationName(rel));
+	options = DirectFunctionCall1(jsonb_in, CStringGetDatum("{\"managed\": true}"));
+	options = DirectFunctionCall2(jsonb_concat, options, JsonbPGetDatum(archive->options));
+	return new_table_clauses(archive->server, DatumGetJsonbP(options), NULL);
+}
+
 /* Creates the new table under a provisional name, since renaming the old one would lock it. */
 static void
 create_copy(Archive *archive, Relation rel, const char *definitions)
 {
 	const char *name = RelationGetRelationName(rel);
 	Oid			schema = RelationGetNamespace(rel);
-	const char *clauses = new_table_clauses(archive->server, archive->options, name);
+	const char *clauses = copy_clauses(archive, rel);
 
 	ddl_lock_name(archive->relid);
 	archive->new_relid =
