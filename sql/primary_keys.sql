@@ -7,47 +7,8 @@ CREATE SCHEMA pk_heap;
 SET search_path = pk;
 SET client_min_messages = warning;
 
--- Creates a lake table and a heap table with the same name, columns and key.
-CREATE PROCEDURE twins(name text, columns text, key text, options text DEFAULT '')
-LANGUAGE plpgsql AS $$
-BEGIN
-    EXECUTE format('CREATE TABLE pk_heap.%I (%s, PRIMARY KEY (%s))', name, columns, key);
-    EXECUTE format('CREATE FOREIGN TABLE %I (%s) SERVER pk OPTIONS (namespace ''db'', "table" %1$L,
-                        create_if_missing ''true'', primary_key %3$L %s)', name, columns, key, options);
-END $$;
-
--- Runs a command on both, and returns its outcome if that and the tables' rows are the same.
-CREATE FUNCTION twice(name text, command text) RETURNS text LANGUAGE plpgsql AS $$
-DECLARE
-    outcomes text[];
-    contents text[];
-    outcome text;
-    detail text;
-    item record;
-BEGIN
-    FOR i IN 1 .. 2 LOOP
-        PERFORM set_config('search_path', (ARRAY['pk_heap, pk', 'pk'])[i], true);
-        BEGIN
-            outcome := '';
-            IF command ~ 'RETURNING \*' THEN
-                FOR item IN EXECUTE command LOOP
-                    outcome := outcome || item::text;
-                END LOOP;
-            ELSE
-                EXECUTE command;
-                GET DIAGNOSTICS outcome = ROW_COUNT;
-            END IF;
-        EXCEPTION WHEN OTHERS THEN
-            GET STACKED DIAGNOSTICS detail = PG_EXCEPTION_DETAIL;
-            outcome := concat_ws(' ', SQLSTATE, SQLERRM, nullif(detail, ''));
-        END;
-        outcomes[i] := outcome;
-        EXECUTE format('SELECT concat(count(*), '':'', sum(hashtext(x::text))) FROM %I x', name) INTO detail;
-        contents[i] := detail;
-    END LOOP;
-    RETURN CASE WHEN outcomes[1] = outcomes[2] AND contents[1] = contents[2] THEN outcome
-                ELSE format('DIFFERENT: %s %s', outcomes, contents) END;
-END $$;
+\getenv srcdir PG_ABS_SRCDIR
+\i :srcdir/sql/include/keyed_twins.psql
 \pset format unaligned
 \pset tuples_only on
 
