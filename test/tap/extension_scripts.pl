@@ -157,8 +157,10 @@ $node->start;
 sql('used', q{UPDATE pg_foreign_server SET srvoptions = srvoptions || '{ignore_unreadable=*}' WHERE srvname = 'lake'});
 sql('used', q{UPDATE pg_foreign_table SET ftoptions = ftoptions || '{as_of_timestamp=2999-01-01 00:00+00}' WHERE ftrelid = 'later'::regclass;
 	UPDATE pg_foreign_table SET ftoptions = ftoptions || ('snapshot_id=' || } . $snapshot . q{) WHERE ftrelid = 'pinned'::regclass});
-is(sql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t'),
-	6, 'a table is usable in the session that updates');
+my (undef, $sum, $warning) =
+  $node->psql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
+is($sum, 6, 'a table is usable in the session that updates');
+like($warning, qr/WARNING:  2 files are no longer queued/, 'the update reports the files that it leaves behind');
 is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
 	'stored calls of functions that have gained arguments or columns still work');
 is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), "t|analyze|$root/queued",

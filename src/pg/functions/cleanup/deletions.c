@@ -104,14 +104,21 @@ lakefdw_claim_catalog(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
+typedef struct QueueUpdate
+{
+	Relation	rel;
+	int64		dropped;
+} QueueUpdate;
+
 /*
  * QueueVisitor: deletes a row outside its server's recorded directories.  Version 0.5.0
  * believed any location in a metadata file.  DELETE would be published, and could stall
  * a subscriber.
  */
 static void
-drop_unapproved_row(void *queue, const QueuedFile *file)
+drop_unapproved_row(void *arg, const QueuedFile *file)
 {
+	QueueUpdate *queue = arg;
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext,
 																	   "lake update",
 																	   ALLOCSET_SMALL_SIZES));
@@ -129,7 +136,10 @@ drop_unapproved_row(void *queue, const QueuedFile *file)
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	if (!is_approved || file->metadata_directory[0] == '\0')
-		extension_table_delete(queue, &file->tuple->t_self);
+	{
+		extension_table_delete(queue->rel, &file->tuple->t_self);
+		queue->dropped++;
+	}
 }
 
 typedef struct MappingUpdate
@@ -155,7 +165,7 @@ lakefdw_record_directories(PG_FUNCTION_ARGS)
 {
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "lake update",
 											   ALLOCSET_DEFAULT_SIZES);
-	Relation	queue = extension_table_open("deletion_queue", RowExclusiveLock);
+	QueueUpdate queue = {extension_table_open("deletion_queue", RowExclusiveLock)};
 	ListCell   *server;
 	ListCell   *cell;
 
@@ -174,7 +184,14 @@ lakefdw_record_directories(PG_FUNCTION_ARGS)
 			MemoryContextReset(work);
 		}
 	}
-	deletion_queue_visit(NULL, drop_unapproved_row, queue);
-	table_close(queue, NoLock);
+	deletion_queue_visit(NULL, drop_unapproved_row, &queue);
+	table_close(queue.rel, NoLock);
+	if (queue.dropped > 0)
+		ereport(WARNING,
+				errmsg_plural("%lld file is no longer queued for deletion",
+							  "%lld files are no longer queued for deletion",
+							  queue.dropped, (long long) queue.dropped),
+				errdetail("Only files in the directory of a mapped, readable table stay in the queue."),
+				errhint("Use lake.remove_orphan_files(), or delete the directories of purged tables."));
 	PG_RETURN_VOID();
 }
