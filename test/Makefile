@@ -11,7 +11,7 @@ SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus d
 	arm64 postgres remote services flink spark4)
 
 .PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
-	check-engines check-clients check-hudi-versions interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs
+	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
 	@test/demo/demo.sh
@@ -43,6 +43,9 @@ check-clients: test-deps
 
 check-hudi-versions: test-deps
 	@test/interop/hudi_writes.sh $(VERSIONS)
+
+check-update: test-deps
+	@test/remote/update.sh
 
 interop: test-deps
 	@test/interop/run.sh services flink spark4

@@ -1,0 +1,31 @@
+-- The objects of version 0.5.0 that update.py needs, besides those of its cases
+
+CREATE EXTENSION lakefdw VERSION '0.5.0';
+CREATE ROLE alice;
+GRANT CREATE ON DATABASE shop TO alice;
+GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO alice;
+GRANT SET ON PARAMETER lakefdw.allowed_endpoints TO alice;
+GRANT ALL ON lake.iceberg_tables, lake.iceberg_namespace_properties TO alice;
+
+-- Settings that no longer exist
+ALTER ROLE alice SET lakefdw.parquet_sample_files = 4;
+ALTER DATABASE shop SET lakefdw.min_expire_age = '1min';
+
+-- A JDBC catalog of layout V0
+CREATE TABLE iceberg_tables (LIKE lake.iceberg_tables INCLUDING ALL);
+ALTER TABLE iceberg_tables DROP iceberg_type;
+CREATE TABLE iceberg_namespace_properties (LIKE lake.iceberg_namespace_properties INCLUDING ALL);
+
+CREATE SERVER other FOREIGN DATA WRAPPER lakefdw
+  OPTIONS (warehouse 'WORK/other', catalog_name 'other');
+CREATE FOREIGN TABLE hudi () SERVER other OPTIONS (format 'hudi', location 'WORK/other/hudi/cow');
+SELECT lake.export_parquet('SELECT 1 AS id', 'other', 'WORK/other/plain/a.parquet');
+CREATE FOREIGN TABLE parquet () SERVER other
+  OPTIONS (format 'parquet', location 'WORK/other/plain');
+CREATE TABLE readings (id int NOT NULL) PARTITION BY RANGE (id);
+CREATE TABLE archived PARTITION OF readings FOR VALUES FROM (0) TO (10);
+CREATE TABLE recent PARTITION OF readings FOR VALUES FROM (10) TO (20);
+INSERT INTO readings SELECT generate_series(0, 19);
+SELECT lake.archive_partition('archived', 'other');
+CREATE VIEW health AS SELECT data_files, total_rows FROM lake.table_health('archived');
+CREATE VIEW queue AS SELECT server, path FROM lake.deletion_queue;
