@@ -58,6 +58,17 @@ INSERT INTO forms VALUES ('é', '"ü"');
 IMPORT FOREIGN SCHEMA n FROM SERVER forms INTO public;
 CREATE FOREIGN TABLE bytes (e bytea, j bytea) SERVER forms OPTIONS (namespace 'n', table 't');
 SELECT pg_typeof(t.e), * FROM t, bytes;
+-- The options of a mirror name local objects.
+CREATE TABLE "café" (id int PRIMARY KEY, "créé" date);
+INSERT INTO "café" VALUES (1, '2001-01-01'), (2, '2999-01-01');
+SELECT lake.mirror('café', 'forms'), lake.set_tiering('café', 'créé', keep_local => '1 day');
+CALL lake.refresh_mirrors();
+SELECT id, id IN (SELECT id FROM "café") AS is_hot FROM "café_lake" ORDER BY id;
+ALTER TABLE "café" ENABLE ROW LEVEL SECURITY;
+GRANT SELECT ON "café_lake" TO pg_monitor;
+SET ROLE pg_monitor;
+SELECT id FROM lake.at(NULL::"café_lake", ref => 'main');
+RESET ROLE;
 \c :regression
 DROP DATABASE lake_latin1;
 

@@ -12,7 +12,7 @@
 #include "pg/util/runtime_pg.h"
 
 const char *
-options_find(List *options, const char *name)
+options_find_local(List *options, const char *name)
 {
 	ListCell   *cell;
 
@@ -21,9 +21,17 @@ options_find(List *options, const char *name)
 		DefElem    *def = lfirst_node(DefElem, cell);
 
 		if (strcmp(def->defname, name) == 0)
-			return name_to_lake(defGetString(def));
+			return defGetString(def);
 	}
 	return NULL;
+}
+
+const char *
+options_find(List *options, const char *name)
+{
+	const char *value = options_find_local(options, name);
+
+	return value == NULL ? NULL : name_to_lake(value);
 }
 
 bool

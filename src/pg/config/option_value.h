@@ -9,6 +9,9 @@
 /* Returns an option's value in UTF-8, or NULL if no DefElem has that name. */
 extern const char *options_find(List *options, const char *name);
 
+/* Likewise in the database's encoding, for an option that names a PostgreSQL object. */
+extern const char *options_find_local(List *options, const char *name);
+
 /* Raises 22023 unless value is one of words, which have the form "a|b|c". */
 extern void options_check_word(const char *name, const char *value,
 							   const char *words);

@@ -133,8 +133,8 @@ mirror_find(const char *name)
 const char *
 mirror_option(Oid relid)
 {
-	return is_lake_foreign_table(relid) ? options_find(GetForeignTable(relid)->options, "mirror") :
-		NULL;
+	return !is_lake_foreign_table(relid) ? NULL :
+		options_find_local(GetForeignTable(relid)->options, "mirror");
 }
 
 bool

@@ -104,7 +104,7 @@ Oid
 privilege_protected_source(Oid relid)
 {
 	const char *queue = get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ? NULL :
-		options_find(GetForeignTable(relid)->options, "mirror");
+		options_find_local(GetForeignTable(relid)->options, "mirror");
 	Oid			source = InvalidOid;
 	Relation	catalog;
 	ScanKeyData key;

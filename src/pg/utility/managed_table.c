@@ -207,7 +207,7 @@ report_recovery(const Followed *followed)
 	const LakeTableOptions *options = &followed->options;
 	const char *name = name_from_lake(options_table_name(options));
 	const char *key = options->primary_key == NULL ? "" :
-		psprintf(", primary_key %s%s", quote_literal_cstr(options->primary_key),
+		psprintf(", primary_key %s%s", quote_literal_cstr(name_from_lake(options->primary_key)),
 			 options->enforces_key ? "" : ", enforce_key 'false'");
 	const char *registration = options->location != NULL ? "" :
 		psprintf("SELECT lake.register_table(%s, %s, %s); ",
