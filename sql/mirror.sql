@@ -68,6 +68,32 @@ UPDATE orders SET status = 'later' WHERE id = 2;
 FETCH ALL c;
 COMMIT;
 
+-- A cursor reads the source later, so commands that ignore its snapshot must fail.
+CREATE TABLE held (id int PRIMARY KEY, n int) PARTITION BY RANGE (id);
+CREATE TABLE held_1 PARTITION OF held FOR VALUES FROM (0) TO (10);
+INSERT INTO held VALUES (1, 1), (2, 2);
+SELECT lake.mirror('held', 'mirror');
+CALL lake.refresh_mirrors('held');
+UPDATE held SET n = 0 WHERE id = 2;
+\set ON_ERROR_ROLLBACK on
+BEGIN;
+DECLARE c CURSOR FOR TABLE held_lake;
+TRUNCATE held;
+TRUNCATE held_1;
+ALTER TABLE held DETACH PARTITION held_1;
+DROP TABLE held_1;
+ALTER TABLE held ALTER n TYPE int USING n + 1;
+ALTER TABLE held DROP CONSTRAINT held_pkey;
+DROP TABLE held;
+SELECT lake.drop_mirror('held');
+CREATE TABLE held_2 PARTITION OF held FOR VALUES FROM (10) TO (20);
+FETCH ALL c;
+CLOSE c;
+TRUNCATE held;
+COMMIT;
+\unset ON_ERROR_ROLLBACK
+DROP TABLE held, held_lake;
+
 -- A trigger that fires before ours sees its statement's rows.
 CREATE FUNCTION peek() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN

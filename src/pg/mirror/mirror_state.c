@@ -15,11 +15,15 @@
 
 #include "access/genam.h"
 #include "access/htup_details.h"
+#include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
+#include "storage/lmgr.h"
 #include "storage/procarray.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -168,11 +172,35 @@ mirror_state_replace(const char *name, Snapshot snapshot, const MirrorState *sta
 	table_close(rel, NoLock);
 }
 
+/* A scan that has begun would not learn of the change, and would miss rows; see scan_mirror.c. */
+static void
+check_not_scanned(const char *name)
+{
+	Oid			relid = get_relname_relid(name, get_namespace_oid("lake", true));
+	Relation	queue;
+	bool		is_open;
+
+	/* A scan has the lock already, and our callers must not wait for it. */
+	if (!OidIsValid(relid) || !ConditionalLockRelationOid(relid, AccessShareLock))
+		return;
+	queue = try_relation_open(relid, NoLock);
+	is_open = queue != NULL && queue->rd_refcnt > 1;
+	if (queue != NULL)
+		relation_close(queue, NoLock);
+	UnlockRelationOid(relid, AccessShareLock);
+	if (is_open)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_IN_USE),
+				errmsg("cannot change a mirrored table in this way because its mirror is being used by active queries in this session"));
+}
+
 void
 mirror_state_mark_stale(const char *name, const char *condition, bool ignores_snapshots)
 {
 	Relation	rel = extension_table_open("mirror_state", RowExclusiveLock);
 
+	if (ignores_snapshots)
+		check_not_scanned(name);
 	insert_row(rel, name, &(MirrorState) {.changes = ignores_snapshots}, condition);
 	table_close(rel, NoLock);
 }
@@ -181,7 +209,7 @@ const char *
 mirror_tiering_column(Oid target)
 {
 	return !is_lake_foreign_table(target) ? NULL :
-		options_find(GetForeignTable(target)->options, "tiering_column");
+		options_find_local(GetForeignTable(target)->options, "tiering_column");
 }
 
 void

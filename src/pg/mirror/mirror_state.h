@@ -65,6 +65,7 @@ extern void mirror_state_replace(const char *name, Snapshot snapshot, const Mirr
 /*
  * Records that the rows that satisfy a condition must be copied again.  Never waits.
  * ignores_snapshots says that the change is visible to older snapshots, as TRUNCATE is.
+ * Such a change raises 55006 if a query of this session is reading the mirror.
  */
 extern void mirror_state_mark_stale(const char *name, const char *condition,
 									bool ignores_snapshots);

@@ -565,5 +565,6 @@ lakeEndForeignScan(ForeignScanState *node)
 	if (scan == NULL)
 		return;
 	node->fdw_state = NULL;
+	scan_mirror_end(scan);
 	MemoryContextDelete(scan->context);
 }

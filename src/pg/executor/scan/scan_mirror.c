@@ -16,6 +16,9 @@
  * 4. The source of a tiered mirror lacks the cold rows.  Instead of being bypassed, this scan
  * returns the rows below the boundary whose keys are neither queued nor in the source.  So does
  * the scan of an UPDATE or DELETE.
+ *
+ * 5. The source is read later, and locks do not stop this session's own commands.  The scan keeps
+ * the queue open, so that a cursor prevents them from dropping it or from ignoring its snapshot.
  */
 #include "postgres.h"
 
@@ -420,6 +423,7 @@ scan_mirror_begin(LakeScan *scan)
 	{
 		options_get_table(relid, &options);
 		scan->mirror->mirror = mirror_of_target(relid, options.mirror);
+		scan->mirror->queue = table_open(scan->mirror->mirror->queue, NoLock);
 		state = mirror_state_read(options.mirror, estate->es_snapshot);
 		scan->mirror->boundary = boundary_of(scan->mirror->mirror, &state);
 		scan->startup.is_postponed = !IsParallelWorker() && scan->mirror->boundary.column == NULL &&
@@ -431,4 +435,11 @@ scan_mirror_begin(LakeScan *scan)
 		scan_begin_relation(scan);
 	if (!IsParallelWorker())
 		(void) scan_mirror_decide(scan);
+}
+
+void
+scan_mirror_end(LakeScan *scan)
+{
+	if (scan->mirror != NULL && scan->mirror->queue != NULL)
+		table_close(scan->mirror->queue, NoLock);
 }

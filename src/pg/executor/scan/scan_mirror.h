@@ -20,6 +20,7 @@ typedef enum SourceRows
 typedef struct ScanMirror
 {
 	const Mirror *mirror;		/* NULL if an old version is read */
+	Relation	queue;			/* open if there is a mirror */
 	bool		is_decided;
 	SourceRows	source_rows;
 	const struct HiddenKeys *hidden;	/* the queued keys, or NULL */
@@ -33,6 +34,9 @@ typedef struct ScanMirror
  * opens the lake table unless it is not needed.
  */
 extern void scan_mirror_begin(LakeScan *scan);
+
+/* Releases what scan_mirror_begin() has opened, if it has been called. */
+extern void scan_mirror_end(LakeScan *scan);
 
 /*
  * Decides how the rows are divided, unless that has been done, and returns the source's share.
