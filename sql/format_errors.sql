@@ -49,9 +49,9 @@ SELECT attempt(format('CREATE FOREIGN TABLE format_access.%I (id int) SERVER for
                ('hudi', format($$format 'hudi', location %L$$, here('hudi'))),
                ('parquet', format($$format 'parquet', location %L$$, here('hudi/*/*.parquet')))) v(name, options);
 -- An option that this session cannot parse must not break the whole view.
-SET DateStyle = 'DMY';
-ALTER FOREIGN TABLE format_access.as_of OPTIONS (SET as_of '31/01/2999 00:00+00');
-RESET DateStyle;
+-- Version 0.5.0 stored times as they were written.
+UPDATE pg_foreign_table SET ftoptions = ftoptions[:2] || text 'as_of=31/01/2999 00:00+00'
+  WHERE ftrelid = 'format_access.as_of'::regclass;
 SELECT table_name, is_insertable_into, pg_relation_is_updatable(('format_access.' || table_name)::regclass, false)
   FROM information_schema.tables WHERE table_schema = 'format_access' ORDER BY 1;
 SELECT advice(s) FROM unnest(ARRAY['INSERT INTO format_access.hudi VALUES (1)', 'UPDATE format_access.snapshot SET id = 1',

@@ -366,12 +366,26 @@ COMMIT;
 DROP SERVER hosted_travel CASCADE;
 DELETE FROM lake.iceberg_tables WHERE table_namespace = 'travel';
 
+-- The option as_of is stored so that a reader's settings cannot select another version.
+BEGIN;
+SET LOCAL timezone = 'Asia/Tokyo';
+SET LOCAL datestyle = 'SQL, DMY';
+CREATE FOREIGN TABLE zoned_created () SERVER lake
+    OPTIONS (namespace 'shop', "table" 'orders', as_of '01/02/2999');
+CREATE FOREIGN TABLE zoned_altered () SERVER lake OPTIONS (namespace 'shop', "table" 'orders');
+ALTER FOREIGN TABLE zoned_altered OPTIONS (as_of '01/02/2999');
+IMPORT FOREIGN SCHEMA shop LIMIT TO (orders) FROM SERVER lake INTO travel
+    OPTIONS (as_of '01/02/2999', suffix '_zoned');
+SELECT ftrelid::regclass::text, option FROM pg_foreign_table, unnest(ftoptions) option
+    WHERE ftrelid::regclass::text ~ 'zoned' AND option ~ '^as_of' ORDER BY 1;
+ROLLBACK;
+
 -- IMPORT
 IMPORT FOREIGN SCHEMA shop LIMIT TO (orders, products) FROM SERVER lake INTO travel
     OPTIONS (as_of :'tp', suffix '_then');
 SELECT count(*) FROM orders_then;
 SELECT count(*) FROM products_then;
-SELECT relname, array_remove(ftoptions, 'as_of=' || :'tp') FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
+SELECT relname, ftoptions[:3] FROM pg_foreign_table JOIN pg_class c ON c.oid = ftrelid
     WHERE relname LIKE '%then' ORDER BY 1;
 IMPORT FOREIGN SCHEMA shop LIMIT TO (products) FROM SERVER lake INTO travel
     OPTIONS (snapshot :'p1', suffix '_first');

@@ -41,6 +41,7 @@
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
+#include "pg/config/selector.h"
 #include "pg/mirror/mirror.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/transaction/metadata_change.h"
@@ -138,6 +139,19 @@ is_remapped(const TableChange *change)
 	return result;
 }
 
+/* Keeps a reader from choosing another version through its TimeZone or DateStyle. */
+static void
+store_absolute_time(TableChange *change)
+{
+	TableDefinition *after = &change->after;
+
+	if (!ddl_sets_option(change->before.options, after->options, "as_of"))
+		return;
+	after->options = ddl_with_option(after->options, "as_of",
+									 selector_absolute_time(ddl_get_option(after->options, "as_of")));
+	ddl_store_table_options(change->relid, after->options);
+}
+
 /*
  * Completes CREATE FOREIGN TABLE: creates the lake table or imports its
  * columns if requested, and records the column binding.
@@ -157,6 +171,7 @@ table_created(Oid relid, const CreateStmt *statement, CommandId start)
 	bool		imports = change->column_count == 0 && statement->tableElts == NIL &&
 		statement->inhRelations == NIL;
 
+	store_absolute_time(change);
 	if (imports)
 		import_columns(relid);
 	else if (is_checked || has_field_ids(change))
@@ -487,6 +502,8 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 	bool		is_mirror = ddl_get_option(change->before.options, "mirror") != NULL &&
 		mirror_writer_of(relid) == NULL;
 	int			nest_level;
+
+	store_absolute_time(change);
 
 	/* A path in the options may have become valid with a new owner. */
 	record_directories(change, is_remapped(change));

@@ -366,6 +366,8 @@ read_options(ImportForeignSchemaStmt *stmt, List **version)
 		seen = lappend(seen, makeString(option->defname));
 		if (strcmp(option->defname, "suffix") == 0)
 			suffix = defGetString(option);
+		else if (strcmp(option->defname, "as_of") == 0)
+			*version = ddl_with_option(*version, "as_of", selector_absolute_time(defGetString(option)));
 		else if (selector_find_option(list_make1(option), &value) != LAKE_SELECT_CURRENT)
 			*version = lappend(*version, option);
 		else

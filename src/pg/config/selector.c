@@ -46,12 +46,24 @@ selector_set_time(LakeSelector *selector, TimestampTz time)
 		selector->time_us = PG_INT64_MAX;
 }
 
+static bool
+is_milliseconds(const char *text)
+{
+	return text[0] != '\0' && text[strspn(text, "0123456789")] == '\0';
+}
+
+static TimestampTz
+parse_timestamp(const char *text)
+{
+	return DatumGetTimestampTz(DirectFunctionCall3(timestamptz_in, CStringGetDatum(text),
+												   ObjectIdGetDatum(InvalidOid),
+												   Int32GetDatum(-1)));
+}
+
 void
 selector_parse_time(LakeSelector *selector, const char *text)
 {
-	Datum		time;
-
-	if (text[0] != '\0' && text[strspn(text, "0123456789")] == '\0')
+	if (is_milliseconds(text))
 	{
 		int64		milliseconds;
 
@@ -72,10 +84,13 @@ selector_parse_time(LakeSelector *selector, const char *text)
 					errmsg("time out of range: \"%s\"", text));
 		return;
 	}
-	time = DirectFunctionCall3(timestamptz_in, CStringGetDatum(text),
-							   ObjectIdGetDatum(InvalidOid),
-							   Int32GetDatum(-1));
-	selector_set_time(selector, DatumGetTimestampTz(time));
+	selector_set_time(selector, parse_timestamp(text));
+}
+
+char *
+selector_absolute_time(const char *text)
+{
+	return pstrdup(is_milliseconds(text) ? text : timestamptz_to_str(parse_timestamp(text)));
 }
 
 void

@@ -19,6 +19,12 @@ extern void selector_set_time(LakeSelector *selector, TimestampTz time);
  */
 extern void selector_parse_time(LakeSelector *selector, const char *text);
 
+/*
+ * Returns a form of such a time that selects the same version in every session: one with a
+ * zone, in ISO style, and without words such as "now".  The result is palloc'd.
+ */
+extern char *selector_absolute_time(const char *text);
+
 /* Selects a snapshot by ID.  Raises an error if text is not a valid bigint. */
 extern void selector_parse_snapshot(LakeSelector *selector, const char *text);
 
