@@ -32,6 +32,10 @@ CORE_LIBS = -ljson-c -lzstd -llz4 -lsnappy -lbrotlidec -lbrotlienc -ldeflate -lz
 CORE_CFLAGS = -std=c11 -D_GNU_SOURCE -O2 -g -fPIC -Isrc -Wall -Wextra -Wshadow -Wconversion \
 	-Wstrict-prototypes -Wmissing-prototypes -Wvla $(COMMON_CFLAGS) \
 	-DLAKE_VERSION='"$(EXTENSION_VERSION)"' $(CFLAGS_EXTRA)
+# The core parses untrusted files, and does not inherit the server's hardening flags.  They
+# would hide errors from the sanitizers.
+HARDENING = $(if $(findstring -fsanitize,$(CFLAGS_EXTRA)),,-fstack-protector-strong \
+	-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 
 SERVER_SOURCES := $(filter-out $(CORE_SOURCES) src/pg/testing/%,$(SOURCES))
 SERVER_CFLAGS = $(CFLAGS) $(CPPFLAGS) -Isrc -Wall -Wextra -Wno-unused-parameter \
@@ -70,7 +74,7 @@ core: $(CORE_LIBRARY)
 
 $(BUILD)/core/%.o: src/%.c
 	@mkdir -p $(@D)
-	$(CC) $(CORE_CFLAGS) -c $< -o $@
+	$(CC) $(CORE_CFLAGS) $(HARDENING) -c $< -o $@
 
 $(CORE_LIBRARY): $(CORE_OBJECTS)
 	rm -f $@

@@ -88,6 +88,8 @@ typedefs: indent-deps
 # ---- programs that use the core without a server ----
 
 TEST_CFLAGS = $(CORE_CFLAGS) -Itest/fixtures -Itest/conformance
+# Tests keep long documents in arrays, split over several lines.
+TEST_CFLAGS += $(if $(findstring clang,$(CC)),-Wno-string-concatenation)
 TEST_CORE = $(BUILD)/fixtures/runtime_std.o $(CORE_LIBRARY)
 
 UNIT_TESTS := $(patsubst test/%.c,$(BUILD)/%,$(shell find test/unit -name '*.c'))

@@ -131,7 +131,7 @@ check_predicate(Case *test, FileBounds *files, size_t count,
 
 			if ((bool) (matches >> j & 1) != expected)
 			{
-				CHECK(!"another answer");
+				CHECK(false);
 				return 0;
 			}
 			excluded += !expected;
