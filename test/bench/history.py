@@ -53,7 +53,7 @@ def bench_revert(server, rows=2000000):
         "INSERT INTO undone SELECT generate_series(1, %d), 1" % rows))
     line("revert an untouched append", "%.2fx the INSERT" % (revert(0) / load))
     line("revert its removal", "%.2fx the INSERT" % (revert(0) / load))
-    server.run("UPDATE undone SET p = p")
+    server.run("""SELECT lake.rewrite_data_files('undone', options => '{"rewrite-all": true}')""")
     line("revert after a rewrite", "%.2fx the INSERT" % (revert(1) / load))
     if server.run("SELECT count(*) FROM undone")[1][0][0] != 0:
         raise SystemExit("rows are left after the reverts")
