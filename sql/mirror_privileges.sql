@@ -190,6 +190,33 @@ SET ROLE pg_write_all_data;
 SELECT try($$INSERT INTO lake.mirror_state (mirror, changes, stale) VALUES ('bait_queue', 0, 'trap(1)')$$);
 RESET ROLE;
 
+-- A new row could replace a cold one, which takes the right to update every row.
+SET ROLE regress_mirror_owner;
+CREATE TABLE audit (id int, at date, who text, PRIMARY KEY (id, at)) PARTITION BY HASH (id);
+CREATE TABLE audit_0 PARTITION OF audit FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+GRANT SELECT, INSERT ON audit TO regress_mirror_reader;
+SELECT lake.mirror('audit', 'mirror_privileges');
+INSERT INTO audit VALUES (1, '2000-01-01', 'boss');
+SELECT lake.set_tiering('audit', 'at', '1 year');
+CALL lake.refresh_mirrors('audit');
+SET ROLE regress_mirror_reader;
+INSERT INTO audit VALUES (2, '2999-01-01', current_user);
+SELECT try($$INSERT INTO audit VALUES (1, '2000-01-01', current_user) RETURNING id$$);
+SET ROLE regress_mirror_owner;
+GRANT UPDATE ON audit TO regress_mirror_reader;
+SET ROLE regress_mirror_reader;
+INSERT INTO audit VALUES (3, '2000-01-01', current_user);
+SET ROLE regress_mirror_owner;
+ALTER TABLE audit ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+CREATE POLICY own ON audit USING (who = current_user);
+INSERT INTO audit VALUES (4, '2000-01-01', current_user);
+SET ROLE regress_mirror_reader;
+SELECT try($$INSERT INTO audit VALUES (1, '2000-01-01', current_user) RETURNING id$$);
+SELECT try($$UPDATE audit SET id = 1, at = '2000-01-01' WHERE id = 2 RETURNING id$$);
+UPDATE audit SET who = who WHERE id = 3 RETURNING id;
+RESET ROLE;
+SELECT id, who FROM audit_lake ORDER BY id;
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);

@@ -130,7 +130,10 @@ is_valid_setting(const char *key, const char *value)
 		strcmp(key, "delta.deletedFileRetentionDuration") == 0)
 		return value == NULL || delta_parse_interval(value) >= 0;
 
-	/* All of these names have capitals, which SQL folds unless they are quoted. */
+	/*
+	 * All of these names have capitals, which SQL folds unless they are
+	 * quoted.
+	 */
 	if (strpbrk(key, UPPER_CASE) == NULL)
 		lake_throw_hint(LAKE_ERROR_UNSUPPORTED,
 						"Property names are case-sensitive. In a WITH clause, write them in double quotes, as in \"delta.enableChangeDataFeed\".",

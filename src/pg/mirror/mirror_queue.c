@@ -1,7 +1,8 @@
 /*
  * Adding changes of a mirror's source to its queue, and removing them.
  *
- * The trigger runs in the application's transactions, so it must be cheap and must not fail.
+ * The trigger runs in the application's transactions, so it must be cheap, and must fail only
+ * for lack of a privilege.
  *
  * 1. It never touches the lake, waits for no row, and runs no code of any role.
  *
@@ -21,12 +22,14 @@
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "storage/procarray.h"
+#include "utils/acl.h"
 #include "utils/datum.h"
 #include "utils/hsearch.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 #include "utils/rel.h"
+#include "utils/rls.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
@@ -48,7 +51,10 @@ typedef struct Capture
 	Oid			relid;
 	bool		is_valid;
 	Oid			queue;			/* InvalidOid unless the trigger is a mirror's */
+	Oid			source;			/* relid, or its ancestor */
+	Oid			target;
 	bool		has_key;
+	bool		is_tiered;
 	AttrNumber *attnums;		/* see map_columns(); in CacheMemoryContext */
 
 	/* The subtransaction that has last marked the mirror as stale, and when */
@@ -235,7 +241,7 @@ invalidate_captures(Datum arg, Oid relid)
 	while ((capture = hash_seq_search(&all)) != NULL)
 	{
 		if (!OidIsValid(relid) || relid == capture->relid || relid == capture->queue ||
-			!OidIsValid(capture->queue))
+			relid == capture->source || !OidIsValid(capture->queue))
 			capture->is_valid = false;
 	}
 }
@@ -285,7 +291,10 @@ fill_capture(Capture *capture, const TriggerData *data)
 		capture->attnums = memcpy(MemoryContextAlloc(CacheMemoryContext, size), attnums, size);
 	}
 	capture->queue = mirror->queue;
+	capture->source = mirror->source;
+	capture->target = mirror->target;
 	capture->has_key = mirror->has_key;
+	capture->is_tiered = mirror_state_read(mirror->name, NULL).is_tiered;
 	table_close(queue, NoLock);
 }
 
@@ -303,6 +312,8 @@ open_capture(const TriggerData *data, Relation *queue)
 		captures = hash_create("mirror triggers", 16, &control, HASH_ELEM | HASH_BLOBS);
 		CacheRegisterRelcacheCallback(invalidate_captures, 0);
 	}
+	/* Tiering can begin while this transaction holds all of its locks. */
+	AcceptInvalidationMessages();
 	capture = hash_search(captures, &data->tg_trigger->tgoid, HASH_ENTER, &found);
 	if (!found)
 		*capture = (Capture) {data->tg_trigger->tgoid};
@@ -342,6 +353,43 @@ changes_key(const AttrNumber *attnums, TupleDesc desc, TupleTableSlot *old, Tupl
 	return false;
 }
 
+/* May the current role change every row of the table, or give itself that right? */
+static bool
+may_update_all(Oid relid)
+{
+	return (pg_class_aclcheck(relid, GetUserId(), ACL_UPDATE) == ACLCHECK_OK &&
+			check_enable_rls(relid, InvalidOid, true) != RLS_ENABLED) ||
+		has_privs_of_role(GetUserId(), relation_owner(relid));
+}
+
+/*
+ * A new key below the boundary replaces the cold row with that key, which the source's unique
+ * index no longer protects.  INSERT alone would let a role rewrite an archived audit record, or
+ * another tenant's row.  Only the lake knows whether there is such a row, so assume that there is.
+ */
+static void
+check_new_key(const Capture *capture, const char *name, TupleTableSlot *row)
+{
+	Mirror		mirror = {name, capture->queue, capture->source, capture->target};
+	MirrorState state;
+	Boundary	boundary;
+
+	if (!capture->has_key || !capture->is_tiered || may_update_all(mirror.source))
+		return;
+	state = mirror_state_read(name, NULL);
+	boundary = boundary_of(&mirror, &state);
+	if (boundary.value != DT_NOBEGIN &&
+		boundary_row_is_in(&boundary, row, SPI_fnumber(row->tts_tupleDescriptor, boundary.column),
+						   (TimeSpan) {DT_NOBEGIN, boundary.value}))
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("permission denied to add such an old row to tiered table \"%s\"",
+					   get_rel_name(mirror.source)),
+				errdetail("A row with %s could replace one that has been moved to the lake.",
+						  boundary_sql(&boundary, "<", boundary.value)),
+				errhint("Use a role that has the UPDATE privilege and is not subject to row-level security."));
+}
+
 static void
 mark_stale_once(Capture *capture, const char *name)
 {
@@ -358,6 +406,7 @@ capture_row(const TriggerData *data)
 {
 	Relation	queue;
 	Capture    *capture = open_capture(data, &queue);
+	const char *name = data->tg_trigger->tgargs[0];
 
 	if (queue == NULL)
 		return;
@@ -368,14 +417,19 @@ capture_row(const TriggerData *data)
 	 */
 	if (capture->attnums == NULL ||
 		(!capture->has_key && (!TRIGGER_FIRED_BY_INSERT(data->tg_event) || session_restores_dump())))
-		mark_stale_once(capture, data->tg_trigger->tgargs[0]);
+		mark_stale_once(capture, name);
 	else
 	{
+		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
+			check_new_key(capture, name, data->tg_trigslot);
 		insert_entry(queue, capture->attnums, data->tg_trigslot);
 		if (TRIGGER_FIRED_BY_UPDATE(data->tg_event) &&
 			changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
 						data->tg_newslot))
+		{
+			check_new_key(capture, name, data->tg_newslot);
 			insert_entry(queue, capture->attnums, data->tg_newslot);
+		}
 	}
 	table_close(queue, NoLock);
 }

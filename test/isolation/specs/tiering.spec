@@ -19,7 +19,7 @@ setup { SELECT FROM unnest(ARRAY['t', 'p', 'keyless']::regclass[]) r, lake.set_t
 teardown
 {
 	DROP SERVER lake CASCADE;
-	DROP TABLE t, p, keyless;
+	DROP TABLE IF EXISTS t, p, keyless, u;
 	DROP EXTENSION lakefdw;
 }
 
@@ -30,6 +30,15 @@ step at_drop		{ SET lakefdw.injection_point = 'mirror-drop'; }
 step move_t			{ CALL lake.refresh_mirrors('t'); }
 step move_p			{ CALL lake.refresh_mirrors('p'); }
 step move_keyless	{ CALL lake.refresh_mirrors('keyless'); }
+step mirror_u
+{
+	CREATE TABLE u (id int, at date, PRIMARY KEY (id, at));
+	GRANT INSERT ON u TO PUBLIC;
+	INSERT INTO u VALUES (1, '2000-01-01');
+	SELECT lake.mirror('u', 'lake');
+}
+step tier_u			{ SELECT FROM lake.set_tiering('u', 'at', '1 day'); }
+step move_u			{ CALL lake.refresh_mirrors('u'); }
 step done			{ }
 step drop_old		{ DROP TABLE IF EXISTS old; }
 
@@ -41,6 +50,8 @@ step write_t		{ UPDATE t SET n = 1 WHERE id = 1; }
 step write_p		{ UPDATE p SET n = 1 WHERE id = 1; }
 step write_keyless	{ UPDATE keyless SET n = 1 WHERE id = 1; }
 step add_keyless	{ INSERT INTO keyless VALUES (1, '2000-01-01', 0); }
+step add_new		{ SET LOCAL ROLE pg_monitor; INSERT INTO u VALUES (2, '2999-01-01'); }
+step add_old		{ INSERT INTO u VALUES (1, '2000-01-01'); }
 step lock_p			{ LOCK p IN ACCESS SHARE MODE; }
 step drop_first		{ DROP TABLE old; }
 step drop_mirror	{ SELECT FROM lake.drop_mirror('p'); }
@@ -82,3 +93,6 @@ permutation begin change_key drop_old commit read_p
 
 # A refresh that waits behind DETACH does not deadlock with it.
 permutation begin lock_p detach move_p(detach) commit read_p
+
+# A role that may only insert cannot replace a row that has moved during its transaction.
+permutation mirror_u move_u begin add_new tier_u move_u add_old commit

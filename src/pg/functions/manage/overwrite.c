@@ -56,7 +56,11 @@ make_insert(FunctionCallInfo fcinfo, const char *function, AclMode privilege, Sq
 	insert->relation = makeRangeVar(get_namespace_name(get_rel_namespace(relid)),
 									get_rel_name(relid), -1);
 	insert->relation->inh = false;
-	/* As in COPY.  The caller can neither say so nor skip a leading identity column. */
+
+	/*
+	 * As in COPY.  The caller can neither say so nor skip a leading identity
+	 * column.
+	 */
 	insert->override = OVERRIDING_SYSTEM_VALUE;
 	insert->selectStmt = sql_text_parse_query(sql, text_to_cstring(PG_GETARG_TEXT_PP(1)),
 											  "query");
