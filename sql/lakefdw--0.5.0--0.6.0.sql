@@ -748,11 +748,14 @@ FROM pg_catalog.pg_foreign_data_wrapper w
 WHERE w.oid = s.srvfdw AND w.fdwhandler = 'lake.lakefdw_handler'::regproc
   AND EXISTS (SELECT FROM unnest(srvoptions) o WHERE starts_with(o, 'ignore_unreadable='));
 
--- ALTER FOREIGN TABLE would open the lake table.
+-- ALTER FOREIGN TABLE would open the lake table.  A time gets a zone, or each reader could
+-- choose the version by setting TimeZone.
 UPDATE pg_catalog.pg_foreign_table t
 SET ftoptions = ARRAY(
-  SELECT regexp_replace(regexp_replace(o, '^snapshot_id=', 'snapshot='), '^as_of_timestamp=', 'as_of=')
-  FROM unnest(ftoptions) o)
+  SELECT CASE WHEN moment IS NULL THEN regexp_replace(o, '^snapshot_id=', 'snapshot=')
+    WHEN moment ~ '^[0-9]+$' THEN 'as_of=' || moment
+    ELSE 'as_of=' || (to_json(moment::timestamptz) #>> '{}') END
+  FROM unnest(ftoptions) o, substring(o, '^as_of_timestamp=(.*)') moment)
 FROM pg_catalog.pg_foreign_server s, pg_catalog.pg_foreign_data_wrapper w
 WHERE s.oid = t.ftserver AND w.oid = s.srvfdw AND w.fdwhandler = 'lake.lakefdw_handler'::regproc
   AND EXISTS (SELECT FROM unnest(ftoptions) o WHERE o ~ '^(snapshot_id|as_of_timestamp)=');

@@ -155,10 +155,10 @@ command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data
 $node->start;
 
 sql('used', q{UPDATE pg_foreign_server SET srvoptions = srvoptions || '{ignore_unreadable=*}' WHERE srvname = 'lake'});
-sql('used', q{UPDATE pg_foreign_table SET ftoptions = ftoptions || '{as_of_timestamp=2999-01-01 00:00+00}' WHERE ftrelid = 'later'::regclass;
+sql('used', q{UPDATE pg_foreign_table SET ftoptions = ftoptions || '{as_of_timestamp=2999-01-01 00:00}' WHERE ftrelid = 'later'::regclass;
 	UPDATE pg_foreign_table SET ftoptions = ftoptions || ('snapshot_id=' || } . $snapshot . q{) WHERE ftrelid = 'pinned'::regclass});
 my (undef, $sum, $warning) =
-  $node->psql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
+  $node->psql('used', 'SET TIME ZONE 9; ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
 is($sum, 6, 'a table is usable in the session that updates');
 like($warning, qr/WARNING:  2 files are no longer queued/, 'the update reports the files that it leaves behind');
 is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
@@ -169,7 +169,7 @@ is(sql('used', "SELECT kind, directory FROM lake.table_directories WHERE kind <>
 	"borrowed|$warehouse/u/metadata\nowned|$root\nread|$warehouse/plain", 'the directories of existing tables are recorded');
 is(error_of('used', "ALTER SERVER lake OPTIONS (mapping 'owner')"), '', 'an obsolete server option is removed');
 is(sql('used', q{SELECT sum(id), (SELECT ftoptions[3] FROM pg_foreign_table WHERE ftrelid = 'later'::regclass) FROM pinned}),
-	'3|as_of=2999-01-01 00:00+00', 'the options that select a version are renamed');
+	'3|as_of=2999-01-01T00:00:00+09:00', 'the options that select a version are renamed, and get a zone');
 is_deeply(user_grants(),
 	[ sort map { s/stat_get_/lakefdw_stat_get_/r } grep { !/lakefdw_load|_partition_field|set_sort_order/ } @$grants ],
 	'the privileges on the remaining objects are kept, and are still dumped');
