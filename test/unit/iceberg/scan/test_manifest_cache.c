@@ -731,7 +731,7 @@ changed_file_count_invalidates_manifest(LakeArena *arena)
 	t.memory->contents[1] = fixture_manifest(arena, &fewer, 1000);
 	CHECK(strstr(plan(arena, &t, "p", 2), "total 2 ") != NULL);
 	t.memory->contents[1] = fixture_manifest(arena, &manifest, 1000);
-	CHECK(strstr(plan(arena, &t, "s", 2), "total 3 ") != NULL);
+	CHECK(strstr(plan(arena, &t, "d", 2), "total 3 ") != NULL);
 }
 
 /* ---- lifetime of plans ---- */
