@@ -1,11 +1,9 @@
 """Measures lake.rewrite_data_files on ROWS rows in FILES files (default 1,000).
 
-DuckDB copies the same files with the same codec, and Spark compacts the same
-table with one thread.  SPARK=0 leaves Spark out.
+DuckDB copies the same files with the same codec.
 """
 
 import os
-import sys
 
 from measure import CACHE, LAKE, Server, equal, medians, peak_memory, show
 from write import columns_of_heap, line
@@ -60,7 +58,6 @@ def bench_binpack(server, duck, snapshot):
         value(server, "SELECT sum(file_size_in_bytes) / 1e6 FROM lake.data_files('fragments')"),
         os.path.getsize(copy) / 1e6))
     os.unlink(copy)
-    return a
 
 
 def bench_memory(server, snapshot):
@@ -81,40 +78,7 @@ def bench_memory(server, snapshot):
         fresh.connection.close()
 
 
-def spark_time(snapshot):
-    """Returns the CPU time of Spark's procedure, in a JVM that has warmed up."""
-    from pyspark.sql import SparkSession
-
-    spark = SparkSession.builder.master("local[1]").config(map={
-        "spark.jars": os.environ["SPARK_ICEBERG_JAR"],
-        "spark.driver.memory": "2g",
-        "spark.ui.enabled": "false",
-        "spark.sql.extensions": "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions",
-        "spark.sql.catalog.lake": "org.apache.iceberg.spark.SparkCatalog",
-        "spark.sql.catalog.lake.type": "hadoop",
-        "spark.sql.catalog.lake.warehouse": DIRECTORY}).getOrCreate()
-
-    def cpu():
-        with open("/proc/%d/stat" % spark.sparkContext._gateway.proc.pid, encoding="ascii") as file:
-            return sum(map(int, file.read().split()[13:15])) * 1000 / os.sysconf("SC_CLK_TCK")
-
-    def run():
-        spark.sql("CALL lake.system.rollback_to_snapshot('c.fragments', %d)" % snapshot)
-        before = cpu()
-        if spark.sql("CALL lake.system.rewrite_data_files('c.fragments')").first()[0] != FILES:
-            sys.exit("Spark did not rewrite all files")
-        return cpu() - before
-
-    try:
-        run()
-        return run()
-    finally:
-        spark.stop()
-
-
 def measure(server, duck):
     snapshot = create(server)
-    ours = bench_binpack(server, duck, snapshot)
+    bench_binpack(server, duck, snapshot)
     bench_memory(server, snapshot)
-    if os.environ.get("SPARK") != "0":
-        show("binpack of %d files" % FILES, ours, "Spark", spark_time(snapshot), "-")

@@ -105,9 +105,9 @@ def measure_metadata(server, proxy):
 
 
 def measure_insert(server, proxy):
-    create_table(server, "loaded", "s3", "v text", {"write.parquet.compression-codec": "uncompressed"})
+    create_table(server, "s3_upload", "s3", "v text", {"write.parquet.compression-codec": "uncompressed"})
     proxy.latency = LATENCY
-    peak = peak_memory(Server(), "INSERT INTO loaded SELECT repeat(md5(i::text), 32)"
+    peak = peak_memory(Server(), "INSERT INTO s3_upload SELECT repeat(md5(i::text), 32)"
                                  f" FROM generate_series(1, {INSERT_MB * 1024}) i")[1]
     report(f"RssAnon peak, INSERT of {INSERT_MB} MB", peak, "MiB", "<= 256 + 128")
 

@@ -11,7 +11,7 @@ cd "$TOP"
 . test/interop/engines.sh
 . test/support/deltalake.sh
 . test/interop/hudi_python.sh
-export SPARK_ICEBERG_JAR SPARK_HUDI_JAR DELTALAKE_PYTHON HUDI_PYTHON
+export SPARK_HUDI_JAR DELTALAKE_PYTHON HUDI_PYTHON
 "$ENGINES_PYTHON" -c 'import psycopg2, fastavro' 2>/dev/null ||
 	retry "$ENGINES_PYTHON" -m pip install --quiet psycopg2-binary fastavro
 if [[ " ${*:-analytics} " =~ \ (analytics|mirrors)\  ]]; then
