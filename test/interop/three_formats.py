@@ -16,7 +16,9 @@ from hudi_spark import SHARED, HudiTable, hudi_jar
 
 BOTH, SPARKS, OURS = range(3)
 COUNTERS = "SELECT int(id) id, 0 n FROM range(3)"
-CONFLICT = re.compile("^40001|CommitFailed|ValidationException|Concurrent(Append|Delete)|Cannot resolve conflicts")
+# The last is Iceberg's error for a commit that arrives while Spark plans a copy-on-write UPDATE.
+CONFLICT = re.compile("^40001|CommitFailed|ValidationException|Concurrent(Append|Delete)|Cannot resolve conflicts"
+                      "|table has been concurrently modified")
 
 
 class SqlTable:
