@@ -34,9 +34,9 @@
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
+#include "pg/mirror/mirror_schedule.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
-#include "pg/mirror/mirror_schedule.h"
 #include "pg/planner/call_owner.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/member_placeholders.h"
@@ -56,12 +56,12 @@
 #include "pg/planner/vector/unnest_path.h"
 #include "pg/planner/vector/window_path.h"
 #include "pg/planner/whole_row.h"
+#include "pg/statements/table_statements.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
-#include "pg/utility/table_statements.h"
 
 /* What was installed before us, or else the server's standard function */
 static planner_hook_type next_planner;

@@ -43,11 +43,11 @@ LAYERS = """
     pg/merge
     pg/commands
     pg/functions
-    pg/functions/inspect | pg/functions/history | pg/functions/manage
+    pg/functions/inspect | pg/history | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
     pg/functions/mirror
     pg/maintenance
-    pg/utility
+    pg/statements
     pg
 """
 

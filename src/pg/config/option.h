@@ -52,7 +52,7 @@ typedef struct LakeTableOptions
 	const char *primary_key;	/* see primary_key_parse() */
 	bool		enforces_key;
 	bool		shares_schema;	/* is "schema_changes" set to "lake"? */
-	bool		is_managed;		/* see utility/managed_table.c */
+	bool		is_managed;		/* see statements/managed_table.c */
 	const char *mirror;			/* Mirror.name, in the database's encoding */
 } LakeTableOptions;
 

@@ -29,11 +29,11 @@
 #include "pg/functions/load/insert_result.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/statements/create_statement.h"
+#include "pg/statements/key_clause.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
-#include "pg/utility/create_statement.h"
-#include "pg/utility/key_clause.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_table_handler);
 

@@ -4,7 +4,7 @@
 #ifndef LAKE_ROW_ORIGIN_H
 #define LAKE_ROW_ORIGIN_H
 
-#include "pg/functions/history/row_set.h"
+#include "pg/history/row_set.h"
 #include "table/revert_path.h"
 
 /* The columns of a table, prepared for reading its older files */

@@ -18,7 +18,7 @@
 #include "compute/row_digest.h"
 #include "data/sort/record_sorter.h"
 #include "io/location.h"
-#include "pg/functions/history/row_set.h"
+#include "pg/history/row_set.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 

@@ -17,10 +17,10 @@
 
 #include "pg/commands/ddl_definition.h"
 #include "pg/relation/primary_key.h"
+#include "pg/statements/key_clause.h"
+#include "pg/statements/utility_call.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
-#include "pg/utility/key_clause.h"
-#include "pg/utility/utility_call.h"
 
 static void
 check_constraint(const Constraint *key)

@@ -15,7 +15,7 @@
 #include "pg/config/selector.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
-#include "pg/functions/history/restore_rows.h"
+#include "pg/history/restore_rows.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"

@@ -29,11 +29,11 @@
 #include "pg/commands/ddl_cast.h"
 #include "pg/maintenance/maintain.h"
 #include "pg/maintenance/maintenance_actions.h"
+#include "pg/statements/create_statement.h"
+#include "pg/statements/key_clause.h"
+#include "pg/statements/table_statements.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
-#include "pg/utility/create_statement.h"
-#include "pg/utility/key_clause.h"
-#include "pg/utility/table_statements.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_alter_start);
 

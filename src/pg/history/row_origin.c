@@ -16,7 +16,7 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-#include "pg/functions/history/row_origin.h"
+#include "pg/history/row_origin.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
 #include "table/copied_rows.h"

@@ -10,8 +10,8 @@
 #include "utils/snapmgr.h"
 
 #include "pg/commands/ddl_definition.h"
+#include "pg/statements/utility_call.h"
 #include "pg/util/lake_objects.h"
-#include "pg/utility/utility_call.h"
 
 void *
 utility_edit(UtilityCall *call)

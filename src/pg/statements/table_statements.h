@@ -4,7 +4,7 @@
 #ifndef LAKE_TABLE_STATEMENTS_H
 #define LAKE_TABLE_STATEMENTS_H
 
-#include "pg/utility/utility_call.h"
+#include "pg/statements/utility_call.h"
 
 /*
  * Called by the utility hook.  Returns true if it has run the statement.  Otherwise the server

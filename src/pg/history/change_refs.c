@@ -11,7 +11,7 @@
 
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
-#include "pg/functions/history/restore_rows.h"
+#include "pg/history/restore_rows.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/runtime_pg.h"

@@ -15,8 +15,8 @@
 
 #include "pg/executor/modify/file_constraints.h"
 #include "pg/executor/modify/key_check.h"
-#include "pg/functions/history/restore_rows.h"
-#include "pg/functions/history/revert_rows.h"
+#include "pg/history/restore_rows.h"
+#include "pg/history/revert_rows.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"

@@ -17,8 +17,8 @@
 
 #include "data/read/task_reader.h"
 #include "data/write/value_limits.h"
-#include "pg/functions/history/revert_rows.h"
-#include "pg/functions/history/row_origin.h"
+#include "pg/history/revert_rows.h"
+#include "pg/history/row_origin.h"
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"

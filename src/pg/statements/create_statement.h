@@ -7,7 +7,7 @@
 #ifndef LAKE_CREATE_STATEMENT_H
 #define LAKE_CREATE_STATEMENT_H
 
-#include "pg/utility/utility_call.h"
+#include "pg/statements/utility_call.h"
 
 /* Handles a CreateStmt. */
 extern bool create_statement_table(UtilityCall *call);
