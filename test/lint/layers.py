@@ -36,7 +36,6 @@ LAYERS = """
     pg/datum
     pg/catalog
     pg/relation
-    pg/mirror
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
     pg/executor/function pg/executor/scan pg/executor/modify pg/executor/expr pg/executor/vector pg/executor/sort pg/executor/agg pg/executor/window | pg/planner/rewrite pg/planner pg/planner/vector
@@ -45,9 +44,9 @@ LAYERS = """
     pg/functions
     pg/functions/inspect | pg/history | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
-    pg/functions/mirror
     pg/maintenance
     pg/statements
+    pg/mirror pg/mirror/scan pg/mirror/tiering pg/mirror/ddl pg/mirror/worker
     pg
 """
 

@@ -19,9 +19,9 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/maintain.h"
 #include "pg/maintenance/maintenance_step.h"
-#include "pg/maintenance/refresh_mirrors.h"
 #include "pg/maintenance/worker.h"
 #include "pg/mirror/mirror.h"
+#include "pg/mirror/worker/refresh_mirrors.h"
 #include "pg/util/extension_objects.h"
 
 /* The visit that a mirror worker is making, with the time at which it began */

@@ -24,8 +24,8 @@
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 
+#include "pg/mirror/scan/mirror_path.h"
 #include "pg/planner/cost.h"
-#include "pg/planner/mirror_path.h"
 #include "pg/planner/param_paths.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/quals.h"

@@ -30,6 +30,7 @@
 
 #include "io/cache_access.h"
 #include "pg/config/guc.h"
+#include "pg/mirror/scan/mirror_path.h"
 #include "pg/pending/open_relation.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/changelog_query.h"
@@ -37,7 +38,6 @@
 #include "pg/planner/cost.h"
 #include "pg/planner/key_overlap.h"
 #include "pg/planner/member_columns.h"
-#include "pg/planner/mirror_path.h"
 #include "pg/planner/not_null.h"
 #include "pg/planner/param_paths.h"
 #include "pg/planner/plan.h"

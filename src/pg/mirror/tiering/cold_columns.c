@@ -28,13 +28,13 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_backfill.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/functions/mirror/cold_columns.h"
-#include "pg/functions/mirror/evolve.h"
-#include "pg/functions/mirror/mirror_objects.h"
-#include "pg/functions/mirror/refresh.h"
+#include "pg/mirror/evolve.h"
+#include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
+#include "pg/mirror/refresh.h"
+#include "pg/mirror/tiering/cold_columns.h"
 #include "pg/util/identity.h"
 
 /* Calls function(arg) as a change of cold rows, once the lake table has the present columns. */

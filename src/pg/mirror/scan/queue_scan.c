@@ -35,9 +35,9 @@
 
 #include "base/sort.h"
 #include "pg/config/guc.h"
-#include "pg/executor/scan/queue_scan.h"
 #include "pg/executor/scan/scan_bind.h"
-#include "pg/executor/scan/scan_mirror.h"
+#include "pg/mirror/scan/queue_scan.h"
+#include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"

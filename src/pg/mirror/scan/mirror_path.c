@@ -21,7 +21,7 @@
 #include "utils/rel.h"
 
 #include "pg/mirror/mirror_writer.h"
-#include "pg/planner/mirror_path.h"
+#include "pg/mirror/scan/mirror_path.h"
 #include "pg/pushdown/plan_private.h"
 
 /* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */

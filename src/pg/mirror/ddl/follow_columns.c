@@ -24,12 +24,12 @@
 #include "pg/commands/ddl_backfill.h"
 #include "pg/commands/ddl_cast.h"
 #include "pg/datum/typemap.h"
-#include "pg/functions/mirror/cold_columns.h"
-#include "pg/functions/mirror/follow_columns.h"
-#include "pg/functions/mirror/mirror_objects.h"
 #include "pg/mirror/boundary.h"
+#include "pg/mirror/ddl/follow_columns.h"
+#include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/tiering/cold_columns.h"
 #include "pg/util/lake_objects.h"
 
 /* ---- what has changed ---- */

@@ -29,7 +29,7 @@
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
-#include "pg/functions/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/compat.h"

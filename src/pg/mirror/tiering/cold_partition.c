@@ -28,10 +28,10 @@
 #include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
 
-#include "pg/functions/mirror/cold_partition.h"
-#include "pg/functions/mirror/refresh.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
+#include "pg/mirror/refresh.h"
+#include "pg/mirror/tiering/cold_partition.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
