@@ -38,7 +38,7 @@ LAYERS = """
     pg/relation
     pg/cleanup | pg/pending | pg/pushdown
     pg/transaction
-    pg/executor/function pg/executor/scan pg/executor/modify pg/executor/expr pg/executor/vector pg/executor/sort pg/executor/agg pg/executor/window | pg/planner/rewrite pg/planner pg/planner/vector
+    pg/executor/scan pg/executor/modify | pg/planner
     pg/merge
     pg/commands
     pg/functions
@@ -46,6 +46,8 @@ LAYERS = """
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
     pg/maintenance
     pg/statements
+    pg/vector/plan
+    pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
     pg/mirror pg/mirror/scan pg/mirror/tiering pg/mirror/ddl pg/mirror/worker
     pg
 """

@@ -22,8 +22,8 @@
 #include "pg/planner/cost.h"
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/rel_info.h"
-#include "pg/planner/rewrite/query_rewrite.h"
 #include "pg/planner/time_travel.h"
+#include "pg/vector/rewrite/query_rewrite.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 

@@ -20,9 +20,9 @@
 #include "base/text.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_jsonb.h"
-#include "pg/executor/function/json_kernel.h"
 #include "pg/executor/scan/scan_member.h"
 #include "pg/pushdown/struct_member.h"
+#include "pg/vector/function/json_kernel.h"
 
 /* Results are remembered for short entries of a dictionary, during one call. */
 #define REMEMBERED_ENTRIES	256

@@ -36,9 +36,9 @@
 #include "pg/planner/key_overlap.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
-#include "pg/planner/vector/vector_path.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/vector/path/vector_path.h"
 
 /* Planning a scan of the mirror would add over 5% to a scan that costs less than this. */
 #define MIN_SOURCE_COST 4000.0

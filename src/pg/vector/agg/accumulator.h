@@ -1,0 +1,52 @@
+/*
+ * The states of aggregate functions, and their results.
+ */
+#ifndef LAKE_ACCUMULATOR_H
+#define LAKE_ACCUMULATOR_H
+
+#include "kernel/record_array.h"
+#include "pg/vector/agg/transition.h"
+#include "pg/vector/expr/vector_type.h"
+#include "pg/vector/plan/vector_plan.h"
+
+/* One state in each group's record.  sum(x) and avg(x) can share it. */
+typedef struct Accumulator
+{
+	AggregateKind kind;
+	Size		offset;			/* in the state of a record */
+	Size		size;
+	bool		combines;		/* is its argument a partial state? */
+	bool		takes_float4;
+	Transition *transition;		/* for AGGREGATE_OTHER */
+} Accumulator;
+
+/* An aggregate that is computed from an accumulator */
+typedef struct AggregateResult
+{
+	const Aggref *aggref;
+	const VectorType *type;
+	int64		addend;			/* by which its argument exceeds the
+								 * accumulator's */
+} AggregateResult;
+
+/* Initializes the accumulator of aggref, with its state at offset. */
+extern void accumulator_init(Accumulator *accumulator, const Aggref *aggref, Size offset,
+							 bool combines);
+
+/*
+ * Adds count rows to their groups.  groups has the state of each row's record, or only one
+ * if is_one_group is set.  args has arg_count columns.  States allocate their values in
+ * context.
+ */
+extern void accumulator_add(const Accumulator *accumulator, uint8 *const *groups,
+							bool is_one_group, const WordColumn *args, int arg_count,
+							uint32 count, MemoryContext context);
+
+/*
+ * Returns the results for count groups, given by the states of their records, or partial
+ * states if the Aggref asks for that.  They are palloc'd or belong to the states.
+ */
+extern WordColumn accumulator_finish(const Accumulator *accumulator, const AggregateResult *result,
+									 uint8 *const *groups, uint32 count, MemoryContext context);
+
+#endif							/* LAKE_ACCUMULATOR_H */

@@ -1,0 +1,258 @@
+/*
+ * The arguments of a vector aggregation's aggregates.
+ *
+ * Reports have many aggregates of few columns.  Each column, filter and list of
+ * arguments is therefore computed once per batch, and equal states are shared.
+ */
+#include "postgres.h"
+
+#include "nodes/nodeFuncs.h"
+#include "utils/fmgroids.h"
+
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/vector/agg/agg_input.h"
+#include "pg/vector/expr/vector_expr.h"
+
+/* Some rows of another source, whose columns are fetched only once */
+typedef struct CachedSource
+{
+	BatchSource source;
+	BatchSource *input;
+	const uint32 *rows;
+	uint32		count;
+	MemoryContext context;		/* in which columns last long enough */
+	WordColumn *columns;		/* values is NULL until it is fetched */
+} CachedSource;
+
+/* ---- setup ---- */
+
+static DistinctSet *
+create_distinct_set(const Aggref *aggref)
+{
+	DistinctSet *set = palloc0(sizeof *set);
+	Node	   *arg = (Node *) linitial_node(TargetEntry, aggref->args)->expr;
+
+	set->types[0] = &vector_type_create_key(exprType(arg),
+											linitial_node(SortGroupClause,
+														  aggref->aggdistinct)->eqop,
+											exprCollation(arg))->words;
+	set->types[1] = &word_type_plain;
+	return set;
+}
+
+/* Returns the AggInput for an aggregate, sharing an existing one if possible. */
+static AggInput *
+find_input(VectorAgg *agg, const Aggref *aggref, const List *exprs)
+{
+	AggregateKind kind = vector_aggregate_kind(aggref->aggfnoid);
+	bool		collects = vector_collect_kind(aggref) != COLLECT_NONE;
+	AggInput   *input = palloc0(sizeof *input);
+	ListCell   *cell;
+
+	input->same_filter = input->same_args = -1;
+	foreach(cell, agg->inputs)
+	{
+		AggInput   *other = lfirst(cell);
+
+		if (!equal(lsecond(other->exprs), lsecond(exprs)))
+			continue;
+		input->same_filter = foreach_current_index(cell);
+		if (!equal(linitial(other->exprs), linitial(exprs)))
+			continue;
+		input->same_args = foreach_current_index(cell);
+		if (other->collector != NULL ? collector_can_share(other->collector, aggref) :
+			!collects && kind != AGGREGATE_OTHER && other->accumulator.kind == kind &&
+			(other->distinct != NULL) == (aggref->aggdistinct != NIL))
+			return other;
+	}
+	if (collects)
+		input->collector = collector_create(aggref, &agg->state_size, &agg->node.spilled);
+	else
+		accumulator_init(&input->accumulator, aggref, agg->state_size, agg->combines);
+	agg->collector_count += collects;
+	agg->state_size += input->accumulator.size;
+	input->exprs = exprs;
+	input->arg_types = palloc(sizeof *input->arg_types * list_length(linitial(exprs)));
+	foreach(cell, (List *) linitial(exprs))
+		input->arg_types[input->arg_count++] = &vector_type_create(exprType(lfirst(cell)))->words;
+	if (input->same_args < 0)
+		input->args = vector_expr_compile_list(agg->scope, linitial(exprs));
+	if (input->same_filter < 0)
+		input->filter = vector_expr_compile_list(agg->scope, lsecond(exprs));
+	if (aggref->aggdistinct != NIL && !collects)
+	{
+		input->distinct = create_distinct_set(aggref);
+		agg->distinct_count++;
+	}
+	agg->inputs = lappend(agg->inputs, input);
+	return input;
+}
+
+/* If expr adds a constant to an integer column, returns that column and sets *addend. */
+static Node *
+match_addition(Node *expr, int64 *addend)
+{
+	const OpExpr *op = (const OpExpr *) expr;
+	bool		subtracts;
+
+	if (!IsA(expr, OpExpr))
+		return NULL;
+	subtracts = op->opfuncid == F_INT4MI || op->opfuncid == F_INT24MI;
+	if ((!subtracts && op->opfuncid != F_INT4PL && op->opfuncid != F_INT24PL) ||
+		!IsA(linitial(op->args), Var) || !IsA(lsecond(op->args), Const) ||
+		lsecond_node(Const, op->args)->constisnull)
+		return NULL;
+	privilege_check_execute(op->opfuncid);
+	*addend = DatumGetInt32(lsecond_node(Const, op->args)->constvalue) * (int64) (subtracts ? -1 : 1);
+	return linitial(op->args);
+}
+
+/*
+ * The kernels ignore NULLs, so sum(CASE WHEN c THEN x END) is sum(x) FILTER (WHERE c), which
+ * assembles no result.  Takes and returns the lists of an aggregate's arguments and filter.
+ */
+static const List *
+case_to_filter(const Aggref *aggref, const List *exprs)
+{
+	const List *args = linitial(exprs);
+	const CaseExpr *arg = list_length(args) == 1 ? linitial(args) : NULL;
+	const CaseWhen *arm;
+
+	if (arg == NULL || !IsA(arg, CaseExpr) || arg->arg != NULL || list_length(arg->args) != 1 ||
+		!IsA(arg->defresult, Const) || !((Const *) arg->defresult)->constisnull ||
+		lsecond(exprs) != NIL || vector_collect_kind(aggref) != COLLECT_NONE ||
+		vector_aggregate_kind(aggref->aggfnoid) == AGGREGATE_OTHER)
+		return exprs;
+	arm = linitial(arg->args);
+	return list_make2(list_make1(arm->result), list_make1(arm->expr));
+}
+
+/* sum(x + c) is sum(x) + c * count(x), so sums that differ only in c share one state. */
+static void
+set_up_output(VectorAgg *agg, AggOutput *output, const Aggref *aggref, const List *exprs)
+{
+	int64		addend = 0;
+	Node	   *column;
+
+	privilege_check_execute(aggref->aggfnoid);
+	exprs = case_to_filter(aggref, exprs);
+	if (vector_aggregate_kind(aggref->aggfnoid) == AGGREGATE_INTEGER_SUM &&
+		aggref->aggdistinct == NIL && aggref->aggorder == NIL &&
+		(column = match_addition(linitial((List *) linitial(exprs)), &addend)) != NULL)
+		exprs = list_make2(list_make1(column), lsecond(exprs));
+	output->result = (AggregateResult) {aggref, vector_type_create(aggref->aggtype), addend};
+	output->input = find_input(agg, aggref, exprs);
+	if (output->input->collector != NULL)
+		output->collected = collector_add_output(output->input->collector, aggref, &agg->state_size);
+	output->input->min_addend = Min(output->input->min_addend, addend);
+	output->input->max_addend = Max(output->input->max_addend, addend);
+}
+
+void
+agg_input_set_up(VectorAgg *agg, int output_count)
+{
+	agg->outputs = palloc0(sizeof *agg->outputs * output_count);
+	for (int i = 0; i < output_count; i++)
+		set_up_output(agg, &agg->outputs[i],
+					  castNode(Aggref, vector_node_attribute(&agg->node, agg->input_width + i)),
+					  list_nth(vector_node_exprs(&agg->node), i));
+}
+
+/* ---- evaluation ---- */
+
+static WordColumn
+fetch_cached(BatchSource *source, int column, const uint32 *rows, uint32 count,
+			 BatchAttempt *attempt)
+{
+	CachedSource *self = (CachedSource *) source;
+	LakeArena  *arena = lake_current_arena();
+	WordColumn	result;
+
+	if (self->columns[column].values != NULL)
+		return word_select(arena, &self->columns[column], rows, count);
+	result = self->input->fetch(self->input, column,
+								word_select_rows(arena, self->rows, rows, count), count, attempt);
+	if (rows == word_all_rows() && count == self->count && CurrentMemoryContext == self->context)
+		self->columns[column] = result;
+	return result;
+}
+
+/* Raises the error of any addition that set_up_output() has removed. */
+static void
+check_addends(const AggInput *input, const Word *values, uint32 count)
+{
+	int64		min = PG_INT32_MIN - input->min_addend;
+	int64		max = PG_INT32_MAX - input->max_addend;
+	int64		excess = 0;
+
+	for (uint32 i = 0; i < count; i++)
+		excess |= (values[i] - min) | (max - values[i]);
+	if (excess < 0)
+		ereport(ERROR,
+				errcode(ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE),
+				errmsg("integer out of range"));
+}
+
+/* Computes one input's element of "all", in which those before it are set. */
+static Arguments
+fetch_arguments(VectorAgg *agg, const AggInput *input, CachedSource *cached, const Arguments *all)
+{
+	BatchAttempt *attempt = &agg->reader.attempt;
+	Arguments	result = {word_all_rows(), cached->count};
+
+	if (input->same_args >= 0)
+		return all[input->same_args];
+	if (input->same_filter >= 0)
+		result = all[input->same_filter];
+	else if (input->filter != NIL && result.count > 0)
+	{
+		VectorExpr *filter = linitial(input->filter);
+		WordColumn	passes = filter->eval(filter, &cached->source, word_all_rows(), result.count,
+										  attempt);
+		uint32	   *passed = palloc(result.count * sizeof *passed);
+
+		result.count = word_true_rows(&passes, word_all_rows(), result.count, passed);
+		result.positions = passed;
+	}
+	result.columns = palloc(sizeof *result.columns * input->arg_count);
+	for (int i = 0; i < input->arg_count && result.count > 0; i++)
+	{
+		VectorExpr *arg = list_nth(input->args, i);
+
+		result.columns[i] = arg->eval(arg, &cached->source, result.positions, result.count, attempt);
+	}
+	return result;
+}
+
+Arguments *
+agg_input_fetch(VectorAgg *agg, BatchSource *source, const uint32 *rows, uint32 count,
+				const WordColumn *stored)
+{
+	CachedSource cached = {{.fetch = fetch_cached}, source, rows, count, CurrentMemoryContext};
+	Arguments  *all = palloc(sizeof *all * list_length(agg->inputs));
+	BatchAttempt *attempt = &agg->reader.attempt;
+
+	cached.columns = palloc0(sizeof *cached.columns * agg->input_width);
+	for (int i = 0; i < agg->stored_count && stored != NULL; i++)
+		cached.columns[agg->stored_columns[i]] = stored[i];
+	for (int i = 0; i < list_length(agg->inputs) && !attempt->is_abandoned; i++)
+	{
+		const AggInput *input = list_nth(agg->inputs, i);
+
+		all[i] = fetch_arguments(agg, input, &cached, all);
+		if (all[i].count == 0 || attempt->is_abandoned)
+			continue;
+		if (input->min_addend != input->max_addend)
+			check_addends(input, all[i].columns[0].values, all[i].count);
+		/* Each row might begin a group whose state is a copy of its value. */
+		for (int arg = 0; arg < input->arg_count; arg++)
+		{
+			if (input->collector != NULL ||
+				(agg->is_grouped && input->accumulator.kind != AGGREGATE_COUNT))
+				batch_attempt_charge_copy(attempt, input->arg_types[arg], &all[i].columns[arg],
+										  all[i].count);
+		}
+	}
+	return all;
+}

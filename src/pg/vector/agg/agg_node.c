@@ -1,0 +1,373 @@
+/*
+ * The executor node for vectorized hash aggregation and DISTINCT.
+ *
+ * This file sets the node up and returns its groups; agg_pass.c computes them.
+ * An aggregate is finalized when it is first fetched, so HAVING or a LIMIT can
+ * discard groups without finalizing their other aggregates.
+ */
+#include "postgres.h"
+
+#include "access/parallel.h"
+#include "nodes/extensible.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/memutils.h"
+
+#include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/vector/agg/agg_input.h"
+#include "pg/vector/agg/agg_node.h"
+#include "pg/vector/agg/agg_pass.h"
+#include "pg/vector/agg/top_groups.h"
+#include "pg/vector/expr/projection.h"
+#include "pg/vector/expr/vector_expr.h"
+#include "pg/vector/node/plan_source.h"
+#include "pg/vector/node/shared_source.h"
+
+#define agg_of_groups(source) ((VectorAgg *) ((char *) (source) - offsetof(VectorAgg, all_groups)))
+
+static int
+output_count(const VectorAgg *agg)
+{
+	return list_length(vector_node_exprs(&agg->node));
+}
+
+/* ---- returning groups ---- */
+
+static uint32
+groups_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	VectorAgg  *agg = agg_of_groups(source);
+
+	agg->first_group += agg->group_count;
+	agg->group_count = 0;
+	while (!agg->is_done &&
+		   (agg->groups == NULL || agg->first_group == agg->groups->keys.records.count))
+	{
+		agg->is_done = !agg_next_pass(agg);
+		agg->first_group = 0;
+	}
+	if (agg->is_done)
+	{
+		MemoryContextReset(agg->run_context);
+		return 0;
+	}
+	MemoryContextSwitchTo(batch_memory_begin(&agg->node.memory));
+	for (int i = 0; i < output_count(agg); i++)
+		agg->outputs[i].results.values = NULL;
+	agg->group_count = Min(limit, agg->groups->keys.records.count - agg->first_group);
+	return agg->group_count;
+}
+
+static WordColumn
+finish_output(VectorAgg *agg, const AggOutput *output, const uint32 *rows, uint32 count)
+{
+	const RecordArray groups = agg->groups->keys.records;
+	uint8	  **states = palloc(count * sizeof *states);
+
+	for (uint32 i = 0; i < count; i++)
+		states[i] = record_state(&groups, agg->first_group + rows[i]);
+	return accumulator_finish(&output->input->accumulator, &output->result, states, count,
+							  agg->value_context);
+}
+
+static WordColumn
+groups_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+			 BatchAttempt *attempt)
+{
+	VectorAgg  *agg = agg_of_groups(source);
+	AggOutput  *output;
+
+	if (column < agg->input_width)
+	{
+		uint32	   *ids = palloc(count * sizeof *ids);
+
+		for (uint32 i = 0; i < count; i++)
+			ids[i] = agg->first_group + rows[i];
+		return record_array_column(lake_current_arena(), &agg->groups->keys.records,
+								   agg->stored_index[column], ids, count);
+	}
+	output = &agg->outputs[column - agg->input_width];
+	if (output->input->collector != NULL)
+		return collector_fetch(output->input->collector, output->collected, agg->first_group, rows,
+							   count, attempt);
+	if (output->results.values == NULL)
+	{
+		MemoryContext caller;
+
+		if (count < agg->group_count / 4)
+			return finish_output(agg, output, rows, count);
+		caller = MemoryContextSwitchTo(agg->node.memory.context);
+		output->results = finish_output(agg, output, word_all_rows(), agg->group_count);
+		MemoryContextSwitchTo(caller);
+	}
+	return word_select(lake_current_arena(), &output->results, rows, count);
+}
+
+static uint32
+agg_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	source = vector_node_of(VectorAgg, source)->output;
+	return source->next(source, limit, may_stop);
+}
+
+static WordColumn
+agg_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count, BatchAttempt *attempt)
+{
+	source = vector_node_of(VectorAgg, source)->output;
+	return source->fetch(source, column, rows, count, attempt);
+}
+
+/*
+ * A filter on a key removes whole groups, provided that it cannot tell apart
+ * values that the key's operator considers equal.
+ */
+static bool
+agg_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
+{
+	VectorAgg  *agg = vector_node_of(VectorAgg, source);
+	int			index = column < agg->input_width ? agg->stored_index[column] : -1;
+
+	return index >= 0 && index < agg->key_count && agg->shared == NULL &&
+		intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND)) == 0 &&
+		!((const VectorType *) agg->stored_types[index])->calls_operator &&
+		batch_source_add_filter(agg->input, column, filter);
+}
+
+/* ---- setup ---- */
+
+static void
+store_column(VectorAgg *agg, int column, const WordType *type)
+{
+	if (agg->stored_index[column] < 0)
+		agg->stored_index[column] = agg->stored_count;
+	agg->stored_columns[agg->stored_count] = column;
+	agg->stored_types[agg->stored_count++] = type;
+}
+
+/* Columns other than keys are returned if they depend on the keys. */
+static void
+set_up_columns(VectorAgg *agg)
+{
+	const List *keys = vector_node_private(&agg->node, VECTOR_PRIVATE_KEY_COLUMNS);
+	const List *operators = vector_node_private(&agg->node, VECTOR_PRIVATE_KEY_OPERATORS);
+	Bitmapset  *returned = vector_node_output_columns(&agg->node);
+	int			width = agg->input_width;
+
+	agg->key_count = list_length(keys);
+	agg->input_types = palloc(sizeof *agg->input_types * width);
+	agg->stored_index = palloc(sizeof *agg->stored_index * width);
+	agg->stored_columns = palloc(sizeof *agg->stored_columns * (width + agg->key_count));
+	agg->stored_types = palloc(sizeof *agg->stored_types * (width + agg->key_count));
+	for (int i = 0; i < width; i++)
+	{
+		Node	   *column = (Node *) vector_node_attribute(&agg->node, i);
+
+		agg->input_types[i] = &vector_type_create(exprType(column))->words;
+		agg->stored_index[i] = -1;
+	}
+	for (int i = 0; i < agg->key_count; i++)
+	{
+		Node	   *key = (Node *) vector_node_attribute(&agg->node, list_nth_int(keys, i));
+
+		store_column(agg, list_nth_int(keys, i),
+					 &vector_type_create_key(exprType(key), list_nth_oid(operators, i),
+											 exprCollation(key))->words);
+	}
+	for (int i = 0; i < width; i++)
+	{
+		if (agg->stored_index[i] < 0 && bms_is_member(i, returned))
+			store_column(agg, i, agg->input_types[i]);
+	}
+}
+
+/*
+ * Only groups that satisfy HAVING count towards the bound.  Our parent tests it again,
+ * for the few that remain.
+ */
+static void
+set_up_bound(VectorAgg *agg)
+{
+	const CustomScan *plan = vector_node_plan(&agg->node);
+	const List *clauses = vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND_CLAUSES);
+	int			bound = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND));
+	ExprScope  *scope;
+	List	   *quals;
+	List	   *columns = NIL;
+
+	agg->output = &agg->all_groups;
+	if (clauses == NIL)
+	{
+		agg->enough_groups = bound;
+		return;
+	}
+	scope = expr_scope_create(&agg->node.state.ss, 0);
+	quals = vector_expr_compile_list(scope, vector_node_quals(&agg->node));
+	agg->top_groups = top_groups_create(scope, list_nth(plan->custom_exprs, VECTOR_EXPRS_BOUND_KEYS),
+										clauses, bound);
+	for (int i = 0; i < list_length(plan->custom_scan_tlist); i++)
+		columns = lappend(columns, vector_expr_for_column(i));
+	agg->output = projection_create(scope, &agg->all_groups, lappend(quals, agg->top_groups),
+									columns);
+}
+
+/* A shared source partitions by its first columns. */
+static void
+set_up_sharing(VectorAgg *agg)
+{
+	const WordType **types = palloc(sizeof *types * (agg->key_count + agg->input_width));
+	ExprScope  *scope = expr_scope_create(&agg->node.state.ss, 0);
+	List	   *written = NIL;
+	List	   *read = NIL;
+
+	for (int i = 0; i < agg->key_count; i++)
+	{
+		types[i] = agg->stored_types[i];
+		written = lappend(written, vector_expr_for_column(agg->stored_columns[i]));
+	}
+	for (int i = 0; i < agg->input_width; i++)
+	{
+		int			index = agg->stored_index[i];
+
+		if (index < 0 || index >= agg->key_count)
+		{
+			index = list_length(written);
+			types[index] = agg->input_types[i];
+			written = lappend(written, vector_expr_for_column(i));
+		}
+		read = lappend(read, vector_expr_for_column(index));
+	}
+	agg->shared = shared_source_create(types, list_length(written), agg->key_count, false);
+	shared_source_set_partitions(agg->shared, AGG_SHARED_BITS);
+	agg->shared_input = projection_create(scope, agg->input, NIL, written);
+	agg->claimed = projection_create(scope, agg->shared, NIL, read);
+}
+
+static void
+agg_begin(CustomScanState *state, EState *estate, int eflags)
+{
+	VectorAgg  *agg = (VectorAgg *) state;
+	const CustomScan *plan = vector_node_plan(&agg->node);
+
+	vector_node_begin(&agg->node, eflags);
+	agg->node.source = (BatchSource) {agg_next, agg_fetch, NULL, agg_add_filter};
+	agg->all_groups = (BatchSource) {groups_next, groups_fetch};
+	agg->input = plan_source_create(&agg->node, 0);
+	agg->input_width = list_length(plan->custom_scan_tlist) - output_count(agg);
+	agg->is_grouped = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_MODE));
+	agg->combines = boolVal(vector_node_private(&agg->node, VECTOR_PRIVATE_COMBINES));
+	agg->scope = expr_scope_create(&state->ss, 0);
+	set_up_columns(agg);
+	agg_input_set_up(agg, output_count(agg));
+	set_up_bound(agg);
+	if (plan->scan.plan.parallel_aware)
+		set_up_sharing(agg);
+	agg->spilled = vector_node_spill_source(&agg->spill);
+	agg->run_context = AllocSetContextCreate(CurrentMemoryContext, "lake aggregation",
+											 ALLOCSET_DEFAULT_SIZES);
+	agg->reader.memory = &agg->node.memory;
+}
+
+static void
+agg_rescan(CustomScanState *state)
+{
+	VectorAgg  *agg = (VectorAgg *) state;
+
+	MemoryContextReset(agg->run_context);
+	agg->groups = NULL;
+	agg->spill = NULL;
+	agg->is_done = false;
+	agg->first_group = agg->group_count = 0;
+	batch_reader_rewind(&agg->reader);
+	expr_scope_rewind(agg->scope);
+	batch_source_rewind(agg->spilled);
+	batch_source_rewind(agg->input);
+	batch_source_rewind(agg->output);
+	if (agg->top_groups != NULL)
+		top_groups_rewind(agg->top_groups);
+	vector_node_rescan(&agg->node);
+}
+
+/* The shared memory is about to be released. */
+static void
+agg_shutdown(CustomScanState *state)
+{
+	if (((VectorAgg *) state)->shared != NULL)
+		shared_source_detach(((VectorAgg *) state)->shared);
+}
+
+static void
+agg_end(CustomScanState *state)
+{
+	agg_shutdown(state);
+	MemoryContextDelete(((VectorAgg *) state)->run_context);
+	vector_node_end(state);
+}
+
+/* ---- parallel query ---- */
+
+static Size
+agg_estimate_dsm(CustomScanState *state, ParallelContext *context)
+{
+	return shared_source_size();
+}
+
+static void
+agg_initialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
+{
+	shared_source_initialize(((VectorAgg *) state)->shared, context->seg, address);
+}
+
+static void
+agg_reinitialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
+{
+	shared_source_reinitialize(((VectorAgg *) state)->shared);
+}
+
+static void
+agg_initialize_worker(CustomScanState *state, shm_toc *toc, void *address)
+{
+	shared_source_attach(((VectorAgg *) state)->shared, address);
+}
+
+/* ---- EXPLAIN ---- */
+
+static void
+agg_explain(CustomScanState *state, List *ancestors, ExplainState *es)
+{
+	VectorAgg  *agg = (VectorAgg *) state;
+	int			bound = intVal(vector_node_private(&agg->node, VECTOR_PRIVATE_BOUND));
+	List	   *keys = NIL;
+
+	if (output_count(agg) > 0 && DO_AGGSPLIT_SKIPFINAL(agg->outputs[0].result.aggref->aggsplit))
+		ExplainPropertyText("Partial Mode", "Partial", es);
+	else if (agg->combines)
+		ExplainPropertyText("Partial Mode", "Finalize", es);
+	for (int i = 0; i < agg->key_count; i++)
+		keys = lappend(keys, vector_node_attribute_text(&agg->node, agg->stored_columns[i],
+														ancestors, es));
+	if (keys != NIL)
+		ExplainPropertyList("Group Key", keys, es);
+	if (bound > 0)
+		ExplainPropertyInteger("Groups Needed", NULL, bound, es);
+	vector_node_explain(state, ancestors, es);
+}
+
+void
+agg_node_init(void)
+{
+	static const CustomExecMethods methods = {
+		.CustomName = VECTOR_AGG_NAME,
+		.BeginCustomScan = agg_begin,
+		.ExecCustomScan = vector_node_exec,
+		.EndCustomScan = agg_end,
+		.ReScanCustomScan = agg_rescan,
+		.EstimateDSMCustomScan = agg_estimate_dsm,
+		.InitializeDSMCustomScan = agg_initialize_dsm,
+		.ReInitializeDSMCustomScan = agg_reinitialize_dsm,
+		.InitializeWorkerCustomScan = agg_initialize_worker,
+		.ShutdownCustomScan = agg_shutdown,
+		.ExplainCustomScan = agg_explain
+	};
+
+	vector_node_register(&methods, sizeof(VectorAgg));
+}

@@ -1,0 +1,465 @@
+/*
+ * Aggregating the input of a vector aggregation node.
+ *
+ * A pass admits groups until hash memory is used up.  The input rows of other
+ * groups are partitioned into a temporary file, and each partition gets a pass
+ * of its own, as in PostgreSQL's hash aggregation.
+ *
+ * The values of a DISTINCT aggregate can outgrow memory even within one group.
+ * They are handled in the same way, with passes of their own that end before
+ * the groups are returned.
+ *
+ * A parallel-aware node first exchanges its input with the other processes, and then
+ * aggregates the partitions that it claims.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "utils/memutils.h"
+
+#include "pg/util/runtime_pg.h"
+#include "pg/vector/agg/agg_input.h"
+#include "pg/vector/agg/agg_pass.h"
+#include "pg/vector/node/shared_source.h"
+
+/* Partitions with this many bytes of groups stay in the CPU cache. */
+#define PARTITION_BYTES		((Size) 1 << 20)
+
+/* A pass starts with room for as many groups as the last one, up to this number. */
+#define MAX_RESERVED_GROUPS 250000
+
+/*
+ * Everything that must be fetched for a batch.  The states and the spill change
+ * only after the attempt has succeeded.
+ */
+typedef struct InputBatch
+{
+	/* The rows that belong to groups of this pass */
+	const uint32 *rows;			/* in the source */
+	const uint32 *ids;			/* the group of each */
+	uint32		count;
+	Arguments  *arguments;		/* by index in agg->inputs */
+
+	/* The other rows */
+	uint32		absent_count;
+	const uint64 *absent_hashes;
+	WordColumn *absent_columns; /* all input columns */
+} InputBatch;
+
+static int
+table_count(const VectorAgg *agg)
+{
+	return Max(agg->distinct_count + agg->collector_count + (agg->key_count > 0), 1);
+}
+
+/* The groups, each DISTINCT aggregate and each collector get equal shares of hash memory. */
+static Size
+memory_share(const VectorAgg *agg)
+{
+	return get_hash_memory_limit() / table_count(agg);
+}
+
+static void
+note_memory(VectorAgg *agg)
+{
+	agg->node.peak_memory = Max(agg->node.peak_memory,
+								MemoryContextMemAllocated(agg->run_context, true));
+}
+
+/* Returns the positions of count ids that are present, or absent. */
+static uint32 *
+find_positions(const uint32 *ids, uint32 count, bool wants_present, uint32 *found)
+{
+	uint32	   *positions = palloc(count * sizeof *positions);
+	uint32		length = 0;
+
+	for (uint32 i = 0; i < count; i++)
+	{
+		positions[length] = i;
+		length += (ids[i] != RECORD_NONE) == wants_present;
+	}
+	*found = length;
+	return positions;
+}
+
+static uint8 **
+find_states(const VectorAgg *agg, const uint32 *ids, uint32 count)
+{
+	const RecordArray records = agg->groups->keys.records;
+	uint8	  **states = palloc(count * sizeof *states);
+
+	if (!agg->is_grouped)
+		count = 1;
+	for (uint32 i = 0; i < count; i++)
+		states[i] = record_state(&records, ids[i]);
+	return states;
+}
+
+/*
+ * Writes count rows to a spill, with enough partitions for the rest of the pass if groups
+ * keep appearing at the same rate.  Their buffers limit the number.
+ */
+static void
+spill_rows(const VectorAgg *agg, HashSpill *spill, const WordColumn *columns, const uint64 *hashes,
+		   uint32 count)
+{
+	double		bytes = memory_share(agg) * Max(agg->expected_rows / agg->rows_read - 1, 1.0);
+	int			max_bits = Max(MAX_PARTITION_BITS + 1 - table_count(agg), 5);
+	int			bits = 3;
+
+	while (bits < max_bits && bytes > Min(memory_share(agg) / 2, PARTITION_BYTES) << bits)
+		bits++;
+	hash_spill_split_into(spill, bits);
+	hash_spill_write(spill, columns, hashes, count);
+}
+
+static GroupTable *
+create_table(const VectorAgg *agg, MemoryContext context, const WordType *const *types,
+			 int column_count, int key_count, Size state_size, uint32 last_count)
+{
+	GroupTable *table = group_table_create(lake_arena_of(context), types, column_count, key_count,
+										   state_size, memory_share(agg));
+
+	/*
+	 * Most lookups for a LIMIT fail, which is quickest if most slots are
+	 * empty.
+	 */
+	key_table_reserve(&table->keys, agg->enough_groups > 0 ? VECTOR_ROWS :
+					  Min(Min(last_count, MAX_RESERVED_GROUPS), agg->expected_rows));
+	return table;
+}
+
+/* ---- DISTINCT aggregates ---- */
+
+static void
+free_distinct(DistinctSet *set)
+{
+	if (set->table != NULL)
+		key_table_discard(&set->table->keys);
+	set->table = NULL;
+	MemoryContextReset(set->context);
+}
+
+/* Without GROUP BY, the values need no group numbers. */
+static int
+pair_width(const VectorAgg *agg)
+{
+	return agg->is_grouped ? 2 : 1;
+}
+
+static void
+reset_distinct(const VectorAgg *agg, DistinctSet *set)
+{
+	uint32		last_count = set->table != NULL ? set->table->keys.records.count : 0;
+
+	free_distinct(set);
+	set->table = create_table(agg, set->context, set->types, pair_width(agg), pair_width(agg), 0,
+							  last_count);
+}
+
+static void
+spill_distinct(VectorAgg *agg, DistinctSet *set, const WordColumn *pairs, const uint32 *ids,
+			   uint32 count)
+{
+	const uint32 *absent = find_positions(ids, count, false, &count);
+
+	if (count == 0)
+		return;
+	if (set->spill == NULL)
+		set->spill = hash_spill_create(lake_arena_of(agg->pass_context), set->types,
+									   pair_width(agg), &agg->node.spilled);
+	pairs = word_select_all(lake_current_arena(), pairs, pair_width(agg), absent, count);
+	spill_rows(agg, set->spill, pairs, group_table_hashes(set->table, absent, count), count);
+}
+
+/* Accumulates the pairs of a value and a group number that are new. */
+static void
+add_distinct(VectorAgg *agg, AggInput *input, const WordColumn *pairs, uint32 count)
+{
+	LakeArena  *arena = lake_current_arena();
+	GroupTable *table = input->distinct->table;
+	uint32		first = table->keys.records.count;
+	const uint32 *ids = group_table_lookup(table, arena, pairs, count, 0);
+	uint32		added = table->keys.records.count - first;
+	const WordColumn *columns = record_array_range(arena, &table->keys.records, pair_width(agg),
+												   first, added);
+	uint32	   *groups = palloc0((added + 1) * sizeof *groups);
+
+	for (uint32 i = 0; i < added && agg->is_grouped; i++)
+		groups[i] = columns[1].values[i];
+	if (added > 0)
+		accumulator_add(&input->accumulator, find_states(agg, groups, added), !agg->is_grouped,
+						columns, 1, added, agg->value_context);
+	if (table->is_full)
+		spill_distinct(agg, input->distinct, pairs, ids, count);
+}
+
+/*
+ * Pairs count values with their groups.  Tables are often ordered by such a value, and
+ * omitting those that repeat the row before costs much less than looking them up.
+ */
+static void
+add_values(VectorAgg *agg, AggInput *input, WordColumn values, const uint32 *ids, uint32 count)
+{
+	uint32	   *rows = palloc(count * sizeof *rows);
+	Word	   *groups = palloc(count * sizeof *groups);
+	WordColumn	pairs[] = {values, {groups, NULL, GENERATION_PERMANENT}};
+	uint32		found = 1;
+
+	rows[0] = 0;
+	groups[0] = ids[0];
+	for (uint32 i = 1; i < count; i++)
+	{
+		rows[found] = i;
+		groups[found] = ids[i];
+		found += (values.values[i] != values.values[i - 1]) | (ids[i] != ids[i - 1]) |
+			(values.nulls != NULL && values.nulls[i] != values.nulls[i - 1]);
+	}
+	if (found < count)
+		pairs[0] = word_select(lake_current_arena(), &values, rows, found);
+	add_distinct(agg, input, pairs, found);
+}
+
+static void
+finish_distinct(VectorAgg *agg, AggInput *input)
+{
+	DistinctSet *set = input->distinct;
+
+	while (set->spill != NULL && hash_spill_next_pass(set->spill))
+	{
+		const WordColumn *pairs;
+		uint32		count;
+
+		agg->expected_rows = hash_spill_rows(set->spill);
+		agg->rows_read = 0;
+		reset_distinct(agg, set);
+		while ((count = hash_spill_read(set->spill, &pairs)) > 0)
+		{
+			MemoryContext caller = batch_memory_begin(&agg->node.memory);
+
+			agg->rows_read += count;
+			add_distinct(agg, input, pairs, count);
+			MemoryContextSwitchTo(caller);
+		}
+		note_memory(agg);
+	}
+	free_distinct(set);
+}
+
+/* ---- accumulating ---- */
+
+/* Looks up the groups of the reader's slice, and creates them if there is room. */
+static const uint32 *
+find_groups(VectorAgg *agg, const WordColumn *stored)
+{
+	return group_table_lookup(agg->groups, lake_current_arena(), stored, agg->reader.count,
+							  agg->value_context->mem_allocated);
+}
+
+/* Does a LIMIT without ORDER BY need no other groups than those in the table? */
+static bool
+has_enough_groups(const VectorAgg *agg)
+{
+	return agg->enough_groups > 0 && agg->groups->keys.records.count >= agg->enough_groups;
+}
+
+/* Moves the rows whose groups are absent from a full table out of the batch. */
+static void
+separate_absent(VectorAgg *agg, BatchSource *source, const WordColumn *stored, InputBatch *batch)
+{
+	LakeArena  *arena = lake_current_arena();
+	const uint32 *ids = find_groups(agg, stored);
+	const uint32 *absent = has_enough_groups(agg) ? word_all_rows() :
+		find_positions(ids, batch->count, false, &batch->absent_count);
+	const uint32 *present = find_positions(ids, batch->count, true, &batch->count);
+	const uint32 *rows = word_select_rows(arena, batch->rows, absent, batch->absent_count);
+
+	batch->rows = word_select_rows(arena, batch->rows, present, batch->count);
+	batch->ids = word_select_rows(arena, ids, present, batch->count);
+	batch->absent_hashes = group_table_hashes(agg->groups, absent, batch->absent_count);
+	batch->absent_columns = palloc(sizeof *batch->absent_columns * agg->input_width);
+	for (int i = 0; i < agg->input_width && batch->absent_count > 0; i++)
+		batch->absent_columns[i] = agg->stored_index[i] >= 0 ?
+			word_select(arena, &stored[agg->stored_index[i]], absent, batch->absent_count) :
+			source->fetch(source, i, rows, batch->absent_count, &agg->reader.attempt);
+}
+
+/*
+ * Fetches the reader's slice and finds its groups.  New groups are created last,
+ * when their arguments are known to be small enough.
+ */
+static void
+fetch_batch(VectorAgg *agg, BatchSource *source, InputBatch *batch)
+{
+	static const uint32 only_group[VECTOR_ROWS];
+	WordColumn *stored = palloc(sizeof *stored * agg->stored_count);
+
+	*batch = (InputBatch) {agg->reader.rows, only_group, agg->reader.count};
+	for (int i = 0; i < agg->stored_count && agg->is_grouped; i++)
+		stored[i] = source->fetch(source, agg->stored_columns[i], batch->rows, batch->count,
+								  &agg->reader.attempt);
+	agg->groups->is_full |= has_enough_groups(agg);
+	if (!agg->groups->is_full)
+	{
+		batch->arguments = agg_input_fetch(agg, source, batch->rows, batch->count,
+										   agg->is_grouped ? stored : NULL);
+		if (agg->is_grouped && !agg->reader.attempt.is_abandoned)
+			batch->ids = find_groups(agg, stored);
+	}
+	if (agg->groups->is_full && !agg->reader.attempt.is_abandoned)
+	{
+		separate_absent(agg, source, stored, batch);
+		batch->arguments = agg_input_fetch(agg, source, batch->rows, batch->count, NULL);
+	}
+}
+
+static void
+apply_batch(VectorAgg *agg, const InputBatch *batch)
+{
+	uint8	  **all_states = NULL;
+
+	agg->rows_read += batch->count + batch->absent_count;
+	if (batch->absent_count > 0)
+	{
+		if (agg->spill == NULL)
+			agg->spill = hash_spill_create(lake_arena_of(agg->run_context), agg->input_types,
+										   agg->input_width, &agg->node.spilled);
+		spill_rows(agg, agg->spill, batch->absent_columns, batch->absent_hashes,
+				   batch->absent_count);
+	}
+	for (int i = 0; i < list_length(agg->inputs); i++)
+	{
+		AggInput   *input = list_nth(agg->inputs, i);
+		const Arguments *arguments = &batch->arguments[i];
+		uint32		count = arguments->count;
+		const uint32 *ids = !agg->is_grouped ? batch->ids :
+			word_select_rows(lake_current_arena(), batch->ids, arguments->positions, count);
+
+		if (count == 0)
+			continue;
+		if (input->collector != NULL)
+		{
+			collector_add(input->collector, ids, arguments->columns, count);
+			continue;
+		}
+		if (input->distinct != NULL)
+		{
+			add_values(agg, input, arguments->columns[0], ids, count);
+			continue;
+		}
+		if (all_states == NULL && ids == batch->ids)
+			all_states = find_states(agg, ids, batch->count);
+		accumulator_add(&input->accumulator,
+						ids == batch->ids ? all_states : find_states(agg, ids, count),
+						!agg->is_grouped, arguments->columns, input->arg_count, count,
+						agg->value_context);
+	}
+}
+
+/* Tries to aggregate the next rows.  Returns false at the end of the source. */
+static bool
+consume_batch(VectorAgg *agg, BatchSource *source)
+{
+	MemoryContext caller = batch_memory_begin(&agg->node.memory);
+	uint32		count = batch_reader_begin(&agg->reader, source, false);
+	InputBatch	batch;
+
+	if (count > 0)
+	{
+		fetch_batch(agg, source, &batch);
+		if (batch_reader_end(&agg->reader))
+			apply_batch(agg, &batch);
+	}
+	MemoryContextSwitchTo(caller);
+	return count > 0;
+}
+
+/* ---- passes ---- */
+
+static void
+begin_pass(VectorAgg *agg)
+{
+	uint32		last_count = agg->groups != NULL ? agg->groups->keys.records.count : 0;
+	ListCell   *cell;
+
+	if (agg->groups != NULL)
+		MemoryContextDelete(agg->pass_context);
+	agg->pass_context = AllocSetContextCreate(agg->run_context, "lake groups",
+											  ALLOCSET_DEFAULT_SIZES);
+	lake_arena_exempt(lake_arena_of(agg->pass_context), SIZE_MAX);
+	agg->value_context = AllocSetContextCreate(agg->pass_context, "lake aggregate values",
+											   ALLOCSET_DEFAULT_SIZES);
+	agg->groups = create_table(agg, agg->pass_context, agg->stored_types, agg->stored_count,
+							   agg->key_count, agg->state_size, last_count);
+	agg->rows_read = 0;
+	/* Without GROUP BY, there is one group even if there are no rows. */
+	if (!agg->is_grouped)
+		record_array_add(&agg->groups->keys.records, NULL, 0);
+	foreach(cell, agg->inputs)
+	{
+		DistinctSet *set = ((AggInput *) lfirst(cell))->distinct;
+		Collector  *collector = ((AggInput *) lfirst(cell))->collector;
+
+		if (collector != NULL)
+			collector_begin(collector, &agg->groups->keys.records, agg->pass_context,
+							memory_share(agg), agg->collector_count);
+		if (set == NULL)
+			continue;
+		set->context = AllocSetContextCreate(agg->pass_context, "lake distinct values",
+											 ALLOCSET_DEFAULT_SIZES);
+		set->table = NULL;
+		set->spill = NULL;
+		reset_distinct(agg, set);
+	}
+}
+
+/* Returns the source of the next pass and sets its expected rows, or returns NULL. */
+static BatchSource *
+next_source(VectorAgg *agg)
+{
+	int			partition;
+	uint64		bytes;
+
+	while (agg->spill != NULL && hash_spill_next_pass(agg->spill))
+	{
+		if ((agg->expected_rows = hash_spill_rows(agg->spill)) > 0)
+			return agg->spilled;
+	}
+	if (agg->shared == NULL || !shared_source_is_attached(agg->shared))
+	{
+		agg->expected_rows = ((PlanState *) linitial(agg->node.state.custom_ps))->plan->plan_rows;
+		return agg->groups == NULL ? agg->input : NULL;
+	}
+	if (agg->groups == NULL)
+		agg->shared_rows = shared_source_fill(agg->shared, agg->shared_input, &bytes,
+											  &agg->node.spilled);
+	if (!shared_source_claim(agg->shared, &partition))
+		return NULL;
+	shared_source_select(agg->shared, partition);
+	agg->expected_rows = agg->shared_rows / (1 << AGG_SHARED_BITS);
+	return agg->claimed;
+}
+
+bool
+agg_next_pass(VectorAgg *agg)
+{
+	BatchSource *source;
+	ListCell   *cell;
+
+	if (agg->groups != NULL)
+		key_table_discard(&agg->groups->keys);
+	if ((source = next_source(agg)) == NULL)
+		return false;
+	begin_pass(agg);
+	while (consume_batch(agg, source))
+		;
+	note_memory(agg);
+	foreach(cell, agg->inputs)
+	{
+		if (((AggInput *) lfirst(cell))->distinct != NULL)
+			finish_distinct(agg, lfirst(cell));
+		if (((AggInput *) lfirst(cell))->collector != NULL)
+			collector_finish(((AggInput *) lfirst(cell))->collector);
+	}
+	return true;
+}

@@ -1,0 +1,113 @@
+/*
+ * The state of a vector aggregation node.
+ */
+#ifndef LAKE_AGG_STATE_H
+#define LAKE_AGG_STATE_H
+
+#include "kernel/group_table.h"
+#include "pg/vector/agg/accumulator.h"
+#include "pg/vector/agg/collector.h"
+#include "pg/vector/expr/expr_node.h"
+#include "pg/vector/node/vector_node.h"
+
+/* Partitions are small, so that their groups fit in the default hash memory. */
+#define AGG_SHARED_BITS MAX_PARTITION_BITS
+
+/* The pairs of a value and a group number that a DISTINCT aggregate has seen */
+typedef struct DistinctSet
+{
+	const WordType *types[2];
+	MemoryContext context;		/* for the table */
+	GroupTable *table;
+	HashSpill  *spill;			/* pairs that did not fit; NULL if none */
+} DistinctSet;
+
+/* An accumulator and the rows that it receives */
+typedef struct AggInput
+{
+	Accumulator accumulator;
+	const List *exprs;			/* the plan's arguments and filter */
+	int			arg_count;
+	const WordType **arg_types;
+
+	/* These are compiled, unless an earlier input has the same ones. */
+	List	   *args;
+	List	   *filter;			/* NIL if there is none */
+	int			same_args;		/* index of one with that filter too, or -1 */
+	int			same_filter;
+
+	/* The range of the outputs' addends, which includes 0 */
+	int64		min_addend;
+	int64		max_addend;
+	DistinctSet *distinct;		/* NULL without DISTINCT */
+	Collector  *collector;		/* if set, it replaces the accumulator and the
+								 * set */
+} AggInput;
+
+/* An Aggref of the scan tuple */
+typedef struct AggOutput
+{
+	AggregateResult result;
+	AggInput   *input;
+	WordColumn	results;		/* for this batch; values is NULL until needed */
+	int			collected;		/* its index in the input's collector */
+} AggOutput;
+
+typedef struct VectorAgg
+{
+	VectorNode	node;
+	BatchSource *input;
+	int			input_width;
+	const WordType **input_types;
+	bool		is_grouped;
+	bool		combines;		/* are the arguments partial states? */
+	ExprScope  *scope;
+	List	   *inputs;			/* AggInputs */
+	int			distinct_count; /* those with DISTINCT */
+	int			collector_count;
+	AggOutput  *outputs;
+
+	/* "output" is all_groups, or else applies HAVING and top_groups to it. */
+	BatchSource all_groups;
+	BatchSource *output;
+	VectorExpr *top_groups;		/* NULL without ORDER BY and LIMIT */
+	uint32		enough_groups;	/* if any groups will do; otherwise 0 */
+
+	/* If the processes of a parallel query divide the groups among them */
+	BatchSource *shared;		/* NULL otherwise */
+	BatchSource *shared_input;	/* "input" with the keys first */
+	BatchSource *claimed;		/* "shared" in the order of "input" */
+	double		shared_rows;
+
+	/*
+	 * A group's record has the keys, and then other columns that are
+	 * returned.
+	 */
+	int			key_count;
+	int			stored_count;
+	int		   *stored_columns; /* the input column of each */
+	const WordType **stored_types;
+	int		   *stored_index;	/* by input column; -1 if it is not stored */
+	Size		state_size;
+
+	/*
+	 * A run ends at a rescan.  It has one pass, plus one per spilled or
+	 * claimed partition.
+	 */
+	MemoryContext run_context;
+	HashSpill  *spill;			/* input rows of absent groups; NULL if none */
+	BatchSource *spilled;		/* reads them */
+	MemoryContext pass_context; /* holds the groups; a child of run_context */
+	MemoryContext value_context;	/* for the values of states */
+	GroupTable *groups;			/* NULL before the first pass */
+	bool		is_done;
+	double		expected_rows;	/* of this pass */
+	double		rows_read;
+	BatchReader reader;			/* of input or spilled */
+
+	/* The groups of the current output batch */
+	uint32		first_group;
+	uint32		group_count;
+} VectorAgg;
+
+#endif							/* LAKE_AGG_STATE_H */

@@ -1,0 +1,28 @@
+/*
+ * A kernel that extracts a field from JSON text, without building a jsonb value.
+ */
+#ifndef LAKE_JSON_KERNEL_H
+#define LAKE_JSON_KERNEL_H
+
+#include "pg/vector/function/function_kernel.h"
+
+/* Its only argument is the document, and its detail comes from json_kernel_match(). */
+extern const KernelSpec json_kernel;
+
+/*
+ * Recognizes a chain of -> and #> with constant operands that ends in ->> or #>>, and
+ * that starts from a json value or from a cast of text.  Returns the expression for that
+ * value or text and sets *detail, which is palloc'd, or else returns NULL.
+ */
+extern Expr *json_kernel_match(Expr *expr, const void **detail);
+
+/* Returns the palloc'd detail for jsonb's -> and ->> on C strings, or NULL if too many. */
+extern const void *json_kernel_for_keys(const List *keys);
+
+/*
+ * Applies the kernel to valid UTF-8 of 1 to KERNEL_MAX_BYTES bytes.  *field points into
+ * the document or the current memory context.
+ */
+extern RowResult json_kernel_find(const void *detail, LakeBytes document, LakeBytes *field);
+
+#endif							/* LAKE_JSON_KERNEL_H */

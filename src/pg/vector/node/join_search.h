@@ -1,0 +1,27 @@
+/*
+ * Searching the table of a vector join by ranges or by the arms of an OR.
+ */
+#ifndef LAKE_JOIN_SEARCH_H
+#define LAKE_JOIN_SEARCH_H
+
+#include "pg/vector/node/join_state.h"
+
+/*
+ * Compiles the search conditions of a plan (see vector_plan.h) in join->scope, and returns
+ * a palloc'd search, or NULL if there are none.  Checks privileges as ExecInitExpr() does.
+ */
+extern JoinSearch *join_search_create(VectorJoin *join, const List *conditions);
+
+/* Returns the bytes to reserve for the index of the join's current table. */
+extern Size join_search_size(const VectorJoin *join);
+
+/* Discards the index, before the table is reset or indexed again. */
+extern void join_search_reset(VectorJoin *join);
+
+/*
+ * Narrows the candidates of a batch that join_probe_begin() has just looked up, and first
+ * builds the index if that seems worthwhile.  Allocates in the current memory context.
+ */
+extern void join_search_narrow(VectorJoin *join, bool may_stop);
+
+#endif							/* LAKE_JOIN_SEARCH_H */

@@ -1,0 +1,190 @@
+/*
+ * Run-time filters.
+ *
+ * A filter has two parts.  The range or the short list of its keys becomes a
+ * pushed-down qual, which prunes files, row groups and pages.  A bitmap or Bloom
+ * filter then rejects most of the remaining rows before their other columns are
+ * decoded.
+ */
+#include "postgres.h"
+
+#include "access/stratnum.h"
+#include "catalog/pg_collation.h"
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/array.h"
+#include "utils/lsyscache.h"
+#include "utils/memutils.h"
+#include "utils/typcache.h"
+
+#include "pg/util/runtime_pg.h"
+#include "pg/vector/node/runtime_filter.h"
+
+#define MAX_LISTED_KEYS		64
+#define MAX_LISTED_BYTES	((Size) 64 << 10)
+#define MAX_FILTER_BYTES	((Size) 8 << 20)
+
+RuntimeFilter *
+runtime_filter_create(const VectorType *type, int key)
+{
+	RuntimeFilter *filter;
+
+	if (type->calls_operator)
+		return NULL;
+	filter = palloc0(sizeof *filter);
+	filter->type = type;
+	filter->word_type = &type->words;
+	filter->key = key;
+	filter->context = AllocSetContextCreate(CurrentMemoryContext, "lake run-time filter",
+											ALLOCSET_DEFAULT_SIZES);
+	return filter;
+}
+
+void
+runtime_filter_reset(RuntimeFilter *filter)
+{
+	MemoryContextReset(filter->context);
+	filter->version++;
+	filter->min = PG_INT64_MAX;
+	filter->max = PG_INT64_MIN;
+	filter->bits = NULL;
+	filter->values = MemoryContextAlloc(filter->context, sizeof *filter->values);
+	key_table_init(filter->values, lake_arena_of(filter->context), &filter->word_type, 1, 1, 0);
+}
+
+void
+runtime_filter_add(RuntimeFilter *filter, const WordColumn *columns, uint32 count)
+{
+	LakeArena  *arena = lake_current_arena();
+	const uint32 *rows = word_rows_without_nulls(arena, &columns[filter->key], 1, &count);
+	WordColumn	keys = word_select(arena, &columns[filter->key], rows, count);
+	Word		min = filter->min;
+	Word		max = filter->max;
+
+	for (uint32 i = 0; i < count; i++)
+	{
+		min = Min(min, keys.values[i]);
+		max = Max(max, keys.values[i]);
+	}
+	filter->min = min;
+	filter->max = max;
+	if (filter->values != NULL)
+	{
+		key_table_insert(filter->values, &keys, count, word_alloc_rows(arena, count));
+		if (filter->values->records.count > MAX_LISTED_KEYS ||
+			filter->values->records.value_bytes > MAX_LISTED_BYTES)
+			filter->values = NULL;
+	}
+	if (filter->bits != NULL)
+		key_filter_add(filter->bits, &keys, count);
+}
+
+void
+runtime_filter_allocate(RuntimeFilter *filter, uint64 key_count, bool has_range)
+{
+	has_range &= filter->min <= filter->max;
+	filter->bits = key_filter_create(lake_arena_of(filter->context), filter->word_type, key_count,
+									 has_range ? filter->min : PG_INT64_MIN,
+									 has_range ? filter->max : PG_INT64_MAX, MAX_FILTER_BYTES);
+}
+
+void
+runtime_filter_summarize(RuntimeFilter *filter, const RecordArray *records, double more_rows)
+{
+	MemoryContext batch = AllocSetContextCreate(CurrentMemoryContext, "lake filter keys",
+												ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(batch);
+
+	runtime_filter_allocate(filter, records->count + (uint64) Min(more_rows, MAX_FILTER_BYTES),
+							more_rows == 0);
+	for (uint32 first = 0; filter->bits != NULL && first < records->count; first += VECTOR_ROWS)
+	{
+		uint32		count = Min(records->count - first, VECTOR_ROWS);
+		WordColumn *columns = record_array_range(lake_current_arena(), records, filter->key + 1,
+												 first, count);
+
+		CHECK_FOR_INTERRUPTS();
+		key_filter_add(filter->bits, &columns[filter->key], count);
+		MemoryContextReset(batch);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(batch);
+}
+
+uint64
+runtime_filter_versions(const List *filters)
+{
+	uint64		sum = 0;
+	ListCell   *cell;
+
+	foreach(cell, filters)
+		sum += ((RuntimeFilter *) lfirst(cell))->version;
+	return sum;
+}
+
+/* ---- quals ---- */
+
+/* Returns the built-in operator that compares a column with the keys, if any. */
+static Oid
+find_operator(const RuntimeFilter *filter, const Expr *column, int strategy)
+{
+	TypeCacheEntry *left = lookup_type_cache(getBaseType(exprType((const Node *) column)),
+											 TYPECACHE_BTREE_OPFAMILY);
+	TypeCacheEntry *right = lookup_type_cache(filter->type->base, TYPECACHE_BTREE_OPFAMILY);
+
+	if (!OidIsValid(left->btree_opf) || left->btree_opf != right->btree_opf)
+		return InvalidOid;
+	return get_opfamily_member(left->btree_opf, left->btree_opintype, right->btree_opintype,
+							   strategy);
+}
+
+static List *
+add_bound(List *quals, const RuntimeFilter *filter, Expr *column, int strategy, Word bound)
+{
+	const VectorType *type = filter->type;
+	Oid			operator = find_operator(filter, column, strategy);
+	Const	   *value = makeConst(type->base, -1, InvalidOid, type->length, (Datum) bound, false,
+								  true);
+
+	if (!OidIsValid(operator))
+		return quals;
+	return lappend(quals, make_opclause(operator, BOOLOID, false, column,
+										(Expr *) value, InvalidOid, InvalidOid));
+}
+
+/* Returns "column = ANY (keys)" as a list, or NIL. */
+static List *
+list_quals(const RuntimeFilter *filter, Expr *column)
+{
+	const VectorType *type = filter->type;
+	const RecordArray *records = &filter->values->records;
+	ScalarArrayOpExpr *qual = makeNode(ScalarArrayOpExpr);
+	Datum		keys[MAX_LISTED_KEYS];
+	ArrayType  *array;
+
+	qual->opno = find_operator(filter, column, BTEqualStrategyNumber);
+	if (!OidIsValid(qual->opno))
+		return NIL;
+	for (uint32 id = 0; id < records->count; id++)
+		keys[id] = vector_type_datum(type, *(const Word *) record_at(records, id));
+	array = construct_array(keys, records->count, type->base, type->length, type->by_value,
+							lookup_type_cache(type->base, 0)->typalign);
+	qual->useOr = true;
+	qual->inputcollid = type_is_collatable(type->base) ? C_COLLATION_OID : InvalidOid;
+	qual->args = list_make2(column, makeConst(get_array_type(type->base), -1, qual->inputcollid,
+											  -1, PointerGetDatum(array), false, false));
+	return list_make1(qual);
+}
+
+List *
+runtime_filter_quals(const RuntimeFilter *filter, Expr *column)
+{
+	if (filter->values != NULL)
+		return list_quals(filter, column);
+	if (filter->word_type->hash != NULL)
+		return NIL;
+	return add_bound(add_bound(NIL, filter, column, BTGreaterEqualStrategyNumber, filter->min),
+					 filter, column, BTLessEqualStrategyNumber, filter->max);
+}

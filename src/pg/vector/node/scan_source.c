@@ -1,0 +1,539 @@
+/*
+ * A batch source that reads a lake scan without forming rows.
+ *
+ * The reader has applied the deletes and the pushed-down quals.  Its batches
+ * are narrowed further, a slice at a time, by the run-time filters and then by
+ * the remaining quals.
+ *
+ * A value that cannot be converted must not fail the query if its row is
+ * filtered out.  When a qual meets one, the attempt is abandoned.  The slice then
+ * goes through scan_filter.c, one row at a time, which knows how to postpone such
+ * errors.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_type.h"
+#include "executor/executor.h"
+#include "foreign/fdwapi.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "utils/date.h"
+#include "utils/timestamp.h"
+
+#include "kernel/vector_words.h"
+#include "pg/datum/to_datum_nested.h"
+#include "pg/executor/scan/scan.h"
+#include "pg/executor/scan/scan_bind.h"
+#include "pg/executor/scan/scan_column.h"
+#include "pg/executor/scan/scan_filter.h"
+#include "pg/executor/scan/scan_pending.h"
+#include "pg/executor/scan/scan_state.h"
+#include "pg/util/epoch.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/vector/expr/batch_attempt.h"
+#include "pg/vector/expr/vector_expr.h"
+#include "pg/vector/expr/vector_type.h"
+#include "pg/vector/node/runtime_filter.h"
+#include "pg/vector/node/scan_source.h"
+
+/* A filter that passes most rows of a sample is skipped for many samples. */
+#define FILTER_SAMPLE_ROWS	8192
+#define FILTER_MAX_PASSED	0.8
+#define FILTER_SKIP_SAMPLES 32
+
+typedef struct ColumnFilter
+{
+	RuntimeFilter *filter;
+	int			attribute;
+	Expr	   *column;			/* as in the scan's pushed-down quals */
+	uint64		tested;			/* rows of the current sample */
+	uint64		passed;
+	double		pass_rate;		/* of the last sample */
+	int64		rows_to_skip;
+} ColumnFilter;
+
+typedef struct ScanSource
+{
+	BatchSource source;
+	LakeScan   *scan;
+	VectorType **types;			/* by attribute; created on first use */
+	ExprScope  *scope;
+	List	   *quals;
+	bool		needs_row_filter;	/* the quals could not be compiled */
+	List	   *filters;		/* ColumnFilters, the most selective first */
+	uint64		filter_versions;	/* sum of those that the scan is bound to */
+	BatchMemory memory;
+	bool		is_started;
+
+	/* The reader's batch, or a number of rows that have no columns */
+	uint64		input_count;
+	uint64		input_done;		/* rows that have been filtered */
+	uint32		accepted[BATCH_MAX_ROWS];	/* row numbers in the reader */
+	uint32		accepted_count;
+	uint32		returned_count;
+
+	/* Rows of the last slice whose quals must be tested one at a time */
+	uint64		slice_start;	/* index in the reader's selection */
+	const uint32 *untested;		/* relative to that; in "memory" */
+	uint32		untested_count;
+	uint32		tested_count;
+
+	const uint32 *rows;			/* the reader's row for each row of our batch */
+	bool		is_filtering;	/* are the quals being evaluated? */
+} ScanSource;
+
+/* ---- loading columns as words ---- */
+
+/*
+ * Numbers, dates and timestamps are mapped directly.  Other types, and batches
+ * with a value that is out of the ordinary, are converted to Datums as in a
+ * scan that returns rows, and with the same errors.
+ */
+
+static bool
+map_integers(const VectorType *type, WordMapping *mapping)
+{
+	int64		max = type->base == INT2OID ? PG_INT16_MAX :
+		type->base == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
+
+	*mapping = (WordMapping) {-max - 1, max};
+	return type->base == INT2OID || type->base == INT4OID || type->base == INT8OID;
+}
+
+/* Finds the mapping that agrees with the column's converter, if there is one. */
+static bool
+find_mapping(const ColumnConverter *converter, const VectorType *type, WordMapping *mapping)
+{
+	int64		max;
+
+	if (converter->coercion != NULL || converter->domain != NULL)
+		return false;
+	switch (converter->type->kind)
+	{
+		case LAKE_INT:
+		case LAKE_LONG:
+			return map_integers(type, mapping);
+		case LAKE_FLOAT:
+		case LAKE_DOUBLE:
+			*mapping = (WordMapping) {PG_INT64_MIN, PG_INT64_MAX};
+			return type->base == (converter->type->kind == LAKE_FLOAT ? FLOAT4OID : FLOAT8OID);
+		case LAKE_DECIMAL:
+			max = converter->layout == VECTOR_I64 ?
+				Min(converter->decimal_limit - 1, PACKED_MAX_VALUE) : PACKED_MAX_VALUE;
+			*mapping = (WordMapping) {-max, max, PACKED_TAG_BITS, packed_make(0, converter->type->scale)};
+			return type->base == NUMERICOID;
+		case LAKE_DATE:
+			*mapping = (WordMapping) {DATETIME_MIN_JULIAN - UNIX_EPOCH_JDATE,
+									  DATE_END_JULIAN - UNIX_EPOCH_JDATE - 1, 0,
+									  -DAYS_1970_TO_2000};
+			return type->base == DATEOID;
+		case LAKE_TIMESTAMP:
+		case LAKE_TIMESTAMPTZ:
+			*mapping = (WordMapping) {MIN_TIMESTAMP + USECS_1970_TO_2000, PG_INT64_MAX, 0,
+									  -USECS_1970_TO_2000};
+			return type->base == TIMESTAMPOID || type->base == TIMESTAMPTZOID;
+		default:
+			return false;
+	}
+}
+
+static WordColumn
+fetch_datums(LakeScan *scan, ScanColumn *column, const VectorType *type, const uint32 *rows,
+			 uint32 count, bool missing_ok, BatchAttempt *attempt)
+{
+	Datum	   *values = palloc(count * sizeof *values);
+	bool	   *nulls = palloc(count);
+	WordColumn	result;
+
+	attempt->is_abandoned = !scan_column_fetch(scan, column, rows, count, missing_ok,
+											   &attempt->bytes_left, values, nulls);
+	if (attempt->is_abandoned)
+		return word_null_column();
+	result = vector_type_column(type, values, nulls, count);
+	if (result.generation == GENERATION_NONE && column->extract == NULL)
+		result.generation = column->converter->generation;
+	return result;
+}
+
+/*
+ * Loads an attribute of the scan tuple, given by its index and type, for count
+ * rows of the reader's current batch.  Allocates in the current memory context.
+ * A value that cannot be converted raises an error, or abandons the attempt if
+ * missing_ok is set.
+ */
+static WordColumn
+scan_fetch_words(LakeScan *scan, int attribute, const VectorType *type, const uint32 *rows,
+				 uint32 count, bool missing_ok, BatchAttempt *attempt)
+{
+	int			index = 0;
+	LakeErrorContext errctx;
+	WordMapping mapping;
+	WordColumn	result;
+
+	while (index < scan->binding.column_count &&
+		   scan->binding.columns[index].attribute != attribute)
+		index++;
+	if (index == scan->binding.column_count || attempt->is_abandoned)
+		return word_null_column();
+	lake_context_push(&errctx, "scanning", scan->version.title);
+	if (!find_mapping(scan->binding.columns[index].converter, type, &mapping) ||
+		!vector_words_load(lake_current_arena(),
+						   task_reader_column_rows(scan->binding.reader, index, rows, count),
+						   &mapping, rows, count, &result))
+		result = fetch_datums(scan, &scan->binding.columns[index], type, rows, count, missing_ok,
+							  attempt);
+	lake_context_pop(&errctx);
+	return result;
+}
+
+/* ---- the source ---- */
+
+static TupleDesc
+scan_desc(const ScanSource *self)
+{
+	return self->scan->node->ss.ss_ScanTupleSlot->tts_tupleDescriptor;
+}
+
+static WordColumn
+scan_source_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+				  BatchAttempt *attempt)
+{
+	ScanSource *self = (ScanSource *) source;
+
+	/* A join can hold a batch while its cursor is rolled back to a savepoint. */
+	if (unlikely(self->scan->binding.pending != NULL))
+		pending_scan_check(self->scan);
+	if (unlikely(self->types[column] == NULL))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(self->memory.parent);
+
+		self->types[column] = vector_type_create(TupleDescAttr(scan_desc(self), column)->atttypid);
+		MemoryContextSwitchTo(caller);
+	}
+	return scan_fetch_words(self->scan, column, self->types[column],
+							word_select_rows(lake_current_arena(), self->rows, rows, count), count,
+							self->is_filtering || attempt->defers_errors, attempt);
+}
+
+static bool
+scan_source_fetch_elements(BatchSource *source, int attribute, const uint32 *rows, uint32 count,
+						   ElementList *result)
+{
+	ScanSource *self = (ScanSource *) source;
+	LakeScan   *scan = self->scan;
+	const ScanColumn *column = scan->binding.columns;
+	const ScanColumn *end = column + scan->binding.column_count;
+	const ArrayConverter *array;
+	LakeErrorContext errctx;
+	uint32	   *owners;
+	Datum	   *values;
+	bool	   *nulls;
+	int			total;
+
+	if (unlikely(scan->binding.pending != NULL))
+		pending_scan_check(scan);
+	while (column < end && column->attribute != attribute)
+		column++;
+	rows = word_select_rows(lake_current_arena(), self->rows, rows, count);
+	lake_context_push(&errctx, "scanning", scan->version.title);
+	total = column == end ? -1 :
+		scan_column_fetch_elements(scan, column, rows, count, &owners, &values, &nulls);
+	lake_context_pop(&errctx);
+	if (total < 0)
+		return false;
+	array = column->converter->array;
+	*result = (ElementList) {total, owners};
+	result->elements = vector_type_column(vector_type_create(array->element_oid), values, nulls,
+										  total);
+	if (result->elements.generation == GENERATION_NONE)
+		result->elements.generation = array->element->generation;
+	return true;
+}
+
+/* ---- run-time filters ---- */
+
+static bool
+scan_source_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
+{
+	ScanSource *self = (ScanSource *) source;
+	LakeScan   *scan = self->scan;
+	const ForeignScan *plan = (ForeignScan *) scan->node->ss.ps.plan;
+	Form_pg_attribute form = TupleDescAttr(scan_desc(self), column);
+	ColumnFilter *entry = palloc0(sizeof *entry);
+
+	entry->filter = filter;
+	entry->attribute = column;
+	if (plan->fdw_scan_tlist != NIL)
+		entry->column = list_nth_node(TargetEntry, plan->fdw_scan_tlist, column)->expr;
+	else
+		entry->column = (Expr *) makeVar(plan->scan.scanrelid, column + 1, form->atttypid,
+										 form->atttypmod, form->attcollation, 0);
+	self->filters = lappend(self->filters, entry);
+	scan->runtime_columns = list_append_unique(scan->runtime_columns, entry->column);
+	return true;
+}
+
+/*
+ * Gives the scan the quals of the filters, if they have changed.
+ *
+ * Planning the files again for each rescan would cost more than it saves, so a
+ * scan usually gets the quals only once.  But the leader of a parallel scan must
+ * plan the same files as its workers, for which every rescan is the first.
+ */
+static void
+bind_filters(ScanSource *self)
+{
+	LakeScan   *scan = self->scan;
+	uint64		versions = 0;
+	List	   *quals = NIL;
+	ListCell   *cell;
+
+	foreach(cell, self->filters)
+		versions += ((ColumnFilter *) lfirst(cell))->filter->version;
+	if (versions == self->filter_versions)
+		return;
+	foreach(cell, self->filters)
+	{
+		ColumnFilter *entry = lfirst(cell);
+
+		if (scan->node->ss.ps.plan->parallel_aware ||
+			(self->filter_versions == 0 && scan->value_params == NULL))
+			quals = list_concat(quals, runtime_filter_quals(entry->filter, entry->column));
+	}
+	scan_set_runtime_quals(scan, quals);
+	self->filter_versions = versions;
+}
+
+static int
+compare_pass_rates(const ListCell *a, const ListCell *b)
+{
+	double		left = ((ColumnFilter *) lfirst(a))->pass_rate;
+	double		right = ((ColumnFilter *) lfirst(b))->pass_rate;
+
+	return (left > right) - (left < right);
+}
+
+/* Returns true if this completes a sample. */
+static bool
+count_filtered(ColumnFilter *entry, uint32 tested, uint32 passed)
+{
+	entry->tested += tested;
+	entry->passed += passed;
+	if (entry->tested < FILTER_SAMPLE_ROWS)
+		return false;
+	entry->pass_rate = (double) entry->passed / entry->tested;
+	if (entry->pass_rate > FILTER_MAX_PASSED)
+		entry->rows_to_skip = FILTER_SAMPLE_ROWS * FILTER_SKIP_SAMPLES;
+	entry->tested = entry->passed = 0;
+	return true;
+}
+
+/*
+ * Reduces rows to those that may match, in place.  The filters are leakproof, so
+ * they can run before the quals of a policy or view.
+ */
+static uint32
+apply_filters(ScanSource *self, uint32 *rows, uint32 count)
+{
+	bool		has_sample = false;
+	ListCell   *cell;
+
+	foreach(cell, self->filters)
+	{
+		ColumnFilter *entry = lfirst(cell);
+		BatchAttempt attempt;
+		WordColumn	keys;
+		uint32		passed;
+
+		if (entry->filter->bits == NULL || count == 0 || entry->rows_to_skip > 0)
+		{
+			entry->rows_to_skip -= count;
+			continue;
+		}
+		attempt = batch_attempt_begin(false, false);
+		keys = scan_source_fetch(&self->source, entry->attribute,
+								 rows[count - 1] == count - 1 ? word_all_rows() : rows, count,
+								 &attempt);
+		if (attempt.is_abandoned)
+			continue;
+		passed = key_filter_test(entry->filter->bits, &keys, rows, count, rows);
+		self->scan->totals.counters.rows_runtime_filtered += count - passed;
+		has_sample |= count_filtered(entry, count, passed);
+		count = passed;
+	}
+	if (has_sample)
+		list_sort(self->filters, compare_pass_rates);
+	return count;
+}
+
+/* ---- quals ---- */
+
+/* Returns the reader's row numbers, from an index in its selection on. */
+static const uint32 *
+reader_rows(const ScanSource *self, uint64 first)
+{
+	return self->scan->cursor.in_task ? self->scan->cursor.batch.selection + first :
+		word_all_rows();
+}
+
+/* Accepts the untested rows that satisfy the quals; only one if may_stop is set. */
+static void
+filter_by_row(ScanSource *self, bool may_stop)
+{
+	const uint32 *rows = reader_rows(self, self->slice_start);
+
+	while (self->tested_count < self->untested_count && !(may_stop && self->accepted_count > 0))
+	{
+		uint32		row = self->untested[self->tested_count];
+
+		CHECK_FOR_INTERRUPTS();
+		if (scan_test_row(self->scan, self->slice_start + row, self->tested_count++ == 0))
+			self->accepted[self->accepted_count++] = rows[row];
+	}
+}
+
+/*
+ * Reduces rows of the slice to those that satisfy the quals, in place.  If that
+ * cannot be done for all at once, leaves them to filter_by_row() and returns 0.
+ */
+static uint32
+apply_quals(ScanSource *self, uint32 *rows, uint32 count, bool may_stop)
+{
+	LakeScan   *scan = self->scan;
+
+	if (scan->binding.filters == NIL || count == 0)
+		return count;
+	self->untested = memcpy(palloc(count * sizeof *rows), rows, count * sizeof *rows);
+	if (!self->needs_row_filter && !scan->binding.has_local)
+	{
+		BatchAttempt attempt = batch_attempt_begin(false, may_stop);
+		uint32		passed = vector_expr_filter(self->quals, &self->source, rows, count, &attempt);
+
+		if (!attempt.is_abandoned)
+		{
+			scan_filter_count_removed(scan, count - passed);
+			return passed;
+		}
+	}
+	self->untested_count = count;
+	self->tested_count = 0;
+	return 0;
+}
+
+/* ---- batches ---- */
+
+/* Filters the next rows of the reader's batch, and appends them to "accepted". */
+static void
+filter_slice(ScanSource *self, bool may_stop)
+{
+	MemoryContext caller = batch_memory_begin(&self->memory);
+	uint32		length = Min(self->memory.limit, self->input_count - self->input_done);
+	uint32	   *rows = memcpy(palloc(length * sizeof *rows), word_all_rows(),
+							  length * sizeof *rows);
+	uint32		count;
+
+	self->slice_start = self->input_done;
+	self->rows = reader_rows(self, self->slice_start);
+	self->is_filtering = true;
+	count = apply_quals(self, rows, apply_filters(self, rows, length), may_stop);
+	self->is_filtering = false;
+	for (uint32 i = 0; i < count; i++)
+		self->accepted[self->accepted_count + i] = self->rows[rows[i]];
+	self->accepted_count += count;
+	self->input_done += length;
+	MemoryContextSwitchTo(caller);
+}
+
+/* Advances to the reader's next batch.  Returns false at the end. */
+static bool
+next_input(ScanSource *self)
+{
+	MemoryContext caller = batch_memory_begin(&self->memory);
+
+	if (!self->is_started)
+		bind_filters(self);
+	self->is_started = true;
+	self->input_count = scan_next_batch(self->scan);
+	self->input_done = 0;
+	MemoryContextSwitchTo(caller);
+	if (self->input_count == 0)
+	{
+		expr_scope_rewind(self->scope);
+		batch_memory_release(&self->memory);
+	}
+	return self->input_count > 0;
+}
+
+static uint32
+scan_source_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	ScanSource *self = (ScanSource *) source;
+	LakeScan   *scan = self->scan;
+	uint32		count;
+
+	if (unlikely(scan->binding.pending != NULL))
+		pending_scan_check(scan);
+	while (self->returned_count == self->accepted_count)
+	{
+		self->accepted_count = self->returned_count = 0;
+		if (self->tested_count < self->untested_count)
+		{
+			filter_by_row(self, may_stop);
+			continue;
+		}
+		if (self->input_done == self->input_count && !next_input(self))
+			return 0;
+		if (self->filters == NIL && scan->binding.filters == NIL)
+		{
+			count = Min(limit, self->input_count - self->input_done);
+			self->rows = reader_rows(self, self->input_done);
+			self->input_done += count;
+			return count;
+		}
+		while (self->accepted_count <= limit / 2 && self->input_done < self->input_count &&
+			   self->tested_count == self->untested_count)
+			filter_slice(self, may_stop);
+	}
+	count = Min(limit, self->accepted_count - self->returned_count);
+	self->rows = self->accepted + self->returned_count;
+	self->returned_count += count;
+	return count;
+}
+
+static void
+scan_source_rewind(BatchSource *source)
+{
+	ScanSource *self = (ScanSource *) source;
+
+	self->is_started = false;
+	self->input_count = self->input_done = 0;
+	self->accepted_count = self->returned_count = 0;
+	self->untested_count = self->tested_count = 0;
+	expr_scope_rewind(self->scope);
+}
+
+BatchSource *
+scan_source_create(ForeignScanState *node)
+{
+	List	   *quals = node->ss.ps.plan->qual;
+	ScanSource *self;
+
+	if (node->fdwroutine->IterateForeignScan != lakeIterateForeignScan ||
+		!scan_has_batches(node->fdw_state))
+		return NULL;
+	self = palloc0(sizeof *self);
+	self->source = (BatchSource)
+	{
+		scan_source_next, scan_source_fetch, scan_source_rewind, scan_source_add_filter,
+			scan_source_fetch_elements
+	};
+	self->scan = node->fdw_state;
+	self->types = palloc0(sizeof *self->types * scan_desc(self)->natts);
+	self->scope = expr_scope_create(&node->ss, 0);
+	/* A subplan must not be run through two expression states. */
+	self->needs_row_filter = !vector_expr_is_supported((Node *) quals, false);
+	if (!self->needs_row_filter)
+		self->quals = vector_expr_compile_list(self->scope, quals);
+	batch_memory_init(&self->memory);
+	return &self->source;
+}

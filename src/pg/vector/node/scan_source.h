@@ -1,0 +1,18 @@
+/*
+ * A batch source that reads a lake scan without forming rows.
+ */
+#ifndef LAKE_SCAN_SOURCE_H
+#define LAKE_SCAN_SOURCE_H
+
+#include "nodes/execnodes.h"
+
+#include "pg/vector/expr/batch_source.h"
+
+/*
+ * Returns a palloc'd source of the scan tuples that satisfy the node's quals,
+ * which must not be volatile.  Returns NULL if the node is not a plain scan of
+ * a lake table.
+ */
+extern BatchSource *scan_source_create(ForeignScanState *node);
+
+#endif							/* LAKE_SCAN_SOURCE_H */

@@ -1,0 +1,191 @@
+/*
+ * The LakeVectorUnnest node, which repeats each input row for the elements of an array.
+ *
+ * Its scan tuple has the input's columns and then the element.  Its only expression
+ * is the array.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/array.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+
+#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
+#include "pg/vector/expr/vector_expr.h"
+#include "pg/vector/expr/vector_type.h"
+#include "pg/vector/node/plan_source.h"
+#include "pg/vector/node/unnest_node.h"
+#include "pg/vector/node/vector_node.h"
+
+typedef struct VectorUnnest
+{
+	VectorNode	node;
+	BatchSource *input;
+	BatchReader reader;
+	ExprScope  *scope;
+	VectorExpr *array;
+	int			element_column;
+	VectorType *type;			/* of the elements */
+	char		alignment;
+	ElementList list;			/* for the reader's slice */
+	uint32		first;			/* of its elements, those of the current batch */
+	uint32		end;
+} VectorUnnest;
+
+/* Takes apart the arrays of the reader's slice. */
+static void
+split_arrays(VectorUnnest *self, BatchReader *reader)
+{
+	WordColumn	column = self->array->eval(self->array, self->input, reader->rows, reader->count,
+										   &reader->attempt);
+	ArrayType **arrays = palloc0(reader->count * sizeof *arrays);
+	uint32		total = 0;
+	uint32	   *rows;
+	Datum	   *values;
+	bool	   *nulls;
+
+	for (uint32 i = 0; i < reader->count && !reader->attempt.is_abandoned; i++)
+	{
+		Size		length;
+
+		if (word_is_null(&column, i))
+			continue;
+		arrays[i] = DatumGetArrayTypeP(column.values[i]);
+		length = ArrayGetNItems(ARR_NDIM(arrays[i]), ARR_DIMS(arrays[i]));
+		batch_attempt_charge(&reader->attempt, VARSIZE(arrays[i]) + length * 2 * sizeof(Datum));
+		total += length;
+	}
+	if (reader->attempt.is_abandoned)
+		return;
+	self->list.rows = rows = palloc(total * sizeof *rows);
+	values = palloc(total * sizeof *values);
+	nulls = palloc(total);
+	self->list.count = 0;
+	for (uint32 i = 0; i < reader->count; i++)
+	{
+		ArrayMetaState meta = {self->type->base, self->type->length, self->type->by_value,
+		self->alignment};
+		ArrayIterator iterator = arrays[i] ? array_create_iterator(arrays[i], 0, &meta) : NULL;
+
+		while (iterator != NULL &&
+			   array_iterate(iterator, &values[self->list.count], &nulls[self->list.count]))
+		{
+			CHECK_FOR_INTERRUPTS();
+			rows[self->list.count++] = i;
+		}
+	}
+	self->list.elements = vector_type_column(self->type, values, nulls, total);
+}
+
+static uint32
+unnest_next(BatchSource *source, uint32 limit, bool may_stop)
+{
+	VectorUnnest *self = vector_node_of(VectorUnnest, source);
+	BatchReader *reader = &self->reader;
+	int			column = may_stop ? -1 : vector_expr_column(self->array);
+
+	while (self->end == self->list.count)
+	{
+		MemoryContext caller = batch_memory_begin(reader->memory);
+		uint32		count = batch_reader_begin(reader, self->input, may_stop);
+
+		self->first = self->end = self->list.count = 0;
+		if (count > 0 &&
+			!batch_source_fetch_elements(self->input, column, reader->rows, count, &self->list))
+			split_arrays(self, reader);
+		batch_reader_end(reader);
+		MemoryContextSwitchTo(caller);
+		if (count == 0)
+		{
+			expr_scope_rewind(self->scope);
+			batch_memory_release(reader->memory);
+			return 0;
+		}
+	}
+	self->first = self->end;
+	self->end = Min(self->first + limit, self->list.count);
+	return self->end - self->first;
+}
+
+static WordColumn
+unnest_fetch(BatchSource *source, int column, const uint32 *rows, uint32 count,
+			 BatchAttempt *attempt)
+{
+	VectorUnnest *self = vector_node_of(VectorUnnest, source);
+	WordColumn	elements = word_column_from(self->list.elements, self->first);
+
+	if (column != self->element_column)
+	{
+		rows = word_select_rows(lake_current_arena(), self->list.rows + self->first, rows, count);
+		rows = word_select_rows(lake_current_arena(), self->reader.rows, rows, count);
+		return self->input->fetch(self->input, column, rows, count, attempt);
+	}
+	return word_select(lake_current_arena(), &elements, rows, count);
+}
+
+static bool
+unnest_add_filter(BatchSource *source, int column, RuntimeFilter *filter)
+{
+	VectorUnnest *self = vector_node_of(VectorUnnest, source);
+
+	return column != self->element_column && batch_source_add_filter(self->input, column, filter);
+}
+
+static void
+unnest_begin(CustomScanState *state, EState *estate, int eflags)
+{
+	VectorUnnest *self = (VectorUnnest *) state;
+	Oid			type;
+
+	vector_node_begin(&self->node, eflags);
+	privilege_check_execute(F_UNNEST_ANYARRAY);
+	self->node.source = (BatchSource) {unnest_next, unnest_fetch, NULL, unnest_add_filter};
+	self->node.is_streaming = true;
+	self->input = plan_source_create(&self->node, 0);
+	self->reader.memory = &self->node.memory;
+	self->scope = expr_scope_create(&state->ss, 0);
+	self->array = vector_expr_compile(self->scope, linitial(vector_node_exprs(&self->node)));
+	self->element_column = list_length(vector_node_plan(&self->node)->custom_scan_tlist) - 1;
+	type = exprType((Node *) vector_node_attribute(&self->node, self->element_column));
+	self->type = vector_type_create(type);
+	get_typlenbyvalalign(type, &self->type->length, &self->type->by_value, &self->alignment);
+}
+
+static void
+unnest_rescan(CustomScanState *state)
+{
+	VectorUnnest *self = (VectorUnnest *) state;
+
+	self->first = self->end = self->list.count = 0;
+	batch_reader_rewind(&self->reader);
+	expr_scope_rewind(self->scope);
+	batch_source_rewind(self->input);
+	vector_node_rescan(&self->node);
+}
+
+static void
+unnest_explain(CustomScanState *state, List *ancestors, ExplainState *es)
+{
+	VectorNode *node = (VectorNode *) state;
+
+	vector_node_explain_quals(node, "Array", vector_node_exprs(node), ancestors, es);
+	vector_node_explain(state, ancestors, es);
+}
+
+void
+unnest_node_init(void)
+{
+	static const CustomExecMethods methods = {
+		.CustomName = VECTOR_UNNEST_NAME,
+		.BeginCustomScan = unnest_begin,
+		.ExecCustomScan = vector_node_exec,
+		.EndCustomScan = vector_node_end,
+		.ReScanCustomScan = unnest_rescan,
+		.ExplainCustomScan = unnest_explain
+	};
+
+	vector_node_register(&methods, sizeof(VectorUnnest));
+}

@@ -1,0 +1,564 @@
+/*
+ * Paths for vectorized hash joins.
+ *
+ * PostgreSQL's join search stays in charge.  For each pair of inputs in a statement
+ * that reads a lake table, we add a path that competes with the others by
+ * cost.  Unlike PostgreSQL before 18, we can build the hash table on either side
+ * of a semi or anti join.
+ */
+#include "postgres.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
+#include "optimizer/cost.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
+#include "optimizer/paths.h"
+#include "optimizer/restrictinfo.h"
+#include "parser/parsetree.h"
+#include "utils/lsyscache.h"
+#include "utils/selfuncs.h"
+
+#include "pg/planner/cost.h"
+#include "pg/planner/plan.h"
+#include "pg/planner/rel_info.h"
+#include "pg/vector/path/join_path.h"
+#include "pg/vector/path/search_conditions.h"
+#include "pg/vector/path/underestimate.h"
+#include "pg/vector/path/vector_path.h"
+
+/* In multiples of cpu_operator_cost */
+#define BUILD_ROW_COST		1.2
+#define BUILD_COLUMN_COST	0.5
+#define PAIR_COST			0.4
+#define SEARCH_STEP_COST	0.2 /* per level of a binary search, or arm of an
+								 * OR */
+#define SORT_STEP_COST		1.0
+
+/* Testing a row against a run-time filter, relative to looking it up */
+#define FILTER_COST_FRACTION 0.25
+
+/* Factor for the cost of building on a join, whose size is uncertain */
+#define JOIN_BUILD_RISK		3.0
+
+/* A join of two relations, with the roles of the sides chosen */
+typedef struct JoinChoice
+{
+	PlannerInfo *root;
+	RelOptInfo *joinrel;
+	JoinPathExtraData *extra;
+	VectorJoinType type;
+	RelOptInfo *probe;
+	RelOptInfo *build;
+	List	   *hash_clauses;	/* RestrictInfos, like the following */
+	List	   *join_quals;
+	List	   *other_quals;	/* applied after an outer join */
+	List	   *search_conditions;	/* see vector_plan.h */
+} JoinChoice;
+
+/* Indexes of the items in CustomPath.custom_private */
+typedef enum JoinPathPrivate
+{
+	JOIN_PATH_TYPE,
+	JOIN_PATH_HASH_CLAUSES,
+	JOIN_PATH_JOIN_QUALS,
+	JOIN_PATH_OTHER_QUALS,
+	JOIN_PATH_OUTPUT,			/* the join's target, before any projection */
+	JOIN_PATH_SEARCH_CONDITIONS
+} JoinPathPrivate;
+
+/* ---- columns ---- */
+
+/*
+ * Returns the member of columns that is the same Var or placeholder, or NULL.
+ * From PostgreSQL 16 on, they differ if an outer join can null one of them.
+ */
+static Node *
+find_column(const List *columns, const Node *node)
+{
+	ListCell   *cell;
+
+	foreach(cell, columns)
+	{
+		Node	   *column = lfirst(cell);
+
+		if (IsA(node, Var) && IsA(column, Var) &&
+			((const Var *) node)->varno == ((Var *) column)->varno &&
+			((const Var *) node)->varattno == ((Var *) column)->varattno)
+			return column;
+		if (IsA(node, PlaceHolderVar) && IsA(column, PlaceHolderVar) &&
+			((const PlaceHolderVar *) node)->phid == ((PlaceHolderVar *) column)->phid)
+			return column;
+	}
+	return NULL;
+}
+
+/*
+ * Do the inputs supply each of the columns?  They lack a placeholder that must be
+ * evaluated at this join.
+ */
+static bool
+has_columns(const JoinChoice *join, const List *columns)
+{
+	ListCell   *cell;
+
+	foreach(cell, columns)
+	{
+		if (find_column(join->probe->reltarget->exprs, lfirst(cell)) == NULL &&
+			find_column(join->build->reltarget->exprs, lfirst(cell)) == NULL)
+			return false;
+	}
+	return true;
+}
+
+/* Tree mutator that replaces each column with its counterpart in the list arg. */
+static Node *
+replace_columns(Node *node, void *arg)
+{
+	Node	   *column;
+
+	if (node == NULL)
+		return NULL;
+	if (!IsA(node, Var) && !IsA(node, PlaceHolderVar))
+		return expression_tree_mutator(node, replace_columns, arg);
+	column = find_column(arg, node);
+	return copyObject(column != NULL ? column : node);
+}
+
+/* ---- the plan ---- */
+
+static List *
+plan_quals(PlannerInfo *root, const CustomPath *path, JoinPathPrivate item, List *columns)
+{
+	List	   *infos = vector_path_order_quals(root, list_nth(path->custom_private, item));
+
+	return (List *) replace_columns((Node *) extract_actual_clauses(infos, false), columns);
+}
+
+/* Returns the hash clauses, with the probe side on the left. */
+static List *
+plan_hash_clauses(const CustomPath *path, List *columns)
+{
+	Relids		probe = ((Path *) linitial(path->custom_paths))->parent->relids;
+	List	   *clauses = NIL;
+	ListCell   *cell;
+
+	foreach(cell, (List *) list_nth(path->custom_private, JOIN_PATH_HASH_CLAUSES))
+	{
+		const RestrictInfo *info = lfirst(cell);
+		OpExpr	   *clause = (OpExpr *) replace_columns((Node *) info->clause, columns);
+
+		if (!bms_is_subset(info->left_relids, probe))
+			CommuteOpExpr(clause);
+		clauses = lappend(clauses, clause);
+	}
+	return clauses;
+}
+
+/* PlanCustomPath callback */
+static Plan *
+create_join_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses,
+				 List *plans)
+{
+	const List *output = list_nth(path->custom_private, JOIN_PATH_OUTPUT);
+	List	   *columns = NIL;
+	Node	   *search = list_nth(path->custom_private, JOIN_PATH_SEARCH_CONDITIONS);
+	CustomScan *scan;
+	ListCell   *cell;
+
+	foreach(cell, list_concat_copy(((Path *) linitial(path->custom_paths))->pathtarget->exprs,
+								   ((Path *) lsecond(path->custom_paths))->pathtarget->exprs))
+	{
+		Node	   *column = find_column(output, lfirst(cell));
+
+		columns = lappend(columns, column != NULL ? column : lfirst(cell));
+	}
+	scan = vector_path_create_plan(root, path, tlist, plans, columns,
+								   list_make1(list_nth(path->custom_private, JOIN_PATH_TYPE)));
+	scan->custom_exprs = list_make2(plan_quals(root, path, JOIN_PATH_OTHER_QUALS, columns),
+									list_make3(plan_hash_clauses(path, columns),
+											   plan_quals(root, path, JOIN_PATH_JOIN_QUALS,
+														  columns),
+											   replace_columns(search, columns)));
+	return &scan->scan.plan;
+}
+
+static const CustomPathMethods join_methods = {VECTOR_JOIN_NAME, create_join_plan};
+
+/* ---- costs ---- */
+
+static bool
+returns_every_pair(VectorJoinType type)
+{
+	return type <= VECTOR_JOIN_FULL;
+}
+
+static bool
+searches_range(const JoinChoice *join)
+{
+	return join->search_conditions != NIL && !IsA(linitial(join->search_conditions), List);
+}
+
+/* Estimates the pairs that a serial join without hash clauses looks at. */
+static double
+count_candidates(const JoinChoice *join)
+{
+	SpecialJoinInfo inner = *join->extra->sjinfo;
+	double		pairs = join->probe->rows * join->build->rows;
+	double		fraction = 0;
+	ListCell   *cell;
+
+	if (join->search_conditions == NIL)
+		return pairs;
+	if (join->type == VECTOR_JOIN_SEMI || join->type == VECTOR_JOIN_ANTI)
+		return join->probe->rows;
+
+	/*
+	 * PostgreSQL expects a range to have a ninth of all pairs.  Usually each
+	 * row is in a few ranges, and that guess would hide all other costs.
+	 */
+	if (searches_range(join))
+		return list_length(join->search_conditions) > 1 ? Max(join->probe->rows, join->build->rows) :
+			pairs * DEFAULT_INEQ_SEL;
+	inner.jointype = JOIN_INNER;
+	foreach(cell, join->search_conditions)
+		fraction += clauselist_selectivity(join->root, lfirst(cell), 0, JOIN_INNER, &inner);
+	return pairs * Min(fraction, 1);
+}
+
+/* Returns the number of steps in which a join without hash clauses searches for a row. */
+static double
+search_steps(const JoinChoice *join)
+{
+	if (join->hash_clauses != NIL)
+		return 0;
+	return searches_range(join) ? log2(join->build->rows + 1) :
+		3 * list_length(join->search_conditions);
+}
+
+/* Estimates the pairs with equal keys that a serial join looks at. */
+static double
+count_pairs(const JoinChoice *join)
+{
+	if (join->hash_clauses == NIL)
+		return count_candidates(join);
+	if (join->type == VECTOR_JOIN_SEMI || join->type == VECTOR_JOIN_ANTI)
+		return join->probe->rows;
+	if (!returns_every_pair(join->type))
+		return join->build->rows;
+	if (join->join_quals == NIL && join->other_quals == NIL)
+		return join->joinrel->rows;
+	return join->probe->rows * join->build->rows *
+		clauselist_selectivity(join->root, join->hash_clauses, 0, join->extra->sjinfo->jointype,
+							   join->extra->sjinfo);
+}
+
+static Cost
+key_cost(const JoinChoice *join)
+{
+	List	   *keys = NIL;
+	ListCell   *cell;
+
+	foreach(cell, join->hash_clauses)
+		keys = lappend(keys, get_leftop(lfirst_node(RestrictInfo, cell)->clause));
+	return vector_path_key_cost(keys);
+}
+
+static double
+table_bytes(const JoinChoice *join, const Path *build)
+{
+	return join->build->rows * vector_path_row_size(build);
+}
+
+static Cost
+lookup_cost(const JoinChoice *join, const Path *build)
+{
+	return key_cost(join) + search_steps(join) * SEARCH_STEP_COST * cpu_operator_cost +
+		vector_path_miss_cost(table_bytes(join, build));
+}
+
+/* A join can be much larger than estimated, which is cheaper on the probe side. */
+static Cost
+build_cost(const JoinChoice *join, const Path *build)
+{
+	double		per_row = BUILD_ROW_COST + BUILD_COLUMN_COST * list_length(build->pathtarget->exprs) +
+		SORT_STEP_COST * search_steps(join);
+
+	return join->build->rows * (IS_JOIN_REL(join->build) ? JOIN_BUILD_RISK : 1) *
+		(lookup_cost(join, build) + per_row * cpu_operator_cost);
+}
+
+/* Estimates the probe rows that pass the run-time filter, if there can be one. */
+static double
+count_lookups(const JoinChoice *join, const Path *probe, double pairs)
+{
+	if (join->type == VECTOR_JOIN_LEFT || join->type == VECTOR_JOIN_FULL ||
+		join->type == VECTOR_JOIN_ANTI || join->hash_clauses == NIL ||
+		!vector_path_has_batches(probe))
+		return probe->rows;
+	return Min(probe->rows, pairs + probe->rows * FILTER_COST_FRACTION);
+}
+
+/*
+ * Creates a path.  If the build side is partial, the processes exchange its rows
+ * and each builds the whole table, unless it exceeds memory.
+ */
+static Path *
+create_join_path(const JoinChoice *join, Path *probe, Path *build)
+{
+	double		share = probe->parallel_workers > 0 ?
+		Min(probe->rows / Max(join->probe->rows, 1), 1) : 1;
+	double		pairs = count_pairs(join) * share;
+	double		lookups = count_lookups(join, probe, pairs);
+	List	   *quals = list_concat_copy(join->join_quals, join->other_quals);
+	Cost		startup = vector_path_input_cost(build) + build_cost(join, build);
+	Cost		total = startup + vector_path_input_cost(probe) + lookups * lookup_cost(join,
+																						build) +
+	pairs * PAIR_COST * cpu_operator_cost + vector_path_expr_cost(join->root, quals, pairs);
+	CustomPath *path;
+
+	startup = Min(startup + probe->startup_cost, total);
+
+	/*
+	 * Without keys to partition by, each part of the table needs all probe
+	 * rows.
+	 */
+	if (join->hash_clauses == NIL)
+		total += floor(table_bytes(join, build) / get_hash_memory_limit()) * lookups *
+			(lookup_cost(join, build) + cpu_operator_cost);
+	if (table_bytes(join, build) > get_hash_memory_limit())
+		startup = total = total + vector_path_spill_cost(build, join->build->rows) +
+			vector_path_spill_cost(probe, lookups);
+	path = vector_path_create(join->joinrel, join->joinrel->reltarget, &join_methods,
+							  list_make2(probe, build), clamp_row_est(join->joinrel->rows * share),
+							  startup, total);
+	path->custom_private = list_make5(makeInteger(join->type), join->hash_clauses, join->join_quals,
+									  join->other_quals,
+									  list_copy(join->joinrel->reltarget->exprs));
+	path->custom_private = lappend(path->custom_private, join->search_conditions);
+	return &path->path;
+}
+
+/* ---- parallel paths ---- */
+
+/*
+ * Returns a partial path of a relation, or NULL.  A small lake table has none of
+ * its own.  But unless its version follows from the snapshot, only a parallel
+ * scan lets the workers read the leader's version.
+ */
+static Path *
+partial_path(PlannerInfo *root, RelOptInfo *rel)
+{
+	if (rel->partial_pathlist != NIL)
+		return linitial(rel->partial_pathlist);
+	if (IS_SIMPLE_REL(rel) && plan_is_lake_rel(rel) && rel->fdw_private != NULL &&
+		!rel->cheapest_total_path->parallel_safe)
+		return plan_partial_path(root, rel, 1);
+	return NULL;
+}
+
+/* Adds a path in which the processes also share the scan of the build side. */
+static void
+add_shared_path(const JoinChoice *join, Path *probe, Path *build)
+{
+	Path	   *path = create_join_path(join, probe, build);
+	Cost		cost = vector_path_spill_cost(build, join->build->rows) / 2;
+
+	/* The workers start only once. */
+	if (vector_path_has_batches(probe) && vector_path_has_batches(build))
+		cost -= Min(cost_start_workers(Min(probe->parallel_workers, build->parallel_workers)),
+					Min(probe->startup_cost, build->startup_cost));
+	path->startup_cost += cost;
+	path->total_cost += cost;
+	path->parallel_aware = true;
+	add_partial_path(join->joinrel, path);
+}
+
+/*
+ * Adds the parallel paths.  Join types that track the matches of build rows have
+ * none, because no process knows whether another has matched a row.
+ */
+static void
+add_partial_paths(const JoinChoice *join)
+{
+	Path	   *probe;
+	Path	   *build;
+
+	if (!join->joinrel->consider_parallel ||
+		(join->type != VECTOR_JOIN_INNER && join->type != VECTOR_JOIN_LEFT &&
+		 join->type != VECTOR_JOIN_SEMI && join->type != VECTOR_JOIN_ANTI) ||
+		(probe = partial_path(join->root, join->probe)) == NULL)
+		return;
+	if (vector_path_has_batches(probe))
+		underestimate_drop_partial_joins(join->joinrel, join->probe);
+	build = get_cheapest_parallel_safe_total_inner(join->build->pathlist);
+	if (build != NULL && (vector_path_has_batches(probe) || vector_path_has_batches(build)))
+		add_partial_path(join->joinrel, create_join_path(join, probe, build));
+	build = enable_parallel_hash ? partial_path(join->root, join->build) : NULL;
+	if (build != NULL && (vector_path_has_batches(probe) || vector_path_has_batches(build)))
+		add_shared_path(join, probe, build);
+}
+
+/* ---- choosing joins ---- */
+
+static bool
+is_integer_type(Oid type)
+{
+	return type == INT2OID || type == INT4OID || type == INT8OID;
+}
+
+/* Both sides of a key must have the same representation. */
+static bool
+is_hash_clause(const JoinChoice *join, const RestrictInfo *info)
+{
+	Relids		probe = join->probe->relids;
+	Relids		build = join->build->relids;
+	Oid			left;
+	Oid			right;
+
+	if (!info->can_join || !OidIsValid(info->hashjoinoperator) ||
+		!((bms_is_subset(info->left_relids, probe) && bms_is_subset(info->right_relids, build)) ||
+		  (bms_is_subset(info->left_relids, build) && bms_is_subset(info->right_relids, probe))))
+		return false;
+	op_input_types(info->hashjoinoperator, &left, &right);
+	return (left == right || (is_integer_type(left) && is_integer_type(right))) &&
+		op_strict(info->hashjoinoperator) && OidIsValid(get_commutator(info->hashjoinoperator));
+}
+
+/* Divides the join's clauses.  Returns false if the node cannot evaluate them. */
+static bool
+classify_clauses(JoinChoice *join, bool is_outer_join)
+{
+	List	   *clauses = NIL;
+	ListCell   *cell;
+
+	foreach(cell, join->extra->restrictlist)
+	{
+		RestrictInfo *info = lfirst(cell);
+
+		if (info->pseudoconstant)
+			return false;
+		if (is_outer_join && RINFO_IS_PUSHED_DOWN(info, join->joinrel->relids))
+			join->other_quals = lappend(join->other_quals, info);
+		else if (is_hash_clause(join, info))
+			join->hash_clauses = lappend(join->hash_clauses, info);
+		else
+			join->join_quals = lappend(join->join_quals, info);
+		clauses = lappend(clauses, info->clause);
+	}
+	return vector_path_is_stable(join->root, (Node *) clauses) &&
+		has_columns(join, pull_var_clause((Node *) clauses, PVC_INCLUDE_PLACEHOLDERS)) &&
+		has_columns(join, join->joinrel->reltarget->exprs);
+}
+
+/* Can the relation be read ahead of a LIMIT without side effects? */
+static bool
+can_read_ahead(PlannerInfo *root, const RelOptInfo *rel)
+{
+	for (int i = -1; (i = bms_next_member(rel->relids, i)) >= 0;)
+	{
+		const RelOptInfo *base = root->simple_rel_array[i];
+		const RangeTblEntry *rte = planner_rt_fetch(i, root);
+
+		if (base == NULL)
+			continue;
+		if (!vector_path_is_stable(root,
+								   (Node *) extract_actual_clauses(base->baserestrictinfo, false)) ||
+			(rte->rtekind == RTE_CTE && !vector_path_subplans_are_stable(root)) ||
+			(rte->rtekind == RTE_SUBQUERY && rte->subquery != NULL &&
+			 (rte->subquery->rowMarks != NIL ||
+			  contain_volatile_functions((Node *) rte->subquery))))
+			return false;
+	}
+	return true;
+}
+
+/* Sets the search conditions.  Returns false if the join should be left to PostgreSQL. */
+static bool
+choose_search(JoinChoice *join)
+{
+	join->search_conditions = search_conditions_find(join->root, join->join_quals,
+													 join->probe->relids, join->build->relids);
+
+	/*
+	 * Besides keys, one inequality is not worth the memory of an index.  Nor
+	 * can an index skip the many build rows that have been matched.
+	 */
+	if (searches_range(join) && list_length(join->search_conditions) == 1 &&
+		(join->hash_clauses != NIL || join->type == VECTOR_JOIN_RIGHT_SEMI ||
+		 join->type == VECTOR_JOIN_RIGHT_ANTI))
+		join->search_conditions = NIL;
+	if (join->hash_clauses != NIL)
+		return true;
+
+	/*
+	 * PostgreSQL rejects such a full join, and would run a volatile inner
+	 * side more than once.
+	 */
+	return join->type != VECTOR_JOIN_FULL && can_read_ahead(join->root, join->build) &&
+		(join->search_conditions != NIL || enable_nestloop);
+}
+
+static void
+add_paths(JoinChoice join, VectorJoinType type, bool swaps_sides)
+{
+	if (swaps_sides)
+	{
+		RelOptInfo *outer = join.probe;
+
+		join.probe = join.build;
+		join.build = outer;
+	}
+	join.type = type;
+	if (!can_read_ahead(join.root, join.probe) || !choose_search(&join))
+		return;
+	vector_path_add(join.joinrel, create_join_path(&join, vector_path_input(join.probe),
+												   vector_path_input(join.build)));
+	add_partial_paths(&join);
+}
+
+/* Inner, left and full joins are offered both ways. */
+void
+vector_join_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer, RelOptInfo *inner,
+					  JoinType type, JoinPathExtraData *extra)
+{
+	JoinChoice	join = {root, joinrel, extra, .probe = outer, .build = inner};
+
+	if (!enable_hashjoin || !vector_path_is_enabled(root) || joinrel->lateral_relids != NULL ||
+		outer->cheapest_total_path->param_info != NULL ||
+		inner->cheapest_total_path->param_info != NULL ||
+		(!vector_rel_is_eligible(outer) && !vector_rel_is_eligible(inner)) ||
+		!vector_path_can_read(outer) || !vector_path_can_read(inner) ||
+		!classify_clauses(&join, IS_OUTER_JOIN(type)))
+		return;
+	switch (type)
+	{
+		case JOIN_INNER:
+			add_paths(join, VECTOR_JOIN_INNER, false);
+			break;
+		case JOIN_LEFT:
+			add_paths(join, VECTOR_JOIN_LEFT, false);
+			break;
+		case JOIN_RIGHT:
+			add_paths(join, VECTOR_JOIN_RIGHT, false);
+			break;
+		case JOIN_FULL:
+			add_paths(join, VECTOR_JOIN_FULL, false);
+			break;
+		case JOIN_SEMI:
+			add_paths(join, VECTOR_JOIN_SEMI, false);
+			add_paths(join, VECTOR_JOIN_RIGHT_SEMI, true);
+			break;
+		case JOIN_ANTI:
+			add_paths(join, VECTOR_JOIN_ANTI, false);
+			add_paths(join, VECTOR_JOIN_RIGHT_ANTI, true);
+			break;
+		default:
+			break;
+	}
+}

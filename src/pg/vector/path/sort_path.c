@@ -1,0 +1,200 @@
+/*
+ * Paths for vectorized sorting, ORDER BY and DISTINCT ON.
+ */
+#include "postgres.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/cost.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
+#include "optimizer/paths.h"
+#include "optimizer/tlist.h"
+#include "utils/lsyscache.h"
+
+#include "pg/util/compat.h"
+#include "pg/vector/path/sort_path.h"
+#include "pg/vector/path/vector_path.h"
+#include "pg/vector/plan/sort_plan.h"
+
+/* In multiples of cpu_operator_cost, for each row */
+#define SORT_ROW_COST		2.0
+#define COLUMN_COST			0.3
+#define COMPARISON_COST		0.5 /* for each level, if the first key needs that */
+
+/* A group keeps its best keys in a sorted array. */
+#define MAX_BOUND 256
+
+/* For a LIMIT up to this, PostgreSQL's bounded sort is faster, and lets scans skip rows. */
+#define MAX_HEAP_SORT_ROWS 50000
+
+/* PlanCustomPath callback */
+static Plan *
+create_vector_sort_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist,
+						List *clauses, List *plans)
+{
+	const Plan *input = linitial(plans);
+	CustomScan *scan = vector_path_create_plan(root, path, tlist, plans,
+											   get_tlist_exprs(input->targetlist, true),
+											   list_copy(path->custom_private));
+
+	scan->custom_exprs = list_make2(NIL, NIL);
+	return &scan->scan.plan;
+}
+
+static const CustomPathMethods sort_methods = {VECTOR_SORT_NAME, create_vector_sort_plan};
+
+/*
+ * A CustomScan finds its input columns by their expressions.  That confuses two calls of
+ * a volatile function.
+ */
+bool
+vector_sort_can_read(PlannerInfo *root, const Path *input)
+{
+	ListCell   *cell;
+
+	foreach(cell, input->pathtarget->exprs)
+	{
+		Node	   *expr = lfirst(cell);
+
+		if (exprType(expr) == RECORDOID || contain_volatile_functions(expr) ||
+			expression_returns_set(expr))
+			return false;
+	}
+	return input->param_info == NULL && vector_path_can_read_sets(root);
+}
+
+/* Returns the description of a key for the plan, or NIL if the input lacks it. */
+static List *
+describe_key(const PathKey *pathkey, const Path *input)
+{
+	EquivalenceClass *class = pathkey->pk_eclass;
+	ListCell   *cell;
+
+	foreach(cell, input->pathtarget->exprs)
+	{
+		const EquivalenceMember *member = find_ec_member_matching_expr(class, lfirst(cell),
+																	   input->parent->relids);
+		Oid			operator = member == NULL ? InvalidOid :
+			compat_pathkey_operator(pathkey, member->em_datatype);
+
+		if (OidIsValid(operator))
+			return list_make4_oid(foreach_current_index(cell), operator, class->ec_collation,
+								  pathkey->pk_nulls_first);
+	}
+	return NIL;
+}
+
+static Node *
+key_expr(const List *key, const Path *input)
+{
+	return list_nth(input->pathtarget->exprs, list_nth_oid(key, ORDER_KEY_COLUMN));
+}
+
+Path *
+vector_sort_path_create(PlannerInfo *root, RelOptInfo *rel, Path *input, List *pathkeys)
+{
+	List	   *keys = NIL;
+	double		factor = SORT_ROW_COST + COLUMN_COST * list_length(input->pathtarget->exprs);
+	Cost		cost;
+	CustomPath *path;
+	ListCell   *cell;
+
+	if (!enable_sort || pathkeys == NIL || !vector_sort_can_read(root, input))
+		return NULL;
+	foreach(cell, pathkeys)
+	{
+		keys = lappend(keys, describe_key(lfirst(cell), input));
+		if (llast(keys) == NIL)
+			return NULL;
+	}
+	if (!get_typbyval(exprType(key_expr(linitial(keys), input))))
+		factor += COMPARISON_COST * log2(Max(input->rows, 2));
+	cost = vector_path_input_cost(input) + input->rows * factor * cpu_operator_cost;
+	if (input->rows * vector_path_row_size(input) > work_mem * 1024.0)
+		cost += vector_path_spill_cost(input, input->rows);
+	path = vector_path_create(rel, input->pathtarget, &sort_methods, list_make1(input),
+							  input->rows, cost, cost);
+	/* The input has computed the target. */
+	path->path.total_cost -= input->rows * input->pathtarget->cost.per_tuple;
+	path->path.total_cost = Max(path->path.total_cost, path->path.startup_cost);
+	path->path.pathkeys = pathkeys;
+	path->custom_private = list_make4(keys, makeInteger(0), makeBoolean(false), NIL);
+	return &path->path;
+}
+
+void
+vector_sort_path_set_bound(PlannerInfo *root, Path *sort, int group_count, int64 bound,
+						   bool is_dense)
+{
+	CustomPath *path = castNode(CustomPath, sort);
+	List	   *keys = linitial(path->custom_private);
+	List	   *operators = NIL;
+
+	if (bound < 1 || bound > MAX_BOUND || group_count >= list_length(keys))
+		return;
+	for (int i = 0; i < group_count; i++)
+	{
+		const List *key = list_nth(keys, i);
+		Oid			equal = get_equality_op_for_ordering_op(list_nth_oid(key, ORDER_KEY_OPERATOR),
+															NULL);
+
+		if (!OidIsValid(equal) ||
+			!op_hashjoinable(equal, exprType(key_expr(key, linitial(path->custom_paths)))))
+			return;
+		operators = lappend_oid(operators, equal);
+	}
+	path->custom_private = list_make4(keys, makeInteger(bound), makeBoolean(is_dense), operators);
+}
+
+/*
+ * A fraction of the rows is wanted by a LIMIT at this level or above, or by a cursor.
+ * PostgreSQL's Sort also lets a cursor move backwards without SCROLL.
+ */
+static void
+add_ordered_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
+{
+	PathTarget *target = ((Path *) linitial(output->pathlist))->pathtarget;
+	Path	   *path = vector_path_input(input);
+
+	if ((root->tuple_fraction > 0 && root->tuple_fraction <= MAX_HEAP_SORT_ROWS) ||
+		pathkeys_contained_in(root->sort_pathkeys, path->pathkeys) ||
+		(path = vector_sort_path_create(root, output, path, root->sort_pathkeys)) == NULL)
+		return;
+	if (!equal(path->pathtarget->exprs, target->exprs))
+		path = (Path *) create_projection_path(root, output, path, target);
+	vector_path_add(output, path);
+}
+
+static void
+add_distinct_on_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
+{
+	int			count = list_length(root->distinct_pathkeys);
+	List	   *pathkeys = list_length(root->sort_pathkeys) > count ? root->sort_pathkeys :
+		root->distinct_pathkeys;
+	Path	   *path;
+
+	if (count == 0 || !pathkeys_contained_in(root->distinct_pathkeys, pathkeys) ||
+		(path = vector_sort_path_create(root, output, vector_path_input(input), pathkeys)) == NULL)
+		return;
+	vector_sort_path_set_bound(root, path, count, 1, false);
+	vector_path_add(output, (Path *)
+					create_upper_unique_path(root, output, path, count,
+											 ((Path *) linitial(output->pathlist))->rows));
+}
+
+void
+vector_sort_add_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input,
+					  RelOptInfo *output)
+{
+	if ((stage != UPPERREL_ORDERED && !(stage == UPPERREL_DISTINCT && root->parse->hasDistinctOn)) ||
+		!vector_path_is_enabled(root) || output->pathlist == NIL || !vector_rel_is_eligible(input))
+		return;
+	if (stage == UPPERREL_ORDERED)
+		add_ordered_path(root, input, output);
+	else
+		add_distinct_on_path(root, input, output);
+}

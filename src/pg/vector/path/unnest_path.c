@@ -1,0 +1,153 @@
+/*
+ * Paths that unnest an array in batches.
+ */
+#include "postgres.h"
+
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
+#include "optimizer/tlist.h"
+#include "parser/parsetree.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+
+#include "pg/vector/path/unnest_path.h"
+#include "pg/vector/path/vector_path.h"
+
+/* PlanCustomPath callback.  custom_private has the call, the element and RestrictInfos. */
+static Plan *
+create_unnest_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses,
+				   List *plans)
+{
+	List	   *columns = get_tlist_exprs(((Plan *) linitial(plans))->targetlist, true);
+	CustomScan *scan = vector_path_create_plan(root, path, tlist, plans,
+											   lappend(columns, lsecond(path->custom_private)),
+											   NIL);
+	List	   *quals = vector_path_order_quals(root, lthird(path->custom_private));
+	ListCell   *cell;
+
+	foreach(cell, quals)
+		lfirst(cell) = lfirst_node(RestrictInfo, cell)->clause;
+	scan->custom_exprs = list_make2(quals, linitial_node(FuncExpr, path->custom_private)->args);
+	return &scan->scan.plan;
+}
+
+static const CustomPathMethods unnest_methods = {VECTOR_UNNEST_NAME, create_unnest_plan};
+
+/* In FROM, an element of a composite type would be expanded to several columns. */
+static bool
+is_supported_call(PlannerInfo *root, Node *node)
+{
+	return IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_UNNEST_ANYARRAY &&
+		!type_is_rowtype(exprType(node)) && vector_path_is_stable(root, node) &&
+		vector_path_is_enabled(root);
+}
+
+static bool
+is_supported_input(const Path *input)
+{
+	return input->param_info == NULL && vector_path_has_batches(input) &&
+		vector_path_can_read(input->parent);
+}
+
+static Path *
+create_path(PlannerInfo *root, RelOptInfo *rel, PathTarget *target, Path *input, double rows,
+			List *private)
+{
+	Cost		total = vector_path_input_cost(input) +
+		vector_path_expr_cost(root, list_make2(linitial(private), lthird(private)), rows);
+	CustomPath *path = vector_path_create(rel, target, &unnest_methods, list_make1(input), rows,
+										  Min(input->startup_cost, total), total);
+
+	path->custom_private = private;
+	return &path->path;
+}
+
+void
+vector_unnest_add_paths(PlannerInfo *root, RelOptInfo *joinrel, RelOptInfo *outer,
+						RelOptInfo *inner, JoinType type, JoinPathExtraData *extra)
+{
+	const RangeTblEntry *rte;
+	List	   *private;
+	Node	   *call;
+	Var		   *element;
+	Path	   *input;
+	ListCell   *cell;
+
+	if (type != JOIN_INNER || inner->reloptkind != RELOPT_BASEREL ||
+		inner->rtekind != RTE_FUNCTION || joinrel->lateral_relids != NULL)
+		return;
+	rte = planner_rt_fetch(inner->relid, root);
+	call = linitial_node(RangeTblFunction, rte->functions)->funcexpr;
+	if (list_length(rte->functions) > 1 || rte->funcordinality || !is_supported_call(root, call))
+		return;
+	element = makeVar(inner->relid, 1, exprType(call), exprTypmod(call), exprCollation(call), 0);
+	if (list_difference(inner->reltarget->exprs, list_make1(element)) != NIL ||
+		list_difference(pull_var_clause(call, PVC_INCLUDE_PLACEHOLDERS),
+						outer->reltarget->exprs) != NIL)
+		return;
+	private = list_make3(call, element, list_concat_copy(inner->baserestrictinfo,
+														 extra->restrictlist));
+	foreach(cell, lthird(private))
+	{
+		if (!vector_path_is_stable(root, (Node *) lfirst_node(RestrictInfo, cell)->clause))
+			return;
+	}
+	if (is_supported_input(input = vector_path_input(outer)))
+		vector_path_add(joinrel, create_path(root, joinrel, joinrel->reltarget, input,
+											 joinrel->rows, private));
+	if (joinrel->consider_parallel && outer->partial_pathlist != NIL &&
+		is_supported_input(input = linitial(outer->partial_pathlist)))
+		add_partial_path(joinrel, create_path(root, joinrel, joinrel->reltarget, input,
+											  clamp_row_est(joinrel->rows * input->rows /
+															outer->rows), private));
+}
+
+/* Returns an equivalent of a path, which is a vector node if possible. */
+static Path *
+replace_path(PlannerInfo *root, Path *path)
+{
+	Node	   *call = NULL;
+	Path	   *result;
+	ListCell   *cell;
+
+	if (IsA(path, ProjectionPath))
+	{
+		result = replace_path(root, ((ProjectionPath *) path)->subpath);
+		return result == ((ProjectionPath *) path)->subpath ? path :
+			(Path *) create_projection_path(root, path->parent, result, path->pathtarget);
+	}
+	if (!IsA(path, ProjectSetPath) || !is_supported_input(((ProjectSetPath *) path)->subpath) ||
+		!vector_path_is_stable(root, (Node *) path->pathtarget->exprs))
+		return path;
+	foreach(cell, path->pathtarget->exprs)
+	{
+		if (!expression_returns_set(lfirst(cell)))
+			continue;
+		if (call != NULL || !is_supported_call(root, lfirst(cell)))
+			return path;
+		call = lfirst(cell);
+	}
+	if (call == NULL)
+		return path;
+	result = create_path(root, path->parent, path->pathtarget, ((ProjectSetPath *) path)->subpath,
+						 path->rows, list_make3(call, call, NIL));
+	result->pathkeys = path->pathkeys;
+	result->parallel_safe = path->parallel_safe;
+	return result;
+}
+
+void
+vector_unnest_replace_paths(PlannerInfo *root, RelOptInfo *rel)
+{
+	ListCell   *cell;
+
+	if (!root->parse->hasTargetSRFs || rel == NULL || rel->pathlist == NIL)
+		return;
+	foreach(cell, rel->pathlist)
+		lfirst(cell) = replace_path(root, lfirst(cell));
+	foreach(cell, rel->partial_pathlist)
+		lfirst(cell) = replace_path(root, lfirst(cell));
+	set_cheapest(rel);
+}

@@ -1,0 +1,401 @@
+/*
+ * What the paths of all vector nodes have in common.
+ *
+ * The cost of every path includes forming its rows, since its parent is not known
+ * yet.  A vector node deducts that from the cost of an input that it reads in
+ * batches.  A partial path has it deducted from the start, since add_partial_path()
+ * keeps only the cheapest, and Gather charges far more for each row anyway.
+ *
+ * Costs are multiples of PostgreSQL's CPU cost parameters; by default,
+ * cpu_operator_cost corresponds to about 7 ns (see cost.c).
+ */
+#include "postgres.h"
+
+#include <math.h>
+
+#include "catalog/pg_type.h"
+#include "miscadmin.h"
+#include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
+#include "optimizer/cost.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/pathnode.h"
+#include "optimizer/tlist.h"
+#include "utils/lsyscache.h"
+
+#include "pg/config/guc.h"
+#include "pg/planner/rel_info.h"
+#include "pg/util/compat.h"
+#include "pg/vector/path/vector_path.h"
+
+/* Starting a node takes about 70 microseconds, so small queries do without. */
+#define NODE_START_COST 25.0
+
+/* The cost of work in batches, relative to the same work by rows */
+#define BATCH_FRACTION 0.15
+
+/* Copying a row into a batch, relative to cpu_tuple_cost */
+#define ROW_COPY_FRACTION 0.4
+
+/*
+ * Joins often return far more rows than estimated, which hurts a parent that
+ * reads rows much more than one that reads batches.  Where both seem to cost the
+ * same, this fraction of the input's cost tips the balance.  It exceeds the fuzz
+ * factor of add_path().
+ */
+#define UNDERESTIMATE_RISK 0.02
+
+/* A hash table of this size no longer fits in any cache. */
+#define UNCACHED_BYTES (16.0 * 1024 * 1024)
+
+bool
+vector_path_is_enabled(const PlannerInfo *root)
+{
+	CmdType		command = root->parse->commandType;
+
+	/* EvalPlanQual must be able to recheck each table's row separately. */
+	return lake_enable_vectorized && (command == CMD_SELECT || command == CMD_INSERT) &&
+		root->rowMarks == NIL;
+}
+
+/* Expression walker that finds a column whose type is an anonymous record. */
+static bool
+has_record_column(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Var))
+		return ((Var *) node)->vartype == RECORDOID &&
+			((Var *) node)->varattno != InvalidAttrNumber;
+	return expression_tree_walker(node, has_record_column, arg);
+}
+
+bool
+vector_path_can_read(const RelOptInfo *input)
+{
+	return !has_record_column((Node *) input->reltarget->exprs, NULL);
+}
+
+bool
+vector_path_can_read_sets(const PlannerInfo *root)
+{
+	List	   *keys;
+	ListCell   *cell;
+
+	if (root->parse->groupingSets == NIL)
+		return true;
+	keys = get_sortgrouplist_exprs(root->parse->groupClause, root->processed_tlist);
+	foreach(cell, keys)
+	{
+		if (IsA(lfirst(cell), Const))
+			return false;
+	}
+	return list_length(list_union(NIL, keys)) == list_length(keys);
+}
+
+bool
+vector_path_subplans_are_stable(const PlannerInfo *root)
+{
+	ListCell   *cell;
+
+	foreach(cell, root->glob->subroots)
+	{
+		const PlannerInfo *subroot = lfirst(cell);
+
+		if (subroot != NULL &&
+			(subroot->rowMarks != NIL || contain_volatile_functions((Node *) subroot->parse)))
+			return false;
+	}
+	return true;
+}
+
+bool
+vector_path_is_stable(PlannerInfo *root, Node *exprs)
+{
+	return !contain_volatile_functions(exprs) &&
+		(!contain_subplans(exprs) || vector_path_subplans_are_stable(root));
+}
+
+/* ---- costs ---- */
+
+static bool
+is_vector_path(const Path *path)
+{
+	return IsA(path, CustomPath) &&
+		strncmp(((const CustomPath *) path)->methods->CustomName, VECTOR_NAME_PREFIX,
+				strlen(VECTOR_NAME_PREFIX)) == 0;
+}
+
+static bool
+is_lake_scan(const Path *path)
+{
+	return IsA(path, ForeignPath) && IS_SIMPLE_REL(path->parent) &&
+		plan_is_lake_rel(path->parent) &&
+		!((const LakePlan *) path->parent->fdw_private)->reads_changes;
+}
+
+/* Returns the paths whose batches pass through this one. */
+static List *
+batch_inputs(const Path *path)
+{
+	if (IsA(path, ProjectionPath) && ((const ProjectionPath *) path)->dummypp)
+		return list_make1(((const ProjectionPath *) path)->subpath);
+	if (IsA(path, SubqueryScanPath))
+		return list_make1(((const SubqueryScanPath *) path)->subpath);
+	return IsA(path, AppendPath) ? ((const AppendPath *) path)->subpaths : NIL;
+}
+
+bool
+vector_path_has_batches(const Path *path)
+{
+	ListCell   *cell;
+
+	check_stack_depth();
+	foreach(cell, batch_inputs(path))
+	{
+		if (vector_path_has_batches(lfirst(cell)))
+			return true;
+	}
+	return is_lake_scan(path) || is_vector_path(path);
+}
+
+bool
+vector_path_is_gather(const Path *path)
+{
+	if (IsA(path, ProjectionPath))
+		path = ((const ProjectionPath *) path)->subpath;
+	return IsA(path, GatherPath) || IsA(path, GatherMergePath);
+}
+
+bool
+vector_rel_has_batches(const RelOptInfo *rel)
+{
+	ListCell   *cell;
+
+	foreach(cell, rel->pathlist)
+	{
+		if (vector_path_has_batches(lfirst(cell)))
+			return true;
+	}
+	return rel->partial_pathlist != NIL && vector_path_has_batches(linitial(rel->partial_pathlist));
+}
+
+bool
+vector_rel_is_eligible(const RelOptInfo *rel)
+{
+	return plan_reads_lake || vector_rel_has_batches(rel);
+}
+
+/* Returns how much less a path costs when it is read in batches. */
+static Cost
+batch_saving(const Path *path)
+{
+	Cost		by_row = path->total_cost;
+	Cost		saving = 0;
+	ListCell   *cell;
+
+	if (!vector_path_has_batches(path))
+		return -path->rows * cpu_tuple_cost * ROW_COPY_FRACTION;
+	if (IsA(path, ForeignPath))
+		by_row -= path->startup_cost +
+			((const LakePlan *) path->parent->fdw_private)->read_cost * path->rows / path->parent->rows;
+	else if (IsA(path, CustomPath) && path->parallel_workers > 0)
+		return 0;
+	else if (IsA(path, CustomPath))
+	{
+		by_row = path->rows * (cpu_tuple_cost + path->pathtarget->cost.per_tuple);
+		saving = path->total_cost * UNDERESTIMATE_RISK;
+	}
+	foreach(cell, batch_inputs(path))
+	{
+		by_row -= ((const Path *) lfirst(cell))->total_cost;
+		saving += batch_saving(lfirst(cell));
+	}
+	saving += Max(by_row, 0) * (1 - BATCH_FRACTION);
+	/* The members of a Parallel Append can cost more in total than it does. */
+	return Min(saving, path->total_cost * (1 - BATCH_FRACTION));
+}
+
+Cost
+vector_path_input_cost(const Path *path)
+{
+	return path->total_cost - batch_saving(path);
+}
+
+Path *
+vector_path_input(const RelOptInfo *rel)
+{
+	Path	   *best = rel->cheapest_total_path;
+	Cost		best_cost = vector_path_input_cost(best);
+	ListCell   *cell;
+
+	foreach(cell, rel->pathlist)
+	{
+		Path	   *path = lfirst(cell);
+
+		if (path->param_info == NULL && vector_path_input_cost(path) < best_cost)
+		{
+			best = path;
+			best_cost = vector_path_input_cost(path);
+		}
+	}
+	return best;
+}
+
+Cost
+vector_path_expr_cost(PlannerInfo *root, List *exprs, double rows)
+{
+	QualCost	cost;
+
+	cost_qual_eval(&cost, exprs, root);
+	return cost.startup + rows * cost.per_tuple * BATCH_FRACTION * 2;
+}
+
+Cost
+vector_path_key_cost(const List *keys)
+{
+	Cost		cost = 0;
+	ListCell   *cell;
+
+	foreach(cell, keys)
+		cost += cpu_operator_cost * (get_typbyval(exprType(lfirst(cell))) ? 0.3 : 0.7);
+	return cost;
+}
+
+Cost
+vector_path_miss_cost(double bytes)
+{
+	return cpu_operator_cost * Min(bytes / UNCACHED_BYTES, 1.0);
+}
+
+double
+vector_path_row_size(const Path *path)
+{
+	return path->pathtarget->width + 4.0 * list_length(path->pathtarget->exprs) + 24;
+}
+
+Cost
+vector_path_spill_cost(const Path *path, double rows)
+{
+	return rows * (cpu_tuple_cost + seq_page_cost * vector_path_row_size(path) / BLCKSZ);
+}
+
+/* ---- paths and plans ---- */
+
+CustomPath *
+vector_path_create(RelOptInfo *rel, PathTarget *target, const CustomPathMethods *methods,
+				   List *inputs, double rows, Cost startup, Cost total)
+{
+	CustomPath *result = makeNode(CustomPath);
+	Path	   *path = &result->path;
+	ListCell   *cell;
+
+	path->pathtype = T_CustomScan;
+	path->parent = rel;
+	path->pathtarget = target;
+	path->parallel_safe = rel->consider_parallel;
+	path->parallel_workers = ((Path *) linitial(inputs))->parallel_workers;
+	path->rows = rows;
+	path->startup_cost = startup + NODE_START_COST + target->cost.startup;
+	path->total_cost = Max(total, startup) + NODE_START_COST + target->cost.startup +
+		rows * (cpu_tuple_cost + target->cost.per_tuple) *
+		(path->parallel_workers > 0 ? BATCH_FRACTION : 1);
+	foreach(cell, inputs)
+	{
+		path->parallel_safe &= ((Path *) lfirst(cell))->parallel_safe;
+		compat_add_disabled_nodes(path, lfirst(cell));
+	}
+	result->flags = CUSTOMPATH_SUPPORT_PROJECTION;
+	result->custom_paths = inputs;
+	result->methods = methods;
+	return result;
+}
+
+/*
+ * A path that is dearer by rows can still be the cheapest input of a vector node, so
+ * it must outlive its rivals.  add_path() keeps a path that returns fewer rows than
+ * they do, by however little.  Unlike a list of our own, the relation's list also gets
+ * the projections that the planner adds later.
+ */
+void
+vector_path_add(RelOptInfo *rel, Path *path)
+{
+	path->rows = nextafter(rint(path->rows), 0);
+	add_path(rel, path);
+}
+
+void
+vector_path_add_last_partial(RelOptInfo *rel, Path *path)
+{
+	if (rel->partial_pathlist != NIL &&
+		vector_path_input_cost(path) < vector_path_input_cost(linitial(rel->partial_pathlist)))
+		rel->partial_pathlist = NIL;
+	add_partial_path(rel, path);
+}
+
+CustomScan *
+vector_path_create_plan(PlannerInfo *root, const CustomPath *path, List *tlist, List *plans,
+						const List *columns, List *private)
+{
+	CustomScan *scan = makeNode(CustomScan);
+	ListCell   *cell;
+
+	scan->scan.plan.targetlist = tlist;
+	scan->flags = path->flags;
+	scan->custom_plans = plans;
+	scan->custom_private = lcons(makeBoolean(vector_path_subplans_are_stable(root)), private);
+	scan->methods = GetCustomScanMethods(path->methods->CustomName, false);
+	foreach(cell, columns)
+		scan->custom_scan_tlist = lappend(scan->custom_scan_tlist,
+										  makeTargetEntry(copyObject(lfirst(cell)),
+														  foreach_current_index(cell) + 1, NULL,
+														  false));
+	return scan;
+}
+
+/* A qual and its sort keys */
+typedef struct OrderedQual
+{
+	Node	   *qual;
+	Index		security_level;
+	Cost		cost;
+	int			position;
+} OrderedQual;
+
+static int
+compare_quals(const void *left, const void *right)
+{
+	const OrderedQual *a = left;
+	const OrderedQual *b = right;
+
+	if (a->security_level != b->security_level)
+		return a->security_level < b->security_level ? -1 : 1;
+	if (a->cost != b->cost)
+		return a->cost < b->cost ? -1 : 1;
+	return a->position - b->position;
+}
+
+/* This follows order_qual_clauses(), which is not exported. */
+List *
+vector_path_order_quals(PlannerInfo *root, const List *quals)
+{
+	OrderedQual *items = palloc(sizeof *items * list_length(quals));
+	List	   *result = NIL;
+
+	for (int i = 0; i < list_length(quals); i++)
+	{
+		Node	   *qual = list_nth(quals, i);
+		QualCost	cost;
+
+		cost_qual_eval_node(&cost, qual, root);
+		items[i] = (OrderedQual) {qual, 0, cost.per_tuple, i};
+		if (IsA(qual, RestrictInfo) &&
+			!(((RestrictInfo *) qual)->leakproof && cost.per_tuple < 10 * cpu_operator_cost))
+			items[i].security_level = ((RestrictInfo *) qual)->security_level;
+	}
+	qsort(items, list_length(quals), sizeof *items, compare_quals);
+	for (int i = 0; i < list_length(quals); i++)
+		result = lappend(result, items[i].qual);
+	return result;
+}

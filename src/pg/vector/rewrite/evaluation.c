@@ -1,0 +1,219 @@
+/*
+ * Whether it can be noticed that a subquery or expression is evaluated for more rows, or
+ * more often, than the query says.
+ *
+ * The catalogs do not tell which functions can fail.  Leakproof ones cannot, and we know a
+ * few more.  Running out of memory, or out of the 131,072 digits of a numeric, does not count.
+ */
+#include "postgres.h"
+
+#include "access/transam.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_type.h"
+#include "nodes/nodeFuncs.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
+
+#include "pg/vector/rewrite/evaluation.h"
+
+/* These succeed for all arguments. */
+static const Oid total_functions[] = {
+	F_NUMERIC_ADD, F_NUMERIC_SUB, F_NUMERIC_MUL, F_NUMERIC_UMINUS, F_ABS_NUMERIC, F_ROUND_NUMERIC,
+	F_NUMERIC_INT2, F_NUMERIC_INT4, F_NUMERIC_INT8, F_ABS_FLOAT8, F_LOWER_TEXT, F_UPPER_TEXT,
+	F_BTRIM_TEXT, F_LENGTH_TEXT, F_LEFT, F_RIGHT, F_TEXTCAT, F_TEXT_BPCHAR, F_DATE_TIMESTAMP,
+	F_DATE_TIMESTAMPTZ
+};
+
+/* Whether these fail does not depend on their first argument. */
+static const Oid first_argument_functions[] = {
+	F_TEXTLIKE, F_TEXTNLIKE, F_TEXTICLIKE, F_TEXTICNLIKE, F_BPCHARLIKE, F_BPCHARNLIKE,
+	F_SUBSTR_TEXT_INT4_INT4, F_SUBSTRING_TEXT_INT4_INT4, F_ROUND_NUMERIC_INT4, F_NUMERIC_DIV
+};
+
+/* Whether these fail does not depend on their last argument. */
+static const Oid last_argument_functions[] = {
+	F_EXTRACT_TEXT_DATE, F_EXTRACT_TEXT_TIMESTAMP, F_EXTRACT_TEXT_TIMESTAMPTZ,
+	F_DATE_TRUNC_TEXT_TIMESTAMP, F_DATE_TRUNC_TEXT_TIMESTAMPTZ
+};
+
+static const char *const comparisons[] = {"=", "<>", "<", "<=", ">", ">=", NULL};
+
+static const char *const exact_aggregates[] = {
+	"count", "min", "max", "bool_and", "bool_or", "every", NULL
+};
+
+static const char *const arithmetic_aggregates[] = {
+	"sum", "avg", "stddev", "stddev_pop", "stddev_samp", "variance", "var_pop", "var_samp", NULL
+};
+
+static bool
+has_oid(const Oid *oids, int count, Oid oid)
+{
+	while (count > 0 && oids[count - 1] != oid)
+		count--;
+	return count > 0;
+}
+
+static bool
+has_name(const char *const *names, const char *name)
+{
+	while (*names != NULL && strcmp(*names, name) != 0)
+		names++;
+	return *names != NULL;
+}
+
+/* Tree walker that finds anything whose value can differ between rows. */
+static bool
+depends_on_row(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, Query))
+		return query_is_correlated((Query *) node);
+	if (IsA(node, Param))
+		return ((Param *) node)->paramkind != PARAM_EXTERN;
+	return IsA(node, Var) || IsA(node, Aggref) || IsA(node, WindowFunc) ||
+		IsA(node, GroupingFunc) || IsA(node, CaseTestExpr) ||
+		expression_tree_walker(node, depends_on_row, arg);
+}
+
+static bool
+is_harmless_call(Oid function, const List *args)
+{
+	if (has_oid(first_argument_functions, lengthof(first_argument_functions), function))
+		return !depends_on_row((Node *) list_copy_tail(args, 1), NULL);
+	if (has_oid(last_argument_functions, lengthof(last_argument_functions), function))
+		return !depends_on_row(linitial(args), NULL);
+	return has_oid(total_functions, lengthof(total_functions), function) ||
+		get_func_leakproof(function);
+}
+
+static bool
+is_harmless_operator(Oid operator, const List *args)
+{
+	return is_harmless_call(get_opcode(operator), args) ||
+		(operator < FirstGenbkiObjectId && has_name(comparisons, get_opname(operator)));
+}
+
+bool
+evaluation_ignores_order(const Aggref *aggregate)
+{
+	const char *name = get_func_name(aggregate->aggfnoid);
+
+	return aggregate->aggfnoid < FirstGenbkiObjectId &&
+		(has_name(exact_aggregates, name) || has_name(arithmetic_aggregates, name));
+}
+
+/* Sums of floats are rounded, and those of floats, intervals and money can overflow. */
+static bool
+is_exact_aggregate(const Aggref *aggregate)
+{
+	return evaluation_ignores_order(aggregate) &&
+		(aggregate->aggtype == NUMERICOID || aggregate->aggtype == INT8OID ||
+		 has_name(exact_aggregates, get_func_name(aggregate->aggfnoid)));
+}
+
+static bool
+is_harmless_sublink(const SubLink *link)
+{
+	const Query *query = (Query *) link->subselect;
+
+	return link->subLinkType == EXISTS_SUBLINK || link->subLinkType == ANY_SUBLINK ||
+		link->subLinkType == ALL_SUBLINK ||
+		(query->hasAggs && query->groupClause == NIL && query->groupingSets == NIL &&
+		 !query->hasTargetSRFs);
+}
+
+/* Is the node itself unable to fail, whatever its children do? */
+static bool
+is_harmless(Node *node)
+{
+	switch (nodeTag(node))
+	{
+		case T_BooleanTest:
+		case T_BoolExpr:
+		case T_CaseExpr:
+		case T_CaseTestExpr:
+		case T_CoalesceExpr:
+		case T_CollateExpr:
+		case T_FromExpr:
+		case T_JoinExpr:
+		case T_List:
+		case T_MinMaxExpr:
+		case T_NullTest:
+		case T_Param:
+		case T_Query:
+		case T_RangeTblEntry:
+		case T_RelabelType:
+		case T_TargetEntry:
+		case T_Var:
+			return true;
+		case T_Aggref:
+			return is_exact_aggregate((Aggref *) node);
+		case T_DistinctExpr:
+		case T_NullIfExpr:
+		case T_OpExpr:
+			return is_harmless_operator(((OpExpr *) node)->opno, ((OpExpr *) node)->args);
+		case T_FuncExpr:
+			return is_harmless_call(((FuncExpr *) node)->funcid, ((FuncExpr *) node)->args);
+		case T_ScalarArrayOpExpr:
+			return is_harmless_operator(((ScalarArrayOpExpr *) node)->opno,
+										((ScalarArrayOpExpr *) node)->args);
+		case T_SubLink:
+			return is_harmless_sublink((SubLink *) node);
+		default:
+			return false;
+	}
+}
+
+static bool
+can_fail(Node *node, const QueryLevel *level)
+{
+	return !is_harmless(node) && depends_on_row(node, NULL);
+}
+
+bool
+evaluation_can_fail(const QueryLevel *level, Node *node)
+{
+	return level_contains(level, node, can_fail);
+}
+
+static bool
+has_default(Node *node, const QueryLevel *level)
+{
+	return IsA(node, CoalesceExpr) || IsA(node, CaseExpr) ||
+		(IsA(node, Aggref) && strstr(get_func_name(((Aggref *) node)->aggfnoid), "count") != NULL);
+}
+
+static bool
+can_fail_on_default(Node *node, const QueryLevel *level)
+{
+	return !IsA(node, Aggref) && can_fail(node, level) && level_contains(level, node, has_default);
+}
+
+bool
+evaluation_needs_groups(const QueryLevel *level, Node *qual)
+{
+	return level_contains(level, qual, can_fail_on_default);
+}
+
+/* The TABLESAMPLE clause of a foreign table only selects a version; see time_travel.c. */
+static bool
+depends_on_plan(Node *node, const QueryLevel *level)
+{
+	if (IsA(node, Query))
+		return ((Query *) node)->limitCount != NULL || ((Query *) node)->limitOffset != NULL ||
+			((Query *) node)->hasDistinctOn || ((Query *) node)->hasWindowFuncs;
+	if (IsA(node, RangeTblEntry))
+		return ((RangeTblEntry *) node)->tablesample != NULL &&
+			((RangeTblEntry *) node)->relkind != RELKIND_FOREIGN_TABLE;
+	if (IsA(node, SubLink))
+		return ((SubLink *) node)->subLinkType == ARRAY_SUBLINK;
+	return IsA(node, Aggref) && !is_exact_aggregate((Aggref *) node);
+}
+
+bool
+evaluation_is_repeatable(const QueryLevel *level, Query *subquery)
+{
+	return !level_contains(level, (Node *) subquery, depends_on_plan);
+}

@@ -1,0 +1,231 @@
+/*
+ * Inspecting the queries that are rewritten.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_class.h"
+#include "miscadmin.h"
+#include "nodes/nodeFuncs.h"
+#include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
+
+#include "pg/util/lake_objects.h"
+#include "pg/vector/rewrite/query_level.h"
+
+typedef struct Search
+{
+	const QueryLevel *level;
+	LevelTest	test;
+} Search;
+
+/* Returns the CTE of this name that is defined "up" levels above *level, and moves there. */
+static CommonTableExpr *
+find_cte(const QueryLevel **level, const char *name, Index up)
+{
+	ListCell   *cell;
+
+	while (up-- > 0)
+		*level = (*level)->parent;
+	foreach(cell, (*level)->query->cteList)
+	{
+		if (strcmp(lfirst_node(CommonTableExpr, cell)->ctename, name) == 0)
+			return lfirst(cell);
+	}
+	elog(ERROR, "could not find CTE \"%s\"", name);
+}
+
+/* This follows SS_process_ctes(). */
+static bool
+is_inlined(const CommonTableExpr *cte)
+{
+	return (cte->ctematerialized == CTEMaterializeNever ||
+			(cte->ctematerialized == CTEMaterializeDefault && cte->cterefcount == 1)) &&
+		!cte->cterecursive && castNode(Query, cte->ctequery)->commandType == CMD_SELECT &&
+		!contain_volatile_functions(cte->ctequery);
+}
+
+static bool
+search_tree(Node *node, void *arg)
+{
+	const Search *search = arg;
+	const RangeTblEntry *rte = (RangeTblEntry *) node;
+
+	if (node == NULL)
+		return false;
+	if (search->test(node, search->level))
+		return true;
+	if (IsA(node, Query))
+	{
+		QueryLevel	level = {(Query *) node, search->level};
+		Search		below = {&level, search->test};
+
+		return query_tree_walker((Query *) node, search_tree, &below, QTW_EXAMINE_RTES_BEFORE |
+								 QTW_IGNORE_JOINALIASES | QTW_IGNORE_CTE_SUBQUERIES);
+	}
+	if (!IsA(node, RangeTblEntry))
+		return expression_tree_walker(node, search_tree, arg);
+	if (rte->rtekind == RTE_CTE)
+	{
+		const QueryLevel *owner = search->level;
+		const CommonTableExpr *cte = find_cte(&owner, rte->ctename, rte->ctelevelsup);
+
+		return is_inlined(cte) && level_contains(owner, cte->ctequery, search->test);
+	}
+	return false;
+}
+
+bool
+level_contains(const QueryLevel *level, Node *node, LevelTest test)
+{
+	Search		search = {level, test};
+
+	CHECK_FOR_INTERRUPTS();
+	return search_tree(node, &search);
+}
+
+static bool
+is_lake_entry(const RangeTblEntry *rte)
+{
+	if (rte->rtekind != RTE_RELATION)
+		return false;
+	if (rte->relkind == RELKIND_PARTITIONED_TABLE)
+		return has_lake_partition(rte->relid);
+	return rte->relkind == RELKIND_FOREIGN_TABLE && is_lake_foreign_table(rte->relid);
+}
+
+static bool
+find_lake_table(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (IsA(node, RangeTblEntry))
+		return is_lake_entry((RangeTblEntry *) node);
+	if (IsA(node, Query))
+		return query_tree_walker((Query *) node, find_lake_table, arg,
+								 QTW_EXAMINE_RTES_BEFORE | QTW_IGNORE_JOINALIASES);
+	return expression_tree_walker(node, find_lake_table, arg);
+}
+
+bool
+rewrite_reads_lake(Node *node)
+{
+	return find_lake_table(node, NULL);
+}
+
+static bool
+is_unindexed_table(Node *node, const QueryLevel *level)
+{
+	const RangeTblEntry *rte = (RangeTblEntry *) node;
+
+	if (!IsA(node, RangeTblEntry))
+		return false;
+	if (rte->rtekind == RTE_CTE)
+		return !is_inlined(find_cte(&level, rte->ctename, rte->ctelevelsup));
+	return rewrite_reads_lake(node);
+}
+
+bool
+level_lacks_indexes(const QueryLevel *level, Query *subquery)
+{
+	return level_contains(level, (Node *) subquery, is_unindexed_table);
+}
+
+static bool
+returns_ordered_rows(const QueryLevel *parent, Query *query)
+{
+	QueryLevel	level = {query, parent};
+
+	check_stack_depth();
+	return query->sortClause != NIL ||
+		(!query->hasAggs && query->groupClause == NIL && level_has_ordered_input(&level));
+}
+
+bool
+level_has_ordered_input(const QueryLevel *level)
+{
+	Node	   *item = level->query->setOperations;
+	const RangeTblEntry *rte;
+	const CommonTableExpr *cte;
+
+	if (item == NULL)
+		item = (Node *) level->query->jointree;
+	while (!IsA(item, RangeTblRef))
+	{
+		if (IsA(item, FromExpr) && ((FromExpr *) item)->fromlist == NIL)
+			return true;
+		item = IsA(item, FromExpr) ? linitial(((FromExpr *) item)->fromlist) :
+			IsA(item, JoinExpr) ? ((JoinExpr *) item)->larg : ((SetOperationStmt *) item)->larg;
+	}
+	rte = rt_fetch(((RangeTblRef *) item)->rtindex, level->query->rtable);
+	if (rte->rtekind == RTE_SUBQUERY)
+		return returns_ordered_rows(level, rte->subquery);
+	if (rte->rtekind != RTE_CTE)
+		return rte->rtekind != RTE_RELATION;
+	cte = find_cte(&level, rte->ctename, rte->ctelevelsup);
+	return cte->cterecursive || returns_ordered_rows(level, (Query *) cte->ctequery);
+}
+
+/* Tree walker.  arg points to the number of queries that have been entered. */
+static bool
+find_outer_reference(Node *node, void *arg)
+{
+	Index		nesting = *(Index *) arg;
+
+	if (node == NULL)
+		return false;
+	if ((IsA(node, Var) && ((Var *) node)->varlevelsup >= nesting) ||
+		(IsA(node, Aggref) && ((Aggref *) node)->agglevelsup >= nesting))
+		return true;
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, find_outer_reference, arg);
+	nesting++;
+	return query_tree_walker((Query *) node, find_outer_reference, &nesting, 0);
+}
+
+bool
+query_is_correlated(Query *query)
+{
+	Index		nesting = 0;
+
+	return find_outer_reference((Node *) query, &nesting);
+}
+
+static bool
+find_row_mark(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, find_row_mark, arg);
+	return ((Query *) node)->rowMarks != NIL ||
+		query_tree_walker((Query *) node, find_row_mark, arg, QTW_IGNORE_JOINALIASES);
+}
+
+bool
+query_has_side_effects(Query *query)
+{
+	return contain_volatile_functions((Node *) query) || find_row_mark((Node *) query, NULL);
+}
+
+int64
+query_constant_limit(const Query *query)
+{
+	const Const *count = (Const *) eval_const_expressions(NULL, query->limitCount);
+
+	return count != NULL && IsA(count, Const) && !count->constisnull &&
+		query->limitOption != LIMIT_OPTION_WITH_TIES ? DatumGetInt64(count->constvalue) : -1;
+}
+
+List *
+qual_conjuncts(Node *qual)
+{
+	List	   *result = NIL;
+	ListCell   *cell;
+
+	check_stack_depth();
+	if (!is_andclause(qual))
+		return qual == NULL ? NIL : list_make1(qual);
+	foreach(cell, ((BoolExpr *) qual)->args)
+		result = list_concat(result, qual_conjuncts(lfirst(cell)));
+	return result;
+}

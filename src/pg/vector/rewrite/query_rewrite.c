@@ -1,0 +1,53 @@
+/*
+ * Rewrites of queries on lake tables into forms that can run in batches.
+ *
+ * The planner hook does not see the statement that loads the library, so no plan may
+ * depend on a rewrite for anything but its speed.
+ */
+#include "postgres.h"
+
+#include "nodes/nodeFuncs.h"
+
+#include "pg/config/guc.h"
+#include "pg/vector/rewrite/query_level.h"
+#include "pg/vector/rewrite/query_rewrite.h"
+#include "pg/vector/rewrite/set_operation.h"
+#include "pg/vector/rewrite/shared_cte.h"
+#include "pg/vector/rewrite/sublink.h"
+
+/* Tree walker that rewrites CTEs and set operations, from the bottom up. */
+static bool
+rewrite_levels(Node *node, void *arg)
+{
+	if (node == NULL)
+		return false;
+	if (!IsA(node, Query))
+		return expression_tree_walker(node, rewrite_levels, arg);
+	query_tree_walker((Query *) node, rewrite_levels, arg, QTW_IGNORE_JOINALIASES);
+	rewrite_shared_ctes((Query *) node);
+	rewrite_set_operations((Query *) node);
+	return false;
+}
+
+/* Tree walker that finds a query level to which some rewrite might apply. */
+static bool
+find_candidate(Node *node, void *arg)
+{
+	Query	   *query = (Query *) node;
+
+	if (node == NULL || !IsA(node, Query))
+		return false;
+	return query->hasSubLinks || query->cteList != NIL || query->setOperations != NULL ||
+		range_table_walker(query->rtable, find_candidate, arg, QTW_IGNORE_JOINALIASES);
+}
+
+void
+query_rewrite(Query *statement)
+{
+	if (lake_enable_vectorized && find_candidate((Node *) statement, NULL) &&
+		rewrite_reads_lake((Node *) statement))
+	{
+		rewrite_sublinks(statement);
+		rewrite_levels((Node *) statement, NULL);
+	}
+}
