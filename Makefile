@@ -94,11 +94,11 @@ $(BUILD)/server/%.o: src/%.c $(SERVER_STAMP)
 
 $(MODULE_big)$(DLSUFFIX): $(CORE_LIBRARY) src/lakefdw.map
 
-# The scripts of earlier releases let the owner of the schema run code as the
-# superuser, so CREATE EXTENSION ... VERSION must not find them.
+# The scripts of earlier releases do not match this library, and some let a role
+# become a superuser, so CREATE EXTENSION ... VERSION must not find them.
 remove-obsolete:
-	rm -f '$(DESTDIR)$(datadir)/extension/'lakefdw--0.[0-4].*.sql \
-		'$(DESTDIR)$(datadir)/extension/lakefdw--0.5.0.sql'
+	rm -f '$(DESTDIR)$(datadir)/extension/'lakefdw--0.[0-5].*.sql \
+		'$(DESTDIR)$(datadir)/extension/lakefdw--0.6.0.sql'
 
 deps:
 	@test/support/deps.sh

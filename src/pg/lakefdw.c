@@ -33,7 +33,6 @@
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/xact.h"
-#include "pg/util/extension_objects.h"
 #include "pg/vector/agg/agg_node.h"
 #include "pg/vector/agg/sets_node.h"
 #include "pg/vector/node/cte_node.h"
@@ -49,7 +48,6 @@ extern PGDLLEXPORT void _PG_init(void);
 
 PG_FUNCTION_INFO_V1(lakefdw_handler);
 PG_FUNCTION_INFO_V1(lakefdw_validator);
-PG_FUNCTION_INFO_V1(lakefdw_load_support);
 
 void
 _PG_init(void)
@@ -168,20 +166,3 @@ lakefdw_validator(PG_FUNCTION_ARGS)
 	error_context_stack = callback.previous;
 	PG_RETURN_VOID();
 }
-
-/* ---- symbols that version 0.5.0 refers to until the extension is updated ---- */
-
-Datum
-lakefdw_load_support(PG_FUNCTION_ARGS)
-{
-	PG_RETURN_POINTER(NULL);
-}
-
-#define REMOVED_FUNCTION(name) \
-	PG_FUNCTION_INFO_V1(name); \
-	Datum name(PG_FUNCTION_ARGS) { extension_check_version(); PG_RETURN_VOID(); } \
-	extern int no_such_variable
-
-REMOVED_FUNCTION(lakefdw_add_partition_field);
-REMOVED_FUNCTION(lakefdw_drop_partition_field);
-REMOVED_FUNCTION(lakefdw_set_sort_order);

@@ -20,7 +20,7 @@ FILE_LINES, FUNCTION_LINES = 1500, 120
 
 # Digests of the released extension scripts, without comment lines.  A change to
 # one of these scripts would not reach existing installations.
-RELEASED_SCRIPTS = {"test/support/lakefdw--0.5.0.sql": "52e4a53300233533"}
+RELEASED_SCRIPTS = {"test/support/lakefdw--0.6.0.sql": "cd2ec15a533a72ad"}
 
 findings = []
 
@@ -148,7 +148,7 @@ def check_regression_tests():
 def check_documented():
     """The reference lists all options, settings and public SQL functions."""
     reference = read("doc/options.md") + read("doc/sql-reference.md")
-    function = r"(?i)^CREATE (?:OR REPLACE )?FUNCTION (?:lake\.)?(\w+)"
+    function = r"(?i)^CREATE (?:OR REPLACE )?FUNCTION (?:lake\w*\.)?(\w+)"
     sql = "\n".join(read(p) for p in files("sql/lakefdw--*.sql"))
     for path, text, pattern in (
             ("src/pg/config/option.c", read("src/pg/config/option.c"),
@@ -166,7 +166,7 @@ def check_documented():
                     name + "(" in reference):
                 report("doc", 1, "does not document %s of %s" % (name, path))
     for name in re.findall(function, sql, re.M):
-        if not re.search(r"(?i)COMMENT ON FUNCTION (?:lake\.)?%s\b" % name,
+        if not re.search(r"(?i)COMMENT ON FUNCTION (?:lake\w*\.)?%s\b" % name,
                          sql):
             report("sql", 1, "no COMMENT ON FUNCTION " + name)
 

@@ -24,7 +24,7 @@
 
 #include "pg/util/extension_objects.h"
 
-#define SQL_VERSION "0.6.0"
+#define SQL_VERSION "0.7.0"
 
 static bool is_known_current = false;
 
@@ -75,17 +75,15 @@ extension_check_version(void)
 				errhint("Run ALTER EXTENSION lakefdw UPDATE.  If that has been done, reconnect, or restart the server if the library is preloaded."));
 }
 
-Relation
-extension_table_open(const char *name, LOCKMODE mode)
+static Relation
+open_member(const char *schema, const char *name, LOCKMODE mode)
 {
-	Oid			schema = get_namespace_oid("lake", true);
-	Oid			relid = OidIsValid(schema) ? get_relname_relid(name, schema) :
-		InvalidOid;
+	Oid			relid = get_relname_relid(name, get_namespace_oid(schema, true));
 
 	if (!OidIsValid(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
-				errmsg("table \"lake.%s\" does not exist", name));
+				errmsg("table \"%s.%s\" does not exist", schema, name));
 
 	/*
 	 * Callers trust the table's columns and contents, but the owner of the
@@ -95,9 +93,21 @@ extension_table_open(const char *name, LOCKMODE mode)
 		get_extension_oid("lakefdw", false))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("table \"lake.%s\" is not a member of extension \"lakefdw\"",
-					   name));
+				errmsg("table \"%s.%s\" is not a member of extension \"lakefdw\"",
+					   schema, name));
 	return table_open(relid, mode);
+}
+
+Relation
+extension_table_open(const char *name, LOCKMODE mode)
+{
+	return open_member("lake", name, mode);
+}
+
+Relation
+private_table_open(const char *name, LOCKMODE mode)
+{
+	return open_member(PRIVATE_SCHEMA, name, mode);
 }
 
 void

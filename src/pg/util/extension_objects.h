@@ -8,6 +8,9 @@
 #include "storage/lockdefs.h"
 #include "utils/relcache.h"
 
+/* The schema of the state that no role but a superuser can change */
+#define PRIVATE_SCHEMA "lake_private"
+
 /* Is the extension installed, in the version that this library implements? */
 extern bool extension_is_current(void);
 
@@ -23,6 +26,9 @@ extern void extension_check_version(void);
  * exist, and 55000 if another table has taken its name.
  */
 extern Relation extension_table_open(const char *name, LOCKMODE mode);
+
+/* Likewise, for a table in PRIVATE_SCHEMA. */
+extern Relation private_table_open(const char *name, LOCKMODE mode);
 
 /*
  * Inserts a row that is meaningful only in this database, with the options of

@@ -26,6 +26,7 @@
 #include "utils/guc.h"
 
 #include "pg/util/identity.h"
+#include "pg/util/lake_objects.h"
 
 SavedIdentity
 identity_switch(Oid role)
@@ -44,6 +45,24 @@ identity_switch(Oid role)
 	(void) set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, 0, false);
 	return saved;
+}
+
+SavedIdentity
+identity_as_owner(Oid relid)
+{
+	Oid			owner = relation_owner(relid);
+
+	if (!OidIsValid(owner))
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				errmsg("relation with OID %u does not exist", relid));
+	return identity_switch(owner);
+}
+
+SavedIdentity
+identity_restrict(void)
+{
+	return identity_switch(GetUserId());
 }
 
 SavedIdentity

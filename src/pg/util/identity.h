@@ -20,6 +20,12 @@ typedef struct SavedIdentity
  */
 extern SavedIdentity identity_switch(Oid role);
 
+/* The same, as the owner of a relation that the caller has locked. */
+extern SavedIdentity identity_as_owner(Oid relid);
+
+/* The same, without changing the role. */
+extern SavedIdentity identity_restrict(void);
+
 /*
  * The same, but only if the current user is another role that has the privileges
  * of this one.  Any other user could gain them, for example through a temporary view

@@ -1,4 +1,57 @@
--- The objects of version 0.5.0, which tests install to check the update script.
+-- The objects of version 0.6.0, which tests install to check the update script.
+
+-- complain if script is sourced in psql, rather than via CREATE EXTENSION
+\echo Use "CREATE EXTENSION lakefdw" to load this file. \quit
+
+-- Names are never looked up in the extension's schema, which may have existed
+-- before.  Always write "lake." in this script.
+SET LOCAL search_path = pg_catalog, pg_temp;
+
+-- A role that can create objects in the schema could capture the calls that
+-- superusers make later: lake.snapshots('t') would prefer that role's function
+-- snapshots(text), or a cast to its domain of that name.
+DO $$
+DECLARE
+  nsp pg_catalog.pg_namespace;
+  culprits pg_catalog.text;
+BEGIN
+  SELECT * INTO STRICT nsp FROM pg_catalog.pg_namespace WHERE nspname = 'lake';
+  IF NOT (SELECT rolsuper FROM pg_catalog.pg_roles WHERE oid = nsp.nspowner) THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'schema "lake" must be owned by a superuser',
+      HINT = 'Rename the schema, or check its objects and then change its owner.';
+  END IF;
+
+  SELECT string_agg(coalesce(quote_ident(r.rolname), 'PUBLIC'), ', ' ORDER BY r.rolname) INTO culprits
+  FROM aclexplode(nsp.nspacl) a LEFT JOIN pg_catalog.pg_roles r ON r.oid = a.grantee
+  WHERE a.privilege_type = 'CREATE' AND r.rolsuper IS NOT TRUE;
+  IF culprits IS NOT NULL THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'only superusers may have the CREATE privilege on schema "lake"',
+      HINT = format('Run REVOKE CREATE ON SCHEMA lake FROM %s.', culprits);
+  END IF;
+
+  SELECT string_agg(pg_describe_object(o.class, o.oid, 0), ', ' ORDER BY o.oid) INTO culprits
+  FROM (SELECT tableoid, oid, proowner FROM pg_catalog.pg_proc WHERE pronamespace = nsp.oid
+        UNION ALL
+        SELECT tableoid, oid, oprowner FROM pg_catalog.pg_operator WHERE oprnamespace = nsp.oid
+        UNION ALL
+        SELECT tableoid, oid, typowner FROM pg_catalog.pg_type
+        WHERE typnamespace = nsp.oid AND typtype NOT IN ('b', 'c')) o (class, oid, owner)
+    JOIN pg_catalog.pg_roles r ON r.oid = o.owner
+  WHERE NOT r.rolsuper;
+  IF culprits IS NOT NULL THEN
+    RAISE insufficient_privilege USING
+      MESSAGE = 'functions, operators and types in schema "lake" must be owned by superusers',
+      DETAIL = format('Other roles own %s.', culprits),
+      HINT = 'Drop these objects, or move them to another schema.';
+  END IF;
+END
+$$;
+
+--
+-- The foreign-data wrapper
+--
 
 COMMENT ON SCHEMA lake IS
   'functions and catalog tables of the lakefdw extension';
@@ -19,16 +72,13 @@ CREATE FOREIGN DATA WRAPPER lakefdw
 COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
   'reads and writes Apache Iceberg tables';
 
-CREATE FUNCTION lake.lakefdw_load_support(internal) RETURNS internal
-  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
-COMMENT ON FUNCTION lake.lakefdw_load_support(internal) IS
-  'planner support for lake.lakefdw_load';
+--
+-- The hosted catalog
+--
 
-CREATE FUNCTION lake.lakefdw_load() RETURNS boolean
-  AS 'SELECT true' LANGUAGE sql STABLE SUPPORT lake.lakefdw_load_support;
-COMMENT ON FUNCTION lake.lakefdw_load() IS
-  'in a statistics object, loads the library before a query on the table is planned';
-
+-- The names, types and keys match schema version V1 of Iceberg's JDBC catalog,
+-- so that other engines can use these tables.  The low fillfactor leaves room
+-- for a HOT update of metadata_location at every commit.
 CREATE TABLE lake.iceberg_tables (
   catalog_name varchar(255) COLLATE "C" NOT NULL,
   table_namespace varchar(255) COLLATE "C" NOT NULL,
@@ -75,6 +125,30 @@ COMMENT ON COLUMN lake.iceberg_namespace_properties.property_value IS
   'its value';
 SELECT pg_extension_config_dump('lake.iceberg_namespace_properties', '');
 
+-- Iceberg's JDBC catalog searches all schemas for iceberg_tables and may pick
+-- the wrong table if there are two.
+DO $$
+DECLARE
+  others pg_catalog.regclass[];
+BEGIN
+  SELECT array_agg(oid::regclass ORDER BY oid) INTO others
+  FROM pg_catalog.pg_class
+  WHERE relname = 'iceberg_tables' AND relkind IN ('r', 'p', 'v', 'm', 'f')
+    AND relpersistence <> 't' AND oid <> 'lake.iceberg_tables'::regclass;
+  IF others IS NOT NULL THEN
+    RAISE WARNING USING
+      MESSAGE = format('this database has another table "iceberg_tables": %s',
+        array_to_string(others, ', ')),
+      DETAIL = 'Other engines look for a table of that name in all schemas, and may take the wrong one.',
+      HINT = 'To use the existing one, set the option catalog_schema of servers to its schema and drop the extension''s: ALTER EXTENSION lakefdw DROP TABLE lake.iceberg_tables, then DROP TABLE.';
+  END IF;
+END $$;
+
+--
+-- Tables and namespaces of a catalog
+--
+
+-- Parallel unsafe because it uses subtransactions to skip unreadable directories.
 CREATE FUNCTION lake.tables(server name, namespace text = NULL,
     OUT namespace text, OUT table_name text, OUT table_type text,
     OUT metadata_location text) RETURNS SETOF record
@@ -82,6 +156,18 @@ CREATE FUNCTION lake.tables(server name, namespace text = NULL,
   LANGUAGE C STABLE PARALLEL UNSAFE ROWS 100;
 COMMENT ON FUNCTION lake.tables(name, text) IS
   'lists the tables and views in a server''s catalog';
+
+CREATE FUNCTION lake.check_server(server name, write boolean = false, namespace text = NULL)
+  RETURNS TABLE (step text, result text, detail text, remedy text)
+  AS 'MODULE_PATHNAME', 'lakefdw_check_server' LANGUAGE C ROWS 9;
+COMMENT ON FUNCTION lake.check_server(name, boolean, text) IS
+  'tries the operations of a server''s catalog and storage, and explains failures';
+
+CREATE FUNCTION lake.sync_namespace(server name, namespace text, local_schema name = NULL)
+  RETURNS TABLE (table_name text, action text, column_name text, detail text)
+  AS 'MODULE_PATHNAME', 'lakefdw_sync_namespace' LANGUAGE C;
+COMMENT ON FUNCTION lake.sync_namespace(name, text, name) IS
+  'creates, alters and drops the foreign tables of a schema to follow a namespace';
 
 CREATE FUNCTION lake.create_namespace(server name, namespace text,
     properties jsonb = '{}') RETURNS void
@@ -120,28 +206,16 @@ CREATE FUNCTION lake.repair_table(server name, ident text, as_of timestamptz = N
 COMMENT ON FUNCTION lake.repair_table(name, text, timestamptz) IS
   'points a catalog entry whose files are gone at a surviving version of the table';
 
+--
+-- Schemas, partitioning and properties
+--
+
 CREATE FUNCTION lake.sync_schema(rel regclass, add_columns boolean = true,
     drop_columns boolean = false)
   RETURNS TABLE (action text, column_name text, detail text)
   AS 'MODULE_PATHNAME', 'lakefdw_sync_schema' LANGUAGE C;
 COMMENT ON FUNCTION lake.sync_schema(regclass, boolean, boolean) IS
   'alters a foreign table to follow the schema of its lake table';
-
-CREATE FUNCTION lake.add_partition_field(rel regclass, field text, name text = NULL)
-  RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_add_partition_field' LANGUAGE C;
-COMMENT ON FUNCTION lake.add_partition_field(regclass, text, text) IS
-  'partitions new data files by one more field';
-
-CREATE FUNCTION lake.drop_partition_field(rel regclass, field text) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_drop_partition_field' LANGUAGE C;
-COMMENT ON FUNCTION lake.drop_partition_field(regclass, text) IS
-  'stops partitioning new data files by a field';
-
-CREATE FUNCTION lake.set_sort_order(rel regclass, sort_order text) RETURNS void
-  AS 'MODULE_PATHNAME', 'lakefdw_set_sort_order' LANGUAGE C;
-COMMENT ON FUNCTION lake.set_sort_order(regclass, text) IS
-  'sets the sort order of new data files';
 
 CREATE FUNCTION lake.set_properties(rel regclass, properties jsonb) RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_set_properties'
@@ -154,6 +228,10 @@ CREATE FUNCTION lake.unset_properties(rel regclass, keys text[]) RETURNS void
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.unset_properties(regclass, text[]) IS
   'removes properties of a lake table';
+
+--
+-- Loading, overwriting and exporting rows
+--
 
 CREATE FUNCTION lake.create_table_as(name text, server name, query text,
     options jsonb = '{}', with_data boolean = true) RETURNS regclass
@@ -222,6 +300,10 @@ CREATE FUNCTION lake.export_parquet(query text, server name, location text) RETU
 COMMENT ON FUNCTION lake.export_parquet(text, name, text) IS
   'writes the result of a query to a new Parquet file';
 
+--
+-- Time travel and row-level changes
+--
+
 CREATE FUNCTION lake.lakefdw_call_support(internal) RETURNS internal
   AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
 COMMENT ON FUNCTION lake.lakefdw_call_support(internal) IS
@@ -252,34 +334,49 @@ CREATE FUNCTION lake.pins(OUT relation regclass, OUT catalog text, OUT ident tex
 COMMENT ON FUNCTION lake.pins() IS
   'lists the table versions that this session is reading';
 
-CREATE FUNCTION lake.changes(rel anyelement, from_snapshot bigint,
+CREATE FUNCTION lake.changes(rel anyelement, from_snapshot bigint = NULL,
     to_snapshot bigint = NULL, identifier_columns text[] = NULL,
-    net boolean = false)
+    net boolean = false,
+    from_as_of timestamptz = NULL, from_ref text = NULL,
+    to_as_of timestamptz = NULL, to_ref text = NULL)
   RETURNS TABLE(_change_type text, _change_ordinal int,
     _commit_snapshot_id bigint, "row" anyelement)
   AS 'MODULE_PATHNAME', 'lakefdw_changes'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1000
   SUPPORT lake.lakefdw_call_support;
-COMMENT ON FUNCTION lake.changes(anyelement, bigint, bigint, text[], boolean) IS
+COMMENT ON FUNCTION lake.changes(anyelement, bigint, bigint, text[], boolean,
+    timestamptz, text, timestamptz, text) IS
   'returns the rows that changed between two snapshots of a lake table';
 
-CREATE FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean,
+-- The planner joins this function to a scan of the table.  ROWS 1 makes the
+-- estimate for the join equal to the estimate for that scan.
+CREATE FUNCTION lake.change_parts(rel regclass, from_snapshot bigint, to_snapshot bigint,
+    identifier_columns text[], net boolean,
+    from_as_of timestamptz, from_ref text, to_as_of timestamptz, to_ref text,
     OUT _change_type text, OUT _change_ordinal int,
     OUT _commit_snapshot_id bigint, OUT part bytea)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_change_parts'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 1;
-COMMENT ON FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean) IS
+COMMENT ON FUNCTION lake.change_parts(regclass, bigint, bigint, text[], boolean,
+    timestamptz, text, timestamptz, text) IS
   'internal: lists the work for the scans of lake.changes';
 
 CREATE FUNCTION lake.create_changelog_view(rel regclass, changelog_view text,
-    from_snapshot bigint, to_snapshot bigint = NULL,
+    from_snapshot bigint = NULL, to_snapshot bigint = NULL,
+    from_as_of timestamptz = NULL, from_ref text = NULL,
+    to_as_of timestamptz = NULL, to_ref text = NULL,
     OUT changelog_view text)
   RETURNS text
   AS 'MODULE_PATHNAME', 'lakefdw_create_changelog_view'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_changelog_view(regclass, text, bigint, bigint) IS
+COMMENT ON FUNCTION lake.create_changelog_view(regclass, text, bigint, bigint,
+    timestamptz, text, timestamptz, text) IS
   'creates a view of lake.changes with the columns of the table';
+
+--
+-- Metadata tables
+--
 
 CREATE FUNCTION lake.snapshots(rel regclass,
     OUT committed_at timestamptz, OUT snapshot_id bigint,
@@ -339,6 +436,11 @@ CREATE FUNCTION lake.schemas(rel regclass,
 COMMENT ON FUNCTION lake.schemas(regclass) IS
   'lists the fields of the current and earlier schemas of a lake table';
 
+CREATE FUNCTION lake.lakefdw_files_support(internal) RETURNS internal
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake.lakefdw_files_support(internal) IS
+  'planner support for lake.files and similar functions';
+
 CREATE FUNCTION lake.files(rel regclass, snapshot bigint = NULL,
     as_of timestamptz = NULL, ref text = NULL,
     OUT content integer, OUT file_path text, OUT file_format text,
@@ -353,7 +455,8 @@ CREATE FUNCTION lake.files(rel regclass, snapshot bigint = NULL,
     OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_files'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.files(regclass, bigint, timestamptz, text) IS
   'lists the data files and delete files of a snapshot';
 
@@ -371,7 +474,8 @@ CREATE FUNCTION lake.data_files(rel regclass, snapshot bigint = NULL,
     OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_data_files'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.data_files(regclass, bigint, timestamptz, text) IS
   'lists the data files of a snapshot';
 
@@ -389,7 +493,8 @@ CREATE FUNCTION lake.delete_files(rel regclass, snapshot bigint = NULL,
     OUT content_size_in_bytes bigint, OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_delete_files'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.delete_files(regclass, bigint, timestamptz, text) IS
   'lists the delete files of a snapshot';
 
@@ -400,7 +505,8 @@ CREATE FUNCTION lake.entries(rel regclass, snapshot bigint = NULL,
     OUT readable_metrics jsonb)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_entries'
-  LANGUAGE C STABLE PARALLEL RESTRICTED;
+  LANGUAGE C STABLE PARALLEL RESTRICTED
+  SUPPORT lake.lakefdw_files_support;
 COMMENT ON FUNCTION lake.entries(regclass, bigint, timestamptz, text) IS
   'lists the manifest entries of a snapshot';
 
@@ -439,36 +545,69 @@ CREATE FUNCTION lake.table_size(rel regclass) RETURNS bigint
 COMMENT ON FUNCTION lake.table_size(regclass) IS
   'returns the size in bytes of the data and delete files that a table reads';
 
+CREATE FUNCTION lake.lakefdw_table_summary(rel regclass, OUT rows bigint, OUT size bigint,
+    OUT partitioning text, OUT last_commit timestamptz, OUT snapshot_id bigint, OUT error text)
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE COST 1000;
+COMMENT ON FUNCTION lake.lakefdw_table_summary(regclass) IS
+  'internal: the columns of table_list that come from a table''s metadata';
+
+-- No table is opened needlessly.  DISTINCT keeps the planner from calling the function
+-- before all conditions on the catalogs have been applied.  GROUP BY () lets it remove
+-- the join from a query that uses none of the function's columns.
+CREATE VIEW lake.table_list AS
+  SELECT t.*, (m.summary).*
+  FROM (SELECT DISTINCT c.oid::regclass AS rel, n.nspname AS schema_name,
+      c.relname AS table_name, s.srvname AS server,
+      coalesce((SELECT option_value FROM pg_options_to_table(f.ftoptions)
+        WHERE option_name = 'format'), 'iceberg') AS format
+    FROM pg_catalog.pg_foreign_table f
+      JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid
+      JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+      JOIN pg_catalog.pg_foreign_server s ON s.oid = f.ftserver
+      JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+    WHERE w.fdwhandler = 'lake.lakefdw_handler'::regproc AND NOT pg_is_other_temp_schema(n.oid)
+      AND has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT')) t
+    LEFT JOIN LATERAL (SELECT lake.lakefdw_table_summary(t.rel) GROUP BY ()) m (summary) ON true;
+COMMENT ON VIEW lake.table_list IS
+  'lake tables with their rows, size, partitioning and last commit';
+
 CREATE FUNCTION lake.history_graph(rel regclass, format text = 'text',
-    max_rows int = 200) RETURNS SETOF text
+    max_rows int = 200, summary_key text = NULL) RETURNS SETOF text
   AS 'MODULE_PATHNAME', 'lakefdw_history_graph'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.history_graph(regclass, text, int) IS
+COMMENT ON FUNCTION lake.history_graph(regclass, text, int, text) IS
   'draws the snapshots, branches and tags of a lake table as a graph';
 
 CREATE FUNCTION lake.ancestors_of(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT snapshot_id bigint, OUT "timestamp" timestamptz)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_ancestors_of'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.ancestors_of(regclass, bigint) IS
+COMMENT ON FUNCTION lake.ancestors_of(regclass, bigint, bigint, timestamptz, text) IS
   'lists a snapshot, by default the current one, and its ancestors';
 
-CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint,
+--
+-- Rollback, revert and publishing
+--
+
+CREATE FUNCTION lake.preview_rollback(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT snapshot_id bigint, OUT committed_at timestamptz, OUT operation text,
     OUT files_added bigint, OUT files_removed bigint, OUT rows_added bigint,
     OUT rows_removed bigint)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_preview_rollback'
   LANGUAGE C STABLE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.preview_rollback(regclass, bigint) IS
+COMMENT ON FUNCTION lake.preview_rollback(regclass, bigint, bigint, timestamptz, text) IS
   'lists the snapshots that a rollback would undo';
 
-CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint,
+CREATE FUNCTION lake.rollback_to_snapshot(rel regclass, snapshot_id bigint = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_rollback_to_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.rollback_to_snapshot(regclass, bigint) IS
+COMMENT ON FUNCTION lake.rollback_to_snapshot(regclass, bigint, bigint, timestamptz, text) IS
   'rolls a lake table back to an ancestor of its current snapshot';
 
 CREATE FUNCTION lake.rollback_to_timestamp(rel regclass, "timestamp" timestamptz,
@@ -480,48 +619,66 @@ COMMENT ON FUNCTION lake.rollback_to_timestamp(regclass, timestamptz) IS
 
 CREATE FUNCTION lake.set_current_snapshot(rel regclass,
     snapshot_id bigint = NULL, ref text = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL,
     OUT previous_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_set_current_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text) IS
+COMMENT ON FUNCTION lake.set_current_snapshot(regclass, bigint, text, bigint, timestamptz) IS
   'makes any snapshot, branch or tag of a lake table its current snapshot';
 
-CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint,
-    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint)
+CREATE FUNCTION lake.revert_snapshot(rel regclass, snapshot_id bigint = NULL,
+    through bigint = NULL, on_conflict text = 'error',
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
+    through_as_of timestamptz = NULL, through_ref text = NULL,
+    OUT reverted_snapshot_id bigint, OUT rows_removed bigint, OUT rows_restored bigint,
+    OUT rows_skipped bigint, OUT rows_matched bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_revert_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint) IS
-  'undoes one commit to a lake table, keeping all later ones';
+COMMENT ON FUNCTION lake.revert_snapshot(regclass, bigint, bigint, text,
+    bigint, timestamptz, text, timestamptz, text) IS
+  'undoes a commit or a range of commits to a lake table, keeping all later ones';
 
-CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint,
+CREATE FUNCTION lake.cherrypick_snapshot(rel regclass, snapshot_id bigint = NULL,
+    force boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_cherrypick_snapshot'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint) IS
+COMMENT ON FUNCTION lake.cherrypick_snapshot(regclass, bigint, boolean,
+    bigint, timestamptz, text) IS
   'applies the changes of a snapshot to the current state of a lake table';
 
 CREATE FUNCTION lake.publish_changes(rel regclass, wap_id text,
+    force boolean = false,
     OUT source_snapshot_id bigint, OUT current_snapshot_id bigint)
   AS 'MODULE_PATHNAME', 'lakefdw_publish_changes'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.publish_changes(regclass, text) IS
+COMMENT ON FUNCTION lake.publish_changes(regclass, text, boolean) IS
   'publishes the snapshot staged with a write-audit-publish ID';
+
+--
+-- Branches and tags
+--
 
 CREATE FUNCTION lake.create_branch(rel regclass, INOUT name text,
     INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
     min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
-    if_not_exists boolean = false)
+    if_not_exists boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_create_branch'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_branch(regclass, text, bigint, interval, int, interval, boolean) IS
+COMMENT ON FUNCTION lake.create_branch(regclass, text, bigint, interval, int, interval, boolean,
+    bigint, timestamptz, text) IS
   'creates a branch of a lake table';
 
 CREATE FUNCTION lake.replace_branch(rel regclass, INOUT name text,
     INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
-    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL)
+    min_snapshots_to_keep int = NULL, max_snapshot_age interval = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_replace_branch'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.replace_branch(regclass, text, bigint, interval, int, interval) IS
+COMMENT ON FUNCTION lake.replace_branch(regclass, text, bigint, interval, int, interval,
+    bigint, timestamptz, text) IS
   'moves a branch of a lake table to any snapshot, or changes its retention';
 
 CREATE FUNCTION lake.fast_forward(rel regclass, branch text, "to" text,
@@ -540,17 +697,20 @@ COMMENT ON FUNCTION lake.drop_branch(regclass, text, boolean) IS
 
 CREATE FUNCTION lake.create_tag(rel regclass, INOUT name text,
     INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
-    if_not_exists boolean = false)
+    if_not_exists boolean = false,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_create_tag'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.create_tag(regclass, text, bigint, interval, boolean) IS
+COMMENT ON FUNCTION lake.create_tag(regclass, text, bigint, interval, boolean,
+    bigint, timestamptz, text) IS
   'creates a tag of a lake table';
 
 CREATE FUNCTION lake.replace_tag(rel regclass, INOUT name text,
-    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL)
+    INOUT snapshot_id bigint = NULL, max_ref_age interval = NULL,
+    snapshot bigint = NULL, as_of timestamptz = NULL, ref text = NULL)
   AS 'MODULE_PATHNAME', 'lakefdw_replace_tag'
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION lake.replace_tag(regclass, text, bigint, interval) IS
+COMMENT ON FUNCTION lake.replace_tag(regclass, text, bigint, interval, bigint, timestamptz, text) IS
   'moves a tag to another snapshot or changes its retention';
 
 CREATE FUNCTION lake.drop_tag(rel regclass, name text, if_exists boolean = false)
@@ -559,6 +719,10 @@ CREATE FUNCTION lake.drop_tag(rel regclass, name text, if_exists boolean = false
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.drop_tag(regclass, text, boolean) IS
   'drops a tag of a lake table; its snapshot stays until it expires';
+
+--
+-- Locks
+--
 
 CREATE FUNCTION lake.lock_table(rel regclass, nowait boolean = false) RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_lock_table'
@@ -571,6 +735,10 @@ CREATE FUNCTION lake.lock_tables(rels regclass[]) RETURNS void
   LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.lock_tables(regclass[]) IS
   'locks several lake tables in a fixed order, to avoid deadlocks';
+
+--
+-- Commits to external catalogs, which are not atomic with PostgreSQL's commit
+--
 
 CREATE TABLE lake.commit_intents (
   server name NOT NULL,
@@ -607,6 +775,7 @@ COMMENT ON COLUMN lake.commit_intents.evidence IS
 COMMENT ON COLUMN lake.commit_intents.is_remote IS
   'true if the commit was a network request, which can take effect late';
 
+-- A row with an empty base_location retracts an attempt that was rejected.
 CREATE VIEW lake.external_commits AS
   SELECT * FROM lake.commit_intents i
   WHERE NOT EXISTS (SELECT FROM lake.commit_intents r
@@ -623,6 +792,12 @@ CREATE FUNCTION lake.resolve_commits(server name = NULL, min_age interval = '1 h
 COMMENT ON FUNCTION lake.resolve_commits(name, interval, boolean) IS
   'determines the outcome of the commits in lake.external_commits';
 
+--
+-- File deletion
+--
+
+-- Restoring a dump adds the original database's row to the one inserted by
+-- CREATE EXTENSION.  Files are deleted only if every row matches this database.
 CREATE TABLE lake.catalog_identity (
   system_identifier bigint NOT NULL,
   database_oid oid NOT NULL,
@@ -656,9 +831,27 @@ COMMENT ON COLUMN lake.catalog_identity.host_id IS
 COMMENT ON COLUMN lake.catalog_identity.copied_from IS
   'databases of this cluster that must be dropped before this copy deletes files';
 COMMENT ON COLUMN lake.catalog_identity.predecessors IS
-  'earlier owners of the catalog, as they appear in the names of their metadata files';
+  'unused; allows restoring the dumps of earlier versions';
 SELECT pg_extension_config_dump('lake.catalog_identity', '');
+-- Without a replica identity, a publication of all tables would forbid updates.
 ALTER TABLE lake.catalog_identity REPLICA IDENTITY FULL;
+
+-- The owner of the database may insert rows in order to restore a dump.  Such a
+-- row must never count as a claim, which could enable deletion in a copy.
+CREATE FUNCTION lake.lakefdw_void_claim() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF NOT has_table_privilege(TG_RELID, 'UPDATE') THEN
+    NEW.claimed_by := '0';
+  END IF;
+  RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_void_claim() IS
+  'internal: keeps the owner of the database from claiming the catalog';
+CREATE TRIGGER void_claim BEFORE INSERT ON lake.catalog_identity
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_void_claim();
+ALTER TABLE lake.catalog_identity ENABLE ALWAYS TRIGGER void_claim;
 
 CREATE FUNCTION lake.claim_catalog() RETURNS void
   AS 'MODULE_PATHNAME', 'lakefdw_claim_catalog'
@@ -667,6 +860,77 @@ COMMENT ON FUNCTION lake.claim_catalog() IS
   'declares that this database replaces the one it was restored, cloned, promoted or upgraded from';
 SELECT lake.claim_catalog();
 
+-- The tables of a schema-only dump, until their first commit.  The row that a dump's data
+-- adds to catalog_identity voids those with a relid.
+CREATE TABLE lake.table_placeholders (
+  catalog_name text COLLATE "C" NOT NULL,
+  table_namespace text COLLATE "C" NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  relid oid NOT NULL,
+  metadata_location text NOT NULL,
+  metadata text NOT NULL
+);
+COMMENT ON TABLE lake.table_placeholders IS
+  'internal: empty tables of the hosted catalog that have no files yet';
+CREATE INDEX table_placeholders_name
+  ON lake.table_placeholders (catalog_name, table_namespace, table_name);
+SELECT pg_extension_config_dump('lake.table_placeholders', 'WHERE false UNION ALL
+  SELECT catalog_name, table_namespace, table_name, 0::oid, metadata_location, metadata
+  FROM lake.table_placeholders WHERE relid = 0 OR (SELECT count(*) FROM lake.catalog_identity) = 1');
+
+-- Cleanup deletes files only in the directories that are recorded here.  The rows
+-- hold names instead of OIDs, so that they can be restored in any order.
+CREATE TABLE lake.table_directories (
+  server name NOT NULL,
+  table_namespace text COLLATE "C" NOT NULL,
+  table_name text COLLATE "C" NOT NULL,
+  directory text COLLATE "C" NOT NULL,
+  kind text NOT NULL CHECK (kind IN ('owned', 'registered', 'borrowed', 'read')),
+  path_map text,
+  route text
+);
+COMMENT ON TABLE lake.table_directories IS
+  'directories in which each lake table may delete files, or which it reads';
+COMMENT ON COLUMN lake.table_directories.server IS
+  'foreign server through which the directory was recorded';
+COMMENT ON COLUMN lake.table_directories.table_namespace IS
+  'namespace of the table, or its format if it is addressed by path';
+COMMENT ON COLUMN lake.table_directories.table_name IS
+  'name of the table, or its path';
+COMMENT ON COLUMN lake.table_directories.directory IS
+  'the directory, after applying path_map and resolving symbolic links';
+COMMENT ON COLUMN lake.table_directories.kind IS
+  'owned or registered if the table may delete files there, otherwise borrowed or read';
+COMMENT ON COLUMN lake.table_directories.path_map IS
+  'option path_map of the foreign table';
+COMMENT ON COLUMN lake.table_directories.route IS
+  'digest of the endpoints through which the server has listed the directory';
+CREATE INDEX table_directories_path ON lake.table_directories (directory);
+CREATE INDEX table_directories_name ON lake.table_directories (table_namespace, table_name);
+SELECT pg_extension_config_dump('lake.table_directories', '');
+
+-- The owner of the database must be able to restore a dump, but may speak only for
+-- its own servers.  Whether those can access a directory is checked when it matters.
+CREATE FUNCTION lake.lakefdw_check_directory() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    RETURN NEW;
+  END IF;
+  IF NOT EXISTS (SELECT FROM pg_foreign_server WHERE srvname = NEW.server AND pg_has_role(srvowner, 'USAGE')) THEN
+    RETURN NULL;
+  END IF;
+  NEW.route = NULL;
+  NEW.path_map = NULL;
+  RETURN NEW;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_check_directory() IS
+  'internal: discards rows of table_directories for the servers of other roles';
+CREATE TRIGGER check_directory BEFORE INSERT ON lake.table_directories
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_check_directory();
+
+-- Servers are stored by name because a restore or pg_upgrade changes their OIDs.
 CREATE TABLE lake.deletion_queue (
   server name NOT NULL,
   table_uuid text,
@@ -677,7 +941,11 @@ CREATE TABLE lake.deletion_queue (
   table_location text,
   metadata_directory text,
   is_redundant boolean,
-  queued_lsn pg_lsn
+  queued_lsn pg_lsn,
+  size bigint,
+  written_at timestamptz,
+  table_namespace text,
+  table_name text
 );
 COMMENT ON TABLE lake.deletion_queue IS
   'files waiting to be deleted by lake.process_deletions()';
@@ -694,16 +962,60 @@ COMMENT ON COLUMN lake.deletion_queue.queued_by IS
 COMMENT ON COLUMN lake.deletion_queue.queued_at IS
   'time when the file was queued';
 COMMENT ON COLUMN lake.deletion_queue.table_location IS
-  'directory of the table, which is checked for other owners before the file is deleted';
+  'recorded directory of the table that contains the file';
 COMMENT ON COLUMN lake.deletion_queue.metadata_directory IS
   'directory of the table''s metadata files';
 COMMENT ON COLUMN lake.deletion_queue.is_redundant IS
   'true for a superseded metadata file that need not wait for lakefdw.deletion_delay';
 COMMENT ON COLUMN lake.deletion_queue.queued_lsn IS
   'WAL position that standbys must replay before a redundant file is deleted';
+COMMENT ON COLUMN lake.deletion_queue.size IS
+  'size of the file in bytes, if known; an estimate for a superseded metadata file';
+COMMENT ON COLUMN lake.deletion_queue.written_at IS
+  'time when a superseded metadata file was written';
+COMMENT ON COLUMN lake.deletion_queue.table_namespace IS
+  'namespace of the table when the file was queued';
+COMMENT ON COLUMN lake.deletion_queue.table_name IS
+  'name of the table when the file was queued';
 CREATE INDEX deletion_queue_metadata
-  ON lake.deletion_queue (is_redundant, table_uuid COLLATE "C", queued_at);
-SELECT pg_extension_config_dump('lake.deletion_queue', '');
+  ON lake.deletion_queue (table_uuid COLLATE "C", is_redundant, queued_at);
+
+-- The owner of the database must be able to dump it, but paths can contain
+-- partition values of tables that it may not read.  pg_dump accepts neither views
+-- nor row-level security, and its workers need SELECT on a whole table to lock it.
+-- So it dumps a table that is always empty, together with the rows of a function.
+-- On restore, a trigger diverts them to the queue.
+CREATE TABLE lake.deletion_queue_dump (entry jsonb CONSTRAINT is_empty CHECK (false));
+COMMENT ON TABLE lake.deletion_queue_dump IS
+  'internal: stands in for deletion_queue in dumps';
+ALTER TABLE lake.deletion_queue_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.lakefdw_dump_queue() RETURNS SETOF jsonb
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF has_table_privilege('lake.deletion_queue', 'SELECT') THEN
+    RETURN QUERY SELECT to_jsonb(q) FROM lake.deletion_queue q;
+  END IF;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_dump_queue() IS
+  'internal: the rows of deletion_queue that pg_dump saves for the current role';
+SELECT pg_extension_config_dump('lake.deletion_queue_dump',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_queue()');
+
+CREATE FUNCTION lake.lakefdw_restore_queue() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  INSERT INTO lake.deletion_queue
+  SELECT * FROM jsonb_populate_record(NULL::lake.deletion_queue, NEW.entry);
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake.lakefdw_restore_queue() IS
+  'internal: adds a row of a dump to deletion_queue';
+CREATE TRIGGER restore_queue BEFORE INSERT ON lake.deletion_queue_dump
+  FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_restore_queue();
+ALTER TABLE lake.deletion_queue_dump ENABLE ALWAYS TRIGGER restore_queue;
 
 CREATE FUNCTION lake.process_deletions(server name = NULL, max_files integer = NULL,
     OUT deleted bigint, OUT kept bigint)
@@ -735,6 +1047,10 @@ CREATE FUNCTION lake.remove_orphan_files(rel regclass,
   LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.remove_orphan_files(regclass, timestamptz, text, boolean) IS
   'lists unreferenced files in a table''s location and, unless dry_run, queues them for deletion';
+
+--
+-- Compaction and automatic maintenance
+--
 
 CREATE FUNCTION lake.rewrite_data_files(rel regclass, strategy text = 'binpack',
     sort_order text = NULL, options jsonb = '{}', "where" text = NULL,
@@ -775,12 +1091,16 @@ CREATE FUNCTION lake.table_health(rel regclass, OUT data_files bigint,
     OUT delete_files bigint, OUT deleted_rows bigint, OUT equality_deletes bigint,
     OUT manifests bigint, OUT snapshots bigint, OUT metadata_bytes bigint,
     OUT history_bytes bigint, OUT maintenance_enabled boolean,
-    OUT recommended_actions text[])
+    OUT recommended_actions text[], OUT queued_files bigint, OUT queued_bytes bigint,
+    OUT oldest_queued timestamptz, OUT deletion_blocked_by text,
+    OUT maintenance_blocked_by text)
   AS 'MODULE_PATHNAME', 'lakefdw_table_health'
-  LANGUAGE C VOLATILE PARALLEL RESTRICTED;
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION lake.table_health(regclass) IS
   'reports the files of a lake table and the maintenance that it needs';
 
+-- These two tables contain OIDs, and are not dumped.  A subscriber could not
+-- read the name in a regclass or regrole unless it had the same object.
 CREATE TABLE lake.maintenance_schedule (
   relid oid,
   server oid,
@@ -798,9 +1118,9 @@ CREATE TABLE lake.maintenance_runs (
   id bigint GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY,
   started_at timestamptz NOT NULL,
   duration interval NOT NULL,
-  rel regclass,
+  rel oid,
   name text NOT NULL,
-  run_as regrole NOT NULL,
+  run_as oid NOT NULL,
   automatic boolean NOT NULL,
   action text NOT NULL,
   status text NOT NULL,
@@ -811,56 +1131,238 @@ CREATE TABLE lake.maintenance_runs (
 COMMENT ON TABLE lake.maintenance_runs IS
   'internal: the rows of the view maintenance_log';
 
+-- Error messages can contain values that only the owner may see.
 CREATE VIEW lake.maintenance_log WITH (security_barrier) AS
-  SELECT * FROM lake.maintenance_runs WHERE pg_catalog.pg_has_role(run_as::oid, 'USAGE');
+  SELECT id, started_at, duration, rel::regclass, name, run_as::regrole, automatic,
+    action, status, processed, sqlstate,
+    CASE WHEN pg_has_role(run_as, 'USAGE') THEN message END AS message
+  FROM lake.maintenance_runs
+  WHERE pg_has_role(run_as, 'USAGE') OR pg_has_role('pg_read_all_stats'::name, 'USAGE');
 COMMENT ON VIEW lake.maintenance_log IS
   'recent actions and errors of lake.maintain() and the maintenance worker';
 
-CREATE FUNCTION lake.stat_get_commits(OUT scope text, OUT ident text,
+--
+-- Statistics
+--
+
+CREATE FUNCTION lake.lakefdw_stat_get_commits(OUT scope text, OUT ident text,
     OUT commits bigint, OUT rebases bigint, OUT conflicts jsonb,
     OUT cas_losses bigint, OUT lock_wait_ms_total double precision,
     OUT lock_wait_ms_max double precision, OUT retry_ms double precision,
     OUT bytes_rewritten bigint) RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_commits'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION lake.stat_get_commits() IS
+COMMENT ON FUNCTION lake.lakefdw_stat_get_commits() IS
   'returns the rows of the view stat_commits';
 
 CREATE VIEW lake.stat_commits AS
   SELECT scope, ident, commits, rebases, conflicts, cas_losses,
     lock_wait_ms_total, lock_wait_ms_max, retry_ms, bytes_rewritten
-  FROM lake.stat_get_commits();
+  FROM lake.lakefdw_stat_get_commits();
 COMMENT ON VIEW lake.stat_commits IS
   'commit, conflict, retry and lock wait statistics of lake tables';
 
-CREATE FUNCTION lake.stat_get_io(OUT scope text, OUT server text,
+CREATE FUNCTION lake.lakefdw_stat_get_io(OUT scope text, OUT server text,
     OUT requests bigint, OUT retries bigint, OUT bytes_read bigint,
     OUT bytes_written bigint, OUT bytes_received bigint, OUT bytes_sent bigint,
     OUT cache_hits bigint, OUT wait_ms double precision) RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_io'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
-COMMENT ON FUNCTION lake.stat_get_io() IS
+COMMENT ON FUNCTION lake.lakefdw_stat_get_io() IS
   'returns the rows of the view stat_io';
 
-CREATE VIEW lake.stat_io AS SELECT * FROM lake.stat_get_io();
+CREATE VIEW lake.stat_io AS SELECT * FROM lake.lakefdw_stat_get_io();
 COMMENT ON VIEW lake.stat_io IS
   'request, transfer, cache and wait statistics of foreign servers';
 
-CREATE FUNCTION lake.stat_get_progress(OUT pid integer, OUT rel regclass,
+CREATE FUNCTION lake.lakefdw_stat_get_progress(OUT pid integer, OUT rel regclass,
     OUT operation text, OUT phase text, OUT started_at timestamptz,
     OUT files_done bigint, OUT files_total bigint, OUT bytes_done bigint,
     OUT bytes_total bigint, OUT rows_done bigint, OUT rows_total bigint)
   RETURNS SETOF record
   AS 'MODULE_PATHNAME', 'lakefdw_stat_get_progress'
   LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED ROWS 10;
-COMMENT ON FUNCTION lake.stat_get_progress() IS
+COMMENT ON FUNCTION lake.lakefdw_stat_get_progress() IS
   'returns the rows of the view stat_progress';
 
-CREATE VIEW lake.stat_progress AS SELECT * FROM lake.stat_get_progress();
+CREATE VIEW lake.stat_progress AS SELECT * FROM lake.lakefdw_stat_get_progress();
 COMMENT ON VIEW lake.stat_progress IS
   'progress of long operations on lake tables in this database';
 
-GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress TO PUBLIC;
+--
+-- Mirrors
+--
+
+-- Rows are only added and deleted.  A mirror's state is their sum.
+CREATE TABLE lake.mirror_state (
+  mirror name NOT NULL,
+  refresh bigint,
+  stale_since timestamptz,
+  changes bigint NOT NULL,
+  -- A refresh runs this SQL, so pg_write_all_data must not be enough to store it.
+  stale text CHECK (stale IS NULL OR pg_catalog.has_table_privilege(tableoid, 'TRIGGER')),
+  boundary timestamptz,
+  drops bigint,
+  resume_at timestamptz,
+  expired_at timestamptz
+) WITH (autovacuum_vacuum_scale_factor = 0);
+COMMENT ON TABLE lake.mirror_state IS
+  'internal: the last refresh of each mirror, and the rows that it must copy again';
+CREATE INDEX mirror_state_mirror ON lake.mirror_state (mirror);
+SELECT pg_extension_config_dump('lake.mirror_state', '');
+
+CREATE FUNCTION lake.lakefdw_mirror_change() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_mirror_change() IS
+  'internal: queues a change of a mirrored table';
+
+CREATE FUNCTION lake.lakefdw_mirror_link() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_mirror_link() IS
+  'internal: marks the triggers that link the queue of a mirror to its tables';
+
+CREATE FUNCTION lake.lakefdw_follow_source() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_follow_source() IS
+  'internal: makes mirrors follow DDL on their sources';
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_start" ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_start" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
+  'locks mirrors before their sources, and notes the partitions that leave them';
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
+    'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
+    'CREATE SCHEMA')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
+  'makes mirrors follow CREATE and ALTER commands';
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_drop" ON sql_drop
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_drop" IS
+  'makes mirrors follow DROP commands';
+
+CREATE FUNCTION lake.mirror(source regclass, server name = NULL, options jsonb = '{}',
+    name text = NULL) RETURNS regclass
+  AS 'MODULE_PATHNAME', 'lakefdw_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.mirror(regclass, name, jsonb, text) IS
+  'creates a lake table that follows the changes of a table';
+
+CREATE FUNCTION lake.drop_mirror(rel regclass) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_drop_mirror'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.drop_mirror(regclass) IS
+  'stops mirroring a table, and keeps the lake table';
+
+CREATE FUNCTION lake.set_tiering(source regclass, "column" name, keep_local interval = NULL,
+    keep_lake interval = NULL) RETURNS void
+  AS 'MODULE_PATHNAME', 'lakefdw_set_tiering'
+  LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION lake.set_tiering(regclass, name, interval, interval) IS
+  'sets how long the rows of a mirrored table stay in the table and in the lake';
+
+CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
+  AS 'MODULE_PATHNAME', 'lakefdw_refresh_mirrors' LANGUAGE C;
+COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
+  'applies the queued changes of mirrored tables to their lake tables';
+
+CREATE TABLE lake.mirror_trouble (
+  queue oid NOT NULL,
+  failures integer NOT NULL,
+  is_slow boolean NOT NULL,
+  rejected_rows bigint NOT NULL,
+  retry_at timestamptz NOT NULL,
+  message text
+);
+COMMENT ON TABLE lake.mirror_trouble IS
+  'internal: the mirrors whose last refresh failed, took long or rejected rows';
+-- Messages can contain values that row-level security hides from pg_read_all_data.
+ALTER TABLE lake.mirror_trouble ENABLE ROW LEVEL SECURITY;
+
+CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
+    OUT queued_rows bigint, OUT lag interval, OUT last_error text,
+    OUT tiering_boundary timestamptz) RETURNS SETOF record
+  AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
+COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
+  'internal: returns the rows of the view mirrors';
+
+CREATE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
+COMMENT ON VIEW lake.mirrors IS
+  'mirrored tables with their state, lag and last error';
+
+--
+-- Logical replication
+--
+
+-- The rows of the following tables are meaningful only in this database.  The
+-- library writes them so that they are not decoded.  An administrator's commands
+-- are, and need a replica identity.  A subscriber discards those changes and the
+-- initial copy.  It does keep that of catalog_identity, which tells it that the
+-- catalog belongs to the publisher.
+CREATE FUNCTION lake.lakefdw_discard_row() RETURNS trigger
+  AS 'BEGIN RETURN NULL; END' LANGUAGE plpgsql;
+COMMENT ON FUNCTION lake.lakefdw_discard_row() IS
+  'internal: keeps a subscription from copying rows that concern only the publisher';
+
+DO $$
+DECLARE
+  name pg_catalog.text;
+BEGIN
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,mirror_trouble,table_directories,table_placeholders}'::text[]
+  LOOP
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
+      FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
+    EXECUTE format('ALTER TABLE lake.%I REPLICA IDENTITY FULL, ENABLE REPLICA TRIGGER discard_row', name);
+  END LOOP;
+END
+$$;
+
+--
+-- Privileges on tables and views
+--
+
+-- The installing role's default privileges must not apply.  Whoever can write
+-- these tables, or add a trigger to them, can act for other roles.
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+  grantee pg_catalog.text;
+BEGIN
+  FOR rel, grantee IN
+    SELECT DISTINCT c.oid, CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
+    WHERE a.grantee <> c.relowner AND (c.oid = 'lake.maintenance_runs_id_seq'::regclass OR c.oid IN
+      (SELECT objid FROM pg_catalog.pg_depend d JOIN pg_catalog.pg_extension e ON e.oid = d.refobjid
+       WHERE d.classid = 'pg_catalog.pg_class'::regclass AND d.deptype = 'e'
+         AND e.extname = 'lakefdw'))
+  LOOP
+    EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
+  END LOOP;
+END
+$$;
+
+GRANT SELECT ON lake.maintenance_log, lake.stat_commits, lake.stat_io, lake.stat_progress,
+  lake.table_list, lake.mirrors TO PUBLIC;
+
+-- For pg_dump by the owner of the database.  Its restore must also add the row
+-- that identifies the result as a copy.
+GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
+GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
+GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
+GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
+GRANT SELECT ON lake.table_placeholders, lake.mirror_state TO pg_database_owner;
+GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
+
+--
+-- Event triggers
+--
 
 CREATE FUNCTION lake.lakefdw_ddl_end() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
@@ -880,24 +1382,68 @@ ALTER EVENT TRIGGER lakefdw_rule_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_rule_start IS
   'makes lake.at and lake.changes in a view or rule use the privileges of its owner';
 
-CREATE EVENT TRIGGER lakefdw_ddl_end ON ddl_command_end
-  WHEN TAG IN ('CREATE FOREIGN TABLE')
-  EXECUTE FUNCTION lake.lakefdw_ddl_end();
-ALTER EVENT TRIGGER lakefdw_ddl_end ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER lakefdw_ddl_end IS
-  'creates the lake table or imports its columns after CREATE FOREIGN TABLE';
+CREATE FUNCTION lake.lakefdw_alter_start() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_alter_start() IS
+  'lets ALTER COLUMN TYPE with USING reach lake foreign tables';
 
-CREATE EVENT TRIGGER lakefdw_drop ON sql_drop
+CREATE EVENT TRIGGER lakefdw_alter_start ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'DROP TABLE')
+  EXECUTE FUNCTION lake.lakefdw_alter_start();
+ALTER EVENT TRIGGER lakefdw_alter_start ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_alter_start IS
+  'takes the USING clauses that PostgreSQL rejects for foreign tables, and reports commands that need preloading';
+
+-- Event triggers fire in the order of their names.  Ours must be first, because a
+-- foreign table cannot be used until they have changed its lake table to match.
+-- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.
+CREATE EVENT TRIGGER "!lakefdw_ddl_end" ON ddl_command_end
+  WHEN TAG IN ('CREATE FOREIGN TABLE', 'CREATE TABLE', 'CREATE SCHEMA',
+    'ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
+    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'COMMENT',
+    'ALTER DOMAIN', 'CREATE SERVER')
   EXECUTE FUNCTION lake.lakefdw_ddl_end();
-ALTER EVENT TRIGGER lakefdw_drop ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER lakefdw_drop IS
+ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_ddl_end" IS
+  'checks CREATE, ALTER and COMMENT commands, and applies them to lake tables';
+
+CREATE EVENT TRIGGER "!lakefdw_drop" ON sql_drop
+  EXECUTE FUNCTION lake.lakefdw_ddl_end();
+ALTER EVENT TRIGGER "!lakefdw_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_drop" IS
   'checks DROP ... CASCADE commands, and applies them to lake tables';
 
-CREATE EVENT TRIGGER lakefdw_alter ON ddl_command_end
-  WHEN TAG IN ('ALTER FOREIGN TABLE', 'ALTER TABLE', 'ALTER TYPE', 'ALTER VIEW',
-    'ALTER MATERIALIZED VIEW', 'ALTER SERVER', 'CREATE STATISTICS', 'COMMENT',
-    'ALTER DOMAIN')
-  EXECUTE FUNCTION lake.lakefdw_ddl_end();
-ALTER EVENT TRIGGER lakefdw_alter ENABLE ALWAYS;
-COMMENT ON EVENT TRIGGER lakefdw_alter IS
-  'checks ALTER and COMMENT commands, and applies them to lake tables';
+CREATE FUNCTION lake.lakefdw_follow_table() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_follow_table() IS
+  'renames and drops the lake tables of managed foreign tables';
+
+-- ALTER INDEX can rename any relation.
+CREATE EVENT TRIGGER "!lakefdw_follow_rename" ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER SCHEMA')
+  EXECUTE FUNCTION lake.lakefdw_follow_table();
+ALTER EVENT TRIGGER "!lakefdw_follow_rename" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_follow_rename" IS
+  'renames the lake tables of managed foreign tables';
+
+CREATE EVENT TRIGGER "!lakefdw_follow_drop" ON sql_drop
+  EXECUTE FUNCTION lake.lakefdw_follow_table();
+ALTER EVENT TRIGGER "!lakefdw_follow_drop" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_follow_drop" IS
+  'drops the lake tables of managed foreign tables';
+
+--
+-- CREATE TABLE ... USING iceberg
+--
+
+-- No relation has this access method, because a hook creates a foreign table instead.
+CREATE FUNCTION lake.lakefdw_table_handler(internal) RETURNS table_am_handler
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_table_handler(internal) IS
+  'rejects the uses of access methods iceberg and delta that cannot create a lake table';
+
+CREATE ACCESS METHOD iceberg TYPE TABLE HANDLER lake.lakefdw_table_handler;
+COMMENT ON ACCESS METHOD iceberg IS 'creates a lakefdw foreign table and its Iceberg table';
+
+CREATE ACCESS METHOD delta TYPE TABLE HANDLER lake.lakefdw_table_handler;
+COMMENT ON ACCESS METHOD delta IS 'creates a lakefdw foreign table and its Delta table';

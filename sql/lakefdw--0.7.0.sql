@@ -73,6 +73,26 @@ COMMENT ON FOREIGN DATA WRAPPER lakefdw IS
   'reads and writes Apache Iceberg tables';
 
 --
+-- Private state
+--
+
+-- No role has USAGE, except through pg_read_all_data or pg_write_all_data.
+CREATE SCHEMA lake_private;
+COMMENT ON SCHEMA lake_private IS 'internal: state that only the library of lakefdw may change';
+
+CREATE FUNCTION lake_private.lakefdw_refuse_change() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+  IF NOT (SELECT rolsuper FROM pg_roles WHERE rolname = current_user) THEN
+    RAISE insufficient_privilege USING MESSAGE = format('permission denied for table %s', TG_TABLE_NAME);
+  END IF;
+  RETURN NULL;
+END
+$$;
+COMMENT ON FUNCTION lake_private.lakefdw_refuse_change() IS
+  'internal: keeps pg_write_all_data from changing private state';
+
+--
 -- The hosted catalog
 --
 
@@ -1344,6 +1364,34 @@ BEGIN
          AND e.extname = 'lakefdw'))
   LOOP
     EXECUTE format('REVOKE ALL ON %s FROM %s', rel, grantee);
+  END LOOP;
+END
+$$;
+
+-- Seal the private tables.  Neither default privileges nor the predefined roles may open them,
+-- and a subscriber must not copy their rows.
+DO $$
+DECLARE
+  rel pg_catalog.regclass;
+  grantee pg_catalog.text;
+BEGIN
+  FOR rel IN SELECT oid FROM pg_catalog.pg_class
+             WHERE relnamespace = 'lake_private'::regnamespace AND relkind = 'r'
+  LOOP
+    EXECUTE format('CREATE TRIGGER refuse_change BEFORE INSERT OR UPDATE OR DELETE ON %s
+      EXECUTE FUNCTION lake_private.lakefdw_refuse_change()', rel);
+    EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON %s
+      FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', rel);
+    EXECUTE format('ALTER TABLE %s REPLICA IDENTITY FULL, ENABLE ROW LEVEL SECURITY,
+      ENABLE REPLICA TRIGGER discard_row', rel);
+  END LOOP;
+  FOR grantee IN
+    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_default_acl d, aclexplode(d.defaclacl) a
+    WHERE pg_get_userbyid(a.grantee) <> current_user
+  LOOP
+    EXECUTE format('REVOKE ALL ON SCHEMA lake_private FROM %s', grantee);
+    EXECUTE format('REVOKE ALL ON ALL TABLES IN SCHEMA lake_private FROM %s', grantee);
   END LOOP;
 END
 $$;
