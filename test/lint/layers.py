@@ -32,7 +32,7 @@ LAYERS = """
     iceberg | hudi hudi/write
     delta/log delta/read delta/write delta
     catalogs catalogs/aws catalogs/rest
-    pg/util pg/testing pg/config | pg/stats
+    pg/testing pg/util pg/config | pg/stats
     pg/datum
     pg/catalog
     pg/relation

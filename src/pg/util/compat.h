@@ -322,6 +322,20 @@ compat_set_query_user(Query *query, Oid role)
 #endif
 }
 
+/* Requires a role to have a privilege on a whole relation that we added to the query. */
+static inline void
+compat_require_privilege(Query *query, RangeTblEntry *rte, AclMode privilege, Oid role)
+{
+#if PG_VERSION_NUM >= 160000
+	RTEPermissionInfo *info = addRTEPermissionInfo(&query->rteperminfos, rte);
+#else
+	RangeTblEntry *info = rte;
+#endif
+
+	info->requiredPerms = privilege;
+	info->checkAsUser = role;
+}
+
 /*
  * Keeps the planner from simplifying null tests on the relation's NOT NULL
  * columns, as it does in PostgreSQL 17 and later.
