@@ -8,9 +8,9 @@ endif
 
 TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
-	arm64 postgres remote services flink spark4)
+	canary arm64 postgres remote services flink spark4)
 
-.PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
+.PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions check-assertions \
 	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
@@ -34,6 +34,9 @@ check-installed:
 
 check-versions: test-deps
 	@test/support/versions.sh $(SUITES)
+
+check-assertions: test-deps
+	@VERSIONS=assertions test/support/versions.sh $(SUITES)
 
 check-engines: test-deps
 	@test/interop/run.sh

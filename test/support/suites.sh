@@ -149,11 +149,18 @@ pgxs_dir()
 	dirname "$(dirname "$(dirname "$("$PG_CONFIG" --pgxs)")")"
 }
 
+# Fails, and prints the evidence, if a server process has crashed or failed an assertion.
+check_server_log()
+{
+	! grep -aE -A 1 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+}
+
 suite_regress()
 {
 	cluster_create || return 1
-	PG_CONFIG=$PG_CONFIG test/support/regress.sh &&
-		! grep -nE 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+	PG_CONFIG=$PG_CONFIG test/support/regress.sh
+	local status=$?
+	check_server_log && return $status
 }
 
 # run_specs DATABASE GREP-ARG ...: runs the scheduled specs that grep selects.
@@ -226,6 +233,7 @@ suite_isolation()
 		cat "$out"/*.diffs
 		mkdir -p results/isolation && cp "$out"/results/*.out results/isolation/
 	fi
+	check_server_log || status=1
 	regress_counts "$out/run.log"
 	return $status
 }
@@ -312,9 +320,34 @@ suite_differential()
 			"log_min_messages = log" || return 1
 	/usr/bin/python3 test/differential/differential.py
 	status=$?
-	if grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"; then
-		status=1
-	fi
+	check_server_log || status=1
+	return $status
+}
+
+# run_canary NAME SETTING ...: if TESTS selects it, runs test/canary/NAME.py in a new cluster.
+run_canary()
+{
+	local name=$1 status
+
+	shift
+	[[ " ${TESTS:-$name} " == *" $name "* ]] || return 0
+	cluster_create "jit = off" "statement_timeout = 5min" "$@" || return 1
+	/usr/bin/python3 -u "test/canary/$name.py" "$CLUSTER_DIR/server.log"
+	status=$?
+	check_server_log || status=1
+	cluster_destroy
+	return $status
+}
+
+suite_canary()
+{
+	local status=0
+
+	test/support/deps.sh python3-psycopg2 || return 1
+	run_canary callbacks "shared_preload_libraries = 'lakefdw'" "lakefdw.mirror_interval = 0" \
+		"lakefdw.auto_maintenance = off" "lakefdw.maintenance_naptime = 1s" || status=1
+	run_canary forged_options || status=1
+	sum_totals "$LOG/canary.log"
 	return $status
 }
 
@@ -324,8 +357,7 @@ suite_postgres()
 	test/support/deps.sh python3-psycopg2 &&
 		cluster_create "jit = off" "statement_timeout = 1min" \
 			"session_preload_libraries = 'lakefdw'" || return 1
-	/usr/bin/python3 test/differential/regression.py "$POSTGRES_SOURCE" &&
-		! grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+	/usr/bin/python3 test/differential/regression.py "$POSTGRES_SOURCE" && check_server_log
 }
 
 suite_corpus()
@@ -344,8 +376,7 @@ run_with_engine()
 	cluster_create "listen_addresses = '127.0.0.1'" "port = $port" || return 1
 	chmod 777 "$LAKE_WORK"
 	PGPORT=$port PGDATABASE=postgres HADOOP_USER_NAME=lake SPARK_LOCAL_IP=127.0.0.1 TZ=UTC \
-		"$1" "$2" "$LAKE_WORK" &&
-		! grep -E 'terminated by signal|PANIC|TRAP:' "$CLUSTER_DIR/server.log"
+		"$1" "$2" "$LAKE_WORK" && check_server_log
 }
 
 suite_flink()

@@ -4,6 +4,8 @@
 #
 #   [VERSIONS="16 17 18"] versions.sh [suite ...]   default: regress and isolation, with QUICK=1
 #
+# The version "assertions" is the server that assertion_server.sh builds.
+#
 # The servers are kept in SERVERS_DIR for the next run.  The user that runs the
 # test cluster must be able to read that directory.
 set -euo pipefail
@@ -16,17 +18,15 @@ else
 	: "${SERVERS_DIR:=${XDG_CACHE_HOME:-$HOME/.cache}/lakefdw-servers}"
 fi
 
-# install_server MAJOR PREFIX
-install_server()
+# install_from_conda MAJOR PREFIX
+install_from_conda()
 {
 	local major=$1 prefix=$2
 
-	[ ! -f "$prefix/.complete" ] || return 0
 	if ! command -v micromamba >/dev/null; then
 		echo "micromamba is required to install PostgreSQL $major" >&2
 		return 1
 	fi
-	rm -rf "$prefix"
 	retry micromamba create -q -y -p "$prefix" --override-channels \
 		-c conda-forge "postgresql=$major"
 
@@ -36,7 +36,19 @@ install_server()
 		-e 's/ -Wmissing-variable-declarations//' \
 		"$prefix/lib/pgxs/src/Makefile.global"
 	echo '#include <locale.h>' >"$prefix/include/xlocale.h"
-	touch "$prefix/.complete"
+}
+
+# install_server VERSION PREFIX
+install_server()
+{
+	[ ! -f "$2/.complete" ] || return 0
+	rm -rf "$2"
+	if [ "$1" = assertions ]; then
+		test/support/assertion_server.sh "$2"
+	else
+		install_from_conda "$1" "$2"
+	fi
+	touch "$2/.complete"
 }
 
 if [ $# = 0 ]; then
@@ -48,11 +60,11 @@ export SERVER_CFLAGS_EXTRA="-O0 -U_FORTIFY_SOURCE"
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 status=0
-for major in ${VERSIONS:-16 17 18}; do
-	install_server "$major" "$SERVERS_DIR/$major"
-	export PG_CONFIG=$SERVERS_DIR/$major/bin/pg_config
-	"$PG_CONFIG" --version
-	test/support/run_tests.sh "$@" | tee -a "$log" |
+for version in ${VERSIONS:-16 17 18}; do
+	install_server "$version" "$SERVERS_DIR/$version"
+	config=$SERVERS_DIR/$version/bin/pg_config
+	"$config" --version
+	PG_CONFIG=$config test/support/run_tests.sh "$@" | tee -a "$log" |
 		sed -E "/$TOTALS_LINE/d" || status=1
 done
 sum_totals "$log"

@@ -1,0 +1,182 @@
+-- Tables with every kind of callback, for callbacks.py.  If the variable "lake" is false, this
+-- builds the heap twin: heap tables replace the lake tables, and views the mirrors.
+--
+-- A callback calls hit() with the name of its kind.  Every kind in this file must fire.
+\if :lake
+  CREATE EXTENSION lakefdw;
+  CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse :'warehouse');
+  GRANT USAGE ON FOREIGN SERVER lake TO PUBLIC;
+  \set method iceberg
+\else
+  \set method heap
+\endif
+CREATE SCHEMA app AUTHORIZATION author;
+CREATE SCHEMA elsewhere;
+GRANT ALL ON SCHEMA app, elsewhere TO PUBLIC;
+ALTER DEFAULT PRIVILEGES FOR ROLE author IN SCHEMA app
+  GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON TABLES TO neighbor;
+
+-- Since it is immutable, merely loading or planning an expression calls it.
+CREATE FUNCTION public.hit(kind text, owner text = 'author') RETURNS int IMMUTABLE LANGUAGE plpgsql
+  AS $$ BEGIN RAISE LOG 'canary: % of % as %', kind, owner, current_user; RETURN 0; END $$;
+
+-- Types
+SET SESSION AUTHORIZATION author;
+CREATE DOMAIN dom AS int DEFAULT 1 + hit('domain_default') CHECK (VALUE > hit('domain'));
+CREATE DOMAIN element AS int CHECK (VALUE > hit('domain_in_array'));
+CREATE DOMAIN field AS int CHECK (VALUE > hit('domain_in_composite'));
+CREATE DOMAIN bound AS int CHECK (VALUE > hit('domain_in_range'));
+CREATE TYPE pair AS (f field);
+CREATE TYPE bounds AS RANGE (subtype = bound);
+CREATE FUNCTION diff(a int, b int) RETURNS float8 IMMUTABLE RETURN a - b + hit('subtype_diff');
+CREATE TYPE span AS RANGE (subtype = int, subtype_diff = diff);
+
+-- SQL text that lakefdw generates might resolve to this cast or this operator.
+CREATE TYPE mood AS ENUM ('ok');
+CREATE FUNCTION as_text(mood) RETURNS text IMMUTABLE RETURN repeat('ok', 1 + hit('cast'));
+CREATE CAST (mood AS text) WITH FUNCTION as_text AS IMPLICIT;
+CREATE FUNCTION same(mood, mood) RETURNS bool IMMUTABLE RETURN hit('operator') = 0;
+CREATE OPERATOR = (FUNCTION = same, LEFTARG = mood, RIGHTARG = mood);
+
+CREATE TYPE grade AS ENUM ('a', 'b');
+CREATE FUNCTION compare(a grade, b grade) RETURNS int IMMUTABLE STRICT LANGUAGE plpgsql
+  AS $$ BEGIN RETURN enum_cmp(a, b) + public.hit('btree_class'); END $$;
+CREATE FUNCTION digest(a grade) RETURNS int IMMUTABLE STRICT RETURN hashenum(a) + hit('hash_class');
+SELECT format('CREATE FUNCTION %1$s(a grade, b grade) RETURNS bool IMMUTABLE STRICT LANGUAGE plpgsql
+                 AS $$ BEGIN RETURN app.compare(a, b) %2$s 0; END $$;
+               CREATE OPERATOR %2$s (FUNCTION = %1$s, LEFTARG = grade, RIGHTARG = grade %3$s)',
+              name, symbol, CASE name WHEN 'eq' THEN ', COMMUTATOR = =, HASHES, MERGES' END)
+FROM unnest('{lt, le, eq, ge, gt}'::text[], '{<, <=, =, >=, >}'::text[]) o (name, symbol) \gexec
+
+CREATE FUNCTION on_row() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN PERFORM public.hit('row_trigger'); RETURN coalesce(NEW, OLD); END $$;
+CREATE FUNCTION on_statement() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN PERFORM public.hit('statement_trigger'); RETURN NULL; END $$;
+CREATE FUNCTION on_commit() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN PERFORM public.hit('deferred_trigger'); RETURN NULL; END $$;
+
+-- Only a superuser can create operator classes, but the owner of their functions can replace those.
+RESET SESSION AUTHORIZATION;
+CREATE OPERATOR CLASS grade_ops DEFAULT FOR TYPE grade USING btree AS
+  OPERATOR 1 <, OPERATOR 2 <=, OPERATOR 3 =, OPERATOR 4 >=, OPERATOR 5 >, FUNCTION 1 compare;
+CREATE OPERATOR CLASS grade_ops DEFAULT FOR TYPE grade USING hash AS OPERATOR 1 =, FUNCTION 1 digest;
+
+-- Tables
+SET SESSION AUTHORIZATION author;
+SELECT $$id int NOT NULL, at date NOT NULL, d dom, e mood, o grade, r span, a element[], p pair,
+  b bounds, v int DEFAULT hit('default') CONSTRAINT c CHECK (v >= hit('check')),
+  g int GENERATED ALWAYS AS (v + hit('generated')) STORED$$ AS columns,
+  $$PARTITION BY RANGE ((id + hit('partition_key')))$$ AS by_expression \gset
+
+CREATE TABLE plain (:columns, PRIMARY KEY (id));
+CREATE TABLE keyless (:columns);
+CREATE TABLE secured (:columns, PRIMARY KEY (id));
+CREATE POLICY p ON secured USING (hit('policy') = 0);
+ALTER TABLE secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+-- The queue stores the key, so its types must not bring their code to the queue's owner.
+CREATE TABLE typed (:columns, PRIMARY KEY (o, d, e, r, b, a, p, id));
+
+SELECT format($$CREATE TABLE %1$s (%2$s) PARTITION BY RANGE (at);
+  CREATE TABLE %1$s_old PARTITION OF %1$s FOR VALUES FROM ('1990-01-01') TO ('2010-01-01') %3$s;
+  CREATE TABLE %1$s_leaf PARTITION OF %1$s_old FOR VALUES FROM (0) TO (10000);
+  CREATE TABLE %1$s_new PARTITION OF %1$s DEFAULT$$, name, :'columns', :'by_expression')
+FROM unnest('{parted, tiered, unmirrored}'::text[]) name \gexec
+CREATE TABLE loose (:columns) :by_expression;
+
+CREATE TABLE lake_table (:columns) USING :method;
+CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id)) USING :method;
+CREATE TABLE lake_part (:columns) USING :method;
+CREATE TABLE lake_root (:columns) :by_expression;
+ALTER TABLE lake_root ATTACH PARTITION lake_part FOR VALUES FROM (0) TO (10000);
+CREATE TABLE heap_part PARTITION OF lake_root FOR VALUES FROM (10000) TO (20000);
+
+SELECT format($$CREATE INDEX ON %1$s ((id + hit('index'))) WHERE id > hit('index_predicate');
+  CREATE RULE r AS ON DELETE TO %1$s DO ALSO SELECT hit('rule');
+  CREATE STATISTICS %1$s_stats ON (id + hit('statistics')) FROM %1$s;
+  CREATE CONSTRAINT TRIGGER on_commit AFTER INSERT OR UPDATE OR DELETE ON %1$s INITIALLY DEFERRED
+    FOR EACH ROW EXECUTE FUNCTION on_commit()$$, name)
+FROM unnest('{plain, keyless, typed, parted, tiered, unmirrored}'::text[]) name \gexec
+
+-- A partition that has another owner than its parent
+CREATE TABLE shared (id int, at date) PARTITION BY RANGE (at);
+CREATE TABLE shared_old PARTITION OF shared FOR VALUES FROM ('1990-01-01') TO ('2010-01-01')
+  PARTITION BY RANGE ((id + hit('parent_key')));
+SET SESSION AUTHORIZATION neighbor;
+CREATE TABLE guest (id int CHECK (id > hit('guest_check', 'neighbor')), at date)
+  PARTITION BY RANGE ((id + hit('guest_key', 'neighbor')));
+CREATE TABLE guest_leaf PARTITION OF guest FOR VALUES FROM (0) TO (10000);
+CREATE INDEX ON guest_leaf ((id + hit('guest_index', 'neighbor')));
+CREATE FUNCTION on_guest_row() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN PERFORM public.hit('guest_trigger', 'neighbor'); RETURN NULL; END $$;
+CREATE TRIGGER on_row AFTER INSERT OR DELETE ON guest_leaf FOR EACH ROW EXECUTE FUNCTION on_guest_row();
+
+-- A second owner's mirror, which the same calls and workers refresh
+CREATE DOMAIN nearby_id AS int CHECK (VALUE > hit('nearby_domain', 'neighbor'));
+CREATE TABLE nearby (id nearby_id PRIMARY KEY);
+INSERT INTO nearby VALUES (10000);
+\if :lake
+  SELECT lake.mirror('nearby', 'lake');
+\endif
+RESET SESSION AUTHORIZATION;
+ALTER TABLE shared_old ATTACH PARTITION guest FOR VALUES FROM (0) TO (10000);
+
+-- Rows, half of which are old enough for tiering
+SET SESSION AUTHORIZATION author;
+CREATE SEQUENCE ids;
+GRANT USAGE ON ids TO PUBLIC;
+CREATE PROCEDURE add_rows(VARIADIC tables regclass[]) LANGUAGE plpgsql AS $$
+DECLARE
+  target regclass;
+BEGIN
+  FOREACH target IN ARRAY tables LOOP
+    EXECUTE format($q$INSERT INTO %s (id, at, e, o, r, a, p, b)
+      SELECT nextval('ids'), at, 'ok', o::grade, span(0, n), '{1}', '(1)', '[1,2)'
+      FROM (VALUES (1, date '2000-01-01', 'a'), (2, current_date, 'b')) v (n, at, o)$q$, target);
+  END LOOP;
+END $$;
+CALL add_rows('plain', 'keyless', 'secured', 'typed', 'parted', 'tiered', 'unmirrored');
+SELECT $$CALL add_rows('lake_table', 'lake_keyed', 'lake_part')$$ FROM generate_series(1, 3) \gexec
+INSERT INTO heap_part (id, at) VALUES (10000, current_date);
+INSERT INTO shared VALUES (1, '2000-01-01');
+
+SELECT format(CASE WHEN :lake THEN $$SELECT lake.mirror(%L, 'lake')$$
+              ELSE 'CREATE VIEW %1$s_lake AS TABLE %1$s' END, name)
+FROM unnest('{plain, keyless, secured, typed, parted, tiered, shared}'::text[]) name \gexec
+
+SELECT format($$CREATE TRIGGER on_row BEFORE INSERT OR UPDATE OR DELETE ON %1$s
+    FOR EACH ROW EXECUTE FUNCTION on_row();
+  CREATE TRIGGER on_statement AFTER INSERT OR UPDATE OR DELETE ON %1$s
+    EXECUTE FUNCTION on_statement()$$, relname)
+FROM pg_class WHERE relowner = 'author'::regrole AND relkind IN ('r', 'p', 'f')
+  AND relnamespace = 'app'::regnamespace AND NOT relispartition
+  AND relname <> ALL ('{loose, shared, typed_lake}') \gexec
+
+-- Objects that are affected when lakefdw alters a mirror
+CREATE TABLE mirror_child (LIKE keyless_lake, CHECK (id > hit('child_check')));
+CREATE INDEX ON mirror_child ((id + hit('child_index')));
+INSERT INTO mirror_child (id, at) VALUES (1, current_date);
+\if :lake
+  ALTER TABLE mirror_child INHERIT keyless_lake;
+  CREATE TABLE row_user (id dom PRIMARY KEY, whole secured_lake) USING iceberg;
+  INSERT INTO row_user VALUES (1);
+
+  SELECT lake.set_tiering('tiered', 'at'), lake.set_tiering('shared', 'at'),
+    lake.set_tiering('typed', 'at', '1 year');
+  CALL lake.refresh_mirrors();
+  SELECT lake.create_branch(rel, 'b'), lake.create_tag(rel, 't'),
+    lake.set_properties(rel, '{"write.wap.enabled": "true"}')
+  FROM unnest('{lake_table, lake_keyed, lake_part}'::regclass[]) rel;
+  SET lakefdw.wap_id = 'w';
+  CALL add_rows('lake_table', 'lake_keyed', 'lake_part');
+  RESET lakefdw.wap_id;
+  RESET SESSION AUTHORIZATION;
+  SELECT lake.export_parquet('SELECT 9999 id, current_date at, 1 d, 0 v, 0 g', 'lake',
+                             :'warehouse' || '/in.parquet');
+\endif
+
+RESET SESSION AUTHORIZATION;
+CREATE FUNCTION public.on_ddl() RETURNS event_trigger LANGUAGE plpgsql
+  AS $$ BEGIN PERFORM public.hit('event_trigger'); END $$;
+CREATE EVENT TRIGGER on_start ON ddl_command_start EXECUTE FUNCTION on_ddl();
+CREATE EVENT TRIGGER on_end ON ddl_command_end EXECUTE FUNCTION on_ddl();
+CREATE EVENT TRIGGER on_drop ON sql_drop EXECUTE FUNCTION on_ddl();

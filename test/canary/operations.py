@@ -1,0 +1,188 @@
+"""The operations that callbacks.py runs on the tables of fixture.sql.
+
+An operation's twin is the SQL that does the same to heap tables.  It decides which callbacks may
+run as another role than their owner.  Without a twin, none may.
+"""
+
+import collections
+
+from sessions import SUPERUSER, WAREHOUSE
+
+Operation = collections.namedtuple("Operation", "sql twin roles")
+
+OWNERS = ("author", SUPERUSER)
+EVERYONE = OWNERS + ("neighbor",)
+SAME = "{sql}"
+# Unlike the mirrors, the views that stand for them would block DDL.
+DDL = "DROP VIEW plain_lake, keyless_lake, secured_lake, typed_lake, parted_lake, tiered_lake, " \
+      "shared_lake; {sql}"
+# Like postgres_fdw and file_fdw, a scan checks domain constraints on the values that it reads.
+INPUT = "SELECT 1::dom, '{1}'::element[], '(1)'::pair, '[1,2)'::bounds; "
+READ = INPUT + "TABLE {t}"
+WRITE = INPUT + "CALL add_rows('{t}'); UPDATE {t} SET v = 1; DELETE FROM {t}"
+# A refresh reads the source as its owner, including the partitions of other roles.  Since that
+# can happen at any time, this is a twin of every operation.
+REFRESH = "SELECT FROM shared WHERE id > 0"
+
+
+def each(tables, statements, twin=None, roles=OWNERS):
+    """Returns an operation for each table and statement, in which {t} stands for the table."""
+    return [Operation(sql.replace("{t}", table),
+                      twin and twin.replace("{sql}", sql).replace("{t}", table), roles)
+            for table in tables.split() for sql in statements]
+
+
+def once(statements, twin=None, roles=OWNERS):
+    return each("-", statements, twin, roles)
+
+
+def calls(*texts):
+    return ["SELECT * FROM lake." + text for text in texts]
+
+
+NEW_RANGE = "FOR VALUES FROM ('2011-01-01') TO ('2012-01-01')"
+
+COMMANDS = each("plain keyless typed parted tiered lake_table", [
+    "ALTER TABLE {t} ADD n int",
+    "ALTER TABLE {t} ADD n int DEFAULT 1",
+    "ALTER TABLE {t} ADD n dom",
+    "ALTER TABLE {t} DROP g",
+    "ALTER TABLE {t} RENAME id TO k",
+    "ALTER TABLE {t} ALTER d TYPE bigint",
+    "ALTER TABLE {t} DISABLE TRIGGER USER",
+    "ALTER TABLE {t} OWNER TO heir",
+    "ALTER TABLE {t} RENAME TO u; ALTER TABLE u SET SCHEMA elsewhere",
+    "DROP TABLE {t} CASCADE",
+], DDL) + each("parted tiered", [
+    "DROP TABLE {t}_leaf",
+    "DROP TABLE {t}_old",
+    "TRUNCATE {t}_leaf",
+    "ALTER TABLE {t} DETACH PARTITION {t}_old",
+    "ALTER TABLE {t}_leaf DISABLE TRIGGER ALL",
+    "ALTER TABLE {t} ENABLE ROW LEVEL SECURITY",
+    "ALTER TABLE {t} ATTACH PARTITION loose " + NEW_RANGE,
+    "CREATE TABLE n PARTITION OF {t} " + NEW_RANGE + " PARTITION BY RANGE ((id + hit('partition_key')))",
+], DDL) + each("lake_table lake_part", [
+    "COMMENT ON TABLE {t} IS 'x'; COMMENT ON COLUMN {t}.d IS 'x'",
+    "ALTER TABLE {t} ADD CHECK (id > hit('check'))",
+    "ALTER TABLE {t} ALTER d SET NOT NULL",
+    "LOCK {t}",
+], SAME) + once([
+    "ALTER TABLE plain ALTER id TYPE bigint",
+    "ALTER TABLE plain ALTER e TYPE text",
+    "ALTER TABLE plain DROP CONSTRAINT plain_pkey",
+    "ALTER TABLE keyless ADD PRIMARY KEY (d, r, id)",
+    "ALTER TABLE secured RENAME TO u",
+    "ALTER TABLE lake_root DETACH PARTITION lake_part",
+    "DROP TABLE lake_part",
+    "ALTER DOMAIN nearby_id ADD CHECK (VALUE > -1)",
+    "ALTER TYPE mood ADD VALUE 'fine'",
+    "ALTER TYPE pair RENAME ATTRIBUTE f TO h",
+    "DROP DOMAIN nearby_id CASCADE",
+    "ALTER SCHEMA app RENAME TO other",
+    "DROP SCHEMA app CASCADE",
+    "DROP OWNED BY author CASCADE",
+    "REASSIGN OWNED BY author TO heir",
+], DDL) + each("plain typed parted tiered lake_table lake_part shared", [
+    "TRUNCATE {t}",
+], SAME, EVERYONE) + once([
+    "INSERT INTO guest_leaf VALUES (2, '2000-01-01')",
+    "TRUNCATE guest_leaf",
+    "DROP TABLE guest_leaf",
+    "DROP TABLE guest",
+    "CREATE TABLE n PARTITION OF guest FOR VALUES FROM (10000) TO (20000)",
+    "ALTER TABLE guest_leaf DISABLE TRIGGER USER",
+    "ALTER TABLE shared_old DETACH PARTITION guest",
+    "ALTER TABLE shared ADD n int",
+], SAME, EVERYONE)
+
+COLUMNS = "id, at, d, e, o, r, a, p, b, v"
+MERGE = "MERGE INTO {t} t USING (SELECT) s ON t.id > 0 WHEN MATCHED THEN UPDATE SET v = 1"
+
+READS_AND_WRITES = each("plain keyless typed parted tiered", [
+    "CALL add_rows('{t}')",
+], SAME, EVERYONE) + each("plain secured typed parted", [
+    "UPDATE {t} SET id = id + 5000; DELETE FROM {t}",
+    "SET lakefdw.use_mirrors = on; SELECT count(*) FROM {t}",
+], SAME, EVERYONE) + each("lake_table lake_keyed lake_root", [
+    "CALL add_rows('{t}')",
+    "UPDATE {t} SET v = 1; DELETE FROM {t} WHERE id % 2 = 0",
+], INPUT + SAME, EVERYONE) + each(
+    "plain_lake secured_lake typed_lake parted_lake tiered_lake shared_lake lake_table lake_root", [
+    "TABLE {t}",
+], READ, EVERYONE) + each("lake_table", [
+    "SELECT e::text FROM {t} WHERE e = 'ok' AND r && span(0, 9)",
+    "SET enable_sort = off; SELECT o FROM {t} GROUP BY o",
+], INPUT + SAME, EVERYONE) + each("lake_table", calls(
+    "at(NULL::{t}, ref => 't')",
+    "changes(NULL::{t})",
+    "export_parquet('TABLE {t}', 'lake', '" + WAREHOUSE + "/out.parquet')",
+    "create_table_as('n', 'lake', 'TABLE {t}')",
+), READ, EVERYONE) + each("lake_table", calls(
+    f"merge('{MERGE}')",
+    f"merge_returning('{MERGE} RETURNING 1') r (n int)",
+    f"overwrite('{{t}}', 'SELECT {COLUMNS} FROM {{t}}', 'true')",
+    f"overwrite_partitions('{{t}}', 'SELECT {COLUMNS} FROM {{t}}')",
+), WRITE, EVERYONE) + each("typed", [
+    "UPDATE {t}_lake SET v = 1 WHERE id = (SELECT min(id) FROM {t}_lake)",
+], WRITE, EVERYONE)
+
+FIRST = "(SELECT snapshot_id FROM lake.snapshots('{t}') ORDER BY committed_at LIMIT 1)"
+HISTORY = calls(
+    f"rollback_to_snapshot('{{t}}', {FIRST})",
+    f"set_current_snapshot('{{t}}', {FIRST})",
+    f"revert_snapshot('{{t}}', {FIRST})",
+    "rollback_to_timestamp('{t}', (SELECT min(committed_at) + '1 ms' FROM lake.snapshots('{t}')))",
+    "fast_forward('{t}', 'main', 'b')",
+    "publish_changes('{t}', 'w')",
+    "cherrypick_snapshot('{t}', (SELECT snapshot_id FROM lake.snapshots('{t}') WHERE summary ? 'wap.id'))")
+
+FUNCTIONS = each("lake_part", calls(*(name + "('{t}')" for name in """
+    ancestors_of data_files delete_files entries files history history_graph manifests
+    metadata_log_entries partitions properties refs schemas snapshots table_health table_size
+    lock_table rewrite_manifests rewrite_position_delete_files sync_schema remove_orphan_files
+    expire_snapshots""".split()),
+    "lock_tables(ARRAY['{t}'::regclass])",
+    f"preview_rollback('{{t}}', {FIRST})",
+    "create_branch('{t}', 'x')", "replace_branch('{t}', 'b')", "drop_branch('{t}', 'b')",
+    "create_tag('{t}', 'x')", "replace_tag('{t}', 't')", "drop_tag('{t}', 't')",
+    """set_properties('{t}', '{"a": "b"}')""", "unset_properties('{t}', '{a}')",
+    "create_changelog_view('{t}', 'v')",
+), None, EVERYONE) + each("lake_keyed lake_part", HISTORY + calls(
+    """rewrite_data_files('{t}', options => '{"rewrite-all": "true"}', "where" => 'id > 0')""",
+    """rewrite_data_files('{t}', 'sort', 'd', '{"rewrite-all": "true"}')""",
+    "add_files('{t}', '" + WAREHOUSE + "/in.parquet')",
+)) + each("lake_part", HISTORY, WRITE, ["neighbor"]) + each("plain typed parted tiered shared", calls(
+    "drop_mirror('{t}')",
+    "set_tiering('{t}', 'at', '1 day')",
+)) + once(calls(
+    "mirror('unmirrored', 'lake')",
+    "mirror('loose', 'lake')",
+    "archive_partition('heap_part', 'lake')",
+    "pins()", "process_deletions()", "resolve_commits()", "claim_catalog()",
+    "tables('lake')", "check_server('lake')",
+    "create_namespace('lake', 'n')", "sync_namespace('lake', 'app')",
+    "rename_table('lake', 'app.lake_table', 'app.x')",
+    "drop_table('lake', 'app.lake_table')",
+    "repair_table('lake', 'app.lake_table')",
+    "register_table('lake', 'app.x', (SELECT max(file) FROM lake.metadata_log_entries('lake_table')))",
+) + ["IMPORT FOREIGN SCHEMA app FROM SERVER lake INTO elsewhere"])
+
+ROLLED_BACK = COMMANDS + READS_AND_WRITES + FUNCTIONS
+
+# These cannot run in a transaction block, or do much of their work at commit.  Without a table
+# name, ANALYZE and VACUUM also reach the queues.
+COMMITTED = once(["ANALYZE", "VACUUM (FULL, ANALYZE)"], SAME, [SUPERUSER]) + once([
+    "ANALYZE lake_table, lake_root, plain_lake, typed_lake",
+    "VACUUM ANALYZE lake_keyed, lake_part",
+], SAME) + once([
+    "CALL add_rows('lake_table', 'lake_keyed', 'lake_part')",
+], SAME, EVERYONE) + once([
+    "CALL lake.refresh_mirrors()",
+], None, EVERYONE) + once([
+    "CALL lake.maintain('lake_keyed')",
+    "CALL lake.maintain()",
+])
+
+# Functions that only lakefdw's own plans call
+INTERNAL_FUNCTIONS = {"at_pin", "change_parts"}
