@@ -70,6 +70,25 @@ COMMENT ON FUNCTION lake_private.lakefdw_refuse_change() IS
   'internal: keeps pg_write_all_data from changing private state';
 
 --
+-- Event triggers
+--
+
+CREATE FUNCTION lake.lakefdw_collect_commands() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_collect_commands() IS
+  'makes PostgreSQL report the objects of a command to event triggers';
+
+-- This needs the tags of all our triggers on ddl_command_end.
+CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
+  WHEN TAG IN ('ALTER DOMAIN', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER MATERIALIZED VIEW',
+    'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
+    'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE SCHEMA', 'CREATE SERVER', 'CREATE TABLE')
+  EXECUTE FUNCTION lake.lakefdw_collect_commands();
+ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
+  'keeps REFRESH MATERIALIZED VIEW from hiding the commands of its functions';
+
+--
 -- Managed tables
 --
 

@@ -1442,6 +1442,21 @@ ALTER EVENT TRIGGER lakefdw_alter_start ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER lakefdw_alter_start IS
   'takes the USING clauses that PostgreSQL rejects for foreign tables, and reports commands that need preloading';
 
+CREATE FUNCTION lake.lakefdw_collect_commands() RETURNS event_trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake.lakefdw_collect_commands() IS
+  'makes PostgreSQL report the objects of a command to event triggers';
+
+-- This needs the tags of all our triggers on ddl_command_end.
+CREATE EVENT TRIGGER lakefdw_collect_commands ON ddl_command_start
+  WHEN TAG IN ('ALTER DOMAIN', 'ALTER FOREIGN TABLE', 'ALTER INDEX', 'ALTER MATERIALIZED VIEW',
+    'ALTER SCHEMA', 'ALTER SERVER', 'ALTER TABLE', 'ALTER TRIGGER', 'ALTER TYPE', 'ALTER VIEW',
+    'COMMENT', 'CREATE FOREIGN TABLE', 'CREATE SCHEMA', 'CREATE SERVER', 'CREATE TABLE')
+  EXECUTE FUNCTION lake.lakefdw_collect_commands();
+ALTER EVENT TRIGGER lakefdw_collect_commands ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
+  'keeps REFRESH MATERIALIZED VIEW from hiding the commands of its functions';
+
 -- Event triggers fire in the order of their names.  Ours must be first, because a
 -- foreign table cannot be used until they have changed its lake table to match.
 -- ALTER VIEW and ALTER MATERIALIZED VIEW can rename a column of any relation.

@@ -17,7 +17,7 @@
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "commands/event_trigger.h"
-#include "executor/spi.h"
+#include "commands/tablecmds.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/acl.h"
@@ -36,6 +36,7 @@
 #include "pg/commands/ddl_check.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_directories.h"
+#include "pg/commands/ddl_event.h"
 #include "pg/commands/ddl_evolve.h"
 #include "pg/commands/ddl_key.h"
 #include "pg/commands/import.h"
@@ -543,27 +544,16 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 static List *
 command_relations(bool is_drop)
 {
-	MemoryContext caller = CurrentMemoryContext;
 	List	   *relids = NIL;
-	char	   *sql;
+	ListCell   *cell;
 
-	sql = psprintf("SELECT objid FROM pg_catalog.%s pg_catalog.oideq(classid, '%u')",
-				   is_drop ?
-				   "pg_event_trigger_dropped_objects() WHERE pg_catalog.int4gt(objsubid, 0) AND" :
-				   "pg_event_trigger_ddl_commands() WHERE", RelationRelationId);
-	SPI_connect();
-	if (SPI_execute(sql, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not list the objects of a command");
-	MemoryContextSwitchTo(caller);
-	for (uint64 i = 0; i < SPI_processed; i++)
+	foreach(cell, ddl_event_objects(is_drop ? EVENT_DROPPED : EVENT_CHANGED))
 	{
-		bool		is_null;
-		Datum		relid = SPI_getbinval(SPI_tuptable->vals[i],
-										  SPI_tuptable->tupdesc, 1, &is_null);
+		const ObjectAddress *object = lfirst(cell);
 
-		relids = list_append_unique_oid(relids, DatumGetObjectId(relid));
+		if (object->classId == RelationRelationId && (!is_drop || object->objectSubId > 0))
+			relids = list_append_unique_oid(relids, object->objectId);
 	}
-	SPI_finish();
 	return relids;
 }
 
@@ -768,16 +758,12 @@ forget_former_server(const char *name)
 static void
 server_created(const CreateForeignServerStmt *statement)
 {
-	SPI_connect();
-	if (SPI_execute("SELECT FROM pg_catalog.pg_event_trigger_ddl_commands()", true,
-					0) != SPI_OK_SELECT)
-		elog(ERROR, "could not list the objects of a command");
-	if (SPI_processed > 0 && is_lake_server(get_foreign_server_oid(statement->servername, false)))
+	if (ddl_event_objects(EVENT_CHANGED) != NIL &&
+		is_lake_server(get_foreign_server_oid(statement->servername, false)))
 	{
 		forget_former_server(statement->servername);
 		directories_record_entries(get_foreign_server_oid(statement->servername, false));
 	}
-	SPI_finish();
 }
 
 /* A new path_map or allowed location changes which directories foreign tables read. */
@@ -818,17 +804,16 @@ static void
 keep_restore_trigger(const AlterTableStmt *alter)
 {
 	AlterTableType type = linitial_node(AlterTableCmd, alter->cmds)->subtype;
+	AlterTableCmd enable = {T_AlterTableCmd, AT_EnableAlwaysTrig, "restore_queue"};
 
 	if ((type != AT_DisableTrigAll && type != AT_EnableTrigAll) ||
 		alter->relation->schemaname == NULL ||
 		strcmp(alter->relation->schemaname, "lake") != 0 ||
 		strcmp(alter->relation->relname, "deletion_queue_dump") != 0)
 		return;
-	SPI_connect();
-	if (SPI_execute("ALTER TABLE lake.deletion_queue_dump ENABLE ALWAYS TRIGGER restore_queue",
-					false, 0) != SPI_OK_UTILITY)
-		elog(ERROR, "could not enable trigger \"restore_queue\"");
-	SPI_finish();
+	EventTriggerAlterTableStart((Node *) alter);
+	AlterTableInternal(RangeVarGetRelid(alter->relation, NoLock, false), list_make1(&enable), false);
+	EventTriggerAlterTableEnd();
 }
 
 /*

@@ -28,8 +28,8 @@
 #include "catalog/namespace.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_foreign_table.h"
+#include "catalog/pg_namespace.h"
 #include "commands/event_trigger.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "tcop/pquery.h"
@@ -45,6 +45,7 @@
 #include "pg/cleanup/other_tables.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_event.h"
 #include "pg/commands/ddl_notice.h"
 #include "pg/functions/cleanup/drop_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -93,31 +94,50 @@ read_table(Oid relid, Snapshot snapshot)
 	return followed;
 }
 
-/* Returns the tables among the OIDs that a query returns, as they were before the command. */
+/* Returns the OIDs of the relations among the command's objects, and in the schemas that it alters. */
 static List *
-find_tables(const char *query)
+find_relations(EventObjects kind)
 {
-	MemoryContext caller = CurrentMemoryContext;
+	List	   *relids = NIL;
+	ListCell   *cell;
+	ListCell   *table;
+
+	foreach(cell, ddl_event_objects(kind))
+	{
+		const ObjectAddress *object = lfirst(cell);
+
+		if (object->classId == RelationRelationId && object->objectSubId == 0)
+			relids = lappend_oid(relids, object->objectId);
+		if (object->classId != NamespaceRelationId || kind != EVENT_CHANGED)
+			continue;
+		foreach(table, foreign_tables_list(InvalidOid))
+		{
+			if (get_rel_namespace(lfirst_oid(table)) == object->objectId)
+				relids = lappend_oid(relids, lfirst_oid(table));
+		}
+		list_sort(relids, list_oid_cmp);
+	}
+	return relids;
+}
+
+/* Returns the lake foreign tables among those relations, as they were before the command. */
+static List *
+find_tables(EventObjects kind)
+{
 	CommandId	start = GetActiveSnapshot()->curcid;
 	List	   *tables = NIL;
+	ListCell   *cell;
 
-	SPI_connect();
-	if (SPI_execute(query, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not list the objects of a command");
-	MemoryContextSwitchTo(caller);
 	PushCopiedSnapshot(GetLatestSnapshot());
 	GetActiveSnapshot()->curcid = start;
-	for (uint64 i = 0; i < SPI_processed; i++)
+	foreach(cell, find_relations(kind))
 	{
-		bool		is_null;
-		Datum		relid = SPI_getbinval(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1, &is_null);
-		Followed   *followed = read_table(DatumGetObjectId(relid), GetActiveSnapshot());
+		Followed   *followed = read_table(lfirst_oid(cell), GetActiveSnapshot());
 
 		if (followed != NULL)
 			tables = lappend(tables, followed);
 	}
 	PopActiveSnapshot();
-	SPI_finish();
 	return tables;
 }
 
@@ -376,10 +396,6 @@ follow(List *tables, const EventTriggerData *trigger,
 	CommandCounterIncrement();
 }
 
-#define DROPPED_TABLES \
-	"SELECT objid FROM pg_catalog.pg_event_trigger_dropped_objects() " \
-	"WHERE pg_catalog.texteq(object_type, 'foreign table')"
-
 static void
 tables_dropped(const EventTriggerData *trigger)
 {
@@ -387,10 +403,10 @@ tables_dropped(const EventTriggerData *trigger)
 	ListCell   *cell;
 
 	if (!keeps_all)
-		follow(find_tables(DROPPED_TABLES), trigger, drop_entry);
+		follow(find_tables(EVENT_DROPPED), trigger, drop_entry);
 	if (trigger->tag != CMDTAG_DROP_FOREIGN_TABLE && trigger->tag != CMDTAG_DROP_TABLE)
 		return;
-	foreach(cell, find_tables(DROPPED_TABLES " AND original"))
+	foreach(cell, find_tables(EVENT_DROPPED_DIRECTLY))
 	{
 		const Followed *followed = lfirst(cell);
 
@@ -405,12 +421,10 @@ find_renamed(const Node *statement)
 {
 	const RenameStmt *rename = (const RenameStmt *) statement;
 
-	if (IsA(statement, RenameStmt) && rename->renameType == OBJECT_SCHEMA)
-		return find_tables(psprintf("SELECT oid FROM pg_catalog.pg_class WHERE pg_catalog.chareq(relkind, 'f') AND pg_catalog.oideq(relnamespace, '%u') ORDER BY 1",
-									get_namespace_oid(rename->newname, false)));
 	if (IsA(statement, AlterObjectSchemaStmt) ||
-		(IsA(statement, RenameStmt) && rename->subname == NULL))
-		return find_tables("SELECT objid FROM pg_catalog.pg_event_trigger_ddl_commands()");
+		(IsA(statement, RenameStmt) &&
+		 (rename->renameType == OBJECT_SCHEMA || rename->subname == NULL)))
+		return find_tables(EVENT_CHANGED);
 	return NIL;
 }
 

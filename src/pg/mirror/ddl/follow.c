@@ -46,6 +46,7 @@
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_event.h"
 #include "pg/commands/type_users.h"
 #include "pg/mirror/ddl/follow_columns.h"
 #include "pg/mirror/mirror_objects.h"
@@ -630,26 +631,11 @@ affected_table(const ObjectAddress *object, const Command *command)
 static void
 objects_changed(const Command *command)
 {
-	SPITupleTable *objects;
 	List	   *relids = NIL;
 	ListCell   *cell;
 
-	if (SPI_execute(psprintf("SELECT classid, objid, objsubid FROM pg_catalog.pg_event_trigger_%s()",
-							 command->is_drop ? "dropped_objects" : "ddl_commands"),
-					true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not list the objects of a command");
-	objects = SPI_tuptable;
-	for (uint64 i = 0; i < objects->numvals; i++)
-	{
-		Datum		values[3] = {0};
-		bool		nulls[3];
-		ObjectAddress object;
-
-		heap_deform_tuple(objects->vals[i], objects->tupdesc, values, nulls);
-		ObjectAddressSubSet(object, DatumGetObjectId(values[0]), DatumGetObjectId(values[1]),
-							DatumGetInt32(values[2]));
-		relids = lappend_oid(relids, affected_table(&object, command));
-	}
+	foreach(cell, ddl_event_objects(command->is_drop ? EVENT_DROPPED : EVENT_CHANGED))
+		relids = lappend_oid(relids, affected_table(lfirst(cell), command));
 	list_sort(relids, list_oid_cmp);
 	list_deduplicate_oid(relids);
 	foreach(cell, relids)

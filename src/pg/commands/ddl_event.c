@@ -1,0 +1,80 @@
+/*
+ * The objects that the command of the current event trigger has affected.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_class.h"
+#include "commands/event_trigger.h"
+#include "executor/executor.h"
+#include "utils/fmgroids.h"
+
+#include "pg/commands/ddl_definition.h"
+#include "pg/commands/ddl_event.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_collect_commands);
+
+List *
+ddl_event_objects(EventObjects kind)
+{
+	LOCAL_FCINFO(call, 0);
+	FmgrInfo	function;
+	ReturnSetInfo result = {
+		.type = T_ReturnSetInfo, .econtext = CreateStandaloneExprContext(),
+		.allowedModes = SFRM_Materialize
+	};
+	TupleTableSlot *row;
+	List	   *objects = NIL;
+
+	fmgr_info(kind == EVENT_CHANGED ? F_PG_EVENT_TRIGGER_DDL_COMMANDS :
+			  F_PG_EVENT_TRIGGER_DROPPED_OBJECTS, &function);
+	InitFunctionCallInfoData(*call, &function, 0, InvalidOid, NULL, (Node *) &result);
+	(void) FunctionCallInvoke(call);
+	row = MakeSingleTupleTableSlot(result.setDesc, &TTSOpsMinimalTuple);
+	while (tuplestore_gettupleslot(result.setResult, true, false, row))
+	{
+		ObjectAddress *object;
+
+		/* classid, objid, objsubid and original.  GRANT has no address. */
+		slot_getsomeattrs(row, 4);
+		if (row->tts_isnull[0] ||
+			(kind == EVENT_DROPPED_DIRECTLY && !DatumGetBool(row->tts_values[3])))
+			continue;
+		object = palloc(sizeof *object);
+		ObjectAddressSubSet(*object, DatumGetObjectId(row->tts_values[0]),
+							DatumGetObjectId(row->tts_values[1]), DatumGetInt32(row->tts_values[2]));
+		objects = lappend(objects, object);
+	}
+	ExecDropSingleTupleTableSlot(row);
+	tuplestore_end(result.setResult);
+	FreeExprContext(result.econtext, true);
+	return objects;
+}
+
+/* Could this be how REFRESH ... CONCURRENTLY makes its temporary table? */
+static bool
+is_refresh_step(const Node *statement)
+{
+	const AlterTableStmt *alter = (const AlterTableStmt *) statement;
+
+	if (IsA(statement, CreateStmt))
+		return ((const CreateStmt *) statement)->relation->relpersistence == RELPERSISTENCE_TEMP &&
+			((const CreateStmt *) statement)->inhRelations == NIL;
+	return IsA(statement, AlterTableStmt) && list_length(alter->cmds) == 1 &&
+		linitial_node(AlterTableCmd, alter->cmds)->subtype == AT_AddColumn &&
+		alter->relation->schemaname != NULL &&
+		strncmp(alter->relation->schemaname, "pg_temp_", 8) == 0 &&
+		strncmp(alter->relation->relname, "pg_temp_", 8) == 0;
+}
+
+/*
+ * The function of an event trigger for ddl_command_start.  REFRESH MATERIALIZED VIEW hides its
+ * own steps from event triggers, but also any DDL that the view's functions run, which would
+ * then escape our checks.  The flag that we reset belongs to the inner command.
+ */
+Datum
+lakefdw_collect_commands(PG_FUNCTION_ARGS)
+{
+	if (!is_refresh_step(ddl_event_data(fcinfo)->parsetree))
+		EventTriggerUndoInhibitCommandCollection();
+	PG_RETURN_NULL();
+}

@@ -1,0 +1,22 @@
+/*
+ * The objects that the command of the current event trigger has affected.
+ */
+#ifndef LAKE_DDL_EVENT_H
+#define LAKE_DDL_EVENT_H
+
+#include "catalog/objectaddress.h"
+
+typedef enum EventObjects
+{
+	EVENT_CHANGED,				/* at ddl_command_end: created or altered */
+	EVENT_DROPPED,				/* at sql_drop */
+	EVENT_DROPPED_DIRECTLY		/* likewise, but without dependent objects */
+} EventObjects;
+
+/*
+ * Returns a new list of ObjectAddress pointers, which may have duplicates.  Throws 39P03 unless
+ * an event trigger of the right kind is running.
+ */
+extern List *ddl_event_objects(EventObjects kind);
+
+#endif							/* LAKE_DDL_EVENT_H */
