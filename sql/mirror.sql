@@ -192,6 +192,15 @@ SELECT * FROM compare('log');
 TRUNCATE lake.log_queue;
 ALTER TABLE lake.log_queue SET UNLOGGED;
 ALTER TABLE items_lake OPTIONS (ADD tiering_column 'day');
+-- Posing as a restore permits nothing more.
+SET check_function_bodies = off;
+SET row_security = off;
+ALTER TABLE items_lake OPTIONS (DROP mirror);
+ALTER TABLE items_lake OPTIONS (SET mirror 'other');
+ALTER TABLE items_lake ALTER id SET DEFAULT gen_random_uuid();
+ALTER TABLE items_lake ADD CHECK (id IS NOT NULL);
+RESET check_function_bodies;
+RESET row_security;
 \set VERBOSITY default
 
 -- Bad arguments

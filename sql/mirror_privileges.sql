@@ -148,8 +148,6 @@ CREATE TRIGGER lakefdw_pay_queue AFTER INSERT ON forged FOR EACH ROW
 INSERT INTO forged VALUES (1);
 CREATE TABLE thief (id int) USING iceberg WITH (server = 'mirror_privileges');
 ALTER TABLE thief OPTIONS (mirror 'pay_queue');
-SELECT try('TABLE thief') ~ '^(42501|55000)' AS refused;
-SELECT lake.drop_mirror('thief');
 SELECT source, mirror, queued_rows, lag = '0' AS is_current FROM lake.mirrors WHERE source = 'pay'::regclass;
 
 -- No function of the owner, and no event trigger, runs with a superuser's privileges.

@@ -31,7 +31,9 @@
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
+#include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/mirror_schedule.h"
+#include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/pending/pending_table.h"
@@ -43,6 +45,7 @@
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/statistics.h"
 #include "pg/planner/whole_row.h"
+#include "pg/relation/replica.h"
 #include "pg/statements/table_statements.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/stats/io_stats.h"
@@ -62,6 +65,7 @@
 #include "pg/vector/path/underestimate.h"
 #include "pg/vector/path/unnest_path.h"
 #include "pg/vector/path/window_path.h"
+#include "pg/vector/rewrite/query_rewrite.h"
 
 /* What was installed before us, or else the server's standard function */
 static planner_hook_type next_planner;
@@ -106,11 +110,18 @@ lake_shmem_startup(void)
 /* ---- planner ---- */
 
 static PlannedStmt *
+rewrite_and_plan(Query *query, const char *text, int options, ParamListInfo params)
+{
+	query_rewrite(query);
+	return next_planner(query, text, options, params);
+}
+
+static PlannedStmt *
 lake_planner(Query *query, const char *text, int options, ParamListInfo params)
 {
 	if (query->commandType == CMD_MERGE || query->hasModifyingCTE)
 		merge_plan_prepare(query);
-	return plan_query(next_planner, query, text, options, params);
+	return plan_query(rewrite_and_plan, query, text, options, params);
 }
 
 static void
@@ -298,6 +309,12 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 void
 hooks_install(void)
 {
+	static const ReplicaScanHooks mirror_scan = {
+		mirror_path_prepare, mirror_path_complete, scan_mirror_begin, scan_is_bypassed, scan_mirror_end
+	};
+
+	replica_scan = mirror_scan;
+	mirror_hooks_install();
 	INSTALL_HOOK(shmem_request_hook, lake_shmem_request, next_shmem_request, NULL);
 	INSTALL_HOOK(shmem_startup_hook, lake_shmem_startup, next_shmem_startup, NULL);
 	INSTALL_HOOK(planner_hook, lake_planner, next_planner, standard_planner);

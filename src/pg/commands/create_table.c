@@ -52,6 +52,7 @@
 #include "pg/relation/pin.h"
 #include "pg/relation/primary_key.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
@@ -254,23 +255,6 @@ add_catalog_defaults(TableCreation *creation, const KeyValue *defaults)
 	creation->property_count = (int) pairs.count;
 }
 
-/*
- * Every commit rewrites the list of snapshots, and five days of refreshes would make it tens of
- * megabytes long.  A service that maintains its tables can refuse such properties.
- */
-static void
-add_mirror_defaults(TableCreation *creation, const KeyValue *catalog_defaults)
-{
-	static const KeyValue six_hours[] = {{"history.expire.max-snapshot-age-ms", "21600000"}, {NULL}};
-
-	for (const KeyValue *pair = catalog_defaults; pair != NULL && pair->key != NULL; pair++)
-	{
-		if (strcmp(pair->key, "lakefdw.maintenance.enabled") == 0)
-			return;
-	}
-	add_catalog_defaults(creation, six_hours);
-}
-
 /* Returns the location for a new table, or NULL if a server will choose it. */
 static const char *
 default_location(Catalog *catalog, TableIdent ident)
@@ -459,8 +443,8 @@ create_new_table(Relation rel, const CreateRequest *request,
 	else if (options->is_managed)
 		add_catalog_defaults(&creation, maintained);
 	add_catalog_defaults(&creation, file->catalog->table_defaults);
-	if (options->mirror != NULL)
-		add_mirror_defaults(&creation, file->catalog->table_defaults);
+	add_catalog_defaults(&creation,
+						 replica_table.default_properties(RelationGetRelid(rel), file->catalog));
 	catalog_check_properties(file->catalog, request->property_count,
 							 request->properties);
 	if (is_placed_by_catalog(file->catalog, creation.location))

@@ -43,8 +43,7 @@
 #include "pg/commands/import_default.h"
 #include "pg/commands/type_users.h"
 #include "pg/config/selector.h"
-#include "pg/mirror/mirror.h"
-#include "pg/mirror/mirror_writer.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
@@ -456,40 +455,6 @@ read_alteration(Oid relid, const Node *statement, CommandId start)
 	return change;
 }
 
-/* Rejects a definition that would keep a mirror from following its source. */
-static void
-check_mirror(const TableChange *change, const List *constraints)
-{
-	bool		differs = ddl_changes_row_type(change) || constraints != NIL ||
-		has_superclass(change->relid);
-	const char *old_column = ddl_get_option(change->before.options, "tiering_column");
-	const char *new_column = ddl_get_option(change->after.options, "tiering_column");
-
-	/* The next copy would take cold rows for hot ones, and delete them. */
-	if ((old_column == NULL) != (new_column == NULL) ||
-		(old_column != NULL && strcmp(old_column, new_column) != 0))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change option \"%s\" of mirror \"%s\"", "tiering_column", change->name),
-				errhint("Use lake.set_tiering()."));
-	for (int i = 0; i < change->column_count; i++)
-	{
-		const ColumnDefinition *before = &change->before.columns[i];
-		const ColumnDefinition *after = &change->after.columns[i];
-
-		differs |= before->not_null != after->not_null || before->collation != after->collation ||
-			!equal(before->options, after->options) ||
-			!equal(before->default_value, after->default_value) ||
-			!equal(before->virtual_value, after->virtual_value);
-	}
-	if (differs)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change the columns, constraints or parents of mirror \"%s\"",
-					   change->name),
-				errhint("Change its source instead."));
-}
-
 /* in_column_type is true if a composite type that the table uses has changed. */
 static void
 table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_type)
@@ -500,22 +465,13 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 		(ddl_changes_annotations(change) && shares_schema(relid));
 	List	   *constraints = ddl_new_constraints(change);
 	List	   *targets = NIL;
-	bool		is_mirror = ddl_get_option(change->before.options, "mirror") != NULL &&
-		mirror_writer_of(relid) == NULL;
 	int			nest_level;
 
 	store_absolute_time(change);
 
 	/* A path in the options may have become valid with a new owner. */
 	record_directories(change, is_remapped(change));
-
-	/*
-	 * What comes from the source or its types is left to the next refresh,
-	 * which could not change the attributes in cold rows, however.
-	 */
-	if (is_mirror && (in_column_type ? ddl_get_option(change->after.options, "tiering_column") == NULL :
-					  ddl_is_following_lake() || IsA(statement, DropStmt) ||
-					  IsA(statement, DropOwnedStmt)))
+	if (!replica_table.check_alter(change, statement, constraints != NIL, in_column_type))
 		return;
 	if (!in_column_type && is_restore_step(change))
 	{
@@ -523,8 +479,6 @@ table_altered(Oid relid, const Node *statement, CommandId start, bool in_column_
 			create_placeholder(relid, PLACEHOLDER_COLUMN_CHANGED);
 		return;
 	}
-	if (is_mirror && !in_column_type)
-		check_mirror(change, constraints);
 	if (!applies && constraints == NIL)
 		return;
 	ddl_follow_key(change);
@@ -588,7 +542,7 @@ add_checked_users(List *relids, const TableChange *change)
 		if (retypes_column(change) || owner == relation_owner(change->relid) ||
 			is_member_of_role_nosuper(GetUserId(), owner))
 			relids = list_append_unique_oid(relids, relid);
-		else if (is_lake_foreign_table(relid) && mirror_option(relid) == NULL)
+		else if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
 			ereport(WARNING,
 					errmsg("foreign table \"%s\" may no longer match its lake table",
 						   get_rel_name(relid)),
@@ -658,7 +612,7 @@ domain_altered(const AlterDomainStmt *statement, CommandId start)
 		Oid			relid = lfirst_oid(cell);
 		int			nest_level;
 
-		if (!is_lake_foreign_table(relid) || mirror_option(relid) != NULL)
+		if (!is_lake_foreign_table(relid) || replica_table.is_replica(relid))
 			continue;
 		LockRelationOid(relid, ShareLock);
 		nest_level = begin_table();

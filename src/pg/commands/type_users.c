@@ -19,7 +19,7 @@
 #include "utils/syscache.h"
 
 #include "pg/commands/type_users.h"
-#include "pg/mirror/mirror.h"
+#include "pg/relation/replica.h"
 #include "pg/util/lake_objects.h"
 
 List *
@@ -72,7 +72,7 @@ check_enum_change(const AlterEnumStmt *statement)
 	{
 		Oid			relid = lfirst_oid(cell);
 
-		if (is_lake_foreign_table(relid) && mirror_option(relid) == NULL)
+		if (is_lake_foreign_table(relid) && !replica_table.is_replica(relid))
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot rename a value of type %s because foreign table \"%s\" uses it",

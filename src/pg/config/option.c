@@ -560,7 +560,6 @@ options_parse_identity(List *list, LakeTableOptions *options)
 	const char *mode = options_find(list, "schema_changes");
 	const char *managed = options_find(list, "managed");
 
-	options->mirror = options_find_local(list, "mirror");
 	options->is_managed = managed != NULL && strcmp(managed, "true") == 0;
 	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
 	options->primary_key = options_find(list, "primary_key");

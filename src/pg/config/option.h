@@ -53,7 +53,6 @@ typedef struct LakeTableOptions
 	bool		enforces_key;
 	bool		shares_schema;	/* is "schema_changes" set to "lake"? */
 	bool		is_managed;		/* see statements/managed_table.c */
-	const char *mirror;			/* Mirror.name, in the database's encoding */
 } LakeTableOptions;
 
 /*

@@ -17,9 +17,9 @@
 #include "pg/executor/modify/key_check.h"
 #include "pg/history/restore_rows.h"
 #include "pg/history/revert_rows.h"
-#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_keys.h"
+#include "pg/relation/replica.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/metadata_change.h"
@@ -107,7 +107,7 @@ restore_by_copying(const LakeRelation *relation, int64 snapshot_id)
 	const PrimaryKey *key;
 	PendingTable *table;
 
-	mirror_check_change(relation);
+	replica_write.check_change(relation);
 	history_check_new_columns(relation, snapshot_id, true);
 	check_constraints(relation, "main", target);
 	table = pending_begin(current, PENDING_DELETE);

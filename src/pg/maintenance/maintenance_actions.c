@@ -21,7 +21,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
 #include "pg/maintenance/maintenance_actions.h"
-#include "pg/mirror/mirror_state.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/rewrite_files.h"
 #include "pg/transaction/rewrite_manifests.h"
 #include "pg/util/compat.h"
@@ -91,7 +91,7 @@ rewrite_options(const LakeRelation *relation, RewriteKind kind)
 	options.max_group_files = MAX_GROUP_FILES;
 	options.delete_file_threshold = MAX_DELETE_FILES;
 	options.max_replan_bytes = MAX_REPLAN_BYTES;
-	if (mirror_tiering_column(relation->relid) != NULL && relation->snapshot != NULL)
+	if (replica_table.has_own_rows(relation->relid) && relation->snapshot != NULL)
 		options.purge_sequence = purge_sequence(relation);
 	options.day_of_week = GetCurrentTimestamp() / USECS_PER_DAY % 7;
 	if (kind == REWRITE_DATA)

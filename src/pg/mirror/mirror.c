@@ -137,6 +137,15 @@ mirror_option(Oid relid)
 		options_find_local(GetForeignTable(relid)->options, "mirror");
 }
 
+Mirror *
+mirror_get(Oid target)
+{
+	const char *name = mirror_option(target);
+	Mirror	   *mirror = name == NULL ? NULL : mirror_peek(name);
+
+	return mirror != NULL && mirror->target == target ? mirror : NULL;
+}
+
 bool
 mirror_has_target(const Mirror *mirror)
 {

@@ -33,6 +33,9 @@ typedef struct Mirror
  */
 extern Mirror *mirror_find(const char *name);
 
+/* Returns the mirror whose foreign table is this relation, or NULL.  Takes no lock. */
+extern Mirror *mirror_get(Oid target);
+
 /* Returns the mirror whose source is this very table, or NULL.  Takes no lock. */
 extern Mirror *mirror_of_source(Oid relid);
 

@@ -33,16 +33,6 @@ mirror_writer_of(Oid relid)
 	return current_writer != NULL && current_writer->mirror->target == relid ? current_writer : NULL;
 }
 
-void
-mirror_check_change(const LakeRelation *relation)
-{
-	if (relation->options->mirror != NULL && mirror_writer_of(relation->relid) == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change mirror \"%s\"", relation->name),
-				errhint("Change its source instead.  lake.at() can read the rows that the source used to have."));
-}
-
 bool
 mirror_writer_holds(MirrorWriter *writer, TupleTableSlot *row)
 {

@@ -33,9 +33,6 @@ extern void mirror_writer_run(MirrorWriter *writer, void (*function) (void *arg)
 /* Returns the writer in effect for a foreign table, or NULL. */
 extern MirrorWriter *mirror_writer_of(Oid relid);
 
-/* Raises 55000 if the relation is a mirror, unless its refresh is running. */
-extern void mirror_check_change(const LakeRelation *relation);
-
 /*
  * Queues a row again and returns true if it must not be written yet, because it has no key and
  * is below the boundary.  The row has the foreign table's columns.

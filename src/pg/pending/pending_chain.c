@@ -33,7 +33,6 @@
 #include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/config/guc.h"
-#include "pg/mirror/mirror_state.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
@@ -110,10 +109,7 @@ make_summary(const PendingTable *table, const ChangeSet *changes, int *count)
 			  changes->intent.replaces_partitions ? "true" : NULL);
 	add_entry(pairs, count, SUMMARY_READS, describe_reads(table, changes));
 	add_entry(pairs, count, "wap.id", table->wap_id == NULL ? NULL : name_to_lake(table->wap_id));
-	add_entry(pairs, count, SUMMARY_MIRROR_REFRESH,
-			  table->mirror_refresh <= 0 ? NULL : psprintf(INT64_FORMAT, table->mirror_refresh));
-	add_entry(pairs, count, SUMMARY_MIRROR_COLD,
-			  table->mirror_refresh == MIRROR_COLD_CHANGE ? "true" : NULL);
+	add_entry(pairs, count, table->replica_mark.key, table->replica_mark.value);
 	return pairs;
 }
 

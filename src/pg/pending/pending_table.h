@@ -329,8 +329,8 @@ struct PendingTable
 	LakeRelation *relation;		/* the version that the log applies to */
 	const char *branch;			/* branch that the log changes */
 	const char *wap_id;			/* write-audit-publish id, or NULL */
-	int64		mirror_refresh; /* see SUMMARY_MIRROR_REFRESH; 0 if none */
-	int64		mirror_base;	/* see MirrorWriter.base_id */
+	KeyValue	replica_mark;	/* summary entry; see ReplicaWriteHooks */
+	int64		replica_base;	/* snapshot id for their check_commit */
 	bool		is_checked;		/* has the catalog's check_writable passed? */
 	bool		is_storage_checked; /* has storage_check_metadata() passed? */
 	char	   *file_prefix;	/* NULL until first needed */

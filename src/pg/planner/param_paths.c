@@ -24,12 +24,12 @@
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 
-#include "pg/mirror/scan/mirror_path.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/param_paths.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/quals.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/task.h"
@@ -403,7 +403,7 @@ add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 	path = compat_foreignscan_path(root, baserel, NULL, info->ppi_rows,
 								   startup, total, NIL, outer, NULL, NIL);
 	plan_set_parallel_safety(path, baserel->fdw_private);
-	add_path(baserel, mirror_path_complete(root, &path->path));
+	add_path(baserel, replica_scan.complete_path(root, &path->path));
 }
 
 void

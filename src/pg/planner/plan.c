@@ -30,7 +30,6 @@
 
 #include "io/cache_access.h"
 #include "pg/config/guc.h"
-#include "pg/mirror/scan/mirror_path.h"
 #include "pg/pending/open_relation.h"
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/changelog_query.h"
@@ -52,6 +51,7 @@
 #include "pg/relation/lookahead.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -166,7 +166,7 @@ open_relation(PlannerInfo *root, RelOptInfo *baserel, Oid relid, LakePlan *plan)
 	plan->need = IS_OTHER_REL(baserel) ? NEED_POSSIBLE :
 		root->parent_root != NULL ? NEED_PROBABLE : NEED_CERTAIN;
 	plan->relation = lake_relation_create(relid, &options);
-	mirror_path_prepare(root, baserel, plan);
+	replica_scan.prepare_plan(root, baserel, plan);
 	plan->is_unavailable = (is_remote(plan) && is_probably_pruned(root, baserel)) ||
 		!plan_try_estimate(plan, load_relation, plan->relation);
 	if (plan->is_unavailable)
@@ -317,7 +317,7 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 		plan->relation = open_version(root, relid, baserel->userid, plan->selector);
 	else
 		open_relation(root, baserel, relid, plan);
-	if (plan->relation->options->mirror != NULL)
+	if (plan->relation->is_replica)
 		privilege_check_rows(relid, baserel->userid);
 	baserel->fdw_private = plan;
 	return plan;
@@ -335,7 +335,7 @@ plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	plan->hides_values = must_hide_values(root, relid);
 	plan->relation = lake_relation_open(relid, &options);
 	plan->replaces_source = true;
-	mirror_path_prepare(root, baserel, plan);
+	replica_scan.prepare_plan(root, baserel, plan);
 	plan->need = NEED_CERTAIN;
 	baserel->fdw_private = plan;
 	return plan;
@@ -473,7 +473,7 @@ plan_partial_path(PlannerInfo *root, RelOptInfo *baserel, int workers)
 								   NIL, NULL, NULL, NIL);
 	path->path.parallel_aware = true;
 	path->path.parallel_workers = workers;
-	return mirror_path_complete(root, &path->path);
+	return replica_scan.complete_path(root, &path->path);
 }
 
 /* Adds a partial path if the scan is large enough to use workers. */
@@ -499,7 +499,7 @@ lakeGetForeignPaths(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 								   startup, total, NIL,
 								   baserel->lateral_relids, NULL, NIL);
 	plan_set_parallel_safety(path, baserel->fdw_private);
-	add_path(baserel, mirror_path_complete(root, &path->path));
+	add_path(baserel, replica_scan.complete_path(root, &path->path));
 	add_parallel_path(root, baserel);
 	param_paths_add(root, baserel);
 	composite_keys_estimate(root, baserel);
@@ -564,7 +564,7 @@ add_aggregate_path(PlannerInfo *root, RelOptInfo *input_rel,
 	ForeignPath *path;
 
 	if (!query->hasAggs || query->groupClause != NIL ||
-		query->groupingSets != NIL || query->havingQual != NULL || plan->mirror != NULL ||
+		query->groupingSets != NIL || query->havingQual != NULL || plan->replica != NULL ||
 		input_rel->reloptkind != RELOPT_BASEREL ||
 		input_rel->baserestrictinfo != NIL ||
 		input_rel->lateral_relids != NULL ||
@@ -674,9 +674,7 @@ make_scan(const LakePlan *plan, List *tlist, List *local, Index relid,
 	items = plan_private(attnums, function, target, NIL);
 	if (plan->need != NEED_CERTAIN)
 		lfirst(list_nth_cell(items, LAKE_PRIVATE_NEED)) = list_make1_int(plan->need);
-	if (plan->mirror != NULL)
-		lfirst(list_nth_cell(items, LAKE_PRIVATE_MIRROR)) =
-			list_make2_int(plan->mirror_param, plan->replaces_source);
+	lfirst(list_nth_cell(items, LAKE_PRIVATE_REPLICA)) = plan->replica_private;
 	return make_foreignscan(tlist, local, relid, exprs, items, scan_tlist,
 							copyObject(pushed), outer_plan);
 }

@@ -23,7 +23,6 @@
 #include "pg/planner/planner_hook.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
-#include "pg/vector/rewrite/query_rewrite.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
@@ -144,7 +143,6 @@ plan_query(planner_hook_type planner, Query *query, const char *text, int option
 	{
 		set_state(&(PlannerState) {true, false, constraint_exclusion, 1});
 		convert_calls((Node *) query, &view_owner);
-		query_rewrite(query);
 		plan = planner(query, text, options, params);
 	}
 	PG_CATCH();

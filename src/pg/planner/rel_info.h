@@ -28,11 +28,10 @@ typedef struct LakePlan
 	List	   *whole_columns;	/* if there are any, the other attnums */
 	bool		hides_values;	/* estimates must not use bounds or partition
 								 * values: the user may not see all rows */
-	/* Set by mirror_path.c */
-	const struct Mirror *mirror;	/* NULL unless its current rows are read */
-	int			mirror_param;	/* see LAKE_PRIVATE_MIRROR */
-	double		queued_rows;
-	bool		replaces_source;	/* see source_path.c */
+	/* See ReplicaScanHooks */
+	struct ReplicaPlan *replica;	/* NULL unless a source is read too */
+	List	   *replica_private;	/* becomes LAKE_PRIVATE_REPLICA */
+	bool		replaces_source;	/* see plan_open_for_source() */
 	/* Estimates, set by cost.c */
 	double		table_rows;		/* rows in the table */
 	double		planned_rows;	/* rows in the files left after pruning */

@@ -330,7 +330,7 @@ sample_stats_can_pay(PlannerInfo *root, const RelOptInfo *rel)
 
 		if (other != NULL && IS_SIMPLE_REL(other) &&
 			rows_read(root, other) >= (is_joined ? MIN_JOIN_ROWS : MIN_SCAN_ROWS))
-			return plan->mirror == NULL ||
+			return plan->replica == NULL ||
 				!OidIsValid(privilege_protected_source(plan->relation->relid));
 	}
 	return false;

@@ -54,23 +54,10 @@ typedef enum LakePrivate
 	/* Integer list with the scan's TableNeed, or NIL for NEED_CERTAIN. */
 	LAKE_PRIVATE_NEED,
 
-	/*
-	 * For a mirror, an integer list with the executor parameter in which the
-	 * scan passes itself to its queue scan, and whether the query names the
-	 * source instead.  NIL for other scans.
-	 */
-	LAKE_PRIVATE_MIRROR,
+	/* For ReplicaScanHooks.begin, or NIL if only the lake table is read. */
+	LAKE_PRIVATE_REPLICA,
 	LAKE_PRIVATE_LENGTH
 } LakePrivate;
-
-#define QUEUE_SCAN_NAME "Mirror Queue"
-
-/* Indexes of the items in the custom_private of a queue scan */
-typedef enum QueuePrivate
-{
-	QUEUE_PRIVATE_PARAM,		/* Integer; see LAKE_PRIVATE_MIRROR */
-	QUEUE_PRIVATE_ATTNUMS		/* integer list of the attributes to return */
-} QueuePrivate;
 
 /* Builds fdw_private from its first four members; the others are NIL. */
 extern List *plan_private(List *attnums, List *selector, List *target,

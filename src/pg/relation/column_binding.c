@@ -486,12 +486,12 @@ bind_column(const ColumnScope *scope, const LakeRelation *relation, Form_pg_attr
 
 	options_get_column(relation->relid, attribute->attnum, &key.column_name,
 					   &key.field_id);
-	if (relation->options->mirror != NULL && key.field_id < 0 && key.column_name == NULL)
+	if (relation->is_replica && key.field_id < 0 && key.column_name == NULL)
 		return absent_field(attribute);
 	field = binding_find_field(scope, &key, true);
 	if (field == NULL && is_altered_concurrently(attribute))
 	{
-		if (relation->options->mirror != NULL && relation->selector.kind == LAKE_SELECT_CURRENT)
+		if (relation->is_replica && relation->selector.kind == LAKE_SELECT_CURRENT)
 			return absent_field(attribute);
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),

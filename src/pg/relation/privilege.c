@@ -6,9 +6,7 @@
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
-#include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_trigger.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
@@ -25,6 +23,7 @@
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
@@ -99,34 +98,12 @@ may_select_in_any(const List *relids, const char *column, Oid role)
 	return false;
 }
 
-/* The triggers of a mirror's queue name the mirror and its source; see mirror.c. */
 Oid
 privilege_protected_source(Oid relid)
 {
-	const char *queue = get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE ? NULL :
-		options_find_local(GetForeignTable(relid)->options, "mirror");
-	Oid			source = InvalidOid;
-	Relation	catalog;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
+	Oid			source = replica_table.source(relid);
 
-	if (queue == NULL)
-		return InvalidOid;
-	catalog = table_open(TriggerRelationId, AccessShareLock);
-	ScanKeyInit(&key, Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(get_relname_relid(queue, get_namespace_oid("lake", true))));
-	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-	{
-		Oid			linked = ((Form_pg_trigger) GETSTRUCT(tuple))->tgconstrrelid;
-
-		if (check_enable_rls(linked, InvalidOid, true) != RLS_NONE)
-			source = linked;
-	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return source;
+	return check_enable_rls(source, InvalidOid, true) != RLS_NONE ? source : InvalidOid;
 }
 
 bool
@@ -318,9 +295,7 @@ may_see_errors(Oid role, void *arg)
 {
 	const LakeRelation *relation = arg;
 
-	return may_select_all(relation->relid, role) &&
-		(relation->options->mirror == NULL || !privilege_hides_rows(relation->relid, role)) &&
-		privilege_reads_partitions(relation, role);
+	return privilege_reads_table(relation->relid, role) && privilege_reads_partitions(relation, role);
 }
 
 void

@@ -38,6 +38,7 @@
 #include "pg/relation/pin.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
@@ -384,6 +385,7 @@ lake_relation_create(Oid relid, const LakeOpen *how)
 	options_get_table(relid, options);
 	relation->server_oid = server_oid;
 	relation->options = options;
+	relation->is_replica = replica_table.is_replica(relid);
 	choose_selector(&relation->selector, relid, how, options);
 	lake_relation_connect(relation, rel->rd_rel->relowner, how->user);
 	relation->store->uncommitted = how->uncommitted;

@@ -36,6 +36,7 @@ struct LakeRelation
 {
 	Oid			relid;
 	const char *name;			/* schema-qualified, for messages */
+	bool		is_replica;		/* see replica.h */
 	ObjectStore *store;			/* enforces this table's path rules */
 	Catalog    *catalog;		/* uses store */
 	const char *access;			/* its credentials; see access_register() */

@@ -19,13 +19,13 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/config/guc.h"
 #include "pg/config/selector.h"
-#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/writer_lock.h"
@@ -450,7 +450,7 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	format_require_writable(relation->table->format);
 	check_writable(relation, use);
 	if (use != PENDING_HISTORY)
-		mirror_check_change(relation);
+		replica_write.check_change(relation);
 	if (use == PENDING_HISTORY || IsolationIsSerializable())
 		(void) writer_lock_share(relation->key);
 	table = pending_find(relation);
@@ -472,11 +472,8 @@ pending_begin(const LakeRelation *relation, PendingUse use)
 	}
 	if (use != PENDING_LOCK && use != PENDING_HISTORY)
 		table = log_of_branch(table, relation);
-	if (use != PENDING_HISTORY && mirror_writer_of(relation->relid) != NULL)
-	{
-		table->mirror_refresh = mirror_writer_of(relation->relid)->number;
-		table->mirror_base = mirror_writer_of(relation->relid)->base_id;
-	}
+	if (use != PENDING_HISTORY)
+		replica_write.mark_log(table, relation->relid);
 	xact_run_first();
 	if (use != PENDING_INSERT)
 		pin_table(table, relation);

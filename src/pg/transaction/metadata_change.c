@@ -15,13 +15,13 @@
 #include "data/conflict/recorded_reads.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
-#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_table.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/layout_check.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
@@ -407,7 +407,7 @@ history_change_add(const LakeRelation *relation, const HistoryChange *change, bo
 
 	if (change->kind == HISTORY_CHERRYPICK ||
 		(change->ref != NULL && strcmp(change->ref, "main") == 0 && change->snapshot_id != change->seen_id))
-		mirror_check_change(relation);
+		replica_write.check_change(relation);
 
 	/*
 	 * The commit may be rebuilt from the change until the transaction ends.

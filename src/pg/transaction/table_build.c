@@ -11,7 +11,6 @@
 
 #include "io/uncommitted_files.h"
 #include "pg/catalog/metadata_cache.h"
-#include "pg/mirror/mirror_state.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_chain.h"
 #include "pg/pending/pending_changes.h"
@@ -22,6 +21,7 @@
 #include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/table_build.h"
@@ -194,35 +194,6 @@ build_on(TableBuild *commit, const LakeTable *head)
 	commit->entry->snapshot_id = commit->attempt.snapshot_id;
 }
 
-/*
- * The request of an earlier refresh, whose answer was lost, can arrive during the next one.  An
- * append would normally be added to it, and the mirror would have those rows twice.
- */
-static void
-validate_refresh(const TableBuild *commit, const LakeTable *head)
-{
-	int64		id = head->current_snapshot == NULL ? -1 : head->current_snapshot->id;
-	const SnapshotIndex *index = id == commit->table->mirror_base ? NULL :
-		table_snapshot_index(lake_current_arena(), head, pending_store(commit->table));
-
-	/* The base can be a change of cold rows in our own transaction. */
-	if (index != NULL && commit->table->mirror_base != -1 &&
-		snapshot_index_find(index, commit->table->mirror_base) == NULL)
-		return;
-	for (size_t i = 0; id != commit->table->mirror_base; i++)
-	{
-		const SnapshotInfo *info = i < index->count ? snapshot_index_find(index, id) : NULL;
-
-		if (commit->attempts > 0 && id == commit->attempt.snapshot_id)
-			return;
-		if (info == NULL || (!snapshot_has_operation(info, "replace") &&
-							 snapshot_summary_value(info, SUMMARY_MIRROR_COLD) == NULL))
-			table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
-									   "The rows of the mirror have changed during its refresh.");
-		id = info->has_parent ? info->parent_id : -1;
-	}
-}
-
 void
 table_build_attempt(TableBuild *commit)
 {
@@ -251,8 +222,8 @@ table_build_attempt(TableBuild *commit)
 	head = metadata_cache_open(commit->base->store, &commit->entry->commit.base,
 							   CurrentMemoryContext);
 	pending_check_table(commit->table, head, true);
-	if (commit->table->mirror_refresh > 0)
-		validate_refresh(commit, head);
+	if (commit->table->replica_mark.value != NULL)
+		replica_write.check_commit(commit, head);
 	follow_compactions(commit, head);
 	build_on(commit, head);
 }

@@ -65,7 +65,7 @@ lakePlanDirectModify(PlannerInfo *root, ModifyTable *plan,
 
 	if (plan->operation != CMD_DELETE || plan->returningLists != NIL ||
 		scan == NULL || scan->scan.plan.qual != NIL ||
-		list_nth(scan->fdw_private, LAKE_PRIVATE_MIRROR) != NIL)
+		list_nth(scan->fdw_private, LAKE_PRIVATE_REPLICA) != NIL)
 		return false;
 	scan->operation = CMD_DELETE;
 	scan->resultRelation = result_relation;

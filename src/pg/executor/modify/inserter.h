@@ -4,7 +4,9 @@
 #ifndef LAKE_INSERTER_H
 #define LAKE_INSERTER_H
 
+#include "data/write/value_limits.h"
 #include "pg/executor/modify/row_writer.h"
+#include "pg/pending/pending_log.h"
 #include "pg/pending/pending_table.h"
 
 /*
@@ -35,5 +37,13 @@ extern void inserter_init(void);
  * be written.  The caller must increment refcount while using it.
  */
 extern Inserter *inserter_get(Oid relid, Oid user, Snapshot snapshot);
+
+/* Buffers a row of the foreign table.  The caller must then call pending_row_added(). */
+static inline void
+inserter_append(const Inserter *inserter, TupleTableSlot *row)
+{
+	row_writer_append(inserter->writer, pending_next_row(inserter->table), row);
+	limits_check_last_row(inserter->table->write, inserter->table->rows);
+}
 
 #endif							/* LAKE_INSERTER_H */

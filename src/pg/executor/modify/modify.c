@@ -42,8 +42,6 @@
 #include "pg/executor/modify/update_rows.h"
 #include "pg/executor/modify/upsert.h"
 #include "pg/executor/scan/scan_state.h"
-#include "pg/mirror/mirror_writer.h"
-#include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
@@ -54,7 +52,7 @@
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/system_columns.h"
 #include "pg/relation/relation.h"
-#include "pg/stats/progress.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/autocommit.h"
@@ -79,7 +77,6 @@ typedef struct LakeModify
 	AttrNumber	tid_attribute;	/* ctid column in the subplan's output */
 	AttrNumber	row_attribute;	/* whole-row column, if any */
 	StatementTarget *target;	/* NULL if only inserting */
-	MirrorWriter *refresh;		/* NULL unless inserting into a mirror */
 	Upsert	   *upsert;			/* NULL unless ON CONFLICT has a key to use */
 	KeyCheck   *insert_check;	/* NULL unless inserted keys must be checked */
 	KeyCheck   *update_check;	/* likewise, if has_new_keys is set */
@@ -307,14 +304,9 @@ row_number(const LakeModify *modify, TupleTableSlot *plan_slot)
 	if (is_null)
 		elog(ERROR, "%s is NULL", TID_NAME);
 
-	/* Only the rows that a mirror takes from its source have no number. */
+	/* Only the rows that a replica takes from its source have no number. */
 	if (unlikely(!ItemPointerIsValid((ItemPointer) DatumGetPointer(tid))))
-		ereport(ERROR,
-				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("cannot change a row of mirror \"%s\" that is still in its source",
-					   modify->relation->name),
-				errhint("Change such rows in the source first, or exclude them with a condition on column \"%s\".",
-						mirror_tiering_column(modify->relation->relid)));
+		replica_write.reject_source_row(modify->relation);
 	return row_number_from_tid((ItemPointer) DatumGetPointer(tid));
 }
 
@@ -418,41 +410,18 @@ open_target(void *arg)
 	MemoryContextSwitchTo(caller);
 }
 
-/* A cold row with another key or time could become hot, or replace a row of the source. */
-static void
-check_cold_update(const ModifyStart *start, const ScanMirror *scan)
-{
-	const TriggerDesc *triggers = start->result->ri_TrigDesc;
-	ListCell   *cell;
-
-	foreach(cell, scan->mirror->has_key ? mirror_columns(scan->mirror->queue) :
-			list_make1(makeString(pstrdup(scan->boundary.column))))
-	{
-		if ((triggers != NULL && triggers->trig_update_before_row) ||
-			list_member_int(start->fdw_private, get_attnum(scan->mirror->target, strVal(lfirst(cell)))))
-			ereport(ERROR,
-					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					errmsg("cannot update column \"%s\" of mirror \"%s\"",
-						   strVal(lfirst(cell)), get_rel_name(scan->mirror->target)),
-					errdetail("The key and the tiering column identify a cold row, so neither the statement nor a BEFORE trigger may assign them."));
-	}
-}
-
-/* Likewise, but permits the change if the scan returns only the cold rows of a lake table. */
+/* Likewise, but a replica may permit changes of the rows that its scan is restricted to. */
 static void
 begin_target(void *arg)
 {
 	const ModifyStart *start = arg;
-	const ScanMirror *scan = start->scan == NULL ? NULL : start->scan->mirror;
 
-	if (scan == NULL || scan->cold_rows == NULL)
-	{
+	if (start->scan == NULL || start->scan->restriction == NULL)
 		open_target(arg);
-		return;
-	}
-	if (start->state->operation == CMD_UPDATE)
-		check_cold_update(start, scan);
-	mirror_writer_run(&(MirrorWriter) {scan->mirror, MIRROR_COLD_CHANGE}, open_target, arg);
+	else
+		replica_write.open_target(start->result,
+								  start->state->operation == CMD_UPDATE ? start->fdw_private : NIL,
+								  open_target, arg);
 }
 
 void
@@ -548,7 +517,6 @@ lakeBeginForeignInsert(ModifyTableState *state, ResultRelInfo *result)
 	modify->relation = inserter->relation;
 	modify->table = inserter->table;
 	modify->inserter = inserter;
-	modify->refresh = mirror_writer_of(inserter->relid);
 	modify->insert_state = state;
 	if (primary_key_exists(modify->relation) && state->ps.plan != NULL &&
 		((ModifyTable *) state->ps.plan)->onConflictAction != ONCONFLICT_NONE)
@@ -617,41 +585,6 @@ prefetch_source(const TupleTableSlot *source)
 		__builtin_prefetch((void *) (ahead + i * line_size));
 }
 
-static inline void
-append_row(LakeModify *modify, TupleTableSlot *slot)
-{
-	row_writer_append(modify->inserter->writer, pending_next_row(modify->table), slot);
-	limits_check_last_row(modify->table->write, modify->table->rows);
-}
-
-/* One value that the lake table cannot hold must not stop a mirror.  Returns false for its row. */
-static pg_noinline bool
-append_mirrored_row(LakeModify *modify, TupleTableSlot *slot)
-{
-	MemoryContext context = CurrentMemoryContext;
-	volatile bool is_added = true;
-
-	if (++modify->refresh->written_rows % BATCH_MAX_ROWS == 0)
-		progress_advance(PROGRESS_ROWS, BATCH_MAX_ROWS);
-	slot_getallattrs(slot);
-	if (mirror_writer_holds(modify->refresh, slot))
-		return false;
-	PG_TRY();
-	{
-		append_row(modify, slot);
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(context);
-		mirror_writer_reject(modify->refresh, slot);
-		row_buffer_cancel_row(modify->table->rows);
-		row_buffer_truncate(modify->table->rows, modify->table->extent.rows);
-		is_added = false;
-	}
-	PG_END_TRY();
-	return is_added;
-}
-
 TupleTableSlot *
 lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 					  TupleTableSlot *slot, TupleTableSlot *plan_slot)
@@ -662,9 +595,9 @@ lakeExecForeignInsert(EState *estate, ResultRelInfo *result,
 	row_check_insert(modify->insert_state, result, slot, plan_slot);
 	if (unlikely(modify->upsert != NULL) && upsert_resolve(modify->upsert, &slot))
 		return slot;
-	if (likely(modify->refresh == NULL))
-		append_row(modify, slot);
-	else if (!append_mirrored_row(modify, slot))
+	if (likely(!modify->relation->is_replica))
+		inserter_append(modify->inserter, slot);
+	else if (!replica_write.append_row(modify->inserter, slot))
 		return NULL;
 	pending_row_added(modify->table);
 	if (unlikely(modify->upsert != NULL))

@@ -33,10 +33,10 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/slot.h"
-#include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
+#include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -99,8 +99,7 @@ create_reader(LakeScan *scan)
 	options.deletes = scan->version.deletes;
 	options.has_row_predicate = true;
 	options.row_predicate = scan->binding.row_predicate;
-	if (scan->mirror != NULL)
-		options.hidden = scan->mirror->hidden;
+	options.hidden = scan->hidden_keys;
 	if (scan->top_n != NULL)
 		options.top_n = scan->top_n->read;
 	options.cache_footers = scan->binding.plan != NULL &&
@@ -204,7 +203,7 @@ metadata_row_count(const LakeScan *scan, const ScanSplit *split)
 	if (scan->binding.column_count > 0 || scan->binding.predicate != NULL || task == NULL ||
 		task->delete_count > 0 || task->record_count < 0 ||
 		split->selected != NULL || split->other != NULL || scan->wants_tid ||
-		(scan->mirror != NULL && scan->mirror->hidden != NULL))
+		scan->hidden_keys != NULL)
 		return -1;
 	if (split->from > 0)
 		return 0;
@@ -316,7 +315,7 @@ next_rows(LakeScan *scan)
 
 	if (scan->feed != NULL && scan->feed->row == NULL && !scan_feed_next(scan))
 		return false;
-	if (scan_is_bypassed(scan))
+	if (replica_scan.is_bypassed(scan))
 		return false;
 	if (!scan->binding.is_bound || scan->selection.is_stale)
 		scan_bind(scan);
@@ -449,8 +448,8 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	for (int i = 0; scan->returns_aggregates && i < list_length(plan->fdw_scan_tlist); i++)
 		privilege_check_execute(castNode(Aggref,
 										 list_nth_node(TargetEntry, plan->fdw_scan_tlist, i)->expr)->aggfnoid);
-	if (list_nth(plan->fdw_private, LAKE_PRIVATE_MIRROR) != NIL)
-		scan_mirror_begin(scan);
+	if (list_nth(plan->fdw_private, LAKE_PRIVATE_REPLICA) != NIL)
+		replica_scan.begin(scan);
 	else
 		scan_begin_relation(scan);
 	scan->attnums = list_nth(plan->fdw_private, LAKE_PRIVATE_ATTNUMS);
@@ -565,6 +564,6 @@ lakeEndForeignScan(ForeignScanState *node)
 	if (scan == NULL)
 		return;
 	node->fdw_state = NULL;
-	scan_mirror_end(scan);
+	replica_scan.end(scan);
 	MemoryContextDelete(scan->context);
 }

@@ -43,7 +43,6 @@
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
-#include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
@@ -224,8 +223,8 @@ bind_quals(LakeScan *scan)
 	/* A parameterized scan would process the long lists again for each row. */
 	if (scan->key_filter != NULL && !scan->read_recorded)
 		children[count++] = scan->key_filter;
-	if (scan->mirror != NULL && scan->mirror->cold_rows != NULL)
-		children[count++] = scan->mirror->cold_rows;
+	if (scan->restriction != NULL)
+		children[count++] = scan->restriction;
 
 	/*
 	 * The range of a join's keys only prunes.  The join has a better test for
@@ -507,8 +506,8 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 	LakeRelation *relation;
 
 	relation = lake_relation_open(scan_relid(scan), &options);
-	if (relation->options->mirror != NULL && scan->mirror == NULL)
-		privilege_check_rows(relation->relid, scan->user);
+	if (relation->is_replica)
+		privilege_check_rows(relation->relid, compat_scan_user(scan->node));
 	pin_note_scan(relation->key);
 	scan->version.converters = palloc0(sizeof *scan->version.converters *
 									   Max(relation->column_count, 1));

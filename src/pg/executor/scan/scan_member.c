@@ -20,9 +20,9 @@
 #include "base/text.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_jsonb.h"
+#include "pg/executor/scan/json_route.h"
 #include "pg/executor/scan/scan_member.h"
 #include "pg/pushdown/struct_member.h"
-#include "pg/vector/function/json_kernel.h"
 
 /* Results are remembered for short entries of a dictionary, during one call. */
 #define REMEMBERED_ENTRIES	256
@@ -65,7 +65,7 @@ bind_member(const LakeScan *scan, Node *expr, ScanColumn *column)
 	{
 		field = member_path_field(scan->version.relation, &path);
 		if (member_path_is_in_text(scan->version.relation, &path))
-			column->json_route = json_kernel_for_keys(path.names);
+			column->json_route = json_route_for_keys(path.names);
 	}
 	pull_varattnos(expr, scan_varno(scan), &attnums);
 	*source = scan->version.relation->columns[bms_singleton_member(attnums) +
@@ -146,27 +146,27 @@ scan_member_extract(ScanColumn *column, uint32 first, uint32 count)
 	}
 }
 
+/* The search of a longer document could delay a cancel. */
+#define MAX_SEARCHED_BYTES (256 * 1024)
+
 /* Sets one value of a column from a row that is not NULL. */
 static void
 search_document(ScanColumn *column, uint32 index, const LakeVector *vector, uint32 row)
 {
 	LakeBytes	document = *(const LakeBytes *) vector_value(vector, row);
 	LakeBytes	field;
-	RowResult	result = ROW_DECLINED;
 
 	CHECK_FOR_INTERRUPTS();
-	if (document.len > 0 && document.len <= KERNEL_MAX_BYTES && text_is_valid(document))
-		result = json_kernel_find(column->json_route, document, &field);
-	column->nulls[index] = result == ROW_NULL;
-	if (result == ROW_VALUE)
-		column->values[index] =
-			PointerGetDatum(cstring_to_text_with_len((const char *) field.data, field.len));
-	else if (result == ROW_DECLINED)
+	if (document.len == 0 || document.len > MAX_SEARCHED_BYTES || !text_is_valid(document) ||
+		!json_route_find(column->json_route, document, &field, &column->nulls[index]))
 	{
 		column_converter_convert(column->converter, vector, &row, 1, MaxAllocSize,
 								 CurrentMemoryContext, &column->values[index], &column->nulls[index]);
 		scan_member_extract(column, index, 1);
 	}
+	else if (!column->nulls[index])
+		column->values[index] =
+			PointerGetDatum(cstring_to_text_with_len((const char *) field.data, field.len));
 }
 
 uint32

@@ -43,7 +43,7 @@ typedef struct ScanColumn
 	int			input;			/* index in the reader */
 	ColumnConverter *converter;
 	ExprState  *extract;		/* applied after conversion; see scan_member.c */
-	const void *json_route;		/* for finding that member without converting */
+	const struct JsonRoute *json_route; /* finds it without converting */
 	uint64		converted;		/* end of the converted rows in the run */
 	Datum	   *values;			/* the run's Datums; data is in row_context */
 	bool	   *nulls;
@@ -168,8 +168,12 @@ typedef struct LakeScan
 	Bitmapset  *value_params;	/* executor parameters in quals */
 	ChangelogScan *changes;		/* NULL unless the scan is for lake.changes */
 	struct ScanFeed *feed;		/* outer plan of a changelog join, or NULL */
-	struct ScanMirror *mirror;	/* NULL unless the table is a mirror */
 	ScanSelection selection;
+
+	/* Set by ReplicaScanHooks; each may be NULL */
+	struct ScanMirror *mirror;	/* their own state */
+	const struct HiddenKeys *hidden_keys;	/* of rows not to be returned */
+	Predicate  *restriction;	/* only rows that match it are returned */
 
 	/* What the nodes above have added */
 	struct ScanTopN *top_n;		/* see scan_top_n.h; may be NULL */

@@ -45,10 +45,10 @@
 #include "pg/functions/load/archive_lock.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/functions/manage/catalog_functions.h"
-#include "pg/mirror/mirror.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/spill.h"
 #include "pg/relation/relation.h"
+#include "pg/relation/replica.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
@@ -258,13 +258,13 @@ check_attached(Oid relid)
 
 /* Changes of a foreign partition cannot be queued, so the mirror could never be refreshed. */
 static void
-check_not_mirrored(Oid relid)
+check_no_replica(Oid relid)
 {
 	ListCell   *cell;
 
 	foreach(cell, lcons_oid(relid, get_partition_ancestors(relid)))
 	{
-		if (mirror_of_source(lfirst_oid(cell)) != NULL)
+		if (replica_table.is_source(lfirst_oid(cell)))
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					errmsg("cannot archive partition \"%s\" because table \"%s\" has a mirror",
@@ -405,7 +405,7 @@ begin_step(Archive *archive, Relation rel)
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				errmsg("\"%s\" is not a heap partition", RelationGetRelationName(rel)));
 	check_attached(archive->relid);
-	check_not_mirrored(archive->relid);
+	check_no_replica(archive->relid);
 	check_dependents(archive->relid);
 	CheckTableNotInUse(rel, "archive");
 	archive->runs_as_owner |= rel->rd_rel->relowner != GetUserId() && runs_user_code(rel);

@@ -23,8 +23,8 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/sync_schema.h"
-#include "pg/mirror/mirror.h"
 #include "pg/pending/open_relation.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/lock.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
@@ -322,7 +322,7 @@ bool
 sync_columns_needed(Oid relid, List **skipped)
 {
 	SchemaSync	sync = {.relid = relid, .is_trial = true};
-	ErrorData  *error = mirror_option(relid) != NULL ? NULL : lake_try_and_undo(run_trial, &sync);
+	ErrorData  *error = replica_table.is_replica(relid) ? NULL : lake_try_and_undo(run_trial, &sync);
 
 	if (error != NULL)
 		ReThrowError(error);
@@ -337,7 +337,7 @@ sync_columns(Oid relid, bool adds, bool drops)
 	SavedIdentity caller;
 
 	sync_lock_table(relid, ShareUpdateExclusiveLock);
-	if (mirror_option(relid) != NULL)
+	if (replica_table.is_replica(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot synchronize the columns of mirror \"%s\"", get_rel_name(relid)),

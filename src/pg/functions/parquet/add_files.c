@@ -24,8 +24,8 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/parquet/loose_files.h"
-#include "pg/mirror/mirror_writer.h"
 #include "pg/pending/pending_chain.h"
+#include "pg/relation/replica.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
@@ -288,7 +288,7 @@ lakefdw_add_files(PG_FUNCTION_ARGS)
 
 	require_iceberg(fcinfo, relation->table->format);
 	check_branch(relation);
-	mirror_check_change(relation);
+	replica_write.check_change(relation);
 	pending = pending_begin(relation, PENDING_HISTORY);
 	list = list_files(relation, name_to_lake(text_to_cstring(PG_GETARG_TEXT_PP(1))));
 	added = describe_files(pending, relation, list, context);

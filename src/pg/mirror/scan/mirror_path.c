@@ -22,7 +22,7 @@
 
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/scan/mirror_path.h"
-#include "pg/pushdown/plan_private.h"
+#include "pg/mirror/scan/queue_scan.h"
 
 /* The cost of looking up a queued key in the source, as a multiple of cpu_tuple_cost */
 #define LOOKUP_COST 60
@@ -30,29 +30,39 @@
 /* The cost of decoding a lake row's key and testing it, as a multiple of cpu_operator_cost */
 #define PROBE_COST 0.8
 
+typedef struct ReplicaPlan
+{
+	bool		has_key;
+	int			param;			/* passes the lake scan to the queue scan */
+	double		queued_rows;
+} ReplicaPlan;
+
 void
 mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 {
 	const LakeTableOptions *options = plan->relation->options;
+	const Mirror *mirror;
 	Relation	queue;
 	BlockNumber pages;
 	double		visible_fraction;
 
 	/* A change of cold rows fails if the source's half returns a row to it. */
-	if (options->mirror == NULL || options->selector.kind != LAKE_SELECT_CURRENT ||
+	if (!plan->relation->is_replica || options->selector.kind != LAKE_SELECT_CURRENT ||
 		(bms_is_member(rel->relid, root->all_result_relids) &&
 		 (mirror_tiering_column(plan->relation->relid) == NULL || root->parse->mergeActionList != NIL)) ||
 		mirror_writer_of(plan->relation->relid) != NULL)
 		return;
-	plan->mirror = mirror_of_target(plan->relation->relid, options->mirror);
-	plan->mirror_param = assign_special_exec_param(root);
+	mirror = mirror_of_target(plan->relation->relid, mirror_option(plan->relation->relid));
+	plan->replica = palloc(sizeof *plan->replica);
+	*plan->replica = (ReplicaPlan) {mirror->has_key, assign_special_exec_param(root)};
+	plan->replica_private = list_make2_int(plan->replica->param, plan->replaces_source);
 
 	/* The source can stand in for a lake table that cannot be opened. */
 	plan->need = NEED_PROBABLE;
-	queue = table_open(plan->mirror->queue, NoLock);
-	estimate_rel_size(queue, NULL, &pages, &plan->queued_rows, &visible_fraction);
+	queue = table_open(mirror->queue, NoLock);
+	estimate_rel_size(queue, NULL, &pages, &plan->replica->queued_rows, &visible_fraction);
 	/* That estimate assumes at least ten pages before the first VACUUM. */
-	plan->queued_rows *= RelationGetNumberOfBlocks(queue) / Max(pages, 1.0);
+	plan->replica->queued_rows *= RelationGetNumberOfBlocks(queue) / Max(pages, 1.0);
 	table_close(queue, NoLock);
 }
 
@@ -88,7 +98,7 @@ create_queue_plan(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tl
 	scan->scan.plan.targetlist = tlist;
 	scan->scan.plan.qual = quals;
 	scan->custom_private =
-		list_make2(makeInteger(((const LakePlan *) rel->fdw_private)->mirror_param),
+		list_make2(makeInteger(((const LakePlan *) rel->fdw_private)->replica->param),
 				   needed_columns(rel, (Node *) list_make2(path->path.pathtarget->exprs, quals)));
 	return &scan->scan.plan;
 }
@@ -103,7 +113,7 @@ create_queue_path(const Path *lake)
 	Cost		per_row = cpu_tuple_cost + rel->baserestrictcost.per_tuple;
 
 	/* Rescans replay the rows that the first scan has looked up. */
-	if (lake->param_info == NULL && plan->mirror->has_key)
+	if (lake->param_info == NULL && plan->replica->has_key)
 		per_row += LOOKUP_COST * cpu_tuple_cost;
 	path->methods = &methods;
 	path->flags = CUSTOMPATH_SUPPORT_PROJECTION;
@@ -112,9 +122,9 @@ create_queue_path(const Path *lake)
 	path->path.pathtarget = rel->reltarget;
 	path->path.param_info = lake->param_info;
 	path->path.parallel_safe = rel->consider_parallel;
-	path->path.rows = Min(plan->queued_rows * lake->rows / Max(rel->tuples, 1), lake->rows);
-	path->path.total_cost = plan->queued_rows * per_row;
-	if (plan->queued_rows > 0 && plan->mirror->has_key)
+	path->path.rows = Min(plan->replica->queued_rows * lake->rows / Max(rel->tuples, 1), lake->rows);
+	path->path.total_cost = plan->replica->queued_rows * per_row;
+	if (plan->replica->queued_rows > 0 && plan->replica->has_key)
 		path->path.total_cost += PROBE_COST * cpu_operator_cost *
 			plan->planned_rows * Min(lake->rows / rel->rows, 1);
 	return &path->path;
@@ -128,7 +138,7 @@ mirror_path_complete(PlannerInfo *root, Path *lake)
 	Cost		cost;
 	AppendPath *path;
 
-	if (((const LakePlan *) rel->fdw_private)->mirror == NULL)
+	if (((const LakePlan *) rel->fdw_private)->replica == NULL)
 		return lake;
 	serial = list_make1(create_queue_path(lake));
 	cost = lake->total_cost + ((Path *) linitial(serial))->total_cost;

@@ -7,7 +7,7 @@
 #include "pg/planner/rel_info.h"
 
 /*
- * Sets plan->mirror if the relation is a mirror whose current rows are read.  Call this after
+ * Sets plan->replica if the relation is a mirror whose current rows are read.  Call this after
  * lake_relation_create().  Raises the errors of mirror_of_target().
  */
 extern void mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan);

@@ -362,6 +362,8 @@ set_decision(LakeScan *scan, SourceRows rows)
 {
 	scan->mirror->is_decided = true;
 	scan->mirror->source_rows = rows;
+	scan->hidden_keys = scan->mirror->hidden;
+	scan->restriction = scan->mirror->cold_rows;
 	scans_bypassed += rows == SOURCE_ALL_ROWS;
 }
 
@@ -407,10 +409,9 @@ scan_mirror_begin(LakeScan *scan)
 {
 	EState	   *estate = scan->node->ss.ps.state;
 	List	   *param = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
-								 LAKE_PRIVATE_MIRROR);
+								 LAKE_PRIVATE_REPLICA);
 	bool		replaces_source = lsecond_int(param);
 	Oid			relid = scan_relid(scan);
-	LakeTableOptions options;
 	LakeSelector selector;
 	MirrorState state;
 
@@ -421,10 +422,9 @@ scan_mirror_begin(LakeScan *scan)
 		set_decision(scan, SOURCE_NO_ROWS);
 	else
 	{
-		options_get_table(relid, &options);
-		scan->mirror->mirror = mirror_of_target(relid, options.mirror);
+		scan->mirror->mirror = mirror_of_target(relid, mirror_option(relid));
 		scan->mirror->queue = table_open(scan->mirror->mirror->queue, NoLock);
-		state = mirror_state_read(options.mirror, estate->es_snapshot);
+		state = mirror_state_read(mirror_option(relid), estate->es_snapshot);
 		scan->mirror->boundary = boundary_of(scan->mirror->mirror, &state);
 		scan->startup.is_postponed = !IsParallelWorker() && scan->mirror->boundary.column == NULL &&
 			!queue_is_complete(scan->mirror->mirror, estate->es_snapshot);

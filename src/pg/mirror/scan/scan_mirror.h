@@ -30,7 +30,7 @@ typedef struct ScanMirror
 } ScanMirror;
 
 /*
- * Replaces scan_begin_relation() for a plan that has LAKE_PRIVATE_MIRROR.  Sets scan->mirror, and
+ * Replaces scan_begin_relation() for a plan that has LAKE_PRIVATE_REPLICA.  Sets scan->mirror, and
  * opens the lake table unless it is not needed.
  */
 extern void scan_mirror_begin(LakeScan *scan);

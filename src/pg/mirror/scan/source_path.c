@@ -254,7 +254,7 @@ plan_mirror(void *arg)
 		return;
 	child = add_child(scan, info);
 	plan = plan_open_for_source(root, child, scan->mirror->target);
-	if (plan->mirror == NULL || IS_DUMMY_REL(child))
+	if (plan->replica == NULL || IS_DUMMY_REL(child))
 		return;
 
 	/* This affects only costs, so it does no harm if a qual has been dropped. */

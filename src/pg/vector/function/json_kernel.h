@@ -16,13 +16,4 @@ extern const KernelSpec json_kernel;
  */
 extern Expr *json_kernel_match(Expr *expr, const void **detail);
 
-/* Returns the palloc'd detail for jsonb's -> and ->> on C strings, or NULL if too many. */
-extern const void *json_kernel_for_keys(const List *keys);
-
-/*
- * Applies the kernel to valid UTF-8 of 1 to KERNEL_MAX_BYTES bytes.  *field points into
- * the document or the current memory context.
- */
-extern RowResult json_kernel_find(const void *detail, LakeBytes document, LakeBytes *field);
-
 #endif							/* LAKE_JSON_KERNEL_H */

@@ -1,0 +1,269 @@
+/*
+ * Mirrors as the wrapper sees them.  relation/replica.h describes each hook.
+ */
+#include "postgres.h"
+
+#include "catalog/pg_inherits.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+
+#include "pg/commands/ddl_definition.h"
+#include "pg/executor/modify/inserter.h"
+#include "pg/mirror/mirror_hooks.h"
+#include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_writer.h"
+#include "pg/relation/replica.h"
+#include "pg/stats/progress.h"
+#include "pg/transaction/table_build.h"
+#include "pg/util/runtime_pg.h"
+#include "table/history.h"
+#include "types/batch.h"
+
+/* ---- definition ---- */
+
+static bool
+is_mirror(Oid relid)
+{
+	return mirror_get(relid) != NULL;
+}
+
+static bool
+is_source(Oid relid)
+{
+	return mirror_of_source(relid) != NULL;
+}
+
+static Oid
+source_of(Oid relid)
+{
+	const Mirror *mirror = mirror_get(relid);
+
+	return mirror == NULL ? InvalidOid : mirror->source;
+}
+
+static bool
+is_tiered(Oid relid)
+{
+	return mirror_tiering_column(relid) != NULL;
+}
+
+/*
+ * Every commit rewrites the list of snapshots, and five days of refreshes would make it tens of
+ * megabytes long.  A service that maintains its tables can refuse such properties.
+ *
+ * A new mirror has only its label so far.  Forging that gains nothing: any owner can set this.
+ */
+static const KeyValue *
+default_properties(Oid relid, const Catalog *catalog)
+{
+	static const KeyValue six_hours[] = {{"history.expire.max-snapshot-age-ms", "21600000"}, {NULL}};
+
+	for (const KeyValue *pair = catalog->table_defaults; pair != NULL && pair->key != NULL; pair++)
+	{
+		if (strcmp(pair->key, "lakefdw.maintenance.enabled") == 0)
+			return NULL;
+	}
+	return ddl_get_option(GetForeignTable(relid)->options, "mirror") != NULL ? six_hours : NULL;
+}
+
+/* Rejects a change of an option that labels mirrors in dumps, which would then be wrong. */
+static void
+check_label(const TableChange *change, const char *option, const char *hint)
+{
+	if (ddl_sets_option(change->before.options, change->after.options, option) ||
+		ddl_sets_option(change->after.options, change->before.options, option))
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot change option \"%s\" of foreign table \"%s\"", option, change->name),
+				errhint("%s", hint));
+}
+
+/* Rejects a definition that would keep a mirror from following its source. */
+static void
+check_definition(const TableChange *change, bool adds_constraints)
+{
+	bool		differs = ddl_changes_row_type(change) || adds_constraints || has_superclass(change->relid);
+
+	for (int i = 0; i < change->column_count; i++)
+	{
+		const ColumnDefinition *before = &change->before.columns[i];
+		const ColumnDefinition *after = &change->after.columns[i];
+
+		differs |= before->not_null != after->not_null || before->collation != after->collation ||
+			!equal(before->options, after->options) ||
+			!equal(before->default_value, after->default_value) ||
+			!equal(before->virtual_value, after->virtual_value);
+	}
+	if (differs)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("cannot change the columns, constraints or parents of mirror \"%s\"",
+					   change->name),
+				errhint("Change its source instead."));
+}
+
+/*
+ * What comes from the source or its types is left to the next refresh, which could not change the
+ * attributes in cold rows, however.  There is no exception for a restore, which any role can pose
+ * as: a real one has defined the columns before the table becomes a mirror.
+ */
+static bool
+check_alter(const TableChange *change, const Node *statement, bool adds_constraints,
+			bool in_column_type)
+{
+	bool		is_guarded = is_mirror(change->relid) && mirror_writer_of(change->relid) == NULL;
+
+	if (in_column_type)
+		return !is_guarded || is_tiered(change->relid);
+	if (ddl_is_following_lake() || IsA(statement, DropStmt) || IsA(statement, DropOwnedStmt))
+		return !is_guarded;
+	check_label(change, "mirror", _("Use lake.mirror() or lake.drop_mirror()."));
+	check_label(change, "tiering_column", _("Use lake.set_tiering()."));
+	if (is_guarded)
+		check_definition(change, adds_constraints);
+	return true;
+}
+
+/* ---- writing ---- */
+
+static _Noreturn void
+reject_change(const LakeRelation *relation)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change mirror \"%s\"", relation->name),
+			errhint("Change its source instead.  lake.at() can read the rows that the source used to have."));
+}
+
+static void
+check_change(const LakeRelation *relation)
+{
+	if (is_mirror(relation->relid) && mirror_writer_of(relation->relid) == NULL)
+		reject_change(relation);
+}
+
+static void
+mark_log(PendingTable *table, Oid relid)
+{
+	const MirrorWriter *writer = mirror_writer_of(relid);
+
+	if (writer == NULL)
+		return;
+	table->replica_base = writer->base_id;
+	table->replica_mark = writer->number == MIRROR_COLD_CHANGE ?
+		(KeyValue) {SUMMARY_MIRROR_COLD, "true"} : (KeyValue) {SUMMARY_MIRROR_REFRESH};
+	if (writer->number > 0)
+		table->replica_mark.value = MemoryContextStrdup(table->context,
+														psprintf(INT64_FORMAT, writer->number));
+}
+
+/*
+ * The request of an earlier refresh, whose answer was lost, can arrive during the next one.  An
+ * append would normally be added to it, and the mirror would have those rows twice.
+ */
+static void
+check_commit(const TableBuild *commit, const LakeTable *head)
+{
+	int64		id = head->current_snapshot == NULL ? -1 : head->current_snapshot->id;
+	int64		base = commit->table->replica_base;
+	const SnapshotIndex *index;
+
+	if (id == base || strcmp(commit->table->replica_mark.key, SUMMARY_MIRROR_REFRESH) != 0)
+		return;
+	index = table_snapshot_index(lake_current_arena(), head, pending_store(commit->table));
+
+	/* The base can be a change of cold rows in our own transaction. */
+	if (base != -1 && snapshot_index_find(index, base) == NULL)
+		return;
+	for (size_t i = 0; id != base; i++)
+	{
+		const SnapshotInfo *info = i < index->count ? snapshot_index_find(index, id) : NULL;
+
+		if (commit->attempts > 0 && id == commit->attempt.snapshot_id)
+			return;
+		if (info == NULL || (!snapshot_has_operation(info, "replace") &&
+							 snapshot_summary_value(info, SUMMARY_MIRROR_COLD) == NULL))
+			table_build_throw_conflict(commit->entry, SERVER_CONFLICT_LOCKED_ROWS,
+									   "The rows of the mirror have changed during its refresh.");
+		id = info->has_parent ? info->parent_id : -1;
+	}
+}
+
+/* One value that the lake table cannot hold must not stop a mirror. */
+static bool
+append_row(const Inserter *inserter, TupleTableSlot *row)
+{
+	MirrorWriter *writer = mirror_writer_of(inserter->relid);
+	MemoryContext context = CurrentMemoryContext;
+	volatile bool is_added = true;
+
+	/* An inserter is cached, and can outlast the refresh that opened it. */
+	if (writer == NULL)
+		reject_change(inserter->relation);
+	if (++writer->written_rows % BATCH_MAX_ROWS == 0)
+		progress_advance(PROGRESS_ROWS, BATCH_MAX_ROWS);
+	slot_getallattrs(row);
+	if (mirror_writer_holds(writer, row))
+		return false;
+	PG_TRY();
+	{
+		inserter_append(inserter, row);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		mirror_writer_reject(writer, row);
+		row_buffer_cancel_row(inserter->table->rows);
+		row_buffer_truncate(inserter->table->rows, inserter->table->extent.rows);
+		is_added = false;
+	}
+	PG_END_TRY();
+	return is_added;
+}
+
+/* A cold row with another key or time could become hot, or replace a row of the source. */
+static void
+open_cold_rows(const ResultRelInfo *result, const List *updated, void (*open) (void *arg), void *arg)
+{
+	Oid			relid = RelationGetRelid(result->ri_RelationDesc);
+	const Mirror *mirror = mirror_get(relid);
+	const TriggerDesc *triggers = updated == NIL ? NULL : result->ri_TrigDesc;
+	ListCell   *cell;
+
+	foreach(cell, mirror->has_key ? mirror_columns(mirror->queue) :
+			list_make1(makeString(pstrdup(mirror_tiering_column(relid)))))
+	{
+		if ((triggers != NULL && triggers->trig_update_before_row) ||
+			list_member_int(updated, get_attnum(relid, strVal(lfirst(cell)))))
+			ereport(ERROR,
+					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					errmsg("cannot update column \"%s\" of mirror \"%s\"",
+						   strVal(lfirst(cell)), get_rel_name(relid)),
+					errdetail("The key and the tiering column identify a cold row, so neither the statement nor a BEFORE trigger may assign them."));
+	}
+	mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, open, arg);
+}
+
+static void
+reject_source_row(const LakeRelation *relation)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("cannot change a row of mirror \"%s\" that is still in its source", relation->name),
+			errhint("Change such rows in the source first, or exclude them with a condition on column \"%s\".",
+					mirror_tiering_column(relation->relid)));
+}
+
+void
+mirror_hooks_install(void)
+{
+	static const ReplicaTableHooks table = {
+		is_mirror, is_source, source_of, is_tiered, default_properties, check_alter
+	};
+	static const ReplicaWriteHooks write = {
+		check_change, mark_log, check_commit, append_row, open_cold_rows, reject_source_row
+	};
+
+	replica_table = table;
+	replica_write = write;
+}

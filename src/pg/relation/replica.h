@@ -1,0 +1,92 @@
+/*
+ * What the wrapper needs to know about replicas.
+ *
+ * A replica is a lake table that code above the wrapper fills from a local table, its source.
+ * Mirrors are the only kind.  All hooks are set when the library is loaded.  No option of a
+ * foreign table may take their place, because its owner could forge that.
+ */
+#ifndef LAKE_REPLICA_H
+#define LAKE_REPLICA_H
+
+#include "nodes/execnodes.h"
+#include "nodes/pathnodes.h"
+
+#include "pg/relation/relation.h"
+
+struct Inserter;
+struct LakePlan;
+struct LakeScan;
+struct PendingTable;
+struct TableBuild;
+struct TableChange;
+
+/* What is a relation, and which definition may it have?  These take no locks on it. */
+typedef struct ReplicaTableHooks
+{
+	bool		(*is_replica) (Oid relid);
+	bool		(*is_source) (Oid relid);
+
+	/* Returns the table whose row-level security guards it, or InvalidOid. */
+	Oid			(*source) (Oid relid);
+
+	/* Does a replica keep rows that have left its source? */
+	bool		(*has_own_rows) (Oid relid);
+
+	/* Returns default properties in the form of Catalog.table_defaults. */
+	const KeyValue *(*default_properties) (Oid relid, const Catalog *catalog);
+
+	/*
+	 * Raises 55000 for a forbidden change of any lake foreign table.  Returns
+	 * false if the command must leave the lake table alone.
+	 */
+	bool		(*check_alter) (const struct TableChange *change, const Node *statement,
+								bool adds_constraints, bool in_column_type);
+} ReplicaTableHooks;
+
+/* May a table be written? */
+typedef struct ReplicaWriteHooks
+{
+	/* Raises 55000 if the rows of the relation must not be changed now. */
+	void		(*check_change) (const LakeRelation *relation);
+
+	/* May set the log's replica_mark.  If so, each commit attempt is checked. */
+	void		(*mark_log) (struct PendingTable *table, Oid relid);
+	void		(*check_commit) (const struct TableBuild *commit, const LakeTable *head);
+
+	/* Replaces inserter_append() for a replica.  Returns false to skip the row. */
+	bool		(*append_row) (const struct Inserter *inserter, TupleTableSlot *row);
+
+	/*
+	 * Calls open(arg), which opens the target of a scan that has a
+	 * restriction, with the change permitted.  updated lists the attributes
+	 * that an UPDATE sets.
+	 */
+	void		(*open_target) (const ResultRelInfo *result, const List *updated,
+								void (*open) (void *arg), void *arg);
+
+	/* Raises 55000 when such a statement reaches a row of the source. */
+	void		(*reject_source_row) (const LakeRelation *relation);
+} ReplicaWriteHooks;
+
+/* Which rows must a scan hide, and what supplies them instead?  None is called per row. */
+typedef struct ReplicaScanHooks
+{
+	/* Sets plan->replica and replica_private if the source has to be read too. */
+	void		(*prepare_plan) (PlannerInfo *root, RelOptInfo *rel, struct LakePlan *plan);
+
+	/* Returns a path that adds the source's rows to any ForeignPath, if needed. */
+	Path	   *(*complete_path) (PlannerInfo *root, Path *lake);
+
+	/* Replaces scan_begin_relation() if the plan has LAKE_PRIVATE_REPLICA. */
+	void		(*begin) (struct LakeScan *scan);
+
+	/* Must a scan return no rows?  If not, its hidden_keys and restriction are set. */
+	bool		(*is_bypassed) (struct LakeScan *scan);
+	void		(*end) (struct LakeScan *scan);
+} ReplicaScanHooks;
+
+extern ReplicaTableHooks replica_table;
+extern ReplicaWriteHooks replica_write;
+extern ReplicaScanHooks replica_scan;
+
+#endif							/* LAKE_REPLICA_H */
