@@ -28,11 +28,11 @@
 #include "pg/executor/scan/sort_link.h"
 #include "pg/functions/inspect/files_scan.h"
 #include "pg/hooks.h"
+#include "pg/maintenance/worker_schedule.h"
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
 #include "pg/mirror/mirror_hooks.h"
-#include "pg/mirror/mirror_schedule.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/mirror/scan/source_path.h"
@@ -94,7 +94,7 @@ lake_shmem_request(void)
 		next_shmem_request();
 	commit_stats_request_memory();
 	io_stats_request_memory();
-	mirror_schedule_request_memory();
+	worker_schedule_request_memory();
 }
 
 static void
@@ -104,7 +104,7 @@ lake_shmem_startup(void)
 		next_shmem_startup();
 	commit_stats_attach_memory();
 	io_stats_attach_memory();
-	mirror_schedule_attach_memory();
+	worker_schedule_attach_memory();
 }
 
 /* ---- planner ---- */

@@ -35,7 +35,7 @@
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/maintenance/worker.h"
-#include "pg/mirror/mirror_schedule.h"
+#include "pg/maintenance/worker_schedule.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
 
@@ -175,7 +175,7 @@ add_to_round(Oid database)
 static void
 look_for_mirrors(Oid database)
 {
-	mirror_schedule_add((MirrorVisit) {database, .due_at = GetCurrentTimestamp()}, true);
+	worker_schedule_add((WorkerVisit) {database, .due_at = GetCurrentTimestamp()}, true);
 }
 
 /* Starts a worker.  Returns false if no slot is free. */
@@ -217,13 +217,13 @@ start_maintenance(void)
 }
 
 static WorkerKind
-kind_of(const MirrorVisit *visit)
+kind_of(const WorkerVisit *visit)
 {
 	return visit->is_slow ? WORKER_SLOW_MIRRORS : WORKER_MIRRORS;
 }
 
 static bool
-can_start(const MirrorVisit *visit)
+can_start(const WorkerVisit *visit)
 {
 	return count_workers(kind_of(visit), visit->database) == 0 &&
 		count_workers(kind_of(visit), InvalidOid) < lake_maintenance_max_workers;
@@ -235,15 +235,15 @@ start_refreshes(void)
 {
 	BackgroundWorker process = describe_process("lakefdw mirror worker",
 												"lakefdw_mirror_worker_main", BGW_NEVER_RESTART);
-	MirrorVisit visit;
+	WorkerVisit visit;
 
-	while (OidIsValid((visit = mirror_schedule_take(can_start)).database))
+	while (OidIsValid((visit = worker_schedule_take(can_start)).database))
 	{
 		memcpy(process.bgw_extra, &visit, sizeof visit);
 		if (start_worker(&process, kind_of(&visit), visit.database))
 			continue;
 		visit.due_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), TICK_MS);
-		mirror_schedule_add(visit, true);
+		worker_schedule_add(visit, true);
 	}
 	return visit.due_at;
 }

@@ -25,7 +25,7 @@
 #include "pg/util/extension_objects.h"
 
 /* The visit that a mirror worker is making, with the time at which it began */
-static MirrorVisit visit;
+static WorkerVisit visit;
 static bool has_mirrors = false;
 
 static void
@@ -74,7 +74,7 @@ lakefdw_worker_main(Datum database)
 	if (begin_work(DatumGetObjectId(database)))
 	{
 		if (lake_mirror_interval_ms > 0 && mirror_names() != NIL)
-			mirror_schedule_add((MirrorVisit) {MyDatabaseId, .due_at = next_refresh(GetCurrentTimestamp())},
+			worker_schedule_add((WorkerVisit) {MyDatabaseId, .due_at = next_refresh(GetCurrentTimestamp())},
 								false);
 		if (lake_auto_maintenance)
 			maintain_automatically();
@@ -88,7 +88,7 @@ ask_for_next_visit(int code, Datum arg)
 {
 	visit.due_at = next_refresh(visit.due_at);
 	if (has_mirrors && (!visit.is_slow || OidIsValid(visit.culprit)))
-		mirror_schedule_add(visit, true);
+		worker_schedule_add(visit, true);
 }
 
 void

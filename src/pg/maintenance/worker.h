@@ -10,7 +10,7 @@
 /* The worker's entry point.  The argument is the database's OID. */
 extern PGDLLEXPORT void lakefdw_worker_main(Datum database);
 
-/* Likewise for a mirror worker, which finds its MirrorVisit in bgw_extra. */
+/* Likewise for a mirror worker, which finds its WorkerVisit in bgw_extra. */
 extern PGDLLEXPORT void lakefdw_mirror_worker_main(Datum database);
 
 #endif							/* LAKE_WORKER_H */

@@ -23,9 +23,9 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/maintenance/worker_schedule.h"
 #include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_objects.h"
-#include "pg/mirror/mirror_schedule.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_status.h"
@@ -139,7 +139,7 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	/* For mirror_state_was_stale() */
 	mirror_state_mark_stale(name, MIRROR_ALL_ROWS, false);
 	mirror_create_triggers(mirror_find(name), source);
-	mirror_schedule_add_at_commit();
+	worker_schedule_add_at_commit();
 	SPI_finish();
 	PG_RETURN_OID(target);
 }

@@ -80,7 +80,7 @@ typedef struct MirrorJob
 
 typedef struct MirrorPass
 {
-	MirrorVisit *visit;			/* NULL unless this is a worker */
+	WorkerVisit *visit;			/* NULL unless this is a worker */
 	Oid			only;			/* a source or mirror, or InvalidOid for all */
 	int			lock_timeout_ms;	/* the caller's */
 	MemoryContext context;		/* outlives the steps */
@@ -503,7 +503,7 @@ compare_retry_times(const ListCell *a, const ListCell *b)
 }
 
 bool
-refresh_automatically(MirrorVisit *visit)
+refresh_automatically(WorkerVisit *visit)
 {
 	MirrorPass	pass = {visit};
 	Oid			culprit = visit->culprit;
@@ -536,7 +536,7 @@ refresh_automatically(MirrorVisit *visit)
 	else
 	{
 		if (slow != NIL)
-			mirror_schedule_add((MirrorVisit) {MyDatabaseId, true, GetCurrentTimestamp()}, false);
+			worker_schedule_add((WorkerVisit) {MyDatabaseId, true, GetCurrentTimestamp()}, false);
 		run_jobs(&pass, quick);
 	}
 	foreach(cell, pass.jobs)

@@ -3,34 +3,34 @@
  *
  * Without preloading, these functions do nothing.
  */
-#ifndef LAKE_MIRROR_SCHEDULE_H
-#define LAKE_MIRROR_SCHEDULE_H
+#ifndef LAKE_WORKER_SCHEDULE_H
+#define LAKE_WORKER_SCHEDULE_H
 
 #include "datatype/timestamp.h"
 
 /* A request to start a worker.  There is at most one for each database and kind of worker. */
-typedef struct MirrorVisit
+typedef struct WorkerVisit
 {
 	Oid			database;
 	bool		is_slow;		/* is it for long copies and failing mirrors? */
 	TimestampTz due_at;
 	Oid			culprit;		/* the queue at which the last worker died */
-} MirrorVisit;
+} WorkerVisit;
 
 /* For shmem_request_hook and shmem_startup_hook */
-extern void mirror_schedule_request_memory(void);
-extern void mirror_schedule_attach_memory(void);
+extern void worker_schedule_request_memory(void);
+extern void worker_schedule_attach_memory(void);
 
 /* Adds a visit, and wakes the launcher.  An existing one is kept unless replaces is set. */
-extern void mirror_schedule_add(MirrorVisit visit, bool replaces);
+extern void worker_schedule_add(WorkerVisit visit, bool replaces);
 
 /* Adds a visit to this database when the current transaction has committed. */
-extern void mirror_schedule_add_at_commit(void);
+extern void worker_schedule_add_at_commit(void);
 
 /*
  * Removes and returns the earliest visit that satisfies can_start(), if it is due.  Otherwise
  * the result has no database, and due_at says when to call again.  Only the launcher calls this.
  */
-extern MirrorVisit mirror_schedule_take(bool (*can_start) (const MirrorVisit *visit));
+extern WorkerVisit worker_schedule_take(bool (*can_start) (const WorkerVisit *visit));
 
-#endif							/* LAKE_MIRROR_SCHEDULE_H */
+#endif							/* LAKE_WORKER_SCHEDULE_H */

@@ -15,44 +15,44 @@
 #include "storage/shmem.h"
 #include "utils/timestamp.h"
 
-#include "pg/mirror/mirror_schedule.h"
+#include "pg/maintenance/worker_schedule.h"
 
 #define MAX_VISITS		4096
 
-#define TRANCHE_NAME	"lakefdw mirror schedule"
+#define TRANCHE_NAME	"lakefdw worker schedule"
 
-typedef struct MirrorSchedule
+typedef struct WorkerSchedule
 {
 	LWLock	   *lock;
 	Latch	   *launcher;		/* NULL until it has started */
 	int			count;
-	MirrorVisit visits[MAX_VISITS];
-} MirrorSchedule;
+	WorkerVisit visits[MAX_VISITS];
+} WorkerSchedule;
 
-static MirrorSchedule *schedule = NULL;
+static WorkerSchedule *schedule = NULL;
 static bool adds_at_commit = false;
 
 void
-mirror_schedule_request_memory(void)
+worker_schedule_request_memory(void)
 {
 	RequestAddinShmemSpace(sizeof *schedule);
 	RequestNamedLWLockTranche(TRANCHE_NAME, 1);
 }
 
 void
-mirror_schedule_attach_memory(void)
+worker_schedule_attach_memory(void)
 {
 	bool		found;
 
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
 	schedule = ShmemInitStruct(TRANCHE_NAME, sizeof *schedule, &found);
 	if (!found)
-		*schedule = (MirrorSchedule) {&GetNamedLWLockTranche(TRANCHE_NAME)->lock};
+		*schedule = (WorkerSchedule) {&GetNamedLWLockTranche(TRANCHE_NAME)->lock};
 	LWLockRelease(AddinShmemInitLock);
 }
 
 void
-mirror_schedule_add(MirrorVisit visit, bool replaces)
+worker_schedule_add(WorkerVisit visit, bool replaces)
 {
 	int			i = 0;
 
@@ -78,12 +78,12 @@ end_transaction(XactEvent event, void *arg)
 	if (event != XACT_EVENT_COMMIT && event != XACT_EVENT_ABORT)
 		return;
 	if (adds_at_commit && event == XACT_EVENT_COMMIT)
-		mirror_schedule_add((MirrorVisit) {MyDatabaseId, .due_at = GetCurrentTimestamp()}, false);
+		worker_schedule_add((WorkerVisit) {MyDatabaseId, .due_at = GetCurrentTimestamp()}, false);
 	adds_at_commit = false;
 }
 
 void
-mirror_schedule_add_at_commit(void)
+worker_schedule_add_at_commit(void)
 {
 	static bool has_callback = false;
 
@@ -92,11 +92,11 @@ mirror_schedule_add_at_commit(void)
 	has_callback = adds_at_commit = true;
 }
 
-MirrorVisit
-mirror_schedule_take(bool (*can_start) (const MirrorVisit *visit))
+WorkerVisit
+worker_schedule_take(bool (*can_start) (const WorkerVisit *visit))
 {
-	MirrorVisit result = {.due_at = DT_NOEND};
-	MirrorVisit *first = &result;
+	WorkerVisit result = {.due_at = DT_NOEND};
+	WorkerVisit *first = &result;
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	schedule->launcher = MyLatch;
