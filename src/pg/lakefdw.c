@@ -27,6 +27,7 @@
 #include "pg/hooks.h"
 #include "pg/maintenance/launcher.h"
 #include "pg/mirror/scan/queue_scan.h"
+#include "pg/mirror/worker/mirror_worker.h"
 #include "pg/planner/plan.h"
 #include "pg/planner/rel_info.h"
 #include "pg/planner/time_travel.h"
@@ -68,7 +69,7 @@ _PG_init(void)
 	unnest_node_init();
 	queue_scan_init();
 	inserter_init();
-	launcher_init();
+	launcher_init(&mirror_worker_task);
 	hooks_install();
 }
 

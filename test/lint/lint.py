@@ -106,6 +106,16 @@ def check_identity_switches():
                 report(path, number, "use the functions of pg/util/identity.h")
 
 
+def check_transaction_control():
+    """A commit can run a role's code, so it must happen in a step, as that one role."""
+    allowed = ["src/pg/maintenance/%s.c" % name for name in ("maintenance_step", "worker", "launcher")]
+    for path in SOURCES:
+        for number, line in enumerate(read(path).split("\n"), 1):
+            if (re.search(r"\b(SPI_(commit|rollback)\w*|(Start|Commit)TransactionCommand|"
+                          r"BackgroundWorkerInitializeConnection\w*)\(", line) and path not in allowed):
+                report(path, number, "use maintenance_step() or worker_run()")
+
+
 def check_tests_listed():
     tests = {os.path.basename(p)[:-4] for p in files("sql/*.sql")
              if not p.startswith("sql/lakefdw--")}
@@ -220,7 +230,7 @@ def check_released_scripts():
 
 for check in (check_size_limits, check_text, check_identity_switches, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
-              check_exports,
+              check_exports, check_transaction_control,
               check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))

@@ -2,8 +2,8 @@
  * The background process that starts a maintenance worker for each database.
  *
  * As in autovacuum, a worker makes one pass over its database and exits, so an
- * idle database has no connection and occupies no worker slot.  Mirrors have
- * workers of their own, so that they never wait for a compaction.
+ * idle database has no connection and occupies no worker slot.  The WorkerTask has
+ * workers of its own, so that it never waits for a compaction.
  *
  * PostgreSQL cancels an autovacuum worker that blocks a command, but does not do
  * that for extensions.  The launcher therefore watches the lock table while
@@ -50,14 +50,15 @@
 typedef enum WorkerKind
 {
 	WORKER_MAINTENANCE,
-	WORKER_MIRRORS,
-	WORKER_SLOW_MIRRORS
+	WORKER_TASK,
+	WORKER_SLOW_TASK
 } WorkerKind;
 
 typedef struct RunningWorker
 {
 	WorkerKind	kind;
 	Oid			database;
+	Oid			owner;			/* InvalidOid unless it serves only one */
 	BackgroundWorkerHandle *handle;
 	pid_t		pid;			/* 0 until it has started */
 } RunningWorker;
@@ -83,9 +84,11 @@ describe_process(const char *name, const char *function, int restart_seconds)
 }
 
 void
-launcher_init(void)
+launcher_init(const WorkerTask *task)
 {
 	BackgroundWorker launcher = describe_process(LAUNCHER_NAME, "lakefdw_launcher_main", RESTART_SECONDS);
+
+	worker_task = task;
 
 	/* pg_upgrade requires that nothing else writes to either cluster. */
 	if (process_shared_preload_libraries_in_progress && !IsBinaryUpgrade)
@@ -173,14 +176,14 @@ add_to_round(Oid database)
 }
 
 static void
-look_for_mirrors(Oid database)
+request_visit(Oid database)
 {
 	worker_schedule_add((WorkerVisit) {database, .due_at = GetCurrentTimestamp()}, true);
 }
 
 /* Starts a worker.  Returns false if no slot is free. */
 static bool
-start_worker(BackgroundWorker *process, WorkerKind kind, Oid database)
+start_worker(BackgroundWorker *process, WorkerKind kind, Oid database, Oid owner)
 {
 	static bool has_warned = false;
 	BackgroundWorkerHandle *handle;
@@ -199,7 +202,7 @@ start_worker(BackgroundWorker *process, WorkerKind kind, Oid database)
 	}
 	has_warned = false;
 	worker = palloc(sizeof *worker);
-	*worker = (RunningWorker) {kind, database, handle};
+	*worker = (RunningWorker) {kind, database, owner, handle};
 	workers = lappend(workers, worker);
 	return true;
 }
@@ -212,35 +215,58 @@ start_maintenance(void)
 												"lakefdw_worker_main", BGW_NEVER_RESTART);
 
 	if (count_workers(WORKER_MAINTENANCE, InvalidOid) < lake_maintenance_max_workers &&
-		start_worker(&process, WORKER_MAINTENANCE, linitial_oid(databases)))
+		start_worker(&process, WORKER_MAINTENANCE, linitial_oid(databases), InvalidOid))
 		databases = list_delete_first(databases);
 }
 
 static WorkerKind
 kind_of(const WorkerVisit *visit)
 {
-	return visit->is_slow ? WORKER_SLOW_MIRRORS : WORKER_MIRRORS;
+	return visit->is_slow ? WORKER_SLOW_TASK : WORKER_TASK;
 }
 
+/*
+ * An owner has one worker of each kind in a database.  If one owner occupies all workers of a
+ * kind, the others share an additional one, so that they never have to wait for that owner.
+ */
 static bool
 can_start(const WorkerVisit *visit)
 {
-	return count_workers(kind_of(visit), visit->database) == 0 &&
-		count_workers(kind_of(visit), InvalidOid) < lake_maintenance_max_workers;
+	int			count = 0;
+	Oid			owner = InvalidOid;
+	bool		has_one_owner = true;
+	ListCell   *cell;
+
+	foreach(cell, workers)
+	{
+		const RunningWorker *worker = lfirst(cell);
+
+		if (worker->kind != kind_of(visit))
+			continue;
+		if (worker->database == visit->database && worker->owner == visit->owner)
+			return false;
+		if (count++ == 0)
+			owner = worker->owner;
+		has_one_owner &= worker->owner == owner;
+	}
+	return count < lake_maintenance_max_workers ||
+		(lake_maintenance_max_workers > 0 && has_one_owner && owner != visit->owner);
 }
 
-/* Starts the mirror workers that are due.  Returns when the next one is. */
+/* Starts the task's workers that are due.  Returns when the next one is. */
 static TimestampTz
-start_refreshes(void)
+start_visits(void)
 {
-	BackgroundWorker process = describe_process("lakefdw mirror worker",
-												"lakefdw_mirror_worker_main", BGW_NEVER_RESTART);
+	BackgroundWorker process = describe_process(worker_task->name, worker_task->function,
+												BGW_NEVER_RESTART);
 	WorkerVisit visit;
 
+	/* The next owner's turn begins as soon as a worker has exited. */
+	process.bgw_notify_pid = MyProcPid;
 	while (OidIsValid((visit = worker_schedule_take(can_start)).database))
 	{
 		memcpy(process.bgw_extra, &visit, sizeof visit);
-		if (start_worker(&process, kind_of(&visit), visit.database))
+		if (start_worker(&process, kind_of(&visit), visit.database, visit.owner))
 			continue;
 		visit.due_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), TICK_MS);
 		worker_schedule_add(visit, true);
@@ -343,22 +369,22 @@ lakefdw_launcher_main(Datum arg)
 	BackgroundWorkerUnblockSignals();
 	BackgroundWorkerInitializeConnection(NULL, NULL, 0);
 	before_shmem_exit(stop_workers, 0);
-	for_each_database(look_for_mirrors);
+	for_each_database(request_visit);
 	for (;;)
 	{
 		TimestampTz now = GetCurrentTimestamp();
-		TimestampTz next_refresh;
+		TimestampTz next_visit;
 		long		timeout;
 
 		CHECK_FOR_INTERRUPTS();
 		if (ConfigReloadPending)
 		{
-			int			interval_ms = lake_mirror_interval_ms;
+			int			interval_ms = *worker_task->interval_ms;
 
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
-			if (lake_mirror_interval_ms != interval_ms)
-				for_each_database(look_for_mirrors);
+			if (*worker_task->interval_ms != interval_ms)
+				for_each_database(request_visit);
 		}
 		poll_workers();
 		if (workers != NIL)
@@ -370,13 +396,13 @@ lakefdw_launcher_main(Datum arg)
 			if (lake_maintenance_max_workers > 0)
 				for_each_database(add_to_round);
 		}
-		next_refresh = start_refreshes();
+		next_visit = start_visits();
 		if (databases != NIL)
 			start_maintenance();
 		if (workers != NIL || databases != NIL || timeout <= 0)
 			timeout = TICK_MS;
-		if (next_refresh < TimestampTzPlusMilliseconds(now, timeout))
-			timeout = TimestampDifferenceMilliseconds(now, next_refresh);
+		if (next_visit < TimestampTzPlusMilliseconds(now, timeout))
+			timeout = TimestampDifferenceMilliseconds(now, next_visit);
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
 						 timeout, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);

@@ -4,8 +4,10 @@
 #ifndef LAKE_LAUNCHER_H
 #define LAKE_LAUNCHER_H
 
-/* Registers the launcher if the library is being preloaded. */
-extern void launcher_init(void);
+#include "pg/maintenance/worker.h"
+
+/* Registers the launcher and its task, if the library is being preloaded. */
+extern void launcher_init(const WorkerTask *task);
 
 /* Returns why the launcher starts no workers, or NULL. */
 extern const char *launcher_find_obstacle(void);

@@ -12,9 +12,10 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "executor/spi.h"
+#include "commands/sequence.h"
 #include "foreign/fdwapi.h"
 #include "postmaster/interrupt.h"
+#include "storage/lock.h"
 #include "utils/builtins.h"
 #include "utils/hsearch.h"
 #include "utils/lsyscache.h"
@@ -28,6 +29,7 @@
 #include "pg/maintenance/maintain.h"
 #include "pg/maintenance/maintenance_actions.h"
 #include "pg/maintenance/maintenance_run.h"
+#include "pg/maintenance/maintenance_step.h"
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 
@@ -76,8 +78,7 @@ maintain_automatically(void)
 	List	   *targets;
 	ListCell   *cell;
 
-	SPI_connect_ext(SPI_OPT_NONATOMIC);
-	SPI_commit();
+	maintenance_begin();
 	targets = maintenance_targets();
 	list_sort(targets, compare_due_times);
 	foreach(cell, targets)
@@ -103,8 +104,12 @@ maintain_automatically(void)
 		if (run_in_context(target, MAINTAIN_AUTOMATIC).has_stalled)
 			time->stalled_servers = lappend_oid(time->stalled_servers, target->server);
 		time->used_us += GetCurrentTimestamp() - start;
+
+		/* The owner's functions must leave nothing to those of the next. */
+		LockReleaseSession(USER_LOCKMETHOD);
+		ResetSequenceCaches();
 	}
-	SPI_finish();
+	maintenance_end();
 	hash_destroy(owners);
 }
 
@@ -158,8 +163,7 @@ maintain_targets(Oid relid)
 	ListCell   *cell;
 
 	catalog_identity_check();
-	SPI_connect_ext(SPI_OPT_NONATOMIC);
-	SPI_commit();
+	maintenance_begin();
 	foreach(cell, maintenance_targets())
 	{
 		MaintenanceTarget *target = lfirst(cell);
@@ -186,7 +190,7 @@ maintain_targets(Oid relid)
 				errcode(failure),
 				errmsg("could not complete maintenance of %s", name),
 				errhint("See lake.maintenance_log."));
-	SPI_finish();
+	maintenance_end();
 	return has_reported;
 }
 

@@ -7,169 +7,197 @@
 #include "postgres.h"
 
 #include "access/genam.h"
-#include "access/heapam.h"
+#include "access/htup_details.h"
+#include "access/relscan.h"
 #include "access/table.h"
-#include "catalog/pg_type.h"
-#include "executor/spi.h"
+#include "catalog/dependency.h"
+#include "catalog/pg_class.h"
+#include "catalog/pg_foreign_table.h"
+#include "commands/sequence.h"
+#include "foreign/foreign.h"
+#include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "storage/lock.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
+#include "utils/rel.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 #include "utils/timestamp.h"
 
 #include "pg/maintenance/maintenance_records.h"
 #include "pg/maintenance/maintenance_step.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/try.h"
 
-#define MAX_LOG_ENTRIES	"10000"
-#define MAX_PARAMETERS	10
-
-/* Attribute numbers in lake.maintenance_schedule */
-#define SCHEDULE_RELID		1
-#define SCHEDULE_FAILURES	4
+#define MAX_LOG_ENTRIES		10000
+#define MAX_MESSAGE_CHARS	2000
 
 /* The advisory locks of SQL functions have 1 or 2 in this field. */
 #define RECORDS_LOCK_SPACE 0x4c52
 
-#define TARGETS \
-	"(SELECT c.oid, t.ftserver, c.relowner, c.oid::regclass::text" \
-	" FROM pg_foreign_table t JOIN pg_class c ON c.oid = t.ftrelid WHERE c.relpersistence <> 't'" \
-	" UNION ALL SELECT 0, oid, srvowner, quote_ident(srvname) FROM pg_foreign_server)" \
-	" t (relid, server, owner, name)"
-
-/* A change of one of our tables.  The queries are optional and share the parameters. */
-typedef struct RecordStatement
+/* The columns of lake.maintenance_schedule, counting from 0 */
+enum
 {
-	const char *table;
-	const char *obsolete;		/* returns the ctids of the rows to delete */
-	const char *new_row;		/* returns the row to insert */
-	const char *query;			/* returns the targets */
-	int			count;
-	Oid			types[MAX_PARAMETERS];
-	Datum		values[MAX_PARAMETERS];
-	MemoryContext context;		/* for targets */
-	List	   *targets;
-} RecordStatement;
+	SCHEDULE_RELID, SCHEDULE_SERVER, SCHEDULE_VERSION, SCHEDULE_FAILURES, SCHEDULE_POLL_AT,
+	SCHEDULE_REVIEW_AT, SCHEDULE_CLEANUP_AT, SCHEDULE_COLUMNS
+};
 
-static void
-add_parameter(RecordStatement *statement, Oid type, Datum value)
+/* Likewise for lake.maintenance_runs */
+enum
 {
-	Assert(statement->count < MAX_PARAMETERS);
-	statement->types[statement->count] = type;
-	statement->values[statement->count++] = value;
-}
+	RUN_ID, RUN_STARTED_AT, RUN_DURATION, RUN_REL, RUN_NAME, RUN_ROLE, RUN_AUTOMATIC, RUN_ACTION,
+	RUN_STATUS, RUN_PROCESSED, RUN_SQLSTATE, RUN_MESSAGE, RUN_COLUMNS
+};
 
-/* Converts a row of the query in maintenance_targets(). */
-static MaintenanceTarget *
-make_target(HeapTuple tuple, TupleDesc desc)
+/* Writers take turns.  A lock on the table would wait for autovacuum. */
+static Relation
+open_for_writing(const char *name)
 {
-	MaintenanceTarget *target = palloc0(sizeof *target);
-	Datum		values[9];
-	bool		nulls[lengthof(values)];
-
-	heap_deform_tuple(tuple, desc, values, nulls);
-	target->relid = DatumGetObjectId(values[0]);
-	target->server = DatumGetObjectId(values[1]);
-	target->owner = DatumGetObjectId(values[2]);
-	target->name = TextDatumGetCString(values[3]);
-	target->cleanup_at = DT_NOEND;
-	if (nulls[4])
-		return target;
-	target->version = DatumGetInt64(values[4]);
-	target->failures = DatumGetInt32(values[5]);
-	target->poll_at = DatumGetTimestampTz(values[6]);
-	target->review_at = DatumGetTimestampTz(values[7]);
-	target->cleanup_at = DatumGetTimestampTz(values[8]);
-	return target;
-}
-
-/* Runs a query, or none if it is NULL, and returns the number of rows in SPI_tuptable. */
-static uint64
-run_query(RecordStatement *statement, const char *sql)
-{
-	if (sql == NULL)
-		return 0;
-	if (SPI_execute_with_args(sql, statement->count, statement->types,
-							  statement->values, NULL, false, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not access table \"lake.%s\"", statement->table);
-	return SPI_processed;
-}
-
-/*
- * Step that executes a RecordStatement.  INSERT and DELETE commands would be
- * published; see extension_table_insert().
- */
-static void
-execute(void *arg)
-{
-	RecordStatement *statement = arg;
-	Relation	rel = extension_table_open(statement->table, RowExclusiveLock);
+	Relation	rel = extension_table_open(name, RowExclusiveLock);
 	LOCKTAG		tag;
-	bool		is_null;
 
-	/* Writers take turns.  A lock on the table would wait for autovacuum. */
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, RelationGetRelid(rel), 0, RECORDS_LOCK_SPACE);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
-	PushActiveSnapshot(GetTransactionSnapshot());
-	SPI_connect();
-	for (uint64 i = run_query(statement, statement->obsolete); i > 0; i--)
-		extension_table_delete(rel,
-							   (ItemPointer) DatumGetPointer(SPI_getbinval(SPI_tuptable->vals[i - 1],
-																		   SPI_tuptable->tupdesc, 1, &is_null)));
-	if (run_query(statement, statement->new_row) > 0)
-		extension_table_insert(rel, SPI_tuptable->vals[0], 0);
-	for (uint64 i = 0, count = run_query(statement, statement->query); i < count; i++)
-	{
-		MemoryContext caller = MemoryContextSwitchTo(statement->context);
-		MaintenanceTarget *target = make_target(SPI_tuptable->vals[i], SPI_tuptable->tupdesc);
+	return rel;
+}
 
-		if (is_lake_server(target->server))
-			statement->targets = lappend(statement->targets, target);
-		MemoryContextSwitchTo(caller);
-	}
-	SPI_finish();
+static SysScanDesc
+scan_primary_key(Relation rel, int count, ScanKey keys)
+{
+	/* This sets rd_pkindex. */
+	list_free(RelationGetIndexList(rel));
+	return systable_beginscan(rel, rel->rd_pkindex, true, NULL, count, keys);
+}
+
+/* A table's OID identifies its row, so the server may then be unknown. */
+static SysScanDesc
+scan_schedule(Relation rel, const MaintenanceTarget *target)
+{
+	ScanKeyData keys[2];
+
+	ScanKeyInit(&keys[0], SCHEDULE_RELID + 1, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(target->relid));
+	ScanKeyInit(&keys[1], SCHEDULE_SERVER + 1, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(target->server));
+	return scan_primary_key(rel, OidIsValid(target->relid) ? 1 : 2, keys);
+}
+
+/* Replaces the rows of a scan with a new one, closes the table and commits. */
+static void
+replace_rows(Relation rel, SysScanDesc scan, Datum *values, bool *nulls)
+{
+	HeapTuple	tuple;
+
+	/* Deleting a long message needs a snapshot for its TOAST table. */
+	PushActiveSnapshot(scan->snapshot);
+	while ((tuple = systable_getnext(scan)) != NULL)
+		extension_table_delete(rel, &tuple->t_self);
 	PopActiveSnapshot();
+	systable_endscan(scan);
+	extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
 	table_close(rel, NoLock);
+	maintenance_commit();
+}
+
+/* Returns a palloc'd copy of the target, with its stored schedule. */
+static MaintenanceTarget *
+with_schedule(Relation rel, MaintenanceTarget target)
+{
+	SysScanDesc scan = scan_schedule(rel, &target);
+	HeapTuple	tuple = systable_getnext(scan);
+	Datum		values[SCHEDULE_COLUMNS];
+	bool		nulls[SCHEDULE_COLUMNS];
+
+	target.cleanup_at = DT_NOEND;
+	if (tuple != NULL)
+	{
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		target.version = DatumGetInt64(values[SCHEDULE_VERSION]);
+		target.failures = DatumGetInt32(values[SCHEDULE_FAILURES]);
+		target.poll_at = DatumGetTimestampTz(values[SCHEDULE_POLL_AT]);
+		target.review_at = DatumGetTimestampTz(values[SCHEDULE_REVIEW_AT]);
+		target.cleanup_at = DatumGetTimestampTz(values[SCHEDULE_CLEANUP_AT]);
+	}
+	systable_endscan(scan);
+	return memcpy(palloc(sizeof target), &target, sizeof target);
+}
+
+static void
+forget_dropped_targets(Relation rel)
+{
+	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	Datum		values[SCHEDULE_COLUMNS];
+	bool		nulls[SCHEDULE_COLUMNS];
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
+		if (OidIsValid(DatumGetObjectId(values[SCHEDULE_RELID])) ?
+			!SearchSysCacheExists1(FOREIGNTABLEREL, values[SCHEDULE_RELID]) :
+			!SearchSysCacheExists1(FOREIGNSERVEROID, values[SCHEDULE_SERVER]))
+			extension_table_delete(rel, &tuple->t_self);
+	}
+	systable_endscan(scan);
+}
+
+/* Appends a foreign table's target, unless it is temporary or has just been dropped. */
+static List *
+add_table(List *targets, Relation schedule, Oid relid)
+{
+	HeapTuple	tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
+	Form_pg_class form = tuple == NULL ? NULL : (Form_pg_class) GETSTRUCT(tuple);
+	MaintenanceTarget target = {relid};
+
+	if (form == NULL || form->relpersistence == RELPERSISTENCE_TEMP)
+		return targets;
+	target.server = GetSysCacheOid1(FOREIGNTABLEREL, Anum_pg_foreign_table_ftserver,
+									ObjectIdGetDatum(relid));
+	target.owner = form->relowner;
+	target.name = quote_qualified_identifier(get_namespace_name(form->relnamespace),
+											 NameStr(form->relname));
+	return lappend(targets, with_schedule(schedule, target));
 }
 
 List *
 maintenance_targets(void)
 {
-	RecordStatement statement = {
-		"maintenance_schedule",
-		.obsolete = "SELECT ctid FROM lake.maintenance_schedule s WHERE NOT EXISTS"
-		"  (SELECT FROM " TARGETS " WHERE t.relid = s.relid AND t.server = s.server)",
-		.query = "SELECT t.*, version, failures, poll_at, review_at, cleanup_at "
-		"FROM " TARGETS " LEFT JOIN lake.maintenance_schedule USING (relid, server) "
-		"ORDER BY t.relid = 0, t.relid, t.server",
-		.context = CurrentMemoryContext
-	};
+	Relation	rel = open_for_writing("maintenance_schedule");
+	List	   *tables = foreign_tables_list(InvalidOid);
+	List	   *servers = lake_servers_list();
+	List	   *targets = NIL;
+	ListCell   *cell;
 
-	maintenance_internal_step(execute, &statement);
-	return statement.targets;
+	forget_dropped_targets(rel);
+	list_sort(tables, list_oid_cmp);
+	list_sort(servers, list_oid_cmp);
+	foreach(cell, tables)
+		targets = add_table(targets, rel, lfirst_oid(cell));
+	foreach(cell, servers)
+	{
+		MaintenanceTarget target = {.server = lfirst_oid(cell)};
+		const ForeignServer *server = GetForeignServerExtended(target.server, FSV_MISSING_OK);
+
+		if (server == NULL)
+			continue;
+		target.owner = server->owner;
+		target.name = quote_identifier(server->servername);
+		targets = lappend(targets, with_schedule(rel, target));
+	}
+	table_close(rel, NoLock);
+	maintenance_commit();
+	return targets;
 }
 
 bool
 maintenance_has_failed(Oid relid)
 {
 	Relation	rel = extension_table_open("maintenance_schedule", AccessShareLock);
-	bool		has_failed = false;
-	bool		is_null;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
+	bool		has_failed = with_schedule(rel, (MaintenanceTarget) {relid})->failures > 0;
 
-	ScanKeyInit(&key, SCHEDULE_RELID, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(rel, get_relname_relid("maintenance_schedule_pkey",
-													 RelationGetNamespace(rel)),
-							  true, NULL, 1, &key);
-	while ((tuple = systable_getnext(scan)) != NULL)
-		has_failed |= DatumGetInt32(heap_getattr(tuple, SCHEDULE_FAILURES, RelationGetDescr(rel),
-												 &is_null)) > 0;
-	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 	return has_failed;
 }
@@ -177,53 +205,54 @@ maintenance_has_failed(Oid relid)
 void
 maintenance_save_schedule(const MaintenanceTarget *target)
 {
-	RecordStatement statement = {
-		"maintenance_schedule",
-		.obsolete = "SELECT ctid FROM lake.maintenance_schedule WHERE relid = $1 AND server = $2",
-		.new_row = "SELECT $1, $2, $3, $4, $5, $6, $7"
+	Relation	rel = open_for_writing("maintenance_schedule");
+	Datum		values[SCHEDULE_COLUMNS] = {
+		[SCHEDULE_RELID] = ObjectIdGetDatum(target->relid),
+		[SCHEDULE_SERVER] = ObjectIdGetDatum(target->server),
+		[SCHEDULE_VERSION] = Int64GetDatum(target->version),
+		[SCHEDULE_FAILURES] = Int32GetDatum(target->failures),
+		[SCHEDULE_POLL_AT] = TimestampTzGetDatum(target->poll_at),
+		[SCHEDULE_REVIEW_AT] = TimestampTzGetDatum(target->review_at),
+		[SCHEDULE_CLEANUP_AT] = TimestampTzGetDatum(target->cleanup_at)
 	};
+	bool		nulls[SCHEDULE_COLUMNS] = {0};
 
-	add_parameter(&statement, OIDOID, ObjectIdGetDatum(target->relid));
-	add_parameter(&statement, OIDOID, ObjectIdGetDatum(target->server));
-	add_parameter(&statement, INT8OID, Int64GetDatum(target->version));
-	add_parameter(&statement, INT4OID, Int32GetDatum(target->failures));
-	add_parameter(&statement, TIMESTAMPTZOID, TimestampTzGetDatum(target->poll_at));
-	add_parameter(&statement, TIMESTAMPTZOID, TimestampTzGetDatum(target->review_at));
-	add_parameter(&statement, TIMESTAMPTZOID, TimestampTzGetDatum(target->cleanup_at));
-	maintenance_internal_step(execute, &statement);
+	replace_rows(rel, scan_schedule(rel, target), values, nulls);
 }
 
 void
 maintenance_log(const MaintenanceEntry *entry)
 {
-	RecordStatement statement = {
-		"maintenance_runs",
-		.obsolete = "SELECT ctid FROM lake.maintenance_runs"
-		"  WHERE id <= (SELECT last_value + 1 - " MAX_LOG_ENTRIES " FROM lake.maintenance_runs_id_seq)",
-		.new_row = "SELECT nextval('lake.maintenance_runs_id_seq'), $1, clock_timestamp() - $1,"
-		"  nullif($2, 0), $3, $4, $5, $6, $7, $8, nullif($9, ''), nullif(left($10, 2000), '')"
-	};
+	Relation	rel = open_for_writing("maintenance_runs");
+	int64		id = nextval_internal(linitial_oid(getOwnedSequences(RelationGetRelid(rel))), false);
 	const ErrorData *error = entry->error;
-	const char *status = "done";
-	const char *sqlstate = "";
-	const char *message = entry->message != NULL ? entry->message : "";
+	const char *message = error != NULL ? error_text(error) : entry->message;
+	int			length = message == NULL ? 0 :
+		pg_mbcharcliplen(message, strlen(message), MAX_MESSAGE_CHARS);
+	Interval	duration = {.time = GetCurrentTimestamp() - entry->started_at};
+	Datum		values[RUN_COLUMNS] = {
+		[RUN_ID] = Int64GetDatum(id),
+		[RUN_STARTED_AT] = TimestampTzGetDatum(entry->started_at),
+		[RUN_DURATION] = IntervalPGetDatum(&duration),
+		[RUN_REL] = ObjectIdGetDatum(entry->target->relid),
+		[RUN_NAME] = CStringGetTextDatum(entry->target->name),
+		[RUN_ROLE] = ObjectIdGetDatum(entry->target->owner),
+		[RUN_AUTOMATIC] = BoolGetDatum(entry->is_automatic),
+		[RUN_ACTION] = CStringGetTextDatum(entry->action),
+		[RUN_STATUS] = CStringGetTextDatum(error == NULL ? "done" :
+										   maintenance_is_postponed(error) ? "postponed" : "failed"),
+		[RUN_PROCESSED] = Int64GetDatum(entry->processed),
+		[RUN_SQLSTATE] = error == NULL ? 0 : CStringGetTextDatum(unpack_sql_state(error->sqlerrcode)),
+		[RUN_MESSAGE] = length == 0 ? 0 : PointerGetDatum(cstring_to_text_with_len(message, length))
+	};
+	bool		nulls[RUN_COLUMNS] = {
+		[RUN_REL] = !OidIsValid(entry->target->relid),
+		[RUN_SQLSTATE] = error == NULL,
+		[RUN_MESSAGE] = length == 0
+	};
+	ScanKeyData key;
 
-	if (error != NULL)
-	{
-		status = maintenance_is_postponed(error) ? "postponed" : "failed";
-		sqlstate = unpack_sql_state(error->sqlerrcode);
-		message = error->detail == NULL ? error->message :
-			psprintf("%s: %s", error->message, error->detail);
-	}
-	add_parameter(&statement, TIMESTAMPTZOID, TimestampTzGetDatum(entry->started_at));
-	add_parameter(&statement, OIDOID, ObjectIdGetDatum(entry->target->relid));
-	add_parameter(&statement, TEXTOID, CStringGetTextDatum(entry->target->name));
-	add_parameter(&statement, OIDOID, ObjectIdGetDatum(entry->target->owner));
-	add_parameter(&statement, BOOLOID, BoolGetDatum(entry->is_automatic));
-	add_parameter(&statement, TEXTOID, CStringGetTextDatum(entry->action));
-	add_parameter(&statement, TEXTOID, CStringGetTextDatum(status));
-	add_parameter(&statement, INT8OID, Int64GetDatum(entry->processed));
-	add_parameter(&statement, TEXTOID, CStringGetTextDatum(sqlstate));
-	add_parameter(&statement, TEXTOID, CStringGetTextDatum(message));
-	maintenance_internal_step(execute, &statement);
+	ScanKeyInit(&key, RUN_ID + 1, BTLessEqualStrategyNumber, F_INT8LE,
+				Int64GetDatum(id - MAX_LOG_ENTRIES));
+	replace_rows(rel, scan_primary_key(rel, 1, &key), values, nulls);
 }

@@ -1,7 +1,7 @@
 /*
  * The tables that store the maintenance schedule and log.
  *
- * These functions run their own transactions; see maintenance_step().
+ * These functions are called between steps, and commit; see maintenance_commit().
  */
 #ifndef LAKE_MAINTENANCE_RECORDS_H
 #define LAKE_MAINTENANCE_RECORDS_H

@@ -14,14 +14,12 @@
  */
 #include "postgres.h"
 
-#include "access/relation.h"
 #include "access/xact.h"
 #include "common/hashfn.h"
 #include "miscadmin.h"
 #include "postmaster/autovacuum.h"
 #include "storage/lmgr.h"
 #include "utils/backend_status.h"
-#include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
@@ -188,12 +186,12 @@ static bool
 run_step(MaintenanceRun *run, MaintenanceEntry *entry, void (*step) (void *run))
 {
 	int			patience = Min(Max(run->target->failures, 0) + 1, MAX_PATIENCE);
+	StepObject	object = {run->target->owner, run->target->relid, run->target->server};
 	const ErrorData *error;
 
 	run->processed = 0;
 	progress_throttle(entry->is_automatic && autovacuum_vac_cost_delay != 0);
-	error = maintenance_step(run->target->owner, run->mode == MAINTAIN_NAMED ? 0 : patience,
-							 step, run);
+	error = maintenance_step(object, run->mode == MAINTAIN_NAMED ? 0 : patience, step, run);
 	if (error == NULL)
 	{
 		entry->processed += run->processed;
@@ -212,8 +210,6 @@ static bool
 lock_target(const MaintenanceTarget *target)
 {
 	LakeTableOptions options;
-	Relation	rel;
-	Oid			owner;
 
 	if (!ConditionalLockRelationOid(target->relid, AccessShareLock))
 		ereport(ERROR,
@@ -221,11 +217,8 @@ lock_target(const MaintenanceTarget *target)
 				errmsg("the foreign table is locked"));
 	if (!is_lake_foreign_table(target->relid))
 		return false;
-	rel = relation_open(target->relid, NoLock);
-	owner = rel->rd_rel->relowner;
-	relation_close(rel, NoLock);
 	options_get_table(target->relid, &options);
-	return owner == target->owner && maintenance_is_possible(&options);
+	return relation_owner(target->relid) == GetUserId() && maintenance_is_possible(&options);
 }
 
 /* Does the mode cover the table?  Any step may find that it has been replaced. */
@@ -381,7 +374,7 @@ resolve_commits(void *arg)
 		GetCurrentTimestamp() - RESOLVE_MIN_AGE : DT_NOEND;
 	ListCell   *cell;
 
-	if (server == NULL || server->owner != run->target->owner)
+	if (server == NULL || server->owner != GetUserId())
 		return;
 	foreach(cell, commit_intent_list_unresolved())
 	{
@@ -411,7 +404,7 @@ delete_files(void *arg)
 	MaintenanceRun *run = arg;
 	const ForeignServer *server = GetForeignServerExtended(run->target->server, FSV_MISSING_OK);
 
-	if (server == NULL || server->owner != run->target->owner)
+	if (server == NULL || server->owner != GetUserId())
 		return;
 	maintenance_check_execute("process_deletions");
 	PushActiveSnapshot(GetTransactionSnapshot());

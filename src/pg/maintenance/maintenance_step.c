@@ -14,16 +14,24 @@
  *    stay in effect until the transaction has ended.
  * 4. ANALYZE runs the owner's functions, which can raise or catch a cancel.  In the worker,
  *    a cancel therefore ends only its step, and ignoring the limit ends the process.
+ * 5. A transaction serves one owner, and leaves no settings or temporary objects behind.
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/table.h"
 #include "access/xact.h"
-#include "catalog/pg_authid.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_namespace.h"
 #include "executor/spi.h"
+#include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
+#include "utils/fmgroids.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
+#include "utils/snapmgr.h"
 #include "utils/timeout.h"
 #include "utils/timestamp.h"
 
@@ -32,6 +40,7 @@
 #include "pg/stats/progress.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/identity.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -87,14 +96,19 @@ handle_timeout(void)
 	cancel_step();
 }
 
+int
+maintenance_step_limit(void)
+{
+	return injection_point_is("maintenance-short-limit") ? 1000 : STEP_LIMIT_MS;
+}
+
 /* Starts the time limits, or ends them if patience is 0. */
 static void
 set_limits(int patience)
 {
 	static TimeoutId timeout = USER_TIMEOUT;
 	static bool is_registered = false;
-	int			limit_ms = injection_point_is("maintenance-short-limit") ? 1000 :
-		patience * STEP_LIMIT_MS;
+	int			limit_ms = patience * maintenance_step_limit();
 
 	if (!is_registered)
 		timeout = RegisterTimeout(USER_TIMEOUT, handle_timeout);
@@ -127,7 +141,7 @@ set_local(const char *name, const char *value)
 
 /* Sets the role and the settings for the rest of the transaction. */
 static void
-restrict_transaction(Oid role)
+restrict_transaction(StepObject object)
 {
 	static bool has_callback = false;
 
@@ -137,7 +151,47 @@ restrict_transaction(Oid role)
 	for (int i = 0; i < lengthof(fixed_settings); i++)
 		set_local(fixed_settings[i].key, fixed_settings[i].value);
 	set_local("lock_timeout", psprintf("%d", lake_maintenance_lock_timeout_ms));
-	caller = identity_switch(role);
+	caller = OidIsValid(object.relid) ? identity_as_owner(object.relid) :
+		identity_as_server_owner(object.server);
+}
+
+static Oid
+current_owner(StepObject object)
+{
+	const ForeignServer *server;
+
+	if (OidIsValid(object.relid))
+		return relation_owner(object.relid);
+	server = GetForeignServerExtended(object.server, FSV_MISSING_OK);
+	return server == NULL ? InvalidOid : server->owner;
+}
+
+/*
+ * A security-restricted operation cannot create a temporary table.  But it can create a
+ * temporary function, and in some releases a type, which another role's statements would find.
+ */
+static int
+count_temporary_objects(void)
+{
+	Oid			schema = LookupNamespaceNoError("pg_temp");
+	int			count = 0;
+	ScanKeyData keys[2];
+	Relation	rel;
+	SysScanDesc scan;
+
+	if (!OidIsValid(schema))
+		return 0;
+	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(NamespaceRelationId));
+	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(schema));
+	rel = table_open(DependRelationId, AccessShareLock);
+	scan = systable_beginscan(rel, DependReferenceIndexId, true, SnapshotSelf, 2, keys);
+	while (systable_getnext(scan) != NULL)
+		count++;
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return count;
 }
 
 /* lake_try_all callback: calls the step's function. */
@@ -145,12 +199,17 @@ static void
 call_function(void *arg)
 {
 	const Step *step = arg;
+	int			temporary_objects = count_temporary_objects();
 
 	MemoryContextSwitchTo(CurTransactionContext);
 	is_interruptible = true;
 	step->function(step->arg);
 	is_interruptible = false;
 	CHECK_FOR_INTERRUPTS();
+	if (count_temporary_objects() > temporary_objects)
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot create temporary objects within security-restricted operation"));
 }
 
 /* Commits, and returns the error if the transaction was rolled back instead. */
@@ -175,13 +234,15 @@ try_commit(void)
 }
 
 ErrorData *
-maintenance_step(Oid role, int patience, void (*function) (void *arg), void *arg)
+maintenance_step(StepObject object, int patience, void (*function) (void *arg), void *arg)
 {
 	Step		step = {function, arg};
 	ErrorData  *error;
 
-	restrict_transaction(role);
 	is_interrupted = is_timed_out = false;
+	if (current_owner(object) != object.owner)
+		return NULL;
+	restrict_transaction(object);
 	set_limits(patience);
 	error = lake_try_all(call_function, &step);
 	is_interruptible = false;
@@ -215,10 +276,20 @@ maintenance_step_timed_out(void)
 }
 
 void
-maintenance_internal_step(void (*function) (void *arg), void *arg)
+maintenance_begin(void)
 {
-	ErrorData  *error = maintenance_step(BOOTSTRAP_SUPERUSERID, 0, function, arg);
+	SPI_connect_ext(SPI_OPT_NONATOMIC);
+	SPI_commit();
+}
 
-	if (error != NULL)
-		ReThrowError(error);
+void
+maintenance_commit(void)
+{
+	SPI_commit();
+}
+
+void
+maintenance_end(void)
+{
+	SPI_finish();
 }

@@ -4,12 +4,29 @@
 #ifndef LAKE_MAINTENANCE_STEP_H
 #define LAKE_MAINTENANCE_STEP_H
 
+/* The object as whose owner a step runs */
+typedef struct StepObject
+{
+	Oid			owner;			/* as of the caller's privilege check */
+	Oid			relid;			/* InvalidOid for a server */
+	Oid			server;
+} StepObject;
+
 /*
- * Calls function(arg) as the role, in a security-restricted operation at READ
- * COMMITTED, and commits.  The function's memory context ends with the
- * transaction.  The caller must have a nonatomic SPI connection, and a
- * transaction without a snapshot; it has another such transaction afterward.
- * The function has no snapshot either.
+ * These enclose a series of steps.  The first commits the current transaction, and switches to
+ * a memory context that lasts until the second.
+ */
+extern void maintenance_begin(void);
+extern void maintenance_end(void);
+
+/* Commits the bookkeeping done between steps, which must not run SQL or any role's code. */
+extern void maintenance_commit(void);
+
+/*
+ * Calls function(arg) as the object's owner, in a security-restricted operation at READ
+ * COMMITTED, and commits.  Does nothing if the object is gone or has another owner.  The
+ * function must lock the tables that it uses, and check that the current user still owns them.
+ * Its memory context ends with the transaction.  Neither it nor the caller has a snapshot.
  *
  * patience multiplies the step's time limits, and is 0 for none.  Exceeding them
  * results in 08006 or 57014.
@@ -17,14 +34,14 @@
  * Returns NULL, or the error of the function or the commit, in the current memory
  * context.  A user's cancel is rethrown, except in the worker.
  */
-extern ErrorData *maintenance_step(Oid role, int patience, void (*function) (void *arg),
+extern ErrorData *maintenance_step(StepObject object, int patience, void (*function) (void *arg),
 								   void *arg);
+
+/* Returns the time limit of a step whose patience is 1, in milliseconds. */
+extern int	maintenance_step_limit(void);
 
 /* Has the latest step reached its time limit, rather than been canceled by a user? */
 extern bool maintenance_step_timed_out(void);
-
-/* Like maintenance_step(), but as a superuser, and errors are rethrown. */
-extern void maintenance_internal_step(void (*function) (void *arg), void *arg);
 
 /*
  * Makes the running step fail with 55P03, unless it is committing.  Can be

@@ -1,18 +1,17 @@
 /*
- * The background processes that make one pass over the tables or the mirrors of a database.
+ * The maintenance worker, and what all background workers have in common.
  */
 #include "postgres.h"
 
 #include <signal.h>
 
 #include "access/xact.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/interrupt.h"
-#include "storage/ipc.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
+#include "utils/guc_tables.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
@@ -20,13 +19,11 @@
 #include "pg/maintenance/maintain.h"
 #include "pg/maintenance/maintenance_step.h"
 #include "pg/maintenance/worker.h"
-#include "pg/mirror/mirror.h"
-#include "pg/mirror/worker/refresh_mirrors.h"
+#include "pg/maintenance/worker_schedule.h"
+#include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 
-/* The visit that a mirror worker is making, with the time at which it began */
-static WorkerVisit visit;
-static bool has_mirrors = false;
+const WorkerTask *worker_task = NULL;
 
 static void
 handle_yield(SIGNAL_ARGS)
@@ -37,17 +34,47 @@ handle_yield(SIGNAL_ARGS)
 	errno = saved_errno;
 }
 
-/* Connects, and starts a transaction.  Returns false if there is nothing to do there. */
-static bool
-begin_work(Oid database)
+/*
+ * With ALTER DATABASE SET, a database's owner could choose the settings under which the work
+ * of all other roles runs.  So only two such defaults apply: the time zone, which gives the
+ * database's timestamps their meaning, and the one that makes it read-only.
+ */
+static void
+connect_with_server_settings(Oid database)
+{
+	int			count;
+	struct config_generic **settings = compat_settings(&count);
+	List	   *names = NIL;
+	List	   *values = NIL;
+
+	for (int i = 0; i < count; i++)
+	{
+		const char *name = settings[i]->name;
+		const char *value = GetConfigOption(name, false, false);
+
+		if (settings[i]->context != PGC_USERSET || (settings[i]->flags & GUC_NO_RESET_ALL) != 0 ||
+			strcmp(name, "TimeZone") == 0 || strcmp(name, "default_transaction_read_only") == 0)
+			continue;
+		names = lappend(names, pstrdup(name));
+		values = lappend(values, pstrdup(value == NULL ? "" : value));
+	}
+	BackgroundWorkerInitializeConnectionByOid(database, InvalidOid, 0);
+	for (int i = 0; i < list_length(names); i++)
+	{
+		if (compat_setting_source(list_nth(names, i)) == PGC_S_DATABASE)
+			SetConfigOption(list_nth(names, i), list_nth(values, i), PGC_SUSET, PGC_S_OVERRIDE);
+	}
+	SetConfigOption("role", "none", PGC_SUSET, PGC_S_OVERRIDE);
+}
+
+void
+worker_run(Oid database, void (*work) (void))
 {
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
 	pqsignal(SIGTERM, die);
 	pqsignal(WORKER_YIELD_SIGNAL, handle_yield);
 	BackgroundWorkerUnblockSignals();
-	BackgroundWorkerInitializeConnectionByOid(database, InvalidOid, 0);
-
-	/* The owner of the database can choose the defaults of these settings. */
+	connect_with_server_settings(database);
 	SetConfigOption("search_path", "", PGC_SUSET, PGC_S_OVERRIDE);
 	if (GetConfigOption("transaction_timeout", true, false) != NULL)
 		SetConfigOption("transaction_timeout", "0", PGC_SUSET, PGC_S_OVERRIDE);
@@ -56,49 +83,24 @@ begin_work(Oid database)
 	PortalContext = AllocSetContextCreate(TopMemoryContext, "lake maintenance worker",
 										  ALLOCSET_DEFAULT_SIZES);
 	StartTransactionCommand();
-	return !DefaultXactReadOnly && extension_is_current();
+	if (!DefaultXactReadOnly && extension_is_current())
+		work();
+	CommitTransactionCommand();
 }
 
-static TimestampTz
-next_refresh(TimestampTz start)
+static void
+maintain_database(void)
 {
-	TimestampTz now = GetCurrentTimestamp();
+	TimestampTz due_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), *worker_task->interval_ms);
 
-	/* Refreshes take at most a third of the time. */
-	return Max(TimestampTzPlusMilliseconds(start, lake_mirror_interval_ms), now + 2 * (now - start));
+	if (*worker_task->interval_ms > 0 && worker_task->is_needed())
+		worker_schedule_add((WorkerVisit) {MyDatabaseId, .due_at = due_at}, false);
+	if (lake_auto_maintenance)
+		maintain_automatically();
 }
 
 void
 lakefdw_worker_main(Datum database)
 {
-	if (begin_work(DatumGetObjectId(database)))
-	{
-		if (lake_mirror_interval_ms > 0 && mirror_names() != NIL)
-			worker_schedule_add((WorkerVisit) {MyDatabaseId, .due_at = next_refresh(GetCurrentTimestamp())},
-								false);
-		if (lake_auto_maintenance)
-			maintain_automatically();
-	}
-	CommitTransactionCommand();
-}
-
-/* Exit callback.  A visit for slow mirrors is repeated only to blame its culprit. */
-static void
-ask_for_next_visit(int code, Datum arg)
-{
-	visit.due_at = next_refresh(visit.due_at);
-	if (has_mirrors && (!visit.is_slow || OidIsValid(visit.culprit)))
-		worker_schedule_add(visit, true);
-}
-
-void
-lakefdw_mirror_worker_main(Datum database)
-{
-	memcpy(&visit, MyBgworkerEntry->bgw_extra, sizeof visit);
-	has_mirrors = begin_work(DatumGetObjectId(database)) && lake_mirror_interval_ms > 0;
-	before_shmem_exit(ask_for_next_visit, 0);
-	visit.due_at = GetCurrentTimestamp();
-	if (has_mirrors)
-		has_mirrors = refresh_automatically(&visit);
-	CommitTransactionCommand();
+	worker_run(DatumGetObjectId(database), maintain_database);
 }

@@ -1,10 +1,10 @@
 /*
- * The databases whose mirrors are due for a worker, in shared memory.
+ * The requests to start workers for the WorkerTask, in shared memory.
  *
  * The launcher cannot look into a database, and starting a worker for each of them at every
- * refresh interval would be wasteful.  So a worker that finds mirrors asks for its next visit.
- * lake.mirror() asks for the first one.  A request that is lost, as after a restore, is made
- * again by the maintenance worker.
+ * interval would be wasteful.  So a worker that finds work asks for the next visit, and the
+ * command that creates work asks for the first.  A request that is lost, as after a restore, is
+ * made again by the maintenance worker.
  */
 #include "postgres.h"
 
@@ -60,6 +60,7 @@ worker_schedule_add(WorkerVisit visit, bool replaces)
 		return;
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	while (i < schedule->count && (schedule->visits[i].database != visit.database ||
+								   schedule->visits[i].owner != visit.owner ||
 								   schedule->visits[i].is_slow != visit.is_slow))
 		i++;
 	if (i < schedule->count ? replaces : i < MAX_VISITS)

@@ -1,5 +1,5 @@
 /*
- * The databases whose mirrors are due for a worker, in shared memory.
+ * The requests to start workers for the WorkerTask, in shared memory.
  *
  * Without preloading, these functions do nothing.
  */
@@ -8,13 +8,14 @@
 
 #include "datatype/timestamp.h"
 
-/* A request to start a worker.  There is at most one for each database and kind of worker. */
+/* A request to start a worker.  There is at most one for each database, owner and kind. */
 typedef struct WorkerVisit
 {
 	Oid			database;
-	bool		is_slow;		/* is it for long copies and failing mirrors? */
+	Oid			owner;			/* InvalidOid to find the owners */
+	bool		is_slow;		/* is it for long or failing work? */
 	TimestampTz due_at;
-	Oid			culprit;		/* the queue at which the last worker died */
+	Oid			culprit;		/* the table at which the last worker died */
 } WorkerVisit;
 
 /* For shmem_request_hook and shmem_startup_hook */

@@ -296,6 +296,18 @@ compat_not_null_column(HeapTuple constraint)
 	return InvalidAttrNumber;
 }
 
+/* Returns all parameters, and their number in *count.  Defining another invalidates the array. */
+static inline struct config_generic **
+compat_settings(int *count)
+{
+#if PG_VERSION_NUM >= 160000
+	return get_guc_variables(count);
+#else
+	*count = GetNumConfigOptions();
+	return get_guc_variables();
+#endif
+}
+
 /* Returns where an existing parameter got its current value. */
 static inline GucSource
 compat_setting_source(const char *name)

@@ -21,6 +21,7 @@
  */
 #include "postgres.h"
 
+#include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
@@ -57,6 +58,12 @@ identity_as_owner(Oid relid)
 				errcode(ERRCODE_UNDEFINED_TABLE),
 				errmsg("relation with OID %u does not exist", relid));
 	return identity_switch(owner);
+}
+
+SavedIdentity
+identity_as_server_owner(Oid server)
+{
+	return identity_switch(GetForeignServer(server)->owner);
 }
 
 SavedIdentity

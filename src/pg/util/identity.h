@@ -23,6 +23,9 @@ extern SavedIdentity identity_switch(Oid role);
 /* The same, as the owner of a relation that the caller has locked. */
 extern SavedIdentity identity_as_owner(Oid relid);
 
+/* The same, as the owner of a foreign server. */
+extern SavedIdentity identity_as_server_owner(Oid server);
+
 /* The same, without changing the role. */
 extern SavedIdentity identity_restrict(void);
 

@@ -1,10 +1,10 @@
 /*
- * The procedure lake.refresh_mirrors(), and a worker's pass over the mirrors of a database.
+ * The procedure lake.refresh_mirrors(), and a worker's pass over the mirrors of one owner.
  *
  * A join of two mirrors in another engine would be wrong if they showed different instants.
  * But in one transaction, a mirror that fails or takes an hour would stop all others.
  *
- * 1. The mirrors of transactional catalogs form a group, which is refreshed in one transaction.
+ * 1. An owner's mirrors in transactional catalogs form a group, which has one transaction.
  *    Its snapshot is taken after all locks, because TRUNCATE and some DDL ignore snapshots.
  * 2. If a member fails, the group starts again without it.  If the commit fails, which has no
  *    obvious culprit, each member is tried alone.
@@ -12,11 +12,13 @@
  *    It is then left to a second worker, which gives it a transaction of its own.
  * 4. Each failure doubles the time until the next attempt, and extends its time limit.
  * 5. The worker neither writes anything for an idle mirror, nor opens its lake table.
+ * 6. A pass serves one owner, and starts no refresh once it has used up its time.
  */
 #include "postgres.h"
 
 #include "access/table.h"
 #include "access/tableam.h"
+#include "catalog/pg_class.h"
 #include "commands/vacuum.h"
 #include "executor/spi.h"
 #include "foreign/fdwapi.h"
@@ -81,16 +83,17 @@ typedef struct MirrorJob
 typedef struct MirrorPass
 {
 	WorkerVisit *visit;			/* NULL unless this is a worker */
-	Oid			only;			/* a source or mirror, or InvalidOid for all */
+	Oid			owner;
+	bool		is_limited;		/* do the time limits apply? */
 	int			lock_timeout_ms;	/* the caller's */
 	MemoryContext context;		/* outlives the steps */
 	List	   *jobs;
-	TimestampTz tiering_end;	/* the worker then does one batch per mirror */
+	TimestampTz end;			/* no refresh starts after this */
+	TimestampTz tiering_end;	/* then each mirror gets only one batch */
 
 	/* arguments and results of steps */
 	List	   *group;
 	MirrorJob  *current;		/* the member being worked on, or NULL */
-	MirrorTrouble trouble;
 	bool		has_more;		/* may tiering have another batch? */
 } MirrorPass;
 
@@ -129,35 +132,17 @@ examine_catalog(void *arg)
 										CATALOG_JOINS_TRANSACTION);
 }
 
-static void
-find_jobs(void *arg)
+/* Reads a status between steps, where the session's isolation level must not matter. */
+static const MirrorStatus *
+read_status(const Mirror *mirror)
 {
-	MirrorPass *pass = arg;
-	ListCell   *cell;
+	const MirrorStatus *status;
 
-	PushActiveSnapshot(GetTransactionSnapshot());
-	MemoryContextSwitchTo(pass->context);
-	foreach(cell, mirror_names())
-	{
-		const MirrorStatus *status = mirror_status_read(lfirst(cell), GetActiveSnapshot(), false);
-		MirrorJob  *job;
-
-		if (status == NULL ||
-			(OidIsValid(pass->only) ?
-			 status->mirror.source != pass->only && status->mirror.target != pass->only :
-			 !has_privs_of_role(GetUserId(), status->mirror.owner)))
-			continue;
-		if (!has_privs_of_role(GetUserId(), status->mirror.owner))
-			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(pass->only));
-		job = palloc(sizeof *job);
-		*job = (MirrorJob) {&status->mirror, status, get_rel_name(status->mirror.target)};
-		if (job->title == NULL)
-			job->title = status->mirror.name;
-		/* If this fails, so does the refresh. */
-		(void) lake_try(examine_catalog, job);
-		pass->jobs = lappend(pass->jobs, job);
-	}
+	InvalidateCatalogSnapshot();
+	PushActiveSnapshot(GetCatalogSnapshot(RelationRelationId));
+	status = mirror_status_read(mirror->name, GetActiveSnapshot(), false);
 	PopActiveSnapshot();
+	return status;
 }
 
 static void
@@ -166,7 +151,7 @@ set_current(MirrorPass *pass, MirrorJob *job)
 	pass->current = job;
 	if (pass->visit == NULL)
 		return;
-	pass->visit->culprit = job == NULL ? InvalidOid : job->mirror->queue;
+	pass->visit->culprit = job == NULL ? InvalidOid : job->mirror->target;
 	if (job != NULL)
 		pgstat_report_activity(STATE_RUNNING, psprintf("refresh_mirrors %s", job->title));
 }
@@ -232,6 +217,7 @@ static void
 refresh_group(void *arg)
 {
 	MirrorPass *pass = arg;
+	bool		is_late = GetCurrentTimestamp() > pass->end;
 	List	   *mirrors = NIL;
 	Snapshot	snapshot;
 	ListCell   *cell;
@@ -243,9 +229,13 @@ refresh_group(void *arg)
 
 		set_current(pass, lfirst(cell));
 		pass->current->is_refreshed = false;
+		if (is_late)
+			ereport(ERROR,
+					errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+					errmsg("the mirrors of role \"%s\" have exceeded their time limit",
+						   GetUserNameFromId(pass->owner, false)));
 		mirror = refresh_lock(pass->current->mirror->name);
-		mirrors = lappend(mirrors, mirror != NULL && has_privs_of_role(GetUserId(), mirror->owner) ?
-						  mirror : NULL);
+		mirrors = lappend(mirrors, mirror != NULL && mirror->owner == GetUserId() ? mirror : NULL);
 	}
 	snapshot = RegisterSnapshot(GetTransactionSnapshot());
 	SPI_connect();
@@ -260,14 +250,6 @@ refresh_group(void *arg)
 	progress_phase("committing");
 	if (list_length(pass->group) > 1)
 		set_current(pass, NULL);
-}
-
-static void
-write_trouble(void *arg)
-{
-	const MirrorPass *pass = arg;
-
-	mirror_trouble_write(pass->current->mirror->queue, &pass->trouble);
 }
 
 /*
@@ -288,11 +270,14 @@ vacuum_queue(void *arg)
 		.index_cleanup = VACOPTVALUE_AUTO,
 		.nworkers = -1
 	};
+	const Mirror *mirror;
 	Relation	queue;
 	BlockNumber pages;
 
-	if (!ConditionalLockRelationOid(job->mirror->queue, ShareUpdateExclusiveLock) ||
-		relation_owner(job->mirror->queue) != job->mirror->owner)
+	if (!ConditionalLockRelationOid(job->mirror->queue, ShareUpdateExclusiveLock))
+		return;
+	mirror = mirror_peek(job->mirror->name);
+	if (mirror == NULL || mirror->queue != job->mirror->queue || mirror->owner != GetUserId())
 		return;
 	queue = table_open(job->mirror->queue, NoLock);
 	pages = RelationGetNumberOfBlocks(queue);
@@ -311,46 +296,58 @@ static void
 evict_batch(void *arg)
 {
 	MirrorPass *pass = arg;
+	const Mirror *mirror = pass->current->mirror;
 
 	restore_lock_timeout(pass);
-	pass->has_more = eviction_step(pass->current->mirror->name, pass->visit != NULL);
+	LockRelationOid(mirror->target, AccessShareLock);
+	if (relation_owner(mirror->target) == GetUserId())
+		pass->has_more = eviction_step(mirror->name, pass->visit != NULL);
+}
+
+/* ---- passes ---- */
+
+static ErrorData *
+run_step(const MirrorPass *pass, const MirrorJob *job, int64 patience,
+		 void (*function) (void *arg), void *arg)
+{
+	return maintenance_step((StepObject) {pass->owner, job->mirror->target},
+							pass->is_limited ? (int) Min(patience, MAX_PATIENCE) : 0, function, arg);
+}
+
+static void
+commit_trouble(const MirrorJob *job, const MirrorTrouble *trouble)
+{
+	mirror_trouble_write(job->mirror->queue, trouble);
+	maintenance_commit();
 }
 
 /* An error of tiering does not delay refreshes.  The next one, at retry_at, clears it. */
 static void
-write_tiering_error(void *arg)
+record_tiering_error(const MirrorJob *job)
 {
-	const MirrorJob *job = arg;
-	const MirrorStatus *status;
+	const MirrorStatus *status = read_status(job->mirror);
 	MirrorTrouble trouble;
 
-	PushActiveSnapshot(GetTransactionSnapshot());
-	status = mirror_status_read(job->mirror->name, GetActiveSnapshot(), false);
-	PopActiveSnapshot();
 	if (status == NULL || status->trouble.message != NULL)
 		return;
 	trouble = status->trouble;
 	trouble.message = describe_error(job->error);
 	if (trouble.retry_at == 0)
 		trouble.retry_at = time_after(MAX_RETRY_INTERVALS * (int64) lake_mirror_interval_ms);
-	mirror_trouble_write(job->mirror->queue, &trouble);
+	commit_trouble(job, &trouble);
 }
-
-/* ---- passes ---- */
 
 /* Records that an attempt has failed, and when to try again. */
 static void
-record_failure(MirrorPass *pass, MirrorJob *job, const char *message, int64 min_wait_ms)
+record_failure(const MirrorJob *job, const char *message, int64 min_wait_ms)
 {
 	int			failures = Min(job->status->trouble.failures, 20);
 	int64		wait_ms = Min((1 << failures) - 1, MAX_RETRY_INTERVALS) * (int64) lake_mirror_interval_ms;
-
-	pass->current = job;
-	pass->trouble = (MirrorTrouble)
-	{
+	MirrorTrouble trouble = {
 		.failures = failures + 1, .retry_at = time_after(Max(wait_ms, min_wait_ms)), .message = message
 	};
-	maintenance_internal_step(write_trouble, pass);
+
+	commit_trouble(job, &trouble);
 }
 
 /* The worker logs a problem only when it appears or changes. */
@@ -367,21 +364,19 @@ report(const MirrorPass *pass, const MirrorJob *job, int level, const char *mess
 static ErrorData *
 try_group(MirrorPass *pass, List *group)
 {
-	const MirrorJob *first = linitial(group);
-	Oid			role = first->mirror->owner;
-	int64		patience = (1 + first->status->copy_bytes / BYTES_PER_PATIENCE) *
-		(1 + first->status->trouble.failures);
 	ListCell   *cell;
 
-	/* Each refresh switches to its own mirror's owner. */
+	pass->group = group;
 	foreach(cell, group)
 	{
-		if (((MirrorJob *) lfirst(cell))->mirror->owner != role)
-			role = GetUserId();
+		const MirrorJob *job = lfirst(cell);
+
+		/* Any member that the owner still has can stand for the group. */
+		if (relation_owner(job->mirror->target) == pass->owner)
+			return run_step(pass, job, (1 + job->status->copy_bytes / BYTES_PER_PATIENCE) *
+							(1 + job->status->trouble.failures), refresh_group, pass);
 	}
-	pass->group = group;
-	return maintenance_step(role, pass->visit == NULL ? 0 : (int) Min(patience, MAX_PATIENCE),
-							refresh_group, pass);
+	return NULL;
 }
 
 /* Refreshes as many of the mirrors as possible in one transaction, and records the failures. */
@@ -416,7 +411,7 @@ run_group(MirrorPass *pass, List *group)
 		else
 		{
 			culprit->error = error;
-			record_failure(pass, culprit, describe_error(error), !maintenance_step_timed_out() ? 0 :
+			record_failure(culprit, describe_error(error), !maintenance_step_timed_out() ? 0 :
 						   2 * TimestampDifferenceMilliseconds(start, GetCurrentTimestamp()));
 			group = list_delete_ptr(group, culprit);
 		}
@@ -431,11 +426,13 @@ run_tiering(MirrorPass *pass, MirrorJob *job)
 		return;
 	set_current(pass, job);
 	do
-		job->error = maintenance_step(job->mirror->owner, pass->visit == NULL ? 0 : 4, evict_batch, pass);
-	while (job->error == NULL && pass->has_more && GetCurrentTimestamp() < pass->tiering_end);
+	{
+		pass->has_more = false;
+		job->error = run_step(pass, job, 4, evict_batch, pass);
+	} while (job->error == NULL && pass->has_more && GetCurrentTimestamp() < pass->tiering_end);
 	set_current(pass, NULL);
 	if (job->error != NULL)
-		maintenance_internal_step(write_tiering_error, job);
+		record_tiering_error(job);
 }
 
 /* Does what follows the refresh of a mirror, which may have been idle or have failed. */
@@ -446,7 +443,7 @@ finish_job(MirrorPass *pass, MirrorJob *job)
 		return;
 	if (job->rejection != NULL)
 		report(pass, job, pass->visit == NULL ? NOTICE : WARNING, job->rejection);
-	(void) maintenance_step(job->mirror->owner, 1, vacuum_queue, job);
+	(void) run_step(pass, job, 1, vacuum_queue, job);
 }
 
 /* Refreshes the group, if any of its members has work, and then the other mirrors. */
@@ -476,22 +473,73 @@ run_jobs(MirrorPass *pass, const List *jobs)
 		finish_job(pass, job);
 	}
 	foreach(cell, jobs)
+	{
 		run_tiering(pass, lfirst(cell));
+		if (GetCurrentTimestamp() > pass->end)
+			break;
+	}
 }
 
-static void
-begin_pass(MirrorPass *pass)
+/* Returns all Mirrors, without locking or examining their tables. */
+static List *
+list_mirrors(void)
 {
-	ErrorData  *error;
+	List	   *mirrors = NIL;
+	ListCell   *cell;
 
-	SPI_connect_ext(SPI_OPT_NONATOMIC);
+	foreach(cell, mirror_names())
+	{
+		Mirror	   *mirror = mirror_peek(lfirst(cell));
+
+		if (mirror != NULL)
+			mirrors = lappend(mirrors, mirror);
+	}
+	return mirrors;
+}
+
+List *
+refresh_list_owners(void)
+{
+	List	   *owners = NIL;
+	ListCell   *cell;
+
+	foreach(cell, list_mirrors())
+		owners = lappend_oid(owners, ((const Mirror *) lfirst(cell))->owner);
+	list_sort(owners, list_oid_cmp);
+	list_deduplicate_oid(owners);
+	return owners;
+}
+
+/* Makes jobs of those Mirrors that belong to the pass's owner, and sets its time limits. */
+static void
+begin_pass(MirrorPass *pass, const List *mirrors)
+{
+	int64		copy_bytes = 0;
+	ListCell   *cell;
+
+	foreach(cell, mirrors)
+	{
+		const Mirror *mirror = lfirst(cell);
+		const MirrorStatus *status = mirror->owner == pass->owner ? read_status(mirror) : NULL;
+		const char *title = status == NULL ? NULL : get_rel_name(mirror->target);
+		MirrorJob  *job;
+
+		if (title == NULL)
+			continue;
+		job = palloc(sizeof *job);
+		*job = (MirrorJob) {&status->mirror, status, title};
+		/* If this fails, so does the refresh. */
+		(void) lake_try(examine_catalog, job);
+		pass->jobs = lappend(pass->jobs, job);
+		copy_bytes += status->copy_bytes;
+	}
+	maintenance_commit();
 	pass->context = CurrentMemoryContext;
 	pass->lock_timeout_ms = LockTimeout;
-	pass->tiering_end = pass->visit == NULL ? DT_NOEND : time_after(lake_mirror_interval_ms);
-	SPI_commit();
-	error = maintenance_step(GetUserId(), 0, find_jobs, pass);
-	if (error != NULL)
-		ReThrowError(error);
+	pass->end = !pass->is_limited ? DT_NOEND :
+		time_after((1 + copy_bytes / BYTES_PER_PATIENCE) * maintenance_step_limit());
+	pass->tiering_end = pass->visit == NULL ? pass->end :
+		time_after(Min(lake_mirror_interval_ms, maintenance_step_limit()));
 }
 
 /* list_sort comparator */
@@ -502,24 +550,24 @@ compare_retry_times(const ListCell *a, const ListCell *b)
 								  ((const MirrorJob *) lfirst(b))->status->trouble.retry_at);
 }
 
-bool
+void
 refresh_automatically(WorkerVisit *visit)
 {
-	MirrorPass	pass = {visit};
+	MirrorPass	pass = {visit, visit->owner, .is_limited = true};
 	Oid			culprit = visit->culprit;
 	List	   *quick = NIL;
 	List	   *slow = NIL;
-	bool		has_mirrors;
 	ListCell   *cell;
 
 	visit->culprit = InvalidOid;
-	begin_pass(&pass);
+	maintenance_begin();
+	begin_pass(&pass, list_mirrors());
 	foreach(cell, pass.jobs)
 	{
 		MirrorJob  *job = lfirst(cell);
 
-		if (job->mirror->queue == culprit)
-			record_failure(&pass, job, "the worker was terminated", 0);
+		if (job->mirror->target == culprit)
+			record_failure(job, "the worker was terminated", 0);
 		else if (!is_slow(job->status))
 			quick = lappend(quick, job);
 		else if (job->status->trouble.retry_at <= GetCurrentTimestamp() ||
@@ -530,13 +578,13 @@ refresh_automatically(WorkerVisit *visit)
 	list_sort(slow, compare_retry_times);
 	if (visit->is_slow)
 	{
-		foreach(cell, slow)
-			run_jobs(&pass, list_make1(lfirst(cell)));
+		for (int i = 0; i < list_length(slow) && GetCurrentTimestamp() < pass.end; i++)
+			run_jobs(&pass, list_make1(list_nth(slow, i)));
 	}
 	else
 	{
 		if (slow != NIL)
-			worker_schedule_add((WorkerVisit) {MyDatabaseId, true, GetCurrentTimestamp()}, false);
+			worker_schedule_add((WorkerVisit) {MyDatabaseId, pass.owner, true, time_after(0)}, false);
 		run_jobs(&pass, quick);
 	}
 	foreach(cell, pass.jobs)
@@ -547,31 +595,18 @@ refresh_automatically(WorkerVisit *visit)
 			report(&pass, job, maintenance_is_postponed(job->error) ? LOG : WARNING,
 				   describe_error(job->error));
 	}
-	has_mirrors = pass.jobs != NIL;
-	SPI_finish();
-	return has_mirrors;
+	maintenance_end();
 }
 
-/* Refresh the caller's mirrors, or one of them.  The first failure is raised at the end. */
-Datum
-lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
+/* Refreshes an owner's mirrors for the procedure.  Failures after the first are warnings. */
+static void
+refresh_now(Oid owner, const List *mirrors, bool is_limited, ErrorData **first_error)
 {
-	MirrorPass	pass = {.only = PG_ARGISNULL(0) ? InvalidOid : PG_GETARG_OID(0)};
-	ErrorData  *error = NULL;
+	MirrorPass	pass = {NULL, owner, is_limited};
 	List	   *jobs = NIL;
 	ListCell   *cell;
 
-	change_check_command("lake.refresh_mirrors()");
-	if (fcinfo->context == NULL || castNode(CallContext, fcinfo->context)->atomic)
-		ereport(ERROR,
-				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
-				errmsg("lake.refresh_mirrors() cannot run inside a transaction block or a function"));
-	begin_pass(&pass);
-	if (!PG_ARGISNULL(0) && (pass.jobs == NIL || !OidIsValid(pass.only)))
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_OBJECT),
-				errmsg("\"%s\" is not a mirror and has none",
-					   DatumGetCString(DirectFunctionCall1(regclassout, PG_GETARG_DATUM(0)))));
+	begin_pass(&pass, mirrors);
 
 	/* A long copy catches up alone, and then joins the group's instant. */
 	foreach(cell, pass.jobs)
@@ -589,13 +624,66 @@ lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 	{
 		const MirrorJob *job = lfirst(cell);
 
-		if (error == NULL)
-			error = job->error;
+		if (*first_error == NULL)
+			*first_error = job->error;
 		else if (job->error != NULL)
 			report(&pass, job, WARNING, describe_error(job->error));
 	}
+}
+
+/* Returns the Mirror whose source or foreign table this is.  The user must own it. */
+static Mirror *
+find_named(const List *mirrors, Oid relid)
+{
+	ListCell   *cell;
+
+	foreach(cell, mirrors)
+	{
+		Mirror	   *mirror = lfirst(cell);
+
+		if (!OidIsValid(relid) || (mirror->source != relid && mirror->target != relid))
+			continue;
+		if (!has_privs_of_role(GetUserId(), mirror->owner))
+			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(relid));
+		return mirror;
+	}
+	ereport(ERROR,
+			errcode(ERRCODE_UNDEFINED_OBJECT),
+			errmsg("\"%s\" is not a mirror and has none",
+				   DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relid)))));
+}
+
+/* Refreshes the caller's mirrors, or one of them.  The first failure is raised at the end. */
+Datum
+lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
+{
+	ErrorData  *error = NULL;
+	List	   *mirrors;
+	ListCell   *cell;
+
+	change_check_command("lake.refresh_mirrors()");
+	if (fcinfo->context == NULL || castNode(CallContext, fcinfo->context)->atomic)
+		ereport(ERROR,
+				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+				errmsg("lake.refresh_mirrors() cannot run inside a transaction block or a function"));
+	maintenance_begin();
+	mirrors = list_mirrors();
+	if (!PG_ARGISNULL(0))
+	{
+		Mirror	   *mirror = find_named(mirrors, PG_GETARG_OID(0));
+
+		refresh_now(mirror->owner, list_make1(mirror), false, &error);
+	}
+	else
+	{
+		foreach(cell, refresh_list_owners())
+		{
+			if (has_privs_of_role(GetUserId(), lfirst_oid(cell)))
+				refresh_now(lfirst_oid(cell), mirrors, lfirst_oid(cell) != GetUserId(), &error);
+		}
+	}
 	if (error != NULL)
 		ReThrowError(error);
-	SPI_finish();
+	maintenance_end();
 	PG_RETURN_VOID();
 }

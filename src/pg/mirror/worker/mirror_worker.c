@@ -1,0 +1,80 @@
+/*
+ * The background processes that refresh mirrors.
+ *
+ * A refresh runs its owner's triggers, which can sleep, ignore a cancel or leave state in the
+ * process.  So a process serves one owner, and the launcher never lets an owner have all of them.
+ * At each interval, a worker that opens no mirror requests a visit for each owner.
+ */
+#include "postgres.h"
+
+#include "miscadmin.h"
+#include "postmaster/bgworker.h"
+#include "storage/ipc.h"
+#include "utils/timestamp.h"
+
+#include "pg/config/guc.h"
+#include "pg/mirror/worker/mirror_worker.h"
+#include "pg/mirror/worker/refresh_mirrors.h"
+
+/* The visit that this process is making, with the time at which it began */
+static WorkerVisit visit;
+
+static void
+request_visits(void)
+{
+	List	   *owners = refresh_list_owners();
+	ListCell   *cell;
+
+	foreach(cell, owners)
+		worker_schedule_add((WorkerVisit) {MyDatabaseId, lfirst_oid(cell), false, visit.due_at}, false);
+	visit.due_at = TimestampTzPlusMilliseconds(visit.due_at, lake_mirror_interval_ms);
+	if (owners != NIL)
+		worker_schedule_add(visit, false);
+}
+
+/*
+ * Exit callback.  Passes the culprit on, and postpones the owner's next visit so that refreshes
+ * take at most a third of the time.  Slow mirrors have their own retry times.
+ */
+static void
+end_visit(int code, Datum arg)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	TimestampTz regular = TimestampTzPlusMilliseconds(visit.due_at, lake_mirror_interval_ms);
+
+	visit.due_at = Max(regular, visit.is_slow ? now : now + 2 * (now - visit.due_at));
+	if (OidIsValid(visit.culprit) || visit.due_at > regular)
+		worker_schedule_add(visit, true);
+}
+
+static void
+make_visit(void)
+{
+	if (lake_mirror_interval_ms == 0)
+		return;
+	visit.due_at = GetCurrentTimestamp();
+	if (OidIsValid(visit.owner))
+	{
+		before_shmem_exit(end_visit, 0);
+		refresh_automatically(&visit);
+	}
+	else
+		request_visits();
+}
+
+void
+lakefdw_mirror_worker_main(Datum database)
+{
+	memcpy(&visit, MyBgworkerEntry->bgw_extra, sizeof visit);
+	worker_run(DatumGetObjectId(database), make_visit);
+}
+
+static bool
+has_mirrors(void)
+{
+	return refresh_list_owners() != NIL;
+}
+
+const WorkerTask mirror_worker_task = {
+	"lakefdw mirror worker", "lakefdw_mirror_worker_main", &lake_mirror_interval_ms, has_mirrors
+};
