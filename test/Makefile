@@ -10,7 +10,8 @@ TEST_PACKAGES = curl git libipc-run-perl python3 python3-psycopg2
 SUITE_TARGETS = $(addprefix check-,unit fuzz regress isolation tap docs corpus differential \
 	canary arm64 postgres remote services flink spark4)
 
-.PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions check-assertions \
+.PHONY: demo demo-shell test-deps test $(SUITE_TARGETS) check-installed check-versions \
+	assertion-deps check-assertions \
 	check-engines check-clients check-hudi-versions check-update interop soak soak-mirrors soak-delta bench fuzz lint indent-deps indent check-indent typedefs
 
 demo: deps
@@ -35,7 +36,10 @@ check-installed:
 check-versions: test-deps
 	@test/support/versions.sh $(SUITES)
 
-check-assertions: test-deps
+assertion-deps:
+	@test/support/deps.sh $(TEST_PACKAGES) bison bzip2 flex pkg-config
+
+check-assertions: assertion-deps
 	@VERSIONS=assertions test/support/versions.sh $(SUITES)
 
 check-engines: test-deps

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds PostgreSQL with assertions from Debian's source package, for versions.sh.
 # The major version is that of the server that PG_CONFIG selects.
+# "make assertion-deps" installs the tools.
 #
 #   assertion_server.sh PREFIX
 set -euo pipefail
@@ -11,7 +12,6 @@ CONTRIB="auto_explain citext file_fdw hstore"
 
 prefix=$1
 major=$("${PG_CONFIG:-pg_config}" --version | sed 's/^PostgreSQL \([0-9]*\).*/\1/')
-"$(dirname "$0")/deps.sh" bison flex bzip2 perl pkg-config
 umask 022
 work=$(scratch_directory)
 trap 'rm -rf "$work"' EXIT

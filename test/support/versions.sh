@@ -3,6 +3,7 @@
 # from conda-forge with micromamba.  Ends with "N passed, N failed".
 #
 #   [VERSIONS="16 17 18"] versions.sh [suite ...]   default: regress and isolation, with QUICK=1
+#   [VERSIONS="16 17 18"] versions.sh --install     only installs the servers
 #
 # The version "assertions" is the server that assertion_server.sh builds.
 #
@@ -51,6 +52,11 @@ install_server()
 	touch "$2/.complete"
 }
 
+for version in ${VERSIONS:=16 17 18}; do
+	install_server "$version" "$SERVERS_DIR/$version"
+done
+[ "$*" != --install ] || exit 0
+
 if [ $# = 0 ]; then
 	set -- regress isolation
 	export QUICK=1
@@ -60,8 +66,7 @@ export SERVER_CFLAGS_EXTRA="-O0 -U_FORTIFY_SOURCE"
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 status=0
-for version in ${VERSIONS:-16 17 18}; do
-	install_server "$version" "$SERVERS_DIR/$version"
+for version in $VERSIONS; do
 	config=$SERVERS_DIR/$version/bin/pg_config
 	"$config" --version
 	PG_CONFIG=$config test/support/run_tests.sh "$@" | tee -a "$log" |
