@@ -78,9 +78,13 @@ subplan_cache_add(PlannerInfo *root, RelOptInfo *final)
 
 	/*
 	 * Keys are compared by their bytes, because the subquery can tell 1.0
-	 * from 1.00.
+	 * from 1.00.  The final relation borrows its paths from other relations.
 	 */
 	foreach(cell, final->pathlist)
-		lfirst(cell) = create_memoize_path(root, final, lfirst(cell), keys, operators,
+	{
+		Path	   *path = lfirst(cell);
+
+		lfirst(cell) = create_memoize_path(root, path->parent, path, keys, operators,
 										   is_exists(root), true, 1);
+	}
 }
