@@ -96,6 +96,128 @@ COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
 -- Mirrors
 --
 
+CREATE TABLE lake_private.mirrors (
+  target oid PRIMARY KEY,
+  source oid NOT NULL UNIQUE,
+  queue oid NOT NULL,
+  name name NOT NULL,
+  has_key boolean NOT NULL,
+  tiering_column name,
+  keep_local interval,
+  keep_lake interval
+);
+COMMENT ON TABLE lake_private.mirrors IS 'internal: the tables and the tiering policy of each mirror';
+CREATE INDEX mirrors_name ON lake_private.mirrors (name);
+
+-- Rows are only added and deleted.  A mirror's state is their sum.
+CREATE TABLE lake_private.mirror_state (
+  target oid NOT NULL,
+  refresh bigint,
+  stale_since timestamptz,
+  changes bigint NOT NULL,
+  stale "char",
+  bounds bytea,
+  boundary timestamptz,
+  drops bigint,
+  resume_at timestamptz,
+  expired_at timestamptz
+) WITH (autovacuum_vacuum_scale_factor = 0);
+COMMENT ON TABLE lake_private.mirror_state IS
+  'internal: the last refresh of each mirror, and the rows that it must copy again';
+CREATE INDEX mirror_state_target ON lake_private.mirror_state (target);
+
+CREATE TABLE lake_private.mirror_trouble (
+  target oid NOT NULL,
+  failures integer NOT NULL,
+  is_slow boolean NOT NULL,
+  rejected_rows bigint NOT NULL,
+  retry_at timestamptz NOT NULL,
+  message text
+);
+COMMENT ON TABLE lake_private.mirror_trouble IS
+  'internal: the mirrors whose last refresh failed, took long or rejected rows';
+
+-- Like deletion_queue_dump, this table is always empty.
+CREATE TABLE lake.mirror_dump (
+  mirror text CONSTRAINT is_empty CHECK (false),
+  source text,
+  queue_columns text,
+  has_key boolean,
+  tiering_column name,
+  keep_local interval,
+  keep_lake interval,
+  boundary timestamptz,
+  refresh bigint,
+  is_stale boolean,
+  entries text[]
+);
+COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
+ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.lakefdw_dump_mirrors() RETURNS SETOF lake.mirror_dump
+  AS 'MODULE_PATHNAME' LANGUAGE C STABLE;
+COMMENT ON FUNCTION lake.lakefdw_dump_mirrors() IS
+  'internal: the mirrors that pg_dump saves for the current role';
+SELECT pg_extension_config_dump('lake.mirror_dump',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_mirrors()');
+
+CREATE FUNCTION lake_private.lakefdw_restore_mirror() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_restore_mirror() IS
+  'internal: restores a mirror of the current role from a row of mirror_dump';
+CREATE TRIGGER restore_mirror BEFORE INSERT ON lake.mirror_dump
+  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_mirror();
+ALTER TABLE lake.mirror_dump ENABLE ALWAYS TRIGGER restore_mirror;
+
+-- The installing role's default privileges must not let another role add a trigger.
+DO $$
+DECLARE
+  grantee pg_catalog.text;
+BEGIN
+  FOR grantee IN
+    SELECT DISTINCT CASE WHEN a.grantee = 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
+    FROM pg_catalog.pg_class c, aclexplode(c.relacl) a
+    WHERE c.oid = 'lake.mirror_dump'::regclass AND a.grantee <> c.relowner
+  LOOP
+    EXECUTE format('REVOKE ALL ON lake.mirror_dump FROM %s', grantee);
+  END LOOP;
+END
+$$;
+GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_mirrors() TO PUBLIC;
+GRANT SELECT ON lake.mirror_dump TO PUBLIC;
+GRANT INSERT ON lake.mirror_dump TO pg_database_owner;
+
+DROP EVENT TRIGGER "!lakefdw_mirror_start";
+DROP EVENT TRIGGER "!lakefdw_mirror_end";
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_start" ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP INDEX', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_start" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
+  'locks mirrors before their sources, and notes the partitions that leave them';
+
+CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
+    'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
+    'CREATE SCHEMA', 'CREATE TRIGGER')
+  EXECUTE FUNCTION lake.lakefdw_follow_source();
+ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
+  'makes mirrors follow CREATE and ALTER commands';
+
+ALTER FUNCTION lake.lakefdw_mirror_list() RENAME TO lakefdw_old_mirror_list;
+CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
+    OUT queued_rows bigint, OUT lag interval, OUT last_error text,
+    OUT tiering_boundary timestamptz, OUT tiering_column name, OUT keep_local interval,
+    OUT keep_lake interval) RETURNS SETOF record
+  AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
+COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
+  'internal: returns the rows of the view mirrors';
+
+CREATE OR REPLACE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
+DROP FUNCTION lake.lakefdw_old_mirror_list() CASCADE;
+
 --
 -- Privileges on tables and views
 --
@@ -135,3 +257,99 @@ $$;
 --
 -- Existing mirrors
 --
+
+-- In 0.6.0, an owner could edit the options, the queue and the triggers that link it to the other
+-- tables.  So each mirror is submitted like one from a dump, and gets the same checks.  No query
+-- may read a former queue, because planning it could run the owner's functions.
+CREATE FUNCTION lake_private.lakefdw_move_queue(queue oid, target oid) RETURNS void
+  AS 'MODULE_PATHNAME' LANGUAGE C STRICT;
+COMMENT ON FUNCTION lake_private.lakefdw_move_queue(oid, oid) IS
+  'internal: exists only during the update';
+
+SET LOCAL intervalstyle = postgres;
+DO $$
+DECLARE
+  old record;
+  options pg_catalog.jsonb;
+  request lake.mirror_dump;
+BEGIN
+  FOR old IN
+    SELECT q.oid AS queue, q.relname AS name, q.relowner AS owner, s.tgconstrrelid AS source,
+      t.tgconstrrelid AS target, s.tgname = 'keys_of' AS has_key, q.relpersistence <> 'p' AS is_unlogged
+    FROM pg_catalog.pg_class q
+      JOIN pg_catalog.pg_trigger s ON s.tgrelid = q.oid AND s.tgname IN ('keys_of', 'rows_of')
+      JOIN pg_catalog.pg_trigger t ON t.tgrelid = q.oid AND t.tgname = 'feeds'
+    WHERE q.relnamespace = 'lake'::regnamespace AND q.relkind = 'r'
+    ORDER BY q.relname
+  LOOP
+    SELECT jsonb_object_agg(o.option_name, o.option_value) INTO options
+    FROM pg_catalog.pg_foreign_table f JOIN pg_catalog.pg_class c ON c.oid = f.ftrelid,
+      pg_options_to_table(f.ftoptions) o
+    WHERE f.ftrelid = old.target AND c.relowner = old.owner;
+
+    request := NULL;
+    request.mirror := old.target;
+    request.source := old.source;
+    request.has_key := old.has_key;
+    SELECT coalesce(string_agg(quote_ident(attname), ',' ORDER BY attnum), '') INTO request.queue_columns
+    FROM pg_catalog.pg_attribute WHERE attrelid = old.queue AND attnum > 1 AND NOT attisdropped;
+    SELECT max(boundary), max(refresh), count(stale) > 0 OR count(refresh) <> 1 OR old.is_unlogged
+      OR NOT EXISTS (SELECT FROM pg_catalog.pg_trigger
+                     WHERE tgrelid = old.source AND tgname = 'lakefdw_' || old.name AND tgenabled = 'A')
+    INTO request.boundary, request.refresh, request.is_stale
+    FROM lake.mirror_state WHERE mirror = old.name;
+
+    -- Only lake.set_tiering() records a boundary.  A schema-only restore has no state at all.
+    IF request.boundary IS NOT NULL OR request.refresh IS NULL THEN
+      request.tiering_column := options ->> 'tiering_column';
+    END IF;
+    IF request.boundary IS NOT NULL THEN
+      BEGIN
+        request.keep_local := options ->> 'keep_local';
+        request.keep_lake := options ->> 'keep_lake';
+        IF concat(request.keep_local, request.keep_lake) LIKE '%-%' OR request.keep_lake < request.keep_local
+           OR greatest(request.keep_local, request.keep_lake) > '1000 years' THEN
+          RAISE invalid_parameter_value;
+        END IF;
+      EXCEPTION WHEN data_exception THEN
+        request.keep_local := NULL;
+        request.keep_lake := NULL;
+        RAISE WARNING 'tiering of table % is suspended, because its policy is invalid', old.source::regclass
+          USING HINT = 'Call lake.set_tiering().';
+      END;
+    END IF;
+
+    BEGIN
+      IF options ->> 'mirror' IS DISTINCT FROM old.name THEN
+        RAISE 'its options or its owner do not match its queue';
+      END IF;
+      INSERT INTO lake.mirror_dump SELECT (request).*;
+      PERFORM lake_private.lakefdw_move_queue(old.queue, old.target);
+    EXCEPTION WHEN raise_exception OR object_not_in_prerequisite_state THEN
+      RAISE WARNING '% no longer mirrors %: %', old.target::regclass, old.source::regclass, SQLERRM
+        USING HINT = 'Its lake table is unchanged.  Call lake.drop_mirror() if it cannot be read.';
+    END;
+  END LOOP;
+
+  FOR old IN
+    SELECT DISTINCT c.relname FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
+    WHERE t.tgfoid = 'lake.lakefdw_mirror_link'::regproc AND c.relnamespace = 'lake'::regnamespace
+      AND c.relkind = 'r'
+  LOOP
+    EXECUTE format('DROP TABLE IF EXISTS lake.%I CASCADE', old.relname);
+  END LOOP;
+END
+$$;
+
+-- ALTER FOREIGN TABLE would need the names of schemas that other roles own.
+UPDATE pg_catalog.pg_foreign_table
+SET ftoptions = (SELECT array_agg(o) FROM unnest(ftoptions) o WHERE o !~ '^keep_(local|lake)=')
+WHERE array_to_string(ftoptions, ',') LIKE '%keep\_l%' AND ftserver IN
+  (SELECT s.oid FROM pg_catalog.pg_foreign_server s JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = s.srvfdw
+   WHERE w.fdwhandler = 'lake.lakefdw_handler'::regproc);
+
+DROP FUNCTION lake_private.lakefdw_move_queue(oid, oid);
+DROP FUNCTION lake.lakefdw_mirror_link() CASCADE;
+-- This also takes the table off the list of those that are dumped.
+ALTER EXTENSION lakefdw DROP TABLE lake.mirror_state;
+DROP TABLE lake.mirror_state, lake.mirror_trouble CASCADE;

@@ -1213,33 +1213,83 @@ COMMENT ON VIEW lake.stat_progress IS
 -- Mirrors
 --
 
+CREATE TABLE lake_private.mirrors (
+  target oid PRIMARY KEY,
+  source oid NOT NULL UNIQUE,
+  queue oid NOT NULL,
+  name name NOT NULL,
+  has_key boolean NOT NULL,
+  tiering_column name,
+  keep_local interval,
+  keep_lake interval
+);
+COMMENT ON TABLE lake_private.mirrors IS 'internal: the tables and the tiering policy of each mirror';
+CREATE INDEX mirrors_name ON lake_private.mirrors (name);
+
 -- Rows are only added and deleted.  A mirror's state is their sum.
-CREATE TABLE lake.mirror_state (
-  mirror name NOT NULL,
+CREATE TABLE lake_private.mirror_state (
+  target oid NOT NULL,
   refresh bigint,
   stale_since timestamptz,
   changes bigint NOT NULL,
-  -- A refresh runs this SQL, so pg_write_all_data must not be enough to store it.
-  stale text CHECK (stale IS NULL OR pg_catalog.has_table_privilege(tableoid, 'TRIGGER')),
+  stale "char",
+  bounds bytea,
   boundary timestamptz,
   drops bigint,
   resume_at timestamptz,
   expired_at timestamptz
 ) WITH (autovacuum_vacuum_scale_factor = 0);
-COMMENT ON TABLE lake.mirror_state IS
+COMMENT ON TABLE lake_private.mirror_state IS
   'internal: the last refresh of each mirror, and the rows that it must copy again';
-CREATE INDEX mirror_state_mirror ON lake.mirror_state (mirror);
-SELECT pg_extension_config_dump('lake.mirror_state', '');
+CREATE INDEX mirror_state_target ON lake_private.mirror_state (target);
+
+CREATE TABLE lake_private.mirror_trouble (
+  target oid NOT NULL,
+  failures integer NOT NULL,
+  is_slow boolean NOT NULL,
+  rejected_rows bigint NOT NULL,
+  retry_at timestamptz NOT NULL,
+  message text
+);
+COMMENT ON TABLE lake_private.mirror_trouble IS
+  'internal: the mirrors whose last refresh failed, took long or rejected rows';
+
+-- Like deletion_queue_dump, this table is always empty.
+CREATE TABLE lake.mirror_dump (
+  mirror text CONSTRAINT is_empty CHECK (false),
+  source text,
+  queue_columns text,
+  has_key boolean,
+  tiering_column name,
+  keep_local interval,
+  keep_lake interval,
+  boundary timestamptz,
+  refresh bigint,
+  is_stale boolean,
+  entries text[]
+);
+COMMENT ON TABLE lake.mirror_dump IS 'internal: stands in for the state and the queues of mirrors in dumps';
+ALTER TABLE lake.mirror_dump REPLICA IDENTITY FULL;
+
+CREATE FUNCTION lake.lakefdw_dump_mirrors() RETURNS SETOF lake.mirror_dump
+  AS 'MODULE_PATHNAME' LANGUAGE C STABLE;
+COMMENT ON FUNCTION lake.lakefdw_dump_mirrors() IS
+  'internal: the mirrors that pg_dump saves for the current role';
+SELECT pg_extension_config_dump('lake.mirror_dump',
+  'UNION ALL SELECT * FROM lake.lakefdw_dump_mirrors()');
+
+CREATE FUNCTION lake_private.lakefdw_restore_mirror() RETURNS trigger
+  AS 'MODULE_PATHNAME' LANGUAGE C;
+COMMENT ON FUNCTION lake_private.lakefdw_restore_mirror() IS
+  'internal: restores a mirror of the current role from a row of mirror_dump';
+CREATE TRIGGER restore_mirror BEFORE INSERT ON lake.mirror_dump
+  FOR EACH ROW EXECUTE FUNCTION lake_private.lakefdw_restore_mirror();
+ALTER TABLE lake.mirror_dump ENABLE ALWAYS TRIGGER restore_mirror;
 
 CREATE FUNCTION lake.lakefdw_mirror_change() RETURNS trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
 COMMENT ON FUNCTION lake.lakefdw_mirror_change() IS
   'internal: queues a change of a mirrored table';
-
-CREATE FUNCTION lake.lakefdw_mirror_link() RETURNS trigger
-  AS 'MODULE_PATHNAME' LANGUAGE C;
-COMMENT ON FUNCTION lake.lakefdw_mirror_link() IS
-  'internal: marks the triggers that link the queue of a mirror to its tables';
 
 CREATE FUNCTION lake.lakefdw_follow_source() RETURNS event_trigger
   AS 'MODULE_PATHNAME' LANGUAGE C;
@@ -1247,7 +1297,7 @@ COMMENT ON FUNCTION lake.lakefdw_follow_source() IS
   'internal: makes mirrors follow DDL on their sources';
 
 CREATE EVENT TRIGGER "!lakefdw_mirror_start" ON ddl_command_start
-  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
+  WHEN TAG IN ('ALTER TABLE', 'CREATE TRIGGER', 'DROP INDEX', 'DROP TABLE', 'DROP SCHEMA', 'DROP OWNED')
   EXECUTE FUNCTION lake.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_start" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
@@ -1256,7 +1306,7 @@ COMMENT ON EVENT TRIGGER "!lakefdw_mirror_start" IS
 CREATE EVENT TRIGGER "!lakefdw_mirror_end" ON ddl_command_end
   WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW',
     'ALTER INDEX', 'ALTER TRIGGER', 'ALTER TYPE', 'CREATE TABLE', 'CREATE FOREIGN TABLE',
-    'CREATE SCHEMA')
+    'CREATE SCHEMA', 'CREATE TRIGGER')
   EXECUTE FUNCTION lake.lakefdw_follow_source();
 ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
@@ -1293,22 +1343,10 @@ CREATE PROCEDURE lake.refresh_mirrors(rel regclass = NULL)
 COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
   'applies the queued changes of mirrored tables to their lake tables';
 
-CREATE TABLE lake.mirror_trouble (
-  queue oid NOT NULL,
-  failures integer NOT NULL,
-  is_slow boolean NOT NULL,
-  rejected_rows bigint NOT NULL,
-  retry_at timestamptz NOT NULL,
-  message text
-);
-COMMENT ON TABLE lake.mirror_trouble IS
-  'internal: the mirrors whose last refresh failed, took long or rejected rows';
--- Messages can contain values that row-level security hides from pg_read_all_data.
-ALTER TABLE lake.mirror_trouble ENABLE ROW LEVEL SECURITY;
-
 CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
     OUT queued_rows bigint, OUT lag interval, OUT last_error text,
-    OUT tiering_boundary timestamptz) RETURNS SETOF record
+    OUT tiering_boundary timestamptz, OUT tiering_column name, OUT keep_local interval,
+    OUT keep_lake interval) RETURNS SETOF record
   AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
 COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
   'internal: returns the rows of the view mirrors';
@@ -1335,7 +1373,7 @@ DO $$
 DECLARE
   name pg_catalog.text;
 BEGIN
-  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,mirror_state,mirror_trouble,table_directories,table_placeholders}'::text[]
+  FOREACH name IN ARRAY '{commit_intents,deletion_queue,maintenance_runs,maintenance_schedule,table_directories,table_placeholders}'::text[]
   LOOP
     EXECUTE format('CREATE TRIGGER discard_row BEFORE INSERT OR UPDATE OR DELETE ON lake.%I
       FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()', name);
@@ -1405,7 +1443,10 @@ GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_queue() TO PUBLIC;
 GRANT SELECT ON lake.deletion_queue_dump TO PUBLIC;
 GRANT INSERT ON lake.deletion_queue_dump TO pg_database_owner;
 GRANT SELECT, INSERT ON lake.catalog_identity, lake.table_directories TO pg_database_owner;
-GRANT SELECT ON lake.table_placeholders, lake.mirror_state TO pg_database_owner;
+GRANT SELECT ON lake.table_placeholders TO pg_database_owner;
+GRANT EXECUTE ON FUNCTION lake.lakefdw_dump_mirrors() TO PUBLIC;
+GRANT SELECT ON lake.mirror_dump TO PUBLIC;
+GRANT INSERT ON lake.mirror_dump TO pg_database_owner;
 GRANT SELECT ON lake.iceberg_tables, lake.iceberg_namespace_properties TO pg_database_owner;
 
 --

@@ -119,7 +119,7 @@ UPDATE orders SET amount = 'NaN' WHERE id = 5;
 INSERT INTO orders VALUES (9002);
 CALL lake.refresh_mirrors();
 SELECT * FROM compare('orders');
-SELECT id FROM lake.orders_queue ORDER BY 1;
+SELECT id FROM lake_private.orders_queue ORDER BY 1;
 DELETE FROM orders WHERE id IN (4, 5);
 CALL lake.refresh_mirrors();
 SELECT * FROM compare('orders');
@@ -187,10 +187,12 @@ SELECT * FROM compare('log');
 CALL lake.refresh_mirrors();
 SELECT * FROM compare('log');
 
--- The queue and the tiering column are not the user's to change.
+-- A damaged queue is reported, and the labels are not the user's to change.
 \set VERBOSITY terse
-TRUNCATE lake.log_queue;
-ALTER TABLE lake.log_queue SET UNLOGGED;
+BEGIN;
+ALTER TABLE lake_private.log_queue SET UNLOGGED;
+TABLE log_lake;
+ROLLBACK;
 ALTER TABLE items_lake OPTIONS (ADD tiering_column 'day');
 -- Posing as a restore permits nothing more.
 SET check_function_bodies = off;
@@ -224,7 +226,7 @@ SELECT lag > '0', lag <= clock_timestamp() - :'before' FROM lake.mirrors WHERE s
 SELECT lake.drop_mirror('log'), lake.drop_mirror('items_lake'), lake.drop_mirror('orders');
 INSERT INTO log_lake VALUES (3, 'c');
 SELECT count(*) FROM log_lake;
-SELECT (SELECT count(*) FROM lake.mirror_state), to_regclass('lake.log_queue'),
+SELECT (SELECT count(*) FROM lake_private.mirror_state), to_regclass('lake_private.log_queue'),
     (SELECT count(*) FROM pg_trigger WHERE tgname ~ '^lakefdw_(log|items|orders)');
 
 DROP SCHEMA mirror CASCADE;

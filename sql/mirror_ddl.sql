@@ -29,8 +29,8 @@ CREATE FUNCTION pending(name text) RETURNS text LANGUAGE sql AS $$
     SELECT CASE WHEN differences(name, name || '_lake') > 0 THEN 'WRONG ROWS, ' ELSE '' END ||
         CASE WHEN columns(name::regclass) <> columns((name || '_lake')::regclass)
             THEN 'WRONG COLUMNS, ' ELSE '' END ||
-        'stale: ' || coalesce(string_agg(DISTINCT stale, ' | '), 'nothing')
-    FROM lake.mirror_state WHERE mirror = name || '_queue' AND stale <> 'false'
+        'stale: ' || coalesce(string_agg(DISTINCT CASE stale WHEN 'a' THEN 'true' ELSE 'partition' END, ' | '), 'nothing')
+    FROM lake_private.mirror_state WHERE target = (name || '_lake')::regclass AND stale <> 'n'
 $$;
 
 -- Compares the lake table alone, and counts the rows that were written since the last call.
@@ -138,7 +138,7 @@ COMMENT ON COLUMN t_lake.h IS 'allowed';
 -- Keys
 --
 ALTER TABLE t DROP CONSTRAINT t_pkey;
-SELECT columns('lake.t_queue');
+SELECT columns('lake_private.t_queue');
 :check
 INSERT INTO t (key, d) VALUES (0, 'x');
 ALTER TABLE t RENAME d TO k;
@@ -148,12 +148,12 @@ INSERT INTO t (key, l) VALUES (0, 'y');
 INSERT INTO t (key) VALUES (0);
 CREATE UNIQUE INDEX t_h ON t (h);
 ALTER TABLE t REPLICA IDENTITY USING INDEX t_h;
-SELECT columns('lake.t_queue');
+SELECT columns('lake_private.t_queue');
 :check
 DROP INDEX CONCURRENTLY t_h;
-SELECT columns('lake.t_queue');
+SELECT columns('lake_private.t_queue');
 ALTER TABLE t ADD PRIMARY KEY (h, key);
-SELECT columns('lake.t_queue');
+SELECT columns('lake_private.t_queue');
 :check
 
 --
@@ -172,7 +172,7 @@ CREATE OR REPLACE TRIGGER lakefdw_t_queue AFTER DELETE ON t
     FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change('t_queue');
 ALTER TRIGGER lakefdw_t_queue ON t RENAME TO renamed;
 INSERT INTO t (key) VALUES (2);
-SELECT count(*) FROM lake.t_queue;
+SELECT count(*) FROM lake_private.t_queue;
 DROP TRIGGER lakefdw_t_queue_truncate ON t;
 TRUNCATE t;
 INSERT INTO t (key) VALUES (1);
@@ -201,7 +201,8 @@ INSERT INTO t_lake (key) VALUES (3);
 SELECT key, m FROM t_lake ORDER BY 1;
 RESET ROLE;
 CREATE VIEW remains AS SELECT relname FROM pg_class WHERE relname ~ '_queue$' AND relname !~ '^deletion'
-    UNION ALL SELECT mirror FROM lake.mirror_state
+    UNION ALL SELECT name FROM lake_private.mirrors
+    UNION ALL SELECT target::text FROM lake_private.mirror_state
     UNION ALL SELECT tgname FROM pg_trigger WHERE tgname ~ '^lakefdw_.*_queue';
 TABLE remains;
 CREATE TABLE d (id int);
@@ -282,16 +283,42 @@ CREATE TABLE x (v text);
 SELECT lake.mirror('x', 'mirror_ddl');
 CALL lake.refresh_mirrors('x');
 BEGIN;
-CREATE INDEX ON lake.x_queue (v);
+CREATE INDEX ON lake_private.x_queue (v);
 INSERT INTO x VALUES ('a');
 SELECT pending('x');
 ROLLBACK;
-ALTER TABLE lake.x_queue ALTER v SET NOT NULL;
+ALTER TABLE lake_private.x_queue ALTER v SET NOT NULL;
 INSERT INTO x VALUES (NULL);
 SELECT pending('x');
 DROP TABLE x, x_lake;
 
--- A rename spoils a pending condition.
+-- Pending bounds are values, which no rename can spoil.  A change of type does.
+\set t r
+CREATE TYPE region AS ENUM ('north', 'south', 'west');
+CREATE TABLE r (area region, code varchar(5), n int) PARTITION BY LIST (area);
+CREATE TABLE r1 PARTITION OF r FOR VALUES IN ('north', NULL);
+CREATE TABLE r2 PARTITION OF r FOR VALUES IN ('south', 'west') PARTITION BY RANGE (code, n);
+CREATE TABLE r2a PARTITION OF r2 FOR VALUES FROM (MINVALUE, MINVALUE) TO ('\', 2);
+CREATE TABLE r2b PARTITION OF r2 FOR VALUES FROM ('\', 2) TO (MAXVALUE, MAXVALUE);
+INSERT INTO r SELECT * FROM unnest('{north,south,west,NULL}'::region[]) a, unnest(ARRAY['A', '\', 'z']) c,
+    generate_series(1, 2) n;
+SELECT lake.mirror('r', 'mirror_ddl');
+:check
+TRUNCATE r2a;
+ALTER TABLE r RENAME code TO label;
+:check
+ALTER TABLE r DETACH PARTITION r1;
+ALTER TYPE region RENAME TO zone;
+:check
+ALTER TABLE r ATTACH PARTITION r1 DEFAULT;
+:check
+DROP TABLE r2;
+ALTER TABLE r ALTER label TYPE text;
+:check
+DROP TABLE r, r_lake;
+
+-- A default partition is bounded by its siblings.
+\set t p
 ALTER TABLE p ATTACH PARTITION p2 DEFAULT;
 ALTER TABLE p RENAME day TO at;
 :check
@@ -361,11 +388,9 @@ TABLE e2_lake;
 SET check_function_bodies = off;
 SET row_security = off;
 DROP TRIGGER lakefdw_e1_queue ON e1;
-DROP TRIGGER rows_of ON lake.e1_queue;
-CREATE CONSTRAINT TRIGGER rows_of AFTER DELETE OR UPDATE ON lake.e1_queue FROM e1
-    FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_link();
+INSERT INTO e1 VALUES ('unseen', 5);
 CREATE TRIGGER lakefdw_e1_queue AFTER INSERT OR DELETE OR UPDATE ON e1
-    FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change('e1_queue');
+    FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_change();
 ALTER TABLE e1 ENABLE ALWAYS TRIGGER lakefdw_e1_queue;
 RESET check_function_bodies;
 RESET row_security;

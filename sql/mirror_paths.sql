@@ -120,7 +120,7 @@ UPDATE sales SET note = note || repeat('.', 100) WHERE id < 1500;
 SET LOCAL work_mem = '64kB';
 SELECT try('SELECT g, (SELECT note FROM sales_lake WHERE id = g * 400) FROM generate_series(1, 5) g');
 ROLLBACK;
-VACUUM lake.sales_queue;
+VACUUM lake_private.sales_queue;
 
 -- Parallel plans
 BEGIN;

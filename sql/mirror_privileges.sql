@@ -46,7 +46,7 @@ SET ROLE regress_mirror_reader;
 INSERT INTO pay VALUES (5, 'boss', 5), (6, 'boss', 'NaN');
 INSERT INTO log VALUES ('boss');
 SELECT try(q) FROM unnest(ARRAY['SELECT sum(id) FROM pay_lake', 'SELECT sum(amount) FROM pay_lake',
-    'SELECT sum(id) FROM pay', 'TABLE log_lake', 'TABLE lake.pay_queue', 'TABLE lake.mirror_trouble',
+    'SELECT sum(id) FROM pay', 'TABLE log_lake', 'TABLE lake_private.pay_queue', 'TABLE lake_private.mirror_trouble',
     $$SELECT lake.mirror('pay', 'mirror_privileges')$$, $$SELECT lake.drop_mirror('pay')$$]) q;
 CALL lake.refresh_mirrors('pay');
 CALL lake.refresh_mirrors('pg_class');
@@ -107,7 +107,7 @@ EXECUTE now;
 EXECUTE past;
 EXPLAIN SELECT FROM pay_lake WHERE id > 3;
 SET ROLE regress_mirror_auditor;
-SELECT try('TABLE log_lake'), try('SELECT count(*) FROM lake.log_queue');
+SELECT try('TABLE log_lake'), try('SELECT count(*) FROM lake_private.log_queue');
 SET ROLE regress_mirror_owner;
 ANALYZE pay_lake;
 SELECT count(*) FROM pg_stats WHERE tablename = 'pay_lake';
@@ -164,12 +164,7 @@ INSERT INTO heir VALUES (1, 1);
 CREATE INDEX ON heir (trap(id));
 ALTER TABLE bait ALTER id TYPE bigint, ADD w int;
 DROP TABLE heir;
-CREATE VIEW decoy AS SELECT 1 AS id;
-BEGIN;
-CREATE CONSTRAINT TRIGGER rows_of AFTER UPDATE ON lake.bait_queue FROM decoy
-    FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
-SELECT id FROM bait_lake;
-ROLLBACK;
+CREATE VIEW pin AS TABLE lake_private.bait_queue;
 RESET ROLE;
 CREATE FUNCTION announce() RETURNS event_trigger LANGUAGE plpgsql AS $$
 BEGIN
@@ -183,9 +178,28 @@ ALTER TABLE bait ADD x int;
 RESET ROLE;
 DROP EVENT TRIGGER mirror_announce;
 
--- A refresh would run a forged condition as the mirror's owner.
+-- The predefined roles can name the private tables, but neither change them nor keep them alive.
 SET ROLE pg_write_all_data;
-SELECT try($$INSERT INTO lake.mirror_state (mirror, changes, stale) VALUES ('bait_queue', 0, 'trap(1)')$$);
+INSERT INTO lake_private.mirror_state (target, changes) VALUES (0, 0);
+DELETE FROM lake_private.mirrors;
+INSERT INTO lake_private.bait_queue VALUES (now(), 1);
+INSERT INTO lake.mirror_dump VALUES ('second', 'bait', 'v', true);
+SET ROLE regress_mirror_auditor;
+SELECT DISTINCT source FROM lake.lakefdw_dump_mirrors();
+CREATE TEMP VIEW pin AS TABLE lake_private.bait_queue;
+SET ROLE regress_mirror_owner;
+ALTER TABLE bait ALTER id TYPE numeric(9,0);
+
+-- The TRIGGER privilege is not enough to replace a mirror's trigger, even for a restore.
+GRANT TRIGGER ON bait TO regress_mirror_reader;
+SET ROLE regress_mirror_reader;
+SELECT count(*) FROM lake.lakefdw_dump_mirrors();
+BEGIN;
+SET check_function_bodies = off;
+SET row_security = off;
+CREATE OR REPLACE TRIGGER lakefdw_bait_queue AFTER INSERT ON bait FOR EACH ROW
+    EXECUTE FUNCTION suppress_redundant_updates_trigger();
+ROLLBACK;
 RESET ROLE;
 
 -- A new row could replace a cold one, which takes the right to update every row.

@@ -161,11 +161,11 @@ CALL lake.refresh_mirrors('orders');
 SELECT * FROM compare('orders');
 
 -- Without its state, the mirror does not guess which rows are cold.
-CREATE TABLE saved AS SELECT * FROM lake.mirror_state WHERE mirror = 'orders_queue';
-DELETE FROM lake.mirror_state WHERE mirror = 'orders_queue';
+CREATE TABLE saved AS SELECT * FROM lake_private.mirror_state WHERE target = 'orders_lake'::regclass;
+DELETE FROM lake_private.mirror_state WHERE target = 'orders_lake'::regclass;
 SELECT count(*) FROM orders_lake;
 CALL lake.refresh_mirrors('orders');
-INSERT INTO lake.mirror_state TABLE saved;
+INSERT INTO lake_private.mirror_state TABLE saved;
 SELECT * FROM compare('orders');
 
 -- Bad arguments

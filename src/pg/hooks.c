@@ -8,6 +8,7 @@
  */
 #include "postgres.h"
 
+#include "access/xact.h"
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -32,6 +33,7 @@
 #include "pg/merge/merge_execute.h"
 #include "pg/merge/merge_keys.h"
 #include "pg/merge/merge_plan.h"
+#include "pg/mirror/ddl/lock_order.h"
 #include "pg/mirror/mirror_hooks.h"
 #include "pg/mirror/scan/mirror_path.h"
 #include "pg/mirror/scan/scan_mirror.h"
@@ -286,6 +288,8 @@ lake_process_utility(PlannedStmt *statement, const char *query, bool is_read_onl
 	UtilityCall call = {statement, query, context, params, environment, completion};
 
 	error_context_stack = &watch;
+	if (IsTransactionBlock() || context == PROCESS_UTILITY_QUERY)
+		lock_order_prepare(statement->utilityStmt);
 	if (!table_statement_run(&call))
 		next_process_utility(call.statement, query, is_read_only_tree, context, params,
 							 environment, receiver, completion);

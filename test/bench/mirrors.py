@@ -74,7 +74,7 @@ def measure_refresh():
     def refresh(key):
         change(f"{key} = ANY (ARRAY(SELECT {key} FROM batch))")
         took = server.run(REFRESH)[0]
-        server.run("VACUUM lake.source_queue")
+        server.run("VACUUM lake_private.source_queue")
         return took
 
     def replace():

@@ -96,6 +96,46 @@ restore('steps', '--data-only');
 check_works('data only', $node, 'steps');
 sql('postgres', "DROP DATABASE $_") foreach qw(complete concurrent empty steps);
 
+# ---- a tiered mirror, dumped and restored by the owner of the database ----
+
+sub owned_database
+{
+	sql('postgres', "CREATE DATABASE $_[0] OWNER app");
+	sql($_[0], "CREATE EXTENSION lakefdw;
+		CREATE SERVER files FOREIGN DATA WRAPPER lakefdw OPTIONS (catalog 'file', warehouse '$temp/files');
+		ALTER SERVER files OWNER TO app");
+	return;
+}
+
+# Row 2 is cold, but its deletion is still queued.
+sql('postgres', 'GRANT pg_read_server_files, pg_write_server_files TO app');
+owned_database('tiered');
+sql('tiered', q{SET ROLE app;
+	CREATE TABLE t ("the key" text PRIMARY KEY, at date);
+	INSERT INTO t VALUES ('1', '2000-01-01'), ('2,"', '2000-01-02'), ('3', '2999-01-01');
+	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 year', '500 years');
+	CALL lake.refresh_mirrors();
+	INSERT INTO t VALUES ('2,"', '2000-01-02'), ('4', NULL);
+	DELETE FROM t WHERE at = '2000-01-02'});
+my @as_app = ('-U', 'app', '-h', $node->host, '-p', $node->port);
+system_or_bail('pg_dump', @as_app, '-Fc', '-f', "$temp/tiered", 'tiered');
+my $contents = q{SELECT string_agg("the key", ' ' ORDER BY "the key") FROM t_lake;
+	SELECT tiering_column, keep_local, keep_lake FROM lake.mirrors};
+
+# The objects that only a superuser can create or fill cause errors.
+owned_database('by_owner');
+run_command([ 'pg_restore', @as_app, '-d', 'by_owner', "$temp/tiered" ]);
+is(sql('by_owner', $contents), "1 3 4\nat|1 year|500 years", "the owner's restore has the cold rows, queue and policy");
+is(sql('by_owner', "DELETE FROM t; SELECT count(*) FROM t_lake"), 1, 'and follows changes');
+
+sql('postgres', 'CREATE DATABASE later');
+system_or_bail('pg_restore', '--schema-only', '-d', $node->connstr('later'), "$temp/tiered");
+like(($node->psql('later', 'CALL lake.refresh_mirrors()'))[2], qr/tiering boundary of mirror .* is unknown/,
+	'a schema-only restore does not replace the cold rows');
+system_or_bail('pg_restore', '--data-only', '--disable-triggers', '-d', $node->connstr('later'), "$temp/tiered");
+is(sql('later', $contents), "1 3 4\nat|1 year|500 years", 'the data completes it, even with --disable-triggers');
+sql('postgres', "DROP DATABASE $_") foreach qw(tiered by_owner later);
+
 # ---- logical replication, to a subscriber with a lake of its own ----
 
 sql('postgres', "CREATE DATABASE subscriber; CREATE DATABASE everything;

@@ -53,8 +53,8 @@ is(stored('t') . stored('keyless'), '1|11|1', 'the worker makes the first copies
 query("INSERT INTO t VALUES (2, 'infinity'), (3, NULL)");
 ok(becomes('t', "last_error ~ 'key \\(id\\)=\\(2\\)' AND state = 'active'"), 'a rejected row is shown');
 is(stored('t'), '2|4', 'the other row arrives');
-my $versions = "SELECT xmin FROM lake.mirror_state WHERE mirror <> 'clock_queue'
-	UNION ALL SELECT xmin FROM lake.t_queue UNION ALL SELECT xmin FROM lake.mirror_trouble";
+my $versions = "SELECT xmin FROM lake_private.mirror_state WHERE target <> 'clock_lake'::regclass
+	UNION ALL SELECT xmin FROM lake_private.t_queue UNION ALL SELECT xmin FROM lake_private.mirror_trouble";
 my $before = query($versions);
 rename $files, "$files.away" or die;
 await_pass() foreach 1 .. 3;
@@ -68,7 +68,7 @@ ok(becomes('t', 'last_error IS NULL AND queued_rows = 0'), 'correcting the row c
 # ---- an unreachable lake ----
 
 is(query('INSERT INTO keyed VALUES (2)'), '', 'writes go on during an outage');
-ok(wait_until($node, 'max(failures) > 2 FROM lake.mirror_trouble'), 'the worker retries');
+ok(wait_until($node, 'max(failures) > 2 FROM lake_private.mirror_trouble'), 'the worker retries');
 is(query("SELECT state, queued_rows, lag > '0' FROM lake.mirrors WHERE source = 'keyed'::regclass"),
 	'failing|1|t', 'the view shows the failure');
 is(logged('could not fully refresh mirror "keyed_lake"'), 1, 'which is logged once');
@@ -104,7 +104,7 @@ query('INSERT INTO t SELECT generate_series(100, 30000)');
 ok(poll('the queue to shrink', sub {
 		query('UPDATE t SET v = 1 WHERE id = 1');
 		catches_up('t');
-		return query("SELECT pg_relation_size('lake.t_queue') < 100000") eq 't';
+		return query("SELECT pg_relation_size('lake_private.t_queue') < 100000") eq 't';
 	}), 'the queue is vacuumed and truncated');
 
 # ---- crashes around a commit to an external catalog ----

@@ -274,8 +274,6 @@ static const LakeOption lake_options[] = {
 	{"managed", ForeignTableRelationId, NULL, "true|false"},
 	{"mirror", ForeignTableRelationId, check_not_empty},
 	{"tiering_column", ForeignTableRelationId, check_not_empty},
-	{"keep_local", ForeignTableRelationId, check_not_empty},
-	{"keep_lake", ForeignTableRelationId, check_not_empty},
 	{"create_if_missing", ForeignTableRelationId, NULL, "true|false"},
 	{"primary_key", ForeignTableRelationId, check_not_empty, NULL},
 	{"primary_key_name", ForeignTableRelationId, check_not_empty, NULL},

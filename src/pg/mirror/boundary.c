@@ -16,46 +16,40 @@
  */
 #include "postgres.h"
 
-#include "executor/spi.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
 #include "utils/datetime.h"
-#include "utils/guc.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
-#include "utils/snapmgr.h"
 
 #include "pg/datum/value_from_datum.h"
 #include "pg/mirror/boundary.h"
-#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 
 Boundary
 boundary_of(const Mirror *mirror, const MirrorState *state)
 {
-	Boundary	boundary = {mirror_tiering_column(mirror->target), InvalidOid, DT_NOBEGIN};
+	Boundary	boundary = {mirror->tiering_column, InvalidOid, DT_NOBEGIN};
 
-	if (boundary.column == NULL && !state->is_tiered)
+	if (boundary.column == NULL)
 		return boundary;
-	if (boundary.column != NULL)
-		boundary.type = get_atttype(mirror->queue, get_attnum(mirror->queue, boundary.column));
+	boundary.type = mirror_column_type(mirror->queue, boundary.column);
 	if (boundary.type != DATEOID && boundary.type != TIMESTAMPOID && boundary.type != TIMESTAMPTZOID)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("option \"%s\" of mirror \"%s\" does not match its queue",
-					   "tiering_column", get_rel_name(mirror->target)),
-				errhint("Restore the value that lake.set_tiering() has set."));
+				errmsg("tiering column of mirror \"%s\" does not match its queue",
+					   get_rel_name(mirror->target)));
 	if (state->is_tiered)
 		boundary.value = state->tiering.boundary;
 	else
-		boundary.is_lost = !mirror_state_read(mirror->name, NULL).is_tiered;
+		boundary.is_lost = !mirror_state_read(mirror->target, NULL).is_tiered;
 	return boundary;
 }
 
 bool
 mirror_has_cold_rows(const Mirror *mirror)
 {
-	MirrorState state = mirror_state_read(mirror->name, NULL);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 
 	return state.is_tiered && state.tiering.boundary != DT_NOBEGIN;
 }
@@ -67,7 +61,7 @@ boundary_check(const Boundary *boundary, const LakeRelation *relation)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("tiering boundary of mirror \"%s\" is unknown", relation->name),
-				errhint("Restore the rows of lake.mirror_state, or use lake.drop_mirror() to turn the mirror into an ordinary lake table."));
+				errhint("Restore the rows of lake.mirror_dump, or use lake.drop_mirror() to turn the mirror into an ordinary lake table."));
 }
 
 /* ---- values ---- */
@@ -146,59 +140,6 @@ boundary_predicate(const Boundary *boundary, const LakeRelation *relation)
 
 /* ---- queries ---- */
 
-typedef struct RowReceiver
-{
-	DestReceiver receiver;
-	RowCallback callback;
-	void	   *arg;
-	MemoryContext context;
-	uint64		rows;
-} RowReceiver;
-
-static bool
-receive_row(TupleTableSlot *row, DestReceiver *receiver)
-{
-	RowReceiver *self = (RowReceiver *) receiver;
-	MemoryContext executor = MemoryContextSwitchTo(self->context);
-
-	self->rows++;
-	if (self->callback != NULL)
-		self->callback(row, self->arg);
-	MemoryContextSwitchTo(executor);
-	return true;
-}
-
-/*
- * The statistics of a queue are never right, and only a hash join is safe without them.  The cost
- * of a disabled node would enable JIT.
- */
-uint64
-boundary_query(Oid role, const char *sql, RowCallback callback, void *arg)
-{
-	static const KeyValue settings[] = {
-		{"row_security", "off"},
-		{"constraint_exclusion", "on"},
-		{"enable_nestloop", "off"},
-		{"enable_mergejoin", "off"},
-		{"jit", "off"},
-	};
-	RowReceiver receiver = {*None_Receiver, callback, arg, CurrentMemoryContext};
-	SPIExecuteOptions options = {.read_only = true, .dest = &receiver.receiver};
-	SavedIdentity caller = identity_switch(role);
-
-	identity_unforce_row_security();
-	for (int i = 0; i < lengthof(settings); i++)
-		(void) set_config_option(settings[i].key, settings[i].value, PGC_USERSET, PGC_S_SESSION,
-								 GUC_ACTION_SAVE, true, 0, false);
-	receiver.receiver.receiveSlot = receive_row;
-	SPI_connect();
-	if (SPI_execute_plan_extended(SPI_prepare(sql, 0, NULL), &options) < 0)
-		elog(ERROR, "could not execute \"%s\"", sql);
-	SPI_finish();
-	identity_restore(&caller);
-	return receiver.rows;
-}
-
 /* RowCallback; arg is a NullableDatum.  The type is passed by value. */
 static void
 store_value(TupleTableSlot *row, void *arg)
@@ -209,11 +150,13 @@ store_value(TupleTableSlot *row, void *arg)
 }
 
 bool
-boundary_query_value(Oid role, const Boundary *boundary, const char *sql, Timestamp *value)
+boundary_query_value(const Mirror *mirror, const Boundary *boundary, QueryScope *scope,
+					 const char *sql, Timestamp *value)
 {
 	NullableDatum result = {.isnull = true};
 
-	(void) boundary_query(role, sql, store_value, &result);
+	(void) mirror_run_query(mirror, internal_select(scope, sql, list_make1_oid(boundary->type)),
+							store_value, &result);
 	if (!result.isnull)
 		*value = boundary_from_datum(boundary, result.value);
 	return !result.isnull;

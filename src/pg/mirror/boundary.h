@@ -10,7 +10,7 @@
 #include "executor/tuptable.h"
 
 #include "compute/predicate.h"
-#include "pg/mirror/mirror.h"
+#include "pg/mirror/mirror_sql.h"
 #include "pg/mirror/mirror_state.h"
 
 typedef struct Boundary
@@ -28,7 +28,7 @@ typedef struct TimeSpan
 	Timestamp	to;
 } TimeSpan;
 
-/* Returns the boundary in a state.  Raises 55000 if the option "tiering_column" does not fit. */
+/* Returns the boundary in a state.  Raises 55000 if the queue lacks the tiering column. */
 extern Boundary boundary_of(const Mirror *mirror, const MirrorState *state);
 
 /* Has any row left the source for the lake, according to the latest state? */
@@ -53,17 +53,8 @@ extern char *boundary_sql(const Boundary *boundary, const char *operator, Timest
 /* Returns the predicate for the lake table's rows below the boundary. */
 extern Predicate *boundary_predicate(const Boundary *boundary, const LakeRelation *relation);
 
-/* Called for each row of a query, in the memory context of boundary_query()'s caller */
-typedef void (*RowCallback) (TupleTableSlot *row, void *arg);
-
-/*
- * Runs a generated SELECT as a role, under the active snapshot, and returns the number of rows.
- * Row-level security does not apply to the role's own tables.  callback may be NULL.
- */
-extern uint64 boundary_query(Oid role, const char *sql, RowCallback callback, void *arg);
-
-/* Runs such a query for one value of the tiering column.  Sets *value unless that is NULL. */
-extern bool boundary_query_value(Oid role, const Boundary *boundary, const char *sql,
-								 Timestamp *value);
+/* Runs a query for one value of the tiering column.  Sets *value unless that is NULL. */
+extern bool boundary_query_value(const Mirror *mirror, const Boundary *boundary, QueryScope *scope,
+								 const char *sql, Timestamp *value);
 
 #endif							/* LAKE_BOUNDARY_H */

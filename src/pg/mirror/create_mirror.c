@@ -6,6 +6,7 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
+#include "commands/tablecmds.h"
 #include "executor/spi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
@@ -29,6 +30,7 @@
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/mirror/mirror_status.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
@@ -39,9 +41,8 @@ PG_FUNCTION_INFO_V1(lakefdw_drop_mirror);
 /* lake.drop_mirror() does not apply a longer queue. */
 #define MAX_LAST_ENTRIES 1000000
 
-/* The owner is checked both before and after waiting for the lock. */
-static void
-lock_own_table(Oid relid, LOCKMODE mode)
+void
+mirror_lock_own_table(Oid relid, LOCKMODE mode)
 {
 	for (int attempt = 0; attempt < 2; attempt++)
 	{
@@ -88,8 +89,7 @@ static Jsonb *
 target_options(Datum options, const char *queue)
 {
 	static const char *const reserved[] = {
-		"mirror", "managed", "primary_key", "schema_changes", "format", "tiering_column",
-		"keep_local", "keep_lake"
+		"mirror", "managed", "primary_key", "schema_changes", "format", "tiering_column"
 	};
 	StringInfo	ours = makeStringInfo();
 
@@ -115,6 +115,7 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	const char *name;
 	const char *server;
 	Oid			target;
+	Mirror		mirror;
 
 	change_check_command("lake.mirror()");
 	arguments_require(fcinfo, 1);
@@ -124,7 +125,7 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 				errmsg("argument \"%s\" must not be null", "options"));
 	source = PG_GETARG_OID(0);
 	server = new_table_server(PG_ARGISNULL(1) ? NULL : NameStr(*PG_GETARG_NAME(1)));
-	lock_own_table(source, ShareRowExclusiveLock);
+	mirror_lock_own_table(source, ShareRowExclusiveLock);
 	check_source(source);
 	SPI_connect();
 	name = mirror_choose_name(source);
@@ -132,13 +133,13 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 							  mirror_describe_columns(source, mirror_columns(source)),
 							  new_table_clauses(server, target_options(PG_GETARG_DATUM(2), name), NULL));
 	if (relation_owner(source) != GetUserId())
-		new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", mirror_quoted_name(target),
-								   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
-	mirror_create_queue(name, source, target, mirror_choose_key(source));
-	mirror_state_replace(name, NULL, NULL);
+		ATExecChangeOwner(target, relation_owner(source), false, AccessExclusiveLock);
+	CommandCounterIncrement();
+	mirror = (Mirror) {target, relation_owner(source), name, source};
+	mirror_create_queue(&mirror, mirror_choose_key(&mirror), false);
 	/* For mirror_state_was_stale() */
-	mirror_state_mark_stale(name, MIRROR_ALL_ROWS, false);
-	mirror_create_triggers(mirror_find(name), source);
+	mirror_state_mark_stale(target, MIRROR_ALL_ROWS, false);
+	mirror_create_triggers(&mirror, mirror_source_tables(source, NoLock));
 	worker_schedule_add_at_commit();
 	SPI_finish();
 	PG_RETURN_OID(target);
@@ -147,19 +148,10 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 Mirror *
 mirror_of_argument(Oid relid)
 {
-	const char *name;
 	Mirror	   *mirror;
 
-	lock_own_table(relid, AccessShareLock);
-	name = mirror_option(relid);
-	mirror = name != NULL ? mirror_find(name) : mirror_of_source(relid);
-	if (name != NULL && (mirror == NULL || mirror->target != relid))
-	{
-		mirror = palloc0(sizeof *mirror);
-		mirror->name = name;
-		mirror->target = relid;
-	}
-	if (mirror == NULL)
+	mirror_lock_own_table(relid, AccessShareLock);
+	if ((mirror = mirror_get(relid)) == NULL && (mirror = mirror_of_source(relid)) == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_OBJECT),
 				errmsg("\"%s\" is not a mirror and has none", get_rel_name(relid)));
@@ -180,7 +172,7 @@ warn_of_lag(const ErrorData *error)
 static void
 catch_up(void *arg)
 {
-	const Mirror *mirror = refresh_lock(((const Mirror *) arg)->name);
+	const Mirror *mirror = refresh_lock(((const Mirror *) arg)->target);
 	const MirrorStatus *status;
 	const char *obstacle = NULL;
 	RefreshResult result;
@@ -190,7 +182,7 @@ catch_up(void *arg)
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	(void) mirror_source_tables(mirror->source, AccessExclusiveLock);
 	PushActiveSnapshot(GetLatestSnapshot());
-	status = mirror_status_read(mirror->name, GetActiveSnapshot(), true);
+	status = mirror_status_read(mirror->target, GetActiveSnapshot(), true);
 	PopActiveSnapshot();
 	if (status->queued_rows == 0 && status->state.stale == NIL)
 		return;
@@ -202,11 +194,9 @@ catch_up(void *arg)
 		obstacle = _("the isolation level is not READ COMMITTED");
 	if (obstacle != NULL)
 		ereport(ERROR, errmsg_internal("%s", obstacle));
-	SPI_connect();
 	result = refresh_mirror(mirror, GetTransactionSnapshot());
 	if (result.rejection != NULL)
 		warn_of_lag(result.rejection);
-	SPI_finish();
 }
 
 /* Stop mirroring.  The foreign table remains, and is brought up to date if possible. */
@@ -221,8 +211,6 @@ lakefdw_drop_mirror(PG_FUNCTION_ARGS)
 	mirror = mirror_of_argument(PG_GETARG_OID(0));
 	if (OidIsValid(mirror->queue) && (error = lake_try(catch_up, mirror)) != NULL)
 		warn_of_lag(error);
-	SPI_connect();
-	mirror_drop_objects(mirror);
-	SPI_finish();
+	mirror_drop_objects(mirror->target);
 	PG_RETURN_VOID();
 }

@@ -4,7 +4,12 @@
 #ifndef LAKE_CREATE_MIRROR_H
 #define LAKE_CREATE_MIRROR_H
 
+#include "storage/lockdefs.h"
+
 #include "pg/mirror/mirror.h"
+
+/* Locks a table.  Raises 42501 unless the current user owns it, both before and after waiting. */
+extern void mirror_lock_own_table(Oid relid, LOCKMODE mode);
 
 /*
  * Returns what is left of the mirror that a table is the source or the target of.  Raises 42501

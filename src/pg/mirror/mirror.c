@@ -1,455 +1,371 @@
 /*
- * The objects that make up a mirror, and the links between them.
+ * The definitions of mirrors, as recorded in lake_private.mirrors.
  *
- * A definition in a table of ours would be missing from a schema-only dump, and would go
- * stale when a table is renamed.  So it consists of schema objects, which PostgreSQL maintains.
- *
- * 1. The source's triggers and the foreign table's option "mirror" name the queue.  Any role
- * can create such a trigger or option, so they prove nothing.
- *
- * 2. Two constraint triggers on the queue, which never fire, name the source and the foreign
- * table.  Only the queue's owner can create them, and it must own the other two tables.
+ * Only that table makes a mirror.  The options of the foreign table and the triggers of the source
+ * can be forged, so they merely tell a restore what to ask for (ddl/mirror_dump.c).
  */
 #include "postgres.h"
 
 #include "access/genam.h"
 #include "access/htup_details.h"
-#include "access/relation.h"
 #include "access/table.h"
-#include "catalog/namespace.h"
+#include "access/xact.h"
 #include "catalog/partition.h"
-#include "catalog/pg_depend.h"
-#include "catalog/pg_proc.h"
-#include "catalog/pg_trigger.h"
-#include "commands/trigger.h"
 #include "foreign/foreign.h"
-#include "miscadmin.h"
-#include "rewrite/rewriteHandler.h"
 #include "storage/lmgr.h"
+#include "storage/sinval.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
-#include "utils/ruleutils.h"
-#include "utils/syscache.h"
-#include "utils/typcache.h"
+#include "utils/timestamp.h"
 
-#include "pg/config/option.h"
+#include "pg/commands/ddl_definition.h"
 #include "pg/mirror/mirror.h"
-#include "pg/util/compat.h"
+#include "pg/mirror/mirror_triggers.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
-/* ---- links ---- */
-
-Oid
-mirror_link_function(void)
+/* The columns of lake_private.mirrors, counting from 0 */
+enum
 {
-	return GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum("lakefdw_mirror_link"),
-						   PointerGetDatum(buildoidvector(NULL, 0)),
-						   ObjectIdGetDatum(get_namespace_oid("lake", true)));
-}
+	MIRROR_TARGET,
+	MIRROR_SOURCE,
+	MIRROR_QUEUE,
+	MIRROR_NAME,
+	MIRROR_HAS_KEY,
+	MIRROR_TIERING_COLUMN,
+	MIRROR_KEEP_LOCAL,
+	MIRROR_KEEP_LAKE,
+	MIRROR_COLUMNS
+};
 
-/* Takes note of a trigger on the queue, whose FROM clause names relid. */
+/* Every query on a lake table asks whether it is a mirror. */
+typedef struct CachedMirror
+{
+	Oid			relid;			/* hash key: a source or a target */
+	Mirror		mirror;			/* zeros if it is neither */
+	NameData	name;
+	NameData	tiering_column;
+	Interval	keep_local;
+	Interval	keep_lake;
+} CachedMirror;
+
+static HTAB * cache = NULL;
+
+/* ---- reading ---- */
+
+/* Relcache invalidation callback */
 static void
-add_link(Mirror *mirror, const char *trigger, Oid relid)
+forget_mirror(Datum arg, Oid relid)
 {
-	bool		is_keyed = strcmp(trigger, MIRROR_LINK_KEYS) == 0;
-
-	if (is_keyed || strcmp(trigger, MIRROR_LINK_ROWS) == 0)
+	if (cache != NULL && OidIsValid(relid))
+		(void) hash_search(cache, &relid, HASH_REMOVE, NULL);
+	else
 	{
-		mirror->source = relid;
-		mirror->has_key = is_keyed;
+		hash_destroy(cache);
+		cache = NULL;
 	}
-	else if (strcmp(trigger, MIRROR_LINK_TARGET) == 0)
-		mirror->target = relid;
 }
 
-static void
-read_links(Mirror *mirror, const TriggerDesc *triggers)
+/* Returns a copy of the latest row with an OID in the column for targets or sources, or NULL. */
+static HeapTuple
+find_row(Relation rel, int column, Oid relid)
 {
-	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
-		add_link(mirror, triggers->triggers[i].tgname, triggers->triggers[i].tgconstrrelid);
-}
-
-Mirror *
-mirror_peek(const char *name)
-{
-	Oid			relid = get_relname_relid(name, get_namespace_oid("lake", true));
-	Mirror	   *mirror;
-	Relation	rel;
+	Oid			index = get_relname_relid(column == MIRROR_TARGET ? "mirrors_pkey" : "mirrors_source_key",
+										  RelationGetNamespace(rel));
 	ScanKeyData key;
 	SysScanDesc scan;
-	HeapTuple	tuple;
+	HeapTuple	row;
 
-	if (get_rel_relkind(relid) != RELKIND_RELATION)
-		return NULL;
-	mirror = palloc(sizeof *mirror);
-	*mirror = (Mirror) {.name = pstrdup(name), .queue = relid, .owner = relation_owner(relid)};
-	rel = table_open(TriggerRelationId, AccessShareLock);
-	ScanKeyInit(&key, Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(rel, TriggerRelidNameIndexId, true, NULL, 1, &key);
-	while ((tuple = systable_getnext(scan)) != NULL)
-	{
-		Form_pg_trigger link = (Form_pg_trigger) GETSTRUCT(tuple);
-
-		add_link(mirror, NameStr(link->tgname), link->tgconstrrelid);
-	}
+	ScanKeyInit(&key, column + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(rel, index, true, NULL, 1, &key);
+	row = heap_copytuple(systable_getnext(scan));
 	systable_endscan(scan);
+	return row;
+}
+
+/* Returns the definition that mentions a table, without its owner.  It is zeros if none does. */
+static Mirror
+read_definition(Oid relid)
+{
+	Relation	rel = private_table_open("mirrors", AccessShareLock);
+	HeapTuple	row = find_row(rel, MIRROR_TARGET, relid);
+	Datum		values[MIRROR_COLUMNS] = {0};
+	bool		nulls[MIRROR_COLUMNS];
+
+	if (row != NULL || (row = find_row(rel, MIRROR_SOURCE, relid)) != NULL)
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
 	table_close(rel, AccessShareLock);
-	return mirror;
-}
-
-/* Locks only the queue, which is enough for a caller that has locked the source or the target. */
-static Mirror *
-read_mirror(const char *name)
-{
-	Oid			relid = get_relname_relid(name, get_namespace_oid("lake", true));
-	Relation	queue = OidIsValid(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
-	Mirror	   *mirror = NULL;
-
-	if (queue == NULL)
-		return NULL;
-	if (queue->rd_rel->relkind == RELKIND_RELATION)
+	return (Mirror)
 	{
-		mirror = palloc(sizeof *mirror);
-		*mirror = (Mirror) {.name = pstrdup(name), .queue = relid, .owner = queue->rd_rel->relowner};
-		read_links(mirror, queue->trigdesc);
-	}
-	relation_close(queue, NoLock);
+		.target = DatumGetObjectId(values[MIRROR_TARGET]),
+			.source = DatumGetObjectId(values[MIRROR_SOURCE]),
+			.queue = DatumGetObjectId(values[MIRROR_QUEUE]),
+			.name = DatumGetCString(values[MIRROR_NAME]),
+			.has_key = DatumGetBool(values[MIRROR_HAS_KEY]),
+			.tiering_column = DatumGetCString(values[MIRROR_TIERING_COLUMN]),
+			.keep_local = DatumGetIntervalP(values[MIRROR_KEEP_LOCAL]),
+			.keep_lake = DatumGetIntervalP(values[MIRROR_KEEP_LAKE])
+	};
+}
+
+#define COPY_FIELD(to, from, field) \
+	((to)->mirror.field = (from)->field == NULL ? NULL : \
+	 memcpy(&(to)->field, (from)->field, sizeof (to)->field))
+
+static Mirror *
+copy_definition(CachedMirror *to, const Mirror *from)
+{
+	to->mirror = *from;
+	COPY_FIELD(to, from, name);
+	COPY_FIELD(to, from, tiering_column);
+	COPY_FIELD(to, from, keep_local);
+	COPY_FIELD(to, from, keep_lake);
+	return &to->mirror;
+}
+
+static CachedMirror *
+load_definition(Oid relid)
+{
+	static const HASHCTL control = {.keysize = sizeof(Oid), .entrysize = sizeof(CachedMirror)};
+	static bool has_callback = false;
+	CachedMirror *entry;
+	Mirror		mirror;
+	uint64		invalidations;
+
+	if (!has_callback)
+		CacheRegisterRelcacheCallback(forget_mirror, 0);
+	has_callback = true;
+
+	/* A change that is announced during the read would never be noticed. */
+	do
+	{
+		invalidations = SharedInvalidMessageCounter;
+		mirror = read_definition(relid);
+	} while (invalidations != SharedInvalidMessageCounter);
+	if (cache == NULL)
+		cache = hash_create("mirrors", 16, &control, HASH_ELEM | HASH_BLOBS);
+	entry = hash_search(cache, &relid, HASH_ENTER, NULL);
+	(void) copy_definition(entry, &mirror);
+	return entry;
+}
+
+static Mirror *
+find_registered(Oid relid, bool is_source)
+{
+	CachedMirror *entry = cache == NULL ? NULL : hash_search(cache, &relid, HASH_FIND, NULL);
+	Mirror	   *mirror;
+
+	if (entry == NULL)
+		entry = load_definition(relid);
+	if (!OidIsValid(relid) || relid != (is_source ? entry->mirror.source : entry->mirror.target))
+		return NULL;
+	mirror = copy_definition(palloc(sizeof *entry), &entry->mirror);
+	mirror->owner = relation_owner(mirror->target);
 	return mirror;
-}
-
-/* DDL locks the queue last, and would deadlock with a session that had begun with it. */
-Mirror *
-mirror_find(const char *name)
-{
-	const Mirror *mirror = mirror_peek(name);
-
-	if (mirror != NULL && OidIsValid(mirror->target))
-		LockRelationOid(mirror->target, AccessShareLock);
-	return read_mirror(name);
-}
-
-const char *
-mirror_option(Oid relid)
-{
-	return !is_lake_foreign_table(relid) ? NULL :
-		options_find_local(GetForeignTable(relid)->options, "mirror");
 }
 
 Mirror *
 mirror_get(Oid target)
 {
-	const char *name = mirror_option(target);
-	Mirror	   *mirror = name == NULL ? NULL : mirror_peek(name);
+	Mirror	   *mirror = extension_is_current() ? find_registered(target, false) : NULL;
+	const char *label;
 
-	return mirror != NULL && mirror->target == target ? mirror : NULL;
-}
-
-bool
-mirror_has_target(const Mirror *mirror)
-{
-	const char *option = mirror_option(mirror->target);
-
-	return option != NULL && strcmp(option, mirror->name) == 0;
-}
-
-static _Noreturn void
-throw_incomplete(const char *name, const char *detail)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			errmsg("mirror \"%s\" is incomplete", name),
-			errdetail_internal("%s", detail),
-			errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
-}
-
-void
-mirror_check(const Mirror *mirror)
-{
-	const char *name = get_rel_name(mirror->target);
-
-	if (!mirror_has_target(mirror))
-		throw_incomplete(mirror->name, _("Its queue has no foreign table."));
-	if (get_rel_relkind(mirror->source) != RELKIND_RELATION &&
-		get_rel_relkind(mirror->source) != RELKIND_PARTITIONED_TABLE)
-		throw_incomplete(name, _("It has no source."));
-	if (relation_owner(mirror->source) != mirror->owner ||
-		relation_owner(mirror->target) != mirror->owner)
-		throw_incomplete(name, _("Its source, queue and foreign table have different owners."));
-}
-
-Mirror *
-mirror_of_target(Oid relid, const char *name)
-{
-	Mirror	   *mirror = read_mirror(name);
-
-	if (mirror == NULL || mirror->target != relid)
-		throw_incomplete(get_rel_name(relid), _("It has no queue."));
-	if (OidIsValid(mirror->source))
-		LockRelationOid(mirror->source, AccessShareLock);
-	mirror_check(mirror);
+	if (mirror != NULL || !is_lake_foreign_table(target) ||
+		(label = options_find_local(GetForeignTable(target)->options, "mirror")) == NULL)
+		return mirror;
+	mirror = palloc(sizeof *mirror);
+	*mirror = (Mirror) {target, relation_owner(target), label};
 	return mirror;
 }
 
-List *
-mirrors_of_source(Relation rel)
+Mirror *
+mirror_of_target(Oid target)
 {
-	const TriggerDesc *triggers = rel->trigdesc;
-	List	   *names = NIL;
-	List	   *mirrors = NIL;
-	ListCell   *cell;
+	Mirror	   *mirror = mirror_get(target);
 
-	/* Taking a lock can rebuild the descriptor. */
-	for (int i = 0; triggers != NULL && i < triggers->numtriggers; i++)
+	if (mirror == NULL)
+		mirror_check(&(Mirror) {target, relation_owner(target)});
+	if (OidIsValid(mirror->source))
 	{
-		const Trigger *trigger = &triggers->triggers[i];
-
-		if (trigger->tgnargs == 1 && TRIGGER_FOR_ROW(trigger->tgtype) &&
-			strcmp(trigger->tgname, mirror_trigger_name(trigger->tgargs[0], false)) == 0)
-			names = lappend(names, pstrdup(trigger->tgargs[0]));
+		LockRelationOid(mirror->source, AccessShareLock);
+		LockRelationOid(mirror->queue, AccessShareLock);
 	}
-	foreach(cell, names)
-	{
-		Mirror	   *mirror = read_mirror(lfirst(cell));
-
-		if (mirror != NULL &&
-			(mirror->source == RelationGetRelid(rel) ||
-			 (rel->rd_rel->relispartition &&
-			  list_member_oid(get_partition_ancestors(RelationGetRelid(rel)), mirror->source))))
-			mirrors = lappend(mirrors, mirror);
-	}
-	return mirrors;
-}
-
-/*
- * Returns the OIDs of the triggers that depend on an object, but stops at limit.  The snapshot
- * may be NULL.
- */
-static List *
-dependent_triggers(Oid class_id, Oid object_id, Snapshot snapshot, int limit)
-{
-	Relation	rel = table_open(DependRelationId, AccessShareLock);
-	List	   *triggers = NIL;
-	ScanKeyData keys[2];
-	SysScanDesc scan;
-	HeapTuple	tuple;
-
-	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(class_id));
-	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(object_id));
-	scan = systable_beginscan(rel, DependReferenceIndexId, true, snapshot, lengthof(keys), keys);
-	while (list_length(triggers) < limit && (tuple = systable_getnext(scan)) != NULL)
-	{
-		Form_pg_depend dependency = (Form_pg_depend) GETSTRUCT(tuple);
-
-		if (dependency->classid == TriggerRelationId)
-			triggers = lappend_oid(triggers, dependency->objid);
-	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
-	return triggers;
-}
-
-/* Returns the name of the queue that a trigger is on, or NULL unless the trigger is a link. */
-static char *
-queue_of_link(Oid trigger)
-{
-	Relation	rel = table_open(TriggerRelationId, AccessShareLock);
-	HeapTuple	tuple = get_catalog_object_by_oid(rel, Anum_pg_trigger_oid, trigger);
-	Form_pg_trigger link = HeapTupleIsValid(tuple) ? (Form_pg_trigger) GETSTRUCT(tuple) : NULL;
-
-	table_close(rel, AccessShareLock);
-	return link != NULL && link->tgfoid == mirror_link_function() &&
-		get_rel_namespace(link->tgrelid) == get_namespace_oid("lake", true) ?
-		get_rel_name(link->tgrelid) : NULL;
-}
-
-bool
-mirrors_exist(Snapshot snapshot)
-{
-	return dependent_triggers(ProcedureRelationId, mirror_link_function(), snapshot, 1) != NIL;
+	mirror_check(mirror);
+	return mirror;
 }
 
 Mirror *
 mirror_of_source(Oid relid)
 {
-	ListCell   *cell;
+	if (extension_is_current())
+		return find_registered(relid, true);
 
-	foreach(cell, dependent_triggers(RelationRelationId, relid, NULL, INT_MAX))
-	{
-		const char *name = queue_of_link(lfirst_oid(cell));
-		Mirror	   *mirror = name == NULL ? NULL : mirror_peek(name);
-
-		if (mirror != NULL && mirror->source == relid)
-			return mirror;
-	}
+	/* Until the update, a mirror could not follow a command on its source. */
+	if (mirror_triggers_exist(relid))
+		extension_check_version();
 	return NULL;
 }
 
-static int
-compare_names(const ListCell *a, const ListCell *b)
+List *
+mirrors_containing(Oid relid)
 {
-	return strcmp(lfirst(a), lfirst(b));
+	List	   *mirrors = NIL;
+
+	for (; OidIsValid(relid);
+		 relid = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid)
+	{
+		Mirror	   *mirror = mirror_of_source(relid);
+
+		if (mirror != NULL)
+			mirrors = lappend(mirrors, mirror);
+	}
+	return mirrors;
 }
 
 List *
-mirror_names(void)
+mirror_targets(int limit)
 {
-	List	   *names = NIL;
-	const char *previous = "";
-	ListCell   *cell;
+	List	   *targets = NIL;
+	Relation	rel;
+	SysScanDesc scan;
+	HeapTuple	row;
+	bool		is_null;
 
-	foreach(cell, dependent_triggers(ProcedureRelationId, mirror_link_function(), NULL, INT_MAX))
-	{
-		char	   *name = queue_of_link(lfirst_oid(cell));
-
-		if (name != NULL)
-			names = lappend(names, name);
-	}
-	list_sort(names, compare_names);
-	foreach(cell, names)
-	{
-		if (strcmp(lfirst(cell), previous) == 0)
-			names = foreach_delete_current(names, cell);
-		else
-			previous = lfirst(cell);
-	}
-	return names;
+	if (!extension_is_current())
+		return NIL;
+	rel = private_table_open("mirrors", AccessShareLock);
+	scan = systable_beginscan(rel, get_relname_relid("mirrors_name", RelationGetNamespace(rel)), true,
+							  NULL, 0, NULL);
+	while (list_length(targets) < limit && (row = systable_getnext(scan)) != NULL)
+		targets = lappend_oid(targets, DatumGetObjectId(heap_getattr(row, MIRROR_TARGET + 1,
+																	 RelationGetDescr(rel), &is_null)));
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return targets;
 }
 
-char *
-mirror_trigger_name(const char *name, bool is_truncate)
+const char *
+mirror_tiering_column(Oid target)
 {
-	return psprintf(is_truncate ? "lakefdw_%s_truncate" : "lakefdw_%s", name);
+	const Mirror *mirror = mirror_get(target);
+
+	return mirror == NULL ? NULL : mirror->tiering_column;
 }
 
-bool
-mirror_is_tracking(const Mirror *mirror)
-{
-	Relation	source = table_open(mirror->source, NoLock);
-	const char *name = mirror_trigger_name(mirror->name, false);
-	bool		result = false;
+/* ---- writing ---- */
 
-	for (int i = 0; source->trigdesc != NULL && i < source->trigdesc->numtriggers; i++)
+static Datum
+name_datum(const char *name)
+{
+	return name == NULL ? 0 : DirectFunctionCall1(namein, CStringGetDatum(name));
+}
+
+void
+mirror_store(const Mirror *mirror)
+{
+	Relation	rel = private_table_open("mirrors", RowExclusiveLock);
+	HeapTuple	old = find_row(rel, MIRROR_TARGET, mirror->target);
+	Datum		values[MIRROR_COLUMNS] = {
+		[MIRROR_TARGET] = ObjectIdGetDatum(mirror->target),
+		[MIRROR_SOURCE] = ObjectIdGetDatum(mirror->source),
+		[MIRROR_QUEUE] = ObjectIdGetDatum(mirror->queue),
+		[MIRROR_NAME] = name_datum(mirror->name),
+		[MIRROR_HAS_KEY] = BoolGetDatum(mirror->has_key),
+		[MIRROR_TIERING_COLUMN] = name_datum(mirror->tiering_column),
+		[MIRROR_KEEP_LOCAL] = PointerGetDatum(mirror->keep_local),
+		[MIRROR_KEEP_LAKE] = PointerGetDatum(mirror->keep_lake)
+	};
+	bool		nulls[MIRROR_COLUMNS] = {
+		[MIRROR_TIERING_COLUMN] = mirror->tiering_column == NULL,
+		[MIRROR_KEEP_LOCAL] = mirror->keep_local == NULL,
+		[MIRROR_KEEP_LAKE] = mirror->keep_lake == NULL
+	};
+
+	if (old != NULL)
+		extension_table_delete(rel, &old->t_self);
+	if (mirror->name != NULL)
+		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	table_close(rel, NoLock);
+
+	/* A table that has been dropped cannot be invalidated again. */
+	forget_mirror(0, InvalidOid);
+	if (OidIsValid(relation_owner(mirror->source)))
+		CacheInvalidateRelcacheByRelid(mirror->source);
+	if (OidIsValid(relation_owner(mirror->target)))
 	{
-		const Trigger *trigger = &source->trigdesc->triggers[i];
+		List	   *options = ddl_with_option(GetForeignTable(mirror->target)->options, "mirror", mirror->name);
 
-		result |= strcmp(trigger->tgname, name) == 0 && trigger->tgenabled == TRIGGER_FIRES_ALWAYS;
+		CacheInvalidateRelcacheByRelid(mirror->target);
+		ddl_store_table_options(mirror->target,
+								ddl_with_option(options, "tiering_column", mirror->tiering_column));
 	}
-	table_close(source, NoLock);
-	return result;
+	CommandCounterIncrement();
 }
 
-/* ---- generated SQL ---- */
+/* ---- columns ---- */
 
 List *
 mirror_columns(Oid relid)
 {
-	Relation	rel = table_open(relid, AccessShareLock);
 	List	   *names = NIL;
+	char	   *name;
 
-	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	for (AttrNumber attnum = 1; (name = get_attname(relid, attnum, true)) != NULL; attnum++)
 	{
-		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
-
-		if (!column->attisdropped && strcmp(NameStr(column->attname), MIRROR_TIME_COLUMN) != 0)
-			names = lappend(names, makeString(pstrdup(NameStr(column->attname))));
+		if (OidIsValid(get_atttype(relid, attnum)) && strcmp(name, MIRROR_TIME_COLUMN) != 0)
+			names = lappend(names, makeString(name));
 	}
-	table_close(rel, NoLock);
 	return names;
 }
 
-char *
-mirror_quoted_name(Oid relid)
+Oid
+mirror_column_type(Oid relid, const char *name)
 {
-	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
-									  get_rel_name(relid));
+	AttrNumber	attnum = get_attnum(relid, name);
+
+	return attnum > 0 ? getBaseType(get_atttype(relid, attnum)) : InvalidOid;
 }
 
-char *
-mirror_column_list_sql(const List *columns)
+/* Returns why a mirror cannot be used, as a DETAIL, or NULL. */
+static const char *
+find_damage(const Mirror *mirror)
 {
-	StringInfo	sql = makeStringInfo();
+	List	   *key = mirror->has_key ? mirror_columns(mirror->queue) : NIL;
 	ListCell   *cell;
 
-	foreach(cell, columns)
-		appendStringInfo(sql, "%s%s", sql->len > 0 ? ", " : "", quote_identifier(strVal(lfirst(cell))));
-	return sql->data;
-}
-
-/* The operators are qualified, because those of an extension's type are not in pg_catalog. */
-char *
-mirror_same_key_sql(const Mirror *mirror, const char *left, const char *right)
-{
-	StringInfo	sql = makeStringInfo();
-	ListCell   *cell;
-
-	foreach(cell, mirror_columns(mirror->queue))
+	if (!OidIsValid(relation_owner(mirror->source)))
+		return _("It has no source.");
+	if (relation_owner(mirror->source) != mirror->owner)
+		return _("Its source and its foreign table have different owners.");
+	if (get_rel_relkind(mirror->queue) != RELKIND_RELATION || (mirror->has_key && key == NIL))
+		return _("It has no queue.");
+	if (get_rel_persistence(mirror->queue) != RELPERSISTENCE_PERMANENT)
+		return _("Its queue is unlogged, so a crash would empty it unnoticed.");
+	foreach(cell, key)
 	{
 		const char *name = strVal(lfirst(cell));
-		const char *a = quote_qualified_identifier(left, name);
-		const char *b = quote_qualified_identifier(right, name);
-		Oid			type = get_atttype(mirror->queue, get_attnum(mirror->queue, name));
-		HeapTuple	column = SearchSysCacheCopyAttName(mirror->source, name);
+		Oid			type = mirror_column_type(mirror->queue, name);
 
-		appendStringInfoString(sql, sql->len > 0 ? " AND (" : "(");
-		generate_operator_clause(sql, a, type, lookup_type_cache(type, TYPECACHE_EQ_OPR)->eq_opr,
-								 b, type);
-		if (HeapTupleIsValid(column) && !((Form_pg_attribute) GETSTRUCT(column))->attnotnull)
-			appendStringInfo(sql, " OR %s IS NULL AND %s IS NULL", a, b);
-		appendStringInfoChar(sql, ')');
+		if (mirror_column_type(mirror->source, name) != type ||
+			mirror_column_type(mirror->target, name) != type)
+			return psprintf(_("Column \"%s\" does not match its queue."), name);
 	}
-	return sql->data;
+	return NULL;
 }
 
-char *
-mirror_source_rows_sql(const Mirror *mirror, const List *columns)
+void
+mirror_check(const Mirror *mirror)
 {
-	return psprintf("SELECT %s FROM %s s", mirror_column_list_sql(columns),
-					mirror_quoted_name(mirror->source));
-}
+	const char *damage = find_damage(mirror);
 
-/* A trigger does not see the values of virtual columns, so the queue lacks those. */
-static char *
-queued_values_sql(const Mirror *mirror, const List *columns)
-{
-	Relation	source = table_open(mirror->source, NoLock);
-	StringInfo	sql = makeStringInfo();
-	ListCell   *cell;
-
-	foreach(cell, columns)
-	{
-		const char *name = strVal(lfirst(cell));
-		AttrNumber	attnum = get_attnum(mirror->source, name);
-
-		appendStringInfoString(sql, sql->len > 0 ? ", " : "");
-		if (attnum > 0 &&
-			compat_is_virtual_generated(TupleDescAttr(RelationGetDescr(source), attnum - 1)))
-			appendStringInfo(sql, "%s AS ",
-							 deparse_expression(build_column_default(source, attnum),
-												deparse_context_for("s", mirror->source), true, true));
-		appendStringInfoString(sql, quote_identifier(name));
-	}
-	table_close(source, NoLock);
-	return sql->data;
-}
-
-/*
- * The statistics of a queue are never right, and a join that was planned for one row could take
- * quadratic time.  OFFSET forces one index lookup for each key, in the order of the keys.
- */
-char *
-mirror_queued_rows_sql(const Mirror *mirror, const List *columns)
-{
-	const char *queue = mirror_quoted_name(mirror->queue);
-	const char *key = mirror_column_list_sql(mirror_columns(mirror->queue));
-
-	if (!mirror->has_key)
-		return psprintf("SELECT %s FROM ONLY %s s", queued_values_sql(mirror, columns), queue);
-	return psprintf("SELECT s.* FROM (SELECT DISTINCT %s FROM ONLY %s ORDER BY %s) q,"
-					" LATERAL (%s WHERE %s OFFSET 0) s",
-					key, queue, key, mirror_source_rows_sql(mirror, columns),
-					mirror_same_key_sql(mirror, "s", "q"));
+	if (damage != NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				errmsg("mirror \"%s\" is incomplete",
+					   OidIsValid(mirror->owner) ? get_rel_name(mirror->target) : mirror->name),
+				errdetail_internal("%s", damage),
+				errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
 }

@@ -50,8 +50,6 @@ is_tiered(Oid relid)
 /*
  * Every commit rewrites the list of snapshots, and five days of refreshes would make it tens of
  * megabytes long.  A service that maintains its tables can refuse such properties.
- *
- * A new mirror has only its label so far.  Forging that gains nothing: any owner can set this.
  */
 static const KeyValue *
 default_properties(Oid relid, const Catalog *catalog)
@@ -63,7 +61,7 @@ default_properties(Oid relid, const Catalog *catalog)
 		if (strcmp(pair->key, "lakefdw.maintenance.enabled") == 0)
 			return NULL;
 	}
-	return ddl_get_option(GetForeignTable(relid)->options, "mirror") != NULL ? six_hours : NULL;
+	return is_mirror(relid) ? six_hours : NULL;
 }
 
 /* Rejects a change of an option that labels mirrors in dumps, which would then be wrong. */
@@ -111,7 +109,7 @@ static bool
 check_alter(const TableChange *change, const Node *statement, bool adds_constraints,
 			bool in_column_type)
 {
-	bool		is_guarded = is_mirror(change->relid) && mirror_writer_of(change->relid) == NULL;
+	bool		is_guarded = OidIsValid(source_of(change->relid)) && mirror_writer_of(change->relid) == NULL;
 
 	if (in_column_type)
 		return !is_guarded || is_tiered(change->relid);
@@ -120,7 +118,10 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 	check_label(change, "mirror", _("Use lake.mirror() or lake.drop_mirror()."));
 	check_label(change, "tiering_column", _("Use lake.set_tiering()."));
 	if (is_guarded)
+	{
+		check_label(change, "managed", _("Use lake.drop_mirror() first."));
 		check_definition(change, adds_constraints);
+	}
 	return true;
 }
 

@@ -1,5 +1,8 @@
 /*
- * Creating and dropping the queue and the triggers of a mirror.
+ * Creating, altering and dropping the queue and the foreign table of a mirror.
+ *
+ * A queue is a member of the extension, so that only a superuser can touch it and pg_dump skips it.
+ * The server would let only that role alter it too, so we replace it instead.
  */
 #include "postgres.h"
 
@@ -8,31 +11,36 @@
 #include "access/nbtree.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/heap.h"
+#include "catalog/indexing.h"
 #include "catalog/namespace.h"
-#include "catalog/pg_authid.h"
-#include "catalog/pg_trigger.h"
+#include "catalog/pg_extension.h"
+#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
+#include "catalog/toasting.h"
 #include "commands/defrem.h"
-#include "commands/trigger.h"
+#include "commands/event_trigger.h"
+#include "commands/extension.h"
+#include "commands/tablecmds.h"
 #include "mb/pg_wchar.h"
-#include "miscadmin.h"
+#include "parser/parse_coerce.h"
 #include "storage/lmgr.h"
-#include "tcop/tcopprot.h"
-#include "utils/acl.h"
+#include "tcop/utility.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
-#include "utils/typcache.h"
 
 #include "pg/commands/column_field.h"
-#include "pg/commands/ddl_definition.h"
 #include "pg/functions/load/new_table.h"
 #include "pg/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
-#include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
@@ -40,42 +48,24 @@
 /* The names of the triggers contain that of the queue, and must not be truncated. */
 #define MAX_NAME_PREFIX 32
 
-/*
- * Any table's owner can bring us here, so neither that role's choice of a tablespace nor an event
- * trigger's function may benefit.  Only event triggers that are enabled ALWAYS still fire.
- */
-static SavedIdentity
-become_superuser(void)
-{
-	SavedIdentity caller = identity_switch(BOOTSTRAP_SUPERUSERID);
-
-	(void) set_config_option("default_tablespace", "", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-							 true, 0, false);
-	(void) set_config_option("session_replication_role", "replica", PGC_SUSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
-	return caller;
-}
-
 /* Would a lookup by the type's own equality use the index, and is the type stored as a scalar? */
 static bool
 is_usable_key_column(Relation source, Relation index, int position)
 {
 	AttrNumber	attnum = index->rd_index->indkey.values[position];
 	Form_pg_attribute column = TupleDescAttr(RelationGetDescr(source), attnum - 1);
-	Oid			type = getBaseType(column->atttypid);
 
 	/* Some servers claim that equal values of this type have equal images. */
-	if (type == BPCHAROID && column->atttypmod < 0 && !index->rd_index->indimmediate)
+	if (getBaseType(column->atttypid) == BPCHAROID && column->atttypmod < 0 && !index->rd_index->indimmediate)
 		return false;
-	return !type_is_array(type) && !type_is_rowtype(type) &&
-		index->rd_indcollation[position] == column->attcollation &&
-		index->rd_opfamily[position] == lookup_type_cache(type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
+	return mirror_has_own_order(RelationGetRelid(source), attnum, index->rd_opfamily[position],
+								index->rd_indcollation[position]);
 }
 
 List *
-mirror_choose_key(Oid source)
+mirror_choose_key(const Mirror *mirror)
 {
-	Relation	rel = table_open(source, NoLock);
+	Relation	rel = table_open(mirror->source, NoLock);
 	List	   *key = NIL;
 	ListCell   *cell;
 
@@ -95,14 +85,24 @@ mirror_choose_key(Oid source)
 		for (int i = 0; is_usable && i < form->indnkeyatts; i++)
 		{
 			is_usable = is_usable_key_column(rel, index, i);
-			names = lappend(names, makeString(get_attname(source, form->indkey.values[i], false)));
+			names = lappend(names, makeString(get_attname(mirror->source, form->indkey.values[i], false)));
 		}
 		if (is_usable)
 			key = names;
 		index_close(index, AccessShareLock);
 	}
 	table_close(rel, NoLock);
-	return key;
+	return key == NIL || mirror->tiering_column == NULL ? key :
+		list_append_unique(key, makeString(pstrdup(mirror->tiering_column)));
+}
+
+bool
+mirror_has_key(const Mirror *mirror, const List *key)
+{
+	List	   *columns = mirror->has_key ? mirror_columns(mirror->queue) : NIL;
+
+	return mirror->has_key == (key != NIL) && list_difference(key, columns) == NIL &&
+		list_difference(columns, key) == NIL;
 }
 
 /* The source enforces a domain's constraints, and its older rows need not satisfy them. */
@@ -130,35 +130,44 @@ mirror_choose_name(Oid source)
 	char	   *prefix = get_rel_name(source);
 
 	prefix[pg_mbcliplen(prefix, strlen(prefix), MAX_NAME_PREFIX)] = '\0';
-	return ChooseRelationName(prefix, NULL, "queue", get_namespace_oid("lake", false), false);
+	return ChooseRelationName(prefix, NULL, "queue", get_namespace_oid(PRIVATE_SCHEMA, false), false);
 }
 
-static void
-create_link(const char *queue, const char *name, Oid relid)
+/* Like mirror_describe_columns(), but for one column, and without any name that could change hands */
+static ColumnDef *
+define_column(Oid source, const char *name)
 {
-	ddl_run_following(psprintf("CREATE CONSTRAINT TRIGGER %s AFTER UPDATE OR DELETE ON %s FROM %s"
-							   " FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_mirror_link()",
-							   name, queue, ddl_quoted_name(relid)));
+	Oid			type;
+	int32		typmod;
+	Oid			collation;
+	ColumnDef  *column;
+
+	if (get_attnum(source, name) <= 0)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_COLUMN),
+				errmsg("column \"%s\" of relation \"%s\" does not exist", name, get_rel_name(source)));
+	get_atttypetypmodcoll(source, get_attnum(source, name), &type, &typmod, &collation);
+	type = getBaseTypeAndTypmod(type, &typmod);
+	column = makeColumnDef(name, type, typmod, collation);
+	for (int i = type_is_array(type) ? Max(column_declared_dimensions(source, name), 1) : 0; i > 0; i--)
+		column->typeName->arrayBounds = lappend(column->typeName->arrayBounds, makeInteger(-1));
+	return column;
 }
 
-/* Default privileges would show the source's keys or rows to other roles. */
+/* Sets one column in a copy of a row of a system catalog, and stores the row. */
 static void
-revoke_all(Oid relid)
+update_catalog(Oid relid, HeapTuple row, int attnum, Datum value)
 {
-	bool		is_null;
-	Datum		acl = SysCacheGetAttr(RELOID, SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid)),
-									  Anum_pg_class_relacl, &is_null);
-	Oid		   *roles;
-	int			count = aclmembers(is_null ? NULL : DatumGetAclP(acl), &roles);
+	Relation	catalog = table_open(relid, RowExclusiveLock);
+	bool		is_null = false;
 
-	for (int i = -1; !is_null && i < count; i++)
-	{
-		if (i < 0 || roles[i] != relation_owner(relid))
-			ddl_run_following(psprintf("REVOKE ALL ON %s FROM %s", mirror_quoted_name(relid),
-									   i < 0 ? "PUBLIC" :
-									   quote_identifier(GetUserNameFromId(roles[i], false))));
-	}
+	CatalogTupleUpdate(catalog, &row->t_self,
+					   heap_modify_tuple_by_cols(row, RelationGetDescr(catalog), 1, &attnum, &value, &is_null));
+	table_close(catalog, RowExclusiveLock);
+	CommandCounterIncrement();
 }
+
+/* ---- the queue ---- */
 
 static List *
 stored_columns(Oid source)
@@ -176,191 +185,200 @@ stored_columns(Oid source)
 	return names;
 }
 
-/* Whoever can read every table can also read the partitions of a source without its policies. */
-void
-mirror_protect_queue(Oid source, Oid queue)
+static TupleDesc
+describe_queue(Oid source, const List *columns)
 {
-	Form_pg_class row = (Form_pg_class) GETSTRUCT(SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(source)));
+	TupleDesc	desc = CreateTemplateTupleDesc(list_length(columns) + 1);
 
-	if (row->relkind == RELKIND_RELATION)
-		mirror_alter(queue, psprintf("%s ROW LEVEL SECURITY, %s ROW LEVEL SECURITY",
-									 row->relrowsecurity ? "ENABLE" : "DISABLE",
-									 row->relforcerowsecurity ? "FORCE" : "NO FORCE"));
-}
-
-/*
- * The queue is kept out of the source's schema, where tools would take it for one of the
- * application's tables.  Only a superuser can create it in ours.
- */
-void
-mirror_create_queue(const char *name, Oid source, Oid target, const List *key)
-{
-	const char *queue = quote_qualified_identifier("lake", name);
-	SavedIdentity caller = become_superuser();
-	const char *columns = mirror_describe_columns(source, key != NIL ? key : stored_columns(source));
-
-	ddl_run_following(psprintf("CREATE TABLE %s (" MIRROR_TIME_COLUMN " timestamptz%s%s) USING heap"
-							   " WITH (autovacuum_vacuum_scale_factor = 0, vacuum_truncate = on)",
-							   queue, columns[0] == '\0' ? "" : ", ", columns));
-	revoke_all(get_relname_relid(name, get_namespace_oid("lake", false)));
-	ddl_run_following(psprintf("ALTER TABLE %s OWNER TO %s", queue,
-							   quote_identifier(GetUserNameFromId(relation_owner(source), false))));
-	create_link(queue, key != NIL ? MIRROR_LINK_KEYS : MIRROR_LINK_ROWS, source);
-	create_link(queue, MIRROR_LINK_TARGET, target);
-	ddl_run_following(psprintf("CREATE TRIGGER keep_entries BEFORE TRUNCATE ON %s"
-							   " EXECUTE FUNCTION lake.lakefdw_mirror_link()", queue));
-	mirror_protect_queue(source, get_relname_relid(name, get_namespace_oid("lake", false)));
-
-	/*
-	 * A subscriber queues the source's rows itself, and must not add the
-	 * publisher's entries.
-	 */
-	ddl_run_following(psprintf("CREATE TRIGGER discard_row BEFORE INSERT ON %s"
-							   " FOR EACH ROW EXECUTE FUNCTION lake.lakefdw_discard_row()", queue));
-	ddl_run_following(psprintf("ALTER TABLE %s ENABLE REPLICA TRIGGER discard_row", queue));
-	identity_restore(&caller);
-}
-
-void
-mirror_replace_queue(const Mirror *mirror, const List *key)
-{
-	SavedIdentity caller = become_superuser();
-
-	ddl_run_following(psprintf("DROP TABLE %s", mirror_quoted_name(mirror->queue)));
-	mirror_create_queue(mirror->name, mirror->source, mirror->target, key);
-	identity_restore(&caller);
-}
-
-/* ---- columns ---- */
-
-/* Whoever may drop a type or a schema can change the source, without owning these tables. */
-void
-mirror_alter(Oid relid, const char *action)
-{
-	SavedIdentity caller = become_superuser();
-
-	ddl_run_following(psprintf("ALTER TABLE %s %s", ddl_quoted_name(relid), action));
-	identity_restore(&caller);
-}
-
-static bool
-is_bare_foreign_table(Oid relid)
-{
-	Relation	rel = table_open(relid, AccessExclusiveLock);
-	bool		is_bare = rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE && rel->rd_att->constr == NULL &&
-		!rel->rd_rel->relhassubclass && RelationGetStatExtList(rel) == NIL;
-
-	table_close(rel, NoLock);
-	return is_bare;
-}
-
-/*
- * Runs ADD or ALTER ... TYPE with the OID of the type that the source's column has.  Another session
- * could give the type's name to a domain, whose default and constraints would then run as the
- * superuser.
- */
-static void
-alter_with_type(Oid relid, const char *action, Oid source, const char *name)
-{
-	const char *sql = psprintf("ALTER TABLE %s %s", ddl_quoted_name(relid), action);
-	Node	   *statement = linitial_node(RawStmt, pg_parse_query(sql))->stmt;
-	AlterTableCmd *command = linitial(castNode(AlterTableStmt, statement)->cmds);
-	TypeName   *type = castNode(ColumnDef, command->def)->typeName;
-	Oid			collation;
-
-	get_atttypetypmodcoll(source, get_attnum(source, name), &type->typeOid, &type->typemod, &collation);
-	type->typeOid = getBaseTypeAndTypmod(type->typeOid, &type->typemod);
-	type->names = type->typmods = NIL;
-	ddl_run_following_parsed(sql, statement);
-}
-
-/* A change of type runs the functions of any constraint, index or child that the owner has added. */
-void
-mirror_copy_column(Oid source, Oid relid, const char *name)
-{
-	bool		is_new = get_attnum(relid, name) == InvalidAttrNumber;
-	SavedIdentity caller = is_new || is_bare_foreign_table(relid) ? become_superuser() :
-		identity_switch(relation_owner(relid));
-	List	   *names = list_make1(makeString(pstrdup(name)));
-	const char *definition = mirror_describe_columns(source, names);
-	const char *quoted = quote_identifier(name);
-
-	if (is_new)
-		alter_with_type(relid, psprintf("ADD %s", definition), source, name);
-	else if (strcmp(definition, mirror_describe_columns(relid, names)) != 0)
-		alter_with_type(relid, psprintf("ALTER %s TYPE%s", quoted, definition + strlen(quoted)),
-						source, name);
-	identity_restore(&caller);
-}
-
-/* ---- triggers ---- */
-
-/* Returns pg_trigger.tgenabled, or 0 if the table has no such trigger. */
-static char
-trigger_state(Oid relid, const char *name)
-{
-	HeapTuple	row = ddl_catalog_row(TriggerRelationId, TriggerOidIndexId,
-									  get_trigger_oid(relid, name, true), NULL);
-
-	return row == NULL ? 0 : ((Form_pg_trigger) GETSTRUCT(row))->tgenabled;
-}
-
-static void
-create_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
-{
-	const char *name = mirror_trigger_name(mirror->name, is_truncate);
-	char		state = trigger_state(relid, name);
-
-	if (state == TRIGGER_FIRES_ALWAYS || (state == 0 && !is_truncate && relid != mirror->source))
-		return;
-	if (state == 0)
-		ddl_run_following(psprintf("CREATE TRIGGER %s %s ON %s FOR EACH %s"
-								   " EXECUTE FUNCTION lake.lakefdw_mirror_change(%s)",
-								   quote_identifier(name),
-								   is_truncate ? "BEFORE TRUNCATE" : "AFTER INSERT OR UPDATE OR DELETE",
-								   ddl_quoted_name(relid), is_truncate ? "STATEMENT" : "ROW",
-								   quote_literal_cstr(mirror->name)));
-	/* Logical replication applies changes with session_replication_role set. */
-	mirror_alter(relid, psprintf("ENABLE ALWAYS TRIGGER %s", quote_identifier(name)));
-}
-
-/* Partitions inherit only row triggers.  They can have other owners than the source. */
-void
-mirror_create_triggers(const Mirror *mirror, Oid relid)
-{
-	SavedIdentity caller = become_superuser();
-	ListCell   *cell;
-
-	foreach(cell, mirror_source_tables(relid, AccessShareLock))
+	TupleDescInitEntry(desc, 1, MIRROR_TIME_COLUMN, TIMESTAMPTZOID, -1, 0);
+	for (AttrNumber attnum = 2; attnum <= desc->natts; attnum++)
 	{
-		create_trigger(mirror, lfirst_oid(cell), false);
-		if (get_rel_relkind(lfirst_oid(cell)) == RELKIND_RELATION)
-			create_trigger(mirror, lfirst_oid(cell), true);
+		const ColumnDef *column = define_column(source, strVal(list_nth(columns, attnum - 2)));
+
+		TupleDescInitEntry(desc, attnum, column->colname, column->typeName->typeOid,
+						   column->typeName->typemod, 0);
+		TupleDescInitEntryCollation(desc, attnum, column->collOid);
 	}
-	identity_restore(&caller);
+	return desc;
+}
+
+static Oid
+create_queue_table(TupleDesc desc, const char *name)
+{
+	Oid			schema = get_namespace_oid(PRIVATE_SCHEMA, false);
+	Datum		options[] = {
+		CStringGetTextDatum("autovacuum_vacuum_scale_factor=0"), CStringGetTextDatum("vacuum_truncate=on")
+	};
+	ObjectAddress extension = {ExtensionRelationId, get_extension_oid("lakefdw", false)};
+	Oid			relid;
+
+	relid = heap_create_with_catalog(name, schema, InvalidOid, InvalidOid, InvalidOid, InvalidOid,
+									 relation_owner(get_relname_relid("mirrors", schema)),
+									 HEAP_TABLE_AM_OID, desc, NIL, RELKIND_RELATION,
+									 RELPERSISTENCE_PERMANENT, false, false, ONCOMMIT_NOOP,
+									 PointerGetDatum(construct_array(options, lengthof(options), TEXTOID,
+																	 -1, false, TYPALIGN_INT)),
+									 false, false, true, InvalidOid, NULL);
+	CommandCounterIncrement();
+	NewRelationCreateToastTable(relid, 0);
+	if (!creating_extension)
+		recordDependencyOn(&(ObjectAddress) {RelationRelationId, relid}, &extension, DEPENDENCY_EXTENSION);
+
+	/* Without this, pg_read_all_data would see what the source's policies hide. */
+	update_catalog(RelationRelationId, SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid)),
+				   Anum_pg_class_relrowsecurity, BoolGetDatum(true));
+
+	/* ANALYZE would run the subtype_diff function of a range type as the queue's owner. */
+	for (AttrNumber attnum = 2; attnum <= desc->natts; attnum++)
+		update_catalog(AttributeRelationId, SearchSysCacheCopyAttNum(relid, attnum),
+					   Anum_pg_attribute_attstattarget, Int16GetDatum(0));
+	mirror_discard_replicated_rows(relid);
+	return relid;
 }
 
 static void
-drop_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
+copy_entries(Mirror *mirror, Oid old)
 {
-	const char *name = mirror_trigger_name(mirror->name, is_truncate);
+	List	   *columns = mirror_columns(mirror->queue);
+	StringInfo	sql = makeStringInfo();
+	QueryScope	scope = {0};
+	ListCell   *cell;
 
-	if (trigger_state(relid, name) != 0)
-		ddl_run_following(psprintf("DROP TRIGGER %s ON %s", quote_identifier(name),
-								   ddl_quoted_name(relid)));
+	foreach(cell, columns)
+	{
+		const char *name = strVal(lfirst(cell));
+		Oid			from = mirror_column_type(old, name);
+		Oid			to = mirror_column_type(mirror->queue, name);
+		Node	   *value = !OidIsValid(from) ? (Node *) makeNullConst(to, -1, InvalidOid) :
+			coerce_to_target_type(NULL, internal_column("q", name, from), from, to, -1,
+								  COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1);
+
+		if (value == NULL)
+			elog(ERROR, "cannot convert column \"%s\" of a queue", name);
+		appendStringInfo(sql, "%s%s AS %s", sql->len > 0 ? ", " : "", internal_expression(&scope, value),
+						 quote_identifier(name));
+	}
+	PushActiveSnapshot(GetLatestSnapshot());
+	(void) mirror_run_query(mirror,
+							internal_select(&scope,
+											psprintf("SELECT %s FROM %s q", sql->data, internal_table(&scope, old)),
+											mirror_column_types(mirror->queue, columns)),
+							mirror_queue_receive, mirror);
+	PopActiveSnapshot();
+}
+
+/* A view of pg_read_all_data must not keep the owner from dropping it. */
+static void
+drop_queue(Oid relid)
+{
+	if (OidIsValid(relation_owner(relid)))
+		performDeletion(&(ObjectAddress) {RelationRelationId, relid}, DROP_CASCADE,
+						PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY |
+						PERFORM_DELETION_SKIP_EXTENSIONS);
+}
+
+/* It has the mirror's name if possible, which the subscribers of all tables rely on. */
+void
+mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
+{
+	Oid			schema = get_namespace_oid(PRIVATE_SCHEMA, false);
+	Oid			old = mirror->queue;
+	TieringState tiering = mirror_state_read(mirror->target, NULL).tiering;
+
+	if (OidIsValid(old))
+		LockRelationOid(old, AccessExclusiveLock);
+
+	/* Older snapshots need the keys to find the cold rows, and must fail as after a DROP. */
+	tiering.drops++;
+	if (mirror_has_cold_rows(mirror) && (mirror->has_key || !keeps_entries))
+		mirror_state_set_tiering(mirror->target, &tiering);
+	mirror->has_key = key != NIL;
+	mirror->queue = create_queue_table(describe_queue(mirror->source, key != NIL ? key : stored_columns(mirror->source)),
+									   ChooseRelationName(mirror->name, NULL, "new", schema, false));
+	if (keeps_entries)
+		copy_entries(mirror, old);
+	drop_queue(old);
+
+	/* A label can be forged, and must not take the name of a future table of ours. */
+	if (strstr(mirror->name, "_queue") != NULL && !OidIsValid(get_relname_relid(mirror->name, schema)))
+		RenameRelationInternal(mirror->queue, mirror->name, true, false);
+	mirror_store(mirror);
+}
+
+/* ---- the foreign table ---- */
+
+/*
+ * Whoever may drop a type can change the source without owning it, and a change of type can run
+ * functions that the owner has attached to the foreign table.  So this runs as the owner.
+ */
+static void
+alter_target(const Mirror *mirror, AlterTableCmd command)
+{
+	AlterTableStmt *statement = makeNode(AlterTableStmt);
+	AlterTableUtilityContext context = {makeNode(PlannedStmt), "", mirror->target};
+	SavedIdentity caller;
+	bool		has_events;
+
+	LockRelationOid(mirror->target, AccessExclusiveLock);
+	caller = identity_as_owner(mirror->target);
+	statement->relation = makeRangeVar(NULL, get_rel_name(mirror->target), -1);
+	statement->cmds = list_make1(&command);
+	statement->objtype = OBJECT_FOREIGN_TABLE;
+	has_events = EventTriggerBeginCompleteQuery();
+	PG_TRY();
+	{
+		EventTriggerInhibitCommandCollection();
+		AlterTable(statement, AccessExclusiveLock, &context);
+	}
+	PG_FINALLY();
+	{
+		if (has_events)
+			EventTriggerEndCompleteQuery();
+	}
+	PG_END_TRY();
+	identity_restore(&caller);
+	CommandCounterIncrement();
 }
 
 void
-mirror_drop_triggers(const Mirror *mirror, Oid relid)
+mirror_copy_column(const Mirror *mirror, const char *name)
 {
-	SavedIdentity caller = become_superuser();
-	List	   *tables = mirror_source_tables(relid, AccessExclusiveLock);
+	ColumnDef  *column = define_column(mirror->source, name);
+	AlterTableCmd command = {T_AlterTableCmd, AT_AlterColumnType, column->colname, .def = (Node *) column};
+
+	if (get_attnum(mirror->target, name) == InvalidAttrNumber)
+		command.subtype = AT_AddColumn;
+	else if (equal(column, define_column(mirror->target, name)))
+		return;
+	alter_target(mirror, command);
+}
+
+void
+mirror_drop_column(const Mirror *mirror, const char *name, DropBehavior behavior)
+{
+	alter_target(mirror, (AlterTableCmd) {T_AlterTableCmd, AT_DropColumn, pstrdup(name), .behavior = behavior});
+}
+
+/* The server could rename a column only through the name of its table. */
+void
+mirror_rename_column(const Mirror *mirror, const char *from, const char *to)
+{
 	ListCell   *cell;
 
-	drop_trigger(mirror, relid, false);
-	foreach(cell, tables)
-		drop_trigger(mirror, lfirst_oid(cell), true);
-	identity_restore(&caller);
+	foreach(cell, lappend_oid(find_all_inheritors(mirror->target, NoLock, NULL), mirror->queue))
+	{
+		HeapTuple	column;
+
+		LockRelationOid(lfirst_oid(cell), AccessExclusiveLock);
+		column = SearchSysCacheCopyAttName(lfirst_oid(cell), from);
+		if (column != NULL && ((Form_pg_attribute) GETSTRUCT(column))->attinhcount > 1)
+			ereport(ERROR,
+					errcode(ERRCODE_INVALID_TABLE_DEFINITION),
+					errmsg("cannot rename inherited column \"%s\"", from));
+		if (column != NULL)
+			update_catalog(AttributeRelationId, column, Anum_pg_attribute_attname,
+						   DirectFunctionCall1(namein, CStringGetDatum(to)));
+	}
 }
 
 /* ---- all objects ---- */
@@ -369,47 +387,30 @@ mirror_drop_triggers(const Mirror *mirror, Oid relid)
 static void
 drop_new_columns(void *arg)
 {
-	Oid			target = ((const Mirror *) arg)->target;
+	const Mirror *mirror = arg;
 	ListCell   *cell;
 
-	foreach(cell, mirror_columns(target))
+	foreach(cell, mirror_columns(mirror->target))
 	{
 		const char *name = strVal(lfirst(cell));
 
-		if (GetForeignColumnOptions(target, get_attnum(target, name)) == NIL)
-			mirror_alter(target, psprintf("DROP %s", quote_identifier(name)));
+		if (GetForeignColumnOptions(mirror->target, get_attnum(mirror->target, name)) == NIL)
+			mirror_drop_column(mirror, name, DROP_RESTRICT);
 	}
 }
 
 void
-mirror_set_option(Oid target, const char *name, const char *value)
+mirror_drop_objects(Oid target)
 {
-	ddl_store_table_options(target, ddl_with_option(GetForeignTable(target)->options, name, value));
-	CommandCounterIncrement();
-}
+	Mirror	   *mirror;
 
-void
-mirror_drop_objects(const Mirror *mirror)
-{
-	static const char *const options[] = {"mirror", "tiering_column", "keep_local", "keep_lake"};
-	SavedIdentity caller = become_superuser();
-
-	if (OidIsValid(mirror->target))
-		LockRelationOid(mirror->target, AccessExclusiveLock);
+	LockRelationOid(target, AccessExclusiveLock);
+	if ((mirror = mirror_get(target)) == NULL)
+		return;
 	if (OidIsValid(relation_owner(mirror->source)))
-		mirror_drop_triggers(mirror, mirror->source);
-	if (OidIsValid(mirror->queue))
-		ddl_run_following(psprintf("DROP TABLE %s", mirror_quoted_name(mirror->queue)));
-
-	/* Any role can give a foreign table the name of another's queue. */
-	if (mirror_peek(mirror->name) == NULL)
-		mirror_state_replace(mirror->name, NULL, NULL);
-	if (mirror_has_target(mirror))
-	{
-		(void) lake_try(drop_new_columns, unconstify(Mirror *, mirror));
-		for (int i = 0; i < lengthof(options); i++)
-			mirror_set_option(mirror->target, options[i], NULL);
-	}
-	identity_restore(&caller);
-	CommandCounterIncrement();
+		mirror_drop_triggers(mirror, mirror_source_tables(mirror->source, AccessExclusiveLock));
+	drop_queue(mirror->queue);
+	mirror_state_replace(target, NULL, NULL);
+	(void) lake_try(drop_new_columns, mirror);
+	mirror_store(&(Mirror) {target, .source = mirror->source});
 }

@@ -15,6 +15,8 @@
 #include "access/heapam.h"
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
 #include "catalog/pg_am.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
@@ -34,15 +36,13 @@
 #include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
-#include "pg/mirror/boundary.h"
 #include "pg/mirror/mirror_queue.h"
-#include "pg/mirror/mirror_source.h"
-#include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/stale_rows.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_mirror_change);
-PG_FUNCTION_INFO_V1(lakefdw_mirror_link);
 
 /* What a row trigger has looked up.  PostgreSQL would keep fn_extra for one statement only. */
 typedef struct Capture
@@ -69,8 +69,8 @@ static uint64 invalidations = 0;
 
 /*
  * Returns the number that each column of the queue has in desc, or 0 if it has no counterpart.
- * Returns NULL if the columns do not fit, which the queue's owner can arrange.  We maintain no
- * index, and JIT-compiled code would read past a null in a NOT NULL column.
+ * Returns NULL if the columns do not fit.  We maintain no index, and
+ * JIT-compiled code would read past a null in a NOT NULL column.
  */
 static AttrNumber *
 map_columns(Relation queue, TupleDesc desc)
@@ -123,41 +123,63 @@ mirror_queue_add(const Mirror *mirror, TupleTableSlot *row)
 	if (attnums == NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				errmsg("queue \"%s\" does not have the columns of its source", mirror->name),
-				errhint("A queue cannot have indexes or NOT NULL constraints either."));
+				errmsg("queue \"%s\" does not have the columns of its source", mirror->name));
 	insert_entry(queue, attnums, row);
 	table_close(queue, NoLock);
 }
 
-/* RowCallback; arg is the mirror. */
-static void
-queue_row(TupleTableSlot *row, void *arg)
+void
+mirror_queue_receive(TupleTableSlot *row, void *mirror)
 {
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "mirror entry",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(scratch);
 
-	mirror_queue_add(arg, row);
+	mirror_queue_add(mirror, row);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(scratch);
 }
 
 void
+mirror_queue_visit(Oid relid, Snapshot snapshot, RowCallback callback, void *arg)
+{
+	Relation	queue = table_open(relid, AccessShareLock);
+	TableScanDesc scan = table_beginscan(queue, snapshot, 0, NULL);
+	TupleTableSlot *entry = table_slot_create(queue, NULL);
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "mirror entry",
+												  ALLOCSET_DEFAULT_SIZES);
+
+	while (table_scan_getnextslot(scan, ForwardScanDirection, entry))
+	{
+		MemoryContext caller = MemoryContextSwitchTo(scratch);
+
+		callback(entry, arg);
+		MemoryContextSwitchTo(caller);
+		MemoryContextReset(scratch);
+	}
+	MemoryContextDelete(scratch);
+	ExecDropSingleTupleTableSlot(entry);
+	table_endscan(scan);
+	table_close(queue, NoLock);
+}
+
+void
 mirror_queue_old_rows(const Mirror *mirror, Oid relid)
 {
-	MirrorState state = mirror_state_read(mirror->name, NULL);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	List	   *key = mirror_columns(mirror->queue);
+	QueryScope	scope = {0};
 	Boundary	boundary;
+	const char *sql;
 
 	if (!mirror->has_key || !state.is_tiered || state.tiering.boundary == DT_NOBEGIN)
 		return;
 	boundary = boundary_of(mirror, &state);
+	sql = psprintf("%s WHERE %s", mirror_rows_sql(&scope, relid, key),
+				   boundary_sql(&boundary, "<", boundary.value));
 	PushActiveSnapshot(GetLatestSnapshot());
-	(void) boundary_query(relation_owner(relid),
-						  psprintf("SELECT %s FROM %s WHERE %s",
-								   mirror_column_list_sql(mirror_columns(mirror->queue)),
-								   mirror_quoted_name(relid),
-								   boundary_sql(&boundary, "<", boundary.value)),
-						  queue_row, unconstify(Mirror *, mirror));
+	(void) mirror_run_query(mirror, internal_select(&scope, sql, mirror_column_types(mirror->queue, key)),
+							mirror_queue_receive, unconstify(Mirror *, mirror));
 	PopActiveSnapshot();
 }
 
@@ -246,34 +268,58 @@ invalidate_captures(Datum arg, Oid relid)
 	}
 }
 
-/* Returns the mirror that a trigger names, or NULL unless the table belongs to its source. */
+/* Returns the mirror that a trigger is named after, or NULL.  Any other would queue rows twice. */
 static const Mirror *
 find_mirror(const TriggerData *data)
 {
 	ListCell   *cell;
 
-	/*
-	 * A trigger that was renamed has been replaced, and would queue each row
-	 * twice.
-	 */
-	if (strcmp(data->tg_trigger->tgname,
-			   mirror_trigger_name(data->tg_trigger->tgargs[0],
-								   TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) != 0)
-		return NULL;
-	foreach(cell, mirrors_of_source(data->tg_relation))
+	foreach(cell, mirrors_containing(RelationGetRelid(data->tg_relation)))
 	{
 		const Mirror *mirror = lfirst(cell);
 
-		if (strcmp(mirror->name, data->tg_trigger->tgargs[0]) == 0)
+		if (strcmp(data->tg_trigger->tgname,
+				   mirror_trigger_name(mirror->name, TRIGGER_FIRED_BY_TRUNCATE(data->tg_event))) == 0)
 			return mirror;
 	}
 	return NULL;
 }
 
+/*
+ * The application keeps writing between the installation of this library and the update of the
+ * extension.  In 0.6.0, the trigger names a queue whose own trigger refers back to the source.
+ */
+static const Mirror *
+find_old_mirror(const TriggerData *data)
+{
+	Oid			relid = RelationGetRelid(data->tg_relation);
+	List	   *sources = lappend_oid(get_partition_ancestors(relid), relid);
+	const char *name = data->tg_trigger->tgnargs == 1 ? data->tg_trigger->tgargs[0] : "";
+	Relation	queue = try_table_open(get_relname_relid(name, get_namespace_oid("lake", false)),
+									   RowExclusiveLock);
+	Mirror	   *mirror = palloc0(sizeof *mirror);
+
+	if (queue == NULL)
+		return NULL;
+	for (int i = 0; queue->trigdesc != NULL && i < queue->trigdesc->numtriggers; i++)
+	{
+		const Trigger *link = &queue->trigdesc->triggers[i];
+
+		if (list_member_oid(sources, link->tgconstrrelid) &&
+			strcmp(data->tg_trigger->tgname, mirror_trigger_name(name, false)) == 0)
+		{
+			mirror->queue = RelationGetRelid(queue);
+			mirror->has_key = strcmp(link->tgname, "keys_of") == 0;
+		}
+	}
+	table_close(queue, NoLock);
+	return mirror;
+}
+
 static void
 fill_capture(Capture *capture, const TriggerData *data)
 {
-	const Mirror *mirror = find_mirror(data);
+	const Mirror *mirror = extension_is_current() ? find_mirror(data) : find_old_mirror(data);
 	Relation	queue;
 	const AttrNumber *attnums;
 
@@ -282,8 +328,8 @@ fill_capture(Capture *capture, const TriggerData *data)
 	*capture = (Capture) {capture->trigger, RelationGetRelid(data->tg_relation)};
 	if (mirror == NULL)
 		return;
-	queue = table_open(mirror->queue, RowExclusiveLock);
-	attnums = map_columns(queue, RelationGetDescr(data->tg_relation));
+	queue = try_table_open(mirror->queue, RowExclusiveLock);
+	attnums = queue == NULL ? NULL : map_columns(queue, RelationGetDescr(data->tg_relation));
 	if (attnums != NULL)
 	{
 		Size		size = RelationGetNumberOfAttributes(queue) * sizeof *attnums;
@@ -294,8 +340,9 @@ fill_capture(Capture *capture, const TriggerData *data)
 	capture->source = mirror->source;
 	capture->target = mirror->target;
 	capture->has_key = mirror->has_key;
-	capture->is_tiered = mirror_state_read(mirror->name, NULL).is_tiered;
-	table_close(queue, NoLock);
+	capture->is_tiered = mirror->tiering_column != NULL;
+	if (queue != NULL)
+		table_close(queue, NoLock);
 }
 
 /* Returns the trigger's entry, and sets *queue to its open queue or NULL. */
@@ -368,35 +415,35 @@ may_update_all(Oid relid)
  * another tenant's row.  Only the lake knows whether there is such a row, so assume that there is.
  */
 static void
-check_new_key(const Capture *capture, const char *name, TupleTableSlot *row)
+check_new_key(const Capture *capture, TupleTableSlot *row)
 {
-	Mirror		mirror = {name, capture->queue, capture->source, capture->target};
 	MirrorState state;
 	Boundary	boundary;
 
-	if (!capture->has_key || !capture->is_tiered || may_update_all(mirror.source))
+	if (!capture->has_key || !capture->is_tiered || may_update_all(capture->source))
 		return;
-	state = mirror_state_read(name, NULL);
-	boundary = boundary_of(&mirror, &state);
+	state = mirror_state_read(capture->target, NULL);
+	boundary = boundary_of(mirror_get(capture->target), &state);
 	if (boundary.value != DT_NOBEGIN &&
 		boundary_row_is_in(&boundary, row, SPI_fnumber(row->tts_tupleDescriptor, boundary.column),
 						   (TimeSpan) {DT_NOBEGIN, boundary.value}))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("permission denied to add such an old row to tiered table \"%s\"",
-					   get_rel_name(mirror.source)),
+					   get_rel_name(capture->source)),
 				errdetail("A row with %s could replace one that has been moved to the lake.",
 						  boundary_sql(&boundary, "<", boundary.value)),
 				errhint("Use a role that has the UPDATE privilege and is not subject to row-level security."));
 }
 
 static void
-mark_stale_once(Capture *capture, const char *name)
+mark_stale_once(Capture *capture)
 {
 	if (capture->marked_by == GetCurrentTransactionId() &&
 		capture->marked_generation == mirror_state_generation)
 		return;
-	mirror_state_mark_stale(name, MIRROR_ALL_ROWS, false);
+	extension_check_version();
+	mirror_state_mark_stale(capture->target, MIRROR_ALL_ROWS, false);
 	capture->marked_by = GetCurrentTransactionId();
 	capture->marked_generation = mirror_state_generation;
 }
@@ -406,7 +453,6 @@ capture_row(const TriggerData *data)
 {
 	Relation	queue;
 	Capture    *capture = open_capture(data, &queue);
-	const char *name = data->tg_trigger->tgargs[0];
 
 	if (queue == NULL)
 		return;
@@ -417,31 +463,31 @@ capture_row(const TriggerData *data)
 	 */
 	if (capture->attnums == NULL ||
 		(!capture->has_key && (!TRIGGER_FIRED_BY_INSERT(data->tg_event) || session_restores_dump())))
-		mark_stale_once(capture, name);
+		mark_stale_once(capture);
 	else
 	{
 		if (TRIGGER_FIRED_BY_INSERT(data->tg_event))
-			check_new_key(capture, name, data->tg_trigslot);
+			check_new_key(capture, data->tg_trigslot);
 		insert_entry(queue, capture->attnums, data->tg_trigslot);
 		if (TRIGGER_FIRED_BY_UPDATE(data->tg_event) &&
 			changes_key(capture->attnums, RelationGetDescr(queue), data->tg_trigslot,
 						data->tg_newslot))
 		{
-			check_new_key(capture, name, data->tg_newslot);
+			check_new_key(capture, data->tg_newslot);
 			insert_entry(queue, capture->attnums, data->tg_newslot);
 		}
 	}
 	table_close(queue, NoLock);
 }
 
-/* The function of a source's triggers.  Their argument is the name of the queue. */
+/* The function of a source's triggers */
 Datum
 lakefdw_mirror_change(PG_FUNCTION_ARGS)
 {
 	const TriggerData *data = (TriggerData *) fcinfo->context;
 	const Mirror *mirror;
 
-	if (!CALLED_AS_TRIGGER(fcinfo) || data->tg_trigger->tgnargs != 1 ||
+	if (!CALLED_AS_TRIGGER(fcinfo) ||
 		!(TRIGGER_FIRED_BY_TRUNCATE(data->tg_event) ||
 		  (TRIGGER_FIRED_FOR_ROW(data->tg_event) && TRIGGER_FIRED_AFTER(data->tg_event))))
 		ereport(ERROR,
@@ -453,16 +499,7 @@ lakefdw_mirror_change(PG_FUNCTION_ARGS)
 	else if ((mirror = find_mirror(data)) != NULL)
 	{
 		mirror_queue_old_rows(mirror, RelationGetRelid(data->tg_relation));
-		mirror_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
+		stale_mark_partition(mirror, RelationGetRelid(data->tg_relation), false);
 	}
 	PG_RETURN_POINTER(NULL);
-}
-
-/* The function of a queue's links.  They fire only if a user changes the queue. */
-Datum
-lakefdw_mirror_link(PG_FUNCTION_ARGS)
-{
-	ereport(ERROR,
-			errcode(ERRCODE_WRONG_OBJECT_TYPE),
-			errmsg("cannot change the queue of a mirror"));
 }

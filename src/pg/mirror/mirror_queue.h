@@ -16,6 +16,12 @@
  */
 extern void mirror_queue_add(const Mirror *mirror, TupleTableSlot *row);
 
+/* The same as a RowCallback, whose argument is the Mirror.  Leaves no memory allocated. */
+extern void mirror_queue_receive(TupleTableSlot *row, void *mirror);
+
+/* Passes each entry that the snapshot sees to a callback, in a short-lived memory context. */
+extern void mirror_queue_visit(Oid relid, Snapshot snapshot, RowCallback callback, void *arg);
+
 /*
  * Queues the keys of the rows below the boundary in the source or one of its partitions, which
  * is locked exclusively.  Call this before they vanish without firing the row trigger.  Marking

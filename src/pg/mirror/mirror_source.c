@@ -1,40 +1,24 @@
 /*
  * The tables that make up the source of a mirror.
  *
- * Rows can join or leave a partitioned source by the million, without firing a trigger.  Copying
- * the whole table again for each new or expired partition would never end.  So the partition's
- * constraint is recorded as a stale condition, which a refresh evaluates later and in another
- * session.  The condition may select more rows than have changed, but never fewer.
+ * Partition keys and bounds are read from the system catalogs, because the relation cache would
+ * run the functions in a key's expressions.
  */
 #include "postgres.h"
 
-#include "access/table.h"
-#include "access/transam.h"
+#include "access/htup_details.h"
 #include "catalog/catalog.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_inherits.h"
-#include "miscadmin.h"
-#include "nodes/makefuncs.h"
-#include "nodes/nodeFuncs.h"
-#include "storage/bufmgr.h"
+#include "catalog/pg_partitioned_table.h"
 #include "storage/lmgr.h"
-#include "utils/fmgroids.h"
-#include "utils/guc.h"
+#include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
-#include "utils/rel.h"
-#include "utils/ruleutils.h"
+#include "utils/syscache.h"
+#include "utils/typcache.h"
 
 #include "pg/mirror/mirror_source.h"
-#include "pg/mirror/mirror_state.h"
-#include "pg/util/identity.h"
-
-/* With these, any session reads a constant back as it was. */
-static const KeyValue deparse_settings[] = {
-	{"datestyle", "ISO"},
-	{"intervalstyle", "iso_8601"},
-	{"extra_float_digits", "3"},
-};
+#include "pg/util/extension_objects.h"
 
 List *
 mirror_source_tables(Oid relid, LOCKMODE mode)
@@ -57,7 +41,8 @@ mirror_find_obstacle(Oid relid)
 		char		kind = get_rel_relkind(table);
 
 		if ((kind != RELKIND_RELATION && kind != RELKIND_PARTITIONED_TABLE) ||
-			IsCatalogRelationOid(table) || get_rel_namespace(table) == lake)
+			IsCatalogRelationOid(table) || get_rel_namespace(table) == lake ||
+			get_rel_namespace(table) == get_namespace_oid(PRIVATE_SCHEMA, false))
 			return psprintf(_("\"%s\" is not an ordinary or partitioned table."),
 							get_rel_name(table));
 		if (get_rel_persistence(table) != RELPERSISTENCE_PERMANENT)
@@ -82,64 +67,43 @@ mirror_check_source(Oid relid)
 				errdetail_internal("%s", obstacle));
 }
 
-/* check_functions_in_node callback.  The hash function takes the OID of the parent. */
-static bool
-is_fragile_function(Oid function, void *context)
+static Oid
+first_oid(HeapTuple key, AttrNumber attnum)
 {
-	return function >= FirstNormalObjectId || function == F_SATISFIES_HASH_PARTITION;
+	bool		is_null;
+
+	return ((oidvector *) DatumGetPointer(SysCacheGetAttr(PARTRELID, key, attnum, &is_null)))->values[0];
 }
 
-/* Could the text of an expression change its meaning, as when a type is renamed? */
-static bool
-is_fragile(Node *node, void *context)
+char *
+mirror_partition_column(Oid relid)
 {
-	if (node == NULL || IsA(node, Var))
-		return false;
-	if (!IsA(node, List) && !IsA(node, CaseWhen) &&
-		(exprType(node) >= FirstNormalObjectId || exprCollation(node) >= FirstNormalObjectId ||
-		 exprType(node) == CASHOID || exprType(node) == MONEYARRAYOID))
-		return true;
-	return check_functions_in_node(node, is_fragile_function, NULL) ||
-		expression_tree_walker(node, is_fragile, NULL);
+	HeapTuple	key = SearchSysCacheCopy1(PARTRELID, ObjectIdGetDatum(relid));
+	AttrNumber	attnum = key == NULL ? 0 : ((Form_pg_partitioned_table) GETSTRUCT(key))->partattrs.values[0];
+
+	return attnum > 0 &&
+		mirror_has_own_order(relid, attnum,
+							 get_opclass_family(first_oid(key, Anum_pg_partitioned_table_partclass)),
+							 first_oid(key, Anum_pg_partitioned_table_partcollation)) ?
+		get_attname(relid, attnum, false) : NULL;
 }
 
-/* Returns a condition that holds for all rows of a partition. */
-static const char *
-partition_condition(Relation rel)
+PartitionBoundSpec *
+mirror_partition_bound(Oid relid)
 {
-	List	   *terms = NIL;
-	SavedIdentity caller;
-	const char *condition;
-	ListCell   *cell;
+	HeapTuple	row = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(relid));
+	bool		is_null = true;
+	Datum		bound = row == NULL ? 0 : SysCacheGetAttr(RELOID, row, Anum_pg_class_relpartbound, &is_null);
 
-	foreach(cell, RelationGetPartitionQual(rel))
-	{
-		if (!is_fragile(lfirst(cell), NULL))
-			terms = lappend(terms, lfirst(cell));
-	}
-	if (terms == NIL)
-		return MIRROR_ALL_ROWS;
-	caller = identity_switch(GetUserId());
-	for (int i = 0; i < lengthof(deparse_settings); i++)
-		(void) set_config_option(deparse_settings[i].key, deparse_settings[i].value, PGC_USERSET,
-								 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
-	condition = deparse_expression((Node *) make_ands_explicit(terms),
-								   deparse_context_for("s", RelationGetRelid(rel)), false, false);
-	identity_restore(&caller);
-
-	/* The meaning of a backslash depends on standard_conforming_strings. */
-	return strchr(condition, '\\') != NULL ? MIRROR_ALL_ROWS : condition;
+	return is_null ? makeNode(PartitionBoundSpec) : stringToNode(TextDatumGetCString(bound));
 }
 
-/* Dead rows count, because older snapshots may see them. */
-void
-mirror_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
+bool
+mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation)
 {
-	Relation	rel = table_open(relid, NoLock);
+	Form_pg_attribute column = (Form_pg_attribute) GETSTRUCT(SearchSysCacheCopyAttNum(relid, attnum));
+	Oid			type = getBaseType(column->atttypid);
 
-	if (rel->rd_rel->relkind == RELKIND_RELATION &&
-		(may_grow || RelationGetNumberOfBlocks(rel) > 0))
-		mirror_state_mark_stale(mirror->name, relid == mirror->source ? MIRROR_ALL_ROWS :
-								partition_condition(rel), true);
-	table_close(rel, NoLock);
+	return !type_is_array(type) && !type_is_rowtype(type) && collation == column->attcollation &&
+		family == lookup_type_cache(type, TYPECACHE_BTREE_OPFAMILY)->btree_opf;
 }

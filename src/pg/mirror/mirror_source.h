@@ -4,6 +4,7 @@
 #ifndef LAKE_MIRROR_SOURCE_H
 #define LAKE_MIRROR_SOURCE_H
 
+#include "nodes/parsenodes.h"
 #include "storage/lockdefs.h"
 
 #include "pg/mirror/mirror.h"
@@ -21,10 +22,15 @@ extern const char *mirror_find_obstacle(Oid relid);
 extern void mirror_check_source(Oid relid);
 
 /*
- * Records that the rows of a locked table, which is the source or one of its partitions, are about
- * to leave the source or have just joined it, without being queued.  Does nothing if the table has
- * no pages, unless may_grow says that the lock does not exclude writers.
+ * Returns the name of the first column of a table's partition key, or NULL unless that is a scalar
+ * column with its own order.
  */
-extern void mirror_mark_partition(const Mirror *mirror, Oid relid, bool may_grow);
+extern char *mirror_partition_column(Oid relid);
+
+/* Returns a copy of the bound of a locked partition. */
+extern PartitionBoundSpec *mirror_partition_bound(Oid relid);
+
+/* Is a column a scalar that an operator family and a collation sort as it does by default? */
+extern bool mirror_has_own_order(Oid relid, AttrNumber attnum, Oid family, Oid collation);
 
 #endif							/* LAKE_MIRROR_SOURCE_H */

@@ -1,5 +1,5 @@
 /*
- * What a mirror's lake table is known to contain, as recorded in lake.mirror_state.
+ * What a mirror's lake table is known to contain, as recorded in lake_private.mirror_state.
  *
  * The queue lists what has changed since one version of the lake table, and would give wrong
  * results with any other.  But an external catalog knows nothing of PostgreSQL's snapshots, a
@@ -18,12 +18,9 @@
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/namespace.h"
 #include "storage/lmgr.h"
 #include "storage/procarray.h"
-#include "utils/builtins.h"
 #include "utils/fmgroids.h"
-#include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -31,18 +28,18 @@
 #include "base/key_set.h"
 #include "pg/mirror/mirror_state.h"
 #include "pg/util/extension_objects.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
-/* The columns of lake.mirror_state, counting from 0 */
+/* The columns of lake_private.mirror_state, counting from 0 */
 enum
 {
-	STATE_MIRROR,
+	STATE_TARGET,
 	STATE_REFRESH,
 	STATE_STALE_SINCE,
 	STATE_CHANGES,
 	STATE_STALE,
+	STATE_BOUNDS,
 	STATE_BOUNDARY,
 	STATE_DROPS,
 	STATE_RESUME_AT,
@@ -52,40 +49,30 @@ enum
 
 uint64		mirror_state_generation = 0;
 
-static Datum
-name_datum(const char *name)
-{
-	return DirectFunctionCall1(namein, CStringGetDatum(name));
-}
-
 static SysScanDesc
-begin_scan(Relation rel, const char *name, Snapshot snapshot)
+begin_scan(Relation rel, Oid target, Snapshot snapshot)
 {
 	ScanKeyData key;
 
-	ScanKeyInit(&key, STATE_MIRROR + 1, BTEqualStrategyNumber, F_NAMEEQ, name_datum(name));
+	ScanKeyInit(&key, STATE_TARGET + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(target));
 	return systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true, snapshot, 1, &key);
 }
 
-/* Busy writers of a table without a key add the same condition many times. */
+/* Busy writers of a table without a key add the same kind many times. */
 static void
-add_condition(MirrorState *state, const char *condition)
+add_stale_rows(MirrorState *state, StaleKind kind, Datum bounds)
 {
-	ListCell   *cell;
+	StaleRows	rows = {kind, bounds == 0 ? NULL : DatumGetByteaPCopy(bounds)};
 
-	foreach(cell, state->stale)
-	{
-		if (strcmp(lfirst(cell), condition) == 0)
-			return;
-	}
-	state->stale = lappend(state->stale, pstrdup(condition));
+	if (rows.bounds != NULL || state->stale == NIL || ((StaleRows *) llast(state->stale))->kind != kind)
+		state->stale = lappend_copy(state->stale, rows);
 }
 
 MirrorState
-mirror_state_read(const char *name, Snapshot snapshot)
+mirror_state_read(Oid target, Snapshot snapshot)
 {
-	Relation	rel = extension_table_open("mirror_state", AccessShareLock);
-	SysScanDesc scan = begin_scan(rel, name, snapshot);
+	Relation	rel = private_table_open("mirror_state", AccessShareLock);
+	SysScanDesc scan = begin_scan(rel, target, snapshot);
 	MirrorState state = {.stale_since = DT_NOEND};
 	HeapTuple	tuple;
 
@@ -97,12 +84,11 @@ mirror_state_read(const char *name, Snapshot snapshot)
 		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
 		state.changes += DatumGetInt64(values[STATE_CHANGES]);
 		if (!nulls[STATE_STALE])
-			add_condition(&state, TextDatumGetCString(values[STATE_STALE]));
+			add_stale_rows(&state, DatumGetChar(values[STATE_STALE]), values[STATE_BOUNDS]);
 		if (!nulls[STATE_STALE_SINCE])
 			state.stale_since = Min(state.stale_since,
 									DatumGetTimestampTz(values[STATE_STALE_SINCE]));
-		if (!nulls[STATE_BOUNDARY] &&
-			(!state.is_tiered || DatumGetTimestamp(values[STATE_BOUNDARY]) > state.tiering.boundary))
+		if (!nulls[STATE_BOUNDARY])
 		{
 			state.is_tiered = true;
 			state.tiering.boundary = DatumGetTimestamp(values[STATE_BOUNDARY]);
@@ -112,28 +98,26 @@ mirror_state_read(const char *name, Snapshot snapshot)
 		}
 		if (nulls[STATE_REFRESH])
 			continue;
-		/* A data-only restore adds the row of another database. */
-		if (state.is_copied)
-			add_condition(&state, MIRROR_ALL_ROWS);
 		state.is_copied = true;
-		state.refresh = Max(state.refresh, DatumGetInt64(values[STATE_REFRESH]));
+		state.refresh = DatumGetInt64(values[STATE_REFRESH]);
 	}
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
 	if (!state.is_copied)
-		add_condition(&state, MIRROR_ALL_ROWS);
+		add_stale_rows(&state, MIRROR_ALL_ROWS, 0);
 	return state;
 }
 
 static void
-insert_row(Relation rel, const char *name, const MirrorState *state, const char *condition)
+insert_row(Relation rel, Oid target, const MirrorState *state, StaleRows stale)
 {
 	Datum		values[STATE_COLUMNS] = {
-		[STATE_MIRROR] = name_datum(name),
+		[STATE_TARGET] = ObjectIdGetDatum(target),
 		[STATE_REFRESH] = Int64GetDatum(state->refresh),
 		[STATE_STALE_SINCE] = TimestampTzGetDatum(GetCurrentTimestamp()),
 		[STATE_CHANGES] = Int64GetDatum(state->changes),
-		[STATE_STALE] = condition == NULL ? 0 : CStringGetTextDatum(condition),
+		[STATE_STALE] = CharGetDatum(stale.kind),
+		[STATE_BOUNDS] = PointerGetDatum(stale.bounds),
 		[STATE_BOUNDARY] = TimestampGetDatum(state->tiering.boundary),
 		[STATE_DROPS] = Int64GetDatum(state->tiering.drops),
 		[STATE_RESUME_AT] = TimestampTzGetDatum(state->tiering.resume_at),
@@ -142,8 +126,9 @@ insert_row(Relation rel, const char *name, const MirrorState *state, const char 
 	bool		is_tiering = state->is_tiered && !state->is_copied;
 	bool		nulls[STATE_COLUMNS] = {
 		[STATE_REFRESH] = !state->is_copied,
-		[STATE_STALE_SINCE] = condition == NULL,
-		[STATE_STALE] = condition == NULL,
+		[STATE_STALE_SINCE] = stale.kind == 0,
+		[STATE_STALE] = stale.kind == 0,
+		[STATE_BOUNDS] = stale.bounds == NULL,
 		[STATE_BOUNDARY] = !is_tiering,
 		[STATE_DROPS] = !is_tiering,
 		[STATE_RESUME_AT] = !is_tiering,
@@ -154,10 +139,10 @@ insert_row(Relation rel, const char *name, const MirrorState *state, const char 
 }
 
 void
-mirror_state_replace(const char *name, Snapshot snapshot, const MirrorState *state)
+mirror_state_replace(Oid target, Snapshot snapshot, const MirrorState *state)
 {
-	Relation	rel = extension_table_open("mirror_state", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, name, snapshot);
+	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
+	SysScanDesc scan = begin_scan(rel, target, snapshot);
 	HeapTuple	tuple;
 
 	mirror_state_generation++;
@@ -168,15 +153,16 @@ mirror_state_replace(const char *name, Snapshot snapshot, const MirrorState *sta
 	}
 	systable_endscan(scan);
 	if (state != NULL)
-		insert_row(rel, name, state, NULL);
+		insert_row(rel, target, state, (StaleRows) {0});
 	table_close(rel, NoLock);
 }
 
 /* A scan that has begun would not learn of the change, and would miss rows; see scan_mirror.c. */
 static void
-check_not_scanned(const char *name)
+check_not_scanned(Oid target)
 {
-	Oid			relid = get_relname_relid(name, get_namespace_oid("lake", true));
+	const Mirror *mirror = mirror_get(target);
+	Oid			relid = mirror == NULL ? InvalidOid : mirror->queue;
 	Relation	queue;
 	bool		is_open;
 
@@ -194,29 +180,34 @@ check_not_scanned(const char *name)
 				errmsg("cannot change a mirrored table in this way because its mirror is being used by active queries in this session"));
 }
 
-void
-mirror_state_mark_stale(const char *name, const char *condition, bool ignores_snapshots)
+static void
+mark_stale(Oid target, StaleRows stale, bool ignores_snapshots)
 {
-	Relation	rel = extension_table_open("mirror_state", RowExclusiveLock);
+	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
 
 	if (ignores_snapshots)
-		check_not_scanned(name);
-	insert_row(rel, name, &(MirrorState) {.changes = ignores_snapshots}, condition);
+		check_not_scanned(target);
+	insert_row(rel, target, &(MirrorState) {.changes = ignores_snapshots}, stale);
 	table_close(rel, NoLock);
 }
 
-const char *
-mirror_tiering_column(Oid target)
+void
+mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots)
 {
-	return !is_lake_foreign_table(target) ? NULL :
-		options_find_local(GetForeignTable(target)->options, "tiering_column");
+	mark_stale(target, (StaleRows) {kind}, ignores_snapshots);
 }
 
 void
-mirror_state_set_tiering(const char *name, const TieringState *tiering)
+mirror_state_mark_bounds(Oid target, bytea *bounds)
 {
-	Relation	rel = extension_table_open("mirror_state", RowExclusiveLock);
-	SysScanDesc scan = begin_scan(rel, name, NULL);
+	mark_stale(target, (StaleRows) {MIRROR_BOUNDED_ROWS, bounds}, true);
+}
+
+void
+mirror_state_set_tiering(Oid target, const TieringState *tiering)
+{
+	Relation	rel = private_table_open("mirror_state", RowExclusiveLock);
+	SysScanDesc scan = begin_scan(rel, target, NULL);
 	HeapTuple	tuple;
 
 	while ((tuple = systable_getnext(scan)) != NULL)
@@ -225,15 +216,15 @@ mirror_state_set_tiering(const char *name, const TieringState *tiering)
 			extension_table_delete(rel, &tuple->t_self);
 	}
 	systable_endscan(scan);
-	insert_row(rel, name, &(MirrorState) {.is_tiered = true, .tiering = *tiering}, NULL);
+	insert_row(rel, target, &(MirrorState) {.is_tiered = true, .tiering = *tiering}, (StaleRows) {0});
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
 }
 
 bool
-mirror_state_was_stale(const char *name)
+mirror_state_was_stale(Oid target)
 {
-	Relation	rel = extension_table_open("mirror_state", AccessShareLock);
+	Relation	rel = private_table_open("mirror_state", AccessShareLock);
 	SnapshotData any;
 	SysScanDesc scan;
 	HeapTuple	tuple;
@@ -242,7 +233,7 @@ mirror_state_was_stale(const char *name)
 	/* This brings the horizon of GlobalVisTestFor() up to date. */
 	(void) GetOldestNonRemovableTransactionId(rel);
 	InitNonVacuumableSnapshot(any, GlobalVisTestFor(rel));
-	scan = begin_scan(rel, name, &any);
+	scan = begin_scan(rel, target, &any);
 	while (!result && (tuple = systable_getnext(scan)) != NULL)
 		result = !heap_attisnull(tuple, STATE_STALE + 1, NULL);
 	systable_endscan(scan);

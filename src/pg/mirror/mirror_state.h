@@ -1,5 +1,5 @@
 /*
- * What a mirror's lake table is known to contain, as recorded in lake.mirror_state.
+ * What a mirror's lake table is known to contain, as recorded in lake_private.mirror_state.
  */
 #ifndef LAKE_MIRROR_STATE_H
 #define LAKE_MIRROR_STATE_H
@@ -7,6 +7,7 @@
 #include "datatype/timestamp.h"
 #include "utils/snapshot.h"
 
+#include "pg/mirror/mirror.h"
 #include "pg/relation/relation.h"
 
 /* The entry of a snapshot's summary with the number of the refresh that wrote it */
@@ -18,11 +19,21 @@
 /* Takes the place of a refresh's number in such a change */
 #define MIRROR_COLD_CHANGE (-1)
 
-/* The condition under which the whole lake table is stale */
-#define MIRROR_ALL_ROWS "true"
+/* These values are stored. */
+typedef enum StaleKind
+{
+	MIRROR_NO_ROWS = 'n',		/* a refresh is needed all the same */
+	MIRROR_BOUNDED_ROWS = 'b',	/* those of a partition */
+	MIRROR_SHORT_KEYS = 'k',	/* those queued without the tiering column */
+	MIRROR_ALL_ROWS = 'a'
+} StaleKind;
 
-/* The condition that asks for a refresh, although no row has changed */
-#define MIRROR_NO_ROWS "false"
+/* Rows that may have changed without being queued */
+typedef struct StaleRows
+{
+	StaleKind	kind;
+	bytea	   *bounds;			/* see stale_rows.c; NULL for the other kinds */
+} StaleRows;
 
 typedef struct TieringState
 {
@@ -37,12 +48,7 @@ typedef struct MirrorState
 	bool		is_copied;		/* has any refresh completed? */
 	int64		refresh;		/* the last one that wrote to the lake, or 0 */
 	int64		changes;		/* commands so far that ignored snapshots */
-
-	/*
-	 * SQL conditions on the source's columns, as C strings.  The rows that
-	 * satisfy one may have changed without being queued.
-	 */
-	List	   *stale;
+	List	   *stale;			/* StaleRows */
 	TimestampTz stale_since;	/* when the first was recorded, or DT_NOEND */
 
 	bool		is_tiered;
@@ -50,34 +56,33 @@ typedef struct MirrorState
 } MirrorState;
 
 /*
- * Returns the state of the named mirror under a snapshot, or the latest one if that is NULL.
+ * Returns the state of a mirror under a snapshot, or the latest one if that is NULL.
  * The result is in the current memory context.
  */
-extern MirrorState mirror_state_read(const char *name, Snapshot snapshot);
+extern MirrorState mirror_state_read(Oid target, Snapshot snapshot);
 
 /*
- * Replaces the state that the snapshot sees, except for state->stale, with *state.  Conditions
+ * Replaces the state that the snapshot sees, except for state->stale, with *state.  Stale rows
  * that the snapshot does not see remain, and so does the state of tiering.  A NULL state removes
  * all that the snapshot sees.  The caller must exclude other refreshes.
  */
-extern void mirror_state_replace(const char *name, Snapshot snapshot, const MirrorState *state);
+extern void mirror_state_replace(Oid target, Snapshot snapshot, const MirrorState *state);
 
 /*
- * Records that the rows that satisfy a condition must be copied again.  Never waits.
+ * Records that rows must be copied again.  Never waits.
  * ignores_snapshots says that the change is visible to older snapshots, as TRUNCATE is.
  * Such a change raises 55006 if a query of this session is reading the mirror.
  */
-extern void mirror_state_mark_stale(const char *name, const char *condition,
-									bool ignores_snapshots);
+extern void mirror_state_mark_stale(Oid target, StaleKind kind, bool ignores_snapshots);
+
+/* Likewise for MIRROR_BOUNDED_ROWS, which always ignore snapshots. */
+extern void mirror_state_mark_bounds(Oid target, bytea *bounds);
 
 /* Replaces the latest state of tiering.  The caller must exclude refreshes. */
-extern void mirror_state_set_tiering(const char *name, const TieringState *tiering);
+extern void mirror_state_set_tiering(Oid target, const TieringState *tiering);
 
 /* Does any snapshot, here or on a standby with feedback, see rows that are stale? */
-extern bool mirror_state_was_stale(const char *name);
-
-/* Returns the tiering column of a foreign table, or NULL unless it is a tiered mirror. */
-extern const char *mirror_tiering_column(Oid target);
+extern bool mirror_state_was_stale(Oid target);
 
 /* Incremented by mirror_state_replace() */
 extern uint64 mirror_state_generation;

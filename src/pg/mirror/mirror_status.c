@@ -23,10 +23,10 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
-/* The columns of lake.mirror_trouble, counting from 0 */
+/* The columns of lake_private.mirror_trouble, counting from 0 */
 enum
 {
-	TROUBLE_QUEUE,
+	TROUBLE_TARGET,
 	TROUBLE_FAILURES,
 	TROUBLE_IS_SLOW,
 	TROUBLE_REJECTED_ROWS,
@@ -100,9 +100,9 @@ measure_source(MirrorStatus *status)
 }
 
 static MirrorTrouble
-read_trouble(Oid queue, Snapshot snapshot)
+read_trouble(Oid target, Snapshot snapshot)
 {
-	Relation	rel = extension_table_open("mirror_trouble", AccessShareLock);
+	Relation	rel = private_table_open("mirror_trouble", AccessShareLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, snapshot, 0, NULL);
 	MirrorTrouble trouble = {0};
 	HeapTuple	tuple;
@@ -113,7 +113,7 @@ read_trouble(Oid queue, Snapshot snapshot)
 		bool		nulls[TROUBLE_COLUMNS];
 
 		heap_deform_tuple(tuple, RelationGetDescr(rel), values, nulls);
-		if (DatumGetObjectId(values[TROUBLE_QUEUE]) != queue)
+		if (DatumGetObjectId(values[TROUBLE_TARGET]) != target)
 			continue;
 		trouble.failures = DatumGetInt32(values[TROUBLE_FAILURES]);
 		trouble.is_slow = DatumGetBool(values[TROUBLE_IS_SLOW]);
@@ -128,17 +128,17 @@ read_trouble(Oid queue, Snapshot snapshot)
 }
 
 MirrorStatus *
-mirror_status_read(const char *name, Snapshot snapshot, bool counts_all)
+mirror_status_read(Oid target, Snapshot snapshot, bool counts_all)
 {
-	const Mirror *mirror = mirror_peek(name);
+	const Mirror *mirror = mirror_get(target);
 	MirrorStatus *status;
 
 	if (mirror == NULL)
 		return NULL;
 	status = palloc0(sizeof *status);
 	status->mirror = *mirror;
-	status->state = mirror_state_read(name, snapshot);
-	status->trouble = read_trouble(mirror->queue, snapshot);
+	status->state = mirror_state_read(target, snapshot);
+	status->trouble = read_trouble(target, snapshot);
 	count_queue(status, snapshot, counts_all ? PG_INT64_MAX : status->trouble.rejected_rows + 1);
 	if (status->state.stale != NIL && OidIsValid(mirror->source))
 		measure_source(status);
@@ -147,12 +147,12 @@ mirror_status_read(const char *name, Snapshot snapshot, bool counts_all)
 
 /* A failure is recorded without the mirror's locks, so writers can meet.  Neither waits. */
 void
-mirror_trouble_write(Oid queue, const MirrorTrouble *trouble)
+mirror_trouble_write(Oid target, const MirrorTrouble *trouble)
 {
-	Relation	rel = extension_table_open("mirror_trouble", RowExclusiveLock);
+	Relation	rel = private_table_open("mirror_trouble", RowExclusiveLock);
 	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
 	Datum		values[TROUBLE_COLUMNS] = {
-		[TROUBLE_QUEUE] = ObjectIdGetDatum(queue),
+		[TROUBLE_TARGET] = ObjectIdGetDatum(target),
 		[TROUBLE_FAILURES] = Int32GetDatum(trouble->failures),
 		[TROUBLE_IS_SLOW] = BoolGetDatum(trouble->is_slow),
 		[TROUBLE_REJECTED_ROWS] = Int64GetDatum(trouble->rejected_rows),
@@ -165,10 +165,10 @@ mirror_trouble_write(Oid queue, const MirrorTrouble *trouble)
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		bool		is_null;
-		Oid			other = DatumGetObjectId(heap_getattr(tuple, TROUBLE_QUEUE + 1,
+		Oid			other = DatumGetObjectId(heap_getattr(tuple, TROUBLE_TARGET + 1,
 														  RelationGetDescr(rel), &is_null));
 
-		if (other == queue || !OidIsValid(relation_owner(other)))
+		if (other == target || !OidIsValid(relation_owner(other)))
 			(void) extension_table_try_delete(rel, &tuple->t_self);
 	}
 	systable_endscan(scan);

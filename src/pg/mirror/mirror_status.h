@@ -10,7 +10,7 @@
 /* A copy of more bytes than this is long enough to delay other work. */
 #define MIRROR_LONG_COPY_BYTES (INT64CONST(64) << 20)
 
-/* A row of lake.mirror_trouble.  A mirror without one has zeros. */
+/* A row of lake_private.mirror_trouble.  A mirror without one has zeros. */
 typedef struct MirrorTrouble
 {
 	int32		failures;		/* consecutive refreshes that did not complete */
@@ -32,13 +32,13 @@ typedef struct MirrorStatus
 } MirrorStatus;
 
 /*
- * Returns the status of the named mirror under a snapshot, in the current memory context, or
+ * Returns the status of a mirror under a snapshot, in the current memory context, or
  * NULL if it has been dropped.  Unless counts_all is set, counting the queue stops after the
  * rejected rows and one more.  Waits for no lock on the mirror's tables, and keeps none.
  */
-extern MirrorStatus *mirror_status_read(const char *name, Snapshot snapshot, bool counts_all);
+extern MirrorStatus *mirror_status_read(Oid target, Snapshot snapshot, bool counts_all);
 
 /* Replaces the trouble of a mirror.  Writes nothing if there was none and is none. */
-extern void mirror_trouble_write(Oid queue, const MirrorTrouble *trouble);
+extern void mirror_trouble_write(Oid target, const MirrorTrouble *trouble);
 
 #endif							/* LAKE_MIRROR_STATUS_H */

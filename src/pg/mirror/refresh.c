@@ -16,8 +16,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "catalog/pg_class.h"
-#include "executor/spi.h"
+#include "catalog/pg_foreign_table.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -31,9 +30,10 @@
 #include "pg/mirror/evolve.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
-#include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/stale_rows.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/identity.h"
@@ -48,6 +48,7 @@ typedef struct Refresh
 	MirrorState state;
 	Boundary	boundary;
 	int64		entries;
+	bool		copies_all;		/* whatever the state says? */
 	bool		is_embedded;	/* will the transaction do more with the
 								 * mirror? */
 	MirrorWriter writer;
@@ -56,23 +57,21 @@ typedef struct Refresh
 
 /* Readers lock the tables in the same order. */
 Mirror *
-refresh_lock(const char *name)
+refresh_lock(Oid target)
 {
-	Mirror	   *mirror = mirror_find(name);
+	Mirror	   *mirror;
 
-	if (mirror == NULL)
+	LockRelationOid(target, RowExclusiveLock);
+	LockDatabaseObject(ForeignTableRelationId, target, 0, ExclusiveLock);
+	if (mirror_get(target) == NULL)
 		return NULL;
-	mirror_check(mirror);
-	LockDatabaseObject(RelationRelationId, mirror->queue, 0, ExclusiveLock);
-	LockRelationOid(mirror->target, RowExclusiveLock);
+	mirror = mirror_of_target(target);
 	(void) mirror_source_tables(mirror->source, AccessShareLock);
-	mirror = mirror_find(name);
-	mirror_check(mirror);
 	if (!mirror_is_tracking(mirror))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("trigger \"%s\" on table \"%s\" is missing or disabled",
-					   mirror_trigger_name(name, false), get_rel_name(mirror->source)));
+					   mirror_trigger_name(mirror->name, false), get_rel_name(mirror->source)));
 	mirror_check_source(mirror->source);
 	return mirror;
 }
@@ -87,7 +86,7 @@ set_setting(const char *name, const char *value)
 SavedIdentity
 refresh_become_owner(const Mirror *mirror)
 {
-	SavedIdentity caller = identity_switch(mirror->owner);
+	SavedIdentity caller = identity_as_owner(mirror->target);
 
 	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
 	identity_unforce_row_security();
@@ -96,19 +95,6 @@ refresh_become_owner(const Mirror *mirror)
 	set_setting("lakefdw.branch", "");
 	set_setting("lakefdw.wap_id", "");
 	return caller;
-}
-
-/* Runs a command under a snapshot, and returns the number of rows. */
-static uint64
-execute(Snapshot snapshot, const char *sql)
-{
-	SPIPlanPtr	plan = SPI_prepare(sql, 0, NULL);
-
-	if (plan == NULL ||
-		SPI_execute_snapshot(plan, NULL, NULL, snapshot, InvalidSnapshot, false, true, 0) < 0)
-		elog(ERROR, "could not execute \"%s\"", sql);
-	SPI_freeplan(plan);
-	return SPI_processed;
 }
 
 /* Returns the lake table to the version that the state describes, or marks all of it as stale. */
@@ -124,7 +110,7 @@ restore_version(Refresh *refresh)
 	refresh->writer.base_id = head;
 	boundary_check(&refresh->boundary, relation);
 	if (refresh->boundary.is_lost)
-		mirror_state_set_tiering(refresh->mirror->name, &(TieringState) {DT_NOBEGIN});
+		mirror_state_set_tiering(refresh->mirror->target, &(TieringState) {DT_NOBEGIN});
 
 	/*
 	 * With a key, repeating a refresh is harmless, and keeps the changes of
@@ -135,7 +121,7 @@ restore_version(Refresh *refresh)
 	if (!version.is_found || version.is_changed || (wanted == -1 && head != -1) ||
 		(refresh->mirror->has_key && version.snapshot != NULL &&
 		 refresh->entries > Max(MIN_ENTRIES_FOR_COPY, version.snapshot->total_records / 4)))
-		refresh->state.stale = list_make1(MIRROR_ALL_ROWS);
+		refresh->copies_all = true;
 	if (version.is_found && wanted == -1)
 		refresh->boundary.value = DT_NOBEGIN;
 	else if (version.is_found && wanted != head)
@@ -148,66 +134,37 @@ restore_version(Refresh *refresh)
 	}
 }
 
-/* Returns the condition for the rows that are copied again, or NULL if there are none. */
-static const char *
-stale_condition(const MirrorState *state)
-{
-	const char *result = NULL;
-	ListCell   *cell;
-
-	foreach(cell, state->stale)
-	{
-		if (strcmp(lfirst(cell), MIRROR_ALL_ROWS) == 0)
-			return MIRROR_ALL_ROWS;
-		if (strcmp(lfirst(cell), MIRROR_NO_ROWS) == 0)
-			continue;
-		result = psprintf("%s%s(%s)", result == NULL ? "" : result, result == NULL ? "" : " OR ",
-						  (const char *) lfirst(cell));
-	}
-	return result;
-}
-
-/* The statistics of a queue are never right, and only a hash join is safe without them. */
 uint64
-refresh_delete_keys(const Mirror *mirror, const char *keys, Snapshot snapshot)
+refresh_delete_keys(const Mirror *mirror, QueryScope *scope, const char *keys)
 {
-	int			nest_level = NewGUCNestLevel();
-	uint64		rows;
+	const char *condition = psprintf("EXISTS (SELECT FROM %s q WHERE %s)", keys,
+									 mirror_same_key_sql(scope, mirror));
 
-	set_setting("enable_nestloop", "off");
-	set_setting("enable_mergejoin", "off");
-	rows = execute(snapshot,
-				   psprintf("DELETE FROM ONLY %s t WHERE EXISTS (SELECT FROM %s q WHERE %s)",
-							mirror_quoted_name(mirror->target), keys,
-							mirror_same_key_sql(mirror, "t", "q")));
-	AtEOXact_GUC(true, nest_level);
-	return rows;
+	return mirror_run_query(mirror, internal_delete(scope, mirror->target, condition), NULL, NULL);
 }
 
-static void
-delete_keys(Refresh *refresh, const char *keys)
+uint64
+refresh_delete_hot_rows(const Mirror *mirror, const Boundary *boundary, QueryScope *scope,
+						const char *condition)
 {
-	refresh->result.deleted_rows += refresh_delete_keys(refresh->mirror, keys, refresh->snapshot);
+	if (boundary->value != DT_NOBEGIN)
+		condition = psprintf("(%s) AND (%s OR %s IS NULL)", condition,
+							 boundary_sql(boundary, ">=", boundary->value), quote_identifier(boundary->column));
+	return internal_run(internal_delete(scope, mirror->target, condition), NULL, NULL);
 }
 
 /* Below the boundary, only the rows that the source has are replaced. */
-static void
-delete_stale_rows(Refresh *refresh, const char *stale)
+static uint64
+delete_stale_rows(const Mirror *mirror, const Boundary *boundary, QueryScope *scope, const char *stale)
 {
-	const Mirror *mirror = refresh->mirror;
-	const Boundary *boundary = &refresh->boundary;
-	const char *rows = stale;
+	uint64		rows = refresh_delete_hot_rows(mirror, boundary, scope, stale);
 
-	if (boundary->value != DT_NOBEGIN)
-		rows = psprintf("(%s) AND (%s OR %s IS NULL)", stale,
-						boundary_sql(boundary, ">=", boundary->value), quote_identifier(boundary->column));
-	refresh->result.deleted_rows +=
-		execute(refresh->snapshot,
-				psprintf("DELETE FROM ONLY %s WHERE %s", mirror_quoted_name(mirror->target), rows));
 	if (boundary->value != DT_NOBEGIN && mirror->has_key)
-		delete_keys(refresh, psprintf("(%s WHERE (%s) AND %s)",
-									  mirror_source_rows_sql(mirror, mirror_columns(mirror->queue)),
-									  stale, boundary_sql(boundary, "<", boundary->value)));
+		rows += refresh_delete_keys(mirror, scope,
+									psprintf("(%s WHERE (%s) AND %s)",
+											 mirror_rows_sql(scope, mirror->source, mirror_columns(mirror->queue)),
+											 stale, boundary_sql(boundary, "<", boundary->value)));
+	return rows;
 }
 
 /* One statement inserts all rows, because a second would see those that the first has requeued. */
@@ -215,29 +172,27 @@ static void
 replace_rows(Refresh *refresh)
 {
 	const Mirror *mirror = refresh->mirror;
-	const char *target = mirror_quoted_name(mirror->target);
-	const char *stale = stale_condition(&refresh->state);
+	RefreshResult *result = &refresh->result;
+	QueryScope	scope = {0};
+	const char *stale = refresh->copies_all ? "true" : stale_rows_sql(&scope, mirror, &refresh->state);
 	List	   *columns = mirror_columns(mirror->target);
-	bool		applies_queue = refresh->entries > 0 &&
-		(stale == NULL || strcmp(stale, MIRROR_ALL_ROWS) != 0);
+	bool		applies_queue = refresh->entries > 0 && (stale == NULL || strcmp(stale, "true") != 0);
 	StringInfo	rows = makeStringInfo();
 
 	if (stale != NULL)
 	{
-		delete_stale_rows(refresh, stale);
-		appendStringInfo(rows, "%s WHERE %s", mirror_source_rows_sql(mirror, columns), stale);
+		result->deleted_rows = delete_stale_rows(mirror, &refresh->boundary, &scope, stale);
+		appendStringInfo(rows, "%s WHERE %s", mirror_rows_sql(&scope, mirror->source, columns), stale);
 	}
 	if (mirror->has_key &&
 		(applies_queue || (refresh->entries > 0 && refresh->boundary.value != DT_NOBEGIN)))
-		delete_keys(refresh, psprintf("ONLY %s", mirror_quoted_name(mirror->queue)));
+		result->deleted_rows += refresh_delete_keys(mirror, &scope, internal_table(&scope, mirror->queue));
 	if (applies_queue)
-		appendStringInfo(rows, "%sSELECT * FROM (%s) r WHERE (%s) IS NOT TRUE",
-						 stale != NULL ? " UNION ALL " : "", mirror_queued_rows_sql(mirror, columns),
+		appendStringInfo(rows, "%sSELECT * FROM (%s) s WHERE (%s) IS NOT TRUE",
+						 stale != NULL ? " UNION ALL " : "", mirror_queued_rows_sql(&scope, mirror, columns),
 						 stale != NULL ? stale : "false");
 	if (rows->len > 0)
-		refresh->result.inserted_rows =
-			execute(refresh->snapshot, psprintf("INSERT INTO %s (%s) %s", target,
-												mirror_column_list_sql(columns), rows->data));
+		result->inserted_rows = internal_run(internal_insert(&scope, mirror->target, rows->data), NULL, NULL);
 }
 
 static void
@@ -246,23 +201,23 @@ run_refresh(void *arg)
 	Refresh    *refresh = arg;
 	const Mirror *mirror = refresh->mirror;
 
-	refresh->state = mirror_state_read(mirror->name, refresh->snapshot);
+	refresh->state = mirror_state_read(mirror->target, refresh->snapshot);
 	refresh->entries = mirror_queue_count(mirror, refresh->snapshot, PG_INT64_MAX);
 	refresh->boundary = refresh->writer.boundary = boundary_of(mirror, &refresh->state);
 	if (!mirror->has_key && refresh->boundary.value != DT_NOBEGIN)
 		refresh->writer.tiering_attnum = get_attnum(mirror->target, refresh->boundary.column);
 	restore_version(refresh);
-	if (refresh->entries == 0 && refresh->state.stale == NIL)
+	if (refresh->entries == 0 && refresh->state.stale == NIL && !refresh->copies_all)
 		return;
 	if (mirror_evolve(mirror))
-		refresh->state.stale = list_make1(MIRROR_ALL_ROWS);
+		refresh->copies_all = true;
 	injection_point("mirror-refresh");
 	replace_rows(refresh);
 	mirror_queue_clear(mirror, refresh->snapshot);
 	if (refresh->result.deleted_rows + refresh->result.inserted_rows > 0)
 		refresh->state.refresh = refresh->writer.number;
 	refresh->state.is_copied = true;
-	mirror_state_replace(mirror->name, refresh->snapshot, &refresh->state);
+	mirror_state_replace(mirror->target, refresh->snapshot, &refresh->state);
 	CommandCounterIncrement();
 
 	/* The rest of the transaction must find a snapshot with this number. */

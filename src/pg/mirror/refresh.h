@@ -22,24 +22,28 @@ typedef struct RefreshResult
  * Takes the locks of a refresh, which exclude other refreshes and DDL but not writers.  Returns
  * the mirror, or NULL if it has been dropped.  Raises the errors of mirror_check().
  */
-extern Mirror *refresh_lock(const char *name);
+extern Mirror *refresh_lock(Oid target);
 
 /*
- * Like identity_switch(), for statements that change the lake table.  They use its main branch,
+ * Like identity_as_owner(), for statements that change the lake table.  They use its main branch,
  * and are not subject to row-level security.
  */
 extern SavedIdentity refresh_become_owner(const Mirror *mirror);
 
 /*
- * Deletes the lake table's rows whose keys are in a FROM item, which is read under a snapshot, and
- * returns their number.  Requires SPI, refresh_become_owner() and a MirrorWriter.
+ * Deletes the lake table's rows whose keys are in a FROM item, under the active snapshot, and
+ * returns their number.  Requires refresh_become_owner() and a MirrorWriter.
  */
-extern uint64 refresh_delete_keys(const Mirror *mirror, const char *keys, Snapshot snapshot);
+extern uint64 refresh_delete_keys(const Mirror *mirror, QueryScope *scope, const char *keys);
+
+/* Likewise for the rows that are not below the boundary, and satisfy a condition on the alias s. */
+extern uint64 refresh_delete_hot_rows(const Mirror *mirror, const Boundary *boundary,
+									  QueryScope *scope, const char *condition);
 
 /*
  * Makes the lake table equal to the source under a snapshot, as part of the current transaction
- * and as the mirror's owner.  The snapshot must have been taken after refresh_lock().  The caller
- * must be connected to SPI.  The result is in the current memory context.
+ * and as the mirror's owner.  The snapshot must have been taken after refresh_lock().  The result
+ * is in the current memory context.
  */
 extern RefreshResult refresh_mirror(const Mirror *mirror, Snapshot snapshot);
 

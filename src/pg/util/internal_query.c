@@ -156,7 +156,7 @@ bind_table(Query *query, RangeTblEntry *rte, AclMode privilege)
 	rte->rellockmode = privilege == ACL_SELECT ? AccessShareLock : RowExclusiveLock;
 	LockRelationOid(rte->relid, rte->rellockmode);
 	rte->relkind = get_rel_relkind(rte->relid);
-	rte->inh = rte->relkind == RELKIND_PARTITIONED_TABLE && privilege != ACL_INSERT;
+	rte->inh = rte->relkind != RELKIND_FOREIGN_TABLE && privilege != ACL_INSERT;
 	compat_require_privilege(query, rte, privilege, relation_owner(rte->relid));
 }
 
@@ -281,7 +281,7 @@ internal_run(Query *query, RowCallback callback, void *arg)
 {
 	static const char *const text = "<internal query of lakefdw>";
 	RowReceiver receiver = {*None_Receiver, callback, arg, CurrentMemoryContext};
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "internal query",
+	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "internal query",
 												  ALLOCSET_DEFAULT_SIZES);
 	bool		writes = query->commandType != CMD_SELECT;
 	QueryDesc  *run;

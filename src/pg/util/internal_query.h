@@ -21,7 +21,7 @@ typedef struct QueryScope
 	List	   *expressions;
 } QueryScope;
 
-/* Locks a table, and returns a FROM item that includes its partitions but no other children. */
+/* Locks a table, and returns a FROM item that includes its children unless it is a foreign table. */
 extern char *internal_table(QueryScope *scope, Oid relid);
 
 /*
@@ -48,7 +48,7 @@ extern Query *internal_delete(QueryScope *scope, Oid relid, const char *conditio
 /* Returns an INSERT of the rows of a SELECT, which must supply every column.  Raises 42804. */
 extern Query *internal_insert(QueryScope *scope, Oid relid, const char *sql);
 
-/* Called for each row of a query, in the memory context of internal_run()'s caller */
+/* Called for each row of a query, in the memory context of internal_run()'s caller, which it may reset */
 typedef void (*RowCallback) (TupleTableSlot *row, void *arg);
 
 /*

@@ -44,6 +44,10 @@ step detach		{ ALTER TABLE t DETACH PARTITION t2 CONCURRENTLY; }
 step drop_part	{ DROP TABLE t2; }
 step drop_all	{ DROP TABLE t; }
 step add_mood	{ ALTER TABLE t ADD m mood; }
+step lock_all	{ LOCK TABLE t; }
+step truncate	{ TRUNCATE t2; }
+step index		{ CREATE INDEX t_n ON t (n); }
+step drop_index	{ DROP INDEX t_n; }
 step commit_ddl	{ COMMIT; }
 
 session refresher
@@ -54,9 +58,9 @@ session reader
 step snapshot	{ BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1 AS started; }
 step compare	{ SELECT contents('t_lake') AS mirror, contents('t') AS source; }
 step lock_target { BEGIN; LOCK TABLE t_lake IN ACCESS SHARE MODE; }
-step lock_queue	{ BEGIN; LOCK TABLE lake.t_queue IN ACCESS SHARE MODE; }
+step lock_queue	{ BEGIN; LOCK TABLE lake_private.t_queue IN ACCESS SHARE MODE; }
 step swap_types	{ ALTER TYPE mood RENAME TO x; ALTER TYPE trap RENAME TO mood; ALTER TYPE x RENAME TO trap; }
-step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake.t_queue'::regclass AND attname = 'm' AND t.oid = atttypid; }
+step queue_type	{ SELECT typtype FROM pg_attribute, pg_type t WHERE attrelid = 'lake_private.t_queue'::regclass AND attname = 'm' AND t.oid = atttypid; }
 step commit		{ COMMIT; }
 step in_lake	{ SELECT contents('lake.at(NULL::t_lake, ref => ''main'')') AS lake; }
 
@@ -85,5 +89,10 @@ permutation begin_ddl drop_key fill refresh commit_ddl in_lake
 # A reader that has locked the mirror, but not yet its source, causes no deadlock.
 permutation lock_target retype compare commit compare
 
-# The queue's new column does not become a domain, whose default the superuser would evaluate.
+# Nor does one that starts in the middle of a migration.
+permutation begin_ddl lock_all compare add commit_ddl
+permutation begin_ddl truncate compare add commit_ddl
+permutation index begin_ddl drop_index compare add commit_ddl
+
+# The queue's new column has the source's type, even if another takes its name.
 permutation drop_key lock_queue add_mood swap_types commit queue_type

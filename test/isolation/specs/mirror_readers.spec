@@ -55,7 +55,7 @@ step write
 	INSERT INTO b VALUES (3, 10);
 	UPDATE c SET v = v + 10 WHERE id = 1;
 }
-step lock			{ LOCK a, lake.a_queue; }
+step lock			{ LOCK a, lake_private.a_queue; }
 step compact		{ SELECT FROM lake.rewrite_data_files('a_lake', options => jsonb_build_object('rewrite-all', true)); }
 step end			{ COMMIT; }
 

@@ -16,7 +16,7 @@
  * 4. If the source gets a part whose changes cannot be queued, all rows are marked as stale.
  * They stay so, because refresh_lock() refuses such a source.
  *
- * 5. A command that may have to alter the foreign table locks it before the source, as readers do.
+ * 5. A command that may have to alter the foreign table locks it before the source (lock_order.c).
  */
 #include "postgres.h"
 
@@ -29,9 +29,8 @@
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_namespace.h"
-#include "catalog/pg_trigger.h"
+#include "commands/extension.h"
 #include "commands/tablecmds.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "parser/parse_type.h"
@@ -49,13 +48,17 @@
 #include "pg/commands/ddl_event.h"
 #include "pg/commands/type_users.h"
 #include "pg/mirror/ddl/follow_columns.h"
+#include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/ddl/mirror_dump.h"
 #include "pg/mirror/mirror_objects.h"
 #include "pg/mirror/mirror_source.h"
-#include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
+#include "pg/mirror/stale_rows.h"
 #include "pg/mirror/tiering/cold_columns.h"
 #include "pg/mirror/tiering/cold_partition.h"
 #include "pg/util/compat.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_source);
@@ -73,23 +76,6 @@ typedef struct Command
 static List *leaving_tables = NIL;
 
 /* ---- finding the mirrors ---- */
-
-/* Returns the mirrors whose source is this table or one that it is a partition of. */
-static List *
-mirrors_containing(Oid relid)
-{
-	List	   *mirrors = NIL;
-
-	for (; OidIsValid(relid);
-		 relid = get_rel_relispartition(relid) ? get_partition_parent(relid, true) : InvalidOid)
-	{
-		Mirror	   *mirror = mirror_of_source(relid);
-
-		if (mirror != NULL)
-			mirrors = lappend(mirrors, mirror);
-	}
-	return mirrors;
-}
 
 /* Returns the OIDs of a table's parents.  The snapshot may be NULL. */
 static List *
@@ -140,33 +126,19 @@ altered_table(const Node *statement)
 
 /* ---- before the command ---- */
 
-/* Invariant 5.  Returns the mirrors.  The server has not checked privileges yet. */
-static List *
-lock_targets(Oid relid)
+/* A dump creates the triggers after the tables, and with --clean drops them first. */
+static bool
+is_being_restored(const Mirror *mirror)
 {
-	List	   *mirrors = NIL;
-	ListCell   *cell;
-
-	if (!OidIsValid(relation_owner(relid)) || !privilege_is_owner(relid, GetUserId()))
-		return NIL;
-	foreach(cell, with_descendants(list_make1_oid(relid)))
-	{
-		const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
-
-		if (mirror == NULL || !OidIsValid(mirror->target))
-			continue;
-		LockRelationOid(mirror->target, AccessExclusiveLock);
-
-		/* The command that we have waited for may have replaced the queue. */
-		mirrors = lappend(mirrors, mirror_of_source(lfirst_oid(cell)));
-	}
-	return mirrors;
+	return session_restores_dump() &&
+		!OidIsValid(get_trigger_oid(mirror->source, mirror_trigger_name(mirror->name, false), true));
 }
 
 static bool
 is_tiered(const Mirror *mirror)
 {
-	return mirror != NULL && mirror_has_target(mirror) && mirror_tiering_column(mirror->target) != NULL;
+	return mirror != NULL && mirror->tiering_column != NULL && OidIsValid(mirror->owner) &&
+		!is_being_restored(mirror);
 }
 
 /*
@@ -197,7 +169,7 @@ partition_leaves(Oid relid, LOCKMODE mode)
 			ereport(ERROR,
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot detach a partition of a tiered table concurrently"));
-		cold_partition_keep(((Mirror *) lfirst(mirror))->name, relid);
+		cold_partition_keep(((Mirror *) lfirst(mirror))->target, relid);
 	}
 	LockRelationOid(parent, mode);
 	tables = mirror_source_tables(relid, mode);
@@ -209,7 +181,7 @@ partition_leaves(Oid relid, LOCKMODE mode)
 	foreach(mirror, mirrors_containing(parent))
 	{
 		foreach(table, is_tiered(lfirst(mirror)) ? NIL : tables)
-			mirror_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
+			stale_mark_partition(lfirst(mirror), lfirst_oid(table), mode != AccessExclusiveLock);
 	}
 }
 
@@ -249,20 +221,24 @@ drops_table(const Node *statement, Oid relid)
 static void
 before_drop_many(const Node *statement)
 {
-	ListCell   *name;
+	ListCell   *target;
 	ListCell   *cell;
 
-	foreach(name, mirror_names())
+	foreach(target, mirror_targets(INT_MAX))
 	{
-		const Mirror *mirror = mirror_peek(lfirst(name));
+		const Mirror *mirror = mirror_get(lfirst_oid(target));
 
-		if (mirror == NULL || !OidIsValid(mirror->source))
+		if (mirror == NULL)
 			continue;
 		if (drops_table(statement, mirror->source))
 		{
-			lock_targets(mirror->source);
+			lock_order_lock_targets(mirror->source);
 			if (is_tiered(mirror) && !drops_table(statement, mirror->target))
-				cold_partition_keep(mirror->name, mirror->source);
+				cold_partition_keep(mirror->target, mirror->source);
+
+			/* The queue's columns would keep DROP OWNED from dropping their types. */
+			if (IsA(statement, DropOwnedStmt))
+				mirror_drop_objects(mirror->target);
 			continue;
 		}
 		foreach(cell, with_descendants(list_make1_oid(mirror->source)))
@@ -286,13 +262,13 @@ before_drop_table(const RangeVar *name)
 	{
 		ListCell   *cell;
 
-		lock_targets(relid);
+		lock_order_lock_targets(relid);
 		foreach(cell, with_descendants(list_make1_oid(relid)))
 		{
 			const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
 
 			if (is_tiered(mirror))
-				cold_partition_keep(mirror->name, mirror->source);
+				cold_partition_keep(mirror->target, mirror->source);
 		}
 		partition_leaves(relid, AccessExclusiveLock);
 		previous = relid;
@@ -310,7 +286,7 @@ before_alter(AlterTableStmt *statement)
 
 	if (clause == NULL && mode == AccessExclusiveLock)
 	{
-		foreach(cell, lock_targets(RangeVarGetRelid(statement->relation, NoLock, true)))
+		foreach(cell, lock_order_lock_targets(RangeVarGetRelid(statement->relation, NoLock, true)))
 		{
 			if (is_tiered(lfirst(cell)))
 				cold_columns_prepare(lfirst(cell), (Node *) statement);
@@ -324,7 +300,7 @@ before_alter(AlterTableStmt *statement)
 	foreach(cell, privilege_is_owner(parent, GetUserId()) ? mirrors_containing(parent) : NIL)
 	{
 		if (is_tiered(lfirst(cell)))
-			(void) refresh_lock(((Mirror *) lfirst(cell))->name);
+			(void) refresh_lock(((Mirror *) lfirst(cell))->target);
 	}
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);
@@ -350,10 +326,13 @@ before_command(const Command *command)
 		list_free(leaving_tables);
 		leaving_tables = NIL;
 	}
+	/* The utility hook misses the statement that loads the library. */
+	if (IsTransactionBlock())
+		lock_order_prepare(statement);
 	if (IsA(statement, AlterTableStmt))
 		before_alter((AlterTableStmt *) statement);
 	else if (IsA(statement, RenameStmt) && ((RenameStmt *) statement)->renameType == OBJECT_COLUMN)
-		lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation, NoLock, true));
+		lock_order_lock_targets(RangeVarGetRelid(((RenameStmt *) statement)->relation, NoLock, true));
 	else if (command->tag == CMDTAG_DROP_SCHEMA || command->tag == CMDTAG_DROP_OWNED)
 		before_drop_many(statement);
 	else if (command->tag == CMDTAG_DROP_TABLE)
@@ -386,13 +365,13 @@ mark_all_rows(List *relids)
 	foreach(table, relids)
 	{
 		foreach(mirror, mirrors_containing(lfirst_oid(table)))
-			mirror_state_mark_stale(((Mirror *) lfirst(mirror))->name, MIRROR_ALL_ROWS, true);
+			mirror_state_mark_stale(((Mirror *) lfirst(mirror))->target, MIRROR_ALL_ROWS, true);
 	}
 }
 
 /* Invariants 3 and 4, for a table and its partitions */
 static void
-check_tables(Oid relid)
+check_tables(Oid relid, const Command *command)
 {
 	ListCell   *cell;
 
@@ -400,9 +379,11 @@ check_tables(Oid relid)
 	{
 		const Mirror *mirror = lfirst(cell);
 
-		mirror_create_triggers(mirror, relid);
-		if (mirror_find_obstacle(relid) != NULL)
-			mirror_state_mark_stale(mirror->name, MIRROR_ALL_ROWS, true);
+		if (!is_being_restored(mirror))
+			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
+		if (((command->is_drop || command->tag == CMDTAG_ALTER_TRIGGER) && is_being_restored(mirror)) ||
+			mirror_find_obstacle(relid) != NULL)
+			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
 }
 
@@ -425,8 +406,9 @@ needs_check(const Node *statement)
 }
 
 static void
-partition_moved(const Node *statement, const PartitionCmd *clause)
+partition_moved(const Command *command, const PartitionCmd *clause)
 {
+	const Node *statement = command->statement;
 	AlterTableType type = first_subcommand(statement)->subtype;
 	Oid			child = RangeVarGetRelid(clause->name, NoLock, true);
 	ListCell   *mirrors;
@@ -441,43 +423,24 @@ partition_moved(const Node *statement, const PartitionCmd *clause)
 			if (is_tiered(mirror))
 				cold_partition_check_attach(mirror, child);
 			foreach(table, mirror_source_tables(child, AccessShareLock))
-				mirror_mark_partition(mirror, lfirst_oid(table), false);
+				stale_mark_partition(mirror, lfirst_oid(table), false);
 			continue;
 		}
-		mirror_drop_triggers(mirror, child);
+		mirror_drop_triggers(mirror, mirror_source_tables(child, AccessExclusiveLock));
 
 		/*
 		 * The writers that CONCURRENTLY has waited for may have queued whole
 		 * rows of the partition after a refresh had dealt with it.
 		 */
 		if (!mirror->has_key && (clause->concurrent || type == AT_DetachPartitionFinalize))
-			mirror_state_mark_stale(mirror->name, MIRROR_ALL_ROWS, true);
+			mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
 	}
 	if (type == AT_AttachPartition)
-		check_tables(child);
+		check_tables(child, command);
 }
 
-/* A table that already had another owner than the source must not be taken from that role. */
 static void
-follow_owner(const Mirror *mirror, const Command *command)
-{
-	HeapTuple	row = ddl_catalog_row(RelationRelationId, ClassOidIndexId, mirror->source,
-									  command->before);
-	Oid			owner = relation_owner(mirror->source);
-	const Oid	tables[] = {mirror->target, mirror->queue};
-
-	for (int i = 0; row != NULL && i < lengthof(tables); i++)
-	{
-		if (relation_owner(tables[i]) != owner &&
-			relation_owner(tables[i]) == ((Form_pg_class) GETSTRUCT(row))->relowner)
-			mirror_alter(tables[i], psprintf("OWNER TO %s",
-											 quote_identifier(GetUserNameFromId(owner, false))));
-	}
-}
-
-/* The queue and the mirror's statistics would show the values that a policy hides. */
-static void
-follow_row_security(const Mirror *mirror, const Command *command)
+follow_privileges(Mirror *mirror, const Command *command)
 {
 	HeapTuple	old = ddl_catalog_row(RelationRelationId, ClassOidIndexId, mirror->source,
 									  command->before);
@@ -485,26 +448,20 @@ follow_row_security(const Mirror *mirror, const Command *command)
 	Form_pg_class before = (Form_pg_class) GETSTRUCT(old == NULL ? new : old);
 	Form_pg_class after = (Form_pg_class) GETSTRUCT(new);
 
-	if (before->relrowsecurity == after->relrowsecurity &&
-		before->relforcerowsecurity == after->relforcerowsecurity)
-		return;
-	mirror_protect_queue(mirror->source, mirror->queue);
-	LockRelationOid(mirror->target, ShareUpdateExclusiveLock);
-	if (after->relrowsecurity)
+	/* A foreign table that already had another owner must not be taken from that role. */
+	if (mirror->owner == before->relowner && mirror->owner != after->relowner)
+	{
+		mirror->owner = after->relowner;
+		ATExecChangeOwner(mirror->target, mirror->owner, true, AccessExclusiveLock);
+		CommandCounterIncrement();
+	}
+
+	/* The mirror's statistics would show the values that a policy hides. */
+	if (after->relrowsecurity && !before->relrowsecurity)
+	{
+		LockRelationOid(mirror->target, ShareUpdateExclusiveLock);
 		RemoveStatistics(mirror->target, 0);
-}
-
-/* A crash would empty an unlogged queue, and its changes would never reach the lake. */
-static void
-check_queue(Oid relid)
-{
-	const Mirror *mirror = get_rel_persistence(relid) != RELPERSISTENCE_UNLOGGED ? NULL :
-		mirror_peek(get_rel_name(relid));
-
-	if (mirror != NULL && mirror->queue == relid && OidIsValid(mirror->source))
-		ereport(ERROR,
-				errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				errmsg("cannot change the queue of a mirror"));
+	}
 }
 
 /* Follows whatever the command has done to a relation and its descendants. */
@@ -515,20 +472,20 @@ relation_changed(Oid relid, const Command *command)
 	List	   *relids = with_descendants(list_make1_oid(relid));
 	bool		checks = needs_check(command->statement);
 
-	check_queue(relid);
+	mirror_dump_keep_trigger(relid);
 	if (!get_rel_relispartition(relid))
 	{
 		ListCell   *cell;
 
 		foreach(cell, parents_of(relid, NULL))
-			check_tables(lfirst_oid(cell));
+			check_tables(lfirst_oid(cell), command);
 	}
 	for (int i = 0; i < list_length(relids); i++)
 	{
 		Oid			table = list_nth_oid(relids, i);
 		Oid			type = get_rel_type_id(table);
 		List	   *users = OidIsValid(type) ? add_type_users(NIL, type) : NIL;
-		const Mirror *mirror = mirror_of_source(table);
+		Mirror	   *mirror = mirror_of_source(table);
 
 		if (users != NIL && ddl_changes_row_type(ddl_read_change(table, start)))
 		{
@@ -536,42 +493,25 @@ relation_changed(Oid relid, const Command *command)
 			mark_all_rows(users);
 			relids = list_concat_unique_oid(relids, users);
 		}
-		if (mirror != NULL && mirror_has_target(mirror))
+		if (mirror != NULL && OidIsValid(mirror->owner))
 		{
 			LockRelationOid(table, AccessShareLock);
-			follow_owner(mirror, command);
-			follow_row_security(mirror, command);
+			follow_privileges(mirror, command);
 			follow_columns(mirror, command->statement, start);
 		}
 		if (checks && (mirror != NULL || table == relid))
-			check_tables(table);
+			check_tables(table, command);
 	}
 }
 
-/*
- * Removes what is left of a mirror that has lost a link, as it does with any of its three tables.
- * A dump drops the links first, and then everything else by itself.
- */
+/* Removes what is left of a mirror that has lost its source or its foreign table. */
 static void
-link_dropped(const FormData_pg_trigger *link, const Command *command)
+table_dropped(Oid relid)
 {
-	HeapTuple	row = ddl_catalog_row(RelationRelationId, ClassOidIndexId, link->tgrelid,
-									  command->before);
-	Form_pg_class queue = (Form_pg_class) GETSTRUCT(row);
-	Mirror		lost = {.name = NameStr(queue->relname)};
-	Mirror	   *mirror;
+	const Mirror *mirror = mirror_get(relid);
 
-	if (queue->relnamespace != get_namespace_oid("lake", false) ||
-		(command->tag == CMDTAG_DROP_TRIGGER && session_restores_dump()))
-		return;
-	mirror = mirror_peek(lost.name);
-	if (mirror == NULL)
-		mirror = &lost;
-	if (strcmp(NameStr(link->tgname), MIRROR_LINK_TARGET) == 0)
-		mirror->target = link->tgconstrrelid;
-	else
-		mirror->source = link->tgconstrrelid;
-	mirror_drop_objects(mirror);
+	if (mirror != NULL || (mirror = mirror_of_source(relid)) != NULL)
+		mirror_drop_objects(mirror->target);
 }
 
 /* A cascade, as from an extension or a function in a partition key, has dropped a child of these. */
@@ -611,17 +551,20 @@ affected_table(const ObjectAddress *object, const Command *command)
 
 		row = ddl_catalog_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
 		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
-		if (trigger != NULL && command->is_drop && trigger->tgfoid == mirror_link_function() &&
-			OidIsValid(trigger->tgconstrrelid))
-			link_dropped(trigger, command);
-		return trigger == NULL || strncmp(NameStr(trigger->tgname), "RI_", 3) == 0 ? InvalidOid :
-			trigger->tgrelid;
+		if (trigger == NULL || trigger->tgisinternal)
+			return InvalidOid;
+		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&
+			mirror_trigger_label(trigger) != NULL)
+			mirror_adopt(trigger->tgrelid, mirror_trigger_label(trigger));
+		return trigger->tgrelid;
 	}
 	if (object->classId != RelationRelationId)
 		return InvalidOid;
 	row = ddl_catalog_row(IndexRelationId, IndexRelidIndexId, object->objectId, snapshot);
 	if (row != NULL)
 		return ((Form_pg_index) GETSTRUCT(row))->indrelid;
+	if (command->is_drop && object->objectSubId == 0)
+		table_dropped(object->objectId);
 	if (command->is_drop && object->objectSubId == 0 &&
 		!(is_prepared_drop(command) && list_member_oid(leaving_tables, object->objectId)))
 		child_vanished(parents_of(object->objectId, snapshot));
@@ -666,7 +609,7 @@ after_command(const Command *command)
 	const AlterEnumStmt *alter_enum = (const AlterEnumStmt *) statement;
 
 	if (partition_clause(statement) != NULL)
-		partition_moved(statement, partition_clause(statement));
+		partition_moved(command, partition_clause(statement));
 	else if (!IsA(statement, AlterEnumStmt))
 		objects_changed(command);
 	else if (alter_enum->oldVal != NULL)
@@ -688,22 +631,21 @@ lakefdw_follow_source(PG_FUNCTION_ARGS)
 	CommandId	start = ActiveSnapshotSet() ? GetActiveSnapshot()->curcid : FirstCommandId;
 
 	/* ALTER TABLE can also drop objects, but is followed at its end. */
-	if (IsBinaryUpgrade || ddl_is_following_lake() ||
+	if (IsBinaryUpgrade ||
+		(creating_extension && CurrentExtensionObject == get_extension_oid("lakefdw", true)) ||
 		(command.is_drop && IsA(command.statement, AlterTableStmt)) ||
 		(IsA(command.statement, CreateStmt) && ((CreateStmt *) command.statement)->inhRelations == NIL))
 		PG_RETURN_NULL();
 	PushCopiedSnapshot(GetLatestSnapshot());
 	command.before = GetActiveSnapshot();
 	command.before->curcid = start;
-	if (mirrors_exist(command.before))
+	if (mirror_targets(1) != NIL || session_restores_dump() || !extension_is_current())
 	{
 		PushCopiedSnapshot(GetTransactionSnapshot());
-		SPI_connect();
 		if (strcmp(trigger->event, "ddl_command_start") == 0)
 			before_command(&command);
 		else
 			after_command(&command);
-		SPI_finish();
 		PopActiveSnapshot();
 	}
 	PopActiveSnapshot();

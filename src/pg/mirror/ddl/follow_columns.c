@@ -98,28 +98,7 @@ changes_values(const TableChange *change, int index, const Node *statement)
 		!equal(before->virtual_value, after->virtual_value);
 }
 
-/* Does a condition that is waiting for a refresh seem to use this column? */
-static bool
-is_in_condition(const Mirror *mirror, const char *column)
-{
-	ListCell   *cell;
-
-	foreach(cell, mirror_state_read(mirror->name, NULL).stale)
-	{
-		if (strcmp(lfirst(cell), MIRROR_NO_ROWS) != 0 &&
-			(strstr(lfirst(cell), column) != NULL || strchr(column, '"') != NULL))
-			return true;
-	}
-	return false;
-}
-
 /* ---- the foreign table and the queue ---- */
-
-static bool
-has_column(Oid relid, const char *name)
-{
-	return list_member(mirror_columns(relid), makeString(pstrdup(name)));
-}
 
 static bool
 drops_with_cascade(const Node *statement, const char *column)
@@ -129,23 +108,22 @@ drops_with_cascade(const Node *statement, const char *column)
 	return drop == NULL || drop->behavior == DROP_CASCADE;
 }
 
-/* Applies the change of the source's column at this index to the foreign table or the queue. */
+/* Applies the change of the source's column at this index to the foreign table. */
 static void
-alter_column(Oid relid, bool adds, const TableChange *change, int index, const Node *statement)
+alter_column(const Mirror *mirror, const TableChange *change, int index, const Node *statement)
 {
 	const char *old_name = change->before.columns[index].key.attribute;
 	const char *name = change->after.columns[index].key.attribute;
 
-	if (old_name != NULL && !has_column(relid, old_name))
+	if (old_name != NULL && get_attnum(mirror->target, old_name) == InvalidAttrNumber)
 		return;
 	if (name == NULL)
-		mirror_alter(relid, psprintf("DROP %s%s", quote_identifier(old_name),
-									 drops_with_cascade(statement, old_name) ? " CASCADE" : ""));
+		mirror_drop_column(mirror, old_name,
+						   drops_with_cascade(statement, old_name) ? DROP_CASCADE : DROP_RESTRICT);
 	else if (old_name != NULL && strcmp(old_name, name) != 0)
-		mirror_alter(relid, psprintf("RENAME %s TO %s", quote_identifier(old_name),
-									 quote_identifier(name)));
-	else if (old_name != NULL || adds)
-		mirror_copy_column(change->relid, relid, name);
+		mirror_rename_column(mirror, old_name, name);
+	else
+		mirror_copy_column(mirror, name);
 }
 
 static bool
@@ -162,21 +140,6 @@ is_changed(const TableChange *change, int index, const Node *statement)
 		ddl_find_subcommand(statement, AT_AlterColumnType, after->key.attribute) != NULL;
 }
 
-/*
- * Does the queue have the columns that it should?  A parallel restore can create the links before
- * the key's index.
- */
-static bool
-has_right_key(const Mirror *mirror, const List *key, bool has_changed)
-{
-	List	   *columns = mirror_columns(mirror->queue);
-
-	if (key == NIL)
-		return !mirror->has_key || (session_restores_dump() && !has_changed);
-	return mirror->has_key && list_difference(key, columns) == NIL &&
-		list_difference(columns, key) == NIL;
-}
-
 /* ---- the whole command ---- */
 
 /* What a command has done to the source's columns.  The lists hold indexes into the change. */
@@ -186,7 +149,7 @@ typedef struct ColumnChanges
 	List	   *rewritten;		/* those with new values */
 	bool		converts;		/* did any of these exist before? */
 	bool		spoils_queue;	/* are its entries useless? */
-	bool		spoils_condition;
+	bool		alters_queue;	/* does it need other columns? */
 } ColumnChanges;
 
 static ColumnChanges
@@ -198,12 +161,13 @@ find_changes(const Mirror *mirror, const TableChange *change, const Node *statem
 	{
 		const char *old_name = change->before.columns[i].key.attribute;
 		const char *name = change->after.columns[i].key.attribute;
+		bool		is_key = mirror->has_key && old_name != NULL && get_attnum(mirror->queue, old_name) > 0;
 
 		if (!is_changed(change, i, statement))
 			continue;
 		result.changed = lappend_int(result.changed, i);
-		result.spoils_condition |= old_name != NULL && is_in_condition(mirror, old_name);
-		result.spoils_queue |= name == NULL && mirror->has_key && has_column(mirror->queue, old_name);
+		result.alters_queue |= (is_key || !mirror->has_key) && !IsA(statement, RenameStmt);
+		result.spoils_queue |= is_key && name == NULL;
 
 		/* The declared dimensions of an array determine its lake type. */
 		if (changes_values(change, i, statement) ||
@@ -221,9 +185,9 @@ find_changes(const Mirror *mirror, const TableChange *change, const Node *statem
 
 /* The boundary would lose its meaning with the values of the tiering column. */
 static void
-follow_tiering_column(const Mirror *mirror, const TableChange *change, const ColumnChanges *columns)
+follow_tiering_column(Mirror *mirror, const TableChange *change, const ColumnChanges *columns)
 {
-	const char *column = mirror_tiering_column(mirror->target);
+	const char *column = mirror->tiering_column;
 	ListCell   *cell;
 
 	foreach(cell, column == NULL ? NIL : columns->changed)
@@ -238,7 +202,9 @@ follow_tiering_column(const Mirror *mirror, const TableChange *change, const Col
 					errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					errmsg("cannot drop or convert tiering column \"%s\" of table \"%s\"",
 						   column, get_rel_name(mirror->source)));
-		mirror_set_option(mirror->target, "tiering_column", name);
+		mirror->tiering_column = name;
+		LockRelationOid(mirror->target, AccessExclusiveLock);
+		mirror_store(mirror);
 	}
 }
 
@@ -256,7 +222,7 @@ alter_target(const Mirror *mirror, const TableChange *change, const ColumnChange
 		if (writes_lake && change->before.columns[lfirst_int(cell)].key.attribute == NULL)
 			cold_columns_add(mirror, change, lfirst_int(cell), statement);
 		else
-			alter_column(mirror->target, true, change, lfirst_int(cell), statement);
+			alter_column(mirror, change, lfirst_int(cell), statement);
 	}
 	foreach(cell, writes_lake ? columns->rewritten : NIL)
 	{
@@ -285,7 +251,7 @@ give_up_queue(const Mirror *mirror, const ColumnChanges *columns, const Node *st
 	is_stale = columns->rewritten != NIL || has_cold_rows ||
 		mirror_queue_count(mirror, GetActiveSnapshot(), 1) > 0;
 	PopActiveSnapshot();
-	mirror_state_mark_stale(mirror->name, is_stale ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+	mirror_state_mark_stale(mirror->target, is_stale ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
 
 	/* DROP ... CASCADE has already taken a column of the key from the queue. */
 	if (columns->changed != NIL && !IsA(statement, AlterTableStmt))
@@ -304,33 +270,26 @@ follow_check_no_cold_rows(const Mirror *mirror)
 }
 
 void
-follow_columns(const Mirror *mirror, const Node *statement, CommandId start)
+follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 {
 	const TableChange *change = ddl_read_change(mirror->source, start);
 	ColumnChanges columns = find_changes(mirror, change, statement);
-	List	   *key = mirror_choose_key(mirror->source);
 	bool		needs_refresh = false;
-	ListCell   *cell;
+	List	   *key;
 
 	follow_tiering_column(mirror, change, &columns);
-	if (key != NIL && mirror_tiering_column(mirror->target) != NULL)
-		key = list_append_unique(key, makeString(pstrdup(mirror_tiering_column(mirror->target))));
+	key = mirror_choose_key(mirror);
+
+	/* A restore registers the mirror before it creates the key's index. */
+	if (!IsA(statement, RenameStmt) && (key != NIL || columns.changed != NIL || !session_restores_dump()))
+		columns.spoils_queue |= !mirror_has_key(mirror, key);
 	if (columns.spoils_queue)
 		needs_refresh = give_up_queue(mirror, &columns, statement);
 	alter_target(mirror, change, &columns, statement);
-	foreach(cell, columns.spoils_queue ? NIL : columns.changed)
-		alter_column(mirror->queue, !mirror->has_key && change->after.columns[lfirst_int(cell)].is_stored,
-					 change, lfirst_int(cell), statement);
-	if (!columns.spoils_queue && !has_right_key(mirror, key, columns.changed != NIL))
-	{
-		needs_refresh = give_up_queue(mirror, &columns, statement);
-		columns.spoils_queue = true;
-	}
-	if (columns.spoils_queue)
-		mirror_replace_queue(mirror, key);
+	if (columns.spoils_queue || columns.alters_queue)
+		mirror_create_queue(mirror, key, !columns.spoils_queue);
 	if (columns.changed != NIL)
-		mirror_state_mark_stale(mirror->name,
-								columns.spoils_condition ? MIRROR_ALL_ROWS : MIRROR_NO_ROWS, true);
+		mirror_state_mark_stale(mirror->target, MIRROR_NO_ROWS, true);
 	if (needs_refresh)
-		cold_columns_finish(mirror->name);
+		cold_columns_finish(mirror->target);
 }

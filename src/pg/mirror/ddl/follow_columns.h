@@ -7,10 +7,10 @@
 #include "pg/mirror/mirror.h"
 
 /*
- * Follows what a statement has done to the locked source since command id "start".  The caller
- * must be connected to SPI.  The queue may get another OID.
+ * Follows what a statement has done to the locked source since command id "start".  Updates *mirror,
+ * whose queue may be replaced.
  */
-extern void follow_columns(const Mirror *mirror, const Node *statement, CommandId start);
+extern void follow_columns(Mirror *mirror, const Node *statement, CommandId start);
 
 /* Raises 0A000 if the mirror has cold rows.  Call this for DDL that they cannot follow. */
 extern void follow_check_no_cold_rows(const Mirror *mirror);

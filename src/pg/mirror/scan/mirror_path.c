@@ -52,7 +52,7 @@ mirror_path_prepare(PlannerInfo *root, RelOptInfo *rel, LakePlan *plan)
 		 (mirror_tiering_column(plan->relation->relid) == NULL || root->parse->mergeActionList != NIL)) ||
 		mirror_writer_of(plan->relation->relid) != NULL)
 		return;
-	mirror = mirror_of_target(plan->relation->relid, mirror_option(plan->relation->relid));
+	mirror = mirror_of_target(plan->relation->relid);
 	plan->replica = palloc(sizeof *plan->replica);
 	*plan->replica = (ReplicaPlan) {mirror->has_key, assign_special_exec_param(root)};
 	plan->replica_private = list_make2_int(plan->replica->param, plan->replaces_source);

@@ -24,7 +24,6 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
-#include "parser/analyze.h"
 #include "parser/parsetree.h"
 #include "rewrite/rewriteManip.h"
 #include "tcop/tcopprot.h"
@@ -40,7 +39,6 @@
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/util/compat.h"
-#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
 
@@ -170,58 +168,22 @@ add_quals(QueueScan *self, Query *query, SourceRows rows)
 	}
 }
 
-/* Without the owner's identity, the reader would need USAGE on the source's schema. */
-static Query *
-analyze_as_owner(const Mirror *mirror, const char *sql)
-{
-	SavedIdentity caller = identity_switch(mirror->owner);
-	Query	   *query = parse_analyze_fixedparams(linitial(pg_parse_query(sql)), sql, NULL, 0, NULL);
-	ListCell   *cell;
-
-	identity_restore(&caller);
-	foreach(cell, query->rtable)
-	{
-		RangeTblEntry *rte = lfirst(cell);
-
-		compat_set_query_user(rte->rtekind == RTE_SUBQUERY ? rte->subquery : query, mirror->owner);
-	}
-	return query;
-}
-
-static void
-check_types(const QueueScan *self, TupleDesc result)
-{
-	Relation	rel = self->state.ss.ss_currentRelation;
-	ListCell   *cell;
-
-	foreach(cell, self->attnums)
-	{
-		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), lfirst_int(cell) - 1);
-
-		if (getBaseType(column->atttypid) !=
-			getBaseType(TupleDescAttr(result, foreach_current_index(cell))->atttypid))
-			ereport(ERROR,
-					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					errmsg("column \"%s\" of mirror \"%s\" does not match its source",
-						   NameStr(column->attname), RelationGetRelationName(rel)));
-	}
-}
-
 static void
 prepare_query(QueueScan *self, const Mirror *mirror, SourceRows rows)
 {
 	Oid			relid = RelationGetRelid(self->state.ss.ss_currentRelation);
 	bool		uses_mirrors = lake_use_mirrors;
 	List	   *columns = NIL;
+	QueryScope	scope = {0};
 	Query	   *query;
 	RangeTblEntry *first;
 	ListCell   *cell;
 
 	foreach(cell, self->attnums)
 		columns = lappend(columns, makeString(get_attname(relid, lfirst_int(cell), false)));
-	self->sql = rows == SOURCE_ALL_ROWS ? mirror_source_rows_sql(mirror, columns) :
-		mirror_queued_rows_sql(mirror, columns);
-	query = analyze_as_owner(mirror, self->sql);
+	self->sql = rows == SOURCE_ALL_ROWS ? mirror_rows_sql(&scope, mirror->source, columns) :
+		mirror_queued_rows_sql(&scope, mirror, columns);
+	query = internal_select(&scope, self->sql, mirror_column_types(relid, columns));
 	first = linitial(query->rtable);
 	add_quals(self, first->rtekind == RTE_SUBQUERY ? first->subquery : query, rows);
 
@@ -273,7 +235,6 @@ start_query(QueueScan *self)
 	self->query = CreateQueryDesc(self->plan, self->sql, GetActiveSnapshot(), InvalidSnapshot,
 								  None_Receiver, params, NULL, 0);
 	ExecutorStart(self->query, EXEC_FLAG_SKIP_TRIGGERS);
-	check_types(self, self->query->tupDesc);
 	self->is_done = false;
 	MemoryContextSwitchTo(caller);
 }

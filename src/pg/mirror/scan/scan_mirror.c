@@ -38,6 +38,7 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/scan/scan_mirror.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
@@ -194,10 +195,12 @@ load_old_keys(LakeScan *scan)
 {
 	const Mirror *mirror = scan->mirror->mirror;
 	List	   *key = mirror_columns(mirror->queue);
-	const char *sql = psprintf("SELECT * FROM (SELECT %s FROM ONLY %s UNION ALL %s) k WHERE %s",
-							   mirror_column_list_sql(key), mirror_quoted_name(mirror->queue),
-							   mirror_source_rows_sql(mirror, key),
+	QueryScope	scope = {0};
+	const char *sql = psprintf("SELECT * FROM (%s UNION ALL %s) k WHERE %s",
+							   mirror_rows_sql(&scope, mirror->queue, key),
+							   mirror_rows_sql(&scope, mirror->source, key),
 							   boundary_sql(&scan->mirror->boundary, "<", scan->mirror->boundary.value));
+	Query	   *query = internal_select(&scope, sql, mirror_column_types(mirror->queue, key));
 	Relation	queue = table_open(mirror->queue, AccessShareLock);
 	KeyLoader	loader = begin_keys(scan->version.relation, queue);
 	MemoryContext caller = MemoryContextSwitchTo(scan->cursor.context);
@@ -206,7 +209,7 @@ load_old_keys(LakeScan *scan)
 	for (int i = 0; i < loader.count; i++)
 		loader.attnums[i] = i + 1;
 	PushActiveSnapshot(scan->node->ss.ps.state->es_snapshot);
-	(void) boundary_query(mirror->owner, sql, receive_key, &loader);
+	(void) mirror_run_query(mirror, query, receive_key, &loader);
 	PopActiveSnapshot();
 	flush_keys(&loader);
 	MemoryContextSwitchTo(caller);
@@ -222,18 +225,18 @@ load_old_keys(LakeScan *scan)
 static bool
 queue_is_complete(const Mirror *mirror, Snapshot snapshot)
 {
-	MirrorState state = mirror_state_read(mirror->name, snapshot);
+	MirrorState state = mirror_state_read(mirror->target, snapshot);
 
 	return state.stale == NIL && mirror_is_tracking(mirror) && !mirror_queue_lags(mirror) &&
-		state.changes == mirror_state_read(mirror->name, NULL).changes;
+		state.changes == mirror_state_read(mirror->target, NULL).changes;
 }
 
 /* Moves the scan to the version that the queue applies to.  Returns false if there is none. */
 static bool
 choose_version(LakeScan *scan, bool follows_leader)
 {
-	const char *name = scan->mirror->mirror->name;
-	MirrorState state = mirror_state_read(name, scan->node->ss.ps.state->es_snapshot);
+	Oid			target = scan->mirror->mirror->target;
+	MirrorState state = mirror_state_read(target, scan->node->ss.ps.state->es_snapshot);
 	MirrorVersion version = mirror_find_version(scan->version.relation, &state);
 
 	/*
@@ -246,7 +249,7 @@ choose_version(LakeScan *scan, bool follows_leader)
 	/* A later refresh could have expired too, after a compaction. */
 	if (!version.is_found ||
 		(version.is_assumed && !follows_leader && !relation_pins_by_snapshot(scan->version.relation) &&
-		 mirror_state_read(name, NULL).refresh != state.refresh))
+		 mirror_state_read(target, NULL).refresh != state.refresh))
 		return false;
 	scan->version.relation->snapshot = version.snapshot;
 	return true;
@@ -303,7 +306,7 @@ static void
 check_drops(const LakeScan *scan, const MirrorState *state, SourceRows rows)
 {
 	const Mirror *mirror = scan->mirror->mirror;
-	MirrorState latest = mirror_state_read(mirror->name, NULL);
+	MirrorState latest = mirror_state_read(mirror->target, NULL);
 	TimeSpan	dropped = {MIN_TIMESTAMP, latest.tiering.boundary};
 
 	if (latest.tiering.drops != state->tiering.drops &&
@@ -320,7 +323,7 @@ divide_tiered_rows(LakeScan *scan)
 	ScanMirror *self = scan->mirror;
 	const Mirror *mirror = self->mirror;
 	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
-	MirrorState state = mirror_state_read(mirror->name, snapshot);
+	MirrorState state = mirror_state_read(mirror->target, snapshot);
 	bool		is_target = list_nth(((ForeignScan *) scan->node->ss.ps.plan)->fdw_private,
 									 LAKE_PRIVATE_TARGET) != NIL;
 	LakeRelation *relation;
@@ -332,7 +335,7 @@ divide_tiered_rows(LakeScan *scan)
 	boundary_check(&self->boundary, relation);
 	version = mirror_find_version(relation, &state);
 	if ((!version.is_found || (version.is_assumed && !relation_pins_by_snapshot(relation))) &&
-		!follows_leader(scan) && mirror_state_read(mirror->name, NULL).refresh != state.refresh)
+		!follows_leader(scan) && mirror_state_read(mirror->target, NULL).refresh != state.refresh)
 		throw_outdated(mirror, _("The version of its lake table that the snapshot needs has expired."));
 	if (is_target && version.is_found && version.last_refresh != state.refresh)
 		throw_outdated(mirror, _("A refresh has changed its lake table, and is not visible to the snapshot."));
@@ -422,9 +425,9 @@ scan_mirror_begin(LakeScan *scan)
 		set_decision(scan, SOURCE_NO_ROWS);
 	else
 	{
-		scan->mirror->mirror = mirror_of_target(relid, mirror_option(relid));
+		scan->mirror->mirror = mirror_of_target(relid);
 		scan->mirror->queue = table_open(scan->mirror->mirror->queue, NoLock);
-		state = mirror_state_read(mirror_option(relid), estate->es_snapshot);
+		state = mirror_state_read(relid, estate->es_snapshot);
 		scan->mirror->boundary = boundary_of(scan->mirror->mirror, &state);
 		scan->startup.is_postponed = !IsParallelWorker() && scan->mirror->boundary.column == NULL &&
 			!queue_is_complete(scan->mirror->mirror, estate->es_snapshot);

@@ -30,6 +30,7 @@
 
 #include "pg/datum/text_form.h"
 #include "pg/mirror/mirror_state.h"
+#include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/scan/source_path.h"
 #include "pg/planner/composite_key.h"
@@ -250,7 +251,7 @@ plan_mirror(void *arg)
 	mirror_check(scan->mirror);
 	if (info == NULL || !mirror_is_tracking(scan->mirror) ||
 		mirror_tiering_column(scan->mirror->target) != NULL ||
-		mirror_state_read(scan->mirror->name, NULL).stale != NIL)
+		mirror_state_read(scan->mirror->target, NULL).stale != NIL)
 		return;
 	child = add_child(scan, info);
 	plan = plan_open_for_source(root, child, scan->mirror->target);

@@ -41,7 +41,7 @@
 static void
 change_lake(const Mirror *mirror, void (*function) (void *arg), void *arg)
 {
-	MirrorState state = mirror_state_read(mirror->name, NULL);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
@@ -98,21 +98,18 @@ static void
 delete_hot_rows(void *arg)
 {
 	const Mirror *mirror = arg;
-	MirrorState state = mirror_state_read(mirror->name, NULL);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 	Boundary	boundary = boundary_of(mirror, &state);
-	const char *target = mirror_quoted_name(mirror->target);
+	QueryScope	scope = {0};
 	SavedIdentity caller = refresh_become_owner(mirror);
 
-	new_table_execute(psprintf("DELETE FROM ONLY %s WHERE %s OR %s IS NULL", target,
-							   boundary_sql(&boundary, ">=", boundary.value),
-							   quote_identifier(boundary.column)));
+	(void) refresh_delete_hot_rows(mirror, &boundary, &scope, "true");
 
 	/* The transaction's snapshot may not see all entries. */
 	if (mirror->has_key)
 	{
 		PushCopiedSnapshot(GetLatestSnapshot());
-		(void) refresh_delete_keys(mirror, psprintf("ONLY %s", mirror_quoted_name(mirror->queue)),
-								   GetActiveSnapshot());
+		(void) refresh_delete_keys(mirror, &scope, internal_table(&scope, mirror->queue));
 		PopActiveSnapshot();
 	}
 	identity_restore(&caller);
@@ -121,19 +118,13 @@ delete_hot_rows(void *arg)
 bool
 cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
 {
-	MirrorState state = mirror_state_read(mirror->name, NULL);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 	Boundary	boundary = boundary_of(mirror, &state);
 	bool		is_needed;
 
 	if (!alters_key(mirror, statement))
 		mirror_queue_old_rows(mirror, mirror->source);
-
-	/*
-	 * Older snapshots will lack the queue, just as if a partition had been
-	 * dropped.
-	 */
-	state.tiering.drops++;
-	mirror_state_set_tiering(mirror->name, &state.tiering);
+	CommandCounterIncrement();
 	PushActiveSnapshot(GetLatestSnapshot());
 	is_needed = always ||
 		(mirror->has_key &&
@@ -146,9 +137,9 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
 }
 
 void
-cold_columns_finish(const char *name)
+cold_columns_finish(Oid target)
 {
-	const Mirror *mirror = refresh_lock(name);
+	const Mirror *mirror = refresh_lock(target);
 
 	CommandCounterIncrement();
 	(void) refresh_embedded(mirror, GetLatestSnapshot(), (TimeSpan) {DT_NOBEGIN, DT_NOBEGIN});

@@ -1,7 +1,7 @@
 /*
  * Applying changes of a tiered source's columns and key to the cold rows.
  *
- * The caller must be connected to SPI.  All functions but the first need cold rows.
+ * All functions but the first need cold rows.
  * Those that write to the lake raise 55000 if it does not match the last refresh.
  */
 #ifndef LAKE_COLD_COLUMNS_H
@@ -32,6 +32,6 @@ extern void cold_columns_add(const Mirror *mirror, const TableChange *change, in
 extern void cold_columns_generate(const Mirror *mirror, const TableChange *change, int index);
 
 /* Copies the source's rows again, so that other engines do not miss them. */
-extern void cold_columns_finish(const char *name);
+extern void cold_columns_finish(Oid target);
 
 #endif							/* LAKE_COLD_COLUMNS_H */

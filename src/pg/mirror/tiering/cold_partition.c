@@ -15,25 +15,20 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/pg_inherits.h"
 #include "commands/tablecmds.h"
-#include "executor/spi.h"
-#include "partitioning/partbounds.h"
-#include "partitioning/partdesc.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
 #include "utils/rel.h"
-#include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
+#include "utils/timestamp.h"
 
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/cold_partition.h"
-#include "pg/util/identity.h"
-#include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 
 /* A table that is about to leave */
 typedef struct Departure
@@ -42,56 +37,65 @@ typedef struct Departure
 	Oid			relid;
 	MirrorState state;
 	Boundary	boundary;
-	const char *constraint;		/* SQL condition for its rows, aliased as s */
 	bool		is_range;		/* does no other partition have rows in the
 								 * span? */
 	TimeSpan	span;			/* contains its rows */
 } Departure;
 
 static Timestamp
-range_bound(const Boundary *boundary, PartitionBoundInfo bounds, int index)
+range_bound(const Boundary *boundary, const PartitionRangeDatum *bound)
 {
-	if (bounds->kind[index][0] == PARTITION_RANGE_DATUM_VALUE)
-		return boundary_from_datum(boundary, bounds->datums[index][0]);
-	return bounds->kind[index][0] == PARTITION_RANGE_DATUM_MINVALUE ? DT_NOBEGIN : DT_NOEND;
+	if (bound->kind == PARTITION_RANGE_DATUM_VALUE)
+		return boundary_from_datum(boundary, castNode(Const, bound->value)->constvalue);
+	return bound->kind == PARTITION_RANGE_DATUM_MINVALUE ? DT_NOBEGIN : DT_NOEND;
+}
+
+/* list_sort comparator */
+static int
+compare_spans(const ListCell *a, const ListCell *b)
+{
+	return timestamp_cmp_internal(((const RangePartition *) lfirst(a))->span.from,
+								  ((const RangePartition *) lfirst(b))->span.from);
 }
 
 List *
 cold_partition_list(const Mirror *mirror, const Boundary *boundary)
 {
-	Relation	rel = table_open(mirror->source, NoLock);
-	PartitionKey key = RelationGetPartitionKey(rel);
+	const char *column = mirror_partition_column(mirror->source);
 	List	   *result = NIL;
+	ListCell   *cell;
 
-	if (key != NULL && key->strategy == PARTITION_STRATEGY_RANGE && key->partnatts == 1 &&
-		key->partattrs[0] == get_attnum(mirror->source, boundary->column))
+	if (column == NULL || strcmp(column, boundary->column) != 0)
+		return NIL;
+	foreach(cell, find_inheritance_children(mirror->source, NoLock))
 	{
-		PartitionDesc desc = RelationGetPartitionDesc(rel, true);
+		const PartitionBoundSpec *bound = mirror_partition_bound(lfirst_oid(cell));
+		RangePartition partition = {lfirst_oid(cell)};
 
-		for (int i = 1; desc->nparts > 0 && i < desc->boundinfo->ndatums; i++)
-		{
-			RangePartition *partition;
-
-			if (desc->boundinfo->indexes[i] < 0)
-				continue;
-			partition = palloc(sizeof *partition);
-			partition->relid = desc->oids[desc->boundinfo->indexes[i]];
-			partition->span.from = range_bound(boundary, desc->boundinfo, i - 1);
-			partition->span.to = range_bound(boundary, desc->boundinfo, i);
-			result = lappend(result, partition);
-		}
+		if (list_length(bound->lowerdatums) != 1)
+			continue;
+		partition.span.from = range_bound(boundary, linitial(bound->lowerdatums));
+		partition.span.to = range_bound(boundary, linitial(bound->upperdatums));
+		result = lappend_copy(result, partition);
 	}
-	table_close(rel, NoLock);
+	list_sort(result, compare_spans);
 	return result;
 }
 
-/* Does the table have a row that satisfies a condition?  Its owner need not be the source's. */
+/* Does a query without columns return a row? */
 static bool
-has_row(Oid relid, const char *condition)
+returns_row(const Mirror *mirror, QueryScope *scope, const char *sql)
 {
-	return boundary_query(relation_owner(relid),
-						  psprintf("SELECT FROM %s s WHERE %s LIMIT 1", mirror_quoted_name(relid), condition),
-						  NULL, NULL) > 0;
+	return mirror_run_query(mirror, internal_select(scope, psprintf("%s LIMIT 1", sql), NIL), NULL, NULL) > 0;
+}
+
+/* Does the source or one of its partitions have a row that satisfies a condition? */
+static bool
+has_row(const Mirror *mirror, Oid relid, const char *condition)
+{
+	QueryScope	scope = {0};
+
+	return returns_row(mirror, &scope, psprintf("%s WHERE %s", mirror_rows_sql(&scope, relid, NIL), condition));
 }
 
 static _Noreturn void
@@ -110,6 +114,7 @@ static void
 find_span(Departure *self)
 {
 	const char *column = quote_identifier(self->boundary.column);
+	QueryScope	scope = {0};
 	Timestamp	last;
 	ListCell   *cell;
 
@@ -124,14 +129,14 @@ find_span(Departure *self)
 		if (partition->relid == self->relid)
 			self->span = partition->span;
 	}
-	if (!self->is_range && has_row(self->relid, psprintf("%s IS NULL", column)))
+	if (!self->is_range && has_row(self->mirror, self->relid, psprintf("%s IS NULL", column)))
 		refuse(self, _("Rows whose tiering column is null cannot be cold."),
 			   _("Update or delete those rows first."));
-	if (self->span.to <= GetCurrentTimestamp() && has_row(self->relid, "true"))
+	if (self->span.to <= GetCurrentTimestamp() && has_row(self->mirror, self->relid, "true"))
 		return;
-	self->span.to = !boundary_query_value(relation_owner(self->relid), &self->boundary,
+	self->span.to = !boundary_query_value(self->mirror, &self->boundary, &scope,
 										  psprintf("SELECT max(%s) FROM %s", column,
-												   mirror_quoted_name(self->relid)), &last) ?
+												   internal_table(&scope, self->relid)), &last) ?
 		DT_NOBEGIN : boundary_above(&self->boundary, last);
 }
 
@@ -140,29 +145,33 @@ static void
 check_other_rows(const Departure *self)
 {
 	const Boundary *boundary = &self->boundary;
+	StringInfo	leaving = makeStringInfo();
+	ListCell   *cell;
 
+	foreach(cell, mirror_source_tables(self->relid, NoLock))
+		appendStringInfo(leaving, "%s%u", leaving->len > 0 ? "," : "", lfirst_oid(cell));
 	if (!self->mirror->has_key && self->relid != self->mirror->source &&
-		has_row(self->mirror->source,
-				psprintf("%s AND %s AND (%s) IS NOT TRUE",
+		has_row(self->mirror, self->mirror->source,
+				psprintf("%s AND %s AND tableoid <> ALL ('{%s}')",
 						 boundary_sql(boundary, ">=", Max(self->is_range ? boundary->value : DT_NOBEGIN,
 														  MIN_TIMESTAMP)),
 						 boundary_sql(boundary, "<", self->is_range ? self->span.from : self->span.to),
-						 self->constraint)))
+						 leaving->data)))
 		refuse(self, _("The source has no key, and other partitions have rows that are as old."),
 			   _("Remove the oldest partition first, or let keep_local move those rows."));
 }
 
+/* Without a key, check_other_rows() has shown that the entries in the span are the table's. */
 static bool
 has_queued_rows(const Departure *self)
 {
-	const Mirror *mirror = self->mirror;
+	Mirror		part = *self->mirror;
+	QueryScope	scope = {0};
 
-	if (self->is_range)
-		return mirror_queue_has_span(mirror, &self->boundary, self->span, GetActiveSnapshot());
-	return boundary_query(mirror->owner,
-						  psprintf("SELECT FROM (%s) s WHERE %s LIMIT 1",
-								   mirror_queued_rows_sql(mirror, mirror_columns(mirror->target)),
-								   self->constraint), NULL, NULL) > 0;
+	if (self->is_range || (!part.has_key && self->span.to != DT_NOEND))
+		return mirror_queue_has_span(self->mirror, &self->boundary, self->span, GetActiveSnapshot());
+	part.source = self->relid;
+	return returns_row(self->mirror, &scope, mirror_queued_rows_sql(&scope, &part, NIL));
 }
 
 static void
@@ -179,7 +188,7 @@ write_missing_rows(Departure *self)
 	 * opened.
 	 */
 	if (IsolationUsesXactSnapshot() &&
-		mirror_state_read(mirror->name, GetTransactionSnapshot()).refresh != self->state.refresh)
+		mirror_state_read(mirror->target, GetTransactionSnapshot()).refresh != self->state.refresh)
 		ereport(ERROR,
 				errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 				errmsg("could not serialize access due to concurrent refresh of mirror \"%s\"",
@@ -193,18 +202,18 @@ write_missing_rows(Departure *self)
 
 /* Returns the locked mirror, or NULL if the table has left it or tiering has ended meanwhile. */
 static const Mirror *
-lock_departure(const char *name, Oid relid)
+lock_departure(Oid target, Oid relid)
 {
-	const Mirror *mirror = refresh_lock(name);
-	Relation	target;
+	const Mirror *mirror = refresh_lock(target);
+	Relation	rel;
 
-	if (mirror == NULL || mirror_tiering_column(mirror->target) == NULL)
+	if (mirror == NULL || mirror->tiering_column == NULL)
 		return NULL;
 
 	/* A cursor on the mirror may not have begun to read the source. */
-	target = table_open(mirror->target, NoLock);
-	CheckTableNotInUse(target, "DROP");
-	table_close(target, NoLock);
+	rel = table_open(target, NoLock);
+	CheckTableNotInUse(rel, "DROP");
+	table_close(rel, NoLock);
 	LockRelationOid(mirror->source, AccessExclusiveLock);
 	if (!list_member_oid(mirror_source_tables(mirror->source, NoLock), relid))
 		return NULL;
@@ -213,24 +222,16 @@ lock_departure(const char *name, Oid relid)
 }
 
 void
-cold_partition_keep(const char *name, Oid relid)
+cold_partition_keep(Oid target, Oid relid)
 {
-	const Mirror *mirror = lock_departure(name, relid);
+	const Mirror *mirror = lock_departure(target, relid);
 	Departure	self = {mirror, relid};
-	SavedIdentity caller;
 
 	if (mirror == NULL)
 		return;
-	caller = identity_switch(mirror->owner);
-	(void) set_config_option("datestyle", "ISO", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
-							 false);
-	SPI_connect();
 	PushCopiedSnapshot(GetLatestSnapshot());
-	self.state = mirror_state_read(mirror->name, GetActiveSnapshot());
+	self.state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	self.boundary = boundary_of(mirror, &self.state);
-	self.constraint = relid == mirror->source ? "" : pg_get_partconstrdef_string(relid, "s");
-	if (self.constraint[0] == '\0')
-		self.constraint = "true";
 	find_span(&self);
 	if (self.span.to != DT_NOBEGIN)
 	{
@@ -240,22 +241,20 @@ cold_partition_keep(const char *name, Oid relid)
 	}
 	self.state.tiering.drops++;
 	if (self.state.is_tiered || self.span.to != DT_NOBEGIN)
-		mirror_state_set_tiering(mirror->name, &self.state.tiering);
+		mirror_state_set_tiering(mirror->target, &self.state.tiering);
 	PopActiveSnapshot();
-	SPI_finish();
-	identity_restore(&caller);
 }
 
 void
 cold_partition_check_attach(const Mirror *mirror, Oid relid)
 {
-	MirrorState state = mirror_state_read(mirror->name, NULL);
+	MirrorState state = mirror_state_read(mirror->target, NULL);
 	Boundary	boundary = boundary_of(mirror, &state);
 
 	if (mirror->has_key || boundary.value == DT_NOBEGIN)
 		return;
 	PushActiveSnapshot(GetLatestSnapshot());
-	if (has_row(relid, boundary_sql(&boundary, "<", boundary.value)))
+	if (has_row(mirror, relid, boundary_sql(&boundary, "<", boundary.value)))
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				errmsg("cannot attach \"%s\" to the source of mirror \"%s\"",

@@ -23,9 +23,9 @@ extern List *cold_partition_list(const Mirror *mirror, const Boundary *boundary)
  * detach it in this transaction, and must have checked privileges.  Takes the locks of a refresh
  * and an exclusive one on the source.  Refreshes the mirror if the lake lacks any of the rows.
  * Raises 55000 if they cannot all be kept exactly once.  Does nothing unless, once it has the
- * locks, the named mirror is tiered and contains the table.
+ * locks, a mirror is tiered and contains the table.
  */
-extern void cold_partition_keep(const char *name, Oid relid);
+extern void cold_partition_keep(Oid target, Oid relid);
 
 /* Raises 55000 if a table that has been attached to the source may duplicate cold rows. */
 extern void cold_partition_check_attach(const Mirror *mirror, Oid relid);

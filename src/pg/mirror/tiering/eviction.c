@@ -19,8 +19,6 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "commands/trigger.h"
-#include "executor/spi.h"
-#include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
@@ -31,7 +29,6 @@
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
-#include "pg/functions/load/new_table.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_writer.h"
@@ -59,6 +56,8 @@ typedef struct Eviction
 	const Mirror *mirror;
 	MirrorState state;
 	Boundary	boundary;
+	List	   *locked;			/* the tables, as they were before the snapshot */
+	QueryScope	scope;
 	bool		has_progress;
 
 	/* The rows that are about to be deleted */
@@ -76,7 +75,7 @@ eviction_check(const Mirror *mirror)
 	foreach(cell, mirror_source_tables(mirror->source, NoLock))
 	{
 		Relation	rel = table_open(lfirst_oid(cell), NoLock);
-		const char *obstacle = list_length(mirrors_of_source(rel)) > 1 ?
+		const char *obstacle = list_length(mirrors_containing(lfirst_oid(cell))) > 1 ?
 			_("\"%s\" belongs to another mirror too.") : NULL;
 
 		for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
@@ -93,19 +92,17 @@ eviction_check(const Mirror *mirror)
 	}
 }
 
-/* Returns the value below which rows are older than an option's interval, or DT_NOBEGIN. */
+/* Returns the value below which rows are older than an interval, or DT_NOBEGIN. */
 static Timestamp
-cutoff_of(const Eviction *self, const char *option)
+cutoff_of(const Eviction *self, const Interval *age)
 {
-	const char *text = options_find(GetForeignTable(self->mirror->target)->options, option);
 	Datum		time;
 
-	if (text == NULL)
+	if (age == NULL)
 		return DT_NOBEGIN;
 	time = DirectFunctionCall2(timestamptz_mi_interval,
 							   TimestampTzGetDatum(GetCurrentTransactionStartTimestamp()),
-							   DirectFunctionCall3(interval_in, CStringGetDatum(text),
-												   ObjectIdGetDatum(InvalidOid), Int32GetDatum(-1)));
+							   PointerGetDatum(age));
 	if (self->boundary.type != TIMESTAMPTZOID)
 		time = DirectFunctionCall1(self->boundary.type == DATEOID ? timestamptz_date :
 								   timestamptz_timestamp, time);
@@ -117,13 +114,13 @@ static void
 read_state(Eviction *self)
 {
 	PushCopiedSnapshot(GetTransactionSnapshot());
-	self->state = mirror_state_read(self->mirror->name, GetActiveSnapshot());
+	self->state = mirror_state_read(self->mirror->target, GetActiveSnapshot());
 	self->boundary = boundary_of(self->mirror, &self->state);
 }
 
 /* Returns a query for the source's rows below a value that the lake table has too. */
 static char *
-copied_rows_sql(const Eviction *self, const char *columns, Timestamp limit)
+copied_rows_sql(Eviction *self, const char *columns, Timestamp limit)
 {
 	const Mirror *mirror = self->mirror;
 	const char *column = quote_identifier(self->boundary.column);
@@ -143,10 +140,10 @@ copied_rows_sql(const Eviction *self, const char *columns, Timestamp limit)
 	 * values.  IS TRUE keeps the join from hashing the text of every row.
 	 */
 	return psprintf("SELECT %s FROM (%s WHERE %s) s WHERE NOT EXISTS (SELECT FROM"
-					" (SELECT %s FROM ONLY %s WHERE %s) q WHERE s.%s = q.%s AND %s)",
-					columns, mirror_source_rows_sql(mirror, names), below,
-					all, mirror_quoted_name(mirror->queue), below, column, column,
-					mirror->has_key ? mirror_same_key_sql(mirror, "s", "q") :
+					" (SELECT %s FROM %s WHERE %s) q WHERE s.%s = q.%s AND %s)",
+					columns, mirror_rows_sql(&self->scope, mirror->source, names), below,
+					all, internal_table(&self->scope, mirror->queue), below, column, column,
+					mirror->has_key ? mirror_same_key_sql(&self->scope, mirror) :
 					psprintf("(ROW(%s)::text = ROW(q.*)::text) IS TRUE", row->data));
 }
 
@@ -169,7 +166,7 @@ lake_is_intact(const Eviction *self)
 {
 	if (refresh_is_in_lake(self->mirror, &self->state))
 		return true;
-	mirror_state_mark_stale(self->mirror->name, MIRROR_NO_ROWS, false);
+	mirror_state_mark_stale(self->mirror->target, MIRROR_NO_ROWS, false);
 	return false;
 }
 
@@ -186,8 +183,13 @@ delete_collected_rows(Eviction *self)
 		TM_FailureData failure;
 
 		CHECK_FOR_INTERRUPTS();
+		/* The snapshot does not show that the rows of a new partition are stale. */
+		if (rel == NULL && !list_member_oid(self->locked, self->tables[i]))
+			ereport(ERROR,
+					errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+					errmsg("could not obtain lock on relation \"%s\"", get_rel_name(self->tables[i])));
 		if (rel == NULL)
-			rel = table_open(self->tables[i], RowExclusiveLock);
+			rel = table_open(self->tables[i], NoLock);
 		if (table_tuple_delete(rel, &self->tids[i], GetCurrentCommandId(true), GetActiveSnapshot(),
 							   InvalidSnapshot, false, &failure, false) == TM_Ok)
 		{
@@ -232,12 +234,11 @@ prepare_keyless_batch(Eviction *self, Timestamp limit)
 	TimeSpan	batch = {DT_NOBEGIN, DT_NOBEGIN};
 	Timestamp	last;
 
-	if (!boundary_query_value(mirror->owner, &self->boundary,
-							  psprintf("SELECT max(%s) FROM (%s WHERE %s AND isfinite(%s) ORDER BY 1 LIMIT %d) s",
-									   column,
-									   mirror_source_rows_sql(mirror, list_make1(makeString(pstrdup(self->boundary.column)))),
-									   boundary_sql(&self->boundary, "<", limit), column,
-									   KEYLESS_BATCH_ROWS), &last))
+	if (!boundary_query_value(mirror, &self->boundary, &self->scope,
+							  psprintf("SELECT max(%1$s) FROM (SELECT %1$s FROM %2$s"
+									   " WHERE %3$s AND isfinite(%1$s) ORDER BY 1 LIMIT %4$d) s",
+									   column, internal_table(&self->scope, mirror->source),
+									   boundary_sql(&self->boundary, "<", limit), KEYLESS_BATCH_ROWS), &last))
 		return DT_NOBEGIN;
 	batch.to = boundary_above(&self->boundary, last);
 	if (self->state.stale != NIL || !refresh_is_in_lake(mirror, &self->state) ||
@@ -245,7 +246,7 @@ prepare_keyless_batch(Eviction *self, Timestamp limit)
 	{
 		(void) refresh_embedded(mirror, GetActiveSnapshot(), batch);
 		UpdateActiveSnapshotCommandId();
-		self->state = mirror_state_read(mirror->name, GetActiveSnapshot());
+		self->state = mirror_state_read(mirror->target, GetActiveSnapshot());
 	}
 	return batch.to;
 }
@@ -256,6 +257,7 @@ evict_rows(Eviction *self, Timestamp limit)
 {
 	const Mirror *mirror = self->mirror;
 	const char *sql;
+	Query	   *query;
 
 	if (!mirror->has_key)
 		limit = prepare_keyless_batch(self, limit);
@@ -265,12 +267,13 @@ evict_rows(Eviction *self, Timestamp limit)
 										 quote_identifier(self->boundary.column)), limit);
 	if (mirror->has_key)
 		sql = psprintf("%s LIMIT %d", sql, BATCH_ROWS);
-	if (boundary_query(mirror->owner, sql, collect_row, self) == 0 ||
+	query = internal_select(&self->scope, sql, list_make3_oid(OIDOID, TIDOID, self->boundary.type));
+	if (mirror_run_query(mirror, query, collect_row, self) == 0 ||
 		(mirror->has_key && !lake_is_intact(self)))
 		return;
 	delete_collected_rows(self);
 	if (self->has_progress)
-		mirror_state_set_tiering(mirror->name, &self->state.tiering);
+		mirror_state_set_tiering(mirror->target, &self->state.tiering);
 }
 
 /* ---- partitions ---- */
@@ -278,7 +281,7 @@ evict_rows(Eviction *self, Timestamp limit)
 static bool
 is_still_read(const Eviction *self, const RangePartition *partition)
 {
-	return mirror_state_was_stale(self->mirror->name) ||
+	return mirror_state_was_stale(self->mirror->target) ||
 		mirror_queue_has_span(self->mirror, &self->boundary, partition->span, NULL);
 }
 
@@ -294,7 +297,7 @@ drop_partition(Eviction *self, const RangePartition *partition)
 	nest_level = lock_briefly(self->mirror, partition->relid, AccessExclusiveLock);
 	if (!is_still_read(self, partition))
 	{
-		cold_partition_keep(self->mirror->name, partition->relid);
+		cold_partition_keep(self->mirror->target, partition->relid);
 		performDeletion(&address, DROP_RESTRICT, 0);
 		self->has_progress = true;
 	}
@@ -327,11 +330,12 @@ evict(void *arg)
 {
 	Eviction   *self = arg;
 	const Mirror *mirror = self->mirror;
-	Timestamp	cutoff = cutoff_of(self, "keep_local");
+	Timestamp	cutoff = cutoff_of(self, mirror->keep_local);
 	List	   *partitions;
 	ListCell   *cell;
 
 	AtEOXact_GUC(true, lock_briefly(mirror, mirror->source, RowExclusiveLock));
+	self->locked = mirror_source_tables(mirror->source, RowExclusiveLock);
 	eviction_check(mirror);
 	read_state(self);
 	partitions = cold_partition_list(mirror, &self->boundary);
@@ -353,7 +357,7 @@ evict(void *arg)
 static void
 execute_command(void *arg)
 {
-	(void) new_table_execute(arg);
+	(void) internal_run(arg, NULL, NULL);
 }
 
 /*
@@ -365,7 +369,7 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 {
 	const Mirror *mirror = self->mirror;
 	TimestampTz now = GetCurrentTransactionStartTimestamp();
-	Timestamp	cutoff = cutoff_of(self, "keep_lake");
+	Timestamp	cutoff = cutoff_of(self, mirror->keep_lake);
 	Timestamp	limit;
 
 	read_state(self);
@@ -377,16 +381,16 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 		else
 		{
 			self->state.tiering.expired_at = now;
-			mirror_state_set_tiering(mirror->name, &self->state.tiering);
+			mirror_state_set_tiering(mirror->target, &self->state.tiering);
 		}
 	}
 	if (limit != DT_NOBEGIN && mirror->has_key)
-		(void) boundary_query_value(mirror->owner, &self->boundary,
+		(void) boundary_query_value(mirror, &self->boundary, &self->scope,
 									copied_rows_sql(self, psprintf("min(s.%s)", quote_identifier(self->boundary.column)),
 													limit), &limit);
 	if (limit != DT_NOBEGIN)
 		mirror_writer_run(&(MirrorWriter) {mirror, MIRROR_COLD_CHANGE}, execute_command,
-						  psprintf("DELETE FROM ONLY %s WHERE %s", mirror_quoted_name(mirror->target),
+						  internal_delete(&self->scope, mirror->target,
 								   boundary_sql(&self->boundary, "<", limit)));
 	PopActiveSnapshot();
 }
@@ -395,18 +399,18 @@ expire_cold_rows(Eviction *self, bool is_automatic)
 static void
 pause_after(const Mirror *mirror, TimestampTz start)
 {
-	TieringState tiering = mirror_state_read(mirror->name, NULL).tiering;
+	TieringState tiering = mirror_state_read(mirror->target, NULL).tiering;
 	int64		pause = Min((GetCurrentTimestamp() - start) * PAUSE_FACTOR, MAX_PAUSE);
 
 	tiering.resume_at = start + pause;
 	if (pause > MIN_PAUSE)
-		mirror_state_set_tiering(mirror->name, &tiering);
+		mirror_state_set_tiering(mirror->target, &tiering);
 }
 
 bool
-eviction_step(const char *name, bool is_automatic)
+eviction_step(Oid target, bool is_automatic)
 {
-	MirrorState state = mirror_state_read(name, NULL);
+	MirrorState state = mirror_state_read(target, NULL);
 	const Mirror *mirror;
 	Eviction   *self;
 	SavedIdentity caller;
@@ -416,15 +420,14 @@ eviction_step(const char *name, bool is_automatic)
 
 	if (!state.is_tiered || !state.is_copied ||
 		(is_automatic && state.tiering.resume_at > GetCurrentTimestamp()) ||
-		(mirror = refresh_lock(name)) == NULL || mirror_tiering_column(mirror->target) == NULL)
+		(mirror = refresh_lock(target)) == NULL || mirror->tiering_column == NULL)
 		return false;
 	start = GetCurrentTimestamp();
 	caller = refresh_become_owner(mirror);
-	SPI_connect();
 	self = palloc0(sizeof *self);
 	self->mirror = mirror;
 	self->boundary = boundary_of(mirror, &state);
-	if (cutoff_of(self, "keep_local") != DT_NOBEGIN)
+	if (cutoff_of(self, mirror->keep_local) != DT_NOBEGIN)
 		error = lake_try_all(evict, self);
 	if (error != NULL && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
 		ReThrowError(error);
@@ -433,7 +436,6 @@ eviction_step(const char *name, bool is_automatic)
 		expire_cold_rows(self, is_automatic);
 	if (!has_progress && is_automatic && error == NULL)
 		pause_after(mirror, start);
-	SPI_finish();
 	identity_restore(&caller);
 	return has_progress;
 }

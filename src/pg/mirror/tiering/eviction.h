@@ -10,11 +10,11 @@
 extern void eviction_check(const Mirror *mirror);
 
 /*
- * Does one batch of tiering for the named mirror, and returns true if there may be more to do.
+ * Does one batch of tiering for a mirror, and returns true if there may be more to do.
  * Call it after a refresh, as a transaction of its own in READ COMMITTED, without a snapshot.
  * The caller must have checked privileges.  Rows and partitions that are locked are left for a
  * later call.  If is_automatic is set, a search that was slow is not repeated soon.
  */
-extern bool eviction_step(const char *name, bool is_automatic);
+extern bool eviction_step(Oid target, bool is_automatic);
 
 #endif							/* LAKE_EVICTION_H */

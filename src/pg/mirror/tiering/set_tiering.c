@@ -1,16 +1,10 @@
 /*
- * lake.set_tiering(), which stores a mirror's policy in the options of its foreign table.
+ * lake.set_tiering(), which stores a mirror's policy.
  */
 #include "postgres.h"
 
-#include "access/transam.h"
-#include "access/xact.h"
-#include "executor/spi.h"
-#include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
-#include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
@@ -22,6 +16,7 @@
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/refresh.h"
 #include "pg/mirror/tiering/eviction.h"
+#include "pg/mirror/tiering/set_tiering.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
@@ -34,9 +29,9 @@ PG_FUNCTION_INFO_V1(lakefdw_set_tiering);
 static void
 check_column(const Mirror *mirror, const char *column)
 {
-	const char *current = mirror_tiering_column(mirror->target);
+	const char *current = mirror->tiering_column;
 	AttrNumber	attnum = get_attnum(mirror->source, column);
-	Oid			type = attnum > 0 ? getBaseType(get_atttype(mirror->source, attnum)) : InvalidOid;
+	Oid			type = mirror_column_type(mirror->source, column);
 
 	if (attnum <= 0)
 		ereport(ERROR,
@@ -58,20 +53,35 @@ check_column(const Mirror *mirror, const char *column)
 					   get_rel_name(mirror->source), current));
 }
 
-/* Returns an interval argument as text, or NULL. */
-static const char *
-interval_argument(FunctionCallInfo fcinfo, int index, const char *name)
+static void
+check_interval(const Interval *value, const char *name)
 {
-	const Interval *value = PG_ARGISNULL(index) ? NULL : PG_GETARG_INTERVAL_P(index);
-
 	if (value == NULL)
-		return NULL;
+		return;
 	if (value->month < 0 || value->day < 0 || value->time < 0 ||
 		value->month / 12.0 + value->day / 365.0 + value->time / (365.0 * USECS_PER_DAY) > 1000)
 		ereport(ERROR,
 				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				errmsg("%s must be between 0 and 1000 years", name));
-	return DatumGetCString(DirectFunctionCall1(interval_out, PG_GETARG_DATUM(index)));
+}
+
+void
+tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_local,
+				   const Interval *keep_lake)
+{
+	if (column == NULL)
+		return;
+	check_column(mirror, column);
+	if (keep_local != NULL && keep_lake != NULL &&
+		DatumGetBool(DirectFunctionCall2(interval_lt, PointerGetDatum(keep_lake), PointerGetDatum(keep_local))))
+		ereport(ERROR,
+				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				errmsg("keep_lake must not be shorter than keep_local"));
+	check_interval(keep_local, "keep_local");
+	check_interval(keep_lake, "keep_lake");
+	mirror->tiering_column = column;
+	mirror->keep_local = keep_local;
+	mirror->keep_lake = keep_lake;
 }
 
 /*
@@ -79,35 +89,26 @@ interval_argument(FunctionCallInfo fcinfo, int index, const char *name)
  * stale.  Older snapshots see more such entries, and must read the source.
  */
 static void
-extend_key(const Mirror *mirror, const char *column)
+extend_key(Mirror *mirror)
 {
-	const char *queue = mirror_quoted_name(mirror->queue);
-	List	   *key = mirror_columns(mirror->queue);
-	const char *list = mirror_column_list_sql(key);
-	const char *stale = psprintf("(%s) IN (SELECT %s FROM ONLY %s WHERE %s IS NULL)",
-								 list, list, queue, quote_identifier(column));
+	List	   *key = lappend(mirror_columns(mirror->queue), makeString(pstrdup(mirror->tiering_column)));
 	int64		entries;
-	ListCell   *cell;
 
-	mirror_copy_column(mirror->source, mirror->queue, column);
+	LockRelationOid(mirror->queue, AccessExclusiveLock);
 	PushActiveSnapshot(GetLatestSnapshot());
 	entries = mirror_queue_count(mirror, GetActiveSnapshot(), MAX_LISTED_ENTRIES);
 	PopActiveSnapshot();
-
-	/* IN finds only the operators of pg_catalog. */
-	foreach(cell, key)
-	{
-		if (entries == MAX_LISTED_ENTRIES ||
-			get_atttype(mirror->queue, get_attnum(mirror->queue, strVal(lfirst(cell)))) >= FirstNormalObjectId)
-			stale = MIRROR_ALL_ROWS;
-	}
-	mirror_state_mark_stale(mirror->name, entries == 0 ? MIRROR_NO_ROWS : stale, true);
+	mirror_create_queue(mirror, key, entries < MAX_LISTED_ENTRIES);
+	mirror_state_mark_stale(mirror->target, entries == 0 ? MIRROR_NO_ROWS :
+							entries < MAX_LISTED_ENTRIES ? MIRROR_SHORT_KEYS : MIRROR_ALL_ROWS, true);
 }
 
 /* Monthly partitions keep compaction from mixing hot rows with cold ones. */
 static void
-begin_tiering(const Mirror *mirror, const char *column)
+begin_tiering(Mirror *mirror)
 {
+	const char *column = mirror->tiering_column;
+	SavedIdentity caller = identity_as_owner(mirror->target);
 	LakeRelation *relation = history_open(mirror->target, InvalidOid);
 	const LakeTable *table = relation->table;
 	TableEvolution evolution = {
@@ -118,48 +119,36 @@ begin_tiering(const Mirror *mirror, const char *column)
 		definition_change_add(relation, &evolution);
 	LockRelationOid(mirror->target, AccessExclusiveLock);
 	if (get_attnum(mirror->queue, column) == InvalidAttrNumber)
-		extend_key(mirror, column);
-	mirror_set_option(mirror->target, "tiering_column", column);
-	CacheInvalidateRelcacheByRelid(mirror->source);
-	mirror_state_set_tiering(mirror->name, &(TieringState) {DT_NOBEGIN});
+		extend_key(mirror);
+	mirror_state_set_tiering(mirror->target, &(TieringState) {DT_NOBEGIN});
+	identity_restore(&caller);
 }
 
 /* Set, change or suspend the tiering of a mirrored table.  Refreshes then move the rows. */
 Datum
 lakefdw_set_tiering(PG_FUNCTION_ARGS)
 {
-	const char *column;
-	const Mirror *mirror;
-	SavedIdentity caller;
+	Mirror	   *mirror;
+	bool		was_tiered;
 	MirrorState state;
 
 	change_check_command("lake.set_tiering()");
 	arguments_require(fcinfo, 2);
-	column = NameStr(*PG_GETARG_NAME(1));
-	mirror = mirror_of_argument(PG_GETARG_OID(0));
-	mirror_check(mirror);
-	mirror = refresh_lock(mirror->name);
-	check_column(mirror, column);
-	if (!PG_ARGISNULL(2) && !PG_ARGISNULL(3) &&
-		DatumGetBool(DirectFunctionCall2(interval_lt, PG_GETARG_DATUM(3), PG_GETARG_DATUM(2))))
-		ereport(ERROR,
-				errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				errmsg("keep_lake must not be shorter than keep_local"));
-	if (!PG_ARGISNULL(2) || mirror_tiering_column(mirror->target) == NULL)
+	do
+		mirror = refresh_lock(mirror_of_argument(PG_GETARG_OID(0))->target);
+	while (mirror == NULL);
+	was_tiered = mirror->tiering_column != NULL;
+	tiering_set_policy(mirror, NameStr(*PG_GETARG_NAME(1)),
+					   PG_ARGISNULL(2) ? NULL : PG_GETARG_INTERVAL_P(2),
+					   PG_ARGISNULL(3) ? NULL : PG_GETARG_INTERVAL_P(3));
+	if (mirror->keep_local != NULL || !was_tiered)
 		eviction_check(mirror);
-	caller = identity_switch(mirror->owner);
-	(void) set_config_option("intervalstyle", "postgres", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
-	SPI_connect();
-	if (mirror_tiering_column(mirror->target) == NULL)
-		begin_tiering(mirror, column);
-	mirror_set_option(mirror->target, "keep_local", interval_argument(fcinfo, 2, "keep_local"));
-	mirror_set_option(mirror->target, "keep_lake", interval_argument(fcinfo, 3, "keep_lake"));
-	state = mirror_state_read(mirror->name, NULL);
+	if (!was_tiered)
+		begin_tiering(mirror);
+	mirror_store(mirror);
+	state = mirror_state_read(mirror->target, NULL);
 	state.tiering.resume_at = state.tiering.expired_at = 0;
 	if (state.is_tiered)
-		mirror_state_set_tiering(mirror->name, &state.tiering);
-	SPI_finish();
-	identity_restore(&caller);
+		mirror_state_set_tiering(mirror->target, &state.tiering);
 	PG_RETURN_VOID();
 }

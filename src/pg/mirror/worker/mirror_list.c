@@ -29,6 +29,9 @@ enum
 	LIST_LAG,
 	LIST_LAST_ERROR,
 	LIST_BOUNDARY,
+	LIST_TIERING_COLUMN,
+	LIST_KEEP_LOCAL,
+	LIST_KEEP_LAKE,
 	LIST_COLUMNS
 };
 
@@ -81,14 +84,18 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 		[LIST_STATE] = CStringGetTextDatum(state),
 		[LIST_QUEUED_ROWS] = Int64GetDatum(status->queued_rows),
 		[LIST_LAG] = lag.value,
-		[LIST_BOUNDARY] = TimestampTzGetDatum(status->state.tiering.boundary)
+		[LIST_BOUNDARY] = TimestampTzGetDatum(status->state.tiering.boundary),
+		[LIST_TIERING_COLUMN] = PointerGetDatum(status->mirror.tiering_column),
+		[LIST_KEEP_LOCAL] = PointerGetDatum(status->mirror.keep_local),
+		[LIST_KEEP_LAKE] = PointerGetDatum(status->mirror.keep_lake)
 	};
 	bool		nulls[LIST_COLUMNS] = {
-		[LIST_SOURCE] = !OidIsValid(status->mirror.source),
-		[LIST_MIRROR] = !OidIsValid(status->mirror.target),
 		[LIST_QUEUED_ROWS] = status->queued_rows < 0,
 		[LIST_LAG] = lag.isnull,
-		[LIST_BOUNDARY] = !status->state.is_tiered || !sees_values
+		[LIST_BOUNDARY] = !status->state.is_tiered || !sees_values,
+		[LIST_TIERING_COLUMN] = status->mirror.tiering_column == NULL,
+		[LIST_KEEP_LOCAL] = status->mirror.keep_local == NULL,
+		[LIST_KEEP_LAKE] = status->mirror.keep_lake == NULL
 	};
 
 	/* An error can contain any value of the source. */
@@ -107,9 +114,9 @@ lakefdw_mirror_list(PG_FUNCTION_ARGS)
 
 	extension_check_version();
 	InitMaterializedSRF(fcinfo, 0);
-	foreach(cell, mirror_names())
+	foreach(cell, mirror_targets(INT_MAX))
 	{
-		MirrorStatus *status = mirror_status_read(lfirst(cell), GetActiveSnapshot(), true);
+		MirrorStatus *status = mirror_status_read(lfirst_oid(cell), GetActiveSnapshot(), true);
 
 		if (status != NULL)
 			add_row((ReturnSetInfo *) fcinfo->resultinfo, status, obstacle);

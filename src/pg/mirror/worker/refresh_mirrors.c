@@ -20,7 +20,6 @@
 #include "access/tableam.h"
 #include "catalog/pg_class.h"
 #include "commands/vacuum.h"
-#include "executor/spi.h"
 #include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -28,7 +27,6 @@
 #include "storage/lmgr.h"
 #include "storage/proc.h"
 #include "utils/acl.h"
-#include "utils/fmgrprotos.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -40,6 +38,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/maintenance/maintenance_records.h"
 #include "pg/maintenance/maintenance_step.h"
+#include "pg/mirror/create_mirror.h"
 #include "pg/mirror/mirror_queue.h"
 #include "pg/mirror/mirror_status.h"
 #include "pg/mirror/refresh.h"
@@ -140,7 +139,7 @@ read_status(const Mirror *mirror)
 
 	InvalidateCatalogSnapshot();
 	PushActiveSnapshot(GetCatalogSnapshot(RelationRelationId));
-	status = mirror_status_read(mirror->name, GetActiveSnapshot(), false);
+	status = mirror_status_read(mirror->target, GetActiveSnapshot(), false);
 	PopActiveSnapshot();
 	return status;
 }
@@ -168,7 +167,7 @@ describe_error(const ErrorData *error)
 static void
 refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 {
-	const MirrorStatus *status = mirror_status_read(mirror->name, snapshot, false);
+	const MirrorStatus *status = mirror_status_read(mirror->target, snapshot, false);
 	TimestampTz start = GetCurrentTimestamp();
 	MirrorJob  *job = pass->current;
 	MirrorTrouble trouble = {0};
@@ -198,7 +197,7 @@ refresh_member(MirrorPass *pass, const Mirror *mirror, Snapshot snapshot)
 		trouble.retry_at = time_after(2 * elapsed_ms);
 	/* After a single copy, the mirror can join the group at once. */
 	trouble.is_slow &= status->state.stale == NIL;
-	mirror_trouble_write(mirror->queue, &trouble);
+	mirror_trouble_write(mirror->target, &trouble);
 	job->is_refreshed = true;
 	job->rejection = trouble.message == NULL ? NULL :
 		MemoryContextStrdup(pass->context, trouble.message);
@@ -234,18 +233,16 @@ refresh_group(void *arg)
 					errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 					errmsg("the mirrors of role \"%s\" have exceeded their time limit",
 						   GetUserNameFromId(pass->owner, false)));
-		mirror = refresh_lock(pass->current->mirror->name);
+		mirror = refresh_lock(pass->current->mirror->target);
 		mirrors = lappend(mirrors, mirror != NULL && mirror->owner == GetUserId() ? mirror : NULL);
 	}
 	snapshot = RegisterSnapshot(GetTransactionSnapshot());
-	SPI_connect();
 	foreach(cell, mirrors)
 	{
 		set_current(pass, list_nth(pass->group, foreach_current_index(cell)));
 		if (lfirst(cell) != NULL)
 			refresh_member(pass, lfirst(cell), snapshot);
 	}
-	SPI_finish();
 	UnregisterSnapshot(snapshot);
 	progress_phase("committing");
 	if (list_length(pass->group) > 1)
@@ -276,7 +273,7 @@ vacuum_queue(void *arg)
 
 	if (!ConditionalLockRelationOid(job->mirror->queue, ShareUpdateExclusiveLock))
 		return;
-	mirror = mirror_peek(job->mirror->name);
+	mirror = mirror_get(job->mirror->target);
 	if (mirror == NULL || mirror->queue != job->mirror->queue || mirror->owner != GetUserId())
 		return;
 	queue = table_open(job->mirror->queue, NoLock);
@@ -301,7 +298,7 @@ evict_batch(void *arg)
 	restore_lock_timeout(pass);
 	LockRelationOid(mirror->target, AccessShareLock);
 	if (relation_owner(mirror->target) == GetUserId())
-		pass->has_more = eviction_step(mirror->name, pass->visit != NULL);
+		pass->has_more = eviction_step(mirror->target, pass->visit != NULL);
 }
 
 /* ---- passes ---- */
@@ -317,7 +314,7 @@ run_step(const MirrorPass *pass, const MirrorJob *job, int64 patience,
 static void
 commit_trouble(const MirrorJob *job, const MirrorTrouble *trouble)
 {
-	mirror_trouble_write(job->mirror->queue, trouble);
+	mirror_trouble_write(job->mirror->target, trouble);
 	maintenance_commit();
 }
 
@@ -487,11 +484,11 @@ list_mirrors(void)
 	List	   *mirrors = NIL;
 	ListCell   *cell;
 
-	foreach(cell, mirror_names())
+	foreach(cell, mirror_targets(INT_MAX))
 	{
-		Mirror	   *mirror = mirror_peek(lfirst(cell));
+		Mirror	   *mirror = mirror_get(lfirst_oid(cell));
 
-		if (mirror != NULL)
+		if (mirror != NULL && OidIsValid(mirror->owner))
 			mirrors = lappend(mirrors, mirror);
 	}
 	return mirrors;
@@ -631,34 +628,11 @@ refresh_now(Oid owner, const List *mirrors, bool is_limited, ErrorData **first_e
 	}
 }
 
-/* Returns the Mirror whose source or foreign table this is.  The user must own it. */
-static Mirror *
-find_named(const List *mirrors, Oid relid)
-{
-	ListCell   *cell;
-
-	foreach(cell, mirrors)
-	{
-		Mirror	   *mirror = lfirst(cell);
-
-		if (!OidIsValid(relid) || (mirror->source != relid && mirror->target != relid))
-			continue;
-		if (!has_privs_of_role(GetUserId(), mirror->owner))
-			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(relid));
-		return mirror;
-	}
-	ereport(ERROR,
-			errcode(ERRCODE_UNDEFINED_OBJECT),
-			errmsg("\"%s\" is not a mirror and has none",
-				   DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relid)))));
-}
-
 /* Refreshes the caller's mirrors, or one of them.  The first failure is raised at the end. */
 Datum
 lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 {
 	ErrorData  *error = NULL;
-	List	   *mirrors;
 	ListCell   *cell;
 
 	change_check_command("lake.refresh_mirrors()");
@@ -667,15 +641,19 @@ lakefdw_refresh_mirrors(PG_FUNCTION_ARGS)
 				errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
 				errmsg("lake.refresh_mirrors() cannot run inside a transaction block or a function"));
 	maintenance_begin();
-	mirrors = list_mirrors();
 	if (!PG_ARGISNULL(0))
 	{
-		Mirror	   *mirror = find_named(mirrors, PG_GETARG_OID(0));
+		Mirror	   *mirror = mirror_of_argument(PG_GETARG_OID(0));
 
+		/* The user may own only one of the tables of a damaged mirror. */
+		if (!has_privs_of_role(GetUserId(), mirror->owner))
+			mirror_check(mirror);
 		refresh_now(mirror->owner, list_make1(mirror), false, &error);
 	}
 	else
 	{
+		List	   *mirrors = list_mirrors();
+
 		foreach(cell, refresh_list_owners())
 		{
 			if (has_privs_of_role(GetUserId(), lfirst_oid(cell)))

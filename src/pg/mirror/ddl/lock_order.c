@@ -1,0 +1,114 @@
+/*
+ * Locking mirrors before their sources, as readers do.
+ *
+ * A query on a mirror has locked the foreign table when it waits for the source.  If a migration
+ * locked only the source at first, its later ALTER TABLE would deadlock with that query.
+ */
+#include "postgres.h"
+
+#include "catalog/index.h"
+#include "catalog/namespace.h"
+#include "commands/extension.h"
+#include "commands/tablecmds.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+
+#include "pg/mirror/ddl/lock_order.h"
+#include "pg/mirror/mirror.h"
+#include "pg/util/lake_objects.h"
+
+/* The server has not checked privileges yet. */
+List *
+lock_order_lock_targets(Oid relid)
+{
+	List	   *mirrors = NIL;
+	ListCell   *cell;
+
+	if (!OidIsValid(relation_owner(relid)) || !privilege_is_owner(relid, GetUserId()))
+		return NIL;
+	foreach(cell, with_descendants(list_make1_oid(relid)))
+	{
+		const Mirror *mirror = mirror_of_source(lfirst_oid(cell));
+
+		if (mirror == NULL)
+			continue;
+		LockRelationOid(mirror->target, AccessExclusiveLock);
+
+		/* The command that we have waited for may have replaced the queue. */
+		mirrors = lappend(mirrors, mirror_of_source(lfirst_oid(cell)));
+	}
+	return mirrors;
+}
+
+static List *
+dropped_from(const DropStmt *drop)
+{
+	bool		is_part = drop->removeType == OBJECT_TRIGGER || drop->removeType == OBJECT_POLICY ||
+		drop->removeType == OBJECT_RULE;
+	List	   *names = NIL;
+	ListCell   *cell;
+
+	if (drop->concurrent || !(is_part || drop->removeType == OBJECT_INDEX || drop->removeType == OBJECT_TABLE))
+		return NIL;
+	foreach(cell, drop->objects)
+		names = lappend(names, makeRangeVarFromNameList(is_part ? list_delete_last(list_copy(lfirst(cell))) :
+														lfirst(cell)));
+	return names;
+}
+
+/* Returns the RangeVars of the tables or indexes whose readers a statement blocks. */
+static List *
+blocked_relations(const Node *statement)
+{
+	switch (nodeTag(statement))
+	{
+		case T_AlterPolicyStmt:
+			return list_make1(((AlterPolicyStmt *) statement)->table);
+		case T_AlterTableStmt:
+			return AlterTableGetLockLevel(((AlterTableStmt *) statement)->cmds) < AccessExclusiveLock ? NIL :
+				list_make1(((AlterTableStmt *) statement)->relation);
+		case T_ClusterStmt:
+			return list_make1(((ClusterStmt *) statement)->relation);
+		case T_CreatePolicyStmt:
+			return list_make1(((CreatePolicyStmt *) statement)->table);
+		case T_CreateStmt:
+			return ((CreateStmt *) statement)->inhRelations;
+		case T_DropStmt:
+			return dropped_from((DropStmt *) statement);
+		case T_LockStmt:
+			return ((LockStmt *) statement)->mode < AccessExclusiveLock || ((LockStmt *) statement)->nowait ?
+				NIL : ((LockStmt *) statement)->relations;
+		case T_ReindexStmt:
+			return list_make1(((ReindexStmt *) statement)->relation);
+		case T_RenameStmt:
+			return ((RenameStmt *) statement)->renameType == OBJECT_INDEX ? NIL :
+				list_make1(((RenameStmt *) statement)->relation);
+		case T_TruncateStmt:
+			return ((TruncateStmt *) statement)->relations;
+		default:
+			return NIL;
+	}
+}
+
+void
+lock_order_prepare(const Node *statement)
+{
+	ListCell   *name;
+	ListCell   *cell;
+
+	/* Our own scripts may not have created the table of mirrors yet. */
+	foreach(name, creating_extension ? NIL : blocked_relations(statement))
+	{
+		Oid			relid = lfirst(name) == NULL ? InvalidOid : RangeVarGetRelid(lfirst(name), NoLock, true);
+		Oid			table = IndexGetRelation(relid, true);
+
+		foreach(cell, mirrors_containing(OidIsValid(table) ? table : relid))
+		{
+			const Mirror *mirror = lfirst(cell);
+
+			if (has_privs_of_role(GetUserId(), mirror->owner))
+				LockRelationOid(mirror->target, AccessExclusiveLock);
+		}
+	}
+}

@@ -1,0 +1,18 @@
+/*
+ * Locking mirrors before their sources, as readers do.
+ */
+#ifndef LAKE_LOCK_ORDER_H
+#define LAKE_LOCK_ORDER_H
+
+#include "nodes/pg_list.h"
+
+/*
+ * If the current user owns a table, exclusively locks the foreign tables that mirror it or its
+ * descendants.  Returns their Mirrors.
+ */
+extern List *lock_order_lock_targets(Oid relid);
+
+/* Call this before a utility statement that other statements may follow in its transaction. */
+extern void lock_order_prepare(const Node *statement);
+
+#endif							/* LAKE_LOCK_ORDER_H */

@@ -1,0 +1,460 @@
+/*
+ * Carrying mirrors through a dump and its restore.
+ *
+ * No role can read or write the private tables, so a dump holds requests instead.  Anyone can
+ * forge those.  They are granted only to the owner of both tables, and affect only that mirror.
+ *
+ * 1. The schema has a label on the foreign table and in the name of the source's trigger.  That
+ * is enough for a mirror without state.
+ *
+ * 2. The data has the rows of lake.mirror_dump, which a function supplies and a trigger consumes:
+ * one with the state of each mirror, followed by others with the entries of its queue.
+ *
+ * A parallel restore, or one in several steps, can deliver the two in either order.
+ */
+#include "postgres.h"
+
+#include "access/heapam.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_inherits.h"
+#include "commands/trigger.h"
+#include "foreign/foreign.h"
+#include "funcapi.h"
+#include "miscadmin.h"
+#include "storage/lmgr.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+#include "utils/rls.h"
+#include "utils/snapmgr.h"
+#include "utils/timestamp.h"
+#include "utils/varlena.h"
+
+#include "pg/mirror/create_mirror.h"
+#include "pg/mirror/ddl/mirror_dump.h"
+#include "pg/mirror/mirror_objects.h"
+#include "pg/mirror/mirror_queue.h"
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/mirror_sql.h"
+#include "pg/mirror/mirror_triggers.h"
+#include "pg/mirror/tiering/set_tiering.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/identity.h"
+#include "pg/util/lake_objects.h"
+#include "pg/util/try.h"
+
+PG_FUNCTION_INFO_V1(lakefdw_dump_mirrors);
+PG_FUNCTION_INFO_V1(lakefdw_restore_mirror);
+PG_FUNCTION_INFO_V1(lakefdw_move_queue);
+PG_FUNCTION_INFO_V1(lakefdw_mirror_link);
+
+/* The memory at which the entries of a queue continue in another row */
+#define MAX_ROW_BYTES (4 << 20)
+
+/* The columns of lake.mirror_dump, counting from 0 */
+enum
+{
+	DUMP_MIRROR,
+	DUMP_SOURCE,
+	DUMP_QUEUE_COLUMNS,
+	DUMP_HAS_KEY,
+	DUMP_TIERING_COLUMN,
+	DUMP_KEEP_LOCAL,
+	DUMP_KEEP_LAKE,
+	DUMP_BOUNDARY,
+	DUMP_REFRESH,
+	DUMP_IS_STALE,
+	DUMP_ENTRIES,
+	DUMP_COLUMNS
+};
+
+typedef struct DumpRow
+{
+	Datum		values[DUMP_COLUMNS];
+	bool		nulls[DUMP_COLUMNS];
+	ReturnSetInfo *result;		/* this and the next are used for dumping */
+	ArrayBuildState *entries;
+} DumpRow;
+
+/* ---- dumping ---- */
+
+static void
+flush_entries(DumpRow *row)
+{
+	if (row->entries == NULL)
+		return;
+	row->values[DUMP_ENTRIES] = makeArrayResult(row->entries, CurrentMemoryContext);
+	row->nulls[DUMP_ENTRIES] = false;
+	tuplestore_putvalues(row->result->setResult, row->result->setDesc, row->values, row->nulls);
+	pfree(DatumGetPointer(row->values[DUMP_ENTRIES]));
+	row->entries = NULL;
+}
+
+/* RowCallback; arg is a DumpRow. */
+static void
+dump_entry(TupleTableSlot *entry, void *arg)
+{
+	DumpRow    *row = arg;
+
+	slot_getallattrs(entry);
+	for (int i = 1; i < entry->tts_nvalid; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(entry->tts_tupleDescriptor, i);
+		Oid			function;
+		bool		is_varlena;
+
+		if (column->attisdropped)
+			continue;
+		getTypeOutputInfo(column->atttypid, &function, &is_varlena);
+		row->entries = accumArrayResult(row->entries, entry->tts_isnull[i] ? 0 :
+										CStringGetTextDatum(OidOutputFunctionCall(function, entry->tts_values[i])),
+										entry->tts_isnull[i], TEXTOID,
+										row->result->econtext->ecxt_per_query_memory);
+	}
+	if (row->entries != NULL && row->entries->mcontext->mem_allocated > MAX_ROW_BYTES)
+		flush_entries(row);
+}
+
+/* A regclass would make COPY fail for all mirrors if the dump omitted one table. */
+static Datum
+table_text(Oid relid)
+{
+	return CStringGetTextDatum(quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
+														  get_rel_name(relid)));
+}
+
+static void
+dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
+{
+	MirrorState state = mirror_state_read(mirror->target, GetActiveSnapshot());
+	bool		is_stale = state.stale != NIL || state.changes != mirror_state_read(mirror->target, NULL).changes;
+	DumpRow		row = {
+		.result = result,
+		.values[DUMP_MIRROR] = table_text(mirror->target),
+		.values[DUMP_SOURCE] = table_text(mirror->source),
+		.values[DUMP_QUEUE_COLUMNS] = CStringGetTextDatum(mirror_column_list_sql(mirror_columns(mirror->queue))),
+		.values[DUMP_HAS_KEY] = BoolGetDatum(mirror->has_key),
+		.values[DUMP_TIERING_COLUMN] = PointerGetDatum(mirror->tiering_column),
+		.values[DUMP_KEEP_LOCAL] = PointerGetDatum(mirror->keep_local),
+		.values[DUMP_KEEP_LAKE] = PointerGetDatum(mirror->keep_lake),
+		.values[DUMP_BOUNDARY] = TimestampGetDatum(state.tiering.boundary),
+		.values[DUMP_REFRESH] = Int64GetDatum(state.refresh),
+		.values[DUMP_IS_STALE] = BoolGetDatum(is_stale),
+		.nulls[DUMP_TIERING_COLUMN] = mirror->tiering_column == NULL,
+		.nulls[DUMP_KEEP_LOCAL] = mirror->keep_local == NULL,
+		.nulls[DUMP_KEEP_LAKE] = mirror->keep_lake == NULL,
+		.nulls[DUMP_BOUNDARY] = !state.is_tiered,
+		.nulls[DUMP_REFRESH] = !state.is_copied,
+		.nulls[DUMP_ENTRIES] = true
+	};
+
+	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
+
+	/* A copy does not find the rows below the boundary that have been deleted. */
+	if (!is_stale || (mirror->has_key && state.is_tiered))
+		mirror_queue_visit(mirror->queue, GetActiveSnapshot(), dump_entry, &row);
+	flush_entries(&row);
+}
+
+/* A queue shows values of deleted rows too, as time travel on the mirror does. */
+static bool
+may_dump(const Mirror *mirror)
+{
+	bool		is_missing = false;
+
+	return mirror != NULL &&
+		pg_class_aclcheck_ext(mirror->source, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK &&
+		pg_class_aclcheck_ext(mirror->target, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK &&
+		check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED;
+}
+
+/* Returns the rows of lake.mirror_dump for the mirrors that the current user can read in full. */
+Datum
+lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
+{
+	ListCell   *cell;
+
+	InitMaterializedSRF(fcinfo, 0);
+	foreach(cell, mirror_targets(INT_MAX))
+	{
+		const Mirror *mirror = mirror_get(lfirst_oid(cell));
+
+		if (!may_dump(mirror))
+			continue;
+
+		/*
+		 * DDL locks the foreign table, and then waits for pg_dump's lock on
+		 * the source.  So we must lock only the queue, which can be replaced.
+		 */
+		for (Oid queue = InvalidOid; mirror != NULL && mirror->queue != queue;
+			 mirror = mirror_get(lfirst_oid(cell)))
+			LockRelationOid(queue = mirror->queue, AccessShareLock);
+		if (may_dump(mirror) && OidIsValid(relation_owner(mirror->queue)))
+			dump_mirror((ReturnSetInfo *) fcinfo->resultinfo, mirror);
+	}
+	return (Datum) 0;
+}
+
+/* ---- restoring ---- */
+
+static _Noreturn void
+throw_mismatch(void)
+{
+	ereport(ERROR,
+			errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			errmsg("the dump does not match the tables of the mirror"));
+}
+
+/* Could lake.mirror() have created the foreign table?  Scans of the source check no constraint. */
+static bool
+is_plain_copy(Oid target, Oid source)
+{
+	Relation	rel = table_open(target, NoLock);
+	List	   *options = GetForeignTable(target)->options;
+	bool		result = rel->rd_att->constr == NULL && !has_superclass(target) &&
+		options_find(options, "format") == NULL && options_find(options, "primary_key") == NULL &&
+		list_length(mirror_columns(target)) == list_length(mirror_columns(source));
+	ListCell   *cell;
+
+	table_close(rel, NoLock);
+	foreach(cell, mirror_columns(source))
+		result &= get_atttype(target, get_attnum(target, strVal(lfirst(cell)))) ==
+			mirror_column_type(source, strVal(lfirst(cell)));
+	return result;
+}
+
+/* Checks the privileges for a request, and returns the locked mirror.  It may lack a queue. */
+static Mirror *
+lock_requested(Oid target, Oid source)
+{
+	Mirror	   *mirror;
+
+	mirror_lock_own_table(target, AccessExclusiveLock);
+	mirror_lock_own_table(source, AccessShareLock);
+	mirror = mirror_get(target);
+	if (mirror == NULL || mirror->owner != relation_owner(source) ||
+		(OidIsValid(mirror->source) ? mirror->source != source : mirror_of_source(source) != NULL) ||
+		strlen(mirror_trigger_name(mirror->name, true)) >= NAMEDATALEN || !is_plain_copy(target, source))
+		throw_mismatch();
+	/* Other obstacles may be temporary, and only suspend refreshes. */
+	if ((get_rel_relkind(source) != RELKIND_RELATION && get_rel_relkind(source) != RELKIND_PARTITIONED_TABLE) ||
+		get_rel_persistence(source) == RELPERSISTENCE_TEMP)
+		mirror_check_source(source);
+	mirror->source = source;
+	return mirror;
+}
+
+/* lake_try callback; arg is a Mirror with only the two tables. */
+static void
+adopt(void *arg)
+{
+	Mirror	   *mirror = lock_requested(((Mirror *) arg)->target, ((Mirror *) arg)->source);
+
+	if (OidIsValid(mirror->queue))
+		return;
+	tiering_set_policy(mirror, options_find_local(GetForeignTable(mirror->target)->options, "tiering_column"),
+					   NULL, NULL);
+	mirror_create_queue(mirror, mirror_choose_key(mirror), false);
+	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, false);
+}
+
+/* One owner's mirror must not keep the others from being restored. */
+static void
+try_restoring(void (*function) (void *arg), void *arg, const char *name)
+{
+	const ErrorData *error = lake_try(function, arg);
+
+	if (error != NULL)
+		ereport(WARNING,
+				errcode(error->sqlerrcode),
+				errmsg("could not restore mirror \"%s\": %s", name, error_text(error)));
+}
+
+void
+mirror_adopt(Oid source, const char *name)
+{
+	List	   *targets = NIL;
+	ListCell   *cell;
+
+	foreach(cell, mirror_of_source(source) != NULL ? NIL : foreign_tables_list(InvalidOid))
+	{
+		const Mirror *mirror = mirror_get(lfirst_oid(cell));
+
+		if (mirror != NULL && !OidIsValid(mirror->source) && strcmp(mirror->name, name) == 0 &&
+			mirror->owner == relation_owner(source))
+			targets = lappend_oid(targets, mirror->target);
+	}
+	if (list_length(targets) == 1)
+		try_restoring(adopt, &(Mirror) {linitial_oid(targets), .source = source},
+					  get_rel_name(linitial_oid(targets)));
+}
+
+/* A registered mirror may have seen changes since, so its state and the dump's are merged. */
+static void
+restore_state(Mirror *mirror, const DumpRow *row, const List *key)
+{
+	MirrorState state = mirror_state_read(mirror->target, NULL);
+	bool		is_new = !OidIsValid(mirror->queue);
+	bool		keeps_queue = !is_new && mirror_has_key(mirror, key);
+	int64		refresh = DatumGetInt64(row->values[DUMP_REFRESH]);
+
+	tiering_set_policy(mirror, DatumGetCString(row->values[DUMP_TIERING_COLUMN]),
+					   DatumGetIntervalP(row->values[DUMP_KEEP_LOCAL]),
+					   DatumGetIntervalP(row->values[DUMP_KEEP_LAKE]));
+	if (refresh > PG_INT64_MAX / 2 || (!keeps_queue && state.refresh > 0) ||
+		(mirror->tiering_column == NULL && !row->nulls[DUMP_BOUNDARY]))
+		throw_mismatch();
+	if (keeps_queue)
+		mirror_store(mirror);
+	else
+		mirror_create_queue(mirror, key, false);
+	mirror_check(mirror);
+	(void) boundary_of(mirror, &state);
+	state.is_copied |= !row->nulls[DUMP_REFRESH];
+	state.refresh = Max(state.refresh, refresh);
+	if (state.is_copied)
+		mirror_state_replace(mirror->target, NULL, &state);
+	if (!is_new || DatumGetBool(row->values[DUMP_IS_STALE]))
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	state.tiering.boundary = Max(state.is_tiered ? state.tiering.boundary : DT_NOBEGIN,
+								 DatumGetTimestamp(row->values[DUMP_BOUNDARY]));
+	if (!row->nulls[DUMP_BOUNDARY])
+		mirror_state_set_tiering(mirror->target, &state.tiering);
+}
+
+typedef struct Entries
+{
+	const Mirror *mirror;
+	const List *columns;
+	ArrayType  *values;
+} Entries;
+
+/* lake_try callback.  Reading an array or a range of a domain runs the owner's constraints. */
+static void
+restore_entries(void *arg)
+{
+	const Entries *entries = arg;
+	SavedIdentity caller = identity_as_owner(entries->mirror->target);
+	Relation	queue = table_open(entries->mirror->queue, RowExclusiveLock);
+	TupleTableSlot *entry = ExecStoreAllNullTuple(MakeSingleTupleTableSlot(queue->rd_att, &TTSOpsVirtual));
+	AttInMetadata *input = TupleDescGetAttInMetadata(queue->rd_att);
+	ArrayIterator values = array_create_iterator(entries->values, 0, NULL);
+	int			width = list_length(entries->columns);
+	Datum		value;
+	bool		is_null;
+
+	for (int i = 0; width > 0 && array_iterate(values, &value, &is_null); i = (i + 1) % width)
+	{
+		int			column = get_attnum(RelationGetRelid(queue), strVal(list_nth(entries->columns, i))) - 1;
+
+		CHECK_FOR_INTERRUPTS();
+		if (column < 1)
+			throw_mismatch();
+		entry->tts_isnull[column] = is_null;
+		entry->tts_values[column] = is_null ? 0 :
+			InputFunctionCall(&input->attinfuncs[column], TextDatumGetCString(value),
+							  input->attioparams[column], input->atttypmods[column]);
+		if (i == width - 1)
+			mirror_queue_add(entries->mirror, entry);
+	}
+	ExecDropSingleTupleTableSlot(entry);
+	table_close(queue, NoLock);
+	identity_restore(&caller);
+}
+
+static Oid
+find_table(Datum name)
+{
+	return DatumGetObjectId(DirectFunctionCall1(regclassin, CStringGetDatum(TextDatumGetCString(name))));
+}
+
+/* lake_try callback; arg is a DumpRow. */
+static void
+restore_row(void *arg)
+{
+	const DumpRow *row = arg;
+	Mirror	   *mirror = lock_requested(find_table(row->values[DUMP_MIRROR]),
+										find_table(row->values[DUMP_SOURCE]));
+	List	   *columns;
+	const ErrorData *error;
+	ListCell   *cell;
+
+	if (!SplitIdentifierString(TextDatumGetCString(row->values[DUMP_QUEUE_COLUMNS]), ',', &columns))
+		throw_mismatch();
+	foreach(cell, columns)
+		lfirst(cell) = makeString(lfirst(cell));
+	if (row->nulls[DUMP_ENTRIES])
+	{
+		restore_state(mirror, row, DatumGetBool(row->values[DUMP_HAS_KEY]) ? columns : NIL);
+		return;
+	}
+	mirror_check(mirror);
+	error = lake_try(restore_entries, &(Entries) {mirror, columns, DatumGetArrayTypeP(row->values[DUMP_ENTRIES])});
+	if (error == NULL)
+		return;
+	ereport(WARNING,
+			errmsg("mirror \"%s\" will be copied again: %s", get_rel_name(mirror->target), error_text(error)));
+	mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+}
+
+static bool
+is_dump_table(Oid relid)
+{
+	return relid == get_relname_relid("mirror_dump", get_namespace_oid("lake", false));
+}
+
+void
+mirror_dump_keep_trigger(Oid relid)
+{
+	if (is_dump_table(relid))
+		mirror_enable_trigger(relid, "restore_mirror");
+}
+
+/* The trigger of lake.mirror_dump */
+Datum
+lakefdw_restore_mirror(PG_FUNCTION_ARGS)
+{
+	const TriggerData *data = (TriggerData *) fcinfo->context;
+	DumpRow		row;
+
+	if (!CALLED_AS_TRIGGER(fcinfo) || !is_dump_table(RelationGetRelid(data->tg_relation)))
+		ereport(ERROR,
+				errcode(ERRCODE_E_R_I_E_TRIGGER_PROTOCOL_VIOLATED),
+				errmsg("function \"%s\" was not called by a trigger of a mirror",
+					   "lakefdw_restore_mirror"));
+	heap_deform_tuple(data->tg_trigtuple, RelationGetDescr(data->tg_relation), row.values, row.nulls);
+	if (row.nulls[DUMP_MIRROR] || row.nulls[DUMP_SOURCE] || row.nulls[DUMP_QUEUE_COLUMNS])
+		throw_mismatch();
+	try_restoring(restore_row, &row, TextDatumGetCString(row.values[DUMP_MIRROR]));
+	CommandCounterIncrement();
+	PG_RETURN_POINTER(NULL);
+}
+
+/* ---- the update from 0.6.0 ---- */
+
+/*
+ * Copies the entries of a former queue to a mirror.  Planning a query
+ * on that table could run functions that its owner has put in an index or a constraint.
+ */
+Datum
+lakefdw_move_queue(PG_FUNCTION_ARGS)
+{
+	LockRelationOid(PG_GETARG_OID(0), AccessExclusiveLock);
+	if (get_rel_relkind(PG_GETARG_OID(0)) != RELKIND_RELATION)
+		throw_mismatch();
+	PushActiveSnapshot(GetLatestSnapshot());
+	mirror_queue_visit(PG_GETARG_OID(0), GetActiveSnapshot(), mirror_queue_receive,
+					   mirror_of_target(PG_GETARG_OID(1)));
+	PopActiveSnapshot();
+	PG_RETURN_VOID();
+}
+
+/* The triggers of former queues refer to this function. */
+Datum
+lakefdw_mirror_link(PG_FUNCTION_ARGS)
+{
+	extension_check_version();
+	PG_RETURN_POINTER(NULL);
+}

@@ -1,0 +1,202 @@
+/*
+ * Creating and dropping the triggers of mirrors.
+ *
+ * Creating an internal trigger needs no privilege on a partition, and runs no function of a
+ * partition key.  But pg_dump and pg_upgrade would omit such a trigger, and the owner's DISABLE
+ * TRIGGER ALL would fail.  So we create internal triggers, and then make them ordinary.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/indexing.h"
+#include "catalog/namespace.h"
+#include "catalog/partition.h"
+#include "catalog/pg_proc.h"
+#include "commands/trigger.h"
+#include "storage/lmgr.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/inval.h"
+#include "utils/lsyscache.h"
+#include "utils/rel.h"
+#include "utils/syscache.h"
+
+#include "pg/mirror/mirror_triggers.h"
+
+#define NAME_PREFIX		"lakefdw_"
+#define CAPTURE_FUNCTION "lakefdw_mirror_change"
+
+#define ROW_EVENTS		(TRIGGER_TYPE_ROW | TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
+#define TRUNCATE_EVENT	(TRIGGER_TYPE_BEFORE | TRIGGER_TYPE_TRUNCATE)
+
+static Oid
+trigger_function(const char *name)
+{
+	return GetSysCacheOid3(PROCNAMEARGSNSP, Anum_pg_proc_oid, CStringGetDatum(name),
+						   PointerGetDatum(buildoidvector(NULL, 0)),
+						   ObjectIdGetDatum(get_namespace_oid("lake", true)));
+}
+
+char *
+mirror_trigger_name(const char *name, bool is_truncate)
+{
+	return psprintf(is_truncate ? NAME_PREFIX "%s_truncate" : NAME_PREFIX "%s", name);
+}
+
+const char *
+mirror_trigger_label(const FormData_pg_trigger *trigger)
+{
+	return trigger->tgfoid == trigger_function(CAPTURE_FUNCTION) && trigger->tgtype == ROW_EVENTS &&
+		strncmp(NameStr(trigger->tgname), NAME_PREFIX, strlen(NAME_PREFIX)) == 0 ?
+		NameStr(trigger->tgname) + strlen(NAME_PREFIX) : NULL;
+}
+
+bool
+mirror_triggers_exist(Oid relid)
+{
+	Relation	catalog = table_open(TriggerRelationId, AccessShareLock);
+	bool		result = false;
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	row;
+
+	ScanKeyInit(&key, Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, NULL, 1, &key);
+	while ((row = systable_getnext(scan)) != NULL)
+		result |= mirror_trigger_label((Form_pg_trigger) GETSTRUCT(row)) != NULL;
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	return result;
+}
+
+/* Returns tgenabled of one of a mirror's triggers, or 0 unless it is exactly as we create it. */
+static char
+trigger_state(const Mirror *mirror, Oid relid, bool is_truncate)
+{
+	Oid			function = trigger_function(CAPTURE_FUNCTION);
+	const char *name = mirror_trigger_name(mirror->name, is_truncate);
+	Relation	rel = table_open(relid, NoLock);
+	char		state = 0;
+
+	for (int i = 0; rel->trigdesc != NULL && i < rel->trigdesc->numtriggers; i++)
+	{
+		const Trigger *trigger = &rel->trigdesc->triggers[i];
+
+		if (strcmp(trigger->tgname, name) == 0 && trigger->tgfoid == function &&
+			trigger->tgtype == (is_truncate ? TRUNCATE_EVENT : ROW_EVENTS) &&
+			trigger->tgnattr == 0 && trigger->tgqual == NULL && !OidIsValid(trigger->tgconstraint))
+			state = trigger->tgenabled;
+	}
+	table_close(rel, NoLock);
+	return state;
+}
+
+bool
+mirror_is_tracking(const Mirror *mirror)
+{
+	return trigger_state(mirror, mirror->source, false) == TRIGGER_FIRES_ALWAYS;
+}
+
+static void
+update_trigger(Oid oid, const char *name, char state)
+{
+	Relation	catalog = table_open(TriggerRelationId, RowExclusiveLock);
+	HeapTuple	row = get_catalog_object_by_oid(catalog, Anum_pg_trigger_oid, oid);
+	Form_pg_trigger trigger = (Form_pg_trigger) GETSTRUCT(row);
+
+	namestrcpy(&trigger->tgname, name);
+	trigger->tgisinternal = false;
+	trigger->tgenabled = state;
+	CatalogTupleUpdate(catalog, &row->t_self, row);
+	table_close(catalog, RowExclusiveLock);
+	CacheInvalidateRelcacheByRelid(trigger->tgrelid);
+	CommandCounterIncrement();
+}
+
+void
+mirror_enable_trigger(Oid relid, const char *name)
+{
+	LockRelationOid(relid, ShareRowExclusiveLock);
+	update_trigger(get_trigger_oid(relid, name, false), name, TRIGGER_FIRES_ALWAYS);
+}
+
+/* parent is the trigger that a partition inherits this one from, or InvalidOid. */
+static Oid
+create_trigger(Oid relid, int16 type, const char *function, Oid parent)
+{
+	CreateTrigStmt *statement = makeNode(CreateTrigStmt);
+	ObjectAddress trigger;
+
+	statement->trigname = NAME_PREFIX;
+	statement->row = TRIGGER_FOR_ROW(type);
+	statement->timing = type & TRIGGER_TYPE_TIMING_MASK;
+	statement->events = type & TRIGGER_TYPE_EVENT_MASK;
+	trigger = CreateTrigger(statement, NULL, relid, InvalidOid, InvalidOid, InvalidOid,
+							trigger_function(function), parent, NULL, true, OidIsValid(parent));
+	CommandCounterIncrement();
+	return trigger.objectId;
+}
+
+void
+mirror_discard_replicated_rows(Oid queue)
+{
+	update_trigger(create_trigger(queue, TRIGGER_TYPE_BEFORE | TRIGGER_TYPE_INSERT | TRIGGER_TYPE_ROW,
+								  "lakefdw_discard_row", InvalidOid),
+				   "discard_row", TRIGGER_FIRES_ON_REPLICA);
+}
+
+/* Logical replication applies changes with session_replication_role set, hence ALWAYS. */
+static void
+ensure_trigger(const Mirror *mirror, Oid relid, bool is_truncate)
+{
+	const char *name = mirror_trigger_name(mirror->name, is_truncate);
+	char		state = trigger_state(mirror, relid, is_truncate);
+
+	if (state == 0 && OidIsValid(get_trigger_oid(relid, name, true)))
+		ereport(ERROR,
+				errcode(ERRCODE_DUPLICATE_OBJECT),
+				errmsg("trigger name \"%s\" of table \"%s\" is reserved for its mirror",
+					   name, get_rel_name(relid)));
+	if (state == 0)
+		update_trigger(create_trigger(relid, is_truncate ? TRUNCATE_EVENT : ROW_EVENTS, CAPTURE_FUNCTION,
+									  is_truncate || relid == mirror->source ? InvalidOid :
+									  get_trigger_oid(get_partition_parent(relid, true), name, false)),
+					   name, TRIGGER_FIRES_ALWAYS);
+	else if (state != TRIGGER_FIRES_ALWAYS)
+		mirror_enable_trigger(relid, name);
+}
+
+void
+mirror_create_triggers(const Mirror *mirror, const List *tables)
+{
+	ListCell   *cell;
+
+	foreach(cell, tables)
+	{
+		ensure_trigger(mirror, lfirst_oid(cell), false);
+		if (get_rel_relkind(lfirst_oid(cell)) == RELKIND_RELATION)
+			ensure_trigger(mirror, lfirst_oid(cell), true);
+	}
+}
+
+void
+mirror_drop_triggers(const Mirror *mirror, const List *tables)
+{
+	ListCell   *cell;
+
+	foreach(cell, tables)
+	{
+		for (int is_truncate = 0; is_truncate < 2; is_truncate++)
+		{
+			const char *name = mirror_trigger_name(mirror->name, is_truncate);
+			ObjectAddress trigger = {TriggerRelationId, get_trigger_oid(lfirst_oid(cell), name, true)};
+
+			if (OidIsValid(trigger.objectId))
+				performDeletion(&trigger, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+		}
+	}
+}

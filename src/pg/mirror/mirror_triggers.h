@@ -1,0 +1,38 @@
+/*
+ * Creating and dropping the triggers of mirrors.  The caller must have checked privileges.
+ */
+#ifndef LAKE_MIRROR_TRIGGERS_H
+#define LAKE_MIRROR_TRIGGERS_H
+
+#include "catalog/pg_trigger.h"
+
+#include "pg/mirror/mirror.h"
+
+/* Returns the palloc'd name of a source's trigger for rows, or for TRUNCATE. */
+extern char *mirror_trigger_name(const char *name, bool is_truncate);
+
+/* If this looks like the row trigger of a source, returns the name of its mirror, else NULL. */
+extern const char *mirror_trigger_label(const FormData_pg_trigger *trigger);
+
+/* Does the table have such a trigger? */
+extern bool mirror_triggers_exist(Oid relid);
+
+/* Does the locked source have the trigger that fills the queue, and does it always fire? */
+extern bool mirror_is_tracking(const Mirror *mirror);
+
+/*
+ * Creates and enables the triggers that are missing from the listed tables (OIDs, parents first)
+ * of the source.  Raises 42710 if another trigger has the name of one.
+ */
+extern void mirror_create_triggers(const Mirror *mirror, const List *tables);
+
+/* Drops them from the listed tables, which are locked exclusively. */
+extern void mirror_drop_triggers(const Mirror *mirror, const List *tables);
+
+/* Makes a subscription discard the rows that it would copy into a new queue. */
+extern void mirror_discard_replicated_rows(Oid queue);
+
+/* Makes the named trigger fire always. */
+extern void mirror_enable_trigger(Oid relid, const char *name);
+
+#endif							/* LAKE_MIRROR_TRIGGERS_H */

@@ -1,0 +1,209 @@
+/*
+ * Describing the rows that a refresh must copy again.
+ *
+ * Rows can join or leave a partitioned source by the million, without firing a trigger.  Copying
+ * the whole table again for each new or expired partition would never end.  So the values of the
+ * partition's bounds are recorded.  They may select more rows than have changed, but never fewer.
+ */
+#include "postgres.h"
+
+#include "access/table.h"
+#include "access/transam.h"
+#include "catalog/partition.h"
+#include "catalog/pg_inherits.h"
+#include "storage/bufmgr.h"
+#include "utils/builtins.h"
+#include "utils/datum.h"
+#include "utils/rel.h"
+
+#include "pg/mirror/mirror_source.h"
+#include "pg/mirror/stale_rows.h"
+#include "pg/util/compat.h"
+
+/* StaleRows.bounds is a series of these, each followed by its value from datumSerialize(). */
+typedef struct Comparison
+{
+	Oid			type;
+	Oid			collation;
+	AttrNumber	attnum;			/* in the source */
+	uint8		strategy;
+	bool		is_alternative; /* is it joined to the previous one by OR? */
+} Comparison;
+
+static void
+append_comparison(StringInfo bounds, Comparison comparison, StrategyNumber strategy, const Const *value)
+{
+	Size		size;
+	char	   *end;
+
+	/* MINVALUE and MAXVALUE */
+	if (value == NULL)
+		return;
+	comparison.strategy = strategy;
+	appendBinaryStringInfo(bounds, (char *) &comparison, sizeof comparison);
+	size = datumEstimateSpace(value->constvalue, value->constisnull, value->constbyval, value->constlen);
+	enlargeStringInfo(bounds, size);
+	end = bounds->data + bounds->len;
+	datumSerialize(value->constvalue, value->constisnull, value->constbyval, value->constlen, &end);
+	bounds->len += size;
+}
+
+static const Const *
+first_value(const List *range_datums)
+{
+	return (Const *) linitial_node(PartitionRangeDatum, range_datums)->value;
+}
+
+/* Appends that the column is null, below one value or above another. */
+static void
+append_exclusion(StringInfo bounds, Comparison comparison, StrategyNumber below, const Const *low,
+				 StrategyNumber above, const Const *high)
+{
+	append_comparison(bounds, comparison, BTEqualStrategyNumber, &(Const) {.constisnull = true});
+	comparison.is_alternative = true;
+	append_comparison(bounds, comparison, below, low);
+	append_comparison(bounds, comparison, above, high);
+}
+
+/* The default partition has the values that its siblings lack. */
+static void
+append_default(StringInfo bounds, Comparison comparison, Oid parent)
+{
+	ListCell   *sibling;
+	ListCell   *cell;
+
+	foreach(sibling, find_inheritance_children(parent, NoLock))
+	{
+		const PartitionBoundSpec *bound = mirror_partition_bound(lfirst_oid(sibling));
+
+		foreach(cell, bound->listdatums)
+		{
+			if (!lfirst_node(Const, cell)->constisnull)
+				append_exclusion(bounds, comparison, BTLessStrategyNumber, lfirst(cell),
+								 BTGreaterStrategyNumber, lfirst(cell));
+		}
+		if (list_length(bound->lowerdatums) == 1)
+			append_exclusion(bounds, comparison, BTLessStrategyNumber, first_value(bound->lowerdatums),
+							 BTGreaterEqualStrategyNumber, first_value(bound->upperdatums));
+	}
+}
+
+/* Appends what a partition's bound says about the first column of its parent's key, if anything. */
+static void
+append_bound(StringInfo bounds, Oid source, Oid relid)
+{
+	const char *column = mirror_partition_column(get_partition_parent(relid, true));
+	const PartitionBoundSpec *bound = mirror_partition_bound(relid);
+	Comparison	comparison = {0};
+	int32		typmod;
+	ListCell   *cell;
+
+	if (column == NULL)
+		return;
+	comparison.attnum = get_attnum(source, column);
+	get_atttypetypmodcoll(source, comparison.attnum, &comparison.type, &typmod, &comparison.collation);
+	if (bound->is_default)
+		append_default(bounds, comparison, get_partition_parent(relid, true));
+	foreach(cell, bound->listdatums)
+	{
+		append_comparison(bounds, comparison, BTEqualStrategyNumber, lfirst(cell));
+		comparison.is_alternative = true;
+	}
+	if (bound->lowerdatums == NIL)
+		return;
+	append_comparison(bounds, comparison, BTGreaterEqualStrategyNumber, first_value(bound->lowerdatums));
+	append_comparison(bounds, comparison,
+					  list_length(bound->upperdatums) > 1 ? BTLessEqualStrategyNumber : BTLessStrategyNumber,
+					  first_value(bound->upperdatums));
+}
+
+/* Dead rows count, because older snapshots may see them. */
+void
+stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow)
+{
+	Relation	rel = table_open(relid, NoLock);
+	bool		has_rows = rel->rd_rel->relkind == RELKIND_RELATION &&
+		(may_grow || RelationGetNumberOfBlocks(rel) > 0);
+	StringInfo	bounds = makeStringInfo();
+
+	table_close(rel, NoLock);
+	if (!has_rows)
+		return;
+	for (; relid != mirror->source; relid = get_partition_parent(relid, true))
+		append_bound(bounds, mirror->source, relid);
+	if (bounds->len == 0)
+		mirror_state_mark_stale(mirror->target, MIRROR_ALL_ROWS, true);
+	else
+		mirror_state_mark_bounds(mirror->target, cstring_to_text_with_len(bounds->data, bounds->len));
+}
+
+/* Returns NULL if a column has been dropped or retyped since the bounds were recorded. */
+static char *
+bounds_sql(QueryScope *scope, Oid source, bytea *bounds)
+{
+	StringInfo	sql = makeStringInfo();
+
+	for (char *next = VARDATA(bounds); next < (char *) bounds + VARSIZE(bounds);)
+	{
+		Comparison	comparison;
+		const char *column;
+		Oid			type;
+		int32		typmod;
+		Oid			collation;
+		Const	   *value;
+
+		memcpy(&comparison, next, sizeof comparison);
+		next += sizeof comparison;
+		get_atttypetypmodcoll(source, comparison.attnum, &type, &typmod, &collation);
+		if (type != comparison.type || collation != comparison.collation)
+			return NULL;
+		column = get_attname(source, comparison.attnum, false);
+		value = makeNullConst(getBaseType(type), -1, collation);
+		value->constvalue = datumRestore(&next, &value->constisnull);
+		appendStringInfoString(sql, sql->len == 0 ? "(" : comparison.is_alternative ? " OR " : ") AND (");
+		appendStringInfoString(sql, value->constisnull ? psprintf("s.%s IS NULL", quote_identifier(column)) :
+							   internal_compare(scope, internal_column("s", column, value->consttype),
+												comparison.strategy, (Node *) value));
+	}
+	return psprintf("%s)", sql->data);
+}
+
+/* IN finds only the operators of pg_catalog, so this returns NULL for a key with other types. */
+static char *
+short_keys_sql(QueryScope *scope, const Mirror *mirror)
+{
+	List	   *key = list_delete(mirror_columns(mirror->queue), makeString(pstrdup(mirror->tiering_column)));
+	ListCell   *cell;
+
+	foreach(cell, mirror_column_types(mirror->queue, key))
+	{
+		if (lfirst_oid(cell) >= FirstNormalObjectId)
+			return NULL;
+	}
+	return psprintf("(%s) IN (%s WHERE %s IS NULL)", mirror_column_list_sql(key),
+					mirror_rows_sql(scope, mirror->queue, key), quote_identifier(mirror->tiering_column));
+}
+
+const char *
+stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state)
+{
+	StringInfo	sql = makeStringInfo();
+	ListCell   *cell;
+
+	foreach(cell, state->stale)
+	{
+		const StaleRows *rows = lfirst(cell);
+		const char *term = NULL;
+
+		if (rows->kind == MIRROR_NO_ROWS)
+			continue;
+		if (rows->kind == MIRROR_BOUNDED_ROWS)
+			term = bounds_sql(scope, mirror->source, rows->bounds);
+		if (rows->kind == MIRROR_SHORT_KEYS)
+			term = short_keys_sql(scope, mirror);
+		if (term == NULL)
+			return "true";
+		appendStringInfo(sql, "%s(%s)", sql->len > 0 ? " OR " : "", term);
+	}
+	return sql->len > 0 ? sql->data : NULL;
+}

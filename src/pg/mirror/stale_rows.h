@@ -1,0 +1,23 @@
+/*
+ * Describing the rows that a refresh must copy again.
+ */
+#ifndef LAKE_STALE_ROWS_H
+#define LAKE_STALE_ROWS_H
+
+#include "pg/mirror/mirror_sql.h"
+#include "pg/mirror/mirror_state.h"
+
+/*
+ * Records that the rows of a locked table, which is the source or one of its partitions, are about
+ * to leave the source or have just joined it, without being queued.  Does nothing if the table has
+ * no pages, unless may_grow says that the lock does not exclude writers.
+ */
+extern void stale_mark_partition(const Mirror *mirror, Oid relid, bool may_grow);
+
+/*
+ * Returns a condition on the alias s for the stale rows of a state: NULL if there are none, and
+ * "true" if all are.  It is in the current memory context.
+ */
+extern const char *stale_rows_sql(QueryScope *scope, const Mirror *mirror, const MirrorState *state);
+
+#endif							/* LAKE_STALE_ROWS_H */

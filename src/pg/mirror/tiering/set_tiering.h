@@ -1,0 +1,16 @@
+/*
+ * The tiering policy of a mirror.
+ */
+#ifndef LAKE_SET_TIERING_H
+#define LAKE_SET_TIERING_H
+
+#include "pg/mirror/mirror.h"
+
+/*
+ * Checks a policy as lake.set_tiering() does, and puts it in *mirror without copying or storing
+ * it.  Does nothing if column is NULL.  Either interval may be NULL.
+ */
+extern void tiering_set_policy(Mirror *mirror, const char *column, const Interval *keep_local,
+							   const Interval *keep_lake);
+
+#endif							/* LAKE_SET_TIERING_H */
