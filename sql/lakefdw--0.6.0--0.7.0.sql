@@ -92,6 +92,21 @@ COMMENT ON EVENT TRIGGER lakefdw_collect_commands IS
 -- Managed tables
 --
 
+-- This is not dumped: a restore records each table that it creates.  There is no column for the
+-- server, which a foreign table cannot change, and whose OID pg_upgrade does not preserve.
+CREATE TABLE lake_private.managed_tables (
+  relid oid PRIMARY KEY,
+  is_by_path boolean NOT NULL,
+  table_namespace text NOT NULL,
+  table_name text NOT NULL,
+  table_uuid text NOT NULL
+);
+COMMENT ON TABLE lake_private.managed_tables IS
+  'internal: the lake table of each managed foreign table';
+-- The library reads the rows without a snapshot for TOAST.
+ALTER TABLE lake_private.managed_tables ALTER table_namespace SET STORAGE MAIN,
+  ALTER table_name SET STORAGE MAIN, ALTER table_uuid SET STORAGE MAIN;
+
 --
 -- Mirrors
 --
@@ -253,6 +268,67 @@ $$;
 --
 -- Existing managed tables
 --
+
+-- In 0.6.0, a role could forge the option "managed" by copying table_uuid from another role's
+-- foreign table.  Unless the owner may add the option anyway, we therefore require that:
+--
+-- 1. The lake table has the name or location that CREATE TABLE would have given it.
+-- 2. No foreign table of another role refers to it, except one that looks like a later forgery.
+--
+-- Other tables lose the option, since a restore would believe it.  ALTER FOREIGN TABLE could run
+-- the owner's functions, so the catalog is updated directly.  The rows are inserted unlogged,
+-- because a subscriber that lacks the table would stall on them.
+ALTER TABLE lake_private.managed_tables SET UNLOGGED;
+DO $$
+DECLARE
+  t pg_catalog.record;
+BEGIN
+  FOR t IN
+    WITH mapping AS (
+      SELECT c.oid AS relid, relname, nspname, relowner, ftserver, o ? 'format' AS is_by_path,
+        coalesce(o->>'format', o->>'namespace') AS namespace,
+        CASE WHEN o ? 'format' THEN o->>'location' ELSE o->>'table' END AS name,
+        o->>'table_uuid' AS uuid, o @> '{"managed": "true"}' AS is_managed,
+        o ? 'create_if_missing' AS is_unchecked,
+        pg_has_role(relowner, srvowner, 'USAGE') AS may_manage,
+        (SELECT format('%s/%s/', rtrim(option_value, '/'), replace(nspname, '.', '/'))
+         FROM pg_options_to_table(srvoptions) WHERE option_name = 'warehouse') AS directory
+      FROM pg_catalog.pg_foreign_table
+        JOIN pg_catalog.pg_class c ON c.oid = ftrelid
+        JOIN pg_catalog.pg_namespace n ON n.oid = relnamespace
+        JOIN pg_catalog.pg_foreign_server s ON s.oid = ftserver
+        JOIN pg_catalog.pg_foreign_data_wrapper w ON w.oid = srvfdw,
+        LATERAL (SELECT jsonb_object_agg(option_name, option_value)
+                 FROM pg_options_to_table(ftoptions)) options (o)
+      WHERE fdwhandler = 'lake.lakefdw_handler()'::regprocedure),
+    reference AS (
+      SELECT * FROM mapping,
+        unnest(ARRAY[lower(uuid), format('%s %L %L', ftserver, namespace, name)]) target),
+    contested AS (
+      SELECT a.relid FROM reference a JOIN reference b USING (target)
+      WHERE a.relowner <> b.relowner AND (b.relid < a.relid OR b.may_manage OR NOT b.is_managed))
+    SELECT *, CASE WHEN is_by_path
+        THEN starts_with(name, directory) AND substr(name, length(directory) + 1) ~ '^[^/]+-[0-9a-f]{12}$'
+        ELSE (namespace, name) = (nspname, relname) END
+      AND uuid IS NOT NULL AND relid NOT IN (TABLE contested) AS is_plausible
+    FROM mapping WHERE is_managed ORDER BY relid
+  LOOP
+    IF (t.may_manage OR t.is_plausible) AND NOT t.is_unchecked AND (t.namespace, t.name) IS NOT NULL THEN
+      INSERT INTO lake_private.managed_tables
+      VALUES (t.relid, t.is_by_path, t.namespace, t.name, coalesce(t.uuid, ''));
+    ELSE
+      UPDATE pg_catalog.pg_foreign_table
+      SET ftoptions = nullif(array_remove(ftoptions, 'managed=true'), '{}') WHERE ftrelid = t.relid;
+      RAISE WARNING 'table % is no longer managed', t.relid::regclass USING
+        DETAIL = format('It is not certain that lake table "%s.%s" belongs to role %s.',
+          t.namespace, t.name, t.relowner::regrole),
+        HINT = format('If it does, run ALTER FOREIGN TABLE %s OPTIONS (ADD managed ''true''%s).',
+          t.relid::regclass, ', SET table_uuid ' || quote_literal(t.uuid));
+    END IF;
+  END LOOP;
+END
+$$;
+ALTER TABLE lake_private.managed_tables SET LOGGED;
 
 --
 -- Existing mirrors

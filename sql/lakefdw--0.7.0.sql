@@ -93,6 +93,25 @@ COMMENT ON FUNCTION lake_private.lakefdw_refuse_change() IS
   'internal: keeps pg_write_all_data from changing private state';
 
 --
+-- Managed tables
+--
+
+-- This is not dumped: a restore records each table that it creates.  There is no column for the
+-- server, which a foreign table cannot change, and whose OID pg_upgrade does not preserve.
+CREATE TABLE lake_private.managed_tables (
+  relid oid PRIMARY KEY,
+  is_by_path boolean NOT NULL,
+  table_namespace text NOT NULL,
+  table_name text NOT NULL,
+  table_uuid text NOT NULL
+);
+COMMENT ON TABLE lake_private.managed_tables IS
+  'internal: the lake table of each managed foreign table';
+-- The library reads the rows without a snapshot for TOAST.
+ALTER TABLE lake_private.managed_tables ALTER table_namespace SET STORAGE MAIN,
+  ALTER table_name SET STORAGE MAIN, ALTER table_uuid SET STORAGE MAIN;
+
+--
 -- The hosted catalog
 --
 

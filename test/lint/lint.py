@@ -181,6 +181,25 @@ def check_documented():
             report("sql", 1, "no COMMENT ON FUNCTION " + name)
 
 
+def check_managed_claims():
+    """Any role can write the option "managed", so it must not decide who has access."""
+    readers = (
+        # These compare it with the record, or check the privilege to set it.
+        "option.c", "managed_record.c", "managed_table.c", "create_table.c", "create_statement.c",
+        "alter_server.c", "registry.c",
+        # Here it only selects a behavior or a message.
+        "committed_version.c", "ddl.c", "ddl_bind.c", "table_statements.c")
+    writers = ("managed_record.c", "managed_table.c", "create_table.c", "alter_server.c",
+               "ddl_definition.c")
+    for path in files("src/pg/**/*.c"):
+        name = os.path.basename(path)
+        for number, line in enumerate(read(path).split("\n"), 1):
+            if re.search(r'(?<!store)(->|\.)is_managed\b|, "managed"\)', line) and name not in readers:
+                report(path, number, "use managed_is_recorded() instead of the option")
+            if re.search(r"\bmanaged_record\((?!.*NULL\))", line) and name not in writers:
+                report(path, number, "only creating or adopting a table may record it as managed")
+
+
 def check_links():
     """Relative links in Markdown files lead to an existing file and heading."""
     def anchors(path):
@@ -231,7 +250,7 @@ def check_released_scripts():
 for check in (check_size_limits, check_text, check_identity_switches, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
               check_exports, check_transaction_control,
-              check_released_scripts):
+              check_managed_claims, check_released_scripts):
     check()
 print("\n".join(findings + ["lint: %d findings" % len(findings)]))
 sys.exit(1 if findings else 0)

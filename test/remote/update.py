@@ -1,4 +1,4 @@
-"""Updates a database that the library of 0.5.0 has written.  update.sh runs this script."""
+"""Updates a database that the library of 0.6.0 has written.  update.sh runs this script."""
 
 import os
 import pathlib
@@ -52,7 +52,7 @@ class Case:
             else {"namespace": self.namespace, "table": "t"})
         db.run(f"""CREATE SCHEMA {name};
             CREATE SERVER {name} FOREIGN DATA WRAPPER lakefdw
-                OPTIONS ({option_list(self.options)}, ignore_unreadable '*');
+                OPTIONS ({option_list(self.options)});
             CREATE USER MAPPING FOR USER SERVER {name} OPTIONS ({option_list(s3_credentials())});
             CREATE FOREIGN TABLE {t} (id int NOT NULL, part int, note text)
                 {table}, create_if_missing 'true', partition_by 'part')""")
@@ -64,8 +64,8 @@ class Case:
         self.snapshot, time = db.run(f"""SELECT snapshot_id, clock_timestamp()
             FROM lake.history('{t}') ORDER BY made_current_at DESC LIMIT 1""")[0]
         write(t, 2)
-        db.run(f"""CREATE FOREIGN TABLE {name}.by_id () {table}, snapshot_id '{self.snapshot}');
-            CREATE FOREIGN TABLE {name}.by_time () {table}, as_of_timestamp '{time}');
+        db.run(f"""CREATE FOREIGN TABLE {name}.by_id () {table}, snapshot '{self.snapshot}');
+            CREATE FOREIGN TABLE {name}.by_time () {table}, as_of '{time}');
             CREATE VIEW {name}.by_view AS SELECT * FROM lake.at(NULL::{t}, {self.snapshot});
             SELECT lake.create_changelog_view('{t}', '{name}.changes', {self.snapshot})""")
         self.changes = sorted(db.run(f"TABLE {name}.changes"))
@@ -135,7 +135,7 @@ def for_each_case(step):
 
 def other_rows():
     return {name: sorted(db.run(f"TABLE {name}"), key=str) for name in
-            "hudi parquet by_metadata readings health lake.maintenance_log queue".split()}
+            "hudi parquet by_metadata app.iceberg app.delta readings health lake.maintenance_log queue".split()}
 
 
 def shell(command):
@@ -153,7 +153,7 @@ for count in 1, 2, 3:
     db.run(f"GRANT SELECT ON heap{count} TO alice")
     write(f"heap{count}", *range(1, count + 1))
 for_each_case(Case.create)
-location = db.value("SELECT metadata_location FROM lake.tables('other')")
+location = db.value("SELECT metadata_location FROM lake.tables('other', 'public')")
 db.run(f"CREATE FOREIGN TABLE by_metadata () SERVER other OPTIONS (metadata_location '{location}')")
 before = other_rows()
 check("the other tables and the logs have rows", all(before.values()), before)
@@ -161,8 +161,8 @@ check("the other tables and the logs have rows", all(before.values()), before)
 shell("install_new_version")
 db = Session()
 check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))
-db.run("""ALTER EXTENSION lakefdw UPDATE; ALTER ROLE alice RESET lakefdw.parquet_sample_files;
-          ALTER DATABASE shop RESET lakefdw.min_expire_age""")
+db.run("ALTER EXTENSION lakefdw UPDATE")
+check_equal("messages of the update", db.connection.notices, [])
 shell("createdb restored; pg_dump -Fc | pg_restore --exit-on-error -d restored")
 for database in "restored", "shop":
     db = Session(dbname=database)

@@ -12,10 +12,10 @@ die()
 	exit 1
 }
 
-# The default is the last commit of 0.5.0, which has no tag.
-old=${OLD:-d08f5c9b}
+# The default is the last commit of 0.6.0, which has no tag.
+old=${OLD:-36763ebc}
 [ -d "$old" ] || git cat-file -e "$old^{commit}" 2>/dev/null ||
-	die "$old is not in the git history; set OLD to a source directory of version 0.5.0"
+	die "$old is not in the git history; set OLD to a source directory of version 0.6.0"
 
 trap 'cluster_destroy; servers_stop; installation_destroy' EXIT
 umask 022
@@ -32,9 +32,7 @@ make -s -j"$(nproc)" -C "$old" PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATIO
 
 . test/interop/engines.sh
 servers_start minio rest moto
-cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off" \
-	"lakefdw.check_cached_files = off" "lakefdw.max_verified_files = 5" \
-	"lakefdw.maintenance_throttle = 10"
+cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off"
 as_server mkdir "$LAKE_WORK/other"
 as_server tar -xz -C "$LAKE_WORK/other" hudi/cow <test/data/hudi.tar.gz
 

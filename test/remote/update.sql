@@ -1,15 +1,11 @@
--- The objects of version 0.5.0 that update.py needs, besides those of its cases
+-- The objects of version 0.6.0 that update.py needs, besides those of its cases
 
-CREATE EXTENSION lakefdw VERSION '0.5.0';
+CREATE EXTENSION lakefdw VERSION '0.6.0';
 CREATE ROLE alice;
 GRANT CREATE ON DATABASE shop TO alice;
 GRANT USAGE ON FOREIGN DATA WRAPPER lakefdw TO alice;
 GRANT SET ON PARAMETER lakefdw.allowed_endpoints TO alice;
 GRANT ALL ON lake.iceberg_tables, lake.iceberg_namespace_properties TO alice;
-
--- Settings that no longer exist
-ALTER ROLE alice SET lakefdw.parquet_sample_files = 4;
-ALTER DATABASE shop SET lakefdw.min_expire_age = '1min';
 
 -- A JDBC catalog of layout V0
 CREATE TABLE iceberg_tables (LIKE lake.iceberg_tables INCLUDING ALL);
@@ -29,3 +25,13 @@ INSERT INTO readings SELECT generate_series(0, 19);
 SELECT lake.archive_partition('archived', 'other');
 CREATE VIEW health AS SELECT data_files, total_rows FROM lake.table_health('archived');
 CREATE VIEW queue AS SELECT server, path FROM lake.deletion_queue;
+
+-- Managed tables of a role that may not map tables
+CREATE ROLE app;
+GRANT USAGE ON FOREIGN SERVER other TO app;
+CREATE SCHEMA app AUTHORIZATION app;
+SET ROLE app;
+CREATE TABLE app.draft USING iceberg AS SELECT 1 AS id;
+ALTER TABLE app.draft RENAME TO iceberg;
+CREATE TABLE app.delta USING delta AS SELECT 2 AS id;
+RESET ROLE;

@@ -28,23 +28,23 @@ my $objects = q{
 		SELECT classid, objid FROM pg_depend
 		WHERE refclassid = 'pg_extension'::regclass AND deptype = 'e'
 			AND refobjid = (SELECT oid FROM pg_extension WHERE extname = 'lakefdw')),
-	rel AS (SELECT * FROM pg_class WHERE relnamespace = 'lake'::regnamespace)
+	rel AS (SELECT * FROM pg_class WHERE relnamespace::regnamespace::text ~ '^lake')
 	SELECT concat_ws('|', pg_describe_object(classid, objid, 0),
 		obj_description(objid, classid::regclass::name)) FROM member
 	UNION ALL SELECT concat_ws('|', replace(pg_get_functiondef(oid), E'\n', ' '), proacl)
-		FROM pg_proc WHERE pronamespace = 'lake'::regnamespace
+		FROM pg_proc WHERE pronamespace::regnamespace::text ~ '^lake'
 	UNION ALL SELECT concat_ws('|', relname, relkind, relpersistence, relreplident, relrowsecurity,
 		relforcerowsecurity, reloptions, relacl, pg_get_indexdef(oid),
 		replace(pg_get_viewdef(oid), E'\n', ' ')) FROM rel
 	UNION ALL SELECT concat_ws('|', relname, attnum, attname, format_type(atttypid, atttypmod),
-		attnotnull, attidentity, attcollation, attacl, pg_get_expr(adbin, adrelid),
+		attnotnull, attidentity, attstorage, attcollation, attacl, pg_get_expr(adbin, adrelid),
 		col_description(rel.oid, attnum))
 		FROM rel JOIN pg_attribute ON attrelid = rel.oid AND attnum > 0
 			LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum)
 	UNION ALL SELECT concat_ws('|', conname, pg_get_constraintdef(oid))
-		FROM pg_constraint WHERE connamespace = 'lake'::regnamespace
+		FROM pg_constraint WHERE connamespace::regnamespace::text ~ '^lake'
 	UNION ALL SELECT concat_ws('|', tablename, policyname, roles, cmd, replace(qual, E'\n', ' '))
-		FROM pg_policies WHERE schemaname = 'lake'
+		FROM pg_policies WHERE schemaname ~ '^lake'
 	UNION ALL SELECT concat_ws('|', pg_get_triggerdef(oid), tgenabled) FROM pg_trigger
 	UNION ALL SELECT concat_ws('|', evtname, evtevent, evtfoid::regproc, evtenabled, evttags)
 		FROM pg_event_trigger
@@ -53,21 +53,21 @@ my $objects = q{
 	UNION ALL SELECT concat_ws('|', 'dumped', config::regclass, condition)
 		FROM pg_extension, unnest(extconfig, extcondition) u (config, condition)
 	UNION ALL SELECT concat_ws('|', nspacl, obj_description(oid, 'pg_namespace'))
-		FROM pg_namespace WHERE nspname = 'lake'
+		FROM pg_namespace WHERE nspname ~ '^lake'
 	ORDER BY 1};
 
 sub objects { return [ split /\n/, sql($_[0], $objects) ]; }
 
 new_database('fresh', 'CREATE EXTENSION lakefdw');
-new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.5.0'; ALTER EXTENSION lakefdw UPDATE});
+new_database('updated', q{CREATE EXTENSION lakefdw VERSION '0.6.0'; ALTER EXTENSION lakefdw UPDATE});
 my $fresh = objects('fresh');
 cmp_ok(scalar @$fresh, '>', 250, 'the query describes the objects');
 is_deeply(objects('updated'), $fresh, 'the update gives the same objects');
 is(sql('fresh', q{
 		SELECT count(*) FROM pg_depend d JOIN pg_extension e ON e.oid = refobjid,
 			pg_identify_object(classid, objid, 0)
-		WHERE extname = 'lakefdw' AND deptype = 'e' AND schema <> 'lake'}),
-	0, 'all objects are in schema lake');
+		WHERE extname = 'lakefdw' AND deptype = 'e' AND schema NOT IN ('lake', 'lake_private')}),
+	0, 'all objects are in our schemas');
 
 # ---- an installation that is in use ----
 
@@ -77,25 +77,40 @@ my $server = "CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse
 sql('fresh', "$server CREATE FOREIGN TABLE t (id int) SERVER lake
 		OPTIONS (namespace 'n', table 't', create_if_missing 'true');
 	INSERT INTO t VALUES (1), (2)");
-my $location = sql('fresh', 'SELECT metadata_location FROM lake.iceberg_tables');
-my $snapshot = sql('fresh', "SELECT snapshot_id FROM lake.snapshots('t')");
-my $root = $location =~ s{^file://|/metadata/.*}{}gr;
+sql('fresh', q{
+	LOAD 'lakefdw';
+	CREATE ROLE app;
+	CREATE ROLE thief;
+	CREATE SCHEMA app;
+	CREATE TABLE app.honest USING iceberg AS SELECT 1 AS id;
+	CREATE TABLE app.by_path USING delta AS SELECT 2 AS id;
+	CREATE TABLE app.given USING iceberg WITH (table = 'other') AS SELECT 3 AS id;
+	CREATE TABLE app.secret USING iceberg WITH (table = 'vacant') AS SELECT 4 AS id});
+
+# Returns the commands that declare a table with the options of one in that database.
+sub copy_table
+{
+	my ($name, $owner, $original) = @_;
+	my $options = sql('fresh', "SELECT ftoptions FROM pg_foreign_table WHERE ftrelid = 'app.$original'::regclass");
+
+	return "CREATE FOREIGN TABLE app.$name (id int) SERVER lake; ALTER TABLE app.$name OWNER TO $owner;
+		UPDATE pg_foreign_table SET ftoptions = '$options' WHERE ftrelid = 'app.$name'::regclass;";
+}
+my $managed = join '', (map { copy_table($_, 'app', $_) } qw(honest by_path given)),
+  copy_table(qw(secret CURRENT_USER secret)), copy_table(qw(forged thief honest)),
+  copy_table(qw(forged_path thief by_path)), copy_table(qw(vacant thief secret));
+my $entries = sql('fresh', 'COPY lake.iceberg_tables TO STDOUT');
 new_database('used', qq{
-	CREATE EXTENSION lakefdw VERSION '0.5.0';
+	CREATE EXTENSION lakefdw VERSION '0.6.0';
+	ALTER EVENT TRIGGER "!lakefdw_ddl_end" DISABLE;
 	$server
-	ALTER EVENT TRIGGER lakefdw_ddl_end DISABLE;
+	GRANT USAGE ON FOREIGN SERVER lake TO app, thief;
 	CREATE FOREIGN TABLE t (id int) SERVER lake OPTIONS (namespace 'n', table 't');
-	CREATE FOREIGN TABLE pinned (id int) SERVER lake OPTIONS (namespace 'n', table 't');
-	CREATE FOREIGN TABLE later (id int) SERVER lake OPTIONS (namespace 'n', table 't');
-	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 't', '$location');
-	CREATE FOREIGN TABLE plain (id int) SERVER lake OPTIONS (format 'parquet', location '$warehouse/plain');
-	ALTER EVENT TRIGGER lakefdw_ddl_end ENABLE ALWAYS;
-	INSERT INTO lake.iceberg_tables VALUES ('lake', 'n', 'unmapped', '$warehouse/u/metadata/00000-a.metadata.json');
-	INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
-	SELECT 'lake', unnest('{$root/queued,$warehouse/outside}'::text[]), 'data', '$root', '$root/metadata';
-	INSERT INTO lake.deletion_queue (server, path, kind, table_location, metadata_directory)
-	VALUES ('lake', '$warehouse/forged/a', 'data', '$warehouse/forged', '$warehouse/forged/metadata');
-	INSERT INTO lake.maintenance_runs VALUES (DEFAULT, now(), '1s', 't', 't', current_user::regrole, true, 'analyze', 'done', 1);
+	CREATE SCHEMA app;
+	$managed
+	ALTER EVENT TRIGGER "!lakefdw_ddl_end" ENABLE ALWAYS;
+	COPY lake.iceberg_tables FROM STDIN;\n$entries\n\\.
+	INSERT INTO lake.maintenance_runs VALUES (DEFAULT, now(), '1s', 't'::regclass, 't', current_user::regrole, true, 'analyze', 'done', 1);
 	CREATE VIEW recent AS SELECT rel, action FROM lake.maintenance_log;
 	CREATE VIEW stored_calls AS SELECT
 		(SELECT sum((c."row").id) FROM lake.changes(NULL::t, NULL, net => true) c) AS changes,
@@ -115,7 +130,7 @@ like(error_of('used', $_), qr/HINT:  Run ALTER EXTENSION lakefdw UPDATE/, "befor
   foreach 'TABLE t', 'INSERT INTO t VALUES (3)', 'CALL lake.maintain()', "SELECT lake.tables('lake')",
   "SELECT lake.revert_snapshot('t', 1)", "SELECT lake.cherrypick_snapshot('t', 1)",
   "SELECT lake.publish_changes('t', 'x')", "SELECT lake.history_graph('t')",
-  "SELECT lake.set_sort_order('t', 'id')", 'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
+  'DROP SCHEMA app CASCADE', 'TABLE stored_calls', 'SELECT lake.changes(NULL::t, NULL)',
   'ALTER SERVER lake RENAME TO pond', "ALTER FOREIGN TABLE t OPTIONS (SET \"table\" 'u')",
   'BEGIN; ALTER EXTENSION lakefdw UPDATE; TABLE t; ROLLBACK; TABLE t';
 is(error_of('used', q{
@@ -152,30 +167,38 @@ chdir $PostgreSQL::Test::Utils::tmp_check;
 command_ok([ 'pg_upgrade', '--no-sync', '-b', $bin, '-B', $bin, '-d', $old->data_dir,
 		'-D', $node->data_dir, '-s', $node->host, '-p', $old->port, '-P', $node->port ],
 	'pg_upgrade works before the update');
+$node->append_conf('postgresql.conf', "wal_level = logical\nmax_replication_slots = 1");
 $node->start;
 
-sql('used', q{UPDATE pg_foreign_server SET srvoptions = srvoptions || '{ignore_unreadable=*}' WHERE srvname = 'lake'});
-sql('used', q{UPDATE pg_foreign_table SET ftoptions = ftoptions || '{as_of_timestamp=2999-01-01 00:00}' WHERE ftrelid = 'later'::regclass;
-	UPDATE pg_foreign_table SET ftoptions = ftoptions || ('snapshot_id=' || } . $snapshot . q{) WHERE ftrelid = 'pinned'::regclass});
+sql('used', "SELECT pg_create_logical_replication_slot('slot', 'pgoutput')");
 my (undef, $sum, $warning) =
-  $node->psql('used', 'SET TIME ZONE 9; ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
+  $node->psql('used', 'ALTER EXTENSION lakefdw UPDATE; INSERT INTO t VALUES (3); SELECT sum(id) FROM t');
 is($sum, 6, 'a table is usable in the session that updates');
-like($warning, qr/WARNING:  2 files are no longer queued/, 'the update reports the files that it leaves behind');
 is(sql('used', 'SELECT s.*, total_rows, tag() FROM stored_calls s, health'), '6|2|t|3|stored',
-	'stored calls of functions that have gained arguments or columns still work');
-is(sql('used', 'SELECT *, (SELECT path FROM lake.deletion_queue) FROM recent'), "t|analyze|$root/queued",
-	"the log, a dependent view and the queued files in recorded directories survive");
-is(sql('used', "SELECT kind, directory FROM lake.table_directories WHERE kind <> 'borrowed' OR table_name <> 't' ORDER BY 1"),
-	"borrowed|$warehouse/u/metadata\nowned|$root\nread|$warehouse/plain", 'the directories of existing tables are recorded');
-is(error_of('used', "ALTER SERVER lake OPTIONS (mapping 'owner')"), '', 'an obsolete server option is removed');
-is(sql('used', q{SELECT sum(id), (SELECT ftoptions[3] FROM pg_foreign_table WHERE ftrelid = 'later'::regclass) FROM pinned}),
-	'3|as_of=2999-01-01T00:00:00+09:00', 'the options that select a version are renamed, and get a zone');
-is_deeply(user_grants(),
-	[ sort map { s/stat_get_/lakefdw_stat_get_/r } grep { !/lakefdw_load|_partition_field|set_sort_order/ } @$grants ],
+	'stored calls of functions still work');
+is(sql('used', 'TABLE recent'), 't|analyze', 'the log and a dependent view survive');
+my $functions = sql('fresh', "SELECT string_agg(proname, '|') FROM pg_proc WHERE pronamespace = 'lake'::regnamespace");
+is_deeply(user_grants(), [ grep { !/ON FUNCTION/ || /lake\.($functions) / } @$grants ],
 	'the privileges on the remaining objects are kept, and are still dumped');
 
+is(sql('used', 'SELECT * FROM app.honest, app.by_path, app.secret'), '1|2|4', 'managed tables keep working');
+is(join(' ', $warning =~ /table app.(\w+) is no longer managed/g), 'given forged forged_path vacant',
+	'the update reports those that may be forged');
+my ($remedy) = $warning =~ /run (ALTER FOREIGN TABLE app.given .*)\./;
+is(sql('used', "$remedy; TABLE app.given"), 3, '... with a command that adopts them');
+new_database('restored', (run_command([ 'pg_dump', '--no-publications', '-d', $node->connstr('used') ]))[0]);
+foreach my $database (qw(used restored))
+{
+	like(error_of($database, "TABLE app.$_"), qr/role "thief" is not allowed/, "$database: $_ has no access")
+	  foreach qw(forged forged_path vacant);
+}
+is(sql('used', q{
+		SELECT bool_or(position('iceberg_tables' IN data) > 0), bool_or(position('lake_private' IN data) > 0)
+		FROM pg_logical_slot_get_binary_changes('slot', NULL, NULL, 'proto_version', '1', 'publication_names', 'everything')}),
+	't|f', 'private state is not published');
+
 # CREATE EXTENSION suggests this to users who already have a JDBC catalog.
-new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.5.0';
+new_database('own_catalog', q{CREATE EXTENSION lakefdw VERSION '0.6.0';
 	ALTER EXTENSION lakefdw DROP TABLE lake.iceberg_tables;
 	DROP TABLE lake.iceberg_tables});
 is(error_of('own_catalog', 'ALTER EXTENSION lakefdw UPDATE'), '', 'the update does not need lake.iceberg_tables');
@@ -209,7 +232,7 @@ my @attacks = (
 	[ 'SET ROLE mallory;' . $traps =~ s/here/public/gr . 'CREATE TEMP TABLE pg_class (); CREATE TEMP TABLE regclass ();
 		CREATE TEMP TABLE pg_roles (); CREATE TEMP TABLE text (); RESET ROLE', qr/^$/ ]);
 foreach my $script ([ 'CREATE SCHEMA lake', 'CREATE EXTENSION lakefdw' ],
-	[ "CREATE EXTENSION lakefdw VERSION '0.5.0'", 'ALTER EXTENSION lakefdw UPDATE' ])
+	[ "CREATE EXTENSION lakefdw VERSION '0.6.0'", 'ALTER EXTENSION lakefdw UPDATE' ])
 {
 	like(error_of('hostile', "BEGIN; $script->[0]; $_->[0]; $script->[1]; ROLLBACK"), $_->[1], $script->[1])
 	  foreach @attacks;
@@ -221,7 +244,7 @@ is(sql('hostile', q{
 		CREATE EXTENSION lakefdw;
 		SELECT string_agg(relname || ' ' || privilege_type, ', ' ORDER BY relname)
 		FROM pg_class, aclexplode(relacl)
-		WHERE relnamespace = 'lake'::regnamespace AND grantee IN (0, 'mallory'::regrole)}),
+		WHERE relnamespace::regnamespace::text ~ '^lake' AND grantee IN (0, 'mallory'::regrole)}),
 	'deletion_queue_dump SELECT, maintenance_log SELECT, mirrors SELECT, stat_commits SELECT, stat_io SELECT, stat_progress SELECT, table_list SELECT',
 	'default privileges do not apply to the tables');
 

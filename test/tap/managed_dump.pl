@@ -122,8 +122,70 @@ for my $command ('DROP TABLE app.own', 'ALTER TABLE app.own DROP CONSTRAINT IF E
 	(undef, undef, $err) = $node->psql('db', "\\set VERBOSITY verbose\n$command");
 	like($err, qr/0A000.*\nHINT: .*shared_preload_libraries/, "so does $command");
 }
+
+# ---- forged options ----
+
+sub error_of { return ($node->psql('db', $_[0]))[2]; }
+
+my $uuid = $node->safe_psql('db', q{
+	SELECT table_uuid FROM lake_private.managed_tables WHERE relid = 'pgbench_branches'::regclass});
+my $forge = qq{CREATE FOREIGN TABLE app.forged (bid int) SERVER lake
+	OPTIONS (namespace 'public', table 'pgbench_branches', managed 'true', table_uuid '$uuid')};
+my $refused = qr/permission denied to set option "managed"/;
+my $no_access = qr/role "app" is not allowed to map tables/;
+
+$node->safe_psql('db', q{
+	SET ROLE app;
+	CREATE FUNCTION app.run() RETURNS int LANGUAGE plpgsql AS
+		$$BEGIN EXECUTE current_setting('app.command'); RETURN 1; END$$;
+	CREATE MATERIALIZED VIEW app.hiding USING heap AS SELECT app.run() WITH NO DATA});
+like(error_of("SET ROLE app; SET app.command = \$\$$forge\$\$; REFRESH MATERIALIZED VIEW app.hiding"),
+	$refused, 'REFRESH does not hide a command');
+is( $node->safe_psql('db', q{
+		SELECT unnest(evttags) FROM pg_event_trigger WHERE evtevent = 'ddl_command_end'
+		EXCEPT SELECT unnest(evttags) FROM pg_event_trigger WHERE evtname = 'lakefdw_collect_commands'}),
+	'', '... from any of our event triggers');
+like(error_of("SET ROLE app; SET check_function_bodies = off; SET row_security = off; $forge"),
+	$refused, 'posing as a restore does not help');
+
+my $triggers = 'ALTER EVENT TRIGGER "!lakefdw_ddl_end" %1$s; ALTER EVENT TRIGGER lakefdw_collect_commands %1$s;';
+$node->safe_psql('db', sprintf($triggers, 'DISABLE') . "SET ROLE app; $forge; RESET ROLE;" . sprintf($triggers, 'ENABLE ALWAYS'));
+like(error_of('TABLE app.forged'), $no_access, 'skipping all checks gives no access');
+like(error_of("ALTER FOREIGN TABLE app.forged OPTIONS (ADD enforce_key 'false'); TABLE app.forged"),
+	$no_access, "... not even after a superuser's command");
+like(error_of("LOAD 'lakefdw'; SET ROLE app; ALTER TABLE app.forged RENAME TO pgbench_branches;
+		ALTER TABLE app.pgbench_branches RENAME TO forged; DROP TABLE app.forged"),
+	qr/does not rename its lake table.*does not drop its lake table/s, '... and the lake table does not follow');
+like(error_of("BEGIN; UPDATE pg_foreign_table
+		SET ftoptions = '{namespace=public,table=pgbench_branches,managed=true,table_uuid=$uuid}'
+		WHERE ftrelid = 'app.part'::regclass; TABLE app.part"),
+	$no_access, 'a record is valid for only one lake table');
+
+is( $node->safe_psql('db', qq{
+		BEGIN;
+		CREATE SERVER second FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$dir/lake');
+		ALTER SERVER second OWNER TO app;
+		GRANT SELECT ON lake.iceberg_tables TO app;
+		SET check_function_bodies = off; SET row_security = off; SET ROLE app;
+		CREATE FOREIGN TABLE app.denied (n int) SERVER second;
+		RESET ROLE; GRANT INSERT ON lake.iceberg_tables TO app; SET ROLE app;
+		CREATE FOREIGN TABLE app.allowed (n int) SERVER second;
+		RESET ROLE;
+		SELECT table_name FROM lake.table_placeholders}),
+	'allowed', 'a restore adds tables to the catalog only with the privilege to do so');
+
+$node->safe_psql('db', qq{
+	SELECT lake.export_parquet('SELECT 1 AS n', 'lake', '$dir/lake/exports/a.parquet');
+	CREATE FOREIGN TABLE exported () SERVER lake OPTIONS (format 'parquet', location '$dir/lake/exports');
+	CREATE SCHEMA exports AUTHORIZATION app});
+like(error_of("LOAD 'lakefdw'; SET ROLE app; CREATE TABLE exports.t (n int) USING $_"),
+	qr/also read by foreign table "public.exported"/, "$_: a role cannot add files to another's Parquet table")
+  foreach qw(iceberg delta);
+
 $node->safe_psql('db', 'ALTER TABLE app.own RENAME TO renamed');
 $node->safe_psql('db', 'DROP TABLE app.parent');
 like($node->safe_psql('db', $entries), qr/^(pgbench_\w+ ){4}renamed$/, 'lake tables still follow');
+is($node->safe_psql('db', 'DROP SERVER lake CASCADE; TABLE lake_private.managed_tables'),
+	'', 'dropped tables leave no record');
 
 done_testing();

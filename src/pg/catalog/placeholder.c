@@ -23,6 +23,7 @@
 #include "access/table.h"
 #include "access/xact.h"
 #include "common/hashfn.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
@@ -30,6 +31,7 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/catalog_identity.h"
+#include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/placeholder.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
@@ -138,7 +140,15 @@ placeholder_insert(const LakeServerOptions *server, TableIdent ident, const Plac
 	Relation	rel = extension_table_open(PLACEHOLDERS, RowExclusiveLock);
 	Datum		values[PLACEHOLDER_COLUMNS];
 	bool		nulls[PLACEHOLDER_COLUMNS] = {false};
+	HostedHeap	heap;
 
+	/* Any role can pose as a restore, but a real one restores grants last. */
+	if (!superuser())
+	{
+		hosted_heap_open(&heap, server);
+		hosted_heap_check_privilege(&heap, server, ACL_INSERT);
+		hosted_heap_close(&heap);
+	}
 	set_key(values, server, ident);
 	values[PLACEHOLDER_RELID] = ObjectIdGetDatum(placeholder->relid);
 	values[PLACEHOLDER_LOCATION] = CStringGetTextDatum(name_from_lake(placeholder->location));

@@ -41,6 +41,7 @@
 #include "pg/config/connection_option.h"
 #include "pg/config/option.h"
 #include "pg/stats/io_stats.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/catalog.h"
@@ -149,6 +150,9 @@ registry_validate_table(List *options)
 	const char *name = options_find(options, "format");
 	const FormatType *type = name == NULL ? &formats[0] : find_format(name);
 
+	/* The update script must see all tables that have this option. */
+	if (options_find(options, "managed") != NULL)
+		extension_check_version();
 	if (options_find(options, "managed") != NULL && name != NULL && !registry_manages_by_path(name))
 		ereport(ERROR,
 				errcode(ERRCODE_FDW_INVALID_OPTION_NAME),

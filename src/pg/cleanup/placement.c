@@ -11,6 +11,7 @@
 
 #include "common/string.h"
 #include "miscadmin.h"
+#include "utils/acl.h"
 
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
@@ -83,7 +84,7 @@ placement_check(const CleanupTable *table, const char *location, OverlapScope sc
 }
 
 void
-placement_check_new(const CleanupTable *table, const char *location)
+placement_check_new(const CleanupTable *table, const char *location, Oid owner)
 {
 	const char *root = psprintf("%s/", cleanup_table_path(table, location));
 	MetadataListing listing;
@@ -95,7 +96,8 @@ placement_check_new(const CleanupTable *table, const char *location)
 			reject(table, psprintf("Directories named \"%s\" belong to %s tables.",
 								   other_formats[i].mark, other_formats[i].name));
 	}
-	placement_check(table, location, OVERLAP_OWNERS);
+	placement_check(table, location,
+					has_privs_of_role(owner, table->server->owner) ? OVERLAP_OWNERS : OVERLAP_READERS);
 	listing = format_list_metadata(table->catalog->format, lake_current_arena(),
 								   table->catalog->store, table->metadata_directory);
 	for (const MetadataFile *file = listing.files; file < listing.files + listing.count; file++)

@@ -15,9 +15,10 @@ extern void placement_check(const CleanupTable *table, const char *location, Ove
 /*
  * Runs placement_check() for a new table.  Also checks that its metadata directory
  * has no files of another table, and that location has no component that another
- * format reserves.
+ * format reserves.  The table's files would add rows to a table that reads the directory,
+ * so that is allowed only if its owner has the privileges of the server's owner.
  */
-extern void placement_check_new(const CleanupTable *table, const char *location);
+extern void placement_check_new(const CleanupTable *table, const char *location, Oid owner);
 
 /*
  * Runs placement_check() for all directories that table->version names.  A second

@@ -32,6 +32,7 @@
 #include "pg/commands/ddl_definition.h"
 #include "pg/config/connection_option.h"
 #include "pg/config/option.h"
+#include "pg/relation/managed_record.h"
 #include "pg/util/lake_objects.h"
 
 /* Returns a copy of the catalog row that the current command has stored. */
@@ -187,6 +188,7 @@ check_table(Oid relid)
 	const ForeignTable *old = GetForeignTable(relid);
 	LakeTableOptions before;
 	LakeTableOptions after;
+	bool		adopts;
 
 	options_parse_identity(old->options, &before);
 	options_parse_identity(options, &after);
@@ -196,14 +198,13 @@ check_table(Oid relid)
 				errmsg("either \"namespace\" and \"table\" or \"metadata_location\" is required for lakefdw foreign tables"));
 	if (after.is_managed)
 		table_check_may_manage(relid);
-	if (after.is_managed && !before.is_managed)
-		server_check_may_manage(old->serverid);
+	adopts = after.is_managed && !before.is_managed;
 	for (int i = 0; after.is_managed && before.is_managed && i < lengthof(identity); i++)
 	{
 		if (!is_changed(old->options, options, identity[i]))
 			continue;
 		if (before.table_uuid == NULL)
-			server_check_may_manage(old->serverid);
+			adopts = true;
 		else
 			ereport(ERROR,
 					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -211,6 +212,10 @@ check_table(Oid relid)
 						   identity[i], get_rel_name(relid)),
 					errhint("Rename the table with ALTER TABLE.  To map another lake table, drop the option \"managed\"."));
 	}
+	if (adopts)
+		server_check_may_manage(old->serverid);
+	if (adopts || (before.is_managed && !after.is_managed))
+		managed_record(relid, &after);
 }
 
 void

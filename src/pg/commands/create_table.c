@@ -49,6 +49,7 @@
 #include "pg/pending/open_relation.h"
 #include "pg/relation/access.h"
 #include "pg/relation/layout_check.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/primary_key.h"
 #include "pg/relation/relation.h"
@@ -456,7 +457,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 	}
 	if (locate_table(known, request, creation.location))
 		ownership_lock(OWNERSHIP_PLACE);
-	placement_check_new(known, creation.location);
+	placement_check_new(known, creation.location, rel->rd_rel->relowner);
 	placement_check_empty(known, NULL);
 	updates = file->catalog->format->create(arena, &creation);
 	known->uuid = check_new_table(file->catalog, updates, request)->uuid;
@@ -468,7 +469,7 @@ create_new_table(Relation rel, const CreateRequest *request,
 										  CurrentMemoryContext)->uuid;
 
 	/* Of two concurrent creations, at least one now sees the other's file. */
-	placement_check_new(known, creation.location);
+	placement_check_new(known, creation.location, rel->rd_rel->relowner);
 	if (file->is_created && options->location == NULL)
 		directories_record(known, DIRECTORY_OWNED);
 	return known->uuid;
@@ -616,13 +617,16 @@ store_options(CreateRequest *request, LakeTableOptions *options)
 	if (options->is_managed)
 		table_check_may_manage(relid);
 
-	/* A UUID of the user's choice would give access to that table. */
+	/* An earlier table with this OID may have left its record. */
+	managed_record(relid, NULL);
 	if (options->is_managed && request->create_if_missing)
 		stored = ddl_with_option(stored, "table_uuid", NULL);
 	else if (options->is_managed)
 		server_check_may_manage(GetForeignServerIdByRelId(relid));
 	ddl_store_table_options(relid, stored);
 	options_parse_table(stored, options);
+	if (options->is_managed && !request->create_if_missing)
+		managed_record(relid, options);
 }
 
 /*
@@ -693,8 +697,12 @@ create_lake_table(Oid relid)
 						   name_from_lake(options.table)));
 		uuid = create_new_table(rel, &request, &server, &options);
 		if (options.is_managed)
+		{
 			ddl_store_table_options(relid, ddl_with_option(GetForeignTable(relid)->options,
 														   "table_uuid", uuid));
+			options.table_uuid = uuid;
+			managed_record(relid, &options);
+		}
 		pin_note_creation(lake_table_key(&server, &options));
 		/* Another session may have created it first. */
 		if (request.has_options && !catalog_has(catalog, CATALOG_JOINS_TRANSACTION))

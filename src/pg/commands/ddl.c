@@ -121,9 +121,8 @@ static void
 record_directories(const TableChange *change, bool may_load)
 {
 	extension_check_version();
-	(void) directories_record_mapping(change->relid,
-									  check_function_bodies ? change->after.scope.table : NULL,
-									  may_load);
+	directories_record_mapping(change->relid,
+							   check_function_bodies ? change->after.scope.table : NULL, may_load);
 }
 
 /* Does the command make the foreign table map another lake table? */
@@ -746,7 +745,7 @@ server_altered(const Node *statement)
 	foreach(cell, foreign_tables_list(server))
 	{
 		create_placeholder(lfirst_oid(cell), PLACEHOLDER_SERVER_CHANGED);
-		(void) directories_record_mapping(lfirst_oid(cell), NULL, false);
+		directories_record_mapping(lfirst_oid(cell), NULL, false);
 	}
 }
 

@@ -64,6 +64,7 @@ try_open_scope(const TableChange *change, TableDefinition *definition)
 	ScopeRequest request = {change, definition};
 
 	options_parse_table(definition->options, &definition->parsed);
+	definition->parsed.relid = change->relid;
 	definition->error = lake_try(open_scope, &request);
 }
 

@@ -39,6 +39,7 @@
 #include "utils/syscache.h"
 
 #include "pg/commands/ddl_definition.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 
@@ -447,6 +448,15 @@ store_options(Oid relid, Oid catalog_oid, int cache_id, HeapTuple tuple, int att
 void
 ddl_store_table_options(Oid relid, List *options)
 {
+	LakeTableOptions before;
+	LakeTableOptions after;
+
+	/* A managed table stays so when we rename it or learn its UUID. */
+	options_parse_identity(GetForeignTable(relid)->options, &before);
+	options_parse_identity(options, &after);
+	before.relid = after.relid = relid;
+	if (managed_is_recorded(&before) && !managed_is_recorded(&after))
+		managed_record(relid, &after);
 	store_options(relid, ForeignTableRelationId, FOREIGNTABLEREL,
 				  SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)),
 				  Anum_pg_foreign_table_ftoptions, options);

@@ -5,7 +5,6 @@
  */
 #include "postgres.h"
 
-#include "commands/extension.h"
 #include "foreign/fdwapi.h"
 
 #include "io/file_pattern.h"
@@ -15,9 +14,13 @@
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_directories.h"
 #include "pg/relation/access.h"
+#include "pg/relation/managed_record.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
+
+/* How long CREATE SERVER waits for the network */
+#define RECORDING_WAIT_MS 5000
 
 typedef struct Mapping
 {
@@ -44,9 +47,7 @@ record_options(void *arg)
 	const char *path = NULL;
 
 	options_get_server(GetForeignServerIdByRelId(mapping->relid), server);
-	if (creating_extension)
-		server->user = relation_owner(mapping->relid);
-	if (options->location == NULL || !options->is_managed || options->table_uuid == NULL)
+	if (options->location == NULL || !managed_is_confined(options))
 		(void) lake_server_store(server->oid, relation_owner(mapping->relid));
 	access_check_location(server, options, relation_owner(mapping->relid));
 	access_check_table(server, options, relation_owner(mapping->relid));
@@ -67,7 +68,7 @@ record_options(void *arg)
 		directories_add_path(cleanup_table_make(server, options, mapping->catalog, NULL),
 							 lake_store_canonical(store, lake_current_arena(), path),
 							 DIRECTORY_READ);
-	if (options->is_managed && options->location != NULL && mapping->has_version)
+	if (options->location != NULL && mapping->has_version && managed_is_recorded(options))
 		directories_claim(cleanup_table_make(server, options, mapping->catalog, NULL));
 }
 
@@ -90,7 +91,7 @@ record_version(void *arg)
 	directories_map(cleanup_table_make(&mapping->server, &mapping->options, catalog, version));
 }
 
-ErrorData *
+void
 directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
 {
 	bool		has_version = version != NULL || may_load;
@@ -101,8 +102,7 @@ directories_record_mapping(Oid relid, const LakeTable *version, bool may_load)
 	if (has_version || options_path(&mapping.options) != NULL)
 		error = lake_try(record_options, &mapping);
 	if (error == NULL && has_version && mapping.options.location == NULL)
-		error = lake_try(record_version, &mapping);
-	return error;
+		(void) lake_try(record_version, &mapping);
 }
 
 /* Has any existing server recorded a directory for this entry? */

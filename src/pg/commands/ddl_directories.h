@@ -6,16 +6,13 @@
 
 #include "table/format.h"
 
-/* How long to wait for the network, when recording for a table or server in passing */
-#define RECORDING_WAIT_MS 5000
-
 /*
  * Records the directories of a foreign table that has been created or altered.
  * version is its lake table, or NULL.  In that case, the table is loaded if
- * may_load is set.  Checks the privileges of its owner.  Returns any error
- * instead of raising it, since the lake table need not be readable yet.
+ * may_load is set.  Checks the privileges of its owner.  Ignores errors,
+ * since the lake table need not be readable yet.
  */
-extern ErrorData *directories_record_mapping(Oid relid, const LakeTable *version, bool may_load);
+extern void directories_record_mapping(Oid relid, const LakeTable *version, bool may_load);
 
 /*
  * If the server has a hosted catalog, records where its entries have their metadata,

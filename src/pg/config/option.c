@@ -543,6 +543,7 @@ void
 options_get_table(Oid relid, LakeTableOptions *options)
 {
 	options_parse_table(GetForeignTable(relid)->options, options);
+	options->relid = relid;
 }
 
 void
@@ -559,6 +560,7 @@ options_parse_identity(List *list, LakeTableOptions *options)
 	const char *managed = options_find(list, "managed");
 
 	options->is_managed = managed != NULL && strcmp(managed, "true") == 0;
+	options->relid = InvalidOid;
 	options->shares_schema = mode != NULL && strcmp(mode, "lake") == 0;
 	options->primary_key = options_find(list, "primary_key");
 	options->enforces_key = options_find(list, "enforce_key") == NULL ||

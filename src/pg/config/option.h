@@ -52,7 +52,8 @@ typedef struct LakeTableOptions
 	const char *primary_key;	/* see primary_key_parse() */
 	bool		enforces_key;
 	bool		shares_schema;	/* is "schema_changes" set to "lake"? */
-	bool		is_managed;		/* see statements/managed_table.c */
+	bool		is_managed;		/* only a claim; see managed_is_recorded() */
+	Oid			relid;			/* the foreign table, if known */
 } LakeTableOptions;
 
 /*

@@ -36,6 +36,7 @@
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
 #include "pg/relation/access.h"
+#include "pg/relation/managed_record.h"
 #include "pg/util/runtime_pg.h"
 #include "table/cleanup.h"
 
@@ -127,13 +128,8 @@ void
 access_check_location(const LakeServerOptions *server, const LakeTableOptions *table,
 					  Oid owner)
 {
-	/*
-	 * The owner of a managed table cannot choose its location; see
-	 * alter_server.c.
-	 */
-	if (table->is_managed && table->table_uuid != NULL)
-		return;
-	if (table->location != NULL && !has_privs_of_role(owner, server->owner))
+	if (table->location != NULL && !has_privs_of_role(owner, server->owner) &&
+		!managed_is_confined(table))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				errmsg("role \"%s\" is not allowed to address tables by location",

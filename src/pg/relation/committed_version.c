@@ -18,6 +18,7 @@
 #include "pg/config/option.h"
 #include "pg/relation/access.h"
 #include "pg/relation/committed_version.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"

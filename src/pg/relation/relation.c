@@ -29,12 +29,12 @@
 #include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/metadata_cache.h"
-#include "pg/catalog/placeholder.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/relation/access.h"
 #include "pg/relation/column_binding.h"
+#include "pg/relation/managed_record.h"
 #include "pg/relation/pin.h"
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
@@ -80,7 +80,7 @@ may_reach(const ForeignServer *server, const LakeServerOptions *options,
 		  const LakeTableOptions *table, Oid owner)
 {
 	return server_may_map(server, options, owner) ||
-		(table->is_managed && table->table_uuid != NULL &&
+		(managed_is_confined(table) &&
 		 compat_server_usage_aclcheck(server->serverid, owner) == ACLCHECK_OK);
 }
 
@@ -157,7 +157,7 @@ lake_relation_connect(LakeRelation *relation, Oid role, Oid user)
 	access_check_location(server, relation->options, role);
 	if (!may_reach(foreign, server, relation->options, role))
 	{
-		if (relation->options->is_managed)
+		if (managed_is_confined(relation->options))
 			aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, foreign->servername);
 		server_check_may_map(foreign, server, role);
 	}
@@ -229,18 +229,6 @@ open_metadata(const LakeRelation *relation, const TableHandle *handle)
 	return metadata_cache_open(relation->store, &source, CurrentMemoryContext);
 }
 
-bool
-managed_is_replaced(const LakeTableOptions *options, const LakeTable *table)
-{
-	const char *original;
-
-	if (options->table_uuid == NULL ||
-		(table->uuid != NULL && pg_strcasecmp(options->table_uuid, table->uuid) == 0))
-		return false;
-	original = table_property(lake_current_arena(), table, PROPERTY_STANDS_FOR);
-	return original == NULL || strcmp(options->table_uuid, original) != 0;
-}
-
 void
 lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 {
@@ -257,7 +245,7 @@ lake_relation_move(LakeRelation *relation, const TableHandle *handle)
 	error_context_stack = &callback;
 	relation->table = open_metadata(relation, handle);
 	error_context_stack = callback.previous;
-	if (relation->options->is_managed && managed_is_replaced(relation->options, relation->table))
+	if (managed_is_replaced(relation->options, relation->table))
 		ereport(ERROR,
 				errcode(ERRCODE_UNDEFINED_TABLE),
 				errmsg("lake table \"%s\" has been replaced by another table of the same name",

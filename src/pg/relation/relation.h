@@ -158,9 +158,6 @@ extern TableHandle lake_relation_handle(const LakeRelation *relation);
  */
 extern void lake_relation_move(LakeRelation *relation, const TableHandle *handle);
 
-/* Is this lake table not the one that a managed foreign table belongs to? */
-extern bool managed_is_replaced(const LakeTableOptions *options, const LakeTable *table);
-
 /* Describes the version for lake.pins(), borrowing the relation's strings. */
 extern PinInfo lake_relation_pin(const LakeRelation *relation);
 

@@ -317,9 +317,8 @@ create_statement_foreign(UtilityCall *call)
 		return false;
 
 	/*
-	 * These options give access to the lake table with that UUID.  Our event
-	 * trigger checks them too late for the subcommands that we add, which can
-	 * run the functions in a CHECK constraint.
+	 * Our event trigger checks this too.  If it were skipped, the options
+	 * would give no access here, but a superuser's restore would adopt them.
 	 */
 	options_parse_identity(statement->options, &options);
 	if (options.is_managed && options.table_uuid != NULL)

@@ -7,9 +7,8 @@
  *
  * Invariants:
  *
- * 1. The option is set only by the command that creates the lake table, or by a role that could
- * call lake.drop_table().  While it is set, the options that identify the lake table cannot be
- * changed (commands/alter_server.c).  So owning the foreign table is privilege enough.
+ * 1. A table is recorded as managed (relation/managed_record.c) only by the command that creates
+ * its lake table, or by a role that could call lake.drop_table().  So owning it is privilege enough.
  *
  * 2. A lake table with another UUID than the option table_uuid is never read, renamed or dropped.
  *
@@ -51,19 +50,21 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/rename_table.h"
 #include "pg/pending/pending_names.h"
+#include "pg/relation/managed_record.h"
+#include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_table);
 
-/* A lake foreign table as it was before the command */
+/* A foreign table as it was before the command */
 typedef struct Followed
 {
 	Oid			relid;
 	const char *name;
 	const char *schema;			/* NULL if that has been dropped */
-	ForeignServer *server;
+	ForeignServer *server;		/* NULL if dropped, or not one of ours */
 	LakeServerOptions server_options;
 	LakeTableOptions options;
 	Catalog    *catalog;		/* this and the rest are set by open_entry() */
@@ -73,7 +74,7 @@ typedef struct Followed
 
 /* ---- finding the tables ---- */
 
-/* Returns NULL unless the snapshot sees a foreign table of a lakefdw server that still exists. */
+/* Returns NULL unless the snapshot sees a foreign table. */
 static Followed *
 read_table(Oid relid, Snapshot snapshot)
 {
@@ -81,10 +82,12 @@ read_table(Oid relid, Snapshot snapshot)
 									  snapshot);
 	Followed   *followed;
 
-	if (row == NULL || !is_lake_server(((Form_pg_foreign_table) GETSTRUCT(row))->ftserver))
+	if (row == NULL)
 		return NULL;
 	followed = palloc0(sizeof *followed);
 	followed->relid = relid;
+	if (!is_lake_server(((Form_pg_foreign_table) GETSTRUCT(row))->ftserver))
+		return followed;
 	followed->server = GetForeignServer(((Form_pg_foreign_table) GETSTRUCT(row))->ftserver);
 	options_parse_identity(ddl_row_options(FOREIGNTABLEREL, row, Anum_pg_foreign_table_ftoptions),
 						   &followed->options);
@@ -120,7 +123,7 @@ find_relations(EventObjects kind)
 	return relids;
 }
 
-/* Returns the lake foreign tables among those relations, as they were before the command. */
+/* Returns the foreign tables among those relations, as they were before the command. */
 static List *
 find_tables(EventObjects kind)
 {
@@ -161,6 +164,9 @@ open_entry(Followed *followed, int capability)
 	CleanupTable *known;
 
 	followed->catalog = catalog;
+	followed->options.relid = followed->relid;
+	if (!managed_is_recorded(options))
+		return "It is not recorded as managed.";
 	if (!catalog_has(catalog, capability | CATALOG_IS_TABLE_LOG))
 		return psprintf("A %s catalog does not support that.", catalog->ops->name);
 	if (!is_transactional(followed) && !catalog_identity_allows_deletion())
@@ -400,17 +406,20 @@ static void
 tables_dropped(const EventTriggerData *trigger)
 {
 	bool		keeps_all = trigger->tag == CMDTAG_DROP_FOREIGN_TABLE || session_restores_dump();
+	List	   *tables = find_tables(EVENT_DROPPED);
 	ListCell   *cell;
 
 	if (!keeps_all)
-		follow(find_tables(EVENT_DROPPED), trigger, drop_entry);
+		follow(tables, trigger, drop_entry);
+	foreach(cell, extension_is_current() ? tables : NIL)
+		managed_record(((const Followed *) lfirst(cell))->relid, NULL);
 	if (trigger->tag != CMDTAG_DROP_FOREIGN_TABLE && trigger->tag != CMDTAG_DROP_TABLE)
 		return;
 	foreach(cell, find_tables(EVENT_DROPPED_DIRECTLY))
 	{
 		const Followed *followed = lfirst(cell);
 
-		if (keeps_all || !followed->options.is_managed)
+		if (followed->server != NULL && (keeps_all || !followed->options.is_managed))
 			ddl_notice_drop(followed->name, &followed->options);
 	}
 }

@@ -1,0 +1,130 @@
+/*
+ * The record of which lake table each managed foreign table belongs to.
+ *
+ * Any role can read the options of a managed table and copy them, so they count only while they
+ * agree with lake_private.managed_tables.  A command that escapes our checks thus loses access.
+ *
+ * The rows are not dumped.  A restore adopts each table that has the option "managed", if the
+ * restoring role has the privileges of the server's owner.  That is why other roles cannot
+ * store the option for an existing lake table, although it would give them nothing here.
+ */
+#include "postgres.h"
+
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "utils/builtins.h"
+#include "utils/fmgroids.h"
+#include "utils/rel.h"
+#include "utils/snapmgr.h"
+
+#include "pg/catalog/placeholder.h"
+#include "pg/relation/managed_record.h"
+#include "pg/util/extension_objects.h"
+#include "pg/util/runtime_pg.h"
+
+enum
+{
+	MANAGED_RELID,
+	MANAGED_IS_BY_PATH,
+	MANAGED_NAMESPACE,
+	MANAGED_NAME,
+	MANAGED_UUID,
+	MANAGED_COLUMNS
+};
+
+static void
+form_values(Datum *values, Oid relid, const LakeTableOptions *options)
+{
+	values[MANAGED_RELID] = ObjectIdGetDatum(relid);
+	values[MANAGED_IS_BY_PATH] = BoolGetDatum(options->location != NULL);
+	values[MANAGED_NAMESPACE] = CStringGetTextDatum(name_from_lake(options->name_space));
+	values[MANAGED_NAME] = CStringGetTextDatum(name_from_lake(options->table));
+	values[MANAGED_UUID] = CStringGetTextDatum(options->table_uuid == NULL ? "" :
+											   name_from_lake(options->table_uuid));
+}
+
+/* Returns a copy of the row, or NULL.  SnapshotSelf is current, and takes no predicate locks. */
+static HeapTuple
+find_row(Relation rel, Oid relid)
+{
+	ScanKeyData key;
+	SysScanDesc scan;
+	HeapTuple	row;
+
+	ScanKeyInit(&key, MANAGED_RELID + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
+	scan = systable_beginscan(rel, linitial_oid(RelationGetIndexList(rel)), true, SnapshotSelf,
+							  1, &key);
+	row = heap_copytuple(systable_getnext(scan));
+	systable_endscan(scan);
+	return row;
+}
+
+bool
+managed_is_recorded(const LakeTableOptions *options)
+{
+	Datum		claimed[MANAGED_COLUMNS];
+	Datum		values[MANAGED_COLUMNS];
+	bool		nulls[MANAGED_COLUMNS];
+	Relation	rel;
+	HeapTuple	row;
+
+	if (!options->is_managed || options->metadata_location != NULL || options->path_map != NULL)
+		return false;
+	extension_check_version();
+	rel = private_table_open("managed_tables", AccessShareLock);
+	row = find_row(rel, options->relid);
+	if (row != NULL)
+		heap_deform_tuple(row, RelationGetDescr(rel), values, nulls);
+	table_close(rel, AccessShareLock);
+	if (row == NULL)
+		return false;
+	form_values(claimed, options->relid, options);
+	for (int i = MANAGED_NAMESPACE; i < MANAGED_COLUMNS; i++)
+	{
+		if (strcmp(TextDatumGetCString(values[i]), TextDatumGetCString(claimed[i])) != 0)
+			return false;
+	}
+	return DatumGetBool(values[MANAGED_IS_BY_PATH]) == DatumGetBool(claimed[MANAGED_IS_BY_PATH]);
+}
+
+bool
+managed_is_confined(const LakeTableOptions *options)
+{
+	return options->table_uuid != NULL && managed_is_recorded(options);
+}
+
+bool
+managed_is_replaced(const LakeTableOptions *options, const LakeTable *table)
+{
+	const char *original;
+
+	if (!options->is_managed || options->table_uuid == NULL ||
+		(table->uuid != NULL && pg_strcasecmp(options->table_uuid, table->uuid) == 0))
+		return false;
+	original = table_property(lake_current_arena(), table, PROPERTY_STANDS_FOR);
+	return original == NULL || strcmp(options->table_uuid, original) != 0;
+}
+
+void
+managed_record(Oid relid, const LakeTableOptions *options)
+{
+	Datum		values[MANAGED_COLUMNS];
+	bool		nulls[MANAGED_COLUMNS] = {false};
+	Relation	rel;
+	HeapTuple	row;
+
+	extension_check_version();
+	rel = private_table_open("managed_tables", RowExclusiveLock);
+	row = find_row(rel, relid);
+	if (row != NULL)
+		extension_table_delete(rel, &row->t_self);
+	if (options != NULL && options->is_managed)
+	{
+		form_values(values, relid, options);
+		extension_table_insert(rel, heap_form_tuple(RelationGetDescr(rel), values, nulls), 0);
+	}
+	table_close(rel, NoLock);
+	CommandCounterIncrement();
+}

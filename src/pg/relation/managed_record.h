@@ -1,0 +1,24 @@
+/*
+ * The record of which lake table each managed foreign table belongs to.
+ */
+#ifndef LAKE_MANAGED_RECORD_H
+#define LAKE_MANAGED_RECORD_H
+
+#include "pg/config/option.h"
+
+/* Is options->relid recorded as managed, with the lake table that these options identify? */
+extern bool managed_is_recorded(const LakeTableOptions *options);
+
+/* Likewise, and is its UUID known, so that it cannot reach any other lake table? */
+extern bool managed_is_confined(const LakeTableOptions *options);
+
+/* Do the options claim to manage another lake table than this one? */
+extern bool managed_is_replaced(const LakeTableOptions *options, const LakeTable *table);
+
+/*
+ * Makes the record of a locked foreign table agree with options, or deletes it if that is NULL.
+ * This grants access, so the caller must have created the lake table or checked privileges.
+ */
+extern void managed_record(Oid relid, const LakeTableOptions *options);
+
+#endif							/* LAKE_MANAGED_RECORD_H */
