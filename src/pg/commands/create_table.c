@@ -43,7 +43,6 @@
 #include "pg/commands/create_table.h"
 #include "pg/commands/create_undo.h"
 #include "pg/commands/ddl_definition.h"
-#include "pg/commands/ddl_notice.h"
 #include "pg/commands/recorded_type.h"
 #include "pg/config/option.h"
 #include "pg/pending/open_relation.h"
@@ -486,6 +485,19 @@ table_exists(Catalog *catalog, const LakeTableOptions *options)
 									&handle);
 }
 
+/* Otherwise, dropping a foreign table and loading it again would silently double its rows. */
+static void
+report_reuse(const LakeRelation *relation)
+{
+	const LakeSnapshot *snapshot = relation->table->current_snapshot;
+
+	/* In some formats, even the creation of a table is a snapshot. */
+	if (snapshot != NULL && (snapshot->parent_id != -1 || snapshot->total_data_files != 0))
+		ereport(NOTICE,
+				errmsg("foreign table \"%s\" uses an existing lake table and its rows",
+					   relation->name));
+}
+
 /* Raises an error unless the existing table matches the creation options. */
 static void
 check_existing(Relation rel, const CreateRequest *request,
@@ -517,7 +529,7 @@ check_existing(Relation rel, const CreateRequest *request,
 					   name_from_lake(options->name_space),
 					   name_from_lake(options->table), option),
 				errhint("Omit the option to use the existing table."));
-	ddl_notice_reuse(relation);
+	report_reuse(relation);
 }
 
 /* ---- the foreign table ---- */

@@ -45,7 +45,6 @@
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/ddl_event.h"
-#include "pg/commands/ddl_notice.h"
 #include "pg/functions/cleanup/drop_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/rename_table.h"
@@ -403,6 +402,17 @@ follow(List *tables, const EventTriggerData *trigger,
 }
 
 static void
+report_kept(const char *name, const LakeTableOptions *options)
+{
+	if (options->shares_schema)
+		ereport(NOTICE,
+				errmsg("dropping foreign table \"%s\" does not drop its lake table", name),
+				options->location != NULL ?
+				errhint("To remove the lake table, delete its directory.") :
+				errhint("Use lake.drop_table() to drop the lake table."));
+}
+
+static void
 tables_dropped(const EventTriggerData *trigger)
 {
 	bool		keeps_all = trigger->tag == CMDTAG_DROP_FOREIGN_TABLE || session_restores_dump();
@@ -420,7 +430,7 @@ tables_dropped(const EventTriggerData *trigger)
 		const Followed *followed = lfirst(cell);
 
 		if (followed->server != NULL && (keeps_all || !followed->options.is_managed))
-			ddl_notice_drop(followed->name, &followed->options);
+			report_kept(followed->name, &followed->options);
 	}
 }
 
