@@ -7,6 +7,7 @@ import subprocess
 from pyiceberg.table import StaticTable
 
 import s3_client
+import update_mirrors
 from aws_harness import AwsTest
 from checks import check, check_equal, finish
 from harness import LakeTest, Session, option_list, s3_credentials, server_options, unique_name
@@ -158,7 +159,10 @@ db.run(f"CREATE FOREIGN TABLE by_metadata () SERVER other OPTIONS (metadata_loca
 before = other_rows()
 check("the other tables and the logs have rows", all(before.values()), before)
 
+update_mirrors.create()
+
 shell("install_new_version")
+update_mirrors.update()
 db = Session()
 check("tables wait for the update", "ALTER EXTENSION" in str(db.error("TABLE hosted.t")))
 db.run("ALTER EXTENSION lakefdw UPDATE")

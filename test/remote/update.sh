@@ -32,7 +32,8 @@ make -s -j"$(nproc)" -C "$old" PG_CONFIG="$PG_CONFIG" DESTDIR="$LAKE_INSTALLATIO
 
 . test/interop/engines.sh
 servers_start minio rest moto
-cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off"
+cluster_create "shared_preload_libraries = 'lakefdw'" "lakefdw.auto_maintenance = off" \
+	"lakefdw.mirror_interval = 0"
 as_server mkdir "$LAKE_WORK/other"
 as_server tar -xz -C "$LAKE_WORK/other" hudi/cow <test/data/hudi.tar.gz
 

@@ -12,6 +12,7 @@
 #include "access/xact.h"
 #include "catalog/partition.h"
 #include "foreign/foreign.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "storage/sinval.h"
 #include "utils/builtins.h"
@@ -158,6 +159,9 @@ find_registered(Oid relid, bool is_source)
 	CachedMirror *entry = cache == NULL ? NULL : hash_search(cache, &relid, HASH_FIND, NULL);
 	Mirror	   *mirror;
 
+	/* pg_upgrade creates our tables in any order, and fills them last. */
+	if (IsBinaryUpgrade)
+		return NULL;
 	if (entry == NULL)
 		entry = load_definition(relid);
 	if (!OidIsValid(relid) || relid != (is_source ? entry->mirror.source : entry->mirror.target))

@@ -158,16 +158,26 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 	flush_entries(&row);
 }
 
+static bool
+may_read(Oid relid)
+{
+	bool		is_missing = false;
+
+	return pg_class_aclcheck_ext(relid, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK;
+}
+
 /* A queue shows values of deleted rows too, as time travel on the mirror does. */
 static bool
 may_dump(const Mirror *mirror)
 {
-	bool		is_missing = false;
-
-	return mirror != NULL &&
-		pg_class_aclcheck_ext(mirror->source, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK &&
-		pg_class_aclcheck_ext(mirror->target, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK &&
-		check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED;
+	if (mirror == NULL || !OidIsValid(mirror->owner) || !may_read(mirror->source))
+		return false;
+	if (may_read(mirror->target) && check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED)
+		return true;
+	ereport(WARNING,
+			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+			errmsg("permission denied to dump the state of mirror \"%s\"", get_rel_name(mirror->target)));
+	return false;
 }
 
 /* Returns the rows of lake.mirror_dump for the mirrors that the current user can read in full. */
