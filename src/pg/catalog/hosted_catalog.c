@@ -36,7 +36,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
-#include "pg/util/user_code.h"
 #include "table/catalog.h"
 
 #define TABLES "iceberg_tables"
@@ -264,30 +263,74 @@ hosted_heap_check_privilege(const HostedHeap *heap, const LakeServerOptions *opt
 }
 
 /*
- * Defaults, constraints, rules and indexes are the code of the table's owner.
- * Triggers can be that of any role with the TRIGGER privilege, so there is no role
- * that could safely run them.  Nor is there one if the user lacks the owner's
- * privileges; see identity_reduce().
+ * Returns why we cannot write to a table, or NULL.  CatalogTupleUpdate() maintains only simple
+ * indexes, and checks no constraint.  Triggers and partition keys need not even be the code of
+ * the table's owner, so there is no role that could safely run them.
  */
+static const char *
+find_obstacle(Relation rel)
+{
+	const TupleConstr *constraints = RelationGetDescr(rel)->constr;
+	const char *reason = NULL;
+	ListCell   *cell;
+
+	if (rel->trigdesc != NULL)
+		return "it has triggers";
+	if (rel->rd_rel->relispartition)
+		return "it is a partition";
+	if (constraints != NULL && (constraints->num_check > 0 || constraints->has_generated_stored))
+		return "it has check constraints or generated columns";
+	foreach(cell, RelationGetIndexList(rel))
+	{
+		Relation	index = index_open(lfirst_oid(cell), AccessShareLock);
+
+		if (!heap_attisnull(index->rd_indextuple, Anum_pg_index_indexprs, NULL) ||
+			!heap_attisnull(index->rd_indextuple, Anum_pg_index_indpred, NULL) ||
+			index->rd_index->indisexclusion || !index->rd_index->indimmediate)
+			reason = psprintf("its index \"%s\" is a partial, expression, exclusion or deferrable index",
+							  RelationGetRelationName(index));
+		index_close(index, AccessShareLock);
+	}
+	return reason;
+}
+
+/* Could a write to a table without obstacles still run code that its owner has chosen? */
+static bool
+has_code(Relation rel, bool inserts)
+{
+	for (int i = 0; i < RelationGetNumberOfAttributes(rel); i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
+
+		if (column->atttypid >= FirstNormalObjectId || (inserts && column->atthasdef))
+			return true;
+	}
+	return inserts && rel->rd_rel->relforcerowsecurity;
+}
+
+/* Such code runs as the user or the owner, whichever has only privileges that the other has too. */
 SavedIdentity
 hosted_heap_begin_write(const HostedHeap *heap, const LakeServerOptions *options,
 						AclMode privilege)
 {
+	const char *obstacle;
+	SavedIdentity caller;
+
 	LockRelationOid(RelationGetRelid(heap->rel), RowExclusiveLock);
 	hosted_heap_check_privilege(heap, options, privilege);
-	if (heap->rel->trigdesc != NULL)
+	obstacle = find_obstacle(heap->rel);
+	if (obstacle != NULL)
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot modify catalog table \"%s.%s\": %s",
-						heap->schema, heap->table, "it has triggers"));
-	if (!has_privs_of_role(GetUserId(), heap->rel->rd_rel->relowner) &&
-		user_code_in_table(heap->rel))
+				errmsg("cannot modify catalog table \"%s.%s\": %s", heap->schema, heap->table, obstacle));
+	caller = identity_reduce_for_table(RelationGetRelid(heap->rel));
+	if (!has_privs_of_role(heap->rel->rd_rel->relowner, GetUserId()) &&
+		has_code(heap->rel, privilege == ACL_INSERT))
 		ereport(ERROR,
 				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied to modify catalog table \"%s.%s\"", heap->schema,
-				 	heap->table),
-				 errdetail("It uses a user-defined function, operator or type, whose code would run as its owner."));
-	return identity_switch(heap->rel->rd_rel->relowner);
+				errmsg("permission denied to modify catalog table \"%s.%s\"", heap->schema, heap->table),
+				errdetail("It belongs to another role, and has a default, a user-defined type or forced row-level security."));
+	return caller;
 }
 
 /* ---- reading rows ---- */
@@ -484,6 +527,7 @@ make_insert(Relation rel, const InsertColumn *columns, int count)
 
 	(void) addRangeTableEntryForRelation(pstate, rel, RowExclusiveLock, NULL, false, false);
 	compat_set_range_table(query, pstate);
+	compat_set_query_user(query, rel->rd_rel->relowner);
 	query->commandType = CMD_INSERT;
 	query->canSetTag = true;
 	query->resultRelation = 1;

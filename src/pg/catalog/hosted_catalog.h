@@ -90,8 +90,8 @@ extern void hosted_heap_check_privilege(const HostedHeap *heap, const LakeServer
 										AclMode privilege);
 
 /*
- * Locks the table for writing, checks the privilege, and switch to the table's owner
- * until identity_restore().  Raises 0A000 if the table has triggers.
+ * Locks the table for writing and checks the privilege.  Call identity_restore() after the write.
+ * Raises 0A000 unless it is a plain table, and 42501 if no role could safely run its code.
  */
 extern SavedIdentity hosted_heap_begin_write(const HostedHeap *heap,
 											 const LakeServerOptions *options, AclMode privilege);

@@ -42,40 +42,6 @@ typedef struct LockedRow
 	bool		is_busy;		/* set if nowait prevented the lock */
 } LockedRow;
 
-/*
- * CatalogTupleUpdate() maintains only simple indexes, and does not check
- * constraints.  Reject a table that needs more.
- */
-static void
-check_is_plain(const HostedHeap *heap)
-{
-	const char *reason = NULL;
-	List	   *indexes = RelationGetIndexList(heap->rel);
-	ListCell   *cell;
-
-	foreach(cell, indexes)
-	{
-		Relation	index = index_open(lfirst_oid(cell), AccessShareLock);
-
-		if (RelationGetIndexExpressions(index) != NIL ||
-			RelationGetIndexPredicate(index) != NIL ||
-			index->rd_index->indisexclusion || !index->rd_index->indimmediate)
-			reason = psprintf("its index \"%s\" is a partial, expression, exclusion or deferrable index",
-							  RelationGetRelationName(index));
-		index_close(index, AccessShareLock);
-	}
-	list_free(indexes);
-	if (RelationGetDescr(heap->rel)->constr != NULL &&
-		(RelationGetDescr(heap->rel)->constr->num_check > 0 ||
-		 RelationGetDescr(heap->rel)->constr->has_generated_stored))
-		reason = "it has check constraints or generated columns";
-	if (reason != NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				errmsg("cannot modify catalog table \"%s.%s\": %s",
-					   heap->schema, heap->table, reason));
-}
-
 /* Returns a column of the fetched row in UTF-8, or NULL if null or missing. */
 static const char *
 slot_text(const LockedRow *row, int column)
@@ -268,7 +234,6 @@ hosted_catalog_commit(const LakeServerOptions *options, const TableCommit *commi
 	{
 		SavedIdentity caller = hosted_heap_begin_write(&row.heap, options, ACL_UPDATE);
 
-		check_is_plain(&row.heap);
 		update_location(&row, commit->base.location, replacement);
 		identity_restore(&caller);
 		*current = replacement;
@@ -300,7 +265,6 @@ hosted_catalog_delete(const LakeServerOptions *options, TableIdent ident,
 
 	begin_row(&row, options, ident, RowExclusiveLock);
 	caller = hosted_heap_begin_write(&row.heap, options, ACL_DELETE);
-	check_is_plain(&row.heap);
 	identity_restore(&caller);
 	if (!lock_row(&row, false) || !has_key(&row))
 	{

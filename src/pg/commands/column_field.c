@@ -31,6 +31,7 @@
 #include "pg/datum/text_form.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -143,10 +144,17 @@ LakeJson *
 column_write_default(Oid relid, AttrNumber attnum, const LakeType *type)
 {
 	Node	   *expression = column_default_expression(relid, attnum);
+	SavedIdentity caller;
+	LakeJson   *value;
 
 	if (expression == NULL || contain_mutable_functions(expression))
 		return NULL;
-	return column_evaluate_default(expression, type);
+
+	/* On a heap table, the command would not evaluate it. */
+	caller = identity_reduce_for_table(relid);
+	value = column_evaluate_default(expression, type);
+	identity_restore(&caller);
+	return value;
 }
 
 /* The shortest text of a float denotes another number when read as a double. */

@@ -459,7 +459,7 @@ ddl_check_domain(const TableChange *change, Oid domain)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot alter a domain that foreign table \"%s\" uses", change->name),
 				errdetail("The rows of the table would have to be checked, but it is owned by another role."));
-	caller = identity_switch(owner);
+	caller = identity_as_owner(change->relid);
 	ddl_check_rows(change, columns);
 	identity_restore(&caller);
 }
@@ -624,7 +624,8 @@ static bool
 is_violated(Relation rel, Expr *violation, bool is_new)
 {
 	Oid			user = GetUserId();
-	SavedIdentity caller = identity_reduce(is_new ? user : rel->rd_rel->relowner);
+	SavedIdentity caller = is_new ? (SavedIdentity) {InvalidOid} :
+		identity_reduce_for_table(RelationGetRelid(rel));
 	bool		result = has_row(rel, violation, user);
 
 	identity_restore(&caller);

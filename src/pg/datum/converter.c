@@ -11,6 +11,7 @@
 #include "kernel/word.h"
 #include "pg/datum/coerce.h"
 #include "pg/datum/converter.h"
+#include "pg/util/identity.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "types/vector.h"
@@ -90,9 +91,15 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 				  const uint32 *selection, uint32 count, Size budget,
 				  MemoryContext context, Datum *values, bool *nulls)
 {
+	SavedIdentity caller = {InvalidOid};
+
 	if (vector->layout != converter->layout)
 		elog(ERROR, "vector of column \"%s\" has layout %d, not %d",
 			 converter->column_name, vector->layout, converter->layout);
+
+	/* Reading a heap table runs no constraint, so the reader does not expect this code. */
+	if (converter->domain_parts != NIL)
+		caller = identity_reduce_for_type(converter->type_oid);
 	copy_nulls(vector, selection, count, nulls);
 	converter->budget = budget;
 	converter->done = count;
@@ -110,6 +117,7 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 	}
 	if (converter->domain != NULL)
 		domain_check_apply(converter->domain, values, nulls, count);
+	identity_restore(&caller);
 	return count;
 }
 

@@ -39,6 +39,7 @@ struct ColumnConverter
 {
 	const char *column_name;
 	const LakeType *type;
+	Oid			type_oid;
 	VectorLayout layout;
 	ConvertRows convert;
 	MakeDatum	make;

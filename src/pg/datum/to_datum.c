@@ -178,6 +178,7 @@ column_converter_create(MemoryContext context, const LakeType *type,
 
 	converter->column_name = pstrdup(column_name);
 	converter->type = type;
+	converter->type_oid = type_oid;
 	converter->layout = nested_layout(type);
 	base = getBaseTypeAndTypmod(type_oid, &typmod);
 	if (typemap_uses_text_form(type, base))

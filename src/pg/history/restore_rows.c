@@ -87,7 +87,7 @@ check_constraints(const LakeRelation *relation, const char *name, LakeSelector r
 	if (ref != NULL && ref->snapshot_id != branch->snapshot->id)
 		before = table_find_snapshot(lake_current_arena(), branch->table, branch->store,
 									 ref->snapshot_id);
-	caller = identity_reduce(relation_owner(relation->relid));
+	caller = identity_reduce_for_table(relation->relid);
 	file_constraints_check_changes(branch, before, constraints);
 	identity_restore(&caller);
 }

@@ -25,7 +25,6 @@
 #include "rewrite/rewriteManip.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
 #include "utils/rel.h"
 
 #include "io/cache_access.h"
@@ -52,6 +51,7 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
@@ -353,7 +353,7 @@ restrict_to_bounds(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	Index		parent = root->append_rel_array[baserel->relid]->parent_relid;
 	Node	   *bound = planner_rt_fetch(parent, root)->relkind != RELKIND_PARTITIONED_TABLE ?
 		NULL :
-		(Node *) get_partition_qual_relid(relid);
+		(Node *) trusted_partition_qual(relid);
 	ListCell   *cell;
 
 	if (bound == NULL)

@@ -21,12 +21,12 @@
 #include "optimizer/tlist.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
-#include "utils/partcache.h"
 #include "utils/rel.h"
 
 #include "pg/planner/rel_info.h"
 #include "pg/planner/whole_row.h"
 #include "pg/pushdown/system_columns.h"
+#include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 
 #define MEMBER(attnum)	((attnum) - FirstLowInvalidHeapAttributeNumber)
@@ -70,7 +70,7 @@ checked_columns(Oid relid)
 		pull_varattnos(stringToNode(constr->check[i].ccbin), 1, &attnums);
 	for (int i = 0; constr != NULL && i < constr->num_defval; i++)
 		pull_varattnos(stringToNode(constr->defval[i].adbin), 1, &attnums);
-	pull_varattnos((Node *) RelationGetPartitionQual(rel), 1, &attnums);
+	pull_varattnos((Node *) trusted_partition_qual(relid), 1, &attnums);
 	table_close(rel, NoLock);
 	return attnums;
 }

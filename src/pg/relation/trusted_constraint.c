@@ -16,6 +16,7 @@
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
 #include "utils/syscache.h"
@@ -97,19 +98,19 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
  * Loading a partition key folds its expressions.  They are the code of that
  * ancestor's owner, who need not own the partition.
  */
-List *
-trusted_bound(Relation rel, TrustedKind kind)
+Expr *
+trusted_partition_qual(Oid relid)
 {
 	List	   *ancestors = NIL;
-	List	   *terms;
+	Expr	   *qual;
 	ListCell   *cell;
 
-	if (!rel->rd_rel->relispartition)
-		return NIL;
-	foreach(cell, get_partition_ancestors(RelationGetRelid(rel)))
+	if (!get_rel_relispartition(relid))
+		return NULL;
+	foreach(cell, get_partition_ancestors(relid))
 	{
 		Relation	ancestor = table_open(lfirst_oid(cell), AccessShareLock);
-		SavedIdentity caller = identity_reduce(ancestor->rd_rel->relowner);
+		SavedIdentity caller = identity_reduce_for_table(lfirst_oid(cell));
 
 		(void) RelationGetPartitionKey(ancestor);
 		identity_restore(&caller);
@@ -117,10 +118,18 @@ trusted_bound(Relation rel, TrustedKind kind)
 	}
 
 	/* The keys stay loaded while their tables are open. */
-	terms = RelationGetPartitionQual(rel);
+	qual = get_partition_qual_relid(relid);
 	foreach(cell, ancestors)
 		table_close(lfirst(cell), NoLock);
-	return terms == NIL ? NIL : add_constraint(NIL, kind, NULL, make_ands_explicit(terms));
+	return qual;
+}
+
+List *
+trusted_bound(Relation rel, TrustedKind kind)
+{
+	Expr	   *qual = trusted_partition_qual(RelationGetRelid(rel));
+
+	return qual == NULL ? NIL : add_constraint(NIL, kind, NULL, qual);
 }
 
 Expr *

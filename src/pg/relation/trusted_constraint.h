@@ -33,7 +33,10 @@ typedef struct TrustedConstraint
  */
 extern List *trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated);
 
-/* Returns a list of the table's partition constraint, or NIL if it has none. */
+/* Returns a table's palloc'd partition constraint, or NULL.  Locks its ancestors. */
+extern Expr *trusted_partition_qual(Oid relid);
+
+/* Returns the same as a list of one TrustedConstraint, or NIL. */
 extern List *trusted_bound(Relation rel, TrustedKind kind);
 
 /*

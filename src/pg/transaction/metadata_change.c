@@ -149,7 +149,7 @@ check_null(void *arg)
 static void
 check_domain_allows_null(Relation rel, Form_pg_attribute column)
 {
-	SavedIdentity caller = identity_reduce(rel->rd_rel->relowner);
+	SavedIdentity caller = identity_reduce_for_table(RelationGetRelid(rel));
 	const ErrorData *error = lake_try(check_null, &column->atttypid);
 
 	identity_restore(&caller);

@@ -11,26 +11,29 @@
  * 1. No other module changes the current user or asks for the outer one; "make lint"
  * checks that.
  *
- * 2. Every switch begins a security-restricted operation with a fixed search_path, and
- * its end discards the settings that were changed.
+ * 2. Every switch begins a security-restricted operation, and its end discards the
+ * settings that were changed.  One that can gain privileges also fixes search_path.
  *
- * 3. identity_reduce() switches only to a role whose privileges the user already has.
+ * 3. The role is always the owner of an object.  The identity_reduce functions switch only
+ * to one whose privileges the user already has.
  *
  * 4. If the role that an operation runs as cannot be determined,
  * identity_callers_satisfy() returns false.
  */
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
+#include "utils/syscache.h"
 
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
-SavedIdentity
-identity_switch(Oid role)
+static SavedIdentity
+begin_operation(Oid role)
 {
 	SavedIdentity saved;
 
@@ -43,6 +46,14 @@ identity_switch(Oid role)
 	SetUserIdAndSecContext(role, (saved.security_context | SECURITY_RESTRICTED_OPERATION) &
 						   ~SECURITY_LOCAL_USERID_CHANGE);
 	saved.guc_nest_level = NewGUCNestLevel();
+	return saved;
+}
+
+SavedIdentity
+identity_switch(Oid role)
+{
+	SavedIdentity saved = begin_operation(role);
+
 	(void) set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, 0, false);
 	return saved;
@@ -72,12 +83,26 @@ identity_restrict(void)
 	return identity_switch(GetUserId());
 }
 
-SavedIdentity
-identity_reduce(Oid role)
+/* The members of a superuser's role do not inherit that attribute. */
+static SavedIdentity
+reduce_to(Oid role)
 {
-	if (role == GetUserId() || !has_privs_of_role(GetUserId(), role))
+	if (!OidIsValid(role) || role == GetUserId() || superuser_arg(role) ||
+		!has_privs_of_role(GetUserId(), role))
 		return (SavedIdentity) {InvalidOid};
-	return identity_switch(role);
+	return begin_operation(role);
+}
+
+SavedIdentity
+identity_reduce_for_table(Oid relid)
+{
+	return reduce_to(relation_owner(relid));
+}
+
+SavedIdentity
+identity_reduce_for_type(Oid type)
+{
+	return reduce_to(GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(type)));
 }
 
 void

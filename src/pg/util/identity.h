@@ -30,12 +30,14 @@ extern SavedIdentity identity_as_server_owner(Oid server);
 extern SavedIdentity identity_restrict(void);
 
 /*
- * The same, but only if the current user is another role that has the privileges
- * of this one.  Any other user could gain them, for example through a temporary view
- * that the role's functions find in place of their table.  A role's own functions
- * may rely on its search_path.
+ * Switches to a relation's owner only if that is another role whose privileges the current
+ * user has.  Any other user could gain them, for example through a temporary view that the
+ * owner's functions find in place of their table.  Keeps search_path, on which they may rely.
  */
-extern SavedIdentity identity_reduce(Oid role);
+extern SavedIdentity identity_reduce_for_table(Oid relid);
+
+/* Likewise, for the owner of a type. */
+extern SavedIdentity identity_reduce_for_type(Oid type);
 
 /* Until identity_restore(), FORCE ROW LEVEL SECURITY does not apply to the role's own tables. */
 extern void identity_unforce_row_security(void);

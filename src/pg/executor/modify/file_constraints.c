@@ -264,7 +264,7 @@ file_constraints_check(const LakeRelation *relation, const NameMapping *mapping,
 	ConstraintCheck check;
 
 	/* An administrator who adds the files need not trust the owner's code. */
-	SavedIdentity caller = identity_reduce(rel->rd_rel->relowner);
+	SavedIdentity caller = identity_reduce_for_table(relation->relid);
 
 	check = begin_check(rel, bound, columns, NULL, mapping);
 	check.has_constraints = checks_rows;

@@ -409,8 +409,7 @@ begin_step(Archive *archive, Relation rel)
 	check_dependents(archive->relid);
 	CheckTableNotInUse(rel, "archive");
 	archive->runs_as_owner |= rel->rd_rel->relowner != GetUserId() && runs_user_code(rel);
-	return archive->runs_as_owner ? identity_switch(rel->rd_rel->relowner) :
-		(SavedIdentity) {InvalidOid};
+	return archive->runs_as_owner ? identity_as_owner(archive->relid) : (SavedIdentity) {InvalidOid};
 }
 
 /*
