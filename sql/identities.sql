@@ -67,14 +67,17 @@ FROM (VALUES
   ('ALTER TABLE @ ADD CHECK (trap(length(namespace)) > 0)'),
   ('CREATE INDEX ON @ (trap(length(namespace)))'),
   ('ALTER TABLE @ ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY; CREATE POLICY p ON @ USING (trap(1) = 1)'),
+  ('CREATE TABLE p (LIKE @) PARTITION BY LIST (trap(length(namespace))); ALTER TABLE p ATTACH PARTITION @ FOR VALUES IN (1)'),
   ('ALTER TABLE @ RENAME TO real; CREATE VIEW @ AS SELECT * FROM real WHERE trap(1) = 1'),
   ('CREATE TABLE other (i int); CREATE CONSTRAINT TRIGGER t AFTER INSERT ON other INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION fire();
     CREATE FUNCTION defer() RETURNS int LANGUAGE sql AS ''INSERT INTO tenant.other VALUES (1) RETURNING i'';
     ALTER TABLE @ ADD extra int DEFAULT defer()')
 ) attacks (setup);
 
--- A commit or a drop examines the indexes, which evaluates their constant expressions.
+-- A commit or a drop examines the indexes, without evaluating their constant expressions.
 CREATE FOREIGN TABLE t (id int) SERVER shared OPTIONS (namespace 'n', "table" 't', create_if_missing 'true');
+CREATE FOREIGN TABLE unused (id int) SERVER shared OPTIONS (namespace 'n', "table" 'unused', create_if_missing 'true');
+DROP FOREIGN TABLE unused;
 SET ROLE regress_tenant;
 CREATE INDEX folded ON iceberg_tables ((length(table_name) + trap(1)));
 RESET ROLE;
@@ -83,8 +86,6 @@ SET search_path = tenant;
 INSERT INTO t VALUES (1);
 \c
 SET search_path = tenant;
-CREATE FOREIGN TABLE unused (id int) SERVER shared OPTIONS (namespace 'n', "table" 'unused', create_if_missing 'true');
-DROP FOREIGN TABLE unused;
 SELECT lake.drop_table('shared', 'n.unused');
 DROP INDEX folded;
 
@@ -136,6 +137,21 @@ CREATE FOREIGN TABLE own (id checked) SERVER shared OPTIONS (namespace 'n', "tab
 INSERT INTO own SELECT generate_series(1, 1000);
 RESET ROLE;
 SELECT attack('', 'ALTER DOMAIN checked ADD CHECK (VALUE < 5000)');
+
+-- On a heap table, these commands would run none of the tenant's code.
+SELECT attack(setup, action)
+FROM (VALUES
+  ('', 'SELECT sum(id) FROM own'),
+  ('', 'ALTER TABLE own ALTER id SET NOT NULL'),
+  ('', 'ALTER TABLE own ADD CHECK (id % 5000 > 0)'),
+  ($$CREATE FOREIGN TABLE v3 (n int) SERVER shared OPTIONS (format_version '3', create_if_missing 'true')$$,
+   'ALTER TABLE v3 ALTER n SET DEFAULT trap(1)'),
+  ('', 'ALTER TABLE own ADD r float8 DEFAULT random()'),
+  ('CREATE TYPE bounds AS RANGE (subtype = checked); ALTER TABLE own ADD b bounds DEFAULT ''[1,2]''', 'SELECT max(b::text) FROM own'),
+  ('CREATE STATISTICS s ON (id + trap(1)) FROM own', 'ALTER TABLE own ALTER id SET NOT NULL, ADD CHECK (id > 0), ADD r float8 DEFAULT random()'),
+  ('CREATE TABLE p (id checked) PARTITION BY RANGE (trap(id)); ALTER TABLE p ATTACH PARTITION own FOR VALUES FROM (0) TO (5000)',
+   'ALTER TABLE p ADD r float8 DEFAULT random()')
+) attacks (setup, action);
 
 -- Existing constraints are verified again when a table shows other rows, or is repaired.
 CREATE TYPE obsolete AS ENUM ();
@@ -317,10 +333,10 @@ INSERT INTO heir VALUES (1, '[1,1]');
 RESET ROLE;
 SELECT attack('', action) FROM unnest('{ANALYZE heir, ANALYZE elder}'::text[]) action;
 
--- The functions of a more privileged role's catalog could be captured too.
+-- A superuser's catalog is written as the user, and an unrelated role's only if it has no code.
 BEGIN;
 ALTER TABLE iceberg_tables OWNER TO CURRENT_USER, ADD created timestamptz DEFAULT now();
-ALTER FUNCTION lookup() SET search_path = tenant;
+CREATE ROLE regress_stranger;
 CREATE POLICY unused ON iceberg_tables USING (lookup() = 1);
 CREATE FUNCTION add_as_tenant(change text) RETURNS text LANGUAGE plpgsql AS $$
 BEGIN
@@ -334,9 +350,11 @@ END $$;
 SELECT add_as_tenant(change)
 FROM (VALUES
   (''),
-  ('ALTER TABLE iceberg_tables ADD extra int, ALTER extra SET DEFAULT lookup()'),
-  ('ALTER TABLE iceberg_tables ADD CHECK (lookup() = 1) NOT VALID'),
-  ('CREATE DOMAIN plain AS int; ALTER TABLE iceberg_tables ADD extra plain')
+  ('ALTER TABLE iceberg_tables ADD extra int, ALTER extra SET DEFAULT fresh()'),
+  ('ALTER TABLE iceberg_tables OWNER TO regress_stranger'),
+  ('ALTER TABLE iceberg_tables OWNER TO regress_stranger, DROP created'),
+  ('ALTER TABLE iceberg_tables OWNER TO regress_stranger, DROP created, FORCE ROW LEVEL SECURITY'),
+  ('CREATE DOMAIN plain AS int; ALTER TABLE iceberg_tables OWNER TO regress_stranger, DROP created, ADD extra plain')
 ) changes (change);
 ROLLBACK;
 

@@ -12,6 +12,8 @@ import re
 import subprocess
 import sys
 
+import confined
+
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(
     os.path.abspath(__file__))))
 os.chdir(TOP)
@@ -97,13 +99,10 @@ def check_text():
                    % ", ".join(paths[1:]))
 
 
-def check_identity_switches():
-    """A switch that is not a security-restricted operation lets roles escalate."""
-    for path in SOURCES:
-        for number, line in enumerate(read(path).split("\n"), 1):
-            if (re.search(r"\b(SetUserIdAnd\w*Context|SwitchToUntrustedUser|GetOuterUserId)\(", line) and
-                    path != "src/pg/util/identity.c"):
-                report(path, number, "use the functions of pg/util/identity.h")
+def check_confined():
+    for path in files("src/pg/**/*.[ch]"):
+        for line, text in confined.violations(path, read(path)):
+            report(path, line, text)
 
 
 def check_transaction_control():
@@ -247,7 +246,7 @@ def check_released_scripts():
             report(path, 1, "has changed since it was released")
 
 
-for check in (check_size_limits, check_text, check_identity_switches, check_tests_listed,
+for check in (check_size_limits, check_text, check_confined, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
               check_exports, check_transaction_control,
               check_managed_claims, check_released_scripts):

@@ -16,9 +16,8 @@
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
-#include "parser/analyze.h"
 #include "parser/parse_coerce.h"
-#include "tcop/tcopprot.h"
+#include "parser/parse_relation.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
@@ -41,6 +40,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
+#include "pg/util/internal_query.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -108,8 +108,9 @@ ddl_backfill_expression(const TableChange *change, int index, const Node *statem
 /*
  * The executor computes a generated column that depends on another target.  Do
  * not also evaluate its expression on the old row, where it could fail.
+ * Returns the set of all targets, in the form of pull_varattnos().
  */
-static void
+static Bitmapset *
 defer_generated_columns(Oid relid, List *targets)
 {
 	Bitmapset  *assigned = NULL;
@@ -131,6 +132,7 @@ defer_generated_columns(Oid relid, List *targets)
 			target->expr = (Expr *) makeNullConst(exprType(value), exprTypmod(value),
 												  exprCollation(value));
 	}
+	return assigned;
 }
 
 /* ExecCheck() accepts every row if the expression's state is NULL. */
@@ -142,31 +144,43 @@ disable_triggers_and_checks(ResultRelInfo *result)
 	result->ri_TrigDesc = NULL;
 	if (constraints != NULL)
 		compat_check_states(result) = palloc0_array(ExprState *, constraints->num_check);
+
+	/* The partition key cannot change, and is code that ALTER TABLE would not run. */
+	result->ri_PartitionCheckExpr = ExecInitExpr((Expr *) makeBoolConst(true, false), NULL);
+}
+
+static Query *
+make_update(Oid relid, List *targets)
+{
+	ParseState *pstate = make_parsestate(NULL);
+	Relation	rel = table_open(relid, RowExclusiveLock);
+	ParseNamespaceItem *item = addRangeTableEntryForRelation(pstate, rel, RowExclusiveLock, NULL,
+															 false, false);
+	Query	   *query = makeNode(Query);
+
+	addNSItemToQuery(pstate, item, true, false, false);
+	compat_updated_columns(item) = defer_generated_columns(relid, targets);
+	compat_set_range_table(query, pstate);
+	compat_set_query_user(query, GetUserId());
+	query->commandType = CMD_UPDATE;
+	query->querySource = QSRC_TABLE_REWRITE;
+	query->canSetTag = true;
+	query->resultRelation = item->p_rtindex;
+	query->jointree = makeFromExpr(pstate->p_joinlist, NULL);
+	query->targetList = targets;
+	table_close(rel, NoLock);
+	return query;
 }
 
 void
 ddl_backfill(Oid relid, List *targets)
 {
-	StringInfoData sql;
-	Query	   *query;
 	QueryDesc  *desc;
-	ListCell   *cell;
 	PendingTable *table;
 	bool		only_copies;
 
-	initStringInfo(&sql);
-	appendStringInfo(&sql, "UPDATE ONLY %s SET", ddl_quoted_name(relid));
-	foreach(cell, targets)
-		appendStringInfo(&sql, "%s %s = DEFAULT", cell == list_head(targets) ? "" : ",",
-						 quote_identifier(lfirst_node(TargetEntry, cell)->resname));
-	query = parse_analyze_fixedparams(linitial_node(RawStmt, pg_parse_query(sql.data)),
-									  sql.data, NULL, 0, NULL);
-	defer_generated_columns(relid, targets);
-	query->targetList = targets;
-	query->querySource = QSRC_TABLE_REWRITE;
-
 	ddl_push_snapshot();
-	desc = CreateQueryDesc(pg_plan_query(query, sql.data, 0, NULL), sql.data,
+	desc = CreateQueryDesc(internal_plan(make_update(relid, targets)), INTERNAL_QUERY_TEXT,
 						   GetActiveSnapshot(), InvalidSnapshot, None_Receiver, NULL, NULL, 0);
 	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
 	disable_triggers_and_checks(castNode(ModifyTableState, desc->planstate)->resultRelInfo);

@@ -113,7 +113,6 @@ static void
 run_subcommands(const AlterTableStmt *statement, bool (*is_wanted) (const AlterTableCmd *))
 {
 	AlterTableStmt *part = copyObjectImpl(statement);
-	PlannedStmt *wrapper = makeNode(PlannedStmt);
 	ListCell   *cell;
 
 	foreach(cell, part->cmds)
@@ -123,9 +122,7 @@ run_subcommands(const AlterTableStmt *statement, bool (*is_wanted) (const AlterT
 	}
 	if (part->cmds == NIL)
 		return;
-	wrapper->commandType = CMD_UTILITY;
-	wrapper->utilityStmt = (Node *) part;
-	ProcessUtility(wrapper, "", false, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
+	utility_run(&(UtilityCall) {.source = ""}, part, PROCESS_UTILITY_SUBCOMMAND);
 	CommandCounterIncrement();
 }
 
@@ -257,8 +254,7 @@ ddl_take_using(AlterTableStmt *statement)
 	 * clauses.
 	 */
 	caller = MemoryContextSwitchTo(GetMemoryChunkContext(statement));
-	ddl_lock_name(relid);
-	statement->relation->schemaname = get_namespace_name(get_rel_namespace(relid));
+	statement->relation->schemaname = ddl_schema_name(get_rel_namespace(relid));
 	foreach(cell, commands)
 	{
 		Relation	rel = table_open(relid, NoLock);

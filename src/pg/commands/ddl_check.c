@@ -11,13 +11,9 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/pg_type.h"
-#include "executor/executor.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "optimizer/optimizer.h"
-#include "parser/analyze.h"
 #include "parser/parsetree.h"
-#include "tcop/tcopprot.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -37,6 +33,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "types/type.h"
@@ -374,21 +371,28 @@ ddl_check_keys(const TableChange *change, List *columns)
 	}
 }
 
+static void
+store_boolean(TupleTableSlot *row, void *result)
+{
+	bool		is_null;
+
+	*(bool *) result = DatumGetBool(slot_getattr(row, 1, &is_null));
+}
+
 /* Scans one column, converting every value and checking NOT NULL. */
 static void
 check_column_values(const TableChange *change, const ColumnDefinition *column)
 {
-	char	   *sql;
-	bool		is_null;
+	QueryScope	scope = {0};
+	const char *sql = psprintf("SELECT count(t.%s) < count(*) FROM %s t",
+							   quote_identifier(column->key.attribute),
+							   internal_table(&scope, change->relid));
+	Query	   *query = internal_select(&scope, sql, list_make1_oid(BOOLOID));
+	bool		has_nulls;
 
-	sql = psprintf("SELECT pg_catalog.int8lt(pg_catalog.count(%s), pg_catalog.count(*)) FROM ONLY %s",
-				   quote_identifier(column->key.attribute),
-				   ddl_quoted_name(change->relid));
-	if (SPI_execute(sql, true, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not scan foreign table \"%s\"", change->name);
-	if (column->not_null &&
-		DatumGetBool(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc,
-								   1, &is_null)))
+	compat_set_query_user(query, GetUserId());
+	(void) internal_run(query, store_boolean, &has_nulls);
+	if (column->not_null && has_nulls)
 		ereport(ERROR,
 				errcode(ERRCODE_NOT_NULL_VIOLATION),
 				errmsg("column \"%s\" of relation \"%s\" contains null values",
@@ -404,10 +408,8 @@ ddl_check_rows(const TableChange *change, List *columns)
 		return;
 	lock_check_snapshot(change->relid);
 	ddl_push_snapshot();
-	SPI_connect();
 	foreach(cell, columns)
 		check_column_values(change, lfirst(cell));
-	SPI_finish();
 	PopActiveSnapshot();
 }
 
@@ -584,32 +586,22 @@ static bool
 has_row(Relation rel, Expr *condition, Oid reader)
 {
 	Oid			relid = RelationGetRelid(rel);
-	char	   *sql = psprintf("SELECT FROM ONLY %s LIMIT 1", ddl_quoted_name(relid));
-	RawStmt    *statement = linitial_node(RawStmt, pg_parse_query(sql));
+	QueryScope	scope = {0};
+	const char *sql = psprintf("SELECT FROM %s LIMIT 1", internal_table(&scope, relid));
+	Query	   *query = internal_select(&scope, sql, NIL);
 	int			nest_level = NewGUCNestLevel();
-	Query	   *query;
-	QueryDesc  *desc;
 	bool		found;
 
 	/* The planner must not assume what is being checked. */
 	(void) set_config_option("constraint_exclusion", "off", PGC_USERSET, PGC_S_SESSION,
 							 GUC_ACTION_SAVE, true, 0, false);
-	query = parse_analyze_fixedparams(statement, sql, NULL, 0, NULL);
 	query->jointree->quals = (Node *) condition;
 	compat_set_query_user(query, pg_class_aclcheck(relid, reader, ACL_SELECT) == ACLCHECK_OK ?
 						  reader : rel->rd_rel->relowner);
 
 	lock_check_snapshot(relid);
 	ddl_push_snapshot();
-	desc = CreateQueryDesc(pg_plan_query(query, sql, 0, NULL), sql, GetActiveSnapshot(),
-						   InvalidSnapshot,
-						   None_Receiver, NULL, NULL, 0);
-	ExecutorStart(desc, 0);
-	compat_executor_run(desc);
-	found = desc->estate->es_processed > 0;
-	ExecutorFinish(desc);
-	ExecutorEnd(desc);
-	FreeQueryDesc(desc);
+	found = internal_run(query, NULL, NULL) > 0;
 	PopActiveSnapshot();
 	AtEOXact_GUC(true, nest_level);
 	return found;

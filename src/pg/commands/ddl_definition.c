@@ -11,7 +11,6 @@
 #include "access/htup_details.h"
 #include "access/reloptions.h"
 #include "access/table.h"
-#include "access/tableam.h"
 #include "access/xact.h"
 #include "catalog/indexing.h"
 #include "catalog/namespace.h"
@@ -20,16 +19,12 @@
 #include "catalog/pg_description.h"
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_inherits.h"
-#include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "storage/lmgr.h"
-#include "tcop/tcopprot.h"
-#include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"
 #include "utils/inval.h"
@@ -470,101 +465,27 @@ ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
 				  Anum_pg_attribute_attfdwoptions, options);
 }
 
-/* Locks a schema's row against renaming.  Returns false if the row was outdated. */
-static bool
-lock_schema_row(Oid schema)
-{
-	Relation	catalog = table_open(NamespaceRelationId, RowShareLock);
-	TupleTableSlot *slot = table_slot_create(catalog, NULL);
-	TM_FailureData failure;
-	TM_Result	result;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
-	bool		is_locked;
-
-	ScanKeyInit(&key, Anum_pg_namespace_oid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(schema));
-	scan = systable_beginscan(catalog, NamespaceOidIndexId, true, NULL, 1, &key);
-	tuple = systable_getnext(scan);
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "could not find tuple for schema %u", schema);
-	result = table_tuple_lock(catalog, &tuple->t_self, scan->snapshot, slot,
-							  GetCurrentCommandId(false),
-							  LockTupleKeyShare, LockWaitBlock,
-							  TUPLE_LOCK_FLAG_LOCK_UPDATE_IN_PROGRESS, &failure);
-	is_locked = result == TM_Ok || result == TM_SelfModified;
-
-	/* The caches can lag behind a rename that has just committed. */
-	if (result == TM_Ok)
-	{
-		const char *name = NameStr(((Form_pg_namespace) GETSTRUCT(tuple))->nspname);
-
-		is_locked = get_namespace_oid(name, true) == schema &&
-			strcmp(get_namespace_name(schema), name) == 0;
-	}
-	ExecDropSingleTupleTableSlot(slot);
-	systable_endscan(scan);
-	table_close(catalog, RowShareLock);
-	return is_locked;
-}
-
-/*
- * Only recent minor releases lock a schema to rename it.  That lock comes first, because
- * waiting for it while holding the row could deadlock.
- */
-void
-ddl_lock_name(Oid relid)
-{
-	Oid			schema = get_rel_namespace(relid);
-
-	LockDatabaseObject(NamespaceRelationId, schema, 0, AccessShareLock);
-	while (!lock_schema_row(schema))
-	{
-		CHECK_FOR_INTERRUPTS();
-		AcceptInvalidationMessages();
-		InvalidateCatalogSnapshot();
-	}
-}
-
-char *
-ddl_quoted_name(Oid relid)
-{
-	ddl_lock_name(relid);
-	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
-									  get_rel_name(relid));
-}
-
 void
 ddl_run_following_parsed(const char *sql, Node *statement)
 {
 	bool		was_following = is_following_lake;
-	PlannedStmt *wrapper = makeNode(PlannedStmt);
 
-	wrapper->commandType = CMD_UTILITY;
-	wrapper->utilityStmt = statement;
-	SPI_connect();
-	CommandCounterIncrement();
-	PushCopiedSnapshot(GetTransactionSnapshot());
 	PG_TRY();
 	{
 		is_following_lake = true;
-		ProcessUtility(wrapper, sql, false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+		ddl_run_parsed(sql, statement);
 	}
 	PG_FINALLY();
 	{
 		is_following_lake = was_following;
 	}
 	PG_END_TRY();
-	PopActiveSnapshot();
-	CommandCounterIncrement();
-	SPI_finish();
 }
 
 void
 ddl_run_following(const char *sql)
 {
-	ddl_run_following_parsed(sql, linitial_node(RawStmt, pg_parse_query(sql))->stmt);
+	ddl_run_following_parsed(sql, ddl_parse(sql));
 }
 
 void

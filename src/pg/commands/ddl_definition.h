@@ -10,6 +10,7 @@
 
 #include "pg/config/option.h"
 #include "pg/relation/column_binding.h"
+#include "pg/util/ddl_command.h"
 #include "types/type.h"
 
 /* A column of a table, or an attribute of a composite type. */
@@ -125,16 +126,6 @@ extern void ddl_store_table_options(Oid relid, List *options);
  */
 extern void ddl_store_column_options(Oid relid, AttrNumber attnum,
 									 List *options);
-
-/*
- * Makes the qualified name of a locked relation refer to it until the transaction ends.
- * The owner of its schema could otherwise swap that for another one, and have SQL text
- * act on a relation that the caller has not checked.
- */
-extern void ddl_lock_name(Oid relid);
-
-/* Calls ddl_lock_name(), and returns the quoted, schema-qualified name. */
-extern char *ddl_quoted_name(Oid relid);
 
 /*
  * Runs ALTER FOREIGN TABLE with the given action in order to follow the lake

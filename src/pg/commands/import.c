@@ -14,7 +14,6 @@
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
-#include "executor/spi.h"
 #include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
@@ -323,19 +322,16 @@ import_create(const ImportTarget *target, const char *schema)
 								   quote_identifier(target->server_name), quote_identifier(schema));
 
 	import_table(&attempt);
-	SPI_connect();
 	PG_TRY();
 	{
 		prepared_statement = attempt.sql;
-		if (SPI_execute(command, false, 0) != SPI_OK_UTILITY)
-			elog(ERROR, "could not import lake table \"%s\"", target->name);
+		ddl_run(command);
 	}
 	PG_FINALLY();
 	{
 		prepared_statement = NULL;
 	}
 	PG_END_TRY();
-	SPI_finish();
 }
 
 /* ---- import options ---- */

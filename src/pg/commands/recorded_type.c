@@ -9,9 +9,11 @@
 
 #include "access/htup_details.h"
 #include "catalog/namespace.h"
+#include "catalog/objectaddress.h"
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "parser/parse_type.h"
+#include "storage/lmgr.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -21,6 +23,7 @@
 #include "pg/commands/recorded_type.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -138,6 +141,13 @@ resolve_type(void *arg)
 		aclcheck_error_type(ACLCHECK_NO_PRIV, type_oid);
 	(void) column_converter_create(CurrentMemoryContext, field->type, type_oid, typmod,
 								   name_from_lake(field->name));
+
+	/* IMPORT takes only text, so keep the schema's owner from replacing the type. */
+	if (type_oid >= FirstNormalObjectId)
+	{
+		LockDatabaseObject(TypeRelationId, type_oid, 0, AccessShareLock);
+		(void) ddl_schema_name(get_object_namespace(&(ObjectAddress) {TypeRelationId, type_oid}));
+	}
 	request->declaration = format_declaration(field->type, type_oid, typmod);
 }
 

@@ -16,7 +16,6 @@
 #include "commands/tablecmds.h"
 #include "executor/executor.h"
 #include "parser/parse_utilcmd.h"
-#include "parser/parser.h"
 #include "utils/json.h"
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
@@ -298,7 +297,7 @@ run_creation(const UtilityCall *call, CreateForeignTableStmt *statement)
 {
 	RangeVar   *name = statement->base.relation;
 
-	name->schemaname = get_namespace_name_or_temp(RangeVarGetCreationNamespace(name));
+	name->schemaname = ddl_schema_name(RangeVarGetCreationNamespace(name));
 	statement->base.if_not_exists = false;
 	utility_run_command(call, statement, create_foreign_table, statement);
 	return RangeVarGetRelid(name, NoLock, false);
@@ -419,7 +418,7 @@ create_statement_table(UtilityCall *call)
 static List *
 result_columns(Query *query, List *names)
 {
-	RawStmt    *parsed;
+	Node	   *parsed;
 	ListCell   *cell;
 
 	if (list_length(names) > ExecCleanTargetListLength(query->targetList))
@@ -429,9 +428,8 @@ result_columns(Query *query, List *names)
 	foreach(cell, names)
 		list_nth_node(TargetEntry, query->targetList, foreach_current_index(cell))->resname =
 		strVal(lfirst(cell));
-	parsed = linitial(raw_parser(psprintf("CREATE TABLE t (%s)", new_table_describe(query)),
-								 RAW_PARSE_DEFAULT));
-	return castNode(CreateStmt, parsed->stmt)->tableElts;
+	parsed = ddl_parse(psprintf("CREATE TABLE t (%s)", new_table_describe(query)));
+	return castNode(CreateStmt, parsed)->tableElts;
 }
 
 static void

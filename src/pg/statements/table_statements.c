@@ -187,8 +187,7 @@ copy_query(const CopyStmt *statement)
 {
 	Relation	rel = table_openrv(statement->relation, AccessShareLock);
 	SelectStmt *select = makeNode(SelectStmt);
-	RangeVar   *from = makeRangeVar(get_namespace_name(RelationGetNamespace(rel)),
-									pstrdup(RelationGetRelationName(rel)), -1);
+	RangeVar   *from = copyObject(statement->relation);
 	ListCell   *cell;
 
 	from->inh = false;

@@ -20,19 +20,6 @@ utility_edit(UtilityCall *call)
 	return call->statement->utilityStmt;
 }
 
-void
-utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext context)
-{
-	PlannedStmt *wrapper = makeNode(PlannedStmt);
-
-	wrapper->commandType = CMD_UTILITY;
-	wrapper->utilityStmt = statement;
-	wrapper->stmt_location = call->statement->stmt_location;
-	wrapper->stmt_len = call->statement->stmt_len;
-	ProcessUtility(wrapper, call->source, false, context, call->params, call->environment,
-				   None_Receiver, NULL);
-}
-
 /*
  * This follows ProcessUtilitySlow().  Even within CREATE SCHEMA it is a command of its own,
  * whose snapshot tells our event triggers where it began.

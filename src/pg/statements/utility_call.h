@@ -4,24 +4,10 @@
 #ifndef LAKE_UTILITY_CALL_H
 #define LAKE_UTILITY_CALL_H
 
-#include "tcop/utility.h"
-
-/* Arguments of ProcessUtility().  The statement may be cached, and must not be modified. */
-typedef struct UtilityCall
-{
-	PlannedStmt *statement;
-	const char *source;
-	ProcessUtilityContext context;
-	ParamListInfo params;
-	QueryEnvironment *environment;
-	QueryCompletion *completion;	/* may be NULL */
-} UtilityCall;
+#include "pg/util/ddl_command.h"
 
 /* Replaces the call's statement by a copy, and returns that for modification. */
 extern void *utility_edit(UtilityCall *call);
-
-/* Runs a statement that returns no rows, through all hooks. */
-extern void utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext context);
 
 /*
  * Calls body(call, arg) between the event triggers for statement, as one command.  body runs

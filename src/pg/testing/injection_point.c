@@ -14,6 +14,7 @@
 #include "storage/lock.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/inval.h"
 
 #include "pg/testing/fault_injection.h"
 #include "pg/testing/injection_point.h"
@@ -41,6 +42,10 @@ injection_point(const char *name)
 						 (uint32) key, 1);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	LockRelease(&tag, ExclusiveLock, false);
+
+	/* Any new lock on a relation would also make the parser see what was renamed. */
+	if (strcmp(name, "before-parse") == 0)
+		AcceptInvalidationMessages();
 }
 
 void

@@ -820,6 +820,13 @@ compat_inserted_columns(ParseNamespaceItem *target)
 #endif
 }
 
+/* Likewise, for the columns that an UPDATE assigns. */
+#if PG_VERSION_NUM >= 160000
+#define compat_updated_columns(target) ((target)->p_perminfo->updatedCols)
+#else
+#define compat_updated_columns(target) ((target)->p_rte->updatedCols)
+#endif
+
 /* Keeps the permission checks of range table entries taken from another query. */
 static inline void
 compat_copy_permissions(Query *query, const Query *from)

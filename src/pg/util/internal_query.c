@@ -12,10 +12,12 @@
 
 #include "access/table.h"
 #include "access/xact.h"
+#include "catalog/catalog.h"
 #include "catalog/heap.h"
 #include "nodes/nodeFuncs.h"
 #include "parser/parse_coerce.h"
 #include "parser/parse_expr.h"
+#include "parser/parsetree.h"
 #include "storage/lmgr.h"
 #include "tcop/tcopprot.h"
 #include "utils/builtins.h"
@@ -173,7 +175,7 @@ bind_tables(Node *node, void *context)
 	{
 		RangeTblEntry *rte = lfirst(cell);
 
-		if (rte->rtekind == RTE_RELATION)
+		if (rte->rtekind == RTE_RELATION && !IsCatalogRelationOid(rte->relid))
 			elog(ERROR, "internal query names relation \"%s\"", get_rel_name(rte->relid));
 		if (rte->rtekind == RTE_NAMEDTUPLESTORE)
 			bind_table(query, rte, foreach_current_index(cell) + 1 != query->resultRelation ? ACL_SELECT :
@@ -230,8 +232,10 @@ internal_insert(QueryScope *scope, Oid relid, const char *sql)
 
 	for (int i = 0; i < rel->rd_att->natts; i++)
 	{
-		if (!TupleDescAttr(rel->rd_att, i)->attisdropped)
-			types = lappend_oid(types, TupleDescAttr(rel->rd_att, i)->atttypid);
+		Form_pg_attribute column = TupleDescAttr(rel->rd_att, i);
+
+		if (!column->attisdropped && !column->attgenerated)
+			types = lappend_oid(types, column->atttypid);
 	}
 	query = analyze(scope, psprintf("SELECT r.* FROM %s, (%s) r", internal_table(scope, relid), sql),
 					types, CMD_INSERT);
@@ -241,7 +245,7 @@ internal_insert(QueryScope *scope, Oid relid, const char *sql)
 		Form_pg_attribute column = TupleDescAttr(rel->rd_att, i);
 		TargetEntry *entry;
 
-		if (column->attisdropped)
+		if (column->attisdropped || column->attgenerated)
 			continue;
 		entry = list_nth(query->targetList, next++);
 		entry->resno = column->attnum;
@@ -255,6 +259,18 @@ internal_insert(QueryScope *scope, Oid relid, const char *sql)
 }
 
 /* ---- execution ---- */
+
+/* The planner simplifies the expressions of a table's statistics, constraints and indexes. */
+PlannedStmt *
+internal_plan(Query *query)
+{
+	Oid			relid = query->rtable == NIL ? InvalidOid : rt_fetch(1, query->rtable)->relid;
+	SavedIdentity caller = identity_reduce_for_table(relid);
+	PlannedStmt *plan = pg_plan_query(query, INTERNAL_QUERY_TEXT, 0, NULL);
+
+	identity_restore(&caller);
+	return plan;
+}
 
 typedef struct RowReceiver
 {
@@ -279,7 +295,6 @@ receive_row(TupleTableSlot *row, DestReceiver *receiver)
 uint64
 internal_run(Query *query, RowCallback callback, void *arg)
 {
-	static const char *const text = "<internal query of lakefdw>";
 	RowReceiver receiver = {*None_Receiver, callback, arg, CurrentMemoryContext};
 	MemoryContext context = AllocSetContextCreate(CurTransactionContext, "internal query",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -295,7 +310,7 @@ internal_run(Query *query, RowCallback callback, void *arg)
 		CommandCounterIncrement();
 		UpdateActiveSnapshotCommandId();
 	}
-	run = CreateQueryDesc(pg_plan_query(query, text, 0, NULL), text, GetActiveSnapshot(),
+	run = CreateQueryDesc(internal_plan(query), INTERNAL_QUERY_TEXT, GetActiveSnapshot(),
 						  InvalidSnapshot, &receiver.receiver, NULL, NULL, 0);
 	ExecutorStart(run, 0);
 	compat_executor_run(run);

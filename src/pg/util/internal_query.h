@@ -12,6 +12,7 @@
 #include "access/stratnum.h"
 #include "executor/tuptable.h"
 #include "nodes/parsenodes.h"
+#include "nodes/plannodes.h"
 #include "utils/queryenvironment.h"
 
 /* What the placeholders stand for.  It starts as zeros, and can serve several queries. */
@@ -45,8 +46,13 @@ extern Query *internal_select(QueryScope *scope, const char *sql, const List *ty
 /* Returns a DELETE of a table's rows that satisfy a condition, in which the table's alias is s. */
 extern Query *internal_delete(QueryScope *scope, Oid relid, const char *condition);
 
-/* Returns an INSERT of the rows of a SELECT, which must supply every column.  Raises 42804. */
+/* Returns an INSERT of the rows of a SELECT, which supplies all but generated columns.  Raises 42804. */
 extern Query *internal_insert(QueryScope *scope, Oid relid, const char *sql);
+
+#define INTERNAL_QUERY_TEXT "<internal query of lakefdw>"
+
+/* Plans a query, as the owner of its first table if that gains no privilege. */
+extern PlannedStmt *internal_plan(Query *query);
 
 /* Called for each row of a query, in the memory context of internal_run()'s caller, which it may reset */
 typedef void (*RowCallback) (TupleTableSlot *row, void *arg);

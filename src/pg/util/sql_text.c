@@ -6,10 +6,12 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "parser/analyze.h"
 #include "parser/parser.h"
 #include "tcop/tcopprot.h"
 #include "utils/snapmgr.h"
 
+#include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
 #include "pg/util/sql_text.h"
 
@@ -97,6 +99,20 @@ sql_text_parse_query(SqlText *sql, const char *text, const char *argument)
 	return statement;
 }
 
+Query *
+sql_text_analyze_query(SqlText *sql, const char *text, const char *argument)
+{
+	RawStmt    *raw = makeNode(RawStmt);
+	ErrorContextCallback context;
+	Query	   *query;
+
+	raw->stmt = sql_text_parse_query(sql, text, argument);
+	sql_text_push_context(&context, sql->source);
+	query = parse_analyze_fixedparams(raw, sql->source, NULL, 0, NULL);
+	error_context_stack = context.previous;
+	return query;
+}
+
 /* A bare "*" would crash parse analysis anywhere but in a select list. */
 static bool
 is_expression(const ResTarget *target)
@@ -155,6 +171,7 @@ sql_text_run(const SqlText *sql, Node *statement, ParamListInfo params, DestRece
 	PushCopiedSnapshot(GetActiveSnapshot());
 	UpdateActiveSnapshotCommandId();
 	raw->stmt = statement;
+	injection_point("before-parse");
 	if (IsA(statement, Query))
 		queries = pg_rewrite_query((Query *) statement);
 	else if (params == NULL)

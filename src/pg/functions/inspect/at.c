@@ -53,9 +53,8 @@ selector_argument(FunctionCallInfo fcinfo)
 
 /* Builds the query, with NULL placeholders for dropped columns. */
 static char *
-make_query(FunctionCallInfo fcinfo, TupleDesc desc, const char *selector)
+make_query(TupleDesc desc, const char *selector)
 {
-	Oid			function_schema = get_func_namespace(fcinfo->flinfo->fn_oid);
 	StringInfoData sql;
 
 	initStringInfo(&sql);
@@ -69,8 +68,7 @@ make_query(FunctionCallInfo fcinfo, TupleDesc desc, const char *selector)
 						 psprintf("t.%s",
 								  quote_identifier(NameStr(attribute->attname))));
 	}
-	appendStringInfo(&sql, " FROM %s.at($1, %s => $2) AS t",
-					 quote_identifier(get_namespace_name(function_schema)), selector);
+	appendStringInfo(&sql, " FROM lake.at($1, %s => $2) AS t", selector);
 	return sql.data;
 }
 
@@ -80,7 +78,7 @@ lakefdw_at(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 	Oid			row_type = get_fn_expr_argtype(fcinfo->flinfo, 0);
-	ParamListInfo params = makeParamList(2);
+	QueryScope	scope = {0};
 	int			argument;
 	char	   *sql;
 
@@ -92,11 +90,10 @@ lakefdw_at(PG_FUNCTION_ARGS)
 	argument = selector_argument(fcinfo);
 	(void) time_travel_relation(row_type, "lake.at");
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
-	sql = make_query(fcinfo, result->setDesc,
-					 time_travel_name(selectors[argument - 1].kind));
-	planned_call_set(params, fcinfo, 0, row_type, 0);
-	planned_call_set(params, fcinfo, argument, selectors[argument - 1].type, 1);
-	planned_call_run(sql, params, result);
+	sql = make_query(result->setDesc, time_travel_name(selectors[argument - 1].kind));
+	planned_call_add(&scope, fcinfo, 0, row_type);
+	planned_call_add(&scope, fcinfo, argument, selectors[argument - 1].type);
+	planned_call_run(&scope, sql, result);
 	PG_RETURN_NULL();
 }
 

@@ -7,7 +7,6 @@
 #include "access/xact.h"
 #include "catalog/namespace.h"
 #include "catalog/pg_type.h"
-#include "executor/spi.h"
 #include "funcapi.h"
 #include "nodes/makefuncs.h"
 #include "utils/array.h"
@@ -24,26 +23,13 @@
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/pushdown/version_args.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_changes);
 PG_FUNCTION_INFO_V1(lakefdw_change_parts);
 PG_FUNCTION_INFO_V1(lakefdw_create_changelog_view);
-
-/* Returns the quoted name of the schema of the function being called. */
-static const char *
-function_schema(FunctionCallInfo fcinfo)
-{
-	return quote_identifier(get_namespace_name(get_func_namespace(fcinfo->flinfo->fn_oid)));
-}
-
-static const char *
-qualified_name(Oid relid)
-{
-	return quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
-									  get_rel_name(relid));
-}
 
 /* Execute lake.changes() in a target list; see planned_call.c. */
 Datum
@@ -52,7 +38,7 @@ lakefdw_changes(PG_FUNCTION_ARGS)
 	const Oid	types[] = {get_fn_expr_argtype(fcinfo->flinfo, 0), INT8OID, INT8OID, TEXTARRAYOID,
 	BOOLOID, TIMESTAMPTZOID, TEXTOID, TIMESTAMPTZOID, TEXTOID};
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
-	ParamListInfo params = makeParamList(lengthof(types));
+	QueryScope	scope = {0};
 
 	if (fcinfo->flinfo->fn_expr == NULL ||
 		!IsA(fcinfo->flinfo->fn_expr, FuncExpr))
@@ -62,10 +48,8 @@ lakefdw_changes(PG_FUNCTION_ARGS)
 	(void) time_travel_relation(types[0], "lake.changes");
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 0; i < lengthof(types); i++)
-		planned_call_set(params, fcinfo, i, types[i], i);
-	planned_call_run(psprintf("SELECT * FROM %s.changes($1, $2, $3, $4, $5, $6, $7, $8, $9)",
-							  function_schema(fcinfo)),
-					 params, result);
+		planned_call_add(&scope, fcinfo, i, types[i]);
+	planned_call_run(&scope, "SELECT * FROM lake.changes($1, $2, $3, $4, $5, $6, $7, $8, $9)", result);
 	return (Datum) 0;
 }
 
@@ -154,15 +138,6 @@ view_name(FunctionCallInfo fcinfo, Oid relid)
 	return makeRangeVarFromNameList(textToQualifiedNameList(PG_GETARG_TEXT_PP(1)));
 }
 
-static void
-run_command(const char *sql)
-{
-	int			status = SPI_execute(sql, false, 0);
-
-	if (status != SPI_OK_UTILITY)
-		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(status));
-}
-
 /* CREATE OR REPLACE VIEW would fail if the columns have changed. */
 static void
 drop_temporary_view(const char *name)
@@ -170,7 +145,7 @@ drop_temporary_view(const char *name)
 	Oid			schema = LookupExplicitNamespace("pg_temp", true);
 
 	if (OidIsValid(schema) && OidIsValid(get_relname_relid(name, schema)))
-		run_command(psprintf("DROP VIEW pg_temp.%s", quote_identifier(name)));
+		ddl_run(psprintf("DROP VIEW pg_temp.%s", quote_identifier(name)));
 }
 
 /* Raises an error if the table's format has no changelog.  This reads no files. */
@@ -202,17 +177,15 @@ lakefdw_create_changelog_view(PG_FUNCTION_ARGS)
 	check_has_changelog(relid);
 	view = view_name(fcinfo, relid);
 	name = quote_qualified_identifier(view->schemaname, view->relname);
-	SPI_connect();
 	if (view->schemaname == NULL)
 		drop_temporary_view(view->relname);
-	run_command(psprintf("CREATE %sVIEW %s AS SELECT (c.\"row\").*, "
+	ddl_run(psprintf("CREATE %sVIEW %s AS SELECT (c.\"row\").*, "
 						 "c._change_type, c._change_ordinal, "
 						 "c._commit_snapshot_id "
-						 "FROM %s.changes(NULL::%s, %s, %s) AS c",
+						 "FROM lake.changes(NULL::%s, %s, %s) AS c",
 						 view->schemaname == NULL ? "TEMPORARY " : "", name,
-						 function_schema(fcinfo), qualified_name(relid),
+						 ddl_quoted_name(relid),
 						 format_version_argument(fcinfo, "from"),
 						 format_version_argument(fcinfo, "to")));
-	SPI_finish();
 	PG_RETURN_TEXT_P(cstring_to_text(name));
 }

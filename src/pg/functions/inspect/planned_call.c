@@ -7,48 +7,47 @@
  */
 #include "postgres.h"
 
-#include "executor/spi.h"
-#include "executor/tstoreReceiver.h"
-#include "tcop/dest.h"
+#include "catalog/pg_type.h"
+#include "nodes/makefuncs.h"
+#include "utils/lsyscache.h"
 
 #include "pg/functions/inspect/planned_call.h"
 
 void
-planned_call_set(ParamListInfo params, FunctionCallInfo fcinfo, int argument,
-				 Oid type, int index)
+planned_call_add(QueryScope *scope, FunctionCallInfo fcinfo, int argument, Oid type)
 {
-	ParamExternData *param = &params->params[index];
+	Const	   *value = makeNullConst(type, -1, get_typcollation(type));
 
-	param->isnull = PG_ARGISNULL(argument);
-	param->value = param->isnull ? (Datum) 0 : PG_GETARG_DATUM(argument);
-	param->pflags = PARAM_FLAG_CONST;
-	param->ptype = type;
+	value->constisnull = PG_ARGISNULL(argument);
+	value->constvalue = PG_GETARG_DATUM(argument);
+	if (!value->constisnull && value->constlen == -1)
+		value->constvalue = PointerGetDatum(PG_GETARG_VARLENA_P(argument));
+	(void) internal_expression(scope, (Node *) value);
 }
 
-/* Runs a query through SPI, sending its rows to the result tuplestore. */
 static void
-run_query(const char *sql, ParamListInfo params, ReturnSetInfo *result)
+store_row(TupleTableSlot *row, void *store)
 {
-	SPIExecuteOptions options = {0};
-	int			status;
+	tuplestore_puttupleslot(store, row);
+}
 
-	options.params = params;
-	options.read_only = true;
-	options.must_return_tuples = true;
-	options.dest = CreateDestReceiver(DestTuplestore);
-	SetTuplestoreDestReceiverParams(options.dest, result->setResult,
-									result->econtext->ecxt_per_query_memory,
-									false, NULL, NULL);
-	SPI_connect();
-	status = SPI_execute_extended(sql, &options);
-	if (status != SPI_OK_SELECT)
-		elog(ERROR, "could not execute \"%s\": %s", sql, SPI_result_code_string(status));
-	SPI_finish();
+static void
+run_query(QueryScope *scope, const char *sql, ReturnSetInfo *result)
+{
+	List	   *types = NIL;
+
+	for (int i = 0; i < result->setDesc->natts; i++)
+	{
+		Form_pg_attribute column = TupleDescAttr(result->setDesc, i);
+
+		types = lappend_oid(types, column->attisdropped ? INT4OID : column->atttypid);
+	}
+	(void) internal_run(internal_select(scope, sql, types), store_row, result->setResult);
 }
 
 /* Guard against infinite recursion in case our planner hook is bypassed. */
 void
-planned_call_run(const char *sql, ParamListInfo params, ReturnSetInfo *result)
+planned_call_run(QueryScope *scope, const char *sql, ReturnSetInfo *result)
 {
 	static bool is_running = false;
 
@@ -57,7 +56,7 @@ planned_call_run(const char *sql, ParamListInfo params, ReturnSetInfo *result)
 	is_running = true;
 	PG_TRY();
 	{
-		run_query(sql, params, result);
+		run_query(scope, sql, result);
 	}
 	PG_FINALLY();
 	{

@@ -7,15 +7,15 @@
 
 #include "nodes/execnodes.h"
 
-/* Sets parameter $(index + 1) to a function argument, without copying it. */
-extern void planned_call_set(ParamListInfo params, FunctionCallInfo fcinfo,
-							 int argument, Oid type, int index);
+#include "pg/util/internal_query.h"
+
+/* Makes a function argument the next of the placeholders $1, $2 and so on. */
+extern void planned_call_add(QueryScope *scope, FunctionCallInfo fcinfo, int argument, Oid type);
 
 /*
  * Runs the query under the active snapshot and stores its rows in result, which
  * must have been set up by InitMaterializedSRF().  Not reentrant.
  */
-extern void planned_call_run(const char *sql, ParamListInfo params,
-							 ReturnSetInfo *result);
+extern void planned_call_run(QueryScope *scope, const char *sql, ReturnSetInfo *result);
 
 #endif							/* LAKE_PLANNED_CALL_H */

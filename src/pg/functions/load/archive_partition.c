@@ -22,7 +22,6 @@
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
@@ -49,7 +48,9 @@
 #include "pg/pending/spill.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
+#include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
@@ -100,11 +101,11 @@ static const char *const obstacles_query =
 " ORDER BY 1";
 
 static const char *const keys_query =
-"SELECT 1 FROM pg_index WHERE indrelid = $1 AND (indisunique OR indisexclusion)"
-" UNION ALL SELECT 1 FROM pg_constraint WHERE conrelid = $1 AND contype = 'f'";
+"SELECT '' FROM pg_index WHERE indrelid = $1 AND (indisunique OR indisexclusion)"
+" UNION ALL SELECT '' FROM pg_constraint WHERE conrelid = $1 AND contype = 'f'";
 
 static const char *const publications_query =
-"SELECT DISTINCT pubname FROM pg_publication, pg_get_publication_tables(pubname::text) t"
+"SELECT DISTINCT pubname::text FROM pg_publication, pg_get_publication_tables(pubname::text) t"
 " WHERE t.relid IN (SELECT pg_partition_ancestors($1)) ORDER BY 1";
 
 /*
@@ -116,18 +117,26 @@ static const char *const user_code_query =
 "WITH ancestors AS (SELECT relid::oid FROM pg_partition_ancestors($1)), rels AS (TABLE ancestors"
 "  UNION SELECT t.relid FROM pg_partitioned_table, pg_partition_tree(partdefid) t"
 "  WHERE partrelid IN (TABLE ancestors))"
-" SELECT 1 FROM pg_depend"
+" SELECT '' FROM pg_depend"
 " WHERE refclassid IN ('pg_proc'::regclass, 'pg_operator'::regclass, 'pg_type'::regclass)"
 " AND (classid, objid) IN (SELECT 'pg_class'::regclass, relid FROM rels"
 "  UNION ALL SELECT classid, objid FROM pg_depend"
 "   WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE rels) AND deptype <> 'n')"
-" UNION ALL SELECT 1 FROM (SELECT conrelid, conbin::text FROM pg_constraint"
+" UNION ALL SELECT '' FROM (SELECT conrelid, conbin::text FROM pg_constraint"
 "  UNION ALL SELECT adrelid, adbin::text FROM pg_attrdef"
 "  UNION ALL SELECT indrelid, concat(indexprs, indpred) FROM pg_index"
 "  UNION ALL SELECT stxrelid, stxexprs::text FROM pg_statistic_ext"
 "  UNION ALL SELECT partrelid, partexprs::text FROM pg_partitioned_table) e (relid, tree)"
 " WHERE relid = ANY (ARRAY(TABLE rels))"
 " AND strpos(tree, format(':funcid %s ', 'satisfies_hash_partition'::regproc::oid)) > 0";
+
+/* The schemas of the functions, operators and types that the partition's definition names */
+static const char *const schemas_query =
+"SELECT DISTINCT s.refobjid::text FROM pg_depend part"
+" JOIN pg_depend used USING (classid, objid)"
+" JOIN pg_depend s ON (s.classid, s.objid) = (used.refclassid, used.refobjid)"
+" WHERE part.refclassid = 'pg_class'::regclass AND part.refobjid = $1"
+" AND s.refclassid = 'pg_namespace'::regclass";
 
 /* The commands that complete the foreign table once it has the partition's name. */
 static const char *const completion_query =
@@ -208,18 +217,30 @@ copy_privileges(Oid source, Oid target)
 
 /* ---- archiving ---- */
 
+static void
+append_string(TupleTableSlot *row, void *strings)
+{
+	bool		is_null;
+	Datum		value = slot_getattr(row, 1, &is_null);
+
+	if (!is_null)
+		*(List **) strings = lappend(*(List **) strings, TextDatumGetCString(value));
+}
+
 /* Runs one of the queries above, and returns a list of C strings. */
 static List *
 query_strings(const char *query, Oid relid)
 {
-	Oid			type = REGCLASSOID;
-	Datum		value = ObjectIdGetDatum(relid);
+	QueryScope	scope = {0};
 	List	   *strings = NIL;
 
-	if (SPI_execute_with_args(query, 1, &type, &value, NULL, false, 0) != SPI_OK_SELECT)
-		elog(ERROR, "could not read the definition of relation %u", relid);
-	for (uint64 i = 0; i < SPI_processed; i++)
-		strings = lappend(strings, SPI_getvalue(SPI_tuptable->vals[i], SPI_tuptable->tupdesc, 1));
+	(void) internal_expression(&scope, (Node *) makeConst(REGCLASSOID, -1, InvalidOid, sizeof(Oid),
+														  ObjectIdGetDatum(relid), false, true));
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	(void) internal_run(internal_select(&scope, query, list_make1_oid(TEXTOID)), append_string,
+						&strings);
+	PopActiveSnapshot();
 	return strings;
 }
 
@@ -344,6 +365,19 @@ describe_columns(Relation rel, StringInfo definitions, StringInfo copied)
 	}
 }
 
+/* Runs a query on the new table with the current user's mapping, since its owner may have none. */
+static uint64
+run_on_copy(Query *query, Snapshot snapshot)
+{
+	uint64		rows;
+
+	compat_set_query_user(query, GetUserId());
+	PushActiveSnapshot(snapshot);
+	rows = internal_run(query, NULL, NULL);
+	PopActiveSnapshot();
+	return rows;
+}
+
 /*
  * Reads back the columns of the new table that involve domains.  A heap table can
  * hold values that violate a domain constraint, such as a NOT VALID one, but a
@@ -358,14 +392,18 @@ check_domain_values(Oid relid)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(rel), i);
 		bool		has_constraints = false;
+		QueryScope	scope = {0};
+		const char *sql;
 		ListCell   *cell;
 
 		foreach(cell, typemap_contained_types(column->atttypid))
 			has_constraints |= DomainHasConstraints(lfirst_oid(cell));
-		if (has_constraints)
-			new_table_execute(psprintf("SELECT sum(pg_column_size(%s)) FROM %s",
-									   quote_identifier(NameStr(column->attname)),
-									   ddl_quoted_name(relid)));
+		if (!has_constraints)
+			continue;
+		sql = psprintf("SELECT sum(pg_column_size(t.%s)) FROM %s t",
+					   quote_identifier(NameStr(column->attname)), internal_table(&scope, relid));
+		(void) run_on_copy(internal_select(&scope, sql, list_make1_oid(INT8OID)),
+						   GetTransactionSnapshot());
 	}
 	table_close(rel, NoLock);
 }
@@ -376,7 +414,7 @@ execute_all(const List *commands)
 	ListCell   *cell;
 
 	foreach(cell, commands)
-		new_table_execute(lfirst(cell));
+		ddl_run(lfirst(cell));
 }
 
 /* Returns a text that changes with any DDL that the copy would not reflect. */
@@ -400,6 +438,8 @@ signature_of(Relation rel)
 static SavedIdentity
 begin_step(Archive *archive, Relation rel)
 {
+	ListCell   *cell;
+
 	if (rel->rd_tableam != GetHeapamTableAmRoutine())
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
@@ -408,6 +448,8 @@ begin_step(Archive *archive, Relation rel)
 	check_no_replica(archive->relid);
 	check_dependents(archive->relid);
 	CheckTableNotInUse(rel, "archive");
+	foreach(cell, query_strings(schemas_query, archive->relid))
+		(void) ddl_schema_name(atooid(lfirst(cell)));
 	archive->runs_as_owner |= rel->rd_rel->relowner != GetUserId() && runs_user_code(rel);
 	return archive->runs_as_owner ? identity_as_owner(archive->relid) : (SavedIdentity) {InvalidOid};
 }
@@ -439,12 +481,11 @@ create_copy(Archive *archive, Relation rel, const char *definitions)
 	Oid			schema = RelationGetNamespace(rel);
 	const char *clauses = copy_clauses(archive, rel);
 
-	ddl_lock_name(archive->relid);
 	archive->new_relid =
-		new_table_create(makeRangeVar(get_namespace_name(schema),
+		new_table_create(makeRangeVar(ddl_schema_name(schema),
 									  ChooseRelationName(name, NULL, "archived", schema, false), -1),
 						 definitions, clauses);
-	new_table_execute(psprintf("ALTER TABLE %s OWNER TO %s", ddl_quoted_name(archive->new_relid),
+	ddl_run(psprintf("ALTER TABLE %s OWNER TO %s", ddl_quoted_name(archive->new_relid),
 							   quote_identifier(GetUserNameFromId(rel->rd_rel->relowner, false))));
 }
 
@@ -452,16 +493,12 @@ create_copy(Archive *archive, Relation rel, const char *definitions)
 static void
 insert_rows(Archive *archive, const char *columns)
 {
-	SPIPlanPtr	plan = SPI_prepare(psprintf("INSERT INTO %s (%s) SELECT %s FROM %s",
-											ddl_quoted_name(archive->new_relid), columns, columns,
-											ddl_quoted_name(archive->relid)), 0, NULL);
+	QueryScope	scope = {0};
+	const char *sql = psprintf("SELECT %s FROM %s", columns, internal_table(&scope, archive->relid));
 	LakeOpen	how = {.snapshot = archive->snapshot, .without_columns = true};
 	PendingTable *table;
 
-	if (SPI_execute_snapshot(plan, NULL, NULL, archive->snapshot, InvalidSnapshot, false, true,
-							 0) != SPI_OK_INSERT)
-		elog(ERROR, "could not copy the rows of relation %u", archive->relid);
-	archive->rows = SPI_processed;
+	archive->rows = run_on_copy(internal_insert(&scope, archive->new_relid, sql), archive->snapshot);
 	table = pending_find(lake_relation_open(archive->new_relid, &how));
 	if (table != NULL)
 		pending_end_writer(table);
@@ -505,7 +542,7 @@ exchange_tables(Oid relid, Oid new_relid)
 	List	   *completion;
 	ListCell   *cell;
 
-	ddl_lock_name(get_partition_parent(relid, false));
+	(void) ddl_quoted_name(get_partition_parent(relid, false));
 	comments = query_strings(comments_query, relid);
 	completion = query_strings(completion_query, relid);
 	foreach(cell, query_strings(publications_query, relid))
@@ -513,8 +550,8 @@ exchange_tables(Oid relid, Oid new_relid)
 				errmsg("publication \"%s\" will no longer include partition \"%s\"",
 					   (char *) lfirst(cell), name));
 	copy_privileges(relid, new_relid);
-	new_table_execute(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
-	new_table_execute(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(new_relid),
+	ddl_run(psprintf("DROP TABLE %s RESTRICT", ddl_quoted_name(relid)));
+	ddl_run(psprintf("ALTER TABLE %s RENAME TO %s", ddl_quoted_name(new_relid),
 							   quote_identifier(name)));
 	execute_all(comments);
 
@@ -537,7 +574,6 @@ attempt(void *arg)
 	SavedIdentity caller;
 	Relation	rel;
 
-	SPI_connect();
 	copy_partition(archive, copy_locks);
 	archive_lock_for_exchange(archive->relid, copy_locks);
 	rel = table_open(archive->relid, NoLock);
@@ -554,7 +590,6 @@ attempt(void *arg)
 	UnregisterSnapshot(archive->snapshot);
 	exchange_tables(archive->relid, archive->new_relid);
 	identity_restore(&caller);
-	SPI_finish();
 	AtEOXact_GUC(true, nest_level);
 }
 

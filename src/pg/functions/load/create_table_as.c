@@ -4,10 +4,7 @@
 #include "postgres.h"
 
 #include "catalog/namespace.h"
-#include "executor/spi.h"
-#include "parser/analyze.h"
 #include "utils/builtins.h"
-#include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
 #include "utils/varlena.h"
 
@@ -15,6 +12,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/load/insert_result.h"
 #include "pg/functions/load/new_table.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/sql_text.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_create_table_as);
@@ -31,22 +29,8 @@ resolve_name(text * name)
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_TABLE),
 				errmsg("relation \"%s\" already exists", relation->relname));
-	relation->schemaname = get_namespace_name(schema);
+	relation->schemaname = ddl_schema_name(schema);
 	return relation;
-}
-
-static Query *
-analyze_query(SqlText *sql, const char *text)
-{
-	RawStmt    *raw = makeNode(RawStmt);
-	ErrorContextCallback context;
-	Query	   *query;
-
-	raw->stmt = sql_text_parse_query(sql, text, "query");
-	sql_text_push_context(&context, sql->source);
-	query = parse_analyze_fixedparams(raw, sql->source, NULL, 0, NULL);
-	error_context_stack = context.previous;
-	return query;
 }
 
 /* Create a lake table from the result of a query, and return its foreign table. */
@@ -61,15 +45,13 @@ lakefdw_create_table_as(PG_FUNCTION_ARGS)
 
 	change_check_command("lake.create_table_as()");
 	arguments_require(fcinfo, PG_NARGS());
-	SPI_connect();
 	relation = resolve_name(PG_GETARG_TEXT_PP(0));
 	clauses = new_table_clauses(NameStr(*PG_GETARG_NAME(1)), PG_GETARG_JSONB_P(3), NULL);
-	query = analyze_query(&sql, text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	query = sql_text_analyze_query(&sql, text_to_cstring(PG_GETARG_TEXT_PP(2)), "query");
 	relid = new_table_create(relation, new_table_describe(query), clauses);
 	PushActiveSnapshot(GetTransactionSnapshot());
 	if (PG_GETARG_BOOL(4))
 		(void) insert_query_result(&sql, relid, query, NULL);
 	PopActiveSnapshot();
-	SPI_finish();
 	PG_RETURN_OID(relid);
 }

@@ -10,6 +10,7 @@
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
 #include "executor/spi.h"
+#include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/ruleutils.h"
@@ -30,7 +31,7 @@ new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimens
 					   NIL, 0);
 	appendStringInfo(columns, "%s%s %s", columns->len > 0 ? ", " : "",
 					 quote_identifier(NameStr(attribute->attname)),
-					 format_type_with_typemod(attribute->atttypid, attribute->atttypmod));
+					 ddl_column_type(attribute->atttypid, attribute->atttypmod));
 	for (int i = 1; i < dimensions && type_is_array(attribute->atttypid); i++)
 		appendStringInfoString(columns, "[]");
 	if (OidIsValid(attribute->attcollation) &&
@@ -141,25 +142,27 @@ new_table_execute(const char *command)
 Oid
 new_table_create(const RangeVar *relation, const char *columns, const char *clauses)
 {
-	const char *name = quote_qualified_identifier(relation->schemaname, relation->relname);
+	Oid			schema = LookupCreationNamespace(relation->schemaname);
+	RangeVar   *locked = makeRangeVar(ddl_schema_name(schema), relation->relname, -1);
+	const char *name = quote_qualified_identifier(locked->schemaname, locked->relname);
 	const RangeVar *previous;
 	Oid			relid;
 
-	if (isAnyTempNamespace(get_namespace_oid(relation->schemaname, false)))
+	if (isAnyTempNamespace(schema))
 		ereport(ERROR,
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot create a temporary lake table"));
-	previous = create_table_require_new(relation);
+	previous = create_table_require_new(locked);
 	PG_TRY();
 	{
-		new_table_execute(psprintf("CREATE FOREIGN TABLE %s (%s) %s", name, columns, clauses));
+		ddl_run(psprintf("CREATE FOREIGN TABLE %s (%s) %s", name, columns, clauses));
 	}
 	PG_FINALLY();
 	{
 		(void) create_table_require_new(previous);
 	}
 	PG_END_TRY();
-	relid = RangeVarGetRelid(relation, NoLock, false);
+	relid = RangeVarGetRelid(locked, NoLock, false);
 	new_table_check(relid);
 	return relid;
 }

@@ -10,7 +10,7 @@
 #include "utils/jsonb.h"
 
 /*
- * Appends a column's name, type and collation to a comma-separated list.
+ * Appends a column's name, type and collation to a comma-separated list for ddl_parse().
  * dimensions is the declared number of array dimensions, or 0.
  */
 extern void new_table_add_column(StringInfo columns, Form_pg_attribute attribute, int dimensions);
@@ -33,7 +33,7 @@ extern char *new_table_clauses(const char *server, Jsonb *options, const char *f
 
 /*
  * Creates the schema-qualified relation as the current user, and returns its OID.
- * Raises 42P07 if the lake table exists.  The caller must be connected to SPI.
+ * Raises 42P07 if the lake table exists.
  */
 extern Oid	new_table_create(const RangeVar *relation, const char *columns, const char *clauses);
 

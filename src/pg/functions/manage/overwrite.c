@@ -27,6 +27,7 @@
 #include "pg/relation/layout_check.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
 #include "table/history.h"
@@ -53,7 +54,7 @@ make_insert(FunctionCallInfo fcinfo, const char *function, AclMode privilege, Sq
 	if (pg_class_aclcheck(relid, GetUserId(), privilege) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_TABLE, get_rel_name(relid));
 	LockRelationOid(relid, RowExclusiveLock);
-	insert->relation = makeRangeVar(get_namespace_name(get_rel_namespace(relid)),
+	insert->relation = makeRangeVar(ddl_schema_name(get_rel_namespace(relid)),
 									get_rel_name(relid), -1);
 	insert->relation->inh = false;
 

@@ -85,7 +85,7 @@ import_entry(SyncTask *task)
 		set_action(task, "skip", "name is in use");
 	else
 	{
-		import_create(task->target, task->sync->schema_name);
+		import_create(task->target, ddl_schema_name(task->sync->schema));
 		set_action(task, "import", NULL);
 	}
 }

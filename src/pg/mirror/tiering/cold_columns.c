@@ -153,23 +153,20 @@ parse_alter(const Mirror *mirror, const char *actions)
 {
 	const char *sql = psprintf("ALTER TABLE %s %s", ddl_quoted_name(mirror->target), actions);
 
-	return castNode(AlterTableStmt, linitial_node(RawStmt, pg_parse_query(sql))->stmt);
+	return castNode(AlterTableStmt, ddl_parse(sql));
 }
 
 /* As for the source, the user's role and search_path apply, and row-level security does not. */
 static void
 run_alter(void *statement)
 {
-	PlannedStmt *wrapper = makeNode(PlannedStmt);
 	const char *path = pstrdup(namespace_search_path);
-	SavedIdentity caller = identity_switch(GetUserId());
+	SavedIdentity caller = identity_restrict();
 
 	identity_unforce_row_security();
 	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
 							 0, false);
-	wrapper->commandType = CMD_UTILITY;
-	wrapper->utilityStmt = statement;
-	ProcessUtility(wrapper, "", false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+	utility_run(&(UtilityCall) {.source = ""}, statement, PROCESS_UTILITY_QUERY);
 	identity_restore(&caller);
 }
 
