@@ -19,22 +19,25 @@
 
 #include <unistd.h>
 
+#include "access/xact.h"
 #include "catalog/namespace.h"
-#include "executor/spi.h"
+#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/snapmgr.h"
 
 #include "base/random.h"
 #include "io/http/http.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/cleanup/drop_table.h"
-#include "pg/functions/load/new_table.h"
 #include "pg/maintenance/scratch_table.h"
 #include "pg/pending/open_relation.h"
 #include "pg/transaction/xact.h"
+#include "pg/util/ddl_command.h"
+#include "pg/util/internal_query.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 
@@ -88,19 +91,31 @@ try_step(void (*function) (void *arg), Scratch *scratch)
 
 /* ---- creating and changing the table ---- */
 
-/* Runs a statement, and returns the bigint in its first row, or 0 if it has none. */
-static int64
-run_statement(const char *sql)
+static void
+store_bigint(TupleTableSlot *row, void *result)
 {
-	int64		result = 0;
 	bool		is_null;
 
-	SPI_connect();
-	if (new_table_execute(sql) > 0 && SPI_tuptable != NULL)
-		result = DatumGetInt64(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1,
-											 &is_null));
-	SPI_finish();
+	*(int64 *) result = DatumGetInt64(slot_getattr(row, 1, &is_null));
+}
+
+/* Runs a statement with a new snapshot, and returns the bigint in its last row, or 0. */
+static int64
+run_statement(Query *query)
+{
+	int64		result = 0;
+
+	CommandCounterIncrement();
+	PushActiveSnapshot(GetTransactionSnapshot());
+	(void) internal_run(query, store_bigint, &result);
+	PopActiveSnapshot();
 	return result;
+}
+
+static int64
+select_bigint(QueryScope *scope, const char *sql)
+{
+	return run_statement(internal_select(scope, sql, list_make1_oid(INT8OID)));
 }
 
 static void
@@ -111,7 +126,7 @@ create_table(void *arg)
 	const LakeOpen how = {.without_columns = true, .latest = true};
 	LakeRelation *relation;
 
-	run_statement(psprintf("CREATE FOREIGN TABLE pg_temp.%s (id bigint) SERVER %s "
+	ddl_run(psprintf("CREATE FOREIGN TABLE pg_temp.%s (id bigint) SERVER %s "
 						   "OPTIONS (namespace %s, \"table\" '%s', create_if_missing 'true')",
 						   name, quote_identifier(scratch->server->servername),
 						   quote_literal_cstr(name_from_lake(scratch->ident.name_space)), name));
@@ -123,18 +138,18 @@ create_table(void *arg)
 	scratch->relation = relation;
 }
 
-/* Runs and commits a statement, and checks the number of rows that a scan then finds. */
+/* Commits the changes, and checks the number of rows that a scan then finds. */
 static void
-commit_statement(const Scratch *scratch, const char *sql, int64 expected)
+commit_changes(const Scratch *scratch, int64 expected)
 {
+	QueryScope	scope = {0};
 	int64		rows;
 
-	run_statement(sql);
 	xact_commit_scratch(scratch->relation);
 
 	/* count(*) would be answered without reading the files. */
-	rows = run_statement(psprintf("SELECT pg_catalog.count(DISTINCT id) FROM pg_temp.%s",
-								  scratch->ident.name));
+	rows = select_bigint(&scope, psprintf("SELECT count(DISTINCT id) FROM %s",
+										  internal_table(&scope, scratch->relation->relid)));
 	if (rows != expected)
 		ereport(ERROR,
 				errcode(ERRCODE_DATA_CORRUPTED),
@@ -147,12 +162,15 @@ static void
 insert_rows(void *arg)
 {
 	Scratch    *scratch = arg;
-	const char *name = scratch->ident.name;
+	Oid			relid = scratch->relation->relid;
+	QueryScope	scope = {0};
 
-	commit_statement(scratch, psprintf("INSERT INTO pg_temp.%s VALUES (1)", name), 1);
+	run_statement(internal_insert(&scope, relid, "SELECT 1::bigint"));
+	commit_changes(scratch, 1);
 	scratch->first_snapshot =
-		run_statement(psprintf("SELECT snapshot_id FROM lake.snapshots('pg_temp.%s')", name));
-	commit_statement(scratch, psprintf("INSERT INTO pg_temp.%s VALUES (2)", name), 2);
+		select_bigint(&scope, psprintf("SELECT snapshot_id FROM lake.snapshots('%u')", relid));
+	run_statement(internal_insert(&scope, relid, "SELECT 2::bigint"));
+	commit_changes(scratch, 2);
 }
 
 static void
@@ -160,10 +178,10 @@ roll_back(void *arg)
 {
 	Scratch    *scratch = arg;
 
-	commit_statement(scratch,
-					 psprintf("SELECT current_snapshot_id "
-							  "FROM lake.rollback_to_snapshot('pg_temp.%s', '%lld')",
-							  scratch->ident.name, (long long) scratch->first_snapshot), 1);
+	select_bigint(&(QueryScope) {0},
+				  psprintf("SELECT current_snapshot_id FROM lake.rollback_to_snapshot('%u', '%lld')",
+						   scratch->relation->relid, (long long) scratch->first_snapshot));
+	commit_changes(scratch, 1);
 }
 
 /* Runs a step that commits, and returns its result. */
