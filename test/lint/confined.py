@@ -19,6 +19,9 @@ RULES = [
          ["relation/trusted_constraint.c"],
          "loading a partition key runs its owner's code; use trusted_partition_qual()",
          "key = RelationGetPartitionKey(rel);"),
+    Rule(r"DomainHasConstraints", ["datum/typemap.c"],
+         "loading a domain runs its owner's code; use typemap_has_constraints()",
+         "return DomainHasConstraints(type);"),
     Rule(r"ExecPartitionCheck", ["executor/modify/"],
          "only a write may evaluate a partition key",
          "ExecPartitionCheck(result, slot, estate, true);"),
@@ -33,7 +36,9 @@ RULES = [
          ["util/internal_query.c", "util/sql_text.c"],
          "use pg/util/internal_query.h, or pg/util/sql_text.h for a user's text",
          "list = pg_parse_query(sql);"),
-    Rule(r"(makeRangeVar\(|quote_qualified_identifier\(|schemaname =)\s*get_namespace_name\w*", [],
+    Rule(r"(makeRangeVar\(|quote_qualified_identifier\(|schemaname =)\s*get_namespace_name\w*",
+         # These only output the name.
+         ["maintenance/maintenance_records.c", "mirror/ddl/mirror_dump.c"],
          "the schema can be renamed; use ddl_schema_name() or ddl_quoted_name()",
          "makeRangeVar(\n\tget_namespace_name(schema), name, -1);"),
 ]

@@ -143,7 +143,7 @@ check('a refresh', $changed, $refresh, $copied, 6);
 check('eviction', "$changed; $tier; $refresh; INSERT INTO tables.t VALUES (10, '2001-01-01')",
 	"$refresh; $refresh", "$sum; $mirrored", "5\n16");
 check('an idle refresh of a tiered mirror', "$changed; $tier; $refresh; $refresh", $refresh, $mirrored, 6);
-check('a new column of a tiered table', "$changed; $tier; $refresh",
-	"ALTER TABLE tables.t ADD e types.e", "$type mirrors.t", 'types.e');
+check('a new type in a tiered table', "$changed; ALTER TABLE tables.t ADD e int; $tier; $refresh",
+	"ALTER TABLE tables.t ALTER e TYPE types.e USING 'x'", "$type mirrors.t", 'types.e');
 
 done_testing();

@@ -135,31 +135,46 @@ defer_generated_columns(Oid relid, List *targets)
 	return assigned;
 }
 
-/* ExecCheck() accepts every row if the expression's state is NULL. */
+/*
+ * Starts the UPDATE without the owner's code that ALTER TABLE would not run.  Even a skipped
+ * BEFORE trigger makes the executor compute all generated columns, so we hide it meanwhile.
+ * After an error, the relation cache is rebuilt because the table has been altered.
+ */
 static void
-disable_triggers_and_checks(ResultRelInfo *result)
+start_update(QueryDesc *desc, Relation rel)
 {
-	const TupleConstr *constraints = RelationGetDescr(result->ri_RelationDesc)->constr;
+	bool		has_trigger = rel->trigdesc != NULL && rel->trigdesc->trig_update_before_row;
+	const TupleConstr *constraints;
+	ResultRelInfo *result;
 
+	if (has_trigger)
+		rel->trigdesc->trig_update_before_row = false;
+	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
+	result = castNode(ModifyTableState, desc->planstate)->resultRelInfo;
+	(void) ExecGetAllUpdatedCols(result, desc->estate);
+	if (has_trigger && rel->trigdesc != NULL)
+		rel->trigdesc->trig_update_before_row = true;
 	result->ri_TrigDesc = NULL;
+
+	/* ExecCheck() accepts every row if the expression's state is NULL. */
+	constraints = RelationGetDescr(rel)->constr;
 	if (constraints != NULL)
 		compat_check_states(result) = palloc0_array(ExprState *, constraints->num_check);
 
-	/* The partition key cannot change, and is code that ALTER TABLE would not run. */
+	/* The partition key cannot change. */
 	result->ri_PartitionCheckExpr = ExecInitExpr((Expr *) makeBoolConst(true, false), NULL);
 }
 
 static Query *
-make_update(Oid relid, List *targets)
+make_update(Relation rel, List *targets)
 {
 	ParseState *pstate = make_parsestate(NULL);
-	Relation	rel = table_open(relid, RowExclusiveLock);
 	ParseNamespaceItem *item = addRangeTableEntryForRelation(pstate, rel, RowExclusiveLock, NULL,
 															 false, false);
 	Query	   *query = makeNode(Query);
 
 	addNSItemToQuery(pstate, item, true, false, false);
-	compat_updated_columns(item) = defer_generated_columns(relid, targets);
+	compat_updated_columns(item) = defer_generated_columns(RelationGetRelid(rel), targets);
 	compat_set_range_table(query, pstate);
 	compat_set_query_user(query, GetUserId());
 	query->commandType = CMD_UPDATE;
@@ -168,22 +183,22 @@ make_update(Oid relid, List *targets)
 	query->resultRelation = item->p_rtindex;
 	query->jointree = makeFromExpr(pstate->p_joinlist, NULL);
 	query->targetList = targets;
-	table_close(rel, NoLock);
 	return query;
 }
 
 void
 ddl_backfill(Oid relid, List *targets)
 {
+	Relation	rel = table_open(relid, RowExclusiveLock);
 	QueryDesc  *desc;
 	PendingTable *table;
 	bool		only_copies;
 
 	ddl_push_snapshot();
-	desc = CreateQueryDesc(internal_plan(make_update(relid, targets)), INTERNAL_QUERY_TEXT,
+	desc = CreateQueryDesc(internal_plan(make_update(rel, targets)), INTERNAL_QUERY_TEXT,
 						   GetActiveSnapshot(), InvalidSnapshot, None_Receiver, NULL, NULL, 0);
-	ExecutorStart(desc, EXEC_FLAG_SKIP_TRIGGERS);
-	disable_triggers_and_checks(castNode(ModifyTableState, desc->planstate)->resultRelInfo);
+	start_update(desc, rel);
+	table_close(rel, NoLock);
 	table = pending_find(lake_relation_open(relid, &(LakeOpen) {.without_columns = true}));
 	only_copies = table != NULL && pending_only_copies(table);
 	compat_executor_run(desc);

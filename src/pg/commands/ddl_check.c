@@ -213,7 +213,7 @@ check_type(const ColumnChange *column)
 									   column->path);
 	if (!before->is_stored && column->table->before.scope.table != NULL &&
 		(column->parent == column->table || relation_owner(column->table->relid) == GetUserId()))
-		return DomainHasConstraints(after->type_oid);
+		return typemap_has_constraints(after->type_oid);
 	return is_retyped && !lengthens_varchar(before, after) &&
 		!holds_all_values(type, after->type_oid, after->typmod);
 }

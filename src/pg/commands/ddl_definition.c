@@ -466,26 +466,20 @@ ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
 }
 
 void
-ddl_run_following_parsed(const char *sql, Node *statement)
+ddl_run_following(const char *sql)
 {
 	bool		was_following = is_following_lake;
 
 	PG_TRY();
 	{
 		is_following_lake = true;
-		ddl_run_parsed(sql, statement);
+		ddl_run(sql);
 	}
 	PG_FINALLY();
 	{
 		is_following_lake = was_following;
 	}
 	PG_END_TRY();
-}
-
-void
-ddl_run_following(const char *sql)
-{
-	ddl_run_following_parsed(sql, ddl_parse(sql));
 }
 
 void

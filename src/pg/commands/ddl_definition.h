@@ -139,10 +139,7 @@ extern void ddl_follow_drop(Oid relid);
 /* Runs a command that follows another change, and that nothing must follow in turn. */
 extern void ddl_run_following(const char *sql);
 
-/* Likewise, given the raw parse tree of sql, which the caller may have edited. */
-extern void ddl_run_following_parsed(const char *sql, Node *statement);
-
-/* Is one of these four functions running? */
+/* Is one of these three functions running? */
 extern bool ddl_is_following_lake(void);
 
 /*

@@ -197,7 +197,7 @@ column_converter_create(MemoryContext context, const LakeType *type,
 		converter_init_scalar(converter, context, base);
 		converter->coercion = coercion_create(context, type, base, typmod);
 	}
-	if (base != type_oid && DomainHasConstraints(type_oid))
+	if (base != type_oid && typemap_has_constraints(type_oid))
 	{
 		converter->domain = domain_check_create(context, type_oid);
 		converter->domain_parts = lappend(converter->domain_parts, converter);

@@ -23,6 +23,7 @@
 
 #include "base/decimal.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "types/type.h"
 
@@ -318,6 +319,17 @@ static const struct
 	{UUIDOID, LAKE_UUID},
 	{BYTEAOID, LAKE_BINARY},
 };
+
+/* Loading the constraints folds their expressions. */
+bool
+typemap_has_constraints(Oid type_oid)
+{
+	SavedIdentity caller = identity_reduce_for_type(type_oid);
+	bool		result = DomainHasConstraints(type_oid);
+
+	identity_restore(&caller);
+	return result;
+}
 
 List *
 typemap_contained_types(Oid type_oid)

@@ -60,6 +60,9 @@ extern bool typemap_uses_text_form(const LakeType *type, Oid base);
 /* Returns the OIDs of a type and of all types that it is built from. */
 extern List *typemap_contained_types(Oid type_oid);
 
+/* Is the type a domain with constraints? */
+extern bool typemap_has_constraints(Oid type_oid);
+
 /* Raises an error if the type contains a pseudo-type or one that accepts no input. */
 extern void typemap_check_storable(Oid type_oid, const char *column_name);
 

@@ -7,7 +7,6 @@
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
 #include "commands/tablecmds.h"
-#include "executor/spi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "storage/lmgr.h"
@@ -32,6 +31,7 @@
 #include "pg/mirror/mirror_status.h"
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/refresh.h"
+#include "pg/util/ddl_command.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
@@ -75,7 +75,7 @@ target_name(Oid source, text * name)
 		makeRangeVar(NULL, makeObjectName(get_rel_name(source), NULL, "lake"), -1);
 
 	if (relation->schemaname == NULL)
-		relation->schemaname = get_namespace_name(get_rel_namespace(source));
+		relation->schemaname = ddl_schema_name(get_rel_namespace(source));
 	if (OidIsValid(RangeVarGetRelid(relation, NoLock, true)))
 		ereport(ERROR,
 				errcode(ERRCODE_DUPLICATE_TABLE),
@@ -127,7 +127,6 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	server = new_table_server(PG_ARGISNULL(1) ? NULL : NameStr(*PG_GETARG_NAME(1)));
 	mirror_lock_own_table(source, ShareRowExclusiveLock);
 	check_source(source);
-	SPI_connect();
 	name = mirror_choose_name(source);
 	target = new_table_create(target_name(source, PG_ARGISNULL(3) ? NULL : PG_GETARG_TEXT_PP(3)),
 							  mirror_describe_columns(source, mirror_columns(source)),
@@ -141,7 +140,6 @@ lakefdw_mirror(PG_FUNCTION_ARGS)
 	mirror_state_mark_stale(target, MIRROR_ALL_ROWS, false);
 	mirror_create_triggers(&mirror, mirror_source_tables(source, NoLock));
 	worker_schedule_add_at_commit();
-	SPI_finish();
 	PG_RETURN_OID(target);
 }
 

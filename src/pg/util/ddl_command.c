@@ -150,7 +150,7 @@ utility_run(const UtilityCall *call, void *statement, ProcessUtilityContext cont
 }
 
 void
-ddl_run_parsed(const char *sql, Node *statement)
+ddl_run(const char *sql)
 {
 	MemoryContext work = AllocSetContextCreate(CurrentMemoryContext, "internal command",
 											   ALLOCSET_DEFAULT_SIZES);
@@ -160,16 +160,10 @@ ddl_run_parsed(const char *sql, Node *statement)
 	sql_text_push_context(&context, sql);
 	CommandCounterIncrement();
 	PushCopiedSnapshot(GetTransactionSnapshot());
-	utility_run(&(UtilityCall) {.source = sql}, copyObject(statement), PROCESS_UTILITY_QUERY);
+	utility_run(&(UtilityCall) {.source = sql}, ddl_parse(sql), PROCESS_UTILITY_QUERY);
 	PopActiveSnapshot();
 	CommandCounterIncrement();
 	error_context_stack = context.previous;
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(work);
-}
-
-void
-ddl_run(const char *sql)
-{
-	ddl_run_parsed(sql, ddl_parse(sql));
 }

@@ -26,9 +26,6 @@ extern Node *ddl_parse(const char *sql);
 /* Runs such a command as the current user, with a new snapshot and with event triggers. */
 extern void ddl_run(const char *sql);
 
-/* Likewise, given the result of ddl_parse(), which the caller may have edited. */
-extern void ddl_run_parsed(const char *sql, Node *statement);
-
 /* Arguments of ProcessUtility().  The statement may be cached, and must not be modified. */
 typedef struct UtilityCall
 {

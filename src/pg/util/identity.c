@@ -49,7 +49,7 @@ begin_operation(Oid role)
 	return saved;
 }
 
-SavedIdentity
+static SavedIdentity
 identity_switch(Oid role)
 {
 	SavedIdentity saved = begin_operation(role);

@@ -13,14 +13,13 @@ typedef struct SavedIdentity
 } SavedIdentity;
 
 /*
- * Starts a security-restricted operation as the role, with a search_path that no
- * other role controls.  The role's code then cannot leave anything behind that
+ * Starts a security-restricted operation as the owner of a locked relation, with a
+ * search_path that no other role controls.
+ *
+ * The role's code then cannot leave anything behind that
  * would run as the caller: deferred triggers, temporary objects, held cursors or
  * settings.  Aborting the (sub)transaction undoes the switch.
  */
-extern SavedIdentity identity_switch(Oid role);
-
-/* The same, as the owner of a relation that the caller has locked. */
 extern SavedIdentity identity_as_owner(Oid relid);
 
 /* The same, as the owner of a foreign server. */

@@ -397,7 +397,7 @@ check_domain_values(Oid relid)
 		ListCell   *cell;
 
 		foreach(cell, typemap_contained_types(column->atttypid))
-			has_constraints |= DomainHasConstraints(lfirst_oid(cell));
+			has_constraints |= typemap_has_constraints(lfirst_oid(cell));
 		if (!has_constraints)
 			continue;
 		sql = psprintf("SELECT sum(pg_column_size(t.%s)) FROM %s t",

@@ -9,7 +9,6 @@
 #include "catalog/heap.h"
 #include "catalog/namespace.h"
 #include "commands/defrem.h"
-#include "executor/spi.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -127,16 +126,6 @@ new_table_clauses(const char *server, Jsonb *options, const char *final_name)
 	}
 	appendStringInfoChar(clauses, ')');
 	return clauses->data;
-}
-
-uint64
-new_table_execute(const char *command)
-{
-	int			status = SPI_execute(command, false, 0);
-
-	if (status < 0)
-		elog(ERROR, "could not execute \"%s\": %s", command, SPI_result_code_string(status));
-	return SPI_processed;
 }
 
 Oid

@@ -40,7 +40,4 @@ extern Oid	new_table_create(const RangeVar *relation, const char *columns, const
 /* Raises 55000 if CREATE FOREIGN TABLE has ignored the option create_if_missing. */
 extern void new_table_check(Oid relid);
 
-/* Runs a generated command through SPI, and returns the number of rows processed. */
-extern uint64 new_table_execute(const char *command);
-
 #endif							/* LAKE_NEW_TABLE_H */
