@@ -211,14 +211,8 @@ static Bitmapset *
 read_attnums(const RelOptInfo *baserel, const LakePlan *plan)
 {
 	Bitmapset  *attnums = bms_copy(plan->attnums);
-	ListCell   *cell;
 
-	foreach(cell, plan->pushed)
-	{
-		RestrictInfo *info = lfirst(cell);
-
-		pull_varattnos((Node *) info->clause, baserel->relid, &attnums);
-	}
+	pull_varattnos((Node *) extract_actual_clauses(plan->pushed, false), baserel->relid, &attnums);
 	return attnums;
 }
 

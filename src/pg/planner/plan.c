@@ -86,16 +86,9 @@ static Bitmapset *
 wanted_attnums(const RelOptInfo *baserel, List *local)
 {
 	Bitmapset  *attnums = NULL;
-	ListCell   *cell;
 
-	pull_varattnos((Node *) baserel->reltarget->exprs, baserel->relid,
-				   &attnums);
-	foreach(cell, local)
-	{
-		RestrictInfo *info = lfirst(cell);
-
-		pull_varattnos((Node *) info->clause, baserel->relid, &attnums);
-	}
+	pull_varattnos((Node *) baserel->reltarget->exprs, baserel->relid, &attnums);
+	pull_varattnos((Node *) extract_actual_clauses(local, false), baserel->relid, &attnums);
 	return attnums;
 }
 

@@ -6,6 +6,7 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "miscadmin.h"
 #include "utils/resowner.h"
 
 #include "pg/util/runtime_pg.h"
@@ -126,6 +127,30 @@ lake_try_access(void (*function) (void *arg), void *arg)
 	if (error != NULL && !error_is_denial(error))
 		ReThrowError(error);
 	return error == NULL ? NULL : error->message;
+}
+
+bool
+lake_try_data(void (*function) (void *arg), void *arg)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	uint32		holdoff = InterruptHoldoffCount;
+	volatile bool has_succeeded = true;
+
+	PG_TRY();
+	{
+		function(arg);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(caller);
+		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
+			PG_RE_THROW();
+		FlushErrorState();
+		InterruptHoldoffCount = holdoff;
+		has_succeeded = false;
+	}
+	PG_END_TRY();
+	return has_succeeded;
 }
 
 const char *

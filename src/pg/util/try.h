@@ -34,6 +34,12 @@ extern ErrorData *lake_try_and_undo(void (*function) (void *arg), void *arg);
  */
 extern const char *lake_try_access(void (*function) (void *arg), void *arg);
 
+/*
+ * Calls function(arg) without a subtransaction, and returns false if it raises a data exception.
+ * It must hold no resource other than memory by then.  Other errors are rethrown.
+ */
+extern bool lake_try_data(void (*function) (void *arg), void *arg);
+
 /* Returns an error's message and DETAIL as one string. */
 extern const char *error_text(const ErrorData *error);
 

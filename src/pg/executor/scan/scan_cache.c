@@ -26,6 +26,7 @@
 #include "pg/pending/pending_view.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/try.h"
 #include "table/format.h"
 
 /* The unit of work is the decoding of one value, a few nanoseconds. */
@@ -301,9 +302,24 @@ build_schema(const LakeScan *scan, LakeSchema *schema)
 	return true;
 }
 
-static void
-copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
+typedef struct CopyRequest
 {
+	LakeScan   *scan;
+	ScanCache  *cache;
+	ScanBatchSource source;
+} CopyRequest;
+
+/*
+ * lake_try_data() callback.  A stored value that does not fit the type of its field must fail the
+ * query only if a rescan asks for its row.  The reader's resources all belong to the binding,
+ * which the caller then discards.
+ */
+static void
+copy_rows(void *arg)
+{
+	const CopyRequest *request = arg;
+	LakeScan   *scan = request->scan;
+	ScanCache  *cache = request->cache;
 	const LakeVector **columns =
 		MemoryContextAlloc(cache->search_context,
 					   sizeof *columns * (scan->binding.column_count + 1));
@@ -312,7 +328,7 @@ copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
 	LakeVector	row_numbers = {.layout = VECTOR_I64, .values = numbers};
 
 	columns[scan->binding.column_count] = &row_numbers;
-	while (source(scan))
+	while (request->source(scan))
 	{
 		for (int i = 0; i < scan->binding.column_count; i++)
 			columns[i] = task_reader_column(scan->binding.reader, scan->binding.columns[i].input);
@@ -321,37 +337,6 @@ copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
 		row_cache_add(cache->rows, columns, &scan->cursor.batch);
 	}
 	row_cache_finish(cache->rows);
-}
-
-/*
- * Returns false if a stored value does not fit the type of its field.  That
- * must fail the query only if a rescan asks for its row.
- *
- * Catching the error needs no subtransaction, because the reader's resources
- * all belong to the binding, which the caller then discards.
- */
-static bool
-try_copy_rows(LakeScan *scan, ScanCache *cache, ScanBatchSource source)
-{
-	MemoryContext caller = CurrentMemoryContext;
-	uint32		holdoff = InterruptHoldoffCount;
-	volatile bool is_complete = false;
-
-	PG_TRY();
-	{
-		copy_rows(scan, cache, source);
-		is_complete = true;
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(caller);
-		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
-			PG_RE_THROW();
-		FlushErrorState();
-		InterruptHoldoffCount = holdoff;
-	}
-	PG_END_TRY();
-	return is_complete;
 }
 
 /* Saves what EXPLAIN ANALYZE shows, while scan->binding.columns matches the schema. */
@@ -405,7 +390,7 @@ fill_cache(LakeScan *scan, const Predicate *example, ScanBatchSource source)
 	cache->rows = row_cache_create(lake_arena_create(lake_arena_of(scan->binding.context),
 													 "lake row cache"),
 								   &cache->schema, example, get_hash_memory_limit());
-	if (!try_copy_rows(scan, cache, source))
+	if (!lake_try_data(copy_rows, &(CopyRequest) {scan, cache, source}))
 		return false;
 	describe_cache(scan, cache->rows);
 	for (int i = 0; i < scan->qual_count; i++)

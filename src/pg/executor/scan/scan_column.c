@@ -135,29 +135,14 @@ static uint32
 try_convert(ScanColumn *column, const ColumnInput *input, uint32 first,
 			uint32 count)
 {
-	MemoryContext caller = CurrentMemoryContext;
-	uint32		holdoff = InterruptHoldoffCount;
-	volatile uint32 done = 0;
+	ConvertRequest request = {column, input, first, count};
 
 	if (column_converter_checks_domains(column->converter))
 		return 0;
 	(void) task_reader_column_rows(input->reader, input->index, NULL, 0);
 	if (column->converter->has_resources)
 		return try_in_subtransaction(column, input, first, count);
-	PG_TRY();
-	{
-		done = convert(column, input, first, count);
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(caller);
-		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
-			PG_RE_THROW();
-		FlushErrorState();
-		InterruptHoldoffCount = holdoff;
-	}
-	PG_END_TRY();
-	return done;
+	return lake_try_data(run_request, &request) ? request.done : 0;
 }
 
 /* Returns valid input for a type that needs more than zeros, or NULL. */

@@ -237,6 +237,7 @@ set_up_sharing(VectorAgg *agg)
 		read = lappend(read, vector_expr_for_column(index));
 	}
 	agg->shared = shared_source_create(types, list_length(written), agg->key_count, false);
+	agg->node.shared_sources = list_make1(agg->shared);
 	shared_source_set_partitions(agg->shared, AGG_SHARED_BITS);
 	agg->shared_input = projection_create(scope, agg->input, NIL, written);
 	agg->claimed = projection_create(scope, agg->shared, NIL, read);
@@ -287,46 +288,11 @@ agg_rescan(CustomScanState *state)
 	vector_node_rescan(&agg->node);
 }
 
-/* The shared memory is about to be released. */
-static void
-agg_shutdown(CustomScanState *state)
-{
-	if (((VectorAgg *) state)->shared != NULL)
-		shared_source_detach(((VectorAgg *) state)->shared);
-}
-
 static void
 agg_end(CustomScanState *state)
 {
-	agg_shutdown(state);
 	MemoryContextDelete(((VectorAgg *) state)->run_context);
 	vector_node_end(state);
-}
-
-/* ---- parallel query ---- */
-
-static Size
-agg_estimate_dsm(CustomScanState *state, ParallelContext *context)
-{
-	return shared_source_size();
-}
-
-static void
-agg_initialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
-{
-	shared_source_initialize(((VectorAgg *) state)->shared, context->seg, address);
-}
-
-static void
-agg_reinitialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
-{
-	shared_source_reinitialize(((VectorAgg *) state)->shared);
-}
-
-static void
-agg_initialize_worker(CustomScanState *state, shm_toc *toc, void *address)
-{
-	shared_source_attach(((VectorAgg *) state)->shared, address);
 }
 
 /* ---- EXPLAIN ---- */
@@ -358,14 +324,8 @@ agg_node_init(void)
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_AGG_NAME,
 		.BeginCustomScan = agg_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = agg_end,
 		.ReScanCustomScan = agg_rescan,
-		.EstimateDSMCustomScan = agg_estimate_dsm,
-		.InitializeDSMCustomScan = agg_initialize_dsm,
-		.ReInitializeDSMCustomScan = agg_reinitialize_dsm,
-		.InitializeWorkerCustomScan = agg_initialize_worker,
-		.ShutdownCustomScan = agg_shutdown,
 		.ExplainCustomScan = agg_explain
 	};
 

@@ -286,14 +286,12 @@ sets_node_init(void)
 	static const CustomExecMethods rows_methods = {
 		.CustomName = VECTOR_ROWS_NAME,
 		.BeginCustomScan = rows_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = vector_node_end,
 		.ReScanCustomScan = rows_rescan
 	};
 	static const CustomExecMethods sets_methods = {
 		.CustomName = VECTOR_SETS_NAME,
 		.BeginCustomScan = sets_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = sets_end,
 		.ReScanCustomScan = sets_rescan,
 		.ExplainCustomScan = vector_node_explain

@@ -43,28 +43,6 @@ batch_attempt_charge_copy(BatchAttempt *attempt, const WordType *type, const Wor
 	batch_attempt_charge(attempt, bytes);
 }
 
-static void
-catch_data_exception(BatchAttempt *attempt, void (*function) (void *arg), void *arg)
-{
-	MemoryContext caller = CurrentMemoryContext;
-	uint32		holdoff = InterruptHoldoffCount;
-
-	PG_TRY();
-	{
-		function(arg);
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(caller);
-		if (ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION)
-			PG_RE_THROW();
-		FlushErrorState();
-		InterruptHoldoffCount = holdoff;
-		attempt->is_abandoned = true;
-	}
-	PG_END_TRY();
-}
-
 void
 batch_attempt_call(BatchAttempt *attempt, void (*function) (void *arg), void *arg)
 {
@@ -76,7 +54,7 @@ batch_attempt_call(BatchAttempt *attempt, void (*function) (void *arg), void *ar
 	 * the queries of holdable cursors and deferred triggers.
 	 */
 	if (attempt->defers_errors && attempt->holds_only_memory)
-		catch_data_exception(attempt, function, arg);
+		attempt->is_abandoned = !lake_try_data(function, arg);
 	else if (attempt->defers_errors)
 		attempt->is_abandoned = IsInParallelMode() || lake_try_in_commit(function, arg) != NULL;
 	else

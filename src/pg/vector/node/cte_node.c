@@ -368,7 +368,6 @@ cte_node_init(void)
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_CTE_NAME,
 		.BeginCustomScan = cte_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = cte_end,
 		.ReScanCustomScan = cte_rescan,
 		.ExplainCustomScan = cte_explain

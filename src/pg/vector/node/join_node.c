@@ -177,6 +177,7 @@ join_begin(CustomScanState *state, EState *estate, int eflags)
 												  join->key_count, join->filters != NIL);
 		join->probe.shared = shared_source_create(join->probe.types, join->probe.column_count,
 												  join->key_count, false);
+		join->node.shared_sources = list_make2(join->build.shared, join->probe.shared);
 	}
 	join->scope = expr_scope_create(&state->ss, 0);
 	join->search = join_search_create(join, search_conditions(join));
@@ -205,58 +206,16 @@ join_rescan(CustomScanState *state)
 		join->is_reusable = false;
 }
 
-/* The shared memory is about to be released. */
-static void
-join_shutdown(CustomScanState *state)
-{
-	if (!state->ss.ps.plan->parallel_aware)
-		return;
-	shared_source_detach(((VectorJoin *) state)->build.shared);
-	shared_source_detach(((VectorJoin *) state)->probe.shared);
-}
-
 static void
 join_end(CustomScanState *state)
 {
 	VectorJoin *join = (VectorJoin *) state;
 
-	join_shutdown(state);
 	if (join->table != NULL)
 		join_table_discard(join->table);
 	MemoryContextDelete(join->table_context);
 	MemoryContextDelete(join->spill_context);
 	vector_node_end(state);
-}
-
-/* ---- parallel query ---- */
-
-static Size
-join_estimate_dsm(CustomScanState *state, ParallelContext *context)
-{
-	return 2 * shared_source_size();
-}
-
-static void
-join_initialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
-{
-	shared_source_initialize(((VectorJoin *) state)->build.shared, context->seg, address);
-	shared_source_initialize(((VectorJoin *) state)->probe.shared, context->seg,
-							 (char *) address + shared_source_size());
-}
-
-static void
-join_reinitialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
-{
-	shared_source_reinitialize(((VectorJoin *) state)->build.shared);
-	shared_source_reinitialize(((VectorJoin *) state)->probe.shared);
-}
-
-static void
-join_initialize_worker(CustomScanState *state, shm_toc *toc, void *address)
-{
-	shared_source_attach(((VectorJoin *) state)->build.shared, address);
-	shared_source_attach(((VectorJoin *) state)->probe.shared,
-						 (char *) address + shared_source_size());
 }
 
 /* ---- EXPLAIN ---- */
@@ -300,14 +259,8 @@ join_node_init(void)
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_JOIN_NAME,
 		.BeginCustomScan = join_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = join_end,
 		.ReScanCustomScan = join_rescan,
-		.EstimateDSMCustomScan = join_estimate_dsm,
-		.InitializeDSMCustomScan = join_initialize_dsm,
-		.ReInitializeDSMCustomScan = join_reinitialize_dsm,
-		.InitializeWorkerCustomScan = join_initialize_worker,
-		.ShutdownCustomScan = join_shutdown,
 		.ExplainCustomScan = join_explain
 	};
 

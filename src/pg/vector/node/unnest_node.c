@@ -181,7 +181,6 @@ unnest_node_init(void)
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_UNNEST_NAME,
 		.BeginCustomScan = unnest_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = vector_node_end,
 		.ReScanCustomScan = unnest_rescan,
 		.ExplainCustomScan = unnest_explain

@@ -22,6 +22,7 @@
 #include "pg/vector/expr/projection.h"
 #include "pg/vector/expr/vector_expr.h"
 #include "pg/vector/expr/vector_type.h"
+#include "pg/vector/node/shared_source.h"
 #include "pg/vector/node/vector_node.h"
 
 struct RowOutput
@@ -46,11 +47,13 @@ typedef struct SpillSource
 typedef struct RegisteredNode
 {
 	CustomScanMethods scan_methods;
-	const CustomExecMethods *methods;
+	CustomExecMethods methods;
 	Size		size;
 } RegisteredNode;
 
 bool		vector_nodes_are_used;
+
+static TupleTableSlot *vector_node_exec(CustomScanState *state);
 
 /* CreateCustomScanState callback */
 static Node *
@@ -59,8 +62,52 @@ create_state(CustomScan *plan)
 	const RegisteredNode *entry = (const RegisteredNode *) plan->methods;
 	CustomScanState *state = (CustomScanState *) newNode(entry->size, T_CustomScanState);
 
-	state->methods = entry->methods;
+	state->methods = &entry->methods;
 	return (Node *) state;
+}
+
+static Size
+estimate_dsm(CustomScanState *state, ParallelContext *context)
+{
+	return list_length(((VectorNode *) state)->shared_sources) * shared_source_size();
+}
+
+static void
+initialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
+{
+	ListCell   *cell;
+
+	foreach(cell, ((VectorNode *) state)->shared_sources)
+		shared_source_initialize(lfirst(cell), context->seg,
+								 (char *) address + foreach_current_index(cell) * shared_source_size());
+}
+
+static void
+reinitialize_dsm(CustomScanState *state, ParallelContext *context, void *address)
+{
+	ListCell   *cell;
+
+	foreach(cell, ((VectorNode *) state)->shared_sources)
+		shared_source_reinitialize(lfirst(cell));
+}
+
+static void
+initialize_worker(CustomScanState *state, shm_toc *toc, void *address)
+{
+	ListCell   *cell;
+
+	foreach(cell, ((VectorNode *) state)->shared_sources)
+		shared_source_attach(lfirst(cell),
+							 (char *) address + foreach_current_index(cell) * shared_source_size());
+}
+
+static void
+detach_sources(CustomScanState *state)
+{
+	ListCell   *cell;
+
+	foreach(cell, ((VectorNode *) state)->shared_sources)
+		shared_source_detach(lfirst(cell));
 }
 
 void
@@ -68,7 +115,13 @@ vector_node_register(const CustomExecMethods *methods, Size size)
 {
 	RegisteredNode *entry = MemoryContextAlloc(TopMemoryContext, sizeof *entry);
 
-	*entry = (RegisteredNode) {{methods->CustomName, create_state}, methods, size};
+	*entry = (RegisteredNode) {{methods->CustomName, create_state}, *methods, size};
+	entry->methods.ExecCustomScan = vector_node_exec;
+	entry->methods.EstimateDSMCustomScan = estimate_dsm;
+	entry->methods.InitializeDSMCustomScan = initialize_dsm;
+	entry->methods.ReInitializeDSMCustomScan = reinitialize_dsm;
+	entry->methods.InitializeWorkerCustomScan = initialize_worker;
+	entry->methods.ShutdownCustomScan = detach_sources;
 	RegisterCustomScanMethods(&entry->scan_methods);
 }
 
@@ -153,6 +206,7 @@ vector_node_end(CustomScanState *state)
 {
 	ListCell   *cell;
 
+	detach_sources(state);
 	foreach(cell, state->custom_ps)
 		ExecEndNode(lfirst(cell));
 }
@@ -254,7 +308,8 @@ store_next_row(RowOutput *output, TupleTableSlot *slot, ExprContext *econtext)
 	econtext->ecxt_scantuple = ExecStoreVirtualTuple(slot);
 }
 
-TupleTableSlot *
+/* The ExecCustomScan callback, for parents that read rows */
+static TupleTableSlot *
 vector_node_exec(CustomScanState *state)
 {
 	VectorNode *node = (VectorNode *) state;

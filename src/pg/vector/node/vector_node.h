@@ -28,6 +28,7 @@ typedef struct VectorNode
 	bool		is_streaming;	/* can it return rows before its last input
 								 * ends? */
 	BatchMemory memory;			/* for the batches of its inputs */
+	List	   *shared_sources; /* those of a parallel-aware node */
 
 	/* For EXPLAIN ANALYZE */
 	Size		peak_memory;	/* apart from batches */
@@ -43,20 +44,18 @@ extern bool vector_nodes_are_used;
 
 /*
  * Registers a kind of node under its CustomName, by which plans find it.  Its state has size
- * bytes, which begin with a VectorNode and are initially zeros.  methods must be static.
+ * bytes, which begin with a VectorNode and are initially zeros.  The methods for returning rows
+ * and for parallel query are the same for all nodes, and are supplied here.
  */
 extern void vector_node_register(const CustomExecMethods *methods, Size size);
 
 /* Initializes the node's memory, quals and child plans, for BeginCustomScan. */
 extern void vector_node_begin(VectorNode *node, int eflags);
 
-/* The ExecCustomScan callback, for parents that read rows. */
-extern TupleTableSlot *vector_node_exec(CustomScanState *state);
-
 /* Restarts the row output and the child plans, for ReScanCustomScan. */
 extern void vector_node_rescan(VectorNode *node);
 
-/* Ends the child plans, for EndCustomScan. */
+/* Detaches the shared sources and ends the child plans, for EndCustomScan. */
 extern void vector_node_end(CustomScanState *state);
 
 /* Returns the plan state as a VectorNode, or NULL if it is something else. */

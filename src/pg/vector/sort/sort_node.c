@@ -457,7 +457,6 @@ sort_node_init(void)
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_SORT_NAME,
 		.BeginCustomScan = sort_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = sort_end,
 		.ReScanCustomScan = sort_rescan,
 		.ExplainCustomScan = sort_explain

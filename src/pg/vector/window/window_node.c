@@ -359,7 +359,6 @@ window_node_init(void)
 	static const CustomExecMethods methods = {
 		.CustomName = VECTOR_WINDOW_NAME,
 		.BeginCustomScan = window_begin,
-		.ExecCustomScan = vector_node_exec,
 		.EndCustomScan = window_end,
 		.ReScanCustomScan = window_rescan,
 		.ExplainCustomScan = window_explain
