@@ -66,6 +66,7 @@
 #include "pg/vector/path/subquery_path.h"
 #include "pg/vector/path/underestimate.h"
 #include "pg/vector/path/unnest_path.h"
+#include "pg/vector/path/vector_path.h"
 #include "pg/vector/path/window_path.h"
 #include "pg/vector/rewrite/query_rewrite.h"
 
@@ -134,6 +135,7 @@ lake_relation_info(PlannerInfo *root, Oid relid, bool is_parent, RelOptInfo *rel
 	not_null_mask(root, relid, rel);
 	member_placeholders_add(root, relid, is_parent, rel);
 	plan_note_relation(root, rel);
+	vector_path_note_relation(root, rel);
 	if (root->parse->commandType == CMD_MERGE)
 		whole_row_add_to_merge(root, relid, rel);
 }

@@ -26,15 +26,6 @@
 
 PG_FUNCTION_INFO_V1(lakefdw_call_support);
 
-/*
- * Workers use CPU time to start, and repeat some of each other's work.  A vectorized query
- * that takes less than about 0.2 s gains too little for that, so each Gather costs this
- * many times parallel_setup_cost.  A power of two lets us restore the setting exactly.
- */
-#define GATHER_FACTOR 16.0
-
-#define FEW_SUBPLAN_CALLS 10000
-
 /* Is plan_query() running, and will it therefore restore constraint_exclusion? */
 static bool is_planning = false;
 
@@ -155,41 +146,12 @@ plan_query(planner_hook_type planner, Query *query, const char *text, int option
 	return plan;
 }
 
-/*
- * An EXISTS under OR can be run for each row or be hashed.  The planner decides that last,
- * and until then uses the cost of the first alternative.  Scanning a lake table for each
- * row costs so much that the rest of the plan would no longer count, so this tree walker
- * puts the hashed alternative first.
- */
-static bool
-prefer_hashed_subplans(Node *node, void *arg)
-{
-	if (node != NULL && IsA(node, AlternativeSubPlan))
-	{
-		List	   *plans = ((AlternativeSubPlan *) node)->subplans;
-		SubPlan    *first = linitial(plans);
-		SubPlan    *last = llast(plans);
-
-		if (last->useHashTable && last->startup_cost < first->per_call_cost * FEW_SUBPLAN_CALLS)
-		{
-			linitial(plans) = last;
-			llast(plans) = first;
-		}
-	}
-	return expression_tree_walker(node, prefer_hashed_subplans, arg);
-}
-
 void
 plan_note_relation(PlannerInfo *root, RelOptInfo *rel)
 {
-	if (lake_enable_vectorized && root->parse->hasSubLinks && !IS_OTHER_REL(rel) &&
-		(plan_reads_lake || plan_is_lake_rel(rel)))
-		prefer_hashed_subplans((Node *) root->parse->jointree, NULL);
 	if (!is_planning || !plan_is_lake_rel(rel))
 		return;
 	plan_reads_lake = true;
-	if (lake_enable_vectorized)
-		cost_scale_gather(GATHER_FACTOR);
 	if (guc_selects_version() &&
 		(IS_OTHER_REL(rel) || constraint_exclusion == CONSTRAINT_EXCLUSION_ON))
 		constraint_exclusion = CONSTRAINT_EXCLUSION_OFF;

@@ -12,8 +12,7 @@ extern PlannedStmt *plan_query(planner_hook_type planner, Query *query, const ch
 
 /*
  * Turns off constraint exclusion if rel is read in another version than the current one.
- * If it is a lake table, also sets plan_reads_lake and adjusts the costs of Gather nodes
- * and subplans.
+ * If it is a lake table, also sets plan_reads_lake.
  * Called from get_relation_info_hook, before any relation of the query level is excluded.
  */
 extern void plan_note_relation(PlannerInfo *root, RelOptInfo *rel);

@@ -25,6 +25,7 @@
 #include "utils/lsyscache.h"
 
 #include "pg/config/guc.h"
+#include "pg/planner/cost.h"
 #include "pg/planner/rel_info.h"
 #include "pg/util/compat.h"
 #include "pg/vector/path/vector_path.h"
@@ -398,4 +399,47 @@ vector_path_order_quals(PlannerInfo *root, const List *quals)
 	for (int i = 0; i < list_length(quals); i++)
 		result = lappend(result, items[i].qual);
 	return result;
+}
+
+/*
+ * Workers use CPU time to start, and repeat some of each other's work.  A vectorized query
+ * that takes less than about 0.2 s gains too little for that, so each Gather costs this
+ * many times parallel_setup_cost.  A power of two lets us restore the setting exactly.
+ */
+#define GATHER_FACTOR 16.0
+
+#define FEW_SUBPLAN_CALLS 10000
+
+/*
+ * An EXISTS under OR can be run for each row or be hashed.  The planner decides that last,
+ * and until then uses the cost of the first alternative.  Scanning a lake table for each
+ * row costs so much that the rest of the plan would no longer count, so this tree walker
+ * puts the hashed alternative first.
+ */
+static bool
+prefer_hashed_subplans(Node *node, void *arg)
+{
+	if (node != NULL && IsA(node, AlternativeSubPlan))
+	{
+		List	   *plans = ((AlternativeSubPlan *) node)->subplans;
+		SubPlan    *first = linitial(plans);
+		SubPlan    *last = llast(plans);
+
+		if (last->useHashTable && last->startup_cost < first->per_call_cost * FEW_SUBPLAN_CALLS)
+		{
+			linitial(plans) = last;
+			llast(plans) = first;
+		}
+	}
+	return expression_tree_walker(node, prefer_hashed_subplans, arg);
+}
+
+void
+vector_path_note_relation(PlannerInfo *root, const RelOptInfo *rel)
+{
+	if (lake_enable_vectorized && root->parse->hasSubLinks && !IS_OTHER_REL(rel) &&
+		(plan_reads_lake || plan_is_lake_rel(rel)))
+		prefer_hashed_subplans((Node *) root->parse->jointree, NULL);
+	if (lake_enable_vectorized && plan_reads_lake && plan_is_lake_rel(rel))
+		cost_scale_gather(GATHER_FACTOR);
 }

@@ -96,4 +96,7 @@ extern CustomScan *vector_path_create_plan(PlannerInfo *root, const CustomPath *
 /* Returns quals in the order in which PostgreSQL would evaluate them, palloc'd. */
 extern List *vector_path_order_quals(PlannerInfo *root, const List *quals);
 
+/* Adjusts the costs of Gather nodes and subplans.  Call this after plan_note_relation(). */
+extern void vector_path_note_relation(PlannerInfo *root, const RelOptInfo *rel);
+
 #endif							/* LAKE_VECTOR_PATH_H */
