@@ -199,6 +199,15 @@ def check_managed_claims():
                 report(path, number, "only creating or adopting a table may record it as managed")
 
 
+def check_lent_privileges():
+    """These members decide which statistics the planner passes to a user's operators."""
+    for path in SOURCES:
+        for number, line in enumerate(read(path).split("\n"), 1):
+            if (re.search(r"(->|\.)(userid|checkAsUser) =(?!=| \w+->\2;)", line) and
+                    path != "src/pg/util/compat.h"):
+                report(path, number, "lends a role's privileges; use MappingRole for its credentials")
+
+
 def check_links():
     """Relative links in Markdown files lead to an existing file and heading."""
     def anchors(path):
@@ -246,7 +255,8 @@ def check_released_scripts():
             report(path, 1, "has changed since it was released")
 
 
-for check in (check_size_limits, check_text, check_confined, check_tests_listed,
+for check in (check_lent_privileges,
+              check_size_limits, check_text, check_confined, check_tests_listed,
               check_regression_tests, check_documented, check_links, check_versions,
               check_exports, check_transaction_control,
               check_managed_claims, check_released_scripts):

@@ -317,15 +317,15 @@ plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 }
 
 LakePlan *
-plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
+plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid, MappingRole owner)
 {
 	static const LakeSelector current = {LAKE_SELECT_CURRENT};
 	LakeOpen	options = {
-		.selector = &current, .user = baserel->userid, .defers_checks = true, .is_planning = true
+		.selector = &current, .user = owner.oid, .defers_checks = true, .is_planning = true
 	};
 	LakePlan   *plan = palloc0(sizeof *plan);
 
-	plan->hides_values = must_hide_values(root, relid);
+	plan->hides_values = must_hide_values(root, root->append_rel_array[baserel->relid]->parent_reloid);
 	plan->relation = lake_relation_open(relid, &options);
 	plan->replaces_source = true;
 	replica_scan.prepare_plan(root, baserel, plan);

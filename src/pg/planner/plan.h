@@ -8,6 +8,8 @@
 #include "nodes/pathnodes.h"
 #include "nodes/plannodes.h"
 
+#include "pg/relation/relation.h"
+
 /*
  * Checks privileges, opens the lake table, classifies the quals and estimates
  * the size of the scan.  Stores a LakePlan in baserel->fdw_private.
@@ -38,10 +40,12 @@ extern ForeignScan *lakeGetForeignPlan(PlannerInfo *root, RelOptInfo *rel,
 extern struct LakePlan *plan_open(PlannerInfo *root, RelOptInfo *baserel, Oid relid);
 
 /*
- * Like plan_open(), for a mirror that is read in place of its source.  Ignores the settings that
- * select a version, checks no privileges, and tolerates no outage.
+ * Like plan_open(), for a replica that is read in place of its source.  Ignores the settings that
+ * select a version, checks no privileges, and tolerates no outage.  baserel is a child of the
+ * source, whose statistics it uses.
  */
-extern struct LakePlan *plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid);
+extern struct LakePlan *plan_open_for_source(PlannerInfo *root, RelOptInfo *baserel, Oid relid,
+											 MappingRole owner);
 
 /*
  * Returns a parallel scan of a lake table with this many workers, however small

@@ -321,7 +321,7 @@ sample_stats_can_pay(PlannerInfo *root, const RelOptInfo *rel)
 	 * another.
 	 */
 	if (plan->selector != NULL || plan->reads_changes || guc_selects_version() ||
-		plan->replaces_source || IsInParallelMode() || cache_limit(metadata_cache()) == 0 ||
+		IsInParallelMode() || cache_limit(metadata_cache()) == 0 ||
 		(IS_OTHER_REL(rel) && list_length(root->append_rel_list) > MAX_APPEND_MEMBERS))
 		return false;
 	for (int i = 1; i < root->simple_rel_array_size; i++)

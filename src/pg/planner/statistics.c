@@ -18,6 +18,7 @@
 #include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "nodes/makefuncs.h"
 #include "nodes/pathnodes.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
@@ -516,6 +517,21 @@ keep_statistic(HeapTuple tuple)
 {
 }
 
+/* A replica that the query has not named gets the statistics and the privileges of its source. */
+static void
+use_source_statistic(PlannerInfo *root, const AppendRelInfo *link, AttrNumber attnum,
+					 VariableStatData *vardata)
+{
+	VariableStatData source;
+
+	examine_variable(root, (Node *) makeVar(link->parent_relid, link->parent_colnos[attnum - 1],
+											vardata->atttype, vardata->atttypmod, InvalidOid, 0),
+					 0, &source);
+	vardata->statsTuple = source.statsTuple;
+	vardata->freefunc = source.freefunc;
+	vardata->acl_ok = source.acl_ok;
+}
+
 bool
 lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 					VariableStatData *vardata)
@@ -529,6 +545,11 @@ lake_relation_stats(PlannerInfo *root, RangeTblEntry *rte, AttrNumber attnum,
 	if (rel == NULL)
 		return false;
 	plan = rel->fdw_private;
+	if (plan->replaces_source)
+	{
+		use_source_statistic(root, root->append_rel_array[rel->relid], attnum, vardata);
+		return true;
+	}
 	if (plan->relation->snapshot == NULL || plan->hides_values ||
 		plan->planned_files > MAX_FILES_TO_SUMMARIZE || has_only_one_plan(root))
 		return false;

@@ -57,6 +57,15 @@ struct LakeRelation
 };
 
 /*
+ * A role that lends its user mapping to a scan.  It has a type of its own because it must never
+ * decide what the query may see.
+ */
+typedef struct MappingRole
+{
+	Oid			oid;
+} MappingRole;
+
+/*
  * Options for opening a foreign table.  If all are zero, the latest version is
  * opened and nothing is pinned.
  */

@@ -427,7 +427,7 @@ lakeBeginForeignScan(ForeignScanState *node, int eflags)
 	scan = palloc0(sizeof *scan);
 	scans_begun++;
 	scan->node = node;
-	scan->user = compat_scan_user(node);
+	scan->mapping.oid = compat_scan_user(node);
 	scan->context = context;
 	scan->version.context = AllocSetContextCreate(context, "lake scan version",
 												  ALLOCSET_DEFAULT_SIZES);

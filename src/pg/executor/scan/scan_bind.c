@@ -499,7 +499,7 @@ scan_open_version(LakeScan *scan, const LakeSelector *selector,
 		.snapshot = scan->node->ss.ps.state->es_snapshot,
 		.selector = selector,
 		.handle = handle,
-		.user = scan->user,
+		.user = scan->mapping.oid,
 		.defers_checks = true
 	};
 	MemoryContext old_context = MemoryContextSwitchTo(scan->version.context);

@@ -154,7 +154,7 @@ typedef struct LakeScan
 	ForeignScanState *node;
 	MemoryContext context;		/* child of es_query_cxt */
 	TupleTableSlot *slot;		/* holds the row at index cursor.row - 1 */
-	Oid			user;			/* role whose user mapping applies */
+	MappingRole mapping;
 	bool		returns_aggregates; /* does it compute count(*), min or max? */
 	bool		explain_only;
 	bool		is_exact;		/* does the slot have only attnums? */

@@ -43,6 +43,7 @@
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
+#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 /* With more keys than this, their lookups would take longer than reading the source. */
@@ -399,7 +400,7 @@ begin_for_source(LakeScan *scan)
 {
 	static const LakeSelector current = {LAKE_SELECT_CURRENT};
 
-	scan->user = scan->mirror->mirror->owner;
+	scan->mapping.oid = scan->mirror->mirror->owner;
 	scan->startup.need = NEED_POSSIBLE;
 	scan->startup.leader_selector = &current;
 	scan_begin_relation(scan);
@@ -418,7 +419,7 @@ scan_mirror_begin(LakeScan *scan)
 	LakeSelector selector;
 	MirrorState state;
 
-	privilege_check_rows(relid, scan->user);
+	privilege_check_rows(relid, compat_scan_user(scan->node));
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
 	scan->mirror = palloc0(sizeof *scan->mirror);
 	if (!replaces_source && selector_of_settings(relid, &selector))

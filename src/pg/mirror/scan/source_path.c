@@ -225,7 +225,6 @@ add_child(const SourceScan *scan, AppendRelInfo *info)
 	root->simple_rte_array[info->child_relid] = rte;
 	root->append_rel_array[info->child_relid] = info;
 	child = build_simple_rel(root, info->child_relid, scan->rel);
-	child->userid = scan->mirror->owner;
 	child->tuples = scan->rel->tuples;
 	child->consider_parallel = scan->rel->consider_parallel &&
 		lakeIsForeignScanParallelSafe(root, child, rte);
@@ -254,7 +253,7 @@ plan_mirror(void *arg)
 		mirror_state_read(scan->mirror->target, NULL).stale != NIL)
 		return;
 	child = add_child(scan, info);
-	plan = plan_open_for_source(root, child, scan->mirror->target);
+	plan = plan_open_for_source(root, child, scan->mirror->target, (MappingRole) {scan->mirror->owner});
 	if (plan->replica == NULL || IS_DUMMY_REL(child))
 		return;
 

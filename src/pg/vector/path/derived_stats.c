@@ -12,6 +12,7 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "catalog/pg_statistic.h"
+#include "miscadmin.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "parser/parsetree.h"
@@ -74,7 +75,9 @@ add_table_column(PlannerInfo *root, Var *var, Origins *origins)
 	{
 		origins->statistic = heap_copytuple(data.statsTuple);
 		origins->type = var->vartype;
-		origins->acl_ok = data.acl_ok;
+		/* A view lends its owner's privileges only for the rows that it returns. */
+		origins->acl_ok = data.acl_ok &&
+			(!OidIsValid(data.rel->userid) || data.rel->userid == GetUserId());
 	}
 	ReleaseVariableStats(data);
 	return !is_default || conditions != NIL;
