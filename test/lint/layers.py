@@ -42,11 +42,11 @@ LAYERS = """
     pg/merge
     pg/commands
     pg/functions
-    pg/functions/inspect | pg/history | pg/functions/manage
+    pg/functions/inspect | pg/functions/manage
     pg/functions/load | pg/functions/cleanup | pg/functions/parquet
     pg/maintenance
     pg/statements
-    pg/vector/plan
+    pg/history | pg/vector/plan
     pg/vector/function pg/vector/expr pg/vector/node pg/vector/sort pg/vector/agg pg/vector/window | pg/vector/rewrite pg/vector/path
     pg/mirror pg/mirror/scan pg/mirror/tiering pg/mirror/ddl pg/mirror/worker
     pg
@@ -55,13 +55,17 @@ LAYERS = """
 MAX_MODULES = 20
 
 # The rest of pg/ reaches table formats only through TableFormat.
-FORMAT_AWARE = ("pg/catalog/", "pg/functions/")
+FORMAT_AWARE = ("pg/catalog/", "pg/functions/", "pg/history/")
 FORMATS = ("iceberg/", "delta/", "hudi/")
 
 # "delta" alone is too common a variable name to forbid, and iceberg_tables is
 # the hosted catalog's SQL table.
 FORMAT_NAME = re.compile(r'\b(?:iceberg|hudi)(?!/|_tables\b)\w*|\bdelta_format\b|"delta"', re.I)
 VERSION_TEST = re.compile(r"\bformat_version\s*(?:[<>]=?|[=!]=)\s*[1-9]")
+
+# An owner can forge the options that label a mirror, so the wrapper only validates them.
+LABEL = re.compile(r'"(?:mirror|tiering_column)"')
+LABEL_AWARE = ("pg/mirror/", "pg/config/option")
 
 # The host program implements the runtime interface, so the functions of that
 # header count as part of the lowest layer although pg/ defines them.
@@ -166,6 +170,12 @@ def check_formats(sources, edges):
                 yield f"{path}: tests the format version; use WriteOptions instead"
 
 
+def check_labels(sources):
+    for path in sources:
+        if not module_of(path).startswith(LABEL_AWARE) and LABEL.search(code_of(path)):
+            yield f"{path}: reads the label of a mirror; use pg/relation/replica.h"
+
+
 def check_cycles(edges):
     """A cycle through several folders has an edge that check_order reports."""
     graph = collections.defaultdict(dict)
@@ -228,6 +238,7 @@ def check(object_directories):
     edges = [*calls, *include_edges(sources)]
     yield from check_order(edges)
     yield from check_formats(sources, edges)
+    yield from check_labels(sources)
     yield from check_cycles(calls)
     yield from check_cycles(include_edges(p for p in sources if p.suffix == ".h"))
     yield from check_headers(defined)

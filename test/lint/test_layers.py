@@ -31,6 +31,7 @@ VALID = [
     module("base/a") | module("io/b", "a") | header("io/c", "io/b"),
     module("base/a") | {"test/unit/base/test_a.c": ""},
     headers(20),
+    module("pg/hooks", "b") | module("pg/mirror/b") | {"src/pg/mirror/c.h": '"mirror"'},
     module("pg/catalog/a", "iceberg_b") | module("iceberg/iceberg_b"),
     header("pg/functions/inspect/a", "iceberg/b") | header("iceberg/b"),
     module("base/a", "host") | {"src/runtime/runtime.h": "extern void host(void);",
@@ -48,6 +49,9 @@ INVALID = [
     ("independent", header("parquet/read/a", "avro/b") | header("avro/b")),
     ("independent", header("delta/write/a", "iceberg/update/b") | header("iceberg/update/b")),
     ("independent", module("hudi/a", "b") | module("iceberg/scan/b")),
+    *(("upward", module("pg/statements/a", "b") | module(f"pg/{feature}/b"))
+      for feature in ("history", "vector/plan", "mirror")),
+    ("label of a mirror", {"src/pg/commands/a.h": 'find(options, "tiering_column")'}),
     ("cycle", module("io/a", "b") | module("io/b", "c") | module("io/c", "a")),
     ("cycle", header("io/a", "io/b") | header("io/b", "io/a")),
     ("use TableFormat", module("pg/planner/a", "b") | module("iceberg/scan/b")),
