@@ -171,7 +171,7 @@ typedef struct LakeScan
 	ScanSelection selection;
 
 	/* Set by ReplicaScanHooks; each may be NULL */
-	struct ScanMirror *mirror;	/* their own state */
+	struct ReplicaScan *replica;	/* their own state */
 	const struct HiddenKeys *hidden_keys;	/* of rows not to be returned */
 	Predicate  *restriction;	/* only rows that match it are returned */
 

@@ -404,7 +404,7 @@ begin_pass(QueueScan *self)
 	{
 		PushActiveSnapshot(self->state.ss.ps.state->es_snapshot);
 		if (self->plan == NULL)
-			prepare_query(self, self->lake->mirror->mirror, rows);
+			prepare_query(self, self->lake->replica->mirror, rows);
 		start_query(self);
 		if (self->is_rescanned && !self->is_correlated && !self->is_too_large)
 			fill_cache(self);
@@ -474,7 +474,7 @@ queue_end(CustomScanState *node)
 static void
 queue_explain(CustomScanState *node, List *ancestors, ExplainState *es)
 {
-	const ScanMirror *decision = lake_half((QueueScan *) node)->mirror;
+	const ReplicaScan *decision = lake_half((QueueScan *) node)->replica;
 
 	if (decision->mirror == NULL)
 		return;

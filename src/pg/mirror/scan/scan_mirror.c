@@ -145,11 +145,11 @@ begin_keys(const LakeRelation *relation, Relation queue)
 	return loader;
 }
 
-/* Sets scan->mirror->hidden.  Returns false if may_stop is set and there are too many keys. */
+/* Sets scan->hidden_keys.  Returns false if may_stop is set and there are too many keys. */
 static bool
 load_keys(LakeScan *scan, bool may_stop)
 {
-	Relation	queue = table_open(scan->mirror->mirror->queue, AccessShareLock);
+	Relation	queue = table_open(scan->replica->mirror->queue, AccessShareLock);
 	TableScanDesc entries = table_beginscan(queue, scan->node->ss.ps.state->es_snapshot, 0, NULL);
 	TupleTableSlot *entry = table_slot_create(queue, NULL);
 	KeyLoader	loader = begin_keys(scan->version.relation, queue);
@@ -171,9 +171,9 @@ load_keys(LakeScan *scan, bool may_stop)
 	table_endscan(entries);
 	table_close(queue, NoLock);
 	hidden_keys_finish(loader.keys);
-	scan->mirror->key_count = loader.loaded;
+	scan->replica->key_count = loader.loaded;
 	if (loader.loaded > 0)
-		scan->mirror->hidden = loader.keys;
+		scan->hidden_keys = loader.keys;
 	return fits;
 }
 
@@ -190,17 +190,17 @@ receive_key(TupleTableSlot *row, void *arg)
 	MemoryContextReset(CurrentMemoryContext);
 }
 
-/* Sets scan->mirror->hidden to the keys below the boundary that are queued or in the source. */
+/* Sets scan->hidden_keys to the keys below the boundary that are queued or in the source. */
 static void
 load_old_keys(LakeScan *scan)
 {
-	const Mirror *mirror = scan->mirror->mirror;
+	const Mirror *mirror = scan->replica->mirror;
 	List	   *key = mirror_columns(mirror->queue);
 	QueryScope	scope = {0};
 	const char *sql = psprintf("SELECT * FROM (%s UNION ALL %s) k WHERE %s",
 							   mirror_rows_sql(&scope, mirror->queue, key),
 							   mirror_rows_sql(&scope, mirror->source, key),
-							   boundary_sql(&scan->mirror->boundary, "<", scan->mirror->boundary.value));
+							   boundary_sql(&scan->replica->boundary, "<", scan->replica->boundary.value));
 	Query	   *query = internal_select(&scope, sql, mirror_column_types(mirror->queue, key));
 	Relation	queue = table_open(mirror->queue, AccessShareLock);
 	KeyLoader	loader = begin_keys(scan->version.relation, queue);
@@ -215,9 +215,9 @@ load_old_keys(LakeScan *scan)
 	flush_keys(&loader);
 	MemoryContextSwitchTo(caller);
 	hidden_keys_finish(loader.keys);
-	scan->mirror->key_count = loader.loaded;
+	scan->replica->key_count = loader.loaded;
 	if (loader.loaded > 0)
-		scan->mirror->hidden = loader.keys;
+		scan->hidden_keys = loader.keys;
 }
 
 /* ---- the decision ---- */
@@ -236,7 +236,7 @@ queue_is_complete(const Mirror *mirror, Snapshot snapshot)
 static bool
 choose_version(LakeScan *scan, bool follows_leader)
 {
-	Oid			target = scan->mirror->mirror->target;
+	Oid			target = scan->replica->mirror->target;
 	MirrorState state = mirror_state_read(target, scan->node->ss.ps.state->es_snapshot);
 	MirrorVersion version = mirror_find_version(scan->version.relation, &state);
 
@@ -266,7 +266,7 @@ follows_leader(const LakeScan *scan)
 static SourceRows
 divide_rows(LakeScan *scan)
 {
-	const Mirror *mirror = scan->mirror->mirror;
+	const Mirror *mirror = scan->replica->mirror;
 	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
 	bool		is_worker = follows_leader(scan);
 
@@ -306,13 +306,13 @@ throw_outdated(const Mirror *mirror, const char *detail)
 static void
 check_drops(const LakeScan *scan, const MirrorState *state, SourceRows rows)
 {
-	const Mirror *mirror = scan->mirror->mirror;
+	const Mirror *mirror = scan->replica->mirror;
 	MirrorState latest = mirror_state_read(mirror->target, NULL);
 	TimeSpan	dropped = {MIN_TIMESTAMP, latest.tiering.boundary};
 
 	if (latest.tiering.drops != state->tiering.drops &&
 		(rows == SOURCE_ALL_ROWS ||
-		 (mirror->has_key && mirror_queue_has_span(mirror, &scan->mirror->boundary, dropped,
+		 (mirror->has_key && mirror_queue_has_span(mirror, &scan->replica->boundary, dropped,
 												   scan->node->ss.ps.state->es_snapshot))))
 		throw_outdated(mirror, _("A partition of its source has been dropped or detached since the snapshot was taken."));
 }
@@ -321,7 +321,7 @@ check_drops(const LakeScan *scan, const MirrorState *state, SourceRows rows)
 static SourceRows
 divide_tiered_rows(LakeScan *scan)
 {
-	ScanMirror *self = scan->mirror;
+	ReplicaScan *self = scan->replica;
 	const Mirror *mirror = self->mirror;
 	Snapshot	snapshot = scan->node->ss.ps.state->es_snapshot;
 	MirrorState state = mirror_state_read(mirror->target, snapshot);
@@ -350,7 +350,7 @@ divide_tiered_rows(LakeScan *scan)
 		rows = !scan->explain_only && mirror_queue_count(mirror, snapshot, 1) == 0 ?
 			SOURCE_NO_ROWS : SOURCE_QUEUED_ROWS;
 	if (rows == SOURCE_ALL_ROWS)
-		self->cold_rows = boundary_predicate(&self->boundary, relation);
+		scan->restriction = boundary_predicate(&self->boundary, relation);
 	if (scan->explain_only || rows == SOURCE_NO_ROWS)
 		return rows;
 	check_drops(scan, &state, rows);
@@ -364,25 +364,23 @@ divide_tiered_rows(LakeScan *scan)
 static void
 set_decision(LakeScan *scan, SourceRows rows)
 {
-	scan->mirror->is_decided = true;
-	scan->mirror->source_rows = rows;
-	scan->hidden_keys = scan->mirror->hidden;
-	scan->restriction = scan->mirror->cold_rows;
+	scan->replica->is_decided = true;
+	scan->replica->source_rows = rows;
 	scans_bypassed += rows == SOURCE_ALL_ROWS;
 }
 
 SourceRows
 scan_mirror_decide(LakeScan *scan)
 {
-	if (!scan->mirror->is_decided)
+	if (!scan->replica->is_decided)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scan->context);
 
-		set_decision(scan, scan->mirror->boundary.column != NULL ? divide_tiered_rows(scan) :
+		set_decision(scan, scan->replica->boundary.column != NULL ? divide_tiered_rows(scan) :
 					 divide_rows(scan));
 		MemoryContextSwitchTo(caller);
 	}
-	return scan->mirror->source_rows;
+	return scan->replica->source_rows;
 }
 
 static void
@@ -400,7 +398,7 @@ begin_for_source(LakeScan *scan)
 {
 	static const LakeSelector current = {LAKE_SELECT_CURRENT};
 
-	scan->mapping.oid = scan->mirror->mirror->owner;
+	scan->mapping.oid = scan->replica->mirror->owner;
 	scan->startup.need = NEED_POSSIBLE;
 	scan->startup.leader_selector = &current;
 	scan_begin_relation(scan);
@@ -421,17 +419,17 @@ scan_mirror_begin(LakeScan *scan)
 
 	privilege_check_rows(relid, compat_scan_user(scan->node));
 	estate->es_param_exec_vals[linitial_int(param)].value = PointerGetDatum(scan);
-	scan->mirror = palloc0(sizeof *scan->mirror);
+	scan->replica = palloc0(sizeof *scan->replica);
 	if (!replaces_source && selector_of_settings(relid, &selector))
 		set_decision(scan, SOURCE_NO_ROWS);
 	else
 	{
-		scan->mirror->mirror = mirror_of_target(relid);
-		scan->mirror->queue = table_open(scan->mirror->mirror->queue, NoLock);
+		scan->replica->mirror = mirror_of_target(relid);
+		scan->replica->queue = table_open(scan->replica->mirror->queue, NoLock);
 		state = mirror_state_read(relid, estate->es_snapshot);
-		scan->mirror->boundary = boundary_of(scan->mirror->mirror, &state);
-		scan->startup.is_postponed = !IsParallelWorker() && scan->mirror->boundary.column == NULL &&
-			!queue_is_complete(scan->mirror->mirror, estate->es_snapshot);
+		scan->replica->boundary = boundary_of(scan->replica->mirror, &state);
+		scan->startup.is_postponed = !IsParallelWorker() && scan->replica->boundary.column == NULL &&
+			!queue_is_complete(scan->replica->mirror, estate->es_snapshot);
 	}
 	if (replaces_source)
 		begin_for_source(scan);
@@ -444,6 +442,6 @@ scan_mirror_begin(LakeScan *scan)
 void
 scan_mirror_end(LakeScan *scan)
 {
-	if (scan->mirror != NULL && scan->mirror->queue != NULL)
-		table_close(scan->mirror->queue, NoLock);
+	if (scan->replica != NULL && scan->replica->queue != NULL)
+		table_close(scan->replica->queue, NoLock);
 }

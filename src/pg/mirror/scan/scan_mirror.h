@@ -17,20 +17,18 @@ typedef enum SourceRows
 	SOURCE_ALL_ROWS				/* the scan returns at most the cold rows */
 } SourceRows;
 
-typedef struct ScanMirror
+typedef struct ReplicaScan
 {
 	const Mirror *mirror;		/* NULL if an old version is read */
 	Relation	queue;			/* open if there is a mirror */
 	bool		is_decided;
 	SourceRows	source_rows;
-	const struct HiddenKeys *hidden;	/* the queued keys, or NULL */
 	int64		key_count;
 	Boundary	boundary;
-	Predicate  *cold_rows;		/* if not NULL, the scan returns no others */
-} ScanMirror;
+} ReplicaScan;
 
 /*
- * Replaces scan_begin_relation() for a plan that has LAKE_PRIVATE_REPLICA.  Sets scan->mirror, and
+ * Replaces scan_begin_relation() for a plan that has LAKE_PRIVATE_REPLICA.  Sets scan->replica, and
  * opens the lake table unless it is not needed.
  */
 extern void scan_mirror_begin(LakeScan *scan);
@@ -48,8 +46,8 @@ extern SourceRows scan_mirror_decide(LakeScan *scan);
 static inline bool
 scan_is_bypassed(LakeScan *scan)
 {
-	return scan->mirror != NULL && scan_mirror_decide(scan) == SOURCE_ALL_ROWS &&
-		scan->mirror->cold_rows == NULL;
+	return scan->replica != NULL && scan_mirror_decide(scan) == SOURCE_ALL_ROWS &&
+		scan->restriction == NULL;
 }
 
 /* The number of such scans so far.  A query that has one must use no workers. */
