@@ -386,6 +386,7 @@ lake_terms_parse(LakeArena *arena, const LakeSchema *schema,
 		if (ordered)
 			parse_order(&parser, &term);
 		lake_array_append(&terms, term);
+		lake_check_key_fields(terms.count, option);
 		if (parser.kind == TOKEN_END)
 			break;
 		expect_punct(&parser, ',');

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "hudi/hudi_config.h"
+#include "types/type.h"
 
 #define MIN_VERSION			5
 #define MAX_VERSION			9
@@ -135,6 +136,7 @@ split_names(LakeArena *arena, const char *list)
 		result.names[result.count++] = lake_strndup(arena, list, len);
 		list += len;
 	}
+	lake_check_key_fields((size_t) result.count, "a list in hoodie.properties");
 	return result;
 }
 

@@ -19,6 +19,9 @@
 #define PARTITION_MARKER	".hoodie_partition_metadata"
 #define TOKEN_CHARACTERS	"0123456789-"
 
+/* Searching this many files of a group is faster than indexing them. */
+#define FEW_FILES			32
+
 /* ---- names ---- */
 
 /* Returns the last underscore before end, or NULL. */
@@ -137,6 +140,8 @@ add_file(HudiFiles *files, HudiGroup *group, const HudiFile *parsed)
 	file->token = file->name + (parsed->token - parsed->name);
 	file->next = group->files;
 	group->files = file;
+	if (group->by_name != NULL)
+		bytes_map_add(group->by_name, text_as_bytes(file->name), file);
 	return file;
 }
 
@@ -196,17 +201,34 @@ hudi_files_list(HudiFiles *files, LakeArena *arena, ObjectStore *store, const ch
 
 /* ---- commits ---- */
 
+static HudiFile *
+find_file(LakeArena *arena, HudiGroup *group, const char *name)
+{
+	if (group->by_name == NULL)
+	{
+		HudiFile   *file = group->files;
+
+		for (int i = 0; i < FEW_FILES; i++, file = file->next)
+		{
+			if (file == NULL || strcmp(file->name, name) == 0)
+				return file;
+		}
+		group->by_name = lake_alloc(arena, sizeof *group->by_name);
+		bytes_map_init(group->by_name, arena);
+		for (file = group->files; file != NULL; file = file->next)
+			bytes_map_add(group->by_name, text_as_bytes(file->name), file);
+	}
+	return bytes_map_find(group->by_name, text_as_bytes(name));
+}
+
 /* Returns a file of a group, which is added if the listing lacks it. */
 static HudiFile *
 enter_file(HudiFiles *files, HudiGroup *group, const HudiFile *parsed)
 {
+	HudiFile   *file = find_file(files->arena, group, parsed->name);
+
 	lake_check_interrupts();
-	for (HudiFile *file = group->files; file != NULL; file = file->next)
-	{
-		if (strcmp(file->name, parsed->name) == 0)
-			return file;
-	}
-	return add_file(files, group, parsed);
+	return file != NULL ? file : add_file(files, group, parsed);
 }
 
 /*
@@ -295,6 +317,7 @@ hudi_files_apply_cleans(HudiFiles *files, LakeArena *scratch, const BytesMap *cl
 		const HudiFile *newest = group->files;
 		const char *path;
 
+		lake_check_interrupts();
 		if (newest == NULL || replaced->order >= group->replaced_at)
 			continue;
 		for (const HudiFile *file = newest->next; file != NULL; file = file->next)

@@ -56,6 +56,7 @@ typedef struct HudiGroup
 	const char *partition;		/* directory; empty for the table's own */
 	const char *file_id;
 	HudiFile   *files;			/* in no particular order */
+	BytesMap   *by_name;		/* the same files if they are many, or NULL */
 	HudiSuccessor *successors;
 	int			replaced_at;	/* position of the commit, or HUDI_NEVER */
 } HudiGroup;

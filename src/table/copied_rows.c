@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/roaring/bitmap_build.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "table/copied_rows.h"
 
@@ -51,7 +52,7 @@ copied_rows_encode(LakeArena *arena, RewrittenFile *files, int count)
 
 	if (count > MAX_POSITIONS_BYTES)
 		return NULL;
-	qsort(files, (size_t) count, sizeof *files, compare_rewritten);
+	lake_sort(files, (size_t) count, sizeof *files, compare_rewritten);
 	buffer_init(&out, arena);
 	for (int i = 0; i < count; i++)
 	{
@@ -117,7 +118,7 @@ parse_positions(LakeArena *arena, const char *text, const ChangePlan *plan)
 	}
 	if (count > MAX_POSITIONS_BYTES || strlen(text) > MAX_POSITIONS_BYTES)
 		return NULL;
-	qsort(removed, count, sizeof *removed, compare_changed);
+	lake_sort(removed, count, sizeof *removed, compare_changed);
 	for (size_t i = 0; i < count; i++)
 	{
 		LakeBitmap *positions = *text == '*' ? NULL : bitmap_create(arena);

@@ -220,6 +220,7 @@ table_property(LakeArena *arena, const LakeTable *table, const char *key)
 	int			count;
 	const KeyValue *pairs = table->format->properties->list(scratch, table, &count);
 
+	lake_check_interrupts();
 	for (int i = 0; i < count && value == NULL; i++)
 	{
 		if (pairs[i].value != NULL && strcmp(pairs[i].key, key) == 0)

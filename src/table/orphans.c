@@ -46,6 +46,7 @@ struct OrphanSearch
 static bool
 is_partition(const LakeTable *table, const char *name)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < table->spec_count; i++)
 	{
 		const LakePartitionSpec *spec = &table->specs[i];

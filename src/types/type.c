@@ -21,6 +21,13 @@ typedef struct SchemaIndex
 	size_t		id_count;
 } SchemaIndex;
 
+void
+lake_check_key_fields(size_t count, const char *what)
+{
+	if (count > LAKE_MAX_KEY_FIELDS)
+		lake_throw(LAKE_ERROR_LIMIT, "%s has more than %d fields", what, LAKE_MAX_KEY_FIELDS);
+}
+
 const char *
 lake_type_kind_name(LakeTypeKind kind)
 {

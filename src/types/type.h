@@ -103,6 +103,12 @@ typedef struct LakeSchema
 #define LAKE_MAX_TYPE_DEPTH		200
 #define LAKE_MAX_SCHEMA_FIELDS	100000
 
+/*
+ * The most fields in a partition spec, a sort order or another key.  Each of them may be
+ * looked up by a linear search of the schema.
+ */
+#define LAKE_MAX_KEY_FIELDS		1000
+
 /* reserved field ids (Iceberg spec, "Reserved Field IDs") */
 #define LAKE_FIELD_FILE			2147483646	/* _file string */
 #define LAKE_FIELD_POS			2147483645	/* _pos long */
@@ -115,6 +121,9 @@ typedef struct LakeSchema
 
 /* Our own; it occurs in no committed file.  See pending_row_schema(). */
 #define LAKE_FIELD_ORIGIN		2147483448
+
+/* Throws LIMIT if count exceeds LAKE_MAX_KEY_FIELDS.  what names the key in the message. */
+extern void lake_check_key_fields(size_t count, const char *what);
 
 /*
  * Returns the name of a primitive type as a static string, or NULL for decimal,

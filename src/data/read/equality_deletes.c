@@ -115,10 +115,10 @@ key_group_ids(LakeArena *arena, const DeleteFile *deletes, int32_t **ids)
 		lake_throw(LAKE_ERROR_CORRUPT,
 				   "equality delete file \"%s\" has no field ids",
 				   deletes->path);
-	if (count > DELETES_MAX_KEY_FIELDS)
+	if (count > LAKE_MAX_KEY_FIELDS)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "equality delete file \"%s\" has more than %d field ids",
-				   deletes->path, DELETES_MAX_KEY_FIELDS);
+				   deletes->path, LAKE_MAX_KEY_FIELDS);
 	*ids = lake_alloc_array(arena, (size_t) count, sizeof(int32_t));
 	memcpy(*ids, deletes->equality_ids, (size_t) count * sizeof(int32_t));
 	lake_sort(*ids, (size_t) count, sizeof(int32_t), compare_ids);

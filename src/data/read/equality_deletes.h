@@ -11,8 +11,6 @@
 #include "types/type.h"
 #include "types/vector.h"
 
-#define DELETES_MAX_KEY_FIELDS	1000
-
 /*
  * One column of an equality key.  "column" is the top-level field containing
  * the key, pruned so that each enclosing struct has a single child.
@@ -36,7 +34,7 @@ typedef struct KeyGroup
 /*
  * Sets *ids to the delete file's equality field ids, sorted, deduplicated and
  * allocated in arena, and returns their number.  Throws CORRUPT if there are
- * none, and LIMIT beyond DELETES_MAX_KEY_FIELDS.
+ * none, and LIMIT beyond LAKE_MAX_KEY_FIELDS.
  */
 extern int	key_group_ids(LakeArena *arena, const DeleteFile *deletes,
 						  int32_t **ids);

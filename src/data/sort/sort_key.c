@@ -115,28 +115,22 @@ static SortColumn *
 find_source(LakeArena *arena, const LakeField *fields, int count, int32_t id,
 			int depth)
 {
-	for (int i = 0; i < count; i++)
-	{
-		const LakeType *type = fields[i].type;
-		SortColumn *column = NULL;
+	int			i = lake_fields_find_member(fields, count, id);
+	SortColumn *column;
 
-		if (fields[i].id == id)
-		{
-			column = lake_alloc(arena,
-								sizeof *column + (size_t) (depth + 1) * sizeof(int));
-			column->type = type;
-			column->depth = depth;
-		}
-		else if (type->kind == LAKE_STRUCT)
-			column = find_source(arena, type->fields, type->field_count, id,
-								 depth + 1);
-		if (column != NULL)
-		{
-			column->path[depth] = i;
-			return column;
-		}
+	if (i < 0)
+		return NULL;
+	if (fields[i].id == id)
+	{
+		column = lake_alloc(arena, sizeof *column + (size_t) (depth + 1) * sizeof(int));
+		column->type = fields[i].type;
+		column->depth = depth;
 	}
-	return NULL;
+	else
+		column = find_source(arena, fields[i].type->fields, fields[i].type->field_count, id,
+							 depth + 1);
+	column->path[depth] = i;
+	return column;
 }
 
 const SortColumn *

@@ -54,27 +54,16 @@ static const SourcePath *
 find_source(LakeArena *arena, const LakeField *fields, int count, int32_t id,
 			const SourcePath *above)
 {
-	for (int i = 0; i < count; i++)
-	{
-		const LakeType *type = fields[i].type;
-		SourcePath	path = {above, i, type, above == NULL ? 0 :
-			above->depth + 1};
-		const SourcePath *found = NULL;
+	int			i = lake_fields_find_member(fields, count, id);
+	SourcePath *path;
 
-		if (fields[i].id == id || type->kind == LAKE_STRUCT)
-		{
-			SourcePath *kept = lake_alloc(arena, sizeof *kept);
-
-			*kept = path;
-			if (fields[i].id == id)
-				return kept;
-			found = find_source(arena, type->fields, type->field_count, id,
-								kept);
-		}
-		if (found != NULL)
-			return found;
-	}
-	return NULL;
+	if (i < 0)
+		return NULL;
+	path = lake_alloc(arena, sizeof *path);
+	*path = (SourcePath) {above, i, fields[i].type, above == NULL ? 0 : above->depth + 1};
+	if (fields[i].id == id)
+		return path;
+	return find_source(arena, path->type->fields, path->type->field_count, id, path);
 }
 
 PartitionRows *

@@ -211,6 +211,7 @@ parse_partition_columns(LakeArena *arena, DeltaDefinition *definition, LakeJson 
 
 	if (count > (size_t) schema->logical.field_count)
 		lake_throw(LAKE_ERROR_CORRUPT, "Delta table has more partition columns than columns");
+	lake_check_key_fields(count, "partition spec");
 	definition->spec.fields = lake_alloc_array(arena, count, sizeof(PartitionField));
 	definition->partition_columns = lake_alloc_array(arena, count, sizeof(int));
 	bytes_map_init(&ids, arena);

@@ -190,14 +190,15 @@ stats_row_count(LakeBytes json)
 	return stats_pack(NULL, json, &unused);
 }
 
-PackedColumn
-stats_find(LakeBytes packed, int column)
+void
+stats_unpack(LakeBytes packed, int first, int count, PackedColumn *columns)
 {
-	PackedColumn found = {.null_count = -1};
 	ByteCursor	cursor;
 
+	for (int i = 0; i < count; i++)
+		columns[i] = (PackedColumn) {.null_count = -1};
 	if (packed.len == 0)
-		return found;
+		return;
 	cursor_init(&cursor, packed.data, packed.len, "file statistics");
 	lake_check_interrupts();
 	while (cursor_left(&cursor) > 0)
@@ -205,16 +206,16 @@ stats_find(LakeBytes packed, int column)
 		uint64_t	tag = cursor_varint(&cursor);
 		uint64_t	number = cursor_varint(&cursor);
 		uint64_t	kind = tag % STATISTIC_KINDS;
+		uint64_t	i = tag / STATISTIC_KINDS - (uint64_t) first;
 		LakeBytes	bound = {cursor_take(&cursor, kind == STATISTIC_NULLS ? 0 : number), number};
 
-		if (tag / STATISTIC_KINDS != (uint64_t) column)
+		if (i >= (uint64_t) count)
 			continue;
 		if (kind == STATISTIC_NULLS)
-			found.null_count = (int64_t) number;
+			columns[i].null_count = (int64_t) number;
 		else if (kind == STATISTIC_LOWER)
-			found.lower = bound;
+			columns[i].lower = bound;
 		else
-			found.upper = bound;
+			columns[i].upper = bound;
 	}
-	return found;
 }

@@ -29,7 +29,7 @@ extern int64_t stats_pack(const DeltaDefinition *definition, LakeBytes json, Lak
 /* Returns the number of rows in a file's "stats", or -1. */
 extern int64_t stats_row_count(LakeBytes json);
 
-/* Looks up a column in the packed statistics, which it borrows from. */
-extern PackedColumn stats_find(LakeBytes packed, int column);
+/* Fills in count consecutive columns from the packed statistics, which they borrow from. */
+extern void stats_unpack(LakeBytes packed, int first, int count, PackedColumn *columns);
 
 #endif							/* LAKE_FILE_STATS_H */

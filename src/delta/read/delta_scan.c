@@ -72,7 +72,7 @@ find_bounds(void *arg, int32_t field_id, const LakeType *type, LakeBounds *bound
 	}
 	if (!lookup->uses_stats)
 		return false;
-	stats = stats_find(file->stats, lookup->column);
+	stats_unpack(file->stats, lookup->column, 1, &stats);
 	bounds->value_count = file->record_count;
 	bounds->null_count = stats.null_count;
 	bounds->nan_count = value_form(type) == VALUE_FLOAT ? -1 : 0;
@@ -306,11 +306,13 @@ fill_metric(LakeArena *arena, const LakeSchema *schema, const DeltaFile *file, M
 			FieldMetrics *metrics)
 {
 	FieldMetric *fields = lake_alloc_array(arena, (size_t) schema->field_count, sizeof *fields);
+	PackedColumn *columns = lake_alloc_array(arena, (size_t) schema->field_count, sizeof *columns);
 	size_t		count = 0;
 
+	stats_unpack(file->stats, 0, schema->field_count, columns);
 	for (int i = 0; i < schema->field_count; i++)
 	{
-		PackedColumn stats = stats_find(file->stats, i);
+		PackedColumn stats = columns[i];
 		FieldMetric metric = {.field_id = schema->fields[i].id, .count = stats.null_count};
 
 		metric.bound = kind == METRIC_LOWER_BOUND ? stats.lower : stats.upper;

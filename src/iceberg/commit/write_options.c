@@ -462,7 +462,9 @@ usable_sort_order(LakeArena *arena, const LakeTable *table)
 {
 	const LakeSortOrder *order = iceberg_sort_order(arena, table);
 
-	for (int i = 0; order != NULL && i < order->field_count; i++)
+	if (order == NULL || order->field_count > LAKE_MAX_KEY_FIELDS)
+		return NULL;
+	for (int i = 0; i < order->field_count; i++)
 	{
 		if (sort_column_bind(arena, table->schema, &order->fields[i]) == NULL)
 			return NULL;

@@ -37,6 +37,7 @@ typedef struct Retention
 	int64_t    *times_ms;		/* the time from which age is measured */
 	bool	   *is_kept;
 	bool	   *is_reachable;	/* reachable from a retained ref? */
+	const SnapshotRef **kept_by;	/* a branch that retains it for its age */
 	size_t		ref_count;
 	const SnapshotRef *refs;
 	bool	   *is_ref_expired; /* parallel to refs */
@@ -133,10 +134,18 @@ keep_branch(Retention *retention, const SnapshotRef *ref,
 	for (size_t count = 0; info != NULL && count < retention->index->count;
 		 count++)
 	{
-		if ((int64_t) count >= minimum &&
-			retention->times_ms[index_of(retention, info)] < older_than)
-			break;
-		retention->is_kept[index_of(retention, info)] = true;
+		size_t		i = index_of(retention, info);
+		const SnapshotRef *other = retention->kept_by[i];
+
+		if ((int64_t) count >= minimum)
+		{
+			/* A branch with the same maximum age has already done the rest. */
+			if (retention->times_ms[i] < older_than ||
+				(other != NULL && other->max_snapshot_age_ms == ref->max_snapshot_age_ms))
+				break;
+			retention->kept_by[i] = ref;
+		}
+		retention->is_kept[i] = true;
 		info = find_parent(retention, info);
 	}
 }
@@ -155,6 +164,8 @@ mark_ancestors(Retention *retention, const SnapshotInfo *info)
 static void
 keep_refs(Retention *retention)
 {
+	retention->kept_by = lake_alloc_array(retention->arena, retention->index->count,
+										  sizeof *retention->kept_by);
 	for (size_t i = 0; i < retention->ref_count; i++)
 	{
 		const SnapshotRef *ref = &retention->refs[i];

@@ -235,7 +235,6 @@ parse_schema(LakeArena *arena, LakeBytes text)
 	LakeArena  *tree = lake_arena_create(arena, "JSON of a schema");
 	LakeSchema *schema = lake_schema_parse(arena, json_parse(tree, text, "schema"));
 
-	lake_schema_index(arena, schema);
 	if (!has_default(schema->fields, schema->field_count))
 		lake_arena_destroy(tree);
 	return schema;

@@ -153,10 +153,7 @@ parse_spec(LakeArena *arena, LakeJson *fields, int32_t id, LakePartitionSpec *sp
 {
 	size_t		count = json_array_length(fields, "partition spec");
 
-	if (count > LAKE_MAX_SCHEMA_FIELDS)
-		lake_throw(LAKE_ERROR_LIMIT,
-				   "partition spec %d has %zu fields, more than %d",
-				   id, count, LAKE_MAX_SCHEMA_FIELDS);
+	lake_check_key_fields(count, "partition spec");
 	spec->id = id;
 	spec->field_count = (int) count;
 	spec->fields = lake_alloc_array(arena, count, sizeof(PartitionField));

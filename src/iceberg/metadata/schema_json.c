@@ -433,6 +433,7 @@ lake_schema_parse(LakeArena *arena, LakeJson *json)
 		schema->id = 0;
 	parse_fields(&parser, json, &schema->field_count, &schema->fields);
 	check_ids(&parser);
+	lake_schema_index(arena, schema);
 	parse_identifiers(arena, json, schema);
 	return schema;
 }

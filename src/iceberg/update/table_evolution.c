@@ -125,13 +125,14 @@ check_identifiers(LakeArena *arena, const LakeSchema *old, const LakeSchema *new
 {
 	for (int i = 0; i < new->identifier_count; i++)
 	{
-		const char *path = lake_schema_path(arena, old, new->identifier_ids[i]);
-		const LakeField *field = lake_schema_find_id(new, new->identifier_ids[i]);
+		int32_t		id = new->identifier_ids[i];
+		const LakeField *field = lake_schema_find_id(new, id);
 
-		if (path != NULL && (field == NULL || !field->required))
+		if ((field == NULL || !field->required) && lake_schema_find_id(old, id) != NULL)
 			lake_throw(LAKE_ERROR_UNSUPPORTED,
 					   "cannot drop %s \"%s\" because it is an identifier field of the lake table",
-					   field == NULL ? "column" : "NOT NULL from column", path);
+					   field == NULL ? "column" : "NOT NULL from column",
+					   lake_schema_path(arena, old, id));
 	}
 }
 
@@ -141,10 +142,9 @@ check_identifiers(LakeArena *arena, const LakeSchema *old, const LakeSchema *new
  * column replaces the field's source, metadata_writer.c renames the partition field.
  */
 static void
-check_partition_names(const LakeTable *table, const TableEvolution *evolution)
+check_partition_names(const LakeTable *table, const LakeSchema *schema,
+					  const TableEvolution *evolution)
 {
-	const LakeSchema *schema = evolution->schema;
-
 	for (int i = 0; i < table->spec_count; i++)
 	{
 		for (int j = 0; j < table->specs[i].field_count; j++)
@@ -172,13 +172,14 @@ static void
 check_schema(LakeArena *arena, const LakeTable *table, const TableEvolution *evolution,
 			 LakeJson *const *parts)
 {
-	const LakeSchema *schema = evolution->schema;
+	LakeSchema *schema = lake_schema_copy(arena, evolution->schema);
 
+	lake_schema_index(arena, schema);
 	check_identifiers(arena, table->schema, schema);
 	for (DefinitionPart part = PART_SPEC; part < PART_COUNT; part++)
 		check_sources(arena, table->schema, schema, part,
 					  parts[part] != NULL ? parts[part] : part_current(arena, table, part));
-	check_partition_names(table, evolution);
+	check_partition_names(table, schema, evolution);
 }
 
 /* Iceberg spec, "Identifier Field IDs" */

@@ -255,6 +255,7 @@ throw_unknown_key(const JsonWriter *writer, JsonbContainer *object)
 	{
 		bool		is_known = token != WJB_KEY;
 
+		lake_check_interrupts();
 		for (int i = 0; !is_known && i < writer->type->field_count; i++)
 			is_known = writer->keys[i].val.string.len == json.val.string.len &&
 				memcmp(writer->keys[i].val.string.val, json.val.string.val,

@@ -133,6 +133,7 @@ withhold_old_versions(Revert *revert, RowSet *skipped, bool may_change_keys, boo
 	}
 	for (int i = 0; i < columns->count && !may_change_keys; i++)
 	{
+		lake_check_interrupts();
 		for (int j = 0; j < schema->identifier_count && key_count < columns->count; j++)
 		{
 			if (schema->identifier_ids[j] == columns->fields[i]->id)

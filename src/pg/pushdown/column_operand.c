@@ -114,6 +114,7 @@ is_smallint_partition(const LakeTable *table, const LakeColumn *column)
 {
 	if (column->type_oid != INT2OID || column->field->type->kind != LAKE_INT)
 		return false;
+	lake_check_interrupts();
 	for (int i = 0; i < table->spec_count; i++)
 	{
 		for (int j = 0; j < table->specs[i].field_count; j++)

@@ -73,6 +73,7 @@ find_folded(const LakeSchema *schema, const char *name,
 {
 	const LakeField *found = NULL;
 
+	lake_check_interrupts();
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		const LakeField *field = &schema->fields[i];
@@ -105,6 +106,7 @@ find_by_id(const LakeSchema *schema, int32 id)
 int
 binding_field_index(const LakeSchema *schema, int32 id)
 {
+	lake_check_interrupts();
 	for (int i = 0; i < schema->field_count; i++)
 	{
 		if (schema->fields[i].id == id)

@@ -220,6 +220,7 @@ add_column(SchemaSync *sync, const LakeField *field)
 	const char *definition;
 	const char *name;
 
+	lake_check_interrupts();
 	for (int i = 0; i < sync->column_count; i++)
 	{
 		if (sync->columns[i].field != NULL && sync->columns[i].field->id == field->id)
