@@ -8,6 +8,8 @@
 #include "catalogs/rest/rest_signer.h"
 #include "io/http/url.h"
 
+#include "fuzz_step.h"
+
 #define ORIGIN "https://host"
 
 extern int	LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -72,9 +74,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	LakeBytes	body = {data, size};
 	LakeCaughtError error;
 
-	(void) lake_run_guarded(parse_config, &body, &error);
-	(void) lake_run_guarded(parse_table, &body, &error);
-	(void) lake_run_guarded(parse_signature, &body, &error);
+	(void) fuzz_step(parse_config, &body);
+	(void) fuzz_step(parse_table, &body);
+	(void) fuzz_step(parse_signature, &body);
 	(void) lake_run_guarded(parse_others, &body, &error);
 	return 0;
 }

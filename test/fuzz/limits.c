@@ -7,13 +7,17 @@
  * - the process allocates far more than the memory budget, which means that
  * some memory bypasses the budget;
  * - the code runs for too long without checking for interrupts; or
- * - it takes too long altogether, which suggests a quadratic algorithm.
+ * - it, or one of its steps, takes too long, which suggests a quadratic algorithm.
  *
  * Time is CPU time in user mode, so that a busy machine makes no difference.
  *
  * Such faults need larger inputs than a fuzzer can handle.  An input that
  * starts with "%repeat\n" is therefore a template, in which "<<N|text>>" stands
  * for N copies of the text, and "@@" in the text for the number of the copy.
+ *
+ * An input that starts with "%valid\n" comes from make_large.py.  No step of the
+ * harness may reject it, since it would then test little.  It gets the server's
+ * default budget, and runs without sanitizers and so with less time for a step.
  */
 #undef LLVMFuzzerTestOneInput
 
@@ -24,20 +28,24 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "fuzz_step.h"
 #include "runtime_std.h"
 
 #define MEMORY_BUDGET	((size_t) 128 << 20)
-#define MAX_MALLOC		(MEMORY_BUDGET + MEMORY_BUDGET / 2)
+#define VALID_BUDGET	((size_t) 1280 << 20)
+#define MAX_MALLOC		(lake_memory_budget + lake_memory_budget / 2)
 #define MAX_EXPANDED	((size_t) 16 << 20)
 
 /* Sanitizers slow the code down several times, so the gap is not 100 ms. */
 #define TICK_MS			10
 #define MAX_GAP_MS		1000
-#define MAX_TOTAL_MS	10000
+#define MAX_TOTAL_MS	(is_valid ? 4000 : 10000)
 
 static const char template_mark[] = "%repeat\n";
+static const char valid_mark[] = "%valid\n";
 
 #define MARK_LEN (sizeof template_mark - 1)
+#define VALID_LEN (sizeof valid_mark - 1)
 
 int			fuzz_one_input(const uint8_t *data, size_t size);
 
@@ -48,6 +56,8 @@ extern size_t __sanitizer_get_allocated_size(const volatile void *memory) __attr
 extern size_t LLVMFuzzerMutate(uint8_t *data, size_t size, size_t max_size) __attribute__((weak));
 
 static volatile bool is_running;
+static volatile bool is_valid;
+static const char *volatile step_name;
 static int64_t malloc_bytes;
 static volatile int gap_ms;
 static volatile int total_ms;
@@ -56,7 +66,9 @@ static void
 fail(const char *message)
 {
 	is_running = false;
-	if (write(STDERR_FILENO, message, strlen(message)) < 0)
+	if (write(STDERR_FILENO, step_name, strlen(step_name)) < 0 ||
+		write(STDERR_FILENO, ": ", 2) < 0 ||
+		write(STDERR_FILENO, message, strlen(message)) < 0)
 		_exit(3);
 	abort();
 }
@@ -101,6 +113,20 @@ start_watching(void)
 	setitimer(ITIMER_VIRTUAL, &timer, NULL);
 	if (__sanitizer_install_malloc_and_free_hooks != NULL)
 		__sanitizer_install_malloc_and_free_hooks(on_malloc, on_free);
+}
+
+bool
+fuzz_run_step(const char *name, LakeGuardedFn step, void *arg)
+{
+	LakeCaughtError error;
+
+	step_name = name;
+	gap_ms = total_ms = 0;
+	if (lake_run_guarded(step, arg, &error))
+		return true;
+	if (is_valid)
+		fail(lake_printf(lake_default_arena, "valid input is rejected: %s\n", error.message));
+	return false;
 }
 
 /* Write one copy of a template's text. */
@@ -159,12 +185,19 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (!is_watching)
 		start_watching();
 	is_watching = true;
-	if (is_template(data, size))
+	is_valid = size >= VALID_LEN && memcmp(data, valid_mark, VALID_LEN) == 0;
+	if (is_valid)
+	{
+		data += VALID_LEN;
+		size -= VALID_LEN;
+	}
+	else if (is_template(data, size))
 	{
 		expanded = expand((const char *) data + MARK_LEN, (const char *) data + size, &size);
 		data = (const uint8_t *) expanded;
 	}
-	lake_memory_budget = MEMORY_BUDGET;
+	lake_memory_budget = is_valid ? VALID_BUDGET : MEMORY_BUDGET;
+	step_name = "input";
 	malloc_bytes = gap_ms = total_ms = 0;
 	is_running = true;
 	lake_default_arena = lake_arena_create(NULL, "fuzz input");

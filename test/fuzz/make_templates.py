@@ -52,7 +52,7 @@ def metadata(columns="", schemas="", spec="", rest=""):
 
 
 COLUMNS = '<<30000|{"id":@@,"name":"c@@","required":false,"type":"int"},>>'
-SPEC = '<<30000|{"source-id":888888,"field-id":@@,"name":"p@@","transform":"identity"},>>'
+SPEC = '<<999|{"source-id":888888,"field-id":@@,"name":"p@@","transform":"identity"},>>'
 SCHEMAS = '<<30000|{"type":"struct","schema-id":@@,"fields":[]},>>'
 
 put("manifest", "key-metadata", manifest_list())

@@ -130,13 +130,17 @@ suite_arm64()
 
 suite_fuzz()
 {
-	local names name commands=()
+	local names name target commands=() large=()
 
 	names=$(select_tests fuzz fuzz_) || return 1
+	rm -rf build/large && python3 -B test/fuzz/make_large.py build/large || return 1
 	for name in $names; do
-		commands+=("build-asan/$name test/fuzz/corpus/${name#fuzz/fuzz_}")
+		target=${name#fuzz/fuzz_}
+		commands+=("build-asan/$name test/fuzz/corpus/$target")
+		[ ! -d "build/large/$target" ] || large+=("build/$name build/large/$target")
 	done
-	make_sanitized "${commands[@]%% *}" && run_programs "${commands[@]}"
+	nice make -s -j"$JOBS" BUILD=build core "${large[@]%% *}" &&
+		make_sanitized "${commands[@]%% *}" && run_programs "${large[@]}" "${commands[@]}"
 }
 
 suite_lint()
