@@ -14,6 +14,7 @@
 #include "avro/avro_program.h"
 #include "avro/avro_schema.h"
 #include "base/bits.h"
+#include "base/sort.h"
 #include "runtime/interrupts.h"
 
 /* maximum number of slots in all lists of one record */
@@ -321,18 +322,8 @@ read_list(AvroDecoder *decoder, const uint8_t *pos, const AvroOp *op,
 static inline AvroSlot *
 find_key(const AvroNode *node, int64_t key, AvroSlot *base)
 {
-	int			low = 0;
-	int			high = node->key_count;
+	int			low = LOWER_BOUND(int, i, node->key_count, node->keys[i].key < key);
 
-	while (low < high)
-	{
-		int			middle = (low + high) / 2;
-
-		if (node->keys[middle].key < key)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	if (low == node->key_count || node->keys[low].key != key)
 		return NULL;
 	return base + node->keys[low].slot;

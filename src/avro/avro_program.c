@@ -10,6 +10,7 @@
 
 #include "avro/avro_program.h"
 #include "avro/avro_schema.h"
+#include "base/sort.h"
 #include "runtime/array.h"
 
 typedef struct Compiler
@@ -91,14 +92,7 @@ item_shape(const AvroOp *ops, size_t count)
 	return AVRO_ITEM_ANY;
 }
 
-static int
-compare_keys(const void *a, const void *b)
-{
-	int32_t		x = ((const AvroMapKey *) a)->key;
-	int32_t		y = ((const AvroMapKey *) b)->key;
-
-	return (x > y) - (x < y);
-}
+COMPARE_BY_NUMBER(compare_keys, AvroMapKey, key);
 
 /* Emits the loop for an array or map, followed by the program for an item. */
 static void

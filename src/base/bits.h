@@ -59,4 +59,12 @@ bits_floor_div(int64_t value, int64_t divisor)
 	return quotient - (value % divisor < 0);
 }
 
+/* Stores a big-endian integer at any alignment. */
+static inline void
+bits_store_u32be(uint8_t *out, uint32_t value)
+{
+	value = __builtin_bswap32(value);
+	memcpy(out, &value, sizeof value);
+}
+
 #endif							/* LAKE_BITS_H */

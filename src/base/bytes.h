@@ -132,4 +132,12 @@ extern void buffer_append_varint(LakeBuffer *out, uint64_t value);
 /* Appends the lowest width (1 to 8) bytes of value, in big-endian order. */
 extern void buffer_append_big_endian(LakeBuffer *out, uint64_t value, size_t width);
 
+/* Copies bytes into arena.  The copy's data is never NULL, and a NUL follows it. */
+static inline LakeBytes
+bytes_copy(LakeArena *arena, LakeBytes bytes)
+{
+	bytes.data = (const uint8_t *) lake_strndup(arena, (const char *) bytes.data, bytes.len);
+	return bytes;
+}
+
 #endif							/* LAKE_BYTES_H */

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/bytes_pool.h"
 
 #define POOL_BLOCK_SIZE ((size_t) 32 << 10)
@@ -25,9 +26,7 @@ bytes_pool_copy(BytesPool *pool, LakeBytes bytes)
 	if (bytes.len >= POOL_BLOCK_SIZE / 8)
 	{
 		/* Allocate long strings separately, to limit waste in blocks. */
-		copy.data = (const uint8_t *)
-			lake_strndup(pool->arena, (const char *) bytes.data, bytes.len);
-		return copy;
+		return bytes_copy(pool->arena, bytes);
 	}
 	if (bytes.len + 1 > pool->left)
 	{

@@ -205,7 +205,7 @@ splice_finish(LakeArena *arena, const SplicedObject *object, LakeBytes *text)
 
 		if (member->value.len == 0)
 			continue;
-		name.data = (const uint8_t *) lake_strndup(arena, (const char *) name.data, name.len);
+		name = bytes_copy(arena, name);
 		pos = key.data + key.len + 1;
 		add_member(result, name, key)->value =
 			(LakeBytes) {pos, member->value.len + member->suffix.len};

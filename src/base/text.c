@@ -558,8 +558,7 @@ text_avro_name(LakeArena *arena, const char *name)
 		left.data += len;
 		left.len -= len;
 	}
-	buffer_append_byte(&result, '\0');
-	return (const char *) result.data;
+	return buffer_cstring(&result);
 }
 
 static char
@@ -593,4 +592,10 @@ LakeBytes
 text_as_bytes(const char *text)
 {
 	return (LakeBytes) {(const uint8_t *) text, strlen(text)};
+}
+
+const char *
+text_copy_or_null(LakeArena *arena, const char *text)
+{
+	return text == NULL ? NULL : lake_strdup(arena, text);
 }

@@ -115,4 +115,7 @@ extern void text_civil_from_days(int64_t days, int64_t *year, int *month,
  */
 extern const char *text_avro_name(LakeArena *arena, const char *name);
 
+/* Copies text, which may be NULL, into arena. */
+extern const char *text_copy_or_null(LakeArena *arena, const char *text);
+
 #endif							/* LAKE_TEXT_H */

@@ -47,10 +47,7 @@ partition_values_copy(LakeArena *arena, const LakePartitionSpec *spec,
 		if (form == VALUE_FLOAT && values[i].d != values[i].d)
 			copy[i].d = __builtin_nan("");
 		else if (form == VALUE_BYTES)
-			copy[i].bytes.data = (const uint8_t *)
-				lake_strndup(arena, values[i].bytes.len == 0 ? "" :
-							 (const char *) values[i].bytes.data,
-							 values[i].bytes.len);
+			copy[i].bytes = bytes_copy(arena, values[i].bytes);
 	}
 	return copy;
 }

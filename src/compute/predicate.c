@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "compute/predicate.h"
 #include "compute/predicate_like.h"
 #include "compute/value_list.h"
@@ -91,19 +92,8 @@ predicate_leaf(LakeArena *arena, PredicateOp op, const LakeField *field,
 int
 predicate_lower_value(const Predicate *leaf, const LakeValue *value)
 {
-	int			low = 0;
-	int			high = leaf->value_count;
-
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (lake_value_compare(leaf->type, &leaf->values[middle], value) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(int, i, leaf->value_count,
+					   lake_value_compare(leaf->type, &leaf->values[i], value) < 0);
 }
 
 /* Deep-copy the non-NULL values into leaf. Returns true if any was NULL. */
@@ -125,10 +115,7 @@ copy_values(LakeArena *arena, Predicate *leaf, const Predicate *from)
 		}
 		*value = from->values[i];
 		if (value_form(leaf->type) == VALUE_BYTES)
-			value->bytes.data = (const uint8_t *)
-				lake_strndup(arena, value->bytes.len == 0 ? "" :
-							 (const char *) value->bytes.data,
-							 value->bytes.len);
+			value->bytes = bytes_copy(arena, value->bytes);
 		leaf->value_count++;
 	}
 	return has_null;
@@ -506,6 +493,5 @@ predicate_text(LakeArena *arena, const Predicate *predicate,
 
 	buffer_init(&out, arena);
 	append_predicate(&out, predicate, schema);
-	buffer_append_byte(&out, '\0');
-	return (const char *) out.data;
+	return buffer_cstring(&out);
 }

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "base/bits.h"
 #include "base/text.h"
 
 /* The bit in which an upper-case ASCII letter differs from a lower-case one */
@@ -20,15 +21,6 @@
 
 /* A search for a longer piece checks for interrupts at each candidate. */
 #define LONG_PIECE	64
-
-static inline uint64_t
-load_word(const uint8_t *bytes)
-{
-	uint64_t	word;
-
-	memcpy(&word, bytes, sizeof word);
-	return word;
-}
 
 static bool
 is_continuation(uint8_t byte)
@@ -99,7 +91,7 @@ piece_equals(const LikePiece *piece, const uint8_t *text)
 
 	for (; i + sizeof(uint64_t) <= piece->len; i += sizeof(uint64_t))
 	{
-		if ((load_word(text + i) | load_word(piece->ignored + i)) != load_word(piece->bytes + i))
+		if ((bits_load_u64le(text + i) | bits_load_u64le(piece->ignored + i)) != bits_load_u64le(piece->bytes + i))
 			return false;
 	}
 	while (i < piece->len && byte_matches(piece, i, text[i]))
@@ -178,8 +170,8 @@ find_by_words(const LikePiece *piece, const uint8_t *text, size_t starts)
 		/* The last word overlaps the previous one. */
 		const uint8_t *at = text + (next + sizeof(uint64_t) <= starts ? next :
 									starts - sizeof(uint64_t));
-		uint64_t	differs = ((load_word(at) | head_ignored) ^ head) |
-			((load_word(at + last) | tail_ignored) ^ tail);
+		uint64_t	differs = ((bits_load_u64le(at) | head_ignored) ^ head) |
+			((bits_load_u64le(at + last) | tail_ignored) ^ tail);
 
 		/* This marks every zero byte, and possibly some others. */
 		for (uint64_t marks = (differs - EACH_BYTE) & ~differs & HIGH_BITS; marks != 0;

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/sort.h"
 #include "compute/predicate.h"
 #include "compute/predicate_term.h"
@@ -171,9 +172,7 @@ top_n_add(TopN *top, const LakeValue *value)
 	{
 		if (top->limit > 1 && value->bytes.len > MAX_BYTES / top->limit)
 			return;
-		copy.bytes.data = (const uint8_t *)
-			lake_strndup(top->arena, value->bytes.len == 0 ? "" : (const char *) value->bytes.data,
-						 value->bytes.len);
+		copy.bytes = bytes_copy(top->arena, value->bytes);
 	}
 	if (threshold == NULL)
 		append(top, &copy);

@@ -16,14 +16,7 @@
 
 typedef int (*Comparator) (const void *a, const void *b);
 
-static int
-compare_integers(const void *a, const void *b)
-{
-	const LakeValue *left = a;
-	const LakeValue *right = b;
-
-	return (left->i > right->i) - (left->i < right->i);
-}
+COMPARE_BY_NUMBER(compare_integers, LakeValue, i);
 
 static int
 compare_floats(const void *a, const void *b)
@@ -33,14 +26,7 @@ compare_floats(const void *a, const void *b)
 	return lake_value_compare(&type, a, b);
 }
 
-static int
-compare_decimals(const void *a, const void *b)
-{
-	const LakeValue *left = a;
-	const LakeValue *right = b;
-
-	return (left->decimal > right->decimal) - (left->decimal < right->decimal);
-}
+COMPARE_BY_NUMBER(compare_decimals, LakeValue, decimal);
 
 static int
 compare_bytes(const void *a, const void *b)

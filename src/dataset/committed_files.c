@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/text.h"
@@ -64,7 +65,7 @@ add_name(LakeArena *arena, BytesMap *set, LakeBytes name)
 {
 	if (bytes_map_find(set, name) != NULL)
 		return;
-	name.data = (const uint8_t *) lake_strndup(arena, (const char *) name.data, name.len);
+	name = bytes_copy(arena, name);
 	bytes_map_add(set, name, set);
 }
 

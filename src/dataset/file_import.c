@@ -144,14 +144,7 @@ column_size(const ParquetFile *file, const ParquetField *leaf)
 	return (int64_t) size;
 }
 
-static int
-compare_columns(const void *a, const void *b)
-{
-	int32_t		left = ((const StoredColumn *) a)->field->id;
-	int32_t		right = ((const StoredColumn *) b)->field->id;
-
-	return (left > right) - (left < right);
-}
+COMPARE_BY_NUMBER(compare_columns, StoredColumn, field->id);
 
 static void
 set_metrics(FileImport *import, WrittenFile *file)

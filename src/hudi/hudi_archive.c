@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/cache.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "data/read/delete_scan.h"
@@ -80,21 +81,15 @@ typedef struct HudiArchiveReader
 } HudiArchiveReader;
 
 static bool
-equals(LakeBytes bytes, const char *text)
-{
-	return bytes.len == strlen(text) && memcmp(bytes.data, text, bytes.len) == 0;
-}
-
-static bool
 is_replace(LakeBytes kind)
 {
-	return equals(kind, "replacecommit") || equals(kind, "clustering");
+	return token_is(kind, "replacecommit") || token_is(kind, "clustering");
 }
 
 static bool
 is_commit(LakeBytes kind)
 {
-	return equals(kind, "commit") || equals(kind, "deltacommit") || is_replace(kind);
+	return token_is(kind, "commit") || token_is(kind, "deltacommit") || is_replace(kind);
 }
 
 /* ---- log files ---- */
@@ -120,7 +115,7 @@ add_entry(void *arg, LakeBytes record)
 static void
 set_schema(HudiArchiveReader *reader, LakeBytes text)
 {
-	if (reader->schema != NULL && equals(text, reader->schema_text))
+	if (reader->schema != NULL && token_is(text, reader->schema_text))
 		return;
 	if (reader->schema_arena != NULL)
 		lake_arena_destroy(reader->schema_arena);
@@ -217,7 +212,7 @@ add_rows(void *arg, const LakeVector *const *columns, uint32_t count)
 		LakeBytes	kind = bytes_at(columns[COLUMN_ACTION], i);
 
 		lake_check_interrupts();
-		if (instant == HUDI_NO_INSTANT || !(is_commit(kind) || equals(kind, "clean")))
+		if (instant == HUDI_NO_INSTANT || !(is_commit(kind) || token_is(kind, "clean")))
 			continue;
 		reader->action_count += !reader->reads_metadata;
 		if (!hudi_replay_complete(reader->replay, instant,

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
+#include "base/json_token.h"
 #include "hudi/hudi_commit.h"
 #include "hudi/hudi_timeline.h"
 #include "io/file.h"
@@ -70,12 +71,6 @@ instant_value(LakeBytes value)
 	return hudi_instant_parse((const char *) value.data + 1, value.len - 2);
 }
 
-static bool
-is_key(LakeBytes key, const char *name)
-{
-	return key.len == strlen(name) && memcmp(key.data, name, key.len) == 0;
-}
-
 /*
  * A partition's name comes from the rows, and can have leading, trailing or repeated
  * slashes.  The paths of its files do not.
@@ -105,25 +100,25 @@ add_write(LakeBuffer *writes, const char *partition, LakeBytes element)
 	(void) partition;
 	for (json_scan_begin_object(&scan, element); json_scan_next_member(&scan, &key, &value);)
 	{
-		if (is_key(key, "path"))
+		if (token_is(key, "path"))
 			write.path = string_value(writes->arena, value);
-		else if (is_key(key, "prevCommit"))
+		else if (token_is(key, "prevCommit"))
 			write.previous = instant_value(value);
-		else if (is_key(key, "fileSizeInBytes"))
+		else if (token_is(key, "fileSizeInBytes"))
 			write.size = count_value(value);
-		else if (is_key(key, "totalWriteBytes"))
+		else if (token_is(key, "totalWriteBytes"))
 			write.written_bytes = count_value(value);
-		else if (is_key(key, "logOffset") && !json_scan_is_null(value))
+		else if (token_is(key, "logOffset") && !json_scan_is_null(value))
 			write.log_offset = count_value(value);
-		else if (is_key(key, "baseFile"))
+		else if (token_is(key, "baseFile"))
 			write.base_name = string_value(writes->arena, value);
-		else if (is_key(key, "numWrites"))
+		else if (token_is(key, "numWrites"))
 			write.rows = count_value(value);
-		else if (is_key(key, "numInserts"))
+		else if (token_is(key, "numInserts"))
 			write.inserts = count_value(value);
-		else if (is_key(key, "numUpdateWrites"))
+		else if (token_is(key, "numUpdateWrites"))
 			write.updates = count_value(value);
-		else if (is_key(key, "numDeletes"))
+		else if (token_is(key, "numDeletes"))
 			write.deletes = count_value(value);
 	}
 	/* The archives of Hudi 0.x omit the offset. */
@@ -201,16 +196,16 @@ parse_commit(LakeArena *arena, LakeBytes text)
 	buffer_init(&replacements, arena);
 	for (json_scan_begin_object(&scan, text); json_scan_next_member(&scan, &key, &value);)
 	{
-		has_writes |= is_key(key, "partitionToWriteStats");
+		has_writes |= token_is(key, "partitionToWriteStats");
 		if (json_scan_is_null(value))
 			continue;
-		if (is_key(key, "partitionToWriteStats"))
+		if (token_is(key, "partitionToWriteStats"))
 			scan_partitions(&writes, value, add_write);
-		else if (is_key(key, "partitionToReplaceFileIds"))
+		else if (token_is(key, "partitionToReplaceFileIds"))
 			scan_partitions(&replacements, value, add_replacement);
-		else if (is_key(key, "extraMetadata"))
+		else if (token_is(key, "extraMetadata"))
 			read_extra_metadata(arena, commit, value);
-		else if (is_key(key, "operationType"))
+		else if (token_is(key, "operationType"))
 			commit->operation = string_value(arena, value);
 	}
 	if (!has_writes)
@@ -253,7 +248,7 @@ parse_rollback(LakeBytes text, LakeBuffer *instants)
 	for (json_scan_begin_object(&members, text); json_scan_next_member(&members, &key, &value);)
 	{
 		if (json_scan_is_null(value) ||
-			!(is_key(key, "commitsRollback") || is_key(key, "instantsToRollback")))
+			!(token_is(key, "commitsRollback") || token_is(key, "instantsToRollback")))
 			continue;
 		for (json_scan_begin(&elements, value); json_scan_next(&elements, &value);)
 		{
@@ -372,17 +367,17 @@ hudi_archive_entry_decode(LakeArena *arena, const AvroNode *schema, LakeBytes re
 	{
 		if (json_scan_is_null(value))
 			continue;
-		if (is_key(key, "commitTime"))
+		if (token_is(key, "commitTime"))
 			entry.instant = instant_value(value);
-		else if (is_key(key, "actionType"))
+		else if (token_is(key, "actionType"))
 			entry.kind = string_value(arena, value);
-		else if (is_key(key, "actionState"))
-			is_completed = is_key(value, "\"COMPLETED\"");
-		else if (is_key(key, "hoodieCommitMetadata") || is_key(key, "hoodieReplaceCommitMetadata"))
+		else if (token_is(key, "actionState"))
+			is_completed = token_is(value, "\"COMPLETED\"");
+		else if (token_is(key, "hoodieCommitMetadata") || token_is(key, "hoodieReplaceCommitMetadata"))
 			metadata = value;
-		else if (is_key(key, "hoodieRollbackMetadata"))
+		else if (token_is(key, "hoodieRollbackMetadata"))
 			parse_rollback(value, &entry.rolled_back);
-		else if (is_key(key, "hoodieCleanMetadata"))
+		else if (token_is(key, "hoodieCleanMetadata"))
 			parse_clean(value, &entry.cleaned);
 	}
 	if (!is_completed)

@@ -338,15 +338,6 @@ compare_groups(const void *left, const void *right)
 	return result != 0 ? result : strcmp(a->file_id, b->file_id);
 }
 
-static int
-compare_instants(const void *left, const void *right)
-{
-	int64_t		a = *(const int64_t *) left;
-	int64_t		b = *(const int64_t *) right;
-
-	return (a > b) - (a < b);
-}
-
 void
 hudi_files_sort(HudiFiles *files)
 {
@@ -358,7 +349,7 @@ hudi_files_sort(HudiFiles *files)
 	}
 	lake_sort(files->groups, files->count, sizeof *files->groups, compare_groups);
 	lake_sort(files->rolled_back.data, files->rolled_back.len / sizeof(int64_t), sizeof(int64_t),
-			  compare_instants);
+			  compare_int64);
 }
 
 bool
@@ -367,5 +358,5 @@ hudi_files_is_rolled_back(const HudiFiles *files, int64_t instant)
 	size_t		count = files->rolled_back.len / sizeof instant;
 
 	return count > 0 && bsearch(&instant, files->rolled_back.data, count, sizeof instant,
-								compare_instants) != NULL;
+								compare_int64) != NULL;
 }

@@ -197,18 +197,9 @@ hudi_timeline_create(LakeArena *arena, const LakeListEntry *entries, size_t coun
 static const HudiAction *
 find_action(const HudiTimeline *timeline, int64_t instant)
 {
-	int			low = 0;
-	int			high = timeline->action_count;
+	int			low = LOWER_BOUND(int, i, timeline->action_count,
+								  timeline->actions[i].instant < instant);
 
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (timeline->actions[middle].instant < instant)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	return low < timeline->action_count && timeline->actions[low].instant == instant ?
 		&timeline->actions[low] : NULL;
 }

@@ -150,11 +150,7 @@ add_single_file(PatternWalk *walk, LakeArena *scratch, const char *location)
 	return true;
 }
 
-static int
-compare_files(const void *a, const void *b)
-{
-	return strcmp(((const MatchedFile *) a)->location, ((const MatchedFile *) b)->location);
-}
+COMPARE_BY_STRING(compare_files, MatchedFile, location);
 
 FileList
 file_pattern_list(LakeArena *arena, ObjectStore *store, const char *pattern, EntryObserver observe,

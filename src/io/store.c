@@ -235,12 +235,7 @@ lake_store_allows(ObjectStore *store, LakeArena *arena, const char *path)
 
 /* ---- directories ---- */
 
-static int
-compare_entries(const void *a, const void *b)
-{
-	return strcmp(((const LakeListEntry *) a)->name,
-				  ((const LakeListEntry *) b)->name);
-}
+COMPARE_BY_STRING(compare_entries, LakeListEntry, name);
 
 /*
  * Object keys can have these components, for example in directory markers.

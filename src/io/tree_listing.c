@@ -23,11 +23,7 @@ struct TreeListing
 	size_t		count;
 };
 
-static int
-compare_files(const void *a, const void *b)
-{
-	return strcmp(((const LakeListEntry *) a)->name, ((const LakeListEntry *) b)->name);
-}
+COMPARE_BY_STRING(compare_files, LakeListEntry, name);
 
 /* Loads all keys below the root.  Returns false if there are none or too many. */
 static bool
@@ -76,19 +72,7 @@ tree_listing_create(LakeArena *arena, ObjectStore *store, const char *root)
 static size_t
 lower_bound(const TreeListing *tree, const char *key)
 {
-	size_t		low = 0;
-	size_t		high = tree->count;
-
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (strcmp(tree->files[middle].name, key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(size_t, i, tree->count, strcmp(tree->files[i].name, key) < 0);
 }
 
 bool

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "runtime/runtime.h"
 
@@ -45,4 +46,13 @@ lake_printf(LakeArena *arena, const char *fmt,...)
 	vsnprintf(text, (size_t) len + 1, fmt, args);
 	va_end(args);
 	return text;
+}
+
+int64_t
+lake_now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (int64_t) now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }

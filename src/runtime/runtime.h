@@ -205,6 +205,9 @@ extern bool lake_wait_readable(int fd, int timeout_ms);
 /* Like lake_wait_readable(), but waits only for the time to pass. */
 extern bool lake_sleep(int timeout_ms);
 
+/* Returns the time in milliseconds since 1970 UTC. */
+extern int64_t lake_now_ms(void);
+
 /* Returns how many milliseconds the user wants to wait for a lock, or 0 if that is not set. */
 extern int	lake_lock_timeout(void);
 

@@ -21,7 +21,7 @@
 /* Metrics of one column in one file.  Absent values are -1 or NULL. */
 typedef struct ColumnMetrics
 {
-	int32_t		field_id;
+	int32_t		field_id;		/* must be first */
 	int64_t		size;			/* compressed bytes */
 	int64_t		value_count;	/* NULLs and NaNs included */
 	int64_t		null_count;
@@ -223,7 +223,7 @@ typedef enum MetricsMode
 
 typedef struct ColumnWriteOptions
 {
-	int32_t		field_id;		/* a primitive field at any depth */
+	int32_t		field_id;		/* a primitive at any depth; must be first */
 	MetricsMode metrics;
 	int			width;			/* bound length for METRICS_TRUNCATE */
 	bool		bloom;

@@ -10,6 +10,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/sort.h"
 #include "compute/predicate_bounds.h"
@@ -122,9 +123,7 @@ copy_value(LakeArena *arena, const LakeType *type, const LakeValue *value)
 	LakeValue	copy = *value;
 
 	if (type->kind == LAKE_STRING)
-		copy.bytes.data = (const uint8_t *)
-			lake_strndup(arena, (const char *) value->bytes.data,
-						 value->bytes.len);
+		copy.bytes = bytes_copy(arena, value->bytes);
 	return copy;
 }
 
@@ -192,14 +191,7 @@ column_summary_add(ColumnSummary *summary, int64_t rows,
 
 /* ---- distinct values ---- */
 
-static int
-compare_ranges(const void *a, const void *b)
-{
-	const SummaryRange *left = a;
-	const SummaryRange *right = b;
-
-	return (left->lower > right->lower) - (left->lower < right->lower);
-}
+COMPARE_BY_NUMBER(compare_ranges, SummaryRange, lower);
 
 /*
  * Estimates the number of distinct values, or returns 0 if unknown.
@@ -247,14 +239,7 @@ estimate_distinct(ColumnSummary *summary, bool *is_guessed)
 
 /* ---- quantiles ---- */
 
-static int
-compare_edges(const void *a, const void *b)
-{
-	const SummaryEdge *left = a;
-	const SummaryEdge *right = b;
-
-	return (left->at > right->at) - (left->at < right->at);
-}
+COMPARE_BY_NUMBER(compare_edges, SummaryEdge, at);
 
 /* Converts the files' ranges to a sorted array of edges. */
 static SummaryEdge *

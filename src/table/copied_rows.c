@@ -16,11 +16,7 @@
 /* Bounds the time and memory that a summary entry can demand. */
 #define MAX_POSITIONS (INT64_C(1) << 27)
 
-static int
-compare_rewritten(const void *a, const void *b)
-{
-	return strcmp(((const RewrittenFile *) a)->path, ((const RewrittenFile *) b)->path);
-}
+COMPARE_BY_STRING(compare_rewritten, RewrittenFile, path);
 
 /* Appends the runs of a bitmap, but stops once the text is too long. */
 static void

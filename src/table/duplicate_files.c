@@ -15,11 +15,7 @@ typedef struct TaskPath
 	int			task;
 } TaskPath;
 
-static int
-compare_paths(const void *a, const void *b)
-{
-	return strcmp(((const TaskPath *) a)->path, ((const TaskPath *) b)->path);
-}
+COMPARE_BY_STRING(compare_paths, TaskPath, path);
 
 const bool *
 duplicate_files_find(LakeArena *arena, const ScanPlan *plan)

@@ -216,14 +216,7 @@ table_find_ref(LakeArena *arena, const LakeTable *table, const char *name)
 
 /* ---- the snapshot index ---- */
 
-static int
-compare_snapshots(const void *a, const void *b)
-{
-	int64_t		left = ((const SnapshotInfo *) a)->id;
-	int64_t		right = ((const SnapshotInfo *) b)->id;
-
-	return (left > right) - (left < right);
-}
+COMPARE_BY_NUMBER(compare_snapshots, SnapshotInfo, id);
 
 const SnapshotIndex *
 snapshot_index_build(LakeArena *arena, SnapshotIterator *iterator)
@@ -361,18 +354,8 @@ const SnapshotLogEntry *
 timeline_entry_at(const SnapshotLogEntry *timeline, size_t count,
 				  int64_t timestamp_ms)
 {
-	size_t		low = 0;
-	size_t		high = count;
+	size_t		low = LOWER_BOUND(size_t, i, count, timeline[i].timestamp_ms <= timestamp_ms);
 
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (timeline[middle].timestamp_ms <= timestamp_ms)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	return low == 0 ? NULL : &timeline[low - 1];
 }
 
@@ -395,14 +378,7 @@ typedef struct Ancestor
 	bool		is_rewrite;
 } Ancestor;
 
-static int
-compare_ids(const void *a, const void *b)
-{
-	int64_t		left = ((const Ancestor *) a)->id;
-	int64_t		right = ((const Ancestor *) b)->id;
-
-	return (left > right) - (left < right);
-}
+COMPARE_BY_NUMBER(compare_ids, Ancestor, id);
 
 /* Looks up snapshots by id.  Unless the iterator can seek, they are all read in advance. */
 typedef struct AncestorFinder

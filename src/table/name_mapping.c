@@ -23,12 +23,7 @@ typedef struct MappingParser
 	size_t		name_count;		/* names seen so far, at any level */
 } MappingParser;
 
-static int
-compare_names(const void *a, const void *b)
-{
-	return strcmp(((const MappedName *) a)->name,
-				  ((const MappedName *) b)->name);
-}
+COMPARE_BY_STRING(compare_names, MappedName, name);
 
 void
 name_mapping_sort(NameMapping *mapping)

@@ -47,12 +47,6 @@ find_text(const RevertPath *path, const char *text)
 		revert_path_find(path, id) : -1;
 }
 
-static const char *
-copy_text(LakeArena *arena, const char *text)
-{
-	return text == NULL ? NULL : lake_strdup(arena, text);
-}
-
 static void
 copy_info(LakeArena *arena, SnapshotInfo *copy, const SnapshotInfo *info)
 {
@@ -61,12 +55,12 @@ copy_info(LakeArena *arena, SnapshotInfo *copy, const SnapshotInfo *info)
 
 	for (int i = 0; i < info->summary_count; i++)
 	{
-		summary[i].key = copy_text(arena, info->summary[i].key);
-		summary[i].value = copy_text(arena, info->summary[i].value);
+		summary[i].key = text_copy_or_null(arena, info->summary[i].key);
+		summary[i].value = text_copy_or_null(arena, info->summary[i].value);
 	}
 	*copy = *info;
-	copy->manifest_list = copy_text(arena, info->manifest_list);
-	copy->operation = copy_text(arena, info->operation);
+	copy->manifest_list = text_copy_or_null(arena, info->manifest_list);
+	copy->operation = text_copy_or_null(arena, info->operation);
 	copy->summary = summary;
 }
 

@@ -105,8 +105,7 @@ lake_type_text(LakeArena *arena, const LakeType *type)
 
 	buffer_init(&buffer, arena);
 	append_type(&buffer, type);
-	buffer_append_byte(&buffer, '\0');
-	return (const char *) buffer.data;
+	return buffer_cstring(&buffer);
 }
 
 static bool
@@ -212,18 +211,8 @@ static const LakeField *
 search(const LakeField **sorted, size_t count, const LakeField *key,
 	   int (*compare) (const void *, const void *))
 {
-	size_t		low = 0;
-	size_t		high = count;
+	size_t		low = LOWER_BOUND(size_t, i, count, compare(&sorted[i], &key) < 0);
 
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (compare(&sorted[middle], &key) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	return low < count && compare(&sorted[low], &key) == 0 ? sorted[low] : NULL;
 }
 
@@ -325,8 +314,7 @@ lake_schema_path(LakeArena *arena, const LakeSchema *schema, int32_t id)
 		return lake_strdup(arena, field->name);
 	buffer_init(&buffer, arena);
 	append_path(&buffer, schema->fields, schema->field_count, id);
-	buffer_append_byte(&buffer, '\0');
-	return (const char *) buffer.data;
+	return buffer_cstring(&buffer);
 }
 
 VectorLayout

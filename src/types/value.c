@@ -80,15 +80,6 @@ compare_doubles(double a, double b)
 }
 
 int
-value_compare_bytes(LakeBytes a, LakeBytes b)
-{
-	size_t		len = a.len < b.len ? a.len : b.len;
-	int			order = len == 0 ? 0 : memcmp(a.data, b.data, len);
-
-	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
-}
-
-int
 lake_value_compare(const LakeType *type, const LakeValue *a,
 				   const LakeValue *b)
 {

@@ -5,6 +5,8 @@
 #ifndef LAKE_VALUE_H
 #define LAKE_VALUE_H
 
+#include <string.h>
+
 #include "base/json.h"
 #include "types/type.h"
 
@@ -92,14 +94,21 @@ typedef enum ValueForm
 /* Returns which member of LakeValue holds values of type. */
 extern ValueForm value_form(const LakeType *type);
 
-/* Compares as unsigned bytes, like memcmp(). A prefix sorts first. */
-extern int	value_compare_bytes(LakeBytes a, LakeBytes b);
-
 /*
  * Reads *value from a vector element in the scalar layout of type. Bytes are
  * borrowed.
  */
 extern void lake_value_from_slot(const LakeType *type, const void *slot,
 								 LakeValue *value);
+
+/* Compares as unsigned bytes, like memcmp(). A prefix sorts first. */
+static inline int
+value_compare_bytes(LakeBytes a, LakeBytes b)
+{
+	size_t		len = a.len < b.len ? a.len : b.len;
+	int			order = len == 0 ? 0 : memcmp(a.data, b.data, len);
+
+	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
+}
 
 #endif							/* LAKE_VALUE_H */

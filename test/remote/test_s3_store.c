@@ -47,7 +47,7 @@ raw_request(LakeArena *arena, const char *method, const char *target)
 		.url = lake_printf(arena, "%s/%s%s", getenv("S3_ENDPOINT"), getenv("S3_BUCKET"), target)
 	};
 
-	sigv4_sign(arena, &request, &keys, getenv("S3_REGION"), "s3", http_now_ms());
+	sigv4_sign(arena, &request, &keys, getenv("S3_REGION"), "s3", lake_now_ms());
 	return http_perform(arena, &options, &request);
 }
 

@@ -3,57 +3,22 @@
  */
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_int.h"
+#include "base/sort.h"
 
 size_t
 bitmap_lower_container(const LakeBitmap *bitmap, uint64_t key)
 {
-	size_t		low = 0;
-	size_t		high = bitmap->count;
-
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (bitmap->containers[middle].key < key)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(size_t, i, bitmap->count, bitmap->containers[i].key < key);
 }
 
 uint32_t
 container_lower_value(const BitmapContainer *container, uint32_t value)
 {
-	uint32_t	low = 0;
-	uint32_t	high = container->count;
-
-	while (low < high)
-	{
-		uint32_t	middle = (low + high) / 2;
-
-		if (container->values[middle] < value)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(uint32_t, i, container->count, container->values[i] < value);
 }
 
 uint32_t
 container_lower_run(const BitmapContainer *container, uint32_t value)
 {
-	uint32_t	low = 0;
-	uint32_t	high = container->count;
-
-	while (low < high)
-	{
-		uint32_t	middle = (low + high) / 2;
-
-		if (run_end(&container->runs[middle]) <= value)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(uint32_t, i, container->count, run_end(&container->runs[i]) <= value);
 }

@@ -28,7 +28,7 @@ static void
 set_current_time(LakeArena *arena, LakeJson *item, const char *name)
 {
 	json_add_string(json_add_object(item, name), "N",
-					lake_printf(arena, "%lld", (long long) http_now_ms()));
+					lake_printf(arena, "%lld", (long long) lake_now_ms()));
 }
 
 static void

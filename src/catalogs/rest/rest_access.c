@@ -262,7 +262,7 @@ accept_table(RestAccess *access, LakeArena *arena, TableIdent ident, LakeBytes b
 	if (is_read)
 		check_readable(access, &table, settings, rest_table_name(arena, ident));
 	json_add_string(config, "identity", rest_client_identity(access->client));
-	json_add_int(config, "received-ms", http_now_ms());
+	json_add_int(config, "received-ms", lake_now_ms());
 	if (properties_get(settings, "token") != NULL)
 		json_add_string(config, "token", properties_get(settings, "token"));
 	describe_storage(access, location_root(arena, table.location), settings, config);
@@ -338,8 +338,8 @@ renew(RestAccess *access, LakeArena *arena, Grant *grant)
 	TableHandle handle;
 
 	(void) rest_access_load(access, scratch, copy_ident(scratch, grant->ident), &handle);
-	if (grant->renew_ms <= http_now_ms())
-		grant->renew_ms = http_now_ms() + RENEWAL_MARGIN_MS;
+	if (grant->renew_ms <= lake_now_ms())
+		grant->renew_ms = lake_now_ms() + RENEWAL_MARGIN_MS;
 	lake_arena_destroy(scratch);
 }
 
@@ -352,7 +352,7 @@ delegate_properties(RemoteDelegate *delegate, LakeArena *arena, const Properties
 
 	if (grant == NULL)
 		return NULL;
-	if (http_now_ms() >= grant->renew_ms)
+	if (lake_now_ms() >= grant->renew_ms)
 		renew(access, arena, grant);
 	return rest_grant_properties(arena, grant->vended, base);
 }

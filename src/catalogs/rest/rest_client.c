@@ -316,7 +316,7 @@ sign_request(RestClient *client, LakeArena *arena, HttpRequest *request)
 	http_header_set(arena, &request->headers, SIGV4_PAYLOAD_HEADER,
 					digest_to_hex(arena, digest_sha256(arena, request->body)));
 	sigv4_sign(arena, request, &credentials, region,
-			   setting(client, "rest.signing-name", "execute-api"), http_now_ms());
+			   setting(client, "rest.signing-name", "execute-api"), lake_now_ms());
 }
 
 static void

@@ -145,7 +145,7 @@ plan_ref(const Race *race, LakeArena *arena, const LakeTable *head, const Snapsh
 	const SnapshotRef *base = iceberg_find_ref(arena, race->base, before->name);
 	const SnapshotRef *after = iceberg_find_ref(arena, race->after, before->name);
 	const SnapshotRef *now = iceberg_find_ref(arena, head, before->name);
-	TableUpdates *updates = updates_create(arena, head, NULL, http_now_ms());
+	TableUpdates *updates = updates_create(arena, head, NULL, lake_now_ms());
 	SnapshotRef *ref = lake_alloc(arena, sizeof *ref);
 
 	*ref = now != NULL ? *now : *before;

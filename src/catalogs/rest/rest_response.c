@@ -5,6 +5,7 @@
 
 #include "base/json_scan.h"
 #include "base/json_splice.h"
+#include "base/json_token.h"
 #include "base/text.h"
 #include "catalogs/rest/rest_response.h"
 #include "catalogs/rest/rest_service.h"
@@ -13,12 +14,6 @@
 #define MAX_PREFIX_LENGTH 2048
 #define MAX_SEPARATOR_LENGTH 16
 #define MAX_NAMESPACE_LENGTH 4096
-
-static bool
-is_text(LakeBytes bytes, const char *text)
-{
-	return bytes.len == strlen(text) && memcmp(bytes.data, text, bytes.len) == 0;
-}
 
 const char *
 rest_parse_string(LakeArena *arena, LakeJson *value, const char *what)
@@ -92,7 +87,7 @@ parse_endpoints(LakeJson *endpoints)
 	{
 		size_t		at = 0;
 
-		while (at < count && !is_text(json_string(json_array_at(endpoints, at), "endpoint"),
+		while (at < count && !token_is(json_string(json_array_at(endpoints, at), "endpoint"),
 									  optional[i].endpoint))
 			at++;
 		if (at == count)
@@ -139,9 +134,9 @@ is_unrestricted(LakeArena *arena, LakeBytes key, LakeBytes value)
 	if (json_scan_is_null(value))
 		return true;
 	json = json_parse(arena, value, "read-restrictions");
-	if (!is_text(key, "required-row-filter"))
+	if (!token_is(key, "required-row-filter"))
 		return json_kind(json) == JSON_ARRAY && json_array_count(json, "restrictions") == 0;
-	return is_text(value, "true") ||
+	return token_is(value, "true") ||
 		(json_kind(json) == JSON_OBJECT && strcmp(json_get_string(json, "type"), "true") == 0);
 }
 
@@ -205,16 +200,16 @@ rest_parse_table(LakeArena *arena, LakeBytes body)
 	{
 		if (json_scan_is_null(value))
 			continue;
-		if (is_text(key, "metadata") && is_usable(arena, value))
+		if (token_is(key, "metadata") && is_usable(arena, value))
 			table.metadata = lake_strndup(arena, (const char *) value.data, value.len);
-		else if (is_text(key, "metadata-location"))
+		else if (token_is(key, "metadata-location"))
 			table.location = rest_parse_string(arena, json_parse(arena, value, what),
 											   "metadata-location");
-		else if (is_text(key, "config"))
+		else if (token_is(key, "config"))
 			table.config = json_parse(arena, value, what);
-		else if (is_text(key, "storage-credentials"))
+		else if (token_is(key, "storage-credentials"))
 			table.credentials = json_parse(arena, value, what);
-		else if (is_text(key, "read-restrictions"))
+		else if (token_is(key, "read-restrictions"))
 			table.is_restricted |= has_restrictions(arena, value);
 	}
 	if (table.location == NULL)

@@ -192,18 +192,8 @@ file_schema_init(FileSchema *schema, LakeArena *arena, const NameMapping *mappin
 static int
 find_top_level(const FileSchema *schema, int32_t id)
 {
-	int			low = 0;
-	int			high = schema->index_count;
+	int			low = LOWER_BOUND(int, i, schema->index_count, schema->index[i].id < id);
 
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (schema->index[middle].id < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	if (low == schema->index_count || schema->index[low].id != id)
 		return -1;
 	return schema->index[low].position;

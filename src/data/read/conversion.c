@@ -83,55 +83,9 @@ name(Conversion *conversion, const void *in, const uint8_t *nulls, \
 	return count; \
 }
 
-static inline ConversionFailure
-widen_int(const Conversion *conversion, int32_t in, int64_t *out)
-{
-	(void) conversion;
-	*out = in;
-	return CONVERSION_OK;
-}
-
-static inline ConversionFailure
-widen_unsigned(const Conversion *conversion, uint32_t in, int64_t *out)
-{
-	(void) conversion;
-	*out = in;
-	return CONVERSION_OK;
-}
-
-static inline ConversionFailure
-widen_float(const Conversion *conversion, float in, double *out)
-{
-	(void) conversion;
-	*out = (double) in;
-	return CONVERSION_OK;
-}
-
-static inline ConversionFailure
-widen_int_decimal(const Conversion *conversion, int32_t in,
-				  LakeInt128 *out)
-{
-	(void) conversion;
-	*out = in;
-	return CONVERSION_OK;
-}
-
-static inline ConversionFailure
-widen_long_decimal(const Conversion *conversion, int64_t in,
-				   LakeInt128 *out)
-{
-	(void) conversion;
-	*out = in;
-	return CONVERSION_OK;
-}
-
-static inline ConversionFailure
-widen_unsigned_decimal(const Conversion *conversion, uint64_t in, LakeInt128 *out)
-{
-	(void) conversion;
-	*out = in;
-	return CONVERSION_OK;
-}
+/* A conversion by a C cast, which cannot fail. */
+#define CAST_VALUE(conversion, in, out) \
+	(*(out) = (__typeof__(*(out))) (in), (ConversionFailure) CONVERSION_OK)
 
 static inline ConversionFailure
 narrow_decimal(const Conversion *conversion, LakeInt128 in, int64_t *out)
@@ -139,30 +93,6 @@ narrow_decimal(const Conversion *conversion, LakeInt128 in, int64_t *out)
 	(void) conversion;
 	*out = (int64_t) in;
 	return *out == in ? CONVERSION_OK : CONVERSION_OUT_OF_RANGE;
-}
-
-static inline ConversionFailure
-widen_int_double(const Conversion *conversion, int32_t in, double *out)
-{
-	(void) conversion;
-	*out = in;
-	return CONVERSION_OK;
-}
-
-static inline ConversionFailure
-round_int_float(const Conversion *conversion, int64_t in, float *out)
-{
-	(void) conversion;
-	*out = (float) in;
-	return CONVERSION_OK;
-}
-
-static inline ConversionFailure
-round_long_double(const Conversion *conversion, int64_t in, double *out)
-{
-	(void) conversion;
-	*out = (double) in;
-	return CONVERSION_OK;
 }
 
 /* Formats integers of conversion->factor bytes. */
@@ -325,19 +255,19 @@ check_length(const Conversion *conversion, LakeBytes in)
 	return in.len == (size_t) conversion->factor ? CONVERSION_OK : CONVERSION_WRONG_LENGTH;
 }
 
-CONVERT_FUNCTION(convert_int_long, int32_t, int64_t, widen_int)
-CONVERT_FUNCTION(convert_unsigned_long, uint32_t, int64_t, widen_unsigned)
-CONVERT_FUNCTION(convert_float_double, float, double, widen_float)
+CONVERT_FUNCTION(convert_int_long, int32_t, int64_t, CAST_VALUE)
+CONVERT_FUNCTION(convert_unsigned_long, uint32_t, int64_t, CAST_VALUE)
+CONVERT_FUNCTION(convert_float_double, float, double, CAST_VALUE)
 CONVERT_FUNCTION(convert_float_reparsed, float, double, reparse_float)
-CONVERT_FUNCTION(convert_int_decimal, int32_t, LakeInt128, widen_int_decimal)
-CONVERT_FUNCTION(convert_long_decimal, int64_t, LakeInt128, widen_long_decimal)
-CONVERT_FUNCTION(convert_uint32_decimal, uint32_t, LakeInt128, widen_unsigned_decimal)
-CONVERT_FUNCTION(convert_uint64_decimal, uint64_t, LakeInt128, widen_unsigned_decimal)
+CONVERT_FUNCTION(convert_int_decimal, int32_t, LakeInt128, CAST_VALUE)
+CONVERT_FUNCTION(convert_long_decimal, int64_t, LakeInt128, CAST_VALUE)
+CONVERT_FUNCTION(convert_uint32_decimal, uint32_t, LakeInt128, CAST_VALUE)
+CONVERT_FUNCTION(convert_uint64_decimal, uint64_t, LakeInt128, CAST_VALUE)
 CONVERT_FUNCTION(convert_decimal_long, LakeInt128, int64_t, narrow_decimal)
-CONVERT_FUNCTION(convert_int_double, int32_t, double, widen_int_double)
-CONVERT_FUNCTION(convert_int_float, int32_t, float, round_int_float)
-CONVERT_FUNCTION(convert_long_float, int64_t, float, round_int_float)
-CONVERT_FUNCTION(convert_long_double, int64_t, double, round_long_double)
+CONVERT_FUNCTION(convert_int_double, int32_t, double, CAST_VALUE)
+CONVERT_FUNCTION(convert_int_float, int32_t, float, CAST_VALUE)
+CONVERT_FUNCTION(convert_long_float, int64_t, float, CAST_VALUE)
+CONVERT_FUNCTION(convert_long_double, int64_t, double, CAST_VALUE)
 CONVERT_FUNCTION(rescale_32_64, int32_t, int64_t, rescale_narrow)
 CONVERT_FUNCTION(rescale_32_128, int32_t, LakeInt128, rescale_wide)
 CONVERT_FUNCTION(rescale_64_64, int64_t, int64_t, rescale_narrow)

@@ -38,12 +38,6 @@ typedef struct EncodedRows
 	uint32_t	numbers[BATCH_MAX_ROWS];	/* key numbers in the set */
 } EncodedRows;
 
-static inline bool
-part_is_null(const LakeVector *part, uint32_t row)
-{
-	return part->nulls != NULL && part->nulls[row] != 0;
-}
-
 static inline const uint8_t *
 part_slot(const LakeVector *part, uint32_t row, size_t width)
 {
@@ -81,7 +75,7 @@ add_lengths(EncodedRows *rows, const LakeVector *part, uint32_t count)
 	{
 		const LakeBytes *value;
 
-		if (part_is_null(part, i))
+		if (vector_is_null(part, i))
 			continue;
 		value = (const LakeBytes *) part_slot(part, i, sizeof(LakeBytes));
 		if (value->len > KEY_SET_MAX_BYTES - rows->ends[i])
@@ -151,8 +145,8 @@ append_bytes_part(EncodedRows *rows, const LakeVector *part, uint32_t count)
 		LakeBytes	value = {0};
 		uint32_t	len;
 
-		*dst = part_is_null(part, i);
-		if (!part_is_null(part, i))
+		*dst = vector_is_null(part, i);
+		if (!vector_is_null(part, i))
 			value = *(const LakeBytes *) part_slot(part, i, sizeof value);
 		len = (uint32_t) value.len;
 		lake_check_long_value(len);
@@ -171,7 +165,7 @@ append_fixed_part(EncodedRows *rows, const LakeVector *part, uint32_t count,
 	for (uint32_t i = 0; i < count; i++)
 	{
 		uint8_t    *dst = rows->bytes.data + rows->ends[i];
-		bool		is_null = part_is_null(part, i);
+		bool		is_null = vector_is_null(part, i);
 
 		*dst++ = is_null;
 		if (is_null)

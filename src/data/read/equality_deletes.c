@@ -96,15 +96,6 @@ resolve_key_part(LakeArena *arena, const TaskReaderOptions *options,
 			   (int) id);
 }
 
-static int
-compare_ids(const void *a, const void *b)
-{
-	int32_t		x = *(const int32_t *) a;
-	int32_t		y = *(const int32_t *) b;
-
-	return (x > y) - (x < y);
-}
-
 int
 key_group_ids(LakeArena *arena, const DeleteFile *deletes, int32_t **ids)
 {
@@ -121,7 +112,7 @@ key_group_ids(LakeArena *arena, const DeleteFile *deletes, int32_t **ids)
 				   deletes->path, LAKE_MAX_KEY_FIELDS);
 	*ids = lake_alloc_array(arena, (size_t) count, sizeof(int32_t));
 	memcpy(*ids, deletes->equality_ids, (size_t) count * sizeof(int32_t));
-	lake_sort(*ids, (size_t) count, sizeof(int32_t), compare_ids);
+	lake_sort(*ids, (size_t) count, sizeof(int32_t), compare_int32);
 	for (int i = 1; i < count; i++)
 		if ((*ids)[i] != (*ids)[kept - 1])
 			(*ids)[kept++] = (*ids)[i];

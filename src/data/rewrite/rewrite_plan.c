@@ -50,19 +50,13 @@ add_bytes(int64_t total, int64_t size)
 }
 
 static int
-compare_numbers(int64_t a, int64_t b)
-{
-	return (a > b) - (a < b);
-}
-
-static int
 compare_age(const void *a, const void *b)
 {
 	const ScanTask *x = *(const ScanTask *const *) a;
 	const ScanTask *y = *(const ScanTask *const *) b;
 
 	return x->sequence_number == y->sequence_number ? (x > y) - (x < y) :
-		compare_numbers(x->sequence_number, y->sequence_number);
+		compare_int64(&x->sequence_number, &y->sequence_number);
 }
 
 /* ---- data files ---- */
@@ -296,18 +290,9 @@ find_groups(GroupPlanner *planner, const ScanPlan *scan)
 	}
 }
 
-static int
-compare_bytes(const void *a, const void *b)
-{
-	return compare_numbers(((const FileGroup *) a)->bytes, ((const FileGroup *) b)->bytes);
-}
+COMPARE_BY_NUMBER(compare_bytes, FileGroup, bytes);
 
-static int
-compare_file_counts(const void *a, const void *b)
-{
-	return compare_numbers(((const FileGroup *) a)->file_count,
-						   ((const FileGroup *) b)->file_count);
-}
+COMPARE_BY_NUMBER(compare_file_counts, FileGroup, file_count);
 
 /* Copies the groups to the plan in the requested order, up to max_files. */
 static void

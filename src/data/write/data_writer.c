@@ -545,7 +545,6 @@ release_sorter(DataWriter *writer)
 static void
 write_sorted(DataWriter *writer)
 {
-	const DataWriterOptions *options = &writer->options;
 	WriterPartition *partition = NULL;
 	const LakeVector *const *columns;
 	uint32_t	number;
@@ -558,8 +557,6 @@ write_sorted(DataWriter *writer)
 		partition = open_files_partition(&writer->files, number);
 		begin_batch(writer, columns);
 		open_files_write(&writer->files, partition, writer->columns, NULL, count);
-		if (options->sort_progress != NULL)
-			options->sort_progress(options->sort_progress_arg, count);
 	}
 	release_sorter(writer);
 }

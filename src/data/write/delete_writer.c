@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bits.h"
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/json.h"
@@ -316,13 +317,6 @@ position_deletes_write(LakeArena *arena, const DataWriterOptions *options,
 #define BARE_FILE_VERSION "\1"	/* Delta protocol, "Deletion Vector Format" */
 #define VECTOR_MAGIC	"\xd1\xd3\x39\x64"
 
-static void
-store_u32be(uint8_t *out, uint32_t value)
-{
-	value = __builtin_bswap32(value);
-	memcpy(out, &value, sizeof value);
-}
-
 /* Builds a deletion vector blob: length, magic, Roaring bitmap and CRC-32. */
 static void
 format_vector(const LakeBitmap *positions, LakeBuffer *blob)
@@ -336,8 +330,8 @@ format_vector(const LakeBitmap *positions, LakeBuffer *blob)
 		lake_throw(LAKE_ERROR_LIMIT,
 				   "deletion vector size %zu exceeds the limit of %lld bytes",
 				   blob->len + 4, (long long) DELETES_MAX_VECTOR_BYTES);
-	store_u32be(blob->data, (uint32_t) blob->len - 4);
-	store_u32be(checksum, hash_crc32(0, blob->data + 4, blob->len - 4));
+	bits_store_u32be(blob->data, (uint32_t) blob->len - 4);
+	bits_store_u32be(checksum, hash_crc32(0, blob->data + 4, blob->len - 4));
 	buffer_append(blob, checksum, sizeof checksum);
 }
 

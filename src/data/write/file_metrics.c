@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/sort.h"
 #include "data/write/file_metrics.h"
 #include "parquet/format/parquet.h"
@@ -88,10 +89,7 @@ copy_bound(LakeArena *arena, const LakeType *type, const LakeValue *value)
 {
 	LakeBytes	bytes = lake_value_to_bound(arena, type, value);
 
-	bytes.data = (const uint8_t *)
-		lake_strndup(arena, bytes.len == 0 ? "" : (const char *) bytes.data,
-					 bytes.len);
-	return bytes;
+	return bytes_copy(arena, bytes);
 }
 
 void
@@ -157,15 +155,6 @@ set_column(LakeArena *arena, ColumnMetrics *metrics, const WriteOptions *write,
 	return true;
 }
 
-static int
-compare_metrics(const void *a, const void *b)
-{
-	int32_t		left = ((const ColumnMetrics *) a)->field_id;
-	int32_t		right = ((const ColumnMetrics *) b)->field_id;
-
-	return (left > right) - (left < right);
-}
-
 void
 file_totals_set(LakeArena *arena, WrittenFile *file,
 				const ParquetTotals *totals)
@@ -195,6 +184,6 @@ file_metrics_set(LakeArena *arena, WrittenFile *file,
 		file->metric_count += set_column(arena, &metrics[file->metric_count],
 										 write, &totals->leaves[i]);
 	lake_sort(metrics, (size_t) file->metric_count, sizeof *metrics,
-			  compare_metrics);
+			  compare_int32);
 	file->metrics = metrics;
 }

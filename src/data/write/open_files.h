@@ -33,9 +33,6 @@ typedef struct DataWriterOptions
 	 */
 	const LakeSortOrder *sort_order;
 	size_t		sort_memory;
-	/* If set, called after each batch of sorted rows is written; may throw. */
-	void		(*sort_progress) (void *arg, uint32_t rows);
-	void	   *sort_progress_arg;
 } DataWriterOptions;
 
 /* Write state of one partition. */

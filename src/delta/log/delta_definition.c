@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/hash.h"
 #include "base/json_scan.h"
@@ -250,13 +251,6 @@ parse_partition_columns(LakeArena *arena, DeltaDefinition *definition, LakeJson 
 	}
 }
 
-static LakeBytes
-copy_bytes(LakeArena *arena, LakeBytes bytes)
-{
-	return (LakeBytes) {(const uint8_t *) lake_strndup(arena, (const char *) bytes.data, bytes.len),
-						bytes.len};
-}
-
 DeltaDefinition *
 definition_parse(LakeArena *arena, LakeBytes protocol, LakeBytes metadata)
 {
@@ -267,8 +261,8 @@ definition_parse(LakeArena *arena, LakeBytes protocol, LakeBytes metadata)
 	const char *provider;
 	const char *schema;
 
-	definition->protocol_json = copy_bytes(arena, protocol);
-	definition->metadata_json = copy_bytes(arena, metadata);
+	definition->protocol_json = bytes_copy(arena, protocol);
+	definition->metadata_json = bytes_copy(arena, metadata);
 	definition->protocol = parse_protocol(arena, json_parse(scratch, protocol, "Delta protocol"));
 	json = json_parse(scratch, metadata, "Delta metadata");
 	format = json_find(json, "format");

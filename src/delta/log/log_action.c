@@ -1,6 +1,7 @@
 /*
  * Parsing and formatting the actions of a Delta log.
  */
+#include "base/bits.h"
 #include "base/hash.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
@@ -179,7 +180,8 @@ append_member(LakeBuffer *out, const char *key, LakeBytes json)
 	buffer_append(out, json.data, json.len);
 }
 
-void
+/* Appends the JSON object of an action, without its key. */
+static void
 action_append_body(LakeBuffer *out, const DeltaAction *action)
 {
 	bool		is_add = action->kind == ACTION_ADD;
@@ -337,13 +339,6 @@ action_key(LakeArena *arena, const char *table_location, const DeltaAction *acti
 							action->vector);
 }
 
-static void
-store_u32be(uint8_t *out, uint32_t value)
-{
-	for (int i = 0; i < 4; i++)
-		out[i] = (uint8_t) (value >> (24 - 8 * i));
-}
-
 static const char alphabet[] = DIGITS LETTERS ".-:+=^!/*?&<>()[]{}@%$#";
 
 const char *
@@ -378,7 +373,7 @@ decode_z85(const char *text, size_t groups, uint8_t *out)
 			if (digit == NULL || (value = value * 85 + (uint64_t) (digit - alphabet)) > UINT32_MAX)
 				lake_throw(LAKE_ERROR_CORRUPT, "deletion vector descriptor is not valid Z85");
 		}
-		store_u32be(out + 4 * i, (uint32_t) value);
+		bits_store_u32be(out + 4 * i, (uint32_t) value);
 	}
 }
 
@@ -393,9 +388,9 @@ frame_inline_vector(LakeArena *arena, const VectorDescriptor *descriptor, Delete
 	if (len % 5 != 0 || size > len / 5 * 4)
 		lake_throw(LAKE_ERROR_CORRUPT, "inline deletion vector has the wrong length");
 	blob = lake_alloc(arena, len / 5 * 4 + 8);
-	store_u32be(blob, (uint32_t) size);
+	bits_store_u32be(blob, (uint32_t) size);
 	decode_z85(descriptor->text, len / 5, blob + 4);
-	store_u32be(blob + 4 + size, hash_crc32(0, blob + 4, size));
+	bits_store_u32be(blob + 4 + size, hash_crc32(0, blob + 4, size));
 	file->inline_blob = blob;
 	file->content_offset = 0;
 	file->path = lake_printf(arena, "inline:%016llx",

@@ -86,9 +86,6 @@ extern bool actions_read(LakeArena *arena, ObjectStore *store, const char *locat
 /* Returns a copy of an action whose strings are in pool. */
 extern DeltaAction action_copy(BytesPool *pool, const DeltaAction *action);
 
-/* Appends the JSON object of an action, without its key. */
-extern void action_append_body(LakeBuffer *out, const DeltaAction *action);
-
 /* Appends an action as one line of a commit. */
 extern void action_append(LakeBuffer *out, const DeltaAction *action);
 

@@ -292,14 +292,7 @@ delta_totals(LakeArena *arena, const LakeTable *table, ObjectStore *store,
 
 /* ---- listing and checking files ---- */
 
-static int
-compare_metrics(const void *a, const void *b)
-{
-	int32_t		left = ((const FieldMetric *) a)->field_id;
-	int32_t		right = ((const FieldMetric *) b)->field_id;
-
-	return (left > right) - (left < right);
-}
+COMPARE_BY_NUMBER(compare_metrics, FieldMetric, field_id);
 
 static void
 fill_metric(LakeArena *arena, const LakeSchema *schema, const DeltaFile *file, MetricKind kind,

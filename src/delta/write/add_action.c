@@ -7,6 +7,7 @@
 #include "base/bits.h"
 #include "base/decimal.h"
 #include "base/json_token.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "delta/write/add_action.h"
 
@@ -149,21 +150,12 @@ partition_json(LakeArena *arena, LakeArena *scratch, const DeltaDefinition *defi
 
 /* ---- statistics ---- */
 
-static int
-compare_id(const void *key, const void *metrics)
-{
-	int32_t		left = *(const int32_t *) key;
-	int32_t		right = ((const ColumnMetrics *) metrics)->field_id;
-
-	return (left > right) - (left < right);
-}
-
 static const ColumnMetrics *
 find_metrics(const WrittenFile *file, const LakeField *physical)
 {
 	return file->metric_count == 0 ? NULL :
 		bsearch(&physical->id, file->metrics, (size_t) file->metric_count, sizeof(ColumnMetrics),
-				compare_id);
+				compare_int32);
 }
 
 static const char *

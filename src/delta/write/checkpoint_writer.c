@@ -303,7 +303,7 @@ checkpoint_write(LakeArena *arena, ObjectStore *store, const char *table_locatio
 		replay.metadata)->configuration,
 							   "delta.deletedFileRetentionDuration");
 	retention_ms = delta_parse_interval(retention != NULL ? retention : DEFAULT_RETENTION);
-	writer.expired_ms = retention_ms < 0 ? INT64_MIN : delta_now_ms() - retention_ms;
+	writer.expired_ms = retention_ms < 0 ? INT64_MIN : lake_now_ms() - retention_ms;
 
 	output = lake_output_create(store, log_file_location(arena, table_location, name));
 	output->is_exclusive = true;

@@ -134,15 +134,6 @@ add_columns(const LakeField *fields, int count, LakeBuffer *columns)
 	}
 }
 
-static int
-compare_columns(const void *a, const void *b)
-{
-	int32_t		left = ((const ColumnWriteOptions *) a)->field_id;
-	int32_t		right = ((const ColumnWriteOptions *) b)->field_id;
-
-	return (left > right) - (left < right);
-}
-
 static void
 set_columns(LakeArena *arena, const DeltaSchema *schema, WriteOptions *options)
 {
@@ -152,7 +143,7 @@ set_columns(LakeArena *arena, const DeltaSchema *schema, WriteOptions *options)
 	add_columns(schema->physical.fields, schema->physical.field_count, &columns);
 	options->column_count = (int) (columns.len / sizeof(ColumnWriteOptions));
 	lake_sort(columns.data, (size_t) options->column_count, sizeof(ColumnWriteOptions),
-			  compare_columns);
+			  compare_int32);
 	options->columns = (const ColumnWriteOptions *) (void *) columns.data;
 }
 

@@ -3,7 +3,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/json_token.h"
 #include "base/json_writer.h"
@@ -11,15 +10,6 @@
 #include "delta/read/delta_history.h"
 #include "delta/write/delta_updates.h"
 #include "io/location.h"
-
-int64_t
-delta_now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t) now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 DeltaAction *const *
 delta_updates_actions(const DeltaUpdates *updates, size_t *count)
@@ -43,8 +33,8 @@ delta_updates_create(LakeArena *arena, const TableFormat *format, const char *lo
 	updates->format = format;
 	updates->location = lake_strdup(arena, location);
 	updates->version = version;
-	if (updates->time_ms < delta_now_ms())
-		updates->time_ms = delta_now_ms();
+	if (updates->time_ms < lake_now_ms())
+		updates->time_ms = lake_now_ms();
 	random_uuid(updates->txn_id);
 	updates->summary = properties_copy(arena, updates->summary);
 	bytes_map_init(&updates->files, arena);

@@ -54,9 +54,6 @@ updates_of_delta(const DeltaUpdates *updates)
 	return (const TableUpdates *) (const void *) updates;
 }
 
-/* Returns the current time in milliseconds since 1970. */
-extern int64_t delta_now_ms(void);
-
 /*
  * Starts the updates for a version, in arena.  They include those of earlier, unless
  * it is NULL, and borrow its strings.

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/decimal.h"
+#include "base/sort.h"
 #include "base/text.h"
 #include "hudi/write/hudi_column_ranges.h"
 #include "io/file.h"
@@ -173,15 +174,6 @@ shorten_string(LakeArena *arena, const LakeType *type, LakeValue *bound, bool is
 		*bound = shorter;
 }
 
-static int
-compare_metric(const void *id, const void *metric)
-{
-	int32_t		left = *(const int32_t *) id;
-	int32_t		right = ((const ColumnMetrics *) metric)->field_id;
-
-	return (left > right) - (left < right);
-}
-
 bool
 hudi_range_of_file(LakeArena *arena, const HudiWrittenFile *file, const IndexedColumn *column,
 				   ColumnRange *range)
@@ -189,7 +181,7 @@ hudi_range_of_file(LakeArena *arena, const HudiWrittenFile *file, const IndexedC
 	const LakeType *type = column->field->type;
 	const ColumnMetrics *metrics = file->metric_count == 0 ? NULL :
 		bsearch(&column->field->id, file->metrics, (size_t) file->metric_count, sizeof *metrics,
-				compare_metric);
+				compare_int32);
 	int64_t		nan_count;
 
 	*range = (ColumnRange) {.bounds = {{.is_null = true}, {.is_null = true}}};

@@ -200,7 +200,8 @@ scan_plan(LakeBuffer *groups, HudiPlan *plan, LakeBytes text)
 		scan_plan(groups, plan, value);
 }
 
-HudiPlan
+/* Reads the file of a requested action, which may be empty.  Throws CORRUPT or LIMIT. */
+static HudiPlan
 hudi_plan_read(LakeArena *arena, InputFile *file)
 {
 	static const char *const fields[] = {

@@ -29,9 +29,6 @@ typedef struct HudiPlan
 	int64_t		rolled_back;	/* by a rollback; otherwise HUDI_NO_INSTANT */
 } HudiPlan;
 
-/* Reads the file of a requested action, which may be empty.  Throws CORRUPT or LIMIT. */
-extern HudiPlan hudi_plan_read(LakeArena *arena, InputFile *file);
-
 /*
  * Throws CONFLICT if a pending action prevents the completion of an instant: a restore, its
  * rollback, or a compaction or clustering of one of its file groups.  entries is a listing

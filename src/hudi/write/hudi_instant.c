@@ -124,7 +124,7 @@ list_directory(HudiInstant *instant, LakeArena *arena, const char *directory, si
 void
 hudi_instant_heartbeat(HudiInstant *instant)
 {
-	int64_t		now = http_now_ms();
+	int64_t		now = lake_now_ms();
 	LakeArena  *scratch;
 
 	if (instant->heartbeat == NULL || now - instant->heartbeat_ms < HEARTBEAT_INTERVAL_MS)
@@ -144,7 +144,7 @@ bool
 hudi_instant_lock(HudiInstant *instant)
 {
 	LakeArena  *scratch = lake_arena_create(instant->arena, "Hudi lock");
-	int64_t		start = http_now_ms();
+	int64_t		start = lake_now_ms();
 
 	for (int delay = 10; !hudi_lock_try(&instant->lock, scratch); delay += delay / 2)
 	{
@@ -236,7 +236,7 @@ time_after(int64_t time)
 static int64_t
 choose_time(HudiInstant *instant, LakeArena *arena, const LakeListEntry *entries, size_t count)
 {
-	int64_t		now = http_now_ms();
+	int64_t		now = lake_now_ms();
 	int64_t		time = hudi_instant_at(now + instant->zone_offset_ms);
 	int64_t		latest = find_latest(entries, count, 0);
 	int64_t		left;
@@ -254,7 +254,7 @@ choose_time(HudiInstant *instant, LakeArena *arena, const LakeListEntry *entries
 		instant->is_behind = true;
 	}
 	while (instant->has_completion_times && instant->lock.provider != HUDI_LOCK_NONE &&
-		   (left = now + CLOCK_SKEW_MS - http_now_ms()) > 0 && left <= CLOCK_SKEW_MS)
+		   (left = now + CLOCK_SKEW_MS - lake_now_ms()) > 0 && left <= CLOCK_SKEW_MS)
 		(void) lake_sleep((int) left);
 	return time;
 }
@@ -369,7 +369,7 @@ claim_id(HudiInstant *instant, LakeArena *scratch, long long id)
 		lake_printf(arena, "%lld.inflight", id) :
 		lake_printf(arena, "%lld.%s.inflight", id, instant->action);
 	instant->marker_directory = lake_printf(arena, "%s/.hoodie/.temp/%lld", instant->location, id);
-	instant->heartbeat_ms = http_now_ms();
+	instant->heartbeat_ms = lake_now_ms();
 
 	/*
 	 * Hudi ignores the contents, which tell a repeated request from another

@@ -91,7 +91,7 @@ has_text(const HudiLock *lock, LakeArena *arena, const char *text)
 static bool
 write_lock(HudiLock *lock, LakeArena *arena, const LakeBytes *old, bool is_release)
 {
-	int64_t		valid_until = http_now_ms() + lock->lease_ms;
+	int64_t		valid_until = lake_now_ms() + lock->lease_ms;
 	char		text[HUDI_LOCK_TEXT_SIZE];
 	LakeBytes	bytes;
 	StoreError	error;
@@ -130,7 +130,7 @@ hudi_lock_try(HudiLock *lock, LakeArena *arena)
 	if (lock->location == NULL)
 		return true;
 	exists = read_lock(lock, arena, &old);
-	if ((exists && hudi_lock_parse(old) >= http_now_ms() - CLOCK_MARGIN_MS) ||
+	if ((exists && hudi_lock_parse(old) >= lake_now_ms() - CLOCK_MARGIN_MS) ||
 		!write_lock(lock, arena, exists ? &old : NULL, false))
 		return false;
 	lake_store_check_conditional_put(lock->store, arena, lock->location, text_as_bytes(lock->text));
@@ -143,7 +143,7 @@ hudi_lock_check_timeout(const HudiLock *lock, int64_t start_ms)
 {
 	int64_t		limit = lake_lock_timeout() > 0 ? lake_lock_timeout() : lock->lease_ms * 3 / 2;
 
-	if (http_now_ms() - start_ms >= limit)
+	if (lake_now_ms() - start_ms >= limit)
 		lake_throw_hint(LAKE_ERROR_LOCKED,
 						"Another writer holds it. If that writer has crashed, delete the file.",
 						"could not obtain Hudi lock \"%s\"", lock->location);
@@ -156,7 +156,7 @@ hudi_lock_renew(HudiLock *lock, LakeArena *arena)
 
 	if (lock->location == NULL)
 		return;
-	if (http_now_ms() >= lock->trusted_until)
+	if (lake_now_ms() >= lock->trusted_until)
 		lake_throw(LAKE_ERROR_CONFLICT, "lease on Hudi lock \"%s\" has expired", lock->location);
 	if (!write_lock(lock, arena, &old, false))
 		lake_throw(LAKE_ERROR_CONFLICT, "Hudi lock \"%s\" was removed or taken by another writer",
@@ -178,7 +178,7 @@ hudi_lock_release(HudiLock *lock, LakeArena *arena)
 		 */
 		if (lock->provider == HUDI_LOCK_STORAGE)
 			(void) write_lock(lock, arena, &old, true);
-		else if (http_now_ms() < lock->trusted_until || write_lock(lock, arena, &old, false))
+		else if (lake_now_ms() < lock->trusted_until || write_lock(lock, arena, &old, false))
 			lake_store_remove(lock->store, arena,
 							  lake_store_new_path(lock->store, arena, lock->location));
 	}

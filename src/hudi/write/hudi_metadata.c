@@ -111,13 +111,6 @@ request_members(ColumnOptionsArray *columns, const LakeField *fields, int count)
 	}
 }
 
-static int
-compare_field_ids(const void *left, const void *right)
-{
-	return ((const ColumnWriteOptions *) left)->field_id -
-		((const ColumnWriteOptions *) right)->field_id;
-}
-
 /* Another writer can add an index before we commit, so every column gets metrics. */
 void
 hudi_metadata_request_metrics(LakeArena *arena, WriteOptions *write)
@@ -126,7 +119,7 @@ hudi_metadata_request_metrics(LakeArena *arena, WriteOptions *write)
 
 	lake_array_init(&columns, arena);
 	request_members(&columns, write->schema->fields, write->schema->field_count);
-	lake_sort(columns.items, columns.count, sizeof *columns.items, compare_field_ids);
+	lake_sort(columns.items, columns.count, sizeof *columns.items, compare_int32);
 	write->columns = columns.items;
 	write->column_count = (int) columns.count;
 }
@@ -276,11 +269,7 @@ hash_key(const char *key)
 
 /* ---- committing ---- */
 
-static int
-compare_cells(const void *left, const void *right)
-{
-	return strcmp(((const HudiCell *) left)->key, ((const HudiCell *) right)->key);
-}
+COMPARE_BY_STRING(compare_cells, HudiCell, key);
 
 static void
 add_log_file(IndexCommit *commit, const char *partition, IndexGroup *group)

@@ -111,14 +111,6 @@ file_key(LakeBuffer *key, bool is_deletes, LakeBytes path, int64_t offset)
 	return (LakeBytes) {key->data, key->len};
 }
 
-static LakeBytes
-copy_key(LakeArena *arena, LakeBytes key)
-{
-	key.data = (const uint8_t *) lake_strndup(arena, (const char *) key.data,
-											  key.len);
-	return key;
-}
-
 static void
 add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 {
@@ -130,7 +122,7 @@ add_removed(Removal *removal, const RemovedFile *file, RemovedState *state)
 	if (bytes_map_find(&removal->by_key, key) != NULL)
 		lake_throw(LAKE_ERROR_INTERNAL, "file \"%s\" is removed twice",
 				   file->path);
-	bytes_map_add(&removal->by_key, copy_key(removal->arena, key), state);
+	bytes_map_add(&removal->by_key, bytes_copy(removal->arena, key), state);
 	if (file->is_deletes)
 		removal->has_deletes = true;
 	else
@@ -463,7 +455,7 @@ find_filtered(Removal *removal, const ManifestFile *source)
 	if (filtered == NULL)
 	{
 		filtered = lake_alloc(removal->arena, sizeof *filtered);
-		bytes_map_add(&removal->filtered, copy_key(removal->arena, key),
+		bytes_map_add(&removal->filtered, bytes_copy(removal->arena, key),
 					  filtered);
 	}
 	return filtered;

@@ -76,8 +76,7 @@ find_merged(ManifestMerge *merge, const Bin *bin)
 	if (merged == NULL)
 	{
 		merged = lake_alloc(merge->arena, sizeof *merged);
-		key.data = (const uint8_t *)
-			lake_strndup(merge->arena, (const char *) key.data, key.len);
+		key = bytes_copy(merge->arena, key);
 		bytes_map_add(&merge->merged, key, merged);
 	}
 	return merged;

@@ -35,7 +35,7 @@
 int64_t
 commit_time(const LakeCommit *commit)
 {
-	int64_t		time = iceberg_now_ms();
+	int64_t		time = lake_now_ms();
 	int64_t		last = iceberg_table(commit->head)->last_updated_ms;
 
 	if (commit->parent != NULL && commit->parent->timestamp_ms > last)

@@ -316,8 +316,7 @@ partition_text(LakeArena *arena, const Counters *from)
 							  (long long) from->counts[i][j]);
 		}
 	}
-	buffer_append_byte(&text, '\0');
-	return (const char *) text.data;
+	return buffer_cstring(&text);
 }
 
 static void

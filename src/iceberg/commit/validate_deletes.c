@@ -121,9 +121,7 @@ find_partition(DeleteCheck *deletes, const LakePartitionSpec *spec,
 	partition = lake_alloc(deletes->scratch, sizeof *partition);
 	partition->spec = spec;
 	partition->may_match = true;
-	partition->key.len = key.len;
-	partition->key.data = (const uint8_t *)
-		lake_strndup(deletes->scratch, (const char *) key.data, key.len);
+	partition->key = bytes_copy(deletes->scratch, key);
 	delete_list_init(&partition->position_deletes, deletes->scratch);
 	delete_list_init(&partition->equality_deletes, deletes->scratch);
 	bytes_map_add(&deletes->partitions, partition->key, partition);

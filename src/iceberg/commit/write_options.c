@@ -151,16 +151,6 @@ append_hash(LakeBuffer *out, const LakeBuffer *path)
 	}
 }
 
-/* Is location the given directory, or inside it? */
-static bool
-is_below(const char *location, const char *directory)
-{
-	size_t		len = strlen(directory);
-
-	return strncmp(location, directory, len) == 0 &&
-		(location[len] == '/' || location[len] == '\0');
-}
-
 /*
  * Returns the last two components of a table location ("db/table"), which
  * distinguish tables that share a data directory.
@@ -184,7 +174,7 @@ locate(LakeArena *arena, const WriteOptions *options,
 {
 	LakeBuffer	path;
 	LakeBuffer	location;
-	bool		is_shared = !is_below(options->data_directory,
+	bool		is_shared = !path_is_below(options->data_directory,
 									  options->table_location);
 
 	buffer_init(&path, arena);
@@ -203,8 +193,7 @@ locate(LakeArena *arena, const WriteOptions *options,
 						   '/' : '-');
 	}
 	buffer_append(&location, path.data, path.len);
-	buffer_append_byte(&location, '\0');
-	return (const char *) location.data;
+	return buffer_cstring(&location);
 }
 
 /* Returns a copy of location without trailing slashes. */
@@ -316,15 +305,6 @@ add_fields(ColumnList *list, const LakeField *fields, int count)
 	}
 }
 
-static int
-compare_columns(const void *a, const void *b)
-{
-	int32_t		left = ((const ColumnWriteOptions *) a)->field_id;
-	int32_t		right = ((const ColumnWriteOptions *) b)->field_id;
-
-	return (left > right) - (left < right);
-}
-
 static void
 set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 {
@@ -348,7 +328,7 @@ set_columns(LakeArena *arena, const LakeTable *table, WriteOptions *options)
 	add_fields(&list, table->schema->fields, table->schema->field_count);
 	options->column_count = (int) list.columns.count;
 	lake_sort(list.columns.items, (size_t) options->column_count,
-			  sizeof(ColumnWriteOptions), compare_columns);
+			  sizeof(ColumnWriteOptions), compare_int32);
 	options->columns = list.columns.items;
 }
 

@@ -46,9 +46,7 @@ find_partition(TotalsState *state, const EntryIterator *iter)
 	partition->values = entry_iterator_partition(iter, state->arena);
 	partition->spec_id = entry_iterator_spec_id(iter);
 	if (key.len > 0)
-		key.data = (const uint8_t *)
-			lake_strndup(state->partitions.arena,
-						 (const char *) key.data, key.len);
+		key = bytes_copy(state->partitions.arena, key);
 	bytes_map_add(&state->partitions, key, partition);
 	lake_array_append(&state->order, partition);
 	return partition;

@@ -37,14 +37,7 @@ compare_specs(const void *a, const void *b)
 	return (x < y) - (x > y);
 }
 
-static int
-compare_fields(const void *a, const void *b)
-{
-	int32_t		x = ((const PartitionField *) a)->field_id;
-	int32_t		y = ((const PartitionField *) b)->field_id;
-
-	return (x > y) - (x < y);
-}
+COMPARE_BY_NUMBER(compare_fields, PartitionField, field_id);
 
 /* Reconciles a field of an older spec with the newer one of the same id. */
 static void

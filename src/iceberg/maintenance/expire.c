@@ -239,8 +239,7 @@ referencing_refs(const Retention *retention, int64_t id)
 	}
 	if (names.len == 0)
 		return NULL;
-	buffer_append_byte(&names, '\0');
-	return (const char *) names.data;
+	return buffer_cstring(&names);
 }
 
 /* Expires the named snapshots. Returns false if a ref retains one. */

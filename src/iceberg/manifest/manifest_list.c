@@ -140,8 +140,7 @@ static LakeBytes
 copy_bytes(LakeArena *arena, LakeBytes bytes)
 {
 	if (bytes.data != NULL)
-		bytes.data = (const uint8_t *)
-			lake_strndup(arena, (const char *) bytes.data, bytes.len);
+		bytes = bytes_copy(arena, bytes);
 	return bytes;
 }
 

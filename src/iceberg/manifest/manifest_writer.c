@@ -308,14 +308,6 @@ count_entry(ManifestWriter *writer, const IcebergEntry *entry)
 
 /* ---- entries ---- */
 
-static _Noreturn void
-throw_entry(const IcebergEntry *entry, const char *name, const char *problem)
-{
-	lake_throw(LAKE_ERROR_CORRUPT, "\"%s\" of \"%.*s\" %s", name,
-			   (int) entry->path.len, (const char *) entry->path.data,
-			   problem);
-}
-
 static void
 write_integers(AvroWriter *avro, const IntegerList *list)
 {
@@ -413,7 +405,7 @@ write_columns(ManifestWriter *writer, const Column *columns, size_t count,
 		if (column->is_optional)
 			avro_write_branch(writer->avro, present ? 1 : 0);
 		else if (!present)
-			throw_entry(entry, column->name, "is missing");
+			entry_throw(entry, column->name, "is missing");
 		if (present)
 			write_value(writer, column->form, member, entry, partition);
 	}
@@ -427,7 +419,7 @@ write_entry(ManifestWriter *writer, const IcebergEntry *entry,
 
 	lake_context_push(&context, "writing manifest", writer->file.path);
 	if (writer->file.has_deletes && entry->content == CONTENT_DATA)
-		throw_entry(entry, "content", "is data in a delete manifest");
+		entry_throw(entry, "content", "is data in a delete manifest");
 	write_columns(writer, entry_columns, LENGTH(entry_columns), entry,
 				  partition);
 	write_columns(writer, file_columns, LENGTH(file_columns), entry,
@@ -557,7 +549,7 @@ manifest_writer_add_existing(ManifestWriter *writer, const IcebergEntry *entry,
 	}
 	/* An existing entry must not inherit the new manifest's snapshot ID. */
 	if (copy.snapshot_id == ICEBERG_NONE)
-		throw_entry(entry, "snapshot_id", "is missing");
+		entry_throw(entry, "snapshot_id", "is missing");
 
 	/*
 	 * As when reading, tolerate a data file without a sequence number.  A
@@ -565,7 +557,7 @@ manifest_writer_add_existing(ManifestWriter *writer, const IcebergEntry *entry,
 	 */
 	if (copy.sequence_number == ICEBERG_NONE &&
 		copy.content != CONTENT_DATA && status != STATUS_DELETED)
-		throw_entry(entry, "sequence_number", "is missing");
+		entry_throw(entry, "sequence_number", "is missing");
 	/* The format is a required field; assume Parquet if it is missing. */
 	if (copy.format.data == NULL)
 		copy.format = text_bytes("PARQUET");

@@ -110,9 +110,7 @@ set_bytes(LakeArena *arena, const LakeType *type, LakeBytes bytes,
 		default:
 			return false;
 	}
-	value->bytes.data = (const uint8_t *)
-		lake_strndup(arena, (const char *) bytes.data, bytes.len);
-	value->bytes.len = bytes.len;
+	value->bytes = bytes_copy(arena, bytes);
 	return true;
 }
 

@@ -400,31 +400,14 @@ scan_refs(const MetadataText *text, LakeBuffer *refs)
 	}
 }
 
-static int
-compare_refs(const void *a, const void *b)
-{
-	int64_t		left = ((const RefTarget *) a)->id;
-	int64_t		right = ((const RefTarget *) b)->id;
-
-	return (left > right) - (left < right);
-}
+COMPARE_BY_NUMBER(compare_refs, RefTarget, id);
 
 /* Marks the refs that point to a snapshot as found.  refs is sorted by ID. */
 static void
 mark_refs(RefTarget *refs, size_t count, int64_t id)
 {
-	size_t		low = 0;
-	size_t		high = count;
+	size_t		low = LOWER_BOUND(size_t, i, count, refs[i].id < id);
 
-	while (low < high)
-	{
-		size_t		middle = low + (high - low) / 2;
-
-		if (refs[middle].id < id)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	for (; low < count && refs[low].id == id; low++)
 		refs[low].found = true;
 }

@@ -46,6 +46,5 @@ iceberg_partition_path(LakeArena *arena, const LakePartitionSpec *spec,
 		append_encoded(&path, iceberg_human_string(arena, field,
 												   &partition[i]));
 	}
-	buffer_append_byte(&path, '\0');
-	return (const char *) path.data;
+	return buffer_cstring(&path);
 }

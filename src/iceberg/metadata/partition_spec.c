@@ -27,15 +27,6 @@ typedef struct SourceHistory
 	const LakeType *last_type;	/* NULL if it has never been a primitive */
 } SourceHistory;
 
-static int
-compare_sources(const void *a, const void *b)
-{
-	int32_t		x = *(const int32_t *) a;
-	int32_t		y = *(const int32_t *) b;
-
-	return (x > y) - (x < y);
-}
-
 /* Records the types of those fields that are among the sorted sources. */
 static void
 note_types(SourceHistory *sources, size_t count, const LakeField *fields, int field_count)
@@ -48,7 +39,7 @@ note_types(SourceHistory *sources, size_t count, const LakeField *fields, int fi
 		if (lake_type_is_nested(field->type))
 			note_types(sources, count, field->type->fields, field->type->field_count);
 		else if ((source = bsearch(&field->id, sources, count, sizeof *sources,
-								   compare_sources)) != NULL)
+								   compare_int32)) != NULL)
 		{
 			source->kinds |= 1U << field->type->kind;
 			source->last_type = field->type;
@@ -95,14 +86,14 @@ bind_specs(LakeArena *arena, const LakeTable *table, LakePartitionSpec *specs, s
 			sources[count++].id = specs[i].fields[j].source_id;
 	}
 	/* Among duplicates, bsearch() finds the same one each time. */
-	lake_sort(sources, count, sizeof *sources, compare_sources);
+	lake_sort(sources, count, sizeof *sources, compare_int32);
 	for (int i = 0; i < table->schema_count; i++)
 		note_types(sources, count, table->schemas[i]->fields, table->schemas[i]->field_count);
 	for (size_t i = 0; i < spec_count; i++)
 	{
 		for (PartitionField *field = specs[i].fields; field < specs[i].fields + specs[i].field_count; field++)
 			bind_field(arena, table,
-					   bsearch(&field->source_id, sources, count, sizeof *sources, compare_sources),
+					   bsearch(&field->source_id, sources, count, sizeof *sources, compare_int32),
 					   field);
 	}
 	lake_free(arena, sources);

@@ -12,6 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/json.h"
 #include "base/json_scan.h"
@@ -27,8 +28,7 @@ copy_string(LakeArena *arena, LakeBytes raw)
 {
 	LakeBytes	text = token_unescape(arena, raw);
 
-	text.data = (const uint8_t *) lake_strndup(arena, (const char *) text.data, text.len);
-	return text;
+	return bytes_copy(arena, text);
 }
 
 static bool

@@ -369,22 +369,13 @@ parse_type(TypeParser *parser, LakeJson *json)
 	return type;
 }
 
-static int
-compare_ids(const void *a, const void *b)
-{
-	int32_t		x = *(const int32_t *) a;
-	int32_t		y = *(const int32_t *) b;
-
-	return (x > y) - (x < y);
-}
-
 static void
 check_ids(TypeParser *parser)
 {
 	if (parser->field_count == 0)
 		return;
 	lake_sort(parser->ids, (size_t) parser->field_count, sizeof(int32_t),
-			  compare_ids);
+			  compare_int32);
 	for (int i = 1; i < parser->field_count; i++)
 		if (parser->ids[i - 1] == parser->ids[i])
 			lake_throw(LAKE_ERROR_CORRUPT,

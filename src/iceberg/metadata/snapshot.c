@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/bytes.h"
 #include "base/json.h"
@@ -26,21 +25,12 @@ key_is(LakeBytes key, const char *name)
 	return key.len == len && memcmp(key.data, name, len) == 0;
 }
 
-static int
-compare_ids(const void *a, const void *b)
-{
-	int64_t		left = *(const int64_t *) a;
-	int64_t		right = *(const int64_t *) b;
-
-	return (left > right) - (left < right);
-}
-
 void
 snapshot_ids_sort(LakeBuffer *ids)
 {
 	if (ids->len > sizeof(int64_t))
 		lake_sort(ids->data, ids->len / sizeof(int64_t), sizeof(int64_t),
-				  compare_ids);
+				  compare_int64);
 }
 
 bool
@@ -48,7 +38,7 @@ snapshot_ids_contain(const LakeBuffer *ids, int64_t id)
 {
 	return ids->len > 0 &&
 		bsearch(&id, ids->data, ids->len / sizeof id, sizeof id,
-				compare_ids) != NULL;
+				compare_int64) != NULL;
 }
 
 void
@@ -216,13 +206,4 @@ iceberg_find_snapshot(LakeArena *arena, const LakeTable *table,
 	text = snapshot_find_text(table, snapshot_id);
 	return text.len == 0 ? NULL :
 		&snapshot_parse(arena, text, snapshot_id)->snapshot;
-}
-
-int64_t
-iceberg_now_ms(void)
-{
-	struct timespec now;
-
-	timespec_get(&now, TIME_UTC);
-	return (int64_t) now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }

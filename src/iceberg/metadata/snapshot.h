@@ -44,7 +44,4 @@ extern void snapshot_scan(LakeBytes text, int64_t *id,
 extern IcebergSnapshot *snapshot_parse(LakeArena *arena, LakeBytes text,
 									   int64_t id);
 
-/* Returns the current time in milliseconds since the Unix epoch. */
-extern int64_t iceberg_now_ms(void);
-
 #endif							/* LAKE_SNAPSHOT_H */

@@ -399,12 +399,7 @@ read_ref(LakeArena *arena, LakeBytes key, LakeBytes text, SnapshotRef *ref)
 	ref->is_tag = strcmp(type, "tag") == 0;
 }
 
-static int
-compare_refs(const void *a, const void *b)
-{
-	return strcmp(((const SnapshotRef *) a)->name,
-				  ((const SnapshotRef *) b)->name);
-}
+COMPARE_BY_STRING(compare_refs, SnapshotRef, name);
 
 /*
  * Sorts refs by name and rejects duplicates, which JSON escapes can disguise.

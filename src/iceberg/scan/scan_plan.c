@@ -280,10 +280,7 @@ copy_tuple(Planner *planner, const ManifestTuple *tuple)
 {
 	ManifestTuple *copy = lake_alloc(planner->scratch, sizeof *copy);
 
-	copy->key.len = tuple->key.len;
-	copy->key.data = (const uint8_t *)
-		lake_strndup(planner->scratch, (const char *) tuple->key.data,
-					 tuple->key.len);
+	copy->key = bytes_copy(planner->scratch, tuple->key);
 	copy->values = partition_values_copy(planner->arena, planner->spec,
 										 tuple->values);
 	return copy;
@@ -330,10 +327,7 @@ find_partition(Planner *planner, const LakePartitionSpec *spec,
 	if (partition != NULL)
 		return partition;
 	partition = lake_alloc(planner->scratch, sizeof *partition);
-	partition->key.data = (const uint8_t *)
-		lake_strndup(planner->scratch, (const char *) tuple->key.data,
-					 tuple->key.len);
-	partition->key.len = tuple->key.len;
+	partition->key = bytes_copy(planner->scratch, tuple->key);
 	partition->spec = spec;
 	delete_list_init(&partition->position_deletes, planner->scratch);
 	delete_list_init(&partition->equality_deletes, planner->scratch);
@@ -511,7 +505,7 @@ static LakeBytes
 copy_bytes(LakeArena *arena, LakeBytes bytes)
 {
 	if (bytes.len > 0)
-		bytes.data = (const uint8_t *) lake_strndup(arena, (const char *) bytes.data, bytes.len);
+		bytes = bytes_copy(arena, bytes);
 	return bytes;
 }
 

@@ -90,7 +90,7 @@ add_definition(TableUpdates *updates, const TableCreation *creation)
 static TableUpdates *
 build_updates(LakeArena *arena, const TableCreation *creation)
 {
-	TableUpdates *updates = updates_create(arena, NULL, NULL, iceberg_now_ms());
+	TableUpdates *updates = updates_create(arena, NULL, NULL, lake_now_ms());
 	char	   *uuid = lake_alloc(arena, 37);
 	TableUpdate version = {.action = UPDATE_FORMAT_VERSION, .number = creation->format_version};
 	TableUpdate identity = {.action = UPDATE_ASSIGN_UUID, .text = uuid};

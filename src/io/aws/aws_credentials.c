@@ -188,12 +188,6 @@ nonempty_property(const Properties *properties, const char *key)
 	return value == NULL || value[0] == '\0' ? NULL : value;
 }
 
-static const char *
-copy_optional(LakeArena *arena, const char *text)
-{
-	return text == NULL ? NULL : lake_strdup(arena, text);
-}
-
 /* The secrets are hashed too: knowing a key ID must not unlock cached data. */
 static const char *
 identity_of(LakeArena *arena, const AwsCredentialProvider *provider)
@@ -243,7 +237,7 @@ read_client_settings(LakeArena *arena, const Properties *properties,
 	provider->role.arn = nonempty_property(client, "assume-role.arn");
 	provider->role.session_name = nonempty_property(client, "assume-role.session-name");
 	provider->role.external_id = nonempty_property(client, "assume-role.external-id");
-	sts->endpoint = copy_optional(arena, nonempty_property(properties, "sts.endpoint"));
+	sts->endpoint = text_copy_or_null(arena, nonempty_property(properties, "sts.endpoint"));
 	sts->region = nonempty_property(client, "region");
 	if (read_keys(arena, properties, "client.", &provider->keys))
 		return;
@@ -254,9 +248,9 @@ read_client_settings(LakeArena *arena, const Properties *properties,
 	provider->uses_chain = true;
 	provider->profile = nonempty_property(client, "profile-name");
 	if (sts->endpoint == NULL)
-		sts->endpoint = copy_optional(arena, ambient_getenv("AWS_ENDPOINT_URL_STS", NULL));
+		sts->endpoint = text_copy_or_null(arena, ambient_getenv("AWS_ENDPOINT_URL_STS", NULL));
 	if (sts->region == NULL)
-		sts->region = copy_optional(arena, ambient_getenv("AWS_REGION", NULL));
+		sts->region = text_copy_or_null(arena, ambient_getenv("AWS_REGION", NULL));
 }
 
 AwsCredentialProvider *
@@ -293,7 +287,7 @@ fetch_keys(LakeArena *arena, const void *arg)
 	if (provider->role.arn != NULL)
 		keys = sts_assume_role(arena, &provider->sts, &provider->role, keys);
 	if (keys.expires_ms == 0)
-		keys.expires_ms = http_now_ms() + DEFAULT_LIFETIME_MS;
+		keys.expires_ms = lake_now_ms() + DEFAULT_LIFETIME_MS;
 	return (Credential) {keys.access_key_id, keys.secret_access_key, keys.session_token,
 						 keys.expires_ms - REFRESH_MARGIN_MS, keys.expires_ms - EXPIRY_MARGIN_MS};
 }
@@ -316,9 +310,9 @@ aws_credentials_get(AwsCredentialProvider *provider, LakeArena *arena)
 		return (AwsCredentials) {cached.key_id, cached.secret, cached.token,
 								 cached.expires_ms + EXPIRY_MARGIN_MS};
 	}
-	keys.access_key_id = copy_optional(arena, keys.access_key_id);
-	keys.secret_access_key = copy_optional(arena, keys.secret_access_key);
-	keys.session_token = copy_optional(arena, keys.session_token);
+	keys.access_key_id = text_copy_or_null(arena, keys.access_key_id);
+	keys.secret_access_key = text_copy_or_null(arena, keys.secret_access_key);
+	keys.session_token = text_copy_or_null(arena, keys.session_token);
 	return keys;
 }
 

@@ -122,7 +122,7 @@ authorize(void *arg, LakeArena *arena, HttpRequest *request)
 	AwsCredentials keys = aws_credentials_get(client->credentials, arena);
 
 	call->session_token = keys.session_token;
-	sigv4_sign(arena, request, &keys, client->region, client->service->name, http_now_ms());
+	sigv4_sign(arena, request, &keys, client->region, client->service->name, lake_now_ms());
 }
 
 static bool

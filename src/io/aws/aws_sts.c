@@ -83,7 +83,7 @@ assume_role(LakeArena *arena, const StsClient *sts, const StsRole *role,
 	form = url_add_form(arena, form, "ExternalId", token != NULL ? NULL : role->external_id);
 	request.body = text_as_bytes(url_add_form(arena, form, "WebIdentityToken", token));
 	http_header_set(arena, &request.headers, "Content-Type", "application/x-www-form-urlencoded");
-	sigv4_sign(arena, &request, &source, region, "sts", http_now_ms());
+	sigv4_sign(arena, &request, &source, region, "sts", lake_now_ms());
 	response = http_perform(arena, &sts->http, &request);
 	if (!http_succeeded(response))
 		throw_failure(arena, response, token != NULL ? token : source.session_token);

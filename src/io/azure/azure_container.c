@@ -269,7 +269,7 @@ azure_container_authorize(RemoteBucket *remote, LakeArena *arena, HttpRequest *r
 
 	http_header_set(arena, &request->headers, "x-ms-version", API_VERSION);
 	http_header_set(arena, &request->headers, "x-ms-date",
-					http_format_date(arena, http_now_ms()));
+					http_format_date(arena, lake_now_ms()));
 	if (container->sas != NULL)
 		request->url = lake_printf(arena, "%s%c%s", request->url,
 								   strchr(request->url, '?') != NULL ? '&' : '?', container->sas);

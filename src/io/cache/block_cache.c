@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/hash.h"
@@ -89,15 +88,6 @@ block_cache_open(BlockCache *cache, const char *path, uint64_t limit)
 	return cache->is_open;
 }
 
-static uint64_t
-now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (uint64_t) now.tv_sec * 1000 + (uint64_t) now.tv_nsec / 1000000;
-}
-
 /* Reads the directory of a key's set.  Returns false if that is impossible. */
 static bool
 look_up(const BlockCache *cache, const BlockKey *key, Lookup *lookup)
@@ -145,7 +135,7 @@ block_cache_has(BlockCache *cache, const BlockKey *key)
 bool
 block_cache_read(BlockCache *cache, const BlockKey *key, void *dst, size_t len)
 {
-	uint64_t	now = now_ms();
+	uint64_t	now = (uint64_t) lake_now_ms();
 	Lookup		lookup;
 
 	if (!look_up(cache, key, &lookup) || lookup.slot < 0)
@@ -196,7 +186,7 @@ block_cache_write(BlockCache *cache, const BlockKey *key, const void *data, size
 
 	if (!look_up(cache, key, &lookup) || !has_free_space(cache))
 		return;
-	entry.used_ms = now_ms();
+	entry.used_ms = (uint64_t) lake_now_ms();
 	entry.checksum = hash_xxh64(data, len, lookup.hash);
 	if (lookup.slot < 0)
 		lookup.slot = oldest_slot(&lookup, entry.used_ms);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "io/http/credential_cache.h"
 #include "io/http/http.h"
 #include "io/http/http_time.h"
@@ -92,19 +93,13 @@ refresh_entry(LakeArena *arena, void *arg)
 	lake_arena_destroy(scratch);
 }
 
-static const char *
-copy_optional(LakeArena *arena, const char *text)
-{
-	return text == NULL ? NULL : lake_strdup(arena, text);
-}
-
 Credential
 credential_cache_get(LakeArena *arena, const char *identity, CredentialFetch fetch,
 					 const void *arg)
 {
 	CacheEntry *entry = find_entry(identity);
 	Refresh		refresh = {entry, fetch, arg};
-	int64_t		now = http_now_ms();
+	int64_t		now = lake_now_ms();
 	Credential	result;
 
 	entry->last_used_ms = now;
@@ -121,9 +116,9 @@ credential_cache_get(LakeArena *arena, const char *identity, CredentialFetch fet
 	if (now >= entry->credential.expires_ms)
 		refresh_entry(arena, &refresh);
 	result = entry->credential;
-	result.key_id = copy_optional(arena, result.key_id);
-	result.secret = copy_optional(arena, result.secret);
-	result.token = copy_optional(arena, result.token);
+	result.key_id = text_copy_or_null(arena, result.key_id);
+	result.secret = text_copy_or_null(arena, result.secret);
+	result.token = text_copy_or_null(arena, result.token);
 	return result;
 }
 

@@ -234,7 +234,7 @@ retry_after_ms(const HttpHeaders *headers)
 	if (!http_parse_date(http_header_get(headers, "Retry-After"), &date))
 		return 0;
 	if (!http_parse_date(http_header_get(headers, "Date"), &now))
-		now = http_now_ms();
+		now = lake_now_ms();
 	return date > now ? date - now : 0;
 }
 

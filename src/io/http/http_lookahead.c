@@ -20,6 +20,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
+#include "base/text.h"
 #include "io/http/http.h"
 #include "io/http/http_lookahead.h"
 
@@ -66,12 +67,6 @@ request_key(LakeArena *arena, const HttpRequest *request)
 	return (LakeBytes) {key.data, key.len};
 }
 
-static const char *
-copy_optional(LakeArena *arena, const char *text)
-{
-	return text == NULL ? NULL : lake_strdup(arena, text);
-}
-
 static HttpHeaders
 copy_headers(LakeArena *arena, HttpHeaders headers)
 {
@@ -107,8 +102,8 @@ send_early(LakeArena *scratch, const HttpOptions *options, const HttpRequest *re
 	copy.headers = copy_headers(arena, signed_request.headers);
 	copy.body = (LakeBytes) {key.data + key.len - request->body.len, request->body.len};
 	copy.accept_compression = request->accept_compression;
-	once.ca_file = copy_optional(arena, once.ca_file);
-	once.proxy = copy_optional(arena, once.proxy);
+	once.ca_file = text_copy_or_null(arena, once.ca_file);
+	once.proxy = text_copy_or_null(arena, once.proxy);
 	once.max_attempts = 1;
 	once.counters = lookahead.counters;
 

@@ -11,25 +11,13 @@
 /* 9999-12-31 23:59:59, which leaves callers room for arithmetic */
 #define MAX_SECONDS INT64_C(253402300799)
 
-static int64_t
-read_clock_us(clockid_t id)
-{
-	struct timespec now;
-
-	clock_gettime(id, &now);
-	return (int64_t) now.tv_sec * 1000000 + now.tv_nsec / 1000;
-}
-
-int64_t
-http_now_ms(void)
-{
-	return read_clock_us(CLOCK_REALTIME) / 1000;
-}
-
 int64_t
 http_monotonic_us(void)
 {
-	return read_clock_us(CLOCK_MONOTONIC);
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return (int64_t) now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
 static struct tm

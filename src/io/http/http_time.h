@@ -9,9 +9,6 @@
 
 #include "runtime/runtime.h"
 
-/* Returns the current date. */
-extern int64_t http_now_ms(void);
-
 /* Returns microseconds from a clock that is never set back. */
 extern int64_t http_monotonic_us(void);
 

@@ -24,7 +24,7 @@ signed_assertion(LakeArena *arena, const OAuth2Grant *grant)
 {
 	LakeBytes	header = text_as_bytes("{\"alg\":\"RS256\",\"typ\":\"JWT\"}");
 	LakeJson   *claims = json_new_object(arena);
-	int64_t		now = http_now_ms() / 1000;
+	int64_t		now = lake_now_ms() / 1000;
 	const char *text;
 	LakeBytes	signature;
 
@@ -160,7 +160,7 @@ fetch_token(LakeArena *arena, const void *arg)
 		.headers = grant->headers,
 		.max_body = MAX_RESPONSE_SIZE
 	};
-	int64_t		sent_ms = http_now_ms();
+	int64_t		sent_ms = lake_now_ms();
 	const HttpResponse *response;
 
 	if (grant->is_metadata_service)

@@ -41,11 +41,3 @@ const ObjectStoreOps local_store_ops = {
 	.check_writable = local_check_writable,
 	.remove_directory = local_remove_directory,
 };
-
-ObjectStore *
-local_store_create(LakeArena *arena, const LakePathRules *rules)
-{
-	static const StoreScheme schemes[] = {{"file", &local_store_ops, NULL, NULL}, {0}};
-
-	return object_store_create(arena, rules, schemes);
-}

@@ -102,7 +102,7 @@ verify_response(RemoteCall *call, uint64_t offset, size_t len)
 	/* An object of unknown age must not look old enough to delete. */
 	if (!http_parse_date(http_header_get(&response->headers, "Last-Modified"),
 						 &status.modified_ms))
-		status.modified_ms = http_now_ms();
+		status.modified_ms = lake_now_ms();
 	if (etag == NULL)
 		etag = http_header_get(&response->headers, "Last-Modified");
 	if (etag == NULL)

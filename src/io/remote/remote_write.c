@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "io/http/http_time.h"
 #include "io/remote/part_buffer.h"
 #include "io/remote/remote_call.h"
@@ -80,12 +81,6 @@ typedef struct Payload
 static TAILQ_HEAD(, Payload) queue = TAILQ_HEAD_INITIALIZER(queue);
 
 /* ---- requests ---- */
-
-static const char *
-copy_optional(LakeArena *arena, const char *text)
-{
-	return text == NULL ? NULL : lake_strdup(arena, text);
-}
 
 /* Copies the settings of a call into a backend without store or delegate. */
 static RemoteBackend *
@@ -166,7 +161,7 @@ await_payload(Payload *payload)
 	await_write(output, call);
 	if (part->number > 0 && !output->base.is_preempted && call->dialect->parse_part != NULL)
 		tags_of(output)[part->number - 1] =
-			copy_optional(output->arena,
+			text_copy_or_null(output->arena,
 						  call->dialect->parse_part(call->arena, part, call->response));
 	lake_arena_destroy(payload->arena);
 }
@@ -277,7 +272,7 @@ remote_find_unsent(StoreBackend *backend, LakeArena *arena, const char *path,
 		head->status.size = head->bytes.len = bytes.len;
 		head->status.path = lake_strdup(arena, path);
 		head->status.identity = head->status.version = hash_xxh64(bytes.data, bytes.len, 0) | 1;
-		head->status.modified_ms = http_now_ms();
+		head->status.modified_ms = lake_now_ms();
 		return true;
 	}
 	return false;

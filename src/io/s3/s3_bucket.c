@@ -172,7 +172,7 @@ s3_bucket_authorize(RemoteBucket *remote, LakeArena *arena, HttpRequest *request
 		bucket->credentials = aws_credentials_create(bucket->arena, bucket->properties,
 													 "s3.", bucket->http);
 	credentials = aws_credentials_get(bucket->credentials, arena);
-	sigv4_sign(arena, request, &credentials, bucket->region, "s3", http_now_ms());
+	sigv4_sign(arena, request, &credentials, bucket->region, "s3", lake_now_ms());
 }
 
 bool

@@ -93,7 +93,7 @@ describe_clock_skew(LakeArena *arena, const HttpResponse *response)
 
 	if (http_parse_date(http_header_get(&response->headers, "Date"), &server_ms))
 		verdict.detail = lake_printf(arena, "clock skew of %lld seconds is too large",
-									 llabs(server_ms - http_now_ms()) / 1000);
+									 llabs(server_ms - lake_now_ms()) / 1000);
 	return verdict;
 }
 

@@ -20,6 +20,7 @@
 #include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/format/thrift.h"
+#include "types/value.h"
 #include "types/vector.h"
 
 typedef struct RawStatistics
@@ -185,15 +186,6 @@ normalize_float(VectorLayout layout, void *bound, bool is_max)
 	return isnan(narrow);
 }
 
-static bool
-bytes_above(LakeBytes left, LakeBytes right)
-{
-	size_t		len = left.len < right.len ? left.len : right.len;
-	int			order = len == 0 ? 0 : memcmp(left.data, right.data, len);
-
-	return order != 0 ? order > 0 : left.len > right.len;
-}
-
 #define IS_ABOVE(type) (*(const type *) a > *(const type *) b)
 
 bool
@@ -216,7 +208,7 @@ bounds_are_inverted(const ParquetField *field, const void *a, const void *b)
 		case VECTOR_F64:
 			return IS_ABOVE(double);
 		case VECTOR_BYTES:
-			return bytes_above(*(const LakeBytes *) a, *(const LakeBytes *) b);
+			return value_compare_bytes(*(const LakeBytes *) a, *(const LakeBytes *) b) > 0;
 		case VECTOR_LIST:
 		case VECTOR_MAP:
 		case VECTOR_STRUCT:

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/long_copy.h"
+#include "base/sort.h"
 #include "codec/codec.h"
 #include "io/file.h"
 #include "io/store.h"
@@ -89,19 +90,7 @@ is_wanted(const PageStream *stream, uint32_t page)
 static uint32_t
 page_at(const OffsetIndex *index, uint64_t offset)
 {
-	uint32_t	low = 0;
-	uint32_t	high = index->count;
-
-	while (low < high)
-	{
-		uint32_t	middle = low + (high - low) / 2;
-
-		if (index->pages[middle].offset < offset)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(uint32_t, i, index->count, index->pages[i].offset < offset);
 }
 
 /*

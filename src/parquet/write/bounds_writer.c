@@ -21,6 +21,7 @@
 #include "parquet/format/parquet_stats.h"
 #include "parquet/write/bounds_writer.h"
 #include "parquet/write/value_writer.h"
+#include "types/value.h"
 #include "types/vector.h"
 
 void
@@ -152,15 +153,6 @@ head_of(const uint8_t *data, size_t len)
 	return head;
 }
 
-static int
-compare_bytes(LakeBytes a, LakeBytes b)
-{
-	size_t		len = a.len < b.len ? a.len : b.len;
-	int			order = len == 0 ? 0 : memcmp(a.data, b.data, len);
-
-	return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
-}
-
 static inline void
 update_min_max(Candidate *low, Candidate *high, const uint8_t *data,
 			   size_t len)
@@ -168,11 +160,11 @@ update_min_max(Candidate *low, Candidate *high, const uint8_t *data,
 	Candidate	next = {head_of(data, len), {data, len}};
 
 	if (next.head < low->head ||
-		(next.head == low->head && compare_bytes(next.bytes, low->bytes) < 0))
+		(next.head == low->head && value_compare_bytes(next.bytes, low->bytes) < 0))
 		*low = next;
 	if (next.head > high->head ||
 		(next.head == high->head &&
-		 compare_bytes(next.bytes, high->bytes) > 0))
+		 value_compare_bytes(next.bytes, high->bytes) > 0))
 		*high = next;
 }
 
@@ -408,9 +400,7 @@ whole_bound(LakeArena *arena, LakeBytes bytes)
 
 	if (bytes.len > BOUND_MAX_BYTES)
 		return bound;
-	bound.bytes.data = (const uint8_t *)
-		lake_strndup(arena, (const char *) bytes.data, bytes.len);
-	bound.bytes.len = bytes.len;
+	bound.bytes = bytes_copy(arena, bytes);
 	return bound;
 }
 

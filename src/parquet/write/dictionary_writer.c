@@ -13,6 +13,7 @@
 
 #include "base/bits.h"
 #include "base/bytes.h"
+#include "base/key_set.h"
 #include "parquet/format/parquet.h"
 #include "parquet/write/dictionary_writer.h"
 #include "parquet/write/value_writer.h"
@@ -53,18 +54,10 @@ dict_close(DictWriter *dict)
 
 /* ---- 32-bit hashes, whose high bits select the slot ---- */
 
-static inline uint64_t
-fold_product(uint64_t a, uint64_t b)
-{
-	unsigned __int128 product = (unsigned __int128) a * b;
-
-	return (uint64_t) product ^ (uint64_t) (product >> 64);
-}
-
 static inline uint32_t
 hash_u64(uint64_t value)
 {
-	return (uint32_t) (fold_product(value ^ MULTIPLIER,
+	return (uint32_t) (key_hash_mix(value ^ MULTIPLIER,
 									UINT64_C(0xd6e8feb86659fd93)) >> 32);
 }
 
@@ -74,7 +67,7 @@ hash_wide(LakeInt128 value)
 	uint64_t	low = (uint64_t) value;
 	uint64_t	high = (uint64_t) ((unsigned __int128) value >> 64);
 
-	return hash_u64(low ^ fold_product(high ^ MULTIPLIER, MULTIPLIER));
+	return hash_u64(low ^ key_hash_mix(high ^ MULTIPLIER, MULTIPLIER));
 }
 
 /* Fibonacci hashing, under which a dense range of integers has few collisions. */
@@ -123,10 +116,10 @@ hash_bytes(const uint8_t *data, size_t len)
 	{
 		ShortKey	key = short_key(data, len);
 
-		return hash_u64(fold_product(hash ^ key.head, MULTIPLIER) ^ key.tail);
+		return hash_u64(key_hash_mix(hash ^ key.head, MULTIPLIER) ^ key.tail);
 	}
 	for (size_t i = 0; i + 8 < len; i += 8)
-		hash = fold_product(hash ^ bits_load_u64le(data + i), MULTIPLIER);
+		hash = key_hash_mix(hash ^ bits_load_u64le(data + i), MULTIPLIER);
 	return hash_u64(hash ^ bits_load_u64le(data + len - 8));
 }
 

@@ -34,7 +34,8 @@
 /* ---- size estimates ---- */
 
 /* Width 0 is valid for a one-value dictionary, but some readers reject it. */
-int
+/* Returns the bit width of the current page's codes, at least 1. */
+static int
 page_code_width(const LeafWriter *leaf)
 {
 	return leaf->dict.count < 3 ? 1 : bits_width(leaf->dict.count - 1);

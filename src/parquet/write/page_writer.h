@@ -8,9 +8,6 @@
 
 #include "parquet/write/writer_state.h"
 
-/* Returns the bit width of the current page's codes, at least 1. */
-extern int	page_code_width(const LeafWriter *leaf);
-
 /* Returns the size in bytes of the current page's codes if bit-packed. */
 extern size_t page_code_bytes(const LeafWriter *leaf);
 

@@ -42,7 +42,8 @@ value_kind(const ParquetField *field)
 	return field->physical == PARQUET_BYTE_ARRAY ? KIND_BYTES : KIND_FIXED;
 }
 
-bool
+/* Is the field's buffered form identical to its PLAIN encoding? */
+static bool
 values_are_plain(const ParquetField *field)
 {
 	return field->layout != VECTOR_BOOL && !values_need_conversion(field);

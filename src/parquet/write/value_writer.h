@@ -35,9 +35,6 @@ extern ValueKind value_kind(const ParquetField *field);
 extern void values_encode(const ParquetField *field, const void *values,
 						  size_t count, LakeBuffer *out);
 
-/* Is the field's buffered form identical to its PLAIN encoding? */
-extern bool values_are_plain(const ParquetField *field);
-
 /*
  * Returns the size of a PLAIN value in bytes. For KIND_BYTES this covers only
  * the length prefix; for booleans and BYTE_ARRAY decimals it is an upper

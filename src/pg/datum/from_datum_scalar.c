@@ -120,7 +120,8 @@ write_long(const DatumWriter *writer, Datum datum, VectorBuilder *out)
 	vector_append_i64(out, DatumGetInt64(datum));
 }
 
-void
+/* Appends an integer as an int or long. */
+static void
 writer_put_integer(const char *name, const LakeType *type, int64 value,
 				   VectorBuilder *out)
 {

@@ -27,10 +27,6 @@ extern _Noreturn void writer_throw_range(const char *name, const LakeType *type,
 extern void writer_put_numeric(const char *name, const LakeType *type,
 							   Numeric numeric, VectorBuilder *out);
 
-/* Appends an integer as an int or long. */
-extern void writer_put_integer(const char *name, const LakeType *type,
-							   int64 value, VectorBuilder *out);
-
 /* Appends a floating-point number as a float or double. */
 extern void writer_put_float(const char *name, const LakeType *type,
 							 double value, VectorBuilder *out);

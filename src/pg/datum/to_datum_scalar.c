@@ -434,9 +434,8 @@ text_make(const ColumnConverter *converter, const void *value)
 	return PointerGetDatum(cstring_to_text(converted));
 }
 
-/* Converts rows one at a time; used if the database encoding is not UTF-8. */
-static void
-generic_rows(ColumnConverter *converter, const LakeVector *vector,
+void
+converter_make_rows(ColumnConverter *converter, const LakeVector *vector,
 			 const uint32 *selection, uint32 count, MemoryContext context,
 			 Datum *values, const bool *nulls)
 {
@@ -520,7 +519,7 @@ converter_init_scalar(ColumnConverter *converter, MemoryContext context, Oid bas
 	converter->convert = kind->convert;
 	converter->make = kind->make;
 	if (type->kind == LAKE_STRING && GetDatabaseEncoding() != PG_UTF8)
-		converter->convert = generic_rows;
+		converter->convert = converter_make_rows;
 	if (kind->layout == VECTOR_I64 && type->kind == LAKE_DECIMAL)
 		converter->decimal_limit = (int64) decimal_power10(type->precision);
 	if (kind->make != NULL)

@@ -17,4 +17,9 @@ extern void text_check(LakeBytes text);
 extern void converter_init_scalar(ColumnConverter *converter,
 								  MemoryContext context, Oid base);
 
+/* A ConvertRows function that calls converter->make for one row at a time. */
+extern void converter_make_rows(ColumnConverter *converter, const LakeVector *vector,
+								const uint32 *selection, uint32 count, MemoryContext context,
+								Datum *values, const bool *nulls);
+
 #endif							/* LAKE_TO_DATUM_SCALAR_H */

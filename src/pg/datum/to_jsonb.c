@@ -15,6 +15,7 @@
 #include "pg/datum/converter.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/jsonb_build.h"
+#include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/variant.h"
 #include "types/type.h"
@@ -282,22 +283,6 @@ make_json_text(const ColumnConverter *converter, const void *value)
 																   NumericGetDatum(json.val.numeric))));
 }
 
-/* ConvertRows function for the same. */
-static void
-json_text_rows(ColumnConverter *converter, const LakeVector *vector, const uint32 *selection,
-			   uint32 count, MemoryContext context, Datum *values, const bool *nulls)
-{
-	MemoryContext caller = MemoryContextSwitchTo(context);
-
-	for (uint32 i = 0; i < count; i++)
-	{
-		values[i] = nulls[i] ? 0 : make_json_text(converter, vector_value(vector, selection[i]));
-		if (!converter_charge_row(converter, values[i], i))
-			break;
-	}
-	MemoryContextSwitchTo(caller);
-}
-
 ColumnConverter *
 json_text_converter_create(MemoryContext context, const LakeType *type, const char *column_name)
 {
@@ -306,7 +291,7 @@ json_text_converter_create(MemoryContext context, const LakeType *type, const ch
 	converter->column_name = column_name;
 	converter->type = type;
 	converter->layout = lake_type_layout(type);
-	converter->convert = json_text_rows;
+	converter->convert = converter_make_rows;
 	converter->make = make_json_text;
 	converter->dict_context = AllocSetContextCreate(context, "lake dictionary",
 													ALLOCSET_DEFAULT_SIZES);

@@ -422,11 +422,7 @@ rows_exist(TaskReader *reader, LakeArena *arena, const RegisteredFile *file,
 	return count == bitmap_cardinality(positions);
 }
 
-static int
-compare_tasks(const void *a, const void *b)
-{
-	return strcmp(((const ScanTask *) a)->path, ((const ScanTask *) b)->path);
-}
+COMPARE_BY_STRING(compare_tasks, ScanTask, path);
 
 /* Returns a version's tasks in the partitions from which the log deletes rows, sorted by path. */
 static const ScanTask *
@@ -542,18 +538,9 @@ pending_validate_stale_deletes(PendingTable *table)
 RegisteredFile *
 pending_registered_file(const PendingTable *table, RowNumber number)
 {
-	int			low = 0;
-	int			high = table->registry.count;
+	int			low = LOWER_BOUND(int, i, table->registry.count,
+								  table->registry.files[i]->file.first <= number);
 
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (table->registry.files[middle]->file.first <= number)
-			low = middle + 1;
-		else
-			high = middle;
-	}
 	if (low == 0 || number - table->registry.files[low - 1]->file.first >=
 		Max(table->registry.files[low - 1]->file.row_count, 1))
 		elog(ERROR, "row number " UINT64_FORMAT " does not belong to any file", number);

@@ -93,19 +93,7 @@ pending_invalidate_views(PendingTable *table)
 int
 pending_marks_before(const PendingTable *table, CommandId curcid)
 {
-	int			low = 0;
-	int			high = table->log.mark_count;
-
-	while (low < high)
-	{
-		int			middle = low + (high - low) / 2;
-
-		if (table->log.marks[middle].cid < curcid)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
+	return LOWER_BOUND(int, i, table->log.mark_count, table->log.marks[i].cid < curcid);
 }
 
 /*
@@ -162,14 +150,7 @@ deletes_of(BuiltView *built, const RegisteredFile *file)
 	return positions;
 }
 
-static int
-compare_paths(const void *a, const void *b)
-{
-	const ViewDeletes *left = a;
-	const ViewDeletes *right = b;
-
-	return strcmp(left->file->file.task.path, right->file->file.task.path);
-}
+COMPARE_BY_STRING(compare_paths, ViewDeletes, file->file.task.path);
 
 static int
 compare_numbers(const void *a, const void *b)

@@ -302,7 +302,11 @@ finish_writer(PendingTable *table)
 		table->log.marks[i].end.files += count;
 }
 
-void
+/*
+ * Throws 25000 if an error in a subtransaction has left an outer level's data
+ * writer unusable.
+ */
+static void
 pending_check_writer(const PendingTable *table)
 {
 	if (table->spill.writer != NULL && table->spill.has_failed)

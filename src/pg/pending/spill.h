@@ -32,12 +32,6 @@ extern void pending_end_writer(PendingTable *table);
 /* At the end of a statement, finishes a writer that is sorting on disk. */
 extern void pending_end_sort(PendingTable *table);
 
-/*
- * Throws 25000 if an error in a subtransaction has left an outer level's data
- * writer unusable.
- */
-extern void pending_check_writer(const PendingTable *table);
-
 /* Discards the open data writer, if any, and its files. */
 extern void pending_cancel_writer(PendingTable *table);
 

@@ -156,7 +156,8 @@ quote_name(LakeArena *arena, const char *name, bool is_ascii)
 
 /* ---- parts of a label ---- */
 
-const char *
+/* Returns a ref's name, quoted if needed and with "tag: " before a tag. */
+static const char *
 history_ref_text(LakeArena *arena, const SnapshotRef *ref, bool is_ascii)
 {
 	return lake_printf(arena, "%s%s", ref->is_tag ? "tag: " : "",

@@ -11,10 +11,6 @@
 #include "table/graph/history_tree.h"
 #include "table/history.h"
 
-/* Returns a ref's name, quoted if needed and with "tag: " before a tag. */
-extern const char *history_ref_text(LakeArena *arena, const SnapshotRef *ref,
-									bool is_ascii);
-
 /* Returns a comma-separated list of refs; a long one ends in "N more". */
 extern const char *history_refs_text(LakeArena *arena,
 									 const SnapshotRef *const *refs,

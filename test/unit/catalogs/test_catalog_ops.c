@@ -7,10 +7,10 @@
 #include "catalogs/file_catalog_ops.h"
 #include "catalogs/static_catalog.h"
 #include "iceberg/iceberg_format.h"
-#include "io/local/local_store.h"
 #include "unit.h"
 
 #include "catalog_suite.c"
+#include "local_fixture.h"
 
 static Catalog *
 open_file_catalog(LakeArena *arena, void *warehouse)

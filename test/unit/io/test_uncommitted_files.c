@@ -5,7 +5,6 @@
  * is allowed.
  */
 #include "io/file.h"
-#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -15,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "local_fixture.h"
 #include "unit.h"
 
 typedef struct Scratch

@@ -126,14 +126,7 @@ collect_leaves(Leaves *leaves, const LakeField *fields, int count,
 	}
 }
 
-static int
-compare_leaves(const void *a, const void *b)
-{
-	int32		x = ((const Leaf *) a)->field_id;
-	int32		y = ((const Leaf *) b)->field_id;
-
-	return (x > y) - (x < y);
-}
+COMPARE_BY_NUMBER(compare_leaves, Leaf, field_id);
 
 /* Builds the readable_metrics object for a schema. */
 static void

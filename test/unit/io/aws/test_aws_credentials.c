@@ -60,7 +60,7 @@ set_file(LakeArena *arena, const char *variable, const char *text)
 static const char *
 date_after(LakeArena *arena, int64_t seconds)
 {
-	time_t		then = (time_t) (http_now_ms() / 1000 + seconds);
+	time_t		then = (time_t) (lake_now_ms() / 1000 + seconds);
 	char		text[32];
 
 	strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", gmtime(&then));

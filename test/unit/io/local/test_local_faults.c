@@ -6,7 +6,6 @@
  * them fail.  Calls to fsync() and linkat() are also logged.
  */
 #include "io/file.h"
-#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
@@ -21,6 +20,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "local_fixture.h"
 #include "unit.h"
 
 typedef enum Call

@@ -14,9 +14,9 @@
 
 #include "base/cache.h"
 #include "io/file.h"
-#include "io/local/local_store.h"
 #include "io/location.h"
 #include "io/store.h"
+#include "local_fixture.h"
 #include "memory_file.h"
 #include "unit.h"
 
