@@ -17,7 +17,6 @@
 #include "base/bytes.h"
 #include "codec/codec.h"
 #include "io/file.h"
-#include "io/store.h"
 #include "runtime/array.h"
 
 #define MAX_CACHED_SCHEMA	65536	/* bytes */

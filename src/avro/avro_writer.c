@@ -15,7 +15,6 @@
 #include "avro/avro_writer.h"
 #include "base/bytes.h"
 #include "codec/codec.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
 
 #define SYNC_SIZE	16

@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/key_set.h"
-#include "runtime/interrupts.h"
 
 #define FIRST_SLOTS		64		/* a power of two */
 #define HASH_BLOCK		256		/* rows hashed ahead of their lookup */

@@ -1,8 +1,6 @@
 /*
  * Configuration maps.  They are small, so lookups are linear.
  */
-#include <stdlib.h>
-
 #include "base/json_writer.h"
 #include "base/property_map.h"
 #include "base/text.h"

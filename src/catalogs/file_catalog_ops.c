@@ -13,7 +13,6 @@
 #include "catalogs/file_commit.h"
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
-#include "io/file.h"
 #include "io/location.h"
 #include "io/store.h"
 #include "table/catalog.h"

@@ -8,7 +8,6 @@
  *
  * Iceberg spec, "File System Tables".
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cache.h"

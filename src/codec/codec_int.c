@@ -1,9 +1,6 @@
 /*
  * Output buffer management and error reporting for the library wrappers.
  */
-#include <string.h>
-#include <strings.h>
-
 #include "base/bytes.h"
 #include "base/long_copy.h"
 #include "codec/codec_int.h"

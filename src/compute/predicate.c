@@ -6,7 +6,6 @@
  * MAX_DEPTH is an additional guard against stack overflow.
  */
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"

@@ -8,9 +8,6 @@
  * operator, and bucket preserves only equality. A leaf that cannot be
  * projected becomes TRUE.
  */
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/decimal.h"
 #include "base/text.h"
 #include "compute/predicate.h"

@@ -8,8 +8,6 @@
 #include "compute/row_digest.h"
 #include "compute/row_match.h"
 
-#include <string.h>
-
 #define FIRST_SLOTS		256		/* a power of two */
 #define FIRST_ROWS		128
 

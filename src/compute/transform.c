@@ -2,7 +2,6 @@
  * Parsing, type checking and evaluation of partition transforms. Iceberg
  * spec, "Partition Transforms".
  */
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

@@ -5,8 +5,6 @@
  * as the scan.  Long lists are therefore first distributed into buckets by range.  Skewed
  * values only make some buckets large.
  */
-#include <string.h>
-
 #include "base/sort.h"
 #include "compute/value_list.h"
 #include "runtime/interrupts.h"

@@ -20,7 +20,6 @@
 #include "dataset/dataset.h"
 #include "dataset/footer_visit.h"
 #include "dataset/schema_inference.h"
-#include "io/file.h"
 #include "parquet/read/footer.h"
 #include "runtime/array.h"
 #include "table/table_root.h"

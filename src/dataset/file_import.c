@@ -6,7 +6,6 @@
  *
  * Iceberg spec, "Column Projection", "Parquet".
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes_map.h"

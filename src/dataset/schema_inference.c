@@ -3,8 +3,6 @@
  *
  * Parquet format, "Logical Type Definitions".
  */
-#include <string.h>
-
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "dataset/schema_inference.h"

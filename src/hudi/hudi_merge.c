@@ -10,8 +10,6 @@
  * Blocks of partial updates are the exception.  Their records are assembled, and
  * follow all other parts.
  */
-#include <string.h>
-
 #include "base/bytes.h"
 #include "base/roaring/bitmap_build.h"
 #include "data/read/task_reader.h"

@@ -11,7 +11,6 @@
  * later commit that changed or replaced them, since the cleaner deletes no others,
  * or a later log that refers to them.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/sort.h"

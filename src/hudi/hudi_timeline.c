@@ -5,7 +5,6 @@
  * instant_completion.kind.  Names that end in "requested" or "inflight" mark the
  * earlier states.  Hudi technical specification, "Timeline".
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/sort.h"

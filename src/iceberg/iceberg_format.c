@@ -1,8 +1,6 @@
 /*
  * The TableFormat implementation for Apache Iceberg.
  */
-#include <string.h>
-
 #include "base/text.h"
 #include "iceberg/commit/commit.h"
 #include "iceberg/commit/manifest_filter.h"

@@ -5,7 +5,6 @@
  * so it visits each directory once, however many "**" the pattern has.
  */
 #include <fnmatch.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/sort.h"

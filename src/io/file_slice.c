@@ -1,8 +1,6 @@
 /*
  * Reading a file that is embedded in another.
  */
-#include <string.h>
-
 #include "base/long_copy.h"
 #include "io/file.h"
 #include "io/file_slice.h"

@@ -3,7 +3,6 @@
  * paths, listing and deletion.
  */
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"

@@ -5,7 +5,6 @@
  * many directories it has.  Local trees, and those too large to keep in
  * memory, are listed one directory at a time.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"

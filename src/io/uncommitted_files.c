@@ -4,8 +4,6 @@
  * Files are kept in creation order for rollback to a mark, and in a hash table
  * because any file that the transaction opens could be one of them.
  */
-#include <string.h>
-
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "io/uncommitted_files.h"

@@ -8,7 +8,6 @@
  */
 #include <float.h>
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/bytes.h"
 #include "base/decimal.h"

@@ -1,9 +1,6 @@
 /*
  * Detection of data files that a snapshot lists more than once.
  */
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/sort.h"
 #include "io/location.h"
 #include "table/duplicate_files.h"

@@ -24,7 +24,6 @@
 #include "table/orphans.h"
 #include "table/table_root.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 struct OrphanSearch

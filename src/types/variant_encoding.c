@@ -4,8 +4,6 @@
  * The header of an object or array depends on the size of its members, so the
  * builder encodes the members first and then puts the header before them.
  */
-#include <stdlib.h>
-
 #include "base/sort.h"
 #include "types/value.h"
 #include "types/variant_encoding.h"

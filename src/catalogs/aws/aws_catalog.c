@@ -8,7 +8,6 @@
  */
 #include <stdlib.h>
 
-#include "base/json_writer.h"
 #include "base/random.h"
 #include "base/sort.h"
 #include "catalogs/aws/aws_catalog.h"

@@ -14,7 +14,6 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "catalogs/aws/dynamodb_catalog.h"
-#include "io/http/http_time.h"
 
 #define NAMESPACE_IDENTIFIER "NAMESPACE"
 

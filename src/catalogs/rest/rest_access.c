@@ -14,7 +14,6 @@
 #include "catalogs/rest/rest_signer.h"
 #include "iceberg/iceberg_format.h"
 #include "io/backend.h"
-#include "io/http/http_time.h"
 #include "io/http/url.h"
 
 #define RENEWAL_MARGIN_MS	(5 * 60 * 1000)

@@ -21,7 +21,6 @@
 #include "iceberg/update/rest_request.h"
 #include "iceberg/update/table_update.h"
 #include "io/file.h"
-#include "io/http/http_time.h"
 #include "io/location.h"
 #include "table/metadata_name.h"
 

@@ -8,7 +8,6 @@
  * name. List elements, map keys and map values are always matched by
  * position. Iceberg spec, "Column Projection", "Default values".
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes_map.h"

@@ -25,7 +25,6 @@
 #include "data/read/read_options.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "parquet/read/footer.h"
 #include "table/task.h"
 

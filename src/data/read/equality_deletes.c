@@ -8,7 +8,6 @@
  *
  * Iceberg spec, "Equality Delete Files".
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/key_set.h"

@@ -21,8 +21,6 @@
 #include "types/type.h"
 #include "types/value.h"
 
-#include <string.h>
-
 /* A column referenced by the predicate. */
 typedef struct FilterColumn
 {

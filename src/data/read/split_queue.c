@@ -17,7 +17,6 @@
 #include "data/read/row_group_filter.h"
 #include "data/read/split_queue.h"
 #include "data/read/task_columns.h"
-#include "data/read/task_reader.h"
 #include "io/file.h"
 #include "io/prefetch.h"
 #include "parquet/read/footer.h"

@@ -6,7 +6,6 @@
 
 #include "compute/predicate.h"
 #include "data/read/column_map.h"
-#include "data/read/delete_keys.h"
 #include "data/read/deletes.h"
 #include "data/read/equality_deletes.h"
 #include "data/read/read_options.h"

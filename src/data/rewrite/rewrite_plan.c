@@ -7,8 +7,6 @@
  * group is kept if rewriting it is worthwhile.  Unless rewrite-all is set,
  * repeated rewrites of an idle table must arrive at an empty plan.
  */
-#include <stdlib.h>
-
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/key_set.h"

@@ -13,7 +13,6 @@
  * then kept as vectors, which need no unpacking.
  */
 #include <math.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"

@@ -17,7 +17,6 @@
 #include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
 #include "data/write/partition_values.h"
-#include "io/store.h"
 #include "parquet/format/parquet.h"
 #include "runtime/array.h"
 #include "table/changes.h"

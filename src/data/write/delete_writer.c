@@ -7,7 +7,6 @@
  *
  * Iceberg spec, "Position Delete Files", "Deletion Vectors"; Puffin spec.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bits.h"
@@ -22,10 +21,8 @@
 #include "base/text.h"
 #include "compute/partition_key.h"
 #include "compute/transform.h"
-#include "data/write/data_writer.h"
 #include "data/write/delete_writer.h"
 #include "data/write/file_metrics.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "parquet/format/parquet.h"
 #include "parquet/write/parquet_writer.h"

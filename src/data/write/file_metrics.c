@@ -7,7 +7,6 @@
  *
  * Iceberg spec, "Manifests", "Binary single-value serialization".
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"

@@ -4,7 +4,6 @@
  * All of this works on a version's list of files in memory; see delta_with_files().
  */
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/sort.h"
 #include "delta/log/file_stats.h"

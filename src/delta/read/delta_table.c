@@ -11,7 +11,6 @@
  * 4. If an earlier version is cached, only the commits since then are read, and the
  *	  files that they leave alone are copied.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cache.h"
@@ -19,7 +18,6 @@
 #include "base/json_token.h"
 #include "base/sort.h"
 #include "base/text.h"
-#include "delta/log/checkpoint_reader.h"
 #include "delta/log/file_stats.h"
 #include "delta/read/delta_table.h"
 #include "io/file.h"

@@ -3,7 +3,6 @@
  *
  * Data files include the partition columns; readers take those from the log.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/sort.h"

@@ -4,8 +4,6 @@
  * A new base file copies the vectors of the old slice.  Updated rows follow the batch that had
  * their old version, so the file keeps its order closely enough for pages to be skipped.
  */
-#include <string.h>
-
 #include "base/text.h"
 #include "data/sort/packed_row.h"
 #include "data/write/file_metrics.h"

@@ -23,7 +23,6 @@
 #include "hudi/write/hudi_lock.h"
 #include "io/file.h"
 #include "io/http/http.h"
-#include "io/http/http_time.h"
 #include "io/uncommitted_files.h"
 #include "runtime/array.h"
 

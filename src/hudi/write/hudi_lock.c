@@ -15,7 +15,6 @@
 #include "base/text.h"
 #include "hudi/write/hudi_lock.h"
 #include "io/file.h"
-#include "io/http/http_time.h"
 
 /* The lowest value of hoodie.write.lock.filesystem.expire, and Hudi's default for storage */
 #define FILESYSTEM_LEASE_MS	60000

@@ -6,8 +6,6 @@
  * positions.  The first attempt to commit begins the instant and turns those into base and log
  * files.  Later attempts check that these are still valid.
  */
-#include <string.h>
-
 #include "hudi/write/hudi_groups.h"
 #include "hudi/write/hudi_publish.h"
 #include "io/uncommitted_files.h"

@@ -18,7 +18,6 @@
 
 #include "base/bytes.h"
 #include "base/hash.h"
-#include "base/json_scan.h"
 #include "base/random.h"
 #include "codec/codec.h"
 #include "iceberg/commit/cherrypick.h"

@@ -3,7 +3,6 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "iceberg/commit/commit_state.h"
 #include "table/changes.h"

@@ -6,9 +6,6 @@
  * false conflict only costs a retry, whereas a missed one would lose an update.
  */
 #include <string.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
@@ -20,7 +17,6 @@
 #include "data/read/task_reader.h"
 #include "iceberg/commit/conflict_filter.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/scan/scan_plan.h"

@@ -18,7 +18,6 @@
 #include "base/text.h"
 #include "compute/transform.h"
 #include "data/read/deletes.h"
-#include "data/write/data_writer.h"
 #include "data/write/delete_writer.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/dv_merge.h"

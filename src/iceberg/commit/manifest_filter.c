@@ -12,8 +12,6 @@
  *
  * Iceberg spec, "Manifest Entry Fields" and "Deletion Vectors".
  */
-#include <string.h>
-
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"

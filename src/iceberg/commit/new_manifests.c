@@ -17,8 +17,6 @@
 #include "io/uncommitted_files.h"
 #include "table/changes.h"
 
-#include <stdlib.h>
-
 OwnManifest *
 own_manifest_create(LakeCommit *commit)
 {

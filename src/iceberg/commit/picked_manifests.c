@@ -1,8 +1,6 @@
 /*
  * Writing manifests for the data files of a cherry-picked snapshot.
  */
-#include <string.h>
-
 #include "base/bytes.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"

@@ -19,7 +19,6 @@
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/metadata/partition_path.h"
-#include "iceberg/metadata/table_history.h"
 #include "runtime/array.h"
 #include "table/changes.h"
 #include "table/history.h"

@@ -32,9 +32,6 @@
 #include "runtime/array.h"
 #include "table/changes.h"
 #include "table/format.h"
-#include "types/type.h"
-
-#include <stdlib.h>
 
 /* ---- finding the intervening snapshots ---- */
 

@@ -25,7 +25,6 @@
 #include "iceberg/commit/conflict_filter.h"
 #include "iceberg/commit/validate_deletes.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/snapshot.h"

@@ -4,8 +4,6 @@
  * If the table requires a feature that we lack, such as encryption, the write
  * fails rather than produce files that other engines would not expect.
  */
-#include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <strings.h>
 #include <string.h>

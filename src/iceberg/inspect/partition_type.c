@@ -13,8 +13,6 @@
 #include "iceberg/inspect/partition_type.h"
 #include "table/format.h"
 
-#include <stdlib.h>
-
 static bool
 is_void(const PartitionField *field)
 {

@@ -13,14 +13,11 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "iceberg/maintenance/expire.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/table_history.h"
 #include "table/format.h"
 #include "table/history.h"
-
-#include <stdlib.h>
 
 #define MAX_SNAPSHOT_AGE_MS ((int64_t) 5 * 24 * 60 * 60 * 1000)
 

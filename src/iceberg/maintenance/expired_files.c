@@ -12,8 +12,6 @@
  * Files are identified by path, so a Puffin file is kept as long as any of
  * its deletion vectors is in use.
  */
-#include <string.h>
-
 #include "avro/avro.h"
 #include "avro/avro_reader.h"
 #include "base/bytes.h"
@@ -32,8 +30,6 @@
 #include "runtime/array.h"
 #include "table/cleanup.h"
 #include "table/format.h"
-
-#include <stdlib.h>
 
 typedef struct Candidate
 {

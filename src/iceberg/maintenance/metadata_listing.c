@@ -9,7 +9,6 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "iceberg/maintenance/metadata_listing.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/backend.h"
@@ -18,7 +17,6 @@
 #include "io/store.h"
 #include "table/cleanup.h"
 #include "table/format.h"
-#include "table/history.h"
 #include "table/metadata_name.h"
 
 /* All known writers put the UUID and the time near the start of the file. */

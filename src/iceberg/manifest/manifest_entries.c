@@ -23,8 +23,6 @@
 #include "table/format.h"
 #include "types/value.h"
 
-#include <stdlib.h>
-
 #define DATA_FILE_ID 2
 
 typedef enum EntryField

@@ -5,8 +5,6 @@
  * Values written before and after a type promotion must still compare as
  * equal and produce the same key.
  */
-#include <string.h>
-
 #include "avro/avro.h"
 #include "avro/avro_writer.h"
 #include "base/bytes.h"

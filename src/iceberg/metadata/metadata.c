@@ -7,7 +7,6 @@
  * table's file, so only the current one is parsed here.  The others are kept
  * as text, after a check of their IDs and sequence numbers.
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"

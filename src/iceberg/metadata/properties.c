@@ -14,7 +14,6 @@
 
 #include "base/bytes.h"
 #include "base/bytes_map.h"
-#include "base/json.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/text.h"

@@ -6,7 +6,6 @@
  * unique across the whole tree and names are unique within each struct, so
  * other code can rely on unambiguous lookups.
  */
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

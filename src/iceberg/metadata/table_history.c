@@ -8,11 +8,9 @@
  *
  * See Iceberg spec, "Table Metadata Fields" and "Snapshots".
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/json.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/sort.h"
@@ -469,7 +467,6 @@ iceberg_find_ref(LakeArena *arena, const LakeTable *table, const char *name)
 
 	return snapshot_refs_find(refs, count, name);
 }
-
 
 int64_t
 iceberg_last_updated_ms(const LakeTable *table)

@@ -24,8 +24,6 @@
 #include "table/history.h"
 #include "table/task.h"
 
-#include <stdlib.h>
-
 /* ---- manifests ---- */
 
 /* One of the two snapshots being compared. */

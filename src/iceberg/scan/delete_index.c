@@ -20,15 +20,12 @@
 #include "base/text.h"
 #include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/scan/delete_index.h"
 #include "io/location.h"
 #include "runtime/array.h"
 #include "table/task.h"
-
-#include <stdlib.h>
 
 struct DeleteEntry
 {

@@ -14,7 +14,6 @@
 #include "base/json.h"
 #include "base/json_splice.h"
 #include "base/json_writer.h"
-#include "base/text.h"
 #include "codec/codec.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/metadata.h"
@@ -26,7 +25,6 @@
 #include "iceberg/update/table_update.h"
 #include "table/changes.h"
 #include "table/format.h"
-#include "table/history.h"
 
 /* Default of write.metadata.previous-versions-max. */
 #define PREVIOUS_VERSIONS	100

@@ -12,7 +12,6 @@
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/property_rules.h"
 #include "io/store.h"
-#include "io/uncommitted_files.h"
 #include "table/changes.h"
 #include "table/format.h"
 #include "table/name_mapping.h"

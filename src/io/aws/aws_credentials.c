@@ -11,7 +11,6 @@
 #include "io/http/ambient.h"
 #include "io/http/credential_cache.h"
 #include "io/http/digest.h"
-#include "io/http/http_time.h"
 #include "io/http/url.h"
 
 /* How long before their expiration keys are refreshed, and no longer used */

@@ -8,7 +8,6 @@
 #include "io/aws/aws_json.h"
 #include "io/aws/sigv4.h"
 #include "io/http/http.h"
-#include "io/http/http_time.h"
 
 #define THROTTLING_ERRORS \
 	"ThrottlingException ProvisionedThroughputExceededException RequestLimitExceeded"

@@ -8,7 +8,6 @@
  * OneLake is a single account that Microsoft owns, so it is the default.
  */
 #include "base/bytes.h"
-#include "base/text.h"
 #include "io/azure/azure_container.h"
 #include "io/azure/azure_identity.h"
 #include "io/http/digest.h"

@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "io/cache_access.h"
 #include "io/http/digest.h"
-#include "io/store.h"
 
 typedef struct CachedFile
 {

@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "io/http/credential_cache.h"
 #include "io/http/http.h"
-#include "io/http/http_time.h"
 
 #define CACHE_SIZE			64
 #define IDENTITY_SIZE		65	/* SHA-256 in hexadecimal, and a NUL */

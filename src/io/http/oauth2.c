@@ -9,7 +9,6 @@
 #include "io/http/digest.h"
 #include "io/http/error_text.h"
 #include "io/http/http.h"
-#include "io/http/http_time.h"
 #include "io/http/oauth2.h"
 #include "io/http/url.h"
 

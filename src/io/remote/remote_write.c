@@ -15,7 +15,6 @@
 #include "base/bytes.h"
 #include "base/hash.h"
 #include "base/text.h"
-#include "io/http/http_time.h"
 #include "io/remote/part_buffer.h"
 #include "io/remote/remote_call.h"
 #include "io/remote/remote_remove.h"

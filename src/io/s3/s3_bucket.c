@@ -9,7 +9,6 @@
 
 #include "io/aws/sigv4.h"
 #include "io/http/digest.h"
-#include "io/http/http_time.h"
 #include "io/http/url.h"
 #include "io/s3/s3_bucket.h"
 

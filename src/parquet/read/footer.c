@@ -15,7 +15,6 @@
 #include "base/bytes.h"
 #include "base/decimal.h"
 #include "io/file.h"
-#include "io/store.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"

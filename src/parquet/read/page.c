@@ -17,7 +17,6 @@
 #include "base/sort.h"
 #include "codec/codec.h"
 #include "io/file.h"
-#include "io/store.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"

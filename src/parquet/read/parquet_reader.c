@@ -13,8 +13,6 @@
 #include "parquet/read/parquet_reader.h"
 #include "types/vector.h"
 
-#include <string.h>
-
 /*
  * Read-ahead for a store that can prefetch, divided among a reader's leaves.
  */

@@ -14,8 +14,6 @@
 #include "parquet/write/page_index_writer.h"
 #include "types/vector.h"
 
-#include <string.h>
-
 /* BoundaryOrder in parquet.thrift */
 enum
 {

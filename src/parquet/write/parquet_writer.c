@@ -10,7 +10,6 @@
 
 #include "base/bytes.h"
 #include "codec/codec.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "parquet/format/parquet.h"
 #include "parquet/format/parquet_schema.h"

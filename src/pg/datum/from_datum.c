@@ -9,7 +9,6 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
-#include "funcapi.h"
 #include "mb/pg_wchar.h"
 #include "utils/array.h"
 #include "utils/builtins.h"
@@ -21,7 +20,6 @@
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
 #include "pg/datum/text_form.h"
-#include "pg/datum/to_datum_nested.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"
 #include "table/write_default.h"

@@ -12,7 +12,6 @@
  */
 #include "postgres.h"
 
-#include "utils/builtins.h"
 #include "utils/numeric.h"
 
 #include "base/decimal.h"

@@ -9,7 +9,6 @@
 
 #include "lib/bloomfilter.h"
 #include "miscadmin.h"
-#include "nodes/execnodes.h"
 #include "utils/memutils.h"
 
 #include "base/bytes.h"

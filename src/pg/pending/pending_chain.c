@@ -26,8 +26,6 @@
 #include "access/xact.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
-#include "utils/memutils.h"
-#include "utils/snapmgr.h"
 
 #include "data/conflict/recorded_reads.h"
 #include "io/store.h"

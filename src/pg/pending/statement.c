@@ -7,10 +7,8 @@
  */
 #include "postgres.h"
 
-#include "access/xact.h"
 #include "utils/snapmgr.h"
 
-#include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
 
 /* newest first */

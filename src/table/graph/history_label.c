@@ -5,7 +5,6 @@
  * line, move the cursor or change the text direction are escaped, and long
  * names are truncated.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "base/bytes.h"

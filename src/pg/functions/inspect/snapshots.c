@@ -10,7 +10,6 @@
 #include "common/fe_memutils.h"
 #include "funcapi.h"
 #include "miscadmin.h"
-#include "utils/builtins.h"
 #include "utils/jsonb.h"
 
 #include "base/sort.h"
