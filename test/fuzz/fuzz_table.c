@@ -304,6 +304,12 @@ ignore_file(void *arg, TableFileKind kind, const char *location, int64_t size)
 	(void) arg, (void) kind, (void) location, (void) size;
 }
 
+static bool
+unguarded(bool (*read) (void *state), void *state)
+{
+	return read(state);
+}
+
 static void
 expire(LakeArena *arena, void *arg)
 {
@@ -322,7 +328,8 @@ expire(LakeArena *arena, void *arg)
 	(void) table_visit_files(arena, s->store, s->table, VISIT_ALL, ignore_file, NULL);
 	if (expiry->snapshot_count == 0)
 		return;
-	s->format->cleanup->visit_expired(arena, s->store, s->table, expiry, NULL, ignore_file, NULL);
+	s->format->cleanup->visit_expired(arena, s->store, s->table, expiry, unguarded,
+									  ignore_file, NULL);
 	commit(arena, s, (CommitOptions) {.history = &change});
 }
 

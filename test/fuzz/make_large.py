@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes valid tables and responses whose lists and maps are long; see limits.c.
 
-    make_large.py DIRECTORY [LENGTH]
+    make_large.py DIRECTORY
     make_large.py test/fuzz/corpus seeds
 
 Each generator describes a complete input, in which the length of every list and map is one of
@@ -18,6 +18,7 @@ from file_formats import avro_array, avro_file, avro_record, parquet_file, text
 
 LENGTH = 30000
 SHORT = 2
+SCALES = {"definitions": 0.3, "logs": 2}  # for items that are unusually costly or cheap
 SEARCHED = 1000  # for lists whose items each take a linear search, with a check for interrupts
 MAX_KEY_FIELDS = 1000  # LAKE_MAX_KEY_FIELDS
 MAX_PROPERTIES = 4000  # nearly PROPERTIES_MAX_COUNT
@@ -294,18 +295,18 @@ def rest(properties, lists):
         "error": {"type": "E", "message": "m", "code": 400, "stack": names("f", lists)}}).encode()
 
 
-def main(directory, length=LENGTH):
+def main(directory, mode=None):
     for generate in iceberg, avro, delta, hudi, parquet, rest:
         folder = os.path.join(directory, "rest" if generate is rest else "table")
         short = dict.fromkeys(inspect.signature(generate).parameters, SHORT)
         os.makedirs(folder, exist_ok=True)
-        if length == "seeds":
+        if mode == "seeds":
             with open(f"{folder}/{generate.__name__}.bin", "wb") as out:
                 out.write(generate(**short))
             continue
         for name in short:
             with open(f"{folder}/{generate.__name__}-{name}", "wb") as out:
-                out.write(b"%valid\n" + generate(**{**short, name: int(length)}))
+                out.write(b"%valid\n" + generate(**{**short, name: int(LENGTH * SCALES.get(name, 1))}))
 
 
 if __name__ == "__main__":

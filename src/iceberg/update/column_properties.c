@@ -5,6 +5,8 @@
  */
 #include <string.h>
 
+#include "base/bytes.h"
+#include "base/bytes_map.h"
 #include "base/json_writer.h"
 #include "base/text.h"
 #include "iceberg/metadata/properties.h"
@@ -46,25 +48,6 @@ follow_column(LakeBuffer *pairs, LakeArena *arena, const IcebergProperty *proper
 				 property->value);
 }
 
-/* Returns the entry of a field in one level of a mapping, adding it if new. */
-static LakeJson *
-mapping_entry(LakeJson *level, int32_t field_id)
-{
-	LakeJson   *entry;
-
-	for (size_t i = 0; i < json_array_count(level, NAME_MAPPING); i++)
-	{
-		int32_t		id;
-
-		entry = json_array_at(level, i);
-		if (json_find_int32(entry, "field-id", &id) && id == field_id)
-			return entry;
-	}
-	entry = json_push_object(level);
-	json_add_int(entry, "field-id", field_id);
-	return entry;
-}
-
 static LakeJson *
 array_member(LakeJson *object, const char *key)
 {
@@ -73,23 +56,34 @@ array_member(LakeJson *object, const char *key)
 	return array != NULL ? array : json_add_array(object, key);
 }
 
-static bool
-is_mapped(LakeJson *level, const char *name)
+static LakeBytes
+id_key(const int32_t *id)
 {
-	LakeBytes	wanted = text_as_bytes(name);
+	return (LakeBytes) {(const uint8_t *) id, sizeof *id};
+}
 
+/* Indexes the entries of one level of a mapping.  Among duplicates, the first counts. */
+static void
+index_level(LakeArena *arena, LakeJson *level, BytesMap *by_id, BytesMap *by_name)
+{
+	bytes_map_init(by_id, arena);
+	bytes_map_init(by_name, arena);
 	for (size_t i = 0; i < json_array_count(level, NAME_MAPPING); i++)
 	{
-		LakeJson   *names = array_member(json_array_at(level, i), "names");
+		LakeJson   *entry = json_array_at(level, i);
+		LakeJson   *names = array_member(entry, "names");
+		int32_t		id;
 
+		if (json_find_int32(entry, "field-id", &id) && bytes_map_find(by_id, id_key(&id)) == NULL)
+			bytes_map_add(by_id, bytes_copy(arena, id_key(&id)), entry);
 		for (size_t j = 0; j < json_array_count(names, NAME_MAPPING); j++)
 		{
-			if (value_compare_bytes(json_string(json_array_at(names, j), NAME_MAPPING),
-									wanted) == 0)
-				return true;
+			LakeBytes	name = json_string(json_array_at(names, j), NAME_MAPPING);
+
+			if (bytes_map_find(by_name, name) == NULL)
+				bytes_map_add(by_name, name, entry);
 		}
 	}
-	return false;
 }
 
 /*
@@ -97,19 +91,28 @@ is_mapped(LakeJson *level, const char *name)
  * reuses the name would show the old column's values.
  */
 static void
-extend_mapping(LakeJson *level, const LakeField *fields, int count)
+extend_mapping(LakeArena *arena, LakeJson *level, const LakeField *fields, int count)
 {
+	BytesMap	by_id;
+	BytesMap	by_name;
+
+	index_level(arena, level, &by_id, &by_name);
 	for (int i = 0; i < count; i++)
 	{
 		const LakeType *type = fields[i].type;
-		LakeJson   *entry = mapping_entry(level, fields[i].id);
-		LakeJson   *names = array_member(entry, "names");
+		LakeJson   *entry = bytes_map_find(&by_id, id_key(&fields[i].id));
 
 		lake_check_interrupts();
-		if (!is_mapped(level, fields[i].name))
-			json_push_string(names, fields[i].name);
+		if (entry == NULL)
+		{
+			entry = json_push_object(level);
+			json_add_int(entry, "field-id", fields[i].id);
+			json_add_array(entry, "names");
+		}
+		if (bytes_map_find(&by_name, text_as_bytes(fields[i].name)) == NULL)
+			json_push_string(json_get(entry, "names"), fields[i].name);
 		if (type->field_count > 0)
-			extend_mapping(array_member(entry, "fields"), type->fields, type->field_count);
+			extend_mapping(arena, array_member(entry, "fields"), type->fields, type->field_count);
 	}
 }
 
@@ -119,7 +122,7 @@ column_name_mapping(LakeArena *arena, const LakeTable *table, const LakeSchema *
 	const char *text = iceberg_property(table, NAME_MAPPING);
 	LakeJson   *json = json_parse(arena, text_as_bytes(text == NULL ? "[]" : text), NAME_MAPPING);
 
-	extend_mapping(json, schema->fields, schema->field_count);
+	extend_mapping(arena, json, schema->fields, schema->field_count);
 	return json_to_cstring(arena, json);
 }
 

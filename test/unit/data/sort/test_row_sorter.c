@@ -2,6 +2,7 @@
  * Tests for z-orders, groups and maps.  sql/sorted_writes.sql compares the
  * order of each type with PostgreSQL's.
  */
+#include "base/bytes.h"
 #include "compute/field_term.h"
 #include "data/sort/row_sorter.h"
 #include "types/row_buffer.h"
@@ -143,7 +144,19 @@ invalid_zorders_are_rejected(LakeArena *arena)
 				 parse(arena, "zorder(a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a,a)"));
 }
 
+static void
+number_of_fields_is_limited(LakeArena *arena)
+{
+	LakeBuffer	text;
+
+	buffer_init(&text, arena);
+	for (int i = 0; i <= LAKE_MAX_KEY_FIELDS; i++)
+		buffer_printf(&text, "%s%s", i > 0 ? "," : "", schema.fields[0].name);
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "more than 1000 fields", parse(arena, buffer_cstring(&text)));
+}
+
 static const UnitTest tests[] = {
+	UNIT(number_of_fields_is_limited),
 	UNIT(groups_are_returned_separately),
 	UNIT(zorder_follows_the_curve),
 	UNIT(large_zorder_clusters_both_columns_within_memory),

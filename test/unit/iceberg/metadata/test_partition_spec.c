@@ -103,7 +103,21 @@ malformed_specs_are_corrupt(LakeArena *arena)
 					 parse(arena, specs[i][0]));
 }
 
+static void
+number_of_fields_is_limited(LakeArena *arena)
+{
+	static const char field[] = "{\"name\":\"x\",\"transform\":\"void\",\"source-id\":1}";
+	LakeBuffer	text;
+
+	buffer_init(&text, arena);
+	for (int i = 0; i < LAKE_MAX_KEY_FIELDS; i++)
+		buffer_printf(&text, "%s,", field);
+	CHECK_THROWS(LAKE_ERROR_LIMIT, "more than 1000 fields",
+				 parse(arena, lake_printf(arena, "[%s%s]", buffer_cstring(&text), field)));
+}
+
 static const UnitTest tests[] = {
+	UNIT(number_of_fields_is_limited),
 	UNIT(missing_field_ids_count_from_1000),
 	UNIT(types_follow_the_source),
 	UNIT(single_element_source_ids_is_accepted),
