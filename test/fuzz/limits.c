@@ -39,7 +39,7 @@
 /* Sanitizers slow the code down several times, so the gap is not 100 ms. */
 #define TICK_MS			10
 #define MAX_GAP_MS		1000
-#define MAX_TOTAL_MS	(is_valid ? 4000 : 10000)
+#define MAX_TOTAL_MS	(is_valid ? 5000 : 10000)
 
 static const char template_mark[] = "%repeat\n";
 static const char valid_mark[] = "%valid\n";

@@ -9,6 +9,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/bytes_map.h"
+#include "base/text.h"
 #include "iceberg/commit/commit_expiry.h"
 #include "iceberg/commit/commit_state.h"
 #include "iceberg/metadata/resolve.h"
@@ -25,24 +27,11 @@ struct SeenHistory
 	/* sorted arrays of snapshot ids */
 	LakeBuffer	snapshots;
 	LakeBuffer	expired;		/* snapshots to be removed */
-	/* ref_base_id() of each ref to be dropped; -1 if it did not exist */
-	int64_t    *dropped;
+	/* ref_base_id() of each ref to be dropped, by name; -1 if it did not exist */
+	BytesMap	dropped;
 };
 
 /* ---- refs ---- */
-
-/* Is the ref to be dropped? If so, returns its index in *position. */
-static bool
-is_dropped(const HistoryChange *history, const SnapshotRef *ref, int *position)
-{
-	lake_check_interrupts();
-	for (*position = 0; *position < history->dropped_count; (*position)++)
-	{
-		if (strcmp(history->dropped[*position], ref->name) == 0)
-			return true;
-	}
-	return false;
-}
 
 /* Returns the ref's snapshot id, ignoring this transaction's commits. */
 static int64_t
@@ -70,7 +59,6 @@ check_dropped(const LakeCommit *commit, const SnapshotRef *ref, int64_t seen_id)
 static const Conflict *
 remove_refs(const LakeCommit *commit)
 {
-	const HistoryChange *history = commit->options->history;
 	SeenHistory *seen = commit->seen_history;
 	size_t		count;
 	const SnapshotRef *refs = iceberg_refs(commit->scratch, commit->head,
@@ -80,13 +68,14 @@ remove_refs(const LakeCommit *commit)
 	{
 		const SnapshotRef *ref = &refs[i];
 		const Conflict *conflict;
-		int			position;
+		int64_t    *seen_id = bytes_map_find(&seen->dropped, text_as_bytes(ref->name));
 
-		if (is_dropped(history, ref, &position))
+		lake_check_interrupts();
+		if (seen_id != NULL)
 		{
 			if (commit->attempt == 1)
-				seen->dropped[position] = ref_base_id(commit, ref);
-			conflict = check_dropped(commit, ref, seen->dropped[position]);
+				*seen_id = ref_base_id(commit, ref);
+			conflict = check_dropped(commit, ref, *seen_id);
 			if (conflict != NULL)
 				return conflict;
 			updates_remove_ref(commit->updates, ref);
@@ -179,14 +168,17 @@ record_history(LakeCommit *commit)
 	for (size_t i = 0; i < index->count; i++)
 		buffer_append(&seen->snapshots, &index->snapshots[i].id,
 					  sizeof index->snapshots[i].id);
-	seen->dropped = lake_alloc_array(commit->arena,
-									 (size_t) history->dropped_count,
-									 sizeof *seen->dropped);
+	bytes_map_init(&seen->dropped, commit->arena);
 	for (int i = 0; i < history->dropped_count; i++)
 	{
+		LakeBytes	name = text_as_bytes(history->dropped[i]);
+		int64_t    *id = lake_alloc(commit->arena, sizeof *id);
+
 		if (strcmp(history->dropped[i], "main") == 0)
 			lake_throw(LAKE_ERROR_INVALID, "branch \"main\" cannot be dropped");
-		seen->dropped[i] = -1;
+		*id = -1;
+		if (bytes_map_find(&seen->dropped, name) == NULL)
+			bytes_map_add(&seen->dropped, name, id);
 	}
 }
 
