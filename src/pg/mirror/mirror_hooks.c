@@ -119,7 +119,7 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 	check_label(change, "tiering_column", _("Use lake.set_tiering()."));
 	if (is_guarded)
 	{
-		check_label(change, "managed", _("Use lake.drop_mirror() first."));
+		check_label(change, "format", _("Use lake.drop_mirror() first."));
 		check_definition(change, adds_constraints);
 	}
 	return true;
