@@ -84,7 +84,7 @@ FROM unnest('{parted, tiered, unmirrored}'::text[]) name \gexec
 CREATE TABLE loose (:columns) :by_expression;
 
 CREATE TABLE lake_table (:columns) USING :method;
-CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id)) USING :method;
+CREATE TABLE lake_keyed (:columns, PRIMARY KEY (d, id), CHECK (d > 0)) USING :method;
 CREATE TABLE lake_part (:columns) USING :method;
 CREATE TABLE lake_root (:columns) :by_expression;
 ALTER TABLE lake_root ATTACH PARTITION lake_part FOR VALUES FROM (0) TO (10000);

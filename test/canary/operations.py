@@ -17,7 +17,9 @@ SAME = "{sql}"
 DDL = "DROP VIEW plain_lake, keyless_lake, secured_lake, typed_lake, parted_lake, tiered_lake, " \
       "shared_lake; {sql}"
 # Like postgres_fdw and file_fdw, a scan checks domain constraints on the values that it reads.
-INPUT = "SELECT 1::dom, '{1}'::element[], '(1)'::pair, '[1,2)'::bounds; "
+# It does so as the reader only if that role lacks the privileges of the domain's owner.
+INPUT = """DO $$ BEGIN IF NOT pg_has_role('author', 'USAGE') THEN
+    PERFORM 1::dom, '{1}'::element[], '(1)'::pair, '[1,2)'::bounds; END IF; END $$; """
 READ = INPUT + "TABLE {t}"
 WRITE = INPUT + "CALL add_rows('{t}'); UPDATE {t} SET v = 1; DELETE FROM {t}"
 # A refresh reads the source as its owner, including the partitions of other roles.  Since that
@@ -67,6 +69,9 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "ALTER TABLE {t} ADD CHECK (id > hit('check'))",
     "ALTER TABLE {t} ALTER d SET NOT NULL",
     "LOCK {t}",
+], SAME) + each("lake_keyed lake_root", [
+    "ALTER TABLE {t} ADD n float8 NOT NULL DEFAULT random()",
+    "ALTER TABLE {t} ALTER at TYPE timestamp",
 ], SAME) + once([
     "ALTER TABLE plain ALTER id TYPE bigint",
     "ALTER TABLE plain ALTER e TYPE text",
@@ -75,6 +80,7 @@ COMMANDS = each("plain keyless typed parted tiered lake_table", [
     "ALTER TABLE secured RENAME TO u",
     "ALTER TABLE lake_root DETACH PARTITION lake_part",
     "DROP TABLE lake_part",
+    "ALTER TABLE lake_table ADD PRIMARY KEY (d, id)",
     "ALTER DOMAIN nearby_id ADD CHECK (VALUE > -1)",
     "ALTER TYPE mood ADD VALUE 'fine'",
     "ALTER TYPE pair RENAME ATTRIBUTE f TO h",

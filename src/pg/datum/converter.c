@@ -98,7 +98,7 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 			 converter->column_name, vector->layout, converter->layout);
 
 	/* Reading a heap table runs no constraint, so the reader does not expect this code. */
-	if (list_member_ptr(converter->domain_parts, converter))
+	if (converter->domain != NULL || converter->parses_domain)
 		caller = identity_reduce_for_type(converter->type_oid);
 	copy_nulls(vector, selection, count, nulls);
 	converter->budget = budget;
