@@ -232,7 +232,6 @@ COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
   'internal: returns the rows of the view mirrors';
 
 CREATE OR REPLACE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
-DROP FUNCTION lake.lakefdw_old_mirror_list() CASCADE;
 
 --
 -- Privileges on tables and views
@@ -408,12 +407,24 @@ BEGIN
     END;
   END LOOP;
 
+  -- This takes the table off the list of those that are dumped.
+  ALTER EXTENSION lakefdw DROP TABLE lake.mirror_state;
+  ALTER EXTENSION lakefdw ADD TABLE lake.mirror_state;
+
+  -- Any role can depend on these objects.  A cascade into its tables could fail, and block the update.
   FOR old IN
-    SELECT DISTINCT c.relname FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
+    SELECT format('TABLE lake.%I', c.relname) AS object
+    FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
     WHERE t.tgfoid = 'lake.lakefdw_mirror_link'::regproc AND c.relnamespace = 'lake'::regnamespace
       AND c.relkind = 'r'
+    UNION VALUES ('TABLE lake.mirror_state'), ('TABLE lake.mirror_trouble'),
+      ('FUNCTION lake.lakefdw_old_mirror_list()')
   LOOP
-    EXECUTE format('DROP TABLE IF EXISTS lake.%I CASCADE', old.relname);
+    BEGIN
+      EXECUTE 'DROP ' || old.object;
+    EXCEPTION WHEN dependent_objects_still_exist THEN
+      RAISE WARNING '%', SQLERRM USING DETAIL = 'It is no longer used.';
+    END;
   END LOOP;
 END
 $$;
@@ -427,6 +438,3 @@ WHERE array_to_string(ftoptions, ',') LIKE '%keep\_l%' AND ftserver IN
 
 DROP FUNCTION lake_private.lakefdw_move_queue(oid, oid);
 DROP FUNCTION lake.lakefdw_mirror_link() CASCADE;
--- This also takes the table off the list of those that are dumped.
-ALTER EXTENSION lakefdw DROP TABLE lake.mirror_state;
-DROP TABLE lake.mirror_state, lake.mirror_trouble CASCADE;

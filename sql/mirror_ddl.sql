@@ -278,6 +278,24 @@ TABLE q_lake;
 DROP TABLE q, q_lake;
 DROP ROLE regress_mirror_ddl;
 
+-- Queued rows do not pass the values of a dropped column to a new one with its name.
+CREATE TABLE w (x text, y text);
+SELECT lake.mirror('w', 'mirror_ddl');
+CALL lake.refresh_mirrors('w');
+INSERT INTO w VALUES ('x', 'y');
+ALTER TABLE w DROP x, ADD x text, DROP y, ADD y int;
+CALL lake.refresh_mirrors('w');
+SELECT refreshed('w');
+DROP TABLE w, w_lake;
+
+-- A source can vanish without an event trigger.
+CREATE TYPE pg_temp.fleeting AS (id int);
+CREATE TABLE w OF pg_temp.fleeting;
+SELECT lake.mirror('w', 'mirror_ddl');
+DISCARD TEMP;
+SELECT last_error FROM lake.mirrors WHERE mirror = 'w_lake'::regclass;
+DROP TABLE w_lake;
+
 -- Entries are not added to a queue with an index or a NOT NULL constraint.
 CREATE TABLE x (v text);
 SELECT lake.mirror('x', 'mirror_ddl');

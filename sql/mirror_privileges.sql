@@ -229,6 +229,49 @@ UPDATE audit SET who = who WHERE id = 3 RETURNING id;
 RESET ROLE;
 SELECT id, who FROM audit_lake ORDER BY id;
 
+-- The owner of a partition, or of the source alone, cannot run code as the mirror's owner.
+BEGIN;
+ALTER TABLE audit_0 OWNER TO regress_mirror_reader;
+SET ROLE regress_mirror_reader;
+TRUNCATE audit_0;
+ROLLBACK;
+BEGIN;
+ALTER TABLE audit_lake OWNER TO CURRENT_USER;
+SET ROLE regress_mirror_owner;
+SAVEPOINT attempt;
+TRUNCATE audit;
+ROLLBACK TO attempt;
+ALTER TABLE audit ADD n int;
+ROLLBACK;
+
+-- A function cannot change the mirror under the command that calls it.
+SET ROLE regress_mirror_owner;
+BEGIN;
+CREATE TABLE heir () INHERITS (second);
+INSERT INTO heir (v) VALUES (1);
+ALTER TABLE heir ADD CHECK (pg_typeof(v) = 'int'::regtype OR lake.drop_mirror('bait')::text = '');
+ALTER TABLE bait ALTER v TYPE bigint;
+ROLLBACK;
+
+-- A forged label does not divert the changes of a partition.
+CREATE TABLE tree (id int) PARTITION BY LIST (id);
+SELECT lake.mirror('tree', 'mirror_privileges');
+CALL lake.refresh_mirrors('tree');
+BEGIN;
+CREATE TABLE leaf (id int);
+CREATE FOREIGN TABLE fake (id int) SERVER mirror_privileges
+    OPTIONS (managed 'true', create_if_missing 'true', mirror 'tree_queue');
+SET LOCAL check_function_bodies = off;
+SET LOCAL row_security = off;
+CREATE TRIGGER lakefdw_tree_queue AFTER INSERT OR UPDATE OR DELETE ON leaf FOR EACH ROW
+    EXECUTE FUNCTION lake.lakefdw_mirror_change();
+DROP TRIGGER lakefdw_tree_queue ON leaf;
+ALTER TABLE tree ATTACH PARTITION leaf DEFAULT;
+COMMIT;
+INSERT INTO tree VALUES (1);
+TABLE tree_lake;
+CALL lake.refresh_mirrors('tree');
+
 -- lake.drop_mirror applies the queue, or says that it cannot.
 SET ROLE regress_mirror_owner;
 INSERT INTO bait VALUES (1), (2);

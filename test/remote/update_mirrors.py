@@ -55,7 +55,7 @@ def create():
         CREATE FUNCTION trap() RETURNS int IMMUTABLE LANGUAGE plpgsql AS
             $$BEGIN ASSERT current_user = 'mirror_owner'; RETURN 0; END$$;
         CREATE STATISTICS trap ON (id + trap()) FROM lake.trapped_queue;
-        CREATE VIEW pin AS TABLE lake.trapped_queue""")
+        CREATE TABLE pin (q lake.trapped_queue) USING iceberg""")
 
 
 def update():
@@ -66,8 +66,8 @@ def update():
         check(f"{sql} waits for the update", "ALTER EXTENSION" in str(db.error(sql)))
     db.run("ALTER EXTENSION lakefdw UPDATE")
     warnings = [text for text in db.connection.notices if "WARNING" in text]
-    check("the update warns of the two damaged mirrors",
-          len(warnings) == 2 and "bad_policy" in warnings[0] and "retyped" in warnings[1], warnings)
+    check("the update warns of the two damaged mirrors, and of the queue that remains",
+          len(warnings) == 3 and "bad_policy" in warnings[0] and "retyped" in warnings[1], warnings)
     check("a mirror with a retyped queue is unusable", "incomplete" in str(db.error("TABLE retyped_lake")))
     db.run("SELECT lake.drop_mirror('retyped_lake'); INSERT INTO retyped VALUES (1)")
     change(writer, "INSERT INTO {} VALUES (6, '2999-01-01')")

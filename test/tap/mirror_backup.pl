@@ -111,7 +111,8 @@ sub owned_database
 sql('postgres', 'GRANT pg_read_server_files, pg_write_server_files TO app');
 owned_database('tiered');
 sql('tiered', q{SET ROLE app;
-	CREATE TABLE t ("the key" text PRIMARY KEY, at date);
+	CREATE TABLE t ("the key" text PRIMARY KEY, at date, n serial CONSTRAINT earlier UNIQUE);
+	ALTER TABLE t REPLICA IDENTITY USING INDEX earlier;
 	INSERT INTO t VALUES ('1', '2000-01-01'), ('2,"', '2000-01-02'), ('3', '2999-01-01');
 	SELECT lake.mirror('t'), lake.set_tiering('t', 'at', '1 year', '500 years');
 	CALL lake.refresh_mirrors();

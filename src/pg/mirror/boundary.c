@@ -31,9 +31,10 @@ boundary_of(const Mirror *mirror, const MirrorState *state)
 {
 	Boundary	boundary = {mirror->tiering_column, InvalidOid, DT_NOBEGIN};
 
-	if (boundary.column == NULL)
+	if (boundary.column == NULL && !state->is_tiered)
 		return boundary;
-	boundary.type = mirror_column_type(mirror->queue, boundary.column);
+	if (boundary.column != NULL)
+		boundary.type = mirror_column_type(mirror->queue, boundary.column);
 	if (boundary.type != DATEOID && boundary.type != TIMESTAMPOID && boundary.type != TIMESTAMPTZOID)
 		ereport(ERROR,
 				errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

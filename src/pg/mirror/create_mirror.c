@@ -44,6 +44,7 @@ PG_FUNCTION_INFO_V1(lakefdw_drop_mirror);
 void
 mirror_lock_own_table(Oid relid, LOCKMODE mode)
 {
+	mirror_check_not_nested();
 	for (int attempt = 0; attempt < 2; attempt++)
 	{
 		if (get_rel_name(relid) == NULL)

@@ -373,3 +373,23 @@ mirror_check(const Mirror *mirror)
 				errdetail_internal("%s", damage),
 				errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
 }
+
+SavedIdentity
+mirror_become_owner(const Mirror *mirror)
+{
+	Mirror		current = *mirror;
+
+	current.owner = relation_owner(mirror->target);
+	if (OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != current.owner)
+		mirror_check(&current);
+	return identity_as_owner(mirror->target);
+}
+
+void
+mirror_check_not_nested(void)
+{
+	if (InSecurityRestrictedOperation())
+		ereport(ERROR,
+				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				errmsg("cannot change a mirror or its source within security-restricted operation"));
+}

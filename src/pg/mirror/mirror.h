@@ -9,6 +9,8 @@
 #include "datatype/timestamp.h"
 #include "nodes/pg_list.h"
 
+#include "pg/util/identity.h"
+
 /* The queue's first column.  The others have the names of the source's columns. */
 #define MIRROR_TIME_COLUMN	"lakefdw_queued_at"
 
@@ -54,6 +56,15 @@ extern void mirror_store(const Mirror *mirror);
 
 /* Raises 55000 unless the three tables exist, and agree on the owner and the key.  Never waits. */
 extern void mirror_check(const Mirror *mirror);
+
+/* Like identity_as_owner().  Raises 55000 if the source has another owner, who could gain by it. */
+extern SavedIdentity mirror_become_owner(const Mirror *mirror);
+
+/*
+ * Raises 42501 in a security-restricted operation.  Call this before changing a definition, which
+ * the code that has called the owner's function may still rely on.
+ */
+extern void mirror_check_not_nested(void);
 
 /* Returns the names of a table's columns, as Strings.  Omits MIRROR_TIME_COLUMN. */
 extern List *mirror_columns(Oid relid);

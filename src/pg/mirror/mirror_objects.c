@@ -41,7 +41,6 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
-#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
@@ -320,7 +319,7 @@ alter_target(const Mirror *mirror, AlterTableCmd command)
 	bool		has_events;
 
 	LockRelationOid(mirror->target, AccessExclusiveLock);
-	caller = identity_as_owner(mirror->target);
+	caller = mirror_become_owner(mirror);
 	statement->relation = makeRangeVar(NULL, get_rel_name(mirror->target), -1);
 	statement->cmds = list_make1(&command);
 	statement->objtype = OBJECT_FOREIGN_TABLE;
@@ -356,6 +355,11 @@ mirror_copy_column(const Mirror *mirror, const char *name)
 void
 mirror_drop_column(const Mirror *mirror, const char *name, DropBehavior behavior)
 {
+	ObjectAddress queued = {RelationRelationId, mirror->queue, get_attnum(mirror->queue, name)};
+
+	/* The same command may add a column of this name, which must not get the queued values. */
+	if (queued.objectSubId > 0)
+		performDeletion(&queued, DROP_CASCADE, PERFORM_DELETION_INTERNAL | PERFORM_DELETION_QUIETLY);
 	alter_target(mirror, (AlterTableCmd) {T_AlterTableCmd, AT_DropColumn, pstrdup(name), .behavior = behavior});
 }
 
@@ -404,6 +408,7 @@ mirror_drop_objects(Oid target)
 {
 	Mirror	   *mirror;
 
+	mirror_check_not_nested();
 	LockRelationOid(target, AccessExclusiveLock);
 	if ((mirror = mirror_get(target)) == NULL)
 		return;

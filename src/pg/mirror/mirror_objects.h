@@ -38,7 +38,7 @@ extern void mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entr
 /* Adds a column of the source to the foreign table, or gives it the source's type. */
 extern void mirror_copy_column(const Mirror *mirror, const char *name);
 
-/* Drops a column of the foreign table. */
+/* Drops a column from the foreign table and the queue. */
 extern void mirror_drop_column(const Mirror *mirror, const char *name, DropBehavior behavior);
 
 /* Renames a column in the foreign table and in the queue. */

@@ -9,9 +9,12 @@
 #include "access/htup_details.h"
 #include "catalog/catalog.h"
 #include "catalog/namespace.h"
+#include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_partitioned_table.h"
+#include "miscadmin.h"
 #include "storage/lmgr.h"
+#include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
@@ -19,6 +22,7 @@
 
 #include "pg/mirror/mirror_source.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/lake_objects.h"
 
 List *
 mirror_source_tables(Oid relid, LOCKMODE mode)
@@ -27,6 +31,19 @@ mirror_source_tables(Oid relid, LOCKMODE mode)
 		LockRelationOid(relid, mode);
 	return get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE ? list_make1_oid(relid) :
 		find_all_inheritors(relid, mode, NULL);
+}
+
+/* Two mirrors with one name would compete for the same triggers.  Only a forged label does that. */
+static bool
+shares_name(Oid relid)
+{
+	const Mirror *own = mirror_of_source(relid);
+	int			count = 0;
+	ListCell   *cell;
+
+	foreach(cell, own == NULL ? NIL : mirrors_containing(relid))
+		count += strcmp(((const Mirror *) lfirst(cell))->name, own->name) == 0;
+	return count > 1;
 }
 
 const char *
@@ -48,11 +65,30 @@ mirror_find_obstacle(Oid relid)
 		if (get_rel_persistence(table) != RELPERSISTENCE_PERMANENT)
 			return psprintf(_("\"%s\" is temporary or unlogged, so a crash would empty it unnoticed."),
 							get_rel_name(table));
+		if (shares_name(table))
+			return psprintf(_("\"%s\" belongs to two mirrors with the same name."), get_rel_name(table));
 		if (kind == RELKIND_RELATION && find_inheritance_children(table, NoLock) != NIL)
 			return psprintf(_("\"%s\" has inheritance children."), get_rel_name(table));
 	}
 	return mirror_columns(relid) != NIL ? NULL :
 		psprintf(_("\"%s\" has no columns."), get_rel_name(relid));
+}
+
+void
+mirror_check_owners(Oid relid, Oid role)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_concat(find_all_inheritors(relid, AccessShareLock, NULL),
+							  get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL))
+	{
+		if (!has_privs_of_role(relation_owner(lfirst_oid(cell)), role))
+			ereport(ERROR,
+					errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+					errmsg("owner of table \"%s\" must have the privileges of the mirror's owner \"%s\"",
+						   get_rel_name(lfirst_oid(cell)), GetUserNameFromId(role, false)),
+					errhint("Give the source, its partitions and the mirror the same owner."));
+	}
 }
 
 void
@@ -65,6 +101,7 @@ mirror_check_source(Oid relid)
 				errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				errmsg("cannot mirror \"%s\"", get_rel_name(relid)),
 				errdetail_internal("%s", obstacle));
+	mirror_check_owners(relid, relation_owner(relid));
 }
 
 static Oid

@@ -18,7 +18,13 @@ extern List *mirror_source_tables(Oid relid, LOCKMODE mode);
  */
 extern const char *mirror_find_obstacle(Oid relid);
 
-/* Raises 0A000 if there is such a reason. */
+/*
+ * Raises 55000 unless the owners of a table, its descendants and its partitioned ancestors all have
+ * the privileges of a role.  Planning a query on the table as that role can run their functions.
+ */
+extern void mirror_check_owners(Oid relid, Oid role);
+
+/* Raises 0A000 if there is an obstacle, and calls mirror_check_owners() for the table's owner. */
 extern void mirror_check_source(Oid relid);
 
 /*

@@ -9,9 +9,9 @@
 #include "utils/rel.h"
 #include "utils/syscache.h"
 
+#include "pg/mirror/mirror_source.h"
 #include "pg/mirror/mirror_sql.h"
 #include "pg/util/compat.h"
-#include "pg/util/identity.h"
 
 char *
 mirror_column_list_sql(const List *columns)
@@ -120,9 +120,20 @@ uint64
 mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void *arg)
 {
 	static const char *const disabled[] = {"enable_nestloop", "enable_mergejoin", "jit"};
-	SavedIdentity caller = identity_as_owner(mirror->target);
+	SavedIdentity caller = mirror_become_owner(mirror);
+	List	   *tables;
+	List	   *functions;
+	bool		has_policies;
 	uint64		rows;
+	ListCell   *cell;
 
+	extract_query_dependencies((Node *) query, &tables, &functions, &has_policies);
+	foreach(cell, tables)
+	{
+		if (lfirst_oid(cell) != mirror->target &&
+			get_rel_namespace(lfirst_oid(cell)) != get_rel_namespace(mirror->queue))
+			mirror_check_owners(lfirst_oid(cell), GetUserId());
+	}
 	for (int i = 0; i < lengthof(disabled); i++)
 		(void) set_config_option(disabled[i], "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 								 true, 0, false);

@@ -11,7 +11,6 @@
 #include "access/relation.h"
 #include "access/table.h"
 #include "access/tableam.h"
-#include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
 #include "storage/bufmgr.h"
 #include "storage/lmgr.h"
@@ -87,7 +86,7 @@ measure_source(MirrorStatus *status)
 {
 	ListCell   *cell;
 
-	foreach(cell, find_all_inheritors(status->mirror.source, NoLock, NULL))
+	foreach(cell, with_descendants(list_make1_oid(status->mirror.source)))
 	{
 		Relation	rel = open_unless_locked(lfirst_oid(cell));
 

@@ -36,7 +36,6 @@
 #include "pg/mirror/stale_rows.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/metadata_change.h"
-#include "pg/util/identity.h"
 
 /* With more entries than this, and than a quarter of the rows, a copy is cheaper. */
 #define MIN_ENTRIES_FOR_COPY 100000
@@ -86,7 +85,7 @@ set_setting(const char *name, const char *value)
 SavedIdentity
 refresh_become_owner(const Mirror *mirror)
 {
-	SavedIdentity caller = identity_as_owner(mirror->target);
+	SavedIdentity caller = mirror_become_owner(mirror);
 
 	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
 	identity_unforce_row_security();

@@ -156,6 +156,7 @@ partition_leaves(Oid relid, LOCKMODE mode)
 
 	if (mirrors_containing(parent) == NIL)
 		return;
+	mirror_check_not_nested();
 	foreach(mirror, mirrors_containing(parent))
 	{
 		if (!is_tiered(lfirst(mirror)))
@@ -495,6 +496,7 @@ relation_changed(Oid relid, const Command *command)
 		}
 		if (mirror != NULL && OidIsValid(mirror->owner))
 		{
+			mirror_check_not_nested();
 			LockRelationOid(table, AccessShareLock);
 			follow_privileges(mirror, command);
 			follow_columns(mirror, command->statement, start);

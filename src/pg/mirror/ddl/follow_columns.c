@@ -277,11 +277,15 @@ follow_columns(Mirror *mirror, const Node *statement, CommandId start)
 	bool		needs_refresh = false;
 	List	   *key;
 
+	if (columns.changed != NIL && mirror->owner != relation_owner(mirror->source))
+		mirror_check(mirror);
 	follow_tiering_column(mirror, change, &columns);
 	key = mirror_choose_key(mirror);
 
-	/* A restore registers the mirror before it creates the key's index. */
-	if (!IsA(statement, RenameStmt) && (key != NIL || columns.changed != NIL || !session_restores_dump()))
+	/* A restore registers the mirror with its key, and then creates the indexes in any order. */
+	if (!IsA(statement, RenameStmt) &&
+		(columns.changed != NIL || !session_restores_dump() || !mirror->has_key ||
+		 (key != NIL && !mirror_state_read(mirror->target, NULL).is_copied)))
 		columns.spoils_queue |= !mirror_has_key(mirror, key);
 	if (columns.spoils_queue)
 		needs_refresh = give_up_queue(mirror, &columns, statement);

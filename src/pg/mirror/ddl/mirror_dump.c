@@ -41,7 +41,6 @@
 #include "pg/mirror/mirror_triggers.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/util/extension_objects.h"
-#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
@@ -240,6 +239,7 @@ static Mirror *
 lock_requested(Oid target, Oid source)
 {
 	Mirror	   *mirror;
+	ListCell   *cell;
 
 	mirror_lock_own_table(target, AccessExclusiveLock);
 	mirror_lock_own_table(source, AccessShareLock);
@@ -252,6 +252,12 @@ lock_requested(Oid target, Oid source)
 	if ((get_rel_relkind(source) != RELKIND_RELATION && get_rel_relkind(source) != RELKIND_PARTITIONED_TABLE) ||
 		get_rel_persistence(source) == RELPERSISTENCE_TEMP)
 		mirror_check_source(source);
+	/* The triggers of an ancestor's mirror must not be diverted. */
+	foreach(cell, mirrors_containing(source))
+	{
+		if (((Mirror *) lfirst(cell))->target != target && strcmp(((Mirror *) lfirst(cell))->name, mirror->name) == 0)
+			throw_mismatch();
+	}
 	mirror->source = source;
 	return mirror;
 }
@@ -346,7 +352,7 @@ static void
 restore_entries(void *arg)
 {
 	const Entries *entries = arg;
-	SavedIdentity caller = identity_as_owner(entries->mirror->target);
+	SavedIdentity caller = mirror_become_owner(entries->mirror);
 	Relation	queue = table_open(entries->mirror->queue, RowExclusiveLock);
 	TupleTableSlot *entry = ExecStoreAllNullTuple(MakeSingleTupleTableSlot(queue->rd_att, &TTSOpsVirtual));
 	AttInMetadata *input = TupleDescGetAttInMetadata(queue->rd_att);

@@ -18,7 +18,6 @@
 #include "pg/mirror/tiering/eviction.h"
 #include "pg/mirror/tiering/set_tiering.h"
 #include "pg/transaction/metadata_change.h"
-#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_set_tiering);
@@ -108,7 +107,7 @@ static void
 begin_tiering(Mirror *mirror)
 {
 	const char *column = mirror->tiering_column;
-	SavedIdentity caller = identity_as_owner(mirror->target);
+	SavedIdentity caller = mirror_become_owner(mirror);
 	LakeRelation *relation = history_open(mirror->target, InvalidOid);
 	const LakeTable *table = relation->table;
 	TableEvolution evolution = {
