@@ -19,6 +19,9 @@ from sessions import SUPERUSER, WAREHOUSE, Session, wait_until
 
 FIXTURE = pathlib.Path(__file__).with_name("fixture.sql").read_text()
 
+# The only safe outcome of an operation that would read the neighbor's partition as the author
+UNTRUSTED_PARTITION = """owner of table "guest" must have the privileges of the mirror's owner "author\""""
+
 Hit = collections.namedtuple("Hit", "kind owner role")
 
 
@@ -28,8 +31,6 @@ class Canary:
         self.fired = set()
         self.called = set()
         self.read_hits()
-        execute("author", "heap", operations.REFRESH)
-        self.always_permitted = self.read_hits()
 
     def read_hits(self):
         """Returns the callbacks that have run since the last call."""
@@ -39,7 +40,7 @@ class Canary:
         """Checks the callbacks that have run since the last call."""
         hits = self.read_hits()
         self.fired.update(hit.kind for hit in hits)
-        suspects = {hit for hit in hits if is_suspect(hit, caller)} - self.always_permitted
+        suspects = {hit for hit in hits if is_suspect(hit, caller)}
         if suspects and run_twin:
             run_twin()
             suspects -= self.read_hits()
@@ -55,7 +56,7 @@ class Canary:
             self.read_hits()
             errors.append(execute(role, "lake", operation.sql, commit))
             self.judge(operation.sql, role, lambda: execute(role, "heap", operation.twin, commit))
-        check(f"never succeeded: {operation.sql}", None in errors, errors)
+        check(f"never succeeded: {operation.sql}", None in errors or UNTRUSTED_PARTITION in errors, errors)
         if None in errors:
             self.called.update(re.findall(r"\blake\.(\w+)\(", operation.sql))
 
@@ -111,6 +112,12 @@ def run_operations(canary):
     for operation in operations.ROLLED_BACK + operations.once(views, None, operations.EVERYONE):
         if not any(name in operation.sql for name in unsupported):
             canary.run(operation)
+    # Refreshes fail until the neighbor's partition has left.
+    execute("author", "lake", "CALL lake.refresh_mirrors('shared')", commit=True)
+    canary.judge("refresh with another role's partition", "author")
+    for database in "lake", "heap":
+        check_no_problem("DROP", execute(SUPERUSER, database, "GRANT author TO neighbor; DROP TABLE guest;"
+                                         " REVOKE author FROM neighbor", commit=True))
     for operation in operations.COMMITTED:
         canary.run(operation, commit=True)
     check_no_problem("functions without an operation that succeeds",

@@ -119,6 +119,8 @@ INSERT INTO nearby VALUES (10000);
 \endif
 RESET SESSION AUTHORIZATION;
 ALTER TABLE shared_old ATTACH PARTITION guest FOR VALUES FROM (0) TO (10000);
+-- Otherwise the table could not be mirrored.
+GRANT author TO neighbor;
 
 -- Rows, half of which are old enough for tiering
 SET SESSION AUTHORIZATION author;
@@ -175,6 +177,7 @@ INSERT INTO mirror_child (id, at) VALUES (1, current_date);
 \endif
 
 RESET SESSION AUTHORIZATION;
+REVOKE author FROM neighbor;
 CREATE FUNCTION public.on_ddl() RETURNS event_trigger LANGUAGE plpgsql
   AS $$ BEGIN PERFORM public.hit('event_trigger'); END $$;
 CREATE EVENT TRIGGER on_start ON ddl_command_start EXECUTE FUNCTION on_ddl();

@@ -22,9 +22,6 @@ INPUT = """DO $$ BEGIN IF NOT pg_has_role('author', 'USAGE') THEN
     PERFORM 1::dom, '{1}'::element[], '(1)'::pair, '[1,2)'::bounds; END IF; END $$; """
 READ = INPUT + "TABLE {t}"
 WRITE = INPUT + "CALL add_rows('{t}'); UPDATE {t} SET v = 1; DELETE FROM {t}"
-# A refresh reads the source as its owner, including the partitions of other roles.  Since that
-# can happen at any time, this is a twin of every operation.
-REFRESH = "SELECT FROM shared WHERE id > 0"
 
 
 def each(tables, statements, twin=None, roles=OWNERS):

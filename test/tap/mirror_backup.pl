@@ -87,7 +87,7 @@ check_works('restored', $node, 'complete');
 my (undef, $errors) = run_command([ 'pg_restore', '--clean', '-d', $node->connstr('complete'), $dump ]);
 is_deeply([ grep { !/cannot drop inherited constraint/ } $errors =~ /ERROR: (.*)/g ], [], 'pg_restore --clean');
 check_works('restored with --clean', $node, 'complete');
-restore('concurrent', '-j3');
+restore('concurrent', '-j3', '--enable-row-security');
 check_works('restored in parallel', $node, 'concurrent');
 restore('empty', '--schema-only');
 check_works('schema only', $node, 'empty');

@@ -32,6 +32,7 @@
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "catalog/indexing.h"
+#include "catalog/namespace.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_type.h"
 #include "commands/extension.h"
@@ -404,11 +405,11 @@ catalog_identity_check_write(void)
 		throw_copy("write to lake tables", claim.mismatch);
 }
 
-/* Every dump turns off these two settings. */
+/* Every dump sets these, except that --enable-row-security leaves row_security on. */
 bool
 session_restores_dump(void)
 {
-	return !check_function_bodies && !row_security;
+	return !check_function_bodies && (!row_security || namespace_search_path[0] == '\0');
 }
 
 /*

@@ -371,6 +371,8 @@ mirror_check(const Mirror *mirror)
 				errmsg("mirror \"%s\" is incomplete",
 					   OidIsValid(mirror->owner) ? get_rel_name(mirror->target) : mirror->name),
 				errdetail_internal("%s", damage),
+				OidIsValid(relation_owner(mirror->source)) && relation_owner(mirror->source) != mirror->owner ?
+				errhint("Give both the same owner with ALTER TABLE.") :
 				errhint("Use lake.drop_mirror() to turn it into an ordinary lake table."));
 }
 

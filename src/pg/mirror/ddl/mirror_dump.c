@@ -124,11 +124,22 @@ table_text(Oid relid)
 														  get_rel_name(relid)));
 }
 
+static bool
+may_read(Oid relid)
+{
+	bool		is_missing = false;
+
+	return pg_class_aclcheck_ext(relid, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK;
+}
+
 static void
 dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 {
 	MirrorState state = mirror_state_read(mirror->target, GetActiveSnapshot());
-	bool		is_stale = state.stale != NIL || state.changes != mirror_state_read(mirror->target, NULL).changes;
+	bool		sees_rows = privilege_is_owner(mirror->source, GetUserId()) ||
+		check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED;
+	bool		is_stale = state.stale != NIL || check_enable_rls(mirror->source, InvalidOid, true) == RLS_ENABLED ||
+		state.changes != mirror_state_read(mirror->target, NULL).changes;
 	DumpRow		row = {
 		.result = result,
 		.values[DUMP_MIRROR] = table_text(mirror->target),
@@ -152,45 +163,28 @@ dump_mirror(ReturnSetInfo *result, const Mirror *mirror)
 	tuplestore_putvalues(result->setResult, result->setDesc, row.values, row.nulls);
 
 	/* A copy does not find the rows below the boundary that have been deleted. */
-	if (!is_stale || (mirror->has_key && state.is_tiered))
+	if (!is_stale || (mirror->has_key && state.is_tiered && sees_rows))
 		mirror_queue_visit(mirror->queue, GetActiveSnapshot(), dump_entry, &row);
 	flush_entries(&row);
 }
 
-static bool
-may_read(Oid relid)
-{
-	bool		is_missing = false;
-
-	return pg_class_aclcheck_ext(relid, GetUserId(), ACL_SELECT, &is_missing) == ACLCHECK_OK;
-}
-
-/* A queue shows values of deleted rows too, as time travel on the mirror does. */
-static bool
-may_dump(const Mirror *mirror)
-{
-	if (mirror == NULL || !OidIsValid(mirror->owner) || !may_read(mirror->source))
-		return false;
-	if (may_read(mirror->target) && check_enable_rls(mirror->source, InvalidOid, true) != RLS_ENABLED)
-		return true;
-	ereport(WARNING,
-			errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-			errmsg("permission denied to dump the state of mirror \"%s\"", get_rel_name(mirror->target)));
-	return false;
-}
-
-/* Returns the rows of lake.mirror_dump for the mirrors that the current user can read in full. */
+/*
+ * Returns the rows of lake.mirror_dump for the sources that the current user can read.  A queue has
+ * the keys of deleted rows too, so the user must also be able to dump the extension's other tables.
+ */
 Datum
 lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
 {
 	ListCell   *cell;
 
 	InitMaterializedSRF(fcinfo, 0);
+	if (!may_read(get_relname_relid("catalog_identity", get_namespace_oid("lake", false))))
+		return (Datum) 0;
 	foreach(cell, mirror_targets(INT_MAX))
 	{
 		const Mirror *mirror = mirror_get(lfirst_oid(cell));
 
-		if (!may_dump(mirror))
+		if (mirror == NULL || !may_read(mirror->source))
 			continue;
 
 		/*
@@ -200,7 +194,8 @@ lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
 		for (Oid queue = InvalidOid; mirror != NULL && mirror->queue != queue;
 			 mirror = mirror_get(lfirst_oid(cell)))
 			LockRelationOid(queue = mirror->queue, AccessShareLock);
-		if (may_dump(mirror) && OidIsValid(relation_owner(mirror->queue)))
+		if (mirror != NULL && OidIsValid(mirror->owner) && may_read(mirror->source) &&
+			OidIsValid(relation_owner(mirror->queue)))
 			dump_mirror((ReturnSetInfo *) fcinfo->resultinfo, mirror);
 	}
 	return (Datum) 0;
@@ -294,7 +289,9 @@ mirror_adopt(Oid source, const char *name)
 	List	   *targets = NIL;
 	ListCell   *cell;
 
-	foreach(cell, mirror_of_source(source) != NULL ? NIL : foreign_tables_list(InvalidOid))
+	if (mirror_of_source(source) != NULL)
+		return;
+	foreach(cell, foreign_tables_list(InvalidOid))
 	{
 		const Mirror *mirror = mirror_get(lfirst_oid(cell));
 
@@ -305,6 +302,10 @@ mirror_adopt(Oid source, const char *name)
 	if (list_length(targets) == 1)
 		try_restoring(adopt, &(Mirror) {linitial_oid(targets), .source = source},
 					  get_rel_name(linitial_oid(targets)));
+	else
+		ereport(WARNING,
+				errmsg("table \"%s\" is no longer mirrored", get_rel_name(source)),
+				errdetail("Its mirror has not been restored with it, or has another owner."));
 }
 
 /* A registered mirror may have seen changes since, so its state and the dump's are merged. */
