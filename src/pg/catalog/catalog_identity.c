@@ -50,6 +50,7 @@
 #include "pg/catalog/catalog_identity.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/util/extension_objects.h"
+#include "pg/util/system_scan.h"
 #include "table/metadata_name.h"
 
 /* columns of lake.catalog_identity */
@@ -144,20 +145,17 @@ catalog_identity_writer_id(void)
 const char *
 catalog_identity_find_database(uint64 writer_id)
 {
-	Relation	rel = table_open(DatabaseRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	SysScanDesc scan = system_scan_all(DatabaseRelationId, NULL);
 	const char *name = NULL;
 	HeapTuple	tuple;
 
-	while (name == NULL && (tuple = systable_getnext(scan)) != NULL)
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_database database = (Form_pg_database) GETSTRUCT(tuple);
 
 		if (make_writer_id(database->oid) == writer_id)
 			name = pstrdup(NameStr(database->datname));
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	return name;
 }
 

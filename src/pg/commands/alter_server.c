@@ -34,12 +34,13 @@
 #include "pg/config/option.h"
 #include "pg/relation/managed_record.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 /* Returns a copy of the catalog row that the current command has stored. */
 static HeapTuple
 new_row(Oid catalog, Oid index, Oid oid)
 {
-	HeapTuple	tuple = ddl_catalog_row(catalog, index, oid, SnapshotSelf);
+	HeapTuple	tuple = system_row(catalog, index, oid, SnapshotSelf);
 
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "could not find tuple %u in %s", oid, get_rel_name(catalog));
@@ -105,25 +106,22 @@ changed_option(List *before, List *after)
 static bool
 has_foreign_credentials(Oid server_oid)
 {
-	Relation	catalog = table_open(UserMappingRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	SysScanDesc scan = system_scan_all(UserMappingRelationId, NULL);
 	HeapTuple	tuple;
 	bool		found = false;
 
-	while (!found && HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_user_mapping mapping = (Form_pg_user_mapping) GETSTRUCT(tuple);
 		List	   *options;
 
-		if (mapping->umserver != server_oid)
+		if (found || mapping->umserver != server_oid)
 			continue;
 		options = ddl_row_options(USERMAPPINGOID, tuple, Anum_pg_user_mapping_umoptions);
 		found = connection_ambient_option(options) != NULL ||
 			(options != NIL && OidIsValid(mapping->umuser) &&
 			 !has_privs_of_role(GetUserId(), mapping->umuser));
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return found;
 }
 

@@ -33,6 +33,7 @@
 #include "pg/relation/column_binding.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
 /* Serializes a value, or returns NULL if other engines might reject it. */
@@ -173,23 +174,17 @@ int
 column_declared_dimensions(Oid relid, const char *name)
 {
 	HeapTuple	tuple = SearchSysCacheCopyAttName(relid, name);
-	Relation	catalog;
-	ScanKeyData key;
-	SysScanDesc scan;
 	int			dimensions;
+	ListCell   *cell;
 
 	if (!HeapTupleIsValid(tuple))
 		return 0;
 	dimensions = ((Form_pg_attribute) GETSTRUCT(tuple))->attndims;
-	catalog = relation_open(InheritsRelationId, AccessShareLock);
-	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1, &key);
-	while (dimensions == 0 && HeapTupleIsValid(tuple = systable_getnext(scan)))
-		dimensions = column_declared_dimensions(((Form_pg_inherits) GETSTRUCT(tuple))->inhparent,
-												name);
-	systable_endscan(scan);
-	relation_close(catalog, AccessShareLock);
+	foreach(cell, relation_parents(relid, NULL))
+	{
+		if (dimensions == 0)
+			dimensions = column_declared_dimensions(lfirst_oid(cell), name);
+	}
 	return dimensions;
 }
 

@@ -37,6 +37,7 @@
 #include "pg/relation/managed_record.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 
 static bool is_following_lake = false;
 
@@ -51,22 +52,6 @@ ddl_event_data(FunctionCallInfo fcinfo)
 	return (EventTriggerData *) fcinfo->context;
 }
 
-HeapTuple
-ddl_catalog_row(Oid catalog_oid, Oid index, Oid oid, Snapshot snapshot)
-{
-	Relation	catalog = table_open(catalog_oid, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
-
-	ScanKeyInit(&key, 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(oid));
-	scan = systable_beginscan(catalog, index, true, snapshot, 1, &key);
-	tuple = heap_copytuple(systable_getnext(scan));
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return tuple;
-}
-
 List *
 ddl_row_options(int cache_id, HeapTuple tuple, AttrNumber attnum)
 {
@@ -79,7 +64,7 @@ ddl_row_options(int cache_id, HeapTuple tuple, AttrNumber attnum)
 List *
 ddl_table_options(Oid relid, Snapshot snapshot)
 {
-	HeapTuple	tuple = ddl_catalog_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
+	HeapTuple	tuple = system_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
 										snapshot);
 
 	return tuple == NULL ? NIL :
@@ -123,20 +108,15 @@ read_expression(Oid relid, AttrNumber attnum, Snapshot snapshot)
 static void
 read_columns(TableDefinition *definition, Oid relid, int count, Snapshot snapshot)
 {
-	Relation	catalog = table_open(AttributeRelationId, AccessShareLock);
+	SysScanDesc scan = system_scan(AttributeRelationId, AttributeRelidNumIndexId,
+								   Anum_pg_attribute_attrelid, relid, snapshot);
 	ColumnDefinition *columns = palloc0_array(ColumnDefinition, count);
 	Bitmapset  *unvalidated = NULL;
-	ScanKeyData key;
-	SysScanDesc scan;
 	HeapTuple	tuple;
 
 	definition->columns = columns;
 	definition->constraints = trusted_constraints(relid, snapshot, &unvalidated);
-	ScanKeyInit(&key, Anum_pg_attribute_attrelid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, AttributeRelidNumIndexId, true,
-							  snapshot, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_attribute attribute = (Form_pg_attribute) GETSTRUCT(tuple);
 		ColumnDefinition *column;
@@ -163,38 +143,30 @@ read_columns(TableDefinition *definition, Oid relid, int count, Snapshot snapsho
 			column->default_value = read_expression(relid, attribute->attnum,
 													snapshot);
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 }
 
 /* Sets the comments of a relation and of its first count columns. */
 static void
 read_comments(TableDefinition *definition, Oid relid, int count, Snapshot snapshot)
 {
-	Relation	catalog = table_open(DescriptionRelationId, AccessShareLock);
-	ScanKeyData keys[2];
-	SysScanDesc scan;
+	SysScanDesc scan = system_scan(DescriptionRelationId, DescriptionObjIndexId,
+								   Anum_pg_description_objoid, relid, snapshot);
 	HeapTuple	tuple;
 
-	ScanKeyInit(&keys[0], Anum_pg_description_objoid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(relid));
-	ScanKeyInit(&keys[1], Anum_pg_description_classoid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(RelationRelationId));
-	scan = systable_beginscan(catalog, DescriptionObjIndexId, true, snapshot, 2, keys);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		int			attnum = ((Form_pg_description) GETSTRUCT(tuple))->objsubid;
 		bool		is_null;
 		Datum		comment = heap_getattr(tuple, Anum_pg_description_description,
-										   RelationGetDescr(catalog), &is_null);
+										   RelationGetDescr(scan->heap_rel), &is_null);
 
+		if (((Form_pg_description) GETSTRUCT(tuple))->classoid != RelationRelationId)
+			continue;
 		if (attnum == 0)
 			definition->comment = TextDatumGetCString(comment);
 		else if (attnum > 0 && attnum <= count)
 			definition->columns[attnum - 1].comment = TextDatumGetCString(comment);
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 }
 
 TableChange *
@@ -229,37 +201,17 @@ ddl_read_change(Oid relid, CommandId start)
 	return change;
 }
 
-/* Counts a relation's parents, or its children, as visible to the active snapshot. */
-static int
-count_relatives(Oid relid, bool are_parents)
-{
-	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
-	int			count = 0;
-	ScanKeyData key;
-	SysScanDesc scan;
-
-	ScanKeyInit(&key, are_parents ? Anum_pg_inherits_inhrelid : Anum_pg_inherits_inhparent,
-				BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog,
-							  are_parents ? InheritsRelidSeqnoIndexId : InheritsParentIndexId,
-							  true, GetActiveSnapshot(), 1, &key);
-	while (HeapTupleIsValid(systable_getnext(scan)))
-		count++;
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return count;
-}
-
 /* Has the command given a relation a new parent, or a new child? */
 static bool
 has_new_relative(Oid relid, bool is_parent, CommandId start)
 {
+	List	   *(*relatives) (Oid, Snapshot) = is_parent ? relation_parents : relation_children;
 	int			added;
 
 	PushCopiedSnapshot(GetLatestSnapshot());
-	added = count_relatives(relid, is_parent);
+	added = list_length(relatives(relid, GetActiveSnapshot()));
 	GetActiveSnapshot()->curcid = start;
-	added -= count_relatives(relid, is_parent);
+	added -= list_length(relatives(relid, GetActiveSnapshot()));
 	PopActiveSnapshot();
 	return added > 0;
 }

@@ -59,12 +59,6 @@ typedef struct TableChange
 /* Returns the argument of an event trigger function.  Raises 39P03 for any other call. */
 extern EventTriggerData *ddl_event_data(FunctionCallInfo fcinfo);
 
-/*
- * Returns a palloc'd copy of the row of a system catalog whose first column is oid, or NULL if
- * the snapshot sees none.  index is the catalog's index on that column.
- */
-extern HeapTuple ddl_catalog_row(Oid catalog_oid, Oid index, Oid oid, Snapshot snapshot);
-
 /* Returns the options in a row of the catalog that a system cache is for, as DefElems. */
 extern List *ddl_row_options(int cache_id, HeapTuple tuple, AttrNumber attnum);
 

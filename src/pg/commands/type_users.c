@@ -21,23 +21,16 @@
 #include "pg/commands/type_users.h"
 #include "pg/relation/replica.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 List *
 add_type_users(List *relids, Oid type_oid)
 {
-	Relation	catalog = table_open(DependRelationId, AccessShareLock);
-	ScanKeyData keys[2];
-	SysScanDesc scan;
+	SysScanDesc scan = system_scan_dependents(TypeRelationId, type_oid, NULL);
 	HeapTuple	tuple;
 
 	check_stack_depth();
-	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(TypeRelationId));
-	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber,
-				F_OIDEQ, ObjectIdGetDatum(type_oid));
-	scan = systable_beginscan(catalog, DependReferenceIndexId, true, NULL, 2,
-							  keys);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
 
@@ -48,8 +41,6 @@ add_type_users(List *relids, Oid type_oid)
 			relids = add_type_users(lappend_oid(relids, user->objid),
 									get_rel_type_id(user->objid));
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return relids;
 }
 

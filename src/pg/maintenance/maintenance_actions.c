@@ -27,6 +27,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "table/history.h"
 
 /* The maximum that a commit copies again after a conflict, while writers wait */
@@ -327,17 +328,16 @@ keep_open_transactions(ExpiryRules *rules, const LakeRelation *relation)
 static void
 keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 {
-	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
 	int64	   *kept = palloc(sizeof *kept);
 	HeapTuple	tuple;
 
-	while ((tuple = systable_getnext(scan)) != NULL)
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		bool		is_null;
 		Datum		options = heap_getattr(tuple, Anum_pg_foreign_table_ftoptions,
-										   RelationGetDescr(catalog), &is_null);
+										   RelationGetDescr(scan->heap_rel), &is_null);
 		LakeSelector selector = {0};
 		const char *key;
 
@@ -356,8 +356,6 @@ keep_selected_versions(ExpiryRules *rules, const LakeRelation *relation)
 			kept[rules->kept_count++] = selector.snapshot_id;
 		}
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 }
 
 /*

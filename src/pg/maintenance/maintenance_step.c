@@ -42,6 +42,7 @@
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
 #define SILENCE_LIMIT_MS	10000
@@ -175,22 +176,13 @@ count_temporary_objects(void)
 {
 	Oid			schema = LookupNamespaceNoError("pg_temp");
 	int			count = 0;
-	ScanKeyData keys[2];
-	Relation	rel;
 	SysScanDesc scan;
 
 	if (!OidIsValid(schema))
 		return 0;
-	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(NamespaceRelationId));
-	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(schema));
-	rel = table_open(DependRelationId, AccessShareLock);
-	scan = systable_beginscan(rel, DependReferenceIndexId, true, SnapshotSelf, 2, keys);
-	while (systable_getnext(scan) != NULL)
+	scan = system_scan_dependents(NamespaceRelationId, schema, SnapshotSelf);
+	while (system_next(scan) != NULL)
 		count++;
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	return count;
 }
 

@@ -26,6 +26,7 @@
 #include "utils/syscache.h"
 
 #include "pg/mirror/mirror_triggers.h"
+#include "pg/util/system_scan.h"
 
 #define NAME_PREFIX		"lakefdw_"
 #define CAPTURE_FUNCTION "lakefdw_mirror_change"
@@ -58,18 +59,13 @@ mirror_trigger_label(const FormData_pg_trigger *trigger)
 bool
 mirror_triggers_exist(Oid relid)
 {
-	Relation	catalog = table_open(TriggerRelationId, AccessShareLock);
+	SysScanDesc scan = system_scan(TriggerRelationId, TriggerRelidNameIndexId,
+								   Anum_pg_trigger_tgrelid, relid, NULL);
 	bool		result = false;
-	ScanKeyData key;
-	SysScanDesc scan;
 	HeapTuple	row;
 
-	ScanKeyInit(&key, Anum_pg_trigger_tgrelid, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, TriggerRelidNameIndexId, true, NULL, 1, &key);
-	while ((row = systable_getnext(scan)) != NULL)
+	while ((row = system_next(scan)) != NULL)
 		result |= mirror_trigger_label((Form_pg_trigger) GETSTRUCT(row)) != NULL;
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return result;
 }
 

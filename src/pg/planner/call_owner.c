@@ -50,6 +50,7 @@
 #include "pg/planner/call_owner.h"
 #include "pg/planner/time_travel.h"
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 
 /* Neither a rule nor a collation has this OID. */
 #define POLICY_MARK PolicyRelationId
@@ -147,19 +148,18 @@ typedef struct MarkedCatalog
 {
 	Oid			relid;
 	Oid			oid_index;
-	int			oid_column;
 	int			table_column;
 	int			tree_columns[2];
 } MarkedCatalog;
 
 static const MarkedCatalog rules = {
-	RewriteRelationId, RewriteOidIndexId, Anum_pg_rewrite_oid,
-	Anum_pg_rewrite_ev_class, {Anum_pg_rewrite_ev_qual, Anum_pg_rewrite_ev_action}
+	RewriteRelationId, RewriteOidIndexId, Anum_pg_rewrite_ev_class,
+	{Anum_pg_rewrite_ev_qual, Anum_pg_rewrite_ev_action}
 };
 
 static const MarkedCatalog policies = {
-	PolicyRelationId, PolicyOidIndexId, Anum_pg_policy_oid,
-	Anum_pg_policy_polrelid, {Anum_pg_policy_polqual, Anum_pg_policy_polwithcheck}
+	PolicyRelationId, PolicyOidIndexId, Anum_pg_policy_polrelid,
+	{Anum_pg_policy_polqual, Anum_pg_policy_polwithcheck}
 };
 
 typedef struct Marks
@@ -234,19 +234,11 @@ static void
 mark_object(const MarkedCatalog *kind, Oid object_id)
 {
 	Relation	catalog = table_open(kind->relid, RowExclusiveLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
+	HeapTuple	tuple = system_row(kind->relid, kind->oid_index, object_id, SnapshotSelf);
 
-	ScanKeyInit(&key, kind->oid_column, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(object_id));
-	scan = systable_beginscan(catalog, kind->oid_index, true, SnapshotSelf, 1,
-							  &key);
-	tuple = systable_getnext(scan);
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "could not find tuple for rule or policy %u", object_id);
 	mark_row(kind, catalog, tuple);
-	systable_endscan(scan);
 	table_close(catalog, RowExclusiveLock);
 }
 

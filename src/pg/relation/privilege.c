@@ -29,6 +29,7 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "table/format.h"
 #include "types/type.h"
 
@@ -36,24 +37,17 @@
 static List *
 add_parents(List *relids, Oid relid)
 {
-	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
+	SysScanDesc scan = system_scan(InheritsRelationId, InheritsRelidSeqnoIndexId,
+								   Anum_pg_inherits_inhrelid, relid, NULL);
 	HeapTuple	tuple;
 
-	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, NULL, 1,
-							  &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_inherits form = (Form_pg_inherits) GETSTRUCT(tuple);
 
 		if (!form->inhdetachpending)
 			relids = list_append_unique_oid(relids, form->inhparent);
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return relids;
 }
 

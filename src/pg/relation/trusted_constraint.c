@@ -24,6 +24,7 @@
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
+#include "pg/util/system_scan.h"
 
 static List *
 add_constraint(List *constraints, TrustedKind kind, const char *name, Expr *expression)
@@ -54,16 +55,12 @@ add_not_null(List *constraints, Oid relid, AttrNumber attnum)
 List *
 trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 {
-	Relation	catalog = table_open(ConstraintRelationId, AccessShareLock);
+	SysScanDesc scan = system_scan(ConstraintRelationId, ConstraintRelidTypidNameIndexId,
+								   Anum_pg_constraint_conrelid, relid, snapshot);
 	List	   *constraints = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
 	HeapTuple	tuple;
 
-	ScanKeyInit(&key, Anum_pg_constraint_conrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, ConstraintRelidTypidNameIndexId, true, snapshot, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_constraint form = (Form_pg_constraint) GETSTRUCT(tuple);
 		AttrNumber	not_null = compat_not_null_column(tuple);
@@ -81,7 +78,7 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 		else
 		{
 			Datum		tree = heap_getattr(tuple, Anum_pg_constraint_conbin,
-											RelationGetDescr(catalog), &is_null);
+											RelationGetDescr(scan->heap_rel), &is_null);
 
 			constraints = add_constraint(constraints, TRUSTED_CHECK,
 										 pstrdup(NameStr(form->conname)),
@@ -89,8 +86,6 @@ trusted_constraints(Oid relid, Snapshot snapshot, Bitmapset **unvalidated)
 			((TrustedConstraint *) llast(constraints))->oid = form->oid;
 		}
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return constraints;
 }
 

@@ -53,6 +53,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_table);
@@ -77,7 +78,7 @@ typedef struct Followed
 static Followed *
 read_table(Oid relid, Snapshot snapshot)
 {
-	HeapTuple	row = ddl_catalog_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
+	HeapTuple	row = system_row(ForeignTableRelationId, ForeignTableRelidIndexId, relid,
 									  snapshot);
 	Followed   *followed;
 
@@ -90,7 +91,7 @@ read_table(Oid relid, Snapshot snapshot)
 	followed->server = GetForeignServer(((Form_pg_foreign_table) GETSTRUCT(row))->ftserver);
 	options_parse_identity(ddl_row_options(FOREIGNTABLEREL, row, Anum_pg_foreign_table_ftoptions),
 						   &followed->options);
-	row = ddl_catalog_row(RelationRelationId, ClassOidIndexId, relid, snapshot);
+	row = system_row(RelationRelationId, ClassOidIndexId, relid, snapshot);
 	followed->name = NameStr(((Form_pg_class) GETSTRUCT(row))->relname);
 	followed->schema = get_namespace_name(((Form_pg_class) GETSTRUCT(row))->relnamespace);
 	return followed;

@@ -28,6 +28,7 @@
 
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 /*
  * Partitioned tables known to have no lake partition, in CacheMemoryContext.
@@ -74,20 +75,17 @@ List *
 foreign_tables_list(Oid server_oid)
 {
 	List	   *servers = OidIsValid(server_oid) ? list_make1_oid(server_oid) : lake_servers_list();
-	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
 	List	   *relids = NIL;
 	HeapTuple	tuple;
 
-	while ((tuple = systable_getnext(scan)) != NULL)
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 
 		if (list_member_oid(servers, form->ftserver))
 			relids = lappend_oid(relids, form->ftrelid);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	return relids;
 }
 
@@ -114,25 +112,6 @@ may_have_children(Oid relid)
 	return result;
 }
 
-/* Appends the OIDs of a relation's direct children to relids. */
-static List *
-add_children(List *relids, Oid parent)
-{
-	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
-
-	ScanKeyInit(&key, Anum_pg_inherits_inhparent, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(parent));
-	scan = systable_beginscan(catalog, InheritsParentIndexId, true, NULL, 1, &key);
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
-		relids = lappend_oid(relids, ((Form_pg_inherits) GETSTRUCT(tuple))->inhrelid);
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return relids;
-}
-
 /* Without locks, find_all_inheritors() fails if a child is dropped meanwhile. */
 List *
 with_descendants(const List *relids)
@@ -147,7 +126,7 @@ with_descendants(const List *relids)
 		if (!may_have_children(relid) || list_member_oid(expanded, relid))
 			continue;
 		expanded = lappend_oid(expanded, relid);
-		all = add_children(all, relid);
+		all = list_concat(all, relation_children(relid, NULL));
 	}
 	list_sort(all, list_oid_cmp);
 	list_deduplicate_oid(all);
@@ -239,19 +218,16 @@ server_is_selected(const char *requested, const char *name)
 List *
 lake_servers_list(void)
 {
-	Relation	rel = table_open(ForeignServerRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	SysScanDesc scan = system_scan_all(ForeignServerRelationId, NULL);
 	List	   *oids = NIL;
 	HeapTuple	tuple;
 
-	while ((tuple = systable_getnext(scan)) != NULL)
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Oid			oid = ((Form_pg_foreign_server) GETSTRUCT(tuple))->oid;
 
 		if (is_lake_server(oid))
 			oids = lappend_oid(oids, oid);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	return oids;
 }

@@ -19,6 +19,7 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
+#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_process_deletions);
 PG_FUNCTION_INFO_V1(lakefdw_claim_catalog);
@@ -38,11 +39,10 @@ get_server_name(FunctionCallInfo fcinfo)
 static void
 check_foreign_tables_unchanged(void)
 {
-	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, SnapshotAny, 0, NULL);
+	SysScanDesc scan = system_scan_all(ForeignTableRelationId, SnapshotAny);
 	HeapTuple	tuple;
 
-	while ((tuple = systable_getnext(scan)) != NULL)
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetRawXmax(tuple->t_data)) &&
 			!TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(tuple->t_data)))
@@ -51,8 +51,6 @@ check_foreign_tables_unchanged(void)
 					errmsg("cannot delete files in a transaction that has dropped a foreign table or changed its options"),
 					errhint("Call the function in a separate transaction."));
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 }
 
 /* Process the deletion queue; return the numbers of files deleted and kept. */

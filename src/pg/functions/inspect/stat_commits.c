@@ -22,6 +22,7 @@
 #include "pg/stats/commit_stats.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_stat_get_commits);
 
@@ -56,15 +57,13 @@ has_any_privilege(Oid relid)
 static uint64 *
 visible_tables(int *count)
 {
-	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0,
-										  NULL);
+	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
 	int			capacity = 16;
 	uint64	   *tables = palloc(capacity * sizeof *tables);
 	HeapTuple	tuple;
 
 	*count = 0;
-	while (HeapTupleIsValid(tuple = systable_getnext(scan)))
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		const char *key;
@@ -78,8 +77,6 @@ visible_tables(int *count)
 			tables = repalloc(tables, (capacity *= 2) * sizeof *tables);
 		tables[(*count)++] = commit_stats_table(key);
 	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
 	return tables;
 }
 

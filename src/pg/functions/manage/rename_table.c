@@ -25,6 +25,7 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/rename_table.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "table/catalog.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rename_table);
@@ -48,20 +49,17 @@ maps_entry(Oid relid, TableIdent ident)
 static List *
 find_mappings(Oid server_oid, TableIdent ident)
 {
-	Relation	rel = table_open(ForeignTableRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(rel, InvalidOid, false, NULL, 0, NULL);
+	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
 	List	   *relids = NIL;
 	HeapTuple	tuple;
 
-	while ((tuple = systable_getnext(scan)) != NULL)
+	while ((tuple = system_next(scan)) != NULL)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 
 		if (form->ftserver == server_oid && maps_entry(form->ftrelid, ident))
 			relids = lappend_oid(relids, form->ftrelid);
 	}
-	systable_endscan(scan);
-	table_close(rel, AccessShareLock);
 	list_sort(relids, list_oid_cmp);
 	return relids;
 }

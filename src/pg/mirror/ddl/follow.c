@@ -60,6 +60,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_follow_source);
 
@@ -76,26 +77,6 @@ typedef struct Command
 static List *leaving_tables = NIL;
 
 /* ---- finding the mirrors ---- */
-
-/* Returns the OIDs of a table's parents.  The snapshot may be NULL. */
-static List *
-parents_of(Oid relid, Snapshot snapshot)
-{
-	Relation	catalog = table_open(InheritsRelationId, AccessShareLock);
-	List	   *parents = NIL;
-	ScanKeyData key;
-	SysScanDesc scan;
-	HeapTuple	tuple;
-
-	ScanKeyInit(&key, Anum_pg_inherits_inhrelid, BTEqualStrategyNumber, F_OIDEQ,
-				ObjectIdGetDatum(relid));
-	scan = systable_beginscan(catalog, InheritsRelidSeqnoIndexId, true, snapshot, 1, &key);
-	while ((tuple = systable_getnext(scan)) != NULL)
-		parents = lappend_oid(parents, ((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return parents;
-}
 
 /* Returns the statement's first subcommand, or NULL if it is not ALTER TABLE. */
 static const AlterTableCmd *
@@ -305,7 +286,7 @@ before_alter(AlterTableStmt *statement)
 	}
 	parent = AlterTableLookupRelation(statement, mode);
 	child = RangeVarGetRelid(clause->name, NoLock, true);
-	if (list_member_oid(parents_of(child, NULL), parent))
+	if (list_member_oid(relation_parents(child, NULL), parent))
 		partition_leaves(child, mode);
 }
 
@@ -443,9 +424,9 @@ partition_moved(const Command *command, const PartitionCmd *clause)
 static void
 follow_privileges(Mirror *mirror, const Command *command)
 {
-	HeapTuple	old = ddl_catalog_row(RelationRelationId, ClassOidIndexId, mirror->source,
+	HeapTuple	old = system_row(RelationRelationId, ClassOidIndexId, mirror->source,
 									  command->before);
-	HeapTuple	new = ddl_catalog_row(RelationRelationId, ClassOidIndexId, mirror->source, NULL);
+	HeapTuple	new = system_row(RelationRelationId, ClassOidIndexId, mirror->source, NULL);
 	Form_pg_class before = (Form_pg_class) GETSTRUCT(old == NULL ? new : old);
 	Form_pg_class after = (Form_pg_class) GETSTRUCT(new);
 
@@ -478,7 +459,7 @@ relation_changed(Oid relid, const Command *command)
 	{
 		ListCell   *cell;
 
-		foreach(cell, parents_of(relid, NULL))
+		foreach(cell, relation_parents(relid, NULL))
 			check_tables(lfirst_oid(cell), command);
 	}
 	for (int i = 0; i < list_length(relids); i++)
@@ -551,7 +532,7 @@ affected_table(const ObjectAddress *object, const Command *command)
 	{
 		Form_pg_trigger trigger;
 
-		row = ddl_catalog_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
+		row = system_row(TriggerRelationId, TriggerOidIndexId, object->objectId, snapshot);
 		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
 		if (trigger == NULL || trigger->tgisinternal)
 			return InvalidOid;
@@ -562,14 +543,14 @@ affected_table(const ObjectAddress *object, const Command *command)
 	}
 	if (object->classId != RelationRelationId)
 		return InvalidOid;
-	row = ddl_catalog_row(IndexRelationId, IndexRelidIndexId, object->objectId, snapshot);
+	row = system_row(IndexRelationId, IndexRelidIndexId, object->objectId, snapshot);
 	if (row != NULL)
 		return ((Form_pg_index) GETSTRUCT(row))->indrelid;
 	if (command->is_drop && object->objectSubId == 0)
 		table_dropped(object->objectId);
 	if (command->is_drop && object->objectSubId == 0 &&
 		!(is_prepared_drop(command) && list_member_oid(leaving_tables, object->objectId)))
-		child_vanished(parents_of(object->objectId, snapshot));
+		child_vanished(relation_parents(object->objectId, snapshot));
 	return object->objectId;
 }
 

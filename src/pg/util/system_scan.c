@@ -1,0 +1,92 @@
+/*
+ * Reading the system catalogs without their caches.
+ */
+#include "postgres.h"
+
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_depend.h"
+#include "catalog/pg_inherits.h"
+#include "utils/fmgroids.h"
+
+#include "pg/util/system_scan.h"
+
+SysScanDesc
+system_scan_all(Oid catalog, Snapshot snapshot)
+{
+	return systable_beginscan(table_open(catalog, AccessShareLock), InvalidOid, false, snapshot, 0, NULL);
+}
+
+SysScanDesc
+system_scan(Oid catalog, Oid index, AttrNumber column, Oid oid, Snapshot snapshot)
+{
+	ScanKeyData key;
+
+	ScanKeyInit(&key, column, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(oid));
+	return systable_beginscan(table_open(catalog, AccessShareLock), index, true, snapshot, 1, &key);
+}
+
+SysScanDesc
+system_scan_dependents(Oid class_id, Oid object_id, Snapshot snapshot)
+{
+	ScanKeyData keys[2];
+
+	ScanKeyInit(&keys[0], Anum_pg_depend_refclassid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(class_id));
+	ScanKeyInit(&keys[1], Anum_pg_depend_refobjid, BTEqualStrategyNumber, F_OIDEQ,
+				ObjectIdGetDatum(object_id));
+	return systable_beginscan(table_open(DependRelationId, AccessShareLock), DependReferenceIndexId,
+							  true, snapshot, lengthof(keys), keys);
+}
+
+HeapTuple
+system_next(SysScanDesc scan)
+{
+	Relation	catalog = scan->heap_rel;
+	HeapTuple	tuple = systable_getnext(scan);
+
+	if (tuple == NULL)
+	{
+		systable_endscan(scan);
+		table_close(catalog, AccessShareLock);
+	}
+	return tuple;
+}
+
+HeapTuple
+system_row(Oid catalog, Oid index, Oid oid, Snapshot snapshot)
+{
+	SysScanDesc scan = system_scan(catalog, index, 1, oid, snapshot);
+	Relation	rel = scan->heap_rel;
+	HeapTuple	tuple = heap_copytuple(systable_getnext(scan));
+
+	systable_endscan(scan);
+	table_close(rel, AccessShareLock);
+	return tuple;
+}
+
+List *
+relation_parents(Oid relid, Snapshot snapshot)
+{
+	SysScanDesc scan = system_scan(InheritsRelationId, InheritsRelidSeqnoIndexId,
+								   Anum_pg_inherits_inhrelid, relid, snapshot);
+	List	   *parents = NIL;
+	HeapTuple	tuple;
+
+	while ((tuple = system_next(scan)) != NULL)
+		parents = lappend_oid(parents, ((Form_pg_inherits) GETSTRUCT(tuple))->inhparent);
+	return parents;
+}
+
+List *
+relation_children(Oid relid, Snapshot snapshot)
+{
+	SysScanDesc scan = system_scan(InheritsRelationId, InheritsParentIndexId,
+								   Anum_pg_inherits_inhparent, relid, snapshot);
+	List	   *children = NIL;
+	HeapTuple	tuple;
+
+	while ((tuple = system_next(scan)) != NULL)
+		children = lappend_oid(children, ((Form_pg_inherits) GETSTRUCT(tuple))->inhrelid);
+	return children;
+}
