@@ -503,8 +503,7 @@ acquire_sample(Relation rel, int elevel, HeapTuple *rows, int target,
 	LakeErrorContext error_context;
 
 	/* Truncated timestamps yield better statistics than missing ones. */
-	(void) set_config_option("lakefdw.truncate_nanoseconds", "on", PGC_USERSET,
-							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	setting_override("lakefdw.truncate_nanoseconds", "on");
 	sample->rel = rel;
 	sample->relation = open_relation(rel);
 	lake_context_push(&error_context, "sampling", sample->relation->name);

@@ -593,8 +593,7 @@ has_row(Relation rel, Expr *condition, Oid reader)
 	bool		found;
 
 	/* The planner must not assume what is being checked. */
-	(void) set_config_option("constraint_exclusion", "off", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
+	setting_override("constraint_exclusion", "off");
 	query->jointree->quals = (Node *) condition;
 	compat_set_query_user(query, pg_class_aclcheck(relid, reader, ACL_SELECT) == ACLCHECK_OK ?
 						  reader : rel->rd_rel->relowner);

@@ -19,6 +19,7 @@
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/write_default.h"
@@ -54,10 +55,8 @@ output_exactly(Datum value, Oid type_oid)
 	bool		is_varlena;
 	char	   *text;
 
-	(void) set_config_option("datestyle", "ISO", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
-	(void) set_config_option("extra_float_digits", "3", PGC_USERSET,
-							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	setting_override("datestyle", "ISO");
+	setting_override("extra_float_digits", "3");
 	getTypeOutputInfo(type_oid, &function, &is_varlena);
 	text = OidOutputFunctionCall(function, value);
 	AtEOXact_GUC(true, nest_level);

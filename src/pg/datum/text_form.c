@@ -34,6 +34,7 @@
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
+#include "pg/util/identity.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/runtime.h"
@@ -257,11 +258,9 @@ call_with_settings(Datum (*function) (TextForm *, Datum), TextForm *form, Datum 
 	PG_TRY();
 	{
 		if (form->has_names)
-			(void) set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET,
-									 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+			setting_override("search_path", "pg_catalog, pg_temp");
 		if (form->has_money)
-			(void) set_config_option("lc_monetary", "C", PGC_USERSET,
-									 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+			setting_override("lc_monetary", "C");
 		result = function(form, argument);
 	}
 	PG_FINALLY();

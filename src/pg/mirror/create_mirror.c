@@ -45,16 +45,9 @@ void
 mirror_lock_own_table(Oid relid, LOCKMODE mode)
 {
 	mirror_check_not_nested();
-	for (int attempt = 0; attempt < 2; attempt++)
-	{
-		if (get_rel_name(relid) == NULL)
-			ereport(ERROR,
-					errcode(ERRCODE_UNDEFINED_TABLE),
-					errmsg("relation with OID %u does not exist", relid));
-		if (!privilege_is_owner(relid, GetUserId()))
-			aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, get_rel_name(relid));
-		LockRelationOid(relid, mode);
-	}
+	privilege_check_owner(relid);
+	LockRelationOid(relid, mode);
+	privilege_check_owner(relid);
 }
 
 static void

@@ -27,6 +27,7 @@
 #include "pg/mirror/boundary.h"
 #include "pg/mirror/evolve.h"
 #include "pg/transaction/metadata_change.h"
+#include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
 #include "table/history.h"
 
@@ -243,8 +244,7 @@ mirror_evolve(const Mirror *mirror)
 	 * Every refresh would repeat the advice, which is for those who write to
 	 * the table.
 	 */
-	(void) set_config_option("client_min_messages", "error", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
+	setting_override("client_min_messages", "error");
 	ddl_bind(change);
 	if (change->after.error != NULL)
 		ReThrowError(change->after.error);

@@ -135,11 +135,9 @@ mirror_run_query(const Mirror *mirror, Query *query, RowCallback callback, void 
 			mirror_check_owners(lfirst_oid(cell), GetUserId());
 	}
 	for (int i = 0; i < lengthof(disabled); i++)
-		(void) set_config_option(disabled[i], "off", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-								 true, 0, false);
+		setting_override(disabled[i], "off");
 	/* A query for old rows need not read a recent partition. */
-	(void) set_config_option("constraint_exclusion", "on", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
-							 true, 0, false);
+	setting_override("constraint_exclusion", "on");
 	rows = internal_run(query, callback, arg);
 	identity_restore(&caller);
 	return rows;

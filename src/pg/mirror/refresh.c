@@ -75,13 +75,6 @@ refresh_lock(Oid target)
 	return mirror;
 }
 
-static void
-set_setting(const char *name, const char *value)
-{
-	(void) set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
-							 false);
-}
-
 SavedIdentity
 refresh_become_owner(const Mirror *mirror)
 {
@@ -89,10 +82,10 @@ refresh_become_owner(const Mirror *mirror)
 
 	/* FORCE ROW LEVEL SECURITY would hide rows even from the owner. */
 	identity_unforce_row_security();
-	set_setting("row_security", "off");
-	set_setting("lakefdw.as_of", "");
-	set_setting("lakefdw.branch", "");
-	set_setting("lakefdw.wap_id", "");
+	setting_override("row_security", "off");
+	setting_override("lakefdw.as_of", "");
+	setting_override("lakefdw.branch", "");
+	setting_override("lakefdw.wap_id", "");
 	return caller;
 }
 

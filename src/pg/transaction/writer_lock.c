@@ -36,6 +36,7 @@
 #include "pg/pending/pending_table.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/transaction/writer_lock.h"
+#include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
@@ -118,8 +119,7 @@ wait_for_writers(void *arg)
 	const TimedWait *wait = arg;
 	int			level = NewGUCNestLevel();
 
-	(void) set_config_option("lock_timeout", psprintf("%d", wait->timeout_ms), PGC_USERSET,
-							 PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	setting_override("lock_timeout", psprintf("%d", wait->timeout_ms));
 	(void) LockAcquire(&wait->tag, ExclusiveLock, false, false);
 	AtEOXact_GUC(true, level);
 }

@@ -32,6 +32,12 @@
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 
+void
+setting_override(const char *name, const char *value)
+{
+	(void) set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+}
+
 static SavedIdentity
 begin_operation(Oid role)
 {
@@ -54,8 +60,7 @@ identity_switch(Oid role)
 {
 	SavedIdentity saved = begin_operation(role);
 
-	(void) set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
+	setting_override("search_path", "pg_catalog, pg_temp");
 	return saved;
 }
 

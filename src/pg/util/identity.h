@@ -41,6 +41,9 @@ extern SavedIdentity identity_reduce_for_type(Oid type);
 /* Until identity_restore(), FORCE ROW LEVEL SECURITY does not apply to the role's own tables. */
 extern void identity_unforce_row_security(void);
 
+/* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */
+extern void setting_override(const char *name, const char *value);
+
 /* Ends the operation, and discards the settings that were changed during it. */
 extern void identity_restore(const SavedIdentity *saved);
 

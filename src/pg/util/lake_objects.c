@@ -190,6 +190,19 @@ privilege_is_owner(Oid relid, Oid role)
 }
 
 void
+privilege_check_owner(Oid relid)
+{
+	const char *name = get_rel_name(relid);
+
+	if (name == NULL)
+		ereport(ERROR,
+				errcode(ERRCODE_UNDEFINED_TABLE),
+				errmsg("relation with OID %u does not exist", relid));
+	if (!privilege_is_owner(relid, GetUserId()))
+		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name);
+}
+
+void
 privilege_check_execute(Oid function)
 {
 	AclResult	result = compat_function_aclcheck(function, GetUserId());

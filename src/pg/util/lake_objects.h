@@ -36,6 +36,9 @@ extern Oid	relation_owner(Oid relid);
 /* Does the role have the privileges of the relation's owner? */
 extern bool privilege_is_owner(Oid relid, Oid role);
 
+/* Throws 42501 unless the current user has them, and 42P01 if the table has been dropped. */
+extern void privilege_check_owner(Oid relid);
+
 /*
  * Throws 42501 unless the current user may execute a function or aggregate.  Call
  * this for each one that is evaluated without PostgreSQL's executor.

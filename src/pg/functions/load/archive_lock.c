@@ -33,26 +33,13 @@
 
 /* ---- locking ---- */
 
-static void
-check_owner(Oid relid)
-{
-	const char *name = get_rel_name(relid);
-
-	if (name == NULL)
-		ereport(ERROR,
-				errcode(ERRCODE_UNDEFINED_TABLE),
-				errmsg("relation with OID %u does not exist", relid));
-	if (!privilege_is_owner(relid, GetUserId()))
-		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name);
-}
-
 /* Returns the parent of a heap partition.  The user must own both. */
 static Oid
 checked_parent(Oid relid)
 {
 	Oid			parent;
 
-	check_owner(relid);
+	privilege_check_owner(relid);
 	if (get_rel_relkind(relid) != RELKIND_RELATION || !get_rel_relispartition(relid))
 		ereport(ERROR,
 				errcode(ERRCODE_WRONG_OBJECT_TYPE),
@@ -61,7 +48,7 @@ checked_parent(Oid relid)
 				get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE ? 0 :
 				errhint("Archive its partitions one at a time."));
 	parent = get_partition_parent(relid, true);
-	check_owner(parent);
+	privilege_check_owner(parent);
 	return parent;
 }
 

@@ -559,8 +559,7 @@ exchange_tables(Oid relid, Oid new_relid)
 	 * The heap has enforced the constraints and bounds, so skip the scans
 	 * that would verify them, as restoring a dump does.
 	 */
-	(void) set_config_option("check_function_bodies", "off", PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
+	setting_override("check_function_bodies", "off");
 	execute_all(completion);
 }
 

@@ -164,8 +164,7 @@ run_alter(void *statement)
 	SavedIdentity caller = identity_restrict();
 
 	identity_unforce_row_security();
-	(void) set_config_option("search_path", path, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true,
-							 0, false);
+	setting_override("search_path", path);
 	utility_run(&(UtilityCall) {.source = ""}, statement, PROCESS_UTILITY_QUERY);
 	identity_restore(&caller);
 }

@@ -153,8 +153,7 @@ lock_briefly(const Mirror *mirror, Oid relid, LOCKMODE mode)
 {
 	int			nest_level = NewGUCNestLevel();
 
-	(void) set_config_option("lock_timeout", LOCK_TIMEOUT, PGC_USERSET, PGC_S_SESSION,
-							 GUC_ACTION_SAVE, true, 0, false);
+	setting_override("lock_timeout", LOCK_TIMEOUT);
 	LockRelationOid(mirror->source, mode);
 	(void) mirror_source_tables(relid, mode);
 	return nest_level;
