@@ -354,7 +354,8 @@ hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 							  snapshot, count, keys);
 }
 
-const char *
+/* Returns a column's value, or NULL if it is null or the column is missing. */
+static const char *
 hosted_heap_text(const HostedHeap *heap, HeapTuple tuple, int column)
 {
 	Datum		datum = (Datum) 0;

@@ -107,10 +107,6 @@ extern SysScanDesc hosted_heap_scan(const HostedHeap *heap, Snapshot snapshot,
 extern void hosted_heap_entry(const HostedHeap *heap, HeapTuple tuple,
 							  CatalogEntry *row);
 
-/* Returns a column's value, or NULL if it is null or the column is missing. */
-extern const char *hosted_heap_text(const HostedHeap *heap, HeapTuple tuple,
-									int column);
-
 /*
  * Checks that the row describes a readable table.  Raises 42809 for a view,
  * 0A000 for another type, and XX001 if it has no metadata location.

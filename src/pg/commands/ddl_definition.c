@@ -417,7 +417,8 @@ ddl_store_column_options(Oid relid, AttrNumber attnum, List *options)
 				  Anum_pg_attribute_attfdwoptions, options);
 }
 
-void
+/* Runs a command that follows another change, and that nothing must follow in turn. */
+static void
 ddl_run_following(const char *sql)
 {
 	bool		was_following = is_following_lake;

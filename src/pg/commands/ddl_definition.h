@@ -130,10 +130,7 @@ extern void ddl_follow_lake(Oid relid, bool only, const char *action);
 /* Drops a locked foreign table, without CASCADE, because its lake table is gone. */
 extern void ddl_follow_drop(Oid relid);
 
-/* Runs a command that follows another change, and that nothing must follow in turn. */
-extern void ddl_run_following(const char *sql);
-
-/* Is one of these three functions running? */
+/* Is one of these two functions running? */
 extern bool ddl_is_following_lake(void);
 
 /*

@@ -454,7 +454,8 @@ cost_parallel_workers(RelOptInfo *baserel, const LakePlan *plan)
 	return Min(workers, Max(splits - 1, 0));
 }
 
-double
+/* Returns the effective number of processes, like get_parallel_divisor(). */
+static double
 cost_parallel_divisor(int workers)
 {
 	double		leader = 1.0 - 0.3 * workers;

@@ -66,9 +66,6 @@ extern const ScanPlan *cost_plan_files(const LakeRelation *relation,
 /* Computes the cost of the pushed-down aggregates in a target list. */
 extern void cost_aggregates(const LakePlan *plan, const List *tlist, Cost *startup, Cost *total);
 
-/* Returns the effective number of processes, like get_parallel_divisor(). */
-extern double cost_parallel_divisor(int workers);
-
 /* Returns the cost of starting workers, which a parallel scan includes. */
 extern Cost cost_start_workers(int workers);
 

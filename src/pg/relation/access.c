@@ -89,11 +89,12 @@ access_check_store(const LakeServerOptions *server, const ObjectStore *store)
 }
 
 /*
+ * May the owner specify the table's metadata_location and path_map?
  * These options extend the allowed locations, and so apply the credentials of
  * whoever queries the table to any bucket.  The validator cannot make this
  * check, because it is not told the server.
  */
-bool
+static bool
 access_allows_table(const LakeServerOptions *server, const LakeTableOptions *table,
 					Oid owner)
 {

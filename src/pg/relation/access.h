@@ -42,10 +42,6 @@ extern void access_check_table(const LakeServerOptions *server,
 extern const char *access_diverting_option(const LakeServerOptions *server,
 										   const LakeTableOptions *table, Oid owner);
 
-/* May the owner specify the table's metadata_location and path_map? */
-extern bool access_allows_table(const LakeServerOptions *server,
-								const LakeTableOptions *table, Oid owner);
-
 /*
  * Raises 42501 unless the current user may choose a directory for a table's
  * files.  kind is "option" or "property", and name says which one.
