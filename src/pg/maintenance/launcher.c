@@ -100,7 +100,7 @@ launcher_is_running(void)
 {
 	for (int i = pgstat_fetch_stat_numbackends(); i > 0; i--)
 	{
-		const PgBackendStatus *process = compat_backend_status(i);
+		const PgBackendStatus *process = &pgstat_get_local_beentry_by_index(i)->backendStatus;
 		const char *type = process->st_backendType != B_BG_WORKER ? NULL :
 			GetBackgroundWorkerTypeByPid(process->st_procpid);
 

@@ -309,7 +309,7 @@ keep_open_transactions(ExpiryRules *rules, const LakeRelation *relation)
 
 	for (int i = 1; i <= pgstat_fetch_stat_numbackends(); i++)
 	{
-		const PgBackendStatus *backend = compat_backend_status(i);
+		const PgBackendStatus *backend = &pgstat_get_local_beentry_by_index(i)->backendStatus;
 
 		if (backend->st_databaseid == MyDatabaseId && backend->st_procpid != MyProcPid &&
 			backend->st_backendType != B_AUTOVAC_WORKER && backend->st_xact_start_timestamp != 0)

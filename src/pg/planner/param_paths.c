@@ -400,8 +400,7 @@ add_param_path(PlannerInfo *root, RelOptInfo *baserel, Relids outer)
 	estimate_row_groups(&column, &scan);
 	cost_param_scan(root, baserel, info->ppi_rows, &scan, &startup, &total);
 	total = charge_for_risk(root, baserel, outer, &scan, total);
-	path = compat_foreignscan_path(root, baserel, NULL, info->ppi_rows,
-								   startup, total, NIL, outer, NULL, NIL);
+	path = compat_foreignscan_path(root, baserel, info->ppi_rows, startup, total, outer);
 	plan_set_parallel_safety(path, baserel->fdw_private);
 	add_path(baserel, replica_scan.complete_path(root, &path->path));
 }

@@ -462,8 +462,7 @@ plan_partial_path(PlannerInfo *root, RelOptInfo *baserel, int workers)
 	if (!baserel->consider_parallel || baserel->lateral_relids != NULL)
 		return NULL;
 	cost_parallel_scan(root, baserel, baserel->fdw_private, workers, &rows, &startup, &total);
-	path = compat_foreignscan_path(root, baserel, NULL, rows, startup, total,
-								   NIL, NULL, NULL, NIL);
+	path = compat_foreignscan_path(root, baserel, rows, startup, total, NULL);
 	path->path.parallel_aware = true;
 	path->path.parallel_workers = workers;
 	return replica_scan.complete_path(root, &path->path);
@@ -488,9 +487,8 @@ lakeGetForeignPaths(PlannerInfo *root, RelOptInfo *baserel, Oid relid)
 	ForeignPath *path;
 
 	cost_scan(root, baserel, baserel->fdw_private, &startup, &total);
-	path = compat_foreignscan_path(root, baserel, NULL, baserel->rows,
-								   startup, total, NIL,
-								   baserel->lateral_relids, NULL, NIL);
+	path = compat_foreignscan_path(root, baserel, baserel->rows, startup, total,
+								   baserel->lateral_relids);
 	plan_set_parallel_safety(path, baserel->fdw_private);
 	add_path(baserel, replica_scan.complete_path(root, &path->path));
 	add_parallel_path(root, baserel);
@@ -567,9 +565,7 @@ add_aggregate_path(PlannerInfo *root, RelOptInfo *input_rel,
 	if (tlist == NIL)
 		return;
 	cost_aggregates(plan, tlist, &startup, &total);
-	path = compat_foreign_upper_path(root, output_rel, output_rel->reltarget,
-									 1, startup, total, NIL, NULL,
-									 list_make1(tlist));
+	path = compat_foreign_upper_path(root, output_rel, startup, total, list_make1(tlist));
 	plan_set_parallel_safety(path, plan);
 	add_path(output_rel, &path->path);
 }

@@ -63,30 +63,25 @@
 #define compat_local_xid(process) ((process)->lxid)
 #endif
 
-/*
- * create_foreignscan_path() without fdw_restrictinfo (added in PostgreSQL 17)
- * and disabled_nodes (added in 18), which we do not use.
- */
-static inline ForeignPath *
-compat_foreignscan_path(PlannerInfo *root, RelOptInfo *rel,
-						PathTarget *target, double rows, Cost startup_cost,
-						Cost total_cost, List *pathkeys,
-						Relids required_outer, Path *fdw_outerpath,
-						List *fdw_private)
-{
-#if PG_VERSION_NUM >= 180000
-	return create_foreignscan_path(root, rel, target, rows, 0, startup_cost,
-								   total_cost, pathkeys, required_outer,
-								   fdw_outerpath, NIL, fdw_private);
-#elif PG_VERSION_NUM >= 170000
-	return create_foreignscan_path(root, rel, target, rows, startup_cost,
-								   total_cost, pathkeys, required_outer,
-								   fdw_outerpath, NIL, fdw_private);
+/* Arguments of foreign paths that were added in PostgreSQL 17 and 18, and that we do not use */
+#if PG_VERSION_NUM >= 170000
+#define COMPAT_NO_RESTRICTINFO NIL,
 #else
-	return create_foreignscan_path(root, rel, target, rows, startup_cost,
-								   total_cost, pathkeys, required_outer,
-								   fdw_outerpath, fdw_private);
+#define COMPAT_NO_RESTRICTINFO
 #endif
+#if PG_VERSION_NUM >= 180000
+#define COMPAT_NO_DISABLED_NODES 0,
+#else
+#define COMPAT_NO_DISABLED_NODES
+#endif
+
+/* Creates an unsorted foreign scan path. */
+static inline ForeignPath *
+compat_foreignscan_path(PlannerInfo *root, RelOptInfo *rel, double rows, Cost startup_cost,
+						Cost total_cost, Relids required_outer)
+{
+	return create_foreignscan_path(root, rel, NULL, rows, COMPAT_NO_DISABLED_NODES startup_cost,
+								   total_cost, NIL, required_outer, NULL, COMPAT_NO_RESTRICTINFO NIL);
 }
 
 /* Creates an unsorted, unparameterized foreign join path. */
@@ -95,41 +90,18 @@ compat_foreign_join_path(PlannerInfo *root, RelOptInfo *rel, double rows,
 						 Cost startup_cost, Cost total_cost,
 						 Path *fdw_outerpath, List *fdw_private)
 {
-#if PG_VERSION_NUM >= 180000
-	return create_foreign_join_path(root, rel, NULL, rows, 0, startup_cost,
-									total_cost, NIL, NULL, fdw_outerpath, NIL,
-									fdw_private);
-#elif PG_VERSION_NUM >= 170000
-	return create_foreign_join_path(root, rel, NULL, rows, startup_cost,
-									total_cost, NIL, NULL, fdw_outerpath, NIL,
-									fdw_private);
-#else
-	return create_foreign_join_path(root, rel, NULL, rows, startup_cost,
+	return create_foreign_join_path(root, rel, NULL, rows, COMPAT_NO_DISABLED_NODES startup_cost,
 									total_cost, NIL, NULL, fdw_outerpath,
-									fdw_private);
-#endif
+									COMPAT_NO_RESTRICTINFO fdw_private);
 }
 
-/* create_foreign_upper_path() with the arguments of PostgreSQL 15. */
+/* Creates a foreign path that returns the only row of an upper relation. */
 static inline ForeignPath *
-compat_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel,
-						  PathTarget *target, double rows, Cost startup_cost,
-						  Cost total_cost, List *pathkeys,
-						  Path *fdw_outerpath, List *fdw_private)
+compat_foreign_upper_path(PlannerInfo *root, RelOptInfo *rel, Cost startup_cost, Cost total_cost,
+						  List *fdw_private)
 {
-#if PG_VERSION_NUM >= 180000
-	return create_foreign_upper_path(root, rel, target, rows, 0, startup_cost,
-									 total_cost, pathkeys, fdw_outerpath, NIL,
-									 fdw_private);
-#elif PG_VERSION_NUM >= 170000
-	return create_foreign_upper_path(root, rel, target, rows, startup_cost,
-									 total_cost, pathkeys, fdw_outerpath, NIL,
-									 fdw_private);
-#else
-	return create_foreign_upper_path(root, rel, target, rows, startup_cost,
-									 total_cost, pathkeys, fdw_outerpath,
-									 fdw_private);
-#endif
+	return create_foreign_upper_path(root, rel, rel->reltarget, 1, COMPAT_NO_DISABLED_NODES startup_cost,
+									 total_cost, NIL, NULL, COMPAT_NO_RESTRICTINFO fdw_private);
 }
 
 /*
@@ -610,17 +582,6 @@ compat_may_maintain(Oid relid, Oid role)
 	return object_ownercheck(RelationRelationId, relid, role);
 #else
 	return pg_class_ownercheck(relid, role);
-#endif
-}
-
-/* The status of a backend, from 1 to pgstat_fetch_stat_numbackends(). */
-static inline const PgBackendStatus *
-compat_backend_status(int index)
-{
-#if PG_VERSION_NUM >= 160000
-	return &pgstat_get_local_beentry_by_index(index)->backendStatus;
-#else
-	return &pgstat_fetch_stat_local_beentry(index)->backendStatus;
 #endif
 }
 

@@ -63,7 +63,7 @@ lakefdw_stat_get_progress(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	for (int i = 1; i <= count; i++)
 	{
-		const PgBackendStatus *backend = compat_backend_status(i);
+		const PgBackendStatus *backend = &pgstat_get_local_beentry_by_index(i)->backendStatus;
 		Progress	progress;
 
 		if (backend->st_databaseid == MyDatabaseId && progress_read(backend, &progress) &&
