@@ -27,6 +27,7 @@
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 
@@ -255,15 +256,12 @@ require_cleanup(FunctionCallInfo fcinfo, const TableFormat *format)
 static const char *
 argument_name(Oid function, int index)
 {
-	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	HeapTuple	tuple = system_cached_row(PROCOID, function);
 	Oid		   *types;
 	char	  **names;
 	char	   *modes;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for function %u", function);
 	get_func_arg_info(tuple, &types, &names, &modes);
-	ReleaseSysCache(tuple);
 	return names != NULL ? names[index] : psprintf("$%d", index + 1);
 }
 

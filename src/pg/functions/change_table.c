@@ -24,6 +24,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "table/format.h"
 
 void
@@ -85,14 +86,11 @@ static void
 check_arguments(FunctionCallInfo fcinfo)
 {
 	Oid			function = fcinfo->flinfo->fn_oid;
-	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
+	HeapTuple	tuple = system_cached_row(PROCOID, function);
 	Form_pg_proc proc;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for function %u", function);
 	proc = (Form_pg_proc) GETSTRUCT(tuple);
 	arguments_require(fcinfo, proc->pronargs - proc->pronargdefaults);
-	ReleaseSysCache(tuple);
 }
 
 static Oid

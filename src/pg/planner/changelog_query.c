@@ -27,6 +27,7 @@
 #include "pg/planner/time_travel.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 
 /* Positions in the argument list of lake.changes; the table is at 0 */
 enum
@@ -74,15 +75,11 @@ part_var(int column)
 static List *
 call_arguments(const FuncExpr *call)
 {
-	HeapTuple	tuple = SearchSysCache1(PROCOID,
-										ObjectIdGetDatum(call->funcid));
+	HeapTuple	tuple = system_cached_row(PROCOID, call->funcid);
 	List	   *args;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for function %u", call->funcid);
 	args = copyObject(expand_function_arguments(call->args, false,
 												call->funcresulttype, tuple));
-	ReleaseSysCache(tuple);
 	IncrementVarSublevelsUp((Node *) args, 1, 0);
 	return args;
 }

@@ -37,6 +37,7 @@
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 #include "table/format.h"
 
 /* Position of the first argument of lake.at after the table */
@@ -257,19 +258,15 @@ time_travel_function(const RangeTblEntry *rte)
 static Expr *
 selector_argument(const FuncExpr *call)
 {
-	HeapTuple	tuple = SearchSysCache1(PROCOID,
-										ObjectIdGetDatum(call->funcid));
+	HeapTuple	tuple = system_cached_row(PROCOID, call->funcid);
 	List	   *found = NIL;
 	int			constants = 0;
 	List	   *args;
 	ListCell   *cell;
 	RowExpr    *row;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for function %u", call->funcid);
 	args = expand_function_arguments(call->args, false, call->funcresulttype,
 									 tuple);
-	ReleaseSysCache(tuple);
 	for_each_from(cell, args, FIRST_SELECTOR)
 	{
 		Node	   *arg = lfirst(cell);

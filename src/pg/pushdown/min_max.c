@@ -11,18 +11,12 @@
 #include "utils/typcache.h"
 
 #include "pg/pushdown/min_max.h"
+#include "pg/util/system_scan.h"
 
 static Oid
 sort_operator(Oid function)
 {
-	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(function));
-	Oid			result;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for aggregate %u", function);
-	result = ((Form_pg_aggregate) GETSTRUCT(tuple))->aggsortop;
-	ReleaseSysCache(tuple);
-	return result;
+	return ((Form_pg_aggregate) GETSTRUCT(system_cached_row(AGGFNOID, function)))->aggsortop;
 }
 
 bool

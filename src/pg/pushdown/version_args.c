@@ -16,6 +16,7 @@
 #include "pg/config/selector.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "table/format.h"
 
 List *
@@ -155,18 +156,15 @@ is_version_argument(const char *name, const char *prefix, LakeSelectorKind kind)
 bool
 version_from_arguments(FunctionCallInfo fcinfo, const char *prefix, LakeSelector *selector)
 {
-	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(fcinfo->flinfo->fn_oid));
+	HeapTuple	tuple = system_cached_row(PROCOID, fcinfo->flinfo->fn_oid);
 	const char *given = NULL;
 	Oid		   *types;
 	char	  **names;
 	char	   *modes;
 	int			count;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for function %u", fcinfo->flinfo->fn_oid);
 	get_func_arg_info(tuple, &types, &names, &modes);
 	count = ((Form_pg_proc) GETSTRUCT(tuple))->pronargs;
-	ReleaseSysCache(tuple);
 	for (int i = 0; i < count; i++)
 	{
 		LakeSelectorKind kind = time_travel_kind(types[i]);

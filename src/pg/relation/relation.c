@@ -40,6 +40,7 @@
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/format.h"
@@ -123,16 +124,13 @@ lake_writing_store(Oid server_oid, Oid role)
 const char *
 lake_relation_key(Oid relid)
 {
-	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
+	Oid			owner = relation_owner(relid);
 	LakeServerOptions server;
 	LakeTableOptions table;
 	Oid			server_oid;
-	Oid			owner;
 
-	if (!HeapTupleIsValid(tuple))
+	if (!OidIsValid(owner))
 		return NULL;
-	owner = ((Form_pg_class) GETSTRUCT(tuple))->relowner;
-	ReleaseSysCache(tuple);
 	server_oid = GetForeignServerIdByRelId(relid);
 	options_get_server(server_oid, &server);
 	options_get_table(relid, &table);

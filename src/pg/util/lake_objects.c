@@ -179,14 +179,9 @@ relation_owner(Oid relid)
 bool
 privilege_is_owner(Oid relid, Oid role)
 {
-	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
-	Oid			owner;
+	Oid			owner = relation_owner(relid);
 
-	if (!HeapTupleIsValid(tuple))
-		return false;
-	owner = ((Form_pg_class) GETSTRUCT(tuple))->relowner;
-	ReleaseSysCache(tuple);
-	return has_privs_of_role(role, owner);
+	return OidIsValid(owner) && has_privs_of_role(role, owner);
 }
 
 void

@@ -1,5 +1,5 @@
 /*
- * Reading the system catalogs without their caches.
+ * Reading the system catalogs.
  */
 #include "postgres.h"
 
@@ -8,6 +8,7 @@
 #include "catalog/pg_depend.h"
 #include "catalog/pg_inherits.h"
 #include "utils/fmgroids.h"
+#include "utils/syscache.h"
 
 #include "pg/util/system_scan.h"
 
@@ -62,6 +63,16 @@ system_row(Oid catalog, Oid index, Oid oid, Snapshot snapshot)
 
 	systable_endscan(scan);
 	table_close(rel, AccessShareLock);
+	return tuple;
+}
+
+HeapTuple
+system_cached_row(int cache, Oid oid)
+{
+	HeapTuple	tuple = SearchSysCacheCopy1(cache, ObjectIdGetDatum(oid));
+
+	if (!HeapTupleIsValid(tuple))
+		elog(ERROR, "lookup in system cache %d failed for OID %u", cache, oid);
 	return tuple;
 }
 

@@ -1,5 +1,5 @@
 /*
- * Reading the system catalogs without their caches.  A NULL snapshot means the catalog snapshot.
+ * Reading the system catalogs.  A NULL snapshot means the catalog snapshot.
  */
 #ifndef LAKE_SYSTEM_SCAN_H
 #define LAKE_SYSTEM_SCAN_H
@@ -21,6 +21,9 @@ extern HeapTuple system_next(SysScanDesc scan);
 
 /* Returns a palloc'd copy of the row whose first column, which is unique, is oid, or NULL. */
 extern HeapTuple system_row(Oid catalog, Oid index, Oid oid, Snapshot snapshot);
+
+/* Returns a palloc'd copy of the row with an OID in a system cache, which must exist. */
+extern HeapTuple system_cached_row(int cache, Oid oid);
 
 /* Return the OIDs of a relation's direct parents or children, even during a detach.  Lock none. */
 extern List *relation_parents(Oid relid, Snapshot snapshot);

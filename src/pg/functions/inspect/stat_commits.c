@@ -57,25 +57,17 @@ has_any_privilege(Oid relid)
 static uint64 *
 visible_tables(int *count)
 {
-	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
-	int			capacity = 16;
-	uint64	   *tables = palloc(capacity * sizeof *tables);
-	HeapTuple	tuple;
+	List	   *relids = foreign_tables_list(InvalidOid);
+	uint64	   *tables = palloc(list_length(relids) * sizeof *tables);
+	ListCell   *cell;
 
 	*count = 0;
-	while ((tuple = system_next(scan)) != NULL)
+	foreach(cell, relids)
 	{
-		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
-		const char *key;
+		const char *key = has_any_privilege(lfirst_oid(cell)) ? lake_relation_key(lfirst_oid(cell)) : NULL;
 
-		if (!is_lake_server(form->ftserver) || !has_any_privilege(form->ftrelid))
-			continue;
-		key = lake_relation_key(form->ftrelid);
-		if (key == NULL)
-			continue;
-		if (*count == capacity)
-			tables = repalloc(tables, (capacity *= 2) * sizeof *tables);
-		tables[(*count)++] = commit_stats_table(key);
+		if (key != NULL)
+			tables[(*count)++] = commit_stats_table(key);
 	}
 	return tables;
 }

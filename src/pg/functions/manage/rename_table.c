@@ -24,6 +24,7 @@
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/rename_table.h"
+#include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "table/catalog.h"
@@ -49,16 +50,13 @@ maps_entry(Oid relid, TableIdent ident)
 static List *
 find_mappings(Oid server_oid, TableIdent ident)
 {
-	SysScanDesc scan = system_scan_all(ForeignTableRelationId, NULL);
 	List	   *relids = NIL;
-	HeapTuple	tuple;
+	ListCell   *cell;
 
-	while ((tuple = system_next(scan)) != NULL)
+	foreach(cell, foreign_tables_list(server_oid))
 	{
-		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
-
-		if (form->ftserver == server_oid && maps_entry(form->ftrelid, ident))
-			relids = lappend_oid(relids, form->ftrelid);
+		if (maps_entry(lfirst_oid(cell), ident))
+			relids = lappend_oid(relids, lfirst_oid(cell));
 	}
 	list_sort(relids, list_oid_cmp);
 	return relids;

@@ -244,7 +244,7 @@ add_column(SchemaSync *sync, const LakeField *field)
 void
 sync_lock_table(Oid relid, LOCKMODE mode)
 {
-	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+	Oid			owner = relation_owner(relid);
 
 	if (OidIsValid(owner) && !has_privs_of_role(GetUserId(), owner))
 		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(relid)),

@@ -25,7 +25,7 @@ lock_order_lock_targets(Oid relid)
 	List	   *mirrors = NIL;
 	ListCell   *cell;
 
-	if (!OidIsValid(relation_owner(relid)) || !privilege_is_owner(relid, GetUserId()))
+	if (!privilege_is_owner(relid, GetUserId()))
 		return NIL;
 	foreach(cell, with_descendants(list_make1_oid(relid)))
 	{

@@ -19,6 +19,7 @@
 #include "utils/syscache.h"
 
 #include "pg/util/runtime_pg.h"
+#include "pg/util/system_scan.h"
 #include "pg/vector/agg/accumulator.h"
 #include "pg/vector/agg/exact_sum.h"
 
@@ -249,14 +250,7 @@ typedef struct Finisher
 static Oid
 final_function(Oid aggregate)
 {
-	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(aggregate));
-	Oid			function;
-
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for aggregate %u", aggregate);
-	function = ((Form_pg_aggregate) GETSTRUCT(tuple))->aggfinalfn;
-	ReleaseSysCache(tuple);
-	return function;
+	return ((Form_pg_aggregate) GETSTRUCT(system_cached_row(AGGFNOID, aggregate)))->aggfinalfn;
 }
 
 static int64

@@ -19,6 +19,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
+#include "pg/util/system_scan.h"
 #include "pg/vector/agg/transition.h"
 #include "pg/vector/expr/vector_type.h"
 
@@ -113,15 +114,13 @@ Transition *
 transition_create(const Aggref *aggref, bool combines)
 {
 	Transition *transition = palloc0(sizeof *transition);
-	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(aggref->aggfnoid));
+	HeapTuple	tuple = system_cached_row(AGGFNOID, aggref->aggfnoid);
 	Form_pg_aggregate form;
 	Oid			types[FUNC_MAX_ARGS];
 	int			count = get_aggregate_argtypes(unconstify(Aggref *, aggref), types);
 	Oid		   *arg_types = combines ? unconstify(Oid *, &aggref->aggtranstype) : types;
 	Expr	   *expr = NULL;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for aggregate %u", aggref->aggfnoid);
 	form = (Form_pg_aggregate) GETSTRUCT(tuple);
 	transition->arg_count = combines ? 1 : count;
 	transition->arg_types = palloc(sizeof *transition->arg_types * transition->arg_count);
@@ -145,7 +144,6 @@ transition_create(const Aggref *aggref, bool combines)
 									 form->aggfinalfn, &expr);
 	if (expr != NULL)
 		transition->finish = prepare_call(expr, aggref->inputcollid);
-	ReleaseSysCache(tuple);
 	return transition;
 }
 

@@ -24,6 +24,7 @@
 #include "utils/syscache.h"
 
 #include "pg/util/compat.h"
+#include "pg/util/system_scan.h"
 #include "pg/vector/path/sort_path.h"
 #include "pg/vector/path/vector_path.h"
 #include "pg/vector/path/window_path.h"
@@ -199,14 +200,11 @@ aggregate_kind(const WindowFunc *function)
 static List *
 describe_aggregate(const WindowFunc *function, WindowKind kind, const List *frame)
 {
-	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(function->winfnoid));
+	HeapTuple	tuple = system_cached_row(AGGFNOID, function->winfnoid);
 	FormData_pg_aggregate form;
 	bool		has_inverse;
 
-	if (!HeapTupleIsValid(tuple))
-		elog(ERROR, "cache lookup failed for aggregate %u", function->winfnoid);
 	memcpy(&form, GETSTRUCT(tuple), offsetof(FormData_pg_aggregate, aggmtransspace));
-	ReleaseSysCache(tuple);
 	has_inverse = form.aggtranstype == INTERNALOID && form.aggmtransfn == form.aggtransfn;
 	if (form.aggtranstype == XMLOID ||
 		(form.aggtranstype == INTERNALOID && function->wintype != NUMERICOID) ||
