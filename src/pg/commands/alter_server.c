@@ -34,6 +34,7 @@
 #include "pg/config/option.h"
 #include "pg/relation/managed_record.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
 /* Returns a copy of the catalog row that the current command has stored. */
@@ -66,11 +67,7 @@ server_of_mapping(Oid mapping_oid)
 static bool
 is_changed(List *before, List *after, const char *name)
 {
-	const char *old_value = options_find(before, name);
-	const char *new_value = options_find(after, name);
-
-	return old_value == NULL || new_value == NULL ? old_value != new_value :
-		strcmp(old_value, new_value) != 0;
+	return !strings_equal(options_find(before, name), options_find(after, name));
 }
 
 /*

@@ -37,6 +37,7 @@
 #include "pg/relation/managed_record.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"
+#include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 
 static bool is_following_lake = false;
@@ -274,12 +275,6 @@ ddl_retypes_column(const TableChange *change, int index)
 }
 
 bool
-ddl_comments_differ(const char *before, const char *after)
-{
-	return before == NULL || after == NULL ? before != after : strcmp(before, after) != 0;
-}
-
-bool
 ddl_changes_annotations(const TableChange *change)
 {
 	for (int i = 0; i < change->column_count; i++)
@@ -289,10 +284,10 @@ ddl_changes_annotations(const TableChange *change)
 
 		if (!equal(before->default_value, after->default_value) ||
 			!equal(before->generation, after->generation) ||
-			ddl_comments_differ(before->comment, after->comment))
+			!strings_equal(before->comment, after->comment))
 			return true;
 	}
-	return ddl_comments_differ(change->before.comment, change->after.comment);
+	return !strings_equal(change->before.comment, change->after.comment);
 }
 
 const ColumnDefinition *

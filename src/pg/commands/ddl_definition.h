@@ -84,9 +84,6 @@ extern bool ddl_changes_row_type(const TableChange *change);
 /* Was the column at this index given another type or typmod, or a USING clause? */
 extern bool ddl_retypes_column(const TableChange *change, int index);
 
-/* Are two comments, either of which may be NULL, different? */
-extern bool ddl_comments_differ(const char *before, const char *after);
-
 /* Has a default, a generation expression or a comment changed? */
 extern bool ddl_changes_annotations(const TableChange *change);
 

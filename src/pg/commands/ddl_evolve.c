@@ -275,7 +275,7 @@ ddl_evolve(TableChange *change, const Node *statement)
 	ddl_release_identifiers(change, evolution.schema);
 	if (targets != NIL || ddl_first_converted(change) != NULL)
 		prepare_rewrite(change, targets, &evolution);
-	if (ddl_comments_differ(change->before.comment, change->after.comment))
+	if (!strings_equal(change->before.comment, change->after.comment))
 		set_comment(change);
 	if (has_options || evolution.depends_on_rows ||
 		!lake_schema_equal(evolution.schema, table->schema))

@@ -172,7 +172,7 @@ alter_field(const StructEdit *edit, int index, LakeField *field)
 		field->required = false;
 	if (edit->with_defaults && !equal(before->default_value, after->default_value))
 		field->write_default = column_write_default(edit->change->relid, index + 1, field->type);
-	if (ddl_comments_differ(before->comment, after->comment))
+	if (!strings_equal(before->comment, after->comment))
 		field->doc = after->comment == NULL ? NULL : name_to_lake(after->comment);
 }
 

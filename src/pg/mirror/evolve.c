@@ -202,7 +202,7 @@ record_column(const TableChange *change, const Column *column, List **properties
 
 	ddl_store_column_options(change->relid, column->attnum,
 							 ddl_with_option(options, "field_id", psprintf("%d", field->id)));
-	if (ddl_comments_differ(old, type.value))
+	if (!strings_equal(old, type.value))
 		*properties = lappend_copy(*properties, type);
 	if (column->replaced_id != 0)
 		*properties = lappend_copy(*properties, replaces);

@@ -18,7 +18,7 @@ typedef struct Mirror
 {
 	Oid			target;			/* the foreign table, which identifies it */
 	Oid			owner;			/* of the foreign table */
-	const char *name;			/* pairs that with the triggers in a dump */
+	const char *name;			/* labels the table and triggers in a dump */
 	Oid			source;			/* InvalidOid unless it is registered */
 	Oid			queue;			/* likewise */
 	bool		has_key;		/* if not, the queue holds whole inserted rows */

@@ -266,7 +266,7 @@ copy_entries(Mirror *mirror, Oid old)
 	PopActiveSnapshot();
 }
 
-/* A view of pg_read_all_data must not keep the owner from dropping it. */
+/* Cascades, because a member of pg_read_all_data could block the drop with a view on the queue. */
 static void
 drop_queue(Oid relid)
 {
@@ -276,7 +276,7 @@ drop_queue(Oid relid)
 						PERFORM_DELETION_SKIP_EXTENSIONS);
 }
 
-/* It has the mirror's name if possible, which the subscribers of all tables rely on. */
+/* The queue keeps the mirror's name if possible, since subscribers to all tables match it by name. */
 void
 mirror_create_queue(Mirror *mirror, const List *key, bool keeps_entries)
 {

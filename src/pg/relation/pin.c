@@ -39,6 +39,7 @@
 
 #include "pg/relation/pin.h"
 #include "pg/relation/relation.h"
+#include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/handle.h"
 
@@ -598,12 +599,6 @@ typedef struct ListedPin
 /* ListedPins of running statements and open cursors, newest first. */
 static dlist_head statement_pins = DLIST_STATIC_INIT(statement_pins);
 
-static bool
-equal_or_null(const char *a, const char *b)
-{
-	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 /* Are the pins duplicates, ignoring which foreign table took them? */
 static bool
 is_same_version(const PinInfo *a, const PinInfo *b)
@@ -612,7 +607,7 @@ is_same_version(const PinInfo *a, const PinInfo *b)
 		a->is_transaction == b->is_transaction &&
 		strcmp(a->key, b->key) == 0 &&
 		strcmp(a->metadata_location, b->metadata_location) == 0 &&
-		equal_or_null(a->ref, b->ref);
+		strings_equal(a->ref, b->ref);
 }
 
 static bool

@@ -184,12 +184,6 @@ ensure_write_options(PendingTable *table)
 		load_write_options(table);
 }
 
-static bool
-is_same_option(const char *a, const char *b)
-{
-	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
-}
-
 /* Would a commit through the relation take the same lock and use the same clock as the log's? */
 static bool
 commits_alike(const PendingTable *table, const LakeRelation *relation)
@@ -197,9 +191,9 @@ commits_alike(const PendingTable *table, const LakeRelation *relation)
 	const LakeTableOptions *a = table->relation->options;
 	const LakeTableOptions *b = relation->options;
 
-	return is_same_option(a->lock_provider, b->lock_provider) &&
-		is_same_option(a->lock_path, b->lock_path) &&
-		is_same_option(a->timeline_time_zone, b->timeline_time_zone);
+	return strings_equal(a->lock_provider, b->lock_provider) &&
+		strings_equal(a->lock_path, b->lock_path) &&
+		strings_equal(a->timeline_time_zone, b->timeline_time_zone);
 }
 
 /*

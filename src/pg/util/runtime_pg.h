@@ -59,6 +59,13 @@ extern const char *name_to_lake(const char *name);
  */
 extern const char *name_from_lake(const char *name);
 
+/* Are two strings equal, or both NULL? */
+static inline bool
+strings_equal(const char *a, const char *b)
+{
+	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
 /* Appends a palloc'd copy of a struct, given as an lvalue or a compound literal, to a List. */
 #define lappend_copy(list, ...) \
 	lappend(list, memcpy(palloc(sizeof(__VA_ARGS__)), &(__VA_ARGS__), sizeof(__VA_ARGS__)))
