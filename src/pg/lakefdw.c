@@ -5,7 +5,6 @@
 #include "postgres.h"
 
 #include "access/reloptions.h"
-#include "access/xact.h"
 #include "catalog/pg_foreign_server.h"
 #include "catalog/pg_foreign_table.h"
 #include "fmgr.h"
@@ -17,7 +16,6 @@
 #include "pg/commands/import.h"
 #include "pg/config/guc.h"
 #include "pg/config/option.h"
-#include "pg/config/option_value.h"
 #include "pg/executor/modify/direct_modify.h"
 #include "pg/executor/modify/inserter.h"
 #include "pg/executor/modify/modify.h"

@@ -24,7 +24,6 @@
 #include <unistd.h>
 
 #include "access/genam.h"
-#include "access/heapam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
@@ -38,7 +37,6 @@
 #include "commands/extension.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
-#include "tcop/utility.h"
 #include "utils/array.h"
 #include "utils/guc.h"
 #include "utils/rel.h"

@@ -19,7 +19,6 @@
 #include "access/xact.h"
 #include "utils/memutils.h"
 
-#include "io/store.h"
 #include "pg/catalog/commit_intent.h"
 #include "pg/catalog/external_reads.h"
 #include "pg/util/autocommit.h"

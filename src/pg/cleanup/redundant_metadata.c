@@ -18,7 +18,6 @@
 
 #include "access/htup_details.h"
 #include "access/table.h"
-#include "access/xact.h"
 #include "access/xlog.h"
 
 #include "io/uncommitted_files.h"

@@ -14,7 +14,6 @@
 #include "pg/config/option.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/column_binding.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/format.h"

@@ -20,7 +20,6 @@
 #include "utils/lsyscache.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"
-#include "utils/typcache.h"
 
 #include "pg/catalog/registry.h"
 #include "pg/commands/ddl_check.h"
@@ -35,7 +34,6 @@
 #include "pg/util/identity.h"
 #include "pg/util/internal_query.h"
 #include "pg/util/lake_objects.h"
-#include "pg/util/runtime_pg.h"
 #include "types/type.h"
 
 /* A column or an attribute that is being checked. */

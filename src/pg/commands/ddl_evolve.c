@@ -9,7 +9,6 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
@@ -33,7 +32,6 @@
 #include "pg/transaction/rewrite_files.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "table/history.h"
 
 bool
 ddl_is_evolution_option(const char *name)

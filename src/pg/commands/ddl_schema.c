@@ -16,7 +16,6 @@
 #include "pg/commands/ddl_cast.h"
 #include "pg/commands/ddl_schema.h"
 #include "pg/datum/from_datum.h"
-#include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 

@@ -9,10 +9,7 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
-#include "access/sysattr.h"
-#include "access/xact.h"
 #include "catalog/heap.h"
-#include "catalog/namespace.h"
 #include "commands/defrem.h"
 #include "foreign/fdwapi.h"
 #include "mb/pg_wchar.h"
@@ -23,7 +20,6 @@
 #include "utils/memutils.h"
 
 #include "base/text.h"
-#include "io/store.h"
 #include "pg/catalog/registry.h"
 #include "pg/commands/ddl_definition.h"
 #include "pg/commands/import.h"

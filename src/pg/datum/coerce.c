@@ -10,8 +10,6 @@
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
 #include "utils/date.h"
-#include "utils/numeric.h"
-#include "utils/timestamp.h"
 
 #include "pg/datum/coerce.h"
 #include "pg/datum/typemap.h"

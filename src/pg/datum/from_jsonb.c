@@ -12,7 +12,6 @@
 #include "miscadmin.h"
 #include "utils/builtins.h"
 #include "utils/float.h"
-#include "utils/timestamp.h"
 
 #include "base/text.h"
 #include "pg/datum/datum_writer.h"

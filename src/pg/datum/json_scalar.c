@@ -13,7 +13,6 @@
 #include "common/shortest_dec.h"
 #include "mb/pg_wchar.h"
 #include "utils/builtins.h"
-#include "utils/timestamp.h"
 
 #include "base/bits.h"
 #include "base/sort.h"

@@ -32,7 +32,6 @@
 #include "pg/datum/text_form.h"
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/typemap.h"
-#include "pg/util/compat.h"
 #include "pg/util/compat_json.h"
 #include "pg/util/identity.h"
 #include "pg/util/redaction.h"

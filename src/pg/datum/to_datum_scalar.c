@@ -26,7 +26,6 @@
 #include "pg/datum/converter.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/to_datum_scalar.h"
-#include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
 #include "types/type.h"

@@ -6,9 +6,7 @@
 
 #include "access/htup_details.h"
 #include "catalog/pg_proc.h"
-#include "funcapi.h"
 #include "miscadmin.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"

@@ -13,7 +13,6 @@
 
 #include "access/xact.h"
 #include "commands/sequence.h"
-#include "foreign/fdwapi.h"
 #include "postmaster/interrupt.h"
 #include "storage/lock.h"
 #include "utils/builtins.h"

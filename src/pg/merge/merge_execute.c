@@ -25,7 +25,6 @@
 #include "postgres.h"
 
 #include "commands/trigger.h"
-#include "executor/nodeModifyTable.h"
 #include "foreign/fdwapi.h"
 #include "utils/rel.h"
 #include "utils/snapmgr.h"

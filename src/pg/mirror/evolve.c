@@ -29,7 +29,6 @@
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
-#include "table/history.h"
 
 typedef struct Column
 {

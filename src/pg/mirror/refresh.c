@@ -17,13 +17,10 @@
 
 #include "access/xact.h"
 #include "catalog/pg_foreign_table.h"
-#include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
-#include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
-#include "utils/timestamp.h"
 
 #include "pg/catalog/catalog_identity.h"
 #include "pg/commands/ddl_definition.h"

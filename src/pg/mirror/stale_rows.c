@@ -14,7 +14,6 @@
 #include "storage/bufmgr.h"
 #include "utils/builtins.h"
 #include "utils/datum.h"
-#include "utils/rel.h"
 
 #include "pg/mirror/mirror_source.h"
 #include "pg/mirror/stale_rows.h"

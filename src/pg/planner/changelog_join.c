@@ -10,21 +10,16 @@
  */
 #include "postgres.h"
 
-#include "executor/executor.h"
-#include "foreign/fdwapi.h"
-#include "nodes/makefuncs.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
 #include "optimizer/planmain.h"
 #include "optimizer/restrictinfo.h"
 #include "optimizer/tlist.h"
-#include "utils/lsyscache.h"
 
 #include "pg/planner/changelog_join.h"
 #include "pg/planner/cost.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/plan_private.h"
-#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 
 /*

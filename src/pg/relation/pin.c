@@ -32,13 +32,10 @@
 #include "lib/ilist.h"
 #include "tcop/pquery.h"
 #include "utils/memutils.h"
-#include "utils/portal.h"
 #include "utils/resowner.h"
 #include "utils/snapmgr.h"
-#include "utils/timestamp.h"
 
 #include "pg/relation/pin.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
 #include "table/handle.h"

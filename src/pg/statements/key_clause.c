@@ -7,12 +7,10 @@
 
 #include "access/genam.h"
 #include "access/relation.h"
-#include "commands/defrem.h"
 #include "foreign/foreign.h"
 #include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/rel.h"
 #include "utils/varlena.h"
 
 #include "pg/commands/ddl_definition.h"

@@ -19,10 +19,8 @@
 #include <unistd.h>
 
 #include "access/htup.h"
-#include "catalog/indexing.h"
 #include "miscadmin.h"
 #include "utils/guc.h"
-#include "utils/memutils.h"
 #include "utils/rel.h"
 
 #include "pg/testing/fault_injection.h"

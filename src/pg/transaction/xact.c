@@ -29,12 +29,7 @@
  */
 #include "postgres.h"
 
-#include "access/transam.h"
 #include "access/xact.h"
-#include "executor/executor.h"
-#include "miscadmin.h"
-#include "utils/acl.h"
-#include "utils/guc.h"
 #include "utils/snapmgr.h"
 #include "utils/timestamp.h"
 
@@ -46,7 +41,6 @@
 #include "pg/cleanup/redundant_metadata.h"
 #include "pg/config/option.h"
 #include "pg/pending/pending_names.h"
-#include "pg/pending/pending_rebase.h"
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
 #include "pg/relation/pin.h"

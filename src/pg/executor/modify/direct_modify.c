@@ -10,8 +10,6 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "nodes/plannodes.h"
-#include "optimizer/planmain.h"
-#include "utils/rel.h"
 
 #include "base/sort.h"
 #include "compute/predicate.h"

@@ -27,7 +27,6 @@
 #include "pg/executor/modify/key_list.h"
 #include "pg/executor/modify/plan_filter.h"
 #include "pg/executor/scan/scan.h"
-#include "pg/util/compat.h"
 
 typedef struct JoinKey
 {

@@ -16,8 +16,6 @@
 #include "pg/pending/pending_keys.h"
 #include "pg/pending/pending_log.h"
 #include "pg/transaction/row_lock.h"
-#include "pg/util/runtime_pg.h"
-#include "table/history.h"
 
 struct KeyCheck
 {

@@ -18,7 +18,6 @@
 #include "compute/predicate.h"
 #include "pg/executor/modify/key_list.h"
 #include "pg/pushdown/quals.h"
-#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 
 /* Limits for the lists of all keys together */

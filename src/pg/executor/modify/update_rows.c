@@ -19,7 +19,6 @@
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
-#include "utils/rel.h"
 
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"

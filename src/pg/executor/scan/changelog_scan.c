@@ -7,7 +7,6 @@
  */
 #include "postgres.h"
 
-#include "miscadmin.h"
 #include "utils/memutils.h"
 
 #include "compute/predicate.h"
@@ -16,7 +15,6 @@
 #include "pg/executor/scan/changelog_scan.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/pushdown/changelog_part.h"
-#include "pg/relation/column_binding.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"

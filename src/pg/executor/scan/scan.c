@@ -34,7 +34,6 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/slot.h"
 #include "pg/pushdown/plan_private.h"
-#include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"

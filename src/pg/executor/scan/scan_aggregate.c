@@ -10,7 +10,6 @@
 #include "postgres.h"
 
 #include "common/int.h"
-#include "executor/executor.h"
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"

@@ -14,8 +14,6 @@
  */
 #include "postgres.h"
 
-#include "executor/executor.h"
-#include "executor/nodeHash.h"
 #include "miscadmin.h"
 
 #include "data/sort/row_cache.h"

@@ -11,9 +11,6 @@
  */
 #include "postgres.h"
 
-#include "executor/executor.h"
-#include "utils/rel.h"
-
 #include "data/read/task_reader.h"
 #include "pg/executor/scan/scan_pending.h"
 #include "pg/executor/scan/scan_state.h"

@@ -9,7 +9,6 @@
  */
 #include "postgres.h"
 
-#include "access/htup_details.h"
 #include "executor/tuptable.h"
 
 #include "pg/executor/scan/changelog_input.h"

@@ -9,7 +9,6 @@
 #include "postgres.h"
 
 #include "catalog/pg_proc.h"
-#include "executor/executor.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
@@ -25,7 +24,6 @@
 #include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/sort_link.h"
-
 
 
 static bool

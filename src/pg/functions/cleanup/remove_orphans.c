@@ -21,13 +21,10 @@
 #include "storage/procarray.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/snapmgr.h"
 
 #include "io/location.h"
-#include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/commit_intent.h"
-#include "pg/catalog/registry.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/functions/arguments.h"

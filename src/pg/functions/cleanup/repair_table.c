@@ -29,7 +29,6 @@
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/relation/access.h"
 #include "pg/relation/relation.h"
-#include "pg/stats/commit_stats.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"

@@ -7,22 +7,16 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "catalog/pg_authid.h"
-#include "catalog/pg_foreign_table.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
-#include "utils/rel.h"
 
 #include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/system_scan.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_stat_get_commits);
 

@@ -16,7 +16,6 @@
 #include "access/xact.h"
 #include "catalog/dependency.h"
 #include "catalog/indexing.h"
-#include "catalog/objectaddress.h"
 #include "catalog/partition.h"
 #include "catalog/pg_inherits.h"
 #include "catalog/pg_type.h"
@@ -34,7 +33,6 @@
 #include "utils/ruleutils.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
-#include "utils/typcache.h"
 
 #include "pg/commands/column_field.h"
 #include "pg/commands/ddl_definition.h"
@@ -51,7 +49,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"
 #include "pg/util/internal_query.h"
-#include "pg/util/lake_objects.h"
 #include "pg/util/try.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_archive_partition);

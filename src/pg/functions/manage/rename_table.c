@@ -4,13 +4,9 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
 #include "access/table.h"
 #include "access/xact.h"
-#include "catalog/pg_foreign_table.h"
 #include "commands/tablecmds.h"
-#include "miscadmin.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"
 #include "utils/syscache.h"
@@ -26,7 +22,6 @@
 #include "pg/functions/manage/rename_table.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/system_scan.h"
 #include "table/catalog.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rename_table);

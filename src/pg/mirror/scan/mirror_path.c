@@ -10,7 +10,6 @@
 #include "access/sysattr.h"
 #include "access/table.h"
 #include "nodes/extensible.h"
-#include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paramassign.h"
 #include "optimizer/pathnode.h"
@@ -18,7 +17,6 @@
 #include "optimizer/restrictinfo.h"
 #include "storage/bufmgr.h"
 #include "utils/lsyscache.h"
-#include "utils/rel.h"
 
 #include "pg/mirror/mirror_writer.h"
 #include "pg/mirror/scan/mirror_path.h"

@@ -14,7 +14,6 @@
  */
 #include "postgres.h"
 
-#include "access/sysattr.h"
 #include "commands/explain.h"
 #include "common/hashfn.h"
 #include "executor/executor.h"
@@ -37,8 +36,6 @@
 #include "pg/executor/scan/scan_bind.h"
 #include "pg/mirror/scan/queue_scan.h"
 #include "pg/mirror/scan/scan_mirror.h"
-#include "pg/pushdown/plan_private.h"
-#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/array.h"
 

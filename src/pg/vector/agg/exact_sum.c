@@ -10,7 +10,6 @@
 
 #include "libpq/pqformat.h"
 #include "utils/fmgrprotos.h"
-#include "utils/numeric.h"
 
 #include "pg/datum/numeric_build.h"
 #include "pg/vector/agg/exact_sum.h"

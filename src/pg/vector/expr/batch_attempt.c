@@ -4,7 +4,6 @@
 #include "postgres.h"
 
 #include "access/xact.h"
-#include "miscadmin.h"
 
 #include "pg/util/try.h"
 #include "pg/vector/expr/batch_attempt.h"

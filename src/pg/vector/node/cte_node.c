@@ -13,7 +13,6 @@
 #include "executor/executor.h"
 #include "lib/ilist.h"
 #include "miscadmin.h"
-#include "nodes/nodeFuncs.h"
 
 #include "kernel/block_store.h"
 #include "pg/util/compat.h"

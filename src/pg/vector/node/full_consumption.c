@@ -8,14 +8,10 @@
 #include "postgres.h"
 
 #include "access/parallel.h"
-#include "executor/executor.h"
 #include "nodes/nodeFuncs.h"
 
-#include "pg/util/compat.h"
 #include "pg/vector/node/full_consumption.h"
 #include "pg/vector/node/vector_node.h"
-
-
 
 /* A plan node, and whether its parent reads all its rows */
 typedef struct Parent

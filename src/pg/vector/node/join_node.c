@@ -6,7 +6,6 @@
  */
 #include "postgres.h"
 
-#include "access/parallel.h"
 #include "catalog/pg_operator.h"
 #include "nodes/extensible.h"
 #include "nodes/makefuncs.h"

@@ -12,7 +12,6 @@
 #include "miscadmin.h"
 #include "nodes/execnodes.h"
 #include "optimizer/clauses.h"
-#include "optimizer/optimizer.h"
 #include "optimizer/tlist.h"
 
 #include "pg/vector/expr/batch_source.h"

@@ -13,12 +13,9 @@
 #include "postgres.h"
 
 #include "catalog/pg_type.h"
-#include "executor/executor.h"
 #include "foreign/fdwapi.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
-#include "utils/date.h"
-#include "utils/timestamp.h"
 
 #include "kernel/vector_words.h"
 #include "pg/datum/to_datum_nested.h"

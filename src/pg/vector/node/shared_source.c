@@ -12,7 +12,6 @@
 #include "postgres.h"
 
 #include "access/parallel.h"
-#include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "port/atomics.h"
 #include "storage/barrier.h"

@@ -21,7 +21,6 @@
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/pathnode.h"
-#include "optimizer/tlist.h"
 #include "utils/lsyscache.h"
 
 #include "pg/config/guc.h"

@@ -9,7 +9,6 @@
 #include "optimizer/tlist.h"
 #include "utils/array.h"
 #include "utils/fmgroids.h"
-#include "utils/lsyscache.h"
 
 #include "pg/vector/plan/vector_plan.h"
 

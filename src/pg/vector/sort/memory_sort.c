@@ -13,10 +13,8 @@
 #include "postgres.h"
 
 #include "miscadmin.h"
-#include "port/pg_bswap.h"
 
 #include "kernel/sort/radix_sort.h"
-#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/vector/sort/memory_sort.h"
 

@@ -7,7 +7,6 @@
  */
 #include "postgres.h"
 
-#include "nodes/nodeFuncs.h"
 #include "utils/memutils.h"
 
 #include "pg/util/compat.h"
