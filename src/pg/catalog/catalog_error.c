@@ -5,7 +5,6 @@
 
 #include "pg/catalog/catalog_error.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 
 void
 catalog_throw_missing(Catalog *catalog, TableIdent ident)

@@ -23,7 +23,6 @@
 #include "pg/catalog/external_reads.h"
 #include "pg/util/autocommit.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 #include "table/handle.h"
 
 typedef struct ExternalRead

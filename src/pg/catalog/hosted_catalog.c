@@ -10,7 +10,6 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/relation.h"
 #include "access/stratnum.h"
@@ -32,11 +31,9 @@
 #include "utils/snapmgr.h"
 
 #include "pg/catalog/hosted_catalog.h"
-#include "pg/config/option.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/sql_text.h"
-#include "table/catalog.h"
 
 #define TABLES "iceberg_tables"
 #define PROPERTIES "iceberg_namespace_properties"

@@ -23,10 +23,8 @@
 
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/hosted_commit.h"
-#include "pg/config/option.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 
 /* State for accessing one row of iceberg_tables */
 typedef struct LockedRow

@@ -12,15 +12,12 @@
 #include "catalogs/file_catalog.h"
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
-#include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/hosted_catalog.h"
 #include "pg/catalog/hosted_commit.h"
 #include "pg/catalog/hosted_ops.h"
 #include "pg/catalog/placeholder.h"
-#include "pg/config/option.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 #include "table/handle.h"
 
 typedef struct HostedCatalog

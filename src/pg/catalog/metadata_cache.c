@@ -17,8 +17,6 @@
 #include "io/file.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/util/runtime_pg.h"
-#include "table/format.h"
-#include "table/handle.h"
 
 /* Created on first use, in a child of TopMemoryContext */
 static LakeCache *cache = NULL;

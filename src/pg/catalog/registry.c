@@ -32,22 +32,17 @@
 #include "io/location.h"
 #include "io/remote/remote_store.h"
 #include "io/s3/s3_dialect.h"
-#include "io/store.h"
 #include "pg/catalog/catalog_identity.h"
 #include "pg/catalog/disk_cache.h"
 #include "pg/catalog/hosted_ops.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/config/connection_option.h"
-#include "pg/config/option.h"
 #include "pg/stats/io_stats.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
-#include "table/catalog.h"
 #include "table/cleanup.h"
-#include "table/format.h"
-#include "table/handle.h"
 
 /* ---- table formats ---- */
 

@@ -10,7 +10,6 @@
 #include "utils/snapmgr.h"
 
 #include "pg/commands/ddl_bind.h"
-#include "pg/commands/ddl_definition.h"
 #include "pg/config/option.h"
 #include "pg/pending/open_relation.h"
 #include "pg/relation/column_binding.h"

@@ -23,7 +23,6 @@
 
 #include "pg/catalog/registry.h"
 #include "pg/commands/ddl_check.h"
-#include "pg/commands/ddl_definition.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"

@@ -25,7 +25,6 @@
 #include "pg/commands/import.h"
 #include "pg/commands/import_default.h"
 #include "pg/commands/recorded_type.h"
-#include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/datum/typemap.h"
 #include "pg/pending/open_relation.h"
@@ -33,8 +32,6 @@
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
-#include "table/catalog.h"
-#include "table/format.h"
 #include "types/type.h"
 
 /* The PostgreSQL definition of a lake column. */

@@ -23,7 +23,6 @@
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
 #include "table/write_default.h"
-#include "types/type.h"
 #include "types/vector.h"
 
 typedef struct DefaultValue

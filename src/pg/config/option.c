@@ -21,14 +21,12 @@
 #include "utils/jsonb.h"
 #include "utils/varlena.h"
 
-#include "io/location.h"
 #include "pg/config/connection_option.h"
 #include "pg/config/option.h"
 #include "pg/config/selector.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "table/format.h"
 #include "types/type.h"
 
 #define DEFAULT_SAMPLE_FILES 32

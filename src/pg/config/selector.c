@@ -8,7 +8,6 @@
 
 #include "catalog/pg_database.h"
 #include "common/int.h"
-#include "datatype/timestamp.h"
 #include "fmgr.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
@@ -24,7 +23,6 @@
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "table/format.h"
 
 /* Length of YYYYMMDDhhmmss.  Unix milliseconds reach it only in 2286. */
 #define DATE_AND_TIME_DIGITS 14

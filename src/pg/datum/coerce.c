@@ -15,7 +15,6 @@
 #include "pg/datum/typemap.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "types/type.h"
 
 typedef Datum (*CoerceValue) (const Coercion *coercion, Datum value);
 

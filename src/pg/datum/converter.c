@@ -9,12 +9,10 @@
 #include "utils/memutils.h"
 
 #include "kernel/word.h"
-#include "pg/datum/coerce.h"
 #include "pg/datum/converter.h"
 #include "pg/util/identity.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"
-#include "types/vector.h"
 
 /*
  * Discards the Datums cached for the previous dictionary.  dict_id is set

@@ -15,7 +15,6 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-#include "pg/datum/datum_writer.h"
 #include "pg/datum/from_datum.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
@@ -24,7 +23,6 @@
 #include "pg/util/runtime_pg.h"
 #include "table/write_default.h"
 #include "types/row_buffer.h"
-#include "types/type.h"
 #include "types/vector.h"
 
 struct ArrayWriter

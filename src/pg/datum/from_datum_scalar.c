@@ -20,15 +20,12 @@
 
 #include "base/bits.h"
 #include "base/decimal.h"
-#include "pg/datum/datum_writer.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
 #include "pg/util/runtime_pg.h"
-#include "types/row_buffer.h"
-#include "types/type.h"
 
 /* Like PG_DETOAST_DATUM_PACKED, but without a call in the usual case. */
 static inline struct varlena *

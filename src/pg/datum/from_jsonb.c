@@ -14,7 +14,6 @@
 #include "utils/float.h"
 
 #include "base/text.h"
-#include "pg/datum/datum_writer.h"
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/datum/from_jsonb.h"
 #include "pg/datum/json_scalar.h"

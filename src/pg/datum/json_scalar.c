@@ -22,8 +22,6 @@
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/interrupts.h"
-#include "types/type.h"
-#include "types/value.h"
 
 #define HEX_STEP	((Size) 1 << 20)
 #define FEW_PAIRS	1024

@@ -12,11 +12,8 @@
  */
 #include "postgres.h"
 
-#include "utils/numeric.h"
-
 #include "base/decimal.h"
 #include "pg/datum/numeric_build.h"
-#include "pg/datum/value_from_datum.h"
 #include "pg/util/compat.h"
 
 /* Header bits, as defined in numeric.c */

@@ -10,7 +10,6 @@
 #include "utils/typcache.h"
 
 #include "pg/datum/coerce.h"
-#include "pg/datum/converter.h"
 #include "pg/datum/text_form.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_datum_nested.h"
@@ -18,7 +17,6 @@
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/typemap.h"
 #include "pg/util/runtime_pg.h"
-#include "types/type.h"
 #include "types/vector.h"
 
 /* ConvertRows function for jsonb columns. */

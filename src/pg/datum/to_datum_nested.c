@@ -14,11 +14,8 @@
 #include "utils/array.h"
 
 #include "base/long_copy.h"
-#include "pg/datum/converter.h"
 #include "pg/datum/to_datum_nested.h"
 #include "pg/util/runtime_pg.h"
-#include "types/type.h"
-#include "types/vector.h"
 
 /* Limits on the elements that are converted between two checks for interrupts */
 #define STEP_ELEMENTS	65536

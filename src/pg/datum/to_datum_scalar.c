@@ -23,7 +23,6 @@
 #include "base/long_copy.h"
 #include "base/text.h"
 #include "pg/config/guc.h"
-#include "pg/datum/converter.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/util/epoch.h"

@@ -12,14 +12,11 @@
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 
-#include "pg/datum/converter.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/datum/jsonb_build.h"
 #include "pg/datum/to_datum_scalar.h"
 #include "pg/datum/to_jsonb.h"
 #include "pg/datum/variant.h"
-#include "types/type.h"
-#include "types/vector.h"
 
 struct JsonConverter
 {

@@ -24,7 +24,6 @@
 #include "pg/datum/typemap.h"
 #include "pg/util/identity.h"
 #include "pg/util/runtime_pg.h"
-#include "types/type.h"
 
 typedef struct ScalarType
 {

@@ -25,8 +25,6 @@
 #include "pg/datum/value_from_datum.h"
 #include "pg/util/compat.h"
 #include "pg/util/epoch.h"
-#include "types/type.h"
-#include "types/value.h"
 
 typedef ValueFit (*FromDatum) (LakeArena *arena, const LakeType *type,
 							   Datum datum, LakeValue *value);

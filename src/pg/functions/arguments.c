@@ -23,13 +23,11 @@
 #include "pg/pending/open_relation.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/privilege.h"
-#include "pg/relation/relation.h"
 #include "pg/util/extension_objects.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
 #include "table/cleanup.h"
-#include "table/format.h"
 
 bool
 inspect_may_select(Oid relid, InspectPrivilege privilege)

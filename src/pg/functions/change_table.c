@@ -17,7 +17,6 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/pending/open_relation.h"
-#include "pg/relation/relation.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"
 #include "pg/util/extension_objects.h"

@@ -34,7 +34,6 @@
 
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
-#include "pg/maintenance/worker.h"
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"

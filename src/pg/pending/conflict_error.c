@@ -7,8 +7,6 @@
 #include "postgres.h"
 
 #include "pg/pending/conflict_error.h"
-#include "pg/pending/pending_table.h"
-#include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/util/redaction.h"
 #include "pg/util/runtime_pg.h"

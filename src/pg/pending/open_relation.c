@@ -9,15 +9,12 @@
 
 #include "io/store.h"
 #include "pg/catalog/registry.h"
-#include "pg/config/option.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_rebase.h"
 #include "pg/relation/committed_version.h"
 #include "pg/relation/pin.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
-#include "table/format.h"
 #include "table/handle.h"
 
 /* Returns false unless the catalog is transactional and has the table as of now. */

@@ -19,10 +19,8 @@
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_log.h"
-#include "pg/pending/pending_table.h"
 #include "pg/util/runtime_pg.h"
 #include "table/duplicate_files.h"
-#include "table/task.h"
 
 /* A command lists at least this many rows of a file before it begins a set. */
 #define MIN_LISTED_ROWS 32

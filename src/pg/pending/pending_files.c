@@ -19,13 +19,9 @@
 #include "data/read/task_reader.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_files.h"
-#include "pg/pending/pending_table.h"
-#include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
-#include "table/changes.h"
 #include "table/duplicate_files.h"
-#include "table/task.h"
 #include "types/batch.h"
 #include "types/type.h"
 

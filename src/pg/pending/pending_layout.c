@@ -21,12 +21,9 @@
 #include "compute/predicate.h"
 #include "pg/pending/conflict_error.h"
 #include "pg/pending/pending_layout.h"
-#include "pg/pending/pending_table.h"
-#include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/util/runtime_pg.h"
 #include "table/changes.h"
-#include "table/format.h"
 #include "types/type.h"
 
 /* ---- comparing two versions of a table ---- */

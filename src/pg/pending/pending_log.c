@@ -9,15 +9,12 @@
 #include "access/xact.h"
 
 #include "base/roaring/bitmap_build.h"
-#include "compute/predicate.h"
 #include "data/write/value_limits.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
-#include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
 #include "pg/pending/spill.h"
 #include "pg/util/runtime_pg.h"
-#include "types/row_buffer.h"
 
 /* The memory that all deferred work of one table may hold */
 #define MAX_DEFERRED_SIZE	((Size) 32 << 20)

@@ -28,7 +28,6 @@
 #include "utils/memutils.h"
 
 #include "catalogs/metadata_file.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/config/option.h"
 #include "pg/pending/conflict_error.h"
@@ -37,16 +36,11 @@
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_moves.h"
 #include "pg/pending/pending_rebase.h"
-#include "pg/pending/pending_table.h"
 #include "pg/pending/spill.h"
-#include "pg/relation/pin.h"
-#include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
-#include "table/changes.h"
 #include "table/format.h"
-#include "table/handle.h"
 #include "table/history.h"
 
 LakeRelation *

@@ -10,16 +10,10 @@
 
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
 #include "pg/pending/pending_table.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
-#include "table/changes.h"
-#include "table/format.h"
 #include "table/handle.h"
-#include "types/row_buffer.h"
-#include "types/type.h"
 
 dlist_head	pending_tables = DLIST_STATIC_INIT(pending_tables);
 uint64		pending_transaction = 0;

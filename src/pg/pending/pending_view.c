@@ -12,12 +12,9 @@
 
 #include "base/bytes_map.h"
 #include "base/roaring/bitmap_build.h"
-#include "base/roaring/bitmap_int.h"
 #include "base/sort.h"
 #include "pg/pending/pending_files.h"
-#include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "runtime/interrupts.h"
 

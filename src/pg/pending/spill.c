@@ -22,10 +22,8 @@
 
 #include "base/roaring/bitmap.h"
 #include "compute/transform.h"
-#include "data/write/data_writer.h"
 #include "pg/config/guc.h"
 #include "pg/pending/pending_files.h"
-#include "pg/pending/pending_table.h"
 #include "pg/pending/pending_view.h"
 #include "pg/pending/spill.h"
 #include "pg/pending/statement.h"

@@ -14,12 +14,9 @@
 #include "pg/pending/pending_deletes.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
-#include "pg/pending/pending_table.h"
 #include "pg/pending/statement.h"
 #include "pg/pending/statement_target.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
-#include "table/task.h"
 
 struct StatementTarget
 {

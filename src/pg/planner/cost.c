@@ -19,17 +19,12 @@
 #include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 
-#include "compute/predicate.h"
 #include "pg/pending/pending_view.h"
 #include "pg/planner/cost.h"
-#include "pg/planner/rel_info.h"
-#include "pg/pushdown/quals.h"
 #include "pg/pushdown/split_size.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/history.h"
-#include "table/task.h"
 
 /*
  * Tables with more files than this are estimated from snapshot totals.  A

@@ -46,7 +46,6 @@
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/lookahead.h"
 #include "pg/relation/privilege.h"
-#include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
 #include "pg/relation/trusted_constraint.h"
 #include "pg/util/compat.h"

@@ -13,7 +13,6 @@
 #include "nodes/nodeFuncs.h"
 #include "nodes/supportnodes.h"
 #include "optimizer/cost.h"
-#include "optimizer/planner.h"
 #include "rewrite/rewriteManip.h"
 
 #include "pg/config/guc.h"

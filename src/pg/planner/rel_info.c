@@ -12,7 +12,6 @@
 #include "pg/pending/pending_view.h"
 #include "pg/planner/rel_info.h"
 #include "pg/pushdown/quals.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 
 bool		plan_reads_lake = false;

@@ -13,9 +13,7 @@
 
 #include "pg/pushdown/column_operand.h"
 #include "pg/pushdown/struct_member.h"
-#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
-#include "types/type.h"
 
 /*
  * PostgreSQL types that represent every value of a lake type exactly.  A

@@ -24,7 +24,6 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-#include "compute/predicate.h"
 #include "pg/datum/value_from_datum.h"
 #include "pg/pushdown/case_fold.h"
 #include "pg/pushdown/column_operand.h"

@@ -17,7 +17,6 @@
 #include "pg/pushdown/version_args.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/system_scan.h"
-#include "table/format.h"
 
 List *
 time_travel_arguments(const Expr *selector)

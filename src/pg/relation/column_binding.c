@@ -17,11 +17,8 @@
 #include "pg/config/option.h"
 #include "pg/datum/typemap.h"
 #include "pg/relation/column_binding.h"
-#include "pg/relation/relation.h"
 #include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
-#include "table/format.h"
-#include "types/type.h"
 
 #define ESCAPE_PREFIX "lakefdw"
 

@@ -19,11 +19,8 @@
 #include "pg/relation/access.h"
 #include "pg/relation/committed_version.h"
 #include "pg/relation/managed_record.h"
-#include "pg/relation/pin.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/catalog.h"
-#include "table/handle.h"
 
 /*
  * Does the snapshot see an earlier table of this name?  A tool such as dbt replaces a table

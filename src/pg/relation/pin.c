@@ -37,8 +37,6 @@
 
 #include "pg/relation/pin.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
-#include "table/handle.h"
 
 /*
  * Number of pins to retain although no portal holds them.  A function called

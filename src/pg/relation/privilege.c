@@ -20,7 +20,6 @@
 #include "pg/config/option.h"
 #include "pg/relation/column_binding.h"
 #include "pg/relation/privilege.h"
-#include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
 #include "pg/util/compat.h"
 #include "pg/util/identity.h"

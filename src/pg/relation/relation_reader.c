@@ -5,14 +5,8 @@
 
 #include "miscadmin.h"
 
-#include "compute/predicate.h"
-#include "data/read/read_options.h"
-#include "data/read/task_difference.h"
-#include "data/read/task_reader.h"
 #include "pg/config/guc.h"
-#include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
-#include "types/type.h"
 
 TaskReaderOptions
 relation_reader_options(const LakeRelation *relation, const LakeField *const *fields,

@@ -21,7 +21,6 @@
 #include "utils/memutils.h"
 
 #include "pg/stats/commit_stats.h"
-#include "table/changes.h"
 
 /* Capacity of the shared hash table. */
 #define MAX_SHARED_TABLES	1000

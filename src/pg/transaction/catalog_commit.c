@@ -14,15 +14,12 @@
 #include "io/location.h"
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/config/option.h"
-#include "pg/relation/relation.h"
 #include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/format.h"
-#include "table/handle.h"
 #include "table/metadata_name.h"
 
 /* ---- queuing superseded metadata files ---- */

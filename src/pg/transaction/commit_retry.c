@@ -19,7 +19,6 @@
 
 #include "pg/config/guc.h"
 #include "pg/transaction/commit_retry.h"
-#include "table/changes.h"
 
 /* How often an overdue commit is checked for waiting on a lock. */
 #define RECHECK_MS	10

@@ -36,12 +36,10 @@
 #include "pg/catalog/external_reads.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/relation/committed_version.h"
-#include "pg/relation/relation.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/commit_retry.h"
 #include "pg/transaction/external_commit.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 
 /* The delays before successive reloads after a lost response */
 static const int reload_delays_ms[] = {0, 100, 400};

@@ -44,7 +44,6 @@
 #include "pg/pending/pending_table.h"
 #include "pg/relation/outage.h"
 #include "pg/relation/pin.h"
-#include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/catalog_commit.h"

@@ -5,14 +5,10 @@
 
 #include "common/hashfn.h"
 #include "miscadmin.h"
-#include "storage/lock.h"
 
 #include "pg/config/option.h"
-#include "pg/relation/relation.h"
-#include "pg/stats/commit_stats.h"
 #include "pg/transaction/lock_wait.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 
 /* Run statement and count its duration as a wait, even if it fails. */
 #define COUNT_WAIT(stats, statement) \

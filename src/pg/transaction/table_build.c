@@ -23,7 +23,6 @@
 #include "pg/relation/relation.h"
 #include "pg/relation/replica.h"
 #include "pg/stats/commit_stats.h"
-#include "pg/transaction/catalog_commit.h"
 #include "pg/transaction/table_build.h"
 #include "pg/transaction/writer_lock.h"
 #include "pg/util/runtime_pg.h"

@@ -44,7 +44,6 @@
 #include "pg/pending/pending_table.h"
 #include "pg/pending/savepoint.h"
 #include "pg/relation/pin.h"
-#include "pg/relation/relation.h"
 #include "pg/stats/commit_stats.h"
 #include "pg/testing/injection_point.h"
 #include "pg/transaction/catalog_commit.h"

@@ -26,7 +26,6 @@
 #include "access/xact.h"
 #include "common/pg_prng.h"
 #include "miscadmin.h"
-#include "utils/memutils.h"
 
 #include "pg/util/memory_budget.h"
 

@@ -9,9 +9,7 @@
 
 #include "pg/config/selector.h"
 #include "pg/executor/modify/inserter.h"
-#include "pg/executor/modify/row_writer.h"
 #include "pg/pending/open_relation.h"
-#include "pg/pending/pending_table.h"
 #include "pg/relation/relation.h"
 #include "pg/transaction/begin_write.h"
 #include "pg/transaction/lock.h"

@@ -14,11 +14,8 @@
 #include "pg/datum/from_datum_scalar.h"
 #include "pg/executor/modify/row_writer.h"
 #include "pg/relation/column_binding.h"
-#include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
 #include "table/write_default.h"
-#include "types/row_buffer.h"
-#include "types/type.h"
 #include "types/vector.h"
 
 typedef struct RowField

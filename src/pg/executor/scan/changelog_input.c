@@ -6,8 +6,6 @@
 #include "executor/executor.h"
 
 #include "pg/executor/scan/changelog_input.h"
-#include "pg/executor/scan/scan_state.h"
-#include "pg/relation/relation.h"
 
 void
 scan_feed_begin(LakeScan *scan, Oid relid, const List *columns,

@@ -29,7 +29,6 @@
 #include "data/read/task_difference.h"
 #include "data/read/task_reader.h"
 #include "pg/executor/scan/changelog_match.h"
-#include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
 #include "types/batch.h"

@@ -19,7 +19,6 @@
 #include "pg/relation/privilege.h"
 #include "pg/relation/relation.h"
 #include "pg/util/runtime_pg.h"
-#include "table/format.h"
 #include "table/history.h"
 #include "types/type.h"
 

@@ -13,12 +13,10 @@
 #include "data/read/task_difference.h"
 #include "pg/executor/scan/changelog_match.h"
 #include "pg/executor/scan/changelog_scan.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/pushdown/changelog_part.h"
 #include "pg/relation/relation.h"
 #include "pg/relation/relation_reader.h"
 #include "pg/util/runtime_pg.h"
-#include "table/format.h"
 #include "table/history.h"
 #include "types/type.h"
 

@@ -28,7 +28,6 @@
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/version_args.h"
 #include "pg/relation/relation.h"
-#include "pg/util/compat.h"
 #include "pg/util/runtime_pg.h"
 #include "table/format.h"
 #include "table/task.h"

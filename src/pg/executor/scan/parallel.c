@@ -10,7 +10,6 @@
  */
 #include "postgres.h"
 
-#include "access/parallel.h"
 #include "port/atomics.h"
 #include "storage/dsm.h"
 #include "storage/shm_toc.h"
@@ -21,7 +20,6 @@
 #include "pg/catalog/registry.h"
 #include "pg/executor/scan/parallel.h"
 #include "pg/executor/scan/scan_bind.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/pushdown/split_size.h"
 #include "pg/relation/relation.h"
 #include "pg/stats/io_stats.h"

@@ -30,7 +30,6 @@
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_member.h"
 #include "pg/executor/scan/scan_pending.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/executor/scan/slot.h"
 #include "pg/pushdown/plan_private.h"

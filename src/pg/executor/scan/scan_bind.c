@@ -38,7 +38,6 @@
 #include "pg/executor/scan/scan_filter.h"
 #include "pg/executor/scan/scan_member.h"
 #include "pg/executor/scan/scan_pending.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pending/open_relation.h"
 #include "pg/pending/pending_layout.h"
@@ -54,8 +53,6 @@
 #include "pg/util/compat.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "table/format.h"
-#include "table/handle.h"
 
 /* ---- evaluating expressions in pushed-down quals ---- */
 

@@ -17,14 +17,12 @@
 #include "utils/rel.h"
 #include "utils/typcache.h"
 
-#include "data/read/task_reader.h"
 #include "pg/datum/converter.h"
 #include "pg/datum/to_datum.h"
 #include "pg/datum/to_datum_nested.h"
 #include "pg/datum/typemap.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_member.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/util/try.h"
 #include "types/vector.h"
 

@@ -18,7 +18,6 @@
 #include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/scan_column.h"
 #include "pg/executor/scan/scan_filter.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/scan_top_n.h"
 #include "pg/pushdown/plan_private.h"
 #include "pg/relation/privilege.h"

@@ -13,7 +13,6 @@
 
 #include "data/read/task_reader.h"
 #include "pg/executor/scan/scan_pending.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/pending/pending_files.h"
 #include "pg/pending/pending_layout.h"
 #include "pg/pending/pending_log.h"
@@ -22,7 +21,6 @@
 #include "pg/pending/pending_view.h"
 #include "pg/pending/statement_target.h"
 #include "pg/pushdown/plan_private.h"
-#include "pg/relation/relation.h"
 #include "pg/transaction/row_lock.h"
 
 struct PendingScan

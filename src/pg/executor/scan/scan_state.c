@@ -6,7 +6,6 @@
 #include "nodes/nodeFuncs.h"
 #include "parser/parsetree.h"
 
-#include "data/read/task_reader.h"
 #include "pg/executor/scan/scan_state.h"
 #include "pg/util/compat.h"
 

@@ -13,7 +13,6 @@
 
 #include "pg/executor/scan/changelog_input.h"
 #include "pg/executor/scan/scan_column.h"
-#include "pg/executor/scan/scan_state.h"
 #include "pg/executor/scan/slot.h"
 #include "pg/util/compat.h"
 

@@ -22,7 +22,6 @@
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/cleanup/expire_snapshots.h"
-#include "pg/relation/relation.h"
 #include "pg/stats/progress.h"
 #include "pg/transaction/metadata_change.h"
 #include "pg/util/compat.h"

@@ -12,13 +12,10 @@
 #include "utils/builtins.h"
 
 #include "base/sort.h"
-#include "compute/transform.h"
 #include "pg/datum/json_scalar.h"
 #include "pg/functions/inspect/entry_json.h"
 #include "pg/functions/inspect/json_object.h"
-#include "table/format.h"
 #include "types/type.h"
-#include "types/value.h"
 
 static const char *const metric_names[METRIC_COUNT] = {
 	[METRIC_COLUMN_SIZE] = "column_size",

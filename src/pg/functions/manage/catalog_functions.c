@@ -18,7 +18,6 @@
 #include "pg/cleanup/deletion_queue.h"
 #include "pg/cleanup/ownership.h"
 #include "pg/cleanup/placement.h"
-#include "pg/config/option.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
@@ -28,7 +27,6 @@
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
 #include "pg/util/try.h"
-#include "table/catalog.h"
 #include "table/format.h"
 #include "table/metadata_name.h"
 

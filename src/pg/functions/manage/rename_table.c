@@ -15,14 +15,12 @@
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/recorded_directories.h"
 #include "pg/commands/ddl_definition.h"
-#include "pg/config/option.h"
 #include "pg/functions/arguments.h"
 #include "pg/functions/change_table.h"
 #include "pg/functions/manage/catalog_functions.h"
 #include "pg/functions/manage/rename_table.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "table/catalog.h"
 
 PG_FUNCTION_INFO_V1(lakefdw_rename_table);
 

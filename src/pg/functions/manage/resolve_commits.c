@@ -17,7 +17,6 @@
 #include "utils/xid8.h"
 
 #include "io/file.h"
-#include "pg/catalog/commit_intent.h"
 #include "pg/catalog/metadata_cache.h"
 #include "pg/catalog/registry.h"
 #include "pg/cleanup/ownership.h"
