@@ -9,9 +9,7 @@
  */
 #include <string.h>
 
-#include "avro/avro.h"
 #include "avro/avro_decode.h"
-#include "avro/avro_program.h"
 #include "avro/avro_schema.h"
 #include "base/bits.h"
 #include "base/sort.h"

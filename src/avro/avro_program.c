@@ -9,7 +9,6 @@
 #include <stdlib.h>
 
 #include "avro/avro_program.h"
-#include "avro/avro_schema.h"
 #include "base/sort.h"
 #include "runtime/array.h"
 

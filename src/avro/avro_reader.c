@@ -8,7 +8,6 @@
  */
 #include <string.h>
 
-#include "avro/avro.h"
 #include "avro/avro_decode.h"
 #include "avro/avro_program.h"
 #include "avro/avro_reader.h"

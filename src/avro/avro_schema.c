@@ -8,10 +8,8 @@
  */
 #include <string.h>
 
-#include "avro/avro_reader.h"
 #include "avro/avro_schema.h"
 #include "base/bytes_map.h"
-#include "base/json.h"
 #include "base/text.h"
 
 /* cap on min_size that prevents overflow; larger than any block */

@@ -13,8 +13,6 @@
 #include <unistd.h>
 
 #include "avro/avro_writer.h"
-#include "base/bytes.h"
-#include "codec/codec.h"
 #include "io/uncommitted_files.h"
 
 #define SYNC_SIZE	16

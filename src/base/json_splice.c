@@ -4,8 +4,6 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/bytes_map.h"
-#include "base/json.h"
 #include "base/json_scan.h"
 #include "base/json_splice.h"
 #include "base/json_writer.h"

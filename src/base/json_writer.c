@@ -6,8 +6,6 @@
  */
 #include <errno.h>
 
-#include "base/bytes.h"
-#include "base/json.h"
 #include "base/json_writer.h"
 
 /* Rename json-c's json_bool type, which conflicts with our function. */

@@ -7,9 +7,7 @@
  */
 #include <string.h>
 
-#include "base/bits.h"
 #include "base/bytes.h"
-#include "base/hash.h"
 #include "base/key_set.h"
 
 #define FIRST_SLOTS		64		/* a power of two */

@@ -8,9 +8,7 @@
 #include "catalogs/file_versions.h"
 #include "io/backend.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/catalog.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
 

@@ -14,8 +14,6 @@
 #include "catalogs/metadata_file.h"
 #include "iceberg/iceberg_format.h"
 #include "io/location.h"
-#include "io/store.h"
-#include "table/catalog.h"
 #include "table/format.h"
 #include "table/handle.h"
 

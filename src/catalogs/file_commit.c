@@ -21,12 +21,9 @@
 #include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "table/catalog.h"
 #include "table/cleanup.h"
 #include "table/commit_outcome.h"
-#include "table/format.h"
 #include "table/metadata_name.h"
 
 /* The newest version is never deleted, and its metadata log has at least one more. */

@@ -18,7 +18,6 @@
 #include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "table/metadata_name.h"
 
 /* A version hint is only a number or a file name. */

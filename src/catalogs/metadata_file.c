@@ -8,10 +8,7 @@
 #include "catalogs/metadata_file.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "table/changes.h"
-#include "table/format.h"
 #include "table/metadata_name.h"
 
 /*

@@ -3,9 +3,6 @@
  * Iceberg's StaticTableOperations.
  */
 #include "catalogs/static_catalog.h"
-#include "io/store.h"
-#include "table/catalog.h"
-#include "table/format.h"
 #include "table/handle.h"
 
 typedef struct StaticCatalog

@@ -1,9 +1,7 @@
 /*
  * Brotli compression and decompression, used for Parquet pages.
  */
-#include "base/bytes.h"
 #include "codec/brotli.h"
-#include "codec/codec.h"
 #include "codec/codec_int.h"
 
 #include <brotli/decode.h>

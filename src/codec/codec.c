@@ -5,7 +5,6 @@
  * implementation.  The entry points call through that table and convert
  * failure results into errors.
  */
-#include "base/bytes.h"
 #include "base/long_copy.h"
 #include "codec/brotli.h"
 #include "codec/codec.h"

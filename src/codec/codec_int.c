@@ -1,7 +1,6 @@
 /*
  * Output buffer management and error reporting for the library wrappers.
  */
-#include "base/bytes.h"
 #include "base/long_copy.h"
 #include "codec/codec_int.h"
 #include "runtime/interrupts.h"

@@ -6,8 +6,6 @@
  * buffer in advance and cannot be interrupted.  When the output is
  * large, or appears to be, we use zlib's streaming interface instead.
  */
-#include "base/bytes.h"
-#include "codec/codec.h"
 #include "codec/codec_int.h"
 #include "codec/gzip.h"
 

@@ -11,8 +11,6 @@
 #include <lz4frame.h>
 
 #include "base/bits.h"
-#include "base/bytes.h"
-#include "codec/codec.h"
 #include "codec/codec_int.h"
 #include "codec/lz4.h"
 

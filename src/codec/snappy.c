@@ -6,8 +6,6 @@
 #include <snappy-c.h>
 
 #include "base/bits.h"
-#include "base/bytes.h"
-#include "codec/codec.h"
 #include "codec/codec_int.h"
 #include "codec/snappy.h"
 

@@ -6,8 +6,6 @@
  * caller's buffer.  Otherwise it allocates a window whose size comes from the
  * untrusted frame header, so we limit that size.
  */
-#include "base/bytes.h"
-#include "codec/codec.h"
 #include "codec/codec_int.h"
 #include "codec/zstd.h"
 

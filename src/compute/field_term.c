@@ -8,10 +8,7 @@
  * double quote.
  */
 #include "compute/field_term.h"
-#include "compute/sort_order.h"
-#include "compute/transform.h"
 #include "runtime/array.h"
-#include "types/type.h"
 
 #include <string.h>
 #include <strings.h>

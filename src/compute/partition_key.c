@@ -1,10 +1,7 @@
 /*
  * Encoding of partition tuples as hash keys, and copying of tuples.
  */
-#include "base/bytes.h"
 #include "compute/partition_key.h"
-#include "compute/transform.h"
-#include "types/value.h"
 
 void
 partition_key_append(LakeBuffer *key, ValueForm form, const LakeValue *value)

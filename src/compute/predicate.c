@@ -13,8 +13,6 @@
 #include "compute/predicate.h"
 #include "compute/predicate_like.h"
 #include "compute/value_list.h"
-#include "types/type.h"
-#include "types/value.h"
 
 #define MAX_DEPTH		5000
 /* EXPLAIN shows this many values of a list */

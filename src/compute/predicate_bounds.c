@@ -10,11 +10,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "compute/predicate.h"
 #include "compute/predicate_bounds.h"
 #include "compute/predicate_like.h"
-#include "types/type.h"
-#include "types/value.h"
 
 /* The caller's sources of column statistics. */
 typedef struct StatisticsSource

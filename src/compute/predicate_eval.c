@@ -9,12 +9,10 @@
  */
 #include <string.h>
 
-#include "compute/predicate.h"
 #include "compute/predicate_eval.h"
 #include "compute/predicate_term.h"
 #include "types/batch.h"
 #include "types/type.h"
-#include "types/vector.h"
 
 typedef struct EvalColumn
 {

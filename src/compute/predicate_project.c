@@ -10,10 +10,8 @@
  */
 #include "base/decimal.h"
 #include "base/text.h"
-#include "compute/predicate.h"
 #include "compute/predicate_like.h"
 #include "compute/predicate_project.h"
-#include "compute/transform.h"
 #include "types/type.h"
 #include "types/value.h"
 

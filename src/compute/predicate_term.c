@@ -10,13 +10,9 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/key_set.h"
-#include "compute/predicate.h"
-#include "compute/predicate_like.h"
 #include "compute/predicate_term.h"
 #include "types/type.h"
 #include "types/value.h"
-#include "types/vector.h"
 
 /* An integer IN list is a bitmap if that needs at most this many bits. */
 #define MAX_SPAN(count)		(65536 + 128 * (uint64_t) (count))

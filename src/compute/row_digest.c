@@ -11,7 +11,6 @@
 #include "base/random.h"
 #include "compute/row_digest.h"
 #include "runtime/interrupts.h"
-#include "types/vector.h"
 
 /* For functions that must be specialized for constant arguments. */
 #define ALWAYS_INLINE	inline __attribute__((always_inline))

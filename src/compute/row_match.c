@@ -5,7 +5,6 @@
  * sets would have been paired. They form a linked list in a single slot, so
  * duplicates do not lengthen probe sequences.
  */
-#include "compute/row_digest.h"
 #include "compute/row_match.h"
 
 #define FIRST_SLOTS		256		/* a power of two */

@@ -11,8 +11,6 @@
 #include "base/text.h"
 #include "compute/transform.h"
 #include "runtime/interrupts.h"
-#include "types/type.h"
-#include "types/value.h"
 
 #define SECONDS_PER_HOUR	3600
 #define SECONDS_PER_DAY	86400

@@ -19,7 +19,6 @@
 #include "data/read/delete_scan.h"
 #include "hudi/hudi_archive.h"
 #include "hudi/hudi_log.h"
-#include "hudi/hudi_replay.h"
 #include "io/file.h"
 #include "io/file_slice.h"
 #include "io/file_window.h"

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "avro/avro_json.h"
-#include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"

@@ -12,7 +12,6 @@
 #include "hudi/hudi_merge.h"
 #include "hudi/hudi_partition.h"
 #include "hudi/hudi_plan.h"
-#include "hudi/hudi_slice.h"
 #include "parquet/read/footer.h"
 #include "runtime/array.h"
 #include "table/column_summary.h"

@@ -34,7 +34,6 @@
 #include "io/store.h"
 #include "table/changes.h"
 #include "table/cleanup.h"
-#include "table/format.h"
 #include "table/handle.h"
 #include "table/history.h"
 

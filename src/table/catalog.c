@@ -7,7 +7,6 @@
 
 #include "io/uncommitted_files.h"
 #include "table/catalog.h"
-#include "table/handle.h"
 
 void
 catalog_attach(Catalog *catalog, TableIdent ident, const TableHandle *handle)

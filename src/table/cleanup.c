@@ -4,9 +4,7 @@
 #include <string.h>
 
 #include "io/location.h"
-#include "io/store.h"
 #include "table/cleanup.h"
-#include "table/format.h"
 
 void
 directories_add(LakeArena *arena, TableDirectories *directories,

@@ -12,12 +12,9 @@
 #include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/sort.h"
-#include "compute/predicate_bounds.h"
 #include "runtime/array.h"
 #include "table/column_summary.h"
-#include "types/type.h"
 #include "types/value.h"
-#include "types/vector.h"
 
 /* Matches PostgreSQL's DEFAULT_NUM_DISTINCT. */
 #define FEW_DISTINCT 200

@@ -4,7 +4,6 @@
 #include "base/sort.h"
 #include "io/location.h"
 #include "table/duplicate_files.h"
-#include "table/task.h"
 
 typedef struct TaskPath
 {

@@ -6,7 +6,6 @@
 #include <strings.h>
 
 #include "io/file.h"
-#include "table/changes.h"
 #include "table/cleanup.h"
 #include "table/format.h"
 

@@ -9,11 +9,8 @@
 #include "base/key_set.h"
 #include "base/sort.h"
 #include "base/text.h"
-#include "compute/predicate.h"
-#include "io/store.h"
 #include "runtime/array.h"
 #include "table/changes.h"
-#include "table/format.h"
 #include "table/history.h"
 
 /* ---- snapshots and refs ---- */

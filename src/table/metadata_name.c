@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "io/backend.h"
 #include "table/metadata_name.h"
 
 /* 16 bits; see metadata_name_set_instance() */

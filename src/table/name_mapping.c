@@ -12,7 +12,6 @@
 #include "base/sort.h"
 #include "base/text.h"
 #include "table/name_mapping.h"
-#include "types/type.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "io/backend.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "table/metadata_name.h"
 #include "table/table_root.h"
 

@@ -6,9 +6,7 @@
 #include "base/json.h"
 #include "table/write_default.h"
 #include "types/row_buffer.h"
-#include "types/type.h"
 #include "types/value.h"
-#include "types/vector.h"
 
 /* Limit on the JSON text of an initial default, times the rows that repeat it */
 #define MAX_REPEATED_BYTES ((size_t) 64 << 20)

@@ -16,10 +16,7 @@
 #include "base/bytes.h"
 #include "types/batch.h"
 #include "types/row_buffer.h"
-#include "types/type.h"
-#include "types/value.h"
 #include "types/variant_encoding.h"
-#include "types/vector.h"
 
 #define FIRST_CAPACITY	16
 #define FIRST_BLOCK_SIZE		256

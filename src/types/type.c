@@ -4,10 +4,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/json.h"
 #include "base/sort.h"
 #include "types/type.h"
-#include "types/vector.h"
 
 /* Searching this many fields is faster than indexing them. */
 #define FEW_FIELDS 32

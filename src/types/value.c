@@ -9,9 +9,7 @@
 
 #include "base/bits.h"
 #include "base/decimal.h"
-#include "base/json.h"
 #include "base/text.h"
-#include "types/type.h"
 #include "types/value.h"
 #include "types/vector.h"
 

@@ -7,7 +7,6 @@
  */
 #include <string.h>
 
-#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
 

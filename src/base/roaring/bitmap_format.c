@@ -7,8 +7,6 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
-#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_format.h"
 #include "base/roaring/bitmap_int.h"
 

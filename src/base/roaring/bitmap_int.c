@@ -1,7 +1,6 @@
 /*
  * Binary searches among the containers of a bitmap and within a container.
  */
-#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_int.h"
 #include "base/sort.h"
 

@@ -10,7 +10,6 @@
 
 #include "base/bits.h"
 #include "base/bytes.h"
-#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_int.h"
 #include "base/roaring/bitmap_parse.h"

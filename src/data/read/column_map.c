@@ -16,12 +16,7 @@
 #include "base/text.h"
 #include "data/read/column_map.h"
 #include "io/file.h"
-#include "io/store.h"
-#include "parquet/format/parquet.h"
 #include "parquet/read/footer.h"
-#include "table/name_mapping.h"
-#include "types/type.h"
-#include "types/value.h"
 #include "types/variant_encoding.h"
 
 static const char footer_kind[] = "Parquet footer";

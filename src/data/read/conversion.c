@@ -16,8 +16,6 @@
 #include "base/decimal.h"
 #include "base/float_text.h"
 #include "data/read/conversion.h"
-#include "parquet/format/parquet.h"
-#include "types/type.h"
 #include "types/vector.h"
 
 #define MICROS_PER_DAY	INT64_C(86400000000)

@@ -19,7 +19,6 @@
 #include "data/read/delete_keys.h"
 #include "runtime/interrupts.h"
 #include "types/batch.h"
-#include "types/vector.h"
 
 #define NO_LINK			UINT32_MAX
 #define FIRST_LINKS		64

@@ -5,17 +5,10 @@
  * converted to the requested types.  Each batch is passed to a callback.  A
  * missing top-level column is an error, unlike in a data file.
  */
-#include "data/read/column_map.h"
 #include "data/read/delete_scan.h"
-#include "data/read/read_options.h"
-#include "data/read/vector_convert.h"
 #include "parquet/format/parquet.h"
 #include "parquet/read/footer.h"
-#include "parquet/read/parquet_reader.h"
-#include "table/name_mapping.h"
 #include "types/batch.h"
-#include "types/type.h"
-#include "types/vector.h"
 
 #include <string.h>
 

@@ -13,20 +13,15 @@
 #include "base/bits.h"
 #include "base/hash.h"
 #include "base/key_set.h"
-#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/roaring/bitmap_parse.h"
 #include "base/text.h"
-#include "data/read/delete_keys.h"
 #include "data/read/delete_scan.h"
 #include "data/read/deletes.h"
-#include "data/read/equality_deletes.h"
 #include "data/read/position_deletes.h"
-#include "data/read/read_options.h"
 #include "io/file.h"
 #include "io/location.h"
 #include "parquet/read/footer.h"
-#include "table/task.h"
 
 /* A blob is a 4-byte length, a 4-byte magic, the bitmap and a 4-byte CRC. */
 #define VECTOR_MAGIC			UINT32_C(0xd1d33964)	/* big-endian */

@@ -10,17 +10,11 @@
  */
 #include <string.h>
 
-#include "base/key_set.h"
 #include "base/sort.h"
 #include "base/text.h"
-#include "data/read/delete_keys.h"
 #include "data/read/delete_scan.h"
 #include "data/read/equality_deletes.h"
-#include "data/read/read_options.h"
-#include "table/task.h"
 #include "types/batch.h"
-#include "types/type.h"
-#include "types/vector.h"
 
 /*
  * Searches field and its nested structs for id.  If found, sets *pruned to a

@@ -10,9 +10,6 @@
  */
 #include "data/read/conversion.h"
 #include "data/read/physical_value.h"
-#include "parquet/format/parquet.h"
-#include "types/type.h"
-#include "types/value.h"
 
 #include <float.h>
 #include <math.h>

@@ -10,16 +10,13 @@
 #include <string.h>
 
 #include "base/key_set.h"
-#include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
 #include "base/text.h"
-#include "data/read/delete_scan.h"
 #include "data/read/position_deletes.h"
 #include "io/location.h"
 #include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/read/footer.h"
-#include "table/name_mapping.h"
 #include "types/type.h"
 #include "types/vector.h"
 

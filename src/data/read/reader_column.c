@@ -8,20 +8,12 @@
  */
 #include "base/text.h"
 #include "compute/hive_partition.h"
-#include "compute/predicate_bounds.h"
 #include "compute/transform.h"
-#include "data/read/column_map.h"
 #include "data/read/reader_column.h"
 #include "data/read/task_reader.h"
-#include "data/read/vector_convert.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
-#include "parquet/read/parquet_reader.h"
-#include "table/task.h"
 #include "types/batch.h"
-#include "types/type.h"
 #include "types/value.h"
-#include "types/vector.h"
 
 #include <string.h>
 

@@ -8,17 +8,12 @@
  * resulting range, using the bounds of the page that covers it in each
  * column.
  */
-#include "compute/predicate.h"
 #include "compute/predicate_bounds.h"
-#include "data/read/column_map.h"
 #include "data/read/physical_value.h"
-#include "data/read/reader_column.h"
 #include "data/read/row_group_filter.h"
-#include "parquet/format/parquet.h"
 #include "parquet/read/bloom.h"
 #include "parquet/read/footer.h"
 #include "parquet/read/page_index.h"
-#include "types/type.h"
 #include "types/value.h"
 
 /* A column referenced by the predicate. */

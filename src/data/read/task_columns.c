@@ -5,18 +5,9 @@
 #include <string.h>
 
 #include "compute/predicate.h"
-#include "data/read/column_map.h"
-#include "data/read/deletes.h"
 #include "data/read/equality_deletes.h"
-#include "data/read/read_options.h"
-#include "data/read/reader_column.h"
 #include "data/read/task_columns.h"
 #include "parquet/format/parquet.h"
-#include "parquet/read/parquet_reader.h"
-#include "table/task.h"
-#include "types/batch.h"
-#include "types/type.h"
-#include "types/vector.h"
 
 static bool
 has_fixed(const TaskColumns *set, int32_t id)

@@ -8,10 +8,7 @@
  */
 #include "base/roaring/bitmap.h"
 #include "base/roaring/bitmap_build.h"
-#include "data/read/read_options.h"
 #include "data/read/task_difference.h"
-#include "data/read/task_reader.h"
-#include "table/task.h"
 #include "types/batch.h"
 
 #include <string.h>

@@ -13,13 +13,11 @@
  */
 #include <string.h>
 
-#include "base/roaring/bitmap.h"
 #include "compute/predicate_eval.h"
 #include "data/read/column_map.h"
 #include "data/read/delete_keys.h"
 #include "data/read/deletes.h"
 #include "data/read/equality_deletes.h"
-#include "data/read/read_options.h"
 #include "data/read/reader_column.h"
 #include "data/read/reader_top_n.h"
 #include "data/read/row_group_filter.h"
@@ -31,10 +29,6 @@
 #include "parquet/format/parquet.h"
 #include "parquet/read/footer.h"
 #include "parquet/read/parquet_reader.h"
-#include "table/task.h"
-#include "types/batch.h"
-#include "types/row_buffer.h"
-#include "types/vector.h"
 
 struct TaskReader
 {

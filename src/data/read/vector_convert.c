@@ -8,7 +8,6 @@
  * dictionary with one entry. Values that do not fit the type ("misfits") are
  * reported in a separate step, so that unused rows need not cause errors.
  */
-#include "data/read/column_map.h"
 #include "data/read/conversion.h"
 #include "data/read/variant_unshred.h"
 #include "data/read/vector_convert.h"
@@ -16,8 +15,6 @@
 #include "table/write_default.h"
 #include "types/batch.h"
 #include "types/type.h"
-#include "types/value.h"
-#include "types/vector.h"
 
 #include <string.h>
 

@@ -6,10 +6,7 @@
  * Recursion is limited by LAKE_MAX_TYPE_DEPTH.
  */
 #include "data/read/vector_merge.h"
-#include "types/row_buffer.h"
-#include "types/type.h"
 #include "types/variant_encoding.h"
-#include "types/vector.h"
 
 #include <string.h>
 

@@ -9,22 +9,15 @@
  */
 #include "base/bytes.h"
 #include "base/key_set.h"
-#include "base/roaring/bitmap.h"
 #include "compute/partition_key.h"
-#include "compute/transform.h"
 #include "data/sort/row_sorter.h"
 #include "data/write/data_writer.h"
-#include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
 #include "data/write/partition_values.h"
 #include "parquet/format/parquet.h"
 #include "runtime/array.h"
-#include "table/changes.h"
 #include "types/batch.h"
-#include "types/row_buffer.h"
 #include "types/type.h"
-#include "types/value.h"
-#include "types/vector.h"
 
 struct DataWriter
 {

@@ -13,8 +13,6 @@
 #include "base/sort.h"
 #include "data/write/file_metrics.h"
 #include "parquet/format/parquet.h"
-#include "parquet/write/writer_options.h"
-#include "table/changes.h"
 #include "types/type.h"
 #include "types/value.h"
 #include "types/vector.h"

@@ -13,19 +13,11 @@
  */
 #include <stdlib.h>
 
-#include "base/bytes.h"
 #include "compute/partition_key.h"
-#include "compute/transform.h"
 #include "data/write/file_metrics.h"
 #include "data/write/open_files.h"
 #include "data/write/parquet_fields.h"
 #include "io/uncommitted_files.h"
-#include "parquet/format/parquet.h"
-#include "parquet/write/parquet_writer.h"
-#include "parquet/write/writer_options.h"
-#include "table/changes.h"
-#include "types/value.h"
-#include "types/vector.h"
 
 /* Maximum extra bytes allowed when very many files are open. */
 #define MAX_EXTRA_BYTES		((size_t) 64 << 20)

@@ -10,11 +10,8 @@
  */
 #include "base/decimal.h"
 #include "data/write/parquet_fields.h"
-#include "parquet/format/parquet.h"
 #include "types/field_names.h"
-#include "types/type.h"
 #include "types/variant_encoding.h"
-#include "types/vector.h"
 
 /* Returns the bytes needed for this many digits in two's complement. */
 static int32_t

@@ -10,15 +10,9 @@
 
 #include "base/bytes.h"
 #include "base/decimal.h"
-#include "base/key_set.h"
 #include "compute/partition_key.h"
-#include "compute/transform.h"
 #include "data/write/partition_values.h"
 #include "types/batch.h"
-#include "types/row_buffer.h"
-#include "types/type.h"
-#include "types/value.h"
-#include "types/vector.h"
 
 /* ---- computing the tuples of a batch ---- */
 

@@ -6,7 +6,6 @@
 #include <strings.h>
 
 #include "base/bytes.h"
-#include "base/bytes_map.h"
 #include "base/hash.h"
 #include "base/json_scan.h"
 #include "base/json_token.h"

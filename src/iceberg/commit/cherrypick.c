@@ -26,7 +26,6 @@
 #include "data/conflict/recorded_reads.h"
 #include "data/write/replaced_partitions.h"
 #include "iceberg/commit/cherrypick.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/new_manifests.h"
 #include "iceberg/commit/pick_history.h"
@@ -41,7 +40,6 @@
 #include "iceberg/update/table_update.h"
 #include "io/file.h"
 #include "io/store.h"
-#include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
 

@@ -39,8 +39,6 @@
 #include "iceberg/update/table_update.h"
 #include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "table/changes.h"
-#include "table/format.h"
 #include "table/history.h"
 
 /* ---- creating a commit ---- */

@@ -12,12 +12,10 @@
 #include "base/bytes_map.h"
 #include "base/text.h"
 #include "iceberg/commit/commit_expiry.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
-#include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
 

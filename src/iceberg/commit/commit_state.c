@@ -5,8 +5,6 @@
 #include <stdio.h>
 
 #include "iceberg/commit/commit_state.h"
-#include "table/changes.h"
-#include "table/format.h"
 
 /* ---- distinguishing our snapshots from those of other writers ---- */
 

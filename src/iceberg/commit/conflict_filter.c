@@ -17,11 +17,9 @@
 #include "data/read/task_reader.h"
 #include "iceberg/commit/conflict_filter.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/scan/scan_plan.h"
 #include "io/file.h"
-#include "table/changes.h"
 #include "types/type.h"
 
 /* Limits of a RowBudget. A retry runs while other commits wait for it. */

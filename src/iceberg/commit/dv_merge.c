@@ -29,9 +29,7 @@
 #include "iceberg/scan/manifest_cache.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "table/changes.h"
 #include "table/format.h"
 #include "table/task.h"
 

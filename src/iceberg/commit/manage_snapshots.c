@@ -10,7 +10,6 @@
 
 #include "iceberg/commit/cherrypick.h"
 #include "iceberg/commit/commit_expiry.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manage_snapshots.h"
 #include "iceberg/commit/manifest_rewrite.h"
 #include "iceberg/commit/snapshot_producer.h"
@@ -18,7 +17,6 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
-#include "table/changes.h"
 #include "table/format.h"
 
 /* ---- checking the current state of the ref ---- */

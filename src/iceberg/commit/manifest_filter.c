@@ -12,29 +12,21 @@
  *
  * Iceberg spec, "Manifest Entry Fields" and "Deletion Vectors".
  */
-#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
-#include "compute/transform.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/new_manifests.h"
 #include "iceberg/commit/summary.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_reader.h"
-#include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/scan/manifest_cache.h"
 #include "iceberg/scan/scan_plan.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/changes.h"
 #include "table/duplicate_files.h"
-#include "table/format.h"
 #include "types/value.h"
 
 /* Tracks one element of ChangeSet.removed. */

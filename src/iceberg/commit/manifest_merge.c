@@ -7,10 +7,8 @@
  * the newest manifests, and is merged only once it has
  * commit.manifest.min-count-to-merge of them.
  */
-#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "compute/transform.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/manifest_merge.h"
 #include "iceberg/commit/new_manifests.h"
@@ -19,7 +17,6 @@
 #include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/properties.h"
 #include "io/file_window.h"
-#include "table/changes.h"
 
 struct ManifestMerge
 {

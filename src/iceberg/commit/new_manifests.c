@@ -5,17 +5,12 @@
  * attempts. If an attempt does not use one, its file is discarded, and a
  * later attempt that needs it must write it again.
  */
-#include "base/bytes.h"
 #include "base/sort.h"
-#include "compute/transform.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/new_manifests.h"
-#include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_directories.h"
 #include "io/location.h"
 #include "io/uncommitted_files.h"
-#include "table/changes.h"
 
 OwnManifest *
 own_manifest_create(LakeCommit *commit)

@@ -1,16 +1,11 @@
 /*
  * Writing manifests for the data files of a cherry-picked snapshot.
  */
-#include "base/bytes.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/new_manifests.h"
 #include "iceberg/commit/picked_manifests.h"
 #include "iceberg/commit/summary.h"
 #include "iceberg/manifest/manifest_entries.h"
-#include "iceberg/manifest/manifest_list.h"
-#include "iceberg/manifest/manifest_writer.h"
-#include "table/changes.h"
 
 void
 cherrypick_copy(LakeCommit *commit, const ManifestFile *source,

@@ -9,7 +9,6 @@
  */
 #include "base/bytes.h"
 #include "compute/transform.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/dv_merge.h"
 #include "iceberg/commit/manifest_filter.h"
 #include "iceberg/commit/manifest_merge.h"
@@ -28,7 +27,6 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
 #include "io/location.h"
-#include "table/changes.h"
 #include "table/format.h"
 #include "table/history.h"
 

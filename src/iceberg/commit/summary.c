@@ -13,16 +13,11 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
-#include "compute/transform.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/summary.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/metadata/partition_path.h"
 #include "runtime/array.h"
-#include "table/changes.h"
 #include "table/history.h"
-#include "types/value.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -18,7 +18,6 @@
 #include "base/text.h"
 #include "compute/transform.h"
 #include "data/write/replaced_partitions.h"
-#include "iceberg/commit/commit_state.h"
 #include "iceberg/commit/conflict_filter.h"
 #include "iceberg/commit/validate.h"
 #include "iceberg/commit/validate_deletes.h"
@@ -30,7 +29,6 @@
 #include "iceberg/metadata/table_history.h"
 #include "iceberg/scan/scan_plan.h"
 #include "runtime/array.h"
-#include "table/changes.h"
 #include "table/format.h"
 
 /* ---- finding the intervening snapshots ---- */

@@ -21,8 +21,6 @@
 #include "compute/transform.h"
 #include "data/read/deletes.h"
 #include "data/read/read_options.h"
-#include "iceberg/commit/commit_state.h"
-#include "iceberg/commit/conflict_filter.h"
 #include "iceberg/commit/validate_deletes.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_list.h"

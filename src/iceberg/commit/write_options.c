@@ -25,8 +25,6 @@
 #include "iceberg/update/property_rules.h"
 #include "io/location.h"
 #include "runtime/array.h"
-#include "table/changes.h"
-#include "table/format.h"
 #include "table/task.h"
 #include "types/type.h"
 #include "types/value.h"

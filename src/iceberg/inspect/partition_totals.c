@@ -6,15 +6,12 @@
  */
 #include "base/bytes.h"
 #include "base/bytes_map.h"
-#include "compute/transform.h"
 #include "iceberg/inspect/partition_totals.h"
 #include "iceberg/manifest/manifest_entries.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/table_history.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/format.h"
 
 typedef struct TotalsState
 {

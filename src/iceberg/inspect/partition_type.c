@@ -9,9 +9,7 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
-#include "compute/transform.h"
 #include "iceberg/inspect/partition_type.h"
-#include "table/format.h"
 
 static bool
 is_void(const PartitionField *field)

@@ -26,10 +26,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/location.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/cleanup.h"
-#include "table/format.h"
 
 typedef struct Candidate
 {

@@ -14,9 +14,6 @@
 #include "io/backend.h"
 #include "io/file.h"
 #include "io/location.h"
-#include "io/store.h"
-#include "table/cleanup.h"
-#include "table/format.h"
 #include "table/metadata_name.h"
 
 /* All known writers put the UUID and the time near the start of the file. */

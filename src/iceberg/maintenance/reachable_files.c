@@ -16,10 +16,7 @@
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
 #include "io/file.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/cleanup.h"
-#include "table/format.h"
 
 /*
  * Visited locations are remembered by hash to save memory. A collision would

@@ -4,11 +4,8 @@
  */
 #include <string.h>
 
-#include "avro/avro.h"
-#include "avro/avro_reader.h"
 #include "iceberg/manifest/avro_field.h"
 #include "io/file.h"
-#include "io/store.h"
 
 /*
  * The standard field names (Iceberg spec, "Manifests" and "Manifest Lists").

@@ -9,19 +9,12 @@
  * Inheritance".
  */
 #include "avro/avro.h"
-#include "avro/avro_reader.h"
-#include "base/bytes.h"
 #include "base/sort.h"
-#include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_spec.h"
 #include "iceberg/manifest/partition_tuple.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "io/store.h"
-#include "table/format.h"
-#include "types/value.h"
 
 #define DATA_FILE_ID 2
 

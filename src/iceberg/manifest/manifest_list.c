@@ -14,11 +14,8 @@
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "iceberg/metadata/properties.h"
 #include "io/backend.h"
 #include "io/file.h"
-#include "io/store.h"
-#include "table/format.h"
 #include "types/type.h"
 
 #include <stdio.h>

@@ -17,17 +17,14 @@
 #include "avro/avro_writer.h"
 #include "base/json.h"
 #include "base/json_writer.h"
-#include "codec/codec.h"
 #include "iceberg/manifest/avro_field.h"
 #include "iceberg/manifest/manifest_entries.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_list_writer.h"
 #include "iceberg/manifest/manifest_schema.h"
 #include "iceberg/manifest/manifest_spec.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "io/backend.h"
 #include "io/file.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
 
 typedef enum ListColumn

@@ -8,19 +8,10 @@
 #include <math.h>
 
 #include "avro/avro_reader.h"
-#include "base/bytes.h"
-#include "compute/predicate_bounds.h"
-#include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_entries.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/manifest/manifest_spec.h"
 #include "iceberg/metadata/iceberg_table.h"
-#include "io/store.h"
-#include "table/format.h"
-#include "types/type.h"
-#include "types/value.h"
 
 typedef struct ColumnSlots
 {

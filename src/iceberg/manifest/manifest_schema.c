@@ -11,9 +11,7 @@
 #include <string.h>
 
 #include "base/decimal.h"
-#include "base/json.h"
 #include "base/json_writer.h"
-#include "compute/transform.h"
 #include "iceberg/manifest/manifest_schema.h"
 #include "types/field_names.h"
 #include "types/type.h"

@@ -8,15 +8,9 @@
  */
 #include <string.h>
 
-#include "avro/avro.h"
-#include "avro/avro_reader.h"
-#include "base/json.h"
 #include "base/json_scan.h"
-#include "compute/transform.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_spec.h"
 #include "iceberg/metadata/partition_spec.h"
-#include "table/format.h"
 
 #define DATA_FILE_ID 2
 #define PARTITION_ID 102

@@ -15,10 +15,6 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_writer.h"
-#include "codec/codec.h"
-#include "compute/transform.h"
-#include "iceberg/manifest/manifest_entries.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_schema.h"
 #include "iceberg/manifest/manifest_writer.h"
 #include "iceberg/manifest/partition_summary.h"
@@ -26,11 +22,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/metadata/schema_json.h"
-#include "io/store.h"
 #include "io/uncommitted_files.h"
-#include "table/changes.h"
-#include "types/type.h"
-#include "types/value.h"
 
 /* Value of the deprecated block_size_in_bytes field, which v1 requires. */
 #define BLOCK_SIZE_IN_BYTES (64 * 1024 * 1024)

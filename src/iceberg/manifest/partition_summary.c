@@ -6,11 +6,8 @@
  * Iceberg spec, "Manifest Lists".
  */
 #include "base/bytes.h"
-#include "compute/transform.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/partition_summary.h"
 #include "types/type.h"
-#include "types/value.h"
 
 #include <math.h>
 

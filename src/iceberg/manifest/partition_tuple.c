@@ -5,17 +5,12 @@
  * Values written before and after a type promotion must still compare as
  * equal and produce the same key.
  */
-#include "avro/avro.h"
-#include "avro/avro_writer.h"
-#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/text.h"
 #include "compute/partition_key.h"
-#include "compute/transform.h"
 #include "iceberg/manifest/manifest_schema.h"
 #include "iceberg/manifest/partition_tuple.h"
 #include "types/type.h"
-#include "types/value.h"
 
 /*
  * Decimals and UUIDs have several encodings, so their keys are made from the

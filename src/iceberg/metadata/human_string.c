@@ -14,10 +14,8 @@
 #include "base/decimal.h"
 #include "base/float_text.h"
 #include "base/text.h"
-#include "compute/transform.h"
 #include "iceberg/metadata/human_string.h"
 #include "types/type.h"
-#include "types/value.h"
 
 #define USECS_PER_SEC	INT64_C(1000000)
 #define SECS_PER_DAY	86400

@@ -7,10 +7,8 @@
 #include <string.h>
 
 #include "base/bytes.h"
-#include "compute/transform.h"
 #include "iceberg/metadata/human_string.h"
 #include "iceberg/metadata/partition_path.h"
-#include "types/value.h"
 
 /* Appends text in HTML form encoding, like Java's URLEncoder. */
 static void

@@ -8,12 +8,9 @@
  */
 #include <stdlib.h>
 
-#include "base/json.h"
 #include "base/json_writer.h"
 #include "base/sort.h"
-#include "compute/transform.h"
 #include "iceberg/metadata/partition_spec.h"
-#include "table/format.h"
 #include "types/type.h"
 
 /* Fields without an ID (v1 only) are numbered from here, by position. */

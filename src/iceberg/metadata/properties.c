@@ -17,9 +17,7 @@
 #include "base/json_scan.h"
 #include "base/json_token.h"
 #include "base/text.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/properties.h"
-#include "table/format.h"
 
 /* Unescapes a JSON string into arena.  raw is the text between its quotes. */
 static LakeBytes

@@ -16,7 +16,6 @@
 #include "iceberg/metadata/resolve.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "table/format.h"
 #include "table/history.h"
 #include "types/type.h"
 #include "types/value.h"

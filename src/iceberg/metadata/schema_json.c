@@ -10,12 +10,10 @@
 #include <strings.h>
 
 #include "base/decimal.h"
-#include "base/json.h"
 #include "base/json_writer.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "iceberg/metadata/schema_json.h"
-#include "types/type.h"
 
 static LakeJson *type_to_json(LakeArena *arena, const LakeType *type);
 

@@ -8,13 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
 #include "base/sort.h"
-#include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
-#include "table/format.h"
 #include "table/history.h"
 
 static bool

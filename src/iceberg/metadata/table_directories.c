@@ -10,8 +10,6 @@
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/table_directories.h"
 #include "io/location.h"
-#include "table/cleanup.h"
-#include "table/format.h"
 
 const char *const iceberg_path_properties[ICEBERG_PATH_PROPERTIES] = {
 	"write.metadata.path",

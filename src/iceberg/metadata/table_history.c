@@ -17,11 +17,7 @@
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/metadata/table_history.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/cleanup.h"
-#include "table/format.h"
-#include "table/history.h"
 
 typedef struct SnapshotScan
 {

@@ -14,14 +14,10 @@
 #include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/text.h"
-#include "compute/predicate.h"
 #include "iceberg/manifest/manifest_list.h"
 #include "iceberg/scan/changelog.h"
 #include "iceberg/scan/scan_plan.h"
-#include "io/store.h"
 #include "table/change_plan.h"
-#include "table/format.h"
-#include "table/history.h"
 #include "table/task.h"
 
 /* ---- manifests ---- */

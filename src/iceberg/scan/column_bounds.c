@@ -18,10 +18,6 @@
 #include "iceberg/scan/manifest_cache.h"
 #include "iceberg/scan/packed_bounds.h"
 #include "io/file.h"
-#include "io/store.h"
-#include "table/column_summary.h"
-#include "table/format.h"
-#include "types/type.h"
 
 /* The cached estimate for one column; immutable once computed. */
 typedef struct CachedEstimate CachedEstimate;

@@ -14,18 +14,13 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "base/sort.h"
 #include "base/text.h"
-#include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/scan/delete_index.h"
 #include "io/location.h"
-#include "runtime/array.h"
-#include "table/task.h"
 
 struct DeleteEntry
 {

@@ -21,16 +21,10 @@
 #include "base/bytes_pool.h"
 #include "base/cache.h"
 #include "compute/predicate_bounds.h"
-#include "compute/transform.h"
 #include "iceberg/manifest/avro_field.h"
-#include "iceberg/manifest/manifest_list.h"
-#include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/partition_spec.h"
 #include "iceberg/scan/manifest_cache.h"
-#include "iceberg/scan/packed_bounds.h"
 #include "io/file.h"
-#include "io/store.h"
-#include "table/format.h"
 #include "types/type.h"
 
 /* A generous estimate of a data file's share of the contents */

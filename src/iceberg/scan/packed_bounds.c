@@ -15,10 +15,7 @@
 
 #include "base/bytes.h"
 #include "base/bytes_pool.h"
-#include "compute/predicate.h"
-#include "compute/predicate_bounds.h"
 #include "iceberg/scan/packed_bounds.h"
-#include "types/type.h"
 #include "types/value.h"
 
 #include <stddef.h>

@@ -13,14 +13,9 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/bytes_map.h"
 #include "compute/partition_key.h"
-#include "compute/predicate.h"
-#include "compute/predicate_bounds.h"
 #include "compute/predicate_project.h"
-#include "compute/transform.h"
-#include "iceberg/manifest/manifest_list.h"
 #include "iceberg/manifest/manifest_reader.h"
 #include "iceberg/metadata/iceberg_table.h"
 #include "iceberg/metadata/partition_spec.h"
@@ -28,11 +23,7 @@
 #include "iceberg/scan/manifest_cache.h"
 #include "iceberg/scan/packed_bounds.h"
 #include "iceberg/scan/scan_plan.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/format.h"
-#include "table/task.h"
-#include "types/type.h"
 
 /* The scan's predicate, projected onto the fields of one partition spec. */
 typedef struct Projection

@@ -12,8 +12,6 @@
 #include "iceberg/metadata/properties.h"
 #include "iceberg/metadata/sort_order_json.h"
 #include "iceberg/update/creation_match.h"
-#include "io/store.h"
-#include "table/format.h"
 
 static bool
 has_partitioning(LakeArena *arena, const LakeTable *table, const char *text)

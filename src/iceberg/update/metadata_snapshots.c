@@ -11,11 +11,9 @@
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/json_scan.h"
-#include "base/json_splice.h"
 #include "base/json_writer.h"
 #include "iceberg/metadata/snapshot.h"
 #include "iceberg/update/metadata_snapshots.h"
-#include "iceberg/update/table_update.h"
 #include "runtime/array.h"
 #include "table/history.h"
 

@@ -23,8 +23,6 @@
 #include "iceberg/update/metadata_snapshots.h"
 #include "iceberg/update/metadata_writer.h"
 #include "iceberg/update/table_update.h"
-#include "table/changes.h"
-#include "table/format.h"
 
 /* Default of write.metadata.previous-versions-max. */
 #define PREVIOUS_VERSIONS	100

@@ -11,9 +11,6 @@
 #include "codec/codec.h"
 #include "iceberg/metadata/properties.h"
 #include "iceberg/update/property_rules.h"
-#include "io/store.h"
-#include "table/changes.h"
-#include "table/format.h"
 #include "table/name_mapping.h"
 #include "types/type.h"
 

@@ -5,11 +5,9 @@
  */
 #include <string.h>
 
-#include "base/json.h"
 #include "base/json_writer.h"
 #include "iceberg/update/rest_request.h"
 #include "iceberg/update/table_update.h"
-#include "table/changes.h"
 
 typedef struct ActionNames
 {

@@ -12,8 +12,6 @@
 #include "iceberg/update/schema_update.h"
 #include "iceberg/update/table_creation.h"
 #include "iceberg/update/table_update.h"
-#include "table/changes.h"
-#include "table/format.h"
 #include "types/type.h"
 
 /*

@@ -7,14 +7,9 @@
 #include <string.h>
 
 #include "base/bytes_map.h"
-#include "base/json.h"
 #include "base/json_writer.h"
 #include "base/text.h"
-#include "iceberg/metadata/table_history.h"
 #include "iceberg/update/table_update.h"
-#include "runtime/array.h"
-#include "table/changes.h"
-#include "table/format.h"
 
 static void
 require(TableUpdates *updates, RequirementKind kind, const char *name, int64_t id)

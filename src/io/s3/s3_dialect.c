@@ -10,7 +10,6 @@
 #include "io/http/url.h"
 #include "io/http/xml_tree.h"
 #include "io/location.h"
-#include "io/remote/dialect.h"
 #include "io/s3/s3_bucket.h"
 #include "io/s3/s3_dialect.h"
 #include "runtime/array.h"

@@ -11,7 +11,6 @@
  * "Delta Strings".
  */
 #include "base/bytes.h"
-#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_delta.h"
 #include "parquet/encoding/unpack.h"

@@ -7,7 +7,6 @@
  * Parquet format: Encodings.md, "Dictionary Encoding".
  */
 #include "parquet/encoding/encoding_dict.h"
-#include "parquet/encoding/hybrid.h"
 
 void
 codes_init(CodeDecoder *decoder, LakeBytes data, uint32_t dict_count)

@@ -10,7 +10,6 @@
 
 #include "base/bits.h"
 #include "base/bytes.h"
-#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_plain.h"
 #include "parquet/encoding/hybrid.h"

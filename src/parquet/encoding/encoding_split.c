@@ -8,7 +8,6 @@
  * Parquet format: Encodings.md, "Byte Stream Split".
  */
 #include "base/bytes.h"
-#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_split.h"
 

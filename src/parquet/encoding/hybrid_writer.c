@@ -8,7 +8,6 @@
  *
  * See "Run Length Encoding / Bit-Packing Hybrid" in Encodings.md.
  */
-#include "base/bytes.h"
 #include "parquet/encoding/hybrid_writer.h"
 
 #include <string.h>

@@ -11,9 +11,7 @@
 #include <string.h>
 
 #include "base/bits.h"
-#include "base/bytes.h"
 #include "parquet/encoding/encoding.h"
-#include "parquet/encoding/hybrid.h"
 #include "parquet/encoding/level.h"
 
 /* levels unpacked at a time */

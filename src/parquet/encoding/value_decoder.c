@@ -6,13 +6,11 @@
  */
 #include <string.h>
 
-#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/encoding/encoding_delta.h"
 #include "parquet/encoding/encoding_plain.h"
 #include "parquet/encoding/encoding_split.h"
 #include "parquet/encoding/value_decoder.h"
-#include "parquet/format/parquet.h"
 
 /* values skipped between checks for interrupts */
 #define SKIP_STEP 65536

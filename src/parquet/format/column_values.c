@@ -9,8 +9,6 @@
 
 #include "base/decimal.h"
 #include "parquet/format/column_values.h"
-#include "parquet/format/parquet.h"
-#include "types/vector.h"
 
 #ifdef __x86_64__
 #include <immintrin.h>

@@ -5,8 +5,6 @@
  *
  * Parquet format: parquet.thrift, SchemaElement; LogicalTypes.md.
  */
-#include "base/bytes.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_element.h"
 #include "parquet/format/thrift.h"
 

@@ -8,14 +8,10 @@
  * still readable.  In contrast, an annotation that conflicts with a physical
  * type leaves the values uninterpretable, and throws CORRUPT.
  */
-#include "base/bytes.h"
 #include "base/decimal.h"
 #include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_element.h"
 #include "parquet/format/parquet_schema.h"
-#include "parquet/format/thrift.h"
-#include "types/vector.h"
 
 #include <string.h>
 

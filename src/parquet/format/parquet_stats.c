@@ -17,7 +17,6 @@
 #include "base/decimal.h"
 #include "parquet/format/column_values.h"
 #include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/format/thrift.h"
 #include "types/value.h"

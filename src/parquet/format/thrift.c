@@ -8,7 +8,6 @@
  * for an incomplete page header, or ignore a malformed index.
  */
 #include "base/bits.h"
-#include "base/bytes.h"
 #include "parquet/format/thrift.h"
 #include "runtime/interrupts.h"
 

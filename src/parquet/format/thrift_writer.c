@@ -2,7 +2,6 @@
  * Encoder for the Thrift compact protocol, in which Parquet stores metadata.
  * Maps, sets and doubles are omitted because no structure we write uses them.
  */
-#include "base/bytes.h"
 #include "parquet/format/thrift.h"
 #include "parquet/format/thrift_writer.h"
 

@@ -15,7 +15,6 @@
 #include "io/file.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/thrift.h"
 #include "parquet/read/bloom.h"
 #include "parquet/read/footer.h"

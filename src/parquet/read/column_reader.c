@@ -8,22 +8,13 @@
  * pages, which are therefore retained until the next read.
  */
 #include "base/bytes.h"
-#include "codec/codec.h"
 #include "io/prefetch.h"
-#include "parquet/encoding/decoder_state.h"
 #include "parquet/encoding/encoding.h"
-#include "parquet/encoding/encoding_dict.h"
 #include "parquet/encoding/encoding_plain.h"
-#include "parquet/encoding/level.h"
 #include "parquet/encoding/value_decoder.h"
-#include "parquet/format/column_values.h"
-#include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/read/column_reader.h"
 #include "parquet/read/footer.h"
-#include "parquet/read/page.h"
 #include "parquet/read/page_index.h"
-#include "types/vector.h"
 
 #include <string.h>
 

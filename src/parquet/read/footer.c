@@ -16,8 +16,6 @@
 #include "base/decimal.h"
 #include "io/file.h"
 #include "parquet/encoding/encoding.h"
-#include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_schema.h"
 #include "parquet/format/thrift.h"
 #include "parquet/read/footer.h"

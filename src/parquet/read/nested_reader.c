@@ -11,12 +11,9 @@
  */
 #include "parquet/encoding/level.h"
 #include "parquet/format/column_values.h"
-#include "parquet/format/file_metadata.h"
 #include "parquet/format/parquet.h"
-#include "parquet/read/column_reader.h"
 #include "parquet/read/nested_reader.h"
 #include "runtime/interrupts.h"
-#include "types/vector.h"
 
 #include <string.h>
 

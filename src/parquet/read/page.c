@@ -15,11 +15,7 @@
 #include "base/hash.h"
 #include "base/long_copy.h"
 #include "base/sort.h"
-#include "codec/codec.h"
-#include "io/file.h"
 #include "parquet/encoding/encoding.h"
-#include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/thrift.h"
 #include "parquet/read/page.h"
 

@@ -10,8 +10,6 @@
  * Parquet format: PageIndex.md; parquet.thrift, ColumnIndex and OffsetIndex.
  */
 #include "base/bytes.h"
-#include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/format/thrift.h"
 #include "parquet/read/footer.h"

@@ -6,12 +6,10 @@
  */
 #include "codec/codec.h"
 #include "parquet/format/file_metadata.h"
-#include "parquet/format/parquet.h"
 #include "parquet/read/column_reader.h"
 #include "parquet/read/nested_reader.h"
 #include "parquet/read/page.h"
 #include "parquet/read/parquet_reader.h"
-#include "types/vector.h"
 
 /*
  * Read-ahead for a store that can prefetch, divided among a reader's leaves.

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "base/bits.h"
-#include "base/bytes.h"
 #include "base/hash.h"
 #include "parquet/format/thrift_writer.h"
 #include "parquet/read/bloom.h"

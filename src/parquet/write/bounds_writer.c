@@ -13,14 +13,11 @@
 #include <string.h>
 
 #include "base/bits.h"
-#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/text.h"
 #include "parquet/encoding/encoding.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/write/bounds_writer.h"
-#include "parquet/write/value_writer.h"
 #include "types/value.h"
 #include "types/vector.h"
 

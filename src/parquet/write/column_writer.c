@@ -17,12 +17,9 @@
 #include "parquet/write/bounds_writer.h"
 #include "parquet/write/column_writer.h"
 #include "parquet/write/dictionary_writer.h"
-#include "parquet/write/file_layout.h"
 #include "parquet/write/page_writer.h"
 #include "parquet/write/value_writer.h"
 #include "parquet/write/writer_options.h"
-#include "parquet/write/writer_state.h"
-#include "types/vector.h"
 
 #include <string.h>
 

@@ -12,11 +12,8 @@
 #include <string.h>
 
 #include "base/bits.h"
-#include "base/bytes.h"
 #include "base/key_set.h"
-#include "parquet/format/parquet.h"
 #include "parquet/write/dictionary_writer.h"
-#include "parquet/write/value_writer.h"
 #include "types/vector.h"
 
 #define FIRST_SLOT_BITS	6

@@ -7,18 +7,14 @@
  * footer declares. Writers disagree on the order of the deprecated min and max
  * fields.
  */
-#include "base/bytes.h"
 #include "codec/codec.h"
 #include "parquet/encoding/encoding.h"
 #include "parquet/format/file_metadata.h"
 #include "parquet/format/thrift.h"
 #include "parquet/format/thrift_writer.h"
 #include "parquet/write/bounds_writer.h"
-#include "parquet/write/file_layout.h"
 #include "parquet/write/footer_writer.h"
 #include "parquet/write/schema_writer.h"
-#include "parquet/write/writer_options.h"
-#include "parquet/write/writer_state.h"
 
 /* RLE_DICTIONARY and LogicalType belong to version 2 of the format. */
 #define FORMAT_VERSION 2

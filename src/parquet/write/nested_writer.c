@@ -9,10 +9,8 @@
  *
  * See "Nested Encoding" in the Parquet format's README.md.
  */
-#include "parquet/format/parquet.h"
 #include "parquet/write/column_writer.h"
 #include "parquet/write/nested_writer.h"
-#include "types/vector.h"
 
 #include <string.h>
 

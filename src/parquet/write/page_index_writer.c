@@ -5,12 +5,9 @@
  *
  * See PageIndex.md, and ColumnIndex and OffsetIndex in parquet.thrift.
  */
-#include "base/bytes.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/format/thrift.h"
 #include "parquet/format/thrift_writer.h"
-#include "parquet/write/file_layout.h"
 #include "parquet/write/page_index_writer.h"
 #include "types/vector.h"
 

@@ -24,7 +24,6 @@
 #include "parquet/write/page_writer.h"
 #include "parquet/write/value_writer.h"
 #include "parquet/write/writer_options.h"
-#include "parquet/write/writer_state.h"
 #include "types/vector.h"
 
 /* pages between comparisons of the codec's modes, and the smallest page to use */

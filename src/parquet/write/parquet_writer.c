@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "codec/codec.h"
 #include "io/uncommitted_files.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_schema.h"
 #include "parquet/format/parquet_stats.h"
 #include "parquet/write/bloom_writer.h"
@@ -24,9 +23,7 @@
 #include "parquet/write/parquet_writer.h"
 #include "parquet/write/schema_writer.h"
 #include "parquet/write/value_writer.h"
-#include "parquet/write/writer_options.h"
 #include "parquet/write/writer_state.h"
-#include "types/vector.h"
 
 /* rows added to all columns between checks of the row group's size */
 #define SLICE_ROWS		1024

@@ -10,10 +10,8 @@
  * See SchemaElement in parquet.thrift, and LogicalTypes.md.
  */
 #include "base/decimal.h"
-#include "parquet/format/parquet.h"
 #include "parquet/format/parquet_element.h"
 #include "parquet/format/thrift.h"
-#include "parquet/format/thrift_writer.h"
 #include "parquet/write/schema_writer.h"
 
 #define NO_ANNOTATION (-1)

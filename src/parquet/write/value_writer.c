@@ -7,13 +7,10 @@
  */
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/decimal.h"
 #include "base/short_copy.h"
 #include "parquet/format/column_values.h"
-#include "parquet/format/parquet.h"
 #include "parquet/write/value_writer.h"
-#include "types/vector.h"
 
 ValueKind
 value_kind(const ParquetField *field)

@@ -10,7 +10,6 @@
 #include "base/bytes.h"
 #include "table/graph/history_diagram.h"
 #include "table/graph/history_label.h"
-#include "table/graph/history_tree.h"
 
 /* Text that encloses a label or a node name. */
 typedef struct Brackets

@@ -10,8 +10,6 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "table/graph/history_label.h"
-#include "table/graph/history_tree.h"
-#include "table/history.h"
 
 /* Maximum number of characters displayed for a name. */
 #define NAME_MAX_SHOWN	40

@@ -12,12 +12,9 @@
 
 #include "base/bytes.h"
 #include "base/text.h"
-#include "io/store.h"
-#include "table/format.h"
 #include "table/graph/history_diagram.h"
 #include "table/graph/history_label.h"
 #include "table/graph/history_lanes.h"
-#include "table/graph/history_tree.h"
 
 /* If all lanes are in use, a snapshot is drawn unconnected to their right. */
 #define MAX_LANES	12

@@ -13,11 +13,8 @@
 #include <string.h>
 
 #include "base/sort.h"
-#include "io/store.h"
 #include "runtime/array.h"
-#include "table/format.h"
 #include "table/graph/history_tree.h"
-#include "table/history.h"
 
 #include <errno.h>
 #include <stdlib.h>
