@@ -333,6 +333,14 @@ INSERT INTO heir VALUES (1, '[1,1]');
 RESET ROLE;
 SELECT attack('', action) FROM unnest('{ANALYZE heir, ANALYZE elder}'::text[]) action;
 
+-- A superuser's domain can contain the tenant's, whose code must leave nothing in the session.
+CREATE DOMAIN stacked AS checked;
+CREATE FOREIGN TABLE restacked (k stacked) SERVER shared OPTIONS (namespace 'n', "table" 'heir');
+SELECT attack('', 'SELECT sum(k) FROM restacked');
+SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
+  'BEGIN CREATE OR REPLACE FUNCTION pg_temp.planted() RETURNS int RETURN 1; END'$$, 'SELECT sum(k) FROM restacked');
+DROP FOREIGN TABLE restacked;
+
 -- A superuser's catalog is written as the user, and an unrelated role's only if it has no code.
 BEGIN;
 ALTER TABLE iceberg_tables OWNER TO CURRENT_USER, ADD created timestamptz DEFAULT now();
@@ -351,6 +359,7 @@ SELECT add_as_tenant(change)
 FROM (VALUES
   (''),
   ('ALTER TABLE iceberg_tables ADD extra int, ALTER extra SET DEFAULT fresh()'),
+  ('CREATE RULE r AS ON INSERT TO iceberg_tables WHERE lookup() = 2 DO INSTEAD NOTHING'),
   ('ALTER TABLE iceberg_tables OWNER TO regress_stranger'),
   ('ALTER TABLE iceberg_tables OWNER TO regress_stranger, DROP created'),
   ('ALTER TABLE iceberg_tables OWNER TO regress_stranger, DROP created, FORCE ROW LEVEL SECURITY'),

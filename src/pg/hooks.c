@@ -54,6 +54,7 @@
 #include "pg/transaction/lock.h"
 #include "pg/transaction/xact.h"
 #include "pg/util/compat.h"
+#include "pg/util/identity.h"
 #include "pg/vector/node/full_consumption.h"
 #include "pg/vector/node/jit_choice.h"
 #include "pg/vector/path/agg_path.h"
@@ -305,6 +306,7 @@ lake_object_access(ObjectAccessType access, Oid class_id, Oid object_id, int sub
 {
 	if (next_object_access != NULL)
 		next_object_access(access, class_id, object_id, sub_id, arg);
+	identity_objects_created += access == OAT_POST_CREATE;
 	alter_server_object_accessed(access, class_id, object_id);
 	call_owner_object_accessed(access, class_id, object_id);
 }

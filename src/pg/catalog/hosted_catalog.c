@@ -273,6 +273,8 @@ find_obstacle(Relation rel)
 
 	if (rel->trigdesc != NULL)
 		return "it has triggers";
+	if (rel->rd_rules != NULL)
+		return "it has rules";
 	if (rel->rd_rel->relispartition)
 		return "it is a partition";
 	if (constraints != NULL && (constraints->num_check > 0 || constraints->has_generated_stored))

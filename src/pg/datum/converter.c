@@ -96,8 +96,8 @@ converter_convert(ColumnConverter *converter, const LakeVector *vector,
 			 converter->column_name, vector->layout, converter->layout);
 
 	/* Reading a heap table runs no constraint, so the reader does not expect this code. */
-	if (converter->domain != NULL || converter->parses_domain)
-		caller = identity_reduce_for_type(converter->type_oid);
+	if (converter->checked_types != NIL)
+		caller = identity_reduce_for_domains(converter->checked_types);
 	copy_nulls(vector, selection, count, nulls);
 	converter->budget = budget;
 	converter->done = count;

@@ -47,7 +47,7 @@ struct ColumnConverter
 	DomainCheck *domain;		/* NULL if there are no domain constraints */
 	List	   *domain_parts;	/* converters that check a domain, at any
 								 * depth */
-	bool		parses_domain;	/* does its input function check a domain? */
+	List	   *checked_types;	/* its type's parts, if it checks a domain */
 	bool		has_resources;	/* can an error leave more than memory behind? */
 	int64		decimal_limit;	/* 10^precision, up to precision 18 */
 	/* Remaining bytes, and number of rows converted, in the current call */

@@ -15,6 +15,7 @@
 #include "base/decimal.h"
 #include "pg/datum/numeric_build.h"
 #include "pg/util/compat.h"
+#include "utils/fmgrprotos.h"
 
 /* Header bits, as defined in numeric.c */
 #define SIGN_MASK			0xC000

@@ -200,6 +200,8 @@ column_converter_create(MemoryContext context, const LakeType *type,
 		converter->domain = domain_check_create(context, type_oid);
 		converter->domain_parts = lappend(converter->domain_parts, converter);
 	}
+	if (list_member_ptr(converter->domain_parts, converter))
+		converter->checked_types = typemap_contained_types(type_oid);
 	MemoryContextSwitchTo(caller);
 	return converter;
 }

@@ -322,7 +322,7 @@ static const struct
 bool
 typemap_has_constraints(Oid type_oid)
 {
-	SavedIdentity caller = identity_reduce_for_type(type_oid);
+	SavedIdentity caller = identity_reduce_for_domains(typemap_contained_types(type_oid));
 	bool		result = DomainHasConstraints(type_oid);
 
 	identity_restore(&caller);

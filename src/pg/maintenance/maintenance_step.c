@@ -18,10 +18,7 @@
  */
 #include "postgres.h"
 
-#include "access/genam.h"
 #include "access/xact.h"
-#include "catalog/namespace.h"
-#include "catalog/pg_namespace.h"
 #include "executor/spi.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
@@ -39,7 +36,6 @@
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
 #include "pg/util/runtime_pg.h"
-#include "pg/util/system_scan.h"
 #include "pg/util/try.h"
 
 #define SILENCE_LIMIT_MS	10000
@@ -164,41 +160,19 @@ current_owner(StepObject object)
 	return server == NULL ? InvalidOid : server->owner;
 }
 
-/*
- * A security-restricted operation cannot create a temporary table.  But it can create a
- * temporary function, and in some releases a type, which another role's statements would find.
- */
-static int
-count_temporary_objects(void)
-{
-	Oid			schema = LookupNamespaceNoError("pg_temp");
-	int			count = 0;
-	SysScanDesc scan;
-
-	if (!OidIsValid(schema))
-		return 0;
-	scan = system_scan_dependents(NamespaceRelationId, schema, SnapshotSelf);
-	while (system_next(scan) != NULL)
-		count++;
-	return count;
-}
-
 /* lake_try_all callback: calls the step's function. */
 static void
 call_function(void *arg)
 {
 	const Step *step = arg;
-	int			temporary_objects = count_temporary_objects();
+	CommandId	start = GetCurrentCommandId(false);
 
 	MemoryContextSwitchTo(CurTransactionContext);
 	is_interruptible = true;
 	step->function(step->arg);
 	is_interruptible = false;
 	CHECK_FOR_INTERRUPTS();
-	if (count_temporary_objects() > temporary_objects)
-		ereport(ERROR,
-				errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				errmsg("cannot create temporary objects within security-restricted operation"));
+	identity_check_temporary_objects(start);
 }
 
 /* Commits, and returns the error if the transaction was rolled back instead. */

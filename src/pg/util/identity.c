@@ -22,15 +22,22 @@
  */
 #include "postgres.h"
 
+#include "access/htup_details.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_namespace.h"
 #include "catalog/pg_type.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
 #include "utils/guc.h"
+#include "utils/lsyscache.h"
+#include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
 #include "pg/util/identity.h"
 #include "pg/util/lake_objects.h"
+#include "pg/util/system_scan.h"
 
 void
 setting_override(const char *name, const char *value)
@@ -38,10 +45,12 @@ setting_override(const char *name, const char *value)
 	(void) set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 }
 
+uint64		identity_objects_created = 0;
+
 static SavedIdentity
 begin_operation(Oid role)
 {
-	SavedIdentity saved;
+	SavedIdentity saved = {.command = GetCurrentCommandId(false), .objects_created = identity_objects_created};
 
 	GetUserIdAndSecContext(&saved.user, &saved.security_context);
 
@@ -105,9 +114,41 @@ identity_reduce_for_table(Oid relid)
 }
 
 SavedIdentity
-identity_reduce_for_type(Oid type)
+identity_reduce_for_domains(const List *types)
 {
-	return reduce_to(GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(type)));
+	Oid			role = GetUserId();
+	ListCell   *cell;
+
+	foreach(cell, types)
+	{
+		Oid			owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(lfirst_oid(cell)));
+
+		if (get_typtype(lfirst_oid(cell)) == TYPTYPE_DOMAIN && !superuser_arg(owner) &&
+			has_privs_of_role(role, owner))
+			role = owner;
+	}
+	return reduce_to(role);
+}
+
+/*
+ * A security-restricted operation cannot create a temporary table.  But it can create a
+ * temporary function, and in some releases a type, which the caller's statements would find.
+ */
+void
+identity_check_temporary_objects(CommandId start)
+{
+	SysScanDesc scan = system_scan_dependents(NamespaceRelationId, LookupNamespaceNoError("pg_temp"),
+											  SnapshotSelf);
+	HeapTuple	row;
+
+	while ((row = system_next(scan)) != NULL)
+	{
+		if (TransactionIdIsCurrentTransactionId(HeapTupleHeaderGetXmin(row->t_data)) &&
+			HeapTupleHeaderGetCmin(row->t_data) >= start)
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("cannot create temporary objects within security-restricted operation"));
+	}
 }
 
 void
@@ -125,6 +166,8 @@ identity_restore(const SavedIdentity *saved)
 {
 	if (!OidIsValid(saved->user))
 		return;
+	if (saved->objects_created != identity_objects_created && IsTransactionState())
+		identity_check_temporary_objects(saved->command);
 	AtEOXact_GUC(false, saved->guc_nest_level);
 	SetUserIdAndSecContext(saved->user, saved->security_context);
 }

@@ -4,12 +4,16 @@
 #ifndef LAKE_IDENTITY_H
 #define LAKE_IDENTITY_H
 
+#include "nodes/pg_list.h"
+
 /* The state that identity_restore() returns to */
 typedef struct SavedIdentity
 {
 	Oid			user;
 	int			security_context;
 	int			guc_nest_level;
+	CommandId	command;
+	uint64		objects_created;
 } SavedIdentity;
 
 /*
@@ -35,8 +39,8 @@ extern SavedIdentity identity_restrict(void);
  */
 extern SavedIdentity identity_reduce_for_table(Oid relid);
 
-/* Likewise, for the owner of a type. */
-extern SavedIdentity identity_reduce_for_type(Oid type);
+/* Likewise, for the least privileged owner of the domains in a list of type OIDs. */
+extern SavedIdentity identity_reduce_for_domains(const List *types);
 
 /* Until identity_restore(), FORCE ROW LEVEL SECURITY does not apply to the role's own tables. */
 extern void identity_unforce_row_security(void);
@@ -44,7 +48,13 @@ extern void identity_unforce_row_security(void);
 /* Changes a user setting until the operation, or the caller's NewGUCNestLevel(), ends. */
 extern void setting_override(const char *name, const char *value);
 
-/* Ends the operation, and discards the settings that were changed during it. */
+/* The object access hook counts here, so that most operations can skip the next function. */
+extern uint64 identity_objects_created;
+
+/* Raises 42501 if this command of the transaction, or a later one, has created a temporary object. */
+extern void identity_check_temporary_objects(CommandId start);
+
+/* Ends the operation with that check, and discards the settings that were changed during it. */
 extern void identity_restore(const SavedIdentity *saved);
 
 /*
