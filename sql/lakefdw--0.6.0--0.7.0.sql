@@ -222,16 +222,9 @@ ALTER EVENT TRIGGER "!lakefdw_mirror_end" ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER "!lakefdw_mirror_end" IS
   'makes mirrors follow CREATE and ALTER commands';
 
-ALTER FUNCTION lake.lakefdw_mirror_list() RENAME TO lakefdw_old_mirror_list;
-CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
-    OUT queued_rows bigint, OUT lag interval, OUT last_error text,
-    OUT tiering_boundary timestamptz, OUT tiering_column name, OUT keep_local interval,
-    OUT keep_lake interval) RETURNS SETOF record
-  AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
-COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
-  'internal: returns the rows of the view mirrors';
-
-CREATE OR REPLACE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
+CREATE OR REPLACE VIEW lake.mirrors AS
+  SELECT * FROM lake.lakefdw_mirror_list() l LEFT JOIN LATERAL
+    (SELECT tiering_column, keep_local, keep_lake FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
 
 --
 -- Privileges on tables and views
@@ -411,17 +404,16 @@ BEGIN
   ALTER EXTENSION lakefdw DROP TABLE lake.mirror_state;
   ALTER EXTENSION lakefdw ADD TABLE lake.mirror_state;
 
-  -- Any role can depend on these objects.  A cascade into its tables could fail, and block the update.
+  -- Any role can depend on these tables.  A cascade into its own could fail, and block the update.
   FOR old IN
-    SELECT format('TABLE lake.%I', c.relname) AS object
+    SELECT c.relname
     FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
     WHERE t.tgfoid = 'lake.lakefdw_mirror_link'::regproc AND c.relnamespace = 'lake'::regnamespace
       AND c.relkind = 'r'
-    UNION VALUES ('TABLE lake.mirror_state'), ('TABLE lake.mirror_trouble'),
-      ('FUNCTION lake.lakefdw_old_mirror_list()')
+    UNION VALUES ('mirror_state'), ('mirror_trouble')
   LOOP
     BEGIN
-      EXECUTE 'DROP ' || old.object;
+      EXECUTE format('DROP TABLE lake.%I', old.relname);
     EXCEPTION WHEN dependent_objects_still_exist THEN
       RAISE WARNING '%', SQLERRM USING DETAIL = 'It is no longer used.';
     END;

@@ -1364,13 +1364,14 @@ COMMENT ON PROCEDURE lake.refresh_mirrors(regclass) IS
 
 CREATE FUNCTION lake.lakefdw_mirror_list(OUT source regclass, OUT mirror regclass, OUT state text,
     OUT queued_rows bigint, OUT lag interval, OUT last_error text,
-    OUT tiering_boundary timestamptz, OUT tiering_column name, OUT keep_local interval,
-    OUT keep_lake interval) RETURNS SETOF record
+    OUT tiering_boundary timestamptz) RETURNS SETOF record
   AS 'MODULE_PATHNAME' LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 10;
 COMMENT ON FUNCTION lake.lakefdw_mirror_list() IS
   'internal: returns the rows of the view mirrors';
 
-CREATE VIEW lake.mirrors AS SELECT * FROM lake.lakefdw_mirror_list();
+CREATE VIEW lake.mirrors AS
+  SELECT * FROM lake.lakefdw_mirror_list() l LEFT JOIN LATERAL
+    (SELECT tiering_column, keep_local, keep_lake FROM lake_private.mirrors WHERE target = l.mirror LIMIT 1) p ON true;
 COMMENT ON VIEW lake.mirrors IS
   'mirrored tables with their state, lag and last error';
 

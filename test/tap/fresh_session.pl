@@ -117,7 +117,7 @@ foreach my $format ('plain', 'custom')
 }
 # The rows of lake tables are not dumped.
 unlike(slurp("$dumps/dump.plain"),
-	qr/^COPY (?!lake\.(iceberg_|catalog_identity|deletion_queue|mirror_state|table_))/m,
+	qr/^COPY (?!lake\.(iceberg_|catalog_identity|deletion_queue|mirror_dump|table_))/m,
 	'the dump contains only the rows of the hosted catalog');
 
 $node->append_conf('postgresql.conf', "shared_preload_libraries = 'lakefdw'\n");

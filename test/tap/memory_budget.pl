@@ -123,12 +123,11 @@ exceeds_budget("CREATE SERVER endless FOREIGN DATA WRAPPER lakefdw
 kill 'KILL', $catalog;
 waitpid $catalog, 0;
 
-# Binding this spec with linear lookups takes minutes, during which nothing
-# could stop the backend.
+# The largest spec that is accepted, whose source is in none of these schemas
 edit_metadata('spec', sub {
 	my $columns = join ',', map { qq({"id":$_,"name":"c$_","required":false,"type":"int"}) } 3 .. 50_000;
 	my $fields = join ',',
-	  map { qq({"source-id":99999,"field-id":$_,"name":"p$_","transform":"identity"}) } 1000 .. 50_000;
+	  map { qq({"source-id":99999,"field-id":$_,"name":"p$_","transform":"identity"}) } 1000 .. 1999;
 	my $schemas = join '', map { qq({"type":"struct","schema-id":$_,"fields":[$columns]},) } 1 .. 4;
 
 	s/("schemas":\s*\[)/$1$schemas/ && s/("partition-specs":\s*\[)/$1\{"spec-id":1,"fields":[$fields]},/;

@@ -67,6 +67,7 @@ run("CALL lake.refresh_mirrors('mallory.u')");
 on_refresh("mallory.$_", "LOOP BEGIN $wait EXIT; EXCEPTION WHEN query_canceled THEN END; END LOOP;")
 	foreach qw(t u);
 run('ALTER DATABASE postgres SET array_nulls = off');
+wait_until($node, 'max(retry_at) < now() FROM lake_private.mirror_trouble');
 configure('maintenance_max_workers = 1');
 ok(stalled(2), 'one owner stalls all the workers that it can get');
 run('INSERT INTO zoe.t VALUES (2)');

@@ -29,9 +29,6 @@ enum
 	LIST_LAG,
 	LIST_LAST_ERROR,
 	LIST_BOUNDARY,
-	LIST_TIERING_COLUMN,
-	LIST_KEEP_LOCAL,
-	LIST_KEEP_LAKE,
 	LIST_COLUMNS
 };
 
@@ -84,18 +81,12 @@ add_row(ReturnSetInfo *result, MirrorStatus *status, const char *obstacle)
 		[LIST_STATE] = CStringGetTextDatum(state),
 		[LIST_QUEUED_ROWS] = Int64GetDatum(status->queued_rows),
 		[LIST_LAG] = lag.value,
-		[LIST_BOUNDARY] = TimestampTzGetDatum(status->state.tiering.boundary),
-		[LIST_TIERING_COLUMN] = PointerGetDatum(status->mirror.tiering_column),
-		[LIST_KEEP_LOCAL] = PointerGetDatum(status->mirror.keep_local),
-		[LIST_KEEP_LAKE] = PointerGetDatum(status->mirror.keep_lake)
+		[LIST_BOUNDARY] = TimestampTzGetDatum(status->state.tiering.boundary)
 	};
 	bool		nulls[LIST_COLUMNS] = {
 		[LIST_QUEUED_ROWS] = status->queued_rows < 0,
 		[LIST_LAG] = lag.isnull,
-		[LIST_BOUNDARY] = !status->state.is_tiered || !sees_values,
-		[LIST_TIERING_COLUMN] = status->mirror.tiering_column == NULL,
-		[LIST_KEEP_LOCAL] = status->mirror.keep_local == NULL,
-		[LIST_KEEP_LAKE] = status->mirror.keep_lake == NULL
+		[LIST_BOUNDARY] = !status->state.is_tiered || !sees_values
 	};
 
 	/* An error can contain any value of the source. */
