@@ -339,6 +339,10 @@ CREATE FOREIGN TABLE restacked (k stacked) SERVER shared OPTIONS (namespace 'n',
 SELECT attack('', 'SELECT sum(k) FROM restacked');
 SELECT attack($$CREATE OR REPLACE FUNCTION spring() RETURNS void LANGUAGE plpgsql AS
   'BEGIN CREATE OR REPLACE FUNCTION pg_temp.planted() RETURNS int RETURN 1; END'$$, 'SELECT sum(k) FROM restacked');
+BEGIN;
+ALTER DOMAIN stacked OWNER TO pg_monitor;
+SELECT attack('', 'SELECT sum(k) FROM restacked');
+ROLLBACK;
 DROP FOREIGN TABLE restacked;
 
 -- A superuser's catalog is written as the user, and an unrelated role's only if it has no code.

@@ -191,8 +191,9 @@ SET ROLE regress_mirror_owner;
 ALTER TABLE bait ALTER id TYPE numeric(9,0);
 
 -- The TRIGGER privilege is not enough to replace a mirror's trigger, even for a restore.
-GRANT TRIGGER ON bait TO regress_mirror_reader;
+GRANT TRIGGER ON bait, second TO regress_mirror_reader;
 SET ROLE regress_mirror_reader;
+CREATE TRIGGER fail BEFORE INSERT ON second EXECUTE FUNCTION fail();
 SELECT count(*) FROM lake.lakefdw_dump_mirrors();
 BEGIN;
 SET check_function_bodies = off;
@@ -228,6 +229,21 @@ SELECT try($$UPDATE audit SET id = 1, at = '2000-01-01' WHERE id = 2 RETURNING i
 UPDATE audit SET who = who WHERE id = 3 RETURNING id;
 RESET ROLE;
 SELECT id, who FROM audit_lake ORDER BY id;
+
+-- Requests and options that no dump contains
+INSERT INTO lake.mirror_dump VALUES ('second', 'bait', 'id' || repeat(',v', 40000), true);
+ALTER TABLE second OPTIONS (DROP managed);
+
+-- The owner of a type can shorten a key unseen, which stops the mirror before it deletes by that key.
+BEGIN;
+CREATE FUNCTION pg_temp.one() RETURNS int RETURN 1;
+CREATE DOMAIN bound AS int DEFAULT pg_temp.one();
+CREATE TYPE span AS RANGE (subtype = bound);
+CREATE TABLE spans (id int, s span, PRIMARY KEY (id, s));
+SELECT lake.mirror('spans', 'mirror_privileges');
+DISCARD TEMP;
+SELECT last_error FROM lake.mirrors WHERE source = 'spans'::regclass;
+ROLLBACK;
 
 -- The owner of a partition, or of the source alone, cannot run code as the mirror's owner.
 BEGIN;

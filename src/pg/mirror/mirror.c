@@ -333,6 +333,13 @@ mirror_column_type(Oid relid, const char *name)
 	return attnum > 0 ? getBaseType(get_atttype(relid, attnum)) : InvalidOid;
 }
 
+bool
+mirror_key_is_damaged(const Mirror *mirror)
+{
+	return mirror->has_key &&
+		get_attname(mirror->queue, list_length(mirror_columns(mirror->queue)) + 2, true) != NULL;
+}
+
 /* Returns why a mirror cannot be used, as a DETAIL, or NULL. */
 static const char *
 find_damage(const Mirror *mirror)
@@ -344,8 +351,10 @@ find_damage(const Mirror *mirror)
 		return _("It has no source.");
 	if (relation_owner(mirror->source) != mirror->owner)
 		return _("Its source and its foreign table have different owners.");
-	if (get_rel_relkind(mirror->queue) != RELKIND_RELATION || (mirror->has_key && key == NIL))
+	if (get_rel_relkind(mirror->queue) != RELKIND_RELATION)
 		return _("It has no queue.");
+	if (mirror_key_is_damaged(mirror))
+		return _("A column of its key has been dropped.");
 	if (get_rel_persistence(mirror->queue) != RELPERSISTENCE_PERMANENT)
 		return _("Its queue is unlogged, so a crash would empty it unnoticed.");
 	foreach(cell, key)

@@ -54,6 +54,9 @@ extern const char *mirror_tiering_column(Oid target);
  */
 extern void mirror_store(const Mirror *mirror);
 
+/* Has the queue lost a column?  No event trigger sees a cascade from a temporary object. */
+extern bool mirror_key_is_damaged(const Mirror *mirror);
+
 /* Raises 55000 unless the three tables exist, and agree on the owner and the key.  Never waits. */
 extern void mirror_check(const Mirror *mirror);
 

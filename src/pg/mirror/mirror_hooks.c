@@ -119,6 +119,8 @@ check_alter(const TableChange *change, const Node *statement, bool adds_constrai
 	check_label(change, "tiering_column", _("Use lake.set_tiering()."));
 	if (is_guarded)
 	{
+		if (ddl_get_option(change->before.options, "managed") != NULL)
+			check_label(change, "managed", _("Use lake.drop_mirror() first."));
 		check_label(change, "format", _("Use lake.drop_mirror() first."));
 		check_definition(change, adds_constraints);
 	}

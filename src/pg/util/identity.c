@@ -30,6 +30,7 @@
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "utils/acl.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
 #include "utils/snapmgr.h"
@@ -116,6 +117,7 @@ identity_reduce_for_table(Oid relid)
 SavedIdentity
 identity_reduce_for_domains(const List *types)
 {
+	List	   *owners = NIL;
 	Oid			role = GetUserId();
 	ListCell   *cell;
 
@@ -123,10 +125,24 @@ identity_reduce_for_domains(const List *types)
 	{
 		Oid			owner = GetSysCacheOid1(TYPEOID, Anum_pg_type_typowner, ObjectIdGetDatum(lfirst_oid(cell)));
 
-		if (get_typtype(lfirst_oid(cell)) == TYPTYPE_DOMAIN && !superuser_arg(owner) &&
-			has_privs_of_role(role, owner))
+		if (get_typtype(lfirst_oid(cell)) != TYPTYPE_DOMAIN || superuser_arg(owner))
+			continue;
+		owners = lappend_oid(owners, owner);
+		if (has_privs_of_role(role, owner))
 			role = owner;
 	}
+
+	/* Anyone can combine its own domain with that of a role that it wants to become. */
+	foreach(cell, role == GetUserId() ? NIL : owners)
+	{
+		if (!has_privs_of_role(lfirst_oid(cell), role))
+			ereport(ERROR,
+					errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+					errmsg("cannot check type %s, because its domains belong to unrelated roles",
+						   format_type_be(linitial_oid(types))),
+					errhint("Use SET ROLE, or give the domains one owner."));
+	}
+	list_free(owners);
 	return reduce_to(role);
 }
 

@@ -39,7 +39,7 @@ extern SavedIdentity identity_restrict(void);
  */
 extern SavedIdentity identity_reduce_for_table(Oid relid);
 
-/* Likewise, for the least privileged owner of the domains in a list of type OIDs. */
+/* Likewise, for the least privileged owner of the domains among type OIDs.  Raises 42501 if none is. */
 extern SavedIdentity identity_reduce_for_domains(const List *types);
 
 /* Until identity_restore(), FORCE ROW LEVEL SECURITY does not apply to the role's own tables. */

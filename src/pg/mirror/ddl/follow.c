@@ -356,7 +356,8 @@ check_tables(Oid relid, const Command *command)
 	{
 		const Mirror *mirror = lfirst(cell);
 
-		if (!is_being_restored(mirror))
+		/* A cascade spares our triggers, and must not fail for those of another owner. */
+		if (!is_being_restored(mirror) && (!command->is_drop || command->tag == CMDTAG_DROP_TRIGGER))
 			mirror_create_triggers(mirror, mirror_source_tables(relid, AccessShareLock));
 		if (((command->is_drop || command->tag == CMDTAG_ALTER_TRIGGER) && is_being_restored(mirror)) ||
 			mirror_find_obstacle(relid) != NULL)
@@ -447,7 +448,7 @@ relation_changed(Oid relid, const Command *command)
 {
 	CommandId	start = command->before->curcid;
 	List	   *relids = with_descendants(list_make1_oid(relid));
-	bool		checks = needs_check(command->statement);
+	int			checked = needs_check(command->statement) ? list_length(relids) : 0;
 
 	mirror_dump_keep_trigger(relid);
 	if (!get_rel_relispartition(relid))
@@ -477,7 +478,7 @@ relation_changed(Oid relid, const Command *command)
 			follow_privileges(mirror, command);
 			follow_columns(mirror, command->statement, start);
 		}
-		if (checks && (mirror != NULL || table == relid))
+		if (i < checked && (mirror != NULL || table == relid))
 			check_tables(table, command);
 	}
 }
@@ -531,6 +532,10 @@ affected_table(const ObjectAddress *object, const Command *command)
 		trigger = row == NULL ? NULL : (Form_pg_trigger) GETSTRUCT(row);
 		if (trigger == NULL || trigger->tgisinternal)
 			return InvalidOid;
+
+		/* The worker would run a grantee's function as the owner, without the owner doing anything. */
+		if (command->tag == CMDTAG_CREATE_TRIGGER && mirror_get(trigger->tgrelid) != NULL)
+			privilege_check_owner(trigger->tgrelid);
 		if (command->tag == CMDTAG_CREATE_TRIGGER && session_restores_dump() &&
 			mirror_trigger_label(trigger) != NULL)
 			mirror_adopt(trigger->tgrelid, mirror_trigger_label(trigger));

@@ -195,7 +195,7 @@ lakefdw_dump_mirrors(PG_FUNCTION_ARGS)
 			 mirror = mirror_get(lfirst_oid(cell)))
 			LockRelationOid(queue = mirror->queue, AccessShareLock);
 		if (mirror != NULL && OidIsValid(mirror->owner) && may_read(mirror->source) &&
-			OidIsValid(relation_owner(mirror->queue)))
+			OidIsValid(relation_owner(mirror->queue)) && !mirror_key_is_damaged(mirror))
 			dump_mirror((ReturnSetInfo *) fcinfo->resultinfo, mirror);
 	}
 	return (Datum) 0;
@@ -398,7 +398,8 @@ restore_row(void *arg)
 	const ErrorData *error;
 	ListCell   *cell;
 
-	if (!SplitIdentifierString(TextDatumGetCString(row->values[DUMP_QUEUE_COLUMNS]), ',', &columns))
+	if (!SplitIdentifierString(TextDatumGetCString(row->values[DUMP_QUEUE_COLUMNS]), ',', &columns) ||
+		list_length(columns) > MaxHeapAttributeNumber)
 		throw_mismatch();
 	foreach(cell, columns)
 		lfirst(cell) = makeString(lfirst(cell));

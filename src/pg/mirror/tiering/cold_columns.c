@@ -118,6 +118,9 @@ cold_columns_isolate(const Mirror *mirror, const Node *statement, bool always)
 	Boundary	boundary = boundary_of(mirror, &state);
 	bool		is_needed;
 
+	/* What is left of the key would match other cold rows. */
+	if (mirror_key_is_damaged(mirror))
+		mirror_check(mirror);
 	if (!alters_key(mirror, statement))
 		mirror_queue_old_rows(mirror, mirror->source);
 	CommandCounterIncrement();
