@@ -135,7 +135,7 @@ ok(wait_until($node, "bool_or(message LIKE 'canceled because%') AND bool_or(stat
 	FROM lake.maintenance_log WHERE rel = 'altered'::regclass AND automatic"), 'and tries again');
 
 # ANALYZE runs a function that does not return.
-query('CREATE DATABASE doomed');
+query('CREATE ROLE keeper LOGIN; CREATE DATABASE doomed OWNER keeper');
 $node->safe_psql('doomed', "CREATE EXTENSION lakefdw VERSION 'test';
 	CREATE SERVER lake FOREIGN DATA WRAPPER lakefdw OPTIONS (warehouse '$node->{warehouse}');" .
 	table_sql('slow') . "CREATE FUNCTION stall(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
@@ -143,7 +143,8 @@ $node->safe_psql('doomed', "CREATE EXTENSION lakefdw VERSION 'test';
 	CREATE STATISTICS stall ON stall(id) FROM slow;
 	INSERT INTO slow SELECT generate_series(1, 100)");
 ok(wait_until($node, "count(*) = 1 FROM $WORKERS AND wait_event = 'PgSleep'"), 'it runs ANALYZE');
-is(query('DROP DATABASE doomed'), '', 'it yields to DROP DATABASE');
+is(($node->psql('postgres', 'DROP DATABASE doomed', extra_params => ['-Ukeeper']))[2], '',
+	"it yields to the owner's DROP DATABASE");
 $node->stop;
 
 # ---- standbys and copies ----

@@ -83,6 +83,36 @@ ok(stalled(2), 'while the first owner is still stalled');
 configure('mirror_interval = 0');
 run('SELECT pg_advisory_unlock_all()');
 
+# ---- yielding ----
+
+on_refresh("mallory.$_", '') foreach qw(t u);
+run('CREATE ROLE nobody LOGIN; CREATE ROLE deputy LOGIN IN ROLE zoe; SELECT pg_advisory_lock(1)');
+on_refresh($_, $wait) foreach qw(alice.t zoe.t);
+configure('maintenance_max_workers = 2');
+configure('mirror_interval = 100');
+stalled(2);
+my $holder = "SELECT virtualtransaction FROM pg_locks WHERE mode = 'RowExclusiveLock'
+	AND relation = 'alice.t_lake'::regclass";
+my $before = query($holder) or die 'no refresh is running';
+run('GRANT USAGE ON SCHEMA alice TO nobody');
+my ($stranger, $deputy) = map { open_session($node, "\\c - $_") } qw(nobody deputy);
+send_sql($stranger, 'CREATE RULE r AS ON INSERT TO alice.t DO NOTHING;');
+wait_until($node, "count(*) = 1 FROM pg_locks WHERE relation = 'alice.t'::regclass AND NOT granted");
+
+# The database's lock is held only until the command fails, so this repeats it.
+my $renamer = open_session($node, '\c - nobody');
+send_sql($renamer, q{DO 'BEGIN LOOP BEGIN ALTER DATABASE postgres RENAME TO x;
+	EXCEPTION WHEN insufficient_privilege THEN END; END LOOP; END';});
+foreach (1 .. 3)
+{
+	stalled(2);
+	is(do_sql($deputy, 'BEGIN; LOCK zoe.t; COMMIT;'), '', 'a worker yields to a member of the owner');
+}
+is(query($holder), $before, 'but not to commands that will be refused');
+configure('mirror_interval = 0');
+run("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE usename = 'nobody'; SELECT pg_advisory_unlock_all()");
+result_of($_) foreach $stranger, $renamer;
+
 # ---- the maintenance worker ----
 
 # Whichever table is analyzed second would find the lock that the first has taken.

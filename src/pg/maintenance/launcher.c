@@ -18,6 +18,7 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_database.h"
 #include "miscadmin.h"
 #include "postmaster/bgworker.h"
@@ -25,6 +26,8 @@
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "storage/lock.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
 #include "tcop/tcopprot.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
@@ -34,6 +37,7 @@
 
 #include "pg/config/guc.h"
 #include "pg/maintenance/launcher.h"
+#include "pg/maintenance/maintenance_step.h"
 #include "pg/maintenance/worker_schedule.h"
 #include "pg/testing/injection_point.h"
 #include "pg/util/compat.h"
@@ -139,9 +143,9 @@ count_workers(WorkerKind kind, Oid database)
 	return count;
 }
 
-/* Calls a function, in TopMemoryContext, for each database that accepts connections. */
+/* Calls a function, in TopMemoryContext, for each database. */
 static void
-for_each_database(void (*function) (Oid database))
+for_each_database(void (*function) (Form_pg_database database))
 {
 	Relation	rel;
 	TableScanDesc scan;
@@ -153,12 +157,9 @@ for_each_database(void (*function) (Oid database))
 	scan = table_beginscan_catalog(rel, 0, NULL);
 	while ((tuple = heap_getnext(scan, ForwardScanDirection)) != NULL)
 	{
-		Form_pg_database form = (Form_pg_database) GETSTRUCT(tuple);
 		MemoryContext caller = MemoryContextSwitchTo(TopMemoryContext);
 
-		/* A connection limit of -2 marks a partly dropped database. */
-		if (form->datallowconn && !form->datistemplate && form->datconnlimit >= -1)
-			function(form->oid);
+		function((Form_pg_database) GETSTRUCT(tuple));
 		MemoryContextSwitchTo(caller);
 	}
 	table_endscan(scan);
@@ -167,17 +168,25 @@ for_each_database(void (*function) (Oid database))
 	MemoryContextSwitchTo(TopMemoryContext);
 }
 
-static void
-add_to_round(Oid database)
+/* A connection limit of -2 marks a partly dropped database. */
+static bool
+accepts_workers(Form_pg_database database)
 {
-	if (count_workers(WORKER_MAINTENANCE, database) == 0)
-		databases = lappend_oid(databases, database);
+	return database->datallowconn && !database->datistemplate && database->datconnlimit >= -1;
 }
 
 static void
-request_visit(Oid database)
+add_to_round(Form_pg_database database)
 {
-	worker_schedule_add((WorkerVisit) {database, .due_at = GetCurrentTimestamp()}, true);
+	if (accepts_workers(database) && count_workers(WORKER_MAINTENANCE, database->oid) == 0)
+		databases = lappend_oid(databases, database->oid);
+}
+
+static void
+request_visit(Form_pg_database database)
+{
+	if (accepts_workers(database))
+		worker_schedule_add((WorkerVisit) {database->oid, .due_at = GetCurrentTimestamp()}, true);
 }
 
 /* Starts a worker.  Returns false if no slot is free. */
@@ -335,27 +344,57 @@ is_blocked_by(const LockData *locks, const LockInstanceData *request, pid_t pid)
 	return false;
 }
 
-/* Interrupts the workers that are blocking another session. */
-static void
-check_locks(void)
+/* Returns the owner whose step a process is running, or else its login role, or InvalidOid. */
+static Oid
+role_of(const LockData *locks, pid_t pid)
 {
-	LockData   *locks = GetLockStatusData();
+	const PGPROC *process = BackendPidGetProc(pid);
+
+	for (int i = 0; i < locks->nelements; i++)
+	{
+		const		LOCKTAG *tag = &locks->locks[i].locktag;
+
+		if (locks->locks[i].pid == pid && tag->locktag_type == LOCKTAG_OBJECT &&
+			tag->locktag_field2 == AuthIdRelationId && tag->locktag_field4 == STEP_OWNER_SUBID)
+			return tag->locktag_field3;
+	}
+	return process == NULL ? InvalidOid : process->roleId;
+}
+
+/*
+ * Interrupts a database's workers that are blocking another session.  Many commands lock before
+ * they check privileges, so yielding to every request would let any role stop the workers.  The
+ * locks of queries and DML are exempt, since any role could as well take them first.
+ */
+static void
+check_locks(Form_pg_database database)
+{
+	LockData   *locks = NULL;
 	ListCell   *cell;
 
+	MemoryContextSwitchTo(CurTransactionContext);
 	foreach(cell, workers)
 	{
 		const RunningWorker *worker = lfirst(cell);
 
-		for (int i = 0; worker->pid != 0 && i < locks->nelements; i++)
+		if (worker->database != database->oid || worker->pid == 0)
+			continue;
+		if (locks == NULL)
+			locks = GetLockStatusData();
+		for (int i = 0; i < locks->nelements; i++)
 		{
-			if (needs_idle_database(&locks->locks[i], worker->database))
+			const LockInstanceData *lock = &locks->locks[i];
+
+			if (needs_idle_database(lock, database->oid) &&
+				(database->datistemplate || is_member_of_role(role_of(locks, lock->pid), database->datdba)))
 				TerminateBackgroundWorker(worker->handle);
-			else if (is_blocked_by(locks, &locks->locks[i], worker->pid))
+			else if (is_blocked_by(locks, lock, worker->pid) &&
+					 (lock->waitLockMode <= RowExclusiveLock ||
+					  is_member_of_role(role_of(locks, lock->pid), database->datdba) ||
+					  is_member_of_role(role_of(locks, lock->pid), role_of(locks, worker->pid))))
 				(void) kill(worker->pid, WORKER_YIELD_SIGNAL);
 		}
 	}
-	pfree(locks->locks);
-	pfree(locks);
 }
 
 void
@@ -387,7 +426,7 @@ lakefdw_launcher_main(Datum arg)
 		}
 		poll_workers();
 		if (workers != NIL)
-			check_locks();
+			for_each_database(check_locks);
 		timeout = lake_maintenance_naptime_ms - TimestampDifferenceMilliseconds(round_start, now);
 		if (databases == NIL && timeout <= 0)
 		{

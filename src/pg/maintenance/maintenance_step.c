@@ -19,10 +19,12 @@
 #include "postgres.h"
 
 #include "access/xact.h"
+#include "catalog/pg_authid.h"
 #include "executor/spi.h"
 #include "foreign/foreign.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
+#include "storage/lmgr.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
@@ -206,6 +208,7 @@ maintenance_step(StepObject object, int patience, void (*function) (void *arg), 
 	if (current_owner(object) != object.owner)
 		return NULL;
 	restrict_transaction(object);
+	LockSharedObject(AuthIdRelationId, object.owner, STEP_OWNER_SUBID, AccessShareLock);
 	set_limits(patience);
 	error = lake_try_all(call_function, &step);
 	is_interruptible = false;

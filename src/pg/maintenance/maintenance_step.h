@@ -49,4 +49,7 @@ extern bool maintenance_step_timed_out(void);
  */
 extern void maintenance_step_interrupt(void);
 
+/* A step locks this subobject of its owner's role, which tells the launcher whom it serves. */
+#define STEP_OWNER_SUBID 1
+
 #endif							/* LAKE_MAINTENANCE_STEP_H */
